@@ -18,7 +18,8 @@ func benchCommand() *cobra.Command {
 		Use: "bench WHAT", Short: "Measure a part of the exchange and a baseline in the same run",
 		Example: "  exchange bench rdma\n  exchange bench rdma --provider tcp --json",
 	}
-	c.AddCommand(benchRDMACommand(), benchReplicateCommand(), benchFailoverCommand(), benchDurabilityCommand(), benchBookCommand(), benchOUCHCommand(), benchDayCommand(), benchFIXCommand(), benchFeedCommand(), benchWSCommand())
+	c.AddCommand(benchRDMACommand(), benchReplicateCommand(), benchFailoverCommand(), benchDurabilityCommand(), benchBookCommand(),
+		benchOUCHCommand(), benchOrdersCommand(), benchDayCommand(), benchFIXCommand(), benchFeedCommand(), benchWSCommand())
 	return c
 }
 

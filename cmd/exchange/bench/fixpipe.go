@@ -63,15 +63,18 @@ func (p *fixPipe) message(dst []byte, msgType string, body []byte) []byte {
 	return append(dst, '1', '0', '=', '0'+sum/100, '0'+sum/10%10, '0'+sum%10, 1)
 }
 
+func (p *fixPipe) appendID(b []byte, order uint64) []byte {
+	return strconv.AppendUint(append(append(append(b, p.prefix...), p.sender...), '-'), order, 10)
+}
+
+func fixSymbolOf(order uint64) string { return fixSymbols[order/64%uint64(len(fixSymbols))] }
+
 // order appends a NewOrderSingle that rests.
 func (p *fixPipe) order(dst []byte) []byte {
-	b := append(p.body[:0], "11="...)
-	b = append(append(b, p.prefix...), p.sender...)
-	b = append(b, '-')
-	b = strconv.AppendUint(b, p.next, 10)
+	b := p.appendID(append(p.body[:0], "11="...), p.next)
 	b = append(b, "\x0138=100\x0140=2\x0144=1."...)
 	b = append(b, '0'+byte(p.next&63)/10, '0'+byte(p.next&63)%10)
-	b = append(append(b, "\x0154=1\x0155="...), fixSymbols[p.next/64%uint64(len(fixSymbols))]...)
+	b = append(append(b, "\x0154=1\x0155="...), fixSymbolOf(p.next)...)
 	b = append(append(append(b, "\x0159=0\x0160="...), "20260102-10:00:00.000"...), soh...)
 	p.next++
 	p.body = b
@@ -82,13 +85,14 @@ func (p *fixPipe) order(dst []byte) []byte {
 }
 
 var (
-	frameEnd   = []byte("\x0110=")
-	isReport   = []byte("\x0135=8\x01")
-	isNew      = []byte("\x01150=0\x01")
-	isRejected = []byte("\x01150=8\x01")
-	isMassDone = []byte("\x0135=r\x01")
-	isLogon    = []byte("\x0135=A\x01")
-	isLogout   = []byte("\x0135=5\x01")
+	frameEnd         = []byte("\x0110=")
+	isReport         = []byte("\x0135=8\x01")
+	isNew            = []byte("\x01150=0\x01")
+	isRejected       = []byte("\x01150=8\x01")
+	isCancelRejected = []byte("\x0135=9\x01")
+	isMassDone       = []byte("\x0135=r\x01")
+	isLogon          = []byte("\x0135=A\x01")
+	isLogout         = []byte("\x0135=5\x01")
 )
 
 // take counts the messages that hold both marks.
@@ -106,7 +110,7 @@ func (p *fixPipe) take(b []byte, kind, mark []byte) (answers, done int, err erro
 			answers++
 		case bytes.Contains(frame[:40], isLogout):
 			return answers, done, fmt.Errorf("%w: %s", errFIXEnded, fix.Readable(frame))
-		case bytes.Contains(frame, isRejected):
+		case bytes.Contains(frame, isRejected) || bytes.Contains(frame[:40], isCancelRejected):
 			return answers, done, fmt.Errorf("an order was rejected: %s", fix.Readable(frame))
 		}
 	}
@@ -116,16 +120,10 @@ func (p *fixPipe) take(b []byte, kind, mark []byte) (answers, done int, err erro
 func (p *fixPipe) wait(count int, kind []byte) error {
 	_ = p.conn.SetDeadline(time.Now().Add(pipelinePatience))
 	for count > 0 {
-		n, err := p.conn.Read(p.in[p.have:])
+		answers, err := p.receive(func(b []byte) (int, int, error) { return p.take(b, kind, nil) })
 		if err != nil {
 			return err
 		}
-		p.have += n
-		answers, done, err := p.take(p.in[:p.have], kind, nil)
-		if err != nil {
-			return err
-		}
-		p.have = copy(p.in, p.in[done:p.have])
 		count -= answers
 	}
 	return nil

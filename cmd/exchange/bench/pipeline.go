@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,16 +59,10 @@ func (p *pipeline) run(count, window int, s *samples, send func(dst []byte) []by
 				return err
 			}
 		}
-		n, err := p.conn.Read(p.in[p.have:])
+		answers, err := p.receive(take)
 		if err != nil {
 			return fmt.Errorf("%d of %d answered: %w", answered, count, err)
 		}
-		p.have += n
-		answers, done, err := take(p.in[:p.have])
-		if err != nil {
-			return err
-		}
-		p.have = copy(p.in, p.in[done:p.have])
 		now = int64(time.Since(p.start))
 		for range answers {
 			s.record(now - p.sentAt[answered%pipelineMost])
@@ -76,6 +71,18 @@ func (p *pipeline) run(count, window int, s *samples, send func(dst []byte) []by
 	}
 	s.stretch(int64(count), time.Since(began))
 	return nil
+}
+
+// receive reads once, and counts the answers that are complete.
+func (p *pipeline) receive(take func(b []byte) (answers, done int, err error)) (int, error) {
+	n, err := p.conn.Read(p.in[p.have:])
+	if err != nil {
+		return 0, err
+	}
+	p.have += n
+	answers, done, err := take(p.in[:p.have])
+	p.have = copy(p.in, p.in[done:p.have])
+	return answers, err
 }
 
 // ouchPipe is an account on one connection.
@@ -122,7 +129,7 @@ func dialAccount(f *cluster.File, account string) (*ouchPipe, error) {
 func (p *ouchPipe) close() { p.conn.Close() }
 
 func (p *ouchPipe) login(account, password string) error {
-	_ = p.conn.SetDeadline(time.Now().Add(time.Second))
+	_ = p.conn.SetDeadline(time.Now().Add(pipelinePatience))
 	if _, err := p.conn.Write(p.soup.Login(nil, account, password, 0)); err != nil {
 		return err
 	}
@@ -142,8 +149,8 @@ func (p *ouchPipe) login(account, password string) error {
 
 var errRejected = errors.New("it was rejected")
 
-// take counts the messages of a type.
-func (p *ouchPipe) take(b []byte, which ouch.ReportType) (answers, done int, err error) {
+// take counts the messages of some types.
+func (p *ouchPipe) take(b []byte, which ...ouch.ReportType) (answers, done int, err error) {
 	for {
 		e, n, err := p.soup.Receive(b[done:], 0)
 		if err != nil || n == 0 {
@@ -154,7 +161,7 @@ func (p *ouchPipe) take(b []byte, which ouch.ReportType) (answers, done int, err
 		case e.Kind == soupbin.LoginWasRejected:
 			return answers, done, fmt.Errorf("login refused: %v", e.Reason)
 		case e.Kind != soupbin.SequencedData:
-		case ouch.ReportType(e.Message[0]) == which:
+		case slices.Contains(which, ouch.ReportType(e.Message[0])):
 			answers++
 			p.nextNumber = binary.BigEndian.Uint32(e.Message[9:])
 		case ouch.ReportType(e.Message[0]) == ouch.Rejected:
@@ -191,19 +198,12 @@ func (p *ouchPipe) ask(requests []byte) error {
 	if _, err := p.conn.Write(appendUnsequenced(requests, &ouch.Request{Type: ouch.AccountQuery})); err != nil {
 		return err
 	}
-	for answers := 0; answers == 0; {
-		n, err := p.conn.Read(p.in[p.have:])
-		if err != nil {
+	for {
+		answers, err := p.receive(func(b []byte) (int, int, error) { return p.take(b, ouch.QueryAnswer) })
+		if answers > 0 || err != nil {
 			return err
 		}
-		p.have += n
-		var done int
-		if answers, done, err = p.take(p.in[:p.have], ouch.QueryAnswer); err != nil {
-			return err
-		}
-		p.have = copy(p.in, p.in[done:p.have])
 	}
-	return nil
 }
 
 // echoPeer is the floor: another process that answers so many bytes with so many.
@@ -256,10 +256,14 @@ func (e *echoPeer) stop() {
 }
 
 func (e *echoPeer) round(count, window int, s *samples) error {
-	return e.run(count, window, s, func(dst []byte) []byte { return append(dst, e.request...) }, func(b []byte) (int, int, error) {
-		n := len(b) / e.answer
-		return n, n * e.answer, nil
-	})
+	return e.run(count, window, s, e.appendRequest, e.take)
+}
+
+func (e *echoPeer) appendRequest(dst []byte) []byte { return append(dst, e.request...) }
+
+func (e *echoPeer) take(b []byte) (answers, done int, err error) {
+	answers = len(b) / e.answer
+	return answers, answers * e.answer, nil
 }
 
 // echoFleet is connections to one floor.
