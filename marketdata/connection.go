@@ -170,7 +170,7 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 		c.answer = c.core.Reject(c.answer, soupbin.SessionNotAvailable, now)
 		return
 	}
-	first, next := s.store.First(), s.store.Next()
+	first, next := s.store.FirstAvailable(), s.store.Next()
 	number, ok := l.Decide(*session, first, next)
 	if nothing := next == 1; nothing && l.Number == 0 {
 		// a replica that comes back: what comes from now on is the day so far, not what is new
@@ -181,7 +181,7 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 		return
 	}
 	c.answer = c.core.Accept(c.answer, *session, number, now)
-	c.reader = s.store.NewReader(number)
+	c.reader = s.store.NewArchiveReader(number)
 }
 
 // write sends until the connection ends.
@@ -244,7 +244,7 @@ func (c *connection) expressly() bool {
 	out, err := c.rest[:0], error(nil)
 	for now := c.server.now(); len(out) < expressBuffer && err == nil; {
 		var message []byte
-		if message, err = c.reader.Next(); err == nil {
+		if message, err = c.reader.NextInMemory(); err == nil {
 			out = c.core.AppendSequenced(out, message, now)
 		}
 	}

@@ -31,16 +31,13 @@ func (s *Store) AppendAt(number uint64, at int64, message []byte) {
 	s.Append(number, message)
 }
 
-// beginDay notes the date of the next message. The dates of messages that are no longer kept go.
+// beginDay notes the date of the next message. All dates stay, for messages in an archive.
 func (s *Store) beginDay(number uint64, midnight int64) {
 	if midnight == s.today {
 		return
 	}
 	s.today = midnight
-	days, first := *s.days.Load(), s.First()
-	for len(days) > 1 && days[1].number <= first {
-		days = days[1:]
-	}
+	days := *s.days.Load()
 	days = append(days[:len(days):len(days)], day{number, midnight})
 	s.days.Store(&days)
 }
@@ -56,11 +53,8 @@ func (s *Store) Midnight(number uint64) (int64, bool) {
 	return days[i-1].midnight, true
 }
 
-// appendDays appends the dates of the messages from first to before next.
-func appendDays(b []byte, days []day, first, next uint64) []byte {
-	for len(days) > 1 && days[1].number <= first {
-		days = days[1:]
-	}
+// appendDays appends the dates of the messages before next.
+func appendDays(b []byte, days []day, next uint64) []byte {
 	for len(days) > 0 && days[len(days)-1].number >= next {
 		days = days[:len(days)-1]
 	}

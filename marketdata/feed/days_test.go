@@ -48,18 +48,21 @@ func TestDatesSurviveSilenceAndTransfer(t *testing.T) {
 	}
 }
 
-// TestDatesOfDroppedMessagesGo keeps the dates bounded by the messages that are kept.
-func TestDatesOfDroppedMessagesGo(t *testing.T) {
+// Messages that are read from an archive need their dates too, also on a replica that came later.
+func TestDatesOfDroppedMessagesStay(t *testing.T) {
 	s := NewStore(0)
 	const days = 40
 	for n := uint64(1); n <= days*chunkMessages/8; n++ {
 		s.AppendAt(n, int64(n-1)/(chunkMessages/8)*nanosPerDay+1e18/nanosPerDay*nanosPerDay, messageOf(n))
 	}
 	s.Publish()
-	if n := len(*s.days.Load()); n > 2*8+1 {
-		t.Errorf("%d days are kept, messages of 16", n)
+	loaded := NewStore(0)
+	if _, err := loaded.Load(exported(t, s)); err != nil {
+		t.Fatal(err)
 	}
-	if _, known := s.Midnight(s.First()); !known {
-		t.Error("the first message kept has no date")
+	for day := range int64(days) {
+		if midnight, _ := loaded.Midnight(uint64(day*chunkMessages/8 + 1)); midnight != day*nanosPerDay+1e18/nanosPerDay*nanosPerDay {
+			t.Errorf("day %d begins at %d", day, midnight)
+		}
 	}
 }

@@ -6,6 +6,7 @@
 //
 //	store.go     Store: chunks of bytes and their index; one writer calls Append and Publish
 //	reader.go    Reader: a cursor; a slow reader keeps one chunk in memory
+//	archive.go   Archive: where readers find what memory has dropped
 //	follower.go  Follower: wakes a reader that has reached the end
 //	days.go      the dates, which the messages do not contain
 //	hash.go      the rolling hash over the stream

@@ -6,6 +6,8 @@ type Reader struct {
 	store  *Store
 	chunk  *chunk
 	number uint64
+	// archived is nil if the reader must not wait for a disk.
+	archived *archived
 }
 
 // NewReader makes a cursor whose first message is number. Number 0 stands for the next to be
@@ -23,6 +25,15 @@ func (r *Reader) Number() uint64 { return r.number }
 // Next gives the next message and moves on. ErrNotYet: the tail is reached. ErrDropped: the reader
 // was so slow that the message is gone. The bytes are the store's and never change.
 func (r *Reader) Next() ([]byte, error) {
+	message, err := r.NextInMemory()
+	if err == ErrDropped && r.archived != nil {
+		return r.nextArchived()
+	}
+	return message, err
+}
+
+// NextInMemory is Next without the archive: it never waits.
+func (r *Reader) NextInMemory() ([]byte, error) {
 	if r.chunk == nil || r.number-r.chunk.first >= uint64(r.chunk.count.Load()) {
 		if err := r.find(); err != nil {
 			return nil, err

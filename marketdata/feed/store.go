@@ -85,6 +85,7 @@ type Store struct {
 	// middle of a batch raises next alone.
 	whole atomic.Uint64
 
+	archive   atomic.Pointer[Archive]
 	followers atomic.Pointer[[]*Follower]
 	raise     func()     // see PassOn
 	following sync.Mutex // serialises changes of followers; the writer never takes it

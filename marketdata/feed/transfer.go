@@ -112,7 +112,7 @@ func (x *Export) WriteTo(w io.Writer) (int64, error) {
 	for _, v := range []uint64{x.first, x.next, x.before, x.after} {
 		b = binary.LittleEndian.AppendUint64(b, v)
 	}
-	b = appendDays(b, x.days, x.first, x.next)
+	b = appendDays(b, x.days, x.next)
 	n, _ := out.Write(b)
 	written := int64(n)
 	for _, c := range x.chunks {
@@ -153,11 +153,12 @@ func (s *Store) Load(b []byte) (rest []byte, err error) {
 	case have != first || s.hash != before:
 		return nil, fmt.Errorf("feed: content from message %d does not follow message %d of this store", first, have-1)
 	}
-	for number := first; number < next; number++ {
-		if len(days) > 0 && days[0].number <= number {
-			s.beginDay(number, days[0].midnight)
-			days = days[1:]
+	for _, d := range days {
+		if d.midnight > s.today {
+			s.beginDay(d.number, d.midnight)
 		}
+	}
+	for number := first; number < next; number++ {
 		if len(b) < 2 || len(b)-2 < int(binary.BigEndian.Uint16(b)) {
 			return nil, fmt.Errorf("feed: content cut at message %d: %w", number, io.ErrUnexpectedEOF)
 		}

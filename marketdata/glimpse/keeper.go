@@ -67,8 +67,10 @@ type Keeper struct {
 	// The goroutine's own.
 	books  *depth.Builder // nil: to be seeded
 	reader feed.Reader
-	image  *Image
-	fault  error
+	// replayed: the archive was read from its beginning. A hole in it would be there again.
+	replayed bool
+	image    *Image
+	fault    error
 
 	next   atomic.Uint64
 	orders atomic.Int64
@@ -265,19 +267,22 @@ func (k *Keeper) apply(to uint64) error {
 }
 
 // seed begins with another replica's books. They are of use only if the store goes on from there.
+// If no replica has any, as after a restart of all, the whole feed is read from the archive.
 func (k *Keeper) seed() bool {
-	if k.config.Seed == nil {
-		return false
-	}
-	books, next, err := k.config.Seed(k.ctx)
-	if err != nil || next < k.store.First() {
+	if k.config.Seed != nil {
+		if books, next, err := k.config.Seed(k.ctx); err == nil && next >= k.store.First() {
+			k.books, k.reader = books, k.store.NewArchiveReader(next)
+			return true
+		}
 		select {
 		case <-time.After(seedAgain):
 		case <-k.ctx.Done():
 		}
+	}
+	if k.replayed || k.store.FirstAvailable() > 1 {
 		return false
 	}
-	k.books, k.reader = books, k.store.NewReader(next)
+	k.books, k.reader, k.replayed = depth.NewBuilder(), k.store.NewArchiveReader(1), true
 	return true
 }
 

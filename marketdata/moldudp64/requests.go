@@ -29,6 +29,8 @@ type RequestConfig struct {
 const (
 	defaultPerSecond  = 10_000
 	defaultMaxSources = 4096
+	// archivedAnswers is how many answers one from the archive counts as: others wait for its disk.
+	archivedAnswers = 10
 )
 
 // Requests decides what is answered to requests. It has no socket and is not safe for concurrent
@@ -71,10 +73,16 @@ func NewRequests(store *feed.Store, config RequestConfig) (*Requests, error) {
 // not there yet, or if the source asks too often.
 func (r *Requests) Answer(dst, request []byte, source netip.Addr, now int64) []byte {
 	q, err := ParseRequest(request)
-	if err != nil || q.Session != r.config.Session || !r.allow(source, now) {
+	if err != nil || q.Session != r.config.Session {
 		return dst
 	}
-	reader := r.store.NewReader(q.Number)
+	reader, answers := r.store.NewReader(q.Number), 1
+	if reader.Number() < r.store.First() {
+		reader, answers = r.store.NewArchiveReader(q.Number), min(archivedAnswers, r.config.Burst)
+	}
+	if !r.allow(source, answers, now) {
+		return dst
+	}
 	packet, count, _ := fill(dst, q.Session, &reader, r.config.MaxPacket, q.Count)
 	if count == 0 {
 		return dst
@@ -82,10 +90,11 @@ func (r *Requests) Answer(dst, request []byte, source netip.Addr, now int64) []b
 	return packet
 }
 
-// allow takes one answer off the source's allowance.
-func (r *Requests) allow(source netip.Addr, now int64) bool {
+// allow takes so many answers off the source's allowance.
+func (r *Requests) allow(source netip.Addr, answers int, now int64) bool {
 	cost := int64(time.Second) / int64(r.config.PerSecond)
 	most := cost * int64(r.config.Burst)
+	cost *= int64(answers)
 	a, known := r.sources[source]
 	switch {
 	case known:

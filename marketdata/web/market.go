@@ -43,6 +43,7 @@ type market struct {
 
 	mu       sync.Mutex
 	market   *ws.Market
+	reader   feed.Reader
 	broken   error
 	products map[*ws.Product]*product
 	status   map[*client]struct{}
@@ -96,17 +97,16 @@ func (w *market) begin() error {
 		return w.broken
 	}
 	number, last := w.decided()
-	switch first := w.store.First(); {
-	case first > 1:
-		w.fail(fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: use another replica%s, or raise feed.max_kept_bytes", first, w.elsewhere))
-		return w.broken
+	switch first := w.store.FirstAvailable(); {
+	case first > 1: // its archive may get the rest
+		return fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: use another replica%s, or raise feed.max_kept_bytes or journal.archive_bytes", first, w.elsewhere)
 	case number == 0:
 		return errNotOpen
 	}
 	day, dated := w.store.Midnight(1)
 	if !dated {
 		var of ws.DayOfFirst
-		r := w.store.NewReader(1)
+		r := w.store.NewArchiveReader(1)
 		for r.Number() <= number {
 			message, err := r.Next()
 			if err != nil {
@@ -166,7 +166,10 @@ func (w *market) read() (more bool, err error) {
 	if next == w.store.Whole() && w.market.Done() < next {
 		return true, w.market.Settle()
 	}
-	message, err := w.store.Read(next)
+	if w.reader.Number() != next {
+		w.reader = w.store.NewArchiveReader(next)
+	}
+	message, err := w.reader.Next()
 	if errors.Is(err, feed.ErrNotYet) {
 		return false, nil
 	}
