@@ -15,7 +15,6 @@ import (
 	"slices"
 	"strings"
 
-	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 
 	"golang.org/x/sys/unix"
@@ -155,7 +154,7 @@ func (c *claim) remove(dir string, keepLogs bool) (kept []string) {
 	}
 	for id := 1; id <= c.Replicas; id++ {
 		name := fileName(id, journalKind)
-		if err := journal.Remove(filepath.Join(dir, name), "epoch", "epoch.new"); err != nil {
+		if err := removeJournal(filepath.Join(dir, name)); err != nil {
 			kept = append(kept, name)
 		}
 	}

@@ -7,8 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"syscall"
 	"time"
 
+	"exchange/cmd/exchange/server"
+	"exchange/cmd/exchange/server/archive"
 	"exchange/consensus/journal"
 )
 
@@ -113,9 +116,19 @@ func cleanServed(dir string, patience time.Duration) (Cleaned, error) {
 	}
 	c := Cleaned{Dir: dir, Kept: made.remove(dir, false), Served: true}
 	for _, j := range journals {
-		if err := journal.Remove(j, "epoch", "epoch.new"); err != nil {
+		if err := removeJournal(j); err != nil {
 			return c, err
 		}
 	}
 	return c, nil
+}
+
+// removeJournal removes what a replica keeps in its journal's directory, unless that is in use.
+func removeJournal(dir string) error {
+	if err := journal.Remove(dir, "epoch", "epoch.new"); err != nil {
+		return err
+	}
+	err := archive.Remove(filepath.Join(dir, server.ArchiveDir))
+	_ = syscall.Rmdir(dir) // it fails if there is something else
+	return err
 }

@@ -114,7 +114,7 @@ type Feed struct {
 	Interface              string   `toml:"interface" comment:"Network interface for multicast; empty: the system's choice."`
 	MulticastTTL           int      `toml:"multicast_ttl"`
 	Heartbeat              Duration `toml:"heartbeat"`
-	MaxKeptBytes           int64    `toml:"max_kept_bytes" comment:"Memory for the day's feed, from which subscribers can request any message again."`
+	MaxKeptBytes           int64    `toml:"max_kept_bytes" comment:"Memory for the day's feed, from which subscribers can request any message again. Older ones are read from disk: see journal.archive_bytes."`
 	MaxConnection          int      `toml:"max_connections" comment:"Clients of the feed over SoupBinTCP at a time."`
 	MaxSnapshots           int      `toml:"max_snapshots" comment:"How many snapshots of the books may be sent at the same time."`
 	MaxPerAddress          int      `toml:"max_connections_per_address" comment:"How many of them one address may have; 0: any number."`
@@ -137,7 +137,7 @@ type Limits struct {
 	BatchCommands     int `toml:"batch_commands" comment:"Commands in one log entry."`
 	Orders            int `toml:"orders" comment:"Orders open at one time, all instruments together."`
 	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX in one day, for duplicate detection and questions about orders that are over. A session may use as many as are left for all."`
-	ReportsPerSession int `toml:"reports_per_session" comment:"Messages kept per session for resend requests; older ones are gap-filled."`
+	ReportsPerSession int `toml:"reports_per_session" comment:"Messages kept in memory per session for resend requests. Older ones are read from disk: see journal.archive_bytes."`
 }
 
 // A day's room by default. Memory is taken only for as many as there are; `exchange config check`

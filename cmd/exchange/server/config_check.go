@@ -146,6 +146,7 @@ func (k *checker) numbers() {
 		{"journal.snapshot_entries", k.Journal.SnapshotEntries, 0, 1 << 40},
 		{"journal.snapshots", k.Journal.Snapshots, 1, 100},
 		{"journal.snapshot_bytes", k.Journal.SnapshotBytes, 1 << 20, 1 << 50},
+		{"journal.archive_bytes", k.Journal.ArchiveBytes, 0, 1 << 50},
 		{"journal.away_bytes", k.Journal.AwayBytes, 1, 1 << 50},
 		{"replication.port", k.Replication.Port, 0, 255}, {"replication.gid_index", k.Replication.GIDIndex, 0, 255},
 	} {

@@ -45,6 +45,9 @@ func listenFeed(r *Replica, name string, store *feed.Store) (f *feedPorts, err e
 	if err != nil {
 		return nil, fmt.Errorf("feed_session: %w", err)
 	}
+	if r.archive != nil {
+		store.UseArchive(archivedFeed{store, r.archive})
+	}
 	ports := &feedPorts{session: name, store: store, twins: newFeedTwins(cfg, name, store, r.log),
 		contact: newContact(r, store)}
 	ports.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Decided: r.decidedFeed(name),

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -30,6 +31,7 @@ import (
 //	GET /healthz, /readyz     for load balancers: does the process work, can it serve (health.go)
 //	GET /metrics              figures for Prometheus (metrics.go)
 //	GET /v1/state[/stores|/entries]  the state for a replica of this cluster, in three parts (consensus/replica)
+//	GET /v1/state/archive     older reports and feed messages, for such a replica (archived.go)
 //	POST /v1/switchover[?to=ID]  this replica, which leads, hands over (switchover.go)
 //	POST /v1/new-day[?session=ID&reset=true]  asks the leader (next_day.go)
 //	POST /v1/end-day, /v1/halt?symbol=S, /v1/resume?symbol=S  asks the leader (day.go)
@@ -192,7 +194,7 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 		h.status(c)
 	case "/v1/hash":
 		h.hash(c)
-	case "/v1/state", "/v1/state/stores", "/v1/state/entries", "/v1/state/members":
+	case "/v1/state", "/v1/state/stores", "/v1/state/entries", "/v1/state/members", archivePath:
 		h.state(c)
 	case "/v1/switchover":
 		h.switchover(c)
@@ -269,7 +271,7 @@ func (h *httpServer) state(c *fasthttp.RequestCtx) {
 			fasthttp.StatusServiceUnavailable)
 		return
 	}
-	a, err := h.r.loop.Answer(string(c.RequestURI()))
+	a, err := h.stateAnswer(c)
 	if err != nil {
 		leave(places)
 	}
@@ -289,6 +291,13 @@ func (h *httpServer) state(c *fasthttp.RequestCtx) {
 	default:
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
 	}
+}
+
+func (h *httpServer) stateAnswer(c *fasthttp.RequestCtx) (io.WriterTo, error) {
+	if string(c.Path()) == archivePath {
+		return h.r.archivedBlocks(c.QueryArgs())
+	}
+	return h.r.loop.Answer(string(c.RequestURI()))
 }
 
 func answer(c *fasthttp.RequestCtx, v any) {

@@ -77,6 +77,10 @@ func (r *Replica) figures() []metric {
 	if r.cfg.JournalDir() != "" {
 		all = append(all, journalDirMetrics(r.cfg.JournalDir())...)
 	}
+	if r.archive != nil {
+		all = append(all, gauge("exchange_archive_bytes", "Disk space of older reports and feed messages.",
+			r.archive.Bytes()))
+	}
 	s := r.status.Load()
 	if s == nil {
 		return all

@@ -17,7 +17,7 @@ type Needs struct {
 	// the program, the log, and memory that waits to be used again
 	Others int64 `json:"others_bytes"`
 	Memory int64 `json:"memory_bytes"` // all of these
-	Disk   int64 `json:"disk_bytes"`   // snapshots and entries of the journal
+	Disk   int64 `json:"disk_bytes"`   // snapshots, entries and the archive
 }
 
 // othersBytes is what a replica takes besides its state: mostly collectorBytes.
@@ -41,7 +41,8 @@ func (c *Config) Needs(orders, ids int) Needs {
 	if c.JournalDir() != "" {
 		// One snapshot more than are kept, while it is written; as many entries as one may be
 		// behind, and those for a replica that is away.
-		n.Disk = int64(c.Journal.Snapshots+1)*(n.Copy+n.Feed+n.Reports) + int64(c.Journal.AwayBytes) + int64(c.Journal.SnapshotBytes)
+		n.Disk = int64(c.Journal.Snapshots+1)*(n.Copy+n.Feed+n.Reports) +
+			int64(c.Journal.AwayBytes+c.Journal.SnapshotBytes+c.Journal.ArchiveBytes)
 	}
 	return n
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/cmd/exchange/server/archive"
 	"exchange/cmd/exchange/server/orderentry"
 	"exchange/cmd/exchange/server/reports"
 	"exchange/consensus"
@@ -56,6 +57,8 @@ type Replica struct {
 	feed   *feedDays
 	http   *httpServer
 	twins  *stateCheck
+	// archive has older reports and feed messages; nil: there is none.
+	archive *archive.Archive
 
 	doors doors
 
@@ -116,6 +119,7 @@ func Open(cfg *Config, log zerolog.Logger) (*Replica, error) {
 	on.Replayed, on.SnapshotFailed, on.Damaged, on.Volatile = r.replayed, r.snapshotFailed, r.damaged, r.volatile
 	on.Over = func() bool { return r.market.Phase() == 'C' } // the next start begins the next day
 	r.assemble()
+	r.openArchive()
 	r.outbox.held.released = 0 // the loop says what is
 	opened, err := replica.Open(on, r)
 	if err != nil {
@@ -194,6 +198,9 @@ func (r *Replica) joined() {
 		Str("provider", r.cfg.Provider).Str("fencing", r.loop.Fencing()).Int("large_pages_bytes",
 		r.gathered).Msg("replica started")
 	r.continueHistory(r.loop.History())
+	if r.archive != nil {
+		r.archive.Start()
+	}
 	if !learner {
 		if err := r.feed.start(); err != nil {
 			r.fail(err)
@@ -249,6 +256,9 @@ func (r *Replica) close() {
 		}
 		if r.http != nil {
 			r.http.close()
+		}
+		if r.archive != nil {
+			r.archive.Close()
 		}
 		r.keepAwake.awake.Close() // the loop has ended
 	})

@@ -369,7 +369,7 @@ func (c *fixConn) resendIfAsked() {
 		if len(c.acceptor.Bytes()) > bytesAtOnce {
 			return
 		}
-		n, first := c.g.e.on.Reports.Read(c.session, c.resendFrom, c.reports[:])
+		n, first := c.g.e.on.Reports.ReadAvailable(c.session, c.resendFrom, c.reports[:])
 		if n == 0 || first > c.resendTo {
 			break
 		}

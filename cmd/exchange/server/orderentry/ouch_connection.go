@@ -222,8 +222,9 @@ func (c *ouchConn) writeDirectly() bool {
 	}
 	n := 0
 	if next := c.acceptor.Next(); next != 0 && len(c.control) == 0 {
-		if n, _ = c.g.e.on.Reports.Read(c.acceptor.Session(), next, c.reports[:]); n == len(c.reports) {
-			n = 0
+		if read, first := c.g.e.on.Reports.Read(c.acceptor.Session(), next, c.reports[:]); read < len(c.reports) &&
+			first == next {
+			n = read
 		}
 	}
 	now := c.g.e.on.Wall()
@@ -269,11 +270,11 @@ func (c *ouchConn) follow() (more bool) {
 		if next == 0 {
 			return false
 		}
-		n, _ := c.g.e.on.Reports.Read(c.acceptor.Session(), next, c.reports[:])
+		n, _ := c.g.e.on.Reports.ReadAvailable(c.acceptor.Session(), next, c.reports[:])
 		for i := range n {
 			c.acceptor.Deliver(now, &c.reports[i]) // one that is no longer kept ends the connection
 		}
-		if n < len(c.reports) {
+		if n == 0 {
 			return false
 		}
 	}

@@ -113,7 +113,7 @@ func (d ouchDirectory) Claim(session uint16) { d.c.g.claim(session, d.c) }
 
 // Stream tells what is kept of a session's messages.
 func (d ouchDirectory) Stream(session uint16) (first, next uint64) {
-	return d.c.g.e.on.Reports.Kept(session)
+	return d.c.g.e.on.Reports.Available(session)
 }
 
 func (d ouchDirectory) Instrument(symbol ouch.Symbol) (ouch.Instrument, bool) {

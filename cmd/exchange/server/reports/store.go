@@ -1,12 +1,13 @@
 // Package reports keeps the messages to sessions: the events of the state machine that have an
 // outbound number. Live sending and resending read the same store, and a replica that comes back
-// takes it over from another one (transfer.go).
+// takes it over from another one (transfer.go). Older reports are on disk (archived.go).
 package reports
 
 import (
 	"sync/atomic"
 
 	"exchange/book"
+	"exchange/cmd/exchange/server/archive"
 )
 
 // Store keeps, on every replica, the events that are messages to sessions, by session and outbound
@@ -16,6 +17,7 @@ import (
 type Store struct {
 	sessions atomic.Pointer[[]*sessionReports] // index: session number
 	keep     int                               // chunks per session
+	archive  *archive.Archive                  // nil: there is none
 }
 
 // MaxSessions bounds session numbers; the state machine refuses more.
@@ -31,6 +33,7 @@ type sessionReports struct {
 	last atomic.Uint64
 	// readers is how many are in read now.
 	readers atomic.Int32
+	saved   atomic.Pointer[savedUntil]
 
 	// The writer's: chunks that are out of the directory and may be filled again once nobody reads;
 	// and up to which number chunks were given to others, and may not be.
@@ -109,7 +112,7 @@ func (s *Store) Append(e *book.Event) {
 	}
 	at := e.OutSeq - d.first
 	if at/chunkLen == uint64(len(d.chunks)) {
-		n := d.extended(s.keep, r.chunk())
+		n := d.extended(s.chunksToKeep(r, d), r.chunk())
 		r.state.Store(n)
 		if n.first > d.first {
 			r.dropped(d.chunks[0], d.first)

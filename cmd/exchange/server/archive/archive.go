@@ -1,0 +1,145 @@
+package archive
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Options say where an archive is, and what it keeps.
+type Options struct {
+	// Dir is made when the first block is saved. Its parent has to exist.
+	Dir string
+	// Sources lists the streams that are to be saved now.
+	Sources func() []Source
+	// MaxBytes is how much all streams may take at present. Beyond it the largest one is removed.
+	MaxBytes func() int64
+	Peers    []Peer
+	// Warn gets errors of the disk, and a notice of what was removed: one in warnEvery at most.
+	Warn func(error)
+}
+
+const (
+	saveEvery  = 20 * time.Millisecond
+	fetchEvery = 50 * time.Millisecond
+	syncEvery  = time.Second
+	warnEvery  = 10 * time.Second
+)
+
+// Archive is the archive of one replica. Any goroutine may call it.
+type Archive struct {
+	o        Options
+	buffer   []byte // of save
+	bytes    atomic.Int64
+	warnedAt atomic.Int64 // ns since the Unix epoch
+	closed   atomic.Bool
+	done     chan struct{}
+	running  sync.WaitGroup
+
+	mu      sync.Mutex
+	streams map[string]*stream
+}
+
+// New makes an archive that can be read. Nothing is saved before Start.
+func New(o Options) *Archive {
+	return &Archive{o: o, done: make(chan struct{}), streams: map[string]*stream{}}
+}
+
+// Start begins the work in the background. Saving waits neither for a sync nor for a peer: memory
+// would drop what is not saved yet.
+func (a *Archive) Start() {
+	a.repeat(saveEvery, a.save)
+	a.repeat(fetchEvery, a.fetchOlder)
+	a.repeat(syncEvery, func() { a.sync(); a.makeRoom() })
+}
+
+// Close ends that work.
+func (a *Archive) Close() {
+	if !a.closed.Swap(true) {
+		close(a.done)
+	}
+	a.running.Wait()
+}
+
+// Bytes is how much the archive took on disk a moment ago.
+func (a *Archive) Bytes() int64 { return a.bytes.Load() }
+
+func (a *Archive) repeat(every time.Duration, work func()) {
+	a.running.Go(func() {
+		for tick := time.Tick(every); ; work() {
+			select {
+			case <-tick:
+			case <-a.done:
+				return
+			}
+		}
+	})
+}
+
+func (a *Archive) save() {
+	for _, source := range a.o.Sources() {
+		var err error
+		a.buffer, err = a.stream(source.Name()).save(source, a.buffer)
+		a.warn(err)
+	}
+}
+
+func (a *Archive) sync() {
+	for _, s := range a.all() {
+		if !a.closed.Load() && s.unsynced.Swap(false) {
+			a.warn(s.files.sync())
+		}
+	}
+}
+
+// makeRoom removes the largest stream if all take too much: a session that floods the archive
+// loses its own reports, not those of others.
+func (a *Archive) makeRoom() {
+	all, total, largest := sizes(a.o.Dir), int64(0), ""
+	for name, size := range all {
+		if total += size; size > all[largest] {
+			largest = name
+		}
+	}
+	if a.bytes.Store(total); total == 0 {
+		return
+	}
+	if most := a.o.MaxBytes(); total > most {
+		err := a.stream(largest).drop()
+		if err == nil {
+			err = fmt.Errorf("%s was removed: the archive has %d bytes, and room for %d", largest, total, most)
+		}
+		a.warn(err)
+	}
+}
+
+func (a *Archive) warn(err error) {
+	if err == nil {
+		return
+	}
+	if now := time.Now().UnixNano(); time.Duration(now-a.warnedAt.Load()).Abs() >= warnEvery {
+		a.warnedAt.Store(now)
+		a.o.Warn(err)
+	}
+}
+
+func (a *Archive) files(name string) files { return files(filepath.Join(a.o.Dir, name)) }
+
+func (a *Archive) stream(name string) *stream {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.streams[name] == nil {
+		a.streams[name] = &stream{name: name, files: a.files(name)}
+	}
+	return a.streams[name]
+}
+
+func (a *Archive) all() []*stream {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Collect(maps.Values(a.streams))
+}

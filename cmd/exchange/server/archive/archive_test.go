@@ -1,0 +1,193 @@
+package archive
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// memory keeps the newest messages of a stream. From number forks on they are of another history.
+type memory struct {
+	name        string
+	next, forks uint64
+}
+
+const inMemory = 1000
+
+func newMemory(name string) *memory { return &memory{name: name, next: 1, forks: math.MaxUint64} }
+
+func (m *memory) Name() string               { return m.name }
+func (m *memory) Saved(uint64)               {}
+func (m *memory) Kept() (first, next uint64) { return max(m.next, inMemory+1) - inMemory, m.next }
+
+func (m *memory) Mark(number uint64) (uint64, bool) {
+	first, next := m.Kept()
+	mark := number
+	if number >= m.forks {
+		mark += m.forks << 32
+	}
+	return mark, first <= number && number < next
+}
+
+func (m *memory) AppendBlock(dst []byte, first uint64) ([]byte, bool) {
+	begins, hasFirst := m.Mark(first)
+	ends, hasLast := m.Mark(first + BlockMessages - 1)
+	return fmt.Appendf(dst, "messages %d to %d\n", begins, ends), hasFirst && hasLast
+}
+
+// replica is an archive that the test drives.
+type replica struct {
+	*Archive
+	t        *testing.T
+	sources  []Source
+	warnings []string
+	room     int64
+}
+
+func start(t *testing.T, dir string, sources ...Source) *replica {
+	r := &replica{t: t, sources: sources, room: 1 << 30}
+	r.Archive = New(Options{
+		Dir: dir, Sources: func() []Source { return r.sources }, MaxBytes: func() int64 { return r.room },
+		Warn: func(err error) { r.warnings = append(r.warnings, err.Error()) },
+	})
+	return r
+}
+
+// grow adds messages, so slowly that all are saved.
+func grow(m *memory, to uint64, replicas ...*replica) {
+	for m.next < to {
+		m.next = min(to, m.next+inMemory/3)
+		for _, r := range replicas {
+			r.save()
+		}
+	}
+}
+
+// has checks that every message from a number on can be read, and no earlier one.
+func (r *replica) has(m *memory, from uint64) {
+	r.t.Helper()
+	if got := r.First(m); got != from {
+		r.t.Fatalf("the first message is %d, want %d", got, from)
+	}
+	first, _ := m.Kept()
+	for number := uint64(1); number < first; number += 100 {
+		got, begins := r.Read(m, number)
+		want, _ := m.AppendBlock(nil, begins)
+		if number < from && got != nil || number >= from && (!bytes.Equal(got, want) || number-begins >= BlockMessages) {
+			r.t.Fatalf("message %d: %q from %d", number, got, begins)
+		}
+	}
+}
+
+func TestMessagesOutlastMemoryAndARestart(t *testing.T) {
+	dir, m := filepath.Join(t.TempDir(), "archive"), newMemory("feed")
+	r := start(t, dir, m)
+	grow(m, 100_000, r)
+	r.sync()
+	r.has(m, 1)
+	size := sizes(dir)["feed"]
+	m.next -= 5000 // the state is older than the archive
+	again := start(t, dir, m)
+	again.has(m, 1)
+	grow(m, 100_000, again)
+	again.has(m, 1)
+	if now := sizes(dir)["feed"]; now != size || len(r.warnings)+len(again.warnings) > 0 {
+		t.Errorf("%d bytes became %d; warnings: %q %q", size, now, r.warnings, again.warnings)
+	}
+}
+
+func TestBlocksOfAnotherHistoryAreNotRead(t *testing.T) {
+	dir, old := t.TempDir(), newMemory("feed")
+	grow(old, 20_000, start(t, dir, old))
+	other := &memory{name: "feed", next: 15_000, forks: 7000}
+	start(t, dir, other).has(other, 14_000)
+
+	restored := &memory{name: "feed", next: 7000, forks: 7000}
+	r := start(t, dir, restored)
+	grow(restored, 20_000, r)
+	r.has(restored, 1)
+
+	size, reset := sizes(dir)["feed"], &memory{name: "feed", next: 1, forks: 1}
+	r.sources = []Source{reset}
+	grow(reset, 3000, r)
+	if r.has(reset, 1); sizes(dir)["feed"] >= size {
+		t.Error("the blocks from before a reset still take space")
+	}
+}
+
+func TestPeersGiveWhatWasMissed(t *testing.T) {
+	m, foreign := newMemory("feed"), &memory{name: "feed", next: 1, forks: 1}
+	stays, away, other := start(t, t.TempDir(), m), start(t, t.TempDir(), m), start(t, t.TempDir(), foreign)
+	grow(foreign, 100_000, other)
+	grow(m, 10_000, stays, away)
+	grow(m, 100_000, stays)
+	away.has(m, 99_000)
+	away.o.Peers = []Peer{other.Answer}
+	away.fetchOlder()
+	away.has(m, 99_000)
+	away.o.Peers, away.stream("feed").askAt = []Peer{other.Answer, stays.Answer}, time.Time{}
+	away.fetchOlder()
+	away.fetchOlder()
+	away.has(m, 1)
+	if _, err := stays.Answer("../feed", 1, 1); err == nil {
+		t.Error("a path was taken for a stream's name")
+	}
+}
+
+func TestAChangedBitIsRepairedAndNeverRead(t *testing.T) {
+	for seed := range uint64(100) {
+		random, m := rand.New(rand.NewPCG(seed, 0)), newMemory("feed")
+		good, dir := start(t, t.TempDir(), m), t.TempDir()
+		grow(m, 5000, good, start(t, dir, m))
+		name := filepath.Join(dir, "feed"+[]string{blocksSuffix, indexSuffix}[seed%2])
+		b, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		b[random.IntN(len(b))] ^= 1 << random.IntN(8)
+		if err := os.WriteFile(name, b, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		r := start(t, dir, m)
+		r.o.Peers = []Peer{good.Answer}
+		r.save()
+		r.fetchOlder()
+		r.has(m, 1)
+	}
+}
+
+func TestTheLargestStreamMakesRoom(t *testing.T) {
+	small, large := newMemory("session-1"), newMemory("session-2")
+	r, peer := start(t, t.TempDir(), small, large), start(t, t.TempDir(), large)
+	r.o.Peers = []Peer{peer.Answer}
+	grow(small, 3000, r)
+	grow(large, 100*BlockMessages+1, r, peer)
+	r.makeRoom()
+	r.room = r.Bytes() - 1
+	r.makeRoom()
+	grow(large, 30_000, r)
+	r.fetchOlder()
+	r.has(small, 1)
+	r.has(large, 100*BlockMessages+1)
+	if len(r.warnings) != 1 || !strings.Contains(r.warnings[0], "session-2 was removed") {
+		t.Errorf("warnings: %q", r.warnings)
+	}
+}
+
+func TestRemoveLeavesOtherFiles(t *testing.T) {
+	dir, m := t.TempDir(), newMemory("feed")
+	grow(m, 2000, start(t, dir, m))
+	if err := os.WriteFile(filepath.Join(dir, "notes"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	err := Remove(dir)
+	if left, _ := os.ReadDir(dir); err != nil || len(left) != 1 || left[0].Name() != "notes" {
+		t.Errorf("%v; left: %v", err, left)
+	}
+}

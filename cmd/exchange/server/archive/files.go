@@ -1,0 +1,174 @@
+package archive
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+)
+
+// Format 1. A stream has two files, whose suffixes name the format. NAME.blocks1 has the bytes of
+// its blocks in any order. NAME.index1 has an entry for block k at k x entryBytes, little endian,
+// or zeros:
+//
+//	0 u64 offset in NAME.blocks1  8 u32 length  12 u32 CRC32C of k, the marks and the bytes
+//	16 u64 mark before the block  24 u64 mark of its last message  32 u32 CRC32C of the entry
+const (
+	blocksSuffix = ".blocks1"
+	indexSuffix  = ".index1"
+	entryBytes   = 36
+	// maxBlockBytes is far above any block: a longer one is damage.
+	maxBlockBytes = 1 << 20
+)
+
+var (
+	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+	errDamaged = errors.New("it is missing or damaged")
+)
+
+// entry describes one block.
+type entry struct {
+	offset        uint64
+	length, sum   uint32
+	before, after uint64
+}
+
+func (e *entry) appendTo(b []byte) []byte {
+	le := binary.LittleEndian
+	b = le.AppendUint32(le.AppendUint32(le.AppendUint64(b, e.offset), e.length), e.sum)
+	b = le.AppendUint64(le.AppendUint64(b, e.before), e.after)
+	return le.AppendUint32(b, crc32.Checksum(b[len(b)-32:], castagnoli))
+}
+
+// decodeEntry gives an entry of length 0 in place of a damaged one.
+func decodeEntry(b []byte) entry {
+	le := binary.LittleEndian
+	if le.Uint32(b[32:]) != crc32.Checksum(b[:32], castagnoli) {
+		return entry{}
+	}
+	return entry{le.Uint64(b), le.Uint32(b[8:]), le.Uint32(b[12:]), le.Uint64(b[16:]), le.Uint64(b[24:])}
+}
+
+func (e *entry) checksum(block uint64, data []byte) uint32 {
+	le := binary.LittleEndian
+	head := le.AppendUint64(le.AppendUint64(le.AppendUint64(make([]byte, 0, 24), block), e.before), e.after)
+	return crc32.Update(crc32.Checksum(head, castagnoli), castagnoli, data)
+}
+
+// files is the path of a stream's files, without a suffix. They are open only during a call: there
+// may be thousands of streams.
+type files string
+
+func (f files) use(suffix string, flags int, do func(*os.File) error) error {
+	file, err := os.OpenFile(string(f)+suffix, flags|syscall.O_NOFOLLOW, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(do(file), file.Close())
+}
+
+// readAt leaves zeros where the file has nothing.
+func (f files) readAt(suffix string, b []byte, offset uint64) error {
+	err := f.use(suffix, os.O_RDONLY, func(file *os.File) error {
+		_, err := file.ReadAt(b, int64(offset))
+		return err
+	})
+	if errors.Is(err, io.EOF) || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// entries reads the entries of the blocks from one to before another.
+func (f files) entries(from, to uint64) ([]entry, error) {
+	b, all := make([]byte, (to-from)*entryBytes), make([]entry, to-from)
+	err := f.readAt(indexSuffix, b, from*entryBytes)
+	for i := range all {
+		all[i] = decodeEntry(b[i*entryBytes:])
+	}
+	return all, err
+}
+
+// read gives a block's bytes, if they are as they were written.
+func (f files) read(block uint64, e entry) ([]byte, error) {
+	data := make([]byte, min(e.length, maxBlockBytes))
+	err := f.readAt(blocksSuffix, data, e.offset)
+	if err == nil && (len(data) == 0 || e.checksum(block, data) != e.sum) {
+		err = errDamaged
+	}
+	if err != nil {
+		return nil, fmt.Errorf("block %d of %s%s: %w", block, f, blocksSuffix, err)
+	}
+	return data, nil
+}
+
+// write stores successive blocks. The offsets of their entries are places in data.
+func (f files) write(first uint64, entries []entry, data []byte) error {
+	if err := os.Mkdir(filepath.Dir(string(f)), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	var end int64
+	if err := f.use(blocksSuffix, os.O_WRONLY|os.O_CREATE, func(file *os.File) (err error) {
+		if end, err = file.Seek(0, io.SeekEnd); err == nil {
+			_, err = file.Write(data)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	index := make([]byte, 0, len(entries)*entryBytes)
+	for _, e := range entries {
+		e.offset += uint64(end)
+		index = e.appendTo(index)
+	}
+	return f.use(indexSuffix, os.O_WRONLY|os.O_CREATE, func(file *os.File) error {
+		_, err := file.WriteAt(index, int64(first*entryBytes))
+		return err
+	})
+}
+
+func (f files) sync() error {
+	dir := files(filepath.Dir(string(f)))
+	return unlessMissing(f.use(blocksSuffix, os.O_WRONLY, (*os.File).Sync),
+		f.use(indexSuffix, os.O_WRONLY, (*os.File).Sync), dir.use("", os.O_RDONLY, (*os.File).Sync))
+}
+
+func (f files) remove() error {
+	return unlessMissing(os.Remove(string(f)+indexSuffix), os.Remove(string(f)+blocksSuffix))
+}
+
+func unlessMissing(all ...error) error {
+	for _, err := range all {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// sizes gives the bytes of each stream in a directory, by name.
+func sizes(dir string) map[string]int64 {
+	all := map[string]int64{}
+	found, _ := os.ReadDir(dir) // there is none before the first block
+	for _, file := range found {
+		name, suffix := file.Name(), filepath.Ext(file.Name())
+		if info, err := file.Info(); err == nil && (suffix == blocksSuffix || suffix == indexSuffix) {
+			all[name[:len(name)-len(suffix)]] += info.Size()
+		}
+	}
+	return all
+}
+
+// Remove removes an archive that is not in use, and its directory if nothing else is in it.
+func Remove(dir string) (err error) {
+	for name := range sizes(dir) {
+		err = errors.Join(err, files(filepath.Join(dir, name)).remove())
+	}
+	_ = syscall.Rmdir(dir)
+	return err
+}

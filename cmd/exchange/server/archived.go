@@ -1,0 +1,134 @@
+package server
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"path/filepath"
+	"time"
+
+	"exchange/cmd/exchange/server/archive"
+	"exchange/consensus/replica"
+	"exchange/marketdata/feed"
+
+	"github.com/valyala/fasthttp"
+)
+
+const (
+	// ArchiveDir is the directory of the archive, inside that of the journal.
+	ArchiveDir = "archive"
+	// archivePath is where replicas ask each other for blocks.
+	archivePath = "/v1/state/archive"
+	// archivePatience bounds the wait for another replica's blocks, archiveAnswer their bytes.
+	archivePatience = 2 * time.Second
+	archiveAnswer   = 64 << 20
+)
+
+// openArchive keeps reports and feed messages beyond memory, if this replica has a journal.
+func (r *Replica) openArchive() {
+	dir, messages := r.cfg.JournalDir(), r.outbox.reports
+	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
+		return
+	}
+	r.archive = archive.New(archive.Options{
+		Dir: filepath.Join(dir, ArchiveDir), Peers: archivePeers(r.cfg),
+		Sources: func() []archive.Source {
+			all := messages.Sources()
+			if store := r.feed.now().store; store.Fill() >= 0.25 { // a shorter feed needs no disk
+				all = append(all, archivedFeed{store, r.archive})
+			}
+			return all
+		},
+		MaxBytes: func() int64 {
+			most := int64(r.cfg.Journal.ArchiveBytes)
+			if free, _, err := DiskSpace(dir); err == nil {
+				most = min(most, int64(free)) // the journal must not find the disk full
+			}
+			return most
+		},
+		Warn: func(err error) {
+			r.log.Warn().Int("replica", r.cfg.ID).Err(err).
+				Msg("older reports or feed messages may be missing here: check the journal's disk and journal.archive_bytes")
+		},
+	})
+	messages.UseArchive(r.archive)
+}
+
+// archivePeers asks the other members' archives.
+func archivePeers(cfg *Config) (all []archive.Peer) {
+	client := &fasthttp.Client{NoDefaultUserAgentHeader: true, MaxResponseBodySize: archiveAnswer,
+		ReadTimeout: archivePatience}
+	client.TLSConfig, _ = cfg.InnerTLS() // an error keeps the replica from starting
+	for _, m := range cfg.Members {
+		if m.ID == cfg.ID {
+			continue
+		}
+		address := URL(cfg.Inner(m))
+		all = append(all, func(stream string, before, count uint64) ([]byte, error) {
+			url := fmt.Sprintf("%s%s?stream=%s&before=%d&count=%d", address, archivePath, stream, before, count)
+			status, body, err := client.GetTimeout(nil, url, archivePatience)
+			if err == nil && status != fasthttp.StatusOK {
+				return nil, fmt.Errorf("replica %d: %s", m.ID, body)
+			}
+			return body, err
+		})
+	}
+	return all
+}
+
+// archivedBlocks answers what archivePeers asks.
+func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
+	if r.archive == nil {
+		return nil, fmt.Errorf("%w: this replica has no archive", replica.ErrGone)
+	}
+	before, count := uint64(q.GetUintOrZero("before")), uint64(q.GetUintOrZero("count"))
+	blocks, err := r.archive.Answer(string(q.Peek("stream")), before, count)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", replica.ErrGone, err)
+	}
+	return bytes.NewReader(blocks), nil
+}
+
+// archivedFeed is a session of the feed as the archive's source, and the archive as its store sees
+// it. A block has each message behind its length, a big-endian u16.
+type archivedFeed struct {
+	store   *feed.Store
+	archive *archive.Archive
+}
+
+func (archivedFeed) Name() string                 { return "feed" }
+func (archivedFeed) Saved(uint64)                 {} // its memory lasts for many seconds
+func (f archivedFeed) Kept() (first, next uint64) { return f.store.First(), f.store.Next() }
+
+func (f archivedFeed) Mark(number uint64) (uint64, bool) {
+	hash, err := f.store.HashAt(number)
+	return hash, err == nil
+}
+
+func (f archivedFeed) AppendBlock(dst []byte, first uint64) ([]byte, bool) {
+	reader := f.store.NewReader(first)
+	for range archive.BlockMessages {
+		message, err := reader.Next()
+		if err != nil {
+			return dst, false
+		}
+		dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(message))), message...)
+	}
+	return dst, true
+}
+
+func (f archivedFeed) First() uint64 { return f.archive.First(f) }
+
+func (f archivedFeed) Read(number uint64) (messages [][]byte, first uint64) {
+	block, first := f.archive.Read(f, number)
+	messages = make([][]byte, 0, archive.BlockMessages)
+	for len(block) >= 2 {
+		end := 2 + int(binary.BigEndian.Uint16(block))
+		if end > len(block) {
+			break
+		}
+		messages, block = append(messages, block[2:end:end]), block[end:]
+	}
+	return messages, first
+}

@@ -1,0 +1,127 @@
+package reports
+
+import (
+	"math/bits"
+	"strconv"
+
+	"exchange/book"
+	"exchange/cmd/exchange/server/archive"
+)
+
+// unsavedChunks bounds the chunks of all sessions together that stay in memory beyond their share,
+// because the archive has not saved them yet: a million reports, some 300 MB.
+const unsavedChunks = 4096
+
+// UseArchive makes older reports readable from an archive that saves Sources. It is called before
+// anything is appended.
+func (s *Store) UseArchive(a *archive.Archive) { s.archive = a }
+
+// Sources lists the sessions that have filled a quarter of their memory. Others need no disk.
+func (s *Store) Sources() (all []archive.Source) {
+	for number, r := range *s.sessions.Load() {
+		if d, last := r.now(); last >= uint64(s.keep*chunkLen/4) {
+			all = append(all, source{uint16(number), r, d.generation})
+		}
+	}
+	return all
+}
+
+// Available is Kept with what the archive has. It may wait for the disk.
+func (s *Store) Available(session uint16) (first, next uint64) {
+	if first, next = s.Kept(session); first > 1 && s.archive != nil {
+		first = s.archive.First(s.source(session))
+	}
+	return first, next
+}
+
+// ReadAvailable is Read with what the archive has. It may wait for the disk, and may read fewer
+// reports than there are.
+func (s *Store) ReadAvailable(session uint16, from uint64, dst []book.Event) (n int, first uint64) {
+	for {
+		if n, first = s.Read(session, from, dst); first <= from || s.archive == nil {
+			return n, first
+		}
+		of := s.source(session)
+		if from = max(from, s.archive.First(of)); from >= first {
+			return n, first
+		}
+		block, begins := s.archive.Read(of, from)
+		if n, err := decodeBlock(block, int(from-begins), dst); n > 0 && err == nil {
+			return n, from
+		}
+		// No replica has this block: what follows it may be there.
+		from = min(first, from+archive.BlockMessages-(from-1)%archive.BlockMessages)
+	}
+}
+
+// chunksToKeep is how many chunks a session may have when it gets one more. The writer's.
+func (s *Store) chunksToKeep(r *sessionReports, d *directory) int {
+	if s.archive == nil || len(d.chunks) < s.keep {
+		return s.keep
+	}
+	needed := len(d.chunks) + 1
+	if saved := r.saved.Load(); saved != nil && saved.generation == d.generation && saved.number > d.first {
+		needed -= int((saved.number - d.first) / chunkLen)
+	}
+	if needed <= len(d.chunks) {
+		return max(needed, s.keep)
+	}
+	unsaved := 0
+	for _, other := range *s.sessions.Load() {
+		unsaved += max(len(other.state.Load().chunks)-s.keep, 0)
+	}
+	if unsaved >= unsavedChunks {
+		return len(d.chunks)
+	}
+	return needed
+}
+
+// savedUntil says that the archive needs no report before a number.
+type savedUntil struct{ generation, number uint64 }
+
+// source is one generation of a session's reports, for the archive.
+type source struct {
+	session    uint16
+	reports    *sessionReports
+	generation uint64
+}
+
+func (s *Store) source(session uint16) source {
+	r := s.session(session)
+	return source{session, r, r.state.Load().generation}
+}
+
+func (s source) Name() string { return "session-" + strconv.Itoa(int(s.session)) }
+
+func (s source) Kept() (first, next uint64) {
+	d, last := s.reports.now()
+	return d.first, max(last+1, d.first)
+}
+
+func (s source) Saved(number uint64) { s.reports.saved.Store(&savedUntil{s.generation, number}) }
+
+// Mark is made of the number and the time of the command that the report follows from.
+func (s source) Mark(number uint64) (mark uint64, ok bool) {
+	ok = s.each(number, number, func(e *book.Event) { mark = bits.Reverse64(e.Index) ^ uint64(e.Time) })
+	return mark, ok
+}
+
+func (s source) AppendBlock(dst []byte, first uint64) (_ []byte, ok bool) {
+	var w blockWriter
+	ok = s.each(first, first+archive.BlockMessages-1, func(e *book.Event) { dst = w.append(dst, e) })
+	return dst, ok
+}
+
+// each visits reports where they lie; false: not all of them are in memory.
+func (s source) each(from, to uint64, visit func(*book.Event)) bool {
+	s.reports.readers.Add(1)
+	defer s.reports.readers.Add(-1)
+	d, last := s.reports.now()
+	if d.generation != s.generation || from < d.first || to > last {
+		return false
+	}
+	for number := from; number <= to; number++ {
+		visit(d.at(number))
+	}
+	return true
+}

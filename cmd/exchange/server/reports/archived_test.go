@@ -1,0 +1,117 @@
+package reports
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"exchange/book"
+	"exchange/cmd/exchange/server/archive"
+)
+
+// numbered is report n of session 1. Successive ones differ in length and version.
+func numbered(n uint64) *book.Event {
+	e := &book.Event{Kind: book.Accepted, Session: 1, OutSeq: n, Index: 3 * n, Time: int64(1e18 + 977*n), Qty: 100}
+	copy(e.ClientID[:], fmt.Sprintf("%0*d", 1+n%20, n))
+	if n%7 == 0 {
+		e.StopPrice, e.OrigID = -int64(n), e.ClientID
+	}
+	return e
+}
+
+func archivedStore(t *testing.T, dir string) (*Store, *archive.Archive) {
+	s := New(2 * chunkLen)
+	a := archive.New(archive.Options{Dir: dir, Sources: s.Sources, MaxBytes: func() int64 { return 1 << 30 },
+		Warn: func(err error) { t.Error(err) }})
+	t.Cleanup(a.Close)
+	s.UseArchive(a)
+	return s, a
+}
+
+func readsAll(t *testing.T, s *Store, last uint64) {
+	t.Helper()
+	if first, next := s.Available(1); first != 1 || next != last+1 {
+		t.Fatalf("reports %d to before %d are available, want 1 to %d", first, next, last)
+	}
+	var got [50]book.Event
+	for next := uint64(1); next <= last; {
+		n, first := s.ReadAvailable(1, next, got[:])
+		if n == 0 || first != next {
+			t.Fatalf("asked for %d, got %d reports from %d", next, n, first)
+		}
+		for _, e := range got[:n] {
+			if e != *numbered(next) {
+				t.Fatalf("report %d: %+v", next, e)
+			}
+			next++
+		}
+	}
+}
+
+func TestABurstStaysInMemoryUntilItIsSaved(t *testing.T) {
+	s, a := archivedStore(t, t.TempDir())
+	last := uint64(0)
+	add := func(n int) {
+		for range n {
+			last++
+			s.Append(numbered(last))
+		}
+	}
+	add(20_000)
+	readsAll(t, s, last)
+	a.Start()
+	for began := time.Now(); s.session(1).saved.Load() == nil; time.Sleep(time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			t.Fatal("nothing is saved")
+		}
+	}
+	add(chunkLen)
+	if first, next := s.Kept(1); next-first > 3*chunkLen {
+		t.Errorf("reports %d to %d are still in memory", first, last)
+	}
+	readsAll(t, s, last)
+}
+
+// Files of each format stay readable: testdata/format1 has reports 1 to 512.
+func TestStoredArchive(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("testdata/format1")); err != nil {
+		t.Fatal(err)
+	}
+	s, _ := archivedStore(t, dir)
+	s.Restart(1, 500)
+	for n := uint64(500); n <= 600; n++ {
+		s.Append(numbered(n))
+	}
+	readsAll(t, s, 600)
+}
+
+func FuzzBlock(f *testing.F) {
+	var w blockWriter
+	var block []byte
+	for n := range uint64(8) {
+		block = w.append(block, numbered(n+1))
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 50 {
+		changed := slices.Clone(block[:1+random.IntN(len(block))])
+		changed[random.IntN(len(changed))] ^= 1 << random.IntN(8)
+		f.Add(changed)
+	}
+	f.Add(block)
+	f.Fuzz(func(t *testing.T, block []byte) {
+		var read, again [8]book.Event
+		n, _ := decodeBlock(block, 0, read[:])
+		var w blockWriter
+		var written []byte
+		for i := range n {
+			written = w.append(written, &read[i])
+		}
+		if m, err := decodeBlock(written, 0, again[:]); err != nil || !slices.Equal(again[:m], read[:n]) {
+			t.Errorf("%d reports were read as %d others: %v", n, m, err)
+		}
+	})
+}
