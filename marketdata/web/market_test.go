@@ -308,6 +308,26 @@ func TestWebSocketWaitsForWhatOthersSaw(t *testing.T) {
 	}
 }
 
+// The client's writer never runs here, as on a machine that has no time for it.
+func TestEventsBeginWithTheAnswerToASubscription(t *testing.T) {
+	v := openWebVenue(t)
+	r := v.replica(nil)
+	c := &client{feed: r.feed, streams: map[*ws.Product]ws.Set{}}
+	q, err := ws.ParseRequest([]byte(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["full"]}`))
+	if bad := r.feed.request(c, &q); err != nil || bad != nil {
+		t.Fatal(err, bad)
+	}
+	v.trade(2)
+	r.news()
+	if err := r.feed.current(); err != nil {
+		t.Fatal(err)
+	}
+	defer r.feed.mu.Unlock()
+	if queued := bytes.Join(c.queue, nil); !bytes.Contains(queued, []byte(`"type":"match"`)) {
+		t.Errorf("a trade behind the answer is missing: %q", queued)
+	}
+}
+
 // TestWebSocketSlowReader: a client that does not read is cut when its queue is full. What it then
 // finds has no hole: events in order, and behind them the reason and a close frame. Another client
 // is not held up.

@@ -84,6 +84,7 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 			}
 		}
 	}
+	var begun []byte
 	for i, e := range entries {
 		for channel := range ws.Channel(ws.Channels) {
 			if e.channels.Has(channel) {
@@ -91,15 +92,28 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 				c.subscriptions.Add(channel, e.product)
 			}
 		}
-		if waits[i] {
+		switch {
+		case waits[i]:
 			w.waiting = append(w.waiting, waiting{c, e, time.Now().Add(w.ahead)})
-		} else {
+		case c.beginsAtOnce(&e):
+			frames, _, _ := w.enter(&e) // only a resume can fail, or come in pieces
+			begun = append(begun, frames...)
+			w.join(c, &e)
+		default:
 			c.entering = append(c.entering, e)
 		}
 	}
-	c.send(w.market.AppendSubscriptions(nil, &c.subscriptions))
+	c.send(append(w.market.AppendSubscriptions(nil, &c.subscriptions), begun...))
 	c.expectMore()
 	return nil
+}
+
+// beginsAtOnce tells whether an entry has to begin with the answer to the subscription: it has
+// events, and neither a snapshot nor a replay says where they begin. A client that has the answer,
+// and then asks REST for the book, relies on getting every event behind that book.
+func (c *client) beginsAtOnce(e *entry) bool {
+	return !e.resume && e.channels&withEvents != 0 && !e.channels.Has(ws.Level2) && !e.channels.Has(ws.Level2Batch) &&
+		!slices.ContainsFunc(c.entering, func(earlier entry) bool { return earlier.product == e.product })
 }
 
 // wanted lists what a request begins, by product. A client that subscribes to level2 again wants a
