@@ -44,8 +44,13 @@ func (osDisk) List(dir string) (names []string, err error) {
 }
 
 // zeros is written to new files. Space that was only reserved would have to be marked as written at
-// each sync, which takes the file system's own log.
-var zeros = make([]byte, 1<<20)
+// each sync, which takes the file system's own log. It is short: the kernel caches a file in pieces
+// as large as the writes that made it, and each sync goes through a whole piece.
+var zeros = make([]byte, 32<<10)
+
+// zerosPerSync bounds the zeros that wait for the disk. The journal's writer would wait for all of
+// them when it begins to use the file, and shares the disk with each of these syncs.
+const zerosPerSync = 1 << 20
 
 func (osDisk) Create(name string, size int64) (File, error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -59,7 +64,11 @@ func (osDisk) Create(name string, size int64) (File, error) {
 		}
 	}
 	for at := int64(0); at < size; at += int64(len(zeros)) {
-		if _, err := f.WriteAt(zeros[:min(int64(len(zeros)), size-at)], at); err != nil {
+		_, err := f.WriteAt(zeros[:min(int64(len(zeros)), size-at)], at)
+		if err == nil && at > 0 && at%zerosPerSync == 0 {
+			err = osFile{f}.Sync()
+		}
+		if err != nil {
 			f.Close()
 			return nil, err
 		}
