@@ -167,7 +167,7 @@ func (c *Config) path(name string) string {
 func (c *Config) consensus(in incarnation) consensus.Config {
 	return consensus.Config{
 		Local: rdmaio.NodeID(c.ID), Members: c.ids(), Incarnation: in.number, Learner: in.learner, LogBytes: c.LogBytes, MaxPayload: c.MaxPayload,
-		HeartbeatInterval: int64(c.HeartbeatInterval), CommitPush: int64(c.CommitPush), MaxLogPin: int64(c.MaxLogPin),
+		HeartbeatInterval: int64(c.HeartbeatInterval), CommitPush: int64(c.commitPush()), MaxLogPin: int64(c.MaxLogPin),
 		DiskCopies: c.diskCopies(),
 	}
 }

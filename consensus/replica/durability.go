@@ -66,6 +66,15 @@ func (c *Config) syncEvery() time.Duration {
 	return 0
 }
 
+// commitPush is CommitPush, or no time where answers wait for the followers' disks: a journal gets
+// an entry only when its replica knows that it is decided.
+func (c *Config) commitPush() time.Duration {
+	if c.Durability == DurabilityDisk {
+		return time.Nanosecond // 0 would be the default
+	}
+	return c.CommitPush
+}
+
 // diskCopies is on how many disks an entry must be to count as stored by the cluster.
 func (c *Config) diskCopies() int {
 	switch c.Durability {

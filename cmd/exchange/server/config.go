@@ -126,7 +126,7 @@ type Feed struct {
 // Timing holds the replication timers.
 type Timing struct {
 	HeartbeatInterval Duration `toml:"heartbeat_interval" comment:"How often a replica reads the counter of each other one. A replica that hangs is detected after some 14 reads without a change."`
-	CommitPush        Duration `toml:"commit_push" comment:"How long followers may not know that the last entry is decided when no other entry follows."`
+	CommitPush        Duration `toml:"commit_push" comment:"How long followers may not know that the last entry is decided when no other entry follows. With durability disk they know it at once."`
 	MaxLogPin         Duration `toml:"max_log_pin" comment:"How long a slow follower may keep the log from being recycled before it is dropped."`
 }
 
