@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // Commands and events are written with a fixed layout, little endian: version, kind, how many
@@ -146,20 +147,31 @@ func (e *Event) AppendTo(dst []byte) []byte {
 	if !e.plain() {
 		version = conditionVersion
 	}
-	dst = append(dst, version, byte(e.Kind), byte(a), byte(b),
-		e.Feed, byte(e.Side), byte(e.Type), byte(e.TIF), e.Code, byte(e.Reason), resting, e.Flags)
-	dst = le.AppendUint16(dst, e.Instrument)
-	dst = le.AppendUint16(dst, e.Session)
-	dst = le.AppendUint16(dst, e.Seconds)
-	dst = le.AppendUint16(dst, e.RefTag)
-	dst = append(dst, e.RefMsgType[0], e.RefMsgType[1], byte(e.Conditions), 0)
-	dst = le.AppendUint32(dst, e.Epoch)
-	for _, v := range [...]uint64{
-		e.OutSeq, e.FeedSeq, e.Index, uint64(e.Time), e.NextIn, e.InSeq, e.OrderID, e.Ref, e.OldRef, e.Match, uint64(e.Price), uint64(e.Qty),
-		uint64(e.LastPrice), uint64(e.LastQty), uint64(e.Cum), uint64(e.Leaves), uint64(e.Notional >> 63), uint64(e.Notional),
-	} {
-		dst = le.AppendUint64(dst, v)
-	}
+	dst = slices.Grow(dst, eventFields)[:len(dst)+eventFields]
+	f := (*[eventFields]byte)(dst[len(dst)-eventFields:]) // an array needs no checks of bounds
+	f[0], f[1], f[2], f[3], f[4], f[5] = version, byte(e.Kind), byte(a), byte(b), e.Feed, byte(e.Side)
+	f[6], f[7], f[8], f[9], f[10], f[11] = byte(e.Type), byte(e.TIF), e.Code, byte(e.Reason), resting, e.Flags
+	le.PutUint64(f[12:], uint64(e.Instrument)|uint64(e.Session)<<16|uint64(e.Seconds)<<32|uint64(e.RefTag)<<48)
+	f[20], f[21], f[22], f[23] = e.RefMsgType[0], e.RefMsgType[1], byte(e.Conditions), 0
+	le.PutUint32(f[24:], e.Epoch)
+	le.PutUint64(f[28:], e.OutSeq)
+	le.PutUint64(f[36:], e.FeedSeq)
+	le.PutUint64(f[44:], e.Index)
+	le.PutUint64(f[52:], uint64(e.Time))
+	le.PutUint64(f[60:], e.NextIn)
+	le.PutUint64(f[68:], e.InSeq)
+	le.PutUint64(f[76:], e.OrderID)
+	le.PutUint64(f[84:], e.Ref)
+	le.PutUint64(f[92:], e.OldRef)
+	le.PutUint64(f[100:], e.Match)
+	le.PutUint64(f[108:], uint64(e.Price))
+	le.PutUint64(f[116:], uint64(e.Qty))
+	le.PutUint64(f[124:], uint64(e.LastPrice))
+	le.PutUint64(f[132:], uint64(e.LastQty))
+	le.PutUint64(f[140:], uint64(e.Cum))
+	le.PutUint64(f[148:], uint64(e.Leaves))
+	le.PutUint64(f[156:], uint64(e.Notional>>63))
+	le.PutUint64(f[164:], uint64(e.Notional))
 	if version == conditionVersion {
 		dst = le.AppendUint64(le.AppendUint64(dst, uint64(e.StopPrice)), uint64(e.Shown))
 	}

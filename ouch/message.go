@@ -17,7 +17,15 @@ type (
 )
 
 // MakeSymbol pads a symbol; what is too long is cut.
-func MakeSymbol(s string) (v Symbol) { padded(v[:], s); return v }
+func MakeSymbol(s string) (v Symbol) {
+	// In one store: each order and report has a symbol, and reading single bytes as a word stalls.
+	word := uint64(0x2020202020202020)
+	for i := min(len(s), len(v)) - 1; i >= 0; i-- {
+		word = word<<8 | uint64(s[i])
+	}
+	binary.LittleEndian.PutUint64(v[:], word)
+	return v
+}
 
 // MakeClOrdID pads a client's text; what is too long is cut.
 func MakeClOrdID(s string) (v ClOrdID) { padded(v[:], s); return v }

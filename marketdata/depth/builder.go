@@ -54,38 +54,51 @@ func (b *Builder) Day() byte { return b.event.Code }
 
 // ApplyBytes applies a message as it came. Types that package itch does not know change no book and
 // are passed over (the Change's Type is 0).
-func (b *Builder) ApplyBytes(message []byte) (Change, error) {
+func (b *Builder) ApplyBytes(message []byte) (c Change, err error) {
+	err = b.ApplyInto(&c, message)
+	return c, err
+}
+
+// ApplyInto is ApplyBytes without the copy of the change, which takes a fifth of its time.
+func (b *Builder) ApplyInto(c *Change, message []byte) error {
 	var m itch.Message
+	*c = Change{}
 	if err := itch.Decode(message, &m); err != nil {
 		if errors.Is(err, itch.ErrUnknownType) {
-			return Change{}, nil
+			return nil
 		}
-		return Change{}, err
+		return err
 	}
-	return b.Apply(&m)
+	return b.apply(&m, c)
 }
 
 // Apply applies one message, which has to be the next one of the feed. An impossible one is an
 // error that says why, and changes nothing.
 func (b *Builder) Apply(m *itch.Message) (c Change, err error) {
-	c = Change{Type: m.Type, Ref: m.Ref, Match: m.Match, Code: m.Code, Timestamp: m.Timestamp}
+	err = b.apply(m, &c)
+	return c, err
+}
+
+// apply fills in an empty change, and leaves it empty after an error.
+func (b *Builder) apply(m *itch.Message, c *Change) (err error) {
+	c.Type, c.Ref, c.Match, c.Code, c.Timestamp = m.Type, m.Ref, m.Match, m.Code, m.Timestamp
 	switch m.Type {
 	case itch.SystemEvent:
 		b.event = *m
-		return c, nil
 	case itch.StockDirectory:
-		err = b.list(m, &c)
+		err = b.list(m, c)
 	default:
 		if c.Book = b.at(m.Locate); c.Book == nil {
 			err = ErrUnknownInstrument
 			break
 		}
-		err = b.change(m, &c)
+		err = b.change(m, c)
 	}
 	if err != nil {
-		return Change{}, fmt.Errorf("message %c for instrument %d, order %d: %w", m.Type, m.Locate, m.Ref, err)
+		*c = Change{}
+		return fmt.Errorf("message %c for instrument %d, order %d: %w", m.Type, m.Locate, m.Ref, err)
 	}
-	return c, nil
+	return nil
 }
 
 func (b *Builder) at(locate uint16) *Book {
@@ -181,9 +194,7 @@ func (b *Builder) take(m *itch.Message, c *Change) error {
 		return fmt.Errorf("%w: %d of %d", ErrTooManyShares, m.Shares, n.Shares)
 	}
 	c.Side, c.Price, c.OrderPrice, c.Shares, c.Left = n.Side, n.Price, n.Price, m.Shares, n.Shares-m.Shares
-	s := c.Book.side(n.Side)
-	s.take(&b.orders, at, m.Shares)
-	c.LevelShares = s.shares(c.OrderPrice)
+	c.LevelShares = c.Book.side(n.Side).take(&b.orders, at, m.Shares)
 	return nil
 }
 
@@ -219,9 +230,7 @@ func (b *Builder) delete(m *itch.Message, c *Change) error {
 		return err
 	}
 	c.Side, c.Price, c.OrderPrice, c.Shares = n.Side, n.Price, n.Price, n.Shares
-	s := c.Book.side(n.Side)
-	s.take(&b.orders, at, n.Shares)
-	c.LevelShares = s.shares(c.Price)
+	c.LevelShares = c.Book.side(n.Side).take(&b.orders, at, n.Shares)
 	return nil
 }
 

@@ -1,7 +1,5 @@
 package depth
 
-import "sort"
-
 // Level is what rests at one price.
 type Level struct {
 	Price  uint32
@@ -21,17 +19,17 @@ type side struct {
 	levels []level
 }
 
-// better tells whether price a is better than b.
-func (s *side) better(a, b uint32) bool {
-	if s.buy {
-		return a > b
-	}
-	return a < b
-}
-
 // find gives the place of a price's level, and whether it is there.
 func (s *side) find(price uint32) (int, bool) {
-	i := sort.Search(len(s.levels), func(i int) bool { return !s.better(price, s.levels[i].Price) })
+	flip := ^uint32(0) // makes better prices higher numbers
+	if s.buy {
+		flip = 0
+	}
+	i := 0
+	for n := len(s.levels); n > 0; n /= 2 { // without a branch on prices, which could not be predicted
+		worse := (int64(s.levels[i+n/2].Price^flip) - int64(price^flip)) >> 63
+		i += int(worse) & (n - n/2)
+	}
 	return i, i < len(s.levels) && s.levels[i].Price == price
 }
 
@@ -57,15 +55,17 @@ func (s *side) enqueue(o *orders, at uint32) uint64 {
 	return l.Shares
 }
 
-// take takes shares off an order, and the order off the book when none are left.
-func (s *side) take(o *orders, at uint32, shares uint64) {
+// take takes shares off an order, and the order off the book when none are left. It gives the
+// level's shares.
+func (s *side) take(o *orders, at uint32, shares uint64) uint64 {
 	n := o.node(at)
 	i, _ := s.find(n.Price)
 	l := &s.levels[i]
 	n.Shares -= shares
 	l.Shares -= shares
+	left := l.Shares
 	if n.Shares > 0 {
-		return
+		return left
 	}
 	if n.prev == none {
 		l.head = n.next
@@ -81,6 +81,7 @@ func (s *side) take(o *orders, at uint32, shares uint64) {
 		s.levels = append(s.levels[:i], s.levels[i+1:]...)
 	}
 	o.remove(at)
+	return left
 }
 
 // shares at a price.

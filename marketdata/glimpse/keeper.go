@@ -250,6 +250,7 @@ func (k *Keeper) catchUp() {
 
 // apply applies a stretch of messages below number to.
 func (k *Keeper) apply(to uint64) error {
+	var change depth.Change
 	for range stretch {
 		if k.reader.Number() >= to {
 			return nil
@@ -259,7 +260,7 @@ func (k *Keeper) apply(to uint64) error {
 		if err != nil {
 			return err
 		}
-		if _, err := k.books.ApplyBytes(message); err != nil {
+		if err := k.books.ApplyInto(&change, message); err != nil {
 			return fmt.Errorf("feed message %d does not fit the books: %w", number, err)
 		}
 	}

@@ -332,7 +332,9 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			!r.entry.Take(&r.taken)) {
 			break
 		}
-		r.lastTime = max(r.lastTime, r.host.wall())
+		if n == 0 { // an entry's commands are sequenced at one moment
+			r.lastTime = max(r.lastTime, r.host.wall())
+		}
 		r.taken.Time = r.lastTime
 		if dst = r.taken.AppendTo(dst); long(&r.taken) {
 			break

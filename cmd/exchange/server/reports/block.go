@@ -20,27 +20,31 @@ const (
 // image is an encoded report, with zeros before and behind it.
 type image [8 * imageWords]byte
 
+func (m *image) word(i int) uint64 { return binary.LittleEndian.Uint64(m[8*i : 8*i+8]) }
+
 var errBlock = errors.New("reports: a block of the archive is cut short or malformed")
 
 // blockWriter appends the reports of one block.
 type blockWriter struct {
-	last  [imageWords]uint64
-	words int // of last that may not be zero
+	now  image
+	last [imageWords]uint64
+	used int // bytes of now that may not be zero
 }
 
 func (w *blockWriter) append(dst []byte, e *book.Event) []byte {
-	var now image
-	var differences [imageWords]uint64
-	words, differ := (len(e.AppendTo(now[:alignBytes]))+7)/8, uint64(0)
-	for i := range min(max(words, w.words), imageWords) {
-		if word := binary.LittleEndian.Uint64(now[8*i:]); word != w.last[i] {
-			differences[i], w.last[i] = word^w.last[i], word
-			differ |= 1 << i
-		}
+	used := len(e.AppendTo(w.now[:alignBytes]))
+	if used < w.used {
+		clear(w.now[used:w.used])
 	}
-	w.words = words
+	differ := uint64(0)
+	for i := min(max(used, w.used)/8, imageWords) - 1; i >= 0; i-- {
+		x := w.now.word(i) ^ w.last[i]
+		differ = differ<<1 | (x|-x)>>63 // without a branch, which could not be predicted
+	}
+	w.used = used
 	for dst = binary.AppendUvarint(dst, differ); differ != 0; differ &= differ - 1 {
-		dst = binary.AppendUvarint(dst, differences[bits.TrailingZeros64(differ)])
+		i := bits.TrailingZeros64(differ)
+		dst, w.last[i] = binary.AppendUvarint(dst, w.now.word(i)^w.last[i]), w.now.word(i)
 	}
 	return dst
 }
