@@ -16,9 +16,9 @@ import (
 func benchCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "bench WHAT", Short: "Measure a part of the exchange and a baseline in the same run",
-		Example: "  exchange bench rdma\n  exchange bench rdma --provider tcp --json",
+		Example: "  exchange bench all\n  exchange bench rdma --provider tcp --json",
 	}
-	c.AddCommand(benchRDMACommand(), benchReplicateCommand(), benchFailoverCommand(), benchDurabilityCommand(), benchBookCommand(),
+	c.AddCommand(benchAllCommand(), benchRDMACommand(), benchReplicateCommand(), benchFailoverCommand(), benchDurabilityCommand(), benchBookCommand(),
 		benchOUCHCommand(), benchOrdersCommand(), benchDayCommand(), benchFIXCommand(), benchFeedCommand(), benchWSCommand())
 	return c
 }

@@ -43,6 +43,7 @@ names of the others end with the connections and the orders in flight.`,
 	}
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
+	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.IntVar(&o.Orders, "orders", 400_000, "orders of each number in flight; a twentieth with one at a time")
 	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 256}, "orders under way at a time on each connection")
 	f.IntSliceVar(&o.Connections, "connections", []int{1, 64}, "sessions at a time")

@@ -29,6 +29,7 @@ baseline runs in turn with it: the same number of bytes to another process over 
 	}
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
+	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.IntVar(&o.Orders, "orders", 400_000, "orders of each number in flight; a twentieth with one at a time")
 	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 64, 1024}, "orders under way at a time")
 	f.BoolVar(&asJSON, "json", false, "one JSON object")

@@ -13,7 +13,7 @@ import (
 
 // FIXOptions says what to measure of order entry over FIX.
 type FIXOptions struct {
-	Provider string
+	Provider, Durability string
 	// samples of each number in flight when pipelined; a twentieth as many with one at a time
 	Orders      int
 	InFlight    []int // orders under way at a time on each connection
@@ -135,7 +135,7 @@ func (b *fixBench) stop() {
 // on one connection.
 func (b *fixBench) report() *Report {
 	r := NewReport("fix")
-	r.Provider, r.Durability, r.Replicas = b.o.Provider, "memory", b.o.Replicas[0]
+	r.Provider, r.Durability, r.Replicas = b.o.Provider, b.o.Durability, b.o.Replicas[0]
 	ratio := func(name string, l fixLoad, over, under *samples) {
 		if over == nil || under == nil {
 			return
@@ -204,7 +204,7 @@ func (b *fixBench) share(l fixLoad) (total, round int) {
 
 // throughCluster measures one cluster beside the floor, one pass of it.
 func (b *fixBench) throughCluster(ctx context.Context, replicas int) error {
-	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: b.o.Provider, Durability: "memory", Binary: b.o.Binary, Market: fixMarket})
+	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: b.o.Provider, Durability: b.o.Durability, Binary: b.o.Binary, Market: fixMarket})
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 // OUCHOptions says what to measure of order entry over OUCH.
 type OUCHOptions struct {
-	Provider string
+	Provider, Durability string
 	// samples of each number in flight when pipelined; a twentieth as many with one at a time
 	Orders   int
 	InFlight []int  // orders under way at a time
@@ -45,7 +45,7 @@ const (
 //  3. The same with one replica, and the codec by itself.
 func OUCH(ctx context.Context, o OUCHOptions) (*Report, error) {
 	r := NewReport("ouch")
-	r.Provider, r.Durability, r.Replicas = o.Provider, "memory", 3
+	r.Provider, r.Durability, r.Replicas = o.Provider, o.Durability, 3
 	echo, err := startEcho(o.Binary, len(ouchEnter(nil, 1)), ouchAnswerLen, 0)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func dialLeader(ctx context.Context, c *cluster.Cluster) (venue *ouchPipe, err e
 
 // throughCluster measures one cluster beside the floor, and gives the medians.
 func throughCluster(ctx context.Context, o OUCHOptions, replicas int, echo *echoPeer, r *Report) (map[int]int64, error) {
-	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: o.Provider, Durability: "memory", Binary: o.Binary, Market: cluster.SampleMarket})
+	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: o.Provider, Durability: o.Durability, Binary: o.Binary, Market: cluster.SampleMarket})
 	if err != nil {
 		return nil, err
 	}

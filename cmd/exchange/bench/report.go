@@ -130,6 +130,9 @@ func (r *Report) Print(w io.Writer) {
 	if r.Provider != "" {
 		fmt.Fprintf(w, "provider %s\n", r.Provider)
 	}
+	if r.Durability != "" {
+		fmt.Fprintf(w, "durability %s\n", r.Durability)
+	}
 	fmt.Fprintf(w, "\n%-*s %10s %10s %10s %10s %14s %9s\n", nameWidth, "", "p50", "p99", "p99.9", "max", "per second", "samples")
 	row := func(f Figure) {
 		rate := ""

@@ -1,0 +1,131 @@
+package bench
+
+import (
+	"fmt"
+	"io"
+)
+
+// Summary is what `exchange bench all` found: the report of each benchmark, by its command.
+type Summary struct {
+	Schema  string             `json:"schema"`
+	Machine string             `json:"machine"`
+	Date    string             `json:"date"`
+	Reports map[string]*Report `json:"reports"`
+}
+
+// NewSummary begins a summary about this machine.
+func NewSummary() *Summary {
+	r := NewReport("all")
+	return &Summary{Schema: r.Schema, Machine: r.Machine, Date: r.Date, Reports: map[string]*Report{}}
+}
+
+// Part is one benchmark of a summary.
+type Part struct {
+	Command, Flags string
+	HasPeers       bool // it has the flag --with-peers
+	Replicated     bool // it has the flag --provider
+	title          string
+	rows           []row
+}
+
+// row is the first figure that has a name and at least these parameters.
+type row struct {
+	text, name string
+	params     with
+}
+
+type with = map[string]any
+
+// Parts are the benchmarks of a summary, in the order of its page.
+var Parts = []Part{
+	{"replicate", "--sizes 64 --in-flight 1,64", true, true, "proposal to decision, 64 bytes", []row{
+		{"one at a time", "propose_to_decided", with{"in_flight": 1}},
+		{"  baseline", "floor_two_peers", nil},
+		{"  go.etcd.io/raft", "etcd_raft", with{"in_flight": 1, "processes": 3}},
+		{"  hashicorp/raft, one process", "hashicorp_raft", with{"in_flight": 1}},
+		{"64 under way", "propose_to_decided", with{"in_flight": 64}},
+		{"  go.etcd.io/raft", "etcd_raft", with{"in_flight": 64, "processes": 3}},
+		{"  hashicorp/raft, one process", "hashicorp_raft", with{"in_flight": 64}},
+	}},
+	{"failover", "--kills 40 --stops 10", true, true, "signal to the next leader's first decision", []row{
+		{"kill -9", "kill_to_first_decision", nil},
+		{"SIGSTOP", "stop_to_first_decision", nil},
+		{"  go.etcd.io/raft", "etcd_raft", nil},
+		{"  hashicorp/raft", "hashicorp_raft", nil},
+	}},
+	{"durability", "--rounds 2", true, true, "command to answer", append(durabilityRows(1), durabilityRows(256)...)},
+	{"fix", "--replicas 3 --connections 1 --orders 200000", true, true, "order to report, one connection", []row{
+		{"one at a time", "order_to_report", with{"in_flight": 1}},
+		{"  baseline", "raw_tcp", with{"in_flight": 1}},
+		{"256 under way", "order_to_report", with{"in_flight": 256}},
+		{"  quickfixgo, not replicated", "quickfixgo", with{"in_flight": 256}},
+		{"  QuickFIX C++, not replicated", "quickfix_cpp", with{"in_flight": 256}},
+	}},
+	{"ouch", "--in-flight 1,1024", false, true, "order to report, one connection", []row{
+		{"one at a time", "order_to_report", with{"in_flight": 1, "replicas": 3}},
+		{"  one replica", "order_to_report", with{"in_flight": 1, "replicas": 1}},
+		{"  baseline", "raw_tcp", with{"in_flight": 1}},
+		{"1,024 under way", "order_to_report", with{"in_flight": 1024, "replicas": 3}},
+		{"  one replica", "order_to_report", with{"in_flight": 1024, "replicas": 1}},
+	}},
+	{"orders", "", false, true, "order or cancel to report, 64 FIX and 64 OUCH connections", []row{
+		{"highest rate", "request_to_report", with{"in_flight": 16}},
+		{"10 % of it, open loop", "request_to_report", with{"load_percent": 10}},
+		{"  baseline", "raw_tcp", with{"load_percent": 10}},
+		{"50 %", "request_to_report", with{"load_percent": 50}},
+		{"  baseline", "raw_tcp", with{"load_percent": 50}},
+		{"90 %", "request_to_report", with{"load_percent": 90}},
+		{"  baseline", "raw_tcp", with{"load_percent": 90}},
+	}},
+	{"book", "--passes 2", false, false, "one command", []row{
+		{"1 thousand resting orders", "apply", with{"file": "1 thousand resting", "kind": "all"}},
+		{"  baseline", "baseline_book", with{"file": "1 thousand resting"}},
+		{"1 million resting orders", "apply", with{"file": "1 million resting", "kind": "all"}},
+		{"  baseline", "baseline_book", with{"file": "1 million resting"}},
+	}},
+}
+
+func durabilityRows(clients int) (rows []row) {
+	for _, policy := range []string{"none", "memory", "one-disk", "disk"} {
+		rows = append(rows, row{fmt.Sprintf("%s, %d under way", policy, clients), "command_to_answer",
+			with{"durability": policy, "clients": clients}})
+	}
+	return append(rows, row{"  hashicorp/raft with raft-wal", walEngine, with{"in_flight": clients}})
+}
+
+// in finds the row's figure; nil: it was not measured.
+func (r row) in(report *Report) *Figure {
+	for _, figures := range [][]Figure{report.Figures, report.Floors, report.Peers} {
+		for i, f := range figures {
+			fits := f.Name == r.name
+			for key, value := range r.params { // as text: JSON has no integers
+				fits = fits && fmt.Sprint(f.Params[key]) == fmt.Sprint(value)
+			}
+			if fits {
+				return &figures[i]
+			}
+		}
+	}
+	return nil
+}
+
+// Print writes the main figures in 80 columns.
+func (s *Summary) Print(w io.Writer) {
+	const line = "  %-31s %10s %10s %10s"
+	fmt.Fprintf(w, "%s; %s\n\n"+line+"  per second\n", s.Machine, s.Date, "", "p50", "p99", "p99.9")
+	for _, part := range Parts {
+		report := s.Reports[part.Command]
+		if report == nil {
+			continue
+		}
+		fmt.Fprintf(w, "%s: %s\n", part.Command, part.title)
+		for _, row := range part.rows {
+			if f := row.in(report); f != nil {
+				if fmt.Fprintf(w, line, row.text, nice(f.P50), nice(f.P99), nice(f.P999)); f.Rate > 0 {
+					fmt.Fprintf(w, " %11.0f", f.Rate)
+				}
+				fmt.Fprintln(w)
+			}
+		}
+	}
+}
