@@ -65,10 +65,10 @@ func listenHere(_, address string) (net.Listener, error) {
 	}
 }
 
-// openVenue opens a venue; log may be nil.
 // keptReports is how many reports a venue keeps for each session.
 var keptReports = 1 << 17
 
+// openVenue opens a venue; log may be nil.
 func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
 	t.Helper()
 	cfg := testConfig()
