@@ -56,10 +56,18 @@ func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 	nextOut := d.enterOverFIX()
 	d.enterOverOUCH()
 	d.restart(func() {}, 1, 2, 3)
-	d.resendOverFIX(nextOut)
+	nextOut = d.resendOverFIX(nextOut)
 	d.replayOverOUCH()
 	d.readMarketData(1)
 	d.restart(func() { d.must(os.RemoveAll(c.Journal(2))) }, 2)
+	d.await("replica 2 to lead", func() bool {
+		leader := cluster.Look(c.HTTP(), false).Leader
+		if leader != 0 && leader != 2 {
+			_, _ = cluster.Switchover(c.HTTP()[leader], 2) // refused while it is behind
+		}
+		return leader == 2
+	})
+	d.resendOverFIX(nextOut)
 	d.readMarketData(2)
 	c.Stop()
 	if left, _ := os.ReadDir(c.Dir()); len(left) > 0 {
@@ -108,7 +116,7 @@ func (d longDay) run(client func(context.Context)) (end func()) {
 }
 
 func (d longDay) get(id int, path string) string {
-	answer, err := http.Get("http://" + d.c.HTTP()[id] + path)
+	answer, err := (&http.Client{Timeout: time.Minute}).Get("http://" + d.c.HTTP()[id] + path)
 	if err != nil {
 		return ""
 	}
@@ -160,12 +168,15 @@ func (d longDay) enterOverFIX() (nextOut uint64) {
 	return nextOut
 }
 
-func (d longDay) resendOverFIX(nextOut uint64) {
+func (d longDay) resendOverFIX(nextOut uint64) uint64 {
 	var reports atomic.Int64
 	c := d.fixClient(&reports)
 	c.Do(func(i *fix.Initiator, _ int64) { i.SetNumbers(1, nextOut) })
-	defer d.run(c.Run)()
+	end := d.run(c.Run)
 	d.await("all reports again over FIX", func() bool { return reports.Load() == longDayFIX })
+	end()
+	c.Do(func(i *fix.Initiator, _ int64) { _, nextOut = i.Numbers() })
+	return nextOut
 }
 
 // ouchClient reads its stream from the beginning, and counts as fixClient does.

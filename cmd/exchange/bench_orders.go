@@ -18,8 +18,8 @@ func benchOrdersCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "orders", Short: "Many clients: the highest rate, and tail latency below it", Args: cobra.NoArgs,
 		Long: `Starts a cluster of three replicas. FIX and OUCH clients enter and cancel orders, first as fast as the answers come. Then
-they send by the clock, at each of --loads, and a request's time counts from when it was due. The baseline gets the same loads:
-another process that answers the bytes of an OUCH order with those of a report.`,
+they send by the clock, at each of --loads, and a request's time counts from when it was due. The baseline gets the same loads.
+It is another process that only reads and writes as many bytes as OUCH needs.`,
 		Example: "  exchange bench orders\n  exchange bench orders --fix 0 --ouch 8 --loads 25,75 --json",
 		RunE: func(c *cobra.Command, _ []string) error {
 			switch {
@@ -38,8 +38,8 @@ another process that answers the bytes of an OUCH order with those of a report.`
 	}
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
-	f.IntVar(&o.FIX, "fix", bench.MaxConnections, "FIX connections")
-	f.IntVar(&o.OUCH, "ouch", bench.MaxConnections, "OUCH connections")
+	f.IntVar(&o.FIX, "fix", bench.MaxConnections, "FIX connections, 0 to 64")
+	f.IntVar(&o.OUCH, "ouch", bench.MaxConnections, "OUCH connections, 0 to 64")
 	f.IntVar(&o.InFlight, "in-flight", 16, "requests under way on each connection at the highest rate")
 	f.IntSliceVar(&o.Loads, "loads", []int{10, 50, 90}, "percent of the highest rate")
 	f.DurationVar(&o.Time, "time", 3*time.Second, "for each load")

@@ -67,8 +67,8 @@ type Keeper struct {
 	// The goroutine's own.
 	books  *depth.Builder // nil: to be seeded
 	reader feed.Reader
-	// replayed: the archive was read from its beginning. A hole in it would be there again.
-	replayed bool
+	// replayed is when the archive was last read from its beginning.
+	replayed time.Time
 	image    *Image
 	fault    error
 
@@ -267,6 +267,9 @@ func (k *Keeper) apply(to uint64) error {
 	return nil
 }
 
+// replayAgain is how soon the archive is read again after a part of it could not be read.
+const replayAgain = time.Minute
+
 // seed begins with another replica's books. They are of use only if the store goes on from there.
 // If no replica has any, as after a restart of all, the whole feed is read from the archive.
 func (k *Keeper) seed() bool {
@@ -280,10 +283,10 @@ func (k *Keeper) seed() bool {
 		case <-k.ctx.Done():
 		}
 	}
-	if k.replayed || k.store.FirstAvailable() > 1 {
+	if time.Since(k.replayed) < replayAgain || k.store.FirstAvailable() > 1 {
 		return false
 	}
-	k.books, k.reader, k.replayed = depth.NewBuilder(), k.store.NewArchiveReader(1), true
+	k.books, k.reader, k.replayed = depth.NewBuilder(), k.store.NewArchiveReader(1), time.Now()
 	return true
 }
 

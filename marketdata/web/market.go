@@ -139,7 +139,10 @@ func (w *market) pump() (more bool, err error) {
 	defer w.distribute()
 	for range sliceMessages {
 		if more, err = w.read(); err != nil {
-			w.fail(err)
+			// what the archive has and could not read is tried again
+			if !errors.Is(err, feed.ErrDropped) || w.store.FirstAvailable() > w.market.Next() {
+				w.fail(err)
+			}
 			return false, err
 		}
 		if !more {

@@ -162,6 +162,9 @@ func (k *checker) numbers() {
 			k.wrong(b.key, "%s: %d; use a power of two, like %d", b.key, b.v, powerBelow(b.v))
 		}
 	}
+	if n := k.Journal.ArchiveBytes; n > 0 && n < 1<<20 {
+		k.wrong("journal.archive_bytes", "journal.archive_bytes: %d bytes hold nothing; write at least 1048576, or 0 for no archive", n)
+	}
 	if k.Feed.MaxKeptBytes < 0 {
 		k.wrong("feed.max_kept_bytes", "feed.max_kept_bytes: %d; the day's feed needs memory, some 40 bytes for each message", k.Feed.MaxKeptBytes)
 	}

@@ -17,7 +17,7 @@ type Journal struct {
 	SnapshotEvery    Duration `toml:"snapshot_every" comment:"A snapshot is saved at least so often, if anything has changed."`
 	Snapshots        int      `toml:"snapshots" comment:"How many snapshots are kept. Entries before the oldest are removed."`
 	AwayBytes        int      `toml:"away_bytes" comment:"So many bytes of older entries are kept at most for replicas that are away. One that needs more takes the whole state."`
-	ArchiveBytes     int      `toml:"archive_bytes" comment:"Disk space for reports and feed messages that memory has dropped, some 30 bytes each. Beyond it, or beyond what the disk has free, the largest stream (the feed, or a session) loses its older messages. 0: none are kept."`
+	ArchiveBytes     int      `toml:"archive_bytes" comment:"Disk space for reports and feed messages that memory has dropped, some 30 bytes each. When they take more, or more than is left free on the disk, all those of the largest stream (the feed, or a session) are removed. 0: none are kept."`
 }
 
 // durabilities are the values of durability, the weakest first.

@@ -19,7 +19,7 @@ type Options struct {
 	// MaxBytes is how much all streams may take at present. Beyond it the largest one is removed.
 	MaxBytes func() int64
 	Peers    []Peer
-	// Warn gets errors of the disk, and a notice of what was removed: one in warnEvery at most.
+	// Warn gets a notice of what was removed, and errors of the disk: one of these in warnEvery.
 	Warn func(error)
 }
 
@@ -54,7 +54,7 @@ func New(o Options) *Archive {
 func (a *Archive) Start() {
 	a.repeat(saveEvery, a.save)
 	a.repeat(fetchEvery, a.fetchOlder)
-	a.repeat(syncEvery, func() { a.sync(); a.makeRoom() })
+	a.repeat(syncEvery, func() { a.sync(); a.forgetEnded(); a.makeRoom() })
 }
 
 // Close ends that work.
@@ -96,8 +96,29 @@ func (a *Archive) sync() {
 	}
 }
 
-// makeRoom removes the largest stream if all take too much: a session that floods the archive
-// loses its own reports, not those of others.
+// current tells which streams have a source now. The files of others are of an earlier day.
+func (a *Archive) current() map[string]bool {
+	names := map[string]bool{}
+	for _, source := range a.o.Sources() {
+		names[source.Name()] = true
+	}
+	return names
+}
+
+// forgetEnded lets go of the sources that have ended, and so of their memory.
+func (a *Archive) forgetEnded() {
+	current := a.current()
+	for _, s := range a.all() {
+		s.mu.Lock()
+		if s.source != nil && !current[s.name] && !a.current()[s.name] { // it may just have begun
+			s.source = nil
+		}
+		s.mu.Unlock()
+	}
+}
+
+// makeRoom removes streams if all take too much: those that have ended, or else the largest. So a
+// session that floods the archive loses its own reports, not those of others.
 func (a *Archive) makeRoom() {
 	all, total, largest := sizes(a.o.Dir), int64(0), ""
 	for name, size := range all {
@@ -105,15 +126,19 @@ func (a *Archive) makeRoom() {
 			largest = name
 		}
 	}
-	if a.bytes.Store(total); total == 0 {
+	a.bytes.Store(total)
+	most := a.o.MaxBytes()
+	if total <= most {
 		return
 	}
-	if most := a.o.MaxBytes(); total > most {
-		err := a.stream(largest).drop()
-		if err == nil {
-			err = fmt.Errorf("%s was removed: the archive has %d bytes, and room for %d", largest, total, most)
-		}
-		a.warn(err)
+	current := a.current()
+	maps.DeleteFunc(all, func(name string, _ int64) bool { return current[name] })
+	for ended := range all {
+		a.warn(a.stream(ended).drop())
+	}
+	if len(all) == 0 {
+		a.warn(a.stream(largest).drop())
+		a.o.Warn(fmt.Errorf("%s was removed: the archive has %d bytes, and room for %d", largest, total, most))
 	}
 }
 

@@ -180,6 +180,29 @@ func TestTheLargestStreamMakesRoom(t *testing.T) {
 	}
 }
 
+func TestEndedStreamsMakeRoomFirst(t *testing.T) {
+	ended, large := newMemory("session-1"), newMemory("feed")
+	r := start(t, t.TempDir(), ended, large)
+	grow(ended, 3000, r)
+	grow(large, 30_000, r)
+	r.makeRoom()
+	r.sources, r.room = []Source{large}, r.Bytes()-1
+	r.forgetEnded()
+	r.makeRoom()
+	if r.has(large, 1); len(sizes(r.o.Dir)) != 1 || r.stream(ended.name).source != nil {
+		t.Errorf("the stream that has ended is still kept: %v", sizes(r.o.Dir))
+	}
+}
+
+func TestAReaderWaitsForWhatPeersHave(t *testing.T) {
+	m := newMemory("session-1")
+	peer, fresh := start(t, t.TempDir(), m), start(t, t.TempDir(), m)
+	grow(m, 100_000, peer)
+	fresh.o.Peers = []Peer{func(string, uint64, uint64) ([]byte, error) { return nil, os.ErrClosed }, peer.Answer}
+	fresh.Fetch(m, 1)
+	fresh.has(m, 1)
+}
+
 func TestRemoveLeavesOtherFiles(t *testing.T) {
 	dir, m := t.TempDir(), newMemory("feed")
 	grow(m, 2000, start(t, dir, m))

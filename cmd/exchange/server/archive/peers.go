@@ -10,8 +10,12 @@ import (
 // Peer calls Answer of another replica's archive.
 type Peer func(stream string, before, count uint64) ([]byte, error)
 
-// askEvery is how often peers are asked for a block that none of them had.
-const askEvery = 2 * time.Second
+const (
+	// askEvery is how often peers are asked for a block that none of them had.
+	askEvery = 5 * time.Second
+	// askPatience is for how long peers that give an error are asked again.
+	askPatience = 500 * time.Millisecond
+)
 
 var streamName = regexp.MustCompile(`^[a-z0-9-]{1,32}$`)
 
@@ -49,40 +53,70 @@ func fitting(answer []byte, to boundary) (entries []entry, used int) {
 	return entries, used
 }
 
+// ask gives a peer's blocks that lead up to a boundary. Peers that do not answer may be busy, and
+// are asked again.
+func (a *Archive) ask(name string, to boundary, count uint64) (entries []entry, data []byte) {
+	for began := time.Now(); ; time.Sleep(askPatience / 10) {
+		answered := true
+		for _, peer := range a.o.Peers {
+			answer, err := peer(name, to.block, count)
+			if entries, used := fitting(answer, to); len(entries) > 0 {
+				return entries, answer[:used]
+			}
+			answered = answered && err == nil
+		}
+		if answered || time.Since(began) > askPatience || a.closed.Load() {
+			return nil, nil
+		}
+	}
+}
+
 // fetch stores blocks of a peer that lead up to a boundary; false: no peer has one.
 func (a *Archive) fetch(s *stream, to boundary, count uint64) bool {
 	s.mu.Lock()
-	source := s.source
+	source, inVain := s.source, s.missing == to && time.Now().Before(s.askAt)
 	s.mu.Unlock()
-	for _, ask := range a.o.Peers {
-		answer, _ := ask(s.name, to.block, count) // one that is down has nothing
-		if entries, used := fitting(answer, to); len(entries) > 0 {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			if s.source != source {
-				return false
-			}
-			err := s.files.write(to.block-uint64(len(entries)), entries, answer[:used])
-			if s.unsynced.Store(true); err == nil {
-				err = s.linkOlder()
-			}
-			a.warn(err)
-			return err == nil
-		}
+	if inVain || a.closed.Load() {
+		return false
 	}
-	return false
+	entries, data := a.ask(s.name, to, count)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(entries) == 0 || s.source != source {
+		s.missing, s.askAt = to, time.Now().Add(askEvery)
+		return false
+	}
+	err := s.files.write(to.block-uint64(len(entries)), entries, data)
+	if s.unsynced.Store(true); err == nil {
+		err = s.linkOlder()
+	}
+	a.warn(err)
+	return err == nil
+}
+
+// fetchTowards fetches the next older blocks of a stream that lacks a block; false: none came.
+func (a *Archive) fetchTowards(s *stream, block uint64) bool {
+	s.fetching.Lock()
+	defer s.fetching.Unlock()
+	s.mu.Lock()
+	low, lacks := s.low, s.source != nil && s.low.block > block && !s.dropped
+	s.mu.Unlock()
+	return lacks && a.fetch(s, low, blocksAtOnce)
 }
 
 // fetchOlder asks for the next blocks that each stream lacks: this replica was away, or is new.
 func (a *Archive) fetchOlder() {
 	for _, s := range a.all() {
-		s.mu.Lock()
-		low, lacks := s.low, s.low.block > 0 && s.dropped != s.source && time.Now().After(s.askAt)
-		s.mu.Unlock()
-		if lacks && !a.closed.Load() && !a.fetch(s, low, blocksAtOnce) {
-			s.mu.Lock()
-			s.askAt = time.Now().Add(askEvery)
-			s.mu.Unlock()
+		a.fetchTowards(s, 0)
+	}
+}
+
+// Fetch waits until the archive has the source's messages from a number on, as far as any peer has
+// them. It is for readers that would not ask a second time.
+func (a *Archive) Fetch(source Source, number uint64) {
+	block := (number - 1) / BlockMessages
+	if s, low, _ := a.linked(source); low > block {
+		for a.fetchTowards(s, block) {
 		}
 	}
 }

@@ -48,13 +48,15 @@ type stream struct {
 	name     string
 	files    files
 	unsynced atomic.Bool
+	fetching sync.Mutex // held while older blocks are fetched; locked before mu
 
 	mu     sync.Mutex
 	source Source
 	// Invariant: the blocks from low to high are on disk, and are those of source.
 	low, high boundary
-	dropped   Source    // whose blocks were removed to make room: no peer is asked for them
-	askAt     time.Time // peers are not asked before that
+	dropped   bool      // older blocks were removed to make room: no peer is asked for them
+	missing   boundary  // no peer had the block before it,
+	askAt     time.Time // and none is asked for it before this time
 }
 
 // link finds the blocks that lead up to what the source has in memory; false: it has too little to
@@ -72,6 +74,7 @@ func (s *stream) link(source Source) (bool, error) {
 	if !ok {
 		return false, nil
 	}
+	s.dropped = s.dropped && s.source == source
 	s.source, s.low, s.high, s.askAt = source, at, at, time.Time{}
 	return true, s.linkOlder()
 }
@@ -151,7 +154,7 @@ func (s *stream) save(source Source, buffer []byte) (_ []byte, err error) {
 func (s *stream) drop() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.low, s.dropped = s.high, s.source
+	s.low, s.dropped = s.high, true
 	return s.files.remove()
 }
 

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"math/bits"
+	"slices"
 	"strconv"
 
 	"exchange/book"
@@ -34,14 +35,15 @@ func (s *Store) Available(session uint16) (first, next uint64) {
 	return first, next
 }
 
-// ReadAvailable is Read with what the archive has. It may wait for the disk, and may read fewer
-// reports than there are.
+// ReadAvailable is Read with what the archive has. It may wait for the disk and for other
+// replicas, and may read fewer reports than there are.
 func (s *Store) ReadAvailable(session uint16, from uint64, dst []book.Event) (n int, first uint64) {
 	for {
 		if n, first = s.Read(session, from, dst); first <= from || s.archive == nil {
 			return n, first
 		}
 		of := s.source(session)
+		s.archive.Fetch(of, from)
 		if from = max(from, s.archive.First(of)); from >= first {
 			return n, first
 		}
@@ -55,25 +57,36 @@ func (s *Store) ReadAvailable(session uint16, from uint64, dst []book.Event) (n 
 }
 
 // chunksToKeep is how many chunks a session may have when it gets one more. The writer's.
-func (s *Store) chunksToKeep(r *sessionReports, d *directory) int {
-	if s.archive == nil || len(d.chunks) < s.keep {
+func (s *Store) chunksToKeep(r *sessionReports) int {
+	has := len(r.state.Load().chunks)
+	if s.archive == nil || has < s.keep {
 		return s.keep
 	}
-	needed := len(d.chunks) + 1
-	if saved := r.saved.Load(); saved != nil && saved.generation == d.generation && saved.number > d.first {
-		needed -= int((saved.number - d.first) / chunkLen)
+	if unsaved := r.unsaved(); unsaved < has {
+		return max(unsaved+1, s.keep)
 	}
-	if needed <= len(d.chunks) {
-		return max(needed, s.keep)
-	}
-	unsaved := 0
+	beyond := 0
 	for _, other := range *s.sessions.Load() {
-		unsaved += max(len(other.state.Load().chunks)-s.keep, 0)
+		d, keep := other.state.Load(), max(other.unsaved(), s.keep)
+		if drop := len(d.chunks) - keep; drop > 0 && other != r { // of a burst, after which the session was quiet
+			other.state.Store(&directory{generation: d.generation, first: d.first + uint64(drop)*chunkLen,
+				chunks: slices.Clone(d.chunks[drop:])})
+		}
+		beyond += keep - s.keep
 	}
-	if unsaved >= unsavedChunks {
-		return len(d.chunks)
+	if beyond >= unsavedChunks {
+		return has
 	}
-	return needed
+	return has + 1
+}
+
+// unsaved is how many of the newest chunks the archive still needs.
+func (r *sessionReports) unsaved() int {
+	d := r.state.Load()
+	if saved := r.saved.Load(); saved != nil && saved.generation == d.generation && saved.number > d.first {
+		return len(d.chunks) - int((saved.number-d.first)/chunkLen)
+	}
+	return len(d.chunks)
 }
 
 // savedUntil says that the archive needs no report before a number.

@@ -112,7 +112,7 @@ func (s *Store) Append(e *book.Event) {
 	}
 	at := e.OutSeq - d.first
 	if at/chunkLen == uint64(len(d.chunks)) {
-		n := d.extended(s.chunksToKeep(r, d), r.chunk())
+		n := d.extended(s.chunksToKeep(r), r.chunk())
 		r.state.Store(n)
 		if n.first > d.first {
 			r.dropped(d.chunks[0], d.first)
