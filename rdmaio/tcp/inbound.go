@@ -7,9 +7,12 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"exchange/rdmaio"
+
+	"golang.org/x/sys/unix"
 )
 
 var (
@@ -32,10 +35,6 @@ type inbound struct {
 	writing sync.Mutex
 	epoch   atomic.Uint64 // to be told, 0: nothing
 }
-
-// epochPatience bounds how long the owner loop may wait to tell of a revocation; a connection whose
-// buffer has no room for that is closed.
-const epochPatience = 2 * time.Millisecond
 
 func (p *Provider) accept() {
 	defer p.background.Done()
@@ -101,6 +100,8 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 		return nil, err
 	}
 	in := &inbound{owner: p, conn: secure, from: h.from, incarnation: h.incarnation, toldAt: p.now()}
+	in.writing.Lock() // the notice of a revocation must not come before the answer
+	defer in.writing.Unlock()
 	a := p.judge(&h, secure, in)
 	if a.verdict == refused {
 		p.notice(h.from, fmt.Sprintf("%v was refused: %s", conn.RemoteAddr(), a.text))
@@ -163,7 +164,7 @@ func (in *inbound) serve() {
 		rest, err := in.work()
 		if now := in.owner.now(); len(in.out) > 0 {
 			in.toldAt = now
-		} else if err == nil && now-in.toldAt >= int64(progressEvery) {
+		} else if err == nil && len(in.in) > 0 && now-in.toldAt >= int64(progressEvery) {
 			in.tell(response{kind: tellDone, value: in.done})
 			in.toldAt = now
 		}
@@ -280,7 +281,8 @@ func (in *inbound) flush() error {
 
 // tellEpoch tells the writer that its right was taken: what it posts before it has heard of that is
 // refused. Called by the owner loop, which does not wait for a writer that takes nothing: when the
-// serving goroutine is in the middle of a write, it will tell.
+// serving goroutine is in the middle of a write, it will tell; a connection whose buffer is full is
+// closed.
 func (in *inbound) tellEpoch(epoch uint64) {
 	in.epoch.Store(epoch)
 	in.sendEpoch(true)
@@ -291,14 +293,7 @@ func (in *inbound) sendEpoch(hurry bool) {
 		if e := in.epoch.Swap(0); e != 0 {
 			var b [responseBytes]byte
 			response{kind: tellEpoch, value: e}.put(b[:])
-			if hurry {
-				_ = in.conn.SetWriteDeadline(time.Now().Add(epochPatience))
-			}
-			_, err := in.conn.Write(b[:])
-			if hurry {
-				_ = in.conn.SetWriteDeadline(time.Time{})
-			}
-			if err != nil {
+			if hurry && !hasRoom(in.conn) || in.writeInTime(b[:]) != nil {
 				hangUp(in.conn)
 			}
 		}
@@ -306,13 +301,39 @@ func (in *inbound) sendEpoch(hurry bool) {
 	}
 }
 
+func (in *inbound) writeInTime(b []byte) error {
+	_ = in.conn.SetWriteDeadline(time.Now().Add(in.owner.cfg.Unreachable))
+	_, err := in.conn.Write(b)
+	_ = in.conn.SetWriteDeadline(time.Time{})
+	return err
+}
+
+// hasRoom tells whether a few bytes can be written without waiting. A short deadline cannot tell:
+// on a busy machine it passes before the write begins.
+func hasRoom(conn net.Conn) (room bool) {
+	socket, ok := withoutTLS(conn).(syscall.Conn)
+	if !ok {
+		return false
+	}
+	if raw, err := socket.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) {
+			out := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}
+			_, _ = unix.Poll(out, 0) // a signal interrupts it only if there is no room
+			room = out[0].Revents&unix.POLLOUT != 0
+		})
+	}
+	return room
+}
+
 // hangUp closes a connection at once. TLS would first tell the other end, and wait up to 5 s for
 // room in the socket's buffer: the owner loop hangs up, too.
-func hangUp(conn net.Conn) {
+func hangUp(conn net.Conn) { withoutTLS(conn).Close() }
+
+func withoutTLS(conn net.Conn) net.Conn {
 	if t, ok := conn.(*tls.Conn); ok {
-		conn = t.NetConn()
+		return t.NetConn()
 	}
-	conn.Close()
+	return conn
 }
 
 // tune sets what a connection of small urgent messages needs.

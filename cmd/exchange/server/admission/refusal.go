@@ -28,7 +28,7 @@ func Refuse(conn net.Conn, listens bool, answer func(received []byte) []byte) {
 	case farewells <- struct{}{}:
 	default:
 		if !listens { // it is in the socket at once, and read unless the client has sent much
-			_ = conn.SetDeadline(time.Now().Add(time.Millisecond))
+			_ = conn.SetDeadline(time.Now().Add(farewellPatience))
 			_, _ = conn.Write(answer(nil))
 		}
 		conn.Close()
