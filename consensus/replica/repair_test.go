@@ -57,9 +57,11 @@ func TestDamageIsRepaired(t *testing.T) {
 	}
 	c.start(1, 2, 3)
 	c.execute(100)
+	c.equal()
 	c.stop(2)
 	c.start(2)
 	c.execute(100)
+	c.equal()
 	c.stop(2)
 	flip(t, c.journal(2), 0)
 	flip(t, c.journal(2), 1)

@@ -23,6 +23,7 @@ type trio struct {
 	members  []Member
 	change   func(*Config)
 	late     time.Duration // what other members wait for an answer
+	unknown  int           // commands that were repeated, and may have been executed twice
 	services [4]*Service
 	machines [4]*history
 	servers  [4]*http.Server
@@ -142,6 +143,8 @@ func (c *trio) execute(commands int) {
 	for done := 0; done < commands; {
 		if _, err := c.services[c.leader()].Execute(nil, []byte("command")); err == nil {
 			done++
+		} else if errors.Is(err, ErrUnknown) {
+			c.unknown++
 		}
 	}
 }
@@ -182,6 +185,7 @@ func TestSnapshotsWhileRunning(t *testing.T) {
 	follower := c.leader()%3 + 1
 	s := c.services[follower].Replica().storage
 	c.wait("two snapshots of a follower", func() bool {
+		c.execute(1) // all 500 may have come before the first one
 		all := s.journal.Snapshots()
 		return len(all) == DefaultSnapshotsKept && all[1].At.Index >= 100
 	})
@@ -221,6 +225,7 @@ func TestReturningReplicaFetchesWhatItLacks(t *testing.T) {
 	c := newTrio(t, nil)
 	c.start(1, 2, 3)
 	c.execute(200)
+	c.equal()
 	leader := c.leader()
 	away := leader%3 + 1
 	c.stop(away)
@@ -382,8 +387,9 @@ func TestJournalsThatWereLeft(t *testing.T) {
 	}
 	each(false)
 	each(true)
-	if text := c.text(1); !strings.HasPrefix(text, "80 ") {
-		t.Errorf("after 80 commands they have %q", text)
+	var executed int
+	if fmt.Sscan(c.text(1), &executed); executed < 80 || executed > 80+c.unknown {
+		t.Errorf("they have executed %d commands of 80, of which %d were repeated", executed, c.unknown)
 	}
 	each(false)
 	for id := 1; id <= 3; id++ {
@@ -456,9 +462,10 @@ func beginAnewMeanwhile(t *testing.T, restarts int) {
 		}
 	}
 	c.start(2, 3)
-	if _, err := c.services[c.leader()].Execute(nil, []byte("another command")); err != nil {
-		t.Fatal(err)
-	}
+	c.wait("another command", func() bool {
+		_, err := c.services[c.leader()].Execute(nil, []byte("another command"))
+		return err == nil
+	})
 	for _, more := range []int{5, 50} {
 		c.execute(more)
 		c.start(1)

@@ -112,7 +112,10 @@ func (s *script) step(st step) {
 		s.expectEnd(c)
 		c.socket.Close()
 		delete(s.conns, st.conn)
-	case '~':
+	case '~': // the venue closes its side when it has noticed
+		_ = c.socket.(*net.TCPConn).CloseWrite()
+		_ = c.socket.SetReadDeadline(time.Now().Add(patience))
+		_, _ = io.Copy(io.Discard, c.socket)
 		c.socket.Close()
 		delete(s.conns, st.conn)
 	case '.':
