@@ -22,8 +22,12 @@ type browser struct {
 	session string // of the page
 	said    string // file with what the browser wrote to standard error
 	next    int
-	faults  []string // exceptions in the page, and what its Content-Security-Policy refused
+	tooLong *time.Timer // ends a browser that does not answer
+	faults  []string    // exceptions in the page, and what its Content-Security-Policy refused
 }
+
+// browserPatience bounds the wait for one answer.
+const browserPatience = 3 * time.Minute
 
 // openPage starts the browser with a page; it is closed at the end of the test.
 func openPage(t *testing.T, program, url string) *browser {
@@ -60,8 +64,8 @@ func openPage(t *testing.T, program, url string) *browser {
 	}
 	theirIn.Close()
 	theirOut.Close()
-	tooLong := time.AfterFunc(3*time.Minute, func() { c.Process.Kill() }) // every read ends then
-	b := &browser{t: t, in: in, out: bufio.NewReader(out), said: said.Name()}
+	tooLong := time.AfterFunc(browserPatience, func() { c.Process.Kill() }) // every read ends then
+	b := &browser{t: t, in: in, out: bufio.NewReader(out), said: said.Name(), tooLong: tooLong}
 	t.Cleanup(func() {
 		b.session = ""
 		b.call("Browser.close", nil, nil)
@@ -87,6 +91,7 @@ func openPage(t *testing.T, program, url string) *browser {
 // call sends a command and waits for its answer.
 func (b *browser) call(method string, params, into any) {
 	b.t.Helper()
+	b.tooLong.Reset(browserPatience)
 	b.next++
 	request := map[string]any{"id": b.next, "method": method}
 	if params != nil {
