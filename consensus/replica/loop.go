@@ -17,8 +17,10 @@ const (
 	leaderNap = 500 * time.Microsecond // the longest sleep of a leader
 	// crowdedNap bounds what a sleep is longer than usual while the loop gets a processor so much
 	// too late: on a crowded machine it would take the time of those whom it waits for.
-	crowdedNap    = 2 * time.Millisecond
-	yieldEvery    = 32 // a loop that polls yields after so many turns without work
+	crowdedNap = 2 * time.Millisecond
+	// A loop that polls yields after so long without work, ns: a client that its answer woke on
+	// this processor waits for that.
+	yieldEvery    = 3_000
 	publishEvery  = int64(5 * time.Millisecond)
 	handoverEvery = int64(100 * time.Millisecond)
 	// A turn applies entries for so long at most; it looks at the clock before every fourth one.
@@ -34,7 +36,7 @@ func (r *Replica) loop() {
 	runtime.GOMAXPROCS(processors + 1) // the loop occupies one
 	defer runtime.GOMAXPROCS(processors)
 	r.turns.Begin(r.cfg.Realtime)
-	idle, worked := 0, int64(0)
+	var worked, yielded int64
 	for before, busy := int64(0), false; !r.stopping.Load() && !r.leaving.Load(); {
 		now := Now()
 		if busy {
@@ -43,15 +45,15 @@ func (r *Replica) loop() {
 		r.turns.Turn(now)
 		before, busy = now, r.Turn(now)
 		if busy {
-			idle, worked = 0, now
+			worked = now
 			continue
 		}
-		idle++
 		switch {
 		case r.cfg.Spin == SpinBusy:
 		case r.cfg.Spin == SpinAdaptive && now-worked < r.spinTime():
-			if idle%yieldEvery == 0 {
-				thread.Yield() // the work it waits for may need this processor
+			if now-max(worked, yielded) >= yieldEvery {
+				yielded = now
+				thread.Yield()
 			}
 		default:
 			r.wait()
