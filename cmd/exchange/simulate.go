@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"sync"
@@ -120,6 +121,8 @@ func newSimulation(first, last uint64, parallel int, o simulate.Options, c *cobr
 }
 
 func (s *simulation) play() {
+	// A seed leaves many megabytes behind and keeps few: by default the collector runs all the time.
+	defer debug.SetGCPercent(debug.SetGCPercent(600))
 	var wait sync.WaitGroup
 	for range s.parallel {
 		wait.Go(func() {

@@ -183,7 +183,9 @@ func (s *Store) Clone() *Store {
 	c := &Store{maxChunks: s.maxChunks, written: s.written, used: s.used, hash: s.hash, today: s.today}
 	c.followers.Store(new([]*Follower))
 	c.days.Store(s.days.Load())
-	last := &chunk{first: s.last.first, ends: s.last.ends, hashes: s.last.hashes, data: s.last.data}
+	last := &chunk{first: s.last.first, hashes: s.last.hashes}
+	copy(last.ends[:], s.last.ends[:s.written])
+	copy(last.data[:], s.last.data[:s.used])
 	last.count.Store(s.written)
 	chunks := append([]*chunk(nil), s.dir.Load().chunks...)
 	chunks[len(chunks)-1] = last
