@@ -250,6 +250,13 @@ func word(region []byte, at int) *uint64 { return (*uint64)(unsafe.Pointer(&regi
 func load(region []byte, at int) uint64     { return atomic.LoadUint64(word(region, at)) }
 func store(region []byte, at int, v uint64) { atomic.StoreUint64(word(region, at), v) }
 
+// update is store for a word that only this node writes, and seldom changes: each store is a fence.
+func update(region []byte, at int, v uint64) {
+	if load(region, at) != v {
+		store(region, at, v)
+	}
+}
+
 func requestAt(requester rdmaio.NodeID) int { return requestArray + 8*int(requester) }
 func ackAt(owner rdmaio.NodeID) int         { return ackArray + 8*int(owner) }
 func storedAt(member rdmaio.NodeID) int     { return storedArray + 8*int(member) }

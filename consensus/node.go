@@ -268,20 +268,20 @@ func (n *Node) publish() {
 		flags |= flagHandedOver
 	}
 	b := n.background
-	store(b, wordIncarnation, n.cfg.Incarnation)
-	store(b, wordLayout, n.cfg.layout())
-	store(b, wordFlags, flags)
-	store(b, wordHead, n.applied.Offset)
+	update(b, wordIncarnation, n.cfg.Incarnation)
+	update(b, wordLayout, n.cfg.layout())
+	update(b, wordFlags, flags)
+	update(b, wordHead, n.applied.Offset)
 	n.publishDecided()
-	store(b, wordHolder, uint64(n.holder))
+	update(b, wordHolder, uint64(n.holder))
 	store(b, wordCounter, load(b, wordCounter)+1)
 }
 
 // publishDecided shows what is decided here. Who READs both words while they change finds a chain
 // that is not that of any log at the offset.
 func (n *Node) publishDecided() {
-	store(n.background, wordFUO, n.fuo.Offset)
-	store(n.background, wordFUOChain, uint64(n.fuo.Chain))
+	update(n.background, wordFUO, n.fuo.Offset)
+	update(n.background, wordFUOChain, uint64(n.fuo.Chain))
 }
 
 // Beat shows the others that this node lives, between two Polls: for an application that takes long
