@@ -4,6 +4,7 @@
 //	serve.go      New: the web server of a replica, from its feed and a few functions
 //	market.go     the market as clients see it; it reads the feed while there are clients
 //	subscribe.go  subscriptions: they begin with a snapshot or after a sequence number
+//	rewind.go     events that are no longer kept, made again from the feed
 //	client.go     one WebSocket connection, its queue and its writer
 //	rest.go       the REST requests
 //	port.go       the port that these share with the replica's own HTTP requests

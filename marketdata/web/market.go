@@ -43,6 +43,7 @@ type market struct {
 
 	mu       sync.Mutex
 	market   *ws.Market
+	config   ws.Config // of that
 	reader   feed.Reader
 	broken   error
 	products map[*ws.Product]*product
@@ -53,6 +54,9 @@ type market struct {
 	beat     time.Time
 	batch    time.Time
 	batching bool // somebody may have subscribed to level2_batch
+	// rewinding has all clients that rewind, and some that did. One at a time has rewindTurn, and reads.
+	rewinding  []*client
+	rewindTurn sync.Mutex
 
 	wake    chan struct{} // a client came
 	stop    chan struct{}
@@ -116,8 +120,8 @@ func (w *market) begin() error {
 		}
 		day = of.Day(last)
 	}
-	w.market = ws.NewMarket(ws.Config{Session: w.session, Day: day, Quote: w.cfg.Quote, Tick: w.tick,
-		Records: w.cfg.KeptEvents})
+	w.config = ws.Config{Session: w.session, Day: day, Quote: w.cfg.Quote, Tick: w.tick, Records: w.cfg.KeptEvents}
+	w.market = ws.NewMarket(w.config)
 	return nil
 }
 
@@ -172,17 +176,22 @@ func (w *market) read() (more bool, err error) {
 	if w.reader.Number() != next {
 		w.reader = w.store.NewArchiveReader(next)
 	}
-	message, err := w.reader.Next()
-	if errors.Is(err, feed.ErrNotYet) {
+	if err = applyNext(w.market, w.store, &w.reader); errors.Is(err, feed.ErrNotYet) {
 		return false, nil
 	}
+	return err == nil, err
+}
+
+// applyNext gives a market the reader's next message, with its date.
+func applyNext(m *ws.Market, store *feed.Store, r *feed.Reader) error {
+	message, err := r.Next()
 	if err != nil {
-		return false, err
+		return err
 	}
-	if midnight, dated := w.store.Midnight(next); dated {
-		w.market.SetDay(midnight)
+	if midnight, dated := store.Midnight(m.Next()); dated {
+		m.SetDay(midnight)
 	}
-	return true, w.market.Apply(message)
+	return m.Apply(message)
 }
 
 // passTime lets the market know how late it is in the log, which goes on without messages.

@@ -56,6 +56,7 @@ type entry struct {
 	resume   bool // behind the sequence number after
 	after    uint64
 	cursor   *ws.Cursor // over what was missed
+	rewind   *rewind    // whose market the cursor reads; nil: the shared one
 }
 
 // withEvents are the channels that have every event, resumable those that can go on behind a
@@ -79,7 +80,7 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 	waits := make([]bool, len(entries))
 	for i := range entries {
 		if entries[i].resume, entries[i].after = q.Resume, q.After; q.Resume {
-			if waits[i], bad = w.prepare(&entries[i]); bad != nil {
+			if waits[i], bad = w.prepare(c, &entries[i]); bad != nil {
 				return bad
 			}
 		}
@@ -96,7 +97,7 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 		case waits[i]:
 			w.waiting = append(w.waiting, waiting{c, e, time.Now().Add(w.ahead)})
 		case c.beginsAtOnce(&e):
-			frames, _, _ := w.enter(&e) // only a resume can fail, or come in pieces
+			frames, _, _ := w.enter(c, &e) // only a resume can fail, or come in pieces
 			begun = append(begun, frames...)
 			w.join(c, &e)
 		default:
@@ -164,7 +165,7 @@ func (w *market) wanted(c *client, q *ws.Request) (entries []entry, bad *refusal
 
 // prepare finds out how an entry can go on behind its number; waits: when this replica has come so
 // far. Channels that show the latest value have nothing to go on from.
-func (w *market) prepare(e *entry) (waits bool, bad *refusal) {
+func (w *market) prepare(c *client, e *entry) (waits bool, bad *refusal) {
 	var err error
 	switch {
 	case e.channels&resumable == 0:
@@ -175,6 +176,10 @@ func (w *market) prepare(e *entry) (waits bool, bad *refusal) {
 		var cursor ws.Cursor
 		if cursor, err = w.market.Replay(e.product, e.channels&resumable, e.after); err == nil {
 			e.cursor = &cursor
+		} else if tooOld := err; errors.Is(err, ws.ErrTooOld) {
+			if e.rewind, err = w.newRewind(c); err != nil {
+				err = fmt.Errorf("%w, or ask another replica: %w", tooOld, err)
+			}
 		}
 	}
 	switch {
@@ -189,12 +194,13 @@ func (w *market) prepare(e *entry) (waits bool, bad *refusal) {
 // more gives a client the next piece of what it subscribed to; at an entry's end the client is a
 // subscriber.
 func (w *market) more(c *client) {
+	w.advanceRewind(c)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(c.entering) == 0 || w.market == nil || c.gone {
 		return
 	}
-	frames, done, err := w.enter(&c.entering[0])
+	frames, done, err := w.enter(c, &c.entering[0])
 	if err != nil {
 		c.fail(ws.ErrTooOld.Error(), err.Error(), ws.ClosePolicy)
 		return
@@ -211,15 +217,20 @@ func (w *market) more(c *client) {
 }
 
 // enter makes the next piece of an entry; done: the channels go on from there.
-func (w *market) enter(e *entry) (frames []byte, done bool, err error) {
+func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error) {
 	m, p, rest := w.market, e.product, e.channels
-	if e.resume && e.cursor == nil && p != nil { // events may have come since the request
-		if _, bad := w.prepare(e); bad != nil {
+	if e.resume && e.cursor == nil && e.rewind == nil && p != nil { // events may have come since the request
+		if _, bad := w.prepare(c, e); bad != nil {
 			return nil, false, errors.New(bad.reason)
 		}
 	}
-	if e.cursor != nil {
-		if frames, done, err = m.Read(nil, e.cursor, replayBytes); !done || err != nil {
+	if e.cursor != nil || e.rewind != nil {
+		if e.rewind != nil {
+			frames, done, err = w.rewound(e)
+		} else {
+			frames, done, err = m.Read(nil, e.cursor, replayBytes)
+		}
+		if !done || err != nil {
 			return frames, false, err
 		}
 		rest &^= resumable
@@ -236,8 +247,8 @@ func (w *market) enter(e *entry) (frames []byte, done bool, err error) {
 		w.sendBatch(p, w.of(p)) // the next one follows the snapshot, for all
 		frames = append(frames, m.Snapshot(p)...)
 	}
-	for _, c := range []ws.Channel{ws.Ticker, ws.TickerBatch} {
-		if rest.Has(c) {
+	for _, channel := range []ws.Channel{ws.Ticker, ws.TickerBatch} {
+		if rest.Has(channel) {
 			frames = m.AppendTicker(frames, p)
 		}
 	}
@@ -356,7 +367,7 @@ func (w *market) admitWaiting(now time.Time) {
 	all := w.waiting
 	w.waiting = nil
 	for _, k := range all {
-		waits, bad := w.prepare(&k.entry)
+		waits, bad := w.prepare(k.client, &k.entry)
 		switch {
 		case bad == nil && !waits:
 			k.client.entering = append(k.client.entering, k.entry)
