@@ -67,7 +67,7 @@ type Journal struct {
 	failure atomic.Pointer[error]
 
 	sleeper sleeper
-	stop    atomic.Bool
+	stop    chan struct{}
 	done    chan struct{}
 
 	repairing sync.Mutex // one Repair at a time
@@ -177,8 +177,8 @@ func (j *Journal) Close() error {
 		for j.Work() {
 		}
 	} else {
-		j.stop.Store(true)
-		j.sleeper.wakeAny()
+		close(j.stop)
+		j.sleeper.wake()
 		<-j.done
 	}
 	err := j.Err()

@@ -27,7 +27,7 @@ func Open(dir string, o Options) (*Journal, error) {
 	}
 	j := &Journal{
 		files: files{dir: dir, disk: o.Disk}, o: o, unlock: unlock,
-		done: make(chan struct{}),
+		stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	m, err := j.disk.Memory(dir, ringPage+int(o.RingBytes))
 	if err != nil {

@@ -15,8 +15,7 @@ type sleeper struct{ word atomic.Uint32 }
 
 const (
 	awake    = 0
-	sleeping = 1 // until a record is appended
-	pausing  = 2 // until the journal is closed
+	sleeping = 1 // until a record is appended, or the journal is closed
 
 	futexWaitPrivate = 0 | 128
 	futexWakePrivate = 1 | 128
@@ -39,12 +38,6 @@ func (s *sleeper) wake() {
 	if s.word.Load() == sleeping && s.word.CompareAndSwap(sleeping, awake) {
 		s.signal()
 	}
-}
-
-// wakeAny ends a sleep or a pause.
-func (s *sleeper) wakeAny() {
-	s.word.Store(awake)
-	s.signal()
 }
 
 func (s *sleeper) signal() {

@@ -16,7 +16,6 @@ type sleeper struct {
 const (
 	awake    = 0
 	sleeping = 1
-	pausing  = 2
 )
 
 func (s *sleeper) channel() chan struct{} {
@@ -46,11 +45,6 @@ func (s *sleeper) wake() {
 	if s.word.Load() == sleeping && s.word.CompareAndSwap(sleeping, awake) {
 		s.signal()
 	}
-}
-
-func (s *sleeper) wakeAny() {
-	s.word.Store(awake)
-	s.signal()
 }
 
 func (s *sleeper) signal() {

@@ -3,7 +3,6 @@ package journal
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"time"
 
 	"exchange/consensus"
@@ -29,18 +28,16 @@ const markAfter = 100 * time.Millisecond
 // write is the journal's thread: it takes what is in the ring, writes it, and syncs it with one
 // call. Records that arrive meanwhile are the next group.
 func (j *Journal) write() {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
 	defer close(j.done)
 	quiet := false // a mark says that everything is synced, or the journal has stopped
-	for !j.stop.Load() {
+	for !j.stopping() {
 		if j.Work() {
 			quiet = false
 			j.pause()
 			continue
 		}
 		j.sleeper.prepare(sleeping)
-		if j.ring.waiting() && j.Err() == nil || j.stop.Load() {
+		if j.ring.waiting() && j.Err() == nil || j.stopping() {
 			j.sleeper.prepare(awake)
 			continue
 		}
@@ -57,13 +54,24 @@ func (j *Journal) write() {
 	}
 }
 
-// pause lets records gather for the next sync.
+func (j *Journal) stopping() bool {
+	select {
+	case <-j.stop:
+		return true
+	default:
+		return false
+	}
+}
+
+// pause lets records gather for the next sync. It uses a timer: after each long system call the Go
+// runtime's monitor wakes some sixty times, which takes more of the processors than the sync.
 func (j *Journal) pause() {
 	if j.o.Every == 0 || j.ring.load(ringHead)-j.ring.load(ringTail) >= commitBytes {
 		return
 	}
-	if j.sleeper.prepare(pausing); !j.stop.Load() {
-		j.sleeper.sleep(j.o.Every)
+	select {
+	case <-time.After(j.o.Every):
+	case <-j.stop:
 	}
 }
 
