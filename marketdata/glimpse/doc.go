@@ -2,6 +2,7 @@
 // number of the feed message to continue from.
 //
 //	keeper.go    Keeper: follows the feed store in its own goroutine and keeps the books up to date
+//	fleeting.go  orders that come and go while the books are behind, and are left out
 //	snapshot.go  Image: the books at one message number, as packets; made once for all who ask at that time
 //	server.go    Server: the port
 //	end.go       the message that ends a snapshot

@@ -443,3 +443,40 @@ func TestWhoReadsTooSlowlyIsCut(t *testing.T) {
 		t.Error("it got all of it")
 	}
 }
+
+// Orders that come and go between two snapshots are left out; nothing else may be.
+func TestSnapshotsAfterEveryFateOfAnOrder(t *testing.T) {
+	store, d := feed.NewStore(1<<30), newDay(1, 0)
+	publish(store, d, 2)
+	address, _, _ := port(t, store, glimpse.KeeperConfig{Fresh: time.Nanosecond}, glimpse.ServerConfig{})
+	for round := range 12 {
+		for range 1 << round {
+			m := itch.Message{Type: "AAFFDDDXECU"[d.random.IntN(11)], Locate: 1, Stock: abc, Timestamp: store.Next(),
+				Side: 'B', Shares: 1, Price: 1 + d.random.Uint32N(5), Printable: 'Y'}
+			if d.ref++; len(d.refs) == 0 {
+				m.Type = 'A'
+			}
+			i := d.random.IntN(max(len(d.refs), 1))
+			switch m.Type {
+			case 'A', 'F':
+				m.Ref, m.Shares, d.refs = d.ref, 10_000, append(d.refs, d.ref)
+			case 'D':
+				m.Ref = d.refs[i]
+				d.refs = slices.Delete(d.refs, i, i+1)
+			case 'U':
+				m.Ref, m.NewRef, m.Shares, d.refs[i] = d.refs[i], d.ref, 10_000, d.ref
+			default:
+				m.Ref = d.refs[i]
+			}
+			store.Append(store.Next(), itch.Append(nil, &m))
+			store.Publish()
+		}
+		taken, err := (&client.Snapshot{Addresses: []string{address}, GiveUpAfter: time.Nanosecond}).Take(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !reflect.DeepEqual(content(taken.Books), builtFrom(t, store, store.Next())) {
+			t.Fatalf("other books at number %d", taken.Next)
+		}
+	}
+}

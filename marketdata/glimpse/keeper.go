@@ -67,6 +67,8 @@ type Keeper struct {
 	// The goroutine's own.
 	books  *depth.Builder // nil: to be seeded
 	reader feed.Reader
+	// Before the end of its window the books lack orders.
+	fleeting fleeting
 	// replayed is when the archive was last read from its beginning.
 	replayed time.Time
 	image    *Image
@@ -193,6 +195,8 @@ func (k *Keeper) take() (*Image, error) {
 	}
 	k.catchUp()
 	switch {
+	case k.ctx.Err() != nil:
+		return nil, ErrClosed
 	case k.fault != nil:
 		return nil, k.fault
 	case k.books == nil || k.reader.Number() == 1:
@@ -232,9 +236,12 @@ func (k *Keeper) catchUp() {
 		if k.reader.Number() >= to {
 			break
 		}
-		switch err := k.apply(to); {
+		if k.reader.Number() >= k.fleeting.end {
+			k.fleeting.scan(k.reader, to)
+		}
+		switch err := k.apply(k.fleeting.end); {
 		case errors.Is(err, feed.ErrDropped):
-			k.books = nil
+			k.books, k.fleeting.end = nil, 0
 		case err != nil && !errors.Is(err, feed.ErrNotYet):
 			k.giveUp(err)
 		}
@@ -251,15 +258,16 @@ func (k *Keeper) catchUp() {
 // apply applies a stretch of messages below number to.
 func (k *Keeper) apply(to uint64) error {
 	var change depth.Change
-	for range stretch {
-		if k.reader.Number() >= to {
-			return nil
-		}
+	for applied := 0; applied < stretch && k.reader.Number() < to; {
 		number := k.reader.Number()
 		message, err := k.reader.Next()
 		if err != nil {
 			return err
 		}
+		if k.fleeting.has(message) {
+			continue
+		}
+		applied++
 		if err := k.books.ApplyInto(&change, message); err != nil {
 			return fmt.Errorf("feed message %d does not fit the books: %w", number, err)
 		}

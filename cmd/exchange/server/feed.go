@@ -96,7 +96,7 @@ func listenFeed(r *Replica, name string, store *feed.Store) (f *feedPorts, err e
 const (
 	// snapshotsBehind is how far the snapshots' books may be behind a busy feed; keptPerChunk is
 	// less than what a chunk of the store holds of it.
-	snapshotsBehind = 1 << 17
+	snapshotsBehind = 1 << 18
 	keptPerChunk    = 1 << 14
 	// seedPatience bounds one try to get another replica's books.
 	seedPatience = 5 * time.Second
