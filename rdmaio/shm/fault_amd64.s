@@ -107,11 +107,15 @@ edge:
 	JMP   align
 
 done:
-	// Who writes a long piece writes behind it next: the lines come while it thinks. PREFETCHW (DI) and 64(DI): it never faults.
+	// Who writes a long piece writes behind it next: the lines come while it thinks, also those of its own log.
+	// PREFETCHW (DI), 64(DI), 128(DI), 64(SI) and 128(SI): it never faults.
 	CMPQ n+16(FP), $64
 	JB   return
 	BYTE $0x0F; BYTE $0x0D; BYTE $0x0F
 	BYTE $0x0F; BYTE $0x0D; BYTE $0x4F; BYTE $0x40
+	BYTE $0x0F; BYTE $0x0D; BYTE $0x8F; LONG $128
+	BYTE $0x0F; BYTE $0x0D; BYTE $0x4E; BYTE $0x40
+	BYTE $0x0F; BYTE $0x0D; BYTE $0x8E; LONG $128
 
 return:
 	RET

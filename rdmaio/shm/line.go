@@ -44,8 +44,8 @@ func (q *queuePair) postToWindow(wr *rdmaio.WorkRequest, ours bool) {
 	t, n := q.target, uint64(len(wr.Local))
 	if q.queued == 0 {
 		q.grant = atomic.LoadUint64(q.mayWrite)
-		part, last := wr.RemoteOffset/t.part, (wr.RemoteOffset+n-1)/t.part
-		if q.grant != 0 && part == last && q.want != 0 && uint32(part) == uint32(q.want) && q.target.fits(wr.RemoteOffset, n) && !q.life.over() {
+		at := wr.RemoteOffset - uint64(uint32(q.want))*t.part // in the part; no division, which is slow
+		if q.grant != 0 && q.want != 0 && at < t.part && n <= t.part-at && q.target.fits(wr.RemoteOffset, n) && !q.life.over() {
 			q.owner.unseen = true
 			if t.store(wr.RemoteOffset, wr.Local) == rdmaio.Success {
 				q.finish(wr.ID, wr.Opcode, wr.Flags, rdmaio.Success)
