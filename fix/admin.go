@@ -27,7 +27,7 @@ type EncodeContext struct {
 	// Instruments gives symbols, ticks and lots.
 	Instruments InstrumentTable
 
-	day        dayText
+	second     secondText
 	details    reportDetails
 	possResend bool // 97=Y goes into the next header
 }
@@ -72,14 +72,14 @@ func header(e *encoder, ctx *EncodeContext, msgType string, seq uint64, origTime
 		e.char(tagPossDupFlag, 'Y')
 	}
 	e.text(tagSenderCompID, ctx.Sender)
-	e.time(tagSendingTime, ctx.SendingTime, ctx.Precision, &ctx.day)
+	e.time(tagSendingTime, ctx.SendingTime, ctx.Precision, &ctx.second)
 	e.text(tagTargetCompID, ctx.Target)
 	if ctx.possResend {
 		e.char(tagPossResend, 'Y')
 	}
 	appendExtras(e, extras, tagOnBehalfOfCompID, tagOnBehalfOfSubID)
 	if ctx.PossDup {
-		e.time(tagOrigSendingTime, origTime, ctx.Precision, &ctx.day)
+		e.time(tagOrigSendingTime, origTime, ctx.Precision, &ctx.second)
 	}
 	appendExtras(e, extras, tagDeliverToCompID, tagDeliverToLocationID)
 }

@@ -20,6 +20,10 @@ func checkSum(b []byte) uint8 {
 		}
 		total += sum + sum>>16 + sum>>32 + sum>>48
 	}
+	for ; len(b) >= 8; b = b[8:] {
+		w := binary.LittleEndian.Uint64(b)
+		total += (w&lanes + w>>8&lanes) * 0x0001000100010001 >> 48
+	}
 	for _, c := range b {
 		total += uint64(c)
 	}

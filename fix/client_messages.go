@@ -27,7 +27,7 @@ func (i *Initiator) NewOrderSingle(now int64, o *Order) uint64 {
 	e.terms(o)
 	e.bytes(tagSymbol, o.Symbol)
 	e.char(tagTimeInForce, timeInForce(o.TIF))
-	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.day)
+	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.second)
 	if o.Type == book.Budget {
 		e.decimal(tagCashOrderQty, o.Price, priceScale, 2)
 	}
@@ -45,7 +45,7 @@ func (i *Initiator) OrderCancelRequest(now int64, o *Order) uint64 {
 	e.bytes(tagOrigClOrdID, o.OrigClOrdID)
 	e.char(tagSide, side(o.Side))
 	e.bytes(tagSymbol, o.Symbol)
-	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.day)
+	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.second)
 	i.scratch = e.written()
 	return i.Send(now, "F", e.written())
 }
@@ -57,7 +57,7 @@ func (i *Initiator) OrderCancelReplaceRequest(now int64, o *Order) uint64 {
 	e.terms(o)
 	e.bytes(tagSymbol, o.Symbol)
 	e.char(tagTimeInForce, timeInForce(o.TIF))
-	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.day)
+	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.second)
 	i.scratch = e.written()
 	return i.Send(now, "G", e.written())
 }

@@ -373,7 +373,7 @@ func orderFrame(dst []byte, seq uint64) []byte {
 	e.text(tagPrice, "101.25")
 	e.char(tagSide, '1')
 	e.text(tagSymbol, "ABC")
-	e.time(tagTransactTime, storyStart, Milliseconds, &dayText{})
+	e.time(tagTransactTime, storyStart, Milliseconds, &secondText{})
 	return e.finish()
 }
 

@@ -275,7 +275,7 @@ func (e *encoder) expiry(ns int64, ctx *EncodeContext) {
 		e.text(tagExpireDate, noEndDate)
 		return
 	}
-	e.time(tagExpireTime, ns, ctx.Precision, &ctx.day)
+	e.time(tagExpireTime, ns, ctx.Precision, &ctx.second)
 	if ns%day == 0 {
 		year, month, date := civil(ns/day - 1)
 		e.uint(tagExpireDate, uint64(year*10000+month*100+date))

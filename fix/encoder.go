@@ -132,9 +132,9 @@ func (e *encoder) decimal(tag int, units int64, scale, min int) {
 	e.end()
 }
 
-func (e *encoder) time(tag int, ns int64, precision TimePrecision, day *dayText) {
+func (e *encoder) time(tag int, ns int64, precision TimePrecision, last *secondText) {
 	e.tag(tag)
-	e.n += putTimestamp(e.buf[e.n:], ns, precision, day)
+	e.n += putTimestamp(e.buf[e.n:], ns, precision, last)
 	e.end()
 }
 

@@ -75,7 +75,7 @@ func encodeExecutionReport(dst []byte, ev *book.Event, ctx *EncodeContext) []byt
 	if !noOrder && !e.asItCame(refused, tagTimeInForce) {
 		e.char(tagTimeInForce, timeInForce(ev.TIF))
 	}
-	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.day)
+	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)
 	if ev.StopPrice != 0 {
 		price(tagStopPx, ev.StopPrice)
 	}
@@ -229,7 +229,7 @@ func encodeCancelReject(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	} else if text := ev.Reason.String(); text != "" {
 		e.text(tagText, text)
 	}
-	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.day)
+	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)
 	e.uint(tagCxlRejReason, ctx.Version.reason(tagCxlRejReason, cxlRejReason(ev.Reason), 2))
 	if ev.Code == 'G' {
 		e.char(tagCxlRejResponseTo, '2')

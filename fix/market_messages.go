@@ -15,14 +15,14 @@ func (a *Acceptor) encodeMarketData(ev *book.Event, s *subscription, state *mark
 		e.text(tagMDReqID, s.id)
 		w.full(s, state)
 		if ctx.Version.has("W", tagLastUpdateTime) {
-			e.time(tagLastUpdateTime, ev.Time, ctx.Precision, &ctx.day)
+			e.time(tagLastUpdateTime, ev.Time, ctx.Precision, &ctx.second)
 		}
 	case 'X':
 		e.text(tagMDReqID, s.id)
 		w.changes(s, state)
 	case 'f':
 		e.text(tagSymbol, instrument.Symbol)
-		e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.day)
+		e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)
 		e.text(tagSecurityStatusReqID, s.id)
 		e.uint(tagSecurityTradingStatus, tradingStatus(state))
 	}

@@ -28,7 +28,7 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 	if ev.Reason != book.NoReason {
 		e.text(tagText, ev.Reason.String())
 	}
-	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.day)
+	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)
 	e.char(tagMassCancelRequestType, asked)
 	if ev.Reason != book.NoReason {
 		e.char(tagMassCancelResponse, '0')

@@ -20,40 +20,36 @@ const (
 // timestampLen is the longest UTCTimestamp that we write.
 const timestampLen = len("20060102-15:04:05.000000")
 
-// dayText remembers the last date written, since nearly all times are of one day. The zero value is
-// 1970-01-01 not yet written.
-type dayText struct {
-	day   uint64
-	known bool
-	text  [8]byte
+// secondText remembers the last second written, up to its point: most times are of the same one.
+// The zero value remembers none.
+type secondText struct {
+	end  uint64 // of that second, since the Unix epoch
+	text [18]byte
 }
 
-func (d *dayText) of(day uint64) *[8]byte {
-	if !d.known || d.day != day {
-		year, month, dayOfMonth := civil(int64(day))
-		putDigits(d.text[:], uint64(year*10000+month*100+dayOfMonth))
-		d.day, d.known = day, true
-	}
-	return &d.text
+func (t *secondText) set(seconds uint64) {
+	b, ofDay := t.text[:], uint32(seconds%secondsPerDay)
+	year, month, day := civil(int64(seconds / secondsPerDay))
+	putDigits(b[:8], uint64(year*10000+month*100+day))
+	b[8], b[11], b[14], b[17] = '-', ':', ':', '.'
+	putTwo(b[9:], ofDay/3600)
+	putTwo(b[12:], ofDay/60%60)
+	putTwo(b[15:], ofDay%60)
+	t.end = seconds + 1
 }
 
 // putTimestamp writes ns since the Unix epoch (0 <= ns) as UTCTimestamp at the start of b, which
 // has room for timestampLen bytes, and gives its length.
-func putTimestamp(b []byte, ns int64, precision TimePrecision, day *dayText) int {
+func putTimestamp(b []byte, ns int64, precision TimePrecision, last *secondText) int {
 	if ns < 0 {
 		ns = 0
 	}
 	b = b[:timestampLen]
 	seconds, fraction := uint64(ns)/1e9, uint32(uint64(ns)%1e9)
-	*(*[8]byte)(b) = *day.of(seconds / secondsPerDay)
-	ofDay := uint32(seconds % secondsPerDay)
-	b[8] = '-'
-	putTwo(b[9:], ofDay/3600)
-	b[11] = ':'
-	putTwo(b[12:], ofDay/60%60)
-	b[14] = ':'
-	putTwo(b[15:], ofDay%60)
-	b[17] = '.'
+	if last.end != seconds+1 {
+		last.set(seconds)
+	}
+	*(*[18]byte)(b) = last.text
 	putThree(b[18:], fraction/1e6)
 	if precision == Microseconds {
 		putThree(b[21:], fraction/1e3%1e3)
@@ -75,7 +71,7 @@ func putThree(b []byte, n uint32) {
 // appendTimestamp appends ns since the Unix epoch as UTCTimestamp.
 func appendTimestamp(dst []byte, ns int64, precision TimePrecision) []byte {
 	var text [timestampLen]byte
-	return append(dst, text[:putTimestamp(text[:], ns, precision, &dayText{})]...)
+	return append(dst, text[:putTimestamp(text[:], ns, precision, &secondText{})]...)
 }
 
 // civil turns days since 1970-01-01 into a date of the Gregorian calendar, for days >= 0.

@@ -21,11 +21,15 @@ func hashWord(h, x uint64) uint64 {
 }
 
 func hashMessage(h uint64, message []byte) uint64 {
-	n := uint64(len(message))
-	for ; len(message) >= 8; message = message[8:] {
-		h = hashWord(h, binary.LittleEndian.Uint64(message))
+	n, rest := uint64(len(message)), message
+	for ; len(rest) >= 8; rest = rest[8:] {
+		h = hashWord(h, binary.LittleEndian.Uint64(rest))
 	}
-	if len(message) > 0 {
+	switch {
+	case len(rest) == 0:
+	case n > 8:
+		h = hashWord(h, binary.LittleEndian.Uint64(message[n-8:])>>(64-8*len(rest)))
+	default:
 		var tail [8]byte
 		copy(tail[:], message)
 		h = hashWord(h, binary.LittleEndian.Uint64(tail[:]))

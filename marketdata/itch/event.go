@@ -3,6 +3,7 @@ package itch
 import (
 	"encoding/binary"
 	"fmt"
+	"math/bits"
 
 	"exchange/book"
 )
@@ -122,7 +123,7 @@ func ticks(price int64, info InstrumentInfo) uint32 {
 // field32 is n units as a field of 32 bits. The state machine's own limits keep it from
 // overflowing.
 func field32(what string, n, unit int64) uint32 {
-	if n < 0 || unit <= 0 || n > (1<<32-1)/unit {
+	if high, low := bits.Mul64(uint64(n), uint64(unit)); unit <= 0 || high != 0 || low >= 1<<32 {
 		panic(fmt.Sprintf("itch: %s of %d x %d does not fit 32 bits", what, n, unit))
 	}
 	return uint32(n * unit)
