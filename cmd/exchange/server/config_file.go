@@ -169,8 +169,10 @@ func headerOf(name string) string {
 // durations finds those without a unit: the decoder takes a number for one of nanoseconds.
 func (f *configFile) durations() {
 	for _, p := range f.places.all {
-		if t, ok := fieldType(reflect.TypeFor[Config](), p.key); ok && t == reflect.TypeFor[Duration]() &&
-			p.number != "" && p.number != "0" {
+		if p.number == "" || p.number == "0" {
+			continue
+		}
+		if t, ok := fieldType(reflect.TypeFor[Config](), p.key); ok && t == reflect.TypeFor[Duration]() {
 			f.add(p.line, "", explainValue(p.key, []byte(p.key+" = "+p.number), ""))
 			f.unread[p.key] = true
 		}

@@ -30,7 +30,7 @@ type outbox struct {
 	held    held
 	holds   bool                  // what follows from the present entry is held
 	specs   []itch.InstrumentInfo // by instrument number; 0 is none
-	// onEvent is told of each event while this replica leads; nil otherwise.
+	// onEvent gets the sessions' events without a number while this replica leads; nil otherwise.
 	onEvent func(*book.Event)
 	beat    func()   // Node.Beat
 	touched []uint16 // sessions with new reports since the last flush
@@ -106,7 +106,8 @@ func (o *outbox) file(events []book.Event) {
 			o.feed.AppendAt(e.FeedSeq, e.Time, o.message)
 			o.fed = true
 		}
-		if o.onEvent != nil {
+		if o.onEvent != nil && e.Session != 0 && e.OutSeq == 0 {
+			o.reports.Publish() // the session's earlier reports come first
 			o.onEvent(e)
 		}
 	}

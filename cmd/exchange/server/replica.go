@@ -270,6 +270,7 @@ func (r *Replica) Apply(payload []byte) {
 		r.outbox.begin(r.loop.Progress().Applied.Index, len(payload))
 	}
 	r.orderTimes.apply()
+	r.outbox.reports.BeginBatch()
 	for rest := payload; len(rest) > 0; {
 		r.decided = r.decided[:0]
 		for len(rest) > 0 && len(r.decided) < decodedAtOnce {
@@ -283,13 +284,17 @@ func (r *Replica) Apply(payload []byte) {
 		}
 		r.outbox.events = r.market.ApplyAll(r.decided, r.outbox.events, r.then)
 	}
+	r.outbox.reports.EndBatch()
+	r.hashes.publish()
 }
 
 // Released lets out what followed from the entries up to the index.
 func (r *Replica) Released(index uint64) {
 	r.outbox.held.released = index
 	if r.outbox.held.waiting() > 0 {
+		r.outbox.reports.BeginBatch()
 		r.outbox.held.release(r.outbox.file)
+		r.outbox.reports.EndBatch()
 	}
 }
 
@@ -367,6 +372,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.entry.Drop()
 	}
 	r.outbox.flush(r.entry.Answer)
+	r.hashes.publish() // if a reader was in Apply's way
 	if now-r.chores.leadership >= leadershipEvery || r.leading.active && !r.leading.ready {
 		r.chores.leadership = now
 		r.leading.tend(r, now)

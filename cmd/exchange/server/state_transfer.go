@@ -337,6 +337,7 @@ func (s *staged) Install() error {
 	r.nameStreams()
 	r.lastTime = max(r.lastTime, r.market.Time())
 	r.hashes.store(r.market.Index(), r.market.StreamHash())
+	r.hashes.publish()
 	return nil
 }
 

@@ -24,7 +24,7 @@ type Options struct {
 }
 
 const (
-	saveEvery  = 20 * time.Millisecond
+	saveEvery  = 50 * time.Millisecond
 	fetchEvery = 50 * time.Millisecond
 	syncEvery  = time.Second
 	warnEvery  = 10 * time.Second

@@ -10,8 +10,10 @@ import (
 const (
 	// BlockMessages is how many messages a block has. Block 0 begins with message 1.
 	BlockMessages = 256
-	// blocksAtOnce is how many blocks are written, linked or sent to another replica at a time.
+	// blocksAtOnce is how many blocks are linked or sent to another replica at a time, savedAtOnce
+	// how many are written.
 	blocksAtOnce = 256
+	savedAtOnce  = 1024
 )
 
 // Source is the part of a stream that is in memory. Its methods are called by any goroutine.
@@ -105,7 +107,7 @@ func (s *stream) save(source Source, buffer []byte) (_ []byte, err error) {
 	}
 	defer func() { source.Saved(s.high.block * BlockMessages) }()
 	_, next := source.Kept()
-	end := min((next-1)/BlockMessages, s.high.block+blocksAtOnce)
+	end := min((next-1)/BlockMessages, s.high.block+savedAtOnce)
 	if end <= s.high.block {
 		return buffer, nil
 	}

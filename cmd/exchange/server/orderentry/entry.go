@@ -198,12 +198,9 @@ func (e *Entry) Drop() {
 	e.read, e.readAt = e.read[:0], 0
 }
 
-// Deliver passes an event on to its session's connection. What has a number is read from the report
-// store; see Answer.
+// Deliver passes an event without a number on to its session's connection. What has a number is
+// read from the report store; see Answer.
 func (e *Entry) Deliver(event *book.Event) {
-	if event.Session == 0 || event.OutSeq != 0 {
-		return
-	}
 	e.fix.deliver(event)
 	e.ouch.deliver(event)
 }

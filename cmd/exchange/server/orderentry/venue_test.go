@@ -172,7 +172,9 @@ func (v *venue) apply(c *book.Command) {
 			v.e.on.Reports.Append(e)
 			v.changed = append(v.changed, e.Session)
 		}
-		v.e.Deliver(e)
+		if e.Session != 0 && e.OutSeq == 0 {
+			v.e.Deliver(e)
+		}
 	}
 }
 

@@ -15,6 +15,8 @@ import (
 const (
 	alignBytes = 4
 	imageWords = (alignBytes + book.MaxEventLen + 7) / 8
+	// changesBytes is room for a uvarint of each word; a power of two, which saves checks of bounds.
+	changesBytes = 1024
 )
 
 // image is an encoded report, with zeros before and behind it.
@@ -26,9 +28,10 @@ var errBlock = errors.New("reports: a block of the archive is cut short or malfo
 
 // blockWriter appends the reports of one block.
 type blockWriter struct {
-	now  image
-	last [imageWords]uint64
-	used int // bytes of now that may not be zero
+	now     image
+	last    [imageWords]uint64
+	used    int // bytes of now that may not be zero
+	changes [changesBytes]byte
 }
 
 func (w *blockWriter) append(dst []byte, e *book.Event) []byte {
@@ -36,17 +39,21 @@ func (w *blockWriter) append(dst []byte, e *book.Event) []byte {
 	if used < w.used {
 		clear(w.now[used:w.used])
 	}
-	differ := uint64(0)
-	for i := min(max(used, w.used)/8, imageWords) - 1; i >= 0; i-- {
-		x := w.now.word(i) ^ w.last[i]
-		differ = differ<<1 | (x|-x)>>63 // without a branch, which could not be predicted
+	differ, n := uint64(0), uint16(0)
+	for i := range min(max(used, w.used)/8, imageWords) {
+		word := w.now.word(i)
+		x := word ^ w.last[i]
+		if x == 0 {
+			continue
+		}
+		w.last[i], differ = word, differ|1<<i
+		for ; x >= 0x80; x, n = x>>7, n+1 {
+			w.changes[n%changesBytes] = byte(x) | 0x80
+		}
+		w.changes[n%changesBytes], n = byte(x), n+1
 	}
 	w.used = used
-	for dst = binary.AppendUvarint(dst, differ); differ != 0; differ &= differ - 1 {
-		i := bits.TrailingZeros64(differ)
-		dst, w.last[i] = binary.AppendUvarint(dst, w.now.word(i)^w.last[i]), w.now.word(i)
-	}
-	return dst
+	return append(binary.AppendUvarint(dst, differ), w.changes[:n]...)
 }
 
 // decodeBlock passes over so many reports of a block, and reads as many as there are and fit.

@@ -18,6 +18,12 @@ type Store struct {
 	sessions atomic.Pointer[[]*sessionReports] // index: session number
 	keep     int                               // chunks per session
 	archive  *archive.Archive                  // nil: there is none
+
+	// The writer's, in a batch: the session that got the last report, whose number is not published.
+	_       [64]byte // readers keep their cache line
+	batch   bool
+	pending *sessionReports
+	number  uint64
 }
 
 // MaxSessions bounds session numbers; the state machine refuses more.
@@ -102,8 +108,11 @@ func (s *Store) Append(e *book.Event) {
 	if r == nil {
 		r = s.grow(e.Session)
 	}
-	r.sweep()
 	d := r.state.Load()
+	if r != s.pending || e.OutSeq == 1 || (e.OutSeq-d.first)%chunkLen == 0 {
+		s.Publish()
+		r.sweep()
+	}
 	if e.OutSeq == 1 && (d.first != 1 || len(d.chunks) > 0) {
 		d = &directory{generation: d.generation + 1, first: 1,
 			ended: &directory{generation: d.generation, first: d.first, chunks: d.chunks, last: r.last.Load()}}
@@ -120,7 +129,27 @@ func (s *Store) Append(e *book.Event) {
 		d, at = n, e.OutSeq-n.first
 	}
 	d.chunks[at/chunkLen][at%chunkLen] = *e
-	r.last.Store(e.OutSeq)
+	if s.pending, s.number = r, e.OutSeq; !s.batch {
+		s.Publish()
+	}
+}
+
+// BeginBatch lets Append publish successive reports of a session together: to publish one, the
+// processor waits until it is in memory. Until EndBatch the writer calls only Append and Publish.
+func (s *Store) BeginBatch() { s.batch = true }
+
+// EndBatch publishes what is left.
+func (s *Store) EndBatch() {
+	s.batch = false
+	s.Publish()
+}
+
+// Publish lets readers see all reports.
+func (s *Store) Publish() {
+	if s.pending != nil {
+		s.pending.last.Store(s.number)
+		s.pending = nil
+	}
 }
 
 // Restart forgets the session's reports: the next one has the number given.
@@ -163,7 +192,11 @@ func (d *directory) extended(keep int, chunk *[chunkLen]book.Event) *directory {
 		drop := len(old) - keep + 1
 		old, n.first = old[drop:], d.first+uint64(drop)*chunkLen
 	}
-	n.chunks = append(append(make([]*[chunkLen]book.Event, 0, len(old)+1), old...), chunk)
+	// Successive directories share an array, which keeps dropped chunks alive: so it has little room.
+	if len(old) == cap(old) || len(d.chunks)-len(old) > 1 {
+		old = append(make([]*[chunkLen]book.Event, 0, len(old)+len(old)/32+1), old...)
+	}
+	n.chunks = append(old, chunk)
 	return n
 }
 

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"sync"
 	"testing"
 
@@ -142,5 +143,37 @@ func TestReportsAreTakenOver(t *testing.T) {
 	}
 	if err := New(1).Load(out.Bytes()[:out.Len()-1]); err == nil {
 		t.Fatal("a transfer that was cut is taken")
+	}
+}
+
+// Batches of any length, with other sessions and resets inside, store what single reports do.
+func TestBatchesStoreTheSame(t *testing.T) {
+	single, batched, random := New(70*chunkLen), New(70*chunkLen), rand.New(rand.NewPCG(1, 2))
+	var numbers [2]uint64
+	for session := uint16(0); numbers[0] < 200*chunkLen; {
+		batched.BeginBatch()
+		for range random.IntN(3 * chunkLen) {
+			if random.IntN(200) == 0 {
+				session ^= 1
+			}
+			if numbers[session]++; session == 1 && random.IntN(1000) == 0 {
+				numbers[session] = 1
+			}
+			single.Append(report(session, numbers[session]))
+			batched.Append(report(session, numbers[session]))
+		}
+		batched.EndBatch()
+		for session := range uint16(2) {
+			last, generation := single.Last(session)
+			for _, from := range []uint64{1, last, 1 + random.Uint64N(last+1)} {
+				for _, in := range []uint64{generation, generation - 1} {
+					var want, got [chunkLen]book.Event
+					n, first, _ := single.Follow(session, in, from, want[:])
+					if batched.Follow(session, in, from, got[:]); got != want || n > 0 && got[0].OutSeq != first {
+						t.Fatalf("session %d has other reports from %d in generation %d", session, from, in)
+					}
+				}
+			}
+		}
 	}
 }
