@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 	"sync"
+
+	"exchange/consensus/replica/thread"
 )
 
 // Machine is the simple form of an application: commands come from any goroutine, and each gets an
@@ -68,6 +70,7 @@ type Service struct {
 
 	// The loop's.
 	leads   bool
+	woke    bool    // a caller, in this turn
 	sending []*call // taken from waiting; the first may be proposed in part
 	sent    int     // so many bytes of the first
 	under   []*call // proposed; those from applied on were not applied yet,
@@ -201,6 +204,7 @@ func (s *Service) answer() {
 	for s.ended < s.applied && (s.under[s.ended].index <= s.released || planted("answer before its entry is released")) {
 		s.ended++
 		s.under[s.ended-1].end(nil)
+		s.woke = true
 	}
 	switch {
 	case s.ended == len(s.under):
@@ -283,8 +287,14 @@ func (s *Service) Room() bool {
 	return !ok || paced.Room()
 }
 
-// Turn has nothing to do.
-func (s *Service) Turn(int64) bool { return false }
+// Turn lets the callers run that have their answer.
+func (s *Service) Turn(int64) bool {
+	if s.woke {
+		s.woke = false
+		thread.PassOn()
+	}
+	return false
+}
 
 // Rest tells whether nothing waits.
 func (s *Service) Rest() bool {
