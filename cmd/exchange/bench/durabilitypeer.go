@@ -94,17 +94,19 @@ func execute(s *replica.Service, clients int, d time.Duration) (*samples, error)
 	all := newSamples()
 	for until := time.Now().Add(d); clients > 0; clients-- {
 		wait.Go(func() {
-			own, command, answer := newSamples(), make([]byte, durabilityBytes), make([]byte, 0, 8)
+			command, answer := make([]byte, durabilityBytes), make([]byte, 0, 8)
+			var own []time.Duration // a histogram for each client would take a part of the time to make
 			var err error
 			for began := time.Now(); err == nil && began.Before(until); {
 				_, err = s.Execute(answer, command)
 				now := time.Now()
-				own.record(int64(now.Sub(began)))
-				began = now
+				own, began = append(own, now.Sub(began)), now
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			all.add(own)
+			for _, took := range own {
+				all.record(int64(took))
+			}
 			if failed == nil {
 				failed = err
 			}
