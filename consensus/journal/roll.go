@@ -21,9 +21,10 @@ const (
 )
 
 // prepare begins to make the file of the next segment. The first one is small, so that Open is
-// fast, and each is twice as large as the one before it until they have the size asked for.
+// fast, and each is a quarter larger than the one before it until they have the size asked for: the
+// zeros share the disk with the records.
 func (j *Journal) prepare() {
-	p := &prepared{size: min(max(firstSegment, 2*j.size), j.o.SegmentBytes), done: make(chan struct{})}
+	p := &prepared{size: min(max(firstSegment, (j.size+j.size/4)&^(segmentPage-1)), j.o.SegmentBytes), done: make(chan struct{})}
 	j.ready = p
 	work := func() {
 		p.file, p.err = j.disk.Create(filepath.Join(j.dir, preparedName), p.size)

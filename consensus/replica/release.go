@@ -73,7 +73,7 @@ type gate struct {
 const (
 	// releaseNap is the longest sleep of a leader while entries wait for disks, and of a follower
 	// whose disk others wait for. A follower's word does not wake the leader.
-	releaseNap = 100 * time.Microsecond
+	releaseNap = 50 * time.Microsecond
 	// busyFor is how long after the last entry a follower expects the next.
 	busyFor = int64(5 * time.Millisecond)
 	// lateAfter is for how long entries may wait for disks before the status says why.
