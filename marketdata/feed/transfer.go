@@ -132,8 +132,9 @@ func (x *Export) WriteTo(w io.Writer) (int64, error) {
 }
 
 // Load takes in what WriteTo wrote, into an empty store or behind the messages there are, and gives
-// what follows it in b. The hash of the whole is checked. The writer's. After an error the store is
-// not to be used.
+// what follows it in b. Content that begins later replaces them: its sender has dropped what lies
+// between. The hash of the whole is checked. The writer's. After an error the store is not to be
+// used.
 func (s *Store) Load(b []byte) (rest []byte, err error) {
 	if len(b) < transferHeader || string(b[:len(transferMagic)]) != transferMagic {
 		return nil, fmt.Errorf("feed: the content is not a feed, or of another version")
@@ -148,7 +149,7 @@ func (s *Store) Load(b []byte) (rest []byte, err error) {
 		return nil, err
 	}
 	switch have := s.last.first + uint64(s.written); {
-	case have == 1:
+	case have == 1 || have < first:
 		s.begin(first, before)
 	case have != first || s.hash != before:
 		return nil, fmt.Errorf("feed: content from message %d does not follow message %d of this store", first, have-1)
