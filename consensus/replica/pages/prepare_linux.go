@@ -7,11 +7,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// guards lie behind memory that was given back, and are never touched. Without them a larger table
+// would begin in that memory, which counts as used: the runtime would clear the whole table.
+var guards [][]byte
+
 // Prepare has the kernel use large pages for what the program allocates next, up to so many bytes:
 // one fault in place of 512, and nothing to Gather. The memory is taken from the heap, marked, and
 // given back unused. Call it once, when the process starts: later the heap has used memory, which
 // would be cleared first.
 func Prepare(size int) {
+	prepare(size / 16) // room for the collector's own memory, which must not lie behind the last guard
+	prepare(size)
+}
+
+func prepare(size int) {
 	b := make([]byte, size)
 	from := uintptr(unsafe.Pointer(&b[0]))
 	to := (from + uintptr(size)) &^ (largePage - 1)
@@ -19,6 +28,7 @@ func Prepare(size int) {
 		// A kernel that refuses leaves everything as it is.
 		_, _, _ = unix.Syscall(unix.SYS_MADVISE, from, to-from, unix.MADV_HUGEPAGE)
 	}
+	guards = append(guards, make([]byte, min(size, 16<<20)))
 	runtime.KeepAlive(b)
 	b = nil
 	runtime.GC()

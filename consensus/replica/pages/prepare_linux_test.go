@@ -7,12 +7,19 @@ import (
 	"strings"
 	"testing"
 	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // What is allocated after Prepare lies in memory that the kernel was advised about ("hg" in smaps).
 func TestPrepare(t *testing.T) {
 	const size = 64 << 20
 	Prepare(size)
+	table, inMemory := make([]byte, 4*size), []byte{0}
+	if _, _, failed := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&table[2*size]))&^uintptr(os.Getpagesize()-1), 1,
+		uintptr(unsafe.Pointer(&inMemory[0]))); failed != 0 || inMemory[0]&1 != 0 {
+		t.Errorf("a larger table takes memory before it is used (%v)", failed)
+	}
 	b := make([]byte, size/2)
 	at := uint64(uintptr(unsafe.Pointer(&b[size/4])))
 	f, err := os.Open("/proc/self/smaps")
