@@ -43,9 +43,7 @@ type load struct {
 	// requests refused because the order was gone already: a race with a fill, or an order lost
 	refused int
 	last    int64 // monotonic ns of the last report
-	first   int64 // of the first report after mark, 0: none yet
-	marked  int64
-	silence silence
+	silence
 }
 
 const (
@@ -60,7 +58,7 @@ func newLoad(session trader.Credentials, addresses, symbols []string, window, ra
 		entered: map[book.ClientID]struct{}{}, waiting: map[book.ClientID]struct{}{}, called: map[book.ClientID]call{},
 	}
 	l.client = trader.New(trader.Options{
-		Credentials: session, Addresses: addresses, HeartBtInt: 5, OnReceived: l.received,
+		Credentials: session, Addresses: addresses, HeartBtInt: 5, OnReceived: l.received, OnDown: l.disconnected,
 	})
 	return l
 }
@@ -117,10 +115,7 @@ func (l *load) received(i *fix.Initiator, r *fix.Received, now int64) {
 		l.taken = append(l.taken, taken{r.Seq, l.last, trader.Text(r.ClOrdID)})
 		l.passOver(r.ClOrdID)
 	}
-	l.silence.heard(cluster.Monotonic())
-	if l.marked != 0 && l.first == 0 {
-		l.first = l.last
-	}
+	l.heard(cluster.Monotonic())
 	if r.Is("9") {
 		l.refused++
 	}
@@ -199,31 +194,6 @@ func (l *load) newID() book.ClientID {
 	id := trader.ClientID(fmt.Sprintf("%s-%d", l.name, l.next))
 	l.waiting[id] = struct{}{}
 	return id
-}
-
-// mark makes outage measure from this moment (monotonic ns).
-func (l *load) mark(at int64) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.marked, l.first = at, 0
-	l.silence.begin(at)
-}
-
-// silent is for how long at most no report came since mark, ns.
-func (l *load) silent() int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.silence.longest
-}
-
-// outage is how long after mark the next report came, ns; 0: none yet.
-func (l *load) outage() int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.first == 0 {
-		return 0
-	}
-	return l.first - l.marked
 }
 
 // answered tells how many requests of this client have been answered, and how many are under way.

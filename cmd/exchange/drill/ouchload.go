@@ -44,9 +44,7 @@ type ouchLoad struct {
 	sent     int
 	stopping bool
 	began    int64 // monotonic ns of the first request
-	first    int64 // monotonic ns of the first report after mark, 0: none yet
-	marked   int64
-	silence  silence
+	silence
 
 	accepted, rejected, trades int
 	volume                     int64
@@ -70,7 +68,7 @@ func newOUCHLoad(account cluster.Account, addresses, symbols []string, window, r
 		leave: make(chan struct{}), gone: make(chan struct{}), content: make([]uint64, 1), entered: map[ouchNumber]bool{}, answers: map[ouchNumber]int{}, executed: map[uint64]bool{},
 		called: map[ouchNumber]call{}, orders: map[ouchNumber]placed{}, rejectedFor: map[string]int{},
 	}
-	l.client = trader.NewOUCH(trader.OUCHOptions{Username: account.Username, Password: account.Password, Addresses: addresses, Number: 1, OnReport: l.take})
+	l.client = trader.NewOUCH(trader.OUCHOptions{Username: account.Username, Password: account.Password, Addresses: addresses, Number: 1, OnReport: l.take, OnDown: l.disconnected})
 	return l
 }
 
@@ -152,10 +150,7 @@ func (l *ouchLoad) take(i *ouch.Initiator, number uint64, r *ouch.Report, now in
 	case ouch.SystemEvent:
 		return
 	}
-	l.silence.heard(cluster.Monotonic())
-	if l.marked != 0 && l.first == 0 {
-		l.first = cluster.Monotonic()
-	}
+	l.heard(cluster.Monotonic())
 	l.fill(i, now)
 }
 
@@ -249,31 +244,6 @@ func (l *ouchLoad) requestIn(i *ouch.Initiator) (q ouch.Request, channel uint8) 
 		return ouch.Request{Type: ouch.ModifyOrder, UserRefNum: open.UserRefNum, Side: ouch.SideSellShort, Quantity: open.Quantity - 1}, open.UserRefIdx
 	}
 	return ouch.Request{Type: ouch.CancelOrder, UserRefNum: open.UserRefNum}, open.UserRefIdx
-}
-
-// mark makes outage measure from this moment (monotonic ns).
-func (l *ouchLoad) mark(at int64) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.marked, l.first = at, 0
-	l.silence.begin(at)
-}
-
-// silent is for how long at most no report came since mark, ns.
-func (l *ouchLoad) silent() int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.silence.longest
-}
-
-// outage is how long after mark the next report came, ns; 0: none yet.
-func (l *ouchLoad) outage() int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.first == 0 {
-		return 0
-	}
-	return l.first - l.marked
 }
 
 func (l *ouchLoad) counts() (acknowledged, rejected int) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -49,10 +50,9 @@ const (
 // client is one of a scene's: what it is told is compared at the end.
 type client interface {
 	run(ctx context.Context)
-	// mark makes outage measure from this moment; 0: no report came since.
+	// mark, outage and silent: see silence.
 	mark(at int64)
-	outage() int64
-	// silent is for how long at most no report came since the mark.
+	outage(strike int64) int64
 	silent() int64
 	// flowing tells whether answers come.
 	flowing() bool
@@ -267,12 +267,9 @@ func (s *scene) attempt(ctx context.Context) error {
 	if s.struck = old; s.scenario.whole || s.scenario.inTurn {
 		s.struck = 0
 	}
-	mark := func(at int64) {
-		for _, l := range s.loads {
-			l.mark(at)
-		}
+	for _, l := range s.loads {
+		l.mark(cluster.Monotonic())
 	}
-	mark(cluster.Monotonic())
 	s.phases.struck = append(s.phases.struck, cluster.Monotonic())
 	at, err := s.scenario.strike(s, whole, old)
 	if err != nil {
@@ -280,9 +277,6 @@ func (s *scene) attempt(ctx context.Context) error {
 	}
 	s.phases.struck[len(s.phases.struck)-1] = at
 	turn := Turn{}
-	if !s.scenario.steady {
-		mark(at)
-	}
 	missed := error(nil)
 	switch {
 	case s.scenario.steady:
@@ -303,18 +297,13 @@ func (s *scene) attempt(ctx context.Context) error {
 		}
 	}
 	if missed == nil {
-		if err := s.wait(whole, s.answered, "not every client got an answer from the next leader"); err != nil {
+		var outages []int64
+		answered := func() bool { outages = s.outagesSince(at); return !slices.Contains(outages, 0) }
+		if err := s.wait(whole, answered, "not every client got an answer from the next leader"); err != nil {
 			return err
 		}
-		for _, l := range s.loads {
-			if s.scenario.steady {
-				s.outages = append(s.outages, l.silent())
-			} else {
-				s.outages = append(s.outages, l.outage())
-			}
-		}
-		if !s.scenario.steady {
-			turn.answers(s.loads)
+		if s.outages = append(s.outages, outages...); !s.scenario.steady {
+			turn.FirstAnswer, turn.AllAnswered = slices.Min(outages), slices.Max(outages)
 		}
 	}
 	if s.scenario.mend != nil {
@@ -335,14 +324,16 @@ func (s *scene) attempt(ctx context.Context) error {
 	return missed
 }
 
-// answered tells whether every client has had a report since the strike.
-func (s *scene) answered() bool {
+// outagesSince gives each client's outage after a strike; 0: it has not ended.
+func (s *scene) outagesSince(strike int64) (all []int64) {
 	for _, l := range s.loads {
-		if l.outage() == 0 {
-			return false
+		if s.scenario.steady {
+			all = append(all, l.silent())
+		} else {
+			all = append(all, l.outage(strike))
 		}
 	}
-	return true
+	return all
 }
 
 // succession waits until another replica than the old leader leads and has decided something since.

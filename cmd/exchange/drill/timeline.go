@@ -110,17 +110,6 @@ func tail(name string, bytes int64) ([]byte, error) {
 	return text[:n], err
 }
 
-// answers notes when clients had their first reports since the strike.
-func (t *Turn) answers(clients []client) {
-	for _, l := range clients {
-		took := l.outage()
-		if t.FirstAnswer == 0 || took < t.FirstAnswer {
-			t.FirstAnswer = took
-		}
-		t.AllAnswered = max(t.AllAnswered, took)
-	}
-}
-
 // restored waits until the struck replica has the others' state and all replicas vote. struck: 0 if
 // it was not one alone.
 func (s *scene) restored(ctx context.Context, struck int, at int64, t *Turn) error {
