@@ -17,7 +17,7 @@ func benchDayCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "day", Short: "A day's orders over OUCH: speed, memory, and the return of killed replicas", Args: cobra.NoArgs,
 		Long: `Starts a cluster of three replicas with the default limits and enters --orders, of which --open stay open. Then it compares the
-replicas' memory with what exchange config check calculates, and kills and starts a follower and the leader. 100 million orders
+replicas' memory with what exchange config check calculates, and kills and starts a follower, the leader, and all replicas. 100 million orders
 need 10 GiB of memory, 40 GiB of disk and some minutes to half an hour.`,
 		Example: "  exchange bench day\n  exchange bench day --orders 100000000 --open 5000000",
 		RunE: func(c *cobra.Command, _ []string) error {

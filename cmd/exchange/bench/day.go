@@ -35,8 +35,8 @@ const (
 )
 
 // Day enters a day's orders over OUCH, of which some stay open, and looks at the memory of the
-// replicas then. At the end a follower is killed, and then the leader, and each is started again:
-// how long does it take until it has its state and votes? An order that is refused is an error.
+// replicas then. At the end replicas are killed and started again. An order that is refused is an
+// error.
 func Day(ctx context.Context, o DayOptions) (*Report, error) {
 	if o.Progress == nil {
 		o.Progress = func(string) {}
@@ -73,28 +73,7 @@ func Day(ctx context.Context, o DayOptions) (*Report, error) {
 	}
 	needs := cfg.Needs(o.Open, 0)
 	r.Notes = append(r.Notes, fmt.Sprintf("a replica takes %.2f GiB at most, by the formula %.2f GiB", gib(most), gib(needs.Memory)))
-	for _, who := range []string{"follower", "leader"} {
-		id := s.Leader
-		if who == "follower" {
-			id = s.Leader%r.Replicas + 1
-		}
-		o.Progress("kills the " + who)
-		began := time.Now()
-		if _, err := c.Kill(id, true); err != nil {
-			return nil, err
-		}
-		if err := c.Restart(id); err != nil {
-			return nil, err
-		}
-		if s, err = daySettled(ctx, c, r.Replicas); err != nil {
-			return nil, err
-		}
-		if s.Status(id).Resting != o.Open {
-			return nil, fmt.Errorf("replica %d came back with %d open orders of %d", id, s.Status(id).Resting, o.Open)
-		}
-		r.Notes = append(r.Notes, fmt.Sprintf("the %s, killed and started at once, has its state and votes again after %.1f s", who, time.Since(began).Seconds()))
-	}
-	return r, nil
+	return r, dayRestarts(ctx, c, s, o, r)
 }
 
 func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
@@ -218,12 +197,17 @@ func (d *dayAccount) run(ctx context.Context) error {
 	return nil
 }
 
-// order appends order n: one that stays open, or one of two that trade with each other.
-func (d *dayAccount) order(dst []byte, n int) []byte {
-	q := ouch.Request{
-		Type: ouch.EnterOrder, UserRefNum: uint32(n), Side: ouch.SideBuy, Quantity: 100, Symbol: ouch.MakeSymbol(d.symbol), Price: dayPrice,
+// dayOrder is an order to buy with the number n.
+func dayOrder(symbol string, n int) ouch.Request {
+	return ouch.Request{
+		Type: ouch.EnterOrder, UserRefNum: uint32(n), Side: ouch.SideBuy, Quantity: 100, Symbol: ouch.MakeSymbol(symbol), Price: dayPrice,
 		TimeInForce: ouch.TIFDay, Display: ouch.DisplayVisible, Capacity: ouch.CapacityPrincipal, Sweep: 'N', Cross: ouch.CrossNone,
 	}
+}
+
+// order appends order n: one that stays open, or one of two that trade with each other.
+func (d *dayAccount) order(dst []byte, n int) []byte {
+	q := dayOrder(d.symbol, n)
 	switch stay := n / d.each; {
 	case n%d.each == 0:
 		q.Price = dayPrice/2 + 100*uint64(stay%4096)
