@@ -36,7 +36,7 @@ type longDay struct {
 const longDayFIX, longDayOUCH = 3000, 72_000 // orders, each of 10 shares
 
 // Every protocol gives the day's first messages when memory has dropped them: after all replicas
-// were killed, and on a replica that lost its disk.
+// were killed, on a replica that lost its disk, and after a backup was restored.
 func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 	needShm(t)
 	ctx, stop := context.WithTimeout(t.Context(), 4*time.Minute)
@@ -69,6 +69,15 @@ func TestTheWholeDayIsAvailableByNumber(t *testing.T) {
 	})
 	d.resendOverFIX(nextOut)
 	d.readMarketData(2)
+	backup := t.TempDir()
+	d.must(copyAndSay(io.Discard, c.Journal(1), backup, false))
+	d.restart(func() {
+		for id := range c.HTTP() {
+			d.must(os.RemoveAll(c.Journal(id)))
+			d.must(copyAndSay(io.Discard, backup, c.Journal(id), false))
+		}
+	}, 1, 2, 3)
+	d.readMarketData(3)
 	c.Stop()
 	if left, _ := os.ReadDir(c.Dir()); len(left) > 0 {
 		t.Errorf("left behind: %v", left)

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path/filepath"
 	"time"
 
 	"exchange/cmd/exchange/server"
+	"exchange/cmd/exchange/server/archive"
 	"exchange/consensus/journal"
 	host "exchange/consensus/replica"
 
@@ -30,7 +32,7 @@ func backupCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "backup -o DIR", Short: "Copy what a replica has on disk, while it runs or when it has stopped", Args: cobra.NoArgs,
-		Long: `Writes a journal of its own: the newest snapshot and all entries behind it that are on disk at this moment. exchange replay --journal
+		Long: `Writes a journal of its own: the newest snapshot, all entries behind it that are on disk at this moment, and the archive. exchange replay --journal
 shows what is in it, and exchange restore puts it back.`,
 		Example: "  exchange backup -c replica-2.toml -o /backup/2027-01-31",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -118,7 +120,12 @@ func copyAndSay(out io.Writer, from, to string, asJSON bool) error {
 	err := journal.ErrPruned
 	for tries := 0; tries < copyTries && (errors.Is(err, journal.ErrPruned) || errors.Is(err, fs.ErrNotExist)); tries++ {
 		err = journal.Fill(to, journal.Options{}, func(j *journal.Journal) (err error) {
-			r, err = copyJournal(ctx, from, to, j)
+			if r, err = copyJournal(ctx, from, to, j); err == nil { // then the archive has what the snapshot lacks
+				err = archive.Copy(ctx, filepath.Join(from, server.ArchiveDir), filepath.Join(to, server.ArchiveDir))
+			}
+			if err != nil {
+				err = errors.Join(err, archive.Remove(filepath.Join(to, server.ArchiveDir)))
+			}
 			return err
 		})
 	}

@@ -132,6 +132,10 @@ func snapshotHead(at consensus.Position, epoch uint64, version uint32) []byte {
 	return b
 }
 
+// snapshotPerSync bounds the bytes of a snapshot that wait for the disk: the journal's syncs would
+// wait behind them.
+const snapshotPerSync = 8 << 20
+
 // blockWriter writes each call's bytes as a block.
 type blockWriter struct {
 	file  File
@@ -156,7 +160,11 @@ func (w *blockWriter) block(b []byte) (err error) {
 	w.buf = binary.LittleEndian.AppendUint32(w.buf[:0], uint32(len(b)))
 	w.buf = binary.LittleEndian.AppendUint32(w.buf, w.check)
 	w.buf = append(w.buf, b...)
-	w.at, err = writeAt(w.file, w.at, w.buf)
+	before := w.at
+	if w.at, err = writeAt(w.file, w.at, w.buf); err == nil && w.at/snapshotPerSync > before/snapshotPerSync {
+		err = w.file.Sync()
+		w.file.DropCache()
+	}
 	return err
 }
 

@@ -80,6 +80,18 @@ func discard(s Staged) {
 	}
 }
 
+// Replayer is a Staged that saves work for entries far from the journal's end.
+type Replayer interface {
+	// Replay is Apply for an entry that at least so many bytes of payloads follow.
+	Replay(payload []byte, following uint64) error
+}
+
+// Trimmer is a State that can leave out of a snapshot what its application has on disk already.
+type Trimmer interface {
+	// Trim is called between Copy and WriteTo, not by the loop.
+	Trim()
+}
+
 // Stores is a Staged whose state consists mostly of stores that only grow. They are fetched first,
 // in pieces, while the source continues; State then has to contain what is new since. Its
 // application implements PieceOf.

@@ -71,6 +71,9 @@ func (r *Replica) load(until uint64) error {
 			return ErrStopping
 		}
 		l.at = e.After
+		if app, ok := l.staged.(Replayer); ok && until >= s.at.Index {
+			return app.Replay(e.Payload[1:], payloadsBetween(e.After, s.at))
+		}
 		return l.staged.Apply(e.Payload[1:])
 	})
 	if err != nil {
@@ -82,6 +85,13 @@ func (r *Replica) load(until uint64) error {
 	}
 	r.loaded = l
 	return nil
+}
+
+// payloadsBetween is a lower bound of the payloads' bytes. An entry takes less than 128 bytes more
+// of the log than its payload, and at the log's end less than twice that.
+func payloadsBetween(from, to consensus.Position) uint64 {
+	half := (to.Offset - from.Offset) / 2
+	return half - min(half, 128*(to.Index-from.Index))
 }
 
 // restore loads the newest snapshot that is not behind the entry. One that is damaged is left out.

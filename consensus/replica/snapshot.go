@@ -25,8 +25,9 @@ const (
 	DefaultAwayBytes       = 8 << 30
 
 	snapshotLook = 100 * time.Millisecond
-	// snapshotPause is the least time between two snapshots that only SnapshotBytes asks for: under
-	// full load, saving them would take more of the disk than the journal.
+	// A snapshot that only SnapshotBytes asks for waits snapshotRest times as long as the last one
+	// took, or snapshotPause: under full load, a large state would be saved all the time.
+	snapshotRest  = 5
 	snapshotPause = time.Minute
 	// awayFor is how long the journal keeps entries for a member that does not answer.
 	awayFor = time.Hour
@@ -57,6 +58,7 @@ func (s *storage) snapshots() {
 	if all := s.journal.Snapshots(); len(all) > 0 {
 		last = all[0].At
 	}
+	var took time.Duration // to save the last one; 0: it was copied
 	seen := map[int]memberSeen{}
 	for id := range s.queues { // what one that is away has is not known
 		seen[id] = memberSeen{at: taken}
@@ -81,16 +83,18 @@ func (s *storage) snapshots() {
 			}
 			continue
 		}
-		if !s.due.Load() && !s.r.cfg.snapshotDue(last, s.journal.Last(), time.Since(taken)) {
+		if !s.due.Load() && !s.r.cfg.snapshotDue(last, s.journal.Last(), time.Since(taken), took) {
 			continue
 		}
 		var at consensus.Position
 		var err error
 		if status.Leader != s.r.cfg.ID || !s.followed() {
+			began := time.Now()
 			at, err = s.snapshot(nil)
+			took = time.Since(began)
 		} else if time.Since(asked) >= copyEvery {
 			at, err = s.copySnapshot(last)
-			asked = time.Now()
+			asked, took = time.Now(), 0
 		} else {
 			continue
 		}
@@ -102,18 +106,20 @@ func (s *storage) snapshots() {
 		if err == nil {
 			last = at
 			err = s.journal.Prune(s.r.cfg.SnapshotsKept, needed(seen, last, s.r.cfg.AwayBytes))
+		} else {
+			took = snapshotPause // a disk that is full is not tried again at once
 		}
 		s.failed(err)
 	}
 }
 
 // snapshotDue tells whether the entries behind the last snapshot are worth a new one.
-func (c *Config) snapshotDue(last, now consensus.Position, since time.Duration) bool {
+func (c *Config) snapshotDue(last, now consensus.Position, since, took time.Duration) bool {
 	if now.Index <= last.Index {
 		return false
 	}
 	return now.Index-last.Index >= c.SnapshotEntries || since >= c.SnapshotEvery ||
-		now.Offset-last.Offset >= c.SnapshotBytes && since >= snapshotPause
+		now.Offset-last.Offset >= c.SnapshotBytes && since >= min(snapshotRest*took, snapshotPause)
 }
 
 // failed passes on why there is no new snapshot. The replica continues: its journal has the
@@ -188,6 +194,9 @@ func (s *storage) snapshot(then func()) (at consensus.Position, err error) {
 	err = state.Copy()
 	r.Thaw()
 	if err == nil {
+		if t, ok := state.(Trimmer); ok {
+			t.Trim()
+		}
 		err = s.journal.SaveSnapshot(at, r.cfg.epoch, s.version(), state)
 	}
 	return at, err

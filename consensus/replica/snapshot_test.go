@@ -21,10 +21,10 @@ func TestWhenASnapshotIsDue(t *testing.T) {
 		{1, 100, DefaultSnapshotEvery, true},
 		{DefaultSnapshotEntries, 1 << 28, time.Second, true},
 		{1000, DefaultSnapshotBytes, time.Second, false},
-		{1000, DefaultSnapshotBytes, snapshotPause, true},
+		{1000, DefaultSnapshotBytes, 5 * time.Second, true},
 	} {
 		now := consensus.Position{Index: last.Index + x.entries, Offset: last.Offset + x.bytes}
-		if got := c.snapshotDue(last, now, x.since); got != x.want {
+		if got := c.snapshotDue(last, now, x.since, time.Second); got != x.want {
 			t.Errorf("%d entries, %d bytes and %v behind the last one: %v, want %v", x.entries, x.bytes, x.since, got, x.want)
 		}
 	}

@@ -23,6 +23,9 @@ const (
 	// archivePatience bounds the wait for another replica's blocks, archiveAnswer their bytes.
 	archivePatience = 2 * time.Second
 	archiveAnswer   = 64 << 20
+	// snapshotMessages is how many of the feed's last messages a snapshot has at least. They last
+	// for seconds, so another replica that copies the snapshot has archived the older ones too.
+	snapshotMessages = 1 << 20
 )
 
 // openArchive keeps reports and feed messages beyond memory, if this replica has a journal.
@@ -35,7 +38,7 @@ func (r *Replica) openArchive() {
 		Dir: filepath.Join(dir, ArchiveDir), Peers: archivePeers(r.cfg),
 		Sources: func() []archive.Source {
 			all := messages.Sources()
-			if store := r.feed.now().store; store.Fill() >= 0.25 { // a shorter feed needs no disk
+			if store := r.feed.now().store; store.Fill() >= 0.25 || store.Next() > snapshotMessages { // a shorter feed needs no disk
 				all = append(all, archivedFeed{store, r.archive})
 			}
 			return all

@@ -13,7 +13,7 @@ type Journal struct {
 	MaxBehindEntries int      `toml:"max_behind_entries" comment:"With durability memory: how many entries the disks may be behind. So many may be lost if all replicas lose their power."`
 	MaxBehind        Duration `toml:"max_behind" comment:"With durability memory: for how long the disks may be behind."`
 	SnapshotEntries  int      `toml:"snapshot_entries" comment:"A snapshot of the state is saved after so many entries; 0: only by time."`
-	SnapshotBytes    int      `toml:"snapshot_bytes" comment:"And after so many bytes of entries, but at most once a minute. A start executes the entries behind the last snapshot."`
+	SnapshotBytes    int      `toml:"snapshot_bytes" comment:"And after so many bytes of entries, after a pause of five times as long as the last one took, a minute at most. A start executes the entries behind the last snapshot."`
 	SnapshotEvery    Duration `toml:"snapshot_every" comment:"A snapshot is saved at least so often, if anything has changed."`
 	Snapshots        int      `toml:"snapshots" comment:"How many snapshots are kept. Entries before the oldest are removed."`
 	AwayBytes        int      `toml:"away_bytes" comment:"So many bytes of older entries are kept at most for replicas that are away. One that needs more takes the whole state."`

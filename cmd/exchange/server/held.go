@@ -51,6 +51,9 @@ func (h *held) begin(index uint64, payload int) {
 
 // add takes over events of the last entry.
 func (h *held) add(events []book.Event) {
+	if len(events) > cap(h.events)-len(h.events) { // append would grow it by quarters, copying five times as much
+		h.events = slices.Grow(h.events, max(len(events), 2*len(h.events)))
+	}
 	h.events = append(h.events, events...)
 	h.entries[len(h.entries)-1].end = len(h.events)
 }

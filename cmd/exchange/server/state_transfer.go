@@ -47,6 +47,7 @@ type stateCopy struct {
 	market  []byte
 	session string // of the feed, if the other replica has another one
 	feed    feed.Export
+	onDisk  archivedFeed // its archive is nil if there is none
 	reports reports.Export
 }
 
@@ -108,6 +109,7 @@ func (r *Replica) State(has string) (replica.State, error) {
 	}
 	s.source, s.copying = r.market, &r.copying
 	r.copying.Add(1)
+	s.onDisk = archivedFeed{r.outbox.feed, r.archive}
 	if r.cfg.JournalDir() != "" {
 		s.entry, s.held = r.loop.Progress().Applied.Index, r.outbox.held.copied()
 	}
@@ -146,6 +148,14 @@ func (s *stateCopy) Copy() error {
 	s.market = s.source.AppendSnapshot(nil)
 	s.copying.Add(-1)
 	return nil
+}
+
+// Trim leaves the feed's older messages to the archive, if that has all of them: so snapshots and
+// restarts do not grow with the day.
+func (s *stateCopy) Trim() {
+	if a := s.onDisk.archive; a != nil && s.feed.Next() > snapshotMessages {
+		s.feed = s.feed.From(min(s.feed.Next()-snapshotMessages, a.Synced(s.onDisk)))
+	}
 }
 
 // WriteTo carries the state out, or the piece of the stores.
@@ -299,11 +309,20 @@ func (s *staged) Restore(state io.Reader) error {
 }
 
 // Apply applies an entry that was decided since.
-func (s *staged) Apply(payload []byte) error {
-	if s.entry != 0 {
-		s.entry++
-		s.outbox.begin(s.entry, len(payload))
-		defer func() { s.outbox.held.trim(2*s.r.cfg.heldAtMost(), s.outbox.file) }()
+func (s *staged) Apply(payload []byte) error { return s.Replay(payload, 0) }
+
+// Replay holds the entry's output, unless so much follows that it must have been released.
+func (s *staged) Replay(payload []byte, following uint64) error {
+	s.outbox.reports.BeginBatch()
+	defer s.outbox.reports.EndBatch()
+	if mayWait := 2 * s.r.cfg.heldAtMost(); s.entry != 0 {
+		if s.entry++; following > uint64(mayWait) {
+			s.outbox.held.trim(0, s.outbox.file)
+			s.outbox.holds = false
+		} else {
+			s.outbox.begin(s.entry, len(payload))
+			defer s.outbox.held.trim(mayWait, s.outbox.file)
+		}
 	}
 	for len(payload) > 0 {
 		s.decided = s.decided[:0]

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -162,6 +163,39 @@ func sizes(dir string) map[string]int64 {
 		}
 	}
 	return all
+}
+
+// Copy copies an archive, which may be in use, in the place of another.
+func Copy(ctx context.Context, from, to string) error {
+	if err := Remove(to); err != nil {
+		return err
+	}
+	for name := range sizes(from) {
+		if err := os.MkdirAll(to, 0o700); err != nil {
+			return err
+		}
+		source, target := files(filepath.Join(from, name)), files(filepath.Join(to, name))
+		// The index first: what it names is written by then.
+		if err := unlessMissing(source.copyTo(ctx, target, indexSuffix), source.copyTo(ctx, target, blocksSuffix),
+			target.sync()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f files) copyTo(ctx context.Context, target files, suffix string) error {
+	return f.use(suffix, os.O_RDONLY, func(in *os.File) error {
+		return target.use(suffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, func(out *os.File) (err error) {
+			for err == nil && ctx.Err() == nil {
+				_, err = io.CopyN(out, in, 16<<20)
+			}
+			if err == nil || err == io.EOF {
+				return ctx.Err()
+			}
+			return err
+		})
+	})
 }
 
 // Remove removes an archive that is not in use, and its directory if nothing else is in it.

@@ -184,6 +184,23 @@ func (a *Archive) First(source Source) uint64 {
 	return first
 }
 
+// Synced waits for the disk, and gives the number up to which that has every message of the source
+// from the first on.
+func (a *Archive) Synced(source Source) uint64 {
+	s := a.stream(source.Name())
+	s.mu.Lock()
+	whole, high := s.source == source && s.low.block == 0, s.high.block
+	s.mu.Unlock()
+	if !whole {
+		return 0
+	}
+	if err := s.files.sync(); err != nil {
+		a.warn(err)
+		return 0
+	}
+	return high * BlockMessages
+}
+
 // Read gives the block that has a message, as AppendBlock made it, and the number of its first
 // message; nil: there is none. It waits for the disk, and after damage for another replica.
 func (a *Archive) Read(source Source, number uint64) (data []byte, first uint64) {

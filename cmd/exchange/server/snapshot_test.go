@@ -1,0 +1,104 @@
+package server
+
+import (
+	"io"
+	"testing"
+	"time"
+
+	"exchange/cmd/exchange/server/archive"
+	"exchange/marketdata/feed"
+)
+
+func snapshotOf(t *testing.T, r *Replica) io.Reader {
+	t.Helper()
+	state, err := r.State("")
+	if err == nil {
+		err = state.Copy()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	state.(*stateCopy).Trim()
+	return carry(t, state)
+}
+
+func restored(t *testing.T, into *Replica, snapshot io.Reader) *staged {
+	t.Helper()
+	s := into.Stage().(*staged)
+	if err := s.Restore(snapshot); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func archiveOf(t *testing.T, store *feed.Store, dir string) (a *archive.Archive) {
+	a = archive.New(archive.Options{Dir: dir, MaxBytes: func() int64 { return 1 << 30 }, Warn: func(err error) { t.Error(err) },
+		Sources: func() []archive.Source { return []archive.Source{archivedFeed{store, a}} }})
+	store.UseArchive(archivedFeed{store, a})
+	t.Cleanup(a.Close)
+	return a
+}
+
+func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
+	const older = 5000
+	all, _ := openSources(t, 2)
+	r, dir := all[0].r, t.TempDir()
+	store := r.outbox.feed
+	for n := store.Next(); n < snapshotMessages+older; n++ {
+		store.Append(n, []byte{byte(n), byte(n >> 8)})
+	}
+	r.archive = archiveOf(t, store, dir)
+	if first := restored(t, bareReplica(r.cfg), snapshotOf(t, r)).outbox.feed.First(); first != 1 {
+		t.Fatalf("the snapshot begins with message %d while the archive is empty", first)
+	}
+	r.archive.Start()
+	for r.archive.Synced(archivedFeed{store, r.archive}) < 2*older && !t.Failed() {
+		time.Sleep(10 * time.Millisecond)
+	}
+	r.archive.Close()
+
+	// The second replica has the feed's first messages, and lacks those before the snapshot's.
+	for _, into := range []*Replica{bareReplica(r.cfg), all[1].r} {
+		back := restored(t, into, snapshotOf(t, r)).outbox.feed
+		if back.First() != older {
+			t.Fatalf("the snapshot begins with message %d, want %d", back.First(), older)
+		}
+		archiveOf(t, back, dir)
+		for reader := back.NewArchiveReader(1); reader.Number() < 2*older; {
+			want, _ := store.Read(reader.Number())
+			if got, err := reader.Next(); err != nil || string(got) != string(want) {
+				t.Fatalf("before message %d: %q, want %q: %v", reader.Number(), got, want, err)
+			}
+		}
+	}
+}
+
+// A replay that knows how much follows releases and holds the same as one that does not.
+func TestAReplayHoldsTheLastEntries(t *testing.T) {
+	all, decide := openSources(t, 1)
+	s := all[0]
+	at := holding(s)
+	at.applied = uint64(len(s.entries)) + 1
+	decide(1) // its output is held in the snapshot
+	knows, plain := restored(t, bareReplica(s.r.cfg), snapshotOf(t, s.r)), restored(t, bareReplica(s.r.cfg), snapshotOf(t, s.r))
+	s.entries = nil
+	decide(300)
+	following := 0
+	for _, payload := range s.entries {
+		following += len(payload)
+	}
+	for _, payload := range s.entries {
+		following -= len(payload)
+		if knows.Replay(payload, uint64(following)) != nil || plain.Apply(payload) != nil {
+			t.Fatal("an entry does not decode")
+		}
+	}
+	knows.outbox.feed.Publish()
+	plain.outbox.feed.Publish()
+	if got, want := knows.outbox.held.waiting(), plain.outbox.held.waiting(); got != want || want == 0 || want >= 300 {
+		t.Errorf("%d entries are held, want %d", got, want)
+	}
+	if knows.Has() != plain.Has() {
+		t.Errorf("the stores have %s, want %s", knows.Has(), plain.Has())
+	}
+}
