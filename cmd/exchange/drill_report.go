@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"exchange/cmd/exchange/bench"
 	"exchange/cmd/exchange/drill"
 	"exchange/cmd/exchange/release"
 	"exchange/cmd/exchange/textfile"
@@ -18,7 +17,7 @@ import (
 
 // facts say where results come from.
 func facts(c *cobra.Command, seed uint64) drill.PageFacts {
-	return drill.PageFacts{Command: again(c, seed), Version: "exchange " + release.Version, Machine: bench.Machine(), At: time.Now().UTC().Truncate(time.Second)}
+	return drill.PageFacts{Command: again(c, seed), Version: "exchange " + release.Version, Machine: release.Machine(), At: time.Now().UTC().Truncate(time.Second)}
 }
 
 // reportBytes bounds a saved report that is read.

@@ -30,8 +30,8 @@ type application struct {
 	check func(*cluster.Config) error
 	open  func(cfg *cluster.Config, log io.Writer) (server, error)
 	dial  drill.Dial
-	bench func(context.Context, benchOptions) (*benchReport, error)
-	more  []func() *cobra.Command // that only this one has
+	bench func(context.Context, *benchReport) error // starts its peers; the last is the baseline
+	more  []func() *cobra.Command                   // that only this one has
 }
 
 // server is an application's part of one replica.
@@ -85,6 +85,7 @@ redis-server executes their commands; the effects are replicated before the answ
 		dial: func(addresses []string, timeout time.Duration) (drill.Client, error) {
 			return memcached.Dial(addresses[0], timeout)
 		},
+		bench: benchMemcached,
 	},
 	{
 		name: "kv", short: "Replicate a key-value store whose clients write into its memory",
@@ -111,10 +112,7 @@ func applicationCommand(a application) *cobra.Command {
 		Use: a.name, Short: a.short, Long: a.long,
 		Example: fmt.Sprintf("  replicate %[1]s demo\n  replicate %[1]s config --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 1 > replica.toml\n  replicate %[1]s serve -c replica.toml", a.name),
 	}
-	c.AddCommand(demoCommand(a), serveCommand(a), configCommand(a), statusCommand(a), drillCommand(a))
-	if a.bench != nil {
-		c.AddCommand(benchCommand(a))
-	}
+	c.AddCommand(demoCommand(a), serveCommand(a), configCommand(a), statusCommand(a), drillCommand(a), benchCommand(a))
 	for _, command := range a.more {
 		c.AddCommand(command())
 	}

@@ -35,14 +35,19 @@ func checkCluster(a application, o *cluster.Options) error {
 func demoCommand(a application) *cobra.Command {
 	var o cluster.Options
 	var length time.Duration
-	var asJSON bool
+	var asJSON, quiet bool
 	c := &cobra.Command{
 		Use: "demo", Short: "Run a cluster on this host", Args: cobra.NoArgs,
-		Long:    "Starts replicas on this host, ready for clients. Ctrl-C ends all processes and removes all files.\nTry it: kill -9 the leader's process from another terminal.",
+		Long:    "Starts replicas on this host, ready for clients. Ctrl-C ends all processes and removes all files.\nTry it: kill -9 the leader's process from another terminal. cluster.json in its directory has the leader, process ids and addresses.",
 		Example: fmt.Sprintf("  replicate %[1]s demo\n  replicate %[1]s demo --base-port 7000 --durability memory", a.name),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := checkCluster(a, &o); err != nil {
 				return err
+			}
+			o.Notice = func(line string) {
+				if !asJSON && !quiet {
+					fmt.Fprintln(c.OutOrStdout(), "*", line)
+				}
 			}
 			return demo(c.OutOrStdout(), a, o, length, asJSON)
 		},
@@ -50,6 +55,7 @@ func demoCommand(a application) *cobra.Command {
 	clusterFlags(c.Flags(), &o)
 	c.Flags().DurationVar(&o.RestartAfter, "restart-after", 2*time.Second, "start a replica that died again after this time; 0: never")
 	c.Flags().DurationVar(&length, "for", 0, "end after this time (default: at Ctrl-C)")
+	c.Flags().BoolVar(&quiet, "quiet", false, "print nothing after the addresses")
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object when it is ready")
 	return c
 }
@@ -57,11 +63,6 @@ func demoCommand(a application) *cobra.Command {
 func demo(out io.Writer, a application, o cluster.Options, length time.Duration, asJSON bool) error {
 	ctx, stop := untilInterrupted()
 	defer stop()
-	o.Notice = func(line string) {
-		if !asJSON {
-			fmt.Fprintln(out, "*", line)
-		}
-	}
 	c, err := cluster.Start(o)
 	if err != nil {
 		return err
@@ -72,6 +73,9 @@ func demo(out io.Writer, a application, o cluster.Options, length time.Duration,
 	cancel()
 	if ctx.Err() != nil {
 		return nil
+	}
+	if err == nil {
+		err = c.Describe(s)
 	}
 	if err != nil {
 		return failed(err)
@@ -88,10 +92,19 @@ func demo(out io.Writer, a application, o cluster.Options, length time.Duration,
 		ctx, cancel = context.WithTimeout(ctx, length)
 		defer cancel()
 	}
-	<-ctx.Done()
-	o.Notice("stopping")
-	return nil
+	for tick := time.Tick(describeEvery); ; {
+		select {
+		case <-tick:
+			_ = c.Describe(cluster.Ask(c.Members, false)) // a full disk does not end the demo
+		case <-ctx.Done():
+			o.Notice("stopping")
+			return nil
+		}
+	}
 }
+
+// describeEvery is how often a demo looks whether its cluster.json is still right.
+const describeEvery = 200 * time.Millisecond
 
 // demoReady is what --json prints.
 type demoReady struct {

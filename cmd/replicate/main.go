@@ -64,7 +64,7 @@ majority of the replicas before its answer, and another replica continues when t
 	for _, a := range applications {
 		root.AddCommand(applicationCommand(a))
 	}
-	root.AddCommand(manual.Command())
+	root.AddCommand(benchAllCommand(), manual.Command())
 	usage.Explain(root)
 	helptext.Fit(root)
 	return root

@@ -187,6 +187,9 @@ func TestDemoLeavesNothing(t *testing.T) {
 	if len(dirs) != 1 {
 		t.Fatalf("directories: %v", dirs)
 	}
+	if _, f, err := cluster.Find("redis", dirs[0]); err != nil || len(f.Replicas) != 3 || !f.Replicas[0].Alive || f.Replicas[0].Client == "" {
+		t.Errorf("cluster.json has %+v: %v", f, err)
+	}
 	if err := c.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}

@@ -1,14 +1,10 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"path/filepath"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"exchange/cmd/replicate/cluster"
@@ -116,73 +112,4 @@ func deleteCommand() *cobra.Command {
 		}
 		return nil
 	})
-}
-
-// benchStore compares three replicas with one.
-func benchStore(ctx context.Context, o benchOptions) (*benchReport, error) {
-	r := &benchReport{Schema: "replicate.bench/v1", Application: "kv", Rounds: o.rounds}
-	defer r.close()
-	for _, one := range []struct {
-		name     string
-		replicas int
-	}{{"replicated", 3}, {"one replica", 1}} {
-		at := o.basePort
-		if at != 0 {
-			at += 100 * one.replicas
-		}
-		c, err := cluster.Start(cluster.Options{Application: "kv", Replicas: one.replicas, BasePort: at})
-		if err != nil {
-			return nil, err
-		}
-		starting, cancel := context.WithTimeout(ctx, startPatience)
-		s, err := c.WaitReady(starting)
-		cancel()
-		var p *peer
-		if err == nil {
-			p, err = storePeer(one.name, c.Members[s.Leader-1].Clients)
-		}
-		if err != nil {
-			c.Stop()
-			return nil, err
-		}
-		p.close = c.Stop
-		r.Peers = append(r.Peers, p)
-	}
-	if err := r.measure(ctx, o); err != nil {
-		return nil, err
-	}
-	return r, nil
-}
-
-func storePeer(name, address string) (*peer, error) {
-	clients := make([]*kv.Client, benchClients)
-	batches := make([][]kv.Request, benchClients)
-	for i := range clients {
-		var err error
-		if clients[i], err = kv.Open([]string{address}, kv.Options{Timeout: benchTimeout}); err != nil {
-			return nil, err
-		}
-		for n := range kv.Window {
-			batches[i] = append(batches[i], kv.Request{Kind: kv.KindPut, Key: kv.Key(fmt.Sprintf("%d-%d", i, n)), Value: []byte(benchValue)})
-		}
-	}
-	return &peer{
-		Name:  name,
-		write: func() error { return clients[0].Do(batches[0][:1]) },
-		pipeline: func(until time.Time) (int, error) {
-			var writes atomic.Int64
-			var all sync.WaitGroup
-			errs := make([]error, len(clients))
-			for i, c := range clients {
-				all.Go(func() {
-					for time.Now().Before(until) && errs[i] == nil {
-						errs[i] = c.Do(batches[i])
-						writes.Add(int64(len(batches[i])))
-					}
-				})
-			}
-			all.Wait()
-			return int(writes.Load()), errors.Join(errs...)
-		},
-	}, nil
 }

@@ -1,14 +1,13 @@
 package bench
 
 import (
-	"bufio"
 	"fmt"
 	"io"
-	"os"
-	"runtime"
 	"sort"
 	"strings"
 	"time"
+
+	"exchange/cmd/exchange/release"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
@@ -46,25 +45,9 @@ type Figure struct {
 // NewReport begins a report about this machine.
 func NewReport(what string) *Report {
 	return &Report{
-		Schema: "exchange.bench." + what + "/v1", Machine: Machine(), Date: time.Now().UTC().Format(time.DateOnly), Clock: clockCost(),
+		Schema: "exchange.bench." + what + "/v1", Machine: release.Machine(), Date: time.Now().UTC().Format(time.DateOnly), Clock: clockCost(),
 		Figures: []Figure{}, Floors: []Figure{}, Peers: []Figure{}, Ratios: map[string]float64{},
 	}
-}
-
-// Machine names processor, cores, system and Go.
-func Machine() string {
-	cpu := runtime.GOARCH
-	if f, err := os.Open("/proc/cpuinfo"); err == nil {
-		defer f.Close()
-		for s := bufio.NewScanner(f); s.Scan(); {
-			if name, ok := strings.CutPrefix(s.Text(), "model name"); ok {
-				cpu = strings.TrimSpace(strings.TrimLeft(name, "\t :"))
-				break
-			}
-		}
-	}
-	kernel, _ := os.ReadFile("/proc/sys/kernel/osrelease")
-	return fmt.Sprintf("%s, %d cores, %s %s, %s", cpu, runtime.NumCPU(), runtime.GOOS, strings.TrimSpace(string(kernel)), runtime.Version())
 }
 
 // clockCost is what a reading of the clock adds to a sample, ns, at the median.

@@ -1,4 +1,4 @@
-// Package release says from which source a program of this module was built.
+// Package release says from which source a program of this module was built, and where it runs.
 package release
 
 import (

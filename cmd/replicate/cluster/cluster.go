@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -33,24 +32,18 @@ type Options struct {
 
 // Cluster is a cluster of processes on this host.
 type Cluster struct {
-	options  Options
-	dir      string
-	made     bool // the directory is this cluster's own
-	Members  []Member
-	reserved net.Listener // the base port, so that no other cluster takes these ports
+	options   Options
+	dir       string
+	made      bool // the directory is this cluster's own
+	Members   []Member
+	reserved  net.Listener // the base port, so that no other cluster takes these ports
+	described []byte       // what cluster.json has
 
 	mu        sync.Mutex
 	processes map[int]*process
 	held      map[int]bool // not to be started again at present
 	stopping  bool
 	watches   sync.WaitGroup
-}
-
-// File is cluster.json in the directory of a running cluster.
-type File struct {
-	Application string   `json:"application"`
-	PID         int      `json:"pid"` // of the process that runs the cluster
-	Members     []Member `json:"members"`
 }
 
 const (
@@ -91,11 +84,7 @@ func (c *Cluster) start() (err error) {
 			return err
 		}
 	}
-	text, err := json.MarshalIndent(File{c.options.Application, os.Getpid(), c.Members}, "", " ")
-	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(c.dir, fileName), append(text, '\n'), 0o600); err != nil {
+	if err := c.Describe(Survey{}); err != nil {
 		return err
 	}
 	for _, m := range c.Members {
@@ -334,35 +323,4 @@ func (c *Cluster) running() map[int]*process {
 		all[id] = p
 	}
 	return all
-}
-
-// Find returns the directory and the description of a running cluster: the one in dir, or the
-// newest one of the application.
-func Find(application, dir string) (string, *File, error) {
-	dirs := []string{dir}
-	if dir == "" {
-		dirs, _ = filepath.Glob(filepath.Join(os.TempDir(), dirPrefix+application+"-*"))
-	}
-	found, newest := (*File)(nil), time.Time{}
-	for _, d := range dirs {
-		text, err := os.ReadFile(filepath.Join(d, fileName))
-		if err != nil {
-			continue
-		}
-		f := new(File)
-		if json.Unmarshal(text, f) != nil || f.Application != application || syscall.Kill(f.PID, 0) == syscall.ESRCH {
-			continue
-		}
-		if info, err := os.Stat(filepath.Join(d, fileName)); err == nil && info.ModTime().After(newest) {
-			dir, found, newest = d, f, info.ModTime()
-		}
-	}
-	if found == nil {
-		where := "on this host"
-		if dir != "" {
-			where = "in " + dir
-		}
-		return "", nil, fmt.Errorf("no demo of %s is running %s; start one with `replicate %s demo`, or name a replica's configuration with -c", application, where, application)
-	}
-	return dir, found, nil
 }

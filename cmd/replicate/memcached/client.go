@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Client is a plain client of any memcached, for drills.
+// Client is a plain client of any memcached, for drills and benchmarks.
 type Client struct {
 	conn    net.Conn
 	in      *bufio.Reader
@@ -25,14 +25,21 @@ func Dial(address string, timeout time.Duration) (*Client, error) {
 }
 
 // Set stores a value.
-func (c *Client) Set(key, value string) error {
+func (c *Client) Set(key, value string) error { return c.SetAll([]string{key}, value) }
+
+// SetAll stores a value under some keys, with one write.
+func (c *Client) SetAll(keys []string, value string) error {
 	_ = c.conn.SetDeadline(time.Now().Add(c.timeout))
-	if _, err := fmt.Fprintf(c.conn, "set %s 0 0 %d\r\n%s\r\n", key, len(value), value); err != nil {
-		return err
+	var requests []byte
+	for _, key := range keys {
+		requests = fmt.Appendf(requests, "set %s 0 0 %d\r\n%s\r\n", key, len(value), value)
 	}
-	answer, err := c.in.ReadString('\n')
-	if err == nil && answer != "STORED\r\n" {
-		err = fmt.Errorf("set answers %q", answer)
+	_, err := c.conn.Write(requests)
+	for left := len(keys); left > 0 && err == nil; left-- {
+		var answer string
+		if answer, err = c.in.ReadString('\n'); err == nil && answer != "STORED\r\n" {
+			err = fmt.Errorf("set answers %q", answer)
+		}
 	}
 	return err
 }

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"exchange/cmd/replicate/cluster"
+)
+
+const (
+	// benchClients send batches of benchBatch writes each.
+	benchClients, benchBatch = 4, 32
+	benchTimeout             = 10 * time.Second
+	benchValue               = "0123456789abcdef0123456789abcdef"
+)
+
+// benchClient is one connection to a server. Writes are acknowledged as that server promises it.
+type benchClient struct {
+	write, batch func() error
+	read         func() error // nil: not measured
+	inBatch      int
+}
+
+// peer is one of the servers that bench compares.
+type peer struct {
+	Name   string  `json:"name"`
+	Median float64 `json:"p50_us"` // of a write with one client
+	Late   float64 `json:"p99_us"`
+	Rate   float64 `json:"pipelined_per_s"` // writes of several clients that send many at once
+
+	setup         string // plain, proxy, replicated or wait1
+	clients       [benchClients]benchClient
+	writes, reads []time.Duration
+	pipelined     atomic.Int64
+	busy          time.Duration // with these
+}
+
+// add connects the clients of one more peer.
+func (r *benchReport) add(name, setup, address string, dial func(address string) (benchClient, error)) (err error) {
+	p := &peer{Name: name, setup: setup}
+	for i := range p.clients {
+		if p.clients[i], err = dial(address); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	r.Peers = append(r.Peers, p)
+	return nil
+}
+
+// addCluster starts so many replicas, and adds their leader.
+func (r *benchReport) addCluster(ctx context.Context, name, setup string, replicas int, dial func(string) (benchClient, error)) error {
+	o := cluster.Options{Application: r.Application, Replicas: replicas}
+	if r.basePort != 0 {
+		o.BasePort = r.basePort + 100*replicas
+	}
+	c, err := cluster.Start(o)
+	if err != nil {
+		return err
+	}
+	r.stops = append(r.stops, c.Stop)
+	starting, cancel := context.WithTimeout(ctx, startPatience)
+	defer cancel()
+	s, err := c.WaitReady(starting)
+	if err != nil {
+		return err
+	}
+	if replicas > 1 {
+		r.replicated = c
+	}
+	return r.add(name, setup, c.Members[s.Leader-1].Clients, dial)
+}
+
+// startServer runs an unmodified server on a free port, and waits until it is ready.
+func (r *benchReport) startServer(command func(port string) *exec.Cmd, ready func(address string) error) (address string, err error) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", err
+	}
+	address = l.Addr().String()
+	l.Close()
+	_, port, _ := net.SplitHostPort(address)
+	c := command(port)
+	if c.Dir, err = os.MkdirTemp("", "replicate-bench-"); err != nil {
+		return "", err
+	}
+	r.stops = append(r.stops, func() { os.RemoveAll(c.Dir) })
+	if err := c.Start(); err != nil {
+		return "", err
+	}
+	r.stops = append(r.stops, func() { _, _ = c.Process.Kill(), c.Wait() })
+	for until := time.Now().Add(benchTimeout); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
+		if err = ready(address); err == nil {
+			return address, nil
+		}
+	}
+	return "", fmt.Errorf("%s is not ready at %s: %w", c.Path, address, err)
+}
+
+// turn measures single writes, single reads, and batches of all clients, each for a phase.
+func (p *peer) turn(phase time.Duration) error {
+	single := func(do func() error, took *[]time.Duration) (err error) {
+		for began := time.Now(); do != nil && err == nil && (len(*took) == 0 || time.Since(began) < phase); {
+			sent := time.Now()
+			err = do()
+			*took = append(*took, time.Since(sent))
+		}
+		return err
+	}
+	if err := errors.Join(single(p.clients[0].write, &p.writes), single(p.clients[0].read, &p.reads)); err != nil {
+		return err
+	}
+	var all sync.WaitGroup
+	var errs [benchClients]error
+	began := time.Now()
+	for i, c := range p.clients {
+		all.Go(func() {
+			for more := true; more; more = errs[i] == nil && time.Since(began) < phase {
+				errs[i] = c.batch()
+				p.pipelined.Add(int64(c.inBatch))
+			}
+		})
+	}
+	all.Wait()
+	p.busy += time.Since(began)
+	return errors.Join(errs[:]...)
+}

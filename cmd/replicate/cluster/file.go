@@ -1,0 +1,86 @@
+package cluster
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+// File is cluster.json in the directory of a running cluster.
+type File struct {
+	Application string    `json:"application"`
+	PID         int       `json:"pid"` // of the process that runs the cluster
+	Members     []Member  `json:"members"`
+	Leader      int       `json:"leader"` // 0: none
+	Replicas    []Replica `json:"replicas"`
+}
+
+// Replica is the processes of one member.
+type Replica struct {
+	ID        int    `json:"id"`
+	PID       int    `json:"pid"`
+	ServerPID int    `json:"server_pid"` // of the unmodified server; 0: none
+	Alive     bool   `json:"alive"`
+	Client    string `json:"client"` // the address for clients
+}
+
+// Describe replaces cluster.json as a whole if it is out of date. One goroutine calls it, before Stop.
+func (c *Cluster) Describe(s Survey) error {
+	f, running := File{Application: c.options.Application, PID: os.Getpid(), Members: c.Members, Leader: s.Leader}, c.running()
+	for i, m := range c.Members {
+		r := Replica{ID: m.ID, Client: m.Clients}
+		if p := running[m.ID]; p != nil {
+			r.PID, r.Alive = p.cmd.Process.Pid, p.alive()
+		}
+		if i < len(s.Replicas) && s.Replicas[i].Application != nil {
+			r.ServerPID = s.Replicas[i].Application.ServerPID
+		}
+		f.Replicas = append(f.Replicas, r)
+	}
+	text, err := json.MarshalIndent(f, "", " ")
+	if err != nil || bytes.Equal(text, c.described) {
+		return err
+	}
+	next := filepath.Join(c.dir, "."+fileName)
+	defer os.Remove(next)
+	if err := os.WriteFile(next, append(text, '\n'), 0o600); err != nil {
+		return err
+	}
+	c.described = text
+	return os.Rename(next, filepath.Join(c.dir, fileName))
+}
+
+// Find returns the directory and the description of a running cluster: the one in dir, or the
+// newest one of the application.
+func Find(application, dir string) (string, *File, error) {
+	dirs := []string{dir}
+	if dir == "" {
+		dirs, _ = filepath.Glob(filepath.Join(os.TempDir(), dirPrefix+application+"-*"))
+	}
+	found, newest := (*File)(nil), time.Time{}
+	for _, d := range dirs {
+		text, err := os.ReadFile(filepath.Join(d, fileName))
+		if err != nil {
+			continue
+		}
+		f := new(File)
+		if json.Unmarshal(text, f) != nil || f.Application != application || syscall.Kill(f.PID, 0) == syscall.ESRCH {
+			continue
+		}
+		if info, err := os.Stat(filepath.Join(d, fileName)); err == nil && info.ModTime().After(newest) {
+			dir, found, newest = d, f, info.ModTime()
+		}
+	}
+	if found == nil {
+		where := "on this host"
+		if dir != "" {
+			where = "in " + dir
+		}
+		return "", nil, fmt.Errorf("no demo of %s is running %s; start one with `replicate %s demo`, or name a replica's configuration with -c", application, where, application)
+	}
+	return dir, found, nil
+}
