@@ -40,11 +40,26 @@ that kills the leader; kill -9 from another terminal does it too.
 
 For your own orders there are the FIX sessions CLIENT1 to CLIENT8, the OUCH accounts OUCH1 to OUCH4, and the instruments XYZ1 to
 XYZ4, which the sample traders do not use. cluster.json in the cluster's directory has all addresses and passwords. With --dir the
-directory may contain other files; they are not changed.`,
+directory may contain other files; they are not changed.
+
+With --dir and --durability disk or one-disk the market stays in the directory, and the next demo there continues it, with the
+same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 		Example: `  exchange demo
   exchange demo --traders 0 --dir /tmp/my-demo --base-port 9100
+  exchange demo --dir my-market --durability disk
   exchange demo --for 30s --quiet`,
-		RunE: func(c *cobra.Command, _ []string) error { return demo(c.OutOrStdout(), o) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := o.check(); err != nil {
+				return err
+			}
+			if !c.Flags().Changed("durability") { // a market that continues has its own
+				o.Durability = ""
+			}
+			if !c.Flags().Changed("replicas") {
+				o.Replicas = 0
+			}
+			return demo(c.OutOrStdout(), o)
+		},
 	}
 	f := c.Flags()
 	f.IntVar(&o.Replicas, "replicas", 3, "replica processes: 3 survive one crash, 5 survive two")
@@ -56,6 +71,7 @@ directory may contain other files; they are not changed.`,
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.DurationVar(&o.RestartAfter, "restart-after", 2*time.Second, "start a replica that died again after this time; 0: never")
 	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")
+	f.BoolVar(&o.Fresh, "fresh", false, "remove the market that an earlier demo left in --dir")
 	f.BoolVar(&o.quiet, "quiet", false, "no tape")
 	return c
 }
@@ -74,9 +90,6 @@ func (o *demoOptions) check() error {
 }
 
 func demo(out io.Writer, o demoOptions) error {
-	if err := o.check(); err != nil {
-		return err
-	}
 	print, p := newPrinter(out), colours(out)
 	if err := chooseProvider(&o.Provider, print.line); err != nil {
 		return err
@@ -138,6 +151,9 @@ func demo(out io.Writer, o demoOptions) error {
 	<-ctx.Done()
 	work.Wait()
 	print.line("* stopping")
+	if c.Lasts() {
+		print.line("* the market stays in " + c.Dir() + "; the next demo with this --dir continues it")
+	}
 	return nil
 }
 

@@ -59,14 +59,18 @@ type pageDesk struct {
 
 	mu      sync.Mutex
 	orders  []*pageOrder // the newest last
+	prefix  string       // of ids, where an earlier demo may have used them
 	next    int
 	version uint64
 	changed chan struct{}            // closed with the next version
 	probes  map[string]chan struct{} // closed with the answer
 }
 
-func newPageDesk(f cluster.File) *pageDesk {
+func newPageDesk(f cluster.File, lasts bool) *pageDesk {
 	d := &pageDesk{file: f, version: 1, changed: make(chan struct{}), probes: map[string]chan struct{}{}}
+	if lasts {
+		d.prefix = fmt.Sprintf("%x-", time.Now().Unix())
+	}
 	at := slices.IndexFunc(f.FIXSessions, func(s cluster.Session) bool { return s.Sender == pageSender })
 	d.client = trader.New(trader.Options{
 		Credentials: credentials(f.FIXSessions[at]), Addresses: f.Addresses(cluster.Replica.FIXAddress), AdoptNumbers: true,
@@ -169,7 +173,7 @@ func (d *pageDesk) probe(patience time.Duration) error {
 // newID is under mu, as find and change are.
 func (d *pageDesk) newID() string {
 	d.next++
-	return fmt.Sprintf("P%d", d.next)
+	return fmt.Sprintf("P%s%d", d.prefix, d.next)
 }
 
 func (d *pageDesk) find(id string) *pageOrder {

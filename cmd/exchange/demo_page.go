@@ -51,7 +51,7 @@ const (
 )
 
 func newDemoPage(c *cluster.Cluster, f cluster.File) *demoPage {
-	return &demoPage{cluster: c, desk: newPageDesk(f), address: c.Reserved().Addr().String(), token: rand.Text()}
+	return &demoPage{cluster: c, desk: newPageDesk(f, c.Lasts()), address: c.Reserved().Addr().String(), token: rand.Text()}
 }
 
 func (p *demoPage) url() string { return "http://" + p.address + "/" }

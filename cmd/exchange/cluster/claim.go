@@ -32,6 +32,9 @@ type claim struct {
 	Files map[string]string `json:"files"`
 	// Replicas is how many have journals in the directory.
 	Replicas int `json:"replicas"`
+	// Lasts is the durability of a demo whose files stay (lasting.go); empty: they do not.
+	Lasts     string            `json:"lasts,omitempty"`
+	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account
 }
 
 // kinds of a replica's files. The replica makes the last two, and a directory with its journal; a
@@ -99,8 +102,9 @@ func (c *claim) write(f *os.File) error {
 	if err := f.Truncate(0); err != nil {
 		return err
 	}
-	// not synced: it outlives the process, and that is what it is for
-	_, err = f.WriteAt(append(text, '\n'), 0)
+	if _, err = f.WriteAt(append(text, '\n'), 0); err == nil && c.Lasts != "" {
+		err = f.Sync() // others only have to outlive the process
+	}
 	return err
 }
 

@@ -18,9 +18,10 @@ import (
 type Options struct {
 	Dir          string // "": a temporary one, removed at the end
 	Demo         bool   // for people to use; others are for tests and measurements
-	Replicas     int    // 3 or 5
+	Fresh        bool   // the market of a lasting demo in Dir is removed, not continued
+	Replicas     int    // 3 or 5; 0: as in the market that continues, or 3
 	Provider     string
-	Durability   string
+	Durability   string        // "": as in the market that continues, or memory
 	BasePort     int           // 0: ports are chosen where there is room
 	Heartbeat    time.Duration // between two reads of another's counter; 0: the default
 	RestartAfter time.Duration // a replica that dies is started again after this; 0: never
@@ -85,7 +86,7 @@ func Start(o Options) (*Cluster, error) {
 		c.release()
 		return nil, StartError{err}
 	}
-	for id := 1; id <= o.Replicas; id++ {
+	for id := 1; id <= c.options.Replicas; id++ {
 		if err := c.start(id); err != nil {
 			c.Stop()
 			return nil, StartError{err}
@@ -348,7 +349,8 @@ func (s Survey) Voters() (n int) {
 	return n
 }
 
-// Stop ends all replicas and takes away every file and directory that the cluster made.
+// Stop ends all replicas and takes away every file and directory that the cluster made, unless it
+// Lasts.
 func (c *Cluster) Stop() {
 	c.mu.Lock()
 	if c.stopping {
@@ -378,6 +380,11 @@ func (c *Cluster) release() {
 		c.reserved.Close()
 	}
 	if c.lock == nil {
+		return
+	}
+	if c.hasMarket(c.claim) {
+		c.removeOwn(FileName)
+		c.lock.Close()
 		return
 	}
 	if kept := c.claim.remove(c.dir, c.options.KeepLogs); len(kept) > 0 {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 
 	"exchange/cmd/exchange/server"
+	"exchange/consensus/replica"
 )
 
 // prepare writes the files of all replicas into a directory of the cluster's own.
@@ -33,6 +35,10 @@ func (c *Cluster) prepare() error {
 		c.base.Replication.Unreachable = max(c.base.Replication.Unreachable, server.Duration(heartbeatsUnreachable*c.options.Heartbeat))
 	}
 	c.options.Market(&c.base)
+	if c.options.lasts() {
+		c.claim.Lasts = c.options.Durability
+		c.keepPasswords()
+	}
 	if err := c.choosePorts(); err != nil {
 		return err
 	}
@@ -49,6 +55,8 @@ func (c *Cluster) prepare() error {
 		if err != nil {
 			return err
 		}
+		c.removeOwn(fileName(m.ID, "toml")) // those of a demo that continues
+		c.removeOwn(fileName(m.ID, "log"))
 		c.claim.Files[fileName(m.ID, "toml")] = sumOf(text)
 		texts[c.file(m.ID, "toml")] = text
 		texts[c.file(m.ID, "log")] = []byte(c.claim.firstLine(m.ID))
@@ -68,7 +76,7 @@ func (c *Cluster) prepare() error {
 }
 
 // takeDir makes the directory this cluster's own, and clears away what a crash of everything left
-// in it: a memory cluster's state went with its processes.
+// in it, unless that is a lasting demo's market.
 func (c *Cluster) takeDir() (err error) {
 	var made []string
 	if c.options.Dir == "" {
@@ -103,9 +111,14 @@ func (c *Cluster) takeDir() (err error) {
 			c.lock = nil // there is still something to clean
 			return err
 		}
+		if c.hasMarket(before) && !c.options.Fresh {
+			c.claim = before
+			return c.continueMarket()
+		}
 		before.remove(c.dir, false)
 		made = append(before.Directories, made...)
 	}
+	c.options.Durability, c.options.Replicas = cmp.Or(c.options.Durability, replica.DurabilityMemory), cmp.Or(c.options.Replicas, 3)
 	if c.claim, err = newClaim(c.dir, c.options.Replicas, made); err != nil {
 		c.claim = &claim{Directories: made}
 		return err

@@ -41,6 +41,7 @@ type sample struct {
 // RunSample trades until the context ends.
 func RunSample(ctx context.Context, o SampleOptions) {
 	s := &sample{o: o, rng: rand.New(rand.NewPCG(uint64(o.Number)+1, uint64(time.Now().UnixNano()))), blotter: NewBlotter()}
+	s.next = int(time.Now().UnixMilli()) // an earlier demo in this market has used lower ids
 	for range o.Symbols {
 		s.mid = append(s.mid, sampleMid)
 	}

@@ -1,0 +1,74 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"exchange/cmd/exchange/server/orderentry"
+	"exchange/consensus/replica"
+)
+
+// A demo whose orders wait for a disk, in a directory of the user's choice, lasts: its files stay
+// when it stops, and the next demo there continues its market.
+
+func (o *Options) lasts() bool {
+	return o.Demo && o.Dir != "" && (o.Durability == replica.DurabilityDisk || o.Durability == replica.DurabilityOneDisk)
+}
+
+// hasMarket tells whether the claim is that of a lasting demo whose replicas have run.
+func (c *Cluster) hasMarket(made *claim) bool {
+	for id := 1; made.Lasts != "" && id <= made.Replicas; id++ {
+		if _, err := os.Stat(c.file(id, journalKind)); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// continueMarket takes the place of a lasting demo that has stopped.
+func (c *Cluster) continueMarket() error {
+	o := &c.options
+	o.Durability, o.Replicas = cmp.Or(o.Durability, c.claim.Lasts), cmp.Or(o.Replicas, c.claim.Replicas)
+	if !o.lasts() || o.Replicas != c.claim.Replicas {
+		return fmt.Errorf("directory %s has the market of a demo with %d replicas and durability %s; nothing was changed; `exchange demo --dir %[1]s` continues it, and with --fresh begins anew",
+			c.dir, c.claim.Replicas, c.claim.Lasts)
+	}
+	for id := 1; id <= o.Replicas; id++ {
+		name := fileName(id, "toml")
+		if _, err := os.Lstat(c.file(id, "toml")); err == nil && !c.claim.owns(c.dir, name) {
+			return fmt.Errorf("directory %s: %s was changed, and the demo writes its own; move it away", c.dir, name)
+		}
+	}
+	o.Notice("the market in " + c.dir + " continues")
+	return nil
+}
+
+// keepPasswords gives the accounts the passwords that they had, and notes new ones.
+func (c *Cluster) keepPasswords() {
+	had, has := c.claim.Passwords, map[string]string{}
+	for i := range c.base.FIXSessions {
+		s := &c.base.FIXSessions[i]
+		if old := had[s.Sender]; old != "" {
+			s.Password, s.PasswordHash = old, orderentry.HashPassword(old, orderentry.PassingHashCost)
+		}
+		has[s.Sender] = s.Password
+	}
+	for i := range c.base.OUCHAccounts {
+		a := &c.base.OUCHAccounts[i]
+		a.Password = cmp.Or(had[a.Username], a.Password)
+		has[a.Username] = a.Password
+	}
+	c.claim.Passwords = has
+}
+
+// removeOwn removes a file if it is still the one that the cluster made.
+func (c *Cluster) removeOwn(name string) {
+	if c.claim.owns(c.dir, name) {
+		_ = os.Remove(filepath.Join(c.dir, name))
+	}
+}
+
+// Lasts tells whether the market stays when the cluster stops.
+func (c *Cluster) Lasts() bool { return c.options.lasts() }
