@@ -142,6 +142,8 @@ func scenariosNamed(names []string) (chosen []drill.Scenario, err error) {
 func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f := c.Flags()
 	f.IntVar(&d.o.Runs, "runs", runs, "how often it is done")
+	f.DurationVar(&d.o.For, "for", 0, "in place of --runs: repeat each scenario for this time, like 10m")
+	c.MarkFlagsMutuallyExclusive("runs", "for")
 	f.IntVar(&d.o.Clients, "clients", 4, fmt.Sprintf("FIX clients, 1 to %d", cluster.SampleTraders))
 	f.IntVar(&d.o.OUCH, "ouch", 2, fmt.Sprintf("OUCH clients, 0 to %d", cluster.OUCHTraders))
 	f.BoolVar(&d.o.Receivers, "receivers", false, "four receivers more, on lines that lose packets and joining late through snapshots, whose books have to be the engine's")
@@ -207,6 +209,9 @@ func (d *drillFlags) begin(scenarios []drill.Scenario) (err error) {
 	if o.Runs < 1 || o.Clients < 1 || o.Clients > cluster.SampleTraders || o.OUCH < 0 || o.OUCH > cluster.OUCHTraders || o.Window < 1 || o.Rate < 0 || o.Window > 4096 || o.Cluster.Replicas != 3 && o.Cluster.Replicas != 5 {
 		return fmt.Errorf("choose --runs of at least 1, --clients 1 to %d, --ouch 0 to %d, --window 1 to 4096, --replicas 3 or 5", cluster.SampleTraders, cluster.OUCHTraders)
 	}
+	if o.For < 0 {
+		return fmt.Errorf("--for %v: choose a time like 10m", o.For)
+	}
 	if o.Objectives, err = objectives(d.slo); err != nil {
 		return err
 	}
@@ -255,10 +260,14 @@ func (d *drillFlags) drill(c *cobra.Command, scenarios []drill.Scenario, alone b
 	results := drill.NewResults(facts(c, d.o.Seed))
 	var wrong []error
 	status := 0
-	show := progress("runs", len(scenarios)*d.o.Runs)
+	steps := "runs"
+	if d.o.For > 0 {
+		steps = "seconds"
+	}
+	show := progress(steps, len(scenarios)*d.o.Steps())
 	for i, s := range scenarios {
 		o := d.o
-		o.Progress = func(done int) { show(i*o.Runs + done) }
+		o.Progress = func(done int) { show(i*o.Steps() + done) }
 		if o.Cluster.Durability = d.durability; o.Cluster.Durability == "" {
 			o.Cluster.Durability = s.Durability()
 		}

@@ -83,7 +83,7 @@ func serve(o serveOptions) (err error) {
 		log.Warn().Err(err).Int("replica", cfg.ID).Msg("if this replica is killed, its connections close only when its memory is free")
 	}
 	if cfg.Found = o.found; o.drillDisk != "" {
-		cfg.JournalDisk = disk.Over(journal.SystemDisk(), o.drillDisk)
+		cfg.JournalDisk, cfg.ClockError = disk.Over(journal.SystemDisk(), o.drillDisk), disk.ClockError(o.drillDisk)
 	}
 	for _, w := range cfg.Warnings(o.file) {
 		log.Warn().Int("replica", cfg.ID).Msg(w)

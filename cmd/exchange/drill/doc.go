@@ -2,6 +2,7 @@
 // was lost, duplicated or numbered wrongly.
 //
 //	scenario.go    what happens to the leader: killed, stopped, asked to hand over
+//	mistaken.go    a leader that was replaced long ago, or whose clock is wrong
 //	disks.go       what happens to all replicas, or to what one has on disk; disk/ is a disk with faults on request
 //	followers.go   what happens to followers, and to a majority
 //	crowds.go      many clients at once, and bad ones

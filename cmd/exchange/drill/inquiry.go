@@ -26,13 +26,13 @@ func (s *scene) inquire(ctx context.Context, why error) (*Report, error) {
 		if survey.Leader == 0 {
 			continue
 		}
-		orders, _, err := l.lost(s.cluster.Describe(), survey.Leader, 0)
+		orders, err := l.lost(s.cluster.Describe(), survey.Leader)
 		if err != nil {
 			return nil, fmt.Errorf("%w; then %w", why, err)
 		}
 		r.Lost += len(orders)
-		for _, order := range orders[:min(len(orders), ordersNamed)] {
-			r.Faults = append(r.Faults, fmt.Sprintf("order %s was acknowledged, and the exchange does not know it", order))
+		for _, o := range orders[:min(len(orders), ordersNamed)] {
+			r.Faults = append(r.Faults, fmt.Sprintf("order %s was acknowledged, and the exchange does not know it", o.order))
 		}
 	}
 	r.Faults = append(append(r.Faults, why.Error()), numbers...)

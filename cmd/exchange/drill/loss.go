@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -55,16 +56,15 @@ func runLosses(ctx context.Context, scenario Scenario, o Options) (*Report, erro
 	began := time.Now()
 	total.Loss = &Loss{Allowed: int64(replica.DefaultMaxBehind), Orders: []int{}}
 	var decided, outages []int64
-	for run := range o.Runs {
+	for run := 0; o.done(run, began) < 1; run++ {
 		s := newScene(scenario, o, uint64(run))
 		s.report.Loss = total.Loss
 		if err := s.lose(ctx, &total); err != nil {
 			return nil, fmt.Errorf("run %d: %w", run+1, err)
 		}
 		decided, outages = append(decided, s.strikes...), append(outages, s.outages...)
-		if o.Progress != nil {
-			o.Progress(run + 1)
-		}
+		total.Runs = run + 1
+		o.progress(total.Runs, began)
 	}
 	total.StartToFirstDecision, total.ClientOutage = distribution(decided), distribution(outages)
 	total.Outages, total.Took = outages, int64(time.Since(began))
@@ -120,12 +120,18 @@ func (s *scene) lose(ctx context.Context, total *Report) (err error) {
 	}
 	lost := 0
 	for _, l := range s.loads {
-		orders, oldest, err := l.lost(s.cluster.Describe(), leader.Leader, cut)
+		orders, err := l.lost(s.cluster.Describe(), leader.Leader)
 		if err != nil {
 			return err
 		}
 		lost += len(orders)
-		total.Loss.Oldest = max(total.Loss.Oldest, oldest)
+		for _, o := range orders {
+			if total.Loss.Oldest = max(total.Loss.Oldest, cut-o.at); cut-o.at <= total.Loss.Allowed {
+				total.LostWithinBound++
+			} else if total.Lost++; total.Lost == 1 {
+				total.Faults = append(total.Faults, fmt.Sprintf("order %s is lost, which was acknowledged %v before the cut", o.order, time.Duration(cut-o.at)))
+			}
+		}
 		acknowledged, rejected := l.counts()
 		total.Acknowledged, total.Rejected = total.Acknowledged+acknowledged, total.Rejected+rejected
 	}
@@ -247,7 +253,7 @@ func (k known) ask() (uint64, error) {
 
 // lost lists the orders whose acknowledgement the exchange does not know any more, and says how
 // long before the cut the first of them came.
-func (l *load) lost(file cluster.File, leader int, cut int64) (orders []string, oldest int64, err error) {
+func (l *load) lost(file cluster.File, leader int) ([]taken, error) {
 	c := l.session
 	i := fix.NewInitiator(fix.InitiatorConfig{Sender: c.Sender, Target: c.Target, Username: c.Username, Password: c.Password, HeartBtInt: 30})
 	i.Connect(time.Now().UnixNano())
@@ -260,11 +266,10 @@ func (l *load) lost(file cluster.File, leader int, cut int64) (orders []string, 
 	}}.ask()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	orders, oldest = behind(l.taken, next, cut)
-	return orders, oldest, err
+	return behind(l.taken, next), err
 }
 
-func (l *ouchLoad) lost(file cluster.File, leader int, cut int64) (orders []string, oldest int64, err error) {
+func (l *ouchLoad) lost(file cluster.File, leader int) ([]taken, error) {
 	client, in := soupbin.MakeClient(soupbin.Session{}, 0), []byte(nil)
 	next, err := known{addressOf(file, leader, cluster.Replica.OUCHAddress), client.Login(nil, l.name, l.password, 0), func(more []byte) (uint64, bool) {
 		in = append(in, more...)
@@ -273,8 +278,7 @@ func (l *ouchLoad) lost(file cluster.File, leader int, cut int64) (orders []stri
 	}}.ask()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	orders, oldest = behind(l.taken, next, cut)
-	return orders, oldest, err
+	return behind(l.taken, next), err
 }
 
 func addressOf(file cluster.File, id int, of func(cluster.Replica) string) string {
@@ -295,12 +299,6 @@ type taken struct {
 }
 
 // behind lists those from a number on.
-func behind(all []taken, next uint64, cut int64) (orders []string, oldest int64) {
-	for _, t := range all {
-		if t.number >= next {
-			orders = append(orders, t.order)
-			oldest = max(oldest, cut-t.at)
-		}
-	}
-	return orders, oldest
+func behind(all []taken, next uint64) []taken {
+	return slices.DeleteFunc(slices.Clone(all), func(t taken) bool { return t.number < next })
 }

@@ -61,13 +61,14 @@ func measure(name string) (m Measure, ok bool) {
 
 // lost counts acknowledged orders that are gone, also where the durability allows some.
 func (r *Report) lost() int64 {
-	all := int64(r.Lost)
-	if r.Loss != nil {
-		for _, n := range r.Loss.Orders {
-			all += int64(n)
-		}
+	if r.Loss == nil {
+		return int64(r.Lost)
 	}
-	return all
+	all := 0
+	for _, n := range r.Loss.Orders {
+		all += n
+	}
+	return int64(all)
 }
 
 // decision is the time to the first new decision, whatever the strike was.

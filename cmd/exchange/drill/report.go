@@ -84,8 +84,10 @@ type Report struct {
 	Seed       uint64      `json:"seed,omitempty"`
 	Objectives []Objective `json:"objectives,omitempty"`
 
-	// Loss is what power cuts cost where the durability allows that; Lost is 0 then.
-	Loss *Loss `json:"loss,omitempty"`
+	// Loss is what power cuts cost where the durability allows that. LostWithinBound counts the
+	// orders that it allows to lose, and Lost only older ones.
+	Loss            *Loss `json:"loss,omitempty"`
+	LostWithinBound int   `json:"lost_within_bound"`
 
 	operations []operation // new orders of all FIX clients, and later of all
 	placed     []placed    // of all OUCH clients

@@ -16,6 +16,15 @@ type Results struct {
 	PageFacts
 }
 
+// MarshalJSON gives the drills under both of their keys: drills and scenarios.
+func (r *Results) MarshalJSON() ([]byte, error) {
+	type fields Results
+	return json.Marshal(struct {
+		*fields
+		Scenarios []*Report `json:"scenarios"`
+	}{(*fields)(r), r.Drills})
+}
+
 // PageFacts say where results come from. Each may be missing.
 type PageFacts struct {
 	Command string    `json:"command,omitempty"` // repeats the drills

@@ -46,7 +46,7 @@ func (s *Scenario) Durability() string {
 }
 
 // Scenarios are all there are.
-var Scenarios = slices.Concat(leaderScenarios, processScenarios, diskScenarios, crowdScenarios, partitionScenarios)
+var Scenarios = slices.Concat(leaderScenarios, mistakenScenarios, processScenarios, diskScenarios, crowdScenarios, partitionScenarios)
 
 // NeedsNetwork tells whether the drill has to run InOwnNetwork, with provider tcp.
 func (s *Scenario) NeedsNetwork() bool { return s.network }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -20,9 +21,10 @@ import (
 type Options struct {
 	Cluster cluster.Options
 	Runs    int
-	Clients int // FIX clients, at most cluster.SampleTraders
-	OUCH    int // OUCH clients, at most cluster.OUCHTraders
-	Window  int // requests each keeps under way
+	For     time.Duration // in place of Runs, if not 0: a run begins until this is over
+	Clients int           // FIX clients, at most cluster.SampleTraders
+	OUCH    int           // OUCH clients, at most cluster.OUCHTraders
+	Window  int           // requests each keeps under way
 	// Receivers follow the feed with the consumer library, on lines that lose packets and through
 	// snapshots, and their books are compared with the engine's.
 	Receivers bool
@@ -30,12 +32,34 @@ type Options struct {
 	Seed      uint64
 	// Patience bounds the wait until the cluster is whole, at the start and after each kill.
 	Patience time.Duration
-	// Progress is told how many runs are done; may be nil.
+	// Progress is told how many runs are done, with For how many seconds; may be nil.
 	Progress func(done int)
 	// Objectives that the report is compared with.
 	Objectives []Objective
 	// Logs is a directory for the replicas' logs after a failure; empty: they are removed.
 	Logs string
+}
+
+// done is which part of a drill is over after so many runs.
+func (o *Options) done(runs int, began time.Time) float64 {
+	if o.For > 0 && runs > 0 {
+		return min(1, float64(time.Since(began))/float64(o.For))
+	}
+	return float64(runs) / float64(o.Runs)
+}
+
+// Steps is the highest number that Progress is told.
+func (o *Options) Steps() int {
+	if o.For > 0 {
+		return int(math.Ceil(o.For.Seconds()))
+	}
+	return o.Runs
+}
+
+func (o *Options) progress(runs int, began time.Time) {
+	if o.Progress != nil {
+		o.Progress(int(math.Round(o.done(runs, began) * float64(o.Steps()))))
+	}
 }
 
 // Patience of a drill with what must come about.
@@ -66,7 +90,7 @@ type client interface {
 	wrongNumbers(tell func(string)) int
 	// counts and lost are for a drill that may cost orders (loss.go).
 	counts() (acknowledged, rejected int)
-	lost(f cluster.File, leader int, cut int64) (orders []string, oldest int64, err error)
+	lost(f cluster.File, leader int) ([]taken, error)
 }
 
 // scene is one drill under way.
@@ -148,18 +172,18 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 	if err := s.populate(running); err != nil {
 		return nil, err
 	}
-	for run := range o.Runs {
-		if run == o.Runs/2 {
+	for run, began := 0, time.Now(); o.done(run, began) < 1; run++ {
+		if s.report.Runs = run + 1; o.done(run+1, began) > 0.5 {
 			s.follow(s.joiners)
+			s.joiners = nil
 		}
 		if err := s.once(ctx); err != nil {
 			end()
 			return s.inquire(ctx, fmt.Errorf("run %d: %w", run+1, err))
 		}
-		if o.Progress != nil {
-			o.Progress(run + 1)
-		}
+		o.progress(run+1, began)
 	}
+	s.follow(s.joiners) // if one run took the second half of the time
 	// Without an end to everything under way there is nothing to compare.
 	if err := s.settle(ctx); err != nil {
 		end()

@@ -19,19 +19,20 @@ import (
 // Config is everything that one replica is told: one struct, one TOML file. An unknown key is an
 // error.
 type Config struct {
-	Cluster     string       `toml:"cluster" comment:"Name of the cluster; all its replicas have the same."`
-	ID          int          `toml:"id" comment:"This replica, 1..16. It must be one of the members."`
-	Dir         string       `toml:"dir" comment:"Directory of the cluster on this host. The replicas of a cluster with shm share it; two clusters must not."`
-	Provider    string       `toml:"provider" comment:"How replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
-	Durability  string       `toml:"durability" comment:"Which copies of an order there are before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals on disk are a little behind. one-disk: one replica has synced it too. disk: a majority has synced it."`
-	Spin        string       `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps), adaptive (polls, then sleeps), park (sleeps at once)."`
-	FollowerNap Duration     `toml:"follower_nap" comment:"How long a follower without work sleeps before it reads its memory again, unless spin is busy. With a shorter time it lags less, but takes processor time from a leader on the same machine."`
-	KeepAwake   bool         `toml:"keep_awake" comment:"Keeps the processors of this host awake while clients wait for each answer before the next order, and 10 to 20 ms longer. It needs root, or write permission for /dev/cpu_dma_latency."`
-	Realtime    bool         `toml:"realtime" comment:"When another replica dies, the loop has real-time priority (SCHED_RR) for 2 ms. It needs root, CAP_SYS_NICE, or ulimit -r 2."`
-	PlainBook   int          `toml:"plain_book" comment:"Id of the replica whose book runs without assembly, so that the comparison of states between replicas checks the assembly too. 0: the last of three or more members; -1: none."`
-	LogLevel    string       `toml:"log_level" comment:"debug, info, warn or error."`
-	Pprof       string       `toml:"pprof" comment:"Address on this host for Go's profiler, like 127.0.0.1:6060. Empty: none."`
-	JournalDisk journal.Disk `toml:"-"` // nil: the operating system's
+	Cluster     string               `toml:"cluster" comment:"Name of the cluster; all its replicas have the same."`
+	ID          int                  `toml:"id" comment:"This replica, 1..16. It must be one of the members."`
+	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. The replicas of a cluster with shm share it; two clusters must not."`
+	Provider    string               `toml:"provider" comment:"How replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
+	Durability  string               `toml:"durability" comment:"Which copies of an order there are before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals on disk are a little behind. one-disk: one replica has synced it too. disk: a majority has synced it."`
+	Spin        string               `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps), adaptive (polls, then sleeps), park (sleeps at once)."`
+	FollowerNap Duration             `toml:"follower_nap" comment:"How long a follower without work sleeps before it reads its memory again, unless spin is busy. With a shorter time it lags less, but takes processor time from a leader on the same machine."`
+	KeepAwake   bool                 `toml:"keep_awake" comment:"Keeps the processors of this host awake while clients wait for each answer before the next order, and 10 to 20 ms longer. It needs root, or write permission for /dev/cpu_dma_latency."`
+	Realtime    bool                 `toml:"realtime" comment:"When another replica dies, the loop has real-time priority (SCHED_RR) for 2 ms. It needs root, CAP_SYS_NICE, or ulimit -r 2."`
+	PlainBook   int                  `toml:"plain_book" comment:"Id of the replica whose book runs without assembly, so that the comparison of states between replicas checks the assembly too. 0: the last of three or more members; -1: none."`
+	LogLevel    string               `toml:"log_level" comment:"debug, info, warn or error."`
+	Pprof       string               `toml:"pprof" comment:"Address on this host for Go's profiler, like 127.0.0.1:6060. Empty: none."`
+	JournalDisk journal.Disk         `toml:"-"` // nil: the operating system's
+	ClockError  func() time.Duration `toml:"-"` // a drill adds it to the host's clock; may be nil
 	// begin a new cluster although not all members answer: only by the command line, for one start
 	Found       bool   `toml:"-"`
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`

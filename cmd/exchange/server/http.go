@@ -244,7 +244,7 @@ func (h *httpServer) status(c *fasthttp.RequestCtx) {
 	s.Feed = h.r.feed.now().status()
 	s.StateEqualAt, s.StateDiffer, _ = h.r.twins.status()
 	s.SettingsDiffer = h.r.twins.settingsDiffer()
-	s.MonoNow, s.Wall, s.Build = monotonic(), time.Now().UnixNano(), thisBuild()
+	s.MonoNow, s.Wall, s.Build = monotonic(), time.Now().UnixNano()+h.r.cfg.clockError(), thisBuild()
 	answer(c, s)
 }
 

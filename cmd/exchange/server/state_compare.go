@@ -223,11 +223,13 @@ func (s *stateCheck) followClocks() {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	own := clockAhead()
+	own := clockAhead() + s.cfg.clockError()
 	jumped := s.time.follow(own, slices.Collect(maps.Values(s.ahead)), len(s.cfg.Members)/2+1) && s.time.agreed.Load()
 	if jumped && !s.jumped {
 		s.log.Error().Int("replica", s.cfg.ID).Dur("ahead", time.Duration(own-s.time.ahead.Load())).
 			Msg("this host's clock differs from those of the other replicas; set it. Meanwhile this replica keeps the time without it")
+	} else if !jumped && s.jumped {
+		s.log.Info().Int("replica", s.cfg.ID).Msg("this host's clock agrees with those of the other replicas again")
 	}
 	s.jumped = jumped
 }

@@ -38,6 +38,13 @@ func clockAhead() (ahead int64) {
 	return ahead
 }
 
+func (c *Config) clockError() int64 {
+	if c.ClockError == nil {
+		return 0
+	}
+	return int64(c.ClockError())
+}
+
 // follow takes the time from the clocks: how far this host's is ahead of its monotonic one, and how
 // far the others' are. With no majority for any, time goes on as before. jumped: another time than
 // that of this host's clock is in use, or none is agreed on.

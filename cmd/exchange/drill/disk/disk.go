@@ -4,6 +4,7 @@
 //
 // A request is the text of a file, which is read again and again: "slow 20ms" lets each sync take
 // that much longer, "full" refuses new files and syncs. An empty or missing file asks for nothing.
+// The same file sets the replica's clock: "clock -25h".
 package disk
 
 import (
@@ -30,6 +31,16 @@ func (d disk) asked() (word, value string) {
 	text, _ := os.ReadFile(d.request)
 	word, value, _ = strings.Cut(strings.TrimSpace(string(text)), " ")
 	return word, value
+}
+
+// ClockError tells how far the file with requests wants the host's clock to be ahead.
+func ClockError(requests string) func() time.Duration {
+	return func() (ahead time.Duration) {
+		if word, value := (disk{request: requests}).asked(); word == "clock" {
+			ahead, _ = time.ParseDuration(value)
+		}
+		return ahead
+	}
 }
 
 // Create refuses when the disk is to be full.
