@@ -31,8 +31,8 @@ type Config struct {
 	PlainBook   int                  `toml:"plain_book" comment:"Id of the replica whose book runs without assembly, so that the comparison of states between replicas checks the assembly too. 0: the last of three or more members; -1: none."`
 	LogLevel    string               `toml:"log_level" comment:"debug, info, warn or error."`
 	Pprof       string               `toml:"pprof" comment:"Address on this host for Go's profiler, like 127.0.0.1:6060. Empty: none."`
-	JournalDisk journal.Disk         `toml:"-"` // nil: the operating system's
-	ClockError  func() time.Duration `toml:"-"` // a drill adds it to the host's clock; may be nil
+	JournalDisk journal.Disk         `toml:"-"`          // nil: the operating system's
+	ClockError  func() time.Duration `toml:"-" json:"-"` // a drill adds it to the host's clock; may be nil
 	// begin a new cluster although not all members answer: only by the command line, for one start
 	Found       bool   `toml:"-"`
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`
