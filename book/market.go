@@ -164,7 +164,7 @@ func (m *Market) general(c *Command, out []Event) []Event {
 	first := len(out)
 	m.cmd, m.out = c, out
 	if m.counters.index <= m.until &&
-		(c.Kind == Enter && m.enterCrossing() || c.Kind == Replace && m.replacePlain() || c.Kind == Reduce && m.reducePlain()) {
+		(c.Kind == Enter && (m.enterNumberedPlain() || m.enterCrossing()) || c.Kind == Replace && m.replacePlain() || c.Kind == Reduce && m.reducePlain()) {
 		return m.out
 	}
 	if m.opening.busy && c.Kind != Tick {

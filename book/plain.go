@@ -114,13 +114,41 @@ func (m *Market) enterPlain(c *Command, e *Event) bool {
 	if key <= b.ladders[other].reach || b.ladders[allOrNones+other].best != 0 || !m.ids.note(c.Session, &c.ClientID, forOrder) {
 		return false
 	}
+	m.restPlain(c, e, key, m.ids.isOrder())
+	return true
+}
 
+// enterNumberedPlain is enterPlain for a session of OUCH that uses its next number, in channel 0.
+func (m *Market) enterNumberedPlain() bool {
+	c := m.cmd
+	if c.Protocol != OUCH || int(c.Session) >= len(m.sessions) || int(c.Instrument) >= len(m.books) {
+		return false
+	}
+	s, b := &m.sessions[c.Session], &m.books[c.Instrument]
+	if s.Protocol != OUCH || s.Flags&EntryDisabled != 0 || !c.expected(s) || c.InSeq != uint64(c.ClientID.Number()) || c.ClientID.Channel() != 0 ||
+		c.head()&^(anySide|anyCode) != plainEnter|uint64(OUCH)<<40 || c.Conditions != 0 || c.StopPrice != 0 || detailed(c) ||
+		uint64(c.Qty-1) >= uint64(b.entryQty) || uint64(c.Price-1) >= uint64(b.maxPrice) {
+		return false
+	}
+	key, other := priceKey(c.Side, c.Price), 1-c.Side
+	if key <= b.ladders[other].reach || b.ladders[allOrNones+other].best != 0 {
+		return false
+	}
+	e := m.vacant()
+	m.restPlain(c, e, key, 0)
+	copyID(&e.OrigID, &c.OrigID)
+	return true
+}
+
+// restPlain puts the command's order into the book, under the number of its id. It writes e.
+func (m *Market) restPlain(c *Command, e *Event, key uint64, number uint32) {
+	s, b, side := &m.sessions[c.Session], &m.books[c.Instrument], c.Side&1
 	n, p := &m.counters, &m.pool
 	slot := p.free
 	o := &p.orders[slot]
 	p.free = o.next
 	p.used++
-	o.number = m.ids.isOrder()
+	o.number = number
 	order, ref, feed, price, qty := n.order+1, n.ref+1, n.feed+1, c.Price, uint32(c.Qty)
 	n.order, n.ref, n.feed = order, ref, feed
 	n.resting++
@@ -153,7 +181,6 @@ func (m *Market) enterPlain(c *Command, e *Event) bool {
 	}
 	m.queue(slot, o, li)
 	p.splitIfMany()
-	return true
 }
 
 // What is copied in one piece. A struct, for the compiler calls a function for arrays that may
