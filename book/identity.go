@@ -242,8 +242,16 @@ func (t *identities) begin(k idKey) uint32 {
 	t.behind[at], *head = *head, at
 	if t.used > int(t.chains.count) && int(t.chains.count) < len(t.chains.heads) {
 		t.split()
+		t.foreseeBlock(t.chains.heads[t.chains.count&t.chains.mask]) // the chain that is split next
 	}
+	k.hi++ // the next family of ids that count up
+	t.foreseeBlock(*t.home(k))
 	return at
+}
+
+// foreseeBlock prefetches a block, which may be as old as the day.
+func (t *identities) foreseeBlock(at uint32) {
+	prefetch(unsafe.Pointer(&t.blocks[at]), unsafe.Pointer(&t.behind[at]))
 }
 
 // split makes one chain more, as orderPool.split does.
