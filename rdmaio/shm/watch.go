@@ -18,6 +18,8 @@ const (
 	everybody    = 1 << 16
 	// watchSpell is how long a watch waits at a time before it looks whether it is still wanted.
 	watchSpell = 100 * time.Millisecond
+	// watchLinger is longer than a change of leader takes.
+	watchLinger = 3 * time.Millisecond
 )
 
 // watch waits on the peer's life word and tells the owner of the provider when it is marked. The
@@ -35,6 +37,9 @@ func (c *caller) watch(l *link) {
 			// The kernel wakes one of those that wait.
 			_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(word)), futexWake, everybody, 0, 0, 0)
 			c.p.cfg.Watch.Died(c.peer)
+			// Ending this thread takes time, at a priority above that of the loop which it woke.
+			pause := unix.NsecToTimespec(int64(watchLinger))
+			_ = unix.Nanosleep(&pause, nil)
 			return
 		}
 		if c.p.closing.Load() || l.released.Load() || l.dead.Load() {
