@@ -14,6 +14,7 @@ const (
 	// SpinFor is how long an adaptive leader polls without work before it sleeps, ns: a few round
 	// trips of a client that waits for each answer.
 	SpinFor   = 200_000
+	syncSpin  = 1_000_000              // the same while its answers wait for disks: a sync of a fast one
 	leaderNap = 500 * time.Microsecond // the longest sleep of a leader
 	// crowdedNap bounds what a sleep is longer than usual while the loop gets a processor so much
 	// too late: on a crowded machine it would take the time of those whom it waits for.
@@ -63,9 +64,14 @@ func (r *Replica) loop() {
 
 // spinTime is how long an adaptive loop polls without work before it waits, ns. Nobody waits for a
 // follower, so it sleeps at once. It then has unused processor time when it has to lead, and the
-// scheduler runs it as soon as it wakes.
+// scheduler runs it as soon as it wakes. With DurabilityDisk answers do wait for the followers, and
+// no replica can wake another.
 func (r *Replica) spinTime() int64 {
-	if r.node.Leading() || r.node.Standing() {
+	disks := r.cfg.Durability == DurabilityDisk
+	switch {
+	case disks && r.node.Leading() && r.gate.released < r.applied.Index:
+		return syncSpin
+	case disks || r.node.Leading() || r.node.Standing():
 		return SpinFor
 	}
 	return 0
