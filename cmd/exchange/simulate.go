@@ -121,7 +121,7 @@ func newSimulation(first, last uint64, parallel int, o simulate.Options, c *cobr
 }
 
 func (s *simulation) play() {
-	// A seed leaves many megabytes behind and keeps few: by default the collector runs all the time.
+	// A seed leaves many megabytes behind and keeps few: the collector would run all the time.
 	defer debug.SetGCPercent(debug.SetGCPercent(600))
 	var wait sync.WaitGroup
 	for range s.parallel {

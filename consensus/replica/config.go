@@ -50,8 +50,8 @@ type Config struct {
 	// JournalDisk is the disk that the journal uses; nil: that of the operating system.
 	JournalDisk journal.Disk
 	// A follower saves its state as a snapshot after SnapshotEntries entries, after SnapshotBytes
-	// of them but at most once a minute, and after SnapshotEvery if there was an entry. The newest
-	// SnapshotsKept are kept, and all entries behind them.
+	// of them and a pause of up to a minute, and after SnapshotEvery if there was an entry. The
+	// newest SnapshotsKept are kept, and all entries behind them.
 	SnapshotEntries uint64
 	SnapshotBytes   uint64
 	SnapshotEvery   time.Duration

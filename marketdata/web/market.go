@@ -54,7 +54,7 @@ type market struct {
 	beat     time.Time
 	batch    time.Time
 	batching bool // somebody may have subscribed to level2_batch
-	// rewinding has all clients that rewind, and some that did. One at a time has rewindTurn, and reads.
+	// rewinding has all clients that rewind, and some that did. They read under rewindTurn.
 	rewinding  []*client
 	rewindTurn sync.Mutex
 

@@ -28,7 +28,7 @@ type Replica struct {
 	Client    string `json:"client"` // the address for clients
 }
 
-// Describe replaces cluster.json as a whole if it is out of date. One goroutine calls it, before Stop.
+// Describe replaces cluster.json as a whole if it is out of date. One goroutine calls it.
 func (c *Cluster) Describe(s Survey) error {
 	f, running := File{Application: c.options.Application, PID: os.Getpid(), Members: c.Members, Leader: s.Leader}, c.running()
 	for i, m := range c.Members {

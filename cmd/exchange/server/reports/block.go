@@ -15,7 +15,7 @@ import (
 const (
 	alignBytes = 4
 	imageWords = (alignBytes + book.MaxEventLen + 7) / 8
-	// changesBytes is room for a uvarint of each word; a power of two, which saves checks of bounds.
+	// changesBytes holds a uvarint of each word; a power of two saves checks of bounds.
 	changesBytes = 1024
 )
 

@@ -19,7 +19,7 @@ type Store struct {
 	keep     int                               // chunks per session
 	archive  *archive.Archive                  // nil: there is none
 
-	// The writer's, in a batch: the session that got the last report, whose number is not published.
+	// The writer's, in a batch: the last report, if it is not published yet.
 	_       [64]byte // readers keep their cache line
 	batch   bool
 	pending *sessionReports
@@ -192,7 +192,7 @@ func (d *directory) extended(keep int, chunk *[chunkLen]book.Event) *directory {
 		drop := len(old) - keep + 1
 		old, n.first = old[drop:], d.first+uint64(drop)*chunkLen
 	}
-	// Successive directories share an array, which keeps dropped chunks alive: so it has little room.
+	// Successive directories share an array, with little room: it keeps dropped chunks alive.
 	if len(old) == cap(old) || len(d.chunks)-len(old) > 1 {
 		old = append(make([]*[chunkLen]book.Event, 0, len(old)+len(old)/32+1), old...)
 	}
