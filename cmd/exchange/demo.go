@@ -35,7 +35,7 @@ func demoCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "demo", Short: "Run a cluster on this host, with sample instruments and traders", Args: cobra.NoArgs,
 		Long: `Starts a cluster of replica processes with sample instruments, and sample traders that send orders over FIX, and shows the trades.
-Ctrl-C ends all processes and removes all files. The address printed first is a web page with the market, order entry, and a button
+Ctrl-C ends all processes and removes all files, unless the market is on disk (see below). The address printed first is a web page with the market, order entry, and a button
 that kills the leader; kill -9 from another terminal does it too.
 
 For your own orders there are the FIX sessions CLIENT1 to CLIENT8, the OUCH accounts OUCH1 to OUCH4, and the instruments XYZ1 to

@@ -34,10 +34,11 @@ func TestADemoOnDiskContinues(t *testing.T) {
 	for _, other := range []string{"demo --for 1s --durability none", "demo --for 1s --replicas 5", "drill handover --runs 1"} {
 		refused(t, exitCannotRun, append(strings.Fields(other), "--dir", dir), "nothing was changed")
 	}
+	refused(t, exitCannotRun, []string{"demo", "--dir", dir, "--fresh", "--durability", "dsk"}, "durability")
 	if demo(1, syscall.SIGINT) != password || demo(2, syscall.SIGINT, "--durability", "disk") != password {
 		t.Error("the passwords have changed")
 	}
-	demo(0, syscall.SIGINT, "--durability", "disk", "--fresh")
+	demo(0, syscall.SIGINT, "--fresh")
 	run(t, "", "clean", "--dir", dir)
 	if left, err := os.ReadDir(dir); !os.IsNotExist(err) {
 		t.Errorf("left after clean: %v", left)

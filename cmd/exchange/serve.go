@@ -156,7 +156,7 @@ func cleanCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "clean", Short: "Remove the files of killed clusters from this host", Args: cobra.NoArgs,
 		Long: `Removes the files of clusters on this host that are no longer running. Running clusters are not touched. demo and drill do the same
-when they start. The replicas of a killed demo end by themselves.
+when they start. The replicas of a killed demo end by themselves. With --dir it also removes the market of a demo on disk.
 
 --dir also cleans the directory of replicas that were started with serve. If a majority of them ended during the day, the day's
 orders are lost. To begin a new cluster, stop all replicas, clean their directories, and start all of them. Other files are kept.`,

@@ -99,9 +99,12 @@ func (c *claim) write(f *os.File) error {
 	if err != nil {
 		return err
 	}
-	if err := f.Truncate(0); err != nil {
+	before, err := f.Stat()
+	if err != nil {
 		return err
 	}
+	// Blanks cover the rest of a longer claim: the file is never empty in between.
+	text = append(text, strings.Repeat(" ", max(0, int(before.Size())-len(text)-1))...)
 	if _, err = f.WriteAt(append(text, '\n'), 0); err == nil && c.Lasts != "" {
 		err = f.Sync() // others only have to outlive the process
 	}

@@ -27,22 +27,37 @@ func (c *Cluster) hasMarket(made *claim) bool {
 	return false
 }
 
-// continueMarket takes the place of a lasting demo that has stopped.
-func (c *Cluster) continueMarket() error {
+// findMarket checks that this cluster can take the place of a lasting demo that has stopped.
+func (c *Cluster) findMarket() error {
 	o := &c.options
 	o.Durability, o.Replicas = cmp.Or(o.Durability, c.claim.Lasts), cmp.Or(o.Replicas, c.claim.Replicas)
-	if !o.lasts() || o.Replicas != c.claim.Replicas {
-		return fmt.Errorf("directory %s has the market of a demo with %d replicas and durability %s; nothing was changed; `exchange demo --dir %[1]s` continues it, and with --fresh begins anew",
+	if !o.Fresh && (!o.lasts() || o.Replicas != c.claim.Replicas) {
+		return fmt.Errorf("directory %s has the market of a demo with %d replicas and durability %s; nothing was changed; continue it with `exchange demo --dir %[1]s`, or choose another --dir",
 			c.dir, c.claim.Replicas, c.claim.Lasts)
 	}
 	for id := 1; id <= o.Replicas; id++ {
-		name := fileName(id, "toml")
-		if _, err := os.Lstat(c.file(id, "toml")); err == nil && !c.claim.owns(c.dir, name) {
-			return fmt.Errorf("directory %s: %s was changed, and the demo writes its own; move it away", c.dir, name)
+		for _, kind := range kinds {
+			if _, err := os.Lstat(c.file(id, kind)); err == nil && !c.claim.owns(c.dir, fileName(id, kind)) {
+				return fmt.Errorf("directory %s: %s is not as the demo left it; nothing was changed; move the file away", c.dir, fileName(id, kind))
+			}
 		}
 	}
-	o.Notice("the market in " + c.dir + " continues")
 	return nil
+}
+
+// takeMarket continues the market that was found, or removes it for a fresh one. It is called when
+// nothing is wrong with the options.
+func (c *Cluster) takeMarket() error {
+	if !c.options.Fresh {
+		c.options.Notice("the market in " + c.dir + " continues")
+		return nil
+	}
+	c.claim.remove(c.dir, false)
+	fresh, err := newClaim(c.dir, c.options.Replicas, c.claim.Directories)
+	if err == nil {
+		c.claim = fresh
+	}
+	return err
 }
 
 // keepPasswords gives the accounts the passwords that they had, and notes new ones.

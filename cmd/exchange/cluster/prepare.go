@@ -35,12 +35,20 @@ func (c *Cluster) prepare() error {
 		c.base.Replication.Unreachable = max(c.base.Replication.Unreachable, server.Duration(heartbeatsUnreachable*c.options.Heartbeat))
 	}
 	c.options.Market(&c.base)
+	if err := c.choosePorts(); err != nil {
+		return err
+	}
+	if err := c.base.Check(); err != nil {
+		return err
+	}
+	if c.hasMarket(c.claim) {
+		if err := c.takeMarket(); err != nil {
+			return err
+		}
+	}
 	if c.options.lasts() {
 		c.claim.Lasts = c.options.Durability
 		c.keepPasswords()
-	}
-	if err := c.choosePorts(); err != nil {
-		return err
 	}
 	c.addresses = map[int]string{}
 	texts := map[string][]byte{}
@@ -48,18 +56,16 @@ func (c *Cluster) prepare() error {
 		c.addresses[m.ID] = m.HTTP
 		replica := c.base
 		replica.ID = m.ID
-		if err := replica.Check(); err != nil {
-			return err
-		}
 		text, err := replica.Encode()
 		if err != nil {
 			return err
 		}
-		c.removeOwn(fileName(m.ID, "toml")) // those of a demo that continues
-		c.removeOwn(fileName(m.ID, "log"))
+		c.removeOwn(fileName(m.ID, "toml")) // that of a demo which continues
 		c.claim.Files[fileName(m.ID, "toml")] = sumOf(text)
 		texts[c.file(m.ID, "toml")] = text
-		texts[c.file(m.ID, "log")] = []byte(c.claim.firstLine(m.ID))
+		if !c.claim.owns(c.dir, fileName(m.ID, "log")) {
+			texts[c.file(m.ID, "log")] = []byte(c.claim.firstLine(m.ID))
+		}
 	}
 	if err := c.claim.write(c.lock); err != nil {
 		return fmt.Errorf("directory %s: %w", c.dir, reason(err))
@@ -111,9 +117,9 @@ func (c *Cluster) takeDir() (err error) {
 			c.lock = nil // there is still something to clean
 			return err
 		}
-		if c.hasMarket(before) && !c.options.Fresh {
+		if c.hasMarket(before) {
 			c.claim = before
-			return c.continueMarket()
+			return c.findMarket()
 		}
 		before.remove(c.dir, false)
 		made = append(before.Directories, made...)
