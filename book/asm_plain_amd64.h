@@ -154,7 +154,8 @@ oneword:                               \
 	MOVL    CX, lead_member(DX)(AX*8)
 
 // OUTCOME makes the next outcome, of the order o without marks, as Market.ends does; to none if the order has no number. load is VMOVQ if something is open, VMOVD if not: what
-// was written in parts just before is not read as a whole. The line is written in two pieces and past the caches, which open orders need. AX, CX, DX, X0 and X1 are lost.
+// was written in parts just before is not read as a whole. The line is written in two pieces and past the caches, which open orders need: other threads read it only behind a locked
+// instruction of the loop, and the allocator aligns tables of whole lines. AX, CX, DX, X0 and X1 are lost.
 #define OUTCOME(o, load, none) \
 	MOVL    order_number(o), CX                \
 	ANDL    $const_lastNumber, CX              \

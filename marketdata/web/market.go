@@ -329,11 +329,15 @@ func (w *market) turn() (following, more, batching bool) {
 	return following, more && err == nil, w.batching
 }
 
+// longFeed is from how many messages on the market is kept near the feed's end, also if most of
+// them are in the archive: the first client would wait too long for it.
+const longFeed = 1 << 24
+
 func (w *market) farBehind() bool {
-	if w.store.Fill() < 0.5 {
+	first, next := w.store.First(), w.store.Next()
+	if w.store.Fill() < 0.5 && next < longFeed {
 		return false
 	}
-	first, next := w.store.First(), w.store.Next()
 	return w.market == nil || next-w.market.Next() > (next-first)/2
 }
 

@@ -185,13 +185,13 @@ func (a *Archive) First(source Source) uint64 {
 }
 
 // Synced waits for the disk, and gives the number up to which that has every message of the source
-// from the first on.
+// from the first on. 0: nobody should rely on it, also because the archive may soon have no room.
 func (a *Archive) Synced(source Source) uint64 {
 	s := a.stream(source.Name())
 	s.mu.Lock()
 	whole, high := s.source == source && s.low.block == 0, s.high.block
 	s.mu.Unlock()
-	if !whole {
+	if !whole || a.Bytes() > a.o.MaxBytes()/2 {
 		return 0
 	}
 	if err := s.files.sync(); err != nil {
