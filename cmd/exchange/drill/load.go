@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -267,6 +268,9 @@ func (l *load) judge(r *Report, fault func(string, ...any)) {
 	b := l.blotter
 	r.Acknowledged, r.Rejected, r.Trades, r.Volume = r.Acknowledged+b.Acknowledged, r.Rejected+b.Rejected, r.Trades+b.Trades, r.Volume+b.Volume
 	r.rejectedFor(b.RejectedFor)
+	if i := slices.IndexFunc(l.taken, l.numbers.forgotten); i >= 0 {
+		fault("%s: order %s was acknowledged under number %d, which the exchange forgot", l.name, l.taken[i].order, l.taken[i].number)
+	}
 	r.AnswersLost += len(l.passed)
 	for _, text := range l.passed {
 		fault("%s: %s", l.name, text)

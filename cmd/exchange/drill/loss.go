@@ -266,7 +266,7 @@ func (l *load) lost(file cluster.File, leader int) ([]taken, error) {
 	}}.ask()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return behind(l.taken, next), err
+	return slices.DeleteFunc(slices.Clone(l.taken), func(t taken) bool { return t.number < next && !l.numbers.forgotten(t) }), err
 }
 
 func (l *ouchLoad) lost(file cluster.File, leader int) ([]taken, error) {
@@ -278,7 +278,7 @@ func (l *ouchLoad) lost(file cluster.File, leader int) ([]taken, error) {
 	}}.ask()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return behind(l.taken, next), err
+	return slices.DeleteFunc(slices.Clone(l.taken), func(t taken) bool { return t.number < next }), err
 }
 
 func addressOf(file cluster.File, id int, of func(cluster.Replica) string) string {
@@ -296,9 +296,4 @@ type taken struct {
 	number uint64
 	at     int64
 	order  string
-}
-
-// behind lists those from a number on.
-func behind(all []taken, next uint64) []taken {
-	return slices.DeleteFunc(slices.Clone(all), func(t taken) bool { return t.number < next })
 }

@@ -13,8 +13,11 @@ type numbers struct {
 	content map[uint64]uint64 // application messages: hash of all but what a resend changes
 	seen    map[uint64]struct{}
 	highest uint64
-	faults  []string
-	count   int
+	// The venue forgot the numbers from forgotFrom to forgotTo: it answered a Logon with the first
+	// of them. Later Logons use them up again, so only this one tells. 0: it has not happened.
+	forgotFrom, forgotTo uint64
+	faults               []string
+	count                int
 }
 
 func newNumbers() *numbers {
@@ -34,6 +37,9 @@ func (n *numbers) take(r *fix.Received) {
 		n.fault("logged out: %s", r.Text)
 	}
 	if r.Duplicate && !bytes.Contains(r.Raw, []byte("\x0143=Y\x01")) {
+		if r.Is("A") && n.forgotFrom == 0 {
+			n.forgotFrom, n.forgotTo = r.Seq, n.highest
+		}
 		n.fault("number %d is used again: %s", r.Seq, fix.Readable(r.Raw))
 		return
 	}
@@ -53,6 +59,8 @@ func (n *numbers) take(r *fix.Received) {
 	}
 	n.content[r.Seq] = content
 }
+
+func (n *numbers) forgotten(t taken) bool { return n.forgotFrom <= t.number && t.number <= n.forgotTo }
 
 func (n *numbers) mark(seq uint64) {
 	n.seen[seq] = struct{}{}
