@@ -116,7 +116,7 @@ func (l *load) received(i *fix.Initiator, r *fix.Received, now int64) {
 		l.taken = append(l.taken, taken{r.Seq, l.last, trader.Text(r.ClOrdID)})
 		l.passOver(r.ClOrdID)
 	}
-	l.heard(cluster.Monotonic())
+	l.gotReport(cluster.Monotonic())
 	if r.Is("9") {
 		l.refused++
 	}

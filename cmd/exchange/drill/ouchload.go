@@ -150,7 +150,7 @@ func (l *ouchLoad) take(i *ouch.Initiator, number uint64, r *ouch.Report, now in
 	case ouch.SystemEvent:
 		return
 	}
-	l.heard(cluster.Monotonic())
+	l.gotReport(cluster.Monotonic())
 	l.fill(i, now)
 }
 

@@ -32,7 +32,7 @@ type Options struct {
 	Seed      uint64
 	// Patience bounds the wait until the cluster is whole, at the start and after each kill.
 	Patience time.Duration
-	// Progress is told how many runs are done, with For how many seconds; may be nil.
+	// Progress is called with the finished runs, or with the seconds if For is set; may be nil.
 	Progress func(done int)
 	// Objectives that the report is compared with.
 	Objectives []Objective
@@ -48,7 +48,7 @@ func (o *Options) done(runs int, began time.Time) float64 {
 	return float64(runs) / float64(o.Runs)
 }
 
-// Steps is the highest number that Progress is told.
+// Steps is the highest number that Progress is called with.
 func (o *Options) Steps() int {
 	if o.For > 0 {
 		return int(math.Ceil(o.For.Seconds()))

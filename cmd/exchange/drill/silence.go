@@ -15,7 +15,7 @@ func (s *silence) disconnected(string) {
 	s.first = 0
 }
 
-func (s *silence) heard(now int64) {
+func (s *silence) gotReport(now int64) {
 	s.guard.Lock()
 	defer s.guard.Unlock()
 	if s.last != 0 {
