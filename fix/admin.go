@@ -27,9 +27,10 @@ type EncodeContext struct {
 	// Instruments gives symbols, ticks and lots.
 	Instruments InstrumentTable
 
-	second     secondText
-	details    reportDetails
-	possResend bool // 97=Y goes into the next header
+	second            secondText
+	sending, transact timeText
+	details           reportDetails
+	possResend        bool // 97=Y goes into the next header
 }
 
 // EncodeEvent appends the FIX message of an event that has an outbound number. It is a pure
@@ -45,6 +46,11 @@ func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 		return encodeMassCancelReport(dst, ev, ctx)
 	case book.Accepted, book.Rejected, book.Filled, book.Cancelled, book.Reduced, book.Replaced, book.Triggered,
 		book.Told:
+		if plainReport(ev, ctx) {
+			if instrument, known := ctx.Instruments.InstrumentByNumber(ev.Instrument); known {
+				return appendPlainReport(dst, ev, &instrument, ctx)
+			}
+		}
 		return encodeExecutionReport(dst, ev, ctx)
 	}
 	return dst

@@ -131,22 +131,22 @@ func (i *Initiator) report(m *Message, seq uint64) *Received {
 	copy(r.MsgType[:], m.msgType())
 	for k := 3; k < len(m.fields)-1; k++ {
 		if tag := m.fields[k].tag; uint32(tag) < indexedTags && int(m.first[tag]) == k+1 {
-			r.set(int(tag), m.valueAt(k), &m.day)
+			r.set(int(tag), m.valueAt(k), &m.seconds)
 		}
 	}
 	return r
 }
 
-func (r *Received) set(tag int, value []byte, day *dayRead) {
+func (r *Received) set(tag int, value []byte, read *secondsRead) {
 	switch tag {
 	case tagNewSeqNo:
 		r.NewSeqNo, _ = parseUint(value)
 	case tagGapFillFlag:
 		r.GapFill = len(value) == 1 && value[0] == 'Y'
 	case tagSendingTime:
-		r.SendingTime, _ = parseTimestamp(value, day)
+		r.SendingTime, _ = parseTimestamp(value, read)
 	case tagTransactTime:
-		r.TransactTime, _ = parseTimestamp(value, day)
+		r.TransactTime, _ = parseTimestamp(value, read)
 	case tagClOrdID:
 		copy(r.ClOrdID[:], value)
 	case tagOrigClOrdID:

@@ -91,7 +91,7 @@ func TestDecimals(t *testing.T) {
 		want       string
 	}{
 		{100500, 4, 2, "10.05"}, {100000, 4, 2, "10.00"}, {100000, 4, 0, "10"}, {1, 4, 2, "0.0001"}, {-12500, 4, 2, "-1.25"},
-		{0, 4, 0, "0"}, {1003666667, 8, 2, "10.03666667"}, {9223372036854775807, 18, 0, "9.223372036854775807"},
+		{0, 4, 0, "0"}, {1003666667, 8, 2, "10.03666667"}, {9223372036854775807, 8, 0, "92233720368.54775807"},
 	} {
 		if got := string(appendDecimal(nil, c.units, c.scale, c.min)); got != c.want {
 			t.Errorf("appendDecimal(%d, %d, %d) = %s, want %s", c.units, c.scale, c.min, got, c.want)
@@ -134,7 +134,7 @@ func TestAverageUnits(t *testing.T) {
 }
 
 func TestTimestamps(t *testing.T) {
-	var day dayRead
+	var day secondsRead
 	rng := rand.New(rand.NewSource(4))
 	for n := 0; n < 20000; n++ {
 		ns := rng.Int63n(1 << 62)
@@ -262,7 +262,7 @@ func TestFieldOrder(t *testing.T) {
 				if m.fields[i].start == m.fields[i].end {
 					t.Errorf("tag %d is empty: %s", tag, Readable(frame))
 				}
-				if reason := FIX44.badValue(&FIX44.fields[tag], m.valueAt(i), &m.day); reason != 0 {
+				if reason := FIX44.badValue(&FIX44.fields[tag], m.valueAt(i), &m.seconds); reason != 0 {
 					t.Errorf("tag %d: %s: %s", tag, sessionRejectText(reason), Readable(frame))
 				}
 			}

@@ -16,8 +16,8 @@ type encoder struct {
 
 const (
 	// slack holds the longest field of fixed size: a tag with = (5 bytes), a UTCTimestamp (24) or a
-	// decimal (21), SOH.
-	slack = 32
+	// decimal (21, written in words), SOH.
+	slack = 40
 	// firstRoom is what begin makes room for: more than any of our messages without long ids and
 	// texts.
 	firstRoom = 512
@@ -128,7 +128,7 @@ func (e *encoder) digits(n uint64) {
 // decimal writes units of 10^-scale with at least min digits after the point.
 func (e *encoder) decimal(tag int, units int64, scale, min int) {
 	e.tag(tag)
-	e.n += putDecimal(e.buf[e.n:], units, scale, min)
+	e.n = len(appendDecimal(e.buf[:e.n], units, scale, min))
 	e.end()
 }
 

@@ -19,8 +19,7 @@ func encodeExecutionReport(dst []byte, ev *book.Event, ctx *EncodeContext) []byt
 
 	v, body := ctx.Version, e.n
 	execType, status := execTypeOf(ev, v), orderStatus(ev, v)
-	average := averageUnits(ev.Notional, uint64(instrument.Tick)*pow10(averageDecimals-priceScale), uint64(ev.Cum))
-	e.decimal(tagAvgPx, average, averageDecimals, decimals)
+	e.decimal(tagAvgPx, averagePrice(ev, &instrument), averageDecimals, decimals)
 	e.bytes(tagClOrdID, reportID(ev))
 	shares(tagCumQty, ev.Cum)
 	if ev.Kind == book.Told {
@@ -105,6 +104,11 @@ func encodeExecutionReport(dst []byte, ev *book.Event, ctx *EncodeContext) []byt
 		e.withDetails(body, ev, &instrument, ctx)
 	}
 	return e.finish()
+}
+
+// averagePrice is AvgPx (6) with averageDecimals.
+func averagePrice(ev *book.Event, in *Instrument) int64 {
+	return averageUnits(ev.Notional, uint64(in.Tick)*powersOfTen[averageDecimals-priceScale], uint64(ev.Cum))
 }
 
 // reportTail writes the fields from 378 on.

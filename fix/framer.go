@@ -106,6 +106,11 @@ func (f *framer) next() ([]byte, frameStatus) {
 	if from >= len(in) {
 		return nil, frameMore
 	}
+	if total := from + 8; total <= min(len(in), f.limit) && string(in[from:from+4]) == "\x0110=" &&
+		min(in[from+4], in[from+5], in[from+6]) > soh && in[from+7] == soh { // as it should be
+		f.scanned, f.r = 0, f.r+total
+		return in[:total], frameReady
+	}
 	at := bytes.Index(in[from:], []byte("\x0110="))
 	if at < 0 {
 		f.scanned = max(from, len(in)-3)

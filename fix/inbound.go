@@ -56,6 +56,11 @@ func (a *Acceptor) oversize(now int64) {
 
 func (a *Acceptor) readFrame(now int64, frame []byte) {
 	m := &a.msg
+	if a.state == stateActive && m.parseKnown(a.session.Version, frame) {
+		a.timers.lastIn, a.timers.testing = now, false
+		a.sessionFrame(now, m, fault{})
+		return
+	}
 	if why := m.parse(frame); why != notGarbled {
 		a.readMalformed(now, frame, why)
 		return
@@ -65,7 +70,7 @@ func (a *Acceptor) readFrame(now int64, frame []byte) {
 	case stateConnected:
 		a.firstMessage(now, m)
 	case stateActive:
-		a.sessionFrame(now, m, fault{})
+		a.sessionFrame(now, m, a.session.Version.validate(m))
 	case stateLogoutPending, stateLogoutSent:
 		a.afterLogout(now, m)
 	}
@@ -112,16 +117,13 @@ type inbound struct {
 }
 
 // sessionFrame applies the session rules in this order: BeginString, fields, CompIDs, times,
-// number, MsgType. f is the fault of a message whose fields cannot all be read.
+// number, MsgType. f is the fault of its fields.
 func (a *Acceptor) sessionFrame(now int64, m *Message, f fault) {
 	if string(m.valueAt(0)) != a.session.Version.BeginString {
 		a.logout(now, "Incorrect BeginString")
 		return
 	}
 	in := inbound{m: m, fault: f}
-	if !f.found {
-		in.fault = a.session.Version.validate(m)
-	}
 	seq, ok := parseUint(m.get(tagMsgSeqNum))
 	if !ok {
 		a.logoutAndClose(now, "Required tag missing: MsgSeqNum (34)")

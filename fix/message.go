@@ -20,10 +20,13 @@ type Message struct {
 	frame  []byte
 	fields []field
 	// first is the position + 1 in fields of a tag's first occurrence, for tags 1..indexedTags-1.
-	first [indexedTags]uint16
-	day   dayRead
+	first   [indexedTags]uint16
+	seconds secondsRead
 	// unread tells, after validate or salvage, that there may be fields for describe.
 	unread bool
+	// layouts are those of MsgType D to G; arranged is the one whose tags the table has.
+	layouts  [4]layout
+	arranged *layout
 }
 
 // maxTagDigits bounds a tag as it is written.
@@ -168,7 +171,7 @@ func (m *Message) clear() {
 			m.first[f.tag] = 0
 		}
 	}
-	m.fields = m.fields[:0]
+	m.fields, m.arranged = m.fields[:0], nil
 }
 
 func (m *Message) valueAt(i int) []byte {
@@ -195,7 +198,7 @@ func (m *Message) is(tag int, c byte) bool {
 }
 
 // time reads the tag's UTCTimestamp.
-func (m *Message) time(tag int) (int64, bool) { return parseTimestamp(m.get(tag), &m.day) }
+func (m *Message) time(tag int) (int64, bool) { return parseTimestamp(m.get(tag), &m.seconds) }
 
 // msgType is MsgType (35).
 func (m *Message) msgType() []byte { return m.valueAt(2) }

@@ -1,6 +1,9 @@
 package fix
 
-import "math/bits"
+import (
+	"encoding/binary"
+	"math/bits"
+)
 
 // maxDigits bounds the numbers we read: 18 digits always fit an int64.
 const maxDigits = 18
@@ -137,63 +140,48 @@ func putDigits(b []byte, n uint64) {
 	}
 }
 
-// appendUint appends n in decimal.
+// appendUint appends n in decimal. It may overwrite free bytes behind that.
 func appendUint(dst []byte, n uint64) []byte {
-	var text [20]byte
-	return append(dst, text[:putUint(text[:], n)]...)
+	switch {
+	case n < 10:
+		return append(dst, byte('0'+n))
+	case n >= 1e8:
+		return binary.LittleEndian.AppendUint64(appendUint(dst, n/1e8), eightDigits(n%1e8)|eightZeros)
+	}
+	digits := eightDigits(n)
+	unused := bits.TrailingZeros64(digits) & 56
+	return binary.LittleEndian.AppendUint64(dst, (digits|eightZeros)>>unused)[:len(dst)+8-unused/8]
 }
 
-// maxDecimal is the longest that putDecimal writes: a sign, 19 digits and the point.
-const maxDecimal = 21
+const eightZeros = 0x3030303030303030
 
-// putDecimal writes units of 10^-scale at the start of b, which has room for maxDecimal bytes, with
-// at least min digits after the point (min <= scale <= 18), zeros beyond those cut, and gives the
-// length.
-func putDecimal(b []byte, units int64, scale, min int) int {
-	sign := 0
-	u := uint64(units)
-	if units < 0 {
-		b[0] = '-'
-		sign = 1
-		u = -u
-	}
-	keep := scale
-	for keep > min {
-		q := u / 10
-		if q*10 != u {
-			break
-		}
-		u = q
-		keep--
-	}
-	b = b[sign:]
-	if keep == 0 {
-		return sign + putUint(b, u)
-	}
-	digits := max(decimalDigits(u), keep+1)
-	putDigits(b[:digits], u)
-	// The fraction makes way for the point.
-	whole := digits - keep
-	for i := digits; i > whole; i-- {
-		b[i] = b[i-1]
-	}
-	b[whole] = '.'
-	return sign + digits + 1
+// eightDigits gives the digits of n < 1e8 as numbers, the first in the lowest byte. Each step
+// divides all parts of the number at once.
+func eightDigits(n uint64) uint64 {
+	n = n/10_000 | n%10_000<<32
+	high := n * 10486 >> 20 & 0x7f_0000007f // hundreds
+	n = high | (n-100*high)<<16
+	high = n * 103 >> 10 & 0xf_000f_000f_000f // tens
+	return high | (n-10*high)<<8
 }
 
-// appendDecimal appends what putDecimal writes.
+// appendDecimal appends units of 10^-scale with at least min digits after the point (min <= scale <=
+// 8). Zeros beyond those are cut.
 func appendDecimal(dst []byte, units int64, scale, min int) []byte {
-	var text [maxDecimal]byte
-	return append(dst, text[:putDecimal(text[:], units, scale, min)]...)
+	u, one := uint64(units), powersOfTen[scale]
+	if units < 0 {
+		dst, u = append(dst, '-'), -u
+	}
+	dst = appendUint(dst, u/one)
+	fraction := eightDigits(u % one * powersOfTen[8-scale])
+	keep := max(min, (bits.Len64(fraction)+7)/8)
+	if keep == 0 {
+		return dst
+	}
+	return binary.LittleEndian.AppendUint64(append(dst, '.'), fraction|eightZeros)[:len(dst)+1+keep]
 }
 
-func pow10(n int) uint64 {
-	p := uint64(1)
-	for ; n > 0; n-- {
-		p *= 10
-	}
-	return p
-}
+var powersOfTen = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8}
 
 // averageUnits is notional x multiplier / quantity, rounded half up, for a notional from 0 on and a
 // quotient below 2^63; 0 when it cannot be had.

@@ -144,39 +144,45 @@ func daysIn(year, month int) int {
 	return 31
 }
 
-// dayRead remembers the last date read. The zero value remembers none.
-type dayRead struct {
-	text uint64
-	days int64
+// secondsRead remembers the last two seconds that were read: a message has its SendingTime and its
+// TransactTime. The zero value remembers none.
+type secondsRead [2]struct {
+	date, time uint64 // as text
+	ns         int64
 }
 
-func (d *dayRead) parse(b []byte) (int64, bool) {
-	text := binary.LittleEndian.Uint64(b)
-	if text == d.text {
-		return d.days, true
+// parse reads YYYYMMDD-HH:MM:SS.
+func (s *secondsRead) parse(b *[17]byte) (int64, bool) {
+	if b[8] != '-' || b[11] != ':' || b[14] != ':' {
+		return 0, false
+	}
+	date, time := binary.LittleEndian.Uint64(b[:]), binary.LittleEndian.Uint64(b[9:])
+	for i := range s {
+		if s[i].date == date && s[i].time == time {
+			return s[i].ns, true
+		}
 	}
 	days, ok := parseDate(b[:8])
-	if ok {
-		d.text, d.days = text, days
+	hour, minute, second := twoDigits(b[9:]), twoDigits(b[12:]), twoDigits(b[15:])
+	if !ok || hour > 23 || minute > 59 || second > 60 {
+		return 0, false
 	}
-	return days, ok
+	s[1] = s[0]
+	s[0].date, s[0].time = date, time
+	s[0].ns = (days*secondsPerDay + int64(hour*3600+minute*60+second)) * nanosPerSecond
+	return s[0].ns, true
 }
 
 // parseTimestamp reads a UTCTimestamp with no fraction or one of 3, 6, 9 or 12 digits into ns since
 // the Unix epoch. Second 60 is taken, as FIX has it for leap seconds.
-func parseTimestamp(b []byte, day *dayRead) (int64, bool) {
-	if len(b) < 17 || b[8] != '-' || b[11] != ':' || b[14] != ':' {
+func parseTimestamp(b []byte, read *secondsRead) (int64, bool) {
+	if len(b) < 17 {
 		return 0, false
 	}
-	days, ok := day.parse(b)
+	ns, ok := read.parse((*[17]byte)(b))
 	if !ok {
 		return 0, false
 	}
-	hour, minute, second := twoDigits(b[9:]), twoDigits(b[12:]), twoDigits(b[15:])
-	if hour > 23 || minute > 59 || second > 60 {
-		return 0, false
-	}
-	ns := (days*secondsPerDay + int64(hour*3600+minute*60+second)) * nanosPerSecond
 	switch len(b) {
 	case 17:
 		return ns, true

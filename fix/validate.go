@@ -49,7 +49,7 @@ func (v *Version) validate(m *Message) fault {
 			if int(m.first[f.tag]) != i+1 {
 				return faultOf(rejectTagTwice, f.tag)
 			}
-			if reason := v.badValue(field, m.frame[f.start:f.end], &m.day); reason != 0 {
+			if reason := v.badValue(field, m.frame[f.start:f.end], &m.seconds); reason != 0 {
 				return faultOf(reason, f.tag)
 			}
 			if field.format == formatLength && !m.announces(i) {
@@ -84,11 +84,12 @@ func (v *Version) validate(m *Message) fault {
 			}
 		}
 	}
+	m.learn(v)
 	return fault{}
 }
 
 // badValue checks a value's format and enumeration; 0: good.
-func (v *Version) badValue(rule *fieldRule, b []byte, day *dayRead) uint8 {
+func (v *Version) badValue(rule *fieldRule, b []byte, read *secondsRead) uint8 {
 	switch rule.format {
 	case formatData:
 		return 0
@@ -116,7 +117,7 @@ func (v *Version) badValue(rule *fieldRule, b []byte, day *dayRead) uint8 {
 			return rejectDataFormat
 		}
 	case formatTimestamp:
-		if _, ok := parseTimestamp(b, day); !ok {
+		if _, ok := parseTimestamp(b, read); !ok {
 			return rejectDataFormat
 		}
 	case formatDate:
@@ -205,7 +206,7 @@ func (v *Version) checkGroup(m *Message, i int, group *groupRule) (int, fault) {
 			return 0, faultOf(rejectNoValue, f.tag)
 		}
 		rule := &v.fields[f.tag]
-		if reason := v.badValue(rule, m.frame[f.start:f.end], &m.day); reason != 0 {
+		if reason := v.badValue(rule, m.frame[f.start:f.end], &m.seconds); reason != 0 {
 			return 0, faultOf(reason, f.tag)
 		}
 		if rule.format == formatLength && !m.announces(i) {
