@@ -44,6 +44,7 @@ typedef struct {
   uint64_t written;
   uint8_t apart2[64];
   uint64_t read;
+  int caught_up;  // the reader's
   uint8_t apart3[64];
 } queue;
 

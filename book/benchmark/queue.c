@@ -2,6 +2,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+
+enum { large_page = 2 << 20 };
 
 static void destroy(void *handle) {
   queue *q = handle;
@@ -14,11 +17,14 @@ static void *create(uint32_t capacity) {
   if (!q) return NULL;
   for (q->size = 1; q->size < capacity;) q->size *= 2;
   size_t bytes = q->size * sizeof(report);
-  q->reports = aligned_alloc(sizeof(report), bytes);
+  q->reports = aligned_alloc(large_page, (bytes + large_page - 1) / large_page * large_page);
   if (!q->reports) {
     free(q);
     return NULL;
   }
+#ifdef MADV_HUGEPAGE
+  madvise(q->reports, bytes, MADV_HUGEPAGE);
+#endif
   memset(q->reports, 0, bytes);  // no report waits for memory
   return q;
 }
@@ -31,9 +37,22 @@ static int push(void *handle, const report *r) {
   return 1;
 }
 
+// A reader that has caught up waits some ten microseconds: each look takes a cache line from the writer.
+static void back_off(void) {
+  for (int i = 0; i < 512; i++) {
+#if defined(__x86_64__)
+    __builtin_ia32_pause();
+#elif defined(__aarch64__)
+    __asm__ volatile("isb");
+#endif
+  }
+}
+
 static uint32_t drain(void *handle, report *to, uint32_t most) {
   queue *q = handle;
+  if (q->caught_up) back_off();
   uint64_t n = __atomic_load_n(&q->written, __ATOMIC_ACQUIRE) - q->read;
+  q->caught_up = n < most;
   if (n > most) n = most;
   for (uint64_t i = 0; i < n; i++) to[i] = q->reports[(q->read + i) & (q->size - 1)];
   if (n) __atomic_store_n(&q->read, q->read + n, __ATOMIC_RELEASE);
