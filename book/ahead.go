@@ -34,9 +34,8 @@ const (
 	aheadFrom = 1 << 14
 	// aheadFewest is how many commands are worth it: fewer are done before memory has answered.
 	aheadFewest = 4
-	// turnLen is behind how many events those of ApplyAll go back to the beginning of where they
-	// are put.
-	turnLen = 12
+	// fewestEvents is the room that ApplyAll makes if it is given none.
+	fewestEvents = 12
 )
 
 // ahead is what is known of a command before its turn.
@@ -61,41 +60,30 @@ func (m *Market) ApplyAll(commands []Command, out []Event, then func(*Command, [
 
 func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, []Event), large bool) []Event {
 	if cap(out) < 2 {
-		out = make([]Event, turnLen)
+		out = make([]Event, fewestEvents)
 	}
 	out = out[:cap(out)]
-	at, end := 0, min(turnLen, len(out)) // where the next event goes, and where it goes no more
-	quick := hasStep && !m.withoutAssembly && !plantedInPlain()
+	quick := m.usesAssembly()
 	for i := range commands {
-		c := &commands[i]
-		if large {
-			m.lookAhead(commands, i)
-		}
-		e, did, first := &out[at], 0, at
-		if quick {
-			did = stepAVX(m, c, e, len(out)-at)
-		} else {
-			did = m.step(c, e)
-		}
 		switch {
-		case did == done || did != 0 && did&crossed == 0 && m.finishPlain(c, e, did):
-			if at++; at == end {
-				at = 0
-			}
-			events := (*[1]Event)(unsafe.Pointer(e))[:]
-			m.behind.set(c, e, 1)
-			then(c, events)
-			continue
-		case did&crossed != 0:
-			out = m.finishCrossed(c, out[:at], did)
+		case large:
+			m.lookAhead(commands, i)
+		case i%aheadRing != 0:
+		case quick && len(commands) > 1:
+			foreseeNamedAVX(m, commands[i:min(i+aheadRing, len(commands))])
 		default:
-			first = 0
-			out = m.general(c, out[:0])
+			m.ahead[0].hash = 0
 		}
-		events := out[first:]
-		out = out[:cap(out)]
-		if at, end = first+len(events), min(turnLen, len(out)); at >= end {
-			at = 0
+		c, did := &commands[i], 0
+		if quick && c.Protocol != OUCH {
+			did = stepAVX(m, c, &out[0], uint32(len(out)), m.ahead[i%aheadRing].hash)
+		} else {
+			did = m.step(c, &out[0])
+		}
+		events := out[:1]
+		if did != done {
+			events = m.finishStep(c, out[:0], did)
+			out = events[:cap(events)]
 		}
 		m.behind.set(c, unsafe.SliceData(events), len(events))
 		then(c, events)
@@ -108,7 +96,7 @@ func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, [
 func (m *Market) step(c *Command, e *Event) int {
 	m.catchUp()
 	m.begin(c)
-	if m.counters.index <= m.until {
+	if m.counters.index <= m.until && c.Protocol != OUCH { // general has its fast paths
 		return m.inWords(c, e)
 	}
 	return 0
@@ -164,7 +152,7 @@ func (m *Market) foreseeIDs(c *Command, a *ahead) {
 	a.hash = chainHash(c.Session, id)
 	a.chain = m.pool.byName.at(a.hash)
 	prefetchOne(unsafe.Pointer(&m.pool.byName.heads[a.chain]))
-	if !r.holds(&c.ClientID) { // the blocks of one that is known were looked at just before
+	if c.Protocol != OUCH && !r.holds(&c.ClientID) { // the blocks of one that is known were looked at just before
 		prefetchOne(unsafe.Pointer(m.ids.home(makeKey(c.Session, &c.ClientID))))
 	}
 	if m.enters(c) {

@@ -20,3 +20,8 @@ func (m *Market) lookAheadAt(commands []Command, at uint) {
 		m.foreseeIDs(&commands[at], &m.ahead[at%aheadRing])
 	}
 }
+
+// foreseeNamedAVX prefetches the orders that 1 to aheadRing commands name, and notes the hashes.
+//
+//go:noescape
+func foreseeNamedAVX(m *Market, commands []Command)

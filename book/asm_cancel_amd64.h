@@ -1,6 +1,6 @@
 // Of asm_plain_amd64.s: plain cancels, and how they and plain reductions find their order.
 
-// cancelAVX is what cancelPlain does, as far as plainAVX does it: it comes from there, with the command's first word in AX. BX is the order's level, R9 the link that leads
+// cancelAVX is what cancelPlain does, as far as stepAVX does it: it comes from there, with the command's first word in AX. BX is the order's level, R9 the link that leads
 // to it in its chain, R15 what it has open. Where a level goes R9 is its ladder in the end, R8 its key and R15 its leaf.
 TEXT cancelAVX<>(SB), NOSPLIT|NOFRAME, $0-40
 	SHRQ    $(8*5), AX // Protocol

@@ -37,7 +37,7 @@ TEXT crossAVX<>(SB), NOSPLIT|NOFRAME, $0-40
 	JEQ    no
 	VMOVQ  DX, X13
 	MOVQ   e+16(FP), BX
-	MOVQ   room+24(FP), CX
+	MOVL   room+24(FP), CX
 	SHLQ   $8, CX
 	ADDQ   BX, CX
 	VPINSRQ $1, CX, X13, X13

@@ -1,6 +1,6 @@
 // Of asm_plain_amd64.s: plain orders that meet nobody.
 
-// enterAVX is what enterPlain does, as far as plainAVX does it: it comes from there, with the command's first word in AX and its third in R10. R9 is the instrument's book
+// enterAVX is what enterPlain does, as far as stepAVX does it: it comes from there, with the command's first word in AX and its third in R10. R9 is the instrument's book
 // and then the ladder of the order's side, BX the side, X13 the link that leads to the chain. Its level has number X9 and lies at X12, if there is one; R15 is the leaf that has it, or would
 // have, at BX. Later R12 is the command's index.
 TEXT enterAVX<>(SB), NOSPLIT|NOFRAME, $0-40
@@ -73,10 +73,6 @@ leaf:
 	ADDQ  LEVELS(DI), AX
 	VMOVQ AX, X12
 	PREFETCHT0 (AX)
-	MOVL  level_lastSeen(AX), CX // it will be written to
-	SHLQ  $7, CX
-	VMOVQ X14, DX
-	PREFETCHT0 (DX)(CX*1)
 
 	IMUL3Q  $(2*family__size), R12, R10
 	ADDQ    RECENT(DI), R10

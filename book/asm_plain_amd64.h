@@ -154,8 +154,8 @@ oneword:                               \
 	MOVL    CX, lead_member(DX)(AX*8)
 
 // OUTCOME makes the next outcome, of the order o without marks, as Market.ends does; to none if the order has no number. load is VMOVQ if something is open, VMOVD if not: what
-// was written in parts just before is not read as a whole. The line is written in two pieces and past the caches, which open orders need: other threads read it only behind a locked
-// instruction of the loop, and the allocator aligns tables of whole lines. AX, CX, DX, X0 and X1 are lost.
+// was written in parts just before is not read as a whole. The lines that follow are fetched past the caches, which open orders need.
+// AX, CX, DX, X0 and X1 are lost.
 #define OUTCOME(o, load, none) \
 	MOVL    order_number(o), CX                \
 	ANDL    $const_lastNumber, CX              \
@@ -169,14 +169,15 @@ oneword:                               \
 	SHLL    $1, AX                             \
 	SHLQ    $5, AX                             \
 	ADDQ    ENDED(DI), AX                      \
+	PREFETCHNTA 256(AX)                        \
 	VMOVDQU order_price(o), X0                 \ // and id
 	VMOVQ   order_notional(o), X1              \
 	VPSLLDQ $8, X1, X1                         \
 	VINSERTI128 $1, X1, Y0, Y0                 \
-	VMOVNTDQ Y0, outcome_price(AX)             \ // and id, stop, notional
+	VMOVDQU Y0, outcome_price(AX)              \ // and id, stop, notional
 	load    order_qty(o), X0                   \ // and open
 	VINSERTI128 $1, order_level(o), Y0, Y0     \ // and number, kinds
-	VMOVNTDQ Y0, outcome_qty(AX)               // and open, details, why
+	VMOVDQU Y0, outcome_qty(AX)                // and open, details, why
 
 // LESS takes what is in off from the level BX of the order R10, behind NUMBERS, and writes the third four words of the event. It leaves off in word too, and the order's
 // first four words in Y1; Y0 and Y2 are lost.

@@ -19,11 +19,21 @@
 //	Y4  zero               X5  all ones              X6  the order's kinds         Y7  the command's own id
 //	Y11 the market's first counters                  X14 where orders lie
 
-// func stepAVX(m *Market, c *Command, e *Event, room int) (did int)
+// func stepAVX(m *Market, c *Command, e *Event, room, hash uint32) (did int)
 TEXT ·stepAVX(SB), NOSPLIT|NOFRAME, $0-40
 	MOVQ m+0(FP), DI
 	MOVQ c+8(FP), SI
-	NAME(oneword)
+	MOVL hash+28(FP), AX
+	TESTL AX, AX
+	JEQ  unknown
+	MOVL AX, R11 // what NAME leaves
+	CHAIN
+	MOVQ HEADS(DI), R9
+	LEAQ (R9)(DX*4), R15
+	VMOVQ ORDERS(DI), X14
+	MOVWLZX Command_Session(SI), R12
+
+named:
 	LEAQ Market_behind(DI), BX // meanwhile what was asked for comes
 	CMPQ behind_command(BX), $0
 	JEQ  rolled
@@ -62,15 +72,27 @@ later:
 plain:
 	JMP namedAVX<>(SB)
 
-// func plainAVX(m *Market, c *Command, e *Event, room int) (did int)
-TEXT ·plainAVX(SB), NOSPLIT|NOFRAME, $0-40
-	MOVQ m+0(FP), DI
-	MOVQ c+8(FP), SI
+unknown:
 	NAME(oneword)
-	VMOVDQU FEED(DI), Y11 // and index, time, trades
-	JMP  namedAVX<>(SB)
+	JMP named
 
-// namedAVX is plainAVX behind NAME, with the market's first counters in Y11.
+// func foreseeNamedAVX(m *Market, commands []Command)
+TEXT ·foreseeNamedAVX(SB), NOSPLIT|NOFRAME, $0-32
+	MOVQ m+0(FP), DI
+	MOVQ commands_base+8(FP), SI
+	MOVQ commands_len+16(FP), BX
+	LEAQ Market_ahead(DI), R13
+
+next:
+	NAME(oneword)
+	MOVL R11, ahead_hash(R13)
+	ADDQ $ahead__size, R13
+	ADDQ $Command__size, SI
+	DECQ BX
+	JNE  next
+	RET
+
+// namedAVX is stepAVX behind NAME, with the market's first counters in Y11.
 TEXT namedAVX<>(SB), NOSPLIT|NOFRAME, $0-40
 	CMPQ    R12, (SESSIONS+8)(DI)
 	JCC     no

@@ -29,14 +29,14 @@ const (
 
 func newChains(orders int, old chains) chains {
 	c := chains{heads: makeTable(max(fewestChains, 1<<bits.Len(uint(orders-1))), old.heads)}
-	c.clear()
+	c.clear(fewestChains)
 	return c
 }
 
-// clear leaves the fewest chains, which are empty.
-func (c *chains) clear() {
-	c.count, c.mask = fewestChains, fewestChains-1
-	clear(c.heads[:fewestChains])
+// clear leaves so many empty chains, a power of two.
+func (c *chains) clear(count int) {
+	c.count, c.mask = uint32(count), uint32(count-1)
+	clear(c.heads[:count])
 }
 
 // at is the chain of a hash.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"unsafe"
 )
 
 // Commands and events are written with a fixed layout, little endian: version, kind, how many
@@ -28,6 +29,11 @@ const (
 	MaxCommandLen = commandFields + commandTerms + 2*ClientIDLen
 	MaxEventLen   = eventFields + eventTerms + 2*ClientIDLen
 )
+
+// instrumentToQty are the fields of a command that are encoded as they lie in memory.
+type instrumentToQty [commandFields - 12]byte
+
+const _ = -(unsafe.Offsetof(Command{}.StopPrice) - unsafe.Offsetof(Command{}.Instrument) ^ (commandFields - 12))
 
 // Errors of decoding.
 var (
@@ -58,19 +64,11 @@ func (c *Command) AppendTo(dst []byte) []byte {
 	if !c.plain() {
 		version = conditionVersion
 	}
-	dst = append(dst, version, byte(c.Kind), byte(a), byte(b),
-		byte(c.Side), byte(c.Type), byte(c.TIF), c.Flags, byte(c.Protocol), c.Code, byte(c.Reason), 0)
-	dst = le.AppendUint16(dst, c.Instrument)
-	dst = le.AppendUint16(dst, c.Session)
-	dst = le.AppendUint16(dst, c.Seconds)
-	dst = le.AppendUint16(dst, c.RefTag)
-	dst = append(dst, c.RefMsgType[0], c.RefMsgType[1], byte(c.Conditions), byte(c.SelfTrade))
-	dst = le.AppendUint32(dst, c.Epoch)
-	dst = le.AppendUint64(dst, c.InSeq)
-	dst = le.AppendUint64(dst, c.NextIn)
-	dst = le.AppendUint64(dst, uint64(c.Time))
-	dst = le.AppendUint64(dst, uint64(c.Price))
-	dst = le.AppendUint64(dst, uint64(c.Qty))
+	dst = slices.Grow(dst, commandFields)[:len(dst)+commandFields]
+	f := (*[commandFields]byte)(dst[len(dst)-commandFields:])
+	f[0], f[1], f[2], f[3] = version, byte(c.Kind), byte(a), byte(b)
+	le.PutUint64(f[4:], c.head()>>8) // Side to Reason, and a zero
+	*(*instrumentToQty)(f[12:]) = *(*instrumentToQty)(unsafe.Pointer(&c.Instrument))
 	if version == conditionVersion {
 		for _, v := range [...]int64{c.StopPrice, c.Trail, c.MinQty, c.Display, c.Expire} {
 			dst = le.AppendUint64(dst, uint64(v))
@@ -99,15 +97,11 @@ func DecodeCommand(src []byte, c *Command) (n int, err error) {
 		return 0, ErrShort
 	}
 	le := binary.LittleEndian
-	*c = Command{
-		Kind: CommandKind(src[1]), Side: Side(src[4]), Type: OrderType(src[5]), TIF: TimeInForce(src[6]), Flags: src[7], Protocol: Protocol(src[8]),
-		Code: src[9], Reason: Reason(src[10]), Instrument: le.Uint16(src[12:]), Session: le.Uint16(src[14:]), Seconds: le.Uint16(src[16:]),
-		RefTag: le.Uint16(src[18:]), RefMsgType: [2]byte{src[20], src[21]}, Epoch: le.Uint32(src[24:]), InSeq: le.Uint64(src[28:]),
-		NextIn: le.Uint64(src[36:]), Time: int64(le.Uint64(src[44:])), Price: int64(le.Uint64(src[52:])), Qty: int64(le.Uint64(src[60:])),
-	}
+	*(*uint64)(unsafe.Pointer(c)) = uint64(src[1]) | le.Uint64(src[4:])<<8
+	*(*instrumentToQty)(unsafe.Pointer(&c.Instrument)) = instrumentToQty(src[12:])
+	c.StopPrice, c.Trail, c.MinQty, c.Display, c.Expire, c.ClientID, c.OrigID = 0, 0, 0, 0, 0, ClientID{}, ClientID{}
 	if ids > commandFields {
 		word := func(i int) int64 { return int64(le.Uint64(src[commandFields+8*i:])) }
-		c.Conditions, c.SelfTrade = Conditions(src[22]), SelfTrade(src[23])
 		c.StopPrice, c.Trail, c.MinQty, c.Display, c.Expire = word(0), word(1), word(2), word(3), word(4)
 		if c.plain() {
 			return 0, fmt.Errorf("%w in a command: conditions of which there are none", ErrValue)
@@ -115,7 +109,7 @@ func DecodeCommand(src []byte, c *Command) (n int, err error) {
 	}
 	copy(c.ClientID[:], src[ids:ids+a])
 	copy(c.OrigID[:], src[ids+a:n])
-	if 8*idWordsUsed(&c.ClientID) != a || 8*idWordsUsed(&c.OrigID) != b {
+	if a > 0 && le.Uint64(src[ids+a-8:]) == 0 || b > 0 && le.Uint64(src[n-8:]) == 0 {
 		return 0, fmt.Errorf("%w in a command: an id that ends in zeros", ErrValue)
 	}
 	return n, nil

@@ -18,6 +18,7 @@ type family struct {
 	blocks      [2]uint32 // where the halves' blocks are, nowhere: not known
 	word        uint8     // which word has the digits, in bytes: 0 or 8
 	tens        uint8     // where the first of them is in it, in bits
+	_           uint64    // words and mask are aligned
 }
 
 // nowhere is no block's place.

@@ -113,9 +113,13 @@ func newIdentities(limit, orders, sessions int, old identities) identities {
 	return t
 }
 
+// firstFamilyChains are in use from the day's start. Most stay empty for millions of ids, so that a
+// new family looks at no old block.
+const firstFamilyChains = 1 << 18
+
 // clear forgets all ids. What is behind the counts is written before it is read.
 func (t *identities) clear() {
-	t.chains.clear()
+	t.chains.clear(min(firstFamilyChains, len(t.chains.heads)))
 	for i := range t.recent {
 		t.recent[i] = [2]family{unknown, unknown}
 	}

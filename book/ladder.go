@@ -143,24 +143,23 @@ func (p *nodePool) insertApart(l *ladder, key uint64, level uint32) (better uint
 		l.setHeight(l.height + 1)
 	}
 	var aside, asideHeight uint32 // the nearest subtree (or, at height 0, level) before key
-	n := l.root
+	nodes := p.nodes
+	nd := &nodes[l.root]
 	for h := l.height - 1; ; h-- {
-		d := key >> (digitBits * h) & digitMask
-		if before := p.nodes[n].present & (1<<d - 1); before != 0 {
-			aside, asideHeight = p.nodes[n].child[63-bits.LeadingZeros64(before)], h
+		d := key >> (digitBits * h & 63) & digitMask
+		before := nd.present & (1<<d - 1)
+		if nearest := nd.child[(bits.Len64(before|1)-1)&digitMask]; before != 0 {
+			aside, asideHeight = nearest, h
 		}
+		nd.present |= 1 << d
 		if h == 0 {
-			p.nodes[n].present |= 1 << d
-			p.nodes[n].child[d] = level
+			nd.child[d] = level
 			break
 		}
-		next := p.nodes[n].child[d]
-		if next == 0 {
-			next = p.take()
-			p.nodes[n].present |= 1 << d
-			p.nodes[n].child[d] = next
+		if nd.child[d] == 0 {
+			nd.child[d] = p.take()
 		}
-		n = next
+		nd = &nodes[nd.child[d]]
 	}
 	for ; asideHeight > 0; asideHeight-- {
 		aside = p.nodes[aside].child[63-bits.LeadingZeros64(p.nodes[aside].present)]

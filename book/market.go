@@ -55,6 +55,8 @@ type Market struct {
 	ahead [aheadRing]ahead
 	told  []uint32 // the orders in the answer to a mass status
 	lists slotLists
+	// The allocator aligns large objects; before smaller ones it puts a header.
+	_ [32 << 10]byte
 }
 
 // counters are the numbers given so far, and the day's sums. They lie as commands change them,
@@ -65,7 +67,7 @@ type counters struct {
 	trades                    uint64
 	match, order, ref, volume uint64
 	stream                    uint64 // rolling hash
-	_                         uint64
+	_                         [4]uint64
 	resting                   uint64
 }
 
@@ -125,27 +127,34 @@ func (m *Market) WithoutAssembly() { m.withoutAssembly = true }
 // Apply takes the next command and appends what follows from it to out. It allocates only when out
 // has to grow.
 func (m *Market) Apply(c *Command, out []Event) []Event {
-	first := len(out)
-	out = m.take(c, out)
+	first, did := len(out), 0
+	room := out[first:cap(out)]
+	switch {
+	case len(room) == 0 || c.Protocol == OUCH: // general has its fast paths
+		m.begin(c)
+	case m.usesAssembly():
+		did = stepAVX(m, c, &room[0], uint32(len(room)), 0)
+	default:
+		did = m.step(c, &room[0])
+	}
+	out = m.finishStep(c, out, did)
 	rolled := out[first:]
 	roll(&m.counters.stream, &behind{c, unsafe.SliceData(rolled), len(rolled), m.counters.time})
 	return out
 }
 
-// take is Apply but for the stream's hash.
-func (m *Market) take(c *Command, out []Event) []Event {
-	m.begin(c)
-	if first := len(out); m.counters.index <= m.until && first < cap(out) {
-		room := out[first:cap(out)]
-		switch did := m.plain(c, room); {
-		case did&crossed != 0:
-			return m.finishCrossed(c, out, did)
-		case did == done || did != 0 && m.finishPlain(c, &room[0], did):
-			return out[:first+1]
-		}
+// finishStep does what step has left of a command, and gives out with the command's events.
+func (m *Market) finishStep(c *Command, out []Event, did int) []Event {
+	switch first := len(out); {
+	case did&crossed != 0:
+		return m.finishCrossed(c, out, did)
+	case did == done || did != 0 && m.finishPlain(c, &out[:first+1][first], did):
+		return out[:first+1]
 	}
 	return m.general(c, out)
 }
+
+func (m *Market) usesAssembly() bool { return hasStep && !m.withoutAssembly && !plantedInPlain() }
 
 // begin counts a command.
 func (m *Market) begin(c *Command) {
@@ -159,12 +168,11 @@ func (m *Market) begin(c *Command) {
 	}
 }
 
-// general is what take does with commands that are not plain.
+// general is what Apply does with commands that are not plain.
 func (m *Market) general(c *Command, out []Event) []Event {
 	first := len(out)
 	m.cmd, m.out = c, out
-	if m.counters.index <= m.until &&
-		(c.Kind == Enter && (m.enterNumberedPlain() || m.enterCrossing()) || c.Kind == Replace && m.replacePlain() || c.Kind == Reduce && m.reducePlain()) {
+	if m.counters.index <= m.until && m.otherFastPath() {
 		return m.out
 	}
 	if m.opening.busy && c.Kind != Tick {
@@ -188,6 +196,21 @@ func (m *Market) general(c *Command, out []Event) []Event {
 	}
 	m.until = m.counters.index + m.room()
 	return m.out
+}
+
+// otherFastPath tries the fast paths that step does not have.
+func (m *Market) otherFastPath() bool {
+	switch m.cmd.Kind {
+	case Enter:
+		return m.enterNumberedPlain() || m.enterCrossing()
+	case Cancel:
+		return m.cancelNumberedPlain()
+	case Replace:
+		return m.replacePlain()
+	case Reduce:
+		return m.reducePlain()
+	}
+	return false
 }
 
 // room is how many plain commands there is room for, whatever they are: none while they might have

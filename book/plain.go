@@ -29,7 +29,7 @@ const (
 	anyTerms = 0xffffffffffff << 8
 )
 
-// What plainAVX gives: the bits of what it did and what is left to be done, and above them the
+// What stepAVX gives: the bits of what it did and what is left to be done, and above them the
 // order's slot.
 const (
 	done      = 1 << iota
@@ -148,6 +148,7 @@ func (m *Market) restPlain(c *Command, e *Event, key uint64, number uint32) {
 	o := &p.orders[slot]
 	p.free = o.next
 	p.used++
+	m.prefetchOrder(p.free)
 	o.number = number
 	order, ref, feed, price, qty := n.order+1, n.ref+1, n.feed+1, c.Price, uint32(c.Qty)
 	n.order, n.ref, n.feed = order, ref, feed
@@ -205,19 +206,48 @@ func (m *Market) cancelPlain(c *Command, e *Event) bool {
 	if int(c.Session) >= len(m.sessions) {
 		return false
 	}
-	n, s := &m.counters, &m.sessions[c.Session]
+	s := &m.sessions[c.Session]
 	if !c.expected(s) || c.head()&^anyTerms != plainCancel || c.Protocol == OUCH || c.ClientID[0] <= NumberedID || c.OrigID[0] <= NumberedID {
 		return false
 	}
 	at := m.pool.findLink(chainHash(c.Session, &c.OrigID), c.Session, &c.OrigID)
 	slot := *at
 	o := &m.pool.orders[slot]
-	lv := &m.levels.levels[o.level] // of the book: what waits elsewhere has marks
 	if slot == 0 || o.marks != 0 || c.differs(o.kinds(), o.id) || !m.ids.note(c.Session, &c.ClientID, forRequest) {
 		return false
 	}
 
 	m.ids.leadsTo(o.number)
+	s.NextIn = c.InSeq + 1
+	*(*wide80)(unsafe.Pointer(&e.ClientID)) = *(*wide80)(unsafe.Pointer(&c.ClientID)) // and OrigID
+	m.endPlain(c, e, at)
+	return true
+}
+
+// cancelNumberedPlain is cancelPlain for a session of OUCH, whose request has neither id nor number.
+func (m *Market) cancelNumberedPlain() bool {
+	c, s := m.cmd, m.sessionOf()
+	if c.Protocol != OUCH || s == nil || s.Protocol != OUCH || s.Epoch != c.Epoch || !s.Connected ||
+		c.Reason != NoReason || c.InSeq != 0 || c.Qty != 0 || c.ClientID[0] != 0 {
+		return false
+	}
+	at := m.pool.findLink(chainHash(c.Session, &c.OrigID), c.Session, &c.OrigID)
+	o := &m.pool.orders[*at]
+	if *at == 0 || o.marks != 0 || c.differs(o.kinds(), o.id) {
+		return false
+	}
+	e := m.vacant()
+	o.putName(&e.ClientID)
+	o.putName(&e.OrigID)
+	m.endPlain(c, e, at)
+	return true
+}
+
+// endPlain cancels the order that a link of its chain leads to. It writes e, but for the ids.
+func (m *Market) endPlain(c *Command, e *Event, at *uint32) {
+	n, s, slot := &m.counters, &m.sessions[c.Session], *at
+	o := &m.pool.orders[slot]
+	lv := &m.levels.levels[o.level] // of the book: what waits elsewhere has marks
 	m.ends(o)
 	before, behind := o.prev, o.next
 	m.pool.orders[before].next = behind // of slot 0 if there is none: nobody looks at those
@@ -244,19 +274,17 @@ func (m *Market) cancelPlain(c *Command, e *Event) bool {
 
 	e.setFirst(plainCancelled, o.kinds(), c.Epoch)
 	e.OutSeq, e.FeedSeq, e.Index, e.Time = s.NextOut, feed, n.index, n.time
-	e.NextIn, e.InSeq = c.InSeq+1, c.InSeq
+	e.NextIn, e.InSeq = s.NextIn, c.InSeq
 	e.OrderID, e.Ref, e.OldRef, e.Match = o.id, o.ref, 0, 0
 	e.Price, e.Qty = o.price, int64(o.qty)
 	e.LastPrice, e.LastQty, e.StopPrice, e.Shown = 0, 0, 0, 0
 	e.Cum, e.Leaves = int64(o.qty)-open, 0
 	e.Notional = o.notional
-	*(*wide80)(unsafe.Pointer(&e.ClientID)) = *(*wide80)(unsafe.Pointer(&c.ClientID)) // and OrigID
-	s.NextIn, s.NextOut = c.InSeq+1, s.NextOut+1
+	s.NextOut++
 	s.OpenOrders--
 
 	if count == 0 {
 		m.removeLevel(&m.books[o.instrument].ladders[lv.ladder], o.level, priceKey(o.side, lv.price))
 	}
 	m.pool.releaseBy(at, slot)
-	return true
 }

@@ -88,8 +88,8 @@ var (
 // no byte of what is there.
 const no = 0x80
 
-// hasAVX tells whether plainAVX can be used, hasStep whether stepAVX can, which has the stream's
-// hash with it; hasVAES whether that takes 32 bytes at a time.
+// hasAVX tells whether lookAheadAVX can be used, hasStep whether stepAVX can, which has the
+// stream's hash with it; hasVAES whether that takes 32 bytes at a time.
 var (
 	hasAVX  = cpu.X86.HasAVX2 && cpu.X86.HasBMI2 && hasLZCNT()
 	hasStep = hasAVX && cpu.X86.HasAES
@@ -116,32 +116,18 @@ func wideRounds() (right bool)
 // cpuid is the instruction of that name.
 func cpuid(leaf, part uint32) (a, b, c, d uint32)
 
-// plainAVX does what enterPlain and cancelPlain do, if the own id is of a family that is known and
+// stepAVX begins a command as begin does, and takes what the stream's hash is behind by into it.
+// hash is that of the order's name; 0: it is not known. If there is room for a plain command,
+// it then does what enterPlain and cancelPlain do, if the own id is of a family that is known and
 // no id has more than 16 bytes. It makes a level, and removes one, if that changes no more of the
 // ladder's tree than one leaf, and it neither splits nor joins chains; what is left of that it
 // tells. An order that meets somebody it enters too, as enterCrossing does, with as many trades as
 // it can do itself and as fit into the events that there is room for at e, at least one.
 //
 //go:noescape
-func plainAVX(m *Market, c *Command, e *Event, room int) (did int)
+func stepAVX(m *Market, c *Command, e *Event, room, hash uint32) (did int)
 
-// stepAVX begins a command as begin does, takes what the stream's hash is behind by into it, and if
-// there is room for a plain command does as plainAVX.
-//
-//go:noescape
-func stepAVX(m *Market, c *Command, e *Event, room int) (did int)
-
-// plain does what a plain command asks for, or an order that meets somebody, and writes the events
-// that follow to room, which is for one at least. What it did, and what is left, it tells as
-// plainAVX does.
-func (m *Market) plain(c *Command, room []Event) (did int) {
-	if hasAVX && !m.withoutAssembly && !plantedInPlain() {
-		return plainAVX(m, c, &room[0], len(room))
-	}
-	return m.inWords(c, &room[0])
-}
-
-// finishCrossed is for what plainAVX says that crossed: out with its events, and what else there is
+// finishCrossed is for what stepAVX says that crossed: out with its events, and what else there is
 // to it.
 func (m *Market) finishCrossed(c *Command, out []Event, did int) []Event {
 	out = out[:len(out)+did>>countShift]
@@ -157,7 +143,7 @@ func (m *Market) finishCrossed(c *Command, out []Event, did int) []Event {
 	return m.out
 }
 
-// finishPlain does what plainAVX has left, and tells whether the command was plain.
+// finishPlain does what stepAVX has left, and tells whether the command was plain.
 func (m *Market) finishPlain(c *Command, e *Event, did int) bool {
 	if did == perhaps {
 		return m.plainEither(c, e)

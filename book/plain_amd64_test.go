@@ -373,3 +373,11 @@ func TestLookingAheadWhereNodesBecomeOthers(t *testing.T) {
 		}
 	}
 }
+
+// plainAVX is stepAVX for a command that has begun, and for which there is room.
+func plainAVX(m *Market, c *Command, e *Event, room int) int {
+	defer func(until uint64) { m.until = until }(m.until)
+	m.until = m.counters.index
+	m.counters.index--
+	return stepAVX(m, c, e, uint32(room), 0)
+}

@@ -24,6 +24,7 @@ type Session struct {
 	// no request today (share.go).
 	said   uint32
 	before uint64
+	_      [2]uint64 // NextIn to Heartbeat lie in one cache line
 }
 
 // NumSessions is how many sessions there are; they are numbered from 1.
