@@ -10,7 +10,7 @@ import (
 )
 
 // unsavedChunks bounds the chunks of all sessions together that stay in memory beyond their share,
-// because the archive has not saved them yet: a million reports, some 300 MB.
+// because the archive has not saved them yet: a million reports, some 70 MB.
 const unsavedChunks = 4096
 
 // UseArchive makes older reports readable from an archive that saves Sources. It is called before
@@ -115,26 +115,37 @@ func (s source) Saved(number uint64) { s.reports.saved.Store(&savedUntil{s.gener
 
 // Mark is made of the number and the time of the command that the report follows from.
 func (s source) Mark(number uint64) (mark uint64, ok bool) {
-	ok = s.each(number, number, func(e *book.Event) { mark = bits.Reverse64(e.Index) ^ uint64(e.Time) })
+	ok = s.with(number, number, func(d *directory) {
+		e := d.at(number)
+		mark = bits.Reverse64(e.Index) ^ uint64(e.Time)
+	})
 	return mark, ok
 }
 
 func (s source) AppendBlock(dst []byte, first uint64) (_ []byte, ok bool) {
-	var w blockWriter
-	ok = s.each(first, first+archive.BlockMessages-1, func(e *book.Event) { dst = w.append(dst, e) })
+	const _ uint = -(chunkLen ^ archive.BlockMessages)
+	ok = s.with(first, first+chunkLen-1, func(d *directory) {
+		c := d.chunks[(first-d.first)/chunkLen]
+		if (first-d.first)%chunkLen != 0 { // the block has parts of two chunks
+			c = newChunk(c.used)
+			for i := range uint64(chunkLen) {
+				e := d.at(first + i)
+				c.put(i, &e)
+			}
+		}
+		dst = c.appendBlock(dst)
+	})
 	return dst, ok
 }
 
-// each visits reports where they lie; false: not all of them are in memory.
-func (s source) each(from, to uint64, visit func(*book.Event)) bool {
+// with calls read if all of these reports are in memory.
+func (s source) with(from, to uint64, read func(*directory)) bool {
 	s.reports.readers.Add(1)
 	defer s.reports.readers.Add(-1)
 	d, last := s.reports.now()
 	if d.generation != s.generation || from < d.first || to > last {
 		return false
 	}
-	for number := from; number <= to; number++ {
-		visit(d.at(number))
-	}
+	read(d)
 	return true
 }

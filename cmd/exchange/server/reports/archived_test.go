@@ -75,26 +75,57 @@ func TestABurstStaysInMemoryUntilItIsSaved(t *testing.T) {
 	readsAll(t, s, last)
 }
 
-// Files of each format stay readable: testdata/format1 has reports 1 to 512.
+// Files of each format stay readable. Each has reports 1 to 512.
 func TestStoredArchive(t *testing.T) {
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("testdata/format1")); err != nil {
-		t.Fatal(err)
+	for _, format := range []string{"format1", "format2"} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, os.DirFS("testdata/"+format)); err != nil {
+			t.Fatal(err)
+		}
+		s, _ := archivedStore(t, dir)
+		s.Restart(1, 500)
+		for n := uint64(500); n <= 800; n++ {
+			s.Append(numbered(n))
+		}
+		readsAll(t, s, 800)
+		var got [1]book.Event
+		block, _ := s.source(1).AppendBlock(nil, 513) // of two chunks
+		if _, err := decodeBlock(block, 255, got[:]); err != nil || got[0] != *numbered(768) {
+			t.Errorf("the next block ends with %+v: %v", got[0], err)
+		}
 	}
-	s, _ := archivedStore(t, dir)
-	s.Restart(1, 500)
-	for n := uint64(500); n <= 600; n++ {
-		s.Append(numbered(n))
+}
+
+func blockOf(reports ...book.Event) []byte {
+	c := newChunk(0)
+	for i := range reports {
+		c.put(uint64(i), &reports[i])
 	}
-	readsAll(t, s, 600)
+	return c.appendBlock(nil)
+}
+
+func TestReportsOfAnyBitsArePacked(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for spread := 1; spread < 200; spread += 11 {
+		var want, got [chunkLen]book.Event
+		for i := range want {
+			for w := range len(words{}) {
+				wordsOf(&want[i])[w] = random.Uint64() >> random.IntN(spread)
+			}
+		}
+		if _, err := decodeBlock(blockOf(want[:]...), 0, got[:]); err != nil || got != want {
+			t.Fatalf("spread %d: other reports were read: %v", spread, err)
+		}
+	}
 }
 
 func FuzzBlock(f *testing.F) {
-	var w blockWriter
-	var block []byte
-	for n := range uint64(8) {
-		block = w.append(block, numbered(n+1))
+	older, err := os.ReadFile("testdata/format1/session-1.blocks1")
+	if err != nil {
+		f.Fatal(err)
 	}
+	f.Add(older[:300])
+	block := blockOf(*numbered(1), *numbered(2), *numbered(7), *numbered(1 << 20))
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 50 {
 		changed := slices.Clone(block[:1+random.IntN(len(block))])
@@ -105,12 +136,7 @@ func FuzzBlock(f *testing.F) {
 	f.Fuzz(func(t *testing.T, block []byte) {
 		var read, again [8]book.Event
 		n, _ := decodeBlock(block, 0, read[:])
-		var w blockWriter
-		var written []byte
-		for i := range n {
-			written = w.append(written, &read[i])
-		}
-		if m, err := decodeBlock(written, 0, again[:]); err != nil || !slices.Equal(again[:m], read[:n]) {
+		if m, err := decodeBlock(blockOf(read[:n]...), 0, again[:]); err != nil || !slices.Equal(again[:m], read[:n]) {
 			t.Errorf("%d reports were read as %d others: %v", n, m, err)
 		}
 	})

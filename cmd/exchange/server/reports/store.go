@@ -29,10 +29,6 @@ type Store struct {
 // MaxSessions bounds session numbers; the state machine refuses more.
 const MaxSessions = 1 << 12
 
-// chunkLen is how many events lie together. Events hold no pointers, so the collector does not look
-// inside.
-const chunkLen = 256
-
 type sessionReports struct {
 	state atomic.Pointer[directory]
 	// Last is the highest number stored; everything in the directory up to it can be read.
@@ -43,21 +39,22 @@ type sessionReports struct {
 
 	// The writer's: chunks that are out of the directory and may be filled again once nobody reads;
 	// and up to which number chunks were given to others, and may not be.
-	spare  [spareChunks]*[chunkLen]book.Event
+	spare  [spareChunks]*chunk
 	spares int
 	free   int // of the spares: nobody read after they were dropped
 	shared uint64
 }
 
-// spareChunks bounds the chunks kept to be filled again. Memory that was never touched costs more
-// than all else that is done with an event: the system has to find and clear a page for each dozen
-// of them.
+// spareChunks bounds the chunks kept to be filled again.
 const spareChunks = 4
 
-// chunk gives one to be filled.
-func (r *sessionReports) chunk() *[chunkLen]book.Event {
+// chunkAfter gives one to be filled behind others.
+func (r *sessionReports) chunkAfter(others []*chunk) *chunk {
+	if len(others) == 0 {
+		return newChunk(0)
+	}
 	if r.free == 0 {
-		return new([chunkLen]book.Event)
+		return newChunk(others[len(others)-1].used)
 	}
 	r.free--
 	r.spares--
@@ -75,7 +72,7 @@ func (r *sessionReports) sweep() {
 }
 
 // dropped takes the chunk that was taken out of the directory, whose first number is given.
-func (r *sessionReports) dropped(c *[chunkLen]book.Event, first uint64) {
+func (r *sessionReports) dropped(c *chunk, first uint64) {
 	if first > r.shared && r.spares < spareChunks {
 		r.spare[r.spares] = c
 		r.spares++
@@ -87,7 +84,7 @@ func (r *sessionReports) dropped(c *[chunkLen]book.Event, first uint64) {
 type directory struct {
 	generation uint64 // rises when the session's numbers were reset to 1
 	first      uint64 // number of the first event of chunks[0]
-	chunks     []*[chunkLen]book.Event
+	chunks     []*chunk
 	// ended is the generation before, as far as there is room for it, and last its highest number:
 	// a connection that follows it sends what is left of it before it goes on with this one.
 	ended *directory
@@ -121,14 +118,14 @@ func (s *Store) Append(e *book.Event) {
 	}
 	at := e.OutSeq - d.first
 	if at/chunkLen == uint64(len(d.chunks)) {
-		n := d.extended(s.chunksToKeep(r), r.chunk())
+		n := d.extended(s.chunksToKeep(r), r.chunkAfter(d.chunks))
 		r.state.Store(n)
 		if n.first > d.first {
 			r.dropped(d.chunks[0], d.first)
 		}
 		d, at = n, e.OutSeq-n.first
 	}
-	d.chunks[at/chunkLen][at%chunkLen] = *e
+	d.chunks[at/chunkLen].put(at%chunkLen, e)
 	if s.pending, s.number = r, e.OutSeq; !s.batch {
 		s.Publish()
 	}
@@ -172,8 +169,7 @@ func (s *Store) Clone() *Store {
 		d := *r.state.Load()
 		d.ended = nil // those who followed it are connected here
 		if n := len(d.chunks); n > 0 {
-			last := *d.chunks[n-1]
-			d.chunks = append(append(make([]*[chunkLen]book.Event, 0, n), d.chunks[:n-1]...), &last)
+			d.chunks = append(d.chunks[:n-1:n-1], d.chunks[n-1].clone())
 		}
 		r.shared = r.last.Load()
 		all[i] = &sessionReports{shared: r.shared}
@@ -185,7 +181,7 @@ func (s *Store) Clone() *Store {
 }
 
 // extended gives a directory with one more chunk, and without the oldest if there are too many.
-func (d *directory) extended(keep int, chunk *[chunkLen]book.Event) *directory {
+func (d *directory) extended(keep int, more *chunk) *directory {
 	n := &directory{generation: d.generation, first: d.first, ended: d.ended.within(keep - len(d.chunks) - 1)}
 	old := d.chunks
 	if len(old) >= keep {
@@ -194,9 +190,9 @@ func (d *directory) extended(keep int, chunk *[chunkLen]book.Event) *directory {
 	}
 	// Successive directories share an array, with little room: it keeps dropped chunks alive.
 	if len(old) == cap(old) || len(d.chunks)-len(old) > 1 {
-		old = append(make([]*[chunkLen]book.Event, 0, len(old)+len(old)/32+1), old...)
+		old = append(make([]*chunk, 0, len(old)+len(old)/32+1), old...)
 	}
-	n.chunks = append(old, chunk)
+	n.chunks = append(old, more)
 	return n
 }
 
@@ -322,7 +318,7 @@ func (d *directory) read(last, from uint64, dst []book.Event) (n int, first uint
 		if at/chunkLen >= uint64(len(d.chunks)) {
 			break
 		}
-		dst[n] = d.chunks[at/chunkLen][at%chunkLen]
+		d.chunks[at/chunkLen].get(at%chunkLen, &dst[n])
 		n++
 	}
 	if n == 0 {

@@ -61,7 +61,7 @@ func TestReportsAreReadWhileWritten(t *testing.T) {
 func TestReportsFillChunksAgain(t *testing.T) {
 	const keep = 4
 	s := New(keep * chunkLen)
-	made := map[*[chunkLen]book.Event]bool{}
+	made := map[*chunk]bool{}
 	next := uint64(1)
 	fill := func(chunks int) (fresh int) {
 		before := len(made)
@@ -78,12 +78,12 @@ func TestReportsFillChunksAgain(t *testing.T) {
 	}
 	r := s.session(3)
 	seen := *r.state.Load()
-	was := *seen.chunks[0]
+	was := seen.at(seen.first)
 	r.readers.Add(1)
 	if n := fill(10); n < 8 {
 		t.Errorf("%d chunks were made for 10 while somebody read", n)
 	}
-	if *seen.chunks[0] != was {
+	if seen.at(seen.first) != was {
 		t.Error("a chunk was filled again while somebody read in it")
 	}
 	r.readers.Add(-1)

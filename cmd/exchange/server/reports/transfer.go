@@ -79,9 +79,10 @@ func (x *exported) count() uint64 {
 }
 
 // at gives a stored event.
-func (d *directory) at(number uint64) *book.Event {
+func (d *directory) at(number uint64) (e book.Event) {
 	at := number - d.first
-	return &d.chunks[at/chunkLen][at%chunkLen]
+	d.chunks[at/chunkLen].get(at%chunkLen, &e)
+	return e
 }
 
 // Encode carries the reports out.
@@ -94,7 +95,8 @@ func (all Export) Encode(out io.Writer) error {
 		}
 		b = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, first), count)
 		for number := r.first; count > 0 && number <= r.last; number++ {
-			if b = r.dir.at(number).AppendTo(b); len(b) < bytesAtOnce {
+			e := r.dir.at(number)
+			if b = e.AppendTo(b); len(b) < bytesAtOnce {
 				continue
 			}
 			if _, err := out.Write(b); err != nil {

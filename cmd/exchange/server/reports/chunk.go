@@ -1,0 +1,127 @@
+package reports
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"slices"
+	"sync/atomic"
+	"unsafe"
+
+	"exchange/book"
+)
+
+// chunkLen is how many reports lie together.
+const chunkLen = 256
+
+// chunk has successive reports of a session, each packed as its difference from the first. That
+// takes a fifth of the memory, and fresh memory costs more than all else that is done with a report.
+// Each can be read by itself, while the writer adds others.
+//
+// A packed report is a u64 with two bits for each of its words, the first word's lowest: 0 if it is
+// equal to the base's, else n for 2^n bytes that follow and have the bits that differ.
+type chunk struct {
+	data   atomic.Pointer[[]byte] // replaced by a longer copy when it is full
+	used   uint32                 // bytes of data; the writer's
+	base   words
+	starts [chunkLen]uint32 // of the reports in data
+}
+
+// words is a book.Event as it lies in memory. The state hash fixes that layout.
+type words [32]uint64
+
+const (
+	_         = -(unsafe.Sizeof(book.Event{}) ^ unsafe.Sizeof(words{}))
+	maxPacked = 8 + 8*len(words{})
+)
+
+func wordsOf(e *book.Event) *words { return (*words)(unsafe.Pointer(e)) }
+
+// newChunk makes a chunk for about so many bytes.
+func newChunk(bytes uint32) *chunk {
+	c := new(chunk)
+	c.resize(int(bytes+bytes/32), nil)
+	return c
+}
+
+func (c *chunk) resize(bytes int, content []byte) {
+	data := append(slices.Grow([]byte(nil), bytes+maxPacked), content...)
+	data = data[:cap(data)]
+	c.data.Store(&data)
+}
+
+func (c *chunk) packed() []byte { return (*c.data.Load())[:c.used] }
+
+func (c *chunk) clone() *chunk {
+	other := &chunk{used: c.used, base: c.base, starts: c.starts}
+	other.resize(int(c.used), c.packed())
+	return other
+}
+
+// put adds report i behind those before it.
+func (c *chunk) put(i uint64, e *book.Event) {
+	if i == 0 {
+		c.base, c.used = *wordsOf(e), 0
+	}
+	if used := int(c.used); used+maxPacked > len(*c.data.Load()) {
+		c.resize(min(4*used, used*(chunkLen+16)/int(i)), c.packed())
+	}
+	c.starts[i] = c.used
+	c.used += pack((*[maxPacked]byte)((*c.data.Load())[c.used:]), &c.base, wordsOf(e))
+}
+
+func (c *chunk) get(i uint64, e *book.Event) {
+	unpack(wordsOf(e), &c.base, (*c.data.Load())[c.starts[i]:])
+}
+
+// pack writes a report, and perhaps some bytes behind it. It gives the report's length.
+func pack(dst *[maxPacked]byte, base, report *words) uint32 {
+	sizes, n := uint64(0), uintptr(8)
+	word := func(x uint64, i int) {
+		if x == 0 {
+			return
+		}
+		*(*uint64)(unsafe.Add(unsafe.Pointer(dst), n)) = x
+		switch {
+		case x < 1<<16:
+			sizes, n = sizes|1<<(2*i&63), n+2
+		case x < 1<<32:
+			sizes, n = sizes|2<<(2*i&63), n+4
+		default:
+			sizes, n = sizes|3<<(2*i&63), n+8
+		}
+	}
+	for i := 0; i <= len(base)-4; i += 4 {
+		word(base[i]^report[i], i)
+		word(base[i+1]^report[i+1], i+1)
+		word(base[i+2]^report[i+2], i+2)
+		word(base[i+3]^report[i+3], i+3)
+	}
+	binary.LittleEndian.PutUint64(dst[:], sizes)
+	return uint32(n)
+}
+
+// unpack reads the report that src begins with, and no byte behind it.
+func unpack(report, base *words, src []byte) {
+	*report = *base
+	end := uint64(8)
+	for sizes := binary.LittleEndian.Uint64(src); sizes != 0; {
+		at := bits.TrailingZeros64(sizes) & 62
+		size := uint64(1) << (sizes >> at & 3)
+		end, sizes = end+size, sizes&^(3<<at)
+		report[at/2] ^= binary.LittleEndian.Uint64(src[end-8:end]) >> ((64 - 8*size) & 63)
+	}
+}
+
+// packedLen is the length of the report that src begins with; 0: it is cut short.
+func packedLen(src []byte) int {
+	if len(src) < 8 {
+		return 0
+	}
+	const each = 0x5555555555555555
+	sizes := binary.LittleEndian.Uint64(src)
+	low, high := sizes&each, sizes>>1&each
+	if n := 8 + 2*bits.OnesCount64(low) + 4*bits.OnesCount64(high) + 2*bits.OnesCount64(low&high); n <= len(src) {
+		return n
+	}
+	return 0
+}
