@@ -18,3 +18,6 @@ func syncData(f *os.File) error {
 }
 
 func dropCache(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) }
+
+// populate has the system give the pages of a mapping now. One that refuses gives them when needed.
+func populate(b []byte) { _ = unix.Madvise(b, unix.MADV_POPULATE_WRITE) }

@@ -13,7 +13,11 @@ import (
 // otherwise.
 func SystemDisk() Disk { return osDisk{} }
 
-type osDisk struct{}
+// ReservingDisk is SystemDisk without the zeros that make syncs short. It writes half as much, and
+// is for a journal whose syncs nobody waits for.
+func ReservingDisk() Disk { return osDisk{reserves: true} }
+
+type osDisk struct{ reserves bool }
 
 func (osDisk) Lock(dir string) (func() error, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -52,13 +56,15 @@ var zeros = make([]byte, 32<<10)
 // them when it begins to use the file, and shares the disk with each of these syncs.
 const zerosPerSync = 1 << 20
 
-func (osDisk) Create(name string, size int64) (File, error) {
+func (d osDisk) Create(name string, size int64) (File, error) {
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	if size > 0 {
-		if err := reserve(f, size); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		if err := reserve(f, size); err == nil && d.reserves {
+			return osFile{f}, nil
+		} else if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 			f.Close()
 			return nil, &fs.PathError{Op: "reserve space for", Path: name, Err: err}
 		}

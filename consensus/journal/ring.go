@@ -38,12 +38,13 @@ const (
 )
 
 type ring struct {
-	memory  Memory
-	page    []byte
-	circle  []byte
-	mask    uint64
-	head    uint64 // the loop's; the same as in the page
-	maximum int    // the longest payload
+	memory    Memory
+	page      []byte
+	circle    []byte
+	mask      uint64
+	head      uint64 // the loop's; the same as in the page
+	maximum   int    // the longest payload
+	populated int    // bytes of the circle; the writer's
 }
 
 func word(page []byte, at int) *uint64 { return (*uint64)(unsafe.Pointer(&page[at])) }
@@ -122,6 +123,15 @@ func (r *ring) append(rec *Record) bool {
 	r.head += size
 	r.store(ringHead, r.head)
 	return true
+}
+
+// populateAhead gets the pages of a busy ring before the loop would wait for each of them.
+func (r *ring) populateAhead() {
+	const piece, ahead = 1 << 20, 16 // the process can map nothing during a piece
+	at := int(r.load(ringHead) & r.mask)
+	for ; at > 2*ringNear && r.populated+piece <= min(ahead*at, len(r.circle)); r.populated += piece {
+		populate(r.circle[r.populated:][:piece])
+	}
 }
 
 // waiting tells whether there are records that are not synced.

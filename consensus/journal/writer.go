@@ -69,6 +69,7 @@ func (j *Journal) pause() {
 	if j.o.Every == 0 || j.ring.load(ringHead)-j.ring.load(ringTail) >= commitBytes {
 		return
 	}
+	j.ring.populateAhead()
 	select {
 	case <-time.After(j.o.Every):
 	case <-j.stop:

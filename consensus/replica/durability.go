@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"exchange/consensus/journal"
 )
 
 // Policies of Config.Durability: which copies of an entry there are before what follows from it
@@ -84,4 +86,15 @@ func (c *Config) diskCopies() int {
 		return len(c.Members)/2 + 1
 	}
 	return 0
+}
+
+// Disk is JournalDisk, or else the disk of the operating system as the policy needs it.
+func (c *Config) Disk() journal.Disk {
+	switch {
+	case c.JournalDisk != nil:
+		return c.JournalDisk
+	case c.Durability == DurabilityMemory:
+		return journal.ReservingDisk()
+	}
+	return journal.SystemDisk()
 }

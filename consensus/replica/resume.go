@@ -106,10 +106,7 @@ func (r *Replica) openStorage() (err error) {
 
 // own reads and stores whose directory this is, which no other replica does meanwhile.
 func (s *storage) own() error {
-	cfg, disk := &s.r.cfg, s.r.cfg.JournalDisk
-	if disk == nil {
-		disk = journal.SystemDisk()
-	}
+	cfg, disk := &s.r.cfg, s.r.cfg.Disk()
 	unlock, err := disk.Lock(s.dir)
 	if err != nil {
 		return err
@@ -162,7 +159,7 @@ func (s *storage) open() (err error) {
 		return err
 	}
 	record := &s.file.Record
-	if s.journal, err = s.openJournal(journal.Options{Disk: cfg.JournalDisk, Notify: s.r.park.Wake, Every: cfg.syncEvery()}); err != nil {
+	if s.journal, err = s.openJournal(journal.Options{Disk: cfg.Disk(), Notify: s.r.park.Wake, Every: cfg.syncEvery()}); err != nil {
 		return err
 	}
 	record.Broken = record.Broken || !s.journal.Unbroken()

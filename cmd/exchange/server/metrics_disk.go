@@ -53,14 +53,6 @@ type timedDisk struct {
 	syncs prometheus.Observer
 }
 
-// timed puts the measuring between the journal and its disk; nil is that of the operating system.
-func timed(disk journal.Disk, syncs prometheus.Observer) journal.Disk {
-	if disk == nil {
-		disk = journal.SystemDisk()
-	}
-	return timedDisk{disk, syncs}
-}
-
 // newSyncTimes makes the histogram, from 50 µs to 3 s.
 func newSyncTimes() prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{

@@ -112,7 +112,7 @@ func Open(cfg *Config, log zerolog.Logger) (*Replica, error) {
 	}
 	if on.Journal != "" {
 		r.syncs = newSyncTimes()
-		on.JournalDisk = timed(on.JournalDisk, r.syncs)
+		on.JournalDisk = timedDisk{on.Disk(), r.syncs}
 	}
 	on.Notice, on.Connection, on.StateTaken = r.notice, r.noticeConnection, r.stateTaken
 	on.Ready, on.Ended, on.Joined, on.Waits, on.Found = r.openPorts, r.close, r.joined, r.waits, cfg.Found
