@@ -41,13 +41,13 @@ func newFIXPipe(n int) *fixPipe {
 
 // message appends a message under the session's next number.
 func (p *fixPipe) message(dst []byte, msgType string, body []byte) []byte {
-	now := time.Now()
-	if now.Sub(p.stamped) > time.Millisecond {
-		p.stamp, p.stamped = now.UTC().Format("20060102-15:04:05.000"), now
+	if len(dst) == 0 && time.Since(p.stamped) > time.Millisecond { // once for what is sent together
+		p.stamped = time.Now()
+		p.stamp = p.stamped.UTC().Format("20060102-15:04:05.000")
 	}
 	var head [160]byte
 	b := append(head[:0], "35="...)
-	b = append(append(append(b, msgType...), "\x0134="...), []byte(nil)...)
+	b = append(append(b, msgType...), "\x0134="...)
 	b = strconv.AppendUint(b, p.seq, 10)
 	b = append(append(append(b, "\x0149="...), p.sender...), "\x0152="...)
 	b = append(append(append(append(b, p.stamp...), "\x0156="...), fixBenchTarget...), soh...)
@@ -85,7 +85,6 @@ func (p *fixPipe) order(dst []byte) []byte {
 }
 
 var (
-	frameEnd         = []byte("\x0110=")
 	isReport         = []byte("\x0135=8\x01")
 	isNew            = []byte("\x01150=0\x01")
 	isRejected       = []byte("\x01150=8\x01")
@@ -95,22 +94,34 @@ var (
 	isLogout         = []byte("\x0135=5\x01")
 )
 
+// firstFrame gives the message that b begins with, and that from the SOH before its MsgType on;
+// nil: it is not complete.
+func firstFrame(b []byte) (frame, body []byte) {
+	at, length := len("8=FIX.4.4\x019="), 0
+	for ; at < len(b) && b[at]-'0' <= 9; at++ {
+		length = 10*length + int(b[at]-'0')
+	}
+	if end := at + 1 + length + len("10=000\x01"); end <= len(b) {
+		return b[:end], b[at:end]
+	}
+	return nil, nil
+}
+
 // take counts the messages that hold both marks.
 func (p *fixPipe) take(b []byte, kind, mark []byte) (answers, done int, err error) {
 	for {
-		rest := b[done:]
-		at := bytes.Index(rest, frameEnd)
-		if at < 0 || len(rest) < at+8 {
+		frame, body := firstFrame(b[done:])
+		if frame == nil {
 			return answers, done, nil
 		}
-		frame := rest[:at+8]
-		done += at + 8
+		done += len(frame)
+		tail := body[max(len(body)-32, 0):] // mostly has the mark
 		switch {
-		case bytes.Contains(frame[:40], kind) && (mark == nil || bytes.Contains(frame, mark)):
+		case bytes.HasPrefix(body, kind) && (bytes.Contains(tail, mark) || bytes.Contains(frame, mark)):
 			answers++
-		case bytes.Contains(frame[:40], isLogout):
+		case bytes.HasPrefix(body, isLogout):
 			return answers, done, fmt.Errorf("%w: %s", errFIXEnded, fix.Readable(frame))
-		case bytes.Contains(frame, isRejected) || bytes.Contains(frame[:40], isCancelRejected):
+		case bytes.Contains(frame, isRejected) || bytes.HasPrefix(body, isCancelRejected):
 			return answers, done, fmt.Errorf("an order was rejected: %s", fix.Readable(frame))
 		}
 	}

@@ -91,6 +91,7 @@ type ouchPipe struct {
 	soup       soupbin.Client
 	next       uint32
 	nextNumber uint32 // as the exchange told it last
+	resting    int    // orders that were accepted on this connection, less those that were cancelled
 }
 
 // dialOUCH logs in at whoever leads, and takes out what rests.
@@ -156,7 +157,9 @@ func (p *ouchPipe) take(b []byte, which ...ouch.ReportType) (answers, done int, 
 		if err != nil || n == 0 {
 			return answers, done, err
 		}
-		done += n
+		if done += n; e.Kind == soupbin.SequencedData {
+			p.count(ouch.ReportType(e.Message[0]))
+		}
 		switch {
 		case e.Kind == soupbin.LoginWasRejected:
 			return answers, done, fmt.Errorf("login refused: %v", e.Reason)
@@ -170,6 +173,15 @@ func (p *ouchPipe) take(b []byte, which ...ouch.ReportType) (answers, done int, 
 	}
 }
 
+func (p *ouchPipe) count(report ouch.ReportType) {
+	switch report {
+	case ouch.Accepted:
+		p.resting++
+	case ouch.Canceled:
+		p.resting = max(p.resting-1, 0)
+	}
+}
+
 // round enters orders that rest.
 func (p *ouchPipe) round(count, window int, s *samples) error {
 	return p.run(count, window, s, func(dst []byte) []byte {
@@ -178,8 +190,8 @@ func (p *ouchPipe) round(count, window int, s *samples) error {
 	}, func(b []byte) (int, int, error) { return p.take(b, ouch.Accepted) })
 }
 
-// cancelAll takes out all that rests, instrument by instrument, each time with a question behind
-// it: the answer to that comes behind everything.
+// cancelAll takes out all that rests, instrument by instrument. It waits for each order's report:
+// a mass cancel is done in pieces, which must not go on in the next round.
 func (p *ouchPipe) cancelAll() error {
 	for _, symbol := range ouchSymbols {
 		q := ouch.Request{Type: ouch.MassCancel, UserRefNum: p.next, Firm: ouch.MakeFirm(""), Symbol: ouch.MakeSymbol(symbol)}
@@ -188,11 +200,16 @@ func (p *ouchPipe) cancelAll() error {
 		}
 		p.next = p.nextNumber
 	}
+	for p.resting > 0 {
+		if _, err := p.receive(func(b []byte) (int, int, error) { return p.take(b) }); err != nil {
+			return fmt.Errorf("mass cancel: %w", err)
+		}
+	}
 	time.Sleep(ouchBreath)
 	return nil
 }
 
-// ask sends requests and then asks for the next number: the answer to that comes behind everything.
+// ask sends requests and then asks for the next number, and waits for that answer.
 func (p *ouchPipe) ask(requests []byte) error {
 	_ = p.conn.SetDeadline(time.Now().Add(pipelinePatience))
 	if _, err := p.conn.Write(appendUnsequenced(requests, &ouch.Request{Type: ouch.AccountQuery})); err != nil {
@@ -296,9 +313,11 @@ func (f echoFleet) round(count, window int) (*samples, error) {
 func roundOfAll(count, pipelines int, round func(i, count int, s *samples) error) (*samples, error) {
 	each := max(count/pipelines, 1)
 	parts, errs := make([]*samples, pipelines), make(chan error, pipelines)
-	began := time.Now()
 	for i := range parts {
 		parts[i] = newSamples()
+	}
+	began := time.Now()
+	for i := range parts {
 		go func() { errs <- round(i, each, parts[i]) }()
 	}
 	var err error
@@ -307,11 +326,11 @@ func roundOfAll(count, pipelines int, round func(i, count int, s *samples) error
 			err = e
 		}
 	}
-	all := newSamples()
+	took, all := time.Since(began), newSamples()
 	for _, s := range parts {
 		all.h.Merge(s.h)
 	}
-	all.stretch(int64(each*pipelines), time.Since(began))
+	all.stretch(int64(each*pipelines), took)
 	return all, err
 }
 
