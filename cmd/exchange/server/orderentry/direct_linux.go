@@ -27,7 +27,7 @@ type directSocket struct {
 	raw     syscall.RawConn // nil: the loop cannot use the socket, over TLS for instance
 	write   func(fd uintptr)
 	out     []byte // what the loop took from the acceptor; then what the socket did not take of it
-	taken   int
+	offered []byte
 
 	reading sync.Mutex
 	receive func(fd uintptr) bool // the reader's
@@ -62,9 +62,9 @@ func (x *directSocket) open(socket net.Conn) {
 	x.write = func(fd uintptr) {
 		// The call never blocks: the socket does not. The runtime does not know of it, and does not
 		// take the loop's processor away.
-		if n, _, e := syscall.RawSyscall(syscall.SYS_WRITE, fd, uintptr(unsafe.Pointer(&x.out[0])),
-			uintptr(len(x.out))); e == 0 {
-			x.taken = int(n)
+		if n, _, e := syscall.RawSyscall(syscall.SYS_WRITE, fd, uintptr(unsafe.Pointer(&x.offered[0])),
+			uintptr(len(x.offered))); e == 0 {
+			x.offered = x.offered[n:]
 		}
 	}
 	x.receive = func(fd uintptr) bool {
@@ -183,12 +183,16 @@ func (x *directSocket) beginWrite(mu *sync.Mutex) bool {
 // endWrite writes what was put into out as far as the socket takes it; it tells whether that was
 // all. The rest is the writer's, and a broken socket too.
 func (x *directSocket) endWrite() (all bool) {
-	if len(x.out) > 0 {
-		x.taken = 0
-		_ = x.raw.Control(x.write) // fails when the socket was closed: nothing is taken then
-		x.out = x.out[:copy(x.out, x.out[x.taken:])]
-	}
+	x.out = x.out[:copy(x.out, x.offer(x.out))]
 	all = len(x.out) == 0
 	x.writing.Unlock()
 	return all
+}
+
+// offer writes what the socket takes at once, and gives the rest. Under writing.
+func (x *directSocket) offer(b []byte) (rest []byte) {
+	if x.offered = b; x.raw != nil && len(b) > 0 {
+		_ = x.raw.Control(x.write) // fails when the socket was closed: nothing is taken then
+	}
+	return x.offered
 }

@@ -158,7 +158,7 @@ func TestLoopReadsBehindTheInbox(t *testing.T) {
 	for there := 0; there < len("order"); {
 		_ = x.raw.Control(func(fd uintptr) { there, _ = recv(fd, make([]byte, 8), syscall.MSG_PEEK|syscall.MSG_DONTWAIT) })
 	}
-	before.put(&book.Command{Kind: book.Tick})
+	before.put(book.Command{Kind: book.Tick})
 	if x.beginRead(&mu, before) {
 		t.Fatal("the loop may read before the inbox is empty")
 	}

@@ -22,3 +22,5 @@ func (*directSocket) endRead()                                    {}
 func (*directSocket) beginRead(*sync.Mutex, *inbox) bool          { return false }
 func (*directSocket) take(int) []byte                             { return nil }
 func (*directSocket) mute(bool)                                   {}
+
+func (x *directSocket) offer(b []byte) (rest []byte) { return b }

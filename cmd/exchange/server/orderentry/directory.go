@@ -1,10 +1,13 @@
 package orderentry
 
 import (
+	"maps"
+	"slices"
 	"sync/atomic"
 
 	"exchange/book"
 	"exchange/fix"
+	"exchange/ouch"
 )
 
 // Directory is what the gateways may know of the replicated state: who may log on, and what is
@@ -27,14 +30,17 @@ type Directory struct {
 type directoryView struct {
 	instruments []fix.Instrument // by number; 0 is none
 	bySymbol    map[string]uint16
-	sessions    map[string]fixSession // by "SENDER>TARGET"
-	accounts    []ouchLogin
+	// the same for OUCH
+	padded   []ouch.Instrument
+	byPadded map[ouch.Symbol]uint16
+	sessions map[string]fixSession // by "SENDER>TARGET"
+	accounts []ouchLogin
 }
 
 func newDirectory(cfg *Config) *Directory {
 	d := &Directory{cfg: cfg, streams: cfg.FeedSession, checker: newLogonChecker()}
 	d.view.Store(&directoryView{instruments: make([]fix.Instrument, 1), bySymbol: map[string]uint16{},
-		sessions: map[string]fixSession{}})
+		padded: make([]ouch.Instrument, 1), byPadded: map[ouch.Symbol]uint16{}, sessions: map[string]fixSession{}})
 	return d
 }
 
@@ -65,32 +71,25 @@ func (d *Directory) InstrumentByNumber(number uint16) (fix.Instrument, bool) {
 	return v.instruments[number], true
 }
 
-// copied gives a view to change, before it is published. The loop alone does it.
+// copied gives a view whose sessions and accounts may be changed before it is published. The loop's.
 func (d *Directory) copied() *directoryView {
-	old := d.view.Load()
-	v := &directoryView{
-		instruments: append([]fix.Instrument(nil), old.instruments...),
-		bySymbol:    make(map[string]uint16, len(old.bySymbol)+1),
-		sessions:    make(map[string]fixSession, len(old.sessions)+1), accounts: append([]ouchLogin(nil), old.accounts...),
-	}
-	for k, n := range old.bySymbol {
-		v.bySymbol[k] = n
-	}
-	for k, s := range old.sessions {
-		v.sessions[k] = s
-	}
-	return v
+	v := *d.view.Load()
+	v.sessions, v.accounts = maps.Clone(v.sessions), slices.Clone(v.accounts)
+	return &v
 }
 
 // ListInstrument publishes an instrument. The loop's.
 func (d *Directory) ListInstrument(number uint16, symbol string, tick, lot int64) {
-	v := d.copied()
+	v := *d.view.Load()
+	v.instruments, v.bySymbol = slices.Clone(v.instruments), maps.Clone(v.bySymbol)
+	v.padded, v.byPadded = slices.Clone(v.padded), maps.Clone(v.byPadded)
 	for len(v.instruments) <= int(number) {
-		v.instruments = append(v.instruments, fix.Instrument{})
+		v.instruments, v.padded = append(v.instruments, fix.Instrument{}), append(v.padded, ouch.Instrument{})
 	}
 	v.instruments[number] = fix.Instrument{Symbol: symbol, Number: number, Tick: tick, Lot: lot}
-	v.bySymbol[symbol] = number
-	d.view.Store(v)
+	v.padded[number] = ouch.Instrument{Symbol: ouch.MakeSymbol(symbol), Number: number, Tick: tick, Lot: lot}
+	v.bySymbol[symbol], v.byPadded[ouch.MakeSymbol(symbol)] = number, number
+	d.view.Store(&v)
 }
 
 // AddSession publishes a session, with the settings that its configuration gives it. The loop's.

@@ -155,7 +155,7 @@ func (e *Entry) ports() []*orderPort { return slices.Concat(e.fix.ports, e.ouch.
 
 // Submit puts a command into the inbox, as a gateway does; false: it is full. Any goroutine may
 // call it.
-func (e *Entry) Submit(c *book.Command) bool { return e.inbox.put(c) }
+func (e *Entry) Submit(c *book.Command) bool { return len(e.inbox.put(*c)) == 0 }
 
 // Waiting is how many commands are in the inbox, roughly. Any goroutine may call it.
 func (e *Entry) Waiting() int { return e.inbox.waiting() }

@@ -278,11 +278,7 @@ func (c *fixConn) newReports() int {
 
 // send writes to the client, for at most the time that a client may take nothing.
 func (c *fixConn) send(b []byte) {
-	if len(b) == 0 {
-		return
-	}
-	_ = c.socket.SetWriteDeadline(time.Now().Add(c.g.e.cfg.Gateway.WriteTimeout.D()))
-	if _, err := c.socket.Write(b); err != nil {
+	if err := c.writeWithin(b, c.g.e.cfg.Gateway.WriteTimeout.D()); err != nil {
 		c.mu.Lock()
 		c.acceptor.Hangup(c.g.e.on.Wall())
 		c.submitAll()
@@ -337,17 +333,16 @@ func (c *fixConn) submitAll() {
 		if commands[i].Kind == book.Logon {
 			commands[i].ClientID = c.logon.proof
 		}
-		c.submit(&commands[i])
 	}
+	c.submit(commands...)
 }
 
-// submit puts a command into the inbox, waiting while it is full: the client feels it through TCP.
-func (c *fixConn) submit(cmd *book.Command) {
-	for !c.abandoned.Load() && !c.g.e.on.Stopping() {
-		if c.g.e.inbox.put(cmd) {
-			return
+// submit puts commands into the inbox, waiting while it is full: the client feels it through TCP.
+func (c *fixConn) submit(commands ...book.Command) {
+	for len(commands) > 0 && !c.abandoned.Load() && !c.g.e.on.Stopping() {
+		if commands = c.g.e.inbox.put(commands...); len(commands) > 0 {
+			c.g.e.on.Pause(inboxBackoff)
 		}
-		c.g.e.on.Pause(inboxBackoff)
 	}
 }
 

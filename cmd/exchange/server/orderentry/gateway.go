@@ -146,6 +146,16 @@ func (p *peer) rouse() {
 	}
 }
 
+// writeWithin writes to the client, and waits so long for room. Under direct.writing.
+func (p *peer) writeWithin(b []byte, patience time.Duration) error {
+	if b = p.direct.offer(b); len(b) == 0 {
+		return nil
+	}
+	_ = p.socket.SetWriteDeadline(time.Now().Add(patience))
+	_, err := p.socket.Write(b)
+	return err
+}
+
 func (p *peer) remote() net.Addr { return p.socket.RemoteAddr() }
 
 // abandon ends the connection without a word to the state machine.

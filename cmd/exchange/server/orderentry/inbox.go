@@ -1,73 +1,69 @@
 package orderentry
 
 import (
+	"sync"
 	"sync/atomic"
 
 	"exchange/book"
 )
 
-// inbox carries commands from many gateways to the one loop: a bounded ring in which each cell has
-// a turn number (Vyukov's bounded queue). A producer that finds no room is told at once; nothing
-// blocks and nothing allocates.
+// inbox carries commands from many gateways to the one loop, in a bounded ring. A gateway takes a
+// lock once for all commands that it has read together. The loop takes none.
 //
-// Invariant: a cell at position p is free for the producer of turn p, and full for the consumer
-// when its turn is p+1.
+// Invariant: freed <= head <= tail <= freed + len(cells).
 type inbox struct {
-	cells []inboxCell
+	cells []book.Command
 	mask  uint64
-	tail  atomic.Uint64 // next position to fill
-	_     [56]byte      // tail and head change on different cores
-	head  uint64        // next position to take; the loop's own
 	wake  func()
+
+	filling sync.Mutex
+	tail    atomic.Uint64 // next position to fill
+	_       [64]byte      // tail and head change on different cores
+	head    uint64        // next position to take; the loop's own
+	freed   atomic.Uint64 // head, as far as the gateways know
 }
 
-type inboxCell struct {
-	turn    atomic.Uint64
-	command book.Command
-}
+// freedAtOnce is how many cells the loop gives back together while more commands wait.
+const freedAtOnce = 32
 
-// newInbox makes room for size commands, a power of two. wake is called after a command was put in.
+// newInbox makes room for size commands, a power of two. wake is called after some were put in.
 func newInbox(size int, wake func()) *inbox {
-	q := &inbox{cells: make([]inboxCell, size), mask: uint64(size - 1), wake: wake}
-	for i := range q.cells {
-		q.cells[i].turn.Store(uint64(i))
-	}
-	return q
+	return &inbox{cells: make([]book.Command, size), mask: uint64(size - 1), wake: wake}
 }
 
-// put copies the command in, from any goroutine; false: full.
-func (q *inbox) put(c *book.Command) bool {
-	for {
-		pos := q.tail.Load()
-		cell := &q.cells[pos&q.mask]
-		switch turn := cell.turn.Load(); {
-		case turn == pos:
-			if q.tail.CompareAndSwap(pos, pos+1) {
-				cell.command = *c
-				cell.turn.Store(pos + 1)
-				q.wake()
-				return true
-			}
-		case turn < pos:
-			return false
-		}
+// put copies as many of the commands in as there is room for, and gives the others back.
+func (q *inbox) put(commands ...book.Command) (rest []book.Command) {
+	q.filling.Lock()
+	tail := q.tail.Load()
+	n := min(len(commands), len(q.cells)-int(tail-q.freed.Load()))
+	atEnd := copy(q.cells[tail&q.mask:], commands[:n])
+	copy(q.cells, commands[atEnd:n])
+	q.tail.Store(tail + uint64(n))
+	q.filling.Unlock()
+	if n > 0 {
+		q.wake()
 	}
+	return commands[n:]
 }
 
 // take copies the oldest command out; only the loop calls it.
 func (q *inbox) take(c *book.Command) bool {
-	cell := &q.cells[q.head&q.mask]
-	if cell.turn.Load() != q.head+1 {
+	tail := q.tail.Load()
+	if q.head == tail {
 		return false
 	}
-	*c = cell.command
-	cell.turn.Store(q.head + uint64(len(q.cells)))
-	q.head++
+	*c = q.cells[q.head&q.mask]
+	if q.head++; q.head == tail || q.head%freedAtOnce == 0 {
+		q.freed.Store(q.head)
+	}
 	return true
 }
 
-// waiting is how many commands are in the queue, roughly.
-func (q *inbox) waiting() int { return int(q.tail.Load() - q.head) }
+// waiting is how many commands are in the queue, roughly; 0 only if there is none.
+func (q *inbox) waiting() int {
+	freed := q.freed.Load()
+	return int(q.tail.Load() - freed)
+}
 
 // drain drops everything that waits: a replica that does not lead has no use for it.
 func (q *inbox) drain() (dropped int) {

@@ -18,7 +18,7 @@ func TestInboxKeepsEachProducersOrder(t *testing.T) {
 		go func() {
 			defer all.Done()
 			for i := 1; i <= each; {
-				if q.put(&book.Command{Session: uint16(p), InSeq: uint64(i)}) {
+				if len(q.put(book.Command{Session: uint16(p), InSeq: uint64(i)})) == 0 {
 					i++
 				}
 			}
@@ -46,11 +46,11 @@ func TestInboxFullSaysSo(t *testing.T) {
 	woken := 0
 	q := newInbox(16, func() { woken++ })
 	for i := range 16 {
-		if !q.put(&book.Command{InSeq: uint64(i)}) {
+		if len(q.put(book.Command{InSeq: uint64(i)})) > 0 {
 			t.Fatalf("no room for command %d of 16", i)
 		}
 	}
-	if q.put(&book.Command{}) {
+	if len(q.put(book.Command{})) == 0 {
 		t.Fatal("a 17th command was taken")
 	}
 	if woken != 16 {
@@ -59,7 +59,7 @@ func TestInboxFullSaysSo(t *testing.T) {
 	if n := q.drain(); n != 16 {
 		t.Fatalf("drained %d", n)
 	}
-	if !q.put(&book.Command{}) {
+	if len(q.put(book.Command{})) > 0 {
 		t.Fatal("no room after draining")
 	}
 }

@@ -137,27 +137,28 @@ func (c *ouchConn) takeCommands() {
 // submit puts commands into the inbox, waiting while it is full: the client feels it through TCP,
 // and is told.
 func (c *ouchConn) submit(commands []book.Command) {
-	for i := range commands {
-		if c.abandoned.Load() {
+	for since := int64(0); len(commands) > 0 && !c.abandoned.Load() && !c.g.e.on.Stopping(); {
+		rest := c.g.e.inbox.put(commands...)
+		if len(rest) == 0 {
 			return
 		}
-		if c.g.e.inbox.put(&commands[i]) {
-			continue
+		if now := c.g.e.on.Monotonic(); since == 0 || len(rest) < len(commands) {
+			since = now
+		} else if now-since > int64(busyAfter) {
+			c.sayBusy()
 		}
-		for since := time.Now(); !c.abandoned.Load() && !c.g.e.on.Stopping() &&
-			!c.g.e.inbox.put(&commands[i]); time.Sleep(inboxBackoff) {
-			now := time.Now()
-			if now.Sub(since) <= busyAfter {
-				continue
-			}
-			c.mu.Lock()
-			if now.Sub(c.busySaid) > busyEvery { // the reader and the writer both submit
-				c.busySaid = now
-				c.acceptor.Say(busyText)
-				c.rouse()
-			}
-			c.mu.Unlock()
-		}
+		commands = rest
+		time.Sleep(inboxBackoff)
+	}
+}
+
+func (c *ouchConn) sayBusy() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.busySaid) > busyEvery { // the reader and the writer both submit
+		c.busySaid = time.Now()
+		c.acceptor.Say(busyText)
+		c.rouse()
 	}
 }
 
@@ -284,11 +285,7 @@ func (c *ouchConn) follow() (more bool) {
 // send writes to the client. One that takes nothing for a while is cut; its stream is kept, and it
 // goes on from there when it comes back.
 func (c *ouchConn) send(b []byte) bool {
-	if len(b) == 0 {
-		return true
-	}
-	_ = c.socket.SetWriteDeadline(time.Now().Add(c.g.e.cfg.Gateway.WriteTimeout.D()))
-	if _, err := c.socket.Write(b); err != nil {
+	if err := c.writeWithin(b, c.g.e.cfg.Gateway.WriteTimeout.D()); err != nil {
 		c.mu.Lock()
 		c.acceptor.Hangup("the client does not take what is sent: " + err.Error())
 		c.mu.Unlock()

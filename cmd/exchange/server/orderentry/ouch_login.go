@@ -118,19 +118,18 @@ func (d ouchDirectory) Stream(session uint16) (first, next uint64) {
 
 func (d ouchDirectory) Instrument(symbol ouch.Symbol) (ouch.Instrument, bool) {
 	v := d.d.view.Load()
-	n, ok := v.bySymbol[string(ouch.Trim(symbol[:]))]
-	if !ok {
-		return ouch.Instrument{}, false
+	n := v.byPadded[symbol]
+	if n == 0 { // it may be padded with NULs
+		n = v.bySymbol[string(ouch.Trim(symbol[:]))]
 	}
-	return d.InstrumentByNumber(n)
+	return v.padded[n], n != 0
 }
 
 func (d ouchDirectory) InstrumentByNumber(number uint16) (ouch.Instrument, bool) {
-	in, ok := d.d.InstrumentByNumber(number)
-	if !ok {
-		return ouch.Instrument{}, false
+	if all := d.d.view.Load().padded; int(number) < len(all) {
+		return all[number], number != 0
 	}
-	return ouch.Instrument{Symbol: ouch.MakeSymbol(in.Symbol), Number: in.Number, Tick: in.Tick, Lot: in.Lot}, true
+	return ouch.Instrument{}, false
 }
 
 // Details lets OUCH have the same.

@@ -72,7 +72,7 @@ func TestNobodyIsWokenForWhoIsAbsent(t *testing.T) {
 		v.do(func() {
 			v.e.waker = w
 			// the loop is busy: it leaves all to the writers
-			v.e.inbox.put(&book.Command{Kind: book.Tick})
+			v.e.inbox.put(book.Command{Kind: book.Tick})
 			v.e.Answer(sessions)
 			v.e.waker = nil
 		})
