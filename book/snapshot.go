@@ -95,9 +95,15 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 		return 0, false
 	}
 	for i, l := range m.ids.leads[1 : m.ids.count+1] {
+		if i%(8*readAtOnce) == 0 && stop() {
+			return 0, false
+		}
 		h = hashWords(h, l.word(uint32(i+1)))
 	}
 	for i := range m.outcomes.count {
+		if i%readAtOnce == 0 && stop() {
+			return 0, false
+		}
 		words := m.outcomes.list[i+1].words()
 		h = hashWords(h, words[:]...)
 	}

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"exchange/marketdata/bulk"
 	"exchange/marketdata/feed"
 	"exchange/ouch/soupbin"
 )
@@ -26,6 +28,7 @@ type connection struct {
 	answer []byte // to a login, or why the connection ends; to be sent before anything else
 	fault  error  // of what the client sent: the connection ends when the answer is sent
 	reader feed.Reader
+	live   uint64 // the next number at the login: what is before it is a replay
 
 	armed atomic.Bool
 	wake  chan struct{}
@@ -34,6 +37,7 @@ type connection struct {
 	// them, so that they go out in order. It comes before mu.
 	sending sync.Mutex
 	short   express
+	buf     []byte // the writer's
 	rest    []byte // what the socket did not take of what was sent expressly
 
 	once sync.Once
@@ -181,16 +185,21 @@ func (c *connection) login(l *soupbin.Login, now int64) {
 		return
 	}
 	c.answer = c.core.Accept(c.answer, *session, number, now)
-	c.reader = s.store.NewArchiveReader(number)
+	c.reader, c.live = s.store.NewArchiveReader(number), next
 }
 
 // write sends until the connection ends.
 func (c *connection) write() error {
 	ticker := time.NewTicker(c.server.tick)
 	defer ticker.Stop()
-	buf := make([]byte, 0, sendBuffer+soupbin.MaxPacket)
 	for {
-		sent, err := c.send(buf)
+		most := sendBuffer
+		if c.replays() {
+			most = replayBuffer
+			bulk.Send(most)
+			c.buf = slices.Grow(c.buf[:0], most+feed.MaxMessage)
+		}
+		sent, err := c.send(most)
 		switch {
 		case err != nil:
 			return err
@@ -206,14 +215,22 @@ func (c *connection) write() error {
 	}
 }
 
+// replays tells whether about a whole buffer of old messages is to be sent next.
+func (c *connection) replays() bool {
+	const messages = replayBuffer / 32
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.live > 0 && c.reader.Number()+messages < c.live
+}
+
 // send writes what there is to send now; an error ends the connection.
-func (c *connection) send(buf []byte) (sent int, err error) {
+func (c *connection) send(most int) (sent int, err error) {
 	c.sending.Lock()
 	defer c.sending.Unlock()
 	c.mu.Lock()
-	out, last := c.fill(append(buf[:0], c.rest...))
+	out, last := c.fill(append(c.buf[:0], c.rest...), most)
 	c.mu.Unlock()
-	c.rest = c.rest[:0]
+	c.buf, c.rest = out, c.rest[:0]
 	if len(out) > 0 {
 		c.conn.SetWriteDeadline(time.Now().Add(c.server.config.WriteTimeout))
 		if _, err := c.conn.Write(out); err != nil {
@@ -257,9 +274,9 @@ func (c *connection) expressly() bool {
 	return errors.Is(err, feed.ErrNotYet) && len(c.rest) == 0
 }
 
-// fill takes what there is to send now, at most sendBuffer bytes and a message. last is not nil if
+// fill takes what there is to send now, at most so many bytes and a message. last is not nil if
 // the connection is to be closed after it. Under mu.
-func (c *connection) fill(out []byte) (_ []byte, last error) {
+func (c *connection) fill(out []byte, most int) (_ []byte, last error) {
 	now := c.server.now()
 	out = append(out, c.answer...)
 	c.answer = c.answer[:0]
@@ -277,7 +294,7 @@ func (c *connection) fill(out []byte) (_ []byte, last error) {
 	c.armed.Store(true)
 	c.server.follower.Arm()
 	ended := c.server.ended.Load()
-	for len(out) < sendBuffer {
+	for len(out) < most {
 		message, err := c.reader.Next()
 		switch {
 		case errors.Is(err, feed.ErrNotYet) && ended:

@@ -30,8 +30,9 @@ const (
 	defaultWriteTimeout   = 10 * time.Second
 	// tickInterval is how often a connection looks at its timers.
 	tickInterval = 250 * time.Millisecond
-	// sendBuffer is how much of the store goes into one write.
-	sendBuffer = 64 << 10
+	// sendBuffer is how much of the store goes into one write, replayBuffer of old messages.
+	sendBuffer   = 64 << 10
+	replayBuffer = 16 << 10
 	// receiveBuffer holds the longest packet a client may send.
 	receiveBuffer = soupbin.HeaderLen + soupbin.ServerMaxPayload
 )

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/marketdata/bulk"
 	"exchange/ouch/soupbin"
 )
 
@@ -224,6 +225,7 @@ func (s *Server) serve(conn net.Conn) error {
 	until := time.Now().Add(s.config.WriteTimeout + time.Duration(float64(len(image.packets))/float64(s.config.SlowestReader)*float64(time.Second)))
 	for rest := image.packets; len(rest) > 0; {
 		n := min(piece, len(rest))
+		until = until.Add(bulk.Send(n))
 		if err := s.write(conn, rest[:n]); err != nil {
 			return err
 		}

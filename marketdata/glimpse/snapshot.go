@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/marketdata/bulk"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
 	"exchange/ouch/soupbin"
@@ -44,13 +45,16 @@ func (i *Image) Release() {
 // makeImage writes the books down.
 func makeImage(books *depth.Builder, next uint64) *Image {
 	const roomPerOrder = soupbin.HeaderLen + itch.AddOrderMPIDLen
-	image := &Image{Next: next, Orders: books.Orders(), made: time.Now()}
+	image := &Image{Next: next, Orders: books.Orders()}
 	image.packets = make([]byte, 0, books.Orders()*roomPerOrder+1<<12)
 	var message [itch.MaxLen]byte
+	var work bulk.Work
 	for m := range books.Messages {
+		work.Step()
 		image.append(itch.Append(message[:0], m))
 	}
 	image.append(AppendEnd(message[:0], next))
+	image.made = time.Now()
 	return image
 }
 

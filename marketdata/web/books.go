@@ -4,6 +4,8 @@ import (
 	"errors"
 	"sync"
 
+	"exchange/marketdata/bulk"
+
 	"github.com/valyala/fasthttp"
 )
 
@@ -19,8 +21,8 @@ type bookOf struct {
 	level   int
 }
 
-// bookRest leaves three quarters of the time to others.
-const bookRest = 3
+// bookRest leaves half of the time to others.
+const bookRest = 1
 
 var errNoProduct = errors.New("no such product: /products lists all")
 
@@ -42,6 +44,15 @@ func (b *largeBooks) ask(of bookOf) ([]byte, error) {
 }
 
 func (b *largeBooks) make(of bookOf, size int) ([]byte, error) {
+	write, err := b.copy(make([]byte, 0, size), of)
+	if err != nil {
+		return nil, err
+	}
+	return write(new(bulk.Work).Step), nil
+}
+
+// copy holds the market no longer than it must: WebSocket clients get no events meanwhile.
+func (b *largeBooks) copy(dst []byte, of bookOf) (write func(step func()) []byte, err error) {
 	if err := b.feed.current(); err != nil {
 		return nil, err
 	}
@@ -50,7 +61,7 @@ func (b *largeBooks) make(of bookOf, size int) ([]byte, error) {
 	if p == nil {
 		return nil, errNoProduct
 	}
-	return b.feed.market.AppendBook(make([]byte, 0, size), p, of.level), nil
+	return b.feed.market.CopyBook(dst, p, of.level), nil
 }
 
 // book answers with a product's book.

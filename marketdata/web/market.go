@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/marketdata/bulk"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/ws"
 
@@ -45,6 +46,7 @@ type market struct {
 	market   *ws.Market
 	config   ws.Config // of that
 	reader   feed.Reader
+	reading  bulk.Work
 	broken   error
 	products map[*ws.Product]*product
 	status   map[*client]struct{}
@@ -135,13 +137,17 @@ func (w *market) fail(err error) {
 }
 
 // pump reads a slice of the feed, and passes on what it did. It tells whether there is more.
-func (w *market) pump() (more bool, err error) {
+func (w *market) pump() (more bool, err error) { return w.pumpWith(func() {}) }
+
+// pumpWith calls step for each message.
+func (w *market) pumpWith(step func()) (more bool, err error) {
 	defer w.survive(&err)
 	if err := w.begin(); err != nil {
 		return false, err
 	}
 	defer w.distribute()
 	for range sliceMessages {
+		step()
 		if more, err = w.read(); err != nil {
 			// what the archive has and could not read is tried again
 			if !errors.Is(err, feed.ErrDropped) || w.store.FirstAvailable() > w.market.Next() {
@@ -240,8 +246,13 @@ func (w *market) current() error {
 	target, start := w.store.Whole(), time.Now()
 	for {
 		w.mu.Lock()
-		more, err := w.pump()
+		step := func() {}
+		if len(w.clients) == 0 && time.Since(start) < readPaced {
+			step = w.reading.Step
+		}
+		more, err := w.pumpWith(step)
 		if err == nil && w.market.Done() >= target {
+			w.reading = bulk.Work{}
 			return nil
 		}
 		w.mu.Unlock()

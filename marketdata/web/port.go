@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/marketdata/bulk"
+
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"
 )
@@ -204,6 +206,9 @@ func (c *portConn) Write(b []byte) (n int, err error) {
 		return c.Conn.Write(b)
 	}
 	for err == nil && n < len(b) {
+		if c.until.Load() != 0 {
+			c.until.Add(int64(bulk.Send(min(portPiece, len(b)-n))))
+		}
 		deadline := time.Now().Add(portWriteTimeout)
 		if last := c.until.Load(); last != 0 && last < deadline.UnixNano() {
 			deadline = time.Unix(0, last)

@@ -90,7 +90,9 @@ const (
 	aheadPatience = 5 * time.Second
 	// readPatience is how long a question waits until all that was decided before it is in the
 	// market.
-	readPatience = 5 * time.Second
+	readPatience = 8 * time.Second
+	// readPaced is for how much of that the feed is read as bulk work.
+	readPaced = 4 * time.Second
 	// beginPatience is how long it waits for the market to begin.
 	beginPatience = time.Second
 	// readBuffer is the longest head of a request.

@@ -11,6 +11,12 @@ import (
 // price of each side; 2: all prices; both with the number of orders. Level 3: all orders, those of
 // one price in their order.
 func (m *Market) AppendBook(dst []byte, p *Product, level int) []byte {
+	return m.CopyBook(dst, p, level)(func() {})
+}
+
+// CopyBook is AppendBook in two parts. The second one, which it returns, does not read the market.
+// That calls step for each order.
+func (m *Market) CopyBook(dst []byte, p *Product, level int) func(step func()) []byte {
 	dst = append(dst, `{"sequence":`...)
 	dst = strconv.AppendUint(dst, p.sequence, 10)
 	dst = append(dst, `,"time":"`...)
@@ -18,9 +24,12 @@ func (m *Market) AppendBook(dst []byte, p *Product, level int) []byte {
 	dst = append(dst, `","checksum":`...)
 	dst = strconv.AppendUint(dst, uint64(p.Checksum()), 10)
 	if level == 3 {
-		dst = p.appendOrders(append(dst, `,"bids":[`...), 'B')
-		dst = p.appendOrders(append(dst, `],"asks":[`...), 'S')
-		return append(dst, `]}`...)
+		bids, asks, decimals := p.book.AppendOrders(nil, 'B'), p.book.AppendOrders(nil, 'S'), p.decimals
+		return func(step func()) []byte {
+			dst = appendOrders(append(dst, `,"bids":[`...), bids, decimals, step)
+			dst = appendOrders(append(dst, `],"asks":[`...), asks, decimals, step)
+			return append(dst, `]}`...)
+		}
 	}
 	bids, asks := p.book.Depth()
 	if level == 1 {
@@ -28,7 +37,7 @@ func (m *Market) AppendBook(dst []byte, p *Product, level int) []byte {
 	}
 	dst = p.appendLevels(append(dst, `,"bids":[`...), p.book.AppendBids(nil, bids))
 	dst = p.appendLevels(append(dst, `],"asks":[`...), p.book.AppendAsks(nil, asks))
-	return append(dst, `]}`...)
+	return func(func()) []byte { return append(dst, `]}`...) }
 }
 
 func (p *Product) appendLevels(dst []byte, levels []depth.Level) []byte {
@@ -46,13 +55,14 @@ func (p *Product) appendLevels(dst []byte, levels []depth.Level) []byte {
 	return dst
 }
 
-func (p *Product) appendOrders(dst []byte, side byte) []byte {
-	for i, o := range p.book.AppendOrders(nil, side) {
+func appendOrders(dst []byte, orders []depth.Order, decimals int, step func()) []byte {
+	for i, o := range orders {
+		step()
 		if i > 0 {
 			dst = append(dst, ',')
 		}
 		dst = append(dst, `["`...)
-		dst = appendPrice(dst, o.Price, p.decimals)
+		dst = appendPrice(dst, o.Price, decimals)
 		dst = append(dst, `","`...)
 		dst = appendSize(dst, o.Shares)
 		dst = append(dst, `","`...)

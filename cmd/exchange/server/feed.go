@@ -99,7 +99,7 @@ const (
 	snapshotsBehind = 1 << 18
 	keptPerChunk    = 1 << 14
 	// seedPatience bounds one try to get another replica's books.
-	seedPatience = 5 * time.Second
+	seedPatience = 30 * time.Second
 )
 
 // seedBooks takes the books from another replica: this one has not kept the feed from its first

@@ -271,7 +271,8 @@ func (h *httpServer) state(c *fasthttp.RequestCtx) {
 			fasthttp.StatusServiceUnavailable)
 		return
 	}
-	a, err := h.stateAnswer(c)
+	person := string(c.RequestURI()) == "/v1/state" // a replica says what it has
+	a, err := h.stateAnswer(c, person)
 	if err != nil {
 		leave(places)
 	}
@@ -280,7 +281,7 @@ func (h *httpServer) state(c *fasthttp.RequestCtx) {
 		c.SetContentType("application/octet-stream")
 		c.SetBodyStreamWriter(func(w *bufio.Writer) {
 			defer leave(places)
-			if _, err := a.WriteTo(&pacedWriter{w: w, began: time.Now()}); err != nil {
+			if _, err := a.WriteTo(&pacedWriter{w: w, began: time.Now(), bulk: person}); err != nil {
 				h.r.log.Warn().Err(err).Msg("state transfer was interrupted")
 			}
 		})
@@ -293,7 +294,10 @@ func (h *httpServer) state(c *fasthttp.RequestCtx) {
 	}
 }
 
-func (h *httpServer) stateAnswer(c *fasthttp.RequestCtx) (io.WriterTo, error) {
+func (h *httpServer) stateAnswer(c *fasthttp.RequestCtx, person bool) (io.WriterTo, error) {
+	if person {
+		return h.queries.state()
+	}
 	if string(c.Path()) == archivePath {
 		return h.r.archivedBlocks(c.QueryArgs())
 	}

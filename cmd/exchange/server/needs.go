@@ -20,12 +20,12 @@ type Needs struct {
 	Disk   int64 `json:"disk_bytes"`   // snapshots, entries and the archive
 }
 
-// othersBytes is what a replica takes besides its state: mostly collectorBytes.
-const othersBytes = collectorBytes + 512<<20
+// othersBytes is what a replica takes besides its state.
+const othersBytes = 1536 << 20
 
 // collectorBytes is how much memory that is no longer used may gather before the collector looks
 // for it.
-const collectorBytes = 1 << 30
+const collectorBytes = 256 << 20
 
 // Needs calculates what a replica with this configuration takes with so many open orders and client
 // order ids of a day.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/marketdata/bulk"
 	"exchange/marketdata/web"
 )
 
@@ -21,17 +22,21 @@ type queries struct {
 	books web.Shared[*booksText]
 	// states and pieces bound what is on its way to other replicas.
 	states, pieces chan struct{}
+	stateAgain     time.Time // under one
 }
 
 const (
 	// queryRest leaves nine tenths of the time to others.
 	queryRest = 9
+	// stateRest is the same for a copy of the state, which cannot pause; shortCopy needs no rest.
+	stateRest = 200
+	shortCopy = 10 * time.Millisecond
 	// queryPatience is how long a quiet moment is looked for, queryPause the first pause between
 	// two tries.
 	queryPatience = 500 * time.Millisecond
 	queryPause    = 2 * time.Millisecond
 	// readSlice is how long a follower's reader works before it pauses, readPause how long that is.
-	readSlice = 500 * time.Microsecond
+	readSlice = 250 * time.Microsecond
 	readPause = time.Millisecond
 	// statesAtOnce and piecesAtOnce are how many states, and pieces of a few megabytes, are sent at
 	// a time.
@@ -154,6 +159,21 @@ func (q *queries) makeBooks() (*booksText, error) {
 	return &b, err
 }
 
+// state copies the state for somebody who is no replica.
+func (q *queries) state() (io.WriterTo, error) {
+	q.one.Lock()
+	defer q.one.Unlock()
+	began := time.Now()
+	if wait := q.stateAgain.Sub(began); wait > 0 {
+		return nil, fmt.Errorf("the state was copied a moment ago; try again in %d s", wait/time.Second+1)
+	}
+	state, err := q.r.loop.Answer("/v1/state")
+	if took := time.Since(began); err == nil && took > shortCopy {
+		q.stateAgain = began.Add(min(stateRest*took, time.Minute))
+	}
+	return state, err
+}
+
 // places gives those that a request for a part of the state needs; nil: it needs none.
 func (q *queries) places(path string) chan struct{} {
 	switch path {
@@ -189,9 +209,13 @@ type pacedWriter struct {
 	w     io.Writer
 	began time.Time
 	n     int64
+	bulk  bool
 }
 
 func (p *pacedWriter) Write(b []byte) (int, error) {
+	if p.bulk {
+		p.began = p.began.Add(bulk.Send(len(b)))
+	}
 	n, err := p.w.Write(b)
 	p.n += int64(n)
 	if allowed := sendPatience + time.Duration(p.n/slowestReplica)*time.Second; err == nil &&
