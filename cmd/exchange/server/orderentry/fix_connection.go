@@ -140,7 +140,7 @@ func (c *fixConn) write() {
 		var over bool
 		select {
 		case e := <-c.control:
-			over = c.look(&e)
+			over = c.look(e)
 		case <-c.awake:
 			over = c.look(nil)
 		case <-tick.C:
@@ -340,7 +340,7 @@ func (c *fixConn) submitAll() {
 // submit puts commands into the inbox, waiting while it is full: the client feels it through TCP.
 func (c *fixConn) submit(commands ...book.Command) {
 	for len(commands) > 0 && !c.abandoned.Load() && !c.g.e.on.Stopping() {
-		if commands = c.g.e.inbox.put(commands...); len(commands) > 0 {
+		if commands = c.g.e.inbox.putAfter(&c.submitted, commands); len(commands) > 0 {
 			c.g.e.on.Pause(inboxBackoff)
 		}
 	}

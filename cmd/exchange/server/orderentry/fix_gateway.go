@@ -51,7 +51,7 @@ func (g *fixGateway) deliver(e *book.Event) {
 		return
 	}
 	select {
-	case c.control <- *e:
+	case c.control <- new(*e):
 	default:
 		cut(c.socket) // it does not keep up with its own session's events: the reader ends it
 	}

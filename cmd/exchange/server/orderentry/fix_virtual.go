@@ -54,7 +54,7 @@ func (c *VirtualConnection) Wants() bool {
 // both channels would choose at random.
 func (c *VirtualConnection) Look() (over bool) {
 	for range len(c.c.control) {
-		if e := <-c.c.control; c.c.look(&e) {
+		if e := <-c.c.control; c.c.look(e) {
 			return true
 		}
 	}

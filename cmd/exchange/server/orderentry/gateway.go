@@ -117,11 +117,12 @@ type peer struct {
 	direct directSocket
 	// control carries the session's events without a number; awake says that there are reports, or
 	// something else for the writer.
-	control chan book.Event
+	control chan *book.Event
 	awake   chan struct{}
 	// abandoned: the leadership ended, or the session has another connection; nothing is submitted
 	// any more.
 	abandoned atomic.Bool
+	submitted uint64 // see inbox.putAfter
 
 	door *admission.Door
 	came int64       // monotonic ns
@@ -134,7 +135,7 @@ const controlEvents = 256
 // open takes the socket of a client that came through the door.
 func (p *peer) open(socket net.Conn, door *admission.Door, now int64) {
 	p.socket, p.door, p.came = socket, door, now
-	p.control, p.awake = make(chan book.Event, controlEvents), make(chan struct{}, 1)
+	p.control, p.awake = make(chan *book.Event, controlEvents), make(chan struct{}, 1)
 	p.direct.open(socket)
 }
 

@@ -31,18 +31,35 @@ func newInbox(size int, wake func()) *inbox {
 	return &inbox{cells: make([]book.Command, size), mask: uint64(size - 1), wake: wake}
 }
 
+// inboxShare is which part of the inbox one connection can fill. Beyond it a connection waits until
+// its earlier commands are taken, so the others' commands do not queue behind a flood.
+const inboxShare = 8
+
 // put copies as many of the commands in as there is room for, and gives the others back.
 func (q *inbox) put(commands ...book.Command) (rest []book.Command) {
+	return q.putAfter(new(uint64), commands)
+}
+
+// putAfter is put for a connection. end is the position behind its last command; only the inbox
+// uses it.
+func (q *inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Command) {
 	q.filling.Lock()
-	tail := q.tail.Load()
-	n := min(len(commands), len(q.cells)-int(tail-q.freed.Load()))
+	tail, freed, share := q.tail.Load(), q.freed.Load(), max(len(q.cells)/inboxShare, 1)
+	most := len(q.cells)
+	if *end > freed {
+		most = share
+	}
+	n := min(len(commands), share, most-int(tail-freed))
+	if n <= 0 {
+		q.filling.Unlock()
+		return commands
+	}
+	*end = tail + uint64(n)
 	atEnd := copy(q.cells[tail&q.mask:], commands[:n])
 	copy(q.cells, commands[atEnd:n])
-	q.tail.Store(tail + uint64(n))
+	q.tail.Store(*end)
 	q.filling.Unlock()
-	if n > 0 {
-		q.wake()
-	}
+	q.wake()
 	return commands[n:]
 }
 

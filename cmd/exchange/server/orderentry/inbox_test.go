@@ -63,3 +63,17 @@ func TestInboxFullSaysSo(t *testing.T) {
 		t.Fatal("no room after draining")
 	}
 }
+
+func TestAFloodFillsOnlyItsShareOfTheInbox(t *testing.T) {
+	q := newInbox(1024, func() {})
+	var flood, other uint64
+	for range 20 {
+		q.putAfter(&flood, make([]book.Command, 100))
+	}
+	if rest := q.putAfter(&other, make([]book.Command, 5)); len(rest) > 0 || q.drain() != 128+5 {
+		t.Errorf("%d commands of another connection wait, and the others end at %d", len(rest), other)
+	}
+	if rest := q.putAfter(&flood, make([]book.Command, 100)); len(rest) > 0 {
+		t.Errorf("%d commands find no room in the empty inbox", len(rest))
+	}
+}

@@ -138,7 +138,7 @@ func (c *ouchConn) takeCommands() {
 // and is told.
 func (c *ouchConn) submit(commands []book.Command) {
 	for since := int64(0); len(commands) > 0 && !c.abandoned.Load() && !c.g.e.on.Stopping(); {
-		rest := c.g.e.inbox.put(commands...)
+		rest := c.g.e.inbox.putAfter(&c.submitted, commands)
 		if len(rest) == 0 {
 			return
 		}
@@ -262,8 +262,7 @@ func (c *ouchConn) refused(username, reason string) {
 func (c *ouchConn) follow() (more bool) {
 	now := c.g.e.on.Wall()
 	for len(c.control) > 0 {
-		e := <-c.control
-		c.acceptor.Deliver(now, &e)
+		c.acceptor.Deliver(now, <-c.control)
 	}
 	c.acceptor.Tick(now)
 	for !c.acceptor.Full() {

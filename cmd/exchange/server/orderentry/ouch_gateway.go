@@ -48,7 +48,7 @@ func (g *ouchGateway) deliver(e *book.Event) {
 		return
 	}
 	select {
-	case c.control <- *e:
+	case c.control <- new(*e):
 		c.rouse()
 	default:
 		cut(c.socket) // it does not keep up with its own session's events: the reader ends it
