@@ -27,6 +27,9 @@ const (
 	// A turn applies entries for so long at most; it looks at the clock before every fourth one.
 	applyFor     = int64(250 * time.Microsecond)
 	clockEntries = 4
+	// fewestProcessors of the Go scheduler: a goroutine that waits in a system call keeps its own for
+	// up to 20 ms. After a death four of the provider may do so, and clients need another.
+	fewestProcessors = 7
 )
 
 // loop turns until the replica stops, on a thread of its own.
@@ -34,7 +37,7 @@ func (r *Replica) loop() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	processors := runtime.GOMAXPROCS(0)
-	runtime.GOMAXPROCS(processors + 1) // the loop occupies one
+	runtime.GOMAXPROCS(max(processors+1, fewestProcessors)) // the loop occupies one
 	defer runtime.GOMAXPROCS(processors)
 	r.turns.Begin(r.cfg.Realtime)
 	var worked, yielded int64
@@ -133,6 +136,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	select {
 	case f := <-r.requests:
 		f()
+		thread.PassOn() // its caller
 		worked = true
 	default:
 	}
@@ -160,7 +164,9 @@ func (r *Replica) poll(now int64) {
 		}
 		switch e.Kind {
 		case consensus.PeerSilent, consensus.PeerDied, consensus.RoleChanged:
-			r.turns.Hurry(now)
+			if !r.lead.current || !r.node.Leading() {
+				r.turns.Hurry(now)
+			}
 		case consensus.Stopped:
 			r.Fail(r.node.Err())
 		case consensus.SnapshotNeeded:

@@ -188,6 +188,7 @@ func (r *Replica) release(now int64) (worked bool) {
 	if l := &r.lead; l.active && !l.current && l.own.Index != 0 && l.own.Index <= r.applied.Index && (l.own.Index <= g.released || planted("leads before its entry is released")) {
 		l.current, l.first = true, now
 		r.app.Lead()
+		r.turns.Calm() // the threads that accept clients are next
 		worked = true
 	}
 	return worked

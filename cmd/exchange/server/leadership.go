@@ -2,6 +2,7 @@ package server
 
 import (
 	"exchange/book"
+	"exchange/consensus/replica/thread"
 )
 
 // leadership is what a leader does besides passing commands on: it brings the market to its
@@ -71,6 +72,7 @@ func (l *leadership) tend(r *Replica, now int64) {
 		if err := r.entry.Open(r.lastTime); err != nil {
 			r.fail(err)
 		}
+		thread.PassOn()
 		r.log.Info().Int("replica", r.cfg.ID).Uint64("commands",
 			r.market.Index()).Msg("replica accepts orders as the leader")
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/cmd/exchange/server/admission"
 	"exchange/cmd/exchange/server/archive"
 	"exchange/cmd/exchange/server/orderentry"
 	"exchange/cmd/exchange/server/reports"
@@ -137,6 +138,7 @@ func Open(cfg *Config, log zerolog.Logger) (*Replica, error) {
 // openPorts opens all sockets, before any memory is joined to the cluster: a port in use is told
 // first.
 func (r *Replica) openPorts() (err error) {
+	admission.GrowTable()
 	if err = r.entry.Listen(); err != nil {
 		return err
 	}

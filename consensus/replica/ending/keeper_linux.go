@@ -20,6 +20,12 @@ func keeper(parent uintptr, until *unix.PollFd) (pid uintptr)
 
 var parentEnds = unix.PollFd{Fd: 0, Events: unix.POLLIN}
 
+// linger is how long the keeper outlives its parent. Freeing the memory takes a processor for some
+// ten milliseconds, which the next leader and its clients may need first.
+//
+//lint:ignore U1000 the assembly reads it
+var linger = unix.Timespec{Nsec: 40_000_000}
+
 // CloseFirst has the kernel close this process's connections before it frees the memory, however it
 // ends. Call it once, when the process starts: until the keeper has closed its copies, files that
 // this process closes stay open. An error means that everything stays as it was.

@@ -45,6 +45,10 @@ sleep:
 	SYSCALL
 	CMPQ AX, $-4 // EINTR: it was stopped and continued
 	JEQ  sleep
+	LEAQ ·linger(SB), DI
+	XORL SI, SI
+	MOVQ $35, AX // nanosleep
+	SYSCALL
 
 end:
 	XORL DI, DI

@@ -42,6 +42,10 @@ sleep:
 	SVC
 	CMN  $4, R0  // EINTR: it was stopped and continued
 	BEQ  sleep
+	MOVD $·linger(SB), R0
+	MOVD $0, R1
+	MOVD $101, R8 // nanosleep
+	SVC
 
 end:
 	MOVD $0, R0

@@ -23,6 +23,7 @@ const (
 // and its clients wait for that. It tells how many bytes now lie in such pages. A kernel that
 // cannot do it (before 6.1) leaves everything as it is.
 func Gather() (gathered int) {
+	defer endPrepared()
 	f, err := os.Open("/proc/self/maps")
 	if err != nil {
 		return 0

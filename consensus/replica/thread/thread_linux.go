@@ -81,6 +81,13 @@ func (t *Turns) Turn(now int64) {
 	}
 }
 
+// Calm ends the real-time priority with the next turn.
+func (t *Turns) Calm() {
+	if until := t.until.Load(); until != 0 {
+		t.until.CompareAndSwap(until, 1)
+	}
+}
+
 // end makes the thread ordinary again, unless Hurry was called once more.
 func (t *Turns) end(now int64) {
 	t.mu.Lock()

@@ -16,6 +16,9 @@ func (*Turns) Begin(bool) {}
 // Hurry does nothing on this system.
 func (*Turns) Hurry(int64) {}
 
+// Calm does nothing on this system.
+func (*Turns) Calm() {}
+
 // Turn is called at the beginning of each turn.
 func (*Turns) Turn(int64) {}
 

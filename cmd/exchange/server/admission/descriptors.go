@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -37,6 +39,14 @@ func (o *openFiles) take(operators bool) error {
 // FewDescriptors tells that this process may have but so many open files that each port has to
 // save.
 func FewDescriptors() bool { return descriptors.most < 4096 }
+
+// GrowTable makes room in the kernel's table of this process's files. Each time that table doubles,
+// the caller waits for milliseconds: that would be when all clients come to a new leader.
+func GrowTable() {
+	if fd, err := unix.FcntlInt(uintptr(syscall.Stderr), unix.F_DUPFD_CLOEXEC, int(min(descriptors.most, 4095))); err == nil {
+		syscall.Close(fd)
+	}
+}
 
 func (o *openFiles) give() { o.open.Add(-1) }
 
