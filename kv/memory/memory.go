@@ -67,6 +67,7 @@ type Link struct {
 	local    []byte
 	request  rdmaio.WorkRequest
 	sent     int
+	head     [8]byte // of Receive; a local one would be allocated
 	failed   error
 	done     [depth]rdmaio.Completion
 	events   [4]rdmaio.AsyncEvent
@@ -173,9 +174,8 @@ func (l *Link) Receive(dst []byte, number uint64) (out []byte, kind byte, ok boo
 	begin := len(dst)
 	// what is checked must not change any more
 	dst = append(dst, l.region[at+header:at+header+length]...)
-	var head [8]byte
-	binary.LittleEndian.PutUint64(head[:], word)
-	if sum != uint64(checksum(head[:], dst[begin:])) {
+	binary.LittleEndian.PutUint64(l.head[:], word)
+	if sum != uint64(checksum(l.head[:], dst[begin:])) {
 		return dst[:begin], 0, false
 	}
 	return dst, byte(word>>12) & 0xf, true

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 )
 
 // feed is the decided replication stream on its way to redis-server, which takes this process for
@@ -44,6 +45,8 @@ const (
 	none = ^uint64(0)
 	// maxFeed bounds what waits for redis-server. Then nothing is applied until it has room.
 	maxFeed = 64 << 20
+	// feedEvery lets the stream gather: nobody waits for a follower's server, and each write wakes it.
+	feedEvery = time.Millisecond
 )
 
 // load is a state for redis-server: a file in the format of its snapshots.
@@ -313,6 +316,8 @@ func (f *feed) send(conn net.Conn, turn uint64) error {
 		}
 		if cap(b) > maxFeed/16 {
 			b = nil // a rare large one need not be kept
+		} else if len(b) < chunk {
+			time.Sleep(feedEvery)
 		}
 	}
 }

@@ -1,5 +1,7 @@
 package redis
 
+import "exchange/consensus/replica/thread"
+
 // A fence is what answers of redis-server wait for before a client gets them. They may show the
 // effect of any command executed until then, so the replication stream must be decided up to the
 // offset that redis-server has after it answered.
@@ -185,6 +187,9 @@ func (e *effects) release(offset, number uint64) {
 		if !w.passed(&e.fences) {
 			left = append(left, w)
 		}
+	}
+	if len(left) < len(e.placed) {
+		thread.PassOn()
 	}
 	clear(e.placed[len(left):])
 	e.placed = left

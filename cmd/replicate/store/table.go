@@ -83,6 +83,8 @@ func (t *table) change(k key, kind byte, value []byte) (outcome byte) {
 	switch {
 	case kind == kv.KindDelete:
 		delete(t.values, k)
+	case old != nil && len(value) == len(old):
+		copy(old, value)
 	case old != nil && len(value) <= cap(old) && cap(old) < 2*len(value)+memory.KeySize:
 		t.values[k] = append(old[:0], value...)
 	default:
