@@ -21,13 +21,14 @@ func badClientsCommand() *cobra.Command {
 		Use: "bad-clients", Short: drill.BadClientsShort, Args: cobra.NoArgs,
 		Long: `Starts a test cluster with good FIX clients and measures the time from order to answer, with and without each kind of bad clients
 in turn. It passes if the good clients' p99 is at most 3 times as long with bad clients (or below 2 ms), the leader stays the same, and no
-replica takes more memory than bad clients may cost. Exit status 1 if not.`,
-		Example: "  exchange drill bad-clients\n  exchange drill bad-clients --runs 1 --for 2s --json",
+replica takes more memory than bad clients may cost. Exit status 1 if not. The bad clients stand for other hosts:
+they run in a process with the lowest priority.`,
+		Example: "  exchange drill bad-clients\n  exchange drill bad-clients --runs 1 --for 1s --json",
 		RunE:    func(c *cobra.Command, _ []string) error { return runBadClients(c.OutOrStdout(), o, asJSON) },
 	}
 	f := c.Flags()
 	f.IntVar(&o.Runs, "runs", 3, "how often each kind has its turn")
-	f.DurationVar(&o.For, "for", 5*time.Second, "how long each turn takes, with and without bad clients")
+	f.DurationVar(&o.For, "for", 2*time.Second, "how long each turn takes, with and without bad clients")
 	f.IntVar(&o.Clients, "clients", 4, fmt.Sprintf("good FIX clients, 1 to %d", cluster.SampleTraders))
 	f.IntVar(&o.Rate, "rate", 200, "requests per second of each of them")
 	f.IntVar(&o.Orders, "orders", 100_000, "orders that rest in the book")
@@ -65,4 +66,11 @@ func runBadClients(out io.Writer, o drill.BadClientsOptions, asJSON bool) error 
 		return failed(errors.New("drill bad-clients: good clients notice bad ones; see the report"))
 	}
 	return err
+}
+
+func badClientsPeerCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: drill.BadClientsCommand, Hidden: true, Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return drill.ActBadly(c.InOrStdin(), c.OutOrStdout()) },
+	}
 }

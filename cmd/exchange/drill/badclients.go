@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -127,16 +128,21 @@ func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport,
 
 // measure gives each kind its turns.
 func (s *badScene) measure(ctx context.Context) error {
+	bad, err := startBadProcess(ctx, s.o.Cluster.Binary)
+	if err != nil {
+		return err
+	}
+	defer bad.stop()
 	s.spend(ctx, s.o.For, nil) // everybody is warm
 	for _, r := range s.file.Replicas {
 		s.memory[r.ID] = residentMemory(r.PID)
 	}
 	for run := range s.o.Runs {
-		for k, kind := range badKinds {
+		for k := range badKinds {
 			s.without = append(s.without, s.spend(ctx, s.o.For, nil)...)
-			s.with[k] = append(s.with[k], s.spend(ctx, s.o.For, kind.act)...)
-			if ctx.Err() != nil {
-				return ctx.Err()
+			s.with[k] = append(s.with[k], s.spend(ctx, s.o.For, func() { err = bad.act(badTurn{s.file, k, s.o.For}) })...)
+			if err := cmp.Or(ctx.Err(), err); err != nil {
+				return err
 			}
 			if s.o.Progress != nil {
 				s.o.Progress(run*len(badKinds) + k + 1)
@@ -148,13 +154,13 @@ func (s *badScene) measure(ctx context.Context) error {
 
 // spend lets some time pass, with bad clients if there are any, and gives the good clients' times
 // from order to answer.
-func (s *badScene) spend(ctx context.Context, d time.Duration, act func(ctx context.Context, s *badScene)) (times []int64) {
+func (s *badScene) spend(ctx context.Context, d time.Duration, act func()) (times []int64) {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	from := cluster.Monotonic()
 	var bad sync.WaitGroup
 	if act != nil {
-		bad.Go(func() { act(ctx, s) })
+		bad.Go(act)
 	}
 	for look := time.NewTicker(100 * time.Millisecond); ctx.Err() == nil; {
 		select {

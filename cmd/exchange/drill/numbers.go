@@ -77,7 +77,7 @@ func (n *numbers) holes() int { return int(n.highest) - len(n.seen) }
 // contentOf hashes a frame without the fields that a resend may change: 8, 9, 10, 43, 52, 122.
 func contentOf(frame []byte) uint64 {
 	h := fnv.New64a()
-	for _, field := range bytes.Split(frame, []byte{1}) {
+	for field := range bytes.SplitSeq(frame, []byte{1}) {
 		tag, _, _ := bytes.Cut(field, []byte("="))
 		switch string(tag) {
 		case "8", "9", "10", "43", "52", "122":

@@ -69,6 +69,8 @@ const (
 	// again.
 	strikeAfterAtLeast = 100 * time.Millisecond
 	strikeWithin       = 300 * time.Millisecond
+	// undisturbed is how long after a strike the drill asks no replica: that would delay clients.
+	undisturbed = 25 * time.Millisecond
 )
 
 // client is one of a scene's: what it is told is compared at the end.
@@ -363,6 +365,7 @@ func (s *scene) outagesSince(strike int64) (all []int64) {
 // succession waits until another replica than the old leader leads and has decided something since.
 // The old one is not asked: it may be stopped.
 func (s *scene) succession(ctx context.Context, old int, at int64) error {
+	pause(ctx, undisturbed)
 	others := maps.Clone(s.cluster.HTTP())
 	delete(others, old)
 	next, err := cluster.WaitFor(ctx, others, func(v cluster.Survey) bool {
