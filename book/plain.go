@@ -224,7 +224,7 @@ func (m *Market) cancelPlain(c *Command, e *Event) bool {
 	return true
 }
 
-// cancelNumberedPlain is cancelPlain for a session of OUCH, whose request has neither id nor number.
+// cancelNumberedPlain is cancelPlain for OUCH, whose request has neither id nor number.
 func (m *Market) cancelNumberedPlain() bool {
 	c, s := m.cmd, m.sessionOf()
 	if c.Protocol != OUCH || s == nil || s.Protocol != OUCH || s.Epoch != c.Epoch || !s.Connected ||

@@ -14,8 +14,8 @@ type layout struct {
 // knownField is one field of a layout.
 type knownField struct {
 	text uint64 // its first eight bytes
-	// tagBits and allBits select "tag=" and, if it fits, the whole field; tagLen and allLen are their
-	// lengths. allLen 0: it does not fit.
+	// tagBits and allBits select "tag=" and, if it fits, the whole field; tagLen and allLen are
+	// their lengths. allLen 0: it does not fit.
 	tagBits, allBits uint64
 	tagLen, allLen   uint8
 	rule             fieldRule

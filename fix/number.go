@@ -165,8 +165,8 @@ func eightDigits(n uint64) uint64 {
 	return high | (n-10*high)<<8
 }
 
-// appendDecimal appends units of 10^-scale with at least min digits after the point (min <= scale <=
-// 8). Zeros beyond those are cut.
+// appendDecimal appends units of 10^-scale with at least min digits after the point (min <= scale
+// <= 8). Zeros beyond those are cut.
 func appendDecimal(dst []byte, units int64, scale, min int) []byte {
 	u, one := uint64(units), powersOfTen[scale]
 	if units < 0 {

@@ -27,8 +27,8 @@ const (
 	// A turn applies entries for so long at most; it looks at the clock before every fourth one.
 	applyFor     = int64(250 * time.Microsecond)
 	clockEntries = 4
-	// fewestProcessors of the Go scheduler: a goroutine that waits in a system call keeps its own for
-	// up to 20 ms. After a death four of the provider may do so, and clients need another.
+	// fewestProcessors of the Go scheduler: a goroutine that waits in a system call keeps its own
+	// for up to 20 ms. After a death four of the provider may do so, and clients need another.
 	fewestProcessors = 7
 )
 

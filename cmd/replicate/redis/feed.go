@@ -45,7 +45,7 @@ const (
 	none = ^uint64(0)
 	// maxFeed bounds what waits for redis-server. Then nothing is applied until it has room.
 	maxFeed = 64 << 20
-	// feedEvery lets the stream gather: nobody waits for a follower's server, and each write wakes it.
+	// feedEvery lets the stream gather: each write wakes a server for which nobody waits.
 	feedEvery = time.Millisecond
 )
 

@@ -71,7 +71,7 @@ func (d *Directory) InstrumentByNumber(number uint16) (fix.Instrument, bool) {
 	return v.instruments[number], true
 }
 
-// copied gives a view whose sessions and accounts may be changed before it is published. The loop's.
+// copied gives a view whose sessions and accounts the loop may change before it is published.
 func (d *Directory) copied() *directoryView {
 	v := *d.view.Load()
 	v.sessions, v.accounts = maps.Clone(v.sessions), slices.Clone(v.accounts)

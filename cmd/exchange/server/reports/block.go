@@ -48,9 +48,9 @@ func decodeBlock(block []byte, skip int, dst []book.Event) (n int, err error) {
 }
 
 // Format 1 has each report as its difference from the one before it. The report's encoding
-// (book.Event.AppendTo) is put behind four zero bytes, and read as little-endian words. Stored are a
-// uvarint with a bit for each word that differs, and for each such word a uvarint of the bits that
-// differ.
+// (book.Event.AppendTo) is put behind four zero bytes, and read as little-endian words. Stored are
+// a uvarint with a bit for each word that differs, and for each such word a uvarint of the bits
+// that differ.
 const (
 	alignBytes = 4
 	imageWords = (alignBytes + book.MaxEventLen + 7) / 8
