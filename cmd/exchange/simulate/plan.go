@@ -7,6 +7,7 @@ import (
 
 	"exchange/book"
 	"exchange/cmd/exchange/server"
+	"exchange/cmd/exchange/server/orderentry"
 	"exchange/rdmaio/sim"
 )
 
@@ -37,7 +38,9 @@ type plan struct {
 const (
 	maxClients  = 8
 	maxRequests = 40 // of one client
-	inboxSize   = 256
+	// inboxSize is how many commands any connection can put into the inbox without waiting, which
+	// it cannot do here.
+	inboxSize = 256
 )
 
 func drawPlan(rng *rand.Rand, o *Options) plan {
@@ -74,7 +77,7 @@ func drawPlan(rng *rand.Rand, o *Options) plan {
 		MaxLogPin: server.Duration(p.heartbeat * (5 + rng.Int64N(100))),
 	}
 	p.limits = server.Limits{
-		LogBytes: 1 << (13 + rng.IntN(3)), InboxCommands: inboxSize, BatchCommands: 1 + rng.IntN(4)*rng.IntN(4), ReportsPerSession: 1,
+		LogBytes: 1 << (13 + rng.IntN(3)), InboxCommands: inboxSize * orderentry.InboxShare, BatchCommands: 1 + rng.IntN(4)*rng.IntN(4), ReportsPerSession: 1,
 	}
 	return p
 }

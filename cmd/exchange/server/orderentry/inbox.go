@@ -31,9 +31,9 @@ func newInbox(size int, wake func()) *inbox {
 	return &inbox{cells: make([]book.Command, size), mask: uint64(size - 1), wake: wake}
 }
 
-// inboxShare is which part of the inbox one connection can fill. Beyond it a connection waits until
+// InboxShare is which part of the inbox one connection can fill. Beyond it a connection waits until
 // its earlier commands are taken, so the others' commands do not queue behind a flood.
-const inboxShare = 8
+const InboxShare = 8
 
 // put copies as many of the commands in as there is room for, and gives the others back.
 func (q *inbox) put(commands ...book.Command) (rest []book.Command) {
@@ -44,7 +44,7 @@ func (q *inbox) put(commands ...book.Command) (rest []book.Command) {
 // uses it.
 func (q *inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Command) {
 	q.filling.Lock()
-	tail, freed, share := q.tail.Load(), q.freed.Load(), max(len(q.cells)/inboxShare, 1)
+	tail, freed, share := q.tail.Load(), q.freed.Load(), max(len(q.cells)/InboxShare, 1)
 	most := len(q.cells)
 	if *end > freed {
 		most = share
