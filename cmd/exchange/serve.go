@@ -82,6 +82,7 @@ func serve(o serveOptions) (err error) {
 	if err := ending.CloseFirst(); err != nil {
 		log.Warn().Err(err).Int("replica", cfg.ID).Msg("if this replica is killed, its connections close only when its memory is free")
 	}
+	defer ending.Release()
 	if cfg.Found = o.found; o.drillDisk != "" {
 		cfg.JournalDisk, cfg.ClockError = disk.Over(journal.SystemDisk(), o.drillDisk), disk.ClockError(o.drillDisk)
 	}

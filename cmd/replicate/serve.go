@@ -51,6 +51,7 @@ func serve(a application, cfg *cluster.Config, found, leashed bool) error {
 	if err := ending.CloseFirst(); err != nil {
 		log.Warn().Err(err).Msg("if this replica is killed, its connections close only when its memory is free")
 	}
+	defer ending.Release()
 	self, err := cfg.Member()
 	if err != nil {
 		return err

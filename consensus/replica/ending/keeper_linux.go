@@ -18,6 +18,8 @@ import (
 // so all signals must be blocked.
 func keeper(parent uintptr, until *unix.PollFd) (pid uintptr)
 
+var keeperID int // 0: there is none
+
 var parentEnds = unix.PollFd{Fd: 0, Events: unix.POLLIN}
 
 // linger is how long the keeper outlives its parent. Freeing the memory takes a processor for some
@@ -40,6 +42,8 @@ func CloseFirst() error {
 	if err == nil {
 		if pid := keeper(uintptr(os.Getpid()), &parentEnds); int(pid) < 0 {
 			err = syscall.Errno(-int(pid))
+		} else {
+			keeperID = int(pid)
 		}
 		_ = unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)
 	}
@@ -47,4 +51,19 @@ func CloseFirst() error {
 		return fmt.Errorf("start a process that shares the memory: %w", err)
 	}
 	return nil
+}
+
+// Release ends the process that CloseFirst has started, and waits for that. Call it before an
+// orderly end, so that nothing outlives this process.
+func Release() {
+	if keeperID == 0 {
+		return
+	}
+	_ = unix.Kill(keeperID, unix.SIGKILL)
+	for {
+		if _, err := unix.Wait4(keeperID, nil, unix.WALL, nil); err != unix.EINTR {
+			break
+		}
+	}
+	keeperID = 0
 }

@@ -145,3 +145,13 @@ func running(pid string) bool {
 	_, state, _ := strings.Cut(string(text), ") ")
 	return !strings.HasPrefix(state, "Z")
 }
+
+func TestReleaseLeavesNoProcess(t *testing.T) {
+	if err := CloseFirst(); err != nil {
+		t.Fatal(err)
+	}
+	keepers := childrenOf(t, os.Getpid())
+	if Release(); len(keepers) != 1 || running(keepers[0]) {
+		t.Errorf("it had the children %v, want one that has ended", keepers)
+	}
+}

@@ -4,3 +4,6 @@ package ending
 
 // CloseFirst changes nothing here.
 func CloseFirst() error { return nil }
+
+// Release has nothing to end here.
+func Release() {}
