@@ -56,9 +56,13 @@ type Work struct {
 
 // Step is called for each order or message. It may sleep.
 func (w *Work) Step() {
-	if w.steps++; w.steps%stepsPerLook != 0 {
-		return
+	if w.steps++; w.steps%stepsPerLook == 0 {
+		w.Pace()
 	}
+}
+
+// Pace is Step for larger steps, of some microseconds.
+func (w *Work) Pace() {
 	if now := time.Now(); w.since.IsZero() {
 		w.since = now
 	} else if took := now.Sub(w.since); took >= slice {

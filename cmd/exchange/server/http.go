@@ -263,15 +263,21 @@ func (h *httpServer) hash(c *fasthttp.RequestCtx) {
 		Behaviour: book.NewestBehaviour, Wall: time.Now().UnixNano(), Settings: h.r.twins.shared()})
 }
 
+// personPause slows down those who repeat a request for the state whenever it is refused.
+const personPause = 100 * time.Millisecond
+
 // state gives another replica what it asks for to come back.
 func (h *httpServer) state(c *fasthttp.RequestCtx) {
+	person := string(c.RequestURI()) == "/v1/state" // a replica says what it has
+	if person {
+		time.Sleep(personPause)
+	}
 	places := h.queries.places(string(c.Path()))
 	if !take(places) {
 		c.Error(fmt.Sprintf("%d replicas are being given as much already, the most at a time; try again", cap(places)),
 			fasthttp.StatusServiceUnavailable)
 		return
 	}
-	person := string(c.RequestURI()) == "/v1/state" // a replica says what it has
 	a, err := h.stateAnswer(c, person)
 	if err != nil {
 		leave(places)

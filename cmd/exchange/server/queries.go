@@ -35,9 +35,6 @@ const (
 	// two tries.
 	queryPatience = 500 * time.Millisecond
 	queryPause    = 2 * time.Millisecond
-	// readSlice is how long a follower's reader works before it pauses, readPause how long that is.
-	readSlice = 250 * time.Microsecond
-	readPause = time.Millisecond
 	// statesAtOnce and piecesAtOnce are how many states, and pieces of a few megabytes, are sent at
 	// a time.
 	statesAtOnce = 2
@@ -107,11 +104,10 @@ func (q *queries) tryRead(first func(), f func(m *book.Market, stop func() bool)
 // stop tells a reader when to give up. A follower's reader has time, and leaves the processor to
 // others now and then: the leader may be on the same host.
 func (q *queries) stop() func() bool {
-	leads, since := q.r.entry.Serving(), time.Now()
+	leads, work := q.r.entry.Serving(), new(bulk.Work)
 	return func() bool {
-		if !leads && time.Since(since) > readSlice {
-			time.Sleep(readPause)
-			since = time.Now()
+		if !leads {
+			work.Pace()
 		}
 		return q.r.loop.Needed()
 	}
