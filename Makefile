@@ -23,7 +23,7 @@ fix-suites: ; sh fix/peers/suites.sh
 fix-42: ; sh fix/peers/fix42.sh
 fix-dictionaries: ; sh fix/peers/dictionaries.sh
 redis-suite: ; sh cmd/replicate/redis/suite/run.sh
-alerts: ; sh docs/monitoring/check.sh
+alerts: ; sh cmd/exchange/testdata/alerts/check.sh
 dist:   ; go run ./packaging
 dist-check: dist ; packaging/check.sh
 check:  ; bash .ci/run

@@ -1,6 +1,6 @@
 # What each rule says of a cluster in trouble, and that a healthy one raises nothing.
 # promtool test rules exchange-alerts-test.yml
-rule_files: [exchange-alerts.yml]
+rule_files: [../../../../docs/monitoring/exchange-alerts.yml]
 evaluation_interval: 5s
 tests:
   - name: a healthy cluster

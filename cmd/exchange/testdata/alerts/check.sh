@@ -8,6 +8,6 @@ command -v promtool >/dev/null || {
   echo "and in conda-forge's: micromamba create -p DIR -c conda-forge prometheus, then PATH=DIR/bin:\$PATH" >&2
   exit 1
 }
-promtool check rules exchange-alerts.yml
+promtool check rules ../../../../docs/monitoring/exchange-alerts.yml
 promtool test rules exchange-alerts-test.yml
-cd ../.. && EXCHANGE_ALERTS=1 go test -count=1 -run AlertsOfARealCluster ./cmd/exchange
+cd ../.. && EXCHANGE_ALERTS=1 go test -count=1 -run AlertsOfARealCluster .
