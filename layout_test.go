@@ -53,7 +53,7 @@ var mayImport = map[string][]string{
 	"cmd/exchange/server":            {"book", "consensus", "rdmaio", "fix", "ouch", "marketdata", "cmd/exchange/server", "cmd/exchange/textfile", "cmd/exchange/spelling", "cmd/exchange/release"},
 	"cmd/exchange/trader":            {"fix", "ouch", "book"},
 	"cmd/exchange/cluster":           {"consensus/journal", "consensus/replica", "cmd/exchange/server", "cmd/exchange/cluster", "cmd/exchange/textfile"},
-	"cmd/exchange/drill":             {"book", "fix", "marketdata", "cmd/exchange/cluster", "cmd/exchange/server", "cmd/exchange/trader", "cmd/exchange/drill", "cmd/exchange/orderflow", "ouch", "consensus/replica", "consensus/journal"},
+	"cmd/exchange/drill":             {"book", "fix", "marketdata", "cmd/exchange/cluster", "cmd/exchange/server", "cmd/exchange/trader", "cmd/exchange/drill", "cmd/exchange/orderflow", "ouch", "consensus", "consensus/replica", "consensus/journal"},
 	"cmd/exchange/drill/disk":        {"consensus/journal"},
 	"cmd/exchange/bench":             {"book", "consensus", "rdmaio", "fix", "ouch", "marketdata", "cmd/exchange/server", "cmd/exchange/cluster", "cmd/exchange/trader", "cmd/exchange/orderflow", "cmd/exchange/release"},
 	"cmd/exchange/simulation":        {"book", "consensus", "rdmaio", "rdmaio/sim", "cmd/exchange/server"},

@@ -31,6 +31,7 @@ type drillFlags struct {
 	durability string // empty: each scenario's own
 	force      bool
 	before     *drill.Results
+	running    runningFlags
 }
 
 func drillCommand() *cobra.Command {
@@ -40,6 +41,7 @@ func drillCommand() *cobra.Command {
   exchange drill leader-kill --runs 20
   exchange drill run leader-kill power-cut --slo outage-p99=100ms,lost=0 --out results
   exchange drill suite quick --html report.html
+  exchange drill handover --cluster /tmp/my-demo --allow-production
   exchange drill compare yesterday/report.json results/report.json`,
 	}
 	c.AddCommand(&cobra.Command{
@@ -164,6 +166,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.StringVar(&d.out, "out", "", "write report.json, report.html and report.txt to this directory, and after a failure the replicas' logs")
 	f.StringVar(&d.against, "against", "", "report.json of an earlier run, to compare with in the text and on the page")
 	forceFlag(f, &d.force)
+	d.running.flags(c)
 }
 
 // objectivesText lists the names that --slo has.
@@ -235,7 +238,15 @@ func (d *drillFlags) begin(scenarios []drill.Scenario) (err error) {
 // drill does the scenarios and reports; the exit status is that of the worst. alone: --json prints
 // the report of the one scenario by itself.
 func (d *drillFlags) drill(c *cobra.Command, scenarios []drill.Scenario, alone bool) error {
+	if err := d.attach(c); err != nil {
+		return err
+	}
 	for _, s := range scenarios {
+		if d.o.Running != nil {
+			if err := d.o.Running.Fits(s); err != nil {
+				return fmt.Errorf("--cluster: %w", err)
+			}
+		}
 		if !s.NeedsNetwork() {
 			continue
 		}
@@ -272,6 +283,9 @@ func (d *drillFlags) drill(c *cobra.Command, scenarios []drill.Scenario, alone b
 			o.Cluster.Durability = s.Durability()
 		}
 		report, err := drill.Run(ctx, s, o)
+		if left, is := errors.AsType[drill.LeftOrders](err); is && ctx.Err() != nil {
+			return failed(left)
+		}
 		if ctx.Err() != nil {
 			return errStopped
 		}
@@ -357,7 +371,7 @@ func again(c *cobra.Command, seed uint64) string {
 		switch f.Name {
 		case "seed", "json", "html", "junit", "out", "against", "force":
 		default:
-			words = append(words, "--"+f.Name+"="+f.Value.String())
+			words = append(words, "--"+f.Name+"="+strings.Trim(f.Value.String(), "[]"))
 		}
 	})
 	return strings.Join(append(words, fmt.Sprintf("--seed=%d", seed)), " ")

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 
 	"exchange/cmd/exchange/drill"
 
@@ -13,7 +14,12 @@ var suites = map[string]int{"quick": 2, "full": 20}
 
 // suiteScenarios are all that can be done here. Those about the network may take rights that the
 // user does not have; then it is said that they are missing.
-func suiteScenarios(provider string) (all []drill.Scenario) {
+func suiteScenarios(provider string, running *drill.Running) (all []drill.Scenario) {
+	if running != nil {
+		all = slices.DeleteFunc(slices.Clone(drill.Scenarios), func(s drill.Scenario) bool { return running.Fits(s) != nil })
+		onStandardError(fmt.Sprintf("* %d of %d scenarios can be done in this running cluster", len(all), len(drill.Scenarios)))
+		return all
+	}
 	why := drill.CanSeparate()
 	if why == nil && provider != "" && provider != "tcp" {
 		why = fmt.Errorf("scenarios about the network need --provider tcp")
@@ -45,7 +51,10 @@ durability that it has alone. The exit status is that of the worst.
 		if d.o.Runs == 0 {
 			d.o.Runs = runs
 		}
-		return d.drill(c, suiteScenarios(d.o.Cluster.Provider), false)
+		if err := d.attach(c); err != nil {
+			return err
+		}
+		return d.drill(c, suiteScenarios(d.o.Cluster.Provider, d.o.Running), false)
 	}
 	d.flags(c, 0)
 	c.Flags().Lookup("runs").Usage = "how often each is done (default: 2 for quick, 20 for full)"

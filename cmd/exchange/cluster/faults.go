@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"syscall"
@@ -104,6 +105,23 @@ func (c *Cluster) Restart(id int) error {
 		return err
 	}
 	return c.describe()
+}
+
+// StartTwice starts a replica that runs already. It is an error unless the second process ends with
+// status 2.
+func (c *Cluster) StartTwice(ctx context.Context, id int) error {
+	p, err := startProcess(c.options.Binary, id, c.Config(id), os.DevNull)
+	if err != nil {
+		return err
+	}
+	select {
+	case <-p.exited:
+	case <-ctx.Done():
+	}
+	if p.stop(stopPatience); p.cmd.ProcessState.ExitCode() != 2 {
+		return fmt.Errorf("a second process of replica %d did not refuse to run: %v", id, p.cmd.ProcessState)
+	}
+	return nil
 }
 
 // Monotonic is CLOCK_MONOTONIC, ns: comparable between processes of one host.

@@ -28,7 +28,7 @@ var diskScenarios = []Scenario{
 	{
 		Name: "full-restart", Short: "all replicas are stopped with SIGTERM, and start again",
 		whole:  true,
-		strike: func(s *scene, _ context.Context, _ int) (int64, error) { return s.restartAll(s.cluster.Terminate) },
+		strike: func(s *scene, _ context.Context, _ int) (int64, error) { return s.restartAll(s.own.Terminate) },
 		within: func(r *Report) *Distribution { return &r.StartToFirstDecision },
 	},
 	{
@@ -90,7 +90,7 @@ func (s *scene) cutPower(ctx context.Context, _ int) (int64, error) {
 	ask := func(request string) error {
 		var all []error
 		for id := 1; id <= s.o.Cluster.Replicas; id++ {
-			all = append(all, s.cluster.AskDisk(id, request))
+			all = append(all, s.own.AskDisk(id, request))
 		}
 		return errors.Join(all...)
 	}
@@ -132,7 +132,7 @@ func (s *scene) restartInTurn(ctx context.Context, leader int) (at int64, err er
 	at = cluster.Monotonic()
 	for i := range s.o.Cluster.Replicas {
 		id := (leader+i)%s.o.Cluster.Replicas + 1 // the leader last
-		if err := s.cluster.Terminate(id); err != nil {
+		if err := s.own.Terminate(id); err != nil {
 			return 0, err
 		}
 		if err := errors.Join(s.cluster.Ended(id, stopPatience), s.cluster.Restart(id)); err != nil {
@@ -170,17 +170,17 @@ func (s *scene) withFollower(leader int, change func(id int) error) (int64, erro
 func (s *scene) fillDisk(_ context.Context, leader int) (int64, error) {
 	id := s.follower(leader)
 	at := cluster.Monotonic()
-	s.cluster.Hold(id)
-	if err := s.cluster.AskDisk(id, "full"); err != nil {
+	s.own.Hold(id)
+	if err := s.own.AskDisk(id, "full"); err != nil {
 		return 0, err
 	}
 	if err := s.cluster.Ended(id, stopPatience); err != nil {
 		return 0, err
 	}
-	if said := s.cluster.LastWords(id); !strings.Contains(said, "no space left") {
+	if said := s.own.LastWords(id); !strings.Contains(said, "no space left") {
 		s.unexpected("replica %d stopped with a full disk and did not say so: %s", id, said)
 	}
-	if err := s.cluster.AskDisk(id, ""); err != nil {
+	if err := s.own.AskDisk(id, ""); err != nil {
 		return 0, err
 	}
 	return at, s.cluster.Restart(id)
@@ -189,9 +189,9 @@ func (s *scene) fillDisk(_ context.Context, leader int) (int64, error) {
 func (s *scene) slowDisk(_ context.Context, leader int) (int64, error) {
 	id := s.follower(leader)
 	at := cluster.Monotonic()
-	err := s.cluster.AskDisk(id, "slow 100ms")
+	err := s.own.AskDisk(id, "slow 100ms")
 	time.Sleep(time.Second)
-	return at, errors.Join(err, s.cluster.AskDisk(id, ""))
+	return at, errors.Join(err, s.own.AskDisk(id, ""))
 }
 
 func (s *scene) corruptJournal(_ context.Context, leader int) (int64, error) {
@@ -203,7 +203,7 @@ const repairSaid = "the journal was damaged, and is repaired"
 
 // wasRepaired checks that the replica noticed the damage, and has a whole journal.
 func (s *scene) wasRepaired() error {
-	if s.repairs++; s.cluster.Said(repairSaid) < s.repairs {
+	if s.repairs++; s.own.Said(repairSaid) < s.repairs {
 		s.unexpected("replica %d does not say that it has repaired its journal", s.damaged)
 	}
 	_, damage, err := s.damageOf(s.damaged)
@@ -220,7 +220,7 @@ const drillSnapshots = 200
 // begin with, because it was too busy to save another one since it took the state of the others,
 // starts unharmed: without any beginning it would have to be given an empty directory.
 func (s *scene) damageSnapshot(id int) error {
-	v, err := journal.Inspect(s.cluster.Journal(id), journal.Options{})
+	v, err := journal.Inspect(s.own.Journal(id), journal.Options{})
 	if err != nil || len(v.Snapshots()) < 2 && (len(v.Snapshots()) == 0 || v.First().Index > 0) {
 		return err
 	}
@@ -230,7 +230,7 @@ func (s *scene) damageSnapshot(id int) error {
 
 // damageOf reads a replica's whole journal: the damage, and whether records are missing there.
 func (s *scene) damageOf(id int) (all []*journal.Damage, records bool, err error) {
-	v, err := journal.Inspect(s.cluster.Journal(id), journal.Options{})
+	v, err := journal.Inspect(s.own.Journal(id), journal.Options{})
 	if err != nil {
 		return nil, false, err
 	}
@@ -267,7 +267,7 @@ func (s *scene) unexpected(format string, args ...any) {
 
 // changeBit changes a bit near the middle of the newest file of a kind that a replica has on disk.
 func (s *scene) changeBit(id int, kind string) (undo func() error, err error) {
-	files, err := filepath.Glob(filepath.Join(s.cluster.Journal(id), "*"+kind))
+	files, err := filepath.Glob(filepath.Join(s.own.Journal(id), "*"+kind))
 	if err != nil || len(files) == 0 {
 		return nil, fmt.Errorf("replica %d has no file *%s: %w", id, kind, err)
 	}

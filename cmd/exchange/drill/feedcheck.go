@@ -17,7 +17,9 @@ import (
 // every replica's MoldUDP64 line.
 type feedCheck struct {
 	mu             sync.Mutex
-	content        []uint64 // by number; 0: never seen
+	after          uint64     // the number before the first one that is read
+	content        []uint64   // by number from there; 0: never seen
+	fills          []seenFill // since firstFill was called
 	contradictions int
 	gaps           int // numbers passed over by a SoupBinTCP stream
 	faults         []string
@@ -42,14 +44,16 @@ func (f *feedCheck) see(number uint64, message []byte, from string) {
 	h := fnv.New64a()
 	h.Write(message)
 	hash := h.Sum64() | 1
-	for uint64(len(f.content)) <= number {
+	for uint64(len(f.content)) <= number-f.after {
 		f.content = append(f.content, 0)
 	}
-	if was := f.content[number]; was != 0 && was != hash {
+	if was := f.content[number-f.after]; was == 0 {
+		f.noteFill(message)
+	} else if was != hash {
 		f.contradictions++
 		f.fault("feed number %d has two contents; %s says %q", number, from, message)
 	}
-	f.content[number] = hash
+	f.content[number-f.after] = hash
 }
 
 const (
@@ -60,7 +64,7 @@ const (
 
 // stream follows the feed over SoupBinTCP until the context ends.
 func (f *feedCheck) stream(ctx context.Context, number int, addresses []string) {
-	client := soupbin.MakeClient(soupbin.Session{}, 1)
+	client := soupbin.MakeClient(soupbin.Session{}, f.after+1)
 	f.follow(ctx, &client, number, number, addresses)
 }
 

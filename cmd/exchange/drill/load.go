@@ -18,6 +18,7 @@ import (
 // knows what it was told.
 type load struct {
 	name    string
+	prefix  string // of its ids
 	session trader.Credentials
 	client  *trader.Client
 	rng     *rand.Rand
@@ -55,26 +56,37 @@ const (
 
 func newLoad(session trader.Credentials, addresses, symbols []string, window, rate int, seed uint64) *load {
 	l := &load{
-		name: session.Sender, session: session, rng: rand.New(rand.NewPCG(seed, 1)), symbols: symbols, window: window, rate: rate, blotter: trader.NewBlotter(), numbers: newNumbers(),
+		name: session.Sender, prefix: session.Sender, session: session, rng: rand.New(rand.NewPCG(seed, 1)), symbols: symbols, window: window, rate: rate, blotter: trader.NewBlotter(), numbers: newNumbers(),
 		entered: map[book.ClientID]struct{}{}, waiting: map[book.ClientID]struct{}{}, called: map[book.ClientID]call{},
 	}
-	l.client = trader.New(trader.Options{
-		Credentials: session, Addresses: addresses, HeartBtInt: 5, OnReceived: l.received, OnDown: l.disconnected,
-	})
+	l.connect(addresses)
 	return l
+}
+
+func (l *load) connect(addresses []string) {
+	l.client = trader.New(trader.Options{
+		Credentials: l.session, Addresses: addresses, HeartBtInt: 5, OnReceived: l.received, OnDown: l.disconnected,
+		AdoptNumbers: l.numbers.adopts,
+	})
+}
+
+// refill is fill for those who do not hold mu.
+func (l *load) refill(i *fix.Initiator, now int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.fill(i, now)
 }
 
 // run keeps the window full until the context ends.
 func (l *load) run(ctx context.Context) {
-	fill := func(i *fix.Initiator, now int64) { l.mu.Lock(); defer l.mu.Unlock(); l.fill(i, now) }
-	l.client.Do(fill)
+	l.client.Do(l.refill)
 	if l.rate > 0 {
 		go func() {
 			tick := time.NewTicker(pace)
 			defer tick.Stop()
 			for ctx.Err() == nil {
 				<-tick.C
-				l.client.Do(fill)
+				l.client.Do(l.refill)
 			}
 		}()
 	}
@@ -192,7 +204,7 @@ func (l *load) pick() *trader.Order {
 
 func (l *load) newID() book.ClientID {
 	l.next++
-	id := trader.ClientID(fmt.Sprintf("%s-%d", l.name, l.next))
+	id := trader.ClientID(fmt.Sprintf("%s-%d", l.prefix, l.next))
 	l.waiting[id] = struct{}{}
 	return id
 }

@@ -74,13 +74,14 @@ func runLosses(ctx context.Context, scenario Scenario, o Options) (*Report, erro
 
 // lose is one run.
 func (s *scene) lose(ctx context.Context, total *Report) (err error) {
-	if s.cluster, err = cluster.Start(s.o.Cluster); err != nil {
+	if s.own, err = cluster.Start(s.o.Cluster); err != nil {
 		return err
 	}
-	defer s.cluster.Stop()
+	s.cluster = s.own
+	defer s.own.Stop()
 	defer func() {
 		if err != nil || !total.Safe() {
-			err = errors.Join(err, keepLogs(s.cluster, s.o, s.scenario.Name))
+			err = errors.Join(err, keepLogs(s.own, s.o, s.scenario.Name))
 		}
 	}()
 	whole, cancel := context.WithTimeout(ctx, 2*s.o.Patience)
@@ -152,7 +153,7 @@ func (s *scene) lose(ctx context.Context, total *Report) (err error) {
 // cluster continues from the replica whose journal goes furthest. It may also have continued by
 // itself.
 func (s *scene) recover(ctx context.Context) error {
-	cfg, err := server.LoadConfig(s.cluster.Config(1))
+	cfg, err := server.LoadConfig(s.own.Config(1))
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// mistakenScenarios have a leader that is wrong about its role, or about the time.
+// mistakenScenarios have replicas that are wrong about their role, or about the time.
 var mistakenScenarios = []Scenario{
 	{
 		Name: "stale-leader", Short: "the leader is stopped until all clients trade at the next one; it wakes up to a login, which it must not accept",
@@ -25,6 +25,40 @@ var mistakenScenarios = []Scenario{
 		strike: (*scene).jumpClock,
 		within: func(r *Report) *Distribution { return &r.StrikeToWhole },
 	},
+	{
+		Name:   "old-cluster",
+		Short:  "all replicas are started once more, and a cluster of the same name: none may replace a running one",
+		steady: true,
+		strike: (*scene).startOldCluster,
+		within: func(r *Report) *Distribution { return &r.StrikeToWhole },
+	},
+}
+
+// startOldCluster does what forgotten services would: those with the same files must refuse to run,
+// and those with directories and ports of their own must stay among themselves.
+func (s *scene) startOldCluster(ctx context.Context, _ int) (int64, error) {
+	at := cluster.Monotonic()
+	s.struck = 0
+	for id := 1; id <= s.o.Cluster.Replicas; id++ {
+		if err := s.own.StartTwice(ctx, id); err != nil {
+			s.unexpected("%v", err)
+		}
+	}
+	o := s.o.Cluster
+	o.Dir, o.BasePort, o.KeepLogs = "", 0, false
+	old, err := cluster.Start(o)
+	if err != nil {
+		return 0, err
+	}
+	defer old.Stop()
+	survey, err := old.WaitServing(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if orders := survey.Status(survey.Leader).Orders; orders > 0 {
+		s.unexpected("the other cluster has %d orders of this one", orders)
+	}
+	return at, s.moreAnswers(ctx)
 }
 
 // wakeToLogin continues a stopped leader when a login waits in its socket.
@@ -59,11 +93,11 @@ const (
 // jumpClock sets the leader's clock wrong until it has noticed that, and has taken orders since.
 func (s *scene) jumpClock(ctx context.Context, leader int) (int64, error) {
 	set := func(ahead time.Duration, until string) error {
-		said := s.cluster.Said(until)
-		if err := s.cluster.AskDisk(leader, "clock "+ahead.String()); err != nil {
+		said := s.own.Said(until)
+		if err := s.own.AskDisk(leader, "clock "+ahead.String()); err != nil {
 			return err
 		}
-		return s.wait(ctx, func() bool { return s.cluster.Said(until) > said }, fmt.Sprintf("no log says %q", until))
+		return s.wait(ctx, func() bool { return s.own.Said(until) > said }, fmt.Sprintf("no log says %q", until))
 	}
 	at := cluster.Monotonic()
 	if err := errors.Join(set(clockJump*time.Duration(1-2*s.rng.IntN(2)), clockAlarm), s.moreAnswers(ctx)); err != nil {

@@ -13,6 +13,10 @@ type numbers struct {
 	content map[uint64]uint64 // application messages: hash of all but what a resend changes
 	seen    map[uint64]struct{}
 	highest uint64
+	// adopts: the numbers begin with the first Logon that is answered; earlier is the one before
+	// that.
+	adopts  bool
+	earlier uint64
 	// The venue forgot the numbers from forgotFrom to forgotTo: it answered a Logon with the first
 	// of them. Later Logons use them up again, so only this one tells. 0: it has not happened.
 	forgotFrom, forgotTo uint64
@@ -33,6 +37,12 @@ func (n *numbers) fault(format string, args ...any) {
 
 // take follows one message, seen for the first time or again.
 func (n *numbers) take(r *fix.Received) {
+	if n.adopts && r.Is("A") {
+		n.adopts, n.earlier = false, r.Seq-1
+	}
+	if n.adopts {
+		return
+	}
 	if r.Is("5") && bytes.HasPrefix([]byte(r.Text), []byte("MsgSeqNum too low")) {
 		n.fault("logged out: %s", r.Text)
 	}
@@ -63,6 +73,9 @@ func (n *numbers) take(r *fix.Received) {
 func (n *numbers) forgotten(t taken) bool { return n.forgotFrom <= t.number && t.number <= n.forgotTo }
 
 func (n *numbers) mark(seq uint64) {
+	if seq <= n.earlier {
+		return
+	}
 	n.seen[seq] = struct{}{}
 	n.highest = max(n.highest, seq)
 }
@@ -72,7 +85,7 @@ func application(r *fix.Received) bool {
 }
 
 // holes counts the numbers up to the highest that never came.
-func (n *numbers) holes() int { return int(n.highest) - len(n.seen) }
+func (n *numbers) holes() int { return int(n.highest-n.earlier) - len(n.seen) }
 
 // contentOf hashes a frame without the fields that a resend may change: 8, 9, 10, 43, 52, 122.
 func contentOf(frame []byte) uint64 {

@@ -68,13 +68,22 @@ func (r *Report) checks() []check {
 			{"replicas with different states", r.Diverged, false}, {"replicas that did something unexpected", r.Unexpected, false},
 		}
 	}
-	return []check{
-		{"acknowledged orders lost", r.Lost, false}, {"orders answered or executed twice", r.Doubled, false},
-		{"orders processed against real time", r.Misordered, false}, {"matches against the market's rules", r.RuleFaults, false},
-		{"requests without an answer", r.Unanswered, false}, {"orders passed over, or their answers lost", r.AnswersLost, false}, {"session numbers missing or used twice", r.NumberFaults, false},
-		{"gaps or contradictions in the feed", r.FeedGaps + r.FeedContradictions, false}, {"replicas with different states", r.Diverged, false},
-		{"replicas that did something unexpected", r.Unexpected, false},
+	all := []check{
+		{"acknowledged orders lost", r.Lost, false},
+		{"orders answered or executed twice", r.Doubled, false},
+		{"orders processed against real time", r.Misordered, false},
 	}
+	if r.Cluster == "" {
+		all = append(all, check{"matches against the market's rules", r.RuleFaults, false})
+	}
+	return append(all, []check{
+		{"requests without an answer", r.Unanswered, false},
+		{"orders passed over, or their answers lost", r.AnswersLost, false},
+		{"session numbers missing or used twice", r.NumberFaults, false},
+		{"gaps or contradictions in the feed", r.FeedGaps + r.FeedContradictions, false},
+		{"replicas with different states", r.Diverged, false},
+		{"replicas that did something unexpected", r.Unexpected, false},
+	}...)
 }
 
 type timed struct {

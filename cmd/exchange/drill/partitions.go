@@ -63,7 +63,7 @@ func toFirstDecision(r *Report) *Distribution { return &r.StrikeToFirstDecision 
 // loseFrom has packets from a replica to all others lost. writes: only those of its own connections
 // to their memories. The others have connections of their own, by which they see its counter rise.
 func (s *scene) loseFrom(id int, writes bool) error {
-	for _, m := range s.cluster.Members() {
+	for _, m := range s.own.Members() {
 		if m.ID == id {
 			continue
 		}

@@ -11,6 +11,8 @@ type Report struct {
 	Provider   string `json:"provider"`
 	Durability string `json:"durability"`
 	Clients    int    `json:"clients"`
+	// Cluster is the name of a running one; empty: the drill had its own.
+	Cluster string `json:"cluster,omitempty"`
 	// OUCHClients are beside the FIX clients; OUCHMessages is how many numbered messages they had.
 	OUCHClients  int `json:"ouch_clients"`
 	OUCHMessages int `json:"ouch_messages"`

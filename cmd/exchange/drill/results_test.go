@@ -15,7 +15,11 @@ const ms = int64(time.Millisecond)
 // sample is a report that passes, with an objective that is kept.
 func sample(scenario string) *Report {
 	r := &Report{Schema: drillSchema, Scenario: scenario, Runs: 2, Acknowledged: 100, ClientOutage: Distribution{20 * ms, 40 * ms, 40 * ms},
-		Turns: []Turn{{ms, 2 * ms, 3 * ms, 40 * ms, 400 * ms, 500 * ms}, {2 * ms, 3 * ms, 4 * ms, 20 * ms, 0, 700 * ms}}, Faults: []string{}}
+		Faults: []string{}}
+	r.Turns = []Turn{
+		{Detected: ms, Decision: 2 * ms, FirstAnswer: 3 * ms, AllAnswered: 40 * ms, Back: 400 * ms, Whole: 500 * ms},
+		{Detected: 2 * ms, Decision: 3 * ms, FirstAnswer: 4 * ms, AllAnswered: 20 * ms, Whole: 700 * ms},
+	}
 	r.Hold([]Objective{{Name: "outage-p99", Limit: 50 * ms}, {Name: "lost"}, {Name: "latency-p50", Limit: 1}})
 	return r
 }

@@ -20,6 +20,7 @@ import (
 // Options of a drill.
 type Options struct {
 	Cluster cluster.Options
+	Running *Running // in its place, if not nil
 	Runs    int
 	For     time.Duration // in place of Runs, if not 0: a run begins until this is over
 	Clients int           // FIX clients, at most cluster.SampleTraders
@@ -95,12 +96,26 @@ type client interface {
 	lost(f cluster.File, leader int) ([]taken, error)
 }
 
+// replicas is what a drill can do with any cluster; see cluster.Cluster.
+type replicas interface {
+	Describe() cluster.File
+	HTTP() map[int]string
+	Log(id int) string
+	WaitServing(ctx context.Context) (cluster.Survey, error)
+	Kill(id int, hold bool) (at int64, err error)
+	Ended(id int, patience time.Duration) error
+	Restart(id int) error
+	Pause(id int) (at int64, err error)
+	Resume(id int) error
+}
+
 // scene is one drill under way.
 type scene struct {
 	o        Options
 	scenario Scenario
 	began    time.Time
-	cluster  *cluster.Cluster
+	cluster  replicas
+	own      *cluster.Cluster // the same; nil: the drill has not started it
 	rng      *rand.Rand
 	loads    []client
 	feed     *feedCheck
@@ -127,6 +142,9 @@ type scene struct {
 //  4. At the end every open order is cancelled by the client that knows it, and everything known is
 //     compared.
 func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err error) {
+	if o.Running != nil {
+		return runAt(ctx, o.Running, scenario, o)
+	}
 	o.Cluster.Market, o.Cluster.RestartAfter, o.Cluster.DrillDisks = cluster.SampleMarket, 0, scenario.disks
 	if scenario.market != nil {
 		o.Cluster.Market = scenario.market
@@ -157,7 +175,7 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 	if err != nil {
 		return nil, err
 	}
-	s.cluster = c
+	s.cluster, s.own = c, c
 	defer c.Stop()
 	defer func() {
 		if err != nil || !report.Passed() {
@@ -191,10 +209,14 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 		end()
 		return s.inquire(ctx, fmt.Errorf("after the last run: %w", err))
 	}
+	return s.conclude(), nil
+}
+
+func (s *scene) conclude() *Report {
 	s.judge()
 	s.report.Took = int64(time.Since(s.began))
-	s.report.Hold(o.Objectives)
-	return &s.report, nil
+	s.report.Hold(s.o.Objectives)
+	return &s.report
 }
 
 // newScene makes a scene without a cluster.
@@ -205,12 +227,7 @@ func newScene(scenario Scenario, o Options, run uint64) *scene {
 // populate starts the clients and the feed's receivers.
 func (s *scene) populate(ctx context.Context) error {
 	file := s.cluster.Describe()
-	feeds := file.Addresses(cluster.Replica.ITCHAddress)
-	s.feed = newFeedCheck(len(feeds))
-	for i := range feeds {
-		s.work.Add(1)
-		go func() { defer s.work.Done(); s.feed.stream(ctx, i, feeds) }()
-	}
+	s.followFeeds(ctx, 0)
 	for _, r := range file.Replicas {
 		line, _, _ := strings.Cut(r.Mold, ",")
 		if err := s.feed.line(ctx, line); err != nil {
@@ -236,6 +253,17 @@ func (s *scene) populate(ctx context.Context) error {
 		go func() { defer s.work.Done(); l.run(ctx) }()
 	}
 	return nil
+}
+
+// followFeeds reads each replica's feed, from behind a number on.
+func (s *scene) followFeeds(ctx context.Context, after uint64) {
+	file := s.cluster.Describe()
+	feeds := file.Addresses(cluster.Replica.ITCHAddress)
+	s.feed = newFeedCheck(len(feeds))
+	s.feed.after, s.feed.reached = after, slices.Repeat([]uint64{after}, len(feeds))
+	for i := range feeds {
+		s.work.Go(func() { s.feed.stream(ctx, i, feeds) })
+	}
 }
 
 // follow lets receivers begin.
@@ -340,10 +368,13 @@ func (s *scene) attempt(ctx context.Context) error {
 	if missed == nil {
 		if !s.scenario.steady {
 			turn.Decision = s.strikes[len(s.strikes)-1]
-			turn.Detected = s.detected(s.next, at)
+			s.readLogs(at, &turn)
 		}
 		if err := s.restored(ctx, s.struck, at, &turn); err != nil {
 			return err
+		}
+		if turn.Decision > 0 {
+			turn.FirstFill = max(s.feed.firstFill(at+turn.Decision)-at, 0)
 		}
 		s.report.Turns = append(s.report.Turns, turn)
 	}
@@ -410,8 +441,10 @@ func (s *scene) settle(ctx context.Context) error {
 	for _, l := range s.loads {
 		l.stop()
 	}
-	if _, err := s.cluster.WaitServing(ctx); err != nil {
-		return err
+	if s.own != nil { // others' clusters get the cancels also while a replica is away
+		if _, err := s.own.WaitServing(ctx); err != nil {
+			return err
+		}
 	}
 	s.phases.whole = append(s.phases.whole, cluster.Monotonic())
 	for _, step := range []func(client){func(client) {}, client.cancelAll} {

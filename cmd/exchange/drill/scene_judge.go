@@ -32,10 +32,12 @@ func (s *scene) judge() {
 	if r.Misordered, why = misordered(r.operations); why != "" {
 		fault("%s", why)
 	}
-	rules := s.feed.record.replay(r.operations, r.fills)
-	r.Replayed, r.RuleFaults = rules.messages, rules.count
-	for _, f := range rules.faults {
-		fault("%s", f)
+	if s.o.Running == nil {
+		rules := s.feed.record.replay(r.operations, r.fills)
+		r.Replayed, r.RuleFaults = rules.messages, rules.count
+		for _, f := range rules.faults {
+			fault("%s", f)
+		}
 	}
 	r.FeedGaps, r.FeedContradictions = s.feed.gaps, s.feed.contradictions
 	for name := range s.feed.sessions {
@@ -60,7 +62,7 @@ func (s *scene) judge() {
 // judgeReplicas compares the replicas' states with each other, and the number of orders left with
 // none.
 func (s *scene) judgeReplicas(fault func(string, ...any)) {
-	v := cluster.Look(s.cluster.HTTP(), true)
+	v := cluster.Look(s.cluster.HTTP(), s.o.Running == nil)
 	if !v.Agree {
 		s.report.Diverged++
 		fault("state hashes at command %d differ: %v", v.CommonIndex, v.Hashes)
@@ -71,7 +73,7 @@ func (s *scene) judgeReplicas(fault func(string, ...any)) {
 	}
 	full := map[uint64]string{} // by command index
 	for _, st := range v.Replicas {
-		if st.Status == nil {
+		if st.Status == nil || s.o.Running != nil {
 			continue
 		}
 		if why := st.Status.FullHashMissing; why != "" {

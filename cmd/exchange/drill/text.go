@@ -22,6 +22,9 @@ func (r *Report) Print(w io.Writer) {
 	var t textReport
 	t.line("drill %s: %d runs in %v", r.Scenario, r.Runs, time.Duration(r.Took).Round(time.Second))
 	t.line("%d replicas over %s, durability %s, %d FIX and %d OUCH clients", r.Replicas, r.Provider, r.Durability, r.Clients, r.OUCHClients)
+	if r.Cluster != "" {
+		t.line("in the running cluster %s; the market's rules are not checked there", r.Cluster)
+	}
 	t.timeline(r.timeline())
 	t.line("")
 	t.line("%d orders acknowledged, %d rejected", r.Acknowledged, r.Rejected)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"exchange/cmd/exchange/cluster"
+	"exchange/consensus"
+	"exchange/marketdata/itch"
 )
 
 // Turn is what followed one strike, ns after it. 0: it did not happen, or cannot in this scenario.
@@ -16,6 +18,12 @@ type Turn struct {
 	// Detected: the next leader knew that it has to lead. Decision: it decided something new.
 	Detected int64 `json:"detected_ns"`
 	Decision int64 `json:"first_decision_ns"`
+	// In between, Granted: another replica let it write its log. CaughtUp: it had all that was
+	// decided.
+	Granted  int64 `json:"permission_ns"`
+	CaughtUp int64 `json:"caught_up_ns"`
+	// FirstFill is when the feed brought the first trade of the next leader.
+	FirstFill int64 `json:"first_fill_ns"`
 	// FirstAnswer is the first report that any client got, AllAnswered when every client had one.
 	FirstAnswer int64 `json:"first_answer_ns"`
 	AllAnswered int64 `json:"all_answered_ns"`
@@ -31,10 +39,13 @@ var steps = []struct {
 	of   func(*Turn) int64
 }{
 	{"another replica notices the fault", func(t *Turn) int64 { return t.Detected }},
+	{"permission granted", func(t *Turn) int64 { return t.Granted }},
+	{"next leader caught up", func(t *Turn) int64 { return t.CaughtUp }},
 	{"first new decision", func(t *Turn) int64 { return t.Decision }},
 	{"first answer to a client", func(t *Turn) int64 { return t.FirstAnswer }},
+	{"first fill on the feed", func(t *Turn) int64 { return t.FirstFill }},
 	{"all clients have answers", func(t *Turn) int64 { return t.AllAnswered }},
-	{"struck replica back, with an equal hash", func(t *Turn) int64 { return t.Back }},
+	{"struck replica votes, equal hash", func(t *Turn) int64 { return t.Back }},
 	{"full redundancy", func(t *Turn) int64 { return t.Whole }},
 }
 
@@ -70,25 +81,61 @@ func (r *Report) timeline() (all []step) {
 // logTail is how much of a replica's log is read for what it noticed last.
 const logTail = 64 << 10
 
-// detected is when the replica last became a candidate for the lead, ns after the strike; 0: its
-// log does not say. Logs have the time of day, and strikes are timed by the monotonic clock.
-func (s *scene) detected(id int, at int64) int64 {
-	text, err := tail(s.cluster.Log(id), logTail)
-	if err != nil {
-		return 0
-	}
+// readLogs fills in the steps of the next leader, as far as the replicas' logs have them. Logs have
+// the time of day, and strikes are timed by the monotonic clock.
+func (s *scene) readLogs(at int64, t *Turn) {
 	struck := time.Now().UnixNano() - (cluster.Monotonic() - at)
-	last := int64(0)
-	for line := range bytes.Lines(text) {
-		var event struct {
-			Role string
-			Time time.Time
-		}
-		if json.Unmarshal(line, &event) == nil && event.Role == "candidate" && event.Time.UnixNano() > struck {
-			last = event.Time.UnixNano() - struck
+	for id := range s.cluster.HTTP() {
+		text, _ := tail(s.cluster.Log(id), logTail)
+		for line := range bytes.Lines(text) {
+			var event struct {
+				Role, Message string
+				Peer          int
+				Time          time.Time
+			}
+			if json.Unmarshal(line, &event) != nil || event.Time.UnixNano() <= struck {
+				continue
+			}
+			// A line is written a moment after its event.
+			switch after := min(event.Time.UnixNano()-struck, t.Decision); {
+			case id == s.next && event.Role == "candidate":
+				t.Detected = after
+			case id == s.next && event.Role == "leader":
+				t.CaughtUp = after
+			case id != s.next && event.Peer == s.next && event.Message == consensus.WriterChanged.String() &&
+				(t.Granted == 0 || after < t.Granted):
+				t.Granted = after
+			}
 		}
 	}
-	return last
+}
+
+// seenFill is when a trade was made, and when the feed brought it, monotonic ns.
+type seenFill struct{ made, came int64 }
+
+// noteFill notes a message that came for the first time, if it is a trade. Under mu.
+func (f *feedCheck) noteFill(message []byte) {
+	var m itch.Message
+	if len(message) == 0 || message[0] != itch.OrderExecuted || itch.Decode(message, &m) != nil {
+		return
+	}
+	age := (time.Now().UnixNano() - int64(m.Timestamp)) % int64(24*time.Hour)
+	now := cluster.Monotonic()
+	f.fills = append(f.fills, seenFill{now - age, now})
+}
+
+// firstFill is when the first trade came that was made after a moment; 0: none has.
+func (f *feedCheck) firstFill(after int64) int64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	fills := f.fills
+	f.fills = f.fills[:0]
+	for _, fill := range fills {
+		if fill.made >= after {
+			return fill.came
+		}
+	}
+	return 0
 }
 
 // tail reads the end of a file.

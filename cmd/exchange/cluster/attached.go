@@ -1,0 +1,153 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"exchange/cmd/exchange/server"
+)
+
+// Attached is a cluster that somebody else has started, for one goroutine of a drill. Its methods
+// are those of Cluster. Signals reach only replicas on this host.
+type Attached struct {
+	File      File
+	Addresses map[int]string // for status and administration, by replica
+	Dir       string         // with the logs of a demo; empty: they are not known
+
+	pids   map[int]int // of the replicas that were signalled
+	paused int         // the replica that is stopped now; 0: none
+}
+
+func (a *Attached) Describe() File       { return a.File }
+func (a *Attached) HTTP() map[int]string { return a.Addresses }
+
+func (a *Attached) Log(id int) string {
+	if a.Dir == "" {
+		return os.DevNull
+	}
+	return filepath.Join(a.Dir, fileName(id, "log"))
+}
+
+func (a *Attached) WaitServing(ctx context.Context) (Survey, error) {
+	return WaitFor(ctx, a.Addresses, func(s Survey) bool { return s.Leader != 0 && s.Voters() == len(a.Addresses) })
+}
+
+func (a *Attached) Kill(id int, _ bool) (at int64, err error) { return a.signal(id, syscall.SIGKILL) }
+
+// Restart leaves that to whoever runs the replica: a demo, or systemd.
+func (a *Attached) Restart(int) error { return nil }
+
+func (a *Attached) Pause(id int) (at int64, err error) {
+	if at, err = a.signal(id, syscall.SIGSTOP); err == nil {
+		a.paused = id
+	}
+	return at, err
+}
+
+func (a *Attached) Resume(id int) error {
+	a.paused = 0
+	return syscall.Kill(a.pids[id], syscall.SIGCONT)
+}
+
+// Undo continues a replica that is still stopped.
+func (a *Attached) Undo() error {
+	if a.paused == 0 {
+		return nil
+	}
+	return a.Resume(a.paused)
+}
+
+func (a *Attached) Ended(id int, patience time.Duration) error {
+	for began := time.Now(); listens(a.pids[id], a.Addresses[id]); time.Sleep(time.Millisecond) {
+		if time.Since(began) > patience {
+			return fmt.Errorf("replica %d still runs %v after it was killed", id, patience)
+		}
+	}
+	return nil
+}
+
+// Process finds a replica's process on this host.
+func (a *Attached) Process(id int) (pid int, err error) {
+	s, err := Ask(a.Addresses[id], false)
+	if err != nil {
+		return 0, err
+	}
+	if !listens(s.PID, a.Addresses[id]) {
+		return 0, fmt.Errorf("replica %d is no process of this user on this host", id)
+	}
+	return s.PID, nil
+}
+
+func (a *Attached) signal(id int, s syscall.Signal) (at int64, err error) {
+	pid, err := a.Process(id)
+	if err != nil {
+		return 0, err
+	}
+	if a.pids == nil {
+		a.pids = map[int]int{}
+	}
+	a.pids[id] = pid
+	return Monotonic(), syscall.Kill(pid, s)
+}
+
+// listens tells whether a process of this host has the port of an address of this host. The id that
+// a replica reports may be one of another host or container, and mean another process here.
+func listens(pid int, address string) bool {
+	u, err := url.Parse(server.URL(address))
+	if err != nil {
+		return false
+	}
+	at, err := net.ResolveUDPAddr("udp", u.Host)
+	if err != nil {
+		return false
+	}
+	local, err := net.ListenUDP("udp", &net.UDPAddr{IP: at.IP})
+	if err != nil {
+		return false
+	}
+	local.Close()
+	var sockets []string
+	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
+		text, _ := os.ReadFile(table)
+		for line := range strings.Lines(string(text)) {
+			const listening = "0A"
+			f := strings.Fields(line)
+			if len(f) > 9 && f[3] == listening && strings.HasSuffix(f[1], fmt.Sprintf(":%04X", at.Port)) {
+				sockets = append(sockets, "socket:["+f[9]+"]")
+			}
+		}
+	}
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
+	return slices.ContainsFunc(files, func(file string) bool {
+		target, _ := os.Readlink(file)
+		return slices.Contains(sockets, target)
+	})
+}
+
+// HasOrders tells whether an instrument's book shows any orders.
+func (a *Attached) HasOrders(symbol string) (bool, error) {
+	at, name := a.File.Replicas[0].HTTP, url.PathEscape(symbol)
+	var products []struct {
+		ID   string `json:"id"`
+		Base string `json:"base_currency"`
+	}
+	if err := get(at, "/products", longTimeout, &products); err != nil {
+		return false, err
+	}
+	for _, p := range products {
+		if p.ID == name || p.Base == name {
+			var book struct{ Bids, Asks []any }
+			err := get(at, "/products/"+p.ID+"/book?level=1", longTimeout, &book)
+			return len(book.Bids)+len(book.Asks) > 0, err
+		}
+	}
+	return false, fmt.Errorf("%s/products does not list %s", at, symbol)
+}

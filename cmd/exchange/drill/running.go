@@ -1,0 +1,128 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"exchange/cmd/exchange/cluster"
+	"exchange/cmd/exchange/server"
+	"exchange/cmd/exchange/trader"
+)
+
+// Running is a cluster that the drill has not started. Others may trade there, so the drill checks
+// its own orders and numbers, the feed from now on and the state hashes, but not the market's
+// rules.
+type Running struct {
+	*cluster.Attached
+	// Sessions and Symbol are for the drill alone.
+	Sessions []cluster.Session
+	Symbol   string
+}
+
+// Fits says why a scenario cannot be done there; nil: it can.
+func (r *Running) Fits(s Scenario) error {
+	withSignals := []string{"leader-kill", "leader-stop", "follower-kill", "follower-slow"}
+	if s.Name == handoverScenario {
+		return nil
+	}
+	if !slices.Contains(withSignals, s.Name) {
+		return fmt.Errorf("%s needs a cluster of its own; for a running one choose %s or %s", s.Name,
+			strings.Join(withSignals, ", "), handoverScenario)
+	}
+	for _, replica := range r.File.Replicas {
+		if _, err := r.Process(replica.ID); err != nil {
+			return fmt.Errorf("%s sends signals: %w; %s needs none", s.Name, err, handoverScenario)
+		}
+	}
+	return nil
+}
+
+// Check says why the drill's clients cannot trade there.
+func (r *Running) Check() error {
+	if len(r.File.Replicas) < 3 {
+		return errors.New("a drill needs at least three replicas")
+	}
+	if slices.ContainsFunc(r.File.Replicas, func(m cluster.Replica) bool { return m.FIX == "" || m.ITCH == "" }) {
+		return errors.New("the drill's clients use no TLS: each member needs the ports fix and itch")
+	}
+	at := slices.IndexFunc(r.File.Instruments, func(i server.Instrument) bool { return i.Symbol == r.Symbol })
+	if at < 0 {
+		return fmt.Errorf("there is no instrument %q", r.Symbol)
+	}
+	in := r.File.Instruments[at]
+	if tick, err := in.TickTenThousandths(); err != nil || loadTick%tick != 0 || in.Lot != 1 {
+		return fmt.Errorf("%s has tick %s and lot %d; choose an instrument with 0.01 and 1", r.Symbol, in.Tick, in.Lot)
+	}
+	has, err := r.HasOrders(r.Symbol)
+	if has {
+		return fmt.Errorf("%s has open orders, with which the drill would trade; choose an unused instrument", r.Symbol)
+	}
+	return err
+}
+
+// runAt is Run for such a cluster. However it ends, no replica stays stopped, and the drill's
+// orders are cancelled.
+func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Report, error) {
+	o.Cluster = cluster.Options{Replicas: len(r.Addresses), Provider: r.File.Provider, Durability: r.File.Durability}
+	o.Clients, o.OUCH = len(r.Sessions), 0
+	s := newScene(scenario, o, 0)
+	s.cluster, s.report.Cluster = r, r.File.Cluster
+	starting, cancel := context.WithTimeout(ctx, o.Patience)
+	defer cancel()
+	survey, err := r.WaitServing(starting)
+	if err != nil {
+		return nil, err
+	}
+	running, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer func() { end(); s.work.Wait() }()
+	s.followFeeds(running, survey.Status(survey.Leader).FeedNumber)
+	for i, session := range r.Sessions {
+		l := newUsedLoad(trader.Credentials(session), r.File.Addresses(cluster.Replica.FIXAddress), r.Symbol, o, i)
+		s.loads = append(s.loads, l)
+		s.work.Go(func() { l.run(running) })
+		if err := s.wait(starting, l.client.Up, "no Logon"); err != nil {
+			return nil, fmt.Errorf("session %s cannot log on: is its password wrong, or is it in use? "+
+				"The leader's log has the reason", session.Sender)
+		}
+	}
+	for _, l := range s.loads {
+		l.(*load).begin()
+	}
+	for run, began := 0, time.Now(); o.done(run, began) < 1 && err == nil; run++ {
+		s.report.Runs, err = run+1, s.once(ctx)
+		o.progress(run+1, began)
+	}
+	err = errors.Join(err, r.Undo())
+	if left := s.settle(running); left != nil {
+		return nil, errors.Join(err, LeftOrders{fmt.Errorf("the drill's orders in %s may still be open: %w; "+
+			"see `exchange admin cancel-orders --help`", r.Symbol, left)})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.conclude(), nil
+}
+
+// LeftOrders says that a drill could not cancel its orders in a running cluster.
+type LeftOrders struct{ error }
+
+// newUsedLoad makes client i for a session that may have been used today. It sends no order before
+// begin.
+func newUsedLoad(session trader.Credentials, addresses []string, symbol string, o Options, i int) *load {
+	l := newLoad(session, addresses, []string{symbol}, o.Window, o.Rate, o.Seed+uint64(i))
+	l.prefix, l.numbers.adopts, l.stopping = "drill-"+strconv.FormatInt(time.Now().UnixMilli(), 36), true, true
+	l.connect(addresses)
+	return l
+}
+
+func (l *load) begin() {
+	l.mu.Lock()
+	l.stopping = false
+	l.mu.Unlock()
+	l.client.Do(l.refill)
+}

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"exchange/cmd/exchange/cluster"
+	"exchange/cmd/exchange/drill"
+
+	"github.com/spf13/cobra"
+)
+
+// runningFlags point a drill at a cluster that runs already.
+type runningFlags struct {
+	cluster, symbol, passwordFile string
+	sessions                      []string
+	allowed                       bool
+}
+
+func (r *runningFlags) flags(c *cobra.Command) {
+	f := c.Flags()
+	f.StringVar(&r.cluster, "cluster", "", "use a running cluster: a demo's directory, or a replica's configuration. "+
+		"The demo or systemd has to restart a replica that is killed")
+	f.BoolVar(&r.allowed, "allow-production", false, "with --cluster: disconnect its clients, and trade there")
+	f.StringVar(&r.symbol, "symbol", "", "with --cluster: an instrument that nobody else trades (a demo: its last)")
+	f.StringSliceVar(&r.sessions, "sessions", nil,
+		"with --cluster: SenderCompIDs of FIX.4.4 sessions that nobody else uses (a demo: its last traders)")
+	f.StringVar(&r.passwordFile, "password-file", "", "with --cluster: their password (default: "+passwordVariable+")")
+	for _, own := range []string{"ouch", "receivers", "replicas", "provider", "dir", "base-port", "keep", "heartbeat"} {
+		c.MarkFlagsMutuallyExclusive("cluster", own)
+	}
+}
+
+// attach finds the cluster of --cluster, once.
+func (d *drillFlags) attach(c *cobra.Command) (err error) {
+	switch r := &d.running; {
+	case r.cluster == "" && (r.allowed || r.symbol+r.passwordFile != "" || r.sessions != nil):
+		return errors.New("--allow-production, --symbol, --sessions and --password-file need --cluster")
+	case r.cluster == "" || d.o.Running != nil:
+		return nil
+	case !r.allowed:
+		return errors.New("--cluster: a drill disconnects all its clients, and its trades are on the public feed; " +
+			"add --allow-production if that is intended")
+	case c.Flags().Changed("durability"):
+		return errors.New("--durability: a running cluster keeps its own; leave it out")
+	}
+	if d.o.Running, err = d.running.find(d.o.Clients); err != nil {
+		return fmt.Errorf("--cluster: %w", err)
+	}
+	return nil
+}
+
+func (r *runningFlags) find(clients int) (*drill.Running, error) {
+	t := target{config: r.cluster}
+	if info, err := os.Stat(r.cluster); err == nil && info.IsDir() {
+		t = target{dir: r.cluster}
+	}
+	_, file, err := describedBy(t.config, t.dir)
+	if err != nil {
+		return nil, err
+	}
+	addresses, err := t.replicas()
+	if err != nil {
+		return nil, err
+	}
+	password, err := givenPassword("", r.passwordFile)
+	if err != nil {
+		return nil, err
+	}
+	found := &drill.Running{Attached: &cluster.Attached{File: *file, Addresses: addresses, Dir: t.dir}, Symbol: r.symbol}
+	names := slices.Compact(slices.Sorted(slices.Values(r.sessions)))
+	if file.Demo {
+		found.Symbol = cmp.Or(r.symbol, cluster.IdleSymbols[len(cluster.IdleSymbols)-1])
+		for i := 0; r.sessions == nil && i < min(clients, cluster.SampleTraders); i++ {
+			names = append(names, fmt.Sprint("TRADER", cluster.SampleTraders-i))
+		}
+	}
+	if found.Symbol == "" || len(names) == 0 {
+		return nil, errors.New("name an instrument and FIX sessions that nobody else uses, with --symbol and --sessions")
+	}
+	for _, name := range names {
+		at := slices.IndexFunc(file.FIXSessions, func(s cluster.Session) bool { return s.Sender == name })
+		if at < 0 {
+			return nil, fmt.Errorf("there is no FIX session with the SenderCompID %q", name)
+		}
+		session := file.FIXSessions[at]
+		session.Password = cmp.Or(session.Password, password)
+		found.Sessions = append(found.Sessions, session)
+	}
+	return found, found.Check()
+}
