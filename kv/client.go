@@ -44,6 +44,8 @@ var (
 	ErrTimeout = errors.New("kv: no answer in time; the request may or may not be executed")
 	// ErrExpired: the store serves too many clients and has forgotten this one. Open another.
 	ErrExpired = errors.New("kv: the store has forgotten this client; requests without an answer may or may not be executed: open another client")
+	// ErrRefused: the replica has as many clients as it may.
+	ErrRefused = errors.New("kv: refused")
 	// ErrValue: the value is longer than MaxValue.
 	ErrValue = fmt.Errorf("kv: value too long: at most %d bytes", MaxValue)
 	errEnded = errors.New("kv: the replica closed the connection")
@@ -228,8 +230,8 @@ const (
 func (c *Client) connect(until time.Time) error {
 	for {
 		err := c.connectTo(c.addresses[c.at%len(c.addresses)])
-		if err == nil {
-			return nil
+		if err == nil || c.next == 1 && errors.Is(err, ErrRefused) {
+			return err // a client that was served waits for a place
 		}
 		if c.at++; time.Now().After(until) {
 			return fmt.Errorf("%w (%w)", ErrTimeout, err)
@@ -258,17 +260,20 @@ func (c *Client) connectTo(address string) (err error) {
 		return err
 	}
 	in := bufio.NewReaderSize(conn, MaxHello)
-	place := memory.Place{}
-	if err := readLine(in, &place); err != nil {
+	var welcome Welcome
+	if err := readLine(in, &welcome); err != nil {
 		return err
 	}
-	link, err := memory.Open(place, memory.Client)
+	if welcome.Refused != "" {
+		return fmt.Errorf("%w: %q", ErrRefused, welcome.Refused)
+	}
+	link, err := memory.Open(welcome.Place, memory.Client)
 	if err != nil {
 		return err
 	}
 	ended, opened := new(atomic.Bool), make(chan error, 1)
 	go func() {
-		opened <- readLine(in, new(memory.Place))
+		opened <- readLine(in, new(Welcome))
 		_, _ = in.ReadByte() // the replica says nothing more
 		ended.Store(true)
 	}()

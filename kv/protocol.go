@@ -1,5 +1,7 @@
 package kv
 
+import "exchange/kv/memory"
+
 // Kinds of requests, in memory and in the log.
 const (
 	KindGet    = 1
@@ -21,6 +23,12 @@ type Hello struct {
 	Session uint64 `json:"session"` // chosen at random
 	Next    uint64 `json:"next"`    // number of the first request without an answer, from 1
 	Host    string `json:"host"`    // tcp, verbs: address of the client's memory
+}
+
+// Welcome says where the replica's memory is, or why the client is refused.
+type Welcome struct {
+	memory.Place
+	Refused string `json:"refused,omitempty"`
 }
 
 // MaxHello bounds the line, bytes.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -16,6 +17,7 @@ import (
 	"exchange/cmd/replicate/drill"
 	"exchange/cmd/replicate/memcached"
 	"exchange/cmd/replicate/redis"
+	"exchange/cmd/replicate/store"
 	"exchange/consensus/replica"
 
 	"github.com/spf13/cobra"
@@ -29,6 +31,7 @@ type application struct {
 	// check finds out whether it can run here.
 	check func(*cluster.Config) error
 	open  func(cfg *cluster.Config, log io.Writer) (server, error)
+	limit replica.ClientLimit // Most is the default of max_clients
 	dial  drill.Dial
 	bench func(context.Context, *benchReport) error // starts its peers; the last is the baseline
 	more  []func() *cobra.Command                   // that only this one has
@@ -60,7 +63,8 @@ redis-server executes their commands; the effects are replicated before the answ
 			_, err := redis.FindServer(c.Redis.Server)
 			return err
 		},
-		open: openRedis, bench: benchRedis,
+		limit: redisClients,
+		open:  openRedis, bench: benchRedis,
 		dial: func(addresses []string, timeout time.Duration) (drill.Client, error) {
 			return redis.Dial(addresses[0], timeout)
 		},
@@ -76,9 +80,11 @@ redis-server executes their commands; the effects are replicated before the answ
 			_, err := memcached.FindServer(c.Memcached.Server)
 			return err
 		},
+		limit: memcachedClients,
 		open: func(cfg *cluster.Config, log io.Writer) (server, error) {
+			clients, _ := configured(memcachedClients, cfg).Room()
 			return memcached.New(memcached.Config{
-				ID: cfg.ID, Program: cfg.Memcached.Server, Memory: cfg.Memcached.Memory, Log: log,
+				ID: cfg.ID, Clients: clients, Program: cfg.Memcached.Server, Memory: cfg.Memcached.Memory, Log: log,
 				Dir: filepath.Join(cfg.Dir, fmt.Sprintf("memcached-%d", cfg.ID)),
 			})
 		},
@@ -95,9 +101,23 @@ theirs. Keys have 16 bytes, values up to 1000. The client is the Go package exch
 			return []string{"replicate kv put color blue", "replicate kv get color"}
 		},
 		check: func(*cluster.Config) error { return nil },
+		limit: storeClients,
 		open:  openStore, bench: benchStore, dial: dialStore,
 		more: []func() *cobra.Command{getCommand, putCommand, deleteCommand},
 	},
+}
+
+// The applications' limits of clients. redis-server has room for 10,000 connections by default.
+var (
+	redisClients     = replica.ClientLimit{Most: 9000, Files: 1, Refusal: func(why string) string { return "-ERR " + why + "\r\n" }}
+	memcachedClients = replica.ClientLimit{Most: 9000, Files: 1, Refusal: func(why string) string { return "SERVER_ERROR " + why + "\r\n" }}
+	storeClients     = replica.ClientLimit{Most: 256, Files: 24, Refusal: store.Refusal}
+)
+
+// configured is an application's limit with the setting of a configuration.
+func configured(l replica.ClientLimit, cfg *cluster.Config) replica.ClientLimit {
+	l.Most, l.Setting = cmp.Or(cfg.MaxClients, l.Most), "max_clients"
+	return l
 }
 
 func openRedis(cfg *cluster.Config, log io.Writer) (server, error) {

@@ -91,6 +91,7 @@ func serve(a application, cfg *cluster.Config, found, leashed bool) error {
 		return err
 	}
 	served := app.Attach(r)
+	served.Limit(configured(a.limit, cfg))
 	go func() { _ = http.Serve(others, handler(app, served)) }()
 	go func() { _ = served.Serve(clients, replica.Forward, app.Serve) }()
 	go func() {

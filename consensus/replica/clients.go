@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -18,6 +19,7 @@ var ErrNotLeader = consensus.ErrNotLeader
 // Application calls Admit when it can answer, and Dismiss when it no longer leads.
 type Clients struct {
 	replica *Replica
+	places  places
 	mu      sync.Mutex
 	open    bool
 	served  map[io.Closer]struct{}
@@ -25,7 +27,9 @@ type Clients struct {
 
 // NewClients is for the clients of an Application that runs on the replica.
 func NewClients(r *Replica) *Clients {
-	return &Clients{replica: r, served: map[io.Closer]struct{}{}}
+	c := &Clients{replica: r, served: map[io.Closer]struct{}{}}
+	c.Limit(ClientLimit{})
+	return c
 }
 
 // Admit serves clients from now on. Any goroutine may call it.
@@ -87,14 +91,25 @@ func (s *Service) ServeClients(l net.Listener, follower AtFollower, serve func(n
 // Handler answers what other replicas ask (Replica.Handler), and serves clients that they pass on.
 func (s *Service) Handler(serve func(net.Conn)) http.Handler { return s.clients.Handler(serve) }
 
+// acceptPause is the wait after a connection could not be accepted.
+const acceptPause = 10 * time.Millisecond
+
 // Serve is Service.ServeClients for an Application.
 func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn)) error {
 	for {
 		conn, err := l.Accept()
-		if err != nil {
+		if errors.Is(err, net.ErrClosed) {
 			return err
 		}
+		if err != nil { // no files, most likely: others are closed soon
+			time.Sleep(acceptPause)
+			continue
+		}
+		if !c.places.take(conn) {
+			continue
+		}
 		go func() {
+			defer c.places.leave()
 			defer conn.Close()
 			for !c.serve(conn, serve) && follower == Forward {
 				if c.replica.forward(conn) != errLeadsHere {
@@ -130,6 +145,10 @@ func (c *Clients) Handler(serve func(net.Conn)) http.Handler {
 			conn.Close()
 			return
 		}
+		if !c.places.take(conn) {
+			return
+		}
+		defer c.places.leave()
 		if !c.serve(conn, serve) {
 			conn.Close()
 		}

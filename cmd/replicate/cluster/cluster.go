@@ -25,6 +25,7 @@ type Options struct {
 	Heartbeat    time.Duration
 	RestartAfter time.Duration // when a replica that died is started again; 0: never
 	KeepLogs     bool
+	MaxClients   int
 	Redis        Redis
 	Memcached    Cache
 	Notice       func(line string)
@@ -115,7 +116,7 @@ func (c *Cluster) makeDir() (err error) {
 func (c *Cluster) writeConfig(id int) error {
 	cfg := Config{
 		Cluster: c.options.Application, ID: id, Dir: filepath.Join(c.dir, stateDir), Provider: c.options.Provider, Members: c.Members,
-		Redis: c.options.Redis, Memcached: c.options.Memcached,
+		MaxClients: c.options.MaxClients, Redis: c.options.Redis, Memcached: c.options.Memcached,
 	}
 	if c.options.Heartbeat > 0 {
 		cfg.Heartbeat = c.options.Heartbeat.String()

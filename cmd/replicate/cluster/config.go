@@ -30,6 +30,7 @@ type Config struct {
 	Journal    string   `toml:"journal" comment:"directory of this replica's journal; empty: everything is only in memory"`
 	Durability string   `toml:"durability" comment:"with a journal: memory, one-disk or disk must have a write before its answer"`
 	Heartbeat  string   `toml:"heartbeat" comment:"how often a replica reads each other's counter; longer on slow machines; empty: 7ms"`
+	MaxClients int      `toml:"max_clients" comment:"connections of clients at one replica; 0: 9000, with kv 256; fewer if ulimit -n is too low"`
 	Members    []Member `toml:"members"`
 	Redis      Redis    `toml:"redis"`
 	Memcached  Cache    `toml:"memcached"`
@@ -110,6 +111,9 @@ func (c *Config) Check() error {
 	}
 	if _, err := c.heartbeat(); err != nil {
 		all = append(all, err)
+	}
+	if c.MaxClients < 0 {
+		all = append(all, fmt.Errorf("max_clients: %d; choose a positive number, or 0 for the default", c.MaxClients))
 	}
 	users := map[string]string{}
 	for _, m := range c.Members {

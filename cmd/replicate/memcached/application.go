@@ -25,6 +25,7 @@ import (
 
 // Config is the configuration of an Application.
 type Config struct {
+	Clients int    // at a time, at most; 0: as many as memcached takes by default
 	ID      int    // of the replica
 	Program string // empty: the one on PATH
 	Dir     string // for the socket of memcached; emptied at the start and removed at the end
@@ -70,6 +71,10 @@ func New(cfg Config) (*Application, error) {
 		cfg.Memory = DefaultMemory
 	}
 	args := []string{"-s", behind.SocketName, "-a", "600", "-m", strconv.Itoa(cfg.Memory), "-o", "no_lru_maintainer"}
+	if cfg.Clients > 0 {
+		const own = 128 // files of memcached itself, and this process's connections
+		args = append(args, "-c", strconv.Itoa(cfg.Clients+own))
+	}
 	if self, err := user.Current(); err == nil && self.Uid == "0" {
 		args = append(args, "-u", self.Username) // it refuses to run as root otherwise
 	}

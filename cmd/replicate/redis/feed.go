@@ -162,8 +162,12 @@ func (f *feed) close() {
 func (f *feed) serve(l net.Listener) {
 	for {
 		conn, err := l.Accept()
-		if err != nil {
+		if errors.Is(err, net.ErrClosed) {
 			return
+		}
+		if err != nil { // no files, most likely
+			time.Sleep(10 * time.Millisecond)
+			continue
 		}
 		f.mu.Lock()
 		turn := f.turn

@@ -50,7 +50,7 @@ func (a *Application) Serve(conn net.Conn) {
 	}
 	defer m.Close()
 	l := &link{memory: m, conn: conn, session: hello.Session, next: hello.Next}
-	if json.NewEncoder(conn).Encode(place) != nil || !l.connected() {
+	if json.NewEncoder(conn).Encode(kv.Welcome{Place: place}) != nil || !l.connected() {
 		return
 	}
 	added := false
@@ -60,7 +60,7 @@ func (a *Application) Serve(conn net.Conn) {
 			a.worked = 0
 		}
 	})
-	if !added || json.NewEncoder(conn).Encode(place) != nil {
+	if !added || json.NewEncoder(conn).Encode(kv.Welcome{Place: place}) != nil {
 		return
 	}
 	a.served.Add(1)
@@ -71,6 +71,12 @@ func (a *Application) Serve(conn net.Conn) {
 		a.links = slices.DeleteFunc(a.links, func(one *link) bool { return one == l })
 		a.held = slices.DeleteFunc(a.held, func(h held) bool { return h.to == l })
 	})
+}
+
+// Refusal is the line for a client that is not served.
+func Refusal(why string) string {
+	line, _ := json.Marshal(kv.Welcome{Refused: why}) // strings cannot fail
+	return string(line) + "\n"
 }
 
 // place chooses where the client finds this replica's memory.
