@@ -122,8 +122,9 @@ func (c *Client) Delete(key KeyBytes) (found bool, err error) {
 	return r[0].Found, err
 }
 
-// Do executes requests in their order, up to Window of them at a time. After an error, some may
-// have been executed, and the client cannot be used any more.
+// Do executes requests in their order, up to Window of them at a time; a put or delete waits for
+// the answers to the gets before it. After an error, some may have been executed, and the client
+// cannot be used any more.
 func (c *Client) Do(requests []Request) error {
 	if c.failed != nil {
 		return c.failed
@@ -134,9 +135,16 @@ func (c *Client) Do(requests []Request) error {
 		}
 	}
 	first, sent, answered := c.next, 0, 0
+	reading := 0 // requests up to the last get that was sent
 	until := time.Now().Add(c.timeout)
 	for idle := 0; answered < len(requests); idle++ {
 		for sent < len(requests) && sent-answered < Window && c.link != nil {
+			// A get that is sent again reads again, and must not see a write that follows it.
+			if requests[sent].Kind == KindGet {
+				reading = sent + 1
+			} else if answered < reading {
+				break
+			}
 			if err := c.send(first+uint64(sent), &requests[sent]); err != nil {
 				c.disconnect()
 				break
@@ -161,7 +169,7 @@ func (c *Client) Do(requests []Request) error {
 			if err := c.connect(until); err != nil {
 				return c.fail(err)
 			}
-			sent, idle = answered, 0 // the next leader may not have the others
+			sent, reading, idle = answered, 0, 0 // the next leader may not have the others
 		}
 	}
 	return nil
