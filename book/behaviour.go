@@ -13,10 +13,11 @@ import "fmt"
 //	4  many orders end in pieces; shares of the places for open orders; Operate; what is said of an order has a number of its day
 //	5  AddSession changes the settings of a session that is there; a Replace may say whether a post-only order slides
 //	6  a MassCancel that is sent again gets its report; a Status of all orders has the oldest first; Triggered and Reduced may be Amended; shares of the trailing stops
+//	7  SetBounds
 const (
 	firstBehaviour = 1
 	// NewestBehaviour is the newest version that this program knows.
-	NewestBehaviour = 6
+	NewestBehaviour = 7
 	// DayBehaviour is the first one that has NewDay, and a state that tells of the day.
 	DayBehaviour   = 2
 	shareBehaviour = 3
@@ -28,6 +29,8 @@ const (
 	SettingsBehaviour = 5
 	slideBehaviour    = 5
 	answersBehaviour  = 6
+	// BoundsBehaviour is the first one that has SetBounds.
+	BoundsBehaviour = 7
 )
 
 // Behaviour is the version of the rules in force.

@@ -173,6 +173,8 @@ const (
 	// name. OrigID: the participant or session that it is about. Instrument: only orders in it, 0:
 	// in all. InSeq: by which whoever asked finds it among the market's Actions.
 	Operate
+	// SetBounds brings Bounds into force: Qty open orders, Price client ids, StopPrice price nodes.
+	SetBounds
 	commandKinds
 )
 

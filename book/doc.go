@@ -23,7 +23,7 @@
 //	order.go     orders in a pool without pointers    identity.go  the client ids of the day
 //	snapshot.go  the whole state as bytes             restore.go   and back
 //	stream.go    the rolling hash over all that was applied
-//	limits.go    every bound by name
+//	limits.go    every bound by name     bounds.go     those that are part of the state
 //
 // Plain commands have fast paths, which do what the general path does: plain.go, crossing.go,
 // reduce.go and replace_plain.go in Go, all but the last in asm_plain_amd64.s too. ahead.go

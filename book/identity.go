@@ -31,6 +31,7 @@ type identities struct {
 	older []olderID
 	// recent is by session and use what is known of the ids noted last.
 	recent [][2]family
+	places int // ids of all kinds that the bounds allow
 }
 
 // idBlock is a family. Invariant: seen is 0 in block 0 only, which is none's; orders has no bit
@@ -278,11 +279,17 @@ func (t *identities) split() {
 	}
 }
 
+// size is how many ids of all kinds the table has room for.
+func (t *identities) size() int { return len(t.leads) - 1 }
+
 func (t *identities) full() bool { return t.count-t.numbered+len(t.older) >= t.limit }
 
 // add notes an id that find did not, in the block that it gave, and tells which that is now; the
 // table must not be full.
 func (t *identities) add(at uint32, k idKey, order bool) uint32 {
+	if t.count == t.size() {
+		panic(outgrown("limits.client_ids"))
+	}
 	if at == 0 {
 		at = t.begin(k)
 	}

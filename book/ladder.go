@@ -51,7 +51,7 @@ type node struct {
 type nodePool struct {
 	nodes []node
 	free  []uint32
-	kept  int // of the free ones so many are for later (Market.bound)
+	kept  int // of the free ones so many are beyond the bounds; negative: so many are missing
 }
 
 // newNodePool has, besides the n asked for, what one insertion may take, so that a restored market
@@ -77,10 +77,13 @@ func (p *nodePool) insertions() int {
 	return (len(p.free)-p.kept-4*ladderHeight)/(2*ladderHeight) + 1
 }
 
-// last tells whether any one new level is sure to find its nodes at all.
-func (p *nodePool) last() bool { return len(p.free) >= 2*ladderHeight }
+// last tells whether any one new level is sure to find its nodes at all, when so many are kept.
+func (p *nodePool) last(kept int) bool { return len(p.free)-kept >= 2*ladderHeight }
 
 func (p *nodePool) take() uint32 {
+	if len(p.free) == 0 {
+		panic(outgrown("limits.orders"))
+	}
 	n := p.free[len(p.free)-1]
 	p.free = p.free[:len(p.free)-1]
 	return n

@@ -3,8 +3,8 @@ package book
 import "math"
 
 // Limits are the bounds of a market. All tables are made for them at start, and what does not fit
-// is refused with a Reason, never grown for. They are part of the replicated state's meaning: every
-// replica of a market must have the same.
+// is refused with a Reason, never grown for. Every replica of a market must have the same, but
+// for those that a SetBounds has made part of the state (bounds.go).
 type Limits struct {
 	// Orders is how many orders may rest at one time, all instruments together; beyond it:
 	// BookFull. A participant has a share of them (places.go). As many numbers that OUCH orders had

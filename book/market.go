@@ -223,7 +223,8 @@ func (m *Market) room() uint64 {
 		m.pool.link(linkedAtOnce)
 	}
 	m.pairLevels()
-	return uint64(max(0, min(m.placesRoom(), m.pool.linked-m.pool.used, m.idsLeft(), m.nodes.insertions(), m.roomInShares())))
+	return uint64(max(0, min(m.placesRoom(), m.pool.linked-m.pool.used, m.idsLeft(), m.ids.size()-m.ids.count,
+		m.nodes.insertions(), m.roomInShares())))
 }
 
 // setEntry says what may be entered in a book from now on.
@@ -275,6 +276,8 @@ func (m *Market) answer(kind CommandKind) {
 		m.nextDay()
 	case Operate:
 		m.operate()
+	case SetBounds:
+		m.setBounds()
 	case Tick:
 		m.sweepOn()
 	}

@@ -190,6 +190,9 @@ func (n *naive) apply(c *Command) []Event {
 	case Tick:
 		n.sweepOn()
 		return n.events
+	case SetBounds:
+		n.maxOrders, n.maxIDs = int(c.Qty), int(c.Price)
+		return n.events
 	case RaiseBehaviour:
 		n.shared = true
 		clear(n.requests)

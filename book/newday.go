@@ -3,6 +3,7 @@ package book
 // day is what a market knows of its present day.
 type day struct {
 	behaviour uint8
+	bounds    Bounds // zero: none were set
 	// began is when it began, ns since the Unix epoch; 0: not known.
 	began int64
 	// session is the id of the feed's session, streams that of the day on which the sessions'

@@ -109,7 +109,7 @@ func (p *orderPool) take() uint32 {
 	}
 	slot := p.free
 	if slot == 0 {
-		panic("book: order pool empty though admission counted a free slot")
+		panic(outgrown("limits.orders"))
 	}
 	p.free = p.orders[slot].next
 	p.used++

@@ -61,7 +61,7 @@ func checkSnapshot(src []byte) error {
 		return fmt.Errorf("%w: cut short", ErrSnapshot)
 	}
 	magic := string(src[:len(snapshotMagic)])
-	if magic != snapshotMagic && magic != snapshotSixth && magic != snapshotFifth && magic != snapshotFourth && magic != snapshotThird && magic != snapshotSecond && magic != snapshotFirst {
+	if magic < snapshotFirst || magic > snapshotMagic {
 		return fmt.Errorf("%w: it begins with %q, this program knows %s to %s: use the program that wrote it", ErrSnapshot, magic, snapshotFirst, snapshotMagic)
 	}
 	body := src[:len(src)-8]
@@ -96,6 +96,9 @@ func (m *Market) restoreDay(r *reader) error {
 	d := &m.day
 	d.behaviour, d.began = r.u8(), int64(r.u64())
 	session, streams := r.text(), r.text()
+	if r.version >= 8 {
+		d.bounds = Bounds{int(r.u32()), int(r.u32()), int(r.u32())}
+	}
 	m.bound()
 	copy(d.session[:], session)
 	copy(d.streams[:], streams)
@@ -103,7 +106,8 @@ func (m *Market) restoreDay(r *reader) error {
 	switch {
 	case d.behaviour > NewestBehaviour:
 		return fmt.Errorf("%w: it has behaviour %d, this program knows 1 to %d: run the newer program on this replica", ErrSnapshot, d.behaviour, NewestBehaviour)
-	case r.bad || d.behaviour < DayBehaviour || (d.behaviour >= shareBehaviour) != (r.version >= 6) || (d.behaviour >= piecesBehaviour) != (r.version >= 7) || max(len(session), len(streams)) > maxFeedSession:
+	case r.bad || d.behaviour < DayBehaviour || (d.behaviour >= shareBehaviour) != (r.version >= 6) || (d.behaviour >= piecesBehaviour) != (r.version >= 7) ||
+		(d.behaviour >= BoundsBehaviour) != (r.version >= 8) || d.bounds != (Bounds{}) && !d.bounds.valid() || max(len(session), len(streams)) > maxFeedSession:
 		return fmt.Errorf("%w: the day", ErrSnapshot)
 	}
 	return nil
@@ -251,7 +255,7 @@ func (m *Market) restoreOrder(r *reader) (slot uint32, err error) {
 		}
 	}
 	if r.bad || int(o.number&lastNumber) >= len(m.ids.leads) || o.instrument == 0 || int(o.instrument) >= len(m.books) || o.session == 0 || int(o.session) >= len(m.sessions) || o.side > Sell ||
-		o.open == 0 || o.open > o.qty || !m.nodes.last() || ladder >= ladders || Side(ladder&1) != o.side ||
+		o.open == 0 || o.open > o.qty || !m.nodes.last(0) || ladder >= ladders || Side(ladder&1) != o.side ||
 		o.typ >= orderTypes || o.tif >= timesInForce || ladder < stopped && o.typ.in(unpriced) || ladder >= stopped && (!o.typ.in(stops) || o.marks&hasTerms == 0) ||
 		t.display != 0 && ladder < stopped && (t.shown == 0 || t.shown > t.display || t.shown > o.open) || o.tif == GoodTillDate && t.expire == 0 {
 		return 0, fmt.Errorf("%w: order %d", ErrSnapshot, o.id)
@@ -321,8 +325,8 @@ func (m *Market) restoreOutcomes(r *reader) error {
 	switch {
 	case r.bad || len(r.b) != 0:
 		return fmt.Errorf("%w: %d bytes too many or too few", ErrSnapshot, len(r.b))
-	case t.count-t.numbered+len(t.older) > max(t.limit, int(m.counters.resting)):
-		// orders that lived on keep their ids, however many
+	case m.day.bounds == Bounds{} && t.count-t.numbered+len(t.older) > max(t.limit, int(m.counters.resting)):
+		// orders that lived on keep their ids, however many, and bounds may have been lowered
 		return fmt.Errorf("%w: %d ids, more than limits.client_ids allows", ErrSnapshot, t.count-t.numbered+len(t.older))
 	}
 	return nil

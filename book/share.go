@@ -18,25 +18,6 @@ type shares struct {
 	until uint64
 }
 
-// bound sets the bounds that the behaviour in force has.
-func (m *Market) bound() {
-	l := &m.limits
-	orders, ids, nodes := l.Orders, l.ClientIDs, l.PriceNodes
-	lower := func(bound *int, earlier int) {
-		if earlier > 0 {
-			*bound = min(*bound, earlier)
-		}
-	}
-	said := min(ids, maxDetails)
-	if m.day.behaviour < shareBehaviour {
-		lower(&orders, l.Earlier.Orders)
-		lower(&ids, l.Earlier.ClientIDs)
-		lower(&nodes, l.Earlier.PriceNodes)
-		said = ids
-	}
-	m.most, m.ids.limit, m.nodes.kept, m.details.limit = orders, ids, l.PriceNodes-nodes, said
-}
-
 // requests is how many the session has made today.
 func (s *Session) requests() uint64 { return s.NextIn - s.before }
 

@@ -9,21 +9,21 @@ import (
 // A snapshot is the whole state, little endian: magic with version, counters, instruments with the
 // day's trades, participants with their groups, sessions with their channels, the details of
 // orders, the open orders ladder by ladder in the order in which they would trade, the ids of the
-// day with what they lead to, and a hash of all that. Version 7 has behind the orders what is left
-// to be done of sweeps, and what operators did; version 6 the sessions' shares; version 5 what is
-// known of the day behind the phase; each is written when the behaviour in force has it, so that
-// programs which know no newer one can read it. Versions 1 to 3 are still read: version 3 had no
-// details, and of ids only whether they were an order's; version 2 no channels but 0; version 1 no
-// groups, no trades, only plain orders, and of ids that name none the hashes.
+// day with what they lead to, and a hash of all that. Version 8 has the bounds behind the day;
+// version 7 behind the orders what is left to be done of sweeps, and what operators did; version 6
+// the sessions' shares; version 5 what is known of the day behind the phase; each is written when
+// the behaviour in force has it, so that programs which know no newer one can read it. Versions 1
+// to 3 are still read: version 3 had no details, and of ids only whether they were an order's;
+// version 2 no channels but 0; version 1 no groups, no trades, only plain orders, and of ids that
+// name none the hashes.
 const (
-	snapshotMagic  = "EXBOOK07"
-	snapshotSixth  = "EXBOOK06"
-	snapshotFifth  = "EXBOOK05"
-	snapshotFourth = "EXBOOK04"
-	snapshotThird  = "EXBOOK03"
-	snapshotSecond = "EXBOOK02"
-	snapshotFirst  = "EXBOOK01"
-	hashSeed       = k4
+	snapshotMagic   = "EXBOOK08"
+	snapshotSeventh = "EXBOOK07"
+	snapshotSixth   = "EXBOOK06"
+	snapshotFifth   = "EXBOOK05"
+	snapshotFourth  = "EXBOOK04"
+	snapshotFirst   = "EXBOOK01"
+	hashSeed        = k4
 )
 
 // ErrSnapshot: the bytes are no snapshot of this version, or were damaged, or do not fit the
@@ -67,6 +67,9 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	h = hashWords(h, uint64(m.phase))
 	if d := &m.day; d.behaviour >= DayBehaviour {
 		h = hashID(hashID(hashWords(h, uint64(d.behaviour), uint64(d.began)), &d.session), &d.streams)
+	}
+	if b := m.day.bounds; b != (Bounds{}) {
+		h = hashWords(h, uint64(b.Orders), uint64(b.ClientIDs), uint64(b.PriceNodes))
 	}
 	for i := range m.books[1:] {
 		in := &m.books[i+1].info
@@ -176,8 +179,10 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 	start := len(dst)
 	le := binary.LittleEndian
 	switch {
-	case m.day.behaviour >= piecesBehaviour:
+	case m.day.behaviour >= BoundsBehaviour:
 		dst = append(dst, snapshotMagic...)
+	case m.day.behaviour >= piecesBehaviour:
+		dst = append(dst, snapshotSeventh...)
 	case m.day.behaviour >= shareBehaviour:
 		dst = append(dst, snapshotSixth...)
 	case m.day.behaviour >= DayBehaviour:
@@ -192,6 +197,9 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 	if d := &m.day; d.behaviour >= DayBehaviour {
 		dst = le.AppendUint64(append(dst, d.behaviour), uint64(d.began))
 		dst = appendText(appendText(dst, m.FeedSession()), m.Streams())
+	}
+	if b := m.day.bounds; m.day.behaviour >= BoundsBehaviour {
+		dst = le.AppendUint32(le.AppendUint32(le.AppendUint32(dst, uint32(b.Orders)), uint32(b.ClientIDs)), uint32(b.PriceNodes))
 	}
 	dst = le.AppendUint32(dst, uint32(len(m.books)-1))
 	for i := range m.books[1:] {

@@ -53,7 +53,7 @@ var commandNames = [commandKinds]string{
 	ListInstrument: "list", AddParticipant: "add-participant", AddSession: "add-session", SystemEvent: "system-event", TradingAction: "trading-action",
 	Enter: "enter", Cancel: "cancel", Replace: "replace", Reduce: "reduce", Logon: "logon", SessionMessage: "message", Disconnect: "disconnect",
 	CancelSession: "cancel-session", Tick: "tick", MassCancel: "mass-cancel", Status: "status", Describe: "describe",
-	RaiseBehaviour: "raise-behaviour", NewDay: "new-day", Operate: "operate",
+	RaiseBehaviour: "raise-behaviour", NewDay: "new-day", Operate: "operate", SetBounds: "set-bounds",
 }
 
 func (k CommandKind) String() string {

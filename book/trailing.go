@@ -100,7 +100,7 @@ func (m *Market) trail(b *instrumentBook, price int64) {
 				}
 				t.stop = stop
 				m.enqueue(slot, stopped+uint8(o.side), stop)
-				if !m.nodes.last() {
+				if !m.nodes.last(m.nodes.kept) {
 					m.end(slot, BookFull, nil)
 				}
 			}

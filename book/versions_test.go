@@ -15,7 +15,7 @@ import (
 // may differ, so what is asked is whether they are read as they were written, and whether the
 // market of the snapshot goes on.
 //
-// KEEP_VERSION=testdata/v8 go test ./book -run SeventhVersion writes such files anew, for the next
+// KEEP_VERSION=testdata/v9 go test ./book -run EighthVersion writes such files anew, for the next
 // version to keep.
 
 // TestReadsWhatTheFirstVersionWrote: plain orders only.
@@ -57,13 +57,22 @@ func TestReadsWhatTheSixthVersionWrote(t *testing.T) {
 // TestReadsWhatTheSeventhVersionWrote: in the middle of a mass cancel, and with a participant that
 // an operator has blocked.
 func TestReadsWhatTheSeventhVersionWrote(t *testing.T) {
-	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
-		keepVersion(t, dir)
-	}
 	if m := doesAsBefore(t, "v7"); m.Behaviour() != 4 || m.Unfinished() == 0 || !m.Blocked(3) || len(m.Actions(nil)) != 1 {
 		t.Errorf("behaviour %d, unfinished %d, blocked %v, %d actions", m.Behaviour(), m.Unfinished(), m.Blocked(3), len(m.Actions(nil)))
 	}
 }
+
+// TestReadsWhatTheEighthVersionWrote: with bounds below the limits.
+func TestReadsWhatTheEighthVersionWrote(t *testing.T) {
+	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
+		keepVersion(t, dir)
+	}
+	if b, decided := doesAsBefore(t, "v8").Bounds(); !decided || b != keptBounds {
+		t.Errorf("the bounds are %+v, decided: %v", b, decided)
+	}
+}
+
+var keptBounds = Bounds{Orders: 190, ClientIDs: 3000, PriceNodes: 1900}
 
 // doesAsBefore reads a version whose rules this program still knows: the same commands have the
 // same events, and lead to the same market.
@@ -227,7 +236,7 @@ func keepVersion(t *testing.T, dir string) {
 		{Kind: SystemEvent, Code: 'M'}, {Kind: SystemEvent, Code: 'O'}, {Kind: SystemEvent, Code: 'Q'}, {Kind: TradingAction, Instrument: 1, Code: 'T'},
 		{Kind: AddSession, ClientID: name("OUCH1"), OrigID: name("FIRM"), Protocol: OUCH}, {Kind: AddSession, ClientID: name("OUCH2"), OrigID: name("FIRM"), Protocol: OUCH},
 		{Kind: RaiseBehaviour, Code: NewestBehaviour, Time: 1 << 50}, {Kind: NewDay, ClientID: name("DAY2"), Time: 1<<50 + 1}, {Kind: NewDay, ClientID: name("DAY3"), Flags: ResetNumbers, Time: 1<<50 + 2},
-		{Kind: Logon, Protocol: OUCH, Session: 6}, {Kind: Logon, Protocol: OUCH, Session: 5},
+		{Kind: Logon, Protocol: OUCH, Session: 6}, {Kind: Logon, Protocol: OUCH, Session: 5}, keptBounds.Command(),
 	} {
 		apply(&c)
 	}

@@ -1,0 +1,83 @@
+package book
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Bounds are the limits that decide whether an order is accepted. A market begins with those of its
+// Limits. SetBounds makes them part of the state: from then on markets with different Limits do the
+// same, and a log is replayed as it was executed, whatever the Limits are then. These only say how
+// large the tables are.
+type Bounds struct {
+	Orders     int `json:"orders"`
+	ClientIDs  int `json:"client_ids"`
+	PriceNodes int `json:"price_nodes"`
+}
+
+// ErrTables is what a market panics with when the Bounds allow what its tables have no room for. It
+// cannot reject the order, since other markets accept it.
+var ErrTables = errors.New("book: the tables are too small for this market")
+
+// outgrown names the setting that made a table too small.
+func outgrown(setting string) error { return fmt.Errorf("%w: raise %s", ErrTables, setting) }
+
+// Bounds are the highest ones for which the tables have room.
+func (l Limits) Bounds() Bounds {
+	l = l.clamp()
+	return Bounds{l.Orders, l.ClientIDs, l.PriceNodes}
+}
+
+// Min has the lower one of each.
+func (b Bounds) Min(o Bounds) Bounds {
+	return Bounds{min(b.Orders, o.Orders), min(b.ClientIDs, o.ClientIDs), min(b.PriceNodes, o.PriceNodes)}
+}
+
+// Command brings them into force.
+func (b Bounds) Command() Command {
+	return Command{Kind: SetBounds, Qty: int64(b.Orders), Price: int64(b.ClientIDs), StopPrice: int64(b.PriceNodes)}
+}
+
+func (b Bounds) valid() bool {
+	return b == Limits{Orders: b.Orders, ClientIDs: b.ClientIDs, PriceNodes: b.PriceNodes}.Bounds()
+}
+
+// Bounds are those in force; decided: by a SetBounds, and not by this market's Limits.
+func (m *Market) Bounds() (b Bounds, decided bool) {
+	if m.day.bounds != (Bounds{}) {
+		return m.day.bounds, true
+	}
+	l := &m.limits
+	b = l.Bounds()
+	if e := l.Earlier; m.day.behaviour < shareBehaviour {
+		lower := func(bound, earlier int) int {
+			if earlier > 0 {
+				return min(bound, earlier)
+			}
+			return bound
+		}
+		b = Bounds{lower(b.Orders, e.Orders), lower(b.ClientIDs, e.ClientIDs), lower(b.PriceNodes, e.PriceNodes)}
+	}
+	return b, false
+}
+
+// setBounds ends no order: where more are open than may be now, new ones are rejected.
+func (m *Market) setBounds() {
+	c := m.cmd
+	if b := (Bounds{int(c.Qty), int(c.Price), int(c.StopPrice)}); m.day.behaviour >= BoundsBehaviour && b.valid() {
+		m.day.bounds, m.shares.until = b, 0
+		m.bound()
+	}
+}
+
+// bound gives the tables the bounds in force.
+func (m *Market) bound() {
+	b, decided := m.Bounds()
+	m.most, m.ids.limit, m.nodes.kept = b.Orders, b.ClientIDs, m.limits.PriceNodes-b.PriceNodes
+	if m.details.limit = b.ClientIDs; m.day.behaviour >= shareBehaviour {
+		m.details.limit = min(b.ClientIDs, maxDetails)
+	}
+	if m.ids.places = m.ids.size(); decided {
+		m.ids.places = b.ClientIDs + b.Orders
+	}
+}
