@@ -260,7 +260,8 @@ func (h *httpServer) hash(c *fasthttp.RequestCtx) {
 		return
 	}
 	answer(c, stateHash{Cluster: h.r.cfg.Cluster, Index: uint64(index), Hash: hex(hash),
-		Behaviour: book.NewestBehaviour, Wall: time.Now().UnixNano(), Settings: h.r.twins.shared()})
+		Behaviour: book.NewestBehaviour, Wall: time.Now().UnixNano(), Settings: h.r.twins.shared(),
+		Tables: h.r.host.limits.Bounds()})
 }
 
 // personPause slows down those who repeat a request for the state whenever it is refused.
@@ -324,6 +325,7 @@ func (r *Replica) publishStatus(now int64) {
 	n, on, kept := r.loop.Node().Status(), r.loop.Progress(), r.loop.Status()
 	incarnation, _ := r.loop.Incarnation()
 	m, connected := r.market, 0
+	bounds, _ := m.Bounds()
 	for i := 1; i <= m.NumSessions(); i++ {
 		if m.Session(uint16(i)).Connected {
 			connected++
@@ -344,6 +346,7 @@ func (r *Replica) publishStatus(now int64) {
 		StoredIndex: kept.Stored, ReleasedIndex: kept.Released, Held: kept.Held, Disks: kept.Disks, Turns: kept.Turns,
 		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: hex(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(),
+		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs,
 		ClientIDs: m.ClientIDs(), Sessions: m.NumSessions(), Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
 		FeedSession: r.outbox.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),

@@ -85,8 +85,8 @@ func (r *Replica) limitMetrics(s *Status) (all []metric) {
 		name       string
 		used, most int
 	}{
-		{"limits.orders", s.Resting, most.Orders},
-		{"limits.client_ids", s.ClientIDs, most.ClientIDs},
+		{"limits.orders", s.Resting, s.OrdersLimit},
+		{"limits.client_ids", s.ClientIDs, s.ClientIDsLimit},
 		{"limits.inbox_commands", s.InboxWaiting, most.InboxCommands},
 		{"limits.log_bytes", int(s.LogUsed), most.LogBytes},
 		{"gateway.max_connections of fix", fix, r.cfg.Gateway.MaxConnections},

@@ -111,8 +111,10 @@ func (l *leadership) watchDay(r *Replica, now int64) {
 			known).Msg("all replicas know a newer behaviour; it comes into force")
 		l.queue = append(l.queue, book.Command{Kind: book.RaiseBehaviour, Code: byte(known),
 			ClientID: clientID(r.outbox.marketSession())})
+		l.watchBounds(r, known)
 		return
 	}
+	l.watchBounds(r, r.market.Behaviour())
 	begin, scheduled := r.cfg.Day.last(r.host.wall())
 	if began := r.market.DayBegan(); !scheduled || began == 0 || began >= begin {
 		return

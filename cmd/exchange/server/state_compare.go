@@ -41,8 +41,9 @@ type stateCheck struct {
 	clocks     map[int]time.Duration // by replica: how far its time of day is ahead of ours
 	ahead      map[int]int64         // and ahead of our monotonic clock, ns
 
-	settings      map[string]string // hashes of ours
-	otherSettings map[int][]string  // by replica: in which it differs
+	settings      map[string]string   // hashes of ours
+	otherSettings map[int][]string    // by replica: in which it differs
+	tables        map[int]book.Bounds // by replica: what its tables have room for, when it answered last
 }
 
 const (
@@ -67,6 +68,8 @@ type stateHash struct {
 	Wall int64 `json:"wall_ns"`
 	// Settings are hashes of those that must be equal, by name.
 	Settings map[string]string `json:"settings,omitempty"`
+	// Tables is what the replica has room for; zero: an older program.
+	Tables book.Bounds `json:"tables"`
 }
 
 func newStateCheck(r *Replica) *stateCheck {
@@ -78,7 +81,8 @@ func newStateCheck(r *Replica) *stateCheck {
 	}
 	s := &stateCheck{cfg: r.cfg, log: r.log, own: own, stop: r.fail, done: make(chan struct{}),
 		settings: r.cfg.sharedSettings(), otherSettings: map[int][]string{},
-		time: r.time, clocks: map[int]time.Duration{}, ahead: map[int]int64{}}
+		tables: map[int]book.Bounds{r.cfg.ID: r.host.limits.Bounds()},
+		time:   r.time, clocks: map[int]time.Duration{}, ahead: map[int]int64{}}
 	s.http.TLSConfig, _ = r.cfg.InnerTLS() // an error has kept the replica from starting
 	return s
 }
@@ -178,6 +182,7 @@ func (s *stateCheck) ask(id int, address string, command uint64, until time.Time
 		if a.StatusCode() == fasthttp.StatusOK {
 			ok = json.Unmarshal(a.Body(), &theirs) == nil && theirs.Cluster == s.cfg.Cluster && theirs.Index == command
 			if ok {
+				s.hasTables(id, theirs.Tables)
 				s.knows(id, theirs.Behaviour)
 				s.compareClocks(id, theirs.Wall, asked, time.Now())
 				s.compareSettings(id, theirs.Settings)

@@ -312,7 +312,14 @@ func (s *staged) Restore(state io.Reader) error {
 func (s *staged) Apply(payload []byte) error { return s.Replay(payload, 0) }
 
 // Replay holds the entry's output, unless so much follows that it must have been released.
-func (s *staged) Replay(payload []byte, following uint64) error {
+func (s *staged) Replay(payload []byte, following uint64) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			if err, _ = p.(error); !errors.Is(err, book.ErrTables) {
+				panic(p)
+			}
+		}
+	}()
 	s.outbox.reports.BeginBatch()
 	defer s.outbox.reports.EndBatch()
 	if mayWait := 2 * s.r.cfg.heldAtMost(); s.entry != 0 {

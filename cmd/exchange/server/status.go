@@ -63,7 +63,10 @@ type Status struct {
 	Volume          uint64 `json:"volume"`     //
 	Resting         int    `json:"resting"`    //
 	ClientIDs       int    `json:"client_ids"` // of FIX, used today
-	Sessions        int    `json:"sessions"`   // known
+	// the limits in force: the lowest settings among the replicas
+	OrdersLimit    int `json:"orders_limit"`
+	ClientIDsLimit int `json:"client_ids_limit"`
+	Sessions       int `json:"sessions"` // known
 	// sessions with a live connection, by the replicated state
 	Connected    int    `json:"connected"`
 	FeedNumber   uint64 `json:"feed_number"` // last
