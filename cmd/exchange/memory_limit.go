@@ -5,6 +5,7 @@ import (
 	"path"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // memoryShare is which part of a container's memory the program uses before it collects garbage at
@@ -48,4 +49,14 @@ func memoryLimit(root string) int64 {
 		}
 	}
 	return least
+}
+
+// addressLimit is how many bytes of addresses this process may reserve (ulimit -v).
+func addressLimit() int64 {
+	const unlimited = 1 << 62
+	var limit syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_AS, &limit) != nil {
+		return unlimited
+	}
+	return int64(min(limit.Cur, unlimited))
 }

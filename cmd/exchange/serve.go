@@ -89,6 +89,10 @@ func serve(o serveOptions) (err error) {
 	for _, w := range cfg.Warnings(o.file) {
 		log.Warn().Int("replica", cfg.ID).Msg(w)
 	}
+	if addresses := addressLimit(); cfg.FitAddresses(addresses) {
+		log.Warn().Int("replica", cfg.ID).Int64("bytes", addresses).Int("orders", cfg.Limits.Orders).Int("client_ids", cfg.Limits.ClientIDs).
+			Msg("ulimit -v leaves no room for limits.orders and limits.client_ids; lower ones hold for the whole cluster")
+	}
 	debug.SetGCPercent(cfg.CollectorPercent())
 	if limit := memoryLimit("/"); limit > 0 {
 		debug.SetMemoryLimit(int64(memoryShare * float64(limit)))

@@ -46,6 +46,7 @@ func reload(replica *server.Replica, file string, log zerolog.Logger) {
 		log.Error().Err(err).Msg(kept)
 		return
 	}
+	fresh.FitAddresses(addressLimit())
 	changed, restart, err := replica.Reload(fresh)
 	if err != nil {
 		log.Error().Err(err).Msg(kept)

@@ -64,3 +64,14 @@ func (c *Config) FitMemory(bytes int64) {
 }
 
 const fewestOrders = 1 << 18
+
+// otherAddresses is about what a replica reserves besides its tables, in bytes.
+const otherAddresses = 2816 << 20
+
+// FitAddresses is FitMemory for a process that may reserve only so many bytes; it tells whether the
+// limits were lowered. A replica that takes another's state has its tables twice.
+func (c *Config) FitAddresses(bytes int64) bool {
+	before := c.Limits
+	c.FitMemory((bytes - otherAddresses) / 2)
+	return c.Limits != before
+}
