@@ -56,6 +56,7 @@ func TestADayBeginsByAMajorityOfClocks(t *testing.T) {
 	noon := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC).UnixNano()
 	d.time = noon
 	d.give(book.Command{Kind: book.RaiseBehaviour, Code: book.NewestBehaviour, ClientID: clientID("DAY1")})
+	d.give(r.host.limits.Bounds().Command())
 	begins := func(own int64, others ...int64) bool {
 		ahead := func(wall int64) int64 { return wall - monotonic() }
 		for i := range others {
