@@ -96,6 +96,8 @@ leaf:
 	VMOVQ   X13, CX
 	MOVL    (CX), AX
 	MOVL    DX, (CX)
+	MOVQ    OWNERS(DI), CX
+	MOVW    R12, (CX)(DX*2)
 	SHLQ    $32, AX
 	ORQ     R11, AX
 	VMOVQ   AX, X0

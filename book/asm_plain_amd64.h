@@ -9,6 +9,7 @@
 #define OUTCOMES  (Market_outcomes+outcomes_count)
 #define ENDED     (Market_outcomes+outcomes_list)
 #define ORDERS    (Market_pool+orderPool_orders)
+#define OWNERS    (Market_pool+orderPool_owners)
 #define FREE      (Market_pool+orderPool_free)
 #define HEADS     (Market_pool+orderPool_byName+chains_heads)
 #define CHAINS    (Market_pool+orderPool_byName+chains_count)

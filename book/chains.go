@@ -106,6 +106,7 @@ func (p *orderPool) findLink(hash uint32, session uint16, id *ClientID) *uint32 
 func (p *orderPool) name(slot uint32, session uint16, id *ClientID) {
 	o := &p.orders[slot]
 	o.name.set(id)
+	p.owners[slot] = session
 	p.chain(slot, o, chainHash(session, id))
 }
 

@@ -58,6 +58,9 @@ func (m *Market) check() error {
 			nodes += all
 			levels += leaves
 			for s := m.first(l); s != 0; s = m.after(s) {
+				if o := &m.pool.orders[s]; m.pool.owners[s] != o.session {
+					return fmt.Errorf("order %d of session %d has the owner %d", o.id, o.session, m.pool.owners[s])
+				}
 				if o := &m.pool.orders[s]; o.marks&hasTerms != 0 && m.pool.terms[s].expire != 0 {
 					expiring++
 					if at := int(m.pool.terms[s].due); at >= len(m.due.slots) || m.due.slots[at] != s {

@@ -78,6 +78,7 @@ func (m *Market) enterCrossing() bool {
 // finishCrossing trades what is left of an order on its way in, as far as it may, and lets the rest
 // rest or end.
 func (m *Market) finishCrossing(slot uint32) {
+	m.pool.owners[slot] = m.cmd.Session
 	o := &m.pool.orders[slot]
 	// without a reason why the order should end: that have only those that say what to do about
 	// orders of their own group

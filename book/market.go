@@ -54,7 +54,6 @@ type Market struct {
 	// ahead is what is known of the commands behind the one that is applied.
 	ahead [aheadRing]ahead
 	told  []uint32 // the orders in the answer to a mass status
-	lists slotLists
 	// The allocator aligns large objects; before smaller ones it puts a header.
 	_ [32 << 10]byte
 }

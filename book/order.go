@@ -95,12 +95,15 @@ type orderPool struct {
 	terms  []terms
 	byName chains
 	linked int // slots that are used or free; those behind never were
+	// owners is by slot the session of its order, or of the last one that it had, or 0.
+	owners []uint16
 }
 
 // newOrderPool has one slot more than orders may rest: the incoming order's.
 func newOrderPool(resting int, old orderPool) orderPool {
 	n := resting + 2
-	return orderPool{orders: makeTable(n, old.orders), terms: makeTable(n, old.terms), byName: newChains(chainsPerOrder*n, old.byName)}
+	return orderPool{orders: makeTable(n, old.orders), terms: makeTable(n, old.terms), byName: newChains(chainsPerOrder*n, old.byName),
+		owners: makeTable(n, old.owners)}
 }
 
 func (p *orderPool) take() uint32 {

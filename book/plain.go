@@ -148,6 +148,7 @@ func (m *Market) restPlain(c *Command, e *Event, key uint64, number uint32) {
 	o := &p.orders[slot]
 	p.free = o.next
 	p.used++
+	p.owners[slot] = c.Session
 	m.prefetchOrder(p.free)
 	o.number = number
 	order, ref, feed, price, qty := n.order+1, n.ref+1, n.feed+1, c.Price, uint32(c.Qty)

@@ -31,6 +31,7 @@ func (m *Market) status() {
 		m.tellOfNone(max(c.Reason, UnknownOrder))
 		return
 	}
+	m.out = slices.Grow(m.out, len(m.told)) // once: each growth copies into fresh memory
 	for i, slot := range m.told {
 		e := m.about(Told, slot)
 		m.tellOf(e, 'A')

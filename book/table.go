@@ -46,6 +46,7 @@ func (m *Market) Touch(orders, ids int) {
 		m.levels.link(more)
 	}
 	clear(m.pool.terms[:min(orders, len(m.pool.terms))])
+	clear(m.pool.owners[:min(orders, len(m.pool.owners))])
 	clear(m.pool.byName.heads[:min(chainsPerOrder*orders, len(m.pool.byName.heads))])
 	t, ids := &m.ids, min(ids, len(m.ids.leads))
 	clear(t.leads[:ids])
@@ -94,7 +95,7 @@ func Memory(orders, ids int) int64 {
 	// twice as many at most
 	const link = unsafe.Sizeof(uint32(0))
 	const links = 3 * link
-	order := unsafe.Sizeof(order{}) + unsafe.Sizeof(terms{}) + unsafe.Sizeof(level{}) + links + (chainsPerOrder-1)*link
+	order := unsafe.Sizeof(order{}) + unsafe.Sizeof(terms{}) + unsafe.Sizeof(level{}) + links + (chainsPerOrder-1)*link + unsafe.Sizeof(uint16(0))
 	id := unsafe.Sizeof(lead{}) + unsafe.Sizeof(outcome{}) + unsafe.Sizeof(idBlock{}) + links
 	return int64(orders)*int64(order) + int64(ids)*int64(id)
 }
