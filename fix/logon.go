@@ -130,9 +130,14 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 	}
 }
 
-// answeredAll goes on with the input when the last report of a mass status has come.
+// answeredAll goes on with the input when the last report of a mass status has come, or its
+// refusal.
 func (a *Acceptor) answeredAll(now int64, ev *book.Event) {
-	if a.asking == 0 || ev.Kind != book.Told || ev.Code != 'A' || ev.InSeq != a.asking || ev.Shown != 0 {
+	if a.asking == 0 || ev.InSeq != a.asking {
+		return
+	}
+	last := ev.Kind == book.Told && ev.Code == 'A' && ev.Shown == 0
+	if refused := ev.Kind == book.SessionMessageSent && ev.Code == 'j'; !last && !refused {
 		return
 	}
 	a.asking = 0

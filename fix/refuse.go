@@ -79,6 +79,15 @@ func (a *Acceptor) refuseText(in *inbound, reason uint8, text string) {
 	setText(c, appendExtra(takeText(c), tagText, []byte(text)))
 }
 
+// RefuseMassStatus changes an acceptor's command for a mass status into a BusinessMessageReject
+// with the text. A report without an order would say that none is open.
+func RefuseMassStatus(c *book.Command, text string) {
+	*c = book.Command{Kind: book.SessionMessage, Protocol: book.FIX, Session: c.Session, Epoch: c.Epoch, InSeq: c.InSeq,
+		Code: 'j', Reason: businessOther}
+	copy(c.RefMsgType[:], "AF")
+	setText(c, appendExtra(nil, tagText, []byte(text)))
+}
+
 // business is a BusinessRejectReason as far as the version knows it.
 func (v *Version) business(reason uint8) uint8 {
 	return uint8(v.reason(tagBusinessRejectReason, uint64(reason), businessOther))

@@ -57,6 +57,7 @@ type Entry struct {
 
 	// Of the loop alone.
 	absent   absences
+	statuses statusShares
 	answered []uint16        // sessions that were answered last, directSessions at most
 	muted    []*directSocket // those whose readers are not notified of what comes
 	read     []book.Command  // by the loop itself, of which readAt were taken
@@ -65,7 +66,7 @@ type Entry struct {
 
 // New makes order entry without ports.
 func New(cfg Config, on Exchange) *Entry {
-	e := &Entry{cfg: cfg, on: on}
+	e := &Entry{cfg: cfg, on: on, statuses: statusShares{}}
 	e.inbox = newInbox(cfg.InboxCommands, on.Wake)
 	e.directory = newDirectory(&e.cfg)
 	e.fix, e.ouch = newFIXGateway(e), newOUCHGateway(e)
@@ -182,12 +183,16 @@ func (e *Entry) Read() bool {
 
 // Take gives the oldest command of those that Read found, or of the inbox; false: there is none.
 func (e *Entry) Take(c *book.Command) bool {
-	if e.readAt == len(e.read) {
-		return e.inbox.take(c)
+	if e.readAt < len(e.read) {
+		*c = e.read[e.readAt]
+		if e.readAt++; e.readAt == len(e.read) {
+			e.read, e.readAt = e.read[:0], 0
+		}
+	} else if !e.inbox.take(c) {
+		return false
 	}
-	*c = e.read[e.readAt]
-	if e.readAt++; e.readAt == len(e.read) {
-		e.read, e.readAt = e.read[:0], 0
+	if c.Kind == book.Status && c.Code == 'A' {
+		e.admitMassStatus(c)
 	}
 	return true
 }
