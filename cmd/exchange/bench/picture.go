@@ -76,14 +76,15 @@ func (r *Report) picture(b *bytes.Buffer) {
 	for i, g := range groups {
 		for _, f := range g {
 			text(b, pictureLabels-12, y+4, "", "end", strings.ReplaceAll(f.Name+" "+paramText(f.Params), "_", " "))
-			fmt.Fprintf(b, `<path class="%s" d="M%.0f %.0fH%.0f"/>`+"\n", classes[i], axis.at(f.P50), y, axis.at(f.Max))
+			fmt.Fprintf(b, `<g class="%s" transform="translate(0 %.0f)"><path d="M%.0f 0H%.0f"/>`, classes[i], y, axis.at(f.P50), axis.at(f.Max))
 			for k, ns := range []int64{f.P50, f.P99, f.P999, f.Max} {
-				fmt.Fprintf(b, `<circle class="%s" cx="%.0f" cy="%.0f" r="%d"/>`+"\n", classes[i], axis.at(ns), y, []int{6, 4, 3, 2}[k])
+				fmt.Fprintf(b, `<circle cx="%.0f" r="%d"/>`, axis.at(ns), []int{6, 4, 3, 2}[k])
 			}
+			b.WriteString("</g>\n")
 			y += pictureRow
 		}
 	}
-	text(b, pictureLabels, float64(bottom+40), "small", "", "large to small dot: p50, p99, p99.9, maximum; blue: ours, grey: the floor, orange: others")
+	text(b, pictureLabels, float64(bottom+40), "small", "", "large to small dot: p50, p99, p99.9, maximum; blue: ours, grey: the baseline, orange: others")
 	b.WriteString("</svg>\n")
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/xml"
 	"io"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -21,6 +22,7 @@ func TestPictureShowsEveryDistribution(t *testing.T) {
 	r.picture(&b)
 	circles := map[string][]float64{}
 	var words strings.Builder
+	var class string // of the row
 	for d := xml.NewDecoder(&b); ; {
 		token, err := d.Token()
 		if err == io.EOF {
@@ -33,20 +35,17 @@ func TestPictureShowsEveryDistribution(t *testing.T) {
 		case xml.CharData:
 			words.Write(e)
 		case xml.StartElement:
-			if e.Name.Local == "circle" {
-				var class string
-				var x float64
-				for _, a := range e.Attr {
-					switch a.Name.Local {
-					case "class":
-						class = a.Value
-					case "cx":
-						if err := xml.Unmarshal([]byte("<x>"+a.Value+"</x>"), &x); err != nil {
-							t.Fatal(err)
-						}
+			for _, a := range e.Attr {
+				switch e.Name.Local + " " + a.Name.Local {
+				case "g class":
+					class = a.Value
+				case "circle cx":
+					x, err := strconv.ParseFloat(a.Value, 64)
+					if err != nil {
+						t.Fatal(err)
 					}
+					circles[class] = append(circles[class], x)
 				}
-				circles[class] = append(circles[class], x)
 			}
 		}
 	}
