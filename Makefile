@@ -1,5 +1,5 @@
 # One-line tasks. `make check` is what CI runs.
-.PHONY: run test race drill simulate planted mutants check fmt rdma-vm fix-peers model peers ccxt feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
+.PHONY: run test race drill simulate planted mutants check fmt rdma-vm kv-verbs fix-peers model peers ccxt feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
 
 run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
@@ -12,6 +12,7 @@ planted: ; go test -tags planted -run Planted -v ./consensus/... ./cmd/exchange/
 mutants: ; go run ./book/mutants -n 50
 fmt:    ; gofmt -w .
 rdma-vm: ; bash rdmaio/verbs/guest/run.sh
+kv-verbs: ; bash cmd/replicate/store/guest.sh
 FIX_PEERS_KILLS ?= 50
 fix-peers: ; sh fix/peers/run.sh $(FIX_PEERS_KILLS)
 model:  ; sh consensus/model/run.sh

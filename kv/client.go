@@ -11,8 +11,8 @@
 // clients whose last requests are the newest.
 //
 // After a pause of 2 ms a request waits up to 0.5 ms, since nobody can wake the leader's loop. With
-// tcp and verbs the leader connects to the client's host, which a firewall must allow. The store is
-// tested with shm and tcp, and not with verbs.
+// tcp and verbs the leader connects to the client's host, which a firewall must allow. With verbs the
+// store has run on Soft-RoCE only.
 package kv
 
 import (
@@ -23,6 +23,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"runtime"
 	"sync/atomic"
 	"time"
@@ -44,11 +45,10 @@ var (
 	ErrTimeout = errors.New("kv: no answer in time; the request may or may not be executed")
 	// ErrExpired: the store serves too many clients and has forgotten this one. Open another.
 	ErrExpired = errors.New("kv: the store has forgotten this client; requests without an answer may or may not be executed: open another client")
-	// ErrRefused: the replica has as many clients as it may.
+	// ErrRefused: the replica has as many clients as it may, or cannot connect its memory.
 	ErrRefused = errors.New("kv: refused")
 	// ErrValue: the value is longer than MaxValue.
 	ErrValue = fmt.Errorf("kv: value too long: at most %d bytes", MaxValue)
-	errEnded = errors.New("kv: the replica closed the connection")
 )
 
 // KeyBytes is a key.
@@ -210,7 +210,7 @@ const (
 
 // wait passes the time between two polls, and finds out whether the connection has ended.
 func (c *Client) wait(idle int, until time.Time) error {
-	if c.link != nil && idle%lookEvery == lookEvery-1 {
+	if c.link != nil && (idle%lookEvery == lookEvery-1 || c.link.Unsent()) {
 		if _, err := c.link.Poll(); err != nil || c.ended.Load() {
 			c.disconnect()
 		}
@@ -228,7 +228,7 @@ func (c *Client) wait(idle int, until time.Time) error {
 }
 
 // connectPause is the pause before the next replica is tried, handshakeTimeout how long one may
-// take.
+// take at first: to connect the memory of RDMA cards may take longer.
 const (
 	connectPause     = time.Millisecond
 	handshakeTimeout = time.Second
@@ -236,19 +236,22 @@ const (
 
 // connect tries the replicas until one lets this client write into the leader's memory.
 func (c *Client) connect(until time.Time) error {
-	for {
-		err := c.connectTo(c.addresses[c.at%len(c.addresses)])
+	for patience := handshakeTimeout; ; {
+		err := c.connectTo(c.addresses[c.at%len(c.addresses)], patience)
 		if err == nil || c.next == 1 && errors.Is(err, ErrRefused) {
 			return err // a client that was served waits for a place
 		}
 		if c.at++; time.Now().After(until) {
 			return fmt.Errorf("%w (%w)", ErrTimeout, err)
 		}
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			patience = max(min(2*patience, time.Until(until)), handshakeTimeout)
+		}
 		time.Sleep(connectPause)
 	}
 }
 
-func (c *Client) connectTo(address string) (err error) {
+func (c *Client) connectTo(address string, patience time.Duration) (err error) {
 	conn, err := net.DialTimeout("tcp", address, handshakeTimeout)
 	if err != nil {
 		return err
@@ -258,7 +261,7 @@ func (c *Client) connectTo(address string) (err error) {
 			conn.Close()
 		}
 	}()
-	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
+	_ = conn.SetDeadline(time.Now().Add(patience))
 	host, _, _ := net.SplitHostPort(conn.LocalAddr().String())
 	hello := Hello{Session: c.session, Next: c.next}
 	if hello.Host, err = memory.FreeAddress(host); err != nil {
@@ -269,11 +272,8 @@ func (c *Client) connectTo(address string) (err error) {
 	}
 	in := bufio.NewReaderSize(conn, MaxHello)
 	var welcome Welcome
-	if err := readLine(in, &welcome); err != nil {
+	if err := welcome.read(in); err != nil {
 		return err
-	}
-	if welcome.Refused != "" {
-		return fmt.Errorf("%w: %q", ErrRefused, welcome.Refused)
 	}
 	link, err := memory.Open(welcome.Place, memory.Client)
 	if err != nil {
@@ -281,7 +281,7 @@ func (c *Client) connectTo(address string) (err error) {
 	}
 	ended, opened := new(atomic.Bool), make(chan error, 1)
 	go func() {
-		opened <- readLine(in, new(Welcome))
+		opened <- new(Welcome).read(in)
 		_, _ = in.ReadByte() // the replica says nothing more
 		ended.Store(true)
 	}()
@@ -312,12 +312,15 @@ func open(link *memory.Link, opened <-chan error) error {
 	}
 }
 
-func readLine(in *bufio.Reader, into any) error {
+func (w *Welcome) read(in *bufio.Reader) error {
 	line, err := in.ReadSlice('\n')
 	if err != nil {
-		return errEnded
+		return fmt.Errorf("kv: the replica does not answer: %w", err)
 	}
-	return json.Unmarshal(line, into)
+	if err = json.Unmarshal(line, w); err == nil && w.Refused != "" {
+		err = fmt.Errorf("%w: %q", ErrRefused, w.Refused)
+	}
+	return err
 }
 
 func (c *Client) disconnect() {

@@ -51,7 +51,10 @@ func dialStore(addresses []string, timeout time.Duration) (drill.Client, error) 
 }
 
 // target is how get, put and delete find the store.
-type target struct{ dir, config string }
+type target struct {
+	dir, config string
+	timeout     time.Duration
+}
 
 func (t *target) command(use, short, example string, args int, run func(*cobra.Command, *kv.Client, []string) error) *cobra.Command {
 	c := &cobra.Command{
@@ -65,7 +68,7 @@ func (t *target) command(use, short, example string, args int, run func(*cobra.C
 			for _, m := range members {
 				addresses = append(addresses, m.Clients)
 			}
-			client, err := kv.Open(addresses, kv.Options{})
+			client, err := kv.Open(addresses, kv.Options{Timeout: t.timeout})
 			if err != nil {
 				return failed(err)
 			}
@@ -75,6 +78,7 @@ func (t *target) command(use, short, example string, args int, run func(*cobra.C
 	}
 	c.Flags().StringVar(&t.dir, "dir", "", "directory of a demo (default: the one that is running)")
 	c.Flags().StringVarP(&t.config, "config", "c", "", "a replica's configuration file")
+	c.Flags().DurationVar(&t.timeout, "timeout", kv.DefaultTimeout, "how long to wait for a leader, and for its answer")
 	return c
 }
 

@@ -67,10 +67,12 @@ type Link struct {
 	local    []byte
 	request  rdmaio.WorkRequest
 	sent     int
-	head     [8]byte // of Receive; a local one would be allocated
-	failed   error
-	done     [depth]rdmaio.Completion
-	events   [4]rdmaio.AsyncEvent
+	// gathers: the provider keeps messages until the next Poll. unsent: it has some.
+	gathers, unsent bool
+	head            [8]byte // of Receive; a local one would be allocated
+	failed          error
+	done            [depth]rdmaio.Completion
+	events          [4]rdmaio.AsyncEvent
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -81,7 +83,7 @@ func Open(p Place, self int) (l *Link, err error) {
 		Cluster: p.Cluster, ID: self, Dir: p.Dir, Members: []replica.Member{{ID: Replica, Replication: p.Replica}, {ID: Client, Replication: p.Client}},
 	}
 	cfg.Provider.Name = p.Provider
-	l = new(Link)
+	l = &Link{gathers: p.Provider != "shm"}
 	if l.provider, err = replica.OpenProvider(&cfg, 1, nil); err != nil {
 		return nil, err
 	}
@@ -111,6 +113,7 @@ func (l *Link) connect(other rdmaio.NodeID) error {
 // Poll takes completions, and lets the other side write here as soon as it is connected. An error
 // is final.
 func (l *Link) Poll() (ready bool, err error) {
+	l.unsent = false
 	for _, e := range l.events[:l.provider.PollAsync(l.events[:])] {
 		if e.Kind == rdmaio.PeerDown {
 			l.fail(errors.New("the other side has ended"))
@@ -152,8 +155,12 @@ func (l *Link) Send(number uint64, kind byte, length int) error {
 	if l.sent++; l.sent%Slots == 0 { // so that the queue never fills
 		l.request.Flags = 0
 	}
+	l.unsent = l.gathers
 	return l.pair.PostSend(&l.request)
 }
+
+// Unsent tells whether messages wait for the next Poll.
+func (l *Link) Unsent() bool { return l.unsent }
 
 func checksum(word, body []byte) uint32 {
 	return crc32.Update(crc32.Update(0, castagnoli, word), castagnoli, body)

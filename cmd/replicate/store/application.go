@@ -155,7 +155,7 @@ const lookEvery = 100_000
 // Turn looks after the links.
 func (a *Application) Turn(now int64) bool {
 	for _, l := range a.links {
-		if now-l.looked >= lookEvery {
+		if now-l.looked >= lookEvery || l.memory.Unsent() {
 			l.looked = now
 			if _, err := l.memory.Poll(); err != nil {
 				l.end()

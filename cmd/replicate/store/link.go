@@ -27,30 +27,41 @@ type link struct {
 // end makes the client connect again.
 func (l *link) end() { l.conn.Close() }
 
-// openPatience bounds the wait until both sides can write.
-const openPatience = 2 * time.Second
+// helloPatience bounds the wait for a client's first line, openPatience that until both sides can
+// write.
+const (
+	helloPatience = 2 * time.Second
+	openPatience  = 5 * time.Second
+)
 
 // Serve opens this replica's memory to a client, until the client or the lead ends.
 func (a *Application) Serve(conn net.Conn) {
-	_ = conn.SetReadDeadline(time.Now().Add(openPatience))
+	_ = conn.SetReadDeadline(time.Now().Add(helloPatience))
 	in := bufio.NewReaderSize(conn, kv.MaxHello)
 	line, err := in.ReadSlice('\n')
 	hello := kv.Hello{}
 	if err != nil || json.Unmarshal(line, &hello) != nil || hello.Next == 0 {
 		return
 	}
+	refuse := func(err error) { _, _ = io.WriteString(conn, Refusal("the leader's memory: "+err.Error())) }
 	place, err := a.place(hello)
 	if err != nil {
+		refuse(err)
 		return
 	}
 	defer os.Remove(place.Dir)
 	m, err := memory.Open(place, memory.Replica)
 	if err != nil {
+		refuse(err)
 		return
 	}
 	defer m.Close()
 	l := &link{memory: m, conn: conn, session: hello.Session, next: hello.Next}
-	if json.NewEncoder(conn).Encode(kv.Welcome{Place: place}) != nil || !l.connected() {
+	if json.NewEncoder(conn).Encode(kv.Welcome{Place: place}) != nil {
+		return
+	}
+	if err := l.connect(); err != nil {
+		refuse(err)
 		return
 	}
 	added := false
@@ -94,13 +105,12 @@ func (a *Application) place(hello kv.Hello) (p memory.Place, err error) {
 	return p, err
 }
 
-// connected waits until both sides may write.
-func (l *link) connected() bool {
+// connect waits until both sides may write.
+func (l *link) connect() error {
 	for until := time.Now().Add(openPatience); time.Now().Before(until); time.Sleep(50 * time.Microsecond) {
-		ready, err := l.memory.Poll()
-		if ready || err != nil {
-			return ready
+		if ready, err := l.memory.Poll(); ready || err != nil {
+			return err
 		}
 	}
-	return false
+	return fmt.Errorf("no connection to the client's in %v; a firewall must allow one", openPatience)
 }
