@@ -11,8 +11,8 @@
 // clients whose last requests are the newest.
 //
 // After a pause of 2 ms a request waits up to 0.5 ms, since nobody can wake the leader's loop. With
-// tcp and verbs the leader connects to the client's host, which a firewall must allow. With verbs the
-// store has run on Soft-RoCE only.
+// tcp and verbs the leader connects to the client's host, which a firewall must allow. With verbs
+// the store has run on Soft-RoCE only.
 package kv
 
 import (

@@ -84,7 +84,7 @@ func TestDoctorOfACluster(t *testing.T) {
 		t.Errorf("status %d: %+v", status, all)
 	}
 	s.startAll()
-	s.leader(0)
+	s.whole()
 	all, _ = diagnosed()
 	for _, name := range []string{"ports", "replica 2 clock", "replica 3 program", "replica 1 settings"} {
 		if got := stateOf(t, all, name); got != fine {

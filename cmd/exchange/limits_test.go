@@ -4,7 +4,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"exchange/book"
 	"exchange/cmd/exchange/cluster"
@@ -86,8 +85,8 @@ func TestLimitsChangeNoPastOrder(t *testing.T) {
 
 	s.withOrders(16, 3) // too few for the orders that are open
 	s.until("replica 3 says what it lacks", func() bool { return strings.Contains(s.log[3].String(), "raise limits.orders") })
-	time.Sleep(2 * time.Second) // the others compare their limits once a second
-	if v := cluster.Look(s.addresses, false); v.Status(1).OrdersLimit != 40 || v.Status(1).Resting != 30 {
-		t.Errorf("a replica without a state has changed the others: %+v", v.Status(1))
+	s.withOrders(40, 3)
+	if resting := s.settled(40); resting != 30 {
+		t.Errorf("with its earlier limits %d orders rest, want 30", resting)
 	}
 }

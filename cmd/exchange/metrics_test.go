@@ -61,7 +61,7 @@ func TestMetrics(t *testing.T) {
 	}
 	s.start(2)
 	s.start(3)
-	leader := s.leader(0)
+	leader := s.whole()
 	out, errs, status := run(t, "buy ABC 100@10.00\nsell ABC 40@10.00\nbuy ABC 100@10.005\nquit\n", "client", "-c", s.file[leader], "--sender", "CLIENT1")
 	if status != 0 {
 		t.Fatalf("%s%s", out, errs)

@@ -107,6 +107,14 @@ func (s *served) leader(not int) (leader int) {
 	return leader
 }
 
+// whole waits until all replicas vote, and gives the leader. One may lead before the last has
+// begun.
+func (s *served) whole() int {
+	s.t.Helper()
+	s.until("all replicas vote", func() bool { return cluster.Look(s.addresses, false).Voters() == 3 })
+	return s.leader(0)
+}
+
 func (s *served) until(what string, ok func() bool) {
 	s.t.Helper()
 	for end := time.Now().Add(servedPatience); !ok(); time.Sleep(20 * time.Millisecond) {
@@ -143,7 +151,7 @@ func TestHealthAndReadiness(t *testing.T) {
 	want(1, "/healthz", 200, "ok")
 	s.start(2)
 	s.start(3)
-	leader := s.leader(0)
+	leader := s.whole()
 	for id := 1; id <= 3; id++ {
 		role := "follower, applied index "
 		if id == leader {

@@ -24,7 +24,7 @@ func TestSignalsOfAReplica(t *testing.T) {
 		}
 	})
 	s.startAll()
-	leader := s.leader(0)
+	leader := s.whole()
 	shown := func() *big.Int {
 		t.Helper()
 		c := s.cfg[leader]
