@@ -8,6 +8,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"exchange/consensus/replica/ending"
 )
 
 // process is one start of one replica.
@@ -83,4 +85,5 @@ func (p *process) stop(patience time.Duration) {
 		p.cmd.Process.Kill()
 		<-p.exited
 	}
+	ending.Await(p.cmd.Process.Pid)
 }

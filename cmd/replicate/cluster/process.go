@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"exchange/consensus/replica/ending"
 )
 
 // process is one start of one replica.
@@ -77,4 +79,5 @@ func (p *process) stop() {
 		_ = p.cmd.Process.Kill()
 		<-p.exited
 	}
+	ending.Await(p.cmd.Process.Pid)
 }
