@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -20,7 +21,7 @@ func clusterFlags(f *pflag.FlagSet, o *cluster.Options) {
 	f.StringVar(&o.Dir, "dir", "", "empty directory for the cluster (default: a temporary one)")
 	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: where there is room from 6400 on)")
 	f.StringVar(&o.Provider, "provider", "", "how replicas reach each other's memory: shm, tcp or verbs (default: shm, or tcp where shm cannot run)")
-	f.StringVar(&o.Durability, "durability", "none", "which copies of a write there are before its answer, besides the memory of a majority: none, memory, one-disk or disk")
+	f.StringVar(&o.Durability, "durability", "none", "none: no journal; memory: a journal that answers do not wait for; one-disk or disk: they wait for one replica's sync, or a majority's")
 	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")
 }
 
@@ -83,7 +84,7 @@ func demo(out io.Writer, a application, o cluster.Options, length time.Duration,
 	if asJSON {
 		err = printJSON(out, demoReady{"replicate.demo/v1", a.name, c.Dir(), s})
 	} else {
-		err = printDemo(out, a, c, s)
+		err = printDemo(out, a, c, s, o.Dir)
 	}
 	if err != nil {
 		return err
@@ -114,7 +115,7 @@ type demoReady struct {
 	cluster.Survey
 }
 
-func printDemo(out io.Writer, a application, c *cluster.Cluster, s cluster.Survey) error {
+func printDemo(out io.Writer, a application, c *cluster.Cluster, s cluster.Survey, dir string) error {
 	fmt.Fprintf(out, "%s runs on %d replicas. Clients connect to any of them:\n\n", a.name, len(s.Replicas))
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "  REPLICA\tCLIENTS\tPID\t")
@@ -130,6 +131,9 @@ func printDemo(out io.Writer, a application, c *cluster.Cluster, s cluster.Surve
 	}
 	fmt.Fprintln(out, "\nIn another terminal:")
 	for _, line := range append(a.try(s.Replicas[0].Clients), fmt.Sprintf("replicate %s status", a.name), fmt.Sprintf("kill -9 %d      # the leader: another one continues", c.PID(s.Leader))) {
+		if dir != "" && strings.HasPrefix(line, "replicate ") { // only those without one are found
+			line += " --dir " + dir
+		}
 		fmt.Fprintln(out, "  "+line)
 	}
 	_, err := fmt.Fprintln(out, "\nCtrl-C ends all processes and removes all files.")

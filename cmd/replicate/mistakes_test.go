@@ -31,6 +31,8 @@ func TestMistypedCommands(t *testing.T) {
 		{"kv stauts --help", "did you mean `replicate kv status`?"},
 		{"kv serve", "--config is missing"},
 		{"kv put color", "VALUE is missing"},
+		{"kv put 12345678901234567 x", "has 17 bytes; choose one of 16 at most"},
+		{"kv get color --timeout 0", "choose a longer time"},
 		{"kv demo --for 5", "a number with its unit is needed"},
 		{"kv demo --for -5s", "a time cannot be negative"},
 		{"kv demo --provider pigeon", "choose one of: shm, tcp, verbs"},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -60,6 +61,12 @@ func (t *target) command(use, short, example string, args int, run func(*cobra.C
 	c := &cobra.Command{
 		Use: use, Short: short, Example: "  replicate kv " + example, Args: cobra.ExactArgs(args),
 		RunE: func(c *cobra.Command, args []string) error {
+			if key := args[0]; len(key) > len(kv.KeyBytes{}) {
+				return fmt.Errorf("the key %q has %d bytes; choose one of %d at most", key, len(key), len(kv.KeyBytes{}))
+			}
+			if t.timeout == 0 {
+				return errors.New("--timeout 0: choose a longer time")
+			}
 			members, err := findMembers("kv", t.dir, t.config)
 			if err != nil {
 				return err
