@@ -51,6 +51,8 @@ func drillCommand() *cobra.Command {
 				needs := ""
 				if s.NeedsNetwork() {
 					needs = " (takes root)"
+				} else if s.SuitsRunning() {
+					needs = " (also with --cluster)"
 				}
 				fmt.Fprintf(c.OutOrStdout(), "%-18s %s%s\n", s.Name, s.Short, needs)
 			}

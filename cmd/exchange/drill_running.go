@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"exchange/cmd/exchange/cluster"
 	"exchange/cmd/exchange/drill"
@@ -39,10 +41,12 @@ func (d *drillFlags) attach(c *cobra.Command) (err error) {
 	switch r := &d.running; {
 	case r.cluster == "" && (r.allowed || r.symbol+r.passwordFile != "" || r.sessions != nil):
 		return errors.New("--allow-production, --symbol, --sessions and --password-file need --cluster")
+	case strings.HasPrefix(r.cluster, "--"):
+		return errors.New("--cluster needs a demo's directory, or a replica's configuration")
 	case r.cluster == "" || d.o.Running != nil:
 		return nil
 	case !r.allowed:
-		return errors.New("--cluster: a drill disconnects all its clients, and its trades are on the public feed; " +
+		return errors.New("--cluster: a drill disconnects every client of that cluster, and trades on its public feed; " +
 			"add --allow-production if that is intended")
 	case c.Flags().Changed("durability"):
 		return errors.New("--durability: a running cluster keeps its own; leave it out")
@@ -55,8 +59,16 @@ func (d *drillFlags) attach(c *cobra.Command) (err error) {
 
 func (r *runningFlags) find(clients int) (*drill.Running, error) {
 	t := target{config: r.cluster}
-	if info, err := os.Stat(r.cluster); err == nil && info.IsDir() {
+	switch info, err := os.Stat(r.cluster); {
+	case err != nil:
+		return nil, fmt.Errorf("%w; name the directory of a running demo, or a replica's configuration", err)
+	case info.IsDir():
 		t = target{dir: r.cluster}
+	case info.Name() == cluster.FileName:
+		t = target{dir: filepath.Dir(r.cluster)}
+	}
+	if _, err := os.Stat(filepath.Join(t.dir, cluster.FileName)); t.dir != "" && err != nil {
+		return nil, fmt.Errorf("no demo runs in %s; name the directory of one, or a replica's configuration", t.dir)
 	}
 	_, file, err := describedBy(t.config, t.dir)
 	if err != nil {
@@ -87,7 +99,9 @@ func (r *runningFlags) find(clients int) (*drill.Running, error) {
 			return nil, fmt.Errorf("there is no FIX session with the SenderCompID %q", name)
 		}
 		session := file.FIXSessions[at]
-		session.Password = cmp.Or(session.Password, password)
+		if session.Password = cmp.Or(session.Password, password); session.Username != "" && session.Password == "" {
+			return nil, fmt.Errorf("session %s needs a password; give it by --password-file or %s", name, passwordVariable)
+		}
 		found.Sessions = append(found.Sessions, session)
 	}
 	return found, found.Check()

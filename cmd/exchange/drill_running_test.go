@@ -27,6 +27,9 @@ func TestDrillsInARunningCluster(t *testing.T) {
 	refused(t, exitCannotRun, at(dir, "power-cut"), "needs a cluster of its own")
 	refused(t, exitCannotRun, at(dir, "handover --sessions NOBODY"), "no FIX session")
 	refused(t, exitCannotRun, at(config, "handover"), "--symbol and --sessions")
+	refused(t, exitCannotRun, at(config, "handover --symbol XYZ2 --sessions TRADER1"), "needs a password")
+	refused(t, exitCannotRun, at(t.TempDir(), "handover"), "no demo runs in")
+	refused(t, exitCannotRun, at(dir+"/gone", "handover"), "name the directory of a running demo")
 	if _, errs, status := run(t, "buy XYZ1 100@10.00\nquit\n", "client", "--dir", dir); status != 0 {
 		t.Fatal(errs)
 	}

@@ -71,7 +71,7 @@ func (r *Report) checks() []check {
 	all := []check{
 		{"acknowledged orders lost", r.Lost, false},
 		{"orders answered or executed twice", r.Doubled, false},
-		{"orders processed against real time", r.Misordered, false},
+		{"orders processed out of order", r.Misordered, false},
 	}
 	if r.Cluster == "" {
 		all = append(all, check{"matches against the market's rules", r.RuleFaults, false})
@@ -97,7 +97,7 @@ func (r *Report) times() (all []timed) {
 		{"from the request to hand over to the next leader's first decision", r.HandoverToFirstDecision}, {"from the end of all replicas to the first decision", r.StartToFirstDecision},
 		{"from the fault to the next first decision", r.StrikeToFirstDecision},
 		{"until all replicas voted again", r.StrikeToWhole}, {"without an answer, as each client saw it", r.ClientOutage},
-		{"from an order to its answer, all replicas there", r.OrderLatency}, {"the same with a replica away", r.OrderLatencyDisturbed},
+		{"from an order to its answer, all replicas there", r.OrderLatency}, {"the same with a replica down", r.OrderLatencyDisturbed},
 	} {
 		if t.Max > 0 {
 			all = append(all, t)

@@ -11,8 +11,10 @@ type Report struct {
 	Provider   string `json:"provider"`
 	Durability string `json:"durability"`
 	Clients    int    `json:"clients"`
-	// Cluster is the name of a running one; empty: the drill had its own.
+	// Cluster is the name of a running one, Symbol what was traded there; empty: the drill had its
+	// own.
 	Cluster string `json:"cluster,omitempty"`
+	Symbol  string `json:"symbol,omitempty"`
 	// OUCHClients are beside the FIX clients; OUCHMessages is how many numbered messages they had.
 	OUCHClients  int `json:"ouch_clients"`
 	OUCHMessages int `json:"ouch_messages"`

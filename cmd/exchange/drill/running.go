@@ -24,13 +24,20 @@ type Running struct {
 	Symbol   string
 }
 
+// withSignals are the scenarios that need no more of a cluster than its processes.
+var withSignals = []string{"leader-kill", "leader-stop", "follower-kill", "follower-slow"}
+
+// SuitsRunning tells whether a scenario can be done in a cluster that others have started.
+func (s Scenario) SuitsRunning() bool {
+	return s.Name == handoverScenario || slices.Contains(withSignals, s.Name)
+}
+
 // Fits says why a scenario cannot be done there; nil: it can.
 func (r *Running) Fits(s Scenario) error {
-	withSignals := []string{"leader-kill", "leader-stop", "follower-kill", "follower-slow"}
 	if s.Name == handoverScenario {
 		return nil
 	}
-	if !slices.Contains(withSignals, s.Name) {
+	if !s.SuitsRunning() {
 		return fmt.Errorf("%s needs a cluster of its own; for a running one choose %s or %s", s.Name,
 			strings.Join(withSignals, ", "), handoverScenario)
 	}
@@ -65,13 +72,16 @@ func (r *Running) Check() error {
 	return err
 }
 
+// logonPatience bounds the wait for a session's first Logon.
+const logonPatience = 5 * time.Second
+
 // runAt is Run for such a cluster. However it ends, no replica stays stopped, and the drill's
 // orders are cancelled.
 func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Report, error) {
 	o.Cluster = cluster.Options{Replicas: len(r.Addresses), Provider: r.File.Provider, Durability: r.File.Durability}
 	o.Clients, o.OUCH = len(r.Sessions), 0
 	s := newScene(scenario, o, 0)
-	s.cluster, s.report.Cluster = r, r.File.Cluster
+	s.cluster, s.report.Cluster, s.report.Symbol = r, r.File.Cluster, r.Symbol
 	starting, cancel := context.WithTimeout(ctx, o.Patience)
 	defer cancel()
 	survey, err := r.WaitServing(starting)
@@ -85,9 +95,12 @@ func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Repo
 		l := newUsedLoad(trader.Credentials(session), r.File.Addresses(cluster.Replica.FIXAddress), r.Symbol, o, i)
 		s.loads = append(s.loads, l)
 		s.work.Go(func() { l.run(running) })
-		if err := s.wait(starting, l.client.Up, "no Logon"); err != nil {
-			return nil, fmt.Errorf("session %s cannot log on: is its password wrong, or is it in use? "+
-				"The leader's log has the reason", session.Sender)
+		// Each try with a wrong password delays the next logons of this address.
+		logon, cancel := context.WithTimeout(starting, logonPatience)
+		err := s.wait(logon, l.client.Up, "no Logon")
+		if cancel(); err != nil {
+			return nil, fmt.Errorf("session %s cannot log on: its password is wrong, or it is in use; "+
+				"the leader's log has the reason", session.Sender)
 		}
 	}
 	for _, l := range s.loads {

@@ -23,7 +23,7 @@ func (r *Report) Print(w io.Writer) {
 	t.line("drill %s: %d runs in %v", r.Scenario, r.Runs, time.Duration(r.Took).Round(time.Second))
 	t.line("%d replicas over %s, durability %s, %d FIX and %d OUCH clients", r.Replicas, r.Provider, r.Durability, r.Clients, r.OUCHClients)
 	if r.Cluster != "" {
-		t.line("in the running cluster %s; the market's rules are not checked there", r.Cluster)
+		t.line("in the running cluster %s, trading %s; matching is not checked there", r.Cluster, r.Symbol)
 	}
 	t.timeline(r.timeline())
 	t.line("")
@@ -31,7 +31,7 @@ func (r *Report) Print(w io.Writer) {
 	for _, why := range slices.Sorted(maps.Keys(r.RejectedFor))[:min(3, len(r.RejectedFor))] {
 		t.line("  rejected: %s: %d", why, r.RejectedFor[why])
 	}
-	for _, d := range []timed{{"time without an answer", r.ClientOutage}, {"order to answer", r.OrderLatency}, {"the same, a replica away", r.OrderLatencyDisturbed}} {
+	for _, d := range []timed{{"time without an answer", r.ClientOutage}, {"order to answer", r.OrderLatency}, {"the same, with a replica down", r.OrderLatencyDisturbed}} {
 		if d.Max > 0 {
 			t.line("  %-40s p50 %-9s p99 %s", d.What, milliseconds(d.P50), milliseconds(d.P99))
 		}
@@ -98,7 +98,7 @@ func (t *textReport) timeline(all []step) {
 		return
 	}
 	t.line("")
-	t.line("%-40s %10s %10s", "after the fault", "p50", "longest")
+	t.line("%-40s %10s %10s %s", "after the fault", "p50", "longest", "log scale")
 	for _, s := range all {
 		t.line("  %-38s %10s %10s %s", s.What, milliseconds(s.P50), milliseconds(s.Max), strings.Repeat("=", s.Percent*(barWidth-1)/100)+">")
 	}

@@ -39,13 +39,13 @@ var steps = []struct {
 	of   func(*Turn) int64
 }{
 	{"another replica notices the fault", func(t *Turn) int64 { return t.Detected }},
-	{"permission granted", func(t *Turn) int64 { return t.Granted }},
+	{"next leader may write the logs", func(t *Turn) int64 { return t.Granted }},
 	{"next leader caught up", func(t *Turn) int64 { return t.CaughtUp }},
 	{"first new decision", func(t *Turn) int64 { return t.Decision }},
 	{"first answer to a client", func(t *Turn) int64 { return t.FirstAnswer }},
 	{"first fill on the feed", func(t *Turn) int64 { return t.FirstFill }},
 	{"all clients have answers", func(t *Turn) int64 { return t.AllAnswered }},
-	{"struck replica votes, equal hash", func(t *Turn) int64 { return t.Back }},
+	{"failed replica back, with equal hash", func(t *Turn) int64 { return t.Back }},
 	{"full redundancy", func(t *Turn) int64 { return t.Whole }},
 }
 
