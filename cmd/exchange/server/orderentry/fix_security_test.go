@@ -236,14 +236,9 @@ func TestSlowFIXClientLosesNothing(t *testing.T) {
 		t.Fatal("it was not slow")
 	}
 	first.Close()
-	other := v.call("CLIENT2", nil) // the exchange goes on
-	other.send("A", fixLogon)
-	other.expect("35=A")
 	client.Hangup(time.Now().UnixNano())
-	// It reads, as soon as it has a processor. Who makes its connection takes the lock too.
-	v.e.fix.mu.Lock()
-	v.e.cfg.Gateway.WriteTimeout = Duration(time.Minute)
-	v.e.fix.mu.Unlock()
+	v.waitsForReaders()
+	v.logon("CLIENT2") // the exchange goes on
 	again := v.call("CLIENT1", nil).conn
 	client.Connect(time.Now().UnixNano())
 	talk(again, func() bool { return len(ends) == orders && !client.GapOpen() })

@@ -116,10 +116,7 @@ func TestSlowOUCHClientLosesNothing(t *testing.T) {
 		}
 	}
 	conn.Close()
-	// It reads, as soon as it has a processor. Who makes its connection takes the lock too.
-	v.e.ouch.mu.Lock()
-	v.e.cfg.Gateway.WriteTimeout = Duration(time.Minute)
-	v.e.ouch.mu.Unlock()
+	v.waitsForReaders()
 	again := v.dial()
 	slow.login(again)
 	go again.Write(packets)

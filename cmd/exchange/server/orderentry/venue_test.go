@@ -215,3 +215,19 @@ func (n *notes) String() string {
 	defer n.mu.Unlock()
 	return n.text.String()
 }
+
+// waitsForReaders gives the next clients a minute to read, since they may lack a processor. No
+// connection may use the setting while it changes; each takes its gateway's lock to begin and end.
+func (v *venue) waitsForReaders() {
+	await(v.t, "all connections have ended", func() bool {
+		v.e.fix.mu.Lock()
+		defer v.e.fix.mu.Unlock()
+		v.e.ouch.mu.Lock()
+		defer v.e.ouch.mu.Unlock()
+		if len(v.e.fix.conns)+len(v.e.ouch.conns) > 0 {
+			return false
+		}
+		v.e.cfg.Gateway.WriteTimeout = Duration(time.Minute)
+		return true
+	})
+}
