@@ -394,19 +394,26 @@ func (s *scene) outagesSince(strike int64) (all []int64) {
 }
 
 // succession waits until another replica than the old leader leads and has decided something since.
-// The old one is not asked: it may be stopped.
+// The old one may be stopped, and is asked only after a handover: on a busy machine it takes the
+// lead back from a successor that is slow, and the run is repeated.
 func (s *scene) succession(ctx context.Context, old int, at int64) error {
 	pause(ctx, undisturbed)
 	others := maps.Clone(s.cluster.HTTP())
-	delete(others, old)
+	if s.scenario.Name != handoverScenario {
+		delete(others, old)
+	}
 	next, err := cluster.WaitFor(ctx, others, func(v cluster.Survey) bool {
-		return v.Leader != 0 && v.Status(v.Leader).FirstDecision > 0 && (old != 0 || v.Status(v.Leader).FirstDecision > at)
+		if v.Leader == 0 {
+			return false
+		}
+		first := v.Status(v.Leader).FirstDecision
+		return first > at || first > 0 && old != 0 && v.Leader != old
 	})
 	if err != nil {
 		return err
 	}
 	took := next.Status(next.Leader).FirstDecision - at
-	if took <= 0 {
+	if took <= 0 || next.Leader == old {
 		return errMissed
 	}
 	s.strikes, s.next = append(s.strikes, took), next.Leader
