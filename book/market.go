@@ -52,8 +52,8 @@ type Market struct {
 	most   int
 	shares shares
 	// ahead is what is known of the commands behind the one that is applied.
-	ahead [aheadRing]ahead
-	told  []uint32 // the orders in the answer to a mass status
+	ahead       [aheadRing]ahead
+	statusSlots []uint32 // the orders in the answer to a mass status
 	// The allocator aligns large objects; before smaller ones it puts a header.
 	_ [32 << 10]byte
 }

@@ -18,7 +18,7 @@ func TestOpenOrders(t *testing.T) {
 			session := uint16(1 + o.flow.r.IntN(len(o.market.sessions)-1))
 			o.market.openOrders(session)
 			var got, want []uint64
-			for _, slot := range o.market.told {
+			for _, slot := range o.market.statusSlots {
 				got = append(got, o.market.pool.orders[slot].id)
 			}
 			for _, order := range o.naive.orders {

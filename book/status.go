@@ -16,26 +16,26 @@ func (m *Market) status() {
 		m.tell(&c.OrigID)
 		return
 	}
-	switch m.told = m.told[:0]; {
+	switch m.statusSlots = m.statusSlots[:0]; {
 	case c.Reason != NoReason:
 	case m.day.behaviour < answersBehaviour:
 		m.findOwn()
 	default:
 		m.openOrders(c.Session)
-		m.told = slices.DeleteFunc(m.told, func(slot uint32) bool {
+		m.statusSlots = slices.DeleteFunc(m.statusSlots, func(slot uint32) bool {
 			o := &m.pool.orders[slot]
 			return c.Instrument != 0 && o.instrument != c.Instrument || c.Flags&OneSide != 0 && o.side != c.Side
 		})
 	}
-	if len(m.told) == 0 {
+	if len(m.statusSlots) == 0 {
 		m.tellOfNone(max(c.Reason, UnknownOrder))
 		return
 	}
-	m.out = slices.Grow(m.out, len(m.told)) // once: each growth copies into fresh memory
-	for i, slot := range m.told {
+	m.out = slices.Grow(m.out, len(m.statusSlots)) // once: each growth copies into fresh memory
+	for i, slot := range m.statusSlots {
 		e := m.about(Told, slot)
 		m.tellOf(e, 'A')
-		e.LastQty, e.Shown = int64(len(m.told)), int64(len(m.told)-1-i)
+		e.LastQty, e.Shown = int64(len(m.statusSlots)), int64(len(m.statusSlots)-1-i)
 	}
 }
 
@@ -54,7 +54,7 @@ func (m *Market) findOwn() {
 			}
 			for slot := m.first(&m.books[number].ladders[k]); slot != 0 && left > 0; slot = m.after(slot) {
 				if m.pool.orders[slot].session == c.Session {
-					m.told = append(m.told, slot)
+					m.statusSlots = append(m.statusSlots, slot)
 					left--
 				}
 			}

@@ -15,8 +15,7 @@ const chunkLen = 256
 
 // chunk has successive reports of a session, each packed as its difference from the first. That
 // takes a fifth of the memory, and fresh memory costs more than all else that is done with a
-// report.
-// Each can be read by itself, while the writer adds others.
+// report. Each can be read by itself, while the writer adds others.
 //
 // A packed report is a u64 with two bits for each of its words, the first word's lowest: 0 if it is
 // equal to the base's, else n for 2^n bytes that follow and have the bits that differ.
