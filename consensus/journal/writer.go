@@ -17,6 +17,7 @@ type writer struct {
 	size   int64              // of the file
 	end    consensus.Position // behind the last record written
 	buf    []byte
+	cached int       // bytes that were written since the system's cache was dropped
 	marked bool      // no record has been written since the last mark
 	ready  *prepared // the next segment's file
 }
@@ -24,6 +25,10 @@ type writer struct {
 // markAfter is how long nothing is appended before a mark says that everything is synced. Until
 // then, damage to the last group looks like a group that was being written when the power failed.
 const markAfter = 100 * time.Millisecond
+
+// cachedBytes is how much of a segment stays in the system's cache when nobody waits for syncs. The
+// next records then go to the same memory: fresh memory costs more than the write.
+const cachedBytes = 2 << 20
 
 // write is the journal's thread: it takes what is in the ring, writes it, and syncs it with one
 // call. Records that arrive meanwhile are the next group.
@@ -156,6 +161,10 @@ func (j *Journal) commit() (worked bool, err error) {
 	}
 	j.marked = false
 	j.ring.release(at, end.Index)
+	if j.cached += len(j.buf); j.o.Every > 0 && j.cached >= cachedBytes {
+		j.file.DropCache()
+		j.cached = 0
+	}
 	if j.at > j.size/2 && j.ready == nil {
 		j.prepare()
 	}

@@ -12,7 +12,7 @@ const (
 	hashStart = 14695981039346656037
 	hashPrime = 0x9E3779B97F4A7C15
 	// hashEvery is how many messages lie between two hashes that are kept.
-	hashEvery = 512
+	hashEvery = 64
 )
 
 func hashWord(h, x uint64) uint64 {

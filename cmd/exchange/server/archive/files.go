@@ -118,6 +118,11 @@ func (f files) write(first uint64, entries []entry, data []byte) error {
 		if end, err = file.Seek(0, io.SeekEnd); err == nil {
 			_, err = file.Write(data)
 		}
+		// Blocks are rarely read, so the memory of those that are on disk is freed for the next:
+		// fresh memory costs more than the write, above all in a virtual machine.
+		if len(data) >= writtenAtOnce {
+			dropCache(file)
+		}
 		return err
 	}); err != nil {
 		return err
@@ -135,7 +140,11 @@ func (f files) write(first uint64, entries []entry, data []byte) error {
 
 func (f files) sync() error {
 	dir := files(filepath.Dir(string(f)))
-	return unlessMissing(f.use(blocksSuffix, os.O_WRONLY, (*os.File).Sync),
+	syncAndFree := func(file *os.File) error {
+		defer dropCache(file)
+		return file.Sync()
+	}
+	return unlessMissing(f.use(blocksSuffix, os.O_WRONLY, syncAndFree),
 		f.use(indexSuffix, os.O_WRONLY, (*os.File).Sync), dir.use("", os.O_RDONLY, (*os.File).Sync))
 }
 

@@ -14,6 +14,9 @@ const (
 	// how many are written.
 	blocksAtOnce = 256
 	savedAtOnce  = 1024
+	// writtenAtOnce is from how many bytes on blocks go to the file: their buffer stays in the
+	// processor's cache.
+	writtenAtOnce = 256 << 10
 )
 
 // Source is the part of a stream that is in memory. Its methods are called by any goroutine.
@@ -135,21 +138,32 @@ func (s *stream) save(source Source, buffer []byte) (_ []byte, err error) {
 		}
 		e.length, e.sum = uint32(len(longer)-len(data)), e.checksum(at.block, longer[len(data):])
 		data, entries, at = longer, append(entries, e), after
+		if len(data) >= writtenAtOnce {
+			if err := s.write(entries, data); err != nil {
+				return data, err
+			}
+			data, entries = data[:0], entries[:0]
+		}
 	}
+	return data, s.write(entries, data)
+}
+
+// write stores the blocks that follow high. Under mu.
+func (s *stream) write(entries []entry, data []byte) error {
 	if len(entries) == 0 {
-		return data, nil
+		return nil
 	}
 	if s.high.block == 0 { // the files are those of an earlier source
-		err = s.files.remove()
+		if err := s.files.remove(); err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		err = s.files.write(s.high.block, entries, data)
+	if err := s.files.write(s.high.block, entries, data); err != nil {
+		return err
 	}
-	if err == nil {
-		s.high = at
-		s.unsynced.Store(true)
-	}
-	return data, err
+	s.high = boundary{s.high.block + uint64(len(entries)), entries[len(entries)-1].after}
+	s.unsynced.Store(true)
+	return nil
 }
 
 // drop removes the stream's blocks. It continues with those that follow.
