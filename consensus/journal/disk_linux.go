@@ -3,6 +3,8 @@ package journal
 import (
 	"os"
 
+	"exchange/internal/blocking"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -11,7 +13,7 @@ func reserve(f *os.File, size int64) error { return unix.Fallocate(int(f.Fd()), 
 // syncData waits for the file's data and what is needed to read it, but not for its times.
 func syncData(f *os.File) error {
 	for {
-		if err := unix.Fdatasync(int(f.Fd())); err != unix.EINTR { // interrupted before it began
+		if err := blocking.Fdatasync(int(f.Fd())); err != unix.EINTR { // interrupted before it began
 			return err
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 	"unsafe"
 
+	"exchange/internal/blocking"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -28,7 +30,7 @@ func (s *sleeper) prepare(how uint32) { s.word.Store(how) }
 func (s *sleeper) sleep(d time.Duration) {
 	if how := s.word.Load(); how != awake {
 		ts := unix.NsecToTimespec(int64(d))
-		_, _, _ = unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&s.word)), futexWaitPrivate, uintptr(how), uintptr(unsafe.Pointer(&ts)), 0, 0)
+		_ = blocking.Futex((*uint32)(unsafe.Pointer(&s.word)), futexWaitPrivate, how, &ts)
 	}
 	s.word.Store(awake)
 }

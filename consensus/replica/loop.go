@@ -27,9 +27,6 @@ const (
 	// A turn applies entries for so long at most; it looks at the clock before every fourth one.
 	applyFor     = int64(250 * time.Microsecond)
 	clockEntries = 4
-	// fewestProcessors of the Go scheduler: a goroutine that waits in a system call keeps its own
-	// for up to 20 ms. After a death four of the provider may do so, and clients need another.
-	fewestProcessors = 7
 )
 
 // loop turns until the replica stops, on a thread of its own.
@@ -37,7 +34,7 @@ func (r *Replica) loop() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	processors := runtime.GOMAXPROCS(0)
-	runtime.GOMAXPROCS(max(processors+1, fewestProcessors)) // the loop occupies one
+	runtime.GOMAXPROCS(max(processors, 2) + 1) // the loop occupies one
 	defer runtime.GOMAXPROCS(processors)
 	r.turns.Begin(r.cfg.Realtime)
 	var worked, yielded int64

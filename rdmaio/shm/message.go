@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"exchange/internal/blocking"
 	"exchange/rdmaio"
 )
 
@@ -180,7 +181,7 @@ func await(milliseconds int, ready []bool, fds ...int) {
 		set[i] = unix.PollFd{Fd: int32(fd), Events: unix.POLLIN}
 	}
 	for {
-		n, err := unix.Poll(set, milliseconds)
+		n, err := blocking.Poll(set, milliseconds)
 		if err == unix.EINTR {
 			continue
 		}

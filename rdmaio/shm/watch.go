@@ -8,6 +8,8 @@ import (
 	"time"
 	"unsafe"
 
+	"exchange/internal/blocking"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -38,8 +40,7 @@ func (c *caller) watch(l *link) {
 			_, _, _ = unix.RawSyscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(word)), futexWake, everybody, 0, 0, 0)
 			c.p.cfg.Watch.Died(c.peer)
 			// Ending this thread takes time, at a priority above that of the loop which it woke.
-			pause := unix.NsecToTimespec(int64(watchLinger))
-			_ = unix.Nanosleep(&pause, nil)
+			_, _ = blocking.Poll(nil, int(watchLinger.Milliseconds()))
 			return
 		}
 		if c.p.closing.Load() || l.released.Load() || l.dead.Load() {
@@ -47,8 +48,8 @@ func (c *caller) watch(l *link) {
 		}
 		// Whatever it returns for, the word says what has happened: a futex may be woken for
 		// nothing.
-		_, _, e := unix.Syscall6(unix.SYS_FUTEX, uintptr(unsafe.Pointer(word)), futexWait, uintptr(alive), uintptr(unsafe.Pointer(&spell)), 0, 0)
-		if e != 0 && e != unix.ETIMEDOUT && e != unix.EINTR && e != unix.EAGAIN {
+		err := blocking.Futex(word, futexWait, alive, &spell)
+		if err != nil && err != unix.ETIMEDOUT && err != unix.EINTR && err != unix.EAGAIN {
 			return
 		}
 	}

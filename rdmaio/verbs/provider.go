@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"exchange/internal/blocking"
 	"exchange/rdmaio"
 )
 
@@ -323,7 +324,7 @@ func (p *Provider) watchDevice() {
 	defer p.watching.Done()
 	fds := []unix.PollFd{{Fd: int32(p.port.c.context.async_fd), Events: unix.POLLIN}, {Fd: int32(p.stopped), Events: unix.POLLIN}}
 	for {
-		if _, err := unix.Poll(fds, -1); err != nil && !errors.Is(err, syscall.EINTR) || fds[1].Revents != 0 {
+		if _, err := blocking.Poll(fds, -1); err != nil && !errors.Is(err, syscall.EINTR) || fds[1].Revents != 0 {
 			return
 		}
 		for {

@@ -142,10 +142,10 @@ func (f files) sync() error {
 	dir := files(filepath.Dir(string(f)))
 	syncAndFree := func(file *os.File) error {
 		defer dropCache(file)
-		return file.Sync()
+		return syncData(file)
 	}
 	return unlessMissing(f.use(blocksSuffix, os.O_WRONLY, syncAndFree),
-		f.use(indexSuffix, os.O_WRONLY, (*os.File).Sync), dir.use("", os.O_RDONLY, (*os.File).Sync))
+		f.use(indexSuffix, os.O_WRONLY, syncData), dir.use("", os.O_RDONLY, syncData))
 }
 
 func (f files) remove() error {
