@@ -3,6 +3,7 @@ package journal
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"exchange/consensus"
@@ -131,7 +132,7 @@ func (j *Journal) commit() (worked bool, err error) {
 	if at == head {
 		return false, nil
 	}
-	j.buf = j.buf[:0]
+	j.buf = slices.Grow(j.buf[:0], 2*int(min(head-at, commitBytes))) // not by quarters, record by record
 	end := j.end
 	for at != head && len(j.buf) < commitBytes {
 		r, next, ok := j.ring.read(at, head)

@@ -35,14 +35,10 @@ type directSocket struct {
 	n       int
 	failed  syscall.Errno
 	look    func(fd uintptr) // the loop's, as are the following
-	got     [directBytes]byte
-	fresh   int
+	got     []byte
 	muted   bool // the reader is not notified
 	lowest  func(fd uintptr)
 }
-
-// directBytes is up to how many bytes the loop reads from a client at a time: some ten orders.
-const directBytes = 2 << 10
 
 // mutedUntil is from how many waiting bytes on a muted reader is notified. A socket has room for
 // twice as many.
@@ -85,7 +81,8 @@ func (x *directSocket) open(socket net.Conn) {
 			uintptr(unsafe.Pointer(&n)), unsafe.Sizeof(n), 0)
 	}
 	x.look = func(fd uintptr) {
-		x.fresh, _ = recv(fd, x.got[:x.fresh], syscall.MSG_DONTWAIT)
+		n, _ := recv(fd, x.got, syscall.MSG_DONTWAIT)
+		x.got = x.got[:n]
 	}
 }
 
@@ -146,14 +143,13 @@ func (x *directSocket) beginRead(mu *sync.Mutex, before *inbox) bool {
 	return false
 }
 
-// take reads from the socket what the client has sent, at most so many bytes, which are valid until
-// the next call.
-func (x *directSocket) take(most int) []byte {
-	x.fresh = min(most, len(x.got))
-	if x.fresh == 0 || x.raw.Control(x.look) != nil { // it fails when the socket was closed
+// take reads what the client has sent into a buffer, and gives the part that it filled.
+func (x *directSocket) take(buffer []byte) []byte {
+	x.got = buffer
+	if len(buffer) == 0 || x.raw.Control(x.look) != nil { // it fails when the socket was closed
 		return nil
 	}
-	return x.got[:x.fresh]
+	return x.got
 }
 
 // mute stops the notification of the reader, or starts it again, also for what waits there already.

@@ -169,13 +169,13 @@ func TestLoopReadsBehindTheInbox(t *testing.T) {
 	if !x.beginRead(&mu, before) || mu.TryLock() || x.reading.TryLock() {
 		t.Fatal("the loop may not read, or others may too")
 	}
-	if b := x.take(3); string(b) != "ord" {
+	if b := x.take(make([]byte, 3)); string(b) != "ord" {
 		t.Fatalf("read %q", b)
 	}
-	if b := x.take(100); string(b) != "er" {
+	if b := x.take(make([]byte, 100)); string(b) != "er" {
 		t.Fatalf("read %q then", b)
 	}
-	if b := x.take(100); len(b) > 0 {
+	if b := x.take(make([]byte, 100)); len(b) > 0 {
 		t.Fatalf("read %q where nothing is", b)
 	}
 	mu.Unlock()

@@ -20,7 +20,7 @@ func (*directSocket) endWrite() bool              { return true }
 func (*directSocket) read(socket net.Conn, b []byte) (int, error) { return socket.Read(b) }
 func (*directSocket) endRead()                                    {}
 func (*directSocket) beginRead(*sync.Mutex, *inbox) bool          { return false }
-func (*directSocket) take(int) []byte                             { return nil }
+func (*directSocket) take([]byte) []byte                          { return nil }
 func (*directSocket) mute(bool)                                   {}
 
 func (x *directSocket) offer(b []byte) (rest []byte) { return b }

@@ -62,6 +62,8 @@ type Entry struct {
 	muted    []*directSocket // those whose readers are not notified of what comes
 	read     []book.Command  // by the loop itself, of which readAt were taken
 	readAt   int
+	bytes    [directBytes]byte
+	reports  [directReports]book.Event
 }
 
 // New makes order entry without ports.
@@ -210,8 +212,13 @@ func (e *Entry) Deliver(event *book.Event) {
 	e.ouch.deliver(event)
 }
 
-// directSessions is how many sessions' reports the loop writes itself at the end of a turn.
-const directSessions = 2
+// What the loop does itself in a turn: it serves so many sessions, reads so many bytes of each, and
+// writes fewer than so many reports to each. More is left to the connections' own goroutines.
+const (
+	directSessions = 2
+	directBytes    = 16 << 10
+	directReports  = 320
+)
 
 // Answer has the new reports of sessions sent: the loop writes them itself if they are few and no
 // order waits, else it wakes the connections' writers. Nobody is woken for a session that is not

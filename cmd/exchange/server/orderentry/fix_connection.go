@@ -204,10 +204,11 @@ func (c *fixConn) writeDirectly() bool {
 	if !c.direct.beginWrite(&c.mu) {
 		return false
 	}
-	n := c.newReports()
+	reports := c.g.e.reports[:]
+	n := c.newReports(reports)
 	now := c.g.e.on.Wall()
 	for i := range n {
-		c.acceptor.Deliver(now, &c.reports[i])
+		c.acceptor.Deliver(now, &reports[i])
 	}
 	c.cursor += uint64(n)
 	closed, _ := c.acceptor.Closed()
@@ -239,7 +240,7 @@ func (c *fixConn) readDirectly(commands []book.Command) []book.Command {
 			// the reader waits for that
 			c.direct.mute(false)
 		}
-		if b := c.direct.take(room); len(b) > 0 {
+		if b := c.direct.take(c.g.e.bytes[:min(room, directBytes)]); len(b) > 0 {
 			c.acceptor.Receive(c.g.e.on.Wall(), b)
 			commands = append(commands, c.acceptor.Commands()...)
 			if closed, _ := c.acceptor.Closed(); closed || c.acceptor.WantsResend() || len(c.acceptor.Bytes()) > 0 {
@@ -254,7 +255,7 @@ func (c *fixConn) readDirectly(commands []book.Command) []book.Command {
 
 // newReports reads the session's new reports; 0: there are none, or they are the writer's business.
 // Under mu.
-func (c *fixConn) newReports() int {
+func (c *fixConn) newReports(reports []book.Event) int {
 	if c.session == 0 || c.resendTo != 0 || c.acceptor.WantsResend() {
 		return 0
 	}
@@ -262,12 +263,12 @@ func (c *fixConn) newReports() int {
 	if _, g := store.Last(c.session); g != c.generation {
 		return 0
 	}
-	n, first := store.Read(c.session, c.cursor+1, c.reports[:])
-	if n == len(c.reports) || first != c.cursor+1 {
+	n, first := store.Read(c.session, c.cursor+1, reports)
+	if n == len(reports) || first != c.cursor+1 {
 		return 0
 	}
 	for i := range n {
-		if c.reports[i].Kind == book.SessionMessageSent || c.reports[i].Kind == book.Told {
+		if reports[i].Kind == book.SessionMessageSent || reports[i].Kind == book.Told {
 			// an answer to a message of the session, for which the acceptor may have to ask the
 			// loop, or one for which its input waits
 			return 0

@@ -116,7 +116,7 @@ func (c *ouchConn) readDirectly(commands []book.Command) []book.Command {
 	if next := c.acceptor.Next(); next != 0 && c.g.e.on.Reports.Behind(c.acceptor.Session(), next) {
 		c.direct.mute(false) // the reader waits until the client has read more
 	} else if c.acceptor.Active() && !c.abandoned.Load() {
-		if b := c.direct.take(ouchReadBuffer); len(b) > 0 {
+		if b := c.direct.take(c.g.e.bytes[:]); len(b) > 0 {
 			c.acceptor.Receive(c.g.e.on.Wall(), b)
 			commands = append(commands, c.acceptor.Commands()...)
 			if closed, _ := c.acceptor.Closed(); closed || len(c.acceptor.Bytes()) > 0 {
@@ -221,16 +221,16 @@ func (c *ouchConn) writeDirectly() bool {
 	if !c.direct.beginWrite(&c.mu) {
 		return false
 	}
-	n := 0
+	n, reports := 0, c.g.e.reports[:]
 	if next := c.acceptor.Next(); next != 0 && len(c.control) == 0 {
-		if read, first := c.g.e.on.Reports.Read(c.acceptor.Session(), next, c.reports[:]); read < len(c.reports) &&
+		if read, first := c.g.e.on.Reports.Read(c.acceptor.Session(), next, reports); read < len(reports) &&
 			first == next {
 			n = read
 		}
 	}
 	now := c.g.e.on.Wall()
 	for i := range n {
-		c.acceptor.Deliver(now, &c.reports[i])
+		c.acceptor.Deliver(now, &reports[i])
 	}
 	closed, _ := c.acceptor.Closed()
 	if n > 0 {
