@@ -1,7 +1,5 @@
 package ouch
 
-import "slices"
-
 // ClientOrder is a client's own view of one of its open orders, from reports alone.
 type ClientOrder struct {
 	// UserRefNum is its present number, OrderRef its present reference on the feed.
@@ -61,7 +59,16 @@ func (r *Request) about() orderKey {
 
 // settle takes out what is answered.
 func (p *pending) settle(answered func(*Request) bool) {
-	p.requests = slices.DeleteFunc(p.requests, func(r Request) bool { return answered(&r) })
+	left := 0
+	for i := range p.requests { // in place: a copy for answered would be allocated
+		if !answered(&p.requests[i]) {
+			if left != i {
+				p.requests[left] = p.requests[i]
+			}
+			left++
+		}
+	}
+	p.requests = p.requests[:left]
 }
 
 // over ends an order, and with it all that was asked about it.

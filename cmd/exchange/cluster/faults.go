@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"exchange/cmd/exchange/server"
-
-	"golang.org/x/sys/unix"
+	"exchange/consensus/replica"
 )
 
 // Kill ends a replica with SIGKILL and gives the CLOCK_MONOTONIC time just before the signal, ns.
@@ -125,10 +124,4 @@ func (c *Cluster) StartTwice(ctx context.Context, id int) error {
 }
 
 // Monotonic is CLOCK_MONOTONIC, ns: comparable between processes of one host.
-func Monotonic() int64 {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &ts); err != nil {
-		panic(err)
-	}
-	return ts.Nano()
-}
+func Monotonic() int64 { return replica.Now() }

@@ -3,6 +3,7 @@ package drill
 import (
 	"fmt"
 	"slices"
+	"sort"
 
 	"exchange/book"
 	"exchange/marketdata/itch"
@@ -72,8 +73,29 @@ type place struct {
 	side   byte
 }
 
-// queue holds a side's orders in the order of their priority.
-type queue []*restingOrder
+// queue holds a side's prices, the best first.
+type queue []*priceLevel
+
+// priceLevel has the orders of a price, the oldest first. Those without shares have ended; the
+// first one has not.
+type priceLevel struct {
+	price  uint32
+	orders []*restingOrder
+}
+
+// first is the order whose turn it is, nil if there is none.
+func (q *queue) first() *restingOrder {
+	if len(*q) == 0 {
+		return nil
+	}
+	return (*q)[0].orders[0]
+}
+
+// find is where an order's price is, or would be.
+func (q *queue) find(o *restingOrder) (at int, found bool) {
+	at = sort.Search(len(*q), func(i int) bool { return !o.place.better((*q)[i].price, o.price) })
+	return at, at < len(*q) && (*q)[at].price == o.price
+}
 
 type restingOrder struct {
 	ref    uint64
@@ -178,18 +200,22 @@ func (p place) opposite() place {
 }
 
 func (v *rules) add(o *restingOrder) {
-	if against := *v.queue(o.place.opposite()); len(against) > 0 && !o.place.better(against[0].price, o.price) {
-		v.fault("command %d: order %d rests on side %c at %d and crosses order %d at %d", v.at, o.ref, o.place.side, o.price, against[0].ref, against[0].price)
+	if against := v.queue(o.place.opposite()).first(); against != nil && !o.place.better(against.price, o.price) {
+		v.fault("command %d: order %d rests on side %c at %d and crosses order %d at %d", v.at, o.ref, o.place.side, o.price, against.ref, against.price)
 	}
 	if v.resting[o.ref] != nil {
 		v.fault("command %d: order %d rests twice", v.at, o.ref)
 	}
-	q := v.queue(o.place)
-	at := slices.IndexFunc(*q, func(r *restingOrder) bool { return o.place.better(o.price, r.price) })
-	if at < 0 {
-		at = len(*q)
+	if o.shares == 0 {
+		v.fault("command %d: order %d rests without shares", v.at, o.ref)
+		return
 	}
-	*q = slices.Insert(*q, at, o)
+	q := v.queue(o.place)
+	at, found := q.find(o)
+	if !found {
+		*q = slices.Insert(*q, at, &priceLevel{price: o.price})
+	}
+	(*q)[at].orders = append((*q)[at].orders, o)
 	v.resting[o.ref] = o
 }
 
@@ -198,15 +224,23 @@ func (v *rules) reduce(o *restingOrder, shares uint64) {
 		v.fault("command %d: %d taken off order %d, which has %d", v.at, shares, o.ref, o.shares)
 		shares = o.shares
 	}
-	if o.shares -= shares; o.shares == 0 {
-		q := v.queue(o.place)
-		*q = slices.DeleteFunc(*q, func(r *restingOrder) bool { return r == o })
-		delete(v.resting, o.ref)
+	if o.shares -= shares; o.shares > 0 {
+		return
+	}
+	delete(v.resting, o.ref)
+	q := v.queue(o.place)
+	at, _ := q.find(o)
+	l := (*q)[at]
+	for len(l.orders) > 0 && l.orders[0].shares == 0 {
+		l.orders = l.orders[1:]
+	}
+	if len(l.orders) == 0 {
+		*q = slices.Delete(*q, at, at+1)
 	}
 }
 
 func (v *rules) execute(o *restingOrder, m *itch.Message) {
-	if first := (*v.queue(o.place))[0]; first != o {
+	if first := v.queue(o.place).first(); first != o {
 		v.fault("command %d: order %d at %d is executed before order %d at %d", v.at, o.ref, o.price, first.ref, first.price)
 	}
 	if v.taken != 0 && v.taken != o.place.side {
