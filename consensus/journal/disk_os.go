@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 
+	"exchange/internal/disk"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -198,11 +200,6 @@ func (f osFile) Size() (int64, error) {
 	return about.Size(), nil
 }
 
-func (f osFile) Sync() error {
-	if err := syncData(f.File); err != nil {
-		return &fs.PathError{Op: "sync", Path: f.Name(), Err: err}
-	}
-	return nil
-}
+func (f osFile) Sync() error { return disk.Sync(f.File) }
 
-func (f osFile) DropCache() { dropCache(f.File) }
+func (f osFile) DropCache() { disk.DropCache(f.File) }

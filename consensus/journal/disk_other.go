@@ -8,6 +8,4 @@ import (
 )
 
 func reserve(*os.File, int64) error { return errors.ErrUnsupported }
-func syncData(f *os.File) error     { return f.Sync() }
-func dropCache(*os.File)            {}
 func populate([]byte)               {}

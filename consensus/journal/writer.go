@@ -27,8 +27,7 @@ type writer struct {
 // then, damage to the last group looks like a group that was being written when the power failed.
 const markAfter = 100 * time.Millisecond
 
-// cachedBytes is how much of a segment stays in the system's cache when nobody waits for syncs. The
-// next records then go to the same memory: fresh memory costs more than the write.
+// cachedBytes is how much of a segment stays in the system's cache when nobody waits for syncs.
 const cachedBytes = 2 << 20
 
 // write is the journal's thread: it takes what is in the ring, writes it, and syncs it with one

@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"exchange/internal/disk"
 )
 
 // Format 1. A stream has two files, whose suffixes name the format. NAME.blocks1 has the bytes of
@@ -118,10 +120,8 @@ func (f files) write(first uint64, entries []entry, data []byte) error {
 		if end, err = file.Seek(0, io.SeekEnd); err == nil {
 			_, err = file.Write(data)
 		}
-		// Blocks are rarely read, so the memory of those that are on disk is freed for the next:
-		// fresh memory costs more than the write, above all in a virtual machine.
-		if len(data) >= writtenAtOnce {
-			dropCache(file)
+		if len(data) >= writtenAtOnce { // blocks are rarely read
+			disk.DropCache(file)
 		}
 		return err
 	}); err != nil {
@@ -141,11 +141,11 @@ func (f files) write(first uint64, entries []entry, data []byte) error {
 func (f files) sync() error {
 	dir := files(filepath.Dir(string(f)))
 	syncAndFree := func(file *os.File) error {
-		defer dropCache(file)
-		return syncData(file)
+		defer disk.DropCache(file)
+		return disk.Sync(file)
 	}
 	return unlessMissing(f.use(blocksSuffix, os.O_WRONLY, syncAndFree),
-		f.use(indexSuffix, os.O_WRONLY, syncData), dir.use("", os.O_RDONLY, syncData))
+		f.use(indexSuffix, os.O_WRONLY, disk.Sync), dir.use("", os.O_RDONLY, disk.Sync))
 }
 
 func (f files) remove() error {
