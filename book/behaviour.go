@@ -14,10 +14,11 @@ import "fmt"
 //	5  AddSession changes the settings of a session that is there; a Replace may say whether a post-only order slides
 //	6  a MassCancel that is sent again gets its report; a Status of all orders has the oldest first; Triggered and Reduced may be Amended; shares of the trailing stops
 //	7  SetBounds
+//	8  SealIDs, ForgetIDs and Recall
 const (
 	firstBehaviour = 1
 	// NewestBehaviour is the newest version that this program knows.
-	NewestBehaviour = 7
+	NewestBehaviour = 8
 	// DayBehaviour is the first one that has NewDay, and a state that tells of the day.
 	DayBehaviour   = 2
 	shareBehaviour = 3
@@ -31,6 +32,8 @@ const (
 	answersBehaviour  = 6
 	// BoundsBehaviour is the first one that has SetBounds.
 	BoundsBehaviour = 7
+	// SealBehaviour is the first one in which client ids can leave the memory.
+	SealBehaviour = 8
 )
 
 // Behaviour is the version of the rules in force.

@@ -5,8 +5,8 @@ package book
 // remembered.
 func (m *Market) target() (slot uint32, request place) {
 	c := m.cmd
+	slot, over := m.known(&c.OrigID) // first: it may note an id of the request's family
 	request = m.look(&c.ClientID)
-	slot, over := m.known(&c.OrigID)
 	reason := c.Reason
 	switch {
 	case reason != NoReason:
@@ -66,6 +66,9 @@ func (m *Market) look(id *ClientID) (p place) {
 		return p
 	}
 	p.block, p.state = m.ids.find(p.key, m.cmd.Session, id)
+	if p.state == neverSeen && m.sealing.matters() && m.sealing.knows(p.key) {
+		p.state = notOrder
+	}
 	return p
 }
 
@@ -84,7 +87,7 @@ func (m *Market) refuseRequest(request place, slot uint32, over *outcome, why Re
 		e.Instrument, e.Side, e.Type, e.TIF, e.Notional = o.instrument, o.side, o.typ, o.tif, o.notional
 		e.Flags = m.amended(o)
 	case over != nil:
-		m.remember(request, over.number)
+		m.rememberOver(request, over)
 		e.aboutOver(over)
 	default:
 		m.remember(request, 0)

@@ -140,7 +140,11 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		t := &m.pool.terms[slot]
 		name := m.pool.orders[slot].name.clientID()
 		key := makeKey(o.session, &name)
-		_, state := m.ids.find(key, o.session, &name)
+		ids := &m.ids
+		if m.sealing.uncarried(o) {
+			ids = &m.sealing.table.ids
+		}
+		_, state := ids.find(key, o.session, &name)
 		price, whole := o.price, o.marks&marks(AllOrNone) != 0
 		if ladder >= stopped {
 			price = t.stop

@@ -175,6 +175,12 @@ const (
 	Operate
 	// SetBounds brings Bounds into force: Qty open orders, Price client ids, StopPrice price nodes.
 	SetBounds
+	// SealIDs begins to move the client ids out of memory: see seal.go.
+	SealIDs
+	// ForgetIDs completes that. InSeq: the Mark of the sealed table.
+	ForgetIDs
+	// Recall tells the next command what is known of a forgotten id of its Session: see IDRecord.
+	Recall
 	commandKinds
 )
 

@@ -13,6 +13,7 @@
 //	match.go     how an order enters: checks, trades, rest or end
 //	change.go    cancel and reduce                    replace.go   replace
 //	outcome.go   where each client id of the day leads, and what became of the orders
+//	seal.go      older ids leave the memory           recall.go    and come back for one request
 //	status.go    answers about orders                 details.go   what owners say of orders besides their terms
 //	expiry.go    what the clock decides
 //	newday.go    the next day            behaviour.go  the version of the rules

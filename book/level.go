@@ -169,7 +169,7 @@ func (m *Market) unlink(slot uint32, lv *level) {
 // dequeue takes an order out of its level, and the level out of its ladder if it was the last
 // there. The order's fields keep their values.
 func (m *Market) dequeue(slot uint32) {
-	if len(m.sweeps.asked) > 0 {
+	if len(m.sweeps.asked)|m.sealing.left != 0 {
 		m.passBy(slot)
 	}
 	o := &m.pool.orders[slot]

@@ -10,9 +10,10 @@ type Limits struct {
 	// BookFull. A participant has a share of them (places.go). As many numbers that OUCH orders had
 	// before a replacement are remembered too; later ones lead to no order.
 	Orders int
-	// ClientIDs is how many client order ids are remembered in one day, all sessions together, with
-	// what became of their orders, in 75 to 120 bytes each; beyond it: ClientIDsFull, but cancels
-	// are taken. Of that each session has a share (share.go). At most 33 million.
+	// ClientIDs is how many client order ids are remembered in one day or until SealIDs, all
+	// sessions together, with what became of their orders, in 75 to 120 bytes each; beyond it:
+	// ClientIDsFull, but cancels are taken. Of that each session has a share (share.go). At most 33
+	// million.
 	ClientIDs int
 	// PriceNodes is how many nodes (64 neighbouring prices, or 64 neighbouring nodes) the ladders
 	// of all instruments may have together; beyond it: BookFull, and a trailing stop that finds no

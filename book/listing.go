@@ -116,6 +116,7 @@ func (m *Market) systemEvent() {
 func (m *Market) newDay() {
 	m.ids.clear()
 	m.outcomes.clear()
+	m.sealing.newDay()
 	m.shareAnew()
 	m.newNumbers()
 	for number := range m.books {

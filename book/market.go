@@ -27,6 +27,7 @@ type Market struct {
 	places     placeShares
 	opening    opening
 	operations operations
+	sealing    sealing
 
 	phase byte
 	day   day
@@ -114,6 +115,8 @@ func makeMarket(l Limits, old *Market) *Market {
 		sweeps: newSweeps(&l),
 		day:    day{behaviour: firstBehaviour},
 	}
+	old.sealing.newDay()
+	m.sealing.spare = old.sealing.spare
 	m.bound()
 	m.Touch(min(l.Orders, touchedOrders), min(l.ClientIDs, touchedIDs))
 	return m
@@ -189,6 +192,9 @@ func (m *Market) general(c *Command, out []Event) []Event {
 	if m.details.next != said && int(c.Session) < len(m.sessions) {
 		m.sessions[c.Session].said += m.details.next - said
 	}
+	if c.Kind != Recall {
+		m.sealing.recalled = m.sealing.recalled[:0]
+	}
 	if len(m.drops) > 0 {
 		m.copyReports(max(first, m.copied))
 		m.copied = 0
@@ -215,7 +221,8 @@ func (m *Market) otherFastPath() bool {
 // room is how many plain commands there is room for, whatever they are: none while they might have
 // consequences besides their own.
 func (m *Market) room() uint64 {
-	if m.opening.busy || len(m.due.slots)|len(m.drops)|len(m.ids.older)|len(m.sweeps.asked)|len(m.operations.blocked) != 0 {
+	if m.opening.busy || m.sealing.matters() ||
+		len(m.due.slots)|len(m.drops)|len(m.ids.older)|len(m.sweeps.asked)|len(m.operations.blocked) != 0 {
 		return 0
 	}
 	if m.pool.linked-m.pool.used < linkedAtOnce/2 {
@@ -277,8 +284,15 @@ func (m *Market) answer(kind CommandKind) {
 		m.operate()
 	case SetBounds:
 		m.setBounds()
+	case SealIDs:
+		m.sealIDs()
+	case ForgetIDs:
+		m.forgetIDs()
+	case Recall:
+		m.recall()
 	case Tick:
 		m.sweepOn()
+		m.carryOn()
 	}
 }
 

@@ -82,9 +82,8 @@ func (m *Market) reportAgain() bool {
 			return m.day.behaviour >= answersBehaviour
 		}
 	}
-	to := m.ids.leads[m.ids.number(makeKey(c.Session, &c.ClientID))].order
-	r := &m.outcomes.list[to&lastNumber]
-	if to&ended == 0 || r.number != 0 {
+	_, r := m.lead(makeKey(c.Session, &c.ClientID))
+	if r == nil || r.number != 0 {
 		return false
 	}
 	e := m.event(MassCancelled)

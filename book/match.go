@@ -222,7 +222,7 @@ func (m *Market) match(slot uint32) Reason {
 		if planted("last come first served") {
 			first = l.tail
 		}
-		if len(m.sweeps.asked) == 0 && m.tradePlain(b, o, &m.pool.orders[first], first, l) {
+		if len(m.sweeps.asked)|m.sealing.left == 0 && m.tradePlain(b, o, &m.pool.orders[first], first, l) {
 			continue
 		}
 		if why := m.meet(slot, first, l.price); why != NoReason {

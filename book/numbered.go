@@ -128,7 +128,7 @@ func (m *Market) open(id *ClientID) uint32 {
 // later numbers lead to no order.
 func (m *Market) keepNumber(slot uint32, before *ClientID) {
 	t, o := &m.ids, &m.pool.orders[slot]
-	if t.numbered >= m.most || t.count >= t.places {
+	if t.numbered+m.sealing.numbersToCarry() >= m.most || t.count+m.sealing.toCarry() >= t.places {
 		return
 	}
 	key := makeKey(o.session, before)

@@ -28,7 +28,10 @@ type order struct {
 	name      idText
 	hash      uint32
 	sameChain uint32
-	_         [2]uint64
+	// carriedFrom is the mark of the last table of ids that it was carried over from (seal.go), or
+	// that an earlier order in its slot was.
+	carriedFrom uint64
+	_           uint64
 }
 
 // marks are an order's Conditions (lowest four bits), whether it has terms, and its SelfTrade.

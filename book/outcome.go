@@ -81,6 +81,9 @@ func (m *Market) ends(o *order) *outcome {
 // keepOutcome is ends for any order, with the reason.
 func (m *Market) keepOutcome(slot uint32, why Reason) {
 	o := &m.pool.orders[slot]
+	if m.sealing.left > 0 {
+		m.carry(slot)
+	}
 	if o.number == 0 {
 		return
 	}
@@ -125,6 +128,7 @@ func (m *Market) known(id *ClientID) (slot uint32, over *outcome) {
 			m.end(slot, why, nil)
 			return m.leadsTo(id)
 		}
+		m.carry(slot)
 	}
 	return slot, over
 }
@@ -135,13 +139,22 @@ func (m *Market) leadsTo(id *ClientID) (slot uint32, over *outcome) {
 	if slot = m.pool.find(session, id); slot != 0 || id[0] == 0 {
 		return slot, nil
 	}
-	to := m.ids.leads[m.ids.number(makeKey(session, id))].order
+	if slot, over = m.lead(makeKey(session, id)); over != nil && over.number == 0 { // of a mass cancel
+		return 0, nil
+	}
+	return slot, over
+}
+
+// follow is what the id with a number leads to: an open order that was located, or one of the
+// outcomes, or nothing.
+func (t *identities) follow(number uint32, of *outcomes) (slot uint32, over *outcome) {
+	to := t.leads[number].order
 	if to != 0 && to&(ended|located) == 0 {
-		to = m.ids.leads[to].order
+		to = t.leads[to].order
 	}
 	switch {
-	case to&ended != 0 && m.outcomes.list[to&lastNumber].number != 0: // or it is of a mass cancel
-		return 0, &m.outcomes.list[to&lastNumber]
+	case to&ended != 0:
+		return 0, &of.list[to&lastNumber]
 	case to&located != 0:
 		return to & lastNumber, nil
 	}
@@ -182,10 +195,11 @@ func (r *outcome) words() [8]uint64 {
 		uint64(r.why), uint64(r.kinds)}
 }
 
-func (r *outcome) setWords(w [8]uint64) {
+func (r *outcome) setWords(w [8]uint64) *outcome {
 	r.price, r.id, r.stop, r.notional = int64(w[0]), w[1], int64(w[2]), int64(w[3])
 	r.qty, r.open, r.number, r.details = uint32(w[4]>>32), uint32(w[4]), uint32(w[5]>>32), uint32(w[5])
 	r.why, r.kinds = Reason(w[6]), orderKinds(w[7])
+	return r
 }
 
 // word is what a hash or a snapshot has of the lead of an id: no slot, and the place in the family

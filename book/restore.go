@@ -13,6 +13,8 @@ type reader struct {
 	b       []byte
 	bad     bool
 	version byte
+	// carriedNext is the number of the order that is to be carried over next, 0: none.
+	carriedNext uint64
 }
 
 // first tells that the snapshot is of version 1.
@@ -33,6 +35,15 @@ func (r *reader) u16() uint16  { return binary.LittleEndian.Uint16(r.take(2)) }
 func (r *reader) u32() uint32  { return binary.LittleEndian.Uint32(r.take(4)) }
 func (r *reader) u64() uint64  { return binary.LittleEndian.Uint64(r.take(8)) }
 func (r *reader) text() string { return string(r.take(int(r.u8()))) }
+
+func (r *reader) outcome() (o outcome) {
+	var w [8]uint64
+	for i := range w {
+		w[i] = r.u64()
+	}
+	o.setWords(w)
+	return o
+}
 
 // RestoreMarket makes the market that a snapshot was taken of. It goes on with the same events and
 // the same hashes.
@@ -80,7 +91,7 @@ func (m *Market) restore(src []byte) (*Market, error) {
 	}
 	n.time = int64(r.u64())
 	m.phase = r.u8()
-	for _, part := range []func(*reader) error{m.restoreDay, m.restoreInstruments, m.restoreParticipants, m.restoreSessions, m.restoreDetails, m.restoreOrders, m.restoreSweeps, m.restoreOperations, m.restoreIDs, m.restoreOutcomes} {
+	for _, part := range []func(*reader) error{m.restoreDay, m.restoreSealing, m.restoreInstruments, m.restoreParticipants, m.restoreSessions, m.restoreDetails, m.restoreOrders, m.restoreSweeps, m.restoreOperations, m.restoreIDs, m.restoreOutcomes} {
 		if err := part(r); err != nil {
 			return nil, err
 		}
@@ -107,7 +118,8 @@ func (m *Market) restoreDay(r *reader) error {
 	case d.behaviour > NewestBehaviour:
 		return fmt.Errorf("%w: it has behaviour %d, this program knows 1 to %d: run the newer program on this replica", ErrSnapshot, d.behaviour, NewestBehaviour)
 	case r.bad || d.behaviour < DayBehaviour || (d.behaviour >= shareBehaviour) != (r.version >= 6) || (d.behaviour >= piecesBehaviour) != (r.version >= 7) ||
-		(d.behaviour >= BoundsBehaviour) != (r.version >= 8) || d.bounds != (Bounds{}) && !d.bounds.valid() || max(len(session), len(streams)) > maxFeedSession:
+		(d.behaviour >= BoundsBehaviour) != (r.version >= 8) || (d.behaviour >= SealBehaviour) != (r.version >= 9) ||
+		d.bounds != (Bounds{}) && !d.bounds.valid() || max(len(session), len(streams)) > maxFeedSession:
 		return fmt.Errorf("%w: the day", ErrSnapshot)
 	}
 	return nil
@@ -266,6 +278,9 @@ func (m *Market) restoreOrder(r *reader) (slot uint32, err error) {
 	slot = m.pool.take()
 	m.pool.orders[slot], m.pool.terms[slot] = o, t
 	m.pool.name(slot, o.session, &id)
+	if !m.restoreCarried(r, slot) {
+		return 0, fmt.Errorf("%w: order %d is of a table of ids that is not there", ErrSnapshot, o.id)
+	}
 	if r.first() { // its ids that name an order are not with the others
 		if m.idsLeft() <= 0 {
 			return 0, fmt.Errorf("%w: more ids than limits.client_ids allows", ErrSnapshot)
@@ -321,6 +336,8 @@ func (m *Market) restoreOutcomes(r *reader) error {
 		m.leadToOrders()
 	} else if err := m.restoreLeads(r); err != nil {
 		return err
+	} else if err := m.locateAll(); err != nil {
+		return err
 	}
 	switch {
 	case r.bad || len(r.b) != 0:
@@ -351,13 +368,9 @@ func (m *Market) restoreLeads(r *reader) error {
 	}
 	m.outcomes.count = int(over)
 	for k := range m.outcomes.list[:over] {
-		var w [8]uint64
-		for i := range w {
-			w[i] = r.u64()
-		}
-		m.outcomes.list[k+1].setWords(w)
+		m.outcomes.list[k+1] = r.outcome()
 	}
-	return m.locateAll()
+	return nil
 }
 
 // locateAll notes the slots of the open orders that are found by their numbers.
@@ -365,11 +378,14 @@ func (m *Market) locateAll() error {
 	for number := range m.books {
 		for k := range m.books[number].ladders {
 			for slot := m.first(&m.books[number].ladders[k]); slot != 0; slot = m.after(slot) {
-				o := &m.pool.orders[slot]
-				if to := m.ids.leads[o.number&lastNumber].order; to&ended != 0 {
+				o, t := &m.pool.orders[slot], &m.ids
+				if m.sealing.uncarried(o) {
+					t = &m.sealing.table.ids
+				}
+				if to := &t.leads[o.number&lastNumber].order; *to&ended != 0 {
 					return fmt.Errorf("%w: order %d is open and over", ErrSnapshot, o.id)
-				} else if to == located {
-					m.locate(slot)
+				} else if *to == located && o.number != 0 {
+					*to = slot | located
 				}
 			}
 		}

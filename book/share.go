@@ -37,9 +37,12 @@ func (m *Market) shareAnew() {
 }
 
 // idsLeft is for how many more ids of FIX there is room today.
-func (m *Market) idsLeft() int { return m.ids.limit + m.ids.numbered - m.ids.count - len(m.ids.older) }
+func (m *Market) idsLeft() int {
+	return m.ids.limit + m.ids.numbered - m.ids.count - len(m.ids.older) - m.sealing.toCarry()
+}
 
-// ClientIDs is how many client order ids of FIX were used today.
+// ClientIDs is how many client order ids of FIX count against the limit: those of today that were
+// not sealed.
 func (m *Market) ClientIDs() int { return m.ids.limit - m.idsLeft() }
 
 // noMoreIDs is why the command's session may use no further id today, NoReason if it may.

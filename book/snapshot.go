@@ -9,15 +9,16 @@ import (
 // A snapshot is the whole state, little endian: magic with version, counters, instruments with the
 // day's trades, participants with their groups, sessions with their channels, the details of
 // orders, the open orders ladder by ladder in the order in which they would trade, the ids of the
-// day with what they lead to, and a hash of all that. Version 8 has the bounds behind the day;
-// version 7 behind the orders what is left to be done of sweeps, and what operators did; version 6
-// the sessions' shares; version 5 what is known of the day behind the phase; each is written when
-// the behaviour in force has it, so that programs which know no newer one can read it. Versions 1
-// to 3 are still read: version 3 had no details, and of ids only whether they were an order's;
-// version 2 no channels but 0; version 1 no groups, no trades, only plain orders, and of ids that
-// name none the hashes.
+// day with what they lead to, and a hash of all that. Version 9 has what is known of older ids
+// before the instruments (seal_state.go); version 8 the bounds behind the day; version 7 behind the
+// orders what is left to be done of sweeps, and what operators did; version 6 the sessions' shares;
+// version 5 what is known of the day behind the phase; each is written when the behaviour in force
+// has it, so that programs which know no newer one can read it. Versions 1 to 3 are still read:
+// version 3 had no details, and of ids only whether they were an order's; version 2 no channels but
+// 0; version 1 no groups, no trades, only plain orders, and of ids that name none the hashes.
 const (
-	snapshotMagic   = "EXBOOK08"
+	snapshotMagic   = "EXBOOK09"
+	snapshotEighth  = "EXBOOK08"
 	snapshotSeventh = "EXBOOK07"
 	snapshotSixth   = "EXBOOK06"
 	snapshotFifth   = "EXBOOK05"
@@ -97,34 +98,48 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	if h, ok = m.hashOrders(m.details.hash(h), true, stop); !ok {
 		return 0, false
 	}
-	for i, l := range m.ids.leads[1 : m.ids.count+1] {
-		if i%(8*readAtOnce) == 0 && stop() {
-			return 0, false
-		}
-		h = hashWords(h, l.word(uint32(i+1)))
-	}
-	for i := range m.outcomes.count {
-		if i%readAtOnce == 0 && stop() {
-			return 0, false
-		}
-		words := m.outcomes.list[i+1].words()
-		h = hashWords(h, words[:]...)
-	}
-	var ids uint64 // a sum, since snapshots of older programs have them in another order
-	for i := range m.ids.used {
-		if i%readAtOnce == 0 && stop() {
-			return 0, false
-		}
-		b := &m.ids.blocks[i+1]
-		ids += hashWords(b.lo, uint64(b.hi)<<32|uint64(b.last), b.seen, b.orders)
-	}
-	for _, e := range m.ids.older {
-		ids += hashWords(e.lo, uint64(e.hi))
-	}
+	h, ids, ok := m.ids.hash(h, &m.outcomes, stop)
 	if m.day.behaviour >= piecesBehaviour {
 		h = hashBytes(h, m.appendOperations(m.appendSweeps(nil)))
 	}
-	return hashWords(h, ids, uint64(m.ids.count), uint64(m.ids.numbered)), true
+	if m.day.behaviour >= SealBehaviour {
+		h = hashBytes(h, m.appendSealing(nil))
+	}
+	if t := m.sealing.table; t != nil && ok {
+		var sealed uint64
+		h, sealed, ok = t.ids.hash(h, &t.outcomes, stop)
+		h = hashWords(h, sealed, uint64(t.ids.numbered))
+	}
+	return hashWords(h, ids, uint64(m.ids.count), uint64(m.ids.numbered)), ok
+}
+
+// hash takes in what the ids lead to. Of their families it gives a sum, since snapshots of older
+// programs have them in another order.
+func (t *identities) hash(h uint64, of *outcomes, stop func() bool) (hash, families uint64, ok bool) {
+	for i, l := range t.leads[1 : t.count+1] {
+		if i%(8*readAtOnce) == 0 && stop() {
+			return 0, 0, false
+		}
+		h = hashWords(h, l.word(uint32(i+1)))
+	}
+	for i := range of.count {
+		if i%readAtOnce == 0 && stop() {
+			return 0, 0, false
+		}
+		words := of.list[i+1].words()
+		h = hashWords(h, words[:]...)
+	}
+	for i := range t.used {
+		if i%readAtOnce == 0 && stop() {
+			return 0, 0, false
+		}
+		b := &t.blocks[i+1]
+		families += hashWords(b.lo, uint64(b.hi)<<32|uint64(b.last), b.seen, b.orders)
+	}
+	for _, e := range t.older {
+		families += hashWords(e.lo, uint64(e.hi))
+	}
+	return h, families, true
 }
 
 // BookHash is over the open orders and the day's trades only, without times, sessions and clients'
@@ -161,7 +176,7 @@ func (m *Market) hashOrders(h uint64, whole bool, stop func() bool) (hash uint64
 					}
 				}
 				if whole {
-					h = hashWords(h, o.ref, uint64(o.session), uint64(o.marks)<<16|uint64(o.typ)<<8|uint64(o.tif), uint64(o.number), m.pool.orders[s].name.hash())
+					h = hashWords(h, o.ref, uint64(o.session), uint64(o.marks)<<16|uint64(o.typ)<<8|uint64(o.tif), uint64(m.numberOf(o)), m.pool.orders[s].name.hash())
 				}
 			}
 		}
@@ -174,13 +189,19 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 	// what it takes but for orders with terms and details: a copy that grows would cost as much as
 	// it does
 	if dst == nil {
-		dst = make([]byte, 0, 1<<16+int(m.counters.resting)*plainOrderBytes+8*m.ids.count+32*m.ids.used+64*m.outcomes.count)
+		size := 1<<16 + int(m.counters.resting)*plainOrderBytes + m.ids.bytes(&m.outcomes)
+		if t := m.sealing.table; t != nil {
+			size += t.ids.bytes(&t.outcomes)
+		}
+		dst = make([]byte, 0, size)
 	}
 	start := len(dst)
 	le := binary.LittleEndian
 	switch {
-	case m.day.behaviour >= BoundsBehaviour:
+	case m.day.behaviour >= SealBehaviour:
 		dst = append(dst, snapshotMagic...)
+	case m.day.behaviour >= BoundsBehaviour:
+		dst = append(dst, snapshotEighth...)
 	case m.day.behaviour >= piecesBehaviour:
 		dst = append(dst, snapshotSeventh...)
 	case m.day.behaviour >= shareBehaviour:
@@ -200,6 +221,12 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 	}
 	if b := m.day.bounds; m.day.behaviour >= BoundsBehaviour {
 		dst = le.AppendUint32(le.AppendUint32(le.AppendUint32(dst, uint32(b.Orders)), uint32(b.ClientIDs)), uint32(b.PriceNodes))
+	}
+	if m.day.behaviour >= SealBehaviour {
+		dst = m.appendSealing(dst)
+	}
+	if t := m.sealing.table; t != nil {
+		dst = t.ids.appendTo(dst, &t.outcomes)
 	}
 	dst = le.AppendUint32(dst, uint32(len(m.books)-1))
 	for i := range m.books[1:] {
@@ -231,8 +258,7 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 	if m.day.behaviour >= piecesBehaviour {
 		dst = m.appendOperations(m.appendSweeps(dst))
 	}
-	dst = m.appendIDs(dst)
-	dst = m.appendOutcomes(dst)
+	dst = m.ids.appendTo(dst, &m.outcomes)
 	return le.AppendUint64(dst, hashBytes(hashSeed, dst[start:]))
 }
 
@@ -286,7 +312,7 @@ func (m *Market) appendOrder(dst []byte, slot uint32, ladder byte) []byte {
 		dst = le.AppendUint64(dst, w)
 	}
 	dst = le.AppendUint64(append(dst, ladder), m.levels.levels[o.level].stamp)
-	dst = le.AppendUint32(dst, o.number)
+	dst = le.AppendUint32(dst, m.numberOf(o))
 	if o.marks&hasTerms != 0 {
 		t := &m.pool.terms[slot]
 		for _, w := range [...]uint64{uint64(t.stop), uint64(t.trail), uint64(t.expire), uint64(t.display)<<32 | uint64(t.shown), uint64(t.toldStop), uint64(t.toldPrice), uint64(t.details)} {
@@ -296,34 +322,31 @@ func (m *Market) appendOrder(dst []byte, slot uint32, ladder byte) []byte {
 	return dst
 }
 
-// appendIDs appends all ids, family by family in the order in which those came.
-func (m *Market) appendIDs(dst []byte) []byte {
+// bytes is about what appendTo appends.
+func (t *identities) bytes(of *outcomes) int { return 8*t.count + 32*t.used + 64*of.count + 64 }
+
+// appendTo appends all ids, family by family in the order in which those came; what each id leads
+// to, in the order in which they were noted; and what became of the orders, as they ended.
+func (t *identities) appendTo(dst []byte, of *outcomes) []byte {
 	le := binary.LittleEndian
-	dst = le.AppendUint64(dst, uint64(m.ids.used))
-	for i := range m.ids.used {
-		b := &m.ids.blocks[i+1]
+	dst = slices.Grow(dst, t.bytes(of))
+	dst = le.AppendUint64(dst, uint64(t.used))
+	for i := range t.used {
+		b := &t.blocks[i+1]
 		dst = le.AppendUint32(le.AppendUint32(le.AppendUint64(dst, b.lo), b.hi), b.last)
 		dst = le.AppendUint64(le.AppendUint64(dst, b.seen), b.orders)
 	}
-	dst = le.AppendUint64(dst, uint64(len(m.ids.older)))
-	for _, e := range m.ids.older {
+	dst = le.AppendUint64(dst, uint64(len(t.older)))
+	for _, e := range t.older {
 		dst = append(le.AppendUint32(le.AppendUint64(dst, e.lo), e.hi), flag(e.order))
 	}
-	return dst
-}
-
-// appendOutcomes appends what each id leads to, in the order in which they were noted, and what
-// became of the orders, as they ended.
-func (m *Market) appendOutcomes(dst []byte) []byte {
-	le := binary.LittleEndian
-	dst = slices.Grow(dst, 8*m.ids.count+64*m.outcomes.count+32)
-	dst = le.AppendUint64(le.AppendUint64(dst, uint64(m.ids.count)), uint64(m.ids.numbered))
-	for i, l := range m.ids.leads[1 : m.ids.count+1] {
+	dst = le.AppendUint64(le.AppendUint64(dst, uint64(t.count)), uint64(t.numbered))
+	for i, l := range t.leads[1 : t.count+1] {
 		dst = le.AppendUint64(dst, l.word(uint32(i+1)))
 	}
-	dst = le.AppendUint64(dst, uint64(m.outcomes.count))
-	for i := range m.outcomes.count {
-		for _, w := range m.outcomes.list[i+1].words() {
+	dst = le.AppendUint64(dst, uint64(of.count))
+	for i := range of.count {
+		for _, w := range of.list[i+1].words() {
 			dst = le.AppendUint64(dst, w)
 		}
 	}

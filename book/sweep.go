@@ -102,7 +102,7 @@ func newSweeps(l *Limits) sweeps {
 // Unfinished is not 0 while the market has work left that only a Tick continues, and differs after
 // each piece of it. The leader proposes a Tick for each.
 func (m *Market) Unfinished() (piece uint64) {
-	if len(m.sweeps.asked) == 0 && !m.overdue() && !m.opening.busy {
+	if len(m.sweeps.asked) == 0 && !m.overdue() && !m.opening.busy && m.sealing.left == 0 {
 		return 0
 	}
 	return m.sweeps.pieces + 1
@@ -307,6 +307,9 @@ func (m *Market) passBy(slot uint32) {
 		if p := &m.sweeps.passes[k]; p.next == slot {
 			p.next = m.after(slot)
 		}
+	}
+	if p := &m.sealing.pass; p.next == slot {
+		p.next = m.after(slot)
 	}
 }
 

@@ -54,6 +54,7 @@ var commandNames = [commandKinds]string{
 	Enter: "enter", Cancel: "cancel", Replace: "replace", Reduce: "reduce", Logon: "logon", SessionMessage: "message", Disconnect: "disconnect",
 	CancelSession: "cancel-session", Tick: "tick", MassCancel: "mass-cancel", Status: "status", Describe: "describe",
 	RaiseBehaviour: "raise-behaviour", NewDay: "new-day", Operate: "operate", SetBounds: "set-bounds",
+	SealIDs: "seal-ids", ForgetIDs: "forget-ids", Recall: "recall",
 }
 
 func (k CommandKind) String() string {

@@ -15,7 +15,7 @@ import (
 // may differ, so what is asked is whether they are read as they were written, and whether the
 // market of the snapshot goes on.
 //
-// KEEP_VERSION=testdata/v9 go test ./book -run EighthVersion writes such files anew, for the next
+// KEEP_VERSION=testdata/v10 go test ./book -run NinthVersion writes such files anew, for the next
 // version to keep.
 
 // TestReadsWhatTheFirstVersionWrote: plain orders only.
@@ -64,11 +64,18 @@ func TestReadsWhatTheSeventhVersionWrote(t *testing.T) {
 
 // TestReadsWhatTheEighthVersionWrote: with bounds below the limits.
 func TestReadsWhatTheEighthVersionWrote(t *testing.T) {
+	if b, decided := doesAsBefore(t, "v8").Bounds(); !decided || b != keptBounds {
+		t.Errorf("the bounds are %+v, decided: %v", b, decided)
+	}
+}
+
+// TestReadsWhatTheNinthVersionWrote: with ids that are forgotten, sealed and recalled.
+func TestReadsWhatTheNinthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
 		keepVersion(t, dir)
 	}
-	if b, decided := doesAsBefore(t, "v8").Bounds(); !decided || b != keptBounds {
-		t.Errorf("the bounds are %+v, decided: %v", b, decided)
+	if s := &doesAsBefore(t, "v9").sealing; len(s.forgotten) != 1 || s.left == 0 || len(s.recalled) != 1 {
+		t.Errorf("%d tables are forgotten, %d orders to be carried, %d ids recalled", len(s.forgotten), s.left, len(s.recalled))
 	}
 }
 
@@ -252,10 +259,14 @@ func keepVersion(t *testing.T, dir string) {
 	}
 	apply(&Command{Kind: SessionMessage, Protocol: OUCH, Session: 5, Epoch: m.Session(5).Epoch, Code: 'D', InSeq: 1000, ClientID: ChannelID(1, 1000)})
 	apply(&Command{Kind: Operate, Code: OperateBlock, ClientID: name("ann"), OrigID: name("STRANGER")})
+	apply(&Command{Kind: SealIDs})
 	for m.Unfinished() != 0 {
 		apply(&Command{Kind: Tick})
 	}
+	apply(&Command{Kind: ForgetIDs, InSeq: m.Sealed().Mark()})
 	apply(&Command{Kind: MassCancel, Code: 'S', Session: 1, Epoch: m.Session(1).Epoch, InSeq: m.Session(1).NextIn, ClientID: name("all")})
+	apply(&Command{Kind: SealIDs})
+	apply(&Command{Kind: Recall, Session: 1, ClientID: name("of the morning")})
 	for what, b := range map[string][]byte{"commands": written, "events": events, "snapshot": m.AppendSnapshot(nil)} {
 		if err := os.WriteFile(dir+"/"+what+".bin", b, 0o644); err != nil {
 			t.Fatal(err)
@@ -266,7 +277,7 @@ func keepVersion(t *testing.T, dir string) {
 // TestRefusesLaterVersions with an error that says which it knows.
 func TestRefusesLaterVersions(t *testing.T) {
 	snapshot := kept(t, "v1/snapshot")
-	copy(snapshot, "EXBOOK09")
+	copy(snapshot, "EXBOOK10")
 	if _, err := RestoreMarket(oracleLimits, snapshot); !errors.Is(err, ErrSnapshot) || !bytes.Contains([]byte(err.Error()), []byte(snapshotMagic)) {
 		t.Error(err)
 	}
