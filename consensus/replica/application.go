@@ -80,6 +80,20 @@ func discard(s Staged) {
 	}
 }
 
+// Completer is a Staged whose state refers to files of the application.
+type Completer interface {
+	// Complete is called before Install, not by the loop, and gets what is missing. It may be
+	// called again after further payloads. After an error the state is not installed.
+	Complete() error
+}
+
+func complete(s Staged) error {
+	if c, ok := s.(Completer); ok {
+		return c.Complete()
+	}
+	return nil
+}
+
 // Replayer is a Staged that saves work for entries far from the journal's end.
 type Replayer interface {
 	// Replay is Apply for an entry that at least so many bytes of payloads follow.

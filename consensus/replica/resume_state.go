@@ -225,6 +225,9 @@ func (r *Replica) advance(to consensus.Position) error {
 		return fmt.Errorf("the journal leads to %+v, the cluster continues at %+v: move the directory away, and this replica takes the state of the others", at, to)
 	}
 	if l := r.loaded; l != nil {
+		if err := complete(l.staged); err != nil {
+			return err
+		}
 		if err := l.staged.Install(); err != nil {
 			return err
 		}

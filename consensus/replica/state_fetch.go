@@ -256,6 +256,9 @@ func (f *fetch) follow() error {
 		if size > f.r.cfg.LogBytes/entriesNear {
 			continue
 		}
+		if err := complete(f.staged); err != nil {
+			return err
+		}
 		if err := f.reached(); err != nil {
 			return err
 		}
