@@ -11,6 +11,7 @@ import (
 
 	"exchange/cmd/exchange/server"
 	"exchange/cmd/exchange/server/archive"
+	"exchange/cmd/exchange/server/oldids"
 	"exchange/consensus/journal"
 	host "exchange/consensus/replica"
 
@@ -123,8 +124,11 @@ func copyAndSay(out io.Writer, from, to string, asJSON bool) error {
 			if r, err = copyJournal(ctx, from, to, j); err == nil { // then the archive has what the snapshot lacks
 				err = archive.Copy(ctx, filepath.Join(from, server.ArchiveDir), filepath.Join(to, server.ArchiveDir))
 			}
+			if err == nil {
+				err = oldids.Copy(ctx, filepath.Join(from, server.IDsDir), filepath.Join(to, server.IDsDir))
+			}
 			if err != nil {
-				err = errors.Join(err, archive.Remove(filepath.Join(to, server.ArchiveDir)))
+				err = errors.Join(err, server.RemoveBesideJournal(to))
 			}
 			return err
 		})

@@ -68,7 +68,7 @@ func (h hostFiles) memory(cfg *server.Config, demo bool) check {
 	if limit := memoryLimit(string(h)); limit > 0 {
 		has = min(has, limit)
 	}
-	needs := cfg.Needs(cfg.Limits.Orders, cfg.Limits.ClientIDs).Memory
+	needs := cfg.MostNeeds().Memory
 	switch {
 	case err != nil || kib == 0:
 		return check{"memory", fine, errNotKnown.Error(), ""}
@@ -191,7 +191,7 @@ func diskChecks(cfg *server.Config) []check {
 		}
 		dir = filepath.Dir(dir)
 	}
-	return []check{syncCheck(dir), freeCheck(dir, cfg.Needs(cfg.Limits.Orders, cfg.Limits.ClientIDs).Disk)}
+	return []check{syncCheck(dir), freeCheck(dir, cfg.MostNeeds().Disk)}
 }
 
 func syncCheck(dir string) check {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"exchange/cmd/exchange/server"
-	"exchange/cmd/exchange/server/archive"
 	"exchange/consensus/journal"
 )
 
@@ -128,7 +127,7 @@ func removeJournal(dir string) error {
 	if err := journal.Remove(dir, "epoch", "epoch.new"); err != nil {
 		return err
 	}
-	err := archive.Remove(filepath.Join(dir, server.ArchiveDir))
+	err := server.RemoveBesideJournal(dir)
 	_ = syscall.Rmdir(dir) // it fails if there is something else
 	return err
 }

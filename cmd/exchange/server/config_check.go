@@ -147,6 +147,8 @@ func (k *checker) numbers() {
 		{"journal.snapshots", k.Journal.Snapshots, 1, 100},
 		{"journal.snapshot_bytes", k.Journal.SnapshotBytes, 1 << 20, 1 << 50},
 		{"journal.archive_bytes", k.Journal.ArchiveBytes, 0, 1 << 50},
+		{"journal.ids_in_memory", k.Journal.IDsInMemory, 0, 1 << 28},
+		{"journal.ids_on_disk", k.Journal.IDsOnDisk, 0, 1 << 40},
 		{"journal.away_bytes", k.Journal.AwayBytes, 1, 1 << 50},
 		{"replication.port", k.Replication.Port, 0, 255}, {"replication.gid_index", k.Replication.GIDIndex, 0, 255},
 	} {

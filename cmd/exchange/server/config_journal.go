@@ -2,8 +2,12 @@ package server
 
 import (
 	"bytes"
+	"errors"
+	"path/filepath"
 	"time"
 
+	"exchange/cmd/exchange/server/archive"
+	"exchange/cmd/exchange/server/oldids"
 	"exchange/consensus/replica"
 )
 
@@ -18,6 +22,8 @@ type Journal struct {
 	Snapshots        int      `toml:"snapshots" comment:"How many snapshots are kept. Entries before the oldest are removed."`
 	AwayBytes        int      `toml:"away_bytes" comment:"So many bytes of older entries are kept at most for replicas that are away. One that needs more takes the whole state."`
 	ArchiveBytes     int      `toml:"archive_bytes" comment:"Disk space for reports and feed messages that memory has dropped, some 30 bytes each. When they take more, or more than is left free on the disk, all those of the largest stream (the feed, or a session) are removed. 0: none are kept."`
+	IDsInMemory      int      `toml:"ids_in_memory" comment:"After so many new client order ids, or as many as orders are open, the leader has all replicas move those in memory to the disk. Requests that name one then wait for the disk. 0: never."`
+	IDsOnDisk        int      `toml:"ids_on_disk" comment:"How many client order ids of a day the disk takes, some 40 bytes each. Later ones stay in memory, up to limits.client_ids."`
 }
 
 // durabilities are the values of durability, the weakest first.
@@ -31,6 +37,7 @@ func defaultJournal() Journal {
 		SnapshotEntries: replica.DefaultSnapshotEntries, SnapshotBytes: replica.DefaultSnapshotBytes,
 		SnapshotEvery: Duration(15 * time.Minute),
 		Snapshots:     replica.DefaultSnapshotsKept, AwayBytes: replica.DefaultAwayBytes, ArchiveBytes: 32 << 30,
+		IDsInMemory: 4_000_000, IDsOnDisk: 250_000_000,
 	}
 }
 
@@ -48,6 +55,11 @@ func (c *Config) journalDir() string {
 		return c.Journal.Dir
 	}
 	return c.path("journal")
+}
+
+// RemoveBesideJournal removes the archive and the older ids from a journal's directory.
+func RemoveBesideJournal(dir string) error {
+	return errors.Join(archive.Remove(filepath.Join(dir, ArchiveDir)), oldids.Remove(filepath.Join(dir, IDsDir)))
 }
 
 // commentJournalDir makes an empty dir in [journal] a comment of a configuration written as TOML.

@@ -27,6 +27,7 @@
 //	order entry         orderentry/: FIX and OUCH connections, sessions, logons; order_entry.go connects it
 //	reports             reports/: the messages to clients, and their transfer to another replica
 //	older messages      archive/: reports and feed on disk; archived.go connects it
+//	older client ids    oldids/: on disk, and how requests wait for them; old_ids.go connects it
 //	the application     replica.go outbox.go leadership.go bounds.go clockwatch.go consensus.go
 //	state transfer      state_transfer.go: the exchange's part of it
 //	comparison          state_compare.go and feed_compare.go: replicas must have equal states and feeds

@@ -32,6 +32,7 @@ import (
 //	GET /metrics              figures for Prometheus (metrics.go)
 //	GET /v1/state[/stores|/entries]  the state for a replica of this cluster, in three parts (consensus/replica)
 //	GET /v1/state/archive     older reports and feed messages, for such a replica (archived.go)
+//	GET /v1/state/ids?file=F  older client ids, for such a replica (old_ids.go)
 //	POST /v1/switchover[?to=ID]  this replica, which leads, hands over (switchover.go)
 //	POST /v1/new-day[?session=ID&reset=true]  asks the leader (next_day.go)
 //	POST /v1/end-day, /v1/halt?symbol=S, /v1/resume?symbol=S  asks the leader (day.go)
@@ -194,7 +195,7 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 		h.status(c)
 	case "/v1/hash":
 		h.hash(c)
-	case "/v1/state", "/v1/state/stores", "/v1/state/entries", "/v1/state/members", archivePath:
+	case "/v1/state", "/v1/state/stores", "/v1/state/entries", "/v1/state/members", archivePath, idsPath:
 		h.state(c)
 	case "/v1/switchover":
 		h.switchover(c)
@@ -305,8 +306,11 @@ func (h *httpServer) stateAnswer(c *fasthttp.RequestCtx, person bool) (io.Writer
 	if person {
 		return h.queries.state()
 	}
-	if string(c.Path()) == archivePath {
+	switch string(c.Path()) {
+	case archivePath:
 		return h.r.archivedBlocks(c.QueryArgs())
+	case idsPath:
+		return h.r.idFile(c.QueryArgs())
 	}
 	return h.r.loop.Answer(string(c.RequestURI()))
 }
@@ -346,7 +350,7 @@ func (r *Replica) publishStatus(now int64) {
 		StoredIndex: kept.Stored, ReleasedIndex: kept.Released, Held: kept.Held, Disks: kept.Disks, Turns: kept.Turns,
 		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: hex(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(),
-		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs,
+		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),
 		ClientIDs: m.ClientIDs(), Sessions: m.NumSessions(), Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
 		FeedSession: r.outbox.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),

@@ -25,6 +25,7 @@ type leadership struct {
 	// changesDay: a NewDay is proposed and not applied. No client's command may come behind it
 	// until the new day has begun (book.Market.Opening).
 	changesDay bool
+	idsSaid    bool // the log says that ids cannot go to the disk
 }
 
 // begin starts a leadership: nothing of an earlier one counts.
@@ -37,6 +38,7 @@ func (l *leadership) begin() {
 func (l *leadership) end(r *Replica) {
 	*l = leadership{queue: l.queue[:0]}
 	r.outbox.onEvent = nil
+	r.ids.queue.Drop()
 	r.entry.Refuse("this replica is no longer the leader")
 }
 
@@ -86,6 +88,7 @@ func (l *leadership) tend(r *Replica, now int64) {
 		return
 	}
 	l.queue = r.entry.Absences(now, l.queue)
+	l.watchIDs(r)
 	l.watchDay(r, now)
 }
 

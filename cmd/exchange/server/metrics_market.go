@@ -87,6 +87,7 @@ func (r *Replica) limitMetrics(s *Status) (all []metric) {
 	}{
 		{"limits.orders", s.Resting, s.OrdersLimit},
 		{"limits.client_ids", s.ClientIDs, s.ClientIDsLimit},
+		{"journal.ids_on_disk", s.ClientIDsOnDisk, r.cfg.Journal.IDsOnDisk},
 		{"limits.inbox_commands", s.InboxWaiting, most.InboxCommands},
 		{"limits.log_bytes", int(s.LogUsed), most.LogBytes},
 		{"gateway.max_connections of fix", fix, r.cfg.Gateway.MaxConnections},

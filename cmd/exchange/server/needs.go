@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"exchange/book"
+	"exchange/cmd/exchange/server/oldids"
 )
 
 // Needs are what a replica takes of its host at most, in bytes.
@@ -28,11 +29,12 @@ const othersBytes = 1536 << 20
 const collectorBytes = 256 << 20
 
 // Needs calculates what a replica with this configuration takes with so many open orders and client
-// order ids of a day.
+// order ids in memory.
 func (c *Config) Needs(orders, ids int) Needs {
 	sessions := int64(len(c.FIXSessions) + len(c.OUCHAccounts))
 	n := Needs{
-		Orders: book.Memory(orders, 0), IDs: book.Memory(0, ids), Copy: book.SnapshotBytes(orders, ids),
+		Orders: book.Memory(orders, 0), IDs: book.Memory(0, ids) + c.idsOnDiskAtMost()*oldids.MemoryPerID,
+		Copy:    book.SnapshotBytes(orders, ids),
 		Feed:    c.Feed.MaxKeptBytes,
 		Reports: sessions * int64(c.Limits.ReportsPerSession) * int64(unsafe.Sizeof(book.Event{})),
 		Others:  othersBytes + int64(c.Limits.LogBytes),
@@ -42,9 +44,39 @@ func (c *Config) Needs(orders, ids int) Needs {
 		// One snapshot more than are kept, while it is written; as many entries as one may be
 		// behind, and those for a replica that is away.
 		n.Disk = int64(c.Journal.Snapshots+1)*(n.Copy+n.Feed+n.Reports) +
-			int64(c.Journal.AwayBytes+c.Journal.SnapshotBytes+c.Journal.ArchiveBytes)
+			int64(c.Journal.AwayBytes+c.Journal.SnapshotBytes+c.Journal.ArchiveBytes) + c.idsOnDiskAtMost()*idBytes
 	}
 	return n
+}
+
+// movesIDs tells whether client ids go to the disk.
+func (c *Config) movesIDs() bool {
+	return c.JournalDir() != "" && c.Journal.IDsInMemory > 0 && c.Journal.IDsInMemory < c.Limits.ClientIDs
+}
+
+func (c *Config) idsOnDiskAtMost() int64 {
+	if !c.movesIDs() {
+		return 0
+	}
+	return int64(c.Journal.IDsOnDisk)
+}
+
+// IDsInMemory is for how many client ids a replica takes memory with so many open orders, as long
+// as the disk takes the older ones: two tables, each with the open orders' ids and the new ones.
+func (c *Config) IDsInMemory(orders int) int {
+	if !c.movesIDs() {
+		return c.Limits.ClientIDs
+	}
+	return 2 * min(orders+c.idsDue(orders, c.Limits.ClientIDs), c.Limits.ClientIDs)
+}
+
+// MostNeeds are the Needs when all limits are reached.
+func (c *Config) MostNeeds() Needs {
+	ids := c.Limits.ClientIDs
+	if c.movesIDs() { // the disk is full, and the other table was used
+		ids += c.IDsInMemory(c.Limits.Orders) / 2
+	}
+	return c.Needs(c.Limits.Orders, ids)
 }
 
 // CollectorPercent is by how much the heap may grow before the collector runs. Most of it are
@@ -69,9 +101,10 @@ const fewestOrders = 1 << 18
 const otherAddresses = 2816 << 20
 
 // FitAddresses is FitMemory for a process that may reserve only so many bytes; it tells whether the
-// limits were lowered. A replica that takes another's state has its tables twice.
+// limits were lowered. A replica that takes another's state has its tables twice, and those of the
+// ids a third time.
 func (c *Config) FitAddresses(bytes int64) bool {
 	before := c.Limits
-	c.FitMemory((bytes - otherAddresses) / 2)
+	c.FitMemory((bytes - otherAddresses) / 3)
 	return c.Limits != before
 }

@@ -42,7 +42,7 @@ type Replica struct {
 	outbox     outbox
 	leading    leadership
 	lastTime   int64 // leader's time of the last command, ns since the Unix epoch; never falls
-	taken      book.Command
+	taken      [1]book.Command
 	decided    []book.Command                    // of an entry, decodedAtOnce at most
 	then       func(*book.Command, []book.Event) // followed
 	chores     choreTimes
@@ -60,6 +60,7 @@ type Replica struct {
 	twins  *stateCheck
 	// archive has older reports and feed messages; nil: there is none.
 	archive *archive.Archive
+	ids     olderIDs
 
 	doors doors
 
@@ -121,6 +122,7 @@ func Open(cfg *Config, log zerolog.Logger) (*Replica, error) {
 	on.Over = func() bool { return r.market.Phase() == 'C' } // the next start begins the next day
 	r.assemble()
 	r.openArchive()
+	r.openOlderIDs(cfg.idsOnDisk(), r.entry.Delay)
 	r.outbox.held.released = 0 // the loop says what is
 	opened, err := replica.Open(on, r)
 	if err != nil {
@@ -185,6 +187,7 @@ func (r *Replica) Run() error {
 	r.feed.serve()
 	go r.http.serve()
 	r.twins.start()
+	go r.watchIDFiles()
 	return r.loop.Run()
 }
 
@@ -262,6 +265,7 @@ func (r *Replica) close() {
 		if r.archive != nil {
 			r.archive.Close()
 		}
+		r.ids.store.Close()
 		r.keepAwake.awake.Close() // the loop has ended
 	})
 }
@@ -288,6 +292,7 @@ func (r *Replica) Apply(payload []byte) {
 	}
 	r.outbox.reports.EndBatch()
 	r.hashes.publish()
+	r.ids.queue.Follow(r.market)
 }
 
 // Released lets out what followed from the entries up to the index.
@@ -335,18 +340,27 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	}
 	before, end, closed := len(dst), len(dst)+room, r.leading.changesDay || r.market.Opening()
 	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen <= end; n++ {
-		if !r.leading.take(&r.taken) && (closed || r.outbox.held.bytes >= r.cfg.heldAtMost() ||
-			!r.entry.Take(&r.taken)) {
-			break
+		commands := r.taken[:]
+		if !r.leading.take(&commands[0]) {
+			if closed || r.outbox.held.bytes >= r.cfg.heldAtMost() {
+				break
+			}
+			if commands = r.takeRequest(end - len(dst)); len(commands) == 0 {
+				break
+			}
 		}
 		if n == 0 { // an entry's commands are sequenced at one moment
 			r.lastTime = max(r.lastTime, r.host.wall())
 		}
-		r.taken.Time = r.lastTime
-		if dst = r.taken.AppendTo(dst); long(&r.taken) {
+		for i := range commands {
+			commands[i].Time = r.lastTime
+			dst = commands[i].AppendTo(dst)
+		}
+		if long(&commands[len(commands)-1]) {
 			break
 		}
 	}
+	r.ids.queue.Look()
 	if len(dst) > before {
 		r.orderTimes.propose(now)
 	}
@@ -357,7 +371,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 // not longer than it has to be.
 func long(c *book.Command) bool {
 	switch c.Kind {
-	case book.MassCancel, book.CancelSession, book.Tick, book.NewDay, book.SystemEvent:
+	case book.MassCancel, book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs:
 		return true
 	case book.Status:
 		return c.Code == 'A'
@@ -378,6 +392,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if now-r.chores.leadership >= leadershipEvery || r.leading.active && !r.leading.ready {
 		r.chores.leadership = now
 		r.leading.tend(r, now)
+		r.prepareTable()
 	}
 	r.leading.watchClock(r, now)
 	if now-r.chores.status >= statusEvery {
@@ -391,7 +406,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 // Rest hands what clients send to their readers before the loop sleeps.
 func (r *Replica) Rest() bool {
 	r.entry.Rest()
-	return r.entry.Waiting() == 0
+	return r.entry.Waiting() == 0 && !r.ids.queue.Ready()
 }
 
 // monotonic is CLOCK_MONOTONIC in ns: what the loop is driven by, and comparable between processes

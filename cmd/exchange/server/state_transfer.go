@@ -49,6 +49,9 @@ type stateCopy struct {
 	feed    feed.Export
 	onDisk  archivedFeed // its archive is nil if there is none
 	reports reports.Export
+	// saved waits until the ids that the market has forgotten are on disk; lacks is its error.
+	saved func() error
+	lacks error
 }
 
 // since is what a replica that asks has already: the feed's next number, and of each session's
@@ -110,6 +113,8 @@ func (r *Replica) State(has string) (replica.State, error) {
 	s.source, s.copying = r.market, &r.copying
 	r.copying.Add(1)
 	s.onDisk = archivedFeed{r.outbox.feed, r.archive}
+	forgotten := r.market.Forgotten()
+	s.saved = func() error { return r.ids.store.Await(forgotten) }
 	if r.cfg.JournalDir() != "" {
 		s.entry, s.held = r.loop.Progress().Applied.Index, r.outbox.held.copied()
 	}
@@ -151,8 +156,9 @@ func (s *stateCopy) Copy() error {
 }
 
 // Trim leaves the feed's older messages to the archive, if that has all of them: so snapshots and
-// restarts do not grow with the day.
+// restarts do not grow with the day. For the same reason a snapshot relies on the files of ids.
 func (s *stateCopy) Trim() {
+	s.lacks = s.saved()
 	if a := s.onDisk.archive; a != nil && s.feed.Next() > snapshotMessages {
 		s.feed = s.feed.From(min(s.feed.Next()-snapshotMessages, a.Synced(s.onDisk)))
 	}
@@ -160,6 +166,9 @@ func (s *stateCopy) Trim() {
 
 // WriteTo carries the state out, or the piece of the stores.
 func (s *stateCopy) WriteTo(w io.Writer) (int64, error) {
+	if s.lacks != nil {
+		return 0, s.lacks
+	}
 	out := &countingWriter{w: w}
 	if s.source != nil {
 		length := uint64(len(s.market))
@@ -305,8 +314,21 @@ func (s *staged) Restore(state io.Reader) error {
 	}
 	s.market, s.outbox.held = s.r.bookVariant(market), waits
 	s.outbox.relist(market)
-	return nil
+	return s.keepSealed()
 }
+
+// keepSealed has the market's sealed table of ids saved. It goes no faster than the disk.
+func (s *staged) keepSealed() error {
+	t := s.market.Sealed()
+	if t == nil {
+		return nil
+	}
+	s.r.ids.store.Keep(t)
+	return s.r.ids.store.Await(s.market.Forgotten())
+}
+
+// Complete gets the files of the ids that the market has forgotten.
+func (s *staged) Complete() error { return s.r.ids.store.Complete(s.market.Forgotten()) }
 
 // Apply applies an entry that was decided since.
 func (s *staged) Apply(payload []byte) error { return s.Replay(payload, 0) }
@@ -345,7 +367,7 @@ func (s *staged) Replay(payload []byte, following uint64) (err error) {
 		s.outbox.touched = s.outbox.touched[:0]
 	}
 	s.outbox.feed.Publish()
-	return nil
+	return s.keepSealed()
 }
 
 // Install lets the loop change over to the state.
@@ -359,6 +381,7 @@ func (s *staged) Install() error {
 		go func() { r.renewed.Store(old.Renewed()) }()
 	}
 	r.market = s.market
+	r.ids.queue.Follow(r.market)
 	r.entry.Directory().DescribedBy(r.market)
 	r.nameStreams()
 	r.lastTime = max(r.lastTime, r.market.Time())

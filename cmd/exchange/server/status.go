@@ -62,7 +62,9 @@ type Status struct {
 	Trades          uint64 `json:"trades"`     //
 	Volume          uint64 `json:"volume"`     //
 	Resting         int    `json:"resting"`    //
-	ClientIDs       int    `json:"client_ids"` // of FIX, used today
+	ClientIDs       int    `json:"client_ids"` // of FIX, used today and in memory
+	// and those that were moved to the disk
+	ClientIDsOnDisk int `json:"client_ids_on_disk"`
 	// the limits in force: the lowest settings among the replicas
 	OrdersLimit    int `json:"orders_limit"`
 	ClientIDsLimit int `json:"client_ids_limit"`

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/cmd/exchange/server/oldids"
 	"exchange/cmd/exchange/server/orderentry"
 	"exchange/consensus"
 	"exchange/consensus/replica"
@@ -53,6 +54,8 @@ type VirtualConfig struct {
 	// be called on that connection meanwhile. false: the replica has ended.
 	Check func() bool
 	Log   zerolog.Logger
+	// IDFile asks another replica for its Virtual.IDFile, within TakeState.
+	IDFile oldids.Peer
 	// Applied is told of each command after it was applied, with its events; neither is to be kept.
 	Applied func(c *book.Command, events []book.Event)
 }
@@ -71,6 +74,9 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	}
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
 	r.assemble()
+	// Gateways cannot wait here, and the disk takes no time.
+	r.openOlderIDs(oldids.Options{Peers: []oldids.Peer{c.IDFile}, Go: func(work func()) { work() }}, func(uint16, bool) {})
+	r.ids.free.Store(math.MaxInt64)
 	r.outbox.held.released = 0
 	on, err := c.Config.replica()
 	if err != nil {
@@ -153,6 +159,9 @@ func (v *Virtual) Entries(index uint64) ([]byte, error) {
 	err := v.answer(fmt.Sprintf("%s%d", entriesRequest, index), &b)
 	return b.Bytes(), err
 }
+
+// IDFile gives a file of older client ids.
+func (v *Virtual) IDFile(mark uint64) (io.ReadCloser, error) { return v.r.ids.store.Open(mark) }
 
 func (v *Virtual) answer(request string, w io.Writer) error {
 	a, err := v.loop.Answer(request)

@@ -21,12 +21,14 @@ const (
 	resets                    // a client has reset its numbers inside the session
 	refusedLogons             // a second program that logged on as a client was refused
 	slowChecks                // a Logon waited for the check of its password
+	recalls                   // a request named an id that had gone to the disk
+	idFiles                   // a replica took a file of such ids from another one
 	cameKinds
 )
 
 var cameNames = [cameKinds]string{
 	"torn-writes", "stale-writes", "two-leaders", "two-candidates", "laps", "followers-dropped", "entries-adopted", "learners-admitted", "states-taken",
-	"handed-over", "numbers-reset", "logons-refused", "slow-password-checks",
+	"handed-over", "numbers-reset", "logons-refused", "slow-password-checks", "ids-recalled", "id-files-taken",
 }
 
 // together counts how often a second one came to do what one did already.

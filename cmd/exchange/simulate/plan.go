@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -78,12 +79,13 @@ func drawPlan(rng *rand.Rand, o *Options) plan {
 	}
 	p.limits = server.Limits{
 		LogBytes: 1 << (13 + rng.IntN(3)), InboxCommands: inboxSize * orderentry.InboxShare, BatchCommands: 1 + rng.IntN(4)*rng.IntN(4), ReportsPerSession: 1,
+		ClientIDs: marketLimits.ClientIDs,
 	}
 	return p
 }
 
-// drawPieces has some seeds end orders in pieces. It draws nothing, so that the others stay as they
-// are.
+// drawPieces has some seeds end orders in pieces, and move client ids to the disk. It draws
+// nothing, so that the others stay as they are.
 func (p *plan) drawPieces(seed uint64) {
 	if seed%5 == 2 || seed%5 == 4 {
 		p.pieces = 1 + int(seed/5%3)
@@ -110,7 +112,7 @@ func (p *plan) config(id int) *server.Config {
 			SendingTimeTolerance: server.Duration(4 * time.Minute), TimePrecision: "us", ReconnectGrace: server.Duration(p.grace),
 			CancelGrace: server.Duration(p.grace / 2), WriteTimeout: server.Duration(time.Second), MaxConnections: 4 * maxClients,
 		},
-		Feed: server.Feed{MaxKeptBytes: 1},
+		Feed: server.Feed{MaxKeptBytes: 1}, Journal: server.Journal{IDsInMemory: 2 * p.pieces, IDsOnDisk: math.MaxInt},
 	}
 	for m := 1; m <= p.size; m++ {
 		c.Members = append(c.Members, server.Member{ID: m})

@@ -32,7 +32,7 @@ var plantedBugs = []string{
 	"wall clock in apply", "map order in matching", "last come first served", "replacement keeps its price", "fill or kill fills in part",
 	"outbound number skipped", "snapshot without the ids of the day",
 	// server
-	"snapshot without its index", "reports not taken over", "feed not taken over",
+	"snapshot without its index", "reports not taken over", "feed not taken over", "older ids are not looked for",
 	// sessions
 	"reports before a reset are dropped", "a refused Logon ends an absence", "two logins have one session",
 	"a Logon that is being checked is an absence", "sent again before it was sent",

@@ -58,6 +58,7 @@ func (r *replica) start() {
 	v, err := server.OpenVirtual(server.VirtualConfig{
 		Config: w.plan.config(r.id), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: r.incarnation > 1,
 		Limits: w.plan.marketLimits(), Newest: w.plan.pieces > 0, EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: r.wall, Check: w.checks(), Log: r.logger(), Applied: r.applied,
+		IDFile: r.idFile,
 	})
 	if err != nil {
 		panic(err) // the plan makes no configuration that cannot be opened
@@ -142,5 +143,8 @@ func (r *replica) serveLinks(now int64) {
 func (r *replica) applied(c *book.Command, events []book.Event) {
 	m := r.v.Market()
 	r.commands = m.Index()
+	if c.Kind == book.Recall && r.leads {
+		r.w.came[recalls]++
+	}
 	r.w.truth.command(r, m.Index(), m.StreamHash(), c, events)
 }

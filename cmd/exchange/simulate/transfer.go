@@ -3,6 +3,7 @@ package simulate
 import (
 	"bytes"
 	"errors"
+	"io"
 
 	"exchange/rdmaio"
 )
@@ -60,6 +61,20 @@ func (r *replica) entriesOf(t *transfer, index uint64) ([]byte, error) {
 		return nil, errGone
 	}
 	return t.from.v.Entries(index)
+}
+
+// idFile asks the replicas in reach for a file of older client ids.
+func (r *replica) idFile(mark uint64) (io.ReadCloser, error) {
+	for _, s := range r.w.replicas {
+		if !r.reaches(s) {
+			continue
+		}
+		if file, err := s.v.IDFile(mark); err == nil {
+			r.w.came[idFiles]++
+			return file, nil
+		}
+	}
+	return nil, errGone
 }
 
 // installed goes on from a state that was taken over, after comparing it with what is known of that

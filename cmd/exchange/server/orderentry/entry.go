@@ -174,6 +174,9 @@ func (e *Entry) Read() bool {
 		return true
 	}
 	for _, s := range e.answered {
+		if e.inbox.delayed[s].Load() {
+			continue
+		}
 		if c := e.fix.live[s].Load(); c != nil {
 			e.read = c.readDirectly(e.read)
 		} else if c := e.ouch.live[s].Load(); c != nil {
@@ -197,6 +200,12 @@ func (e *Entry) Take(c *book.Command) bool {
 		e.admitMassStatus(c)
 	}
 	return true
+}
+
+// Delay says that commands of a session begin or cease to wait after they were taken. Meanwhile its
+// connection waits as for a full inbox.
+func (e *Entry) Delay(session uint16, waits bool) {
+	e.inbox.delayed[session%reports.MaxSessions].Store(waits)
 }
 
 // Drop drops all commands that wait: a replica that does not lead has no use for them.

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"exchange/book"
+	"exchange/cmd/exchange/server/reports"
 )
 
 // inbox carries commands from many gateways to the one loop, in a bounded ring. A gateway takes a
@@ -15,6 +16,8 @@ type inbox struct {
 	cells []book.Command
 	mask  uint64
 	wake  func()
+	// delayed sessions may put nothing in: earlier commands of theirs wait behind the inbox.
+	delayed [reports.MaxSessions]atomic.Bool
 
 	filling sync.Mutex
 	tail    atomic.Uint64 // next position to fill
@@ -43,6 +46,9 @@ func (q *inbox) put(commands ...book.Command) (rest []book.Command) {
 // putAfter is put for a connection. end is the position behind its last command; only the inbox
 // uses it.
 func (q *inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Command) {
+	if len(commands) > 0 && q.delayed[commands[0].Session%reports.MaxSessions].Load() {
+		return commands
+	}
 	q.filling.Lock()
 	tail, freed, share := q.tail.Load(), q.freed.Load(), max(len(q.cells)/InboxShare, 1)
 	most := len(q.cells)

@@ -1,0 +1,207 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"exchange/book"
+	"exchange/cmd/exchange/server/oldids"
+	"exchange/consensus/replica"
+
+	"github.com/valyala/fasthttp"
+)
+
+const (
+	// IDsDir is the directory of the older client ids, inside that of the journal.
+	IDsDir = "ids"
+	// idsPath is where replicas ask each other for its files, idsPatience how long they wait for
+	// the next byte.
+	idsPath     = "/v1/state/ids"
+	idsPatience = 10 * time.Second
+	// idBytes is the most that an id takes on disk.
+	idBytes = 100
+	// leftForJournal is how much of the disk stays free when ids are moved there.
+	leftForJournal = 1 << 30
+	// waitingInboxes is how many times the inbox's commands may wait for older ids.
+	waitingInboxes = 8
+)
+
+// olderIDs connects package oldids with the replica.
+type olderIDs struct {
+	store *oldids.Store
+	queue *oldids.Queue // the loop's
+	// free is the room on the disk a moment ago, bytes.
+	free atomic.Int64
+	// spare is a table for the market; making: one is being made, or waits there.
+	spare  atomic.Pointer[book.IDTable]
+	making bool
+}
+
+// openOlderIDs makes the store. What a simulation does differently is in o.
+func (r *Replica) openOlderIDs(o oldids.Options, delay func(session uint16, waits bool)) {
+	o.Stopping, o.Fail = func() bool { return r.loop.Stopping() }, r.fail
+	o.Warn = func(err error) {
+		r.log.Error().Int("replica", r.cfg.ID).Err(err).Msg("older client ids cannot be read; check the disk")
+	}
+	r.ids.store = oldids.New(o)
+	r.ids.queue = oldids.NewQueue(r.ids.store, oldids.QueueOptions{
+		Most: waitingInboxes * r.cfg.Limits.InboxCommands, Delay: delay, Wake: func() { r.loop.Wake() },
+	})
+}
+
+// idsOnDisk says where a served replica has its older ids, and gets those that it lacks.
+func (c *Config) idsOnDisk() (o oldids.Options) {
+	if dir := c.JournalDir(); dir != "" {
+		o.Dir = filepath.Join(dir, IDsDir)
+	}
+	secure, _ := c.InnerTLS() // an error keeps the replica from starting
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}}
+	for _, m := range c.Members {
+		if m.ID != c.ID {
+			o.Peers = append(o.Peers, func(mark uint64) (io.ReadCloser, error) {
+				file, err := download(client, URL(c.Inner(m))+idsPath+"?file="+oldids.Name(mark))
+				if err != nil {
+					return nil, fmt.Errorf("replica %d: %w", m.ID, err)
+				}
+				return file, nil
+			})
+		}
+	}
+	return o
+}
+
+// download asks for a file. Reading it fails when nothing comes for idsPatience.
+func download(client *http.Client, url string) (io.ReadCloser, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	silence := time.AfterFunc(idsPatience, cancel)
+	answer, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	if answer.StatusCode != http.StatusOK {
+		defer answer.Body.Close()
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10))
+		return nil, fmt.Errorf("%s", text)
+	}
+	return watchedBody{answer.Body, silence}, nil
+}
+
+// watchedBody restarts a timer with each Read.
+type watchedBody struct {
+	io.ReadCloser
+	silence *time.Timer
+}
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	b.silence.Reset(idsPatience)
+	return b.ReadCloser.Read(p)
+}
+
+// idFile answers what idsOnDisk's peers ask.
+func (r *Replica) idFile(q *fasthttp.Args) (io.WriterTo, error) {
+	mark, is := oldids.MarkOf(string(q.Peek("file")))
+	if !is {
+		return nil, fmt.Errorf("%w: file: give a name like %s", replica.ErrRequest, oldids.Name(1))
+	}
+	file, err := r.ids.store.Open(mark)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", replica.ErrGone, err)
+	}
+	return sentOnce{file}, nil
+}
+
+// sentOnce is closed when it has been written.
+type sentOnce struct{ file io.ReadCloser }
+
+func (s sentOnce) WriteTo(w io.Writer) (int64, error) {
+	defer s.file.Close()
+	return io.Copy(w, s.file)
+}
+
+// watchIDFiles looks at the disk, and removes the files of earlier days, until the replica stops.
+func (r *Replica) watchIDFiles() {
+	dir := r.cfg.JournalDir()
+	for ; dir != "" && !r.loop.Stopping(); time.Sleep(time.Second) {
+		if free, _, err := DiskSpace(dir); err == nil {
+			r.ids.free.Store(int64(free))
+		} else {
+			r.ids.free.Store(1 << 62) // this system does not tell
+		}
+		if r.loop.Status().State { // else nobody knows which are needed
+			r.ids.store.Prune(time.Now())
+		}
+	}
+}
+
+// idsDue is after how many new ids the leader moves them to the disk; 0: never. Each time all open
+// orders are looked at, so with many of them it is less often.
+func (c *Config) idsDue(orders, limit int) int {
+	if !c.movesIDs() {
+		return 0
+	}
+	return max(c.Journal.IDsInMemory, min(orders, limit/4))
+}
+
+func (r *Replica) idsDue() int {
+	bounds, _ := r.market.Bounds()
+	return r.cfg.idsDue(r.market.Resting(), bounds.ClientIDs)
+}
+
+// prepareTable has the market's next table of ids made before it is needed.
+func (r *Replica) prepareTable() {
+	o := &r.ids
+	if t := o.spare.Swap(nil); t != nil {
+		r.market.Spare(t)
+		o.making = false
+	} else if due := r.idsDue(); due > 0 && !o.making && r.market.NeedsSpare() && r.market.NewIDs() > due/2 {
+		o.making = true
+		o.store.Go(func() { o.spare.Store(book.NewIDTable(r.host.limits)) })
+	}
+}
+
+// watchIDs proposes the next step by which ids leave the memory (book/seal.go). Without room on the
+// disk they stay, until limits.client_ids is reached.
+func (l *leadership) watchIDs(r *Replica) {
+	m, o := r.market, &r.ids
+	if t := m.Sealed(); t != nil && o.store.Has(t.Mark()) {
+		l.queue = append(l.queue, book.Command{Kind: book.ForgetIDs, InSeq: t.Mark()})
+	}
+	due, ids := r.idsDue(), m.NewIDs()
+	if due == 0 || ids < due || !m.MaySeal() {
+		return
+	}
+	if o.queue.OnDisk()+ids <= r.cfg.Journal.IDsOnDisk && o.free.Load() >= int64(ids)*idBytes+leftForJournal {
+		l.queue = append(l.queue, book.Command{Kind: book.SealIDs})
+	} else if !l.idsSaid {
+		l.idsSaid = true
+		r.log.Warn().Int("replica", r.cfg.ID).Int("on_disk", o.queue.OnDisk()).Int64("free_bytes", o.free.Load()).
+			Msg("client ids stay in memory until limits.client_ids is reached: free the journal's disk, or raise journal.ids_on_disk")
+	}
+}
+
+// takeRequest gives a client's next command, behind the Recalls that it needs; nothing: none waits.
+// The entry has room for so many bytes, and for one command at least.
+func (r *Replica) takeRequest(room int) []book.Command {
+	q := r.ids.queue
+	if room >= book.MaxRecalledLen {
+		if next := q.Next(); next != nil {
+			return next
+		}
+	}
+	for !q.Full() && r.entry.Take(&r.taken[0]) {
+		if planted("older ids are not looked for") || !q.Delays(&r.taken[0]) {
+			return r.taken[:]
+		}
+	}
+	return nil
+}
