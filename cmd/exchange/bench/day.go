@@ -18,9 +18,10 @@ import (
 // DayOptions says how large a day is.
 type DayOptions struct {
 	Provider string
-	Orders   int // in all
-	Open     int // of them at the end
-	Accounts int // that enter them, each over a connection of its own
+	Orders   int  // in all
+	Open     int  // of them at the end
+	Accounts int  // that enter them, each over a connection of its own
+	FIX      bool // in place of OUCH
 	Binary   string
 	Progress func(what string)
 }
@@ -34,9 +35,9 @@ const (
 	dayPrice    = 100_0000 // at which those trade that do
 )
 
-// Day enters a day's orders over OUCH, of which some stay open, and looks at the memory of the
-// replicas then. At the end replicas are killed and started again. An order that is refused is an
-// error.
+// Day enters a day's orders, of which some stay open, and looks at the memory of the replicas then.
+// At the end replicas are killed and started again. An order that is refused is an error, and so is
+// an id of FIX that is taken a second time after that.
 func Day(ctx context.Context, o DayOptions) (*Report, error) {
 	if o.Progress == nil {
 		o.Progress = func(string) {}
@@ -44,7 +45,7 @@ func Day(ctx context.Context, o DayOptions) (*Report, error) {
 	r := NewReport("day")
 	r.Provider, r.Durability, r.Replicas = o.Provider, "memory", 3
 	var cfg server.Config
-	market := func(c *server.Config) { cluster.SampleMarket(c); c.Limits = server.DefaultConfig().Limits; cfg = *c }
+	market := func(c *server.Config) { fixMarket(c); c.Limits = server.DefaultConfig().Limits; cfg = *c }
 	c, err := cluster.Start(cluster.Options{Replicas: r.Replicas, Provider: o.Provider, Durability: r.Durability, Binary: o.Binary, Market: market})
 	if err != nil {
 		return nil, err
@@ -71,9 +72,23 @@ func Day(ctx context.Context, o DayOptions) (*Report, error) {
 	for _, replica := range s.Replicas {
 		most = max(most, privateBytes(replica.Status.PID))
 	}
-	needs := cfg.Needs(o.Open, 0)
+	ids := 0
+	if o.FIX {
+		ids = min(o.Orders, cfg.IDsInMemory(o.Open))
+		r.Notes = append(r.Notes, fmt.Sprintf("%d ids are on disk", s.Status(s.Leader).ClientIDsOnDisk))
+	}
+	cfg.FIXSessions = cfg.FIXSessions[:len(cfg.FIXSessions)-fixBenchSessions+o.Accounts] // others have no reports
+	needs := cfg.Needs(o.Open, ids)
 	r.Notes = append(r.Notes, fmt.Sprintf("a replica takes %.2f GiB at most, by the formula %.2f GiB", gib(most), gib(needs.Memory)))
-	return r, dayRestarts(ctx, c, s, o, r)
+	if err := dayRestarts(ctx, c, s, o, r); err != nil || !o.FIX {
+		return r, err
+	}
+	repeated, err := repeatIDs(c, o)
+	if err != nil {
+		return nil, err
+	}
+	r.Figures = append(r.Figures, repeated.figure("repeated_id_to_refusal", nil))
+	return r, nil
 }
 
 func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
@@ -108,9 +123,13 @@ func enterDay(ctx context.Context, c *cluster.Cluster, o DayOptions) (*samples, 
 	parts, errs, began := make([]*samples, o.Accounts), make([]error, o.Accounts), time.Now()
 	for i := range parts {
 		parts[i] = newSamples()
-		d := dayAccount{c: c, name: fmt.Sprintf("OT%d", i+1), symbol: ouchSymbols[i%len(ouchSymbols)], each: o.Orders / o.Open, orders: o.Orders / o.Accounts, samples: parts[i], done: &done}
+		d := dayAccount{c: c, number: i + 1, symbol: ouchSymbols[i%len(ouchSymbols)], each: o.Orders / o.Open, orders: o.Orders / o.Accounts, samples: parts[i], done: &done}
+		run := d.run
+		if o.FIX {
+			run = d.runFIX
+		}
 		all.Go(func() {
-			if errs[i] = d.run(ctx); errs[i] != nil {
+			if errs[i] = run(ctx); errs[i] != nil {
 				cancel()
 			}
 		})
@@ -138,7 +157,8 @@ func enterDay(ctx context.Context, c *cluster.Cluster, o DayOptions) (*samples, 
 // dayAccount enters one account's orders of the day.
 type dayAccount struct {
 	c            *cluster.Cluster
-	name, symbol string
+	number       int
+	symbol       string
 	each, orders int // of each so many one stays open
 	samples      *samples
 	done         *atomic.Int64
@@ -160,7 +180,7 @@ func (d *dayAccount) run(ctx context.Context) error {
 		}
 		if p == nil {
 			file, err := d.c.Describe(), error(nil)
-			if p, err = dialAccount(&file, d.name); err == nil {
+			if p, err = dialAccount(&file, fmt.Sprint("OT", d.number)); err == nil {
 				err = p.ask(nil)
 			}
 			if err != nil {
@@ -180,8 +200,9 @@ func (d *dayAccount) run(ctx context.Context) error {
 		count := min(dayRound, d.orders-next+1)
 		at := next
 		err := p.run(count, dayAhead, d.samples, func(dst []byte) []byte {
+			q := d.order(at)
 			at++
-			return d.order(dst, at-1)
+			return appendUnsequenced(dst, &q)
 		}, func(b []byte) (int, int, error) { return p.take(b, ouch.Accepted) })
 		if errors.Is(err, errRejected) {
 			return err
@@ -205,8 +226,8 @@ func dayOrder(symbol string, n int) ouch.Request {
 	}
 }
 
-// order appends order n: one that stays open, or one of two that trade with each other.
-func (d *dayAccount) order(dst []byte, n int) []byte {
+// order is order n: one that stays open, or one of two that trade with each other.
+func (d *dayAccount) order(n int) ouch.Request {
 	q := dayOrder(d.symbol, n)
 	switch stay := n / d.each; {
 	case n%d.each == 0:
@@ -217,7 +238,7 @@ func (d *dayAccount) order(dst []byte, n int) []byte {
 	case (n-stay)%2 == 0:
 		q.Side = ouch.SideSell
 	}
-	return appendUnsequenced(dst, &q)
+	return q
 }
 
 // privateBytes is the memory that a process has for itself.

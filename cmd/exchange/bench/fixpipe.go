@@ -172,22 +172,9 @@ type fixFleet []*fixPipe
 func dialFIX(addresses []string, connections int, cleared bool) (fleet fixFleet, err error) {
 	for n := 1; n <= connections; n++ {
 		p := newFIXPipe(n)
-		for _, address := range addresses {
-			if p.pipeline, err = newPipeline(address); err != nil {
-				continue
-			}
-			p.seq = 1
-			if _, err = p.conn.Write(p.message(nil, "A", []byte("98=0\x01108=3600\x01141=Y\x01"))); err == nil {
-				err = p.wait(1, isLogon)
-			}
-			if err == nil {
-				break
-			}
-			p.conn.Close()
-		}
-		if err != nil {
+		if err := p.logOn(addresses); err != nil {
 			fleet.close()
-			return nil, fmt.Errorf("no Logon over FIX: %w", err)
+			return nil, err
 		}
 		fleet = append(fleet, p)
 	}
@@ -199,6 +186,24 @@ func dialFIX(addresses []string, connections int, cleared bool) (fleet fixFleet,
 		return nil, err
 	}
 	return fleet, nil
+}
+
+// logOn begins the session anew, at the address that takes it.
+func (p *fixPipe) logOn(addresses []string) (err error) {
+	for _, address := range addresses {
+		if p.pipeline, err = newPipeline(address); err != nil {
+			continue
+		}
+		p.seq = 1
+		if _, err = p.conn.Write(p.message(nil, "A", []byte("98=0\x01108=3600\x01141=Y\x01"))); err == nil {
+			err = p.wait(1, isLogon)
+		}
+		if err == nil {
+			return nil
+		}
+		p.conn.Close()
+	}
+	return fmt.Errorf("no Logon over FIX: %w", err)
 }
 
 func (f fixFleet) close() {
