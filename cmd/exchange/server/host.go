@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/cmd/exchange/server/oldids"
 	"exchange/cmd/exchange/server/reports"
 )
 
@@ -22,6 +23,8 @@ type host struct {
 	limits book.Limits
 	// newest: a leader brings the newest rules into force before it takes orders.
 	newest bool
+	// ids says where older client ids are. With its Go, gateways cannot wait for them.
+	ids oldids.Options
 	// applied, if not nil, is told of each command that was applied.
 	applied func(c *book.Command, events []book.Event)
 }
@@ -30,7 +33,7 @@ type host struct {
 func (r *Replica) system() host {
 	r.time = newTimeOfDay()
 	return host{monotonic: monotonic, wall: r.time.now, agreed: r.time.agreed.Load, pause: time.Sleep,
-		limits: r.cfg.limits()}
+		limits: r.cfg.limits(), ids: r.cfg.idsOnDisk()}
 }
 
 // limits makes the state machine's bounds.

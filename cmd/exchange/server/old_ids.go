@@ -42,8 +42,11 @@ type olderIDs struct {
 	making bool
 }
 
-// openOlderIDs makes the store. What a simulation does differently is in o.
-func (r *Replica) openOlderIDs(o oldids.Options, delay func(session uint16, waits bool)) {
+func (r *Replica) openOlderIDs() {
+	o, delay := r.host.ids, r.entry.Delay
+	if o.Go != nil {
+		delay = func(uint16, bool) {}
+	}
 	o.Stopping, o.Fail = func() bool { return r.loop.Stopping() }, r.fail
 	o.Warn = func(err error) {
 		r.log.Error().Int("replica", r.cfg.ID).Err(err).Msg("older client ids cannot be read; check the disk")

@@ -122,7 +122,6 @@ func Open(cfg *Config, log zerolog.Logger) (*Replica, error) {
 	on.Over = func() bool { return r.market.Phase() == 'C' } // the next start begins the next day
 	r.assemble()
 	r.openArchive()
-	r.openOlderIDs(cfg.idsOnDisk(), r.entry.Delay)
 	r.outbox.held.released = 0 // the loop says what is
 	opened, err := replica.Open(on, r)
 	if err != nil {
@@ -167,6 +166,7 @@ func (r *Replica) assemble() {
 	r.entry = orderentry.New(r.cfg.orderEntry(), r.forOrderEntry(messages))
 	r.outbox = newOutbox(r.cfg, r.entry.Directory(), messages)
 	r.entry.Directory().DescribedBy(r.market)
+	r.openOlderIDs()
 }
 
 // bookVariant has one replica of a cluster run the book without assembly.

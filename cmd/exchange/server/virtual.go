@@ -71,11 +71,10 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	r.host = host{
 		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, newest: c.Newest, applied: c.Applied, check: c.Check,
 		pause: func(time.Duration) { panic("server: a gateway waits for room, and nobody else can make any") },
+		ids:   oldids.Options{Peers: []oldids.Peer{c.IDFile}, Go: func(work func()) { work() }},
 	}
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
 	r.assemble()
-	// Gateways cannot wait here, and the disk takes no time.
-	r.openOlderIDs(oldids.Options{Peers: []oldids.Peer{c.IDFile}, Go: func(work func()) { work() }}, func(uint16, bool) {})
 	r.ids.free.Store(math.MaxInt64)
 	r.outbox.held.released = 0
 	on, err := c.Config.replica()
