@@ -36,7 +36,6 @@
 //	administration      http.go status.go switchover.go day.go books.go hashes.go reload.go resign.go
 //	monitoring          health.go metrics*.go order_times.go profiler.go build.go
 //	configuration       config*.go: every setting and bound; provider.go pem.go tls.go web.go
-//	threads             keep_awake.go (processors)
 //	simulation          virtual.go: a replica in virtual time; host.go what differs
 //
 // # Threads

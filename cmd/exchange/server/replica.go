@@ -46,7 +46,7 @@ type Replica struct {
 	decided    []book.Command                    // of an entry, decodedAtOnce at most
 	then       func(*book.Command, []book.Event) // followed
 	chores     choreTimes
-	keepAwake  keepAwake
+	keepAwake  replica.KeepAwake
 	orderTimes orderTimes
 
 	// Shared.
@@ -129,7 +129,7 @@ func Open(cfg *Config, log zerolog.Logger) (*Replica, error) {
 	}
 	r.loop = opened
 	if r.cfg.KeepAwake {
-		if why := r.keepAwake.awake.Open(); why != nil {
+		if why := r.keepAwake.Open(); why != nil {
 			r.log.Info().Str("why", why.Error()).Msg("cannot keep the processors awake: single orders may take some 20 µs longer")
 		}
 	}
@@ -266,7 +266,7 @@ func (r *Replica) close() {
 			r.archive.Close()
 		}
 		r.ids.store.Close()
-		r.keepAwake.awake.Close() // the loop has ended
+		r.keepAwake.Close()
 	})
 }
 
@@ -336,7 +336,7 @@ func (r *Replica) Follow(string) (keep bool) {
 // Propose encodes what waits, stamped with the leader's time: from here on, time is data.
 func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	if r.entry.Read() {
-		r.keepAwake.hears(now)
+		r.keepAwake.Hears(now)
 	}
 	before, end, closed := len(dst), len(dst)+room, r.leading.changesDay || r.market.Opening()
 	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen <= end; n++ {
@@ -397,7 +397,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	r.leading.watchClock(r, now)
 	if now-r.chores.status >= statusEvery {
 		r.chores.status = now
-		r.keepAwake.tend(now)
+		r.keepAwake.Tend(now)
 		r.publishStatus(now)
 	}
 	return false

@@ -1,20 +1,16 @@
-package server
+package replica
 
-import (
-	"testing"
+import "testing"
 
-	"exchange/consensus/replica"
-)
-
-func TestWakeful(t *testing.T) {
-	w, now := keepAwake{}, int64(1_000_000_000)
+func TestKeepAwake(t *testing.T) {
+	w, now := KeepAwake{}, int64(1_000_000_000)
 	orders := func(n int, gap int64) {
 		for range n {
 			now += gap
-			w.hears(now)
+			w.Hears(now)
 		}
 	}
-	if orders(100, replica.SpinFor+1); w.keeps {
+	if orders(100, SpinFor+1); w.keeps {
 		t.Error("orders that the loop has rested between keep the processors awake")
 	}
 	if orders(keepAwakeAfter-2, 20_000); w.keeps { // with the last of those before
@@ -23,13 +19,13 @@ func TestWakeful(t *testing.T) {
 	if orders(1, 20_000); !w.keeps {
 		t.Errorf("%d orders one after another do not keep them awake", keepAwakeAfter)
 	}
-	if w.tend(now + keepAwakeFor); !w.keeps {
+	if w.Tend(now + keepAwakeFor); !w.keeps {
 		t.Error("they may sleep again at once")
 	}
 	if orders(1, keepAwakeFor); !w.keeps {
 		t.Error("they may sleep though another order has come")
 	}
-	if w.tend(now + keepAwakeFor + 1); w.keeps {
+	if w.Tend(now + keepAwakeFor + 1); w.keeps {
 		t.Error("they never may sleep again")
 	}
 	now += 2 * keepAwakeFor

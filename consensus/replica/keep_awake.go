@@ -1,0 +1,59 @@
+package replica
+
+import "exchange/consensus/replica/thread"
+
+// KeepAwake keeps the processors of this host awake while clients wait for each answer before they
+// send their next request. Such a client sleeps for some µs at a time, and so does an idle
+// processor.
+// In a virtual machine a processor takes some 20 µs to wake up by an interrupt, which is longer
+// than a request takes. A processor that is kept awake polls instead, which costs power. So this is
+// requested only while requests arrive one after another, and for keepAwakeFor after the last one.
+// The loop calls it; without Open it does nothing.
+//
+// The loop is neither bound to its client's processor nor kept off it. Bound, the two chase each
+// other between processors; kept off, a request takes 75 to 170 µs where others use the rest of the
+// machine.
+type KeepAwake struct {
+	awake thread.Awake
+	keeps bool
+	// turns in a row in which it heard something, none later than SpinFor behind the one before
+	heard int
+	last  int64 // the last of them, monotonic ns
+}
+
+const (
+	// keepAwakeAfter so many such turns the processors are kept awake, until none was heard for
+	// keepAwakeFor, ns.
+	keepAwakeAfter = 8
+	keepAwakeFor   = int64(10_000_000)
+)
+
+// Open needs root, or write permission for /dev/cpu_dma_latency.
+func (w *KeepAwake) Open() error { return w.awake.Open() }
+
+// Close is called when the loop has ended.
+func (w *KeepAwake) Close() { w.awake.Close() }
+
+// Hears is told of a turn in which the loop heard requests.
+func (w *KeepAwake) Hears(now int64) {
+	if now-w.last > SpinFor {
+		w.heard = 0
+	}
+	w.heard, w.last = w.heard+1, now
+	if w.heard >= keepAwakeAfter {
+		w.keep(true)
+	}
+}
+
+// Tend lets the processors sleep again when no more requests come. It is called every 10 ms at
+// least.
+func (w *KeepAwake) Tend(now int64) {
+	if now-w.last > keepAwakeFor {
+		w.keep(false)
+	}
+}
+
+func (w *KeepAwake) keep(on bool) {
+	w.keeps = on
+	w.awake.Keep(on)
+}
