@@ -60,7 +60,7 @@ var mayImport = map[string][]string{
 	"cmd/exchange/simulation":        {"book", "consensus", "rdmaio", "rdmaio/sim", "cmd/exchange/server"},
 	"cmd/exchange/simulate":          {"book", "consensus", "rdmaio", "rdmaio/sim", "fix", "marketdata", "cmd/exchange/server", "cmd/exchange/trader"},
 	"kv":                             {"consensus/replica", "rdmaio", "kv"},
-	"cmd/replicate":                  {"consensus/replica", "consensus", "cmd/replicate", "cmd/exchange/usage", "cmd/exchange/textfile", "cmd/exchange/helptext", "cmd/exchange/manual", "cmd/exchange/release", "kv"},
+	"cmd/replicate":                  {"consensus/replica", "consensus", "cmd/replicate", "cmd/exchange/usage", "cmd/exchange/textfile", "cmd/exchange/helptext", "cmd/exchange/manual", "cmd/exchange/release", "kv", "internal/blocking"},
 	"packaging":                      {"cmd/exchange/release"},
 	"cmd/exchange":                   {"book", "consensus", "rdmaio", "fix", "marketdata", "ouch", "cmd/exchange"},
 	"internal/disk":                  {"internal/blocking"},

@@ -123,7 +123,7 @@ func configured(l replica.ClientLimit, cfg *cluster.Config) replica.ClientLimit 
 func openRedis(cfg *cluster.Config, log io.Writer) (server, error) {
 	return redis.New(redis.Config{
 		Server: cfg.Redis.Server, Password: cfg.Redis.Password, Settings: cfg.Redis.Settings, Log: log,
-		Dir: filepath.Join(cfg.Dir, fmt.Sprintf("redis-%d", cfg.ID)),
+		KeepAwake: !cfg.Redis.LetSleep, Dir: filepath.Join(cfg.Dir, fmt.Sprintf("redis-%d", cfg.ID)),
 	})
 }
 

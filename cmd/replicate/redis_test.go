@@ -16,6 +16,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -326,4 +327,35 @@ func TestRedisBenchFailovers(t *testing.T) {
 	if own := report.Failovers[0]; own.Lost != 0 {
 		t.Errorf("%+v", own)
 	}
+}
+
+// The loop serves the first sessions itself until something is unusual, and goroutines the others.
+// Wherever a session changes hands, every answer comes once and in order.
+func TestRedisSessionsChangeHands(t *testing.T) {
+	c, s := startRedis(t, cluster.Redis{})
+	ctx, long := t.Context(), strings.Repeat("x", 300<<10)
+	unusual := [][]any{{"PING"}, {"ECHO", long}, {"SET", "long", long}, {"EVAL", "return 1", 0}, {"BLPOP", "none", "0.01"}}
+	var all sync.WaitGroup
+	for i := range 100 {
+		db, key := retrying(t, c.Members[s.Leader-1].Clients, 2+i%2), fmt.Sprint("count-", i)
+		all.Go(func() {
+			for round, count := 0, int64(0); round < 3; round++ {
+				pipe, counts := db.Pipeline(), []*redis.IntCmd{}
+				for n := range 200 {
+					if counts = append(counts, pipe.Incr(ctx, key)); round == 1 && n == i {
+						pipe.Do(ctx, unusual[i%len(unusual)]...)
+					}
+				}
+				_, _ = pipe.Exec(ctx) // each command has its own outcome
+				for _, answer := range counts {
+					if count++; answer.Val() != count {
+						t.Errorf("client %d: %v, want %d", i, answer, count)
+						return
+					}
+				}
+			}
+		})
+	}
+	all.Wait()
+	equal(t, c)
 }

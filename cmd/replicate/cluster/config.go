@@ -58,6 +58,7 @@ type Redis struct {
 	Certificate string   `toml:"tls_certificate" comment:"PEM files; with them, clients have to use TLS"`
 	Key         string   `toml:"tls_key"`
 	ClientCA    string   `toml:"tls_client_ca" comment:"clients need a certificate that this one signed; empty: they need none"`
+	LetSleep    bool     `toml:"let_processors_sleep" comment:"while requests follow each other closely the host's processors are kept awake, which needs root; true: never"`
 }
 
 // ourTypes is what a person who writes a file has no use for in an error about it.

@@ -24,6 +24,8 @@ type Config struct {
 	Password string
 	// Settings are lines of redis.conf, for example "maxmemory 1gb".
 	Settings []string
+	// KeepAwake is replica.KeepAwake, where the system allows it.
+	KeepAwake bool
 	// Log gets what redis-server writes.
 	Log io.Writer
 }
@@ -34,7 +36,9 @@ type Application struct {
 	feed    *feed
 	effects *effects
 	defines *definitions
-	port    string // where redis-server finds its master, which is this process
+	direct  *direct
+	admits  atomic.Pointer[lead] // the last one that admitted clients
+	port    string               // where redis-server finds its master, which is this process
 	accepts net.Listener
 	replica atomic.Pointer[replica.Replica]
 	clients *replica.Clients
@@ -53,6 +57,7 @@ type Application struct {
 	applied  []mark   // payloads that are not released
 	since    int64    // when the first of taken was received
 	times    times
+	awake    replica.KeepAwake
 
 	leads chan *lead // the latest one
 }
@@ -74,9 +79,15 @@ func New(cfg Config) (*Application, error) {
 		return nil, err
 	}
 	a := &Application{server: s, feed: newFeed(s.secret), defines: newDefinitions(), leads: make(chan *lead, 1)}
+	if cfg.KeepAwake {
+		_ = a.awake.Open() // without it requests take some µs longer
+	}
 	a.effects = newEffects(a.wake)
 	a.feed.fail, a.feed.wake = a.fail, a.wake
-	if a.accepts, err = net.Listen("tcp", "127.0.0.1:0"); err == nil {
+	if a.direct, err = newDirect(a); err == nil {
+		a.accepts, err = net.Listen("tcp", "127.0.0.1:0")
+	}
+	if err == nil {
 		_, a.port, _ = net.SplitHostPort(a.accepts.Addr().String())
 		go a.feed.serve(a.accepts)
 		go a.defines.serve(s)
@@ -106,11 +117,15 @@ func (a *Application) Attach(r *replica.Replica) *replica.Clients {
 func (a *Application) Close() {
 	a.closing.Store(true)
 	a.feed.close()
+	if a.direct != nil {
+		a.direct.end()
+	}
 	if a.accepts != nil {
 		a.accepts.Close()
 	}
 	a.effects.end()
 	a.defines.end()
+	a.awake.Close()
 	a.server.Stop()
 }
 
@@ -198,6 +213,7 @@ func (a *Application) Lead() {
 func (a *Application) Follow(string) bool {
 	a.lead.end()
 	a.lead = nil
+	a.direct.end()
 	a.effects.end()
 	a.feed.follow()
 	return true
@@ -206,6 +222,7 @@ func (a *Application) Follow(string) bool {
 // Propose gives the next part of the stream.
 func (a *Application) Propose(_ int64, dst []byte, room int) []byte {
 	if a.proposed == len(a.taken) {
+		a.effects.look()
 		a.taken, a.since, a.defining = a.effects.take(a.taken)
 		a.proposed = 0
 		if cap(a.taken) > 2*maxEffects && len(a.taken) == 0 {
@@ -230,10 +247,16 @@ func (a *Application) Propose(_ int64, dst []byte, room int) []byte {
 	return append(append(dst, kind), rest[:n]...)
 }
 
-// Turn asks for another state if redis-server has something that was never decided.
-func (a *Application) Turn(int64) bool {
+// Turn serves clients. It asks for another state if redis-server has something that was never
+// decided.
+func (a *Application) Turn(now int64) bool {
+	served := a.direct.turn()
+	if served {
+		a.awake.Hears(now)
+	}
+	a.awake.Tend(now)
 	if !a.feed.becameStale() {
-		return false
+		return a.effects.expected.Load() && a.effects.expected.Swap(false) || served
 	}
 	a.replica.Load().Refetch()
 	return true
@@ -241,13 +264,13 @@ func (a *Application) Turn(int64) bool {
 
 // Rest tells whether nothing waits to be proposed.
 func (a *Application) Rest() bool {
-	if a.lead == nil {
-		return true
+	if rests := a.direct.rest(); !rests || a.lead == nil {
+		return rests
 	}
 	e := a.effects
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return len(e.waiting) == 0 && len(e.defined) == 0 && e.asked <= e.proposed
+	return len(e.waiting) == 0 && len(e.defined) == 0 && e.asked <= e.proposed && !e.expected.Load()
 }
 
 // Status says how redis-server is. With digest it also computes one of all its data, which stops it

@@ -3,8 +3,9 @@
 //
 // A command passes these steps on the leader:
 //
-//  1. session.go passes it to redis-server, on a connection of the client's own.
-//  2. redis-server executes it. What it changed appears in the replication stream, which effects.go
+//  1. session.go passes it to redis-server, on a connection of the client's own. The loop does that
+//     itself while it can (direct_linux.go).
+//  2. redis-server executes it. What it changed appears in the replication stream, which stream.go
 //     receives as if it were a replica.
 //  3. The loop proposes the stream (application.go).
 //  4. The answer waits in the session until everything that it may depend on is decided (fence.go).

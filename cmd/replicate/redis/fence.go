@@ -14,7 +14,15 @@ type fence struct {
 	offset uint64 // what must be decided
 	number uint64 // of the payload that must be decided; 0: any
 	failed bool   // the lead ended first: the answer must not be sent
-	done   chan struct{}
+	over   bool   // nobody has to wait any more
+	// done is closed then; nil: the loop waits, and looks at over.
+	done chan struct{}
+}
+
+func (w *fence) finish() {
+	if w.over = true; w.done != nil {
+		close(w.done)
+	}
 }
 
 // fences are the fences of the present lead. The lock of effects protects them.
@@ -48,7 +56,7 @@ func (f *fences) end() {
 	}
 	for _, w := range f.placed {
 		w.failed = true
-		close(w.done)
+		w.finish()
 	}
 	f.next, f.placed, f.defined = nil, nil, nil
 }
@@ -83,13 +91,22 @@ func (e *effects) waitFor(offset, seen uint64) bool {
 		e.mu.Unlock()
 		return false
 	}
-	wake := e.fences.put(&w, offset)
+	waits := e.fences.put(&w, offset)
 	e.mu.Unlock()
-	if wake {
-		e.wake()
+	if waits {
+		e.expect()
 	}
 	<-w.done
 	return !w.failed
+}
+
+// fenceAt is waitFor for the loop, which does not wait. The lead has not ended.
+func (e *effects) fenceAt(offset, seen uint64) *fence {
+	w := &fence{seen: seen}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.fences.put(w, offset)
+	return w
 }
 
 // define returns when the definitions are decided; false: the lead ended first.
@@ -120,17 +137,16 @@ func (e *effects) propose(d *defined, number uint64) {
 	}
 }
 
-// put gives a fence its offset. wake: it waits for a payload that the loop does not know of. The
-// lock is held.
-func (f *fences) put(w *fence, offset uint64) (wake bool) {
+// put gives a fence its offset, and tells whether it waits for the loop. The lock is held.
+func (f *fences) put(w *fence, offset uint64) (waits bool) {
 	if w.offset = offset; offset <= w.seen {
 		w.number = f.proposed + 1
 		f.asked = w.number
 	}
-	if !w.passed(f) {
+	if waits = !w.passed(f); waits {
 		f.placed = append(f.placed, w)
 	}
-	return f.asked > f.proposed
+	return waits
 }
 
 // place asks redis-server for its offset and gives it to the fence that waits, again and again
@@ -153,14 +169,14 @@ func (e *effects) place(c *connection) error {
 		e.mu.Lock()
 		if !e.open || err != nil || !master {
 			w.failed = true
-			close(w.done)
+			w.finish()
 			e.mu.Unlock()
 			return err
 		}
-		wake := e.fences.put(w, offset)
+		waits := e.fences.put(w, offset)
 		e.mu.Unlock()
-		if wake {
-			e.wake()
+		if waits {
+			e.expect()
 		}
 	}
 }
@@ -170,7 +186,7 @@ func (w *fence) passed(f *fences) bool {
 	if w.offset > f.offset || w.number > f.number {
 		return false
 	}
-	close(w.done)
+	w.finish()
 	return true
 }
 
@@ -182,13 +198,15 @@ func (e *effects) release(offset, number uint64) {
 		return
 	}
 	e.offset, e.number = offset, number
-	left := e.placed[:0]
+	left, woken := e.placed[:0], false
 	for _, w := range e.placed {
 		if !w.passed(&e.fences) {
 			left = append(left, w)
+		} else if w.done != nil {
+			woken = true
 		}
 	}
-	if len(left) < len(e.placed) {
+	if woken {
 		thread.PassOn()
 	}
 	clear(e.placed[len(left):])

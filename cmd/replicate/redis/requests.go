@@ -73,8 +73,8 @@ var unusual = map[string]bool{
 	"MONITOR": true, "QUIT": true, "CLIENT REPLY": true, "CLIENT TRACKING": true,
 }
 
-// blocking are commands that may wait. The answers to the commands before them do not.
-var blocking = map[string]bool{
+// mayWait are blocking commands. The answers to the commands before them do not.
+var mayWait = map[string]bool{
 	"BLPOP": true, "BRPOP": true, "BLMOVE": true, "BRPOPLPUSH": true, "BLMPOP": true, "BZPOPMIN": true, "BZPOPMAX": true, "BZMPOP": true,
 	"XREAD": true, "XREADGROUP": true, "WAIT": true, "WAITAOF": true,
 }
@@ -90,6 +90,8 @@ type requests struct {
 	refused bool   // the present command is dropped
 	name    string // of the present command
 	kept    kept   // of the present command, if it defines something
+	// ordinary is the last such name, as it was sent: the same one again needs no look.
+	ordinary []byte
 
 	whole       int          // so many commands ended in what pass returned last,
 	end         int          // the last one there
@@ -213,8 +215,12 @@ func (r *requests) begin(dst, b []byte) (out []byte, n int, whole bool) {
 		}
 		return append(dst, b[:n]...), n, true
 	}
+	if n := len(r.ordinary); n > 0 && bytes.HasPrefix(b[at:], r.ordinary) {
+		r.name, r.words, r.data, r.refused, r.kept = "", count-1, true, false, kept{word: r.kept.word[:0]}
+		return r.ended(append(dst, b[:at+n]...)), at + n, true
+	}
 	var words [2]string
-	read := 0
+	read, name := 0, at
 	for read < min(count, len(words)) && (read == 0 || groups[words[0]]) {
 		size, next := header(b[at:], '$')
 		if next < 0 || size > maxHeader {
@@ -233,6 +239,9 @@ func (r *requests) begin(dst, b []byte) (out []byte, n int, whole bool) {
 	why := refusal(words[:])
 	r.words = count - read
 	r.note(words[:], r.words)
+	if read == 1 && isOrdinary(words[0]) {
+		r.ordinary = append(r.ordinary[:0], b[name:at]...)
+	}
 	if r.refused = why != "" || r.kept.held; why != "" {
 		dst = appendRefusal(dst, why)
 	} else if !r.refused {
@@ -241,11 +250,19 @@ func (r *requests) begin(dst, b []byte) (out []byte, n int, whole bool) {
 	return r.ended(dst), at, true
 }
 
+// isOrdinary tells whether nothing has to be known of the commands with a name.
+func isOrdinary(name string) bool {
+	var k kept
+	k.begin(name, 1)
+	return !groups[name] && !unusual[name] && !mayWait[name] && !dataless[name] && refusals[name] == "" && k.left == 0 &&
+		name != "EXEC" && name != "RESET"
+}
+
 // waits tells whether the next command may wait, or is unusual, while there are others before it:
 // they go first.
 func (r *requests) waits(words []string) bool {
 	name := fullName(words)
-	r.more = r.whole > 0 && !r.unusual && (unusual[name] || blocking[name] && !r.transaction)
+	r.more = r.whole > 0 && !r.unusual && (unusual[name] || mayWait[name] && !r.transaction)
 	return r.more
 }
 
@@ -287,7 +304,7 @@ func header(b []byte, kind byte) (n, next int) {
 		}
 		return 0, 0
 	}
-	n, err := strconv.Atoi(strings.TrimSuffix(string(b[1:end]), "\r"))
+	n, err := strconv.Atoi(string(bytes.TrimSuffix(b[1:end], []byte("\r"))))
 	if err != nil || n < 0 || n > math.MaxInt32 {
 		return 0, -1
 	}

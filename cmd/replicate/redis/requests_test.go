@@ -34,6 +34,10 @@ func TestRequests(t *testing.T) {
 		{command("CONFIG", "GET", "save"), command("CONFIG", "GET", "save")},
 		{command("config"), command("config")},
 		{
+			command("SAV") + command("SAV", "E") + command("SAVE") + command("SAVE"),
+			command("SAV") + command("SAV", "E") + strings.Repeat(refused("SAVE is refused: "+refusals["SAVE"]), 2),
+		},
+		{
 			command("GET", "a") + command("config", "set", "port", "1") + command("GET", "b"),
 			command("GET", "a") + refused("CONFIG SET is refused: port is the replica's own; see settings in its configuration") + command("GET", "b"),
 		},

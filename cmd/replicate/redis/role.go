@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"exchange/consensus/replica/thread"
 )
 
 // How redis-server changes its role when the replica's changes:
@@ -28,9 +30,10 @@ func newLead() *lead {
 }
 
 const (
-	// roleEvery is how often redis-server is asked whether it has executed the stream. This is part
-	// of the time in which clients get no answers.
-	roleEvery = 50 * time.Microsecond
+	// roleEvery is how often redis-server is asked whether it has executed the stream, quickTries
+	// times. This is part of the time in which clients get no answers.
+	roleEvery  = 50 * time.Microsecond
+	quickTries = 40
 	// followPatience bounds the wait for redis-server to connect to this process.
 	followPatience = 10 * time.Second
 )
@@ -71,7 +74,12 @@ func (a *Application) serveLead(l *lead) error {
 
 // caughtUp waits until redis-server has everything that was decided; false: the lead ended first.
 func (a *Application) caughtUp(l *lead, c *connection) (at uint64, ok bool, err error) {
-	for ; l.Err() == nil; time.Sleep(roleEvery) {
+	for tries := 0; l.Err() == nil; tries++ {
+		if tries > quickTries {
+			time.Sleep(time.Millisecond)
+		} else if tries > 0 {
+			thread.Nap(roleEvery) // Go's own sleep would take a millisecond
+		}
 		at, _, connected, err := c.offset()
 		var refused errReply
 		if errors.As(err, &refused) {
@@ -97,13 +105,18 @@ func (a *Application) serveClients(l *lead, fences *connection, at uint64) error
 	if err := stream.followFrom(at); err != nil {
 		return err
 	}
-	if !a.effects.begin(l, at) {
+	failed := make(chan error, 2)
+	source, err := newSource(stream, a.effects, failed)
+	if err != nil {
+		return err
+	}
+	defer source.close()
+	if !a.effects.begin(l, at, source) {
 		return nil
 	}
-	failed := make(chan error, 2)
-	go func() { failed <- a.effects.receive(stream) }()
 	go func() { failed <- a.effects.place(fences) }()
 	a.defines.wait()
+	a.admits.Store(l)
 	a.clients.Admit()
 	select {
 	case <-l.Done():

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"bytes"
+	"context"
 	"net"
 	"slices"
 	"strconv"
@@ -16,13 +17,26 @@ import (
 // them. After an unusual command, like SUBSCRIBE, nobody can tell which answer belongs to which
 // command. From then on the offset is asked for on another connection whenever something came
 // (fence.go).
+//
+// The loop serves it as long as it can (direct_linux.go), and then two goroutines.
 type session struct {
 	a      *Application
+	lead   *lead
 	client net.Conn
 	server *net.UnixConn
 	sent   chan batch
 	seen   atomic.Uint64 // how much of the stream was received before the latest request
 	later  later
+
+	// Of who passes the requests on.
+	parser    requests
+	usual     bool   // no unusual command came yet
+	out, tail []byte // out is not sent to redis-server yet
+
+	// Of who passes the answers on.
+	in        incoming
+	first     batch  // taken from sent; no answers: none is
+	unwritten []byte // the client gets it before anything else
 }
 
 // batch is commands that were sent at once.
@@ -48,14 +62,28 @@ func (a *Application) Serve(client net.Conn) {
 	if err != nil {
 		return
 	}
-	defer conn.Close()
 	a.served.Add(1)
 	defer a.served.Add(-1)
-	s := &session{a: a, client: client, server: conn.(*net.UnixConn), sent: make(chan batch, maxBatches)}
+	s := &session{a: a, lead: a.admits.Load(), client: client, server: conn.(*net.UnixConn), sent: make(chan batch, maxBatches),
+		usual: true, in: incoming{b: make([]byte, 0, chunk)}}
+	defer s.close()
+	if !a.direct.serve(s) {
+		return
+	}
+	defer context.AfterFunc(s.lead, func() { s.client.Close() })()
 	ended := make(chan struct{})
 	defer close(ended)
 	go s.requests(ended)
 	s.answers()
+}
+
+func (s *session) close() {
+	if s.client != nil {
+		s.client.Close()
+	}
+	if s.server != nil {
+		s.server.Close()
+	}
 }
 
 var roleCommand = appendCommand(nil, "ROLE")
@@ -63,11 +91,15 @@ var roleCommand = appendCommand(nil, "ROLE")
 // requests passes the client's commands to redis-server.
 func (s *session) requests(ended <-chan struct{}) {
 	defer close(s.sent)
-	in, out, tail := make([]byte, chunk), []byte(nil), []byte(nil)
-	var r requests
-	for usual := true; ; {
+	for in := make([]byte, chunk); ; {
+		if len(s.out) > 0 {
+			if _, err := s.server.Write(s.out); err != nil {
+				break
+			}
+			s.a.effects.expect()
+		}
 		n := 0
-		if !r.more {
+		if !s.parser.more {
 			var err error
 			if n, err = s.client.Read(in); err != nil {
 				break
@@ -76,57 +108,67 @@ func (s *session) requests(ended <-chan struct{}) {
 		if !s.a.effects.admit() {
 			break
 		}
-		seen := s.a.effects.received.Load()
-		s.seen.Store(seen)
-		if out = r.pass(out[:0], in[:n]); usual && (r.whole > 0 || r.unusual) {
-			b := batch{answers: r.whole, role: !r.transaction, seen: seen, data: r.data, defined: r.defined}
-			if usual = !r.unusual; usual {
-				if b.role {
-					tail = append(tail[:0], out[r.end:]...)
-					out = append(append(out[:r.end], roleCommand...), tail...)
-				}
-			} else {
-				b.answers = 0
-			}
+		if b, has := s.prepare(in[:n]); has {
 			select {
 			case s.sent <- b:
 			case <-ended:
 				return
 			}
 		}
-		if !usual {
-			s.later.add(r.defined)
-		}
-		if len(out) > 0 {
-			if _, err := s.server.Write(out); err != nil {
-				break
-			}
-		}
 	}
 	_ = s.server.CloseWrite() // what it has answered still goes to the client
+}
+
+// prepare puts into out what redis-server gets for a client's bytes. A batch has to be in sent
+// before that is sent.
+func (s *session) prepare(in []byte) (b batch, has bool) {
+	r, seen := &s.parser, s.a.effects.received.Load()
+	s.seen.Store(seen)
+	s.out = r.pass(s.out[:0], in)
+	if has = s.usual && (r.whole > 0 || r.unusual); has {
+		b = batch{answers: r.whole, role: !r.transaction, seen: seen, data: r.data, defined: r.defined}
+		if s.usual = !r.unusual; !s.usual {
+			b.answers = 0
+		} else if b.role {
+			s.tail = append(s.tail[:0], s.out[r.end:]...)
+			s.out = append(append(s.out[:r.end], roleCommand...), s.tail...)
+		}
+	}
+	if !s.usual {
+		s.later.add(r.defined)
+	}
+	return b, has
+}
+
+// hasFirst finds the batch that the next answers belong to. That was noted before it was sent. If
+// there is none, then redis-server has found a mistake in a command that is not complete.
+func (s *session) hasFirst() bool {
+	if s.first.answers == 0 {
+		select {
+		case s.first = <-s.sent:
+		default:
+		}
+	}
+	return s.first.answers > 0
 }
 
 // answers passes what redis-server sends to the client, when everything is decided that it may
 // depend on.
 func (s *session) answers() {
-	in := &incoming{from: s.server, b: make([]byte, 0, chunk)}
-	for usual := true; len(in.b) > 0 || in.read(); {
-		if usual {
-			// What the answers belong to was noted before it was sent. If there is nothing, then
-			// redis-server has found a mistake in a command that is not complete.
-			select {
-			case b := <-s.sent:
-				if usual = b.answers > 0; usual {
-					if !s.batch(in, b) {
-						return
-					}
-					continue
-				}
-			default:
-				usual = false
-			}
+	if len(s.unwritten) > 0 {
+		if _, err := s.client.Write(s.unwritten); err != nil {
+			return
 		}
-		if !nothingExecuted(in.b) && (!s.a.effects.wait(s.seen.Load()) || !s.defineLater()) || !s.pass(in, len(in.b)) {
+	}
+	in := &s.in
+	in.from = s.server
+	for usual := true; len(in.b) > 0 || in.read(); {
+		if usual = usual && s.hasFirst(); usual {
+			if !s.batch(in, s.first) {
+				return
+			}
+			s.first = batch{}
+		} else if !nothingExecuted(in.b) && (!s.a.effects.wait(s.seen.Load()) || !s.defineLater()) || !s.pass(in, len(in.b)) {
 			return
 		}
 	}
