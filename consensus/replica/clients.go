@@ -22,12 +22,13 @@ type Clients struct {
 	places  places
 	mu      sync.Mutex
 	open    bool
+	opens   chan struct{} // closed while open is true
 	served  map[io.Closer]struct{}
 }
 
 // NewClients is for the clients of an Application that runs on the replica.
 func NewClients(r *Replica) *Clients {
-	c := &Clients{replica: r, served: map[io.Closer]struct{}{}}
+	c := &Clients{replica: r, opens: make(chan struct{}), served: map[io.Closer]struct{}{}}
 	c.Limit(ClientLimit{})
 	return c
 }
@@ -35,16 +36,41 @@ func NewClients(r *Replica) *Clients {
 // Admit serves clients from now on. Any goroutine may call it.
 func (c *Clients) Admit() {
 	c.mu.Lock()
-	c.open = true
-	c.mu.Unlock()
+	defer c.mu.Unlock()
+	if !c.open {
+		c.open = true
+		close(c.opens)
+	}
 }
+
+// admits waits at most so long until clients are admitted, and tells whether they are.
+func (c *Clients) admits(patience time.Duration) bool {
+	c.mu.Lock()
+	open, opens := c.open, c.opens
+	c.mu.Unlock()
+	if open || patience == 0 {
+		return open
+	}
+	select {
+	case <-opens:
+		return true
+	case <-time.After(patience):
+		return false
+	}
+}
+
+// admitPatience is how long a client waits at a new leader that is not ready yet, before the leader
+// is looked for again.
+const admitPatience = 20 * time.Millisecond
 
 // Dismiss closes all connections: the clients connect to the next leader. Any goroutine may call
 // it.
 func (c *Clients) Dismiss() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.open = false
+	if c.open {
+		c.open, c.opens = false, make(chan struct{})
+	}
 	for conn := range c.served {
 		conn.Close()
 	}
@@ -115,7 +141,7 @@ func (c *Clients) Serve(l net.Listener, follower AtFollower, serve func(net.Conn
 				if c.replica.forward(conn) != errLeadsHere {
 					break // if no leader took it, it is closed without an answer
 				}
-				time.Sleep(leaderPause) // it may not admit clients yet
+				c.admits(admitPatience)
 			}
 		}()
 	}
@@ -129,11 +155,12 @@ func (c *Clients) Handler(serve func(net.Conn)) http.Handler {
 			inner.ServeHTTP(w, q)
 			return
 		}
-		c.mu.Lock()
-		open := c.open
-		c.mu.Unlock()
+		patience := time.Duration(0)
+		if c.replica.Status().Leader == c.replica.cfg.ID {
+			patience = admitPatience
+		}
 		hijacker, can := w.(http.Hijacker)
-		if !open || !can || q.Header.Get("Upgrade") != "client" {
+		if !c.admits(patience) || !can || q.Header.Get("Upgrade") != "client" {
 			http.Error(w, ErrNotLeader.Error(), http.StatusServiceUnavailable)
 			return
 		}

@@ -5,6 +5,7 @@ package shm
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -12,8 +13,12 @@ import (
 )
 
 // Probe tries out whether this process can fence: it arms a page, sees a write refused, granted,
-// and refused again. The error says what is missing and what to do.
+// and refused again. The error says what is missing and what to do. After one success it tries
+// nothing more.
 func Probe() error {
+	if canFence.Load() {
+		return nil
+	}
 	if err := catchFaults(); err != nil {
 		return fmt.Errorf("shm: no write fence: %w: use a provider that does not need it, such as tcp", err)
 	}
@@ -40,8 +45,11 @@ func Probe() error {
 			return fmt.Errorf("shm: no write fence: this kernel (%s) does not fence: in step %d of the test a write was accepted: %v, expected: %v: use another provider", kernel(), step+1, passed, allowed)
 		}
 	}
+	canFence.Store(true)
 	return nil
 }
+
+var canFence atomic.Bool
 
 // remedy says what to do about a system that refuses userfaultfd.
 func remedy(err error) string {
