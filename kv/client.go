@@ -25,9 +25,11 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"exchange/consensus/replica/thread"
 	"exchange/kv/memory"
 )
 
@@ -84,6 +86,7 @@ type Client struct {
 	conn      net.Conn
 	ended     *atomic.Bool // the replica closed the connection
 	failed    error
+	closing   sync.WaitGroup // of links
 }
 
 // Open connects to the store, whose replicas take clients at the addresses.
@@ -178,6 +181,7 @@ func (c *Client) Do(requests []Request) error {
 func (c *Client) fail(err error) error {
 	c.failed = err
 	c.disconnect()
+	c.closing.Wait()
 	return err
 }
 
@@ -205,6 +209,7 @@ const (
 	lookEvery = 64
 	// spins and yields are polls without a pause, and with one as short as the system allows.
 	spins, yields = 4 * lookEvery, 64 * lookEvery
+	yieldEvery    = 8
 	longPause     = 50 * time.Microsecond
 )
 
@@ -223,6 +228,9 @@ func (c *Client) wait(idle int, until time.Time) error {
 		time.Sleep(longPause)
 	case idle > spins:
 		runtime.Gosched()
+		if idle%yieldEvery == 0 {
+			thread.Yield() // the leader may wait for this processor
+		}
 	}
 	return nil
 }
@@ -326,13 +334,10 @@ func (w *Welcome) read(in *bufio.Reader) error {
 func (c *Client) disconnect() {
 	if c.link != nil {
 		c.conn.Close()
-		c.link.Close()
+		c.closing.Go(c.link.Close) // it takes milliseconds, in which the next leader is found
 		c.link = nil
 	}
 }
 
 // Close ends the client.
-func (c *Client) Close() {
-	c.disconnect()
-	c.failed = net.ErrClosed
-}
+func (c *Client) Close() { _ = c.fail(net.ErrClosed) }

@@ -37,10 +37,11 @@ const (
 	// MaxBody is the longest body: a key and a value.
 	MaxBody = KeySize + MaxValue
 
-	header   = 16
-	slotSize = (header + MaxBody + 63) &^ 63
-	domain   = rdmaio.PD(0)
-	depth    = 256
+	header    = 16
+	slotSize  = (header + MaxBody + 63) &^ 63
+	domain    = rdmaio.PD(0)
+	depth     = 256
+	lookAhead = 4
 )
 
 // The two processes of a link.
@@ -67,9 +68,10 @@ type Link struct {
 	local    []byte
 	request  rdmaio.WorkRequest
 	sent     int
+	inARow   uint // messages that Receive has found without a miss
 	// gathers: the provider keeps messages until the next Poll. unsent: it has some.
 	gathers, unsent bool
-	head            [8]byte // of Receive; a local one would be allocated
+	checked         [8 + MaxBody]byte // by Receive: it must not change any more
 	failed          error
 	done            [depth]rdmaio.Completion
 	events          [4]rdmaio.AsyncEvent
@@ -150,7 +152,8 @@ func (l *Link) Send(number uint64, kind byte, length int) error {
 	b := l.local[at : at+header+length]
 	word := number<<16 | uint64(kind)<<12 | uint64(length)
 	binary.LittleEndian.PutUint64(b, word)
-	binary.LittleEndian.PutUint64(b[8:], uint64(checksum(b[:8], b[header:])))
+	binary.LittleEndian.PutUint64(b[8:], word) // for a moment, so that the checksum is of one piece
+	binary.LittleEndian.PutUint64(b[8:], uint64(crc32.Checksum(b[8:], castagnoli)))
 	l.request = rdmaio.WorkRequest{Opcode: rdmaio.Write, Flags: rdmaio.Unsignaled, RemoteOffset: uint64(at), Local: b}
 	if l.sent++; l.sent%Slots == 0 { // so that the queue never fills
 		l.request.Flags = 0
@@ -162,30 +165,31 @@ func (l *Link) Send(number uint64, kind byte, length int) error {
 // Unsent tells whether messages wait for the next Poll.
 func (l *Link) Unsent() bool { return l.unsent }
 
-func checksum(word, body []byte) uint32 {
-	return crc32.Update(crc32.Update(0, castagnoli, word), castagnoli, body)
-}
-
 // Receive appends the body of the message with the number to dst; false: it is not there yet.
 func (l *Link) Receive(dst []byte, number uint64) (out []byte, kind byte, ok bool) {
 	at := int(number%Slots) * slotSize
 	word := atomic.LoadUint64((*uint64)(unsafe.Pointer(&l.region[at])))
 	if word>>16 != number {
+		l.inARow = 0
 		return dst, 0, false
 	}
 	length := int(word & 0xfff)
 	if length > MaxBody {
 		return dst, 0, false
 	}
-	sum := atomic.LoadUint64((*uint64)(unsafe.Pointer(&l.region[at+8])))
-	begin := len(dst)
-	// what is checked must not change any more
-	dst = append(dst, l.region[at+header:at+header+length]...)
-	binary.LittleEndian.PutUint64(l.head[:], word)
-	if sum != uint64(checksum(l.head[:], dst[begin:])) {
-		return dst[:begin], 0, false
+	if l.inARow++; l.inARow%lookAhead == 2 { // the next ones' memory comes while this one is read
+		for ahead := range uint64(2 * lookAhead) {
+			atomic.LoadUint64((*uint64)(unsafe.Pointer(&l.region[(number+1+ahead)%Slots*slotSize])))
+		}
 	}
-	return dst, byte(word>>12) & 0xf, true
+	sum := atomic.LoadUint64((*uint64)(unsafe.Pointer(&l.region[at+8])))
+	checked := l.checked[:8+length]
+	binary.LittleEndian.PutUint64(checked, word)
+	copy(checked[8:], l.region[at+header:])
+	if sum != uint64(crc32.Checksum(checked, castagnoli)) {
+		return dst, 0, false
+	}
+	return append(dst, checked[8:]...), byte(word>>12) & 0xf, true
 }
 
 // Close ends the link and frees its memory.

@@ -19,6 +19,9 @@ type table struct {
 	values   map[key][]byte
 	sessions map[uint64]*session
 	commands uint64 // executed so far
+	// recent is the session of the last request, nil: it is not known. Most come in a row.
+	recent   *session
+	recentID uint64
 }
 
 // session is what the store remembers of a client.
@@ -34,6 +37,7 @@ func newTable() *table { return &table{values: map[key][]byte{}, sessions: map[u
 // session, unless it was forgotten.
 func (t *table) open(id, next uint64) {
 	t.commands++
+	t.recent = nil
 	if s := t.sessions[id]; s != nil || next != 1 {
 		return
 	}
@@ -52,7 +56,10 @@ func (t *table) open(id, next uint64) {
 // execute executes a request once. value is that of a get, valid until the next call.
 func (t *table) execute(id, number uint64, kind byte, body []byte) (outcome byte, value []byte) {
 	t.commands++
-	s := t.sessions[id]
+	if t.recent == nil || t.recentID != id {
+		t.recent, t.recentID = t.sessions[id], id
+	}
+	s := t.recent
 	if s == nil || number > s.last+1 || number+memory.Slots <= s.last {
 		return kv.Expired, nil
 	}
