@@ -172,6 +172,9 @@ func (o *benchOptions) measure(ctx context.Context, a application) (*benchReport
 	for _, p := range r.Peers {
 		r.sumUp(p)
 	}
+	if err := r.writeAlone(); err != nil {
+		return nil, err
+	}
 	for _, one := range cluster.Ask(r.replicated.Members, false).Replicas {
 		if s := one.Application; s != nil && s.Serving && s.Decide != 0 {
 			r.Replicate, r.Decide = s.Replicate, s.Decide
@@ -179,6 +182,20 @@ func (o *benchOptions) measure(ctx context.Context, a application) (*benchReport
 		}
 	}
 	return r, nil
+}
+
+// timedWrites is of how many of its last writes a leader tells the times.
+const timedWrites = 1 << 10
+
+// writeAlone makes those single writes of one client, like the latencies.
+func (r *benchReport) writeAlone() error {
+	p := r.Peers[slices.IndexFunc(r.Peers, func(p *peer) bool { return p.setup == "replicated" })]
+	for range timedWrites {
+		if err := p.clients[0].write(); err != nil {
+			return fmt.Errorf("%s: %w", p.Name, err)
+		}
+	}
+	return nil
 }
 
 // sumUp adds a peer's figures.
@@ -214,6 +231,6 @@ func (r *benchReport) print(out io.Writer) error {
 		_, err := fmt.Fprintf(out, "x: compared with %s, in the same run\n", last.Name)
 		return err
 	}
-	_, err := fmt.Fprintf(out, "x: compared with %s, in the same run\nreplicated: p50 %.1f µs from the proposal to the decision, %.1f µs from the execution\n", last.Name, float64(r.Replicate)/1e3, float64(r.Decide)/1e3)
+	_, err := fmt.Fprintf(out, "x: compared with %s, in the same run\nreplicated, one client: p50 %.1f µs from the proposal to the decision, %.1f µs from the execution\n", last.Name, float64(r.Replicate)/1e3, float64(r.Decide)/1e3)
 	return err
 }

@@ -199,6 +199,8 @@ func (a *Application) Room() bool { return a.feed.room() }
 
 // Lead begins to make redis-server ready for clients' commands (role.go).
 func (a *Application) Lead() {
+	a.feed.flush()
+	a.awake.Expects(replica.Now())
 	a.lead = newLead()
 	a.number, a.applied, a.taken, a.proposed, a.defining = 0, a.applied[:0], a.taken[:0], 0, nil
 	select {

@@ -25,6 +25,7 @@ type feed struct {
 	secret string
 	fail   func(error)
 	wake   func()
+	hurry  chan struct{} // ends the gathering: somebody waits for redis-server
 
 	mu      sync.Mutex
 	more    *sync.Cond // for the goroutine that sends
@@ -45,8 +46,9 @@ const (
 	none = ^uint64(0)
 	// maxFeed bounds what waits for redis-server. Then nothing is applied until it has room.
 	maxFeed = 64 << 20
-	// feedEvery lets the stream gather: each write wakes a server for which nobody waits.
-	feedEvery = time.Millisecond
+	// Less than feedBytes gather for feedEvery: each write wakes a server for which nobody waits.
+	feedBytes = 512 << 10
+	feedEvery = 10 * time.Millisecond
 )
 
 // load is a state for redis-server: a file in the format of its snapshots.
@@ -58,7 +60,7 @@ type load struct {
 }
 
 func newFeed(secret string) *feed {
-	f := &feed{secret: secret, began: none}
+	f := &feed{secret: secret, began: none, hurry: make(chan struct{}, 1)}
 	f.more = sync.NewCond(&f.mu)
 	return f
 }
@@ -96,6 +98,14 @@ func (f *feed) room() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.waiting) < maxFeed
+}
+
+// flush has what has gathered sent now.
+func (f *feed) flush() {
+	select {
+	case f.hurry <- struct{}{}:
+	default:
+	}
 }
 
 // leave ends the feeding if redis-server, which is at the offset, has everything that was decided.
@@ -320,8 +330,11 @@ func (f *feed) send(conn net.Conn, turn uint64) error {
 		}
 		if cap(b) > maxFeed/16 {
 			b = nil // a rare large one need not be kept
-		} else if len(b) < chunk {
-			time.Sleep(feedEvery)
+		} else if len(b) < feedBytes {
+			select {
+			case <-time.After(feedEvery):
+			case <-f.hurry:
+			}
 		}
 	}
 }
