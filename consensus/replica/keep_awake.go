@@ -45,6 +45,12 @@ func (w *KeepAwake) Hears(now int64) {
 	}
 }
 
+// Expects keeps them awake from now on, as after requests: all clients are about to connect.
+func (w *KeepAwake) Expects(now int64) {
+	w.last = now
+	w.keep(true)
+}
+
 // Tend lets the processors sleep again when no more requests come. It is called every 10 ms at
 // least.
 func (w *KeepAwake) Tend(now int64) {

@@ -24,6 +24,10 @@ const (
 	brokenFor   = 1000
 )
 
+// afterDeath is how long a dead peer's link stays, and its successor is not sought: the processors
+// are needed for the change of leader.
+const afterDeath = 10 * time.Millisecond
+
 // caller seeks one peer and holds on to it.
 type caller struct {
 	p      *Provider
@@ -82,6 +86,9 @@ func (c *caller) run() {
 		c.gone = append(c.gone, l)
 		c.startWatch(l)
 		c.hold(l)
+		if l.dead.Load() || l.life.over() {
+			time.Sleep(afterDeath)
+		}
 		c.tidy()
 	}
 	for _, l := range c.gone { // the owner loop has stopped

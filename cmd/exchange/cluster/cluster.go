@@ -129,6 +129,9 @@ func (c *Cluster) start(id int) error {
 	return nil
 }
 
+// failoverTime is how long the processors are left to the replicas and their clients after a death.
+const failoverTime = 15 * time.Millisecond
+
 // watch starts the replica again some time after it died.
 func (c *Cluster) watch(p *process) {
 	defer c.watchers.Done()
@@ -140,6 +143,7 @@ func (c *Cluster) watch(p *process) {
 		return
 	}
 	_, err := p.outcome()
+	time.Sleep(failoverTime)
 	c.describe()
 	again := c.options.RestartAfter > 0 && !held
 	note := fmt.Sprintf("replica %d (pid %d) died: %v", p.id, p.pid(), err)

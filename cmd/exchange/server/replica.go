@@ -323,6 +323,7 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 
 // Lead begins to lead: the state is current.
 func (r *Replica) Lead() {
+	r.keepAwake.Expects(r.host.monotonic())
 	r.orderTimes.begin()
 	r.leading.begin()
 }

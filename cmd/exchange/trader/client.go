@@ -48,6 +48,7 @@ type Client struct {
 	initiator *fix.Initiator
 	socket    net.Conn // nil: not connected
 	up        bool
+	buf       [readBuffer]byte // of Run
 }
 
 const (
@@ -89,28 +90,7 @@ func (c *Client) Up() bool {
 
 // Run keeps the session going until the context ends, and then logs out.
 func (c *Client) Run(ctx context.Context) {
-	pause, tried := firstPause, 0
-	for at := 0; ctx.Err() == nil; at++ {
-		address := c.o.Addresses[at%len(c.o.Addresses)]
-		socket, err := dial(address, c.o.TLS)
-		wasUp := false
-		if err == nil {
-			wasUp = c.converse(ctx, socket, address)
-		} else if c.o.OnRefused != nil {
-			c.o.OnRefused(address, err)
-		}
-		if wasUp {
-			pause, tried = firstPause, 0
-			continue
-		}
-		if tried++; tried%len(c.o.Addresses) == 0 {
-			select {
-			case <-ctx.Done():
-			case <-time.After(pause):
-			}
-			pause = min(2*pause, lastPause)
-		}
-	}
+	keepConnected(ctx, c.o.Addresses, c.o.TLS, c.o.OnRefused, c.converse)
 }
 
 // converse holds the session over one connection; it tells whether it was ever logged on.
@@ -124,8 +104,7 @@ func (c *Client) converse(ctx context.Context, socket net.Conn, address string) 
 	c.initiator.Connect(time.Now().UnixNano())
 	c.flush()
 	c.mu.Unlock()
-	buf := make([]byte, readBuffer)
-	for {
+	for buf := c.buf[:]; ; {
 		n, err := socket.Read(buf)
 		c.mu.Lock()
 		now := time.Now().UnixNano()

@@ -42,7 +42,8 @@ type OUCHClient struct {
 	initiator *ouch.Initiator
 	socket    net.Conn // nil: not connected
 	up        bool
-	now       int64 // of what is being taken in
+	buf       [readBuffer]byte // of Run
+	now       int64            // of what is being taken in
 }
 
 // NewOUCH makes a client; Run connects it.
@@ -73,28 +74,7 @@ func (c *OUCHClient) Up() bool {
 
 // Run keeps the account going until the context ends, and then logs out.
 func (c *OUCHClient) Run(ctx context.Context) {
-	pause, tried := firstPause, 0
-	for at := 0; ctx.Err() == nil; at++ {
-		address := c.o.Addresses[at%len(c.o.Addresses)]
-		socket, err := dial(address, c.o.TLS)
-		wasUp := false
-		if err == nil {
-			wasUp = c.converse(ctx, socket, address)
-		} else if c.o.OnRefused != nil {
-			c.o.OnRefused(address, err)
-		}
-		if wasUp {
-			pause, tried = firstPause, 0
-			continue
-		}
-		if tried++; tried%len(c.o.Addresses) == 0 {
-			select {
-			case <-ctx.Done():
-			case <-time.After(pause):
-			}
-			pause = min(2*pause, lastPause)
-		}
-	}
+	keepConnected(ctx, c.o.Addresses, c.o.TLS, c.o.OnRefused, c.converse)
 }
 
 // converse holds the account over one connection; it tells whether it was ever logged in.
@@ -108,8 +88,7 @@ func (c *OUCHClient) converse(ctx context.Context, socket net.Conn, address stri
 	c.flush()
 	c.mu.Unlock()
 	go c.keep(ctx, socket, over)
-	buf := make([]byte, readBuffer)
-	for {
+	for buf := c.buf[:]; ; {
 		n, err := socket.Read(buf)
 		c.mu.Lock()
 		c.now = time.Now().UnixNano()

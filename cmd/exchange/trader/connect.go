@@ -1,0 +1,49 @@
+package trader
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"time"
+)
+
+// keepConnected holds one conversation after the other until the context ends. converse tells
+// whether the client was let in.
+//
+// The replica with the lowest id leads next. So after the loss of a leader the addresses are tried
+// from the first one on, and the lost one last.
+func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, refused func(string, error),
+	converse func(context.Context, net.Conn, string) bool) {
+	order := append([]string(nil), addresses...)
+	for pause, at := firstPause, 0; ctx.Err() == nil; {
+		address := order[at]
+		socket, err := dial(address, secure)
+		if err != nil && refused != nil {
+			refused(address, err)
+		}
+		if err == nil && converse(ctx, socket, address) {
+			order = order[:0]
+			for _, other := range addresses {
+				if other != address {
+					order = append(order, other)
+				}
+			}
+			order, pause, at = append(order, address), firstPause, 0
+		} else if at = (at + 1) % len(order); at == 0 {
+			select {
+			case <-ctx.Done():
+			case <-time.After(pause):
+			}
+			pause = min(2*pause, lastPause)
+		}
+	}
+}
+
+// dial connects to a replica's port, with TLS if there is a configuration.
+func dial(address string, secure *tls.Config) (net.Conn, error) {
+	dialer := &net.Dialer{Timeout: dialTimeout}
+	if secure == nil {
+		return dialer.Dial("tcp", address)
+	}
+	return tls.DialWithDialer(dialer, "tcp", address, secure)
+}
