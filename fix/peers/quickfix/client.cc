@@ -6,6 +6,7 @@
 #include <quickfix/SessionSettings.h>
 #include <quickfix/SocketInitiator.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <ctime>
@@ -67,6 +68,7 @@ class Client : public FIX::Application {
     std::lock_guard<std::mutex> lock(mutex_);
     Number(std::stoi(m.getHeader().getField(34)), kind + " " + exec);
     if (kind != "8") return;
+    NoteReport();
     const std::string id = m.getField(11), type = m.getField(150);
     if (!execs_.insert(exec).second) doubled_.push_back("ExecID " + exec);
     if (type == "0") new_++;
@@ -115,10 +117,24 @@ class Client : public FIX::Application {
     std::cout << "{\"engine\":\"quickfix\",\"sent\":" << sent_ << ",\"new\":" << new_ << ",\"rejected\":" << rejected_ << ",\"logons\":" << logons_
               << ",\"unanswered\":" << List(std::vector<std::string>(open_.begin(), open_.end())) << ",\"doubled\":" << List(doubled_)
               << ",\"too_low\":" << List(too_low_) << ",\"holes\":" << List(Holes()) << ",\"reused\":" << List(reused_)
-              << ",\"cancelled\":" << List(cancelled_) << "}" << std::endl;
+              << ",\"cancelled\":" << List(cancelled_) << ",\"outage_p50_ms\":" << Outage(0.5) << ",\"outage_max_ms\":" << Outage(1) << "}" << std::endl;
   }
 
  private:
+  // NoteReport measures outages: from the last report on one connection to the first on the next.
+  void NoteReport() {
+    const auto now = std::chrono::steady_clock::now();
+    if (reported_in_ != 0 && reported_in_ != logons_) outages_.push_back(std::chrono::duration<double, std::milli>(now - reported_).count());
+    reported_ = now;
+    reported_in_ = logons_;
+  }
+
+  // Outage is the one that such a part of them does not exceed, ms.
+  double Outage(double part) {
+    std::sort(outages_.begin(), outages_.end());
+    return outages_.empty() ? 0 : outages_[static_cast<size_t>(part * (outages_.size() - 1))];
+  }
+
   // Number notes what came under a number: it has one content for ever.
   void Number(int n, const std::string& content) {
     const auto put = numbers_.insert({n, content});
@@ -165,15 +181,18 @@ class Client : public FIX::Application {
   std::mutex mutex_;
   bool up_ = false;
   int sent_ = 0, new_ = 0, rejected_ = 0, logons_ = 0;
+  int reported_in_ = 0;  // the logon after which the last report came
+  std::chrono::steady_clock::time_point reported_;
+  std::vector<double> outages_;
   std::set<std::string> open_, done_, execs_;
   std::map<int, std::string> numbers_;
   std::vector<std::string> doubled_, too_low_, reused_, cancelled_;
 };
 
-// Settings is QuickFIX's settings file.
+// Settings is QuickFIX's settings file, as docs/fix.md recommends it.
 std::string Settings(const Options& o) {
   std::ostringstream s;
-  s << "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=1\nHeartBtInt=5\nFileStorePath=" << o.store
+  s << "[DEFAULT]\nConnectionType=initiator\nReconnectInterval=0\nSocketNodelay=Y\nHeartBtInt=5\nFileStorePath=" << o.store
     << "\nStartTime=00:00:00\nEndTime=00:00:00\nUseDataDictionary=N\nResetOnLogon=N\nResetOnLogout=N\nResetOnDisconnect=N\n"
     << "[SESSION]\nBeginString=FIX.4.4\nSenderCompID=" << o.sender << "\nTargetCompID=" << o.target << "\n";
   std::istringstream list(o.addresses);
