@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// memoryShare is which part of a container's memory the program uses before it collects garbage at
-// any price: the rest is for what the system keeps of its sockets and files.
+// memoryShare is which part of a container's memory the program uses besides its tables before it
+// collects garbage at any price: the rest is for what the system keeps of its sockets and files.
 const memoryShare = 0.85
 
 // memoryLimit is how many bytes the container of this process may use, 0: no bound is known. root

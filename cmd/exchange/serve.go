@@ -95,7 +95,7 @@ func serve(o serveOptions) (err error) {
 	}
 	debug.SetGCPercent(cfg.CollectorPercent())
 	if limit := memoryLimit("/"); limit > 0 {
-		debug.SetMemoryLimit(int64(memoryShare * float64(limit)))
+		debug.SetMemoryLimit(int64(memoryShare*float64(limit)) + cfg.TableBytes())
 		log.Info().Int("replica", cfg.ID).Int64("bytes", limit).Msg("the memory of this container is bounded")
 	}
 	signals := make(chan os.Signal, 4)

@@ -87,6 +87,13 @@ func (c *Config) CollectorPercent() int {
 	return int(min(400, max(5, 100*collectorBytes/book.Memory(l.Orders, l.ClientIDs+l.Orders))))
 }
 
+// TableBytes is the most that the tables of orders and ids reserve (see FitAddresses). The
+// collector counts all of that, a container only what has been written to.
+func (c *Config) TableBytes() int64 {
+	l := c.limits()
+	return book.Memory(2*l.Orders, 3*(l.ClientIDs+l.Orders))
+}
+
 // FitMemory lowers the limits of orders and ids until the tables for them take at most so many
 // bytes.
 func (c *Config) FitMemory(bytes int64) {
