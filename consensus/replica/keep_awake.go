@@ -4,8 +4,7 @@ import "exchange/consensus/replica/thread"
 
 // KeepAwake keeps the processors of this host awake while clients wait for each answer before they
 // send their next request. Such a client sleeps for some µs at a time, and so does an idle
-// processor.
-// In a virtual machine a processor takes some 20 µs to wake up by an interrupt, which is longer
+// processor. In a virtual machine that takes some 20 µs to wake up by an interrupt, which is longer
 // than a request takes. A processor that is kept awake polls instead, which costs power. So this is
 // requested only while requests arrive one after another, and for keepAwakeFor after the last one.
 // The loop calls it; without Open it does nothing.
