@@ -15,13 +15,13 @@ import "exchange/consensus/replica/thread"
 type KeepAwake struct {
 	awake thread.Awake
 	keeps bool
-	// turns in a row in which it heard something, none later than SpinFor behind the one before
-	heard int
+	// turns in a row in which requests arrived, none later than SpinFor behind the one before
+	turns int
 	last  int64 // the last of them, monotonic ns
 }
 
 const (
-	// keepAwakeAfter so many such turns the processors are kept awake, until none was heard for
+	// keepAwakeAfter so many such turns the processors are kept awake, until none arrived for
 	// keepAwakeFor, ns.
 	keepAwakeAfter = 8
 	keepAwakeFor   = int64(10_000_000)
@@ -33,13 +33,13 @@ func (w *KeepAwake) Open() error { return w.awake.Open() }
 // Close is called when the loop has ended.
 func (w *KeepAwake) Close() { w.awake.Close() }
 
-// Hears is told of a turn in which the loop heard requests.
-func (w *KeepAwake) Hears(now int64) {
+// Received notes a turn in which the loop read requests.
+func (w *KeepAwake) Received(now int64) {
 	if now-w.last > SpinFor {
-		w.heard = 0
+		w.turns = 0
 	}
-	w.heard, w.last = w.heard+1, now
-	if w.heard >= keepAwakeAfter {
+	w.turns, w.last = w.turns+1, now
+	if w.turns >= keepAwakeAfter {
 		w.keep(true)
 	}
 }

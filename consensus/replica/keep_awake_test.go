@@ -7,7 +7,7 @@ func TestKeepAwake(t *testing.T) {
 	orders := func(n int, gap int64) {
 		for range n {
 			now += gap
-			w.Hears(now)
+			w.Received(now)
 		}
 	}
 	if orders(100, SpinFor+1); w.keeps {

@@ -337,7 +337,7 @@ func (r *Replica) Follow(string) (keep bool) {
 // Propose encodes what waits, stamped with the leader's time: from here on, time is data.
 func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	if r.entry.Read() {
-		r.keepAwake.Hears(now)
+		r.keepAwake.Received(now)
 	}
 	before, end, closed := len(dst), len(dst)+room, r.leading.changesDay || r.market.Opening()
 	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen <= end; n++ {

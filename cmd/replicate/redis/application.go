@@ -254,7 +254,7 @@ func (a *Application) Propose(_ int64, dst []byte, room int) []byte {
 func (a *Application) Turn(now int64) bool {
 	served := a.direct.turn()
 	if served {
-		a.awake.Hears(now)
+		a.awake.Received(now)
 	}
 	a.awake.Tend(now)
 	if !a.feed.becameStale() {

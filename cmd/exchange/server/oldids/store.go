@@ -21,7 +21,7 @@ type Options struct {
 	Go func(work func())
 	// Stopping tells whether the replica ends; what waits for disks and peers gives up then.
 	Stopping func() bool
-	// Warn is told of damage, Fail of a file that cannot be written: the replica has to end.
+	// Warn reports damage, Fail a file that cannot be written: the replica has to end.
 	Warn, Fail func(error)
 }
 
