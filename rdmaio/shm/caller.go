@@ -83,12 +83,12 @@ func (c *caller) run() {
 		if untaken := c.p.offerLink(l); untaken != nil {
 			untaken.released.Store(true)
 		}
-		c.gone = append(c.gone, l)
 		c.startWatch(l)
 		c.hold(l)
 		if l.dead.Load() || l.life.over() {
 			time.Sleep(afterDeath)
 		}
+		c.gone = append(c.gone, l) // only now: tidy unmaps what hold reads
 		c.tidy()
 	}
 	for _, l := range c.gone { // the owner loop has stopped

@@ -822,3 +822,30 @@ func TestWatchesAreAllWoken(t *testing.T) {
 	first.told(t, 3)
 	second.told(t, 3)
 }
+
+// A dying process marks its life page before its sockets close. The owner loop may let go of the
+// link in between, while the caller still uses it.
+func TestSlowDeath(t *testing.T) {
+	dir := t.TempDir()
+	owner := openEnd(t, dir, 1, 1, 2)
+	next := func(kind rdmaio.EventKind) {
+		var ev [1]rdmaio.AsyncEvent
+		until(t, "there is an event", func() bool { return owner.PollAsync(ev[:]) == 1 && ev[0].Kind == kind })
+	}
+	for incarnation := uint64(1); incarnation <= 3; incarnation++ {
+		dying := openEnd(t, dir, 2, incarnation, 1)
+		until(t, "the pair is ready", func() bool { dying.pair.State(); return owner.pair.State() == rdmaio.StateReady })
+		next(rdmaio.PeerUp)
+		link := owner.peers[2].link
+		atomic.StoreUint32(&dying.life.word, ownerDied)
+		next(rdmaio.PeerDown)
+		time.Sleep(2 * afterDeath) // for the caller to wake
+		if link.dead.Load() {
+			t.Fatal("the caller has polled a descriptor that it had closed")
+		}
+		dying.Close()
+		if err := owner.pair.Reset(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -8,9 +8,9 @@ import (
 	"time"
 	"unsafe"
 
-	"exchange/internal/blocking"
-
 	"golang.org/x/sys/unix"
+
+	"exchange/internal/blocking"
 )
 
 const (
