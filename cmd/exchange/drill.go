@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -231,6 +232,8 @@ func (d *drillFlags) begin(scenarios []drill.Scenario) (err error) {
 	if err := mayWriteAll(d.force, "--html", d.page, "--junit", d.junit); err != nil {
 		return err
 	}
+	// Garbage doubles it, and the replicas need room too.
+	o.Memory = uint64(cmp.Or(memoryLimit("/"), cluster.MachineMemory())) / 4
 	if o.Seed == 0 {
 		o.Seed = rand.Uint64()
 	}

@@ -10,8 +10,8 @@ import (
 // notice a death 0.2 s later.
 const tablesAtMost = 512 << 20
 
-// machineMemory is how much memory this machine has, bytes; 0: the system does not say.
-func machineMemory() int64 {
+// MachineMemory is how much memory this machine has, bytes; 0: the system does not say.
+func MachineMemory() int64 {
 	text, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
 		return 0

@@ -26,7 +26,7 @@ func (c *Cluster) prepare() error {
 	}
 	c.base = server.DefaultConfig()
 	c.base.Cluster, c.base.Dir = "demo", c.dir
-	if memory := machineMemory(); memory > 0 {
+	if memory := MachineMemory(); memory > 0 {
 		c.base.FitMemory(min(memory/3, tablesAtMost))
 	}
 	c.base.Provider, c.base.Durability = c.options.Provider, c.options.Durability

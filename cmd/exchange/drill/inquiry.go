@@ -3,7 +3,6 @@ package drill
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"exchange/cmd/exchange/cluster"
 )
@@ -39,10 +38,9 @@ func (s *scene) inquire(ctx context.Context, why error) (*Report, error) {
 	if r.Safe() {
 		return nil, why
 	}
-	r.Outages, r.Took = s.outages, int64(time.Since(s.began))
+	r.Outages = s.outages
 	*s.scenario.within(r), r.ClientOutage = distribution(s.strikes), distribution(s.outages)
-	r.Hold(s.o.Objectives)
-	return r, nil
+	return s.result(), nil
 }
 
 // ordersNamed is how many lost orders of a client are named.

@@ -97,6 +97,9 @@ type Report struct {
 	placed     []placed    // of all OUCH clients
 	fills      []fill      // of all clients
 
+	// EndedEarly: the drill had no memory for its remaining runs.
+	EndedEarly bool `json:"ended_early,omitzero"`
+
 	Faults  []string `json:"faults"`
 	Verdict string   `json:"verdict"` // pass or fail
 }
@@ -148,5 +151,5 @@ func (r *Report) Safe() bool {
 // Passed tells whether the drill held: safe, every request answered, the objectives kept, and over
 // hand-overs, which are planned, no order refused.
 func (r *Report) Passed() bool {
-	return r.Safe() && r.Unanswered == 0 && r.Unexpected == 0 && (r.Scenario != handoverScenario || r.Rejected == 0) && len(r.Broken()) == 0
+	return r.Safe() && !r.EndedEarly && r.Unanswered == 0 && r.Unexpected == 0 && (r.Scenario != handoverScenario || r.Rejected == 0) && len(r.Broken()) == 0
 }

@@ -108,7 +108,9 @@ func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Repo
 	}
 	for run, began := 0, time.Now(); o.done(run, began) < 1 && err == nil; run++ {
 		s.report.Runs, err = run+1, s.once(ctx)
-		o.progress(run+1, began)
+		if o.progress(run+1, began); s.outOfMemory(began) {
+			break
+		}
 	}
 	err = errors.Join(err, r.Undo())
 	if left := s.settle(running); left != nil {

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"runtime/debug"
+	"runtime/metrics"
 	"slices"
 	"strings"
 	"sync"
@@ -39,6 +41,8 @@ type Options struct {
 	Objectives []Objective
 	// Logs is a directory for the replicas' logs after a failure; empty: they are removed.
 	Logs string
+	// Memory bounds what the drill keeps of orders for its checks, bytes; 0: no bound.
+	Memory uint64
 }
 
 // done is which part of a drill is over after so many runs.
@@ -142,6 +146,7 @@ type scene struct {
 //  4. At the end every open order is cancelled by the client that knows it, and everything known is
 //     compared.
 func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err error) {
+	debug.FreeOSMemory() // the orders of the drill before
 	if o.Running != nil {
 		return runAt(ctx, o.Running, scenario, o)
 	}
@@ -201,7 +206,9 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 			end()
 			return s.inquire(ctx, fmt.Errorf("run %d: %w", run+1, err))
 		}
-		o.progress(run+1, began)
+		if o.progress(run+1, began); s.outOfMemory(began) {
+			break
+		}
 	}
 	s.follow(s.joiners) // if one run took the second half of the time
 	// Without an end to everything under way there is nothing to compare.
@@ -214,9 +221,33 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 
 func (s *scene) conclude() *Report {
 	s.judge()
-	s.report.Took = int64(time.Since(s.began))
-	s.report.Hold(s.o.Objectives)
-	return &s.report
+	return s.result()
+}
+
+// result is the report by itself. It refers to none of the orders, which take gigabytes in a suite.
+func (s *scene) result() *Report {
+	r := s.report
+	r.operations, r.placed, r.fills = nil, nil, nil
+	r.Took = int64(time.Since(s.began))
+	r.Hold(s.o.Objectives)
+	return &r
+}
+
+// outOfMemory tells whether runs are left that there is no room for, and says so in the report.
+func (s *scene) outOfMemory(began time.Time) bool {
+	if s.o.Memory == 0 || liveHeap() <= s.o.Memory || s.o.done(s.report.Runs, began) >= 1 {
+		return false
+	}
+	s.report.EndedEarly = true
+	s.report.Faults = append(s.report.Faults, fmt.Sprintf("choose a lower --rate: after run %d the orders took more than %d MiB", s.report.Runs, s.o.Memory>>20))
+	return true
+}
+
+// liveHeap is how many bytes were in use at the last garbage collection.
+func liveHeap() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
 }
 
 // newScene makes a scene without a cluster.
