@@ -163,7 +163,7 @@ const (
 	// Conditions.
 	Describe
 	// RaiseBehaviour brings newer rules into force: Code is their version. ClientID: the id of the
-	// feed's session, if the market does not know it yet. See behaviour.go.
+	// feed's session, if the market does not know it yet. See rules_version.go.
 	RaiseBehaviour
 	// NewDay ends the day and opens the next one, in which client ids and statistics start anew and
 	// the orders that outlive a day rest as before. ClientID: the id of the feed's next session, 1
@@ -175,7 +175,7 @@ const (
 	Operate
 	// SetBounds brings Bounds into force: Qty open orders, Price client ids, StopPrice price nodes.
 	SetBounds
-	// SealIDs begins to move the client ids out of memory: see seal.go.
+	// SealIDs begins to move the client ids out of memory: see id_seal.go.
 	SealIDs
 	// ForgetIDs completes that. InSeq: the Mark of the sealed table.
 	ForgetIDs

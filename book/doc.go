@@ -6,28 +6,40 @@
 // Market.Apply takes a decided Command and appends the Events that follow to the caller's slice.
 // docs/book.md has the rules.
 //
-//	command.go   what can be asked                    event.go     what can follow
-//	market.go    the state, Apply, what can be read   codec.go     both as bytes
-//	session.go   connections and numbers              listing.go   instruments, participants, the day
-//	numbered.go  sessions whose client numbers its requests (OUCH)
-//	match.go     how an order enters: checks, trades, rest or end
-//	change.go    cancel and reduce                    replace.go   replace
-//	outcome.go   where each client id of the day leads, and what became of the orders
-//	seal.go      older ids leave the memory           recall.go    and come back for one request
-//	status.go    answers about orders                 details.go   what owners say of orders besides their terms
-//	expiry.go    what the clock decides
-//	newday.go    the next day            behaviour.go  the version of the rules
-//	sweep.go     many orders end, in pieces  opening.go  many live on to the next day, in pieces
-//	operate.go   what operators do       places.go     a participant's share of the open orders
-//	level.go     the orders at one price, the levels of one side
-//	ladder.go    a price to its level, over all of int64
-//	order.go     orders in a pool without pointers    identity.go  the client ids of the day
-//	snapshot.go  the whole state as bytes             restore.go   and back
-//	stream.go    the rolling hash over all that was applied
-//	limits.go    every bound by name     bounds.go     those that are part of the state
+//	command.go              the commands
+//	event.go                the events
+//	market.go               the state, Apply, what can be read
+//	codec.go                commands and events as bytes
+//	session.go              logons and sequence numbers
+//	listing.go              instruments, participants, the day
+//	ouch_session.go         sessions whose client numbers its requests (OUCH)
+//	match.go                how an order enters: checks, trades, rest or end
+//	change.go               cancel and reduce
+//	replace.go              replace
+//	outcome.go              where each client id of the day leads, and what became of the orders
+//	id_seal.go              older ids leave the memory
+//	id_recall.go            older ids come back for one request
+//	status.go               answers about orders
+//	details.go              what owners say of orders besides their terms
+//	expiry.go               what the clock decides
+//	newday.go               the next day
+//	rules_version.go        the version of the rules
+//	cancel_batches.go       mass cancels, cancel on disconnect, the end of the day: in batches
+//	carry_over.go           open orders move to the next day, in batches
+//	operate.go              what operators do
+//	order_quota.go          a participant's share of the open orders
+//	level.go                the orders at one price, the levels of one side
+//	ladder.go               a price to its level, over all of int64
+//	order.go                orders in a pool without pointers
+//	id_table.go             the client ids of the day
+//	snapshot.go             the whole state as bytes
+//	restore.go              the state from those bytes
+//	stream_hash.go          the rolling hash over all that was applied
+//	capacity.go             the sizes of all tables
+//	capacity_replicated.go  the bounds that are part of the state
 //
-// Plain commands have fast paths, which do what the general path does: plain.go, crossing.go,
-// reduce.go and replace_plain.go in Go, all but the last in asm_plain_amd64.s too. ahead.go
+// Plain commands have fast paths, which do what the general path does: plain.go, plain_match.go,
+// reduce.go and replace_plain.go in Go, all but the last in asm_plain_amd64.s too. lookahead.go
 // prefetches what the next commands will touch.
 //
 // # Hashes

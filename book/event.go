@@ -120,7 +120,7 @@ const (
 	ShareOfIDsFull
 	// TooManyMassCancels: that many of the session are under way.
 	TooManyMassCancels
-	// ShareOfOrdersFull: the participant has its share of open orders (places.go).
+	// ShareOfOrdersFull: the participant has its share of open orders (order_quota.go).
 	ShareOfOrdersFull
 	// ParticipantBlocked: an operator has blocked it. CancelledByExchange: an operator has
 	// cancelled the order.

@@ -1,6 +1,7 @@
 package book
 
-// Matching. Plain limit orders that cross take the short way of crossing.go, with the same outcome.
+// Matching. Plain limit orders that cross take the short way of plain_match.go, with the same
+// outcome.
 
 // incoming makes an event about the command's order before it has a slot.
 func (m *Market) incoming(kind EventKind) *Event {

@@ -7,8 +7,8 @@ import (
 
 // What operators do to participants and their orders. Each action is a command with the operator's
 // name, and the last ones are part of the state, so every replica and a cluster that was started
-// again know them. The orders that an action means end as those of a mass cancel (sweep.go);
-// Operated follows when they have.
+// again know them. The orders that an action means end as those of a mass cancel
+// (cancel_batches.go); Operated follows when they have.
 
 // The Codes of Operate.
 const (

@@ -28,8 +28,8 @@ type order struct {
 	name      idText
 	hash      uint32
 	sameChain uint32
-	// carriedFrom is the mark of the last table of ids that it was carried over from (seal.go), or
-	// that an earlier order in its slot was.
+	// carriedFrom is the mark of the last table of ids that it was carried over from (id_seal.go),
+	// or that an earlier order in its slot was.
 	carriedFrom uint64
 	_           uint64
 }

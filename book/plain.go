@@ -9,7 +9,7 @@ import (
 // Most commands are of two kinds: a plain limit order that meets nobody and comes to rest, and a
 // plain order that is cancelled. And what makes a command long are trades, most of them between
 // plain orders. What enter and cancel do with these is here once more, in one piece, since calls
-// and questions that have one answer took half of the time; in crossing.go and reduce.go what
+// and questions that have one answer took half of the time; in plain_match.go and reduce.go what
 // enter, trade and reduce do. Each looks first whether it is such a one, and if not changes nothing
 // and leaves it to the general way; what it does is what the general way would have done, to the
 // last number. Each field of an event is written once, those that are zero too:

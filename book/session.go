@@ -21,7 +21,7 @@ type Session struct {
 	// details is the number of what it said last of its next order.
 	details uint32
 	// said is how many details it has added today, and before what NextIn would be if it had made
-	// no request today (share.go).
+	// no request today (id_quota.go).
 	said   uint32
 	before uint64
 	_      [2]uint64 // NextIn to Heartbeat lie in one cache line

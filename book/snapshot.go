@@ -10,12 +10,13 @@ import (
 // day's trades, participants with their groups, sessions with their channels, the details of
 // orders, the open orders ladder by ladder in the order in which they would trade, the ids of the
 // day with what they lead to, and a hash of all that. Version 9 has what is known of older ids
-// before the instruments (seal_state.go); version 8 the bounds behind the day; version 7 behind the
-// orders what is left to be done of sweeps, and what operators did; version 6 the sessions' shares;
-// version 5 what is known of the day behind the phase; each is written when the behaviour in force
-// has it, so that programs which know no newer one can read it. Versions 1 to 3 are still read:
-// version 3 had no details, and of ids only whether they were an order's; version 2 no channels but
-// 0; version 1 no groups, no trades, only plain orders, and of ids that name none the hashes.
+// before the instruments (id_seal_state.go); version 8 the bounds behind the day; version 7 behind
+// the orders what is left to be done of sweeps, and what operators did; version 6 the sessions'
+// shares; version 5 what is known of the day behind the phase; each is written when the behaviour
+// in force has it, so that programs which know no newer one can read it. Versions 1 to 3 are still
+// read: version 3 had no details, and of ids only whether they were an order's; version 2 no
+// channels but 0; version 1 no groups, no trades, only plain orders, and of ids that name none the
+// hashes.
 const (
 	snapshotMagic   = "EXBOOK09"
 	snapshotEighth  = "EXBOOK08"

@@ -21,7 +21,7 @@ func (s *Statistics) add(price int64, qty uint32) {
 	s.Trades++
 	s.Volume += uint64(qty)
 	var carry uint64
-	// the product fits: see limits.go
+	// the product fits: see capacity.go
 	s.NotionalLo, carry = bits.Add64(s.NotionalLo, uint64(price)*uint64(qty), 0)
 	s.NotionalHi += carry
 }

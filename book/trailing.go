@@ -2,7 +2,8 @@ package book
 
 // Trailing stops. Each trade that is further away from them than any before moves all those of its
 // side, so there are only so many in an instrument: more would have everybody wait for whoever
-// entered them. Of these places a participant has a share, as of those for open orders (places.go).
+// entered them. Of these places a participant has a share, as of those for open orders
+// (order_quota.go).
 
 // mostTrailing is how many trailing stops may wait in an instrument, from answersBehaviour on.
 const mostTrailing = 4096

@@ -25,7 +25,7 @@ func marketCommands() []*cobra.Command {
 			fmt.Fprintf(out, "the day has ended; message %d is the feed's last\n", a.FeedNumber)
 		})
 	end.Long = `Market hours end (M): every order of the day ends, and no further one is taken. Orders that would outlive the day end too. Then system hours end (E), and
-messages (C), which is the last message of the feed: its readers are told that the session is over. Clients stay connected and can read what they missed.
+messages (C), which is the last message of the feed: its readers receive End of Session. Clients stay connected and can read what they missed.
 The next day begins with exchange admin new-day. It cannot be taken back; asked again, it changes nothing.`
 	end.Example = "  exchange admin end-day\n  exchange admin end-day -c replica-1.toml --json"
 	told := func(out io.Writer, a *server.MarketAnswer) {

@@ -67,7 +67,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 	f.StringVar(&o.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
 	f.DurationVar(&o.length, "for", 0, "end after this time (default: at Ctrl-C)")
 	f.IntVar(&o.traders, "traders", 4, fmt.Sprintf("sample traders, 0 to %d", cluster.SampleTraders))
-	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: the first hundred from 9100 on with room)")
+	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: the first free hundred from 9100)")
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.DurationVar(&o.RestartAfter, "restart-after", 2*time.Second, "start a replica that died again after this time; 0: never")
 	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")

@@ -158,7 +158,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.IntVar(&d.o.Cluster.Replicas, "replicas", 3, "replica processes, 3 or 5")
 	providerFlag(f, &d.o.Cluster.Provider)
 	f.StringVar(&d.o.Cluster.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
-	f.IntVar(&d.o.Cluster.BasePort, "base-port", 0, "first port (default: where there is room)")
+	f.IntVar(&d.o.Cluster.BasePort, "base-port", 0, "first port (default: a free range)")
 	f.BoolVar(&d.o.Cluster.KeepLogs, "keep", false, "leave the replicas' logs in the directory")
 	f.DurationVar(&d.o.Cluster.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")
 	f.DurationVar(&d.o.Patience, "patience", 20*time.Second, "how long the cluster may take to be whole again")

@@ -36,7 +36,7 @@ they run in a process with the lowest priority.`,
 	providerFlag(f, &o.Cluster.Provider)
 	f.StringVar(&o.Cluster.Durability, "durability", replica.DurabilityMemory, durabilityText)
 	f.StringVar(&o.Cluster.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
-	f.IntVar(&o.Cluster.BasePort, "base-port", 0, "first port (default: where there is room)")
+	f.IntVar(&o.Cluster.BasePort, "base-port", 0, "first port (default: a free range)")
 	f.BoolVar(&o.Cluster.KeepLogs, "keep", false, "leave the replicas' logs in the directory")
 	f.DurationVar(&o.Patience, "patience", 20*time.Second, "how long the cluster may take to start")
 	f.BoolVar(&asJSON, "json", false, "one JSON object")

@@ -53,7 +53,7 @@ func hashPasswordCommand() *cobra.Command {
 			}
 			if ouch {
 				if len(password) > orderentry.OUCHPasswordLen {
-					return fmt.Errorf("the password is too long: OUCH has room for %d characters", orderentry.OUCHPasswordLen)
+					return fmt.Errorf("the password is too long: OUCH allows %d characters", orderentry.OUCHPasswordLen)
 				}
 				password = strings.ToUpper(password)
 			}

@@ -89,7 +89,7 @@ The feed and the engine's books can be saved. marketdata/testdata/decode.py comp
 	f.IntVar(&o.Replicas, "replicas", 3, "replica processes of the cluster")
 	providerFlag(f, &o.Provider)
 	f.StringVar(&o.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
-	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: where there is room)")
+	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: a free range)")
 	f.IntVar(&window, "window", 256, "requests under way at one time")
 	f.StringVar(&keep.Feed, "feed-to", "", "file for the feed, as a client gets it over SoupBinTCP")
 	f.StringVar(&keep.Lines, "lines-to", "", "file for the datagrams of the replicas' MoldUDP64 lines, with --cluster")

@@ -91,7 +91,7 @@ func serve(o serveOptions) (err error) {
 	}
 	if addresses := addressLimit(); cfg.FitAddresses(addresses) {
 		log.Warn().Int("replica", cfg.ID).Int64("bytes", addresses).Int("orders", cfg.Limits.Orders).Int("client_ids", cfg.Limits.ClientIDs).
-			Msg("ulimit -v leaves no room for limits.orders and limits.client_ids; lower ones hold for the whole cluster")
+			Msg("ulimit -v is too low for limits.orders and limits.client_ids; lower ones hold for the whole cluster")
 	}
 	debug.SetGCPercent(cfg.CollectorPercent())
 	if limit := memoryLimit("/"); limit > 0 {

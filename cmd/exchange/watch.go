@@ -65,7 +65,7 @@ two bytes (marketdata/testdata/decode.py reads both).`,
 	forceFlag(f, &o.force)
 	o.secure.flags(c)
 	f.BoolVar(&o.plain, "plain", false, "a line an event")
-	f.IntVar(&o.levels, "levels", 10, "price levels of each side in the ladder, as far as the terminal has room")
+	f.IntVar(&o.levels, "levels", 10, "price levels of each side in the ladder, as many as fit")
 	f.DurationVar(&o.length, "for", 0, "end after this time (default: at Ctrl-C)")
 	return c
 }

@@ -77,7 +77,7 @@ the rate of writes that several clients send many at a time. --json also has the
 	}
 	c.Flags().IntVar(&o.rounds, "rounds", 5, "how often each server has its turn")
 	c.Flags().DurationVar(&o.phase, "phase", 300*time.Millisecond, "length of each measurement in a turn")
-	c.Flags().IntVar(&o.basePort, "base-port", 0, "first port of the clusters (default: where there is room from 6400 on)")
+	c.Flags().IntVar(&o.basePort, "base-port", 0, "first port of the clusters (default: a free range from 6400)")
 	c.Flags().BoolVar(&o.asJSON, "json", false, "print one JSON object")
 	return c
 }

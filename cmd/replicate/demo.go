@@ -19,7 +19,7 @@ import (
 func clusterFlags(f *pflag.FlagSet, o *cluster.Options) {
 	f.IntVar(&o.Replicas, "replicas", 3, "replica processes: 3 survive one crash, 5 survive two")
 	f.StringVar(&o.Dir, "dir", "", "empty directory for the cluster (default: a temporary one)")
-	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: where there is room from 6400 on)")
+	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: a free range from 6400)")
 	f.StringVar(&o.Provider, "provider", "", "how replicas reach each other's memory: shm, tcp or verbs (default: shm, or tcp where shm cannot run)")
 	f.StringVar(&o.Durability, "durability", "none", "none: no journal; memory: a journal that answers do not wait for; one-disk or disk: they wait for one replica's sync, or a majority's")
 	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")

@@ -11,18 +11,24 @@
 //
 // # Files
 //
-//	replica.go         Open, Run, Stop, Do         loop.go         the loop: its work, and where it waits
-//	machine.go         Machine and Service         application.go  Application and its state
-//	clients.go         clients of the leader       http.go         clients of a follower; requests of other replicas
-//	forwarded.go       when a forwarded client has to connect again
-//	join.go            whether a cluster exists    incarnation.go  which start of the replica this is
-//	state_fetch.go     a returning replica fetches its state from another one
-//	state_source.go    the other one copies it
-//	state_entries.go   and keeps the entries that were decided meanwhile
-//	silence.go         members that do not answer         history.go     whether journals have the same entries
-//	durability.go      the policies: which copies there are before an answer
-//	release.go         what is sent waits for disks         backlog.go  for how long
-//	provider.go        access to the memory of other replicas
+//	replica.go           Open, Run, Stop, Do
+//	loop.go              the loop: its work, and where it waits
+//	machine.go           Machine and Service
+//	application.go       Application and its state
+//	clients.go           clients of the leader
+//	http.go              clients of a follower; requests of other replicas
+//	forwarded.go         when a forwarded client has to connect again
+//	join.go              whether a cluster exists
+//	incarnation.go       which start of the replica this is
+//	state_fetch.go       a returning replica fetches its state from another one
+//	state_source.go      the other one copies it
+//	state_entries.go     and keeps the entries that were decided meanwhile
+//	transfer_timeout.go  members that do not answer
+//	history.go           whether journals have the same entries
+//	durability.go        the policies: which copies there are before an answer
+//	release.go           what is sent waits for disks
+//	backlog.go           for how long
+//	provider.go          access to the memory of other replicas
 //	thread/            the loop's thread           pages/          large pages
 //
 // # What the package does for an application

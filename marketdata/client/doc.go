@@ -1,13 +1,13 @@
 // Package client is the subscriber's side of the feed: one stream of messages in order, each once,
 // from any of the replicas that publish it.
 //
-//	soup.go      Soup: over SoupBinTCP; after a lost connection it continues at the next replica
-//	mold.go      Mold: from MoldUDP64 lines, merged; it requests messages that were lost on all of them
-//	silence.go   what a Mold does while its lines send nothing
-//	answers.go   the replicas' answers to logins, when some replicas are down
-//	elsewhere.go detects that a Soup's replica is cut off from the others
-//	snapshot.go  Snapshot: the books, and the number of the next message
-//	market.go    Market: the books from a snapshot or from the first message, and every message after that
+//	soup.go         Soup: over SoupBinTCP; after a lost connection it continues at the next replica
+//	mold.go         Mold: from MoldUDP64 lines, merged; it requests messages that were lost on all of them
+//	silence.go      what a Mold does while its lines send nothing
+//	answers.go      the replicas' answers to logins, when some replicas are down
+//	stale_check.go  detects that a Soup's replica is cut off from the others
+//	snapshot.go     Snapshot: the books, and the number of the next message
+//	market.go       Market: the books from a snapshot or from the first message, and every message after that
 //
 // Soup and Mold have a Run method that calls a handler for each message until the context or the
 // session ends. Market has one too, and also keeps books of package depth.

@@ -89,7 +89,7 @@ type stream struct {
 // (ErrNewSession), or no replica takes a login any more (GiveUpAfter, or all that answer refuse the
 // user).
 //
-// A replica that has no news while another one has some is left: see elsewhere.go.
+// A replica that has no news while another one has some is left: see stale_check.go.
 func (s *Soup) Run(ctx context.Context, handler Handler) error {
 	if len(s.Addresses) == 0 {
 		return errors.New("feed client: no address to connect to")

@@ -142,7 +142,7 @@ func (s *Store) Load(b []byte) (rest []byte, err error) {
 	word := func(i int) uint64 { return binary.LittleEndian.Uint64(b[len(transferMagic)+8*i:]) }
 	first, next, before, after := word(0), word(1), word(2), word(3)
 	if first == 0 || next < first {
-		return nil, fmt.Errorf("feed: impossible content: first message %d, next message %d", first, next)
+		return nil, fmt.Errorf("feed: invalid content: first message %d, next message %d", first, next)
 	}
 	days, b, err := loadDays(b[transferHeader-16:])
 	if err != nil {

@@ -1,11 +1,11 @@
 // Package glimpse sends late subscribers a snapshot of the order books over SoupBinTCP, with the
 // number of the feed message to continue from.
 //
-//	keeper.go    Keeper: follows the feed store in its own goroutine and keeps the books up to date
-//	fleeting.go  orders that come and go while the books are behind, and are left out
-//	snapshot.go  Image: the books at one message number, as packets; made once for all who ask at that time
-//	server.go    Server: the port
-//	end.go       the message that ends a snapshot
+//	snapshot_builder.go    Keeper: follows the feed store in its own goroutine and keeps the books up to date
+//	short_lived_orders.go  orders that come and go while the books are behind, and are left out
+//	snapshot.go            Image: the books at one message number, as packets; made once for all who ask at that time
+//	server.go              Server: the port
+//	end.go                 the message that ends a snapshot
 //
 // A login begins a private stream from number 1: the system event, every instrument's directory
 // entry and trading state, every order as an Add Order message in the order of priority, and last

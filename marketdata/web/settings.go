@@ -14,7 +14,7 @@ type Settings struct {
 	Quote            string   `toml:"quote_currency" comment:"Currency of all prices: product ABC is called ABC-USD."`
 	MaxConnections   int      `toml:"max_connections" comment:"WebSocket connections at a time. 0: WebSocket is not served."`
 	MaxPerAddress    int      `toml:"max_connections_per_address" comment:"How many of them one address may have; 0: any number."`
-	MaxQueueBytes    int      `toml:"max_queue_bytes" comment:"What may wait for one WebSocket client. One that is slower is told so and cut."`
+	MaxQueueBytes    int      `toml:"max_queue_bytes" comment:"What may wait for one WebSocket client. One that is slower gets an error and is disconnected."`
 	MaxSubscriptions int      `toml:"max_subscriptions" comment:"Subscriptions of one connection: channels times products."`
 	Messages         int      `toml:"messages_per_second" comment:"Messages taken of one WebSocket client in a second; more end the connection."`
 	MessageBurst     int      `toml:"message_burst" comment:"How many of them may come at once."`

@@ -164,7 +164,7 @@ func (n *benchNode) do(words []string) (answer string, err error) {
 		return fmt.Sprint(lag.h.ValueAtQuantile(50), lag.h.ValueAtQuantile(99), lag.h.ValueAtQuantile(99.9), lag.h.Max(), lag.h.TotalCount()), nil
 	case "floor":
 		if len(words) != 2 {
-			return "", fmt.Errorf("floor: a path is needed")
+			return "", fmt.Errorf("baseline: a path is needed")
 		}
 		return openFloorPeer(words[1])
 	case "floorlog":

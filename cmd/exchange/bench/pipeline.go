@@ -259,7 +259,7 @@ func startEcho(binary string, request, answer int, work time.Duration) (*echoPee
 	if err != nil {
 		in.Close()
 		e.stop()
-		return nil, fmt.Errorf("the floor's process: %w", err)
+		return nil, fmt.Errorf("the baseline's process: %w", err)
 	}
 	return e, nil
 }

@@ -132,7 +132,7 @@ func measureWebSocket(ctx context.Context, r *Report, binary string, clients, ba
 	defer peers.stop()
 	floor, err := startWSFloor(ctx, binary, clients)
 	if err != nil {
-		return fmt.Errorf("the floor: %w", err)
+		return fmt.Errorf("the baseline: %w", err)
 	}
 	defer floor.stop()
 

@@ -32,7 +32,7 @@ type claim struct {
 	Files map[string]string `json:"files"`
 	// Replicas is how many have journals in the directory.
 	Replicas int `json:"replicas"`
-	// Lasts is the durability of a demo whose files stay (lasting.go); empty: they do not.
+	// Lasts is the durability of a demo whose files stay (persistent.go); empty: they do not.
 	Lasts     string            `json:"lasts,omitempty"`
 	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account
 }

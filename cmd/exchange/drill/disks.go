@@ -46,7 +46,7 @@ var diskScenarios = []Scenario{
 		within: func(r *Report) *Distribution { return &r.StrikeToWhole },
 	},
 	{
-		Name: "disk-full", Short: "a follower's disk is full: it stops and says why; with room it starts again",
+		Name: "disk-full", Short: "a follower's disk is full: it stops and says why; with free space it starts again",
 		disks: true, steady: true,
 		strike: (*scene).fillDisk,
 		within: func(r *Report) *Distribution { return &r.StrikeToWhole },

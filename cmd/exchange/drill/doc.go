@@ -2,19 +2,19 @@
 // was lost, duplicated or numbered wrongly.
 //
 //	scenario.go    what happens to the leader: killed, stopped, asked to hand over
-//	mistaken.go    a leader that was replaced long ago, or whose clock is wrong
+//	stale_role.go  a leader that was replaced long ago, or whose clock is wrong
 //	disks.go       what happens to all replicas, or to what one has on disk; disk/ is a disk with faults on request
 //	followers.go   what happens to followers, and to a majority
 //	crowds.go      many clients at once, and bad ones
 //	partitions.go  packets lost between replicas; network_linux.go gives each a network of its own
 //	loss.go        a power cut that may cost orders: how many, and from how long before
 //	scene.go       one drill: cluster, clients, receivers, repetitions, and the comparison at the end
-//	inquiry.go     what was lost when a drill does not come to its end
+//	loss_check.go  what was lost when a drill does not come to its end
 //	load.go        FIX clients that keep orders unanswered, and record their reports; ouchload.go the same over OUCH
 //	numbers.go     a session's inbound numbers: none missing, none used twice
 //	feedcheck.go   the feed of every replica: no gap, one content for each number, books as the clients know them
 //	timeline.go    what followed each strike, until all replicas vote again
 //	report.go      one drill's result; results.go several, as they are saved
 //	measures.go    the figures with names, and objectives for them; compare.go compares two runs by them
-//	text.go page.go junit.go  the results for a terminal, a browser and a build server; logs.go keeps logs
+//	text.go        page.go junit.go  the results for a terminal, a browser and a build server; logs.go keeps logs
 package drill

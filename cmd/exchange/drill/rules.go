@@ -300,17 +300,17 @@ func (v *rules) compare(fills []fill) {
 		t := v.trades[f.match]
 		switch {
 		case t == nil:
-			v.fault("a client was told of match %d, which is not on the feed", f.match)
+			v.fault("a client received match %d, which is not on the feed", f.match)
 			continue
 		case t.shares != f.qty || t.price != f.price || f.index != 0 && f.index != t.command:
-			v.fault("a client was told of match %d as %d@%d in command %d; on the feed it is %d@%d in command %d", f.match, f.qty, f.price, f.index,
+			v.fault("a client received match %d as %d@%d in command %d; on the feed it is %d@%d in command %d", f.match, f.qty, f.price, f.index,
 				t.shares, t.price, t.command)
 		}
 		t.told++
 	}
 	for match, t := range v.trades {
 		if t.told != 2 {
-			v.fault("match %d of the feed was told to %d orders' owners", match, t.told)
+			v.fault("match %d of the feed was sent to %d orders' owners", match, t.told)
 		}
 	}
 }

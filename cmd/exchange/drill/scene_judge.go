@@ -69,7 +69,7 @@ func (s *scene) judgeReplicas(fault func(string, ...any)) {
 	}
 	if v.FeedAlarm() {
 		s.report.FeedContradictions++
-		fault("a replica raises the feed's alarm: it saw another one with another feed, or its own makes no books")
+		fault("a replica raises the feed's alarm: it saw another one with another feed, or books cannot be built from its own")
 	}
 	full := map[uint64]string{} // by command index
 	for _, st := range v.Replicas {

@@ -137,7 +137,7 @@ type Limits struct {
 	InboxCommands     int `toml:"inbox_commands" comment:"Commands waiting to be sequenced; gateways stop reading when it is full."`
 	BatchCommands     int `toml:"batch_commands" comment:"Commands in one log entry."`
 	Orders            int `toml:"orders" comment:"Orders open at one time, all instruments together. The lowest setting among the replicas is in force, also of client_ids."`
-	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX in memory, for duplicate detection and questions about orders that are over: all of a day, or those that have not gone to the disk (journal.ids_in_memory). A session may use as many as are left for all."`
+	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX in memory, for duplicate detection and questions about closed orders: all of a day, or those that have not gone to the disk (journal.ids_in_memory). A session may use as many as are left for all."`
 	ReportsPerSession int `toml:"reports_per_session" comment:"Messages kept in memory per session for resend requests. Older ones are read from disk: see journal.archive_bytes."`
 }
 

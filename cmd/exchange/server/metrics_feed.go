@@ -8,7 +8,7 @@ func feedMetrics(s *Status, f FeedStatus) []metric {
 		gauge("exchange_feed_differing_replicas",
 			"Replicas whose feed was seen to differ from this one's: an alarm from 1.", len(f.Differ)),
 		gauge("exchange_feed_equal_at", "Highest feed number at which all replicas that answered had the same messages.", f.EqualAt),
-		flag("exchange_feed_fault", "1: the feed makes no books any more: an alarm.", f.SnapshotFault != ""),
+		flag("exchange_feed_fault", "1: books cannot be built from the feed: an alarm.", f.SnapshotFault != ""),
 		gauge("exchange_feed_connections", "Clients of the feed over SoupBinTCP.", f.Connections),
 		counter("exchange_feed_line_packets_total", "MoldUDP64 packets of this replica's line.", f.LinePackets),
 		counter("exchange_feed_line_errors_total", "Packets that the socket did not take.", f.LineErrors),

@@ -172,8 +172,8 @@ func (r *Replica) prepareTable() {
 	}
 }
 
-// watchIDs proposes the next step by which ids leave the memory (book/seal.go). Without room on the
-// disk they stay, until limits.client_ids is reached.
+// watchIDs proposes the next step by which ids leave the memory (book/id_seal.go). Without room on
+// the disk they stay, until limits.client_ids is reached.
 func (l *leadership) watchIDs(r *Replica) {
 	m, o := r.market, &r.ids
 	if t := m.Sealed(); t != nil && o.store.Has(t.Mark()) {

@@ -20,7 +20,7 @@ import (
 // endian:
 //
 //	u64 length, market snapshot      book.Market.AppendSnapshot; a piece of the stores has none
-//	u64 entry, output held           only if the length has withHeld: the last entry applied, and what is not released yet (held.go)
+//	u64 entry, output held           only if the length has withHeld: the last entry applied, and what is not released yet (pending_output.go)
 //	"EXFEEDAT", u8 length, id        only if the other replica has another session of the feed, of which nothing is needed
 //	feed                             the feed store's export: messages with their numbers
 //	reports                          reports.Export

@@ -70,7 +70,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	r := &Replica{cfg: &cfg, log: c.Log, hashes: newHashRing(virtualHashes)}
 	r.host = host{
 		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, newest: c.Newest, applied: c.Applied, check: c.Check,
-		pause: func(time.Duration) { panic("server: a gateway waits for room, and nobody else can make any") },
+		pause: func(time.Duration) { panic("server: invariant violated: a gateway blocks on a full queue") },
 		ids:   oldids.Options{Peers: []oldids.Peer{c.IDFile}, Go: func(work func()) { work() }},
 	}
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it

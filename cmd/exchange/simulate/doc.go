@@ -3,22 +3,23 @@
 // the feed of every replica. A seed determines everything that happens, and everything is checked
 // at every step. The same seed gives the same run, which its hash shows.
 //
-//	run.go      Run: a seed from its first order to the last check    result.go  its result
-//	settle.go   the end: all faults are repaired, or a minority stays lost; every request must be answered
-//	plan.go     what a seed determines before the run: sizes, timings, clients
-//	fault.go    the faults, and how each is caused
-//	came.go     their effects: stale writes, torn writes, two leaders at once, …
-//	replica.go  one process: its turns, its death and return, state transfers
-//	link.go     a byte stream between a client and a replica
-//	client.go   a client: its orders, and the reports that it got
-//	habits.go   what clients do with their sessions: resets of the sequence numbers
-//	double.go   a second program that logs on as the same client, and has lost its numbers
-//	crowd.go    a thousand clients that return together: the checks of their passwords take time
-//	check.go    what must hold after every turn, and at the end
-//	truth.go    the results of the first replica that applied a command: all others must have the same
-//	witness.go  compares the order of the log with real time, and replays the log on a model
-//	model.go    the model: the exchange's rules for plain orders, written separately from the rules
-//	trace.go    a line for each event
+//	run.go               Run: a seed from its first order to the last check
+//	result.go            its result
+//	drain.go             the end: all faults are repaired, or a minority stays lost; every request must be answered
+//	plan.go              what a seed determines before the run: sizes, timings, clients
+//	fault.go             the faults, and how each is caused
+//	coverage.go          their effects: stale writes, torn writes, two leaders at once, …
+//	replica.go           one process: its turns, its death and return, state transfers
+//	link.go              a byte stream between a client and a replica
+//	client.go            a client: its orders, and the reports that it got
+//	client_behaviour.go  what clients do with their sessions: resets of the sequence numbers
+//	duplicate_logon.go   a second program that logs on as the same client, and has lost its numbers
+//	crowd.go             a thousand clients that return together: the checks of their passwords take time
+//	check.go             what must hold after every turn, and at the end
+//	reference_state.go   the results of the first replica that applied a command: all others must have the same
+//	linearizability.go   compares the order of the log with real time, and replays the log on a model
+//	model.go             the model: the exchange's rules for plain orders, written separately from the rules
+//	trace.go             a line for each event
 //
 // # What is checked
 //

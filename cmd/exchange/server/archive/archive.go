@@ -138,7 +138,7 @@ func (a *Archive) makeRoom() {
 	}
 	if len(all) == 0 {
 		a.warn(a.stream(largest).drop())
-		a.o.Warn(fmt.Errorf("%s was removed: the archive has %d bytes, and room for %d", largest, total, most))
+		a.o.Warn(fmt.Errorf("%s was removed: the archive has %d bytes, and the limit is %d", largest, total, most))
 	}
 }
 

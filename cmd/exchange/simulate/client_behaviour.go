@@ -16,7 +16,7 @@ type habits struct {
 	rng *rand.Rand
 	// resets: clients reset their sequence numbers inside the session.
 	resets bool
-	// doubles: a second program logs on as the same client (double.go).
+	// doubles: a second program logs on as the same client (duplicate_logon.go).
 	doubles bool
 	// crowd is how many other clients return with each client, and have their passwords checked
 	// before or after its own (crowd.go).

@@ -161,11 +161,11 @@ func agree(index uint64, what string, told, expected []heard) error {
 	for k := range max(len(told), len(expected)) {
 		switch {
 		case k >= len(told):
-			return fmt.Errorf("command %d, %s: nobody heard of %s", index, what, expected[k].text())
+			return fmt.Errorf("command %d, %s: nobody received %s", index, what, expected[k].text())
 		case k >= len(expected):
-			return fmt.Errorf("command %d, %s: by the rules nobody should have heard of %s", index, what, told[k].text())
+			return fmt.Errorf("command %d, %s: by the rules nobody should have received %s", index, what, told[k].text())
 		case !told[k].same(&expected[k]):
-			return fmt.Errorf("command %d, %s: heard was %s; by the rules it is %s", index, what, told[k].text(), expected[k].text())
+			return fmt.Errorf("command %d, %s: received %s, expected %s", index, what, told[k].text(), expected[k].text())
 		}
 	}
 	return nil

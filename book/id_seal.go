@@ -10,7 +10,7 @@ package book
 //  4. ForgetIDs drops it. The state keeps only its mark (Market.Forgotten).
 //
 // From then on the leader looks for each id of a request among the stored ones before it proposes
-// the request, and proposes what it finds just before it (recall.go). So no replica waits for a
+// the request, and proposes what it finds just before it (id_recall.go). So no replica waits for a
 // disk while it applies commands, and all give the same answer.
 //
 // No command takes a fast path from 1 to 4.
@@ -112,7 +112,7 @@ func (m *Market) carryOn() {
 	}
 }
 
-// carrySteps is what an order takes of a piece (sweep.go) when its id is noted again.
+// carrySteps is what an order takes of a piece (cancel_batches.go) when its id is noted again.
 const carrySteps = 4
 
 // uncarried tells whether an open order's number is of the sealed table.

@@ -168,7 +168,7 @@ func (w *world) checkEnd() {
 		c.checkOpen(first.Market())
 		for n := 1; n < len(c.seen); n++ {
 			if !c.seen[n].told {
-				w.violated("%s was never told of number %d", c.name, n)
+				w.violated("%s never received number %d", c.name, n)
 			}
 		}
 		operations = append(operations, c.operations...)

@@ -4,7 +4,7 @@
 #include "textflag.h"
 #include "asm_plain_amd64.h"
 
-// The steps of ahead.go, without a branch that depends on what a command is: nobody can foretell those. A command that names no order has order 0, which is
+// The steps of lookahead.go, without a branch that depends on what a command is: nobody can foretell those. A command that names no order has order 0, which is
 // none; one that enters none has the ladders of instrument 0, which are empty. What is kept where:
 //
 //	DI  the market         SI  the first command     R8  how many there are    R9  the one that takes step 1

@@ -6,7 +6,7 @@ import (
 	"exchange/rdmaio"
 )
 
-// Aimed faults wait for a moment (moment.go) and go on from there, several steps one after the
+// Aimed faults wait for a moment (triggers.go) and go on from there, several steps one after the
 // other: an execution that loses entries needs some four misfortunes in the right order, which
 // faults at random times bring about once in many million seeds. What is left to chance is who is
 // hit, how long things last and whether a step happens at all.

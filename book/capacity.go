@@ -4,16 +4,16 @@ import "math"
 
 // Limits are the bounds of a market. All tables are made for them at start, and what does not fit
 // is refused with a Reason, never grown for. Every replica of a market must have the same, but
-// for those that a SetBounds has made part of the state (bounds.go).
+// for those that a SetBounds has made part of the state (capacity_replicated.go).
 type Limits struct {
 	// Orders is how many orders may rest at one time, all instruments together; beyond it:
-	// BookFull. A participant has a share of them (places.go). As many numbers that OUCH orders had
-	// before a replacement are remembered too; later ones lead to no order.
+	// BookFull. A participant has a share of them (order_quota.go). As many numbers that OUCH
+	// orders had before a replacement are remembered too; later ones lead to no order.
 	Orders int
 	// ClientIDs is how many client order ids are remembered in one day or until SealIDs, all
 	// sessions together, with what became of their orders, in 75 to 120 bytes each; beyond it:
-	// ClientIDsFull, but cancels are taken. Of that each session has a share (share.go). At most 33
-	// million.
+	// ClientIDsFull, but cancels are taken. Of that each session has a share (id_quota.go). At most
+	// 33 million.
 	ClientIDs int
 	// PriceNodes is how many nodes (64 neighbouring prices, or 64 neighbouring nodes) the ladders
 	// of all instruments may have together; beyond it: BookFull, and a trailing stop that finds no
@@ -32,7 +32,8 @@ type Limits struct {
 	// Earlier are lower Orders, ClientIDs and PriceNodes that hold under behaviours 1 and 2: those
 	// of a program that knows no more. 0: the same.
 	Earlier struct{ Orders, ClientIDs, PriceNodes int }
-	// EndAtOnce is how many orders one command ends where many are meant (sweep.go); 0: 128.
+	// EndAtOnce is how many orders one command ends where many are meant (cancel_batches.go); 0:
+	// 128.
 	EndAtOnce int
 }
 

@@ -3,7 +3,7 @@ package simulate
 import "exchange/rdmaio"
 
 // Moments: what the rare executions of consensus begin with. A fault at any other time mostly hits
-// replicas that are at rest, so faults can wait for one of these (aimed.go).
+// replicas that are at rest, so faults can wait for one of these (targeted_faults.go).
 
 // moment is a change of state that a turn of a replica has brought about.
 type moment uint8

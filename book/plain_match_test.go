@@ -9,7 +9,7 @@ import (
 	"unsafe"
 )
 
-// applyStep is Apply as general does it, the short ways of crossing.go and reduce.go taken where
+// applyStep is Apply as general does it, the short ways of plain_match.go and reduce.go taken where
 // they can be, or never. It tells whether one was.
 func (m *Market) applyStep(c *Command, out []Event, short bool) (events []Event, was bool) {
 	m.begin(c)
