@@ -282,6 +282,9 @@ func absent(r *cluster.ReplicaStatus) string {
 	if r.Waits != "" {
 		return "waits"
 	}
+	if r.Starting {
+		return "starts"
+	}
 	return "down"
 }
 

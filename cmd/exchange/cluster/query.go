@@ -66,6 +66,9 @@ func get(address, path string, timeout time.Duration, into any) error {
 	if len(resp.Header.Peek(server.WaitsHeader)) > 0 {
 		return waits(textfile.Printable(string(resp.Body())))
 	}
+	if string(resp.Body()) == server.StartingText {
+		return errStarting
+	}
 	if resp.StatusCode() != fasthttp.StatusOK {
 		return fmt.Errorf("ask %s%s: %d %s", address, path, resp.StatusCode(), resp.Body())
 	}
@@ -73,6 +76,8 @@ func get(address, path string, timeout time.Duration, into any) error {
 	textfile.MakePrintable(into) // people read it
 	return err
 }
+
+var errStarting = errors.New(server.StartingText)
 
 // waits is the answer of a replica that is not part of a cluster yet: what it waits for.
 type waits string
@@ -140,6 +145,8 @@ type ReplicaStatus struct {
 	Error string `json:"error,omitempty"`
 	// nobody listens at its address: the process has ended
 	Down bool `json:"down,omitempty"`
+	// it runs, and has no status yet
+	Starting bool `json:"starting,omitempty"`
 	// it runs, and is not part of a cluster yet: what it waits for
 	Waits  string         `json:"waits,omitempty"`
 	Status *server.Status `json:"status,omitempty"`
@@ -174,7 +181,7 @@ func Look(addresses map[int]string, full bool) Survey {
 		}
 		if a.err != nil {
 			why, _ := a.err.(waits)
-			r := ReplicaStatus{ID: id, Error: a.err.Error(), Down: errors.Is(a.err, syscall.ECONNREFUSED), Waits: string(why)}
+			r := ReplicaStatus{ID: id, Error: a.err.Error(), Down: errors.Is(a.err, syscall.ECONNREFUSED), Starting: a.err == errStarting, Waits: string(why)}
 			if r.Down {
 				r.Error = "no process answers at " + addresses[id]
 			}

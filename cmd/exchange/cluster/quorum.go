@@ -9,10 +9,14 @@ import (
 // answers, or if they are only choosing a leader. lost: it cannot come back, since with durability
 // none a replica that ended has lost what it knew.
 func (s *Survey) NoQuorum() (why string, lost bool) {
-	need, have, hung, journals, waits := len(s.Replicas)/2+1, 0, 0, false, ""
+	need, have, hung, waits := len(s.Replicas)/2+1, 0, 0, ""
+	// Whoever reads that orders are lost removes files. So a replica has to say that it has no
+	// journal.
+	journals, noJournals := false, false
 	var silent []string
 	for _, r := range s.Replicas {
 		journals = journals || r.Status != nil && r.Status.Durability != "none"
+		noJournals = noJournals || r.Status != nil && r.Status.Durability == "none"
 		switch {
 		case r.Status != nil && r.Status.Voter:
 			have++
@@ -34,10 +38,12 @@ func (s *Survey) NoQuorum() (why string, lost bool) {
 		return why + ". A replica waits: " + waits, false
 	case len(silent) == len(s.Replicas) && hung == 0:
 		return why + ". No replica answers: they are starting, or have ended", false
-	case over && !journals:
+	case over && journals:
+		return why + ". Start the others: they have their state on disk. `exchange recover -c FILE` shows what each one has", false
+	case over && noJournals:
 		return why + ". The others ended, and their memory with them", true
 	case over:
-		return why + ". Start the others: they have their state on disk. `exchange recover -c FILE` shows what each one has", false
+		return why + ". Start those that are down", false
 	}
 	return why + ". No answer from replica " + strings.Join(silent, " and "), false
 }

@@ -222,6 +222,9 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 // yet. The answer says what it waits for.
 const WaitsHeader = "Waits"
 
+// StartingText is the answer about the status of a replica that has none yet.
+const StartingText = "the replica is starting"
+
 func (h *httpServer) status(c *fasthttp.RequestCtx) {
 	published := h.r.status.Load()
 	if why := h.r.loop.Waits(); why != "" {
@@ -230,7 +233,7 @@ func (h *httpServer) status(c *fasthttp.RequestCtx) {
 		return
 	}
 	if published == nil {
-		c.Error("the replica is starting", fasthttp.StatusServiceUnavailable)
+		c.Error(StartingText, fasthttp.StatusServiceUnavailable)
 		return
 	}
 	s := *published

@@ -1,0 +1,27 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+
+	"exchange/cmd/exchange/server"
+)
+
+// Whoever reads that the orders are lost removes the journals.
+func TestOrdersAreLostOnlyWithoutJournals(t *testing.T) {
+	for _, c := range []struct {
+		left ReplicaStatus
+		says string
+		lost bool
+	}{
+		{ReplicaStatus{Starting: true}, "Start those that are down", false},
+		{ReplicaStatus{Error: "timeout"}, "Start those that are down", false},
+		{ReplicaStatus{Status: &server.Status{Voter: true, Durability: "memory"}}, "they have their state on disk", false},
+		{ReplicaStatus{Status: &server.Status{Voter: true, Durability: "none"}}, "their memory with them", true},
+	} {
+		s := Survey{Replicas: []ReplicaStatus{c.left, {ID: 2, Down: true}, {ID: 3, Down: true}}}
+		if why, lost := s.NoQuorum(); lost != c.lost || !strings.Contains(why, c.says) {
+			t.Errorf("%+v: lost %v: %s", c.left, lost, why)
+		}
+	}
+}
