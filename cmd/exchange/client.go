@@ -43,12 +43,13 @@ func clientCommand() *cobra.Command {
 		Long: `Reads one command per line from standard input and shows the exchange's answers. It connects to the leader, and continues its
 session at the next one when the leader dies.
 
-  buy ABC 100@10.00        a limit order; add gtc, ioc or fok; 100@market is a market order
+  buy ABC 100@10.00        a limit order; add ioc, fok or (FIX) gtc; 100@market is a market order
   sell ABC 100@10.00
   buy ABC 100@market budget=1000.00
                            (FIX) all at once for at most this amount (a sell: at least), or nothing
   replace ID 50@10.01      new total quantity and price
-  cancel ID                (add the symbol for an order of an earlier run of this command)
+  cancel ID
+  status ID                (FIX) what became of it; add the symbol for a closed order of an earlier run
   orders                   the open orders, as the exchange has them
   wait 500ms               for scripts
   quit
@@ -131,9 +132,11 @@ type desk struct {
 	blotter *trader.Blotter
 	prefix  string
 	next    int             // number of the last request for or about an order
-	lists   int             // and of the last one for a list of all
+	lists   int             // and of the last one for a status
 	waiting map[string]bool // requests without an answer
 	listing *listing        // nil: none was asked for
+	// named is what a request has to say of an order, by each id that a report had.
+	named map[string]fix.Order
 }
 
 func trade(in io.Reader, out io.Writer, o clientOptions) error {
@@ -142,7 +145,7 @@ func trade(in io.Reader, out io.Writer, o clientOptions) error {
 		return err
 	}
 	d := &desk{
-		out: newPrinter(out), blotter: trader.NewBlotter(), waiting: map[string]bool{},
+		out: newPrinter(out), blotter: trader.NewBlotter(), waiting: map[string]bool{}, named: map[string]fix.Order{},
 		prefix: strings.ToUpper(strconv.FormatInt(time.Now().UnixMilli()%(24*3600*1000), 36)) + "-",
 	}
 	secure, err := o.secure.config()
@@ -289,11 +292,14 @@ func (d *desk) carryOut(words []string) error {
 		return d.change(words)
 	case "orders":
 		d.await(answerPatience)
-		return d.list()
+		return d.showOpen()
+	case "status":
+		d.await(answerPatience)
+		return d.status(words)
 	case "wait":
 		return pause(words)
 	}
-	return noSuchWord(words[0], "buy", "sell", "replace", "cancel", "orders", "wait", "quit")
+	return noSuchWord(words[0], "buy", "sell", "replace", "cancel", "status", "orders", "wait", "quit")
 }
 
 func (d *desk) enter(words []string) error {
@@ -323,29 +329,17 @@ func (d *desk) enter(words []string) error {
 	return nil
 }
 
-var errNotOpen = errors.New("no open order")
-
 func (d *desk) change(words []string) error {
 	need := map[string]int{"cancel": 2, "replace": 3}[words[0]]
 	if len(words) != need && len(words) != need+1 {
-		return errors.New("write it like: cancel ID, or replace ID 50@10.01; add the symbol for an order of an earlier run")
+		return errors.New("write it like: cancel ID, or replace ID 50@10.01")
 	}
-	d.mu.Lock()
-	known := d.blotter.Open[trader.ClientID(words[1])]
-	var o fix.Order
-	if known != nil {
-		o = fix.Order{Symbol: []byte(trader.Text8(known.Symbol)), Side: book.Side(known.Side - '1'), Qty: known.Qty}
+	o, err := d.identify(words, need)
+	if err != nil {
+		return err
 	}
-	d.mu.Unlock()
-	if len(words) > need { // an order of an earlier run of this client: the exchange knows it
-		o.Symbol = []byte(words[need])
-	} else if known == nil {
-		return fmt.Errorf("%w %s here; if it is from an earlier run, add its symbol: %s SYMBOL", errNotOpen, words[1], strings.Join(words, " "))
-	}
-	o.Qty = max(o.Qty, 1)
 	request := (*fix.Initiator).OrderCancelRequest
 	if words[0] == "replace" {
-		var err error
 		if o.Qty, o.Price, err = terms(words[2]); err != nil {
 			return err
 		}
@@ -371,7 +365,10 @@ func (d *desk) newID() string {
 func (d *desk) take(r *fix.Received) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if r.Duplicate || d.listed(r) {
+	if r.Duplicate {
+		return
+	}
+	if d.noteName(r); d.listed(r) || d.showStatus(r) {
 		return
 	}
 	d.blotter.Take(r)

@@ -24,8 +24,7 @@ type listing struct {
 	done   chan struct{}
 }
 
-// list asks the exchange for the session's open orders, shows them, and remembers them for cancel
-// and replace.
+// list asks the exchange for the session's open orders, and remembers them.
 func (d *desk) list() error {
 	d.mu.Lock()
 	d.lists++
@@ -46,7 +45,6 @@ func (d *desk) list() error {
 	for _, o := range asked.orders {
 		d.blotter.Open[o.ID] = o
 	}
-	d.show()
 	return nil
 }
 
@@ -75,8 +73,13 @@ func fieldOf(message []byte, tag string) []byte {
 	return value
 }
 
-// show prints the open orders as they are known. Under mu.
-func (d *desk) show() {
+// showOpen prints the open orders as the exchange has them.
+func (d *desk) showOpen() error {
+	if err := d.list(); err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	open := make([]*trader.Order, 0, len(d.blotter.Open))
 	for _, o := range d.blotter.Open {
 		open = append(open, o)
@@ -92,6 +95,7 @@ func (d *desk) show() {
 	if len(open) == 0 {
 		d.out.say("  no open orders")
 	}
+	return nil
 }
 
 // lastMessage logs in to an OUCH account and gives the number of its latest message: the answer to

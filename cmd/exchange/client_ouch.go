@@ -92,6 +92,11 @@ func tradeOUCH(in io.Reader, out io.Writer, o clientOptions) error {
 			close(logged)
 		}
 	}
+	options.OnDown = func(reason string) {
+		if down.say(reason); ctx.Err() == nil {
+			d.out.say("* connection gone: " + reason)
+		}
+	}
 	options.OnUp = func(address string) { d.out.say("* logged in at " + address + " as " + o.session.Username) }
 	d.client = trader.NewOUCH(options)
 	if last > 0 {
@@ -216,7 +221,7 @@ func (d *ouchDesk) change(words []string) error {
 	known := false
 	d.client.Do(func(i *ouch.Initiator, _ int64) { known = i.OrderIn(channel, number) != nil })
 	if !known {
-		d.out.say("* order " + words[1] + " is not open as far as this run knows: if it is not, nothing answers")
+		d.out.say("* order " + words[1] + " is not open under this number: it was replaced, or nothing will answer")
 	}
 	return nil
 }

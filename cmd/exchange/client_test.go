@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -103,6 +105,13 @@ func TestOrdersOfAnEarlierRun(t *testing.T) {
 	if strings.Contains(out, "-3 ") {
 		t.Errorf("a number was left out:\n%s", out)
 	}
+
+	// A sell, whose side the later run has to find out, and orders that are closed.
+	out = trade([]string{"accepted", "filled", "accepted"}, "sell XYZ4 2@1.00\nsell XYZ4 5@99.00\n", "--sender", "CLIENT4")
+	ids := regexp.MustCompile(`(?m)^> (\S+)`).FindAllStringSubmatch(out, -1)
+	filled, open := ids[0][1], ids[1][1]
+	trade([]string{"no open order " + filled, filled + " is filled: 2@1.00, 2 done, 0 open", "refused", "replaces " + open, "cancelled", open + " is cancelled: 6@98.00"},
+		fmt.Sprintf("status %[1]s\nstatus %[1]s XYZ4\ncancel %[1]s\nreplace %[2]s 6@98.00\ncancel %[2]s\nstatus %[2]s\n", filled, open), "--sender", "CLIENT4")
 
 	ouch := []string{"--ouch", "demo", "--username", "OUCH3"}
 	trade([]string{"accepted", "accepted", "* open orders: 2. They stay open"}, "buy XYZ3 100@10.00\nbuy XYZ3 50@9.00 channel=7\nquit\n", ouch...)
