@@ -212,8 +212,11 @@ func objectives(text string) (all []drill.Objective, err error) {
 // begin checks the flags and chooses what they leave open.
 func (d *drillFlags) begin(scenarios []drill.Scenario) (err error) {
 	o := &d.o
-	if o.Runs < 1 || o.Clients < 1 || o.Clients > cluster.SampleTraders || o.OUCH < 0 || o.OUCH > cluster.OUCHTraders || o.Window < 1 || o.Rate < 0 || o.Window > 4096 || o.Cluster.Replicas != 3 && o.Cluster.Replicas != 5 {
-		return fmt.Errorf("choose --runs of at least 1, --clients 1 to %d, --ouch 0 to %d, --window 1 to 4096, --replicas 3 or 5", cluster.SampleTraders, cluster.OUCHTraders)
+	if err := errors.Join(
+		atLeast("--runs", o.Runs, 1), within("--clients", o.Clients, 1, cluster.SampleTraders), within("--ouch", o.OUCH, 0, cluster.OUCHTraders),
+		within("--window", o.Window, 1, 4096), atLeast("--rate", o.Rate, 0), threeOrFive(o.Cluster.Replicas),
+	); err != nil {
+		return err
 	}
 	if o.For < 0 {
 		return fmt.Errorf("--for %v: choose a time like 10m", o.For)

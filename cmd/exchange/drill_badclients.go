@@ -44,8 +44,11 @@ they run in a process with the lowest priority.`,
 }
 
 func runBadClients(out io.Writer, o drill.BadClientsOptions, asJSON bool) error {
-	if o.Runs < 1 || o.For < 100*time.Millisecond || o.Clients < 1 || o.Clients > cluster.SampleTraders || o.Rate < 1 || o.Orders < 1 || o.Orders > 250_000 || o.Cluster.Replicas != 3 && o.Cluster.Replicas != 5 {
-		return fmt.Errorf("choose --runs and --rate of at least 1, --for of at least 100ms, --clients 1 to %d, --orders 1 to 250000, --replicas 3 or 5", cluster.SampleTraders)
+	if err := errors.Join(
+		atLeast("--runs", o.Runs, 1), atLeast("--for", o.For, 100*time.Millisecond), within("--clients", o.Clients, 1, cluster.SampleTraders),
+		atLeast("--rate", o.Rate, 1), within("--orders", o.Orders, 1, 250_000), threeOrFive(o.Cluster.Replicas),
+	); err != nil {
+		return err
 	}
 	if err := chooseProvider(&o.Cluster.Provider, onStandardError); err != nil {
 		return err

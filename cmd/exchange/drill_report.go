@@ -23,8 +23,11 @@ func facts(c *cobra.Command, seed uint64) drill.PageFacts {
 // reportBytes bounds a saved report that is read.
 const reportBytes = 256 << 20
 
-// readResults reads a saved report. Its text goes to terminals.
+// readResults reads a saved report, or the one in a directory of --out. Its text goes to terminals.
 func readResults(path string) (*drill.Results, error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		path = filepath.Join(path, outFiles[0])
+	}
 	if info, err := os.Stat(path); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, reason(err))
 	} else if info.Size() > reportBytes {

@@ -22,6 +22,7 @@ func TestMistakesInDrills(t *testing.T) {
 		{"drill run handover --slo outage-p98=1ms", "did you mean outage-p99?"}, {"drill handover --slo outage-p99", "write each objective as NAME=LIMIT"},
 		{"drill handover --slo outage-p99=50", "a time with its unit is needed"}, {"drill handover --slo lost=few", "a whole number is needed"},
 		{"drill handover --out DIR", "the file exists"}, {"drill report DIR/none.json", "no such file"}, {"drill report DIR/report.json", "its schema is"},
+		{"drill handover --rate -1", "--rate -1: choose at least 0"}, {"drill bad-clients --clients 99", "--clients 99: choose 1 to 16"},
 		{"drill compare DIR/report.json", "B is missing"}, {"drill handover --against DIR/none.json", "--against"}, {"drill handover --html DIR/taken.html", "the file exists"},
 	} {
 		t.Run(c.typed, func(t *testing.T) {
@@ -45,7 +46,7 @@ func TestDrillRun(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if again, errs, status := run(t, "", "drill", "report", saved); status != 0 || again != text {
+	if again, errs, status := run(t, "", "drill", "report", out); status != 0 || again != text {
 		t.Errorf("status %d: %s%s", status, again, errs)
 	}
 	if _, errs, status := run(t, "", "drill", "compare", saved, saved); status != 0 {

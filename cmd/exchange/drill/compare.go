@@ -100,7 +100,11 @@ func compareDrill(a, b *Report) ComparedDrill {
 			d.Worse = append(d.Worse, fmt.Sprintf("objective %s=%s was kept, and is not now: %s", o.Name, o.LimitText(), m.text(v)))
 		}
 	}
-	if a.Verdict == "pass" && b.Verdict != "pass" && len(d.Worse) == 0 {
+	// An objective that only B had says nothing about A.
+	plain := *b
+	plain.Objectives = nil
+	onlyObjectives := len(b.Broken()) > 0 && plain.Passed()
+	if a.Verdict == "pass" && b.Verdict != "pass" && !onlyObjectives && len(d.Worse) == 0 {
 		d.Worse = append(d.Worse, "the drill passed, and fails now")
 	}
 	return d

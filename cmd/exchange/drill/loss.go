@@ -80,7 +80,7 @@ func (s *scene) lose(ctx context.Context, total *Report) (err error) {
 	s.cluster = s.own
 	defer s.own.Stop()
 	defer func() {
-		if err != nil || !total.Safe() {
+		if ctx.Err() == nil && (err != nil || !total.Safe()) {
 			err = errors.Join(err, keepLogs(s.own, s.o, s.scenario.Name))
 		}
 	}()

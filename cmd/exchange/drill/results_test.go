@@ -88,6 +88,11 @@ func TestCompare(t *testing.T) {
 	if err := b.WritePage(&page, a); err != nil || !strings.Contains(page.String(), `<td>outage-p99<td>40 ms<td>60 ms<td class="worse">`) {
 		t.Errorf("the page: %v\n%s", err, page.String())
 	}
+	stricter, strict := NewResults(PageFacts{}), sample("leader-kill")
+	strict.Hold([]Objective{{Name: "outage-p99", Limit: 1}})
+	if stricter.Add(strict); stricter.Verdict != "fail" || Compare(a, stricter).Verdict != "pass" {
+		t.Errorf("the same figures with a stricter objective: %+v", Compare(a, stricter))
+	}
 	if c := Compare(a, a); c.Verdict != "pass" || len(c.OnlyA)+len(c.OnlyB) > 0 {
 		t.Errorf("with itself: %+v", c)
 	}

@@ -183,7 +183,7 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 	s.cluster, s.own = c, c
 	defer c.Stop()
 	defer func() {
-		if err != nil || !report.Passed() {
+		if ctx.Err() == nil && (err != nil || !report.Passed()) { // an interrupt is no failure
 			err = errors.Join(err, keepLogs(c, o, scenario.Name))
 		}
 	}()
