@@ -49,7 +49,7 @@ exchange admin block, or halt for an instrument. The command ends when the last 
 	block := operatorCommand("block PARTICIPANT", "Refuse a participant's orders, and cancel those that are open", cobra.ExactArgs(1), about)
 	block.Long = `New orders of the participant are refused in all its sessions, and its open orders end. Its sessions stay connected, and get the reports.
 It holds until exchange admin unblock, also after a restart of the cluster.`
-	block.Example = "  exchange admin block FIRM1 --operator ann"
+	block.Example = "  exchange admin block FIRM1 --operator ann\n  exchange admin block OUTSIDE1    # in the demo: the participant of CLIENT1"
 	unblock := operatorCommand("unblock PARTICIPANT", "Take a participant's orders again", cobra.ExactArgs(1), about)
 	unblock.Example = "  exchange admin unblock FIRM1 --operator bob"
 	disconnect := operatorCommand("disconnect SESSION", "End the connection of a session", cobra.ExactArgs(1),

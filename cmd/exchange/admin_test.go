@@ -87,5 +87,6 @@ func TestOperators(t *testing.T) {
 		t.Errorf("replica 1 knows %+v, %v", actions, err)
 	}
 	admin(1, "is not known", "block", "NOBODY")
+	admin(1, "CLIENT1 is a session; its participant is OUTSIDE1", "block", "CLIENT1")
 	admin(2, "PARTICIPANT is missing", "block")
 }

@@ -61,7 +61,11 @@ func clockCheck(name string, wall int64, asked, answered time.Time) check {
 	}
 	offset := server.ClockOffset(wall, asked, answered)
 	doubt := answered.Sub(asked) / 2
-	text := fmt.Sprintf("%v ahead of this host's, give or take %v", offset.Round(10*time.Microsecond), doubt.Round(10*time.Microsecond))
+	side := "ahead of"
+	if offset < 0 {
+		side = "behind"
+	}
+	text := fmt.Sprintf("%v %s this host's, give or take %v", offset.Abs().Round(10*time.Microsecond), side, doubt.Round(10*time.Microsecond))
 	if offset.Abs()-doubt > clockTolerance {
 		return check{name, problem, text, "synchronize both hosts (chrony or PTP)"}
 	}

@@ -197,7 +197,7 @@ func (f *configFile) decode() {
 			line, _ := wrong.Position()
 			begin, key := f.places.at(line)
 			if first := f.places.line[key]; first < begin {
-				f.add(begin, "", fmt.Sprintf("%s is there already, in line %d; keep one of them", key, first))
+				f.add(begin, "", fmt.Sprintf("%s is there already, in line %d; %s", key, first, orRepeat(key, f.lines[line])))
 				f.leaveOut(line)
 				continue
 			}
@@ -233,17 +233,40 @@ func (f *configFile) unknownKeys(strict *toml.StrictMissingError) {
 		key := e.Key()
 		table, _ := fieldType(reflect.TypeFor[Config](), strings.Join(key[:len(key)-1], "."))
 		f.add(line, "", fmt.Sprintf("unknown key %q%s", strings.Join(key, "."),
-			orKeys(spelling.Hint(key[len(key)-1], keysOf(table)))))
+			whichKey(key[len(key)-1], table)))
 		_, whole := f.places.at(line)
 		f.unread[strings.TrimPrefix(parentKey(whole)+"."+spelling.Nearest(key[len(key)-1], keysOf(table)), ".")] = true
 	}
 }
 
-func orKeys(hint string) string {
-	if hint == "" {
-		return "; remove it, or see `exchange config print-defaults` for the keys there are"
+// whichKey says what to do with a key that its table does not have.
+func whichKey(key string, table reflect.Type) string {
+	if hint := spelling.Hint(key, keysOf(table)); hint != "" {
+		return hint
 	}
-	return hint
+	var places []string
+	config := reflect.TypeFor[Config]()
+	for _, name := range keysOf(config) {
+		switch t, _ := fieldType(config, name); {
+		case name == key:
+			return "; it belongs above the first table"
+		case t.Kind() == reflect.Struct && slices.Contains(keysOf(t), key):
+			places = append(places, "["+name+"]")
+		}
+	}
+	if len(places) > 0 {
+		return "; it belongs below " + strings.Join(places, " or ")
+	}
+	return "; remove it, or see `exchange config print-defaults` for the keys there are"
+}
+
+// orRepeat says what to do with a key or a table that stands twice.
+func orRepeat(key string, line []byte) string {
+	t, known := fieldType(reflect.TypeFor[Config](), key)
+	if known && t.Kind() == reflect.Slice && bytes.HasPrefix(bytes.TrimSpace(line), []byte("[")) {
+		return "write [[" + key + "]] above each"
+	}
+	return "keep one of them"
 }
 
 // explainSyntax says what to write in place of a line that is no TOML. whole is the key with its

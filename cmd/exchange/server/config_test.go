@@ -128,6 +128,8 @@ func TestEachMistakeHasItsLine(t *testing.T) {
 		{"neither true nor false", "realtime = true", "realtime = 'yes'", "true or false is needed"},
 		{"a mistyped key", "spin = 'adaptive'", "spinn = 'adaptive'", `unknown key "spinn"; did you mean spin?`},
 		{"a mistyped key of a table", "log_bytes =", "logbytes =", `unknown key "limits.logbytes"; did you mean log_bytes?`},
+		{"a key in another table", "log_bytes =", "durability = 'disk'\nlog_bytes =", "it belongs above the first table"},
+		{"a key without its table", "spin = 'adaptive'", "log_bytes = 1", "it belongs below [limits]"},
 		{"one bracket", "[[members]]\nid = 2", "[members]\nid = 2", "write [[members]]"},
 		{"one bracket less behind", "[[members]]\nid = 2", "[[members]\nid = 2", "write [[members]]"},
 		{"a blank in the cluster's name", "cluster = 'exchange'", "cluster = 'my exchange'", "without blanks"},

@@ -180,6 +180,10 @@ func knownParticipant(m *book.Market, typed string) (string, error) {
 	if _, known := m.ParticipantByName(typed); known {
 		return typed, nil
 	}
+	if name, err := knownSession(m, typed); err == nil {
+		session, _ := m.SessionByName(name)
+		return "", fmt.Errorf("%s is a session; its participant is %s", typed, m.Participant(m.Session(session).Participant))
+	}
 	return "", fmt.Errorf("participant %q is not known%s", typed,
 		spelling.Hint(typed, all(m.NumParticipants(), m.Participant)))
 }

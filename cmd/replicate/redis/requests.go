@@ -7,6 +7,8 @@ import (
 	"strings"
 )
 
+const useJournal = "set journal in the configuration, or --durability of a demo: it stores every write"
+
 // refusals are commands that would change one replica's server only, or its role, by name and,
 // where only some of a command's kinds are refused, the kind. Their answer is the reason.
 var refusals = map[string]string{
@@ -18,9 +20,9 @@ var refusals = map[string]string{
 	"PSYNC":            "the replicas are those of the configuration",
 	"REPLCONF":         "the replicas are those of the configuration",
 	"DEBUG":            "it would change one replica only",
-	"SAVE":             "set journal in the configuration: it stores every write",
-	"BGSAVE":           "set journal in the configuration: it stores every write",
-	"BGREWRITEAOF":     "set journal in the configuration: it stores every write",
+	"SAVE":             useJournal,
+	"BGSAVE":           useJournal,
+	"BGREWRITEAOF":     useJournal,
 	"CONFIG REWRITE":   "use settings in the configuration of each replica",
 	"ACL SETUSER":      "it would change one replica only; use settings in the configuration of each",
 	"ACL DELUSER":      "it would change one replica only; use settings in the configuration of each",
