@@ -119,7 +119,7 @@ func (l *load) received(i *fix.Initiator, r *fix.Received, now int64) {
 	if !application(r) {
 		return
 	}
-	if r.Is("8") && r.ExecType == '5' {
+	if r.Is("8") && (r.ExecType == '0' || r.ExecType == '5') {
 		l.ids = append(l.ids, r.ClOrdID)
 	}
 	l.note(r)
@@ -183,7 +183,6 @@ func (l *load) send(i *fix.Initiator, now int64) {
 	}
 	l.entered[id] = struct{}{}
 	l.called[id] = call{cluster.Monotonic(), asked{symbol, o.Side, o.Qty, o.Price, o.TIF == book.ImmediateOrCancel}}
-	l.ids = append(l.ids, id)
 	l.sequence = append(l.sequence, id)
 	i.NewOrderSingle(now, &o)
 }

@@ -10,8 +10,25 @@ import (
 	"testing"
 	"time"
 
+	"exchange/book"
 	"exchange/cmd/exchange/trader"
+	"exchange/fix"
 )
+
+// An order that a client forgets is never cancelled. A long drill would end with more open orders
+// than a client can send again after a change of leader.
+func TestNoOpenOrderIsForgotten(t *testing.T) {
+	l := newLoad(trader.Credentials{Sender: "CLIENT", Target: "VENUE"}, nil, []string{"ABC"}, 50, 0, 1)
+	i := fix.NewInitiator(fix.InitiatorConfig{})
+	l.refill(i, 0)
+	l.stop()
+	for n, id := range append([]book.ClientID(nil), l.sequence...) {
+		l.received(i, &fix.Received{Seq: uint64(n + 1), MsgType: [2]byte{'8'}, ExecType: '0', ClOrdID: id, ExecID: [len(fix.Received{}.ExecID)]byte{byte(n)}, ExecIDLen: 1}, 0)
+	}
+	if len(l.blotter.Open) != 50 || len(l.ids) != 50 {
+		t.Errorf("%d orders are open, and %d can be chosen; want 50", len(l.blotter.Open), len(l.ids))
+	}
+}
 
 // A client that had everything, and then lost its connection, may be asking for what was sent into
 // that when the drill is judged. No number is missing.

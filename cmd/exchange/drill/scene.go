@@ -331,6 +331,11 @@ func (s *scene) attempt(ctx context.Context) error {
 		return err
 	}
 	s.phases.whole = append(s.phases.whole, cluster.Monotonic())
+	// The drill's own garbage collection would take a processor, and count as the exchange's
+	// outage.
+	percent := debug.SetGCPercent(-1)
+	collect := sync.OnceFunc(func() { debug.SetGCPercent(percent) })
+	defer collect()
 	pause := strikeAfterAtLeast + time.Duration(s.rng.Int64N(int64(strikeWithin)))
 	select {
 	case <-ctx.Done():
@@ -391,6 +396,7 @@ func (s *scene) attempt(ctx context.Context) error {
 			turn.FirstAnswer, turn.AllAnswered = slices.Min(outages), slices.Max(outages)
 		}
 	}
+	collect()
 	if s.scenario.mend != nil {
 		if err := s.scenario.mend(s, old); err != nil {
 			return err
