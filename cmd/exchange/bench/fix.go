@@ -185,6 +185,7 @@ func (b *fixBench) report() *Report {
 // fixMarket is the demo's market with sessions for the benchmark.
 func fixMarket(c *server.Config) {
 	cluster.SampleMarket(c)
+	c.Journal.IDsInMemory = server.DefaultConfig().Journal.IDsInMemory // as a venue, not as a demo
 	c.Participants = append(c.Participants, fixBenchName)
 	for n := 1; n <= fixBenchSessions; n++ {
 		c.FIXSessions = append(c.FIXSessions, server.FIXSession{Sender: fixSender(n), Target: fixBenchTarget, Participant: fixBenchName, MayReset: true})

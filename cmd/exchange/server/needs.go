@@ -95,10 +95,11 @@ func (c *Config) TableBytes() int64 {
 }
 
 // FitMemory lowers the limits of orders and ids until the tables for them take at most so many
-// bytes.
+// bytes. Ids then go to the disk sooner: before one session has used its share, which is half.
 func (c *Config) FitMemory(bytes int64) {
 	for book.Memory(c.Limits.Orders, c.Limits.ClientIDs) > bytes && c.Limits.Orders > fewestOrders {
 		c.Limits.Orders, c.Limits.ClientIDs = c.Limits.Orders/2, c.Limits.ClientIDs/2
+		c.Journal.IDsInMemory = min(c.Journal.IDsInMemory, c.Limits.ClientIDs/3)
 	}
 }
 

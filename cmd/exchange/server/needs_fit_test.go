@@ -12,5 +12,8 @@ func TestFitMemory(t *testing.T) {
 		if cfg.Limits.Orders != c.orders || cfg.Limits.ClientIDs != defaultClientIDs/(defaultOrders/c.orders) {
 			t.Errorf("%d GiB: %d orders, %d ids", c.gib, cfg.Limits.Orders, cfg.Limits.ClientIDs)
 		}
+		if due := cfg.idsDue(0, cfg.Limits.ClientIDs); due == 0 || due >= cfg.Limits.ClientIDs/2 {
+			t.Errorf("%d GiB: of %d ids, %d are moved to the disk at a time", c.gib, cfg.Limits.ClientIDs, due)
+		}
 	}
 }
