@@ -96,7 +96,12 @@ func demo(out io.Writer, a application, o cluster.Options, length time.Duration,
 	for tick := time.Tick(describeEvery); ; {
 		select {
 		case <-tick:
-			_ = c.Describe(cluster.Ask(c.Members, false)) // a full disk does not end the demo
+			now := cluster.Ask(c.Members, false)
+			_ = c.Describe(now) // a full disk does not end the demo
+			if now.Leader != 0 && now.Leader != s.Leader {
+				s = now
+				o.Notice(fmt.Sprintf("replica %d (pid %d) leads now", s.Leader, c.PID(s.Leader)))
+			}
 		case <-ctx.Done():
 			o.Notice("stopping")
 			return nil
