@@ -58,16 +58,16 @@ func TestGreetingsSurviveTheWire(t *testing.T) {
 func TestBadMessagesAreRefused(t *testing.T) {
 	good := message{kind: kindAdmitted, pd: 1, size: 4096, address: 1 << 40, end: endpoint{mtu: 3}}
 	for want, spoil := range map[string]func(*message){
-		"kind 0":            func(m *message) { m.kind = 0 },
-		"kind 200":          func(m *message) { m.kind = 200 },
-		"domain 4":          func(m *message) { m.pd = rdmaio.MaxPDs },
-		"MTU number 6":      func(m *message) { m.end.mtu = 6 },
-		"MTU number 0":      func(m *message) { m.end.mtu = 0 },
-		"24 bits":           func(m *message) { m.end.qpn = 1 << 24 },
-		"0 bytes":           func(m *message) { m.size = 0 },
-		"impossible region": func(m *message) { m.address = 1<<64 - 100 },
-		"impossible":        func(m *message) { m.size = MaxRegion + 1 },
-		"from packet 0x":    func(m *message) { m.end.psn = 1 << 31 },
+		"kind 0":         func(m *message) { m.kind = 0 },
+		"kind 200":       func(m *message) { m.kind = 200 },
+		"domain 4":       func(m *message) { m.pd = rdmaio.MaxPDs },
+		"MTU number 6":   func(m *message) { m.end.mtu = 6 },
+		"MTU number 0":   func(m *message) { m.end.mtu = 0 },
+		"24 bits":        func(m *message) { m.end.qpn = 1 << 24 },
+		"0 bytes":        func(m *message) { m.size = 0 },
+		"invalid region": func(m *message) { m.address = 1<<64 - 100 },
+		"invalid":        func(m *message) { m.size = MaxRegion + 1 },
+		"from packet 0x": func(m *message) { m.end.psn = 1 << 31 },
 	} {
 		m := good
 		spoil(&m)

@@ -44,10 +44,10 @@ func TestRulesSeeWhatTheyForbid(t *testing.T) {
 			m[5].Price = 1000
 			return m[:6], o, f
 		}},
-		{"a fill told once", "told to 1", func(m []itch.Message, o []operation, f []fill) ([]itch.Message, []operation, []fill) {
+		{"a fill sent once", "sent to 1", func(m []itch.Message, o []operation, f []fill) ([]itch.Message, []operation, []fill) {
 			return m, o, f[1:]
 		}},
-		{"a fill told as another", "as 49@1000", func(m []itch.Message, o []operation, f []fill) ([]itch.Message, []operation, []fill) {
+		{"a fill sent as another", "as 49@1000", func(m []itch.Message, o []operation, f []fill) ([]itch.Message, []operation, []fill) {
 			f[0].qty = 49
 			return m, o, f
 		}},
