@@ -15,7 +15,7 @@ import (
 )
 
 // benchRedis compares replicated Redis with the plain server, with the plain server behind the same
-// proxy, and with a server that waits for one replica of its own.
+// proxy, and with three servers that Redis replicates itself, of which a majority has each write.
 func benchRedis(ctx context.Context, r *benchReport) error {
 	r.write, r.read = "redis_set", "redis_get"
 	plain, err := plainRedis(r, "")
@@ -23,7 +23,7 @@ func benchRedis(ctx context.Context, r *benchReport) error {
 		return err
 	}
 	master, err := plainRedis(r, "")
-	if err == nil {
+	for replicas := 0; replicas < 2 && err == nil; replicas++ {
 		_, err = plainRedis(r, master)
 	}
 	if err != nil {
