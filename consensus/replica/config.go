@@ -122,6 +122,7 @@ type Provider struct {
 	Device      string        // verbs: the card
 	Port        int           // verbs
 	GIDIndex    int           // verbs
+	Window      int           // shm: as in shm.Config
 }
 
 // How a leader waits for work.

@@ -80,7 +80,7 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 				return nil, fmt.Errorf("provider %s: %w", name, err)
 			}
 		}
-		p, err = shm.Open(shm.Config{Dir: dir, Local: local, Peers: peers, Incarnation: incarnation, Watch: watch, Notice: cfg.Connection})
+		p, err = shm.Open(shm.Config{Dir: dir, Local: local, Peers: peers, Incarnation: incarnation, Window: cfg.Provider.Window, Watch: watch, Notice: cfg.Connection})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("provider %s: %w", name, err)

@@ -154,12 +154,13 @@ func (l *Link) Send(number uint64, kind byte, length int) error {
 	binary.LittleEndian.PutUint64(b, word)
 	binary.LittleEndian.PutUint64(b[8:], word) // for a moment, so that the checksum is of one piece
 	binary.LittleEndian.PutUint64(b[8:], uint64(crc32.Checksum(b[8:], castagnoli)))
-	l.request = rdmaio.WorkRequest{Opcode: rdmaio.Write, Flags: rdmaio.Unsignaled, RemoteOffset: uint64(at), Local: b}
+	r := &l.request
+	r.Opcode, r.Flags, r.RemoteOffset, r.Local = rdmaio.Write, rdmaio.Unsignaled, uint64(at), b
 	if l.sent++; l.sent%Slots == 0 { // so that the queue never fills
-		l.request.Flags = 0
+		r.Flags = 0
 	}
 	l.unsent = l.gathers
-	return l.pair.PostSend(&l.request)
+	return l.pair.PostSend(r)
 }
 
 // Unsent tells whether messages wait for the next Poll.

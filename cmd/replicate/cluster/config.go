@@ -172,7 +172,9 @@ func (c *Config) Replica() (replica.Config, error) {
 		Cluster: c.Cluster, ID: c.ID, Dir: c.Dir, Journal: c.Journal, Durability: c.Durability,
 		LogBytes: logBytes, MaxPayload: maxPayload, Realtime: true,
 	}
-	r.Provider.Name = c.Provider
+	// A window would cost the leader a page fault for each 4 KiB that it writes. Without one,
+	// permission takes longer to change hands: 60 ns for each page.
+	r.Provider.Name, r.Provider.Window = c.Provider, logBytes
 	var err error
 	if r.HeartbeatInterval, err = c.heartbeat(); err != nil {
 		return r, err

@@ -299,6 +299,15 @@ func header(b []byte, kind byte) (n, next int) {
 	if b[0] != kind {
 		return 0, -1
 	}
+	for at := 1; at < min(len(b)-1, 8); at++ { // nearly all are a few digits
+		if digit := b[at] - '0'; digit <= 9 {
+			n = 10*n + int(digit)
+		} else if at > 1 && b[at] == '\r' && b[at+1] == '\n' {
+			return n, at + 2
+		} else {
+			break
+		}
+	}
 	end := bytes.IndexByte(b, '\n')
 	if end < 0 {
 		if len(b) > 32 {

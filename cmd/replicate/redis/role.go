@@ -137,7 +137,8 @@ func (c *connection) followFrom(at uint64) error {
 	}
 	text, _ := answer.(string)
 	id := infoField(text, "master_replid")
-	if _, err := c.ask("REPLCONF", "capa", "psync2"); err != nil {
+	// Without an address redis-server would ask the kernel for one at every ROLE.
+	if _, err := c.ask("REPLCONF", "capa", "psync2", "ip-address", "127.0.0.1"); err != nil {
 		return err
 	}
 	answer, err = c.ask("PSYNC", id, strconv.FormatUint(at+1, 10))

@@ -5,7 +5,6 @@ package store
 
 import (
 	"fmt"
-	"slices"
 	"sync/atomic"
 
 	"exchange/cmd/replicate/cluster"
@@ -108,34 +107,39 @@ func (a *Application) Propose(now int64, dst []byte, room int) []byte {
 
 // Apply executes decided requests. The leader answers them.
 func (a *Application) Apply(payload []byte) {
+	var index uint64
+	if a.leads {
+		index = a.replica.Progress().Applied.Index
+	}
+	var to *link // of the command before: a client's requests come in a row
 	for c := range commands(payload) {
 		outcome, value := a.table.apply(c)
-		if a.leads && outcome != 0 {
-			a.answer(c, outcome, value)
+		if !a.leads || outcome == 0 {
+			continue
+		}
+		if to == nil || to.session != c.session {
+			if to = a.linkOf(c.session); to == nil {
+				continue
+			}
+		}
+		// The answer waits in the link's memory until its entry is released.
+		length := copy(to.memory.Body(c.number), value)
+		if index <= a.released && len(a.held) == 0 {
+			to.send(c.number, outcome, length)
+		} else {
+			a.held = append(a.held, held{index, to, c.number, outcome, length})
 		}
 	}
 }
 
-// answer prepares an answer in the memory of the client's link, and sends it when its entry is
-// released.
-func (a *Application) answer(c command, outcome byte, value []byte) {
-	i := slices.IndexFunc(a.links, func(l *link) bool { return l.session == c.session })
-	if i < 0 {
-		return
+// linkOf is the link of a session's client, nil if that is not connected.
+func (a *Application) linkOf(session uint64) *link {
+	for _, l := range a.links {
+		if l.session == session {
+			return l
+		}
 	}
-	l := a.links[i]
-	h := held{a.replica.Progress().Applied.Index, l, c.number, outcome, copy(l.memory.Body(c.number), value)}
-	if h.index <= a.released && len(a.held) == 0 {
-		h.send()
-	} else {
-		a.held = append(a.held, h)
-	}
-}
-
-func (h *held) send() {
-	if h.to.memory.Send(h.number, h.kind, h.length) != nil {
-		h.to.end()
-	}
+	return nil
 }
 
 // Released sends the answers to requests up to the index.
@@ -143,7 +147,8 @@ func (a *Application) Released(index uint64) {
 	a.released = index
 	n := 0
 	for n < len(a.held) && a.held[n].index <= index {
-		a.held[n].send()
+		h := &a.held[n]
+		h.to.send(h.number, h.kind, h.length)
 		n++
 	}
 	a.held = append(a.held[:0], a.held[n:]...)

@@ -27,6 +27,13 @@ type link struct {
 // end makes the client connect again.
 func (l *link) end() { l.conn.Close() }
 
+// send writes an answer that is ready in the link's memory into the client's.
+func (l *link) send(number uint64, kind byte, length int) {
+	if l.memory.Send(number, kind, length) != nil {
+		l.end()
+	}
+}
+
 // helloPatience bounds the wait for a client's first line, openPatience that until both sides can
 // write.
 const (
