@@ -126,6 +126,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	r.poll(now)
 	worked = r.apply(now)
 	if r.lead.active && r.propose(now) {
+		r.apply(now) // over shared memory it is decided already
 		r.poll(now)
 		r.apply(now)
 		worked = true
