@@ -154,6 +154,31 @@ func TestASnapshotIsTheBooksAtItsNumber(t *testing.T) {
 	}
 }
 
+func TestAKeeperThatGivesWayStillAnswers(t *testing.T) {
+	store := feed.NewStore(1 << 30)
+	publish(store, newDay(1, 3000), 20_000)
+	asked, stretches := make(chan struct{}), 0
+	address, keeper, _ := port(t, store, glimpse.KeeperConfig{GiveWay: func() bool {
+		if stretches++; stretches == 3 {
+			close(asked)
+		}
+		return stretches > 1 // in the middle of a window
+	}}, glimpse.ServerConfig{})
+	<-asked
+	if next := keeper.Status().Next; next <= 1 || next >= store.Next() {
+		t.Errorf("the books are at message %d of %d, want one stretch", next, store.Next())
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	taken, err := (&client.Snapshot{Addresses: []string{address}, GiveUpAfter: time.Nanosecond}).Take(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if taken.Next != store.Next() || !reflect.DeepEqual(content(taken.Books), builtFrom(t, store, taken.Next)) {
+		t.Errorf("other books at message %d of %d", taken.Next, store.Next())
+	}
+}
+
 // TestLateJoinersWhileTheFeedGoesOn: many at once, each builds the rest from the feed and comes to
 // the same books.
 func TestLateJoinersWhileTheFeedGoesOn(t *testing.T) {

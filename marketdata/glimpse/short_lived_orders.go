@@ -24,8 +24,8 @@ const (
 	changed // anything else
 )
 
-// maxWindow bounds the messages of a window.
-const maxWindow = 1 << 20
+// maxWindow bounds the messages of a window, and so how long a scan takes: a few milliseconds.
+const maxWindow = 1 << 18
 
 // scan begins a window at the reader, up to a number. What is not in memory counts as unknown.
 func (f *fleeting) scan(r feed.Reader, to uint64) {

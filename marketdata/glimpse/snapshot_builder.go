@@ -30,6 +30,9 @@ type KeeperConfig struct {
 	Seed func(ctx context.Context) (books *depth.Builder, next uint64, err error)
 	// Fault, if not nil, is told once when the feed turns out to be impossible.
 	Fault func(error)
+	// GiveWay, if not nil, tells whether others need the processors just now. Then the books fall
+	// behind, unless somebody asks for them.
+	GiveWay func() bool
 }
 
 const (
@@ -176,7 +179,7 @@ func (k *Keeper) run() {
 		case <-look.C:
 			next := k.store.Next()
 			if quiet := next-last <= stretch; quiet || next-k.reader.Number() > k.config.MaxBehind {
-				k.catchUp()
+				k.catchUp(k.config.GiveWay)
 			}
 			last = next
 			if k.image != nil && !k.current() {
@@ -193,7 +196,7 @@ func (k *Keeper) take() (*Image, error) {
 	if k.image != nil && k.current() {
 		return k.image.hold(), nil
 	}
-	k.catchUp()
+	k.catchUp(nil)
 	switch {
 	case k.ctx.Err() != nil:
 		return nil, ErrClosed
@@ -227,13 +230,13 @@ func (k *Keeper) drop() {
 }
 
 // catchUp applies what is published now. What is dropped already is made good by a seed, if one can
-// be had.
-func (k *Keeper) catchUp() {
+// be had. It ends early when giveWay, which may be nil, says so.
+func (k *Keeper) catchUp(giveWay func() bool) {
 	for to := k.store.Next(); k.fault == nil && k.ctx.Err() == nil; {
 		if k.books == nil && !k.seed() {
 			break
 		}
-		if k.reader.Number() >= to {
+		if k.reader.Number() >= to || giveWay != nil && giveWay() {
 			break
 		}
 		if k.reader.Number() >= k.fleeting.end {

@@ -35,7 +35,7 @@ func (r *Replica) openArchive() {
 		return
 	}
 	r.archive = archive.New(archive.Options{
-		Dir: filepath.Join(dir, ArchiveDir), Peers: archivePeers(r.cfg),
+		Dir: filepath.Join(dir, ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsMove,
 		Sources: func() []archive.Source {
 			all := messages.Sources()
 			if store := r.feed.now().store; store.Fill() >= 0.25 || store.Next() > snapshotMessages { // a shorter feed needs no disk

@@ -47,8 +47,20 @@ func (c *Config) replica() (replica.Config, error) {
 	return on, err
 }
 
+// moveTime is for how long after a failure or a change of role clients may be on their way to the
+// next leader, ns.
+const moveTime = 30_000_000
+
+// clientsMove tells whether work that can wait should. A replica that has just returned reads its
+// archive and rebuilds the feed's books for seconds, and it may be the next leader.
+func (r *Replica) clientsMove() bool { return replica.Now() < r.movedBy.Load() }
+
 // notice writes a line about each change of the node.
 func (r *Replica) notice(e consensus.Event) {
+	switch e.Kind {
+	case consensus.PeerDied, consensus.PeerSilent, consensus.RoleChanged:
+		r.movedBy.Store(replica.Now() + moveTime)
+	}
 	line := r.log.Info().Int("replica", r.cfg.ID).Uint64("entry", r.loop.Progress().Applied.Index)
 	if e.Peer != 0 {
 		line = line.Int("peer", int(e.Peer))

@@ -84,6 +84,7 @@ func listenFeed(r *Replica, name string, store *feed.Store) (f *feedPorts, err e
 	ports.keeper = glimpse.NewKeeper(store, glimpse.KeeperConfig{
 		MaxBehind: min(snapshotsBehind, uint64(cfg.Feed.MaxKeptBytes/feed.ChunkSize)*keptPerChunk/2),
 		Seed:      func(ctx context.Context) (*depth.Builder, uint64, error) { return seedBooks(ctx, cfg, name) },
+		GiveWay:   r.clientsMove,
 		Fault: func(err error) {
 			r.log.Error().Err(err).Msg("the feed does not fit the books: this replica sends no more snapshots; keep its log")
 		},

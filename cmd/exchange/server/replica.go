@@ -54,10 +54,12 @@ type Replica struct {
 	entry  *orderentry.Entry
 	status atomic.Pointer[Status]
 	turned atomic.Int64 // when the loop last published its status, monotonic ns; 0: never
-	hashes *hashRing
-	feed   *feedDays
-	http   *httpServer
-	twins  *stateCheck
+	// movedBy is until when clients may be on their way to the next leader, monotonic ns.
+	movedBy atomic.Int64
+	hashes  *hashRing
+	feed    *feedDays
+	http    *httpServer
+	twins   *stateCheck
 	// archive has older reports and feed messages; nil: there is none.
 	archive *archive.Archive
 	ids     olderIDs

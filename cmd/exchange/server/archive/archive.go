@@ -19,6 +19,9 @@ type Options struct {
 	// MaxBytes is how much all streams may take at present. Beyond it the largest one is removed.
 	MaxBytes func() int64
 	Peers    []Peer
+	// GiveWay tells whether others need the processors just now. Then older blocks are neither
+	// checked nor fetched; new ones are saved all the same.
+	GiveWay func() bool
 	// Warn gets a notice of what was removed, and errors of the disk: one of these in warnEvery.
 	Warn func(error)
 }
@@ -83,7 +86,7 @@ func (a *Archive) repeat(every time.Duration, work func()) {
 func (a *Archive) save() {
 	for _, source := range a.o.Sources() {
 		var err error
-		a.buffer, err = a.stream(source.Name()).save(source, a.buffer)
+		a.buffer, err = a.stream(source.Name()).save(source, a.buffer, a.o.GiveWay)
 		a.warn(err)
 	}
 }

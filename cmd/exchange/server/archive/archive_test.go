@@ -48,13 +48,15 @@ type replica struct {
 	sources  []Source
 	warnings []string
 	room     int64
+	busy     bool
 }
 
 func start(t *testing.T, dir string, sources ...Source) *replica {
 	r := &replica{t: t, sources: sources, room: 1 << 30}
 	r.Archive = New(Options{
 		Dir: dir, Sources: func() []Source { return r.sources }, MaxBytes: func() int64 { return r.room },
-		Warn: func(err error) { r.warnings = append(r.warnings, err.Error()) },
+		GiveWay: func() bool { return r.busy },
+		Warn:    func(err error) { r.warnings = append(r.warnings, err.Error()) },
 	})
 	return r
 }
@@ -99,6 +101,27 @@ func TestMessagesOutlastMemoryAndARestart(t *testing.T) {
 	again.has(m, 1)
 	if now := sizes(dir)["feed"]; now != size || len(r.warnings)+len(again.warnings) > 0 {
 		t.Errorf("%d bytes became %d; warnings: %q %q", size, now, r.warnings, again.warnings)
+	}
+}
+
+func TestOnlyOlderBlocksWaitForOthers(t *testing.T) {
+	dir, m := t.TempDir(), newMemory("feed")
+	first := start(t, dir, m)
+	first.busy = true
+	grow(m, 10_000, first)
+	first.has(m, 1)
+	saved := first.stream("feed").high
+
+	again := start(t, dir, m)
+	again.busy = true
+	again.save()
+	if got := again.stream("feed").high; got.block >= saved.block {
+		t.Errorf("blocks up to %d were checked while others needed the processors", got.block)
+	}
+	again.busy = false
+	again.save()
+	if got := again.stream("feed").high; got != saved {
+		t.Errorf("blocks up to %d are checked, want %d", got.block, saved.block)
 	}
 }
 

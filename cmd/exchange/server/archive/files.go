@@ -97,9 +97,9 @@ func (f files) entries(from, to uint64) ([]entry, error) {
 	return all, err
 }
 
-// read gives a block's bytes, if they are as they were written.
-func (f files) read(block uint64, e entry) ([]byte, error) {
-	data := make([]byte, min(e.length, maxBlockBytes))
+// read gives a block's bytes, if they are as they were written. It uses the buffer if they fit.
+func (f files) read(buffer []byte, block uint64, e entry) ([]byte, error) {
+	data := append(buffer[:0], make([]byte, min(e.length, maxBlockBytes))...)
 	err := f.readAt(blocksSuffix, data, e.offset)
 	if err == nil && (len(data) == 0 || e.checksum(block, data) != e.sum) {
 		err = errDamaged

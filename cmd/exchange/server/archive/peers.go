@@ -28,7 +28,7 @@ func (a *Archive) Answer(stream string, before, count uint64) (answer []byte, er
 	f, first := a.files(stream), before-min(before, count, blocksAtOnce)
 	entries, err := f.entries(first, before)
 	for i, e := range slices.Backward(entries) {
-		data, err := f.read(first+uint64(i), e)
+		data, err := f.read(nil, first+uint64(i), e)
 		if err != nil {
 			break
 		}
@@ -107,7 +107,9 @@ func (a *Archive) fetchTowards(s *stream, block uint64) bool {
 // fetchOlder asks for the next blocks that each stream lacks: this replica was away, or is new.
 func (a *Archive) fetchOlder() {
 	for _, s := range a.all() {
-		a.fetchTowards(s, 0)
+		if !a.o.GiveWay() {
+			a.fetchTowards(s, 0)
+		}
 	}
 }
 

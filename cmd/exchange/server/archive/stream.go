@@ -102,7 +102,7 @@ func (s *stream) linkOlder() error {
 }
 
 // save writes the next blocks from memory, and gives the buffer back.
-func (s *stream) save(source Source, buffer []byte) (_ []byte, err error) {
+func (s *stream) save(source Source, buffer []byte, giveWay func() bool) (_ []byte, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if linked, err := s.link(source); !linked || err != nil {
@@ -125,9 +125,12 @@ func (s *stream) save(source Source, buffer []byte) (_ []byte, err error) {
 		if !ok {
 			break
 		}
-		if len(entries) == 0 && old.before == at.mark && old.after == after.mark {
-			if _, err := s.files.read(at.block, old); err == nil { // from before a restart
-				s.high, at = after, after
+		if len(entries) == 0 && old.before == at.mark && old.after == after.mark { // from before a restart
+			if giveWay() {
+				break
+			}
+			if read, err := s.files.read(data, at.block, old); err == nil {
+				data, s.high, at = read[:0], after, after
 				continue
 			}
 		}
@@ -225,12 +228,12 @@ func (a *Archive) Read(source Source, number uint64) (data []byte, first uint64)
 	}
 	entries, err := s.files.entries(block, block+2)
 	if err == nil {
-		data, err = s.files.read(block, entries[0])
+		data, err = s.files.read(nil, block, entries[0])
 	}
 	end := boundary{block + 1, cmp.Or(entries[0].after, entries[1].before)} // one may be damaged
 	if a.warn(err); err != nil && a.fetch(s, end, 1) {
 		if entries, err = s.files.entries(block, block+1); err == nil {
-			data, _ = s.files.read(block, entries[0])
+			data, _ = s.files.read(nil, block, entries[0])
 		}
 	}
 	s.mu.Lock()
