@@ -76,6 +76,8 @@ const (
 	strikeWithin       = 300 * time.Millisecond
 	// undisturbed is how long after a strike the drill asks no replica: that would delay clients.
 	undisturbed = 25 * time.Millisecond
+	// afterSurvey is how long before a strike it asks none: its connections take that long to end.
+	afterSurvey = 3 * time.Millisecond
 )
 
 // client is one of a scene's: what it is told is compared at the end.
@@ -354,6 +356,7 @@ func (s *scene) attempt(ctx context.Context) error {
 		return err
 	}
 	old := survey.Leader
+	time.Sleep(afterSurvey)
 	if s.struck = old; s.scenario.whole || s.scenario.inTurn {
 		s.struck = 0
 	}
