@@ -42,6 +42,9 @@ func LogIn(name, password string, secure *tls.Config) {
 	httpClient.TLSConfig = secure
 }
 
+// HangUp closes the connections that are kept for the next query.
+func HangUp() { httpClient.CloseIdleConnections() }
+
 func prepare(req *fasthttp.Request, address, path string) {
 	req.SetRequestURI(server.URL(address) + path)
 	if login.name != "" { // to check a password takes a while, on purpose

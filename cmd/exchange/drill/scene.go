@@ -356,6 +356,7 @@ func (s *scene) attempt(ctx context.Context) error {
 		return err
 	}
 	old := survey.Leader
+	cluster.HangUp()
 	time.Sleep(afterSurvey)
 	if s.struck = old; s.scenario.whole || s.scenario.inTurn {
 		s.struck = 0
