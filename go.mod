@@ -2,6 +2,9 @@ module exchange
 
 go 1.26.0
 
+// Listeners are plain TCP: with Multipath TCP, the default, a connection takes longer to accept.
+godebug multipathtcp=0
+
 require (
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/anishathalye/porcupine v1.3.1
