@@ -179,10 +179,16 @@ func (p *peer) leave() {
 }
 
 // cut ends a connection without waiting for it. Over TLS a Close says so to the client first, which
-// one that takes nothing holds up for seconds; the loop has no time for that.
+// one that takes nothing holds up for seconds; the loop has no time for that. Nor for the Close of
+// a TCP socket, which waits until its reader has had a processor: the next clients would wait too.
 func cut(socket net.Conn) {
 	if secure, ok := socket.(*tls.Conn); ok {
 		socket = secure.NetConn()
+	}
+	if tcp, ok := socket.(*net.TCPConn); ok {
+		_ = tcp.CloseWrite() // the client sees the end at once
+		go tcp.Close()
+		return
 	}
 	socket.Close()
 }
