@@ -1,30 +1,22 @@
 // Of asm_plain_amd64.s: plain cancels, and how they and plain reductions find their order.
 
-// cancelAVX is what cancelPlain does, as far as stepAVX does it: it comes from there, with the command's first word in AX. BX is the order's level, R9 the link that leads
+// cancelAVX is what cancelPlain does, as far as stepAVX does it: it comes from there. BX is the order's level, R9 the link that leads
 // to it in its chain, R15 what it has open. Where a level goes R9 is its ladder in the end, R8 its key and R15 its leaf.
-TEXT cancelAVX<>(SB), NOSPLIT|NOFRAME, $0-40
-	SHRQ    $(8*5), AX // Protocol
-	CMPB    AX, $const_OUCH
-	JEQ     no
-	VMOVDQU Command_OrigID(SI), Y0
-	VMOVQ   X0, AX
-	CMPB    AX, $const_NumberedID
+TEXT cancelAVX<>(SB), NOSPLIT|NOFRAME, $0-32
+	CMPB    Command_OrigID(SI), $const_NumberedID
 	JLS     no
-	VEXTRACTI128 $1, Y0, X1
-	VPTEST  X1, X1
-	JNE     perhaps
-	CMPQ    (Command_OrigID+32)(SI), $0
-	JNE     perhaps
+	VMOVDQU Command_OrigID(SI), Y0
 
 	// The order, by its name.
 	MOVL    R11, AX
 	MOVQ    R15, R9
+	MOVQ    (Command_OrigID+32)(SI), R15
 	VMOVQ   X14, DX
 
 walk:
 	MOVL   (R9), R11
 	TESTL  R11, R11
-	JEQ    no
+	JEQ    unknown
 	MOVQ   R11, R10
 	SHLQ   $7, R10
 	ADDQ   DX, R10
@@ -33,17 +25,11 @@ walk:
 	VPXOR  order_name(R10), Y0, Y1
 	VPTEST Y1, Y1
 	JNE    next
-	CMPQ   (order_name+32)(R10), $0
+	CMPQ   R15, (order_name+32)(R10)
 	JNE    next
 	MOVQ   order_session(R10), CX // and instrument, side, typ, tif, marks
 	CMPW   R12, CX
-	JEQ    found
-
-next:
-	LEAQ order_sameChain(R10), R9
-	JMP  walk
-
-found:
+	JNE    next
 	VMOVQ CX, X6
 	SHRQ  $56, CX
 	JNE   no // what has no marks is in the book: what waits elsewhere has some
@@ -74,15 +60,18 @@ same:
 	ADDQ  RECENT(DI), R15
 	ADDQ  $family__size, R15
 	NOTE(R15)
-	VPOR  X1, X2, X2
-	VMOVDQU X2, idBlock_seen(DX) // and orders
 
 	// What the request's id leads to, and what the order has come to.
 	LEAD
 	MOVL  order_number(R10), CX
 	ANDL  $const_lastNumber, CX
 	MOVL  CX, lead_order(DX)(AX*8)
-	OUTCOME(R10, VMOVQ, unnumbered)
+	JEQ   unnumbered
+	ENDS
+	VPBLENDD $0xcf, order_price(R10), Y4, Y0
+	VMOVDQU  Y0, outcome_price(AX) // and id, stop, notional
+	VPBLENDD $0xf3, order_qty(R10), Y4, Y0
+	VMOVDQU  Y0, outcome_qty(AX) // and open, details, why, number, kinds
 
 unnumbered:
 
@@ -110,7 +99,7 @@ unnumbered:
 	MOVL    order_open(R10), R15
 
 	// The event. Its first four words: of the order's kinds, and of the command.
-	MOVQ    e+16(FP), DX
+	MOVQ    EVENT(DI), DX
 	VINSERTI128 $1, Command_RefMsgType(SI), Y6, Y0 // and Epoch, InSeq
 	VPSHUFB ·headOfOrder(SB), Y0, Y0
 	VPOR    ·cancelledHead(SB), Y0, Y0
@@ -234,6 +223,16 @@ reach:
 lastOfLeaf:
 	ORL $const_levelLeft, R12
 	JMP stays
+
+next:
+	LEAQ order_sameChain(R10), R9
+	JMP  walk
+
+unknown: // an id of more than two words has another hash
+	ORQ (Command_OrigID+16)(SI), R15
+	ORQ (Command_OrigID+24)(SI), R15
+	JNE perhaps
+	JMP no
 
 instrument: // and side
 	CMPW AX, order_instrument(R10)

@@ -16,7 +16,7 @@
 // crossAVX is what enterCrossing does, if the own id is of a family that is known and has no more than 16 bytes, with as many trades as there is room for, of those that
 // tradePlain does and that take no more of the ladder's tree than a leaf has besides. What is left of an order that was not filled it leaves to others.
 //
-// It comes from namedAVX with the worst price's key in DX and the price in R15. It keeps:
+// It comes from enterAVX with the worst price's key in DX and the price in R15. It keeps:
 //
 //	DI  the market         R8  the order's session     R9  the instrument's book   R12 the other side's ladder
 //	R10 the order          SI  what it has open        R11 how much is traded      R13 where the next event goes
@@ -24,7 +24,7 @@
 //	Y4  zero               X13 the worst price's key, and where the room ends      X14 where orders lie
 //	Y5  how many rest, how many slots are used and which is free                   Y11, Y12 the market's counters, all of which are put back at the end
 //	and of the order's fills, four words of each: Y6 the first, Y7 the second, Y8 the third, Y9 the fourth, Y10 the sixth
-TEXT crossAVX<>(SB), NOSPLIT|NOFRAME, $0-40
+TEXT crossAVX<>(SB), NOSPLIT|NOFRAME, $0-32
 	IMUL3Q $(2*family__size), R12, R10
 	ADDQ   RECENT(DI), R10
 	MOVL   BX, CX
@@ -36,8 +36,8 @@ TEXT crossAVX<>(SB), NOSPLIT|NOFRAME, $0-40
 	CMPQ   DAY_Trades(R9), $0 // the day's first trade is another's
 	JEQ    no
 	VMOVQ  DX, X13
-	MOVQ   e+16(FP), BX
-	MOVL   room+24(FP), CX
+	MOVQ   EVENT(DI), BX
+	MOVL   Market_eventRoom(DI), CX
 	SHLQ   $8, CX
 	ADDQ   BX, CX
 	VPINSRQ $1, CX, X13, X13
@@ -266,7 +266,7 @@ lowest: // the first event is of who is met, the second of the order
 	JNE     filled // the order: who is met has something left
 
 	// Who is met is done: out of the level. If that has gone with it, what is written to it does not matter, nor what to order 0.
-	OUTCOME(R15, VMOVD, unnumbered)
+	FILLED(R15, unnumbered)
 
 unnumbered:
 	VMOVQ X14, CX
@@ -326,7 +326,7 @@ next:
 	JNE   trade
 
 filled: // the slot is free again
-	OUTCOME(R10, VMOVD, ended)
+	FILLED(R10, ended)
 
 ended:
 	VEXTRACTI128 $1, Y5, X0
@@ -423,11 +423,11 @@ told: // AX, and how many events there are
 	VMOVDQU Y5, TALLY(DI)
 	VMOVDQU Y11, FEED(DI)
 	VMOVDQU Y12, MATCH(DI)
-	SUBQ e+16(FP), R13
+	SUBQ EVENT(DI), R13
 	SHLQ $(const_countShift-8), R13
 	ORQ  R13, AX
 	VZEROUPPER
-	MOVQ AX, did+32(FP)
+	MOVQ AX, did+24(FP)
 	RET
 
 join:

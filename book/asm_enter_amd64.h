@@ -1,11 +1,10 @@
 // Of asm_plain_amd64.s: plain orders that meet nobody.
 
-// enterAVX is what enterPlain does, as far as stepAVX does it: it comes from there, with the command's first word in AX and its third in R10. R9 is the instrument's book
+// enterAVX is what enterPlain does, as far as stepAVX does it: it comes from there, with the command's first word in AX. R9 is the instrument's book
 // and then the ladder of the order's side, BX the side, X13 the link that leads to the chain. Its level has number X9 and lies at X12, if there is one; R15 is the leaf that has it, or would
 // have, at BX. Later R12 is the command's index.
-TEXT enterAVX<>(SB), NOSPLIT|NOFRAME, $0-40
-	SHRQ    $16, R10
-	TESTW   R10, R10 // Conditions and SelfTrade
+TEXT enterAVX<>(SB), NOSPLIT|NOFRAME, $0-32
+	CMPW    Command_Conditions(SI), $0 // and SelfTrade
 	JNE     no
 	MOVL    Command_Instrument(SI), R10 // and Session
 	MOVWLZX R10, CX
@@ -109,7 +108,7 @@ leaf:
 	VMOVDQU MATCH(DI), Y10 // and order, ref, volume
 	VPSUBQ  Y3, Y10, Y10
 	VMOVDQU Y10, MATCH(DI)
-	MOVQ    e+16(FP), DX
+	MOVQ    EVENT(DI), DX
 	VMOVDQU (SI), Y0
 	VPSHUFB ·headOfCommand(SB), Y0, Y0
 	VPOR    ·acceptedHead(SB), Y0, Y0

@@ -9,25 +9,31 @@
 //
 //	DI  the market         SI  the first command     R8  how many there are    R9  the one that takes step 1
 //	R11 a step's command   R12 what is known of it   R10 which it is
+//	R15 the orders         SI  from step 3 on the levels
 
-// STEP finds the command that is so far behind the one that takes step 1, and goes on where there is none.
+// KNOWN finds what is known of the command that is so far behind the one that takes step 1, and goes on where there is none.
+#define KNOWN(behind, none) \
+	LEAQ -(behind)(R9), R10      \
+	CMPQ R10, R8                 \
+	JCC  none                    \
+	MOVL R10, R12                \
+	ANDL $const_aheadRing-1, R12 \
+	SHLL $5, R12                 \
+	LEAQ Market_ahead(DI)(R12*1), R12
+
+// STEP finds the command too.
 #define STEP(behind, none) \
-	LEAQ   -(behind)(R9), R10         \
-	CMPQ   R10, R8                    \
-	JCC    none                       \
-	IMUL3Q $Command__size, R10, R11   \
-	ADDQ   SI, R11                    \
-	ANDL   $const_aheadRing-1, R10    \
-	IMUL3Q $ahead__size, R10, R12     \
-	LEAQ   Market_ahead(DI)(R12*1), R12
+	KNOWN(behind, none)             \
+	IMUL3Q $Command__size, R10, R11 \
+	ADDQ   SI, R11
 
-// LEVEL and PLACE are where the level, or the order, is whose number is in r.
+// ORDER and LEVEL ask for the first line of the order, or the level, whose number is in r, and leave how far that lies from the first one.
+#define ORDER(r) \
+	SHLQ $7, r \
+	PREFETCHT0 (R15)(r*1)
 #define LEVEL(r) \
-	SHLQ $6, r        \
-	ADDQ LEVELS(DI), r
-#define PLACE(r) \
-	SHLQ $7, r        \
-	ADDQ ORDERS(DI), r
+	SHLQ $6, r \
+	PREFETCHT0 (SI)(r*1)
 
 // KEY is the key of the command's price, to R13, and its side, to AX.
 #define KEY \
@@ -61,6 +67,7 @@ TEXT ·lookAheadAVX(SB), NOSPLIT|NOFRAME, $0-33
 	MOVQ commands+8(FP), SI
 	MOVQ n+16(FP), R8
 	MOVQ at+24(FP), R9
+	MOVQ ORDERS(DI), R15
 	MOVB $0, more+32(FP)
 
 	// 1. Its ids' places, its ladders.
@@ -109,30 +116,8 @@ TEXT ·lookAheadAVX(SB), NOSPLIT|NOFRAME, $0-33
 	PREFETCHT0 (BX)
 	PREFETCHT0 64(BX)
 	PREFETCHT0 instrumentBook_entryQty(BX)
-	MOVQ    $const_k4, CX
-	IMULQ   CX, R13
-	MOVQ    $const_k1, CX
-	XORQ    CX, R13
-	MOVQ    (R10), CX
-	MOVQ    8(R10), DX
-	TESTQ   DX, DX
-	JEQ     word
-	XORQ    CX, R13
-	MOVQ    DX, CX
-
-word:
-	LZCNTQ CX, DX
-	ANDL  $56, DX
-	SHLXQ DX, CX, DX
-	MOVQ  DX, CX
-	SHRQ  $56, CX
-	SHLQ  $8, DX
-	MOVQ  $const_k0, AX
-	XORQ  AX, DX
-	MOVQ  R13, AX
-	MULQ  DX
-	XORQ  DX, AX
-	ADDL  CX, AX
+	MOVL    R13, AX
+	HASH(oneword)
 	MOVL  AX, ahead_hash(R12)
 	CHAIN
 	MOVL  DX, ahead_chain(R12)
@@ -151,9 +136,8 @@ two:
 	MOVL (CX)(AX*4), AX
 	ANDL ahead_named(R12), AX
 	MOVL AX, ahead_slot(R12)
-	PLACE(AX)
-	PREFETCHT0 (AX)
-	PREFETCHT0 64(AX)
+	ORDER(AX)
+	PREFETCHT0 64(R15)(AX*1)
 	KEY
 	MOVL    ahead_instrument(R12), BX
 	IMUL3Q  $instrumentBook__size, BX, BX
@@ -168,8 +152,8 @@ two:
 	CMPQ    R13, ladder_reach(BX)
 	CMOVLHI CX, AX
 	MOVL    AX, ahead_meets(R12)
+	MOVQ    LEVELS(DI), SI
 	LEVEL(AX)
-	PREFETCHT0 (AX)
 	MOVL    ladder_root(DX), AX
 	MOVQ    ladder_base(DX), BX
 	XORQ    R13, BX
@@ -188,25 +172,24 @@ two:
 
 	// 3. The chain's next order; the level it will stand at, and who it meets first.
 three:
-	STEP((const_aheadIDs-const_aheadChain), four)
+	MOVQ    LEVELS(DI), SI
+	KNOWN((const_aheadIDs-const_aheadChain), four)
 	MOVL    ahead_slot(R12), AX
-	MOVL    AX, BX
-	PLACE(BX)
+	MOVQ    AX, BX
+	SHLQ    $7, BX
 	MOVL    ahead_hash(R12), CX
-	CMPL    CX, order_hash(BX)
-	CMOVLNE order_sameChain(BX), AX
+	CMPL    CX, order_hash(R15)(BX*1)
+	CMOVLNE order_sameChain(R15)(BX*1), AX
 	ANDL    ahead_named(R12), AX
 	MOVL    AX, ahead_slot(R12)
-	PLACE(AX)
-	PREFETCHT0 (AX)
-	PREFETCHT0 64(AX)
+	ORDER(AX)
+	PREFETCHT0 64(R15)(AX*1)
 	MOVL    ahead_meets(R12), AX
-	LEVEL(AX)
-	MOVL    level_head(AX), AX
+	SHLQ    $6, AX
+	MOVL    level_head(SI)(AX*1), AX
 	MOVL    AX, ahead_meets(R12)
-	PLACE(AX)
-	PREFETCHT0 (AX)
-	PREFETCHT0 64(AX)
+	ORDER(AX)
+	PREFETCHT0 64(R15)(AX*1)
 	MOVL    ahead_leaf(R12), AX
 	ADDQ    NODES(DI), AX
 	MOVL    (AX), AX
@@ -215,40 +198,35 @@ three:
 	CMOVLCC CX, AX
 	MOVL    AX, ahead_level(R12)
 	LEVEL(AX)
-	PREFETCHT0 (AX)
 
 	// 4. The order's neighbours and level; the order it will stand behind, and the chain of who it meets.
 four:
-	STEP((const_aheadIDs-const_aheadLevel), end)
+	KNOWN((const_aheadIDs-const_aheadLevel), end)
 	MOVL ahead_slot(R12), BX
-	PLACE(BX)
-	MOVL order_prev(BX), AX
-	PLACE(AX)
-	PREFETCHT0 (AX)
-	MOVL order_next(BX), AX
-	PLACE(AX)
-	PREFETCHT0 (AX)
-	MOVL order_level(BX), AX
+	SHLQ $7, BX
+	MOVL order_prev(R15)(BX*1), AX
+	ORDER(AX)
+	MOVL order_next(R15)(BX*1), AX
+	ORDER(AX)
+	MOVL order_level(R15)(BX*1), AX
 	LEVEL(AX)
-	PREFETCHT0 (AX)
 	MOVQ LEADS(DI), DX // what leads to the order is written when it ends
-	MOVL order_number(BX), AX
+	MOVL order_number(R15)(BX*1), AX
 	ANDL $const_lastNumber, AX
 	PREFETCHT0 (DX)(AX*8)
+	MOVL ahead_level(R12), AX
+	SHLQ $6, AX
+	MOVL level_lastSeen(SI)(AX*1), AX
+	ORDER(AX)
 	MOVL ahead_meets(R12), AX
-	PLACE(AX)
-	MOVL order_number(AX), CX
+	SHLQ $7, AX
+	MOVL order_number(R15)(AX*1), CX
 	ANDL $const_lastNumber, CX
 	PREFETCHT0 (DX)(CX*8)
-	MOVL order_hash(AX), AX
+	MOVL order_hash(R15)(AX*1), AX
 	CHAIN
 	MOVQ HEADS(DI), CX
 	PREFETCHT0 (CX)(DX*4)
-	MOVL ahead_level(R12), AX
-	LEVEL(AX)
-	MOVL level_lastSeen(AX), AX
-	PLACE(AX)
-	PREFETCHT0 (AX)
 
 end:
 	RET

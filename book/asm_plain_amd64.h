@@ -1,5 +1,6 @@
 // Of asm_plain_amd64.s: where what it needs of a market lies, and what it does more than once.
 
+#define EVENT     (Market_behind+behind_first)
 #define SESSIONS  Market_sessions
 #define BOOKS     Market_books
 #define RECENT    (Market_ids+identities_recent)
@@ -31,91 +32,67 @@
 	CMPL    DX, CHAINS(DI)                     \
 	CMOVLCC CX, DX
 
-// NAME is chainHash of the id that names the command's order, if it has two words at most, to R11, and the link that leads to its chain, to R15. It asks for the
-// first order there, or on the way in for the slot that is free: whoever needs them does so later. Where orders lie goes to X14. AX, CX, DX, R8, R9 and R10 are lost.
-#define NAME(oneword) \
-	MOVWLZX Command_Session(SI), R12           \
-	MOVBLZX Command_Kind(SI), R8               \
-	LEAQ    Command_OrigID(SI), R10            \
-	LEAQ    Command_ClientID(SI), DX           \
-	CMPL    R8, $const_Enter                   \
-	CMOVQEQ DX, R10                            \
-	MOVQ    $const_k4, AX                      \
-	IMULQ   R12, AX                            \
-	MOVQ    $const_k1, CX                      \
-	XORQ    CX, AX                             \
+// HASH is chainHash of the id at R10, if it has two words at most, for the session in AX, to AX. CX and DX are lost.
+#define HASH(oneword) \
+	IMULQ   ·wordK4(SB), AX                    \
+	XORQ    ·wordK1(SB), AX                    \
 	MOVQ    (R10), CX                          \
 	MOVQ    8(R10), DX                         \
 	TESTQ   DX, DX                             \
 	JEQ     oneword                            \
 	XORQ    CX, AX                             \
 	MOVQ    DX, CX                             \
-oneword:                               \
+oneword:                                   \
 	LZCNTQ  CX, DX                             \
 	ANDL    $56, DX                            \
-	SHLXQ   DX, CX, DX                         \
-	MOVQ    DX, CX                             \
+	SHLXQ   DX, CX, CX                         \
+	MOVQ    CX, DX                             \
 	SHRQ    $56, CX                            \
 	SHLQ    $8, DX                             \
-	MOVQ    $const_k0, R9                      \
-	XORQ    R9, DX                             \
+	XORQ    ·wordK0(SB), DX                    \
 	MULQ    DX                                 \
 	XORQ    DX, AX                             \
-	ADDL    CX, AX                             \
-	MOVL    AX, R11                            \
-	CHAIN                                      \
-	MOVQ    HEADS(DI), R9                      \
-	LEAQ    (R9)(DX*4), R15                    \
-	MOVL    (R15), AX                          \
-	CMPL    R8, $const_Enter                   \
-	CMOVLEQ FREE(DI), AX                       \
-	SHLQ    $7, AX                             \
-	MOVQ    ORDERS(DI), R9                     \
-	VMOVQ   R9, X14                            \
-	PREFETCHT0 (R9)(AX*1)                      \
-	PREFETCHT0 64(R9)(AX*1)
+	ADDL    CX, AX
 
-// NOTE is the checks of identities.note for the command's own id; at r is what is known of the id before. It leaves the block in DX, what was seen of it and which are
-// orders in X1, the member's bit in X2, and the id's first four words in Y7. AX and CX are lost. The bit is counted modulo 64: the second half's first, member 60, has
-// bit 64, that is 0. No empty id and no number is of a family that is known.
+// NAME is HASH of the id that names the command's order. R10 is lost too.
+#define NAME(oneword) \
+	LEAQ    Command_OrigID(SI), R10            \
+	LEAQ    Command_ClientID(SI), DX           \
+	CMPB    Command_Kind(SI), $const_Enter     \
+	CMOVQEQ DX, R10                            \
+	MOVWLZX Command_Session(SI), AX            \
+	HASH(oneword)
+
+// NOTE is identities.note for the command's own id, as that of a request; at r is what is known of the id before. It leaves the block in DX, the member in CX and the
+// id's first four words in Y7. AX and Y1 are lost. The member is counted modulo 64: the second half's first, 60, is 64, that is 0. No empty id and no number is of a
+// family that is known.
 #define NOTE(r) \
 	VMOVDQU Command_ClientID(SI), Y7           \
 	VPXOR   family_words(r), Y7, Y1            \
-	VPAND   family_mask(r), Y1, Y1             \
-	VPTEST  Y1, Y1                             \
+	VPTEST  family_mask(r), Y1                 \
 	JNE     perhaps                            \
 	CMPQ    (Command_ClientID+32)(SI), $0      \
 	JNE     perhaps                            \
-	MOVWLZX family_word(r), CX                 \ // and tens
-	MOVBLZX CX, AX                             \
-	SHRL    $8, CX                             \
-	MOVQ    Command_ClientID(SI)(AX*1), DX     \
-	SHRXQ   CX, DX, DX                         \
-	MOVBLZX DX, AX                             \
-	SHRQ    $8, DX                             \
-	SUBL    $48, AX                            \
-	SUBL    $48, DX                            \
-	CMPL    AX, $9                             \
-	JHI     perhaps                            \
-	CMPL    DX, $9                             \
-	JHI     perhaps                            \
-	LEAL    (AX)(AX*4), AX                     \
-	LEAL    (DX)(AX*2), CX                     \
+	MOVBLZX family_digits(r), AX               \
+	MOVWLZX Command_ClientID(SI)(AX*1), CX     \
+	SUBL    $0x3030, CX                        \
+	LEAL    0x0606(CX), AX                     \
+	ORL     CX, AX                             \
+	TESTL   $~0x0f0f, AX                       \ // both are 0 to 9
+	JNE     perhaps                            \
+	IMUL3L  $0x0a01, CX, CX                    \ // their number is in the second byte
+	MOVBLZX CH, CX                             \
 	LEAL    4(CX), AX                          \
 	SHRL    $6, AX                             \
 	LEAL    (CX)(AX*4), CX                     \
 	MOVL    family_blocks(r)(AX*4), DX         \
-	TESTL   DX, DX                             \ // nowhere is below 0
-	JLT     perhaps                            \
-	SHLQ    $5, DX                             \
-	ADDQ    BLOCKS(DI), DX                     \
-	VMOVDQU idBlock_seen(DX), X1               \ // and orders
-	VMOVQ   X1, AX                             \
-	BTQ     CX, AX                             \
+	SHLL    $5, DX                             \ // nowhere carries
 	JCS     perhaps                            \
-	MOVL    $1, AX                             \
-	SHLXQ   CX, AX, AX                         \
-	VMOVQ   AX, X2
+	ADDQ    BLOCKS(DI), DX                     \
+	MOVQ    idBlock_seen(DX), AX               \
+	BTSQ    CX, AX                             \
+	JCS     perhaps                            \
+	MOVQ    AX, idBlock_seen(DX)
 
 // NUMBERS writes an event's first eight words, of which the first three are in Y0 with zero behind: the session's number, then the market's, with one more of
 // the feed. Y3 is what is taken off the session's own, Y11 the market's first counters, X5 all ones. The event is in DX. It leaves the second four words in Y2; Y0, Y1
@@ -134,12 +111,11 @@ oneword:                               \
 	VPBLENDD $0xc0, Y1, Y2, Y2                 \
 	VMOVDQU Y2, Event_FeedSeq(DX)              \ // and Index, Time, NextIn
 
-// NOTED adds what NOTE has found to be new, as an order's, and lets it lead to that: the order's number is how many ids there are then. AX, CX, DX, X1 and X2 are
-// lost.
+// NOTED makes the id of NOTE an order's, and lets it lead to that: the order's number is how many ids there are then. AX, CX and DX are lost.
 #define NOTED \
-	VPBROADCASTQ X2, X2                        \
-	VPOR    X1, X2, X2                         \
-	VMOVDQU X2, idBlock_seen(DX)               \ // and orders
+	MOVQ    idBlock_orders(DX), AX             \
+	BTSQ    CX, AX                             \
+	MOVQ    AX, idBlock_orders(DX)             \
 	LEAD                                       \
 	MOVL    AX, lead_order(DX)(AX*8)
 
@@ -154,31 +130,35 @@ oneword:                               \
 	MOVQ    LEADS(DI), DX                      \
 	MOVL    CX, lead_member(DX)(AX*8)
 
-// OUTCOME makes the next outcome, of the order o without marks, as Market.ends does; to none if the order has no number. load is VMOVQ if something is open, VMOVD if not: what
-// was written in parts just before is not read as a whole. The lines that follow are fetched past the caches, which open orders need.
-// AX, CX, DX, X0 and X1 are lost.
-#define OUTCOME(o, load, none) \
-	MOVL    order_number(o), CX                \
-	ANDL    $const_lastNumber, CX              \
-	JEQ     none                               \
+// ENDS lets the order whose number is in CX lead to the next outcome, and leaves that in AX. The leads are in DX. The lines that follow are fetched past the caches,
+// which open orders need.
+#define ENDS \
 	MOVQ    OUTCOMES(DI), AX                   \
 	INCQ    AX                                 \
 	MOVQ    AX, OUTCOMES(DI)                   \
-	MOVQ    LEADS(DI), DX                      \
 	BTSL    $31, AX                            \ // ended
 	MOVL    AX, lead_order(DX)(CX*8)           \
 	SHLL    $1, AX                             \
 	SHLQ    $5, AX                             \
 	ADDQ    ENDED(DI), AX                      \
-	PREFETCHNTA 256(AX)                        \
+	PREFETCHNTA 256(AX)
+
+// FILLED makes the outcome of the order o without marks, which was just filled, as Market.ends does; to none if the order has no number. What was written in parts is
+// not read as a whole. AX, CX, DX, X0 and X1 are lost.
+#define FILLED(o, none) \
+	MOVL    order_number(o), CX                \
+	ANDL    $const_lastNumber, CX              \
+	JEQ     none                               \
+	MOVQ    LEADS(DI), DX                      \
+	ENDS                                       \
 	VMOVDQU order_price(o), X0                 \ // and id
 	VMOVQ   order_notional(o), X1              \
 	VPSLLDQ $8, X1, X1                         \
 	VINSERTI128 $1, X1, Y0, Y0                 \
 	VMOVDQU Y0, outcome_price(AX)              \ // and id, stop, notional
-	load    order_qty(o), X0                   \ // and open
+	VMOVD   order_qty(o), X0                   \
 	VINSERTI128 $1, order_level(o), Y0, Y0     \ // and number, kinds
-	VMOVDQU Y0, outcome_qty(AX)                // and open, details, why
+	VMOVDQU Y0, outcome_qty(AX) // and open, details, why
 
 // LESS takes what is in off from the level BX of the order R10, behind NUMBERS, and writes the third four words of the event. It leaves off in word too, and the order's
 // first four words in Y1; Y0 and Y2 are lost.
@@ -217,5 +197,5 @@ oneword:                               \
 	ORQ  R11, R12                              \
 whole:                                     \
 	VZEROUPPER                                 \
-	MOVQ R12, did+32(FP)                       \
+	MOVQ R12, did+24(FP)                       \
 	RET

@@ -19,36 +19,33 @@
 //	Y4  zero               X5  all ones              X6  the order's kinds         Y7  the command's own id
 //	Y11 the market's first counters                  X14 where orders lie
 
-// func stepAVX(m *Market, c *Command, e *Event, room, hash uint32) (did int)
-TEXT ·stepAVX(SB), NOSPLIT|NOFRAME, $0-40
+// func stepAVX(m *Market, c *Command, hash uint32) (did int)
+TEXT ·stepAVX(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ m+0(FP), DI
 	MOVQ c+8(FP), SI
-	MOVL hash+28(FP), AX
+	MOVL hash+16(FP), AX
 	TESTL AX, AX
 	JEQ  unknown
-	MOVL AX, R11 // what NAME leaves
-	CHAIN
-	MOVQ HEADS(DI), R9
-	LEAQ (R9)(DX*4), R15
-	VMOVQ ORDERS(DI), X14
-	MOVWLZX Command_Session(SI), R12
 
 named:
-	LEAQ Market_behind(DI), BX // meanwhile what was asked for comes
+	MOVL    AX, R11
+	CHAIN
+	MOVQ    HEADS(DI), R15
+	LEAQ    (R15)(DX*4), R15
+	VMOVQ   ORDERS(DI), X14
+
+	LEAQ Market_behind(DI), BX
 	CMPQ behind_command(BX), $0
 	JEQ  rolled
 	CMPB ·hasVAES(SB), $0
 	JEQ  narrow
 	TAKEIN32((Market_counters+counters_stream)(DI), TIME(DI), event32, join32)
-	JMP  taken
 
-narrow:
-	TAKEIN((Market_counters+counters_stream)(DI), TIME(DI), event, join)
+rolled: // the collector misses no pointer: the caller has both commands
+	MOVQ SI, behind_command(BX)
+	MOVQ $1, behind_count(BX)
 
-taken: // the collector misses no pointer: what is gone from here ApplyAll's caller has
-	MOVQ $0, behind_command(BX)
-
-rolled: // as begin has it
+	// As begin has it.
 	VMOVDQU FEED(DI), Y11 // and index, time, trades
 	VPCMPEQQ X5, X5, X5
 	VPSLLDQ $8, X5, X1
@@ -57,20 +54,60 @@ rolled: // as begin has it
 	CMPQ    AX, TIME(DI)
 	JGT     later
 
-begun:
-	VMOVDQU Y11, FEED(DI)
+begun: // NUMBERS stores the counters, or else noneAVX or perhapsAVX
 	VPEXTRQ $1, X11, AX
-	CMPQ AX, Market_until(DI)
-	JLS  plain
-	JMP  noneAVX<>(SB)
+	CMPQ    AX, Market_until(DI)
+	JHI     no
+
+	// The session expects the command.
+	MOVWLZX Command_Session(SI), R12
+	CMPQ    R12, (SESSIONS+8)(DI)
+	JCC     no
+	IMUL3Q  $Session__size, R12, R8
+	ADDQ    SESSIONS(DI), R8
+	MOVL    Command_Epoch(SI), AX
+	CMPL    AX, Session_Epoch(R8)
+	JNE     no
+	CMPB    Session_Connected(R8), $0
+	JEQ     no
+	MOVQ    Command_InSeq(SI), R13
+	CMPQ    R13, Session_NextIn(R8)
+	JNE     no
+	TESTQ   R13, R13
+	JEQ     no
+
+	VPXOR X4, X4, X4
+	MOVQ  Command_Kind(SI), AX
+	MOVQ  ·notOfEnter(SB), CX
+	ANDQ  AX, CX
+	CMPQ  CX, $const_plainEnter
+	JNE   names
+	JMP   enterAVX<>(SB)
+
+names:
+	ANDQ ·notOfAnyCancel(SB), AX
+	CMPQ AX, $const_plainCancel
+	JNE  reduces
+	JMP  cancelAVX<>(SB)
+
+reduces:
+	CMPQ AX, $const_Reduce
+	JNE  no
+	CMPB Command_ClientID(SI), $0
+	JNE  no
+	JMP  cancelAVX<>(SB)
+
+no:
+	JMP noneAVX<>(SB)
 
 later:
 	VPBROADCASTQ Command_Time(SI), Y1
 	VPBLENDD     $0x30, Y1, Y11, Y11
 	JMP          begun
 
-plain:
-	JMP namedAVX<>(SB)
+narrow:
+	TAKEIN((Market_counters+counters_stream)(DI), TIME(DI), event, join)
+	JMP rolled
 
 unknown:
 	NAME(oneword)
@@ -82,68 +119,36 @@ TEXT ·foreseeNamedAVX(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ commands_base+8(FP), SI
 	MOVQ commands_len+16(FP), BX
 	LEAQ Market_ahead(DI), R13
+	MOVQ HEADS(DI), R8
+	MOVQ ORDERS(DI), R9
 
 next:
 	NAME(oneword)
-	MOVL R11, ahead_hash(R13)
-	ADDQ $ahead__size, R13
-	ADDQ $Command__size, SI
-	DECQ BX
-	JNE  next
+	MOVL    AX, ahead_hash(R13)
+	CHAIN
+	MOVL    (R8)(DX*4), AX
+	CMPB    Command_Kind(SI), $const_Enter
+	CMOVLEQ FREE(DI), AX
+	SHLQ    $7, AX
+	PREFETCHT0 (R9)(AX*1)
+	PREFETCHT0 64(R9)(AX*1)
+	ADDQ    $ahead__size, R13
+	ADDQ    $Command__size, SI
+	DECQ    BX
+	JNE     next
 	RET
-
-// namedAVX is stepAVX behind NAME, with the market's first counters in Y11.
-TEXT namedAVX<>(SB), NOSPLIT|NOFRAME, $0-40
-	CMPQ    R12, (SESSIONS+8)(DI)
-	JCC     no
-	IMUL3Q  $Session__size, R12, R8
-	ADDQ    SESSIONS(DI), R8
-	MOVQ    Command_RefMsgType(SI), R10
-	MOVQ    R10, AX
-	SHRQ    $32, AX
-	CMPL    AX, Session_Epoch(R8)
-	JNE     no
-	CMPB    Session_Connected(R8), $0
-	JEQ     no
-	MOVQ    Command_InSeq(SI), R13
-	CMPQ    R13, Session_NextIn(R8)
-	JNE     no
-	TESTQ   R13, R13
-	JEQ     no
-	VPXOR   X4, X4, X4
-	VPCMPEQQ X5, X5, X5
-	MOVQ    Command_Kind(SI), AX
-	MOVQ    $~const_plainKinds, CX
-	ANDQ    AX, CX
-	CMPQ    CX, $const_plainEnter
-	JEQ     enter
-	MOVQ    $~const_anyTerms, CX
-	ANDQ    AX, CX
-	CMPQ    CX, $const_plainCancel
-	JEQ     names
-	CMPQ    CX, $const_Reduce
-	JNE     no
-	CMPB    Command_ClientID(SI), $0
-	JNE     no
-
-names:
-	JMP cancelAVX<>(SB)
-
-enter:
-	JMP enterAVX<>(SB)
-
-no:
-	JMP noneAVX<>(SB)
 
 // noneAVX ends a command that is not a plain one, perhapsAVX one of which others have to find that out.
-TEXT noneAVX<>(SB), NOSPLIT|NOFRAME, $0-40
+TEXT noneAVX<>(SB), NOSPLIT|NOFRAME, $0-32
+	VMOVDQU Y11, FEED(DI)
 	VZEROUPPER
-	MOVQ $0, did+32(FP)
+	MOVQ $0, did+24(FP)
 	RET
 
-TEXT perhapsAVX<>(SB), NOSPLIT|NOFRAME, $0-40
+TEXT perhapsAVX<>(SB), NOSPLIT|NOFRAME, $0-32
+	VMOVDQU Y11, FEED(DI)
 	VZEROUPPER
-	MOVQ $const_perhaps, did+32(FP)
+	MOVQ $const_perhaps, did+24(FP)
 	RET
 
 // func cpuid(leaf, part uint32) (a, b, c, d uint32)

@@ -1,7 +1,7 @@
 // Of asm_plain_amd64.s: plain reductions.
 
-// reduceAVX is what reducePlain does, from where the order is found: it comes from namedAVX, whose registers it has.
-TEXT reduceAVX<>(SB), NOSPLIT|NOFRAME, $0-40
+// reduceAVX is what reducePlain does, from where the order is found: it comes from cancelAVX, whose registers it has.
+TEXT reduceAVX<>(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ Command_Qty(SI), CX
 	MOVL order_open(R10), AX
 	LEAQ -1(CX), DX
@@ -19,7 +19,7 @@ TEXT reduceAVX<>(SB), NOSPLIT|NOFRAME, $0-40
 	MOVQ DX, order_qty(R10) // and open
 	ORL  $const_amended, order_number(R10)
 
-	MOVQ    e+16(FP), DX
+	MOVQ    EVENT(DI), DX
 	VINSERTI128 $1, Command_RefMsgType(SI), Y6, Y0 // and Epoch, InSeq
 	VPSHUFB ·headOfOrder(SB), Y0, Y0
 	VPOR    ·reducedHead(SB), Y0, Y0
@@ -44,7 +44,7 @@ TEXT reduceAVX<>(SB), NOSPLIT|NOFRAME, $0-40
 	VMOVDQU Y2, (Event_ClientID+16)(DX)
 	VMOVDQU Y4, (Event_ClientID+48)(DX)
 	VZEROUPPER
-	MOVQ    $const_done, did+32(FP)
+	MOVQ    $const_done, did+24(FP)
 	RET
 
 no:

@@ -64,14 +64,13 @@ join:                                 \
 	ADDQ    R10, AX                   \
 	MOVQ    AX, h
 
-// TAKEIN32 is TAKEIN 32 bytes at a time: Y0 is the first two lanes, Y1 the others. What is left in the upper halves would make what comes after slow.
+// TAKEIN32 is TAKEIN 32 bytes at a time: Y0 is the first two lanes, Y1 the others.
 #define TAKEIN32(h, time, event, join) \
 	MOVQ    behind_command(BX), R8    \
 	MOVQ    behind_first(BX), R9      \
 	MOVQ    behind_count(BX), CX      \
-	LEAQ    ·lanes(SB), DX            \
-	VMOVDQU (DX), Y8                  \
-	VMOVDQU 32(DX), Y10               \
+	VMOVDQU ·lanes(SB), Y8            \
+	VMOVDQU ·lanes+32(SB), Y10        \
 	\ // The command: 23 words.
 	VAESENC (R8), Y8, Y0              \
 	VAESENC 32(R8), Y10, Y1           \
@@ -101,9 +100,7 @@ join:                                 \
 	VEXTRACTI128 $1, Y0, X1           \
 	VAESENC X1, X0, X0                \
 	VAESENC X8, X0, X0                \
-	VEXTRACTI128 $1, Y8, X1           \
-	VAESENC X1, X0, X0                \
-	VZEROUPPER                        \
+	VAESENC ·lanes+16(SB), X0, X0     \
 	VMOVQ   X0, AX                    \
 	VPEXTRQ $1, X0, DX                \
 	XORQ    h, AX                     \

@@ -16,8 +16,7 @@ type family struct {
 	lo          uint64
 	hi          uint32    // of the half that has member 0 to 59
 	blocks      [2]uint32 // where the halves' blocks are, nowhere: not known
-	word        uint8     // which word has the digits, in bytes: 0 or 8
-	tens        uint8     // where the first of them is in it, in bits
+	digits      uint8     // where the first of the two is, in bytes
 	_           uint64    // words and mask are aligned
 }
 
@@ -46,7 +45,7 @@ const (
 func (t *identities) note(session uint16, id *ClientID, u use) bool {
 	r := &t.recent[session][u&1]
 	if r.holds(id) {
-		both := binary.LittleEndian.Uint64(id[r.word&8:]) >> (r.tens & 63)
+		both := uint64(binary.LittleEndian.Uint16(id[r.digits&15:]))
 		ten, digit := both&0xff-'0', both>>8-'0'
 		member := ten*10 + digit
 		half := (member + 4) >> 6 // 1 from 60 on
@@ -82,13 +81,10 @@ func (t *identities) noteNew(session uint16, id *ClientID, u use, r *family) boo
 	}
 	r.learn(id, k, at)
 	if k.hi&1 == 0 && k.member < foreseeBelow && *r != unknown {
-		t.foresee(session, id, r.digits())
+		t.foresee(session, id, int(r.digits))
 	}
 	return true
 }
-
-// digits is where the id has the first of its last two digits, in bytes.
-func (r *family) digits() int { return int(r.word) + int(r.tens)/8 }
 
 // foreseeBelow: who begins a family with one of its first members is likely to go through all of
 // it, and on to the next one.
@@ -136,7 +132,7 @@ func (r *family) learn(id *ClientID, k idKey, at uint32) {
 		return
 	}
 	both := ^(uint64(0xffff) << (end - 8))
-	r.words[0], r.words[1], r.word, r.tens = a, b, word, uint8(end-8)
+	r.words[0], r.words[1], r.digits = a, b, word+uint8(end/8-1)
 	r.mask[word/8] = both
 	r.words[word/8] &= both
 	r.lo, r.hi = k.lo, k.hi&^1

@@ -17,8 +17,8 @@ func TestTheFamilyBehind(t *testing.T) {
 			t.Errorf("behind the family of %s comes %s, %v; it should be %q", c.id, got, ok, c.want)
 		}
 		var r family
-		if r.learn(&id, makeKey(1, &id), 0); r != unknown && r.digits() != c.tens {
-			t.Errorf("the last two digits of %s begin at %d, not %d", c.id, c.tens, r.digits())
+		if r.learn(&id, makeKey(1, &id), 0); r != unknown && int(r.digits) != c.tens {
+			t.Errorf("the last two digits of %s begin at %d, not %d", c.id, c.tens, int(r.digits))
 		}
 	}
 }

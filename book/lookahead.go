@@ -62,34 +62,80 @@ func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, [
 	if cap(out) < 2 {
 		out = make([]Event, fewestEvents)
 	}
-	out = out[:cap(out)]
-	quick := m.usesAssembly()
-	for i := range commands {
-		switch {
-		case large:
-			m.lookAhead(commands, i)
-		case i%aheadRing != 0:
-		case quick && len(commands) > 1:
-			foreseeNamedAVX(m, commands[i:min(i+aheadRing, len(commands))])
-		default:
-			m.ahead[0].hash = 0
+	m.eventsGoTo(out)
+	switch {
+	case !m.usesAssembly():
+		for i := range commands {
+			if large {
+				m.lookAhead(commands, i)
+			}
+			m.finishOne(&commands[i], m.step(&commands[i], m.behind.first), then)
 		}
-		c, did := &commands[i], 0
-		if quick && c.Protocol != OUCH {
-			did = stepAVX(m, c, &out[0], uint32(len(out)), m.ahead[i%aheadRing].hash)
+	case large:
+		m.applyMany(commands, then)
+	case len(commands) == 1:
+		c := &commands[0]
+		if did := stepAVX(m, c, 0); did != done {
+			m.finishOne(c, did, then)
 		} else {
-			did = m.step(c, &out[0])
+			then(c, m.firstEvent())
 		}
-		events := out[:1]
-		if did != done {
-			events = m.finishStep(c, out[:0], did)
-			out = events[:cap(events)]
+	default:
+		for len(commands) > 0 {
+			n := min(len(commands), aheadRing)
+			m.applyFew(commands[:n], then)
+			commands = commands[n:]
 		}
-		m.behind.set(c, unsafe.SliceData(events), len(events))
-		then(c, events)
 	}
 	m.catchUp()
-	return out
+	return m.eventBuffer()
+}
+
+// applyFew applies up to aheadRing commands to a small market. Each store that a loop spills takes
+// the place of one of a command's, so this one has few variables.
+func (m *Market) applyFew(commands []Command, then func(*Command, []Event)) {
+	foreseeNamedAVX(m, commands)
+	for i := range commands {
+		if did := stepAVX(m, &commands[i], m.ahead[uint(i)%aheadRing].hash); did != done {
+			m.finishOne(&commands[i], did, then)
+		} else {
+			then(m.behind.command, m.firstEvent())
+		}
+	}
+}
+
+// applyMany applies commands to a large market, as lookAhead has it.
+func (m *Market) applyMany(commands []Command, then func(*Command, []Event)) {
+	for at := range uint(aheadIDs) {
+		m.lookAheadAt(commands, at)
+	}
+	for i := range commands {
+		if at := uint(i) + aheadIDs; lookAheadAVX(m, unsafe.SliceData(commands), uint(len(commands)), at) {
+			m.foreseeIDs(&commands[at], &m.ahead[at%aheadRing])
+		}
+		if did := stepAVX(m, &commands[i], m.ahead[uint(i)%aheadRing].hash); did != done {
+			m.finishOne(&commands[i], did, then)
+		} else {
+			then(m.behind.command, m.firstEvent())
+		}
+	}
+}
+
+// eventsGoTo says where stepAVX writes the events of each command. There is room for one at least.
+func (m *Market) eventsGoTo(out []Event) {
+	m.behind.first, m.eventRoom = unsafe.SliceData(out), uint32(cap(out))
+}
+
+func (m *Market) eventBuffer() []Event { return unsafe.Slice(m.behind.first, m.eventRoom) }
+func (m *Market) firstEvent() []Event  { return (*[1]Event)(unsafe.Pointer(m.behind.first))[:] }
+
+// finishOne does what a step of ApplyAll has left of a command.
+func (m *Market) finishOne(c *Command, did int, then func(*Command, []Event)) {
+	m.behind.command = nil // its events are not complete
+	events := m.finishStep(c, m.eventBuffer()[:0], did)
+	m.eventsGoTo(events)
+	m.behind.command, m.behind.count = c, len(events)
+	then(c, events)
 }
 
 // step is stepAVX in so many words.

@@ -44,6 +44,8 @@ type Market struct {
 	request Command
 	// behind is what the stream's hash is behind by in ApplyAll.
 	behind behind
+	// eventRoom is for how many events there is room from behind.first on.
+	eventRoom uint32
 	// until is the index of the last command that may be plain: for so many there is room, if
 	// nothing else comes between.
 	until           uint64
@@ -135,7 +137,12 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	case len(room) == 0 || c.Protocol == OUCH: // general has its fast paths
 		m.begin(c)
 	case m.usesAssembly():
-		did = stepAVX(m, c, &room[0], uint32(len(room)), 0)
+		m.eventsGoTo(room)
+		if did = stepAVX(m, c, 0); did == done {
+			m.catchUp()
+			return out[:first+1]
+		}
+		m.behind.command = nil
 	default:
 		did = m.step(c, &room[0])
 	}

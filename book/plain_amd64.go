@@ -59,7 +59,6 @@ const (
 	_ = -(unsafe.Offsetof(orderPool{}.free) ^ 8)
 	_ = -(unsafe.Offsetof(Session{}.Heartbeat) ^ (unsafe.Offsetof(Session{}.NextIn) + 24))
 	_ = -(unsafe.Offsetof(idBlock{}.orders) ^ (unsafe.Offsetof(idBlock{}.seen) + 8))
-	_ = -(unsafe.Offsetof(family{}.tens) ^ (unsafe.Offsetof(family{}.word) + 1))
 )
 
 // What the code in asm_plain_amd64.s puts where, of vectors of four words or eight half ones.
@@ -83,6 +82,9 @@ var (
 	cancelledHead = [4]uint64{plainCancelled}
 	reducedHead   = [4]uint64{plainReduced}
 	filledHead    = [2]uint64{plainFilled}
+	// Constants of 64 bits, which an instruction can take from memory only.
+	wordK0, wordK1, wordK4     uint64 = k0, k1, k4
+	notOfEnter, notOfAnyCancel uint64 = ^uint64(plainKinds), ^uint64(anyTerms - uint64(OUCH)<<40)
 )
 
 // no byte of what is there.
@@ -122,10 +124,11 @@ func cpuid(leaf, part uint32) (a, b, c, d uint32)
 // no id has more than 16 bytes. It makes a level, and removes one, if that changes no more of the
 // ladder's tree than one leaf, and it neither splits nor joins chains; what is left of that it
 // tells. An order that meets somebody it enters too, as enterCrossing does, with as many trades as
-// it can do itself and as fit into the events that there is room for at e, at least one.
+// it can do itself and as there is room for (eventsGoTo). It leaves the stream's hash behind by the
+// command and one event.
 //
 //go:noescape
-func stepAVX(m *Market, c *Command, e *Event, room, hash uint32) (did int)
+func stepAVX(m *Market, c *Command, hash uint32) (did int)
 
 // finishCrossed is for what stepAVX says that crossed: out with its events, and what else there is
 // to it.

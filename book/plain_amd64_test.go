@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unsafe"
 )
 
 // withoutAVX runs f as on a processor that has none.
@@ -379,5 +380,7 @@ func plainAVX(m *Market, c *Command, e *Event, room int) int {
 	defer func(until uint64) { m.until = until }(m.until)
 	m.until = m.counters.index
 	m.counters.index--
-	return stepAVX(m, c, e, uint32(room), 0)
+	m.eventsGoTo(unsafe.Slice(e, room))
+	defer func() { m.behind.command = nil }()
+	return stepAVX(m, c, 0)
 }

@@ -6,7 +6,9 @@ const hasStep = false
 
 func foreseeNamedAVX(*Market, []Command) {}
 
-func stepAVX(*Market, *Command, *Event, uint32, uint32) int { panic("book: no such processor") }
+func lookAheadAVX(*Market, *Command, uint, uint) bool { return false }
+
+func stepAVX(*Market, *Command, uint32) int { panic("book: no such processor") }
 
 // lookAheadAt takes the steps that fall due when a command takes the first one.
 func (m *Market) lookAheadAt(commands []Command, at uint) { m.lookAheadSteps(commands, at) }

@@ -29,11 +29,6 @@ type behind struct {
 	time    int64 // of the market, which roll is told
 }
 
-// set is one by one: a struct is put together elsewhere, and waits to be read from there.
-func (b *behind) set(c *Command, first *Event, count int) {
-	b.command, b.first, b.count = c, first, count
-}
-
 // catchUp brings the stream's hash up to date.
 func (m *Market) catchUp() {
 	if m.behind.command != nil {
