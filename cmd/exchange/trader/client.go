@@ -55,8 +55,9 @@ const (
 	dialTimeout = time.Second
 	// logonTimeout is short: a replica that was stopped takes connections, and says nothing.
 	logonTimeout = 3 * time.Second
-	// firstPause and lastPause bound the wait after all addresses were tried in vain; it doubles in
-	// between.
+	// firstPause and lastPause bound the wait after all addresses were tried in vain. In between
+	// it is one part in pauseShare of the outage so far, which it prolongs by no more.
+	pauseShare   = 8
 	firstPause   = time.Millisecond
 	lastPause    = 50 * time.Millisecond
 	tickEvery    = 200 * time.Millisecond

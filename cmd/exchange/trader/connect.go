@@ -15,7 +15,7 @@ import (
 func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, refused func(string, error),
 	converse func(context.Context, net.Conn, string) bool) {
 	order := append([]string(nil), addresses...)
-	for pause, at := firstPause, 0; ctx.Err() == nil; {
+	for since, at := time.Now(), 0; ctx.Err() == nil; {
 		address := order[at]
 		socket, err := dial(address, secure)
 		if err != nil && refused != nil {
@@ -28,13 +28,12 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 					order = append(order, other)
 				}
 			}
-			order, pause, at = append(order, address), firstPause, 0
+			order, since, at = append(order, address), time.Now(), 0
 		} else if at = (at + 1) % len(order); at == 0 {
 			select {
 			case <-ctx.Done():
-			case <-time.After(pause):
+			case <-time.After(min(max(time.Since(since)/pauseShare, firstPause), lastPause)):
 			}
-			pause = min(2*pause, lastPause)
 		}
 	}
 }
