@@ -19,8 +19,8 @@ type Options struct {
 	// MaxBytes is how much all streams may take at present. Beyond it the largest one is removed.
 	MaxBytes func() int64
 	Peers    []Peer
-	// GiveWay tells whether others need the processors just now. Then older blocks are neither
-	// checked nor fetched; new ones are saved all the same.
+	// GiveWay, if not nil, tells whether others need the processors just now. Then older blocks are
+	// neither checked nor fetched; new ones are saved all the same.
 	GiveWay func() bool
 	// Warn gets a notice of what was removed, and errors of the disk: one of these in warnEvery.
 	Warn func(error)
@@ -49,6 +49,9 @@ type Archive struct {
 
 // New makes an archive that can be read. Nothing is saved before Start.
 func New(o Options) *Archive {
+	if o.GiveWay == nil {
+		o.GiveWay = func() bool { return false }
+	}
 	return &Archive{o: o, done: make(chan struct{}), streams: map[string]*stream{}}
 }
 
