@@ -11,7 +11,6 @@ TEXT cancelAVX<>(SB), NOSPLIT|NOFRAME, $0-32
 	MOVL    R11, AX
 	MOVQ    R15, R9
 	MOVQ    (Command_OrigID+32)(SI), R15
-	VMOVQ   X14, DX
 
 walk:
 	MOVL   (R9), R11
@@ -19,7 +18,7 @@ walk:
 	JEQ    unknown
 	MOVQ   R11, R10
 	SHLQ   $7, R10
-	ADDQ   DX, R10
+	ADDQ   R14, R10
 	CMPL   AX, order_hash(R10)
 	JNE    next
 	VPXOR  order_name(R10), Y0, Y1
@@ -33,16 +32,8 @@ walk:
 	VMOVQ CX, X6
 	SHRQ  $56, CX
 	JNE   no // what has no marks is in the book: what waits elsewhere has some
-	MOVL  order_prev(R10), AX // these and what leads to the order will be written to
-	SHLQ  $7, AX
-	PREFETCHT0 (DX)(AX*1)
-	MOVL  order_next(R10), AX
-	SHLQ  $7, AX
-	PREFETCHT0 (DX)(AX*1)
-	MOVL  order_number(R10), AX
-	ANDL  $const_lastNumber, AX
-	MOVQ  LEADS(DI), DX
-	PREFETCHT0 (DX)(AX*8)
+	MOVQ  OWNERS(DI), AX // the next order will have its slot
+	PREFETCHT0 (AX)(R11*2)
 	MOVL  order_level(R10), BX
 	SHLQ  $6, BX
 	ADDQ  LEVELS(DI), BX
@@ -78,15 +69,14 @@ unnumbered:
 	// Out of its level.
 	MOVL    order_prev(R10), AX
 	MOVL    order_next(R10), CX
-	VMOVQ   X14, DX
 	VMOVD   CX, X0
 	VPINSRD $1, AX, X0, X0
 	VPBROADCASTQ X0, Y0
 	MOVQ    AX, R15
 	SHLQ    $7, R15
-	MOVL    CX, order_next(DX)(R15*1)
+	MOVL    CX, order_next(R14)(R15*1)
 	SHLQ    $7, CX
-	MOVL    AX, order_prev(DX)(CX*1)
+	MOVL    AX, order_prev(R14)(CX*1)
 	VMOVD   R11, X1
 	VPBROADCASTD X1, Y1
 	VMOVDQU level_count(BX), Y2 // and tail, seen, lastSeen, head

@@ -21,7 +21,7 @@
 //	DI  the market         R8  the order's session     R9  the instrument's book   R12 the other side's ladder
 //	R10 the order          SI  what it has open        R11 how much is traded      R13 where the next event goes
 //	R15 who is met         BX  the level of that
-//	Y4  zero               X13 the worst price's key, and where the room ends      X14 where orders lie
+//	Y4  zero               X13 the worst price's key, and where the room ends      R14 where orders lie
 //	Y5  how many rest, how many slots are used and which is free                   Y11, Y12 the market's counters, all of which are put back at the end
 //	and of the order's fills, four words of each: Y6 the first, Y7 the second, Y8 the third, Y9 the fourth, Y10 the sixth
 TEXT crossAVX<>(SB), NOSPLIT|NOFRAME, $0-32
@@ -50,8 +50,7 @@ TEXT crossAVX<>(SB), NOSPLIT|NOFRAME, $0-32
 	VEXTRACTI128 $1, Y0, X1
 	VPEXTRD $2, X1, DX // beside it is anything
 	SHLQ    $7, DX
-	VMOVQ   X14, R10
-	ADDQ    DX, R10
+	LEAQ    (R14)(DX*1), R10
 	VMOVD   order_next(R10), X1
 	VPBROADCASTQ X1, Y1
 	VPBLENDD $0xc0, Y1, Y0, Y5
@@ -121,8 +120,7 @@ trade: // with who stands first at the best level
 	ADDQ  LEVELS(DI), BX
 	MOVL  level_head(BX), R15
 	SHLQ  $7, R15
-	VMOVQ X14, AX
-	ADDQ  AX, R15
+	ADDQ  R14, R15
 	CMPB  order_marks(R15), $0
 	JNE   over
 	MOVQ  level_price(BX), DX
@@ -269,9 +267,8 @@ lowest: // the first event is of who is met, the second of the order
 	FILLED(R15, unnumbered)
 
 unnumbered:
-	VMOVQ X14, CX
 	MOVQ  R15, AX
-	SUBQ  CX, AX
+	SUBQ  R14, AX
 	SHRQ  $7, AX
 	VEXTRACTI128 $1, Y5, X0
 	MOVL  order_next(R15), DX
@@ -286,8 +283,8 @@ unnumbered:
 first:
 	VMOVDQU Y1, level_count(BX)
 	SHLQ $7, DX
-	PREFETCHT0 order_name(CX)(DX*1) // it is likely to be met next
-	MOVL $0, order_prev(CX)(DX*1)
+	PREFETCHT0 order_name(R14)(DX*1) // it is likely to be met next
+	MOVL $0, order_prev(R14)(DX*1)
 
 	// Out of its chain; its slot is free.
 	VPEXTRD $2, X0, order_next(R15)
@@ -300,14 +297,13 @@ first:
 	CHAIN
 	MOVQ HEADS(DI), CX
 	LEAQ (CX)(DX*4), CX
-	VMOVQ X14, AX
 
 walk:
 	MOVL (CX), DX
 	CMPL DX, R11
 	JEQ  found
 	SHLQ $7, DX
-	LEAQ order_sameChain(AX)(DX*1), CX
+	LEAQ order_sameChain(R14)(DX*1), CX
 	JMP  walk
 
 found:
@@ -332,8 +328,7 @@ ended:
 	VEXTRACTI128 $1, Y5, X0
 	VPEXTRD $2, X0, order_next(R10)
 	VPSUBQ ·usedUp(SB), Y5, Y5
-	VMOVQ X14, AX
-	SUBQ AX, R10
+	SUBQ R14, R10
 	SHRQ $7, R10
 	VMOVQ R10, X1
 	VPBROADCASTQ X1, Y1
@@ -414,8 +409,7 @@ over: // what is left of the order is another's
 
 left:
 	MOVL SI, order_open(R10)
-	VMOVQ X14, CX
-	SUBQ CX, R10
+	SUBQ R14, R10
 	SHLQ $(const_slotShift-7), R10
 	ORQ  R10, AX
 

@@ -82,10 +82,9 @@ leaf:
 	VMOVDQU TALLY(DI), Y0
 	VEXTRACTI128 $1, Y0, X8
 	VPEXTRD $2, X8, DX // beside it is anything
-	MOVQ    DX, CX
-	SHLQ    $7, CX
-	VMOVQ   X14, R10
-	ADDQ    CX, R10
+	MOVQ    DX, R10
+	SHLQ    $7, R10
+	ADDQ    R14, R10
 	VPERMQ  $0xc3, Y5, Y3
 	VPSUBQ  Y3, Y0, Y0
 	VMOVD   order_next(R10), X1
@@ -163,8 +162,7 @@ leaf:
 	VMOVDQU Y0, level_count(BX) // and tail, seen, lastSeen; head, better, worse, instrument, ladder as they were
 	MOVQ   DX, CX
 	SHLQ   $7, CX
-	VMOVQ  X14, R8
-	MOVL   R11, order_next(R8)(CX*1)
+	MOVL   R11, order_next(R14)(CX*1)
 	SHLQ   $32, DX
 	PLACED(AX, DX)
 	MOVL   $const_done, R12

@@ -203,6 +203,8 @@ three:
 four:
 	KNOWN((const_aheadIDs-const_aheadLevel), end)
 	MOVL ahead_slot(R12), BX
+	MOVQ OWNERS(DI), R13 // the next order will have the slot of one that ends
+	PREFETCHT0 (R13)(BX*2)
 	SHLQ $7, BX
 	MOVL order_prev(R15)(BX*1), AX
 	ORDER(AX)
@@ -219,6 +221,7 @@ four:
 	MOVL level_lastSeen(SI)(AX*1), AX
 	ORDER(AX)
 	MOVL ahead_meets(R12), AX
+	PREFETCHT0 (R13)(AX*2)
 	SHLQ $7, AX
 	MOVL order_number(R15)(AX*1), CX
 	ANDL $const_lastNumber, CX

@@ -128,6 +128,7 @@ oneword:                                   \
 	ORL     idBlock_last(DX), CX               \
 	MOVL    AX, idBlock_last(DX)               \
 	MOVQ    LEADS(DI), DX                      \
+	PREFETCHT0 256(DX)(AX*8)                   \
 	MOVL    CX, lead_member(DX)(AX*8)
 
 // ENDS lets the order whose number is in CX lead to the next outcome, and leaves that in AX. The leads are in DX. The lines that follow are fetched past the caches,

@@ -9,7 +9,7 @@
 #include "asm_crossing_amd64.h"
 #include "asm_reduce_amd64.h"
 
-// What the code of plain commands keeps where. AX, CX and DX hold what is needed for a moment, as do Y0 to Y3; X15, R14 and BP are not ours.
+// What the code of plain commands keeps where. AX, CX and DX hold what is needed for a moment, as do Y0 to Y3; X15 and BP are not ours; the caller restores R14.
 //
 //	DI  the market         SI  the command           R8  its session
 //	R10 the order          R11 its slot, and before that its name's hash
@@ -17,7 +17,7 @@
 //	R13 the session's number of the command (InSeq), on its way in then the quantity
 //	R15 the link that leads to the order's chain, and then what each way says
 //	Y4  zero               X5  all ones              X6  the order's kinds         Y7  the command's own id
-//	Y11 the market's first counters                  X14 where orders lie
+//	Y11 the market's first counters                  R14 where orders lie
 
 // func stepAVX(m *Market, c *Command, hash uint32) (did int)
 TEXT ·stepAVX(SB), NOSPLIT|NOFRAME, $0-32
@@ -25,14 +25,15 @@ TEXT ·stepAVX(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ c+8(FP), SI
 	MOVL hash+16(FP), AX
 	TESTL AX, AX
-	JEQ  unknown
+	JNE  named
+	NAME(oneword)
 
 named:
 	MOVL    AX, R11
 	CHAIN
 	MOVQ    HEADS(DI), R15
 	LEAQ    (R15)(DX*4), R15
-	VMOVQ   ORDERS(DI), X14
+	MOVQ    ORDERS(DI), R14
 
 	LEAQ Market_behind(DI), BX
 	CMPQ behind_command(BX), $0
@@ -109,10 +110,6 @@ narrow:
 	TAKEIN((Market_counters+counters_stream)(DI), TIME(DI), event, join)
 	JMP rolled
 
-unknown:
-	NAME(oneword)
-	JMP named
-
 // func foreseeNamedAVX(m *Market, commands []Command)
 TEXT ·foreseeNamedAVX(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ m+0(FP), DI
@@ -136,6 +133,15 @@ next:
 	ADDQ    $Command__size, SI
 	DECQ    BX
 	JNE     next
+	RET
+
+// func rollVAES(m *Market)
+TEXT ·rollVAES(SB), NOSPLIT|NOFRAME, $0-8
+	MOVQ m+0(FP), DI
+	LEAQ Market_behind(DI), BX
+	TAKEIN32((Market_counters+counters_stream)(DI), TIME(DI), event, join)
+	MOVQ $0, behind_command(BX)
+	VZEROUPPER
 	RET
 
 // noneAVX ends a command that is not a plain one, perhapsAVX one of which others have to find that out.

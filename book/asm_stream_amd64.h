@@ -105,10 +105,8 @@ join:                                 \
 	VPEXTRQ $1, X0, DX                \
 	XORQ    h, AX                     \
 	XORQ    time, AX                  \
-	MOVQ    $0x589965cc75374cc3, R9   \ // k3
-	XORQ    R9, DX                    \
+	XORQ    ·wordK3(SB), DX           \
 	MULQ    DX                        \
 	XORQ    DX, AX                    \
-	MOVQ    $0xe7037ed1a0b428db, R10  \ // k1
-	ADDQ    R10, AX                   \
+	ADDQ    ·wordK1(SB), AX           \
 	MOVQ    AX, h

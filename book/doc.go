@@ -9,6 +9,7 @@
 //	command.go              the commands
 //	event.go                the events
 //	market.go               the state, Apply, what can be read
+//	apply_all.go            ApplyAll: the loops over many commands
 //	codec.go                commands and events as bytes
 //	session.go              logons and sequence numbers
 //	listing.go              instruments, participants, the day

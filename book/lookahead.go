@@ -32,10 +32,10 @@ const (
 	// aheadFrom is how many orders rest in a market that is worth it: smaller ones lie in the
 	// second-level cache.
 	aheadFrom = 1 << 14
+	// foreseeFrom is how many make it worth a look at the orders that commands name.
+	foreseeFrom = 1 << 11
 	// aheadFewest is how many commands are worth it: fewer are done before memory has answered.
 	aheadFewest = 4
-	// fewestEvents is the room that ApplyAll makes if it is given none.
-	fewestEvents = 12
 )
 
 // ahead is what is known of a command before its turn.
@@ -49,103 +49,6 @@ type ahead struct {
 	meets uint32
 	leaf  uint32 // where its level will be found, in bytes from the first node
 	level uint32 // where it will stand, 0 if it is not known
-}
-
-// ApplyAll applies the commands in order, as Apply does. After each one it calls then with the
-// command and its events. out is the buffer for events; it is returned, perhaps larger. The
-// commands must not change meanwhile.
-func (m *Market) ApplyAll(commands []Command, out []Event, then func(*Command, []Event)) []Event {
-	return m.applyAll(commands, out, then, m.counters.resting >= aheadFrom && len(commands) >= aheadFewest)
-}
-
-func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, []Event), large bool) []Event {
-	if cap(out) < 2 {
-		out = make([]Event, fewestEvents)
-	}
-	m.eventsGoTo(out)
-	switch {
-	case !m.usesAssembly():
-		for i := range commands {
-			if large {
-				m.lookAhead(commands, i)
-			}
-			m.finishOne(&commands[i], m.step(&commands[i], m.behind.first), then)
-		}
-	case large:
-		m.applyMany(commands, then)
-	case len(commands) == 1:
-		c := &commands[0]
-		if did := stepAVX(m, c, 0); did != done {
-			m.finishOne(c, did, then)
-		} else {
-			then(c, m.firstEvent())
-		}
-	default:
-		for len(commands) > 0 {
-			n := min(len(commands), aheadRing)
-			m.applyFew(commands[:n], then)
-			commands = commands[n:]
-		}
-	}
-	m.catchUp()
-	return m.eventBuffer()
-}
-
-// applyFew applies up to aheadRing commands to a small market. Each store that a loop spills takes
-// the place of one of a command's, so this one has few variables.
-func (m *Market) applyFew(commands []Command, then func(*Command, []Event)) {
-	foreseeNamedAVX(m, commands)
-	for i := range commands {
-		if did := stepAVX(m, &commands[i], m.ahead[uint(i)%aheadRing].hash); did != done {
-			m.finishOne(&commands[i], did, then)
-		} else {
-			then(m.behind.command, m.firstEvent())
-		}
-	}
-}
-
-// applyMany applies commands to a large market, as lookAhead has it.
-func (m *Market) applyMany(commands []Command, then func(*Command, []Event)) {
-	for at := range uint(aheadIDs) {
-		m.lookAheadAt(commands, at)
-	}
-	for i := range commands {
-		if at := uint(i) + aheadIDs; lookAheadAVX(m, unsafe.SliceData(commands), uint(len(commands)), at) {
-			m.foreseeIDs(&commands[at], &m.ahead[at%aheadRing])
-		}
-		if did := stepAVX(m, &commands[i], m.ahead[uint(i)%aheadRing].hash); did != done {
-			m.finishOne(&commands[i], did, then)
-		} else {
-			then(m.behind.command, m.firstEvent())
-		}
-	}
-}
-
-// eventsGoTo says where stepAVX writes the events of each command. There is room for one at least.
-func (m *Market) eventsGoTo(out []Event) {
-	m.behind.first, m.eventRoom = unsafe.SliceData(out), uint32(cap(out))
-}
-
-func (m *Market) eventBuffer() []Event { return unsafe.Slice(m.behind.first, m.eventRoom) }
-func (m *Market) firstEvent() []Event  { return (*[1]Event)(unsafe.Pointer(m.behind.first))[:] }
-
-// finishOne does what a step of ApplyAll has left of a command.
-func (m *Market) finishOne(c *Command, did int, then func(*Command, []Event)) {
-	m.behind.command = nil // its events are not complete
-	events := m.finishStep(c, m.eventBuffer()[:0], did)
-	m.eventsGoTo(events)
-	m.behind.command, m.behind.count = c, len(events)
-	then(c, events)
-}
-
-// step is stepAVX in so many words.
-func (m *Market) step(c *Command, e *Event) int {
-	m.catchUp()
-	m.begin(c)
-	if m.counters.index <= m.until && c.Protocol != OUCH { // general has its fast paths
-		return m.inWords(c, e)
-	}
-	return 0
 }
 
 // lookAhead takes each step for the command whose turn that is, when commands[i] is to be applied.
@@ -255,13 +158,14 @@ func (m *Market) foreseeLevel(c *Command, a *ahead) {
 	switch {
 	case m.enters(c):
 		if a.meets != 0 {
-			prefetchOne(unsafe.Pointer(&m.pool.byName.heads[m.pool.byName.at(m.pool.orders[a.meets].hash)]))
+			prefetch(unsafe.Pointer(&m.pool.byName.heads[m.pool.byName.at(m.pool.orders[a.meets].hash)]), unsafe.Pointer(&m.pool.owners[a.meets]))
 		}
 		prefetchOne(unsafe.Pointer(&m.pool.orders[m.levels.levels[a.level].lastSeen]))
 	case a.slot != 0:
 		o := &m.pool.orders[a.slot]
 		prefetch(unsafe.Pointer(&m.pool.orders[o.prev]), unsafe.Pointer(&m.pool.orders[o.next]))
-		prefetchOne(unsafe.Pointer(&m.levels.levels[o.level]))
+		// the next order will have its slot
+		prefetch(unsafe.Pointer(&m.levels.levels[o.level]), unsafe.Pointer(&m.pool.owners[a.slot]))
 	}
 }
 

@@ -83,8 +83,8 @@ var (
 	reducedHead   = [4]uint64{plainReduced}
 	filledHead    = [2]uint64{plainFilled}
 	// Constants of 64 bits, which an instruction can take from memory only.
-	wordK0, wordK1, wordK4     uint64 = k0, k1, k4
-	notOfEnter, notOfAnyCancel uint64 = ^uint64(plainKinds), ^uint64(anyTerms - uint64(OUCH)<<40)
+	wordK0, wordK1, wordK3, wordK4 uint64 = k0, k1, k3, k4
+	notOfEnter, notOfAnyCancel     uint64 = ^uint64(plainKinds), ^uint64(anyTerms - uint64(OUCH)<<40)
 )
 
 // no byte of what is there.
@@ -129,6 +129,11 @@ func cpuid(leaf, part uint32) (a, b, c, d uint32)
 //
 //go:noescape
 func stepAVX(m *Market, c *Command, hash uint32) (did int)
+
+// rollVAES is catchUp, 32 bytes at a time, when the stream's hash is behind.
+//
+//go:noescape
+func rollVAES(m *Market)
 
 // finishCrossed is for what stepAVX says that crossed: out with its events, and what else there is
 // to it.

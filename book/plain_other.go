@@ -2,7 +2,9 @@
 
 package book
 
-const hasStep = false
+const hasStep, hasVAES = false, false
+
+func rollVAES(*Market) {}
 
 func foreseeNamedAVX(*Market, []Command) {}
 

@@ -31,7 +31,11 @@ type behind struct {
 
 // catchUp brings the stream's hash up to date.
 func (m *Market) catchUp() {
-	if m.behind.command != nil {
+	switch {
+	case m.behind.command == nil:
+	case hasVAES && !m.withoutAssembly:
+		rollVAES(m)
+	default:
 		m.behind.time = m.counters.time
 		roll(&m.counters.stream, &m.behind)
 		m.behind.command = nil
