@@ -55,11 +55,12 @@ const moveTime = 30_000_000
 // archive and rebuilds the feed's books for seconds, and it may be the next leader.
 func (r *Replica) clientsMove() bool { return replica.Now() < r.movedBy.Load() }
 
-// notice writes a line about each change of the node.
+// notice writes a line about each change of the node, and gets ready for clients that move.
 func (r *Replica) notice(e consensus.Event) {
 	switch e.Kind {
 	case consensus.PeerDied, consensus.PeerSilent, consensus.RoleChanged:
 		r.movedBy.Store(replica.Now() + moveTime)
+		r.keepAwake.Expects(r.host.monotonic())
 	}
 	line := r.log.Info().Int("replica", r.cfg.ID).Uint64("entry", r.loop.Progress().Applied.Index)
 	if e.Peer != 0 {
