@@ -2,12 +2,15 @@ package orderentry
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -391,4 +394,14 @@ func TestFIXManyReturnAtOnce(t *testing.T) {
 		callers[k].send("H", "11=rests|55=ABC|54=1|")
 		callers[k].expect("35=8", "39=0")
 	})
+}
+
+// An orderly end would leave TIME_WAIT behind, which delays a later connection from the same port.
+func TestAChangeOfLeaderResetsConnections(t *testing.T) {
+	v := openVenue(t, nil, func(*Config) {})
+	c := v.logon("CLIENT1")
+	v.e.fix.disconnectAll("the leader changes")
+	if _, err := io.ReadAll(c.conn); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the connection ended with %v, want a reset", err)
+	}
 }

@@ -38,6 +38,7 @@ type connection interface {
 	read()
 	write()
 	abandon()
+	reset()
 	leave()
 }
 
@@ -84,11 +85,13 @@ func (g *gateway[C]) admit(socket net.Conn) (c C, ok bool) {
 
 // disconnectAll ends every connection without a message: clients go to the new leader and continue
 // in sequence. Nothing is said to the state machine: a change of leader is not a disconnect.
-func (g *gateway[C]) disconnectAll(reason string) {
+func (g *gateway[C]) disconnectAll(reason string) { g.endAll(reason, C.reset) }
+
+func (g *gateway[C]) endAll(reason string, end func(C)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for c := range g.conns {
-		c.abandon()
+		end(c)
 	}
 	if n := len(g.conns); n > 0 {
 		g.e.on.Log.Info().Int("connections", n).Msg(g.protocol + " connections closed: " + reason)
@@ -107,7 +110,7 @@ func (g *gateway[C]) close() {
 	for _, l := range g.listeners {
 		l.Close()
 	}
-	g.disconnectAll("the replica stops")
+	g.endAll("the replica stops", C.abandon)
 }
 
 // peer is what a connection has in either protocol: the client's socket, what wakes the writer, and
@@ -166,6 +169,21 @@ func (p *peer) abandon() {
 	p.rouse()
 }
 
+// reset is abandon after a change of leader, who sends again what the client has not got. The loop
+// does not wait for Close, which waits until the reader has had a processor. And an orderly end
+// would leave the connection in TIME_WAIT here: a later one from the same port loses 10 ms by that.
+func (p *peer) reset() {
+	p.abandoned.Store(true)
+	socket := belowTLS(p.socket)
+	if tcp, ok := socket.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // or it ends in order
+		go tcp.Close()
+	} else {
+		socket.Close()
+	}
+	p.rouse()
+}
+
 func (p *peer) giveWay() {
 	p.leave()
 	p.abandon()
@@ -179,16 +197,12 @@ func (p *peer) leave() {
 }
 
 // cut ends a connection without waiting for it. Over TLS a Close says so to the client first, which
-// one that takes nothing holds up for seconds; the loop has no time for that. Nor for the Close of
-// a TCP socket, which waits until its reader has had a processor: the next clients would wait too.
-func cut(socket net.Conn) {
+// one that takes nothing holds up for seconds; the loop has no time for that.
+func cut(socket net.Conn) { belowTLS(socket).Close() }
+
+func belowTLS(socket net.Conn) net.Conn {
 	if secure, ok := socket.(*tls.Conn); ok {
-		socket = secure.NetConn()
+		return secure.NetConn()
 	}
-	if tcp, ok := socket.(*net.TCPConn); ok {
-		_ = tcp.CloseWrite() // the client sees the end at once
-		go tcp.Close()
-		return
-	}
-	socket.Close()
+	return socket
 }
