@@ -1,6 +1,10 @@
 package book
 
-import "testing"
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
 
 func TestTheFamilyBehind(t *testing.T) {
 	for _, c := range []struct {
@@ -20,5 +24,44 @@ func TestTheFamilyBehind(t *testing.T) {
 		if r.learn(&id, makeKey(1, &id), 0); r != unknown && int(r.digits) != c.tens {
 			t.Errorf("the last two digits of %s begin at %d, not %d", c.id, c.tens, int(r.digits))
 		}
+	}
+}
+
+// What follows an id of a known family is told from it by assembly as by Go, whatever its last two
+// bytes are: only digits make it a member.
+func TestOnlyDigitsMakeAMemberOfAFamily(t *testing.T) {
+	with, without := NewMarket(DefaultLimits()), NewMarket(DefaultLimits())
+	without.WithoutAssembly()
+	seq := uint64(1)
+	apply := func(c Command) {
+		a, b := with.Apply(&c, make([]Event, 0, 4)), without.Apply(&c, nil)
+		if !slices.Equal(a, b) {
+			t.Fatalf("id %q: %+v, in Go %+v", text(&c.ClientID), a, b)
+		}
+	}
+	enter := func(id string) {
+		seq++
+		apply(Command{Kind: Enter, Session: 1, Epoch: 1, InSeq: seq, Instrument: 1, Price: 1, Qty: 1, ClientID: name(id)})
+	}
+	for _, c := range []Command{
+		{Kind: SystemEvent, Code: 'O'}, {Kind: ListInstrument, ClientID: name("ABC"), Price: 1, Qty: 1},
+		{Kind: AddParticipant, ClientID: name("FIRM")}, {Kind: AddSession, ClientID: name("A>B"), OrigID: name("FIRM"), Protocol: FIX},
+		{Kind: SystemEvent, Code: 'S'}, {Kind: SystemEvent, Code: 'Q'}, {Kind: Logon, Session: 1, InSeq: seq, Seconds: 30},
+	} {
+		apply(c)
+	}
+	orders := 0
+	for tens := byte(' '); tens <= 'z'; tens++ {
+		for ones := byte(' '); ones <= 'z'; ones++ {
+			family := fmt.Sprintf("%03d%03d", tens, ones)
+			enter(family + "00")
+			enter(family + "60")
+			enter(family + string([]byte{tens, ones}))
+			orders += 3
+		}
+	}
+	const repeated = 2 // 00 and 60
+	if with.Resting() != orders-repeated || with.Hash() != without.Hash() {
+		t.Errorf("%d orders rest, want %d; hash %x, in Go %x", with.Resting(), orders-repeated, with.Hash(), without.Hash())
 	}
 }
