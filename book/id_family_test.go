@@ -27,8 +27,8 @@ func TestTheFamilyBehind(t *testing.T) {
 	}
 }
 
-// What follows an id of a known family is told from it by assembly as by Go, whatever its last two
-// bytes are: only digits make it a member.
+// An id belongs to the family of the id before it only if it ends in two digits. Assembly and Go
+// must agree on that for all endings from space to z.
 func TestOnlyDigitsMakeAMemberOfAFamily(t *testing.T) {
 	with, without := NewMarket(DefaultLimits()), NewMarket(DefaultLimits())
 	without.WithoutAssembly()
