@@ -120,6 +120,37 @@ func (p *orderPool) chain(slot uint32, o *order, hash uint32) {
 	p.splitIfMany()
 }
 
+// expect gives an empty pool the chains that so many orders need.
+func (p *orderPool) expect(orders int) {
+	c := &p.byName
+	count := max(fewestChains, min(chainsPerOrder*orders, len(c.heads)))
+	c.count, c.mask = uint32(count), 1<<(bits.Len(uint(count))-1)-1
+	clear(c.heads[:count])
+}
+
+// chainedAtOnce is for how many orders chainAll is worth it.
+const chainedAtOnce = 64
+
+// chainAll puts orders that have their names and hashes into their chains, and waits for memory
+// for all at a time. It stops at one whose id another order has, and gives that; 0: there is none.
+func (p *orderPool) chainAll(slots []uint32) (twin uint32) {
+	c := &p.byName
+	for _, slot := range slots {
+		prefetchOne(unsafe.Pointer(&c.heads[c.at(p.orders[slot].hash)]))
+	}
+	for _, slot := range slots {
+		prefetchOne(unsafe.Pointer(&p.orders[c.heads[c.at(p.orders[slot].hash)]].name))
+	}
+	for _, slot := range slots {
+		o := &p.orders[slot]
+		if id := o.name.clientID(); *p.findLink(o.hash, o.session, &id) != 0 {
+			return slot
+		}
+		p.chain(slot, o, o.hash)
+	}
+	return 0
+}
+
 // splitIfMany splits chains while there are too few for the orders.
 func (p *orderPool) splitIfMany() {
 	for c := &p.byName; chainsPerOrder*p.used > int(c.count) && int(c.count) < len(c.heads); {

@@ -225,10 +225,18 @@ func (m *Market) restoreOrders(r *reader) error {
 		return fmt.Errorf("%w: %d open orders, %d are allowed: raise limits.orders", ErrSnapshot, count, m.limits.Orders)
 	}
 	var trailers []uint32
-	for range count {
+	unchained := make([]uint32, 0, chainedAtOnce)
+	m.pool.expect(int(count))
+	for left := count; left > 0; left-- {
 		slot, err := m.restoreOrder(r)
 		if err != nil {
 			return err
+		}
+		if unchained = append(unchained, slot); len(unchained) == chainedAtOnce || left == 1 {
+			if twin := m.pool.chainAll(unchained); twin != 0 {
+				return fmt.Errorf("%w: order %d has another's id", ErrSnapshot, m.pool.orders[twin].id)
+			}
+			unchained = unchained[:0]
 		}
 		if m.pool.orders[slot].typ.in(trailing) && m.waiting(slot) {
 			trailers = append(trailers, slot)
@@ -241,6 +249,7 @@ func (m *Market) restoreOrders(r *reader) error {
 	return nil
 }
 
+// restoreOrder reads an order and puts it in its place, but into no chain.
 func (m *Market) restoreOrder(r *reader) (slot uint32, err error) {
 	o := order{id: r.u64(), ref: r.u64(), price: int64(r.u64()), notional: int64(r.u64())}
 	quantities := r.u64()
@@ -272,12 +281,13 @@ func (m *Market) restoreOrder(r *reader) (slot uint32, err error) {
 		t.display != 0 && ladder < stopped && (t.shown == 0 || t.shown > t.display || t.shown > o.open) || o.tif == GoodTillDate && t.expire == 0 {
 		return 0, fmt.Errorf("%w: order %d", ErrSnapshot, o.id)
 	}
-	if m.pool.find(o.session, &id) != 0 {
-		return 0, fmt.Errorf("%w: order %d has another's id", ErrSnapshot, o.id)
-	}
+	o.name.set(&id)
+	o.hash = chainHash(o.session, &id)
 	slot = m.pool.take()
-	m.pool.orders[slot], m.pool.terms[slot] = o, t
-	m.pool.name(slot, o.session, &id)
+	m.pool.orders[slot], m.pool.owners[slot] = o, o.session
+	if o.marks&hasTerms != 0 {
+		m.pool.terms[slot] = t
+	}
 	if !m.restoreCarried(r, slot) {
 		return 0, fmt.Errorf("%w: order %d is of a table of ids that is not there", ErrSnapshot, o.id)
 	}

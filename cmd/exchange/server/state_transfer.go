@@ -300,17 +300,18 @@ func (s *staged) Restore(state io.Reader) error {
 			return err
 		}
 	}
+	loaded := make(chan error, 1)
+	go func() { loaded <- s.outbox.loadStores(stores) }() // they need nothing of the market
 	market := s.spare
 	if s.spare = nil; market != nil {
 		market, err = book.RestoreInto(market, snapshot)
 	} else {
 		market, err = book.RestoreMarket(s.r.host.limits, snapshot)
 	}
-	if err != nil {
-		return err
-	}
-	if err := s.outbox.loadStores(stores); err != nil {
-		return err
+	if ofStores := <-loaded; err != nil {
+		return fmt.Errorf("%w: %w", replica.ErrStaged, err) // the stores have taken their part
+	} else if ofStores != nil {
+		return ofStores
 	}
 	s.market, s.outbox.held = s.r.bookVariant(market), waits
 	s.outbox.relist(market)
