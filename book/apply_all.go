@@ -101,6 +101,11 @@ func (m *Market) firstEvent() []Event  { return (*[1]Event)(unsafe.Pointer(m.beh
 
 // finishOne does what a step of ApplyAll has left of a command.
 func (m *Market) finishOne(c *Command, did int, then func(*Command, []Event)) {
+	if uint8(did) == crossed && uint32(did>>slotShift) == 0 { // nothing is left of it
+		m.behind.count = did >> countShift
+		then(c, unsafe.Slice(m.behind.first, did>>countShift))
+		return
+	}
 	m.behind.command = nil // its events are not complete
 	events := m.finishStep(c, m.eventBuffer()[:0], did)
 	m.eventsGoTo(events)

@@ -235,6 +235,8 @@ instrument: // and side
 reduces:
 	JMP reduceAVX<>(SB)
 
+	NEIGHBOUR(R15)
+
 perhaps:
 	JMP perhapsAVX<>(SB)
 

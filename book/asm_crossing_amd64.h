@@ -428,6 +428,8 @@ join:
 	MOVQ $(const_crossed|const_chainsLeft), AX
 	JMP  left
 
+	NEIGHBOUR(R10)
+
 perhaps: // whose family is not known
 no:
 	JMP noneAVX<>(SB)

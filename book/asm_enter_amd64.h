@@ -294,6 +294,8 @@ market: // at any price, which it has not
 	MOVL $1, DX
 	JMP  crossAVX<>(SB)
 
+	NEIGHBOUR(R10)
+
 perhaps:
 	JMP perhapsAVX<>(SB)
 

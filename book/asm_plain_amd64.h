@@ -5,6 +5,9 @@
 #define BOOKS     Market_books
 #define RECENT    (Market_ids+identities_recent)
 #define BLOCKS    (Market_ids+identities_blocks)
+#define BEGUN     (Market_ids+identities_used)
+#define BEHIND    (Market_ids+identities_behind)
+#define FAMILIES  (Market_ids+identities_chains)
 #define IDS       (Market_ids+identities_count)
 #define LEADS     (Market_ids+identities_leads)
 #define OUTCOMES  (Market_outcomes+outcomes_count)
@@ -14,7 +17,6 @@
 #define FREE      (Market_pool+orderPool_free)
 #define HEADS     (Market_pool+orderPool_byName+chains_heads)
 #define CHAINS    (Market_pool+orderPool_byName+chains_count)
-#define MASK      (Market_pool+orderPool_byName+chains_mask)
 #define LEVELS    (Market_levels+levelPool_levels)
 #define NOLEVELS  (Market_levels+levelPool_free)
 #define NODES     (Market_nodes+nodePool_nodes)
@@ -23,14 +25,15 @@
 #define TIME      (Market_counters+counters_time)
 #define MATCH     (Market_counters+counters_match)
 
-// CHAIN is chains.at of the hash in AX, to DX. CX is lost.
-#define CHAIN \
-	MOVL    MASK(DI), CX                       \
+// AT is chains.at of the hash in AX, to DX; CHAIN that of the orders' chains. CX is lost.
+#define AT(chains) \
+	MOVL    (chains+chains_mask)(DI), CX       \
 	LEAL    1(CX)(CX*1), DX                    \
 	ANDL    AX, DX                             \
 	ANDL    AX, CX                             \
-	CMPL    DX, CHAINS(DI)                     \
+	CMPL    DX, (chains+chains_count)(DI)      \
 	CMOVLCC CX, DX
+#define CHAIN AT(Market_pool+orderPool_byName)
 
 // HASH is chainHash of the id at R10, if it has two words at most, for the session in AX, to AX. CX and DX are lost.
 #define HASH(oneword) \
@@ -65,12 +68,13 @@ oneword:                                   \
 
 // NOTE is identities.note for the command's own id, as that of a request; at r is what is known of the id before. It leaves the block in DX, the member in CX and the
 // id's first four words in Y7. AX and Y1 are lost. The member is counted modulo 64: the second half's first, 60, is 64, that is 0. No empty id and no number is of a
-// family that is known.
+// family that is known. A function that has it has NEIGHBOUR too.
 #define NOTE(r) \
 	VMOVDQU Command_ClientID(SI), Y7           \
 	VPXOR   family_words(r), Y7, Y1            \
 	VPTEST  family_mask(r), Y1                 \
-	JNE     perhaps                            \
+	JNE     neighbour                          \
+member:                                    \
 	CMPQ    (Command_ClientID+32)(SI), $0      \
 	JNE     perhaps                            \
 	MOVBLZX family_digits(r), AX               \
@@ -87,12 +91,56 @@ oneword:                                   \
 	LEAL    (CX)(AX*4), CX                     \
 	MOVL    family_blocks(r)(AX*4), DX         \
 	SHLL    $5, DX                             \ // nowhere carries
-	JCS     perhaps                            \
+	JCS     begins                             \
 	ADDQ    BLOCKS(DI), DX                     \
 	MOVQ    idBlock_seen(DX), AX               \
 	BTSQ    CX, AX                             \
 	JCS     perhaps                            \
 	MOVQ    AX, idBlock_seen(DX)
+
+// NEIGHBOUR is where NOTE goes with an id of another family than that at r. If only the last byte differs, r becomes that family. And of the half AX, whose block is not
+// known, it makes one as identities.begin does, if its chain is empty and none is to be split.
+#define NEIGHBOUR(r) \
+neighbour:                                 \
+	VPTEST  family_kin(r), Y1                  \
+	JNE     perhaps                            \
+	VPAND   family_mask(r), Y7, Y1             \
+	VMOVDQU Y1, family_words(r)                \
+	MOVBLZX family_digits(r), AX               \
+	MOVBLZX (Command_ClientID-1)(SI)(AX*1), AX \
+	MOVL    family_hi(r), CX                   \
+	ANDL    $-(1<<const_lastBits), CX          \
+	LEAL    (CX)(AX*2), CX                     \
+	MOVL    CX, family_hi(r)                   \
+	MOVQ    $-1, family_blocks(r)              \ // both are nowhere
+	JMP     member                             \
+begins:                                    \
+	MOVQ    BEGUN(DI), DX                      \
+	CMPL    DX, (FAMILIES+chains_count)(DI)    \
+	JCC     perhaps                            \
+	SHLQ    $5, DX                             \
+	ADDQ    BLOCKS(DI), DX                     \
+	VMOVD   AX, X1                             \
+	MOVQ    family_lo(r), CX                   \
+	ORL     family_hi(r), AX                   \
+	MOVQ    CX, (idBlock__size+idBlock_lo)(DX) \ // not in use yet
+	MOVQ    AX, (idBlock__size+idBlock_hi)(DX) \ // and last
+	VMOVDQU X4, (idBlock__size+idBlock_seen)(DX) \ // and orders
+	ANDL    $31, AX                            \ // as familyHash has it
+	ADDL    CX, AX                             \
+	AT(FAMILIES)                               \
+	MOVQ    (FAMILIES+chains_heads)(DI), CX    \
+	CMPL    (CX)(DX*4), $0                     \
+	JNE     perhaps                            \
+	MOVQ    BEGUN(DI), AX                      \
+	INCQ    AX                                 \
+	MOVQ    AX, BEGUN(DI)                      \
+	MOVL    AX, (CX)(DX*4)                     \
+	MOVQ    BEHIND(DI), CX                     \
+	MOVL    $0, (CX)(AX*4)                     \
+	VMOVD   X1, CX                             \
+	MOVL    AX, family_blocks(r)(CX*4)         \
+	JMP     member
 
 // NUMBERS writes an event's first eight words, of which the first three are in Y0 with zero behind: the session's number, then the market's, with one more of
 // the feed. Y3 is what is taken off the session's own, Y11 the market's first counters, X5 all ones. The event is in DX. It leaves the second four words in Y2; Y0, Y1

@@ -13,18 +13,23 @@ type family struct {
 	// words are the id's without the two digits, mask what of them is without. There are no more
 	// than two: the others are empty, as is the fifth.
 	words, mask [4]uint64
-	lo          uint64
-	hi          uint32    // of the half that has member 0 to 59
-	blocks      [2]uint32 // where the halves' blocks are, nowhere: not known
-	digits      uint8     // where the first of the two is, in bytes
-	_           uint64    // words and mask are aligned
+	// kin is mask without the family's last byte: keys that differ in that only have all else in
+	// common, so assembly goes from one hundred to the next by itself.
+	kin    [4]uint64
+	lo     uint64
+	hi     uint32    // of the half that has member 0 to 59
+	blocks [2]uint32 // where the halves' blocks are, nowhere: not known
+	digits uint8     // where the first of the two is, in bytes
+	_      uint64    // words and masks are aligned
 }
 
 // nowhere is no block's place.
 const nowhere = ^uint32(0)
 
 // unknown is the family of the empty id only, for which note is not asked.
-var unknown = family{mask: [4]uint64{^uint64(0), ^uint64(0), ^uint64(0), ^uint64(0)}, blocks: [2]uint32{nowhere, nowhere}}
+var unknown = family{mask: wholeID, kin: wholeID, blocks: [2]uint32{nowhere, nowhere}}
+
+var wholeID = [4]uint64{^uint64(0), ^uint64(0), ^uint64(0), ^uint64(0)}
 
 // holds tells whether an id is of the family, if it ends in two digits.
 func (r *family) holds(id *ClientID) bool {
@@ -90,21 +95,22 @@ func (t *identities) noteNew(session uint16, id *ClientID, u use, r *family) boo
 // it, and on to the next one.
 const foreseeBelow = 10
 
-// foresee asks for the chains of the family behind an id's, which lie anywhere in memory: when the
-// ids come to it they would have to be waited for. tens is where the id has the first of its last
-// two digits, in bytes.
+// foresee asks for the chains of the next thousand ids, which lie together anywhere in memory: when
+// the ids come to them they would have to be waited for. tens is where the id has the first of its
+// last two digits, in bytes.
 func (t *identities) foresee(session uint16, id *ClientID, tens int) {
-	next, ok := following(id, tens)
+	next, ok := following(id, tens-1)
 	if !ok {
 		return
 	}
-	prefetchOne(unsafe.Pointer(t.home(makeKey(session, &next)))) // the other half's lies beside it
+	k := makeKey(session, &next)
+	prefetch(unsafe.Pointer(t.home(k)), unsafe.Pointer(t.home(idKey{lo: k.lo, hi: k.hi + 16})))
 }
 
-// following is an id of the family behind an id's, if that has as many digits.
-func following(id *ClientID, tens int) (next ClientID, ok bool) {
+// following counts up the number that an id has before a place, if that needs no more digits.
+func following(id *ClientID, place int) (next ClientID, ok bool) {
 	next = *id
-	for at := tens - 1; at >= 0; at-- {
+	for at := place - 1; at >= 0; at-- {
 		switch d := next[at]; {
 		case d == '9':
 			next[at] = '0'
@@ -135,6 +141,9 @@ func (r *family) learn(id *ClientID, k idKey, at uint32) {
 	r.words[0], r.words[1], r.digits = a, b, word+uint8(end/8-1)
 	r.mask[word/8] = both
 	r.words[word/8] &= both
+	if r.kin = r.mask; end >= 16 && r.digits > 1 { // the first byte says what kind of id it is
+		r.kin[word/8] &^= 0xff << (end - 16)
+	}
 	r.lo, r.hi = k.lo, k.hi&^1
 	r.blocks[k.hi&1] = at
 }

@@ -58,6 +58,7 @@ const (
 	_ = -(unsafe.Offsetof(Market{}.pool) ^ (unsafe.Offsetof(Market{}.counters) + unsafe.Offsetof(counters{}.resting) + 8))
 	_ = -(unsafe.Offsetof(orderPool{}.free) ^ 8)
 	_ = -(unsafe.Offsetof(Session{}.Heartbeat) ^ (unsafe.Offsetof(Session{}.NextIn) + 24))
+	_ = -(unsafe.Offsetof(idBlock{}.last) ^ (unsafe.Offsetof(idBlock{}.hi) + 4))
 	_ = -(unsafe.Offsetof(idBlock{}.orders) ^ (unsafe.Offsetof(idBlock{}.seen) + 8))
 )
 
