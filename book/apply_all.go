@@ -16,7 +16,9 @@ func (m *Market) ApplyAll(commands []Command, out []Event, then func(*Command, [
 		} else {
 			then(m.behind.command, m.firstEvent())
 		}
-		m.catchUp()
+		if m.behind.command != nil { // or then has asked for the hash
+			catchUpAVX(m)
+		}
 		return m.eventBuffer()
 	}
 	return m.applyAll(commands, out, then, m.counters.resting >= aheadFrom && len(commands) >= aheadFewest)

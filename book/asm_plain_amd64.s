@@ -135,13 +135,20 @@ next:
 	JNE     next
 	RET
 
-// func rollVAES(m *Market)
-TEXT ·rollVAES(SB), NOSPLIT|NOFRAME, $0-8
+// func catchUpAVX(m *Market)
+TEXT ·catchUpAVX(SB), NOSPLIT|NOFRAME, $0-8
 	MOVQ m+0(FP), DI
 	LEAQ Market_behind(DI), BX
-	TAKEIN32((Market_counters+counters_stream)(DI), TIME(DI), event, join)
+	CMPB ·hasVAES(SB), $0
+	JEQ  narrow
+	TAKEIN32((Market_counters+counters_stream)(DI), TIME(DI), event32, join32)
 	MOVQ $0, behind_command(BX)
 	VZEROUPPER
+	RET
+
+narrow:
+	TAKEIN((Market_counters+counters_stream)(DI), TIME(DI), event, join)
+	MOVQ $0, behind_command(BX)
 	RET
 
 // noneAVX ends a command that is not a plain one, perhapsAVX one of which others have to find that out.

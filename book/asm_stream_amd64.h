@@ -5,11 +5,10 @@
 	MOVQ    behind_command(BX), R8    \
 	MOVQ    behind_first(BX), R9      \
 	MOVQ    behind_count(BX), CX      \
-	LEAQ    ·lanes(SB), DX            \
-	VMOVDQU (DX), X8                  \
-	VMOVDQU 16(DX), X9                \
-	VMOVDQU 32(DX), X10               \
-	VMOVDQU 48(DX), X11               \
+	VMOVDQU ·lanes(SB), X8            \
+	VMOVDQU ·lanes+16(SB), X9         \
+	VMOVDQU ·lanes+32(SB), X10        \
+	VMOVDQU ·lanes+48(SB), X11        \
 	\ // The command: 23 words.
 	VAESENC (R8), X8, X0              \
 	VAESENC 16(R8), X9, X1            \

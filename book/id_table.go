@@ -319,19 +319,19 @@ func (t *identities) isOrder() (number uint32) {
 	return uint32(t.count)
 }
 
-// foreseeLeads asks for the leads before one. Those of a family mostly lie close together, and each
-// is found through the next only.
-func (t *identities) foreseeLeads(last uint32) {
-	const line, lines = 8, 16
-	for at := int(last); at > 0 && at > int(last)-line*lines; at -= 2 * line {
+// foreseeLeads asks for so many leads of a family, up to its last one. Mostly they lie close
+// together, with one of a request between two, and each is found through the next only.
+func (t *identities) foreseeLeads(last uint32, count int) {
+	const line = 8
+	for at := int(last); at > 0 && at > int(last)-2*count; at -= 2 * line {
 		prefetch(unsafe.Pointer(&t.leads[at]), unsafe.Pointer(&t.leads[max(at-line, 0)]))
 	}
 }
 
 // number is under which number an id was noted, 0 if it was not.
 func (t *identities) number(k idKey) (n uint32) {
-	if b := &t.blocks[t.block(k)]; b.seen != 0 {
-		t.foreseeLeads(b.last)
+	if b := &t.blocks[t.block(k)]; b.seen>>k.member&1 != 0 {
+		t.foreseeLeads(b.last, bits.OnesCount64(b.seen>>k.member))
 		for n = b.last; n != 0 && t.leads[n].member>>memberShift != uint32(k.member); {
 			n = t.leads[n].member & lastID
 		}

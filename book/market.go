@@ -139,7 +139,7 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	case m.usesAssembly():
 		m.eventsGoTo(room)
 		if did = stepAVX(m, c, 0); did == done {
-			m.catchUp()
+			catchUpAVX(m)
 			return out[:first+1]
 		}
 		m.behind.command = nil

@@ -131,10 +131,10 @@ func cpuid(leaf, part uint32) (a, b, c, d uint32)
 //go:noescape
 func stepAVX(m *Market, c *Command, hash uint32) (did int)
 
-// rollVAES is catchUp, 32 bytes at a time, when the stream's hash is behind.
+// catchUpAVX is catchUp when the stream's hash is behind.
 //
 //go:noescape
-func rollVAES(m *Market)
+func catchUpAVX(m *Market)
 
 // finishCrossed is for what stepAVX says that crossed: out with its events, and what else there is
 // to it.

@@ -2,9 +2,9 @@
 
 package book
 
-const hasStep, hasVAES = false, false
+const hasStep = false
 
-func rollVAES(*Market) {}
+func catchUpAVX(*Market) {}
 
 func foreseeNamedAVX(*Market, []Command) {}
 

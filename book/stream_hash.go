@@ -33,8 +33,8 @@ type behind struct {
 func (m *Market) catchUp() {
 	switch {
 	case m.behind.command == nil:
-	case hasVAES && !m.withoutAssembly:
-		rollVAES(m)
+	case m.usesAssembly():
+		catchUpAVX(m)
 	default:
 		m.behind.time = m.counters.time
 		roll(&m.counters.stream, &m.behind)
