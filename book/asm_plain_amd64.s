@@ -34,6 +34,10 @@ named:
 	MOVQ    HEADS(DI), R15
 	LEAQ    (R15)(DX*4), R15
 	MOVQ    ORDERS(DI), R14
+	MOVL    (R15), AX // the chain's first order comes while the hash is rolled
+	SHLQ    $7, AX
+	PREFETCHT0 order_name(R14)(AX*1)
+	PREFETCHT0 (R14)(AX*1)
 
 	LEAQ Market_behind(DI), BX
 	CMPQ behind_command(BX), $0

@@ -237,11 +237,16 @@ func (m *Market) cancelNumberedPlain() bool {
 	if *at == 0 || o.marks != 0 || c.differs(o.kinds(), o.id) {
 		return false
 	}
-	e := m.vacant()
+	m.endUnderOwnName(at)
+	return true
+}
+
+// endUnderOwnName is endPlain for a request that has no id.
+func (m *Market) endUnderOwnName(at *uint32) {
+	o, e := &m.pool.orders[*at], m.vacant()
 	o.putName(&e.ClientID)
 	o.putName(&e.OrigID)
-	m.endPlain(c, e, at)
-	return true
+	m.endPlain(m.cmd, e, at)
 }
 
 // endPlain cancels the order that a link of its chain leads to. It writes e, but for the ids.

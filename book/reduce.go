@@ -2,8 +2,8 @@ package book
 
 import "unsafe"
 
-// reducePlain takes quantity off an order without marks that lies in the book and keeps some, for a
-// request without an id: the short way of reduce, in the manner of plain.go.
+// reducePlain takes quantity off an order without marks that lies in the book, for a request without
+// an id: the fast path of reduce, in the manner of plain.go.
 func (m *Market) reducePlain() bool {
 	c := m.cmd
 	if int(c.Session) >= len(m.sessions) {
@@ -13,12 +13,16 @@ func (m *Market) reducePlain() bool {
 	if !c.expected(s) || c.head()&^anyTerms != uint64(Reduce) || c.Protocol == OUCH || c.ClientID[0] != 0 || c.OrigID[0] <= NumberedID {
 		return false
 	}
-	slot := *m.pool.findLink(chainHash(c.Session, &c.OrigID), c.Session, &c.OrigID)
-	o := &m.pool.orders[slot]
+	at := m.pool.findLink(chainHash(c.Session, &c.OrigID), c.Session, &c.OrigID)
+	o := &m.pool.orders[*at]
 	kinds, qty, open := o.kinds(), int64(o.qty), int64(o.open)
-	// no order, slot 0, has nothing open
-	if kinds>>56 != 0 || c.Qty < 1 || c.Qty >= open || c.differs(kinds, o.id) {
+	if *at == 0 || kinds>>56 != 0 || c.Qty < 1 || c.differs(kinds, o.id) {
 		return false
+	}
+	if c.Qty >= open {
+		s.NextIn = c.InSeq + 1
+		m.endUnderOwnName(at)
+		return true
 	}
 	lv := &m.levels.levels[o.level] // of the book: what waits elsewhere has marks
 	n, off := &m.counters, c.Qty
