@@ -57,6 +57,9 @@ func (r *Replica) clientsMove() bool { return replica.Now() < r.movedBy.Load() }
 
 // notice writes a line about each change of the node, and gets ready for clients that move.
 func (r *Replica) notice(e consensus.Event) {
+	if e.Kind == consensus.RoleChanged && e.Role == consensus.Candidate {
+		r.entry.Expect(r.host.monotonic())
+	}
 	switch e.Kind {
 	case consensus.PeerDied, consensus.PeerSilent, consensus.RoleChanged:
 		r.movedBy.Store(replica.Now() + moveTime)

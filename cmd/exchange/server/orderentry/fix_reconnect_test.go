@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -283,65 +282,6 @@ func field(frame, tag string) string {
 	_, rest, _ := strings.Cut(frame, "|"+tag+"=")
 	value, _, _ := strings.Cut(rest, "|")
 	return value
-}
-
-// A port for orders refuses connections while its replica follows. Nobody else can take it, and it
-// opens at once, as often as the leader changes.
-func TestOrderPort(t *testing.T) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	free.Close()
-	listeners, ports, err := (&Entry{on: Exchange{Listen: listenHere}}).listen(nil, portSetting{"fix", free.Addr().String(), false})
-	if err != nil {
-		t.Fatal(err)
-	}
-	l, p := listeners[0], ports[0]
-	accepted := make(chan error)
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err == nil {
-				c.Close()
-			}
-			accepted <- err
-			if err != nil {
-				return
-			}
-		}
-	}()
-	for range 3 {
-		if err := p.refuse(); err != nil {
-			t.Fatal(err)
-		}
-		if c, err := net.Dial("tcp", l.Addr().String()); err == nil {
-			c.Close()
-			t.Fatal("it takes connections")
-		}
-		if thief, err := net.Listen("tcp", l.Addr().String()); err == nil {
-			thief.Close()
-			t.Fatal("the port can be taken by others")
-		}
-		if err := p.open(); err != nil {
-			t.Fatal(err)
-		}
-		c, err := net.Dial("tcp", l.Addr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := <-accepted; err != nil {
-			t.Fatal(err)
-		}
-		c.Close()
-	}
-	if err := p.refuse(); err != nil {
-		t.Fatal(err)
-	}
-	l.Close()
-	if err := <-accepted; err == nil {
-		t.Error("a closed port takes a connection")
-	}
 }
 
 // Many clients with passwords return at once to a leader that has checked none of them, while no

@@ -19,6 +19,7 @@ type orderPort struct {
 	mu      sync.Mutex
 	changed sync.Cond
 	refuses bool
+	queues  bool // it listens though it refuses: connections wait in the system, and none is accepted
 	closed  bool
 	turns   atomic.Uint64 // how often it was opened or closed for connections
 }
@@ -61,16 +62,17 @@ func (p *orderPort) Accept() (net.Conn, error) {
 	for {
 		before := p.turns.Load()
 		c, err := p.Listener.Accept()
-		if err == nil || errors.Is(err, net.ErrClosed) {
-			return c, err
+		if errors.Is(err, net.ErrClosed) {
+			return nil, err
 		}
 		p.mu.Lock()
-		for p.refuses && !p.closed {
+		// a call that began before the port refused may get a connection that is to wait
+		for (p.queues || p.refuses && err != nil) && !p.closed {
 			p.changed.Wait()
 		}
 		p.mu.Unlock()
-		if p.turns.Load() == before { // it fails for a reason of its own
-			return nil, err
+		if err == nil || p.turns.Load() == before { // or it fails for a reason of its own
+			return c, err
 		}
 	}
 }
@@ -79,16 +81,26 @@ func (p *orderPort) Accept() (net.Conn, error) {
 func (p *orderPort) open() error   { return p.turn(false, p.gate.open) }
 func (p *orderPort) refuse() error { return p.turn(true, p.gate.refuse) }
 
+// queue lets connections to a port that refuses wait: for open, or for refuse, which resets them.
+// If that fails it goes on refusing.
+func (p *orderPort) queue() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.refuses && !p.queues && !p.closed {
+		p.queues = p.gate.open() == nil
+	}
+}
+
 func (p *orderPort) turn(refuses bool, do func() error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.refuses == refuses || p.closed {
+	if p.refuses == refuses && !p.queues || p.closed {
 		return nil
 	}
 	if err := do(); err != nil {
 		return err
 	}
-	p.refuses = refuses
+	p.refuses, p.queues = refuses, false
 	p.turns.Add(1)
 	p.changed.Broadcast()
 	return nil
