@@ -23,6 +23,9 @@
 TEXT ·stepAVX(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ m+0(FP), DI
 	MOVQ c+8(FP), SI
+	PREFETCHT0 (4*Command__size)(SI) // commands mostly lie in a row
+	PREFETCHT0 (4*Command__size+64)(SI)
+	PREFETCHT0 (4*Command__size+128)(SI)
 	MOVL hash+16(FP), AX
 	TESTL AX, AX
 	JNE  named

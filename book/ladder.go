@@ -80,9 +80,11 @@ func (p *nodePool) insertions() int {
 // last tells whether any one new level is sure to find its nodes at all, when so many are kept.
 func (p *nodePool) last(kept int) bool { return len(p.free)-kept >= 2*ladderHeight }
 
+var errNoNodes = outgrown("limits.orders")
+
 func (p *nodePool) take() uint32 {
 	if len(p.free) == 0 {
-		panic(outgrown("limits.orders"))
+		panic(errNoNodes)
 	}
 	n := p.free[len(p.free)-1]
 	p.free = p.free[:len(p.free)-1]
@@ -126,101 +128,95 @@ func (p *nodePool) insert(l *ladder, key uint64, level uint32) (better uint32) {
 			if before == 0 { // it is the best
 				return 0
 			}
-			return nd.child[63-bits.LeadingZeros64(before)]
+			return nd.last(before)
 		}
 	}
 	return p.insertApart(l, key, level)
 }
 
-// insertApart is insert of a level that is the first of its node, or of its half.
+// insertApart is insert of any level; the other way is shorter for one with a neighbour.
 func (p *nodePool) insertApart(l *ladder, key uint64, level uint32) (better uint32) {
 	if l.height == 0 {
 		l.root, l.base = p.take(), key
 		l.setHeight(1)
 	}
+	nodes := p.nodes
 	for (key^l.base)&l.outside != 0 {
-		r := p.take()
-		d := l.base >> (digitBits * l.height) & digitMask
-		p.nodes[r].present, p.nodes[r].child[d] = 1<<d, l.root
+		r, d := p.take(), l.base>>((l.shift+digitBits)&63)&digitMask
+		nodes[r].present, nodes[r].child[d] = 1<<d, l.root
 		l.root = r
 		l.setHeight(l.height + 1)
 	}
-	var aside, asideHeight uint32 // the nearest subtree (or, at height 0, level) before key
-	nodes := p.nodes
-	nd := &nodes[l.root]
-	for h := l.height - 1; ; h-- {
-		d := key >> (digitBits * h & 63) & digitMask
-		before := nd.present & (1<<d - 1)
-		if nearest := nd.child[(bits.Len64(before|1)-1)&digitMask]; before != 0 {
-			aside, asideHeight = nearest, h
-		}
-		nd.present |= 1 << d
-		if h == 0 {
-			nd.child[d] = level
-			break
+	// Down as far as there are nodes, past the nearest subtree or level before key.
+	var aside, asideShift uint32
+	nd, shift := &nodes[l.root], l.shift
+	d := key >> (shift & 63) & digitMask
+	for {
+		if before := nd.present & (1<<d - 1); before != 0 {
+			aside, asideShift = nd.last(before), shift
 		}
 		if nd.child[d] == 0 {
-			nd.child[d] = p.take()
+			break
 		}
-		nd = &nodes[nd.child[d]]
+		nd, shift = &nodes[nd.child[d]], shift-digitBits
+		d = key >> (shift & 63) & digitMask
 	}
-	for ; asideHeight > 0; asideHeight-- {
-		aside = p.nodes[aside].child[63-bits.LeadingZeros64(p.nodes[aside].present)]
+	for nd.present |= 1 << d; shift != 0; nd.present = 1 << d {
+		n := p.take()
+		nd.child[d] = n
+		nd, shift = &nodes[n], shift-digitBits
+		d = key >> (shift & 63) & digitMask
+	}
+	nd.child[d] = level
+	for ; asideShift != 0; asideShift -= digitBits {
+		aside = nodes[aside].last(nodes[aside].present)
 	}
 	return aside
 }
 
+// last is the child of the highest of some bits.
+func (n *node) last(of uint64) uint32 { return n.child[(bits.Len64(of)-1)&digitMask] }
+
 // remove takes out a key that is there.
 func (p *nodePool) remove(l *ladder, key uint64) {
-	nd, d := &p.nodes[p.leaf(l, key)], key&digitMask
-	if left := nd.present &^ (1 << d); left != 0 {
-		nd.present = left
-		nd.child[d] = 0
-		return
-	}
-	p.removeLast(l, key)
-}
-
-// removeLast is remove of the last key of its node.
-func (p *nodePool) removeLast(l *ladder, key uint64) {
-	var path [ladderHeight]uint32
-	n := l.root
-	for h := l.height - 1; h > 0; h-- {
-		path[h] = n
-		n = p.nodes[n].child[key>>(digitBits*h)&digitMask]
-	}
-	path[0] = n
-	for h := uint32(0); h < l.height; h++ {
-		nd := &p.nodes[path[h]]
-		d := key >> (digitBits * h) & digitMask
-		nd.child[d] = 0
-		nd.present &^= 1 << d
-		if nd.present != 0 {
+	// The lowest node on the way that has other children stays; those below it go.
+	var stays *node
+	var staysShift uint32
+	nodes := p.nodes
+	for n, shift := l.root, l.shift; ; shift -= digitBits {
+		nd := &nodes[n]
+		if nd.present&(nd.present-1) != 0 {
+			stays, staysShift = nd, shift
+		}
+		if shift == 0 {
 			break
 		}
-		p.release(path[h])
-		if h == l.height-1 {
-			*l = ladder{reach: l.reach, best: l.best}
-			return
-		}
+		n = nd.child[key>>(shift&63)&digitMask]
 	}
-	p.lower(l)
+	if stays == nil { // the root is a leaf
+		nodes[l.root].takeOut(key & digitMask)
+		p.release(l.root)
+		*l = ladder{reach: l.reach, best: l.best}
+		return
+	}
+	n := stays.takeOut(key >> (staysShift & 63) & digitMask)
+	for shift := staysShift; shift != 0; {
+		shift -= digitBits
+		p.release(n)
+		n = nodes[n].takeOut(key >> (shift & 63) & digitMask)
+	}
+	// A root with a single child goes too.
+	for nd := &nodes[l.root]; l.shift != 0 && nd.present&(nd.present-1) == 0; nd = &nodes[l.root] {
+		d, shift := uint64(bits.TrailingZeros64(nd.present))&digitMask, l.shift&63
+		p.release(l.root)
+		l.root, l.base = nd.takeOut(d), l.base&^(digitMask<<shift)|d<<shift
+		l.setHeight(l.height - 1)
+	}
 }
 
-// lower takes off roots with a single child.
-func (p *nodePool) lower(l *ladder) {
-	for l.height > 1 {
-		nd := &p.nodes[l.root]
-		if nd.present&(nd.present-1) != 0 {
-			return
-		}
-		d := uint64(bits.TrailingZeros64(nd.present))
-		child := nd.child[d]
-		nd.present, nd.child[d] = 0, 0
-		p.release(l.root)
-		l.setHeight(l.height - 1)
-		l.root = child
-		shift := digitBits * l.height
-		l.base = l.base&^(digitMask<<shift) | d<<shift
-	}
+// takeOut takes a child from a node, and gives it.
+func (n *node) takeOut(digit uint64) (child uint32) {
+	child, n.child[digit] = n.child[digit], 0
+	n.present &^= 1 << digit
+	return child
 }

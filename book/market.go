@@ -138,7 +138,10 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 		m.begin(c)
 	case m.usesAssembly():
 		m.eventsGoTo(room)
-		if did = stepAVX(m, c, 0); did == done {
+		if did = stepAVX(m, c, 0); did&done != 0 {
+			if did != done {
+				m.finishPlain(c, &room[0], did)
+			}
 			catchUpAVX(m)
 			return out[:first+1]
 		}
