@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,6 +32,17 @@ func TestFromC(t *testing.T) {
 		if want := answers(string(story)); got != want {
 			t.Errorf("%s: got\n%s\nwant\n%s", way, got, want)
 		}
+	}
+	// Enough messages that some are translated before their turn, and the last ones in it. Orders
+	// that rest are filled in part and modified, which no translation can know of.
+	messages.Reset()
+	for i := 1; i <= 600; i++ {
+		fmt.Fprintf(&messages, "enter %d sell 9@100\nioc 7000 buy %d@100\n", i%50, 1+i%8)
+		fmt.Fprintf(&messages, "modify %d sell 5@101\ncancel %[1]d sell 0@101\n", i%50)
+	}
+	got, want := run(t, messages.Bytes(), caller, "prebuilt"), run(t, messages.Bytes(), caller, "single")
+	if n := strings.Count(want, "sell 5@101"); got != want || n != 2*600 {
+		t.Errorf("prebuilt messages have the same reports: %v; %d are of 5 at 101", got == want, n)
 	}
 }
 

@@ -6,6 +6,7 @@ import "C"
 import (
 	"fmt"
 	"math"
+	"unsafe"
 
 	"exchange/book"
 )
@@ -30,8 +31,9 @@ type engine struct {
 	out    outbox
 	names  names
 	inSeq  uint64
-	// commands are those of a kind: most of their fields stay as they are.
-	commands [3]book.Command
+	// commands are those of messages that were translated before their turn, from next on.
+	commands []book.Command
+	next     int
 }
 
 func newEngine(q *C.queue) *engine {
@@ -39,11 +41,8 @@ func newEngine(q *C.queue) *engine {
 	limits.Orders, limits.ClientIDs = 4<<20, 24<<20
 	e := &engine{market: book.NewMarket(limits), events: make([]book.Event, 0, 1<<12), names: newNames(), out: newOutbox(q), inSeq: 1}
 	e.market.Touch(1<<20, 6<<20) // no order waits for memory
-	e.commands = [...]book.Command{
-		enter:  {Kind: book.Enter, Session: session, Epoch: 1, Instrument: instrument},
-		cancel: {Kind: book.Cancel, Session: session, Epoch: 1, ClientID: name("request ")},
-		modify: {Kind: book.Replace, Session: session, Epoch: 1, Flags: book.Requeue},
-	}
+	room := C.touched_memory(C.size_t(translatedAtMost * unsafe.Sizeof(book.Command{})))
+	e.commands = unsafe.Slice((*book.Command)(room), translatedAtMost)[:0]
 	for _, c := range []book.Command{
 		{Kind: book.SystemEvent, Code: 'O'},
 		{Kind: book.ListInstrument, ClientID: name("BENCH"), Price: 1, Qty: 1},
@@ -57,21 +56,50 @@ func newEngine(q *C.queue) *engine {
 	return e
 }
 
-// handle does what a message asks for. Its reports are in the queue then.
-func (e *engine) handle(kind uint8, r *C.request) {
+// translatedAtMost is more than the benchmark's scenarios have messages. Later ones are translated
+// in their turn.
+const translatedAtMost = 1 << 21
+
+var requestPrefix = name("request ")
+
+// translate appends the command of a message, if there is room. It does not look at the market.
+func (e *engine) translate(kind uint8, r *C.request) {
+	if len(e.commands) == cap(e.commands) {
+		return
+	}
 	e.inSeq++
-	c, order := &e.commands[kind], uint64(r.order)
-	c.InSeq = e.inSeq
+	e.commands = e.commands[:len(e.commands)+1]
+	c, order := &e.commands[len(e.commands)-1], uint64(r.order)
+	*c = book.Command{Session: session, Epoch: 1, InSeq: e.inSeq}
 	switch kind {
 	case enter:
+		c.Kind, c.Instrument = book.Enter, instrument
 		c.Side, c.TIF = book.Side(r.side), book.TimeInForce(r.immediate_or_cancel) // Day is 0
 		c.Price, c.Qty = int64(r.price), int64(r.quantity)
 		e.names.put(&c.ClientID, order)
 	case cancel:
+		c.Kind, c.ClientID = book.Cancel, requestPrefix
 		putRequest(&c.ClientID, e.inSeq)
 		e.names.find(&c.OrigID, order)
-	case modify: // its quantity is the open one, the book takes the total
-		c.Price, c.Qty = int64(r.price), int64(r.quantity)+e.names.find(&c.OrigID, order).filled
+	case modify:
+		c.Kind, c.Flags = book.Replace, book.Requeue
+		c.Price, c.Qty = int64(r.price), int64(r.quantity)
+		e.names.find(&c.OrigID, order)
+	}
+}
+
+// handle does what a message asks for. Its reports are in the queue then.
+func (e *engine) handle(kind uint8, r *C.request) {
+	if e.next == len(e.commands) {
+		e.commands, e.next = e.commands[:0], 0
+		e.translate(kind, r)
+	}
+	c := &e.commands[e.next]
+	e.next++
+	if kind == modify { // its quantity is the open one, the book takes the total
+		if filled := e.names.of(&c.OrigID).filled; filled != 0 {
+			c.Qty += filled
+		}
 	}
 	e.events = e.market.Apply(c, e.events[:0])
 	for i := range e.events {

@@ -1,6 +1,7 @@
 // What the benchmark and an engine exchange, as its contract lays it out in memory.
 
 #include <stdint.h>
+#include <stdlib.h>
 
 // A message asks for something: to enter an order, or to cancel or modify the one with its number.
 // The benchmark also gives what follows kind by itself, of a cancel only the first two fields.
@@ -56,3 +57,9 @@ typedef struct {
   void (*flush)(void *queue);
   void (*destroy)(void *queue);
 } transport;
+
+// touched_memory is for a table for whose pages nobody is to wait; NULL: there is none.
+void *touched_memory(size_t bytes);
+
+// prebuild_anew forgets the messages of an engine that has ended.
+void prebuild_anew(void);

@@ -1,11 +1,12 @@
 // Command benchmark is the order book as a library for matching-engine-benchmark: it has the
 // functions that this program's contract asks of an engine. README.md says how to use it.
 //
-//	main.go    the functions that the benchmark calls
-//	engine.go  messages as commands of the book, its events as reports
-//	names.go   client ids of orders
-//	outbox.go  reports on their way into the queue
-//	queue.c    the queue, from which the benchmark reads
+//	main.go     the functions that the benchmark calls
+//	prebuild.c  the one that it calls for each message before its clock starts
+//	engine.go   messages as commands of the book, its events as reports
+//	names.go    client ids of orders
+//	outbox.go   reports on their way into the queue
+//	queue.c     the queue, from which the benchmark reads
 package main
 
 // #include "engine.h"
@@ -25,11 +26,25 @@ var running *engine
 
 //export engine_init
 func engine_init(seed C.uint64_t, transport, queue unsafe.Pointer) {
+	C.prebuild_anew()
 	running = newEngine((*C.queue)(queue))
 }
 
 //export engine_shutdown
-func engine_shutdown() { running = nil }
+func engine_shutdown() {
+	C.free(unsafe.Pointer(unsafe.SliceData(running.commands)))
+	running = nil
+}
+
+// translate_all is called by engine_prebuild.
+//
+//export translate_all
+func translate_all(messages *C.message, n C.uint32_t) {
+	all := unsafe.Slice(messages, n)
+	for i := range all {
+		running.translate(uint8(all[i].kind), &all[i].request)
+	}
+}
 
 // engine_on_batch takes each message only when the one before is done and its reports can be read.
 //

@@ -49,7 +49,7 @@ func (n *names) put(id *book.ClientID, order uint64) {
 
 // find writes the id of the order that had a number last; if none had, it is 0's, which is no
 // order's.
-func (n *names) find(id *book.ClientID, order uint64) *entered {
+func (n *names) find(id *book.ClientID, order uint64) {
 	var number uint32
 	if order < tableLen {
 		number = n.last[order]
@@ -57,7 +57,6 @@ func (n *names) find(id *book.ClientID, order uint64) *entered {
 		number = n.high[order]
 	}
 	binary.LittleEndian.PutUint64(id[:], digits(uint64(number)))
-	return &n.entered[number]
 }
 
 // of is the order that has an id.

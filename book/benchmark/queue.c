@@ -1,10 +1,18 @@
 #include "engine.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 
 enum { large_page = 2 << 20 };
+
+void *touched_memory(size_t bytes) {
+  void *at = aligned_alloc(large_page, (bytes + large_page - 1) / large_page * large_page);
+  if (!at) return NULL;
+#ifdef MADV_HUGEPAGE
+  madvise(at, bytes, MADV_HUGEPAGE);
+#endif
+  return memset(at, 0, bytes);
+}
 
 static void destroy(void *handle) {
   queue *q = handle;
@@ -16,16 +24,11 @@ static void *create(uint32_t capacity) {
   queue *q = calloc(1, sizeof *q);
   if (!q) return NULL;
   for (q->size = 1; q->size < capacity;) q->size *= 2;
-  size_t bytes = q->size * sizeof(report);
-  q->reports = aligned_alloc(large_page, (bytes + large_page - 1) / large_page * large_page);
+  q->reports = touched_memory(q->size * sizeof(report));
   if (!q->reports) {
     free(q);
     return NULL;
   }
-#ifdef MADV_HUGEPAGE
-  madvise(q->reports, bytes, MADV_HUGEPAGE);
-#endif
-  memset(q->reports, 0, bytes);  // no report waits for memory
   return q;
 }
 

@@ -10,6 +10,7 @@
 const transport *engine_get_transport(void);
 void engine_init(uint64_t seed, const transport *t, void *queue);
 void engine_shutdown(void);
+void engine_prebuild(uint8_t kind, const void *r);
 void engine_on_new_order(const request *r);
 void engine_on_cancel(const request *r);
 void engine_on_modify(const request *r);
@@ -27,25 +28,37 @@ static void print(const report *r) {
   printf("\n");
 }
 
+static message messages[4096];
+static char words[4096][8];
+
+static int read_all(void) {
+  char side[8];
+  for (int n = 0;; n++) {
+    request *r = &messages[n].request;
+    if (scanf("%7s %" SCNu64 " %7s %" SCNu32 "@%" SCNd64, words[n], &r->order, side, &r->quantity, &r->price) != 5) return n;
+    r->sequence = n + 1;
+    r->side = !strcmp(side, "sell");
+    r->immediate_or_cancel = !strcmp(words[n], "ioc");
+    messages[n].kind = !strcmp(words[n], "cancel") ? 1 : !strcmp(words[n], "modify") ? 2 : 0;
+  }
+}
+
+// The argument is single, batches or prebuilt.
 int main(int count, char **arguments) {
-  int batches = count > 1 && !strcmp(arguments[1], "batches");
+  int batches = strcmp(arguments[1], "single"), all = read_all();
   const transport *t = engine_get_transport();
   void *q = t->create(4);
   engine_init(1, t, q);
-  message m = {0};
-  char kind[8], side[8];
-  while (scanf("%7s %" SCNu64 " %7s %" SCNu32 "@%" SCNd64, kind, &m.request.order, side, &m.request.quantity, &m.request.price) == 5) {
-    m.request.sequence++;
-    m.request.side = !strcmp(side, "sell");
-    m.request.immediate_or_cancel = !strcmp(kind, "ioc");
-    m.kind = !strcmp(kind, "cancel") ? 1 : !strcmp(kind, "modify") ? 2 : 0;
+  for (int i = 0; i < all && !strcmp(arguments[1], "prebuilt"); i++) engine_prebuild(messages[i].kind, &messages[i].request);
+  for (int i = 0; i < all; i++) {
+    message m = messages[i];
     void (*functions[])(const request *) = {engine_on_new_order, engine_on_cancel, engine_on_modify};
     if (batches) {
       engine_on_batch(&m, 1);
     } else {
       functions[m.kind](&m.request);
     }
-    printf("%s %" PRIu64 "\n", kind, m.request.order);
+    printf("%s %" PRIu64 "\n", words[i], m.request.order);
     report r[4];
     for (uint32_t n; (n = t->drain(q, r, 3));) {
       for (uint32_t i = 0; i < n; i++) print(&r[i]);
