@@ -161,7 +161,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.IntVar(&d.o.Cluster.BasePort, "base-port", 0, "first port (default: a free range)")
 	f.BoolVar(&d.o.Cluster.KeepLogs, "keep", false, "leave the replicas' logs in the directory")
 	f.DurationVar(&d.o.Cluster.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")
-	f.DurationVar(&d.o.Patience, "patience", 20*time.Second, "how long the cluster may take to be whole again")
+	f.DurationVar(&d.o.Patience, "patience", time.Minute, "how long the cluster may take to be whole again")
 	f.StringVar(&d.slo, "slo", "", "objectives, NAME=LIMIT[,NAME=LIMIT…], like outage-p99=50ms,lost=0; the names are above")
 	f.BoolVar(&d.asJSON, "json", false, "one JSON object")
 	f.StringVar(&d.page, "html", "", "write the report to this file too, with pictures, for a browser")

@@ -19,7 +19,7 @@ import (
 // Defaults of the snapshots.
 const (
 	DefaultSnapshotEntries = 5_000_000
-	DefaultSnapshotBytes   = 256 << 20
+	DefaultSnapshotBytes   = 128 << 20
 	DefaultSnapshotEvery   = 10 * time.Minute
 	DefaultSnapshotsKept   = 2
 	DefaultAwayBytes       = 8 << 30
