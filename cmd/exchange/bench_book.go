@@ -17,7 +17,7 @@ func benchBookCommand() *cobra.Command {
 		Long: `Plays order-flow files through the order book, with all its reports, numbers and checks, and through a simple book of maps and
 sorted slices, in turn and in one process. Both must make the same trades. Without a FILE it generates flows with 1 thousand,
 10 thousand and 1 million resting orders, and with 100 instruments.`,
-		Example: "  exchange generate -o flow.bin --records 1000000 --prefill 5000\n  exchange bench book flow.bin\n  exchange bench book --json",
+		Example: "  exchange generate -o flow.bin --records 1000000 --prefill 5000\n  exchange bench book flow.bin\n  exchange bench book --single --json",
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.Passes < 1 {
 				return fmt.Errorf("--passes must be at least 1: how often each file is played")
@@ -36,6 +36,7 @@ sorted slices, in turn and in one process. Both must make the same trades. Witho
 		},
 	}
 	c.Flags().IntVar(&o.Passes, "passes", 3, "how often each book plays each file")
+	c.Flags().BoolVar(&o.Single, "single", false, "apply one command at a time, not 500")
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return c
 }

@@ -16,8 +16,11 @@ import (
 type BookOptions struct {
 	// order-flow files; none: made ones with 1 thousand, 10 thousand and 1 million orders resting,
 	// and with 100 instruments
-	Files    []string
-	Passes   int // times each file is played, ours and the baseline in turn
+	Files  []string
+	Passes int // times each file is played, ours and the baseline in turn
+	// Single gives the book each command by itself, as a replica does with orders that come one by
+	// one; otherwise it gets a stretch, and can look ahead.
+	Single   bool
 	Progress func(what string)
 }
 
@@ -38,6 +41,7 @@ type regime struct {
 	want orderflow.Result
 	// goesOn tells, of each replace, whether its order was alive: its second command applies.
 	goesOn []bool
+	single bool
 }
 
 // Book measures the order book on order-flow files.
@@ -64,6 +68,7 @@ func Book(o BookOptions) (*Report, error) {
 		if o.Progress != nil {
 			o.Progress(g.name)
 		}
+		g.single = o.Single
 		all, err := g.measure(r, max(o.Passes, 1))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", g.name, err)
@@ -119,7 +124,11 @@ func (g *regime) measure(r *Report, passes int) (all Figure, err error) {
 		}
 	}
 	params := func(kind string) map[string]any {
-		return map[string]any{"file": g.name, "kind": kind, "resting": g.want.Resting}
+		p := map[string]any{"file": g.name, "kind": kind, "resting": g.want.Resting}
+		if g.single {
+			p["commands_at_once"] = 1
+		}
+		return p
 	}
 	all = ours.all.figure("apply", params("all"))
 	r.Figures = append(r.Figures, g.memory(), all)
@@ -203,12 +212,12 @@ func (g *regime) pass(figures *bookFigures) error {
 		}
 		start := time.Now()
 		if mode != clockedStretch {
-			events = m.ApplyAll(commands, events, func(*book.Command, []book.Event) {})
+			events = g.apply(m, commands, events, func(*book.Command, []book.Event) {})
 			figures.stretch(mode, to-from, time.Since(start))
 			return
 		}
 		at, record, last := int32(0), 0, time.Since(start)
-		events = m.ApplyAll(commands, events, func(*book.Command, []book.Event) {
+		events = g.apply(m, commands, events, func(*book.Command, []book.Event) {
 			if at++; at < ends[record] {
 				return
 			}
@@ -223,6 +232,18 @@ func (g *regime) pass(figures *bookFigures) error {
 		return fmt.Errorf("a measured pass ended in state %s, the first in %s", got, g.want.StateHash)
 	}
 	return nil
+}
+
+// apply is ApplyAll, with all commands or with one at a time.
+func (g *regime) apply(m *book.Market, commands []book.Command, events []book.Event,
+	then func(*book.Command, []book.Event)) []book.Event {
+	if !g.single {
+		return m.ApplyAll(commands, events, then)
+	}
+	for i := range commands {
+		events = m.ApplyAll(commands[i:i+1], events, then)
+	}
+	return events
 }
 
 func (g *regime) baselinePass(figures *bookFigures) error {

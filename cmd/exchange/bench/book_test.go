@@ -27,6 +27,10 @@ func TestBookMeasuresEachFile(t *testing.T) {
 	if err := file.Close(); err != nil {
 		t.Fatal(err)
 	}
+	single, err := Book(BookOptions{Files: []string{path}, Single: true}) // it compares the states
+	if err != nil || single.Figures[1].Params["commands_at_once"] != 1 {
+		t.Fatalf("one command at a time: %v, %+v", err, single)
+	}
 	r, err := Book(BookOptions{Files: []string{path}, Passes: 2})
 	if err != nil {
 		t.Fatal(err)
