@@ -18,7 +18,7 @@ import (
 //  2. Messages that one command caused are held against what the client asked for in it, if it was
 //     a new order: its executions within its limit, and what they left resting at its limit, or
 //     gone if it was not to rest. The feed must go through the commands in the log's order.
-//  3. Each trade must have been told to the owners of exactly two orders, with its quantity and
+//  3. Each trade must have been reported to the owners of exactly two orders, with its quantity and
 //     price.
 
 // record keeps feed messages that concern orders, each behind a byte with its length.
@@ -104,12 +104,12 @@ type restingOrder struct {
 	shares uint64
 }
 
-// trade is a match as the feed has it, and how many orders' owners were told of it.
+// trade is a match as the feed has it, and to how many orders' owners it was reported.
 type trade struct {
 	command uint64
 	shares  int64
 	price   int64
-	told    int
+	reports int
 }
 
 func (v *rules) fault(format string, args ...any) {
@@ -118,7 +118,7 @@ func (v *rules) fault(format string, args ...any) {
 	}
 }
 
-// replay holds the record against the rules and against what clients asked and were told.
+// replay holds the record against the rules and against what clients sent and received.
 func (r record) replay(operations []operation, fills []fill) *rules {
 	v := &rules{symbols: map[uint16]string{}, sides: map[place]*queue{}, resting: map[uint64]*restingOrder{}, asked: map[uint64]*operation{}, trades: map[uint64]*trade{}}
 	for k := range operations {
@@ -294,7 +294,7 @@ func (v *rules) answer(o *operation) {
 	}
 }
 
-// compare holds what clients were told of trades against the feed's.
+// compare holds the clients' reports of trades against the feed's.
 func (v *rules) compare(fills []fill) {
 	for _, f := range fills {
 		t := v.trades[f.match]
@@ -306,11 +306,11 @@ func (v *rules) compare(fills []fill) {
 			v.fault("a client received match %d as %d@%d in command %d; on the feed it is %d@%d in command %d", f.match, f.qty, f.price, f.index,
 				t.shares, t.price, t.command)
 		}
-		t.told++
+		t.reports++
 	}
 	for match, t := range v.trades {
-		if t.told != 2 {
-			v.fault("match %d of the feed was sent to %d orders' owners", match, t.told)
+		if t.reports != 2 {
+			v.fault("match %d of the feed was sent to %d orders' owners", match, t.reports)
 		}
 	}
 }
