@@ -106,6 +106,10 @@ func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 	if r.TLSCertificate != "" && c.Provider != "tcp" {
 		warn("replication.tls_certificate: provider %s does not use it", c.Provider)
 	}
+	if r.AllowPlain && r.TLSCertificate == "" && c.Provider == "tcp" && !loopback(m.Replication) {
+		warn("replication.allow_plain: whoever reaches %s can take a replica's place; set replication.tls_*",
+			m.Replication)
+	}
 	for _, pair := range []struct{ setting, certificate, key string }{
 		{"gateway.tls_certificate", g.TLSCertificate, g.TLSKey},
 		{"replication.tls_certificate", r.TLSCertificate, r.TLSKey},

@@ -3,8 +3,20 @@ package server
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
+
+func TestPlainReplicationBetweenHostsIsWarnedOf(t *testing.T) {
+	for address, want := range map[string]bool{"127.0.0.1:9171": false, "10.0.0.1:9171": true} {
+		c := DefaultConfig()
+		c.Provider, c.Replication.AllowPlain, c.Members[0].Replication = "tcp", true, address
+		all := strings.Join(c.Warnings(""), "\n")
+		if strings.Contains(all, "replication.allow_plain: whoever reaches "+address) != want {
+			t.Errorf("%s: %s", address, all)
+		}
+	}
+}
 
 // A service's configuration belongs to root and is read by the service's group, in a directory that
 // is closed to others: chmod 600 would keep the service from starting.
