@@ -111,7 +111,7 @@ func described(a *server.Action) string {
 	case "unblock":
 		return who + " may enter orders"
 	case "disconnect":
-		return who + " is disconnected"
+		return who + " has no connection now"
 	}
 	if who != "" {
 		who = " of " + who

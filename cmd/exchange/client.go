@@ -390,7 +390,7 @@ func (d *desk) take(r *fix.Received) {
 	case r.Is("8") && r.ExecType == '5':
 		d.out.say(fmt.Sprintf("< %s replaces %s: %s, %d done, %d open", id, trader.Text(r.OrigClOrdID), at(r.OrderQty, r.Price), r.CumQty, r.LeavesQty))
 	case r.Is("8") && (r.ExecType == '4' || r.ExecType == 'C'):
-		d.out.say(fmt.Sprintf("< %s cancelled, %d done %s", id, r.CumQty, r.Text))
+		d.out.say(strings.TrimSuffix(fmt.Sprintf("< %s cancelled, %d done: %s", id, r.CumQty, r.Text), ": "))
 	case r.Is("8") && r.ExecType == '8':
 		d.out.painted(p.red, fmt.Sprintf("< %s rejected: %s", id, r.Text))
 	case r.Is("9"):

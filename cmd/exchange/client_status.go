@@ -44,7 +44,7 @@ func (d *desk) identify(words []string, need int) (o fix.Order, err error) {
 		}
 	default:
 		if err = d.list(); err == nil && !found() {
-			err = fmt.Errorf("%w %s; if it is a closed one of an earlier run, add its symbol: %s SYMBOL", errNotOpen, id, strings.Join(words, " "))
+			err = fmt.Errorf("%w %s; if an earlier run has closed or replaced it, add its symbol: %s SYMBOL", errNotOpen, id, strings.Join(words, " "))
 		}
 	}
 	return o, err
@@ -82,6 +82,9 @@ func (d *desk) askStatus(id string, o fix.Order, how string) {
 // orderStates are the values of OrdStatus in words.
 var orderStates = map[byte]string{'0': "open", '1': "open", '2': "filled", '3': "done for the day", '4': "cancelled", '8': "rejected", 'C': "expired"}
 
+// unknownOrder is the OrdRejReason of an id that leads to no order.
+const unknownOrder = "5"
+
 // showStatus takes a report that answers an OrderStatusRequest; false: it is none. Under mu.
 func (d *desk) showStatus(r *fix.Received) bool {
 	if !r.Is("8") || r.ExecType != 'I' {
@@ -91,8 +94,10 @@ func (d *desk) showStatus(r *fix.Received) bool {
 	delete(d.waiting, request)
 	switch {
 	case !strings.HasSuffix(request, aloud):
-	case r.OrderID == 0:
+	case r.OrderID == 0 && string(fieldOf(r.Raw, "103")) == unknownOrder:
 		d.out.say(fmt.Sprintf("< %s: %s", id, r.Text))
+	case r.OrderID == 0:
+		d.out.say(fmt.Sprintf("< %s was rejected: %s", id, r.Text))
 	default:
 		state := cmp.Or(orderStates[r.OrdStatus], "in state "+string(r.OrdStatus))
 		d.out.say(fmt.Sprintf("< %s is %s: %d@%s, %d done, %d open", id, state, r.OrderQty, fix.FormatPrice(r.Price), r.CumQty, r.LeavesQty))

@@ -34,8 +34,8 @@ func TestClientsByHand(t *testing.T) {
 		if status != exitFailed || !strings.Contains(errs, "lines that are no commands: 6;") {
 			t.Errorf("status %d: %s", status, errs)
 		}
-		saysInOrder(t, out, "accepted: buy XYZ1 15@market, budget 154.99", "cancelled, 0 done budget not met",
-			"accepted: buy XYZ1 15@market, budget 155.00", "10 done, 5 open", "filled 5@11.00, 15 done, 0 open", "cancelled, 0 done fill or kill",
+		saysInOrder(t, out, "accepted: buy XYZ1 15@market, budget 154.99", "cancelled, 0 done: budget not met",
+			"accepted: buy XYZ1 15@market, budget 155.00", "10 done, 5 open", "filled 5@11.00, 15 done, 0 open", "cancelled, 0 done: fill or kill",
 			"rejected: budget is not a multiple of tick size times lot size")
 		saysInOrder(t, out, "! a budget has no other price", `! budget "much"`, `! "gtx": day, gtc, ioc, fok or budget=`,
 			"! symbol, quantity and price are missing: write it like buy ABC 100@10.00",
@@ -112,6 +112,9 @@ func TestOrdersOfAnEarlierRun(t *testing.T) {
 	filled, open := ids[0][1], ids[1][1]
 	trade([]string{"no open order " + filled, filled + " is filled: 2@1.00, 2 done, 0 open", "refused", "replaces " + open, "cancelled", open + " is cancelled: 6@98.00"},
 		fmt.Sprintf("status %[1]s\nstatus %[1]s XYZ4\ncancel %[1]s\nreplace %[2]s 6@98.00\ncancel %[2]s\nstatus %[2]s\n", filled, open), "--sender", "CLIENT4")
+	out = trade([]string{"rejected"}, "buy XYZ4 1@1.0001\n", "--sender", "CLIENT4")
+	rejected := regexp.MustCompile(`(?m)^> (\S+)`).FindStringSubmatch(out)[1]
+	trade([]string{rejected + " was rejected: ", "< NEVER: "}, "status "+rejected+" XYZ4\nstatus NEVER XYZ4\n", "--sender", "CLIENT4")
 
 	ouch := []string{"--ouch", "demo", "--username", "OUCH3"}
 	trade([]string{"accepted", "accepted", "* open orders: 2. They stay open"}, "buy XYZ3 100@10.00\nbuy XYZ3 50@9.00 channel=7\nquit\n", ouch...)
