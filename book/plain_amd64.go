@@ -121,7 +121,7 @@ func cpuid(leaf, part uint32) (a, b, c, d uint32)
 
 // stepAVX begins a command as begin does, and takes what the stream's hash is behind by into it.
 // hash is that of the order's name; 0: it is not known. If there is room for a plain command,
-// it then does what enterPlain and cancelPlain do, if the own id is of a family that is known and
+// it then does what enterPlain and cancelPlain do, if the own id is of or beside a known family and
 // no id has more than 16 bytes. It makes a level, and removes one, if that changes no more of the
 // ladder's tree than one leaf, and it neither splits nor joins chains; what is left of that it
 // tells. An order that meets somebody it enters too, as enterCrossing does, with as many trades as
