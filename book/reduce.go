@@ -2,8 +2,8 @@ package book
 
 import "unsafe"
 
-// reducePlain takes quantity off an order without marks that lies in the book, for a request without
-// an id: the fast path of reduce, in the manner of plain.go.
+// reducePlain takes quantity off an order without marks that lies in the book, for a request
+// without an id: the fast path of reduce, in the manner of plain.go.
 func (m *Market) reducePlain() bool {
 	c := m.cmd
 	if int(c.Session) >= len(m.sessions) {
