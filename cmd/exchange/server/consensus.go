@@ -2,6 +2,7 @@ package server
 
 import (
 	"math"
+	"time"
 
 	"exchange/consensus"
 	"exchange/consensus/replica"
@@ -51,6 +52,10 @@ func (c *Config) replica() (replica.Config, error) {
 // next leader, ns.
 const moveTime = 30_000_000
 
+// electionTime bounds how long connections wait for a candidate: many times as long as an election
+// takes, and short for a client that had better try the next address.
+const electionTime = 20 * time.Millisecond
+
 // clientsMove tells whether work that can wait should. A replica that has just returned reads its
 // archive and rebuilds the feed's books for seconds, and it may be the next leader.
 func (r *Replica) clientsMove() bool { return replica.Now() < r.movedBy.Load() }
@@ -58,7 +63,7 @@ func (r *Replica) clientsMove() bool { return replica.Now() < r.movedBy.Load() }
 // notice writes a line about each change of the node, and gets ready for clients that move.
 func (r *Replica) notice(e consensus.Event) {
 	if e.Kind == consensus.RoleChanged && e.Role == consensus.Candidate {
-		r.entry.Expect(r.host.monotonic())
+		r.entry.Expect(electionTime)
 	}
 	switch e.Kind {
 	case consensus.PeerDied, consensus.PeerSilent, consensus.RoleChanged:

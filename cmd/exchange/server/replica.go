@@ -390,7 +390,6 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if !r.leading.active {
 		r.entry.Drop()
 	}
-	r.entry.Turn(now)
 	r.outbox.flush(r.entry.Answer)
 	r.hashes.publish() // if a reader was in Apply's way
 	if now-r.chores.leadership >= leadershipEvery || r.leading.active && !r.leading.ready {

@@ -58,14 +58,12 @@ type Entry struct {
 	// Of the loop alone.
 	absent   absences
 	statuses statusShares
-	// expectsUntil is when connections stop waiting for Open, monotonic ns; 0: none wait.
-	expectsUntil int64
-	answered     []uint16        // sessions that were answered last, directSessions at most
-	muted        []*directSocket // those whose readers are not notified of what comes
-	read         []book.Command  // by the loop itself, of which readAt were taken
-	readAt       int
-	bytes        [directBytes]byte
-	reports      [directReports]book.Event
+	answered []uint16        // sessions that were answered last, directSessions at most
+	muted    []*directSocket // those whose readers are not notified of what comes
+	read     []book.Command  // by the loop itself, of which readAt were taken
+	readAt   int
+	bytes    [directBytes]byte
+	reports  [directReports]book.Event
 }
 
 // New makes order entry without ports.
@@ -123,33 +121,19 @@ func (e *Entry) Directory() *Directory { return e.directory }
 // Serving tells whether orders are taken here.
 func (e *Entry) Serving() bool { return e.directory.serving.Load() }
 
-// expectFor bounds how long connections wait for a replica that is about to lead: many times as
-// long as an election takes, and short for a client that had better try the next address.
-const expectFor = int64(20 * time.Millisecond)
-
-// Expect lets connections wait for Open: this replica stands for election. Clients of the old
-// leader are on their way already, and one that is refused everywhere pauses before it tries again.
-func (e *Entry) Expect(now int64) {
-	if e.Serving() || e.expectsUntil != 0 {
-		return
-	}
-	e.expectsUntil = now + expectFor
+// Expect lets connections wait for Open, and resets them if that does not come in time: this
+// replica stands for election. Clients of the old leader are on their way already, and one that is
+// refused everywhere pauses before it tries again.
+func (e *Entry) Expect(patience time.Duration) {
 	for _, p := range e.ports() {
-		p.queue()
-	}
-}
-
-// Turn resets the connections that have waited for Open in vain.
-func (e *Entry) Turn(now int64) {
-	if e.expectsUntil != 0 && now >= e.expectsUntil {
-		e.refuse()
+		p.queue(patience)
 	}
 }
 
 // Open lets clients come: this replica leads, and its state is complete. No report is stamped with
 // a time before the one given, ns since the Unix epoch.
 func (e *Entry) Open(earliest int64) error {
-	e.absent, e.expectsUntil = e.absent[:0], 0
+	e.absent = e.absent[:0]
 	e.directory.earliest.Store(earliest)
 	e.directory.serving.Store(true)
 	for _, p := range e.ports() {
@@ -171,7 +155,6 @@ func (e *Entry) Refuse(reason string) {
 }
 
 func (e *Entry) refuse() {
-	e.expectsUntil = 0
 	for _, p := range e.ports() {
 		if err := p.refuse(); err != nil {
 			e.on.Log.Warn().Err(err).Str("address",

@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // orderPort is a port for orders. It listens while its replica leads. Otherwise it refuses
@@ -78,22 +79,39 @@ func (p *orderPort) Accept() (net.Conn, error) {
 }
 
 // open has the port take connections, refuse has it refuse them.
-func (p *orderPort) open() error   { return p.turn(false, p.gate.open) }
-func (p *orderPort) refuse() error { return p.turn(true, p.gate.refuse) }
-
-// queue lets connections to a port that refuses wait: for open, or for refuse, which resets them.
-// If that fails it goes on refusing.
-func (p *orderPort) queue() {
+func (p *orderPort) open() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.refuses && !p.queues && !p.closed {
-		p.queues = p.gate.open() == nil
-	}
+	return p.turn(false, p.gate.open)
 }
 
-func (p *orderPort) turn(refuses bool, do func() error) error {
+func (p *orderPort) refuse() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return p.turn(true, p.gate.refuse)
+}
+
+// queue lets connections to a port that refuses wait for open, so long at most. The time is not the
+// loop's, which may stop turning. If the port cannot listen, it goes on refusing.
+func (p *orderPort) queue(patience time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.refuses || p.queues || p.closed || p.gate.open() != nil {
+		return
+	}
+	p.queues = true
+	began := p.turns.Load()
+	time.AfterFunc(patience, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.turns.Load() == began {
+			_ = p.turn(true, p.gate.refuse) // or clients give up by their own time limits
+		}
+	})
+}
+
+// turn changes the port's state. Under mu.
+func (p *orderPort) turn(refuses bool, do func() error) error {
 	if p.refuses == refuses && !p.queues || p.closed {
 		return nil
 	}

@@ -71,34 +71,35 @@ func TestOrderPort(t *testing.T) {
 // A client that comes during an election is served if the replica wins, and sent on if it does not.
 func TestConnectionsWaitForACandidate(t *testing.T) {
 	v := openVenue(t, nil, func(*Config) {})
-	const elected = 1_000_000
-	stand := func() *fixCaller {
+	stand := func(patience time.Duration) {
 		v.do(func() {
 			v.e.Refuse("another replica leads")
-			v.e.Expect(elected)
-			v.e.Turn(elected + expectFor - 1)
+			v.e.Expect(patience)
 		})
-		c := v.call("CLIENT1", nil)
-		c.send("A", fixLogon)
-		return c
 	}
-	lost := stand()
-	v.do(func() { v.e.Turn(elected + expectFor) })
-	_ = lost.conn.SetReadDeadline(time.Now().Add(time.Minute))
-	if n, err := lost.conn.Read(make([]byte, 1)); err != io.EOF && !errors.Is(err, syscall.ECONNRESET) {
-		t.Fatalf("after an election without a result: %d bytes, %v", n, err)
-	}
-	if c, err := net.Dial("tcp", lost.conn.RemoteAddr().String()); err == nil {
-		c.Close()
-		t.Fatal("the port goes on taking connections")
-	}
-
-	won := stand()
+	stand(time.Hour)
+	won := v.call("CLIENT1", nil)
+	won.send("A", fixLogon)
 	v.do(func() {
 		if err := v.e.Open(0); err != nil {
 			t.Error(err)
 		}
-		v.e.Turn(elected + expectFor)
 	})
 	won.expect("35=A")
+
+	stand(time.Hour)
+	lost := v.call("CLIENT2", nil)
+	lost.send("A", fixLogon)
+	stand(time.Millisecond)
+	_ = lost.conn.SetReadDeadline(time.Now().Add(time.Minute))
+	if n, err := lost.conn.Read(make([]byte, 1)); err != io.EOF && !errors.Is(err, syscall.ECONNRESET) {
+		t.Fatalf("after an election that was lost: %d bytes, %v", n, err)
+	}
+	await(t, "the port refuses by itself", func() bool {
+		c, err := net.Dial("tcp", lost.conn.RemoteAddr().String())
+		if err == nil {
+			c.Close()
+		}
+		return errors.Is(err, syscall.ECONNREFUSED)
+	})
 }
