@@ -17,6 +17,8 @@ const (
 	credit = time.Millisecond
 	// perByte is about what it takes to encode and send a byte.
 	perByte = 4 * time.Nanosecond
+	// perConnection is about what it takes to accept one and to answer its first request.
+	perConnection = 200 * time.Microsecond
 	// stepsPerLook is after how many steps Work reads the clock.
 	stepsPerLook = 64
 )
@@ -28,7 +30,11 @@ type budget struct {
 	until      time.Time
 }
 
-var process = budget{processors: runtime.GOMAXPROCS(0)}
+// Newcomers have a budget of their own: behind a hundred replays each would wait for all of them.
+var (
+	process   = budget{processors: runtime.GOMAXPROCS(0)}
+	newcomers = budget{processors: runtime.GOMAXPROCS(0)}
+)
 
 // spend counts work, and gives how long the caller has to pause.
 func (b *budget) spend(work time.Duration, now time.Time) time.Duration {
@@ -47,6 +53,10 @@ func Send(bytes int) time.Duration {
 	time.Sleep(pause)
 	return pause
 }
+
+// Admit counts a new connection, and gives how long the next one has to wait. A crowd that is let
+// in at once stands before the readers of orders in the runtime's queue.
+func Admit() time.Duration { return newcomers.spend(perConnection, time.Now()) }
 
 // Work is one long computation. The zero value is ready.
 type Work struct {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"exchange/cmd/exchange/server/admission"
+	"exchange/marketdata/bulk"
 )
 
 // marketTLS is what the ports with market data speak TLS with: the gateway's certificate, and
@@ -32,7 +33,7 @@ type portSetting struct {
 
 // guard refuses connections above the limits per address. Without TLS the refusal names the limit.
 func (p *portSetting) guard(l net.Listener) net.Listener {
-	return admission.NewListener(l, p.door, func(conn net.Conn, why error) {
+	return admission.NewListener(l, p.door, bulk.Admit, func(conn net.Conn, why error) {
 		if p.secure {
 			conn.Close()
 			return

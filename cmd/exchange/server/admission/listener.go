@@ -17,15 +17,21 @@ type Listener struct {
 	door *Door
 	// refused says why in the port's protocol.
 	refused func(conn net.Conn, why error)
+	// pace counts a connection that is let in, and gives the pause before the next one.
+	pace  func() time.Duration
+	pause time.Duration
 }
 
-// NewListener makes one. A refused connection is the function's, which closes it.
-func NewListener(l net.Listener, door *Door, refused func(conn net.Conn, why error)) *Listener {
-	return &Listener{l, door, refused}
+// NewListener makes one. A refused connection is given to refused, which closes it.
+func NewListener(l net.Listener, door *Door, pace func() time.Duration,
+	refused func(conn net.Conn, why error)) *Listener {
+	return &Listener{Listener: l, door: door, pace: pace, refused: refused}
 }
 
-// Accept waits for a connection that is let in.
+// Accept waits for a connection that is let in. Those are paced, refusals are not: a flood would
+// fill the system's queue for all. One goroutine calls it.
 func (l *Listener) Accept() (net.Conn, error) {
+	time.Sleep(l.pause)
 	for {
 		conn, err := l.Listener.Accept()
 		if err != nil {
@@ -35,6 +41,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 			l.refused(conn, why)
 			continue
 		}
+		l.pause = l.pace()
 		if tcp, ok := conn.(*net.TCPConn); ok {
 			_ = tcp.SetWriteBuffer(sendBuffer)
 			return &guestConn{TCPConn: tcp, door: l.door}, nil
