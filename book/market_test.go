@@ -297,6 +297,9 @@ func FuzzApply(f *testing.F) {
 				break
 			}
 			b = b[n:]
+			if c.Kind == RaiseBehaviour && c.Code > NewestBehaviour {
+				break // a replica stops at rules that it does not know
+			}
 			out = m.Apply(&c, out[:0])
 			if err := m.check(); err != nil {
 				t.Fatalf("after %+v: %v", c, err)
