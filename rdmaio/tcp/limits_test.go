@@ -181,8 +181,21 @@ func TestRefusalOfAnotherAddress(t *testing.T) {
 		dead int
 	}{{elsewhere, 0}, {there, 1}} {
 		p.queue = nil
-		if p.judgeRefusal(2, refusal(c.at)); len(p.queue) != c.dead {
+		if p.judgeRefusal(2, 1, refusal(c.at)); len(p.queue) != c.dead {
 			t.Errorf("refused at %v: news %v", c.at, p.queue)
+		}
+	}
+}
+
+// A peer may start and greet between its host's refusal and the moment in which that is judged.
+func TestRefusalBeforeThePeerStarted(t *testing.T) {
+	p := open(t, Config{Local: 1, Incarnation: 1, Listen: "127.0.0.1:0"})
+	refusal := &net.OpError{Op: "dial", Net: "tcp", Addr: &net.TCPAddr{Port: 7}, Err: syscall.ECONNREFUSED}
+	for known := range uint64(2) { // its first start, and its second
+		p.meet(2, known+1)
+		p.queue = nil
+		if p.judgeRefusal(2, known, refusal); len(p.queue) != 0 {
+			t.Errorf("incarnation %d is taken for dead: %v", known+1, p.queue)
 		}
 	}
 }

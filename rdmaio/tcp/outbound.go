@@ -49,9 +49,8 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 // it soon may be.
 func (p *Provider) connect(q *queuePair) (l *link, again bool, err error) {
 	address := p.cfg.Peers[q.peer]
-	conn, err := net.DialTimeout("tcp", address, p.cfg.Unreachable)
+	conn, err := p.reach(q.peer, address)
 	if err != nil {
-		p.judgeRefusal(q.peer, err)
 		return nil, false, fmt.Errorf("%s cannot be reached: %w", address, err)
 	}
 	defer func() {
@@ -120,18 +119,31 @@ func (p *Provider) addressOf(peer id) string {
 	return p.cfg.Peers[peer]
 }
 
+// reach opens a connection to a peer's host, and judges a refusal.
+func (p *Provider) reach(peer id, address string) (net.Conn, error) {
+	p.mu.Lock()
+	known := p.peers[peer].incarnation
+	p.mu.Unlock()
+	conn, err := net.DialTimeout("tcp", address, p.cfg.Unreachable)
+	if err != nil {
+		p.judgeRefusal(peer, known, err)
+	}
+	return conn, err
+}
+
 // judgeRefusal takes a host's word that nobody listens where a peer did, once all that peer's
-// connections have ended, as its death. A name may stand for several addresses, of which the peer
-// listens on one: what the others refuse says nothing.
-func (p *Provider) judgeRefusal(peer id, err error) {
+// connections have ended, as its death. It counts only for the incarnation that was known before
+// the host was asked: a later one may have started since. A name may stand for several addresses,
+// of which the peer listens on one: what the others refuse says nothing.
+func (p *Provider) judgeRefusal(peer id, incarnation uint64, err error) {
 	var dial *net.OpError
 	if !errors.Is(err, syscall.ECONNREFUSED) || !errors.As(err, &dial) || dial.Addr == nil {
 		return
 	}
 	p.mu.Lock()
 	of := &p.peers[peer]
-	dead := of.incarnation != 0 && of.inbound == 0 && !of.dead && (of.at == "" || of.at == dial.Addr.String())
-	incarnation := of.incarnation
+	dead := incarnation != 0 && of.incarnation == incarnation && of.inbound == 0 && !of.dead &&
+		(of.at == "" || of.at == dial.Addr.String())
 	p.mu.Unlock()
 	if dead {
 		p.tell(news{kind: newsRefused, peer: peer, incarnation: incarnation})
@@ -145,11 +157,8 @@ func (p *Provider) probe(peer id) {
 	for again := true; again; again = p.probeAgain(peer) {
 		address := p.addressOf(peer)
 		for wait := backOffFirst; wait <= probeLast && !p.closing.Load(); wait *= 2 {
-			conn, err := net.DialTimeout("tcp", address, p.cfg.Unreachable)
-			if err == nil {
+			if conn, err := p.reach(peer, address); err == nil {
 				conn.Close()
-			} else {
-				p.judgeRefusal(peer, err)
 			}
 			select {
 			case <-p.closed:
