@@ -3,11 +3,13 @@ package store
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"exchange/kv"
@@ -58,7 +60,9 @@ func (a *Application) Serve(conn net.Conn) {
 	}
 	defer os.Remove(place.Dir)
 	m, err := memory.Open(place, memory.Replica)
-	if err != nil {
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return // another program was quicker to take the free port; the client comes again
+	} else if err != nil {
 		refuse(err)
 		return
 	}
