@@ -15,7 +15,8 @@ type failures struct {
 	mu sync.Mutex
 	of map[failed]*failing // at most maxFailing
 
-	count atomic.Uint64 // of all failed logons
+	checks turns[failed]
+	count  atomic.Uint64 // of all failed logons
 }
 
 type failed struct {
@@ -36,7 +37,7 @@ const (
 	failuresOfAccount = 3
 	failuresOfAddress = 30
 	// The pause doubles with each failure from firstDelay to longestDelay. Who would have to wait
-	// longer than patientDelay is refused at once.
+	// longer than patientDelay is refused.
 	firstDelay   = 100 * time.Millisecond
 	longestDelay = 5 * time.Second
 	patientDelay = 5 * time.Second
@@ -129,18 +130,29 @@ func (f *failures) forget(now int64) bool {
 	return len(f.of) < maxFailing
 }
 
-// checked runs the check of an account's credentials when it is its turn.
-func (e *Entry) checked(f *failures, account string, address netip.Addr, check func() bool) (right bool, why error) {
-	wait, why := f.wait(account, address, e.on.Monotonic())
-	if why != nil {
-		f.count.Add(1)
-		return false, why
+// checked runs the check of an account's credentials when it is its turn. Logons of one account and
+// address that come at once wait for each other's results, or none of them would be delayed.
+func (f *failures) checked(account string, address netip.Addr, now func() int64, pause func(time.Duration),
+	check func() bool) (right bool, why error) {
+	end := func() {}
+	if address.IsValid() { // in virtual time nothing may block
+		end = f.checks.take(failed{account, address})
 	}
-	if wait > 0 {
-		e.on.Pause(wait)
+	wait, why := f.wait(account, address, now())
+	switch {
+	case why != nil:
+		end()
+		f.count.Add(1)
+		pause(firstDelay) // or he is back at once
+		return false, why
+	case wait > 0:
+		end() // those that are delayed have their times already
+		pause(wait)
+	default:
+		defer end()
 	}
 	right = check()
-	f.note(account, address, right, e.on.Monotonic())
+	f.note(account, address, right, now())
 	return right, nil
 }
 

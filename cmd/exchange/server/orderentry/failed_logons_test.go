@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net/netip"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -56,6 +58,49 @@ func TestFailedLogonsAreDelayed(t *testing.T) {
 	if n := f.count.Load(); n != 6 {
 		t.Errorf("%d failures counted", n)
 	}
+}
+
+// Guesses that come at once get no more free checks than those that come one by one.
+func TestGuessesThatComeAtOnce(t *testing.T) {
+	var f failures
+	var free atomic.Int32
+	var all sync.WaitGroup
+	for range 100 {
+		all.Go(func() {
+			delayed := false
+			_, _ = f.checked("A", netip.MustParseAddr("192.0.2.1"), func() int64 { return int64(time.Hour) },
+				func(time.Duration) { delayed = true },
+				func() bool {
+					if !delayed {
+						free.Add(1)
+					}
+					time.Sleep(time.Millisecond)
+					return false
+				})
+		})
+	}
+	all.Wait()
+	if free.Load() != failuresOfAccount || f.count.Load() != 100 || len(f.checks.of) != 0 {
+		t.Errorf("%d free checks, %d failures, %d turns kept", free.Load(), f.count.Load(), len(f.checks.of))
+	}
+}
+
+// Logons of one address that wait for a hash delay neither other addresses nor known passwords.
+func TestAnAddressHasOnePlaceInTheQueueForHashes(t *testing.T) {
+	hash, _ := parsePasswordHash(HashPassword("right", PassingHashCost))
+	c, bad, good := newLogonChecker(), netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
+	end := c.addresses.take(bad) // as if its first hash took long
+	var guessed atomic.Int32
+	var all sync.WaitGroup
+	for range 20 {
+		all.Go(func() { c.check(&hash, []byte("wrong"), bad); guessed.Add(1) })
+	}
+	time.Sleep(20 * time.Millisecond)
+	if !c.check(&hash, []byte("right"), good) || !c.check(&hash, []byte("right"), bad) || guessed.Load() != 0 {
+		t.Errorf("the right password is refused, or %d guesses passed their address's turn", guessed.Load())
+	}
+	end()
+	all.Wait()
 }
 
 // An address that tries one account after the other is slowed down too.

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -208,7 +209,8 @@ func TestPasswordHashes(t *testing.T) {
 	}
 	c := newLogonChecker()
 	for range 2 { // the second time from memory
-		if !c.check(&h, []byte("open sesame")) || c.check(&h, []byte("open barley")) || c.check(&h, nil) {
+		right := func(password string) bool { return c.check(&h, []byte(password), netip.Addr{}) }
+		if !right("open sesame") || right("open barley") || right("") {
 			t.Error("only the password is right")
 		}
 	}

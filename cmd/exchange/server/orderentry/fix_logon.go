@@ -17,13 +17,13 @@ type fixDirectory struct {
 // Session finds a session by the client's CompIDs, if its client may come from where this
 // connection does.
 func (d fixDirectory) Session(sender, target []byte) (fix.SessionConfig, bool) {
-	l := &d.c.logon
+	l, on, from := &d.c.logon, &d.c.g.e.on, admission.AddressOf(d.c.socket.RemoteAddr())
 	l.sender, l.target = shortened(sender), shortened(target)
 	s, ok := d.session(sender, target)
 	switch {
 	case !ok:
 		l.why = "unknown SenderCompID or TargetCompID"
-	case !within(admission.AddressOf(d.c.socket.RemoteAddr()), s.networks):
+	case !within(from, s.networks):
 		l.why = "the address is not in the session's networks"
 	case s.check == nil && s.certificate == "" && !d.c.g.e.cfg.Gateway.AllowNoCredentials && !fromThisHost(d.c.socket):
 		l.why = "the session has no password_hash and no certificate, so its client may come from this host only"
@@ -31,17 +31,16 @@ func (d fixDirectory) Session(sender, target []byte) (fix.SessionConfig, bool) {
 		l.why = "no client certificate for the name that the session asks for"
 	default:
 		l.session = s.config.Number
-		d.c.g.e.logons.begin(l.session, d.c, logonUnderWay{d.c.g.e.on.Monotonic(), &d.c.abandoned})
+		d.c.g.e.logons.begin(l.session, d.c, logonUnderWay{on.Monotonic(), &d.c.abandoned})
 		if s.check != nil {
 			s.config.Authenticate = func(username, password []byte) bool {
-				if begin := d.c.g.e.on.Check; begin != nil && !begin() {
+				if begin := on.Check; begin != nil && !begin() {
 					return false
 				}
-				right, why := d.c.g.e.checked(&d.c.g.failures, l.sender, admission.AddressOf(d.c.socket.RemoteAddr()),
-					func() (right bool) {
-						l.proof, right = s.check(username, password, d.lastProof(l.session))
-						return right
-					})
+				right, why := d.c.g.failures.checked(l.sender, from, on.Monotonic, on.Pause, func() (right bool) {
+					l.proof, right = s.check(username, password, d.lastProof(l.session), from)
+					return right
+				})
 				if why != nil {
 					l.why = why.Error()
 				}
@@ -50,7 +49,7 @@ func (d fixDirectory) Session(sender, target []byte) (fix.SessionConfig, bool) {
 		}
 		return s.config, true
 	}
-	d.c.g.failures.note(l.sender, admission.AddressOf(d.c.socket.RemoteAddr()), false, d.c.g.e.on.Monotonic())
+	d.c.g.failures.note(l.sender, from, false, on.Monotonic())
 	return fix.SessionConfig{}, false
 }
 

@@ -8,6 +8,8 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/netip"
+	"runtime"
 	"strings"
 	"sync"
 
@@ -30,12 +32,14 @@ const (
 	maxHashPasses = 16
 	hashLen       = 32
 	saltLen       = 16
-	// hashesAtOnce bounds the checks that run at one time, and with them their memory.
-	hashesAtOnce = 2
 	// rememberedLogons bounds the credentials known to be right, so that a session that comes back
 	// does not pay again.
 	rememberedLogons = 4096
 )
+
+// hashing bounds the hashes that this process computes at one time. Each keeps a processor for some
+// ten milliseconds, so orders must find others.
+var hashing = make(chan struct{}, min(max(runtime.GOMAXPROCS(0)/4, 1), 4))
 
 // HashPassword gives the argon2id hash of a password, with a salt of its own, in the usual text
 // form.
@@ -103,8 +107,9 @@ func parsePasswordHash(text string) (h passwordHash, err error) {
 // the configuration pays the full cost for each that he tries. Who has both pays less; he could as
 // well read the passwords that come in.
 type logonChecker struct {
-	running chan struct{}
-	key     [sha256.Size]byte // the same everywhere: it sets proofs apart from all other digests
+	key [sha256.Size]byte // the same everywhere: it sets proofs apart from all other digests
+	// An address has one place in the queue for hashing, however many logons it sends.
+	addresses turns[netip.Addr]
 
 	mu    sync.Mutex
 	right map[[sha256.Size]byte]struct{} // at most rememberedLogons
@@ -112,8 +117,8 @@ type logonChecker struct {
 
 func newLogonChecker() *logonChecker {
 	return &logonChecker{
-		running: make(chan struct{}, hashesAtOnce), right: map[[sha256.Size]byte]struct{}{},
-		key: sha256.Sum256([]byte("exchange: proof of a password that was found right")),
+		right: map[[sha256.Size]byte]struct{}{},
+		key:   sha256.Sum256([]byte("exchange: proof of a password that was found right")),
 	}
 }
 
@@ -136,7 +141,7 @@ func (c *logonChecker) trust(proof [sha256.Size]byte) {
 }
 
 // check tells whether the password is the one that the hash was made of.
-func (c *logonChecker) check(h *passwordHash, password []byte) bool {
+func (c *logonChecker) check(h *passwordHash, password []byte, from netip.Addr) bool {
 	proof := c.proof(h, password)
 	c.mu.Lock()
 	_, known := c.right[proof]
@@ -144,9 +149,10 @@ func (c *logonChecker) check(h *passwordHash, password []byte) bool {
 	if known {
 		return true
 	}
-	c.running <- struct{}{}
+	defer c.addresses.take(from)()
+	hashing <- struct{}{}
 	good := subtle.ConstantTimeCompare(h.of(password), h.sum) == 1
-	<-c.running
+	<-hashing
 	if good {
 		c.trust(proof)
 	}

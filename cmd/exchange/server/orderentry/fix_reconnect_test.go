@@ -122,8 +122,8 @@ func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 	// The next leader is another process, and here it knows no proofs either: every password is
 	// hashed, and the hashes take long.
 	checker := v.e.directory.checker
-	for range hashesAtOnce {
-		checker.running <- struct{}{}
+	for range cap(hashing) {
+		hashing <- struct{}{}
 	}
 	v.do(func() {
 		v.e.absent = nil
@@ -142,8 +142,8 @@ func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 	if v.orders(1) != 1 {
 		t.Error("CLIENT1 has lost its order while its password was being checked")
 	}
-	for range hashesAtOnce {
-		<-checker.running
+	for range cap(hashing) {
+		<-hashing
 	}
 	back.expect("35=A")
 	back.send("H", "11=left|55=ABC|54=1|")
@@ -167,8 +167,8 @@ func TestFIXLogonOfAnEarlierLeadership(t *testing.T) {
 	a.conn.Close()
 	v.gone(1)
 	checker := v.e.directory.checker
-	for range hashesAtOnce {
-		checker.running <- struct{}{}
+	for range cap(hashing) {
+		hashing <- struct{}{}
 	}
 	v.do(func() { checker.key[0]++ }) // so that the password has to be hashed
 	checker.mu.Lock()
@@ -180,8 +180,8 @@ func TestFIXLogonOfAnEarlierLeadership(t *testing.T) {
 	v.awaitLogon(1)
 	v.e.fix.disconnectAll("another replica leads")
 	await(t, "the session is absent, and its orders are cancelled", func() bool { v.pass(time.Hour); return v.orders(1) == 0 })
-	for range hashesAtOnce {
-		<-checker.running
+	for range cap(hashing) {
+		<-hashing
 	}
 }
 
@@ -193,8 +193,8 @@ func TestFIXPasswordsAreNotHashedAgain(t *testing.T) {
 	c.expect("35=A")
 	c.conn.Close()
 	v.do(func() { v.e.directory.checker.right = newLogonChecker().right })
-	for range hashesAtOnce { // no hash can be made any more
-		v.e.directory.checker.running <- struct{}{}
+	for range cap(hashing) { // no hash can be made any more
+		hashing <- struct{}{}
 	}
 	wrong := v.call("CLIENT1", nil)
 	wrong.send("A", fixLogon+"554=another-word|")
@@ -202,8 +202,8 @@ func TestFIXPasswordsAreNotHashedAgain(t *testing.T) {
 	again.seq = 2
 	again.send("A", fixLogon+"554=secret-word|")
 	again.expect("35=A")
-	for range hashesAtOnce {
-		<-v.e.directory.checker.running
+	for range cap(hashing) {
+		<-hashing
 	}
 	wrong.refused()
 }
@@ -319,8 +319,8 @@ func TestFIXManyReturnAtOnce(t *testing.T) {
 		callers[k].expect("35=8", "150=0")
 	})
 	checker := v.e.directory.checker
-	for range hashesAtOnce {
-		checker.running <- struct{}{}
+	for range cap(hashing) {
+		hashing <- struct{}{}
 	}
 	v.do(func() { v.e.absent = nil })
 	checker.mu.Lock()

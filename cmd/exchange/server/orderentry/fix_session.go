@@ -80,7 +80,7 @@ type fixSession struct {
 	certificate string
 	// check tells whether Username and Password are right, and gives the proof of that for the next
 	// leader; last is that of the session's last Logon. nil: everyone is let in.
-	check func(username, password []byte, last book.ClientID) (proof book.ClientID, right bool)
+	check func(username, password []byte, last book.ClientID, from netip.Addr) (proof book.ClientID, right bool)
 }
 
 // session makes the settings of a session. They were checked with the configuration.
@@ -112,10 +112,10 @@ func (c *Config) session(number uint16, s FIXSession, checker *logonChecker) fix
 // authenticate makes the check of Username and Password. A wrong name costs as much as a wrong
 // password.
 func authenticate(s FIXSession, checker *logonChecker) func(username, password []byte,
-	last book.ClientID) (book.ClientID, bool) {
+	last book.ClientID, from netip.Addr) (book.ClientID, bool) {
 	username := []byte(s.Username)
 	hash, err := parsePasswordHash(s.PasswordHash)
-	return func(u, p []byte, last book.ClientID) (proof book.ClientID, right bool) {
+	return func(u, p []byte, last book.ClientID, from netip.Addr) (proof book.ClientID, right bool) {
 		named := len(username) == 0 || subtle.ConstantTimeCompare(u, username) == 1
 		if err != nil { // no password is asked for
 			return proof, named
@@ -126,7 +126,7 @@ func authenticate(s FIXSession, checker *logonChecker) func(username, password [
 		if subtle.ConstantTimeCompare(proof[:], last[:]) == 1 {
 			checker.trust(digest)
 		}
-		return proof, checker.check(&hash, p) && named
+		return proof, checker.check(&hash, p, from) && named
 	}
 }
 

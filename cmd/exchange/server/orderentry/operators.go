@@ -54,11 +54,6 @@ func NewOperators(all []Operator, monotonic func() int64) *Operators {
 
 // Login checks a name and a password. It may take some seconds after failures.
 func (o *Operators) Login(name, password string, from netip.Addr) error {
-	wait, why := o.failures.wait(name, from, o.monotonic())
-	if why != nil {
-		return why
-	}
-	time.Sleep(wait)
 	hash := o.hash[name]
 	known := hash != nil
 	for _, any := range o.hash { // an unknown name costs as much as a wrong password
@@ -66,12 +61,13 @@ func (o *Operators) Login(name, password string, from netip.Addr) error {
 			hash = any
 		}
 	}
-	right := hash != nil && o.checker.check(hash, []byte(password)) && known
-	o.failures.note(name, from, right, o.monotonic())
-	if !right {
+	right, why := o.failures.checked(name, from, o.monotonic, time.Sleep, func() bool {
+		return hash != nil && o.checker.check(hash, []byte(password), from) && known
+	})
+	if why == nil && !right {
 		return ErrLogin
 	}
-	return nil
+	return why
 }
 
 // Failed is how many logins were refused.

@@ -2,6 +2,7 @@ package orderentry
 
 import (
 	"bytes"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -20,13 +21,13 @@ type ouchLogin struct {
 
 // is tells whether the login has the account's name and password. A hash is of the password in
 // capitals; one that was made of something else is for those who write it exactly so.
-func (a *ouchLogin) is(l *soupbin.Login, checker *logonChecker) bool {
+func (a *ouchLogin) is(l *soupbin.Login, checker *logonChecker, from netip.Addr) bool {
 	if a.hash == nil {
 		return l.Is(a.username, a.password)
 	}
 	password := ouch.Trim(l.Password[:])
 	return strings.EqualFold(string(ouch.Trim(l.Username[:])), a.username) &&
-		(checker.check(a.hash, bytes.ToUpper(password)) || checker.check(a.hash, password))
+		(checker.check(a.hash, bytes.ToUpper(password), from) || checker.check(a.hash, password, from))
 }
 
 // credentials sets what a login must have.
@@ -95,10 +96,11 @@ func (d ouchDirectory) Account(l *soupbin.Login) (account ouch.Account, ok bool)
 			g.e.logons.begin(d.c.underWay, d.c, logonUnderWay{g.e.on.Monotonic(), &d.c.abandoned})
 		}
 	}
-	_, d.c.refusal = g.e.checked(&g.failures, strings.ToUpper(d.c.username),
-		admission.AddressOf(d.c.socket.RemoteAddr()), func() bool {
+	from := admission.AddressOf(d.c.socket.RemoteAddr())
+	_, d.c.refusal = g.failures.checked(strings.ToUpper(d.c.username), from, g.e.on.Monotonic, g.e.on.Pause,
+		func() bool {
 			for i := range accounts {
-				if a := &accounts[i]; a.is(l, d.d.checker) && certified(d.c.socket, a.certificate) {
+				if a := &accounts[i]; a.is(l, d.d.checker, from) && certified(d.c.socket, a.certificate) {
 					account, ok = a.account, true
 					account.Earliest = d.d.earliest.Load()
 				}

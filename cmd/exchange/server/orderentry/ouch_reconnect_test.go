@@ -69,8 +69,8 @@ func TestOUCHLoginUnderWayEndsAnAbsence(t *testing.T) {
 	}
 	await(t, "the orders rest", func() bool { return v.orders(account) == 1 && v.orders(other) == 1 })
 	checker := v.e.directory.checker
-	for range hashesAtOnce {
-		checker.running <- struct{}{}
+	for range cap(hashing) {
+		hashing <- struct{}{}
 	}
 	v.do(func() { v.e.absent = nil })
 	checker.mu.Lock()
@@ -84,8 +84,8 @@ func TestOUCHLoginUnderWayEndsAnAbsence(t *testing.T) {
 	if v.orders(account) != 1 {
 		t.Error("an account has lost its order while its password was being checked")
 	}
-	for range hashesAtOnce {
-		<-checker.running
+	for range cap(hashing) {
+		<-hashing
 	}
 	back.letIn()
 	await(t, "no login is under way", func() bool {
