@@ -69,6 +69,7 @@ func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog
 				p.unread.bound(c)
 			}, Name: "exchange", Concurrency: connections, ReadTimeout: httpReadTimeout, IdleTimeout: httpIdleTimeout,
 			ReadBufferSize: head, Logger: quiet{}, CloseOnShutdown: true, MaxRequestBodySize: httpMaxBody,
+			SecureErrorLogMessage: true, // quoting garbage for errors that nobody reads is costly
 		}
 	}
 	p.inner, p.public = side(httpMaxConnections, httpReadBuffer), side(httpMaxPublic, readBuffer)
