@@ -89,7 +89,7 @@ type badScene struct {
 
 // RunBadClients measures good clients alone and beside each kind of bad ones, in turns.
 func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport, error) {
-	o.Cluster.Market, o.Cluster.RestartAfter = cluster.SampleMarket, 0
+	o.Cluster.Market, o.Cluster.RestartAfter = guessedMarket, 0
 	c, err := cluster.Start(o.Cluster)
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package drill
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -10,6 +11,8 @@ import (
 	"time"
 
 	"exchange/cmd/exchange/cluster"
+	"exchange/cmd/exchange/server"
+	"exchange/cmd/exchange/server/orderentry"
 	"exchange/ouch/soupbin"
 )
 
@@ -157,13 +160,26 @@ func garbage(ctx context.Context, s *badScene) {
 		}
 		defer conn.Close()
 		b := make([]byte, 4096)
-		for i := range b {
-			b[i] = byte(rand.Uint32())
+		for i := 0; i < len(b); i += 8 {
+			binary.LittleEndian.PutUint64(b[i:], rand.Uint64())
 		}
 		_, _ = conn.Write(b)
 		_ = conn.SetReadDeadline(time.Now().Add(badPause))
 		_, _ = conn.Read(b)
 	})
+}
+
+// guessed is the session whose password bad clients try to find.
+const guessed = "CLIENT1"
+
+// guessedMarket is the sample market, in which a guess costs as much as at a venue.
+func guessedMarket(c *server.Config) {
+	cluster.SampleMarket(c)
+	for i := range c.FIXSessions {
+		if s := &c.FIXSessions[i]; s.Sender == guessed {
+			s.PasswordHash = orderentry.HashPassword(s.Password, orderentry.DefaultHashCost)
+		}
+	}
 }
 
 func wrongPasswords(ctx context.Context, s *badScene) {
@@ -179,7 +195,7 @@ func wrongPasswords(ctx context.Context, s *badScene) {
 	}
 	var all sync.WaitGroup
 	all.Go(func() {
-		each(ctx, s.file.Addresses(cluster.Replica.FIXAddress), 4, func(address string) { ask(ctx, address, logon("CLIENT1")) })
+		each(ctx, s.file.Addresses(cluster.Replica.FIXAddress), 4, func(address string) { ask(ctx, address, logon(guessed)) })
 	})
 	each(ctx, s.file.Addresses(cluster.Replica.OUCHAddress), 4, func(address string) { ask(ctx, address, loginPacket("OUCH1", "wrong", 1)) })
 	all.Wait()
