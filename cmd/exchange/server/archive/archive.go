@@ -20,7 +20,7 @@ type Options struct {
 	MaxBytes func() int64
 	Peers    []Peer
 	// GiveWay, if not nil, tells whether others need the processors just now. Then older blocks are
-	// neither checked nor fetched; new ones are saved all the same.
+	// neither checked nor fetched; new ones are saved later, by 50 ms at most.
 	GiveWay func() bool
 	// Warn gets a notice of what was removed, and errors of the disk: one of these in warnEvery.
 	Warn func(error)
@@ -87,7 +87,11 @@ func (a *Archive) repeat(every time.Duration, work func()) {
 }
 
 func (a *Archive) save() {
+	patience := time.Now().Add(saveEvery)
 	for _, source := range a.o.Sources() {
+		for a.o.GiveWay() && time.Now().Before(patience) {
+			time.Sleep(saveEvery / 4)
+		}
 		var err error
 		a.buffer, err = a.stream(source.Name()).save(source, a.buffer, a.o.GiveWay)
 		a.warn(err)
