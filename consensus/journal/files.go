@@ -16,6 +16,8 @@ type files struct {
 	disk  Disk
 	fills bool // see Fill
 
+	beforeCheck func() // Options.Pause
+
 	removing sync.Mutex // held while segments are dropped or replaced; the writer does not need it
 
 	mu       sync.Mutex // what follows
@@ -151,13 +153,13 @@ func (f *files) extent(s *segment) extent {
 }
 
 // check reads a segment and returns what is damaged.
-func (f *files) check(s *segment) ([]*Damage, error) {
-	found, err := s.scan(f.disk, f.extent(s))
+func (f *files) check(s *segment, disk Disk) ([]*Damage, error) {
+	found, err := s.scan(disk, f.extent(s))
 	if err != nil {
 		return nil, err
 	}
 	all := damages(s, found.gaps)
-	if d := s.checkHeader(f.disk); d != nil {
+	if d := s.checkHeader(disk); d != nil {
 		all = append(all, d)
 	}
 	return all, nil
@@ -169,7 +171,7 @@ func (f *files) Verify() (all []*Damage, err error) {
 	s := f.oldest
 	f.mu.Unlock()
 	for ; s != nil; s = s.next.Load() {
-		found, err := f.check(s)
+		found, err := f.check(s, f.disk)
 		if err != nil {
 			return all, fmt.Errorf("verify the journal: %w", err)
 		}
@@ -188,7 +190,7 @@ func (f *files) VerifySegment(file string) ([]*Damage, error) {
 		if filepath.Base(s.name) != file {
 			continue
 		}
-		found, err := f.check(s)
+		found, err := f.check(s, f.pausing())
 		if errors.Is(err, fs.ErrNotExist) && !f.has(s) {
 			break
 		}
@@ -198,6 +200,38 @@ func (f *files) VerifySegment(file string) ([]*Damage, error) {
 		return found, nil
 	}
 	return nil, nil // pruned
+}
+
+// pausing is the disk for checks in the background.
+func (f *files) pausing() Disk {
+	if f.beforeCheck == nil {
+		return f.disk
+	}
+	return pausingDisk{f.disk, f.beforeCheck}
+}
+
+// pausingDisk calls pause before each read.
+type pausingDisk struct {
+	Disk
+	pause func()
+}
+
+func (d pausingDisk) Open(name string) (File, error) {
+	f, err := d.Disk.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	return pausingFile{f, d.pause}, nil
+}
+
+type pausingFile struct {
+	File
+	pause func()
+}
+
+func (f pausingFile) ReadAt(b []byte, at int64) (int, error) {
+	f.pause()
+	return f.File.ReadAt(b, at)
 }
 
 // SegmentInfo describes a segment.

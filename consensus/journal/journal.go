@@ -18,6 +18,8 @@ type Options struct {
 	Every time.Duration
 	// Notify is called by the journal's thread after each sync, and when the journal has stopped.
 	Notify func()
+	// Pause, if not nil, is called before each read of VerifySegment and DropDamagedSnapshots.
+	Pause func()
 	// Manual: the journal has no thread. Its owner calls Work and Mark, for example in a
 	// simulation.
 	Manual bool

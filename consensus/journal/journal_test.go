@@ -236,6 +236,32 @@ func TestReadFarIntoASegment(t *testing.T) {
 	}
 }
 
+// Checks in the background pause before they read. Verify, for which somebody waits, does not.
+func TestVerificationPauses(t *testing.T) {
+	pauses := 0
+	j, err := Open(t.TempDir(), Options{Pause: func() { pauses++ }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer j.Close()
+	e := &entries{}
+	appendAll(t, j, e, 100)
+	if err := j.SaveSnapshot(e.at, 1, 1, strings.NewReader(strings.Repeat("s", 4*snapshotBlock))); err != nil {
+		t.Fatal(err)
+	}
+	if found, err := j.Verify(); err != nil || len(found) > 0 || pauses > 0 {
+		t.Fatalf("%v, %v, %d pauses", found, err, pauses)
+	}
+	if dropped, err := j.DropDamagedSnapshots(); err != nil || len(dropped) > 0 || pauses < 4 {
+		t.Errorf("a snapshot: %v, %v, %d pauses", dropped, err, pauses)
+	}
+	pauses = 0
+	segments, _ := j.Segments()
+	if found, err := j.VerifySegment(segments[0].File); err != nil || len(found) > 0 || pauses == 0 {
+		t.Errorf("a segment: %v, %v, %d pauses", found, err, pauses)
+	}
+}
+
 func TestDamagedSnapshotsAreDropped(t *testing.T) {
 	j := open(t, t.TempDir())
 	e := &entries{}

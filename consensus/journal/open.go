@@ -26,7 +26,7 @@ func Open(dir string, o Options) (*Journal, error) {
 		return nil, fmt.Errorf("open the journal: %w", err)
 	}
 	j := &Journal{
-		files: files{dir: dir, disk: o.Disk}, o: o, unlock: unlock,
+		files: files{dir: dir, disk: o.Disk, beforeCheck: o.Pause}, o: o, unlock: unlock,
 		stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	m, err := j.disk.Memory(dir, ringPage+int(o.RingBytes))

@@ -121,7 +121,7 @@ func (r *Reader) damage(why error) error {
 	if !isContent(why) {
 		return fmt.Errorf("read %s at byte %d: %w", r.segment.name, r.cursor.at, why)
 	}
-	all, err := r.f.check(r.segment)
+	all, err := r.f.check(r.segment, r.f.disk)
 	if err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func (f *files) repair(d *Damage, from Source) error {
 		if s.name != d.File {
 			continue
 		}
-		all, err := f.check(s)
+		all, err := f.check(s, f.disk)
 		if err != nil {
 			return fmt.Errorf("repair the journal: %w", err)
 		}

@@ -60,7 +60,8 @@ func snapshotIndex(name string) (uint64, bool) {
 }
 
 // SaveSnapshot writes the state at a position. When it returns without an error, the snapshot was
-// synced and read back. Any goroutine but the loop's may call it.
+// synced and read back. Any goroutine but the loop's may call it. If the state has a method
+// Pause(), that is called before each piece is read back.
 func (j *Journal) SaveSnapshot(at consensus.Position, epoch uint64, version uint32, state io.WriterTo) error {
 	name := snapshotName(j.dir, at.Index)
 	if err := j.saveSnapshot(name+newSuffix, at, epoch, version, state); err != nil {
@@ -104,6 +105,9 @@ func (j *Journal) saveSnapshot(name string, at consensus.Position, epoch uint64,
 		}
 	}
 	f.DropCache()
+	if paced, ok := state.(interface{ Pause() }); ok {
+		return readWhole(pausingFile{f, paced.Pause})
+	}
 	return readWhole(f)
 }
 
@@ -227,7 +231,7 @@ func (j *Journal) DropDamagedSnapshots() (dropped []error, err error) {
 		if _, ok := snapshotIndex(name); !ok {
 			continue
 		}
-		f, why := j.disk.Open(filepath.Join(j.dir, name))
+		f, why := j.pausing().Open(filepath.Join(j.dir, name))
 		if why == nil {
 			why = errors.Join(readWhole(f), f.Close())
 		}

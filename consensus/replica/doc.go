@@ -28,6 +28,7 @@
 //	durability.go        the policies: which copies there are before an answer
 //	release.go           what is sent waits for disks
 //	backlog.go           for how long
+//	pace.go              pauses in long work on the disk
 //	provider.go          access to the memory of other replicas
 //	thread/            the loop's thread           pages/          large pages
 //

@@ -31,7 +31,7 @@ const (
 	verifyFirst = 10 * time.Second // after the start
 	verifyEvery = 24 * time.Hour
 	verifyAgain = time.Minute // if something could not be repaired
-	// verifyRest is how much longer than it reads a segment the verification then rests.
+	// verifyRest is how much longer than it reads the verification rests.
 	verifyRest = 20
 )
 
@@ -129,12 +129,11 @@ func (s *storage) verify() {
 		segments, err := s.journal.Segments()
 		s.damaged(err, 0)
 		for _, about := range segments {
-			began := time.Now()
 			if err := s.verifySegment(about.File); err != nil {
 				s.damaged(err, 0)
 				next = verifyAgain
 			}
-			if !s.rest(verifyRest * time.Since(began)) {
+			if !s.rest(paceSlice) {
 				return
 			}
 		}

@@ -159,7 +159,10 @@ func (s *storage) open() (err error) {
 		return err
 	}
 	record := &s.file.Record
-	if s.journal, err = s.openJournal(journal.Options{Disk: cfg.Disk(), Notify: s.r.park.Wake, Every: cfg.syncEvery()}); err != nil {
+	verifying := &pacer{rest: s.rest, ratio: verifyRest}
+	if s.journal, err = s.openJournal(journal.Options{
+		Disk: cfg.Disk(), Notify: s.r.park.Wake, Every: cfg.syncEvery(), Pause: func() { verifying.pause() },
+	}); err != nil {
 		return err
 	}
 	record.Broken = record.Broken || !s.journal.Unbroken()

@@ -29,6 +29,8 @@ const (
 	// took, or snapshotPause: under full load, a large state would be saved all the time.
 	snapshotRest  = 5
 	snapshotPause = time.Minute
+	// savingRest is how much longer than it writes the saving of a snapshot rests.
+	savingRest = 9
 	// awayFor is how long the journal keeps entries for a member that does not answer.
 	awayFor = time.Hour
 )
@@ -197,9 +199,17 @@ func (s *storage) snapshot(then func()) (at consensus.Position, err error) {
 		if t, ok := state.(Trimmer); ok {
 			t.Trim()
 		}
-		err = s.journal.SaveSnapshot(at, r.cfg.epoch, s.version(), state)
+		err = s.journal.SaveSnapshot(at, r.cfg.epoch, s.version(), s.pacedFrom(at, state))
 	}
 	return at, err
+}
+
+// pacedFrom paces the saving of the state at a position. That ends when the journal needs the
+// snapshot, or has grown so much behind it that a restart would take longer for the pauses.
+func (s *storage) pacedFrom(at consensus.Position, state io.WriterTo) io.WriterTo {
+	return &pacedState{pacer: pacer{rest: s.rest, ratio: savingRest}, state: state, urgent: func() bool {
+		return s.gap.Load() || s.due.Load() || s.journal.Last().Offset > at.Offset+s.r.cfg.SnapshotBytes/4
+	}}
 }
 
 // firstSnapshot saves the state that the first entry follows: a later start may come with another

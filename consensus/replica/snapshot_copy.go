@@ -71,7 +71,7 @@ func (s *storage) copySnapshotFrom(client *http.Client, m Member, last consensus
 	if err != nil {
 		return at, err
 	}
-	return at, s.journal.SaveSnapshot(at, own.Epoch, own.Version, stream{&paced{s: s, r: state}})
+	return at, s.journal.SaveSnapshot(at, own.Epoch, own.Version, s.pacedFrom(at, stream{&paced{s: s, r: state}}))
 }
 
 // recordAt reads one record. Its payload is not valid any more.
@@ -84,7 +84,7 @@ func (s *storage) recordAt(index uint64) (journal.Record, error) {
 	return records.Next()
 }
 
-// paced reads with pauses, and ends with the replica.
+// paced reads with pauses, also while the snapshot is urgent, and ends with the replica.
 type paced struct {
 	s    *storage
 	r    io.Reader

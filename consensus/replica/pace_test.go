@@ -1,0 +1,45 @@
+package replica
+
+import (
+	"bytes"
+	"errors"
+	"testing"
+	"time"
+)
+
+// sliceWriter takes a slice of time for each write.
+type sliceWriter struct{ bytes.Buffer }
+
+func (w *sliceWriter) Write(b []byte) (int, error) {
+	time.Sleep(paceSlice)
+	return w.Buffer.Write(b)
+}
+
+func TestAStateIsWrittenWithPausesUntilItIsUrgent(t *testing.T) {
+	state := bytes.Repeat([]byte("0123456"), pacePiece)
+	for _, c := range []struct {
+		about                string
+		urgentAfter, endsAt  int // pauses
+		wantPauses, wantSize int
+		wantErr              error
+	}{
+		{"there is time", 100, 100, 7, len(state), nil},
+		{"the journal grows", 2, 100, 2, len(state), nil},
+		{"the replica ends", 100, 3, 3, 2 * pacePiece, ErrStopping},
+	} {
+		pauses, w := 0, &sliceWriter{}
+		rest := func(d time.Duration) bool {
+			if d < 3*paceSlice || d > 3*paceCounted {
+				t.Errorf("%s: a pause of %v", c.about, d)
+			}
+			pauses++
+			return pauses < c.endsAt
+		}
+		p := &pacedState{pacer: pacer{rest: rest, ratio: 3}, state: bytes.NewReader(state),
+			urgent: func() bool { return pauses >= c.urgentAfter }}
+		_, err := p.WriteTo(w)
+		if !errors.Is(err, c.wantErr) || pauses != c.wantPauses || !bytes.Equal(w.Bytes(), state[:c.wantSize]) {
+			t.Errorf("%s: %d pauses, %d bytes, %v", c.about, pauses, w.Len(), err)
+		}
+	}
+}
