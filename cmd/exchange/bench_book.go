@@ -16,7 +16,11 @@ func benchBookCommand() *cobra.Command {
 		Use: "book [FILE…]", Short: "The order book with order-flow files, compared with a simple one",
 		Long: `Plays order-flow files through the order book, with all its reports, numbers and checks, and through a simple book of maps and
 sorted slices, in turn and in one process. Both must make the same trades. Without a FILE it generates flows with 1 thousand,
-10 thousand and 1 million resting orders, and with 100 instruments.`,
+10 thousand and 1 million resting orders, and with 100 instruments.
+
+"apply" is the exchange's book and "baseline_book" the simple one, by kind of record. "memory" is what the tables take. "clock" is
+a look at the clock, and "arithmetic" a fixed calculation: its slow cases show how much the machine itself disturbs.
+"baseline_over_ours" is how many times as long the simple book takes.`,
 		Example: "  exchange generate -o flow.bin --records 1000000 --prefill 5000\n  exchange bench book flow.bin\n  exchange bench book --single --json",
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.Passes < 1 {
