@@ -43,6 +43,17 @@
 // reduce.go and replace_plain.go in Go, all but the last in asm_plain_amd64.s too. lookahead.go
 // prefetches what the next commands will touch.
 //
+// # Assembly
+//
+// How many times as long the generated flows of `bench book` take with Go in place of a file, in
+// batches, in turns, on a Xeon at 2 GHz:
+//
+//	                                              resting: 1 thousand  1 million
+//	asm_plain_amd64.s                                             1.9        1.6
+//	asm_lookahead_amd64.s, when asm_plain is Go                   1.1        1.2
+//	asm_prefetch_amd64.s, when both are Go                        1.0        1.4
+//	asm_stream_amd64.s, when asm_plain is Go                       17         10
+//
 // # Hashes
 //
 // StreamHash rolls over every command and event: equal at an equal Index means equal history. Hash
