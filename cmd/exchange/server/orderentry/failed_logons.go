@@ -130,13 +130,14 @@ func (f *failures) forget(now int64) bool {
 	return len(f.of) < maxFailing
 }
 
-// checked runs the check of an account's credentials when it is its turn. Logons of one account and
-// address that come at once wait for each other's results, or none of them would be delayed.
+// checked runs the check of an account's credentials when it is its turn. Of many that come at once
+// for one account and address only a few are checked before the first results count, or none would
+// be delayed. Not just one: a password that is known to be right must not wait for a wrong one.
 func (f *failures) checked(account string, address netip.Addr, now func() int64, pause func(time.Duration),
 	check func() bool) (right bool, why error) {
 	end := func() {}
 	if address.IsValid() { // in virtual time nothing may block
-		end = f.checks.take(failed{account, address})
+		end = f.checks.take(failed{account, address}, failuresOfAccount)
 	}
 	wait, why := f.wait(account, address, now())
 	switch {

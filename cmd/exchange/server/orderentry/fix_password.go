@@ -149,7 +149,7 @@ func (c *logonChecker) check(h *passwordHash, password []byte, from netip.Addr) 
 	if known {
 		return true
 	}
-	defer c.addresses.take(from)()
+	defer c.addresses.take(from, 1)()
 	hashing <- struct{}{}
 	good := subtle.ConstantTimeCompare(h.of(password), h.sum) == 1
 	<-hashing

@@ -122,9 +122,7 @@ func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 	// The next leader is another process, and here it knows no proofs either: every password is
 	// hashed, and the hashes take long.
 	checker := v.e.directory.checker
-	for range cap(hashing) {
-		hashing <- struct{}{}
-	}
+	resume := stopHashing(t)
 	v.do(func() {
 		v.e.absent = nil
 		checker.key[0]++
@@ -142,9 +140,7 @@ func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 	if v.orders(1) != 1 {
 		t.Error("CLIENT1 has lost its order while its password was being checked")
 	}
-	for range cap(hashing) {
-		<-hashing
-	}
+	resume()
 	back.expect("35=A")
 	back.send("H", "11=left|55=ABC|54=1|")
 	back.expect("35=8", "39=0")
@@ -167,9 +163,7 @@ func TestFIXLogonOfAnEarlierLeadership(t *testing.T) {
 	a.conn.Close()
 	v.gone(1)
 	checker := v.e.directory.checker
-	for range cap(hashing) {
-		hashing <- struct{}{}
-	}
+	resume := stopHashing(t)
 	v.do(func() { checker.key[0]++ }) // so that the password has to be hashed
 	checker.mu.Lock()
 	clear(checker.right)
@@ -180,9 +174,21 @@ func TestFIXLogonOfAnEarlierLeadership(t *testing.T) {
 	v.awaitLogon(1)
 	v.e.fix.disconnectAll("another replica leads")
 	await(t, "the session is absent, and its orders are cancelled", func() bool { v.pass(time.Hour); return v.orders(1) == 0 })
+	resume()
+}
+
+// stopHashing has all hashes of passwords wait until resume is called, or the test ends.
+func stopHashing(t *testing.T) (resume func()) {
 	for range cap(hashing) {
-		<-hashing
+		hashing <- struct{}{}
 	}
+	resume = sync.OnceFunc(func() {
+		for range cap(hashing) {
+			<-hashing
+		}
+	})
+	t.Cleanup(resume)
+	return resume
 }
 
 // What a leader has found right is not hashed again by the next.
@@ -193,18 +199,20 @@ func TestFIXPasswordsAreNotHashedAgain(t *testing.T) {
 	c.expect("35=A")
 	c.conn.Close()
 	v.do(func() { v.e.directory.checker.right = newLogonChecker().right })
-	for range cap(hashing) { // no hash can be made any more
-		hashing <- struct{}{}
-	}
+	resume := stopHashing(t)
 	wrong := v.call("CLIENT1", nil)
 	wrong.send("A", fixLogon+"554=another-word|")
+	await(t, "the wrong password waits for its hash", func() bool {
+		waiting := &v.e.directory.checker.addresses
+		waiting.mu.Lock()
+		defer waiting.mu.Unlock()
+		return len(waiting.of) > 0
+	})
 	again := v.call("CLIENT1", nil)
 	again.seq = 2
 	again.send("A", fixLogon+"554=secret-word|")
 	again.expect("35=A")
-	for range cap(hashing) {
-		<-hashing
-	}
+	resume()
 	wrong.refused()
 }
 
@@ -319,9 +327,7 @@ func TestFIXManyReturnAtOnce(t *testing.T) {
 		callers[k].expect("35=8", "150=0")
 	})
 	checker := v.e.directory.checker
-	for range cap(hashing) {
-		hashing <- struct{}{}
-	}
+	stopHashing(t)
 	v.do(func() { v.e.absent = nil })
 	checker.mu.Lock()
 	clear(checker.right)

@@ -69,9 +69,7 @@ func TestOUCHLoginUnderWayEndsAnAbsence(t *testing.T) {
 	}
 	await(t, "the orders rest", func() bool { return v.orders(account) == 1 && v.orders(other) == 1 })
 	checker := v.e.directory.checker
-	for range cap(hashing) {
-		hashing <- struct{}{}
-	}
+	resume := stopHashing(t)
 	v.do(func() { v.e.absent = nil })
 	checker.mu.Lock()
 	clear(checker.right)
@@ -84,9 +82,7 @@ func TestOUCHLoginUnderWayEndsAnAbsence(t *testing.T) {
 	if v.orders(account) != 1 {
 		t.Error("an account has lost its order while its password was being checked")
 	}
-	for range cap(hashing) {
-		<-hashing
-	}
+	resume()
 	back.letIn()
 	await(t, "no login is under way", func() bool {
 		v.e.logons.mu.Lock()

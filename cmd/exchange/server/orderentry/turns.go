@@ -2,34 +2,34 @@ package orderentry
 
 import "sync"
 
-// turns lets those with the same key act one after the other. It keeps only the keys in use. The
-// zero value is ready.
+// turns bounds how many with the same key act at once. It keeps only the keys in use. The zero
+// value is ready.
 type turns[K comparable] struct {
 	mu sync.Mutex
 	of map[K]*turn
 }
 
 type turn struct {
-	sync.Mutex
-	users int // who has it, and who waits
+	acting chan struct{}
+	users  int // who acts, and who waits
 }
 
-// take waits for the key's turn, and returns what ends it.
-func (t *turns[K]) take(key K) (end func()) {
+// take waits until fewer than atOnce act under the key, and returns what ends the turn.
+func (t *turns[K]) take(key K, atOnce int) (end func()) {
 	t.mu.Lock()
 	if t.of == nil {
 		t.of = map[K]*turn{}
 	}
 	one := t.of[key]
 	if one == nil {
-		one = &turn{}
+		one = &turn{acting: make(chan struct{}, atOnce)}
 		t.of[key] = one
 	}
 	one.users++
 	t.mu.Unlock()
-	one.Lock()
+	one.acting <- struct{}{}
 	return func() {
-		one.Unlock()
+		<-one.acting
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if one.users--; one.users == 0 {
