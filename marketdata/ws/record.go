@@ -38,11 +38,14 @@ type record struct {
 	unpriced bool
 }
 
+const ringPiece = 512
+
 // ring keeps the last records of the whole market, numbered from 1.
 type ring struct {
-	records []record
-	bound   int
-	next    uint64 // number of the next record
+	// It grows in pieces: copying all of it would keep a processor for up to 100 ms.
+	pieces []*[ringPiece]record
+	bound  int
+	next   uint64 // number of the next record
 }
 
 func makeRing(bound int) ring { return ring{bound: max(bound, 1), next: 1} }
@@ -51,18 +54,19 @@ func makeRing(bound int) ring { return ring{bound: max(bound, 1), next: 1} }
 func (r *ring) add(rec *record) uint64 {
 	n := r.next
 	r.next++
-	if len(r.records) < r.bound {
-		r.records = append(r.records, *rec)
-	} else {
-		r.records[(n-1)%uint64(r.bound)] = *rec
+	at := (n - 1) % uint64(r.bound)
+	if at/ringPiece == uint64(len(r.pieces)) {
+		r.pieces = append(r.pieces, new([ringPiece]record))
 	}
+	r.pieces[at/ringPiece][at%ringPiece] = *rec
 	return n
 }
 
 // at gives a record by number, nil if it is gone or never was.
 func (r *ring) at(n uint64) *record {
-	if n == 0 || n >= r.next || r.next-n > uint64(len(r.records)) {
+	if n == 0 || n >= r.next || r.next-n > uint64(r.bound) {
 		return nil
 	}
-	return &r.records[(n-1)%uint64(r.bound)]
+	at := (n - 1) % uint64(r.bound)
+	return &r.pieces[at/ringPiece][at%ringPiece]
 }
