@@ -36,7 +36,11 @@ func startBadProcess(ctx context.Context, binary string) (p badProcess, err erro
 	if err != nil {
 		return p, err
 	}
-	p.cmd = exec.CommandContext(ctx, "nice", "-n", "19", cmp.Or(binary, own), BadClientsCommand)
+	lowest := []string{"chrt", "--idle", "0"} // a thread that is only nice may finish its time slice
+	if exec.Command(lowest[0], append(lowest[1:], "true")...).Run() != nil {
+		lowest = []string{"nice", "-n", "19"}
+	}
+	p.cmd = exec.CommandContext(ctx, lowest[0], append(lowest[1:], cmp.Or(binary, own), BadClientsCommand)...)
 	p.cmd.Stderr = os.Stderr
 	if p.turns, err = p.cmd.StdinPipe(); err != nil {
 		return p, err
