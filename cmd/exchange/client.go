@@ -180,7 +180,7 @@ func trade(in io.Reader, out io.Writer, o clientOptions) error {
 	case <-ctx.Done():
 		return nil
 	case <-time.After(o.patience):
-		return failed(fmt.Errorf("no logon as %s within %v at any of %s%s: is a cluster running there, are the session's name and password right, and is no other client using it?",
+		return failed(fmt.Errorf("no logon as %s within %v at any of %s%s: is a cluster running there, are the session's name and password right, and is no other client using it? The leader's log says why it refuses a logon",
 			o.session.Sender, o.patience, strings.Join(addresses, ", "), down.inBrackets()))
 	}
 	quit, wrong := readCommands(ctx, in, d.out, toTerminal(out), d.carryOut)

@@ -151,7 +151,7 @@ func (c *fixConn) logonEnds(closed bool, reason string) {
 	}
 	if more, say := c.g.e.directory.refusals.count(c.g.e.on.Monotonic()); say {
 		c.g.e.on.Log.Warn().Str("sender", l.sender).Str("target", l.target).Stringer("address",
-			admission.AddressOf(c.socket.RemoteAddr())).Str("reason", reason).Int("unsaid", more).
+			admission.AddressOf(c.socket.RemoteAddr())).Str("reason", reason).Int("not_logged_before", more).
 			Msg("FIX logon refused")
 	}
 }

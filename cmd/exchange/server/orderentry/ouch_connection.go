@@ -252,7 +252,7 @@ func (c *ouchConn) refused(username, reason string) {
 	c.mu.Unlock()
 	if more, say := c.g.e.directory.refusals.count(c.g.e.on.Monotonic()); say {
 		c.g.e.on.Log.Warn().Str("username", username).Stringer("address",
-			admission.AddressOf(c.socket.RemoteAddr())).Str("reason", reason).Int("unsaid",
+			admission.AddressOf(c.socket.RemoteAddr())).Str("reason", reason).Int("not_logged_before",
 			more).Msg("OUCH login refused")
 	}
 }

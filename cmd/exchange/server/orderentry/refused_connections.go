@@ -72,7 +72,7 @@ func (e *Entry) refuseConnection(protocol string, socket net.Conn, why error, li
 	answer func(received []byte) []byte) {
 	if more, say := e.directory.refusals.count(e.on.Monotonic()); say {
 		e.on.Log.Warn().Stringer("address", admission.AddressOf(socket.RemoteAddr())).Str("reason",
-			why.Error()).Int("unsaid", more).Msg(protocol + " connection refused")
+			why.Error()).Int("not_logged_before", more).Msg(protocol + " connection refused")
 	}
 	admission.Refuse(socket, listens, answer)
 }
