@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -132,14 +133,18 @@ func wholeState(ctx context.Context, s *badScene) {
 	all.Wait()
 }
 
-// ports are all that clients connect to.
-func (s *badScene) ports() (all []string) {
-	for _, kind := range []func(cluster.Replica) string{
-		cluster.Replica.FIXAddress, cluster.Replica.OUCHAddress, cluster.Replica.ITCHAddress, cluster.Replica.GlimpseAddress, cluster.Replica.HTTPAddress,
-	} {
-		all = append(all, s.file.Addresses(kind)...)
-	}
-	return all
+// ofLeader is the one open port of a kind for orders. Tries at the others would reach no replica,
+// and only keep this host's kernel busy.
+func (s *badScene) ofLeader(kind func(cluster.Replica) string) []string {
+	return s.file.Addresses(kind)[:1]
+}
+
+// ports are all that clients can connect to.
+func (s *badScene) ports() []string {
+	return slices.Concat(
+		s.ofLeader(cluster.Replica.FIXAddress), s.ofLeader(cluster.Replica.OUCHAddress), s.file.Addresses(cluster.Replica.ITCHAddress),
+		s.file.Addresses(cluster.Replica.GlimpseAddress), s.file.Addresses(cluster.Replica.HTTPAddress),
+	)
 }
 
 func silentConnections(ctx context.Context, s *badScene) { hold(ctx, s.ports(), 70, "") }
@@ -195,9 +200,9 @@ func wrongPasswords(ctx context.Context, s *badScene) {
 	}
 	var all sync.WaitGroup
 	all.Go(func() {
-		each(ctx, s.file.Addresses(cluster.Replica.FIXAddress), 4, func(address string) { ask(ctx, address, logon(guessed)) })
+		each(ctx, s.ofLeader(cluster.Replica.FIXAddress), 12, func(address string) { ask(ctx, address, logon(guessed)) })
 	})
-	each(ctx, s.file.Addresses(cluster.Replica.OUCHAddress), 4, func(address string) { ask(ctx, address, loginPacket("OUCH1", "wrong", 1)) })
+	each(ctx, s.ofLeader(cluster.Replica.OUCHAddress), 12, func(address string) { ask(ctx, address, loginPacket("OUCH1", "wrong", 1)) })
 	all.Wait()
 }
 
@@ -224,7 +229,7 @@ func unreadReports(ctx context.Context, s *badScene) {
 // ouch logs an account in at the leader.
 func (s *badScene) ouch(ctx context.Context, a cluster.Account) (net.Conn, error) {
 	d := net.Dialer{Timeout: badPatience}
-	conn, err := d.DialContext(ctx, "tcp", s.file.Addresses(cluster.Replica.OUCHAddress)[0])
+	conn, err := d.DialContext(ctx, "tcp", s.ofLeader(cluster.Replica.OUCHAddress)[0])
 	if err != nil {
 		return nil, err
 	}
