@@ -78,7 +78,7 @@ and when the leader is killed, another one takes over within milliseconds withou
 	root.CompletionOptions.HiddenDefaultCmd = true
 	for _, command := range []func() *cobra.Command{
 		demoCommand, serveCommand, configCommand, doctorCommand, clientCommand, watchCommand, topCommand, statusCommand, replayCommand, generateCommand, drillCommand, benchCommand, benchPeerCommand, benchNodePeerCommand, benchDurabilityPeerCommand, benchEchoCommand, benchWSClientsCommand, adminCommand, journalCommand, backupCommand, restoreCommand, recoverCommand, cleanCommand, simulateCommand,
-		badClientsPeerCommand, versionCommand, manual.Command,
+		badClientsPeerCommand, hashPeerCommand, versionCommand, manual.Command,
 	} {
 		root.AddCommand(command())
 	}

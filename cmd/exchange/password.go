@@ -65,6 +65,18 @@ func hashPasswordCommand() *cobra.Command {
 	return c
 }
 
+// hashPeer is the command with which a replica starts its process for the hashes of guesses.
+const hashPeer = "serve-hash-peer"
+
+func hashPeerCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: hashPeer, Hidden: true, Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return orderentry.ServeHashes(c.InOrStdin(), c.OutOrStdout())
+		},
+	}
+}
+
 func readPassword(c *cobra.Command) (string, error) {
 	if in, ok := c.InOrStdin().(*os.File); ok && term.IsTerminal(int(in.Fd())) {
 		fmt.Fprint(c.ErrOrStderr(), "password: ")

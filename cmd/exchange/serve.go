@@ -14,6 +14,7 @@ import (
 	"exchange/cmd/exchange/cluster"
 	"exchange/cmd/exchange/drill/disk"
 	"exchange/cmd/exchange/server"
+	"exchange/cmd/exchange/server/orderentry"
 	"exchange/consensus/journal"
 	host "exchange/consensus/replica"
 	"exchange/consensus/replica/ending"
@@ -100,6 +101,9 @@ func serve(o serveOptions) (err error) {
 	}
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGHUP) // it never ends a replica, also not one that starts
+	if own, err := os.Executable(); err == nil {
+		orderentry.HashGuessesWith(own, hashPeer)
+	}
 	pages.Prepare(tablesBytes)
 	replica, err := server.Open(cfg, log)
 	if err != nil {

@@ -128,11 +128,12 @@ func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport,
 
 // measure gives each kind its turns.
 func (s *badScene) measure(ctx context.Context) error {
-	bad, err := startBadProcess(ctx, s.o.Cluster.Binary)
+	own, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	defer bad.stop()
+	bad := badProcess{Command: []string{cmp.Or(s.o.Cluster.Binary, own), BadClientsCommand}}
+	defer bad.Stop()
 	s.spend(ctx, s.o.For, nil) // everybody is warm
 	for _, r := range s.file.Replicas {
 		s.memory[r.ID] = residentMemory(r.PID)
@@ -140,9 +141,9 @@ func (s *badScene) measure(ctx context.Context) error {
 	for run := range s.o.Runs {
 		for k := range badKinds {
 			s.without = append(s.without, s.spend(ctx, s.o.For, nil)...)
-			s.with[k] = append(s.with[k], s.spend(ctx, s.o.For, func() { err = bad.act(badTurn{s.file, k, s.o.For}) })...)
+			s.with[k] = append(s.with[k], s.spend(ctx, s.o.For, func() { _, err = bad.Ask(badTurn{s.file, k, s.o.For}, s.o.For+s.o.Patience) })...)
 			if err := cmp.Or(ctx.Err(), err); err != nil {
-				return err
+				return fmt.Errorf("the bad clients' turn: %w", err)
 			}
 			if s.o.Progress != nil {
 				s.o.Progress(run*len(badKinds) + k + 1)

@@ -4,12 +4,10 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"crypto/subtle"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/netip"
-	"runtime"
 	"strings"
 	"sync"
 
@@ -36,10 +34,6 @@ const (
 	// does not pay again.
 	rememberedLogons = 4096
 )
-
-// hashing bounds the hashes that this process computes at one time. Each keeps a processor for some
-// ten milliseconds, so orders must find others.
-var hashing = make(chan struct{}, min(max(runtime.GOMAXPROCS(0)/4, 1), 4))
 
 // HashPassword gives the argon2id hash of a password, with a salt of its own, in the usual text
 // form.
@@ -150,9 +144,7 @@ func (c *logonChecker) check(h *passwordHash, password []byte, from netip.Addr) 
 		return true
 	}
 	defer c.addresses.take(from, 1)()
-	hashing <- struct{}{}
-	good := subtle.ConstantTimeCompare(h.of(password), h.sum) == 1
-	<-hashing
+	good := hashing.matches(h, password)
 	if good {
 		c.trust(proof)
 	}

@@ -179,12 +179,12 @@ func TestFIXLogonOfAnEarlierLeadership(t *testing.T) {
 
 // stopHashing has all hashes of passwords wait until resume is called, or the test ends.
 func stopHashing(t *testing.T) (resume func()) {
-	for range cap(hashing) {
-		hashing <- struct{}{}
+	for range cap(hashing.places) {
+		hashing.places <- struct{}{}
 	}
 	resume = sync.OnceFunc(func() {
-		for range cap(hashing) {
-			<-hashing
+		for range cap(hashing.places) {
+			<-hashing.places
 		}
 	})
 	t.Cleanup(resume)
