@@ -22,7 +22,8 @@ func badClientsCommand() *cobra.Command {
 		Long: `Starts a test cluster with good FIX clients and measures the time from order to answer, with and without each kind of bad clients
 in turn. It passes if the good clients' p99 is at most 3 times as long with bad clients (or below 2 ms), the leader stays the same, and no
 replica takes more memory than bad clients may cost. Exit status 1 if not. The bad clients stand for other hosts:
-they run in a process with the lowest priority.`,
+they run in a process with the lowest priority. In a virtual machine, orders are not judged if its host took processors
+(steal time) in the same tenth of a second, and for as long as they waited; the columns "of all" include them.`,
 		Example: "  exchange drill bad-clients\n  exchange drill bad-clients --runs 1 --for 1s --json",
 		RunE:    func(c *cobra.Command, _ []string) error { return runBadClients(c.OutOrStdout(), o, asJSON) },
 	}

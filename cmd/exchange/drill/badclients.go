@@ -58,6 +58,10 @@ type BadClientsReport struct {
 	// Without are the good clients' times from order to answer without bad ones.
 	Without Distribution `json:"without_ns"`
 	Kinds   []BadKind    `json:"kinds"`
+	// LeftOut is the part of all orders that is not judged, since the host of this virtual machine
+	// took its processors meanwhile. WithoutAll and WithAll include them.
+	LeftOut    float64      `json:"left_out"`
+	WithoutAll Distribution `json:"without_all_ns"`
 	// LeaderChanges that there were, and the most memory that a replica took more than before, in
 	// bytes.
 	LeaderChanges int      `json:"leader_changes"`
@@ -69,9 +73,10 @@ type BadClientsReport struct {
 
 // BadKind is what one kind of bad clients did to the good ones.
 type BadKind struct {
-	Name   string       `json:"name"`
-	With   Distribution `json:"with_ns"`
-	Orders int          `json:"orders"`
+	Name    string       `json:"name"`
+	With    Distribution `json:"with_ns"`
+	WithAll Distribution `json:"with_all_ns"`
+	Orders  int          `json:"orders"`
 }
 
 // badScene is the drill under way.
@@ -82,8 +87,8 @@ type badScene struct {
 	good    []*load
 	report  BadClientsReport
 	memory  map[int]int64 // of each replica before
-	without []int64
-	with    [][]int64
+	without answerTimes
+	with    []answerTimes
 	sent    uint32 // by the account that reads no reports
 }
 
@@ -101,7 +106,7 @@ func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport,
 	if err != nil {
 		return nil, err
 	}
-	s := &badScene{o: o, cluster: c, file: c.Describe(), memory: map[int]int64{}, with: make([][]int64, len(badKinds))}
+	s := &badScene{o: o, cluster: c, file: c.Describe(), memory: map[int]int64{}, with: make([]answerTimes, len(badKinds))}
 	s.file.Leader = survey.Leader
 	s.report = BadClientsReport{Schema: "exchange.drill/v1", Scenario: "bad-clients", Runs: o.Runs, Provider: o.Cluster.Provider, Durability: o.Cluster.Durability,
 		Clients: o.Clients, MemoryBound: MemoryOfBadClients, Faults: []string{}}
@@ -134,14 +139,14 @@ func (s *badScene) measure(ctx context.Context) error {
 	}
 	bad := badProcess{Command: []string{cmp.Or(s.o.Cluster.Binary, own), BadClientsCommand}}
 	defer bad.Stop()
-	s.spend(ctx, s.o.For, nil) // everybody is warm
+	s.spend(ctx, new(answerTimes), nil) // everybody is warm
 	for _, r := range s.file.Replicas {
 		s.memory[r.ID] = residentMemory(r.PID)
 	}
 	for run := range s.o.Runs {
 		for k := range badKinds {
-			s.without = append(s.without, s.spend(ctx, s.o.For, nil)...)
-			s.with[k] = append(s.with[k], s.spend(ctx, s.o.For, func() { _, err = bad.Ask(badTurn{s.file, k, s.o.For}, s.o.For+s.o.Patience) })...)
+			s.spend(ctx, &s.without, nil)
+			s.spend(ctx, &s.with[k], func() { _, err = bad.Ask(badTurn{s.file, k, s.o.For}, s.o.For+s.o.Patience) })
 			if err := cmp.Or(ctx.Err(), err); err != nil {
 				return fmt.Errorf("the bad clients' turn: %w", err)
 			}
@@ -153,12 +158,13 @@ func (s *badScene) measure(ctx context.Context) error {
 	return nil
 }
 
-// spend lets some time pass, with bad clients if there are any, and gives the good clients' times
-// from order to answer.
-func (s *badScene) spend(ctx context.Context, d time.Duration, act func()) (times []int64) {
-	ctx, cancel := context.WithTimeout(ctx, d)
+// spend lets a turn pass, with bad clients if there are any, and adds the good clients' times.
+func (s *badScene) spend(ctx context.Context, times *answerTimes, act func()) {
+	ctx, cancel := context.WithTimeout(ctx, s.o.For)
 	defer cancel()
 	from := cluster.Monotonic()
+	var host thefts
+	host.note(from, stolenTime())
 	var bad sync.WaitGroup
 	if act != nil {
 		bad.Go(act)
@@ -167,28 +173,29 @@ func (s *badScene) spend(ctx context.Context, d time.Duration, act func()) (time
 		select {
 		case <-look.C:
 			s.look()
+			host.note(cluster.Monotonic(), stolenTime())
 		case <-ctx.Done():
 			look.Stop()
 		}
 	}
 	bad.Wait()
 	until := cluster.Monotonic()
+	host.note(until, stolenTime())
 	for _, l := range s.good {
 		l.mu.Lock()
 		for _, o := range l.operations {
 			if o.called >= from && o.called < until {
-				times = append(times, o.returned-o.called)
+				times.add(o.called, o.returned, host)
 			}
 		}
 		for _, o := range l.called { // one that got no answer took as long as this at least
 			if o.at >= from {
-				times = append(times, until-o.at)
+				times.add(o.at, until, host)
 			}
 		}
 		l.operations = l.operations[:0]
 		l.mu.Unlock()
 	}
-	return times
 }
 
 // look notes how much memory the replicas take.
@@ -204,14 +211,18 @@ func (s *badScene) look() {
 func (s *badScene) judge(leader int) {
 	r := &s.report
 	fault := func(format string, args ...any) { r.Faults = append(r.Faults, fmt.Sprintf(format, args...)) }
-	r.Without = distribution(s.without)
+	r.Without, r.WithoutAll = distribution(s.without.judged()), distribution(s.without.all)
+	judged, all := len(s.without.judged()), len(s.without.all)
 	for k, kind := range badKinds {
-		d := distribution(s.with[k])
-		r.Kinds = append(r.Kinds, BadKind{kind.name, d, len(s.with[k])})
-		if bound := max(slowerAtMost*r.Without.P99, int64(quickAnswer)); d.P99 > bound || len(s.with[k]) == 0 {
+		times := &s.with[k]
+		d := distribution(times.judged())
+		r.Kinds = append(r.Kinds, BadKind{kind.name, d, distribution(times.all), len(times.all)})
+		judged, all = judged+len(times.judged()), all+len(times.all)
+		if bound := max(slowerAtMost*r.Without.P99, int64(quickAnswer)); d.P99 > bound || len(times.all) == 0 {
 			fault("%s: the good clients' p99 is %v, and without bad ones %v", kind.name, time.Duration(d.P99), time.Duration(r.Without.P99))
 		}
 	}
+	r.LeftOut = float64(all-judged) / float64(max(all, 1))
 	now := cluster.Look(s.cluster.HTTP(), false)
 	for _, v := range now.Replicas {
 		if v.Status == nil {
@@ -245,10 +256,15 @@ func (r *BadClientsReport) Passed() bool { return r.Verdict == "pass" }
 func (r *BadClientsReport) Print(w io.Writer) {
 	ms := func(ns int64) string { return fmt.Sprintf("%.2f ms", float64(ns)/float64(time.Millisecond)) }
 	fmt.Fprintf(w, "drill bad-clients: %d runs over %s, %d good FIX clients, %d orders rest; from order to answer:\n", r.Runs, r.Provider, r.Clients, r.Resting)
-	fmt.Fprintf(w, "  %-34s p50 %-10s p99 %-10s max %s\n", "without bad clients", ms(r.Without.P50), ms(r.Without.P99), ms(r.Without.Max))
-	for _, k := range r.Kinds {
-		fmt.Fprintf(w, "  %-34s p50 %-10s p99 %-10s max %s\n", k.Name, ms(k.With.P50), ms(k.With.P99), ms(k.With.Max))
+	fmt.Fprintf(w, "  %-32s %10s %10s %10s %10s\n", "", "p50", "p99", "p99 of all", "max of all")
+	row := func(name string, judged, all Distribution) {
+		fmt.Fprintf(w, "  %-32s %10s %10s %10s %10s\n", name, ms(judged.P50), ms(judged.P99), ms(all.P99), ms(all.Max))
 	}
+	row("without bad clients", r.Without, r.WithoutAll)
+	for _, k := range r.Kinds {
+		row(k.Name, k.With, k.WithAll)
+	}
+	fmt.Fprintf(w, "  orders not judged                  %.0f %% (this machine's host took processors)\n", 100*r.LeftOut)
 	fmt.Fprintf(w, "  changes of leader                  %d\n", r.LeaderChanges)
 	fmt.Fprintf(w, "  more memory of a replica           %d MB (%d at most)\n", r.MoreMemory>>20, r.MemoryBound>>20)
 	for _, f := range r.Faults {
