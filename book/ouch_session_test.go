@@ -437,3 +437,18 @@ func TestTheIDOfANumberIsItsOwn(t *testing.T) {
 		}
 	}
 }
+
+// A program that knows older rules keeps no proof of an OUCH session, and has to stay equal.
+func TestProofOfAnOUCHSession(t *testing.T) {
+	m := openNumbered()
+	logon := Command{Kind: Logon, Protocol: OUCH, Session: 1, ClientID: name("proof")}
+	if m.Apply(&logon, nil); m.Proof(1) != (ClientID{}) {
+		t.Errorf("with behaviour %d: %q", m.Behaviour(), m.Proof(1))
+	}
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: ouchProofBehaviour}, nil)
+	m.Apply(&logon, nil)
+	restored, err := RestoreMarket(numberedLimits, m.AppendSnapshot(nil))
+	if err != nil || restored.Proof(1) != logon.ClientID {
+		t.Errorf("the proof is not in the snapshot: %v", err)
+	}
+}

@@ -15,10 +15,11 @@ import "fmt"
 //	6  a MassCancel that is sent again gets its report; a Status of all orders has the oldest first; Triggered and Reduced may be Amended; shares of the trailing stops
 //	7  SetBounds
 //	8  SealIDs, ForgetIDs and Recall
+//	9  the Logon of an OUCH session leaves its Proof
 const (
 	firstBehaviour = 1
 	// NewestBehaviour is the newest version that this program knows.
-	NewestBehaviour = 8
+	NewestBehaviour = 9
 	// DayBehaviour is the first one that has NewDay, and a state that tells of the day.
 	DayBehaviour   = 2
 	shareBehaviour = 3
@@ -33,7 +34,8 @@ const (
 	// BoundsBehaviour is the first one that has SetBounds.
 	BoundsBehaviour = 7
 	// SealBehaviour is the first one in which client ids can leave the memory.
-	SealBehaviour = 8
+	SealBehaviour      = 8
+	ouchProofBehaviour = 9
 )
 
 // Behaviour is the version of the rules in force.

@@ -126,6 +126,9 @@ func (m *Market) logon() {
 	l.count++
 	if s.Protocol == OUCH {
 		s.Epoch = l.count
+		if m.day.behaviour >= ouchProofBehaviour {
+			l.proof = c.ClientID
+		}
 		m.openStream(s)
 		return
 	}

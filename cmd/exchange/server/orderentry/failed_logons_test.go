@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"exchange/book"
 	"exchange/ouch/soupbin"
 )
 
@@ -89,14 +90,18 @@ func TestGuessesThatComeAtOnce(t *testing.T) {
 func TestAnAddressHasOnePlaceInTheQueueForHashes(t *testing.T) {
 	hash, _ := parsePasswordHash(HashPassword("right", PassingHashCost))
 	c, bad, good := newLogonChecker(), netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
+	check := func(password string, from netip.Addr) bool {
+		_, right := c.check(&hash, book.ClientID{}, from, []byte(password))
+		return right
+	}
 	end := c.addresses.take(bad, 1) // as if its first hash took long
 	var guessed atomic.Int32
 	var all sync.WaitGroup
 	for range 20 {
-		all.Go(func() { c.check(&hash, []byte("wrong"), bad); guessed.Add(1) })
+		all.Go(func() { check("wrong", bad); guessed.Add(1) })
 	}
 	time.Sleep(20 * time.Millisecond)
-	if !c.check(&hash, []byte("right"), good) || !c.check(&hash, []byte("right"), bad) || guessed.Load() != 0 {
+	if !check("right", good) || !check("right", bad) || guessed.Load() != 0 {
 		t.Errorf("the right password is refused, or %d guesses passed their address's turn", guessed.Load())
 	}
 	end()
@@ -133,11 +138,13 @@ func TestFailedLogonsOfOneClient(t *testing.T) {
 	}
 }
 
-// A hashed OUCH password is right in any case of its letters; a wrong one is counted.
+// A hashed OUCH password is right in any case of its letters; a wrong one is counted. What a leader
+// has found right is not hashed again by the next.
 func TestOUCHPasswordHash(t *testing.T) {
 	v := openVenue(t, nil, func(c *Config) {
 		c.OUCHAccounts[0].Password, c.OUCHAccounts[0].PasswordHash = "", HashPassword("SECRET1", PassingHashCost)
 	})
+	v.do(func() { v.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.NewestBehaviour}) })
 	login := func(password string) (answer soupbin.PacketType) {
 		t.Helper()
 		conn := v.dial()
@@ -146,6 +153,7 @@ func TestOUCHPasswordHash(t *testing.T) {
 			t.Fatal(err)
 		}
 		buf := make([]byte, 64)
+		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
 		if _, err := conn.Read(buf); err != nil {
 			t.Fatal(err)
 		}
@@ -159,5 +167,10 @@ func TestOUCHPasswordHash(t *testing.T) {
 	}
 	if _, n := v.e.FailedLogons(); n != 1 {
 		t.Errorf("%d failed logins counted", n)
+	}
+	v.do(func() { v.e.directory.checker.right = newLogonChecker().right })
+	stopHashing(t)
+	if a := login("secret1"); a != soupbin.LoginAccepted {
+		t.Errorf("the right password at the next leader: %c", a)
 	}
 }

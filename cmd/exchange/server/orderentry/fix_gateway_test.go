@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"exchange/book"
 )
 
 // fixCaller is a client by hand.
@@ -209,7 +211,10 @@ func TestPasswordHashes(t *testing.T) {
 	}
 	c := newLogonChecker()
 	for range 2 { // the second time from memory
-		right := func(password string) bool { return c.check(&h, []byte(password), netip.Addr{}) }
+		right := func(password string) bool {
+			_, is := c.check(&h, book.ClientID{}, netip.Addr{}, []byte(password))
+			return is
+		}
 		if !right("open sesame") || right("open barley") || right("") {
 			t.Error("only the password is right")
 		}

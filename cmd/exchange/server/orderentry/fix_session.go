@@ -120,13 +120,8 @@ func authenticate(s FIXSession, checker *logonChecker) func(username, password [
 		if err != nil { // no password is asked for
 			return proof, named
 		}
-		digest := checker.proof(&hash, p)
-		proof[0] = 1 // the book takes an id that begins with 0 for none
-		copy(proof[1:], digest[:])
-		if subtle.ConstantTimeCompare(proof[:], last[:]) == 1 {
-			checker.trust(digest)
-		}
-		return proof, checker.check(&hash, p, from) && named
+		proof, right = checker.check(&hash, last, from, p)
+		return proof, right && named
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"exchange/book"
 )
 
 // Operator may use the administrative port.
@@ -62,7 +64,11 @@ func (o *Operators) Login(name, password string, from netip.Addr) error {
 		}
 	}
 	right, why := o.failures.checked(name, from, o.monotonic, time.Sleep, func() bool {
-		return hash != nil && o.checker.check(hash, []byte(password), from) && known
+		if hash == nil {
+			return false
+		}
+		_, right := o.checker.check(hash, book.ClientID{}, from, []byte(password))
+		return right && known
 	})
 	if why == nil && !right {
 		return ErrLogin

@@ -26,9 +26,10 @@ type ouchConn struct {
 
 	mu       sync.Mutex
 	acceptor *ouch.Acceptor
-	username string // that the login gave, "": none came yet
-	refusal  error  // what else than the account kept the login from being checked
-	underWay uint16 // the session whose login is being checked or answered, 0: none
+	username string        // that the login gave, "": none came yet
+	refusal  error         // what else than the account kept the login from being checked
+	underWay uint16        // the session whose login is being checked or answered, 0: none
+	proof    book.ClientID // of its password, for its Logon
 
 	reports  [reportsAtOnce]book.Event // the writer's
 	commands []book.Command            // the reader's
@@ -132,6 +133,10 @@ func (c *ouchConn) readDirectly(commands []book.Command) []book.Command {
 // takeCommands copies out what is to be submitted. Under mu.
 func (c *ouchConn) takeCommands() {
 	c.commands = append(c.commands[:0], c.acceptor.Commands()...)
+	// nothing comes before a Logon
+	if len(c.commands) > 0 && c.commands[0].Kind == book.Logon {
+		c.commands[0].ClientID = c.proof
+	}
 }
 
 // submit puts commands into the inbox, waiting while it is full: the client feels it through TCP,

@@ -19,15 +19,19 @@ type ouchLogin struct {
 	account                         ouch.Account
 }
 
-// is tells whether the login has the account's name and password. A hash is of the password in
-// capitals; one that was made of something else is for those who write it exactly so.
-func (a *ouchLogin) is(l *soupbin.Login, checker *logonChecker, from netip.Addr) bool {
+// is tells whether the login has the account's name and password, and gives the proof of that for
+// the next leader. A hash is of the password in capitals; one that was made of something else is
+// for those who write it exactly so.
+func (a *ouchLogin) is(l *soupbin.Login, e *Entry, from netip.Addr) (proof book.ClientID, right bool) {
 	if a.hash == nil {
-		return l.Is(a.username, a.password)
+		return proof, l.Is(a.username, a.password)
+	}
+	if !strings.EqualFold(string(ouch.Trim(l.Username[:])), a.username) {
+		return proof, false
 	}
 	password := ouch.Trim(l.Password[:])
-	return strings.EqualFold(string(ouch.Trim(l.Username[:])), a.username) &&
-		(checker.check(a.hash, bytes.ToUpper(password), from) || checker.check(a.hash, password, from))
+	spellings := slices.CompactFunc([][]byte{bytes.ToUpper(password), password}, bytes.Equal)
+	return e.directory.checker.check(a.hash, e.lastProof(a.account.Session), from, spellings...)
 }
 
 // credentials sets what a login must have.
@@ -100,8 +104,9 @@ func (d ouchDirectory) Account(l *soupbin.Login) (account ouch.Account, ok bool)
 	_, d.c.refusal = g.failures.checked(strings.ToUpper(d.c.username), from, g.e.on.Monotonic, g.e.on.Pause,
 		func() bool {
 			for i := range accounts {
-				if a := &accounts[i]; a.is(l, d.d.checker, from) && certified(d.c.socket, a.certificate) {
-					account, ok = a.account, true
+				a := &accounts[i]
+				if proof, right := a.is(l, g.e, from); right && certified(d.c.socket, a.certificate) {
+					account, d.c.proof, ok = a.account, proof, true
 					account.Earliest = d.d.earliest.Load()
 				}
 			}

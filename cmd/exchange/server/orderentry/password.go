@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"crypto/subtle"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -12,6 +13,8 @@ import (
 	"sync"
 
 	"golang.org/x/crypto/argon2"
+
+	"exchange/book"
 )
 
 // HashCost is what one check of a password costs: memory in KiB and passes over it.
@@ -116,37 +119,54 @@ func newLogonChecker() *logonChecker {
 	}
 }
 
-// proof of a password.
-func (c *logonChecker) proof(h *passwordHash, password []byte) [sha256.Size]byte {
+// digest of a password.
+func (c *logonChecker) digest(h *passwordHash, password []byte) [sha256.Size]byte {
 	mac := hmac.New(sha256.New, c.key[:])
 	mac.Write(h.sum)
 	mac.Write(password)
 	return [sha256.Size]byte(mac.Sum(nil))
 }
 
-// trust takes a proof that a leader has found right.
-func (c *logonChecker) trust(proof [sha256.Size]byte) {
+// proofOf is as much of a digest as a Logon carries.
+func proofOf(digest [sha256.Size]byte) (proof book.ClientID) {
+	proof[0] = 1 // the book takes an id that begins with 0 for none
+	copy(proof[1:], digest[:])
+	return proof
+}
+
+func (c *logonChecker) knows(digest [sha256.Size]byte) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, known := c.right[digest]
+	return known
+}
+
+func (c *logonChecker) remember(digest [sha256.Size]byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.right) >= rememberedLogons {
 		clear(c.right)
 	}
-	c.right[proof] = struct{}{}
+	c.right[digest] = struct{}{}
 }
 
-// check tells whether the password is the one that the hash was made of.
-func (c *logonChecker) check(h *passwordHash, password []byte, from netip.Addr) bool {
-	proof := c.proof(h, password)
-	c.mu.Lock()
-	_, known := c.right[proof]
-	c.mu.Unlock()
-	if known {
-		return true
+// check tells whether the hash was made of one of a password's spellings, and gives the proof of
+// that. last is the proof of the session's last logon.
+func (c *logonChecker) check(h *passwordHash, last book.ClientID, from netip.Addr,
+	spellings ...[]byte) (proof book.ClientID, right bool) {
+	for _, password := range spellings {
+		digest := c.digest(h, password)
+		if proof = proofOf(digest); subtle.ConstantTimeCompare(proof[:], last[:]) == 1 || c.knows(digest) {
+			return proof, true
+		}
 	}
 	defer c.addresses.take(from, 1)()
-	good := hashing.matches(h, password)
-	if good {
-		c.trust(proof)
+	for _, password := range spellings {
+		if hashing.matches(h, password) {
+			digest := c.digest(h, password)
+			c.remember(digest)
+			return proofOf(digest), true
+		}
 	}
-	return good
+	return book.ClientID{}, false
 }
