@@ -52,8 +52,8 @@ func hashPasswordCommand() *cobra.Command {
 				return fmt.Errorf("the password is empty; type one, or give it as a line of standard input")
 			}
 			if ouch {
-				if len(password) > orderentry.OUCHPasswordLen {
-					return fmt.Errorf("the password is too long: OUCH allows %d characters", orderentry.OUCHPasswordLen)
+				if err := orderentry.CheckOUCHPassword(password); err != nil {
+					return fmt.Errorf("--ouch: %w", err)
 				}
 				password = strings.ToUpper(password)
 			}

@@ -202,8 +202,8 @@ func configCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(c.OutOrStdout(), "%s: valid: replica %d of %d, %d instruments, %d FIX sessions\n",
-				args[0], cfg.ID, len(cfg.Members), len(cfg.Instruments), len(cfg.FIXSessions))
+			fmt.Fprintf(c.OutOrStdout(), "%s: valid: replica %d of %d, %d instruments, %d FIX sessions, %d OUCH accounts\n",
+				args[0], cfg.ID, len(cfg.Members), len(cfg.Instruments), len(cfg.FIXSessions), len(cfg.OUCHAccounts))
 			printNeeds(c.OutOrStdout(), cfg)
 			for _, w := range cfg.Warnings(args[0]) {
 				fmt.Fprintln(c.ErrOrStderr(), "warning:", w)

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"exchange/cmd/exchange/server/orderentry"
 )
 
 func write(t *testing.T, text string) string {
@@ -252,6 +254,7 @@ func TestAnotherKindOfFile(t *testing.T) {
 
 // What is wrong with accounts is told by name.
 func TestBadAccountsAreExplained(t *testing.T) {
+	hash := orderentry.HashPassword("P", orderentry.PassingHashCost)
 	good := OUCHAccount{Username: "A1", Password: "p", Participant: "FIRM1"}
 	for says, change := range map[string]func(*OUCHAccount){
 		"username": func(a *OUCHAccount) { a.Username = "TOOLONG" }, "each once": func(a *OUCHAccount) { a.Username = "b1" },
@@ -265,6 +268,12 @@ func TestBadAccountsAreExplained(t *testing.T) {
 		c.OUCHAccounts = []OUCHAccount{{Username: "B1", Password: "p", Participant: "FIRM2"}, bad}
 		if err := c.Check(); err == nil || !strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "ouch_accounts") {
 			t.Errorf("%s: %v", says, err)
+		}
+		if says != "password" {
+			c.OUCHAccounts[1].Password, c.OUCHAccounts[1].PasswordHash = "", hash
+			if err := c.Check(); err == nil || !strings.Contains(err.Error(), says) {
+				t.Errorf("%s, with password_hash: %v", says, err)
+			}
 		}
 		c.OUCHAccounts[1] = good
 		if err := c.Check(); err != nil {

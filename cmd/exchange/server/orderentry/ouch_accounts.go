@@ -43,11 +43,8 @@ func CheckAccounts(accounts []OUCHAccount, participants []string, fixSessions in
 				!printable(f)
 		}):
 			return fmt.Errorf("ouch_accounts: %s: firms %q: each of 1 to %d letters", a.Username, a.Firms, ouchFirmLen)
-		case a.PasswordHash != "":
-		case a.Password == "" || len(a.Password) > OUCHPasswordLen || !printable(a.Password) ||
-			strings.TrimSpace(a.Password) != a.Password:
-			return fmt.Errorf("ouch_accounts: %s: the password needs 1 to %d characters, without blanks at its ends",
-				a.Username, OUCHPasswordLen)
+		case a.PasswordHash == "" && CheckOUCHPassword(a.Password) != nil:
+			return fmt.Errorf("ouch_accounts: %s: %w", a.Username, CheckOUCHPassword(a.Password))
 		case len(a.Firm) > ouchFirmLen || !printable(a.Firm):
 			return fmt.Errorf("ouch_accounts: %s: firm %q: at most %d letters", a.Username, a.Firm, ouchFirmLen)
 		case a.MaxRate < 0 || a.MaxRate > 1_000_000_000:
@@ -82,4 +79,13 @@ func printable(s string) bool {
 		}
 	}
 	return true
+}
+
+// CheckOUCHPassword says why a login could not carry the password.
+func CheckOUCHPassword(password string) error {
+	if password == "" || len(password) > OUCHPasswordLen || !printable(password) ||
+		strings.TrimSpace(password) != password {
+		return fmt.Errorf("the password needs 1 to %d characters, without blanks at its ends", OUCHPasswordLen)
+	}
+	return nil
 }
