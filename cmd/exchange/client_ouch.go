@@ -16,6 +16,7 @@ import (
 	"exchange/cmd/exchange/trader"
 	"exchange/fix"
 	"exchange/ouch"
+	"exchange/ouch/soupbin"
 )
 
 // account fills in what the demo's cluster.json knows of the OUCH account.
@@ -76,14 +77,26 @@ func tradeOUCH(in io.Reader, out io.Writer, o clientOptions) error {
 	logged := make(chan struct{})
 	var down lastWord
 	options := trader.OUCHOptions{
-		Username: o.session.Username, Password: o.session.Password, Addresses: addresses, TLS: secure, OnRefused: down.refused, OnDown: down.say,
+		Username: o.session.Username, Password: o.session.Password, Addresses: addresses, TLS: secure, OnRefused: down.refused,
 		OnText: func(text string) { d.out.say("* " + text) },
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	starting, cancel := context.WithTimeout(ctx, o.patience)
 	defer cancel()
+	notAuthorized := (&ouch.LoginError{Reason: soupbin.NotAuthorized}).Error()
+	unwanted := false
+	options.OnDown = func(reason string) {
+		if down.say(reason); reason == notAuthorized {
+			unwanted = true
+			cancel() // another try would only count as another guess
+		}
+	}
 	last := lastMessage(starting, options)
+	if unwanted {
+		return failed(fmt.Errorf("no login as %s%s; after several wrong passwords the right one is refused for some seconds too",
+			o.session.Username, down.inBrackets()))
+	}
 	options.Number = 1
 	options.OnReport = func(i *ouch.Initiator, number uint64, r *ouch.Report, _ int64) {
 		if number > last {
@@ -110,7 +123,7 @@ func tradeOUCH(in io.Reader, out io.Writer, o clientOptions) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		return failed(fmt.Errorf("no login as %s within %v at any of %s%s: is a cluster running there, and are user name and password right?",
+		return failed(fmt.Errorf("no login as %s within %v at any of %s%s: is a cluster running there?",
 			o.session.Username, o.patience, strings.Join(addresses, ", "), down.inBrackets()))
 	}
 	quit, wrong := readCommands(ctx, in, d.out, toTerminal(out), d.carryOut)

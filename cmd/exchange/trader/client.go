@@ -57,12 +57,14 @@ const (
 	logonTimeout = 3 * time.Second
 	// firstPause and lastPause bound the wait after all addresses were tried in vain. In between
 	// it is one part in pauseShare of the outage so far, which it prolongs by no more.
-	pauseShare   = 8
-	firstPause   = time.Millisecond
-	lastPause    = 50 * time.Millisecond
-	tickEvery    = 200 * time.Millisecond
-	writeTimeout = 5 * time.Second
-	readBuffer   = 32 << 10
+	pauseShare = 8
+	firstPause = time.Millisecond
+	lastPause  = 50 * time.Millisecond
+	// strangerPause is the longest wait of a client that has always been turned away.
+	strangerPause = 5 * time.Second
+	tickEvery     = 200 * time.Millisecond
+	writeTimeout  = 5 * time.Second
+	readBuffer    = 32 << 10
 )
 
 // New makes a client; Run connects it.

@@ -12,9 +12,13 @@ import (
 //
 // The replica with the lowest id leads next. So after the loss of a leader the addresses are tried
 // from the first one on, and the lost one last.
+//
+// A client that was never let in and is turned away again may have a wrong password. It tries
+// seldom: failed logons delay the next one, also if that has the right password.
 func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, refused func(string, error),
 	converse func(context.Context, net.Conn, string) bool) {
 	order := append([]string(nil), addresses...)
+	wasIn, turnedAway := false, 0
 	for since, at := time.Now(), 0; ctx.Err() == nil; {
 		address := order[at]
 		socket, err := dial(address, secure)
@@ -28,12 +32,22 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 					order = append(order, other)
 				}
 			}
-			order, since, at = append(order, address), time.Now(), 0
-		} else if at = (at + 1) % len(order); at == 0 {
-			select {
-			case <-ctx.Done():
-			case <-time.After(min(max(time.Since(since)/pauseShare, firstPause), lastPause)):
-			}
+			order, since, at, wasIn = append(order, address), time.Now(), 0, true
+			continue
+		}
+		if err == nil && !wasIn {
+			turnedAway++
+		}
+		if at = (at + 1) % len(order); at != 0 {
+			continue
+		}
+		pause := min(max(time.Since(since)/pauseShare, firstPause), lastPause)
+		if !wasIn && turnedAway > 1 {
+			pause = min(time.Duration(turnedAway-1)*time.Second, strangerPause)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pause):
 		}
 	}
 }

@@ -1,0 +1,38 @@
+package trader
+
+import (
+	"context"
+	"net"
+	"testing"
+	"time"
+)
+
+// tries counts conversations until there are enough, or the time is over. letIn tells how each
+// one ends.
+func tries(t *testing.T, patience time.Duration, enough int, letIn func(try int) bool) (n int) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	keepConnected(ctx, []string{l.Addr().String()}, nil, nil, func(_ context.Context, c net.Conn, _ string) bool {
+		c.Close()
+		if n++; n == enough {
+			cancel()
+		}
+		return letIn(n)
+	})
+	return n
+}
+
+func TestAWrongPasswordIsTriedSeldom(t *testing.T) {
+	if n := tries(t, 500*time.Millisecond, 20, func(int) bool { return false }); n > 2 {
+		t.Errorf("a client that was never let in tried %d times in half a second", n)
+	}
+	// with a stranger's pauses these would take more than a minute
+	if n := tries(t, time.Minute, 30, func(try int) bool { return try == 1 }); n != 30 {
+		t.Errorf("a client that has lost its leader tried %d times", n)
+	}
+}
