@@ -31,7 +31,7 @@ func hashes(pid string) bool {
 }
 
 // After a wrong password a process of its own hashes. It tells right from wrong, holds none of the
-// replica's sockets, and does not outlive it.
+// replica's sockets, and does not outlive it, not even while it is stopped.
 func TestGuessesAreHashedAside(t *testing.T) {
 	dir, stop := startDemo(t)
 	defer stop()
@@ -49,7 +49,7 @@ func TestGuessesAreHashedAside(t *testing.T) {
 	}
 	refused(t, exitFailed, []string{"client", "--dir", dir, "--sender", "CLIENT2", "--password", "wrong", "--patience", "3s"},
 		"no logon as CLIENT2")
-	logOn("CLIENT3")
+	logOn("CLIENT2")
 	peers := hashPeersOf(leader)
 	if len(peers) != 1 {
 		t.Fatalf("after wrong passwords: %v", peers)
@@ -60,9 +60,12 @@ func TestGuessesAreHashedAside(t *testing.T) {
 			t.Errorf("it holds %s", to)
 		}
 	}
+	peer, _ := strconv.Atoi(peers[0])
+	_ = syscall.Kill(peer, syscall.SIGSTOP)
 	_ = syscall.Kill(leader, syscall.SIGKILL)
 	for end := time.Now().Add(time.Minute); hashes(peers[0]); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
+			_ = syscall.Kill(peer, syscall.SIGKILL)
 			t.Fatal("it outlives its replica")
 		}
 	}

@@ -85,6 +85,7 @@ func (w *Worker[Question, Answer]) end() {
 
 func (w *Worker[Question, Answer]) start() error {
 	process := exec.Command(w.Command[0], w.Command[1:]...)
+	process.SysProcAttr = endsWithParent()
 	in, err := process.StdinPipe()
 	if err != nil {
 		return err

@@ -3,9 +3,13 @@ package idle
 import (
 	"os"
 	"strconv"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
+
+// endsWithParent also ends a process that is stopped, and so does not see the end of its input.
+func endsWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
 
 // lower puts all threads into the idle class: one that is only nice may finish its time slice. New
 // threads inherit the class, so it is done when a pass finds none to change. Where the system
