@@ -20,11 +20,15 @@ func badClientsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "bad-clients", Short: drill.BadClientsShort, Args: cobra.NoArgs,
 		Long: `Starts a test cluster with good FIX clients and measures the time from order to answer, with and without each kind of bad clients
-in turn. It passes if the good clients' p99 is at most 3 times as long with bad clients (or below 2 ms), the leader stays the same, and no
-replica takes more memory than bad clients may cost. Exit status 1 if not. The bad clients stand for other hosts:
-they run in a process with the lowest priority. In a virtual machine, orders are not judged if its host took processors
-(steal time) in the same tenth of a second, and for as long as they waited; the columns "of all" include them.`,
-		Example: "  exchange drill bad-clients\n  exchange drill bad-clients --runs 1 --for 1s --json",
+in turn. These leave REST books, the ITCH feed and OUCH reports unread, ask for /v1/ and GLIMPSE snapshots again and again, guess passwords, and
+at all ports connect again and again, say nothing, or send garbage. They stand for other hosts: their process has the lowest priority.
+
+It passes if the good clients' p99 is at most 3 times as long with bad clients (or below 2 ms), the leader stays the same, and no replica's
+memory grows beyond the limit in the report. Exit status 1 if not. With fewer or shorter turns, a single delay can decide a p99.
+
+The host of a virtual machine may take its processors (steal time). Orders of such a tenth of a second are not judged, unless they waited longer
+than that explains. The columns "of all" include them.`,
+		Example: "  exchange drill bad-clients\n  exchange drill bad-clients --runs 5 --json",
 		RunE:    func(c *cobra.Command, _ []string) error { return runBadClients(c.OutOrStdout(), o, asJSON) },
 	}
 	f := c.Flags()

@@ -219,7 +219,7 @@ func (s *badScene) judge(leader int) {
 		r.Kinds = append(r.Kinds, BadKind{kind.name, d, distribution(times.all), len(times.all)})
 		judged, all = judged+len(times.judged()), all+len(times.all)
 		if bound := max(slowerAtMost*r.Without.P99, int64(quickAnswer)); d.P99 > bound || len(times.all) == 0 {
-			fault("%s: the good clients' p99 is %v, and without bad ones %v", kind.name, time.Duration(d.P99), time.Duration(r.Without.P99))
+			fault("%s: the good clients' p99 is %s, and the limit %s", kind.name, milliseconds(d.P99), milliseconds(bound))
 		}
 	}
 	r.LeftOut = float64(all-judged) / float64(max(all, 1))
@@ -254,19 +254,18 @@ func (r *BadClientsReport) Passed() bool { return r.Verdict == "pass" }
 
 // Print writes the report for people.
 func (r *BadClientsReport) Print(w io.Writer) {
-	ms := func(ns int64) string { return fmt.Sprintf("%.2f ms", float64(ns)/float64(time.Millisecond)) }
-	fmt.Fprintf(w, "drill bad-clients: %d runs over %s, %d good FIX clients, %d orders rest; from order to answer:\n", r.Runs, r.Provider, r.Clients, r.Resting)
+	fmt.Fprintf(w, "drill bad-clients over %s: %d good FIX clients, %d orders rest; from order to answer:\n", r.Provider, r.Clients, r.Resting)
 	fmt.Fprintf(w, "  %-32s %10s %10s %10s %10s\n", "", "p50", "p99", "p99 of all", "max of all")
 	row := func(name string, judged, all Distribution) {
-		fmt.Fprintf(w, "  %-32s %10s %10s %10s %10s\n", name, ms(judged.P50), ms(judged.P99), ms(all.P99), ms(all.Max))
+		fmt.Fprintf(w, "  %-32s %10s %10s %10s %10s\n", name, milliseconds(judged.P50), milliseconds(judged.P99), milliseconds(all.P99), milliseconds(all.Max))
 	}
 	row("without bad clients", r.Without, r.WithoutAll)
 	for _, k := range r.Kinds {
 		row(k.Name, k.With, k.WithAll)
 	}
-	fmt.Fprintf(w, "  orders not judged                  %.0f %% (this machine's host took processors)\n", 100*r.LeftOut)
+	fmt.Fprintf(w, "  orders not judged                  %.0f %% (steal time; \"of all\" has them)\n", 100*r.LeftOut)
 	fmt.Fprintf(w, "  changes of leader                  %d\n", r.LeaderChanges)
-	fmt.Fprintf(w, "  more memory of a replica           %d MB (%d at most)\n", r.MoreMemory>>20, r.MemoryBound>>20)
+	fmt.Fprintf(w, "  more memory of a replica           %d MB (limit: %d)\n", r.MoreMemory>>20, r.MemoryBound>>20)
 	for _, f := range r.Faults {
 		fmt.Fprintf(w, "  ! %s\n", f)
 	}
