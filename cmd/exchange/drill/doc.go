@@ -9,6 +9,7 @@
 //	partitions.go  packets lost between replicas; network_linux.go gives each a network of its own
 //	loss.go        a power cut that may cost orders: how many, and from how long before
 //	scene.go       one drill: cluster, clients, receivers, repetitions, and the comparison at the end
+//	strike.go      one repetition: the fault, the next leader, the outages
 //	loss_check.go  what was lost when a drill does not come to its end
 //	load.go        FIX clients that keep orders unanswered, and record their reports; ouchload.go the same over OUCH
 //	numbers.go     a session's inbound numbers: none missing, none used twice

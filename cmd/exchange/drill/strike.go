@@ -1,0 +1,163 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"time"
+
+	"exchange/cmd/exchange/cluster"
+)
+
+// once is one run.
+func (s *scene) once(ctx context.Context) error {
+	for {
+		err := s.attempt(ctx)
+		if !errors.Is(err, errMissed) {
+			return err
+		}
+		s.report.Missed++
+	}
+}
+
+// attempt is one strike, and what follows.
+func (s *scene) attempt(ctx context.Context) error {
+	before, cancel := context.WithTimeout(ctx, s.o.Patience)
+	defer cancel()
+	if _, err := s.cluster.WaitServing(before); err != nil {
+		return err
+	}
+	if err := s.wait(before, func() bool { return s.flowing() }, "no client gets answers"); err != nil {
+		return err
+	}
+	s.phases.whole = append(s.phases.whole, cluster.Monotonic())
+	// The drill's own garbage collection would take a processor, and count as the exchange's
+	// outage.
+	percent := debug.SetGCPercent(-1)
+	collect := sync.OnceFunc(func() { debug.SetGCPercent(percent) })
+	defer collect()
+	pause := strikeAfterAtLeast + time.Duration(s.rng.Int64N(int64(strikeWithin)))
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(pause):
+	}
+	// The time that the replica struck last took to come back is not taken off what clients have.
+	patience := s.o.Patience
+	if s.scenario.inTurn {
+		patience *= time.Duration(s.o.Cluster.Replicas)
+	}
+	whole, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	survey, err := cluster.WaitFor(whole, s.cluster.HTTP(), func(v cluster.Survey) bool { return v.Leader != 0 })
+	if err != nil {
+		return err
+	}
+	old := survey.Leader
+	cluster.HangUp()
+	time.Sleep(afterSurvey)
+	if s.struck = old; s.scenario.whole || s.scenario.inTurn {
+		s.struck = 0
+	}
+	for _, l := range s.loads {
+		l.mark(cluster.Monotonic())
+	}
+	s.phases.struck = append(s.phases.struck, cluster.Monotonic())
+	at, err := s.scenario.strike(s, whole, old)
+	if err != nil {
+		return err
+	}
+	s.phases.struck[len(s.phases.struck)-1] = at
+	turn := Turn{}
+	missed := error(nil)
+	switch {
+	case s.scenario.steady:
+		if _, missed = s.cluster.WaitServing(whole); missed == nil {
+			s.strikes = append(s.strikes, cluster.Monotonic()-at)
+		}
+	case s.scenario.whole:
+		missed = s.succession(whole, 0, at)
+	default:
+		missed = s.succession(whole, old, at)
+	}
+	if missed != nil && !errors.Is(missed, errMissed) {
+		return missed
+	}
+	if s.scenario.resume != nil {
+		if err := s.scenario.resume(s, old); err != nil {
+			return err
+		}
+	}
+	if missed == nil {
+		var outages []int64
+		answered := func() bool { outages = s.outagesSince(at); return !slices.Contains(outages, 0) }
+		if err := s.wait(whole, answered, "not every client got an answer from the next leader"); err != nil {
+			return err
+		}
+		if s.outages = append(s.outages, outages...); !s.scenario.steady {
+			turn.FirstAnswer, turn.AllAnswered = slices.Min(outages), slices.Max(outages)
+		}
+	}
+	collect()
+	if s.scenario.mend != nil {
+		if err := s.scenario.mend(s, old); err != nil {
+			return err
+		}
+	}
+	if missed == nil {
+		if !s.scenario.steady {
+			turn.Decision = s.strikes[len(s.strikes)-1]
+			s.readLogs(at, &turn)
+		}
+		if err := s.restored(ctx, s.struck, at, &turn); err != nil {
+			return err
+		}
+		if turn.Decision > 0 {
+			turn.FirstFill = max(s.feed.firstFill(at+turn.Decision)-at, 0)
+		}
+		s.report.Turns = append(s.report.Turns, turn)
+	}
+	return missed
+}
+
+// outagesSince gives each client's outage after a strike; 0: it has not ended.
+func (s *scene) outagesSince(strike int64) (all []int64) {
+	for _, l := range s.loads {
+		if s.scenario.steady {
+			all = append(all, l.silent())
+		} else {
+			all = append(all, l.outage(strike))
+		}
+	}
+	return all
+}
+
+// succession waits until another replica than the old leader leads and has decided something since.
+// The old one may be stopped, and is asked only after a handover: on a busy machine it takes the
+// lead back from a successor that is slow, and the run is repeated.
+func (s *scene) succession(ctx context.Context, old int, at int64) error {
+	pause(ctx, undisturbed)
+	others := maps.Clone(s.cluster.HTTP())
+	if s.scenario.Name != handoverScenario {
+		delete(others, old)
+	}
+	next, err := cluster.WaitFor(ctx, others, func(v cluster.Survey) bool {
+		if v.Leader == 0 {
+			return false
+		}
+		first := v.Status(v.Leader).FirstDecision
+		return first > at || first > 0 && old != 0 && v.Leader != old
+	})
+	if err != nil {
+		return err
+	}
+	took := next.Status(next.Leader).FirstDecision - at
+	if took <= 0 || next.Leader == old {
+		return errMissed
+	}
+	s.strikes, s.next = append(s.strikes, took), next.Leader
+	return nil
+}
