@@ -85,15 +85,15 @@ func tradeOUCH(in io.Reader, out io.Writer, o clientOptions) error {
 	starting, cancel := context.WithTimeout(ctx, o.patience)
 	defer cancel()
 	notAuthorized := (&ouch.LoginError{Reason: soupbin.NotAuthorized}).Error()
-	unwanted := false
+	rejected := false
 	options.OnDown = func(reason string) {
 		if down.say(reason); reason == notAuthorized {
-			unwanted = true
+			rejected = true
 			cancel() // another try would only count as another guess
 		}
 	}
 	last := lastMessage(starting, options)
-	if unwanted {
+	if rejected {
 		return failed(fmt.Errorf("no login as %s%s; after several wrong passwords the right one is refused for some seconds too",
 			o.session.Username, down.inBrackets()))
 	}

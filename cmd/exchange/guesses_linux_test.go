@@ -32,7 +32,7 @@ func hashes(pid string) bool {
 
 // After a wrong password a process of its own hashes. It tells right from wrong, holds none of the
 // replica's sockets, and does not outlive it, not even while it is stopped.
-func TestGuessesAreHashedAside(t *testing.T) {
+func TestGuessesAreHashedInAChildProcess(t *testing.T) {
 	dir, stop := startDemo(t)
 	defer stop()
 	logOn := func(sender string) {

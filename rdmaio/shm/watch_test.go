@@ -10,14 +10,14 @@ import (
 	"exchange/rdmaio"
 )
 
-// bell is a Watch that passes on what it is told.
-type bell struct{ begun, died chan rdmaio.NodeID }
+// notices is a Watch that passes its notifications on to channels.
+type notices struct{ begun, died chan rdmaio.NodeID }
 
-func (b bell) Begin()                  { b.begun <- 0 }
-func (b bell) Died(peer rdmaio.NodeID) { b.died <- peer }
+func (b notices) Begin()                  { b.begun <- 0 }
+func (b notices) Died(peer rdmaio.NodeID) { b.died <- peer }
 
-// told waits until the watch is told of a death, and fails if that takes long.
-func (b bell) told(t *testing.T, id rdmaio.NodeID) {
+// awaitDeath waits until the watch is notified of a death, and fails if that takes long.
+func (b notices) awaitDeath(t *testing.T, id rdmaio.NodeID) {
 	t.Helper()
 	select {
 	case peer := <-b.died:
@@ -30,9 +30,9 @@ func (b bell) told(t *testing.T, id rdmaio.NodeID) {
 }
 
 // openWatched joins with a watch, and returns when that waits for the peer's end.
-func openWatched(t *testing.T, dir string, id, peer rdmaio.NodeID) bell {
+func openWatched(t *testing.T, dir string, id, peer rdmaio.NodeID) notices {
 	t.Helper()
-	b := bell{make(chan rdmaio.NodeID, 4), make(chan rdmaio.NodeID, 4)}
+	b := notices{make(chan rdmaio.NodeID, 4), make(chan rdmaio.NodeID, 4)}
 	p, err := Open(Config{Dir: dir, Local: id, Peers: []rdmaio.NodeID{peer}, Incarnation: 1, Watch: b})
 	if err != nil {
 		t.Fatal(err)
@@ -56,13 +56,13 @@ func TestWatchIsWokenByADeath(t *testing.T) {
 	time.Sleep(2 * watchSpell) // it outlasts its own spells
 	select {
 	case <-watch.died:
-		t.Fatal("told of a death while the process lived")
+		t.Fatal("notified of a death while the process lived")
 	default:
 	}
 	if err := member.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	watch.told(t, 2)
+	watch.awaitDeath(t, 2)
 }
 
 // TestWatchesAreAllWoken: the end of a process wakes one of those that wait for it, and that one
@@ -78,8 +78,8 @@ func TestWatchesAreAllWoken(t *testing.T) {
 	// both wait; if one did not yet, it would find the word marked, and the test would say less
 	time.Sleep(watchSpell / 10)
 	p.Close()
-	first.told(t, 3)
-	second.told(t, 3)
+	first.awaitDeath(t, 3)
+	second.awaitDeath(t, 3)
 }
 
 // A dying process marks its life page before its sockets close. The owner loop may let go of the

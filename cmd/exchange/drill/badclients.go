@@ -163,7 +163,7 @@ func (s *badScene) spend(ctx context.Context, times *answerTimes, act func()) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.For)
 	defer cancel()
 	from := cluster.Monotonic()
-	var host thefts
+	var host stealSamples
 	host.note(from, stolenTime())
 	var bad sync.WaitGroup
 	if act != nil {

@@ -23,13 +23,15 @@ func stolenTime() int64 {
 	return 0
 }
 
-// thefts are readings of stolenTime, in order.
-type thefts []struct{ at, stolen int64 }
+// stealSamples are readings of stolenTime, in order.
+type stealSamples []struct{ at, stolen int64 }
 
-func (t *thefts) note(at, stolen int64) { *t = append(*t, struct{ at, stolen int64 }{at, stolen}) }
+func (t *stealSamples) note(at, stolen int64) {
+	*t = append(*t, struct{ at, stolen int64 }{at, stolen})
+}
 
 // explain tells whether the host took processors during a wait, and enough for all of it.
-func (t thefts) explain(from, until int64) bool {
+func (t stealSamples) explain(from, until int64) bool {
 	var stolen int64
 	for i := 1; i < len(t); i++ {
 		if t[i-1].at <= until && t[i].at >= from {
@@ -42,11 +44,11 @@ func (t thefts) explain(from, until int64) bool {
 // answerTimes are the good clients' times from order to answer.
 type answerTimes struct {
 	all []int64
-	// undisturbed lacks those that the host's thefts explain, the quick ones too.
+	// undisturbed lacks those that steal time explains, the quick ones too.
 	undisturbed []int64
 }
 
-func (a *answerTimes) add(from, until int64, t thefts) {
+func (a *answerTimes) add(from, until int64, t stealSamples) {
 	if a.all = append(a.all, until-from); !t.explain(from, until) {
 		a.undisturbed = append(a.undisturbed, until-from)
 	}

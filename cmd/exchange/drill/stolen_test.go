@@ -8,7 +8,7 @@ import (
 
 func TestOnlyWhatTheHostExplainsIsLeftOut(t *testing.T) {
 	const ms = int64(time.Millisecond)
-	var host thefts
+	var host stealSamples
 	for i, stolen := range []int64{500, 500, 530, 530} { // 30 ms between 100 and 200
 		host.note(int64(i)*100*ms, stolen*ms)
 	}

@@ -60,11 +60,11 @@ const (
 	pauseShare = 8
 	firstPause = time.Millisecond
 	lastPause  = 50 * time.Millisecond
-	// strangerPause is the longest wait of a client that has always been turned away.
-	strangerPause = 5 * time.Second
-	tickEvery     = 200 * time.Millisecond
-	writeTimeout  = 5 * time.Second
-	readBuffer    = 32 << 10
+	// refusedPause is the longest wait of a client that has always been turned away.
+	refusedPause = 5 * time.Second
+	tickEvery    = 200 * time.Millisecond
+	writeTimeout = 5 * time.Second
+	readBuffer   = 32 << 10
 )
 
 // New makes a client; Run connects it.

@@ -43,7 +43,7 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 		}
 		pause := min(max(time.Since(since)/pauseShare, firstPause), lastPause)
 		if !wasIn && turnedAway > 1 {
-			pause = min(time.Duration(turnedAway-1)*time.Second, strangerPause)
+			pause = min(time.Duration(turnedAway-1)*time.Second, refusedPause)
 		}
 		select {
 		case <-ctx.Done():

@@ -31,7 +31,7 @@ func TestAWrongPasswordIsTriedSeldom(t *testing.T) {
 	if n := tries(t, 500*time.Millisecond, 20, func(int) bool { return false }); n > 2 {
 		t.Errorf("a client that was never let in tried %d times in half a second", n)
 	}
-	// with a stranger's pauses these would take more than a minute
+	// with the pauses after refused logons these would take more than a minute
 	if n := tries(t, time.Minute, 30, func(try int) bool { return try == 1 }); n != 30 {
 		t.Errorf("a client that has lost its leader tried %d times", n)
 	}

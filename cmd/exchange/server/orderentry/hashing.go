@@ -22,8 +22,8 @@ type hasher struct {
 	places chan struct{}
 	// lastWrong is when a password was wrong; nil: never.
 	lastWrong atomic.Pointer[time.Time]
-	// aside is nil if all hashes are computed here.
-	aside *idle.Worker[hashQuestion, []byte]
+	// worker is nil if all hashes are computed here.
+	worker *idle.Worker[hashQuestion, []byte]
 }
 
 // hashing is for all ports of this process.
@@ -36,7 +36,7 @@ type hashQuestion struct {
 
 // HashGuessesWith names the program that calls ServeHashes, before any port is open.
 func HashGuessesWith(command ...string) {
-	hashing.aside = &idle.Worker[hashQuestion, []byte]{Command: command}
+	hashing.worker = &idle.Worker[hashQuestion, []byte]{Command: command}
 }
 
 // ServeHashes is the idle process.
@@ -58,10 +58,10 @@ func (s *hasher) matches(h *passwordHash, password []byte) bool {
 }
 
 func (s *hasher) sum(h *passwordHash, password []byte) []byte {
-	if last := s.lastWrong.Load(); s.aside != nil && last != nil && time.Since(*last) < failuresForgotten {
+	if last := s.lastWrong.Load(); s.worker != nil && last != nil && time.Since(*last) < failuresForgotten {
 		patience := time.Duration(h.cost.Memory*h.cost.Passes) * hashPatience
-		// The question may be sent when the caller has its buffer back.
-		if sum, err := s.aside.Ask(hashQuestion{bytes.Clone(password), h.salt, h.cost}, patience); err == nil {
+		// A copy: Ask may return before the password is sent.
+		if sum, err := s.worker.Ask(hashQuestion{bytes.Clone(password), h.salt, h.cost}, patience); err == nil {
 			return sum
 		}
 	}
