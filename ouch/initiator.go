@@ -128,6 +128,14 @@ func (i *Initiator) Orders(f func(*ClientOrder)) {
 	}
 }
 
+// AnyOrder gives one of the open orders, and how many there are; nil: none.
+func (i *Initiator) AnyOrder() (*ClientOrder, int) {
+	for _, o := range i.pending.orders {
+		return o, len(i.pending.orders)
+	}
+	return nil, 0
+}
+
 // Send gives a numbered request its number in its channel, keeps it until it is answered, and puts
 // it into Bytes, or, without a login, waits with it for the next one. It returns the request's
 // number. A channel that was not asked for at the login is after an AccountQuery of it was

@@ -103,6 +103,9 @@ func tumble(t *testing.T, seed uint64) {
 		if c.Unanswered() != 0 {
 			t.Fatalf("seed %d: client %d waits for %d answers, the first to %c %d", seed, k, c.Unanswered(), c.pending.requests[0].Type, c.pending.requests[0].UserRefNum)
 		}
+		if one, open := c.AnyOrder(); open != len(c.pending.orders) || (one == nil) != (open == 0) {
+			t.Fatalf("seed %d: client %d has %d open orders, among them %v", seed, k, open, one)
+		}
 		c.Orders(func(o *ClientOrder) {
 			known++
 			id := book.ChannelID(o.UserRefIdx, o.UserRefNum)

@@ -183,7 +183,7 @@ func (s *badScene) spend(ctx context.Context, times *answerTimes, act func()) {
 	host.note(until, stolenTime())
 	for _, l := range s.good {
 		l.mu.Lock()
-		for _, o := range l.operations {
+		for _, o := range l.operations.all() {
 			if o.called >= from && o.called < until {
 				times.add(o.called, o.returned, host)
 			}
@@ -193,7 +193,7 @@ func (s *badScene) spend(ctx context.Context, times *answerTimes, act func()) {
 				times.add(o.at, until, host)
 			}
 		}
-		l.operations = l.operations[:0]
+		l.operations = series[operation]{}
 		l.mu.Unlock()
 	}
 }

@@ -147,7 +147,7 @@ func (s *scene) stopReading(ctx context.Context, _ int) (int64, error) {
 		return 0, err
 	}
 	s.feed.mu.Lock()
-	upTo := uint64(len(s.feed.content) - 1)
+	upTo := uint64(s.feed.content.len - 1)
 	s.feed.mu.Unlock()
 	reading, end := context.WithCancel(ctx)
 	defer end()

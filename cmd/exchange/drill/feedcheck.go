@@ -3,7 +3,6 @@ package drill
 import (
 	"context"
 	"fmt"
-	"hash/fnv"
 	"net"
 	"sync"
 	"time"
@@ -17,9 +16,9 @@ import (
 // every replica's MoldUDP64 line.
 type feedCheck struct {
 	mu             sync.Mutex
-	after          uint64     // the number before the first one that is read
-	content        []uint64   // by number from there; 0: never seen
-	fills          []seenFill // since firstFill was called
+	after          uint64         // the number before the first one that is read
+	content        series[uint64] // by number from there; 0: never seen
+	fills          []seenFill     // since firstFill was called
 	contradictions int
 	gaps           int // numbers passed over by a SoupBinTCP stream
 	faults         []string
@@ -41,19 +40,14 @@ func (f *feedCheck) fault(format string, args ...any) {
 
 // see records a message. Under mu.
 func (f *feedCheck) see(number uint64, message []byte, from string) {
-	h := fnv.New64a()
-	h.Write(message)
-	hash := h.Sum64() | 1
-	for uint64(len(f.content)) <= number-f.after {
-		f.content = append(f.content, 0)
-	}
-	if was := f.content[number-f.after]; was == 0 {
+	hash, was := hashOf(message), f.content.at(int(number-f.after))
+	if *was == 0 {
 		f.noteFill(message)
-	} else if was != hash {
+	} else if *was != hash {
 		f.contradictions++
 		f.fault("feed number %d has two contents; %s says %q", number, from, message)
 	}
-	f.content[number-f.after] = hash
+	*was = hash
 }
 
 const (
@@ -171,7 +165,7 @@ func (f *feedCheck) line(ctx context.Context, address string) error {
 	_ = conn.SetReadBuffer(4 << 20)
 	context.AfterFunc(ctx, func() { conn.Close() })
 	go func() {
-		buf := make([]byte, 64<<10)
+		buf, from := make([]byte, 64<<10), "line "+address
 		for {
 			n, err := conn.Read(buf)
 			if err != nil {
@@ -189,7 +183,7 @@ func (f *feedCheck) line(ctx context.Context, address string) error {
 					break
 				}
 				f.lineMessages++
-				f.see(number, m, "line "+address)
+				f.see(number, m, from)
 			}
 			f.mu.Unlock()
 		}
@@ -222,8 +216,8 @@ func (f *feedCheck) complete(ctx context.Context, number uint64) error {
 func (f *feedCheck) missing() (n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for number := 1; number < len(f.content); number++ {
-		if f.content[number] == 0 {
+	for number := 1; number < f.content.len; number++ {
+		if *f.content.at(number) == 0 {
 			n++
 		}
 	}

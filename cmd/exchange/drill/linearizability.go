@@ -98,7 +98,7 @@ func command(r *fix.Received) (index uint64, ok bool) {
 func (l *load) note(r *fix.Received) {
 	if r.Is("8") && r.ExecType == 'F' {
 		index, _ := command(r)
-		l.fills = append(l.fills, fill{r.Match, index, r.LastQty, r.LastPx})
+		l.fills.add(fill{r.Match, index, r.LastQty, r.LastPx})
 		return
 	}
 	called, ok := l.called[r.ClOrdID]
@@ -110,7 +110,7 @@ func (l *load) note(r *fix.Received) {
 	if !ok {
 		return // a refusal that took no place in the log
 	}
-	l.operations = append(l.operations, operation{index, called.at, cluster.Monotonic(), called.order, r.ExecType == '8'})
+	l.operations.add(operation{index, called.at, cluster.Monotonic(), called.order, r.ExecType == '8'})
 }
 
 // misordered counts operations, which it sorts by their commands, that come in the log behind one

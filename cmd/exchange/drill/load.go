@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -31,14 +32,14 @@ type load struct {
 	numbers    *numbers
 	holes      int             // in them, when the client was settled last
 	ids        []book.ClientID // of the open orders, with some that are closed by now
-	entered    map[book.ClientID]struct{}
+	entered    series[book.ClientID]
 	waiting    map[book.ClientID]struct{}
 	called     map[book.ClientID]call // new orders that are not answered
 	sequence   []book.ClientID        // new orders as they were sent, from the oldest without an answer
 	passed     []string               // orders that the exchange has passed over; see passOver
-	operations []operation
-	taken      []taken
-	fills      []fill
+	operations series[operation]
+	taken      series[taken]
+	fills      series[fill]
 	next       int
 	stopping   bool
 	began      int64 // monotonic ns of the first request
@@ -56,8 +57,8 @@ const (
 
 func newLoad(session trader.Credentials, addresses, symbols []string, window, rate int, seed uint64) *load {
 	l := &load{
-		name: session.Sender, prefix: session.Sender, session: session, rng: rand.New(rand.NewPCG(seed, 1)), symbols: symbols, window: window, rate: rate, blotter: trader.NewBlotter(), numbers: newNumbers(),
-		entered: map[book.ClientID]struct{}{}, waiting: map[book.ClientID]struct{}{}, called: map[book.ClientID]call{},
+		name: session.Sender, prefix: session.Sender, session: session, rng: rand.New(rand.NewPCG(seed, 1)), symbols: symbols, window: window, rate: rate, blotter: trader.NewBlotter(), numbers: new(numbers),
+		waiting: map[book.ClientID]struct{}{}, called: map[book.ClientID]call{},
 	}
 	l.connect(addresses)
 	return l
@@ -125,10 +126,10 @@ func (l *load) received(i *fix.Initiator, r *fix.Received, now int64) {
 	l.note(r)
 	l.last = cluster.Monotonic()
 	if r.Is("8") && r.ExecType == '0' {
-		l.taken = append(l.taken, taken{r.Seq, l.last, trader.Text(r.ClOrdID)})
+		l.taken.add(taken{r.Seq, l.last, trader.Text(r.ClOrdID)})
 		l.passOver(r.ClOrdID)
 	}
-	l.gotReport(cluster.Monotonic())
+	l.gotReport(l.last)
 	if r.Is("9") {
 		l.refused++
 	}
@@ -181,7 +182,7 @@ func (l *load) send(i *fix.Initiator, now int64) {
 	if kind == 19 {
 		o.TIF = book.ImmediateOrCancel
 	}
-	l.entered[id] = struct{}{}
+	l.entered.add(id)
 	l.called[id] = call{cluster.Monotonic(), asked{symbol, o.Side, o.Qty, o.Price, o.TIF == book.ImmediateOrCancel}}
 	l.sequence = append(l.sequence, id)
 	i.NewOrderSingle(now, &o)
@@ -203,7 +204,7 @@ func (l *load) pick() *trader.Order {
 
 func (l *load) newID() book.ClientID {
 	l.next++
-	id := trader.ClientID(fmt.Sprintf("%s-%d", l.prefix, l.next))
+	id := trader.ClientID(l.prefix + "-" + strconv.Itoa(l.next))
 	l.waiting[id] = struct{}{}
 	return id
 }
@@ -275,18 +276,19 @@ func (l *load) settle(ctx context.Context) error {
 func (l *load) judge(r *Report, fault func(string, ...any)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r.operations, r.fills = append(r.operations, l.operations...), append(r.fills, l.fills...)
+	r.operations, r.fills = append(r.operations, l.operations.all()...), append(r.fills, l.fills.all()...)
 	b := l.blotter
 	r.Acknowledged, r.Rejected, r.Trades, r.Volume = r.Acknowledged+b.Acknowledged, r.Rejected+b.Rejected, r.Trades+b.Trades, r.Volume+b.Volume
 	r.rejectedFor(b.RejectedFor)
-	if i := slices.IndexFunc(l.taken, l.numbers.forgotten); i >= 0 {
-		fault("%s: order %s was acknowledged under number %d, which the exchange forgot", l.name, l.taken[i].order, l.taken[i].number)
+	taken := l.taken.all()
+	if i := slices.IndexFunc(taken, l.numbers.forgotten); i >= 0 {
+		fault("%s: order %s was acknowledged under number %d, which the exchange forgot", l.name, taken[i].order, taken[i].number)
 	}
 	r.AnswersLost += len(l.passed)
 	for _, text := range l.passed {
 		fault("%s: %s", l.name, text)
 	}
-	for id := range l.entered {
+	for _, id := range l.entered.all() {
 		switch answers := b.Answers[id]; {
 		case answers == 0:
 			r.Unanswered++

@@ -267,7 +267,7 @@ func (l *load) lost(file cluster.File, leader int) ([]taken, error) {
 	}}.ask()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(l.taken), func(t taken) bool { return t.number < next && !l.numbers.forgotten(t) }), err
+	return slices.DeleteFunc(l.taken.all(), func(t taken) bool { return t.number < next && !l.numbers.forgotten(t) }), err
 }
 
 func (l *ouchLoad) lost(file cluster.File, leader int) ([]taken, error) {
@@ -279,7 +279,7 @@ func (l *ouchLoad) lost(file cluster.File, leader int) ([]taken, error) {
 	}}.ask()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(l.taken), func(t taken) bool { return t.number < next }), err
+	return slices.DeleteFunc(l.taken.all(), func(t taken) bool { return t.number < next }), err
 }
 
 func addressOf(file cluster.File, id int, of func(cluster.Replica) string) string {

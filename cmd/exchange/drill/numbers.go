@@ -3,15 +3,16 @@ package drill
 import (
 	"bytes"
 	"fmt"
-	"hash/fnv"
+	"hash/maphash"
 
 	"exchange/fix"
 )
 
 // numbers follows the numbers that a venue gave its messages to one session.
 type numbers struct {
-	content map[uint64]uint64 // application messages: hash of all but what a resend changes
-	seen    map[uint64]struct{}
+	// content is by number, from earlier on. 0: not seen; of an application message, its contentOf.
+	content series[uint64]
+	seen    int
 	highest uint64
 	// adopts: the numbers begin with the first Logon that is answered; earlier is the one before
 	// that.
@@ -24,9 +25,12 @@ type numbers struct {
 	count                int
 }
 
-func newNumbers() *numbers {
-	return &numbers{content: map[uint64]uint64{}, seen: map[uint64]struct{}{}}
-}
+const (
+	// noContent marks a number that was seen without an application message. No hash is even.
+	noContent = 2
+	// longestGap bounds how far a number may lie above the highest one so far.
+	longestGap = 1 << 24
+)
 
 func (n *numbers) fault(format string, args ...any) {
 	n.count++
@@ -59,25 +63,35 @@ func (n *numbers) take(r *fix.Received) {
 		}
 		return
 	}
-	n.mark(r.Seq)
-	if !application(r) {
+	before := n.mark(r.Seq)
+	if before == nil || !application(r) {
 		return
 	}
 	content := contentOf(r.Raw)
-	if before, again := n.content[r.Seq]; again && before != content {
+	if *before != noContent && *before != content {
 		n.fault("number %d has two contents; now: %s", r.Seq, fix.Readable(r.Raw))
 	}
-	n.content[r.Seq] = content
+	*before = content
 }
 
 func (n *numbers) forgotten(t taken) bool { return n.forgotFrom <= t.number && t.number <= n.forgotTo }
 
-func (n *numbers) mark(seq uint64) {
+// mark notes that a number was seen, and gives the place of its content; nil: it is not followed.
+func (n *numbers) mark(seq uint64) *uint64 {
 	if seq <= n.earlier {
-		return
+		return nil
 	}
-	n.seen[seq] = struct{}{}
+	if seq > max(n.highest, n.earlier)+longestGap {
+		n.fault("number %d follows %d", seq, n.highest)
+		return nil
+	}
+	content := n.content.at(int(seq - n.earlier))
+	if *content == 0 {
+		*content = noContent
+		n.seen++
+	}
 	n.highest = max(n.highest, seq)
+	return content
 }
 
 func application(r *fix.Received) bool {
@@ -85,19 +99,36 @@ func application(r *fix.Received) bool {
 }
 
 // holes counts the numbers up to the highest that never came.
-func (n *numbers) holes() int { return int(n.highest-n.earlier) - len(n.seen) }
+func (n *numbers) holes() int { return int(n.highest-n.earlier) - n.seen }
 
 // contentOf hashes a frame without the fields that a resend may change: 8, 9, 10, 43, 52, 122.
 func contentOf(frame []byte) uint64 {
-	h := fnv.New64a()
-	for field := range bytes.SplitSeq(frame, []byte{1}) {
-		tag, _, _ := bytes.Cut(field, []byte("="))
-		switch string(tag) {
-		case "8", "9", "10", "43", "52", "122":
-		default:
-			h.Write(field)
-			h.Write([]byte{1})
+	kept := make([]byte, 0, 512)
+	for len(frame) > 0 {
+		end := bytes.IndexByte(frame, 1) + 1
+		if end == 0 {
+			end = len(frame)
 		}
+		if field := frame[:end]; !changesInResend(field) {
+			kept = append(kept, field...)
+		}
+		frame = frame[end:]
 	}
-	return h.Sum64()
+	return hashOf(kept)
 }
+
+func changesInResend(field []byte) bool {
+	tag := 0
+	for _, digit := range field {
+		if digit == '=' {
+			break
+		}
+		tag = 10*tag + int(digit-'0')
+	}
+	return tag == 8 || tag == 9 || tag == 10 || tag == 43 || tag == 52 || tag == 122
+}
+
+var hashSeed = maphash.MakeSeed()
+
+// hashOf tells a message from others in this process. It is odd.
+func hashOf(message []byte) uint64 { return maphash.Bytes(hashSeed, message) | 1 }

@@ -3,9 +3,9 @@ package drill
 import (
 	"context"
 	"fmt"
-	"hash/fnv"
 	"math/rand/v2"
 	"net"
+	"strconv"
 	"sync"
 	"time"
 
@@ -31,14 +31,14 @@ type ouchLoad struct {
 	gone      chan struct{} // closed: logged out
 
 	mu       sync.Mutex
-	content  []uint64 // of the stream's messages, by number; 0 is none: hashes
-	entered  map[ouchNumber]bool
+	content  series[uint64] // of the stream's messages, by number; 0 is none: hashes
+	entered  series[ouchNumber]
 	answers  map[ouchNumber]int
 	executed map[uint64]bool // matches of this account, with the liquidity flag
-	fills    []fill
+	fills    series[fill]
 	called   map[ouchNumber]call   // new orders that are not answered
 	orders   map[ouchNumber]placed // new orders that were taken
-	taken    []taken
+	taken    series[taken]
 	faults   []string
 	count    int
 	sent     int
@@ -57,7 +57,9 @@ type ouchNumber struct {
 	number  uint32
 }
 
-func (n ouchNumber) String() string { return fmt.Sprintf("%d/%d", n.channel, n.number) }
+func (n ouchNumber) String() string {
+	return strconv.Itoa(int(n.channel)) + "/" + strconv.Itoa(int(n.number))
+}
 
 // loadChannels are the values of UserRefIdx that orders are spread over.
 var loadChannels = []uint8{0, 1, 255}
@@ -65,9 +67,10 @@ var loadChannels = []uint8{0, 1, 255}
 func newOUCHLoad(account cluster.Account, addresses, symbols []string, window, rate int, seed uint64) *ouchLoad {
 	l := &ouchLoad{
 		name: account.Username, password: account.Password, addresses: addresses, rng: rand.New(rand.NewPCG(seed, 5)), symbols: symbols, window: window, rate: rate,
-		leave: make(chan struct{}), gone: make(chan struct{}), content: make([]uint64, 1), entered: map[ouchNumber]bool{}, answers: map[ouchNumber]int{}, executed: map[uint64]bool{},
+		leave: make(chan struct{}), gone: make(chan struct{}), answers: map[ouchNumber]int{}, executed: map[uint64]bool{},
 		called: map[ouchNumber]call{}, orders: map[ouchNumber]placed{}, rejectedFor: map[string]int{},
 	}
+	l.content.add(0)
 	l.client = trader.NewOUCH(trader.OUCHOptions{Username: account.Username, Password: account.Password, Addresses: addresses, Number: 1, OnReport: l.take, OnDown: l.disconnected})
 	return l
 }
@@ -110,16 +113,16 @@ func (l *ouchLoad) run(ctx context.Context) {
 func (l *ouchLoad) take(i *ouch.Initiator, number uint64, r *ouch.Report, now int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if number != uint64(len(l.content)) {
-		l.fault("message %d follows %d", number, len(l.content)-1)
+	if number != uint64(l.content.len) {
+		l.fault("message %d follows %d", number, l.content.len-1)
 	}
-	l.content = append(l.content, contentOfReport(r))
+	l.content.add(contentOfReport(r))
 	is := ouchNumber{r.Tags.UserRefIdx(), r.UserRefNum}
 	switch r.Type {
 	case ouch.Accepted, ouch.Replaced:
 		l.answers[is]++
 		l.accepted++
-		l.taken = append(l.taken, taken{number, cluster.Monotonic(), fmt.Sprintf("%s:%v", l.name, is)})
+		l.taken.add(taken{number, cluster.Monotonic(), l.name + ":" + is.String()})
 		if called, ok := l.called[is]; ok {
 			delete(l.called, is)
 			l.orders[is] = placed{operation{called: called.at, returned: cluster.Monotonic(), order: called.order}, r.OrderRef, 0}
@@ -146,7 +149,7 @@ func (l *ouchLoad) take(i *ouch.Initiator, number uint64, r *ouch.Report, now in
 			o.match = r.Match
 			l.orders[is] = o
 		}
-		l.fills = append(l.fills, fill{match: r.Match, qty: int64(r.Quantity), price: int64(r.Price)})
+		l.fills.add(fill{match: r.Match, qty: int64(r.Quantity), price: int64(r.Price)})
 	case ouch.SystemEvent:
 		return
 	}
@@ -155,9 +158,8 @@ func (l *ouchLoad) take(i *ouch.Initiator, number uint64, r *ouch.Report, now in
 }
 
 func contentOfReport(r *ouch.Report) uint64 {
-	h := fnv.New64a()
-	h.Write(r.AppendTo(nil))
-	return h.Sum64()
+	var buf [ouch.MaxReport]byte
+	return hashOf(r.AppendTo(buf[:0]))
 }
 
 // mayNot tells whether the rate forbids another request now. Under mu.
@@ -185,7 +187,7 @@ func (l *ouchLoad) fill(i *ouch.Initiator, now int64) {
 		l.sent++
 		if q.Type == ouch.EnterOrder {
 			is := ouchNumber{q.Tags.UserRefIdx(), number}
-			l.entered[is] = true
+			l.entered.add(is)
 			l.called[is] = call{at, asked{q.Symbol.String(), ouchSide(q.Side), int64(q.Quantity), int64(q.Price), q.TimeInForce == ouch.TIFImmediate}}
 		}
 	}
@@ -212,13 +214,7 @@ func (l *ouchLoad) request(i *ouch.Initiator) ouch.Request {
 func (l *ouchLoad) requestIn(i *ouch.Initiator) (q ouch.Request, channel uint8) {
 	kind := l.rng.IntN(20)
 	price := uint64(loadMid + (l.rng.IntN(11)-5)*loadTick)
-	var open *ouch.ClientOrder
-	count := 0
-	i.Orders(func(o *ouch.ClientOrder) {
-		if count++; count == 1 {
-			open = o
-		}
-	})
+	open, count := i.AnyOrder()
 	if open == nil || kind >= 6 && count <= loadOpenMax {
 		q = ouch.Request{
 			Type: ouch.EnterOrder, Side: "BST"[l.rng.IntN(3)], Quantity: uint32(1 + l.rng.IntN(100)), Symbol: ouch.MakeSymbol(l.symbols[l.rng.IntN(len(l.symbols))]),
@@ -307,19 +303,19 @@ func (l *ouchLoad) settle(ctx context.Context) error {
 func (l *ouchLoad) judge(r *Report, fault func(string, ...any)) {
 	close(l.leave)
 	<-l.gone // one connection at a time has the account
-	from, told, err := l.readAgain()
+	from, again, err := l.readAgain()
 	var open []ouchNumber
 	l.client.Do(func(i *ouch.Initiator, _ int64) { open = openOUCH(i) })
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r.Acknowledged, r.Rejected, r.Trades, r.Volume = r.Acknowledged+l.accepted, r.Rejected+l.rejected, r.Trades+l.trades, r.Volume+l.volume
 	r.rejectedFor(l.rejectedFor)
-	r.fills = append(r.fills, l.fills...)
+	r.fills = append(r.fills, l.fills.all()...)
 	for _, o := range l.orders {
 		r.placed = append(r.placed, o)
 	}
-	r.OUCHMessages += len(l.content) - 1
-	for number := range l.entered {
+	r.OUCHMessages += l.content.len - 1
+	for _, number := range l.entered.all() {
 		if l.answers[number] == 0 {
 			r.Unanswered++
 			fault("%s: order %v was never answered", l.name, number)
@@ -339,10 +335,10 @@ func (l *ouchLoad) judge(r *Report, fault func(string, ...any)) {
 		r.NumberFaults++
 		fault("%s: the stream cannot be read again: %v", l.name, err)
 	}
-	for number := from; number < max(from+len(told), len(l.content)); number++ {
-		if at := number - from; at >= len(told) || number >= len(l.content) || told[at] != l.content[number] {
+	for number := from; number < max(from+len(again), l.content.len); number++ {
+		if at := number - from; at >= len(again) || number >= l.content.len || again[at] != *l.content.at(number) {
 			r.NumberFaults++
-			fault("%s: message %d was another one, or none, when it came first (%d then, %d now)", l.name, number, len(l.content)-1, from+len(told)-1)
+			fault("%s: message %d was another one, or none, when it came first (%d then, %d now)", l.name, number, l.content.len-1, from+len(again)-1)
 			break
 		}
 	}
@@ -360,7 +356,7 @@ const streamReadAgain = 1 << 16
 // if that is not too far back.
 func (l *ouchLoad) readAgain() (from int, content []uint64, err error) {
 	l.mu.Lock()
-	upTo := len(l.content)
+	upTo := l.content.len
 	l.mu.Unlock()
 	from = max(1, upTo-streamReadAgain)
 	// until the one is asked that leads

@@ -21,13 +21,20 @@ import (
 //  3. Each trade must have been reported to the owners of exactly two orders, with its quantity and
 //     price.
 
-// record keeps feed messages that concern orders, each behind a byte with its length.
-type record []byte
+// record keeps feed messages that concern orders, each behind a byte with its length. They
+// lie in pieces, for the reason that series has.
+type record [][]byte
+
+const recordPiece = 64 << 10
 
 func (r *record) add(message []byte) {
 	switch message[0] {
 	case itch.StockDirectory, itch.AddOrder, itch.AddOrderMPID, itch.OrderExecuted, itch.ExecutedWithPrice, itch.OrderCancel, itch.OrderDelete, itch.OrderReplace:
-		*r = append(append(*r, byte(len(message))), message...)
+		if n := len(*r); n == 0 || len((*r)[n-1])+1+len(message) > recordPiece {
+			*r = append(*r, make([]byte, 0, recordPiece))
+		}
+		last := &(*r)[len(*r)-1]
+		*last = append(append(*last, byte(len(message))), message...)
 	}
 }
 
@@ -36,16 +43,18 @@ func (r *record) add(message []byte) {
 func (r record) each(f func(index uint64, m *itch.Message, err error)) {
 	var m itch.Message
 	at := uint64(0)
-	for len(r) > 0 {
-		n := int(r[0]) + 1
-		err := itch.Decode(r[1:n], &m)
-		r = r[n:]
-		if m.Type == itch.StockDirectory {
-			f(0, &m, err)
-			continue
+	for _, piece := range r {
+		for len(piece) > 0 {
+			n := int(piece[0]) + 1
+			err := itch.Decode(piece[1:n], &m)
+			piece = piece[n:]
+			if m.Type == itch.StockDirectory {
+				f(0, &m, err)
+				continue
+			}
+			at += uint64(m.Tracking - uint16(at))
+			f(at, &m, err)
 		}
-		at += uint64(m.Tracking - uint16(at))
-		f(at, &m, err)
 	}
 }
 

@@ -46,7 +46,7 @@ func (s *scene) judge() {
 	if n := len(s.feed.sessions); n > 1 {
 		r.FeedContradictions += n - 1
 	}
-	r.FeedMessages, r.LineMessages = uint64(max(len(s.feed.content)-1, 0)), s.feed.lineMessages
+	r.FeedMessages, r.LineMessages = uint64(max(s.feed.content.len-1, 0)), s.feed.lineMessages
 	for _, f := range s.feed.faults {
 		fault("%s", f)
 	}
