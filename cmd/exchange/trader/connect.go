@@ -54,7 +54,7 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 
 // dial connects to a replica's port, with TLS if there is a configuration.
 func dial(address string, secure *tls.Config) (net.Conn, error) {
-	dialer := &net.Dialer{Timeout: dialTimeout}
+	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: -1} // both protocols have heartbeats
 	if secure == nil {
 		return dialer.Dial("tcp", address)
 	}
