@@ -190,6 +190,9 @@ func (r *Replica) Run() error {
 	go r.http.serve()
 	r.twins.start()
 	go r.watchIDFiles()
+	ended := make(chan struct{})
+	defer close(ended)
+	go pages.KeepAhead(ended, r.clientsMove)
 	return r.loop.Run()
 }
 

@@ -1,0 +1,54 @@
+package pages
+
+import (
+	"os"
+	"runtime/debug"
+	"sync/atomic"
+	"testing"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// hasPage tells whether the kernel has given a page for an address.
+func hasPage(t *testing.T, at *byte) bool {
+	var found byte
+	if _, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(at))&^uintptr(os.Getpagesize()-1), 1,
+		uintptr(unsafe.Pointer(&found))); errno != 0 {
+		t.Fatal(errno)
+	}
+	return found&1 != 0
+}
+
+// New allocations have their pages before anybody writes to them, unless KeepAhead gives way.
+func TestKeepAhead(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // no memory is used twice
+	debug.FreeOSMemory()
+	var busy atomic.Bool
+	busy.Store(true)
+	done := make(chan struct{})
+	defer close(done)
+	go KeepAhead(done, busy.Load)
+	share := func() float64 {
+		const tries = 32
+		ready := 0
+		for range tries {
+			time.Sleep(2 * lookEvery)
+			if b := make([]byte, ahead/16); hasPage(t, &b[len(b)/2]) {
+				ready++
+			}
+		}
+		return float64(ready) / tries
+	}
+	before := share()
+	busy.Store(false)
+	for end := time.Now().Add(time.Minute); share() < 0.75; {
+		if time.Now().After(end) {
+			t.Fatal("new memory has no pages")
+		}
+	}
+	if before >= 0.75 {
+		t.Errorf("%.2f of new memory had pages while others needed the processors", before)
+	}
+}
