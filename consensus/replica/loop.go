@@ -19,6 +19,9 @@ const (
 	// crowdedNap bounds what a sleep is longer than usual while the loop gets a processor so much
 	// too late: on a crowded machine it would take the time of those whom it waits for.
 	crowdedNap = 2 * time.Millisecond
+	// Followers sleep that long for crowdedFor after a new leader's first entry, ns: all clients
+	// come to it at once, and nobody waits for a follower.
+	crowdedFor = int64(15 * time.Millisecond)
 	// A loop that polls yields after so long without work, ns: a client that its answer woke on
 	// this processor waits for that.
 	yieldEvery    = 3_000
@@ -84,14 +87,21 @@ func (r *Replica) wait() {
 		r.park.Cancel()
 		return
 	}
-	nap := r.cfg.FollowerNap
-	if r.node.Leading() {
-		nap = leaderNap
-	}
-	nap = max(r.nap(nap), min(r.overslept, crowdedNap))
+	nap := max(r.nap(r.longestNap()), min(r.overslept, crowdedNap))
 	began := Now()
 	r.park.Sleep(nap)
 	r.overslept += (max(time.Duration(Now()-began)-nap, 0) - r.overslept) / 8
+}
+
+// longestNap is how long the loop may sleep in its role.
+func (r *Replica) longestNap() time.Duration {
+	switch {
+	case r.node.Leading():
+		return leaderNap
+	case r.now < r.crowdedUntil:
+		return max(r.cfg.FollowerNap, crowdedNap)
+	}
+	return r.cfg.FollowerNap
 }
 
 // The first byte of an entry says what it is.
@@ -162,6 +172,7 @@ func (r *Replica) poll(now int64) {
 		}
 		switch e.Kind {
 		case consensus.PeerSilent, consensus.PeerDied, consensus.RoleChanged:
+			r.crowdedUntil = 0 // a candidate may wait for this replica
 			if !r.lead.current || !r.node.Leading() {
 				r.turns.Hurry(now)
 			}
@@ -212,6 +223,9 @@ func (r *Replica) apply(now int64) (worked bool) {
 		r.gate.permit(e.Index)
 		r.tail.add(e.After(), e.Payload)
 		r.applied, r.appliedAt = e.After(), now
+		if e.Payload[0] == entryLead {
+			r.crowdedUntil = now + crowdedFor
+		}
 		r.app.Apply(e.Payload[1:])
 		worked = true
 	}

@@ -97,6 +97,23 @@ func (w *gated) status(id int) Status {
 
 func ended(c *call) bool { return len(c.done) > 0 }
 
+// A follower sleeps longer while clients come to a new leader, unless answers wait for its disk.
+func TestFollowersMakeRoomForANewLeader(t *testing.T) {
+	const usual = 400 * time.Microsecond
+	for policy, want := range map[string]time.Duration{DurabilityMemory: crowdedNap, DurabilityDisk: releaseNap} {
+		w := newGated(t, Config{Durability: policy, FollowerNap: usual})
+		w.begin()
+		w.run(100)
+		nap := func(id int) time.Duration { r := w.services[id].replica; return r.nap(r.longestNap()) }
+		if nap(1) > leaderNap || nap(2) != want {
+			t.Errorf("%s: the new leader sleeps %v, a follower %v, want %v", policy, nap(1), nap(2), want)
+		}
+		if w.run(int(crowdedFor / 1000)); nap(2) > usual {
+			t.Errorf("%s: later a follower sleeps %v", policy, nap(2))
+		}
+	}
+}
+
 // Which disks have to work for an answer.
 func TestAnswersWaitForDisks(t *testing.T) {
 	for _, c := range []struct {

@@ -42,6 +42,8 @@ type Replica struct {
 	times     TurnTimes // of the loop
 	now       int64     // of the present turn
 	published int64
+	// crowdedUntil is until when clients are on their way to a new leader.
+	crowdedUntil int64
 
 	// Shared.
 	park      thread.Parker
