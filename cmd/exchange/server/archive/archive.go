@@ -20,7 +20,7 @@ type Options struct {
 	MaxBytes func() int64
 	Peers    []Peer
 	// GiveWay, if not nil, tells whether others need the processors just now. Then older blocks are
-	// neither checked nor fetched; new ones are saved later, by 50 ms at most.
+	// neither checked nor fetched; new ones are saved later, by 100 ms at most.
 	GiveWay func() bool
 	// Warn gets a notice of what was removed, and errors of the disk: one of these in warnEvery.
 	Warn func(error)
@@ -88,12 +88,13 @@ func (a *Archive) repeat(every time.Duration, work func()) {
 
 func (a *Archive) save() {
 	patience := time.Now().Add(saveEvery)
+	waits := func() bool { return a.o.GiveWay() && time.Now().Before(patience) }
 	for _, source := range a.o.Sources() {
-		for a.o.GiveWay() && time.Now().Before(patience) {
+		for waits() {
 			time.Sleep(saveEvery / 4)
 		}
 		var err error
-		a.buffer, err = a.stream(source.Name()).save(source, a.buffer, a.o.GiveWay)
+		a.buffer, err = a.stream(source.Name()).save(source, a.buffer, a.o.GiveWay, waits)
 		a.warn(err)
 	}
 }

@@ -87,6 +87,21 @@ func (r *replica) has(m *memory, from uint64) {
 	}
 }
 
+// Saving stops in the middle when others need the processors, and goes on if they always do.
+func TestSavingGivesWay(t *testing.T) {
+	m := newMemory("feed")
+	m.next = 2*BlockMessages + 1
+	r := start(t, t.TempDir(), m)
+	s, asked := r.stream(m.name), 0
+	_, err := s.save(m, nil, r.o.GiveWay, func() bool { asked++; return asked == 2 })
+	if err != nil || asked != 2 || s.high.block != 0 {
+		t.Errorf("asked %d times, saved %d blocks, error %v", asked, s.high.block, err)
+	}
+	r.busy = true
+	grow(m, 3*inMemory, r)
+	r.has(m, 1)
+}
+
 func TestMessagesOutlastMemoryAndARestart(t *testing.T) {
 	dir, m := filepath.Join(t.TempDir(), "archive"), newMemory("feed")
 	r := start(t, dir, m)

@@ -101,8 +101,9 @@ func (s *stream) linkOlder() error {
 	return nil
 }
 
-// save writes the next blocks from memory, and gives the buffer back.
-func (s *stream) save(source Source, buffer []byte, giveWay func() bool) (_ []byte, err error) {
+// save writes the next blocks from memory, and gives the buffer back. It checks no old block while
+// giveWay says so, and leaves the rest to the next call when waits does.
+func (s *stream) save(source Source, buffer []byte, giveWay, waits func() bool) (_ []byte, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if linked, err := s.link(source); !linked || err != nil {
@@ -121,6 +122,9 @@ func (s *stream) save(source Source, buffer []byte, giveWay func() bool) (_ []by
 	var entries []entry
 	data, at := buffer[:0], s.high
 	for _, old := range stored {
+		if waits() {
+			return data, nil
+		}
 		after, ok := boundaryIn(source, at.block+1)
 		if !ok {
 			break
