@@ -34,7 +34,8 @@ const (
 const (
 	ringRecord = 40
 	ringSkip   = 1<<32 - 1
-	ringNear   = 256 << 10 // an empty ring is used from its start again behind this
+	ringNear   = 256 << 10 // an empty ring is used from its start again behind this,
+	ringFar    = 8 << 20   // and a busy one that the disk keeps up with behind this
 )
 
 type ring struct {
@@ -101,7 +102,9 @@ func (r *ring) append(rec *Record) bool {
 	used := r.head - r.load(ringTail)
 	room := uint64(len(r.circle)) - used
 	at := r.head & r.mask
-	rewind := used == 0 && at >= ringNear && size <= at // memory that the processor has at hand
+	// The start of the circle has its pages, and may be in the processor's cache. What is passed
+	// over is free again after the next sync.
+	rewind := (used == 0 && at >= ringNear || used <= at/4 && at >= ringFar) && used+size <= at
 	if left := uint64(len(r.circle)) - at; left < size || rewind {
 		if room < left+size {
 			return false
@@ -127,9 +130,9 @@ func (r *ring) append(rec *Record) bool {
 
 // populateAhead gets the pages of a busy ring before the loop would wait for each of them.
 func (r *ring) populateAhead() {
-	const piece, ahead = 1 << 20, 16 // the process can map nothing during a piece
+	const piece, ahead = 1 << 20, 4 << 20 // the process can map nothing during a piece
 	at := int(r.load(ringHead) & r.mask)
-	for ; at > 2*ringNear && r.populated+piece <= min(ahead*at, len(r.circle)); r.populated += piece {
+	for ; at > 2*ringNear && r.populated+piece <= min(at+ahead, len(r.circle)); r.populated += piece {
 		populate(r.circle[r.populated:][:piece])
 	}
 }

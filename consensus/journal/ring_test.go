@@ -1,0 +1,50 @@
+package journal
+
+import (
+	"testing"
+
+	"exchange/consensus"
+)
+
+// A ring that never gets empty stays in the front of its circle while the disk keeps up. It has all
+// of the circle for a disk that does not, and every record is read as it was appended.
+func TestBusyRingUsesLittleMemory(t *testing.T) {
+	const size, waiting = 4 * ringFar, 100
+	r := newRing(Memory{Bytes: make([]byte, ringPage+size)})
+	var appended, synced, highest uint64
+	add := func() bool {
+		rec := Record{After: consensus.Position{Index: appended + 1}, Payload: make([]byte, 4000+appended%100)}
+		if !r.append(&rec) {
+			return false
+		}
+		appended, highest = appended+1, max(highest, r.head&r.mask)
+		return true
+	}
+	sync := func() {
+		rec, next, ok := r.read(r.load(ringTail), r.head)
+		if !ok || rec.After.Index != synced+1 || len(rec.Payload) != int(4000+synced%100) {
+			t.Fatalf("behind record %d: %v, record %d of %d bytes", synced, ok, rec.After.Index, len(rec.Payload))
+		}
+		synced++
+		r.release(next, synced)
+	}
+	for appended < 3*size/4000 || r.head&r.mask < ringFar-2<<20 {
+		if !add() {
+			t.Fatalf("no room with %d records waiting", appended-synced)
+		}
+		if appended > waiting {
+			sync()
+		}
+	}
+	if highest > ringFar+8000 {
+		t.Errorf("%d bytes of the circle were used", highest)
+	}
+	for add() { // the disk stands still
+	}
+	if held := (appended - synced) * 4100; held < size*9/10 {
+		t.Errorf("the ring is full with %d bytes", held)
+	}
+	for synced < appended {
+		sync()
+	}
+}
