@@ -295,7 +295,10 @@ func (d *drillFlags) drill(c *cobra.Command, scenarios []drill.Scenario, alone b
 			return failed(left)
 		}
 		if ctx.Err() != nil {
-			return errStopped
+			if i == 0 {
+				return errStopped
+			}
+			err = errStopped // the scenarios before may have taken an hour: they are reported
 		}
 		if err != nil && alone && d.out == "" && d.junit == "" {
 			return failed(err)
@@ -309,9 +312,11 @@ func (d *drillFlags) drill(c *cobra.Command, scenarios []drill.Scenario, alone b
 		if err != nil {
 			wrong, status = append(wrong, err), max(status, statusOf(err))
 		}
-		results.Add(report)
+		if results.Add(report); errors.Is(err, errStopped) {
+			break
+		}
 	}
-	if err := d.notMeasured(results); err != nil {
+	if err := d.notMeasured(results); err != nil && ctx.Err() == nil {
 		wrong, status = append(wrong, err), max(status, statusOf(err))
 	}
 	err := errors.Join(d.write(results), d.print(c.OutOrStdout(), results, alone))

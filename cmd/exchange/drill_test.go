@@ -121,6 +121,34 @@ func TestInterruptedDrills(t *testing.T) {
 	}
 }
 
+// Several scenarios that are interrupted have a report of those that were finished, and it does not
+// pass.
+func TestInterruptedSuite(t *testing.T) {
+	needShm(t)
+	out := filepath.Join(t.TempDir(), "results")
+	c := exec.Command(program, "drill", "run", "handover", "majority-loss", "leader-kill", "--runs", "3", "--rate", "100", "--out", out)
+	temporary := t.TempDir()
+	var text strings.Builder
+	c.Env, c.Stdout, c.Stderr = append(os.Environ(), "TMPDIR="+temporary), &text, &text
+	if err := c.Start(); err != nil {
+		t.Fatal(err)
+	}
+	clusters := map[string]bool{} // each scenario has a directory of its own
+	for end := time.Now().Add(2 * time.Minute); len(clusters) < 2 && time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+		found, _ := filepath.Glob(filepath.Join(temporary, "*", "replica-1.log"))
+		for _, log := range found {
+			clusters[log] = true
+		}
+	}
+	_ = c.Process.Signal(syscall.SIGINT)
+	_ = c.Wait()
+	saved, _, _ := run(t, "", "drill", "report", out)
+	if c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(saved, "handover") || strings.Contains(saved, "leader-kill") ||
+		!strings.Contains(saved, "stopped before the end") || !strings.HasSuffix(saved, "\nfail\n") {
+		t.Errorf("%v:\n%s\nsaved:\n%s", c.ProcessState, text.String(), saved)
+	}
+}
+
 // logsIn is what the replicas of a directory have logged.
 func logsIn(dir string) string {
 	var all strings.Builder
