@@ -76,7 +76,8 @@ type Config struct {
 
 	// Spin is how a leader waits for work: SpinAdaptive, SpinBusy or SpinPark.
 	Spin string
-	// FollowerNap is the longest sleep of a follower without work.
+	// FollowerNap is the longest sleep of a follower without work. It is 2 ms at least while
+	// clients come to a new leader.
 	FollowerNap time.Duration
 	// EntriesPerTurn bounds how many entries one turn applies before consensus is polled again.
 	EntriesPerTurn int
