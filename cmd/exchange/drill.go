@@ -298,7 +298,8 @@ func (d *drillFlags) drill(c *cobra.Command, scenarios []drill.Scenario, alone b
 			if i == 0 {
 				return errStopped
 			}
-			err = errStopped // the scenarios before may have taken an hour: they are reported
+			// The scenarios before may have taken an hour: they are reported.
+			err = fmt.Errorf("%w: interrupted after %d of %d scenarios", errStopped, i, len(scenarios))
 		}
 		if err != nil && alone && d.out == "" && d.junit == "" {
 			return failed(err)

@@ -39,8 +39,8 @@ func suiteCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "suite quick|full", Short: "All scenarios, one after the other, with one report", Args: cobra.ExactArgs(1), ValidArgs: []string{"quick", "full"},
 		Long: `Does each scenario of drill list, with a cluster of its own: quick twice, which takes some minutes, full 20 times, which
-takes about half an hour. Each has the durability that it has alone. The exit status is that of the worst. After Ctrl-C the report has
-the scenarios that were finished.
+takes about half an hour. After Ctrl-C the report has the scenarios that were finished, and the exit status is 2 at least. Otherwise it
+is that of the worst scenario. Each one runs with its own default of --durability.
 ` + whatIsChecked + objectivesText(),
 		Example: "  exchange drill suite quick\n  exchange drill suite full --runs 50 --html report.html",
 	}

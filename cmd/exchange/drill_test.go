@@ -144,7 +144,7 @@ func TestInterruptedSuite(t *testing.T) {
 	_ = c.Wait()
 	saved, _, _ := run(t, "", "drill", "report", out)
 	if c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(saved, "handover") || strings.Contains(saved, "leader-kill") ||
-		!strings.Contains(saved, "stopped before the end") || !strings.HasSuffix(saved, "\nfail\n") {
+		!strings.Contains(saved, "interrupted after 1 of 3 scenarios") || !strings.HasSuffix(saved, "\nfail\n") {
 		t.Errorf("%v:\n%s\nsaved:\n%s", c.ProcessState, text.String(), saved)
 	}
 }
