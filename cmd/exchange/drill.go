@@ -15,7 +15,6 @@ import (
 	"exchange/cmd/exchange/drill"
 	"exchange/cmd/exchange/spelling"
 
-	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
@@ -316,6 +315,9 @@ func (d *drillFlags) drill(c *cobra.Command, scenarios []drill.Scenario, alone b
 		if results.Add(report); errors.Is(err, errStopped) {
 			break
 		}
+		if i < len(scenarios)-1 {
+			aboveProgress(report.Summary())
+		}
 	}
 	if err := d.notMeasured(results); err != nil && ctx.Err() == nil {
 		wrong, status = append(wrong, err), max(status, statusOf(err))
@@ -389,23 +391,4 @@ func again(c *cobra.Command, seed uint64) string {
 		}
 	})
 	return strings.Join(append(words, fmt.Sprintf("--seed=%d", seed)), " ")
-}
-
-// progressEvery is how often a line tells of progress where there is no terminal for a bar.
-const progressEvery = 5 * time.Second
-
-// progress shows how far long work is, on standard error: a bar on a terminal, otherwise a line now
-// and then.
-func progress(what string, total int) func(done int) {
-	if onTerminal(os.Stderr) {
-		bar := progressbar.NewOptions(total, progressbar.OptionSetWriter(os.Stderr), progressbar.OptionSetDescription(what), progressbar.OptionClearOnFinish())
-		return func(done int) { _ = bar.Set(done) }
-	}
-	last := time.Now()
-	return func(done int) {
-		if now := time.Now(); now.Sub(last) >= progressEvery || done == total {
-			last = now
-			fmt.Fprintf(os.Stderr, "%s: %d of %d\n", what, done, total)
-		}
-	}
 }

@@ -38,10 +38,11 @@ func suiteCommand() *cobra.Command {
 	var d drillFlags
 	c := &cobra.Command{
 		Use: "suite quick|full", Short: "All scenarios, one after the other, with one report", Args: cobra.ExactArgs(1), ValidArgs: []string{"quick", "full"},
-		Long: `Does each scenario of drill list, with a cluster of its own: quick twice, which takes some minutes, full 20 times, which
-takes about half an hour. After Ctrl-C the report has the scenarios that were finished, and the exit status is 2 at least. Otherwise it
-is that of the worst scenario. Each one runs with its own default of --durability.
-` + whatIsChecked + objectivesText(),
+		Long: `Does each scenario of drill list, with a cluster of its own and its own default of --durability: quick twice, which takes
+some minutes, full 20 times, which takes about half an hour.
+` + whatIsChecked + `
+The worst scenario counts. After Ctrl-C the report has the scenarios that were finished, and the exit status is 2 at least.` +
+			objectivesText(),
 		Example: "  exchange drill suite quick\n  exchange drill suite full --runs 50 --html report.html",
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -147,6 +147,12 @@ func TestInterruptedSuite(t *testing.T) {
 		!strings.Contains(saved, "interrupted after 1 of 3 scenarios") || !strings.HasSuffix(saved, "\nfail\n") {
 		t.Errorf("%v:\n%s\nsaved:\n%s", c.ProcessState, text.String(), saved)
 	}
+	if !strings.Contains(text.String(), "handover: pass, 0 lost, outage p50 ") {
+		t.Errorf("no line when the first scenario was over:\n%s", text.String())
+	}
+	if !strings.Contains(strings.Join(strings.Fields(saved), " "), "majority-loss not finished fail") {
+		t.Errorf("figures of a scenario that has none:\n%s", saved)
+	}
 }
 
 // logsIn is what the replicas of a directory have logged.

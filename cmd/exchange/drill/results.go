@@ -97,3 +97,6 @@ func Failed(s Scenario, o Options, why error) *Report {
 	r.Faults, r.Verdict = append(r.Faults, why.Error()), "fail"
 	return &r
 }
+
+// unfinished tells whether the report is one of Failed: its figures were not measured.
+func (r *Report) unfinished() bool { return r.Took == 0 && r.Verdict != "pass" }

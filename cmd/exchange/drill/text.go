@@ -61,7 +61,12 @@ func (r *Results) Print(w io.Writer) {
 	t.line("%-18s %5s %9s %5s %11s %11s %9s", "SCENARIO", "RUNS", "ORDERS", "LOST", "OUTAGE P50", "LONGEST", "")
 	var faults []string
 	for _, d := range r.Drills {
-		t.line("%-18s %5d %9d %5d %11s %11s %9s", d.Scenario, d.Runs, d.Acknowledged, d.lost(), milliseconds(d.ClientOutage.P50), milliseconds(d.ClientOutage.Max), d.Verdict)
+		if d.unfinished() {
+			t.line("%-18s %-45s %9s", d.Scenario, "  not finished", d.Verdict)
+		} else {
+			t.line("%-18s %5d %9d %5d %11s %11s %9s", d.Scenario, d.Runs, d.Acknowledged, d.lost(),
+				milliseconds(d.ClientOutage.P50), milliseconds(d.ClientOutage.Max), d.Verdict)
+		}
 		for _, o := range d.Broken() {
 			faults = append(faults, d.Scenario+": "+o.String())
 		}
@@ -71,6 +76,15 @@ func (r *Results) Print(w io.Writer) {
 	}
 	t.faults(faults)
 	t.end(w, r.Verdict)
+}
+
+// Summary is one line about a drill, for whoever waits for the next ones.
+func (r *Report) Summary() string {
+	if r.unfinished() {
+		return r.Scenario + ": not finished"
+	}
+	return fmt.Sprintf("%s: %s, %d lost, outage p50 %s, p99 %s", r.Scenario, r.Verdict, r.lost(),
+		milliseconds(r.ClientOutage.P50), milliseconds(r.ClientOutage.P99))
 }
 
 // textReport collects lines.
