@@ -27,7 +27,7 @@ func (r *Replica) Resign(patience time.Duration) error {
 				ended <- errors.Join(errNoHandOver, err)
 				return
 			}
-			time.Sleep(switchoverLook)
+			time.Sleep(time.Millisecond)
 		}
 	}()
 	select {

@@ -20,8 +20,9 @@ type Switchover struct {
 	At int64 `json:"at_mono_ns"`
 }
 
-// switchoverLook is how often it is looked whether the leader has handed over.
-const switchoverLook = time.Millisecond
+// switchoverLook is how often it is looked whether the leader has handed over. An earlier answer
+// would take a processor from the clients, which are on their way to the next leader.
+const switchoverLook = 15 * time.Millisecond
 
 // successor reads which replica is to lead next; none, or 0: any.
 func (c *Config) successor(asked string) (id int, err error) {
