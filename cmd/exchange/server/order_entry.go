@@ -23,6 +23,6 @@ func (r *Replica) forOrderEntry(messages *reports.Store) orderentry.Exchange {
 		Log: r.log, Reports: messages, Monotonic: r.host.monotonic, Wall: r.host.wall, Pause: r.host.pause,
 		Listen: listen, Check: r.host.check,
 		Wake: func() { r.loop.Wake() }, Stopping: func() bool { return r.loop.Stopping() },
-		Do: r.do, Read: r.read, Market: func() *book.Market { return r.market }, WakeFeed: func() { r.feed.wake() },
+		Read: r.read, Market: func() *book.Market { return r.market }, WakeFeed: func() { r.feed.wake() },
 	}
 }

@@ -21,6 +21,8 @@ type Directory struct {
 	// earliest is the state machine's time when this replica began to take orders, ns since the
 	// Unix epoch: it never falls, though our clock may be behind it.
 	earliest atomic.Int64
+	// proofs are those of the sessions' last logons before that moment, by session.
+	proofs   atomic.Pointer[[]book.ClientID]
 	refusals refusals
 	// the session of the feed that the streams of OUCH accounts are named after; the loop's
 	streams string
@@ -41,7 +43,26 @@ func newDirectory(cfg *Config) *Directory {
 	d := &Directory{cfg: cfg, streams: cfg.FeedSession, checker: newLogonChecker()}
 	d.view.Store(&directoryView{instruments: make([]fix.Instrument, 1), bySymbol: map[string]uint16{},
 		padded: make([]ouch.Instrument, 1), byPadded: map[ouch.Symbol]uint16{}, sessions: map[string]fixSession{}})
+	d.proofs.Store(new([]book.ClientID))
 	return d
+}
+
+// takeProofs publishes what the sessions have proven to earlier leaders, so that no logon has to
+// ask the loop when all clients come at once. The checker remembers later ones. The loop's.
+func (d *Directory) takeProofs(m *book.Market) {
+	proofs := make([]book.ClientID, m.NumSessions()+1)
+	for session := range proofs {
+		proofs[session] = m.Proof(uint16(session))
+	}
+	d.proofs.Store(&proofs)
+}
+
+// lastProof is what the session's last accepted logon has proven to an earlier leader.
+func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
+	if proofs := *d.proofs.Load(); int(session) < len(proofs) {
+		return proofs[session]
+	}
+	return proof
 }
 
 // session finds a session by the client's CompIDs.

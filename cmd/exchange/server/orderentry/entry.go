@@ -26,10 +26,8 @@ type Exchange struct {
 	// Wake wakes the loop: a command has come. Stopping tells whether the loop ends.
 	Wake     func()
 	Stopping func() bool
-	// Do runs a function on the loop and waits for it; false: the loop has ended.
-	Do func(func()) bool
-	// Read is Do for what clients are told: it waits until what the function saw may leave the
-	// replica.
+	// Read runs a function on the loop, and waits until what it saw may leave the replica; false:
+	// the loop has ended.
 	Read func(func()) bool
 	// Market is the state machine, for functions that run on the loop.
 	Market func() *book.Market
@@ -135,6 +133,7 @@ func (e *Entry) Expect(patience time.Duration) {
 func (e *Entry) Open(earliest int64) error {
 	e.absent = e.absent[:0]
 	e.directory.earliest.Store(earliest)
+	e.directory.takeProofs(e.on.Market())
 	e.directory.serving.Store(true)
 	for _, p := range e.ports() {
 		if err := p.open(); err != nil {

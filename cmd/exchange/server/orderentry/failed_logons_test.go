@@ -168,7 +168,7 @@ func TestOUCHPasswordHash(t *testing.T) {
 	if _, n := v.e.FailedLogons(); n != 1 {
 		t.Errorf("%d failed logins counted", n)
 	}
-	v.do(func() { v.e.directory.checker.right = newLogonChecker().right })
+	v.leadAnew()
 	stopHashing(t)
 	if a := login("secret1"); a != soupbin.LoginAccepted {
 		t.Errorf("the right password at the next leader: %c", a)

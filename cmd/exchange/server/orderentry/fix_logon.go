@@ -38,7 +38,7 @@ func (d fixDirectory) Session(sender, target []byte) (fix.SessionConfig, bool) {
 					return false
 				}
 				right, why := d.c.g.failures.checked(l.sender, from, on.Monotonic, on.Pause, func() (right bool) {
-					l.proof, right = s.check(username, password, d.c.g.e.lastProof(l.session), from)
+					l.proof, right = s.check(username, password, d.lastProof(l.session), from)
 					return right
 				})
 				if why != nil {
@@ -57,12 +57,6 @@ func (d fixDirectory) Session(sender, target []byte) (fix.SessionConfig, bool) {
 func fromThisHost(socket net.Conn) bool {
 	at := admission.AddressOf(socket.RemoteAddr())
 	return !at.IsValid() || at.IsLoopback() || at == admission.AddressOf(socket.LocalAddr())
-}
-
-// lastProof is what the session's last accepted Logon has proven, maybe to another leader.
-func (e *Entry) lastProof(session uint16) (proof book.ClientID) {
-	e.on.Do(func() { proof = e.on.Market().Proof(session) })
-	return proof
 }
 
 // Claim binds the session to the connection and remembers where its reports stand: the answer to

@@ -121,15 +121,9 @@ func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 	}
 	// The next leader is another process, and here it knows no proofs either: every password is
 	// hashed, and the hashes take long.
-	checker := v.e.directory.checker
 	resume := stopHashing(t)
-	v.do(func() {
-		v.e.absent = nil
-		checker.key[0]++
-	})
-	checker.mu.Lock()
-	clear(checker.right)
-	checker.mu.Unlock()
+	v.do(func() { v.e.directory.checker.key[0]++ })
+	v.leadAnew()
 	v.e.fix.disconnectAll("the leader changes")
 	v.gone(1)
 	back := v.call("CLIENT1", nil)
@@ -198,7 +192,7 @@ func TestFIXPasswordsAreNotHashedAgain(t *testing.T) {
 	c.send("A", fixLogon+"554=secret-word|")
 	c.expect("35=A")
 	c.conn.Close()
-	v.do(func() { v.e.directory.checker.right = newLogonChecker().right })
+	v.leadAnew()
 	resume := stopHashing(t)
 	wrong := v.call("CLIENT1", nil)
 	wrong.send("A", fixLogon+"554=another-word|")
@@ -326,12 +320,8 @@ func TestFIXManyReturnAtOnce(t *testing.T) {
 		callers[k].send("D", "11=rests|"+restingBuy)
 		callers[k].expect("35=8", "150=0")
 	})
-	checker := v.e.directory.checker
 	stopHashing(t)
-	v.do(func() { v.e.absent = nil })
-	checker.mu.Lock()
-	clear(checker.right)
-	checker.mu.Unlock()
+	v.leadAnew()
 	v.e.fix.disconnectAll("the leader changes")
 	start := time.Now()
 	all(func(k int) { logon(k, 3) })

@@ -31,7 +31,7 @@ func (a *ouchLogin) is(l *soupbin.Login, e *Entry, from netip.Addr) (proof book.
 	}
 	password := ouch.Trim(l.Password[:])
 	spellings := slices.CompactFunc([][]byte{bytes.ToUpper(password), password}, bytes.Equal)
-	return e.directory.checker.check(a.hash, e.lastProof(a.account.Session), from, spellings...)
+	return e.directory.checker.check(a.hash, e.directory.lastProof(a.account.Session), from, spellings...)
 }
 
 // credentials sets what a login must have.

@@ -68,12 +68,8 @@ func TestOUCHLoginUnderWayEndsAnAbsence(t *testing.T) {
 		}
 	}
 	await(t, "the orders rest", func() bool { return v.orders(account) == 1 && v.orders(other) == 1 })
-	checker := v.e.directory.checker
 	resume := stopHashing(t)
-	v.do(func() { v.e.absent = nil })
-	checker.mu.Lock()
-	clear(checker.right)
-	checker.mu.Unlock()
+	v.leadAnew()
 	v.e.ouch.disconnectAll("the leader changes")
 	back := &reader{t: t, soup: soupbin.MakeClient(soupbin.Session{}, 1)}
 	back.login(v.dial())

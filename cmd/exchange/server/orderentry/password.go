@@ -151,7 +151,7 @@ func (c *logonChecker) remember(digest [sha256.Size]byte) {
 }
 
 // check tells whether the hash was made of one of a password's spellings, and gives the proof of
-// that. last is the proof of the session's last logon.
+// that. last is the proof of the session's last logon at an earlier leader.
 func (c *logonChecker) check(h *passwordHash, last book.ClientID, from netip.Addr,
 	spellings ...[]byte) (proof book.ClientID, right bool) {
 	for _, password := range spellings {

@@ -92,7 +92,7 @@ func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
 	v.e = New(cfg, Exchange{
 		Log: logger, Reports: reports.New(keptReports), Monotonic: func() int64 { return int64(time.Since(start)) + 1 + v.passed.Load() },
 		Wall: func() int64 { return time.Now().UnixNano() + v.later.Load() }, Pause: time.Sleep, Listen: listenHere, Wake: func() {}, Stopping: v.stopping.Load,
-		Do: v.do, Read: v.do, Market: func() *book.Market { return v.market }, WakeFeed: func() {},
+		Read: v.do, Market: func() *book.Market { return v.market }, WakeFeed: func() {},
 	})
 	v.e.Directory().DescribedBy(v.market)
 	if err := v.e.Listen(); err != nil {
@@ -192,6 +192,19 @@ func (v *venue) do(f func()) bool {
 	case <-v.stopped:
 		return false
 	}
+}
+
+// leadAnew makes this the next leader, which has checked no password and missed nobody yet.
+func (v *venue) leadAnew() {
+	checker := v.e.directory.checker
+	checker.mu.Lock()
+	clear(checker.right)
+	checker.mu.Unlock()
+	v.do(func() {
+		if err := v.e.Open(0); err != nil {
+			v.t.Error(err)
+		}
+	})
 }
 
 // pass lets so much time pass for who is absent, whatever the real clock says: a test that had to
