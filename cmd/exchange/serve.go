@@ -81,7 +81,7 @@ func serve(o serveOptions) (err error) {
 	}()
 	logStart(log, cfg)
 	if err := ending.CloseFirst(); err != nil {
-		log.Warn().Err(err).Int("replica", cfg.ID).Msg("if this replica is killed, its connections close only when its memory is free")
+		log.Warn().Err(err).Int("replica", cfg.ID).Msg("if this replica is killed, its clients learn of that later")
 	}
 	defer ending.Release()
 	if cfg.Found = o.found; o.drillDisk != "" {

@@ -49,7 +49,7 @@ func serve(a application, cfg *cluster.Config, found, leashed bool) error {
 	zerolog.TimeFieldFormat = time.RFC3339Nano
 	log := zerolog.New(os.Stderr).With().Timestamp().Int("replica", cfg.ID).Logger()
 	if err := ending.CloseFirst(); err != nil {
-		log.Warn().Err(err).Msg("if this replica is killed, its connections close only when its memory is free")
+		log.Warn().Err(err).Msg("if this replica is killed, its clients learn of that later")
 	}
 	defer ending.Release()
 	self, err := cfg.Member()

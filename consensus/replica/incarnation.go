@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -33,7 +34,7 @@ func lockIncarnation(cfg *Config) (in incarnation, err error) {
 	if err != nil {
 		return in, fmt.Errorf("dir %s: %w", cfg.Dir, advised(err))
 	}
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := lockPatiently(f, unix.LOCK_EX); err != nil {
 		f.Close()
 		if errors.Is(err, unix.EWOULDBLOCK) {
 			return in, fmt.Errorf("replica %d of %s is already running; stop it, or use another id or dir", cfg.ID, cfg.Dir)
@@ -47,6 +48,17 @@ func lockIncarnation(cfg *Config) (in incarnation, err error) {
 	return in, nil
 }
 
+// lockPatience is how long a lock may outlast a replica that was killed (package ending).
+const lockPatience = 250 * time.Millisecond
+
+func lockPatiently(f *os.File, how int) error {
+	for began := time.Now(); ; time.Sleep(time.Millisecond) {
+		if err := unix.Flock(int(f.Fd()), how|unix.LOCK_NB); err != unix.EWOULDBLOCK || time.Since(began) > lockPatience {
+			return err
+		}
+	}
+}
+
 // Stopped returns an error if the replica of a configuration runs on this host.
 func Stopped(cfg *Config) error {
 	f, err := os.Open(cfg.path("incarnation"))
@@ -57,7 +69,7 @@ func Stopped(cfg *Config) error {
 		return err
 	}
 	defer f.Close()
-	if err = unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+	if err = lockPatiently(f, unix.LOCK_SH); errors.Is(err, unix.EWOULDBLOCK) {
 		return fmt.Errorf("replica %d of %s is running; stop it first", cfg.ID, cfg.Dir)
 	}
 	return err

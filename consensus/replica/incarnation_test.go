@@ -3,6 +3,7 @@ package replica
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 // Each start is counted; a second process with the same identity, or of another cluster, is
@@ -72,4 +73,21 @@ func TestJournalOfAnotherReplica(t *testing.T) {
 		t.Fatal(err)
 	}
 	again.Replica().close()
+}
+
+// The lock of a replica that was killed is free a moment later.
+func TestALockThatEndsIsAwaited(t *testing.T) {
+	c := Config{Cluster: "one", ID: 1, Dir: t.TempDir()}
+	old, err := lockIncarnation(&c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	began := time.Now()
+	if err := Stopped(&c); err == nil || time.Since(began) < lockPatience {
+		t.Errorf("after %v: %v, want an error after %v", time.Since(began), err, lockPatience)
+	}
+	old.release()
+	if err := Stopped(&c); err != nil {
+		t.Error(err)
+	}
 }

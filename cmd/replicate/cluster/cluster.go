@@ -200,8 +200,12 @@ func (c *Cluster) LastLine(id int) string {
 func (c *Cluster) Restart(id int) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if p := c.processes[id]; c.stopping || p != nil && p.alive() {
+	old := c.processes[id]
+	if c.stopping || old != nil && old.alive() {
 		return nil
+	}
+	if old != nil {
+		old.awaitPorts()
 	}
 	p, err := c.startProcess(id)
 	if err != nil {

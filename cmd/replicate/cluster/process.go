@@ -81,3 +81,6 @@ func (p *process) stop() {
 	}
 	ending.Await(p.cmd.Process.Pid)
 }
+
+// awaitPorts waits until the ports of a process that has ended are free.
+func (p *process) awaitPorts() { ending.Await(p.cmd.Process.Pid) }

@@ -11,44 +11,76 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keeper starts the process that shares this one's memory, and returns its id there. Over there it
-// never returns: it closes all files, opens the parent as file 0, and waits for that as told, until
-// the whole parent has ended. The end of one thread, of which a parent's death signal tells, would
-// be too early: the last thread closes the files. It uses no stack, since that is its parent's, and
-// so all signals must be blocked.
-func keeper(parent uintptr, until *unix.PollFd) (pid uintptr)
-
-var keeperID int // 0: there is none
-
-var parentEnds = unix.PollFd{Fd: 0, Events: unix.POLLIN}
-
-// linger is how long the keeper outlives its parent. Freeing the memory takes a processor for some
-// ten milliseconds, which the next leader and its clients may need first.
+// keeper starts the process that shares this one's memory and files, and returns its id there. Over
+// there it never returns. It uses no stack, since that is its parent's, and so all signals must be
+// blocked. Its steps:
 //
-//lint:ignore U1000 the assembly reads it
-var linger = unix.Timespec{Nsec: 40_000_000}
+//  1. It waits for the death of the thread that has started it. The signal for that is SIGCONT,
+//     which also reaches a stopped process: that would keep all files open.
+//  2. After the grace it resets the TCP sockets, also those that listen. Inherited ones may be in
+//     use elsewhere; it knows the others by FD_CLOEXEC.
+//  3. It gives up its share of the files, waits until the whole parent has ended, and lingers.
+func keeper(parent uintptr) (pid uintptr)
 
-// CloseFirst has the kernel close this process's connections before it frees the memory, however it
-// ends. Call it once, when the process starts: until the keeper has closed its copies, files that
-// this process closes stay open. An error means that everything stays as it was.
+var (
+	keeperID int           // 0: there is none
+	released chan struct{} // ends the thread that has started it
+)
+
+// What the keeper gives to the kernel.
+//
+//lint:ignore U1000 the assembly uses them
+var (
+	deathSignal = uint64(1) << (unix.SIGCONT - 1)
+	signalInfo  unix.Siginfo
+	// grace is about what the next leader needs to listen. Clients that come sooner are refused
+	// everywhere, and pause.
+	grace      = unix.Timespec{Nsec: 300_000}
+	noAddress  = unix.RawSockaddr{Family: unix.AF_UNSPEC}
+	parentEnds = unix.PollFd{Fd: 0, Events: unix.POLLIN}
+	// linger is how long the keeper outlives its parent. Freeing the memory takes a processor for
+	// some ten milliseconds, which the next leader and its clients may need first.
+	linger = unix.Timespec{Nsec: 40_000_000}
+)
+
+// CloseFirst has this process's connections reset as soon as it ends without Release. Call it once,
+// when the process starts. An error means that everything stays as it was.
 func CloseFirst() error {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
+	started, release := make(chan error), make(chan struct{})
+	go func() {
+		runtime.LockOSThread() // for good: the end of this thread counts as the process's
+		err := startKeeper()
+		if started <- err; err == nil {
+			<-release
+		}
+	}()
+	if err := <-started; err != nil {
+		return fmt.Errorf("start a process that shares the memory: %w", err)
+	}
+	released = release
+	return nil
+}
+
+const shortestSlice = 100_000 // ns
+
+func startKeeper() error {
 	var all, before unix.Sigset_t
 	for i := range all.Val {
 		all.Val[i] = ^all.Val[i]
 	}
-	err := unix.PthreadSigmask(unix.SIG_SETMASK, &all, &before)
-	if err == nil {
-		if pid := keeper(uintptr(os.Getpid()), &parentEnds); int(pid) < 0 {
-			err = syscall.Errno(-int(pid))
-		} else {
-			keeperID = int(pid)
-		}
-		_ = unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)
+	if err := unix.PthreadSigmask(unix.SIG_SETMASK, &all, &before); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("start a process that shares the memory: %w", err)
+	pid := int(keeper(uintptr(os.Getpid())))
+	_ = unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)
+	if pid < 0 {
+		return syscall.Errno(-pid)
+	}
+	keeperID = pid
+	// With a short time slice it need not wait for the end of another thread's when it wakes.
+	if attr, err := unix.SchedGetAttr(pid, 0); err == nil {
+		attr.Runtime = shortestSlice
+		_ = unix.SchedSetAttr(pid, attr, 0)
 	}
 	return nil
 }
@@ -66,4 +98,5 @@ func Release() {
 		}
 	}
 	keeperID = 0
+	close(released)
 }

@@ -1,10 +1,12 @@
 #include "textflag.h"
 
-// func keeper(parent uintptr, until *unix.PollFd) (pid uintptr)
-TEXT ·keeper(SB), NOSPLIT, $0-24
+// After so many descriptors in a row that are not open, the rest is left to the kernel.
+#define GAP 64
+
+// func keeper(parent uintptr) (pid uintptr)
+TEXT ·keeper(SB), NOSPLIT, $0-16
 	MOVQ parent+0(FP), R12
-	MOVQ until+8(FP), R13
-	MOVQ $0x100, DI // CLONE_VM, and no signal to the parent when it ends
+	MOVQ $0x500, DI // CLONE_VM, CLONE_FILES, and no signal to the parent when it ends
 	XORL SI, SI
 	XORL DX, DX
 	XORL R10, R10
@@ -13,13 +15,65 @@ TEXT ·keeper(SB), NOSPLIT, $0-24
 	SYSCALL
 	TESTQ AX, AX
 	JEQ  child
-	MOVQ AX, pid+16(FP)
+	MOVQ AX, pid+8(FP)
 	RET
 
 child:
+	MOVQ $1, DI   // PR_SET_PDEATHSIG
+	MOVQ $18, SI  // SIGCONT
+	MOVQ $157, AX // prctl
+	SYSCALL
+	TESTQ AX, AX
+	JNE  end
+
+watch:
+	MOVQ $110, AX // getppid
+	SYSCALL
+	CMPQ AX, R12
+	JNE  died
+	LEAQ ·deathSignal(SB), DI
+	LEAQ ·signalInfo(SB), SI
+	XORL DX, DX
+	MOVQ $8, R10
+	MOVQ $128, AX // rt_sigtimedwait
+	SYSCALL
+	CMPQ AX, $-4  // EINTR: it was stopped and continued
+	JEQ  watch
+	TESTQ AX, AX
+	JLT  end
+	CMPL R12, 16(SI) // the sender
+	JNE  watch
+
+died:
+	LEAQ ·grace(SB), DI
+	XORL SI, SI
+	MOVQ $35, AX // nanosleep
+	SYSCALL
+	MOVQ $-1, DI // the descriptor
+
+open:
+	MOVQ $GAP, R13
+
+next:
+	INCQ DI
+	MOVQ $1, SI  // F_GETFD
+	MOVQ $72, AX // fcntl
+	SYSCALL
+	TESTQ AX, AX
+	JEQ  open
+	JLT  closed
+	LEAQ ·noAddress(SB), SI
+	MOVQ $16, DX
+	MOVQ $42, AX // connect
+	SYSCALL
+	JMP  open
+
+closed:
+	DECQ R13
+	JNE  next
 	XORL DI, DI
 	MOVL $0xffffffff, SI
-	XORL DX, DX
+	MOVQ $2, DX   // CLOSE_RANGE_UNSHARE
 	MOVQ $436, AX // close_range
 	SYSCALL
 	TESTQ AX, AX
@@ -29,22 +83,24 @@ child:
 	MOVQ $434, AX // pidfd_open: gives 0, since nothing else is open
 	SYSCALL
 	TESTQ AX, AX
-	JNE  end
+	JNE  stay
 	MOVQ $110, AX // getppid
 	SYSCALL
 	CMPQ AX, R12
-	JNE  end      // the parent ended before
+	JNE  stay     // the parent ended before
 
 sleep:
-	MOVQ R13, DI
+	LEAQ ·parentEnds(SB), DI
 	MOVQ $1, SI
 	XORL DX, DX
 	XORL R10, R10
 	XORL R8, R8
 	MOVQ $271, AX // ppoll
 	SYSCALL
-	CMPQ AX, $-4 // EINTR: it was stopped and continued
+	CMPQ AX, $-4 // EINTR
 	JEQ  sleep
+
+stay:
 	LEAQ ·linger(SB), DI
 	XORL SI, SI
 	MOVQ $35, AX // nanosleep

@@ -4,12 +4,14 @@ package ending
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -19,106 +21,138 @@ import (
 
 const child = "ENDING_TEST_CHILD"
 
-// TestMain is also the process that is killed: it has much memory, and a port.
+// TestMain is also the process that is killed: it has a lock and a port. It sends each connection
+// away through file 3, where it stays open as with a thread that waits for the disk.
 func TestMain(m *testing.M) {
 	if os.Getenv(child) == "" {
 		os.Exit(m.Run())
 	}
-	if err := CloseFirst(); err != nil {
-		fmt.Println(err)
-		os.Exit(1)
+	must := func(err error) {
+		if err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
 	}
-	lock, err := os.OpenFile(os.Getenv(child), os.O_RDWR|os.O_CREATE, 0o600)
-	if err == nil {
-		err = unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-	}
-	if err != nil {
-		fmt.Println(err)
-		os.Exit(1)
-	}
-	defer lock.Close()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		fmt.Println(err)
-		os.Exit(1)
-	}
-	memory := make([]byte, 64<<20)
-	for i := 0; i < len(memory); i += 4096 {
-		memory[i] = 1
-	}
+	must(CloseFirst())
+	lock, err := unix.Open(os.Getenv(child), unix.O_RDWR|unix.O_CREAT, 0o600)
+	must(err)
+	must(unix.Flock(lock, unix.LOCK_EX|unix.LOCK_NB))
+	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	must(err)
 	fmt.Println(l.Addr())
 	for {
-		if conn, err := l.Accept(); err == nil {
-			go func() { _, _ = io.Copy(conn, conn) }()
-		}
+		conn, err := l.AcceptTCP()
+		must(err)
+		raw, err := conn.SyscallConn()
+		must(err)
+		must(raw.Control(func(fd uintptr) { must(unix.Sendmsg(3, []byte{0}, unix.UnixRights(int(fd)), nil, 0)) }))
+		go func() { _, _ = io.Copy(conn, conn) }()
 	}
 }
 
-// A process with a keeper works as before. When it is killed, its connections end, and so does the
-// keeper. Whoever starts it again at once finds its lock free.
-func TestKilled(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "lock")
-	c := exec.Command(os.Args[0])
-	c.Env = append(os.Environ(), child+"="+file)
-	out, err := c.StdoutPipe()
-	if err == nil {
-		err = c.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = c.Process.Kill(); _ = c.Wait() }()
+// victim is a process with a keeper, and a client of it.
+type victim struct {
+	*exec.Cmd
+	lock, keeper string
+	conn         net.Conn
+}
+
+func startVictim(t *testing.T, inherited ...*os.File) *victim {
+	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	check(t, err)
+	theirs := os.NewFile(uintptr(pair[0]), "")
+	t.Cleanup(func() { theirs.Close(); unix.Close(pair[1]) })
+	v := &victim{Cmd: exec.Command(os.Args[0]), lock: filepath.Join(t.TempDir(), "lock")}
+	v.Env, v.ExtraFiles = append(os.Environ(), child+"="+v.lock), append([]*os.File{theirs}, inherited...)
+	out, err := v.StdoutPipe()
+	check(t, err)
+	check(t, v.Start())
+	t.Cleanup(func() { _ = v.Process.Kill(); _ = v.Wait() })
 	address, err := bufio.NewReader(out).ReadString('\n')
-	if err != nil {
-		t.Fatal(err)
-	}
-	conn, err := net.Dial("tcp", strings.TrimSpace(address))
-	if err != nil {
-		t.Fatalf("%v: %v", strings.TrimSpace(address), err)
-	}
-	defer conn.Close()
-	if _, err := conn.Write([]byte("x")); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.ReadFull(conn, make([]byte, 1)); err != nil {
-		t.Fatal(err)
-	}
-	keepers := childrenOf(t, c.Process.Pid)
+	check(t, err)
+	v.conn, err = net.Dial("tcp", strings.TrimSpace(address))
+	check(t, err)
+	t.Cleanup(func() { v.conn.Close() })
+	check(t, v.conn.SetDeadline(time.Now().Add(time.Minute)))
+	carries(t, v.conn, v.conn)
+	keepers := childrenOf(t, v.Process.Pid)
 	if len(keepers) != 1 {
 		t.Fatalf("it has the children %v, want one", keepers)
 	}
-	for !watchesOnly(t, keepers[0], c.Process.Pid) { // it closes its copies when it has begun
+	v.keeper = keepers[0]
+	return v
+}
+
+// kill ends it, and sees that its connection is reset, its keeper ends and its lock becomes free.
+func (v *victim) kill(t *testing.T) {
+	check(t, v.Process.Kill())
+	if _, err := v.conn.Read(make([]byte, 1)); !errors.Is(err, unix.ECONNRESET) {
+		t.Errorf("the connection ended with %v, want a reset", err)
+	}
+	for running(v.keeper) {
 		time.Sleep(time.Millisecond)
 	}
-	if err := c.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	if n, err := conn.Read(make([]byte, 1)); err == nil {
-		t.Errorf("%d bytes of a process that is dead", n)
-	}
-	_ = c.Wait()
-	lock, err := os.Open(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	_ = v.Wait()
+	lock, err := os.Open(v.lock)
+	check(t, err)
 	defer lock.Close()
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		t.Errorf("lock of a process that is gone: %v", err)
-	}
-	for running(keepers[0]) {
-		time.Sleep(time.Millisecond)
+	check(t, unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB))
+}
+
+func (v *victim) signalKeeper(t *testing.T, s unix.Signal) {
+	pid, err := strconv.Atoi(v.keeper)
+	check(t, err)
+	check(t, unix.Kill(pid, s))
+}
+
+func check(t *testing.T, err error) {
+	if t.Helper(); err != nil {
+		t.Fatal(err)
 	}
 }
 
-// watchesOnly tells whether a keeper has no file but the process that it waits for. The end of a
-// thread of that process would be too early.
-func watchesOnly(t *testing.T, keeper string, pid int) bool {
-	open, err := os.ReadDir("/proc/" + keeper + "/fd")
-	if err != nil {
-		t.Fatal(err)
+func carries(t *testing.T, from io.Writer, to io.Reader) {
+	t.Helper()
+	_, err := from.Write([]byte("x"))
+	check(t, err)
+	_, err = io.ReadFull(to, make([]byte, 1))
+	check(t, err)
+}
+
+func TestKilled(t *testing.T) { startVictim(t).kill(t) }
+
+// Ctrl-Z and fg are no death, and a keeper that is stopped still notices one.
+func TestStoppedKeeper(t *testing.T) {
+	v := startVictim(t)
+	for range 20 {
+		v.signalKeeper(t, unix.SIGSTOP)
+		v.signalKeeper(t, unix.SIGCONT)
+		time.Sleep(2 * time.Millisecond)
+		carries(t, v.conn, v.conn)
 	}
-	about, err := os.ReadFile("/proc/" + keeper + "/fdinfo/0")
-	return err == nil && len(open) == 1 && strings.Contains(string(about), fmt.Sprintf("\nPid:\t%d\n", pid))
+	for stateOf(v.keeper) != 'S' { // it may not have begun to watch
+		time.Sleep(time.Millisecond)
+	}
+	v.signalKeeper(t, unix.SIGSTOP)
+	v.kill(t)
+}
+
+// A log may go to a socket that others write to as well.
+func TestInheritedSocketsStay(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	defer l.Close()
+	near, err := net.Dial("tcp", l.Addr().String())
+	check(t, err)
+	defer near.Close()
+	far, err := l.Accept()
+	check(t, err)
+	defer far.Close()
+	shared, err := near.(*net.TCPConn).File()
+	check(t, err)
+	defer shared.Close()
+	startVictim(t, shared).kill(t)
+	carries(t, near, far)
 }
 
 func childrenOf(t *testing.T, pid int) (all []string) {
@@ -136,15 +170,16 @@ func childrenOf(t *testing.T, pid int) (all []string) {
 	return all
 }
 
-// running tells whether a process is there, and not only its entry, which its parent removes.
-func running(pid string) bool {
-	text, err := os.ReadFile("/proc/" + pid + "/stat")
-	if err != nil {
-		return false
+// stateOf is a process's state as ps shows it. One that is gone counts as a zombie.
+func stateOf(pid string) byte {
+	text, _ := os.ReadFile("/proc/" + pid + "/stat")
+	if _, state, there := strings.Cut(string(text), ") "); there {
+		return state[0]
 	}
-	_, state, _ := strings.Cut(string(text), ") ")
-	return !strings.HasPrefix(state, "Z")
+	return 'Z'
 }
+
+func running(pid string) bool { return stateOf(pid) != 'Z' }
 
 func TestReleaseLeavesNoProcess(t *testing.T) {
 	if err := CloseFirst(); err != nil {
