@@ -1,6 +1,9 @@
 package book
 
-import "testing"
+import (
+	"bytes"
+	"testing"
+)
 
 // Those who read the market until somebody needs it get what the others get, or nothing.
 func TestHashUnless(t *testing.T) {
@@ -17,6 +20,24 @@ func TestHashUnless(t *testing.T) {
 		n := 0
 		if _, _, ok := m.HashUnless(func() bool { n++; return n > last }); ok || n != last+1 {
 			t.Fatalf("it goes on after it was stopped: asked %d times", n)
+		}
+	}
+}
+
+func TestCopyUnless(t *testing.T) {
+	m := tradedMarket(t)
+	asked := 0
+	c, ok := m.CopyUnless(func() bool { asked++; return false })
+	if want := m.AppendSnapshot(nil); !ok || !bytes.Equal(c.Snapshot(), want) || !bytes.Equal(c.Snapshot(), want) {
+		t.Error("the copy is not the snapshot")
+	}
+	if things := m.Resting() + m.ids.count + m.outcomes.count; asked < things/readAtOnce {
+		t.Errorf("asked %d times for %d orders, ids and outcomes", asked, things)
+	}
+	for _, last := range []int{0, 1, asked / 2, asked - 1} {
+		n := 0
+		if _, ok := m.CopyUnless(func() bool { n++; return n > last }); ok || n > last+3 {
+			t.Fatalf("it goes on after it was stopped: asked %d times, %d wanted", n, last+1)
 		}
 	}
 }

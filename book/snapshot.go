@@ -187,6 +187,30 @@ func (m *Market) hashOrders(h uint64, whole bool, stop func() bool) (hash uint64
 
 // AppendSnapshot appends the whole state.
 func (m *Market) AppendSnapshot(dst []byte) []byte {
+	return appendChecksum(m.appendState(dst, never), len(dst))
+}
+
+// A StateCopy is a snapshot but for its checksum, for which the market need not stand still.
+type StateCopy struct{ state []byte }
+
+// CopyUnless copies the whole state. It gives up, and ok is false, when stop says so, which must
+// then go on saying so. That is asked every few microseconds.
+func (m *Market) CopyUnless(stop func() bool) (c StateCopy, ok bool) {
+	if state := m.appendState(nil, stop); !stop() {
+		return StateCopy{state}, true
+	}
+	return StateCopy{}, false
+}
+
+// Snapshot is what AppendSnapshot would have appended. It shares its memory with the copy.
+func (c StateCopy) Snapshot() []byte { return appendChecksum(c.state, 0) }
+
+func appendChecksum(dst []byte, start int) []byte {
+	return binary.LittleEndian.AppendUint64(dst, hashBytes(hashSeed, dst[start:]))
+}
+
+// appendState appends a snapshot without its checksum. After a stop, what it gives is of no use.
+func (m *Market) appendState(dst []byte, stop func() bool) []byte {
 	// what it takes but for orders with terms and details: a copy that grows would cost as much as
 	// it does
 	if dst == nil {
@@ -196,7 +220,6 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 		}
 		dst = make([]byte, 0, size)
 	}
-	start := len(dst)
 	le := binary.LittleEndian
 	switch {
 	case m.day.behaviour >= SealBehaviour:
@@ -227,7 +250,7 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 		dst = m.appendSealing(dst)
 	}
 	if t := m.sealing.table; t != nil {
-		dst = t.ids.appendTo(dst, &t.outcomes)
+		dst = t.ids.appendTo(dst, &t.outcomes, stop)
 	}
 	dst = le.AppendUint32(dst, uint32(len(m.books)-1))
 	for i := range m.books[1:] {
@@ -255,12 +278,11 @@ func (m *Market) AppendSnapshot(dst []byte) []byte {
 		dst = m.appendChannels(dst, uint16(i+1))
 	}
 	dst = m.details.appendTo(dst)
-	dst = m.appendOrders(dst)
+	dst = m.appendOrders(dst, stop)
 	if m.day.behaviour >= piecesBehaviour {
 		dst = m.appendOperations(m.appendSweeps(dst))
 	}
-	dst = m.ids.appendTo(dst, &m.outcomes)
-	return le.AppendUint64(dst, hashBytes(hashSeed, dst[start:]))
+	return m.ids.appendTo(dst, &m.outcomes, stop)
 }
 
 // appendChannels appends whether a session has lines besides channel 0's, and then, rising, how
@@ -286,11 +308,15 @@ func flag(set bool) byte {
 	return 0
 }
 
-func (m *Market) appendOrders(dst []byte) []byte {
+func (m *Market) appendOrders(dst []byte, stop func() bool) []byte {
 	dst = binary.LittleEndian.AppendUint64(dst, m.counters.resting)
+	read := 0
 	for number := range m.books {
 		for k := range m.books[number].ladders {
 			for slot := m.first(&m.books[number].ladders[k]); slot != 0; slot = m.after(slot) {
+				if read++; read%readAtOnce == 0 && stop() {
+					return dst
+				}
 				dst = m.appendOrder(dst, slot, byte(k))
 			}
 		}
@@ -328,11 +354,14 @@ func (t *identities) bytes(of *outcomes) int { return 8*t.count + 32*t.used + 64
 
 // appendTo appends all ids, family by family in the order in which those came; what each id leads
 // to, in the order in which they were noted; and what became of the orders, as they ended.
-func (t *identities) appendTo(dst []byte, of *outcomes) []byte {
+func (t *identities) appendTo(dst []byte, of *outcomes, stop func() bool) []byte {
 	le := binary.LittleEndian
 	dst = slices.Grow(dst, t.bytes(of))
 	dst = le.AppendUint64(dst, uint64(t.used))
 	for i := range t.used {
+		if i%readAtOnce == 0 && stop() {
+			return dst
+		}
 		b := &t.blocks[i+1]
 		dst = le.AppendUint32(le.AppendUint32(le.AppendUint64(dst, b.lo), b.hi), b.last)
 		dst = le.AppendUint64(le.AppendUint64(dst, b.seen), b.orders)
@@ -343,10 +372,16 @@ func (t *identities) appendTo(dst []byte, of *outcomes) []byte {
 	}
 	dst = le.AppendUint64(le.AppendUint64(dst, uint64(t.count)), uint64(t.numbered))
 	for i, l := range t.leads[1 : t.count+1] {
+		if i%readAtOnce == 0 && stop() {
+			return dst
+		}
 		dst = le.AppendUint64(dst, l.word(uint32(i+1)))
 	}
 	dst = le.AppendUint64(dst, uint64(of.count))
 	for i := range of.count {
+		if i%readAtOnce == 0 && stop() {
+			return dst
+		}
 		for _, w := range of.list[i+1].words() {
 			dst = le.AppendUint64(dst, w)
 		}

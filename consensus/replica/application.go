@@ -100,6 +100,13 @@ type Replayer interface {
 	Replay(payload []byte, following uint64) error
 }
 
+// Interruptible is a State whose copy can be given up, so that a follower that is elected in the
+// middle of a snapshot leads at once.
+type Interruptible interface {
+	// CopyUnless is called instead of Copy. It asks stop often, and ends when that says so.
+	CopyUnless(stop func() bool) (copied bool)
+}
+
 // Trimmer is a State that can leave out of a snapshot what its application has on disk already.
 type Trimmer interface {
 	// Trim is called between Copy and WriteTo, not by the loop.

@@ -18,6 +18,7 @@ func (r *Replica) Freeze() error {
 		return errCopying
 	}
 	r.needed.Store(false)
+	r.frozenLeads.Store(false)
 	return nil
 }
 
@@ -37,6 +38,7 @@ func (r *Replica) Thaw() {
 func (r *Replica) waitForThaw() {
 	decided := r.node.Decided()
 	if r.node.Leading() {
+		r.frozenLeads.Store(true)
 		r.needed.Store(decided.Index > r.applied.Index)
 	} else {
 		r.needed.Store(decided.Offset > r.applied.Offset+uint64(r.cfg.LogBytes/neededPart))

@@ -52,6 +52,8 @@ type Replica struct {
 	requests  chan func()
 	frozen    atomic.Bool // somebody reads the state: entries are not applied (freeze.go)
 	needed    atomic.Bool // of the state that is read: the loop waits for it
+	// frozenLeads: this replica has led since it was frozen.
+	frozenLeads atomic.Bool
 	// copyAgain is when a leader may copy its state for another replica again, by Now.
 	copyAgain atomic.Int64
 	fetching  atomic.Bool

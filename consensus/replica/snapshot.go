@@ -177,6 +177,7 @@ func needed(seen map[int]memberSeen, last consensus.Position, atMost uint64) uin
 func (s *storage) snapshot(then func()) (at consensus.Position, err error) {
 	r := s.r
 	var state State
+	var follows bool
 	err = ErrStopping
 	r.Do(func() {
 		if err = r.Freeze(); err != nil {
@@ -186,6 +187,7 @@ func (s *storage) snapshot(then func()) (at consensus.Position, err error) {
 			r.Thaw()
 			return
 		}
+		follows = !r.node.Leading()
 		if at = r.applied; then != nil {
 			then()
 		}
@@ -193,7 +195,11 @@ func (s *storage) snapshot(then func()) (at consensus.Position, err error) {
 	if err != nil {
 		return at, err
 	}
-	err = state.Copy()
+	if i, can := state.(Interruptible); !can || !follows {
+		err = state.Copy()
+	} else if !i.CopyUnless(r.frozenLeads.Load) {
+		err = errCopying // it is tried again
+	}
 	r.Thaw()
 	if err == nil {
 		if t, ok := state.(Trimmer); ok {

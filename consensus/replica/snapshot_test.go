@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/rdmaio"
 )
 
 func TestWhenASnapshotIsDue(t *testing.T) {
@@ -28,6 +29,52 @@ func TestWhenASnapshotIsDue(t *testing.T) {
 			t.Errorf("%d entries, %d bytes and %v behind the last one: %v, want %v", x.entries, x.bytes, x.since, got, x.want)
 		}
 	}
+}
+
+// endlessCopy is an application whose copy of the state ends only when it is stopped.
+type endlessCopy struct {
+	*Service
+	begun chan struct{}
+}
+
+func (e endlessCopy) State(has string) (State, error) {
+	state, err := e.Service.State(has)
+	return endlessState{state, e.begun}, err
+}
+
+type endlessState struct {
+	State
+	begun chan struct{}
+}
+
+func (e endlessState) CopyUnless(stop func() bool) bool {
+	close(e.begun)
+	for until := time.Now().Add(2 * time.Minute); !stop() && time.Now().Before(until); {
+		time.Sleep(time.Millisecond)
+	}
+	return false
+}
+
+// A follower that is elected in the middle of a snapshot leads at once, and has one later.
+func TestASnapshotGivesWayToALeadership(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start(1, 2, 3)
+	c.execute(10)
+	old := c.leader()
+	next := old%3 + 1
+	r, begun := c.services[next].Replica(), make(chan struct{})
+	r.Do(func() { r.app = endlessCopy{c.services[next], begun} })
+	r.storage.due.Store(true)
+	<-begun
+	r.Do(func() { r.app = c.services[next] })
+	c.wait("it leads", func() bool {
+		leader := c.services[old].Replica()
+		leader.Do(func() { _ = leader.Node().HandOver(rdmaio.NodeID(next)) })
+		return r.Status().Current
+	})
+	c.execute(10)
+	c.services[old].Replica().storage.due.Store(true)
+	c.wait("its snapshot", func() bool { return r.storage.journal.Snapshots()[0].At.Index > 0 })
 }
 
 // Entries are kept for members that are away, but neither for ever nor as many as there are.

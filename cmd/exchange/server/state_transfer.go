@@ -44,7 +44,7 @@ type stateCopy struct {
 	copying *atomic.Int32 // how many copies of a market are to be made
 	entry   uint64        // the last one applied
 	held    *held         // nil: with this durability there is none
-	market  []byte
+	market  book.StateCopy
 	session string // of the feed, if the other replica has another one
 	feed    feed.Export
 	onDisk  archivedFeed // its archive is nil if there is none
@@ -150,9 +150,15 @@ func (r *Replica) Piece(has string) (io.WriterTo, error) {
 
 // Copy copies the market. Nobody but the loop changes it, and the loop applies nothing meanwhile.
 func (s *stateCopy) Copy() error {
-	s.market = s.source.AppendSnapshot(nil)
-	s.copying.Add(-1)
+	s.CopyUnless(func() bool { return false })
 	return nil
+}
+
+// CopyUnless is Copy that gives up when stop says so.
+func (s *stateCopy) CopyUnless(stop func() bool) (copied bool) {
+	s.market, copied = s.source.CopyUnless(stop)
+	s.copying.Add(-1)
+	return copied
 }
 
 // Trim leaves the feed's older messages to the archive, if that has all of them: so snapshots and
@@ -171,14 +177,15 @@ func (s *stateCopy) WriteTo(w io.Writer) (int64, error) {
 	}
 	out := &countingWriter{w: w}
 	if s.source != nil {
-		length := uint64(len(s.market))
+		market := s.market.Snapshot()
+		length := uint64(len(market))
 		if s.held != nil {
 			length |= withHeld
 		}
 		if _, err := out.Write(binary.LittleEndian.AppendUint64(nil, length)); err != nil {
 			return out.n, err
 		}
-		if _, err := out.Write(s.market); err != nil {
+		if _, err := out.Write(market); err != nil {
 			return out.n, err
 		}
 		if s.held != nil {
