@@ -90,9 +90,9 @@ func (s *storage) snapshots() {
 		}
 		var at consensus.Position
 		var err error
-		if status.Leader != s.r.cfg.ID || !s.followed() {
+		if follows := status.Leader != s.r.cfg.ID; follows || !s.followed() {
 			began := time.Now()
-			at, err = s.snapshot(nil)
+			at, err = s.snapshot(follows, nil)
 			took = time.Since(began)
 		} else if time.Since(asked) >= copyEvery {
 			at, err = s.copySnapshot(last)
@@ -173,13 +173,16 @@ func needed(seen map[int]memberSeen, last consensus.Position, atMost uint64) uin
 }
 
 // snapshot saves the state. then, if not nil, is called on the loop at the moment that the state
-// belongs to.
-func (s *storage) snapshot(then func()) (at consensus.Position, err error) {
+// belongs to. With asFollower, a replica that leads or comes to lead gives up with errCopying.
+func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position, err error) {
 	r := s.r
 	var state State
-	var follows bool
 	err = ErrStopping
 	r.Do(func() {
+		if asFollower && r.node.Leading() { // the status may not show it yet
+			err = errCopying
+			return
+		}
 		if err = r.Freeze(); err != nil {
 			return
 		}
@@ -187,7 +190,6 @@ func (s *storage) snapshot(then func()) (at consensus.Position, err error) {
 			r.Thaw()
 			return
 		}
-		follows = !r.node.Leading()
 		if at = r.applied; then != nil {
 			then()
 		}
@@ -195,10 +197,10 @@ func (s *storage) snapshot(then func()) (at consensus.Position, err error) {
 	if err != nil {
 		return at, err
 	}
-	if i, can := state.(Interruptible); !can || !follows {
+	if i, can := state.(Interruptible); !can || !asFollower {
 		err = state.Copy()
 	} else if !i.CopyUnless(r.frozenLeads.Load) {
-		err = errCopying // it is tried again
+		err = errCopying
 	}
 	r.Thaw()
 	if err == nil {

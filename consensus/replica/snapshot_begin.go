@@ -23,7 +23,7 @@ func (s *storage) lacks() {
 // beginAnew lets the journal begin at the present state.
 func (s *storage) beginAnew() (consensus.Position, error) {
 	r := s.r
-	at, err := s.snapshot(func() {
+	at, err := s.snapshot(false, func() {
 		r.tail.begin(r.applied.Index, r.now)
 		r.tail.held = true
 	})

@@ -72,6 +72,9 @@ func TestASnapshotGivesWayToALeadership(t *testing.T) {
 		leader.Do(func() { _ = leader.Node().HandOver(rdmaio.NodeID(next)) })
 		return r.Status().Current
 	})
+	if _, err := r.storage.snapshot(true, nil); err != errCopying {
+		t.Errorf("the leader tried again with %v, want %v", err, errCopying)
+	}
 	c.execute(10)
 	c.services[old].Replica().storage.due.Store(true)
 	c.wait("its snapshot", func() bool { return r.storage.journal.Snapshots()[0].At.Index > 0 })

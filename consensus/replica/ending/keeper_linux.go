@@ -1,5 +1,7 @@
 //go:build amd64 || arm64
 
+//lint:file-ignore U1000 the assembly uses variables
+
 package ending
 
 import (
@@ -28,8 +30,6 @@ var (
 )
 
 // What the keeper gives to the kernel.
-//
-//lint:ignore U1000 the assembly uses them
 var (
 	deathSignal = uint64(1) << (unix.SIGCONT - 1)
 	signalInfo  unix.Siginfo
