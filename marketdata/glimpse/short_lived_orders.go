@@ -27,11 +27,19 @@ const (
 // maxWindow bounds the messages of a window, and so how long a scan takes: a few milliseconds.
 const maxWindow = 1 << 18
 
-// scan begins a window at the reader, up to a number. What is not in memory counts as unknown.
-func (f *fleeting) scan(r feed.Reader, to uint64) {
+// scanAtOnce is how many messages are scanned before others may get the processor.
+const scanAtOnce = 1 << 14
+
+// scan begins a window at the reader, up to a number. What is not in memory counts as unknown. The
+// window ends early when giveWay, which may be nil, says so.
+func (f *fleeting) scan(r feed.Reader, to uint64, giveWay func() bool) {
 	f.end, f.first = min(to, r.Number()+maxWindow), 0
 	f.fates = append(f.fates[:0], make([]uint8, f.end-r.Number())...)
-	for r.Number() < f.end {
+	for scanned := 1; r.Number() < f.end; scanned++ {
+		if scanned%scanAtOnce == 0 && giveWay != nil && giveWay() {
+			f.end = r.Number()
+			return
+		}
 		message, err := r.NextInMemory()
 		if err != nil {
 			return

@@ -240,7 +240,7 @@ func (k *Keeper) catchUp(giveWay func() bool) {
 			break
 		}
 		if k.reader.Number() >= k.fleeting.end {
-			k.fleeting.scan(k.reader, to)
+			k.fleeting.scan(k.reader, to, giveWay)
 		}
 		switch err := k.apply(k.fleeting.end); {
 		case errors.Is(err, feed.ErrDropped):
