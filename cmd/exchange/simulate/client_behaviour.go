@@ -69,7 +69,7 @@ func (c *client) renumbered(now int64) {
 	all := c.w.truth.reports[c.number]
 	for ; c.numbers.generation < len(all)-1; c.numbers.generation++ {
 		for n := range all[c.numbers.generation] {
-			if n+1 < len(c.seen) && c.seen[n+1].told {
+			if n+1 < len(c.seen) && c.seen[n+1].received {
 				continue
 			}
 			r := &all[c.numbers.generation][n]

@@ -163,19 +163,19 @@ func (w *world) checkEnd() {
 		}
 	}
 	var operations []operation
-	var told []heard
+	var reports []clientReport
 	for _, c := range w.clients {
 		c.checkOpen(first.Market())
 		for n := 1; n < len(c.seen); n++ {
-			if !c.seen[n].told {
+			if !c.seen[n].received {
 				w.violated("%s never received number %d", c.name, n)
 			}
 		}
 		operations = append(operations, c.operations...)
-		told = append(told, c.heard...)
+		reports = append(reports, c.reports...)
 	}
 	if w.fail == nil {
-		if err := witness(operations, told, w.truth.canceled, w.plan.pieces); err != nil {
+		if err := witness(operations, reports, w.truth.canceled, w.plan.pieces); err != nil {
 			w.violated("%v", err)
 		}
 	}

@@ -30,9 +30,9 @@ type outcome struct {
 	rest             int64
 }
 
-func outcomeOf(told []heard, o *operation) (out outcome) {
-	for i := range told {
-		h := &told[i]
+func outcomeOf(reports []clientReport, o *operation) (out outcome) {
+	for i := range reports {
+		h := &reports[i]
 		if h.session != o.client || h.id != o.id {
 			continue
 		}
@@ -56,16 +56,16 @@ var orderBook = porcupine.Model{
 	Step: func(state, input, output any) (bool, any) {
 		o, out := input.(*operation), output.(outcome)
 		m := model{resting: slices.Clone(state.([]modelOrder))}
-		told := m.apply(o, nil)
-		return out.unknown || outcomeOf(told, o) == out, m.resting
+		reports := m.apply(o, nil)
+		return out.unknown || outcomeOf(reports, o) == out, m.resting
 	},
 	Equal: func(a, b any) bool { return slices.Equal(a.([]modelOrder), b.([]modelOrder)) },
 }
 
 // history makes the searcher's input of what had happened up to the time.
 func history(r *Result, cut int64) (all []porcupine.Operation, unknown int) {
-	byIndex := map[uint64][]heard{}
-	for _, h := range r.told {
+	byIndex := map[uint64][]clientReport{}
+	for _, h := range r.reports {
 		byIndex[h.index] = append(byIndex[h.index], h)
 	}
 	for i := range r.operations {
@@ -130,8 +130,8 @@ func TestWrongHistoriesAreNotExplained(t *testing.T) {
 		r := Run(seed, Options{Small: true})
 		rng := rand.New(rand.NewPCG(seed, 5))
 		var fills []int
-		for i := range r.told {
-			if r.told[i].exec == 'F' {
+		for i := range r.reports {
+			if r.reports[i].exec == 'F' {
 				fills = append(fills, i)
 			}
 		}
@@ -140,11 +140,11 @@ func TestWrongHistoriesAreNotExplained(t *testing.T) {
 		}
 		changed++
 		// an early one: to see that there is no order takes long in a long history
-		h := &r.told[fills[rng.IntN(min(len(fills), 12))]]
+		h := &r.reports[fills[rng.IntN(min(len(fills), 12))]]
 		h.qty++
 		h.cum++
 		h.left--
-		if err := witness(slices.Clone(r.operations), slices.Clone(r.told), nil, 0); err == nil {
+		if err := witness(slices.Clone(r.operations), slices.Clone(r.reports), nil, 0); err == nil {
 			t.Errorf("seed %d: the witness believes a fill that was not", seed)
 		}
 		// The searcher is told of incoming orders alone, so only a fill of one of those can
@@ -184,18 +184,18 @@ func TestWitnessKnowsRealTime(t *testing.T) {
 	id := func(b byte) book.ClientID { return book.ClientID{b} }
 	first := operation{client: 1, kind: 'D', id: id('a'), symbol: "ABC", qty: 1, price: 100, called: 10, returned: 20, index: 2}
 	second := operation{client: 2, kind: 'D', id: id('b'), symbol: "ABC", qty: 1, price: 100, called: 30, returned: 40, index: 1}
-	told := []heard{{index: 2, session: 1, id: id('a'), exec: '0', left: 1, answer: true}, {index: 1, session: 2, id: id('b'), exec: '0', left: 1, answer: true}}
-	if err := witness([]operation{first, second}, slices.Clone(told), nil, 0); err == nil {
+	reports := []clientReport{{index: 2, session: 1, id: id('a'), exec: '0', left: 1, answer: true}, {index: 1, session: 2, id: id('b'), exec: '0', left: 1, answer: true}}
+	if err := witness([]operation{first, second}, slices.Clone(reports), nil, 0); err == nil {
 		t.Error("an order that was sent after another was answered came before it, and the witness agrees")
 	}
 	second.called = 15
-	if err := witness([]operation{first, second}, slices.Clone(told), nil, 0); err != nil {
+	if err := witness([]operation{first, second}, slices.Clone(reports), nil, 0); err != nil {
 		t.Errorf("two orders at the same time may come in either order: %v", err)
 	}
-	told[0].index = 1
+	reports[0].index = 1
 	second.index = 2
 	first.index = 2
-	if err := witness([]operation{first, second}, told, nil, 0); err == nil {
+	if err := witness([]operation{first, second}, reports, nil, 0); err == nil {
 		t.Error("two requests have the same place, and the witness agrees")
 	}
 }

@@ -34,7 +34,7 @@ type operation struct {
 
 // answeredBy tells whether an execution type answers the request. An order that ends by itself does
 // so under the id of the request that it was last changed by.
-func (o *operation) answeredBy(h *heard) bool {
+func (o *operation) answeredBy(h *clientReport) bool {
 	switch h.exec {
 	case '0', '8':
 		return o.kind == 'D'
@@ -50,9 +50,9 @@ func (o *operation) text() string {
 	return fmt.Sprintf("%c %s (%s) %s side %d tif %d %d@%d", o.kind, trader.Text(o.id), trader.Text(o.orig), o.symbol, o.side, o.tif, o.qty, o.price)
 }
 
-// heard is what a client was told of one of its orders: exec is ExecType, R for a refused cancel or
-// replacement.
-type heard struct {
+// clientReport is what a client received about one of its orders: exec is ExecType, R for a refused
+// cancel or replacement.
+type clientReport struct {
 	index      uint64
 	session    int
 	id, orig   book.ClientID
@@ -63,13 +63,13 @@ type heard struct {
 	answer     bool // to a request, and not a consequence of one
 }
 
-func (h *heard) text() string {
+func (h *clientReport) text() string {
 	return fmt.Sprintf("command %d: C%d %s: %c %d@%d, %d filled, %d open", h.index, h.session-1, trader.Text(h.id), h.exec, h.qty, h.price, h.cum, h.left)
 }
 
 // same tells whether a client was told what the model says. A cancelled or refused order's numbers
 // are compared as far as a report has them.
-func (h *heard) same(m *heard) bool {
+func (h *clientReport) same(m *clientReport) bool {
 	if h.session != m.session || h.id != m.id || h.exec != m.exec {
 		return false
 	}
@@ -82,24 +82,26 @@ func (h *heard) same(m *heard) bool {
 // witness checks all that the clients asked and heard; the error says what does not agree. canceled
 // are the sessions whose orders the exchange cancelled, by the command, pieces how many orders of
 // one end at a time; 0: all.
-func witness(operations []operation, told []heard, canceled map[uint64]int, pieces int) error {
+func witness(operations []operation, reports []clientReport, canceled map[uint64]int, pieces int) error {
 	slices.SortStableFunc(operations, func(a, b operation) int { return cmp.Compare(a.index, b.index) })
 	if err := realTime(operations); err != nil {
 		return err
 	}
-	slices.SortStableFunc(told, func(a, b heard) int { return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.session, b.session)) })
+	slices.SortStableFunc(reports, func(a, b clientReport) int {
+		return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.session, b.session))
+	})
 	m := newModel()
-	var expected []heard
-	for len(told) > 0 || len(operations) > 0 {
+	var expected []clientReport
+	for len(reports) > 0 || len(operations) > 0 {
 		index := ^uint64(0)
-		if len(told) > 0 {
-			index = told[0].index
+		if len(reports) > 0 {
+			index = reports[0].index
 		}
 		if len(operations) > 0 {
 			index = min(index, operations[0].index)
 		}
 		n := 0
-		for n < len(told) && told[n].index == index {
+		for n < len(reports) && reports[n].index == index {
 			n++
 		}
 		expected = expected[:0]
@@ -116,18 +118,18 @@ func witness(operations []operation, told []heard, canceled map[uint64]int, piec
 			expected = m.apply(&operations[0], expected)
 			operations = operations[1:]
 		case pieces > 0:
-			expected = m.cancelSome(told[:n], pieces, expected)
+			expected = m.cancelSome(reports[:n], pieces, expected)
 		case canceled[index] != 0:
 			expected = m.cancelAll(canceled[index], expected)
-			byID := func(a, b heard) int { return slices.Compare(a.id[:], b.id[:]) }
+			byID := func(a, b clientReport) int { return slices.Compare(a.id[:], b.id[:]) }
 			slices.SortFunc(expected, byID)
-			slices.SortFunc(told[:n], byID)
+			slices.SortFunc(reports[:n], byID)
 		}
-		slices.SortStableFunc(expected, func(a, b heard) int { return cmp.Compare(a.session, b.session) })
-		if err := agree(index, what, told[:n], expected); err != nil {
+		slices.SortStableFunc(expected, func(a, b clientReport) int { return cmp.Compare(a.session, b.session) })
+		if err := agree(index, what, reports[:n], expected); err != nil {
 			return err
 		}
-		told = told[n:]
+		reports = reports[n:]
 	}
 	for _, r := range m.resting {
 		if r.condemned {
@@ -157,15 +159,15 @@ func realTime(operations []operation) error {
 	return nil
 }
 
-func agree(index uint64, what string, told, expected []heard) error {
-	for k := range max(len(told), len(expected)) {
+func agree(index uint64, what string, reports, expected []clientReport) error {
+	for k := range max(len(reports), len(expected)) {
 		switch {
-		case k >= len(told):
+		case k >= len(reports):
 			return fmt.Errorf("command %d, %s: nobody received %s", index, what, expected[k].text())
 		case k >= len(expected):
-			return fmt.Errorf("command %d, %s: by the rules nobody should have received %s", index, what, told[k].text())
-		case !told[k].same(&expected[k]):
-			return fmt.Errorf("command %d, %s: received %s, expected %s", index, what, told[k].text(), expected[k].text())
+			return fmt.Errorf("command %d, %s: by the rules nobody should have received %s", index, what, reports[k].text())
+		case !reports[k].same(&expected[k]):
+			return fmt.Errorf("command %d, %s: received %s, expected %s", index, what, reports[k].text(), expected[k].text())
 		}
 	}
 	return nil

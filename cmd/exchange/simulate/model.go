@@ -37,30 +37,30 @@ func newModel() *model { return &model{used: map[ownID]bool{}} }
 
 // apply carries a request out and appends what the clients are told, in the order in which they
 // are.
-func (m *model) apply(o *operation, told []heard) []heard {
+func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 	own := ownID{o.client, o.id}
 	again := m.used[own]
 	if m.used != nil {
 		m.used[own] = true
 	}
-	answer := heard{session: o.client, id: o.id, orig: o.orig, answer: true}
+	answer := clientReport{session: o.client, id: o.id, orig: o.orig, answer: true}
 	switch {
 	case o.kind == 'D' && (again || o.symbol == "NONE"):
 		answer.exec = '8'
-		return append(told, answer)
+		return append(reports, answer)
 	case o.kind == 'D':
 		answer.exec, answer.left = '0', o.qty
-		return m.arrive(modelOrder{owner: own, order: o.order, symbol: o.symbol, side: o.side, price: o.price, total: o.qty}, o.tif, append(told, answer))
+		return m.arrive(modelOrder{owner: own, order: o.order, symbol: o.symbol, side: o.side, price: o.price, total: o.qty}, o.tif, append(reports, answer))
 	}
 	at := slices.IndexFunc(m.resting, func(r modelOrder) bool { return r.owner.session == o.client && r.order == o.order })
 	if at >= 0 && m.resting[at].condemned { // what is asked of it comes too late
-		told = append(told, m.resting[at].cancelled())
+		reports = append(reports, m.resting[at].cancelled())
 		m.resting = slices.Delete(m.resting, at, at+1)
 		at = -1
 	}
 	if again || at < 0 {
 		answer.exec = 'R'
-		return append(told, answer)
+		return append(reports, answer)
 	}
 	r := m.resting[at]
 	if o.kind == 'F' || o.qty <= r.cum { // what is replaced down to what was filled is filled
@@ -69,18 +69,18 @@ func (m *model) apply(o *operation, told []heard) []heard {
 		if o.kind == 'G' {
 			answer.exec = '5'
 		}
-		return append(told, answer)
+		return append(reports, answer)
 	}
 	answer.exec, answer.cum, answer.left = '5', r.cum, o.qty-r.cum
-	told = append(told, answer)
+	reports = append(reports, answer)
 	if r.owner = own; o.price == r.price && o.qty <= r.total {
 		r.total = o.qty
 		m.resting[at] = r
-		return told
+		return reports
 	}
 	m.resting = slices.Delete(m.resting, at, at+1)
 	r.price, r.total = o.price, o.qty
-	return m.arrive(r, book.Day, told)
+	return m.arrive(r, book.Day, reports)
 }
 
 // crosses tells whether an order would trade with one that rests.
@@ -95,7 +95,7 @@ func (o *modelOrder) crosses(r *modelOrder) bool {
 }
 
 // arrive lets an order trade with what rests, and rest or end.
-func (m *model) arrive(o modelOrder, tif book.TimeInForce, told []heard) []heard {
+func (m *model) arrive(o modelOrder, tif book.TimeInForce, reports []clientReport) []clientReport {
 	if tif == book.FillOrKill {
 		available := int64(0)
 		for i := range m.resting {
@@ -104,7 +104,7 @@ func (m *model) arrive(o modelOrder, tif book.TimeInForce, told []heard) []heard
 			}
 		}
 		if available < o.open() {
-			return append(told, heard{session: o.owner.session, id: o.owner.id, exec: '4', cum: o.cum})
+			return append(reports, clientReport{session: o.owner.session, id: o.owner.id, exec: '4', cum: o.cum})
 		}
 	}
 	for i := 0; i < len(m.resting) && o.open() > 0; {
@@ -116,7 +116,7 @@ func (m *model) arrive(o modelOrder, tif book.TimeInForce, told []heard) []heard
 		qty := min(o.open(), r.open())
 		o.cum += qty
 		r.cum += qty
-		told = append(told, r.filled(r.price, qty), o.filled(r.price, qty))
+		reports = append(reports, r.filled(r.price, qty), o.filled(r.price, qty))
 		if r.open() == 0 {
 			m.resting = slices.Delete(m.resting, i, i+1)
 		}
@@ -126,13 +126,13 @@ func (m *model) arrive(o modelOrder, tif book.TimeInForce, told []heard) []heard
 	case tif == book.Day:
 		m.rest(o)
 	default:
-		told = append(told, heard{session: o.owner.session, id: o.owner.id, exec: '4', cum: o.cum})
+		reports = append(reports, clientReport{session: o.owner.session, id: o.owner.id, exec: '4', cum: o.cum})
 	}
-	return told
+	return reports
 }
 
-func (o *modelOrder) filled(price, qty int64) heard {
-	return heard{session: o.owner.session, id: o.owner.id, exec: 'F', price: price, qty: qty, cum: o.cum, left: o.open()}
+func (o *modelOrder) filled(price, qty int64) clientReport {
+	return clientReport{session: o.owner.session, id: o.owner.id, exec: 'F', price: price, qty: qty, cum: o.cum, left: o.open()}
 }
 
 // rest puts an order behind all that go before it.
@@ -153,21 +153,21 @@ func (m *model) rest(o modelOrder) {
 }
 
 // cancelAll ends all orders of a session, as the exchange does when it stays away.
-func (m *model) cancelAll(session int, told []heard) []heard {
+func (m *model) cancelAll(session int, reports []clientReport) []clientReport {
 	kept := m.resting[:0]
 	for _, r := range m.resting {
 		if r.owner.session == session {
-			told = append(told, r.cancelled())
+			reports = append(reports, r.cancelled())
 			continue
 		}
 		kept = append(kept, r)
 	}
 	m.resting = kept
-	return told
+	return reports
 }
 
-func (o *modelOrder) cancelled() heard {
-	return heard{session: o.owner.session, id: o.owner.id, exec: '4', cum: o.cum}
+func (o *modelOrder) cancelled() clientReport {
+	return clientReport{session: o.owner.session, id: o.owner.id, exec: '4', cum: o.cum}
 }
 
 // condemn begins to cancel all orders of a session: they trade until they are, and do nothing else.
@@ -180,8 +180,8 @@ func (m *model) condemn(session int) {
 }
 
 // cancelSome ends as many of the condemned orders as clients were told of, if that is not too many.
-func (m *model) cancelSome(told []heard, most int, expected []heard) []heard {
-	for _, h := range told {
+func (m *model) cancelSome(reports []clientReport, most int, expected []clientReport) []clientReport {
+	for _, h := range reports {
 		at := slices.IndexFunc(m.resting, func(r modelOrder) bool { return r.condemned && r.owner == ownID{h.session, h.id} })
 		if at < 0 || len(expected) == most {
 			break

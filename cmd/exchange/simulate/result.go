@@ -43,7 +43,7 @@ type Result struct {
 	Stuck     bool
 
 	operations []operation
-	told       []heard
+	reports    []clientReport
 }
 
 // String is the last line of a run.

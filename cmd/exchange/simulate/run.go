@@ -112,7 +112,7 @@ func Run(seed uint64, o Options) Result {
 	for _, c := range w.clients {
 		res.Answered += len(c.operations) - c.waiting
 		res.operations = append(res.operations, c.operations...)
-		res.told = append(res.told, c.heard...)
+		res.reports = append(res.reports, c.reports...)
 	}
 	if w.fail != nil {
 		res.Violation, res.Stuck = w.fail.text, w.fail.stuck
