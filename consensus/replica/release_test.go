@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -111,6 +112,24 @@ func TestFollowersMakeRoomForANewLeader(t *testing.T) {
 		if w.run(int(crowdedFor / 1000)); nap(2) > usual {
 			t.Errorf("%s: later a follower sleeps %v", policy, nap(2))
 		}
+	}
+}
+
+// That ends with the next election, which waits for the followers.
+func TestFollowersMakeNoRoomInAnElection(t *testing.T) {
+	w := newGated(t, Config{Durability: DurabilityMemory})
+	w.begin()
+	w.run(100)
+	r := w.services[3].replica
+	r.crowdedUntil = math.MaxInt64
+	w.crash(1)
+	for range 10_000 {
+		if w.run(1); r.crowdedUntil != math.MaxInt64 {
+			break
+		}
+	}
+	if r.crowdedUntil != 0 {
+		t.Errorf("after the leader's death it sleeps longer until %d", r.crowdedUntil)
 	}
 }
 
