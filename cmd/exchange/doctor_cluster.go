@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -42,8 +44,18 @@ func clusterChecks(cfg *server.Config) (running bool, all []check) {
 		}
 		running = running || m.ID == cfg.ID
 		all = append(all, clockCheck(name, s.Wall, asked, answered), versionCheck(name, s, this), settingsCheck(name, s))
+		if cfg.Provider == "shm" && startedIn(cfg.Dir, cfg.ID) && !startedIn(cfg.Dir, m.ID) {
+			all = append(all, check{name + " dir", problem, "it runs, but not in " + cfg.Dir,
+				"give all the same dir: with provider shm they find each other there"})
+		}
 	}
 	return running, all
+}
+
+// startedIn tells whether a replica has ever run with this dir.
+func startedIn(dir string, id int) bool {
+	_, err := os.Stat(filepath.Join(dir, fmt.Sprintf("replica-%d.incarnation", id)))
+	return err == nil
 }
 
 // brief is an error in one line.

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,6 +91,20 @@ func TestDoctorOfACluster(t *testing.T) {
 		if got := stateOf(t, all, name); got != fine {
 			t.Errorf("%s is %s: %+v", name, got, all)
 		}
+	}
+	cfg, err := server.LoadConfig(s.file[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg.Provider, cfg.Dir = "shm", t.TempDir()
+	for _, here := range []string{"replica-1.incarnation", "replica-3.incarnation"} {
+		if err := os.WriteFile(filepath.Join(cfg.Dir, here), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, all = clusterChecks(cfg)
+	if stateOf(t, all, "replica 2 dir") != problem || slices.ContainsFunc(all, func(c check) bool { return c.Name == "replica 3 dir" }) {
+		t.Errorf("replica 2 alone has another dir: %+v", all)
 	}
 	if out, _, _ := run(t, "", "doctor"); !strings.Contains(out, "vm.overcommit_memory") {
 		t.Errorf("for a demo: %s", out)
