@@ -342,14 +342,14 @@ func printChanges(out io.Writer, s cluster.Survey) {
 		}
 		allowed = max(allowed, r.Status.SilenceAllowed)
 	}
-	if len(all) == 0 {
-		return
-	}
 	var reasons []string
 	for _, why := range slices.Sorted(maps.Keys(all)) {
 		if all[why] > 0 {
 			reasons = append(reasons, fmt.Sprintf("%s %d", strings.ReplaceAll(why, "_", " "), all[why]))
 		}
+	}
+	if len(reasons) == 0 {
+		return
 	}
 	fmt.Fprintf(out, "leaders: %s; a silent leader is replaced after %d ms\n", strings.Join(reasons, ", "), allowed/1e6)
 }
