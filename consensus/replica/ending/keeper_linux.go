@@ -5,6 +5,7 @@
 package ending
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"runtime"
@@ -70,6 +71,11 @@ func startKeeper() error {
 	}
 	if err := unix.PthreadSigmask(unix.SIG_SETMASK, &all, &before); err != nil {
 		return err
+	}
+	// It takes this thread's name, so that ps and top tell it from its parent.
+	const name = "/proc/thread-self/comm"
+	if own, err := os.ReadFile(name); err == nil && os.WriteFile(name, []byte("keeper"), 0) == nil {
+		defer os.WriteFile(name, bytes.TrimSuffix(own, []byte("\n")), 0)
 	}
 	pid := int(keeper(uintptr(os.Getpid())))
 	_ = unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)

@@ -80,6 +80,9 @@ func startVictim(t *testing.T, inherited ...*os.File) *victim {
 		t.Fatalf("it has the children %v, want one", keepers)
 	}
 	v.keeper = keepers[0]
+	if name, _ := os.ReadFile("/proc/" + v.keeper + "/comm"); string(name) != "keeper\n" {
+		t.Errorf("its child is called %q", name)
+	}
 	return v
 }
 
