@@ -1,0 +1,183 @@
+package web
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"exchange/book"
+	"exchange/marketdata/feed"
+	"exchange/marketdata/itch"
+
+	"github.com/fasthttp/websocket"
+	"github.com/rs/zerolog"
+	"github.com/valyala/fasthttp"
+)
+
+// venue is a state machine whose feed any number of replicas have.
+type venue struct {
+	t        testing.TB
+	market   *book.Market
+	messages [][]byte
+	times    []int64 // of the messages
+	infos    []itch.InstrumentInfo
+	time     int64
+	names    int
+}
+
+// replica is the part of a replica that serves the market: a copy of the feed, as far as it was
+// given, and the port.
+type replica struct {
+	venue   *venue
+	store   *feed.Store
+	feed    *market
+	address string
+	time    atomic.Int64 // of the last command it has
+}
+
+func openWebVenue(t testing.TB) *venue {
+	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 18, PriceNodes: 1 << 12, Instruments: 4, Participants: 2, Sessions: 2}
+	v := &venue{t: t, market: book.NewMarket(limits), infos: make([]itch.InstrumentInfo, 1), time: time.Date(2026, 3, 9, 14, 30, 0, 0, time.UTC).UnixNano()}
+	v.apply(book.Command{Kind: book.SystemEvent, Code: 'O'})
+	v.apply(book.Command{Kind: book.ListInstrument, ClientID: marketName("ABC"), Price: 100, Qty: 1})
+	v.apply(book.Command{Kind: book.ListInstrument, ClientID: marketName("XYZ"), Price: 100, Qty: 1})
+	v.apply(book.Command{Kind: book.AddParticipant, ClientID: marketName("P")})
+	v.apply(book.Command{Kind: book.AddSession, ClientID: marketName("S"), OrigID: marketName("P"), Protocol: book.FIX})
+	v.apply(book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30})
+	v.apply(book.Command{Kind: book.SystemEvent, Code: 'Q'})
+	return v
+}
+
+func marketName(s string) (c book.ClientID) {
+	copy(c[:], s)
+	return c
+}
+
+func (v *venue) apply(c book.Command) {
+	v.time += int64(time.Millisecond)
+	c.Time = v.time
+	for _, e := range v.market.Apply(&c, nil) {
+		if e.Kind == book.InstrumentListed {
+			v.infos = append(v.infos, itch.MakeInstrumentInfo(string(bytes.TrimRight(e.ClientID[:], "\x00")), e.Price, e.Qty))
+		}
+		if e.FeedSeq != 0 {
+			v.messages, v.times = append(v.messages, itch.AppendEvent(nil, &e, v.infos[e.Instrument])), append(v.times, e.Time)
+		}
+	}
+}
+
+// order enters an order of instrument 1.
+func (v *venue) order(side book.Side, qty, price int64) {
+	v.names++
+	v.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, Instrument: 1, ClientID: marketName(fmt.Sprint("o", v.names)), Side: side, Qty: qty, Price: price})
+}
+
+// trade makes n orders of which every second one trades with the one before.
+func (v *venue) trade(n int) {
+	for i := range n {
+		v.order(book.Side(i&1), 1+int64(i/2%7), 1000)
+	}
+}
+
+// replica opens one with a port of its own.
+func (v *venue) replica(change func(*Settings)) *replica {
+	r := &replica{venue: v, store: feed.NewStore(1 << 30)}
+	cfg := DefaultSettings()
+	if change != nil {
+		change(&cfg)
+	}
+	r.catchUp(len(v.messages))
+	decided := func() (uint64, int64) { return r.store.Next() - 1, r.time.Load() }
+	r.feed = newMarket(r.store, cfg, "DAY0000001", func(string) int64 { return 100 }, decided, zerolog.Nop())
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	r.address = l.Addr().String()
+	web := newServer(r.feed)
+	port := OpenPort(l, func(c *fasthttp.RequestCtx) {
+		if IsInner(c.Path()) {
+			fmt.Fprintf(c, "inner %d", len(c.QueryArgs().Peek("long")))
+			return
+		}
+		web.handle(c)
+	}, cfg.MaxConnections, zerolog.Nop())
+	go port.Serve()
+	go r.feed.run()
+	v.t.Cleanup(func() {
+		l.Close()
+		r.feed.close("the test is over", "go")
+	})
+	return r
+}
+
+// catchUp gives the replica the feed up to so many messages.
+func (r *replica) catchUp(messages int) {
+	r.time.Store(r.venue.time)
+	for n := r.store.Next(); int(n) <= messages; n++ {
+		r.store.AppendAt(n, r.venue.times[n-1], r.venue.messages[n-1])
+	}
+	r.store.Publish()
+}
+
+func (r *replica) news() { r.catchUp(len(r.venue.messages)) }
+
+// wsClient is a client.
+type wsClient struct {
+	t    testing.TB
+	conn *websocket.Conn
+}
+
+func (r *replica) dial() *wsClient {
+	r.venue.t.Helper()
+	conn, _, err := websocket.DefaultDialer.Dial("ws://"+r.address+"/ws", nil)
+	if err != nil {
+		r.venue.t.Fatal(err)
+	}
+	r.venue.t.Cleanup(func() { conn.Close() })
+	return &wsClient{r.venue.t, conn}
+}
+
+func (c *wsClient) say(text string) {
+	if err := c.conn.WriteMessage(websocket.TextMessage, []byte(text)); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+type message struct {
+	Type, Message, Reason, Session string
+	Sequence                       uint64
+	Previous                       uint64 `json:"prev_sequence"`
+	text                           string
+}
+
+// hear gives the next message; an error, if the connection ended.
+func (c *wsClient) hear() (m message, err error) {
+	_ = c.conn.SetReadDeadline(time.Now().Add(time.Minute))
+	_, text, err := c.conn.ReadMessage()
+	if err != nil {
+		return m, err
+	}
+	if err := json.Unmarshal(text, &m); err != nil {
+		c.t.Fatalf("%v: %s", err, text)
+	}
+	m.text = string(text)
+	return m, nil
+}
+
+// expect hears messages of these types in this order.
+func (c *wsClient) expect(types ...string) (all []message) {
+	c.t.Helper()
+	for _, want := range types {
+		m, err := c.hear()
+		if err != nil || m.Type != want {
+			c.t.Fatalf("heard %q (%v), expected %s", m.text, err, want)
+		}
+		all = append(all, m)
+	}
+	return all
+}
