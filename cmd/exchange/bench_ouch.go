@@ -16,13 +16,16 @@ func benchOUCHCommand() *cobra.Command {
 	o := bench.OUCHOptions{}
 	var asJSON bool
 	c := &cobra.Command{
-		Use: "ouch", Short: "Latency from an order over OUCH to its report, on one connection", Args: cobra.NoArgs,
-		Long: `Starts a cluster of three replicas, then one of a single replica, and keeps --in-flight orders unanswered on one connection. The
-baseline runs in turn with it: the same number of bytes to another process over a plain socket, and back.`,
-		Example: "  exchange bench ouch\n  exchange bench ouch --in-flight 1,64 --json",
+		Use: "ouch", Short: "Latency from an order over OUCH to its report", Args: cobra.NoArgs,
+		Long: `Starts a cluster of three replicas, then one of a single replica, and keeps --in-flight orders unanswered on each connection. The
+baseline runs in turn with it: the same number of bytes to another process over the same number of plain sockets, and back.`,
+		Example: "  exchange bench ouch\n  exchange bench ouch --in-flight 1,64 --json\n  exchange bench ouch --connections 64 --in-flight 16",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := checkInFlight(o.InFlight, o.Orders); err != nil {
 				return err
+			}
+			if o.Connections < 1 || o.Connections > bench.MaxConnections {
+				return fmt.Errorf("--connections %d: 1 to %d", o.Connections, bench.MaxConnections)
 			}
 			return runBench(c.OutOrStdout(), &o.Provider, &o.Binary, asJSON, func(ctx context.Context) (*bench.Report, error) { return bench.OUCH(ctx, o) })
 		},
@@ -31,7 +34,8 @@ baseline runs in turn with it: the same number of bytes to another process over 
 	providerFlag(f, &o.Provider)
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.IntVar(&o.Orders, "orders", 400_000, "orders of each number in flight; a twentieth with one at a time")
-	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 64, 1024}, "orders under way at a time")
+	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 64, 1024}, "orders under way at a time on each connection")
+	f.IntVar(&o.Connections, "connections", 1, "accounts at a time")
 	f.BoolVar(&asJSON, "json", false, "one JSON object")
 	return c
 }

@@ -89,3 +89,16 @@ func TestBenchFailoverObject(t *testing.T) {
 		t.Errorf("schema %q", o.Schema)
 	}
 }
+
+func TestBenchOUCHOnManyConnections(t *testing.T) {
+	o := benched(t, "ouch", "--connections", "4", "--in-flight", "8", "--orders", "2000")
+	samples := map[string]int{}
+	for _, f := range append(o.Figures, o.Floors...) {
+		samples[fmt.Sprint(f.Name, " ", f.Params["connections"], " ", f.Params["replicas"])] = f.Samples
+	}
+	for _, name := range []string{"order_to_report 4 3", "order_to_report 4 1", "raw_tcp 4 <nil>"} {
+		if samples[name] != 2000 {
+			t.Errorf("%s: want 2000 samples, have %v", name, samples)
+		}
+	}
+}

@@ -98,6 +98,10 @@ func Orders(ctx context.Context, o OrdersOptions) (*Report, error) {
 func ordersMarket(c *server.Config) {
 	fixMarket(c)
 	c.Limits.ClientIDs = server.DefaultConfig().Limits.ClientIDs
+	addBenchAccounts(c)
+}
+
+func addBenchAccounts(c *server.Config) {
 	for n := 1; n <= MaxConnections; n++ {
 		c.OUCHAccounts = append(c.OUCHAccounts, server.OUCHAccount{Username: benchAccount(n),
 			Password: rand.Text()[:orderentry.OUCHPasswordLen], Participant: fixBenchName})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/cmd/exchange/cluster"
+	"exchange/cmd/exchange/server"
 	"exchange/ouch"
 )
 
@@ -13,10 +14,10 @@ import (
 type OUCHOptions struct {
 	Provider, Durability string
 	// samples of each number in flight when pipelined; a twentieth as many with one at a time
-	Orders   int
-	InFlight []int  // orders under way at a time
-	Binary   string // the exchange program
-	Progress func(done int)
+	Orders      int
+	InFlight    []int  // orders under way at a time on each connection
+	Connections int    // 1 to MaxConnections
+	Binary      string // the exchange program
 }
 
 const (
@@ -35,8 +36,8 @@ const (
 	ouchAgain = 20
 )
 
-// OUCH measures from an order's first byte out to its report's arrival, on one connection, through
-// three replicas and through one.
+// OUCH measures from an order's first byte out to its report's arrival, through three replicas and
+// through one.
 //
 //  1. A cluster is started, and another process that answers as many bytes with as many, and does
 //     nothing else: the floor.
@@ -51,9 +52,14 @@ func OUCH(ctx context.Context, o OUCHOptions) (*Report, error) {
 		return nil, err
 	}
 	defer echo.stop()
+	floor, err := echo.more(o.Connections)
+	if err != nil {
+		return nil, err
+	}
+	defer floor.close()
 	var p50 [2]map[int]int64 // by in flight
 	for i, replicas := range []int{3, 1} {
-		if p50[i], err = throughCluster(ctx, o, replicas, echo, r); err != nil {
+		if p50[i], err = throughCluster(ctx, o, replicas, floor, r); err != nil {
 			return nil, fmt.Errorf("%d replicas: %w", replicas, err)
 		}
 	}
@@ -64,8 +70,24 @@ func OUCH(ctx context.Context, o OUCHOptions) (*Report, error) {
 	return r, nil
 }
 
-// dialLeader connects to whoever leads, when somebody does.
-func dialLeader(ctx context.Context, c *cluster.Cluster) (venue *ouchPipe, err error) {
+// ouchMarket is the demo's market with accounts for the benchmark.
+func ouchMarket(c *server.Config) {
+	cluster.SampleMarket(c)
+	c.Participants = append(c.Participants, fixBenchName)
+	addBenchAccounts(c)
+}
+
+// dialLeader is dialAccounts for one account of the demo's market.
+func dialLeader(ctx context.Context, c *cluster.Cluster) (*ouchPipe, error) {
+	venue, err := dialAccounts(ctx, c, []string{ouchAccount})
+	if err != nil {
+		return nil, err
+	}
+	return venue[0], nil
+}
+
+// dialAccounts logs accounts in at whoever leads, when somebody does.
+func dialAccounts(ctx context.Context, c *cluster.Cluster, accounts []string) (venue ouchFleet, err error) {
 	ctx, cancel := context.WithTimeout(ctx, ouchPatience)
 	defer cancel()
 	for ctx.Err() == nil {
@@ -73,7 +95,7 @@ func dialLeader(ctx context.Context, c *cluster.Cluster) (venue *ouchPipe, err e
 			return nil, err
 		}
 		file := c.Describe()
-		if venue, err = dialOUCH(&file); err == nil {
+		if venue, err = dialOUCH(&file, accounts); err == nil {
 			return venue, nil
 		}
 		time.Sleep(50 * time.Millisecond)
@@ -82,18 +104,17 @@ func dialLeader(ctx context.Context, c *cluster.Cluster) (venue *ouchPipe, err e
 }
 
 // throughCluster measures one cluster beside the floor, and gives the medians.
-func throughCluster(ctx context.Context, o OUCHOptions, replicas int, echo *echoPeer, r *Report) (map[int]int64, error) {
-	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: o.Provider, Durability: o.Durability, Binary: o.Binary, Market: cluster.SampleMarket})
+func throughCluster(ctx context.Context, o OUCHOptions, replicas int, echo echoFleet, r *Report) (map[int]int64, error) {
+	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: o.Provider, Durability: o.Durability, Binary: o.Binary, Market: ouchMarket})
 	if err != nil {
 		return nil, err
 	}
 	defer c.Stop()
-	starting, cancel := context.WithTimeout(ctx, ouchPatience)
-	defer cancel()
-	if _, err := c.WaitServing(starting); err != nil {
-		return nil, err
+	accounts := make([]string, o.Connections)
+	for i := range accounts {
+		accounts[i] = benchAccount(i + 1)
 	}
-	venue, err := dialLeader(ctx, c)
+	venue, err := dialAccounts(ctx, c, accounts)
 	if err != nil {
 		return nil, err
 	}
@@ -103,19 +124,17 @@ func throughCluster(ctx context.Context, o OUCHOptions, replicas int, echo *echo
 	for _, n := range o.InFlight {
 		ours, floor := newSamples(), newSamples()
 		total := o.Orders
-		if n == 1 {
+		if n == 1 && o.Connections == 1 {
 			total = max(o.Orders/20, 1)
 		}
 		// The first round of each is not counted: tables and buffers are touched for the first
 		// time.
 		for done := -min(total, ouchRound); done < total && ctx.Err() == nil; {
-			count := min(ouchRound, total-max(done, 0))
-			a, b := ours, floor
+			count, a, b := min(ouchRound, total-max(done, 0)), ours, floor
 			if done < 0 {
 				count, a, b = -done, newSamples(), newSamples()
 			}
-			tried := newSamples()
-			err := venue.round(count, n, tried)
+			tried, err := venue.round(count, n)
 			if err == nil {
 				err = venue.cancelAll()
 			}
@@ -126,25 +145,26 @@ func throughCluster(ctx context.Context, o OUCHOptions, replicas int, echo *echo
 					return nil, fmt.Errorf("the leader changes again and again, the last time at %d in flight: %w; give the machine less else to do", n, err)
 				}
 				venue.close()
-				if venue, err = dialLeader(ctx, c); err != nil {
+				if venue, err = dialAccounts(ctx, c, accounts); err != nil {
 					return nil, err
 				}
 				continue
 			}
 			a.add(tried)
-			if err := echo.round(count, n, b); err != nil {
+			if tried, err = echo.round(count, n); err != nil {
 				return nil, err
 			}
+			b.add(tried)
 			done += count
 		}
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		figure := ours.figure("order_to_report", map[string]any{"replicas": replicas, "connections": 1, "in_flight": n})
+		figure := ours.figure("order_to_report", map[string]any{"replicas": replicas, "connections": o.Connections, "in_flight": n})
 		medians[n] = figure.P50
 		r.Figures = append(r.Figures, figure)
 		if replicas == 3 {
-			raw := floor.figure("raw_tcp", map[string]any{"connections": 1, "in_flight": n})
+			raw := floor.figure("raw_tcp", map[string]any{"connections": o.Connections, "in_flight": n})
 			r.Floors = append(r.Floors, raw)
 			r.ratio(fmt.Sprintf("over_raw_tcp_p50_%d", n), figure.P50, raw.P50)
 		}

@@ -94,17 +94,6 @@ type ouchPipe struct {
 	resting    int    // orders that were accepted on this connection, less those that were cancelled
 }
 
-// dialOUCH logs in at whoever leads, and takes out what rests.
-func dialOUCH(f *cluster.File) (*ouchPipe, error) {
-	p, err := dialAccount(f, ouchAccount)
-	if err == nil {
-		if err = p.cancelAll(); err != nil { // and what number is the next
-			p.close()
-		}
-	}
-	return p, err
-}
-
 // dialAccount logs an account in at whoever leads.
 func dialAccount(f *cluster.File, account string) (*ouchPipe, error) {
 	password := ""
@@ -190,9 +179,11 @@ func (p *ouchPipe) round(count, window int, s *samples) error {
 	}, func(b []byte) (int, int, error) { return p.take(b, ouch.Accepted) })
 }
 
-// cancelAll takes out all that rests, instrument by instrument. It waits for each order's report:
+func (p *ouchPipe) cancelAll() error { return ouchFleet{p}.cancelAll() }
+
+// massCancel takes out all that rests, instrument by instrument. It waits for each order's report:
 // a mass cancel is done in pieces, which must not go on in the next round.
-func (p *ouchPipe) cancelAll() error {
+func (p *ouchPipe) massCancel() error {
 	for _, symbol := range ouchSymbols {
 		q := ouch.Request{Type: ouch.MassCancel, UserRefNum: p.next, Firm: ouch.MakeFirm(""), Symbol: ouch.MakeSymbol(symbol)}
 		if err := p.ask(appendUnsequenced(nil, &q)); err != nil {
@@ -205,7 +196,6 @@ func (p *ouchPipe) cancelAll() error {
 			return fmt.Errorf("mass cancel: %w", err)
 		}
 	}
-	time.Sleep(ouchBreath)
 	return nil
 }
 
@@ -221,6 +211,48 @@ func (p *ouchPipe) ask(requests []byte) error {
 			return err
 		}
 	}
+}
+
+// ouchFleet is accounts, each on a connection of its own.
+type ouchFleet []*ouchPipe
+
+// dialOUCH logs accounts in at whoever leads, and takes out what rests.
+func dialOUCH(f *cluster.File, accounts []string) (fleet ouchFleet, err error) {
+	for _, account := range accounts {
+		p, err := dialAccount(f, account)
+		if err != nil {
+			fleet.close()
+			return nil, err
+		}
+		fleet = append(fleet, p)
+	}
+	if err := fleet.cancelAll(); err != nil { // and what number is the next
+		fleet.close()
+		return nil, err
+	}
+	return fleet, nil
+}
+
+func (f ouchFleet) close() {
+	for _, p := range f {
+		p.close()
+	}
+}
+
+// round enters orders on all connections at once.
+func (f ouchFleet) round(count, window int) (*samples, error) {
+	return roundOfAll(count, len(f), func(i, count int, s *samples) error { return f[i].round(count, window, s) })
+}
+
+// cancelAll takes out all that rests, and lets the followers finish that.
+func (f ouchFleet) cancelAll() error {
+	for _, p := range f {
+		if err := p.massCancel(); err != nil {
+			return err
+		}
+	}
+	time.Sleep(ouchBreath)
+	return nil
 }
 
 // echoPeer is the floor: another process that answers so many bytes with so many.
