@@ -74,6 +74,9 @@ func TestInterruptedDrills(t *testing.T) {
 			if scenario == "follower-slow" {
 				needShm(t)
 			} else if err := drill.CanSeparate(); err != nil {
+				if os.Getenv("CI") != "" && os.Geteuid() == 0 {
+					t.Fatal(err)
+				}
 				t.Skip(err)
 			}
 			network := func() string {
