@@ -46,13 +46,13 @@
 // # Assembly
 //
 // How many times as long the generated flows of `bench book` take with Go in place of a file, in
-// batches, in turns, on a Xeon at 2 GHz:
+// batches, in turns, on a Xeon at 2 GHz / on an EPYC (Zen 5):
 //
-//	                                              resting: 1 thousand  1 million
-//	asm_plain_amd64.s                                             1.9        1.6
-//	asm_lookahead_amd64.s, when asm_plain is Go                   1.1        1.2
-//	asm_prefetch_amd64.s, when both are Go                        1.0        1.4
-//	asm_stream_amd64.s, when asm_plain is Go                       17         10
+//	                                             resting: 1 thousand  1 million
+//	asm_plain_amd64.s                                      1.9 / 1.7  1.6 / 1.6
+//	asm_lookahead_amd64.s, when asm_plain is Go            1.1 / 1.1  1.2 / 1.3
+//	asm_prefetch_amd64.s, when both are Go                 1.0 / 0.9  1.4 / 2.0
+//	asm_stream_amd64.s, when asm_plain is Go                17 /  15   10 /   9
 //
 // # Hashes
 //
