@@ -149,7 +149,7 @@ func (c *chart) time(all []Moment) func(at int64) float64 {
 	for at := 0.0; at < float64(to); at += step {
 		c.Across = append(c.Across, tick{x(int64(at)), strings.TrimSuffix(milliseconds(int64(at)), ".00 ms")})
 	}
-	c.Across[0].Text = "strike"
+	c.Across[0].Text = "fault"
 	return x
 }
 
