@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 
 	"exchange/cmd/exchange/bench"
@@ -91,6 +92,16 @@ func runBenchWithPicture(out io.Writer, provider, binary *string, asJSON bool, p
 	}
 	report.Print(out)
 	return nil
+}
+
+// ordersText is the help of --orders, for benchmarks with several connections.
+const ordersText = "orders for each --in-flight, shared evenly by the connections; a twentieth for one at a time on one connection"
+
+// warnOfFewOrders says so if there are too few orders for a number in flight.
+func warnOfFewOrders(inFlight []int, most int) {
+	if asked := slices.Max(inFlight); asked > most {
+		onStandardError(fmt.Sprintf("--in-flight %d is not reached: a connection's share of a round of orders is %d", asked, most))
+	}
 }
 
 // checkInFlight says what cannot be asked of a benchmark that keeps orders under way.

@@ -38,13 +38,14 @@ names of the others end with the connections and the orders in flight.`,
 			if o.Orders < 1 || len(o.InFlight) == 0 {
 				return fmt.Errorf("--orders and --in-flight must be at least 1")
 			}
+			warnOfFewOrders(o.InFlight, o.MostInFlight())
 			return runBench(c.OutOrStdout(), &o.Provider, &o.Binary, asJSON, func(ctx context.Context) (*bench.Report, error) { return bench.FIX(ctx, o) })
 		},
 	}
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
-	f.IntVar(&o.Orders, "orders", 400_000, "orders of each number in flight; a twentieth with one at a time")
+	f.IntVar(&o.Orders, "orders", 400_000, ordersText)
 	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 256}, "orders under way at a time on each connection")
 	f.IntSliceVar(&o.Connections, "connections", []int{1, 64}, "sessions at a time")
 	f.IntSliceVar(&o.Replicas, "replicas", []int{3, 1}, "sizes of clusters")

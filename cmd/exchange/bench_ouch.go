@@ -18,7 +18,8 @@ func benchOUCHCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "ouch", Short: "Latency from an order over OUCH to its report", Args: cobra.NoArgs,
 		Long: `Starts a cluster of three replicas, then one of a single replica, and keeps --in-flight orders unanswered on each connection. The
-baseline runs in turn with it: the same number of bytes to another process over the same number of plain sockets, and back.`,
+baseline runs in turn with it: the same number of bytes to another process over the same number of plain sockets, and back. The
+rows parse and encode are means of the OUCH codec alone.`,
 		Example: "  exchange bench ouch\n  exchange bench ouch --in-flight 1,64 --json\n  exchange bench ouch --connections 64 --in-flight 16",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := checkInFlight(o.InFlight, o.Orders); err != nil {
@@ -27,15 +28,16 @@ baseline runs in turn with it: the same number of bytes to another process over 
 			if o.Connections < 1 || o.Connections > bench.MaxConnections {
 				return fmt.Errorf("--connections %d: 1 to %d", o.Connections, bench.MaxConnections)
 			}
+			warnOfFewOrders(o.InFlight, o.MostInFlight())
 			return runBench(c.OutOrStdout(), &o.Provider, &o.Binary, asJSON, func(ctx context.Context) (*bench.Report, error) { return bench.OUCH(ctx, o) })
 		},
 	}
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
-	f.IntVar(&o.Orders, "orders", 400_000, "orders of each number in flight; a twentieth with one at a time")
+	f.IntVar(&o.Orders, "orders", 400_000, ordersText)
 	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 64, 1024}, "orders under way at a time on each connection")
-	f.IntVar(&o.Connections, "connections", 1, "accounts at a time")
+	f.IntVar(&o.Connections, "connections", 1, "accounts at a time, 1 to 64")
 	f.BoolVar(&asJSON, "json", false, "one JSON object")
 	return c
 }

@@ -102,3 +102,10 @@ func TestBenchOUCHOnManyConnections(t *testing.T) {
 		}
 	}
 }
+
+func TestBenchSaysWhenOrdersAreTooFew(t *testing.T) {
+	_, errs, status := run(t, "", "bench", "ouch", "--connections", "4", "--in-flight", "8", "--orders", "20")
+	if want := "--in-flight 8 is not reached: a connection's share of a round of orders is 5"; status != 0 || !strings.Contains(errs, want) {
+		t.Errorf("status %d, want 0 and %q:\n%s", status, want, errs)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"exchange/cmd/exchange/cluster"
@@ -21,6 +22,11 @@ type FIXOptions struct {
 	Replicas    []int // 3 and 1
 	WithPeers   bool  // engines of others beside it
 	Binary      string
+}
+
+// MostInFlight is how many orders a connection gets in a round, at the most connections.
+func (o FIXOptions) MostInFlight() int {
+	return max(min(o.Orders/fixPasses, fixRound)/slices.Max(o.Connections), 1)
 }
 
 const (

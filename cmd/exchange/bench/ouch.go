@@ -20,6 +20,9 @@ type OUCHOptions struct {
 	Binary      string // the exchange program
 }
 
+// MostInFlight is how many orders a connection gets in a round.
+func (o OUCHOptions) MostInFlight() int { return max(min(o.Orders, ouchRound)/o.Connections, 1) }
+
 const (
 	// ouchRound is how many orders are entered before the floor has its turn, and before what rests
 	// is taken out again. It is taken out instrument by instrument, of which each has ouchEach in a

@@ -109,7 +109,7 @@ const nameWidth = 80
 
 // Print writes the report for people.
 func (r *Report) Print(w io.Writer) {
-	fmt.Fprintf(w, "%s\n%s; reading the clock costs %d ns, which is in every time\n", r.Machine, r.Date, r.Clock)
+	fmt.Fprintf(w, "%s\n%s; reading the clock costs %d ns, which is in each time that is taken singly\n", r.Machine, r.Date, r.Clock)
 	if r.Provider != "" {
 		fmt.Fprintf(w, "provider %s\n", r.Provider)
 	}
