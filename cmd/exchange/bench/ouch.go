@@ -163,11 +163,11 @@ func throughCluster(ctx context.Context, o OUCHOptions, replicas int, echo echoF
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		figure := ours.figure("order_to_report", map[string]any{"replicas": replicas, "connections": o.Connections, "in_flight": n})
+		figure := ours.figure("order_to_report", map[string]any{"replicas": replicas, "connections": len(venue), "in_flight": n})
 		medians[n] = figure.P50
 		r.Figures = append(r.Figures, figure)
 		if replicas == 3 {
-			raw := floor.figure("raw_tcp", map[string]any{"connections": o.Connections, "in_flight": n})
+			raw := floor.figure("raw_tcp", map[string]any{"connections": len(echo), "in_flight": n})
 			r.Floors = append(r.Floors, raw)
 			r.ratio(fmt.Sprintf("over_raw_tcp_p50_%d", n), figure.P50, raw.P50)
 		}
