@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"io"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -52,7 +53,11 @@ func TestPage(t *testing.T) {
 	t.Run("browser", func(t *testing.T) {
 		chromium, err := exec.LookPath("chromium")
 		if err != nil {
-			t.Skip("NOT RUN: there is no chromium on PATH, so no browser has shown the page")
+			const why = "NOT RUN: there is no chromium on PATH, so no browser has shown the page"
+			if os.Getenv("CI") != "" && os.Geteuid() == 0 { // root installs it
+				t.Fatal(why)
+			}
+			t.Skip(why)
 		}
 		inBrowser(t, openPage(t, chromium, url))
 	})
