@@ -32,7 +32,7 @@ func TestWebSocketChannels(t *testing.T) {
 	r.news()
 	seen := map[string]int{}
 	for range 6 {
-		m, err := c.hear()
+		m, err := c.receive()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +90,7 @@ func TestWebSocketGoesOnElsewhere(t *testing.T) {
 			until -= uint64(17 * round % 40)
 		}
 		for last < until {
-			m, err := c.hear()
+			m, err := c.receive()
 			if err != nil || m.Sequence != last+1 {
 				t.Fatalf("round %d behind %d: %v: %s", round, last, err, m.text)
 			}
@@ -118,7 +118,7 @@ func TestWebSocketWaitsForWhatOthersSaw(t *testing.T) {
 	r.news()
 	heard := map[string]uint64{}
 	for range 4 { // the update at 4 too, which the client may lack
-		m, err := c.hear()
+		m, err := c.receive()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -190,7 +190,7 @@ func TestWebSocketSlowReader(t *testing.T) {
 		v.trade(100) // far less than a queue, however late the quick client's turn comes
 		r.news()
 		for end := uint64(0); end < v.market.Trades(); {
-			m, err := quick.hear()
+			m, err := quick.receive()
 			if err != nil || m.Sequence != last+1 {
 				t.Fatalf("sequence %d behind %d: %v", m.Sequence, last, err)
 			}
@@ -215,7 +215,7 @@ func TestWebSocketSlowReader(t *testing.T) {
 	}
 	heard := uint64(0)
 	for {
-		m, err := slow.hear()
+		m, err := slow.receive()
 		if err != nil {
 			t.Fatalf("ended without a reason behind sequence %d: %v", heard, err)
 		}
@@ -230,7 +230,7 @@ func TestWebSocketSlowReader(t *testing.T) {
 		}
 		heard = m.Sequence
 	}
-	if _, err := slow.hear(); !websocket.IsCloseError(err, websocket.ClosePolicyViolation) {
+	if _, err := slow.receive(); !websocket.IsCloseError(err, websocket.ClosePolicyViolation) {
 		t.Errorf("the end: %v", err)
 	}
 	if heard == 0 || heard >= last {
@@ -262,11 +262,11 @@ func TestWebSocketRules(t *testing.T) {
 	}
 	m := message{}
 	for err := error(nil); m.Message != "too many messages"; {
-		if m, err = c.hear(); err != nil {
+		if m, err = c.receive(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := c.hear(); !websocket.IsCloseError(err, websocket.ClosePolicyViolation) {
+	if _, err := c.receive(); !websocket.IsCloseError(err, websocket.ClosePolicyViolation) {
 		t.Errorf("the end: %v", err)
 	}
 
@@ -289,7 +289,7 @@ func TestWebSocketRules(t *testing.T) {
 		if m := c.expect("error")[0]; m.Message != "message too long" || m.Reason == "" {
 			t.Errorf("too long a message %s: %s", name, m.text)
 		}
-		if _, err := c.hear(); !websocket.IsCloseError(err, websocket.CloseMessageTooBig) {
+		if _, err := c.receive(); !websocket.IsCloseError(err, websocket.CloseMessageTooBig) {
 			t.Errorf("too long a message %s: %v", name, err)
 		}
 	}

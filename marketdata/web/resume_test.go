@@ -62,7 +62,7 @@ func TestWebSocketCutAnywhere(t *testing.T) {
 		c.say(fmt.Sprintf(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["heartbeat","level2","full","ticker"],"from_sequence":%d}`, seen))
 		c.expect("subscriptions")
 		for n := 0; (round == rounds-1 || n < 1+37*round%150) && seen < end || round == rounds-1 && n == 0; n++ {
-			m, err := c.hear()
+			m, err := c.receive()
 			if err != nil || m.Type == "error" {
 				t.Fatalf("round %d behind %d: %v %s", round, seen, err, m.text)
 			}
@@ -101,7 +101,7 @@ func TestWebSocketCutAnywhere(t *testing.T) {
 		late.say(fmt.Sprintf(`{"type":"subscribe","product_ids":["ABC-USD"],"channels":["full"],"from_sequence":%d}`, event-missed))
 		late.expect("subscriptions")
 		for ; missed > 0; missed-- {
-			if m, err := late.hear(); err != nil || m.Sequence != event-missed+1 {
+			if m, err := late.receive(); err != nil || m.Sequence != event-missed+1 {
 				t.Errorf("%v: %s where event %d is next", err, m.text, event-missed+1)
 			}
 		}
@@ -120,7 +120,7 @@ func TestWebSocketLongAnswer(t *testing.T) {
 	c.expect("subscriptions")
 	snapshots := 0
 	for range 3 {
-		if m, err := c.hear(); err != nil || m.Type == "error" {
+		if m, err := c.receive(); err != nil || m.Type == "error" {
 			t.Fatal(err, m.text)
 		} else if m.Type == "snapshot" {
 			snapshots++
@@ -152,7 +152,7 @@ func TestWebSocketLevel2Batch(t *testing.T) {
 	end, updates := v.lastSequence(), 0
 	for i, c := range clients {
 		for at[i] < end {
-			m, err := c.hear()
+			m, err := c.receive()
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -31,8 +31,8 @@ func TestResumeBeyondKeptEvents(t *testing.T) {
 			all.news()
 			few.news()
 			for end := v.lastSequence(); ; {
-				w, err := want.hear()
-				g, _ := got.hear()
+				w, err := want.receive()
+				g, _ := got.receive()
 				if err != nil || g.text != w.text {
 					t.Fatalf("after %d: %v\n got %s\nwant %s", after, err, g.text, w.text)
 				}

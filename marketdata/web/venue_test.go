@@ -155,8 +155,8 @@ type message struct {
 	text                           string
 }
 
-// hear gives the next message; an error, if the connection ended.
-func (c *wsClient) hear() (m message, err error) {
+// receive gives the next message; an error, if the connection ended.
+func (c *wsClient) receive() (m message, err error) {
 	_ = c.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	_, text, err := c.conn.ReadMessage()
 	if err != nil {
@@ -169,13 +169,13 @@ func (c *wsClient) hear() (m message, err error) {
 	return m, nil
 }
 
-// expect hears messages of these types in this order.
+// expect receives messages of these types in this order.
 func (c *wsClient) expect(types ...string) (all []message) {
 	c.t.Helper()
 	for _, want := range types {
-		m, err := c.hear()
+		m, err := c.receive()
 		if err != nil || m.Type != want {
-			c.t.Fatalf("heard %q (%v), expected %s", m.text, err, want)
+			c.t.Fatalf("received %q (%v), expected %s", m.text, err, want)
 		}
 		all = append(all, m)
 	}
