@@ -2,30 +2,31 @@ package fix
 
 import "encoding/binary"
 
-// checkSum is the sum of all bytes modulo 256. It adds 32 bytes at a time, in four lanes of 16
-// bits: even and odd bytes of a word together give a lane at most 2 x 255, four words 8 x 255, so a
-// lane takes 32 rounds before it could overflow.
-func checkSum(b []byte) uint8 {
+// checkSum is the sum of all bytes modulo 256. It adds whole words, and their even bytes apart in
+// four lanes of 16 bits; the difference is the odd bytes, in four lanes too.
+func checkSum(b []byte) (sum uint8) {
 	const lanes = 0x00ff00ff00ff00ff
-	const roundsBeforeOverflow = 32
-	var total uint64
-	for len(b) >= 32 {
-		var sum uint64
-		for rounds := 0; len(b) >= 32 && rounds < roundsBeforeOverflow; rounds++ {
-			w, x := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
-			y, z := binary.LittleEndian.Uint64(b[16:]), binary.LittleEndian.Uint64(b[24:])
-			sum += w&lanes + w>>8&lanes + x&lanes + x>>8&lanes
-			sum += y&lanes + y>>8&lanes + z&lanes + z>>8&lanes
-			b = b[32:]
+	const atOnce = 256 // bytes: so few that all lanes together stay below 2^16
+	for ; len(b) > atOnce; b = b[atOnce:] {
+		sum += checkSum(b[:atOnce])
+	}
+	if len(b) < 8 {
+		for _, c := range b {
+			sum += c
 		}
-		total += sum + sum>>16 + sum>>32 + sum>>48
+		return sum
+	}
+	le := binary.LittleEndian
+	all := le.Uint64(b[len(b)-8:]) >> (64 - 8*uint(len(b)%8)) // the bytes behind the last whole word
+	even := all & lanes
+	for ; len(b) >= 32; b = b[32:] {
+		w, x, y, z := le.Uint64(b), le.Uint64(b[8:]), le.Uint64(b[16:]), le.Uint64(b[24:])
+		all += w + x + y + z
+		even += w&lanes + x&lanes + y&lanes + z&lanes
 	}
 	for ; len(b) >= 8; b = b[8:] {
-		w := binary.LittleEndian.Uint64(b)
-		total += (w&lanes + w>>8&lanes) * 0x0001000100010001 >> 48
+		all += le.Uint64(b)
+		even += le.Uint64(b) & lanes
 	}
-	for _, c := range b {
-		total += uint64(c)
-	}
-	return uint8(total)
+	return sum + uint8((even+(all-even)>>8)*0x0001000100010001>>48)
 }
