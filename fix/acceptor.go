@@ -96,9 +96,12 @@ type Acceptor struct {
 	timers timers
 	framer framer
 	msg    Message
-	cmds   []book.Command
-	out    []byte
-	ctx    EncodeContext
+	// patterns are those of MsgType D to G.
+	patterns [4]pattern
+	filled   filled
+	cmds     []book.Command
+	out      []byte
+	ctx      EncodeContext
 }
 
 // logonSeen is what the answer to a Logon is recognised by, and what the Logon asked for.

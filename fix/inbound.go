@@ -56,6 +56,10 @@ func (a *Acceptor) oversize(now int64) {
 
 func (a *Acceptor) readFrame(now int64, frame []byte) {
 	m := &a.msg
+	if a.state == stateActive && a.takeByPattern(now, frame) {
+		a.timers.lastIn, a.timers.testing = now, false
+		return
+	}
 	if a.state == stateActive && m.parseKnown(a.session.Version, frame) {
 		a.timers.lastIn, a.timers.testing = now, false
 		a.sessionFrame(now, m, fault{})
@@ -196,9 +200,13 @@ func (a *Acceptor) identityAndTime(now int64, in *inbound) bool {
 }
 
 func (a *Acceptor) inWindow(now int64, m *Message) bool {
-	window := a.session.SendingTimeWindow
 	sent, ok := m.time(tagSendingTime)
-	return ok && (window < 0 || now-sent <= window && sent-now <= window)
+	return ok && a.session.inWindow(now, sent)
+}
+
+func (c *SessionConfig) inWindow(now, sent int64) bool {
+	window := c.SendingTimeWindow
+	return window < 0 || now-sent <= window && sent-now <= window
 }
 
 // ownRules handles messages to which the number rules do not apply: SequenceReset-Reset, and a

@@ -122,14 +122,19 @@ func parseTag(frame []byte, pos int) (tag int32, value int) {
 	return tag * sign, pos + 1
 }
 
-// endOfValue is where the SOH at or after pos is, len(frame) if there is none. It looks at eight
-// bytes at a time: in the word with SOH made zero, the lowest byte whose top bit is set by the
-// subtraction and was not set before is the first zero.
-func endOfValue(frame []byte, pos int) int {
+// firstSOH has its lowest bit in the first byte of a word that is SOH; 0: there is none. In the
+// word with SOH made zero, that is the lowest byte whose top bit is set by the subtraction and was
+// not set before.
+func firstSOH(word uint64) uint64 {
 	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	word ^= ones * soh
+	return (word - ones) &^ word & tops
+}
+
+// endOfValue is where the SOH at or after pos is, len(frame) if there is none.
+func endOfValue(frame []byte, pos int) int {
 	for pos+8 <= len(frame) {
-		w := binary.LittleEndian.Uint64(frame[pos:]) ^ ones*soh
-		if zero := (w - ones) &^ w & tops; zero != 0 {
+		if zero := firstSOH(binary.LittleEndian.Uint64(frame[pos : pos+8])); zero != 0 {
 			return pos + bits.TrailingZeros64(zero)>>3
 		}
 		pos += 8

@@ -12,7 +12,7 @@ func (a *Acceptor) newOrder(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID, tagSymbol) {
 		return
 	}
-	m := in.m
+	m, first := in.m, len(a.cmds)
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Enter, in)
 	instrument, known := a.instrument(c, m)
@@ -26,6 +26,7 @@ func (a *Acceptor) newOrder(in *inbound) {
 	if refused != 0 {
 		refuseField(c, m, refused)
 	}
+	a.notePattern(in, a.cmds[first:])
 }
 
 // cancelRequest turns an OrderCancelRequest (F) into Cancel.
@@ -37,6 +38,7 @@ func (a *Acceptor) cancelRequest(in *inbound) {
 	copy(c.OrigID[:], in.m.get(tagOrigClOrdID))
 	a.instrument(c, in.m)
 	meant(c, in.m)
+	a.notePattern(in, a.cmds[len(a.cmds)-1:])
 }
 
 // meant fills what a request says of the order besides its id, which the book compares with the
@@ -61,7 +63,7 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID, tagOrigClOrdID, tagSymbol) {
 		return
 	}
-	m := in.m
+	m, first := in.m, len(a.cmds)
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Replace, in)
 	copy(c.OrigID[:], m.get(tagOrigClOrdID))
@@ -75,6 +77,7 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	if refused != 0 {
 		refuseField(c, m, refused)
 	}
+	a.notePattern(in, a.cmds[first:])
 }
 
 // said tells what a replace says of the order besides price and quantity. The book takes what is
@@ -210,13 +213,16 @@ func (a *Acceptor) clientIDs(in *inbound, tags ...int) bool {
 // shortIDs is clientIDs for values that may be left out, up to a length of their own.
 func (a *Acceptor) shortIDs(in *inbound, longest int, tags ...int) bool {
 	for _, tag := range tags {
-		value := in.m.get(tag)
-		if len(value) > longest || bytes.IndexByte(value, 0) >= 0 {
+		if !fitsID(in.m.get(tag), longest) {
 			a.reject(in, faultOf(rejectValueOutOfRange, int32(tag)))
 			return false
 		}
 	}
 	return true
+}
+
+func fitsID(value []byte, longest int) bool {
+	return len(value) <= longest && bytes.IndexByte(value, 0) < 0
 }
 
 // instrument fills Instrument, or the reason when the symbol is not known.

@@ -97,17 +97,8 @@ func (t *termsReader) orderType() {
 func (t *termsReader) timeInForce() {
 	c, m := t.c, t.m
 	if m.has(tagTimeInForce) {
-		switch m.get(tagTimeInForce)[0] {
-		case '0':
-		case '1':
-			c.TIF = book.GoodTillCancel
-		case '3':
-			c.TIF = book.ImmediateOrCancel
-		case '4':
-			c.TIF = book.FillOrKill
-		case '6':
-			c.TIF = book.GoodTillDate
-		default:
+		var known bool
+		if c.TIF, known = parseTimeInForce(m.get(tagTimeInForce)); !known {
 			t.refuseField(tagTimeInForce)
 		}
 	}
@@ -115,6 +106,22 @@ func (t *termsReader) timeInForce() {
 	if (c.Expire != 0) != (c.TIF == book.GoodTillDate) {
 		t.refuseField(tagTimeInForce)
 	}
+}
+
+func parseTimeInForce(text []byte) (book.TimeInForce, bool) {
+	switch string(text) {
+	case "0":
+		return book.Day, true
+	case "1":
+		return book.GoodTillCancel, true
+	case "3":
+		return book.ImmediateOrCancel, true
+	case "4":
+		return book.FillOrKill, true
+	case "6":
+		return book.GoodTillDate, true
+	}
+	return book.Day, false
 }
 
 // noEndDate is an ExpireDate for orders that are to have no end.
@@ -264,11 +271,13 @@ func (t *termsReader) instruction(want byte) bool {
 	return false
 }
 
-func sideOf(m *Message) (book.Side, bool) {
-	switch m.get(tagSide)[0] {
-	case '1':
+func sideOf(m *Message) (book.Side, bool) { return parseSide(m.get(tagSide)) }
+
+func parseSide(text []byte) (book.Side, bool) {
+	switch string(text) {
+	case "1":
 		return book.Buy, true
-	case '2':
+	case "2":
 		return book.Sell, true
 	}
 	return book.Buy, false
@@ -281,16 +290,21 @@ func (t *termsReader) price(tag int, missing, outOfRange book.Reason) int64 {
 		t.refuse(missing)
 		return 0
 	}
+	ticks, why := t.instrument.ticks(text, outOfRange)
+	t.refuse(why)
+	return ticks
+}
+
+// ticks reads a price above 0, or gives 0 and why it is refused.
+func (i *Instrument) ticks(text []byte, outOfRange book.Reason) (int64, book.Reason) {
 	units, status := parseDecimal(text, priceScale)
 	switch {
-	case status == decimalTooLarge, units < 0, units == 0 && status == decimalExact:
-		t.refuse(outOfRange)
-		return 0
-	case status == decimalInexact, units%t.instrument.Tick != 0:
-		t.refuse(book.PriceOffTick)
-		return 0
+	case status >= decimalTooLarge, units < 0, units == 0 && status == decimalExact:
+		return 0, outOfRange
+	case status == decimalInexact, units%i.Tick != 0:
+		return 0, book.PriceOffTick
 	}
-	return units / t.instrument.Tick
+	return units / i.Tick, book.NoReason
 }
 
 // money turns a sum above 0 into ticks x lots. One between two of those is refused: rounding it
@@ -315,14 +329,19 @@ func (t *termsReader) quantity(tag int) int64 {
 	if text == nil {
 		return 0
 	}
+	lots, why := t.instrument.lots(text)
+	t.refuse(why)
+	return lots
+}
+
+// lots reads a number of shares, or gives 0 and why it is refused.
+func (i *Instrument) lots(text []byte) (int64, book.Reason) {
 	shares, status := parseDecimal(text, 0)
 	switch {
-	case status == decimalTooLarge, shares < 0:
-		t.refuse(book.QuantityOutOfRange)
-		return 0
-	case status == decimalInexact, shares%t.instrument.Lot != 0:
-		t.refuse(book.QuantityOffLot)
-		return 0
+	case status >= decimalTooLarge, shares < 0:
+		return 0, book.QuantityOutOfRange
+	case status == decimalInexact, shares%i.Lot != 0:
+		return 0, book.QuantityOffLot
 	}
-	return shares / t.instrument.Lot
+	return shares / i.Lot, book.NoReason
 }

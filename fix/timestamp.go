@@ -186,7 +186,10 @@ func parseTimestamp(b []byte, read *secondsRead) (int64, bool) {
 	switch len(b) {
 	case 17:
 		return ns, true
-	case 21, 24, 27, 30:
+	case 21: // the usual one, without a loop
+		a, b, c, point := b[18]-'0', b[19]-'0', b[20]-'0', b[17] == '.'
+		return ns + (int64(a)*100+int64(b)*10+int64(c))*1e6, point && a <= 9 && b <= 9 && c <= 9
+	case 24, 27, 30:
 		if b[17] != '.' {
 			return 0, false
 		}

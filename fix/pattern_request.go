@@ -1,0 +1,100 @@
+package fix
+
+import "exchange/book"
+
+// takeByPattern turns a frame into commands if it fits a pattern, is the next of the session and
+// has nothing to be refused for. Otherwise it changes nothing.
+func (a *Acceptor) takeByPattern(now int64, frame []byte) bool {
+	kind := endOfValue(frame, len("8=\x019=")+len(a.session.Version.BeginString)) + len("\x0135=")
+	inOrder := a.gap.until < a.expected && len(a.gap.frames) == 0
+	if !inOrder || kind >= len(frame) || int(frame[kind]-'D') >= len(a.patterns) {
+		return false
+	}
+	p, f := &a.patterns[frame[kind]-'D'], &a.filled
+	if len(p.pieces) == 0 || len(frame) > patternBytes || !f.fill(p, frame) || !a.isNext(now, frame, f) {
+		return false
+	}
+	before := len(a.cmds)
+	a.cmds = append(a.cmds, p.commands...)
+	c, s, throttle := &a.cmds[len(a.cmds)-1], &a.session, a.throttle
+	if !a.fillOrder(c, p, f) || !fillTerms(c, &p.instrument, f) ||
+		!throttle.take(now, s.MessagesPerSecond, s.MessageBurst) {
+		a.cmds = a.cmds[:before]
+		return false
+	}
+	for i := before; i < len(a.cmds); i++ {
+		a.cmds[i].Epoch = a.epoch
+	}
+	c.InSeq = a.expected
+	a.expected++
+	a.throttle, p.misses = throttle, 0
+	return true
+}
+
+// isNext checks the blanks of header and trailer, and TransactTime.
+func (a *Acceptor) isNext(now int64, frame []byte, f *filled) bool {
+	is := func(field int, want uint64) bool {
+		n, ok := parseUint(f.value(field))
+		return ok && n == want
+	}
+	trailer := len(frame) - len("10=000\x01")
+	body := len("8=\x019=\x01") + len(a.session.Version.BeginString) + len(f.value(blankLength))
+	if !is(blankSeq, a.expected) || !is(blankLength, uint64(trailer-body)) || len(f.value(blankSum)) != 3 ||
+		!is(blankSum, uint64(checkSum(frame[:trailer]))) {
+		return false
+	}
+	sent, ok := parseTimestamp(f.value(blankSent), &a.msg.seconds)
+	if text := f.value(blankTransact); ok && len(text) > 0 {
+		_, ok = parseTimestamp(text, &a.msg.seconds)
+	}
+	return ok && a.session.inWindow(now, sent)
+}
+
+// fillOrder fills what says which order a request is about.
+func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
+	symbol := f.value(blankSymbol)
+	if string(symbol) != p.instrument.Symbol {
+		if p.instrument, ok = a.dir.Instrument(symbol); !ok || !fitsID(symbol, book.ClientIDLen) {
+			p.instrument = Instrument{}
+			return false
+		}
+	}
+	c.Instrument = p.instrument.Number
+	if text := f.value(blankSide); len(text) > 0 {
+		if c.Side, ok = parseSide(text); !ok {
+			return false
+		}
+	}
+	if text := f.value(blankOrderID); len(text) > 0 {
+		if c.NextIn, _ = parseUint(text); c.NextIn == 0 {
+			return false
+		}
+	}
+	return setID(&c.ClientID, f.value(blankID)) && (len(f.value(blankOrigID)) == 0 || setID(&c.OrigID, f.value(blankOrigID)))
+}
+
+func setID(id *book.ClientID, text []byte) bool {
+	*id = book.ClientID{}
+	copy(id[:], text)
+	return fitsID(text, book.ClientIDLen)
+}
+
+// fillTerms fills quantity, price and time in force.
+func fillTerms(c *book.Command, in *Instrument, f *filled) (ok bool) {
+	if c.Kind == book.Cancel { // its quantity says nothing
+		return (len(f.value(blankQty)) == 0 || wellFormedFloat(f.value(blankQty))) && len(f.value(blankPrice)) == 0 &&
+			len(f.value(blankTIF)) == 0
+	}
+	if text := f.value(blankPrice); len(text) > 0 {
+		if c.Price, _ = in.ticks(text, book.PriceOutOfRange); c.Price == 0 {
+			return false
+		}
+	}
+	if text := f.value(blankTIF); len(text) > 0 {
+		if c.TIF, ok = parseTimeInForce(text); !ok || (c.Expire != 0) != (c.TIF == book.GoodTillDate) {
+			return false
+		}
+	}
+	c.Qty, _ = in.lots(f.value(blankQty))
+	return c.Qty != 0
+}

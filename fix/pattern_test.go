@@ -1,0 +1,181 @@
+package fix
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// requestShapes are requests without the header. A field without a value gets one of usualValues.
+var requestShapes = []string{
+	"35=D|11|38|40=2|44|54|55|59|60",
+	"35=D|55|54|60|11|40=1|38|21=1",
+	"35=D|1=mine|11|18=6|21=1|38|40=2|44|54|55|58=" + strings.Repeat("long ", 20) + "|60",
+	"35=D|11|453=1|448=me|447=D|452=3|38|40=2|44|54|55|60",
+	"35=D|11|38|40=2|44|54|55|59=6|60|126=20240301-10:00:00",
+	"35=D|11|38|40=2|44|54|55|59|60|126=20240301-10:00:00",
+	"35=D|11|38|40=4|44|54|55|60|99=2.50",
+	"35=D|11|38|40=2|44|54|55|60|110=100",
+	"35=D|11|38|40=2|44|54|55|60|111=100",
+	"35=D|11|38|40=2|44|54|55|60|111=0",
+	"35=D|11|18=a|38|40=P|54|55|60|211=0.05",
+	"35=D|11|38|40=1|54|55|59=4|60|152=500",
+	"35=D|97=Y|11|38|40=2|44|54|55|60",
+	"35=D|43=Y|122=20240229-23:59:58.123|11|38|40=2|44|54|55|60",
+	"35=D|11|38|40=2|44|54|55|58=" + strings.Repeat("x", 110) + "|60|354=2|355=||",
+	"35=F|11|38|41|54|55|60",
+	"35=F|11|37|41|54|55|58=" + strings.Repeat("x", patternBytes-160) + "|60",
+	"35=G|11|37|38|40=2|41|44|54|55|59|60",
+}
+
+var usualValues = map[string][]string{
+	"11": {"a", "order-000123", strings.Repeat("i", 40)},
+	"41": {"b", "order-000122"},
+	"37": {"1", "4711"},
+	"38": {"100", "2500", "300.0"},
+	"44": {"1.25", "101.5", "7"},
+	"54": {"1", "2"},
+	"55": {"ABC", "LOT"},
+	"59": {"0", "0", "1", "3", "4"},
+	"60": {"20240229-23:59:58", "20240229-23:59:58.123", "20240229-23:59:58.123456"},
+}
+
+var unusualValues = []string{
+	"", "0", "00", "5", "6", "11", "-1", "1.001", "1.00001", "1.01", "1e2", ".", "150", "x", "a\x00", "XYZ", "1|58=a",
+	strings.Repeat("9", 19), strings.Repeat("i", 41), "20240230-23:59:58", "20240229-23:59:58.12x",
+	"20240229-23:59:58,123", "20240229-23:59:57", "20240229-20:00:00", "20240301-10:00:00",
+}
+
+// requestOf fills a shape. Now and then one value is the odd one, or the frame is damaged by it.
+func requestOf(random *rand.Rand, v *Version, shape string, seq uint64, odd string) []byte {
+	fields := strings.Split(shape, "|")
+	for i, f := range fields {
+		if values := usualValues[f]; values != nil {
+			fields[i] += "=" + values[random.IntN(len(values))]
+		}
+	}
+	fields = slices.Insert(fields, 1, fmt.Sprint("34=", seq), "49=TW", "52=20240229-23:59:58.123", "56=ISLD")
+	if v == FIX42 && shape[3] != 'F' && !strings.Contains(shape, "21=") {
+		fields = append(fields, "21=1")
+	}
+	fields = slices.Concat([]string{"8=" + v.BeginString, "9=?"}, fields, []string{"10=?", ""})
+	at := random.IntN(len(fields) - 1)
+	tag, _, _ := strings.Cut(fields[at], "=")
+	switch random.IntN(16) {
+	case 0, 1, 2:
+		fields[at] = tag + "=" + odd
+	case 3:
+		frame := seal(strings.Join(fields, "|"))
+		at = random.IntN(len(frame))
+		return slices.Replace(frame, at, at+random.IntN(2), []byte(odd)...)
+	}
+	return seal(strings.Join(fields, "|"))
+}
+
+// activeAcceptor is logged on, and has a limit for its rate.
+func activeAcceptor(v *Version) *Acceptor {
+	dir := newFloor()
+	a := NewAcceptor(AcceptorConfig{}, dir)
+	a.session, a.state, a.epoch, a.expected = dir.session, stateActive, 1, 2
+	a.session.Version, a.session.MessagesPerSecond, a.session.MessageBurst = v, 1100, 4
+	a.session.setDefaults()
+	return a
+}
+
+// comparePatterns gives the same requests to an acceptor with patterns and to one without. It tells
+// how many a pattern took.
+func comparePatterns(t *testing.T, seed uint64, odd []string, requests int) (taken int) {
+	random, now := rand.New(rand.NewPCG(seed, 0)), storyStart
+	v, shape := []*Version{FIX42, FIX44, FIX50SP2}[seed%3], requestShapes[0]
+	var fast, general *Acceptor
+	for range requests {
+		if fast == nil || fast.state != stateActive {
+			fast, general = activeAcceptor(v), activeAcceptor(v)
+		}
+		seq := fast.expected
+		switch random.IntN(64) {
+		case 0, 1, 2:
+			shape = requestShapes[random.IntN(len(requestShapes))]
+		case 3:
+			seq += 1 + random.Uint64N(3)
+		case 4:
+			fast.epoch, general.epoch = fast.epoch+1, general.epoch+1
+		}
+		frame := requestOf(random, v, shape, seq, odd[random.IntN(len(odd))])
+		now += random.Int64N(2e6)
+		general.patterns = [4]pattern{}
+		for i := range fast.patterns {
+			fast.patterns[i].misses %= mostMisses
+		}
+		fast.msg.frame = nil
+		fast.readFrame(now, frame)
+		general.readFrame(now, frame)
+		got, want := fast.Commands(), general.Commands()
+		if !slices.Equal(got, want) {
+			t.Fatalf("%s gives\n%+v, want\n%+v", Readable(frame), got, want)
+		}
+		if got, want := sessionState(fast), sessionState(general); got != want {
+			t.Fatalf("after %s the session is\n%s, want\n%s", Readable(frame), got, want)
+		}
+		if fast.msg.frame == nil {
+			taken++
+		}
+	}
+	return taken
+}
+
+func sessionState(a *Acceptor) string {
+	return fmt.Sprint(a.state, a.expected, a.garbled, a.timers, a.throttle, a.gap.open, a.gap.until, a.gap.bytes)
+}
+
+func TestPatternsGiveWhatTheGeneralPathDoes(t *testing.T) {
+	const requests = 40_000
+	for seed := range uint64(3) {
+		if taken := comparePatterns(t, seed, unusualValues, requests); taken < requests/8 {
+			t.Errorf("only %d of %d requests were taken by a pattern", taken, requests)
+		}
+	}
+}
+
+func FuzzPattern(f *testing.F) {
+	f.Add(uint64(0), "1.5")
+	f.Fuzz(func(t *testing.T, seed uint64, odd string) { comparePatterns(t, seed, []string{odd}, 100) })
+}
+
+// A client that changes more than the blanks is not tried each time, and is found again when it
+// stops that. One request of another shape does not displace a pattern.
+func TestPatternsFollowTheClient(t *testing.T) {
+	a := activeAcceptor(FIX44)
+	a.session.MessagesPerSecond = 0
+	send := func(account int) (taken, known bool) {
+		a.msg.frame = nil
+		a.readFrame(storyStart, seal(fmt.Sprintf("8=FIX.4.4|9=?|35=D|34=%d|49=TW|52=20240229-23:59:58|56=ISLD|"+
+			"1=%d|11=a|38=1|40=1|54=1|55=ABC|60=20240229-23:59:58|10=?|", a.expected, account)))
+		return a.msg.frame == nil, len(a.patterns[0].pieces) > 0
+	}
+	for i, want := range []struct {
+		account int
+		taken   bool
+	}{{1, false}, {1, true}, {2, false}, {1, true}, {2, false}, {2, false}, {2, true}} {
+		if taken, _ := send(want.account); taken != want.taken {
+			t.Errorf("request %d is taken by a pattern: %v", i, taken)
+		}
+	}
+	tried := 0
+	for i := range 3 * retryEvery {
+		if _, known := send(100 + i); known {
+			tried++
+		}
+	}
+	if tried != mostMisses+3 {
+		t.Errorf("a pattern was kept %d times, want %d", tried, mostMisses+3)
+	}
+	for range retryEvery {
+		send(1)
+	}
+	if taken, _ := send(1); !taken {
+		t.Error("the pattern is not found again")
+	}
+}
