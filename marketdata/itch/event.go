@@ -40,29 +40,29 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 	case SystemEvent:
 		return append(dst, e.Code)
 	case StockDirectory:
-		return appendDirectory(append(dst, info.Symbol[:]...), lots(1, info), &listedDirectory)
+		return appendDirectory(append(dst, info.Symbol[:]...), lots(1, info.Lot), &listedDirectory)
 	case TradingAction:
 		dst = append(dst, info.Symbol[:]...)
 		return append(dst, e.Code, ' ', ' ', ' ', ' ', ' ')
 	case AddOrder:
-		return appendAdd(dst, e.Ref, sideLetter(e.Side), lots(shown(e, e.Leaves), info), info.Symbol,
-			ticks(e.Price, info))
+		return appendAdd(dst, e.Ref, sideLetter(e.Side), lots(shown(e, e.Leaves), info.Lot), info.Symbol,
+			ticks(e.Price, info.Tick))
 	case OrderExecuted:
-		return appendExecuted(dst, e.Ref, lots(e.LastQty, info), e.Match)
+		return appendExecuted(dst, e.Ref, lots(e.LastQty, info.Lot), e.Match)
 	case ExecutedWithPrice:
-		dst = append(appendExecuted(dst, e.Ref, lots(e.LastQty, info), e.Match), 'Y')
-		return binary.BigEndian.AppendUint32(dst, ticks(e.LastPrice, info))
+		dst = append(appendExecuted(dst, e.Ref, lots(e.LastQty, info.Lot), e.Match), 'Y')
+		return binary.BigEndian.AppendUint32(dst, ticks(e.LastPrice, info.Tick))
 	case OrderCancel:
 		dst = binary.BigEndian.AppendUint64(dst, e.Ref)
-		return binary.BigEndian.AppendUint32(dst, lots(shown(e, e.LastQty), info))
+		return binary.BigEndian.AppendUint32(dst, lots(shown(e, e.LastQty), info.Lot))
 	case OrderDelete:
 		return binary.BigEndian.AppendUint64(dst, deletedRef(e))
 	case OrderReplace:
-		return appendReplace(dst, e.OldRef, e.Ref, lots(shown(e, e.Leaves), info), ticks(e.Price, info))
+		return appendReplace(dst, e.OldRef, e.Ref, lots(shown(e, e.Leaves), info.Lot), ticks(e.Price, info.Tick))
 	case Trade:
 		// of an order that was never shown: no reference, and always B, as the specification has it
 		// since 2014
-		dst = appendAdd(dst, 0, 'B', lots(e.LastQty, info), info.Symbol, ticks(e.LastPrice, info))
+		dst = appendAdd(dst, 0, 'B', lots(e.LastQty, info.Lot), info.Symbol, ticks(e.LastPrice, info.Tick))
 		return binary.BigEndian.AppendUint64(dst, e.Match)
 	}
 	panic(fmt.Sprintf("itch: event of kind %d with feed type %q has no message", e.Kind, e.Feed))
@@ -111,14 +111,10 @@ func sideLetter(s book.Side) byte {
 }
 
 // lots gives a quantity in shares.
-func lots(quantity int64, info InstrumentInfo) uint32 {
-	return field32("shares", quantity, info.Lot)
-}
+func lots(quantity, lot int64) uint32 { return field32("shares", quantity, lot) }
 
 // ticks gives a price in 1/10,000.
-func ticks(price int64, info InstrumentInfo) uint32 {
-	return field32("price", price, info.Tick)
-}
+func ticks(price, tick int64) uint32 { return field32("price", price, tick) }
 
 // field32 is n units as a field of 32 bits. The state machine's own limits keep it from
 // overflowing.
