@@ -13,7 +13,7 @@
 #define DAY_NotionalLo (instrumentBook_day+Statistics_NotionalLo)
 #define DAY_NotionalHi (instrumentBook_day+Statistics_NotionalHi)
 
-// crossAVX is what enterCrossing does, if the own id is of a family that is known and has no more than 16 bytes, with as many trades as there is room for, of those that
+// crossAVX is what enterCrossing does, if the own id is of a family that is known, with as many trades as there is room for, of those that
 // tradePlain does and that take no more of the ladder's tree than a leaf has besides. What is left of an order that was not filled it leaves to others.
 //
 // It comes from enterAVX with the worst price's key in DX and the price in R15. It keeps:
@@ -103,7 +103,8 @@ TEXT crossAVX<>(SB), NOSPLIT|NOFRAME, $0-32
 	VMOVDQU Y4, Event_LastQty(BX) // and StopPrice, Shown, Cum
 	VPBLENDD $0x03, Y2, Y10, Y0
 	VMOVDQU Y0, Event_Leaves(BX) // and Notional, ClientID
-	VMOVDQU Y4, (Event_ClientID+16)(BX)
+	VMOVDQU (order_name+16)(R10), X0
+	VMOVDQU Y0, (Event_ClientID+16)(BX)
 	VMOVDQU Y4, (Event_ClientID+48)(BX)
 	LEAQ    Event__size(BX), R13
 
@@ -209,7 +210,8 @@ lowest: // the first event is of who is met, the second of the order
 	VMOVDQU Y2, (Event_ClientID+16)(R13)
 	VMOVDQU Y4, (Event_ClientID+48)(R13)
 	VMOVDQU Y7, (Event__size+Event_FeedSeq)(R13) // 0, and Index, Time, NextIn
-	VMOVDQU Y4, (Event__size+Event_ClientID+16)(R13)
+	VMOVDQU (order_name+16)(R10), X2
+	VMOVDQU Y2, (Event__size+Event_ClientID+16)(R13)
 	VMOVDQU Y4, (Event__size+Event_ClientID+48)(R13)
 	ADDQ    DX, DAY_NotionalLo(R9)
 	ADCQ    $0, DAY_NotionalHi(R9)

@@ -129,7 +129,8 @@ leaf:
 	VMOVQ   X1, R13
 	VINSERTI128 $1, X7, Y1, Y1
 	VMOVDQU Y1, Event_Leaves(DX) // and Notional, ClientID
-	VMOVDQU Y4, (Event_ClientID+16)(DX)
+	VEXTRACTI128 $1, Y7, X1
+	VMOVDQU Y1, (Event_ClientID+16)(DX)
 	VMOVDQU Y4, (Event_ClientID+48)(DX)
 
 	// Into its level.

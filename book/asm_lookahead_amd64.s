@@ -93,11 +93,13 @@ TEXT ·lookAheadAVX(SB), NOSPLIT|NOFRAME, $0-33
 	VMOVDQU (DX), X0           // its own id is of the family that is known
 	VPXOR   family_words(BX), X0, X1
 	VPAND   family_mask(BX), X1, X1
-	VPOR    16(DX), X1, X1
-	VPOR    16(R10), X1, X1    // and the order's has two words at most
+	VMOVDQU 16(DX), X0
+	VPXOR   (family_words+16)(BX), X0, X0
+	VPAND   (family_mask+16)(BX), X0, X0
+	VPOR    X0, X1, X1
 	VPTEST  X1, X1
 	JNE     more
-	MOVQ    32(DX), CX
+	MOVQ    32(DX), CX         // and the order's has four words at most
 	ORQ     32(R10), CX
 	JNE     more
 	CMPB    (R10), $const_NumberedID
@@ -117,13 +119,15 @@ TEXT ·lookAheadAVX(SB), NOSPLIT|NOFRAME, $0-33
 	PREFETCHT0 64(BX)
 	PREFETCHT0 instrumentBook_entryQty(BX)
 	MOVL    R13, AX
-	HASH(oneword)
+	HASH
 	MOVL  AX, ahead_hash(R12)
 	CHAIN
 	MOVL  DX, ahead_chain(R12)
 	MOVQ  HEADS(DI), CX
 	PREFETCHT0 (CX)(DX*4)
 	JMP   two
+
+	LONGHASH
 
 more:
 	MOVB $1, more+32(FP)

@@ -35,8 +35,9 @@
 	CMOVLCC CX, DX
 #define CHAIN AT(Market_pool+orderPool_byName)
 
-// HASH is chainHash of the id at R10, if it has two words at most, for the session in AX, to AX. CX and DX are lost.
-#define HASH(oneword) \
+// HASH is chainHash of the id at R10, if it has four words at most and no empty one between, for the session in AX, to AX. CX, DX and R10 are lost. A function
+// that has it has LONGHASH too.
+#define HASH \
 	IMULQ   ·wordK4(SB), AX                    \
 	XORQ    ·wordK1(SB), AX                    \
 	MOVQ    (R10), CX                          \
@@ -45,6 +46,8 @@
 	JEQ     oneword                            \
 	XORQ    CX, AX                             \
 	MOVQ    DX, CX                             \
+	CMPQ    16(R10), $0                        \
+	JNE     long                               \
 oneword:                                   \
 	LZCNTQ  CX, DX                             \
 	ANDL    $56, DX                            \
@@ -55,16 +58,46 @@ oneword:                                   \
 	XORQ    ·wordK0(SB), DX                    \
 	MULQ    DX                                 \
 	XORQ    DX, AX                             \
-	ADDL    CX, AX
+	ADDL    CX, AX                             \
+hashed:
 
-// NAME is HASH of the id that names the command's order. R10 is lost too.
-#define NAME(oneword) \
+// LONGHASH is where HASH goes with an id of three words or four, of which the second is in CX.
+#define LONGHASH \
+long:                                      \
+	XCHGQ   AX, CX                             \
+	XORQ    ·wordK2(SB), AX                    \
+	MULQ    ·wordK5(SB)                        \
+	XORQ    DX, AX                             \ // the rest, as longHash has it
+	MOVQ    24(R10), DX                        \
+	MOVQ    16(R10), R10                       \
+	TESTQ   DX, DX                             \
+	JEQ     lastword                           \
+	XORQ    R10, AX                            \
+	MOVQ    DX, R10                            \
+	MULQ    ·wordK3(SB)                        \
+	XORQ    DX, AX                             \
+lastword:                                  \
+	LZCNTQ  R10, DX                            \
+	ANDL    $56, DX                            \
+	SHLXQ   DX, R10, R10                       \
+	MOVQ    R10, DX                            \
+	SHRQ    $56, R10                           \
+	SHLQ    $8, DX                             \
+	XORQ    DX, AX                             \
+	XORQ    ·wordK0(SB), AX                    \
+	MULQ    CX                                 \
+	XORQ    DX, AX                             \
+	ADDL    R10, AX                            \
+	JMP     hashed
+
+// NAME is HASH of the id that names the command's order.
+#define NAME \
 	LEAQ    Command_OrigID(SI), R10            \
 	LEAQ    Command_ClientID(SI), DX           \
 	CMPB    Command_Kind(SI), $const_Enter     \
 	CMOVQEQ DX, R10                            \
 	MOVWLZX Command_Session(SI), AX            \
-	HASH(oneword)
+	HASH
 
 // NOTE is identities.note for the command's own id, as that of a request; at r is what is known of the id before. It leaves the block in DX, the member in CX and the
 // id's first four words in Y7. AX and Y1 are lost. The member is counted modulo 64: the second half's first, 60, is 64, that is 0. No empty id and no number is of a

@@ -29,7 +29,7 @@ TEXT ·stepAVX(SB), NOSPLIT|NOFRAME, $0-32
 	MOVL hash+16(FP), AX
 	TESTL AX, AX
 	JNE  named
-	NAME(oneword)
+	NAME
 
 named:
 	MOVL    AX, R11
@@ -117,6 +117,8 @@ narrow:
 	TAKEIN((Market_counters+counters_stream)(DI), TIME(DI), event, join)
 	JMP rolled
 
+	LONGHASH
+
 // func foreseeNamedAVX(m *Market, commands []Command)
 TEXT ·foreseeNamedAVX(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ m+0(FP), DI
@@ -127,7 +129,7 @@ TEXT ·foreseeNamedAVX(SB), NOSPLIT|NOFRAME, $0-32
 	MOVQ ORDERS(DI), R9
 
 next:
-	NAME(oneword)
+	NAME
 	MOVL    AX, ahead_hash(R13)
 	CHAIN
 	MOVL    (R8)(DX*4), AX
@@ -141,6 +143,8 @@ next:
 	DECQ    BX
 	JNE     next
 	RET
+
+	LONGHASH
 
 // func catchUpAVX(m *Market)
 TEXT ·catchUpAVX(SB), NOSPLIT|NOFRAME, $0-8

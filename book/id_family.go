@@ -10,8 +10,8 @@ import (
 // counts up, has all of its key in common with it but the last two digits. It saves most of what a
 // key takes and is no part of the state: it says what makeKey and block say, or nothing.
 type family struct {
-	// words are the id's without the two digits, mask what of them is without. There are no more
-	// than two: the others are empty, as is the fifth.
+	// words are the id's without the two digits, mask what of them is without. The fifth is
+	// empty, and no other before one that is not.
 	words, mask [4]uint64
 	// kin is mask without the family's last byte: keys that differ in that only have all else in
 	// common, so assembly goes from one hundred to the next by itself.
@@ -33,8 +33,8 @@ var wholeID = [4]uint64{^uint64(0), ^uint64(0), ^uint64(0), ^uint64(0)}
 
 // holds tells whether an id is of the family, if it ends in two digits.
 func (r *family) holds(id *ClientID) bool {
-	v0, v1, c, d, e := idWords(id)
-	return (v0^r.words[0])&r.mask[0]|(v1^r.words[1])&r.mask[1]|c|d|e == 0
+	a, b, c, d, e := idWords(id)
+	return (a^r.words[0])&r.mask[0]|(b^r.words[1])&r.mask[1]|(c^r.words[2])&r.mask[2]|(d^r.words[3])&r.mask[3]|e == 0
 }
 
 // use says what a session's id is used for.
@@ -50,7 +50,7 @@ const (
 func (t *identities) note(session uint16, id *ClientID, u use) bool {
 	r := &t.recent[session][u&1]
 	if r.holds(id) {
-		both := uint64(binary.LittleEndian.Uint16(id[r.digits&15:]))
+		both := uint64(binary.LittleEndian.Uint16(id[r.digits&31:]))
 		ten, digit := both&0xff-'0', both>>8-'0'
 		member := ten*10 + digit
 		half := (member + 4) >> 6 // 1 from 60 on
@@ -129,20 +129,22 @@ func following(id *ClientID, place int) (next ClientID, ok bool) {
 func (r *family) learn(id *ClientID, k idKey, at uint32) {
 	*r = unknown
 	a, b, c, d, e := idWords(id)
-	w, word := a, uint8(0)
-	if b != 0 {
-		w, word = b, 8
+	words, last := [4]uint64{a, b, c, d}, 0
+	for last < 3 && words[last+1] != 0 {
+		last++
 	}
+	w := words[last]
 	end := uint(63-bits.LeadingZeros64(w)) & 56
-	if w == 0 || c|d|e != 0 || end == 0 || w>>end-'0' > 9 || w>>(end-8)&0xff-'0' > 9 {
+	if w == 0 || e != 0 || last < 3 && d != 0 || last < 2 && c != 0 ||
+		end == 0 || w>>end-'0' > 9 || w>>(end-8)&0xff-'0' > 9 {
 		return
 	}
 	both := ^(uint64(0xffff) << (end - 8))
-	r.words[0], r.words[1], r.digits = a, b, word+uint8(end/8-1)
-	r.mask[word/8] = both
-	r.words[word/8] &= both
+	r.words, r.digits = words, uint8(8*last)+uint8(end/8-1)
+	r.mask[last] = both
+	r.words[last] &= both
 	if r.kin = r.mask; end >= 16 && r.digits > 1 { // the first byte says what kind of id it is
-		r.kin[word/8] &^= 0xff << (end - 16)
+		r.kin[last] &^= 0xff << (end - 16)
 	}
 	r.lo, r.hi = k.lo, k.hi&^1
 	r.blocks[k.hi&1] = at

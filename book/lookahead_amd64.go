@@ -4,7 +4,7 @@ package book
 
 import "unsafe"
 
-// lookAheadAVX is lookAheadSteps, but for step 1 of ids that are longer than two words, or not of
+// lookAheadAVX is lookAheadSteps, but for step 1 of ids that are longer than four words, or not of
 // the family that is known: of that more is to be done.
 //
 //go:noescape

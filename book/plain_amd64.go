@@ -11,7 +11,7 @@ import (
 )
 
 // The code in asm_plain_amd64.s knows these sizes, which fields lie side by side, and that no id of
-// a family has more than two words.
+// a family has more than four words.
 const (
 	_ = -(unsafe.Sizeof(order{}) ^ 1<<7)
 	_ = -(unsafe.Sizeof(level{}) ^ 1<<6)
@@ -84,8 +84,9 @@ var (
 	reducedHead   = [4]uint64{plainReduced}
 	filledHead    = [2]uint64{plainFilled}
 	// Constants of 64 bits, which an instruction can take from memory only.
-	wordK0, wordK1, wordK3, wordK4 uint64 = k0, k1, k3, k4
-	notOfEnter, notOfAnyCancel     uint64 = ^uint64(plainKinds), ^uint64(anyTerms - uint64(OUCH)<<40)
+	wordK0, wordK1, wordK2     uint64 = k0, k1, k2
+	wordK3, wordK4, wordK5     uint64 = k3, k4, k5
+	notOfEnter, notOfAnyCancel uint64 = ^uint64(plainKinds), ^uint64(anyTerms - uint64(OUCH)<<40)
 )
 
 // no byte of what is there.
@@ -122,7 +123,7 @@ func cpuid(leaf, part uint32) (a, b, c, d uint32)
 // stepAVX begins a command as begin does, and takes what the stream's hash is behind by into it.
 // hash is that of the order's name; 0: it is not known. If there is room for a plain command,
 // it then does what enterPlain and cancelPlain do, if the own id is of or beside a known family and
-// no id has more than 16 bytes. It makes a level, and removes one, if that changes no more of the
+// no id has more than 32 bytes. It makes a level, and removes one, if that changes no more of the
 // ladder's tree than one leaf, and it neither splits nor joins chains; what is left of that it
 // tells. An order that meets somebody it enters too, as enterCrossing does, with as many trades as
 // it can do itself and as there is room for (eventsGoTo). It leaves the stream's hash behind by the

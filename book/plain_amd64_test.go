@@ -90,7 +90,7 @@ func threeWays(t *testing.T, flow func(seed uint64) []Command) (left map[Command
 	limits := Limits{Orders: 3000, ClientIDs: 20_000, PriceNodes: 1 << 10, Instruments: 2, Participants: 3, Sessions: 2}
 	left = map[CommandKind]map[int]int{Enter: {}, Cancel: {}, Reduce: {}}
 	inWords, trades := 0, map[int]int{}
-	for seed := range uint64(10) {
+	for seed := range uint64(18) {
 		assembly, _ := openMarket(t, limits, 2, 2)
 		words, _ := openMarket(t, limits, 2, 2)
 		general, _ := openMarket(t, limits, 2, 2)
@@ -255,10 +255,16 @@ func TestAssemblyDoesWhatItCan(t *testing.T) {
 	if !hasAVX {
 		t.Skip("this processor has no AVX")
 	}
+	for _, form := range []string{"ORDER-%06d", "20261227-DESK-%06d", "20261227-DESK-LONDON-1-%09d"} {
+		t.Run(form, func(t *testing.T) { assemblyDoesWhatItCan(t, form) })
+	}
+}
+
+func assemblyDoesWhatItCan(t *testing.T, form string) {
 	m, _ := openMarket(t, oracleLimits, 1, 1)
 	var e [8]Event
 	seq := uint64(1)
-	named := func(n int) ClientID { return name(fmt.Sprintf("ORDER-%06d", n)) }
+	named := func(n int) ClientID { return name(fmt.Sprintf(form, n)) }
 	whole := func(events int) int { return crossed | events<<countShift }
 	for i, c := range []struct {
 		what string
@@ -315,7 +321,7 @@ func TestAssemblyDoesWhatItCan(t *testing.T) {
 // gives the same events and the same hash of its stream; also where there is no room for some of
 // it.
 func TestApplyAllOnEachProcessor(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range uint64(18) {
 		limits := Limits{Orders: 3000, ClientIDs: 20_000, PriceNodes: 1 << 10, Instruments: 2, Participants: 3, Sessions: 2}
 		switch seed / 2 {
 		case 1:

@@ -45,7 +45,8 @@ func TestNotedIDsAreFound(t *testing.T) {
 	ids := newIdentities(1<<16, 16, 3, identities{})
 	seen := map[string]use{}
 	known, again := 0, 0
-	prefixes := []string{"", "r", "A-", "1234567", "12345678", "ORDER-2026-", "0123456789abcde", "0123456789abcdef", "a name of more than sixteen bytes ", "9", "99999", "\x02\x30"}
+	prefixes := []string{"", "r", "A-", "1234567", "12345678", "ORDER-2026-", "0123456789abcde", "0123456789abcdef", "a name of more than sixteen bytes ",
+		"three words of text ", "four words of text and ", "four words, nearly full: ", "zeros\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00-", "9", "99999", "\x02\x30"}
 	next := make([]int, len(prefixes))
 	for range 60_000 {
 		p := r.IntN(len(prefixes))
@@ -103,7 +104,8 @@ func (m *Market) applyLong(c *Command) []Event {
 // which prices come and go, under ids of each kind.
 func plainFlow(seed uint64) []Command {
 	r := rand.New(rand.NewPCG(seed, 77))
-	forms := []string{"%d", "A%d", "ORDER-%06d", "ABCDEFGH%d", "a name of three words %d"}
+	forms := []string{"%d", "A%d", "ORDER-%06d", "ABCDEFGH%d", "a name of three words %d", "seventeen bytes%d",
+		"an id of four words, number %d", "an id that grows to five words%d", "a hole\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00-%d"}
 	form := forms[seed%uint64(len(forms))]
 	var commands []Command
 	next, epoch := [3]uint64{0, 1, 1}, [3]uint32{0, 1, 1}
