@@ -87,7 +87,11 @@ leaf:
 	ADDQ    R14, R10
 	VPERMQ  $0xc3, Y5, Y3
 	VPSUBQ  Y3, Y0, Y0
-	VMOVD   order_next(R10), X1
+	MOVL    order_next(R10), CX
+	VMOVD   CX, X1
+	SHLQ    $7, CX // where orders come faster than they go, the next slot is in no cache
+	PREFETCHT0 (R14)(CX*1)
+	PREFETCHT0 order_name(R14)(CX*1)
 	VPBROADCASTQ X1, Y1
 	VPBLENDD $0xc0, Y1, Y0, Y0
 	VMOVDQU Y0, TALLY(DI)
