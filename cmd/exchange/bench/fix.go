@@ -211,7 +211,8 @@ func (b *fixBench) share(l fixLoad) (total, round int) {
 
 // throughCluster measures one cluster beside the floor, one pass of it.
 func (b *fixBench) throughCluster(ctx context.Context, replicas int) error {
-	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: b.o.Provider, Durability: b.o.Durability, Binary: b.o.Binary, Market: fixMarket})
+	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: b.o.Provider, Durability: b.o.Durability, Binary: b.o.Binary,
+		Market: fixMarket, SameSession: true})
 	if err != nil {
 		return err
 	}

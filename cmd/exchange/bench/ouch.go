@@ -108,7 +108,8 @@ func dialAccounts(ctx context.Context, c *cluster.Cluster, accounts []string) (v
 
 // throughCluster measures one cluster beside the floor, and gives the medians.
 func throughCluster(ctx context.Context, o OUCHOptions, replicas int, echo echoFleet, r *Report) (map[int]int64, error) {
-	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: o.Provider, Durability: o.Durability, Binary: o.Binary, Market: ouchMarket})
+	c, err := cluster.Start(cluster.Options{Replicas: replicas, Provider: o.Provider, Durability: o.Durability, Binary: o.Binary,
+		Market: ouchMarket, SameSession: true})
 	if err != nil {
 		return nil, err
 	}

@@ -28,6 +28,10 @@ type Options struct {
 	Binary       string        // the exchange program; "": this one
 	Market       func(*server.Config)
 	KeepLogs     bool // leave the replicas' logs behind
+	// SameSession leaves the replicas in the caller's session, where a benchmark's baselines and
+	// peers are. Across sessions a loop cannot yield to the client that it has woken on its own
+	// processor, which costs a round trip some 2 µs.
+	SameSession bool
 	// DrillDisks gives the replicas disks that lose what was not synced with the process, and do
 	// what AskDisk says.
 	DrillDisks bool
@@ -110,7 +114,7 @@ func (c *Cluster) start(id int) error {
 	}
 	var p *process
 	run := func() (err error) {
-		p, err = startProcess(c.options.Binary, id, c.file(id, "toml"), c.file(id, "log"), more...)
+		p, err = startProcess(&c.options, id, c.file(id, "toml"), c.file(id, "log"), more...)
 		return err
 	}
 	err := error(nil)

@@ -109,7 +109,7 @@ func (c *Cluster) Restart(id int) error {
 // StartTwice starts a replica that runs already. It is an error unless the second process ends with
 // status 2.
 func (c *Cluster) StartTwice(ctx context.Context, id int) error {
-	p, err := startProcess(c.options.Binary, id, c.Config(id), os.DevNull)
+	p, err := startProcess(&c.options, id, c.Config(id), os.DevNull)
 	if err != nil {
 		return err
 	}

@@ -26,18 +26,18 @@ type process struct {
 }
 
 // startProcess runs `exchange serve` for the replica; what it logs goes to the file.
-func startProcess(binary string, id int, config, logFile string, more ...string) (*process, error) {
+func startProcess(o *Options, id int, config, logFile string, more ...string) (*process, error) {
 	out, err := os.OpenFile(logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer out.Close()
-	cmd := exec.Command(binary, append([]string{"serve", "-c", config, "--leashed"}, more...)...)
+	cmd := exec.Command(o.Binary, append([]string{"serve", "-c", config, "--leashed"}, more...)...)
 	cmd.Stdout, cmd.Stderr = out, out
 	// A Ctrl-C at the terminal goes to the parent alone, which then stops the replicas in order.
 	// And Linux shares the processors between sessions first: a replica has as much as one that
 	// runs as a service, whatever else was started from the same terminal.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: !o.SameSession, Setpgid: o.SameSession}
 	leash, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
