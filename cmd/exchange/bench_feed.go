@@ -9,7 +9,7 @@ import (
 )
 
 func benchFeedCommand() *cobra.Command {
-	o := bench.FeedOptions{}
+	o := bench.FeedOptions{Progress: onStandardError}
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "feed", Short: "Latency from an order to its message on the feed, and the delay between the lines", Args: cobra.NoArgs,

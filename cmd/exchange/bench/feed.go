@@ -18,7 +18,7 @@ type FeedOptions struct {
 	InFlight []int  // orders under way at a time
 	Clients  []int  // WebSocket clients at a time; none: not measured
 	Binary   string // the exchange program
-	Progress func(done int)
+	Progress func(what string)
 }
 
 const (
@@ -67,16 +67,19 @@ func Feed(ctx context.Context, o FeedOptions) (*Report, error) {
 			if n > 1 && !way.pipelined {
 				continue
 			}
+			o.Progress(fmt.Sprintf("measuring %s from the %s, %d in flight", way.name, way.from, n))
 			if err := m.latency(ctx, way, n); err != nil {
 				return nil, fmt.Errorf("%s, %d in flight: %w", way.name, n, err)
 			}
 		}
 	}
+	o.Progress("measuring the skew between lines")
 	if err := m.skew(ctx); err != nil {
 		return nil, fmt.Errorf("skew between lines: %w", err)
 	}
 	m.close()
 	c.Stop()
+	o.Progress("measuring WebSocket clients")
 	return r, WebSocket(ctx, r, o.Binary, o.Clients)
 }
 
