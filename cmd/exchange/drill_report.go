@@ -166,8 +166,13 @@ func (d *drillFlags) write(results *drill.Results) error {
 	}
 	var all []error
 	for _, f := range files {
-		if f.path != "" {
-			all = append(all, writeWhole(f.flag, f.path, d.force, f.write))
+		if f.path == "" {
+			continue
+		}
+		if err := writeWhole(f.flag, f.path, d.force, f.write); err != nil {
+			all = append(all, err)
+		} else {
+			onStandardError("wrote " + f.path)
 		}
 	}
 	return errors.Join(all...)
