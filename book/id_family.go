@@ -124,8 +124,8 @@ func following(id *ClientID, place int) (next ClientID, ok bool) {
 	return next, false
 }
 
-// learn notes the family of an id that ends in two digits of one word, and its block, which no
-// other family has before the table is cleared. Of other ids no family is known.
+// learn notes the family of an id of up to four words that ends in two digits of one word, and its
+// block, which no other family has before the table is cleared. Of other ids no family is known.
 func (r *family) learn(id *ClientID, k idKey, at uint32) {
 	*r = unknown
 	a, b, c, d, e := idWords(id)

@@ -94,6 +94,22 @@ func TestNotedIDsAreFound(t *testing.T) {
 	}
 }
 
+// A family is known of ids that end in two digits of one word, and that assembly can hash.
+func TestWhichFamiliesAreLearned(t *testing.T) {
+	const hole = "\x00\x00\x00\x00\x00\x00\x00\x00"
+	for text, want := range map[string]bool{
+		"A12": true, "sixteen bytes 12": true, "three words of text 12": true, "four words, and all are full: 12": true,
+		"A1": false, "seventeen bytes12": false, "four words, and all are full: 1234": false,
+		"ORDER-12" + hole + "34": false, "sixteen bytes 12" + hole + "34": false,
+	} {
+		var r family
+		id := name(text)
+		if r.learn(&id, makeKey(1, &id), 1); (r != unknown) != want {
+			t.Errorf("the family of %q is learned: %v", text, !want)
+		}
+	}
+}
+
 // applyLong is Apply by the general way, whatever the command is.
 func (m *Market) applyLong(c *Command) []Event {
 	m.until = 0 // there is room for no command that goes a short way
