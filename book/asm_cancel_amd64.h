@@ -218,7 +218,7 @@ next:
 	LEAQ order_sameChain(R10), R9
 	JMP  walk
 
-unknown: // of an id of more than two words, HASH may not be the hash
+unknown: // HASH is wrong for some ids of more than two words: Go looks again
 	ORQ (Command_OrigID+16)(SI), R15
 	ORQ (Command_OrigID+24)(SI), R15
 	JNE perhaps

@@ -35,7 +35,7 @@
 	CMOVLCC CX, DX
 #define CHAIN AT(Market_pool+orderPool_byName)
 
-// HASH is chainHash of the id at R10, if it has four words at most and no empty one between, for the session in AX, to AX. CX, DX and R10 are lost. A function
+// HASH is chainHash of the id at R10, if it has up to four words, none of them empty, for the session in AX, to AX. CX, DX and R10 are lost. A function
 // that has it has LONGHASH too.
 #define HASH \
 	IMULQ   ·wordK4(SB), AX                    \

@@ -10,8 +10,8 @@ import (
 // counts up, has all of its key in common with it but the last two digits. It saves most of what a
 // key takes and is no part of the state: it says what makeKey and block say, or nothing.
 type family struct {
-	// words are the id's without the two digits, mask what of them is without. The fifth is
-	// empty, and no other before one that is not.
+	// words are the id's without the two digits, mask what of them is without. The id has up
+	// to four words, none of them empty.
 	words, mask [4]uint64
 	// kin is mask without the family's last byte: keys that differ in that only have all else in
 	// common, so assembly goes from one hundred to the next by itself.

@@ -7,6 +7,9 @@ import (
 	"exchange/book"
 )
 
+// A request that fits a pattern does not come here: a new check of a value that is one of
+// blankTags belongs in pattern_request.go too.
+
 // newOrder turns a NewOrderSingle (D) into Enter.
 func (a *Acceptor) newOrder(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID, tagSymbol) {

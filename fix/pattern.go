@@ -11,12 +11,12 @@ import (
 // pattern is a client's order, cancel or replacement with blanks in place of the values that change
 // from one to the next. A frame that differs from it in the blanks only has passed all other checks
 // already, and gives the same commands but for those values. This is the fast path of a whole
-// request. It takes only what nobody objects to, and leaves the rest to the general path;
+// request. It takes only those that pass every check, and leaves the rest to the general path;
 // FuzzPattern keeps both equal.
 type pattern struct {
 	pieces     []piece        // none: no pattern is known
 	commands   []book.Command // the request's own is the last
-	instrument Instrument     // of the last request
+	instrument Instrument     // of the last request; a Directory never changes one
 	misses     uint           // requests in a row that did not fit
 }
 
@@ -130,7 +130,7 @@ func (f *filled) fill(p *pattern, frame []byte) bool {
 			continue
 		}
 		start := at
-		for firstSOH(f.word(at)) == 0 { // it ends: the frame has one
+		for firstSOH(f.word(at)) == 0 { // it ends, since the frame has an SOH
 			at += 8
 		}
 		if at += uint(bits.TrailingZeros64(firstSOH(f.word(at)))) / 8; at == start {

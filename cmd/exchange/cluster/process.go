@@ -35,8 +35,8 @@ func startProcess(o *Options, id int, config, logFile string, more ...string) (*
 	cmd := exec.Command(o.Binary, append([]string{"serve", "-c", config, "--leashed"}, more...)...)
 	cmd.Stdout, cmd.Stderr = out, out
 	// A Ctrl-C at the terminal goes to the parent alone, which then stops the replicas in order.
-	// And Linux shares the processors between sessions first: a replica has as much as one that
-	// runs as a service, whatever else was started from the same terminal.
+	// And Linux shares the processors between sessions first: a replica with its own has as much
+	// as one that runs as a service, whatever else was started from the same terminal.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: !o.SameSession, Setpgid: o.SameSession}
 	leash, err := cmd.StdinPipe()
 	if err != nil {
