@@ -60,9 +60,9 @@ same:
 	JEQ   unnumbered
 	ENDS
 	VPBLENDD $0xcf, order_price(R10), Y4, Y0
-	VMOVNTDQ Y0, outcome_price(AX) // and id, stop, notional
+	VMOVDQU Y0, outcome_price(AX) // and id, stop, notional
 	VPBLENDD $0xf3, order_qty(R10), Y4, Y0
-	VMOVNTDQ Y0, outcome_qty(AX) // and open, details, why, number, kinds
+	VMOVDQU Y0, outcome_qty(AX) // and open, details, why, number, kinds
 
 unnumbered:
 

@@ -212,8 +212,8 @@ begins:                                    \
 	PREFETCHT0 256(DX)(AX*8)                   \
 	MOVL    CX, lead_member(DX)(AX*8)
 
-// ENDS lets the order whose number is in CX lead to the next outcome, and leaves that in AX. The leads are in DX. It is written as a whole line and past the caches,
-// which open orders need. Another thread sees it after the next locked instruction, which each way of handing the market over has.
+// ENDS lets the order whose number is in CX lead to the next outcome, and leaves that in AX. The leads are in DX. Outcomes go through the caches:
+// most requests that come too late are about an order that has just ended.
 #define ENDS \
 	MOVQ    OUTCOMES(DI), AX                   \
 	INCQ    AX                                 \
@@ -222,7 +222,8 @@ begins:                                    \
 	MOVL    AX, lead_order(DX)(CX*8)           \
 	SHLL    $1, AX                             \
 	SHLQ    $5, AX                             \
-	ADDQ    ENDED(DI), AX
+	ADDQ    ENDED(DI), AX                      \
+	PREFETCHT0 (8*outcome__size)(AX)
 
 // FILLED makes the outcome of the order o without marks, which was just filled, as Market.ends does; to none if the order has no number. What was written in parts is
 // not read as a whole. AX, CX, DX, X0 and X1 are lost.
@@ -236,10 +237,10 @@ begins:                                    \
 	VMOVQ   order_notional(o), X1              \
 	VPSLLDQ $8, X1, X1                         \
 	VINSERTI128 $1, X1, Y0, Y0                 \
-	VMOVNTDQ Y0, outcome_price(AX)             \ // and id, stop, notional
+	VMOVDQU Y0, outcome_price(AX)             \ // and id, stop, notional
 	VMOVD   order_qty(o), X0                   \
 	VINSERTI128 $1, order_level(o), Y0, Y0     \ // and number, kinds
-	VMOVNTDQ Y0, outcome_qty(AX) // and open, details, why
+	VMOVDQU Y0, outcome_qty(AX) // and open, details, why
 
 // LESS takes what is in off from the level BX of the order R10, behind NUMBERS, and writes the third four words of the event. It leaves off in word too, and the order's
 // first four words in Y1; Y0 and Y2 are lost.

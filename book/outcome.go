@@ -52,7 +52,7 @@ type outcome struct {
 
 // outcomes are those of the day: there is room for all orders that can be entered in it.
 type outcomes struct {
-	list  []outcome // 0 is none's; aligned to 32 bytes, which assembly needs and the allocator does
+	list  []outcome // 0 is none's
 	count int
 }
 
