@@ -133,13 +133,20 @@ unnumbered:
 	TESTL AX, AX
 	JNE  stays
 
-	// The level was its last: out of the ladder R9, under the key R8, if another is in its leaf R15.
+	// The level was its last: out of the ladder R9, under the key R8, if it is loose or another is in its leaf R15.
 	MOVWLZX order_instrument(R10), AX
 	IMUL3Q  $instrumentBook__size, AX, AX
 	ADDQ    BOOKS(DI), AX
 	MOVBLZX level_ladder(BX), R13 // the side
 	LEAQ    (R13)(R13*4), DX
 	LEAQ    instrumentBook_ladders(AX)(DX*8), R9
+	MOVL    order_level(R10), AX
+	CMPL    AX, (LOOSE+looseLevel_level)(DI)
+	JNE     inTree
+	MOVL    $0, (LOOSE+looseLevel_level)(DI)
+	JMP     unlink
+
+inTree:
 	LEAQ    -1(R13), R8
 	XORQ    level_price(BX), R8
 	BTCQ    $63, R8
@@ -160,6 +167,8 @@ under:
 	JEQ    lastOfLeaf
 	MOVQ   R13, node_present(R15)
 	MOVL   $0, node_child(R15)(DX*4)
+
+unlink:
 	MOVL   level_better(BX), DX
 	MOVL   level_worse(BX), R13
 	TESTL  DX, DX

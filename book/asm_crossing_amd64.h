@@ -350,9 +350,16 @@ low:
 	MOVQ DX, DAY_Low(R9)
 	JMP  lowest
 
-	// The level's last order will be filled: the level goes out of the ladder, if another is in its leaf AX.
+	// The level's last order will be filled: the level goes out of the ladder, if it is loose or another is in its leaf AX.
 lastOfLevel:
 	VMOVQ   SI, X3
+	MOVL    ladder_best(R12), AX
+	CMPL    AX, (LOOSE+looseLevel_level)(DI)
+	JNE     inTree
+	MOVL    $0, (LOOSE+looseLevel_level)(DI)
+	JMP     unlink
+
+inTree:
 	MOVBLZX level_ladder(BX), SI // the side
 	DECQ    SI
 	XORQ    SI, DX
@@ -377,6 +384,8 @@ leaf:
 	JEQ   lastOfLeaf
 	MOVQ  CX, node_present(AX)
 	MOVL  $0, node_child(AX)(SI*4)
+
+unlink:
 	MOVL  level_worse(BX), AX
 	MOVL  ladder_best(R12), DX
 	MOVL  AX, ladder_best(R12)

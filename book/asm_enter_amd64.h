@@ -184,7 +184,7 @@ chains:
 	// A level of its own, if a better one is in its leaf R15, where its bit is BX, or if it is the best.
 alone:
 	CMPQ   R15, NODES(DI) // node 0 is none
-	JEQ    newlevel
+	JEQ    loose
 	MOVQ   node_present(R15), DX
 	MOVL   $1, AX
 	SHLXQ  BX, AX, AX
@@ -198,6 +198,8 @@ alone:
 	MOVQ   DX, node_present(R15)
 	MOVL   NOLEVELS(DI), AX
 	MOVL   AX, node_child(R15)(BX*4)
+
+follows: // level AX, behind CX
 	MOVQ   CX, DX
 	SHLQ   $6, DX
 	ADDQ   LEVELS(DI), DX
@@ -253,15 +255,75 @@ best:
 	BTCQ $63, CX
 	CMPQ CX, ladder_reach(R9)
 	JLS  newlevel
-	MOVQ CX, ladder_reach(R9)
 	ORQ  AX, DX
 	MOVQ DX, node_present(R15)
 	MOVL NOLEVELS(DI), AX
 	MOVL AX, node_child(R15)(BX*4)
+
+leads: // level AX, whose inverted key is CX
+	MOVQ CX, ladder_reach(R9)
 	MOVL ladder_best(R9), BX
 	MOVL AX, ladder_best(R9)
 	XORL CX, CX
 	JMP  made
+
+	// There is no leaf: its level is the loose one, if no other is. R8 is its key.
+loose:
+	CMPL    (LOOSE+looseLevel_level)(DI), $0
+	JNE     newlevel
+	MOVBLZX Command_Side(SI), R8
+	DECQ    R8
+	XORQ    Command_Price(SI), R8
+	BTCQ    $63, R8
+	MOVL    NOLEVELS(DI), AX
+	MOVL    AX, (LOOSE+looseLevel_level)(DI)
+	MOVQ    R8, (LOOSE+looseLevel_key)(DI)
+	MOVQ    R9, (LOOSE+looseLevel_ladder)(DI) // the collector misses no pointer: the market has the books
+	MOVQ    R8, CX
+	NOTQ    CX
+	CMPQ    CX, ladder_reach(R9)
+	JHI     leads
+
+	// As nodePool.before has it: R15 is the lowest node on the key's way that has children DX before it, with its digit at BX.
+	MOVL   ladder_root(R9), AX
+	MOVL   ladder_shift(R9), CX
+	MOVL   CX, BX
+	MOVQ   ladder_base(R9), DX
+	XORQ   R8, DX
+	TESTQ  DX, ladder_outside(R9)
+	JEQ    way
+	MOVL   AX, CX
+
+below:
+	IMUL3Q $node__size, CX, R15
+	ADDQ   NODES(DI), R15
+	MOVQ   node_present(R15), DX
+
+last:
+	LZCNTQ DX, DX
+	XORL   $63, DX
+	MOVL   node_child(R15)(DX*4), CX
+	SUBL   $const_digitBits, BX
+	JCC    below
+	MOVL   NOLEVELS(DI), AX
+	JMP    follows
+
+way:
+	IMUL3Q  $node__size, AX, AX
+	ADDQ    NODES(DI), AX
+	SHRXQ   CX, R8, R9
+	ANDL    $const_digitMask, R9
+	BZHIQ   R9, node_present(AX), DX
+	CMOVQNE AX, R15
+	CMOVLNE CX, BX
+	MOVL    node_child(AX)(R9*4), AX
+	SUBL    $const_digitBits, CX
+	TESTL   AX, AX
+	JNE     way
+	SHRXQ   BX, R8, R9
+	ANDL    $const_digitMask, R9
+	BZHIQ   R9, node_present(R15), DX
+	JMP     last
 
 outside:
 	MOVQ R10, R15

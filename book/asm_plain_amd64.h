@@ -20,6 +20,7 @@
 #define LEVELS    (Market_levels+levelPool_levels)
 #define NOLEVELS  (Market_levels+levelPool_free)
 #define NODES     (Market_nodes+nodePool_nodes)
+#define LOOSE     (Market_nodes+nodePool_loose)
 #define FEED      (Market_counters+counters_feed)
 #define TALLY     (Market_counters+counters_resting-8) // nothing, and how many rest, how many slots are used, which is free
 #define TIME      (Market_counters+counters_time)

@@ -73,6 +73,7 @@ func (m *Market) setBounds() {
 // bound gives the tables the bounds in force.
 func (m *Market) bound() {
 	b, decided := m.Bounds()
+	m.nodes.fasten()
 	m.most, m.ids.limit, m.nodes.kept = b.Orders, b.ClientIDs, m.limits.PriceNodes-b.PriceNodes
 	if m.details.limit = b.ClientIDs; m.day.behaviour >= shareBehaviour {
 		m.details.limit = min(b.ClientIDs, maxDetails)

@@ -214,5 +214,14 @@ func (p *nodePool) countLeaves(l *ladder) (levels, nodes int) {
 	if l.height > 0 {
 		walk(l.root, l.height)
 	}
+	if o := p.loose; o.is(l, o.key) {
+		if p.leaf(l, o.key) != 0 {
+			panic("the loose level has a leaf")
+		}
+		if len(p.free)-p.kept < 6*ladderHeight {
+			panic("a level is loose where its nodes may be the last")
+		}
+		levels++
+	}
 	return levels, nodes
 }

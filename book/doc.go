@@ -31,6 +31,7 @@
 //	order_quota.go          a participant's share of the open orders
 //	level.go                the orders at one price, the levels of one side
 //	ladder.go               a price to its level, over all of int64
+//	ladder_loose.go         the one level that is not in its ladder's tree yet
 //	order.go                orders in a pool without pointers
 //	id_table.go             the client ids of the day
 //	snapshot.go             the whole state as bytes

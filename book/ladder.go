@@ -11,7 +11,7 @@ import "math/bits"
 //
 // The tree's shape is a function of the prices present (no node is empty, the root has two children
 // or is a leaf), so a restored market has the same number of nodes left as the one it was taken
-// from.
+// from, but for a loose level's (ladder_loose.go).
 type ladder struct {
 	// base is a key below the root: keys that agree with it in the bits that are outside are in the
 	// tree's range.
@@ -52,6 +52,7 @@ type nodePool struct {
 	nodes []node
 	free  []uint32
 	kept  int // of the free ones so many are beyond the bounds; negative: so many are missing
+	loose looseLevel
 }
 
 // newNodePool has, besides the n asked for, what one insertion may take, so that a restored market
@@ -69,12 +70,9 @@ func newNodePool(n int, old nodePool) nodePool {
 // room tells whether any one new level is sure to find its nodes among the n asked for.
 func (p *nodePool) room() bool { return len(p.free)-p.kept >= 4*ladderHeight }
 
-// insertions is how many new levels one after the other will each find that there is room.
+// insertions is after how many new levels, besides one that is loose, there is sure to be room.
 func (p *nodePool) insertions() int {
-	if !p.room() {
-		return 0
-	}
-	return (len(p.free)-p.kept-4*ladderHeight)/(2*ladderHeight) + 1
+	return max(0, len(p.free)-p.kept-6*ladderHeight) / (2 * ladderHeight)
 }
 
 // last tells whether any one new level is sure to find its nodes at all, when so many are kept.
@@ -96,6 +94,9 @@ func (p *nodePool) release(n uint32) { p.free = append(p.free, n) }
 
 // find is the level of key, 0 if there is none.
 func (p *nodePool) find(l *ladder, key uint64) uint32 {
+	if p.loose.is(l, key) {
+		return p.loose.level
+	}
 	return p.nodes[p.leaf(l, key)].child[key&digitMask]
 }
 
@@ -131,11 +132,11 @@ func (p *nodePool) insert(l *ladder, key uint64, level uint32) (better uint32) {
 			return nd.last(before)
 		}
 	}
-	return p.insertApart(l, key, level)
+	return p.insertLoose(l, key, level)
 }
 
-// insertApart is insert of any level; the other way is shorter for one with a neighbour.
-func (p *nodePool) insertApart(l *ladder, key uint64, level uint32) (better uint32) {
+// insertApart adds a level to the tree, with all the nodes that it needs.
+func (p *nodePool) insertApart(l *ladder, key uint64, level uint32) {
 	if l.height == 0 {
 		l.root, l.base = p.take(), key
 		l.setHeight(1)
@@ -147,28 +148,36 @@ func (p *nodePool) insertApart(l *ladder, key uint64, level uint32) (better uint
 		l.root = r
 		l.setHeight(l.height + 1)
 	}
-	// Down as far as there are nodes, past the nearest subtree or level before key.
-	var aside, asideShift uint32
-	nd, shift := &nodes[l.root], l.shift
-	d := key >> (shift & 63) & digitMask
-	for {
-		if before := nd.present & (1<<d - 1); before != 0 {
-			aside, asideShift = nd.last(before), shift
-		}
+	nd := &nodes[l.root]
+	for shift := l.shift; shift != 0; shift -= digitBits {
+		d := key >> (shift & 63) & digitMask
 		if nd.child[d] == 0 {
-			break
+			nd.present |= 1 << d
+			nd.child[d] = p.take()
 		}
-		nd, shift = &nodes[nd.child[d]], shift-digitBits
-		d = key >> (shift & 63) & digitMask
+		nd = &nodes[nd.child[d]]
 	}
-	for nd.present |= 1 << d; shift != 0; nd.present = 1 << d {
-		n := p.take()
-		nd.child[d] = n
-		nd, shift = &nodes[n], shift-digitBits
-		d = key >> (shift & 63) & digitMask
+	nd.present |= 1 << (key & digitMask)
+	nd.child[key&digitMask] = level
+}
+
+// before is the level next better than a key that the tree has not. There must be one.
+func (p *nodePool) before(l *ladder, key uint64) uint32 {
+	// The lowest node on the key's way that has children before it, and these.
+	nodes := p.nodes
+	aside, asideShift, children := l.root, l.shift, nodes[l.root].present
+	if (key^l.base)&l.outside == 0 {
+		for n, shift := l.root, l.shift; ; shift -= digitBits {
+			nd, d := &nodes[n], key>>(shift&63)&digitMask
+			if before := nd.present & (1<<d - 1); before != 0 {
+				aside, asideShift, children = n, shift, before
+			}
+			if n = nd.child[d]; n == 0 {
+				break
+			}
+		}
 	}
-	nd.child[d] = level
-	for ; asideShift != 0; asideShift -= digitBits {
+	for aside = nodes[aside].last(children); asideShift != 0; asideShift -= digitBits {
 		aside = nodes[aside].last(nodes[aside].present)
 	}
 	return aside
@@ -179,6 +188,10 @@ func (n *node) last(of uint64) uint32 { return n.child[(bits.Len64(of)-1)&digitM
 
 // remove takes out a key that is there.
 func (p *nodePool) remove(l *ladder, key uint64) {
+	if p.loose.is(l, key) {
+		p.loose.level = 0
+		return
+	}
 	// The lowest node on the way that has other children stays; those below it go.
 	var stays *node
 	var staysShift uint32

@@ -59,6 +59,7 @@ func TestLadder(t *testing.T) {
 					}
 				}
 				// The shape follows from the keys alone, not from how they came.
+				p.fasten()
 				_, nodes := p.countLeaves(&l)
 				q := newNodePool(20_000, nodePool{})
 				var again ladder
@@ -66,6 +67,7 @@ func TestLadder(t *testing.T) {
 					q.insert(&again, keys[i], levels[keys[i]])
 					again.reach = max(again.reach, ^keys[i])
 				}
+				q.fasten()
 				if _, n := q.countLeaves(&again); n != nodes || again.height != l.height {
 					t.Fatalf("%d nodes, height %d; built anew %d, %d", nodes, l.height, n, again.height)
 				}
@@ -77,6 +79,45 @@ func TestLadder(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// A restored market may have another loose level, or none, and must refuse the same orders.
+func TestLooseLevelsLeaveTheSameRoom(t *testing.T) {
+	r := rand.New(rand.NewPCG(12, 0))
+	loose, fast := newNodePool(300, nodePool{}), newNodePool(300, nodePool{})
+	var l, f ladder
+	var keys []uint64
+	wasLoose, wasFull := 0, 0
+	for i := range uint32(20_000) {
+		if grows := i/100%2 == 0; len(keys) > 0 && (!fast.room() || grows == (r.IntN(4) == 0)) {
+			at := r.IntN(len(keys))
+			loose.remove(&l, keys[at])
+			fast.remove(&f, keys[at])
+			keys = slices.Delete(keys, at, at+1)
+		} else {
+			key := r.Uint64()
+			loose.insert(&l, key, i+1)
+			fast.insert(&f, key, i+1)
+			fast.fasten()
+			keys = append(keys, key)
+		}
+		if l.reach = 0; len(keys) > 0 {
+			l.reach = ^slices.Min(keys)
+		}
+		f.reach = l.reach
+		if loose.room() != fast.room() || loose.last(0) != fast.last(0) {
+			t.Fatalf("step %d: %d nodes are free with a loose level, %d without", i, len(loose.free), len(fast.free))
+		}
+		if loose.loose.level != 0 {
+			wasLoose++
+		}
+		if !fast.room() {
+			wasFull++
+		}
+	}
+	if wasLoose < 1000 || wasFull < 100 {
+		t.Errorf("a level was loose %d times, the nodes ran out %d times", wasLoose, wasFull)
 	}
 }
 

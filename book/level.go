@@ -101,9 +101,14 @@ func (m *Market) queue(slot uint32, o *order, li uint32) {
 	lv.lastSeen = slot
 }
 
-// standAlone makes a level of the book for an order without marks and puts it there.
+// standAlone puts an order without marks into the book, at a price that its tree has not.
 func (m *Market) standAlone(slot uint32, o *order) {
 	l, key := &m.books[o.instrument].ladders[inBook+o.side], priceKey(o.side, o.price)
+	if m.nodes.loose.is(l, key) { // assembly finds it from now on
+		m.queue(slot, o, m.nodes.loose.level)
+		m.nodes.fasten()
+		return
+	}
 	li := m.makeLevel(l, key)
 	lv, open := &m.levels.levels[li], int64(o.open)
 	lv.price, lv.qty, lv.shown, lv.stamp = o.price, open, open, m.counters.index

@@ -123,11 +123,11 @@ func cpuid(leaf, part uint32) (a, b, c, d uint32)
 // stepAVX begins a command as begin does, and takes what the stream's hash is behind by into it.
 // hash is that of the order's name; 0: it is not known. If there is room for a plain command,
 // it then does what enterPlain and cancelPlain do, if the own id is of or beside a known family and
-// no id has more than 32 bytes. It makes a level, and removes one, if that changes no more of the
-// ladder's tree than one leaf, and it neither splits nor joins chains; what is left of that it
-// tells. An order that meets somebody it enters too, as enterCrossing does, with as many trades as
-// it can do itself and as there is room for (eventsGoTo). It leaves the stream's hash behind by the
-// command and one event.
+// no id has more than 32 bytes. It makes a level, and removes one, if that is the loose one or
+// changes no more of the ladder's tree than one leaf, and it neither splits nor joins chains; what
+// is left of that it tells. An order that meets somebody it enters too, as enterCrossing does, with
+// as many trades as it can do itself and as there is room for (eventsGoTo). It leaves the stream's
+// hash behind by the command and one event.
 //
 //go:noescape
 func stepAVX(m *Market, c *Command, hash uint32) (did int)
