@@ -94,3 +94,18 @@ func TestBoundsThatCannotHoldChangeNothing(t *testing.T) {
 		}
 	}
 }
+
+// The nodes of a loose level count against lower bounds, as they do in a market that has none.
+func TestLowerBoundsCountTheLooseLevel(t *testing.T) {
+	m, _ := openMarket(t, oracleLimits, 1, 1)
+	m.Apply(&Command{Kind: RaiseBehaviour, Code: BoundsBehaviour}, nil)
+	m.Apply(&Command{Kind: Enter, Session: 1, Epoch: 1, InSeq: 2, ClientID: name("alone"), Instrument: 1, Price: 1000, Qty: 1}, nil)
+	if m.nodes.loose.level == 0 {
+		t.Fatal("no level is loose")
+	}
+	free, lower := len(m.nodes.free), Bounds{100, 100, 2 * ladderHeight}.Command()
+	m.Apply(&lower, nil)
+	if _, decided := m.Bounds(); !decided || len(m.nodes.free) != free-1 || m.nodes.room() {
+		t.Errorf("decided: %v; %d nodes of %d are free; room: %v", decided, len(m.nodes.free), free, m.nodes.room())
+	}
+}

@@ -275,7 +275,7 @@ func (t *DetailsTable) restore(r *reader) error {
 	t.next, t.today = first, today
 	for t.next < next {
 		b := r.take(int(r.u16()))
-		if r.bad || len(b) < detailsFixed || SelfTrade(b[32]) >= selfTrades {
+		if r.bad || len(b) < detailsFixed { // the values may be any: refused orders have details too
 			return fmt.Errorf("%w: details %d", ErrSnapshot, t.next)
 		}
 		t.add(bytes.Clone(b))

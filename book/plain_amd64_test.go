@@ -296,6 +296,9 @@ func assemblyDoesWhatItCan(t *testing.T, form string) {
 		{"the other is left", Command{Kind: Cancel, OrigID: named(22)}, done},
 		{"a loose level in front", Command{Kind: Enter, Side: Sell, Price: 500, Qty: 5}, done},
 		{"a trade takes it", Command{Kind: Enter, Side: Buy, Price: 500, Qty: 5}, whole(3)},
+		{"a level far back", Command{Kind: Enter, Side: Sell, Price: 3000, Qty: 5}, done},
+		{"which goes into the tree", Command{Kind: Enter, Side: Sell, Price: 3000, Qty: 5}, done | levelNew},
+		{"a loose level between two leaves", Command{Kind: Enter, Side: Sell, Price: 2000, Qty: 5}, done},
 	} {
 		seq++
 		c.Session, c.Epoch, c.InSeq, c.Instrument, c.ClientID = 1, 1, seq, 1, named(i+2)

@@ -226,6 +226,10 @@ const (
 	selfTrade = "SelfMatchPreventionInstruction (2964) "
 )
 
+// selfMatchInstructions has 0 for every other mode: a refused order may have asked for any.
+var selfMatchInstructions = [256]byte{book.CancelNewest: '1', book.CancelOldest: '2', book.CancelBoth: '3',
+	book.DecrementAndCancel: '4'}
+
 // tellsTerms tells whether a report is about what an order is, and not about what happened to it.
 func tellsTerms(ev *book.Event) bool {
 	return ev.Kind == book.Accepted || ev.Kind == book.Replaced || ev.Kind == book.Told
@@ -246,19 +250,18 @@ func (e *encoder) detailTerms(ev *book.Event, d *book.Details, instrument *Instr
 	if d.Trail != 0 {
 		e.decimal(tagPegOffsetValue, d.Trail*instrument.Tick, priceScale, instrument.decimals())
 	}
-	instruction := [...]byte{book.CancelNewest: '1', book.CancelOldest: '2', book.CancelBoth: '3',
-		book.DecrementAndCancel: '4'}
-	if d.SelfTrade != 0 {
-		e.char(tagSelfMatchPreventionInstruction, instruction[d.SelfTrade])
+	instruction := selfMatchInstructions[d.SelfTrade]
+	if instruction != 0 {
+		e.char(tagSelfMatchPreventionInstruction, instruction)
 	}
 	if ctx.Version.ApplVerID != "" || !tellsTerms(ev) {
 		return
 	}
 	switch slide := ev.Conditions&book.PostOnlySlide != 0; {
-	case d.SelfTrade != 0 && slide:
-		e.text(tagText, slides+", "+selfTrade+string(instruction[d.SelfTrade]))
-	case d.SelfTrade != 0:
-		e.text(tagText, selfTrade+string(instruction[d.SelfTrade]))
+	case instruction != 0 && slide:
+		e.text(tagText, slides+", "+selfTrade+string(instruction))
+	case instruction != 0:
+		e.text(tagText, selfTrade+string(instruction))
 	case slide:
 		e.text(tagText, slides)
 	}

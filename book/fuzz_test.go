@@ -1,0 +1,149 @@
+package book
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+// FuzzApply plays commands made of arbitrary bytes, good and bad ones mixed. Give -fuzzminimizetime
+// 1x: the inputs are long, and making each new one short takes all the time there is.
+func FuzzApply(f *testing.F) {
+	for seed := range uint64(4) {
+		_, commands := recorded(f, 30+seed, 40, 10)
+		var b []byte
+		for i := range commands {
+			b = commands[i].AppendTo(b)
+		}
+		f.Add(b)
+	}
+	for seed := range uint64(8) {
+		var b []byte
+		r := rand.New(rand.NewPCG(seed, 79))
+		for _, c := range plainFlow(seed / 2)[:60] {
+			if seed%2 == 1 && c.Kind == Enter {
+				bringTogether(&c, r)
+			}
+			b = c.AppendTo(b)
+		}
+		f.Add(b)
+	}
+	f.Add(budgets())
+	f.Add(numberedRequests(5))
+	f.Fuzz(applyBytes)
+}
+
+// TestCommandsWithAnyByte is FuzzApply without the search: in each place of a command there is, in
+// some flow, a byte that no gateway writes.
+func TestCommandsWithAnyByte(t *testing.T) {
+	r := rand.New(rand.NewPCG(26, 1))
+	for seed := range uint64(8) {
+		_, commands := recorded(t, seed, 60, 10)
+		for at := 4; at < commandFields+commandTerms; at++ {
+			var b []byte
+			for i := range commands {
+				one := commands[i].AppendTo(nil)
+				spoilt := slices.Clone(one)
+				spoilt[at%len(one)] = byte(r.Uint32() >> r.IntN(32))
+				if n, err := DecodeCommand(spoilt, new(Command)); err == nil && n == len(one) && r.IntN(8) == 0 {
+					one = spoilt
+				}
+				b = append(b, one...)
+			}
+			applyBytes(t, b)
+		}
+	}
+}
+
+// applyBytes plays commands, by the fast paths and by the general one. Whatever they are, numbers
+// have no gaps and the market can be restored.
+func applyBytes(t *testing.T, b []byte) {
+	l := Limits{Orders: 20, ClientIDs: 64, PriceNodes: 160, Instruments: 3, Participants: 3, Sessions: 5}
+	m, _ := openMarket(t, l, 3, 4)
+	general, _ := openMarket(t, l, 3, 4)
+	for _, c := range []Command{{Kind: AddSession, ClientID: name("OUCH"), OrigID: name("FIRM"), Protocol: OUCH}, {Kind: Logon, Session: 5, Protocol: OUCH, InSeq: 1}} {
+		m.Apply(&c, nil)
+		general.Apply(&c, nil)
+	}
+	feed, out := m.NextFeedSeq(), []Event(nil)
+	numbers := map[uint16]uint64{}
+	for range 60 {
+		var c Command
+		n, err := DecodeCommand(b, &c)
+		if err != nil {
+			break
+		}
+		b = b[n:]
+		if c.Kind == RaiseBehaviour && c.Code > NewestBehaviour {
+			break // a replica stops at rules that it does not know
+		}
+		out = m.Apply(&c, out[:0])
+		if err := m.check(); err != nil {
+			t.Fatalf("after %+v: %v", c, err)
+		}
+		if want := general.applyLong(&c); !slices.Equal(out, want) {
+			t.Fatalf("after %+v: %+v, by the general way %+v", c, out, want)
+		}
+		for i := range out {
+			e := &out[i]
+			if e.FeedSeq != 0 {
+				if e.FeedSeq != feed || e.Feed == 0 {
+					t.Fatalf("feed number %d, expected %d", e.FeedSeq, feed)
+				}
+				feed++
+			}
+			if e.OutSeq != 0 {
+				if last := numbers[e.Session]; last != 0 && e.OutSeq != last+1 && e.OutSeq != 1 {
+					t.Fatalf("session %d: outbound %d after %d", e.Session, e.OutSeq, last)
+				}
+				numbers[e.Session] = e.OutSeq
+			}
+			if e.Kind >= Accepted && e.Kind <= Replaced && e.Kind != Rejected && e.Kind != Cancelled && e.Cum+e.Leaves != e.Qty {
+				t.Fatalf("%v: %d filled and %d open of %d", e.Kind, e.Cum, e.Leaves, e.Qty)
+			}
+			if e.Type == Budget && !withinBudget(e) {
+				t.Fatalf("%+v has not all, or not for its budget", *e)
+			}
+			var again Event
+			if _, err := DecodeEvent(e.AppendTo(nil), &again); err != nil || again != *e {
+				t.Fatalf("%+v does not come back from its bytes: %v", *e, err)
+			}
+		}
+	}
+	restored(t, l, m)
+	if m.Hash() != general.Hash() {
+		t.Fatal("by the general way it is another market")
+	}
+}
+
+// numberedRequests are some requests of a session of OUCH, in bytes.
+func numberedRequests(session uint16) (b []byte) {
+	r := rand.New(rand.NewPCG(11, 12))
+	made, last := openNumbered(), map[channelOf]uint64{}
+	for n := 0; n < 60; {
+		c := randomRequest(r, made, last)
+		if made.Apply(&c, nil); c.Session == 1 {
+			c.Session = session
+			b = c.AppendTo(b)
+			n++
+		}
+	}
+	return b
+}
+
+// BenchmarkApply plays flow of all kinds with some thousand orders resting; the clock stands while
+// a fresh market is made.
+func BenchmarkApply(b *testing.B) {
+	_, commands := recorded(b, 40, 20_000, 2000)
+	out := make([]Event, 0, 4096)
+	b.ReportAllocs()
+	var m *Market
+	for i := 0; b.Loop(); i++ {
+		if i%len(commands) == 0 {
+			b.StopTimer()
+			m, _ = openMarket(b, oracleLimits, 3, 4)
+			b.StartTimer()
+		}
+		out = m.Apply(&commands[i%len(commands)], out[:0])
+	}
+}
