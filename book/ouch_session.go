@@ -238,7 +238,7 @@ func (m *Market) replaceNumbered(s *Session) {
 			c.ClientID[i] = id[i]
 		}
 	}
-	c.Instrument, c.Side = o.instrument, o.side
+	c.Instrument, c.Side, c.NextIn = o.instrument, o.side, 0 // replace must not refuse it below
 	c.Flags |= Requeue
 	if m.entryDisabled(s) {
 		m.refuseNumber(s, NotAuthorized)
