@@ -16,6 +16,7 @@ func FuzzApply(f *testing.F) {
 			b = commands[i].AppendTo(b)
 		}
 		f.Add(b)
+		f.Add(underNewestRules(b))
 	}
 	for seed := range uint64(8) {
 		var b []byte
@@ -30,7 +31,15 @@ func FuzzApply(f *testing.F) {
 	}
 	f.Add(budgets())
 	f.Add(numberedRequests(5))
+	f.Add(underNewestRules(numberedRequests(5)))
 	f.Fuzz(applyBytes)
+}
+
+// underNewestRules raises the behaviour before some commands, and begins a new day after them.
+func underNewestRules(commands []byte) []byte {
+	raise := Command{Kind: RaiseBehaviour, Code: NewestBehaviour, ClientID: name("DAY1")}
+	next := Command{Kind: NewDay, ClientID: name("DAY2\x00MORE")}
+	return next.AppendTo(append(raise.AppendTo(nil), commands...))
 }
 
 // TestCommandsWithAnyByte is FuzzApply without the search: in each place of a command there is, in
@@ -38,7 +47,7 @@ func FuzzApply(f *testing.F) {
 func TestCommandsWithAnyByte(t *testing.T) {
 	r := rand.New(rand.NewPCG(26, 1))
 	for seed := range uint64(8) {
-		_, commands := recorded(t, seed, 60, 10)
+		_, commands := recorded(t, seed, 58, 10)
 		for at := 4; at < commandFields+commandTerms; at++ {
 			var b []byte
 			for i := range commands {
@@ -51,6 +60,7 @@ func TestCommandsWithAnyByte(t *testing.T) {
 				b = append(b, one...)
 			}
 			applyBytes(t, b)
+			applyBytes(t, underNewestRules(b))
 		}
 	}
 }
@@ -86,6 +96,9 @@ func applyBytes(t *testing.T, b []byte) {
 		}
 		for i := range out {
 			e := &out[i]
+			if c.Kind == NewDay && e.Kind == SystemEventOccurred && e.Code == 'O' {
+				feed = 1
+			}
 			if e.FeedSeq != 0 {
 				if e.FeedSeq != feed || e.Feed == 0 {
 					t.Fatalf("feed number %d, expected %d", e.FeedSeq, feed)

@@ -403,3 +403,9 @@ func text(id *ClientID) string {
 	}
 	return string(id[:n])
 }
+
+// textOnly is an id without what follows its text, which a snapshot would not keep.
+func textOnly(id *ClientID) (only ClientID) {
+	copy(only[:], text(id))
+	return only
+}

@@ -41,7 +41,7 @@ func (m *Market) DayBegan() int64 { return m.day.began }
 // comes again.
 // Where many live on, 4 is (carry_over.go). A command that comes again after that changes nothing.
 func (m *Market) nextDay() {
-	from, d, session := len(m.out), &m.day, m.cmd.ClientID
+	from, d, session := len(m.out), &m.day, textOnly(&m.cmd.ClientID)
 	if n := len(text(&session)); d.behaviour < DayBehaviour || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
 		return
 	}

@@ -57,7 +57,7 @@ func (m *Market) raiseBehaviour() {
 		m.details.renews = to >= piecesBehaviour
 		m.bound()
 		if m.day.session == (ClientID{}) && len(text(&m.cmd.ClientID)) <= maxFeedSession {
-			m.day.session = m.cmd.ClientID
+			m.day.session = textOnly(&m.cmd.ClientID)
 		}
 	}
 }
