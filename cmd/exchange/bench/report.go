@@ -1,10 +1,6 @@
 package bench
 
 import (
-	"fmt"
-	"io"
-	"sort"
-	"strings"
 	"time"
 
 	"exchange/cmd/exchange/release"
@@ -102,77 +98,6 @@ func (s *samples) figure(name string, params map[string]any) Figure {
 		f.Rate = float64(s.ops) / s.busy.Seconds()
 	}
 	return f
-}
-
-// nameWidth is what a figure's name and parameters take.
-const nameWidth = 80
-
-// Print writes the report for people.
-func (r *Report) Print(w io.Writer) {
-	fmt.Fprintf(w, "%s\n%s; reading the clock costs %d ns, which is in each time that is taken singly\n", r.Machine, r.Date, r.Clock)
-	if r.Provider != "" {
-		fmt.Fprintf(w, "provider %s\n", r.Provider)
-	}
-	if r.Durability != "" {
-		fmt.Fprintf(w, "durability %s\n", r.Durability)
-	}
-	fmt.Fprintf(w, "\n%-*s %10s %10s %10s %10s %14s %9s\n", nameWidth, "", "p50", "p99", "p99.9", "max", "per second", "samples")
-	row := func(f Figure) {
-		rate := ""
-		if f.Rate > 0 {
-			rate = fmt.Sprintf("%.0f", f.Rate)
-		}
-		fmt.Fprintf(w, "%-*s %10s %10s %10s %10s %14s %9d\n", nameWidth, f.Name+" "+paramText(f.Params), nice(f.P50), nice(f.P99), nice(f.P999), nice(f.Max), rate, f.Samples)
-	}
-	for _, f := range r.Figures {
-		row(f)
-	}
-	for _, f := range r.Floors {
-		row(f)
-	}
-	for _, f := range r.Peers {
-		row(f)
-	}
-	fmt.Fprintln(w)
-	names := make([]string, 0, len(r.Ratios))
-	for n := range r.Ratios {
-		names = append(names, n)
-	}
-	sort.Strings(names)
-	for _, n := range names {
-		fmt.Fprintf(w, "%-*s %10.2f\n", nameWidth, n, r.Ratios[n])
-	}
-	for _, n := range r.Notes {
-		fmt.Fprintf(w, "\n%s.\n", n)
-	}
-}
-
-func nice(ns int64) string {
-	switch {
-	case ns == 0:
-		return ""
-	case ns < 10_000:
-		return fmt.Sprintf("%d ns", ns)
-	case ns < 10_000_000:
-		return fmt.Sprintf("%.1f µs", float64(ns)/1e3)
-	}
-	return fmt.Sprintf("%.1f ms", float64(ns)/1e6)
-}
-
-func paramText(p map[string]any) string {
-	keys := make([]string, 0, len(p))
-	for k := range p {
-		keys = append(keys, k)
-	}
-	sort.Strings(keys)
-	var b strings.Builder
-	for i, k := range keys {
-		if i > 0 {
-			b.WriteString(", ")
-		}
-		fmt.Fprintf(&b, "%s %v", k, p[k])
-	}
-	return b.String()
 }
 
 // ratio notes how many times b a is.
