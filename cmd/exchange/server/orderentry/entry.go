@@ -231,6 +231,8 @@ func (e *Entry) Deliver(event *book.Event) {
 
 // What the loop does itself in a turn: it serves so many sessions, reads so many bytes of each, and
 // writes fewer than so many reports to each. More is left to the connections' own goroutines.
+// Serving all sockets in the loop would not shorten the tails of `bench orders` on two cores: the
+// time goes into the kernel's TCP, whoever calls it. On more cores it would leave the others idle.
 const (
 	directSessions = 2
 	directBytes    = 16 << 10
