@@ -18,9 +18,10 @@ func benchBookCommand() *cobra.Command {
 sorted slices, in turn and in one process. Both must make the same trades. Without a FILE it generates flows with 1 thousand,
 10 thousand and 1 million resting orders, and with 100 instruments.
 
-"apply" is the exchange's book and "baseline_book" the simple one, by kind of record. "memory" is what the tables take. "clock" is
-a look at the clock, and "arithmetic" a fixed calculation: its slow cases show how much the machine itself disturbs.
-"baseline_over_ours" is how many times as long the simple book takes.`,
+"apply" is the exchange's book, by kind of record, and "baseline_book" the simple one. "memory" is what the tables take, with room
+for so many orders and client ids. "clock" is a look at the clock, and "arithmetic" a fixed calculation: its slow cases show how
+much the machine itself disturbs. "baseline_over_ours" is how many times as long the simple book takes, "p999_over_arithmetic" our
+p99.9 over that of the calculation.`,
 		Example: "  exchange generate -o flow.bin --records 1000000 --prefill 5000\n  exchange bench book flow.bin\n  exchange bench book --single --json",
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.Passes < 1 {

@@ -6,14 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"exchange/cmd/exchange/helptext"
 )
 
-// A report as text, in 100 columns.
-
+// A row of a report takes 100 columns.
 const (
-	tableWidth = 100
 	labelWidth = 41
 	tableLine  = "%-*s %9s %9s %9s %9s %10s %7s"
 )
@@ -28,7 +24,7 @@ func (r *Report) Print(w io.Writer) {
 	if r.Durability != "" {
 		fmt.Fprintf(w, "durability %s\n", r.Durability)
 	}
-	fmt.Fprintf(w, "\n"+tableLine+"\n", labelWidth, "", "p50", "p99", "p99.9", "max", "per second", "samples")
+	fmt.Fprintf(w, "\n"+tableLine+"\n", labelWidth, "", "p50", "p99", "p99.9", "max", "rate/s", "samples")
 	for figures := slices.Concat(r.Figures, r.Floors, r.Peers); len(figures) > 0; {
 		n := 1
 		for n < len(figures) && figures[n].Name == figures[0].Name {
@@ -44,7 +40,7 @@ func (r *Report) Print(w io.Writer) {
 		fmt.Fprintf(w, "%10.2f  %s\n", r.Ratios[name], name)
 	}
 	for _, note := range r.Notes {
-		fmt.Fprintf(w, "\n%s\n", helptext.Wrap(note+".", tableWidth))
+		fmt.Fprintf(w, "\n%s.\n", note)
 	}
 }
 
@@ -62,7 +58,7 @@ func printGroup(w io.Writer, figures []Figure) {
 	case len(figures) > 1:
 		fmt.Fprintln(w, heading)
 	case f.P50 == 0 && f.Rate == 0: // its parameters say all
-		fmt.Fprintln(w, helptext.Wrap(heading, tableWidth))
+		fmt.Fprintf(w, "%s\n  %s\n", f.Name, strings.ReplaceAll(paramText(common), ", ", "\n  "))
 		return
 	default:
 		printRow(w, heading, f)
