@@ -52,7 +52,7 @@ func printGroup(w io.Writer, figures []Figure) {
 	}
 	heading := figures[0].Name
 	if len(common) > 0 {
-		heading += ": " + paramText(common)
+		heading += " " + paramText(common)
 	}
 	switch f := figures[0]; {
 	case len(figures) > 1:

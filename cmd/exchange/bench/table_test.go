@@ -21,13 +21,13 @@ func TestTableGroupsFigures(t *testing.T) {
 D; reading the clock costs 30 ns, which is in each time that is taken singly
 
                                                 p50       p99     p99.9       max     rate/s samples
-order: in_flight 1
+order in_flight 1
   replicas 3                                22.0 µs                                    40000       9
   replicas 1                                20.0 µs                       12.0 ms                  8
 memory
   bytes 64
   orders 2
-a_baseline_with_a_long_name: connections 64
+a_baseline_with_a_long_name connections 64
                                                7 ns                                                5
 
 ratios
