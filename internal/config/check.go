@@ -90,18 +90,6 @@ func (k *checker) day() {
 	if _, known := k.Day.weekBegins(); !known {
 		k.wrong("day.week_begins", "day.week_begins: %q; name a weekday in English, like Sunday", k.Day.WeekBegins)
 	}
-	rule := func(list string, n int, rule string) {
-		if !slices.Contains([]string{"", book.ResetDaily, book.ResetWeekly, book.ResetNever}, rule) {
-			key := fmt.Sprintf("%s[%d].reset_numbers", list, n)
-			k.wrong(key, "%s: reset_numbers %q; choose daily, weekly or never", list, rule)
-		}
-	}
-	for n, s := range k.FIXSessions {
-		rule("fix_sessions", n, s.ResetNumbers)
-	}
-	for n, a := range k.OUCHAccounts {
-		rule("ouch_accounts", n, a.ResetNumbers)
-	}
 	if k.Day.BeginsAt == "" {
 		return
 	}
@@ -268,14 +256,13 @@ func (k *checker) sessions() {
 	for n := range k.FIXSessions {
 		s := &k.FIXSessions[n]
 		key := fmt.Sprintf("fix_sessions[%d]", n)
-		if s.Sender == "" || s.Target == "" || len(s.Name()) > 40 || strings.ContainsAny(s.Name(), " \x01=") ||
-			names[s.Name()] {
+		if s.CheckName() != nil || names[s.Name()] {
 			k.wrong(key, "fix_sessions: %q: sender and target are needed, 39 characters together, each pair once",
 				s.Name())
 		}
 		names[s.Name()] = true
 		k.repeat(key, s, FIXSession{}, func(s any) error {
-			if err := s.(*FIXSession).Check(); err != nil {
+			if err := s.(*FIXSession).CheckSettings(); err != nil {
 				return fmt.Errorf("fix_sessions: %s: %w", s.(*FIXSession).Name(), err)
 			}
 			return nil

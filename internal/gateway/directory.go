@@ -187,21 +187,12 @@ func (c *Config) MissingSessions(m *book.Market, q []book.Command) []book.Comman
 			Protocol: protocol, Flags: flags})
 	}
 	for _, s := range c.FIXSessions {
-		flags := flagIf(s.CancelOnDisconnect, book.CancelOnDisconnect) | flagIf(s.MayReset,
-			book.MayReset) | flagIf(s.DropCopy, book.DropCopy)
-		add(s.Name(), s.Participant, book.FIX, flags)
+		add(s.Name(), s.Participant, book.FIX, s.Flags())
 	}
 	for _, a := range c.OUCHAccounts {
-		add(a.Username, a.Participant, book.OUCH, flagIf(a.CancelOnDisconnect, book.CancelOnDisconnect))
+		add(a.Username, a.Participant, book.OUCH, a.Flags())
 	}
 	return q
-}
-
-func flagIf(set bool, flag uint8) uint8 {
-	if set {
-		return flag
-	}
-	return 0
 }
 
 func clientID(s string) (id book.ClientID) {

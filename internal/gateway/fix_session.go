@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"crypto/subtle"
 	"errors"
 	"fmt"
@@ -13,8 +14,19 @@ import (
 	"exchange/fix"
 )
 
-// Check says what is wrong with a session's settings.
-func (s *FIXSession) Check() error {
+// Check says what is wrong with a session by itself, from a file or from a command.
+func (s *FIXSession) Check() error { return cmp.Or(s.CheckName(), s.CheckSettings()) }
+
+// CheckName is the part of Check that is about the CompIDs.
+func (s *FIXSession) CheckName() error {
+	if s.Sender == "" || s.Target == "" || len(s.Name()) > book.ClientIDLen || strings.ContainsAny(s.Name(), " \x00\x01=") {
+		return errors.New("sender and target are needed, 39 characters together, without blanks and =")
+	}
+	return nil
+}
+
+// CheckSettings is the rest of Check.
+func (s *FIXSession) CheckSettings() error {
 	version, err := s.version()
 	if err != nil {
 		return err
@@ -46,6 +58,13 @@ func (s *FIXSession) Check() error {
 		return errors.New("sending_time_tolerance and cancel_grace must not be negative")
 	case s.MessagesPerSecond < -1 || s.MessagesPerSecond > 1_000_000_000:
 		return fmt.Errorf("messages_per_second %d; it must lie in -1..1000000000", s.MessagesPerSecond)
+	}
+	return checkResetRule(s.ResetNumbers)
+}
+
+func checkResetRule(rule string) error {
+	if !slices.Contains([]string{"", book.ResetDaily, book.ResetWeekly, book.ResetNever}, rule) {
+		return fmt.Errorf("reset_numbers %q; choose daily, weekly or never", rule)
 	}
 	return nil
 }

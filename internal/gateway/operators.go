@@ -31,14 +31,24 @@ var ErrLogin = errors.New("name or password is wrong")
 func CheckOperators(all []Operator) error {
 	names := map[string]bool{}
 	for _, o := range all {
-		switch {
-		case o.Name == "" || len(o.Name) > 32 || !printable(o.Name) || strings.ContainsAny(o.Name, " :") ||
-			names[o.Name]:
-			return fmt.Errorf("operators: name %q: 1 to 32 characters without blank and colon, each once", o.Name)
-		case hashFault(o.PasswordHash) != nil:
-			return fmt.Errorf("operators: %s: password_hash: %w", o.Name, hashFault(o.PasswordHash))
+		if err := o.Check(); err != nil {
+			return fmt.Errorf("operators: %s: %w", o.Name, err)
+		}
+		if names[o.Name] {
+			return fmt.Errorf("operators: name %q: each once", o.Name)
 		}
 		names[o.Name] = true
+	}
+	return nil
+}
+
+// Check says what is wrong with an operator, from a file or from a command.
+func (o *Operator) Check() error {
+	if o.Name == "" || len(o.Name) > 32 || !printable(o.Name) || strings.ContainsAny(o.Name, " :") {
+		return fmt.Errorf("name %q: 1 to 32 characters without blank and colon", o.Name)
+	}
+	if err := hashFault(o.PasswordHash); err != nil {
+		return fmt.Errorf("password_hash: %w", err)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,37 +30,58 @@ func CheckAccounts(accounts []OUCHAccount, participants []string, fixSessions in
 	names := map[string]bool{}
 	for _, a := range accounts {
 		name := strings.ToUpper(a.Username)
-		switch {
-		case name == "" || len(name) > ouchUsernameLen ||
-			strings.Trim(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") != "" || names[name]:
-			return fmt.Errorf("ouch_accounts: username %q: 1 to %d letters and digits, each once, whatever the case",
-				a.Username, ouchUsernameLen)
-		case a.PasswordHash != "" && a.Password != "":
-			return fmt.Errorf("ouch_accounts: %s: password and password_hash: set one of them", a.Username)
-		case a.PasswordHash != "" && hashFault(a.PasswordHash) != nil:
-			return fmt.Errorf("ouch_accounts: %s: password_hash: %w", a.Username, hashFault(a.PasswordHash))
-		case slices.ContainsFunc(a.Firms, func(f string) bool {
-			return f == "" || len(f) > ouchFirmLen ||
-				!printable(f)
-		}):
-			return fmt.Errorf("ouch_accounts: %s: firms %q: each of 1 to %d letters", a.Username, a.Firms, ouchFirmLen)
-		case a.PasswordHash == "" && CheckOUCHPassword(a.Password) != nil:
-			return fmt.Errorf("ouch_accounts: %s: %w", a.Username, CheckOUCHPassword(a.Password))
-		case len(a.Firm) > ouchFirmLen || !printable(a.Firm):
-			return fmt.Errorf("ouch_accounts: %s: firm %q: at most %d letters", a.Username, a.Firm, ouchFirmLen)
-		case a.MaxRate < 0 || a.MaxRate > 1_000_000_000:
-			return fmt.Errorf("ouch_accounts: %s: max_rate %d; it must lie in 0..1000000000", a.Username, a.MaxRate)
-		case !knownSelfTrade(a.SelfTrade):
-			return fmt.Errorf("ouch_accounts: %s: self_trade %q; choose one of: allowed, cancel-newest, cancel-oldest, cancel-both, decrement", a.Username, a.SelfTrade)
+		switch err := a.Check(); {
+		case err != nil:
+			return fmt.Errorf("ouch_accounts: %s: %w", a.Username, err)
+		case names[name]:
+			return fmt.Errorf("ouch_accounts: username %q: each once, whatever the case", a.Username)
 		case !slices.Contains(participants, a.Participant):
 			return fmt.Errorf("ouch_accounts: %s: participant %q is not in participants", a.Username, a.Participant)
 		}
 		names[name] = true
 	}
 	if fixSessions+len(accounts) >= reports.MaxSessions {
-		return errors.New("fix_sessions, ouch_accounts: there are too many together; 4094 are the most")
+		return fmt.Errorf("fix_sessions, ouch_accounts: there are too many together; %d are the most",
+			reports.MaxSessions-1)
 	}
 	return nil
+}
+
+// Check says what is wrong with an account by itself, from a file or from a command.
+func (a *OUCHAccount) Check() error {
+	badFirm := func(f string) bool { return len(f) > ouchFirmLen || !printable(f) }
+	switch {
+	case a.Username == "" || len(a.Username) > ouchUsernameLen ||
+		strings.Trim(strings.ToUpper(a.Username), "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") != "":
+		return fmt.Errorf("username %q: 1 to %d letters and digits", a.Username, ouchUsernameLen)
+	case a.PasswordHash != "" && a.Password != "":
+		return errors.New("password and password_hash: set one of them")
+	case a.PasswordHash != "" && hashFault(a.PasswordHash) != nil:
+		return fmt.Errorf("password_hash: %w", hashFault(a.PasswordHash))
+	case slices.ContainsFunc(a.Firms, badFirm) || slices.Contains(a.Firms, ""):
+		return fmt.Errorf("firms %q: each of 1 to %d letters", a.Firms, ouchFirmLen)
+	case a.PasswordHash == "" && CheckOUCHPassword(a.Password) != nil:
+		return CheckOUCHPassword(a.Password)
+	case badFirm(a.Firm):
+		return fmt.Errorf("firm %q: at most %d letters", a.Firm, ouchFirmLen)
+	case a.MaxRate < 0 || a.MaxRate > 1_000_000_000:
+		return fmt.Errorf("max_rate %d; it must lie in 0..1000000000", a.MaxRate)
+	case !knownSelfTrade(a.SelfTrade):
+		return fmt.Errorf("self_trade %q; choose one of: allowed, cancel-newest, cancel-oldest, cancel-both, decrement", a.SelfTrade)
+	}
+	return checkResetRule(a.ResetNumbers)
+}
+
+// Hashed returns the account with a hash in the place of a plain password. The salt follows from the
+// user name, so every replica and every command makes the same hash of the same file. The cost is
+// low, about a millisecond: the files have the password anyway, and may have thousands.
+func (a OUCHAccount) Hashed() OUCHAccount {
+	if a.Password != "" {
+		salt := sha256.Sum256([]byte("exchange: salt of the OUCH account " + strings.ToUpper(a.Username)))
+		h := passwordHash{cost: PassingHashCost, salt: salt[:saltLen]}
+		a.Password, a.PasswordHash = "", h.text(h.of([]byte(strings.ToUpper(a.Password))))
+	}
+	return a
 }
 
 func hashFault(text string) error {

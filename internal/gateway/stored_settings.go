@@ -1,0 +1,136 @@
+package gateway
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"exchange/book"
+)
+
+// The replicated state keeps the settings of a session, an account or an operator as one text, which
+// the book does not read. It is a JSON object with the keys of the configuration, sorted, and
+// without the keys that have their zero value. So equal settings have equal texts, and no text is
+// empty.
+//
+// The text leaves out what the book has as fields: the name, the participant, the flags and
+// reset_numbers. It never has a password.
+
+// Text returns the session's settings as the state keeps them.
+func (s FIXSession) Text() string {
+	if !strings.Contains(s.Target, ">") { // otherwise the name does not tell where the target begins
+		s.Target = ""
+	}
+	s.Sender, s.Participant, s.ResetNumbers = "", "", ""
+	s.CancelOnDisconnect, s.MayReset, s.DropCopy = false, false, false
+	return encodeSettings(s)
+}
+
+// Flags returns the session's flags in the book.
+func (s FIXSession) Flags() uint8 {
+	return flagIf(s.CancelOnDisconnect, book.CancelOnDisconnect) | flagIf(s.MayReset, book.MayReset) |
+		flagIf(s.DropCopy, book.DropCopy)
+}
+
+// ParseFIXSession is the inverse of Name, Flags and Text. The caller sets Participant and
+// ResetNumbers.
+func ParseFIXSession(name string, flags uint8, text string) (s FIXSession, err error) {
+	err = decodeSettings(text, &s)
+	if s.Target == "" {
+		s.Target = name[strings.LastIndexByte(name, '>')+1:]
+	}
+	s.Sender = strings.TrimSuffix(name, ">"+s.Target)
+	s.CancelOnDisconnect, s.MayReset = flags&book.CancelOnDisconnect != 0, flags&book.MayReset != 0
+	s.DropCopy = flags&book.DropCopy != 0
+	if err == nil {
+		err = s.Check()
+	}
+	return s, err
+}
+
+// Text returns the account's settings as the state keeps them. It may be slow: see Hashed.
+func (a OUCHAccount) Text() string {
+	a = a.Hashed()
+	a.Username, a.Participant, a.ResetNumbers, a.CancelOnDisconnect = "", "", "", false
+	return encodeSettings(a)
+}
+
+// Flags returns the account's flags in the book.
+func (a OUCHAccount) Flags() uint8 { return flagIf(a.CancelOnDisconnect, book.CancelOnDisconnect) }
+
+// ParseOUCHAccount is the inverse of Flags and Text. The caller sets Participant and ResetNumbers.
+func ParseOUCHAccount(name string, flags uint8, text string) (a OUCHAccount, err error) {
+	err = decodeSettings(text, &a)
+	a.Username, a.CancelOnDisconnect = name, flags&book.CancelOnDisconnect != 0
+	if err == nil {
+		err = a.Check()
+	}
+	return a, err
+}
+
+// Text returns the operator's settings as the state keeps them.
+func (o Operator) Text() string {
+	o.Name = ""
+	return encodeSettings(o)
+}
+
+// ParseOperator is the inverse of Text.
+func ParseOperator(name, text string) (o Operator, err error) {
+	err = decodeSettings(text, &o)
+	if o.Name = name; err == nil {
+		err = o.Check()
+	}
+	return o, err
+}
+
+// settingsByKey returns the fields of a struct that a configuration has keys for.
+func settingsByKey(v reflect.Value) map[string]reflect.Value {
+	all := map[string]reflect.Value{}
+	for field, value := range v.Fields() {
+		if key, _, _ := strings.Cut(field.Tag.Get("toml"), ","); key != "-" {
+			all[key] = value
+		}
+	}
+	return all
+}
+
+func encodeSettings(settings any) string {
+	set := map[string]any{}
+	for key, value := range settingsByKey(reflect.ValueOf(settings)) {
+		if !value.IsZero() && (value.Kind() != reflect.Slice || value.Len() > 0) {
+			set[key] = value.Interface()
+		}
+	}
+	text, err := json.Marshal(set)
+	if err != nil {
+		panic(fmt.Sprintf("gateway: a %T has a setting that JSON cannot carry: %v", settings, err))
+	}
+	return string(text)
+}
+
+// decodeSettings refuses an unknown key: it may be a restriction, which must not be ignored.
+func decodeSettings(text string, settings any) error {
+	var set map[string]json.RawMessage
+	if err := json.Unmarshal([]byte(text), &set); err != nil {
+		return fmt.Errorf("the stored settings cannot be read: %w", err)
+	}
+	fields := settingsByKey(reflect.ValueOf(settings).Elem())
+	for key, value := range set {
+		field, known := fields[key]
+		if !known {
+			return fmt.Errorf("this program does not know the stored setting %s; upgrade it", key)
+		}
+		if err := json.Unmarshal(value, field.Addr().Interface()); err != nil {
+			return fmt.Errorf("the stored setting %s cannot be read: %w", key, err)
+		}
+	}
+	return nil
+}
+
+func flagIf(set bool, flag uint8) uint8 {
+	if set {
+		return flag
+	}
+	return 0
+}
