@@ -1,0 +1,34 @@
+package book
+
+// Decimals says where the decimal point stands in an instrument's prices and quantities. The book,
+// ITCH and OUCH count whole units: 10^-Price() of the currency, and 10^-Quantity() of a share. The
+// zero value is that of shares: prices with 4 decimals, and whole quantities.
+type Decimals int64
+
+// The most decimals that an instrument may have. Together they fit an int64, for sums of money.
+const (
+	MaxPriceDecimals    = 10
+	MaxQuantityDecimals = 8
+)
+
+// sharePriceDecimals is Price of the zero value.
+const sharePriceDecimals = 4
+
+// MakeDecimals takes numbers from 0 to MaxPriceDecimals and to MaxQuantityDecimals.
+func MakeDecimals(price, quantity int) Decimals {
+	return Decimals((price^sharePriceDecimals)<<8 | quantity)
+}
+
+// Price is the number of decimals of a price.
+func (d Decimals) Price() int { return int(d>>8) ^ sharePriceDecimals }
+
+// Quantity is the number of decimals of a quantity.
+func (d Decimals) Quantity() int { return int(d & 0xff) }
+
+// Value is the number of decimals of a price times a quantity.
+func (d Decimals) Value() int { return d.Price() + d.Quantity() }
+
+// Valid tells whether an instrument may have these decimals.
+func (d Decimals) Valid() bool {
+	return d >= 0 && d.Price() <= MaxPriceDecimals && d.Quantity() <= MaxQuantityDecimals
+}

@@ -1,0 +1,91 @@
+package listing
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"exchange/book"
+)
+
+func TestDefaults(t *testing.T) {
+	for _, c := range []struct {
+		spec Spec
+		want Terms
+	}{
+		{Spec{Symbol: "ABC", Tick: "0.01"}, Terms{Tick: 100, Lot: 1}},
+		{Spec{Symbol: "EUR/USD", Tick: "1e-4", Lot: "1000"}, Terms{Tick: 1, Lot: 1000}},
+		{Spec{Symbol: "EUR/USD", Tick: "1E-05", Lot: "1000.0"}, Terms{Decimals: book.MakeDecimals(5, 0), Tick: 1, Lot: 1000}},
+		{Spec{Symbol: "BTC-USD", Tick: "0.01", Lot: "0.00001"}, Terms{Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}},
+		{Spec{Symbol: "BTC-KRW", Tick: "1000", Lot: "0.001"}, Terms{Decimals: book.MakeDecimals(0, 3), Tick: 1000, Lot: 1}},
+		{Spec{Symbol: "DOGE-USDT", Tick: "0.00001"},
+			Terms{FeedSymbol: "DOGEUSDT", Decimals: book.MakeDecimals(5, 0), Tick: 1, Lot: 1}},
+		{Spec{Symbol: "BRK.A", Tick: "0.01", ReferencePrice: "650000"},
+			Terms{Decimals: book.MakeDecimals(2, 0), Tick: 1, Lot: 1, ReferencePrice: 65_000_000}},
+		{Spec{Symbol: "XAU", Tick: "0.5", Lot: "1", PriceDecimals: "3", QuantityDecimals: "2", Quote: "CHF", FeedSymbol: "GOLD"},
+			Terms{FeedSymbol: "GOLD", Quote: "CHF", Decimals: book.MakeDecimals(3, 2), Tick: 500, Lot: 100}},
+	} {
+		c.want.Symbol = c.spec.Symbol
+		got, err := NewSet("USD", nil).Resolve(c.spec)
+		if got != c.want || err != nil {
+			t.Errorf("%+v: %+v, %v; want %+v", c.spec, got, err, c.want)
+		}
+		if again, err := NewSet("USD", nil).Resolve(got.Spec()); again != got {
+			t.Errorf("%+v is written as %+v, which gives %+v, %v", got, got.Spec(), again, err)
+		}
+	}
+}
+
+func TestErrorsNameTheKeyAndTheLimit(t *testing.T) {
+	listed := []Terms{{Symbol: "ABC", Tick: 100, Lot: 1}, {Symbol: "DOGE-USDT", FeedSymbol: "DOGEUSDT", Tick: 1, Lot: 1}}
+	for _, c := range []struct {
+		spec      Spec
+		key, says string
+	}{
+		{Spec{Symbol: strings.Repeat("A", 21), Tick: "1"}, "symbol", "1 to 20"},
+		{Spec{Symbol: "A B", Tick: "1"}, "symbol", "without blanks"},
+		{Spec{Symbol: "X"}, "tick", "not a decimal above 0"},
+		{Spec{Symbol: "X", Tick: "0,01"}, "tick", "not a decimal"},
+		{Spec{Symbol: "X", Tick: "1e-999999999"}, "tick", "not a decimal"},
+		{Spec{Symbol: "X", Tick: "0.00000000001"}, "tick", "the limit is 10"},
+		{Spec{Symbol: "X", Tick: "0.001", PriceDecimals: "2"}, "tick", "raise price_decimals"},
+		{Spec{Symbol: "X", Tick: "200001"}, "tick", "the limit is 200000;"},
+		{Spec{Symbol: "X", Tick: "1", Lot: "0"}, "lot", "above 0"},
+		{Spec{Symbol: "X", Tick: "1", Lot: "0.000000001"}, "lot", "the limit is 8"},
+		{Spec{Symbol: "X", Tick: "1", Lot: "4294967296"}, "lot", "the limit is 4294967295"},
+		{Spec{Symbol: "X", Tick: "1", PriceDecimals: "11"}, "price_decimals", "0 to 10"},
+		{Spec{Symbol: "X", Tick: "0.00001", ReferencePrice: "650000"}, "reference_price", "the limit is 20000;"},
+		{Spec{Symbol: "X", Tick: "0.05", ReferencePrice: "1.01"}, "reference_price", "tick 0.05"},
+		{Spec{Symbol: "X", Tick: "1", Quote: "U-S"}, "quote", "letters"},
+		{Spec{Symbol: "DOGEUSDT", Tick: "1"}, "feed_symbol", "DOGE-USDT has that name"},
+		{Spec{Symbol: "DOGE/USDT", Tick: "1"}, "base", "product id DOGE-USDT"},
+		{Spec{Symbol: "ABC", Tick: "0.00001"}, "tick", "add it again"},
+		{Spec{Symbol: "ABC", Quote: "EUR"}, "quote", "listed with USD"},
+	} {
+		_, err := NewSet("USD", listed).Resolve(c.spec)
+		if e := (*Error)(nil); !errors.As(err, &e) || e.Key != c.key || !strings.Contains(e.Error(), c.says) {
+			t.Errorf("%+v: %v; want a fault in %s that says %q", c.spec, err, c.key, c.says)
+		}
+	}
+}
+
+func TestAChangeKeepsWhatItDoesNotName(t *testing.T) {
+	was := Terms{Symbol: "BTC-USD", Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}
+	want := was
+	want.Lot = 100_000
+	if got, err := NewSet("USD", []Terms{was}).Resolve(Spec{Symbol: "BTC-USD", Lot: "1", Base: "BTC"}); got != want {
+		t.Errorf("%+v, %v; want %+v", got, err, want)
+	}
+}
+
+func TestLongNamesGetDifferentFeedSymbols(t *testing.T) {
+	set, seen := NewSet("USD", nil), map[string]bool{}
+	for i := range 10_000 {
+		terms, err := set.Resolve(Spec{Symbol: fmt.Sprintf("INSTRUMENT-%05d", i), Tick: "0.01"})
+		if err != nil || seen[terms.OnFeed()] || len(terms.OnFeed()) > book.MaxSymbol {
+			t.Fatalf("%+v, %v", terms, err)
+		}
+		seen[terms.OnFeed()] = true
+	}
+}

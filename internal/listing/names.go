@@ -1,0 +1,89 @@
+package listing
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"exchange/book"
+)
+
+// MaxName is the longest symbol, base or quote, in bytes.
+const MaxName = 20
+
+var (
+	currencyCode = regexp.MustCompile(`^[A-Za-z0-9._]{1,20}$`)
+	// A short second part, as in BRK-B, is a class of shares.
+	pairName = regexp.MustCompile(`^([A-Za-z0-9._]+)[-/]([A-Za-z]{3,5})$`)
+)
+
+// OnFeed is the instrument's name on ITCH and OUCH.
+func (t Terms) OnFeed() string { return cmp.Or(t.FeedSymbol, t.Symbol) }
+
+// Currencies gives what is traded and what prices are in: as listed, or else the halves of a symbol
+// like EUR/USD or DOGE-USDT. An empty base is the instrument itself, an empty quote the market's
+// currency.
+func (t Terms) Currencies() (base, quote string) {
+	if halves := pairName.FindStringSubmatch(t.Symbol); halves != nil {
+		base, quote = halves[1], halves[2]
+	}
+	return cmp.Or(t.Base, base), cmp.Or(t.Quote, quote)
+}
+
+// product is what clients of REST and WebSocket know the instrument by.
+func (set *Set) product(t Terms) string {
+	base, quote := t.Currencies()
+	return cmp.Or(base, t.Symbol) + "-" + cmp.Or(quote, set.currency)
+}
+
+// validSymbol allows no byte that FIX or the padding of ITCH would misread. Only short symbols may
+// have bytes beyond ASCII.
+func validSymbol(symbol string, longest int) bool {
+	return symbol != "" && len(symbol) <= longest && !strings.ContainsFunc(symbol, func(r rune) bool {
+		return r <= ' ' || r == '=' || r > '~' && len(symbol) > book.MaxSymbol
+	})
+}
+
+// names gives the terms of a new instrument with its names alone.
+func (set *Set) names(s *Spec) (Terms, error) {
+	t := Terms{Symbol: s.Symbol, FeedSymbol: s.FeedSymbol, Base: s.Base, Quote: s.Quote}
+	const characters = "use 1 to %d ASCII characters, without blanks and ="
+	const code = "use 1 to %d letters, digits, points and underscores"
+	switch {
+	case !validSymbol(s.Symbol, MaxName):
+		return t, &Error{"symbol", fmt.Sprintf("symbol %q: "+characters, s.Symbol, MaxName)}
+	case s.FeedSymbol != "" && !validSymbol(s.FeedSymbol, book.MaxSymbol):
+		return t, s.fault("feed_symbol", s.FeedSymbol, characters, book.MaxSymbol)
+	case s.Base != "" && !currencyCode.MatchString(s.Base):
+		return t, s.fault("base", s.Base, code, MaxName)
+	case s.Quote != "" && !currencyCode.MatchString(s.Quote):
+		return t, s.fault("quote", s.Quote, code, MaxName)
+	case s.FeedSymbol == s.Symbol:
+		t.FeedSymbol = ""
+	case s.FeedSymbol == "" && len(s.Symbol) > book.MaxSymbol:
+		t.FeedSymbol = set.freeFeedSymbol(s.Symbol)
+	}
+	if other, taken := set.feedSymbols[t.OnFeed()]; taken {
+		return t, s.fault("feed_symbol", t.OnFeed(), "%s has that name on the feed; set another feed_symbol", other)
+	}
+	// Short symbols that give one id have always been accepted. The second one gets a longer id.
+	if other, taken := set.products[set.product(t)]; taken && !t.Plain() {
+		return t, s.fault("base", s.Base, "%s has the product id %s too; set another base", other, set.product(t))
+	}
+	return t, nil
+}
+
+// freeFeedSymbol makes a feed symbol of a long name: its first 8 characters without separators, or
+// if those are taken, the first 4 and a checksum of the name.
+func (set *Set) freeFeedSymbol(name string) string {
+	const checksums = 36 * 36 * 36 * 36
+	short := cmp.Or(strings.NewReplacer("-", "", "/", "", "_", "").Replace(name), name)
+	symbol := short[:min(len(short), book.MaxSymbol)]
+	for sum := int64(crc32.ChecksumIEEE([]byte(name))); set.feedSymbols[symbol] != ""; sum++ {
+		symbol = short[:min(len(short), 4)] + strings.ToUpper(strconv.FormatInt(sum%checksums, 36))
+	}
+	return symbol
+}
