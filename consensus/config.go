@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"exchange/rdmaio"
 )
@@ -12,6 +13,9 @@ import (
 type Config struct {
 	Local   rdmaio.NodeID
 	Members []rdmaio.NodeID
+	// NonVoters are the Members without a seat: they get the log, never lead, and count for no
+	// majority. The other members must be the same everywhere, and an odd number.
+	NonVoters []rdmaio.NodeID
 	// Incarnation is the number of this start of the member, from 1.
 	Incarnation uint64
 	// Learner: the memory of an earlier start is lost, so this one does not vote until a leader has
@@ -72,7 +76,7 @@ func (c *Config) complete() error {
 	c.HeartbeatInterval = cmp.Or(c.HeartbeatInterval, DefaultHeartbeatInterval)
 	c.CommitPush = cmp.Or(c.CommitPush, DefaultCommitPush)
 	c.MaxLogPin = cmp.Or(c.MaxLogPin, DefaultMaxLogPin)
-	switch {
+	switch voters := len(c.Members) - len(c.NonVoters); {
 	case c.LogBytes&(c.LogBytes-1) != 0 || c.LogBytes < 1<<12:
 		return fmt.Errorf("consensus: LogBytes %d: it must be a power of two, at least 4096", c.LogBytes)
 	case c.MaxPayload+2*align > c.WindowBytes || 4*c.WindowBytes > c.LogBytes:
@@ -81,10 +85,10 @@ func (c *Config) complete() error {
 		return errors.New("consensus: Incarnation 0: incarnations count from 1")
 	case c.Start.Offset%align != 0 || (c.Start.Index == 0) != (c.Start.Offset == 0):
 		return fmt.Errorf("consensus: Start %+v: no entry ends there; take the position of a state", c.Start)
-	case c.DiskCopies < 0 || c.DiskCopies > len(c.Members):
-		return fmt.Errorf("consensus: DiskCopies %d: there are %d members", c.DiskCopies, len(c.Members))
-	case len(c.Members)%2 == 0:
-		return fmt.Errorf("consensus: %d members: there must be an odd number", len(c.Members))
+	case c.DiskCopies < 0 || c.DiskCopies > voters:
+		return fmt.Errorf("consensus: DiskCopies %d: there are %d members that vote", c.DiskCopies, voters)
+	case voters%2 != 1:
+		return fmt.Errorf("consensus: %d members: there must be an odd number that vote", voters)
 	}
 	seen := map[rdmaio.NodeID]bool{}
 	for _, m := range c.Members {
@@ -96,7 +100,22 @@ func (c *Config) complete() error {
 	if !seen[c.Local] {
 		return fmt.Errorf("consensus: node %d is not a member", c.Local)
 	}
+	for _, m := range c.NonVoters {
+		if !seen[m] {
+			return fmt.Errorf("consensus: NonVoters: node %d is not a member, or is listed twice", m)
+		}
+		seen[m] = false
+	}
 	return nil
+}
+
+func (c *Config) seats() (s Seats) {
+	for _, m := range c.Members {
+		if !slices.Contains(c.NonVoters, m) {
+			s = s.With(int(m))
+		}
+	}
+	return s
 }
 
 // layout is what must be the same at all members. LogBytes is a power of two from 4096, so that its

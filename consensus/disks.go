@@ -68,13 +68,13 @@ func (n *Node) tellDisks() {
 		return
 	}
 	for _, p := range n.peers {
-		if p.toldDurable != n.durable && n.writeDisk(p, wordDurable, n.durable) {
+		if p.toldDurable != n.durable && (n.seated(p.id) || p.toldReleased == n.released) && n.writeDisk(p, wordDurable, n.durable) {
 			p.toldDurable = n.durable
 		}
 	}
 }
 
-// writeDisk writes one of the two words, unless the last one is still under way.
+// writeDisk writes one of the words, unless the last one is still under way.
 func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
 	if p.telling || !n.writeBackgroundWord(p, at, index, op{kind: opDisk}) {
 		return false
@@ -83,13 +83,17 @@ func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
 	return true
 }
 
-// storedBy is the index up to which so many disks have the log.
+// storedBy is the index up to which so many disks of voters have the log.
 func (n *Node) storedBy(copies int) uint64 {
 	if planted("one disk too few") {
 		copies--
 	}
 	var all [rdmaio.MaxNodes]uint64 // in falling order: there are few of them
-	for k, id := range n.order {
+	voters := n.order
+	if planted("non-voter's disk counts") {
+		voters = n.cfg.Members
+	}
+	for k, id := range voters {
 		at, index := k, n.Stored(id)
 		for ; at > 0 && all[at-1] < index; at-- {
 			all[at] = all[at-1]
@@ -102,6 +106,8 @@ func (n *Node) storedBy(copies int) uint64 {
 // repeatDisks makes the next tellDisks write the words again.
 func (n *Node) repeatDisks() {
 	for _, p := range n.peers {
-		p.toldStored, p.toldDurable = 0, 0
+		p.tellAnew()
 	}
 }
+
+func (p *peer) tellAnew() { p.toldStored, p.toldDurable, p.toldReleased = 0, 0, 0 }

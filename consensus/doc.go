@@ -46,6 +46,11 @@
 //  6. recycle.go    The log is a ring. It is reused up to the lowest log head of the confirmed
 //     followers. A follower that stays too far behind for too long is dropped and needs a state.
 //
+// # Members without a vote
+//
+// Config.NonVoters get the log, but never lead, count for no majority and delay nothing (seats.go).
+// An application that answers clients there waits for Released.
+//
 // # Disks
 //
 // A decided entry is in the memory of a majority. An application that also keeps the log on disk

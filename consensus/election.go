@@ -36,6 +36,10 @@ func (n *Node) learn(p *peer) {
 		head: load(p.record, wordHead), fuo: load(p.record, wordFUO), holder: load(p.record, wordHolder), layout: load(p.record, wordLayout),
 		chain: load(p.record, wordFUOChain),
 	}
+	if n.otherSeats(p) {
+		n.refuseSeats(p)
+		p.fresh.flags &^= flagVoter | flagLeading | flagEstablished
+	}
 	p.seen = max(p.seen, p.fresh.incarnation)
 	p.moved = p.moved || p.fresh.counter != old
 	if old == 0 {
@@ -59,7 +63,9 @@ func (n *Node) learn(p *peer) {
 // score counts what was seen in an interval: the counter moved, or it did not.
 func (n *Node) score(p *peer) {
 	if p.moved {
-		n.delays.note(p.still*n.cfg.HeartbeatInterval, n.now, n.cfg.HeartbeatInterval)
+		if n.seated(p.id) {
+			n.delays.note(p.still*n.cfg.HeartbeatInterval, n.now, n.cfg.HeartbeatInterval)
+		}
 		p.score, p.movedAt, p.still = min(p.score+1, scoreMax), n.now, 0
 	} else {
 		p.score = max(p.score-1, 0)
@@ -139,13 +145,13 @@ func (n *Node) countVoters() {
 func (n *Node) living() (voters, learners int, sure bool) {
 	if n.voter {
 		voters++
-	} else {
+	} else if n.seated(n.cfg.Local) {
 		learners++
 	}
 	sure = true
 	for _, p := range n.peers {
 		switch {
-		case !p.alive:
+		case !p.alive || !n.seated(p.id) || n.otherSeats(p):
 		case p.fresh.counter == 0:
 			sure = false
 		case p.fresh.flags&flagVoter != 0:

@@ -176,12 +176,12 @@ func (n *Node) decideTo(offset uint64) {
 }
 
 // seeAdmission makes a learner a voter once a leader has written, behind everything decided, that
-// it is one.
+// it is one. Without a seat it becomes a follower only.
 func (n *Node) seeAdmission() {
-	if n.voter || load(n.log.region, wordAdmitted) != n.cfg.Incarnation {
+	if n.voter || n.role != Learner || load(n.log.region, wordAdmitted) != n.cfg.Incarnation {
 		return
 	}
-	n.voter = true
+	n.voter = n.seated(n.cfg.Local)
 	n.role = Follower
 	n.reason = "caught up with the decided state"
 	n.tell(Event{Kind: RoleChanged, Role: n.role, Reason: n.reason})

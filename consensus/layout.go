@@ -39,7 +39,8 @@ const (
 	wordNeedsState = 448
 	wordSummons    = 456 // written by a leader that hands over to us: the number it led by
 	// written by a leader: index up to which enough disks have the log (disks.go)
-	wordDurable = 464
+	wordDurable  = 464
+	wordReleased = 472 // written by a leader to a member without a seat: see SetReleased
 	// word per member: index up to which its disk has the log; each writes its own
 	storedArray    = 512
 	backgroundSize = 4096
@@ -53,6 +54,9 @@ const (
 	flagNoQuorum                // sees no living majority, so that it cannot lead
 	flagHandedOver              // led last, and handed over
 )
+
+// seatsShift is where wordFlags has the member's Seats.
+const seatsShift = 48
 
 // The log region: a header page, written by the holder of the permission, and the circular log.
 const (

@@ -59,7 +59,9 @@ func (n *Node) replicate() {
 	if n.decide(); n.role != Leader {
 		return
 	}
+	n.shed()
 	n.recycle()
+	n.tellReleased()
 	n.pushCommit()
 	n.handOver()
 }

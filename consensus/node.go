@@ -25,14 +25,15 @@ type Node struct {
 	cfg      Config
 	provider rdmaio.Provider
 	cq       rdmaio.CompletionQueue
-	majority int
+	seats    Seats
+	majority int // of the seats
 
 	background []byte
 	log        circle
 	catchup    []byte  // as large as the circle
 	peers      []*peer // all members but this one, by id
 	byID       [rdmaio.MaxNodes + 1]*peer
-	order      []rdmaio.NodeID // all members, by id
+	order      []rdmaio.NodeID // the members with a seat, by id
 
 	now      int64
 	role     Role
@@ -69,6 +70,7 @@ type Node struct {
 	stored      uint64 // index up to which our disk has the log
 	durable     uint64 // and that up to which enough disks have it
 	copiesUntil uint64 // see SetDiskCopies
+	released    uint64 // see SetReleased
 
 	summons uint64 // as last seen in our memory
 	told    uint64 // the same of the word that a state is needed,
@@ -131,12 +133,13 @@ type peer struct {
 	number      uint64 // and the one known to be placed in its header
 	pinnedSince int64
 	// not before that: a peer that was told to take a state has to be seen doing it
-	tellAgain   int64
-	admitting   bool
-	telling     bool   // a word about disks is on its way to it
-	toldStored  uint64 // what it was told of our disk,
-	toldDurable uint64 // and of enough disks
-	yieldedAt   int64  // when it summoned us: what was READ of it before that is out of date
+	tellAgain    int64
+	admitting    bool
+	telling      bool   // a word about disks is on its way to it
+	toldStored   uint64 // what it was told of our disk,
+	toldDurable  uint64 // and of enough disks
+	toldReleased uint64
+	yieldedAt    int64 // when it summoned us: what was READ of it before that is out of date
 }
 
 // record is a peer's published state.
@@ -147,7 +150,9 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg, provider: provider, majority: len(cfg.Members)/2 + 1, voter: !cfg.Learner || planted("restarted replica votes"), empty: cfg.Learner, reason: "started"}
+	n := &Node{cfg: cfg, provider: provider, seats: cfg.seats(), empty: cfg.Learner, reason: "started"}
+	n.majority = n.seats.Majority()
+	n.voter = n.seated(cfg.Local) && (!cfg.Learner || planted("restarted replica votes"))
 	n.copiesUntil = math.MaxUint64
 	if cfg.Learner {
 		n.role, n.reason = Learner, "restarted without its memory"
@@ -174,7 +179,9 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 		if !slices.Contains(cfg.Members, id) {
 			continue
 		}
-		n.order = append(n.order, id)
+		if n.seated(id) {
+			n.order = append(n.order, id)
+		}
 		if id == cfg.Local {
 			continue
 		}
@@ -243,7 +250,7 @@ func (n *Node) Poll(now int64) {
 
 // publish shows the others what they READ of us.
 func (n *Node) publish() {
-	flags := uint64(0)
+	flags := uint64(n.seats) << seatsShift
 	if n.voter {
 		flags |= flagVoter
 	}

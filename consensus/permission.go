@@ -26,7 +26,7 @@ func (n *Node) servePermissions() {
 			n.served[p.id], n.void[p.id] = request, request
 			continue
 		}
-		if n.defers(p, request) {
+		if !n.mayLead(p) || !n.followsVoters(p) && n.defers(p, request) {
 			continue
 		}
 		ended, why := n.whyNotHolder()
@@ -106,7 +106,7 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 // denied WRITE says the same.
 func (n *Node) watchHolder(p *peer) {
 	if n.role == Leader && p.state == confirmed && p.fresh.holder != uint64(n.cfg.Local) {
-		n.stepDown(fmt.Sprintf("replica %d granted write permission to another replica", p.id))
+		n.denied(p)
 	}
 }
 
@@ -139,6 +139,9 @@ func (n *Node) ask(p *peer) {
 		n.refuse(p)
 		return
 	}
+	if n.otherSeats(p) {
+		return
+	}
 	// A WRITE of an earlier attempt that is still on its way would be let through by the new
 	// permission, over what others wrote between the two.
 	if !p.logOps.empty() && !planted("asked with writes under way") {
@@ -163,7 +166,7 @@ func (n *Node) refuse(p *peer) {
 // answered tells whether the peer has granted what was last asked of it, and whether it votes.
 func (n *Node) answered(p *peer) (granted, voter bool) {
 	ack := load(n.background, ackAt(p.id))
-	return p.asked != 0 && ack>>1 == p.asked, ack&1 != 0
+	return p.asked != 0 && ack>>1 == p.asked, ack&1 != 0 && n.seated(p.id)
 }
 
 // withdraw takes back what has not been served yet, so that it is not served when nobody wants it

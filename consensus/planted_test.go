@@ -37,6 +37,11 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"candidate does not check that it holds the log", "TestAnOutdatedPermissionIsNotUsed", "gave up its leadership"},
 		{"one disk too few", "TestRandomDisks", "the disks had"},
 		{"disk of an earlier start counts", "TestADiskCountsForOneStart", "only the disk of 1 has it"},
+		{"non-voter counts", "TestANonVoterDecidesNothing", "decided without a majority"},
+		{"non-voter's disk counts", "TestTheDiskOfANonVoterDoesNotCount", "is durable"},
+		{"non-voter deposes the leader", "TestANonVotersRefusalDeposesNobody", "stepped down"},
+		{"non-voter pins the log", "TestANonVoterDelaysNothing", "had to wait"},
+		{"seats not compared", "TestOtherSeatsGiveNoSecondMajority", "lead at once"},
 		{"durable index falls", "TestALateWordAboutDisks", "which knew of entry 2"},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {

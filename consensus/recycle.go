@@ -31,7 +31,7 @@ func (n *Node) recycle() {
 				lowest = min(lowest, p.fresh.head)
 			}
 		case granted, knowing, known:
-			if p.fresh.flags&flagEmpty == 0 && p.fresh.head >= n.logStart() && !n.pinsTooLong(p) {
+			if n.seated(p.id) && p.fresh.flags&flagEmpty == 0 && p.fresh.head >= n.logStart() && !n.pinsTooLong(p) {
 				lowest = min(lowest, p.fresh.head)
 			}
 		}
@@ -46,12 +46,17 @@ func (n *Node) recycle() {
 			continue
 		}
 		n.look(p)
-		if n.lead.end.Offset-p.fresh.head <= uint64(n.cfg.LogBytes-n.cfg.WindowBytes) {
+		if !n.fillsLog(p) {
 			p.pinnedSince = 0
 		} else if n.pinsTooLong(p) && n.spare(p) {
 			n.drop(p, "kept the log full for too long")
 		}
 	}
+}
+
+// fillsLog tells whether less than a window of the log is free because of the peer.
+func (n *Node) fillsLog(p *peer) bool {
+	return n.lead.end.Offset-p.fresh.head > uint64(n.cfg.LogBytes-n.cfg.WindowBytes)
 }
 
 // look READs a peer's record, unless that is being done; false: it cannot be.

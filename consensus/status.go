@@ -26,7 +26,7 @@ const (
 	MajorityFound
 	Stopped         // see Err
 	HandOverGivenUp // to Peer: this node is still the leader
-	LayoutRefused   // Peer was started with another LogBytes or WindowBytes
+	LayoutRefused   // Peer was started with another LogBytes or WindowBytes, or other seats
 )
 
 func (k EventKind) String() string {
@@ -88,7 +88,7 @@ func (n *Node) peerStatus(p *peer) PeerStatus {
 	switch {
 	case p.state == confirmed:
 		s.Lag = n.lead.end.Offset - min(p.acked, n.lead.end.Offset)
-		if !p.counts {
+		if !p.counts && n.seated(p.id) {
 			s.State = "learning"
 		}
 	case p.state == unknown && p.asked != 0:
