@@ -67,7 +67,7 @@ var mayImport = map[string][]string{
 	"internal/gateway/idle":      {},
 	"internal/server/page":       {},
 	"internal/gateway":           {"book", "fix", "ouch", "internal/store/reports", "internal/gateway", "internal/cli/textfile", "internal/proxied"},
-	"internal/config":            {"book", "internal/schedule", "consensus", "rdmaio", "marketdata/web", "internal/gateway", "internal/store", "internal/cli"},
+	"internal/config":            {"book", "internal/listing", "internal/schedule", "consensus", "rdmaio", "marketdata/web", "internal/gateway", "internal/store", "internal/cli"},
 	"internal/admin":             {"book", "internal/config", "internal/cli/spelling"},
 	"internal/machine":           {},
 	"internal/daemon":            {"consensus", "internal/cli", "internal/config", "internal/gateway", "internal/lab/drill/disk", "internal/machine", "internal/server"},

@@ -43,13 +43,9 @@ func (c *Config) problems() []Problem {
 	k.choices()
 	k.numbers()
 	k.durations()
-	k.day()
-	k.instruments()
-	k.participants()
-	k.sessions()
-	k.accounts()
-	if err := gateway.CheckOperators(k.Operators); err != nil {
-		k.wrong("operators", "%v", err)
+	k.reference()
+	if len(k.Instruments) == 0 && k.HasReferenceData() {
+		k.wrong("instruments", "instruments: none; add an [[instruments]] table, or leave out the participants, sessions and accounts too")
 	}
 	k.repeat("web", &c.Web, web.DefaultSettings(), func(w any) error { return w.(*Web).Check() })
 	if c.Pprof != "" && !loopback(c.Pprof) {
@@ -214,27 +210,6 @@ func (k *checker) durations() {
 	if k.Gateway.HeartbeatMin > k.Gateway.HeartbeatMax {
 		k.wrong("gateway.heartbeat_min", "gateway.heartbeat_min: '%v' is above heartbeat_max, '%v'",
 			k.Gateway.HeartbeatMin, k.Gateway.HeartbeatMax)
-	}
-}
-
-func (k *checker) instruments() {
-	symbols := map[string]bool{}
-	for n, i := range k.Instruments {
-		key := fmt.Sprintf("instruments[%d]", n)
-		if len(i.Symbol) == 0 || len(i.Symbol) > 8 ||
-			strings.ContainsFunc(i.Symbol, func(r rune) bool { return r <= ' ' || r == '=' }) || symbols[i.Symbol] {
-			k.wrong(key+".symbol", "instruments: symbol %q: 1 to 8 characters without blanks, each once", i.Symbol)
-		}
-		symbols[i.Symbol] = true
-		if _, err := i.TickTenThousandths(); err != nil {
-			k.wrong(key+".tick", "instruments: %v", err)
-		}
-		if i.Lot < 1 || i.Lot > 1<<20 {
-			k.wrong(key+".lot", "instruments: lot %d of %s: it must lie in 1..%d", i.Lot, i.Symbol, 1<<20)
-		}
-	}
-	if len(symbols) == 0 {
-		k.wrong("instruments", "instruments: none; add an [[instruments]] table")
 	}
 }
 

@@ -36,6 +36,10 @@ func (c *Config) SharedSettings() map[string]string {
 var formerComments = strings.NewReplacer(
 	"Has no effect: all replicas run the same book. It is accepted for older files.",
 	"Id of the replica whose book runs without assembly, so that the comparison of states between replicas checks the assembly too. 0: the last of three or more members; -1: none.",
+	"The instruments. Symbols of at most 20 characters. Further keys: reference_price, base, quote, feed_symbol, price_decimals, quantity_decimals.",
+	"The instruments. Symbols of at most 8 characters; ticks with at most 4 decimals.",
+	"Smallest quantity step: a whole number, or a decimal like '0.001'.",
+	"Smallest quantity step, shares.",
 )
 
 // Differing names the settings in which two configurations differ: lists as a whole, and those of a

@@ -3,7 +3,6 @@ package config
 import (
 	"bytes"
 	"fmt"
-	"math"
 	"net"
 	"path/filepath"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"exchange/marketdata/web"
 
 	"github.com/pelletier/go-toml/v2"
-	"github.com/shopspring/decimal"
 )
 
 // Config is everything that one replica is told: one struct, one TOML file. An unknown key is an
@@ -40,7 +38,7 @@ type Config struct {
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`
 
 	Members      []Member      `toml:"members" comment:"All replicas."`
-	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 8 characters; ticks with at most 4 decimals."`
+	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. Further keys: reference_price, base, quote, feed_symbol, price_decimals, quantity_decimals."`
 	Participants []string      `toml:"participants" comment:"Trading firms."`
 	FIXSessions  []FIXSession  `toml:"fix_sessions" comment:"Who may log on over FIX."`
 	OUCHAccounts []OUCHAccount `toml:"ouch_accounts" comment:"Who may log in over OUCH."`
@@ -91,27 +89,6 @@ type Replication struct {
 	GIDIndex       int      `toml:"gid_index" comment:"verbs: entry of the port's address table; 0: the first RoCEv2 one with an IPv4 address, where there is one."`
 	// Shown is the certificate of a running replica; nil: it stays as it is.
 	Shown *gateway.Certificate `toml:"-"`
-}
-
-// Instrument is one thing that is traded.
-type Instrument struct {
-	Symbol string `toml:"symbol" json:"symbol"`
-	Tick   string `toml:"tick" json:"tick" comment:"Smallest price step, a decimal."`
-	Lot    int64  `toml:"lot" json:"lot" comment:"Smallest quantity step, shares."`
-}
-
-// TickTenThousandths gives the tick size in 1/10,000.
-func (i Instrument) TickTenThousandths() (int64, error) {
-	d, err := decimal.NewFromString(i.Tick)
-	if err != nil {
-		return 0, fmt.Errorf("tick %q of %s: not a decimal; write it like \"0.01\"", i.Tick, i.Symbol)
-	}
-	scaled := d.Shift(4)
-	if !scaled.IsInteger() || !scaled.IsPositive() || scaled.GreaterThan(decimal.New(math.MaxInt32, 0)) {
-		return 0, fmt.Errorf("tick %q of %s: ticks are multiples of 0.0001 above 0; choose a coarser one", i.Tick,
-			i.Symbol)
-	}
-	return scaled.IntPart(), nil
 }
 
 // Feed holds the market data settings.
@@ -176,7 +153,7 @@ func Default() Config {
 		Cluster: "exchange", ID: 1, Dir: "exchange-data", Provider: "shm", Durability: "memory", Spin: "adaptive",
 		FollowerNap: Duration(400 * time.Microsecond), KeepAwake: true, Realtime: true,
 		LogLevel: "info", FeedSession: "DAY0000001",
-		Instruments:  []Instrument{{"ABC", "0.01", 1}, {"DEF", "0.01", 1}},
+		Instruments:  []Instrument{{Symbol: "ABC", Tick: "0.01", Lot: int64(1)}, {Symbol: "DEF", Tick: "0.01", Lot: int64(1)}},
 		Participants: []string{"FIRM1", "FIRM2"},
 		FIXSessions: []FIXSession{
 			{Sender: "CLIENT1", Target: "EXCHANGE", Participant: "FIRM1", MayReset: true},

@@ -73,8 +73,8 @@ func TestBadConfigurationIsExplained(t *testing.T) {
 		{"unknown key", "spin =", "spinn =", "unknown key \"spinn\""},
 		{"no duration", "'10s'", "'10 parsecs'", "not a duration; write it like '250ms' or '10s'"},
 		{"provider", "provider = 'shm'", "provider = 'pigeon'", "choose one of"},
-		{"tick", "tick = '0.01'", "tick = '0.00001'", "multiples of 0.0001"},
-		{"lot", "lot = 1", "lot = 0", "lot 0"},
+		{"tick", "tick = '0.01'", "tick = '0.00000000001'", "the limit is 10"},
+		{"lot", "lot = 1", "lot = 0", `lot "0"`},
 		{"even number of members", "[[members]]\nid = 3", "[[participants_]]\nid = 3", "unknown key"},
 		{"not a member", "\nid = 1\n", "\nid = 9\n", "not among the members"},
 		{"two on a port", "127.0.0.1:9102", "127.0.0.1:9101", "is used by"},
@@ -165,7 +165,7 @@ func TestAllMistakesAtOnce(t *testing.T) {
 	var want []string
 	for _, c := range []struct{ from, to, says string }{
 		{"provider = 'shm'", "provider = 'pigeon'", "choose one of"}, {"spin = 'adaptive'", "spin = adaptive", "quotation marks"},
-		{"'127.0.0.1:9151'", "'127.0.0.1:99151'", "65535"}, {"lot = 1", "lot = 0", "lot 0"}, {"participants = ['FIRM1', 'FIRM2']", "participants = ['FIRM1', 'FIRM2'", "does not end"},
+		{"'127.0.0.1:9151'", "'127.0.0.1:99151'", "65535"}, {"lot = 1", "lot = 0", `lot "0"`}, {"participants = ['FIRM1', 'FIRM2']", "participants = ['FIRM1', 'FIRM2'", "does not end"},
 		{"logon_timeout = '10s'", "logon_timeout = 10", "needs its unit"}, {"write_timeout = '10s'", "write_timeout = 10", "needs its unit"},
 		{"max_snapshots = 64", "max_snapshot = 64", "did you mean max_snapshots?"}, {"log_bytes = 4194304", "log_bytes = 1000", "it must lie in"},
 	} {

@@ -43,6 +43,24 @@ func (c *Config) Schedule() schedule.Plan {
 	return plan
 }
 
+// DayOf returns the settings that ask for a schedule.
+func DayOf(s book.Schedule) Day {
+	return Day{BeginsAt: s.BeginsAt, TimeZone: s.TimeZone, ResetNumbers: s.Reset == book.ResetDaily,
+		WeekBegins: time.Weekday(s.WeekBegins).String()}
+}
+
+// Schedule is the inverse of DayOf.
+func (d Day) Schedule() book.Schedule { return (&Config{Day: d}).Schedule().Schedule }
+
+// Check says what is wrong with the settings.
+func (d Day) Check() error {
+	k := &checker{Config: &Config{Day: d}}
+	if k.day(); len(k.found) > 0 {
+		return errors.New(k.found[0].Text)
+	}
+	return nil
+}
+
 func (d *Day) weekBegins() (_ time.Weekday, known bool) {
 	for day := range time.Weekday(7) {
 		if strings.EqualFold(d.WeekBegins, day.String()) || strings.EqualFold(d.WeekBegins, day.String()[:3]) {

@@ -61,9 +61,13 @@ func Load(path string) (*Config, error) {
 		}
 		return nil, fmt.Errorf("config: %w", err)
 	}
-	f := readConfigFile(text)
+	return readConfigFile(text).checked(path, func(c *Config) []Problem { return append(c.problems(), c.portsOfFile()...) })
+}
+
+// checked returns the configuration, or all problems of the file with their lines.
+func (f *configFile) checked(path string, problems func(*Config) []Problem) (*Config, error) {
 	if f.read {
-		for _, p := range append(f.config.problems(), f.config.portsOfFile()...) {
+		for _, p := range problems(&f.config) {
 			if !f.unread["participants"] || !strings.Contains(p.Text, "is not in participants") {
 				f.add(f.places.near(p.key), p.key, p.Text)
 			}
@@ -341,7 +345,7 @@ func fieldType(t reflect.Type, key string) (reflect.Type, bool) {
 			return t, false
 		}
 		i := slices.IndexFunc(reflect.VisibleFields(t),
-			func(f reflect.StructField) bool { return f.Tag.Get("toml") == name })
+			func(f reflect.StructField) bool { return strings.TrimSuffix(f.Tag.Get("toml"), ",omitempty") == name })
 		if i < 0 {
 			return t, false
 		}
@@ -359,7 +363,7 @@ func keysOf(t reflect.Type) (keys []string) {
 		return nil
 	}
 	for _, f := range reflect.VisibleFields(t) {
-		if key := f.Tag.Get("toml"); key != "-" && key != "" {
+		if key, _, _ := strings.Cut(f.Tag.Get("toml"), ","); key != "-" && key != "" {
 			keys = append(keys, key)
 		}
 	}

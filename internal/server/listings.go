@@ -10,11 +10,14 @@ import (
 // appendListing appends the commands that list an instrument: a record, if the rules in force have
 // records and it fits into one, or else the older command.
 func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book.Command {
-	tick, _ := i.TickTenThousandths() // checked with the configuration
-	if q, err := m.AppendRecord(q, book.Listing{Symbol: i.Symbol, Tick: tick, Lot: i.Lot}, 0); err == nil {
+	t, _ := i.Terms() // checked with the configuration
+	if !t.Plain() {
 		return q
 	}
-	return append(q, book.Command{Kind: book.ListInstrument, ClientID: clientID(i.Symbol), Price: tick, Qty: i.Lot})
+	if q, err := m.AppendRecord(q, book.Listing{Symbol: i.Symbol, Tick: t.Tick, Lot: t.Lot}, 0); err == nil {
+		return q
+	}
+	return append(q, book.Command{Kind: book.ListInstrument, ClientID: clientID(i.Symbol), Price: t.Tick, Qty: t.Lot})
 }
 
 // listingRecord is the Code of the events about a book.Listing.

@@ -89,8 +89,8 @@ func (r *Running) check() error {
 		return fmt.Errorf("there is no instrument %q", r.Symbol)
 	}
 	in := r.File.Instruments[at]
-	if tick, err := in.TickTenThousandths(); err != nil || loadTick%tick != 0 || in.Lot != 1 {
-		return fmt.Errorf("%s has tick %s and lot %d; choose an instrument with 0.01 and 1", r.Symbol, in.Tick, in.Lot)
+	if t, err := in.Terms(); err != nil || !t.Plain() || loadTick%t.Tick != 0 || t.Lot != 1 {
+		return fmt.Errorf("%s has tick %s and lot %v; choose an instrument with 0.01 and 1", r.Symbol, in.Tick, in.Lot)
 	}
 	has, err := r.HasOrders(r.Symbol)
 	if has {

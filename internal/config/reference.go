@@ -1,0 +1,129 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"exchange/internal/gateway"
+	"exchange/internal/listing"
+)
+
+// Instrument is one thing that is traded.
+type Instrument struct {
+	Symbol string `toml:"symbol" json:"symbol"`
+	Tick   string `toml:"tick" json:"tick" comment:"Smallest price step, a decimal."`
+	// Lot is a number or a text, as the file has it.
+	Lot              any    `toml:"lot" json:"lot" comment:"Smallest quantity step: a whole number, or a decimal like '0.001'."`
+	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"A usual price. It is published, and a high one gives prices fewer decimals and so more range."`
+	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the first half of a symbol like EUR/USD, or else the symbol."`
+	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: the second half of a symbol like EUR/USD, or else web.quote."`
+	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: it follows from the symbol."`
+	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, 0 to 10. Not set: 4, or those of the tick."`
+	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, 0 to 8. Not set: those of the lot."`
+}
+
+// Spec returns the instrument as texts.
+func (i Instrument) Spec() listing.Spec {
+	text := func(n *int) string {
+		if n == nil {
+			return ""
+		}
+		return strconv.Itoa(*n)
+	}
+	s := listing.Spec{Symbol: i.Symbol, Tick: i.Tick, ReferencePrice: i.ReferencePrice, Base: i.Base, Quote: i.Quote,
+		FeedSymbol: i.FeedSymbol, PriceDecimals: text(i.PriceDecimals), QuantityDecimals: text(i.QuantityDecimals)}
+	if i.Lot != nil {
+		s.Lot = fmt.Sprint(i.Lot)
+	}
+	return s
+}
+
+// InstrumentOf returns the shortest settings that list an instrument with these terms.
+func InstrumentOf(t listing.Terms) Instrument {
+	number := func(text string) *int {
+		if n, err := strconv.Atoi(text); err == nil {
+			return &n
+		}
+		return nil
+	}
+	s := t.Spec()
+	i := Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot, ReferencePrice: s.ReferencePrice, Base: s.Base,
+		Quote: s.Quote, FeedSymbol: s.FeedSymbol, PriceDecimals: number(s.PriceDecimals),
+		QuantityDecimals: number(s.QuantityDecimals)}
+	if whole, err := strconv.ParseInt(s.Lot, 10, 64); err == nil {
+		i.Lot = whole
+	}
+	return i
+}
+
+// Terms returns what the instrument is listed with in an empty market.
+func (i Instrument) Terms() (listing.Terms, error) { return listing.NewSet("", nil).Resolve(i.Spec()) }
+
+// HasReferenceData is false for the file of a cluster that is managed by commands alone.
+func (c *Config) HasReferenceData() bool {
+	return len(c.Instruments)+len(c.Participants)+len(c.FIXSessions)+len(c.OUCHAccounts) > 0
+}
+
+// ReadReference reads the reference data in a replica's file or in an export, and checks nothing
+// else. keys has the keys and tables at the file's top level. name is for errors.
+func ReadReference(name string, text []byte) (c *Config, keys map[string]bool, err error) {
+	f, keys := readConfigFile(text), map[string]bool{}
+	for _, p := range f.places.all {
+		keys[p.key[:strings.IndexAny(p.key+".", ".[")]] = true
+	}
+	if !keys["participants"] {
+		f.unread["participants"] = true // those of the cluster hold
+	}
+	c, err = f.checked(name, func(c *Config) []Problem {
+		k := &checker{Config: c}
+		k.reference()
+		return slices.DeleteFunc(k.found, func(p Problem) bool { return p.key == "feed_session" })
+	})
+	return c, keys, err
+}
+
+// reference checks the reference data.
+func (k *checker) reference() {
+	k.day()
+	k.instruments()
+	k.participants()
+	k.sessions()
+	k.accounts()
+	if err := gateway.CheckOperators(k.Operators); err != nil {
+		k.wrong("operators", "%v", err)
+	}
+}
+
+func (k *checker) instruments() {
+	symbols, set := map[string]bool{}, listing.NewSet(k.Web.Quote, nil)
+	for n, i := range k.Instruments {
+		key := fmt.Sprintf("instruments[%d].", n)
+		if symbols[i.Symbol] {
+			k.wrong(key+"symbol", "instruments: symbol %q stands twice; list each once", i.Symbol)
+			continue
+		}
+		symbols[i.Symbol] = true
+		// A fault hides the next one, so the check is repeated with a good value in its place.
+		for spec, said := i.Spec(), ""; ; {
+			_, err := set.Resolve(spec)
+			fault, faulty := errors.AsType[*listing.Error](err)
+			if !faulty || fault.Key == said {
+				break
+			}
+			k.wrong(key+fault.Key, "instruments: %v", fault)
+			if said = fault.Key; said == "tick" && spec.Tick != "1" {
+				spec.Tick, spec.ReferencePrice = "1", ""
+			} else if said == "symbol" {
+				spec.Symbol = fmt.Sprint("#", n)
+			} else {
+				break
+			}
+		}
+	}
+	if most := k.BookLimits().Instruments; len(symbols) > most {
+		k.wrong("instruments", "instruments: there are %d, and the limit is %d", len(symbols), most)
+	}
+}
