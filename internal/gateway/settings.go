@@ -28,6 +28,8 @@ type Config struct {
 
 // Settings are what a configuration has in [gateway].
 type Settings struct {
+	Serve string `toml:"serve,omitempty" comment:"Which replicas take FIX and OUCH connections. all: this one always does, and a change of leader closes none. leader, or no value: only while it leads."`
+
 	HeartbeatMin         Duration `toml:"heartbeat_min" comment:"Bounds of a client's HeartBtInt."`
 	HeartbeatMax         Duration `toml:"heartbeat_max"`
 	LogonTimeout         Duration `toml:"logon_timeout" comment:"A connection without a Logon is closed after this."`
@@ -55,6 +57,15 @@ type Settings struct {
 	// Shown is the certificate of a running replica; nil: it stays as it is.
 	Shown *Certificate `toml:"-"`
 }
+
+// The values of Settings.Serve. No value means ServeLeader.
+const (
+	ServeLeader = "leader"
+	ServeAll    = "all"
+)
+
+// ServesAll tells whether the replica takes connections in every role.
+func (s *Settings) ServesAll() bool { return s.Serve == ServeAll }
 
 // DefaultSettings is what a configuration has in [gateway] without a file.
 func DefaultSettings() Settings {
