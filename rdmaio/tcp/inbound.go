@@ -134,7 +134,11 @@ const progressEvery = leastUnreachable
 // in one piece.
 func (in *inbound) serve() {
 	for {
+		done := in.done
 		rest, err := in.work()
+		if wake := in.region.wake.Load(); wake != nil && in.done != done {
+			(*wake)()
+		}
 		if now := in.owner.now(); len(in.out) > 0 {
 			in.toldAt = now
 		} else if err == nil && len(in.in) > 0 && now-in.toldAt >= int64(progressEvery) {

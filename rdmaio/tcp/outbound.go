@@ -19,11 +19,15 @@ type link struct {
 	incarnation, size, epoch uint64
 }
 
+// soonTries bounds how often a peer whose end is not there yet is asked again without back-off. It
+// may take minutes to register a protection domain.
+const soonTries = 100
+
 // dial makes a connection for the pair and hands it over; it goes on trying, with back-off, until
 // it has one or its attempt is no longer wanted.
 func (p *Provider) dial(q *queuePair, serial uint64) {
 	wait := backOffFirst
-	for !p.closing.Load() && p.wanted(q, serial) {
+	for soon := 0; !p.closing.Load() && p.wanted(q, serial); {
 		l, again, err := p.connect(q)
 		if err == nil && l != nil {
 			l.serial = serial
@@ -33,8 +37,8 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 		if err != nil {
 			p.notice(q.peer, err.Error())
 		}
-		if again {
-			wait = backOffFirst
+		if again && soon < soonTries {
+			wait, soon = backOffFirst, soon+1
 		}
 		select {
 		case <-p.closed:

@@ -3,6 +3,7 @@ package tcp
 import (
 	"errors"
 	"sync"
+	"sync/atomic"
 
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/contract"
@@ -13,6 +14,8 @@ import (
 type region struct {
 	mem  []byte // whole words
 	size uint64 // of which this much is the region
+
+	wake atomic.Pointer[func()] // see Provider.NotifyWrites
 
 	mu     sync.Mutex
 	rights [rdmaio.MaxNodes + 1]right
@@ -56,6 +59,10 @@ func (r *region) write(in *inbound, q *request, src []byte) error {
 	place(r.mem, q.offset, src)
 	return nil
 }
+
+// NotifyWrites has wake called when a goroutine has placed the WRITEs that it found on its
+// connection, before it answers them.
+func (p *Provider) NotifyWrites(pd rdmaio.PD, wake func()) { p.regions[pd].wake.Store(&wake) }
 
 // read fetches one piece of a read. whole is the length of all of it: what lies partly outside
 // brings nothing.
