@@ -89,6 +89,10 @@ type Config struct {
 	LogBytes, MaxPayload                     int
 	HeartbeatInterval, CommitPush, MaxLogPin time.Duration
 
+	// StreamSilence is for how long a member may be silent before the leader ends its stream (3 s),
+	// Leaderless for how long a member keeps its stream without a leader (5 s). See Streamer.
+	StreamSilence, Leaderless time.Duration
+
 	// Spin is how a leader waits for work: SpinAdaptive, SpinBusy or SpinPark.
 	Spin string
 	// FollowerNap is the longest sleep of a follower without work. It is 2 ms at least while
@@ -126,6 +130,8 @@ type Config struct {
 	StateTaken func(Transfer, error)
 
 	epoch uint64 // of the cluster's memory; replicas of other epochs are not connected
+
+	ringBytes int // of a stream, in tests; 0: defaultRingBytes
 
 	simulated *simulated // nil: the replica runs on a real host
 }

@@ -18,6 +18,7 @@
 //	clients.go           clients of the leader
 //	http.go              clients of a follower; requests of other replicas
 //	forwarded.go         when a forwarded client has to connect again
+//	stream.go            clients at every member: their commands pass to the leader by WRITEs
 //	join.go              whether a cluster exists
 //	incarnation.go       which start of the replica this is
 //	state_fetch.go       a returning replica fetches its state from another one
@@ -50,7 +51,8 @@
 //     decided since.
 //   - Commands longer than a log entry are sent in parts.
 //   - A leader whose state is missing hands over the leadership.
-//   - Clients of a follower are forwarded to the leader, or refused.
+//   - Clients of a follower are forwarded to the leader, or refused. With a Streamer they stay
+//     at their member, also when the leader changes.
 //   - The loop has a thread of its own, which runs at once when another replica has died. It never
 //     waits for a socket or a disk.
 //

@@ -68,13 +68,13 @@ func (r *Replica) loop() {
 // spinTime is how long an adaptive loop polls without work before it waits, ns. Nobody waits for a
 // follower, so it sleeps at once. It then has unused processor time when it has to lead, and the
 // scheduler runs it as soon as it wakes. With DurabilityDisk answers do wait for the followers, and
-// no replica can wake another.
+// a disk's word wakes nobody. A follower whose own clients are sending polls like a leader.
 func (r *Replica) spinTime() int64 {
 	disks := r.gate.policy == policyDisk && r.gate.journal != nil
 	switch {
 	case disks && r.node.Leading() && r.gate.released < r.applied.Index:
 		return syncSpin
-	case disks || r.node.Leading() || r.node.Standing():
+	case disks || r.node.Leading() || r.node.Standing() || r.streams.active(r.now):
 		return SpinFor
 	}
 	return 0
@@ -89,7 +89,7 @@ func (r *Replica) wait() {
 	}
 	nap := max(r.nap(r.longestNap()), min(r.overslept, crowdedNap))
 	began := Now()
-	r.park.Sleep(nap)
+	r.streams.sleep(nap)
 	r.overslept += (max(time.Duration(Now()-began)-nap, 0) - r.overslept) / 8
 }
 
@@ -132,8 +132,10 @@ type lead struct {
 //     released.
 //  3. A leader asks the application for the next payload and proposes it.
 //  4. It runs a function of Do, then the application's own Turn.
+//  5. What the application has sent to its stream is written to the leader.
 func (r *Replica) Turn(now int64) (worked bool) {
 	r.now = now
+	r.streams.beginTurn()
 	r.poll(now)
 	worked = r.apply(now)
 	if r.lead.active && r.propose(now) {
@@ -149,9 +151,9 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		worked = true
 	default:
 	}
-	if r.app.Turn(now) {
-		worked = true
-	}
+	worked = r.streams.follow(now) || worked
+	worked = r.app.Turn(now) || worked
+	worked = r.streams.flush(now) || worked
 	if now-r.published >= publishEvery || len(r.notices) > 0 {
 		r.published = now
 		r.publish()
@@ -188,6 +190,9 @@ func (r *Replica) poll(now int64) {
 	switch leads := r.node.Leading(); {
 	case leads && !r.lead.active:
 		r.lead = lead{active: true, since: now}
+		if planted("streams continue before Lead") && r.haveState {
+			r.streams.lead()
+		}
 	case !leads && r.lead.active:
 		r.endLead()
 	}
@@ -198,6 +203,9 @@ func (r *Replica) endLead() {
 	current := r.lead.current
 	r.lead = lead{}
 	r.batch = r.batch[:0]
+	if planted("a deposed leader drops its records") {
+		r.streams.own.kept = r.streams.own.end
+	}
 	if current && !r.app.Follow(r.node.Status().Reason) {
 		r.Refetch()
 	}
@@ -205,6 +213,7 @@ func (r *Replica) endLead() {
 
 // apply hands decided entries to the application, and releases what may leave.
 func (r *Replica) apply(now int64) (worked bool) {
+	r.streams.push()
 	r.look(now)
 	if r.frozen.Load() || !r.haveState {
 		if r.haveState && !r.slow {
@@ -261,15 +270,18 @@ func (r *Replica) propose(now int64) bool {
 		return err == nil
 	}
 	if len(r.batch) == 0 {
-		r.batch = r.app.Propose(now, append(r.batch, r.gate.own.firstByte(entryPayload)), r.node.MaxPayload()-1)
+		r.batch = r.streams.propose(now, append(r.batch, r.gate.own.firstByte(entryPayload)), r.node.MaxPayload()-1)
 		if len(r.batch) == 1 {
 			r.batch = r.batch[:0]
 			return false
 		}
 	}
-	_, err := r.node.Propose(r.batch)
+	after, err := r.node.Propose(r.batch)
 	if err == consensus.ErrBusy {
 		return false // the log is full of undecided or unread entries
+	}
+	if err == nil {
+		r.streams.proposed(after.Index)
 	}
 	// proposed, or this is no longer the leader and the sender repeats it to the next one
 	r.batch = r.batch[:0]

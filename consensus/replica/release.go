@@ -204,6 +204,9 @@ func (r *Replica) release(now int64) (worked bool) {
 			return true
 		}
 		l.current, l.first = true, now
+		if !planted("streams continue before Lead") {
+			r.streams.lead()
+		}
 		r.app.Lead()
 		r.turns.Calm() // the threads that accept clients are next
 		worked = true

@@ -37,6 +37,7 @@ type Replica struct {
 	atNode    bool               // the node needs the position of the next installed state
 	tail      entryTail
 	gate      gate
+	streams   Streams
 	// shownPolicy is the last one that Config.InForce got, at first the configured one.
 	shownPolicy policy
 	// the application's state is that of applied, whatever haveState says
@@ -209,6 +210,8 @@ func newReplica(cfg Config, app Application) *Replica {
 	cfg.EntriesPerTurn = cmp.Or(cfg.EntriesPerTurn, defaultEntriesPerTurn)
 	r := &Replica{cfg: cfg, app: app, requests: make(chan func(), queuedRequests), stopped: make(chan struct{})}
 	r.paced, _ = app.(Paced)
+	r.streams.r = r
+	r.streams.app, _ = app.(Streamer)
 	r.shownPolicy = policyNamed(cfg.Durability)
 	return r
 }

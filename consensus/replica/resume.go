@@ -207,6 +207,7 @@ func (r *Replica) enter(start epoch.Start) error {
 func (r *Replica) leave() error {
 	s := r.storage
 	r.running.Store(false)
+	r.streams.leave()
 	if l := r.lead; l.active {
 		r.lead, r.batch = lead{}, r.batch[:0]
 		if l.current && !r.app.Follow("this replica leaves the epoch, because no majority runs") {

@@ -348,6 +348,7 @@ func (r *Replica) install(s Staged, at consensus.Position) error {
 	} else if at.Index < r.applied.Index {
 		return fmt.Errorf("the state at entry %d is too old: entry %d was applied here", at.Index, r.applied.Index)
 	}
+	r.streams.close("this replica installs the state of another one")
 	if s == nil {
 		// The application has the state already.
 	} else if err := s.Install(); err != nil {

@@ -1,0 +1,252 @@
+package replica
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"sync/atomic"
+	"unsafe"
+
+	"exchange/rdmaio"
+)
+
+// The memory of streams is a third protection domain, which every member may always write. It has a
+// line of control words and a ring for each possible member, by id. Only that member writes them,
+// and never revokes anything: what a deposed leader reads there, it cannot get decided.
+//
+// A record at an offset of its stream lies at that offset modulo the ring's size, and may wrap:
+//
+//	0 u32 length of the data
+//	4 u32 CRC32C of streamFormat, the stream's number and the offset (u64 each), length and data
+//	8     data, then padding to a multiple of 8
+//
+// So a record that is torn, or is of an earlier lap or stream, is not taken for the next one.
+const (
+	streamPD rdmaio.PD = 2
+	// streamFormat counts the changes of this layout. Members with different ones take none of each
+	// other's records, so an application has to tie a new format to a new version of its rules.
+	streamFormat = 1
+
+	wordBell = 0 // see rdmaio.Ringer
+
+	controlBytes = 64 // of a member's line, at its id times this
+	wordWish     = 0  // the member's wish
+	wordEnd      = 8  // offset behind the last record that it has written
+	wordPushed   = 16 // of a leader: the index of the last decision that it has pushed
+
+	ringsStart = 4096
+	// defaultRingBytes makes the region fit one large page. It bounds a member's records that are
+	// not applied yet.
+	defaultRingBytes = 124 << 10
+
+	recordHeader = 8
+	checkedBytes = 28 // what the CRC covers before the data
+
+	// writesPerLink bounds the WRITEs under way to one member. Records that wait go in one WRITE.
+	writesPerLink = 16
+)
+
+// wish is the newest stream number that a member has chosen, and whether it wants that stream open.
+// It is one word, so that it is never torn.
+type wish uint64
+
+func wishOpen(number uint64) wish   { return wish(number<<1 | 1) }
+func wishClosed(number uint64) wish { return wish(number << 1) }
+func (w wish) number() uint64       { return uint64(w >> 1) }
+func (w wish) open() bool           { return w&1 != 0 }
+
+// ring holds the records of one stream.
+type ring []byte
+
+func recordSize(length int) uint64 { return uint64(recordHeader+length+7) &^ 7 }
+
+// piece is the memory from one offset towards another, as far as it is contiguous.
+func (r ring) piece(from, to uint64) (at uint64, b []byte) {
+	at = from % uint64(len(r))
+	return at, r[at:min(at+to-from, uint64(len(r)))]
+}
+
+// put writes a record. scratch has room for checkedBytes and the data.
+func (r ring) put(number, offset uint64, data, scratch []byte) {
+	copy(scratch[checkedBytes:], data)
+	at := offset % uint64(len(r))
+	binary.LittleEndian.PutUint32(r[at:], uint32(len(data)))
+	binary.LittleEndian.PutUint32(r[at+4:], checksum(number, offset, scratch[:checkedBytes+len(data)]))
+	n := copy(r[at+recordHeader:], data)
+	copy(r, data[n:])
+}
+
+// get copies the record at an offset into scratch, and returns its data if it is complete. The copy
+// is checked, since the ring may change meanwhile.
+func (r ring) get(number, offset uint64, scratch []byte) (data []byte, ok bool) {
+	at := offset % uint64(len(r))
+	length, sum := binary.LittleEndian.Uint32(r[at:]), binary.LittleEndian.Uint32(r[at+4:])
+	if length == 0 || uint64(length) > uint64(min(len(scratch)-checkedBytes, len(r)-recordHeader)) {
+		return nil, false
+	}
+	scratch = scratch[:checkedBytes+length]
+	data = scratch[checkedBytes:]
+	n := copy(data, r[at+recordHeader:])
+	copy(data[n:], r)
+	return data, checksum(number, offset, scratch) == sum || planted("record taken unchecked")
+}
+
+// checksum fills the first checkedBytes of b, which the data follow, and returns the CRC.
+func checksum(number, offset uint64, b []byte) uint32 {
+	if planted("record of any lap or stream") {
+		number, offset = 0, 0
+	}
+	binary.LittleEndian.PutUint64(b, streamFormat)
+	binary.LittleEndian.PutUint64(b[8:], number)
+	binary.LittleEndian.PutUint64(b[16:], offset)
+	binary.LittleEndian.PutUint32(b[24:], uint32(len(b)-checkedBytes))
+	return crc32.Checksum(b, castagnoli)
+}
+
+// rings are the memory of streams and the connections to that of the other members. They last as
+// long as the provider.
+type rings struct {
+	region []byte
+	own    ring // the records that this member keeps
+	cq     rdmaio.CompletionQueue
+	links  [rdmaio.MaxNodes + 1]*streamLink // nil: this replica, or no member
+	peers  []*streamLink
+	waking waking
+
+	posted      int // WRITEs under way
+	wr          rdmaio.WorkRequest
+	words       [16]byte
+	completions [writesPerLink]rdmaio.Completion
+}
+
+// streamLink is the way to the memory of another member.
+type streamLink struct {
+	id     rdmaio.NodeID
+	pair   rdmaio.QueuePair
+	ringer rdmaio.Ringer // nil: the pair has no bell
+	posted int
+	copy   remoteCopy
+}
+
+// remoteCopy is what was written of the own stream to one incarnation of a member, unless a WRITE
+// fails.
+type remoteCopy struct {
+	incarnation uint64
+	wish        wish
+	sent, end   uint64 // the offset behind its records, and its wordEnd
+}
+
+func openRings(r *Replica) (*rings, error) {
+	size := cmp.Or(r.cfg.ringBytes, defaultRingBytes)
+	region, err := r.provider.Register(streamPD, ringsStart+rdmaio.MaxNodes*size)
+	if err != nil {
+		return nil, err
+	}
+	g := &rings{region: region.Bytes()}
+	if g.own, err = r.provider.AllocLocal(size); err != nil {
+		return nil, err
+	}
+	if g.cq, err = r.provider.CreateCQ(writesPerLink * rdmaio.MaxNodes); err != nil {
+		return nil, err
+	}
+	for _, id := range r.cfg.ids() {
+		if int(id) == r.cfg.ID {
+			continue
+		}
+		l := &streamLink{id: id}
+		if l.pair, err = r.provider.Connect(id, streamPD, g.cq); err != nil {
+			return nil, fmt.Errorf("member %d: %w", id, err)
+		}
+		l.ringer, _ = l.pair.(rdmaio.Ringer)
+		g.links[id], g.peers = l, append(g.peers, l)
+	}
+	g.findWaking(r)
+	return g, nil
+}
+
+func controlAt(member rdmaio.NodeID, word uint64) uint64 { return controlBytes*uint64(member) + word }
+
+func (g *rings) ringAt(member rdmaio.NodeID) uint64 {
+	return ringsStart + uint64(member-1)*uint64(len(g.own))
+}
+
+// of is the ring that a member writes here.
+func (g *rings) of(member rdmaio.NodeID) ring { return g.region[g.ringAt(member):][:len(g.own)] }
+
+func (g *rings) word(at uint64) *uint64 { return (*uint64)(unsafe.Pointer(&g.region[at])) }
+
+// control loads a word that a member writes here.
+func (g *rings) control(member rdmaio.NodeID, word uint64) uint64 {
+	return atomic.LoadUint64(g.word(controlAt(member, word)))
+}
+
+// tend brings pairs back from errors, and lets each member write.
+func (g *rings) tend() {
+	for _, l := range g.peers {
+		if l.ready() && l.pair.Access() == 0 {
+			_ = l.pair.ModifyAccess(rdmaio.RemoteWrite) // it is tried again
+		}
+	}
+}
+
+// ready tells whether WRITEs can be posted.
+func (l *streamLink) ready() bool {
+	switch l.pair.State() {
+	case rdmaio.StateReady:
+		if now := l.pair.PeerIncarnation(); now != l.copy.incarnation {
+			l.copy = remoteCopy{incarnation: now}
+		}
+		return true
+	case rdmaio.StateError:
+		l.copy = remoteCopy{}
+		_ = l.pair.Reset()
+	}
+	return false
+}
+
+// post starts a WRITE; false: there is no room for it, or the pair has failed.
+func (g *rings) post(l *streamLink, at uint64, b []byte) bool {
+	if l.posted == writesPerLink {
+		return false
+	}
+	g.wr.Opcode, g.wr.RemoteOffset, g.wr.Local = rdmaio.Write, at, b
+	err := l.pair.PostSend(&g.wr)
+	if err == rdmaio.ErrBadRequest {
+		panic(fmt.Sprintf("replica: bad work request: %d bytes at %d", len(b), at))
+	}
+	if err == nil {
+		l.posted++
+		g.posted++
+	}
+	return err == nil
+}
+
+// postWords starts a WRITE of one control word or two, and rings the bell behind it.
+func (g *rings) postWords(l *streamLink, at uint64, words ...uint64) bool {
+	for i, w := range words {
+		binary.NativeEndian.PutUint64(g.words[8*i:], w)
+	}
+	if !g.post(l, at, g.words[:8*len(words)]) {
+		return false
+	}
+	if l.ringer != nil {
+		l.ringer.Ring(wordBell)
+	}
+	return true
+}
+
+// complete takes the outcomes of WRITEs. After a failure everything is written again.
+func (g *rings) complete() {
+	for more := true; more && g.posted > 0; {
+		n := g.cq.Poll(g.completions[:])
+		for i := range n {
+			l := g.links[g.completions[i].Peer]
+			if l.posted--; g.completions[i].Status != rdmaio.Success {
+				l.copy = remoteCopy{}
+			}
+		}
+		g.posted -= n
+		more = n == len(g.completions)
+	}
+}

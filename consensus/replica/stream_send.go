@@ -1,0 +1,145 @@
+package replica
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
+
+// sender is a member's own stream.
+//
+// Invariant: kept <= end <= kept + the ring's size. Both are 0 unless the stream is open.
+type sender struct {
+	wish    wish
+	open    bool
+	kept    uint64 // offset of the first record that is not applied here
+	end     uint64
+	fresh   bool   // the wish or the end has changed in this turn
+	scratch []byte // for one record
+
+	leaderless int64  // for how long no leader has served this replica
+	decided    uint64 // index, when that was last looked at
+}
+
+// Open tells whether this replica has a stream: between StreamOpened and StreamClosed.
+func (s *Streams) Open() bool { return s.own.open }
+
+// Room is the length of the longest record that Send takes now. It is 0 while the stream is not
+// open or its ring is full, and grows when records are applied.
+func (s *Streams) Room() int {
+	o := &s.own
+	if !o.open {
+		return 0
+	}
+	free := len(s.rings.own) - int(o.end-o.kept) - recordHeader
+	return max(min(free, MaxRecord, s.r.node.MaxPayload()/2), 0)
+}
+
+// Send appends a copy of the record to this replica's stream. false: the record is empty, or longer
+// than Room.
+func (s *Streams) Send(record []byte) bool {
+	if len(record) == 0 || len(record) > s.Room() {
+		return false
+	}
+	o := &s.own
+	s.rings.own.put(o.wish.number(), o.end, record, o.scratch)
+	o.end += recordSize(len(record))
+	o.fresh, s.activeAt = true, s.r.now
+	return true
+}
+
+// followOwn asks for a stream or for its end, opens it, and frees what is applied.
+func (s *Streams) followOwn(wanted bool) (worked bool) {
+	o, at := &s.own, s.app.Stream(s.r.cfg.ID)
+	number := o.wish.number()
+	begun := at.Open && at.Number == number
+	switch {
+	case !wanted:
+		worked = s.close("this replica takes no more commands")
+		if at.Open { // it may be that of an earlier start
+			o.wishFor(wishClosed(max(number, at.Number)))
+		}
+		return worked
+	case o.open && begun:
+		s.free(at.Offset)
+	case o.open:
+		return s.close("the leader has ended the stream of this replica")
+	case o.wish.open() && begun:
+		if o.scratch == nil {
+			o.scratch = make([]byte, checkedBytes+MaxRecord)
+		}
+		o.open, o.leaderless = true, 0
+		s.app.StreamOpened()
+		return true
+	case !o.wish.open() || at.Number >= number:
+		o.wishFor(wishOpen(max(s.r.start.number<<incarnationShift, number+1, at.Number+1)))
+	}
+	return false
+}
+
+func (o *sender) wishFor(w wish) { o.wish, o.fresh = w, o.fresh || w != o.wish }
+
+// free gives up the records before an offset.
+func (s *Streams) free(applied uint64) {
+	o := &s.own
+	if applied > o.end {
+		panic(fmt.Sprintf("stream %d is applied up to offset %d, and ends at %d", o.wish.number(), applied, o.end))
+	}
+	if applied > o.kept {
+		o.kept, s.activeAt = applied, s.r.now
+	}
+}
+
+// close gives up the own stream, or the wish for one. It tells whether a stream was open.
+func (s *Streams) close(reason string) bool {
+	o := &s.own
+	o.wishFor(wishClosed(o.wish.number()))
+	if !o.open {
+		return false
+	}
+	o.open, o.kept, o.end = false, 0, 0
+	s.app.StreamClosed(reason)
+	return true
+}
+
+// watchLeader closes the stream of a replica that no leader serves, so that its clients move on. A
+// leader that this replica can read, but whose decisions do not arrive, does not serve it.
+func (s *Streams) watchLeader(passed int64) {
+	o, limit := &s.own, int64(cmp.Or(s.r.cfg.Leaderless, defaultLeaderless))
+	led, behind := s.r.node.Led()
+	decided := s.r.node.Decided().Index
+	if o.leaderless += min(passed, limit/timeoutParts); led && !behind || decided != o.decided {
+		o.leaderless, o.decided = 0, decided
+	}
+	if o.open && o.leaderless >= limit {
+		s.close(fmt.Sprintf("this replica has had no leader for %v", time.Duration(limit)))
+	}
+}
+
+// write brings the copy of the own stream at a member up to date: first the records, then the
+// control words.
+//
+// A freed record may be overwritten while a WRITE of it is still under way. That WRITE then places
+// bytes which a later one places again, or which nobody reads.
+func (s *Streams) write(l *streamLink) {
+	o, g, c := &s.own, s.rings, &l.copy
+	if o.wish == 0 || !l.ready() || c.wish == o.wish && c.end == o.end {
+		return
+	}
+	if c.wish != o.wish {
+		c.sent = 0
+	}
+	for c.sent = max(c.sent, o.kept); c.sent < o.end; {
+		at, piece := g.own.piece(c.sent, o.end)
+		if !g.post(l, g.ringAt(s.local())+at, piece) {
+			return
+		}
+		c.sent += uint64(len(piece))
+	}
+	if g.postWords(l, controlAt(s.local(), wordWish), uint64(o.wish), o.end) {
+		c.wish, c.end = o.wish, o.end
+	}
+	if planted("record freed when it is written") {
+		o.kept = c.sent
+	}
+}

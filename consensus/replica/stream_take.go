@@ -1,0 +1,170 @@
+package replica
+
+import (
+	"slices"
+
+	"exchange/rdmaio"
+)
+
+// taker is how a leader takes the records of all members.
+type taker struct {
+	sources []source
+	turn    int // index of the source that is asked first
+
+	proposing bool // the application's Propose runs
+	peeked    bool // record is that of sources[turn]
+	record    Record
+	scratch   []byte // for its data
+	owes      bool   // a source may be waiting for a decision
+
+	// silent is for how long each member has shown no life. Followers count too, so that a change
+	// of leader does not begin it anew.
+	silent [rdmaio.MaxNodes + 1]int64
+}
+
+// source is a member whose records a leader takes.
+type source struct {
+	id     rdmaio.NodeID
+	at     Stream // behind what this leader has taken
+	passed bool   // until the next Propose
+	taken  bool   // a record of it is in the entry that is being proposed
+	// The member waits for the decision of entry awaits, and was notified of those up to pushed.
+	awaits, pushed uint64
+}
+
+// lead finds where each stream continues. The state must have everything that earlier leaders
+// decided.
+func (s *Streams) lead() {
+	if s.app == nil {
+		return
+	}
+	t, members := &s.all, s.r.cfg.ids()
+	t.sources, t.turn, t.owes = t.sources[:0], 0, false
+	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
+		if at := s.app.Stream(int(id)); at.Open || slices.Contains(members, id) {
+			t.sources = append(t.sources, source{id: id, at: at})
+		}
+	}
+	if t.scratch == nil {
+		t.scratch = make([]byte, checkedBytes+MaxRecord)
+	}
+}
+
+// propose calls the application's Propose, which may take records.
+func (s *Streams) propose(now int64, dst []byte, room int) []byte {
+	t := &s.all
+	for i := range t.sources {
+		t.sources[i].passed = false
+	}
+	t.proposing = s.rings != nil
+	dst = s.r.app.Propose(now, dst, room)
+	t.proposing, t.peeked = false, false
+	return dst
+}
+
+// Peek returns the next record for the leader to propose. Members take turns, this one included. It
+// returns the same record until Take or Pass is called, and none outside Application.Propose.
+// Records wait for as long as the application does not ask for them.
+func (s *Streams) Peek() (Record, bool) {
+	t := &s.all
+	for n := len(t.sources); t.proposing && !t.peeked && n > 0; n-- {
+		m := &t.sources[t.turn]
+		if t.peeked = !m.passed && s.look(m); !t.peeked {
+			t.next()
+		}
+	}
+	if !t.peeked {
+		return Record{}, false
+	}
+	return t.record, true
+}
+
+// Take says that the record from Peek is in the payload that Propose returns, with what the state
+// needs for Record.After.
+func (s *Streams) Take() {
+	m := s.all.leavePeeked()
+	m.at, m.taken = s.all.record.After, true
+}
+
+// Pass leaves the record from Peek, and all later ones of its member, for a later call of Propose.
+// Whoever ends the reason for that calls Replica.Wake.
+func (s *Streams) Pass() { s.all.leavePeeked().passed = true }
+
+func (t *taker) leavePeeked() *source {
+	if !t.peeked {
+		panic("replica: Take or Pass without a record from Peek")
+	}
+	m := &t.sources[t.turn]
+	t.peeked = false
+	t.next()
+	return m
+}
+
+func (t *taker) next() {
+	if t.turn++; t.turn == len(t.sources) {
+		t.turn = 0
+	}
+}
+
+// look finds the next record of a member.
+func (s *Streams) look(m *source) bool {
+	g, t := s.rings, &s.all
+	w, end, records := s.own.wish, s.own.end, g.own
+	if m.id != s.local() {
+		w, end, records = wish(g.control(m.id, wordWish)), g.control(m.id, wordEnd), g.of(m.id)
+	}
+	if w.open() && w.number() > m.at.Number && s.gone(m.id, w.number()) == "" {
+		t.record = Record{Kind: RecordBegin, Member: int(m.id), After: Stream{Number: w.number(), Open: true}}
+		return true
+	}
+	if m.at.Open {
+		reason := s.gone(m.id, m.at.Number)
+		if reason == "" && !w.open() && w.number() >= m.at.Number {
+			reason = "it has closed its stream"
+		}
+		if reason != "" {
+			t.record = Record{Kind: RecordEnd, Member: int(m.id), After: m.at, Reason: reason}
+			t.record.After.Open = false
+			return true
+		}
+	} else if !planted("records of an ended stream are taken") {
+		return false
+	}
+	if w != wishOpen(m.at.Number) || end <= m.at.Offset {
+		return false
+	}
+	data, ok := records.get(m.at.Number, m.at.Offset, t.scratch)
+	t.record = Record{Kind: RecordData, Member: int(m.id), After: m.at, Data: data}
+	t.record.After.Offset += recordSize(len(data))
+	return ok
+}
+
+// gone says why a member cannot have the stream with the number; empty: it can.
+func (s *Streams) gone(id rdmaio.NodeID, number uint64) string {
+	if id == s.local() {
+		return ""
+	}
+	_, died := s.r.node.Alive(id)
+	switch {
+	case s.rings.links[id] == nil:
+		return "it is not a member"
+	case died:
+		return "it died"
+	case s.r.node.Seen(id) > number>>incarnationShift:
+		return "it has started again"
+	case s.all.silent[id] >= s.silence():
+		return "it does not answer"
+	}
+	return ""
+}
+
+// watchMembers counts for how long members have been silent.
+func (s *Streams) watchMembers(passed int64) {
+	for _, l := range s.rings.peers {
+		if alive, _ := s.r.node.Alive(l.id); alive {
+			s.all.silent[l.id] = 0
+		} else {
+			s.all.silent[l.id] += min(passed, s.silence()/timeoutParts)
+		}
+	}
+}
