@@ -47,11 +47,11 @@ func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command 
 			kind = book.CancelSession
 		}
 		if a.kind != kind {
-			a.kind, a.until, a.asked = kind, now+int64(e.cfg.grace(kind, s.Name)), false
+			a.kind, a.until, a.asked = kind, now+int64(e.grace(kind, number)), false
 		}
 		if kind != 0 && !a.asked && now >= a.until && !e.logons.cameBefore(number, a.until) {
 			a.asked = true
-			q = e.cfg.endOfGrace(q, kind, number, &s)
+			q = e.endOfGrace(q, kind, number, &s)
 		}
 	}
 	return q
@@ -59,10 +59,10 @@ func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command 
 
 // endOfGrace appends the command of a kind that ends a session's absence, unless the session's
 // orders are spared. The book knows how the last connection ended, so every leader decides alike.
-func (c *Config) endOfGrace(q []book.Command, kind book.CommandKind, number uint16, s *book.Session) []book.Command {
+func (e *Entry) endOfGrace(q []book.Command, kind book.CommandKind, number uint16, s *book.Session) []book.Command {
 	command := book.Command{Kind: kind, Session: number, Epoch: s.Epoch}
 	if kind == book.CancelSession {
-		rule := c.cancelRule(s.Name)
+		rule := e.directory.cancelRule(number)
 		if rule.sparesLogout && s.Flags&book.LoggedOut != 0 {
 			return q
 		}
@@ -74,12 +74,12 @@ func (c *Config) endOfGrace(q []book.Command, kind book.CommandKind, number uint
 }
 
 // grace is how long a session may be absent before the kind of command follows; 0 for none.
-func (c *Config) grace(kind book.CommandKind, session string) time.Duration {
+func (e *Entry) grace(kind book.CommandKind, session uint16) time.Duration {
 	switch kind {
 	case book.Disconnect:
-		return c.Gateway.ReconnectGrace.D()
+		return e.cfg.Gateway.ReconnectGrace.D()
 	case book.CancelSession:
-		return c.cancelRule(session).grace
+		return e.directory.cancelRule(session).grace
 	}
 	return 0
 }

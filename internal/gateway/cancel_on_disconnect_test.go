@@ -93,7 +93,7 @@ func TestSettingsOfASessionThatDoNothing(t *testing.T) {
 		"need cancel_on_disconnect": {CancelSparesGTC: true},
 		"tag 38 cannot be listed":   {EchoTags: []int{5000, 38}},
 	} {
-		if err := s.Check(); err == nil || !strings.Contains(err.Error(), want) {
+		if err := s.CheckSettings(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

@@ -9,6 +9,9 @@ import (
 	"exchange/book"
 	"exchange/fix"
 	"exchange/ouch"
+	"exchange/ouch/soupbin"
+
+	"github.com/rs/zerolog"
 )
 
 // Directory is what the gateways may know of the replicated state: who may log on, and what is
@@ -26,10 +29,10 @@ type Directory struct {
 	proofs atomic.Pointer[[]book.ClientID]
 	// histories are those that ExecIDs name, the oldest first; nil: there are none.
 	histories atomic.Pointer[[]History]
-	// the session of the feed that the streams of OUCH accounts are named after; the loop's
-	streams string
-	view    atomic.Pointer[directoryView]
-	zones   atomic.Pointer[[]*time.Location]
+	logons    logons
+	log       *zerolog.Logger
+	view      atomic.Pointer[directoryView]
+	zones     atomic.Pointer[[]*time.Location]
 }
 
 type directoryView struct {
@@ -38,14 +41,15 @@ type directoryView struct {
 	// the same for OUCH
 	padded   []ouch.Instrument
 	byPadded map[ouch.Symbol]uint16
-	sessions map[string]fixSession // by "SENDER>TARGET"
-	accounts []ouchLogin
 }
 
-func newDirectory(cfg *Config) *Directory {
-	d := &Directory{cfg: cfg, streams: cfg.FeedSession, checker: newLogonChecker()}
+func newDirectory(cfg *Config, log *zerolog.Logger) *Directory {
+	d := &Directory{cfg: cfg, log: log, checker: newLogonChecker()}
+	d.logons.streams.Store(new(soupbin.Session))
+	d.NameStreams(cfg.FeedSession)
+	d.Readmit(cfg.FIXSessions, cfg.OUCHAccounts)
 	d.view.Store(&directoryView{instruments: make([]fix.Instrument, 1), bySymbol: map[string]uint16{},
-		padded: make([]ouch.Instrument, 1), byPadded: map[ouch.Symbol]uint16{}, sessions: map[string]fixSession{}})
+		padded: make([]ouch.Instrument, 1), byPadded: map[ouch.Symbol]uint16{}})
 	d.proofs.Store(new([]book.ClientID))
 	d.SetTimeZones([]*time.Location{time.UTC})
 	return d
@@ -69,14 +73,6 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 	return proof
 }
 
-// fixSession finds a session by the client's CompIDs.
-func (d *Directory) fixSession(sender, target []byte) (fixSession, bool) {
-	name := make([]byte, 0, 64)
-	name = append(append(append(name, sender...), '>'), target...)
-	s, ok := d.view.Load().sessions[string(name)]
-	return s, ok
-}
-
 // Instrument finds an instrument by symbol.
 func (d *Directory) Instrument(symbol []byte) (fix.Instrument, bool) {
 	v := d.view.Load()
@@ -96,13 +92,6 @@ func (d *Directory) InstrumentByNumber(number uint16) (fix.Instrument, bool) {
 	return v.instruments[number], true
 }
 
-// copied gives a view whose sessions and accounts the loop may change before it is published.
-func (d *Directory) copied() *directoryView {
-	v := *d.view.Load()
-	v.sessions, v.accounts = maps.Clone(v.sessions), slices.Clone(v.accounts)
-	return &v
-}
-
 // ListInstrument publishes an instrument. The loop's.
 func (d *Directory) ListInstrument(number uint16, symbol string, tick, lot int64) {
 	v := *d.view.Load()
@@ -115,39 +104,6 @@ func (d *Directory) ListInstrument(number uint16, symbol string, tick, lot int64
 	v.padded[number] = ouch.Instrument{Symbol: ouch.MakeSymbol(symbol), Number: number, Tick: tick, Lot: lot}
 	v.bySymbol[symbol], v.byPadded[ouch.MakeSymbol(symbol)] = number, number
 	d.view.Store(&v)
-}
-
-// AddSession publishes a session, with the settings that its configuration gives it. The loop's.
-func (d *Directory) AddSession(number uint16, name string) {
-	d.accountAdded(number, name)
-	for _, s := range d.cfg.FIXSessions {
-		if s.Name() != name {
-			continue
-		}
-		v := d.copied()
-		v.sessions[name] = d.cfg.session(number, s, d.checker)
-		d.view.Store(v)
-	}
-}
-
-// Readmit lets clients log on by the credentials, networks and certificates that the same sessions
-// and accounts have in other settings. Those that are logged on stay. The loop's.
-func (d *Directory) Readmit(sessions []FIXSession, accounts []OUCHAccount) {
-	d.cfg.FIXSessions, d.cfg.OUCHAccounts = sessions, accounts
-	v := d.copied()
-	for _, s := range sessions {
-		if old, known := v.sessions[s.Name()]; known {
-			v.sessions[s.Name()] = d.cfg.session(old.config.Number, s, d.checker)
-		}
-	}
-	for i := range v.accounts {
-		for _, a := range accounts {
-			if a.Username == v.accounts[i].username {
-				v.accounts[i].credentials(a)
-			}
-		}
-	}
-	d.view.Store(v)
 }
 
 // DescribedBy lets reports bring back what owners said of their orders: it lies in the market's

@@ -18,7 +18,8 @@
 //
 //	FIX Logon     fix_logon.go (who, from where), fix_session.go (settings of a session)
 //	OUCH login    ouch_login.go, ouch_accounts.go
-//	both          directory.go (sessions, accounts and instruments), tls.go, refused_logons.go (their log lines)
+//	both          logons.go (sessions and accounts), stored_settings.go (their form in the state), directory.go (instruments),
+//	              tls.go, refused_logons.go (their log lines)
 //	passwords     password.go (hashes and proofs), hashing.go (when and where they are computed), failed_logons.go
 //	connections   gateway.go has what both protocols do with them; cancel_on_disconnect.go: sessions that stay away
 //	mass status   mass_status.go: a participant's share of them

@@ -82,7 +82,7 @@ func New(cfg Config, on Exchange) *Entry {
 		TickEvery: min(tickEvery, cfg.Gateway.MarketDataInterval.D()),
 		Monotonic: on.Monotonic, Wall: on.Wall, Wake: on.Wake,
 	})
-	e.directory = newDirectory(&e.cfg)
+	e.directory = newDirectory(&e.cfg, &e.on.Log)
 	e.fix, e.ouch = newGateway(e, fixProtocol), newGateway(e, ouchProtocol)
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/gateway/admission"
 	"exchange/internal/gateway/eventloop"
@@ -38,9 +39,9 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	c.spoke.Store(true)
 	c.sender, c.target = shortened(sender), shortened(target)
-	s, ok := c.fixSession(sender, target)
+	s := c.logons.named(book.FIX, string(sender)+">"+string(target)).fix
 	switch {
-	case !ok:
+	case s == nil:
 		c.why = errors.New("unknown SenderCompID or TargetCompID")
 	case !within(c.from, s.networks):
 		c.why = errors.New("the address is not in the session's networks")
@@ -52,10 +53,11 @@ func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 		c.why = errors.New("no client certificate for the name that the session asks for")
 	default:
 		c.beginLogon(s.config.Number)
+		config := s.config
 		if s.check != nil {
-			s.config.Authenticate = func(username, password []byte) bool { return c.authenticate(&s, username, password) }
+			config.Authenticate = func(username, password []byte) bool { return c.authenticate(s, username, password) }
 		}
-		return s.config, true
+		return config, true
 	}
 	c.g.failures.note(c.sender, c.from, false, c.g.e.on.Monotonic())
 	return fix.SessionConfig{}, false

@@ -116,8 +116,8 @@ type fixSession struct {
 	check func(username, password []byte, last book.ClientID, from netip.Addr) (proof book.ClientID, right bool)
 }
 
-// session makes the settings of a session. They were checked with the configuration.
-func (c *Config) session(number uint16, s FIXSession, checker *logonChecker) fixSession {
+// session makes the settings of a session. They have been checked. stored: they are the state's.
+func (c *Config) session(number uint16, s FIXSession, stored bool, checker *logonChecker) fixSession {
 	g := &c.Gateway
 	version, _ := s.version()
 	networks, _ := s.networks()
@@ -137,17 +137,18 @@ func (c *Config) session(number uint16, s FIXSession, checker *logonChecker) fix
 	}
 	session := fixSession{config: sc, networks: networks, certificate: s.Certificate}
 	if s.Username != "" || s.PasswordHash != "" {
-		session.check = authenticate(s, checker)
+		session.check = authenticate(s, stored, checker)
 	}
 	return session
 }
 
 // authenticate makes the check of Username and Password. A wrong name costs as much as a wrong
 // password.
-func authenticate(s FIXSession, checker *logonChecker) func(username, password []byte,
+func authenticate(s FIXSession, stored bool, checker *logonChecker) func(username, password []byte,
 	last book.ClientID, from netip.Addr) (book.ClientID, bool) {
 	username := []byte(s.Username)
 	hash, err := parsePasswordHash(s.PasswordHash)
+	hash.stored = stored
 	return func(u, p []byte, last book.ClientID, from netip.Addr) (proof book.ClientID, right bool) {
 		named := len(username) == 0 || subtle.ConstantTimeCompare(u, username) == 1
 		if err != nil { // no password is asked for
@@ -175,22 +176,6 @@ func within(at netip.Addr, networks []netip.Prefix) bool {
 type cancelRule struct {
 	grace                   time.Duration // how long they live without a connection
 	sparesGTC, sparesLogout bool
-}
-
-func (c *Config) cancelRule(name string) cancelRule {
-	for i := range c.FIXSessions {
-		if s := &c.FIXSessions[i]; (s.CancelGrace != 0 || s.CancelSparesGTC || s.CancelSparesLogout) && s.named(name) {
-			return cancelRule{either(s.CancelGrace, c.Gateway.CancelGrace).D(), s.CancelSparesGTC, s.CancelSparesLogout}
-		}
-	}
-	return cancelRule{grace: c.Gateway.CancelGrace.D()}
-}
-
-// named tells whether a name is the session's. Many are compared at once when a leader is new: it
-// makes none.
-func (s *FIXSession) named(name string) bool {
-	at := len(s.Sender)
-	return len(name) == at+1+len(s.Target) && name[:at] == s.Sender && name[at+1:] == s.Target
 }
 
 func either(own, general Duration) Duration {

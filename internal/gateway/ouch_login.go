@@ -20,81 +20,32 @@ type ouchLogin struct {
 	account                         ouch.Account
 }
 
-// is tells whether the login has the account's name and password, and gives the proof of that for
-// the next leader. A hash is of the password in capitals; one that was made of something else is
-// for those who write it exactly so.
+// is tells whether the login has the account's password, and gives the proof of that for the next
+// leader. A hash is of the password in capitals; one that was made of something else is for
+// those who write it exactly so.
 func (a *ouchLogin) is(l *soupbin.Login, e *Entry, from netip.Addr) (proof book.ClientID, right bool) {
 	if a.hash == nil {
 		return proof, l.Is(a.username, a.password)
-	}
-	if !strings.EqualFold(string(ouch.Trim(l.Username[:])), a.username) {
-		return proof, false
 	}
 	password := ouch.Trim(l.Password[:])
 	spellings := slices.CompactFunc([][]byte{bytes.ToUpper(password), password}, bytes.Equal)
 	return e.directory.checker.check(a.hash, e.directory.lastProof(a.account.Session), from, spellings...)
 }
 
-// credentials sets what a login must have.
-func (a *ouchLogin) credentials(of OUCHAccount) {
-	a.password, a.certificate, a.hash = of.Password, of.Certificate, nil
-	// checked with the configuration
-	if hash, err := parsePasswordHash(of.PasswordHash); of.PasswordHash != "" && err == nil {
-		a.hash = &hash
+// newOUCHLogin takes an account that has been checked. stored: its settings are the state's.
+func newOUCHLogin(number uint16, a OUCHAccount, stored bool) *ouchLogin {
+	login := &ouchLogin{username: a.Username, password: a.Password, certificate: a.Certificate, account: ouch.Account{
+		Session: number, Firm: ouch.MakeFirm(a.Firm), Firms: []ouch.Firm{}, MaxRate: a.MaxRate,
+		SelfTrade: selfTrades[a.SelfTrade],
+	}}
+	for _, f := range a.Firms {
+		login.account.Firms = append(login.account.Firms, ouch.MakeFirm(f))
 	}
-}
-
-// accountAdded publishes an OUCH account.
-func (d *Directory) accountAdded(number uint16, name string) {
-	for _, a := range d.cfg.OUCHAccounts {
-		if a.Username != name {
-			continue
-		}
-		stream, _ := soupbin.MakeSession(d.streams) // checked with the configuration
-		v := d.copied()
-		login := ouchLogin{username: a.Username, account: ouch.Account{
-			Session: number, Stream: stream, Firm: ouch.MakeFirm(a.Firm), Firms: []ouch.Firm{}, MaxRate: a.MaxRate,
-			SelfTrade: selfTrades[a.SelfTrade],
-		}}
-		for _, f := range a.Firms {
-			login.account.Firms = append(login.account.Firms, ouch.MakeFirm(f))
-		}
-		login.credentials(a)
-		// a state that is taken over adds what was there before
-		v.accounts = slices.DeleteFunc(v.accounts, func(a ouchLogin) bool { return a.account.Session == number })
-		v.accounts = append(v.accounts, login)
-		d.view.Store(v)
-		return
+	if hash, err := parsePasswordHash(a.PasswordHash); err == nil {
+		hash.stored = stored
+		login.hash = &hash
 	}
-}
-
-// NameStreams names the streams of all accounts after a session of the feed: their numbers have
-// begun at 1. The loop's.
-func (d *Directory) NameStreams(session string) {
-	stream, err := soupbin.MakeSession(session)
-	if err != nil {
-		return // no leader proposes such a name
-	}
-	d.streams = session
-	v := d.copied()
-	for i := range v.accounts {
-		v.accounts[i].account.Stream = stream
-	}
-	d.view.Store(v)
-}
-
-// NameStream is NameStreams for one session.
-func (d *Directory) NameStream(number uint16, session string) {
-	stream, err := soupbin.MakeSession(session)
-	old := d.view.Load()
-	at := slices.IndexFunc(old.accounts, func(a ouchLogin) bool { return a.account.Session == number })
-	if err != nil || at < 0 || old.accounts[at].account.Stream == stream {
-		return
-	}
-	v := *old
-	v.accounts = slices.Clone(v.accounts)
-	v.accounts[at].account.Stream = stream
-	d.view.Store(&v)
+	return login
 }
 
 var ouchProtocol = protocol{name: "OUCH", adapt: newOUCHClient, refusal: ouchRefusal}
@@ -115,38 +66,29 @@ func newOUCHClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 	}), c
 }
 
-// Account finds the account of a login. All are looked at, so that the time does not tell which
-// user names there are.
+// Account finds the account of a login, and checks its credentials.
 func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 	c.spoke.Store(true)
 	c.username = string(ouch.Trim(l.Username[:]))
-	accounts := c.d.view.Load().accounts
-	for i := range accounts {
-		if strings.EqualFold(accounts[i].username, c.username) {
-			c.beginLogon(accounts[i].account.Session)
-		}
+	a := c.d.logons.named(book.OUCH, c.username).ouch
+	if a != nil {
+		c.beginLogon(a.account.Session)
 	}
-	c.checked(strings.ToUpper(c.username), func() bool {
-		for i := range accounts {
-			a := &accounts[i]
-			if proof, right := a.is(l, c.g.e, c.from); right && certified(c.TLS(), a.certificate) {
-				account, c.Proof, ok = a.account, proof, true
-				account.Earliest = c.d.earliest.Load()
-			}
+	if !c.checked(strings.ToUpper(c.username), func() (right bool) {
+		if a != nil {
+			c.Proof, right = a.is(l, c.g.e, c.from)
 		}
-		return ok
-	})
-	return account, ok
+		return right && certified(c.TLS(), a.certificate)
+	}) {
+		return account, false
+	}
+	account = a.account
+	account.Stream, account.Earliest = c.StreamName(account.Session), c.d.earliest.Load()
+	return account, true
 }
 
 // StreamName is that of ouch.StreamNames.
-func (c *ouchClient) StreamName(session uint16) (name soupbin.Session) {
-	accounts := c.d.view.Load().accounts
-	if at := slices.IndexFunc(accounts, func(a ouchLogin) bool { return a.account.Session == session }); at >= 0 {
-		name = accounts[at].account.Stream
-	}
-	return name
-}
+func (c *ouchClient) StreamName(session uint16) soupbin.Session { return c.d.logons.stream(session) }
 
 // Closed logs a login that was refused.
 func (c *ouchClient) Closed(reason string, _ error) {

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/crypto/argon2"
 
@@ -47,11 +48,12 @@ func HashPassword(password string, cost HashCost) string {
 	return h.text(h.of([]byte(password)))
 }
 
-// passwordHash is a hash from a configuration.
+// passwordHash is a hash from a configuration or from the state.
 type passwordHash struct {
-	cost HashCost
-	salt []byte
-	sum  []byte
+	cost   HashCost
+	salt   []byte
+	sum    []byte
+	stored bool // it is in the state
 }
 
 func (h *passwordHash) of(password []byte) []byte {
@@ -99,12 +101,13 @@ func parsePasswordHash(text string) (h passwordHash, err error) {
 // other's hashes.
 //
 // A new leader knows them too: an accepted Logon brings the proof into the replicated state
-// (book.Market.Proof). It is a digest of the password and of its argon2id hash, which only
-// configurations hold. So whoever has the state or the log can try no passwords, and whoever has
-// the configuration pays the full cost for each that he tries. Who has both pays less; he could as
-// well read the passwords that come in.
+// (book.Market.Proof). Whoever has the state or the log must not be able to try passwords against
+// a proof, which is much faster than against the hash. So a proof always depends on something that
+// they lack: on the argon2id hash while only configurations have it, and otherwise on a secret of
+// the replicas.
 type logonChecker struct {
-	key [sha256.Size]byte // the same everywhere: it sets proofs apart from all other digests
+	key    [sha256.Size]byte      // the same everywhere: it sets proofs apart from all other digests
+	secret atomic.Pointer[[]byte] // nil: none was set
 	// An address has one place in the queue for hashing, however many logons it sends.
 	addresses turns[netip.Addr]
 
@@ -125,6 +128,20 @@ func (c *logonChecker) digest(h *passwordHash, password []byte) [sha256.Size]byt
 	mac.Write(h.sum)
 	mac.Write(password)
 	return [sha256.Size]byte(mac.Sum(nil))
+}
+
+// SetProofSecret sets the secret of the proofs. Those that were made with another one no longer
+// count: their passwords are hashed again. Any goroutine may call it.
+func (d *Directory) SetProofSecret(secret []byte) { d.checker.secret.Store(&secret) }
+
+// proof is what a Logon carries of a password's digest.
+func (c *logonChecker) proof(h *passwordHash, digest [sha256.Size]byte) book.ClientID {
+	if secret := c.secret.Load(); h.stored && secret != nil {
+		mac := hmac.New(sha256.New, *secret)
+		mac.Write(digest[:])
+		mac.Sum(digest[:0])
+	}
+	return proofOf(digest)
 }
 
 // proofOf is as much of a digest as a Logon carries.
@@ -156,7 +173,9 @@ func (c *logonChecker) check(h *passwordHash, last book.ClientID, from netip.Add
 	spellings ...[]byte) (proof book.ClientID, right bool) {
 	for _, password := range spellings {
 		digest := c.digest(h, password)
-		if proof = proofOf(digest); subtle.ConstantTimeCompare(proof[:], last[:]) == 1 || c.knows(digest) {
+		proof, ofFile := c.proof(h, digest), proofOf(digest) // the hash may have entered the state since
+		if subtle.ConstantTimeCompare(proof[:], last[:])|subtle.ConstantTimeCompare(ofFile[:], last[:]) == 1 ||
+			c.knows(digest) {
 			return proof, true
 		}
 	}
@@ -165,7 +184,7 @@ func (c *logonChecker) check(h *passwordHash, last book.ClientID, from netip.Add
 		if hashing.matches(h, password) {
 			digest := c.digest(h, password)
 			c.remember(digest)
-			return proofOf(digest), true
+			return c.proof(h, digest), true
 		}
 	}
 	return book.ClientID{}, false

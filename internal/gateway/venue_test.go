@@ -194,7 +194,7 @@ func (v *venue) apply(c *book.Command) {
 		case book.InstrumentListed:
 			v.e.Directory().ListInstrument(e.Instrument, name, e.Price, e.Qty)
 		case book.SessionAdded:
-			v.e.Directory().AddSession(e.Session, name)
+			v.e.Directory().FollowLogons(v.market)
 		case book.SessionClosed:
 			if e.Flags&book.ResetNumbers != 0 {
 				v.e.Directory().NameStream(e.Session, name)

@@ -64,6 +64,7 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 	for _, c := range start(r.cfg, r.market, nil) {
 		r.outbox.apply(r.market, &c)
 	}
+	r.followLogons()
 	r.Lead()
 	r.entry.Serve()
 	go func() {

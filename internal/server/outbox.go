@@ -80,8 +80,6 @@ func (o *outbox) file(events []book.Event) {
 		switch e.Kind {
 		case book.InstrumentListed:
 			o.listed(e.Instrument, name(e.ClientID), e.Price, e.Qty)
-		case book.SessionAdded:
-			o.directory.AddSession(e.Session, name(e.ClientID))
 		case book.Rejected, book.CancelRejected:
 			o.rejected.count(e)
 		case book.SessionClosed:
@@ -171,16 +169,12 @@ func (o *outbox) listed(number uint16, symbol string, tick, lot int64) {
 	o.directory.ListInstrument(number, symbol, tick, lot)
 }
 
-// relist fills in what a state taken over has listed and added.
+// relist fills in what a state taken over has listed.
 func (o *outbox) relist(m *book.Market) {
 	for i := 1; i <= m.NumInstruments(); i++ {
 		in := m.Instrument(uint16(i))
 		o.listed(uint16(i), in.Symbol, in.Tick, in.Lot)
 	}
-	for i := 1; i <= m.NumSessions(); i++ {
-		o.directory.AddSession(uint16(i), m.Session(uint16(i)).Name)
-	}
-	o.nameStreams(m)
 }
 
 // nameStreams gives the streams of OUCH accounts the ids that they have in the present history.

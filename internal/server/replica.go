@@ -49,7 +49,8 @@ type Replica struct {
 	chores     choreTimes
 	keepAwake  replica.KeepAwake
 	orderTimes orderTimes
-	calendar   calendar // for the status
+	calendar   calendar      // for the status
+	logonsAt   logonsVersion // what the gateways have of the market
 
 	// Shared.
 	time   *timeOfDay
@@ -296,6 +297,9 @@ func (r *Replica) Apply(payload []byte) {
 		r.outbox.events = r.market.ApplyAll(r.decided, r.outbox.events, r.then)
 	}
 	r.outbox.reports.EndBatch()
+	if r.logonsAt != logonsVersionOf(r.market) {
+		r.followLogons()
+	}
 	r.hashes.publish()
 	r.ids.queue.Follow(r.market)
 }

@@ -420,6 +420,7 @@ func (s *staged) Install() error {
 	r.ids.queue.Follow(r.market)
 	r.entry.Directory().DescribedBy(r.market)
 	r.outbox.nameStreams(r.market)
+	r.followLogons()
 	r.publishHistories()
 	r.lastTime = max(r.lastTime, r.market.Time())
 	r.hashes.store(r.market.Index(), r.market.StreamHash())
