@@ -301,6 +301,7 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	if s.action != 0 {
 		m.acted(s.action, s.count)
 	}
+	m.closeRetired(s)
 	if s.session == 0 {
 		return nil
 	}

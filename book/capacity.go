@@ -25,7 +25,8 @@ type Limits struct {
 	// of all instruments may have together; beyond it: BookFull, and a trailing stop that finds no
 	// place is cancelled. A level far from all others costs at most 11 of them.
 	PriceNodes int
-	// Instruments, Participants and Sessions are how many of each may be added, at most 65,535.
+	// Instruments, Participants and Sessions are how many of each there may be, at most 65,535. A
+	// retired session counts for daysRetired days, and so does its participant.
 	Instruments  int
 	Participants int
 	Sessions     int
@@ -38,6 +39,9 @@ type Limits struct {
 	// Earlier are lower Orders, ClientIDs and PriceNodes that hold under behaviours 1 and 2: those
 	// of a program that knows no more. 0: the same.
 	Earlier struct{ Orders, ClientIDs, PriceNodes int }
+	// EarlierInstruments and EarlierParticipants are lower limits that hold before
+	// ReferenceBehaviour. 0: the same.
+	EarlierInstruments, EarlierParticipants int
 	// EndAtOnce is how many orders one command ends where many are meant (cancel_batches.go); 0:
 	// 128.
 	EndAtOnce int

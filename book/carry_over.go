@@ -1,5 +1,7 @@
 package book
 
+import "exchange/book/internal/levels"
+
 // A new day begins with the orders that live on: each gets its id and its details noted again, and
 // those that others see are listed on the feed. A million of them take more than a second, so that
 // is done in pieces too, one with each Tick. Nothing else can be done meanwhile: any other command
@@ -8,6 +10,8 @@ package book
 // opening is what is left to be done of it.
 type opening struct {
 	busy bool
+	// pass goes through the market twice if orders move to a new revision of their instrument. It
+	// is busy the first time, when only those orders are looked at.
 	pass pass
 	// kept is the first number of details that the new day keeps.
 	kept uint32
@@ -22,10 +26,20 @@ func (m *Market) openOn() {
 	for left > 0 {
 		left -= t.look
 		slot := p.next
-		if slot == 0 {
-			if !m.nextLadder(p) {
-				m.opened()
-				return
+		switch {
+		case slot == 0 && m.nextLadder(p):
+			continue
+		case slot == 0 && p.busy:
+			*p = pass{ladder: levels.Ladders - 1}
+			continue
+		case slot == 0:
+			m.opened()
+			return
+		case p.busy:
+			if p.next = 0; m.ref.Instruments[p.instrument].Retired {
+				p.next = m.orders.After(slot)
+				m.refit(slot)
+				left -= t.end - t.look
 			}
 			continue
 		}

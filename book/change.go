@@ -26,7 +26,7 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 	case c.ClientID[0] != 0 && !request.Numbered && c.Kind != Cancel && m.noMoreIDs() != NoReason:
 		// a Cancel needs no id: an order can always be taken out
 		reason = m.noMoreIDs()
-	case slot != 0 && c.differs(m.order(slot).Kind, m.order(slot).ID), over != nil && c.differs(levels.KindOf(over.Kind), over.ID):
+	case slot != 0 && m.differs(m.order(slot).Kind, m.order(slot).ID), over != nil && m.differs(levels.KindOf(over.Kind), over.ID):
 		reason = OrderDiffers
 	case over != nil:
 		reason = TooLateToCancel

@@ -122,6 +122,7 @@ const (
 	// M begins a new day, with the client ids of the day before forgotten.
 	SystemEvent
 	// TradingAction halts or resumes an instrument. Code: ITCH's H (halted) or T (trading).
+	// Instrument 0, from ReferenceBehaviour on: the whole market (halt.go).
 	TradingAction
 	// Enter enters an order. Session, Epoch, InSeq, Instrument, Side, Type, TIF, Price (ticks), Qty
 	// (lots), ClientID; Conditions, SelfTrade, MinQty, Display, StopPrice, Trail, Expire as they

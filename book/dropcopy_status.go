@@ -42,7 +42,7 @@ func (m *Market) participantsOrders(of uint16, dst []uint32) []uint32 {
 func (m *Market) participantsOrder() (slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	fits := func(k levels.Kind, id uint64) bool {
-		return !c.differs(k, id) && (c.RefTag&AnyInstrument == 0 || Side(k.Side) == c.Side)
+		return !m.differs(k, id) && (c.RefTag&AnyInstrument == 0 || Side(k.Side) == c.Side)
 	}
 	for _, session := range m.sessions.Siblings(c.Session) {
 		open, ended := m.orderOfSibling(session)

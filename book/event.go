@@ -5,9 +5,10 @@ type EventKind uint8
 
 const (
 	// InstrumentListed (feed R): Instrument, Price: tick size in 1/10,000, Qty: lot size, ClientID:
-	// symbol.
+	// symbol. OrigID: the name, if that is another one. See also Event.Decimals and Event.Locate.
 	InstrumentListed EventKind = 1 + iota
-	// TradingStateChanged (feed H): Instrument, Code.
+	// TradingStateChanged (feed H): Instrument, Code. Reason InstrumentRemoved: it is not listed
+	// any more.
 	TradingStateChanged
 	// SystemEventOccurred (feed S): Code. With a ClientID it is the first message of the feed's
 	// next session, of that id; Flags ResetNumbers: all sessions' numbers began at 1.
@@ -72,7 +73,8 @@ const (
 	// Operate. No number.
 	Operated
 	// RecordDone and RecordRefused (with a Reason) answer a Record, behind its other events. Code
-	// and InSeq as in RecordPart. ClientID: the record's first field, if that is a text. No number.
+	// and InSeq as in RecordPart. ClientID: the record's first field, if that is a text. Qty: how
+	// many orders end by it. No number.
 	RecordDone
 	RecordRefused
 	// CarriedOver is a report from before a reset of the session's numbers, under a number of the
@@ -82,6 +84,9 @@ const (
 	// ReportsLost: Qty reports that the client may not have could not be carried over. It has a
 	// number only in a session of FIX.
 	ReportsLost
+	// ReferenceChanged: an entry was added, changed or removed. Code: OfInstrument or the like.
+	// ClientID: its name. Qty: its number. No number on the feed or in a session.
+	ReferenceChanged
 	eventKinds
 )
 
@@ -151,6 +156,30 @@ const (
 	TickOutOfRange
 	LotOutOfRange
 	InstrumentsFull
+	// Why orders end when reference data changes.
+	InstrumentRemoved
+	ParticipantRemoved
+	SessionRemoved
+	SessionMoved
+	NoLongerFits
+	// Why a change of reference data is refused.
+	EntryExists
+	NoSuchEntry
+	NameInvalid
+	NameTaken
+	InstrumentNameInvalid
+	SymbolTaken
+	CurrencyInvalid
+	DecimalsOutOfRange
+	ReferencePriceOutOfRange
+	FixedAtListing
+	InstrumentNumbersUsed
+	UnknownParticipant
+	SettingsInvalid
+	ParticipantsFull
+	SessionsFull
+	OperatorsFull
+	NotesFull
 	reasons
 )
 

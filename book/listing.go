@@ -15,85 +15,91 @@ type Listing struct {
 }
 
 func (l Listing) apply(m *Market) Reason {
-	if strings.ContainsFunc(l.Symbol, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	if !isWord(l.Symbol, MaxSymbol) {
 		return SymbolInvalid
 	}
-	var symbol ClientID
-	copy(symbol[:], l.Symbol)
+	symbol := idOf(l.Symbol)
 	return m.list(&symbol, l.Tick, l.Lot)
 }
 
-// list lists an instrument, or returns why it cannot.
+// limitNow is a limit, or the lower one of the rules before ReferenceBehaviour; 0: they have none.
+func (m *Market) limitNow(limit, earlier int) int {
+	if m.day.behaviour < ReferenceBehaviour && earlier > 0 {
+		return min(limit, earlier)
+	}
+	return limit
+}
+
+// list lists an instrument, or returns why it cannot. Like addParticipant and addSession, it does
+// not bring back a name that was removed.
 func (m *Market) list(id *ClientID, tick, lot int64) Reason {
 	symbol := text(id)
-	switch _, known := m.ref.BySymbol(symbol); {
+	switch {
 	case symbol == "" || len(symbol) > MaxSymbol:
 		return SymbolInvalid
-	case known:
+	case m.ref.LastNamed(symbol)|m.ref.LastWithSymbol(symbol) != 0:
 		return SymbolListed
 	case tick < 1 || tick > MaxFeedPrice:
 		return TickOutOfRange
 	case lot < 1 || lot > MaxShares:
 		return LotOutOfRange
-	}
-	number := m.ref.List(refdata.Instrument{Symbol: symbol, Tick: tick, Lot: lot, State: 'T'})
-	if number == 0 {
+	case m.ref.NumListed() >= m.limitNow(m.limits.Instruments, m.limits.EarlierInstruments) || m.ref.NumbersLeft() == 0:
 		return InstrumentsFull
 	}
-	m.orders.AddInstrument()
-	m.announce(number, id)
+	m.announce(m.newInstrument(refdata.Instrument{Symbol: symbol, Tick: tick, Lot: lot}, symbol, 0), *id)
 	return NoReason
 }
 
 // announce says on the feed that an instrument is listed, and its state.
-func (m *Market) announce(number uint16, symbol *ClientID) {
-	in, e := &m.ref.Instruments[number], m.event(InstrumentListed)
-	e.Instrument, e.Price, e.Qty, e.ClientID = number, in.Tick, in.Lot, *symbol
+func (m *Market) announce(number uint16, symbol ClientID) {
+	in, entry, e := &m.ref.Instruments[number], &m.ref.Entries[number], m.event(InstrumentListed)
+	e.Instrument, e.Price, e.Qty, e.ClientID, e.Seconds = number, in.Tick, in.Lot, symbol, uint16(entry.Decimals)
+	if entry.Name != in.Symbol {
+		e.OrigID = idOf(entry.Name)
+	}
+	if entry.Locate != number {
+		e.Epoch = uint32(entry.Locate)
+	}
 	m.onFeed(e, 'R')
 	m.tradingState(number, in.State)
-}
-
-func (m *Market) tradingState(number uint16, state byte) {
-	m.ref.Instruments[number].State = state
-	e := m.event(TradingStateChanged)
-	e.Instrument, e.Code = number, state
-	m.onFeed(e, 'H')
-}
-
-func (m *Market) tradingAction() {
-	c := m.cmd
-	if !m.ref.Has(c.Instrument) || c.Code != 'H' && c.Code != 'T' || m.ref.Instruments[c.Instrument].State == c.Code {
-		return
-	}
-	m.tradingState(c.Instrument, c.Code)
 }
 
 func (m *Market) addParticipant() {
 	c, name := m.cmd, text(&m.cmd.ClientID)
 	member, joins := m.ref.ByName(text(&c.OrigID))
-	_, known := m.ref.ByName(name)
-	if !known && name != "" && (joins || c.OrigID == ClientID{}) && m.ref.AddParticipant(c.ClientID.raw(), member) {
-		m.event(ParticipantAdded).ClientID = c.ClientID
+	if name == "" || m.ref.LastParticipant(name) != 0 || !joins && c.OrigID != (ClientID{}) ||
+		m.NumParticipants() >= m.limitNow(m.limits.Participants, m.limits.EarlierParticipants) {
+		return
 	}
+	m.ref.AddParticipant(c.ClientID.raw(), member)
+	m.event(ParticipantAdded).ClientID = c.ClientID
 }
 
 func (m *Market) addSession() {
 	c := m.cmd
 	name := text(&c.ClientID)
 	participant, ok := m.ParticipantByName(text(&c.OrigID))
-	if number, known := m.SessionByName(name); known {
-		if s := &m.sessions.All[number]; m.day.behaviour >= SettingsBehaviour && s.Protocol == uint8(c.Protocol) {
-			s.Flags = s.Flags&^SessionSettings | c.Flags&SessionSettings
+	if number := m.reference.named[name]; number != 0 {
+		s := &m.sessions.All[number]
+		flags := s.Flags&^SessionSettings | c.Flags&SessionSettings
+		if m.day.behaviour >= SettingsBehaviour && s.Protocol == uint8(c.Protocol) && !m.setByRecord(number) && flags != s.Flags {
+			s.Flags = flags
+			m.countChange()
 		}
 		return
 	}
 	if !ok || name == "" {
 		return
 	}
-	if number := m.sessions.Add(name, participant, uint8(c.Protocol), c.Flags); number != 0 {
-		e := m.event(SessionAdded)
-		e.Session, e.ClientID, e.Flags = number, c.ClientID, c.Flags
+	if number := m.newSession(name, participant, c.Protocol, c.Flags); number != 0 {
+		m.noteSession(number)
+		m.sessionAdded(number, c.ClientID)
 	}
+}
+
+// setByRecord tells whether a SessionChange has set or removed a session.
+func (m *Market) setByRecord(session uint16) bool {
+	return m.reference.sessions[session].settings != "" || m.reference.sessions[session].retired != NoReason
 }
 
 // pointOfDay orders the system events: O start of messages, S start of system hours, Q start of

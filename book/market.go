@@ -27,6 +27,7 @@ type Market struct {
 	operations operations
 	record     unfinishedRecord
 	schedule   schedule
+	reference  reference
 	carrying   pass // id_seal.go
 
 	phase byte
@@ -44,6 +45,8 @@ type Market struct {
 	kept prevented
 	// request is what numbered made of the command.
 	request Command
+	// revised is what followRevision made of it.
+	revised Command
 	limits  Limits
 	// most is how many orders may rest under the rules in force.
 	most int
@@ -76,11 +79,12 @@ func (m *Market) Renewed() *Market { return makeMarket(m.limits, m) }
 // makeMarket makes a market with the tables of an old one, as far as they fit.
 func makeMarket(l Limits, old *Market) *Market {
 	m := &Market{
-		limits: l, ref: refdata.New(l.Instruments, l.Participants, l.MaxQty),
+		limits: l, ref: refdata.New(l.Participants, l.MaxQty),
 		sessions: session.NewTable(l.Sessions, l.Participants, l.Channels), ids: clientid.NewStore(l.ids(), &old.ids),
-		orders: levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders), trails: make([]trails, l.Instruments+1),
+		orders: levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders), trails: make([]trails, 1),
 		details: newDetailsTable(l.ClientIDs), sweeps: newSweeps(&l), day: day{behaviour: firstBehaviour},
-		streams: make([]stream, l.Sessions+1),
+		streams:   make([]stream, l.Sessions+1),
+		reference: reference{sessions: make([]sessionEntry, 1), named: map[string]uint16{}, accounts: map[string]uint16{}},
 	}
 	m.bound()
 	m.Touch(min(l.Orders, touchedOrders), min(l.ClientIDs, touchedIDs))
@@ -116,6 +120,9 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	}
 	if (c.Kind == SessionMessage || c.Kind == Disconnect) && c.receipt().To != 0 {
 		m.takeReceipt()
+	}
+	if m.ref.Revised {
+		m.followRevision()
 	}
 	said := m.details.next
 	if c.Protocol == OUCH {
@@ -179,7 +186,9 @@ func (m *Market) answer(kind CommandKind) {
 	case Reduce:
 		m.reduce()
 	case Logon:
-		m.logon()
+		if !m.refusesRetired() {
+			m.logon()
+		}
 	case SessionMessage:
 		m.sessionMessage()
 	case Disconnect:
@@ -261,7 +270,8 @@ func (m *Market) Resting() int   { return int(m.counters.resting) }
 // NextFeedSeq is the number that the next message of the feed will have.
 func (m *Market) NextFeedSeq() uint64 { return m.counters.feed + 1 }
 
-// NumInstruments is how many instruments are listed; they are numbered from 1.
+// NumInstruments is how many numbers instruments have, from 1. Some may be retired
+// (InstrumentEntry).
 func (m *Market) NumInstruments() int { return len(m.ref.Instruments) - 1 }
 
 // Instrument gives a listed instrument.
@@ -269,7 +279,7 @@ func (m *Market) Instrument(number uint16) Instrument {
 	return Instrument(m.ref.Instruments[number].Instrument)
 }
 
-// InstrumentBySymbol finds an instrument's number.
+// InstrumentBySymbol finds a listed instrument's number by its name or its symbol.
 func (m *Market) InstrumentBySymbol(symbol string) (uint16, bool) { return m.ref.BySymbol(symbol) }
 
 // ParticipantByName finds a participant's number.

@@ -144,8 +144,8 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return why
 	}
 	switch {
-	case m.blocks(c.Session):
-		return ParticipantBlocked
+	case m.barred(c.Session) != NoReason:
+		return m.barred(c.Session)
 	case waits(c.Type, c.TIF) && m.placesUsed(c.Session):
 		return ShareOfOrdersFull
 	case trailing.has(c.Type) && m.trailingUsed(c.Instrument, c.Session):
@@ -162,6 +162,8 @@ func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, waits
 	switch {
 	case m.phase != 'Q':
 		return MarketClosed
+	case b.State != 'T' && b.Retired:
+		return InstrumentRemoved
 	case b.State != 'T':
 		return InstrumentHalted
 	case qty < 1 || qty > b.MaxQty:

@@ -94,7 +94,7 @@ func (m *Market) changeDay(from int) {
 				continue
 			}
 			if m.noteReset(uint16(number)); m.asSpecified(uint16(number)) {
-				m.endStream(uint16(number))
+				m.endStream(uint16(number), session)
 			} else {
 				m.closeSession(uint16(number), "a new day begins: log on with MsgSeqNum 1", true)
 			}
@@ -108,10 +108,12 @@ func (m *Market) changeDay(from int) {
 	if m.out[first].ClientID = session; reset {
 		m.out[first].Flags = ResetNumbers
 	}
+	m.reference.days += state.Flag(m.day.behaviour >= ReferenceBehaviour)
+	m.opening.pass.busy = m.revisePending()
 	for number := 1; number < len(m.ref.Instruments); number++ {
-		var symbol ClientID
-		copy(symbol[:], m.ref.Instruments[number].Symbol)
-		m.announce(uint16(number), &symbol)
+		if in := &m.ref.Instruments[number]; !in.Retired {
+			m.announce(uint16(number), idOf(in.Symbol))
+		}
 	}
 	m.openOn()
 }

@@ -28,21 +28,6 @@ const (
 	OperateDisconnect byte = 'D'
 )
 
-// Action is what an operator did.
-type Action struct {
-	// Number counts the actions from 1. Request is the command's InSeq.
-	Number, Request uint64
-	Time            int64 // ns since the Unix epoch
-	Code            byte
-	Done            bool // false: orders are still being ended
-	Instrument      uint16
-	Orders          int64 // that ended by it
-	Operator, About ClientID
-}
-
-// actionsKept is how many actions the state has.
-const actionsKept = 64
-
 // operations are what operators did last, and the participants that are blocked.
 type operations struct {
 	actions []Action // the last ones, the oldest first
@@ -50,18 +35,10 @@ type operations struct {
 	blocked []uint16 // rising
 }
 
-// Actions appends the last actions of operators, the oldest first.
-func (m *Market) Actions(dst []Action) []Action { return append(dst, m.operations.actions...) }
-
 // Blocked tells whether the orders of a participant are refused.
 func (m *Market) Blocked(participant uint16) bool {
 	_, blocked := slices.BinarySearch(m.operations.blocked, participant)
 	return blocked
-}
-
-// blocks tells whether a session may enter no orders.
-func (m *Market) blocks(session uint16) bool {
-	return len(m.operations.blocked) != 0 && m.Blocked(m.sessions.All[session].Participant)
 }
 
 // operate does what an operator asks for. What names nobody changes nothing.
@@ -84,14 +61,10 @@ func (m *Market) operate() {
 	if m.day.behaviour < OperateBehaviour || !known || int(c.Instrument) >= len(m.ref.Instruments) {
 		return
 	}
-	o.count++
-	if len(o.actions) == actionsKept {
-		o.actions = append(o.actions[:0], o.actions[1:]...)
-	}
-	o.actions = append(o.actions, Action{Number: o.count, Request: c.InSeq, Time: m.counters.time, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})
+	m.newAction(Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})
 	switch c.Code {
 	case OperateUnblock:
-		o.blocked = slices.DeleteFunc(o.blocked, func(p uint16) bool { return p == participant })
+		o.unblock(participant)
 	case OperateDisconnect:
 		m.closeSession(session, "the exchange has ended the connection", false)
 	default:
@@ -118,15 +91,10 @@ func (m *Market) acted(number uint64, orders int64) {
 	e.Code, e.Instrument, e.Qty, e.InSeq, e.ClientID, e.OrigID = a.Code, a.Instrument, orders, a.Request, a.Operator, a.About
 }
 
-// code is the section of what operators did.
-func (o *operations) code(c *state.Codec) {
-	c.Values(&o.count)
-	for i := range state.Each[uint8](c, len(o.actions), int(min(actionsKept, o.count)), "actions of operators") {
-		a := state.Element(c, &o.actions, i-1)
-		c.Values(&a.Request, &a.Time, &a.Code, &a.Done, &a.Instrument, &a.Orders, &a.Operator, &a.About)
-	}
-	for i := 0; c.Reading && i < len(o.actions); i++ {
-		o.actions[i].Number = o.count - uint64(len(o.actions)-1-i)
+// code is the section of what operators did. Later rules have the actions in a named section.
+func (o *operations) code(c *state.Codec, withActions bool) {
+	if c.Values(&o.count); withActions {
+		o.codeFewActions(c)
 	}
 	for i := range state.Each[uint16](c, len(o.blocked), math.MaxUint16, "blocked participants") {
 		c.Values(state.Element(c, &o.blocked, i-1))

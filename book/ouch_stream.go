@@ -15,14 +15,14 @@ func (m *Market) Stream(session uint16) string {
 
 // endStream resets the sequence numbers of a session of OUCH, and ends its connection. The
 // SessionClosed also comes if there is no connection: it names the next stream.
-func (m *Market) endStream(number uint16) {
+func (m *Market) endStream(number uint16, next ClientID) {
 	s := &m.sessions.All[number]
 	last := s.NextOut - 1
 	s.Expect(1)
-	s.NextOut, m.streams[number].name = 1, m.day.session
+	s.NextOut, m.streams[number].name = 1, next
 	m.sessionClosed(number, s.Epoch)
 	e := &m.out[len(m.out)-1]
-	e.Flags, e.Qty, e.ClientID = ResetNumbers, int64(last), m.day.session
+	e.Flags, e.Qty, e.ClientID = ResetNumbers, int64(last), next
 }
 
 // refusesLogin answers a Logon of OUCH with Code '5' if it continues a stream that has ended.

@@ -80,8 +80,10 @@ func (e *Event) aboutOver(r *clientid.Outcome) {
 	e.setDetails(r.Details)
 }
 
-// differs tells whether a command names another order by its side, instrument or number than by its
-// id. Without an instrument it names no side either.
-func (c *Command) differs(k levels.Kind, id uint64) bool {
-	return c.Instrument != 0 && (c.Instrument != k.Instrument || c.Side != Side(k.Side)) || c.NextIn != 0 && c.NextIn != id
+// differs tells whether the command names another order by its side, instrument or number than by
+// its id. Without an instrument it names no side either.
+func (m *Market) differs(k levels.Kind, id uint64) bool {
+	c := m.cmd
+	return c.Instrument != 0 && (m.Current(c.Instrument) != m.Current(k.Instrument) || c.Side != Side(k.Side)) ||
+		c.NextIn != 0 && c.NextIn != id
 }

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,7 +12,8 @@ import (
 )
 
 // A Record is a change of the state with named fields, for what does not fit a Command: a struct
-// whose fields are strings and int64s, each with the tag `record:"name"`.
+// whose fields are strings, integers and bools, each with the tag `record:"name"`. The fields of
+// an embedded struct count as its own.
 //
 // In the log a record is one or more RecordPart commands. Together they carry its fields: the name
 // behind a length of 1 byte, the value behind one of 2. Fields that are 0 or empty are left out.
@@ -32,6 +34,51 @@ var recordKinds = [...]recordKind{
 	1: {RecordBehaviour, reflect.TypeFor[Listing]()},
 	2: {secondDayBehaviour, reflect.TypeFor[Schedule]()},
 	3: {secondDayBehaviour, reflect.TypeFor[ResetRule]()},
+	4: {ReferenceBehaviour, reflect.TypeFor[InstrumentChange]()},
+	5: {ReferenceBehaviour, reflect.TypeFor[ParticipantChange]()},
+	6: {ReferenceBehaviour, reflect.TypeFor[SessionChange]()},
+	7: {ReferenceBehaviour, reflect.TypeFor[OperatorChange]()},
+	8: {ReferenceBehaviour, reflect.TypeFor[Note]()},
+	9: {ReferenceBehaviour, reflect.TypeFor[ActionNote]()},
+}
+
+// recordFields has the fields of each kind.
+var recordFields = func() (all [len(recordKinds)][]reflect.StructField) {
+	for kind := 1; kind < len(all); kind++ {
+		all[kind] = slices.DeleteFunc(reflect.VisibleFields(recordKinds[kind].typ),
+			func(f reflect.StructField) bool { return f.Anonymous })
+	}
+	return all
+}()
+
+// fieldBytes is the value of a field in the log: a text, or a number of 8 bytes.
+func fieldBytes(v reflect.Value) []byte {
+	switch {
+	case v.CanInt():
+		return binary.LittleEndian.AppendUint64(nil, uint64(v.Int()))
+	case v.CanUint():
+		return binary.LittleEndian.AppendUint64(nil, v.Uint())
+	case v.Kind() == reflect.Bool:
+		return binary.LittleEndian.AppendUint64(nil, state.Flag(v.Bool()))
+	}
+	return []byte(v.String())
+}
+
+// setField is the reverse; false: the field cannot have the value.
+func setField(v reflect.Value, b []byte) bool {
+	switch {
+	case v.Kind() == reflect.String:
+		v.SetString(string(b))
+	case len(b) != 8:
+		return false
+	case v.CanInt():
+		v.SetInt(int64(binary.LittleEndian.Uint64(b)))
+	case v.CanUint():
+		v.SetUint(binary.LittleEndian.Uint64(b))
+	default:
+		v.SetBool(b[0] == 1)
+	}
+	return bytes.Equal(fieldBytes(v), b)
 }
 
 // MaxRecordLen bounds the encoded fields of a record, in bytes.
@@ -48,15 +95,10 @@ func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Comman
 	if kind < 0 || recordKinds[kind].since > m.day.behaviour {
 		return dst, fmt.Errorf("%w for a %T: behaviour %d", ErrBehaviour, r, m.day.behaviour)
 	}
-	for field, value := range v.Fields() {
-		if value.IsZero() {
-			continue
-		}
-		state.Sized[uint8](&c, []byte(field.Tag.Get("record")))
-		if value.CanInt() {
-			state.Sized[uint16](&c, binary.LittleEndian.AppendUint64(nil, uint64(value.Int())))
-		} else {
-			state.Sized[uint16](&c, []byte(value.String()))
+	for _, field := range recordFields[kind] {
+		if value := v.FieldByIndex(field.Index); !value.IsZero() {
+			state.Sized[uint8](&c, []byte(field.Tag.Get("record")))
+			state.Sized[uint16](&c, fieldBytes(value))
 		}
 	}
 	if len(c.Bytes) > MaxRecordLen {
@@ -121,11 +163,16 @@ func (m *Market) recordPart() {
 	if why == NoReason {
 		r, subject, why = decodeRecord(c.Code, fields, m.day.behaviour)
 	}
-	if r != nil {
+	var p Preview
+	if r, is := r.(checkedRecord); is {
+		p = r.check(m)
+		why = p.Reason
+	}
+	if why == NoReason {
 		why = r.apply(m)
 	}
 	e := m.event(RecordDone)
-	if e.Code, e.InSeq, e.Reason = c.Code, c.InSeq, why; why != NoReason {
+	if e.Code, e.InSeq, e.Qty, e.Reason = c.Code, c.InSeq, int64(p.Orders), why; why != NoReason {
 		e.Kind = RecordRefused
 	}
 	copy(e.ClientID[:], subject)
@@ -150,21 +197,17 @@ func decodeRecord(kind byte, fields []byte, behaviour uint8) (r Record, subject 
 		return nil, "", UnknownRecord
 	}
 	v, c := reflect.New(recordKinds[kind].typ).Elem(), state.Codec{Reading: true, Bytes: fields}
-	known := reflect.VisibleFields(v.Type())
+	known := recordFields[kind]
 	for len(c.Bytes) > 0 {
 		name, value := state.Sized[uint8](&c, nil), state.Sized[uint16](&c, nil)
 		i := slices.IndexFunc(known, func(f reflect.StructField) bool { return f.Tag.Get("record") == string(name) })
 		switch {
 		case c.Err == nil && i < 0:
 			return nil, subject, UnknownRecord
-		case c.Err != nil || !v.Field(i).IsZero() || v.Field(i).CanInt() && len(value) != 8:
+		case c.Err != nil || !v.FieldByIndex(known[i].Index).IsZero() || !setField(v.FieldByIndex(known[i].Index), value):
 			return nil, subject, MalformedRecord
-		case v.Field(i).CanInt():
-			v.Field(i).SetInt(int64(binary.LittleEndian.Uint64(value)))
-		default:
-			if v.Field(i).SetString(string(value)); i == 0 {
-				subject = string(value)
-			}
+		case i == 0 && known[0].Type.Kind() == reflect.String:
+			subject = string(value)
 		}
 	}
 	return v.Interface().(Record), subject, NoReason

@@ -85,11 +85,12 @@ func TestRecordsNeedTheirRules(t *testing.T) {
 }
 
 func TestRecordsHaveNamedFields(t *testing.T) {
-	for _, kind := range recordKinds[1:] {
+	kinds := []reflect.Kind{reflect.String, reflect.Int64, reflect.Uint8, reflect.Bool}
+	for i, kind := range recordKinds[1:] {
 		names := map[string]bool{"": true}
-		for f := range kind.typ.Fields() {
-			if name := f.Tag.Get("record"); names[name] || f.Type.Kind() != reflect.String && f.Type.Kind() != reflect.Int64 {
-				t.Errorf("%v.%s needs a name of its own, and the type string or int64", kind.typ, f.Name)
+		for _, f := range recordFields[i+1] {
+			if name := f.Tag.Get("record"); names[name] || !slices.Contains(kinds, f.Type.Kind()) {
+				t.Errorf("%v.%s needs a name of its own, and a type of %v", kind.typ, f.Name, kinds)
 			}
 			names[f.Tag.Get("record")] = true
 		}

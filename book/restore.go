@@ -49,6 +49,7 @@ func (m *Market) restore(src []byte) (*Market, error) {
 	head := len(snapshotMagic)
 	c := &state.Codec{Reading: true, Format: int(src[head-1] - '0'), Bytes: src[head : len(src)-8]}
 	if m.code(c); c.Err == nil {
+		m.reindex()
 		m.relink(c)
 	}
 	switch {

@@ -18,9 +18,10 @@ import "fmt"
 //	9  the Logon of an OUCH session leaves its Proof
 //	10 records (record.go), with Listing; named sections in snapshots
 //	11 the second day: the schedule is state; reports and outcomes outlive a reset; OUCH as revision 1.04 specifies it
+//	12 records change the reference data (reference.go); a halt of the whole market; ActionNote
 const (
 	firstBehaviour = 1
-	knownBehaviour = 11
+	knownBehaviour = 12
 	// NewestBehaviour is version 9. An exported constant keeps its value.
 	//
 	// Deprecated: KnownBehaviour gives the newest version.
@@ -47,6 +48,8 @@ const (
 	secondDayBehaviour = 11
 	// FiguresBehaviour is the first one whose replicas keep trades and candles from day to day.
 	FiguresBehaviour = secondDayBehaviour
+	// ReferenceBehaviour is the first one in which reference data can be changed and removed.
+	ReferenceBehaviour = 12
 )
 
 // KnownBehaviour is the newest version that this program knows, as the Code of RaiseBehaviour.

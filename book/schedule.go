@@ -24,7 +24,7 @@ type Schedule struct {
 }
 
 // ResetRule is the Record that says when a session's sequence numbers are reset. An empty Reset
-// means as in the Schedule.
+// means as in the Schedule. It is refused for a session that a SessionChange has set.
 type ResetRule struct {
 	Session string `record:"session"`
 	Reset   string `record:"reset"`
@@ -79,6 +79,9 @@ func (s Schedule) apply(m *Market) Reason {
 	if newZone {
 		old.zones = append(old.zones[max(0, len(old.zones)+1-maxZones):], s.TimeZone)
 	}
+	if old.Schedule != s {
+		m.countChange()
+	}
 	old.Schedule = s
 	return NoReason
 }
@@ -88,6 +91,12 @@ func (r ResetRule) apply(m *Market) Reason {
 	rule, s := slices.Index(resetRules, r.Reset), &m.schedule
 	if !known || rule < 0 || len(s.zones) == 0 {
 		return MalformedRecord
+	}
+	if m.setByRecord(number) {
+		return EntryExists
+	}
+	if m.ResetRule(number) != r.Reset {
+		m.countChange()
 	}
 	for len(s.rules) <= int(number) {
 		s.rules = append(s.rules, 0)
@@ -108,6 +117,9 @@ func (m *Market) TimeZones() []string { return m.schedule.zones }
 
 // ResetRule returns a session's own rule; empty: it has none.
 func (m *Market) ResetRule(session uint16) string {
+	if int(session) < len(m.sessions.All) && m.setByRecord(session) {
+		return m.reference.sessions[session].reset
+	}
 	if int(session) < len(m.schedule.rules) {
 		return resetRules[m.schedule.rules[session]]
 	}

@@ -1,5 +1,7 @@
 package book
 
+import "exchange/book/internal/refdata"
+
 // own tells whether two orders belong to one group and the incoming one asks that they do not
 // trade.
 func (m *Market) own(incoming, resting uint32) bool {
@@ -7,12 +9,12 @@ func (m *Market) own(incoming, resting uint32) bool {
 	if in.Marks < 1<<selfTradeShift {
 		return false
 	}
-	return m.group(in.Session) == m.group(m.order(resting).Session)
+	a, b := m.participantOf(in.Session), m.participantOf(m.order(resting).Session)
+	return a.Group == b.Group || a.Label != "" && a.Label == b.Label
 }
 
-// group is a session's participant's group.
-func (m *Market) group(session uint16) uint16 {
-	return m.ref.Participants[m.sessions.All[session].Participant].Group
+func (m *Market) participantOf(session uint16) *refdata.Participant {
+	return &m.ref.Participants[m.sessions.All[session].Participant]
 }
 
 // prevented is a trade that decrement had in its hands last: what its events, of which the incoming

@@ -49,7 +49,7 @@ const DayOrdersOnly = 'D'
 func (m *Market) Proof(number uint16) ClientID { return m.sessions.All[number].Proof }
 
 // SessionByName finds a session's number.
-func (m *Market) SessionByName(name string) (uint16, bool) { return m.sessions.ByName(name) }
+func (m *Market) SessionByName(name string) (uint16, bool) { return m.sessionNamed(name) }
 
 // send gives the event its number in its session.
 func (m *Market) send(e *Event, session uint16) {

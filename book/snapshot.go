@@ -9,6 +9,7 @@ import (
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
+	"exchange/book/internal/refdata"
 	"exchange/book/internal/state"
 )
 
@@ -45,11 +46,18 @@ func (m *Market) code(c *state.Codec) {
 	if c.Format >= 9 {
 		m.ids.CodeOlder(c, m.codeCarrying)
 	}
-	m.ref.Code(c)
-	for i := 0; c.Reading && i < m.NumInstruments(); i++ {
-		m.orders.AddInstrument()
+	instruments := m.limits.Instruments
+	if m.day.behaviour >= ReferenceBehaviour {
+		instruments = refdata.MaxNumbers // retired ones count too
 	}
-	if m.sessions.Code(c, m.NumParticipants()); c.Format >= 4 {
+	m.ref.Code(c, instruments)
+	for i := 0; c.Reading && i < m.NumInstruments(); i++ {
+		m.addBook()
+	}
+	if m.sessions.Code(c, m.NumParticipants()); c.Reading {
+		m.reference.sessions = make([]sessionEntry, len(m.sessions.All))
+	}
+	if c.Format >= 4 {
 		m.details.code(c)
 	}
 	if m.orders.Code(c, &m.ids, int(min(n.resting, math.MaxInt32/2)), n.index); c.Format >= 7 {
@@ -68,6 +76,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "streams", Empty: !m.hasStreams(), Code: m.codeStreams},
 		state.Section{Name: "undelivered", Empty: m.reports.len == 0, Code: m.codeUndelivered, Large: true},
 		state.Section{Name: "past days", Empty: m.past.Len() == 0, Code: m.past.Code, Large: true},
+		state.Section{Name: "reference", Empty: m.day.behaviour < ReferenceBehaviour, Code: m.codeReference, Large: true},
 	)
 }
 
@@ -75,7 +84,7 @@ func (m *Market) codeCarrying(c *state.Codec) { m.codePass(c, &m.carrying) }
 
 func (m *Market) codeWork(c *state.Codec) {
 	m.codeSweeps(c)
-	m.operations.code(c)
+	m.operations.code(c, m.day.behaviour < ReferenceBehaviour)
 }
 
 // ErrSnapshot: the bytes are no snapshot of this version, or were damaged, or do not fit the
@@ -122,6 +131,11 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	}
 	if h, ok = m.past.Hash(h, stop); !ok {
 		return 0, false
+	}
+	if m.day.behaviour >= ReferenceBehaviour {
+		if h, ok = m.hashReference(h, stop); !ok {
+			return 0, false
+		}
 	}
 	var work, carrying func(*state.Codec)
 	if m.day.behaviour >= piecesBehaviour {

@@ -80,7 +80,7 @@ func (m *Market) tell(id *ClientID) {
 func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
 	checked := m.cmd.Kind == Status
 	switch {
-	case slot != 0 && checked && m.cmd.differs(m.order(slot).Kind, m.order(slot).ID), over != nil && checked && m.cmd.differs(levels.KindOf(over.Kind), over.ID):
+	case slot != 0 && checked && m.differs(m.order(slot).Kind, m.order(slot).ID), over != nil && checked && m.differs(levels.KindOf(over.Kind), over.ID):
 		m.tellOfNone(OrderDiffers)
 	case slot != 0:
 		e := m.about(Told, slot)
@@ -115,9 +115,12 @@ func (m *Market) repeatsPastOrder() bool {
 		return false
 	}
 	k := levels.KindOf(r.Kind)
-	samePrice := r.Price == c.Price || c.Type != Limit || c.Conditions&PostOnlySlide != 0
-	return k.Instrument == c.Instrument && Side(k.Side) == c.Side &&
-		(amendedFlag(r.Number) != 0 || int64(r.Qty) == c.Qty && samePrice)
+	if m.Current(k.Instrument) != m.Current(c.Instrument) || Side(k.Side) != c.Side {
+		return false
+	}
+	was, is := m.Instrument(k.Instrument), m.Instrument(c.Instrument)
+	samePrice := r.Price*was.Tick == c.Price*is.Tick || c.Type != Limit || c.Conditions&PostOnlySlide != 0
+	return amendedFlag(r.Number) != 0 || int64(r.Qty)*was.Lot == c.Qty*is.Lot && samePrice
 }
 
 // tellOf gives the event what the request has, and sends it.

@@ -17,7 +17,7 @@ func (m *Market) waiting(slot uint32) bool {
 // reached tells whether the last trade was at the order's stop price or beyond.
 func (m *Market) reached(slot uint32) bool {
 	o := m.order(slot)
-	last, stop := m.ref.Instruments[o.Instrument].Day.Last, m.orders.Terms(slot).Stop
+	last, stop := m.ref.LastPrice(o.Instrument), m.orders.Terms(slot).Stop*m.ref.Instruments[o.Instrument].Tick
 	switch {
 	case last == 0:
 		return false

@@ -20,6 +20,29 @@ var reasonTexts = [reasons]string{
 	UnknownRecord: "unknown kind or field of a record", MalformedRecord: "malformed record",
 	SymbolInvalid: "a symbol has 1 to 8 printable characters without blanks", SymbolListed: "symbol is listed already",
 	TickOutOfRange: "tick size out of range", LotOutOfRange: "lot size out of range", InstrumentsFull: "too many instruments",
+
+	InstrumentRemoved:        "instrument was removed",
+	ParticipantRemoved:       "participant was removed",
+	SessionRemoved:           "session was removed",
+	SessionMoved:             "session has another participant or role now: set both sequence numbers to 1",
+	NoLongerFits:             "order does not fit the new tick size or lot size",
+	EntryExists:              "it exists already",
+	NoSuchEntry:              "it does not exist",
+	NameInvalid:              "a name has 1 to 40 bytes without control characters, a group up to 20 without blanks",
+	NameTaken:                "a session of the other protocol has the name, or an OUCH account has it in another case",
+	InstrumentNameInvalid:    "an instrument's name has 1 to 20 printable characters without blanks",
+	SymbolTaken:              "another instrument has that name or feed symbol",
+	CurrencyInvalid:          "a currency has up to 20 printable characters without blanks",
+	DecimalsOutOfRange:       "a price has 0 to 10 decimals, a quantity 0 to 8",
+	ReferencePriceOutOfRange: "reference price out of range",
+	FixedAtListing:           "decimals and feed symbol are fixed at listing: remove the instrument and add it again",
+	InstrumentNumbersUsed:    "all 65,535 instrument numbers are used: each listing and each new tick or lot takes one",
+	UnknownParticipant:       "unknown participant: add it first",
+	SettingsInvalid:          "protocol, flags or reset rule are invalid, or the settings are empty or above 3,584 bytes",
+	ParticipantsFull:         "too many participants: a removed one counts as long as its sessions do",
+	SessionsFull:             "too many sessions: one that was removed or moved counts for 8 more trading days",
+	OperatorsFull:            "too many operators: at most 1,024",
+	NotesFull:                "too many notes: at most 131,072",
 }
 
 // String is the reason in words that a FIX Text (58) can carry.
@@ -36,7 +59,7 @@ var eventNames = [eventKinds]string{
 	CancelRejected: "cancel-rejected", SessionMessageSent: "message", SessionClosed: "closed", CommandDropped: "dropped", Triggered: "triggered",
 	Refreshed: "refreshed", MassCancelled: "mass-cancelled", Told: "told",
 	Operated: "operated", RecordDone: "record-done", RecordRefused: "record-refused",
-	CarriedOver: "carried-over", ReportsLost: "reports-lost",
+	CarriedOver: "carried-over", ReportsLost: "reports-lost", ReferenceChanged: "reference-changed",
 }
 
 func (k EventKind) String() string {

@@ -16,7 +16,13 @@ func (m *Market) Best(instrument uint16, side Side) (price int64, ok bool) {
 // Volume, and the sum of price times quantity. Prices are in ticks, quantities in lots.
 type Statistics refdata.Statistics
 
-// Statistics gives an instrument's trades of the day.
+// StatisticsInUnits gives an instrument's trades of the day under all of its revisions. Prices and
+// quantities are in the units of its Decimals, not in ticks and lots.
+func (m *Market) StatisticsInUnits(instrument uint16) Statistics {
+	return Statistics(m.ref.InUnits(instrument))
+}
+
+// Statistics gives an instrument's trades of the day since its last revision.
 func (m *Market) Statistics(instrument uint16) Statistics {
 	return Statistics(m.ref.Instruments[instrument].Day)
 }

@@ -48,7 +48,8 @@ func (c *Config) Host() (replica.Config, error) {
 // BookLimits makes the state machine's bounds.
 func (c *Config) BookLimits() book.Limits {
 	l := book.DefaultLimits()
-	l.Earlier.PriceNodes = l.PriceNodes
+	l.Earlier.PriceNodes, l.EarlierInstruments, l.EarlierParticipants = l.PriceNodes, l.Instruments, l.Participants
+	l.Instruments, l.Participants = 1<<14, 1<<12
 	l.Orders, l.ClientIDs, l.Sessions = c.Limits.Orders, c.Limits.ClientIDs, reports.MaxSessions-1
 	l.PriceNodes = max(l.PriceNodes, l.Orders/16)
 	// and so it is with a program that knows no later behaviour: it has its own defaults

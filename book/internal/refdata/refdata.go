@@ -5,7 +5,6 @@ package refdata
 import (
 	"cmp"
 	"math"
-	"slices"
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/state"
@@ -31,25 +30,34 @@ type Listed struct {
 	Instrument
 	MaxPrice, MaxQty int64
 	Day              Statistics
+	// Retired: it was removed, or goes on under another number. Its State is 'H'.
+	Retired bool
 }
 
 // Participant is a firm. Orders of one Group, which is the number of a member, may be kept from
-// trading with each other.
+// trading with each other. So may those of one Label that is not empty.
 type Participant struct {
-	Name  clientid.ID
-	Group uint16
+	Name    clientid.ID
+	Group   uint16
+	Label   string
+	Retired bool
 }
 
 // Data has instruments and participants by number; 0 is none.
 type Data struct {
 	Instruments  []Listed
+	Entries      []Entry
 	Participants []Participant
 	maxQty       int64
+	index
 }
 
-// New has room for so many instruments and participants. No order has more than maxQty lots.
-func New(instruments, participants int, maxQty int64) Data {
-	return Data{make([]Listed, 1, instruments+1), make([]Participant, 1, participants+1), maxQty}
+// New has room for so many participants. No order has more than maxQty lots.
+func New(participants int, maxQty int64) Data {
+	d := Data{Instruments: make([]Listed, 1), Entries: make([]Entry, 1), Participants: make([]Participant, 1, participants+1),
+		maxQty: maxQty}
+	d.Reindex()
+	return d
 }
 
 // Has tells whether a number is an instrument's.
@@ -57,31 +65,20 @@ func (d *Data) Has(instrument uint16) bool {
 	return instrument != 0 && int(instrument) < len(d.Instruments)
 }
 
-// List adds an instrument whose Tick and Lot are above 0, and returns its number; 0: there is no
-// room.
-func (d *Data) List(in Instrument) uint16 {
-	if len(d.Instruments) == cap(d.Instruments) {
-		return 0
-	}
-	d.Instruments = append(d.Instruments, Listed{Instrument: in})
-	d.bound(&d.Instruments[len(d.Instruments)-1])
-	return uint16(len(d.Instruments) - 1)
+// List adds an instrument whose Tick and Lot are above 0, and returns its number. A number must be
+// left.
+func (d *Data) List(in Instrument, e Entry) uint16 {
+	number := uint16(len(d.Instruments))
+	e.Locate = cmp.Or(e.Locate, number)
+	d.Instruments, d.Entries = append(d.Instruments, Listed{Instrument: in}), append(d.Entries, e)
+	d.bound(&d.Instruments[number])
+	d.noteNames(number)
+	d.listed++
+	return number
 }
 
 func (d *Data) bound(l *Listed) {
 	l.MaxPrice, l.MaxQty = MaxFeedPrice/l.Tick, min(d.maxQty, MaxShares/l.Lot)
-}
-
-// BySymbol finds an instrument's number.
-func (d *Data) BySymbol(symbol string) (uint16, bool) {
-	i := slices.IndexFunc(d.Instruments[1:], func(l Listed) bool { return l.Symbol == symbol })
-	return uint16(i + 1), i >= 0
-}
-
-// ByName finds a participant's number.
-func (d *Data) ByName(name string) (uint16, bool) {
-	i := slices.IndexFunc(d.Participants[1:], func(p Participant) bool { return string(clientid.Bytes(&p.Name)) == name })
-	return uint16(i + 1), i >= 0
 }
 
 // AddParticipant adds one to the group of a member, or with the member 0 to a group of its own. It
@@ -89,14 +86,16 @@ func (d *Data) ByName(name string) (uint16, bool) {
 func (d *Data) AddParticipant(name *clientid.ID, member uint16) bool {
 	n := len(d.Participants)
 	if n < cap(d.Participants) {
-		d.Participants = append(d.Participants, Participant{*name, cmp.Or(d.Participants[member].Group, uint16(n))})
+		d.Participants = append(d.Participants, Participant{Name: *name, Group: cmp.Or(d.Participants[member].Group, uint16(n))})
+		d.participants[string(clientid.Bytes(name))] = uint16(n)
 	}
 	return n < len(d.Participants)
 }
 
 // Code is the section of the reference data. The first format has no statistics and no groups.
-func (d *Data) Code(c *state.Codec) {
-	for i := range state.Each[uint32](c, len(d.Instruments)-1, cap(d.Instruments)-1, "instruments") {
+// At most so many instruments are read, and Reindex must follow.
+func (d *Data) Code(c *state.Codec, instruments int) {
+	for i := range state.Each[uint32](c, len(d.Instruments)-1, instruments, "instruments") {
 		l := state.Element(c, &d.Instruments, i)
 		if c.Values(&l.Symbol, &l.State, &l.Tick, &l.Lot); c.Format >= 2 {
 			c.Values(&l.Day)
@@ -105,6 +104,9 @@ func (d *Data) Code(c *state.Codec) {
 			c.Fail("instrument %d", i)
 		} else if c.Reading {
 			d.bound(l)
+		}
+		if c.Reading {
+			d.Entries = append(d.Entries, Entry{Name: l.Symbol, EntryNumbers: EntryNumbers{Revision: 1, Locate: uint16(i)}})
 		}
 	}
 	for i := range state.Each[uint32](c, len(d.Participants)-1, cap(d.Participants)-1, "participants") {
@@ -122,7 +124,8 @@ func (d *Data) Code(c *state.Codec) {
 
 // Hash takes the reference data into a rolling hash.
 func (d *Data) Hash(h uint64) uint64 {
-	for _, l := range d.Instruments[1:] {
+	for i := 1; i < len(d.Instruments); i++ {
+		l := &d.Instruments[i]
 		h = state.HashWords(state.HashBytes(h, []byte(l.Symbol)), uint64(l.Tick), uint64(l.Lot), uint64(l.State))
 		h = state.HashWords(h, state.Words(&l.Day)...)
 	}

@@ -1,6 +1,9 @@
 package refdata
 
-import "math/bits"
+import (
+	"cmp"
+	"math/bits"
+)
 
 // Statistics are an instrument's trades of the day. Prices in ticks, quantities in lots; all 0
 // before the day's first trade, except Last, which stays over days. Snapshots have them as they lie
@@ -32,7 +35,37 @@ func (l *Listed) Traded(price int64, qty uint32) {
 // NewDay forgets all but the last trade of each instrument.
 func (d *Data) NewDay() {
 	for i := range d.Instruments {
-		s := &d.Instruments[i].Day
-		*s = Statistics{Last: s.Last, LastQty: s.LastQty}
+		for _, s := range [...]*Statistics{&d.Instruments[i].Day, &d.Entries[i].Before} {
+			*s = Statistics{Last: s.Last, LastQty: s.LastQty}
+		}
 	}
+}
+
+// LastPrice is the price of an instrument's last trade, in units and not in ticks; 0: none. That
+// trade may be of an earlier revision, and off the tick.
+func (d *Data) LastPrice(number uint16) int64 {
+	return cmp.Or(d.Instruments[number].Day.Last*d.Instruments[number].Tick, d.Entries[number].Before.Last)
+}
+
+// InUnits are an instrument's trades of the day under all of its revisions, in units of price and
+// quantity.
+func (d *Data) InUnits(number uint16) Statistics {
+	l, s := &d.Instruments[number], d.Entries[number].Before
+	day := &l.Day
+	if day.LastQty != 0 {
+		s.Last, s.LastQty = day.Last*l.Tick, day.LastQty*l.Lot
+	}
+	if day.Trades == 0 {
+		return s
+	}
+	if s.Trades == 0 {
+		s.Open, s.Low = day.Open*l.Tick, day.Low*l.Tick
+	}
+	s.High, s.Low = max(s.High, day.High*l.Tick), min(s.Low, day.Low*l.Tick)
+	s.Trades, s.Volume = s.Trades+day.Trades, s.Volume+day.Volume*uint64(l.Lot)
+	unit := uint64(l.Tick * l.Lot)
+	hi, lo := bits.Mul64(day.NotionalLo, unit)
+	lo, carry := bits.Add64(s.NotionalLo, lo, 0)
+	s.NotionalHi, s.NotionalLo = s.NotionalHi+day.NotionalHi*unit+hi+carry, lo
+	return s
 }

@@ -85,16 +85,6 @@ func (t *Table) list(number uint16) uint16 {
 	return number
 }
 
-// ByName finds a session's number. It reads the names alone, and copies no State.
-func (t *Table) ByName(name string) (uint16, bool) {
-	for i := 1; i < len(t.All); i++ {
-		if t.All[i].Name == name {
-			return uint16(i), true
-		}
-	}
-	return 0, false
-}
-
 // HasDropCopies tells whether any session gets copies. DropCopies lists those that get the reports
 // to a session.
 func (t *Table) HasDropCopies() bool           { return t.drops }

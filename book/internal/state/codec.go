@@ -85,6 +85,13 @@ func (c *Codec) Values(pointers ...any) {
 	}
 }
 
+// LongText writes or reads a string of up to 65,535 bytes.
+func (c *Codec) LongText(p *string) {
+	if b := Sized[uint16](c, []byte(*p)); c.Reading {
+		*p = string(b)
+	}
+}
+
 type unsigned interface {
 	uint8 | uint16 | uint32 | uint64
 }

@@ -36,6 +36,14 @@ func HashBytes(h uint64, b []byte) uint64 {
 	return Fold(h^binary.LittleEndian.Uint64(tail[:]), binary.LittleEndian.Uint64(tail[8:])^K1) + K4
 }
 
+// HashTexts is HashBytes for each of the texts.
+func HashTexts(h uint64, texts ...string) uint64 {
+	for _, text := range texts {
+		h = HashBytes(h, unsafe.Slice(unsafe.StringData(text), len(text)))
+	}
+	return h
+}
+
 // HashWords takes numbers into a rolling hash.
 func HashWords(h uint64, words ...uint64) uint64 {
 	for _, w := range words {

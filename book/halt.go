@@ -1,0 +1,53 @@
+package book
+
+// An instrument is halted by itself, or with the whole market. When the market resumes, the
+// instruments that were halted by themselves stay halted.
+
+// Halted tells whether the whole market is halted.
+func (m *Market) Halted() bool { return m.reference.halted }
+
+func (m *Market) tradingAction() {
+	c := m.cmd
+	switch {
+	case c.Code != 'H' && c.Code != 'T':
+	case c.Instrument == 0 && m.day.behaviour >= ReferenceBehaviour:
+		m.haltMarket(c.Code == 'H')
+	case !m.ref.Has(c.Instrument) || m.ref.Instruments[c.Instrument].Retired:
+	case m.reference.halted:
+		if c.Code == 'H' {
+			m.ref.Entries[c.Instrument].HaltedWithMarket = false
+		}
+	case m.ref.Instruments[c.Instrument].State != c.Code:
+		m.tradingState(c.Instrument, c.Code)
+	}
+}
+
+func (m *Market) haltMarket(halt bool) {
+	m.reference.halted = halt
+	for number := 1; number < len(m.ref.Instruments); number++ {
+		switch e := &m.ref.Entries[number]; {
+		case halt && m.ref.Instruments[number].State == 'T':
+			e.HaltedWithMarket = true
+			m.tradingState(uint16(number), 'H')
+		case !halt && e.HaltedWithMarket:
+			e.HaltedWithMarket = false
+			m.tradingState(uint16(number), 'T')
+		}
+	}
+}
+
+// startTrading gives an instrument that is being listed the state of the market.
+func (m *Market) startTrading(number uint16) {
+	l := &m.ref.Instruments[number]
+	if l.State, m.ref.Entries[number].HaltedWithMarket = 'T', m.reference.halted; m.reference.halted {
+		l.State = 'H'
+	}
+}
+
+func (m *Market) tradingState(number uint16, state byte) *Event {
+	m.ref.Instruments[number].State = state
+	e := m.event(TradingStateChanged)
+	e.Instrument, e.Code = number, state
+	m.onFeed(e, 'H')
+	return e
+}

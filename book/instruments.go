@@ -1,0 +1,255 @@
+package book
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"exchange/book/internal/levels"
+	"exchange/book/internal/refdata"
+)
+
+// InstrumentSpec is an instrument as a record gives it.
+type InstrumentSpec struct {
+	// Name is what FIX and the web call the instrument, like "EUR/USD". Symbol is what ITCH and
+	// OUCH call it. If a record leaves Symbol empty, it stays, or the market derives it from Name.
+	// Neither changes while the instrument is listed, nor do its Decimals.
+	Name     string   `record:"name"`
+	Symbol   string   `record:"symbol"`
+	Decimals Decimals `record:"decimals"`
+	// Tick, Lot and ReferencePrice are in the units of Decimals. ReferencePrice is only published;
+	// 0: there is none.
+	Tick           int64 `record:"tick"`
+	Lot            int64 `record:"lot"`
+	ReferencePrice int64 `record:"reference_price"`
+	// Base and Quote are its currencies; they may be empty.
+	Base  string `record:"base"`
+	Quote string `record:"quote"`
+}
+
+// InstrumentEntry is all that the market knows of an instrument's number.
+type InstrumentEntry struct {
+	InstrumentSpec
+	// Locate is its stock locate on the feed, the number of its first revision.
+	Locate uint16
+	// Revision counts its ticks and lots from 1. Each has a number of its own.
+	Revision int
+	// PendingTick and PendingLot hold from the next day; 0: nothing changes then.
+	PendingTick, PendingLot int64
+	// Retired: the instrument was removed, or has a later revision.
+	Retired bool
+	// Complete: an InstrumentChange has set it, and not only a Listing or a ListInstrument.
+	Complete bool
+}
+
+// InstrumentEntry gives the entry of a number from 1 to NumInstruments.
+func (m *Market) InstrumentEntry(number uint16) InstrumentEntry {
+	l, e := &m.ref.Instruments[number], &m.ref.Entries[number]
+	return InstrumentEntry{
+		InstrumentSpec{e.Name, l.Symbol, Decimals(e.Decimals), l.Tick, l.Lot, e.ReferencePrice, e.Base, e.Quote},
+		e.Locate, int(e.Revision), e.PendingTick, e.PendingLot, l.Retired, e.Complete,
+	}
+}
+
+// Current is the number of an instrument's last revision.
+func (m *Market) Current(instrument uint16) uint16 { return m.ref.Current(instrument) }
+
+// Decimals and Locate are those of the instrument of an InstrumentListed.
+func (e *Event) Decimals() Decimals { return Decimals(e.Seconds) }
+func (e *Event) Locate() uint16     { return cmp.Or(uint16(e.Epoch), e.Instrument) }
+
+// OpenOrders is how many orders an instrument has. It takes time in proportion to its prices.
+func (m *Market) OpenOrders(instrument uint16) (open int) {
+	for _, ladder := range m.orders.Of(instrument) {
+		for level := ladder.Best; level != 0; level = m.orders.Level(level).Worse {
+			open += int(m.orders.Level(level).Count)
+		}
+	}
+	return open
+}
+
+func (m *Market) hasOrders(instrument uint16) bool {
+	for k := range levels.Ladders {
+		if m.orders.Of(instrument)[k].Best != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// InstrumentChange is the Record that lists, changes or removes an instrument. With OpChange and
+// OpRemove, Name may be the instrument's Symbol. A new tick or lot holds at once if the instrument
+// has no orders, and otherwise from the next day (revision.go).
+type InstrumentChange struct {
+	InstrumentSpec
+	Op Op `record:"op"`
+}
+
+// listed is the number of the record's instrument; 0: it is not listed.
+func (r *InstrumentChange) listed(m *Market) uint16 {
+	number, _ := m.ref.BySymbol(r.Name)
+	if r.Op != OpChange && r.Op != OpRemove && m.ref.Entries[number].Name != r.Name {
+		return 0
+	}
+	return number
+}
+
+func (r InstrumentChange) check(m *Market) (p Preview) {
+	number := r.listed(m)
+	if p.Reason = r.Op.fault(number != 0); p.Reason != NoReason {
+		return p
+	} else if r.Op == OpRemove {
+		return Preview{Orders: m.OpenOrders(number)}
+	} else if p.Reason = r.fault(); p.Reason != NoReason {
+		return p
+	} else if number == 0 {
+		return Preview{Reason: m.listingFault(r.InstrumentSpec)}
+	}
+	is := m.InstrumentEntry(number)
+	revised := r.Tick != is.Tick || r.Lot != is.Lot
+	switch {
+	case r.Decimals != is.Decimals || cmp.Or(r.Symbol, is.Symbol) != is.Symbol:
+		p.Reason = FixedAtListing
+	case revised && is.PendingTick == 0 && m.ref.NumbersLeft() == 0:
+		p.Reason = InstrumentNumbersUsed
+	default:
+		p.Pending = revised && m.hasOrders(number)
+	}
+	return p
+}
+
+// fault is why no instrument can have these values.
+func (s *InstrumentSpec) fault() Reason {
+	switch {
+	case !s.Decimals.Valid():
+		return DecimalsOutOfRange
+	case s.Tick < 1 || s.Tick > MaxFeedPrice:
+		return TickOutOfRange
+	case s.Lot < 1 || s.Lot > MaxShares:
+		return LotOutOfRange
+	case s.ReferencePrice < 0 || s.ReferencePrice > MaxFeedPrice:
+		return ReferencePriceOutOfRange
+	case !isWord(s.Base, MaxName) || !isWord(s.Quote, MaxName):
+		return CurrencyInvalid
+	}
+	return NoReason
+}
+
+// listingFault is why an instrument that is not listed cannot be.
+func (m *Market) listingFault(s InstrumentSpec) Reason {
+	_, nameTaken := m.ref.BySymbol(s.Name)
+	_, symbolTaken := m.ref.BySymbol(s.Symbol)
+	switch {
+	case s.Name == "" || !isWord(s.Name, MaxName):
+		return InstrumentNameInvalid
+	case !isWord(s.Symbol, MaxSymbol):
+		return SymbolInvalid
+	case nameTaken || symbolTaken:
+		return SymbolTaken
+	case m.ref.NumListed() >= m.limits.Instruments:
+		return InstrumentsFull
+	case m.ref.NumbersLeft() == 0:
+		return InstrumentNumbersUsed
+	}
+	return NoReason
+}
+
+func (r InstrumentChange) apply(m *Market) Reason {
+	number := r.listed(m)
+	if r.Op == OpRemove {
+		m.removeInstrument(number)
+		return NoReason
+	}
+	before, announced := m.InstrumentEntry(number), number
+	if number == 0 {
+		number = m.addInstrument(r.InstrumentSpec)
+	}
+	switch l := &m.ref.Instruments[number]; {
+	case r.Tick == l.Tick && r.Lot == l.Lot:
+		m.ref.SetPending(number, 0, 0)
+	case m.hasOrders(number):
+		m.ref.SetPending(number, r.Tick, r.Lot)
+	default:
+		number = m.revise(number, r.Tick, r.Lot)
+	}
+	e := &m.ref.Entries[number]
+	e.ReferencePrice, e.Base, e.Quote, e.Complete = r.ReferencePrice, r.Base, r.Quote, true
+	if number != announced {
+		m.announce(number, idOf(m.ref.Instruments[number].Symbol))
+	}
+	if m.InstrumentEntry(number) != before {
+		m.changed(OfInstrument, number, e.Name)
+	}
+	return NoReason
+}
+
+// addInstrument lists an instrument. One that was removed gets its number back, with the tick and
+// lot that it had, if it has the same symbol and decimals.
+func (m *Market) addInstrument(s InstrumentSpec) uint16 {
+	old := m.ref.LastNamed(s.Name)
+	if s.Symbol == "" {
+		s.Symbol = m.symbolFor(s.Name)
+	}
+	// The orders of a removed instrument must have left the feed before its symbol is listed again.
+	previous := m.ref.LastWithSymbol(s.Symbol)
+	for m.hasOrders(previous) && len(m.sweeps.asked) > 0 {
+		m.atOnce(m.sweepOn)
+	}
+	if old == 0 || old != previous || Decimals(m.ref.Entries[old].Decimals) != s.Decimals {
+		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)
+	}
+	m.ref.Relist(old)
+	m.startTrading(old)
+	return old
+}
+
+// newInstrument gives an instrument its first number.
+func (m *Market) newInstrument(in refdata.Instrument, name string, decimals Decimals) uint16 {
+	e := refdata.Entry{Name: name}
+	e.Decimals, e.Revision = int64(decimals), 1
+	number := m.ref.List(in, e)
+	m.addBook()
+	m.startTrading(number)
+	return number
+}
+
+// addBook makes room for the orders of the next number.
+func (m *Market) addBook() {
+	m.orders.AddInstrument()
+	m.trails = append(m.trails, trails{})
+}
+
+// symbolFor is the symbol that a name had when it was removed, or one that no other name has had:
+// the name, or its first letters and digits, perhaps with a number at the end.
+func (m *Market) symbolFor(name string) string {
+	if old := m.ref.LastNamed(name); old != 0 {
+		if _, taken := m.ref.BySymbol(m.ref.Instruments[old].Symbol); !taken {
+			return m.ref.Instruments[old].Symbol
+		}
+	}
+	if len(name) <= MaxSymbol {
+		return name
+	}
+	letters := strings.Map(func(r rune) rune {
+		if '0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z' {
+			return r
+		}
+		return -1
+	}, name)
+	symbol := letters[:min(len(letters), MaxSymbol)]
+	// Counting from the next number finds a free symbol at once, however many names begin alike.
+	for n := len(m.ref.Instruments); symbol == "" || m.ref.LastWithSymbol(symbol)|m.ref.LastNamed(symbol) != 0; n++ {
+		digits := strconv.Itoa(n)
+		symbol = letters[:min(len(letters), MaxSymbol-len(digits))] + digits
+	}
+	return symbol
+}
+
+func (m *Market) removeInstrument(number uint16) {
+	m.ref.Retire(number)
+	m.tradingState(number, 'H').Reason = InstrumentRemoved
+	m.changed(OfInstrument, number, m.ref.Entries[number].Name)
+	if m.hasOrders(number) {
+		m.sweep(sweep{whose: ofAll, instrument: number, why: InstrumentRemoved})
+	}
+}

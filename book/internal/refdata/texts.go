@@ -1,0 +1,60 @@
+package refdata
+
+import (
+	"slices"
+	"strings"
+
+	"exchange/book/internal/state"
+)
+
+// Text is a text that the market keeps under a name, and does not interpret.
+type Text struct{ Name, Text string }
+
+func (t Text) hash() uint64 { return state.HashTexts(state.Seed, t.Name, t.Text) }
+
+// Texts are ordered by name. None is empty.
+type Texts struct {
+	All []Text
+	// Sum is the sum of their hashes, so that the state's hash need not read them.
+	Sum uint64
+}
+
+func (t *Texts) find(name string) (int, bool) {
+	return slices.BinarySearchFunc(t.All, name, func(e Text, name string) int { return strings.Compare(e.Name, name) })
+}
+
+// Get is the text of a name; empty: there is none.
+func (t *Texts) Get(name string) string {
+	if at, found := t.find(name); found {
+		return t.All[at].Text
+	}
+	return ""
+}
+
+// Set sets the text of a name; an empty one deletes it. It tells whether that was a change.
+func (t *Texts) Set(name, text string) (changed bool) {
+	at, found := t.find(name)
+	if found {
+		changed = t.All[at].Text != text
+		t.Sum -= t.All[at].hash()
+		t.All = slices.Delete(t.All, at, at+1)
+	}
+	if text != "" {
+		t.All = slices.Insert(t.All, at, Text{name, text})
+		t.Sum += t.All[at].hash()
+	}
+	return changed || !found && text != ""
+}
+
+// Code writes or reads at most so many texts.
+func (t *Texts) Code(c *state.Codec, most int, what string) {
+	for i := range state.Each[uint32](c, len(t.All), most, what) {
+		e := state.Element(c, &t.All, i-1)
+		c.Values(&e.Name)
+		if c.LongText(&e.Text); e.Text == "" || i > 1 && t.All[i-2].Name >= e.Name {
+			c.Fail("%s: %q", what, e.Name)
+		} else if c.Reading {
+			t.Sum += e.hash()
+		}
+	}
+}

@@ -1,0 +1,160 @@
+package book
+
+import (
+	"cmp"
+	"math"
+
+	"exchange/book/internal/levels"
+)
+
+// Prices are kept in ticks and quantities in lots. So a new tick or lot is a revision of the
+// instrument under a new number, and all that names the old number keeps its meaning:
+//
+//  1. The revision is made when the instrument has no orders, or else as the next day begins.
+//  2. Then each order that lives on moves to the new number, in the order of its book. An order
+//     that the new tick and lot cannot express exactly is cancelled (refit).
+//  3. A command that names an old number is converted in the same way, or refused (followRevision).
+
+// revise lists an instrument under a new number.
+func (m *Market) revise(old uint16, tick, lot int64) uint16 {
+	m.addBook()
+	return m.ref.Revise(old, tick, lot)
+}
+
+// revisePending brings the pending ticks and lots into force. It tells whether orders must move.
+func (m *Market) revisePending() (orders bool) {
+	for number := 1; number < len(m.ref.Instruments); number++ {
+		if e := m.ref.Entries[number]; e.PendingTick != 0 {
+			m.changed(OfInstrument, m.revise(uint16(number), e.PendingTick, e.PendingLot), e.Name)
+			orders = orders || m.hasOrders(uint16(number))
+		}
+	}
+	return orders
+}
+
+// conversion converts ticks and lots to those of another revision. why is the first fault.
+type conversion struct {
+	from, to Instrument
+	why      Reason
+}
+
+func (v *conversion) convert(from, to int64, inexact, outOfRange Reason, values ...*int64) {
+	for _, p := range values {
+		switch {
+		case *p < 0 || *p > math.MaxInt64/from:
+			v.why = cmp.Or(v.why, outOfRange)
+		case *p*from%to != 0:
+			v.why = cmp.Or(v.why, inexact)
+		default:
+			*p = *p * from / to
+		}
+	}
+}
+
+func (v *conversion) prices(values ...*int64) {
+	v.convert(v.from.Tick, v.to.Tick, PriceOffTick, PriceOutOfRange, values...)
+}
+
+func (v *conversion) quantities(values ...*int64) {
+	v.convert(v.from.Lot, v.to.Lot, QuantityOffLot, QuantityOutOfRange, values...)
+}
+
+// sum converts a price times a quantity.
+func (v *conversion) sum(value *int64) {
+	v.convert(v.from.Tick*v.from.Lot, v.to.Tick*v.to.Lot, BudgetInexact, BudgetOutOfRange, value)
+}
+
+// followRevision puts a copy in the place of a command that names an old revision. An order that
+// cannot be converted keeps the old number, so that its rejection shows what the client sent.
+func (m *Market) followRevision() {
+	current := m.ref.Current(m.cmd.Instrument)
+	if current == m.cmd.Instrument || m.cmd.Kind == Enter && m.cmd.Reason != NoReason {
+		return
+	}
+	c, v := &m.revised, conversion{from: m.Instrument(m.cmd.Instrument), to: m.Instrument(current)}
+	*c = *m.cmd
+	c.Instrument = current
+	if c.Kind == Enter || c.Kind == Replace && c.Protocol != OUCH && c.RefTag&AnyInstrument == 0 {
+		if c.Type == Budget {
+			v.sum(&c.Price)
+		} else {
+			v.prices(&c.Price)
+		}
+		v.prices(&c.StopPrice, &c.Trail)
+		v.quantities(&c.Qty, &c.MinQty, &c.Display)
+	}
+	if v.why != NoReason {
+		*c = *m.cmd
+		c.Reason = cmp.Or(c.Reason, v.why)
+	}
+	m.cmd = c
+}
+
+// refitted is an open order in the ticks and lots of another revision.
+type refitted struct {
+	levels.Core
+	terms   levels.Terms
+	details Details
+}
+
+// refitted converts an order: its prices and quantities, and those of its fills. false: it does not
+// fit.
+func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) {
+	o := m.order(slot)
+	if r.Core = o.Core; o.Marks&levels.HasTerms != 0 {
+		r.terms, r.details = *m.orders.Terms(slot), m.detailsAt(slot)
+	}
+	v, t, d := conversion{from: m.Instrument(o.Instrument), to: Instrument{Tick: tick, Lot: lot}}, &r.terms, &r.details
+	qty, open, display, shown := int64(r.Qty), int64(r.Open), int64(t.Display), int64(t.Shown)
+	v.prices(&r.Price, &t.Stop, &t.Trail, &d.Trail)
+	v.quantities(&qty, &open, &display, &shown, &d.MinQty, &d.Display)
+	v.sum(&r.Notional)
+	r.Qty, r.Open, t.Display, t.Shown = uint32(qty), uint32(open), uint32(display), uint32(shown)
+	fits = v.why == NoReason && qty <= m.limits.MaxQty
+	// A request cannot repeat prices that are off the new tick.
+	if v.prices(&t.ToldStop, &t.ToldPrice); v.why != NoReason {
+		t.ToldStop, t.ToldPrice = t.Stop, r.Price
+	}
+	return r, fits
+}
+
+// refit moves an order to its instrument's new number, or cancels it. The new day's feed has not
+// listed the order yet.
+func (m *Market) refit(slot uint32) {
+	o := m.order(slot)
+	current := m.ref.Current(o.Instrument)
+	r, fits := m.refitted(slot, m.ref.Instruments[current].Tick, m.ref.Instruments[current].Lot)
+	ladder, price := m.orders.Level(o.Level).Ladder, r.Price
+	if ladder >= levels.Stopped {
+		price = r.terms.Stop
+	}
+	m.withdraw(slot)
+	if why := NoLongerFits; !fits || !m.orders.HasRoom() && m.orders.LevelAt(current, ladder, price) == 0 {
+		if fits {
+			why = BookFull
+		}
+		m.takeOver(slot)
+		m.drop(slot, why)
+		return
+	}
+	if o.Core, o.Instrument = r.Core, current; o.Marks&levels.HasTerms != 0 {
+		r.terms.Details = m.details.number(&r.details, nil)
+		*m.orders.Terms(slot) = r.terms
+	}
+	if m.place(slot, ladder, price); ladder >= levels.Stopped && trailing.has(o.typ()) {
+		m.startTrailing(slot)
+	}
+}
+
+// misfits counts the orders that outlive the day, and do not fit the record's tick and lot.
+func (r InstrumentChange) misfits(m *Market) (count int) {
+	ladders := m.orders.Of(r.listed(m))
+	for k := range ladders {
+		for slot := m.orders.First(&ladders[k]); slot != 0; slot = m.orders.After(slot) {
+			if _, fits := m.refitted(slot, r.Tick, r.Lot); !fits && !m.endsWithDay(m.order(slot)) {
+				count++
+			}
+		}
+	}
+	return count
+}
