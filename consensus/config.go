@@ -42,6 +42,11 @@ type Config struct {
 
 	// HeartbeatInterval is the time between two READs of each other's counter, ns.
 	HeartbeatInterval int64
+	// SuspectAfter is the shortest time without progress after which a follower suspects the
+	// leader, ns. A leader that a majority suspects is replaced. The time grows with the host's
+	// delays and with false alarms. Set it only if a change of leader costs clients little, and
+	// mind LongestNap. 0: a leader is replaced when it is silent, after 14 heartbeats.
+	SuspectAfter int64
 	// CommitPush is how long followers may not know that the last entry is decided when no other
 	// entry follows, ns.
 	CommitPush int64

@@ -126,8 +126,9 @@
 // # Failure detection
 //
 // The fabric reports at once that a process died. A process that stands still counts as failed
-// after 14 heartbeats, or later while processors are overloaded (timeout.go). A leader that cannot
-// reach a majority steps down, also when nothing is proposed.
+// after 14 heartbeats, or later while processors are overloaded (timeout.go). With
+// Config.SuspectAfter, a leader is replaced sooner if a majority suspects it (suspicion.go). A
+// leader that cannot reach a majority steps down, also when nothing is proposed.
 //
 // # Tests
 //

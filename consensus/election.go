@@ -42,6 +42,9 @@ func (n *Node) learn(p *peer) {
 	}
 	p.seen = max(p.seen, p.fresh.incarnation)
 	p.moved = p.moved || p.fresh.counter != old
+	if p.fresh.counter != old {
+		n.signOfLife(p, p.readAt)
+	}
 	if old == 0 {
 		p.still = 0 // it was starting, not late
 	}
@@ -85,11 +88,11 @@ func (n *Node) score(p *peer) {
 // long as it lives and leads or tries to; otherwise whoever lives and leads; otherwise the living
 // voter with the lowest id of those that see a majority.
 func (n *Node) preferred() rdmaio.NodeID {
-	if h := n.byID[n.holder]; h != nil && h.alive && (h.fresh.flags&flagLeading != 0 || h.fresh.counter == 0) {
+	if h := n.byID[n.holder]; h != nil && h.eligible() && (h.fresh.flags&flagLeading != 0 || h.fresh.counter == 0) {
 		return n.holder
 	}
 	for _, p := range n.peers {
-		if p.alive && p.fresh.flags&flagEstablished != 0 {
+		if p.eligible() && p.fresh.flags&flagEstablished != 0 {
 			return p.id
 		}
 	}
@@ -98,7 +101,7 @@ func (n *Node) preferred() rdmaio.NodeID {
 			return id
 		}
 		p := n.byID[id]
-		if p.alive && (p.fresh.counter == 0 || p.fresh.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
+		if p.eligible() && (p.fresh.counter == 0 || p.fresh.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
 			return id
 		}
 	}

@@ -55,8 +55,11 @@ const (
 	flagHandedOver              // led last, and handed over
 )
 
-// seatsShift is where wordFlags has the member's Seats.
-const seatsShift = 48
+// Above these bits, wordFlags has two fields.
+const (
+	suspectShift = 40 // a byte: the id of the leader that the member suspects, or 0
+	seatsShift   = 48 // the member's Seats
+)
 
 // The log region: a header page, written by the holder of the permission, and the circular log.
 const (

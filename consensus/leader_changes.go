@@ -63,6 +63,8 @@ func (n *Node) whyNotHolder() (cause, string) {
 		return causeDied, fmt.Sprintf("replica %d died", h.id)
 	case !h.alive:
 		return causeSilent, fmt.Sprintf("replica %d is silent", h.id)
+	case h.stalled:
+		return causeSilent, fmt.Sprintf("replica %d stalled", h.id)
 	case h.fresh.flags&flagHandedOver != 0:
 		return causeHandedOver, fmt.Sprintf("replica %d does not lead", h.id)
 	default:

@@ -80,6 +80,7 @@ type Node struct {
 	changes    [causes]uint64
 	handedOver bool // this one led last, and handed over
 	delays     delays
+	watch      suspicion
 
 	lead  leadership
 	wrID  uint64
@@ -120,6 +121,10 @@ type peer struct {
 	refused  bool // its layout was
 	parts    int  // of knowing, still to come
 	waiting  int  // READs of an attempt to lead that are still to come
+
+	suspected bool // this node suspects it as the leader, and has seen no sign of life since
+	stalled   bool // a majority did: it is passed over
+	stalledAt int64
 
 	asked uint64 // number of our request that its array holds; 0: none
 	state followerState
@@ -211,7 +216,7 @@ func (n *Node) meet(id rdmaio.NodeID) (p *peer, err error) {
 
 // Poll makes all progress there is, without waiting. now is monotonic, in ns.
 //
-//  1. What the fabric says: deaths, completions.
+//  1. What the fabric says: deaths, completions. Whether the leader has stalled.
 //  2. Serve requests for permission, before anything that relies on holding one.
 //  3. Follow or lead.
 //  4. Show our own progress, also that of our disk; read the others'.
@@ -227,6 +232,7 @@ func (n *Node) Poll(now int64) {
 	n.hear()
 	n.complete()
 	n.tendPairs()
+	n.watchLeader()
 	n.servePermissions()
 	switch n.role {
 	case Leader:
@@ -250,7 +256,7 @@ func (n *Node) Poll(now int64) {
 
 // publish shows the others what they READ of us.
 func (n *Node) publish() {
-	flags := uint64(n.seats) << seatsShift
+	flags := uint64(n.seats)<<seatsShift | n.suspectFlags()
 	if n.voter {
 		flags |= flagVoter
 	}

@@ -54,6 +54,7 @@ func (n *Node) servePermissions() {
 			}
 		}
 		n.holder = p.id
+		n.acquit(p)
 		p.fresh.flags |= flagLeading // who asks tries to: its record may be older
 		// before the answer: whoever gets that READs this
 		store(n.background, wordHolder, uint64(p.id))
@@ -85,7 +86,7 @@ func (n *Node) defers(asker *peer, request uint64) bool {
 		return true // two stand at once, and ask each other: the lower id gets it
 	}
 	h := n.byID[n.holder]
-	if h == nil || h == asker || !h.alive {
+	if h == nil || h == asker || !h.eligible() {
 		return false
 	}
 	if h.fresh.flags&flagEstablished != 0 && n.challenged[asker.id] != request {

@@ -27,13 +27,15 @@ const (
 	Stopped         // see Err
 	HandOverGivenUp // to Peer: this node is still the leader
 	LayoutRefused   // Peer was started with another LogBytes or WindowBytes, or other seats
+	LeaderStalled   // a majority of the voters suspects Peer: see Config.SuspectAfter
+	FalseAlarm      // Peer was suspected, and continued before it counted as silent
 )
 
 func (k EventKind) String() string {
 	return [...]string{
 		"role", "follower confirmed", "follower dropped", "follower needs a state", "learner admitted", "replica died", "replica is silent",
 		"state needed", "granted write permission to", "quorum lost", "quorum reached", "stopped",
-		"cancelled the hand-over to", "refused replica",
+		"cancelled the hand-over to", "refused replica", "stalled leader", "false alarm about replica",
 	}[k]
 }
 
@@ -119,6 +121,10 @@ type Status struct {
 	Changes      Changes
 	// Patience is how long a replica may stand still before this node regards it as failed.
 	Patience time.Duration
+	// SuspectAfter is the same for the leader: Config.SuspectAfter as adapted, at most Patience.
+	SuspectAfter time.Duration
+	// FalseAlarms counts the suspected leaders that continued within Patience.
+	FalseAlarms uint64
 }
 
 // Status returns a copy; it allocates.
@@ -126,7 +132,7 @@ func (n *Node) Status() Status {
 	s := Status{
 		Role: n.role, Voter: n.voter, Epoch: load(n.log.region, wordMinProposal), Reason: n.reason, FUO: n.fuo, Applied: n.applied,
 		End: n.fuo.Offset, Counters: n.stats, Changes: n.countedChanges(),
-		Patience: time.Duration(max(n.patience(), silentIntervals*n.cfg.HeartbeatInterval)),
+		Patience: time.Duration(n.silentAfter()), SuspectAfter: n.leaderTimeout(), FalseAlarms: n.watch.falseAlarms,
 	}
 	for _, p := range n.peers {
 		s.Peers = append(s.Peers, n.peerStatus(p))

@@ -41,7 +41,11 @@ func (d *delays) note(delay, now, interval int64) {
 	if delay <= 3*interval || delay >= stoppedIntervals*interval {
 		return
 	}
-	d.turn(now, interval)
+	d.add(delay, now, delayWindow*interval)
+}
+
+func (d *delays) add(delay, now, window int64) {
+	d.turn(now, window)
 	switch {
 	case delay > d.present[0]:
 		d.present = [2]int64{delay, d.present[0]}
@@ -51,15 +55,15 @@ func (d *delays) note(delay, now, interval int64) {
 }
 
 // turn begins a new window when the present one is over.
-func (d *delays) turn(now, interval int64) {
+func (d *delays) turn(now, window int64) {
 	if now < d.until {
 		return
 	}
 	d.last = d.present
-	if now >= d.until+delayWindow*interval {
+	if now >= d.until+window {
 		d.last = [2]int64{}
 	}
-	d.present, d.until = [2]int64{}, now+delayWindow*interval
+	d.present, d.until = [2]int64{}, now+window
 }
 
 // second is the second longest.
@@ -70,9 +74,14 @@ func (d *delays) second() int64 {
 // patience is how long a peer's counter may stand still, in addition to what the score takes; 0 on
 // a quiet machine.
 func (n *Node) patience() int64 {
-	n.delays.turn(n.now, n.cfg.HeartbeatInterval)
+	n.delays.turn(n.now, delayWindow*n.cfg.HeartbeatInterval)
 	if d := n.delays.second(); d > 0 && !planted("silence not adapted to delays") {
 		return silentIntervals*n.cfg.HeartbeatInterval + delayFactor*d
 	}
 	return 0
+}
+
+// silentAfter is how long a peer may stand still before it counts as silent, ns.
+func (n *Node) silentAfter() int64 {
+	return max(n.patience(), silentIntervals*n.cfg.HeartbeatInterval)
 }

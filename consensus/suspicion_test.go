@@ -1,0 +1,231 @@
+package consensus
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"exchange/rdmaio"
+)
+
+const (
+	testSuspectAfter = time.Millisecond
+	testSilentAfter  = silentIntervals * DefaultHeartbeatInterval * time.Nanosecond
+	// testElection is more than the looks and an election take on the calm fabric.
+	testElection = testSuspectAfter / 2
+)
+
+// watchful is a cluster with the default heartbeat that 1 leads. The members in older suspect
+// nobody, like an older program.
+func watchful(t *testing.T, size int, older ...int) *stage {
+	s := newStage(t, size, calmFabric(), func(id int) Config {
+		c := smallConfig()
+		c.HeartbeatInterval = DefaultHeartbeatInterval
+		if !slices.Contains(older, id) {
+			c.SuspectAfter = int64(testSuspectAfter)
+		}
+		return c
+	})
+	s.step, s.silent = 20_000, true
+	s.startAll()
+	s.must("a leader", time.Second, func() bool { return s.leads(1, size-1) })
+	s.run(20 * time.Millisecond)
+	return s
+}
+
+// pause stops the replicas for a time.
+func (s *stage) pause(d time.Duration, ids ...int) {
+	for _, id := range ids {
+		s.asleep[id] = true
+	}
+	s.run(d)
+	clear(s.asleep)
+}
+
+// runningLeader returns the replica that runs and leads; 0: none.
+func (s *stage) runningLeader() int {
+	for id, n := range s.nodes {
+		if n != nil && !s.asleep[id] && n.Leading() {
+			return id
+		}
+	}
+	return 0
+}
+
+// stall stops the leader, and returns it and the time until another replica leads.
+func (s *stage) stall() (old int, took time.Duration) {
+	s.t.Helper()
+	old, start := s.runningLeader(), s.net.Now()
+	s.asleep[old] = true
+	s.must("another leader", time.Second, func() bool { return s.runningLeader() != 0 })
+	return old, time.Duration(s.net.Now() - start)
+}
+
+// elections counts the attempts to lead after the first one.
+func (s *stage) elections() (all uint64) {
+	for _, n := range s.last[1:] {
+		all += n.stats.Elections
+	}
+	return all - 1
+}
+
+func (s *stage) wantNoElection() {
+	s.t.Helper()
+	if s.elections() != 0 {
+		s.t.Fatalf("the leader changed\n%s%s", s.told(), s.statuses())
+	}
+}
+
+// A stop that outlasts the long timeout is no false alarm, so each one is found as fast as the
+// first.
+func TestAStalledLeaderIsReplaced(t *testing.T) {
+	for _, size := range []int{3, 5} {
+		s := watchful(t, size)
+		for round := range 4 {
+			s.propose(s.runningLeader(), "before the stall")
+			if _, took := s.stall(); took < testSuspectAfter*4/5 || took > testSuspectAfter+testElection {
+				t.Fatalf("%d members, round %d: replaced after %v\n%s", size, round, took, s.told())
+			}
+			leader := s.runningLeader()
+			last := s.propose(leader, "after it")
+			s.pause(2 * testSilentAfter)
+			s.must("the old leader follows", testSuspectAfter, func() bool { return s.leads(leader, size-1) })
+			s.run(testSilentAfter)
+			for id := 1; id <= size; id++ {
+				if st := s.nodes[id].Status(); st.FalseAlarms != 0 || st.SuspectAfter != testSuspectAfter || st.Applied != last {
+					t.Fatalf("%d members, round %d: replica %d: %+v", size, round, id, st)
+				}
+			}
+		}
+		if c := s.nodes[3].Status().Changes; c != (Changes{First: 1, Silent: 4}) || s.elections() != 4 {
+			t.Errorf("%d members: %+v in %d elections", size, c, s.elections())
+		}
+	}
+}
+
+// A leader that is cut off answers no READ. The followers do not wait for the fabric's error.
+func TestAnUnreachableLeaderIsReplaced(t *testing.T) {
+	s := watchful(t, 3)
+	s.cut(1, 2)
+	s.cut(1, 3)
+	s.must("2 leads", testSuspectAfter+testElection, func() bool { return s.nodes[2].Leading() })
+}
+
+// A member that does not suspect the leader yet follows the majority at once.
+func TestAPatientMemberFollowsTheMajority(t *testing.T) {
+	s := watchful(t, 5)
+	s.nodes[5].watch.doublings, s.nodes[5].watch.halveAt = 6, s.net.Now()+backoffDecay
+	s.stall()
+	s.must("5 follows", testElection, func() bool { return s.leads(2, 3) })
+}
+
+func TestOneVoterDeposesNoLeader(t *testing.T) {
+	s := watchful(t, 3)
+	s.cut(1, 2)
+	s.run(testSilentAfter / 2)
+	if s.nodes[2].watch.suspect == nil {
+		t.Error("2 does not suspect a leader that it cannot reach")
+	}
+	s.wantNoElection()
+}
+
+// The host stands still, or all replicas apply a long command, and the followers continue first.
+func TestAPauseOfAllIsNoStall(t *testing.T) {
+	s := watchful(t, 3)
+	s.pause(testSuspectAfter/4, 1)
+	s.pause(20*testSuspectAfter, 1, 2, 3)
+	s.pause(testSuspectAfter/4, 1)
+	s.run(10 * testSuspectAfter)
+	s.wantNoElection()
+}
+
+// Older programs neither show a suspicion nor read one. Without a majority of newer ones, the long
+// timeout applies.
+func TestSuspicionBesideOlderPrograms(t *testing.T) {
+	for _, c := range []struct {
+		size  int
+		older []int
+		fast  bool
+	}{{3, []int{1}, true}, {3, []int{2}, false}, {3, []int{3}, false}, {5, []int{1, 5}, true}, {5, []int{2}, false}} {
+		s := watchful(t, c.size, c.older...)
+		_, took := s.stall()
+		if fast := took <= testSuspectAfter+testElection; fast != c.fast || took > testSilentAfter*5/4 || s.elections() != 1 {
+			t.Errorf("%+v: replaced after %v, in %d elections", c, took, s.elections())
+		}
+	}
+}
+
+// A client repeats a request that keeps each leader busy for ten timeouts. The timeout grows until
+// the request fits, and returns when such requests end.
+func TestALongCommandDeposesFewLeaders(t *testing.T) {
+	s := watchful(t, 3)
+	for range 12 {
+		s.pause(10*testSuspectAfter, s.runningLeader())
+		s.run(testSilentAfter / 2)
+		for _, n := range s.nodes[1:] {
+			n.watch.delays = delays{} // as if the requests were seconds apart
+		}
+	}
+	if s.elections() > 6 {
+		t.Fatalf("%d changes: one leader after another is deposed", s.elections())
+	}
+	if st := s.nodes[3].Status(); st.FalseAlarms == 0 || st.SuspectAfter <= 10*testSuspectAfter {
+		t.Errorf("%d false alarms, and a timeout of %v", st.FalseAlarms, st.SuspectAfter)
+	}
+	s.step = int64(testSuspectAfter) / looksPerTimeout
+	s.run(time.Duration(5*backoffDecay) + time.Second)
+	for id := 1; id <= 3; id++ {
+		if timeout := s.nodes[id].Status().SuspectAfter; timeout != testSuspectAfter {
+			t.Errorf("replica %d has a timeout of %v after a quiet time", id, timeout)
+		}
+	}
+}
+
+// Short delays of the leader, or of the followers, announce longer ones.
+func TestSuspicionAdaptsToDelays(t *testing.T) {
+	for _, delayed := range [][]int{{1}, {2, 3}} {
+		s := watchful(t, 3)
+		for range 10 {
+			s.pause(testSuspectAfter*3/4, delayed...)
+			s.run(testSuspectAfter + 70*time.Microsecond)
+		}
+		s.pause(2*testSuspectAfter, 1)
+		s.run(testSuspectAfter)
+		s.wantNoElection()
+		s.step = int64(testSuspectAfter) / looksPerTimeout
+		s.run(time.Duration(2*stallWindow) + testSuspectAfter)
+		if timeout := s.nodes[2].Status().SuspectAfter; timeout != testSuspectAfter {
+			t.Errorf("a timeout of %v on a host that is quiet again", timeout)
+		}
+	}
+}
+
+// Pauses and cuts of about the timeout make alarms cross each other. The stage checks the
+// invariants, and afterwards the cluster must be whole.
+func TestRandomFalseAlarms(t *testing.T) {
+	var alarms, elections uint64
+	for seed := range uint64(20) {
+		size := 3 + 2*int(seed%2)
+		s, rng := watchful(t, size), rand.New(rand.NewPCG(seed, 50))
+		for range 40 {
+			leader, other := max(s.runningLeader(), 1), 1+rng.IntN(size)
+			_, _ = s.nodes[leader].Propose([]byte{byte(rng.Uint32())})
+			if rng.IntN(4) == 0 && other != leader {
+				s.cut(leader, other)
+			}
+			s.pause(testSuspectAfter*4/5+time.Duration(rng.Int64N(int64(testSuspectAfter))), leader)
+			s.pause(time.Duration(rng.Int64N(int64(testSuspectAfter))), other)
+			s.net.Heal(rdmaio.NodeID(leader), rdmaio.NodeID(other))
+			s.run(time.Duration(rng.Int64N(int64(5 * testSuspectAfter))))
+			for _, n := range s.nodes[1:] {
+				n.watch.delays, n.watch.doublings = delays{}, 0
+			}
+		}
+		s.must("a whole cluster", 2*testSilentAfter, func() bool { return s.leads(s.runningLeader(), size-1) })
+		alarms, elections = alarms+s.nodes[3].Status().FalseAlarms, elections+s.elections()
+	}
+	if alarms < 100 || elections < 100 {
+		t.Errorf("only %d false alarms and %d elections", alarms, elections)
+	}
+}
