@@ -59,6 +59,7 @@ func TestCommandsInTheDocs(t *testing.T) {
 func TestSettingsInTheDocs(t *testing.T) {
 	cfg := config.Default()
 	cfg.Operators = []config.Operator{{}}
+	cfg.Timing.SuspectAfter = "off" // omitted if empty
 	text, err := cfg.Encode()
 	if err != nil {
 		t.Fatal(err)

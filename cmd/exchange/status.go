@@ -207,7 +207,7 @@ func printInForce(out io.Writer, s cluster.Survey, leader *server.Status) {
 // and how long a silent replica is waited for.
 func printChanges(out io.Writer, s cluster.Survey) {
 	var all map[string]uint64
-	var most uint64
+	var most, alarms uint64
 	var allowed int64
 	for _, st := range s.Answers() {
 		sum := uint64(0)
@@ -217,7 +217,10 @@ func printChanges(out io.Writer, s cluster.Survey) {
 		if sum >= most {
 			all, most = st.LeaderChanges, sum
 		}
-		allowed = max(allowed, st.SilenceAllowed)
+		alarms = max(alarms, st.FalseAlarms)
+		if st.Voter && st.Role != "leader" {
+			allowed = max(allowed, cmp.Or(st.SuspectAfter, st.SilenceAllowed)) // an older program has none
+		}
 	}
 	var reasons []string
 	for _, why := range slices.Sorted(maps.Keys(all)) {
@@ -228,7 +231,14 @@ func printChanges(out io.Writer, s cluster.Survey) {
 	if len(reasons) == 0 {
 		return
 	}
-	fmt.Fprintf(out, "leaders: %s; a silent leader is replaced after %d ms\n", strings.Join(reasons, ", "), allowed/1e6)
+	fmt.Fprintf(out, "leaders: %s", strings.Join(reasons, ", "))
+	if allowed > 0 {
+		fmt.Fprintf(out, "; a silent leader is replaced after %d ms", (allowed+1e6-1)/1e6)
+	}
+	if alarms > 0 {
+		fmt.Fprintf(out, "; false alarms: %d", alarms)
+	}
+	fmt.Fprintln(out)
 }
 
 // printSettings names replicas with different configurations, each pair once.

@@ -88,6 +88,8 @@ type Config struct {
 
 	LogBytes, MaxPayload                     int
 	HeartbeatInterval, CommitPush, MaxLogPin time.Duration
+	// SuspectAfter is that of consensus.Config: how soon a stalled leader is replaced.
+	SuspectAfter time.Duration
 
 	// StreamSilence is for how long a member may be silent before the leader ends its stream (3 s),
 	// Leaderless for how long a member keeps its stream without a leader (5 s). See Streamer.
@@ -193,7 +195,7 @@ func (c *Config) consensus(in incarnation) consensus.Config {
 	return consensus.Config{
 		Local: rdmaio.NodeID(c.ID), Members: c.ids(), Incarnation: in.number, Learner: in.learner, LogBytes: c.LogBytes, MaxPayload: c.MaxPayload,
 		HeartbeatInterval: int64(c.HeartbeatInterval), CommitPush: int64(c.commitPush()), MaxLogPin: int64(c.MaxLogPin),
-		DiskCopies: c.diskCopies(),
+		DiskCopies: c.diskCopies(), SuspectAfter: int64(max(c.SuspectAfter, 0)),
 	}
 }
 

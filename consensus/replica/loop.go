@@ -88,6 +88,7 @@ func (r *Replica) wait() {
 		return
 	}
 	nap := max(r.nap(r.longestNap()), min(r.overslept, crowdedNap))
+	nap = min(nap, r.node.LongestNap())
 	began := Now()
 	r.streams.sleep(nap)
 	r.overslept += (max(time.Duration(Now()-began)-nap, 0) - r.overslept) / 8
@@ -175,7 +176,7 @@ func (r *Replica) poll(now int64) {
 			r.forwarded.notice(e)
 		}
 		switch e.Kind {
-		case consensus.PeerSilent, consensus.PeerDied, consensus.RoleChanged:
+		case consensus.LeaderStalled, consensus.PeerSilent, consensus.PeerDied, consensus.RoleChanged:
 			r.crowdedUntil = 0 // a candidate may wait for this replica
 			if !r.lead.current || !r.node.Leading() {
 				r.turns.Hurry(now)

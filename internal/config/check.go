@@ -209,6 +209,9 @@ func (k *checker) durations() {
 			k.wrong(b.key, "%s: '%v'; it must lie in '%v' to '%v'", b.key, b.v, Duration(b.lo), Duration(b.hi))
 		}
 	}
+	if _, err := k.Timing.suspectAfter(); err != nil {
+		k.wrong("timing.suspect_after", "%v", err)
+	}
 	if k.Gateway.HeartbeatMin > k.Gateway.HeartbeatMax {
 		k.wrong("gateway.heartbeat_min", "gateway.heartbeat_min: '%v' is above heartbeat_max, '%v'",
 			k.Gateway.HeartbeatMin, k.Gateway.HeartbeatMax)

@@ -36,6 +36,9 @@ func (c *Config) Host() (replica.Config, error) {
 		on.Members = append(on.Members, replica.Member{ID: m.ID, Replication: m.Replication, State: c.Inner(m)})
 	}
 	var err error
+	if on.SuspectAfter, err = c.Timing.suspectAfter(); err != nil {
+		return on, err
+	}
 	if on.StateTLS, err = c.InnerTLS(); err != nil {
 		return on, err
 	}

@@ -30,6 +30,9 @@ func clusterMetrics(s *Status) (all []metric) {
 	}
 	return append(all,
 		flag("exchange_serving", "1: this replica leads and takes orders.", s.Serving),
+		gauge("exchange_suspect_after_seconds", "How long the leader may stand still before this replica wants another one.",
+			float64(s.SuspectAfter)/1e9),
+		counter("exchange_false_alarms_total", "Leaders that this replica suspected, and that continued soon.", s.FalseAlarms),
 		gauge("exchange_leader", "Id of the replica that leads, as far as this one knows; 0: none.", s.Leader),
 		gauge("exchange_epoch", "Proposal number of the last leader. It rises with each leader until a majority restarts.", s.Epoch),
 		flag("exchange_quorum", "1: a majority of the replicas is reachable.", s.Majority),

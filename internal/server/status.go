@@ -36,6 +36,10 @@ type Status struct {
 	// SilenceAllowed is how long another replica may stand still before it counts as dead: longer
 	// on a busy machine.
 	SilenceAllowed int64 `json:"silence_allowed_ns"`
+	// SuspectAfter is how long the leader may stand still before this replica wants another one.
+	// FalseAlarms counts the suspected leaders that continued within SilenceAllowed.
+	SuspectAfter int64  `json:"suspect_after_ns"`
+	FalseAlarms  uint64 `json:"false_alarms"`
 
 	CommitIndex  uint64 `json:"commit_index"`
 	AppliedIndex uint64 `json:"applied_index"`
