@@ -8,7 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"exchange/consensus/replica"
 	"exchange/internal/cli/outfile"
+	"exchange/internal/config"
 	"exchange/internal/lab/bench"
 
 	"github.com/spf13/cobra"
@@ -73,16 +75,23 @@ with it: for shm two memory copies and a fence, otherwise the same bytes over pl
 func benchFailoverCommand() *cobra.Command {
 	var o bench.FailoverOptions
 	c := &cobra.Command{
-		Use: "failover", Short: "Time from the leader's death to the next leader's first decision, by phase",
+		Use: "failover", Short: "Time from the leader's death or stall to the next leader's first decision, by phase",
 		Long: `Starts three processes that only replicate, kills their leader (SIGKILL) or stops it (SIGSTOP) at random moments, and measures the
-phases of the change of leader: detection, permission, catch-up, first decision.`,
-		Example: "  exchange bench failover\n  exchange bench failover --kills 1000 --stops 0 --json\n  exchange bench failover --with-peers --svg failover.svg",
+phases of the change of leader: detection, permission, catch-up, first decision. A stopped leader is the experiment of the Mu paper.`,
+		Example: "  exchange bench failover\n  exchange bench failover --kills 1000 --stops 0 --json\n  exchange bench failover --kills 0 --suspect-after 500us\n  exchange bench failover --with-peers --svg failover.svg",
 	}
 	c.Flags().IntVar(&o.Kills, "kills", 200, "how often the leader is killed")
 	c.Flags().IntVar(&o.Stops, "stops", 200, "how often it is stopped")
+	c.Flags().DurationVar(&o.SuspectAfter, "suspect-after", replica.DefaultSuspectAfter,
+		"the shortest stall after which a leader is replaced, as timing.suspect_after; 0: after 14 heartbeats")
 	return asRaftBenchmark(c, &o.Setup, func() error {
 		if o.Kills == 0 && o.Stops == 0 {
 			return errors.New("--kills and --stops are both 0; choose at least one")
+		}
+		if o.SuspectAfter != 0 {
+			if err := within("--suspect-after", o.SuspectAfter, config.MinSuspectAfter, 90*time.Millisecond); err != nil {
+				return err
+			}
 		}
 		return cmp.Or(atLeast("--kills", o.Kills, 0), atLeast("--stops", o.Stops, 0))
 	}, func(ctx context.Context) (*bench.Report, error) {

@@ -16,13 +16,15 @@ import (
 // FailoverOptions says what to measure of changes of leader.
 type FailoverOptions struct {
 	Setup
-	Kills    int // of the leader, with SIGKILL
-	Stops    int // of the leader, with SIGSTOP
-	Progress func(done int)
+	Kills int // of the leader, with SIGKILL
+	Stops int // of the leader, with SIGSTOP
+	// SuspectAfter is the shortest stall after which the leader is replaced; 0: when it is silent.
+	SuspectAfter time.Duration
+	Progress     func(done int)
 }
 
 // Failover kills and stops the leader of three processes that do nothing but replicate, and times
-// what follows.
+// what follows. A stop is the experiment of the Mu paper: a leader that is delayed, not dead.
 //
 //  1. The leader proposes every 20 µs. At a random moment it gets the signal.
 //  2. Another stands (notice), the third lets it write its log (permission), it leads (catch-up),
@@ -37,7 +39,7 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 	}
 	defer os.RemoveAll(dir)
 	o.Durability = "memory"
-	b := &failoverBench{o: o, report: newReport("failover", o.Setup, failoverMembers)}
+	b := &failoverBench{o: o, inForce: newSamples(), report: newReport("failover", o.Setup, failoverMembers)}
 	if b.members, err = newMembers(o.Provider, dir, failoverMembers); err != nil {
 		return nil, err
 	}
@@ -47,7 +49,7 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 			return nil, err
 		}
 	}
-	done := 0
+	done, totals := 0, map[syscall.Signal]Figure{}
 	for _, way := range []struct {
 		name   string
 		runs   int
@@ -69,12 +71,18 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 			for i, suffix := range []string{"", "_notice", "_permission", "_catchup", "_decision"} {
 				b.report.Figures = append(b.report.Figures, phases[i].figure(way.name+suffix, map[string]any{"bytes": nodePayload, "processes": failoverMembers}))
 			}
+			totals[way.signal] = b.report.Figures[len(b.report.Figures)-len(phases)]
 		}
 	}
 	if b.missed > 0 {
 		b.report.Notes = append(b.report.Notes, fmt.Sprintf("%d signals hit a process that had just lost the lead by itself; those runs were repeated", b.missed))
 	}
-	if !o.WithPeers || o.Kills == 0 {
+	if o.Stops > 0 && o.SuspectAfter > 0 {
+		b.report.Notes = append(b.report.Notes, fmt.Sprintf("A leader is suspected after %v at the earliest. The median of the time "+
+			"in force was %v; false alarms: %d", o.SuspectAfter, time.Duration(b.inForce.figure("", nil).P50).Round(10*time.Microsecond),
+			b.falseAlarms))
+	}
+	if !o.WithPeers {
 		return b.report, nil
 	}
 	r, err := startRaftPeers(ctx, dir)
@@ -82,7 +90,9 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 		return nil, err
 	}
 	defer r.end()
-	return b.report, r.failedOver(b.report, max(o.Kills/raftKills, 1), b.report.Figures[0])
+	b.peers.end() // they would take processor time from the libraries
+	b.peers = processes{}
+	return b.report, r.failedOver(b.report, max(max(o.Kills, o.Stops)/raftKills, 1), totals[syscall.SIGKILL], totals[syscall.SIGSTOP])
 }
 
 const (
@@ -103,6 +113,8 @@ type failoverBench struct {
 	peers        processes
 	incarnations [failoverMembers + 1]uint64
 	missed       int
+	inForce      *samples // the times after which the followers suspected a stopped leader
+	falseAlarms  uint64
 }
 
 // errMissed: another led already when the strike came, as may be on a busy machine.
@@ -110,7 +122,8 @@ var errMissed = errors.New("the struck process led no more")
 
 func (b *failoverBench) start(id int) (err error) {
 	b.incarnations[id]++
-	b.peers[id], err = b.o.startMember(nodeCommand, member{b.members, id, b.incarnations[id], true})
+	b.peers[id], err = b.o.startMember(nodeCommand, member{Config: b.members, ID: id, Incarnation: b.incarnations[id], Lead: true,
+		SuspectAfter: b.o.SuspectAfter})
 	return err
 }
 
@@ -139,13 +152,33 @@ func (b *failoverBench) run(ctx context.Context, signal syscall.Signal, phases *
 		return missed
 	}
 	if signal != syscall.SIGKILL {
-		return errors.Join(old.cmd.Process.Signal(syscall.SIGCONT), missed)
+		return errors.Join(b.awaitSilence(ctx, leader), old.cmd.Process.Signal(syscall.SIGCONT), missed)
 	}
 	old.end()
 	if err := b.start(leader); err != nil {
 		return err
 	}
 	return errors.Join(b.bring(ctx, leader, leader%failoverMembers+1), missed)
+}
+
+// awaitSilence waits until the others count the stopped process as silent. If it continued sooner,
+// they would take the alarm for a false one, and wait longer in the next run.
+func (b *failoverBench) awaitSilence(ctx context.Context, stopped int) error {
+	time.Sleep(unshaken / 2)
+	return poll(ctx, "the stopped process to count as silent", func() (bool, error) {
+		for id := 1; id <= failoverMembers; id++ {
+			if id == stopped {
+				continue
+			}
+			var view nodeView
+			if err := b.peers[id].get(&view, "view"); err != nil || view.Living == failoverMembers-1 {
+				return false, err
+			}
+			b.inForce.record(int64(view.SuspectAfter))
+			b.falseAlarms = max(b.falseAlarms, view.FalseAlarms)
+		}
+		return true, nil
+	})
 }
 
 // leader is the one that leads all others and that they follow, 0 if there is none: one that was

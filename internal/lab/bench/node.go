@@ -51,7 +51,8 @@ func newBenchNode(s member) (*benchNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg := consensus.Config{Local: rdmaio.NodeID(s.ID), Incarnation: s.Incarnation, Learner: s.Incarnation > 1}
+	cfg := consensus.Config{Local: rdmaio.NodeID(s.ID), Incarnation: s.Incarnation, Learner: s.Incarnation > 1,
+		SuspectAfter: int64(s.SuspectAfter)}
 	for _, m := range s.Config.Members {
 		cfg.Members = append(cfg.Members, rdmaio.NodeID(m.ID))
 	}
@@ -79,7 +80,7 @@ func runNode(m member, in io.Reader, out io.Writer) error {
 		if !n.node.Standing() {
 			standing = 0
 			n.park.Prepare()
-			n.park.Sleep(followerNap)
+			n.park.Sleep(min(followerNap, n.node.LongestNap()))
 		} else if standing++; standing%yieldEvery == 0 {
 			thread.Yield() // it waits for others, and they may be waiting for this processor
 		}
@@ -147,6 +148,10 @@ type nodeView struct {
 	Leader int
 	Whole  bool
 	Marks  marks
+	Living int // peers that do not count as silent
+	// SuspectAfter is the time in force, FalseAlarms their count.
+	SuspectAfter time.Duration
+	FalseAlarms  uint64
 }
 
 // do is what a node's process is asked for.
@@ -156,7 +161,8 @@ func (n *benchNode) do(verb, rest string) (answer any, err error) {
 		return fmt.Sprintf("%+v %+v", n.node.Status(), n.marks), nil
 	case "view":
 		s := n.node.Status()
-		return nodeView{int(s.Leader), n.whole(len(s.Peers) + 1), n.marks}, nil
+		living := slices.DeleteFunc(slices.Clone(s.Peers), func(p consensus.PeerStatus) bool { return !p.Alive })
+		return nodeView{int(s.Leader), n.whole(len(s.Peers) + 1), n.marks, len(living), s.SuspectAfter, s.FalseAlarms}, nil
 	case "handover":
 		return nil, n.node.HandOver(1)
 	case "position":

@@ -20,7 +20,7 @@ const (
 		"memory, and those of etcd_raft are joined by Unix sockets. The other libraries run three members in one " +
 		"process, joined by channels: nothing crosses a process border there, and no process can be lost alone"
 	failoverNote = "The raft libraries run three members in one process, with the shortest timeouts that they accept. " +
-		"Their leader is cut off; the exchange's leader is killed"
+		"Their leader is cut off; the exchange's leader is killed or stopped"
 )
 
 // raftFallible are those of them that lose leaders, all in one process.
@@ -79,7 +79,7 @@ func (r *raftPeers) replicated(to *Report, size, flight int, ours Figure, load s
 }
 
 // failedOver has each library lose so many leaders.
-func (r *raftPeers) failedOver(to *Report, runs int, ours Figure) error {
+func (r *raftPeers) failedOver(to *Report, runs int, killed, stopped Figure) error {
 	to.Notes = append(to.Notes, failoverNote)
 	for _, name := range raftFallible {
 		var f Figure
@@ -87,7 +87,12 @@ func (r *raftPeers) failedOver(to *Report, runs int, ours Figure) error {
 			return err
 		}
 		to.Peers = append(to.Peers, f)
-		to.ratio(name+"_over_ours_p50", f.P50, ours.P50, "Medians until the next leader's first decision", name, "the exchange")
+		if killed.Samples > 0 {
+			to.ratio(name+"_over_ours_p50", f.P50, killed.P50, "Medians until the next leader's first decision", name, "the exchange")
+		}
+		if stopped.Samples > 0 {
+			to.ratio(name+"_over_ours_stopped_p50", f.P50, stopped.P50, "The same with a stopped leader", name, "the exchange")
+		}
 	}
 	return nil
 }

@@ -242,10 +242,11 @@ func (b *rdmaBench) stop() {
 
 // member is the settings of one process of a cluster on this host.
 type member struct {
-	Config      config.Config
-	ID          int
-	Incarnation uint64
-	Lead        bool // it proposes whenever it leads
+	Config       config.Config
+	ID           int
+	Incarnation  uint64
+	Lead         bool          // it proposes whenever it leads
+	SuspectAfter time.Duration // of consensus.Config
 }
 
 // newMembers makes a configuration of n members on this host.
