@@ -36,9 +36,9 @@ type claim struct {
 	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account
 }
 
-// kinds of a replica's files. The replica makes the last three, and a directory with its journal; a
+// kinds of a replica's files. The replica makes the last four, and a directory with its journal; a
 // drill makes the one with requests for its disk.
-var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored"}
+var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret"}
 
 // journalKind ends the name of the directory with a replica's journal, and spareKind that of a
 // journal that a drill has moved or copied.

@@ -250,7 +250,7 @@ func (h *httpServer) hash(c *fasthttp.RequestCtx) {
 	}
 	answer(c, stateHash{Cluster: h.r.cfg.Cluster, Index: uint64(index), Hash: hex(hash),
 		Behaviour: int(book.KnownBehaviour()), Wall: time.Now().UnixNano() + clockError(h.r.cfg),
-		Settings: h.r.twins.shared(), Tables: h.r.host.limits.Bounds(),
+		Settings: h.r.twins.shared(), Tables: h.r.host.limits.Bounds(), Secret: h.r.twins.secret.get(),
 		Schedule: h.r.planFor(string(c.QueryArgs().Peek("schedule")))})
 }
 

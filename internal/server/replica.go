@@ -167,6 +167,8 @@ func (r *Replica) openPorts() (err error) {
 		return err
 	}
 	r.twins = newStateCheck(r)
+	r.twins.secret.path, r.twins.secret.use = r.cfg.Path("secret"), r.entry.Directory().SetProofSecret
+	r.twins.warnOfSecret(r.twins.secret.open())
 	r.gathered = pages.Gather() // before others see memory whose owner stands still
 	return nil
 }

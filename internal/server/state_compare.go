@@ -30,6 +30,7 @@ type stateCheck struct {
 	time   *timeOfDay // nil: the clocks are not followed
 	http   fasthttp.Client
 	ticker ticker
+	secret proofSecret
 
 	mu         sync.Mutex
 	equalAt    uint64                // last command at which all that answered were equal
@@ -74,6 +75,8 @@ type stateHash struct {
 	Tables book.Bounds `json:"tables"`
 	// Schedule is that of the replica's file, if the asking replica has another one.
 	Schedule *schedule.Plan `json:"schedule,omitempty"`
+	// Secret is the replica's proofSecret; empty: an older program.
+	Secret string `json:"secret,omitempty"`
 }
 
 func newStateCheck(r *Replica) *stateCheck {
@@ -155,6 +158,7 @@ func (s *stateCheck) ask(id int, address string, command uint64, until time.Time
 		if err == nil && theirs.Cluster == s.cfg.Cluster && theirs.Index == command {
 			s.hasTables(id, theirs.Tables)
 			s.hasPlan(id, &theirs)
+			s.warnOfSecret(s.secret.offer(theirs.Secret))
 			s.knows(id, theirs.Behaviour)
 			s.compareClocks(id, theirs.Wall, asked, time.Now())
 			s.compareSettings(id, theirs.Settings)
