@@ -53,6 +53,7 @@ const (
 	flagEstablished             // leads: its attempt came to an end
 	flagNoQuorum                // sees no living majority, so that it cannot lead
 	flagHandedOver              // led last, and handed over
+	flagSuspectable             // has a Config.SuspectAfter: as a leader it may be replaced that soon
 )
 
 // Above these bits, wordFlags has two fields.

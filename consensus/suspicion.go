@@ -11,8 +11,9 @@ import (
 // With Config.SuspectAfter, a leader that stalls is replaced long before it counts as silent
 // (timeout.go). Nothing here is needed for safety: permissions fence the old leader.
 //
-//  1. Each voter watches the holder of its log. A new entry, or a counter that moved, is a sign of
-//     life. The voter's own pauses do not count as the leader's silence.
+//  1. Each voter watches the holder of its log, if that has the setting too: otherwise a change may
+//     cost its clients much. A new entry, or a counter that moved, is a sign of life. The voter's
+//     own pauses do not count as the leader's silence.
 //  2. After the timeout without a sign of life the voter suspects the leader, and shows that in its
 //     record. It does nothing else: a single candidate would depose a healthy leader.
 //  3. A member that sees a majority of the voters suspect the leader regards it as stalled. The
@@ -95,7 +96,8 @@ func (n *Node) watchLeader() {
 	if !planted("own pause counts as the leader's") {
 		gap = min(gap, max(timeout, n.cfg.SuspectAfter)/looksPerTimeout)
 	}
-	if w.silence += gap; w.leader != h || !n.voter || h.fresh.flags&flagEstablished == 0 {
+	const watchable = flagEstablished | flagSuspectable
+	if w.silence += gap; w.leader != h || !n.voter || h.fresh.flags&watchable != watchable {
 		w.leader, w.silence = h, 0
 	}
 	if n.scan.Offset > w.scanned {
@@ -223,18 +225,22 @@ func (n *Node) acquit(p *peer) {
 
 // leaderTimeout is how long a leader may stand still before this node wants another one.
 func (n *Node) leaderTimeout() time.Duration {
-	if timeout := n.suspectTimeout(); timeout > 0 {
+	h := n.byID[n.holder]
+	if timeout := n.suspectTimeout(); timeout > 0 && (h == nil || h.fresh.flags&flagSuspectable != 0) {
 		return time.Duration(timeout)
 	}
 	return time.Duration(n.silentAfter())
 }
 
-// suspectFlags is the part of our record's flags that names the suspect.
-func (n *Node) suspectFlags() uint64 {
-	if p := n.watch.suspect; p != nil {
-		return uint64(p.id) << suspectShift
+// suspectFlags is this file's part of our record's flags.
+func (n *Node) suspectFlags() (flags uint64) {
+	if n.cfg.SuspectAfter > 0 {
+		flags = flagSuspectable
 	}
-	return 0
+	if p := n.watch.suspect; p != nil {
+		flags |= uint64(p.id) << suspectShift
+	}
+	return flags
 }
 
 // eligible tells whether the peer may lead, or go on leading, as far as this node can see.

@@ -140,14 +140,14 @@ func TestAPauseOfAllIsNoStall(t *testing.T) {
 	s.wantNoElection()
 }
 
-// Older programs neither show a suspicion nor read one. Without a majority of newer ones, the long
-// timeout applies.
+// Older programs neither show a suspicion nor read one. The long timeout applies to an older
+// leader, and without a majority of newer programs.
 func TestSuspicionBesideOlderPrograms(t *testing.T) {
 	for _, c := range []struct {
 		size  int
 		older []int
 		fast  bool
-	}{{3, []int{1}, true}, {3, []int{2}, false}, {3, []int{3}, false}, {5, []int{1, 5}, true}, {5, []int{2}, false}} {
+	}{{3, []int{1}, false}, {3, []int{2}, false}, {3, []int{3}, false}, {5, []int{5}, true}, {5, []int{2}, false}} {
 		s := watchful(t, c.size, c.older...)
 		_, took := s.stall()
 		if fast := took <= testSuspectAfter+testElection; fast != c.fast || took > testSilentAfter*5/4 || s.elections() != 1 {

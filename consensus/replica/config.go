@@ -88,7 +88,8 @@ type Config struct {
 
 	LogBytes, MaxPayload                     int
 	HeartbeatInterval, CommitPush, MaxLogPin time.Duration
-	// SuspectAfter is that of consensus.Config: how soon a stalled leader is replaced.
+	// SuspectAfter is that of consensus.Config: how soon a stalled leader is replaced. Zero means
+	// DefaultSuspectAfter while a Streamer has a stream of its own, and SuspectNever otherwise.
 	SuspectAfter time.Duration
 
 	// StreamSilence is for how long a member may be silent before the leader ends its stream (3 s),

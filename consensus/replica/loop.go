@@ -19,8 +19,8 @@ const (
 	// crowdedNap bounds what a sleep is longer than usual while the loop gets a processor so much
 	// too late: on a crowded machine it would take the time of those whom it waits for.
 	crowdedNap = 2 * time.Millisecond
-	// Followers sleep that long for crowdedFor after a new leader's first entry, ns: all clients
-	// come to it at once, and nobody waits for a follower.
+	// Followers sleep that long for crowdedFor after a new leader's first entry, ns: without
+	// streams all clients come to it at once, and nobody waits for a follower.
 	crowdedFor = int64(15 * time.Millisecond)
 	// A loop that polls yields after so long without work, ns: a client that its answer woke on
 	// this processor waits for that.
@@ -157,6 +157,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	worked = r.streams.flush(now) || worked
 	if now-r.published >= publishEvery || len(r.notices) > 0 {
 		r.published = now
+		r.chooseSuspicion()
 		r.publish()
 		r.showPolicy()
 		r.tail.expire(now)
@@ -238,7 +239,7 @@ func (r *Replica) apply(now int64) (worked bool) {
 		r.gate.permit(e.Index)
 		r.tail.add(e.After(), e.Payload)
 		r.applied, r.appliedAt = e.After(), now
-		if e.Payload[0]&kindMask == entryLead {
+		if e.Payload[0]&kindMask == entryLead && !r.streaming() {
 			r.crowdedUntil = now + crowdedFor
 		}
 		r.app.Apply(e.Payload[1:])

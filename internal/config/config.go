@@ -111,7 +111,7 @@ type Timing struct {
 	HeartbeatInterval Duration `toml:"heartbeat_interval" comment:"How often a replica reads the counter of each other one. A replica that hangs is detected after some 14 reads without a change."`
 	CommitPush        Duration `toml:"commit_push" comment:"How long followers may not know that the last entry is decided when no other entry follows. With durability disk they know it at once."`
 	MaxLogPin         Duration `toml:"max_log_pin" comment:"How long a slow follower may keep the log from being recycled before it is dropped."`
-	SuspectAfter      string   `toml:"suspect_after,omitempty" comment:"The shortest stall of a leader after which a majority replaces it, or 'off'. The time in force grows on a busy host and after a false alarm."`
+	SuspectAfter      string   `toml:"suspect_after,omitempty" comment:"The shortest stall of a leader after which a majority replaces it, or 'off'. The default is '5ms' with gateway.serve = 'all', and otherwise 'off'. The time in force grows on a busy host and after a false alarm."`
 }
 
 // Limits bounds memory and queues. A full one refuses with a reason.

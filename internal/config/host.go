@@ -39,6 +39,9 @@ func (c *Config) Host() (replica.Config, error) {
 	if on.SuspectAfter, err = c.Timing.suspectAfter(); err != nil {
 		return on, err
 	}
+	if on.SuspectAfter == 0 && !c.Gateway.ServesAll() {
+		on.SuspectAfter = replica.SuspectNever
+	}
 	if on.StateTLS, err = c.InnerTLS(); err != nil {
 		return on, err
 	}
