@@ -18,7 +18,7 @@ func withNonVoters(t *testing.T, copies int) *stage {
 	})
 	s.silent = true
 	s.startAll()
-	s.must("3 writes to all", 5*time.Millisecond, func() bool { return s.leads(3, 2) && s.writes(3, 1) && s.writes(3, 2) })
+	s.must("3 writes to all", 5*time.Millisecond, func() bool { return s.writes(3, 1) && s.writes(3, 2) && s.writes(3, 4) && s.writes(3, 5) })
 	s.run(200 * time.Microsecond)
 	return s
 }
@@ -41,11 +41,6 @@ func (s *stage) catchUp(id, leader int) {
 
 func TestANonVoterDecidesNothing(t *testing.T) {
 	s := withNonVoters(t, 0)
-	for _, to := range []rdmaio.NodeID{1, 2} {
-		if err := s.nodes[3].HandOver(to); err != ErrNoSuccessor {
-			t.Errorf("hand-over to %d: %v", to, err)
-		}
-	}
 	s.cut(3, 4)
 	s.cut(3, 5)
 	s.cut(4, 5)
@@ -65,6 +60,9 @@ func TestANonVoterDecidesNothing(t *testing.T) {
 
 func TestVotersNeedNoNonVoter(t *testing.T) {
 	s := withNonVoters(t, 0)
+	if err := s.nodes[3].HandOver(1); err != ErrNoSuccessor {
+		t.Errorf("hand-over to 1: %v", err)
+	}
 	s.crash(1)
 	s.asleep[2] = true
 	s.crash(3)

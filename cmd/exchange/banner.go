@@ -22,6 +22,8 @@ func banner(dir string, named bool, leader int, f cluster.File, p paint) []strin
 		note := ""
 		if r.ID == leader {
 			note = p.green(" leads")
+		} else if r.NonVoter {
+			note = " no vote"
 		}
 		lines = append(lines, fmt.Sprintf("%-8d %-8d %-6s %-6s %-6s %-6s", r.ID, r.PID, portPart(r.FIX), portPart(r.OUCH), portPart(r.ITCH), portPart(r.HTTP))+note)
 	}

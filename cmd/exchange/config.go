@@ -26,6 +26,9 @@ func configCommand() *cobra.Command {
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%s: valid: replica %d of %d, %d instruments, %d FIX sessions, %d OUCH accounts\n",
 				args[0], cfg.ID, len(cfg.Members), len(cfg.Instruments), len(cfg.FIXSessions), len(cfg.OUCHAccounts))
+			if seats := cfg.Seats(); seats.Count() < len(cfg.Members) {
+				fmt.Fprintf(c.OutOrStdout(), "voters: %v; the other members have no vote\n", seats)
+			}
 			printNeeds(c.OutOrStdout(), cfg)
 			for _, w := range cfg.Warnings(args[0]) {
 				fmt.Fprintln(c.ErrOrStderr(), "warning:", w)
@@ -40,7 +43,7 @@ func configCommand() *cobra.Command {
 }
 
 func printDefaultsCommand() *cobra.Command {
-	var hosts []string
+	var hosts, gateways []string
 	var dir string
 	var short bool
 	id := 1
@@ -54,7 +57,8 @@ of gateway.allow_plain.
 Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you can try it on one Linux machine.`,
 		Example: `  exchange config print-defaults > replica-1.toml
   exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 > replica-1.toml
-  exchange config print-defaults --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 2 > replica-2.toml`,
+  exchange config print-defaults --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 2 > replica-2.toml
+  exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --gateways 10.0.0.4 --id 4`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg := config.Default()
 			cfg.ID = id
@@ -64,9 +68,12 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 					hosts = []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}
 				}
 			}
+			if len(gateways) > 0 && len(hosts) == 0 {
+				return fmt.Errorf("--gateways needs --hosts, the hosts of the voters")
+			}
 			if n := len(hosts); n > 0 && n%2 == 0 {
 				return fmt.Errorf("--hosts names %d hosts; an odd number is needed: 3 survive the loss of one, 5 of two", n)
-			} else if n = cmp.Or(n, len(cfg.Members)); id < 1 || id > n {
+			} else if n = cmp.Or(n, len(cfg.Members)) + len(gateways); id < 1 || id > n {
 				return fmt.Errorf("--id %d: there are %d replicas, so choose 1 to %d", id, n, n)
 			}
 			if dir != "" {
@@ -76,6 +83,9 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 				cfg.Provider, cfg.Members = "tcp", nil
 				for i, host := range hosts {
 					cfg.Members = append(cfg.Members, config.MemberAt(host, 9100, i+1))
+				}
+				for _, host := range gateways {
+					cfg.Members = append(cfg.Members, config.MemberAt(host, 9100, len(cfg.Members)+1).WithoutVote())
 				}
 				cfg.Gateway.AllowPlain, cfg.Feed.AllowPlain, cfg.Web.AllowPlain, cfg.Replication.AllowPlain = true, true, true, true
 			}
@@ -91,6 +101,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 		},
 	}
 	c.Flags().StringSliceVar(&hosts, "hosts", nil, "the replicas' hosts, ADDRESS[,ADDRESS…]")
+	c.Flags().StringSliceVar(&gateways, "gateways", nil, "hosts of further members without a vote, ADDRESS[,ADDRESS…]")
 	c.Flags().BoolVar(&short, "short", false, "print only the settings that a first cluster needs")
 	c.Flags().IntVar(&id, "id", id, "the replica that the configuration is for, from 1")
 	c.Flags().StringVar(&dir, "dir", "", "directory for the replica's files, as a whole path for a service")

@@ -40,9 +40,11 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 		Example: `  exchange demo
   exchange demo --traders 0 --dir /tmp/my-demo --base-port 9100
   exchange demo --dir my-market --durability disk
+  exchange demo --gateways 2
   exchange demo --for 30s --quiet`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			err := cmp.Or(localcluster.CheckReplicas(o.Replicas), within("--traders", o.traders, 0, cluster.SampleTraders))
+			err := cmp.Or(localcluster.CheckReplicas(o.Replicas), within("--traders", o.traders, 0, cluster.SampleTraders),
+				within("--gateways", o.Gateways, 0, cluster.MostMembers-o.Replicas))
 			if err != nil {
 				return err
 			}
@@ -57,6 +59,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 	}
 	f := c.Flags()
 	f.IntVar(&o.Replicas, "replicas", 3, "replica processes: 3 survive one crash, 5 survive two")
+	f.IntVar(&o.Gateways, "gateways", 0, "further members without a vote: they serve clients, and never lead")
 	providerFlag(f, &o.Provider)
 	f.StringVar(&o.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
 	f.DurationVar(&o.length, "for", 0, "end after this time (default: at Ctrl-C)")

@@ -188,9 +188,18 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 			cells = []any{st.PID, st.Role, st.Epoch, st.CommitIndex, st.AppliedIndex, top(s) - st.AppliedIndex, st.Commands,
 				cmp.Or(s.Hashes[r.ID], "-"), st.FeedNumber, st.Feed.SnapshotNext, fmt.Sprintf("%d/%d", st.Connected, st.Sessions), st.Durability}
 		}
+		if r.NonVoter {
+			cells[1] = fmt.Sprint(cells[1], "*")
+		}
 		row(r.ID, func(i int) any { return cells[i] })
 	}
-	return w.Flush()
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(s.Replicas, func(r cluster.ReplicaStatus) bool { return r.NonVoter }) {
+		fmt.Fprintln(out, "* a member without a vote: it never leads, and counts for no majority")
+	}
+	return nil
 }
 
 // printInForce names the durability in force if a replica is configured with another one.

@@ -22,6 +22,8 @@ type Member struct {
 	// State is its HTTP address: other replicas ask there for its state, and forward clients to it.
 	// With https:// before it, they speak TLS (Config.StateTLS) and forward nobody.
 	State string
+	// NonVoter: the member gets all entries, but never leads and counts for no majority (seats.go).
+	NonVoter bool
 }
 
 // Config is the configuration of a replica. Cluster, Members and the sizes must be equal at all
@@ -196,7 +198,7 @@ func (c *Config) consensus(in incarnation) consensus.Config {
 	return consensus.Config{
 		Local: rdmaio.NodeID(c.ID), Members: c.ids(), Incarnation: in.number, Learner: in.learner, LogBytes: c.LogBytes, MaxPayload: c.MaxPayload,
 		HeartbeatInterval: int64(c.HeartbeatInterval), CommitPush: int64(c.commitPush()), MaxLogPin: int64(c.MaxLogPin),
-		DiskCopies: c.diskCopies(), SuspectAfter: int64(max(c.SuspectAfter, 0)),
+		DiskCopies: c.diskCopies(), SuspectAfter: int64(max(c.SuspectAfter, 0)), NonVoters: c.nonVoters(),
 	}
 }
 

@@ -80,7 +80,7 @@ func (c *Config) commitPush() time.Duration {
 // diskCopies is that of the configured policy; 0: this replica has no journal.
 func (c *Config) diskCopies() int {
 	if p := policyNamed(c.Durability); p > policyNone {
-		return p.diskCopies(len(c.Members))
+		return p.diskCopies(c.Seats())
 	}
 	return 0
 }

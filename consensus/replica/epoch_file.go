@@ -26,6 +26,8 @@ type epochFile struct {
 	Record  epoch.Record `json:"record"`
 	// Incarnation is the last start of the replica with this journal; 0: not known.
 	Incarnation uint64 `json:"incarnation,omitempty"`
+	// NonVoter: the journal is that of a member without a vote. The voters have not counted on it.
+	NonVoter bool `json:"non_voter,omitempty"`
 }
 
 func epochPath(dir string) string { return filepath.Join(dir, "epoch") }

@@ -160,7 +160,7 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 // It promises nothing, so it has no number of a directory to store. It knows no epochs: one that
 // comes with a journal of its own joins in that which it knows, and takes the state from here.
 func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
-	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}}
+	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}, Seats: r.cfg.Seats()}
 	if status := r.Status(); r.running.Load() && status.Decided > 0 {
 		if i.Begun, i.Runs = in.Info.Begun, true; i.Begun.Number == 0 {
 			i.Begun.Number = 1

@@ -9,15 +9,15 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 
+	"exchange/consensus"
 	"exchange/rdmaio"
 )
 
 // A replica with an empty directory either belongs to a new cluster, or replaces a replica whose
 // disk or host was lost. In the second case it must not vote: it could form a majority with
-// replicas that lack entries which its predecessor had acknowledged. So it asks the other members:
+// replicas that lack entries which its predecessor had acknowledged. So it asks the other voters:
 //
 //  1. A member holds an entry, or has lost its memory: the cluster exists. The replica joins it as
 //     a learner.
@@ -37,6 +37,10 @@ type member struct {
 	Seen uint64 `json:"seen"`
 	// Policy is the Durability in force; empty: it has no state, or is an earlier program.
 	Policy string `json:"policy,omitempty"`
+	// Seats are the voters by its configuration; 0: it is an earlier program.
+	Seats consensus.Seats `json:"seats,omitempty"`
+	// Founded is for how long it has run, if it runs in a cluster that it began without a journal.
+	Founded time.Duration `json:"founded,omitempty"`
 }
 
 const (
@@ -50,10 +54,13 @@ const (
 
 // asMember answers another replica that starts.
 func (r *Replica) asMember(asks int) (io.WriterTo, error) {
-	m := member{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used}
+	m := member{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used, Seats: r.cfg.Seats()}
 	if r.running.Load() && !r.Do(func() {
 		if m.Begun, m.Seen = r.node.Begun(), r.node.Seen(rdmaio.NodeID(asks)); r.haveState {
 			m.Policy = r.gate.policy.String()
+		}
+		if r.storage == nil && !r.start.learner {
+			m.Founded = time.Since(r.opened)
 		}
 	}) {
 		return nil, ErrStopping
@@ -65,15 +72,15 @@ func (r *Replica) asMember(asks int) (io.WriterTo, error) {
 // findCluster returns the incarnation with which a replica with an empty directory joins an
 // existing cluster, or 0 for a new cluster. It waits until that is known.
 func (r *Replica) findCluster() (joins uint64, err error) {
-	if len(r.cfg.Members) == 1 {
-		return 0, nil
+	if !r.cfg.votes() {
+		return nextStart().await(), nil
 	}
 	client := r.cfg.httpClient(thereTimeout, 0)
 	defer client.CloseIdleConnections()
 	for began, said := time.Now(), (time.Time{}); ; time.Sleep(askEvery) {
 		var missing []string
 		begun, seen := false, uint64(0)
-		for _, m := range r.cfg.Members {
+		for _, m := range r.cfg.voters() {
 			if r.stopping.Load() {
 				return 0, ErrStopping
 			}
@@ -107,17 +114,7 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 // may have been lost, or be an old copy, and the clock may be wrong: the others would never let in
 // one with a lower number.
 func (r *Replica) seenBefore() (latest uint64) {
-	client := r.cfg.httpClient(askTimeout, 0)
-	defer client.CloseIdleConnections()
-	seen := make([]member, len(r.cfg.Members))
-	var all sync.WaitGroup
-	for i, m := range r.cfg.Members {
-		if m.ID != r.cfg.ID {
-			all.Go(func() { seen[i], _ = r.askMember(client, m) }) // without an answer it has seen nothing
-		}
-	}
-	all.Wait()
-	for _, other := range seen {
+	for _, other := range r.askAll() {
 		latest = max(latest, other.Seen)
 	}
 	return latest

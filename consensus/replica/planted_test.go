@@ -28,6 +28,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"kept entries have a gap", "TestSourceThatTakesAStateItself", "before and behind a gap"},
 		{"answer before its entry is released", "TestAnswersWaitForDisks", "answered: true, want false"},
 		{"leads before its entry is released", "TestANewLeaderWaitsForDisks", "leads with a state that is not on disk"},
+		{"non-voter releases by its own journal", "TestANonVoterWaitsForTheVotersJournals", "no voter's journal has"},
+		{"founds beside other voters", "TestNoClusterBeginsBesideOtherVoters", "has begun a cluster of its own"},
 		{"applied without room in the journal", "TestAFullJournal", "answers what it has not applied"},
 		{"no records before the journal is open", "TestReplicasRepairEachOther", "not whole after the damage"},
 		{"cut without a snapshot before it", "TestContinueFromAReplicaFarBehind", "not whole after the recovery"},

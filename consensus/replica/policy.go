@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
 )
 
@@ -60,9 +61,9 @@ func (p policy) after(first byte, own policy) policy {
 }
 
 // diskCopies is on how many disks an entry must be to count as stored by the cluster.
-func (p policy) diskCopies(members int) int {
+func (p policy) diskCopies(voters consensus.Seats) int {
 	if p == policyDisk {
-		return members/2 + 1
+		return voters.Majority()
 	}
 	return 1
 }
@@ -117,7 +118,7 @@ func (r *Replica) putInForce(p policy) {
 	if g.first = 0; p == g.policy {
 		return
 	}
-	if g.policy = p; g.journal != nil {
+	if g.policy = p; g.journal != nil && !g.relies {
 		g.limit = r.node.Durable() // what the policy before allowed ahead of the disks
 	}
 }

@@ -21,7 +21,8 @@ import (
 //  4. release: the application is notified when the released index rises, up to the limit.
 //
 // The application runs ahead; only what it sends waits. The same entries are released in the same
-// order on all replicas.
+// order on all replicas. The limit of a member without a vote is what the leader has released: then
+// the policy is met by voters, also that of DurabilityMemory, where a journal only has to take it.
 
 // Releaser is implemented by an application that keeps back what it sends until the policy
 // (Config.Durability) is met.
@@ -61,6 +62,8 @@ type gate struct {
 	app     Releaser     // nil: the application does not wait
 	rules   Versioned    // nil: they never change
 
+	relies bool // the replica has no vote, and releases what the leader has released
+
 	own    policy // configured
 	policy policy // in force (policy.go)
 	first  byte   // of the last entry applied; 0: none since the policy was set otherwise
@@ -98,7 +101,8 @@ func (r *Replica) beginRelease(at consensus.Position) {
 	g.app, _ = r.app.(Releaser)
 	g.rules, _ = r.app.(Versioned)
 	g.own = policyNamed(r.cfg.Durability)
-	if g.policy = g.own; g.journal != nil {
+	g.relies = !r.cfg.votes() && !planted("non-voter releases by its own journal")
+	if g.policy = g.own; g.journal != nil || g.relies {
 		g.limit = at.Index
 	}
 	if r.storage != nil && !r.start.learner {
@@ -152,6 +156,10 @@ func (g *gate) keep(e consensus.Entry) bool {
 // look finds out how far the policy allows to release.
 func (r *Replica) look(now int64) {
 	g := &r.gate
+	if g.relies {
+		g.limit = max(g.limit, r.node.Released())
+		g.late = g.backlog.age(now, r.applied.Index, g.limit, lateAfter) > lateAfter
+	}
 	if g.journal == nil {
 		return
 	}
@@ -160,10 +168,13 @@ func (r *Replica) look(now int64) {
 		return
 	}
 	memory := g.policy <= policyMemory
-	r.node.SetDiskCopies(g.policy.diskCopies(len(r.cfg.Members)), r.applied.Index)
-	if !memory || g.late || now-g.toldAt >= tellEvery {
+	r.node.SetDiskCopies(g.policy.diskCopies(r.node.Seats()), r.applied.Index)
+	if !g.relies && (!memory || g.late) || now-g.toldAt >= tellEvery {
 		g.toldAt = now
 		r.node.SetStored(g.journal.Stored())
+	}
+	if g.relies {
+		return
 	}
 	durable, patience := r.node.Durable(), lateAfter
 	if planted("published before it is durable") {
@@ -198,6 +209,7 @@ func (r *Replica) release(now int64) (worked bool) {
 		g.permit(to)
 		worked = true
 	}
+	r.node.SetReleased(min(g.released, r.applied.Index))
 	if l := &r.lead; l.active && !l.current && l.own.Index != 0 && l.own.Index <= r.applied.Index && (l.own.Index <= g.released || planted("leads before its entry is released")) {
 		if g.policy != g.own {
 			l.own, l.lowers = consensus.Position{}, true
@@ -218,7 +230,10 @@ func (r *Replica) release(now int64) (worked bool) {
 // others' journals have.
 func (r *Replica) nap(longest time.Duration) time.Duration {
 	g := &r.gate
-	if g.journal == nil || g.policy <= policyMemory && !g.late {
+	if g.relies && g.released < r.applied.Index && !g.late {
+		return min(longest, releaseNap)
+	}
+	if g.journal == nil || g.relies || g.policy <= policyMemory && !g.late {
 		return longest
 	}
 	if g.released < r.applied.Index || r.now-r.appliedAt < busyFor {
@@ -234,12 +249,15 @@ func (r *Replica) held() string {
 	if !g.late || g.released >= r.applied.Index && !g.full {
 		return ""
 	}
+	if g.relies {
+		return fmt.Sprintf("this replica has no vote, and the leader has not released entry %d", g.released+1)
+	}
 	durable := r.node.Durable()
 	if g.policy <= policyMemory {
 		return fmt.Sprintf("the journals are %d entries behind and may be %d entries or %v behind: the disks are too slow (%s)",
 			r.applied.Index-min(durable, r.applied.Index), r.cfg.MaxBehindEntries, r.cfg.MaxBehind, r.disksText())
 	}
-	return fmt.Sprintf("entry %d must be on %d disks: %s", durable+1, g.policy.diskCopies(len(r.cfg.Members)), r.disksText())
+	return fmt.Sprintf("entry %d must be on %d disks: %s", durable+1, g.policy.diskCopies(r.node.Seats()), r.disksText())
 }
 
 // disksText says what each replica has on disk, as far as this one knows.

@@ -51,7 +51,9 @@ func newGated(t *testing.T, cfg Config) *gated {
 	w := &gated{world: &world{t: t, net: sim.New(sim.Config{Seed: 7, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000})}}
 	for id := 1; id <= 3; id++ {
 		c := cfg
-		c.Cluster, c.ID, c.Members, c.Journal = "test", id, []Member{{ID: 1}, {ID: 2}, {ID: 3}}, "in memory"
+		if c.Cluster, c.ID, c.Journal = "test", id, "in memory"; c.Members == nil {
+			c.Members = []Member{{ID: 1}, {ID: 2}, {ID: 3}}
+		}
 		c.LogBytes, c.MaxPayload, c.HeartbeatInterval = 1<<16, 1<<10, 50_000
 		if err := c.completeDurability(); err != nil {
 			t.Fatal(err)

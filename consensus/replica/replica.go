@@ -24,6 +24,7 @@ type Replica struct {
 	start    incarnation
 	shown    atomic.Pointer[incarnation] // what other goroutines see of it
 	provider rdmaio.Provider
+	opened   time.Time
 	reserved net.Listener // holds the provider's port until the provider is opened
 
 	// Of the loop alone.
@@ -62,19 +63,21 @@ type Replica struct {
 	frozenLeads atomic.Bool
 	// copyAgain is when a leader may copy its state for another replica again, by Now.
 	copyAgain atomic.Int64
-	fetching  atomic.Bool
-	fetches   atomic.Uint64 // how often a state was asked for
-	forwarded forwarded
-	status    atomic.Pointer[Status]
-	running   atomic.Bool // the loop turns
-	waits     atomic.Pointer[string]
-	stopping  atomic.Bool
-	leaving   atomic.Bool // the replica leaves its epoch (resume.go)
-	stopped   chan struct{}
-	failure   atomic.Pointer[error]
-	ended     sync.Once
-	embedded  bool // whoever calls Turn is the only goroutine there is
-	fetch     func()
+	// firstEntryAt is when the state first had an entry, by Now; 0: it has none yet.
+	firstEntryAt atomic.Int64
+	fetching     atomic.Bool
+	fetches      atomic.Uint64 // how often a state was asked for
+	forwarded    forwarded
+	status       atomic.Pointer[Status]
+	running      atomic.Bool // the loop turns
+	waits        atomic.Pointer[string]
+	stopping     atomic.Bool
+	leaving      atomic.Bool // the replica leaves its epoch (resume.go)
+	stopped      chan struct{}
+	failure      atomic.Pointer[error]
+	ended        sync.Once
+	embedded     bool // whoever calls Turn is the only goroutine there is
+	fetch        func()
 
 	// With a journal.
 	storage *storage
@@ -99,7 +102,7 @@ func Open(cfg Config, app Application) (*Replica, error) {
 		return nil, err
 	}
 	r := newReplica(cfg, app)
-	r.fetch = func() { go r.fetchState() }
+	r.fetch, r.opened = func() { go r.fetchState() }, time.Now()
 	if err := r.open(); err != nil {
 		r.close()
 		return nil, err
@@ -135,6 +138,9 @@ func (r *Replica) canRun() error {
 // the memory.
 func (r *Replica) begin() (err error) {
 	r.beginLife()
+	if err := r.awaitSeats(); err != nil {
+		return err
+	}
 	if r.storage != nil {
 		err = r.resume()
 	} else {
@@ -235,6 +241,9 @@ func (e StartError) Unwrap() error { return e.error }
 func (r *Replica) Run() error {
 	defer close(r.stopped)
 	defer r.close()
+	if r.storage == nil && !r.cfg.votes() {
+		go r.stopIfOutlived()
+	}
 	for again := false; ; again = true {
 		switch err := r.begin(); {
 		case errors.Is(err, ErrStopping):

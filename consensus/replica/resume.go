@@ -176,6 +176,11 @@ func (r *Replica) enter(start epoch.Start) error {
 		return s.firstSnapshot(base)
 	}
 	r.base = consensus.Position{}
+	if !r.cfg.votes() && !r.intact && s.at.Index == 0 && s.fetchBeginning(start.Epoch) {
+		if err := r.load(math.MaxUint64); err != nil {
+			return err
+		}
+	}
 	shared, err := s.compareJournals(start.Epoch)
 	if err != nil {
 		return err

@@ -113,6 +113,35 @@ func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Mem
 	return s.extend(life, client, m, base)
 }
 
+// fetchBeginning fills an empty journal with that of a voter, if that still begins with the first
+// entry. A member without a vote joins a new cluster a moment after the voters, and with their
+// state its records would lack that moment for ever.
+func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
+	var from Member
+	var last consensus.Position
+	for _, m := range s.r.cfg.voters() {
+		if i, answers := s.peer(m.ID); answers && i.Begun == in && i.Log == in.Number && i.Last.Index > last.Index {
+			from, last = m, i.Last
+		}
+	}
+	if last.Index == 0 {
+		return false
+	}
+	life, end := s.untilStopped()
+	defer end()
+	client := s.r.cfg.httpClient(0, headerTimeout)
+	defer client.CloseIdleConnections()
+	if s.takeSnapshot(life, client, from, 0, consensus.Position{}) != nil {
+		return false
+	}
+	_ = s.extend(life, client, from, last) // the rest is fetched as after a restart
+	if s.awaitSync() != nil {
+		return false
+	}
+	s.tellEnd()
+	return s.at.Index > 0
+}
+
 func (s *storage) extend(life context.Context, client *http.Client, m Member, base consensus.Position) error {
 	for s.at.Index < base.Index {
 		body, err := httpGet(life, client, m.State, entriesAfter(s.at))

@@ -96,11 +96,11 @@ func (r *Replica) standing() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// Survey asks all members what they have. Of cfg it uses Cluster and Members.
+// Survey asks all voters what they have. Of cfg it uses Cluster and Members.
 func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	for _, m := range cfg.Members {
+	for _, m := range cfg.voters() {
 		s := Standing{}
 		body, err := httpGet(ctx, client, m.State, "/v1/state/members?standing")
 		if err == nil {
@@ -218,6 +218,8 @@ func (r *Replica) takeOrder(given string) (io.WriterTo, error) {
 		switch s := standingOf(r.cfg.ID, m.Info()); {
 		case s.Lives:
 			return errors.New("the cluster runs: there is nothing to recover")
+		case !r.cfg.votes():
+			return errors.New("this replica has no vote: continue from a voter, or restore a backup of this journal on the voters")
 		case !s.HasJournal():
 			return errors.New("this replica has no journal to continue from")
 		case given != order(s):

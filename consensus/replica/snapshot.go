@@ -243,7 +243,8 @@ func (s *storage) firstSnapshot(base consensus.Position) error {
 // replica became a voter. Before that, it might lack entries that only its predecessor had on disk.
 func (s *storage) join(m *epoch.Member, status *Status) {
 	record := m.Record()
-	if record.Log == record.Begun.Number && !record.Broken && !record.Stale || !status.Voter || !status.State || s.gap.Load() {
+	admitted := status.Voter || status.NonVoter && status.Role == consensus.Follower.String()
+	if record.Log == record.Begun.Number && !record.Broken && !record.Stale || !admitted || !status.State || s.gap.Load() {
 		return
 	}
 	if s.admitted.Load() == 0 {

@@ -46,7 +46,7 @@ func (f *fetch) needsAll(err error) bool {
 		}
 		f.staged = nil
 	case errors.Is(err, ErrGone):
-		if f.refused++; f.refused < len(f.r.cfg.Members)-1 {
+		if f.refused++; f.refused < len(f.r.sources()) {
 			return false // another one may have them
 		}
 	default:

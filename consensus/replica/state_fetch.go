@@ -111,10 +111,10 @@ func (r *Replica) fetchState() {
 	}
 }
 
-// sources lists the other members, the leader last.
+// sources lists the other voters, the leader last.
 func (r *Replica) sources() (all []Member) {
 	leader, _ := r.cfg.member(r.Status().Leader)
-	for _, m := range r.cfg.Members {
+	for _, m := range r.cfg.voters() {
 		if m.ID != r.cfg.ID && m.ID != leader.ID {
 			all = append(all, m)
 		}

@@ -11,8 +11,9 @@ type Status struct {
 	// it is the leader and has applied everything that earlier leaders decided
 	Current  bool   `json:"current"`
 	Voter    bool   `json:"voter"`
-	State    bool   `json:"state"`    // false: it waits for the state of another replica
-	Majority bool   `json:"majority"` // a majority of the voters is reachable
+	NonVoter bool   `json:"non_voter,omitempty"` // it has no seat, so Voter stays false
+	State    bool   `json:"state"`               // false: it waits for the state of another replica
+	Majority bool   `json:"majority"`            // a majority of the voters is reachable
 	Decided  uint64 `json:"decided_index"`
 	Applied  uint64 `json:"applied_index"`
 	Reason   string `json:"reason"`
@@ -44,16 +45,19 @@ func (r *Replica) Status() Status {
 		return *s
 	}
 	number, _ := r.Incarnation()
-	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", Reason: r.Waits()}
+	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.cfg.votes(), Reason: r.Waits()}
 }
 
 // publish runs on the loop.
 func (r *Replica) publish() {
 	n := r.node.Status()
+	if r.applied.Index > 0 {
+		r.firstEntryAt.CompareAndSwap(0, r.now)
+	}
 	r.status.Store(&Status{
 		ID: r.cfg.ID, Incarnation: r.start.number, Role: n.Role.String(), Leader: int(n.Leader), Current: r.lead.current, Voter: n.Voter,
 		State: r.haveState, Majority: n.Majority, Decided: n.FUO.Index, Applied: r.applied.Index, Reason: n.Reason,
 		Durability: r.cfg.Durability, Stored: r.node.Stored(rdmaio.NodeID(r.cfg.ID)), Released: min(r.gate.released, r.applied.Index),
-		InForce: r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(),
+		InForce: r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(), NonVoter: !r.cfg.votes(),
 	})
 }

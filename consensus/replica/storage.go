@@ -122,6 +122,10 @@ func (s *storage) own() (err error) {
 	if err := cfg.hasAll(&f.Record); err != nil {
 		return err
 	}
+	if f.Record.Begun.Number > 0 && f.NonVoter == cfg.votes() {
+		return cfg.errOtherSeat(cfg.ID)
+	}
+	f.NonVoter = !cfg.votes()
 	if s.inspect(); s.unread != nil && repairable(s.unread) == nil {
 		return s.unread
 	}
@@ -146,13 +150,15 @@ func (s *storage) inspect() {
 	}
 }
 
-// hasAll refuses a configuration without members that the cluster has had. A majority of those that
+// hasAll refuses a configuration without voters that the cluster has had. A majority of those that
 // are left may lack what a majority of all has: it would continue without it.
 func (c *Config) hasAll(r *epoch.Record) error {
 	var gone []string
 	for _, id := range slices.Sorted(maps.Keys(r.Others)) {
-		if _, is := c.member(id); !is {
+		if m, is := c.member(id); !is {
 			gone = append(gone, strconv.Itoa(id))
+		} else if m.NonVoter && r.Begun.Number > 0 {
+			return c.errOtherSeat(id)
 		}
 	}
 	if len(gone) == 0 || r.Begun.Number == 0 {
@@ -161,6 +167,17 @@ func (c *Config) hasAll(r *epoch.Record) error {
 	return fmt.Errorf("the cluster also has replica %s, which the configuration leaves out, and others may lack orders that it has. "+
 		"Start with all members; to continue with fewer, take a backup there (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
 		strings.Join(gone, " and "))
+}
+
+// errOtherSeat says that a member has gained or lost its vote since the journal was written.
+func (c *Config) errOtherSeat(id int) error {
+	was, is := "votes", "a member without a vote"
+	if c.Seats().Has(id) {
+		was, is = "has no vote", "a voter"
+	}
+	return fmt.Errorf("replica %d %s in this cluster, and the configuration makes it %s: the new voters may lack orders that the old ones have. "+
+		"Set it back; to change the voters, take a backup (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
+		id, was, is)
 }
 
 // open opens the journal for writing, and makes the member.
@@ -175,7 +192,9 @@ func (s *storage) open() (err error) {
 		Directory: uint64(max(time.Now().Unix(), 1)), Ran: s.r.start.used || cfg.othersRanHere(),
 	}
 	for _, m := range cfg.Members {
-		on.Members = append(on.Members, m.ID)
+		if on.Members = append(on.Members, m.ID); m.NonVoter {
+			on.NonVoters = append(on.NonVoters, m.ID)
+		}
 	}
 	*record = epoch.New(on, *record, s.at).Record()
 	if err = s.file.write(s.options.Disk, s.dir); err != nil {

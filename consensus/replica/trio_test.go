@@ -21,14 +21,14 @@ type trio struct {
 	change   func(*Config)
 	late     time.Duration // what other members wait for an answer
 	unknown  int           // commands that were repeated, and may have been executed twice
-	services [4]*Service
-	machines [4]*history
-	servers  [4]*http.Server
-	ended    [4]chan error
+	services [5]*Service
+	machines [5]*history
+	servers  [5]*http.Server
+	ended    [5]chan error
 
 	mu       sync.Mutex // what follows
-	taken    [4][]Transfer
-	replayed [4]Replay
+	taken    [5][]Transfer
+	replayed [5]Replay
 }
 
 func newTrio(t *testing.T, change func(*Config)) *trio {
@@ -122,7 +122,7 @@ func (c *trio) leader() (leader int) {
 				continue
 			}
 			status := s.Replica().Status()
-			if storage := s.Replica().storage; !status.State || !status.Voter || storage != nil && !storage.counts.Load() {
+			if storage := s.Replica().storage; !status.State || status.Role == "learner" || storage != nil && !storage.counts.Load() {
 				return false
 			}
 			if status.Current {

@@ -22,7 +22,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A replica does not answer ({{ $labels.instance }}{{ with $labels.peer }} misses replica {{ . }}{{ end }}).
-          action: Start it with `exchange serve`. Until it is back, the next one to fail may stop the exchange.
+          action: Start it with `exchange serve`. If it is a voter, the next one to fail may stop the exchange.
+      - alert: ExchangeLastMajority
+        expr: exchange_non_voter == 0 and exchange_voters > 1 and on (job, instance) 1 + sum by (job, instance) (exchange_peer_answers * exchange_peer_votes) <= on (job, instance) ceil(exchange_voters / 2)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Replica {{ $labels.replica }} reaches no more voters than a majority needs.
+          action: Start the voters that are away. Members without a vote do not replace them.
       - alert: ExchangeNotReady
         expr: exchange_ready == 0
         for: 1m

@@ -35,5 +35,8 @@ func serveSwitchover(r Replica, request url.Values) (any, error) {
 	if _, known := r.Config().Member(to); err != nil || !known && to != 0 {
 		return nil, BadRequest{fmt.Errorf("to: %q is no replica of this cluster", request.Get("to"))}
 	}
+	if to != 0 && !r.Config().Seats().Has(to) {
+		return nil, BadRequest{fmt.Errorf("to: replica %d has no vote, and never leads; choose one of %v", to, r.Config().Seats())}
+	}
 	return r.HandOver(to)
 }

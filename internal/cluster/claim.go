@@ -31,6 +31,8 @@ type claim struct {
 	Files map[string]string `json:"files"`
 	// Replicas is how many have journals in the directory.
 	Replicas int `json:"replicas"`
+	// Gateways is how many of those have no vote, if the files stay.
+	Gateways int `json:"gateways,omitempty"`
 	// Lasts is the durability of a demo whose files stay (persistent.go); empty: they do not.
 	Lasts     string            `json:"lasts,omitempty"`
 	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account

@@ -17,10 +17,13 @@ import (
 
 // Options says what cluster to start.
 type Options struct {
-	Dir          string // "": a temporary one, removed at the end
-	Demo         bool   // for people to use; others are for tests and measurements
-	Fresh        bool   // the market of a lasting demo in Dir is removed, not continued
-	Replicas     int    // 3 or 5; 0: as in the market that continues, or 3
+	Dir      string // "": a temporary one, removed at the end
+	Demo     bool   // for people to use; others are for tests and measurements
+	Fresh    bool   // the market of a lasting demo in Dir is removed, not continued
+	Replicas int    // 3 or 5; 0: as in the market that continues, or 3
+	// Gateways are members without a vote, with the ids behind those of the Replicas; 0: as in the
+	// market that continues, or none.
+	Gateways     int
 	Provider     string
 	Durability   string        // "": as in the market that continues, or memory
 	BasePort     int           // 0: ports are chosen where there is room
@@ -50,6 +53,8 @@ type Options struct {
 	// Notice is told one line for each change a person would want to know of; may be nil.
 	Notice func(string)
 }
+
+func (o *Options) members() int { return o.Replicas + o.Gateways }
 
 // Cluster is a running cluster. Its methods may be called by any goroutine.
 type Cluster struct {
@@ -93,7 +98,7 @@ func Start(o Options) (*Cluster, error) {
 		c.release()
 		return nil, StartError{err}
 	}
-	for id := 1; id <= c.options.Replicas; id++ {
+	for id := 1; id <= c.options.members(); id++ {
 		if err := c.Supervisor.Restart(id); err != nil {
 			c.Stop()
 			return nil, StartError{err}
@@ -245,12 +250,12 @@ func (c *Cluster) Dir() string { return c.dir }
 // HTTP gives the replicas' HTTP addresses by id.
 func (c *Cluster) HTTP() map[int]string { return c.addresses }
 
-// WaitServing waits until a leader takes orders and all replicas follow it as voters. Then
+// WaitServing waits until a leader takes orders and all members have caught up. Then
 // cluster.json names a leader.
 func (c *Cluster) WaitServing(ctx context.Context) (Survey, error) {
 	var misfit error
 	s, err := WaitFor(ctx, c.addresses, func(s Survey) bool {
-		if s.Leader != 0 && s.Voters() == c.options.Replicas {
+		if s.Leader != 0 && s.Following() == c.options.members() {
 			return true
 		}
 		misfit = c.misfit()
@@ -260,7 +265,7 @@ func (c *Cluster) WaitServing(ctx context.Context) (Survey, error) {
 		return Survey{}, misfit
 	}
 	if err != nil {
-		for id := 1; id <= c.options.Replicas; id++ {
+		for id := 1; id <= c.options.members(); id++ {
 			err = fmt.Errorf("%w\n%s", err, c.LastWords(id))
 		}
 		return s, err
@@ -305,6 +310,24 @@ func (s Survey) Voters() (n int) {
 		}
 	}
 	return n
+}
+
+// Following counts the voters, and the members without a vote that have caught up.
+func (s Survey) Following() (n int) {
+	for _, st := range s.Answers() {
+		if st.Voter || st.NonVoter && st.Role == "follower" && st.Leader != 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// Gateways lists the ids of the members without a vote.
+func (c *Cluster) Gateways() (ids []int) {
+	for id := c.options.Replicas + 1; id <= c.options.members(); id++ {
+		ids = append(ids, id)
+	}
+	return ids
 }
 
 // Stop ends all replicas and takes away every file and directory that the cluster made, unless it

@@ -38,7 +38,7 @@ type File struct {
 func FileOf(cfg *config.Config) File {
 	f := File{Cluster: cfg.Cluster, Provider: cfg.Provider, Durability: cfg.Durability, Instruments: cfg.Instruments, OUCH: []Account{}, FIXSessions: []Session{}}
 	for _, m := range cfg.Members {
-		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP})
+		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, NonVoter: !m.Votes()})
 	}
 	for _, s := range cfg.FIXSessions {
 		f.FIXSessions = append(f.FIXSessions, Session{s.Sender, s.Target, s.Username, s.Password})
@@ -61,6 +61,7 @@ type Replica struct {
 	MoldRequest string `json:"mold_request"`
 	Glimpse     string `json:"glimpse"`
 	HTTP        string `json:"http"`
+	NonVoter    bool   `json:"non_voter,omitempty"`
 }
 
 // FIXAddress and the like pick one address, for File.Addresses.

@@ -29,13 +29,20 @@ func (c *Cluster) hasMarket(made *claim) bool {
 
 // findMarket checks that this cluster can take the place of a lasting demo that has stopped.
 func (c *Cluster) findMarket() error {
-	o := &c.options
-	o.Durability, o.Replicas = cmp.Or(o.Durability, c.claim.Lasts), cmp.Or(o.Replicas, c.claim.Replicas)
-	if !o.Fresh && (!o.lasts() || o.Replicas != c.claim.Replicas) {
-		return fmt.Errorf("directory %s has the market of a demo with %d replicas and durability %s; nothing was changed; continue it with `exchange demo --dir %[1]s`, or choose another --dir",
-			c.dir, c.claim.Replicas, c.claim.Lasts)
+	o, voters := &c.options, c.claim.Replicas-c.claim.Gateways
+	o.Durability, o.Replicas = cmp.Or(o.Durability, c.claim.Lasts), cmp.Or(o.Replicas, voters)
+	if !o.Fresh {
+		o.Gateways = cmp.Or(o.Gateways, c.claim.Gateways)
 	}
-	for id := 1; id <= o.Replicas; id++ {
+	if !o.Fresh && o.Gateways != c.claim.Gateways {
+		return fmt.Errorf("directory %s has the market of a demo with %d gateways; nothing was changed; continue it with `exchange demo --dir %[1]s`, or choose another --dir",
+			c.dir, c.claim.Gateways)
+	}
+	if !o.Fresh && (!o.lasts() || o.Replicas != voters) {
+		return fmt.Errorf("directory %s has the market of a demo with %d replicas and durability %s; nothing was changed; continue it with `exchange demo --dir %[1]s`, or choose another --dir",
+			c.dir, voters, c.claim.Lasts)
+	}
+	for id := 1; id <= o.members(); id++ {
 		for _, kind := range kinds {
 			if _, err := os.Lstat(c.file(id, kind)); err == nil && !c.claim.owns(c.dir, fileName(id, kind)) {
 				return fmt.Errorf("directory %s: %s is not as the demo left it; nothing was changed; move the file away", c.dir, fileName(id, kind))
@@ -53,7 +60,7 @@ func (c *Cluster) takeMarket() error {
 		return nil
 	}
 	c.claim.remove(c.dir, false)
-	fresh, err := newClaim(c.dir, c.options.Replicas, c.claim.Directories)
+	fresh, err := newClaim(c.dir, c.options.members(), c.claim.Directories)
 	if err == nil {
 		c.claim = fresh
 	}

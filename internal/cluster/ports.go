@@ -13,14 +13,17 @@ var ports = localcluster.Ports{From: 9100, To: 30000, Highest: 65400}
 
 // choosePorts gives every member its addresses, where config.MemberAt puts them.
 func (c *Cluster) choosePorts() (err error) {
+	if o := &c.options; o.Gateways < 0 || o.members() > MostMembers {
+		return fmt.Errorf("--gateways %d: beside %d replicas there is room for 0 to %d", o.Gateways, o.Replicas, MostMembers-o.Replicas)
+	}
 	if c.options.Hosts != nil {
 		c.chooseHosts()
 		return nil
 	}
 	c.reserved, err = ports.Reserve(c.options.BasePort, func(base int) (addresses []string) {
 		c.base.Members = nil
-		for id := 1; id <= c.options.Replicas; id++ {
-			m := config.MemberAt("127.0.0.1", base, id)
+		for id := 1; id <= c.options.members(); id++ {
+			m := c.memberAt("127.0.0.1", base, id)
 			_, port, _ := net.SplitHostPort(m.Mold)
 			for more := range c.options.LineReceivers {
 				m.Mold += fmt.Sprintf(",127.0.0.%d:%s", 2+more, port)
@@ -36,14 +39,24 @@ func (c *Cluster) choosePorts() (err error) {
 	return err
 }
 
+// MostMembers is how many members have room in the decades of ports of config.MemberAt.
+const MostMembers = 9
+
+func (c *Cluster) memberAt(host string, base, id int) config.Member {
+	if id > c.options.Replicas {
+		return config.MemberAt(host, base, id).WithoutVote()
+	}
+	return config.MemberAt(host, base, id)
+}
+
 // hostsBase is the first port of replicas that have addresses of their own.
 const hostsBase = 9100
 
 // chooseHosts gives every member its own address, on a network that nobody else is on.
 func (c *Cluster) chooseHosts() {
 	c.base.Members = nil
-	for id := 1; id <= c.options.Replicas; id++ {
-		m := config.MemberAt(c.options.Hosts[id-1], hostsBase, id)
+	for id := 1; id <= c.options.members(); id++ {
+		m := c.memberAt(c.options.Hosts[id-1], hostsBase, id)
 		m.Mold = config.MemberAt(c.options.FeedHost, hostsBase, id).Mold
 		c.base.Members = append(c.base.Members, m)
 	}

@@ -55,7 +55,7 @@ func (c *Cluster) prepare() error {
 		}
 	}
 	if c.options.lasts() {
-		c.claim.Lasts = c.options.Durability
+		c.claim.Lasts, c.claim.Gateways = c.options.Durability, c.options.Gateways
 		c.keepPasswords()
 	}
 	c.addresses = map[int]string{}
@@ -136,7 +136,7 @@ func (c *Cluster) takeDir() (err error) {
 		made = append(before.Directories, made...)
 	}
 	c.options.Durability, c.options.Replicas = cmp.Or(c.options.Durability, replica.DurabilityMemory), cmp.Or(c.options.Replicas, 3)
-	if c.claim, err = newClaim(c.dir, c.options.Replicas, made); err != nil {
+	if c.claim, err = newClaim(c.dir, c.options.members(), made); err != nil {
 		c.claim = &claim{Directories: made}
 		return err
 	}

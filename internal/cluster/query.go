@@ -136,6 +136,8 @@ type ReplicaStatus struct {
 	Error string `json:"error,omitempty"`
 	// nobody listens at its address: the process has ended
 	Down bool `json:"down,omitempty"`
+	// it is a member without a vote, as it says itself or the others say
+	NonVoter bool `json:"non_voter,omitempty"`
 	// it runs, and has no status yet
 	Starting bool `json:"starting,omitempty"`
 	// it runs, and is not part of a cluster yet: what it waits for
@@ -154,6 +156,7 @@ func Look(addresses map[int]string, full bool) Survey {
 		asking.Go(func() { s.Replicas[i] = lookAt(id, addresses[id], full) })
 	}
 	asking.Wait()
+	s.markNonVoters()
 	first := true
 	for id, st := range s.Answers() {
 		if st.Role == "leader" && st.Serving && (s.Leader == 0 || st.Epoch > s.Status(s.Leader).Epoch) {
@@ -165,6 +168,20 @@ func Look(addresses map[int]string, full bool) Survey {
 	}
 	s.compare(addresses)
 	return s
+}
+
+// markNonVoters also marks those that do not answer.
+func (s *Survey) markNonVoters() {
+	for i := range s.Replicas {
+		r := &s.Replicas[i]
+		if r.Status != nil {
+			r.NonVoter = r.Status.NonVoter
+			continue
+		}
+		for _, st := range s.Answers() {
+			r.NonVoter = r.NonVoter || slices.Contains(st.NonVoters, r.ID)
+		}
+	}
 }
 
 func lookAt(id int, address string, full bool) ReplicaStatus {

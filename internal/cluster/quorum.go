@@ -2,19 +2,21 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// NoQuorum says why nothing can be decided, "" if a majority of the replicas has the state and
+// NoQuorum says why nothing can be decided, "" if a majority of the voters has the state and
 // answers, or if they are only choosing a leader. lost: it cannot come back, since with durability
 // none a replica that ended has lost what it knew.
 func (s *Survey) NoQuorum() (why string, lost bool) {
-	need, have, hung, waits := len(s.Replicas)/2+1, 0, 0, ""
+	voters := slices.DeleteFunc(slices.Clone(s.Replicas), func(r ReplicaStatus) bool { return r.NonVoter })
+	need, have, hung, waits := len(voters)/2+1, 0, 0, ""
 	// Whoever reads that orders are lost removes files. So a replica has to say that it has no
 	// journal.
 	journals, noJournals := false, false
 	var silent []string
-	for _, r := range s.Replicas {
+	for _, r := range voters {
 		journals = journals || r.Status != nil && r.Status.Durability != "none"
 		noJournals = noJournals || r.Status != nil && r.Status.Durability == "none"
 		switch {
@@ -29,10 +31,10 @@ func (s *Survey) NoQuorum() (why string, lost bool) {
 			silent = append(silent, fmt.Sprint(r.ID))
 		}
 	}
-	if have >= need || len(s.Replicas) == 0 {
+	if have >= need || len(voters) == 0 {
 		return "", false
 	}
-	why = fmt.Sprintf("no quorum: %d of %d replicas can decide, and %d are needed; no order is taken", have, len(s.Replicas), need)
+	why = fmt.Sprintf("no quorum: %d of %d replicas can decide, and %d are needed; no order is taken", have, len(voters), need)
 	switch over := have+hung < need; {
 	case waits != "":
 		return why + ". A replica waits: " + waits, false

@@ -60,6 +60,7 @@ type Config struct {
 // Member is one replica's addresses.
 type Member struct {
 	ID          int    `toml:"id"`
+	Voter       *bool  `toml:"voter,omitempty" comment:"false: the member serves clients and market data, but never leads and counts for no majority."`
 	FIX         string `toml:"fix" comment:"FIX gateway, HOST:PORT. Only the leader keeps connections."`
 	OUCH        string `toml:"ouch" comment:"OUCH gateway. Only the leader keeps connections. Empty: none."`
 	FIXTLS      string `toml:"fix_tls" comment:"FIX gateway over TLS, on a port of its own. Empty: none; see gateway.tls_always."`

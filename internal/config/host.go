@@ -33,7 +33,7 @@ func (c *Config) Host() (replica.Config, error) {
 		on.LeftJournal = c.journalDir()
 	}
 	for _, m := range c.Members {
-		on.Members = append(on.Members, replica.Member{ID: m.ID, Replication: m.Replication, State: c.Inner(m)})
+		on.Members = append(on.Members, replica.Member{ID: m.ID, Replication: m.Replication, State: c.Inner(m), NonVoter: !m.Votes()})
 	}
 	var err error
 	if on.SuspectAfter, err = c.Timing.suspectAfter(); err != nil {

@@ -55,9 +55,7 @@ func (c *Config) Addresses() (all []Address) {
 }
 
 func (k *checker) members() {
-	if n := len(k.Members); n == 0 || n%2 == 0 || n > 15 {
-		k.wrong("members", "members: %d of them; an odd number from 1 to 15 is needed (3 survive one crash, 5 survive two)", n)
-	}
+	k.seats()
 	seen := map[int]bool{}
 	users := map[string]string{}
 	for n := range k.Members {

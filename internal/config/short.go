@@ -15,7 +15,7 @@ durability = "disk" # an order is acknowledged when a majority has synced it to 
 
 members = [
 {{- range .Members}}
-  {id={{.ID}}, fix="{{.FIX}}", itch="{{.ITCH}}", http="{{.HTTP}}", replication="{{.Replication}}"},
+  {id={{.ID}}, {{if not .Votes}}voter=false, {{end}}fix="{{.FIX}}", itch="{{.ITCH}}", http="{{.HTTP}}", replication="{{.Replication}}"},
 {{- end}}
 ]
 instruments = [{symbol="ABC", tick="0.01", lot=1}, {symbol="DEF", tick="0.01", lot=1}]

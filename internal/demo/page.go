@@ -177,7 +177,7 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 	if s.Leader == 0 {
 		return nil, errors.New("there is no leader now; try again in a moment")
 	}
-	if left, all := s.Voters()-1, len(p.cluster.HTTP()); left <= all/2 {
+	if left, all := s.Voters()-1, len(p.cluster.HTTP())-len(p.cluster.Gateways()); left <= all/2 {
 		return nil, fmt.Errorf("only %d of %d replicas would be left, which is no majority; wait until all have a role again", max(left, 0), all)
 	}
 	began := time.Now()

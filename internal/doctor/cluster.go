@@ -37,6 +37,9 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		case err != nil && m.ID == cfg.ID:
 			all = append(all, Check{name, OK, "this one does not run: " + brief(err), ""})
 			continue
+		case err != nil && !m.Votes():
+			all = append(all, Check{name, Warning, "no answer: " + brief(err), "start it for its clients; it has no vote, so the others run without it"})
+			continue
 		case err != nil:
 			all = append(all, Check{name, Warning, "no answer: " + brief(err), "start it, or look at the network between the hosts"})
 			continue
@@ -46,6 +49,10 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		}
 		running = running || m.ID == cfg.ID
 		all = append(all, clockCheck(name, s.Wall, asked, answered), versionCheck(name, s, this), settingsCheck(name, s))
+		if s.NonVoter == m.Votes() {
+			all = append(all, Check{name + " vote", Problem, fmt.Sprintf("it runs with voter = %v, and this file says %v", !s.NonVoter, m.Votes()),
+				"give all replicas the same [[members]]"})
+		}
 		all = append(all, recordsChecks(name, s.Records)...)
 		if cfg.Provider == "shm" && startedIn(cfg.Dir, cfg.ID) && !startedIn(cfg.Dir, m.ID) {
 			all = append(all, Check{name + " dir", Problem, "it runs, but not in " + cfg.Dir,

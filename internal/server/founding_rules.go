@@ -38,11 +38,11 @@ func (l *leadership) awaitsFirstRules(r *Replica, now int64) bool {
 	return len(l.queue) > 0
 }
 
-// askAll asks the other replicas once, behind a command.
+// askAll asks the other voters once, behind a command.
 func (s *stateCheck) askAll(command uint64, done *atomic.Bool) {
 	defer done.Store(true)
 	until := time.Now().Add(foundingPatience)
-	for _, m := range s.cfg.Others() {
+	for _, m := range s.cfg.OtherVoters() {
 		if _, ok := s.ask(m.ID, s.cfg.Inner(m), command, until); !ok {
 			return
 		}

@@ -346,7 +346,7 @@ func (r *Replica) publishStatus(now int64) {
 	s := &Status{
 		Schema: "exchange.replica/v1", Cluster: r.cfg.Cluster, ID: r.cfg.ID, PID: os.Getpid(), Provider: r.cfg.Provider,
 		Durability: r.cfg.Durability, Fencing: r.loop.Fencing(),
-		Role: n.Role.String(), Leader: int(n.Leader), Voter: n.Voter, Serving: r.entry.Serving(),
+		Role: n.Role.String(), Leader: int(n.Leader), Voter: n.Voter, NonVoter: kept.NonVoter, Serving: r.entry.Serving(),
 		Incarnation: incarnation, Epoch: n.Epoch, Reason: n.Reason, Majority: n.Majority,
 		LeaderChanges: map[string]uint64{
 			"first": n.Changes.First, "died": n.Changes.Died, "silent": n.Changes.Silent,
@@ -364,6 +364,11 @@ func (r *Replica) publishStatus(now int64) {
 		FeedSession: r.outbox.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
 		ContinuedAt: r.outbox.continuedAt(), Schedule: r.calendar.status(&r.plan.Plan),
+	}
+	for _, member := range r.cfg.Members {
+		if !member.Votes() {
+			s.NonVoters = append(s.NonVoters, member.ID)
+		}
 	}
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))

@@ -15,6 +15,8 @@ func (r *Replica) readyMetrics() []metric {
 	return []metric{
 		flag("exchange_ready", "1: the replica can serve, as /readyz says.", fault == ""),
 		gauge("exchange_members", "Replicas of the cluster by the configuration.", len(r.cfg.Members)),
+		gauge("exchange_voters", "Those of the replicas that vote.", r.cfg.Seats().Count()),
+		flag("exchange_non_voter", "1: this replica is a member without a vote.", !r.cfg.Seats().Has(r.cfg.ID)),
 	}
 }
 
@@ -35,7 +37,7 @@ func clusterMetrics(s *Status) (all []metric) {
 		counter("exchange_false_alarms_total", "Leaders that this replica suspected, and that continued soon.", s.FalseAlarms),
 		gauge("exchange_leader", "Id of the replica that leads, as far as this one knows; 0: none.", s.Leader),
 		gauge("exchange_epoch", "Proposal number of the last leader. It rises with each leader until a majority restarts.", s.Epoch),
-		flag("exchange_quorum", "1: a majority of the replicas is reachable.", s.Majority),
+		flag("exchange_quorum", "1: a majority of the voters is reachable.", s.Majority),
 		gauge("exchange_commit_index", "Entries decided.", s.CommitIndex),
 		gauge("exchange_applied_index", "Last entry applied.", s.AppliedIndex),
 		gauge("exchange_lag_entries", "Entries decided and not yet applied.", s.LagEntries),
@@ -67,6 +69,7 @@ func (s *stateCheck) peerMetrics() (all []metric) {
 		all = append(all,
 			flag("exchange_peer_answers", "1: the other replica answered the last comparison of states.",
 				s.answers[m.ID], "peer", peer),
+			flag("exchange_peer_votes", "1: the other replica is a voter.", m.Votes(), "peer", peer),
 			gauge("exchange_peer_settings_differing", "Settings in which the other replica differs and must not.",
 				len(differ[m.ID]), "peer", peer))
 		if known {

@@ -4,7 +4,7 @@ import (
 	"exchange/internal/schedule"
 )
 
-// The schedule in the log follows the files of a majority of the replicas. So one edited or
+// The schedule in the log follows the files of a majority of the voters. So one edited or
 // outdated file changes nothing, whichever replica leads.
 
 // hashedPlan is the schedule of a replica's file.
@@ -48,14 +48,15 @@ func (r *Replica) planOfMajority() (plan *hashedPlan, agreed bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	seats := r.cfg.Seats()
 	for _, plan := range s.plans {
 		votes := 0
-		for _, other := range s.plans {
-			if plan != nil && other != nil && other.hash == plan.hash {
+		for id, other := range s.plans {
+			if seats.Has(id) && plan != nil && other != nil && other.hash == plan.hash {
 				votes++
 			}
 		}
-		if votes > len(r.cfg.Members)/2 {
+		if votes >= seats.Majority() {
 			return plan, true
 		}
 	}
@@ -94,7 +95,7 @@ func (r *Replica) clocksReached(at int64) bool {
 			reached++
 		}
 	}
-	return reached > len(r.cfg.Members)/2
+	return reached >= r.cfg.Seats().Majority()
 }
 
 // ScheduleStatus is the schedule in force.

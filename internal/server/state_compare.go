@@ -19,7 +19,7 @@ import (
 // stateCheck compares the hash of this replica's state with the others' at the same command, once a
 // second. Replicas that applied the same log and differ have a fault in the program or in memory:
 // the difference is an alarm in the log, the status and the metrics, and a replica that differs
-// from a majority stops, so that it never leads and nobody is answered from its state.
+// from a majority of the voters stops, so that it never leads and nobody is answered from its state.
 type stateCheck struct {
 	cfg *config.Config
 	log zerolog.Logger
@@ -40,7 +40,7 @@ type stateCheck struct {
 	mismatches uint64                // comparisons with a difference
 	answers    [17]bool              // by id: the replica answered the last comparison
 	clocks     map[int]time.Duration // by replica: how far its time of day is ahead of ours
-	ahead      map[int]int64         // and ahead of our monotonic clock, ns
+	ahead      map[int]int64         // by voter: and ahead of our monotonic clock, ns
 
 	settings      map[string]string   // hashes of ours
 	otherSettings map[int][]string    // by replica: in which it differs
@@ -95,6 +95,18 @@ func newStateCheck(r *Replica) *stateCheck {
 	return s
 }
 
+// nonVoterBehaviour is known to every program that accepts voter = false.
+const nonVoterBehaviour = 12
+
+// knownBy is the newest behaviour that a member is known to know. So a member without a vote that
+// is away holds back only later rules than nonVoterBehaviour.
+func (s *stateCheck) knownBy(m config.Member) int {
+	if !m.Votes() && s.known[m.ID] == 0 {
+		return nonVoterBehaviour
+	}
+	return s.known[m.ID]
+}
+
 // knownByAll is the newest behaviour that the programs of all replicas know, as far as all have
 // answered.
 func (s *stateCheck) knownByAll() int {
@@ -102,7 +114,7 @@ func (s *stateCheck) knownByAll() int {
 	defer s.mu.Unlock()
 	known := int(book.KnownBehaviour())
 	for _, m := range s.cfg.Others() {
-		known = min(known, s.known[m.ID])
+		known = min(known, s.knownBy(m))
 	}
 	return known
 }
@@ -113,7 +125,7 @@ func (s *stateCheck) unknowing() string {
 	defer s.mu.Unlock()
 	var all []string
 	for _, m := range s.cfg.Others() {
-		if s.known[m.ID] < int(book.KnownBehaviour()) {
+		if s.knownBy(m) < int(book.KnownBehaviour()) {
 			all = append(all, fmt.Sprint("replica ", m.ID))
 		}
 	}
@@ -132,15 +144,18 @@ func (s *stateCheck) compare() {
 	}
 	hashes := map[int]string{s.cfg.ID: hash}
 	until := time.Now().Add(stateCheckPatience)
+	var asking sync.WaitGroup // at once: a member that stands still takes no time from the others
 	for _, m := range s.cfg.Others() {
-		h, ok := s.ask(m.ID, s.cfg.Inner(m), command, until)
-		if ok {
-			hashes[m.ID] = h
-		}
-		s.mu.Lock()
-		s.answers[m.ID] = ok
-		s.mu.Unlock()
+		asking.Go(func() {
+			h, ok := s.ask(m.ID, s.cfg.Inner(m), command, until)
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			if s.answers[m.ID] = ok; ok {
+				hashes[m.ID] = h
+			}
+		})
 	}
+	asking.Wait()
 	s.followClocks()
 	if err := s.judge(command, hashes); err != nil {
 		s.stop(err)
@@ -191,7 +206,7 @@ func (s *stateCheck) compareClocks(id int, wall int64, asked, answered time.Time
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.clocks[id] = ClockOffset(wall, asked, answered)
-	if s.ahead != nil {
+	if s.ahead != nil && s.cfg.Seats().Has(id) {
 		s.ahead[id] = wall - (monotonic() - int64(time.Since(asked)/2))
 	}
 }
@@ -204,7 +219,8 @@ func (s *stateCheck) followClocks() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	own := clockAhead() + clockError(s.cfg)
-	jumped := s.time.follow(own, slices.Collect(maps.Values(s.ahead)), len(s.cfg.Members)/2+1) && s.time.agreed.Load()
+	seats := s.cfg.Seats()
+	jumped := s.time.follow(own, seats.Has(s.cfg.ID), slices.Collect(maps.Values(s.ahead)), seats.Majority()) && s.time.agreed.Load()
 	if jumped && !s.jumped {
 		s.log.Error().Int("replica", s.cfg.ID).Dur("ahead", time.Duration(own-s.time.ahead.Load())).
 			Msg("this host's clock differs from those of the other replicas; set it. Meanwhile this replica keeps the time without it")
@@ -231,7 +247,9 @@ func (s *stateCheck) judge(command uint64, hashes map[int]string) (err error) {
 		if !answered {
 			continue
 		}
-		votes[h]++
+		if m.Votes() {
+			votes[h]++
+		}
 		if h != own {
 			differ = append(differ, m.ID)
 		}
@@ -252,10 +270,10 @@ func (s *stateCheck) judge(command uint64, hashes map[int]string) (err error) {
 			Uint64("equal_at", equalAt).Msg("replicas have different states after the same command; keep their directories and logs")
 	}
 	for h, n := range votes {
-		if h != own && n > len(s.cfg.Members)/2 {
+		if h != own && n >= s.cfg.Seats().Majority() {
 			return fmt.Errorf("replica %d stops: its state differs from that of %d of the %d replicas after command %d (hash %s instead of %s); "+
 				"the others continue. Keep its log, then start it again: it gets the state of another replica",
-				s.cfg.ID, n, len(s.cfg.Members), command, own, h)
+				s.cfg.ID, n, s.cfg.Seats().Count(), command, own, h)
 		}
 	}
 	return nil

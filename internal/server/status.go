@@ -22,12 +22,14 @@ type Status struct {
 	Role        string `json:"role"` // leader, candidate, follower, learner
 	Leader      int    `json:"leader"`
 	Voter       bool   `json:"voter"`
-	Serving     bool   `json:"serving"` // takes orders
+	NonVoter    bool   `json:"non_voter,omitempty"` // voter = false: it never votes
+	Serving     bool   `json:"serving"`             // takes orders
 	Incarnation uint64 `json:"incarnation"`
 	Epoch       uint64 `json:"epoch"` // proposal number
 	Reason      string `json:"reason"`
 	Majority    bool   `json:"majority"` // a majority with its memory is in reach
 	Confirmed   []int  `json:"confirmed"`
+	NonVoters   []int  `json:"non_voters,omitempty"` // all members without a vote, by this replica's file
 
 	// LeaderChanges counts the changes of leader that this replica saw since its start, by what
 	// ended the leadership before: first (nobody had led), died, silent, handed_over, gave_up (it

@@ -48,10 +48,13 @@ func clockError(c *config.Config) int64 {
 }
 
 // follow takes the time from the clocks: how far this host's is ahead of its monotonic one, and how
-// far the others' are. With no majority for any, time goes on as before. jumped: another time than
-// that of this host's clock is in use, or none is agreed on.
-func (t *timeOfDay) follow(own int64, others []int64, majority int) (jumped bool) {
-	clocks := append([]int64{own}, others...)
+// far the other voters' are. With no majority for any, time goes on as before. jumped: another time
+// than that of this host's clock is in use, or none is agreed on.
+func (t *timeOfDay) follow(own int64, votes bool, others []int64, majority int) (jumped bool) {
+	clocks := others
+	if votes {
+		clocks = append([]int64{own}, others...)
+	}
 	for _, c := range append([]int64{own, t.ahead.Load()}, others...) {
 		agree := 0
 		for _, other := range clocks {

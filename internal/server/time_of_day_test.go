@@ -34,7 +34,7 @@ func TestTimeOfDayFollowsAMajorityOfClocks(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			var clock timeOfDay
-			jumped := clock.follow(c.own, c.others, c.of/2+1)
+			jumped := clock.follow(c.own, true, c.others, c.of/2+1)
 			if got := clock.ahead.Load(); got != c.want {
 				t.Errorf("the time is %v off", time.Duration(got-c.want))
 			}
@@ -64,7 +64,7 @@ func TestADayBeginsByAMajorityOfClocks(t *testing.T) {
 		for i := range others {
 			others[i] = ahead(others[i])
 		}
-		r.time.follow(ahead(own), others, 2)
+		r.time.follow(ahead(own), true, others, 2)
 		r.leading.queue = nil
 		r.leading.beginDueDay(r, monotonic())
 		return len(r.leading.queue) > 0 && r.leading.queue[0].Kind == book.NewDay

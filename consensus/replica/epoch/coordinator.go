@@ -86,7 +86,7 @@ func (m *Member) enter() bool {
 		r.Directory, r.Fresh, m.save = r.Directory+1, true, true
 		return true
 	}
-	if (!m.counts() || r.Promised != 0) && others < m.majority() && !planted("replaced directory not registered") {
+	if m.votes() && (!m.counts() || r.Promised != 0) && others < m.majority() && !planted("replaced directory not registered") {
 		return true // it waits until they have stored the number of the directory
 	}
 	r.Promised = 0
@@ -100,7 +100,7 @@ func (m *Member) enter() bool {
 // that have started would wait there for those that have not, for ever.
 func (m *Member) begins() bool {
 	r := &m.record
-	return r.Log == r.Begun.Number && r.Entered < r.Begun.Number && r.Promised == 0 && m.counts()
+	return m.votes() && r.Log == r.Begun.Number && r.Entered < r.Begun.Number && r.Promised == 0 && m.counts()
 }
 
 func (m *Member) starts(voter bool) {
@@ -115,6 +115,9 @@ func (m *Member) starts(voter bool) {
 
 // Enough tells whether the members that answer at present could begin the next epoch.
 func (m *Member) Enough() bool {
+	if !m.votes() {
+		return false
+	}
 	all := m.valid(m.answering())
 	return m.enough(all) || m.acceptedAnOrder() && counting(all) >= m.majority()
 }

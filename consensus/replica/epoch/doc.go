@@ -38,6 +38,8 @@
 // The policy is decided in the log: each entry names the policy of the leader that proposed it. The
 // last entry of the journal that goes furthest says which one holds (policy.go).
 //
+// Members without a vote take no part: above, "member" means voter (seats.go).
+//
 // # A lost directory
 //
 // A member that loses its directory also loses its promises. So a directory gets a number when it

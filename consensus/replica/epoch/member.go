@@ -35,6 +35,8 @@ const (
 type Config struct {
 	ID      int
 	Members []int
+	// NonVoters are the Members that take no part in the agreement (seats.go).
+	NonVoters []int
 	// Found: the members begin a new cluster although not all of them answer.
 	Found bool
 	// Ran: this member ran before, and its journal is gone. If the journals of all are, no new
@@ -51,7 +53,8 @@ type Config struct {
 
 // Member is one member's part in the agreement. One goroutine at a time calls its methods.
 type Member struct {
-	cfg    Config
+	cfg    Config // its Members are the voters only
+	seats  consensus.Seats
 	record Record
 	last   consensus.Position // end of the journal
 	lost   bool               // the journal leads to no state
@@ -65,14 +68,16 @@ type Member struct {
 	start       *Start
 	released    uint64 // in the epoch Begun
 
-	tick    int
-	noted   int // the tick in which Record.Stored was written
-	standAt int // not before that tick, an attempt as coordinator
-	ballots int // promised since the last epoch began
-	peers   map[int]peer
-	apart   map[int]int // members that this one cannot work with, and the tick of their last message
-	highest uint64      // the highest number of a directory of this member that another one knows
-	wants   *Message    // an Accept whose base is not the end of the journal
+	tick       int
+	noted      int // the tick in which Record.Stored was written
+	standAt    int // not before that tick, an attempt as coordinator
+	ballots    int // promised since the last epoch began
+	peers      map[int]peer
+	guests     map[int]peer            // the same of members without a vote, which no decision looks at
+	apart      map[int]int             // members that this one cannot work with, and the tick of their last message
+	otherSeats map[int]consensus.Seats // of those that are apart because of their voters
+	highest    uint64                  // the highest number of a directory of this member that another one knows
+	wants      *Message                // an Accept whose base is not the end of the journal
 
 	// Of the coordinator.
 	ballot   Ballot // 0: this member is none
@@ -100,6 +105,7 @@ type Start struct {
 // New returns a Member with what it stored before, and the end of its journal.
 func New(cfg Config, record Record, last consensus.Position) *Member {
 	m := &Member{cfg: cfg, record: record, last: last, standAt: patience, peers: map[int]peer{}, apart: map[int]int{}}
+	m.takeSeats()
 	r := &m.record
 	r.makeMaps()
 	fetched := r.Fetched && !planted("a fetched journal is taken for a backup")
@@ -126,10 +132,13 @@ func (m *Member) counts() bool {
 // Peer returns what another member told last; answers: not long ago.
 func (m *Member) Peer(id int) (i Info, answers bool) {
 	p, known := m.peers[id]
+	if !known {
+		p, known = m.guests[id]
+	}
 	return p.Info, known && m.tick-p.at <= max(fresh, 4*m.pause())
 }
 
-func (m *Member) majority() int { return len(m.cfg.Members)/2 + 1 }
+func (m *Member) majority() int { return m.seats.Majority() }
 
 // Save returns the record if it has changed. The host stores and syncs it before it does anything
 // else.
@@ -274,10 +283,14 @@ func (m *Member) Has(at consensus.Position) {
 
 // Step takes a message of another member.
 func (m *Member) Step(in Message) {
+	if slices.Contains(m.cfg.NonVoters, in.From) {
+		m.answerNonVoter(in)
+		return
+	}
 	if in.From == m.cfg.ID || !slices.Contains(m.cfg.Members, in.From) {
 		return
 	}
-	together := m.compareHistories(&in.Info)
+	together := m.sameSeats(in.From, &in.Info) && m.compareHistories(&in.Info)
 	if delete(m.apart, in.From); !together {
 		m.apart[in.From] = m.tick
 	}
@@ -323,7 +336,7 @@ func (m *Member) Step(in Message) {
 // admits tells whether the member can take part in the attempt.
 func (m *Member) admits(in Message) bool {
 	r := &m.record
-	if in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
+	if !m.votes() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
 		return false
 	}
 	if m.runs {

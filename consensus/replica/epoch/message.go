@@ -67,6 +67,8 @@ type Info struct {
 	Since    uint64         `json:"since,omitempty"`
 	Ran      bool           `json:"ran,omitempty"` // see Config
 	Released uint64         `json:"released,omitempty"`
+	// Seats are the voters by its configuration; 0: it is an earlier program.
+	Seats consensus.Seats `json:"seats,omitempty"`
 }
 
 const version = 1
@@ -84,7 +86,7 @@ func (m *Member) Info() Info {
 		Directory: r.Directory, Begun: r.Begun, Log: r.Log, Counts: m.counts(), Last: m.last, Broken: r.Broken, Policy: r.Policy,
 		Left: r.Promised != 0, Runs: m.runs, Lives: m.runs && m.lives, Others: maps.Clone(r.Others), Stored: maps.Clone(r.Stored),
 		Version: version, Logs: maps.Clone(r.Logs), Stale: r.Stale, Logged: r.Logged, Since: r.Since, Ran: m.cfg.Ran,
-		Released: r.Released,
+		Released: r.Released, Seats: m.seats,
 	}
 	if r.Ends != nil {
 		i.Last = *r.Ends

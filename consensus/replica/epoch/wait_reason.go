@@ -10,6 +10,9 @@ func (m *Member) Why() string {
 	if m.runs || m.Enough() {
 		return ""
 	}
+	if why := m.whySeats(); why != "" {
+		return why
+	}
 	var missing []string
 	told := m.answering()
 	policy := policyOf(told)

@@ -40,7 +40,34 @@ tests:
           - exp_labels: {severity: warning, job: exchange, instance: b}
             exp_annotations:
               summary: A replica does not answer (b).
-              action: Start it with `exchange serve`. Until it is back, the next one to fail may stop the exchange.
+              action: Start it with `exchange serve`. If it is a voter, the next one to fail may stop the exchange.
+  - name: a voter is away from a, and a member without a vote from b
+    interval: 1m
+    input_series:
+      - {series: 'exchange_non_voter{job="exchange",instance="a",replica="1"}', values: '0x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="b",replica="2"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="a",replica="1"}', values: '3x10'}
+      - {series: 'exchange_voters{job="exchange",instance="b",replica="2"}', values: '3x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="a",replica="1",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="a",replica="1",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="a",replica="1",peer="3"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="a",replica="1",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="a",replica="1",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="a",replica="1",peer="4"}', values: '0x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="b",replica="2",peer="1"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="b",replica="2",peer="1"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="b",replica="2",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="b",replica="2",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="b",replica="2",peer="4"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="b",replica="2",peer="4"}', values: '0x10'}
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: ExchangeLastMajority
+        exp_alerts:
+          - exp_labels: {severity: critical, job: exchange, instance: a, replica: "1"}
+            exp_annotations:
+              summary: Replica 1 reaches no more voters than a majority needs.
+              action: Start the voters that are away. Members without a vote do not replace them.
   - name: replicas that wait for each other say nothing of serving
     interval: 5s
     input_series:

@@ -1,0 +1,157 @@
+package replica
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"exchange/testnet"
+)
+
+// Under every policy a member without a vote releases an entry only when the voters would not lose
+// it. Its own journal and disk count for nothing.
+func TestANonVoterWaitsForTheVotersJournals(t *testing.T) {
+	for _, policy := range []string{DurabilityMemory, DurabilityOneDisk, DurabilityDisk} {
+		w := newGated(t, Config{Durability: policy, Members: []Member{{ID: 1}, {ID: 2, NonVoter: true}, {ID: 3, NonVoter: true}}})
+		w.begin()
+		w.run(100)
+		if w.disks = []int{2, 3}; policy == DurabilityMemory {
+			w.journals[1].room = 0
+		}
+		w.submit("command")
+		w.run(1000)
+		if s := w.status(2); s.Applied != 2 || s.Released != 1 {
+			t.Errorf("%s: it should apply and hold an entry that no voter's journal has: %+v", policy, s)
+		}
+		if w.run(int(lateAfter) / 900); !strings.Contains(w.status(2).Held, "the leader has not released entry 2") {
+			t.Errorf("%s: %+v", policy, w.status(2))
+		}
+		if w.journals[1].room = 10; policy != DurabilityMemory {
+			w.disks = []int{1}
+		}
+		if w.run(1000); w.status(2).Released != 2 || w.status(2).Held != "" {
+			t.Errorf("%s: %+v", policy, w.status(2))
+		}
+	}
+}
+
+// withNonVoter is a trio and member 4, which has no vote.
+func withNonVoter(t *testing.T, policy string) *trio {
+	c := newTrio(t, func(cfg *Config) {
+		if cfg.Durability = policy; policy == DurabilityNone {
+			cfg.Journal = ""
+		}
+	})
+	c.members = append(c.members, Member{ID: 4, NonVoter: true,
+		Replication: testnet.Address(t, "127.0.0.1"), State: testnet.Address(t, "127.0.0.1")})
+	return c
+}
+
+// The voters begin and restart without a member that has no vote, also under the policy that needs
+// all their journals. That member joins late, comes back, and outlasts their restart.
+func TestVotersRunWithoutANonVoter(t *testing.T) {
+	c := withNonVoter(t, DurabilityMemory)
+	restartVoters := func() {
+		for id := 1; id <= 3; id++ {
+			c.stop(id)
+		}
+		c.start(1, 2, 3)
+		c.execute(3)
+		c.equal()
+	}
+	c.start(1, 2, 3)
+	c.execute(3)
+	c.start(4)
+	c.execute(3)
+	c.equal()
+	if first := c.services[4].Replica().storage.journal.First(); first.Index != 0 {
+		t.Errorf("its journal begins behind entry %d, although the voters have all", first.Index)
+	}
+	restartVoters()
+	c.stop(4)
+	restartVoters()
+	c.start(4)
+	c.execute(3)
+	c.equal()
+	if s := c.services[4].Replica().Status(); s.Voter || !s.NonVoter || s.Role != "follower" {
+		t.Errorf("%+v", s)
+	}
+	c.stop(4)
+	c.members = c.members[:3] // it is removed from the files
+	restartVoters()
+}
+
+// A member without a vote may be the first to start. When the voters begin anew, it stops.
+func TestANonVoterWithoutAJournal(t *testing.T) {
+	c := withNonVoter(t, DurabilityNone)
+	c.start(4, 1, 2, 3)
+	c.execute(3)
+	c.equal()
+	old := c.services[4].Replica()
+	c.wait("it has noted that it has entries", func() bool { return old.firstEntryAt.Load() != 0 })
+	for id := 1; id <= 3; id++ {
+		c.stop(id)
+		if err := os.RemoveAll(filepath.Join(c.dir, string(rune('0'+id)))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.start(1, 2, 3)
+	c.wait("it stops", old.Stopping)
+	if err := <-c.ended[4]; err == nil || !strings.Contains(err.Error(), "the voters have begun a new cluster") {
+		t.Errorf("it ended with %v", err)
+	}
+	c.services[4], _ = nil, c.servers[4].Close()
+	c.execute(3)
+	c.start(4)
+	c.execute(3)
+	c.equal()
+}
+
+// onlyVoter is the file of an operator who has taken the vote from all members but one.
+func onlyVoter(members []Member, id int) []Member {
+	members = slices.Clone(members)
+	for i := range members {
+		members[i].NonVoter = members[i].ID != id
+	}
+	return members
+}
+
+func TestNoClusterBeginsBesideOtherVoters(t *testing.T) {
+	c := withNonVoter(t, DurabilityDisk)
+	c.start(1, 2, 3)
+	c.execute(1)
+	c.members = onlyVoter(c.members, 4)
+	c.start(4)
+	r := c.services[4].Replica()
+	c.wait("it waits or runs", func() bool { return strings.Contains(r.Waits(), "the voters of") || r.running.Load() })
+	if !strings.Contains(r.Waits(), "the voters of replica 1 are 1, 2, 3, and this replica's are 4") {
+		t.Errorf("replica 4 has begun a cluster of its own: %+v", r.Status())
+	}
+}
+
+func TestAJournalKeepsItsVoters(t *testing.T) {
+	c := withNonVoter(t, DurabilityDisk)
+	c.start(1, 2, 3, 4)
+	c.execute(1)
+	for id := 1; id <= 4; id++ {
+		c.stop(id)
+	}
+	all := slices.Clone(c.members)
+	all[3].NonVoter = false
+	for _, slip := range []struct {
+		id      int
+		members []Member
+		says    string
+	}{
+		{1, onlyVoter(c.members, 1), "replica 2 votes in this cluster, and the configuration makes it a member without a vote"},
+		{4, append(all, Member{ID: 5}), "replica 4 has no vote in this cluster, and the configuration makes it a voter"},
+	} {
+		_, err := OpenMachine(Config{Cluster: "trio", ID: slip.id, Members: slip.members, Dir: t.TempDir(), Journal: c.journal(slip.id),
+			Provider: Provider{Name: "tcp"}}, new(history))
+		if err == nil || !strings.Contains(err.Error(), slip.says) {
+			t.Errorf("replica %d: %v", slip.id, err)
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package config
+
+import (
+	"slices"
+
+	"exchange/consensus"
+)
+
+// Votes tells whether the member has a seat: it may lead, and counts for majorities.
+func (m *Member) Votes() bool { return m.Voter == nil || *m.Voter }
+
+// WithoutVote returns the member with voter = false.
+func (m Member) WithoutVote() Member {
+	m.Voter = new(false)
+	return m
+}
+
+// Seats returns the members that vote.
+func (c *Config) Seats() (s consensus.Seats) {
+	for _, m := range c.Members {
+		if m.Votes() {
+			s = s.With(m.ID)
+		}
+	}
+	return s
+}
+
+// OtherVoters lists the voters besides this replica.
+func (c *Config) OtherVoters() []Member {
+	return slices.DeleteFunc(c.Others(), func(m Member) bool { return !m.Votes() })
+}
+
+// seats checks the number of voters.
+func (k *checker) seats() {
+	voters := 0
+	for _, m := range k.Members {
+		if m.Votes() {
+			voters++
+		}
+	}
+	switch n := len(k.Members); {
+	case voters == n && (n%2 == 0 || n > 15):
+		k.wrong("members", "members: %d of them; an odd number from 1 to 15 is needed (3 survive one crash, 5 survive two); "+
+			"members with voter = false do not count", n)
+	case voters%2 == 0:
+		k.wrong("members", "members: %d of the %d vote; an odd number is needed (3 survive one crash, 5 survive two): "+
+			"correct voter = false", voters, n)
+	}
+}

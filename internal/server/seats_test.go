@@ -1,0 +1,40 @@
+package server
+
+import (
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/config"
+)
+
+// Members without a vote are no majority against the voters: not with their states, their schedules
+// or their clocks. One that is away does not hold back the rules that it must know.
+func TestOnlyVotersMakeAMajority(t *testing.T) {
+	cfg := config.Default()
+	for id := 4; id <= 7; id++ {
+		cfg.Members = append(cfg.Members, config.MemberAt("127.0.0.1", 9100, id).WithoutVote())
+	}
+	s := &stateCheck{cfg: &cfg}
+	if err := s.judge(1, map[int]string{1: "a", 2: "a", 3: "b", 4: "b", 5: "b", 6: "b", 7: "b"}); err != nil {
+		t.Errorf("outvoted by members without a vote: %v", err)
+	}
+	if s.judge(2, map[int]string{1: "a", 2: "b", 3: "b"}) == nil {
+		t.Error("two of three voters are no majority")
+	}
+
+	own, other := &hashedPlan{hash: "own"}, &hashedPlan{hash: "other"}
+	s.plans = [17]*hashedPlan{nil, own, own, other, other, other, other, other}
+	if plan, agreed := (&Replica{cfg: &cfg, twins: s, plan: own}).planOfMajority(); plan != own || !agreed {
+		t.Errorf("the schedule is %q, agreed: %v", plan.hash, agreed)
+	}
+
+	var clock timeOfDay
+	if clock.follow(9*clocksAgree, false, []int64{9 * clocksAgree, 0}, 2); clock.agreed.Load() {
+		t.Error("the clocks of one voter and of a member without a vote are a majority")
+	}
+
+	s.known[2], s.known[3] = nonVoterBehaviour+1, nonVoterBehaviour+1
+	if known := s.knownByAll(); known != min(nonVoterBehaviour, int(book.KnownBehaviour())) {
+		t.Errorf("all know behaviour %d", known)
+	}
+}
