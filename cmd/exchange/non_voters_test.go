@@ -10,7 +10,7 @@ import (
 )
 
 // One voter opens the market under the newest rules while both members without a vote are away.
-// One of them joins later, with complete records. It cannot be made the leader, and makes no quorum.
+// One of them joins later, with complete records. It cannot lead, and makes no quorum.
 func TestMembersWithoutAVote(t *testing.T) {
 	t.Parallel()
 	s := newServed(t, func(c *config.Config) {

@@ -19,7 +19,7 @@ import (
 // stateCheck compares the hash of this replica's state with the others' at the same command, once a
 // second. Replicas that applied the same log and differ have a fault in the program or in memory:
 // the difference is an alarm in the log, the status and the metrics, and a replica that differs
-// from a majority of the voters stops, so that it never leads and nobody is answered from its state.
+// from a majority of the voters stops: it never leads, and nobody is answered from its state.
 type stateCheck struct {
 	cfg *config.Config
 	log zerolog.Logger
