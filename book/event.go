@@ -49,7 +49,8 @@ const (
 	SessionMessageSent
 	// SessionClosed: the connection Epoch of the session is over (no number). With Flags
 	// ResetNumbers the stream of a session of OUCH has ended: Qty is its last sequence number, and
-	// ClientID the name of the next stream.
+	// ClientID the name of the next stream. With a Reason a session of OUCH was retired: Qty
+	// likewise.
 	SessionClosed
 	// CommandDropped: a command of an old connection or with a number that is not the expected one
 	// changed nothing (no number). NextIn is the expected number.

@@ -372,7 +372,12 @@ func (m *Market) closeRetired(s *sweep) {
 			continue
 		}
 		e.closed = true
-		m.closeSession(number, e.retired.String(), false)
+		session := &m.sessions.All[number]
+		toldByEvent := session.Connected && session.IsOUCH() // OUCH has no Logout with a text
+		if m.closeSession(number, e.retired.String(), false); toldByEvent {
+			closed := &m.out[len(m.out)-1]
+			closed.Reason, closed.Qty = e.retired, int64(session.NextOut-1)
+		}
 		if m.sessions.Copy(number, false); e.replaced {
 			m.dropUndelivered(number)
 		}

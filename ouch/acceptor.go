@@ -53,6 +53,7 @@ type Acceptor struct {
 	// wanted is the number that the client asked for, 0: what comes from now on.
 	wanted        uint64
 	sessionClosed bool
+	retired       book.Reason // why the account's number is no longer in use
 	// ending: a new day has ended the stream, whose last sequence number is last. ended: the client
 	// has been given all of it, and the end of session.
 	ending, ended bool
@@ -242,21 +243,30 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 		a.close("requests were decided under another login: the client has to repeat them")
 	case e.Kind == book.SessionClosed && e.Epoch == a.epoch && a.epoch != 0:
 		a.sessionClosed = true
-		if e.Flags&book.ResetNumbers == 0 {
+		if e.Flags&book.ResetNumbers == 0 && e.Reason == book.NoReason {
 			a.close("the exchange has closed the session")
 		} else if !a.ending {
-			a.ending, a.last = true, uint64(e.Qty)
+			a.ending, a.last, a.retired = true, uint64(e.Qty), e.Reason
 			a.endIfAllSent(now)
 		}
 	}
 }
 
-// endIfAllSent ends the session behind the last message of a stream that has ended.
+// endIfAllSent ends the session behind the last message of a stream that has ended. The stream of a
+// removed account has no End of Session: it goes on if the account is added again.
 func (a *Acceptor) endIfAllSent(now int64) {
-	if a.ending && a.Next() > a.last {
-		a.out, a.ended = a.soup.EndOfSession(a.out, now), true
-		a.close("a new day has ended the session")
+	if !a.ending || a.Next() <= a.last {
+		return
 	}
+	why := "a new day has ended the session"
+	if a.retired != book.NoReason {
+		why = a.retired.String()
+		a.Say(why)
+	}
+	if a.retired == book.NoReason || a.retired == book.SessionMoved {
+		a.out, a.ended = a.soup.EndOfSession(a.out, now), true
+	}
+	a.close(why)
 }
 
 // refuseOldNumber rejects a login whose sequence number is of a stream that has ended.

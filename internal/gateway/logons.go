@@ -62,14 +62,12 @@ func (l *logons) named(protocol book.Protocol, name string) *logon {
 	return new(logon)
 }
 
-// FollowLogons takes over the sessions and accounts of a market. The loop's.
-func (d *Directory) FollowLogons(m *book.Market) {
-	for n := 1; n <= m.NumSessions(); n++ {
-		s := m.Session(uint16(n))
-		stored := storedLogon{name: s.Name, protocol: s.Protocol, flags: s.Flags & (book.SessionSettings | book.DropCopy)}
-		if old := d.logons.byNumber[n].Load(); old == nil || old.storedLogon != stored {
-			d.publish(uint16(n), stored)
-		}
+// FollowLogon takes over a session or account of a market, if it is new or has changed. The loop's.
+func (d *Directory) FollowLogon(m *book.Market, number uint16) {
+	e := m.SessionEntry(number)
+	stored := storedLogon{e.Name, e.Protocol, e.Flags, e.Settings, e.Retired}
+	if old := d.logons.byNumber[number].Load(); old == nil || old.storedLogon != stored {
+		d.publish(number, stored)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"exchange/book"
@@ -18,7 +19,7 @@ type Operator struct {
 
 // Operators checks their logins, with the same delays after failures as those of clients.
 type Operators struct {
-	hash      map[string]*passwordHash
+	texts     atomic.Pointer[map[string]string] // by name; see Operator.Text
 	checker   *logonChecker
 	failures  failures
 	monotonic func() int64
@@ -53,26 +54,47 @@ func (o *Operator) Check() error {
 	return nil
 }
 
-// NewOperators takes operators that were checked.
+// NewOperators admits operators of a file that were checked.
 func NewOperators(all []Operator, monotonic func() int64) *Operators {
-	o := &Operators{hash: map[string]*passwordHash{}, checker: newLogonChecker(), monotonic: monotonic}
-	for _, operator := range all {
-		if hash, err := parsePasswordHash(operator.PasswordHash); err == nil {
-			o.hash[operator.Name] = &hash
+	o := &Operators{checker: newLogonChecker(), monotonic: monotonic}
+	o.Admit(nil, all)
+	return o
+}
+
+// Admit replaces the operators with those of the state and of a file. Where both have a name, the
+// state's password counts. Delays after failed logins stay.
+func (o *Operators) Admit(stored []book.OperatorSpec, file []Operator) {
+	texts := map[string]string{}
+	for _, operator := range file {
+		texts[operator.Name] = operator.Text()
+	}
+	for _, operator := range stored {
+		texts[operator.Name] = operator.Settings
+	}
+	o.texts.Store(&texts)
+}
+
+// hash returns the hash of an operator's password. For an unknown name it is another operator's, so
+// that the name costs as much as a wrong password; nil: there is none.
+func (o *Operators) hash(name string) (_ *passwordHash, known bool) {
+	texts := *o.texts.Load()
+	text, known := texts[name]
+	if !known {
+		for name, text = range texts {
+			break
 		}
 	}
-	return o
+	operator, err := ParseOperator(name, text)
+	if err != nil {
+		return nil, false
+	}
+	hash, _ := parsePasswordHash(operator.PasswordHash)
+	return &hash, known
 }
 
 // Login checks a name and a password. It may take some seconds after failures.
 func (o *Operators) Login(name, password string, from netip.Addr) error {
-	hash := o.hash[name]
-	known := hash != nil
-	for _, any := range o.hash { // an unknown name costs as much as a wrong password
-		if hash == nil {
-			hash = any
-		}
-	}
+	hash, known := o.hash(name)
 	right, why := o.failures.checked(name, from, o.monotonic, time.Sleep, func() bool {
 		if hash == nil {
 			return false

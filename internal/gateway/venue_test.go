@@ -194,7 +194,11 @@ func (v *venue) apply(c *book.Command) {
 		case book.InstrumentListed:
 			v.e.Directory().ListInstrument(e.Instrument, name, e.Price, e.Qty)
 		case book.SessionAdded:
-			v.e.Directory().FollowLogons(v.market)
+			v.e.Directory().FollowLogon(v.market, e.Session)
+		case book.ReferenceChanged:
+			if e.Code == book.OfSession {
+				v.e.Directory().FollowLogon(v.market, uint16(e.Qty))
+			}
 		case book.SessionClosed:
 			if e.Flags&book.ResetNumbers != 0 {
 				v.e.Directory().NameStream(e.Session, name)

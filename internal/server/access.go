@@ -178,10 +178,10 @@ func (h *httpServer) operator(c *fasthttp.RequestCtx) (string, error) {
 	pair, err := base64.StdEncoding.DecodeString(string(text))
 	name, password, whole := strings.Cut(string(pair), ":")
 	if !strings.EqualFold(string(scheme), "Basic") || err != nil || !whole {
-		return "", errors.New("a login is needed: name and password of one of [[operators]], or a replica's certificate")
+		return "", errors.New("a login is needed: name and password of an operator, or a replica's certificate")
 	}
 	from := admission.AddressOf(c.RemoteAddr())
-	if err := h.operators.Load().Login(name, password, from); err != nil {
+	if err := h.r.operators.Login(name, password, from); err != nil {
 		h.r.log.Warn().Str("operator", name).Stringer("address", from).Err(err).Msg("login at the port admin refused")
 		return "", err
 	}

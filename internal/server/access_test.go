@@ -64,7 +64,7 @@ func TestAccessTable(t *testing.T) {
 	cfg.Members[1].HTTP, cfg.Members[1].Replication = "192.0.2.2:9152", "192.0.2.2:9172"
 	cfg.Members[2].HTTP = "replica-3.example:9153"
 	h := &httpServer{r: d.r, queries: newQueries(d.r), access: newAccess(cfg, new(nameServer).lookup)}
-	h.operators.Store(gateway.NewOperators(cfg.Operators, monotonic))
+	d.r.operators.Admit(nil, cfg.Operators)
 	status := func(handle fasthttp.RequestHandler, c *fasthttp.RequestCtx) int {
 		handle(c)
 		return c.Response.StatusCode()

@@ -11,14 +11,12 @@ import (
 	"net"
 	"os"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	"exchange/marketdata/web"
 
@@ -41,11 +39,10 @@ import (
 // on the ports admin and http (access.go). The ports http, http_tls and http_public answer
 // everybody's questions about the market (marketdata/web), and have the page (page.go).
 type httpServer struct {
-	r         *Replica
-	queries   *queries
-	ports     map[string]*web.Port // by setting
-	access    access
-	operators atomic.Pointer[gateway.Operators]
+	r       *Replica
+	queries *queries
+	ports   map[string]*web.Port // by setting
+	access  access
 	// metrics answers /metrics.
 	metrics fasthttp.RequestHandler
 }
@@ -53,7 +50,6 @@ type httpServer struct {
 func listenHTTP(r *Replica) (*httpServer, error) {
 	h := &httpServer{r: r, queries: newQueries(r), access: newAccess(r.cfg, systemLookup), metrics: r.metricsHandler(),
 		ports: map[string]*web.Port{}}
-	h.operators.Store(gateway.NewOperators(r.cfg.Operators, monotonic))
 	marketTLS, err := r.cfg.MarketTLS()
 	if err != nil {
 		return nil, err

@@ -1,14 +1,70 @@
 package server
 
-import "exchange/book"
+import (
+	"slices"
+	"sync"
 
-// logonsVersion changes whenever the sessions, accounts or operators of a market do.
-type logonsVersion struct{ sessions int }
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/gateway"
+)
 
-func logonsVersionOf(m *book.Market) logonsVersion { return logonsVersion{m.NumSessions()} }
-
-// followLogons lets those log on whom the applied state admits. The loop's.
+// followLogons lets those log on whom a market admits that has just been installed. The loop's.
 func (r *Replica) followLogons() {
-	r.logonsAt = logonsVersionOf(r.market)
-	r.entry.Directory().FollowLogons(r.market)
+	for n := 1; n <= r.market.NumSessions(); n++ {
+		r.entry.Directory().FollowLogon(r.market, uint16(n))
+	}
+	r.operators.follow(r.market)
+}
+
+// followLogonChanges does the same for what a command has changed.
+func (r *Replica) followLogonChanges(events []book.Event) {
+	for i := range events {
+		switch e := &events[i]; {
+		case e.Kind == book.SessionAdded:
+			r.entry.Directory().FollowLogon(r.market, e.Session)
+		case e.Kind == book.ReferenceChanged && e.Code == book.OfSession:
+			r.entry.Directory().FollowLogon(r.market, uint16(e.Qty))
+		case changesOperator(*e):
+			r.operators.follow(r.market)
+		}
+	}
+}
+
+func changesOperator(e book.Event) bool {
+	return e.Kind == book.ReferenceChanged && e.Code == book.OfOperator
+}
+
+// readmit takes another file for all who have no settings in the state. The loop's.
+func (r *Replica) readmit(file *config.Config) {
+	r.entry.Directory().Readmit(file.FIXSessions, file.OUCHAccounts)
+	r.operators.setFile(file.Operators)
+	r.operators.follow(r.market)
+}
+
+// operatorLogins are those who may log in to the port admin: the operators of the newest state that
+// this replica has, and those of its file that this state has never had. So a replica without a state
+// admits all of its file, and a new name in the file is a way in when nobody knows a password.
+type operatorLogins struct {
+	*gateway.Operators
+
+	mu   sync.Mutex
+	file []gateway.Operator
+}
+
+// setFile takes the operators of a file. They count from the next follow on.
+func (o *operatorLogins) setFile(all []gateway.Operator) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.file = all
+}
+
+// follow takes the operators of a market. The market's owner calls it: the loop, or the goroutine
+// that loads a state.
+func (o *operatorLogins) follow(m *book.Market) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.Admit(m.Operators(), slices.DeleteFunc(slices.Clone(o.file), func(of gateway.Operator) bool {
+		return m.Note("operator "+of.Name) != "" // its history, which outlives a removal
+	}))
 }

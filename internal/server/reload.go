@@ -67,10 +67,9 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 		func(a *config.OUCHAccount, of config.OUCHAccount) {
 			a.Password, a.PasswordHash, a.Certificate = of.Password, of.PasswordHash, of.Certificate
 		})
-	if !r.do(func() { r.entry.Directory().Readmit(next.FIXSessions, next.OUCHAccounts) }) {
+	if !r.do(func() { r.readmit(&next) }) {
 		return nil, nil, errors.New("the replica is starting or stopping; send the signal again when it runs")
 	}
-	r.http.operators.Store(gateway.NewOperators(next.Operators, monotonic))
 	r.twins.reloaded(next.SharedSettings())
 	for _, f := range take {
 		f()

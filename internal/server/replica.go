@@ -49,8 +49,7 @@ type Replica struct {
 	chores     choreTimes
 	keepAwake  replica.KeepAwake
 	orderTimes orderTimes
-	calendar   calendar      // for the status
-	logonsAt   logonsVersion // what the gateways have of the market
+	calendar   calendar // for the status
 
 	// Shared.
 	time   *timeOfDay
@@ -71,7 +70,8 @@ type Replica struct {
 	ids     olderIDs
 	records keptRecords
 
-	doors doors
+	doors     doors
+	operators operatorLogins
 
 	gathered int // bytes in large pages
 	// how long the journal's syncs take; nil: there is no journal
@@ -182,6 +182,7 @@ func (r *Replica) assemble() {
 	r.entry = gateway.New(orderEntry(r.cfg), r.forOrderEntry(messages))
 	r.outbox = newOutbox(r.cfg, r.entry.Directory(), messages)
 	r.entry.Directory().DescribedBy(r.market)
+	r.operators.Operators, r.operators.file = gateway.NewOperators(r.cfg.Operators, monotonic), r.cfg.Operators
 	r.openOlderIDs()
 }
 
@@ -299,9 +300,6 @@ func (r *Replica) Apply(payload []byte) {
 		r.outbox.events = r.market.ApplyAll(r.decided, r.outbox.events, r.then)
 	}
 	r.outbox.reports.EndBatch()
-	if r.logonsAt != logonsVersionOf(r.market) {
-		r.followLogons()
-	}
 	r.hashes.publish()
 	r.ids.queue.Follow(r.market)
 }
@@ -324,6 +322,9 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	}
 	if c.Kind == book.RaiseBehaviour {
 		r.outbox.figures.followRules(r.market)
+	}
+	if c.Kind == book.RecordPart || c.Kind == book.AddSession {
+		r.followLogonChanges(events)
 	}
 	r.entry.NoteTrades(events)
 	r.outbox.take(events)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync/atomic"
 
 	"exchange/book"
@@ -251,6 +252,9 @@ func (r *Replica) Stage() replica.Staged {
 		if c.Kind == book.RaiseBehaviour {
 			s.outbox.figures.followRules(s.market)
 		}
+		if c.Kind == book.RecordPart && slices.ContainsFunc(events, changesOperator) {
+			r.operators.follow(s.market)
+		}
 		s.outbox.take(events)
 	}
 	s.outbox.session, s.outbox.history, s.outbox.feed = r.outbox.session, r.outbox.history, r.outbox.feed.Clone()
@@ -349,6 +353,7 @@ func (s *staged) Restore(state io.Reader) error {
 	}
 	s.market, s.outbox.held, s.outbox.figures = market, waits, carried
 	s.outbox.relist(market)
+	s.r.operators.follow(market) // a replica may wait long with its journal's state, for an operator too
 	return s.keepSealed()
 }
 
