@@ -252,7 +252,9 @@ func (m *Market) goOn(k int) {
 // nextLadder takes a pass to the first order of the next ladder; false: there is none.
 func (m *Market) nextLadder(p *pass) bool {
 	if p.ladder++; p.ladder == levels.Ladders {
-		p.ladder = 0
+		if p.ladder = 0; p.instrument == math.MaxUint16 {
+			return false
+		}
 		p.instrument++
 	}
 	if int(p.instrument) >= len(m.ref.Instruments) || p.only != 0 && p.instrument > p.only {

@@ -10,8 +10,8 @@ import "exchange/book/internal/levels"
 // opening is what is left to be done of it.
 type opening struct {
 	busy bool
-	// pass goes through the market twice if orders move to a new revision of their instrument. It
-	// is busy the first time, when only those orders are looked at.
+	// pass goes through the market a second time if instruments have a new revision: then it is
+	// busy, and cancels the orders that could not move. No order may end before all ids are noted.
 	pass pass
 	// kept is the first number of details that the new day keeps.
 	kept uint32
@@ -25,32 +25,37 @@ func (m *Market) openOn() {
 	t, p, left := &m.sweeps, &m.opening.pass, m.pieceNow()
 	for left > 0 {
 		left -= t.look
-		slot := p.next
-		switch {
-		case slot == 0 && m.nextLadder(p):
-			continue
-		case slot == 0 && p.busy:
-			*p = pass{ladder: levels.Ladders - 1}
-			continue
-		case slot == 0:
+		switch slot := p.next; {
+		case slot != 0 && p.busy && !m.ref.Instruments[p.instrument].Retired:
+			p.next = 0
+		case slot != 0:
+			p.next = m.orders.After(slot)
+			left -= t.end - t.look
+			m.carryIntoDay(slot)
+		case m.nextLadder(p):
+		case !p.busy && m.hasMisfits():
+			*p = pass{busy: true, ladder: levels.Ladders - 1}
+		default:
 			m.opened()
 			return
-		case p.busy:
-			if p.next = 0; m.ref.Instruments[p.instrument].Retired {
-				p.next = m.orders.After(slot)
-				m.refit(slot)
-				left -= t.end - t.look
-			}
-			continue
 		}
+	}
+}
+
+// carryIntoDay does with an order what the pass is for. An order that moves to a new revision is
+// met again there, since that has a higher number.
+func (m *Market) carryIntoDay(slot uint32) {
+	switch retired := m.ref.Instruments[m.order(slot).Instrument].Retired; {
+	case m.opening.pass.busy:
+		m.dropMisfit(slot)
+	case retired && m.refit(slot):
+	case retired || !m.visible(slot):
 		m.takeOver(slot)
-		if m.visible(slot) {
-			e := m.about(Rested, slot)
-			m.show(e, slot)
-			m.onFeed(e, 'A')
-		}
-		left -= t.end - t.look
-		p.next = m.orders.After(slot)
+	default:
+		m.takeOver(slot)
+		e := m.about(Rested, slot)
+		m.show(e, slot)
+		m.onFeed(e, 'A')
 	}
 }
 

@@ -109,7 +109,7 @@ func (m *Market) changeDay(from int) {
 		m.out[first].Flags = ResetNumbers
 	}
 	m.reference.days += state.Flag(m.day.behaviour >= ReferenceBehaviour)
-	m.opening.pass.busy = m.revisePending()
+	m.revisePending()
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		if in := &m.ref.Instruments[number]; !in.Retired {
 			m.announce(uint16(number), idOf(in.Symbol))

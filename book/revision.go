@@ -21,15 +21,13 @@ func (m *Market) revise(old uint16, tick, lot int64) uint16 {
 	return m.ref.Revise(old, tick, lot)
 }
 
-// revisePending brings the pending ticks and lots into force. It tells whether orders must move.
-func (m *Market) revisePending() (orders bool) {
+// revisePending brings the pending ticks and lots into force.
+func (m *Market) revisePending() {
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		if e := m.ref.Entries[number]; e.PendingTick != 0 {
 			m.changed(OfInstrument, m.revise(uint16(number), e.PendingTick, e.PendingLot), e.Name)
-			orders = orders || m.hasOrders(uint16(number))
 		}
 	}
-	return orders
 }
 
 // conversion converts ticks and lots to those of another revision. why is the first fault.
@@ -118,9 +116,9 @@ func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) 
 	return r, fits
 }
 
-// refit moves an order to its instrument's new number, or cancels it. The new day's feed has not
-// listed the order yet.
-func (m *Market) refit(slot uint32) {
+// refit moves an order to its instrument's new number; false: it does not fit, or there is no room
+// for its price. The new day's feed has not listed the order yet.
+func (m *Market) refit(slot uint32) bool {
 	o := m.order(slot)
 	current := m.ref.Current(o.Instrument)
 	r, fits := m.refitted(slot, m.ref.Instruments[current].Tick, m.ref.Instruments[current].Lot)
@@ -128,15 +126,10 @@ func (m *Market) refit(slot uint32) {
 	if ladder >= levels.Stopped {
 		price = r.terms.Stop
 	}
-	m.withdraw(slot)
-	if why := NoLongerFits; !fits || !m.orders.HasRoom() && m.orders.LevelAt(current, ladder, price) == 0 {
-		if fits {
-			why = BookFull
-		}
-		m.takeOver(slot)
-		m.drop(slot, why)
-		return
+	if !fits || !m.orders.HasRoom() && m.orders.LevelAt(current, ladder, price) == 0 {
+		return false
 	}
+	m.withdraw(slot)
 	if o.Core, o.Instrument = r.Core, current; o.Marks&levels.HasTerms != 0 {
 		r.terms.Details = m.details.number(&r.details, nil)
 		*m.orders.Terms(slot) = r.terms
@@ -144,6 +137,27 @@ func (m *Market) refit(slot uint32) {
 	if m.place(slot, ladder, price); ladder >= levels.Stopped && trailing.has(o.typ()) {
 		m.startTrailing(slot)
 	}
+	return true
+}
+
+// hasMisfits tells whether orders are left under a retired number.
+func (m *Market) hasMisfits() bool {
+	for number := 1; m.ref.Revised && number < len(m.ref.Instruments); number++ {
+		if m.ref.Instruments[number].Retired && m.hasOrders(uint16(number)) {
+			return true
+		}
+	}
+	return false
+}
+
+// dropMisfit cancels an order that refit has left. The feed does not know it.
+func (m *Market) dropMisfit(slot uint32) {
+	in, why := m.Instrument(m.Current(m.order(slot).Instrument)), NoLongerFits
+	if _, fits := m.refitted(slot, in.Tick, in.Lot); fits {
+		why = BookFull
+	}
+	m.withdraw(slot)
+	m.drop(slot, why)
 }
 
 // misfits counts the orders that outlive the day, and do not fit the record's tick and lot.
