@@ -21,6 +21,11 @@ var shown = map[string]feature{
 	"limit orders, by price and time, at the resting price": {"matching", []string{
 		`(?m)^filled .* resting `, `(?m)^sell \d+@\d+ a`,
 	}},
+	"reference data that changes while orders rest": {"reference_data reference_removal reference_moves reference_revisions", []string{
+		`(?m)^record-refused .* because`, `(?m)^cancelled .* because "instrument was removed"`, `(?m)^cancelled .* because "participant was removed"`,
+		`(?m)^cancelled .* because "session has another participant`, `(?m)^cancelled .* because "order does not fit`,
+	}},
+	"a halt of the whole market": {"market_halt", []string{`(?m)^> halt -\ntrading-state H`, `(?m)^> resume -\ntrading-state T`}},
 	"market orders": {"time_in_force faults_elsewhere/market_order_rests_unseen", []string{
 		`(?m)^\w enter .*@market$`, `@market .*because "no liquidity"`,
 	}},

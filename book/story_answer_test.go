@@ -78,6 +78,8 @@ func (s *story) event(e *Event) string {
 	switch e.Kind {
 	case MassCancelled, Operated:
 		add("orders=%d", e.Qty)
+	case ReferenceChanged:
+		add("number=%d", e.Qty)
 	case InstrumentListed:
 		add("tick=%d lot=%d", e.Price, e.Qty)
 	case SessionMessageSent, SessionClosed, CommandDropped:

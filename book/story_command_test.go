@@ -68,6 +68,9 @@ func (s *story) instrument(symbol string) uint16 {
 
 func (s *story) sessionCommand(words []string) Command {
 	number, known := s.m.SessionByName(words[0])
+	if digit := words[0][0]; digit >= '1' && digit <= '9' {
+		number, known = uint16(digit-'0'), true
+	}
 	c := Command{Session: number}
 	if known {
 		c.Epoch, c.InSeq = s.m.Session(number).Epoch, s.m.Session(number).NextIn

@@ -11,11 +11,14 @@ import (
 
 // The stories in testdata are told in lines of commands, and what follows from them:
 //
-//	open [orders=N] [ids=N] [nodes=N] [qty=N] [channels=N] [pieces=N]
+//	open [orders=N] [ids=N] [nodes=N] [qty=N] [channels=N] [sessions=N] [pieces=N]
 //	                                            a market with ABC (tick 100, lot 1) and XYZ (tick 1, lot 10), FIRM, sessions A and B (FIX) logged on, in
 //	                                            market hours; `open closed`: nothing in it; pieces: so many orders of a sweep end at a time
 //	apply                                       one command a line:
 //	  list SYMBOL tick=N lot=N | participant NAME | session NAME of=FIRM [ouch] [cod] [mayreset] | system CODE | halt SYMBOL | resume SYMBOL | tick
+//	  put|add|change|remove instrument NAME [tick=N] [lot=N] [symbol=S] [decimals=N] [reference=N] [base=C] [quote=C] | … participant NAME [group=G]
+//	  … session NAME [of=FIRM] [ouch] [drop] [mayreset] [reset=RULE] [settings=TEXT] | … operator NAME [settings=TEXT]
+//	  halt - | resume - (the whole market); a digit in place of a session's name is its number, which may be retired
 //	  behaviour N | new-day SESSION [reset]
 //	  operate cancel-participant|cancel-session|cancel-all|block|unblock|disconnect NAME [SYMBOL] (NAME "-": none)
 //	  participant NAME with=OTHER (of its group) | exchange-cancel [NAME] [SYMBOL] [buy|sell] | at N (the time of what follows, ns)
@@ -34,6 +37,9 @@ import (
 //	best [SYMBOL]                               the best bid and the best offer
 //	depth N [SYMBOL]                            the N best prices that are shown
 //	statistics [SYMBOL]                         the day's trades
+//	units                                       those of ABC under all revisions, in units
+//	preview                                     what the record in the next line would do
+//	reference                                   the reference data
 //	sessions                                    their numbers
 //	restore                                     goes on with the market restored from a snapshot
 //
@@ -66,8 +72,7 @@ func (s *story) run(d *datadriven.TestData) string {
 			if strings.Contains(strings.TrimSpace(d.Input), "\n") {
 				fmt.Fprintf(&out, "> %s\n", line)
 			}
-			c := s.command(strings.Fields(line))
-			for _, e := range s.apply(c) {
+			for _, e := range s.play(strings.Fields(line)) {
 				out.WriteString(s.event(&e) + "\n")
 			}
 		}
@@ -90,6 +95,12 @@ func (s *story) run(d *datadriven.TestData) string {
 		v := s.m.Statistics(s.instrument(symbol))
 		return fmt.Sprintf("last %d@%d open=%d high=%d low=%d trades=%d volume=%d notional=%d\n",
 			v.LastQty, v.Last, v.Open, v.High, v.Low, v.Trades, v.Volume, v.NotionalLo)
+	case "units":
+		return fmt.Sprintf("%+v\n", s.m.StatisticsInUnits(s.instrument("ABC")))
+	case "preview":
+		return fmt.Sprintf("%+v\n", s.m.Preview(s.record(strings.Fields(d.Input))))
+	case "reference":
+		return s.reference()
 	case "sessions":
 		return s.sessions()
 	case "restore":
@@ -114,6 +125,8 @@ func (s *story) open(d *datadriven.TestData) {
 			s.limits.ClientIDs = n
 		case "nodes":
 			s.limits.PriceNodes = n
+		case "sessions":
+			s.limits.Sessions = n
 		case "channels":
 			s.limits.Channels = n
 		case "qty":
