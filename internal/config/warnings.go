@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -40,7 +41,7 @@ func (c *Config) Warnings(file string) (all []string) {
 	if c.JournalDir() == "" && c.Records.Days > 0 && c.Records != defaultRecords() {
 		warn("[records] has no effect with durability %s: there is no journal, so no orders and trades are kept", c.Durability)
 	}
-	c.warnOfSessions(warn)
+	all = append(all, c.LogonWarnings(c.FIXSessions, c.OUCHAccounts)...)
 	c.warnOfTLS(warn, time.Now())
 	return all
 }
@@ -54,7 +55,7 @@ func (c *Config) hasSecrets() bool {
 			return true
 		}
 	}
-	return len(c.OUCHAccounts) > 0
+	return len(c.OUCHAccounts)+len(c.Operators) > 0
 }
 
 // readableByOthers tells whether others than a file's owner can read it. The group of a file of
@@ -76,14 +77,41 @@ func readableByOthers(path string) (mode os.FileMode, open bool) {
 	return mode, mode&others != 0
 }
 
+// LogonWarnings lists what this replica's ports and certificates mean for sessions and accounts,
+// which may be the file's or a command's.
+func (c *Config) LogonWarnings(sessions []FIXSession, accounts []OUCHAccount) (all []string) {
+	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
+	c.warnOfSessions(warn, sessions)
+	var certified []string
+	for _, s := range sessions {
+		if s.Certificate != "" {
+			certified = append(certified, s.Name())
+		}
+	}
+	for _, a := range accounts {
+		if a.Certificate != "" {
+			certified = append(certified, a.Username)
+		}
+	}
+	if len(certified) > 0 && c.Gateway.TLSClientAuthority == "" {
+		warn("certificate: %d sessions or accounts need one, like %s, and cannot log on; set gateway.tls_client_authority",
+			len(certified), certified[0])
+	}
+	if len(accounts) > 0 && !slices.ContainsFunc(c.Members, func(m Member) bool { return m.OUCH+m.OUCHTLS != "" }) {
+		warn("ouch_accounts: %d cannot log in, like %s: no member has a port for OUCH; set ouch or ouch_tls in [[members]]",
+			len(accounts), accounts[0].Username)
+	}
+	return all
+}
+
 // warnOfSessions names the FIX sessions that ask for no credentials, where others could reach them.
-func (c *Config) warnOfSessions(warn func(string, ...any)) {
+func (c *Config) warnOfSessions(warn func(string, ...any), sessions []FIXSession) {
 	m, _ := c.Member(c.ID)
 	if loopback(m.FIX) && (m.FIXTLS == "" || loopback(m.FIXTLS)) || c.Gateway.TLSClientAuthority != "" {
 		return
 	}
 	var open []string
-	for _, s := range c.FIXSessions {
+	for _, s := range sessions {
 		if s.PasswordHash == "" && s.Certificate == "" {
 			open = append(open, s.Name())
 		}
