@@ -27,6 +27,9 @@ func (r *Replica) notice(e consensus.Event) {
 	if e.Kind == consensus.RoleChanged && e.Role == consensus.Candidate {
 		r.entry.Expect(electionTime)
 	}
+	if e.Kind == consensus.PeerDied || e.Kind == consensus.PeerSilent {
+		r.twins.forgetProgram(int(e.Peer))
+	}
 	switch e.Kind {
 	case consensus.PeerDied, consensus.PeerSilent, consensus.RoleChanged:
 		r.movedBy.Store(replica.Now() + moveTime)

@@ -20,6 +20,7 @@ func TestPlantedBugsOfTheScheduleAreFound(t *testing.T) {
 		"gateways open before the day that is due": "TestADueDayBeginsBeforeTheGatewaysOpen",
 		"a changed schedule holds for the past":    "TestAChangedScheduleHoldsFromItsNextTime",
 		"the leader's file is the schedule":        "TestOneReplicasFileDoesNotChangeTheSchedule",
+		"a program is remembered over a restart":   "TestRulesWaitForAReplicaThatIsAway",
 	} {
 		run := exec.Command(os.Args[0], "-test.run=^"+test+"$")
 		run.Env = append(os.Environ(), "PLANTED_IN_SCHEDULE="+bug)

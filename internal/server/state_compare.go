@@ -107,8 +107,8 @@ func (s *stateCheck) knownBy(m config.Member) int {
 	return s.known[m.ID]
 }
 
-// knownByAll is the newest behaviour that the programs of all replicas know, as far as all have
-// answered.
+// knownByAll is the newest behaviour that the programs of all replicas know; 0: a voter has not
+// answered yet, or is away.
 func (s *stateCheck) knownByAll() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,6 +148,9 @@ func (s *stateCheck) compare() {
 	for _, m := range s.cfg.Others() {
 		asking.Go(func() {
 			h, ok := s.ask(m.ID, s.cfg.Inner(m), command, until)
+			if !ok {
+				s.forgetProgram(m.ID)
+			}
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if s.answers[m.ID] = ok; ok {
@@ -194,6 +197,17 @@ func (s *stateCheck) knows(id, behaviour int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.known[id] = max(behaviour, 1)
+}
+
+// forgetProgram is called for a replica that has died or does not answer: it may return with an
+// older program, which could not follow newer rules.
+func (s *stateCheck) forgetProgram(id int) {
+	if s == nil || planted("a program is remembered over a restart") {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.known[id] = 0
 }
 
 // compareClocks notes how far another replica's time of day is ahead of ours: its answer is from

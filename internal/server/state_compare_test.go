@@ -10,7 +10,11 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"exchange/book"
+	"exchange/consensus"
+	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/testnet"
 
 	"github.com/rs/zerolog"
 )
@@ -93,3 +97,28 @@ func TestStateOfAnotherClusterIsNotCompared(t *testing.T) {
 		t.Errorf("%v differ", differ)
 	}
 }
+
+// A replica that is away may return with an older program than it had, as in a roll-back.
+func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
+	newest := int(book.KnownBehaviour())
+	cfg := config.Default()
+	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, HTTP: testnet.Address(t, "127.0.0.1")}}
+	s := &stateCheck{cfg: &cfg, plan: hashPlan(cfg.Schedule()), own: func() (uint64, string) { return 100, "a" }}
+	r := &Replica{cfg: &cfg, twins: s, loop: idleLoop{}, host: host{monotonic: monotonic}}
+	for how, leaves := range map[string]func(){
+		"does not answer": s.compare,
+		"has died":        func() { r.notice(consensus.Event{Kind: consensus.PeerDied, Peer: 2}) },
+	} {
+		if s.knows(2, newest); s.knownByAll() != newest {
+			t.Fatalf("all know version %d, want %d", s.knownByAll(), newest)
+		}
+		if leaves(); s.knownByAll() != 0 {
+			t.Errorf("replica 2 %s, and version %d may come into force", how, s.knownByAll())
+		}
+	}
+}
+
+// idleLoop has applied nothing.
+type idleLoop struct{ loop }
+
+func (idleLoop) Progress() replica.Progress { return replica.Progress{} }
