@@ -95,8 +95,9 @@ type Streams struct {
 	all   taker
 
 	watched  int64  // when the members were last looked at
-	activeAt int64  // when the own stream last moved
-	bells    uint64 // rings.sum at the beginning of the turn
+	activeAt int64  // when a stream last moved
+	seen     uint64 // rings.sum at the beginning of the turn
+	worked   bool   // the next turn may have something to do
 }
 
 // Streams returns the same value for as long as the replica exists.
@@ -142,7 +143,7 @@ func (s *Streams) flush(now int64) (worked bool) {
 		s.write(l)
 	}
 	s.rings.complete()
-	worked, s.own.fresh = s.own.fresh, false
+	worked, s.worked = s.worked, false
 	return worked
 }
 

@@ -14,7 +14,6 @@ type sender struct {
 	open    bool
 	kept    uint64 // offset of the first record that is not applied here
 	end     uint64
-	fresh   bool   // the wish or the end has changed in this turn
 	scratch []byte // for one record
 
 	leaderless int64  // for how long no leader has served this replica
@@ -44,7 +43,7 @@ func (s *Streams) Send(record []byte) bool {
 	o := &s.own
 	s.rings.own.put(o.wish.number(), o.end, record, o.scratch)
 	o.end += recordSize(len(record))
-	o.fresh, s.activeAt = true, s.r.now
+	s.worked, s.activeAt = true, s.r.now
 	return true
 }
 
@@ -57,7 +56,7 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 	case !wanted:
 		worked = s.close("this replica takes no more commands")
 		if at.Open { // it may be that of an earlier start
-			o.wishFor(wishClosed(max(number, at.Number)))
+			s.wishFor(wishClosed(max(number, at.Number)))
 		}
 		return worked
 	case o.open && begun:
@@ -72,12 +71,12 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 		s.app.StreamOpened()
 		return true
 	case !o.wish.open() || at.Number >= number:
-		o.wishFor(wishOpen(max(s.r.start.number<<incarnationShift, number+1, at.Number+1)))
+		s.wishFor(wishOpen(max(s.r.start.number<<incarnationShift, number+1, at.Number+1)))
 	}
 	return false
 }
 
-func (o *sender) wishFor(w wish) { o.wish, o.fresh = w, o.fresh || w != o.wish }
+func (s *Streams) wishFor(w wish) { s.own.wish, s.worked = w, s.worked || w != s.own.wish }
 
 // free gives up the records before an offset.
 func (s *Streams) free(applied uint64) {
@@ -93,7 +92,7 @@ func (s *Streams) free(applied uint64) {
 // close gives up the own stream, or the wish for one. It tells whether a stream was open.
 func (s *Streams) close(reason string) bool {
 	o := &s.own
-	o.wishFor(wishClosed(o.wish.number()))
+	s.wishFor(wishClosed(o.wish.number()))
 	if !o.open {
 		return false
 	}

@@ -482,3 +482,19 @@ func (w *relays) fault(rng *rand.Rand) {
 	load(rng.IntN(100))
 	w.until("the member votes", w.apps[id].r.node.Votes)
 }
+
+// The status, which is published every 5 ms, is all that a loop allocates.
+func TestARecordAllocatesNothing(t *testing.T) {
+	w := openRelays(t, nil)
+	records := func() {
+		for w.send(500); !w.apps[2].settled(); w.step() {
+			for _, a := range w.apps[1:] {
+				a.r.published = w.net.Now()
+			}
+		}
+	}
+	records() // the fabric's own queues grow to their size
+	if allocs := testing.AllocsPerRun(1, records); allocs != 0 {
+		t.Errorf("%v allocations for 1,500 records", allocs)
+	}
+}

@@ -21,7 +21,11 @@ const (
 	wakingByNotice               // rdmaio.Notifier
 )
 
-const streamNap = 50 * time.Microsecond
+const (
+	streamNap = 50 * time.Microsecond
+	// streamNapsFor is how long after the last record a loop sleeps that short, ns.
+	streamNapsFor = int64(time.Second)
+)
 
 func (g *rings) findWaking(r *Replica) {
 	if n, ok := r.provider.(rdmaio.Notifier); ok {
@@ -69,7 +73,7 @@ func (s *Streams) push() {
 	s.rings.complete()
 }
 
-// sum changes when a member writes a control word.
+// sum changes when a member writes a control word. If two changes cancel out, a nap is the price.
 func (g *rings) sum() (sum uint64) {
 	for _, l := range g.peers {
 		sum += g.control(l.id, wordWish)<<32 + g.control(l.id, wordEnd) + g.control(l.id, wordPushed)
@@ -77,14 +81,18 @@ func (g *rings) sum() (sum uint64) {
 	return sum
 }
 
-// beginTurn notes which WRITEs this turn is going to see.
+// beginTurn notes which WRITEs this turn is going to see. A new one counts as work, so that the
+// loop polls for a moment: it may have overtaken the record or the commit offset that it announces.
 func (s *Streams) beginTurn() {
-	if s.rings != nil {
-		s.bells = s.rings.sum()
+	if s.rings == nil {
+		return
+	}
+	if sum := s.rings.sum(); sum != s.seen {
+		s.seen, s.worked, s.activeAt = sum, true, s.r.now
 	}
 }
 
-// active tells whether this replica's clients have just sent a record or got one applied.
+// active tells whether this replica's clients have just sent a record, or are getting its answer.
 func (s *Streams) active(now int64) bool { return s.own.open && now-s.activeAt < SpinFor }
 
 // expectsWrite tells whether a client may be waiting for this loop to see a WRITE.
@@ -113,11 +121,11 @@ func (s *Streams) sleep(nap time.Duration) {
 		defer atomic.StoreUint64(bell, 0)
 	}
 	switch {
-	case g.sum() != s.bells: // it has come during the turn
+	case g.sum() != s.seen: // it has come during the turn
 		park.Cancel()
 	case g.waking == wakingByBell:
 		park.SleepOn(bell, Now()+int64(nap))
-	case g.waking == wakingByNotice:
+	case g.waking == wakingByNotice || s.r.now-s.activeAt > streamNapsFor:
 		park.Sleep(nap)
 	default:
 		park.Sleep(min(nap, streamNap))

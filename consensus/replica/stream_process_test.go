@@ -1,0 +1,271 @@
+//go:build unix
+
+package replica
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"exchange/testnet"
+)
+
+// relayProcessEnv has a relayProcess as JSON, and makes the test binary run that replica.
+const relayProcessEnv = "REPLICA_RELAY_PROCESS"
+
+type relayProcess struct {
+	ID            int
+	Members       []Member
+	Dir, Provider string
+}
+
+// relayView is what a relay process answers at /relay.
+type relayView struct {
+	State          relayState
+	Opened         int
+	Closed         []string
+	Leads, Settled bool
+}
+
+func TestMain(m *testing.M) {
+	if text := os.Getenv(relayProcessEnv); text != "" {
+		var p relayProcess
+		err := json.Unmarshal([]byte(text), &p)
+		if err == nil {
+			err = p.run()
+		}
+		fmt.Fprintf(os.Stderr, "replica %d: %v\n", p.ID, err)
+		os.Exit(1)
+	}
+	os.Exit(m.Run())
+}
+
+func (p relayProcess) run() (err error) {
+	go func() { // the test has ended
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		os.Exit(0)
+	}()
+	a := &relay{id: p.ID, longest: 1000}
+	a.fail = func(err error) { a.r.Fail(err) }
+	a.r, err = Open(Config{
+		Cluster: "relays", ID: p.ID, Members: p.Members, Dir: p.Dir, Provider: Provider{Name: p.Provider},
+		Journal: filepath.Join(p.Dir, fmt.Sprint("journal", p.ID)), Durability: DurabilityDisk,
+		StreamSilence: time.Hour, Leaderless: time.Hour, MaxLogPin: time.Hour,
+	}, a)
+	if err != nil {
+		return err
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/", a.r.Handler())
+	mux.HandleFunc("/relay", func(w http.ResponseWriter, q *http.Request) {
+		send, _ := strconv.Atoi(q.FormValue("send"))
+		to, _ := strconv.Atoi(q.FormValue("to"))
+		var v relayView
+		if a.r.Do(func() {
+			if a.due += send; to != 0 {
+				a.r.HandOver(to)
+			}
+			stored := a.r.storage.counts.Load() && a.r.gate.released >= a.r.applied.Index
+			v = relayView{a.state, a.opened, a.closed, a.r.lead.current, a.settled() && a.r.node.Votes() && stored}
+		}) {
+			_ = json.NewEncoder(w).Encode(v)
+		}
+	})
+	go func() { a.r.Fail(http.ListenAndServe(p.Members[p.ID-1].State, mux)) }()
+	return a.r.Run()
+}
+
+// relayProcesses are three replicas of a relay, with journals.
+type relayProcesses struct {
+	t       *testing.T
+	each    relayProcess
+	running map[int]*exec.Cmd
+	ended   map[int]chan struct{}
+}
+
+func (c *relayProcesses) start(ids ...int) {
+	for _, id := range ids {
+		c.each.ID = id
+		text, _ := json.Marshal(c.each)
+		cmd, ended := exec.Command(os.Args[0]), make(chan struct{})
+		cmd.Env, cmd.Stderr = append(os.Environ(), relayProcessEnv+"="+string(text)), os.Stderr
+		_, err := cmd.StdinPipe()
+		if err == nil {
+			err = cmd.Start()
+		}
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		go func() { _ = cmd.Wait(); close(ended) }()
+		c.running[id], c.ended[id] = cmd, ended
+	}
+}
+
+func (c *relayProcesses) kill(ids ...int) {
+	for _, id := range ids {
+		if cmd := c.running[id]; cmd != nil {
+			_ = cmd.Process.Kill()
+			<-c.ended[id]
+			delete(c.running, id)
+		}
+	}
+}
+
+// ask repeats a request until the replica's loop answers it.
+func (c *relayProcesses) ask(id int, query string) (v relayView) {
+	c.t.Helper()
+	c.until(fmt.Sprintf("replica %d answers", id), func() bool {
+		select {
+		case <-c.ended[id]:
+			c.t.Fatalf("replica %d has ended", id)
+		default:
+		}
+		answer, err := http.Get("http://" + c.each.Members[id-1].State + "/relay?" + query)
+		if err != nil {
+			return false
+		}
+		defer answer.Body.Close()
+		return json.NewDecoder(answer.Body).Decode(&v) == nil
+	})
+	return v
+}
+
+func (c *relayProcesses) until(what string, is func() bool) {
+	c.t.Helper()
+	for limit := time.Now().Add(2 * time.Minute); !is(); time.Sleep(2 * time.Millisecond) {
+		if time.Now().After(limit) {
+			c.t.Fatalf("never: %s", what)
+		}
+	}
+}
+
+// settle waits until the replicas have applied all their records, and equal states.
+func (c *relayProcesses) settle(ids ...int) (leader int, state relayState) {
+	c.t.Helper()
+	c.until("all records are applied", func() bool {
+		leader = 0
+		for i, id := range ids {
+			v := c.ask(id, "")
+			if !v.Settled || i > 0 && v.State != state {
+				return false
+			}
+			if state = v.State; v.Leads {
+				leader = id
+			}
+		}
+		return leader != 0
+	})
+	return leader, state
+}
+
+// relayBurst is more than a ring holds.
+const relayBurst = 500
+
+func (c *relayProcesses) send(ids ...int) {
+	for _, id := range ids {
+		c.ask(id, fmt.Sprint("send=", relayBurst))
+	}
+}
+
+// wantKept checks that the replicas still have their first streams, with so many bursts.
+func (c *relayProcesses) wantKept(bursts uint64, ids ...int) {
+	c.t.Helper()
+	for _, id := range ids {
+		if v := c.ask(id, ""); v.Opened != 1 || len(v.Closed) > 0 || v.State.Next[id] != bursts*relayBurst {
+			c.t.Fatalf("replica %d: %d records of %d, %d streams, closed: %q",
+				id, v.State.Next[id], bursts*relayBurst, v.Opened, v.Closed)
+		}
+	}
+}
+
+func othersThan(id int) []int { return []int{id%3 + 1, (id+1)%3 + 1} }
+
+// REPLICA_PROVIDER=verbs runs it on RDMA, in a build with that tag; REPLICA_HOST is then the card's
+// address.
+func TestStreamsBetweenProcesses(t *testing.T) {
+	providers, host := []string{"tcp", "shm"}, "127.0.0.1"
+	if only := os.Getenv("REPLICA_PROVIDER"); only != "" {
+		providers = []string{only}
+	}
+	if card := os.Getenv("REPLICA_HOST"); card != "" {
+		host = card
+	}
+	for _, provider := range providers {
+		t.Run(provider, func(t *testing.T) {
+			if err := CanRun(provider); err != nil && len(providers) > 1 {
+				t.Skip(err)
+			}
+			c := &relayProcesses{t, relayProcess{Dir: t.TempDir(), Provider: provider}, map[int]*exec.Cmd{}, map[int]chan struct{}{}}
+			for id := 1; id <= 3; id++ {
+				c.each.Members = append(c.each.Members, Member{ID: id, Replication: testnet.Address(t, host), State: testnet.Address(t, host)})
+			}
+			defer c.kill(1, 2, 3)
+			c.start(1, 2, 3)
+			c.changeLeaders()
+			c.restart()
+		})
+	}
+}
+
+// changeLeaders hands over, stops a leader and kills one, each time with records under way.
+func (c *relayProcesses) changeLeaders() {
+	leader, _ := c.settle(1, 2, 3)
+	for range 4 {
+		c.send(1, 2, 3)
+		to := leader%3 + 1
+		c.until("the successor leads", func() bool {
+			for _, id := range othersThan(to) {
+				c.ask(id, fmt.Sprint("to=", to))
+			}
+			return c.ask(to, "").Leads
+		})
+		leader = to
+	}
+	c.send(1, 2, 3)
+	_ = c.running[leader].Process.Signal(syscall.SIGSTOP)
+	c.send(othersThan(leader)...)
+	c.settle(othersThan(leader)...)
+	_ = c.running[leader].Process.Signal(syscall.SIGCONT)
+	c.send(leader)
+	leader, _ = c.settle(1, 2, 3)
+	c.wantKept(6, 1, 2, 3)
+
+	c.send(1, 2, 3)
+	c.kill(leader)
+	c.until("the stream of the dead leader ends", func() bool {
+		_, state := c.settle(othersThan(leader)...)
+		return !state.Streams[leader].Open
+	})
+	c.start(leader)
+	c.settle(1, 2, 3)
+	c.wantKept(7, othersThan(leader)...)
+}
+
+// restart kills a majority, and then all: the streams of the journals end, and new ones begin.
+func (c *relayProcesses) restart() {
+	for _, killed := range [][]int{{1, 2}, {1, 2, 3}} {
+		_, before := c.settle(1, 2, 3)
+		c.send(1, 2, 3)
+		c.kill(killed...)
+		c.start(killed...)
+		c.settle(1, 2, 3)
+		c.send(1, 2, 3)
+		_, after := c.settle(1, 2, 3)
+		for id := 1; id <= 3; id++ {
+			if after.Streams[id].Number <= before.Streams[id].Number || after.Next[id] < relayBurst {
+				c.t.Errorf("%v killed: replica %d had %+v, and has %+v", killed, id, before.Streams[id], after.Streams[id])
+			}
+		}
+		if after.Records < before.Records+3*relayBurst {
+			c.t.Errorf("%v killed: %d records before, %d after three more bursts", killed, before.Records, after.Records)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package replica
+
+import (
+	"runtime"
+	"runtime/debug"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"exchange/testnet"
+)
+
+// A loop's nap outlasts the test, so only a WRITE can end it, whether that comes just before the
+// sleep or during it. The sleeper keeps its processor, and would delay a garbage collection.
+func TestAWriteEndsTheSleep(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
+	for provider, want := range map[string]waking{"tcp": wakingByNotice, "shm": wakingByBell} {
+		t.Run(provider, func(t *testing.T) {
+			if err := CanRun(provider); err != nil {
+				t.Skip(err)
+			}
+			cfg := Config{Cluster: "test", Dir: t.TempDir(), Provider: Provider{Name: provider}}
+			for id := 1; id <= 2; id++ {
+				cfg.Members = append(cfg.Members, Member{ID: id, Replication: testnet.Address(t, "127.0.0.1")})
+			}
+			sleeper, writer := ringsAlone(t, cfg, 1), ringsAlone(t, cfg, 2)
+			if sleeper.rings.waking != want {
+				t.Fatalf("waking %d, want %d", sleeper.rings.waking, want)
+			}
+			l := writer.rings.links[1]
+			for limit := time.Now().Add(time.Minute); !l.ready() || sleeper.rings.links[2].pair.Access() == 0; {
+				if time.Sleep(time.Millisecond); time.Now().After(limit) {
+					t.Fatal("the pair is not connected")
+				}
+				sleeper.rings.tend()
+			}
+			const rounds = 200
+			var seen atomic.Uint64
+			done := make(chan struct{})
+			defer func() { sleeper.r.Stop(); <-done }()
+			go func() {
+				defer close(done)
+				runtime.LockOSThread() // the thread ends with the goroutine
+				_ = unix.PthreadSigmask(unix.SIG_BLOCK, &noPreemption, nil)
+				for sleeper.own.end = 8; ; { // a record is under way
+					sleeper.beginTurn()
+					seen.Store(sleeper.rings.control(2, wordPushed))
+					if seen.Load()%2 == 0 {
+						time.Sleep(100 * time.Microsecond) // the next WRITE comes during the turn
+					}
+					if sleeper.r.park.Prepare(); sleeper.r.Stopping() {
+						return
+					}
+					sleeper.sleep(time.Hour)
+				}
+			}()
+			for round := uint64(1); round <= rounds; round++ {
+				writer.rings.complete()
+				if !writer.rings.postWords(l, controlAt(2, wordPushed), round) {
+					t.Fatal("no WRITE was posted")
+				}
+				for limit := time.Now().Add(time.Minute); seen.Load() != round; writer.rings.complete() {
+					if time.Sleep(time.Microsecond); time.Now().After(limit) {
+						t.Fatalf("WRITE %d has not ended the sleep", round)
+					}
+				}
+			}
+		})
+	}
+}
+
+// noPreemption has the signal by which Go would end a long sleep.
+var noPreemption = func() (set unix.Sigset_t) {
+	set.Val[0] = 1 << (unix.SIGURG - 1)
+	return set
+}()
+
+// ringsAlone opens the memory of streams for a replica without consensus.
+func ringsAlone(t *testing.T, cfg Config, id int) *Streams {
+	cfg.ID = id
+	r := newReplica(cfg, new(relay))
+	var err error
+	if r.provider, err = OpenProvider(&cfg, 1, nil); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { r.provider.Close() })
+	if r.streams.rings, err = openRings(r); err != nil {
+		t.Fatal(err)
+	}
+	return &r.streams
+}
