@@ -196,6 +196,9 @@ const (
 	// RecordPart carries up to MaxText bytes of a Record in ClientID and OrigID. Code: the record's
 	// kind. Qty: its length. Price: where the part begins in it. InSeq: any number of the sender.
 	RecordPart
+	// Gateway is about a replica that passes commands to the leader. Code: see gateway.go.
+	// RefTag: the replica's id. InSeq and NextIn: the number and offset of its stream.
+	Gateway
 	commandKinds
 )
 

@@ -18,6 +18,7 @@ type Market struct {
 	trails   []trails // by instrument
 	streams  []stream // by session
 	reports  reportPool
+	gateways gateways
 
 	// the command's first event whose copies have not been made
 	copied     int
@@ -85,6 +86,7 @@ func makeMarket(l Limits, old *Market) *Market {
 		details: newDetailsTable(l.ClientIDs), sweeps: newSweeps(&l), day: day{behaviour: firstBehaviour},
 		streams:   make([]stream, l.Sessions+1),
 		reference: reference{sessions: make([]sessionEntry, 1), named: map[string]uint16{}, accounts: map[string]uint16{}},
+		gateways:  gateways{links: make([]link, l.Sessions+1)},
 	}
 	m.bound()
 	m.Touch(min(l.Orders, touchedOrders), min(l.ClientIDs, touchedIDs))
@@ -169,6 +171,8 @@ func (m *Market) answer(kind CommandKind) {
 		m.list(&m.cmd.ClientID, m.cmd.Price, m.cmd.Qty)
 	case RecordPart:
 		m.recordPart()
+	case Gateway:
+		m.gateway()
 	case AddParticipant:
 		m.addParticipant()
 	case AddSession:

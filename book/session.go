@@ -87,8 +87,10 @@ func (m *Market) accept() bool {
 	}
 	next := m.next(s)
 	if c.Epoch != s.Epoch || !s.Connected || c.InSeq != 0 && c.InSeq != *next {
-		e := m.event(CommandDropped)
-		e.Session, e.Epoch, e.InSeq, e.NextIn = c.Session, c.Epoch, c.InSeq, *next
+		if !m.hasMoved() {
+			e := m.event(CommandDropped)
+			e.Session, e.Epoch, e.InSeq, e.NextIn = c.Session, c.Epoch, c.InSeq, *next
+		}
 		return false
 	}
 	if c.InSeq != 0 {
@@ -127,13 +129,10 @@ func (m *Market) openStream(s *session.State) {
 	e.Code, e.InSeq, e.Session, e.Epoch, e.NextIn = 'A', m.cmd.InSeq, m.cmd.Session, s.Epoch, s.NextIn
 }
 
-// logon opens a connection: a new epoch. If the one before was still open, the higher epoch is all
-// that says it is over.
-func (m *Market) logon() {
-	c, s := m.cmd, m.sessionOf()
-	if s == nil {
-		return
-	}
+// takeLogon opens a connection: a new epoch. If the one before was still open, the higher epoch is
+// all that says it is over.
+func (m *Market) takeLogon(s *session.State) {
+	c := m.cmd
 	m.keepReports()
 	s.Logons++
 	if s.IsOUCH() {
@@ -231,6 +230,7 @@ func (m *Market) sessionClosed(session uint16, epoch uint32) {
 	m.keepReports()
 	s, e := &m.sessions.All[session], m.event(SessionClosed)
 	s.Connected = false
+	m.gateways.unlink(session)
 	e.Session, e.Epoch, e.NextIn = session, epoch, s.NextIn
 }
 

@@ -74,6 +74,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "record", Empty: len(m.record.fields) == 0, Code: m.record.code},
 		state.Section{Name: "schedule", Empty: len(m.schedule.zones) == 0, Code: m.schedule.code},
 		state.Section{Name: "streams", Empty: !m.hasStreams(), Code: m.codeStreams},
+		state.Section{Name: "gateways", Empty: m.gateways.empty(), Code: m.codeGateways},
 		state.Section{Name: "undelivered", Empty: m.reports.len == 0, Code: m.codeUndelivered, Large: true},
 		state.Section{Name: "past days", Empty: m.past.Len() == 0, Code: m.past.Code, Large: true},
 		state.Section{Name: "reference", Empty: m.day.behaviour < ReferenceBehaviour, Code: m.codeReference, Large: true},

@@ -82,6 +82,7 @@ var commandNames = [commandKinds]string{
 	CancelSession: "cancel-session", Tick: "tick", MassCancel: "mass-cancel", Status: "status", Describe: "describe",
 	RaiseBehaviour: "raise-behaviour", NewDay: "new-day", Operate: "operate", SetBounds: "set-bounds",
 	SealIDs: "seal-ids", ForgetIDs: "forget-ids", Recall: "recall", RecordPart: "record",
+	Gateway: "gateway",
 }
 
 func (k CommandKind) String() string {

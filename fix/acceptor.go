@@ -24,6 +24,8 @@ type AcceptorConfig struct {
 	Application Application
 	// Market answers market data requests; nil: they are refused as not supported.
 	Market MarketView
+	// Gateway is the id by which the book knows this acceptor's replica (book.Command.LogonAt).
+	Gateway int
 }
 
 const (
@@ -115,6 +117,9 @@ type logonSeen struct {
 	heartbeat           uint16
 	// reset: the client asked for the numbers to be reset.
 	reset bool
+	// command is kept for a repetition, arrived is when the Logon came.
+	command book.Command
+	arrived int64
 }
 
 // timers are instants in ns; 0: not set.

@@ -110,7 +110,7 @@ func (a *Acceptor) submitLogon(arrived int64, m *Message, seq uint64) {
 	}
 	a.claimed = true
 	a.logon = logonSeen{inSeq: seq, nextExpected: next, heartbeat: uint16(heartbeat),
-		reset: m.is(tagResetSeqNumFlag, 'Y')}
+		reset: m.is(tagResetSeqNumFlag, 'Y'), command: *c, arrived: arrived}
 	a.state = stateLogonPending
 }
 
@@ -123,6 +123,7 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 	}
 	a.start(now)
 	switch {
+	case a.acrossGateways(now, ev):
 	case ev.Kind == book.SessionClosed:
 		a.onSessionClosed(now, ev)
 	case ev.Kind == book.CommandDropped:

@@ -12,18 +12,21 @@ import "exchange/book"
 //     the new one goes on as if it had come later.
 //  3. If the other one answers, the new one is refused with a Logout that says so. Its number is
 //     one of the session, as of every message we send; the other connection fills it over.
+//
+// If the other connection is at another replica, the book takes steps 2 and 3, while the new
+// connection repeats its Logon (acrossGateways).
 
 const (
 	// challengePatience is how long a connection may take to show that it lives, in ns.
 	challengePatience = nanosPerSecond
 	// contestPatience bounds the whole, in ns.
 	contestPatience = 2 * nanosPerSecond
-	sessionInUse    = "the session is in use: its other connection has answered"
-	sessionTaken    = "the session is in use: another connection has logged on meanwhile"
+	// repeatAfter is the least time between two Logon commands for one Logon, in ns.
+	repeatAfter  = nanosPerSecond / 20
+	sessionInUse = book.RivalAnswered
+	sessionTaken = "the session is in use: another connection has logged on meanwhile"
+	refusedRival = book.ForRival
 )
-
-// refusedRival is the Reason of a Logout that is not for the session's own connection.
-const refusedRival book.Reason = 1
 
 // Rival is what is known of the connection that has a session which another one asks for.
 type Rival struct {
@@ -49,6 +52,8 @@ type contested struct {
 	// refused: a Logout is on its way; mark is what it is known by.
 	refused bool
 	mark    uint16
+	// elsewhere: the other connection is at another replica, as the book said at since.
+	elsewhere bool
 }
 
 // Contests tells whether the connection waits for another one's end.
@@ -69,6 +74,12 @@ func (a *Acceptor) contest(now int64, m *Message) {
 // contestOn looks how the contest stands.
 func (a *Acceptor) contestOn(now int64) {
 	c := &a.contested
+	if c.elsewhere {
+		if now-c.since >= repeatAfter || now < c.since {
+			a.repeatLogon(now)
+		}
+		return
+	}
 	if c.refused {
 		if now-c.since >= contestPatience {
 			a.close(sessionInUse)
@@ -110,6 +121,46 @@ func (a *Acceptor) refusal(now int64, ev *book.Event) {
 	}
 	a.out = EncodeEvent(a.out, ev, a.context(now, false))
 	a.close(sessionInUse)
+}
+
+// acrossGateways takes the events by which the book decides between connections at two replicas. It
+// tells whether the event was one of them.
+func (a *Acceptor) acrossGateways(now int64, ev *book.Event) bool {
+	if ev.ForOtherGateway(a.cfg.Gateway) && !planted("the answer to a Logon elsewhere is taken") {
+		if a.epoch != 0 && ev.Kind == book.SessionMessageSent && ev.Epoch > a.epoch {
+			a.sessionClosed, a.receipts.final = true, false
+			a.close("replaced by a connection at another replica")
+		}
+		return !forRival(ev) || a.epoch == 0
+	}
+	answers := a.logon.inSeq != 0 && a.epoch == 0 && ev.InSeq == a.logon.inSeq
+	switch {
+	case answers && ev.Kind == book.CommandDropped && ev.Code == book.SessionInUse:
+		if a.logon.inSeq = 0; a.state != stateClosed {
+			a.state, a.contested = stateContesting, contested{elsewhere: true, since: now}
+		}
+	case answers && forRival(ev):
+		if a.logon.inSeq = 0; a.state != stateClosed {
+			a.out = EncodeEvent(a.out, ev, a.context(now, false))
+			a.close(sessionInUse)
+		}
+	case a.state == stateContesting && a.contested.elsewhere && ev.Kind == book.SessionClosed:
+		a.repeatLogon(now)
+	default:
+		return false
+	}
+	return true
+}
+
+// repeatLogon submits the Logon again, unless its time is over.
+func (a *Acceptor) repeatLogon(now int64) {
+	if now-a.logon.arrived >= max(a.cfg.LogonTimeout, contestPatience) {
+		a.close("the session has a connection at another replica, which did not close in time")
+		return
+	}
+	a.logon.command.Code = book.SessionInUse
+	a.cmds = append(a.cmds, a.logon.command)
+	a.state, a.logon.inSeq, a.contested = stateLogonPending, a.logon.command.InSeq, contested{}
 }
 
 // forRival tells whether an event is a Logout for a connection that was refused, and not for the

@@ -17,6 +17,8 @@ type acceptorState uint8
 const (
 	// stateConnected: waiting for the client's login.
 	stateConnected acceptorState = iota
+	// stateCatchingUp: the login asks for more than this replica has so far; input waits.
+	stateCatchingUp
 	// stateLoginPending: a Logon command is out, its answer is awaited; input waits.
 	stateLoginPending
 	// stateActive: logged in.
@@ -50,6 +52,11 @@ type Acceptor struct {
 	epoch, own uint32
 	// nonce is what the answer to our Logon is known by, 0 when none is awaited.
 	nonce uint64
+	// early is the login that waits in stateCatchingUp.
+	early struct {
+		login   soupbin.Login
+		account Account
+	}
 	// wanted is the number that the client asked for, 0: what comes from now on.
 	wanted        uint64
 	sessionClosed bool
@@ -178,8 +185,19 @@ func (a *Acceptor) login(now int64, l *soupbin.Login) {
 		a.close(fmt.Sprintf("login as %q refused: %v", Trim(l.Username[:]), soupbin.NotAuthorized))
 		return
 	}
+	a.admit(now, l, account)
+}
+
+// admit submits a login with the right password, if its session and sequence number are available.
+func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
+	view, lags := a.dir.(Lagging)
 	first, next := a.dir.Stream(account.Session)
 	if _, ok := l.Decide(account.Stream, first, next); !ok {
+		if lags && a.early.account.Session == 0 {
+			a.state, a.early.login, a.early.account = stateCatchingUp, *l, account
+			a.catchUp(now, view)
+			return
+		}
 		a.out = a.soup.Reject(a.out, soupbin.SessionNotAvailable, now)
 		a.close(fmt.Sprintf("login as %q for number %d of session %q refused: %s has %d to %d", Trim(l.Username[:]),
 			l.Number, l.Session, account.Stream, first, next))
@@ -195,6 +213,22 @@ func (a *Acceptor) login(now int64, l *soupbin.Login) {
 	}
 	a.cmds = append(a.cmds, logon)
 }
+
+// catchUp decides on the login that waits, once the directory is current.
+func (a *Acceptor) catchUp(now int64, view Lagging) {
+	if !view.CaughtUp() {
+		return
+	}
+	account := a.early.account
+	if names, changes := a.dir.(StreamNames); changes {
+		account.Stream = names.StreamName(account.Session)
+	}
+	a.state = stateConnected
+	a.admit(now, &a.early.login, account)
+}
+
+// CatchesUp tells that a login waits for a Lagging directory. Tick may call its Stream and Claim.
+func (a *Acceptor) CatchesUp() bool { return a.state == stateCatchingUp }
 
 // Next is the number of the event that is wanted next, 0 while none is.
 func (a *Acceptor) Next() uint64 {
@@ -228,6 +262,11 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 		return
 	}
 	switch {
+	case e.ForOtherGateway(a.account.Gateway) && !planted("a connection adopts a login elsewhere"):
+		if e.Code == 'A' && a.epoch != 0 {
+			a.sessionClosed = true
+			a.close("the account has logged in at another replica")
+		}
 	case e.Kind == book.SessionMessageSent && e.Code == 'A' && e.InSeq == a.nonce && a.nonce != 0:
 		a.answered(now, e)
 	case e.Kind == book.SessionMessageSent && e.Code == '5' && e.InSeq == a.nonce && a.nonce != 0:
@@ -305,7 +344,10 @@ func (a *Acceptor) answered(now int64, e *book.Event) {
 
 // Tick lets time pass: heartbeats and the end of silent connections. About four times a second.
 func (a *Acceptor) Tick(now int64) {
-	if a.state == stateClosed || a.state == stateLoginPending {
+	if a.state == stateCatchingUp {
+		a.catchUp(now, a.dir.(Lagging))
+	}
+	if a.state != stateConnected && a.state != stateActive {
 		return
 	}
 	var err error
@@ -386,7 +428,9 @@ func (a *Acceptor) Session() uint16 { return a.account.Session }
 
 // Pending tells that input waits: for the login's answer, or until the messages of earlier days
 // have been delivered.
-func (a *Acceptor) Pending() bool { return a.state == stateLoginPending || a.held && a.inEarlierDay() }
+func (a *Acceptor) Pending() bool {
+	return a.state == stateCatchingUp || a.state == stateLoginPending || a.held && a.inEarlierDay()
+}
 
 // Ended tells that the connection is Closed with an End of Session packet.
 func (a *Acceptor) Ended() bool { return a.ended }

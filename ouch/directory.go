@@ -27,6 +27,14 @@ type StreamNames interface {
 	StreamName(session uint16) soupbin.Session
 }
 
+// Lagging is what a Directory has besides if a client may have read more at another replica than
+// this one has yet. The acceptor asks it before it refuses a session or a sequence number.
+type Lagging interface {
+	// CaughtUp tells whether the directory has everything that was decided before the first call.
+	// Until it does, each Tick calls it again.
+	CaughtUp() bool
+}
+
 // InstrumentTable is what is traded.
 type InstrumentTable interface {
 	// Instrument finds an instrument by its symbol.
@@ -64,4 +72,6 @@ type Account struct {
 	// may have been ahead of ours. The life of an order that is to end after so many seconds is
 	// counted from there. ns since the Unix epoch; 0: none.
 	Earliest int64
+	// Gateway is the id by which the book knows this acceptor's replica (book.Command.LogonAt).
+	Gateway int
 }

@@ -122,8 +122,11 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 			fmt.Fprintln(out, p.red(fmt.Sprintf("replica %d: %s", r.ID, r.Error)))
 			continue
 		}
-		if st := r.Status; st.Serving && st.InForce != "" {
+		if st := r.Status; r.ID == s.Leader && st.InForce != "" {
 			printInForce(out, s, st)
+		}
+		if why := r.Status.ServeWhy; why != "" {
+			fmt.Fprintln(out, folded(out, fmt.Sprintf("replica %d has gateway.serve = 'all', but: %s", r.ID, why)))
 		}
 		if r.Status.Held != "" {
 			fmt.Fprintln(out, p.red(fmt.Sprintf("replica %d acknowledges nothing: %s", r.ID, r.Status.Held)))

@@ -7,16 +7,18 @@ import (
 	"exchange/book"
 )
 
-// absences follow the sessions that the leader has no connection of, by session number: those that
-// were connected to the leader before it and are to come back, and those that are disconnected and
-// asked for cancel on disconnect. Only an accepted Logon ends an absence. One that is refused
-// changes nothing, however often it comes; one that came in time and is still being checked puts
-// the end off. The loop's own.
+// absences follow the sessions without a connection, by session number: those whose replica has
+// stopped serving and that are to come back, and those that are disconnected and asked for cancel
+// on disconnect. Only an accepted Logon ends an absence. One that is refused changes nothing,
+// however often it comes; one that came in time and is still being checked puts the end off.
+//
+// Every replica that serves follows them, and the first grace to end counts: the commands that end
+// an absence may come twice. The loop's own.
 type absences []absence
 
 // absence follows one session.
 type absence struct {
-	// epoch is that of the session's last accepted Logon; here: it was accepted by this leader.
+	// epoch is that of the session's last accepted Logon; here: it was accepted since Entry.Open.
 	epoch uint32
 	here  bool
 	kind  book.CommandKind // what the end of the grace asks for; 0: the session is not absent
@@ -27,7 +29,7 @@ type absence struct {
 // follow looks at all sessions, and appends what the absence of some of them has led to.
 func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command {
 	market := e.on.Market()
-	n := market.NumSessions()
+	n, amongGateways := market.NumSessions(), market.GatewayStream(e.cfg.ID).Open
 	if len(*l) == 0 {
 		*l = append(*l, absence{})
 	}
@@ -40,8 +42,11 @@ func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command 
 			*a = absence{epoch: s.Epoch, here: true}
 		}
 		var kind book.CommandKind
+		gateway := market.GatewayOf(number)
+		here := gateway != 0 && gateway == e.cfg.ID || gateway == 0 && a.here && !amongGateways
 		switch {
-		case s.Connected && !(a.here && e.connected(number)):
+		case gateway != 0 && !here && !planted("sessions of other replicas are absent"):
+		case s.Connected && !(here && e.connected(number)):
 			kind = book.Disconnect
 		case !s.Connected && s.Flags&book.CancelOnDisconnect != 0 && s.OpenOrders > 0:
 			kind = book.CancelSession
@@ -49,7 +54,12 @@ func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command 
 		if a.kind != kind {
 			a.kind, a.until, a.asked = kind, now+int64(e.grace(kind, number)), false
 		}
-		if kind != 0 && !a.asked && now >= a.until && !e.logons.cameBefore(number, a.until) {
+		due := kind != 0 && !a.asked
+		checking := due && now >= a.until-announceCheck && e.logons.cameBefore(number, a.until)
+		if amongGateways {
+			q = e.checks.announce(q, e.cfg.ID, number, checking)
+		}
+		if due && now >= a.until && !checking && !e.checks.elsewhere(e.cfg.ID, number) {
 			a.asked = true
 			q = e.endOfGrace(q, kind, number, &s)
 		}
@@ -82,6 +92,58 @@ func (e *Entry) grace(kind book.CommandKind, session uint16) time.Duration {
 		return e.directory.cancelRule(session).grace
 	}
 	return 0
+}
+
+// announceCheck is how long before the end of a grace a gateway tells the others that it checks a
+// logon of the session, ns. Most checks are over by then.
+const announceCheck = int64(time.Second)
+
+// logonChecks are the logons of absent sessions that gateways have announced in the log.
+type logonChecks struct {
+	by   map[uint16]uint32 // by session: a bit for each gateway that checks one
+	sent map[uint16]bool   // the sessions that this gateway has announced
+}
+
+// announce appends the command by which this gateway begins or ends a check, if that is news.
+func (l *logonChecks) announce(q []book.Command, gateway int, session uint16, checking bool) []book.Command {
+	if l.sent[session] == checking {
+		return q
+	}
+	c := book.GatewayCommand(book.GatewayChecked, gateway, book.GatewayStream{})
+	if c.Session = session; !checking {
+		delete(l.sent, session)
+		return append(q, c)
+	}
+	if l.sent == nil {
+		l.sent = map[uint16]bool{}
+	}
+	c.Code, l.sent[session] = book.GatewayChecks, true
+	return append(q, c)
+}
+
+// follow takes an applied Gateway command.
+func (l *logonChecks) follow(c *book.Command) {
+	switch bit := uint32(1) << c.Gateway(); c.Code {
+	case book.GatewayAdvances:
+	case book.GatewayChecks:
+		if l.by == nil {
+			l.by = map[uint16]uint32{}
+		}
+		l.by[c.Session] |= bit
+	case book.GatewayChecked:
+		if l.by[c.Session]&bit != 0 {
+			l.by[c.Session] &^= bit
+		}
+	default: // the gateway has lost its connections
+		for session := range l.by {
+			l.by[session] &^= bit
+		}
+	}
+}
+
+// elsewhere tells whether another gateway checks a logon of the session.
+func (l *logonChecks) elsewhere(gateway int, session uint16) bool {
+	return l.by[session]&^(1<<gateway) != 0 && !planted("a logon at another replica is an absence")
 }
 
 // logonsUnderWay are the sessions' Logons, and the logins of OUCH accounts, from their coming until

@@ -58,11 +58,14 @@ type Entry struct {
 	fix, ouch *gateway
 	logons    logonsUnderWay
 	refusals  refusals
+	barriers  barriers
 	tapeBegun sync.Once
 	feed      *eventloop.Relay // nil before Listen
 
 	// Of the loop alone.
 	absent   absences
+	checks   logonChecks
+	proven   bool // a Logon has changed its session's proof since the directory took the proofs
 	statuses statusShares
 	tape     tradeTape
 }
@@ -158,23 +161,47 @@ func (e *Entry) Expect(patience time.Duration) {
 	}
 }
 
-// Open lets clients come: this replica leads, and its state is complete. No report is stamped with
-// a time before the one given, ns since the Unix epoch.
+// Open lets clients come: this replica's state is current, and its commands reach the log. No
+// report is stamped with a time before the one given, ns since the Unix epoch.
 func (e *Entry) Open(earliest int64) error {
-	e.absent = e.absent[:0]
-	e.directory.earliest.Store(earliest)
-	e.directory.takeProofs(e.on.Market())
+	e.RestartGraces()
+	e.barriers.reached.Store(0)
+	e.proven = true
+	e.Refresh(earliest)
 	e.directory.serving.Store(true)
 	for _, p := range e.ports() {
 		if err := p.open(); err != nil {
-			return fmt.Errorf("the port %s cannot take connections: %w; another replica has to lead", p.Addr(), err)
+			return fmt.Errorf("the port %s cannot take connections: %w; another replica has to serve", p.Addr(), err)
 		}
 	}
 	return nil
 }
 
+// Refresh takes over what other gateways have changed: the time, as in Open, and the proofs of
+// passwords, so that their clients need no new hash when they come here.
+func (e *Entry) Refresh(earliest int64) {
+	e.directory.earliest.Store(earliest)
+	if e.proven {
+		e.proven = false
+		e.directory.takeProofs(e.on.Market())
+	}
+}
+
+// Applied takes each Logon and Gateway command after the market has applied it.
+func (e *Entry) Applied(c *book.Command) {
+	switch m := e.on.Market(); {
+	case c.Kind == book.Gateway:
+		e.checks.follow(c)
+	case c.Kind == book.Logon && int(c.Session) <= m.NumSessions():
+		e.proven = e.proven || m.Proof(c.Session) != e.directory.lastProof(c.Session)
+	}
+}
+
+// RestartGraces gives all absent sessions their whole graces again.
+func (e *Entry) RestartGraces() { e.absent, e.checks = e.absent[:0], logonChecks{} }
+
 // Refuse ends all connections, drops what waits and refuses connections until Open: clients go to
-// the new leader.
+// another replica.
 func (e *Entry) Refuse(reason string) {
 	e.directory.serving.Store(false)
 	e.refuse()
@@ -202,21 +229,21 @@ func (e *Entry) Submit(c *book.Command) bool { return len(e.loops.Inbox.Put(*c))
 func (e *Entry) Waiting() int { return e.loops.Inbox.Waiting() }
 
 // Take gives the oldest command of the inbox; false: there is none.
-func (e *Entry) Take(c *book.Command) bool {
-	if !e.loops.Inbox.Take(c) {
-		return false
-	}
+func (e *Entry) Take(c *book.Command) bool { return e.loops.Inbox.Take(c) }
+
+// Admit has a command of any gateway refused if it exceeds a limit of the whole cluster. The leader
+// calls it before it proposes the command.
+func (e *Entry) Admit(c *book.Command) {
 	if c.Kind == book.Status {
 		e.admitStatus(c)
 	}
-	return true
 }
 
 // Delay says that commands of a session begin or cease to wait after they were taken. Meanwhile its
 // connection waits as for a full inbox.
 func (e *Entry) Delay(session uint16, waits bool) { e.loops.Inbox.Delay(session, waits) }
 
-// Drop drops all commands that wait: a replica that does not lead has no use for them.
+// Drop drops all commands that wait: a replica that does not serve has no use for them.
 func (e *Entry) Drop() { e.loops.Inbox.Drain() }
 
 // Deliver passes an event without a sequence number on to its session's connection. The others are

@@ -26,7 +26,7 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 	c := &fixClient{client: of, Directory: e.directory}
 	cfg := fix.AcceptorConfig{
 		Market: marketView{e}, LogonTimeout: int64(e.cfg.Gateway.LogonTimeout),
-		LogoutTimeout: int64(e.cfg.Gateway.LogoutTimeout), LogoutLinger: int64(time.Second),
+		LogoutTimeout: int64(e.cfg.Gateway.LogoutTimeout), LogoutLinger: int64(time.Second), Gateway: e.cfg.ID,
 	}
 	return fixadapter.New(c.Conn, e.on.Reports, &e.on.Log, cfg, func(claims fixadapter.Claims) fix.Contest {
 		c.Claims = claims

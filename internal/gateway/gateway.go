@@ -26,7 +26,7 @@ type protocol struct {
 }
 
 // gateway has the ports of one protocol and the clients that came through them. The ports refuse
-// connections unless this replica leads (port.go).
+// connections unless this replica serves (port.go).
 type gateway struct {
 	protocol
 	e        *Entry
@@ -68,7 +68,7 @@ func (g *gateway) accept(p *orderPort) {
 }
 
 // admit makes a client of a socket. It closes the socket and returns nil if this replica does not
-// lead, or if there are too many clients.
+// serve, or if there are too many clients.
 func (g *gateway) admit(socket net.Conn, p *orderPort) *client {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -94,19 +94,24 @@ func (g *gateway) admit(socket net.Conn, p *orderPort) *client {
 	return c
 }
 
-// disconnectAll ends every connection without a message: clients go to the new leader and continue
-// in sequence. Nothing is said to the state machine: a change of leader is not a disconnect.
+// disconnectAll ends every connection without a message: clients go to another replica and continue
+// in sequence. No Disconnect is submitted: the sessions have gateway.reconnect_grace to come back.
 func (g *gateway) disconnectAll(reason string) { g.endAll(reason, (*client).Reset) }
 
 func (g *gateway) endAll(reason string, end func(*client)) {
+	if n := g.each(end); n > 0 {
+		g.e.on.Log.Info().Int("connections", n).Msg(g.name + " connections closed: " + reason)
+	}
+}
+
+// each calls f, which must not wait, for all clients, and returns how many there are.
+func (g *gateway) each(f func(*client)) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for c := range g.clients {
-		end(c)
+		f(c)
 	}
-	if n := len(g.clients); n > 0 {
-		g.e.on.Log.Info().Int("connections", n).Msg(g.name + " connections closed: " + reason)
-	}
+	return len(g.clients)
 }
 
 func (g *gateway) close() {
@@ -121,10 +126,11 @@ type client struct {
 	*eventloop.Conn
 	g       *gateway
 	from    netip.Addr
-	proxied bool        // from is what a proxy has said
-	came    int64       // monotonic ns
-	spoke   atomic.Bool // its logon has come
-	left    atomic.Bool // it is not counted at the door any more
+	proxied bool         // from is what a proxy has said
+	came    int64        // monotonic ns
+	spoke   atomic.Bool  // its logon has come
+	left    atomic.Bool  // it is not counted at the door any more
+	barrier atomic.Int64 // that its login has sent; 0: none
 
 	// These change only during the connection's steps.
 	session  uint16 // that its logon is for, 0: none

@@ -84,6 +84,7 @@ func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 	}
 	account = a.account
 	account.Stream, account.Earliest = c.StreamName(account.Session), c.d.earliest.Load()
+	account.Gateway = c.g.e.cfg.ID
 	return account, true
 }
 

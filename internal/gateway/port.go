@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// orderPort is a port for orders. It listens while its replica leads. Otherwise it refuses
+// orderPort is a port for orders. It listens while its replica serves. Otherwise it refuses
 // connections, so that every client goes on to its next address at once: many engines do that only
 // if no connection can be made. The port stays this process's own all the time, and the loop itself
 // opens it, with one system call, at the moment from which orders are taken.

@@ -12,6 +12,8 @@ type Duration = textfile.Duration
 
 // Config is what order entry has of a replica's configuration.
 type Config struct {
+	// ID is the replica's, by which the book knows this gateway.
+	ID int
 	// Addresses of the ports, HOST:PORT; empty: there is none.
 	FIX, FIXTLS, OUCH, OUCHTLS string
 	// Proxies begin their connections with the PROXY protocol.

@@ -161,7 +161,11 @@ func (v *venue) loop() {
 			continue
 		}
 		c.Time = time.Now().UnixNano()
+		v.e.Admit(&c)
 		v.apply(&c)
+		if barrier := v.e.Barrier(&c); barrier != 0 {
+			v.e.Reached(barrier)
+		}
 		v.e.Answer(v.changed)
 		v.changed = v.changed[:0]
 	}

@@ -1,9 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
+	"exchange/book"
+	"exchange/internal/gateway"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -23,23 +26,25 @@ const stuckAfter = 10 * time.Second
 // answerHealth answers questions about the process itself; false: it is none of them.
 func (h *httpServer) answerHealth(c *fasthttp.RequestCtx) bool {
 	var fault, fine string
+	role, byRole := string(c.QueryArgs().Peek("role")), c.QueryArgs().Has("role")
 	switch string(c.Path()) {
 	case healthPath:
 		fault, fine = h.r.stuck(monotonic()), "ok"
 	case readyPath:
-		fault, fine = h.r.ready(c.QueryArgs().Has("role"))
+		if fault, fine = h.r.ready(role == "leader"); role == "gateway" {
+			fault, fine = h.r.takesConnections(fault), "takes FIX and OUCH connections"
+		}
 	default:
 		return false
 	}
-	role, byRole := string(c.QueryArgs().Peek("role")), c.QueryArgs().Has("role")
 	c.SetContentType("text/plain; charset=utf-8")
 	c.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store")
 	switch {
 	case !c.IsGet() && !c.IsHead():
 		c.Error("GET or HEAD is needed", fasthttp.StatusMethodNotAllowed)
 		c.Response.Header.Set(fasthttp.HeaderAllow, "GET, HEAD")
-	case byRole && (role != "leader" || string(c.Path()) != readyPath):
-		c.Error("a role can be asked for only as "+readyPath+"?role=leader", fasthttp.StatusBadRequest)
+	case byRole && (role != "leader" && role != "gateway" || string(c.Path()) != readyPath):
+		c.Error("a role can be asked for only as "+readyPath+"?role=leader or ?role=gateway", fasthttp.StatusBadRequest)
 	case fault != "":
 		c.SetStatusCode(fasthttp.StatusServiceUnavailable)
 		fmt.Fprintln(c, fault)
@@ -57,7 +62,16 @@ func (r *Replica) stuck(now int64) string {
 	return ""
 }
 
-// ready says why this replica cannot serve, or with asLeader take orders; otherwise its role, and
+// takesConnections says why the order ports refuse connections; empty: they do not, also while the
+// leader changes. unready is what ready has said.
+func (r *Replica) takesConnections(unready string) (fault string) {
+	if r.entry.Serving() {
+		return r.stuck(monotonic())
+	}
+	return cmp.Or(unready, "follower: only the leader takes FIX and OUCH connections")
+}
+
+// ready says why this replica cannot serve, or with asLeader lead; otherwise its role, and
 // the last entry applied. The reasons name no other replica's address: everybody may ask.
 func (r *Replica) ready(asLeader bool) (fault, fine string) {
 	if r.loop == nil {
@@ -83,6 +97,8 @@ func (r *Replica) ready(asLeader bool) (fault, fine string) {
 		return "waits for disks, as the durability policy says", ""
 	case on.Role != "leader" && on.Role != "follower":
 		return "joins the cluster as a " + on.Role, ""
+	case s.Serve == gateway.ServeAll && s.Behaviour >= book.GatewayBehaviour && !s.Serving:
+		return "takes no FIX and OUCH connections: " + s.ServeWhy, ""
 	case asLeader && on.Role != "leader":
 		return fmt.Sprintf("follower: replica %d leads", on.Leader), ""
 	}

@@ -2,20 +2,21 @@ package server
 
 import (
 	"exchange/book"
-	"exchange/consensus/replica/thread"
 	"exchange/internal/admin"
 	"exchange/internal/config"
 )
 
 // leadership is what a leader does besides passing commands on: it brings the market to its
-// configured start, and it is the living leader that notices disconnected sessions (a follower
-// cannot: it has no connections). Everything it wants done becomes a command. The loop's own.
+// configured start, and begins the days. Everything it wants done becomes a command. The loop's
+// own.
 type leadership struct {
 	active bool // this replica leads, and its state is current
 	clock  clockWatch
-	// ready: the market's start is complete and gateways are open.
-	ready bool
-	queue []book.Command // to be proposed before anything from the inbox
+	// ready: the market's start is complete, and clients' commands are taken. amongGateways: a
+	// stream is or was open during this leadership (serving.go).
+	ready, amongGateways bool
+	records              takenRecords
+	queue                []book.Command // to be proposed before anything from the inbox
 	// asked is the market's index when all that was queued for its start or the day's end is
 	// applied: until then more seems to be missing than is.
 	asked uint64
@@ -34,13 +35,11 @@ func (l *leadership) begin() {
 	*l = leadership{active: true, queue: l.queue[:0]}
 }
 
-// end stops it: connections are closed, what waits is dropped, clients come to the next leader and
-// send again.
+// end stops it.
 func (l *leadership) end(r *Replica) {
 	*l = leadership{queue: l.queue[:0]}
-	r.outbox.onEvent = nil
-	r.ids.queue.Drop()
-	r.entry.Refuse("this replica is no longer the leader")
+	r.ids.again.Drop()
+	r.stopServingAsLeader()
 }
 
 // take gives the leader's own next command.
@@ -82,13 +81,7 @@ func (l *leadership) tend(r *Replica, now int64) {
 			return
 		}
 		l.ready = true
-		r.outbox.onEvent = r.entry.Deliver
-		if err := r.entry.Open(r.lastTime); err != nil {
-			r.fail(err)
-		}
-		thread.PassOn()
-		r.log.Info().Int("replica", r.cfg.ID).Uint64("commands",
-			r.market.Index()).Msg("replica accepts orders as the leader")
+		r.serveAsLeader()
 	}
 	if phase := r.market.Phase(); phase == 'M' || phase == 'E' {
 		l.queue = admin.EndOfDay(r.market, l.queue)
@@ -99,7 +92,9 @@ func (l *leadership) tend(r *Replica, now int64) {
 		l.queue = append(l.queue, admin.NewDay(next, false))
 		return
 	}
-	l.queue = r.entry.Absences(now, l.queue)
+	if !r.wantsStream() {
+		l.queue = r.entry.Absences(now, l.queue)
+	}
 	l.watchIDs(r)
 	if !l.beginDueDay(r, now) {
 		l.watchRules(r, now)

@@ -33,7 +33,8 @@ const (
 // olderIDs connects package oldids with the replica.
 type olderIDs struct {
 	store *oldids.Store
-	queue *oldids.Queue // the loop's
+	// The loop's: queue is for the commands of this replica's clients, again for Replica.lookAgain.
+	queue, again *oldids.Queue
 	// free is the room on the disk a moment ago, bytes.
 	free atomic.Int64
 	// spare is a table for the market; making: one is being made, or waits there.
@@ -54,6 +55,15 @@ func (r *Replica) openOlderIDs() {
 	r.ids.queue = oldids.NewQueue(r.ids.store, oldids.QueueOptions{
 		Most: waitingInboxes * r.cfg.Limits.InboxCommands, Delay: delay, Wake: func() { r.loop.Wake() },
 	})
+	r.ids.again = oldids.NewQueue(r.ids.store, oldids.QueueOptions{
+		Most: 1, Delay: func(uint16, bool) {}, Wake: func() { r.loop.Wake() },
+	})
+}
+
+// follow is called whenever the market has applied an entry, or is another one.
+func (o *olderIDs) follow(m *book.Market) {
+	o.queue.Follow(m)
+	o.again.Follow(m)
 }
 
 // idsOnDisk says where a served replica has its older ids, and gets those that it lacks.

@@ -13,6 +13,7 @@ import (
 func orderEntry(c *config.Config) gateway.Config {
 	m, _ := c.Member(c.ID)
 	return gateway.Config{
+		ID:  c.ID,
 		FIX: m.FIX, FIXTLS: m.FIXTLS, OUCH: m.OUCH, OUCHTLS: m.OUCHTLS, Gateway: c.Gateway, FIXSessions: c.FIXSessions,
 		OUCHAccounts: c.OUCHAccounts, Proxies: c.Access.Proxies(),
 		FeedSession: c.FeedSession, Currency: c.Web.Quote, InboxCommands: c.Limits.InboxCommands,

@@ -15,7 +15,7 @@ import (
 )
 
 // outbox files what the state machine says: messages to sessions in the report store, feed messages
-// in the feed store. Every replica has the same ones; only the leader's is connected to clients.
+// in the feed store. Every replica has the same ones, for the clients that it serves.
 // The loop's own.
 type outbox struct {
 	cfg       *config.Config
@@ -33,7 +33,7 @@ type outbox struct {
 	held    held
 	holds   bool                  // what follows from the present entry is held
 	specs   []itch.InstrumentInfo // by instrument number; 0 is none
-	// onEvent gets the sessions' events without a number while this replica leads; nil otherwise.
+	// onEvent gets the sessions' events without a number while this replica serves; nil otherwise.
 	onEvent func(*book.Event)
 	beat    func()   // Node.Beat
 	touched []uint16 // sessions with new reports since the last flush

@@ -105,7 +105,7 @@ func (q *queries) tryRead(first func(), f func(m *book.Market, stop func() bool)
 // stop tells a reader when to give up. A follower's reader has time, and leaves the processor to
 // others now and then: the leader may be on the same host.
 func (q *queries) stop() func() bool {
-	leads, work := q.r.entry.Serving(), new(bulk.Work)
+	leads, work := q.r.loop.Status().Current, new(bulk.Work)
 	return func() bool {
 		if !leads {
 			work.Pace()

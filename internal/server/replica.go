@@ -30,6 +30,8 @@ type Replica struct {
 	log  zerolog.Logger
 	host host
 	loop loop
+	// streams are the loop's; nil in tests that call the replica themselves.
+	streams *replica.Streams
 
 	// Of the loop alone.
 	market *book.Market
@@ -42,6 +44,7 @@ type Replica struct {
 	renewed    atomic.Pointer[book.Market]
 	outbox     outbox
 	leading    leadership
+	serving    serving
 	lastTime   int64 // leader's time of the last command, ns since the Unix epoch; never falls
 	taken      [1]book.Command
 	decided    []book.Command                    // of an entry, decodedAtOnce at most
@@ -141,7 +144,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.loop = opened
+	r.loop, r.streams = opened, opened.Streams()
 	if r.cfg.KeepAwake {
 		if why := r.keepAwake.Open(); why != nil {
 			r.log.Info().Str("why", why.Error()).Msg("cannot keep the processors awake: single orders may take some 20 µs longer")
@@ -301,7 +304,7 @@ func (r *Replica) Apply(payload []byte) {
 	}
 	r.outbox.reports.EndBatch()
 	r.hashes.publish()
-	r.ids.queue.Follow(r.market)
+	r.ids.follow(r.market)
 }
 
 // Released lets out what followed from the entries up to the index.
@@ -342,6 +345,9 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	if c.Kind == book.Operate || c.Kind == book.Tick {
 		r.sayOperated(events)
 	}
+	if c.Kind == book.Logon || c.Kind == book.Gateway || c.Kind == book.Tick {
+		r.followGateways(c)
+	}
 	if c.Kind == book.Logon {
 		r.warnOfLostReports(events)
 	}
@@ -358,7 +364,7 @@ func (r *Replica) Lead() {
 	r.markHistory()
 }
 
-// Follow ends it: connections are closed, and clients come to the next leader.
+// Follow ends it.
 func (r *Replica) Follow(string) (keep bool) {
 	r.leading.end(r)
 	return true
@@ -366,15 +372,16 @@ func (r *Replica) Follow(string) (keep bool) {
 
 // Propose encodes what waits, stamped with the leader's time: from here on, time is data.
 func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
+	r.sendRequests()
 	before, end := len(dst), len(dst)+room
 	closed := r.leading.changesDay || r.market.Opening() || r.leading.day.holdsOrders(r.host.wall)
 	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen+book.MaxAddedLen() <= end; n++ {
 		commands := r.taken[:]
 		if !r.leading.take(r, &commands[0]) {
-			if closed || r.outbox.held.bytes >= heldAtMost(r.cfg) {
+			if closed && !planted("records are taken while the day changes") || r.outbox.held.bytes >= heldAtMost(r.cfg) {
 				break
 			}
-			if commands = r.takeRequest(end - len(dst)); len(commands) == 0 {
+			if commands = r.takeClients(end - len(dst) - r.leading.records.reserved()); len(commands) == 0 {
 				break
 			}
 		}
@@ -383,6 +390,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 		}
 		for i := range commands {
 			commands[i].Time = r.lastTime
+			r.entry.Admit(&commands[i])
 			r.market.Restrict(&commands[i])
 			dst = commands[i].AppendTo(dst)
 		}
@@ -390,6 +398,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			break
 		}
 	}
+	dst = r.appendOffsets(dst)
 	r.ids.queue.Look()
 	if len(dst) > before {
 		r.orderTimes.propose(now)
@@ -414,9 +423,10 @@ func long(c *book.Command) bool {
 // Turn lets out what followed from the turn's commands, and does the chores whose time has come.
 func (r *Replica) Turn(now int64) (worked bool) {
 	r.orderTimes.turn(now)
-	if !r.leading.active {
+	if !r.leading.active && !r.entry.Serving() {
 		r.entry.Drop()
 	}
+	r.followReleases()
 	r.outbox.flush(r.entry.Answer)
 	if worked = r.entry.Poll(); worked {
 		r.keepAwake.Received(now)
@@ -425,8 +435,10 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if now-r.chores.leadership >= leadershipEvery || r.leading.active && !r.leading.ready {
 		r.chores.leadership = now
 		r.leading.tend(r, now)
+		r.tendGateway(now)
 		r.prepareTable()
 	}
+	r.sendRequests()
 	r.leading.watchClock(r, now)
 	if now-r.chores.status >= statusEvery || r.statusWanted.Load() {
 		r.chores.status = now
@@ -437,7 +449,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 }
 
 // Rest tells whether the loop may sleep.
-func (r *Replica) Rest() bool { return r.entry.Rest() && !r.ids.queue.Ready() }
+func (r *Replica) Rest() bool { return r.entry.Rest() && !r.ids.queue.Ready() && !r.ids.again.Ready() }
 
 // monotonic is CLOCK_MONOTONIC in ns: what the loop is driven by, and comparable between processes
 // of one host.

@@ -422,7 +422,7 @@ func (s *staged) Install() error {
 		go func() { r.renewed.Store(old.Renewed()) }()
 	}
 	r.market = s.market
-	r.ids.queue.Follow(r.market)
+	r.ids.follow(r.market)
 	r.entry.Directory().DescribedBy(r.market)
 	r.outbox.nameStreams(r.market)
 	r.followLogons()

@@ -31,6 +31,11 @@ type Status struct {
 	Confirmed   []int  `json:"confirmed"`
 	NonVoters   []int  `json:"non_voters,omitempty"` // all members without a vote, by this replica's file
 
+	// Serve is the replica's gateway.serve. With all, ServeWhy says why it takes no orders, or only
+	// as the leader.
+	Serve    string `json:"serve"`
+	ServeWhy string `json:"serve_why,omitempty"`
+
 	// LeaderChanges counts the changes of leader that this replica saw since its start, by what
 	// ended the leadership before: first (nobody had led), died, silent, handed_over, gave_up (it
 	// had lost its majority).

@@ -89,7 +89,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	if v.loop, err = replica.Embed(on, r, c.Provider, c.Incarnation, c.Learner, func() { v.wants = true }); err != nil {
 		return nil, err
 	}
-	r.loop = v.loop
+	r.loop, r.streams = v.loop, v.loop.Streams()
 	r.outbox.beat = v.loop.Node().Beat
 	return v, nil
 }
@@ -124,7 +124,7 @@ func (v *Virtual) Applied() consensus.Position { return v.loop.Progress().Applie
 // HaveState tells whether the replica has one: a learner has none until it was given one.
 func (v *Virtual) HaveState() bool { return v.loop.Progress().HaveState }
 
-// Serving tells whether the replica leads and takes orders.
+// Serving tells whether the replica takes connections and orders.
 func (v *Virtual) Serving() bool { return v.r.entry.Serving() }
 
 // Waiting is how many commands wait in the inbox.

@@ -385,6 +385,9 @@ func (c *Conn) wake() {
 	}
 }
 
+// Tick has the adapter run its timers soon. Any goroutine may call it.
+func (c *Conn) Tick() { c.signal(tick) }
+
 // Cut closes the socket as if the client had: the state machine is notified of the disconnect.
 func (c *Conn) Cut() {
 	c.socket.close()
@@ -401,7 +404,7 @@ func (c *Conn) Abandon() {
 // Abandoned tells whether Abandon or Reset was called.
 func (c *Conn) Abandoned() bool { return c.abandoned.Load() }
 
-// Reset is Abandon after a change of leader, who sends again what the client has not got. The
+// Reset is Abandon when the replica stops serving; another one sends what the client lacks. The
 // replica's loop calls it for all connections, so it does not wait for the close. An orderly close
 // would leave the connection in TIME_WAIT here: a later one from the same port loses 10 ms by that.
 func (c *Conn) Reset() {

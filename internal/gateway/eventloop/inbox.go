@@ -94,7 +94,7 @@ func (q *Inbox) Waiting() int {
 	return int(q.tail.Load() - freed)
 }
 
-// Drain drops everything that waits: a replica that does not lead has no use for it.
+// Drain drops everything that waits: a replica that does not serve has no use for it.
 func (q *Inbox) Drain() (dropped int) {
 	var c book.Command
 	for q.Take(&c) {

@@ -116,6 +116,9 @@ func (a *Adapter) Behind() bool { return a.Next() != 0 && a.store.Behind(a.Sessi
 
 // Tick runs the timers.
 func (a *Adapter) Tick() {
+	if a.CatchesUp() && !a.conn.MayWait() { // the login may read the archive
+		return
+	}
 	now := a.conn.Wall()
 	switch a.Acceptor.Tick(now); {
 	case !a.Ended() || a.released || len(a.Bytes()) > 0:

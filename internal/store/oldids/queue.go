@@ -1,6 +1,7 @@
 package oldids
 
 import (
+	"math/bits"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -20,6 +21,7 @@ type Queue struct {
 	past    int // so many of the marks are of an earlier day
 	changes uint64
 	version int
+	mark    uint64
 
 	lines   []*line // as they began to wait
 	of      map[uint16]*line
@@ -83,6 +85,10 @@ func (q *Queue) Follow(m *book.Market) {
 			q.store.Keep(sealed)
 		}
 		q.version++
+		q.mark = uint64(q.past)
+		for _, mark := range q.marks {
+			q.mark = bits.RotateLeft64(q.mark, 7) ^ mark
+		}
 	} else if q.store.changes.Load() == q.changes {
 		return
 	}
@@ -90,6 +96,10 @@ func (q *Queue) Follow(m *book.Market) {
 	q.view.release()
 	q.view = q.store.view(q.marks, q.past)
 }
+
+// Mark is a hash of the tables that commands are looked up in. Where two replicas have the same
+// one, the Recalls that one has found hold for the other.
+func (q *Queue) Mark() uint64 { return q.mark }
 
 // OnDisk is how many of today's ids the market's files have.
 func (q *Queue) OnDisk() int { return q.view.ids() }
@@ -195,7 +205,7 @@ func (q *Queue) Ready() bool {
 	})
 }
 
-// Drop drops all commands: this replica does not lead any more.
+// Drop drops all commands: their connections have been closed.
 func (q *Queue) Drop() {
 	for _, l := range q.lines {
 		q.o.Delay(l.session, false)

@@ -1,0 +1,227 @@
+package book
+
+import (
+	"exchange/book/internal/session"
+	"exchange/book/internal/state"
+)
+
+// A gateway is a replica that takes clients' connections and passes their commands to the leader,
+// in a stream. The market keeps how far the log has each stream, so that the next leader reads on
+// from there, and at which gateway each session is connected.
+//
+// A gateway decides between two connections of its own. Between two gateways the market decides.
+// In OUCH the later login wins. In FIX a living connection keeps its session:
+//
+//  1. The Logon changes nothing, and the session is sent a TestRequest. A CommandDropped with the
+//     Code SessionInUse asks the new gateway to repeat the Logon.
+//  2. If the old connection has sent a message since, the repeated Logon is refused with a Logout.
+//  3. If it has sent none for challengePatience, the Logon is taken. So it is at once if the old
+//     gateway has closed, or the leader has found it silent, or the old client has logged out.
+//
+// The answer to a Logon names its gateway. The old connection ends when it sees that answer.
+
+const (
+	// GatewayBehaviour is the first version of the rules that has gateways.
+	GatewayBehaviour = ReferenceBehaviour
+	// MaxGateway is the highest id of a gateway; the lowest is 1.
+	MaxGateway = 16
+
+	challengePatience = second
+)
+
+// The Codes of a Gateway command.
+const (
+	// GatewayOpens begins a stream. Sessions that were connected at the gateway have none any more.
+	GatewayOpens = 'O'
+	// GatewayAdopts is GatewayOpens for a leader that has served its clients without a stream: all
+	// connected sessions without a gateway become its own.
+	GatewayAdopts = 'A'
+	// GatewayCloses ends a stream. Its sessions stay Connected, without a gateway.
+	GatewayCloses = 'C'
+	// GatewayAdvances says how far the commands before it take the stream.
+	GatewayAdvances = 'P'
+	// GatewayChecks and GatewayChecked enclose the time in which the gateway checks a logon of
+	// Session. They are for the other gateways, and change nothing.
+	GatewayChecks, GatewayChecked = 'L', 'E'
+)
+
+const (
+	// SessionInUse is the Code of a CommandDropped for a Logon that has to be repeated, and the
+	// Code of the repeated Logon.
+	SessionInUse = 'U'
+	// ForRival is the Reason of a Logout that refuses a second connection of a session. The
+	// session's own connection fills its sequence number over.
+	ForRival Reason = 1
+	// RivalAnswered is the text of that Logout.
+	RivalAnswered = "the session is in use: its other connection has answered"
+)
+
+// GatewayStream is how far the log has a gateway's stream of commands. The market gives Number and
+// Offset no meaning.
+type GatewayStream struct {
+	Number, Offset uint64
+	Open           bool
+}
+
+type gateways struct {
+	streams [MaxGateway + 1]GatewayStream
+	links   []link // by session
+}
+
+// link is where a session is connected.
+type link struct {
+	gateway uint16 // 0: nowhere, or at a leader without a stream, or at a gateway that has closed
+	// firstEpoch is that of the Logon by which the session last came to a gateway.
+	firstEpoch uint32
+	// challengedAt is when a rival had a TestRequest sent; 0: none has. nextIn was expected then.
+	challengedAt int64
+	nextIn       uint64
+}
+
+// GatewayCommand makes a Gateway command, after which the gateway's stream is as given.
+func GatewayCommand(code byte, gateway int, after GatewayStream) Command {
+	return Command{Kind: Gateway, Code: code, RefTag: uint16(gateway), InSeq: after.Number, NextIn: after.Offset}
+}
+
+// Gateway is the gateway that a Gateway command or a Logon names; 0: none.
+func (c *Command) Gateway() int { return int(c.RefTag) }
+
+// LogonAt gives a Logon its gateway. silent is the epoch of the session's present connection if the
+// gateway of that connection does not respond, else 0.
+func (c *Command) LogonAt(gateway int, silent uint32) {
+	c.RefTag, c.MinQty = uint16(gateway), int64(silent)
+}
+
+// ForOtherGateway tells whether the event answers a Logon of another gateway than the given one.
+func (e *Event) ForOtherGateway(gateway int) bool {
+	return (e.Kind == SessionMessageSent || e.Kind == CommandDropped) && e.Match != 0 && e.Match != uint64(gateway)
+}
+
+// GatewayStream returns the newest stream of a gateway.
+func (m *Market) GatewayStream(gateway int) GatewayStream { return m.gateways.streams[gateway] }
+
+// HasGateways tells whether any gateway is open.
+func (m *Market) HasGateways() bool {
+	for _, s := range m.gateways.streams {
+		if s.Open {
+			return true
+		}
+	}
+	return false
+}
+
+// GatewayOf returns the gateway at which a session is connected; 0: none.
+func (m *Market) GatewayOf(session uint16) int { return int(m.gateways.links[session].gateway) }
+
+// gateway applies a Gateway command.
+func (m *Market) gateway() {
+	c := m.cmd
+	if m.day.behaviour < GatewayBehaviour || c.RefTag == 0 || c.RefTag > MaxGateway {
+		return
+	}
+	switch stream := &m.gateways.streams[c.RefTag]; c.Code {
+	case GatewayAdvances:
+		stream.Offset = c.NextIn
+	case GatewayOpens, GatewayAdopts, GatewayCloses:
+		*stream = GatewayStream{Number: c.InSeq, Offset: c.NextIn, Open: c.Code != GatewayCloses}
+		m.moveSessions(c.RefTag, c.Code == GatewayAdopts)
+	}
+}
+
+// moveSessions takes the sessions away from a gateway, and perhaps gives it all that have none.
+func (m *Market) moveSessions(gateway uint16, adopts bool) {
+	for number := 1; number < len(m.sessions.All); number++ {
+		s, l := &m.sessions.All[number], &m.gateways.links[number]
+		if l.gateway == gateway {
+			if l.gateway = 0; l.unanswered(s) {
+				m.sessionClosed(uint16(number), s.Epoch) // the rival repeats its Logon at once
+			}
+		} else if adopts && s.Connected && l.gateway == 0 {
+			l.gateway = gateway
+		}
+	}
+}
+
+func (l *link) unanswered(s *session.State) bool { return l.challengedAt != 0 && l.nextIn == s.NextIn }
+
+// logon applies a Logon, unless the session's connection at another gateway keeps it out.
+func (m *Market) logon() {
+	c, s := m.cmd, m.sessionOf()
+	if s == nil {
+		return
+	}
+	if c.RefTag == 0 || c.RefTag > MaxGateway || !m.gateways.streams[c.RefTag].Open {
+		m.takeLogon(s)
+		return
+	}
+	l, first, epoch := &m.gateways.links[c.Session], len(m.out), s.Epoch
+	if s.IsOUCH() || l.gateway == 0 || l.gateway == c.RefTag || !m.contest(s, l) {
+		m.takeLogon(s)
+	}
+	if s.Connected && s.Epoch != epoch {
+		if l.gateway != c.RefTag {
+			l.gateway, l.firstEpoch = c.RefTag, s.Epoch
+		}
+		l.challengedAt, l.nextIn = 0, 0
+	}
+	for i := first; i < len(m.out); i++ {
+		if e := &m.out[i]; e.Kind == CommandDropped || e.Kind == SessionMessageSent && (e.Code == 'A' || e.Code == '5') {
+			e.Match = uint64(c.RefTag)
+		}
+	}
+}
+
+// contest answers a FIX Logon for a session that is connected at another gateway. It tells whether
+// that connection keeps the session for now.
+func (m *Market) contest(s *session.State, l *link) (keeps bool) {
+	c, code := m.cmd, byte(SessionInUse)
+	// A loaded gateway is silent now and then, so only a client that continues the numbers is
+	// believed at once.
+	silent := c.MinQty == int64(s.Epoch) && c.InSeq >= s.NextIn && c.Flags&ResetNumbers == 0
+	switch {
+	case c.Epoch != 0: // a reset inside a connection that has been replaced
+		code = 0
+	case silent, s.Flags&LoggedOut != 0, planted("a Logon elsewhere ends a living session"),
+		l.unanswered(s) && m.counters.time-l.challengedAt >= challengePatience:
+		return false
+	case l.unanswered(s):
+	case l.challengedAt != 0 && c.Code == SessionInUse:
+		e := m.logOut(c.Session, []byte(RivalAnswered))
+		e.Reason, e.InSeq = ForRival, c.InSeq
+		return true
+	default:
+		l.challengedAt, l.nextIn = max(m.counters.time, 1), s.NextIn
+		e := m.event(SessionMessageSent)
+		e.Code = '1'
+		copy(e.ClientID[:], "TEST")
+		m.send(e, c.Session)
+	}
+	e := m.event(CommandDropped)
+	e.Code, e.Session, e.Epoch, e.InSeq, e.NextIn = code, c.Session, c.Epoch, c.InSeq, s.NextIn
+	return true
+}
+
+// unlink notes that a session's connection has ended.
+func (g *gateways) unlink(session uint16) {
+	g.links[session] = link{firstEpoch: g.links[session].firstEpoch}
+}
+
+// hasMoved tells whether the command is of a connection whose session has gone to another gateway.
+// That connection needs no CommandDropped, and a flood of them would cut the new one.
+func (m *Market) hasMoved() bool { return m.cmd.Epoch < m.gateways.links[m.cmd.Session].firstEpoch }
+
+// codeGateways is the section of the gateways. It is empty until a gateway has opened.
+func (m *Market) codeGateways(c *state.Codec) {
+	for id := 1; id <= MaxGateway; id++ {
+		s := &m.gateways.streams[id]
+		c.Values(&s.Number, &s.Offset, &s.Open)
+	}
+	for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "sessions at gateways") {
+		l := &m.gateways.links[number]
+		if c.Values(&l.gateway, &l.firstEpoch, &l.challengedAt, &l.nextIn); l.gateway > MaxGateway {
+			c.Fail("session %d is at gateway %d", number, l.gateway)
+		}
+	}
+}
+
+func (g *gateways) empty() bool { return g.streams == [MaxGateway + 1]GatewayStream{} }

@@ -1,0 +1,205 @@
+package server
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math/bits"
+
+	"exchange/book"
+	"exchange/consensus/replica"
+	"exchange/rdmaio"
+)
+
+// How a client's command gets from its gateway into the log (consensus/replica carries the stream):
+//
+//  1. sendRequests: the gateway looks for the command's old client ids on its own disk, so that
+//     only that session waits. It sends the command and its Recalls as one record.
+//  2. takeRecord: the leader takes the records of all gateways in turn. If the tables of old ids
+//     have changed since step 1, it looks again, and that stream waits meanwhile.
+//  3. appendOffsets: the entry ends with how far it takes each stream.
+//
+// A record is its version, the oldids.Queue.Mark of step 1 (little endian), and the commands.
+const (
+	recordVersion = 1
+	recordHead    = 1 + 8
+	// advanceLen bounds an encoded command of step 3.
+	advanceLen = book.MaxCommandLen - 2*book.ClientIDLen
+)
+
+// takenRecords is what a leader knows of the records that it takes.
+type takenRecords struct {
+	commands []book.Command // of the last one
+	// advanced has a bit for each gateway with a record in the present entry, after its stream then.
+	advanced uint32
+	after    [book.MaxGateway + 1]replica.Stream
+	// gateway is that of the record whose ids are being looked for again; 0: none.
+	gateway int
+}
+
+// reserved is the room that the entry needs for step 3.
+func (t *takenRecords) reserved() int { return advanceLen * bits.OnesCount32(t.advanced) }
+
+// longestRequest is the room that a command needs together with its Recalls.
+func longestRequest() int { return book.MaxRecalledLen + 2*book.MaxAddedLen() }
+
+// sendRequests moves commands from the inbox into the stream, as far as that has room.
+func (r *Replica) sendRequests() {
+	s := &r.serving
+	if !s.streamed || !r.entry.Serving() {
+		return
+	}
+	for r.streams.Room() >= recordHead+longestRequest() {
+		var commands []book.Command
+		if len(s.queue) > 0 {
+			commands, s.queue = s.queue[:1], s.queue[1:]
+		} else if commands = r.takeRequest(longestRequest()); len(commands) == 0 {
+			break
+		}
+		s.record = binary.LittleEndian.AppendUint64(append(s.record[:0], recordVersion), r.ids.queue.Mark())
+		for i := range commands {
+			r.market.Restrict(&commands[i])
+			s.record = commands[i].AppendTo(s.record)
+		}
+		r.streams.Send(s.record)
+	}
+	r.ids.queue.Look()
+}
+
+// takeClients gives the leader the next commands of a client, which have to be proposed together;
+// nothing: none wait, or the entry has no room for them.
+func (r *Replica) takeClients(room int) []book.Command {
+	inForce, own := r.Streaming()
+	if inForce && r.leading.ready && r.streams != nil {
+		if commands := r.takeRecord(room); len(commands) > 0 {
+			return commands
+		}
+	}
+	if own {
+		return nil
+	}
+	return r.takeRequest(room)
+}
+
+// takeRecord is takeClients for the streams.
+func (r *Replica) takeRecord(room int) []book.Command {
+	for room >= longestRequest()+advanceLen {
+		record, ok := r.streams.Peek()
+		if !ok {
+			break
+		}
+		var commands []book.Command
+		if record.Kind == replica.RecordData {
+			commands = r.requestOf(&record)
+		} else {
+			commands = r.boundaryOf(&record)
+		}
+		if len(commands) > 0 {
+			r.streams.Take()
+			return commands
+		}
+		if planted("a record that waits for old ids is passed") {
+			r.streams.Take()
+			continue
+		}
+		r.streams.Pass()
+	}
+	return nil
+}
+
+// boundaryOf makes the command for the beginning or the end of a stream.
+func (r *Replica) boundaryOf(record *replica.Record) []book.Command {
+	t, code := &r.leading.records, byte(book.GatewayOpens)
+	switch {
+	case record.Kind == replica.RecordEnd:
+		code = book.GatewayCloses
+		r.log.Info().Int("replica", r.cfg.ID).Int("peer", record.Member).Str("reason", record.Reason).
+			Msg("the sessions of a replica count as absent")
+	case record.Member == r.cfg.ID && r.entry.Serving():
+		code = book.GatewayAdopts
+	}
+	if t.gateway == record.Member {
+		t.gateway = 0
+		r.ids.again.Drop()
+	}
+	r.leading.amongGateways = true
+	t.advanced &^= 1 << record.Member
+	t.commands = append(t.commands[:0], book.GatewayCommand(code, record.Member, book.GatewayStream(record.After)))
+	return t.commands
+}
+
+// requestOf gives the commands of a record; nothing: it waits for old ids.
+func (r *Replica) requestOf(record *replica.Record) []book.Command {
+	t := &r.leading.records
+	mark := t.decode(record)
+	commands := t.commands
+	if t.gateway == record.Member || mark != r.ids.queue.Mark() && !planted("old ids are not looked for again") {
+		if commands = r.lookAgain(record, commands[len(commands)-1:]); commands == nil {
+			return nil
+		}
+	}
+	if c := &commands[len(commands)-1]; c.Kind == book.Logon {
+		c.LogonAt(record.Member, r.silentEpoch(c.Session))
+	}
+	t.advanced, t.after[record.Member] = t.advanced|1<<record.Member, record.After
+	return commands
+}
+
+// decode reads a record's commands into t.commands, and returns its mark.
+func (t *takenRecords) decode(record *replica.Record) (mark uint64) {
+	if len(record.Data) <= recordHead || record.Data[0] != recordVersion {
+		panic(fmt.Sprintf("a record of replica %d has an unknown format: % x", record.Member, record.Data))
+	}
+	t.commands = t.commands[:0]
+	for rest := record.Data[recordHead:]; len(rest) > 0; {
+		t.commands = append(t.commands, book.Command{})
+		n, err := book.DecodeCommand(rest, &t.commands[len(t.commands)-1])
+		if err != nil {
+			panic(fmt.Sprintf("a record of replica %d does not decode: %v", record.Member, err))
+		}
+		rest = rest[n:]
+	}
+	return binary.LittleEndian.Uint64(record.Data[1:])
+}
+
+// lookAgain gives a request behind the Recalls that it needs now; nil: it has to wait. Tables
+// change seldom, so one record at a time is enough.
+func (r *Replica) lookAgain(record *replica.Record, request []book.Command) []book.Command {
+	t, q := &r.leading.records, r.ids.again
+	switch {
+	case t.gateway == 0 && !q.Delays(&request[0]):
+		return request
+	case t.gateway == 0:
+		t.gateway = record.Member
+	case t.gateway != record.Member:
+		return nil
+	}
+	commands := q.Next()
+	if q.Look(); commands != nil {
+		t.gateway = 0
+	}
+	return commands
+}
+
+// silentEpoch is the epoch of a session's connection if its gateway does not respond, else 0.
+func (r *Replica) silentEpoch(session uint16) uint32 {
+	if int(session) > r.market.NumSessions() {
+		return 0
+	}
+	owner := r.market.GatewayOf(session)
+	if alive, _ := r.loop.Node().Alive(rdmaio.NodeID(owner)); alive || owner == 0 || owner == r.cfg.ID {
+		return 0
+	}
+	return r.market.Session(session).Epoch
+}
+
+// appendOffsets ends an entry that has records.
+func (r *Replica) appendOffsets(dst []byte) []byte {
+	t := &r.leading.records
+	for ; t.advanced != 0; t.advanced &= t.advanced - 1 {
+		gateway := bits.TrailingZeros32(t.advanced)
+		c := book.GatewayCommand(book.GatewayAdvances, gateway, book.GatewayStream(t.after[gateway]))
+		c.Time = r.lastTime
+		dst = c.AppendTo(dst)
+	}
+	return dst
+}
