@@ -22,6 +22,11 @@ const (
 	// Followers sleep that long for crowdedFor after a new leader's first entry, ns: without
 	// streams all clients come to it at once, and nobody waits for a follower.
 	crowdedFor = int64(15 * time.Millisecond)
+	// No WRITE of an election wakes a loop, so it sleeps only electionNap for electionFor ns. It must
+	// not poll instead: the Go scheduler interrupts a loop every 10 ms, and an ordinary thread has to
+	// resume it, which gets no processor from a real-time loop that polls.
+	electionNap = 50 * time.Microsecond
+	electionFor = int64(5 * time.Millisecond)
 	// A loop that polls yields after so long without work, ns: a client that its answer woke on
 	// this processor waits for that.
 	yieldEvery    = 3_000
@@ -88,7 +93,9 @@ func (r *Replica) wait() {
 		return
 	}
 	nap := max(r.nap(r.longestNap()), min(r.overslept, crowdedNap))
-	nap = min(nap, r.node.LongestNap())
+	if nap = min(nap, r.node.LongestNap()); r.now < r.electionUntil {
+		nap = min(nap, electionNap)
+	}
 	began := Now()
 	r.streams.sleep(nap)
 	r.overslept += (max(time.Duration(Now()-began)-nap, 0) - r.overslept) / 8
@@ -181,6 +188,7 @@ func (r *Replica) poll(now int64) {
 			r.crowdedUntil = 0 // a candidate may wait for this replica
 			if !r.lead.current || !r.node.Leading() {
 				r.turns.Hurry(now)
+				r.electionUntil = now + electionFor
 			}
 		case consensus.Stopped:
 			r.Fail(r.node.Err())

@@ -51,6 +51,8 @@ type Replica struct {
 	published int64
 	// crowdedUntil is until when clients are on their way to a new leader.
 	crowdedUntil int64
+	// electionUntil is until when other replicas may wait for this one in an election.
+	electionUntil int64
 
 	// Shared.
 	park      thread.Parker

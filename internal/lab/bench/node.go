@@ -73,11 +73,13 @@ func runNode(m member, in io.Reader, out io.Writer) error {
 	defer n.provider.Close()
 	runtime.LockOSThread()
 	n.thread.Begin(true)
+	runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), 2) + 1) // as a replica's loop does
 	standing := 0
 	answer(in, out, n.do, func() {
 		n.thread.Turn(replica.Now())
 		n.turn(m.Lead)
-		if !n.node.Standing() {
+		// A candidate polls only briefly, like a replica's loop: see electionNap there.
+		if !n.node.Standing() || replica.Now()-n.marks.Stood > replica.SpinFor {
 			standing = 0
 			n.park.Prepare()
 			n.park.Sleep(min(followerNap, n.node.LongestNap()))
