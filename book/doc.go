@@ -16,7 +16,9 @@
 // This package has the rules. A command passes market.go (Apply), session.go or ouch_session.go
 // (sequence numbers), and then the file of its kind:
 //
-//	listing.go, newday.go            instruments, participants, sessions; the day
+//	listing.go, newday.go, halt.go   the first listings; the day; halts
+//	reference.go                     changes of reference data, with instruments.go and participants.go
+//	revision.go                      a new tick or lot
 //	reset.go, undelivered.go         a reset of sequence numbers, and the reports that outlive it
 //	record.go                        typed records, such as a listing
 //	match.go, conditions.go          how an order enters: checks, trades, rest or end
@@ -24,6 +26,7 @@
 //	status.go, outcome.go            answers about orders, open or over
 //	describe.go, details.go          what owners say of orders besides their terms
 //	masscancel.go, operate.go        many orders end, in batches (cancel_batches.go)
+//	actions.go                       the record of what operators did
 //	id_seal.go, id_recall.go         older ids leave the memory, and come back for one request
 //	capacity.go, rules_version.go    the sizes of all tables; the version of the rules
 //	codec.go, added_fields.go        commands and events as bytes

@@ -48,6 +48,6 @@ func (m *Market) tradingState(number uint16, state byte) *Event {
 	m.ref.Instruments[number].State = state
 	e := m.event(TradingStateChanged)
 	e.Instrument, e.Code = number, state
-	m.onFeed(e, 'H')
+	m.onOpenFeed(e, 'H')
 	return e
 }

@@ -60,8 +60,16 @@ func (m *Market) announce(number uint16, symbol ClientID) {
 	if entry.Locate != number {
 		e.Epoch = uint32(entry.Locate)
 	}
-	m.onFeed(e, 'R')
+	m.onOpenFeed(e, 'R')
 	m.tradingState(number, in.State)
+}
+
+// onOpenFeed is onFeed, unless the day's last message has been sent. The next day begins with all
+// instruments and their states.
+func (m *Market) onOpenFeed(e *Event, message byte) {
+	if m.phase != 'C' || m.day.behaviour < ReferenceBehaviour {
+		m.onFeed(e, message)
+	}
 }
 
 func (m *Market) addParticipant() {

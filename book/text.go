@@ -24,7 +24,7 @@ var reasonTexts = [reasons]string{
 	InstrumentRemoved:        "instrument was removed",
 	ParticipantRemoved:       "participant was removed",
 	SessionRemoved:           "session was removed",
-	SessionMoved:             "session has another participant or role now: set both sequence numbers to 1",
+	SessionMoved:             "session has another participant or role now",
 	NoLongerFits:             "order does not fit the new tick size or lot size",
 	EntryExists:              "it exists already",
 	NoSuchEntry:              "it does not exist",
