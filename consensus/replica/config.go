@@ -95,7 +95,8 @@ type Config struct {
 	SuspectAfter time.Duration
 
 	// StreamSilence is for how long a member may be silent before the leader ends its stream (3 s),
-	// Leaderless for how long a member keeps its stream without a leader (5 s). See Streamer.
+	// Leaderless for how long a member keeps its stream without a leader, or without room in its
+	// journal (5 s). See Streamer.
 	StreamSilence, Leaderless time.Duration
 
 	// Spin is how a leader waits for work: SpinAdaptive, SpinBusy or SpinPark.

@@ -137,7 +137,7 @@ func (s *Streams) flush(now int64) (worked bool) {
 		s.watched = now
 		s.rings.tend()
 		s.watchMembers(passed)
-		s.watchLeader(passed)
+		s.watchOwn(passed)
 	}
 	if l := s.rings.links[s.r.node.Writer()]; l != nil {
 		s.write(l)

@@ -16,8 +16,8 @@ type sender struct {
 	end     uint64
 	scratch []byte // for one record
 
-	leaderless int64  // for how long no leader has served this replica
-	decided    uint64 // index, when that was last looked at
+	unserved int64  // for how long this replica could not have answered
+	decided  uint64 // index, when that was last looked at
 }
 
 // Open tells whether this replica has a stream: between StreamOpened and StreamClosed.
@@ -67,7 +67,7 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 		if o.scratch == nil {
 			o.scratch = make([]byte, checkedBytes+MaxRecord)
 		}
-		o.open, o.leaderless = true, 0
+		o.open, o.unserved = true, 0
 		s.app.StreamOpened()
 		return true
 	case !o.wish.open() || at.Number >= number:
@@ -101,16 +101,20 @@ func (s *Streams) close(reason string) bool {
 	return true
 }
 
-// watchLeader closes the stream of a replica that no leader serves, so that its clients move on. A
-// leader that this replica can read, but whose decisions do not arrive, does not serve it.
-func (s *Streams) watchLeader(passed int64) {
+// watchOwn closes the stream of a replica that cannot answer, so that its clients move on: it has
+// no leader, its leader's decisions do not arrive, or its journal takes no entry.
+func (s *Streams) watchOwn(passed int64) {
 	o, limit := &s.own, int64(cmp.Or(s.r.cfg.Leaderless, defaultLeaderless))
 	led, behind := s.r.node.Led()
-	decided := s.r.node.Decided().Index
-	if o.leaderless += min(passed, limit/timeoutParts); led && !behind || decided != o.decided {
-		o.leaderless, o.decided = 0, decided
+	decided, stuck := s.r.node.Decided().Index, s.r.gate.fullAt != 0
+	if o.unserved += min(passed, limit/timeoutParts); !stuck && (led && !behind || decided != o.decided) {
+		o.unserved = 0
 	}
-	if o.open && o.leaderless >= limit {
+	switch o.decided = decided; {
+	case !o.open || o.unserved < limit:
+	case stuck:
+		s.close(fmt.Sprintf("this replica has had no room in its journal for %v", time.Duration(limit)))
+	default:
 		s.close(fmt.Sprintf("this replica has had no leader for %v", time.Duration(limit)))
 	}
 }

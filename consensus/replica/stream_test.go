@@ -151,7 +151,10 @@ func (w *relays) settle() {
 	w.until("all records are applied", func() bool {
 		leader := w.leader()
 		for id, a := range w.apps {
-			if w.runs(id) && (leader == 0 || !a.r.node.Votes() || !a.unwanted && !a.settled() || a.state != w.apps[leader].state) {
+			if !w.runs(id) {
+				continue
+			}
+			if leader == 0 || a.r.node.Votes() != a.r.cfg.votes() || !a.unwanted && !a.settled() || a.state != w.apps[leader].state {
 				return false
 			}
 		}
@@ -292,6 +295,39 @@ func TestAMemberWithoutALeaderClosesItsStream(t *testing.T) {
 		w.net.HealAll()
 		w.settle()
 		w.wantOpen(2, 4-id)
+	}
+}
+
+func TestAMemberWithAStuckDiskClosesItsStream(t *testing.T) {
+	w := openRelays(t, nil)
+	w.apps[3].r.gate.journal = &testJournal{t: t} // without room
+	w.send(1)
+	w.run(w.cfg.Leaderless * 3 / 4)
+	wantReasons(t, w.apps[3].closed)
+	w.run(w.cfg.Leaderless / 2)
+	wantReasons(t, w.apps[3].closed, "no room in its journal")
+	if s := w.apps[1].state.Streams[3]; s.Open && s.Number == w.apps[3].number {
+		t.Errorf("the log has not ended %+v", s)
+	}
+	w.wantOpen(1, 2)
+}
+
+// A member without a vote sends like any other, and notices no voter's death.
+func TestStreamOfAMemberWithoutAVote(t *testing.T) {
+	w := newRelays(t, 4, sim.Config{Seed: 7}, nil)
+	w.cfg.Members[3].NonVoter = true
+	w.start(1, 2, 3, 4)
+	for range 6 {
+		w.settle()
+		w.send(100)
+		w.run(10 * relayStep)
+		leader := w.leader()
+		w.crash(leader)
+		w.settle()
+		w.start(leader)
+	}
+	if w.wantOpen(4); w.apps[4].state.Next[4] != 600 {
+		t.Errorf("%d of its 600 records are applied", w.apps[4].state.Next[4])
 	}
 }
 
