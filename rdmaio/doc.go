@@ -36,6 +36,8 @@
 //     RetryExceeded means that the peer is dead or cut off. It does not mean that access was
 //     denied.
 //
+// A WRITE does not wake an owner that sleeps, except by Notifier or Ringer.
+//
 // # Identity
 //
 // Clusters, processes, grants and connections are identified by themselves, never by a path,
