@@ -181,6 +181,8 @@ const (
 	SessionsFull
 	OperatorsFull
 	NotesFull
+	// SymbolNeeded: a Replace with AnyInstrument is for an instrument with other Decimals.
+	SymbolNeeded
 	reasons
 )
 

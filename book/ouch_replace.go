@@ -108,6 +108,10 @@ func (m *Market) inheritOptions(slot uint32) {
 	}
 }
 
+// maxOUCHShares is OUCH's bound for instruments with the decimals of shares. Once there are others,
+// a gateway cannot apply it to a Replace, which names no instrument.
+const maxOUCHShares = 999_999
+
 // toLotsAndTicks converts the Replace's terms, and tells why they are invalid in any market.
 func (m *Market) toLotsAndTicks(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
@@ -115,7 +119,8 @@ func (m *Market) toLotsAndTicks(slot uint32) Reason {
 	switch {
 	case c.Reason != NoReason:
 		return c.Reason
-	case c.Qty < 1 || c.Display < 0 || c.Display > MaxShares || c.MinQty < 0 || c.MinQty > c.Qty:
+	case c.Qty < 1 || c.Display < 0 || c.Display > MaxShares || c.MinQty < 0 || c.MinQty > c.Qty,
+		m.day.behaviour >= ReferenceBehaviour && max(c.Qty, c.Display) > maxOUCHShares && m.ref.Entries[o.Instrument].Decimals == 0:
 		return QuantityOutOfRange
 	case c.Qty%in.Lot != 0 || c.Display%in.Lot != 0 || c.MinQty%in.Lot != 0:
 		return QuantityOffLot

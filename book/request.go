@@ -88,6 +88,9 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	}
 	if c.RefTag&AnyInstrument != 0 {
 		c.Instrument = o.Instrument
+		if c.Kind == Replace && m.ref.Entries[o.Instrument].Decimals != 0 { // the gateway has read other units
+			c.Reason = SymbolNeeded
+		}
 		c.toTicksAndLots(m.Instrument(o.Instrument))
 	}
 	if c.RefTag&KeepsQty != 0 {

@@ -34,6 +34,15 @@ type Terms struct {
 	Tick, Lot, ReferencePrice int64
 }
 
+// Of gives the terms of an instrument of the book.
+func Of(in book.InstrumentSpec) Terms {
+	t := Terms{in.Name, in.Symbol, in.Base, in.Quote, in.Decimals, in.Tick, in.Lot, in.ReferencePrice}
+	if t.FeedSymbol == t.Symbol {
+		t.FeedSymbol = ""
+	}
+	return t
+}
+
 // Error is a fault in one field of a Spec.
 type Error struct {
 	// Key is the field's name in the configuration file.
@@ -50,7 +59,7 @@ func (s *Spec) fault(key, value, format string, args ...any) error {
 // Plain tells whether every version of the rules can list the instrument: it has nothing but a
 // short symbol, a tick and a lot.
 func (t Terms) Plain() bool {
-	return t == Terms{Symbol: t.Symbol, Tick: t.Tick, Lot: t.Lot} && len(t.Symbol) <= book.MaxSymbol
+	return t.likeShare() && t.ReferencePrice == 0
 }
 
 // Price writes units of the price with the decimals of the tick.

@@ -89,3 +89,24 @@ func TestLongNamesGetDifferentFeedSymbols(t *testing.T) {
 		seen[terms.OnFeed()] = true
 	}
 }
+
+func TestProductsHaveOneDash(t *testing.T) {
+	for spec, want := range map[Spec]string{
+		{Symbol: "ABC"}:                        " ",
+		{Symbol: "BRK-B"}:                      " ",
+		{Symbol: "BAC-PRA"}:                    " ",
+		{Symbol: "ETH-EUR"}:                    "ETH EUR",
+		{Symbol: "EUR/GBP"}:                    "EUR GBP",
+		{Symbol: "UNI-DAI", Lot: "0.1"}:        "UNI DAI",
+		{Symbol: "SAP", Quote: "EUR"}:          "SAP EUR",
+		{Symbol: "BTC-USD-27MAR26"}:            "BTC_USD_27MAR26 ",
+		{Symbol: "XBTUSD", Base: "BTC"}:        "BTC ",
+		{Symbol: "BRK-B", ReferencePrice: "5"}: " ",
+	} {
+		spec.Tick = "0.01"
+		terms, err := NewSet("USD", nil).Resolve(spec)
+		if base, quote := terms.Product(); base+" "+quote != want || err != nil {
+			t.Errorf("%+v: %q and %q, %v; want %q", spec, base, quote, err, want)
+		}
+	}
+}

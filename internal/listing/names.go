@@ -12,12 +12,16 @@ import (
 )
 
 // MaxName is the longest symbol, base or quote, in bytes.
-const MaxName = 20
+const MaxName = book.MaxName
 
 var (
 	currencyCode = regexp.MustCompile(`^[A-Za-z0-9._]{1,20}$`)
 	// A short second part, as in BRK-B, is a class of shares.
 	pairName = regexp.MustCompile(`^([A-Za-z0-9._]+)[-/]([A-Za-z]{3,5})$`)
+	// A short symbol with a dash and the decimals of shares may be a share, like BAC-PRA. It is a
+	// pair only if it ends in one of these.
+	commonQuote = regexp.MustCompile(`-(USD[TC]?|EUR|GBP|JPY|CHF|CAD|AUD|NZD|CNY|HKD|SGD|SEK|NOK|DKK|` +
+		`PLN|TRY|BRL|MXN|INR|KRW|ZAR|BTC|ETH)$`)
 )
 
 // OnFeed is the instrument's name on ITCH and OUCH.
@@ -27,15 +31,30 @@ func (t Terms) OnFeed() string { return cmp.Or(t.FeedSymbol, t.Symbol) }
 // like EUR/USD or DOGE-USDT. An empty base is the instrument itself, an empty quote the market's
 // currency.
 func (t Terms) Currencies() (base, quote string) {
-	if halves := pairName.FindStringSubmatch(t.Symbol); halves != nil {
+	halves := pairName.FindStringSubmatch(t.Symbol)
+	if halves != nil && (!t.likeShare() || strings.Contains(t.Symbol, "/") || commonQuote.MatchString(t.Symbol)) {
 		base, quote = halves[1], halves[2]
 	}
 	return cmp.Or(t.Base, base), cmp.Or(t.Quote, quote)
 }
 
-// product is what clients of REST and WebSocket know the instrument by.
+// likeShare tells whether the instrument has nothing but a short symbol, and the decimals of
+// shares.
+func (t Terms) likeShare() bool {
+	return t.Decimals == 0 && t.FeedSymbol == "" && t.Base == "" && t.Quote == ""
+}
+
+// Product gives the halves of the instrument's id on REST and WebSocket. Trading libraries divide
+// the id at a dash, so the base has none. An empty base leaves the id to the feed symbol.
+func (t Terms) Product() (base, quote string) {
+	if base, quote = t.Currencies(); base == "" && !t.likeShare() {
+		base = strings.NewReplacer("-", "_", "/", "_").Replace(t.Symbol)
+	}
+	return base, quote
+}
+
 func (set *Set) product(t Terms) string {
-	base, quote := t.Currencies()
+	base, quote := t.Product()
 	return cmp.Or(base, t.Symbol) + "-" + cmp.Or(quote, set.currency)
 }
 
@@ -70,7 +89,7 @@ func (set *Set) names(s *Spec) (Terms, error) {
 		return t, s.fault("feed_symbol", t.OnFeed(), "%s has that name on the feed; set another feed_symbol", other)
 	}
 	// Short symbols that give one id have always been accepted. The second one gets a longer id.
-	if other, taken := set.products[set.product(t)]; taken && !t.Plain() {
+	if other, taken := set.products[set.product(t)]; taken && !t.likeShare() {
 		return t, s.fault("base", s.Base, "%s has the product id %s too; set another base", other, set.product(t))
 	}
 	return t, nil
