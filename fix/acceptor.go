@@ -67,6 +67,8 @@ const (
 type Acceptor struct {
 	cfg AcceptorConfig
 	dir Directory
+	// listings is dir, if it has Listings.
+	listings Listings
 
 	state   acceptorState
 	reason  string
@@ -86,8 +88,9 @@ type Acceptor struct {
 	receipts receipts
 	// asking is the number of a mass status whose last report has not come, 0: none. Input waits
 	// for it: the state machine looks at everybody's orders for each. So it does for a list of
-	// definitions.
+	// instruments, which is the answer.
 	asking   uint64
+	answer   listAnswer
 	market   marketData
 	throttle throttle
 	// contested is the Logon of a connection whose session has another one.
@@ -148,7 +151,8 @@ func NewAcceptor(cfg AcceptorConfig, dir Directory) *Acceptor {
 	if cfg.MaxLogonFrame <= 0 || cfg.MaxLogonFrame > cfg.MaxFrame {
 		cfg.MaxLogonFrame = min(MaxLogonFrame, cfg.MaxFrame)
 	}
-	return &Acceptor{cfg: cfg, dir: dir, framer: newFramer(cfg.MaxLogonFrame, logonBuffer)}
+	listings, _ := dir.(Listings)
+	return &Acceptor{cfg: cfg, dir: dir, listings: listings, framer: newFramer(cfg.MaxLogonFrame, logonBuffer)}
 }
 
 // Room is how many bytes Receive would take now. While it is 0 the caller stops reading from the
@@ -196,6 +200,7 @@ func (a *Acceptor) Tick(now int64) {
 	case stateActive:
 		a.tickSession(now)
 		if a.state == stateActive && !a.resend.active {
+			a.followLists()
 			a.followMarket()
 		}
 	case stateLogoutPending, stateLogoutSent:

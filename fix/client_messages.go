@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"exchange/book"
+	"exchange/internal/fixedpoint"
 )
 
 // Order is what a client asks for, in NewOrderSingle, OrderCancelRequest or
@@ -16,15 +17,25 @@ type Order struct {
 	Type                 book.OrderType
 	TIF                  book.TimeInForce
 	// Price in 1/10,000, left out of a market order, of a budget the money. Qty in shares; left out
-	// of a cancel if it is 0.
+	// of a cancel if it is 0. Initiator.SetDecimals gives a symbol other units.
 	Price, Qty int64
+}
+
+// SetDecimals sets the units of a symbol's prices and quantities in Order and Received. The money
+// of a budget then counts in units of the price times units of the quantity.
+func (i *Initiator) SetDecimals(symbol string, d book.Decimals) {
+	if i.decimals == nil {
+		i.decimals = map[string]book.Decimals{}
+	}
+	i.decimals[symbol] = d
 }
 
 // NewOrderSingle (D) enters an order and gives the message's number.
 func (i *Initiator) NewOrderSingle(now int64, o *Order) uint64 {
 	e := i.encodeOrder(now, o)
 	if o.Type == book.Budget {
-		e.decimal(tagCashOrderQty, o.Price, priceScale, 2)
+		places := i.decimals[string(o.Symbol)].Value()
+		e.decimal(tagCashOrderQty, o.Price, places, min(places, 2))
 	}
 	i.scratch = e.buf
 	return i.Send(now, "D", e.buf)
@@ -35,7 +46,7 @@ func (i *Initiator) OrderCancelRequest(now int64, o *Order) uint64 {
 	e := encoderOn(i.scratch[:0])
 	e.bytes(tagClOrdID, o.ClOrdID)
 	if o.Qty != 0 {
-		e.uint(tagOrderQty, uint64(o.Qty))
+		e.decimal(tagOrderQty, o.Qty, i.decimals[string(o.Symbol)].Quantity(), 0)
 	}
 	e.bytes(tagOrigClOrdID, o.OrigClOrdID)
 	e.char(tagSide, side(o.Side))
@@ -53,15 +64,15 @@ func (i *Initiator) OrderCancelReplaceRequest(now int64, o *Order) uint64 {
 
 // encodeOrder writes the fields that an order and its replacement have in common.
 func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
-	e := encoderOn(i.scratch[:0])
+	e, d := encoderOn(i.scratch[:0]), i.decimals[string(o.Symbol)]
 	e.bytes(tagClOrdID, o.ClOrdID)
-	e.uint(tagOrderQty, uint64(o.Qty))
+	e.decimal(tagOrderQty, o.Qty, d.Quantity(), 0)
 	e.char(tagOrdType, ordType(o.Type))
 	if len(o.OrigClOrdID) > 0 {
 		e.bytes(tagOrigClOrdID, o.OrigClOrdID)
 	}
 	if o.Type == book.Limit {
-		e.decimal(tagPrice, o.Price, priceScale, 2)
+		e.decimal(tagPrice, o.Price, d.Price(), min(d.Price(), 2))
 	}
 	e.char(tagSide, side(o.Side))
 	e.bytes(tagSymbol, o.Symbol)
@@ -98,8 +109,13 @@ type Received struct {
 	// Match is 527, the number of the trade.
 	Match                     uint64
 	ExecType, OrdStatus, Side byte
-	// Symbol is 55, at most 8 bytes, padded with NUL.
+	// Symbol has the first 8 bytes of 55, and Name the first 20, padded with NUL.
 	Symbol [8]byte
+	Name   [20]byte
+	// Decimals are the units of the numbers below: see Initiator.SetDecimals. Inexact: a number
+	// other than AvgPx has more decimals, and is cut. Raw has it whole.
+	Decimals book.Decimals
+	Inexact  bool
 	// Prices in 1/10,000, quantities in shares; CashOrderQty, a budget's money, as prices.
 	Price, LastPx, AvgPx, CashOrderQty   int64
 	OrderQty, LastQty, CumQty, LeavesQty int64
@@ -126,6 +142,7 @@ func (i *Initiator) report(m *Message, seq uint64) *Received {
 	i.received = append(i.received, Received{Seq: seq, PossDup: m.is(tagPossDupFlag, 'Y'), Reason: -1, Raw: m.frame})
 	r := &i.received[len(i.received)-1]
 	copy(r.MsgType[:], m.msgType())
+	r.Decimals = i.decimals[string(m.get(tagSymbol))]
 	for k := 3; k < len(m.fields)-1; k++ {
 		if tag := m.fields[k].tag; uint32(tag) < indexedTags && int(m.first[tag]) == k+1 {
 			r.set(int(tag), m.valueAt(k), &m.seconds)
@@ -164,22 +181,23 @@ func (r *Received) set(tag int, value []byte, read *secondsRead) {
 		r.Side = first(value)
 	case tagSymbol:
 		copy(r.Symbol[:], value)
+		copy(r.Name[:], value)
 	case tagPrice:
-		r.Price, _ = parseDecimal(value, priceScale)
+		r.Price = r.units(value, r.Decimals.Price())
 	case tagLastPx:
-		r.LastPx, _ = parseDecimal(value, priceScale)
+		r.LastPx = r.units(value, r.Decimals.Price())
 	case tagAvgPx:
-		r.AvgPx, _ = parseDecimal(value, priceScale)
+		r.AvgPx, _ = fixedpoint.Parse(value, r.Decimals.Price())
 	case tagCashOrderQty:
-		r.CashOrderQty, _ = parseDecimal(value, priceScale)
+		r.CashOrderQty = r.units(value, r.Decimals.Value())
 	case tagOrderQty:
-		r.OrderQty, _ = parseDecimal(value, 0)
+		r.OrderQty = r.units(value, r.Decimals.Quantity())
 	case tagLastQty:
-		r.LastQty, _ = parseDecimal(value, 0)
+		r.LastQty = r.units(value, r.Decimals.Quantity())
 	case tagCumQty:
-		r.CumQty, _ = parseDecimal(value, 0)
+		r.CumQty = r.units(value, r.Decimals.Quantity())
 	case tagLeavesQty:
-		r.LeavesQty, _ = parseDecimal(value, 0)
+		r.LeavesQty = r.units(value, r.Decimals.Quantity())
 	case tagRefSeqNum:
 		r.RefSeqNum, _ = parseUint(value)
 	case tagRefTagID:
@@ -192,6 +210,12 @@ func (r *Received) set(tag int, value []byte, read *secondsRead) {
 	}
 }
 
+func (r *Received) units(value []byte, places int) int64 {
+	n, status := fixedpoint.Parse(value, places)
+	r.Inexact = r.Inexact || status == fixedpoint.Inexact
+	return n
+}
+
 func first(b []byte) byte {
 	if len(b) == 0 {
 		return 0
@@ -199,15 +223,18 @@ func first(b []byte) byte {
 	return b[0]
 }
 
+// priceScale is the number of decimals of the prices of shares.
+const priceScale = 4
+
 // ParsePrice reads a decimal into 1/10,000; false: it is no decimal, or finer or larger than that
 // allows.
 func ParsePrice(text string) (int64, bool) {
-	units, status := parseDecimal([]byte(text), priceScale)
-	return units, status == decimalExact
+	units, status := fixedpoint.Parse([]byte(text), priceScale)
+	return units, status == fixedpoint.Exact
 }
 
 // FormatPrice writes 1/10,000 with at least two digits after the point.
-func FormatPrice(units int64) string { return string(appendDecimal(nil, units, priceScale, 2)) }
+func FormatPrice(units int64) string { return fixedpoint.Format(units, priceScale, 2) }
 
 // Readable writes a frame with | for SOH.
 func Readable(frame []byte) string { return strings.ReplaceAll(string(frame), "\x01", "|") }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/fixedpoint"
 )
 
 // sampleOrder is a NewOrderSingle of 167 bytes.
@@ -53,36 +54,36 @@ func TestDecimals(t *testing.T) {
 		text   string
 		scale  int
 		units  int64
-		status decimalStatus
+		status fixedpoint.Status
 	}{
-		{"10.05", 4, 100500, decimalExact},
-		{"10", 4, 100000, decimalExact},
-		{"010.0500000", 4, 100500, decimalExact},
-		{".5", 4, 5000, decimalExact},
-		{"5.", 4, 50000, decimalExact},
-		{"-1.25", 4, -12500, decimalExact},
-		{"0", 4, 0, decimalExact},
-		{"1.00001", 4, 10000, decimalInexact},
-		{"100.0", 0, 100, decimalExact},
-		{"1.5", 0, 1, decimalInexact},
-		{"999999999999999999", 0, 999999999999999999, decimalExact},
-		{"9999999999999999999", 0, 0, decimalTooLarge},
-		{"99999999999999.9999", 4, 999999999999999999, decimalExact},
-		{"100000000000000", 4, 0, decimalTooLarge},
-		{"100000000000000000000000000", 4, 0, decimalTooLarge},
-		{"", 4, 0, decimalMalformed},
-		{".", 4, 0, decimalMalformed},
-		{"-", 4, 0, decimalMalformed},
-		{"+1", 4, 0, decimalMalformed},
-		{"1e5", 4, 0, decimalMalformed},
-		{"1.2.3", 4, 0, decimalMalformed},
-		{"--1", 4, 0, decimalMalformed},
+		{"10.05", 4, 100500, fixedpoint.Exact},
+		{"10", 4, 100000, fixedpoint.Exact},
+		{"010.0500000", 4, 100500, fixedpoint.Exact},
+		{".5", 4, 5000, fixedpoint.Exact},
+		{"5.", 4, 50000, fixedpoint.Exact},
+		{"-1.25", 4, -12500, fixedpoint.Exact},
+		{"0", 4, 0, fixedpoint.Exact},
+		{"1.00001", 4, 10000, fixedpoint.Inexact},
+		{"100.0", 0, 100, fixedpoint.Exact},
+		{"1.5", 0, 1, fixedpoint.Inexact},
+		{"999999999999999999", 0, 999999999999999999, fixedpoint.Exact},
+		{"9999999999999999999", 0, 0, fixedpoint.TooLarge},
+		{"99999999999999.9999", 4, 999999999999999999, fixedpoint.Exact},
+		{"100000000000000", 4, 0, fixedpoint.TooLarge},
+		{"100000000000000000000000000", 4, 0, fixedpoint.TooLarge},
+		{"", 4, 0, fixedpoint.Malformed},
+		{".", 4, 0, fixedpoint.Malformed},
+		{"-", 4, 0, fixedpoint.Malformed},
+		{"+1", 4, 0, fixedpoint.Malformed},
+		{"1e5", 4, 0, fixedpoint.Malformed},
+		{"1.2.3", 4, 0, fixedpoint.Malformed},
+		{"--1", 4, 0, fixedpoint.Malformed},
 	} {
-		units, status := parseDecimal([]byte(c.text), c.scale)
-		if status != c.status || status == decimalExact && units != c.units {
-			t.Errorf("parseDecimal(%q, %d) = %d, %d; want %d, %d", c.text, c.scale, units, status, c.units, c.status)
+		units, status := fixedpoint.Parse([]byte(c.text), c.scale)
+		if status != c.status || status == fixedpoint.Exact && units != c.units {
+			t.Errorf("fixedpoint.Parse(%q, %d) = %d, %d; want %d, %d", c.text, c.scale, units, status, c.units, c.status)
 		}
-		if (status != decimalMalformed) != wellFormedFloat([]byte(c.text)) {
+		if (status != fixedpoint.Malformed) != wellFormedFloat([]byte(c.text)) {
 			t.Errorf("wellFormedFloat(%q) disagrees with parseDecimal", c.text)
 		}
 	}
@@ -94,8 +95,8 @@ func TestDecimals(t *testing.T) {
 		{100500, 4, 2, "10.05"}, {100000, 4, 2, "10.00"}, {100000, 4, 0, "10"}, {1, 4, 2, "0.0001"}, {-12500, 4, 2, "-1.25"},
 		{0, 4, 0, "0"}, {1003666667, 8, 2, "10.03666667"}, {9223372036854775807, 8, 0, "92233720368.54775807"},
 	} {
-		if got := string(appendDecimal(nil, c.units, c.scale, c.min)); got != c.want {
-			t.Errorf("appendDecimal(%d, %d, %d) = %s, want %s", c.units, c.scale, c.min, got, c.want)
+		if got := string(fixedpoint.Append(nil, c.units, c.scale, c.min)); got != c.want {
+			t.Errorf("fixedpoint.Append(%d, %d, %d) = %s, want %s", c.units, c.scale, c.min, got, c.want)
 		}
 	}
 }
@@ -108,8 +109,8 @@ func TestDecimalRoundTrip(t *testing.T) {
 			units = -units
 		}
 		min := rng.Intn(5)
-		text := appendDecimal(nil, units, 4, min)
-		if back, status := parseDecimal(text, 4); status != decimalExact || back != units {
+		text := fixedpoint.Append(nil, units, 4, min)
+		if back, status := fixedpoint.Parse(text, 4); status != fixedpoint.Exact || back != units {
 			t.Fatalf("%d written as %s is read as %d (%d)", units, text, back, status)
 		}
 	}
@@ -468,7 +469,9 @@ func ExampleEncodeEvent() {
 	ev := sampleFill()
 	fmt.Println(Readable(EncodeEvent(nil, ev, sampleContext())))
 	// Output:
-	// 8=FIX.4.4|9=229|35=8|34=123456|49=EXCHANGE|52=20240229-23:59:58.123|56=TRADER1|6=101.25|11=order-00001234|14=40|17=9876543-7-123456|31=101.25|32=40|37=4711|38=100|39=1|40=2|44=101.25|54=1|55=ABC|59=0|60=20240229-23:59:58.123|150=F|151=60|527=99|10=239|
+	// 8=FIX.4.4|9=229|35=8|34=123456|49=EXCHANGE|52=20240229-23:59:58.123|56=TRADER1|6=101.25|11=or
+	// der-00001234|14=40|17=9876543-7-123456|31=101.25|32=40|37=4711|38=100|39=1|40=2|44=101.25|54=
+	// 1|55=ABC|59=0|60=20240229-23:59:58.123|150=F|151=60|527=99|10=239|
 }
 
 // BenchmarkInitiator is an order out and its report in.

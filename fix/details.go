@@ -61,16 +61,15 @@ var ignored = setOf(tagHandlInst, tagExDestination, tagExDestinationIDSource, ta
 
 // usual tells whether a field asks for nothing but what is done anyway. It comes back if reports
 // have it, and it is not ignored.
-func (a *Acceptor) usual(tag int, value []byte) bool {
+func (a *Acceptor) usual(m *Message, tag int, value []byte) bool {
 	switch tag {
 	case tagSettlType, tagQtyType:
 		return string(value) == "0"
 	case tagLocateReqd, tagForexReq:
 		return string(value) == "N"
-	case tagSecurityType:
-		return string(value) == "CS" || string(value) == "NONE"
-	case tagCurrency:
-		return string(value) == currencyOf(a.dir)
+	case tagSecurityType, tagCurrency:
+		instrument, _ := a.dir.Instrument(m.get(tagSymbol))
+		return a.describes(&instrument, tag, value)
 	}
 	return ignored.has(tag)
 }
@@ -95,7 +94,7 @@ func (a *Acceptor) describe(m *Message) (described book.Conditions, refused int)
 			continue
 		}
 		behind := v.behindField(m, i)
-		taken := rule.reported && carried.has(tag) || a.usual(tag, m.valueAt(i))
+		taken := rule.reported && carried.has(tag) || a.usual(m, tag, m.valueAt(i))
 		if taken && rule.reported && !ignored.has(tag) {
 			text, taken = m.appendGroup(text, m.fields[i:behind])
 		}
@@ -397,7 +396,7 @@ func tellsTerms(ev *book.Event) bool {
 func (e *encoder) detailTerms(ev *book.Event, d *book.Details, instrument *Instrument, ctx *EncodeContext) {
 	shares := func(tag int, lots int64) {
 		if lots != 0 {
-			e.uint(tag, uint64(lots*instrument.Lot))
+			e.quantity(tag, instrument, lots)
 		}
 	}
 	shares(tagMinQty, d.MinQty)
@@ -407,7 +406,7 @@ func (e *encoder) detailTerms(ev *book.Event, d *book.Details, instrument *Instr
 		e.expiry(d.Expire, ctx)
 	}
 	if d.Trail != 0 {
-		e.decimal(tagPegOffsetValue, d.Trail*instrument.Tick, priceScale, instrument.decimals())
+		e.price(tagPegOffsetValue, instrument, d.Trail)
 	}
 	instruction := selfMatchInstructions[d.SelfTrade]
 	if instruction != 0 {

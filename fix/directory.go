@@ -2,7 +2,7 @@ package fix
 
 // Directory is the view of the exchange that an Acceptor needs: who may log on, and what is traded.
 // The server gives it; its methods are called by many acceptors at once, must not block, and what
-// they return stays true while the acceptor lives.
+// they return stays true while the acceptor lives, unless the Directory has Listings.
 type Directory interface {
 	// Session finds the session of a client's SenderCompID (49) and TargetCompID (56). The slices
 	// are not kept.
@@ -12,38 +12,6 @@ type Directory interface {
 	// connection's Logon could be taken for the new one's.
 	Claim(session uint16) bool
 	InstrumentTable
-}
-
-// InstrumentTable is what is traded.
-type InstrumentTable interface {
-	// Instrument finds an instrument by its symbol, which is not kept.
-	Instrument(symbol []byte) (Instrument, bool)
-	// InstrumentByNumber finds an instrument by its number in the book. It knows every instrument
-	// that an event can name.
-	InstrumentByNumber(number uint16) (Instrument, bool)
-}
-
-// Instrument is what the codec needs to know of an instrument.
-type Instrument struct {
-	Symbol string
-	// Number is the instrument's number in the book, from 1.
-	Number uint16
-	// Tick is the tick size in 1/10,000, at least 1.
-	Tick int64
-	// Lot is the lot size in shares, at least 1.
-	Lot int64
-}
-
-// priceScale is the number of decimals of Tick's unit.
-const priceScale = 4
-
-// decimals is how many digits after the point a price of the instrument has.
-func (i *Instrument) decimals() int {
-	d := priceScale
-	for t := i.Tick; d > 0 && t%10 == 0; t /= 10 {
-		d--
-	}
-	return d
 }
 
 // SessionConfig is one session's settings.

@@ -1,6 +1,10 @@
 package fix
 
-import "slices"
+import (
+	"slices"
+
+	"exchange/internal/fixedpoint"
+)
 
 // encoder appends one message to a buffer: begin, fields in ascending order, finish. The buffer is
 // the caller's; finish gives it back.
@@ -31,7 +35,7 @@ func (e *encoder) uint(tag int, n uint64)      { e.end(appendUint(e.tag(tag), n)
 
 // decimal writes units of 10^-scale with at least min digits after the point.
 func (e *encoder) decimal(tag int, units int64, scale, min int) {
-	e.end(appendDecimal(e.tag(tag), units, scale, min))
+	e.end(fixedpoint.Append(e.tag(tag), units, scale, min))
 }
 
 func (e *encoder) time(tag int, ns int64, precision TimePrecision, last *secondText) {

@@ -3,13 +3,15 @@ package fix
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/datadriven"
-
 	"exchange/book"
+	"exchange/internal/listing"
+
+	"github.com/cockroachdb/datadriven"
 )
 
 // TestExchangeStories plays testdata/exchange: sessions A and B of HOUSE and the drop-copy session
@@ -23,6 +25,7 @@ import (
 //	tick DURATION                                                time passes
 //	number SESSION N                                             the session's client goes on with that number
 //	halt SYMBOL | resume SYMBOL
+//	list                                                         lines "SYMBOL TICK LOT"; "SYMBOL" removes it
 //	day CODE                                                     a point of the day
 //	behaviour                                                    the newest rules come into force
 //	resend SESSION FROM TO                                       the session asks for that range again
@@ -83,6 +86,59 @@ type tradingFloor struct {
 
 func (f tradingFloor) Details(number uint32) (book.Details, bool) {
 	return f.hall.market.Details().Get(number)
+}
+
+func (f tradingFloor) InstrumentByNumber(n uint16) (Instrument, bool) {
+	m := f.hall.market
+	if n == 0 || int(n) > m.NumInstruments() {
+		return Instrument{}, false
+	}
+	in := m.InstrumentEntry(n)
+	return Instrument{in.Name, n, in.Tick, in.Lot, in.Decimals, in.Retired && m.Current(n) == n}, true
+}
+
+func (f tradingFloor) Instrument(symbol []byte) (Instrument, bool) {
+	if n, listed := f.hall.market.InstrumentBySymbol(string(symbol)); listed {
+		return f.InstrumentByNumber(n)
+	}
+	for n := f.hall.market.NumInstruments(); n > 0; n-- {
+		if in, _ := f.InstrumentByNumber(uint16(n)); in.Symbol == string(symbol) {
+			return in, true
+		}
+	}
+	return Instrument{}, false
+}
+
+func (f tradingFloor) ListingRevision() uint64 { return f.hall.market.ReferenceRevision() }
+
+func (f tradingFloor) Listing(n uint16) Listing {
+	terms := listing.Of(f.hall.market.InstrumentEntry(n).InstrumentSpec)
+	base, quote := terms.Currencies()
+	return Listing{terms.FeedSymbol, base, quote}
+}
+
+// list adds or changes an instrument, and without a tick removes it.
+func (tr *trading) list(spec listing.Spec) {
+	m, change := tr.hall.market, book.InstrumentChange{Op: book.OpRemove, InstrumentSpec: book.InstrumentSpec{Name: spec.Symbol}}
+	if spec.Tick != "" {
+		var listed []listing.Terms
+		if n, ok := m.InstrumentBySymbol(spec.Symbol); ok {
+			listed = append(listed, listing.Of(m.InstrumentEntry(n).InstrumentSpec))
+		}
+		t, err := listing.NewSet("USD", listed).Resolve(spec)
+		if err != nil {
+			tr.t.Fatal(err)
+		}
+		change = book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: t.Symbol, Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot}}
+	}
+	parts, err := m.AppendRecord(nil, change, 0)
+	for i := range parts {
+		tr.hall.apply(&parts[i], tr.now)
+	}
+	if err != nil || !slices.ContainsFunc(tr.hall.buf, func(e book.Event) bool { return e.Kind == book.RecordDone }) {
+		tr.t.Fatalf("%+v: %v, %+v", spec, err, tr.hall.buf)
+	}
+	tr.settle()
 }
 
 func openTrading(t *testing.T, d *datadriven.TestData) *trading {
@@ -171,6 +227,11 @@ func (tr *trading) play(t *testing.T, d *datadriven.TestData) string {
 			}
 		}
 		tr.settle()
+	case "list":
+		for line := range strings.Lines(d.Input) {
+			words := append(strings.Fields(line), "", "")
+			tr.list(listing.Spec{Symbol: words[0], Tick: words[1], Lot: words[2]})
+		}
 	case "day":
 		tr.hall.apply(&book.Command{Kind: book.SystemEvent, Code: d.CmdArgs[0].Key[0]}, tr.now)
 		tr.settle()
@@ -351,5 +412,5 @@ func (h *hall) Trades(instrument uint16, cursor uint64, n int) (trades []MarketT
 }
 
 func (h *hall) State(instrument uint16) (state, phase byte) {
-	return h.market.Instrument(instrument).State, h.market.Phase()
+	return h.market.Instrument(h.market.Current(instrument)).State, h.market.Phase()
 }

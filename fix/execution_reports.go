@@ -1,9 +1,12 @@
 package fix
 
-import "exchange/book"
+import (
+	"exchange/book"
+	"exchange/internal/fixedpoint"
+)
 
-// averageDecimals is how many digits after the point an AvgPx (6) has at most.
-const averageDecimals = 8
+// An AvgPx (6) has up to averageDecimals more digits after the point than the instrument's prices.
+const averageDecimals, averageUnit = 4, 10_000
 
 // encodeExecutionReport appends an ExecutionReport (8). Its body fields are in ascending order,
 // with those of the order's details among them: d.before writes the details that precede a tag.
@@ -18,10 +21,11 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	if !known {
 		in = anyInstrument
 	}
-	v, d, decimals, refused := ctx.Version, ctx.detailsOf(ev, &in), in.decimals(), refusedField(ev)
+	v, d, decimals, refused := ctx.Version, ctx.detailsOf(ev, &in), in.tickDecimals(), refusedField(ev)
 	header(&e, ctx, "8", sent.OutSeq, sent.Time, d.routing)
-	price := func(b []byte, ticks int64) []byte { return appendDecimal(b, ticks*in.Tick, priceScale, decimals) }
-	shares := func(b []byte, lots int64) []byte { return appendUint(b, uint64(max(lots, 0)*in.Lot)) }
+	places := in.Decimals.Price()
+	price := func(b []byte, ticks int64) []byte { return fixedpoint.Append(b, ticks*in.Tick, places, decimals) }
+	shares := func(b []byte, lots int64) []byte { return in.appendQuantity(b, max(lots, 0)) }
 	// The field for which an order was refused comes back as it came.
 	char := func(b []byte, tag int, c byte) []byte {
 		if refused != nil {
@@ -35,7 +39,8 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	isOrder := ev.Kind != book.Told || ev.OrderID != 0 // otherwise it is not known what the order was
 
 	b := e.buf[:len(e.buf)-1]
-	b = appendDecimal(append(d.before(b, tagAvgPx), "\x016="...), averagePrice(ev, &in), averageDecimals, decimals)
+	b = fixedpoint.Append(append(d.before(b, tagAvgPx), "\x016="...), averagePrice(ev, &in),
+		places+averageDecimals, decimals)
 	if ev.ClientID[0] != 0 || ev.Code != 'H' { // the ClOrdID of an order that has ended is not kept
 		b = appendID(append(d.before(b, tagClOrdID), "\x0111="...), &ev.ClientID)
 	}
@@ -98,15 +103,16 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	}
 	b = shares(append(d.before(b, tagLeavesQty), "\x01151="...), leaves)
 	if ev.Price != 0 && ev.Type == book.Budget {
-		b = price(append(d.before(b, tagCashOrderQty), "\x01152="...), ev.Price*in.Lot)
+		b = fixedpoint.Append(append(d.before(b, tagCashOrderQty), "\x01152="...), ev.Price*in.Lot*in.Tick,
+			in.Decimals.Value(), decimals)
 	}
 	e.end(appendReportTail(b, ev, execType, ctx))
 	return d.finish(&e)
 }
 
-// averagePrice is AvgPx (6) with averageDecimals.
+// averagePrice is AvgPx (6) in units of the price divided by averageUnit.
 func averagePrice(ev *book.Event, in *Instrument) int64 {
-	return averageUnits(ev.Notional, uint64(in.Tick)*powersOfTen[averageDecimals-priceScale], uint64(ev.Cum))
+	return averageUnits(ev.Notional, uint64(in.Tick)*averageUnit, uint64(ev.Cum))
 }
 
 // appendReportTail appends the fields from 378 on.

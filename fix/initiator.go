@@ -2,6 +2,8 @@ package fix
 
 import (
 	"strings"
+
+	"exchange/book"
 )
 
 // InitiatorConfig is a client's settings. Zero values mean the defaults given.
@@ -83,6 +85,7 @@ type Initiator struct {
 	ctx      EncodeContext
 	received []Received
 	garbled  uint64
+	decimals map[string]book.Decimals // by symbol
 }
 
 // NewInitiator makes a client whose numbers both start at 1.

@@ -146,7 +146,7 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 }
 
 // answeredAll goes on with the input when the last report of a mass status has come, or its
-// refusal, or the last of a list of definitions.
+// refusal, or the last of a list of instruments.
 func (a *Acceptor) answeredAll(now int64, ev *book.Event) {
 	if a.asking == 0 {
 		return

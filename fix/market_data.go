@@ -50,6 +50,8 @@ const (
 // over it.
 type marketData struct {
 	subscriptions []*subscription
+	lists         []*listSubscription
+	revision      uint64 // of the Listings, when all subscriptions had the present numbers
 }
 
 // entryKinds are the kinds of MDEntryType (269) that are given.
@@ -83,7 +85,9 @@ type subscription struct {
 	incremental, once bool
 	// under: a message is on its way through the log.
 	under bool
-	sent  marketState
+	// revised: the instrument has a new tick or lot since what was sent.
+	revised bool
+	sent    marketState
 }
 
 // marketState is what was sent last.
@@ -92,6 +96,7 @@ type marketState struct {
 	sides        [2][]book.PriceLevel
 	price, qty   int64 // of the last trade
 	state, phase byte
+	removed      bool
 	// trades are those that are new since the message before, and cursor stands behind them. lost:
 	// the next one is gone.
 	trades []MarketTrade
@@ -168,7 +173,7 @@ func (a *Acceptor) wanted(m *Message, id string) (wanted []*subscription, why by
 				why = '8'
 			}
 		case tagSymbol:
-			instrument, ok := a.dir.Instrument(value)
+			instrument, ok := a.listed(value)
 			if !ok && why == 0 {
 				why = '0'
 			}
@@ -224,7 +229,7 @@ func (a *Acceptor) securityStatusRequest(in *inbound) {
 	if !a.shortIDs(in, book.ClientIDLen, tagSecurityStatusReqID, tagSymbol) {
 		return
 	}
-	instrument, known := a.dir.Instrument(m.get(tagSymbol))
+	instrument, known := a.listed(m.get(tagSymbol))
 	s := &subscription{id: string(m.get(tagSecurityStatusReqID)), instrument: instrument.Number, topic: ofSecurity}
 	switch {
 	case a.endsSubscription(in, s):
@@ -262,6 +267,7 @@ func (a *Acceptor) subscribeToStatus(in *inbound, s *subscription, idInUse strin
 // followMarket asks for numbers for what has changed. Each change waits for the one before it to be
 // sent, so a slow client gets fewer and newer books. It gets every trade, or its request is ended.
 func (a *Acceptor) followMarket() {
+	a.followRevisions()
 	for _, s := range a.market.subscriptions {
 		if s.under || s.once {
 			continue
@@ -271,9 +277,33 @@ func (a *Acceptor) followMarket() {
 			a.endSlowRequest(s)
 			return // the list has changed
 		}
-		if now.differs(&s.sent) {
+		if s.revised || now.differs(&s.sent) {
 			a.askUpdate(s)
 		}
+	}
+}
+
+// followRevisions gives subscriptions the present numbers of their instruments. A subscription
+// first gets the remaining trades of the old number, and then all of the new one.
+func (a *Acceptor) followRevisions() {
+	revision := a.listingRevision()
+	if revision == a.market.revision {
+		return
+	}
+	all := true
+	for _, s := range a.market.subscriptions {
+		number := a.present(s.instrument).Number
+		if number == s.instrument || number == 0 {
+			continue
+		}
+		if now := a.look(s); s.under || len(now.trades) > 0 || now.lost {
+			all = false
+			continue
+		}
+		s.instrument, s.revised, s.sent = number, true, marketState{known: true}
+	}
+	if all {
+		a.market.revision = revision
 	}
 }
 
@@ -282,7 +312,7 @@ func (a *Acceptor) askUpdate(s *subscription) {
 	switch {
 	case s.topic != ofPrices:
 		code = byte(s.topic)
-	case s.incremental && s.sent.known:
+	case s.incremental && s.sent.known && !s.revised:
 		code = 'X'
 	}
 	a.askMarketData(a.sessionMessage(code, 0), s)
@@ -303,6 +333,7 @@ func (a *Acceptor) look(s *subscription) (now marketState) {
 	view := a.cfg.Market
 	if s.topic != ofPrices {
 		now.state, now.phase = view.State(s.instrument)
+		now.removed = s.topic == ofSecurity && a.present(s.instrument).Removed
 		return now
 	}
 	for side, kind := range [2]entryKinds{bids, offers} {
@@ -336,7 +367,7 @@ func (a *Acceptor) lookAtTrades(s *subscription, now *marketState) {
 // differs tells whether the market has news since what was sent.
 func (now *marketState) differs(sent *marketState) bool {
 	if now.state != sent.state || now.phase != sent.phase || now.price != sent.price || now.qty != sent.qty ||
-		len(now.trades) > 0 {
+		now.removed != sent.removed || len(now.trades) > 0 {
 		return true
 	}
 	for side := range now.sides {
@@ -380,7 +411,7 @@ func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 		}
 		state := a.look(s)
 		a.out = a.encodeMarketData(ev, s, &state, a.context(now, false))
-		s.sent, s.under = state, false
+		s.sent, s.under, s.revised = state, false, false
 		s.sent.known, s.sent.trades = true, nil
 		if len(state.trades) == maxTrades && a.state == stateActive {
 			a.askUpdate(s) // more may wait, and they come faster than Ticks

@@ -28,6 +28,13 @@ func (a *Acceptor) encodeMarketData(ev *book.Event, s *subscription, state *mark
 		tradingSessionBody(&e, s, state.phase)
 	case 'f':
 		e.text(tagSymbol, instrument.Symbol)
+		switch {
+		case !ctx.Version.has("f", tagText):
+		case state.removed:
+			e.text(tagText, removedText)
+		case s.revised:
+			e.bytes(tagText, appendSteps(nil, &instrument, true))
+		}
 		e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)
 		e.text(tagSecurityStatusReqID, s.id)
 		e.uint(tagSecurityTradingStatus, tradingStatus(state))
@@ -39,7 +46,7 @@ func (a *Acceptor) encodeMarketData(ev *book.Event, s *subscription, state *mark
 func tradingStatus(state *marketState) uint64 {
 	const halted, ready, notAvailable = 2, 17, 18
 	switch {
-	case state.phase != 'Q':
+	case state.phase != 'Q', state.removed:
 		return notAvailable
 	case state.state == 'H':
 		return halted
@@ -152,8 +159,8 @@ func levelAt(levels []book.PriceLevel, price int64) (book.PriceLevel, bool) {
 }
 
 func (w *entryWriter) priceAndSize(ticks, lots int64, orders int) {
-	w.e.decimal(tagMDEntryPx, ticks*w.instrument.Tick, priceScale, w.instrument.decimals())
-	w.e.uint(tagMDEntrySize, uint64(lots*w.instrument.Lot))
+	w.e.price(tagMDEntryPx, w.instrument, ticks)
+	w.e.quantity(tagMDEntrySize, w.instrument, lots)
 	if orders > 0 {
 		w.e.uint(tagNumberOfOrders, uint64(orders))
 	}

@@ -20,7 +20,7 @@ type hall struct {
 }
 
 func newHall(t *testing.T, sessions int) (*hall, []SessionConfig) {
-	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 12, PriceNodes: 1 << 10, Instruments: 4, Participants: 4, Sessions: 8}
+	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 12, PriceNodes: 1 << 10, Instruments: 1024, Participants: 4, Sessions: 8}
 	h := &hall{t: t, market: book.NewMarket(limits), streams: map[uint16][]book.Event{}, stores: map[uint16][]book.Event{}}
 	setup := func(c book.Command, name, of string) {
 		copy(c.ClientID[:], name)

@@ -50,7 +50,7 @@ func massCancelRejectReason(r book.Reason) uint64 {
 	switch r {
 	case book.UnsupportedOrder:
 		return 0
-	case book.UnknownInstrument:
+	case book.UnknownInstrument, book.InstrumentRemoved:
 		return 1
 	}
 	return 99

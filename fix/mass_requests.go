@@ -117,7 +117,7 @@ func (a *Acceptor) selectOrders(m *Message, scope, id int) (s selection) {
 	copy(s.account[:], m.get(tagAccount))
 	for i := 3; i < len(m.fields); i = v.behindField(m, i) {
 		tag := int(m.fields[i].tag)
-		takes := carried.has(tag) && !(all && slices.Contains(namesInstrument, tag)) || a.usual(tag, m.valueAt(i))
+		takes := carried.has(tag) && !(all && slices.Contains(namesInstrument, tag)) || a.usual(m, tag, m.valueAt(i))
 		if v.fields[tag].unread && tag != scope && tag != id && !takes {
 			s.refuse(book.UnsupportedOrder, tag)
 		}

@@ -16,9 +16,12 @@ import (
 type pattern struct {
 	pieces     []piece        // none: no pattern is known
 	commands   []book.Command // the request's own is the last
-	instrument Instrument     // of the last request; a Directory never changes one
-	short      byte           // the Side of a short sale, which the commands carry; 0: it is none
-	misses     uint           // requests in a row that did not fit
+	instrument Instrument     // of the last request
+	revision   uint64         // of the Listings, when instrument was looked up
+	// currency and securityType are those of the pattern's text. They have to fit each instrument.
+	currency, securityType []byte
+	short                  byte // the Side of a short sale, which the commands carry; 0: it is none
+	misses                 uint // requests in a row that did not fit
 }
 
 // piece is up to eight bytes of a pattern's text, and the blank that follows them.
@@ -102,6 +105,9 @@ func repeatable(c *book.Command) bool {
 func (p *pattern) learn(m *Message, commands []book.Command) {
 	p.pieces, p.commands = p.pieces[:0], append(p.commands[:0], commands...)
 	p.short = shortMark(m.get(tagSide))
+	p.currency = append(p.currency[:0], m.get(tagCurrency)...)
+	p.securityType = append(p.securityType[:0], m.get(tagSecurityType)...)
+	p.instrument = Instrument{}
 	from := int32(0)
 	for i, f := range m.fields {
 		blank := slices.Index(blankTags[:], f.tag)

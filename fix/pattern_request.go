@@ -55,8 +55,11 @@ func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 	symbol := f.value(blankSymbol)
 	if len(symbol) == 0 {
 		p.instrument = anyInstrument
-	} else if string(symbol) != p.instrument.Symbol {
-		if p.instrument, ok = a.dir.Instrument(symbol); !ok || !fitsID(symbol, book.ClientIDLen) {
+	} else if revision := a.listingRevision(); string(symbol) != p.instrument.Symbol || revision != p.revision {
+		p.revision = revision
+		if p.instrument, ok = a.dir.Instrument(symbol); !ok || !fitsID(symbol, book.ClientIDLen) ||
+			len(p.currency) > 0 && !a.describes(&p.instrument, tagCurrency, p.currency) ||
+			len(p.securityType) > 0 && !a.describes(&p.instrument, tagSecurityType, p.securityType) {
 			p.instrument = Instrument{}
 			return false
 		}

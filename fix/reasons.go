@@ -81,7 +81,7 @@ func (v *Version) reason(tag int, reason, instead uint64) uint64 {
 // ordRejReason is OrdRejReason (103).
 func ordRejReason(r book.Reason) uint64 {
 	switch r {
-	case book.UnknownInstrument:
+	case book.UnknownInstrument, book.InstrumentRemoved:
 		return 1
 	case book.MarketClosed, book.InstrumentHalted:
 		return 2

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/internal/listing"
 )
 
 // upgraded is a market under the newest rules whose sessions speak a version.
@@ -198,6 +199,7 @@ func TestDefinitionsComeInPieces(t *testing.T) {
 		tr := upgraded(t, FIX42, nil)
 		c := tr.client("A")
 		c.acceptor.dir, c.acceptor.ctx.Instruments = manyListed{c.floor, count}, manyListed{c.floor, count}
+		c.acceptor.listings = nil
 		c.acceptor.Receive(tr.now, slices.Concat(tr.frame(c, "c", "320=r0|321=3"), tr.frame(c, "c", "320=r1|321=3")))
 		if n := len(c.acceptor.cmds); n > symbolsAtOnce {
 			t.Errorf("%d commands at once", n)
@@ -229,4 +231,34 @@ func TestADropCopyAsksAboutOrdersOfOUCH(t *testing.T) {
 	tr.ask("C", "H", "11=7/12|54=5").has(t, "150=I 11=7/12 37=1 39=0 54=5")
 	tr.ask("C", "AF", "584=all|585=7").has(t, "150=I 11=7/12 54=5 911=1")
 	tr.ask("C", "H", "11=12|54=5").has(t, "37=NONE 39=8")
+}
+
+// A list leaves out the numbers of removed instruments and of old ticks, however many they are.
+func TestALongListWithHoles(t *testing.T) {
+	tr := startTrading(t, func(string, *SessionConfig) {})
+	tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)
+	want := []string{"ABC", "LOT"}
+	for i := range 900 {
+		name := fmt.Sprint("S", i)
+		if tr.list(listing.Spec{Symbol: name, Tick: "0.01"}); i%7 == 0 || i > 300 && i < 700 {
+			tr.list(listing.Spec{Symbol: name})
+		} else {
+			want = append(want, name)
+		}
+	}
+	for _, request := range [][2]string{{"x", "320=r|559=4"}, {"c", "320=r|321=3"}} {
+		tr.out.Reset()
+		tr.send(tr.client("A"), request[0], request[1])
+		tr.send(tr.client("A"), "1", "112=end")
+		var got []string
+		for _, field := range strings.Fields(tr.out.String()) {
+			if symbol, is := strings.CutPrefix(field, "55="); is {
+				got = append(got, symbol)
+			}
+		}
+		if !slices.Equal(got, want) || !strings.HasSuffix(tr.out.String(), "112=end\n") ||
+			request[0] == "x" && strings.Count(tr.out.String(), "893=Y") != 1 {
+			t.Errorf("%s: %d symbols, want %d:\n%s", request[0], len(got), len(want), tr.out.String())
+		}
+	}
 }

@@ -2,9 +2,7 @@ package fix
 
 import "exchange/book"
 
-// A SecurityDefinitionRequest (c) gets one SecurityDefinition (d) for each instrument. A list is
-// submitted in pieces of symbolsAtOnce, each when the one before has been sent. Input waits
-// meanwhile, so a client's requests cannot pile up commands.
+// A SecurityDefinitionRequest (c) gets one SecurityDefinition (d) for each instrument.
 //
 // The event of a SecurityDefinition has the instrument in RefTag (0: none), the number of
 // instruments in the answer in Seconds, SecurityResponseType (323) in Reason, and the request's id
@@ -24,86 +22,74 @@ func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 		return
 	}
 	const listTypes, listSecurities = '2', '3'
-	m, c := in.m, a.consume(in, 'd')
-	c.Reason = definitionOfNone
-	setText(c, m.get(tagSecurityReqID))
-	switch symbol := m.get(tagSymbol); {
-	case m.has(tagSecurityType) && !a.usual(tagSecurityType, m.get(tagSecurityType)):
+	m, symbol := in.m, in.m.get(tagSymbol)
+	if string(symbol) == noSymbol {
+		symbol = nil
+	}
+	var none book.Reason
+	switch {
+	case m.has(tagSecurityType) && !a.usual(m, tagSecurityType, m.get(tagSecurityType)):
+		none = definitionOfNone
 	case m.is(tagSecurityRequestType, listTypes):
-		c.Reason = definitionOfTypes
-	case symbol != nil && string(symbol) != noSymbol:
-		if instrument, known := a.dir.Instrument(symbol); known {
-			c.RefTag, c.Seconds, c.Reason = instrument.Number, 1, definitionAsAsked
-			if m.is(tagSecurityRequestType, listSecurities) {
-				c.Reason = definitionInList
-			}
-		}
-	case m.has(tagSecurityID): // instruments have no other name than their symbol
+		none = definitionOfTypes
+	case symbol == nil && m.has(tagSecurityID): // instruments have no other name than their symbol
+		none = definitionOfNone
+	}
+	if none != 0 {
+		c := a.consume(in, 'd')
+		c.Reason = none
+		setText(c, m.get(tagSecurityReqID))
+		return
+	}
+	switch s := a.requestedList(in, 'd', symbol); {
+	case s == nil:
+	case len(s.known) == 0:
+		a.answerList(in, s, nil, definitionOfNone)
+	case symbol != nil && !m.is(tagSecurityRequestType, listSecurities):
+		a.answerList(in, s, s.known, definitionAsAsked)
 	default:
-		if count := uint16(a.countInstruments()); count > 0 {
-			c.RefTag, c.Seconds, c.Reason = 1, count, definitionInList
-			if a.defineFrom(2, count, c.ClientID); count > 1 {
-				a.asking = in.seq
-			}
-		}
+		a.answerList(in, s, s.known, definitionInList)
 	}
-}
-
-// defineFrom submits the definitions from an instrument up to the end of its piece.
-func (a *Acceptor) defineFrom(first, count uint16, id book.ClientID) {
-	end := min((int(first)+symbolsAtOnce-1)/symbolsAtOnce*symbolsAtOnce, int(count))
-	for number := int(first); number <= end; number++ {
-		c := a.sessionMessage('d', 0)
-		c.RefTag, c.Seconds, c.Reason, c.ClientID = uint16(number), count, definitionInList, id
-	}
-}
-
-// listsOn goes on with a list of definitions of which one was sent. It tells whether that was the
-// last one.
-func (a *Acceptor) listsOn(ev *book.Event) (last bool) {
-	if ev.Kind != book.SessionMessageSent || ev.Code != 'd' || ev.Seconds <= 1 {
-		return false
-	}
-	if ev.RefTag < ev.Seconds && ev.RefTag%symbolsAtOnce == 0 && a.state == stateActive {
-		a.defineFrom(ev.RefTag+1, ev.Seconds, ev.ClientID)
-	}
-	return ev.RefTag == ev.Seconds
 }
 
 // securityDefinitionBody writes the body of a SecurityDefinition (d). The tick and the lot stand in
 // Text (58) as far as the version has no fields for them.
 func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
-	v := ctx.Version
+	v, l, response := ctx.Version, listingOf(ctx.Instruments, ev.RefTag), ev.Reason
 	in, known := ctx.Instruments.InstrumentByNumber(ev.RefTag)
-	tick := string(appendDecimal(nil, in.Tick, priceScale, in.decimals()))
 	if known {
-		e.text(tagCurrency, currencyOf(ctx.Instruments))
+		e.text(tagCurrency, l.Quote)
 		e.text(tagSymbol, in.Symbol)
 	}
-	switch {
-	case ev.Reason == definitionOfNone:
-		e.text(tagText, book.UnknownInstrument.String())
-	case known && v.old:
-		e.bytes(tagText, appendUint([]byte("tick "+tick+", lot "), uint64(in.Lot)))
-	case known && v.ApplVerID == "":
-		e.text(tagText, "tick "+tick)
+	var text []byte
+	if known && v.ApplVerID == "" {
+		text = appendSteps(nil, &in, v.old)
 	}
-	if ev.Reason != definitionOfNone {
+	switch text = appendFeedTerms(text, &in, &l); {
+	case response == definitionOfNone:
+		e.text(tagText, book.UnknownInstrument.String())
+	case response == ofRemoved:
+		e.text(tagText, removedText)
+		response = definitionInList
+	case len(text) > 0:
+		e.bytes(tagText, text)
+	}
+	if response != definitionOfNone && (l.Base == "" || l.likeShare(&in)) {
 		e.text(tagSecurityType, "CS")
 	}
 	e.bytes(tagSecurityReqID, eventText(ev))
 	e.uint(tagSecurityResponseID, ev.Index)
-	e.uint(tagSecurityResponseType, v.definitionType(ev.Reason))
+	e.uint(tagSecurityResponseType, v.definitionType(response))
 	switch {
 	case v.old:
 		e.uint(tagTotNoRelatedSym, uint64(ev.Seconds))
 	case known && v.ApplVerID == "":
-		e.uint(tagRoundLot, uint64(in.Lot))
+		e.quantity(tagRoundLot, &in, 1)
 	case known:
-		e.text(tagMinPriceIncrement, tick)
+		e.price(tagMinPriceIncrement, &in, 1)
 		e.uint(tagNoMarketSegments, 1)
 		e.text(tagMarketID, ctx.Sender)
-		e.uint(tagRoundLot, uint64(in.Lot))
+		e.quantity(tagRoundLot, &in, 1)
 	}
 }
 

@@ -1,6 +1,11 @@
 package fix
 
-import "exchange/book"
+import (
+	"cmp"
+	"fmt"
+
+	"exchange/book"
+)
 
 // symbolsAtOnce is how many symbols one SecurityList has; more come in further ones, all but the
 // last with LastFragment (893) N.
@@ -13,54 +18,65 @@ const (
 	resultNothing = 2
 )
 
-// A SecurityList's event: RefTag and Seconds are the first and last instrument, RefTag 0 for none;
-// Reason the result; the flag moreFollows; the text the request's id. Instruments are never taken
-// off and never change, so it is the same when it is sent again.
+// A SecurityList's event: RefTag and Seconds are the first and last instrument, RefTag 0 for none.
+// OrigID has a bit for each number between them that is left out. Reason is the result, ClientID
+// the request's id; the flag is moreFollows. What a number means never changes, so the message is
+// the same when it is sent again.
 const moreFollows = book.OneSide
+
+// removedText is the Text (58) of an instrument that is no longer listed.
+const removedText = "removed"
 
 // securityListRequest answers a SecurityListRequest (x) of one symbol or all.
 func (a *Acceptor) securityListRequest(in *inbound) {
 	if !a.shortIDs(in, book.ClientIDLen, tagSecurityReqID) {
 		return
 	}
-	m := in.m
-	id := m.get(tagSecurityReqID)
-	answer := func(c *book.Command, first, last uint16, result uint8) {
-		c.RefTag, c.Seconds, c.Reason = first, last, book.Reason(result)
-		setText(c, id)
-	}
-	switch string(m.get(tagSecurityListRequestType)) {
-	case "0":
-		instrument, ok := a.dir.Instrument(m.get(tagSymbol))
-		result := uint8(resultValid)
-		if !ok {
-			result = resultNothing
-		}
-		answer(a.consume(in, 'y'), instrument.Number, instrument.Number, result)
-		return
-	case "4":
-	default:
-		answer(a.consume(in, 'y'), 0, 0, resultInvalid)
+	var symbol []byte
+	switch m := in.m; {
+	case m.is(tagSecurityListRequestType, '0') && m.has(tagSymbol):
+		symbol = m.get(tagSymbol)
+	case m.is(tagSecurityListRequestType, '0'):
+		symbol = []byte(noSymbol)
+	case !m.is(tagSecurityListRequestType, '4'):
+		c := a.consume(in, 'y')
+		c.Reason = resultInvalid
+		setText(c, m.get(tagSecurityReqID))
 		return
 	}
-	count := a.countInstruments()
-	if count == 0 {
-		answer(a.consume(in, 'y'), 0, 0, resultNothing)
-		return
+	if s := a.requestedList(in, 'y', symbol); s != nil && len(s.known) == 0 {
+		a.answerList(in, s, nil, resultNothing)
+	} else if s != nil {
+		a.answerList(in, s, s.known, resultValid)
 	}
-	for first := 1; first <= count; first += symbolsAtOnce {
-		last := min(first+symbolsAtOnce-1, count)
-		var c *book.Command
-		if first == 1 {
-			c = a.consume(in, 'y')
-		} else {
-			c = a.sessionMessage('y', 0)
+}
+
+// fillFragment names the first of the numbers in a command, and gives the rest.
+func fillFragment(c *book.Command, numbers []uint16) (rest []uint16) {
+	if len(numbers) == 0 {
+		return nil
+	}
+	c.RefTag, c.Seconds, rest = numbers[0], numbers[0], numbers[1:]
+	for n := 1; n < symbolsAtOnce && len(rest) > 0 && int(rest[0]-c.RefTag) < 8*len(c.OrigID); n++ {
+		for gap := c.Seconds + 1 - c.RefTag; gap < rest[0]-c.RefTag; gap++ {
+			c.OrigID[gap/8] |= 1 << (gap % 8)
 		}
-		answer(c, uint16(first), uint16(last), resultValid)
-		if last < count {
-			c.Flags |= moreFollows
+		c.Seconds, rest = rest[0], rest[1:]
+	}
+	if len(rest) > 0 {
+		c.Flags |= moreFollows
+	}
+	return rest
+}
+
+// fragmentOf gives the numbers that fillFragment has named.
+func fragmentOf(ev *book.Event) (numbers []uint16) {
+	for i := 0; ev.RefTag != 0 && i <= int(ev.Seconds-ev.RefTag) && i < 8*len(ev.OrigID); i++ {
+		if ev.OrigID[i/8]>>(i%8)&1 == 0 {
+			numbers = append(numbers, ev.RefTag+uint16(i))
 		}
 	}
+	return numbers
 }
 
 // marketDefinitionRequest answers a MarketDefinitionRequest (BT, FIX.5.0SP2): there is one market.
@@ -73,40 +89,80 @@ func (a *Acceptor) marketDefinitionRequest(in *inbound) {
 // codeMarketDefinition is the Code of a MarketDefinition's event: MsgType is BU.
 const codeMarketDefinition = 'B'
 
-// countInstruments is how many there are: their numbers have no holes.
-func (a *Acceptor) countInstruments() (n int) {
-	for n < 1<<16-1 {
-		if _, ok := a.dir.InstrumentByNumber(uint16(n + 1)); !ok {
-			break
-		}
-		n++
-	}
-	return n
-}
-
 // securityListBody writes the body of a SecurityList (y).
 func securityListBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
-	if ev.RefTag != 0 {
-		e.uint(tagNoRelatedSym, uint64(ev.Seconds-ev.RefTag)+1)
-		for n := uint32(ev.RefTag); n <= uint32(ev.Seconds); n++ {
-			instrument, _ := ctx.Instruments.InstrumentByNumber(uint16(n))
-			e.text(tagSymbol, instrument.Symbol)
-			tick := instrument.decimals()
-			if ctx.Version.groupHas("y", tagNoRelatedSym, tagMinPriceIncrement) {
-				e.decimal(tagMinPriceIncrement, instrument.Tick, priceScale, tick)
-				e.uint(tagRoundLot, uint64(instrument.Lot))
-				continue
-			}
-			e.uint(tagRoundLot, uint64(instrument.Lot))
-			e.text(tagText, "tick "+string(appendDecimal(nil, instrument.Tick, priceScale, tick)))
-		}
+	numbers, result := fragmentOf(ev), ev.Reason
+	if len(numbers) > 0 {
+		e.uint(tagNoRelatedSym, uint64(len(numbers)))
 	}
-	e.bytes(tagSecurityReqID, eventText(ev))
+	for _, n := range numbers {
+		securityListEntry(e, n, ev.Reason == ofRemoved, ctx)
+	}
+	if result == ofRemoved {
+		result = resultValid
+	}
+	e.bytes(tagSecurityReqID, trimNULs(ev.ClientID[:]))
 	e.uint(tagSecurityResponseID, ev.Index)
-	e.uint(tagSecurityRequestResult, uint64(ev.Reason))
+	e.uint(tagSecurityRequestResult, uint64(result))
 	if ev.Flags&moreFollows != 0 {
 		e.char(tagLastFragment, 'N')
 	} else {
 		e.char(tagLastFragment, 'Y')
 	}
+}
+
+// securityListEntry writes one instrument, in the order that the version gives the fields.
+func securityListEntry(e *encoder, number uint16, removed bool, ctx *EncodeContext) {
+	const inactive = '2'
+	in, _ := ctx.Instruments.InstrumentByNumber(number)
+	l, hasTick := listingOf(ctx.Instruments, number), ctx.Version.groupHas("y", tagNoRelatedSym, tagMinPriceIncrement)
+	e.text(tagSymbol, in.Symbol)
+	if removed {
+		if hasTick {
+			e.char(tagSecurityStatus, inactive)
+		}
+		e.text(tagText, removedText)
+		return
+	}
+	var text []byte
+	if hasTick {
+		e.price(tagMinPriceIncrement, &in, 1)
+	}
+	if !l.likeShare(&in) || l.Quote != currencyOf(ctx.Instruments) {
+		e.text(tagCurrency, l.Quote)
+	}
+	if !hasTick {
+		e.quantity(tagRoundLot, &in, 1)
+		text = appendSteps(nil, &in, false)
+	}
+	if text = appendFeedTerms(text, &in, &l); len(text) > 0 {
+		e.bytes(tagText, text)
+	}
+	if hasTick {
+		e.quantity(tagRoundLot, &in, 1)
+	}
+}
+
+// likeShare tells whether ITCH and OUCH have the instrument's own name and the units of shares.
+func (l *Listing) likeShare(in *Instrument) bool { return in.Decimals == 0 && l.FeedSymbol == "" }
+
+// appendSteps appends the tick, and perhaps the lot, for a Text (58).
+func appendSteps(text []byte, in *Instrument, lot bool) []byte {
+	if text = in.appendPrice(append(text, "tick "...), 1); lot {
+		text = in.appendQuantity(append(text, ", lot "...), 1)
+	}
+	return text
+}
+
+// appendFeedTerms appends to a Text (58) what a client of ITCH or OUCH has to know, unless that is
+// as for shares.
+func appendFeedTerms(text []byte, in *Instrument, l *Listing) []byte {
+	if l.likeShare(in) {
+		return text
+	}
+	if len(text) > 0 {
+		text = append(text, ", "...)
+	}
+	return fmt.Appendf(text, "price decimals %d, quantity decimals %d, feed symbol %s", in.Decimals.Price(),
+		in.Decimals.Quantity(), cmp.Or(l.FeedSymbol, in.Symbol))
 }

@@ -165,6 +165,7 @@ const (
 	tagLastFragment                   = 893
 	tagTotNumReports                  = 911
 	tagLastRptRequested               = 912
+	tagSecurityStatus                 = 965
 	tagMinPriceIncrement              = 969
 	tagManualOrderIndicator           = 1028
 	tagCustDirectedOrder              = 1029

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"exchange/book"
+	"exchange/internal/fixedpoint"
 )
 
 // termsReader fills a command from an order's fields. The first thing wrong becomes the Reason,
@@ -67,8 +68,8 @@ func (t *termsReader) limit() {
 func (t *termsReader) nonZero(tag int) bool { return t.m.has(tag) && !isZero(t.m.get(tag)) }
 
 func isZero(number []byte) bool {
-	units, status := parseDecimal(number, priceScale)
-	return units == 0 && status == decimalExact
+	units, status := fixedpoint.Parse(number, 0)
+	return units == 0 && status == fixedpoint.Exact
 }
 
 // orderType reads OrdType (40). A trailing stop is a pegged order with the instruction for it.
@@ -209,11 +210,11 @@ func (t *termsReader) stop() {
 		return
 	}
 	// A distance is given with either sign: away from the market is the only way it can mean.
-	units, status := parseDecimal(t.m.get(distance), priceScale)
+	units, status := fixedpoint.Parse(t.m.get(distance), t.instrument.Decimals.Price())
 	switch {
-	case status == decimalTooLarge, units == 0:
+	case status == fixedpoint.TooLarge, units == 0:
 		t.refuse(book.StopPriceOutOfRange)
-	case status == decimalInexact, units%t.instrument.Tick != 0:
+	case status == fixedpoint.Inexact, units%t.instrument.Tick != 0:
 		t.refuse(book.PriceOffTick)
 	default:
 		t.c.Trail = max(units, -units) / t.instrument.Tick
@@ -322,11 +323,11 @@ func (t *termsReader) price(tag int, missing, outOfRange book.Reason) int64 {
 
 // ticks reads a price above 0, or gives 0 and why it is refused.
 func (i *Instrument) ticks(text []byte, outOfRange book.Reason) (int64, book.Reason) {
-	units, status := parseDecimal(text, priceScale)
+	units, status := fixedpoint.Parse(text, i.Decimals.Price())
 	switch {
-	case status >= decimalTooLarge, units < 0, units == 0 && status == decimalExact:
+	case status >= fixedpoint.TooLarge, units < 0, units == 0 && status == fixedpoint.Exact:
 		return 0, outOfRange
-	case status == decimalInexact, units%i.Tick != 0:
+	case status == fixedpoint.Inexact, units%i.Tick != 0:
 		return 0, book.PriceOffTick
 	}
 	return units / i.Tick, book.NoReason
@@ -336,19 +337,19 @@ func (i *Instrument) ticks(text []byte, outOfRange book.Reason) (int64, book.Rea
 // would be another's decision.
 func (t *termsReader) money(tag int) int64 {
 	unit := t.instrument.Tick * t.instrument.Lot // the feed's bounds keep this below 2^63
-	units, status := parseDecimal(t.m.get(tag), priceScale)
+	units, status := fixedpoint.Parse(t.m.get(tag), t.instrument.Decimals.Value())
 	switch {
-	case status == decimalTooLarge, units < 0, units == 0 && status == decimalExact:
+	case status == fixedpoint.TooLarge, units < 0, units == 0 && status == fixedpoint.Exact:
 		t.refuse(book.BudgetOutOfRange)
 		return 0
-	case status == decimalInexact, units%unit != 0:
+	case status == fixedpoint.Inexact, units%unit != 0:
 		t.refuse(book.BudgetInexact)
 		return 0
 	}
 	return units / unit
 }
 
-// quantity turns a number of shares into lots; 0 if it is not there.
+// quantity turns a quantity into lots; 0 if it is not there.
 func (t *termsReader) quantity(tag int) int64 {
 	text := t.m.get(tag)
 	if text == nil {
@@ -359,13 +360,13 @@ func (t *termsReader) quantity(tag int) int64 {
 	return lots
 }
 
-// lots reads a number of shares, or gives 0 and why it is refused.
+// lots reads a quantity, or gives 0 and why it is refused.
 func (i *Instrument) lots(text []byte) (int64, book.Reason) {
-	shares, status := parseDecimal(text, 0)
+	shares, status := fixedpoint.Parse(text, i.Decimals.Quantity())
 	switch {
-	case status >= decimalTooLarge, shares < 0:
+	case status >= fixedpoint.TooLarge, shares < 0:
 		return 0, book.QuantityOutOfRange
-	case status == decimalInexact, shares%i.Lot != 0:
+	case status == fixedpoint.Inexact, shares%i.Lot != 0:
 		return 0, book.QuantityOffLot
 	}
 	return shares / i.Lot, book.NoReason

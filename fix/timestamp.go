@@ -1,6 +1,10 @@
 package fix
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"exchange/internal/fixedpoint"
+)
 
 // TimePrecision is how many digits of a second our UTCTimestamps carry.
 type TimePrecision uint8
@@ -27,7 +31,7 @@ type secondText struct {
 func (t *secondText) set(seconds uint64) {
 	b, ofDay := t.text[:], uint32(seconds%secondsPerDay)
 	year, month, day := civil(int64(seconds / secondsPerDay))
-	binary.LittleEndian.PutUint64(b, eightDigits(uint64(year*10000+month*100+day))|eightZeros)
+	binary.LittleEndian.PutUint64(b, fixedpoint.EightDigits(uint64(year*10000+month*100+day))|fixedpoint.EightZeros)
 	b[8], b[11], b[14], b[17] = '-', ':', ':', '.'
 	putTwo(b[9:], ofDay/3600)
 	putTwo(b[12:], ofDay/60%60)
@@ -44,7 +48,7 @@ func (t *secondText) append(b []byte, ns int64, precision TimePrecision) []byte 
 	}
 	le := binary.LittleEndian
 	b = le.AppendUint64(le.AppendUint64(b, le.Uint64(t.text[:])), le.Uint64(t.text[8:]))
-	micros := (eightDigits(uint64(fraction/1e3)) | eightZeros) &^ 0xffff // in the last six bytes
+	micros := (fixedpoint.EightDigits(uint64(fraction/1e3)) | fixedpoint.EightZeros) &^ 0xffff // in the last six bytes
 	if b = le.AppendUint64(b, micros|uint64(le.Uint16(t.text[16:]))); precision == Microseconds {
 		return b
 	}
