@@ -35,24 +35,6 @@ type Lagging interface {
 	CaughtUp() bool
 }
 
-// InstrumentTable is what is traded.
-type InstrumentTable interface {
-	// Instrument finds an instrument by its symbol.
-	Instrument(symbol Symbol) (Instrument, bool)
-	// InstrumentByNumber finds an instrument by its number in the book. It knows every instrument
-	// that an event can name.
-	InstrumentByNumber(number uint16) (Instrument, bool)
-}
-
-// Instrument is what the codec needs to know of an instrument.
-type Instrument struct {
-	Symbol Symbol
-	// Number is the instrument's number in the book, from 1.
-	Number uint16
-	// Tick is the tick size in 1/10,000, at least 1. Lot is the lot size in shares, at least 1.
-	Tick, Lot int64
-}
-
 // Account is one account's settings.
 type Account struct {
 	// Session is its number in the book.

@@ -58,7 +58,7 @@ const (
 	// MarketPrice and LargePrice say that an order has no price.
 	MarketPrice = 0x7FFFFFFF
 	LargePrice  = 2_000_000_000
-	// MaxQuantity is the largest quantity of an order, in shares.
+	// MaxQuantity is the largest quantity of an order in an instrument with the decimals of shares.
 	MaxQuantity = 999_999
 	// MaxExpireTime is the longest life of an order good till a time, in seconds.
 	MaxExpireTime = 86_399

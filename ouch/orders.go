@@ -23,7 +23,7 @@ func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 		a.limitRate(now, c)
 	case ReplaceOrder:
 		c.Kind, c.InSeq, c.ClientID, c.OrigID = book.Replace, uint64(r.UserRefNum), carryReplace(r), r.origID()
-		replace(now, c, r)
+		a.replace(now, c, r)
 		a.limitRate(now, c)
 	case CancelOrder:
 		c.Kind, c.OrigID, c.Qty = book.Cancel, r.id(), int64(r.Quantity)
@@ -87,7 +87,7 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	default:
 		price(c, r, &instrument)
 	}
-	quantity(c, r, &instrument)
+	a.quantity(c, r, &instrument)
 	switch r.Capacity {
 	case CapacityAgency, CapacityPrincipal, CapacityRiskless, CapacityOther:
 	default:
@@ -97,7 +97,7 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 		fault(c, book.UnsupportedOrder, RejectCross)
 	}
 	expire := timeInForce(now, c, r)
-	conditions(c, r, &instrument)
+	a.conditions(c, r, &instrument)
 	if c.Display != 0 && (c.Display > c.Qty || c.Display*book.MaxIcebergParts < c.Qty) {
 		fault(c, book.UnsupportedOrder, RejectMaxFloor)
 	}
@@ -114,18 +114,18 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	}
 }
 
-// replace leaves shares and 1/10,000 to the state machine: only that knows the order's instrument,
+// replace leaves ticks and lots to the state machine: only that knows the order's instrument,
 // and the tags of its Enter.
-func replace(now int64, c *book.Command, r *Request) {
+func (a *Acceptor) replace(now int64, c *book.Command, r *Request) {
 	raw := Instrument{Tick: 1, Lot: 1}
 	price(c, r, &raw)
-	quantity(c, r, &raw)
+	a.quantity(c, r, &raw)
 	if r.TimeInForce == TIFTillTime && r.Tags.Number(TagExpireTime) == 0 {
 		c.TIF = book.GoodTillDate
 	} else {
 		timeInForce(now, c, r)
 	}
-	conditions(c, r, &raw)
+	a.conditions(c, r, &raw)
 	c.Code = r.Tags.Letter(TagSide)
 	for _, s := range [...]struct {
 		tag  Tag
@@ -137,7 +137,7 @@ func replace(now int64, c *book.Command, r *Request) {
 	}
 }
 
-// price turns 1/10,000 into ticks.
+// price turns units into ticks.
 func price(c *book.Command, r *Request, instrument *Instrument) {
 	switch {
 	case r.Price == 0 || r.Price > MaxPrice:
@@ -149,10 +149,10 @@ func price(c *book.Command, r *Request, instrument *Instrument) {
 	}
 }
 
-// quantity turns shares into lots.
-func quantity(c *book.Command, r *Request, instrument *Instrument) {
+// quantity turns units into lots.
+func (a *Acceptor) quantity(c *book.Command, r *Request, instrument *Instrument) {
 	switch {
-	case r.Quantity == 0 || r.Quantity > MaxQuantity:
+	case r.Quantity == 0 || a.tooLarge(uint64(r.Quantity), instrument):
 		fault(c, book.QuantityOutOfRange, RejectQuantity)
 	case int64(r.Quantity)%instrument.Lot != 0:
 		fault(c, book.QuantityOffLot, RejectQuantity)
@@ -210,7 +210,7 @@ func tagFault(t *Tags) RejectReason {
 }
 
 // conditions are display, sweep and the tags.
-func conditions(c *book.Command, r *Request, instrument *Instrument) {
+func (a *Acceptor) conditions(c *book.Command, r *Request, instrument *Instrument) {
 	switch r.Display {
 	case DisplayVisible, DisplayAttributable:
 	case DisplayHidden:
@@ -226,7 +226,8 @@ func conditions(c *book.Command, r *Request, instrument *Instrument) {
 	}
 	if floor := r.Tags.Number(TagMaxFloor); floor != 0 {
 		c.Display = int64(floor) / instrument.Lot
-		if int64(floor)%instrument.Lot != 0 || floor > MaxQuantity || r.Display == DisplayHidden {
+		if int64(floor)%instrument.Lot != 0 || floor > largestFloor || a.tooLarge(floor, instrument) ||
+			r.Display == DisplayHidden {
 			fault(c, book.UnsupportedOrder, RejectMaxFloor)
 		}
 	}

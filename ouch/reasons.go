@@ -9,7 +9,7 @@ func rejectReason(e *book.Event) RejectReason {
 		return RejectReason(e.RefTag)
 	}
 	switch e.Reason {
-	case book.UnknownInstrument:
+	case book.UnknownInstrument, book.InstrumentRemoved:
 		return RejectSymbol
 	case book.PriceOffTick, book.PriceOutOfRange, book.MissingPrice:
 		return RejectPrice
@@ -40,7 +40,8 @@ func cancelReason(r book.Reason) CancelReason {
 		return CanceledImmediate
 	case book.Expired, book.ExpireTimePast:
 		return CanceledTimeout
-	case book.NotAuthorized, book.CancelledByExchange:
+	case book.NotAuthorized, book.CancelledByExchange, book.InstrumentRemoved, book.ParticipantRemoved,
+		book.SessionRemoved, book.SessionMoved, book.NoLongerFits:
 		return CanceledBySupervisor
 	case book.SelfTradePrevented:
 		return CanceledSelfMatch
