@@ -3,6 +3,7 @@ package depth
 import (
 	"slices"
 
+	"exchange/book"
 	"exchange/marketdata/itch"
 )
 
@@ -12,6 +13,8 @@ type Book struct {
 	Locate   uint16
 	Symbol   string
 	RoundLot uint32
+	// Decimals gives the units of all its prices and shares.
+	Decimals book.Decimals
 	// State is the trading state: H halted, P paused, Q quotation only, T trading; 0 while the feed
 	// has not said it.
 	State byte
@@ -25,6 +28,12 @@ type Book struct {
 	bids, asks        side
 	orders            *orders
 }
+
+// Removed tells that the instrument is no longer listed. Its orders are deleted soon afterwards.
+func (b *Book) Removed() bool { return string(b.action.Reason[:]) == itch.ReasonRemoved }
+
+// gone tells that nothing is left of a removed instrument.
+func (b *Book) gone() bool { return b.Removed() && len(b.bids.levels)+len(b.asks.levels) == 0 }
 
 // AppendBids appends the n best levels, the best one first.
 func (b *Book) AppendBids(dst []Level, n int) []Level { return appendLevels(dst, &b.bids, n) }

@@ -36,10 +36,11 @@ func NewBuilder() *Builder {
 // Book gives an instrument's book, nil if it is not listed.
 func (b *Builder) Book(symbol string) *Book { return b.symbol[symbol] }
 
-// Books gives all of them in the order of their numbers.
+// Books gives all of them in the order of their numbers, without the empty ones of removed
+// instruments.
 func (b *Builder) Books() (all []*Book) {
 	for _, k := range b.books {
-		if k != nil {
+		if k != nil && !k.gone() {
 			all = append(all, k)
 		}
 	}
@@ -108,11 +109,13 @@ func (b *Builder) at(locate uint16) *Book {
 	return b.books[locate]
 }
 
-// list adds an instrument, or changes its lot if it is listed already.
+// list adds an instrument, or changes its lot if it is listed already. The symbol of a removed
+// instrument may come back under another number.
 func (b *Builder) list(m *itch.Message, c *Change) error {
 	symbol := m.Stock.String()
 	k := b.at(m.Locate)
-	if other := b.symbol[symbol]; m.Locate == 0 || other != k {
+	other := b.symbol[symbol]
+	if m.Locate == 0 || k != nil && k.Symbol != symbol || other != k && other != nil && !other.Removed() {
 		return ErrOtherInstrument
 	}
 	if k == nil {
@@ -120,9 +123,9 @@ func (b *Builder) list(m *itch.Message, c *Change) error {
 		for len(b.books) <= int(m.Locate) {
 			b.books = append(b.books, nil)
 		}
-		b.books[m.Locate], b.symbol[symbol] = k, k
 	}
-	k.RoundLot, k.directory = m.RoundLot, *m
+	b.books[m.Locate], b.symbol[symbol] = k, k
+	k.RoundLot, k.Decimals, k.directory = m.RoundLot, m.Directory.Decimals(), *m
 	c.Book = k
 	return nil
 }

@@ -13,16 +13,16 @@ func (b *Builder) Messages(yield func(*itch.Message) bool) {
 	if b.event.Type != 0 && !yield(&b.event) {
 		return
 	}
-	for _, k := range b.books {
-		if k == nil {
-			continue
-		}
-		if !yield(&k.directory) || k.action.Type != 0 && !yield(&k.action) {
-			return
+	books := b.Books()
+	for _, removed := range []bool{true, false} { // a listed instrument may have the symbol of a removed one
+		for _, k := range books {
+			if k.Removed() == removed && (!yield(&k.directory) || k.action.Type != 0 && !yield(&k.action)) {
+				return
+			}
 		}
 	}
-	for _, k := range b.books {
-		if k != nil && !(k.orderMessages(&k.bids, yield) && k.orderMessages(&k.asks, yield)) {
+	for _, k := range books {
+		if !(k.orderMessages(&k.bids, yield) && k.orderMessages(&k.asks, yield)) {
 			return
 		}
 	}

@@ -1,6 +1,8 @@
 package itch
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math/bits"
@@ -13,14 +15,25 @@ const nanosPerDay = 24 * 60 * 60 * 1_000_000_000
 // InstrumentInfo is what the feed needs of an instrument beside its events.
 type InstrumentInfo struct {
 	Symbol Symbol
-	// Tick is the tick size in 1/10,000, Lot the lot size in shares.
+	// Tick is the tick size in units of the price, Lot the lot size in units of the quantity.
 	Tick, Lot int64
+	// Decimals gives those units; by default they are 1/10,000 and shares.
+	Decimals book.Decimals
+	// Locate is the instrument's number on the feed, which a new tick or lot does not change; 0:
+	// its number in the book.
+	Locate uint16
 }
 
 // MakeInstrumentInfo takes a symbol of at most 8 bytes, a tick size in 1/10,000 and a lot size in
 // shares.
 func MakeInstrumentInfo(symbol string, tick, lot int64) InstrumentInfo {
 	return InstrumentInfo{Symbol: MakeSymbol(symbol), Tick: tick, Lot: lot}
+}
+
+// InfoOf takes the event that lists an instrument.
+func InfoOf(listed *book.Event) InstrumentInfo {
+	symbol, _, _ := bytes.Cut(listed.ClientID[:], []byte{0})
+	return InstrumentInfo{MakeSymbol(string(symbol)), listed.Price, listed.Qty, listed.Decimals(), listed.Locate()}
 }
 
 // listedDirectory is what every instrument's directory message says beside symbol and lot: a live
@@ -35,14 +48,19 @@ var listedDirectory = Directory{
 // same bytes. An event that is not on the feed, or a price or quantity that no message can carry,
 // is a broken state machine and panics.
 func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
-	dst = appendHeader(dst, e.Feed, e.Instrument, uint16(e.Index), sinceMidnight(e.Time))
+	dst = appendHeader(dst, e.Feed, cmp.Or(info.Locate, e.Instrument), uint16(e.Index), sinceMidnight(e.Time))
 	switch e.Feed {
 	case SystemEvent:
 		return append(dst, e.Code)
 	case StockDirectory:
-		return appendDirectory(append(dst, info.Symbol[:]...), lots(1, info.Lot), &listedDirectory)
+		d := listedDirectory
+		d.SetDecimals(info.Decimals)
+		return appendDirectory(append(dst, info.Symbol[:]...), lots(1, info.Lot), &d)
 	case TradingAction:
 		dst = append(dst, info.Symbol[:]...)
+		if e.Reason == book.InstrumentRemoved {
+			return append(append(dst, e.Code, ' '), ReasonRemoved...)
+		}
 		return append(dst, e.Code, ' ', ' ', ' ', ' ', ' ')
 	case AddOrder:
 		return appendAdd(dst, e.Ref, sideLetter(e.Side), lots(shown(e, e.Leaves), info.Lot), info.Symbol,

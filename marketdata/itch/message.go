@@ -1,6 +1,10 @@
 package itch
 
-import "bytes"
+import (
+	"bytes"
+
+	"exchange/book"
+)
 
 // The message types. Those of NASDAQ's own rules that this venue has no use for (MWCB, IPO, LULD,
 // RPII …) are not among them; Decode gives ErrUnknownType for them.
@@ -70,7 +74,7 @@ func MakeSymbol(name string) (s Symbol) {
 
 func (s Symbol) String() string { return string(bytes.TrimRight(s[:], " \x00")) }
 
-// PriceUnit is what a price of 1.0000 is as a number.
+// PriceUnit is what a price of 1.0000 is as a number, unless Directory.Decimals says otherwise.
 const PriceUnit = 10000
 
 // MaxPrice is the highest price that ITCH allows: 200,000.0000.
@@ -131,6 +135,30 @@ type Directory struct {
 	Authenticity, ShortSaleThreshold, IPO, LULDTier, ETP, Inverse  byte
 	ETPLeverage                                                    uint32
 }
+
+// ITCH has no field for decimals. An instrument that is no ETP has no use for ETPLeverage, so one
+// with other decimals than shares has them there: 10205 says 2 for prices and 5 for quantities.
+const decimalsMark = 10_000
+
+// Decimals gives the units of the instrument's prices and quantities.
+func (d *Directory) Decimals() book.Decimals {
+	digits := int(d.ETPLeverage % decimalsMark)
+	told := book.MakeDecimals(digits/100, digits%100)
+	if d.ETP != 'N' || d.ETPLeverage/decimalsMark != 1 || !told.Valid() {
+		return 0
+	}
+	return told
+}
+
+// SetDecimals puts the units into the directory of an instrument that is no ETP.
+func (d *Directory) SetDecimals(decimals book.Decimals) {
+	if d.ETPLeverage = 0; decimals != 0 {
+		d.ETPLeverage = uint32(decimalsMark + 100*decimals.Price() + decimals.Quantity())
+	}
+}
+
+// ReasonRemoved is the Reason of a halt that says that the instrument is no longer listed.
+const ReasonRemoved = "D   "
 
 // Position holds the one-letter fields of a Market Participant Position message.
 type Position struct {

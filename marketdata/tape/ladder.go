@@ -22,6 +22,7 @@ type Ladder struct {
 
 	asks, bids []depth.Level
 	line       []byte
+	units      units
 }
 
 const (
@@ -50,6 +51,7 @@ func ColorWanted(terminal bool) bool {
 func (l *Ladder) AppendFrame(dst []byte, number uint64, b *depth.Book) []byte {
 	levels, trades := cmp.Or(max(l.Levels, 0), defaultLevels), cmp.Or(max(l.Trades, 0), defaultTrades)
 	l.asks, l.bids = b.AppendAsks(l.asks[:0], levels), b.AppendBids(l.bids[:0], levels)
+	l.units = units(b.Decimals)
 	places := l.decimals(b, trades)
 
 	l.header(number, b, places)
@@ -59,7 +61,7 @@ func (l *Ladder) AppendFrame(dst []byte, number uint64, b *depth.Book) []byte {
 	for i := levels - 1; i >= 0; i-- {
 		if i < len(l.asks) {
 			a := &l.asks[i]
-			l.columns("", "", price(a.Price, places), strconv.FormatUint(a.Shares, 10), strconv.Itoa(a.Orders))
+			l.columns("", "", l.units.price(a.Price, places), l.units.quantity(a.Shares), strconv.Itoa(a.Orders))
 		}
 		dst = l.end(dst, red)
 	}
@@ -68,7 +70,7 @@ func (l *Ladder) AppendFrame(dst []byte, number uint64, b *depth.Book) []byte {
 	for i := range levels {
 		if i < len(l.bids) {
 			d := &l.bids[i]
-			l.columns(strconv.Itoa(d.Orders), strconv.FormatUint(d.Shares, 10), price(d.Price, places), "", "")
+			l.columns(strconv.Itoa(d.Orders), l.units.quantity(d.Shares), l.units.price(d.Price, places), "", "")
 		}
 		dst = l.end(dst, green)
 	}
@@ -85,19 +87,17 @@ func (l *Ladder) AppendFrame(dst []byte, number uint64, b *depth.Book) []byte {
 	return dst
 }
 
-func price(p uint32, places int) string { return string(appendDecimals(nil, p, places)) }
-
 // decimals that the frame's prices need, so that they stand under each other.
 func (l *Ladder) decimals(b *depth.Book, trades int) int {
-	places := 2
+	places := l.units.places(0)
 	for _, side := range [][]depth.Level{l.asks, l.bids} {
 		for i := range side {
-			places = max(places, decimals(side[i].Price))
+			places = max(places, l.units.places(side[i].Price))
 		}
 	}
 	for i := range trades {
 		if t, ok := b.Trades.Last(i); ok {
-			places = max(places, decimals(t.Price))
+			places = max(places, l.units.places(t.Price))
 		}
 	}
 	return places
@@ -106,12 +106,16 @@ func (l *Ladder) decimals(b *depth.Book, trades int) int {
 // header: symbol, state, last price, the day's volume, the feed's number.
 func (l *Ladder) header(number uint64, b *depth.Book, places int) {
 	l.text(b.Symbol)
-	l.text("  " + stateName(b.State))
+	if b.Removed() {
+		l.text("  " + removed)
+	} else {
+		l.text("  " + stateName(b.State))
+	}
 	if t, ok := b.Trades.Last(0); ok {
-		l.text("  last " + price(t.Price, places))
+		l.text("  last " + l.units.price(t.Price, places))
 	}
 	if b.Trades.Count > 0 {
-		l.text(fmt.Sprintf("  volume %d in %d trades", b.Trades.Volume, b.Trades.Count))
+		l.text(fmt.Sprintf("  volume %s in %d trades", l.units.quantity(b.Trades.Volume), b.Trades.Count))
 	}
 	l.text("  #" + strconv.FormatUint(number, 10))
 }
@@ -126,15 +130,15 @@ func (l *Ladder) spread(places int) {
 	case l.asks[0].Price <= l.bids[0].Price:
 		l.columns("", "", "crossed", "", "")
 	default:
-		l.columns("", "", "("+price(l.asks[0].Price-l.bids[0].Price, places)+")", "", "")
+		l.columns("", "", "("+l.units.price(l.asks[0].Price-l.bids[0].Price, places)+")", "", "")
 	}
 }
 
 // trade: time, price, shares and who took.
 func (l *Ladder) trade(t *depth.Trade, places int) (color string) {
 	l.line = AppendTime(append(l.line, "  "...), t.Timestamp, 6)
-	l.right(price(t.Price, places), 14)
-	l.right(strconv.FormatUint(t.Shares, 10), 12)
+	l.right(l.units.price(t.Price, places), 14)
+	l.right(l.units.quantity(t.Shares), 12)
 	switch t.Taker {
 	case 'B':
 		l.text("  buy")

@@ -24,13 +24,20 @@ func AppendLine(dst []byte, number uint64, c *depth.Change) []byte {
 }
 
 func describe(c *depth.Change) string {
-	side, terms := sideName(c.Side), quantityAt(c.Shares, c.Price)
+	var u units
+	if c.Book != nil {
+		u = units(c.Book.Decimals)
+	}
+	side, terms := sideName(c.Side), u.quantityAt(c.Shares, c.Price)
 	switch c.Type {
 	case 'S':
 		return eventName(c.Code)
 	case 'R':
-		return fmt.Sprintf("listed, lot %d", c.Book.RoundLot)
+		return "listed, lot " + u.quantity(uint64(c.Book.RoundLot))
 	case 'H':
+		if c.Book != nil && c.Book.Removed() {
+			return removed
+		}
 		return stateName(c.Code)
 	case 'A', 'F':
 		return fmt.Sprintf("add %s %s order %d", side, terms, c.Ref)
@@ -39,26 +46,22 @@ func describe(c *depth.Change) string {
 		if c.Side == 'B' {
 			taker = "sell"
 		}
-		return fmt.Sprintf("trade %s %s hits order %d, %d left, match %d", terms, taker, c.Ref, c.Left, c.Match)
+		return fmt.Sprintf("trade %s %s hits order %d, %s left, match %d", terms, taker, c.Ref, u.quantity(c.Left), c.Match)
 	case 'P':
 		return fmt.Sprintf("trade of a hidden order %s, match %d", terms, c.Match)
 	case 'Q':
 		return fmt.Sprintf("cross %s, match %d", terms, c.Match)
 	case 'X':
-		return fmt.Sprintf("reduce by %d order %d, %d left", c.Shares, c.Ref, c.Left)
+		return fmt.Sprintf("reduce by %s order %d, %s left", u.quantity(c.Shares), c.Ref, u.quantity(c.Left))
 	case 'D':
 		return fmt.Sprintf("delete %s %s order %d", side, terms, c.Ref)
 	case 'U':
-		old := quantityAt(c.OldShares, c.OrderPrice)
+		old := u.quantityAt(c.OldShares, c.OrderPrice)
 		return fmt.Sprintf("replace %s %s by %s order %d, was %d", side, old, terms, c.Ref, c.OldRef)
 	case 'B':
 		return fmt.Sprintf("trade broken, match %d", c.Match)
 	}
 	return "message " + string([]byte{c.Type})
-}
-
-func quantityAt(shares uint64, price uint32) string {
-	return fmt.Sprintf("%d@%s", shares, AppendPrice(nil, price))
 }
 
 func sideName(letter byte) string {
@@ -88,6 +91,8 @@ func eventName(code byte) string {
 	}
 	return "event " + string(rune(code))
 }
+
+const removed = "removed"
 
 func stateName(code byte) string {
 	switch code {

@@ -2,28 +2,40 @@ package tape
 
 import (
 	"fmt"
-	"strconv"
+
+	"exchange/book"
+	"exchange/internal/fixedpoint"
 )
 
 // AppendPrice appends a price of the feed (1/10,000) with two decimals, or four if it needs them.
-func AppendPrice(dst []byte, price uint32) []byte { return appendDecimals(dst, price, decimals(price)) }
-
-// decimals that a price needs: 2 or 4.
-func decimals(price uint32) int {
-	if price%100 != 0 {
-		return 4
-	}
-	return 2
+func AppendPrice(dst []byte, price uint32) []byte {
+	return append(dst, units(0).price(price, units(0).places(price))...)
 }
 
-func appendDecimals(dst []byte, price uint32, decimals int) []byte {
-	dst = strconv.AppendUint(dst, uint64(price/10000), 10)
-	fraction := price % 10000
-	dst = append(dst, '.', byte('0'+fraction/1000), byte('0'+fraction/100%10))
-	if decimals == 4 {
-		dst = append(dst, byte('0'+fraction/10%10), byte('0'+fraction%10))
+// units writes the numbers of one instrument.
+type units book.Decimals
+
+// places is how many decimals a price is shown with: 2, or all that the instrument has.
+func (u units) places(price uint32) int {
+	all := book.Decimals(u).Price()
+	if fixedpoint.Needed(int64(price), all) <= 2 {
+		return min(all, 2)
 	}
-	return dst
+	return all
+}
+
+func (u units) price(price uint32, places int) string {
+	return fixedpoint.Format(int64(price), book.Decimals(u).Price(), places)
+}
+
+// quantity has all decimals, so that quantities stand under each other.
+func (u units) quantity(shares uint64) string {
+	places := book.Decimals(u).Quantity()
+	return string(fixedpoint.AppendUnsigned(nil, shares, places, places))
+}
+
+func (u units) quantityAt(shares uint64, price uint32) string {
+	return u.quantity(shares) + "@" + u.price(price, u.places(price))
 }
 
 // AppendTime appends a time of day, HH:MM:SS with digits (0 to 9) of the second's fraction.

@@ -111,7 +111,7 @@ func (w *market) begin() error {
 		day = of.Day(last)
 	}
 	w.config = ws.Config{Session: w.Session, Day: day, Quote: w.cfg.Quote, Tick: w.Tick, Records: w.cfg.KeptEvents,
-		Earlier: w.Earlier}
+		Names: w.Names, Earlier: w.Earlier}
 	w.market = ws.NewMarket(w.config)
 	return nil
 }
@@ -207,13 +207,28 @@ func (w *market) distribute() {
 		}
 	})
 	if w.market.StatusChanged() && len(w.status) > 0 {
-		frame := w.market.AppendStatus(nil)
-		for c := range w.status {
-			c.send(frame)
-		}
+		w.sendStatus()
 	}
 	if len(w.waiting) > 0 {
 		w.admitWaiting(time.Now())
+	}
+}
+
+// queuedProducts is how many products a status message may have to be queued at each change.
+const queuedProducts = 256
+
+// sendStatus tells of a change. A long status, which may exceed a queue, waits like a snapshot
+// until the client has taken what came before. It then stands for all changes meanwhile.
+func (w *market) sendStatus() {
+	long := len(w.market.Products()) > queuedProducts
+	for c := range w.status {
+		if !long {
+			c.send(w.market.Status())
+			continue
+		}
+		delete(w.status, c)
+		c.entering = append(c.entering, entry{channels: ws.SetOf(ws.Status)})
+		c.expectMore()
 	}
 }
 

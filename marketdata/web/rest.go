@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -122,7 +123,7 @@ func named(m *ws.Market, name string) *ws.Product {
 	if p := m.Product(name); p != nil {
 		return p
 	}
-	return m.Product(url.PathEscape(name))
+	return cmp.Or(m.Product(url.PathEscape(name)), m.Product(strings.Replace(name, "/", "-", 1)))
 }
 
 // socket makes a WebSocket connection of the request.

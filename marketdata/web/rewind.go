@@ -98,7 +98,7 @@ func (r *rewind) appendEvents(frames []byte, e *entry) ([]byte, error) {
 	}
 	if e.cursor == nil {
 		p := r.market.Product(e.product.ID)
-		if p == nil || p.Sequence() < e.after {
+		if p == nil || p.Book().Locate != e.product.Book().Locate || p.Sequence() < e.after {
 			return frames, nil
 		}
 		cursor, err := r.market.Replay(p, e.channels&resumable, e.after)

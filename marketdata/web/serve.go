@@ -16,8 +16,9 @@ type Source struct {
 	Session string
 	// Earlier has the trades and candles of the sessions before; nil: there are none.
 	Earlier *ws.EarlierFigures
-	// Tick gives an instrument's tick size in 1/10,000.
-	Tick func(symbol string) int64
+	// Tick and Names are those of ws.Config.
+	Tick  func(symbol string) int64
+	Names func(symbol string) ws.Names
 	// Decided gives the number of a message of the feed, and how late it was in the log when that
 	// was the last one, ns since the Unix epoch; 0: there is none yet.
 	Decided func() (number uint64, time int64)

@@ -255,7 +255,7 @@ func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error
 		}
 	}
 	if rest.Has(ws.Status) {
-		frames = m.AppendStatus(frames)
+		frames = m.Status() // its entry has no other channel
 	}
 	return frames, err == nil, err
 }

@@ -1,10 +1,10 @@
 package web
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"net"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -27,6 +27,7 @@ type venue struct {
 	infos    []itch.InstrumentInfo
 	time     int64
 	names    int
+	listed   sync.Map // listing.Terms by feed symbol, of those that a record has listed
 }
 
 // replica is the part of a replica that serves the market: a copy of the feed, as far as it was
@@ -40,7 +41,7 @@ type replica struct {
 }
 
 func openWebVenue(t testing.TB) *venue {
-	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 18, PriceNodes: 1 << 12, Instruments: 4, Participants: 2, Sessions: 2}
+	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 18, PriceNodes: 1 << 12, Instruments: 1 << 14, Participants: 2, Sessions: 2}
 	v := &venue{t: t, market: book.NewMarket(limits), infos: make([]itch.InstrumentInfo, 1), time: time.Date(2026, 3, 9, 14, 30, 0, 0, time.UTC).UnixNano()}
 	v.apply(book.Command{Kind: book.SystemEvent, Code: 'O'})
 	v.apply(book.Command{Kind: book.ListInstrument, ClientID: marketName("ABC"), Price: 100, Qty: 1})
@@ -62,7 +63,7 @@ func (v *venue) apply(c book.Command) {
 	c.Time = v.time
 	for _, e := range v.market.Apply(&c, nil) {
 		if e.Kind == book.InstrumentListed {
-			v.infos = append(v.infos, itch.MakeInstrumentInfo(string(bytes.TrimRight(e.ClientID[:], "\x00")), e.Price, e.Qty))
+			v.infos = append(v.infos, itch.InfoOf(&e))
 		}
 		if e.FeedSeq != 0 {
 			v.messages, v.times = append(v.messages, itch.AppendEvent(nil, &e, v.infos[e.Instrument])), append(v.times, e.Time)
@@ -92,7 +93,7 @@ func (v *venue) replica(change func(*Settings)) *replica {
 	}
 	r.catchUp(len(v.messages))
 	decided := func() (uint64, int64) { return r.store.Next() - 1, r.time.Load() }
-	r.feed = newMarket(Source{Feed: r.store, Session: "DAY0000001", Tick: func(string) int64 { return 100 }, Decided: decided, Log: zerolog.Nop()}, cfg)
+	r.feed = newMarket(Source{Feed: r.store, Session: "DAY0000001", Tick: v.tick, Names: v.namesOf, Decided: decided, Log: zerolog.Nop()}, cfg)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		v.t.Fatal(err)

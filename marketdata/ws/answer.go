@@ -22,10 +22,10 @@ func (m *Market) CopyBook(dst []byte, p *Product, level int) func(step func()) [
 	o.time("time", &m.clock, m.time)
 	o.number("checksum", uint64(p.Checksum()))
 	if level == 3 {
-		bids, asks, decimals := p.book.AppendOrders(nil, 'B'), p.book.AppendOrders(nil, 'S'), p.decimals
+		bids, asks, f := p.book.AppendOrders(nil, 'B'), p.book.AppendOrders(nil, 'S'), p.format
 		return func(step func()) []byte {
-			o.end(appendOrders(o.key("bids"), bids, decimals, step))
-			o.end(appendOrders(o.key("asks"), asks, decimals, step))
+			o.end(appendOrders(o.key("bids"), bids, f, step))
+			o.end(appendOrders(o.key("asks"), asks, f, step))
 			return o.close()
 		}
 	}
@@ -39,14 +39,14 @@ func (m *Market) CopyBook(dst []byte, p *Product, level int) func(step func()) [
 }
 
 func (p *Product) appendLevel(dst []byte, l depth.Level) []byte {
-	dst = appendPriceAndSize(append(dst, '['), l.Price, p.decimals, l.Shares)
+	dst = appendPriceAndSize(append(dst, '['), l.Price, p.format, l.Shares)
 	return append(strconv.AppendInt(append(dst, ','), int64(l.Orders), 10), ']')
 }
 
-func appendOrders(dst []byte, orders []depth.Order, decimals int, step func()) []byte {
+func appendOrders(dst []byte, orders []depth.Order, f format, step func()) []byte {
 	return appendArray(dst, orders, func(dst []byte, o depth.Order) []byte {
 		step()
-		dst = appendPriceAndSize(append(dst, '['), o.Price, decimals, o.Shares)
+		dst = appendPriceAndSize(append(dst, '['), o.Price, f, o.Shares)
 		return append(appendID(append(dst, `,"`...), byReference, o.Ref), `"]`...)
 	})
 }
@@ -74,8 +74,8 @@ func (m *Market) AppendTrades(dst []byte, p *Product, limit int, older, newer ui
 		o := openObject(dst)
 		o.number("trade_id", t.ID)
 		o.text("side", sideName(t.Maker))
-		o.size("size", t.Size)
-		o.price("price", t.Price, p.decimals)
+		o.size("size", t.Size, p.format)
+		o.price("price", t.Price, p.format)
 		o.time("time", &m.clock, t.Time)
 		dst = o.close()
 	}
@@ -90,17 +90,17 @@ func (m *Market) AppendTickerAnswer(dst []byte, p *Product) []byte {
 	o := openObject(dst)
 	priceOrNull := func(key string, price uint32, there bool) {
 		if there {
-			o.price(key, price, p.decimals)
+			o.price(key, price, p.format)
 		} else {
 			o.raw(key, "null")
 		}
 	}
 	o.number("trade_id", p.trade.ID)
 	priceOrNull("price", p.trade.Price, p.trade.ID != 0)
-	o.size("size", p.trade.Size)
+	o.size("size", p.trade.Size, p.format)
 	priceOrNull("bid", bid.Price, haveBid)
 	priceOrNull("ask", ask.Price, haveAsk)
-	o.size("volume", p.history.day(m.time).Volume)
+	o.size("volume", p.history.day(m.time).Volume, p.format)
 	at := p.trade.Time
 	if p.trade.ID == 0 {
 		at = m.time
@@ -114,12 +114,12 @@ func (m *Market) AppendTickerAnswer(dst []byte, p *Product) []byte {
 func (m *Market) AppendStats(dst []byte, p *Product) []byte {
 	day := p.history.day(m.time)
 	o := openObject(dst)
-	o.price("open", day.Open, p.decimals)
-	o.price("high", day.High, p.decimals)
-	o.price("low", day.Low, p.decimals)
-	o.price("last", p.trade.Price, p.decimals)
-	o.size("volume", day.Volume)
-	o.size("volume_30day", p.history.month(m.time))
+	o.price("open", day.Open, p.format)
+	o.price("high", day.High, p.format)
+	o.price("low", day.Low, p.format)
+	o.price("last", p.trade.Price, p.format)
+	o.size("volume", day.Volume, p.format)
+	o.size("volume_30day", p.history.month(m.time), p.format)
 	return o.close()
 }
 
@@ -130,9 +130,9 @@ func (m *Market) AppendCandles(dst []byte, p *Product, granularity, start, end i
 	return appendArray(dst, p.Candles(nil, granularity, start, end), func(dst []byte, c Candle) []byte {
 		dst = append(strconv.AppendInt(append(dst, '['), c.Start, 10), ',')
 		for _, price := range [...]uint32{c.Low, c.High, c.Open, c.Close} {
-			dst = append(appendPrice(dst, price, p.decimals), ',')
+			dst = append(p.format.appendPrice(dst, price), ',')
 		}
-		return append(appendSize(dst, c.Volume), ']')
+		return append(p.format.appendSize(dst, c.Volume), ']')
 	})
 }
 

@@ -22,10 +22,10 @@ var Granularities = []int64{60, 300, 900, 3600, 21600, 86400}
 type Trade struct {
 	ID       uint64
 	Sequence uint64 // of its match in the product; 0 if the trade is of an earlier session
-	Price    uint32 // 1/10,000
-	Size     uint64 // shares
-	Maker    byte   // side of the resting order, B or S
-	Time     int64  // ns since the Unix epoch
+	Price    uint32 // in the units of the feed, as Size
+	Size     uint64
+	Maker    byte  // side of the resting order, B or S
+	Time     int64 // ns since the Unix epoch
 }
 
 // Candle is what traded in a stretch of time.

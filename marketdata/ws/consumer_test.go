@@ -262,7 +262,7 @@ func agree(t *testing.T, v *venue, m *Market, byOrder map[string]*orders, byPric
 				if w.Shown == 0 {
 					continue
 				}
-				price := string(appendPrice(nil, uint32(w.Price*info.Tick), p.decimals))
+				price := string(p.format.appendPrice(nil, uint32(w.Price*info.Tick)))
 				size := uint64(w.Shown * info.Lot)
 				want[price] += size
 				if len(got) == 0 {

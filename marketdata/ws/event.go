@@ -12,24 +12,24 @@ func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 	orderType := "market"
 	if !r.unpriced {
 		orderType = "limit"
-		o.price("price", r.price, p.decimals)
+		o.price("price", r.price, p.format)
 	}
 	o.text("side", sideName(r.side))
 	switch r.kind {
 	case received:
 		o.text("order_type", orderType)
-		o.size("size", r.size)
+		o.size("size", r.size, p.format)
 	case opened:
-		o.size("remaining_size", r.size)
+		o.size("remaining_size", r.size, p.format)
 	case filled:
 		o.text("reason", "filled")
-		o.size("remaining_size", r.size)
+		o.size("remaining_size", r.size, p.format)
 	case canceled:
 		o.text("reason", "canceled")
-		o.size("remaining_size", r.size)
+		o.size("remaining_size", r.size, p.format)
 	case changed:
-		o.size("old_size", r.before)
-		o.size("new_size", r.size)
+		o.size("old_size", r.before, p.format)
+		o.size("new_size", r.size, p.format)
 	}
 	return o.closeMessage()
 }
@@ -40,8 +40,8 @@ func (m *Market) appendMatch(dst []byte, messageType string, p *Product, r *reco
 	o.number("trade_id", r.trade)
 	o.id("maker_order_id", r.orderKind, r.order)
 	o.id("taker_order_id", r.takerKind, r.taker)
-	o.price("price", r.price, p.decimals)
-	o.size("size", r.size)
+	o.price("price", r.price, p.format)
+	o.size("size", r.size, p.format)
 	o.text("side", sideName(r.side))
 	return o.closeMessage()
 }
@@ -75,19 +75,19 @@ func (m *Market) AppendTicker(dst []byte, p *Product) []byte {
 	bid, _ := p.book.BestBid()
 	ask, _ := p.book.BestAsk()
 	o := m.openEvent(dst, "ticker", p, t.Time, t.Sequence)
-	o.price("price", t.Price, p.decimals)
-	o.price("open_24h", day.Open, p.decimals)
-	o.size("volume_24h", day.Volume)
-	o.price("low_24h", day.Low, p.decimals)
-	o.price("high_24h", day.High, p.decimals)
-	o.size("volume_30d", p.history.month(m.time))
-	o.price("best_bid", bid.Price, p.decimals)
-	o.size("best_bid_size", bid.Shares)
-	o.price("best_ask", ask.Price, p.decimals)
-	o.size("best_ask_size", ask.Shares)
+	o.price("price", t.Price, p.format)
+	o.price("open_24h", day.Open, p.format)
+	o.size("volume_24h", day.Volume, p.format)
+	o.price("low_24h", day.Low, p.format)
+	o.price("high_24h", day.High, p.format)
+	o.size("volume_30d", p.history.month(m.time), p.format)
+	o.price("best_bid", bid.Price, p.format)
+	o.size("best_bid_size", bid.Shares, p.format)
+	o.price("best_ask", ask.Price, p.format)
+	o.size("best_ask_size", ask.Shares, p.format)
 	o.text("side", sideName(opposite(t.Maker))) // a ticker tells the side of the order that came in
 	o.number("trade_id", t.ID)
-	o.size("last_size", t.Size)
+	o.size("last_size", t.Size, p.format)
 	return o.closeMessage()
 }
 

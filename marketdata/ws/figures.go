@@ -1,6 +1,7 @@
 package ws
 
 import (
+	"cmp"
 	"encoding/binary"
 	"io"
 	"slices"
@@ -51,7 +52,7 @@ func element[T any](all []*T, i int) *T {
 // Add counts events[i], which is a trade on the feed. events has all events of its command.
 func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 	e := &events[i]
-	h := f.own(e.Instrument)
+	h := f.own(cmp.Or(info.Locate, e.Instrument))
 	h.add(Trade{ID: e.Match, Price: uint32(e.LastPrice * info.Tick), Size: uint64(e.LastQty * info.Lot),
 		Maker: publishedSide(events, i, h), Time: e.Time})
 }

@@ -1,6 +1,9 @@
 package ws
 
-import "strconv"
+import (
+	"encoding/json"
+	"strconv"
+)
 
 // object is a JSON object that is being appended to a buffer. Each field ends with a comma, and
 // close replaces the last comma. Keys and texts are not escaped.
@@ -36,11 +39,16 @@ func (o *object) end(dst []byte)        { o.buf = append(dst, ',') }
 func (o *object) textKey(key string) []byte { return append(o.key(key), '"') }
 func (o *object) endText(dst []byte)        { o.buf = append(dst, '"', ',') }
 
-func (o *object) text(key, value string)         { o.endText(append(o.textKey(key), value...)) }
-func (o *object) size(key string, shares uint64) { o.endText(appendSize(o.textKey(key), shares)) }
-func (o *object) number(key string, n uint64)    { o.end(strconv.AppendUint(o.key(key), n, 10)) }
-func (o *object) flag(key string, on bool)       { o.end(strconv.AppendBool(o.key(key), on)) }
-func (o *object) raw(key, json string)           { o.end(append(o.key(key), json...)) }
+func (o *object) text(key, value string)      { o.endText(append(o.textKey(key), value...)) }
+func (o *object) number(key string, n uint64) { o.end(strconv.AppendUint(o.key(key), n, 10)) }
+func (o *object) flag(key string, on bool)    { o.end(strconv.AppendBool(o.key(key), on)) }
+func (o *object) raw(key, json string)        { o.end(append(o.key(key), json...)) }
+
+// anyText is text with escapes.
+func (o *object) anyText(key, value string) {
+	quoted, _ := json.Marshal(value) // a string cannot fail
+	o.end(append(o.key(key), quoted...))
+}
 
 func (o *object) time(key string, c *clock, t int64) { o.endText(c.append(o.textKey(key), t)) }
 
@@ -48,8 +56,11 @@ func (o *object) id(key string, kind idKind, number uint64) {
 	o.endText(appendID(o.textKey(key), kind, number))
 }
 
-func (o *object) price(key string, price uint32, decimals int) {
-	o.endText(appendPrice(o.textKey(key), price, decimals))
+func (o *object) price(key string, price uint32, f format) {
+	o.endText(f.appendPrice(o.textKey(key), price))
+}
+func (o *object) size(key string, size uint64, f format) {
+	o.endText(f.appendSize(o.textKey(key), size))
 }
 
 // appendArray appends a JSON array.
@@ -65,7 +76,7 @@ func appendArray[T any](dst []byte, all []T, appendOne func(dst []byte, one T) [
 }
 
 // appendPriceAndSize appends the two strings that each level and order of a book has in its array.
-func appendPriceAndSize(dst []byte, price uint32, decimals int, shares uint64) []byte {
-	dst = appendPrice(append(dst, '"'), price, decimals)
-	return append(appendSize(append(dst, `","`...), shares), '"')
+func appendPriceAndSize(dst []byte, price uint32, f format, shares uint64) []byte {
+	dst = f.appendPrice(append(dst, '"'), price)
+	return append(f.appendSize(append(dst, `","`...), shares), '"')
 }

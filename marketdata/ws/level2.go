@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"exchange/internal/fixedpoint"
 	"exchange/marketdata/depth"
 )
 
@@ -54,7 +55,7 @@ func (m *Market) appendUpdate(dst []byte, p *Product, u *update) []byte {
 	o.number("checksum", uint64(p.checksumOf(u.book)))
 	o.end(appendArray(o.key("changes"), u.touched, func(dst []byte, l priceLevel) []byte {
 		dst = append(append(dst, `["`...), sideName(l.side)...)
-		dst = appendPriceAndSize(append(dst, `",`...), l.price, p.decimals, u.book.Shares(l.side, l.price))
+		dst = appendPriceAndSize(append(dst, `",`...), l.price, p.format, u.book.Shares(l.side, l.price))
 		return append(dst, ']')
 	}))
 	return o.closeMessage()
@@ -77,7 +78,7 @@ func (m *Market) Snapshot(p *Product) []byte {
 }
 
 func (p *Product) appendPair(dst []byte, l depth.Level) []byte {
-	return append(appendPriceAndSize(append(dst, '['), l.Price, p.decimals, l.Shares), ']')
+	return append(appendPriceAndSize(append(dst, '['), l.Price, p.format, l.Shares), ']')
 }
 
 // Checksum is the CRC-32 (IEEE) of the best ten asks, the best first, and then the best ten bids:
@@ -99,7 +100,7 @@ func (p *Product) checksumOf(book priceBook) uint32 {
 
 func (p *Product) appendBare(dst []byte, l depth.Level) []byte {
 	start := len(dst)
-	dst = appendPrice(dst, l.Price, p.decimals)
+	dst = p.format.appendPrice(dst, l.Price)
 	n := start
 	for _, c := range dst[start:] {
 		if c == '.' || c == '0' && n == start {
@@ -108,7 +109,7 @@ func (p *Product) appendBare(dst []byte, l depth.Level) []byte {
 		dst[n] = c
 		n++
 	}
-	return appendSize(dst[:n], l.Shares)
+	return fixedpoint.AppendWhole(dst[:n], l.Shares)
 }
 
 func sideName(side byte) string {

@@ -5,7 +5,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
+	"strings"
 
 	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
@@ -30,20 +32,31 @@ type Config struct {
 	Day int64
 	// Quote is the currency that prices are in. Empty: USD.
 	Quote string
-	// Tick gives an instrument's tick size in 1/10,000, 0 if it is not known. It has to be the same
-	// on every replica. Nil: none is known.
+	// Tick gives the present tick size of the instrument with a feed symbol, in units of its price;
+	// 0 if it is not known. It has to be the same on every replica. Nil: none is known.
 	Tick func(symbol string) int64
+	// Names gives its names. Nil: all follow from the feed symbol.
+	Names func(symbol string) Names
 	// Records bounds the ring of the last events. 0: DefaultRecords.
 	Records int
 	// Earlier has the trades and candles of the sessions before this one. Nil: there are none.
 	Earlier *EarlierFigures
 }
 
+// Names are those of an instrument beside its feed symbol.
+type Names struct {
+	// Symbol is its name on FIX; empty: the feed symbol.
+	Symbol string
+	// Base and Quote are the halves of its product id. An empty Base leaves both to the feed
+	// symbol. An empty Quote is that of the Config.
+	Base, Quote string
+}
+
 // Market is all products, as far as the feed was applied.
 type Market struct {
 	cfg     Config
 	builder *depth.Builder
-	// products by locate; those of all is in the order of their numbers.
+	// products by locate, and all in the order of their listing. Both keep the removed ones.
 	products []*Product
 	all      []*Product
 	byID     map[string]*Product
@@ -66,6 +79,7 @@ type Market struct {
 
 	dirty       []*Product
 	statusDirty bool
+	status      []byte // the frame of the channel status; nil: it has to be made
 }
 
 // NewMarket makes an empty market, before the first message of the feed.
@@ -96,11 +110,18 @@ func (m *Market) SetDay(midnight int64) { m.day = midnight }
 // passes too. Statistics, heartbeats and answers are of that time.
 func (m *Market) Pass(time int64) { m.time = max(m.time, time) }
 
-// Product finds a product by its id.
-func (m *Market) Product(id string) *Product { return m.byID[id] }
+// Product finds a listed product by its id.
+func (m *Market) Product(id string) *Product {
+	if p := m.byID[id]; p != nil && !p.book.Removed() {
+		return p
+	}
+	return nil
+}
 
-// Products are all, in the order of their numbers.
-func (m *Market) Products() []*Product { return m.all }
+// Products are all that are listed, in the order of their listing.
+func (m *Market) Products() []*Product {
+	return slices.DeleteFunc(slices.Clone(m.all), func(p *Product) bool { return p.book.Removed() })
+}
 
 // header is the part of a message that all types have.
 const header = 11
@@ -171,29 +192,56 @@ func (d *DayOfFirst) Day(notBefore int64) int64 {
 	return (day - d.days) * nanosPerDay
 }
 
-// list makes a product of an instrument that is listed.
+// list makes a product of an instrument that is listed, or takes over its new tick.
 func (m *Market) list(b *depth.Book) {
-	m.statusDirty = true
 	for len(m.products) <= int(b.Locate) {
 		m.products = append(m.products, nil)
 	}
-	if m.products[b.Locate] != nil {
-		return
-	}
-	p := &Product{book: b, decimals: priceDecimals}
-	p.Base, p.Quote = split(b.Symbol, m.cfg.Quote)
-	p.ID = p.Base + "-" + p.Quote
-	p.history.earlier = m.cfg.Earlier.of(b.Locate)
-	for p.trade = range p.history.newestTrades {
-		break
+	p := m.products[b.Locate]
+	if p == nil {
+		p = &Product{book: b}
+		p.history.earlier = m.cfg.Earlier.of(b.Locate)
+		for p.trade = range p.history.newestTrades {
+			break
+		}
+		m.products[b.Locate], m.all = p, append(m.all, p)
 	}
 	if m.cfg.Tick != nil {
 		p.tick = m.cfg.Tick(b.Symbol)
-		p.decimals = decimalsOf(p.tick)
 	}
-	m.products[b.Locate] = p
-	m.all = append(m.all, p)
+	p.format = formatOf(b.Decimals, p.tick)
+	if p.ID == "" || b.Removed() { // the state follows the listing
+		m.name(p)
+	}
+}
+
+// name gives a product its id. If a listed product has that id already, the feed symbol with
+// escaped dashes is the base.
+func (m *Market) name(p *Product) {
+	if m.byID[p.ID] == p {
+		delete(m.byID, p.ID)
+	}
+	var names Names
+	symbol := p.book.Symbol
+	if m.cfg.Names != nil {
+		names = m.cfg.Names(symbol)
+	}
+	p.Base, p.Quote = split(symbol, m.cfg.Quote)
+	plainID := p.Base + "-" + p.Quote
+	if strings.Contains(symbol, "/") && m.Product(plainID) == nil {
+		m.byID[plainID] = p // EUR/USD was EUR%2FUSD-USD, and is still found so
+	}
+	if names.Base != "" {
+		p.Base, p.Quote = url.PathEscape(names.Base), cmp.Or(url.PathEscape(names.Quote), m.cfg.Quote)
+	}
+	if other := m.Product(p.Base + "-" + p.Quote); other != nil && other != p {
+		p.Base = strings.ReplaceAll(url.PathEscape(symbol), "-", "%2D")
+	}
+	p.ID = p.Base + "-" + p.Quote
 	m.byID[p.ID] = p
+	if p.symbol = cmp.Or(names.Symbol, symbol); p.symbol == symbol && p.ID == plainID && p.book.Decimals == 0 {
+		p.symbol = ""
+	}
 }
 
 // Settle ends the command being read: there are no more messages of it.

@@ -62,12 +62,13 @@ func channelOf(name string) (Channel, bool) {
 
 // Product is one instrument as clients see it.
 type Product struct {
-	// ID is BASE-QUOTE. Base is the instrument's symbol, unless the symbol is of that form itself.
+	// ID is BASE-QUOTE. Base is the instrument's symbol, unless the instrument is a pair.
 	ID, Base, Quote string
 
-	book     *depth.Book
-	tick     int64 // 1/10,000; 0 if nobody knows
-	decimals int
+	symbol string // on FIX; empty: a share, whose id tells it
+	book   *depth.Book
+	tick   int64 // in units of the price; 0 if nobody knows
+	format format
 
 	// sequence of the last event of full; level2 is that of the last command's last event, which
 	// level2 was told at.

@@ -1,17 +1,31 @@
 package ws
 
-import "sort"
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"exchange/internal/fixedpoint"
+)
 
 // AppendStatus appends the frame of the channel status: all products and currencies.
-func (m *Market) AppendStatus(dst []byte) []byte {
-	o := openMessage(dst, "status")
-	o.end(m.AppendProducts(o.key("products")))
-	o.end(m.AppendCurrencies(o.key("currencies")))
-	return o.closeMessage()
+func (m *Market) AppendStatus(dst []byte) []byte { return append(dst, m.Status()...) }
+
+// Status gives that frame. The bytes are shared and never changed.
+func (m *Market) Status() []byte {
+	if m.status == nil {
+		o := openMessage(nil, "status")
+		o.end(m.AppendProducts(o.key("products")))
+		o.end(m.AppendCurrencies(o.key("currencies")))
+		m.status = slices.Clip(o.closeMessage())
+	}
+	return m.status
 }
 
 // AppendProducts appends all products as a JSON array.
-func (m *Market) AppendProducts(dst []byte) []byte { return appendArray(dst, m.all, m.AppendProduct) }
+func (m *Market) AppendProducts(dst []byte) []byte {
+	return appendArray(dst, m.Products(), m.AppendProduct)
+}
 
 // AppendProduct appends a product as a JSON object.
 func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
@@ -25,11 +39,12 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	o.text("id", p.ID)
 	o.text("base_currency", p.Base)
 	o.text("quote_currency", p.Quote)
-	o.price("quote_increment", increment, p.decimals)
-	o.size("base_increment", lot)
-	o.size("base_min_size", lot)
+	o.price("quote_increment", increment, p.format)
+	o.size("base_increment", lot, p.format)
+	o.size("base_min_size", lot, p.format)
 	o.text("display_name", p.Base+"/"+p.Quote)
-	o.price("min_market_funds", increment, p.decimals)
+	o.endText(fixedpoint.Append(o.textKey("min_market_funds"), p.leastFunds(increment, lot), p.book.Decimals.Value(),
+		p.format.priceDigits))
 	o.text("type", "spot")
 	for _, never := range []string{"margin_enabled", "fx_stablecoin", "post_only", "limit_only", "auction_mode"} {
 		o.flag(never, false)
@@ -38,7 +53,21 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	o.flag("trading_disabled", !trades)
 	o.text("status", status)
 	o.text("status_message", message)
+	if p.symbol != "" {
+		o.anyText("symbol", p.symbol)
+		o.anyText("feed_symbol", p.book.Symbol)
+		o.number("price_decimals", uint64(p.format.pricePlaces))
+		o.number("quantity_decimals", uint64(p.format.sizePlaces))
+	}
 	return o.close()
+}
+
+// leastFunds is the value of one lot at the price of one tick; for whole quantities, of one share.
+func (p *Product) leastFunds(tick uint32, lot uint64) int64 {
+	if p.format.sizePlaces == 0 {
+		return int64(tick)
+	}
+	return int64(tick) * int64(lot)
 }
 
 // state says whether orders are taken, and why not. Orders can be cancelled at all times.
@@ -57,35 +86,36 @@ func (m *Market) state(p *Product) (status, message string, trades bool) {
 }
 
 // currency is what products or prices are counted in.
-type currency struct{ id, smallest, kind string }
+type currency struct {
+	id, kind string
+	places   int // of its smallest amount
+}
 
-// currencies are all, in the order of their names.
-func (m *Market) currencies() (all []currency) {
-	seen := map[string]bool{}
-	add := func(c currency) {
-		if !seen[c.id] {
-			seen[c.id] = true
-			all = append(all, c)
-		}
+// currencies are all, in the order of their names. Each has the most decimals that a product gives
+// it.
+func (m *Market) currencies() []currency {
+	const moneyPlaces = 4
+	byID, listed := map[string]currency{}, m.Products()
+	add := func(id, kind string, places int) {
+		byID[id] = currency{id, cmp.Or(byID[id].kind, kind), max(byID[id].places, places)}
 	}
-	for _, p := range m.all {
-		add(currency{p.Quote, "0.0001", "fiat"})
+	for _, p := range listed {
+		add(p.Quote, "fiat", max(moneyPlaces, p.book.Decimals.Value()))
 	}
-	for _, p := range m.all {
-		add(currency{p.Base, "1", "instrument"})
+	for _, p := range listed {
+		add(p.Base, "instrument", p.format.sizePlaces)
 	}
-	sort.Slice(all, func(i, j int) bool { return all[i].id < all[j].id })
-	return all
+	return slices.SortedFunc(maps.Values(byID), func(a, b currency) int { return cmp.Compare(a.id, b.id) })
 }
 
 func appendCurrency(dst []byte, c currency) []byte {
-	o := openObject(dst)
+	o, smallest := openObject(dst), fixedpoint.Format(1, c.places, 0)
 	o.text("id", c.id)
 	o.text("name", c.id)
-	o.text("min_size", c.smallest)
+	o.text("min_size", smallest)
 	o.text("status", "online")
 	o.text("message", "")
-	o.text("max_precision", c.smallest)
+	o.text("max_precision", smallest)
 	o.raw("convertible_to", "[]")
 	o.raw("details", `{"type":"`+c.kind+`"}`)
 	return o.close()

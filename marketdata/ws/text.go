@@ -3,46 +3,48 @@ package ws
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"strconv"
 	"time"
+
+	"exchange/book"
+	"exchange/internal/fixedpoint"
 )
 
 const (
 	nanosPerSecond = int64(time.Second)
 	nanosPerMinute = int64(time.Minute)
 	nanosPerDay    = 24 * int64(time.Hour)
-	// priceUnit is what a price of 1 is on the feed.
-	priceUnit = 10_000
-	// priceDecimals is how many decimals a price of the feed can have.
-	priceDecimals = 4
 )
 
-// decimalsOf is how many decimals the multiples of a tick (1/10,000) need: two at least.
-func decimalsOf(tick int64) int {
-	switch {
-	case tick > 0 && tick%100 == 0:
-		return 2
-	case tick > 0 && tick%10 == 0:
-		return 3
-	}
-	return priceDecimals
+// format says how the numbers of a product are written.
+type format struct {
+	// pricePlaces and sizePlaces are the decimals of the feed's units.
+	pricePlaces, sizePlaces int
+	// priceDigits is how many decimals a price has at least.
+	priceDigits int
 }
 
-// appendPrice appends a price (1/10,000) with so many decimals, or four if it needs them.
-func appendPrice(dst []byte, price uint32, decimals int) []byte {
-	whole, rest := price/priceUnit, price%priceUnit
-	dst = append(strconv.AppendUint(dst, uint64(whole), 10), '.')
-	digits := [priceDecimals]byte{byte('0' + rest/1000), byte('0' + rest/100%10), byte('0' + rest/10%10),
-		byte('0' + rest%10)}
-	n := priceDecimals
-	for n > decimals && digits[n-1] == '0' {
-		n--
+// formatOf gives prices the decimals that the multiples of a tick need, and two if the instrument
+// has them. The tick is in units; 0: not known.
+func formatOf(d book.Decimals, tick int64) format {
+	f := format{d.Price(), d.Quantity(), d.Price()}
+	if tick > 0 {
+		f.priceDigits = max(fixedpoint.Needed(tick, f.pricePlaces), min(f.pricePlaces, 2))
 	}
-	return append(dst, digits[:n]...)
+	return f
 }
 
-// appendSize appends a number of shares.
-func appendSize(dst []byte, shares uint64) []byte { return strconv.AppendUint(dst, shares, 10) }
+func (f format) appendPrice(dst []byte, price uint32) []byte {
+	return fixedpoint.AppendUnsigned(dst, uint64(price), f.pricePlaces, f.priceDigits)
+}
+
+// appendSize appends a size with all its decimals. So its digits are those of the feed's integer,
+// which the checksum takes. Nothing is "0" in every product.
+func (f format) appendSize(dst []byte, size uint64) []byte {
+	if f.sizePlaces == 0 || size == 0 {
+		return fixedpoint.AppendWhole(dst, size)
+	}
+	return fixedpoint.AppendUnsigned(dst, size, f.sizePlaces, f.sizePlaces)
+}
 
 // idKind tells what an order's id was made of.
 type idKind uint8

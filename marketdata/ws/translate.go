@@ -34,7 +34,7 @@ func (m *Market) translate() {
 		}
 		switch c.Type {
 		case itch.SystemEvent, itch.StockDirectory, itch.TradingAction:
-			m.statusDirty = true
+			m.statusDirty, m.status = true, nil
 		case itch.AddOrder, itch.AddOrderMPID:
 			m.entered(&t, p, c.Ref, c)
 		case itch.OrderExecuted, itch.ExecutedWithPrice, itch.Trade:
