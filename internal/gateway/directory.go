@@ -1,22 +1,17 @@
 package gateway
 
 import (
-	"maps"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"exchange/book"
-	"exchange/fix"
-	"exchange/ouch"
 	"exchange/ouch/soupbin"
 
 	"github.com/rs/zerolog"
 )
 
 // Directory is what the gateways may know of the replicated state: who may log on, and what is
-// traded. It changes when instruments are listed or sessions added, which the loop publishes as a
-// new view; views are never changed.
+// traded. The loop publishes each change as a new entry; entries are never changed.
 type Directory struct {
 	cfg     *Config
 	checker *logonChecker
@@ -28,19 +23,11 @@ type Directory struct {
 	// proofs are those of the sessions' last logons before that moment, by session.
 	proofs atomic.Pointer[[]book.ClientID]
 	// histories are those that ExecIDs name, the oldest first; nil: there are none.
-	histories atomic.Pointer[[]History]
-	logons    logons
-	log       *zerolog.Logger
-	view      atomic.Pointer[directoryView]
-	zones     atomic.Pointer[[]*time.Location]
-}
-
-type directoryView struct {
-	instruments []fix.Instrument // by number; 0 is none
-	bySymbol    map[string]uint16
-	// the same for OUCH
-	padded   []ouch.Instrument
-	byPadded map[ouch.Symbol]uint16
+	histories   atomic.Pointer[[]History]
+	logons      logons
+	log         *zerolog.Logger
+	instruments instruments
+	zones       atomic.Pointer[[]*time.Location]
 }
 
 func newDirectory(cfg *Config, log *zerolog.Logger) *Directory {
@@ -48,8 +35,6 @@ func newDirectory(cfg *Config, log *zerolog.Logger) *Directory {
 	d.logons.streams.Store(new(soupbin.Session))
 	d.NameStreams(cfg.FeedSession)
 	d.Readmit(cfg.FIXSessions, cfg.OUCHAccounts)
-	d.view.Store(&directoryView{instruments: make([]fix.Instrument, 1), bySymbol: map[string]uint16{},
-		padded: make([]ouch.Instrument, 1), byPadded: map[ouch.Symbol]uint16{}})
 	d.proofs.Store(new([]book.ClientID))
 	d.SetTimeZones([]*time.Location{time.UTC})
 	return d
@@ -71,39 +56,6 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 		return proofs[session]
 	}
 	return proof
-}
-
-// Instrument finds an instrument by symbol.
-func (d *Directory) Instrument(symbol []byte) (fix.Instrument, bool) {
-	v := d.view.Load()
-	n, ok := v.bySymbol[string(symbol)]
-	if !ok {
-		return fix.Instrument{}, false
-	}
-	return v.instruments[n], true
-}
-
-// InstrumentByNumber finds an instrument by its number.
-func (d *Directory) InstrumentByNumber(number uint16) (fix.Instrument, bool) {
-	v := d.view.Load()
-	if number == 0 || int(number) >= len(v.instruments) {
-		return fix.Instrument{}, false
-	}
-	return v.instruments[number], true
-}
-
-// ListInstrument publishes an instrument. The loop's.
-func (d *Directory) ListInstrument(number uint16, symbol string, tick, lot int64) {
-	v := *d.view.Load()
-	v.instruments, v.bySymbol = slices.Clone(v.instruments), maps.Clone(v.bySymbol)
-	v.padded, v.byPadded = slices.Clone(v.padded), maps.Clone(v.byPadded)
-	for len(v.instruments) <= int(number) {
-		v.instruments, v.padded = append(v.instruments, fix.Instrument{}), append(v.padded, ouch.Instrument{})
-	}
-	v.instruments[number] = fix.Instrument{Symbol: symbol, Number: number, Tick: tick, Lot: lot}
-	v.padded[number] = ouch.Instrument{Symbol: ouch.MakeSymbol(symbol), Number: number, Tick: tick, Lot: lot}
-	v.bySymbol[symbol], v.byPadded[ouch.MakeSymbol(symbol)] = number, number
-	d.view.Store(&v)
 }
 
 // DescribedBy lets reports bring back what owners said of their orders: it lies in the market's

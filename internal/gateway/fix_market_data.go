@@ -46,6 +46,11 @@ func (v marketView) Trades(instrument uint16, cursor uint64, n int) (trades []fi
 
 // State is the instrument's trading state and the point of the day.
 func (v marketView) State(instrument uint16) (state, phase byte) {
-	v.e.on.Read(func() { state, phase = v.e.on.Market().Instrument(instrument).State, v.e.on.Market().Phase() })
+	v.e.on.Read(func() {
+		m := v.e.on.Market()
+		if phase = m.Phase(); instrument != 0 {
+			state = m.Instrument(m.Current(instrument)).State
+		}
+	})
 	return state, phase
 }

@@ -98,23 +98,5 @@ func (c *ouchClient) Closed(reason string, _ error) {
 	}
 }
 
-// Instrument finds an instrument by symbol.
-func (c *ouchClient) Instrument(symbol ouch.Symbol) (ouch.Instrument, bool) {
-	v := c.d.view.Load()
-	n := v.byPadded[symbol]
-	if n == 0 { // it may be padded with NULs
-		n = v.bySymbol[string(ouch.Trim(symbol[:]))]
-	}
-	return v.padded[n], n != 0
-}
-
-// InstrumentByNumber finds an instrument by its number.
-func (c *ouchClient) InstrumentByNumber(number uint16) (ouch.Instrument, bool) {
-	if all := c.d.view.Load().padded; int(number) < len(all) {
-		return all[number], number != 0
-	}
-	return ouch.Instrument{}, false
-}
-
 // Details lets OUCH have the same.
 func (c *ouchClient) Details(number uint32) (book.Details, bool) { return c.d.Details(number) }

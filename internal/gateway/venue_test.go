@@ -196,7 +196,7 @@ func (v *venue) apply(c *book.Command) {
 		name := strings.TrimRight(string(e.ClientID[:]), "\x00")
 		switch e.Kind {
 		case book.InstrumentListed:
-			v.e.Directory().ListInstrument(e.Instrument, name, e.Price, e.Qty)
+			v.e.Directory().FollowInstrument(v.market, e.Instrument)
 		case book.SessionAdded:
 			v.e.Directory().FollowLogon(v.market, e.Session)
 		case book.ReferenceChanged:

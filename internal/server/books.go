@@ -14,8 +14,8 @@ import (
 //
 //	SYMBOL SIDE PRICE SHARES REFERENCE
 //
-// with B or S, the price in 1/10,000, and what is shown of the order, as the feed has it. Orders of
-// which nothing is shown are left out. It is what a reader of the feed has to come to.
+// with B or S, the price in the feed's units, and what is shown of the order, as the feed has it.
+// Orders of which nothing is shown are left out. It is what a reader of the feed has to come to.
 func AppendBooks(dst []byte, m *book.Market) []byte {
 	dst, _ = appendBooks(dst, m, func() bool { return false })
 	return dst

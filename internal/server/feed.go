@@ -16,6 +16,7 @@ import (
 	"exchange/marketdata/glimpse"
 	"exchange/marketdata/moldudp64"
 	"exchange/marketdata/web"
+	"exchange/marketdata/ws"
 	"exchange/ouch/soupbin"
 )
 
@@ -54,8 +55,8 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 	}
 	ports := &feedPorts{session: name, id: session, store: store, twins: newFeedTwins(cfg, name, store, r.log),
 		contact: newContact(r, store)}
-	ports.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Decided: r.decidedFeed(name),
-		Earlier: s.earlier, OutOfDate: ports.contact.lost,
+	ports.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Names: r.productNames,
+		Decided: r.decidedFeed(name), Earlier: s.earlier, OutOfDate: ports.contact.lost,
 		Elsewhere: elsewhere(cfg, marketAddress), Log: r.log}, marketSettings(cfg))
 	defer func() {
 		if err != nil {
@@ -96,6 +97,17 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 	ports.glimpse, err = glimpse.NewServer(ports.keeper,
 		glimpse.ServerConfig{Session: session, MaxConnections: cfg.Feed.MaxSnapshots})
 	return ports, err
+}
+
+// tick and productNames tell the web what the feed does not say of an instrument.
+func (r *Replica) tick(feedSymbol string) int64 {
+	return r.entry.Directory().TermsOnFeed(feedSymbol).Tick
+}
+
+func (r *Replica) productNames(feedSymbol string) ws.Names {
+	terms := r.entry.Directory().TermsOnFeed(feedSymbol)
+	base, quote := terms.Product()
+	return ws.Names{Symbol: terms.Symbol, Base: base, Quote: quote}
 }
 
 const (

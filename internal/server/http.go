@@ -109,12 +109,6 @@ func (h *httpServer) market(c *fasthttp.RequestCtx) {
 	}
 }
 
-// tick is an instrument's, from the replicated state.
-func (r *Replica) tick(symbol string) int64 {
-	i, _ := r.entry.Directory().Instrument([]byte(symbol))
-	return i.Tick
-}
-
 // decidedFeed gives what the status says of the last message of a session, and the time.
 func (r *Replica) decidedFeed(session string) func() (uint64, int64) {
 	return func() (uint64, int64) {

@@ -64,6 +64,7 @@ func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 			s.t.Fatal(err)
 		}
 		r.outbox.relist(r.market)
+		r.entry.Directory().FollowInstruments(r.market)
 		r.outbox.feed, r.outbox.session = s.r.outbox.feed, s.r.outbox.session
 	}
 	r.twins = newStateCheck(r)

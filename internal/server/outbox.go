@@ -20,6 +20,7 @@ import (
 type outbox struct {
 	cfg       *config.Config
 	directory *gateway.Directory
+	market    func() *book.Market // the present one, which may be ahead of the events that are filed
 	reports   *reports.Store
 	feed      *feed.Store
 	session   string    // the feed's session in the market, empty: the configured one
@@ -79,7 +80,12 @@ func (o *outbox) file(events []book.Event) {
 		e := &events[i]
 		switch e.Kind {
 		case book.InstrumentListed:
-			o.listed(e.Instrument, name(e.ClientID), e.Price, e.Qty)
+			o.listed(e.Instrument, itch.InfoOf(e))
+			o.directory.FollowInstrument(o.market(), e.Instrument)
+		case book.ReferenceChanged:
+			if e.Code == book.OfInstrument {
+				o.directory.FollowInstrument(o.market(), uint16(e.Qty))
+			}
 		case book.Rejected, book.CancelRejected:
 			o.rejected.count(e)
 		case book.SessionClosed:
@@ -160,20 +166,20 @@ func (o *outbox) touch(session uint16) {
 	}
 }
 
-// listed keeps what the feed and the gateways need of an instrument.
-func (o *outbox) listed(number uint16, symbol string, tick, lot int64) {
+// listed keeps what the feed needs of an instrument.
+func (o *outbox) listed(number uint16, info itch.InstrumentInfo) {
 	for len(o.specs) <= int(number) {
 		o.specs = append(o.specs, itch.InstrumentInfo{})
 	}
-	o.specs[number] = itch.MakeInstrumentInfo(symbol, tick, lot)
-	o.directory.ListInstrument(number, symbol, tick, lot)
+	o.specs[number] = info
 }
 
 // relist fills in what a state taken over has listed.
 func (o *outbox) relist(m *book.Market) {
 	for i := 1; i <= m.NumInstruments(); i++ {
-		in := m.Instrument(uint16(i))
-		o.listed(uint16(i), in.Symbol, in.Tick, in.Lot)
+		in := m.InstrumentEntry(uint16(i))
+		o.listed(uint16(i), itch.InstrumentInfo{Symbol: itch.MakeSymbol(in.Symbol), Tick: in.Tick, Lot: in.Lot,
+			Decimals: in.Decimals, Locate: in.Locate})
 	}
 }
 
@@ -200,7 +206,7 @@ func (o *outbox) flush(wake func(sessions []uint16)) {
 }
 
 // adopt takes over what a state brought: the stores keep their identity, since others follow them.
-func (o *outbox) adopt(in *outbox) error {
+func (o *outbox) adopt(in *outbox, m *book.Market) error {
 	o.figures = in.figures
 	if planted("feed not taken over") {
 	} else if in.session != o.session {
@@ -212,6 +218,7 @@ func (o *outbox) adopt(in *outbox) error {
 		o.reports.Replace(in.reports)
 	}
 	o.specs = in.specs
+	o.directory.FollowInstruments(m)
 	in.held.released = o.held.released
 	o.held = in.held
 	return nil

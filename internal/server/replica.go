@@ -184,6 +184,7 @@ func (r *Replica) assemble() {
 	messages := reports.New(r.cfg.Limits.ReportsPerSession)
 	r.entry = gateway.New(orderEntry(r.cfg), r.forOrderEntry(messages))
 	r.outbox = newOutbox(r.cfg, r.entry.Directory(), messages)
+	r.outbox.market = func() *book.Market { return r.market }
 	r.entry.Directory().DescribedBy(r.market)
 	r.operators.Operators, r.operators.file = gateway.NewOperators(r.cfg.Operators, monotonic), r.cfg.Operators
 	r.openOlderIDs()

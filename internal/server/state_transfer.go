@@ -414,7 +414,7 @@ func (s *staged) Replay(payload []byte, following uint64) (err error) {
 // Install lets the loop change over to the state.
 func (s *staged) Install() error {
 	r := s.r
-	if err := r.outbox.adopt(&s.outbox); err != nil {
+	if err := r.outbox.adopt(&s.outbox, s.market); err != nil {
 		return err
 	}
 	// or somebody still reads it

@@ -9,6 +9,7 @@
 //	assets/book.js       price levels and their depth
 //	assets/trades.js     trades
 //	assets/candles.js    candles, drawn by TradingView's lightweight-charts
+//	assets/numbers.js    quantities and prices as text
 //	assets/replicas.js   the replicas' roles and progress
 //	assets/orders.js     order entry, at a demo only
 package page

@@ -1,10 +1,11 @@
 // The order book of one instrument: the best price levels as a table, and the depth as a picture.
 
+import { decimalsOf, number } from './numbers.js';
+
 const rows = 8; // levels shown of each side
 const reach = 20; // levels of each side that the picture is made for
 
 const id = (name) => document.getElementById(name);
-const number = (n) => n.toLocaleString('en');
 
 export class Book {
   // pick(price) is called when a price is clicked.
@@ -34,7 +35,7 @@ export class Book {
 
   update(message) {
     for (const [side, price, size] of message.changes) {
-      if (size === '0') this.levels[side].delete(price);
+      if (Number(size) === 0) this.levels[side].delete(price);
       else this.levels[side].set(price, Number(size));
     }
   }
@@ -52,10 +53,10 @@ export class Book {
   draw() {
     const bids = this.sorted('buy');
     const asks = this.sorted('sell');
-    const most = Math.max(1, bids[Math.min(bids.length, rows) - 1]?.total ?? 0, asks[Math.min(asks.length, rows) - 1]?.total ?? 0);
+    const most = Math.max(Number.MIN_VALUE, bids[Math.min(bids.length, rows) - 1]?.total ?? 0, asks[Math.min(asks.length, rows) - 1]?.total ?? 0);
     this.drawSide('buy', bids, most);
     this.drawSide('sell', asks, most);
-    const decimals = (bids[0] ?? asks[0])?.text.split('.')[1].length;
+    const decimals = decimalsOf((bids[0] ?? asks[0])?.text ?? '');
     id('spread').textContent = bids.length && asks.length ? `Spread ${(asks[0].price - bids[0].price).toFixed(decimals)}` : 'No spread';
     this.drawDepth(bids, asks, decimals);
   }
@@ -93,7 +94,7 @@ export class Book {
     id('depth-from').textContent = (middle - half).toFixed(decimals);
     id('depth-middle').textContent = middle.toFixed(decimals);
     id('depth-to').textContent = (middle + half).toFixed(decimals);
-    id('depth-most').textContent = `up to ${number(most)} shares`;
-    picture.setAttribute('aria-label', `Depth: ${number(bids.filter(near).at(-1).total)} shares to buy and ${number(asks.filter(near).at(-1).total)} to sell within ${half.toFixed(decimals)} of ${middle.toFixed(decimals)}`);
+    id('depth-most').textContent = `up to ${number(most)}`;
+    picture.setAttribute('aria-label', `Depth: ${number(bids.filter(near).at(-1).total)} to buy and ${number(asks.filter(near).at(-1).total)} to sell within ${half.toFixed(decimals)} of ${middle.toFixed(decimals)}`);
   }
 }

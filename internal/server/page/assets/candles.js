@@ -3,6 +3,7 @@
 
 import { createChart, CandlestickSeries } from './lightweight-charts.js';
 import { ask } from './feed.js';
+import { decimalsOf } from './numbers.js';
 
 const shortest = 60; // seconds; the replicas keep none that are shorter
 
@@ -56,7 +57,7 @@ export class Candles {
       if (candle && candle.time === candles.at(-1)?.time) candles.pop();
       if (candle) candles.push(candle);
     }
-    const decimals = all[0]?.price.split('.')[1].length ?? 2;
+    const decimals = decimalsOf(all[0]?.price ?? '0.00');
     this.series.applyOptions({ priceFormat: { type: 'price', precision: decimals, minMove: 10 ** -decimals } });
     this.series.setData(candles);
     this.paint();

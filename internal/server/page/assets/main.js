@@ -6,6 +6,7 @@ import { Feed, ask } from './feed.js';
 import { Orders } from './orders.js';
 import { Replicas } from './replicas.js';
 import { Trades } from './trades.js';
+import { decimalsOf, number } from './numbers.js';
 
 const id = (name) => document.getElementById(name);
 const redrawEvery = 100; // ms
@@ -23,7 +24,7 @@ const candles = new Candles(id('candles'));
 new Replicas([...cluster.replicas].sort((a, b) => a.id - b.id));
 let source = null; // the replica that the market data comes from
 let lost = null; // the one before, if it was lost
-let symbols = new Map(); // by product
+let listed = new Map(); // products by id
 let session = ''; // of the feed
 let changed = true;
 
@@ -87,25 +88,30 @@ function quote(m) {
   id('last').textContent = m.price;
   orders?.suggest(m.price);
   const size = Math.abs(change);
-  id('change').textContent = `${change < 0 ? '−' : change > 0 ? '+' : ''}${size.toFixed(m.price.split('.')[1].length)} (${((100 * size) / m.open_24h).toFixed(2)} %)`;
+  id('change').textContent = `${change < 0 ? '−' : change > 0 ? '+' : ''}${size.toFixed(decimalsOf(m.price))} (${((100 * size) / m.open_24h).toFixed(2)} %)`;
   id('change').className = change < 0 ? 'down' : change > 0 ? 'up' : '';
   id('high').textContent = m.high_24h;
   id('low').textContent = m.low_24h;
-  id('volume').textContent = Number(m.volume_24h).toLocaleString('en');
+  id('volume').textContent = number(m.volume_24h);
 }
 
 // list offers the instruments; one that is not traded now says so.
 function list(products) {
   const select = id('instrument');
-  symbols = new Map(products.map((p) => [p.id, p.base_currency]));
+  listed = new Map(products.map((p) => [p.id, p]));
+  const options = [...select.options];
   products.forEach((p, i) => {
-    const option = select.options[i] ?? select.appendChild(document.createElement('option'));
-    option.value = p.id;
-    option.textContent = p.status === 'online' ? p.base_currency : `${p.base_currency} (${p.status_message || p.status})`;
+    const option = options[i] ?? select.appendChild(document.createElement('option'));
+    const text = p.status === 'online' ? symbolOf(p) : `${symbolOf(p)} (${p.status_message || p.status})`;
+    if (option.value !== p.id) option.value = p.id;
+    if (option.textContent !== text) option.textContent = text;
   });
-  select.length = products.length;
+  for (const option of options.slice(products.length)) option.remove();
+  if (feed.product && !listed.has(feed.product) && products.length) show(products[0].id); // it was removed
   if (feed.product) select.value = feed.product;
 }
+
+const symbolOf = (product) => product.symbol ?? product.base_currency;
 
 function show(product) {
   book.clear();
@@ -115,7 +121,7 @@ function show(product) {
   id('change').textContent = '';
   history.replaceState(null, '', `#${encodeURIComponent(product)}`);
   lost = null;
-  orders?.show(symbols.get(product));
+  orders?.show(symbolOf(listed.get(product)), listed.get(product).base_increment);
   feed.show(product);
 }
 

@@ -1,7 +1,8 @@
 // Order entry, on a demo's own page: orders over the demo's FIX session, and a leader to kill.
 
+import { number } from './numbers.js';
+
 const id = (name) => document.getElementById(name);
-const number = (n) => n.toLocaleString('en');
 
 export class Orders {
   constructor(token) {
@@ -21,8 +22,11 @@ export class Orders {
     this.follow();
   }
 
-  // show makes the ticket one of another instrument.
-  show(symbol) {
+  // show makes the ticket one of another instrument, whose quantities are multiples of the lot.
+  show(symbol, lot) {
+    const quantity = id('quantity');
+    if (Number(quantity.step) !== Number(lot)) quantity.value = Number((100 * lot).toFixed(8));
+    quantity.min = quantity.step = lot;
     this.symbol = symbol;
     id('price').value = '';
     this.label();
@@ -59,7 +63,7 @@ export class Orders {
   async enter(order) {
     id('answer').textContent = '';
     try {
-      await this.request('order', { side: order.get('side'), symbol: this.symbol, quantity: Number(order.get('quantity')), price: order.get('price') ?? '' });
+      await this.request('order', { side: order.get('side'), symbol: this.symbol, quantity: number(order.get('quantity')).replaceAll(',', ''), price: order.get('price') ?? '' });
     } catch (error) {
       id('answer').textContent = `Not sent: ${error.message}`;
     }

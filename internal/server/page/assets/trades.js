@@ -1,6 +1,8 @@
 // The trades of one instrument, the newest first. Each is known by its number, so that what two
 // replicas tell of the same trades fits together.
 
+import { number } from './numbers.js';
+
 const kept = 1000;
 const rows = 24; // shown
 
@@ -38,7 +40,7 @@ export class Trades {
       const t = this.all[i];
       row.className = t.bought ? 'up' : 'down';
       row.cells[0].textContent = `${t.bought ? '▲' : '▼'} ${t.price}`;
-      row.cells[1].textContent = t.size.toLocaleString('en');
+      row.cells[1].textContent = number(t.size);
       row.cells[2].textContent = t.time.slice(11, 19);
     });
   }

@@ -1,0 +1,163 @@
+package gateway
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"exchange/book"
+	"exchange/fix"
+	"exchange/internal/listing"
+	"exchange/ouch"
+)
+
+// instruments is what the gateways know of the market's instruments. The loop changes one entry at
+// a time, and connections read without a lock.
+type instruments struct {
+	byNumber             [1 << 16]atomic.Pointer[instrument]
+	byName, byFeedSymbol nameIndex
+	revision             atomic.Uint64
+	hasDecimals          atomic.Bool
+}
+
+// instrument is one number of the book. It is never changed.
+type instrument struct {
+	fix     fix.Instrument
+	ouch    ouch.Instrument
+	listing fix.Listing
+	terms   listing.Terms
+}
+
+func nameOf(in *instrument) string       { return in.fix.Symbol }
+func feedSymbolOf(in *instrument) string { return in.terms.OnFeed() }
+
+// nameIndex is a hash table of instrument numbers. A change replaces one bucket, so its cost does
+// not grow with the market.
+type nameIndex [1 << 12]atomic.Pointer[[]uint16]
+
+func (x *nameIndex) bucket(name []byte) *atomic.Pointer[[]uint16] {
+	hash := uint32(0)
+	for _, c := range name {
+		hash = (hash + uint32(c)) * 0x9e3779b1
+	}
+	return &x[hash>>20]
+}
+
+func (t *instruments) find(x *nameIndex, name []byte, of func(*instrument) string) *instrument {
+	if numbers := x.bucket(name).Load(); numbers != nil {
+		for _, number := range *numbers {
+			if in := t.byNumber[number].Load(); of(in) == string(name) {
+				return in
+			}
+		}
+	}
+	return nil
+}
+
+// index lets a name lead to an instrument, unless a listed one has taken the name of a removed one.
+func (t *instruments) index(x *nameIndex, in *instrument, of func(*instrument) string, m *book.Market) {
+	name, numbers := of(in), []uint16{in.fix.Number}
+	if other, listed := m.InstrumentBySymbol(name); listed && other != in.fix.Number {
+		return
+	}
+	bucket := x.bucket([]byte(name))
+	if others := bucket.Load(); others != nil {
+		numbers = append(numbers, slices.DeleteFunc(slices.Clone(*others), func(number uint16) bool {
+			return of(t.byNumber[number].Load()) == name
+		})...)
+	}
+	bucket.Store(&numbers)
+}
+
+// FollowInstrument takes over what the market has under a number. The loop's.
+func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
+	t, entry, newest := &d.instruments, m.InstrumentEntry(number), m.Current(number) == number
+	terms, removed := listing.Of(entry.InstrumentSpec), entry.Retired && newest
+	if old := t.byNumber[number].Load(); old != nil && old.terms == terms && old.fix.Removed == removed {
+		return
+	}
+	in := &instrument{
+		fix: fix.Instrument{Symbol: entry.Name, Number: number, Tick: entry.Tick, Lot: entry.Lot,
+			Decimals: entry.Decimals, Removed: removed},
+		ouch:    ouch.Instrument{Symbol: ouch.MakeSymbol(entry.Symbol), Number: number, Tick: entry.Tick, Lot: entry.Lot},
+		listing: fix.Listing{FeedSymbol: terms.FeedSymbol}, terms: terms,
+	}
+	in.listing.Base, in.listing.Quote = terms.Currencies()
+	if entry.Decimals != 0 {
+		t.hasDecimals.Store(true)
+	}
+	if t.byNumber[number].Store(in); newest {
+		t.index(&t.byName, in, nameOf, m)
+		t.index(&t.byFeedSymbol, in, feedSymbolOf, m)
+	}
+	t.revision.Add(1)
+}
+
+// FollowInstruments takes over all instruments of a market that was restored. The loop's.
+func (d *Directory) FollowInstruments(m *book.Market) {
+	for number := range m.NumInstruments() {
+		d.FollowInstrument(m, uint16(number+1))
+	}
+}
+
+// Instrument finds an instrument by its name, also a removed one.
+func (d *Directory) Instrument(symbol []byte) (fix.Instrument, bool) {
+	if in := d.instruments.find(&d.instruments.byName, symbol, nameOf); in != nil {
+		return in.fix, true
+	}
+	return fix.Instrument{}, false
+}
+
+// InstrumentByNumber finds an instrument by its number.
+func (d *Directory) InstrumentByNumber(number uint16) (fix.Instrument, bool) {
+	if in := d.instruments.byNumber[number].Load(); in != nil {
+		return in.fix, true
+	}
+	return fix.Instrument{}, false
+}
+
+// ListingRevision changes after an instrument was listed, changed or removed.
+func (d *Directory) ListingRevision() uint64 { return d.instruments.revision.Load() }
+
+// Listing gives the other names of an instrument.
+func (d *Directory) Listing(number uint16) fix.Listing {
+	if in := d.instruments.byNumber[number].Load(); in != nil {
+		return in.listing
+	}
+	return fix.Listing{}
+}
+
+func (d *Directory) onFeed(symbol []byte) *instrument {
+	return d.instruments.find(&d.instruments.byFeedSymbol, symbol, feedSymbolOf)
+}
+
+// TermsOnFeed gives the present terms of the instrument with a feed symbol; none if it is unknown.
+func (d *Directory) TermsOnFeed(symbol string) listing.Terms {
+	if in := d.onFeed([]byte(symbol)); in != nil {
+		return in.terms
+	}
+	return listing.Terms{}
+}
+
+// Instrument finds an instrument by its feed symbol, which may be padded with NULs too.
+func (c *ouchClient) Instrument(symbol ouch.Symbol) (ouch.Instrument, bool) {
+	if in := c.d.onFeed(ouch.Trim(symbol[:])); in != nil {
+		return in.ouch, true
+	}
+	return ouch.Instrument{}, false
+}
+
+// InstrumentByNumber finds an instrument by its number.
+func (c *ouchClient) InstrumentByNumber(number uint16) (ouch.Instrument, bool) {
+	if in := c.d.instruments.byNumber[number].Load(); in != nil {
+		return in.ouch, true
+	}
+	return ouch.Instrument{}, false
+}
+
+// HasDecimals tells whether an instrument, or for 0 any, has other decimals than shares.
+func (c *ouchClient) HasDecimals(number uint16) bool {
+	if in := c.d.instruments.byNumber[number].Load(); in != nil {
+		return in.fix.Decimals != 0
+	}
+	return c.d.instruments.hasDecimals.Load()
+}
