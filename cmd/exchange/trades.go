@@ -50,7 +50,7 @@ order ids. The totals follow on standard error. With --participant a trade is wr
 func printTradeTotals(out io.Writer, trades *export.Trades) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	line := func(name string, t export.Totals) {
-		fmt.Fprintf(w, "%s\t%d\t%d\t%s\t\n", name, t.Trades, t.Quantity, t.Value)
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t\n", name, t.Trades, t.Quantity, t.Value)
 	}
 	fmt.Fprintln(w, "SYMBOL\tTRADES\tQUANTITY\tVALUE\t")
 	for _, t := range trades.Symbols {

@@ -31,12 +31,13 @@ const (
 	requestRejected = "request-rejected"
 )
 
-// event is a row of the table of orders. Prices are in 1/10,000 and quantities in shares; 0 is a
+// event is a row of the table of orders. Its numbers count in the units of its decimals; 0 is a
 // term that the order does not have.
 type event struct {
 	time                 int64
 	feedSession          string
 	kind, symbol, reason string
+	decimals             book.Decimals
 	party
 	origClientID string
 
@@ -53,6 +54,8 @@ type event struct {
 	liquidity               string
 	feedSeq, feedRef        uint64
 }
+
+func (e *event) units() book.Decimals { return e.decimals }
 
 // unknownValue is the filledValue of an event that does not tell it.
 const unknownValue = -1
@@ -76,12 +79,12 @@ var eventColumns = slices.Concat([]column[event]{
 	{"type", table.Name, func(e *event) table.Value { return table.String(e.orderType) }},
 	{"time_in_force", table.Name, func(e *event) table.Value { return table.String(e.timeInForce) }},
 	{"price", table.Price, func(e *event) table.Value { return table.NonZero(e.price) }},
-	{"quantity", table.Integer, func(e *event) table.Value { return table.NonZero(e.quantity) }},
-	{"filled", table.Integer, func(e *event) table.Value { return e.ofOrder(e.filled) }},
-	{"open", table.Integer, func(e *event) table.Value { return e.ofOrder(e.open) }},
+	{"quantity", table.Quantity, func(e *event) table.Value { return table.NonZero(e.quantity) }},
+	{"filled", table.Quantity, func(e *event) table.Value { return e.ofOrder(e.filled) }},
+	{"open", table.Quantity, func(e *event) table.Value { return e.ofOrder(e.open) }},
 	{"filled_value", table.Amount, func(e *event) table.Value { return e.ofOrder(e.filledValue) }},
 	{"last_price", table.Price, func(e *event) table.Value { return table.NonZero(e.lastPrice) }},
-	{"last_quantity", table.Integer, func(e *event) table.Value { return table.NonZero(e.lastQuantity) }},
+	{"last_quantity", table.Quantity, func(e *event) table.Value { return table.NonZero(e.lastQuantity) }},
 	{"trade_id", table.Integer, func(e *event) table.Value { return id(e.tradeID) }},
 	{"liquidity", table.Name, func(e *event) table.Value { return table.String(e.liquidity) }},
 	{"reason", table.Name, func(e *event) table.Value { return table.String(e.reason) }},
@@ -89,8 +92,8 @@ var eventColumns = slices.Concat([]column[event]{
 	{"stop_price", table.Price, func(e *event) table.Value { return table.NonZero(e.stopPrice) }},
 	{"trail", table.Price, func(e *event) table.Value { return table.NonZero(e.trail) }},
 	{"budget", table.Amount, func(e *event) table.Value { return table.NonZero(e.budget) }},
-	{"display_quantity", table.Integer, func(e *event) table.Value { return table.NonZero(e.display) }},
-	{"min_quantity", table.Integer, func(e *event) table.Value { return table.NonZero(e.minQuantity) }},
+	{"display_quantity", table.Quantity, func(e *event) table.Value { return table.NonZero(e.display) }},
+	{"min_quantity", table.Quantity, func(e *event) table.Value { return table.NonZero(e.minQuantity) }},
 	{"expires", table.Time, func(e *event) table.Value { return table.NonZero(e.expires) }},
 	{"feed_seq", table.Integer, func(e *event) table.Value { return id(e.feedSeq) }},
 	{"feed_ref", table.Integer, func(e *event) table.Value { return id(e.feedRef) }},
@@ -130,7 +133,7 @@ func (s *step) events(row *event, wanted func(*book.Event) bool, f func(*event) 
 			continue
 		}
 		*row = event{time: e.Time, feedSession: s.feedSession, kind: kind, symbol: in.Symbol, reason: e.Reason.String(),
-			party: s.parties.of(e, session, s.execSuffix), feedSeq: e.FeedSeq}
+			decimals: in.Decimals, party: s.parties.of(e, session, s.execSuffix), feedSeq: e.FeedSeq}
 		s.describe(row, e, in)
 		if err := f(row); err != nil {
 			return err
@@ -231,17 +234,29 @@ func (s *step) sessionOfResting(order uint64) uint16 {
 	return s.sessionsOfOrders[order]
 }
 
+// instrument is what the rows need of an instrument. Symbol is its name, not its feed symbol.
+type instrument struct {
+	Symbol    string
+	Tick, Lot int64
+	Decimals  book.Decimals
+}
+
+func (s *step) instrument(number uint16) instrument {
+	in := s.Market.InstrumentEntry(number)
+	return instrument{in.Name, in.Tick, in.Lot, in.Decimals}
+}
+
 // instrumentOf is the instrument of an event. One that is not listed has units of 1, as in the
 // gateways, and the symbol that a FIX client sent.
-func (s *step) instrumentOf(e *book.Event, kind string) book.Instrument {
+func (s *step) instrumentOf(e *book.Event, kind string) instrument {
 	number := e.Instrument
 	if e.Kind == book.CancelRejected && number == 0 {
 		number = s.Command.Instrument
 	}
 	if number != 0 && int(number) <= s.Market.NumInstruments() {
-		return s.Market.Instrument(number)
+		return s.instrument(number)
 	}
-	in := book.Instrument{Tick: 1, Lot: 1}
+	in := instrument{Tick: 1, Lot: 1}
 	if kind == rejected && e.ClientID[0] != book.NumberedID && fix.RefusedField(e) == nil {
 		in.Symbol = s.parties.clientID(&e.OrigID)
 	}
@@ -249,7 +264,7 @@ func (s *step) instrumentOf(e *book.Event, kind string) book.Instrument {
 }
 
 // describe adds what is particular to the kind of the event.
-func (s *step) describe(row *event, e *book.Event, in book.Instrument) {
+func (s *step) describe(row *event, e *book.Event, in instrument) {
 	switch {
 	case row.kind == massCancelled:
 		row.reason = fmt.Sprintf("orders cancelled: %d", e.Qty)
@@ -276,7 +291,7 @@ func (s *step) describe(row *event, e *book.Event, in book.Instrument) {
 }
 
 // setTerms adds what the order asks for.
-func (row *event) setTerms(e *book.Event, in book.Instrument) {
+func (row *event) setTerms(e *book.Event, in instrument) {
 	terms := &row.terms
 	row.side, row.orderType, row.timeInForce = e.Side.String()+row.short, OrderTypeNames[e.Type], TimeInForceNames[e.TIF]
 	if e.Type == book.Budget {
@@ -303,7 +318,7 @@ func (row *event) setTerms(e *book.Event, in book.Instrument) {
 }
 
 // setState adds the terms of an order that was accepted, and how far it is filled.
-func (row *event) setState(e *book.Event, in book.Instrument) {
+func (row *event) setState(e *book.Event, in instrument) {
 	row.setTerms(e, in)
 	row.filled, row.open, row.filledValue = e.Cum*in.Lot, e.Leaves*in.Lot, e.Notional*in.Tick*in.Lot
 	row.feedRef = e.Ref

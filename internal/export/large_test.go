@@ -17,6 +17,8 @@ import (
 
 	"exchange/book"
 	"exchange/internal/export/table"
+
+	"github.com/shopspring/decimal"
 )
 
 // tradesPerEntry makes each report of progress 65,536 trades.
@@ -64,6 +66,9 @@ func TestMemoryDoesNotGrowWithTheTrades(t *testing.T) {
 		must(t, err)
 		q, err := all.Query(t.Context(), Selection{})
 		must(t, err)
+		_, err = q.places(t.Context(), format) // a replay of its own, which writes nothing
+		must(t, err)
+		live = nil
 		trades, err := q.WriteTrades(t.Context(), format, io.Discard)
 		if must(t, err); trades.Trades != int64(count) || len(live) < 6 {
 			t.Fatalf("%s: %d trades, %d reports of progress", format, trades.Trades, len(live))
@@ -99,7 +104,7 @@ func TestDuckDBReadsEachFormatWithTheSameTotals(t *testing.T) {
 			must(t, errors.Join(err, out.Close()))
 			var want string
 			for _, s := range trades.Symbols {
-				value := fmt.Sprintf("%d.%04d", s.Value.low/table.One, s.Value.low%table.One)
+				value := decimal.RequireFromString(s.Value).StringFixed(4)
 				want += fmt.Sprintln(s.Symbol, s.Trades, s.Quantity, value, value)
 			}
 			expect(t, ask(`SELECT symbol, count(DISTINCT trade_id), sum(quantity), sum(value::DECIMAL(28,4)),
@@ -113,7 +118,7 @@ func TestDuckDBReadsEachFormatWithTheSameTotals(t *testing.T) {
 			_, err = q.WriteEvents(t.Context(), format, out)
 			must(t, errors.Join(err, out.Close()))
 			expect(t, ask("SELECT count(*), sum(last_quantity) FROM FILE WHERE event = 'filled'", files[1]),
-				fmt.Sprint(2*trades.Trades, 2*trades.Quantity))
+				fmt.Sprint(2*trades.Trades, " ", decimal.RequireFromString(string(trades.Quantity)).Mul(decimal.New(2, 0))))
 		}
 	}
 }

@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"runtime"
@@ -53,11 +54,15 @@ type Events struct {
 // WriteTrades writes a row for each trade, in the order in which they happened. After an error the
 // output is of no use. A part that the records lack is no error, unless they lack everything.
 func (q *Query) WriteTrades(ctx context.Context, format table.Format, out io.Writer) (*Trades, error) {
-	w, err := newRowWriter(format, out, tradeColumns)
+	places, err := q.places(ctx, format)
 	if err != nil {
 		return nil, err
 	}
-	totals, row := tradeTotals{bySymbol: map[string]*Totals{}}, new(trade)
+	w, err := newRowWriter(format, out, tradeColumns, places, (*trade).units)
+	if err != nil {
+		return nil, err
+	}
+	totals, row := tradeTotals{}, new(trade)
 	write := func(t *trade) error {
 		totals.add(t)
 		return w.write(t)
@@ -66,12 +71,17 @@ func (q *Query) WriteTrades(ctx context.Context, format table.Format, out io.Wri
 	if err != nil {
 		return nil, err
 	}
-	return &Trades{totals.all, totals.sorted(), covered}, w.close()
+	all, bySymbol := totals.sums()
+	return &Trades{all, bySymbol, covered}, w.close()
 }
 
 // WriteEvents is WriteTrades for all that happened to orders.
 func (q *Query) WriteEvents(ctx context.Context, format table.Format, out io.Writer) (*Events, error) {
-	w, err := newRowWriter(format, out, eventColumns)
+	places, err := q.places(ctx, format)
+	if err != nil {
+		return nil, err
+	}
+	w, err := newRowWriter(format, out, eventColumns, places, (*event).units)
 	if err != nil {
 		return nil, err
 	}
@@ -85,6 +95,33 @@ func (q *Query) WriteEvents(ctx context.Context, format table.Format, out io.Wri
 		return nil, err
 	}
 	return &Events{kinds, covered}, w.close()
+}
+
+// places gives the most decimals that the selected instruments have, if the format has to know.
+func (q *Query) places(ctx context.Context, format table.Format) (places table.Places, _ error) {
+	if format != table.Parquet {
+		return places, nil
+	}
+	d, err := q.records.directory(ctx)
+	if _, missing := errors.AsType[*MissingError](err); missing { // the replay names what is missing
+		return places, nil
+	} else if err != nil {
+		return places, err
+	}
+	for i, symbol := range d.symbols {
+		if q.selection.Symbol == "" || q.selection.Symbol == symbol {
+			widen(&places, d.decimals[i])
+		}
+	}
+	return places, nil
+}
+
+// widen makes room for the numbers of an instrument.
+func widen(p *table.Places, d book.Decimals) {
+	if d != 0 {
+		*p = table.Places{Price: max(p.Price, d.Price(), table.Decimals), Amount: max(p.Amount, d.Value()),
+			Quantity: max(p.Quantity, d.Quantity())}
+	}
 }
 
 // step is a command of the replay, with what its rows need.
@@ -160,24 +197,34 @@ func (q *Query) endsWith(session string) bool {
 // rowWriter writes rows of type T.
 type rowWriter[T any] struct {
 	columns []column[T]
+	units   func(*T) book.Decimals
 	values  []table.Value
 	table   table.Writer
 	out     *syncingWriter
 }
 
-func newRowWriter[T any](format table.Format, out io.Writer, columns []column[T]) (w *rowWriter[T], err error) {
-	w = &rowWriter[T]{columns: columns, values: make([]table.Value, len(columns)), out: newSyncingWriter(out)}
+func newRowWriter[T any](format table.Format, out io.Writer, columns []column[T], places table.Places,
+	units func(*T) book.Decimals) (w *rowWriter[T], err error) {
+	w = &rowWriter[T]{columns: columns, units: units, values: make([]table.Value, len(columns)), out: newSyncingWriter(out)}
 	heads := make([]table.Column, len(columns))
 	for i, c := range columns {
 		heads[i] = table.Column{Name: c.name, Kind: c.kind}
 	}
-	w.table, err = table.NewWriter(format, w.out, heads)
+	w.table, err = table.NewWriter(format, w.out, heads, places)
 	return w, err
 }
 
 func (w *rowWriter[T]) write(row *T) error {
+	d := w.units(row)
 	for i := range w.columns {
-		w.values[i] = w.columns[i].value(row)
+		switch w.values[i] = w.columns[i].value(row); w.columns[i].kind {
+		case table.Price:
+			w.values[i] = w.values[i].WithPlaces(d.Price())
+		case table.Amount:
+			w.values[i] = w.values[i].WithPlaces(d.Value())
+		case table.Quantity:
+			w.values[i] = w.values[i].WithPlaces(d.Quantity())
+		}
 	}
 	return w.table.Write(w.values)
 }

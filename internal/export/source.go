@@ -41,6 +41,7 @@ type Records struct {
 type directory struct {
 	zone                  *time.Location
 	symbols, participants []string
+	decimals              []book.Decimals // of the symbols
 }
 
 // A follower that runs is at most a moment behind: Open reads its journal so often, with pauses.
@@ -98,7 +99,7 @@ func (r *Records) checkToday(ctx context.Context) error {
 	return nil
 }
 
-// directory reads the newest market, once. Instruments and participants are never removed, so it
+// directory reads the newest market, once. It keeps removed instruments and participants, so it
 // has those of all days.
 func (r *Records) directory(ctx context.Context) (*directory, error) {
 	note := func(s *records.Step) error {
@@ -126,7 +127,8 @@ func (r *Records) directory(ctx context.Context) (*directory, error) {
 func directoryOf(m *book.Market) *directory {
 	d := &directory{zone: schedule.Zone(m)}
 	for i := range m.NumInstruments() {
-		d.symbols = append(d.symbols, m.Instrument(uint16(i+1)).Symbol)
+		in := m.InstrumentEntry(uint16(i + 1))
+		d.symbols, d.decimals = append(d.symbols, in.Name), append(d.decimals, in.Decimals)
 	}
 	for i := range m.NumParticipants() {
 		d.participants = append(d.participants, m.Participant(uint16(i+1)))

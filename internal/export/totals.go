@@ -6,65 +6,83 @@ import (
 	"math/big"
 	"math/bits"
 	"slices"
-	"strings"
 
-	"exchange/internal/export/table"
+	"github.com/shopspring/decimal"
+
+	"exchange/book"
 )
 
-// Totals are the sums of some trades.
+// Totals are the exact sums of some trades.
 type Totals struct {
-	Symbol   string `json:"symbol,omitempty"` // empty: of all symbols
-	Trades   int64  `json:"trades"`
-	Quantity int64  `json:"quantity"` // shares
-	Value    Sum    `json:"value"`
+	Symbol   string      `json:"symbol,omitempty"` // empty: of all symbols
+	Trades   int64       `json:"trades"`
+	Quantity json.Number `json:"quantity"`
+	Value    string      `json:"value"` // as the tables write an amount
 }
 
-func (t *Totals) add(of *trade) {
-	t.Trades++
-	t.Quantity += of.quantity
-	t.Value.add(uint64(of.value()))
-}
+// sum has 128 bits, because one trade can fill 63.
+type sum struct{ high, low uint64 }
 
-// Sum is an exact amount in 1/10,000. It has 128 bits, because one trade can fill 63.
-type Sum struct{ high, low uint64 }
-
-func (s *Sum) add(n uint64) {
+func (s *sum) add(n uint64) {
 	var carry uint64
 	s.low, carry = bits.Add64(s.low, n, 0)
 	s.high += carry
 }
 
-// String is the sum as the tables write an amount.
-func (s Sum) String() string {
+func (s sum) decimal(places int) decimal.Decimal {
 	n := new(big.Int).SetUint64(s.high)
-	n.Or(n.Lsh(n, 64), new(big.Int).SetUint64(s.low))
-	whole, fraction := n.QuoRem(n, big.NewInt(table.One), new(big.Int))
-	return whole.String() + strings.TrimPrefix(decimal(fraction.Int64()), "0")
+	return decimal.NewFromBigInt(n.Or(n.Lsh(n, 64), new(big.Int).SetUint64(s.low)), int32(-places))
 }
 
-// MarshalJSON gives a string, which keeps all digits.
-func (s Sum) MarshalJSON() ([]byte, error) { return json.Marshal(s.String()) }
+// tradeTotals sums trades in their own units. A symbol that was listed anew may have two.
+type tradeTotals map[symbolUnits]*unitTotals
 
-func decimal(n int64) string { return string(table.AppendDecimal(nil, n)) }
-
-// tradeTotals sums trades, in all and for each symbol.
-type tradeTotals struct {
-	all      Totals
-	bySymbol map[string]*Totals
+type symbolUnits struct {
+	symbol   string
+	decimals book.Decimals
 }
 
-func (t *tradeTotals) add(of *trade) {
-	if t.bySymbol[of.symbol] == nil {
-		t.bySymbol[of.symbol] = &Totals{Symbol: of.symbol}
+type unitTotals struct {
+	trades          int64
+	quantity, value sum
+}
+
+func (t tradeTotals) add(of *trade) {
+	key := symbolUnits{of.symbol, of.decimals}
+	u := t[key]
+	if u == nil {
+		u = new(unitTotals)
+		t[key] = u
 	}
-	t.bySymbol[of.symbol].add(of)
-	t.all.add(of)
+	u.trades++
+	u.quantity.add(uint64(of.quantity))
+	u.value.add(uint64(of.value()))
 }
 
-func (t *tradeTotals) sorted() []Totals {
-	list := []Totals{}
-	for _, symbol := range slices.Sorted(maps.Keys(t.bySymbol)) {
-		list = append(list, *t.bySymbol[symbol])
+// sums gives the totals of all trades, and those of each symbol in their order.
+func (t tradeTotals) sums() (all Totals, bySymbol []Totals) {
+	keys := map[string][]symbolUnits{}
+	for key := range t {
+		keys[key.symbol] = append(keys[key.symbol], key)
 	}
-	return list
+	bySymbol = []Totals{}
+	for _, symbol := range slices.Sorted(maps.Keys(keys)) {
+		bySymbol = append(bySymbol, t.of(symbol, keys[symbol]))
+	}
+	return t.of("", slices.Collect(maps.Keys(t))), bySymbol
+}
+
+func (t tradeTotals) of(symbol string, keys []symbolUnits) Totals {
+	var trades int64
+	var quantity, value decimal.Decimal
+	for _, key := range keys {
+		trades += t[key].trades
+		quantity = quantity.Add(t[key].quantity.decimal(key.decimals.Quantity()))
+		value = value.Add(t[key].value.decimal(key.decimals.Value()))
+	}
+	amount := value.String()
+	if value.Equal(value.Truncate(2)) {
+		amount = value.StringFixed(2)
+	}
+	return Totals{symbol, trades, json.Number(quantity.String()), amount}
 }

@@ -8,16 +8,19 @@ import (
 	"exchange/internal/export/table"
 )
 
-// trade is a row of the table of trades. Prices are in 1/10,000 and quantities in shares.
+// trade is a row of the table of trades. Its numbers count in the units of its decimals.
 type trade struct {
 	time            int64
 	feedSession     string
 	feedSeq, id     uint64
 	symbol          string
+	decimals        book.Decimals
 	price, quantity int64
 	aggressor       book.Side
 	sides           [2]party // by book.Side
 }
+
+func (t *trade) units() book.Decimals { return t.decimals }
 
 // value fits: see book.MaxFeedPrice.
 func (t *trade) value() int64 { return t.price * t.quantity }
@@ -29,7 +32,7 @@ var tradeColumns = slices.Concat([]column[trade]{
 	{"trade_id", table.Integer, func(t *trade) table.Value { return id(t.id) }},
 	{"symbol", table.Name, func(t *trade) table.Value { return table.String(t.symbol) }},
 	{"price", table.Price, func(t *trade) table.Value { return table.Number(t.price) }},
-	{"quantity", table.Integer, func(t *trade) table.Value { return table.Number(t.quantity) }},
+	{"quantity", table.Quantity, func(t *trade) table.Value { return table.Number(t.quantity) }},
 	{"value", table.Amount, func(t *trade) table.Value { return table.Number(t.value()) }},
 	{"aggressor", table.Name, func(t *trade) table.Value { return table.String(t.aggressor.String()) }},
 },
@@ -47,12 +50,12 @@ func (s *step) trades(t *trade, f func(*trade) error) error {
 		if i+1 == len(s.Events) || s.Events[i+1].Match != resting.Match {
 			return fmt.Errorf("invariant violated: trade %d in entry %d has one side", resting.Match, s.Entry)
 		}
-		incoming, in := &s.Events[i+1], s.Market.Instrument(resting.Instrument)
+		incoming, in := &s.Events[i+1], s.instrument(resting.Instrument)
 		if !s.selects(in.Symbol, resting.Session) && !s.selects(in.Symbol, incoming.Session) {
 			continue
 		}
 		*t = trade{time: resting.Time, feedSession: s.feedSession, feedSeq: resting.FeedSeq, id: resting.Match,
-			symbol: in.Symbol, price: resting.LastPrice * in.Tick, quantity: resting.LastQty * in.Lot,
+			symbol: in.Symbol, decimals: in.Decimals, price: resting.LastPrice * in.Tick, quantity: resting.LastQty * in.Lot,
 			aggressor: incoming.Side}
 		t.sides[resting.Side] = s.parties.of(resting, resting.Session, s.execSuffix)
 		t.sides[incoming.Side] = s.parties.of(incoming, incoming.Session, s.execSuffix)

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -94,6 +95,7 @@ func randomDays(t *testing.T) *venue {
 // the order in its own book.
 func feedTrades(t *testing.T, v *venue) (lines map[string]string, totals map[string]Totals) {
 	lines, totals = map[string]string{}, map[string]Totals{}
+	sums := map[string][3]int64{}
 	session, prices, symbols := "DAY1", map[uint64]uint32{}, map[uint16]string{}
 	for i := range v.events {
 		e := &v.events[i]
@@ -120,10 +122,10 @@ func feedTrades(t *testing.T, v *venue) (lines map[string]string, totals map[str
 			if m.Type == 'E' {
 				m.Price = prices[m.Ref]
 			}
-			lines[session] += fmt.Sprintln(e.FeedSeq, m.Match, symbols[m.Locate], decimal(int64(m.Price)), m.Shares)
-			sum := totals[session]
-			sum.Trades, sum.Quantity, sum.Value.low = sum.Trades+1, sum.Quantity+int64(m.Shares), sum.Value.low+m.Shares*uint64(m.Price)
-			totals[session] = sum
+			lines[session] += fmt.Sprintln(e.FeedSeq, m.Match, symbols[m.Locate], new(event).priceText(int64(m.Price)), m.Shares)
+			n := sums[session]
+			n = [3]int64{n[0] + 1, n[1] + int64(m.Shares), n[2] + int64(m.Shares)*int64(m.Price)}
+			sums[session], totals[session] = n, Totals{"", n[0], json.Number(fmt.Sprint(n[1])), new(event).valueText(n[2])}
 		}
 	}
 	return lines, totals
@@ -141,9 +143,9 @@ func TestTradesAndTotalsEqualTheFeeds(t *testing.T) {
 }
 
 func TestASumDoesNotOverflow(t *testing.T) {
-	var s Sum
+	var s sum
 	for range 3 {
 		s.add(math.MaxInt64)
 	}
-	expect(t, s.String(), "2767011611056432.7421")
+	expect(t, s.decimal(4).String(), "2767011611056432.7421")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/export/table"
+	"exchange/internal/fixedpoint"
 )
 
 // wordsTime is how the sentences write a time.
@@ -67,13 +68,13 @@ func (l *life) outcome(end time.Time) string {
 		}
 	}
 	if !l.ended() {
-		state = fmt.Sprintf("It was still open at %s, with %d", end.Format(wordsTime), last.open)
+		state = fmt.Sprintf("It was still open at %s, with %s", end.Format(wordsTime), last.quantityText(last.open))
 	} else if !l.begins() && state == "It is filled" && last.filled < last.quantity {
 		state = "It has ended"
 	}
-	text := fmt.Sprintf("%s: %d of %d traded", state, last.filled, last.quantity)
+	text := fmt.Sprintf("%s: %s of %s traded", state, last.quantityText(last.filled), last.quantityText(last.quantity))
 	if last.filledValue > 0 {
-		text += ", for " + decimal(last.filledValue)
+		text += ", for " + last.valueText(last.filledValue)
 	}
 	return text + "."
 }
@@ -86,27 +87,31 @@ func (e *event) sentence(zone *time.Location) string {
 	case rejected:
 		return fmt.Sprintf("rejected (%s): %s", e.reason, e.termsText(zone))
 	case rested:
-		return fmt.Sprintf("rests in the book: %d at %s", e.open, decimal(e.price))
+		return fmt.Sprintf("rests in the book: %s at %s", e.quantityText(e.open), e.priceText(e.price))
 	case carriedOver:
-		return fmt.Sprintf("carried over into the new day: %d at %s", e.open, decimal(e.price))
+		return fmt.Sprintf("carried over into the new day: %s at %s", e.quantityText(e.open), e.priceText(e.price))
 	case triggered:
-		return fmt.Sprintf("triggered: the market reached its stop price %s", decimal(e.stopPrice))
+		return fmt.Sprintf("triggered: the market reached its stop price %s", e.priceText(e.stopPrice))
 	case filled:
 		verb := "bought"
 		if strings.HasPrefix(e.side, "sell") {
 			verb = "sold"
 		}
-		return fmt.Sprintf("%s %d at %s in trade %d, as %s; %d filled, %d open", verb, e.lastQuantity, decimal(e.lastPrice),
-			e.tradeID, e.liquidity, e.filled, e.open)
+		return fmt.Sprintf("%s %s at %s in trade %d, as %s; %s filled, %s open", verb, e.quantityText(e.lastQuantity),
+			e.priceText(e.lastPrice), e.tradeID, e.liquidity,
+			e.quantityText(e.filled), e.quantityText(e.open))
 	case refreshed:
-		return fmt.Sprintf("shows its next part, at the back of the queue; %d open", e.open)
+		return fmt.Sprintf("shows its next part, at the back of the queue; %s open", e.quantityText(e.open))
 	case replaced:
-		return fmt.Sprintf("replaced by %s, at the back of the queue: %s; %d open", e.ids(), e.termsText(zone), e.open)
+		return fmt.Sprintf("replaced by %s, at the back of the queue: %s; %s open", e.ids(), e.termsText(zone),
+			e.quantityText(e.open))
 	case reduced:
 		if e.reason != "" {
-			return fmt.Sprintf("reduced by %d (%s); %d open", e.lastQuantity, e.reason, e.open)
+			return fmt.Sprintf("reduced by %s (%s); %s open", e.quantityText(e.lastQuantity), e.reason,
+				e.quantityText(e.open))
 		}
-		return fmt.Sprintf("changed in its place, as %s: %s; %d open", e.ids(), e.termsText(zone), e.open)
+		return fmt.Sprintf("changed in its place, as %s: %s; %s open", e.ids(), e.termsText(zone),
+			e.quantityText(e.open))
 	case cancelled, expired:
 		why := " (" + e.reason + ")"
 		if e.origClientID != "" && e.origClientID != e.clientID {
@@ -114,7 +119,7 @@ func (e *event) sentence(zone *time.Location) string {
 		} else if rest, repeats := strings.CutPrefix(e.reason, e.kind); repeats {
 			why = rest
 		}
-		return fmt.Sprintf("%s%s; %d did not trade", e.kind, why, e.quantity-e.filled)
+		return fmt.Sprintf("%s%s; %s did not trade", e.kind, why, e.quantityText(e.quantity-e.filled))
 	case cancelRejected, replaceRejected:
 		return fmt.Sprintf("request %s to %s %s was rejected (%s)", cmp.Or(e.clientID, "without an id"),
 			strings.TrimSuffix(e.kind, "-rejected"), e.origClientID, e.reason)
@@ -145,18 +150,26 @@ func (e *event) termsText(zone *time.Location) string {
 		}
 	}
 	add(e.side != "", "%s", strings.ReplaceAll(e.side, "_", " "))
-	add(e.quantity != 0, "%d", e.quantity)
+	add(e.quantity != 0, "%s", e.quantityText(e.quantity))
 	add(e.symbol != "", "%s", e.symbol)
-	add(e.price != 0, "at %s", decimal(e.price))
+	add(e.price != 0, "at %s", e.priceText(e.price))
 	parts = []string{strings.Join(parts, " ")}
 	add(e.orderType != "", "%s", e.orderType)
-	add(e.budget != 0, "for %s in all", decimal(e.budget))
-	add(e.stopPrice != 0, "stop price %s", decimal(e.stopPrice))
-	add(e.trail != 0, "trailing by %s", decimal(e.trail))
+	add(e.budget != 0, "for %s in all", e.valueText(e.budget))
+	add(e.stopPrice != 0, "stop price %s", e.priceText(e.stopPrice))
+	add(e.trail != 0, "trailing by %s", e.priceText(e.trail))
 	add(e.expires == 0 && e.timeInForce != "", "%s", timeInForceWords[e.timeInForce])
 	add(e.expires != 0, "good till %s", time.Unix(0, e.expires).In(zone).Format(time.DateTime))
-	add(e.display != 0, "showing %d", e.display)
-	add(e.minQuantity != 0, "at least %d", e.minQuantity)
+	add(e.display != 0, "showing %s", e.quantityText(e.display))
+	add(e.minQuantity != 0, "at least %s", e.quantityText(e.minQuantity))
 	add(e.conditions != "", "%s", strings.ReplaceAll(e.conditions, "|", ", "))
 	return strings.Join(parts, ", ")
 }
+
+func (e *event) priceText(n int64) string {
+	return string(table.AppendDecimal(nil, n, e.decimals.Price()))
+}
+func (e *event) valueText(n int64) string {
+	return string(table.AppendDecimal(nil, n, e.decimals.Value()))
+}
+func (e *event) quantityText(n int64) string { return fixedpoint.Format(n, e.decimals.Quantity(), 0) }

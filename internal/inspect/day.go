@@ -71,8 +71,7 @@ func (d *DayWriter) Observe(m *book.Market, events []book.Event) {
 			for len(d.specs) <= int(e.Instrument) {
 				d.specs = append(d.specs, itch.InstrumentInfo{})
 			}
-			in := m.Instrument(e.Instrument)
-			d.specs[e.Instrument] = itch.MakeInstrumentInfo(in.Symbol, in.Tick, in.Lot)
+			d.specs[e.Instrument] = itch.InfoOf(e)
 		}
 		if e.FeedSeq == 0 {
 			continue

@@ -8,8 +8,7 @@ import (
 	"time"
 
 	"exchange/book"
-
-	"github.com/shopspring/decimal"
+	"exchange/internal/fixedpoint"
 )
 
 // History prints events: all, or those of one order.
@@ -62,23 +61,30 @@ func describeEvent(m *book.Market, entry uint64, e *book.Event) string {
 	if e.Kind == book.SystemEventOccurred || e.Kind == book.TradingStateChanged || e.Kind == book.SessionMessageSent {
 		part("%c", e.Code)
 	}
-	in := book.Instrument{Tick: 1, Lot: 1}
+	in := book.InstrumentSpec{Tick: 1, Lot: 1}
 	if e.Instrument != 0 {
-		in = m.Instrument(e.Instrument)
-		part("%s", in.Symbol)
+		in = m.InstrumentEntry(e.Instrument).InstrumentSpec
+		part("%s", in.Name)
 	}
-	price := func(ticks int64) string { return decimal.New(ticks*in.Tick, -4).String() }
+	price := func(ticks int64) string { return fixedpoint.Format(ticks*in.Tick, in.Decimals.Price(), 0) }
+	quantity := func(lots int64) string { return fixedpoint.Format(lots*in.Lot, in.Decimals.Quantity(), 0) }
 	if e.OrderID != 0 {
 		part("order %d", e.OrderID)
 	}
 	if e.ClientID[0] > ' ' {
 		part("%s", idText(&e.ClientID))
 	}
-	if e.Qty != 0 && e.Kind != book.InstrumentListed {
-		part("%s", fmt.Sprintf("%s %d@%s", e.Side, e.Qty*in.Lot, price(e.Price)))
+	switch {
+	case e.Qty == 0, e.Kind == book.InstrumentListed, e.Kind == book.ReferenceChanged:
+	case e.Kind == book.RecordDone:
+		part("%d orders end", e.Qty)
+	case e.Type == book.Budget:
+		part("%s", fmt.Sprintf("%s %s for %s", e.Side, quantity(e.Qty), fixedpoint.Format(e.Price*in.Tick*in.Lot, in.Decimals.Value(), 0)))
+	default:
+		part("%s", fmt.Sprintf("%s %s@%s", e.Side, quantity(e.Qty), price(e.Price)))
 	}
 	if e.Kind == book.Filled {
-		part("%s", fmt.Sprintf("trade %d: %d@%s, %d open", e.Match, e.LastQty*in.Lot, price(e.LastPrice), e.Leaves*in.Lot))
+		part("%s", fmt.Sprintf("trade %d: %s@%s, %s open", e.Match, quantity(e.LastQty), price(e.LastPrice), quantity(e.Leaves)))
 	}
 	if e.Reason != 0 && e.Kind != book.SessionMessageSent {
 		part("%s", e.Reason)

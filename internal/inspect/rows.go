@@ -4,6 +4,7 @@
 package inspect
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"exchange/book"
 	"exchange/internal/export"
 	"exchange/internal/export/table"
+	"exchange/internal/listing"
 )
 
 // Row is one command of an entry. Prices and quantities are in the instrument's ticks and
@@ -31,6 +33,9 @@ type Row struct {
 	ClientID   string `json:"client_id,omitempty"`
 	OrigID     string `json:"orig_id,omitempty"`
 	Code       string `json:"code,omitempty"`
+	// Record says what a change of reference data asks for. It never has settings or password
+	// hashes.
+	Record string `json:"record,omitempty"`
 }
 
 // newLeader is the name of an entry without commands: a leader writes one before all others.
@@ -54,20 +59,48 @@ func (row Row) of(c *book.Command) Row {
 
 // readable gives the command that a row shows. A record has one row, for its last part, and none of
 // its encoded bytes; nil: this is another part.
-func readable(c *book.Command, records *book.RecordReader) *book.Command {
+func readable(c *book.Command, records *book.RecordReader) (_ *book.Command, text string) {
 	if c.Kind != book.RecordPart {
-		return c
+		return c, ""
 	}
 	record, last := records.Read(c)
 	if !last {
-		return nil
+		return nil, ""
 	}
 	shown := book.Command{Kind: c.Kind, Code: c.Code, Time: c.Time}
 	if l, is := record.(book.Listing); is {
 		shown = book.Command{Kind: book.ListInstrument, Price: l.Tick, Qty: l.Lot, Time: c.Time}
 		copy(shown.ClientID[:], l.Symbol)
 	}
-	return &shown
+	return &shown, recordText(record)
+}
+
+// recordText names each field that it shows, so that a secret in a new field stays out.
+func recordText(record book.Record) string {
+	change := func(op book.Op, kind, name, format string, args ...any) string {
+		text := fmt.Sprintf("%s %s %q", cmp.Or(op, "put"), kind, name)
+		if op != book.OpRemove && format != "" {
+			text += ": " + fmt.Sprintf(format, args...)
+		}
+		return text
+	}
+	switch r := record.(type) {
+	case book.InstrumentChange:
+		if t := listing.Of(r.InstrumentSpec); t.Decimals.Valid() {
+			return change(r.Op, "instrument", r.Name, "tick %s, lot %s, feed symbol %q", t.Price(t.Tick), t.Quantity(t.Lot), t.OnFeed())
+		}
+	case book.ParticipantChange:
+		return change(r.Op, "participant", r.Name, "")
+	case book.SessionChange:
+		return change(r.Op, "session", r.Name, "participant %q", r.Participant)
+	case book.OperatorChange:
+		return change(r.Op, "operator", r.Name, "")
+	case book.Note:
+		return fmt.Sprintf("note on %q", r.Name)
+	case book.ActionNote:
+		return fmt.Sprintf("action %q of %q on %q: %q", r.Verb, r.Operator, r.Subject, r.Result)
+	}
+	return ""
 }
 
 // String is the row in a line for people.
@@ -89,6 +122,7 @@ func (row *Row) String() string {
 	part("%d ticks", row.Price, row.Price != 0)
 	part("%q", row.ClientID, row.ClientID != "")
 	part("for %q", row.OrigID, row.OrigID != "")
+	part("%s", row.Record, row.Record != "")
 	return b.String()
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/consensus/journal"
 	"exchange/internal/export/table"
 )
 
@@ -19,10 +20,10 @@ func TestARecordHasOneReadableRow(t *testing.T) {
 	var records book.RecordReader
 	var got []string
 	for i := range parts {
-		if c := readable(&parts[i], &records); c != nil {
+		if c, _ := readable(&parts[i], &records); c != nil {
 			row := Row{}.of(c)
 			var line strings.Builder
-			w, _ := table.NewWriter(table.CSV, &line, journalColumns[4:])
+			w, _ := table.NewWriter(table.CSV, &line, journalColumns[4:], table.Places{})
 			if err := errors.Join(w.Write(row.columns()[4:]), w.Close()); err != nil {
 				t.Fatal(err)
 			}
@@ -32,5 +33,28 @@ func TestARecordHasOneReadableRow(t *testing.T) {
 	want := []string{"list,0,0,,,,1,100,GHI,,", "list,0,0,,,,0,1," + strings.Repeat("X", len(book.ClientID{})) + ",,", "record,0,0,,,,0,0,,,1"}
 	if !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestRecordsAreShownWithoutSecrets(t *testing.T) {
+	const secret = `{"password_hash":"argon2"}`
+	for record, want := range map[book.Record]string{
+		book.InstrumentChange{Op: book.OpAdd, InstrumentSpec: book.InstrumentSpec{Name: "BTC-USD",
+			Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}}: `add instrument "BTC-USD": tick 0.01, lot 0.00001, feed symbol "BTC-USD"`,
+		book.SessionChange{SessionSpec: book.SessionSpec{Name: "A>B", Participant: "F", Settings: secret}}: `put session "A>B": participant "F"`,
+		book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: secret}}:                `put operator "ann"`,
+		book.Note{Name: "session A>B", Text: secret}:                                                       `note on "session A>B"`,
+	} {
+		m := book.NewMarket(book.Limits{})
+		m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, nil)
+		parts, err := m.AppendRecord(nil, record, 0)
+		var rows []string
+		err = errors.Join(err, rowsTo(func(row *Row) error {
+			rows = append(rows, row.Record+row.ClientID+row.OrigID)
+			return nil
+		})(&journal.Record{}, parts))
+		if err != nil || len(rows) != 1 || rows[0] != want {
+			t.Errorf("%q, %v; want %q", rows, err, want)
+		}
 	}
 }

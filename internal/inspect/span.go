@@ -89,8 +89,9 @@ func rowsTo(f func(*Row) error) func(*journal.Record, []book.Command) error {
 			return f(&base)
 		}
 		for i := 0; i < len(commands) && err == nil; i++ {
-			if c := readable(&commands[i], &parts); c != nil {
+			if c, text := readable(&commands[i], &parts); c != nil {
 				row := base.of(c)
+				row.Record = text
 				err = f(&row)
 			}
 		}
@@ -100,7 +101,7 @@ func rowsTo(f func(*Row) error) func(*journal.Record, []book.Command) error {
 
 // WriteCSV writes the names of the columns, and then the span's rows. It returns their number.
 func (s Span) WriteCSV(w io.Writer, dir string) (rows int, missing []records.Gap, err error) {
-	out, err := table.NewWriter(table.CSV, w, journalColumns)
+	out, err := table.NewWriter(table.CSV, w, journalColumns, table.Places{})
 	if err != nil {
 		return 0, nil, err
 	}

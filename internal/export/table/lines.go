@@ -50,7 +50,7 @@ func appendCSVRow(b []byte, columns []Column, row []Value) []byte {
 		case c.Kind == Text || c.Kind == Name:
 			b = appendCSVText(b, v.text)
 		default:
-			b = appendNumber(b, c.Kind, v.number)
+			b = appendNumber(b, c.Kind, v)
 		}
 		b = append(b, ',')
 	}
@@ -84,7 +84,7 @@ func isFormula(s string) bool {
 	return false
 }
 
-// appendJSONRow writes decimals as strings, because most readers make floats of JSON's numbers.
+// appendJSONRow writes money as strings, because most readers make floats of JSON's numbers.
 func appendJSONRow(b []byte, columns []Column, row []Value) []byte {
 	b = append(b, '{')
 	for i, c := range columns {
@@ -94,10 +94,10 @@ func appendJSONRow(b []byte, columns []Column, row []Value) []byte {
 			b = append(b, "null"...)
 		case c.Kind == Text || c.Kind == Name:
 			b = appendJSONText(b, v.text)
-		case c.Kind == Integer:
-			b = appendNumber(b, c.Kind, v.number)
+		case c.Kind == Integer || c.Kind == Quantity:
+			b = appendNumber(b, c.Kind, v)
 		default:
-			b = append(appendNumber(append(b, '"'), c.Kind, v.number), '"')
+			b = append(appendNumber(append(b, '"'), c.Kind, v), '"')
 		}
 		b = append(b, ',')
 	}

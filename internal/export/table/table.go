@@ -1,7 +1,7 @@
 // Package table writes rows of typed values as CSV, JSON Lines or Parquet. It knows nothing of
 // orders. Every writer needs bounded memory, however many rows it gets.
 //
-//	w, err := table.NewWriter(table.CSV, file, []table.Column{{Name: "price", Kind: table.Price}})
+//	w, err := table.NewWriter(table.CSV, file, []table.Column{{Name: "price", Kind: table.Price}}, table.Places{})
 //	err = w.Write([]table.Value{table.Number(100500)})
 //	err = w.Close()
 //
@@ -23,15 +23,19 @@ const (
 	Text Kind = iota
 	Name
 	Integer
-	// Price and Amount are decimals in 1/10,000. A Price is between -MaxPrice and MaxPrice.
+	// Price and Amount are decimals, by default in 1/10,000. The units of a Price are between
+	// -MaxPrice and MaxPrice.
 	Price
 	Amount
 	// Time is ns since the Unix epoch.
 	Time
+	// Quantity is a decimal, by default a whole number.
+	Quantity
 )
 
 const (
-	// Decimals is how many digits of a Price or an Amount are behind the point, and One is 1.0000.
+	// Decimals is how many digits of a Price or an Amount are behind the point by default, and One
+	// is 1.0000 then.
 	Decimals = 4
 	One      = 10_000
 	// MaxPrice has the 18 digits that Parquet's decimals of 64 bits hold.
@@ -49,6 +53,36 @@ type Value struct {
 	number int64
 	text   string
 	set    bool
+	// places is how many digits of the number are behind the point, if scaled.
+	scaled bool
+	places uint8
+}
+
+// WithPlaces gives a Price, Amount or Quantity another number of digits behind the point.
+func (v Value) WithPlaces(places int) Value {
+	v.scaled, v.places = true, uint8(places)
+	return v
+}
+
+func (v *Value) placesIn(kind Kind) int {
+	if v.scaled {
+		return int(v.places)
+	}
+	return Places{}.of(kind)
+}
+
+// Places are the most digits behind the point that the values of each kind of decimal have. Parquet
+// needs them in advance. The zero value has the defaults.
+type Places struct{ Price, Amount, Quantity int }
+
+func (p Places) of(kind Kind) int {
+	switch kind {
+	case Price:
+		return max(p.Price, Decimals)
+	case Amount:
+		return max(p.Amount, Decimals)
+	}
+	return p.Quantity
 }
 
 // Number is a value of a column that has no text.
@@ -102,14 +136,14 @@ func FormatOf(path string) (Format, bool) {
 }
 
 // NewWriter begins a table. It buffers what it writes to w.
-func NewWriter(format Format, w io.Writer, columns []Column) (Writer, error) {
+func NewWriter(format Format, w io.Writer, columns []Column, places Places) (Writer, error) {
 	switch format {
 	case CSV:
 		return newCSV(w, columns), nil
 	case JSONLines:
 		return &lineWriter{out: w, columns: columns, appendRow: appendJSONRow}, nil
 	case Parquet:
-		return newParquet(w, columns), nil
+		return newParquet(w, columns, places), nil
 	}
 	return nil, fmt.Errorf("there is no format %q", format)
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"exchange/internal/fixedpoint"
 )
 
 // Printable gives text as valid UTF-8 on one line. Each byte of a control character or of invalid
@@ -35,18 +37,10 @@ func Printable(s string) string {
 	return string(b)
 }
 
-// AppendDecimal appends a number of 1/10,000 exactly, with two to four digits behind the point.
-func AppendDecimal(b []byte, n int64) []byte {
-	size := uint64(n)
-	if n < 0 {
-		b, size = append(b, '-'), -size
-	}
-	b = strconv.AppendUint(b, size/One, 10)
-	point := len(b)
-	b = strconv.AppendUint(b, One+size%One, 10) // the 1 keeps leading zeros, and becomes the point
-	b[point] = '.'
-	for len(b) > point+len(".00") && b[len(b)-1] == '0' {
-		b = b[:len(b)-1]
+// AppendDecimal appends a price or an amount exactly, with at least two digits behind the point.
+func AppendDecimal(b []byte, n int64, places int) []byte {
+	if b = fixedpoint.Append(b, n, places, min(places, 2)); places < 2 {
+		b = append(b, ".00"[2*places:]...)
 	}
 	return b
 }
@@ -63,10 +57,13 @@ func appendTime(b []byte, ns int64) []byte {
 }
 
 // appendNumber appends a value that is no text.
-func appendNumber(b []byte, kind Kind, n int64) []byte {
+func appendNumber(b []byte, kind Kind, v *Value) []byte {
+	n := v.number
 	switch kind {
 	case Price, Amount:
-		return AppendDecimal(b, n)
+		return AppendDecimal(b, n, v.placesIn(kind))
+	case Quantity:
+		return fixedpoint.Append(b, n, v.placesIn(kind), 0)
 	case Time:
 		return appendTime(b, n)
 	}
