@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/cli/lineedit"
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/textfile"
@@ -33,6 +35,7 @@ type clientOptions struct {
 	patience time.Duration
 
 	passwordFile string
+	decimals     []string
 }
 
 // demoAddresses, as the value of --ouch, stands for the addresses of the demo or of -c.
@@ -77,6 +80,7 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 	f.StringVar(&o.passwordFile, "password-file", "", "file whose first line is the password")
 	c.MarkFlagsMutuallyExclusive("password", "password-file")
 	o.secure.Flags(c)
+	f.StringArrayVar(&o.decimals, "decimals", nil, "with --ouch, an instrument's decimals of prices and quantities, like BTC-USD=2,5; may be repeated (default: asked of the demo, or of the cluster of -c)")
 	f.DurationVar(&o.patience, "patience", 10*time.Second, "how long to wait for a logon, and at the end for answers")
 	return c
 }
@@ -92,14 +96,19 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	} else if port, s.Username = cluster.Replica.OUCHAddress, cmp.Or(s.Username, "OUCH1"); o.ouch != demoAddresses {
 		s.Addresses, err = addressesOf("--ouch", o.ouch)
 	}
-	if err != nil || s.Addresses != nil && o.dir == "" && o.config == "" {
+	told, bad := desk.ParseDecimals(o.decimals)
+	if len(told) > 0 && !d.OUCH {
+		bad = errors.New("--decimals is for --ouch: FIX has true decimals")
+	}
+	if err = cmp.Or(err, bad); err != nil || s.Addresses != nil && o.dir == "" && o.config == "" {
+		d.Find = finder(told, nil)
 		return d, err
 	}
 	source, f, err := describedBy(o.config, o.dir)
 	if err != nil {
 		return d, err
 	}
-	if s.Addresses == nil {
+	if d.Find = finder(told, f.Products()); s.Addresses == nil {
 		s.Addresses = f.Addresses(port)
 	}
 	if d.Symbols = f.Symbols(); d.OUCH {
@@ -117,6 +126,20 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	}
 	s.Username, s.Password = cmp.Or(s.Username, f.FIXSessions[at].Username), cmp.Or(s.Password, f.FIXSessions[at].Password)
 	return d, nil
+}
+
+// finder gives the decimals that the user has told, or else those that the cluster lists.
+func finder(told map[string]book.Decimals, listed *cluster.Products) func(string) (string, book.Decimals, error) {
+	return func(symbol string) (string, book.Decimals, error) {
+		if d, known := told[symbol]; known || listed == nil && len(told) > 0 {
+			return symbol, d, nil
+		}
+		if listed == nil {
+			return symbol, 0, errors.New("OUCH does not tell them")
+		}
+		l, _, err := listed.Find(symbol)
+		return l.FeedSymbol, l.Decimals, err
+	}
 }
 
 // typeAhead bounds the lines that are read and not yet executed.

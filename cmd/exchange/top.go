@@ -51,7 +51,7 @@ it prints the replicas once, as status does.
 			} else {
 				symbol = f.Instruments[0].Symbol
 			}
-			if err := o.complete(symbol); err != nil {
+			if symbol, err = o.complete(symbol); err != nil {
 				return err
 			}
 			s := newScreen(c.OutOrStdout(), symbol, 10)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/outfile"
 	"exchange/internal/client/watch"
@@ -66,7 +68,7 @@ const feedPatience = 10 * time.Second
 
 func runWatch(out io.Writer, symbol string, o watchOptions) (err error) {
 	o.GiveUpAfter = feedPatience
-	if err := o.complete(symbol); err != nil {
+	if symbol, err = o.complete(symbol); err != nil {
 		return err
 	}
 	if o.capture != "" {
@@ -102,26 +104,37 @@ func (o *watchOptions) show(s *screen) error {
 	return failed(s.Follow(ctx, o.Source))
 }
 
-// complete reads the flags into the Source, and the cluster's description if they need it.
-func (o *watchOptions) complete(symbol string) (err error) {
+// complete reads the flags into the Source, and the cluster's description if they need it. It
+// gives the instrument's feed symbol.
+func (o *watchOptions) complete(symbol string) (_ string, err error) {
 	if o.TLS, err = o.secure.Config(); err != nil {
-		return err
+		return "", err
 	}
 	var bad error
 	o.Feed, bad = addressesOf("--feed", o.feed)
 	o.Glimpse, err = addressesOf("--glimpse", o.glimpse)
+	if !o.NeedsCluster() && len(symbol) > book.MaxSymbol {
+		bad = fmt.Errorf("%s: the feed has names of up to %d characters; give the feed_symbol that /products lists",
+			symbol, book.MaxSymbol)
+	}
 	if err = errors.Join(bad, err); err != nil || !o.NeedsCluster() {
-		return err
+		return symbol, err
 	}
 	if o.TLS != nil {
-		return errors.New("TLS needs the addresses --feed and --glimpse (itch_tls and glimpse_tls in the configuration); " +
+		return "", errors.New("TLS needs the addresses --feed and --glimpse (itch_tls and glimpse_tls in the configuration); " +
 			"--lines are datagrams without TLS")
 	}
 	if _, o.Cluster, err = describedBy(o.config, o.dir); err != nil {
-		return err
+		return "", err
 	}
-	if known := o.Cluster.Symbols(); !slices.Contains(known, symbol) {
-		return fmt.Errorf("unknown instrument %s: there are %s", symbol, strings.Join(known, ", "))
+	l, listed, unanswered := o.Cluster.Products().Find(symbol)
+	if known := o.Cluster.Symbols(); !listed && (unanswered == nil || !slices.Contains(known, symbol)) {
+		const shown = 20
+		if len(known) > shown {
+			known = append(known[:shown], "…")
+		}
+		return "", fmt.Errorf("unknown instrument %s: there are %s", symbol,
+			strings.Join(slices.DeleteFunc(known, func(s string) bool { return s == symbol }), ", "))
 	}
-	return nil
+	return cmp.Or(l.FeedSymbol, symbol), nil
 }

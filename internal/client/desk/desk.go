@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/cli/spelling"
 	"exchange/internal/client"
 )
@@ -29,6 +30,9 @@ type Options struct {
 	OUCH    bool
 	// Symbols are the market's instruments, as far as they are known.
 	Symbols []string
+	// Find gives the feed symbol and the decimals of a symbol or a feed symbol, for OUCH. An error
+	// says why they are not known: the instrument then counts as a share. Nil: all do.
+	Find func(symbol string) (feedSymbol string, _ book.Decimals, _ error)
 	// Patience bounds the wait for the logon, and for answers at the end of the input.
 	Patience time.Duration
 	// Typed says that a person types the commands, for whom a wrong line is no failure.
@@ -166,6 +170,7 @@ const Summary = "buy SYMBOL QTY@PRICE | sell … | replace ID QTY@PRICE | cancel
 // Help describes the commands.
 const Help = `  buy ABC 100@10.00                  a limit order; also: buy abc 100 @ 10
   sell ABC 100@market                a market order
+  buy BTC-USD 0.005@65000            decimals, as far as the instrument has them
   buy ABC 100@10.00 ioc              time in force: day, ioc, fok or (FIX) gtc
   sell ABC 100@market stop=9.50      (FIX) a stop order
   sell ABC 100@9.40 stop=9.50        (FIX) a stop-limit order
@@ -318,7 +323,7 @@ func (d *desk) replaced(o order, old, left string) {
 	d.say("< %s replaces %s: %s, %s", o.id, old, o.terms(), left)
 }
 
-func (d *desk) filled(id string, qty, price int64, left string) {
+func (d *desk) filled(id, qty, price, left string) {
 	d.Show(Fill, fmt.Sprintf("< %s filled %s, %s", id, at(qty, price), left))
 }
 

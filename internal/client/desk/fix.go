@@ -81,13 +81,13 @@ const (
 func termFields(o order) []string {
 	fields, ordType := []string{fmt.Sprint("38=", o.qty)}, 1
 	if !o.market {
-		fields, ordType = append(fields, "44="+fix.FormatPrice(o.price)), 2
+		fields, ordType = append(fields, "44="+o.price), 2
 	}
-	if o.stop != nil { // market (1) becomes stop (3), and limit (2) stop limit (4)
-		fields, ordType = append(fields, "99="+fix.FormatPrice(*o.stop)), ordType+2
+	if o.stop != "" { // market (1) becomes stop (3), and limit (2) stop limit (4)
+		fields, ordType = append(fields, "99="+o.stop), ordType+2
 	}
-	if o.budget != nil {
-		fields = append(fields, "152="+fix.FormatPrice(*o.budget))
+	if o.budget != "" {
+		fields = append(fields, "152="+o.budget)
 	}
 	return append(fields, fmt.Sprint("40=", ordType))
 }
@@ -169,7 +169,7 @@ func (f *fixDesk) identify(id, symbol string, words []string) (o order, err erro
 			f.askStatus(id, order{side: side, symbol: symbol}, request{quiet: true})
 		}
 		if f.await(answerPatience); !found() { // the exchange will say so
-			o = order{side: "buy", symbol: symbol, qty: 1}
+			o = order{side: "buy", symbol: symbol, qty: "1"}
 		}
 	default:
 		if _, err = f.list(); err == nil && !found() {
@@ -203,20 +203,21 @@ func field(r *fix.Received, tag string) string {
 	return string(value)
 }
 
+// number returns a decimal of a message with at least so many digits after the point; 0 if the
+// message has none.
+func number(r *fix.Received, tag string, least int) string {
+	return normal(cmp.Or(field(r, tag), "0"), least)
+}
+
 // reported is the order that an execution report describes.
 func reported(r *fix.Received) order {
 	o := order{
-		id: client.Text(r.ClOrdID), side: "sell", symbol: client.Text8(r.Symbol),
-		qty: r.OrderQty, price: r.Price, market: r.Price == 0, done: r.CumQty, open: r.LeavesQty,
+		id: client.Text(r.ClOrdID), side: "sell", symbol: field(r, "55"), qty: number(r, "38", 0),
+		price: number(r, "44", priceDigits), market: field(r, "44") == "", done: number(r, "14", 0), open: number(r, "151", 0),
+		stop: normal(field(r, "99"), priceDigits), budget: normal(field(r, "152"), priceDigits),
 	}
 	if r.Side == '1' {
 		o.side = "buy"
-	}
-	if stop, _ := fix.ParsePrice(field(r, "99")); stop != 0 {
-		o.stop = &stop
-	}
-	if r.CashOrderQty != 0 {
-		o.budget = new(r.CashOrderQty)
 	}
 	return o
 }
@@ -243,7 +244,7 @@ func (f *fixDesk) take(_ *fix.Initiator, r *fix.Received, _ int64) {
 func (f *fixDesk) takeReport(r *fix.Received) {
 	o := reported(r)
 	if r.OrderID != 0 && r.ExecType != '8' {
-		if f.known[o.id], f.open[r.OrderID] = o, o; o.open == 0 {
+		if f.known[o.id], f.open[r.OrderID] = o, o; o.open == "0" {
 			delete(f.open, r.OrderID)
 		}
 	}
@@ -252,11 +253,11 @@ func (f *fixDesk) takeReport(r *fix.Received) {
 	case '0':
 		f.accepted(o)
 	case 'F':
-		f.filled(o.id, r.LastQty, r.LastPx, o.progress())
+		f.filled(o.id, number(r, "32", 0), number(r, "31", priceDigits), o.progress())
 	case '5':
 		f.replaced(o, client.Text(r.OrigClOrdID), o.progress())
 	case '4', 'C':
-		text := fmt.Sprintf("< %s cancelled, %d done: %s", cmp.Or(f.waiting[o.id].cancels, o.id), o.done, r.Text)
+		text := fmt.Sprintf("< %s cancelled, %s done: %s", cmp.Or(f.waiting[o.id].cancels, o.id), o.done, r.Text)
 		f.Show(Plain, strings.TrimSuffix(text, ": "))
 	case '8':
 		f.rejected(o.id, r.Text, r.Reason == fixUnknownSymbol)
@@ -271,7 +272,7 @@ func (f *fixDesk) takeReport(r *fix.Received) {
 // takeStatus shows a status report, and returns the id of the request that it completes, if any.
 func (f *fixDesk) takeStatus(r *fix.Received, o order) (answers string) {
 	if list := field(r, "584"); list != "" {
-		if field(r, "912") == "Y" || o.open == 0 { // the last report, or the only one of an empty list
+		if field(r, "912") == "Y" || o.open == "0" { // the last report, or the only one of an empty list
 			f.lastList = list
 			return list
 		}

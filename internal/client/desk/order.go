@@ -10,43 +10,43 @@ import (
 	"unicode"
 
 	"exchange/book"
-	"exchange/fix"
+	"exchange/internal/fixedpoint"
 )
 
-// order is what a command asks for, or what a report says of an order. Prices and the budget are in
-// 1/10,000.
+// order is what a command asks for, or what a report says of an order. Its numbers are decimals as
+// text, since each instrument has its own units.
 type order struct {
 	id, side, symbol string
-	qty, price       int64
+	qty, price       string
 	market           bool   // it has no limit price
-	stop, budget     *int64 // nil: it has none
+	stop, budget     string // empty: it has none
 	tif              book.TimeInForce
 	channel          uint8 // UserRefIdx of OUCH
-	done, open       int64 // shares
+	done, open       string
 }
 
 // terms writes quantity and prices, like "100@9.40, stop 9.50".
 func (o order) terms() string {
 	text := at(o.qty, o.price)
 	if o.market {
-		text = fmt.Sprintf("%d@market", o.qty)
+		text = at(o.qty, "market")
 	}
-	if o.stop != nil {
-		text += ", stop " + fix.FormatPrice(*o.stop)
+	if o.stop != "" {
+		text += ", stop " + o.stop
 	}
-	if o.budget != nil {
-		text += ", budget " + fix.FormatPrice(*o.budget)
+	if o.budget != "" {
+		text += ", budget " + o.budget
 	}
 	return text
 }
 
 func (o order) String() string   { return o.side + " " + o.symbol + " " + o.terms() }
-func (o order) progress() string { return fmt.Sprintf("%d done, %d open", o.done, o.open) }
+func (o order) progress() string { return fmt.Sprintf("%s done, %s open", o.done, o.open) }
 
-func at(qty, price int64) string { return fmt.Sprintf("%d@%s", qty, fix.FormatPrice(price)) }
+func at(qty, price string) string { return qty + "@" + price }
 
 // spacedAt is the @ behind a quantity, with any blanks around it.
-var spacedAt = regexp.MustCompile(`(\s\d+)\s*@\s*`)
+var spacedAt = regexp.MustCompile(`(\s[\d.]+)\s*@\s*`)
 
 // takeAName are the commands whose second word is a symbol or an id, which may begin with #.
 var takeAName = []string{"buy", "sell", "replace", "cancel", "status"}
@@ -94,7 +94,7 @@ func parseOrder(words []string) (o order, err error) {
 		}
 		given[kind] = word
 	}
-	if o.budget != nil && (!o.market || o.stop != nil) {
+	if o.budget != "" && (!o.market || o.stop != "") {
 		return o, errors.New("a budget has no other price: write it like 100@market budget=1000.00")
 	}
 	return o, nil
@@ -103,7 +103,7 @@ func parseOrder(words []string) (o order, err error) {
 // parseTerms reads QTY@PRICE or QTY@market.
 func (o *order) parseTerms(word string) (err error) {
 	qty, price, found := strings.Cut(word, "@")
-	if o.qty, err = strconv.ParseInt(qty, 10, 64); !found || err != nil {
+	if o.qty = normal(qty, 0); !found || o.qty == "" {
 		return fmt.Errorf("%q: write quantity and price like 100@10.00 or 100@market", word)
 	}
 	if o.market = strings.EqualFold(price, "market"); !o.market {
@@ -125,12 +125,11 @@ func (o *order) parseCondition(word string) (kind string, err error) {
 	}
 	switch key, value, _ := strings.Cut(word, "="); key {
 	case "budget":
-		o.budget, o.tif = new(int64), book.FillOrKill
-		*o.budget, err = parseDecimal(key, value)
+		o.tif = book.FillOrKill
+		o.budget, err = parseDecimal(key, value)
 		return lifetime, err
 	case "stop":
-		o.stop = new(int64)
-		*o.stop, err = parseDecimal("stop price", value)
+		o.stop, err = parseDecimal("stop price", value)
 		return key, err
 	case "channel":
 		o.channel, err = parseChannel(value)
@@ -139,12 +138,26 @@ func (o *order) parseCondition(word string) (kind string, err error) {
 	return "", fmt.Errorf("%q: day, gtc, ioc, fok or budget=1000.00, stop=9.50 and channel=7 may follow the price", word)
 }
 
-func parseDecimal(what, text string) (int64, error) {
-	value, good := fix.ParsePrice(text)
-	if !good {
-		return 0, fmt.Errorf("%s %q: a decimal with at most 4 digits after the point is needed", what, text)
+func parseDecimal(what, text string) (string, error) {
+	if value := normal(text, priceDigits); value != "" {
+		return value, nil
 	}
-	return value, nil
+	return "", fmt.Errorf("%s %q: a decimal of at most 18 digits is needed", what, text)
+}
+
+// priceDigits is how many digits after the point a price is shown with at least.
+const priceDigits = 2
+
+// normal writes a decimal with the digits that it needs, but at least so many after the point. It
+// returns "" for what is no decimal.
+func normal(text string, least int) string {
+	_, fraction, _ := strings.Cut(text, ".")
+	places := min(max(len(strings.TrimRight(fraction, "0")), least), fixedpoint.MaxPlaces)
+	units, status := fixedpoint.Parse([]byte(text), places)
+	if status != fixedpoint.Exact {
+		return ""
+	}
+	return fixedpoint.Format(units, places, least)
 }
 
 func parseChannel(digits string) (uint8, error) {
@@ -153,4 +166,21 @@ func parseChannel(digits string) (uint8, error) {
 		return 0, fmt.Errorf("%q is no channel: 0 to 255", digits)
 	}
 	return uint8(n), nil
+}
+
+// ParseDecimals reads texts like BTC-USD=2,5: a feed symbol, and the decimals of its prices and
+// quantities.
+func ParseDecimals(texts []string) (map[string]book.Decimals, error) {
+	all := map[string]book.Decimals{}
+	for _, text := range texts {
+		symbol, numbers, _ := strings.Cut(text, "=")
+		first, second, _ := strings.Cut(numbers, ",")
+		price, err := strconv.ParseUint(first, 10, 8)
+		quantity, other := strconv.ParseUint(second, 10, 8)
+		if all[symbol] = book.MakeDecimals(int(price), int(quantity)); err != nil || other != nil || !all[symbol].Valid() {
+			return nil, fmt.Errorf("--decimals %q: write it like BTC-USD=2,5, with at most %d for prices and %d for quantities",
+				text, book.MaxPriceDecimals, book.MaxQuantityDecimals)
+		}
+	}
+	return all, nil
 }

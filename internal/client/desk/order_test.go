@@ -17,6 +17,8 @@ func TestOrdersAsTheyAreTyped(t *testing.T) {
 		"sell ABC 100@9.4 stop=0":             "sell ABC 100@9.40, stop 0.00", // for the exchange to reject
 		"buy ABC 1@market budget=5":           "buy ABC 1@market, budget 5.00",
 		"sell #AB 1@1 #ioc":                   "sell #AB 1@1.00 tif 0 channel 0",
+		"buy BTC-USD 0.00150 @ 650000":        "buy BTC-USD 0.0015@650000.00 tif 0",
+		"buy EUR/USD 1000@1.08341":            "buy EUR/USD 1000@1.08341 tif 0",
 		"# buy ABC 1@1":                       "nothing",
 		"buy ABC 100 @":                       `price "": a decimal`,
 		"buy ABC 100 10":                      `"100": write quantity and price`,

@@ -9,9 +9,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"exchange/book"
 	"exchange/internal/client"
+	"exchange/internal/fixedpoint"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 )
@@ -25,10 +27,14 @@ type ouchDesk struct {
 	earlier uint64
 	// asked has the channels whose next number the user waits for. Under the session's lock.
 	asked map[uint8]bool
+	// decimals are those of the open orders, by id, where they are not those of shares. Under the
+	// session's lock.
+	decimals map[string]book.Decimals
+	guessing sync.Once
 }
 
 func newOUCH(d *desk) *ouchDesk {
-	u := &ouchDesk{desk: d, asked: map[uint8]bool{}}
+	u := &ouchDesk{desk: d, asked: map[uint8]bool{}, decimals: map[string]book.Decimals{}}
 	o := d.Session
 	o.Number, o.OnReport, o.OnText = 1, u.take, func(text string) { d.say("* %s", text) }
 	o.OnSessionEnd = u.sessionEnded
@@ -106,15 +112,37 @@ func parseOrderID(id string) (channel uint8, number uint32, err error) {
 	return channel, uint32(n), nil
 }
 
+// find gives the feed symbol and the decimals of an instrument. It says once if it has to guess.
+func (u *ouchDesk) find(symbol string) (string, book.Decimals) {
+	if u.Find == nil {
+		return symbol, 0
+	}
+	feedSymbol, d, err := u.Find(symbol)
+	if err != nil {
+		u.guessing.Do(func() {
+			u.say("* prices count with 4 decimals and quantities with none, unless --decimals says otherwise: %v", err)
+		})
+	}
+	return cmp.Or(feedSymbol, symbol), d
+}
+
 // withTerms returns an EnterOrder or ReplaceOrder with quantity and price.
-func withTerms(kind ouch.RequestType, o order) (q ouch.Request, _ error) {
+func withTerms(kind ouch.RequestType, o order, d book.Decimals) (q ouch.Request, _ error) {
+	qty, qtyIs := fixedpoint.Parse([]byte(o.qty), d.Quantity())
+	price, priceIs := fixedpoint.Parse([]byte(cmp.Or(o.price, "0")), d.Price())
 	switch {
-	case o.stop != nil || o.budget != nil || o.tif == book.GoodTillCancel:
+	case o.stop != "" || o.budget != "" || o.tif == book.GoodTillCancel:
 		return q, errors.New("OUCH has no stop=, budget= or gtc: start the client without --ouch to use FIX")
-	case o.qty < 0 || o.qty > math.MaxUint32 || o.price < 0:
+	case qtyIs == fixedpoint.Inexact || priceIs == fixedpoint.Inexact:
+		return q, fmt.Errorf("%q: the quantity may have %d digits after the point, and the price %d", o.terms(),
+			d.Quantity(), d.Price())
+	case qtyIs != fixedpoint.Exact || priceIs != fixedpoint.Exact || qty < 0 || qty > math.MaxUint32 || price < 0:
 		return q, fmt.Errorf("%q: quantity and price must not be negative, and fit the message", o.terms())
 	}
-	q = client.OUCHOrder(kind, "by hand", uint32(o.qty), uint64(o.price))
+	q = client.OUCHOrder(kind, "by hand", uint32(qty), uint64(price))
+	if q.Price == ouch.MarketPrice || q.Price == ouch.LargePrice || q.Price == math.MaxUint32 {
+		return q, fmt.Errorf("%q: OUCH takes this price for a market order; write market, or a lower price", o.terms())
+	}
 	if o.market {
 		q.Price = ouch.MarketPrice
 	}
@@ -122,20 +150,21 @@ func withTerms(kind ouch.RequestType, o order) (q ouch.Request, _ error) {
 		q.TimeInForce = ouch.TIFImmediate
 	}
 	if o.tif == book.FillOrKill {
-		q.Tags.Set(ouch.TagMinQty, uint64(o.qty))
+		q.Tags.Set(ouch.TagMinQty, uint64(qty))
 	}
 	return q, nil
 }
 
 func (u *ouchDesk) enter(o order, words []string) error {
-	if len(o.symbol) > len(ouch.Symbol{}) {
-		return fmt.Errorf("symbol %q: OUCH has room for %d characters", o.symbol, len(ouch.Symbol{}))
+	feedSymbol, d := u.find(o.symbol)
+	if len(feedSymbol) > len(ouch.Symbol{}) {
+		return fmt.Errorf("symbol %q: OUCH has room for %d characters; use the instrument's feed symbol", o.symbol, len(ouch.Symbol{}))
 	}
-	q, err := withTerms(ouch.EnterOrder, o)
+	q, err := withTerms(ouch.EnterOrder, o, d)
 	if err != nil {
 		return err
 	}
-	if q.Symbol, q.Side = ouch.MakeSymbol(o.symbol), ouch.SideBuy; o.side == "sell" {
+	if q.Symbol, q.Side = ouch.MakeSymbol(feedSymbol), ouch.SideBuy; o.side == "sell" {
 		q.Side = ouch.SideSell
 	}
 	u.session.Do(func(i *ouch.Initiator, now int64) { err = u.send(i, now, q, o.channel, words) })
@@ -149,7 +178,9 @@ func (u *ouchDesk) change(id string, terms *order, symbol string, words []string
 	channel, number, err := parseOrderID(id)
 	q := ouch.Request{Type: ouch.CancelOrder, UserRefNum: number}
 	if err == nil && terms != nil {
-		q, err = withTerms(ouch.ReplaceOrder, *terms)
+		var d book.Decimals
+		u.session.Locked(func(int64) { d = u.decimals[orderID(channel, number)] })
+		q, err = withTerms(ouch.ReplaceOrder, *terms, d)
 		q.OrigUserRefNum = number
 	}
 	if err != nil {
@@ -195,11 +226,15 @@ var ouchSides = map[byte]string{
 	ouch.SideBuy: "buy", ouch.SideSell: "sell", ouch.SideSellShort: "sell short", ouch.SideSellShortExempt: "sell short exempt",
 }
 
-func described(o ouch.ClientOrder) order {
+// described is called under the session's lock.
+func (u *ouchDesk) described(o ouch.ClientOrder) order {
+	id := orderID(o.UserRefIdx, o.UserRefNum)
+	d := u.decimals[id]
+	quantity := func(units uint32) string { return fixedpoint.Format(int64(units), d.Quantity(), 0) }
 	return order{
-		id: orderID(o.UserRefIdx, o.UserRefNum), side: ouchSides[o.Side], symbol: o.Symbol.String(),
-		qty: int64(o.Quantity), price: int64(o.Price), market: o.Price == ouch.MarketPrice,
-		done: int64(o.Executed), open: int64(o.Open()),
+		id: id, side: ouchSides[o.Side], symbol: o.Symbol.String(),
+		qty: quantity(o.Quantity), price: normal(fixedpoint.Format(int64(o.Price), d.Price(), 0), priceDigits),
+		market: o.Price == ouch.MarketPrice, done: quantity(o.Executed), open: quantity(o.Open()),
 	}
 }
 
@@ -209,9 +244,11 @@ func (u *ouchDesk) list() (open []order, _ error) {
 	slices.SortFunc(all, func(a, b ouch.ClientOrder) int {
 		return cmp.Or(cmp.Compare(a.UserRefIdx, b.UserRefIdx), cmp.Compare(a.UserRefNum, b.UserRefNum))
 	})
-	for _, o := range all {
-		open = append(open, described(o))
-	}
+	u.session.Locked(func(int64) {
+		for _, o := range all {
+			open = append(open, u.described(o))
+		}
+	})
 	return open, nil
 }
 
@@ -220,14 +257,24 @@ func (u *ouchDesk) take(i *ouch.Initiator, number uint64, r *ouch.Report, _ int6
 	if number >= u.earlier {
 		u.loggedOn()
 	}
+	channel, left := r.Tags.UserRefIdx(), "nothing open"
+	id := orderID(channel, r.UserRefNum)
+	if r.Type == ouch.Accepted || r.Type == ouch.Replaced {
+		delete(u.decimals, orderID(channel, r.OrigUserRefNum))
+		if _, d := u.find(r.Symbol.String()); d != 0 {
+			u.decimals[id] = d
+		}
+	}
+	if i.OrderIn(channel, r.UserRefNum) == nil {
+		defer delete(u.decimals, id)
+	}
 	if number <= u.earlier {
 		return
 	}
-	channel, left := r.Tags.UserRefIdx(), "nothing open"
 	if o := i.OrderIn(channel, r.UserRefNum); o != nil {
-		left = described(*o).progress()
+		left = u.described(*o).progress()
 	}
-	o := described(ouch.ClientOrder{
+	o := u.described(ouch.ClientOrder{
 		UserRefIdx: channel, UserRefNum: r.UserRefNum, Side: r.Side, Symbol: r.Symbol, Quantity: r.Quantity, Price: r.Price,
 	})
 	switch r.Type {
@@ -237,11 +284,11 @@ func (u *ouchDesk) take(i *ouch.Initiator, number uint64, r *ouch.Report, _ int6
 		u.filled(o.id, o.qty, o.price, left)
 	case ouch.Replaced:
 		if open := i.OrderIn(channel, r.UserRefNum); open != nil {
-			o.qty = int64(open.Quantity) // the total, as the user has typed it
+			o.qty = u.described(*open).qty // the total, as the user has typed it
 		}
 		u.replaced(o, orderID(channel, r.OrigUserRefNum), left)
 	case ouch.Canceled, ouch.AIQCanceled:
-		u.say("< %s cancelled %d (%c), %s", o.id, o.qty, r.Reason, left)
+		u.say("< %s cancelled %s (%c), %s", o.id, o.qty, r.Reason, left)
 	case ouch.Rejected:
 		u.rejected(o.id, r.RejectReason.String(), r.RejectReason == ouch.RejectSymbol)
 	case ouch.QueryAnswer:

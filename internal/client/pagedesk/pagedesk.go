@@ -4,6 +4,7 @@ package pagedesk
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/fixedpoint"
 	"exchange/internal/gateway"
 )
 
@@ -36,18 +38,23 @@ const (
 
 // Order is an order as the page enters and shows it.
 type Order struct {
-	ID       string `json:"id"`
-	Side     string `json:"side"` // buy, sell
-	Symbol   string `json:"symbol"`
-	Quantity int64  `json:"quantity"`
-	Price    string `json:"price"` // empty: a market order
-	Filled   int64  `json:"filled"`
-	Average  string `json:"average"` // price of what was filled
-	State    string `json:"state"`   // sent, open, filled, cancelled, rejected
-	Reason   string `json:"reason"`  // why it was cancelled or rejected, or not cancelled
+	ID       string      `json:"id"`
+	Side     string      `json:"side"` // buy, sell
+	Symbol   string      `json:"symbol"`
+	Quantity json.Number `json:"quantity"`
+	Price    string      `json:"price"` // empty: a market order
+	Filled   json.Number `json:"filled"`
+	Average  string      `json:"average"` // price of what was filled
+	State    string      `json:"state"`   // sent, open, filled, cancelled, rejected
+	Reason   string      `json:"reason"`  // why it was cancelled or rejected, or not cancelled
 
+	units   int64  // of the quantity
 	message uint64 // the FIX message that entered it
 }
+
+// places is how many decimals the page counts all prices and quantities with. The exchange refuses
+// those that an instrument does not have.
+const places = 8
 
 var sides = map[string]book.Side{"buy": book.Buy, "sell": book.Sell}
 
@@ -57,6 +64,7 @@ func (o *Order) over() bool { return o.State != "sent" && o.State != "open" }
 type Desk struct {
 	client  *client.Client
 	symbols []string
+	listed  *cluster.Products
 
 	// The session's lock guards the rest.
 	orders  []*Order // the newest last
@@ -70,7 +78,7 @@ type Desk struct {
 
 // New makes the desk of a demo. lasts: an earlier demo may have traded in its market.
 func New(f cluster.File, lasts bool) *Desk {
-	d := &Desk{symbols: f.Symbols(), version: 1, changed: make(chan struct{})}
+	d := &Desk{symbols: f.Symbols(), listed: f.Products(), version: 1, changed: make(chan struct{})}
 	if lasts {
 		d.prefix = fmt.Sprintf("%x-", time.Now().Unix())
 	}
@@ -88,21 +96,22 @@ func (d *Desk) Run(ctx context.Context) { d.client.Run(ctx) }
 // Enter sends an order. Without a leader it waits, and is sent when there is one.
 func (d *Desk) Enter(o *Order) (err error) {
 	side, isSide := sides[o.Side]
-	out := fix.Order{Symbol: []byte(o.Symbol), Side: side, Qty: o.Quantity}
+	quantity, read := fixedpoint.Parse([]byte(o.Quantity), places)
+	out := fix.Order{Symbol: []byte(o.Symbol), Side: side, Qty: quantity}
 	switch {
-	case !slices.Contains(d.symbols, o.Symbol):
+	case !d.knows(o.Symbol):
 		return fmt.Errorf("no instrument %q", o.Symbol)
-	case o.Quantity < 1:
-		return fmt.Errorf("quantity %d: a whole number of shares is needed, at least 1", o.Quantity)
+	case read != fixedpoint.Exact || quantity < 1:
+		return fmt.Errorf("quantity %s: a number above 0 is needed, with at most %d digits after the point", o.Quantity, places)
 	case !isSide:
 		return fmt.Errorf("side %q: buy or sell", o.Side)
 	}
 	if o.Price == "" {
 		out.Type, out.TIF = book.MarketOrder, book.ImmediateOrCancel
-	} else if price, good := fix.ParsePrice(o.Price); !good || price <= 0 {
-		return fmt.Errorf("price %q: a decimal above 0 is needed, with at most 4 digits after the point", o.Price)
+	} else if price, read := fixedpoint.Parse([]byte(o.Price), places); read != fixedpoint.Exact || price <= 0 {
+		return fmt.Errorf("price %q: a decimal above 0 is needed, with at most %d digits after the point", o.Price, places)
 	} else {
-		out.Price, o.Price = price, fix.FormatPrice(price)
+		out.Price, o.Price = price, fixedpoint.Format(price, places, 2)
 	}
 	d.client.Do(func(i *fix.Initiator, now int64) {
 		if open := len(slices.DeleteFunc(slices.Clone(d.orders), (*Order).over)); open >= ordersOpen {
@@ -113,12 +122,23 @@ func (d *Desk) Enter(o *Order) (err error) {
 			at := slices.IndexFunc(d.orders, (*Order).over)
 			d.orders = slices.Delete(d.orders, at, at+1)
 		}
-		*o = Order{ID: d.newID(), Side: o.Side, Symbol: o.Symbol, Quantity: o.Quantity, Price: o.Price, State: "sent"}
+		*o = Order{ID: d.newID(), Side: o.Side, Symbol: o.Symbol, Quantity: o.Quantity, Price: o.Price, Filled: "0",
+			State: "sent", units: quantity}
+		i.SetDecimals(o.Symbol, book.MakeDecimals(places, places))
 		out.ClOrdID = []byte(o.ID)
 		o.message, d.orders = i.NewOrderSingle(now, &out), append(d.orders, o)
 		d.change()
 	})
 	return err
+}
+
+// knows tells whether the demo began with an instrument, or has listed it since.
+func (d *Desk) knows(symbol string) bool {
+	if slices.Contains(d.symbols, symbol) {
+		return true
+	}
+	_, listed, _ := d.listed.Find(symbol)
+	return listed
 }
 
 // Cancel asks for the end of an order.
@@ -130,7 +150,7 @@ func (d *Desk) Cancel(id string) (err error) {
 			return
 		}
 		i.OrderCancelRequest(now, &fix.Order{
-			ClOrdID: []byte(d.newID()), OrigClOrdID: []byte(id), Symbol: []byte(o.Symbol), Side: sides[o.Side], Qty: o.Quantity,
+			ClOrdID: []byte(d.newID()), OrigClOrdID: []byte(id), Symbol: []byte(o.Symbol), Side: sides[o.Side], Qty: o.units,
 		})
 	})
 	return err
@@ -142,8 +162,10 @@ func (d *Desk) Probe(patience time.Duration) error {
 	answered, symbol := make(chan struct{}), cluster.IdleSymbols[len(cluster.IdleSymbols)-1]
 	d.client.Do(func(i *fix.Initiator, now int64) {
 		d.probe, d.probed = d.newID(), answered
+		i.SetDecimals(symbol, book.MakeDecimals(places, places))
 		i.NewOrderSingle(now, &fix.Order{
-			ClOrdID: []byte(d.probe), Symbol: []byte(symbol), Qty: 1, Price: 100, TIF: book.ImmediateOrCancel,
+			ClOrdID: []byte(d.probe), Symbol: []byte(symbol), Qty: fixedpoint.One(places), Price: fixedpoint.One(places - 2),
+			TIF: book.ImmediateOrCancel,
 		})
 	})
 	select {
@@ -214,7 +236,7 @@ func (o *Order) follow(r *fix.Received) {
 	case '0':
 		o.State = "open"
 	case 'F':
-		o.Filled, o.Average = r.CumQty, fix.FormatPrice(r.AvgPx)
+		o.Filled, o.Average = json.Number(fixedpoint.Format(r.CumQty, places, 0)), fixedpoint.Format(r.AvgPx, places, 2)
 		if r.LeavesQty == 0 {
 			o.State = "filled"
 		}
