@@ -29,6 +29,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"answer before its entry is released", "TestAnswersWaitForDisks", "answered: true, want false"},
 		{"leads before its entry is released", "TestANewLeaderWaitsForDisks", "leads with a state that is not on disk"},
 		{"non-voter releases by its own journal", "TestANonVoterWaitsForTheVotersJournals", "no voter's journal has"},
+		{"a state is copied in the loop's time", "TestCopiesDoNotPauseClients", "nothing is applied while"},
 		{"founds beside other voters", "TestNoClusterBeginsBesideOtherVoters", "has begun a cluster of its own"},
 		{"applied without room in the journal", "TestAFullJournal", "answers what it has not applied"},
 		{"no records before the journal is open", "TestReplicasRepairEachOther", "not whole after the damage"},

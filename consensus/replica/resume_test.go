@@ -160,7 +160,7 @@ func TestAJournalWithoutSnapshots(t *testing.T) {
 	}
 	c.start(1, 2, 3)
 	saved := func() bool {
-		for _, s := range c.services[1:] {
+		for _, s := range c.services[1:4] {
 			if all := s.Replica().storage.journal.Snapshots(); len(all) < 2 || all[1].At.Index == 0 {
 				return false
 			}
@@ -252,7 +252,7 @@ func TestAllJournalsAreGone(t *testing.T) {
 	}
 	c.start(1, 2, 3)
 	c.wait("all say why they wait", func() bool {
-		for _, s := range c.services[1:] {
+		for _, s := range c.services[1:4] {
 			if !strings.Contains(s.Replica().Waits(), "its journal is gone") {
 				return false
 			}

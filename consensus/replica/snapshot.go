@@ -13,8 +13,8 @@ import (
 )
 
 // Snapshots of the state are taken while the replica runs, by a follower: a replica applies nothing
-// while it copies its state. A leader does so only if no other replica can; otherwise it copies
-// theirs (snapshot_copy.go).
+// while it copies its state, or executes its journal again (state_rebuild.go). A leader does so
+// only if no other replica can; otherwise it copies theirs (snapshot_copy.go).
 
 // Defaults of the snapshots.
 const (
@@ -108,6 +108,7 @@ func (s *storage) snapshots() {
 		s.due.Store(false)
 		if err == nil {
 			last = at
+			s.rebuildFailed.Store(false) // the next copy begins here
 			if kept, prune := s.keep(at.Index); prune {
 				err = s.journal.Prune(s.r.cfg.SnapshotsKept, min(kept, needed(seen, last, s.r.cfg.AwayBytes)))
 			}
@@ -179,40 +180,27 @@ func needed(seen map[int]memberSeen, last consensus.Position, atMost uint64) uin
 // belongs to. With asFollower, a replica that leads or comes to lead gives up with errCopying.
 func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position, err error) {
 	r := s.r
-	var state State
+	var c capture
 	err = ErrStopping
 	r.Do(func() {
 		if asFollower && r.node.Leading() { // the status may not show it yet
 			err = errCopying
 			return
 		}
-		if err = r.Freeze(); err != nil {
-			return
-		}
-		if state, err = r.app.State(""); err != nil {
-			r.Thaw()
-			return
-		}
-		if at = r.applied; then != nil {
+		if c, err = r.capture(""); err == nil && then != nil {
 			then()
 		}
 	})
-	if err != nil {
-		return at, err
-	}
-	if i, can := state.(Interruptible); !can || !asFollower {
-		err = state.Copy()
-	} else if !i.CopyUnless(r.frozenLeads.Load) {
-		err = errCopying
-	}
-	r.Thaw()
 	if err == nil {
-		if t, ok := state.(Trimmer); ok {
-			t.Trim()
-		}
-		err = s.journal.SaveSnapshot(at, s.runs.Load(), s.version(), s.pacedFrom(at, state))
+		err = r.copyCaptured(c, asFollower)
 	}
-	return at, err
+	if err != nil {
+		return c.at, err
+	}
+	if t, ok := c.state.(Trimmer); ok {
+		t.Trim()
+	}
+	return c.at, s.journal.SaveSnapshot(c.at, s.runs.Load(), s.version(), s.pacedFrom(c.at, c.state))
 }
 
 // pacedFrom paces the saving of the state at a position. That ends when the journal needs the

@@ -17,6 +17,7 @@ import (
 // lacks says that entries will be applied that the journal does not have.
 func (s *storage) lacks() {
 	s.with((*epoch.Member).Lacks)
+	s.uncopied.Store(true)
 	s.gap.Store(true)
 }
 
@@ -24,10 +25,12 @@ func (s *storage) lacks() {
 func (s *storage) beginAnew() (consensus.Position, error) {
 	r := s.r
 	if err := errors.Join(s.awaitSync(), s.setAllAside(s.at.Index)); err != nil {
+		s.uncopied.Store(false)
 		return consensus.Position{}, err
 	}
 	var inForce policy
 	at, err := s.snapshot(false, func() {
+		s.uncopied.Store(false) // a stream opens only after the thaw
 		inForce = r.gate.policy
 		r.tail.begin(r.applied.Index, r.now)
 		r.tail.held = true

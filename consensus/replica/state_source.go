@@ -24,8 +24,9 @@ import (
 //	GET /v1/state/entries?after=INDEX the entries applied since; repeated until the log still holds what follows
 //	GET /v1/state/entries?after=INDEX&records=1  the same as records of the journal (repair.go)
 //
-// With &spare=leader a leader refuses: somebody else may have the same. With &epoch=MEMORY a member
-// refuses unless it has joined that epoch: it may still have entries that the cluster has given up.
+// With &spare=leader a leader refuses, and a replica whose clients would have to wait: another one
+// may have the same. With &epoch=MEMORY a member refuses unless it has joined that epoch: it may
+// still have entries that the cluster has given up.
 //
 // A state or a piece is sent as a magic number, the position (only for a state), chunks of a u32
 // length and bytes, a length of 0, and the CRC32C of all that; little endian.
@@ -44,6 +45,7 @@ var (
 	ErrGone = errors.New("the requested entries are not kept any more; take a newer state")
 
 	errLeads   = errors.New("this replica leads; ask a follower first")
+	errClients = errors.New("this replica's clients would have to wait; ask another one first")
 	errNoState = errors.New("this replica has no state yet; ask another one")
 	errCopying = errors.New("the state is being copied for another replica; try again")
 	errVersion = errors.New("the state has another version; run the same program on all replicas")
@@ -87,7 +89,7 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 		if until, err := strconv.ParseUint(q.Get("saved"), 10, 64); err == nil && r.storage != nil {
 			return r.storage.savedState(until, q.Get("after"))
 		}
-		return r.copyState(q.Get("has"), q.Has("urgent"))
+		return r.copyState(q.Get("has"), q.Has("urgent"), q.Has("spare"))
 	case "/v1/state/stores":
 		return r.copyPiece(q.Get("has"))
 	case "/v1/state/entries":
@@ -115,14 +117,16 @@ func (s *storage) serves(memory uint64) bool {
 }
 
 // copyState copies the state at one position for another replica, and keeps the entries that
-// follow. Meanwhile the loop continues with consensus, but applies nothing. The caller writes the
-// result outside the loop. A leader that has a follower with the state refuses, unless it is
-// urgent, and copies for a small part of the time only.
-func (r *Replica) copyState(has string, urgent bool) (io.WriterTo, error) {
+// follow. The caller writes the result outside the loop. A leader that has a follower with the
+// state refuses, unless it is urgent, and copies for a small part of the time only.
+func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error) {
 	c := &carried{magic: stateMagic}
-	var state State
+	var captured capture
 	refusal, leads := ErrStopping, false
 	r.Do(func() {
+		if refusal = errClients; spare && r.copyPauses() {
+			return
+		}
 		if leads = r.node.Leading() && !r.embedded; leads {
 			if refusal = errLeads; !urgent && len(r.node.Status().Confirmed) > 0 {
 				return
@@ -131,11 +135,7 @@ func (r *Replica) copyState(has string, urgent bool) (io.WriterTo, error) {
 				return
 			}
 		}
-		if refusal = r.Freeze(); refusal != nil {
-			return
-		}
-		if state, refusal = r.app.State(has); refusal != nil {
-			r.Thaw()
+		if captured, refusal = r.capture(has); refusal != nil {
 			return
 		}
 		r.tail.begin(r.applied.Index, r.now)
@@ -148,10 +148,9 @@ func (r *Replica) copyState(has string, urgent bool) (io.WriterTo, error) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	defer r.Thaw()
-	c.body = state
+	c.body = captured.state
 	began := Now()
-	err := state.Copy()
+	err := r.copyCaptured(captured, false)
 	if now := Now(); leads {
 		r.copyAgain.Store(now + copyRest*(now-began))
 	}

@@ -43,13 +43,17 @@ type storage struct {
 	runs   atomic.Uint64 // the epoch that the replica runs in
 	// gap: the application has a state that does not follow from the journal. The journal begins
 	// anew with the next snapshot, and until then takes no entries (snapshot_begin.go).
-	gap      atomic.Bool
-	due      atomic.Bool   // a snapshot is needed now
-	saving   atomic.Bool   // a snapshot is being saved
-	admitted atomic.Uint64 // as many entries were decided when the replica became a voter
-	named    namedPolicy
-	marked   string // see mark
-	history  uint64 // of the epoch that the replica ran in last; of the goroutine that runs it
+	gap    atomic.Bool
+	due    atomic.Bool // a snapshot is needed now
+	saving atomic.Bool // a snapshot is being saved
+	// uncopied: the state behind a gap is not copied yet, so clients would soon have to wait.
+	uncopied atomic.Bool
+	// A state is being copied from the journal; that has failed since the last snapshot.
+	rebuilding, rebuildFailed atomic.Bool
+	admitted                  atomic.Uint64 // as many entries were decided when the replica became a voter
+	named                     namedPolicy
+	marked                    string // see mark
+	history                   uint64 // of the epoch that the replica ran in last; of the goroutine that runs it
 
 	// Of the goroutine that appends: the loop, or the one that fetches a state.
 	at   consensus.Position // behind the last record appended

@@ -125,6 +125,9 @@ func (s *Streams) follow(now int64) (worked bool) {
 		}
 		s.watched = now
 	}
+	if r.storage != nil && r.storage.gap.Load() && r.storage.uncopied.Load() {
+		own = false
+	}
 	return s.followOwn(inForce && own)
 }
 

@@ -43,11 +43,15 @@ func (c *Config) Needs(orders, ids int) Needs {
 		Reports: sessions * int64(c.Limits.ReportsPerSession) * int64(unsafe.Sizeof(book.Event{})),
 		Others:  othersBytes + int64(c.Limits.LogBytes),
 	}
+	snapshot := n.Copy
+	if c.Gateway.ServesAll() && c.JournalDir() != "" {
+		n.Copy += book.Memory(orders, ids) // a second market is copied, so that no client waits
+	}
 	n.Memory = n.Orders + n.IDs + n.Reports + n.Feed + n.Copy + n.Others
 	if c.JournalDir() != "" {
 		// One snapshot more than are kept, while it is written; as many entries as one may be
 		// behind, and those for a replica that is away.
-		n.Disk = int64(c.Journal.Snapshots+1)*(n.Copy+n.Feed+n.Reports) +
+		n.Disk = int64(c.Journal.Snapshots+1)*(snapshot+n.Feed+n.Reports) +
 			int64(c.Journal.AwayBytes+c.Journal.SnapshotBytes+c.Journal.ArchiveBytes) + c.idsOnDiskAtMost()*IDBytes
 	}
 	if c.KeepsRecords() {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"sync/atomic"
 
 	"exchange/book"
 	"exchange/consensus/replica"
@@ -43,7 +42,7 @@ const (
 // held then.
 type stateCopy struct {
 	source  *book.Market  // nil: a piece of the stores alone
-	copying *atomic.Int32 // how many copies of a market are to be made
+	r       *Replica      // of the source
 	entry   uint64        // the last one applied
 	held    *held         // nil: with this durability there is none
 	figures *tradeFigures // nil: under these rules a state has none
@@ -113,7 +112,7 @@ func (r *Replica) State(has string) (replica.State, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.source, s.copying, s.figures = r.market, &r.copying, r.outbox.figures.copied()
+	s.source, s.r, s.figures = r.market, r, r.outbox.figures.copied()
 	r.copying.Add(1)
 	s.onDisk = archivedFeed{r.outbox.feed, r.archive}
 	forgotten := r.market.AllForgotten()
@@ -160,7 +159,7 @@ func (s *stateCopy) Copy() error {
 // CopyUnless is Copy that gives up when stop says so.
 func (s *stateCopy) CopyUnless(stop func() bool) (copied bool) {
 	s.market, copied = s.source.CopyUnless(stop)
-	s.copying.Add(-1)
+	s.r.copying.Add(-1)
 	return copied
 }
 

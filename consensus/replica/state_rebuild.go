@@ -1,0 +1,156 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"exchange/consensus"
+	"exchange/consensus/journal"
+)
+
+// A replica applies nothing while State.Copy runs, so its clients would wait. While it has a stream
+// of its own, it therefore makes the copy from its journal: outside the loop it loads its newest
+// snapshot once more, and applies the entries up to the position of the state. That takes the
+// memory of a second state, and no time of the loop.
+//
+// If that fails, as with a damaged journal, the next copy is made from the application's own state.
+
+// Rebuilder is a State whose copy can be made from the journal.
+type Rebuilder interface {
+	// Rebuild is called on the loop, instead of Copy. The loop applies entries again at once.
+	Rebuild() Rebuilt
+}
+
+// Rebuilt is a second state on its way to the position of a Rebuilder. One goroutine outside the
+// loop calls its methods.
+type Rebuilt interface {
+	// Restore loads an earlier snapshot. It need not read all of it.
+	Restore(snapshot io.Reader) error
+	// Apply applies the next payload behind it.
+	Apply(payload []byte) error
+	// Copy does for the Rebuilder what State.Copy would have done, or says how the states differ.
+	Copy() error
+}
+
+// Occupied is implemented by an application that knows whether clients would notice a State.Copy.
+// Another replica is then asked for its state first.
+type Occupied interface {
+	// HasClients is called on the loop.
+	HasClients() bool
+}
+
+// capture is the application's state at one position, until it is copied.
+type capture struct {
+	state   State
+	at      consensus.Position
+	rebuilt Rebuilt // nil: the replica is frozen
+}
+
+// rebuilds tells whether the next copy is made from the journal. It runs on the loop.
+func (r *Replica) rebuilds() bool {
+	s := r.storage
+	return s != nil && r.streams.Open() && !s.gap.Load() && !s.rebuildFailed.Load() && !planted("a state is copied in the loop's time")
+}
+
+// copyPauses tells whether clients would have to wait for the next copy. It runs on the loop.
+func (r *Replica) copyPauses() bool {
+	app, knows := r.app.(Occupied)
+	return knows && app.HasClients() && !r.rebuilds()
+}
+
+// capture runs on the loop. Unless it fails, the caller must call copyCaptured.
+func (r *Replica) capture(has string) (c capture, err error) {
+	rebuilds := r.rebuilds()
+	if rebuilds && r.storage.rebuilding.Load() {
+		return c, errCopying
+	}
+	if err = r.Freeze(); err != nil {
+		return c, err
+	}
+	if c.state, err = r.app.State(has); err != nil {
+		r.Thaw()
+		return c, err
+	}
+	if state, can := c.state.(Rebuilder); can && rebuilds {
+		r.storage.rebuilding.Store(true)
+		c.rebuilt = state.Rebuild()
+		r.Thaw()
+	}
+	c.at = r.applied
+	return c, nil
+}
+
+// copyCaptured copies the state outside the loop. With asFollower, a replica that comes to lead
+// while it is frozen gives up with errCopying.
+func (r *Replica) copyCaptured(c capture, asFollower bool) error {
+	if s := r.storage; c.rebuilt != nil {
+		defer s.rebuilding.Store(false)
+		err := s.rebuild(c)
+		if err == nil || errors.Is(err, ErrStopping) {
+			return err
+		}
+		s.rebuildFailed.Store(true)
+		s.failed(fmt.Errorf("copy the state from the journal: %w; clients will wait while the next copy is made", err))
+		return errCopying
+	}
+	defer r.Thaw()
+	if i, can := c.state.(Interruptible); !can || !asFollower {
+		return c.state.Copy()
+	} else if !i.CopyUnless(r.frozenLeads.Load) {
+		return errCopying
+	}
+	return nil
+}
+
+func (s *storage) rebuild(c capture) error {
+	for _, snapshot := range s.journal.Snapshots() {
+		if snapshot.At.Index > c.at.Index {
+			continue
+		}
+		state, err := snapshot.Open()
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(c.rebuilt.Restore(state), state.Close()); err != nil {
+			return fmt.Errorf("snapshot at entry %d: %w", snapshot.At.Index, err)
+		}
+		if err := s.replayBeside(snapshot.At, c); err != nil {
+			return err
+		}
+		return c.rebuilt.Copy()
+	}
+	return errNoBeginning
+}
+
+// replayBeside applies the entries between a snapshot and a capture, while the loop appends more.
+func (s *storage) replayBeside(at consensus.Position, c capture) error {
+	ended := func() bool {
+		return s.r.stopping.Load() || s.r.leaving.Load() || s.gap.Load() || s.journal.Err() != nil
+	}
+	for s.journal.Stored() < c.at.Index {
+		if time.Sleep(time.Millisecond); ended() {
+			return ErrStopping
+		}
+	}
+	records, err := s.journal.Read(at.Index)
+	if err != nil {
+		return err
+	}
+	defer records.Close()
+	for at.Index < c.at.Index {
+		if ended() {
+			return ErrStopping
+		}
+		var e journal.Record
+		if e, err = records.Next(); err == nil {
+			err = c.rebuilt.Apply(e.Payload[1:])
+		}
+		if err != nil {
+			return fmt.Errorf("entry %d: %w", at.Index+1, err)
+		}
+		at = e.After
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package server
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"exchange/book"
+)
+
+// A state that is rebuilt from an earlier one is the state of its moment, byte for byte, although
+// the market has gone on. A journal that leads elsewhere is found.
+func TestARebuiltStateIsTheSame(t *testing.T) {
+	all, decide := openSources(t, 1)
+	s := all[0]
+	decide(50)
+	earlier := snapshotOf(t, s.r).(*bytes.Buffer).Bytes()
+	s.entries = nil
+	decide(50)
+	entries, want := s.entries, snapshotOf(t, s.r).(*bytes.Buffer).Bytes()
+	rebuild := func(entries [][]byte) (*stateCopy, error) {
+		state, err := s.r.State("")
+		if err != nil {
+			t.Fatal(err)
+		}
+		b := state.(*stateCopy).Rebuild()
+		decide(10)
+		if err := b.Restore(bytes.NewReader(earlier)); err != nil {
+			t.Fatal(err)
+		}
+		for _, payload := range entries {
+			if err := b.Apply(payload); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return state.(*stateCopy), b.Copy()
+	}
+	state, err := rebuild(entries)
+	if err != nil || !bytes.Equal(carry(t, state).(*bytes.Buffer).Bytes(), want) || s.r.copying.Load() != 0 {
+		t.Errorf("the rebuilt state differs: %v", err)
+	}
+	if _, err := rebuild(entries); err == nil || !strings.Contains(err.Error(), "the journal leads to") {
+		t.Errorf("with ten entries too few: %v", err)
+	}
+}
+
+// BenchmarkCopyOfALargeBook shows for how long the loop applies nothing: for a copy of its own
+// market, and for a copy from a snapshot and 100,000 later orders.
+func BenchmarkCopyOfALargeBook(b *testing.B) {
+	const orders, later = 1_000_000, 100_000
+	cfg := transferConfig()
+	cfg.Limits.Orders, cfg.Limits.ClientIDs = 4*orders, 8*orders
+	r := bareReplica(cfg)
+	apply := func(c book.Command) []byte {
+		payload := c.AppendTo(nil)
+		r.Apply(payload)
+		r.outbox.flush(func([]uint16) {})
+		return payload
+	}
+	for _, c := range append(start(cfg, r.market, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30}) {
+		apply(c)
+	}
+	copied := func() *stateCopy {
+		state, err := r.State("")
+		if err != nil {
+			b.Fatal(err)
+		}
+		return state.(*stateCopy)
+	}
+	var earlier bytes.Buffer
+	var entries [][]byte
+	for id := range orders {
+		if id == orders-later {
+			state := copied()
+			_ = state.Copy()
+			_, _ = state.WriteTo(&earlier)
+			entries = nil
+		}
+		entries = append(entries, apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: uint64(2 + id), Instrument: 1,
+			Side: book.Buy, Type: book.Limit, TIF: book.Day, Price: int64(1000 + id*7919%5000), Qty: 1, ClientID: clientID(fmt.Sprint(id))}))
+	}
+	for b.Loop() {
+		began := time.Now()
+		_ = copied().Copy()
+		b.ReportMetric(time.Since(began).Seconds()*1e3, "ms-paused-by-copy")
+		began = time.Now()
+		second := copied().Rebuild()
+		b.ReportMetric(time.Since(began).Seconds()*1e3, "ms-paused-by-rebuild")
+		err := second.Restore(bytes.NewReader(earlier.Bytes()))
+		for i := 0; i < len(entries) && err == nil; i++ {
+			err = second.Apply(entries[i])
+		}
+		if err != nil || second.Copy() != nil || r.market.Resting() != orders {
+			b.Fatalf("%d orders rest: %v", r.market.Resting(), err)
+		}
+		b.ReportMetric(time.Since(began).Seconds()*1e3, "ms-rebuild")
+	}
+}
