@@ -81,10 +81,10 @@ func (o *outbox) file(events []book.Event) {
 		switch e.Kind {
 		case book.InstrumentListed:
 			o.listed(e.Instrument, itch.InfoOf(e))
-			o.directory.FollowInstrument(o.market(), e.Instrument)
+			o.followInstrument(e.Instrument)
 		case book.ReferenceChanged:
 			if e.Code == book.OfInstrument {
-				o.directory.FollowInstrument(o.market(), uint16(e.Qty))
+				o.followInstrument(uint16(e.Qty))
 			}
 		case book.Rejected, book.CancelRejected:
 			o.rejected.count(e)
@@ -116,6 +116,14 @@ func (o *outbox) file(events []book.Event) {
 			o.reports.Publish() // the session's earlier reports come first
 			o.onEvent(e)
 		}
+	}
+}
+
+// followInstrument tells the gateways of an instrument. The outbox of a staged state has no market:
+// the gateways learn of its instruments when it is adopted.
+func (o *outbox) followInstrument(number uint16) {
+	if o.market != nil {
+		o.directory.FollowInstrument(o.market(), number)
 	}
 }
 
