@@ -145,14 +145,6 @@ func (o *outbox) served() feedSession {
 	return feedSession{name: o.feedSession(), store: o.feed, earlier: o.figures.all.Earlier()}
 }
 
-// followInstrument updates the gateways' directory. A staged outbox has no market and leaves the
-// directory alone: that follows the whole state when it is installed.
-func (o *outbox) followInstrument(number uint16) {
-	if o.market != nil {
-		o.directory.FollowInstrument(o.market(), number)
-	}
-}
-
 // marketSession is the id that the market knows it by.
 func (o *outbox) marketSession() string { return cmp.Or(o.session, o.cfg.FeedSession) }
 
