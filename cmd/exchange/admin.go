@@ -1,45 +1,73 @@
 package main
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
+	"io"
 	"net/url"
+	"os"
 	"os/user"
 	"strings"
 
 	"exchange/internal/admin"
 	"exchange/internal/cli"
+	"exchange/internal/cli/login"
+	"exchange/internal/cli/textfile"
 	"exchange/internal/cluster"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 )
 
 func adminCommand() *cobra.Command {
-	c := &cobra.Command{Use: "admin WHAT", Short: "Operate a running cluster", Example: "  exchange admin switchover --to 2"}
+	c := &cobra.Command{Use: "admin WHAT", Short: "Operate a running cluster",
+		Example: "  exchange admin switchover --to 2\n  exchange admin instrument add XYZ --tick 0.01 --lot 1"}
+	groups := map[string]*cobra.Command{}
 	for _, o := range admin.Operations {
-		c.AddCommand(operationCommand(o))
+		word, verb, grouped := strings.Cut(o.Name, " ")
+		if !grouped {
+			c.AddCommand(operationCommand(o, word))
+			continue
+		}
+		if groups[word] == nil {
+			groups[word] = &cobra.Command{Use: word + " WHAT", Short: admin.GroupHelp(word), Example: o.Example}
+			c.AddCommand(groups[word])
+		}
+		groups[word].AddCommand(operationCommand(o, verb))
 	}
 	return c
 }
 
 // operationCommand makes the command for a row of the table of operations.
-func operationCommand(o *admin.Operation) *cobra.Command {
+func operationCommand(o *admin.Operation, word string) *cobra.Command {
 	var t target
 	var asJSON bool
 	c := &cobra.Command{
-		Use: o.Name, Short: o.Short, Long: o.Long, Example: o.Example,
+		Use: word, Short: o.Short, Long: o.Long, Example: o.Example,
 		RunE: func(c *cobra.Command, args []string) error {
-			request, err := requestOf(o, c.Flags(), args, t.operator)
+			request, err := requestOf(o, c, args, t.operator)
 			if err != nil {
 				return err
+			}
+			generated := ""
+			if o.Hash != nil {
+				if generated, err = o.Hash(request); err != nil {
+					return err
+				}
 			}
 			addresses, err := t.replicas()
 			if err != nil {
 				return err
 			}
+			if o.Takes(admin.FileKey) {
+				return applyFile(c.OutOrStdout(), addresses, o, request, args[0], asJSON)
+			}
 			answer, err := cluster.Perform(addresses, o, request)
 			if err != nil {
 				return failed(err)
+			}
+			if changes, is := answer.(*admin.Changes); is && !changes.DryRun {
+				changes.Password = generated
 			}
 			if asJSON {
 				return printJSON(c.OutOrStdout(), cli.WithSchema(o.Schema, answer))
@@ -48,19 +76,7 @@ func operationCommand(o *admin.Operation) *cobra.Command {
 			return nil
 		},
 	}
-	arguments := 0
-	for _, p := range o.Parameters {
-		switch {
-		case p.Flag == "":
-			c.Use += " " + strings.ToUpper(p.Key)
-			arguments++
-		case p.Number:
-			c.Flags().Int(p.Flag, 0, p.Usage)
-		default:
-			c.Flags().String(p.Flag, "", p.Usage)
-		}
-	}
-	c.Args = cobra.ExactArgs(arguments)
+	parameterFlags(c, o)
 	t.flags(c)
 	if o.Recorded {
 		c.Flags().Lookup("operator").Usage = "the name that goes on record (default: your user name); the password comes from the environment's EXCHANGE_PASSWORD or"
@@ -69,14 +85,50 @@ func operationCommand(o *admin.Operation) *cobra.Command {
 	return c
 }
 
+// parameterFlags gives a command the flags and arguments of an operation.
+func parameterFlags(c *cobra.Command, o *admin.Operation) {
+	needed, optional := 0, 0
+	for _, p := range o.Parameters {
+		switch {
+		case p.Key == admin.PasswordKey:
+			c.Flags().Bool("ask-password", false, "read the new password from the terminal, or from a line of standard input")
+			c.Flags().String("new-password-file", "", "file whose first line is the new password")
+			c.MarkFlagsMutuallyExclusive("ask-password", "new-password-file")
+		case p.Flag == "" && p.Optional:
+			c.Use += " [" + strings.ToUpper(p.Key) + "]"
+			optional++
+		case p.Flag == "":
+			c.Use += " " + strings.ToUpper(p.Key)
+			needed++
+		case p.Bool:
+			c.Flags().Bool(p.Flag, false, p.Usage)
+		case p.Number:
+			c.Flags().Int(p.Flag, 0, p.Usage)
+		default:
+			c.Flags().String(p.Flag, "", p.Usage)
+		}
+	}
+	if c.Args = cobra.ExactArgs(needed); optional > 0 {
+		c.Args = cobra.RangeArgs(needed, needed+optional)
+	}
+}
+
 // requestOf reads an operation's parameters from the command line.
-func requestOf(o *admin.Operation, flags *pflag.FlagSet, args []string, operator string) (url.Values, error) {
+func requestOf(o *admin.Operation, c *cobra.Command, args []string, operator string) (_ url.Values, err error) {
 	request := url.Values{}
 	for _, p := range o.Parameters {
-		if p.Flag == "" {
+		switch f := c.Flags().Lookup(p.Flag); {
+		case p.Key == admin.PasswordKey:
+			err = readNewPassword(c, request)
+		case p.Key == admin.FileKey:
+			err = readFile(c, args[0], request)
+		case p.Flag == "" && len(args) > 0:
 			request[p.Key], args = args[:1], args[1:]
-		} else if f := flags.Lookup(p.Flag); f.Value.String() != f.DefValue {
+		case f != nil && (f.Value.String() != f.DefValue || f.Changed && o.Repeatable): // a setting can be removed
 			request.Set(p.Key, f.Value.String())
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
 	if o.Prepare != nil {
@@ -88,10 +140,65 @@ func requestOf(o *admin.Operation, flags *pflag.FlagSet, args []string, operator
 		if who, err := user.Current(); operator == "" && err == nil {
 			operator = who.Username
 		}
-		if operator == "" {
-			return nil, errors.New("who is asking? The name goes on record: give --operator NAME")
-		}
-		request.Set("operator", operator)
+		request.Set("operator", cmp.Or(operator, fmt.Sprint("user ", os.Getuid())))
 	}
 	return request, nil
+}
+
+func readNewPassword(c *cobra.Command, request url.Values) (err error) {
+	password := ""
+	if file := c.Flags().Lookup("new-password-file"); file.Changed {
+		text, failure := textfile.Read(file.Value.String())
+		password, _, _ = strings.Cut(string(text), "\n")
+		err = failure
+	} else if ask, _ := c.Flags().GetBool("ask-password"); ask {
+		password, err = login.ReadPassword(c)
+	} else {
+		return nil
+	}
+	request.Set(admin.PasswordKey, password)
+	return err
+}
+
+// readFile puts a file into a request as it is; - is standard input.
+func readFile(c *cobra.Command, name string, request url.Values) error {
+	in := c.InOrStdin()
+	if name != "-" {
+		f, err := os.Open(name)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		in = f
+	}
+	text, err := io.ReadAll(io.LimitReader(in, admin.MaxBody+1))
+	if len(text) > admin.MaxBody {
+		return fmt.Errorf("%s has more than the limit of %d MB; is it the right file?", name, admin.MaxBody>>20)
+	}
+	request.Set(admin.FileKey, string(text))
+	return err
+}
+
+// applyFile shows the changes that a file asks for, and makes them.
+func applyFile(out io.Writer, addresses map[int]string, o *admin.Operation, request url.Values, name string, asJSON bool) error {
+	var advance func(int)
+	total := 0
+	changes, err := cluster.ApplyFile(addresses, o, request, func(planned *admin.Changes) {
+		if total = len(planned.Changes); !asJSON {
+			planned.PrintChanges(out)
+		}
+	}, func(done int) {
+		if advance == nil {
+			advance = progress("changes made", total)
+		}
+		advance(done)
+	})
+	switch {
+	case err != nil:
+		return failed(errors.New(strings.Replace(err.Error(), admin.FileName, name, 1)))
+	case asJSON:
+		return printJSON(out, cli.WithSchema(o.Schema, changes))
+	}
+	fmt.Fprintln(out, changes.Summary())
+	return nil
 }

@@ -29,6 +29,9 @@ func configCommand() *cobra.Command {
 			if seats := cfg.Seats(); seats.Count() < len(cfg.Members) {
 				fmt.Fprintf(c.OutOrStdout(), "voters: %v; the other members have no vote\n", seats)
 			}
+			if !cfg.HasReferenceData() {
+				fmt.Fprintln(c.OutOrStdout(), "no reference data: exchange admin manages the instruments, participants, sessions and accounts")
+			}
 			printNeeds(c.OutOrStdout(), cfg)
 			for _, w := range cfg.Warnings(args[0]) {
 				fmt.Fprintln(c.ErrOrStderr(), "warning:", w)

@@ -110,6 +110,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 		}
 	}
 	printSettings(out, s)
+	printReference(out, s)
 	printDay(out, s)
 	printRecords(out, s)
 	printFeed(out, s)
@@ -266,6 +267,31 @@ func printSettings(out io.Writer, s cluster.Survey) {
 	}
 }
 
+// printReference names the differences between the replicas' files and the reference data.
+func printReference(out io.Writer, s cluster.Survey) {
+	advice, last := "", []string(nil)
+	for id, st := range s.Answers() {
+		r := st.Reference
+		if r.Differences == 0 {
+			continue
+		}
+		advice = r.Advice
+		head := fmt.Sprintf("the file of replica %d differs from the reference data in force", id)
+		if slices.Equal(r.First, last) {
+			fmt.Fprintln(out, colours(out).yellow(head+" in the same way"))
+			continue
+		}
+		last = r.First
+		fmt.Fprintln(out, colours(out).yellow(head+":\n  "+strings.Join(r.First, "\n  ")))
+		if more := r.Differences - len(r.First); more > 0 {
+			fmt.Fprintf(out, "  and %d more; exchange admin apply FILE --dry-run lists all\n", more)
+		}
+	}
+	if advice != "" {
+		fmt.Fprintln(out, folded(out, advice))
+	}
+}
+
 // printDay says which day it is, by the feed's session.
 func printDay(out io.Writer, s cluster.Survey) {
 	for id, st := range s.Answers() {
@@ -314,7 +340,7 @@ func printSchedule(out io.Writer, inForce server.ScheduleStatus, s cluster.Surve
 	for id, st := range s.Answers() {
 		if st.Schedule.FileDiffers {
 			fmt.Fprintln(out, colours(out).red(folded(out, fmt.Sprintf("the [day] settings of replica %d are not in force: "+
-				"the schedule changes when a majority of the replicas run with the same settings", id))))
+				"the schedule changes when a majority of the replicas run with the same settings, or by exchange admin schedule change", id))))
 		}
 	}
 }

@@ -109,6 +109,13 @@ groups:
         annotations:
           summary: The leader changed {{ $value | humanize }} times in 15 minutes without being asked to.
           action: The label reason says why. silent means a busy host or network; see `exchange doctor`.
+      - alert: ExchangeFileDiffers
+        expr: exchange_file_differences > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The file of replica {{ $labels.replica }} differs from the reference data in force in {{ $value }} entries.
+          action: "`exchange status` names them. If the file is right, run `exchange admin apply FILE`. Otherwise put the output of `exchange admin export` into the file, or delete its reference data, and reload."
       - alert: ExchangeClockOff
         expr: abs(exchange_peer_clock_offset_seconds) > 0.1
         for: 1m

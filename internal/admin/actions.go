@@ -1,17 +1,17 @@
 package admin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/url"
 	"strings"
 	"time"
-	"unicode"
 
 	"exchange/book"
 	"exchange/internal/cli/spelling"
+	"exchange/internal/cli/textfile"
 )
 
 // Actions are what operators do to participants and sessions. The leader proposes an action with
@@ -22,12 +22,19 @@ type Action struct {
 	Number      uint64 `json:"number"` // from 1
 	Time        int64  `json:"time_ns"`
 	Operator    string `json:"operator"`
-	What        string `json:"action"` // cancel-orders, block, unblock or disconnect
+	What        string `json:"action"` // the command, like block or instrument add
 	Participant string `json:"participant,omitempty"`
 	Session     string `json:"session,omitempty"`
 	Symbol      string `json:"symbol,omitempty"`
 	Orders      int64  `json:"orders"` // that were cancelled
-	Done        bool   `json:"done"`   // false: more are being cancelled
+	Done        bool   `json:"done"`   // false: more are being cancelled, or the result is not known
+	// Subject and Result are set for the actions that are none of cancel-orders, block, unblock and
+	// disconnect, and for those that were refused.
+	Subject string `json:"subject,omitempty"`
+	Result  string `json:"result,omitempty"`
+	Refused bool   `json:"refused,omitempty"`
+	// Text says all this in one line, without time and operator.
+	Text string `json:"text"`
 }
 
 // Actions is the answer to /v1/actions.
@@ -41,7 +48,7 @@ func Describe(m *book.Market, a *book.Action) Action {
 	s := Action{Number: a.Number, Time: a.Time, Operator: nameOf(a.Operator), What: "cancel-orders", Orders: a.Orders,
 		Done: a.Done}
 	if a.Instrument != 0 {
-		s.Symbol = m.Instrument(a.Instrument).Symbol
+		s.Symbol = m.InstrumentEntry(a.Instrument).Name
 	}
 	switch a.Code {
 	case book.OperateBlock:
@@ -56,6 +63,16 @@ func Describe(m *book.Market, a *book.Action) Action {
 		s.Session = nameOf(a.About)
 	case book.OperateParticipant, book.OperateBlock, book.OperateUnblock:
 		s.Participant = nameOf(a.About)
+	}
+	if s.Text = s.text(); a.Code == book.OperateNote {
+		s.What, s.Subject, s.Result, s.Refused = a.Verb, a.Subject, a.Result, a.Refused
+		s.Text = strings.TrimSpace(a.Verb+" "+a.Subject) + ": "
+		if a.Refused {
+			s.Text += "refused: "
+		}
+		s.Text += cmp.Or(a.Result, "begun; the result is not on record")
+	} else if !a.Done {
+		s.Text += ", and more"
 	}
 	return s
 }
@@ -94,11 +111,8 @@ func (all *Actions) Print(out io.Writer) {
 		fmt.Fprintln(out, "no operator has acted")
 	}
 	for _, a := range all.Actions {
-		more := ""
-		if !a.Done {
-			more = ", and more"
-		}
-		fmt.Fprintf(out, "%s  %s: %s%s\n", time.Unix(0, a.Time).UTC().Format(time.DateTime), a.Operator, a.text(), more)
+		fmt.Fprintf(out, "%s  %s: %s\n", time.Unix(0, a.Time).UTC().Format(time.DateTime), a.Operator,
+			textfile.Printable(cmp.Or(a.Text, a.text()))) // an older program sends no text
 	}
 	if len(all.Blocked) > 0 {
 		fmt.Fprintf(out, "blocked: %s\n", strings.Join(all.Blocked, ", "))
@@ -112,7 +126,7 @@ func serveActions(r Replica, _ url.Values) (any, error) {
 			a.Actions = append(a.Actions, Describe(m, &done))
 		}
 		for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
-			if m.Blocked(number) {
+			if m.Blocked(number) && !m.ParticipantEntry(number).Retired {
 				a.Blocked = append(a.Blocked, m.Participant(number))
 			}
 		}
@@ -125,31 +139,30 @@ type actionCommand func(*book.Market, url.Values) (book.Command, error)
 // recorded completes an operation that is an action.
 func recorded(o Operation, command actionCommand) *Operation {
 	o.Recorded, o.Schema, o.NewAnswer = true, "exchange.action/v1", func() Answer { return new(Action) }
-	o.Serve = func(r Replica, request url.Values) (any, error) { return act(r, request, command) }
+	o.Serve = func(r Replica, request url.Values) (any, error) { return act(r, o.Name, request, command) }
 	return &o
 }
 
 // act proposes an action, and answers when all orders that it cancels have ended.
-func act(r Replica, request url.Values, command actionCommand) (done Action, err error) {
-	id, operator, leads := rand.Uint64(), request.Get("operator"), false
+func act(r Replica, verb string, request url.Values, command actionCommand) (done Action, err error) {
+	id, operator, leads := r.NewRequest(), request.Get("operator"), false
+	if err := checkOperator(operator); err != nil {
+		return done, err
+	}
 	if err := r.Propose(func(m *book.Market) ([]book.Command, error) {
-		switch {
-		case m.Behaviour() < book.OperateBehaviour:
+		if m.Behaviour() < book.OperateBehaviour {
 			return nil, fmt.Errorf("%s: operators' actions need behaviour %d on all replicas; try again when exchange status shows it", r.Outdated(), book.OperateBehaviour)
-		case operator == "" || len(operator) > book.ClientIDLen || strings.ContainsFunc(operator, unicode.IsControl):
-			return nil, fmt.Errorf("the operator's name is missing, is longer than %d bytes, or has control characters", book.ClientIDLen)
 		}
 		c, err := command(m, request)
 		c.Kind, c.ClientID, c.InSeq = book.Operate, idOf(operator), id
 		return []book.Command{c}, err
 	}); err != nil {
-		return done, err
+		line, _ := newLine(r, request, verb, request.Get("participant")+request.Get("session"))
+		return done, line.refused(err)
 	}
 	err = await(r, func(m *book.Market, leader bool) bool {
-		for _, a := range m.Actions(nil) {
-			if a.Request == id {
-				done = Describe(m, &a)
-			}
+		if a, found := m.ActionByRequest(id); found {
+			done = Describe(m, &a)
 		}
 		leads = leader
 		return done.Done || !leads && done.Number == 0

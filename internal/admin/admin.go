@@ -13,6 +13,7 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,20 +23,27 @@ import (
 
 // Operation is one thing that an operator can ask for.
 type Operation struct {
+	// Name has two words for a command in a group, like "instrument add".
 	Name                 string
 	Short, Long, Example string // the command's help
 	Parameters           []Parameter
 	// Prepare checks what the command line gave, and turns it into the request. It may be nil.
 	Prepare func(url.Values) error
+	// Hash replaces a password in a request by its hash, and returns the password if it has generated
+	// one. It is nil if the operation takes no password.
+	Hash func(url.Values) (generated string, err error)
 	// ReadOnly operations are asked for with GET, all others with POST.
 	ReadOnly bool
 	// Recorded operations have the parameter operator, and the state keeps that name.
 	Recorded bool
+	// Repeatable operations say what the state should be. A client that has lost the answer may ask
+	// again.
+	Repeatable bool
 	// Schema names the object that --json prints. NewAnswer makes an empty one to decode into.
 	Schema    string
 	NewAnswer func() Answer
-	// Serve carries the operation out. An error that is no BadRequest or ErrStopping is a refusal
-	// because of the cluster's state.
+	// Serve carries the operation out. An error that is no BadRequest, ErrStopping or ErrUndecided
+	// is a refusal because of the cluster's state.
 	Serve func(Replica, url.Values) (any, error)
 }
 
@@ -45,6 +53,24 @@ type Parameter struct {
 	// Flag is its name on the command line. Without one it is an argument, named Key in capitals.
 	Flag, Usage string
 	Number      bool
+	Bool        bool
+	// Optional is for the last argument.
+	Optional bool
+}
+
+// The keys of parameters that the command line does not pass on as they are.
+const (
+	// FileKey has the content of a file. Over HTTP it is the request's body.
+	FileKey = "file"
+	// PasswordKey has a new password, and GenerateKey asks for a random one. The command line sends
+	// only their hashes.
+	PasswordKey = "password"
+	GenerateKey = "generate_password"
+)
+
+// Takes tells whether the operation has a parameter.
+func (o *Operation) Takes(key string) bool {
+	return slices.ContainsFunc(o.Parameters, func(p Parameter) bool { return p.Key == key })
 }
 
 // Answer is the result of an operation. It has JSON for programs, and text for people.
@@ -58,8 +84,12 @@ type Replica interface {
 	Read(f func(m *book.Market, leads bool)) error
 	// Propose has the leader propose the commands that f makes. It does not wait for the decision.
 	Propose(f func(*book.Market) ([]book.Command, error)) error
+	// Edit waits until nobody else changes reference data at this leader.
+	Edit() (Editor, error)
 	// HandOver returns when the leader has stepped down for a replica; 0: for any.
 	HandOver(to int) (*Handover, error)
+	// NewRequest returns an id that no other request has. It is not 0.
+	NewRequest() uint64
 	// Outdated names the replicas that may not know the newest behaviour.
 	Outdated() string
 	// FeedSession is the id under which the feed's session is served, and ServedAs the id that
@@ -68,14 +98,29 @@ type Replica interface {
 	ServedAs(session string) string
 }
 
+// Editor is the sole right to change reference data. Its methods return ErrUndecided once the replica
+// has stopped leading.
+type Editor interface {
+	// Look calls f on the replica's loop.
+	Look(f func(*book.Market)) error
+	// Decide proposes records, and returns their events when they are applied.
+	Decide([]book.Record) ([]book.Event, error)
+	Close()
+}
+
+// ErrUndecided says that a request may or may not have been carried out.
+var ErrUndecided = errors.New("the leader has changed, and it is not known whether this was done")
+
 // BadRequest is the error for a request that is wrong in any state of the cluster.
-type BadRequest struct{ error }
+type BadRequest struct{ Err error }
+
+func (b BadRequest) Error() string { return b.Err.Error() }
 
 // ErrStopping says that the replica's loop does not run.
 var ErrStopping = errors.New("the replica is starting or stopping")
 
 // Path is the operation's route.
-func (o *Operation) Path() string { return "/v1/" + o.Name }
+func (o *Operation) Path() string { return "/v1/" + strings.ReplaceAll(o.Name, " ", "/") }
 
 // Method is the HTTP method that asks for the operation.
 func (o *Operation) Method() string {
@@ -87,6 +132,9 @@ func (o *Operation) Method() string {
 
 // At returns the operation with a route; nil: there is none.
 func At(path string) *Operation {
+	if path == FollowFile.Path() {
+		return FollowFile
+	}
 	for _, o := range Operations {
 		if o.Path() == path {
 			return o

@@ -15,15 +15,22 @@ type oneMarket struct {
 	*book.Market
 	cfg       config.Config
 	losesLead bool
+	// recordsLeft is after how many records of an Editor the lead is lost; 0: never.
+	recordsLeft int
+}
+
+func emptyMarket(behaviour byte) *oneMarket {
+	r := &oneMarket{cfg: config.Default()}
+	r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs = 100, 100
+	r.Market = book.NewMarket(r.cfg.BookLimits())
+	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: behaviour, ClientID: idOf("DAY1")},
+		book.Command{Kind: book.SystemEvent, Code: 'O'})
+	return r
 }
 
 func openMarket() *oneMarket {
-	limits := book.DefaultLimits()
-	limits.Orders, limits.ClientIDs = 100, 100
-	r := &oneMarket{Market: book.NewMarket(limits), cfg: config.Default()}
+	r := emptyMarket(book.KnownBehaviour())
 	r.apply(
-		book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), ClientID: idOf("DAY1")},
-		book.Command{Kind: book.SystemEvent, Code: 'O'},
 		book.Command{Kind: book.ListInstrument, ClientID: idOf("ABC"), Price: 100, Qty: 1},
 		book.Command{Kind: book.AddParticipant, ClientID: idOf("FIRM")},
 		book.Command{Kind: book.AddSession, ClientID: idOf("ANN>EXCHANGE"), OrigID: idOf("FIRM"), Protocol: book.FIX},
@@ -56,6 +63,35 @@ func (r *oneMarket) Propose(f func(*book.Market) ([]book.Command, error)) error 
 	return err
 }
 
+func (r *oneMarket) NewRequest() uint64    { return r.Index() }
+func (r *oneMarket) Edit() (Editor, error) { return r, nil }
+func (r *oneMarket) Close()                {}
+
+func (r *oneMarket) Look(f func(*book.Market)) error {
+	f(r.Market)
+	return nil
+}
+
+func (r *oneMarket) Decide(records []book.Record) (answers []book.Event, err error) {
+	for _, record := range records {
+		commands, err := r.AppendRecord(nil, record, 1)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range commands {
+			for _, e := range r.Apply(&c, nil) {
+				if e.Kind == book.RecordDone || e.Kind == book.RecordRefused {
+					answers = append(answers, e)
+				}
+			}
+		}
+		if r.recordsLeft--; r.recordsLeft == 0 {
+			return nil, ErrUndecided
+		}
+	}
+	return answers, nil
+}
+
 func serve(t *testing.T, r Replica, request string) error {
 	t.Helper()
 	name, query, _ := strings.Cut(request, "?")
@@ -69,9 +105,10 @@ func serve(t *testing.T, r Replica, request string) error {
 
 func TestWrongRequestsChangeNothing(t *testing.T) {
 	r := openMarket()
-	before := r.Index()
+	before := r.NextFeedSeq()
 	for request, says := range map[string]string{
 		"halt?symbol=ABD":                                       `unknown instrument "ABD": there are ABC`,
+		"halt?symbol=":                                          `unknown instrument ""`,
 		"block?participant=FIRM":                                "the operator's name is missing",
 		"block?operator=a%0Ab":                                  "control characters",
 		"unblock?operator=o":                                    `participant "" is not known`,
@@ -85,8 +122,13 @@ func TestWrongRequestsChangeNothing(t *testing.T) {
 		"cancel-orders?operator=o&session=ANN&participant=FIRM": "not both",
 	} {
 		err := serve(t, r, request)
-		if err == nil || !strings.Contains(err.Error(), says) || r.Index() != before {
-			t.Errorf("%s: %v, want %q; %d commands were applied", request, err, says, r.Index()-before)
+		if err == nil || !strings.Contains(err.Error(), says) || r.NextFeedSeq() != before {
+			t.Errorf("%s: %v, want %q; the feed has %d further messages", request, err, says, r.NextFeedSeq()-before)
+		}
+	}
+	for _, a := range r.Actions(nil) {
+		if !a.Refused {
+			t.Errorf("on record: %+v", a)
 		}
 	}
 }

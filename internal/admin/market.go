@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +23,8 @@ type MarketAnswer struct {
 	FeedNumber uint64 `json:"feed_number"`
 	// FeedSession is the id of the feed's session.
 	FeedSession string `json:"feed_session"`
+	// Halted: the whole market is halted.
+	Halted bool `json:"halted"`
 
 	text func(*MarketAnswer) string
 }
@@ -31,6 +34,19 @@ func (a *MarketAnswer) Print(out io.Writer) { fmt.Fprintln(out, a.text(a)) }
 // market completes an operation whose answer is a MarketAnswer, printed as text says.
 func market(o Operation, text func(*MarketAnswer) string) *Operation {
 	o.Schema, o.NewAnswer = "exchange.market/v1", func() Answer { return &MarketAnswer{text: text} }
+	serve := o.Serve
+	o.Recorded, o.Serve = true, func(r Replica, request url.Values) (any, error) {
+		line, err := newLine(r, request, o.Name, request.Get("symbol"))
+		if err != nil {
+			return nil, err
+		}
+		answer, err := serve(line, request)
+		if err != nil {
+			return nil, line.failed(err)
+		}
+		line.complete(text(answer.(*MarketAnswer)), 0)
+		return answer, nil
+	}
 	return &o
 }
 
@@ -50,10 +66,11 @@ func change(r Replica, symbol string, commands func(*book.Market) ([]book.Comman
 		if number, listed := m.InstrumentBySymbol(symbol); listed {
 			a.State = string(m.Instrument(number).State)
 		}
+		a.Halted = m.Halted()
 		return true
 	})
 	if err == nil && a == nil {
-		err = errors.New("not decided yet; try again")
+		err = errors.New("not decided yet, and it may still be: look at exchange status and exchange admin actions before you ask again")
 	}
 	return a, err
 }
@@ -139,28 +156,40 @@ func dayEnded(a *MarketAnswer) string {
 	return fmt.Sprintf("the day has ended; message %d is the feed's last", a.FeedNumber)
 }
 
-// setTradingState halts an instrument (H) or resumes it (T).
+// setTradingState halts (H) or resumes (T) an instrument, or without a symbol the whole market.
 func setTradingState(state byte) func(Replica, url.Values) (any, error) {
 	return func(r Replica, request url.Values) (any, error) {
-		symbol, number := request.Get("symbol"), uint16(0)
+		// An empty symbol is a slip, such as an unset variable: it must not halt the market.
+		symbol, whole := request.Get("symbol"), !request.Has("symbol")
 		return change(r, symbol, func(m *book.Market) ([]book.Command, error) {
-			listed := false
-			switch number, listed = m.InstrumentBySymbol(symbol); {
-			case !listed:
+			number, listed := m.InstrumentBySymbol(symbol)
+			switch {
+			case whole && m.Behaviour() < book.ReferenceBehaviour:
+				return nil, tooOld(r, "a halt of the whole market")
+			case !whole && !listed:
 				return nil, fmt.Errorf("unknown instrument %q: there are %s", symbol, inOneLine(symbols(m)))
-			case m.Phase() != 'Q':
+			case m.Phase() != 'Q' && !(whole && state == 'T'):
 				return nil, errors.New("the market is not open; only an open market can be halted")
+			case !whole && state == 'T' && m.Halted():
+				return nil, errors.New("the whole market is halted; end that first, with exchange admin resume")
 			}
 			return []book.Command{{Kind: book.TradingAction, Instrument: number, Code: state}}, nil
-		}, func(m *book.Market) bool { return m.Instrument(number).State == state })
+		}, func(m *book.Market) bool {
+			if whole {
+				return m.Halted() == (state == 'H')
+			}
+			number, listed := m.InstrumentBySymbol(symbol)
+			return !listed || m.Instrument(number).State == state
+		})
 	}
 }
 
 func tradingState(a *MarketAnswer) string {
-	if a.State == "H" {
-		return a.Symbol + " is halted: orders can be cancelled, and no others are taken"
+	what := cmp.Or(a.Symbol, "the market")
+	if a.State == "H" || a.Halted {
+		return what + " is halted: orders can be cancelled, and no others are taken"
 	}
-	return a.Symbol + " trades"
+	return what + " trades"
 }
 
 // inOneLine lists as many names as a line has room for.

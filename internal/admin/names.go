@@ -17,12 +17,19 @@ func knownParticipant(m *book.Market, typed string) (string, error) {
 		return "", fmt.Errorf("%s is a session; its participant is %s", typed, m.Participant(m.Session(session).Participant))
 	}
 	return "", fmt.Errorf("participant %q is not known%s", typed,
-		spelling.Hint(typed, all(m.NumParticipants(), m.Participant)))
+		spelling.Hint(typed, participants(m)))
 }
 
 // knownSession finds a session by its name. Of a FIX session, SENDER>TARGET, the sender is enough.
 func knownSession(m *book.Market, typed string) (string, error) {
-	names := all(m.NumSessions(), func(i uint16) string { return m.Session(i).Name })
+	names := all(m.NumSessions(), func(i uint16) (string, bool) {
+		s := m.SessionEntry(i)
+		return s.Name, s.Retired
+	})
+	return sessionAmong(names, typed)
+}
+
+func sessionAmong(names []string, typed string) (string, error) {
 	var found, senders []string
 	for _, known := range names {
 		sender, _, _ := strings.Cut(known, ">")
@@ -43,14 +50,26 @@ func knownSession(m *book.Market, typed string) (string, error) {
 	return "", fmt.Errorf("session %q: there are %s; choose one", typed, strings.Join(found, " and "))
 }
 
-// all lists what is numbered from 1.
-func all(n int, name func(uint16) string) (names []string) {
+// all lists what is numbered from 1, without the retired numbers.
+func all(n int, entry func(uint16) (name string, retired bool)) (names []string) {
 	for i := 1; i <= n; i++ {
-		names = append(names, name(uint16(i)))
+		if name, retired := entry(uint16(i)); !retired {
+			names = append(names, name)
+		}
 	}
 	return names
 }
 
 func symbols(m *book.Market) []string {
-	return all(m.NumInstruments(), func(i uint16) string { return m.Instrument(i).Symbol })
+	return all(m.NumInstruments(), func(i uint16) (string, bool) {
+		in := m.InstrumentEntry(i)
+		return in.Name, in.Retired
+	})
+}
+
+func participants(m *book.Market) []string {
+	return all(m.NumParticipants(), func(i uint16) (string, bool) {
+		p := m.ParticipantEntry(i)
+		return p.Name, p.Retired
+	})
 }

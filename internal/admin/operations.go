@@ -1,9 +1,15 @@
 package admin
 
-import "exchange/book"
+import (
+	"slices"
+
+	"exchange/book"
+)
 
 // Operations is the table of all operations.
-var Operations = []*Operation{
+var Operations = slices.Concat(marketOperations, referenceOperations())
+
+var marketOperations = []*Operation{
 	Switchover,
 	market(Operation{
 		Name: "new-day", Short: "The next day begins, in the running cluster",
@@ -26,14 +32,15 @@ The next day begins with exchange admin new-day. It cannot be taken back; asked 
 		Serve:   serveEndDay,
 	}, dayEnded),
 	market(Operation{
-		Name: "halt", Short: "Trading in an instrument stops; orders stay, and can be cancelled",
-		Example:    "  exchange admin halt ABC",
-		Parameters: []Parameter{{Key: "symbol"}}, Serve: setTradingState('H'),
+		Name: "halt", Short: "Trading stops in an instrument, or in the whole market; orders stay, and can be cancelled",
+		Example:    "  exchange admin halt ABC\n  exchange admin halt    # the whole market",
+		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState('H'),
 	}, tradingState),
 	market(Operation{
-		Name: "resume", Short: "Trading in an instrument goes on",
-		Example:    "  exchange admin resume ABC",
-		Parameters: []Parameter{{Key: "symbol"}}, Serve: setTradingState('T'),
+		Name: "resume", Short: "Trading goes on in an instrument, or in the whole market",
+		Long:       "Without a symbol it ends a halt of the whole market. Instruments that were halted one by one stay halted.",
+		Example:    "  exchange admin resume ABC\n  exchange admin resume",
+		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState('T'),
 	}, tradingState),
 	recorded(Operation{
 		Name: "cancel-orders", Short: "Cancel the open orders of a participant, a session or an instrument",
@@ -86,5 +93,5 @@ Exit status 1 if the leader stays the same, for example because the other replic
 	Parameters: []Parameter{
 		{Key: "to", Flag: "to", Number: true, Usage: "the replica that should lead (default: the most up-to-date one)"},
 	},
-	Schema: "exchange.switchover/v1", Serve: serveSwitchover,
+	Recorded: true, Schema: "exchange.switchover/v1", Serve: serveSwitchover,
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/url"
 	"strconv"
+	"time"
 )
 
 // Handover is the answer of a leader that has handed over.
@@ -38,5 +39,18 @@ func serveSwitchover(r Replica, request url.Values) (any, error) {
 	if to != 0 && !r.Config().Seats().Has(to) {
 		return nil, BadRequest{fmt.Errorf("to: replica %d has no vote, and never leads; choose one of %v", to, r.Config().Seats())}
 	}
-	return r.HandOver(to)
+	line, err := newLine(r, request, "switchover", request.Get("to"))
+	if err != nil {
+		return nil, err
+	}
+	// The line comes first, because afterwards this replica can propose nothing. It is not awaited:
+	// the leader may be replaced because it is stuck.
+	if line.finish("the leader was asked to hand over", 0) {
+		time.Sleep(decisionPoll)
+	}
+	handover, err := r.HandOver(to)
+	if err != nil {
+		return nil, line.refused(err)
+	}
+	return handover, nil
 }

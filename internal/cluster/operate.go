@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"exchange/internal/admin"
+	"exchange/internal/reference"
 
 	"github.com/valyala/fasthttp"
 )
@@ -22,6 +23,9 @@ import (
 const (
 	// operationTimeout bounds a request whose answer waits for a decision.
 	operationTimeout = 70 * time.Second
+	// repeatTimeout is how long a repeatable operation is asked for again after a lost answer.
+	repeatTimeout = 30 * time.Second
+	repeatPause   = 100 * time.Millisecond
 	// switchoverTimeout bounds the wait for the next leader.
 	switchoverTimeout = 10 * time.Second
 )
@@ -33,14 +37,91 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 		if err != nil {
 			return nil, err
 		}
-		return changeLeader(addresses, to)
+		return changeLeader(addresses, to, request.Get("operator"))
 	}
-	leader := Look(addresses, false).Leader
-	if leader == 0 {
+	address := leaderOf(addresses, o)
+	if address == "" {
 		return nil, errors.New("there is no leader, so nothing can be decided; see exchange status")
 	}
-	answer := o.NewAnswer()
-	return answer, send(o.Method(), addresses[leader], o.Path()+"?"+request.Encode(), operationTimeout, decode(o.Name, answer))
+	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
+		answer, answered, err := requestOnce(address, o, request)
+		switch {
+		case answered || o.ReadOnly:
+			return answer, err
+		case !o.Repeatable:
+			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again", err)
+		case time.Now().After(until):
+			return nil, fmt.Errorf("%w. A part may have been done: run the command again when exchange status shows a leader", err)
+		}
+		address = cmp.Or(leaderOf(addresses, o), address)
+	}
+}
+
+// leaderOf returns the address at which to ask; empty: there is none. A replica that was named alone
+// may be read although it does not lead.
+func leaderOf(addresses map[int]string, o *admin.Operation) string {
+	for _, address := range addresses {
+		if len(addresses) == 1 && o.ReadOnly {
+			return address
+		}
+	}
+	return addresses[Look(addresses, false).Leader]
+}
+
+// requestOnce sends one request. answered is false if it is not known whether it was carried out.
+func requestOnce(address string, o *admin.Operation, request url.Values) (answer admin.Answer, answered bool, err error) {
+	query := maps.Clone(request)
+	delete(query, admin.FileKey)
+	body := request.Get(admin.FileKey)
+	if hash, has := query[reference.PasswordKey]; has { // queries get into logs
+		body = url.Values{reference.PasswordKey: hash}.Encode()
+		delete(query, reference.PasswordKey)
+	}
+	answer = o.NewAnswer()
+	err = sendBody(o.Method(), address, o.Path()+"?"+query.Encode(), body, operationTimeout, func(resp *fasthttp.Response) error {
+		if answered = resp.StatusCode() != fasthttp.StatusServiceUnavailable; resp.StatusCode() == fasthttp.StatusNotFound {
+			return fmt.Errorf("%s: the leader runs an older program, which lacks this command; upgrade all replicas", o.Name)
+		}
+		return decode(o.Name, answer)(resp)
+	})
+	return answer, answered, err
+}
+
+// changesInRound is how many changes of a file are asked for at a time.
+const changesInRound = 2000
+
+// ApplyFile performs an operation that makes the changes of a file. It shows them first, and then
+// makes them in rounds. Each round begins with the state as it is, so it may be a new leader's.
+func ApplyFile(addresses map[int]string, o *admin.Operation, request url.Values, show func(*admin.Changes),
+	progress func(done int)) (*admin.Changes, error) {
+	perform := func(key, value string) (*admin.Changes, error) {
+		round := maps.Clone(request)
+		round.Set(key, value)
+		answer, err := Perform(addresses, o, round)
+		changes, _ := answer.(*admin.Changes)
+		return changes, err
+	}
+	all, err := perform("dry_run", "true")
+	if err != nil {
+		return nil, err
+	}
+	if show(all); request.Get("dry_run") == "true" {
+		return all, nil
+	}
+	all.DryRun, all.NeedsYes, all.Orders = false, "", 0
+	for {
+		round, err := perform(admin.LimitKey, strconv.Itoa(changesInRound))
+		if err != nil {
+			return nil, err
+		}
+		all.Done, all.Orders = max(0, len(all.Changes)-round.Left), all.Orders+round.Orders
+		if len(all.Changes) > changesInRound {
+			progress(all.Done)
+		}
+		if round.Left == 0 {
+			return all, nil
+		}
+	}
 }
 
 // decode reads the answer to an operation. A refusal is an error that begins with what.
@@ -56,12 +137,17 @@ func decode(what string, answer any) func(*fasthttp.Response) error {
 // Switchover asks the leader at the HTTP address to hand over to the replica, 0: to whichever has
 // most. It returns when the leader has stepped down.
 func Switchover(address string, to int) (*admin.Handover, error) {
+	return switchover(address, to, "")
+}
+
+func switchover(address string, to int, operator string) (*admin.Handover, error) {
 	o, h := admin.Switchover, new(admin.Handover)
-	return h, send(o.Method(), address, fmt.Sprint(o.Path(), "?to=", to), queryTimeout, decode("hand over", h))
+	query := url.Values{"to": {strconv.Itoa(to)}, "operator": {operator}}
+	return h, send(o.Method(), address, o.Path()+"?"+query.Encode(), switchoverTimeout, decode("hand over", h))
 }
 
 // changeLeader has the leader hand over, and waits for the first decision of the next leader.
-func changeLeader(addresses map[int]string, to int) (admin.Answer, error) {
+func changeLeader(addresses map[int]string, to int, operator string) (admin.Answer, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), switchoverTimeout)
 	defer cancel()
 	survey := Look(addresses, false)
@@ -76,7 +162,7 @@ func changeLeader(addresses map[int]string, to int) (admin.Answer, error) {
 	case to != 0 && survey.Status(to) == nil:
 		return nil, fmt.Errorf("replica %d does not answer; see exchange status", to)
 	}
-	s, err := Switchover(addresses[survey.Leader], to)
+	s, err := switchover(addresses[survey.Leader], to, operator)
 	if err != nil {
 		return nil, err
 	}

@@ -54,11 +54,18 @@ func HangUp() { httpClient.CloseIdleConnections() }
 
 // send makes one request to a replica, with the login, and lets read look at the response.
 func send(method, address, path string, timeout time.Duration, read func(*fasthttp.Response) error) error {
+	return sendBody(method, address, path, "", timeout, read)
+}
+
+func sendBody(method, address, path, body string, timeout time.Duration, read func(*fasthttp.Response) error) error {
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)
 	defer fasthttp.ReleaseResponse(resp)
 	req.Header.SetMethod(method)
 	req.SetRequestURI(server.URL(address) + path)
+	if body != "" {
+		req.SetBodyString(body)
+	}
 	// A name without a password is only for the record: then the certificate is the login.
 	if login.name != "" && login.password != "" {
 		req.Header.Set(fasthttp.HeaderAuthorization, "Basic "+base64.StdEncoding.EncodeToString([]byte(login.name+":"+login.password)))

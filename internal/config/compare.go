@@ -29,6 +29,9 @@ func (c *Config) SharedSettings() map[string]string {
 		sum := sha256.Sum256([]byte(formerComments.Replace(string(text))))
 		hashes[name] = fmt.Sprintf("%x", sum[:8])
 	}
+	if !c.HasSchedule() {
+		delete(hashes, "day")
+	}
 	return hashes
 }
 

@@ -43,6 +43,8 @@ type Config struct {
 	FIXSessions  []FIXSession  `toml:"fix_sessions" comment:"Who may log on over FIX."`
 	OUCHAccounts []OUCHAccount `toml:"ouch_accounts" comment:"Who may log in over OUCH."`
 
+	ParticipantGroups map[string]string `toml:"participant_groups,omitempty" comment:"The group of a participant, by its name. Participants of one group count as one for self-trade prevention."`
+
 	Operators []Operator `toml:"operators" comment:"Who may log in to the port admin."`
 
 	Replication Replication `toml:"replication"`

@@ -3,10 +3,12 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"exchange/book"
 	"exchange/internal/gateway"
 	"exchange/internal/listing"
 )
@@ -67,6 +69,12 @@ func (c *Config) HasReferenceData() bool {
 	return len(c.Instruments)+len(c.Participants)+len(c.FIXSessions)+len(c.OUCHAccounts) > 0
 }
 
+// HasSchedule tells whether the file says anything of the schedule. With reference data, the
+// defaults count too.
+func (c *Config) HasSchedule() bool {
+	return c.HasReferenceData() || c.Day.Schedule() != Day{}.Schedule()
+}
+
 // ReadReference reads the reference data in a replica's file or in an export, and checks nothing
 // else. keys has the keys and tables at the file's top level. name is for errors.
 func ReadReference(name string, text []byte) (c *Config, keys map[string]bool, err error) {
@@ -90,6 +98,7 @@ func (k *checker) reference() {
 	k.day()
 	k.instruments()
 	k.participants()
+	k.groups()
 	k.sessions()
 	k.accounts()
 	if err := gateway.CheckOperators(k.Operators); err != nil {
@@ -125,5 +134,23 @@ func (k *checker) instruments() {
 	}
 	if most := k.BookLimits().Instruments; len(symbols) > most {
 		k.wrong("instruments", "instruments: there are %d, and the limit is %d", len(symbols), most)
+	}
+}
+
+// CheckGroup says what is wrong with the name of a group of participants.
+func CheckGroup(name string) error {
+	if len(name) > book.MaxName || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return fmt.Errorf("group %q: use at most %d ASCII characters, without blanks", name, book.MaxName)
+	}
+	return nil
+}
+
+func (k *checker) groups() {
+	for _, name := range slices.Sorted(maps.Keys(k.ParticipantGroups)) {
+		if key := "participant_groups." + name; !slices.Contains(k.Participants, name) {
+			k.wrong(key, "participant_groups: %q is none of participants%s", name, k.instead())
+		} else if err := CheckGroup(k.ParticipantGroups[name]); err != nil {
+			k.wrong(key, "participant_groups: %s: %v", name, err)
+		}
 	}
 }

@@ -54,6 +54,9 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 				"give all replicas the same [[members]]"})
 		}
 		all = append(all, recordsChecks(name, s.Records)...)
+		if r := s.Reference; r.Differences > 0 {
+			all = append(all, Check{name + " reference data", Warning, "its file differs: " + named(r.First, r.Differences), r.Advice})
+		}
 		if cfg.Provider == "shm" && startedIn(cfg.Dir, cfg.ID) && !startedIn(cfg.Dir, m.ID) {
 			all = append(all, Check{name + " dir", Problem, "it runs, but not in " + cfg.Dir,
 				"give all the same dir: with provider shm they find each other there"})
@@ -110,7 +113,8 @@ func settingsCheck(name string, s *server.Status) Check {
 		return Check{name, Problem, fmt.Sprintf("replica %d has other %s", id, strings.Join(settings, ", ")), "give all replicas the same file, with another id"}
 	}
 	if s.Schedule.FileDiffers {
-		return Check{name, Problem, "its [day] settings are not in force", "run a majority of the replicas with the same settings"}
+		return Check{name, Problem, "its [day] settings are not in force", 
+			"run a majority of the replicas with the same settings, or use exchange admin schedule change"}
 	}
 	return Check{name, OK, "the same as those of the others, as far as they answer", ""}
 }

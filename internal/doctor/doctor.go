@@ -38,6 +38,7 @@ func Diagnose(file string) ([]Check, error) {
 	all := append(hostChecks("/", cfg, false), diskChecks(cfg)...)
 	all = append(all, accessCheck(cfg), Names(cfg))
 	running, others := Cluster(cfg)
+	others = append(others, referenceChecks(cfg, file)...)
 	return append(append(all, portChecks(cfg, running)...), others...), nil
 }
 

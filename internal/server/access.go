@@ -158,7 +158,7 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 			c.QueryArgs().Set("operator", who) // nobody acts in another's name
 		}
 		h.r.log.Info().Int("replica", h.r.cfg.ID).Str("operator", who).Str("request",
-			string(c.RequestURI())).Msg("an operator asks")
+			withoutSecrets(c)).Msg("an operator asks")
 	}
 	h.own(c, string(c.Path()))
 }

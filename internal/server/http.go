@@ -355,13 +355,15 @@ func (r *Replica) publishStatus(now int64) {
 		ClientIDs: m.ClientIDs(), Sessions: m.NumSessions(), Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
 		FeedSession: r.outbox.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
-		ContinuedAt: r.outbox.continuedAt(), Schedule: r.calendar.status(&r.plan.Plan),
+		ContinuedAt: r.outbox.continuedAt(), Schedule: r.calendar.status(r.plan),
 	}
 	for _, member := range r.cfg.Members {
 		if !member.Votes() {
 			s.NonVoters = append(s.NonVoters, member.ID)
 		}
 	}
+	s.Reference = *r.file.status.Load()
+	s.Reference.Revision = m.ReferenceRevision()
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))
 	}

@@ -21,9 +21,13 @@ type leadership struct {
 	// applied: until then more seems to be missing than is.
 	asked uint64
 	// refused are the symbols that the market would not list.
-	refused  []book.ClientID
-	day      dayWatch
-	founding founding
+	refused []book.ClientID
+	// editor may change the reference data; nil: nobody has asked.
+	editor *editor
+	// takesFile: the market's start waits for the leader's own file. proposedFile: see awaitsFile.
+	takesFile, proposedFile bool
+	day                     dayWatch
+	founding                founding
 	// changesDay: a NewDay is proposed and not applied. No client's command may come behind it
 	// until the new day has begun (book.Market.Opening).
 	changesDay bool
@@ -52,7 +56,11 @@ func (l *leadership) take(r *Replica, c *book.Command) bool {
 		l.changesDay = true
 		l.chooseResets(r, c)
 	}
-	l.queue = append(l.queue[:0], l.queue[1:]...)
+	if len(l.queue) > 1 {
+		l.queue = l.queue[1:] // not copied: it may have thousands of listings
+	} else {
+		l.queue = l.queue[:0]
+	}
 	return true
 }
 
@@ -68,13 +76,7 @@ func (l *leadership) tend(r *Replica, now int64) {
 			l.asked = r.market.Index() + 1
 			return
 		}
-		l.founding.due = l.founding.due || r.market.Phase() == 0
-		l.queue = start(l.withoutRefused(*r.cfg), r.market, append(l.queue, foundingBounds(r)...))
-		if len(l.queue) > 0 {
-			l.asked = r.market.Index() + uint64(len(l.queue))
-			return
-		}
-		if l.awaitsFirstRules(r, now) {
+		if l.starts(r, now) {
 			return
 		}
 		if !planted("gateways open before the day that is due") && l.beginDueDay(r, now) {
@@ -99,6 +101,21 @@ func (l *leadership) tend(r *Replica, now int64) {
 	if !l.beginDueDay(r, now) {
 		l.watchRules(r, now)
 	}
+}
+
+// starts takes the next step of the market's start, and tells whether there was one. A new cluster
+// settles its rules first, because they decide how reference data is added.
+func (l *leadership) starts(r *Replica, now int64) bool {
+	if r.market.Phase() == 0 {
+		l.founding.due = true
+		l.queue = append(append(l.queue, foundingBounds(r)...), book.Command{Kind: book.SystemEvent, Code: 'O'})
+	} else if l.awaitsFirstRules(r, now) || l.awaitsFile(r) {
+		return true
+	} else {
+		l.queue = start(l.toAdd(*r.cfg, r.market), r.market, l.queue)
+	}
+	l.asked = r.market.Index() + uint64(len(l.queue))
+	return len(l.queue) > 0
 }
 
 // start lists what is missing between the market's state and its configured start, in order: start

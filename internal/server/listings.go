@@ -10,9 +10,11 @@ import (
 // appendListing appends the commands that list an instrument: a record, if the rules in force have
 // records and it fits into one, or else the older command.
 func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book.Command {
-	t, _ := i.Terms() // checked with the configuration
-	if !t.Plain() {
-		return q
+	t, err := i.Terms()
+	if err == nil && !t.Plain() {
+		return q // it waits for the rules for reference data
+	} else if err != nil {
+		t.Tick = 1 // without a lot, the market refuses it
 	}
 	if q, err := m.AppendRecord(q, book.Listing{Symbol: i.Symbol, Tick: t.Tick, Lot: t.Lot}, 0); err == nil {
 		return q
@@ -26,6 +28,9 @@ const listingRecord = 1
 // followListing reports a listing that the market has refused. The leader does not propose it
 // again, and opens the market without the instrument.
 func (l *leadership) followListing(r *Replica, c *book.Command, events []book.Event) {
+	if l.editor != nil {
+		l.editor.follow(events)
+	}
 	symbol, why := c.ClientID, "the rules in force give no reason"
 	if c.Kind == book.RecordPart {
 		i := slices.IndexFunc(events, func(e book.Event) bool { return e.Kind == book.RecordRefused && e.Code == listingRecord })
@@ -41,8 +46,12 @@ func (l *leadership) followListing(r *Replica, c *book.Command, events []book.Ev
 	}
 }
 
-// withoutRefused is the configuration without the instruments that the market has refused.
-func (l *leadership) withoutRefused(cfg config.Config) *config.Config {
+// toAdd is the configuration with the reference data that the leader adds by the older commands:
+// without the instruments that the market has refused, and with none once records add it.
+func (l *leadership) toAdd(cfg config.Config, m *book.Market) *config.Config {
+	if m.Behaviour() >= book.ReferenceBehaviour {
+		cfg.Instruments, cfg.Participants, cfg.FIXSessions, cfg.OUCHAccounts = nil, nil, nil, nil
+	}
 	cfg.Instruments = slices.DeleteFunc(slices.Clone(cfg.Instruments), func(i config.Instrument) bool {
 		return slices.Contains(l.refused, clientID(i.Symbol))
 	})

@@ -19,16 +19,16 @@ func TestALeaderReportsARefusedListingAndGoesOn(t *testing.T) {
 		r := bareReplica(transferConfig())
 		r.log, r.leading.active = zerolog.New(&log), true
 		cfg, records := *r.cfg, 0
-		cfg.Instruments = []config.Instrument{{Symbol: "WRONG", Tick: "0.01"}, {Symbol: "RIGHT", Tick: "0.01", Lot: 1}}
+		cfg.Instruments = []config.Instrument{{Symbol: "WRONG", Tick: "0.01", Lot: 0}, {Symbol: "RIGHT", Tick: "0.01", Lot: 1}}
 		r.market.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: behaviour}, nil)
-		for _, c := range start(r.leading.withoutRefused(cfg), r.market, nil) {
+		for _, c := range start(r.leading.toAdd(cfg, r.market), r.market, nil) {
 			events := r.market.Apply(&c, nil)
 			if c.Kind == book.RecordPart {
 				records++
 			}
 			r.followed(&c, events)
 		}
-		if left := start(r.leading.withoutRefused(cfg), r.market, nil); len(left) > 0 || r.market.NumInstruments() != 1 {
+		if left := start(r.leading.toAdd(cfg, r.market), r.market, nil); len(left) > 0 || r.market.NumInstruments() != 1 {
 			t.Errorf("behaviour %d: %d instruments, and %d commands are proposed again", behaviour, r.market.NumInstruments(), len(left))
 		}
 		if (records == 2) != (behaviour >= book.RecordBehaviour) {

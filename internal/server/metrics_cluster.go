@@ -45,6 +45,8 @@ func clusterMetrics(s *Status) (all []metric) {
 		gauge("exchange_commit_index", "Entries decided.", s.CommitIndex),
 		gauge("exchange_applied_index", "Last entry applied.", s.AppliedIndex),
 		gauge("exchange_lag_entries", "Entries decided and not yet applied.", s.LagEntries),
+		gauge("exchange_file_differences", "Entries of reference data in which this replica's file differs from the state.",
+			s.Reference.Differences),
 		counter("exchange_commands_total", "Commands applied.", s.Commands),
 	)
 }

@@ -168,7 +168,7 @@ func TestOneReplicasFileDoesNotChangeTheSchedule(t *testing.T) {
 			if zones := s.r.entry.Directory().TimeZones(); fmt.Sprint(zones) != "[America/New_York]" {
 				t.Errorf("the gateways read dates in %v", zones)
 			}
-			if status := s.r.leading.day.status(&s.r.plan.Plan); !status.FileDiffers || status.BeginsAt != "23:00" {
+			if status := s.r.leading.day.status(s.r.plan); !status.FileDiffers || status.BeginsAt != "23:00" {
 				t.Errorf("the status is %+v", status)
 			}
 		})

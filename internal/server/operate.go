@@ -3,6 +3,9 @@ package server
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
 	"net/url"
 	"time"
 
@@ -10,6 +13,7 @@ import (
 	"exchange/consensus"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/reference"
 	"exchange/rdmaio"
 
 	"github.com/valyala/fasthttp"
@@ -17,26 +21,74 @@ import (
 
 // operate serves an operation of package admin.
 func (h *httpServer) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
-	request := url.Values{}
-	for key, value := range c.QueryArgs().All() {
-		request.Add(string(key), string(value))
+	var result any
+	request, err := requestOf(c, o)
+	if err == nil && o == admin.FollowFile && !h.r.file.followed.Load() {
+		err = errNotLeader
 	}
-	switch result, err := o.Serve(operated{h.r}, request); {
+	if err == nil {
+		result, err = o.Serve(operated{h.r}, request)
+	}
+	switch {
 	case err == nil:
 		answer(c, result)
 	case errors.As(err, new(admin.BadRequest)):
 		c.Error(err.Error(), fasthttp.StatusBadRequest)
-	case errors.Is(err, admin.ErrStopping):
+	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided):
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
 	default:
 		c.Error(err.Error(), fasthttp.StatusConflict)
 	}
 }
 
+// bodyTimeout bounds the reading of a request's body.
+const bodyTimeout = time.Minute
+
+// requestOf reads an operation's parameters. The body is a file, if the operation takes one, or a
+// form. It cannot name the operator if the query does: the port admin sets that name.
+func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, err error) {
+	var body []byte
+	if stream := c.RequestBodyStream(); stream == nil {
+		body = c.PostBody()
+	} else {
+		_ = c.Conn().SetReadDeadline(time.Now().Add(bodyTimeout)) // if that fails, so does the read
+		body, err = io.ReadAll(io.LimitReader(stream, admin.MaxBody+1))
+	}
+	switch {
+	case err != nil:
+	case len(body) > admin.MaxBody:
+		err = fmt.Errorf("it has more than the limit of %d MB", admin.MaxBody>>20)
+	case o.Takes(admin.FileKey):
+		request = url.Values{admin.FileKey: {string(body)}}
+	default:
+		request, err = url.ParseQuery(string(body))
+	}
+	if err != nil {
+		return nil, admin.BadRequest{Err: fmt.Errorf("the request's body: %w", err)}
+	}
+	if c.QueryArgs().Has("operator") {
+		request.Del("operator")
+	}
+	for key, value := range c.QueryArgs().All() {
+		request.Add(string(key), string(value))
+	}
+	return request, nil
+}
+
+// withoutSecrets returns a request's path and query for the log.
+func withoutSecrets(c *fasthttp.RequestCtx) string {
+	var query fasthttp.Args
+	c.QueryArgs().CopyTo(&query)
+	query.Del(admin.PasswordKey)
+	query.Del(reference.PasswordKey)
+	return string(c.Path()) + "?" + query.String()
+}
+
 // operated is a replica as an admin.Replica.
 type operated struct{ r *Replica }
 
 func (o operated) Config() *config.Config { return o.r.cfg }
+func (o operated) NewRequest() uint64     { return rand.Uint64()>>1 + 1 }
 func (o operated) Outdated() string       { return o.r.twins.unknowing() }
 func (o operated) FeedSession() string {
 	return o.ServedAs(cmp.Or(o.r.market.FeedSession(), o.r.cfg.FeedSession))
@@ -60,7 +112,7 @@ func (o operated) Propose(f func(*book.Market) ([]book.Command, error)) (err err
 // propose is the part of Propose that runs on the loop.
 func (o operated) propose(f func(*book.Market) ([]book.Command, error)) error {
 	l := &o.r.leading
-	if !l.active || !l.ready {
+	if !l.active || !l.ready && !l.takesFile {
 		return errors.New("this replica is not the leader; ask the leader")
 	}
 	commands, err := f(o.r.market)
@@ -100,15 +152,24 @@ func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 	return done, err
 }
 
+// actionRecord is the Code of the events about a book.ActionNote.
+const actionRecord = 9
+
 // sayOperated writes a line about each action that is done.
 func (r *Replica) sayOperated(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.Operated {
-			a := admin.Describe(r.market, &book.Action{Code: e.Code, Instrument: e.Instrument, Operator: e.ClientID,
+			a := admin.Describe(r.market, &book.Action{Done: true, Code: e.Code, Instrument: e.Instrument, Operator: e.ClientID,
 				About: e.OrigID})
 			r.log.Info().Int("replica", r.cfg.ID).Str("operator", a.Operator).Str("action", a.What).Str("participant",
 				a.Participant).Str("session", a.Session).
 				Str("symbol", a.Symbol).Int64("orders", e.Qty).Msg("an operator has acted")
+		} else if e.Kind == book.RecordDone && e.InSeq != 0 && e.Code == actionRecord {
+			if done, _ := r.market.ActionByRequest(e.InSeq); done.Done {
+				a := admin.Describe(r.market, &done)
+				r.log.Info().Int("replica", r.cfg.ID).Str("operator", a.Operator).Str("action", a.What).
+					Str("subject", a.Subject).Str("result", a.Result).Bool("refused", a.Refused).Msg("an operator has acted")
+			}
 		}
 	}
 }

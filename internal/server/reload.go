@@ -70,6 +70,11 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	if !r.do(func() { r.readmit(&next) }) {
 		return nil, nil, errors.New("the replica is starting or stopping; send the signal again when it runs")
 	}
+	if r.managed() { // a restart would change no more than this does
+		next.Instruments, next.Participants, next.ParticipantGroups = fresh.Instruments, fresh.Participants, fresh.ParticipantGroups
+		next.FIXSessions, next.OUCHAccounts = fresh.FIXSessions, fresh.OUCHAccounts
+	}
+	r.file.reloaded(fresh)
 	r.twins.reloaded(next.SharedSettings())
 	for _, f := range take {
 		f()

@@ -81,6 +81,9 @@ type Replica struct {
 	syncs   prometheus.Histogram
 	ended   sync.Once
 	reloads reloads
+	file    ownFile
+	// editing is held by who changes the reference data.
+	editing sync.Mutex
 }
 
 // loop is what the exchange runs on: a replica.Replica.
@@ -178,8 +181,9 @@ func (r *Replica) openPorts() (err error) {
 
 // assemble makes what needs no other process: the state machine and what lies before and behind it.
 func (r *Replica) assemble() {
-	r.doors, r.plan = newDoors(&r.cfg.Feed), hashPlan(r.cfg.Schedule())
+	r.doors, r.plan = newDoors(&r.cfg.Feed), planOf(r.cfg)
 	r.decided, r.then = make([]book.Command, 0, decodedAtOnce), r.followed
+	r.file.read(r.cfg)
 	r.market = book.NewMarket(r.host.limits)
 	messages := reports.New(r.cfg.Limits.ReportsPerSession)
 	r.entry = gateway.New(orderEntry(r.cfg), r.forOrderEntry(messages))
@@ -200,6 +204,8 @@ func (r *Replica) Run() error {
 	defer r.watchRecords()()
 	ended := make(chan struct{})
 	defer close(ended)
+	r.file.watched = true
+	go r.watchFile(ended)
 	go pages.KeepAhead(ended, r.clientsMove)
 	return r.loop.Run()
 }
@@ -343,7 +349,7 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	if c.Kind == book.RecordPart || c.Kind == book.ListInstrument {
 		r.leading.followListing(r, c, events)
 	}
-	if c.Kind == book.Operate || c.Kind == book.Tick {
+	if c.Kind == book.Operate || c.Kind == book.Tick || c.Kind == book.RecordPart {
 		r.sayOperated(events)
 	}
 	if c.Kind == book.Logon || c.Kind == book.Gateway || c.Kind == book.Tick {

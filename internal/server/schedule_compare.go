@@ -1,6 +1,9 @@
 package server
 
 import (
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/reference"
 	"exchange/internal/schedule"
 )
 
@@ -11,16 +14,24 @@ import (
 type hashedPlan struct {
 	schedule.Plan
 	hash string
+	// silent: the file has no reference data and no [day]. It has no vote.
+	silent bool
+}
+
+func planOf(c *config.Config) *hashedPlan {
+	plan := hashPlan(c.Schedule())
+	plan.silent = !c.HasSchedule()
+	return plan
 }
 
 func hashPlan(p schedule.Plan) *hashedPlan {
 	schedule.LoadZone(p.TimeZone) // here, so that the loop need not
-	return &hashedPlan{p, p.Hash()}
+	return &hashedPlan{Plan: p, hash: p.Hash()}
 }
 
 // planFor returns this replica's plan for another replica, unless the hash says that it has it.
 func (r *Replica) planFor(hash string) *schedule.Plan {
-	if hash == "" || hash == r.plan.hash {
+	if hash == "" || hash == r.plan.hash || r.plan.silent {
 		return nil
 	}
 	return &r.plan.Plan
@@ -32,7 +43,7 @@ func (s *stateCheck) hasPlan(id int, answer *stateHash) {
 	if answer.Schedule != nil {
 		plan = hashPlan(*answer.Schedule)
 	} else if answer.Settings["day"] == s.plan.hash {
-		plan = s.plan
+		plan = &hashedPlan{Plan: s.plan.Plan, hash: s.plan.hash}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -49,10 +60,12 @@ func (r *Replica) planOfMajority() (plan *hashedPlan, agreed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seats := r.cfg.Seats()
+	managed := r.managed() // the sessions have their own rules then
 	for _, plan := range s.plans {
 		votes := 0
 		for id, other := range s.plans {
-			if seats.Has(id) && plan != nil && other != nil && other.hash == plan.hash {
+			if seats.Has(id) && plan != nil && other != nil && !other.silent &&
+				(other.hash == plan.hash || managed && other.Schedule == plan.Schedule) {
 				votes++
 			}
 		}
@@ -66,15 +79,23 @@ func (r *Replica) planOfMajority() (plan *hashedPlan, agreed bool) {
 // watchPlan proposes the schedule of a majority's files, if the log has another one.
 func (l *leadership) watchPlan(r *Replica) {
 	plan, agreed := r.planOfMajority()
-	if !agreed || plan.hash == l.day.plan {
-		return
+	var changes []book.Command
+	fresh := false
+	switch {
+	case !agreed:
+	case r.market.Behaviour() >= book.ReferenceBehaviour:
+		if record := reference.FollowSchedule(r.market, plan.Schedule); record != nil {
+			changes, _ = r.market.AppendRecord(nil, record, 0)
+			_, fresh = record.(book.Schedule)
+		}
+	case plan.hash != l.day.plan:
+		var err error
+		if changes, err = plan.AppendChanges(nil, r.market); err != nil {
+			return // the rules in force have no schedule
+		}
+		l.day.plan, fresh = plan.hash, len(changes) > 0
 	}
-	changes, err := plan.AppendChanges(nil, r.market)
-	if err != nil {
-		return // the rules in force have no schedule
-	}
-	l.day.plan, l.queue = plan.hash, append(l.queue, changes...)
-	if len(changes) > 0 {
+	if l.queue = append(l.queue, changes...); fresh {
 		r.log.Info().Int("replica", r.cfg.ID).Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
 			Msg("the schedule in the files of a majority comes into force")
 	}
@@ -110,7 +131,8 @@ type ScheduleStatus struct {
 	FileDiffers bool `json:"file_differs"`
 }
 
-func (c *calendar) status(file *schedule.Plan) ScheduleStatus {
+func (c *calendar) status(file *hashedPlan) ScheduleStatus {
 	return ScheduleStatus{BeginsAt: c.of.BeginsAt, TimeZone: c.of.TimeZone, NextDay: c.nextDay,
-		Waits: !c.of.decided && (file.BeginsAt != "" || len(file.Rules) > 0), FileDiffers: file.Schedule != c.of.Schedule}
+		Waits:       !c.of.decided && (file.BeginsAt != "" || len(file.Rules) > 0),
+		FileDiffers: !file.silent && file.Schedule != c.of.Schedule}
 }

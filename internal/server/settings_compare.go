@@ -2,6 +2,10 @@ package server
 
 import "slices"
 
+// stateSettings are the settings that the rules for reference data make state. Each file is then
+// compared with the state, and not with the other files.
+var stateSettings = []string{"instruments", "participants", "fix_sessions", "ouch_accounts", "day"}
+
 // compareSettings notes in which settings another replica differs, and says so when that changes.
 // One that says nothing has an older program.
 func (s *stateCheck) compareSettings(id int, theirs map[string]string) {
@@ -9,9 +13,9 @@ func (s *stateCheck) compareSettings(id int, theirs map[string]string) {
 		return
 	}
 	var differ []string
-	ours := s.shared()
+	ours, managed := s.shared(), s.managed != nil && s.managed()
 	for name, hash := range theirs {
-		if own, known := ours[name]; known && own != hash {
+		if own, known := ours[name]; known && own != hash && !(managed && slices.Contains(stateSettings, name)) {
 			differ = append(differ, name)
 		}
 	}

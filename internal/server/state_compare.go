@@ -25,6 +25,8 @@ type stateCheck struct {
 	log zerolog.Logger
 	// own gives the last command applied here and the hash behind it.
 	own func() (command uint64, hash string)
+	// managed tells whether the reference data is state; it may be nil.
+	managed func() bool
 	// stop ends this replica.
 	stop   func(error)
 	time   *timeOfDay // nil: the clocks are not followed
@@ -86,7 +88,7 @@ func newStateCheck(r *Replica) *stateCheck {
 		}
 		return 0, ""
 	}
-	s := &stateCheck{cfg: r.cfg, log: r.log, own: own, stop: r.fail,
+	s := &stateCheck{cfg: r.cfg, log: r.log, own: own, stop: r.fail, managed: r.managed,
 		settings: r.cfg.SharedSettings(), otherSettings: map[int][]string{},
 		tables: map[int]book.Bounds{r.cfg.ID: r.host.limits.Bounds()},
 		time:   r.time, clocks: map[int]time.Duration{}, ahead: map[int]int64{}}

@@ -99,8 +99,9 @@ type Status struct {
 
 	Feed FeedStatus `json:"feed"`
 	// Records is nil if the replica keeps none.
-	Records  *records.Status `json:"records,omitempty"`
-	Schedule ScheduleStatus  `json:"schedule"`
+	Records   *records.Status `json:"records,omitempty"`
+	Schedule  ScheduleStatus  `json:"schedule"`
+	Reference ReferenceStatus `json:"reference"`
 
 	// StateEqualAt is the last command at which this replica and all that answered had the same
 	// state; StateDiffer lists the replicas that had another at the last comparison: an alarm.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -219,7 +220,7 @@ func (v *Virtual) Connect(protocol book.Protocol, socket net.Conn) *VirtualConne
 func (v *Virtual) Submit(c *book.Command) bool { return v.r.entry.Submit(c) }
 
 // SetSchedule takes the schedule of another configuration, as a restart with that file would.
-func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = hashPlan(c.Schedule()) }
+func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = planOf(c) }
 
 // Operate has a leader propose what an operator asks for. It does not wait for the decision.
 func (v *Virtual) Operate(o *admin.Operation, request url.Values) error {
@@ -238,4 +239,24 @@ func (o calledReplica) Read(func(*book.Market, bool)) error { return errNotAwait
 
 func (o calledReplica) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	return o.propose(f)
+}
+
+// NewRequest takes no random number: a simulation repeats.
+func (o calledReplica) NewRequest() uint64 {
+	return o.r.market.Index()<<32 | uint64(len(o.r.leading.queue)+1)<<16
+}
+
+func (o calledReplica) Edit() (admin.Editor, error) {
+	e, err := o.r.edit(func(f func()) bool { f(); return true }, o.NewRequest)
+	return calledEditor{e}, err
+}
+
+// calledEditor proposes the first batch of a change.
+type calledEditor struct{ *editor }
+
+func (e calledEditor) Decide(records []book.Record) ([]book.Event, error) {
+	if proposed, err := e.propose(e.r.market, records); !proposed {
+		return nil, cmp.Or(err, errors.New("the day is changing"))
+	}
+	return nil, errNotAwaited
 }

@@ -40,7 +40,8 @@ const (
 	// connections with questions about the market; WebSocket ones no longer count once they are
 	// made
 	httpMaxPublic   = 1024
-	httpMaxBody     = 1 << 10   // nothing that is asked here has a body
+	httpMaxBody     = 1 << 10   // no question about the market has a body
+	chunked         = -1        // as the length of a body
 	httpReadBuffer  = 256 << 10 // a state's query names every session
 	httpReadTimeout = 5 * time.Second
 	httpIdleTimeout = 30 * time.Second
@@ -74,12 +75,17 @@ func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog
 			Handler: func(c *fasthttp.RequestCtx) {
 				handle(c)
 				p.unread.bound(c)
+				if n := c.Request.Header.ContentLength(); n > httpMaxBody || n == chunked {
+					c.SetConnectionClose() // the rest of the body may be unread
+				}
 			}, Name: "exchange", Concurrency: connections, ReadTimeout: httpReadTimeout, IdleTimeout: httpIdleTimeout,
 			ReadBufferSize: head, Logger: quiet{}, CloseOnShutdown: true, MaxRequestBodySize: httpMaxBody,
 			SecureErrorLogMessage: true, // quoting garbage for errors that nobody reads is costly
 		}
 	}
 	p.inner, p.public = side(httpMaxConnections, httpReadBuffer), side(httpMaxPublic, readBuffer)
+	// The handler reads an inner request's body when it has checked who asks.
+	p.inner.StreamRequestBody, p.inner.DisablePreParseMultipartForm = true, true
 	p.health = side(fasthttp.DefaultConcurrency, readBuffer) // bounded by p.silent, see begin
 	p.health.DisableKeepalive = true
 	return p

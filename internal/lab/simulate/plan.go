@@ -140,8 +140,8 @@ func (p *plan) config(id int) *config.Config {
 	for _, s := range p.symbols {
 		c.Instruments = append(c.Instruments, config.Instrument{Symbol: s, Tick: "0.01", Lot: 1})
 	}
-	if p.pieces > 1 { // a listing that takes three commands, and is refused
-		c.Instruments = append(c.Instruments, config.Instrument{Symbol: strings.Repeat("LONG", 40), Tick: "0.01", Lot: 1})
+	if p.pieces > 1 { // a record that takes three commands, and is refused
+		c.Participants, c.ParticipantGroups = append(c.Participants, "ODD"), map[string]string{"ODD": strings.Repeat("LONG", 40)}
 	}
 	rules := make([]string, p.clients)
 	if p.days != nil {
@@ -156,7 +156,7 @@ func (p *plan) config(id int) *config.Config {
 			continue
 		}
 		s := config.FIXSession{
-			Sender: sender(k), Target: venue, Participant: "FIRM", CancelOnDisconnect: k < p.cancels,
+			Sender: sender(k), Target: venue, Participant: "FIRM", CancelOnDisconnect: k < p.cancels && k+1 != p.copies,
 			DropCopy: k+1 == p.copies, ResetNumbers: rules[k],
 		}
 		if p.habits != nil {

@@ -65,11 +65,11 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 		case book.RecordDone:
 			r.w.came[recordsDone]++
 		case book.RecordRefused:
-			// A new leader may repeat a listing. It never continues the parts of the one before.
-			if e.Reason == book.SymbolInvalid {
+			// A new leader never continues the parts of the one before.
+			if e.Reason == book.NameInvalid {
 				r.w.came[recordsRefused]++
-			} else if e.Reason != book.SymbolListed {
-				r.w.violated("command %d: a listing is refused: %v", index, e.Reason)
+			} else {
+				r.w.violated("command %d: a record is refused: %v", index, e.Reason)
 			}
 		}
 		// A refused Logon closes a connection too, but changes nothing for a session that was away.

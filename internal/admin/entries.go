@@ -1,0 +1,274 @@
+package admin
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+
+	"exchange/internal/cli/spelling"
+	"exchange/internal/gateway"
+	"exchange/internal/reference"
+)
+
+// The commands add, change and remove of one entry. Their flags are the keys of the configuration.
+
+// group is the commands for one kind of reference data.
+type group struct {
+	kind reference.Kind
+	// short is the help of the group, one names an entry, and removal says what removing it does.
+	short, one, removal string
+	// add and change are the arguments of examples, a line each; name is an example of a name.
+	add, change, name string
+	changeHelp        string
+	columns           []string
+}
+
+var groups = []group{
+	{kind: reference.Instrument, short: "Add, change and remove instruments", one: "an instrument", name: "XYZ",
+		add: "XYZ --tick 0.01 --lot 1\nBTC-USD --tick 0.01 --lot 0.00001 --reference-price 65000", change: "XYZ --tick 0.05 --lot 100",
+		changeHelp: "A new tick or lot holds at once if the book is empty, and otherwise from the next day. Orders that do not fit then are cancelled.",
+		removal:    "Its open orders are cancelled with reports.",
+		columns:    []string{"symbol", "tick", "lot", "reference_price", "state", "orders", "pending"}},
+	{kind: reference.Participant, short: "Admit and remove trading firms", one: "a participant", add: "FIRM3", name: "FIRM3",
+		change:     "FIRM3 --group BANK",
+		changeHelp: "To refuse a participant's orders, use exchange admin block.",
+		removal:    "Its sessions and accounts are removed too, and its open orders are cancelled with reports.",
+		columns:    []string{"name", "group", "sessions", "blocked"}},
+	{kind: reference.Session, short: "Admit, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",
+		add:        "CLIENT3 --participant FIRM1 --may-reset --generate-password\n'CLIENT4>EXCHANGE' --participant FIRM1 --drop-copy --ask-password",
+		change:     "CLIENT3 --generate-password\nCLIENT3 --networks 192.0.2.0/24,198.51.100.7 --cancel-on-disconnect=false",
+		changeHelp: "Another participant or --drop-copy cancels the session's orders and logs it out, and its sequence numbers begin at 1.",
+		removal:    "Its open orders are cancelled with reports, and it is logged out.",
+		columns:    []string{"name", "participant", "version", "drop_copy", "has_password", "connected", "next_in", "next_out", "orders", "shut_out"}},
+	{kind: reference.Account, short: "Admit, change and remove OUCH accounts", one: "an OUCH account", name: "OUCH3",
+		add: "OUCH3 --participant FIRM1", change: "OUCH3 --max-rate 1000\nOUCH3 --new-password-file secret.txt",
+		changeHelp: "Another participant cancels the account's orders and logs it out.",
+		removal:    "Its open orders are cancelled with reports, and it is logged out.",
+		columns:    []string{"name", "participant", "firm", "max_rate", "connected", "next_in", "next_out", "orders", "shut_out"}},
+	{kind: reference.Operator, short: "Admit and remove operators, and change their passwords", one: "an operator", name: "ann",
+		add: "ann\nbob --ask-password", change: "ann --generate-password", columns: []string{"name"}},
+}
+
+// GroupHelp returns the help of the group that a word begins.
+func GroupHelp(word string) string {
+	for _, g := range groups {
+		if g.kind.String() == word {
+			return g.short
+		}
+	}
+	return "Show and change when days begin"
+}
+
+func referenceOperations() (all []*Operation) {
+	for _, g := range groups {
+		const flags = "The flags are the keys of the configuration. "
+		name, settings := Parameter{Key: g.nameKey()}, settingParameters(g.kind)
+		all = append(all,
+			g.operation("add", "Add "+g.one, flags+g.passwordHelp(), g.add, append([]Parameter{name}, settings...)),
+			g.operation("change", "Change "+g.one, flags+"An empty value removes a setting.\n\n"+g.changeHelp, g.change,
+				append([]Parameter{name}, settings...)),
+			g.operation("remove", "Remove "+g.one, g.removal+" A file that still has it does not bring it back.",
+				g.name+" --dry-run\n"+g.name+" --yes", []Parameter{name}),
+			g.listing("list", "List the "+g.one[strings.Index(g.one, " ")+1:]+"s"))
+	}
+	day := group{kind: reference.Schedule, columns: []string{"begins_at", "time_zone", "reset_numbers", "week_begins"}}
+	return append(all, importInstruments, day.listing("show", "Show the schedule in force"),
+		day.operation("change", "Change the schedule", "The flags are the keys of [day]. With --begins-at '' days begin by exchange admin new-day only.",
+			"--begins-at 22:00 --time-zone Europe/Berlin", settingParameters(day.kind)),
+		Apply, export)
+}
+
+func (g group) nameKey() string {
+	if g.kind == reference.Instrument {
+		return "symbol"
+	}
+	return "name"
+}
+
+func (g group) passwordHelp() string {
+	switch g.kind {
+	case reference.Session:
+		return "NAME is SENDER>TARGET, or SENDER alone with the target of the other sessions. Without a password or a certificate, only clients on the replica's host can log on."
+	case reference.Account, reference.Operator:
+		return "Without a flag for the password, one is generated and shown once."
+	}
+	return ""
+}
+
+func settingParameters(k reference.Kind) (all []Parameter) {
+	for _, s := range k.Settings() {
+		p := Parameter{Key: s.Key, Flag: strings.ReplaceAll(s.Key, "_", "-"), Bool: s.Type.Kind() == reflect.Bool,
+			Usage: cmp.Or(strings.ReplaceAll(s.Comment, "`", ""), fmt.Sprintf("As %s of %s in the configuration.", s.Key, k.Section()))}
+		if s.Type.Kind() == reflect.Slice {
+			p.Usage += " Put commas between several."
+		}
+		if all = append(all, p); s.Key == reference.PasswordKey {
+			all = append(all, Parameter{Key: PasswordKey},
+				Parameter{Key: GenerateKey, Flag: "generate-password", Bool: true, Usage: "generate a password, and show it once"})
+		}
+	}
+	return all
+}
+
+func (g group) operation(verb, short, long, examples string, parameters []Parameter) *Operation {
+	name := g.kind.String() + " " + verb
+	prefix := "  exchange admin " + name + " "
+	o := changing(Operation{Name: name, Short: short, Long: strings.TrimSpace(long), Parameters: parameters,
+		Example: prefix + strings.ReplaceAll(examples, "\n", "\n"+prefix)},
+		func(request url.Values) (plan, error) { return g.plan(verb, request) })
+	if !o.Takes(PasswordKey) {
+		return o
+	}
+	serve := o.Serve
+	o.Hash = func(request url.Values) (string, error) { return hashPassword(g.kind, verb == "add", request) }
+	o.Serve = func(r Replica, request url.Values) (any, error) {
+		generated, err := o.Hash(request)
+		if err != nil {
+			return nil, BadRequest{err}
+		}
+		answer, err := serve(r, request)
+		if a, _ := answer.(*Changes); err == nil && !a.DryRun {
+			a.Password = generated
+		}
+		return answer, err
+	}
+	return o
+}
+
+// hashPassword replaces the password in a request by its hash. It returns a generated password.
+func hashPassword(k reference.Kind, adds bool, request url.Values) (generated string, err error) {
+	password, typed, hashed := request.Get(PasswordKey), request.Has(PasswordKey), request.Has(reference.PasswordKey)
+	generate := request.Get(GenerateKey) == "true"
+	switch {
+	case typed && hashed || generate && (typed || hashed):
+		return "", errors.New("the password is given in two ways; choose one")
+	case request.Has(GenerateKey) && !generate && request.Get(GenerateKey) != "false":
+		return "", errors.New(GenerateKey + ": use true or false")
+	case typed && password == "":
+		return "", errors.New("the password is empty")
+	case generate || adds && !typed && !hashed && k != reference.Session:
+		if password = rand.Text(); k == reference.Account {
+			password = password[:gateway.OUCHPasswordLen]
+		}
+		generated = password
+	}
+	request.Del(PasswordKey)
+	request.Del(GenerateKey)
+	if password == "" {
+		return "", nil
+	}
+	if k == reference.Account {
+		err, password = gateway.CheckOUCHPassword(password), strings.ToUpper(password)
+	}
+	request.Set(reference.PasswordKey, gateway.HashPassword(password, gateway.DefaultHashCost))
+	return generated, err
+}
+
+func (g group) plan(verb string, request url.Values) (plan, error) {
+	typed, settings := request.Get(g.nameKey()), map[string]string{}
+	for _, s := range g.kind.Settings() {
+		if request.Has(s.Key) {
+			settings[s.Key] = request.Get(s.Key)
+		}
+	}
+	switch {
+	case typed == "" && g.kind != reference.Schedule:
+		return plan{}, fmt.Errorf("the %s is empty", g.nameKey())
+	case verb == "change" && len(settings) == 0:
+		return plan{}, fmt.Errorf("nothing to change was given; see exchange admin %v change --help", g.kind)
+	}
+	p := plan{subject: typed, data: reference.NewData()}
+	p.changes = func(s *reference.State, a *Changes) ([]reference.Change, error) {
+		key, err := keyOf(s, g.kind, typed, verb == "add")
+		if err == nil {
+			err = s.ReadHistories(key)
+		}
+		switch {
+		case err != nil:
+			return nil, err
+		case verb == "remove":
+			return removal(s, key)
+		}
+		return put(s, a, key, settings, verb == "add")
+	}
+	return p, nil
+}
+
+// keyOf completes a typed name: the target of a session, the case of an account.
+func keyOf(s *reference.State, k reference.Kind, typed string, adds bool) (reference.Key, error) {
+	key, targets := reference.Key{Kind: k, Name: typed}, map[string]bool{}
+	var found []string
+	for _, e := range slices.Concat(s.ShutOut, s.Entries(k)) {
+		sender, target, _ := strings.Cut(e.Name, ">")
+		switch {
+		case e.Kind != k:
+			continue
+		case e.Name == typed:
+			return key, nil
+		case k == reference.Session && sender == typed, k == reference.Account && !adds && strings.EqualFold(e.Name, typed):
+			found = append(found, e.Name)
+		}
+		targets[target] = true
+	}
+	switch {
+	case len(found) > 1:
+		return key, fmt.Errorf("%v: there are %s; choose one", key, strings.Join(found, " and "))
+	case len(found) == 1:
+		key.Name = found[0]
+	case k != reference.Session || strings.Contains(typed, ">"):
+	case len(targets) > 1 && adds:
+		return key, fmt.Errorf("%v: the sessions have several targets; write the name as '%s>TARGET'", key, typed)
+	case len(targets) == 0:
+		key.Name += ">EXCHANGE"
+	case len(targets) == 1:
+		for target := range targets {
+			key.Name += ">" + target
+		}
+	}
+	return key, nil
+}
+
+func unknown(s *reference.State, key reference.Key) error {
+	return fmt.Errorf("%v is not known%s", key, cmp.Or(spelling.Hint(key.Name, reference.Names(s.Entries(key.Kind))),
+		fmt.Sprintf("; see exchange admin %v list", key.Kind)))
+}
+
+// removal succeeds also for an entry that was removed before: the first answer may have been lost.
+func removal(s *reference.State, key reference.Key) ([]reference.Change, error) {
+	changes := s.Removal(key)
+	if len(changes) == 0 && !s.WasRemoved(key) {
+		return nil, unknown(s, key)
+	}
+	return changes, nil
+}
+
+// put adds or changes an entry. Adding succeeds also if the same entry is there already.
+func put(s *reference.State, a *Changes, key reference.Key, settings map[string]string, adds bool) ([]reference.Change, error) {
+	from := s.Entry(key)
+	if adds || from == nil && key.Kind == reference.Schedule {
+		from = reference.Blank(key)
+	} else if from == nil {
+		return nil, unknown(s, key)
+	}
+	to, err := from.With(settings)
+	if err != nil {
+		return nil, err
+	}
+	if adds && key.Kind == reference.Instrument && to.Settings["tick"] == "" {
+		return nil, fmt.Errorf("%v needs a tick, like --tick 0.01", key)
+	}
+	changes := s.Differences(reference.NewData(to))
+	if adds && len(changes) > 0 && changes[0].From != nil {
+		return nil, fmt.Errorf("%v exists already, with other settings or another password; use exchange admin %v change", key, key.Kind)
+	}
+	if key.Kind == reference.Session && (adds || from.Settings[reference.PasswordKey] != "") &&
+		to.Settings[reference.PasswordKey]+to.Settings["certificate"] == "" {
+		a.Warnings = append(a.Warnings, "the session has no password; to log on from another host it needs one (--generate-password)")
+	}
+	return changes, nil
+}

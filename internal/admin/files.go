@@ -1,0 +1,169 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"exchange/internal/cli/textfile"
+	"exchange/internal/reference"
+)
+
+// The operations that read or write reference data as a file.
+
+const (
+	// MaxBody bounds the body of a request, and so a file.
+	MaxBody = 32 << 20
+	// FileName stands in errors for the name of a request's file.
+	FileName = "(the file)"
+)
+
+// Apply makes the state equal to a file.
+var Apply = changing(Operation{
+	Name: "apply", Short: "Make the reference data equal to a file",
+	Long: `FILE is a replica's configuration or the output of exchange admin export; - is standard input. The command shows the differences and the orders that would
+end, checks the result as a whole, and then makes the changes while the market runs. If it is interrupted, run it again.
+
+A section that the file lacks stays as it is; write ouch_accounts = [] to remove all accounts. --yes is needed if orders would end, or if the
+file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section.`,
+	Example:    "  exchange admin apply venue.toml --dry-run\n  exchange admin apply replica-1.toml -c replica-1.toml --yes",
+	Parameters: []Parameter{{Key: FileKey}},
+}, planApply)
+
+func planApply(request url.Values) (plan, error) {
+	text, err := textfile.Decode([]byte(request.Get(FileKey)))
+	if err != nil {
+		return plan{}, err
+	}
+	file, err := reference.Parse(FileName, text)
+	if err != nil {
+		return plan{}, err
+	}
+	return plan{data: file, changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
+		changes := s.Differences(file)
+		var lacks []string
+		empty, removes := true, false
+		for k := range reference.Schedule + 1 {
+			empty = empty && !file.Has(k)
+			if !file.Has(k) && len(s.Entries(k)) > 0 && k != reference.Schedule {
+				lacks = append(lacks, k.Section())
+				a.Warnings = append(a.Warnings, fmt.Sprintf("the file has no %s, so the cluster's %d stay; to remove them, write %[1]s = [] at its top",
+					k.Section(), len(s.Entries(k))))
+			}
+		}
+		if empty {
+			return nil, errors.New("the file has no reference data; is it the right one? exchange admin export writes one to start from")
+		}
+		for _, c := range changes {
+			removes = removes || c.Action() == "remove"
+		}
+		if a.NeedsYes = s.Sweeping(changes); a.NeedsYes == "" && removes && len(lacks) > 0 {
+			a.NeedsYes = "the file removes entries and has no " + strings.Join(lacks, " and no ") + ", as if it were cut short"
+		}
+		return changes, nil
+	}}, nil
+}
+
+var importInstruments = changing(Operation{
+	Name: "instrument import", Short: "Add and change instruments from a CSV file",
+	Long: `The file has a header with symbol and tick, and may have lot, reference_price, base, quote, feed_symbol, price_decimals and quantity_decimals. It may
+be saved by any spreadsheet: with commas, semicolons or tabs, decimal commas, and UTF-8 or UTF-16. An empty cell keeps the value of a listed
+instrument. Nothing is removed, and one wrong row refuses the whole file.`,
+	Example:    "  exchange admin instrument import instruments.csv --dry-run\n  exchange admin instrument import instruments.csv",
+	Parameters: []Parameter{{Key: FileKey}},
+}, planImport)
+
+func planImport(request url.Values) (plan, error) {
+	rows, ignored, err := reference.ReadCSV([]byte(request.Get(FileKey)))
+	return plan{data: reference.NewData(), changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
+		if len(ignored) > 0 {
+			a.Warnings = append(a.Warnings, fmt.Sprintf("the columns %q are no settings of an instrument, and were not read", ignored))
+		}
+		return s.Imported(rows)
+	}}, err
+}
+
+// Export is the answer with the reference data as a file.
+type Export struct {
+	File string `json:"file"`
+}
+
+func (e *Export) Print(out io.Writer) { fmt.Fprint(out, e.File) }
+
+var export = &Operation{
+	Name: "export", Short: "Print the reference data as a file for apply",
+	Long: `Prints the instruments, participants, sessions, accounts, operators and the schedule in the form of the configuration. The text has the hashes of
+the passwords: keep it as secret as a configuration.`,
+	Example:  "  exchange admin export\n  (umask 077; exchange admin export -c replica-1.toml > venue.toml)",
+	ReadOnly: true, Schema: "exchange.export/v1", NewAnswer: func() Answer { return new(Export) },
+	Serve: func(r Replica, _ url.Values) (any, error) {
+		s, err := readState(r, reading(r), reference.NewData())
+		if err != nil {
+			return nil, err
+		}
+		return &Export{string(s.Export())}, nil
+	},
+}
+
+// FollowFile is no command: with it a replica has the leader follow its file. Its request is made by
+// FileRequest.
+var FollowFile = &Operation{Name: "follow-file", Serve: func(r Replica, request url.Values) (_ any, err error) {
+	var f reference.File
+	f.Replica, _ = strconv.Atoi(request.Get("replica"))
+	if _, known := r.Config().Member(f.Replica); !known {
+		return nil, BadRequest{fmt.Errorf("replica: %q is no replica of this cluster", request.Get("replica"))}
+	}
+	if f.Data, err = reference.Parse("now", []byte(request.Get("now"))); err == nil && request.Has("before") {
+		f.Before, err = reference.Parse("before", []byte(request.Get("before")))
+	}
+	if err != nil {
+		return nil, BadRequest{err}
+	}
+	return Follow(r, f)
+}}
+
+// FileRequest makes the request of FollowFile.
+func FileRequest(f reference.File) url.Values {
+	request := url.Values{"replica": {strconv.Itoa(f.Replica)}, "now": {string(f.Data.Export())}}
+	if f.Before != nil {
+		request.Set("before", string(f.Before.Export()))
+	}
+	return request
+}
+
+// Follow makes the changes that a replica's file makes. The answer has the refused ones too. What a
+// start only adds is not on record: that is how a cluster is founded.
+func Follow(r Replica, f reference.File) (_ *Changes, err error) {
+	verb := "start"
+	if f.Before != nil {
+		verb = "SIGHUP"
+	}
+	e := new(edit)
+	e.line, _ = newLine(r, url.Values{"operator": {fmt.Sprint("file of replica ", f.Replica)}}, verb, "")
+	if e.editor, err = r.Edit(); err != nil {
+		return nil, err
+	}
+	defer e.editor.Close()
+	state, err := readState(r, e.editor.Look, f.Data)
+	if err != nil {
+		return nil, err
+	}
+	planned, a, onRecord := state.Follow(f, len(r.Config().Members)), &e.answer, false
+	if err := e.preview(planned); err != nil {
+		return nil, err
+	}
+	for _, c := range a.Changes {
+		onRecord = onRecord || f.Before != nil || c.Action != "add"
+	}
+	if e.note.Subject = brief(a.Overview()); onRecord {
+		err = e.begin()
+	}
+	if err = cmp.Or(err, e.decide(planned)); err == nil && onRecord {
+		e.complete(a.Summary(), int64(a.Orders))
+	}
+	return a, err
+}

@@ -1,0 +1,137 @@
+package admin
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"exchange/book"
+	"exchange/internal/reference"
+)
+
+// row is an entry in a list: its name, the settings that are set, and how it stands in the market.
+type row map[string]any
+
+// List is the answer with all entries of a kind.
+type List struct {
+	group group
+	Rows  []row
+}
+
+func (l *List) key() string {
+	if l.group.kind == reference.Schedule {
+		return l.group.kind.Section()
+	}
+	return l.group.kind.String() + "s"
+}
+
+func (l *List) MarshalJSON() ([]byte, error) { return json.Marshal(map[string][]row{l.key(): l.Rows}) }
+
+func (l *List) UnmarshalJSON(text []byte) error {
+	var lists map[string][]row
+	decoder := json.NewDecoder(strings.NewReader(string(text)))
+	decoder.UseNumber()
+	err := decoder.Decode(&lists)
+	l.Rows = lists[l.key()]
+	return err
+}
+
+// Print writes a table, without the columns that no row has.
+func (l *List) Print(out io.Writer) {
+	if len(l.Rows) == 0 {
+		fmt.Fprintf(out, "there are no %ss\n", l.group.kind)
+		return
+	}
+	columns := slices.DeleteFunc(slices.Clone(l.group.columns), func(key string) bool {
+		return !slices.ContainsFunc(l.Rows, func(r row) bool { return r[key] != nil })
+	})
+	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
+	fmt.Fprintln(w, strings.ToUpper(strings.Join(columns, "\t")))
+	for _, r := range l.Rows {
+		cells := make([]string, len(columns))
+		for i, key := range columns {
+			if cells[i] = "-"; r[key] != nil {
+				cells[i] = fmt.Sprint(r[key])
+			}
+		}
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	}
+	w.Flush()
+}
+
+func (g group) listing(verb, short string) *Operation {
+	name := g.kind.String() + " " + verb
+	return &Operation{Name: name, Short: short, Long: short + ". --json has all settings.", ReadOnly: true,
+		Example: fmt.Sprintf("  exchange admin %s\n  exchange admin %[1]s --json", name),
+		Schema:  "exchange." + g.kind.String() + "s/v1", NewAnswer: func() Answer { return &List{group: g} },
+		Serve: func(r Replica, _ url.Values) (any, error) { return g.list(r) }}
+}
+
+func reading(r Replica) reference.Look {
+	return func(f func(*book.Market)) error { return r.Read(func(m *book.Market, _ bool) { f(m) }) }
+}
+
+func (g group) list(r Replica) (*List, error) {
+	s, err := readState(r, reading(r), reference.NewData())
+	if err != nil {
+		return nil, err
+	}
+	l, sessions := &List{group: g, Rows: []row{}}, map[string]int{}
+	for _, e := range slices.Concat(s.Entries(reference.Session), s.Entries(reference.Account)) {
+		sessions[e.Settings["participant"]]++
+	}
+	var entries []*reference.Entry
+	for _, e := range slices.Concat(s.Entries(g.kind), s.ShutOut) {
+		if e.Kind == g.kind {
+			entries, l.Rows = append(entries, e), append(l.Rows, g.row(s, e, sessions[e.Name]))
+		}
+	}
+	return l, reading(r).Pieces(func(*book.Market) int { return len(entries) },
+		func(m *book.Market, i int) { l.Rows[i].addMarket(m, entries[i].Key) })
+}
+
+func (g group) row(s *reference.State, e *reference.Entry, sessions int) row {
+	r := row{}
+	for key, value := range e.Settings {
+		r[key] = value
+	}
+	delete(r, reference.PasswordKey)
+	if g.kind != reference.Schedule {
+		r[g.nameKey()] = e.Name
+	}
+	switch g.kind {
+	case reference.Instrument:
+		if tick, lot, waits := s.InForce(e.Name); waits {
+			r["tick"], r["lot"], r["pending"] = tick, lot, fmt.Sprintf("tick %s and lot %s from the next day", r["tick"], r["lot"])
+		}
+	case reference.Participant:
+		r["sessions"] = sessions
+	case reference.Session, reference.Account:
+		if r["has_password"] = e.Settings[reference.PasswordKey] != ""; s.Entry(e.Key) == nil {
+			r["shut_out"] = true
+		}
+	}
+	return r
+}
+
+// addMarket adds what changes with the orders.
+func (r row) addMarket(m *book.Market, key reference.Key) {
+	switch key.Kind {
+	case reference.Instrument:
+		if n, listed := m.InstrumentBySymbol(key.Name); listed {
+			r["state"], r["orders"] = string(m.Instrument(n).State), m.OpenOrders(n)
+		}
+	case reference.Participant:
+		n, _ := m.ParticipantByName(key.Name)
+		r["blocked"] = m.Blocked(n)
+	case reference.Session, reference.Account:
+		if n, known := m.SessionByName(key.Name); known {
+			s := m.Session(n)
+			r["connected"], r["next_in"], r["next_out"], r["orders"] = s.Connected, s.NextIn, s.NextOut, s.OpenOrders
+		}
+	}
+}

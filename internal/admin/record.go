@@ -1,0 +1,103 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"unicode"
+
+	"exchange/book"
+)
+
+// line is an operation's line in the record of actions. It is proposed in front of the operation's
+// commands, so no change is off the record if the leader dies, and completed with the result. Under
+// older rules there are no lines.
+//
+// A line is a Replica whose Propose does the first.
+type line struct {
+	Replica
+	note    book.ActionNote
+	request uint64
+	begun   bool
+}
+
+func checkOperator(name string) error {
+	if name == "" || len(name) > book.ClientIDLen || strings.ContainsFunc(name, unicode.IsControl) {
+		return fmt.Errorf("the operator's name is missing, is longer than %d bytes, or has control characters", book.ClientIDLen)
+	}
+	return nil
+}
+
+// newLine prepares a line. Some routes have always been asked without the operator's name.
+func newLine(r Replica, request url.Values, verb, subject string) (*line, error) {
+	operator := cmp.Or(request.Get("operator"), "unknown")
+	return &line{Replica: r, request: r.NewRequest(),
+		note: book.ActionNote{Operator: operator, Verb: verb, Subject: brief(subject)}}, checkOperator(operator)
+}
+
+// briefLen is the room for a line's subject, and for its result.
+const briefLen = 200
+
+// brief makes a text fit into a line.
+func brief(text string) string {
+	text = strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
+	return strings.ToValidUTF8(text[:min(len(text), briefLen)], "")
+}
+
+func (l *line) Propose(f func(*book.Market) ([]book.Command, error)) error {
+	return l.Replica.Propose(func(m *book.Market) ([]book.Command, error) {
+		commands, err := f(m)
+		if err != nil {
+			return nil, err
+		}
+		l.begun = true
+		note, _ := m.AppendRecord(nil, l.note, l.request) // none under older rules
+		return append(note, commands...), nil
+	})
+}
+
+// begin puts the line on record without a result.
+func (l *line) begin() error {
+	return l.Propose(func(*book.Market) ([]book.Command, error) { return nil, nil })
+}
+
+// finish proposes the result, and tells whether it could. A further result is a further line.
+func (l *line) finish(result string, orders int64) (proposed bool) {
+	l.note.Result, l.note.Orders = brief(result), orders
+	return l.Replica.Propose(func(m *book.Market) ([]book.Command, error) { return m.AppendRecord(nil, l.note, l.request) }) == nil
+}
+
+// complete puts the result on record, and waits for that. If it fails, the line stays as it is.
+func (l *line) complete(result string, orders int64) {
+	if l.finish(result, orders) {
+		_ = await(l.Replica, func(m *book.Market, leads bool) bool {
+			a, _ := m.ActionByRequest(l.request)
+			return a.Done || !leads
+		})
+	}
+}
+
+// refused puts a refusal on record, and returns it. It does not wait: the cluster may be stuck.
+func (l *line) refused(err error) error {
+	if !errors.As(err, new(BadRequest)) {
+		l.note.Refused = true
+		l.finish(err.Error(), 0)
+	}
+	return err
+}
+
+// failed is refused for an error that may have come after the proposal. The result is then unknown.
+func (l *line) failed(err error) error {
+	if l.begun {
+		return err
+	}
+	return l.refused(err)
+}
+
+// tooOld is the refusal of something that needs the rules for reference data.
+func tooOld(r Replica, what string) error {
+	return fmt.Errorf("%s needs behaviour %d on all replicas (%s); try again when exchange status shows it",
+		what, book.ReferenceBehaviour, r.Outdated())
+}

@@ -1,0 +1,207 @@
+package admin
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/reference"
+)
+
+var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
+
+// A story in testdata is a text of steps. A step is a line that begins with "$ ", and the lines
+// below it are its answer. Lines with "#" are comments, and those with "|" belong to a file.
+//
+//	$ file NAME [OTHER OLD NEW …]  a file: the lines with "|", or another one with words replaced
+//	$ start N NAME, $ sighup N NAME  replica N reads the file; its differences follow
+//	$ open, $ order SESSION SYMBOL TICKS LOTS  the market opens; a good-till-cancelled order to buy
+//	$ die N                        the leader dies after N further records
+//	$ ROUTE?QUERY [NAME]           an operation, with a file
+type story struct {
+	t     *testing.T
+	r     *oneMarket
+	texts map[string]string
+	files [4]*reference.File // by replica
+}
+
+func TestStories(t *testing.T) {
+	paths, _ := filepath.Glob("testdata/*.txt")
+	if len(paths) == 0 {
+		t.Fatal("there is no story")
+	}
+	for _, path := range paths {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			want, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := (&story{t: t, r: emptyMarket(book.KnownBehaviour()), texts: map[string]string{}}).tell(string(want))
+			if *rewrite {
+				err = os.WriteFile(path, []byte(got), 0o644)
+			} else if got != string(want) {
+				err = fmt.Errorf("the answers differ; -rewrite and git diff show how:\n%s", got)
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func (s *story) tell(text string) string {
+	var out strings.Builder
+	name := ""
+	for line := range strings.Lines(text) {
+		switch words := strings.Fields(line); {
+		case len(words) == 0 || words[0] == "#":
+			out.WriteString(line)
+		case words[0] == "|":
+			out.WriteString(line)
+			s.texts[name] += strings.TrimPrefix(line[1:], " ")
+		case words[0] == "$":
+			out.WriteString(line)
+			name = words[len(words)-1]
+			for answer := range strings.Lines(s.step(words[1], words[2:])) {
+				if answer != "\n" {
+					out.WriteString("  " + strings.TrimSpace(strings.TrimPrefix(answer, "#")) + "\n")
+				}
+			}
+		}
+	}
+	return out.String()
+}
+
+func (s *story) step(verb string, args []string) string {
+	switch verb {
+	case "file":
+		if len(args) > 1 {
+			s.texts[args[0]] = s.text(args[1])
+			for i := 2; i < len(args); i += 2 {
+				if !strings.Contains(s.texts[args[0]], args[i]) {
+					s.t.Fatalf("%s has no %s", args[1], args[i])
+				}
+				s.texts[args[0]] = strings.ReplaceAll(s.texts[args[0]], args[i], args[i+1])
+			}
+		}
+	case "start", "sighup":
+		return s.read(s.number(args[0]), args[1], verb == "sighup")
+	case "open":
+		s.r.apply(book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
+	case "order":
+		s.order(args[0], args[1], s.number(args[2]), s.number(args[3]))
+	case "die":
+		s.r.recordsLeft = s.number(args[0])
+	default:
+		return s.ask(verb, args)
+	}
+	return ""
+}
+
+func (s *story) text(name string) string {
+	text, known := s.texts[name]
+	if !known && name != "empty" {
+		s.t.Fatalf("there is no file %s", name)
+	}
+	return text
+}
+
+func (s *story) number(text string) int {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return n
+}
+
+func (s *story) order(name, symbol string, ticks, lots int) {
+	session, _ := s.r.SessionByName(name)
+	instrument, _ := s.r.InstrumentBySymbol(symbol)
+	if !s.r.Session(session).Connected {
+		s.r.apply(book.Command{Kind: book.Logon, Session: session, InSeq: s.r.Session(session).NextIn, Seconds: 30, Protocol: book.FIX})
+	}
+	before := s.r.Resting()
+	s.r.apply(book.Command{Kind: book.Enter, Session: session, Epoch: s.r.Session(session).Epoch,
+		InSeq: s.r.Session(session).NextIn, Instrument: instrument,
+		Side: book.Buy, Type: book.Limit, TIF: book.GoodTillCancel, Price: int64(ticks), Qty: int64(lots), ClientID: idOf(fmt.Sprint(s.r.Index()))})
+	if s.r.Resting() != before+1 {
+		s.t.Fatalf("the order of %s in %s does not rest", name, symbol)
+	}
+}
+
+// ask serves a request. The answer of an export is the file "export" too.
+func (s *story) ask(request string, file []string) string {
+	route, query, _ := strings.Cut(request, "?")
+	values, err := url.ParseQuery(query)
+	o := At("/v1/" + route)
+	if err != nil || o == nil {
+		s.t.Fatalf("%s is no step", request)
+	}
+	if values.Set("operator", "ann"); len(file) > 0 {
+		values.Set(FileKey, s.text(file[0]))
+	}
+	answer, err := o.Serve(s.r, values)
+	if err != nil {
+		return "error: " + err.Error()
+	}
+	sent, _ := json.Marshal(answer)
+	received := o.NewAnswer()
+	if err := json.Unmarshal(sent, received); err != nil {
+		s.t.Fatal(err)
+	}
+	var out strings.Builder
+	if received.Print(&out); o == export {
+		s.texts["export"] = out.String()
+	}
+	return strings.ReplaceAll(out.String(), "1970-01-01 00:00:00  ", "")
+}
+
+// read gives a replica a file. Then all replicas follow their files, as running ones do, until none
+// changes anything.
+func (s *story) read(replica int, name string, signal bool) string {
+	cfg, _, err := config.ReadReference(name, []byte(s.text(name)))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	file := &reference.File{Replica: replica, Data: reference.OfConfig(cfg)}
+	if signal {
+		file.Before = s.files[replica].Data
+	}
+	s.files[replica] = file
+	var out strings.Builder
+	for round, revision := 0, uint64(0); revision != s.r.ReferenceRevision(); round++ {
+		if revision = s.r.ReferenceRevision(); round > 3 {
+			s.t.Fatalf("the files go on changing the state:\n%s", &out)
+		}
+		for _, f := range append([]*reference.File{file}, s.files[:]...) {
+			if f == nil {
+				continue
+			}
+			answer, err := FollowFile.Serve(s.r, FileRequest(*f))
+			if err != nil {
+				fmt.Fprintln(&out, "error:", err)
+				continue
+			}
+			f.Before = nil
+			answer.(*Changes).PrintChanges(&out)
+		}
+	}
+	state, err := reference.Read(s.r.Look, "USD", file.Data)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	for _, c := range state.Differences(file.Data) {
+		if c.Kind != reference.Schedule {
+			fmt.Fprintln(&out, "differs:", c.Difference())
+		}
+	}
+	return out.String()
+}

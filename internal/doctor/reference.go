@@ -1,0 +1,58 @@
+package doctor
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+
+	"exchange/book"
+	"exchange/internal/admin"
+	"exchange/internal/cluster"
+	"exchange/internal/config"
+	"exchange/internal/reference"
+	"exchange/internal/server"
+)
+
+// differencesNamed bounds the differences in one check.
+const differencesNamed = 10
+
+// referenceChecks compares the reference data in a file, which no replica may have read yet, with
+// the leader's. There is no check without a leader whose rules keep reference data.
+func referenceChecks(cfg *config.Config, file string) []Check {
+	const name = "reference data"
+	addresses := map[int]string{}
+	for _, m := range cfg.Members {
+		addresses[m.ID] = cfg.Inner(m)
+	}
+	survey := cluster.Look(addresses, false)
+	if s := survey.Status(survey.Leader); s == nil || s.Cluster != cfg.Cluster || s.Behaviour < book.ReferenceBehaviour {
+		return nil
+	}
+	if !cfg.HasSchedule() && len(cfg.Operators) == 0 {
+		return []Check{{name, OK, "the file has none: exchange admin manages it", ""}}
+	}
+	answer, err := cluster.Perform(addresses, admin.Apply,
+		url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"}})
+	if err != nil {
+		return []Check{{name, Warning, "the file could not be applied: " + brief(err), "correct it; exchange admin export prints what is in force"}}
+	}
+	var differences []string
+	for _, c := range answer.(*admin.Changes).Changes {
+		differences = append(differences, c.Difference)
+	}
+	if len(differences) == 0 {
+		return []Check{{name, OK, "the file agrees with the cluster", ""}}
+	}
+	return []Check{{name, Warning, "the file differs from what is in force: " + named(differences, len(differences)),
+		server.ReferenceAdvice(file)}}
+}
+
+// named lists the first of so many differences.
+func named(first []string, all int) string {
+	first = first[:min(len(first), differencesNamed)]
+	text := strings.Join(first, "; ")
+	if all > len(first) {
+		text += fmt.Sprintf("; and %d more", all-len(first))
+	}
+	return text
+}

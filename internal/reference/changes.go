@@ -1,0 +1,333 @@
+package reference
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"exchange/book"
+	"exchange/internal/cli/spelling"
+	"exchange/internal/config"
+	"exchange/internal/listing"
+)
+
+// Change adds, changes or removes an entry, or only rewrites its history.
+type Change struct {
+	Key
+	// From is nil for an entry that is added, To for one that is removed.
+	From, To *Entry
+	// Problem says why the change cannot be made; nil: it can.
+	Problem error
+	history *history // nil: it stays
+}
+
+// Action is add, change or remove; empty: only the history changes.
+func (c *Change) Action() string {
+	switch {
+	case c.From == nil && c.To == nil:
+		return ""
+	case c.From == nil:
+		return "add"
+	case c.To == nil:
+		return "remove"
+	}
+	return "change"
+}
+
+// SettingChange is the old and the new value of a setting; empty: it is not set.
+type SettingChange struct {
+	Key  string `json:"key"`
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+// Settings lists the settings that change, without the hashes of passwords.
+func (c *Change) Settings() []SettingChange {
+	all, old := []SettingChange{}, cmp.Or(c.From, Blank(c.Key))
+	for _, s := range c.Kind.Settings() {
+		if c.To == nil || old.Settings[s.Key] == c.To.Settings[s.Key] ||
+			c.From != nil && c.Problem == nil && strings.HasSuffix(s.Key, "_decimals") { // they only follow from another tick
+			continue
+		}
+		change := SettingChange{s.Key, old.Settings[s.Key], c.To.Settings[s.Key]}
+		if s.Key == PasswordKey {
+			change.From, change.To = hidden(change.From, "(old)"), hidden(change.To, "(new)")
+		}
+		all = append(all, change)
+	}
+	return all
+}
+
+func hidden(text, instead string) string {
+	if text == "" {
+		return ""
+	}
+	return instead
+}
+
+// Difference describes the change as a difference between the state and a file.
+func (c *Change) Difference() string {
+	switch c.Action() {
+	case "add":
+		if c.Problem != nil {
+			return fmt.Sprintf("%v is in the file only: %v", c.Key, c.Problem)
+		}
+		return fmt.Sprintf("%v is in the file only", c.Key)
+	case "remove":
+		return fmt.Sprintf("%v is in the cluster only", c.Key)
+	}
+	var parts []string
+	for _, s := range c.Settings() {
+		if s.Key == PasswordKey {
+			parts = append(parts, "the file has another password")
+		} else {
+			parts = append(parts, fmt.Sprintf("%s is %s, in the file %s", s.Key, cmp.Or(s.From, "not set"), cmp.Or(s.To, "not set")))
+		}
+	}
+	return fmt.Sprintf("%v: %s", c.Key, strings.Join(parts, "; "))
+}
+
+// Record returns the record of the change itself; nil: only the history changes.
+func (c *Change) Record() book.Record {
+	switch {
+	case c.To != nil:
+		return c.To.record(book.OpPut)
+	case c.From != nil:
+		return c.From.record(book.OpRemove)
+	}
+	return nil
+}
+
+// Records returns the records to propose. The history comes first: a leader may die between the two,
+// and a change without its history could be undone by an old file.
+func (c *Change) Records() (all []book.Record) {
+	if c.history != nil {
+		all = append(all, book.Note{Name: c.Key.String(), Text: c.history.note()})
+	}
+	if r := c.Record(); r != nil {
+		all = append(all, r)
+	}
+	return all
+}
+
+// Differences returns the changes that make the state equal to the data, in an order in which they
+// can be made. Entries are removed only of the kinds that the data has as a whole.
+func (s *State) Differences(d *Data) []Change {
+	var changes []Change
+	for k := range Schedule {
+		for _, e := range s.entries[k] {
+			if d.has[k] && d.Entry(e.Key) == nil {
+				changes = append(changes, Change{Key: e.Key, From: e})
+			}
+		}
+	}
+	for _, e := range s.ShutOut { // without orders it is as good as removed
+		if d.has[e.Kind] && d.Entry(e.Key) == nil && s.orders[e.Key] > 0 {
+			changes = append(changes, Change{Key: e.Key, From: e})
+		}
+	}
+	listed := s.listed(func(e *Entry) bool { return !d.has[Instrument] || d.Entry(e.Key) != nil })
+	for _, entries := range d.entries {
+		for _, e := range entries {
+			c := Change{Key: e.Key, From: s.Entry(e.Key)}
+			if c.To, c.Problem = resolve(listed, e); !equal(c.From, c.To) {
+				changes = append(changes, c)
+			}
+		}
+	}
+	return ordered(changes)
+}
+
+// listed returns the instruments of the state that stay.
+func (s *State) listed(stays func(*Entry) bool) *listing.Set {
+	var terms []listing.Terms
+	for _, e := range s.entries[Instrument] {
+		if stays(e) {
+			terms = append(terms, e.terms)
+		}
+	}
+	return listing.NewSet(s.currency, terms)
+}
+
+// resolve gives a written instrument its terms. After an error it returns the entry as it is.
+func resolve(listed *listing.Set, e *Entry) (*Entry, error) {
+	written, is := e.value.(config.Instrument)
+	if !is {
+		return e, nil
+	}
+	t, err := listed.Resolve(written.Spec())
+	if err != nil {
+		return e, err
+	}
+	if written.ReferencePrice == "" {
+		t.ReferencePrice = 0
+	}
+	return instrumentEntry(t), nil
+}
+
+// ordered sorts changes. Removals come first, since they free names and room. But a participant goes
+// only after its sessions have moved, and an operator only after the new ones can log in.
+func ordered(changes []Change) []Change {
+	rank := func(c Change) int {
+		switch {
+		case c.Action() != "remove":
+			return 1 + int(c.Kind)
+		case c.Kind == Participant || c.Kind == Operator:
+			return 1 + int(numKinds)
+		}
+		return 0
+	}
+	slices.SortStableFunc(changes, func(a, b Change) int { return rank(a) - rank(b) })
+	return changes
+}
+
+// Imported returns the changes that list the instruments of rows, or give them the rows' settings.
+func (s *State) Imported(rows []Row) ([]Change, error) {
+	d, lines := NewData(), map[Key]int{}
+	for _, row := range rows {
+		settings := maps.Clone(row.Settings)
+		key := Key{Instrument, settings["symbol"]}
+		delete(settings, "symbol")
+		e, err := cmp.Or(s.Entry(key), Blank(key)).With(settings)
+		switch {
+		case key.Name == "":
+			return nil, fmt.Errorf("line %d has no symbol", row.Line)
+		case lines[key] != 0:
+			return nil, fmt.Errorf("line %d: %v stands in line %d too; keep one", row.Line, key, lines[key])
+		case err != nil:
+			return nil, fmt.Errorf("line %d: %w", row.Line, err)
+		}
+		d.put(e)
+		lines[key] = row.Line
+	}
+	changes := s.Differences(d)
+	for i, c := range changes {
+		if c.Problem != nil {
+			changes[i].Problem = fmt.Errorf("line %d: %w", lines[c.Key], c.Problem)
+		}
+	}
+	return changes, nil
+}
+
+// Removal returns the changes that remove an entry, and with a participant its sessions and
+// accounts. There are none if the entry does not exist.
+func (s *State) Removal(key Key) (changes []Change) {
+	for _, e := range slices.Concat(s.ShutOut, slices.Concat(s.entries[:]...)) {
+		if e.Key == key || key.Kind == Participant && e.Settings["participant"] == key.Name {
+			changes = append(changes, Change{Key: e.Key, From: e})
+		}
+	}
+	return ordered(changes)
+}
+
+// Commanded gives changes the histories that keep files from undoing them.
+func (s *State) Commanded(changes []Change) []Change {
+	for i := range changes {
+		if c := &changes[i]; c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil {
+			c.history = new(s.histories[c.Key].after(byCommand, c.From))
+		}
+	}
+	return changes
+}
+
+// problemsShown bounds the problems in one error.
+const problemsShown = 20
+
+// Check says what is wrong with the state that the changes would leave.
+func (s *State) Check(changes []Change, limits book.Limits) error {
+	var problems []error
+	after := map[Key]*Entry{}
+	for _, c := range changes {
+		if after[c.Key] = c.To; c.Problem != nil {
+			problems = append(problems, c.Problem)
+		}
+	}
+	var left []*Entry
+	for _, e := range slices.Concat(s.entries[:]...) {
+		if _, changes := after[e.Key]; !changes {
+			left, after[e.Key] = append(left, e), e
+		}
+	}
+	for _, c := range changes {
+		if c.To != nil {
+			left = append(left, c.To)
+		}
+	}
+	var count [numKinds]int
+	accounts := map[string]string{}
+	for _, e := range left {
+		count[e.Kind]++
+		if err := s.checkSession(e, after, accounts); err != nil {
+			problems = append(problems, err)
+		}
+	}
+	for _, bound := range []struct {
+		what    string
+		n, most int
+	}{
+		{"instruments", count[Instrument], limits.Instruments}, {"participants", count[Participant], limits.Participants},
+		{"sessions and accounts", count[Session] + count[Account], limits.Sessions},
+		{"operators", count[Operator], book.MaxOperators},
+	} {
+		if bound.n > bound.most {
+			return fmt.Errorf("there would be %d %s, and the limit is %d; remove some first", bound.n, bound.what, bound.most)
+		}
+	}
+	if n := len(problems); n > problemsShown {
+		problems = append(problems[:problemsShown], fmt.Errorf("and %d more", n-problemsShown))
+	}
+	return errors.Join(problems...)
+}
+
+// checkSession checks a session or an account against all entries. accounts collects the names of
+// those that were checked.
+func (s *State) checkSession(e *Entry, all map[Key]*Entry, accounts map[string]string) error {
+	if e.Kind != Session && e.Kind != Account {
+		return nil
+	}
+	if e.Kind == Account {
+		if other, taken := accounts[strings.ToUpper(e.Name)]; taken {
+			return fmt.Errorf("%v: there is an account %s, and the case of a name does not count", e.Key, other)
+		}
+		accounts[strings.ToUpper(e.Name)] = e.Name
+	}
+	firm := Key{Participant, e.Settings["participant"]}
+	switch known := all[firm] != nil; {
+	case known && e == s.Entry(e.Key):
+	case firm.Name == "":
+		return fmt.Errorf("%v needs a participant", e.Key)
+	case !known && s.Entry(firm) != nil:
+		return fmt.Errorf("%v would be removed, but %v belongs to it; remove or move that too", firm, e.Key)
+	case !known:
+		return fmt.Errorf("%v: %v is not known%s", e.Key, firm,
+			cmp.Or(spelling.Hint(firm.Name, Names(s.entries[Participant])), "; add it with exchange admin participant add"))
+	case e.tooLong():
+		return fmt.Errorf("%v: its settings take more than the limit of %d bytes; shorten its lists", e.Key, book.MaxSettings)
+	}
+	return nil
+}
+
+// tooLong tells whether the settings of a session or an account do not fit into a record.
+func (e *Entry) tooLong() bool {
+	return len(e.record(book.OpPut).(book.SessionChange).Settings) > book.MaxSettings
+}
+
+// Sweeping describes the first kind of which the changes remove so much that a file may have been
+// cut short; empty: there is none.
+func (s *State) Sweeping(changes []Change) string {
+	var removed [numKinds]int
+	for _, c := range changes {
+		if c.Action() == "remove" {
+			removed[c.Kind]++
+		}
+	}
+	for k, n := range removed {
+		if all := len(s.entries[k]); n > 1 && 2*n > all || n > 10 {
+			return fmt.Sprintf("%d of %d %s would be removed", n, all, Kind(k).Section())
+		}
+	}
+	return ""
+}

@@ -1,0 +1,256 @@
+package reference
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"exchange/internal/cli/textfile"
+
+	"github.com/shopspring/decimal"
+)
+
+// Row is an instrument in a list: the settings whose cells are not empty, by their keys in the
+// configuration.
+type Row struct {
+	Line     int
+	Settings map[string]string
+}
+
+// columnNames has the headers of a column, as plainHeader gives them, by its key. The key itself is
+// a header too.
+var columnNames = map[string][]string{
+	"symbol":            {"ticker", "instrument", "code", "pair", "market", "product", "tickersymbol"},
+	"tick":              {"ticksize", "priceincrement", "pricestep", "pricetick", "minpriceincrement", "mintick"},
+	"lot":               {"lotsize", "roundlot", "quantityincrement", "quantitystep", "qtystep", "stepsize"},
+	"reference_price":   {"refprice", "reference"},
+	"base":              {"basecurrency", "baseasset", "baseccy"},
+	"quote":             {"quotecurrency", "quoteasset", "quoteccy", "currency"},
+	"feed_symbol":       {"itchsymbol"},
+	"price_decimals":    {},
+	"quantity_decimals": {"qtydecimals"},
+}
+
+var numberColumns = []string{"tick", "lot", "reference_price", "price_decimals", "quantity_decimals"}
+
+// headerLines is how far from the top the header may stand, below titles and empty rows.
+const headerLines = 50
+
+// ReadCSV reads a list of instruments as spreadsheets save it. ignored has the headers of the
+// columns that are no setting of an instrument.
+func ReadCSV(file []byte) (rows []Row, ignored []string, err error) {
+	text, err := io.ReadAll(textfile.NewReader(bytes.NewReader(file)))
+	if err != nil {
+		return nil, nil, err
+	}
+	if !utf8.Valid(text) { // a code page of Windows: settings are ASCII, so any of them will do
+		letters := make([]rune, len(text))
+		for i, b := range text {
+			letters[i] = rune(b)
+		}
+		text = []byte(string(letters))
+	}
+	t, err := findTable(string(text))
+	if err != nil {
+		return nil, nil, err
+	}
+	for {
+		row, err := t.next()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return nil, nil, err
+		}
+		if len(row.Settings) > 0 {
+			rows = append(rows, row)
+		}
+	}
+	if len(rows) == 0 {
+		return nil, nil, errors.New("there is no instrument below the header")
+	}
+	return rows, t.ignored, plainNumbers(rows)
+}
+
+// table reads the rows below a header.
+type table struct {
+	reader  *csv.Reader
+	above   int      // lines above the header
+	keys    []string // by column; empty: it is ignored
+	ignored []string
+}
+
+// findTable finds the header and the separator: the first line with a column of symbols and another
+// known column.
+func findTable(text string) (*table, error) {
+	for line := 0; line < headerLines && text != ""; line++ {
+		for _, separator := range ",;\t|" {
+			t := &table{reader: csv.NewReader(strings.NewReader(text)), above: line}
+			t.reader.Comma, t.reader.FieldsPerRecord, t.reader.TrimLeadingSpace = separator, -1, separator != '\t'
+			t.reader.LazyQuotes = true
+			if headers, err := t.reader.Read(); err == nil {
+				if found, err := t.takeHeader(headers); found {
+					return t, err
+				}
+			}
+		}
+		_, text, _ = strings.Cut(text, "\n")
+	}
+	return nil, errors.New("there is no header; the list needs a line like symbol,tick,lot above the instruments. Save a workbook as CSV first")
+}
+
+func (t *table) takeHeader(headers []string) (found bool, err error) {
+	known := 0
+	for _, header := range headers {
+		key := keyOfColumn(header)
+		switch {
+		case key == "" && cell(header) != "":
+			t.ignored = append(t.ignored, cell(header))
+		case key != "" && slices.Contains(t.keys, key):
+			err = fmt.Errorf("line %d: the columns %q and %q both mean %s; rename or delete one", t.above+1,
+				cell(headers[slices.Index(t.keys, key)]), cell(header), key)
+		case key != "":
+			known++
+		}
+		t.keys = append(t.keys, key)
+	}
+	return known > 1 && slices.Contains(t.keys, "symbol"), err
+}
+
+func keyOfColumn(header string) string {
+	plain := plainHeader(header)
+	for key, names := range columnNames {
+		if plain == plainHeader(key) || slices.Contains(names, plain) {
+			return key
+		}
+	}
+	return ""
+}
+
+// plainHeader keeps the letters and digits of a header, in lower case.
+func plainHeader(header string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, header)
+}
+
+// cell removes the blanks around a value, and the marks with which spreadsheets keep it a text.
+func cell(text string) string {
+	text = strings.TrimFunc(text, func(r rune) bool {
+		return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) || r == '\x1a'
+	})
+	if quoted, is := strings.CutPrefix(text, `="`); is {
+		return strings.TrimSuffix(quoted, `"`)
+	}
+	return strings.TrimPrefix(strings.TrimSuffix(text, `"`), "'")
+}
+
+// next reads a row. An empty row, a comment and a repeated header have no settings.
+func (t *table) next() (Row, error) {
+	cells, err := t.reader.Read()
+	if err != nil {
+		return Row{}, err
+	}
+	line, _ := t.reader.FieldPos(0)
+	row := Row{Line: t.above + line, Settings: map[string]string{}}
+	if strings.HasPrefix(cells[0], "#") || slices.EqualFunc(cells, t.keys,
+		func(text, key string) bool { return keyOfColumn(text) == key }) && len(cells) > 1 {
+		return row, nil
+	}
+	for i, text := range cells {
+		switch text = cell(text); {
+		case text == "":
+		case i >= len(t.keys):
+			return row, fmt.Errorf("line %d has more cells than the header; a number with a comma needs quotation marks", row.Line)
+		case t.keys[i] != "":
+			row.Settings[t.keys[i]] = text
+		}
+	}
+	return row, nil
+}
+
+// twoReadings matches a number such as 1,250: its mark may stand before decimals or thousands.
+var twoReadings = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
+
+// plainNumbers rewrites the numbers of the rows with a decimal point and without groups. A number
+// with two readings is read with the decimal mark of the other numbers.
+func plainNumbers(rows []Row) error {
+	marks := map[string]bool{}
+	for _, row := range rows {
+		for _, key := range numberColumns {
+			if text := row.Settings[key]; !twoReadings.MatchString(text) && decimalMark(text) != "" {
+				marks[decimalMark(text)] = true
+			}
+		}
+	}
+	for _, row := range rows {
+		for _, key := range numberColumns {
+			text, given := row.Settings[key]
+			if !given {
+				continue
+			}
+			mark := decimalMark(text)
+			if twoReadings.MatchString(text) {
+				if len(marks) != 1 {
+					return fmt.Errorf("line %d: %s %s may have decimals or thousands; write it without the mark, or with a fourth decimal",
+						row.Line, key, text)
+				}
+				mark = slices.Collect(maps.Keys(marks))[0]
+			}
+			if row.Settings[key], given = plainNumber(text, cmp.Or(mark, ".")); !given {
+				return fmt.Errorf("line %d: %s %q is not a number; write it like 0.01", row.Line, key, text)
+			}
+		}
+	}
+	return nil
+}
+
+// decimalMark returns the decimal mark that a number shows; empty: it has no point or comma.
+func decimalMark(text string) string {
+	at := strings.LastIndexAny(text, ".,")
+	if at < 0 {
+		return ""
+	}
+	mark := text[at : at+1]
+	if strings.Count(text, mark) > 1 { // it separates thousands
+		return strings.Trim(".,", mark)
+	}
+	return mark
+}
+
+var (
+	wholePart = regexp.MustCompile(`^(\d*|[1-9]\d{0,2}([.,'’ \x{a0}\x{202f}\x{2009}]\d{3})+)$`)
+	// The exponent has two digits at most: it is spelled out below.
+	numberParts = regexp.MustCompile(`^\+?([^eE]*\d[^eE]*)(?:[eE]([-+]?\d{1,2}))?$`)
+)
+
+// plainNumber writes a number with digits and a point only.
+func plainNumber(text, mark string) (_ string, valid bool) {
+	parts := numberParts.FindStringSubmatch(text)
+	if parts == nil {
+		return "", false
+	}
+	whole, fraction, _ := strings.Cut(parts[1], mark)
+	if !wholePart.MatchString(whole) {
+		return "", false
+	}
+	whole = strings.Map(func(r rune) rune {
+		if r < '0' || r > '9' {
+			return -1
+		}
+		return r
+	}, whole)
+	d, err := decimal.NewFromString("0" + whole + "." + fraction + "0e" + cmp.Or(parts[2], "0"))
+	return d.String(), err == nil
+}

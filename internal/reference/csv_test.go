@@ -1,0 +1,58 @@
+package reference
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"unicode/utf16"
+)
+
+func inUTF16(text string) string {
+	b := []byte{0xFF, 0xFE}
+	for _, unit := range utf16.Encode([]rune(text)) {
+		b = append(b, byte(unit), byte(unit>>8))
+	}
+	return string(b)
+}
+
+func TestListsAsSpreadsheetsSaveThem(t *testing.T) {
+	const want = "ABC 0.01 1000; X-USD 0.00001 0.5; "
+	for name, text := range map[string]string{
+		"plain":              "symbol,tick,lot\nABC,0.01,1000\nX-USD,0.00001,0.5",
+		"mark and CRLF":      "\xEF\xBB\xBFsymbol,tick,lot\r\nABC,0.01,1000\r\nX-USD,1E-05,.5\r\n",
+		"UTF-16 with tabs":   inUTF16("Symbol\tNote\tTick\tLot\nABC\t\t0.01\t1000\nX-USD\t\t0.00001\t0.5\n"),
+		"German":             "sep=;\nSymbol;Tick;Lot;\nABC;0,01;1.000;\nX-USD;1,00E-05;0,5;\n",
+		"quoted groups":      "\"Ticker\", \"Tick Size\", \"LOT_SIZE\"\n\"ABC\", \"0.01\", \"1,000\"\n=\"X-USD\",'0.00001,0.50\n",
+		"Windows-1252":       "Soci\xe9t\xe9;Symbol;Tick;Lot\n\xe9;ABC\xa0;0,01;1\xa0000\n;X-USD;0,00001;0,5\n",
+		"titles, empty rows": "Our instruments,,\n\n,,\nlot,symbol,tick\n1000,ABC,0.01\n,,\n# a note\nlot,symbol,tick\n0.5,X-USD,0.00001\n\n",
+	} {
+		rows, _, err := ReadCSV([]byte(text))
+		got := ""
+		for _, r := range rows {
+			got += fmt.Sprintf("%s %s %s; ", r.Settings["symbol"], r.Settings["tick"], r.Settings["lot"])
+		}
+		if err != nil || got != want {
+			t.Errorf("%s: %s error %v", name, got, err)
+		}
+	}
+}
+
+func TestListsThatAreNotGuessedAt(t *testing.T) {
+	for text, says := range map[string]string{
+		"":                                 "no header",
+		"ABC,0.01,1\n":                     "no header",
+		"symbol,tick\n":                    "no instrument",
+		"symbol,tick,Tick size\nA,1,1\n":   "both mean tick",
+		"symbol;tick;lot\nA;1;1.000\n":     "line 2: lot 1.000 may have decimals or thousands",
+		"title\nsymbol,tick\n\nA,0,01\n":   "line 4 has more cells",
+		"symbol,tick\nA,1 cent\n":          `line 2: tick "1 cent" is not a number`,
+		"symbol,tick\nA,-0.01\n":           "not a number",
+		"symbol;tick\nA;01.02.2027\n":      "not a number",
+		"symbol,tick\nA,1E+999999999\n":    "not a number",
+		"symbol;tick;lot\nA;0.5;1,5,000\n": "not a number",
+	} {
+		if _, _, err := ReadCSV([]byte(text)); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%q: %v, want %q", text, err, says)
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package reference
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+
+	"exchange/internal/config"
+
+	"github.com/pelletier/go-toml/v2"
+)
+
+// Data is reference data in the shape of a file.
+type Data struct {
+	entries [numKinds][]*Entry // in the order of the file
+	byKey   map[Key]*Entry
+	// has tells of which kinds the data says anything. With a kind that it has and no entries, it
+	// says that there are none.
+	has [numKinds]bool
+}
+
+// NewData returns data that has only these entries, and no kind as a whole.
+func NewData(entries ...*Entry) *Data {
+	d := &Data{byKey: map[Key]*Entry{}}
+	for _, e := range entries {
+		d.put(e)
+	}
+	return d
+}
+
+func (d *Data) put(e *Entry) {
+	if d.byKey[e.Key] == nil && (e.Name != "" || e.Kind == Schedule) {
+		d.entries[e.Kind], d.byKey[e.Key] = append(d.entries[e.Kind], e), e
+	}
+}
+
+// Entry finds an entry; nil: there is none.
+func (d *Data) Entry(key Key) *Entry { return d.byKey[key] }
+
+// Entries returns the entries of a kind. The caller must not change the list.
+func (d *Data) Entries(k Kind) []*Entry { return d.entries[k] }
+
+// Has tells whether the data says anything of a kind.
+func (d *Data) Has(k Kind) bool { return d.has[k] }
+
+// OfConfig returns the reference data of a replica's file. A file without instruments, participants,
+// sessions and accounts has only the operators and the schedule, and only if it sets them.
+func OfConfig(c *config.Config) *Data {
+	return dataOf(c, func(k Kind) bool {
+		return c.HasReferenceData() || k == Operator && len(c.Operators) > 0 || k == Schedule && c.HasSchedule()
+	})
+}
+
+func dataOf(c *config.Config, has func(Kind) bool) *Data {
+	d := NewData()
+	participants := make([]participant, len(c.Participants))
+	for i, name := range c.Participants {
+		participants[i] = participant{name, c.ParticipantGroups[name]}
+	}
+	for k, list := range [numKinds]any{c.Instruments, participants, c.FIXSessions, c.OUCHAccounts, c.Operators,
+		[]config.Day{c.Day}} {
+		if d.has[k] = has(Kind(k)); d.has[k] {
+			for _, value := range reflect.ValueOf(list).Seq2() {
+				d.put(newEntry(value.Interface()))
+			}
+		}
+	}
+	return d
+}
+
+// An export stands between these lines, so that a part of it is not taken for the whole.
+const (
+	exportBegins = "# Reference data, from: exchange admin export\n"
+	exportEnds   = "# End of the export."
+)
+
+// Parse reads a replica's whole file or an export. The data has the kinds whose sections are in the
+// text. name is for errors.
+func Parse(name string, text []byte) (*Data, error) {
+	if bytes.Contains(text, []byte(exportBegins)) && !bytes.Contains(text, []byte(exportEnds)) {
+		return nil, fmt.Errorf("%s is a part of an export: its last line, %q, is missing; copy the whole file again", name, exportEnds)
+	}
+	c, keys, err := config.ReadReference(name, text)
+	if err != nil {
+		return nil, err
+	}
+	return dataOf(c, func(k Kind) bool { return keys[k.Section()] }), nil
+}
+
+// Export writes the data as a file, with the settings that are set. It has the hashes of passwords.
+func (d *Data) Export() []byte {
+	b := bytes.NewBufferString(exportBegins)
+	encoder := toml.NewEncoder(b)
+	line := func(key string, value any) {
+		if err := encoder.Encode(map[string]any{key: value}); err != nil {
+			panic(fmt.Sprintf("reference: %s = %v is no TOML: %v", key, value, err))
+		}
+	}
+	for k := range Schedule { // keys of the top level stand above the first table
+		if d.has[k] && (k == Participant || len(d.entries[k]) == 0) {
+			line(k.Section(), Names(d.entries[k]))
+		}
+	}
+	for k, entries := range d.entries {
+		header := "[" + Kind(k).Section() + "]"
+		if Kind(k) == Participant {
+			if groups := groupsOf(entries); len(groups) > 0 {
+				b.WriteByte('\n')
+				line("participant_groups", groups)
+			}
+			continue
+		} else if Kind(k) != Schedule {
+			header = "[" + header + "]"
+		}
+		for _, e := range entries {
+			fmt.Fprintf(b, "\n%s\n", header)
+			for field, value := range reflect.ValueOf(e.value).Fields() {
+				if key := keyOf(field); key != "-" && textOf(value) != "" {
+					line(key, value.Interface())
+				}
+			}
+		}
+	}
+	fmt.Fprintf(b, "\n%s\n", exportEnds)
+	return b.Bytes()
+}
+
+func groupsOf(participants []*Entry) map[string]string {
+	groups := map[string]string{}
+	for _, p := range participants {
+		if group := p.Settings["group"]; group != "" {
+			groups[p.Name] = group
+		}
+	}
+	return groups
+}
+
+// Names returns the names of entries.
+func Names(entries []*Entry) []string {
+	names := make([]string, len(entries))
+	for i, e := range entries {
+		names[i] = e.Name
+	}
+	return names
+}

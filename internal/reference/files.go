@@ -1,0 +1,187 @@
+package reference
+
+import (
+	"math/bits"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/listing"
+)
+
+// What a replica's file changes without a command:
+//
+//  1. It adds what the cluster has never had.
+//  2. At SIGHUP, the edits of sessions, accounts and operators since the replica read the file last
+//     take effect at once.
+//  3. At a start, such an edit takes effect when no majority of the files has the entry as it was.
+//  4. A start never undoes a SIGHUP or a command, and a SIGHUP never undoes a command.
+//
+// Every other difference stays until an operator resolves it.
+
+// File is the reference data in a replica's file.
+type File struct {
+	Replica int
+	Data    *Data
+	// Before is the file as it was before a SIGHUP; nil: there was none since it was followed.
+	Before *Data
+}
+
+// following is the work of Follow.
+type following struct {
+	*State
+	file     File
+	replicas int
+	bit      uint64
+	changes  []Change
+	added    map[Key]bool
+}
+
+// Follow returns the changes that a file makes, in a cluster of so many replicas. After they are
+// made, it returns none.
+func (s *State) Follow(file File, replicas int) []Change {
+	f := following{State: s, file: file, replicas: replicas, bit: 1 << file.Replica, added: map[Key]bool{}}
+	listed := s.listed(func(*Entry) bool { return true })
+	for k := range Schedule {
+		if k.followsFiles() && file.Data.has[k] {
+			f.dropped(k)
+		}
+		for _, wanted := range file.Data.entries[k] {
+			if have := s.Entry(wanted.Key); have == nil {
+				f.add(wanted, listed)
+			} else if k.followsFiles() {
+				f.edit(have, wanted)
+			}
+		}
+	}
+	return ordered(f.changes)
+}
+
+// before returns an entry of the file before a SIGHUP. signalled is false if there was no SIGHUP, or
+// the file said nothing of the kind then.
+func (f *following) before(key Key) (e *Entry, signalled bool) {
+	if b := f.file.Before; b != nil && b.has[key.Kind] {
+		return b.Entry(key), true
+	}
+	return nil, false
+}
+
+// possible tells whether the book can take an entry by then.
+func (f *following) possible(e *Entry) bool {
+	name, isSession := e.Settings["participant"]
+	firm := Key{Participant, name}
+	return !isSession || (f.Entry(firm) != nil || f.added[firm]) && !e.tooLong()
+}
+
+func (f *following) add(wanted *Entry, listed *listing.Set) {
+	h, by := f.histories[wanted.Key], byStart
+	if old, signalled := f.before(wanted.Key); signalled && old == nil {
+		by = bySIGHUP
+	}
+	if h.removedBy() != 0 && (by == byStart || max(h.removedBy(), h.replacedBy(wanted)) > by) || !f.possible(wanted) {
+		return
+	}
+	to, err := resolve(listed, wanted)
+	if err != nil {
+		return
+	}
+	c := Change{Key: to.Key, To: to}
+	if to.Kind.followsFiles() {
+		if by == bySIGHUP {
+			h = h.after(by, nil)
+		}
+		c.history = &history{files: f.bit, past: h.past}
+	}
+	f.changes, f.added[to.Key] = append(f.changes, c), true
+}
+
+func (f *following) edit(have, wanted *Entry) {
+	h := f.histories[have.Key]
+	if equal(have, wanted) {
+		f.agree(have.Key, h.files|f.bit)
+		return
+	}
+	old, _ := f.before(have.Key)
+	if old == nil || equal(old, wanted) {
+		f.leave(have, wanted)
+		return
+	}
+	edits := map[string]string{}
+	for _, s := range have.Kind.Settings() {
+		if old.Settings[s.Key] != wanted.Settings[s.Key] {
+			edits[s.Key] = wanted.Settings[s.Key]
+		}
+	}
+	edited, err := have.With(edits)
+	if err != nil || equal(edited, have) || h.replacedBy(wanted) > bySIGHUP || !f.replace(bySIGHUP, have, edited) {
+		f.agree(have.Key, h.files&^f.bit)
+	}
+}
+
+// dropped follows the entries that the file has had and has no more, unless the file seems to be cut
+// short.
+func (f *following) dropped(k Kind) {
+	var gone []*Entry
+	for _, have := range f.entries[k] {
+		if old, _ := f.before(have.Key); f.file.Data.Entry(have.Key) == nil &&
+			(old != nil || f.histories[have.Key].files&f.bit != 0) {
+			gone = append(gone, have)
+		}
+	}
+	if left := len(f.file.Data.entries[k]); len(gone) > 1 && left == 0 || len(gone) > max(10, left) {
+		return
+	}
+	for _, have := range gone {
+		if old, _ := f.before(have.Key); old == nil {
+			f.leave(have, nil)
+		} else if !f.replace(bySIGHUP, have, nil) {
+			f.agree(have.Key, f.histories[have.Key].files&^f.bit)
+		}
+	}
+}
+
+// leave follows a file that has another entry than the state, or none, without a SIGHUP.
+func (f *following) leave(have, wanted *Entry) {
+	files := f.histories[have.Key].files
+	others := files &^ f.bit
+	if others == files || bits.OnesCount64(others) > f.replicas/2 || !f.replace(byStart, have, wanted) {
+		f.agree(have.Key, others)
+	}
+}
+
+// agree notes whose files have an entry as it is.
+func (f *following) agree(key Key, files uint64) {
+	if h := f.histories[key]; h.files != files {
+		f.changes = append(f.changes, Change{Key: key, history: &history{files, h.past}})
+	}
+}
+
+// replace changes or removes an entry, unless that undoes the change of a higher source.
+func (f *following) replace(by source, have, wanted *Entry) (done bool) {
+	h := f.histories[have.Key]
+	if h.replacedBy(wanted) > by || wanted != nil && !f.possible(wanted) {
+		return false
+	}
+	h = h.after(by, have)
+	if by == byStart { // with its bit the file tries again, if the leader dies after the history
+		h.files = f.bit
+	}
+	f.changes = append(f.changes, Change{Key: have.Key, From: have, To: wanted, history: &h})
+	return true
+}
+
+// FollowSchedule returns the record that is due for the schedule in the files of a majority; nil:
+// none is. After a command has set the schedule, the files must agree with it before their edits
+// count again, and they never bring back a schedule that a command has replaced.
+func FollowSchedule(m *book.Market, ofFiles book.Schedule) book.Record {
+	name := Key{Kind: Schedule}.String()
+	h := parseHistory(m.Note(name))
+	agreed := len(h.past) == 0 || h.files != 0
+	switch inForce, _, decided := m.Schedule(); {
+	case decided && inForce == ofFiles && !agreed:
+		h.files = 1
+		return book.Note{Name: name, Text: h.note()}
+	case decided && (inForce == ofFiles || !agreed || h.replacedBy(newEntry(config.DayOf(ofFiles))) != 0):
+		return nil
+	}
+	return ofFiles
+}

@@ -1,0 +1,74 @@
+package reference
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// source says how a change came about. A source never undoes the change of a higher one.
+type source byte
+
+const (
+	byStart   source = '1' // a file, at the start of its replica
+	bySIGHUP  source = '2'
+	byCommand source = '3'
+)
+
+// history is what the state remembers of an entry, so that an old file cannot undo a change. The
+// book keeps it as a note, also after the entry is removed.
+type history struct {
+	// files has a bit for each replica whose file has had the entry as it is now.
+	files uint64
+	// past has the versions that were replaced, the oldest first: each is a source and a version.
+	past []string
+}
+
+// versionsKept bounds history.past. A file that has kept an older version has no bit in
+// history.files, and so changes nothing.
+const versionsKept = 32
+
+func parseHistory(note string) (h history) {
+	if words := strings.Fields(note); len(words) > 0 {
+		h.files, _ = strconv.ParseUint(words[0], 16, 64)
+		h.past = words[1:]
+	}
+	return h
+}
+
+// note is the inverse of parseHistory.
+func (h history) note() string {
+	if h.files == 0 && len(h.past) == 0 {
+		return ""
+	}
+	return strings.TrimSpace(fmt.Sprintf("%x %s", h.files, strings.Join(h.past, " ")))
+}
+
+// replacedBy tells which source has replaced a version last; 0: none has.
+func (h history) replacedBy(e *Entry) source {
+	version := e.version()
+	if i := slices.IndexFunc(h.past, func(p string) bool { return p[1:] == version }); i >= 0 {
+		return source(h.past[i][0])
+	}
+	return 0
+}
+
+// removedBy tells which source has removed an entry that does not exist; 0: it has never existed.
+func (h history) removedBy() source {
+	if len(h.past) == 0 || h.past[len(h.past)-1][1:] == absent {
+		return 0
+	}
+	return source(h.past[len(h.past)-1][0])
+}
+
+// after returns the history after a source has replaced an entry. No file has the new one yet.
+func (h history) after(by source, replaced *Entry) history {
+	version := replaced.version()
+	past := slices.DeleteFunc(slices.Clone(h.past), func(p string) bool { return p[1:] == version })
+	if len(past) >= versionsKept { // who has added the entry is never forgotten
+		oldest := slices.IndexFunc(past, func(p string) bool { return p[1:] != absent })
+		past = slices.Delete(past, oldest, oldest+1)
+	}
+	return history{past: append(past, string(by)+version)}
+}

@@ -1,0 +1,234 @@
+package reference
+
+import (
+	"fmt"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/gateway"
+	"exchange/internal/listing"
+)
+
+// State is the reference data of a market.
+type State struct {
+	*Data
+	// Revision is the market's when the reading began.
+	Revision uint64
+	// Managed is false while the rules in force are too old for reference data.
+	Managed bool
+	// Opened is false until the market has opened for the first time today.
+	Opened bool
+	// ShutOut has the sessions and accounts that older rules have added, and whose settings no file
+	// has given since. They cannot log on, and are not in Data.
+	ShutOut []*Entry
+
+	orders    map[Key]int // open orders of ShutOut
+	histories map[Key]history
+	inForce   map[string]listing.Terms // of the instruments whose tick or lot waits
+	currency  string
+	look      Look
+}
+
+// Look calls f on the loop of a replica.
+type Look func(f func(*book.Market)) error
+
+// perLook is how many entries are copied in one call of a Look, while orders wait.
+const perLook = 256
+
+// Pieces calls each for the numbers from 0 to below count, in many short looks.
+func (look Look) Pieces(count func(*book.Market) int, each func(m *book.Market, i int)) (err error) {
+	for i, more := 0, true; more && err == nil; {
+		err = look(func(m *book.Market) {
+			n := count(m)
+			for end := min(n, i+perLook); i < end; i++ {
+				each(m, i)
+			}
+			more = i < n
+		})
+	}
+	return err
+}
+
+// copied is what the loop copies of a market. It is decoded afterwards.
+type copied struct {
+	instruments  []book.InstrumentEntry
+	participants []book.ParticipantEntry
+	sessions     []book.SessionEntry
+	orders       []int // by index in sessions
+	operators    []book.OperatorSpec
+	schedule     []book.Schedule // none or one
+}
+
+// Read reads a market's reference data, and the histories of the entries of other data that it will
+// be compared with. currency is the market's. If the market changes meanwhile, the state has parts
+// of both revisions.
+func Read(look Look, currency string, other *Data) (*State, error) {
+	s := &State{Data: NewData(), orders: map[Key]int{}, histories: map[Key]history{},
+		inForce: map[string]listing.Terms{}, currency: currency, look: look}
+	var c copied
+	err := look(func(m *book.Market) {
+		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
+		s.Opened = m.Phase() != 0 && m.Phase() != 'O'
+		c.operators = append(c.operators, m.Operators()...)
+		if schedule, _, decided := m.Schedule(); decided {
+			c.schedule = append(c.schedule, schedule)
+		}
+	})
+	pieces := func(count func(*book.Market) int, each func(*book.Market, uint16)) {
+		if err == nil {
+			err = look.Pieces(count, func(m *book.Market, i int) { each(m, uint16(i+1)) })
+		}
+	}
+	pieces((*book.Market).NumInstruments, func(m *book.Market, n uint16) {
+		c.instruments = append(c.instruments, m.InstrumentEntry(n))
+	})
+	pieces((*book.Market).NumParticipants, func(m *book.Market, n uint16) {
+		c.participants = append(c.participants, m.ParticipantEntry(n))
+	})
+	pieces((*book.Market).NumSessions, func(m *book.Market, n uint16) {
+		c.sessions, c.orders = append(c.sessions, m.SessionEntry(n)), append(c.orders, int(m.Session(n).OpenOrders))
+	})
+	if err == nil {
+		err = s.decode(&c)
+	}
+	if err == nil {
+		err = s.ReadHistories(s.keysWithHistory(other)...)
+	}
+	return s, err
+}
+
+func (s *State) decode(c *copied) error {
+	for k := range s.has {
+		s.has[k] = true
+	}
+	for _, in := range c.instruments {
+		if in.Retired {
+			continue
+		}
+		t := termsOf(in)
+		if in.PendingTick != 0 { // what waits for the next day counts as set
+			s.inForce[in.Name], t.Tick, t.Lot = t, in.PendingTick, in.PendingLot
+		}
+		s.put(instrumentEntry(t))
+	}
+	for _, p := range c.participants {
+		if !p.Retired {
+			s.put(newEntry(participant{p.Name, p.Group}))
+		}
+	}
+	for i, session := range c.sessions {
+		if err := s.decodeSession(session, c.orders[i]); err != nil {
+			return fmt.Errorf("session %s: %w", session.Name, err)
+		}
+	}
+	for _, o := range c.operators {
+		operator, err := gateway.ParseOperator(o.Name, o.Settings)
+		if err != nil {
+			return fmt.Errorf("operator %s: %w", o.Name, err)
+		}
+		s.put(newEntry(operator))
+	}
+	for _, schedule := range c.schedule {
+		s.put(newEntry(config.DayOf(schedule)))
+	}
+	return nil
+}
+
+// InForce returns the tick and the lot of an instrument whose entry has others, which wait for the
+// next day.
+func (s *State) InForce(symbol string) (tick, lot string, waits bool) {
+	if t, waits := s.inForce[symbol]; waits {
+		return t.Price(t.Tick), t.Quantity(t.Lot), true
+	}
+	return "", "", false
+}
+
+func termsOf(in book.InstrumentEntry) listing.Terms {
+	t := listing.Terms{Symbol: in.Name, Base: in.Base, Quote: in.Quote, Decimals: in.Decimals, Tick: in.Tick,
+		Lot: in.Lot, ReferencePrice: in.ReferencePrice}
+	if in.Symbol != in.Name {
+		t.FeedSymbol = in.Symbol
+	}
+	return t
+}
+
+func (s *State) decodeSession(e book.SessionEntry, orders int) error {
+	key := Key{Session, e.Name}
+	if e.Protocol == book.OUCH {
+		key.Kind = Account
+	}
+	switch {
+	case e.Retired:
+	case e.Settings == "":
+		shut := Blank(key)
+		shut.Settings = map[string]string{"participant": e.Participant}
+		s.ShutOut, s.orders[key] = append(s.ShutOut, shut), orders
+	case key.Kind == Account:
+		a, err := gateway.ParseOUCHAccount(e.Name, e.Flags, e.Settings)
+		a.Participant, a.ResetNumbers = e.Participant, e.Reset
+		s.put(newEntry(a))
+		return err
+	default:
+		f, err := gateway.ParseFIXSession(e.Name, e.Flags, e.Settings)
+		f.Participant, f.ResetNumbers = e.Participant, e.Reset
+		s.put(newEntry(f))
+		return err
+	}
+	return nil
+}
+
+// keysWithHistory lists the entries whose histories can matter. Of an instrument or a participant
+// it matters only whether it was removed.
+func (s *State) keysWithHistory(other *Data) []Key {
+	keys := []Key{{Kind: Schedule}}
+	for k := range Schedule {
+		for i := 0; i < len(s.entries[k]) && k.followsFiles(); i++ {
+			keys = append(keys, s.entries[k][i].Key)
+		}
+		for _, e := range other.entries[k] {
+			if s.Entry(e.Key) == nil {
+				keys = append(keys, e.Key)
+			}
+		}
+	}
+	return keys
+}
+
+// ReadHistories reads the histories of further entries.
+func (s *State) ReadHistories(keys ...Key) error {
+	notes := make([]string, len(keys))
+	err := s.look.Pieces(func(*book.Market) int { return len(keys) },
+		func(m *book.Market, i int) { notes[i] = m.Note(keys[i].String()) })
+	for i, note := range notes {
+		s.histories[keys[i]] = parseHistory(note)
+	}
+	return err
+}
+
+// WasRemoved tells whether an entry that does not exist has existed. Its history must have been
+// read.
+func (s *State) WasRemoved(key Key) bool { return s.histories[key].removedBy() != 0 }
+
+// record returns the record that puts or removes the entry.
+func (e *Entry) record(op book.Op) book.Record {
+	if op == book.OpRemove {
+		e = Blank(e.Key)
+	}
+	switch v := e.value.(type) {
+	case config.Instrument:
+		t := e.terms
+		return book.InstrumentChange{Op: op, InstrumentSpec: book.InstrumentSpec{Name: e.Name, Symbol: t.OnFeed(),
+			Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot, ReferencePrice: t.ReferencePrice, Base: t.Base, Quote: t.Quote}}
+	case participant:
+		return book.ParticipantChange{Op: op, ParticipantSpec: book.ParticipantSpec{Name: e.Name, Group: v.Group}}
+	case config.FIXSession:
+		return book.SessionChange{Op: op, SessionSpec: book.SessionSpec{Name: e.Name, Protocol: book.FIX,
+			Participant: v.Participant, Flags: v.Flags(), Reset: v.ResetNumbers, Settings: v.Text()}}
+	case config.OUCHAccount:
+		return book.SessionChange{Op: op, SessionSpec: book.SessionSpec{Name: e.Name, Protocol: book.OUCH,
+			Participant: v.Participant, Flags: v.Flags(), Reset: v.ResetNumbers, Settings: v.Text()}}
+	case config.Operator:
+		return book.OperatorChange{Op: op, OperatorSpec: book.OperatorSpec{Name: e.Name, Settings: v.Text()}}
+	}
+	return e.value.(config.Day).Schedule()
+}

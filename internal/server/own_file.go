@@ -1,0 +1,270 @@
+package server
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/reference"
+
+	"github.com/valyala/fasthttp"
+)
+
+// Each replica compares the reference data in its own file with its state, whenever either changes:
+//
+//  1. If the file changes something (reference.State.Follow), the replica gives the file to the
+//     leader, which decides by its own state.
+//  2. What differs then goes to the log, the status and the metrics.
+//
+// A leader follows its own file before it opens the market, and before it follows any other. So the
+// first leader under the rules for reference data completes the older entries.
+
+const (
+	// fileEvery is how often the state's revision is looked at.
+	fileEvery = 25 * time.Millisecond
+	// fileRest is how many times as long as a comparison has taken the next one waits.
+	fileRest = 4
+	// fileRetry is the pause after a failed request, and fileTimeout bounds a request.
+	fileRetry   = 100 * time.Millisecond
+	fileTimeout = time.Minute
+	// differencesEvery is how often differences are looked at again: some end with the orders.
+	differencesEvery = 30 * time.Second
+	// reloadPatience is how long a reload waits for its changes.
+	reloadPatience = 2 * time.Second
+	// differencesNamed bounds the differences in the log and the status.
+	differencesNamed = 10
+)
+
+// ReferenceStatus says how the reference data in a replica's file differs from the state.
+type ReferenceStatus struct {
+	// Revision rises with each change of the state's reference data.
+	Revision    uint64   `json:"revision"`
+	Differences int      `json:"differences"`
+	First       []string `json:"first,omitempty"`
+	Advice      string   `json:"advice,omitempty"`
+}
+
+// ReferenceAdvice says how to resolve the differences of a file.
+func ReferenceAdvice(file string) string {
+	return fmt.Sprintf("if the file is right, run exchange admin apply %s -c %[1]s. If the cluster is right, replace the file's "+
+		"reference data by the output of exchange admin export, or delete it from the file, and send SIGHUP", file)
+}
+
+// ownFile is the reference data in this replica's file.
+type ownFile struct {
+	file atomic.Pointer[reference.File]
+	// watched: watchFile runs. It is set before the loop runs.
+	watched bool
+	// followed: the file has been followed since the replica started.
+	followed atomic.Bool
+	status   atomic.Pointer[ReferenceStatus]
+	// mu guards replacing file.
+	mu     sync.Mutex
+	client fasthttp.Client
+}
+
+func (f *ownFile) read(cfg *config.Config) {
+	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg)})
+	f.status.Store(new(ReferenceStatus))
+}
+
+// reloaded takes the file after a SIGHUP, and waits a little for its changes.
+func (f *ownFile) reloaded(cfg *config.Config) {
+	data := reference.OfConfig(cfg)
+	f.mu.Lock()
+	next := *f.file.Load()
+	if next.Before == nil { // otherwise the edits of an earlier SIGHUP still wait
+		next.Before = next.Data
+	}
+	next.Data = data
+	f.file.Store(&next)
+	f.mu.Unlock()
+	for until := time.Now().Add(reloadPatience); f.file.Load() == &next && time.Now().Before(until); {
+		time.Sleep(fileEvery)
+	}
+}
+
+// done notes that a file has been followed, and returns it as it is from now on.
+func (f *ownFile) done(file *reference.File) *reference.File {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	next := &reference.File{Replica: file.Replica, Data: file.Data}
+	f.file.CompareAndSwap(file, next)
+	return next
+}
+
+// watchFile compares the file with the state until ended is closed.
+func (r *Replica) watchFile(ended <-chan struct{}) {
+	f := &r.file
+	forMembers(r.cfg, &f.client)
+	var compared *reference.File
+	var revision uint64
+	var at time.Time
+	for pause, said := fileEvery, false; ; {
+		select {
+		case <-ended:
+			return
+		case <-time.After(pause):
+		}
+		pause = fileEvery
+		s, file := r.status.Load(), f.file.Load()
+		if s == nil || s.Leader == 0 || s.Commands == 0 || s.DecidedAt == 0 || file == compared &&
+			s.Reference.Revision == revision && (f.status.Load().Differences == 0 || time.Since(at) < differencesEvery) {
+			continue
+		}
+		at = time.Now()
+		err := r.compareFile(file, s.Leader)
+		if pause = max(fileEvery, fileRest*time.Since(at)); err == nil {
+			compared, revision, said = f.done(file), s.Reference.Revision, false
+			continue
+		}
+		if pause = min(max(pause, fileRetry), time.Second); !said && !errors.Is(err, errTryAgain) {
+			r.log.Warn().Int("replica", r.cfg.ID).Err(err).Msg("the changes in this replica's file are not in force yet; it goes on trying")
+			said = true
+		}
+		if !errors.Is(err, errTryAgain) && s.Leader == r.cfg.ID {
+			f.followed.Store(true) // the market opens without these changes
+		}
+	}
+}
+
+// errTryAgain: the leader is not ready for a file. That is usual while a leader begins.
+var errTryAgain = errors.New("the leader cannot take the file now")
+
+// compareFile takes the two steps.
+func (r *Replica) compareFile(file *reference.File, leader int) error {
+	state, err := reference.Read(r.look, r.cfg.Web.Quote, file.Data)
+	if errors.Is(err, admin.ErrStopping) {
+		return errTryAgain
+	} else if err != nil {
+		return err
+	}
+	var planned []reference.Change
+	answer := new(admin.Changes)
+	if state.Managed {
+		planned = state.Follow(*file, len(r.cfg.Members))
+	}
+	if len(planned) > 0 {
+		if answer, err = r.offerFile(file, leader); err != nil {
+			return err
+		}
+	}
+	if answer.Done > 0 {
+		r.log.Info().Int("replica", r.cfg.ID).Int("changes", answer.Done).Str("first", answer.Overview()).
+			Msg("this replica's file has changed the reference data")
+	}
+	r.file.followed.Store(state.Managed)
+	if state.Managed || state.Opened {
+		r.publishDifferences(differencesOf(state, file.Data, planned, answer))
+	}
+	return nil
+}
+
+// look is a reference.Look.
+func (r *Replica) look(f func(*book.Market)) error {
+	if !r.do(func() { f(r.market) }) {
+		return admin.ErrStopping
+	}
+	return nil
+}
+
+// offerFile has the leader follow the file.
+func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, error) {
+	if leader == r.cfg.ID {
+		answer, err := admin.Follow(operated{r}, *file)
+		if errors.Is(err, admin.ErrUndecided) || errors.Is(err, admin.ErrStopping) {
+			err = errTryAgain
+		}
+		return answer, err
+	}
+	m, _ := r.cfg.Member(leader)
+	q, a := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
+	defer fasthttp.ReleaseRequest(q)
+	defer fasthttp.ReleaseResponse(a)
+	q.Header.SetMethod(admin.FollowFile.Method())
+	q.SetRequestURI(URL(r.cfg.Inner(m)) + admin.FollowFile.Path())
+	q.SetBodyString(admin.FileRequest(*file).Encode())
+	answer := new(admin.Changes)
+	switch err := r.file.client.DoTimeout(q, a, fileTimeout); {
+	case err != nil:
+		return nil, err
+	case a.StatusCode() == fasthttp.StatusServiceUnavailable:
+		return nil, errTryAgain
+	case a.StatusCode() != fasthttp.StatusOK:
+		return nil, fmt.Errorf("replica %d: %s", leader, a.Body())
+	}
+	return answer, json.Unmarshal(a.Body(), answer)
+}
+
+// differencesOf describes what differs between a state and a file, but for what the leader has just
+// changed. Older rules know only of instruments whether they differ.
+func differencesOf(state *reference.State, file *reference.Data, planned []reference.Change, answer *admin.Changes) (all []string) {
+	followed := map[reference.Key]bool{}
+	for _, c := range planned {
+		followed[c.Key] = c.Action() != ""
+	}
+	for _, c := range answer.Changes {
+		if c.Refused != "" {
+			all = append(all, fmt.Sprintf("%s (refused: %s)", c.Difference, c.Refused))
+		}
+	}
+	for _, c := range state.Differences(file) {
+		undecided := c.Kind == reference.Schedule && c.From == nil // the leader is about to propose it
+		if !followed[c.Key] && !undecided && (state.Managed || c.Kind == reference.Instrument) {
+			all = append(all, c.Difference())
+		}
+	}
+	return all
+}
+
+func (r *Replica) publishDifferences(all []string) {
+	s := &ReferenceStatus{Differences: len(all), First: all[:min(len(all), differencesNamed)]}
+	if len(all) > 0 {
+		s.Advice = ReferenceAdvice("FILE")
+	}
+	switch old := r.file.status.Swap(s); {
+	case old.Differences == s.Differences && slices.Equal(old.First, s.First):
+	case len(all) == 0:
+		r.log.Info().Int("replica", r.cfg.ID).Msg("this replica's file agrees with the cluster's reference data again")
+	default:
+		r.log.Warn().Int("replica", r.cfg.ID).Int("differences", s.Differences).Strs("first", s.First).
+			Msg("this replica's file differs from the cluster's reference data, which is in force; " + s.Advice)
+	}
+}
+
+// managed tells whether the rules in force keep the reference data, by the last status.
+func (r *Replica) managed() bool {
+	s := r.status.Load()
+	return s != nil && s.Behaviour >= book.ReferenceBehaviour
+}
+
+// awaitsFile tells whether the market must stay closed until the leader's own file is followed. A
+// replica whose loop is called has no goroutine for that, and does it here.
+func (l *leadership) awaitsFile(r *Replica) bool {
+	if l.takesFile = r.market.Behaviour() >= book.ReferenceBehaviour && !r.file.followed.Load(); !l.takesFile || r.file.watched {
+		return l.takesFile
+	}
+	file := r.file.file.Load()
+	state, err := reference.Read(func(f func(*book.Market)) error { f(r.market); return nil }, r.cfg.Web.Quote, file.Data)
+	if err != nil {
+		r.fail(err)
+		return true
+	}
+	if !l.proposedFile {
+		for _, c := range state.Follow(*file, len(r.cfg.Members)) {
+			for _, record := range c.Records() {
+				l.queue, _ = r.market.AppendRecord(l.queue, record, 0) // the book would refuse one that is too long
+			}
+		}
+	}
+	l.proposedFile, l.asked = true, r.market.Index()+uint64(len(l.queue))
+	r.file.followed.Store(len(l.queue) == 0)
+	return len(l.queue) > 0
+}
