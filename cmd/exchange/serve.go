@@ -16,8 +16,9 @@ func serveCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica from a configuration file", Args: cobra.NoArgs,
 		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. With SIGTERM a leader hands over before it stops. SIGHUP reads the
-configuration again. The log level, certificates, operators, and the credentials of known sessions change at once. The
-log names the changes that need a restart, such as added or removed sessions.
+configuration again. The log level and certificates change at once. So do, for the whole cluster, the sessions, accounts and
+operators that you have changed, added or taken out, and new instruments and participants. The log names the changes that need a
+restart or exchange admin apply.
 
 A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. If all
 members answer and none has any state, a new cluster begins. --found begins one without the missing members. Use it only if the
