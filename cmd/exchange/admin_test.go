@@ -86,11 +86,13 @@ func TestOperators(t *testing.T) {
 		Actions []struct {
 			Operator string
 			Orders   int
+			Refused  bool
 		}
 	}
 	_, body := request(t, "GET", "http://"+f.Replicas[0].HTTP+"/v1/actions", nil)
 	err := json.Unmarshal([]byte(body), &actions)
-	if err != nil || len(actions.Actions) != 2 || actions.Actions[1].Operator != "ann" || actions.Actions[0].Orders != 2 {
+	if err != nil || len(actions.Actions) < 3 || actions.Actions[1].Operator != "ann" || actions.Actions[0].Orders != 2 ||
+		actions.Actions[1].Refused || !actions.Actions[2].Refused {
 		t.Errorf("replica 1 knows %+v, %v", actions, err)
 	}
 	admin(1, "is not known", "block", "NOBODY")

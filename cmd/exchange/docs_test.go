@@ -84,6 +84,11 @@ func TestSettingsInTheDocs(t *testing.T) {
 		key, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
 		known[key], known["fix_sessions."+key] = true, true
 	}
+	for field := range reflect.TypeFor[config.Instrument]().Fields() {
+		key, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
+		known[key] = true
+	}
+	known["participant_groups"] = true
 	var source strings.Builder
 	for _, pattern := range []string{"../../internal/server/*.go", "../../marketdata/web/*.go"} {
 		files, _ := filepath.Glob(pattern)

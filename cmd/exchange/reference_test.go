@@ -1,0 +1,140 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"exchange/internal/admin"
+	"exchange/internal/config"
+)
+
+// admin runs a command of exchange admin, which must succeed.
+func (s *served) admin(stdin string, args ...string) string {
+	s.t.Helper()
+	out, errs, status := run(s.t, stdin, slices.Concat([]string{"admin"}, args, []string{"-c", s.file[1]})...)
+	if status != 0 {
+		s.t.Fatalf("admin %v: status %d: %s%s", args, status, out, errs)
+	}
+	return out
+}
+
+// logsIn tells whether an OUCH account can log in.
+func (s *served) logsIn(name, password string) bool {
+	var addresses []string
+	for _, m := range s.cfg[1].Members {
+		addresses = append(addresses, m.OUCH)
+	}
+	out, errs, _ := run(s.t, "quit\n", "client", "--ouch", strings.Join(addresses, ","), "--username", name, "--password", password)
+	return strings.Contains(out+errs, "logged in")
+}
+
+func (s *served) differences(id, want int) {
+	s.t.Helper()
+	s.until(fmt.Sprintf("replica %d counts %d differences", id, want), func() bool {
+		n, is := figure(s.scrape(id), "exchange_file_differences")
+		return is && int(n) == want
+	})
+}
+
+// Commands and a SIGHUP at a follower change the whole cluster. A restart with the old file and
+// another leader undo nothing, and the differences are named until they are resolved.
+func TestReferenceDataOfACluster(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, nil)
+	s.startAll()
+	leader := s.whole()
+	s.until("the rules keep reference data", func() bool { status, _ := s.ask(leader, "/v1/export"); return status == 200 })
+	follower, old := leader%3+1, s.cfg[leader%3+1]
+
+	var added admin.Changes
+	if err := json.Unmarshal([]byte(s.admin("", "account", "add", "NEW", "--participant", "FIRM1", "--json")), &added); err != nil {
+		t.Fatal(err)
+	}
+	s.admin("typed\n", "account", "change", "OUCH2", "--ask-password", "--operator", "ann")
+	s.admin("", "instrument", "remove", "DEF")
+	edited := old
+	edited.OUCHAccounts = slices.Clone(old.OUCHAccounts)
+	edited.OUCHAccounts[0].Password = "reloaded"
+	s.write(follower, edited)
+	_ = s.process[follower].Process.Signal(syscall.SIGHUP)
+	s.until("the SIGHUP is on record", func() bool { return strings.Contains(s.admin("", "actions"), "SIGHUP (change account OUCH1): 1 change") })
+
+	s.write(follower, old)
+	_ = s.process[follower].Process.Signal(syscall.SIGINT)
+	_ = s.process[follower].Wait()
+	s.start(follower)
+	s.differences(follower, 4)
+	s.log[follower].wait(t, "instrument DEF is in the file only", 1)
+	s.whole()
+	_ = s.process[leader].Process.Signal(syscall.SIGINT)
+	_ = s.process[leader].Wait()
+	s.leader(leader)
+	for name, password := range map[string]string{"NEW": added.Password, "OUCH1": "reloaded", "OUCH2": "typed"} {
+		if !s.logsIn(name, password) {
+			t.Errorf("%s cannot log in with its new password", name)
+		}
+	}
+	if s.logsIn("OUCH1", old.OUCHAccounts[0].Password) {
+		t.Error("the old file has brought a password back")
+	}
+	for _, command := range []string{"status", "doctor"} {
+		out, _, _ := run(t, "", command, "-c", s.file[follower])
+		for _, want := range []string{"account NEW is in the cluster only", "instrument DEF is in the file only", "exchange admin apply"} {
+			if !strings.Contains(out, want) || strings.Contains(out, "different settings") {
+				t.Errorf("%s should say %q, and nothing of different settings:\n%s", command, want, out)
+			}
+		}
+	}
+
+	bare := old
+	bare.Instruments, bare.Participants, bare.FIXSessions, bare.OUCHAccounts = nil, nil, nil, nil
+	s.write(follower, bare)
+	_ = s.process[follower].Process.Signal(syscall.SIGHUP)
+	s.differences(follower, 0)
+	if out := s.admin(s.admin("", "export"), "apply", "-"); !strings.Contains(out, "nothing to change") || !s.logsIn("NEW", added.Password) {
+		t.Errorf("after a file without reference data, applying an export says: %s", out)
+	}
+	third := 6 - leader - follower
+	s.admin("", "apply", s.file[third])
+	s.differences(third, 0)
+}
+
+// A large file is applied in rounds, and the command goes on at the next leader.
+func TestApplyAcrossAChangeOfLeader(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, nil)
+	s.startAll()
+	leader := s.whole()
+	s.until("the rules keep reference data", func() bool { status, _ := s.ask(leader, "/v1/export"); return status == 200 })
+	c := s.cfg[1]
+	for i := range 4500 {
+		c.Instruments = append(c.Instruments, config.Instrument{Symbol: fmt.Sprint("S", i), Tick: "0.01", Lot: 1})
+	}
+	text, err := c.Encode()
+	file := filepath.Join(t.TempDir(), "large.toml")
+	if err != nil || os.WriteFile(file, text, 0o600) != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan string, 1)
+	go func() {
+		out, errs, status := run(t, "", "admin", "apply", file, "-c", s.file[1])
+		ended <- fmt.Sprintf("%s%sstatus %d", out, errs, status)
+	}()
+	s.until("the first changes are on record", func() bool {
+		return strings.Contains(s.admin("", "actions"), "apply (add instrument S0") || len(ended) > 0
+	})
+	_ = s.process[leader].Process.Signal(syscall.SIGKILL)
+	if said := <-ended; !strings.Contains(said, "4500 changes made") || !strings.HasSuffix(said, "status 0") {
+		t.Fatal(said)
+	}
+	s.leader(leader)
+	if out := s.admin("", "apply", file); !strings.Contains(out, "nothing to change") {
+		t.Errorf("applied again: %s", out)
+	}
+}
