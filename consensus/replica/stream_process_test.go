@@ -55,12 +55,16 @@ func (p relayProcess) run() (err error) {
 	}()
 	a := &relay{id: p.ID, longest: 1000}
 	a.fail = func(err error) { a.r.Fail(err) }
-	a.r, err = Open(Config{
+	cfg := Config{
 		Cluster: "relays", ID: p.ID, Members: p.Members, Dir: p.Dir, Provider: Provider{Name: p.Provider},
 		Journal: filepath.Join(p.Dir, fmt.Sprint("journal", p.ID)), Durability: DurabilityDisk,
 		StreamSilence: time.Hour, Leaderless: time.Hour, MaxLogPin: time.Hour,
-	}, a)
-	if err != nil {
+		Waits: func(why string) { fmt.Fprintf(os.Stderr, "replica %d waits: %s\n", p.ID, why) },
+	}
+	if p.Provider == "verbs" { // its processors may be emulated
+		cfg.HeartbeatInterval, cfg.Provider.Unreachable, cfg.SuspectAfter = 100*time.Millisecond, 5*time.Second, time.Second
+	}
+	if a.r, err = Open(cfg, a); err != nil {
 		return err
 	}
 	mux := http.NewServeMux()
@@ -89,6 +93,7 @@ type relayProcesses struct {
 	each    relayProcess
 	running map[int]*exec.Cmd
 	ended   map[int]chan struct{}
+	pause   time.Duration // between two requests
 }
 
 func (c *relayProcesses) start(ids ...int) {
@@ -140,7 +145,7 @@ func (c *relayProcesses) ask(id int, query string) (v relayView) {
 
 func (c *relayProcesses) until(what string, is func() bool) {
 	c.t.Helper()
-	for limit := time.Now().Add(2 * time.Minute); !is(); time.Sleep(2 * time.Millisecond) {
+	for limit := time.Now().Add(2 * time.Minute); !is(); time.Sleep(c.pause) {
 		if time.Now().After(limit) {
 			c.t.Fatalf("never: %s", what)
 		}
@@ -203,7 +208,13 @@ func TestStreamsBetweenProcesses(t *testing.T) {
 			if err := CanRun(provider); err != nil && len(providers) > 1 {
 				t.Skip(err)
 			}
-			c := &relayProcesses{t, relayProcess{Dir: t.TempDir(), Provider: provider}, map[int]*exec.Cmd{}, map[int]chan struct{}{}}
+			c := &relayProcesses{
+				t: t, each: relayProcess{Dir: t.TempDir(), Provider: provider}, pause: 5 * time.Millisecond,
+				running: map[int]*exec.Cmd{}, ended: map[int]chan struct{}{},
+			}
+			if provider == "verbs" { // its processors may be emulated
+				c.pause = 500 * time.Millisecond
+			}
 			for id := 1; id <= 3; id++ {
 				c.each.Members = append(c.each.Members, Member{ID: id, Replication: testnet.Address(t, host), State: testnet.Address(t, host)})
 			}
