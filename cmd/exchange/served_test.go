@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +28,7 @@ type served struct {
 	process   map[int]*exec.Cmd
 	log       map[int]*lockedBuffer
 	addresses map[int]string
+	program   string // empty: the one under test
 }
 
 // servedPatience bounds the waits for a state; no test depends on how long one takes.
@@ -72,7 +74,7 @@ func (s *served) write(id int, c config.Config) {
 // start runs a replica until the end of the test.
 func (s *served) start(id int, flags ...string) {
 	s.t.Helper()
-	p, log := exec.Command(program, append([]string{"serve", "-c", s.file[id]}, flags...)...), new(lockedBuffer)
+	p, log := exec.Command(cmp.Or(s.program, program), append([]string{"serve", "-c", s.file[id]}, flags...)...), new(lockedBuffer)
 	p.Stderr = log
 	if err := p.Start(); err != nil {
 		s.t.Fatal(err)
