@@ -352,7 +352,7 @@ func (m *Market) retire(s sweep) {
 		}
 		m.changed(OfSession, number, session.Name)
 	}
-	if open > 0 {
+	if open > 0 && !(planted("a moved session keeps its orders") && s.why == SessionMoved) {
 		m.sweep(s)
 	} else {
 		m.closeRetired(&s)

@@ -171,7 +171,9 @@ func (r *replica) checkBooks() {
 				if before := &r.orders[max(k-1, 0)]; k > 0 && !goesBefore(side, before.Price, o.Price, before.Ref, o.Ref) {
 					r.w.violated("replica %d: instrument %d side %d: order %d at %d stands behind order %d at %d", r.id, i, side, o.Ref, o.Price, before.Ref, before.Price)
 				}
-				open += o.Open
+				if int(i) <= len(r.w.plan.symbols) { // reference_check.go follows the other orders
+					open += o.Open
+				}
 			}
 		}
 	}

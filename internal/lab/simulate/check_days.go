@@ -127,7 +127,7 @@ func (w *world) dayBegins(e *book.Event) {
 // it goes on from the old numbers, and does not say that it expects the number 1 or 2.
 func (w *world) followNumbers(m *book.Market, c *book.Command) {
 	d := &w.days
-	if c.Kind == book.Logon && c.Protocol != book.OUCH {
+	if c.Kind == book.Logon && c.Protocol != book.OUCH && int(c.Session) <= len(w.clients) {
 		old := d.oldNumbers[c.Session]
 		continues := old > 1 && c.InSeq == old && (c.NextIn == 0 || c.NextIn > 2) && c.Flags&book.ResetNumbers == 0
 		if d.oldNumbers[c.Session] = 0; continues && m.Session(c.Session).Connected {
@@ -135,7 +135,7 @@ func (w *world) followNumbers(m *book.Market, c *book.Command) {
 				w.clients[c.Session-1].name, old)
 		}
 	}
-	for number := 1; number <= m.NumSessions(); number++ {
+	for number := 1; number <= min(m.NumSessions(), len(w.clients)); number++ {
 		d.nextIn[number] = m.Session(uint16(number)).NextIn
 	}
 }

@@ -51,6 +51,11 @@ const (
 	oldStatuses        // a status request found an order of an earlier day
 	dropCopies         // a drop copy received a report
 	ouchSessionEnds    // an OUCH client received the end of its session
+
+	// Of the seeds with changes of reference data.
+	referenceChanges // an operator's record was answered
+	endedByChanges   // an order ended by one
+	newcomerLogons   // a session that no file has logged on
 	cameKinds
 )
 
@@ -64,6 +69,7 @@ var cameNames = [cameKinds]string{
 	"numbers-reset-by-week", "numbers-kept", "early-resets", "old-numbers-refused",
 	"old-requests-refused", "day-orders-expired", "filled-while-away", "reports-carried-over",
 	"reports-repeated", "old-orders-known", "drop-copies", "ouch-sessions-ended",
+	"reference-changes", "orders-ended-by-changes", "newcomer-logons",
 }
 
 // together counts how often a second one came to do what one did already.

@@ -26,6 +26,9 @@
 //	night.go             a change of day: who is away, which fault is aimed at it, how time skips
 //	fix_resets.go        how FIX clients meet a reset: in time, early, late or never
 //	check_days.go        what must hold of the changes of day
+//	reference_changes.go an operator who lists, changes and removes instruments, participants and sessions
+//	newcomer.go          a FIX client of such a session
+//	reference_check.go   what those changes must do to its orders
 //	trace.go             a line for each event
 //
 // # What is checked
@@ -57,6 +60,10 @@
 //   - A status request knows the orders of today and yesterday.
 //   - A day ends only when it is due or the operator asks. No order is executed after it was due,
 //     and no day order outlives it. It resets the sequence numbers of the right sessions.
+//
+// When reference data changes: orders that the change means end, and no others. Every report has
+// the price and quantity that were sent. A session that no file has logs on and uses the present
+// tick, and a removed one is logged out. No other client is disconnected by a change.
 //
 // Refused Logons do not put off the end of an absent client's orders, and orders are not cancelled
 // while the password of a client that has returned in time is being checked.

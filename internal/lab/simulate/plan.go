@@ -33,6 +33,7 @@ type plan struct {
 	faults   int
 	copies   int       // the client, from 1, that is a drop copy; 0: none is
 	days     *calendar // nil: the run has one day
+	changes  bool      // an operator changes reference data
 	habits   *habits   // of the clients; nil: none
 	// pieces is how many orders of an absent client end at a time, under the newest rules; 0: all,
 	// under the first rules.
@@ -115,7 +116,9 @@ func (p *plan) protocol(client int) book.Protocol {
 // limits are the state machine's.
 func (p *plan) marketLimits() book.Limits {
 	l := marketLimits
-	l.EndAtOnce = p.pieces
+	if l.EndAtOnce = p.pieces; p.changes {
+		return roomForChanges(l)
+	}
 	return l
 }
 

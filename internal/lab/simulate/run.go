@@ -20,6 +20,7 @@ type world struct {
 	clients  []*client
 	truth    truth
 	days     days
+	changes  *changes // of reference data; nil: there are none
 	// began is the time of day at the start, skipped how much of it the nights have left out.
 	began, skipped int64
 
@@ -80,6 +81,7 @@ func Run(seed uint64, o Options) Result {
 	w.plan.drawPieces(seed)
 	w.plan.drawAccounts(seed, &w.o)
 	w.plan.drawDays(seed, &w.o)
+	w.plan.drawChanges(seed, &w.o)
 	w.habits = drawHabits(seed, &w.o)
 	if w.plan.days != nil {
 		// A second program that begins at 1 would be right after a reset.
@@ -99,12 +101,14 @@ func Run(seed uint64, o Options) Result {
 	for k := range w.plan.clients {
 		w.clients = append(w.clients, w.newClient(k))
 	}
+	w.changes = w.newChanges(seed)
 	w.suffer()
 	w.mend()
 	w.settle("all was mended")
 	w.endure()
 	w.mend()
 	w.settle("all was mended again")
+	w.changes.finish()
 	if w.fail == nil {
 		w.checkEnd()
 	}
@@ -236,6 +240,7 @@ func (w *world) run(until int64) {
 			w.steps++
 			who.due = at + 1 + w.pace + w.rng.Int64N(3*w.pace)
 			who.step()
+			w.changes.step()
 		case first != nil && first.v == nil:
 			w.say(first.id, "starts again, without its memory")
 			first.start()
