@@ -87,7 +87,7 @@ var mayImport = map[string][]string{
 	"internal/client/desk":       {"fix", "ouch", "book", "internal/client", "internal/cli/spelling", "internal/fixedpoint"},
 	"internal/cluster":           {"internal/reference", "consensus/journal", "consensus/replica", "internal/admin", "internal/config", "internal/server", "internal/gateway", "internal/cli/outfile", "internal/cli/textfile", "internal/machine", "internal/localcluster", "book"},
 	"internal/localcluster":      {"consensus/replica"},
-	"internal/lab/drill":         {"internal/cli", "book", "consensus", "fix", "ouch", "marketdata", "internal/cluster", "internal/config", "internal/server", "internal/gateway", "internal/store", "internal/client", "internal/lab/drill", "internal/lab/orderflow", "internal/machine"},
+	"internal/lab/drill":         {"internal/cli", "internal/admin", "book", "consensus", "fix", "ouch", "marketdata", "internal/cluster", "internal/config", "internal/server", "internal/gateway", "internal/store", "internal/client", "internal/lab/drill", "internal/lab/orderflow", "internal/machine"},
 	"internal/cli":               {"internal/cli"},
 	"internal/cli/outfile":       {},
 	"internal/lab/drill/disk":    {"consensus/journal"},

@@ -7,12 +7,20 @@ type silence struct {
 	guard         sync.Mutex
 	last, longest int64
 	first         int64 // report of the present connection; 0: none yet
+	closed        int   // connections
 }
 
 func (s *silence) disconnected(string) {
 	s.guard.Lock()
 	defer s.guard.Unlock()
 	s.first = 0
+	s.closed++
+}
+
+func (s *silence) closedConnections() int {
+	s.guard.Lock()
+	defer s.guard.Unlock()
+	return s.closed
 }
 
 func (s *silence) gotReport(now int64) {

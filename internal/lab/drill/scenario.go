@@ -61,7 +61,8 @@ func (s *Scenario) Durability() string {
 }
 
 // Scenarios are all there are.
-var Scenarios = slices.Concat(leaderScenarios, mistakenScenarios, processScenarios, diskScenarios, operatorScenarios, crowdScenarios, partitionScenarios)
+var Scenarios = slices.Concat(leaderScenarios, mistakenScenarios, processScenarios, diskScenarios, operatorScenarios, referenceScenarios,
+	crowdScenarios, partitionScenarios)
 
 // NeedsNetwork tells whether the drill has to run InOwnNetwork, with provider tcp.
 func (s Scenario) NeedsNetwork() bool { return s.network }

@@ -95,16 +95,17 @@ type replicas interface {
 
 // scene is one drill under way.
 type scene struct {
-	o        Options
-	scenario Scenario
-	began    time.Time
-	cluster  replicas
-	own      *cluster.Cluster // the same; nil: the drill has not started it
-	rng      *rand.Rand
-	loads    []*load
-	feed     *feedCheck
-	network  *network // nil: the replicas have this process's
-	storm    *storm
+	o         Options
+	scenario  Scenario
+	began     time.Time
+	cluster   replicas
+	own       *cluster.Cluster // the same; nil: the drill has not started it
+	rng       *rand.Rand
+	loads     []*load
+	feed      *feedCheck
+	network   *network // nil: the replicas have this process's
+	storm     *storm
+	reference *referenceRun // the last one
 	// receivers are those that follow, joiners those that will, halfway through the runs.
 	receivers, joiners []*receiver
 	following          context.Context
