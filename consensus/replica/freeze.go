@@ -23,7 +23,7 @@ func (r *Replica) Freeze() error {
 }
 
 // Needed tells whether the loop waits for a Thaw: a leader has an entry to apply, or a follower so
-// many that the log becomes full. Any goroutine may call it.
+// many that the log becomes full, or a record of its own stream. Any goroutine may call it.
 func (r *Replica) Needed() bool { return r.needed.Load() }
 
 // Thaw ends a Freeze. Any goroutine may call it.
@@ -41,7 +41,8 @@ func (r *Replica) waitForThaw() {
 		r.frozenLeads.Store(true)
 		r.needed.Store(decided.Index > r.applied.Index)
 	} else {
-		r.needed.Store(decided.Offset > r.applied.Offset+uint64(r.cfg.LogBytes/neededPart))
+		own := &r.streams.own
+		r.needed.Store(own.kept < own.end || decided.Offset > r.applied.Offset+uint64(r.cfg.LogBytes/neededPart))
 	}
 }
 

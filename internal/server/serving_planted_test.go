@@ -27,7 +27,7 @@ func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
 		"a deposed leader drops its inbox":          "TestChangesOfLeaderCloseNoConnection",
 		"a record that waits for old ids is passed": "TestAnOldIDIsRefusedAtAFollower",
 		"old ids are not looked for again":          "TestAnOldIDIsRefusedAtAFollower",
-		"records are taken while the day changes":   "TestAnIDIsFreeForAnOrderThatMeetsTheNewDay",
+		"records are taken while the day changes":   "TestOrdersThatMeetTheNewDayAreLookedUpInIt",
 		"the answer to a Logon elsewhere is taken":  "TestOneOfTwoLogonsAtOnceIsAccepted",
 		"a Logon elsewhere ends a living session":   "TestALivingFIXConnectionKeepsItsSession",
 		"a connection adopts a login elsewhere":     "TestTheLaterOUCHLoginWins",

@@ -380,18 +380,19 @@ func TestAnOldIDIsRefusedAtAFollower(t *testing.T) {
 	}
 }
 
-func TestAnIDIsFreeForAnOrderThatMeetsTheNewDay(t *testing.T) {
+func TestOrdersThatMeetTheNewDayAreLookedUpInIt(t *testing.T) {
 	c, a := withOldIDs(t, func(*virtualCluster) {})
 	c.all[1].Hold(true)
 	c.all[3].Hold(true)
 	c.propose(admin.NewDay("DAY0000002", false))
 	c.step()
+	a.send("D", "97=Y|11=used|55=ABC|54=1|38=100|40=2|44=10|59=3|60="+a.now())
 	a.order("used")
 	c.run(10 * time.Millisecond)
 	c.all[1].Hold(false)
 	c.all[3].Hold(false)
-	if a.await("11=used", 3); a.count("150=0") != 2 {
-		t.Errorf("yesterday's id is refused:\n%s", a)
+	if a.await("11=used", 4); strings.Join(a.values("150"), "") != "04I0" {
+		t.Errorf("yesterday's order is to be reported when it is resent, and its id is free today:\n%s", a)
 	}
 }
 
@@ -412,4 +413,20 @@ func TestTheExchangeEndsConnectionsAtAFollower(t *testing.T) {
 	if o.undisturbed(1); c.market().Resting() != 2 {
 		t.Errorf("%d orders rest on the new day", c.market().Resting())
 	}
+}
+
+func TestAReaderOfAFollowersStateGivesWayToItsClients(t *testing.T) {
+	c := newVirtualCluster(t, allServe)
+	here, elsewhere, loop := c.logOn(3, "A", 1), c.logOn(1, "B", 1), c.all[3].loop
+	if err := loop.Freeze(); err != nil {
+		t.Fatal(err)
+	}
+	elsewhere.order("1")
+	if elsewhere.undisturbed(1); loop.Needed() {
+		t.Error("the reader has to give up for another replica's client")
+	}
+	here.order("1")
+	c.await("the reader has to give up", loop.Needed)
+	loop.Thaw()
+	here.undisturbed(1)
 }
