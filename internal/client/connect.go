@@ -9,15 +9,16 @@ import (
 )
 
 // keepConnected holds one conversation after the other until the context ends. converse tells
-// whether the client was let in.
+// whether the client was let in, and whether the connection broke.
 //
-// The replica with the lowest id leads next. So after the loss of a leader the addresses are tried
-// from the first one on, and the lost one last.
+// The replica with the lowest id leads next. So after a broken connection the addresses are tried
+// from the first one on, and the lost one last. After an orderly end the client stays at its
+// replica, where its next logon cannot overtake the receipt for the old connection.
 //
 // A client that was never let in and is turned away again may have a wrong password. It tries
 // seldom: failed logons delay the next one, also if that has the right password.
 func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, refused func(string, error),
-	converse func(context.Context, net.Conn, string) bool) {
+	converse func(context.Context, net.Conn, string) (letIn, broke bool)) {
 	order := slices.Clone(addresses)
 	wasIn, turnedAway := false, 0
 	for since, at := time.Now(), 0; ctx.Err() == nil; {
@@ -26,9 +27,17 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 		if err != nil && refused != nil {
 			refused(address, err)
 		}
-		if err == nil && converse(ctx, socket, address) {
+		letIn, broke := false, false
+		if err == nil {
+			letIn, broke = converse(ctx, socket, address)
+		}
+		if letIn {
 			order = slices.DeleteFunc(slices.Clone(addresses), func(other string) bool { return other == address })
-			order, since, at, wasIn = append(order, address), time.Now(), 0, true
+			if since, at, wasIn = time.Now(), 0, true; broke {
+				order = append(order, address)
+			} else {
+				order = slices.Insert(order, 0, address)
+			}
 			continue
 		}
 		if err == nil && !wasIn {

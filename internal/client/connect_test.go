@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net"
+	"slices"
 	"testing"
 	"time"
 )
@@ -17,12 +18,12 @@ func tries(t *testing.T, patience time.Duration, enough int, letIn func(try int)
 	defer l.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	keepConnected(ctx, []string{l.Addr().String()}, nil, nil, func(_ context.Context, c net.Conn, _ string) bool {
+	keepConnected(ctx, []string{l.Addr().String()}, nil, nil, func(_ context.Context, c net.Conn, _ string) (bool, bool) {
 		c.Close()
 		if n++; n == enough {
 			cancel()
 		}
-		return letIn(n)
+		return letIn(n), true
 	})
 	return n
 }
@@ -34,5 +35,29 @@ func TestAWrongPasswordIsTriedSeldom(t *testing.T) {
 	// with the pauses after refused logons these would take more than a minute
 	if n := tries(t, time.Minute, 30, func(try int) bool { return try == 1 }); n != 30 {
 		t.Errorf("a client that has lost its leader tried %d times", n)
+	}
+}
+
+func TestAClientLeavesItsReplicaOnlyAfterABrokenConnection(t *testing.T) {
+	var addresses, visited []string
+	for range 2 {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		addresses = append(addresses, l.Addr().String())
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	keepConnected(ctx, addresses, nil, nil, func(_ context.Context, c net.Conn, address string) (letIn, broke bool) {
+		c.Close()
+		if visited = append(visited, address); len(visited) == 4 {
+			cancel()
+		}
+		return true, len(visited) == 2
+	})
+	if want := []string{addresses[0], addresses[0], addresses[1], addresses[1]}; !slices.Equal(visited, want) {
+		t.Errorf("visited %v, not %v", visited, want)
 	}
 }

@@ -109,8 +109,9 @@ func (s *Session[I]) Run(ctx context.Context) {
 	keepConnected(ctx, s.o.Addresses, s.o.TLS, s.o.OnRefused, s.converse)
 }
 
-// converse holds the session over one connection; it tells whether it was ever logged on.
-func (s *Session[I]) converse(ctx context.Context, socket net.Conn, address string) (wasUp bool) {
+// converse holds the session over one connection; it tells whether it was ever logged on, and
+// whether the socket ended before the session did.
+func (s *Session[I]) converse(ctx context.Context, socket net.Conn, address string) (wasUp, broke bool) {
 	defer socket.Close()
 	s.Locked(func(now int64) {
 		s.socket = socket
@@ -123,11 +124,11 @@ func (s *Session[I]) converse(ctx context.Context, socket net.Conn, address stri
 		n, err := socket.Read(s.buf[:])
 		s.Locked(func(now int64) {
 			open = s.receive(now, s.buf[:n], err, address)
-			wasUp = wasUp || s.up
+			wasUp, broke = wasUp || s.up, err != nil
 			s.up = s.up && open
 		})
 	}
-	return wasUp
+	return wasUp, broke
 }
 
 // receive takes the result of one read, and tells whether the connection goes on. Under mu.
