@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/gateway"
 	"exchange/internal/lab/bench"
 
 	"github.com/spf13/cobra"
@@ -26,8 +27,13 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 		"orders for each --in-flight, shared evenly by the connections; a twentieth for one at a time on one connection")
 	f.IntSliceVar(&o.InFlight, "in-flight", inFlight, "orders under way at a time on each connection")
 	f.BoolVar(&o.Plain, "plain", false, plainUsage)
+	serveFlag(f, &o.Serve)
+	f.BoolVar(&o.AtFollower, "follower", false, "connect to a follower, not to the leader")
 	return asBenchmark(c, &o.Setup, func() error {
-		return cmp.Or(allWithin("--in-flight", o.InFlight, 1, mostInFlight), atLeast("--orders", o.Orders, 1),
+		if o.AtFollower && o.Serve == gateway.ServeLeader {
+			return errors.New("--follower: with --serve leader a follower takes no connections")
+		}
+		return cmp.Or(checkServe(o.Serve), allWithin("--in-flight", o.InFlight, 1, mostInFlight), atLeast("--orders", o.Orders, 1),
 			allWithin("--connections", o.Connections, 1, bench.MaxConnections))
 	}, func(ctx context.Context) (*bench.Report, error) {
 		if asked, most := slices.Max(o.InFlight), o.MostInFlight(); asked > most {
@@ -68,7 +74,7 @@ func benchOUCHCommand() *cobra.Command {
 firm has a FIX drop copy.
 
 ` + entryHelp,
-		Example: "  exchange bench ouch\n  exchange bench ouch --in-flight 1,64 --json\n  exchange bench ouch --connections 64 --in-flight 16",
+		Example: "  exchange bench ouch\n  exchange bench ouch --follower\n  exchange bench ouch --in-flight 1,64 --json\n  exchange bench ouch --connections 64 --in-flight 16",
 	}
 	c.Flags().IntVar(&o.Connections[0], "connections", 1, "accounts at a time, 1 to 64")
 	return asEntryBenchmark(c, &o, 1, 64, 1024)

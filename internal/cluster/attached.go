@@ -37,7 +37,9 @@ func (a *Attached) Log(id int) string {
 }
 
 func (a *Attached) WaitServing(ctx context.Context) (Survey, error) {
-	return WaitFor(ctx, a.Addresses, func(s Survey) bool { return s.Leader != 0 && s.Voters() == len(a.Addresses) })
+	return WaitFor(ctx, a.Addresses, func(s Survey) bool {
+		return s.Leader != 0 && s.Voters() == len(a.Addresses) && s.AllServe()
+	})
 }
 
 func (a *Attached) Kill(id int, _ bool) (at int64, err error) { return a.signal(id, syscall.SIGKILL) }

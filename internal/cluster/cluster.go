@@ -25,6 +25,7 @@ type Options struct {
 	// market that continues, or none.
 	Gateways     int
 	Provider     string
+	Serve        string        // gateway.serve; "": only the leader takes connections
 	Durability   string        // "": as in the market that continues, or memory
 	BasePort     int           // 0: ports are chosen where there is room
 	Heartbeat    time.Duration // between two reads of another's counter; 0: the default
@@ -255,7 +256,7 @@ func (c *Cluster) HTTP() map[int]string { return c.addresses }
 func (c *Cluster) WaitServing(ctx context.Context) (Survey, error) {
 	var misfit error
 	s, err := WaitFor(ctx, c.addresses, func(s Survey) bool {
-		if s.Leader != 0 && s.Following() == c.options.members() {
+		if s.Leader != 0 && s.Following() == c.options.members() && s.AllServe() {
 			return true
 		}
 		misfit = c.misfit()

@@ -38,6 +38,7 @@ func (c *Cluster) prepare() error {
 		c.base.FitMemory(min(memory/3, tablesAtMost))
 	}
 	c.base.Provider, c.base.Durability = c.options.Provider, c.options.Durability
+	c.base.Gateway.Serve = c.options.Serve
 	if c.options.Heartbeat > 0 {
 		c.base.Timing.HeartbeatInterval = config.Duration(c.options.Heartbeat)
 		c.base.Replication.Unreachable = max(c.base.Replication.Unreachable, config.Duration(heartbeatsUnreachable*c.options.Heartbeat))

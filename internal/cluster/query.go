@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/server"
 
@@ -212,6 +213,21 @@ func (s *Survey) Answers() iter.Seq2[int, *server.Status] {
 			}
 		}
 	}
+}
+
+// AllServe tells whether each replica with gateway.serve = 'all' takes connections, as far as the
+// rules in force let it.
+func (s *Survey) AllServe() bool {
+	rules := 0
+	for _, st := range s.Answers() {
+		rules = max(rules, st.Behaviour)
+	}
+	for _, st := range s.Answers() {
+		if st.ServeWhy != "" && rules >= book.GatewayBehaviour {
+			return false
+		}
+	}
+	return true
 }
 
 // FeedAlarm tells that a replica saw another one with another feed, or that its own makes no books.

@@ -146,7 +146,7 @@ func (b *entryBench) throughCluster(ctx context.Context, replicas int) error {
 		return err
 	}
 	defer c.Stop()
-	v := &venue{cluster: c}
+	v := &venue{cluster: c, atFollower: b.o.AtFollower}
 	defer v.close()
 	for _, connections := range b.o.Connections {
 		v.clients = b.o.clients(connections)
@@ -257,6 +257,9 @@ func (b *entryBench) report() *Report {
 		groupByName(figures)
 	}
 	r.Figures = append(r.Figures, b.o.Protocol.codec(b.o.clients(1))...)
+	if b.o.AtFollower {
+		r.Notes = append(r.Notes, "The clients are connected to a follower, if the cluster has one")
+	}
 	if !b.o.Plain {
 		r.Notes = append(r.Notes, "Only the exchange sends drop copies: the servers that it is compared with send one answer")
 	}

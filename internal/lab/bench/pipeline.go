@@ -53,8 +53,7 @@ func dialPipeline(address string) (*pipeline, error) {
 	return newPipeline(conn), nil
 }
 
-// dialAny returns the first client that dial gets at one of the addresses: only the leader takes
-// it.
+// dialAny returns the first client that dial gets at one of the addresses.
 func dialAny[C any](addresses []string, dial func(address string) (C, error)) (p C, err error) {
 	for _, address := range addresses {
 		if p, err = dial(address); err == nil {

@@ -14,6 +14,9 @@ type Setup struct {
 	Binary               string // the exchange program
 	// WithPeers measures other people's programs too. They are built from the source tree.
 	WithPeers bool
+	// Serve is the cluster's gateway.serve. AtFollower connects the clients to a follower.
+	Serve      string
+	AtFollower bool
 }
 
 // Report is what a benchmark found: the object of `exchange bench WHAT --json`.

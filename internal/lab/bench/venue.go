@@ -88,7 +88,11 @@ func (c clients) market(cfg *config.Config) {
 // clusterOptions are those of a cluster with a market.
 func (s Setup) clusterOptions(replicas int, market func(*config.Config)) cluster.Options {
 	return cluster.Options{Replicas: replicas, Provider: s.Provider, Durability: s.Durability, Binary: s.Binary,
-		Market: market}
+		Serve: s.Serve, Market: func(c *config.Config) {
+			if market(c); s.Serve == gateway.ServeAll {
+				c.Timing.SuspectAfter = "off" // the clients' replica is to keep its role
+			}
+		}}
 }
 
 // atLeader calls dial when a replica leads, until it succeeds.
@@ -107,9 +111,10 @@ func atLeader(ctx context.Context, c *cluster.Cluster, dial func(*cluster.File) 
 	}
 }
 
-// venue is clients that are connected to a cluster's leader.
+// venue is clients that are connected to a cluster's leader, or to a follower.
 type venue struct {
-	cluster *cluster.Cluster
+	cluster    *cluster.Cluster
+	atFollower bool
 	clients
 	traders, copies crowd
 	copied          *atomic.Int64 // new orders that the drop copies have reported
@@ -119,7 +124,9 @@ type venue struct {
 // connect logs all clients on anew, and cancels their orders.
 func (v *venue) connect(ctx context.Context) error {
 	return atLeader(ctx, v.cluster, func(file *cluster.File) (err error) {
-		v.close()
+		if v.close(); v.atFollower {
+			file.Leader = file.Leader%len(file.Replicas) + 1 // its addresses are tried first
+		}
 		addresses, copied := file.Addresses(cluster.Replica.FIXAddress), new(atomic.Int64)
 		v.copied = copied
 		if v.copies, err = dialCrowd(v.dropCopies(), func(n int) (*pipeline, error) {
