@@ -7,11 +7,12 @@ import (
 	"strings"
 
 	"exchange/internal/cluster"
+	"exchange/internal/gateway"
 )
 
 // banner is what a demo says of itself when it takes orders, in 16 lines of 80 columns for three
 // replicas: processes and ports, what a client of one's own logs on with, and what to type next.
-func banner(dir string, named bool, leader int, f cluster.File, p paint) []string {
+func banner(dir string, named bool, leader int, serve string, f cluster.File, p paint) []string {
 	lines := []string{
 		fmt.Sprintf("%d replicas on %s over %s, durability %s; Ctrl-C ends them", len(f.Replicas), hostPart(f.Replicas[0].FIX), f.Provider, f.Durability),
 		"directory " + dir,
@@ -27,7 +28,11 @@ func banner(dir string, named bool, leader int, f cluster.File, p paint) []strin
 		}
 		lines = append(lines, fmt.Sprintf("%-8d %-8d %-6s %-6s %-6s %-6s", r.ID, r.PID, portPart(r.FIX), portPart(r.OUCH), portPart(r.ITCH), portPart(r.HTTP))+note)
 	}
-	lines = append(lines, "", p.bold("log on with your own client")+" at the leader's port (more accounts: "+cluster.FileName+")")
+	where := " at any replica's port"
+	if serve == gateway.ServeLeader {
+		where = " at the leader's port"
+	}
+	lines = append(lines, "", p.bold("log on with your own client")+where+" (more accounts: "+cluster.FileName+")")
 	for _, s := range f.FIXSessions {
 		if strings.HasPrefix(s.Sender, "CLIENT") {
 			lines = append(lines, fmt.Sprintf("  FIX.4.4   49=%s 56=%s 553=%s 554=%s", s.Sender, s.Target, s.Username, s.Password))

@@ -64,7 +64,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
   exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --gateways 10.0.0.4 --id 4`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg := config.Default()
-			cfg.ID = id
+			cfg.ID, cfg.Gateway.Serve = id, gateway.ServeAll
 			encode := cfg.Encode
 			if short {
 				if encode = cfg.EncodeShort; len(hosts) == 0 {

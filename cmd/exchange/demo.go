@@ -43,7 +43,8 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
   exchange demo --gateways 2
   exchange demo --for 30s --quiet`,
 		RunE: func(c *cobra.Command, _ []string) error {
-			err := cmp.Or(localcluster.CheckReplicas(o.Replicas), within("--traders", o.traders, 0, cluster.SampleTraders),
+			err := cmp.Or(localcluster.CheckReplicas(o.Replicas), checkServe(o.Serve),
+				within("--traders", o.traders, 0, cluster.SampleTraders),
 				within("--gateways", o.Gateways, 0, cluster.MostMembers-o.Replicas))
 			if err != nil {
 				return err
@@ -61,6 +62,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 	f.IntVar(&o.Replicas, "replicas", 3, "replica processes: 3 survive one crash, 5 survive two")
 	f.IntVar(&o.Gateways, "gateways", 0, "further members without a vote: they serve clients, and never lead")
 	providerFlag(f, &o.Provider)
+	serveFlag(f, &o.Serve)
 	f.StringVar(&o.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
 	f.DurationVar(&o.length, "for", 0, "end after this time (default: at Ctrl-C)")
 	f.IntVar(&o.traders, "traders", 4, fmt.Sprintf("sample traders, 0 to %d", cluster.SampleTraders))
@@ -93,7 +95,7 @@ func runDemo(out io.Writer, o demoOptions) error {
 	}
 	defer d.Stop()
 	said := append([]string{"page       " + p.bold(d.URL()) + "  market, orders, a leader to kill"},
-		banner(d.Dir(), o.Dir != "", d.Leader, d.Describe(), p)...)
+		banner(d.Dir(), o.Dir != "", d.Leader, o.Serve, d.Describe(), p)...)
 	trade := print.goOn
 	if o.quiet {
 		trade = nil

@@ -68,7 +68,8 @@ func TestSettingsInTheDocs(t *testing.T) {
 	if err := toml.Unmarshal(text, &settings); err != nil {
 		t.Fatal(err)
 	}
-	known, tables := map[string]bool{"journal.dir": true}, map[string]bool{} // the line of journal.dir is a comment
+	// The line of journal.dir is a comment, and gateway.serve has none without a value.
+	known, tables := map[string]bool{"journal.dir": true, "gateway.serve": true}, map[string]bool{}
 	for key, value := range settings {
 		known[key] = true
 		if list, ok := value.([]any); ok && len(list) > 0 {

@@ -54,6 +54,7 @@ fix/peers/install.sh in the source tree builds them. The report says which took 
 	f.StringSliceVar(&stock, "stock", nil, "programs of stock FIX clients, or none (default: those in PATH)")
 	f.Uint64Var(&o.Seed, "seed", 0, "seed of the clients' orders (default: a new one)")
 	testClusterFlags(f, &o.Cluster)
+	serveFlag(f, &o.Cluster.Serve)
 	f.StringVar(&o.Cluster.Durability, "durability", replica.DurabilityMemory, "memory, one-disk or disk")
 	f.DurationVar(&o.Cluster.Heartbeat, "heartbeat", 0, heartbeatText)
 	f.DurationVar(&o.Patience, "patience", 2*time.Minute, "how long the drill waits for any one answer")
@@ -64,7 +65,7 @@ fix/peers/install.sh in the source tree builds them. The report says which took 
 func runWeek(out io.Writer, o week.Options, stock []string, asJSON bool) error {
 	if err := errors.Join(
 		within("--requests", o.Requests, 5, 5000), atLeast("--patience", o.Patience, 10*time.Second),
-		threeOrFive(o.Cluster.Replicas),
+		threeOrFive(o.Cluster.Replicas), checkServe(o.Cluster.Serve),
 	); err != nil {
 		return err
 	}

@@ -63,8 +63,8 @@ type Config struct {
 type Member struct {
 	ID          int    `toml:"id"`
 	Voter       *bool  `toml:"voter,omitempty" comment:"false: the member serves clients and market data, but never leads and counts for no majority."`
-	FIX         string `toml:"fix" comment:"FIX gateway, HOST:PORT. Only the leader keeps connections."`
-	OUCH        string `toml:"ouch" comment:"OUCH gateway. Only the leader keeps connections. Empty: none."`
+	FIX         string `toml:"fix" comment:"FIX gateway, HOST:PORT. gateway.serve says when it takes connections."`
+	OUCH        string `toml:"ouch" comment:"OUCH gateway. Empty: none."`
 	FIXTLS      string `toml:"fix_tls" comment:"FIX gateway over TLS, on a port of its own. Empty: none; see gateway.tls_always."`
 	OUCHTLS     string `toml:"ouch_tls" comment:"OUCH gateway over TLS. Empty: none."`
 	ITCHTLS     string `toml:"itch_tls" comment:"Market data over SoupBinTCP over TLS. Empty: none."`

@@ -12,7 +12,7 @@ id = {{.ID}}
 dir = {{printf "%q" .Dir}} # holds the journal
 provider = "tcp"
 durability = "disk" # an order is acknowledged when a majority has synced it to disk
-
+gateway.serve = "all" # every replica takes FIX and OUCH connections
 members = [
 {{- range .Members}}
   {id={{.ID}}, {{if not .Votes}}voter=false, {{end}}fix="{{.FIX}}", itch="{{.ITCH}}", http="{{.HTTP}}", replication="{{.Replication}}"},
@@ -21,7 +21,7 @@ members = [
 instruments = [{symbol="ABC", tick="0.01", lot=1}, {symbol="DEF", tick="0.01", lot=1}]
 participants = ["FIRM1", "FIRM2"]
 
-# A client on another host than the leader needs password_hash: exchange config hash-password
+# A client on another host than its replica needs password_hash: exchange config hash-password
 fix_sessions = [
   {sender="CLIENT1", target="EXCHANGE", participant="FIRM1", may_reset=true},
   {sender="CLIENT2", target="EXCHANGE", participant="FIRM2", may_reset=true},

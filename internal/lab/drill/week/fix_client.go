@@ -213,7 +213,7 @@ func (c *fixClient) askYesterday(ctx context.Context) error {
 // each attempt raised the exchange's number, one would fit. The engine must be connecting.
 func (c *fixClient) insist(ctx context.Context) error {
 	var enough int
-	// Only one attempt in a round of all addresses reaches the leader.
+	// If only the leader serves, one attempt in a round of all addresses reaches it.
 	c.t.locked(func() { enough = c.attempts + int(c.highest+2)*c.t.w.o.Cluster.Replicas })
 	return c.t.wait(ctx, "its attempts with the old numbers", func() bool { return c.attempts >= enough || c.isIn() })
 }
