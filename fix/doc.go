@@ -35,13 +35,12 @@
 //
 // # How a server uses an Acceptor
 //
-//  1. Call NewAcceptor for each new connection. Only the leader does; a follower closes the
-//     connection.
+//  1. Call NewAcceptor for each new connection, on a replica whose commands reach the log.
 //  2. Pass received bytes to Receive, at most Room of them. Then submit all Commands in order,
 //     write Bytes, and call Sent.
 //  3. Every replica decides and applies the commands, and stores their events by session and
 //     number.
-//  4. On the leader, pass the session's events to Deliver, one by one, from the position that the
+//  4. On that replica, pass the session's events to Deliver, one by one, from the position that the
 //     store had when the Logon was submitted. Pause while the client does not read Bytes.
 //  5. When ResendRequest returns a range, pass the events of that range to Resend, call ResendDone,
 //     and continue with Deliver.

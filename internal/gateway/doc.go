@@ -4,7 +4,7 @@
 //
 // # The way of one order
 //
-//  1. port.go: the ports accept connections while the replica leads, and refuse them otherwise.
+//  1. port.go: the ports accept connections while the replica serves, and refuse them otherwise.
 //     refused_connections.go limits the connections of one address (package admission).
 //  2. gateway.go: a connection that is let in goes to an event loop (package eventloop), with the
 //     adapter of its protocol (packages fix and ouch below this one).
@@ -17,7 +17,7 @@
 // # Files by subject
 //
 //	FIX Logon     fix_logon.go (who, from where), fix_session.go (settings of a session)
-//	OUCH login    ouch_login.go, ouch_accounts.go
+//	OUCH login    ouch_login.go, barrier.go (a replica that lags), ouch_accounts.go
 //	both          logons.go (sessions and accounts), stored_settings.go (their form in the state), directory.go (instruments),
 //	              tls.go, refused_logons.go (their log lines)
 //	passwords     password.go (hashes and proofs), hashing.go (when and where they are computed), failed_logons.go

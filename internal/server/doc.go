@@ -8,7 +8,7 @@
 //     messages, checks the session, and turns an order into a book.Command.
 //     gateway/ouch does the same with an ouch.Acceptor.
 //  2. gateway/eventloop: the command waits in the bounded inbox. When the inbox is full, the
-//     connections stop reading.
+//     connections stop reading. streams.go passes it to the leader, unless only that serves.
 //  3. replica.go, Propose: on the leader, the loop takes the waiting commands, adds the time, and
 //     encodes them. From here on the time is data, and equal on all replicas.
 //  4. consensus replicates the commands. They are decided when a majority of the replicas has them.
@@ -17,14 +17,15 @@
 //     book.Market.Apply turns each command into events, which are equal on all replicas.
 //  6. outbox.go: every replica stores the events: messages to clients in the report store
 //     (reports/store.go), feed messages in the feed store (marketdata/feed).
-//  7. gateway/eventloop: on the leader, the event loop reads the report store and sends each
-//     session's new messages.
+//  7. gateway/eventloop: on the client's replica, the event loop reads the report store and sends
+//     each session's new messages.
 //  8. feed.go: every replica publishes the feed from its store. marketdata/web serves it over
 //     WebSocket and REST.
 //
 // # Files by subject
 //
 //	order entry         gateway/: FIX and OUCH connections, sessions, logons; order_entry.go connects it
+//	who serves          serving.go: when this replica takes connections; streams.go: their commands
 //	reports             reports/: the messages to clients, and their transfer to another replica
 //	older messages      archive/: reports and feed on disk; archived.go connects it
 //	older client ids    oldids/: on disk, and how requests wait for them; old_ids.go connects it

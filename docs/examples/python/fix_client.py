@@ -1,6 +1,6 @@
 """Buy 100 XYZ1 at 10.00 over FIX 4.4, immediate or cancel, and print the reports.
 
-Usage: python3 fix_client.py HOST:PORT PASSWORD    (the leader's FIX address)
+Usage: python3 fix_client.py HOST:PORT PASSWORD    (a replica's FIX address)
 """
 
 import socket

@@ -1,6 +1,6 @@
 """Buy 100 XYZ1 at 10.00 over OUCH 5.0, immediate or cancel, and print the reports.
 
-Usage: python3 ouch_client.py HOST:PORT PASSWORD    (the leader's OUCH address)
+Usage: python3 ouch_client.py HOST:PORT PASSWORD    (a replica's OUCH address)
 """
 
 import socket

@@ -14,7 +14,7 @@ import (
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("arguments: the leader's FIX address, and the password of CLIENT1")
+		log.Fatal("arguments: a replica's FIX address, and the password of CLIENT1")
 	}
 	conn, err := net.Dial("tcp", os.Args[1])
 	check(err)

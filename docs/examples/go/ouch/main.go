@@ -13,7 +13,7 @@ import (
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("arguments: the leader's OUCH address, and the password of OUCH1")
+		log.Fatal("arguments: a replica's OUCH address, and the password of OUCH1")
 	}
 	conn, err := net.Dial("tcp", os.Args[1])
 	check(err)
