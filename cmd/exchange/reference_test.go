@@ -69,9 +69,13 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	_ = s.process[follower].Process.Signal(syscall.SIGINT)
 	_ = s.process[follower].Wait()
 	s.start(follower)
+	s.whole()
 	s.differences(follower, 4)
 	s.log[follower].wait(t, "instrument DEF is in the file only", 1)
-	s.whole()
+	leader = s.leader(0)
+	if leader == follower {
+		leader = follower%3 + 1 // any other replica may stop
+	}
 	_ = s.process[leader].Process.Signal(syscall.SIGINT)
 	_ = s.process[leader].Wait()
 	s.leader(leader)

@@ -55,6 +55,10 @@ func planApply(request url.Values) (plan, error) {
 					k.Section(), len(s.Entries(k))))
 			}
 		}
+		if day := s.Entry(reference.Key{Kind: reference.Schedule}); !file.Has(reference.Schedule) && day != nil &&
+			day.Settings["begins_at"]+day.Settings["reset_numbers"] != "" {
+			a.Warnings = append(a.Warnings, "the file has no [day], so the schedule stays; an empty [day] gives it the defaults")
+		}
 		if empty {
 			return nil, errors.New("the file has no reference data; is it the right one? exchange admin export writes one to start from")
 		}

@@ -39,9 +39,12 @@ func serveSwitchover(r Replica, request url.Values) (any, error) {
 	if to != 0 && !r.Config().Seats().Has(to) {
 		return nil, BadRequest{fmt.Errorf("to: replica %d has no vote, and never leads; choose one of %v", to, r.Config().Seats())}
 	}
-	line, err := newLine(r, request, "switchover", request.Get("to"))
+	line, err := newLine(r, request, "switchover", "")
 	if err != nil {
 		return nil, err
+	}
+	if to != 0 {
+		line.note.Subject = fmt.Sprint("to replica ", to)
 	}
 	// The line comes first, because afterwards this replica can propose nothing. It is not awaited:
 	// the leader may be replaced because it is stuck.

@@ -30,7 +30,8 @@ const (
 	// fileEvery is how often the state's revision is looked at.
 	fileEvery = 25 * time.Millisecond
 	// fileRest is how many times as long as a comparison has taken the next one waits.
-	fileRest = 4
+	fileRest    = 4
+	longestRest = 5 * time.Second
 	// fileRetry is the pause after a failed request, and fileTimeout bounds a request.
 	fileRetry   = 100 * time.Millisecond
 	fileTimeout = time.Minute
@@ -106,7 +107,7 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 	forMembers(r.cfg, &f.client)
 	var compared *reference.File
 	var revision uint64
-	var at time.Time
+	var at, rested time.Time // when it was compared, and when it may be again for a new revision
 	for pause, said := fileEvery, false; ; {
 		select {
 		case <-ended:
@@ -115,21 +116,27 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 		}
 		pause = fileEvery
 		s, file := r.status.Load(), f.file.Load()
-		if s == nil || s.Leader == 0 || s.Commands == 0 || s.DecidedAt == 0 || file == compared &&
-			s.Reference.Revision == revision && (f.status.Load().Differences == 0 || time.Since(at) < differencesEvery) {
+		if s == nil || s.Leader == 0 || s.Commands == 0 || s.DecidedAt == 0 {
+			continue // the state may be old
+		}
+		due := s.Reference.Revision != revision || f.status.Load().Differences > 0 && time.Since(at) > differencesEvery
+		if file == compared && (!due || f.followed.Load() && time.Now().Before(rested)) {
 			continue
 		}
 		at = time.Now()
 		err := r.compareFile(file, s.Leader)
-		if pause = max(fileEvery, fileRest*time.Since(at)); err == nil {
-			compared, revision, said = f.done(file), s.Reference.Revision, false
+		rest := min(fileRest*time.Since(at), longestRest)
+		if err == nil {
+			compared, revision, rested, said = f.done(file), s.Reference.Revision, time.Now().Add(rest), false
 			continue
 		}
-		if pause = min(max(pause, fileRetry), time.Second); !said && !errors.Is(err, errTryAgain) {
-			r.log.Warn().Int("replica", r.cfg.ID).Err(err).Msg("the changes in this replica's file are not in force yet; it goes on trying")
-			said = true
+		if pause = min(max(rest, fileRetry), time.Second); errors.Is(err, errTryAgain) {
+			continue
 		}
-		if !errors.Is(err, errTryAgain) && s.Leader == r.cfg.ID {
+		if !said {
+			r.log.Warn().Int("replica", r.cfg.ID).Err(err).Msg("the changes in this replica's file are not in force yet; it goes on trying")
+		}
+		if said = true; s.Leader == r.cfg.ID {
 			f.followed.Store(true) // the market opens without these changes
 		}
 	}
@@ -204,7 +211,7 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 }
 
 // differencesOf describes what differs between a state and a file, but for what the leader has just
-// changed. Older rules know only of instruments whether they differ.
+// changed. Older rules keep too little of sessions to compare more than their participants.
 func differencesOf(state *reference.State, file *reference.Data, planned []reference.Change, answer *admin.Changes) (all []string) {
 	followed := map[reference.Key]bool{}
 	for _, c := range planned {
@@ -217,8 +224,13 @@ func differencesOf(state *reference.State, file *reference.Data, planned []refer
 	}
 	for _, c := range state.Differences(file) {
 		undecided := c.Kind == reference.Schedule && c.From == nil // the leader is about to propose it
-		if !followed[c.Key] && !undecided && (state.Managed || c.Kind == reference.Instrument) {
+		if !followed[c.Key] && !undecided && (state.Managed || c.Kind == reference.Instrument || c.To == nil) {
 			all = append(all, c.Difference())
+		}
+	}
+	for _, have := range state.ShutOut {
+		if e := file.Entry(have.Key); !state.Managed && e != nil && e.Settings["participant"] != have.Settings["participant"] {
+			all = append(all, fmt.Sprintf("%v: participant is %s, in the file %s", e.Key, have.Settings["participant"], e.Settings["participant"]))
 		}
 	}
 	return all

@@ -1,0 +1,89 @@
+package admin
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/reference"
+)
+
+func largeFile(instruments, sessions int) url.Values {
+	var b strings.Builder
+	b.WriteString("participants = ['F']\n")
+	for i := range instruments {
+		fmt.Fprintf(&b, "[[instruments]]\nsymbol = 'S%d'\ntick = '0.01'\nlot = 1\n", i)
+	}
+	for i := range sessions {
+		fmt.Fprintf(&b, "[[fix_sessions]]\nsender = 'C%d'\ntarget = 'EX'\nparticipant = 'F'\n", i)
+	}
+	return url.Values{FileKey: {b.String()}, "operator": {"ann"}}
+}
+
+func TestALargeVenueInOneCommand(t *testing.T) {
+	r := emptyMarket(book.KnownBehaviour())
+	_, err := Apply.Serve(r, largeFile(1, r.cfg.BookLimits().Sessions+1))
+	if err == nil || !strings.Contains(err.Error(), "the limit is 4095") || r.NumInstruments() != 0 {
+		t.Fatalf("beyond the limit: %d instruments, error %v", r.NumInstruments(), err)
+	}
+	answer, err := Apply.Serve(r, largeFile(10_000, 2000))
+	if err != nil || answer.(*Changes).Done != 12_001 || r.NumInstruments() != 10_000 || r.NumSessions() != 2000 {
+		t.Fatalf("%d instruments, %d sessions, error %v", r.NumInstruments(), r.NumSessions(), err)
+	}
+}
+
+func TestOlderRulesRefuseAndAreCompleted(t *testing.T) {
+	r := emptyMarket(9)
+	r.apply(book.Command{Kind: book.AddParticipant, ClientID: idOf("FIRM1")}, book.Command{Kind: book.AddParticipant, ClientID: idOf("FIRM2")},
+		book.Command{Kind: book.AddSession, ClientID: idOf("CLIENT2>EXCHANGE"), OrigID: idOf("FIRM2"), Protocol: book.FIX},
+		book.Command{Kind: book.AddSession, ClientID: idOf("GONE>EXCHANGE"), OrigID: idOf("FIRM2"), Protocol: book.FIX})
+	before := r.Index()
+	for _, request := range []string{"instrument/add?symbol=A&tick=1", "session/list", "export", "halt"} {
+		if err := serve(t, r, request); err == nil || !strings.Contains(err.Error(), "needs behaviour 12") || r.Index() != before {
+			t.Errorf("%s: %v; %d commands were applied", request, err, r.Index()-before)
+		}
+	}
+	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.ReferenceBehaviour})
+	file := reference.OfConfig(new(config.Default()))
+	if _, err := Follow(r, reference.File{Replica: 1, Data: file}); err != nil {
+		t.Fatal(err)
+	}
+	if kept, gone := r.SessionEntry(1), r.SessionEntry(2); kept.Retired || kept.Flags&book.CancelOnDisconnect == 0 || gone.Settings != "" {
+		t.Errorf("the file's session is %+v, the other one %+v", kept, gone)
+	}
+	exported, _ := export.Serve(r, nil)
+	answer, err := Apply.Serve(r, url.Values{FileKey: {exported.(*Export).File}})
+	if err != nil || len(answer.(*Changes).Changes) != 0 {
+		t.Errorf("an export beside a session that is shut out: %+v, error %v", answer, err)
+	}
+}
+
+// Files change the schedule until a command has. Then they must agree with it first, and cannot go
+// back to what the command has replaced.
+func TestFilesDoNotUndoASchedule(t *testing.T) {
+	r := openMarket()
+	follow := func(ofFiles, want string) {
+		t.Helper()
+		for range 2 {
+			if record := reference.FollowSchedule(r.Market, config.Day{BeginsAt: ofFiles}.Schedule()); record != nil {
+				_, _ = r.Decide([]book.Record{record})
+			}
+		}
+		if s, _, _ := r.Schedule(); s.BeginsAt != want {
+			t.Errorf("with %s in the files, days begin at %s, want %s", ofFiles, s.BeginsAt, want)
+		}
+	}
+	follow("20:00", "20:00")
+	follow("21:00", "21:00")
+	if err := serve(t, r, "schedule/change?begins_at=22:00"); err != nil {
+		t.Fatal(err)
+	}
+	follow("21:00", "22:00")
+	follow("20:00", "22:00")
+	follow("22:00", "22:00")
+	follow("21:00", "22:00")
+	follow("23:00", "23:00")
+}
