@@ -72,7 +72,7 @@ var mayImport = map[string][]string{
 	"internal/admin":             {"book", "internal/config", "internal/gateway", "internal/reference", "internal/cli/spelling", "internal/cli/textfile"},
 	"internal/machine":           {},
 	"internal/daemon":            {"consensus", "internal/cli", "internal/config", "internal/gateway", "internal/lab/drill/disk", "internal/machine", "internal/server"},
-	"internal/doctor":            {"internal/admin", "internal/reference", "consensus/replica", "internal/cluster", "internal/config", "internal/machine", "internal/server", "internal/records"},
+	"internal/doctor":            {"book", "internal/admin", "internal/reference", "consensus/replica", "internal/cluster", "internal/config", "internal/machine", "internal/server", "internal/records"},
 	"internal/cli/login":         {"internal/cli/textfile", "internal/config"},
 	"internal/demo":              {"book", "internal/client", "internal/cluster", "internal/config", "internal/server"},
 	"internal/inspect":           {"book", "consensus/journal", "marketdata/itch", "ouch/soupbin", "internal/cli", "internal/server", "internal/config", "internal/export", "internal/records", "internal/fixedpoint", "internal/listing"},

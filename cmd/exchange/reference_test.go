@@ -63,7 +63,9 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	edited.OUCHAccounts[0].Password = "reloaded"
 	s.write(follower, edited)
 	_ = s.process[follower].Process.Signal(syscall.SIGHUP)
-	s.until("the SIGHUP is on record", func() bool { return strings.Contains(s.admin("", "actions"), "SIGHUP (change account OUCH1): 1 change") })
+	s.until("the SIGHUP is on record", func() bool {
+		return strings.Contains(s.admin("", "actions"), "SIGHUP (change account OUCH1): 1 change")
+	})
 
 	s.write(follower, old)
 	_ = s.process[follower].Process.Signal(syscall.SIGINT)

@@ -29,8 +29,8 @@ type Operation struct {
 	Parameters           []Parameter
 	// Prepare checks what the command line gave, and turns it into the request. It may be nil.
 	Prepare func(url.Values) error
-	// Hash replaces a password in a request by its hash, and returns the password if it has generated
-	// one. It is nil if the operation takes no password.
+	// Hash replaces a password in a request by its hash, and returns the password if it has
+	// generated one. It is nil if the operation takes no password.
 	Hash func(url.Values) (generated string, err error)
 	// ReadOnly operations are asked for with GET, all others with POST.
 	ReadOnly bool
@@ -98,8 +98,8 @@ type Replica interface {
 	ServedAs(session string) string
 }
 
-// Editor is the sole right to change reference data. Its methods return ErrUndecided once the replica
-// has stopped leading.
+// Editor is the sole right to change reference data. Its methods return ErrUndecided once the
+// replica has stopped leading.
 type Editor interface {
 	// Look calls f on the replica's loop.
 	Look(f func(*book.Market)) error

@@ -24,7 +24,8 @@ import (
 // Changes is the answer to a change of reference data.
 type Changes struct {
 	Changes []Change `json:"changes"`
-	// Orders is the sum over the changes. A dry run counts an order twice that two changes would end.
+	// Orders is the sum over the changes. A dry run counts an order twice that two changes would
+	// end.
 	Orders int `json:"orders"`
 	// Done is how many of the changes were made. Left more are to be asked for again.
 	Done   int  `json:"done"`

@@ -113,8 +113,8 @@ the passwords: keep it as secret as a configuration.`,
 	},
 }
 
-// FollowFile is no command: with it a replica has the leader follow its file. Its request is made by
-// FileRequest.
+// FollowFile is no command: with it a replica has the leader follow its file. Its request is made
+// by FileRequest.
 var FollowFile = &Operation{Name: "follow-file", Serve: func(r Replica, request url.Values) (_ any, err error) {
 	if request.Has("operator") {
 		return nil, BadRequest{errors.New("this route is for replicas; an operator uses /v1/apply")}

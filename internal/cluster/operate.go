@@ -57,8 +57,8 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 	}
 }
 
-// leaderOf returns the address at which to ask; empty: there is none. A replica that was named alone
-// may be read although it does not lead.
+// leaderOf returns the address at which to ask; empty: there is none. A replica that was named
+// alone may be read although it does not lead.
 func leaderOf(addresses map[int]string, o *admin.Operation) string {
 	for _, address := range addresses {
 		if len(addresses) == 1 && o.ReadOnly {

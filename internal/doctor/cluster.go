@@ -113,7 +113,7 @@ func settingsCheck(name string, s *server.Status) Check {
 		return Check{name, Problem, fmt.Sprintf("replica %d has other %s", id, strings.Join(settings, ", ")), "give all replicas the same file, with another id"}
 	}
 	if s.Schedule.FileDiffers {
-		return Check{name, Problem, "its [day] settings are not in force", 
+		return Check{name, Problem, "its [day] settings are not in force",
 			"run a majority of the replicas with the same settings, or use exchange admin schedule change"}
 	}
 	return Check{name, OK, "the same as those of the others, as far as they answer", ""}

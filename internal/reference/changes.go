@@ -101,8 +101,8 @@ func (c *Change) Record() book.Record {
 	return nil
 }
 
-// Records returns the records to propose. The history comes first: a leader may die between the two,
-// and a change without its history could be undone by an old file.
+// Records returns the records to propose. The history comes first: a leader may die between the
+// two, and a change without its history could be undone by an old file.
 func (c *Change) Records() (all []book.Record) {
 	if c.history != nil {
 		all = append(all, book.Note{Name: c.Key.String(), Text: c.history.note()})
@@ -168,8 +168,8 @@ func resolve(listed *listing.Set, e *Entry) (*Entry, error) {
 	return instrumentEntry(t), nil
 }
 
-// ordered sorts changes. Removals come first, since they free names and room. But a participant goes
-// only after its sessions have moved, and an operator only after the new ones can log in.
+// ordered sorts changes. Removals come first, since they free names and room. But a participant
+// goes only after its sessions have moved, and an operator only after the new ones can log in.
 func ordered(changes []Change) []Change {
 	rank := func(c Change) int {
 		switch {

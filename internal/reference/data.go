@@ -43,8 +43,9 @@ func (d *Data) Entries(k Kind) []*Entry { return d.entries[k] }
 // Has tells whether the data says anything of a kind.
 func (d *Data) Has(k Kind) bool { return d.has[k] }
 
-// OfConfig returns the reference data of a replica's file. A file without instruments, participants,
-// sessions and accounts has only the operators and the schedule, and only if it sets them.
+// OfConfig returns the reference data of a replica's file. A file without instruments,
+// participants, sessions and accounts has only the operators and the schedule, and only if it sets
+// them.
 func OfConfig(c *config.Config) *Data {
 	return dataOf(c, func(k Kind) bool {
 		return c.HasReferenceData() || k == Operator && len(c.Operators) > 0 || k == Schedule && c.HasSchedule()

@@ -56,8 +56,8 @@ func (s *State) Follow(file File, replicas int) []Change {
 	return ordered(f.changes)
 }
 
-// before returns an entry of the file before a SIGHUP. signalled is false if there was no SIGHUP, or
-// the file said nothing of the kind then.
+// before returns an entry of the file before a SIGHUP. signalled is false if there was no SIGHUP,
+// or the file said nothing of the kind then.
 func (f *following) before(key Key) (e *Entry, signalled bool) {
 	if b := f.file.Before; b != nil && b.has[key.Kind] {
 		return b.Entry(key), true
@@ -117,8 +117,8 @@ func (f *following) edit(have, wanted *Entry) {
 	}
 }
 
-// dropped follows the entries that the file has had and has no more, unless the file seems to be cut
-// short.
+// dropped follows the entries that the file has had and has no more, unless the file seems to be
+// cut short.
 func (f *following) dropped(k Kind) {
 	var gone []*Entry
 	for _, have := range f.entries[k] {

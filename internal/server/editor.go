@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// decisionLook is how often an editor looks for its records' events, and decisionPatience how long.
+	// decisionLook is how often an editor looks for its records' events, and decisionPatience how
+	// long.
 	decisionLook     = 200 * time.Microsecond
 	decisionPatience = time.Minute
 )
