@@ -1,7 +1,6 @@
 package book
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -129,7 +128,12 @@ type SessionEntry struct {
 func (m *Market) SessionEntry(number uint16) SessionEntry {
 	s, e := &m.sessions.All[number], &m.reference.sessions[number]
 	return SessionEntry{SessionSpec{s.Name, Protocol(s.Protocol), m.Participant(s.Participant), s.Flags & specFlags,
-		m.ResetRule(number), e.settings}, e.retired != NoReason}
+		m.ResetRule(number), e.settings}, m.SessionRetired(number)}
+}
+
+// SessionRetired is the Retired of SessionEntry, for a caller that needs nothing else.
+func (m *Market) SessionRetired(number uint16) bool {
+	return m.reference.sessions[number].retired != NoReason
 }
 
 // sessionEntry is what ReferenceBehaviour adds to a session.
@@ -396,11 +400,11 @@ func (m *Market) dropUndelivered(number uint16) {
 
 // barred is why a session may enter no orders.
 func (m *Market) barred(session uint16) Reason {
-	blocked := NoReason
-	if len(m.operations.blocked) != 0 && m.Blocked(m.sessions.All[session].Participant) {
-		blocked = ParticipantBlocked
+	why := m.reference.sessions[session].retired
+	if why == NoReason && len(m.operations.blocked) != 0 && m.Blocked(m.sessions.All[session].Participant) {
+		return ParticipantBlocked
 	}
-	return cmp.Or(m.reference.sessions[session].retired, blocked)
+	return why
 }
 
 // refusesRetired refuses the Logon of a retired session. A gateway may have proposed it before it

@@ -326,11 +326,14 @@ func (r *Replica) publishStatus(now int64) {
 	r.statusWanted.Store(false)
 	n, on, kept := r.loop.Node().Status(), r.loop.Progress(), r.loop.Status()
 	incarnation, _ := r.loop.Incarnation()
-	m, connected := r.market, 0
+	m, sessions, connected := r.market, 0, 0
 	bounds, _ := m.Bounds()
 	r.calendar.update(r)
 	for i := 1; i <= m.NumSessions(); i++ {
-		if m.Session(uint16(i)).Connected {
+		if m.SessionRetired(uint16(i)) {
+			continue
+		}
+		if sessions++; m.Session(uint16(i)).Connected {
 			connected++
 		}
 	}
@@ -352,7 +355,7 @@ func (r *Replica) publishStatus(now int64) {
 		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: hex(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(),
 		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),
-		ClientIDs: m.ClientIDs(), Sessions: m.NumSessions(), Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
+		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
 		FeedSession: r.outbox.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
 		ContinuedAt: r.outbox.continuedAt(), Schedule: r.calendar.status(r.plan),
