@@ -10,13 +10,12 @@ import (
 	"exchange/internal/gateway"
 )
 
-// banner is what a demo says of itself when it takes orders, in 16 lines of 80 columns for three
+// banner is what a demo says of itself when it takes orders, in 15 lines of 80 columns for three
 // replicas: processes and ports, what a client of one's own logs on with, and what to type next.
 func banner(dir string, named bool, leader int, serve string, f cluster.File, p paint) []string {
 	lines := []string{
 		fmt.Sprintf("%d replicas on %s over %s, durability %s; Ctrl-C ends them", len(f.Replicas), hostPart(f.Replicas[0].FIX), f.Provider, f.Durability),
 		"directory " + dir,
-		"",
 		p.bold(fmt.Sprintf("%-8s %-8s %-6s %-6s %-6s %-6s", "REPLICA", "PID", "FIX", "OUCH", "ITCH", "HTTP")),
 	}
 	for _, r := range f.Replicas {

@@ -29,6 +29,20 @@ type browser struct {
 // browserPatience bounds the wait for one answer.
 const browserPatience = 3 * time.Minute
 
+// needChromium returns the browser's program.
+func needChromium(t *testing.T) string {
+	t.Helper()
+	chromium, err := exec.LookPath("chromium")
+	if err != nil {
+		const why = "NOT RUN: there is no chromium on PATH, so no browser has shown the page"
+		if os.Getenv("CI") != "" && os.Geteuid() == 0 { // root installs it
+			t.Fatal(why)
+		}
+		t.Skip(why)
+	}
+	return chromium
+}
+
 // openPage starts the browser with a page; it is closed at the end of the test.
 func openPage(t *testing.T, program, url string) *browser {
 	t.Helper()

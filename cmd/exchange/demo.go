@@ -94,7 +94,8 @@ func runDemo(out io.Writer, o demoOptions) error {
 		return err
 	}
 	defer d.Stop()
-	said := append([]string{"page       " + p.bold(d.URL()) + "  market, orders, a leader to kill"},
+	said := append([]string{"page       " + p.bold(d.URL()) + "  market, orders, a leader to kill",
+		"operator   " + d.OperatorURL() + "  daily tasks"},
 		banner(d.Dir(), o.Dir != "", d.Leader, o.Serve, d.Describe(), p)...)
 	trade := print.goOn
 	if o.quiet {

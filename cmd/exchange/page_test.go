@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -31,6 +30,7 @@ func TestPage(t *testing.T) {
 	}
 	said := bufio.NewReader(out)
 	first, _ := said.ReadString('\n')
+	second, _ := said.ReadString('\n')
 	rest := make(chan string)
 	go func() { all, _ := io.ReadAll(said); rest <- string(all) }()
 	defer func() {
@@ -50,16 +50,11 @@ func TestPage(t *testing.T) {
 	}
 	replica := "http://" + f.Replicas[0].HTTP
 	t.Run("requests", func(t *testing.T) { requests(t, url, replica) })
+	if answer, body := request(t, "GET", regexp.MustCompile(`http://\S+`).FindString(second), nil); !strings.Contains(body, "<title>Operator") {
+		t.Errorf("the demo's second line %q leads to %s %.200s", second, answer.Status, body)
+	}
 	t.Run("browser", func(t *testing.T) {
-		chromium, err := exec.LookPath("chromium")
-		if err != nil {
-			const why = "NOT RUN: there is no chromium on PATH, so no browser has shown the page"
-			if os.Getenv("CI") != "" && os.Geteuid() == 0 { // root installs it
-				t.Fatal(why)
-			}
-			t.Skip(why)
-		}
-		inBrowser(t, openPage(t, chromium, url))
+		inBrowser(t, openPage(t, needChromium(t), url))
 	})
 }
 

@@ -66,6 +66,7 @@ type Cluster struct {
 	claim     *claim // what this cluster has made
 	base      config.Config
 	addresses map[int]string
+	operator  *Account     // of a demo
 	reserved  net.Listener // see localcluster.Ports
 	stop      sync.Once
 	leader    atomic.Int64 // the last one that was seen
@@ -227,7 +228,7 @@ func (c *Cluster) remedy(s Survey, lost bool) string {
 // Describe is what cluster.json says now.
 func (c *Cluster) Describe() File {
 	f := FileOf(&c.base)
-	f.Leader, f.Demo = int(c.leader.Load()), c.options.Demo
+	f.Leader, f.Demo, f.Operator = int(c.leader.Load()), c.options.Demo, c.operator
 	for i := range f.Replicas {
 		if p := c.Process(f.Replicas[i].ID); p != nil {
 			f.Replicas[i].PID, f.Replicas[i].Alive = p.PID(), p.Alive()

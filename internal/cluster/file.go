@@ -32,13 +32,14 @@ type File struct {
 	Instruments []config.Instrument `json:"instruments"`
 	FIXSessions []Session           `json:"fix_sessions"`
 	OUCH        []Account           `json:"ouch_accounts"`
+	Operator    *Account            `json:"operator,omitempty"`
 }
 
 // FileOf describes the cluster of a configuration: what is known without asking it.
 func FileOf(cfg *config.Config) File {
 	f := File{Cluster: cfg.Cluster, Provider: cfg.Provider, Durability: cfg.Durability, Instruments: cfg.Instruments, OUCH: []Account{}, FIXSessions: []Session{}}
 	for _, m := range cfg.Members {
-		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, NonVoter: !m.Votes()})
+		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, Admin: m.Admin, NonVoter: !m.Votes()})
 	}
 	for _, s := range cfg.FIXSessions {
 		f.FIXSessions = append(f.FIXSessions, Session{s.Sender, s.Target, s.Username, s.Password})
@@ -61,6 +62,7 @@ type Replica struct {
 	MoldRequest string `json:"mold_request"`
 	Glimpse     string `json:"glimpse"`
 	HTTP        string `json:"http"`
+	Admin       string `json:"admin,omitempty"`
 	NonVoter    bool   `json:"non_voter,omitempty"`
 }
 
@@ -90,7 +92,7 @@ type Session struct {
 	Password string `json:"password"`
 }
 
-// Account is an OUCH account.
+// Account is an OUCH account, or an operator's.
 type Account struct {
 	Username string `json:"username"`
 	Password string `json:"password"`

@@ -82,6 +82,7 @@ func (c *Cluster) keepPasswords() {
 		a.Password = cmp.Or(had[a.Username], a.Password)
 		has[a.Username] = a.Password
 	}
+	has[demoOperator] = cmp.Or(had[demoOperator], password())
 	c.claim.Passwords = has
 }
 

@@ -28,6 +28,10 @@ func (c *Cluster) choosePorts() (err error) {
 			for more := range c.options.LineReceivers {
 				m.Mold += fmt.Sprintf(",127.0.0.%d:%s", 2+more, port)
 			}
+			if c.options.Demo {
+				m.Admin = net.JoinHostPort("127.0.0.1", fmt.Sprint(base+adminDecade+id))
+				addresses = append(addresses, m.Admin)
+			}
 			c.base.Members = append(c.base.Members, m)
 			addresses = append(addresses, m.FIX, m.OUCH, m.ITCH, m.Glimpse, m.HTTP, m.Replication)
 		}
@@ -38,6 +42,9 @@ func (c *Cluster) choosePorts() (err error) {
 	}
 	return err
 }
+
+// adminDecade has a demo's ports admin, behind the decades of config.MemberAt.
+const adminDecade = 80
 
 // MostMembers is how many members have room in the decades of ports of config.MemberAt.
 const MostMembers = 9

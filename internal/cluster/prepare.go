@@ -59,6 +59,9 @@ func (c *Cluster) prepare() error {
 		c.claim.Lasts, c.claim.Gateways = c.options.Durability, c.options.Gateways
 		c.keepPasswords()
 	}
+	if c.options.Demo {
+		c.addOperator()
+	}
 	c.addresses = map[int]string{}
 	texts := map[string][]byte{}
 	for _, m := range c.base.Members {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
 
@@ -61,6 +62,15 @@ func SampleMarket(c *config.Config) {
 	}
 	account("OT", OUCHTraders, LoadFirm)
 	account("OUCH", FreeAccounts)
+}
+
+// demoOperator logs in at a demo's ports admin.
+const demoOperator = "demo"
+
+func (c *Cluster) addOperator() {
+	c.operator = &Account{demoOperator, cmp.Or(c.claim.Passwords[demoOperator], password())}
+	c.base.Operators = []config.Operator{{Name: demoOperator,
+		PasswordHash: gateway.HashPassword(c.operator.Password, gateway.PassingHashCost)}}
 }
 
 func password() string { return rand.Text()[:12] }

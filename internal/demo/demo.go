@@ -53,6 +53,13 @@ func Start(ctx context.Context, o cluster.Options) (*Demo, error) {
 // URL is the address of the page.
 func (d *Demo) URL() string { return d.page.url() }
 
+// OperatorURL is the address of the operator's page, with the login. It is at the last replica,
+// which is the last to lead, and so to be killed.
+func (d *Demo) OperatorURL() string {
+	f := d.Describe()
+	return "http://" + f.Operator.Username + ":" + f.Operator.Password + "@" + f.Replicas[len(f.Replicas)-1].Admin + "/"
+}
+
 // Run serves the page and runs so many sample traders until the context ends. If trade is not nil,
 // it gets a line for each trade that a person can follow, and notice gets the news of that feed.
 func (d *Demo) Run(ctx context.Context, traders int, trade, notice func(string)) {

@@ -150,7 +150,9 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 		return
 	}
 	if !web.IsInner(c.Path()) {
-		h.market(c)
+		if !h.answerOperatorPage(c, who) {
+			h.market(c)
+		}
 		return
 	}
 	if c.IsPost() {
@@ -159,6 +161,10 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 		}
 		h.r.log.Info().Int("replica", h.r.cfg.ID).Str("operator", who).Str("request",
 			withoutSecrets(c)).Msg("an operator asks")
+		if fromOperatorPage(c) {
+			h.actForPage(c)
+			return
+		}
 	}
 	h.own(c, string(c.Path()))
 }

@@ -30,6 +30,7 @@ import (
 //	GET /v1/hash?index=N      state hash after command N
 //	GET /v1/feed/hash?number=N  rolling hash over the feed's messages up to N (feed_compare.go)
 //	GET /v1/books             every order that the feed shows, as the engine has it (books.go)
+//	GET /v1/last-hour         this replica's rates and latencies, for the operator's page (last_hour.go)
 //	GET /healthz, /readyz     for load balancers: does the process work, can it serve (health.go)
 //	GET /metrics              figures for Prometheus (metrics.go)
 //	GET /v1/state[/stores|/entries]  the state for a replica of this cluster, in three parts (consensus/replica)
@@ -46,11 +47,14 @@ type httpServer struct {
 	access  access
 	// metrics answers /metrics.
 	metrics fasthttp.RequestHandler
+	// members asks the replicas for the operator's page.
+	members fasthttp.Client
 }
 
 func listenHTTP(r *Replica) (*httpServer, error) {
 	h := &httpServer{r: r, queries: newQueries(r), access: newAccess(r.cfg, systemLookup), metrics: r.metricsHandler(),
 		ports: map[string]*web.Port{}}
+	forMembers(r.cfg, &h.members)
 	marketTLS, err := r.cfg.MarketTLS()
 	if err != nil {
 		return nil, err
@@ -80,6 +84,9 @@ func listenHTTP(r *Replica) (*httpServer, error) {
 			port := web.OpenPort(l, p.handle, r.cfg.Web.MaxConnections, r.log)
 			if admission.FewDescriptors() {
 				port.BoundSilent(admission.OperatorDescriptors / 2)
+			}
+			if p.name == "admin" {
+				port.TakeBodies()
 			}
 			h.ports[p.name] = port
 		}
@@ -168,7 +175,7 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 		return
 	}
 	if changes && len(c.Request.Header.Peek("Origin")) > 0 {
-		c.Error("a web page may not change anything; use the program exchange", fasthttp.StatusForbidden)
+		c.Error("no web page but the operator's may change anything; use the program exchange", fasthttp.StatusForbidden)
 		return
 	}
 	switch path {
@@ -180,6 +187,8 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 		h.state(c)
 	case "/v1/feed/hash":
 		h.feedHash(c)
+	case samplesPath:
+		answer(c, h.r.lastHour.all())
 	case "/v1/books":
 		h.books(c)
 	case web.MetricsPath:
@@ -224,6 +233,9 @@ func (h *httpServer) status(c *fasthttp.RequestCtx) {
 	s.StateEqualAt, s.StateDiffer, _ = h.r.twins.status()
 	s.SettingsDiffer = h.r.twins.settingsDiffer()
 	s.Records = h.r.records.status()
+	if h.r.cfg.Durability != "none" {
+		s.DiskFree, s.DiskSize, _ = DiskSpace(h.r.cfg.JournalDir()) // 0: not known
+	}
 	s.MonoNow, s.Wall, s.Build = monotonic(), time.Now().UnixNano()+clockError(h.r.cfg), thisBuild()
 	answer(c, s)
 }
@@ -353,7 +365,7 @@ func (r *Replica) publishStatus(now int64) {
 		StoredIndex: kept.Stored, ReleasedIndex: kept.Released, Held: kept.Held, Disks: kept.Disks, Turns: kept.Turns,
 		InForce:   kept.InForce,
 		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: hex(m.StreamHash()), Orders: m.Orders(),
-		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(),
+		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(), Halted: m.Halted(),
 		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),
 		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
 		FeedSession: r.outbox.feedSession(), Time: m.Time(),

@@ -44,16 +44,20 @@ func (h *httpServer) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 // bodyTimeout bounds the reading of a request's body.
 const bodyTimeout = time.Minute
 
+// bodyOf reads a request's body, or one byte more than admin.MaxBody of it.
+func bodyOf(c *fasthttp.RequestCtx) ([]byte, error) {
+	stream := c.RequestBodyStream()
+	if stream == nil {
+		return c.PostBody(), nil
+	}
+	_ = c.Conn().SetReadDeadline(time.Now().Add(bodyTimeout)) // if that fails, so does the read
+	return io.ReadAll(io.LimitReader(stream, admin.MaxBody+1))
+}
+
 // requestOf reads an operation's parameters. The body is a file, if the operation takes one, or a
 // form. It cannot name the operator if the query does: the port admin sets that name.
 func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, err error) {
-	var body []byte
-	if stream := c.RequestBodyStream(); stream == nil {
-		body = c.PostBody()
-	} else {
-		_ = c.Conn().SetReadDeadline(time.Now().Add(bodyTimeout)) // if that fails, so does the read
-		body, err = io.ReadAll(io.LimitReader(stream, admin.MaxBody+1))
-	}
+	body, err := bodyOf(c)
 	switch {
 	case err != nil:
 	case len(body) > admin.MaxBody:

@@ -52,6 +52,7 @@ type Replica struct {
 	chores     choreTimes
 	keepAwake  replica.KeepAwake
 	orderTimes orderTimes
+	lastHour   lastHour
 	calendar   calendar // for the status
 
 	// Shared.
@@ -200,6 +201,8 @@ func (r *Replica) Run() error {
 	r.feed.serve()
 	go r.http.serve()
 	r.twins.ticker.start(stateCheckEvery, r.twins.compare)
+	r.lastHour.ticker.start(time.Second, r.sampleLastHour)
+	defer r.lastHour.ticker.stop()
 	go r.watchIDFiles()
 	defer r.watchRecords()()
 	ended := make(chan struct{})

@@ -62,6 +62,9 @@ type Status struct {
 	ReleasedIndex uint64         `json:"released_index"`
 	Held          string         `json:"held"`
 	Disks         []replica.Disk `json:"disks,omitempty"` // the leader knows all
+	// DiskFree and DiskSize are those of the journal's disk.
+	DiskFree uint64 `json:"disk_free_bytes,omitempty"`
+	DiskSize uint64 `json:"disk_size_bytes,omitempty"`
 	// InForce is the durability that the log has decided; Durability is the configured one.
 	InForce string `json:"durability_in_force"`
 
@@ -73,12 +76,13 @@ type Status struct {
 	FullHash  string `json:"full_hash"`  // of the whole state; only when asked for (?full=1)
 	// FullHashMissing says why there is none although it was asked for.
 	FullHashMissing string `json:"full_hash_missing,omitempty"`
-	BookHash        string `json:"book_hash"`  // of the books and trades alone; with full_hash
-	Orders          uint64 `json:"orders"`     // accepted
-	Trades          uint64 `json:"trades"`     //
-	Volume          uint64 `json:"volume"`     //
-	Resting         int    `json:"resting"`    //
-	ClientIDs       int    `json:"client_ids"` // of FIX, used today and in memory
+	BookHash        string `json:"book_hash"`        // of the books and trades alone; with full_hash
+	Orders          uint64 `json:"orders"`           // accepted
+	Trades          uint64 `json:"trades"`           //
+	Volume          uint64 `json:"volume"`           //
+	Halted          bool   `json:"halted,omitempty"` // the whole market
+	Resting         int    `json:"resting"`          //
+	ClientIDs       int    `json:"client_ids"`       // of FIX, used today and in memory
 	// and those that were moved to the disk
 	ClientIDsOnDisk int `json:"client_ids_on_disk"`
 	// the limits in force: the lowest settings among the replicas

@@ -91,6 +91,12 @@ func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog
 	return p
 }
 
+// TakeBodies lets every request have a long body, which the handler reads; before Serve. It is for
+// a port behind a login, at which a browser sends requests of both sides over one connection.
+func (p *Port) TakeBodies() {
+	p.public.StreamRequestBody, p.public.DisablePreParseMultipartForm = true, true
+}
+
 // BoundSilent bounds the connections that have not said yet what they want; before Serve.
 func (p *Port) BoundSilent(most int) { p.silent.most = most }
 

@@ -12,6 +12,17 @@
 //	assets/numbers.js    quantities and prices as text
 //	assets/replicas.js   the replicas' roles and progress
 //	assets/orders.js     order entry, at a demo only
+//
+// The operator's page, on the port admin, shares the style sheet and the charts:
+//
+//	operator/index.html  the page
+//	operator/main.js     wires the parts together
+//	operator/members.js  replicas and alarms
+//	operator/hour.js     rates and latencies
+//	operator/lists.js    reference data, and the record of actions
+//	operator/action.js   the dialog for an action
+//	operator/request.js  requests to the replica
+//	operator/table.js    elements and tables
 package page
 
 import (
@@ -26,11 +37,14 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-//go:embed assets
+//go:embed assets operator
 var assets embed.FS
 
 // Path is where everything is that the page needs; the page itself is at "/".
 const Path = "/page/"
+
+// OperatorPath is the same for the operator's page.
+const OperatorPath = "/operator/"
 
 // Cluster is what the page knows of the cluster that it shows. It gets it at /page/cluster.
 type Cluster struct {
@@ -54,24 +68,25 @@ type file struct {
 	body      []byte
 }
 
-var files = readFiles()
+var files, operatorFiles = readFiles("assets", Path), readFiles("operator", OperatorPath)
 
-func readFiles() map[string]file {
+// readFiles returns the files of a directory by their paths in requests.
+func readFiles(dir, prefix string) map[string]file {
 	kinds := map[string]string{
 		".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8",
 		".txt": "text/plain; charset=utf-8", ".svg": "image/svg+xml",
 	}
 	all := map[string]file{}
-	entries, err := assets.ReadDir("assets")
+	entries, err := assets.ReadDir(dir)
 	if err != nil {
 		panic(err)
 	}
 	for _, e := range entries {
-		body, err := assets.ReadFile("assets/" + e.Name())
+		body, err := assets.ReadFile(dir + "/" + e.Name())
 		if err != nil {
 			panic(err)
 		}
-		at := Path + e.Name()
+		at := prefix + e.Name()
 		if e.Name() == "index.html" {
 			at = "/"
 		}
@@ -84,29 +99,45 @@ func readFiles() map[string]file {
 // Answer answers a request for the page or for what belongs to it; false: it is for something else,
 // as every WebSocket handshake is.
 func Answer(c *fasthttp.RequestCtx, cluster func() Cluster) bool {
-	if !c.IsGet() && !c.IsHead() || websocket.FastHTTPIsWebSocketUpgrade(c) {
+	if !asksForFile(c) {
 		return false
 	}
+	if string(c.Path()) != Path+"cluster" {
+		return answerFile(c, files, func() []Replica { return cluster().Replicas })
+	}
+	body, err := json.Marshal(cluster())
+	if err != nil {
+		panic(err)
+	}
+	setHeaders(c)
+	c.SetContentType("application/json")
+	c.SetBody(body)
+	return true
+}
+
+// AnswerOperator answers a request for a file of the operator's page; false: it is for something
+// else. That page connects to its own port only.
+func AnswerOperator(c *fasthttp.RequestCtx) bool {
+	none := func() []Replica { return nil }
+	return asksForFile(c) && (answerFile(c, operatorFiles, none) || answerFile(c, files, none))
+}
+
+func asksForFile(c *fasthttp.RequestCtx) bool {
+	return (c.IsGet() || c.IsHead()) && !websocket.FastHTTPIsWebSocketUpgrade(c)
+}
+
+// answerFile answers with one of the files, if the request is for one. The page may connect to the
+// replicas.
+func answerFile(c *fasthttp.RequestCtx, files map[string]file, replicas func() []Replica) bool {
 	at := string(c.Path())
 	f, ok := files[at]
-	if !ok && at != Path+"cluster" {
+	if !ok {
 		return false
 	}
+	setHeaders(c)
 	h := &c.Response.Header
-	h.Set("Cache-Control", "no-cache") // the next version of the program may have another page
-	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Referrer-Policy", "no-referrer")
-	if !ok {
-		body, err := json.Marshal(cluster())
-		if err != nil {
-			panic(err)
-		}
-		c.SetContentType("application/json")
-		c.SetBody(body)
-		return true
-	}
 	if at == "/" {
-		h.Set("Content-Security-Policy", policy(cluster().Replicas))
+		h.Set("Content-Security-Policy", policy(replicas()))
 	}
 	h.Set("ETag", f.tag)
 	if string(c.Request.Header.Peek("If-None-Match")) == f.tag {
@@ -116,6 +147,13 @@ func Answer(c *fasthttp.RequestCtx, cluster func() Cluster) bool {
 	c.SetContentType(f.kind)
 	c.SetBody(f.body)
 	return true
+}
+
+func setHeaders(c *fasthttp.RequestCtx) {
+	h := &c.Response.Header
+	h.Set("Cache-Control", "no-cache") // the next version of the program may have another page
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Referrer-Policy", "no-referrer")
 }
 
 // policy allows the page's own files, and connections to the replicas alone.

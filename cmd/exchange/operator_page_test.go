@@ -1,0 +1,196 @@
+package main
+
+import (
+	"encoding/base64"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/gateway"
+)
+
+// markup is a valid name of a participant, and would make an element if a page took it for HTML.
+const markup = "<img/src=x>"
+
+// The operator's page at a follower's port admin: who may use it, and then an operator's tasks in a
+// real browser.
+func TestOperatorPage(t *testing.T) {
+	s := newServed(t, func(c *config.Config) {
+		c.Durability = "disk"
+		for i := range c.Members {
+			m := &c.Members[i]
+			m.Admin, m.Glimpse = m.Glimpse, "" // this port is free
+		}
+		c.Participants = append(c.Participants, markup)
+		c.Operators = []config.Operator{{Name: "ann", PasswordHash: gateway.HashPassword("secret", gateway.PassingHashCost)}}
+	})
+	s.startAll()
+	leader := s.whole()
+	s.until("the newest rules are in force", func() bool {
+		_, body := s.ask(leader, "/v1/status")
+		return strings.Contains(body, fmt.Sprintf(`"behaviour":%d,`, book.KnownBehaviour()))
+	})
+	follower := leader%3 + 1
+	address := s.cfg[1].Members[follower-1].Admin
+	origin, plain := "http://"+address, "http://"+s.addresses[leader]
+	login := "Basic " + base64.StdEncoding.EncodeToString([]byte("ann:secret"))
+	for _, c := range []struct {
+		method, url string
+		header      map[string]string
+		status      int
+		has         string
+	}{
+		{"GET", origin + "/", nil, 401, "login"},
+		{"GET", origin + "/operator/overview", nil, 401, "login"},
+		{"GET", origin + "/", map[string]string{"Authorization": login}, 200, "<title>Operator"},
+		{"GET", plain + "/operator/overview", nil, 404, ""},
+		{"POST", origin + "/v1/end-day", map[string]string{"Origin": origin, "Exchange-Page": "1"}, 401, "login"},
+		// A browser adds the login to the requests of other pages too.
+		{"POST", origin + "/v1/end-day", map[string]string{"Authorization": login, "Origin": origin}, 403, "web page"},
+		{"POST", origin + "/v1/end-day", map[string]string{"Authorization": login, "Origin": plain, "Exchange-Page": "1"}, 403, "web page"},
+		{"POST", origin + "/v1/end-day", map[string]string{"Authorization": login, "Origin": "null", "Exchange-Page": "1"}, 403, "web page"},
+		{"POST", plain + "/v1/end-day", map[string]string{"Origin": plain, "Exchange-Page": "1"}, 403, "web page"},
+		{"POST", origin + "/v1/halt?symbol=DEF&operator=bob", map[string]string{"Authorization": login, "Origin": origin, "Exchange-Page": "1"}, 200, `"H"`},
+		{"GET", plain + "/v1/actions", nil, 200, `"operator":"ann","action":"halt"`},
+	} {
+		if answer, body := request(t, c.method, c.url, c.header); answer.StatusCode != c.status || !strings.Contains(body, c.has) {
+			t.Errorf("%s %s %v: status %d, %.200s; want %d and %q", c.method, c.url, c.header, answer.StatusCode, body, c.status, c.has)
+		}
+	}
+	t.Run("browser", func(t *testing.T) {
+		operatorTasks(t, s, operatorBrowser{openPage(t, needChromium(t), "http://ann:secret@"+address+"/")}, leader)
+	})
+}
+
+func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
+	client := func(lines, want string, flags ...string) {
+		t.Helper()
+		out, errs, _ := run(t, lines+"\nquit\n", append([]string{"client", "-c", s.file[1]}, flags...)...)
+		if !strings.Contains(out, want) {
+			t.Fatalf("%s: want %q:\n%s%s", lines, want, out, errs)
+		}
+	}
+	b.shows("#member-table", fmt.Sprintf(`%d\s+leader\s+yes.*GiB of`, leader))
+	b.shows("#list", `CLIENT1>EXCHANGE\s+FIRM1\s+not connected\s+1\s+1\s+0`)
+
+	b.open("instruments")
+	b.shows("#list", `DEF.*halted`)
+	b.click("#list-actions", "", "Add")
+	b.fill("symbol", "BTC-USD", "tick", "a cent", "lot", "0.00001")
+	b.submit(`tick.*a cent`)
+	b.fill("tick", "0.01")
+	b.submit(`This would change:\s+add instrument BTC-USD`)
+	b.finish(`Done`)
+	b.shows("#list", `BTC-USD\s+0.01\s+0.00001`)
+	client("buy BTC-USD 0.5@650000 gtc", "accepted", "--sender", "CLIENT1")
+
+	b.open("sessions")
+	b.shows("#list", `CLIENT1>EXCHANGE\s+FIRM1\s+not connected\s+\d+\s+\d+\s+1\s`)
+	b.click("#list", "CLIENT1>", "Remove")
+	b.submit(`open orders that end: 1`)
+	b.finish(`Done`)
+	b.until(`!document.querySelector('#list').innerText.includes('CLIENT1>')`)
+
+	// The leader dies, and the page acts through the next one.
+	_ = s.process[leader].Process.Kill()
+	b.shows("#alarms", fmt.Sprintf("Replica %d does not answer", leader))
+	b.shows("#member-table", `leader\s+yes`)
+	b.open("accounts")
+	b.click("#list-actions", "", "Add")
+	b.fill("name", "NEW1", "participant", markup)
+	b.submit(`add account NEW1.*` + markup)
+	b.finish(`The password is shown only now: \w{10}`)
+	b.shows("#list", `NEW1\s+`+markup)
+
+	b.open("participants")
+	b.click("#list", markup, "Block")
+	b.finish(`Done`)
+	b.shows("#list", markup+`\s+blocked`)
+	b.click("#market-actions", "", "Halt")
+	b.finish(`Done`)
+	b.shows("#alarms", "The whole market is halted")
+
+	list := "symbol;tick;lot\r\n"
+	for i := range 300 {
+		list += fmt.Sprintf("LIST%d;0,05;10\r\n", i)
+	}
+	b.open("instruments")
+	b.click("#list-actions", "", "Import CSV")
+	b.choose(list)
+	b.submit(`and 100 more changes`)
+	b.finish(`Done`)
+	b.shows("#list-note", "The first 200 of 30")
+	b.enter("#filter", "list299")
+	b.shows("#list", `LIST299\s+0.05\s+10`)
+
+	b.open("actions")
+	b.shows("#list", `(?s)ann\s+instrument import.*ann\s+halt.*ann\s+`+markup+` is blocked.*ann\s+account add NEW1.*ann\s+session remove CLIENT1`)
+	b.until(`/orders \d/.test(document.querySelector('#rates').ariaLabel)`)
+	if images := b.eval(`document.querySelectorAll('img').length`); images != "0" || len(b.faults) > 0 {
+		t.Errorf("%s images; faults in the page: %v", images, b.faults)
+	}
+}
+
+// operatorBrowser has the steps that a person takes on the operator's page.
+type operatorBrowser struct{ *browser }
+
+// shows waits until the text of an element matches.
+func (b operatorBrowser) shows(element, pattern string) {
+	b.t.Helper()
+	flags := regexp.MustCompile(`^(\(\?(\w+)\))?(.*)`).FindStringSubmatch(pattern)
+	b.until(fmt.Sprintf(`new RegExp(%q, %q).test(document.querySelector(%q)?.innerText)`, flags[3], flags[2], element))
+}
+
+func (b operatorBrowser) open(list string) {
+	b.t.Helper()
+	b.eval(fmt.Sprintf(`document.querySelector('#tabs [href="#%s"]').click()`, list))
+	b.until(fmt.Sprintf(`document.querySelector('#tabs [aria-current]').hash == '#%s'`, list))
+}
+
+// click presses a button within an element, in the row that has a text, and waits for the dialog.
+func (b operatorBrowser) click(within, row, label string) {
+	b.t.Helper()
+	find := fmt.Sprintf(`[...document.querySelectorAll('%s button')].find(b => b.innerText == %q && (b.closest('tr')?.innerText ?? '').includes(%q))`,
+		within, label, row)
+	b.until(find + ` !== undefined`)
+	b.eval(find + `.click()`)
+	b.until(`document.querySelector('#action').open`)
+}
+
+// fill types values into the dialog's fields: name, value, name, value.
+func (b operatorBrowser) fill(pairs ...string) {
+	b.t.Helper()
+	for ; len(pairs) > 0; pairs = pairs[2:] {
+		b.eval(fmt.Sprintf(`(field => { field.focus(); field.select() })(document.querySelector('#action [name=%s]'))`, pairs[0]))
+		b.call("Input.insertText", map[string]any{"text": pairs[1]}, nil)
+	}
+}
+
+// choose gives the dialog a file.
+func (b operatorBrowser) choose(content string) {
+	b.t.Helper()
+	file := filepath.Join(b.t.TempDir(), "list.csv")
+	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+		b.t.Fatal(err)
+	}
+	var field struct{ Result struct{ ObjectID string } }
+	b.call("Runtime.evaluate", map[string]any{"expression": `document.querySelector('#action [type=file]')`}, &field)
+	b.call("DOM.setFileInputFiles", map[string]any{"objectId": field.Result.ObjectID, "files": []string{file}}, nil)
+}
+
+func (b operatorBrowser) submit(result string) {
+	b.t.Helper()
+	b.eval(`document.querySelector('#action-submit').click()`)
+	b.shows("#action-result", result)
+}
+
+func (b operatorBrowser) finish(result string) {
+	b.t.Helper()
+	b.submit(result)
+	b.eval(`document.querySelector('#action-close').click()`)
+}

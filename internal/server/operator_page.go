@@ -1,0 +1,148 @@
+package server
+
+import (
+	"fmt"
+	"net/url"
+	"sync"
+	"time"
+
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/server/page"
+
+	"github.com/valyala/fasthttp"
+)
+
+// The operator's page is on the port admin, behind its login. A browser has logged in at one
+// replica only, so that replica asks the others for it, and passes its actions to the leader.
+
+const (
+	// pageHeader marks a request of the operator's page. A page of another origin cannot send it:
+	// the browser would first ask for permission, which no route gives.
+	pageHeader = "Exchange-Page"
+	// samplesPath gives a replica's own samples of the last hour.
+	samplesPath = "/v1/last-hour"
+	// pageAskTimeout bounds the wait for another replica's figures, pageActionTimeout that for the
+	// leader's answer to an action.
+	pageAskTimeout    = time.Second
+	pageActionTimeout = 5 * time.Minute
+)
+
+// pageOverview is what the page shows of the replicas.
+type pageOverview struct {
+	Cluster  string       `json:"cluster"`
+	Operator string       `json:"operator"`
+	Replica  int          `json:"replica"` // the one that serves the page
+	Members  []pageMember `json:"members"`
+}
+
+// pageMember has a member's status, or why there is none.
+type pageMember struct {
+	ID     int     `json:"id"`
+	Status *Status `json:"status,omitempty"`
+	Error  string  `json:"error,omitempty"`
+}
+
+// pageOperation is a row of admin.Operations, from which the page makes a form.
+type pageOperation struct {
+	Short, Long string
+	Parameters  []admin.Parameter
+}
+
+// answerOperatorPage answers an operator who has logged in; false: the request is not the page's.
+func (h *httpServer) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
+	if page.AnswerOperator(c) {
+		return true
+	}
+	if !c.IsGet() {
+		return false
+	}
+	switch string(c.Path()) {
+	case page.OperatorPath + "overview":
+		answer(c, h.overview(who))
+	case page.OperatorPath + "last-hour":
+		answer(c, joinSamples(time.Now(), askAll(h, func(m config.Member) (samples []sample) {
+			_ = h.ask(m, samplesPath, &samples) // the overview says who does not answer
+			return samples
+		})...))
+	case page.OperatorPath + "operations":
+		all := map[string]pageOperation{}
+		for _, o := range admin.Operations {
+			all[o.Path()] = pageOperation{o.Short, o.Long, o.Parameters}
+		}
+		answer(c, all)
+	default:
+		return false
+	}
+	c.Response.Header.Set("Cache-Control", "no-store")
+	return true
+}
+
+func (h *httpServer) overview(who string) pageOverview {
+	return pageOverview{h.r.cfg.Cluster, who, h.r.cfg.ID, askAll(h, func(m config.Member) pageMember {
+		var s Status
+		if err := h.ask(m, "/v1/status", &s); err != nil {
+			return pageMember{ID: m.ID, Error: err.Error()}
+		}
+		return pageMember{ID: m.ID, Status: &s}
+	})}
+}
+
+// askAll calls ask for all members at once, and returns the results in the members' order.
+func askAll[T any](h *httpServer, ask func(config.Member) T) []T {
+	members := h.r.cfg.Members
+	results := make([]T, len(members))
+	var asking sync.WaitGroup
+	for i, m := range members {
+		asking.Go(func() { results[i] = ask(m) })
+	}
+	asking.Wait()
+	return results
+}
+
+func (h *httpServer) ask(m config.Member, path string, into any) error {
+	_, err := askMember(&h.members, h.r.cfg.Inner(m), path, time.Now().Add(pageAskTimeout), into)
+	return err
+}
+
+// fromOperatorPage tells whether the operator's page of this port has sent a request.
+func fromOperatorPage(c *fasthttp.RequestCtx) bool {
+	origin, err := url.Parse(string(c.Request.Header.Peek(fasthttp.HeaderOrigin)))
+	return err == nil && origin.Host == string(c.Host()) && len(c.Request.Header.Peek(pageHeader)) > 0
+}
+
+// actForPage has the leader carry out an action of the page, in the name that the query has.
+func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
+	id := 0
+	if s := h.r.status.Load(); s != nil {
+		id = s.Leader
+	}
+	leader, known := h.r.cfg.Member(id)
+	if !known || id == h.r.cfg.ID {
+		c.Request.Header.Del(fasthttp.HeaderOrigin)
+		h.own(c, string(c.Path()))
+		return
+	}
+	body, err := bodyOf(c)
+	if err != nil {
+		c.Error("the request's body: "+err.Error(), fasthttp.StatusBadRequest)
+		return
+	}
+	q, a := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
+	defer fasthttp.ReleaseRequest(q)
+	defer fasthttp.ReleaseResponse(a)
+	q.Header.SetMethod(fasthttp.MethodPost)
+	q.SetRequestURI(URL(h.r.cfg.Inner(leader)))
+	q.URI().SetPathBytes(c.Path())
+	q.URI().SetQueryStringBytes(c.QueryArgs().QueryString())
+	q.SetBodyRaw(body)
+	q.SetConnectionClose() // a kept connection may be one to a leader that has restarted
+	if err := h.members.DoTimeout(q, a, pageActionTimeout); err != nil {
+		c.Error(fmt.Sprintf("the leader, replica %d, did not answer: %v. The action may have been carried out; "+
+			"look at the record of actions before you repeat it", id, err), fasthttp.StatusBadGateway)
+		return
+	}
+	c.SetStatusCode(a.StatusCode())
+	c.SetContentTypeBytes(a.Header.ContentType())
+	c.SetBody(a.Body())
+}

@@ -1,0 +1,135 @@
+// The dialog for one action. Its fields are the operation's parameters, as the replica lists them.
+// An action that has a dry run shows its changes first, and is carried out by a second click.
+
+import { get, post } from './request.js';
+import { count, element, id } from './table.js';
+
+const shownChanges = 200;
+// unasked are set by the page or the replica. All but the main fields of a long form are folded.
+const unasked = ['operator', 'dry_run', 'yes', 'password_hash'];
+const main = ['symbol', 'name', 'tick', 'lot', 'reference_price', 'participant', 'password', 'generate_password', 'cancel_on_disconnect'];
+const longForm = 7;
+
+let operations;
+let current; // the action that the dialog shows
+let afterwards = () => {};
+
+export function onAction(f) { afterwards = f; }
+
+function field(parameter, value) {
+  const { Key: key, Usage: usage } = parameter;
+  const type = { file: 'file', password: 'password' }[key] ?? (parameter.Bool ? 'checkbox' : 'text');
+  const input = element('input', '', { name: key, type, required: type === 'file', spellcheck: false });
+  if (type === 'password') input.autocomplete = 'new-password';
+  if (type === 'checkbox') input.defaultChecked = String(value) === 'true';
+  else if (type === 'text') input.defaultValue = value ?? '';
+  const label = element('label', key.replaceAll('_', ' '));
+  label.append(input, element('small', usage));
+  return label;
+}
+
+// openAction shows the dialog. fixed has the parameters that say what the action is about, and
+// present the values that it may change.
+export async function openAction(path, fixed = {}, present = {}) {
+  try {
+    operations ??= await get('/operator/operations');
+  } catch {
+    return; // the header says that the replica does not answer
+  }
+  const operation = operations[path];
+  const parameters = operation.Parameters ?? [];
+  current = { path, fixed, previews: parameters.some((p) => p.Key === 'dry_run') };
+  const asked = parameters.filter((p) => !unasked.includes(p.Key) && !(p.Key in fixed));
+  const folded = asked.length > longForm ? asked.filter((p) => !main.includes(p.Key)) : [];
+  const fields = (some) => some.map((p) => field(p, present[p.Key]));
+  id('action-fields').replaceChildren(...fields(asked.filter((p) => !folded.includes(p))));
+  if (folded.length) id('action-fields').appendChild(element('details')).append(element('summary', 'More settings'), ...fields(folded));
+  id('action-title').textContent = [path.slice('/v1/'.length).replace('/', ' '), ...Object.values(fixed)].join(' ');
+  id('action-help').textContent = `${operation.Short}. ${operation.Long}`;
+  edited();
+  id('action').showModal();
+  if (!asked.length) id('action-close').focus(); // a second Enter must not end the day
+}
+
+// edited begins again: what was previewed is no longer what the form says.
+function edited() {
+  current.previewed = false;
+  show('', current.previews ? 'Show the changes' : 'Carry out');
+}
+
+// show writes a result, and labels the button for the next step. Without a label there is none.
+function show(text, next, failed = false) {
+  Object.assign(id('action-result'), { textContent: text, className: failed ? 'failed' : '' });
+  Object.assign(id('action-submit'), { textContent: next ?? '', hidden: !next, disabled: false });
+}
+
+// entered has the fields that the operator has changed.
+function entered() {
+  const values = { ...current.fixed };
+  let file;
+  for (const input of id('action-fields').querySelectorAll('input')) {
+    if (input.type === 'file') [file] = input.files;
+    else if (input.type === 'checkbox' && input.checked !== input.defaultChecked) values[input.name] = input.checked;
+    else if (input.type === 'password' && input.value) values[input.name] = input.value;
+    else if (input.type === 'text' && input.value !== input.defaultValue) values[input.name] = input.value.trim();
+  }
+  return { values, file };
+}
+
+function describeChange(c) {
+  const setting = (s) => (c.action === 'add' ? `${s.key} ${s.to}` : `${s.key} ${s.from || '(not set)'} → ${s.to || '(not set)'}`);
+  return [
+    `${c.action} ${c.kind} ${c.name}`, ...(c.settings ?? []).map(setting),
+    c.next_day && 'tick and lot from the next day', c.orders && `open orders that end: ${count(c.orders)}`, c.refused && `refused: ${c.refused}`,
+  ].filter(Boolean).join('; ');
+}
+
+function describe(answer) {
+  if (!('changes' in answer)) return ['Done.', answer.orders !== undefined && `Cancelled orders: ${count(answer.orders)}`].filter(Boolean).join('\n');
+  const changes = answer.changes ?? [];
+  const more = changes.length - shownChanges;
+  return [
+    !changes.length ? 'Nothing changes.' : answer.dry_run ? 'This would change:' : 'Done:',
+    ...changes.slice(0, shownChanges).map(describeChange),
+    more > 0 && `and ${count(more)} more changes`,
+    answer.dry_run && answer.needs_yes && `Mind: ${answer.needs_yes}.`,
+    ...(answer.warnings ?? []).map((warning) => `Warning: ${warning}`),
+    answer.password && `The password is shown only now: ${answer.password}`,
+  ].filter(Boolean).join('\n');
+}
+
+async function submit(event) {
+  event.preventDefault();
+  const action = current;
+  if (id('action-submit').hidden || id('action-submit').disabled) return;
+  const { values, file } = entered();
+  const preview = action.previews && !action.previewed;
+  if (preview) values.dry_run = true;
+  else if (action.needsYes) values.yes = true; // only to what the preview has shown
+  id('action-submit').disabled = true;
+  id('action-fields').inert = true;
+  id('action-result').textContent = 'Waiting for the leader…';
+  try {
+    const answer = await post(action.path, values, file);
+    if (action !== current) return;
+    Object.assign(action, { previewed: preview, needsYes: Boolean(answer.needs_yes) });
+    show(describe(answer), preview && answer.changes?.length ? 'Carry out' : undefined);
+    id('action-close').focus();
+  } catch (error) {
+    if (action !== current) return;
+    edited();
+    show(error.message, id('action-submit').textContent, true);
+  } finally {
+    id('action-fields').inert = false;
+    afterwards();
+  }
+}
+
+id('action-form').addEventListener('submit', submit);
+id('action-fields').addEventListener('input', edited);
+id('action-close').addEventListener('click', () => id('action').close());
+id('action').addEventListener('close', () => {
+  if (id('action').open) return; // the event comes late, and the next action is shown already
+  id('action-fields').replaceChildren(); // with a password, perhaps
+  show('');
+});

@@ -1,0 +1,65 @@
+// Charts of the rates and latencies of the last hour.
+
+import { createChart, LineSeries } from '../page/lightweight-charts.js';
+import { get } from './request.js';
+import { id } from './table.js';
+
+const slot = 10; // seconds
+const hour = 3600;
+
+const rate = (n) => n.toLocaleString('en', { maximumFractionDigits: 2 });
+const duration = (us) => (us >= 1000 ? `${rate(us / 1000)} ms` : `${rate(us)} µs`);
+
+class Chart {
+  // lines has two of [name, point => value]; a value is undefined where it is not known.
+  constructor(box, format, lines) {
+    Object.assign(this, { box, format, lines });
+    this.chart = createChart(box, {
+      autoSize: true, handleScroll: false, handleScale: false, layout: { attributionLogo: false }, // the page's foot has it
+      localization: { priceFormatter: format }, timeScale: { timeVisible: true, lockVisibleTimeRangeOnResize: true },
+    });
+    this.series = lines.map(() => this.chart.addSeries(LineSeries, { lineWidth: 2, priceLineVisible: false }));
+    matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => this.paint());
+    this.paint();
+  }
+
+  // paint takes the colours of the style sheet.
+  paint() {
+    const style = getComputedStyle(document.documentElement);
+    const colour = (name) => style.getPropertyValue(name).trim();
+    const line = { color: colour('--line') };
+    this.chart.applyOptions({
+      layout: { background: { color: colour('--panel') }, textColor: colour('--muted') },
+      grid: { vertLines: line, horzLines: line },
+      rightPriceScale: { borderColor: line.color }, timeScale: { borderColor: line.color },
+    });
+    this.series.forEach((series, i) => series.applyOptions({ color: colour(i ? '--sell' : '--accent') }));
+  }
+
+  draw(points) {
+    const last = points.at(-1);
+    if (!last) return;
+    const known = new Map(points.map((point) => [point.time, point]));
+    const times = Array.from({ length: hour / slot }, (_, i) => last.time - hour + slot * (i + 1));
+    this.lines.forEach(([, value], i) => {
+      const at = (time) => value(known.get(time) ?? {});
+      // The library joins the points on both sides of a gap, unless that piece has no colour.
+      const point = (time) => ({ time, value: at(time), ...(at(time + slot) === undefined && time < last.time && { color: 'transparent' }) });
+      this.series[i].setData(times.map((time) => (at(time) === undefined ? { time } : point(time))));
+    });
+    this.chart.timeScale().setVisibleLogicalRange({ from: 0, to: times.length });
+    const newest = this.lines.map(([name, value]) => `${name} ${value(last) === undefined ? 'none' : this.format(value(last))}`);
+    this.box.setAttribute('aria-label', `The last ${slot} seconds: ${newest.join(', ')}`);
+  }
+}
+
+const micro = (seconds) => seconds && seconds * 1e6;
+const charts = [
+  new Chart(id('rates'), rate, [['orders', (p) => p.orders_per_second], ['trades', (p) => p.trades_per_second]]),
+  new Chart(id('latencies'), duration, [['median', (p) => micro(p.p50_seconds)], ['99 %', (p) => micro(p.p99_seconds)]]),
+];
+
+export async function drawHour() {
+  const points = await get('/operator/last-hour').catch(() => []); // the header says if the replica does not answer
+  for (const chart of charts) chart.draw(points);
+}

@@ -1,0 +1,97 @@
+// The lists of sessions, participants, instruments, operators and actions. One is shown at a time;
+// the page's address says which.
+
+import { openAction } from './action.js';
+import { get } from './request.js';
+import { button, count, drawTable, element, id, time } from './table.js';
+
+const shownRows = 200;
+
+const act = (label, path, fixed, present) => button(label, () => openAction(`/v1/${path}`, fixed, present));
+const edits = (kind, key, row) => [act('Change', `${kind}/change`, { [key]: row[key] }, row), act('Remove', `${kind}/remove`, { [key]: row[key] })];
+const setting = (title, key, className) => [title, (row) => row[key], className];
+const figure = (title, key) => [title, (row) => count(row[key]), 'number'];
+
+const sessions = (title, kind) => ({
+  title, path: `${kind}/list`, rows: (answer) => answer[`${kind}s`], actions: [['Add', `${kind}/add`]],
+  columns: [
+    setting('Name', 'name'), setting('Participant', 'participant'),
+    ['State', (s) => (s.shut_out ? 'shut out' : s.connected ? 'connected' : 'not connected') + (s.drop_copy ? ', drop copy' : '')],
+    figure('Next in', 'next_in'), figure('Next out', 'next_out'), figure('Open orders', 'orders'),
+  ],
+  buttons: (s) => [act('Disconnect', 'disconnect', { session: s.name }), act('Cancel orders', 'cancel-orders', { session: s.name }), ...edits(kind, 'name', s)],
+});
+
+const lists = {
+  sessions: sessions('FIX sessions', 'session'),
+  accounts: sessions('OUCH accounts', 'account'),
+  participants: {
+    title: 'Participants', path: 'participant/list', rows: (answer) => answer.participants, actions: [['Add', 'participant/add']],
+    columns: [setting('Name', 'name'), setting('Group', 'group'), ['State', (p) => (p.blocked ? 'blocked' : 'may trade')], figure('Sessions', 'sessions')],
+    buttons: (p) => [
+      p.blocked ? act('Unblock', 'unblock', { participant: p.name }) : act('Block', 'block', { participant: p.name }),
+      act('Cancel orders', 'cancel-orders', { participant: p.name }), ...edits('participant', 'name', p),
+    ],
+  },
+  instruments: {
+    title: 'Instruments', path: 'instrument/list', rows: (answer) => answer.instruments,
+    actions: [['Add', 'instrument/add'], ['Import CSV', 'instrument/import']],
+    columns: [
+      setting('Symbol', 'symbol'), setting('Tick', 'tick', 'number'), setting('Lot', 'lot', 'number'), setting('Reference price', 'reference_price', 'number'),
+      figure('Open orders', 'orders'), ['State', (i) => [i.state === 'H' ? 'halted' : 'trading', i.pending].filter(Boolean).join('; '), 'long'],
+    ],
+    buttons: (i) => [
+      i.state === 'H' ? act('Resume', 'resume', { symbol: i.symbol }) : act('Halt', 'halt', { symbol: i.symbol }),
+      act('Cancel orders', 'cancel-orders', { symbol: i.symbol }), ...edits('instrument', 'symbol', i),
+    ],
+  },
+  operators: {
+    title: 'Operators', path: 'operator/list', rows: (answer) => answer.operators, actions: [['Add', 'operator/add']],
+    columns: [setting('Name', 'name')], buttons: (o) => edits('operator', 'name', o),
+  },
+  schedule: {
+    title: 'Schedule', path: 'schedule/show', rows: (answer) => answer.day,
+    columns: [setting('The day begins at', 'begins_at'), setting('Time zone', 'time_zone'), setting('Reset numbers', 'reset_numbers'), setting('The week begins on', 'week_begins')],
+    buttons: (day) => [act('Change', 'schedule/change', {}, day)],
+  },
+  actions: {
+    title: 'Record of actions', path: 'actions', rows: (answer) => answer.actions?.toReversed(),
+    columns: [['Time (UTC)', (a) => time(a.time_ns)], setting('Operator', 'operator'), setting('Action and result', 'text', 'long')],
+  },
+};
+
+const chosen = () => (Object.hasOwn(lists, location.hash.slice(1)) ? location.hash.slice(1) : 'sessions');
+let shown = { rows: [] };
+
+function draw() {
+  const list = lists[chosen()];
+  const wanted = id('filter').value.trim().toLowerCase();
+  const rows = shown.rows.filter((row) => !wanted || list.columns.some(([, value]) => String(value(row) ?? '').toLowerCase().includes(wanted)));
+  drawTable(id('list'), list.columns, rows.slice(0, shownRows), list.buttons);
+  const cut = `The first ${shownRows} of ${count(rows.length)}. Use the filter to find others.`;
+  id('list-note').textContent = shown.note ?? (rows.length > shownRows ? cut : rows.length ? '' : 'None');
+}
+
+export async function loadList() {
+  const list = lists[chosen()];
+  const loaded = await get(`/v1/${list.path}`).then(
+    (answer) => ({ rows: list.rows(answer) ?? [] }),
+    (error) => ({ rows: [], note: `The list cannot be read: ${error.message}` }),
+  );
+  if (list !== lists[chosen()]) return;
+  shown = loaded;
+  draw();
+}
+
+function choose() {
+  for (const tab of id('tabs').children) tab.ariaCurrent = tab.hash === `#${chosen()}` ? 'page' : null;
+  id('list-actions').replaceChildren(...(lists[chosen()].actions ?? []).map(([label, path]) => act(label, path)));
+  id('filter').value = '';
+  shown = { rows: [], note: 'Loading…' };
+  draw();
+}
+
+id('tabs').append(...Object.entries(lists).map(([name, list]) => element('a', list.title, { href: `#${name}` })));
+id('filter').addEventListener('input', draw);
+addEventListener('hashchange', () => { choose(); loadList(); });
+choose();

@@ -1,0 +1,39 @@
+// Requests to the replica that serves the page. The browser adds the operator's login.
+
+const readTimeout = 10_000; // ms
+// A page whose own address has a name and password in it may not fetch relative addresses.
+const address = (path) => location.origin + path;
+
+async function decode(answer) {
+  if (!answer.ok) throw new Error((await answer.text()).trim() || `status ${answer.status}`);
+  return answer.json();
+}
+
+export async function get(path) {
+  return decode(await fetch(address(path), { cache: 'no-store', signal: AbortSignal.timeout(readTimeout) }));
+}
+
+// post sends the values in the body, so that no log has a password. A file takes their place there.
+export async function post(path, values, file) {
+  const form = new URLSearchParams(values);
+  const headers = { 'Exchange-Page': '1' };
+  // Without a referrer policy of its own, the request would not name the page's origin.
+  const options = { method: 'POST', headers, referrerPolicy: 'same-origin', body: file ?? form };
+  if (file) headers['Content-Type'] = 'application/octet-stream';
+  return decode(await fetch(address(file ? `${path}?${form}` : path), options));
+}
+
+// poll calls look again and again while the page is visible. A slow answer lengthens the pause, so
+// that long lists take little of a replica's time. The function that it returns looks at once.
+export function poll(every, look) {
+  let timer;
+  async function turn() {
+    const began = performance.now();
+    if (!document.hidden) await look();
+    clearTimeout(timer);
+    timer = setTimeout(turn, Math.min(Math.max(every, 10 * (performance.now() - began)), 5 * every));
+  }
+  document.addEventListener('visibilitychange', turn);
+  turn();
+  return turn;
+}
