@@ -127,8 +127,8 @@ func (o *watchOptions) complete(symbol string) (_ string, err error) {
 	if _, o.Cluster, err = describedBy(o.config, o.dir); err != nil {
 		return "", err
 	}
-	l, listed, unanswered := o.Cluster.Products().Find(symbol)
-	if known := o.Cluster.Symbols(); !listed && (unanswered == nil || !slices.Contains(known, symbol)) {
+	l, listed, _ := o.Cluster.Products().Find(symbol)
+	if known := o.Cluster.Symbols(); !listed {
 		const shown = 20
 		if len(known) > shown {
 			known = append(known[:shown], "…")

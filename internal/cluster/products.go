@@ -25,13 +25,16 @@ type product struct {
 	QuantityDecimals int    `json:"quantity_decimals"`
 }
 
-// productsLast is how long an answer is used.
-const productsLast = 2 * time.Second
+// An answer is used for productsLast, and for unknownLasts if it lacks the instrument.
+const productsLast, unknownLasts = 2 * time.Second, 50 * time.Millisecond
+
+// productsTimeout lets a replica with many instruments read its feed first.
+const productsTimeout = 4 * time.Second
 
 // Products finds the instruments that a running cluster lists now, which its file may lack. Any
 // goroutine may use it.
 type Products struct {
-	addresses []string
+	file *File
 
 	mu    sync.Mutex
 	asked time.Time
@@ -40,36 +43,51 @@ type Products struct {
 }
 
 // Products asks the replicas of the file.
-func (f *File) Products() *Products { return &Products{addresses: f.Addresses(Replica.HTTPAddress)} }
+func (f *File) Products() *Products { return &Products{file: f} }
 
-// Find takes a symbol or a feed symbol. The error says that no replica has ever answered.
+// Find takes a symbol or a feed symbol. While no replica has answered it takes the file's
+// instrument, and gives an error if there is none.
 func (p *Products) Find(symbol string) (l Listed, found bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if time.Since(p.asked) > productsLast {
 		p.ask()
 	}
+	if l, found = p.listed(symbol); !found && p.err == nil && time.Since(p.asked) > unknownLasts {
+		p.ask()
+		l, found = p.listed(symbol)
+	}
+	if p.all != nil {
+		return l, found, nil
+	}
+	for _, i := range p.file.Instruments {
+		if i.Symbol == symbol || i.Spec().FeedSymbol == symbol {
+			t, err := i.Terms()
+			return Listed{t.Symbol, t.OnFeed(), t.Decimals}, err == nil, err
+		}
+	}
+	return l, false, p.err
+}
+
+func (p *Products) listed(symbol string) (l Listed, found bool) {
 	escaped := url.PathEscape(symbol)
 	for _, q := range p.all {
 		switch d := book.MakeDecimals(q.PriceDecimals, q.QuantityDecimals); {
 		case q.Symbol == "" && (q.ID == escaped || q.Base == escaped):
 			l, found = Listed{symbol, symbol, 0}, true
 		case q.Symbol != "" && (q.Symbol == symbol || q.FeedSymbol == symbol) && d.Valid():
-			return Listed{q.Symbol, q.FeedSymbol, d}, true, nil
+			return Listed{q.Symbol, q.FeedSymbol, d}, true
 		}
 	}
-	if p.all == nil {
-		return l, false, p.err
-	}
-	return l, found, nil
+	return l, found
 }
 
 // ask keeps the last answer if there is no new one.
 func (p *Products) ask() {
 	p.err = errors.New("no replica has a port http")
-	for _, at := range p.addresses {
+	for _, at := range p.file.Addresses(Replica.HTTPAddress) {
 		var all []product
-		if p.err = get(at, "/products", queryTimeout, &all); p.err == nil {
+		if p.err = get(at, "/products", productsTimeout, &all); p.err == nil {
 			p.all = all
 			break
 		}

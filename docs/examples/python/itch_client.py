@@ -28,18 +28,29 @@ def feed(conn: socket.socket) -> Iterator[bytes]:
             last_sent = time.monotonic()
 
 
+def trade(shares: int, price: int, decimals: int) -> None:
+    """Print a trade. decimals is like 10205, for 2 in prices and 5 in quantities; 0: 4 and 0."""
+    of_price, of_shares = divmod(decimals - 10_000, 100) if decimals else (4, 0)
+    quantity = f"{shares / 10**of_shares:.{of_shares}f}"
+    shown = of_price if decimals else 2
+    print(f"trade {quantity} at {price / 10**of_price:.{shown}f}", flush=True)
+
+
 def main(address: str) -> None:
     host, _, port = address.rpartition(":")
     # An execution names only the resting order, so keep each order's shares and price.
     orders: dict[int, tuple[int, int]] = {}
+    decimals = 0
     with socket.create_connection((host, int(port)), timeout=30) as conn:
         for m in feed(conn):
             # A message begins with 11 bytes: type, instrument, tracking number, time.
             kind, ref = m[:1], int.from_bytes(m[11:19], "big")
-            if kind in b"AFP" and m[24:32] == SYMBOL:
+            if kind == b"R" and m[11:19] == SYMBOL:  # the instrument is listed
+                (decimals,) = struct.unpack_from(">I", m, 34)
+            elif kind in b"AFP" and m[24:32] == SYMBOL:
                 shares, price = struct.unpack_from(">I8xI", m, 20)
                 if kind == b"P":  # a hidden order traded
-                    print(f"trade {shares} at {price / 10_000:.2f}", flush=True)
+                    trade(shares, price, decimals)
                 else:  # an order was added
                     orders[ref] = shares, price
             elif kind in b"EXUD" and ref in orders:  # D, deleted, needs only the pop
@@ -52,7 +63,7 @@ def main(address: str) -> None:
                     if left > shares:
                         orders[ref] = left - shares, price
                     if kind == b"E":
-                        print(f"trade {shares} at {price / 10_000:.2f}", flush=True)
+                        trade(shares, price, decimals)
     sys.exit("the exchange closed the connection")
 
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import BinaryIO
 
 QUANTITY = 100
-PRICE = 10_0000  # prices have four implied decimals
+PRICE = 10_0000  # prices of shares have four implied decimals
 
 
 def packet(kind: bytes, payload: bytes = b"") -> bytes:

@@ -27,7 +27,7 @@ func main() {
 	session.Connect(now())
 	session.NewOrderSingle(now(), &fix.Order{
 		ClOrdID: fmt.Append(nil, now()), Symbol: []byte("XYZ1"), Side: book.Buy, Qty: 100,
-		Type: book.Limit, Price: 10_0000, TIF: book.ImmediateOrCancel, // prices have four implied decimals
+		Type: book.Limit, Price: 10_0000, TIF: book.ImmediateOrCancel, // four implied decimals: see SetDecimals
 	})
 	for buf := make([]byte, 4096); ; {
 		n, err := conn.Write(session.Bytes())

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"math"
 	"os"
 
 	"exchange/marketdata/client"
@@ -20,7 +21,13 @@ func main() {
 	log.Fatal(feed.Run(context.Background(), func(_ uint64, message []byte) error {
 		change, err := books.ApplyBytes(message)
 		if err == nil && change.Traded() && change.Book == books.Book("XYZ1") {
-			fmt.Printf("trade %d at %.2f\n", change.Shares, float64(change.Price)/10_000)
+			d := change.Book.Decimals // 4 for prices and 0 for quantities, unless the instrument has others
+			shown := d.Price()
+			if d == 0 {
+				shown = 2
+			}
+			fmt.Printf("trade %.*f at %.*f\n", d.Quantity(), float64(change.Shares)/math.Pow10(d.Quantity()),
+				shown, float64(change.Price)/math.Pow10(d.Price()))
 		}
 		return err
 	}))

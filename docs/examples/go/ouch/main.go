@@ -21,7 +21,7 @@ func main() {
 
 	order := ouch.Request{
 		Type: ouch.EnterOrder, Symbol: ouch.MakeSymbol("XYZ1"), Side: ouch.SideBuy, Quantity: 100,
-		Price: 10_0000, TimeInForce: ouch.TIFImmediate, // prices have four implied decimals
+		Price: 10_0000, TimeInForce: ouch.TIFImmediate, // prices of shares have four implied decimals
 		Display: ouch.DisplayVisible, Capacity: ouch.CapacityAgency, Sweep: 'N', Cross: ouch.CrossNone,
 	}
 	left := order.Quantity
