@@ -179,6 +179,14 @@ func inBrowser(t *testing.T, b *browser) {
 	// The demo starts the killed replica again, and nothing is said of it then.
 	b.until("/^Live from replica \\d$/.test(document.querySelector('#source').textContent)")
 
+	// An instrument with decimals of its own.
+	b.eval("const list = document.querySelector('#instrument'); list.value = 'BTC-USD'; list.dispatchEvent(new Event('change'))")
+	b.until("/\\d{5}\\.\\d\\d\\s+0\\.0\\d+/.test(document.querySelector('#trade-rows tr')?.innerText)")
+	b.until("/\\d{5}\\.\\d\\d\\s+0\\.\\d+/.test(document.querySelector('#asks').innerText)")
+	b.eval("document.querySelector('#quantity').value = '0.00007'")
+	b.enter("#price", "650000.01")
+	b.until("/Buy 0\\.00007 BTC-USD.*650000\\.01.*0\\.00007 at \\d{5}\\..*filled/s.test(" + newest + ")")
+
 	b.call("Emulation.setDeviceMetricsOverride", map[string]any{"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": true}, nil)
 	b.until("innerWidth === 360 && document.documentElement.scrollWidth <= 360")
 	for _, fault := range b.faults {

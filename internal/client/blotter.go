@@ -15,7 +15,7 @@ type Order struct {
 	Side   byte // '1' buy, '2' sell
 	// Number is the exchange's OrderID.
 	Number uint64
-	// Price in 1/10,000, quantities in shares.
+	// Price and quantities are in the units of fix.Received.
 	Price, Qty, Cum, Leaves int64
 	// Asked: a cancel or replace is under way.
 	Asked bool

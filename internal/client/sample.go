@@ -14,19 +14,31 @@ import (
 
 // SampleOptions of one of the demo's traders.
 type SampleOptions struct {
-	Number    int // 0 …: even ones quote, odd ones take
-	Session   Credentials
-	Addresses []string
-	Symbols   []string
+	Number      int // 0 …: even ones quote, odd ones take
+	Session     Credentials
+	Addresses   []string
+	Instruments []SampleInstrument
+}
+
+// SampleInstrument says how the traders trade an instrument, in its units.
+type SampleInstrument struct {
+	Symbol   string
+	Decimals book.Decimals
+	// Price is where they start, Step how far apart their prices are, and Size their smallest
+	// order.
+	Price, Step, Size int64
+}
+
+// SampleShare is an instrument that starts at 100.00.
+func SampleShare(symbol string) SampleInstrument {
+	return SampleInstrument{Symbol: symbol, Price: 100_0000, Step: 100, Size: 10}
 }
 
 // Sample traders' habits.
 const (
-	sampleMid     = 100_0000 // price they start around, 1/10,000
-	sampleTick    = 100      // 0.01
 	samplePause   = 20 * time.Millisecond
 	sampleOpenMax = 24 // orders each keeps open
-	sampleDepth   = 8  // ticks from the middle at most
+	sampleDepth   = 8  // steps from the middle at most
 )
 
 // sample is one trader: it quotes around a price that wanders, cancels and replaces what lies far
@@ -43,11 +55,14 @@ type sample struct {
 func RunSample(ctx context.Context, o SampleOptions) {
 	s := &sample{o: o, rng: rand.New(rand.NewPCG(uint64(o.Number)+1, uint64(time.Now().UnixNano()))), blotter: NewBlotter()}
 	s.next = int(time.Now().UnixMilli()) // an earlier demo in this market has used lower ids
-	s.mid = slices.Repeat([]int64{sampleMid}, len(o.Symbols))
 	c := New(Options{
 		Credentials: o.Session, Addresses: o.Addresses, AdoptNumbers: true,
 		OnReceived: s.take,
 	})
+	for _, in := range o.Instruments {
+		s.mid = append(s.mid, in.Price)
+		c.Initiator.SetDecimals(in.Symbol, in.Decimals)
+	}
 	var session sync.WaitGroup
 	defer session.Wait()
 	session.Go(func() { c.Run(ctx) })
@@ -70,9 +85,13 @@ func (s *sample) take(_ *fix.Initiator, r *fix.Received, _ int64) {
 		clear(s.blotter.Executions)
 		clear(s.blotter.Answers)
 	}
-	if at := slices.Index(s.o.Symbols, Text8(r.Symbol)); at >= 0 && r.Is("8") && r.ExecType == 'F' {
+	if at := s.indexOf(r.Symbol); at >= 0 && r.Is("8") && r.ExecType == 'F' {
 		s.mid[at] = r.LastPx
 	}
+}
+
+func (s *sample) indexOf(symbol [8]byte) int {
+	return slices.IndexFunc(s.o.Instruments, func(in SampleInstrument) bool { return in.Symbol == Text8(symbol) })
 }
 
 func (s *sample) act(i *fix.Initiator, now int64) {
@@ -80,16 +99,17 @@ func (s *sample) act(i *fix.Initiator, now int64) {
 		s.change(i, now)
 		return
 	}
-	at := s.rng.IntN(len(s.o.Symbols))
-	o := fix.Order{ClOrdID: []byte(s.id()), Symbol: []byte(s.o.Symbols[at]), Side: book.Side(s.rng.IntN(2)), Qty: int64(1+s.rng.IntN(10)) * 10}
-	away := int64(1+s.rng.IntN(sampleDepth)) * sampleTick
+	at := s.rng.IntN(len(s.o.Instruments))
+	in := &s.o.Instruments[at]
+	o := fix.Order{ClOrdID: []byte(s.id()), Symbol: []byte(in.Symbol), Side: book.Side(s.rng.IntN(2)), Qty: int64(1+s.rng.IntN(10)) * in.Size}
+	away := int64(1+s.rng.IntN(sampleDepth)) * in.Step
 	if s.o.Number%2 == 1 && s.rng.IntN(3) == 0 {
-		away, o.TIF = -int64(s.rng.IntN(4))*sampleTick, book.ImmediateOrCancel
+		away, o.TIF = -int64(s.rng.IntN(4))*in.Step, book.ImmediateOrCancel
 	}
 	if o.Side == book.Buy {
 		away = -away
 	}
-	o.Price = max(s.mid[at]+away+int64(s.rng.IntN(3)-1)*sampleTick, sampleTick)
+	o.Price = max(s.mid[at]+away+int64(s.rng.IntN(3)-1)*in.Step, in.Step)
 	i.NewOrderSingle(now, &o)
 }
 
@@ -101,7 +121,9 @@ func (s *sample) change(i *fix.Initiator, now int64) {
 			continue
 		}
 		o := open.Ask(s.id())
-		o.Price += int64(s.rng.IntN(5)-2) * sampleTick
+		if at := s.indexOf(open.Symbol); at >= 0 {
+			o.Price += int64(s.rng.IntN(5)-2) * s.o.Instruments[at].Step
+		}
 		if s.rng.IntN(3) == 0 && o.Price > 0 {
 			i.OrderCancelReplaceRequest(now, o)
 		} else {

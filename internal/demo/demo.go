@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/client"
 	"exchange/internal/client/pagedesk"
 	"exchange/internal/client/watch"
@@ -21,6 +22,9 @@ const (
 	startNotice          = 5 * time.Second
 )
 
+// bitcoin shows an instrument with decimals of its own: from 65,000.00, and from 0.00125 an order.
+var bitcoin = client.SampleInstrument{Symbol: "BTC-USD", Decimals: book.MakeDecimals(2, 5), Price: 65_000_00, Step: 250, Size: 125}
+
 // Demo is a cluster that takes orders.
 type Demo struct {
 	*cluster.Cluster
@@ -33,6 +37,7 @@ type Demo struct {
 func Start(ctx context.Context, o cluster.Options) (*Demo, error) {
 	o.Demo, o.Market = true, func(cfg *config.Config) {
 		cluster.SampleMarket(cfg)
+		cfg.Instruments = append(cfg.Instruments, config.Instrument{Symbol: bitcoin.Symbol, Tick: "0.01", Lot: "0.00001"})
 		pagedesk.AddSession(cfg)
 	}
 	c, err := cluster.Start(o)
@@ -64,11 +69,15 @@ func (d *Demo) OperatorURL() string {
 // it gets a line for each trade that a person can follow, and notice gets the news of that feed.
 func (d *Demo) Run(ctx context.Context, traders int, trade, notice func(string)) {
 	file := d.Describe()
+	traded := []client.SampleInstrument{bitcoin}
+	for _, symbol := range cluster.ActiveSymbols {
+		traded = append(traded, client.SampleShare(symbol))
+	}
 	var work sync.WaitGroup
 	for i := range traders {
 		work.Go(func() {
 			client.RunSample(ctx, client.SampleOptions{
-				Number: i, Symbols: cluster.ActiveSymbols, Session: client.Credentials(file.FIXSessions[i]),
+				Number: i, Instruments: traded, Session: client.Credentials(file.FIXSessions[i]),
 				Addresses: file.Addresses(cluster.Replica.FIXAddress),
 			})
 		})

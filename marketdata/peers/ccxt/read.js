@@ -12,6 +12,9 @@ if (process.argv.length !== 3) {
 }
 const cluster = JSON.parse(fs.readFileSync(process.argv[2]));
 
+// unified is ccxt's name of an instrument.
+const unified = ({ symbol }) => symbol.includes('-') ? symbol.replace('-', '/') : `${symbol}/USD`;
+
 let failures = 0;
 function check(ok, what) {
   console.log(`${ok ? 'ok  ' : 'FAIL'} ${what}`);
@@ -49,7 +52,9 @@ async function read(replica, symbol) {
   try {
     await exchange.loadHttpProxyAgent(); // ccxt opens plain ws:// only with it
     const markets = await within(exchange.loadMarkets(), 'markets');
-    check(cluster.instruments.every(i => markets[`${i.symbol}/USD`]?.active), `markets: all ${cluster.instruments.length} instruments, active`);
+    check(cluster.instruments.every(i => markets[unified(i)]?.active), `markets: all ${cluster.instruments.length} instruments, active`);
+    const { amount, price } = markets['BTC/USD'].precision;
+    check(amount === 0.00001 && price === 0.01, `markets: BTC/USD in steps of ${amount} at ${price}`);
     check(Math.abs((await within(exchange.fetchTime(), 'time')) - Date.now()) < 60_000, 'time');
     for (const end = Date.now() + patience; Date.now() < end && (await within(exchange.fetchTrades(symbol), 'trades')).length === 0;) {
       await new Promise(resolve => setTimeout(resolve, 100)); // the demo's traders have just begun
@@ -77,9 +82,9 @@ async function read(replica, symbol) {
   }
 }
 
-const symbol = `${cluster.instruments[0].symbol}/USD`;
 try {
-  for (const replica of cluster.replicas) await read(replica, symbol);
+  for (const replica of cluster.replicas) await read(replica, unified(cluster.instruments[0]));
+  await read(cluster.replicas[0], 'BTC/USD');
 } catch (error) {
   check(false, String(error?.stack ?? error));
 }
