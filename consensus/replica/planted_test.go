@@ -38,7 +38,6 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"cut without setting aside", "TestContinueFromAReplicaFarBehind", "have set their entries aside"},
 		{"record freed when it is written", "TestStreamsOutlastTheLeader", "never: all records are applied"},
 		{"streams continue before Lead", "TestStreamsOutlastTheLeader", "wrong record"},
-		{"a deposed leader drops its records", "TestStreamsOutlastHandovers", "never: all records are applied"},
 		{"record taken unchecked", "TestStreamsUnderFaults", "wrong record"},
 		{"record of any lap or stream", "TestStreamsUnderFaults", "wrong record"},
 		{"records of an ended stream are taken", "TestASilentMemberLosesItsStream", "which has ended"},

@@ -68,7 +68,7 @@ type Record struct {
 	Kind   RecordKind
 	Member int
 	After  Stream // what Streamer.Stream must return once the record is applied
-	Data   []byte // of a RecordData; valid until the next record is peeked at
+	Data   []byte // of a RecordData; not to be changed, and valid until the next Peek or Send
 	Reason string // of a RecordEnd
 }
 

@@ -67,18 +67,37 @@ func (r ring) piece(from, to uint64) (at uint64, b []byte) {
 	return at, r[at:min(at+to-from, uint64(len(r)))]
 }
 
-// put writes a record. scratch has room for checkedBytes and the data.
-func (r ring) put(number, offset uint64, data, scratch []byte) {
-	copy(scratch[checkedBytes:], data)
+// put writes a record without its CRC, which a leader's own records never need.
+func (r ring) put(offset uint64, data []byte) {
 	at := offset % uint64(len(r))
 	binary.LittleEndian.PutUint32(r[at:], uint32(len(data)))
-	binary.LittleEndian.PutUint32(r[at+4:], checksum(number, offset, scratch[:checkedBytes+len(data)]))
-	n := copy(r[at+recordHeader:], data)
-	copy(r, data[n:])
+	if n := copy(r[at+recordHeader:], data); n < len(data) {
+		copy(r, data[n:])
+	}
 }
 
-// get copies the record at an offset into scratch, and returns its data if it is complete. The copy
-// is checked, since the ring may change meanwhile.
+// peek returns the data of a record that put has written: in place, unless it wraps.
+func (r ring) peek(offset uint64, scratch []byte) []byte {
+	at := offset % uint64(len(r))
+	length, rest := int(binary.LittleEndian.Uint32(r[at:])), r[at+recordHeader:]
+	if length <= len(rest) {
+		return rest[:length]
+	}
+	return r.copyOut(at, scratch[:length])
+}
+
+// seal adds the CRC to a record that put has written, and returns the offset behind it. scratch has
+// room for checkedBytes and the data.
+func (r ring) seal(number, offset uint64, scratch []byte) uint64 {
+	at := offset % uint64(len(r))
+	scratch = scratch[:checkedBytes+binary.LittleEndian.Uint32(r[at:])]
+	data := r.copyOut(at, scratch[checkedBytes:])
+	binary.LittleEndian.PutUint32(r[at+4:], checksum(number, offset, scratch))
+	return offset + recordSize(len(data))
+}
+
+// get copies a record of another member into scratch, and returns its data if it is complete. The
+// copy is checked, since the ring may change meanwhile.
 func (r ring) get(number, offset uint64, scratch []byte) (data []byte, ok bool) {
 	at := offset % uint64(len(r))
 	length, sum := binary.LittleEndian.Uint32(r[at:]), binary.LittleEndian.Uint32(r[at+4:])
@@ -86,10 +105,16 @@ func (r ring) get(number, offset uint64, scratch []byte) (data []byte, ok bool) 
 		return nil, false
 	}
 	scratch = scratch[:checkedBytes+length]
-	data = scratch[checkedBytes:]
-	n := copy(data, r[at+recordHeader:])
-	copy(data[n:], r)
+	data = r.copyOut(at, scratch[checkedBytes:])
 	return data, checksum(number, offset, scratch) == sum || planted("record taken unchecked")
+}
+
+// copyOut fills data from the record at a place of the ring.
+func (r ring) copyOut(at uint64, data []byte) []byte {
+	if n := copy(data, r[at+recordHeader:]); n < len(data) {
+		copy(data[n:], r)
+	}
+	return data
 }
 
 // checksum fills the first checkedBytes of b, which the data follow, and returns the CRC.

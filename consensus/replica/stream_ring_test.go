@@ -11,7 +11,8 @@ import (
 // The record wraps around the ring's end.
 func ringWithRecord() (r ring, number, offset uint64, data []byte) {
 	r, number, offset, data = make(ring, 64), 3<<incarnationShift, 5*64+48, []byte("buy 100 at 1001, then")
-	r.put(number, offset, data, make([]byte, 100))
+	r.put(offset, data)
+	r.seal(number, offset, make([]byte, 100))
 	return r, number, offset, data
 }
 

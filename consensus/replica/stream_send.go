@@ -13,6 +13,7 @@ type sender struct {
 	wish    wish
 	open    bool
 	kept    uint64 // offset of the first record that is not applied here
+	sealed  uint64 // the records before this offset have their CRC, or are freed
 	end     uint64
 	scratch []byte // for one record
 
@@ -41,7 +42,7 @@ func (s *Streams) Send(record []byte) bool {
 		return false
 	}
 	o := &s.own
-	s.rings.own.put(o.wish.number(), o.end, record, o.scratch)
+	s.rings.own.put(o.end, record)
 	o.end += recordSize(len(record))
 	s.worked, s.activeAt = true, s.r.now
 	return true
@@ -96,7 +97,7 @@ func (s *Streams) close(reason string) bool {
 	if !o.open {
 		return false
 	}
-	o.open, o.kept, o.end = false, 0, 0
+	o.open, o.kept, o.sealed, o.end = false, 0, 0, 0
 	s.app.StreamClosed(reason)
 	return true
 }
@@ -131,6 +132,9 @@ func (s *Streams) write(l *streamLink) {
 	}
 	if c.wish != o.wish {
 		c.sent = 0
+	}
+	for o.sealed = max(o.sealed, o.kept); o.sealed < o.end; {
+		o.sealed = g.own.seal(o.wish.number(), o.sealed, o.scratch)
 	}
 	for c.sent = max(c.sent, o.kept); c.sent < o.end; {
 		at, piece := g.own.piece(c.sent, o.end)

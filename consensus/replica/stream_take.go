@@ -109,9 +109,9 @@ func (t *taker) next() {
 // look finds the next record of a member.
 func (s *Streams) look(m *source) bool {
 	g, t := s.rings, &s.all
-	w, end, records := s.own.wish, s.own.end, g.own
-	if m.id != s.local() {
-		w, end, records = wish(g.control(m.id, wordWish)), g.control(m.id, wordEnd), g.of(m.id)
+	w, end, own := s.own.wish, s.own.end, m.id == s.local()
+	if !own {
+		w, end = wish(g.control(m.id, wordWish)), g.control(m.id, wordEnd)
 	}
 	if w.open() && w.number() > m.at.Number && s.gone(m.id, w.number()) == "" {
 		t.record = Record{Kind: RecordBegin, Member: int(m.id), After: Stream{Number: w.number(), Open: true}}
@@ -133,10 +133,15 @@ func (s *Streams) look(m *source) bool {
 	if w != wishOpen(m.at.Number) || end <= m.at.Offset {
 		return false
 	}
-	data, ok := records.get(m.at.Number, m.at.Offset, t.scratch)
-	t.record = Record{Kind: RecordData, Member: int(m.id), After: m.at, Data: data}
-	t.record.After.Offset += recordSize(len(data))
-	return ok
+	t.record = Record{Kind: RecordData, Member: int(m.id), After: m.at}
+	complete := true
+	if own {
+		t.record.Data = g.own.peek(m.at.Offset, t.scratch)
+	} else {
+		t.record.Data, complete = g.of(m.id).get(m.at.Number, m.at.Offset, t.scratch)
+	}
+	t.record.After.Offset += recordSize(len(t.record.Data))
+	return complete
 }
 
 // gone says why a member cannot have the stream with the number; empty: it can.

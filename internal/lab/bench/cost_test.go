@@ -17,6 +17,7 @@ import (
 	"exchange/book"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/gateway"
 	"exchange/internal/lab/orderflow"
 	"exchange/internal/server"
 	"exchange/rdmaio/sim"
@@ -51,6 +52,7 @@ var workloads = []struct {
 	{"book_copy", bookWorkload(costClient{dropCopy: true}), 0.05},
 	{"book_account_parties_copy", bookWorkload(costClient{account: true, parties: true, dropCopy: true}), 0.05},
 	{"fix_plain", fixWorkload(costClient{}), 0.05},
+	{"fix_plain_streamed", fixWorkload(costClient{streamed: true}), 0.05},
 	{"fix_account", fixWorkload(costClient{account: true}), 0.05},
 	{"fix_account_parties", fixWorkload(costClient{account: true, parties: true}), 1.3},
 	{"fix_account_parties_copy", fixWorkload(costClient{account: true, parties: true, dropCopy: true}), 2.5},
@@ -168,14 +170,14 @@ func bookWorkload(client costClient) func(*testing.T) cost {
 	}
 }
 
-// costClient says what a client's orders have.
-type costClient struct{ account, parties, dropCopy bool }
+// costClient says what a client's orders have. streamed: the replica has gateway.serve = 'all'.
+type costClient struct{ account, parties, dropCopy, streamed bool }
 
 // fixWorkload is FIX bytes in and FIX bytes out through one replica, without kernel and journal.
 func fixWorkload(client costClient) func(*testing.T) cost {
 	return func(t *testing.T) cost {
 		_, warmUp, requests := costFlow(t)
-		v := openVirtualVenue(t, client.dropCopy)
+		v := openVirtualVenue(t, client)
 		trader := v.sessions[0]
 		sides := map[book.ClientID]book.Side{}
 		reads, _ := client.encode(trader.fixClient, warmUp, sides)
@@ -250,12 +252,15 @@ type virtualSession struct {
 	connection *server.VirtualConnection
 }
 
-func openVirtualVenue(t *testing.T, dropCopy bool) *virtualVenue {
+func openVirtualVenue(t *testing.T, client costClient) *virtualVenue {
 	c := config.Default()
 	c.Provider, c.Durability, c.Members = "sim", "none", []config.Member{{ID: 1}}
 	c.Instruments, c.OUCHAccounts = []config.Instrument{{Symbol: "S0", Tick: "0.01", Lot: 1}}, nil
 	c.FIXSessions = []config.FIXSession{{Sender: fixSender(1), Target: cluster.Target, Participant: "FIRM1"}}
-	if dropCopy {
+	if c.Gateway.Serve = gateway.ServeLeader; client.streamed {
+		c.Gateway.Serve = gateway.ServeAll
+	}
+	if client.dropCopy {
 		c.FIXSessions = append(c.FIXSessions,
 			config.FIXSession{Sender: fixSender(2), Target: cluster.Target, Participant: "FIRM1", DropCopy: true})
 	}
