@@ -13,6 +13,7 @@ export class Feed {
     this.on = on;
     this.at = 0; // index of the replica that is asked
     this.failed = 0; // replicas asked in vain, one after the other
+    this.products = 0; // how many are listed: their status is one message, and may take a ms for each
   }
 
   // show begins with another instrument.
@@ -41,13 +42,14 @@ export class Feed {
         this.on.begin(replica, message.session);
       } else {
         this.on.message(message);
+        if (socket === this.socket) this.watch(socket); // the time that this took is no silence
       }
     };
   }
 
   watch(socket) {
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => this.lost(socket, 'is silent'), silence);
+    this.timer = setTimeout(() => this.lost(socket, 'is silent'), silence + this.products);
   }
 
   // lost goes on at the next replica.
@@ -64,8 +66,8 @@ export class Feed {
 }
 
 // ask gives the answer of a replica to a REST request.
-export async function ask(replica, path) {
-  const answer = await fetch(replica.url + path, { signal: AbortSignal.timeout(silence) });
+export async function ask(replica, path, patience = silence) {
+  const answer = await fetch(replica.url + path, { signal: AbortSignal.timeout(patience) });
   const body = await answer.json();
   if (!answer.ok) throw new Error(body.message);
   return body;

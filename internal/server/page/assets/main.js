@@ -77,7 +77,7 @@ async function notice(text, gone, replica) {
   say(text);
   for (let back = false; !back && id('source').textContent === text; ) {
     await new Promise((wait) => setTimeout(wait, 1000));
-    back = await ask(gone, '/products').then(() => true, () => false);
+    back = await ask(gone, `/products/${feed.product}`).then(() => true, () => false);
     if (back && id('source').textContent === text) live(replica);
   }
 }
@@ -99,6 +99,7 @@ function quote(m) {
 function list(products) {
   const select = id('instrument');
   listed = new Map(products.map((p) => [p.id, p]));
+  feed.products = products.length;
   const options = [...select.options];
   products.forEach((p, i) => {
     const option = options[i] ?? select.appendChild(document.createElement('option'));
@@ -108,7 +109,7 @@ function list(products) {
   });
   for (const option of options.slice(products.length)) option.remove();
   if (feed.product && !listed.has(feed.product) && products.length) show(products[0].id); // it was removed
-  if (feed.product) select.value = feed.product;
+  if (feed.product && select.value !== feed.product) select.value = feed.product;
 }
 
 const symbolOf = (product) => product.symbol ?? product.base_currency;
@@ -142,7 +143,7 @@ setInterval(() => {
 // begin asks the replicas for the instruments until one answers.
 for (let at = 0; !feed.product; at++) {
   try {
-    const products = await ask(cluster.replicas[at % cluster.replicas.length], '/products');
+    const products = await ask(cluster.replicas[at % cluster.replicas.length], '/products', 3500 * (at + 1)); // the list may be long
     const wanted = decodeURIComponent(location.hash.slice(1));
     list(products);
     show((products.find((p) => p.id === wanted) ?? products[0]).id);
