@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"fmt"
 	"slices"
 
 	"exchange/rdmaio"
@@ -136,6 +137,9 @@ func (s *Streams) look(m *source) bool {
 	t.record = Record{Kind: RecordData, Member: int(m.id), After: m.at}
 	complete := true
 	if own {
+		if m.at.Offset < s.own.kept {
+			panic(fmt.Sprintf("the own record at offset %d is taken twice: the state is at %d", m.at.Offset, s.own.kept))
+		}
 		t.record.Data = g.own.peek(m.at.Offset, t.scratch)
 	} else {
 		t.record.Data, complete = g.of(m.id).get(m.at.Number, m.at.Offset, t.scratch)
