@@ -14,8 +14,8 @@ import (
 )
 
 // queries answers what needs the whole state: its hash, the books, copies for other replicas. One
-// is made at a time, for all who ask meanwhile, and clients come first: a replica goes on with their
-// orders as soon as there are any, and begins again when it is quiet.
+// is made at a time, for all who ask meanwhile, and clients come first: a replica goes on with
+// their orders as soon as there are any, and begins again when it is quiet.
 type queries struct {
 	r     *Replica
 	one   sync.Mutex // held while the market is read

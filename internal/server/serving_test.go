@@ -11,6 +11,9 @@ import (
 	"exchange/internal/admin"
 )
 
+// ouchSession is the number of the account O1, behind the four FIX sessions.
+const ouchSession = 5
+
 var allServe = [3]string{"all", "all", "all"}
 
 func TestChangesOfLeaderCloseNoConnection(t *testing.T) {
@@ -165,7 +168,7 @@ func TestAReplicaThatLagsAcceptsARightOUCHLogin(t *testing.T) {
 	c.all[3].Hold(true)
 	o.order(1)
 	o.undisturbed(1)
-	next := c.all[2].LastReport(4) + 1
+	next := c.all[2].LastReport(ouchSession) + 1
 	moved := c.dialOUCH(3, next)
 	c.run(10 * time.Millisecond)
 	c.all[3].Hold(false)
@@ -185,7 +188,7 @@ func TestADeposedLeaderRefusesNoRightOUCHLogin(t *testing.T) {
 	o := c.logIn(2, 1)
 	o.order(1)
 	o.undisturbed(1)
-	late := c.dialOUCH(1, c.all[2].LastReport(4)+1)
+	late := c.dialOUCH(1, c.all[2].LastReport(ouchSession)+1)
 	late.serve()
 	c.stopped[1] = false
 	if c.await("the connection is closed", func() bool { return late.closed }); len(late.got) > 0 {
@@ -429,4 +432,49 @@ func TestAReaderOfAFollowersStateGivesWayToItsClients(t *testing.T) {
 	c.await("the reader has to give up", loop.Needed)
 	loop.Thaw()
 	here.undisturbed(1)
+}
+
+func TestAFollowerAnswersAllKindsOfRequests(t *testing.T) {
+	c := newVirtualCluster(t, allServe)
+	a, b, copies := c.logOn(2, "A", 1), c.logOn(1, "B", 1), c.logOn(3, "COPY", 1)
+	a.order("1")
+	a.send("AF", "584=all|585=7")
+	a.await("150=I", 1)
+	a.send("V", "262=md|263=1|264=0|265=1|267=2|269=0|269=2|146=1|55=ABC")
+	a.await("35=W", 1)
+	c.handOver(3)
+	b.send("D", "11=sell|55=ABC|54=2|38=40|40=2|44=10|60="+b.now())
+	a.await("150=F", 1)
+	a.await("35=X", 1)
+	copies.await("150=F", 2)
+	a.send("2", "7=2|16=2")
+	if a.await("11=1", 4); a.count("43=Y") != 1 || a.closed || copies.closed {
+		t.Errorf("one report is to be resent:\n%s", a)
+	}
+}
+
+func TestAReceiptAtAFollowerCounts(t *testing.T) {
+	for name, loggedOut := range map[string]bool{"after a Logout": true, "not after a broken connection": false} {
+		t.Run(name, func(t *testing.T) {
+			c := newVirtualCluster(t, allServe)
+			a := c.logOn(2, "A", 1)
+			a.send("D", "11=1|55=ABC|54=1|38=100|40=2|44=10|59=3|60="+a.now())
+			a.await("150=4", 1)
+			again := 1
+			if loggedOut {
+				a.send("5", "58=done")
+				a.await("35=5", 1)
+				c.await("the exchange closes the connection", func() bool { return a.closed })
+				again = 0
+			} else {
+				a.venue.Hangup()
+			}
+			c.run(10 * time.Millisecond)
+			a = c.dialFIX(3, "A", 1, "141=Y|553=user")
+			a.await("35=A", 1)
+			if c.run(10 * time.Millisecond); a.count("150=4") != again {
+				t.Errorf("the cancel is to come %d times after the reset:\n%s", again, a)
+			}
+		})
+	}
 }

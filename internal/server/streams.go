@@ -29,7 +29,8 @@ const (
 // takenRecords is what a leader knows of the records that it takes.
 type takenRecords struct {
 	commands []book.Command // of the last one
-	// advanced has a bit for each gateway with a record in the present entry, after its stream then.
+	// advanced has a bit for each gateway with a record in the present entry. after is its stream
+	// behind that record.
 	advanced uint32
 	after    [book.MaxGateway + 1]replica.Stream
 	// gateway is that of the record whose ids are being looked for again; 0: none.
