@@ -38,6 +38,7 @@ func drillCommand() *cobra.Command {
 		Example: `  exchange drill list
   exchange drill leader-kill --runs 20
   exchange drill run leader-kill power-cut --slo outage-p99=100ms,lost=0 --out results
+  exchange drill run handover leader-kill leader-stop --runs 50 --gateways 2
   exchange drill suite quick --html report.html
   exchange drill week
   exchange drill handover --cluster /tmp/my-demo --allow-production
@@ -71,7 +72,7 @@ func drillCommand() *cobra.Command {
 // whatIsChecked ends the help of each drill.
 const whatIsChecked = `Then it checks every order, every sequence number of FIX and OUCH, the feed of every replica, and the replicas' states.
 Exit status 3 if anything was lost, duplicated or numbered wrongly, or if replicas differ; 1 if a request got no answer,
-or an objective of --slo was not kept.`
+a replica that did not fail closed a connection, or an objective of --slo was not kept.`
 
 func scenarioCommand(s drill.Scenario) *cobra.Command {
 	var d drillFlags
@@ -150,6 +151,9 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.IntVar(&d.o.Rate, "rate", 2000, "requests per second of each client at most; 0: as fast as the answers come")
 	f.Uint64Var(&d.o.Seed, "seed", 0, "seed of the clients' orders and of the moments (default: a new one)")
 	testClusterFlags(f, &d.o.Cluster)
+	f.StringVar(&d.o.Serve, "serve", "", "which replicas have clients, as gateway.serve: all or leader (default: all)")
+	f.IntVar(&d.o.Cluster.Gateways, "gateways", 0, "further members without a vote; only they have clients")
+	f.StringVar(&d.o.SuspectAfter, "suspect-after", "", "the shortest stall after which a leader is replaced, as timing.suspect_after: like 2ms, or off")
 	f.DurationVar(&d.o.Cluster.Heartbeat, "heartbeat", 0, heartbeatText)
 	f.DurationVar(&d.o.Patience, "patience", time.Minute, "how long the cluster may take to be whole again")
 	f.StringVar(&d.slo, "slo", "", "objectives, NAME=LIMIT[,NAME=LIMIT…], like outage-p99=50ms,lost=0; the names are above")
@@ -191,8 +195,13 @@ func (d *drillFlags) begin() (err error) {
 	if err := errors.Join(
 		atLeast("--runs", o.Runs, 1), within("--clients", o.Clients, 1, cluster.SampleTraders), within("--ouch", o.OUCH, 0, cluster.OUCHTraders),
 		within("--window", o.Window, 1, 4096), atLeast("--rate", o.Rate, 0), threeOrFive(o.Cluster.Replicas),
+		checkServe(cmp.Or(o.Serve, drill.ServeAll)),
+		within("--gateways", o.Cluster.Gateways, 0, max(cluster.MostMembers-o.Cluster.Replicas, 0)),
 	); err != nil {
 		return err
+	}
+	if o.Serve == drill.ServeLeader && o.Cluster.Gateways > 0 {
+		return errors.New("--gateways have no clients with --serve leader; leave one of them out")
 	}
 	if o.For < 0 {
 		return fmt.Errorf("--for %v: choose a time like 10m", o.For)

@@ -17,7 +17,7 @@ import (
 )
 
 func TestDrillsInARunningCluster(t *testing.T) {
-	dir, stop := startDemo(t, "--serve", "leader")
+	dir, stop := startDemo(t)
 	defer stop()
 	config := filepath.Join(dir, "replica-1.toml")
 	at := func(where, typed string) []string {

@@ -38,12 +38,12 @@ var crowdScenarios = []Scenario{
 	},
 	{
 		Name: "slow-consumer", Short: "readers of each replica's feed stop reading until all clients had answers; then they must get all of it",
-		steady: true,
+		steady: true, harmless: true,
 		strike: (*scene).stopReading,
 	},
 	{
 		Name: "gateway-flood", Short: "connections, wrong passwords and garbage at all ports until all clients had answers",
-		steady: true,
+		steady: true, harmless: true,
 		strike: (*scene).flood,
 	},
 }

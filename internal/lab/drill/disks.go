@@ -50,7 +50,7 @@ var diskScenarios = []Scenario{
 	},
 	{
 		Name: "slow-disk", Short: "a follower's disk takes 100 ms longer for each sync, for a second",
-		disks: true, steady: true,
+		disks: true, steady: true, harmless: true,
 		strike: (*scene).slowDisk,
 	},
 	{

@@ -17,8 +17,8 @@ var processScenarios = []Scenario{
 	},
 	{
 		Name: "follower-slow", Short: "a follower is stopped and continued again and again, for up to 50 ms each time",
-		steady: true,
-		strike: (*scene).slowFollower,
+		steady: true, harmless: true,
+		strike: func(s *scene, ctx context.Context, leader int) (int64, error) { return s.slow(ctx, s.follower(leader)) },
 	},
 	{
 		Name: "majority-loss", Short: "kill -9 of two of three replicas (three of five): orders stop until they are back",
@@ -48,15 +48,14 @@ func (s *scene) killFollower(ctx context.Context, leader int) (int64, error) {
 	return s.withFollower(leader, func(int) error { return s.moreAnswers(ctx) })
 }
 
-// naps is how often a slow follower is stopped in a run, napWithin for how long at most, and for
+// naps is how often a slow replica is stopped in a run, napWithin for how long at most, and for
 // how long it runs in between.
 const (
 	naps      = 20
 	napWithin = 50 * time.Millisecond
 )
 
-func (s *scene) slowFollower(ctx context.Context, leader int) (int64, error) {
-	id := s.follower(leader)
+func (s *scene) slow(ctx context.Context, id int) (int64, error) {
 	at := cluster.Monotonic()
 	for range naps {
 		if _, err := s.cluster.Pause(id); err != nil {

@@ -21,20 +21,23 @@ type load struct {
 	symbols  []string
 	window   int
 	rate     int    // requests per second at most; 0: as fast as the answers come
+	home     string // the address that it tries first
 	logOut   func() // ends the session that start began, and waits for that
+	logOn    func() // begins it again
 	silence
 
 	// The session's lock guards the rest.
-	rng        *rand.Rand
-	stopping   bool
-	sent       int
-	began      int64 // monotonic ns of the first request
-	blotter    *client.Blotter
-	entered    series[book.ClientID]
-	called     map[book.ClientID]call // new orders that are not answered
-	taken      series[taken]
-	fills      series[fill]
-	misnumbers *findings // what was wrong with the session's sequence numbers
+	rng          *rand.Rand
+	stopping     bool
+	sent         int
+	began        int64 // monotonic ns of the first request
+	lastAnswered int64 // when the new order that was answered last was sent
+	blotter      *client.Blotter
+	entered      series[book.ClientID]
+	called       map[book.ClientID]call // new orders that are not answered
+	taken        series[taken]
+	fills        series[fill]
+	misnumbers   *findings // what was wrong with the session's sequence numbers
 }
 
 // protocol is the part of a load that differs between FIX and OUCH. Times are ns since the epoch.
@@ -81,18 +84,24 @@ type taken struct {
 	id     book.ClientID
 }
 
-func newLoad(name string, symbols []string, window, rate int, rng *rand.Rand) *load {
+func newLoad(name, home string, symbols []string, window, rate int, rng *rand.Rand) *load {
 	return &load{
-		name: name, symbols: symbols, window: window, rate: rate, rng: rng,
+		name: name, home: home, symbols: symbols, window: window, rate: rate, rng: rng,
 		blotter: client.NewBlotter(), called: map[book.ClientID]call{}, misnumbers: new(findings),
 	}
 }
 
 // start keeps the window full until the context ends.
 func (l *load) start(ctx context.Context, work *sync.WaitGroup) {
+	l.logOn = func() { l.run(ctx, work) }
+	l.logOn()
+}
+
+// run is start, until logOut is called.
+func (l *load) run(ctx context.Context, work *sync.WaitGroup) {
 	ctx, cancel := context.WithCancel(ctx)
 	var session sync.WaitGroup
-	l.logOut = func() { cancel(); session.Wait() }
+	l.logOut = func() { l.leave(); cancel(); session.Wait() }
 	l.protocol.Locked(l.fill)
 	session.Go(func() { l.protocol.Run(ctx) })
 	session.Go(func() {
@@ -101,6 +110,26 @@ func (l *load) start(ctx context.Context, work *sync.WaitGroup) {
 		}
 	})
 	work.Go(session.Wait)
+}
+
+func (l *load) loggedOn(address string) { l.connected(address, cluster.Monotonic()) }
+
+func (l *load) atHome() bool {
+	address, _ := l.connection()
+	return address == l.home
+}
+
+// reconnect logs out when all requests are answered, and on again, at home if that is possible.
+func (l *load) reconnect(ctx context.Context) error {
+	l.send(false)
+	defer l.send(true)
+	if err := l.settle(ctx); err != nil {
+		return err
+	}
+	l.logOut()
+	l.logOn()
+	until(ctx, l.protocol.Up)
+	return ctx.Err()
 }
 
 // fill sends requests until the window is full.
@@ -135,7 +164,12 @@ func (l *load) withinRate() bool {
 func (l *load) answered(id book.ClientID) (operation, bool) {
 	c, ok := l.called[id]
 	delete(l.called, id)
-	return operation{called: c.at, returned: cluster.Monotonic(), order: c.order}, ok
+	now := cluster.Monotonic()
+	if ok {
+		l.gotAnswer(answer{c.at, now})
+		l.lastAnswered = c.at
+	}
+	return operation{called: c.at, returned: now, order: c.order}, ok
 }
 
 func (l *load) counts() (acknowledged, rejected int) {

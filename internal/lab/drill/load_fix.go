@@ -35,7 +35,7 @@ type fixLoad struct {
 // newFIXLoad makes client i of a drill. In a running cluster its session may have been used today.
 func newFIXLoad(session cluster.Session, addresses, symbols []string, o Options, i int) *fixLoad {
 	l := &fixLoad{
-		load:        newLoad(session.Sender, symbols, o.Window, o.Rate, rand.New(rand.NewPCG(o.Seed+uint64(i), 1))),
+		load:        newLoad(session.Sender, addresses[0], symbols, o.Window, o.Rate, rand.New(rand.NewPCG(o.Seed+uint64(i), 1))),
 		credentials: client.Credentials(session), prefix: session.Sender, waiting: map[book.ClientID]struct{}{},
 	}
 	if o.Running != nil {
@@ -44,12 +44,18 @@ func newFIXLoad(session cluster.Session, addresses, symbols []string, o Options,
 	l.protocol, l.misnumbers = l, &l.numbers.findings
 	l.Client = client.New(client.Options{
 		Credentials: l.credentials, Addresses: addresses, HeartBtInt: 5, AdoptNumbers: l.numbers.adopts,
-		OnReceived: l.received, OnDown: l.disconnected,
+		OnReceived: l.received, OnUp: l.loggedOn, OnDown: l.disconnected,
 	})
 	return l
 }
 
 func (l *fixLoad) received(_ *fix.Initiator, r *fix.Received, now int64) {
+	// Messages are repeated only after a logon: before a new order of this connection is answered.
+	if r.PossDup || r.Is("2") {
+		if address, since := l.connection(); address != "" && l.lastAnswered > since {
+			l.numbers.fault("a resend on a connection that was not interrupted: %s", fix.Readable(r.Raw))
+		}
+	}
 	if l.numbers.take(r); r.Duplicate || !application(r) {
 		return
 	}

@@ -107,6 +107,10 @@ func (s *scene) lose(ctx context.Context, total *Report) (err error) {
 		return err
 	}
 	s.work.Wait()
+	for _, l := range s.loads {
+		closed, logons := l.takeClosed()
+		total.Closed, total.Logons = total.Closed+len(closed), total.Logons+logons
+	}
 	if err := s.recover(whole); err != nil {
 		return fmt.Errorf("continue after the power cut: %w", err)
 	}

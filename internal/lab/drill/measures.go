@@ -23,6 +23,8 @@ var Measures = []Measure{
 	{Name: "outage-p50", What: "time without an answer, as each client saw it", Time: true, of: func(r *Report) int64 { return r.ClientOutage.P50 }},
 	{Name: "outage-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.ClientOutage.P99 }},
 	{Name: "outage-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.ClientOutage.Max }},
+	{Name: "others-p50", What: "time without an answer, at replicas that were not struck", Time: true, of: func(r *Report) int64 { return r.OthersOutage.P50 }},
+	{Name: "others-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.OthersOutage.P99 }},
 	{Name: "decision-p50", What: "from the fault or handover to the first new decision", Time: true, of: func(r *Report) int64 { return r.decision().P50 }},
 	{Name: "decision-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.decision().P99 }},
 	{Name: "decision-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.decision().Max }},
@@ -41,6 +43,7 @@ var Measures = []Measure{
 	{Name: "feed-faults", What: "gaps and contradictions in the feed", Safety: true, of: func(r *Report) int64 { return int64(r.FeedGaps + r.FeedContradictions) }},
 	{Name: "diverged", What: "replicas with another state", Safety: true, of: func(r *Report) int64 { return int64(r.Diverged) }},
 	{Name: "unanswered", What: "requests without an answer", of: func(r *Report) int64 { return int64(r.Unanswered) }},
+	{Name: "closed", What: "connections closed", of: func(r *Report) int64 { return int64(r.Closed) }},
 	{Name: "rejected", What: "orders rejected", of: func(r *Report) int64 { return int64(r.Rejected) }},
 }
 

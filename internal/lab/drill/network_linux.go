@@ -219,7 +219,7 @@ const dialPatience = time.Second
 
 // settings are what the cluster is told of its networks.
 func (n *network) settings(o *cluster.Options) {
-	for id := 1; id <= o.Replicas; id++ {
+	for id := 1; id <= o.Replicas+o.Gateways; id++ {
 		o.Hosts = append(o.Hosts, hostOf(id))
 	}
 	o.FeedHost, o.Within = hubHost, n.within

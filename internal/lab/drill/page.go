@@ -76,6 +76,9 @@ func (r *Report) checks() []check {
 	if r.Cluster == "" {
 		all = append(all, check{"matches against the market's rules", r.RuleFaults, false})
 	}
+	if r.Serve == ServeAll {
+		all = append(all, check{"connections closed at replicas that did not fail", r.ClosedElsewhere, false})
+	}
 	return append(all, []check{
 		{"requests without an answer", r.Unanswered, false},
 		{"orders passed over, or their answers lost", r.AnswersLost, false},
@@ -97,6 +100,7 @@ func (r *Report) times() (all []timed) {
 		{"from the request to hand over to the next leader's first decision", r.HandoverToFirstDecision}, {"from the end of all replicas to the first decision", r.StartToFirstDecision},
 		{"from the fault to the next first decision", r.StrikeToFirstDecision},
 		{"until all replicas voted again", r.StrikeToWhole}, {"without an answer, as each client saw it", r.ClientOutage},
+		{"the same, clients of the failed replica", r.StruckOutage}, {"the same, clients of the other replicas", r.OthersOutage},
 		{"from an order to its answer, all replicas there", r.OrderLatency}, {"the same with a replica down", r.OrderLatencyDisturbed},
 	} {
 		if t.Max > 0 {

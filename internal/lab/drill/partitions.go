@@ -80,6 +80,7 @@ func (s *scene) separateMinority(ctx context.Context, leader int) (int64, error)
 			some = append(some, id)
 		}
 	}
+	s.failed = some
 	if err := s.network.separate(some...); err != nil {
 		return 0, err
 	}

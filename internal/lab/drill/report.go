@@ -11,6 +11,10 @@ type Report struct {
 	Provider   string `json:"provider"`
 	Durability string `json:"durability"`
 	Clients    int    `json:"clients"`
+	// Serve is the replicas' gateway.serve. With Gateways, members without a vote, only those have
+	// clients.
+	Serve    string `json:"serve"`
+	Gateways int    `json:"gateways"`
 	// Cluster is the name of a running one, Symbol what was traded there; empty: the drill had its
 	// own.
 	Cluster string `json:"cluster,omitempty"`
@@ -47,6 +51,14 @@ type Report struct {
 	// AnswersLost: orders without an answer although the session's later ones have theirs.
 	AnswersLost int `json:"answers_lost"`
 
+	// Logons and Closed count the clients' connections, without those that the drill moves between
+	// two runs. ClosedElsewhere: at a replica that did not fail, although all replicas serve.
+	Logons          int `json:"logons"`
+	Closed          int `json:"connections_closed"`
+	ClosedElsewhere int `json:"connections_closed_elsewhere"`
+	// FalseAlarms is the highest count of a replica at the end.
+	FalseAlarms uint64 `json:"false_alarms"`
+
 	FeedMessages uint64 `json:"feed_messages"`
 	LineMessages int    `json:"line_messages"`
 
@@ -72,6 +84,9 @@ type Report struct {
 	GivenUp               int          `json:"handovers_given_up"`
 	Missed                int          `json:"strikes_missed"`
 	ClientOutage          Distribution `json:"client_outage_ns"`
+	// The same for the clients of the replica that was struck, and for those of the others.
+	StruckOutage Distribution `json:"struck_replica_outage_ns,omitzero"`
+	OthersOutage Distribution `json:"other_replicas_outage_ns,omitzero"`
 	// From a new order to its answer: with all replicas at work, and while one was away or
 	// returning.
 	OrderLatency          Distribution `json:"order_latency_ns,omitzero"`
@@ -111,6 +126,7 @@ func newReport(scenario Scenario, o Options) Report {
 	return Report{
 		Schema: drillSchema, Scenario: scenario.Name, Runs: o.Runs, Replicas: o.Cluster.Replicas, Provider: o.Cluster.Provider,
 		Durability: o.Cluster.Durability, Clients: o.Clients, OUCHClients: o.OUCH, Seed: o.Seed, Faults: []string{}, RejectedFor: map[string]int{},
+		Serve: o.Serve, Gateways: o.Cluster.Gateways,
 	}
 }
 
@@ -143,8 +159,9 @@ func (r *Report) Safe() bool {
 	return (r.Loss == nil || r.Loss.Oldest <= r.Loss.Allowed) && r.Lost == 0 && r.AnswersLost == 0 && r.Doubled == 0 && r.Diverged == 0 && r.NumberFaults == 0 && r.FeedGaps == 0 && r.FeedContradictions == 0 && r.Misordered == 0 && r.RuleFaults == 0
 }
 
-// Passed tells whether the drill held: safe, every request answered, the objectives kept, and over
-// hand-overs, which are planned, no order refused.
+// Passed tells whether the drill held: safe, every request answered, the objectives kept, no
+// connection closed without cause, and over hand-overs, which are planned, no order refused.
 func (r *Report) Passed() bool {
-	return r.Safe() && !r.EndedEarly && r.Unanswered == 0 && r.Unexpected == 0 && (r.Scenario != handoverScenario || r.Rejected == 0) && len(r.Broken()) == 0
+	return r.Safe() && !r.EndedEarly && r.Unanswered == 0 && r.Unexpected == 0 && r.ClosedElsewhere == 0 &&
+		(r.Scenario != handoverScenario || r.Rejected == 0) && len(r.Broken()) == 0
 }

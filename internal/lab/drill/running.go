@@ -115,11 +115,17 @@ func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Repo
 	if err != nil {
 		return nil, err
 	}
+	s.report.Serve = ServeAll
+	for _, status := range survey.Answers() {
+		if status.Serve != ServeAll {
+			s.report.Serve = ServeLeader
+		}
+	}
 	running, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer func() { end(); s.work.Wait() }()
 	s.followFeeds(running, survey.Status(survey.Leader).FeedNumber)
 	for i, session := range r.Sessions {
-		l := newFIXLoad(session, r.File.Addresses(cluster.Replica.FIXAddress), []string{r.Symbol}, o, i)
+		l := newFIXLoad(session, s.addressesFor(i, cluster.Replica.FIXAddress), []string{r.Symbol}, o, i)
 		s.loads = append(s.loads, l.load)
 		l.send(false) // no order before all are logged on
 		l.start(running, &s.work)

@@ -3,6 +3,7 @@ package drill
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -27,6 +28,9 @@ type Scenario struct {
 	network, durable bool
 	// onlyDisk: with another durability the cluster would rightly wait for an operator's order.
 	onlyDisk bool
+	// harmless: no replica fails, so where all serve no connection may close. leaderServes: the
+	// scenario is about a cluster in which only the leader serves.
+	harmless, leaderServes bool
 	// variants is how many different strikes the scenario has, one for each run; 0: all are alike.
 	variants int
 	// market configures the cluster; nil: cluster.SampleMarket.
@@ -79,6 +83,7 @@ var leaderScenarios = []Scenario{
 		Name: "leader-stop", Short: "SIGSTOP of the leader; SIGCONT when another leads: the old one wakes up in the belief that it leads",
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Pause(leader) },
 		resume: func(s *scene, leader int) error {
+			s.awaitSilence(leader)
 			time.Sleep(s.upTo(sleepWithin))
 			return s.cluster.Resume(leader)
 		},
@@ -86,8 +91,14 @@ var leaderScenarios = []Scenario{
 	},
 	{
 		Name: handoverScenario, Short: "the leader is repeatedly asked to hand over to another replica",
-		strike: (*scene).handOver,
-		within: func(r *Report) *Distribution { return &r.HandoverToFirstDecision },
+		harmless: true,
+		strike:   (*scene).handOver,
+		within:   func(r *Report) *Distribution { return &r.HandoverToFirstDecision },
+	},
+	{
+		Name: "leader-slow", Short: "the leader is stopped and continued again and again, for up to 50 ms each time: false alarms",
+		steady: true, harmless: true,
+		strike: func(s *scene, ctx context.Context, leader int) (int64, error) { return s.slow(ctx, leader) },
 	},
 }
 
@@ -95,6 +106,20 @@ const handoverScenario = "handover"
 
 // sleepWithin is how long a stopped leader sleeps on at most when another leads.
 const sleepWithin = 200 * time.Millisecond
+
+// awaitSilence waits until the stopped leader counts as silent. If it continued sooner, the others
+// would take their alarm for a false one, and each run would make the next one slower.
+func (s *scene) awaitSilence(stopped int) {
+	others := maps.Clone(s.cluster.HTTP())
+	delete(others, stopped)
+	allowed := int64(0)
+	survey := cluster.Look(others, false)
+	for _, status := range survey.Answers() {
+		allowed = max(allowed, status.SilenceAllowed)
+	}
+	stoppedAt := s.phases.struck[len(s.phases.struck)-1]
+	time.Sleep(time.Duration(stoppedAt + allowed*5/4 - cluster.Monotonic()))
+}
 
 // handOver asks until the leader does: one that has just been found not to be up to date is a
 // matter of milliseconds. One that has lost the lead by itself in the meantime cannot.

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,8 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/cluster"
+	"exchange/internal/config"
+	"exchange/internal/gateway"
 	"exchange/internal/server"
 	"exchange/ouch/soupbin"
 )
@@ -23,11 +26,14 @@ import (
 type Options struct {
 	Cluster cluster.Options
 	Running *Running // in its place, if not nil
-	Runs    int
-	For     time.Duration // in place of Runs, if not 0: a run begins until this is over
-	Clients int           // FIX clients, at most cluster.SampleTraders
-	OUCH    int           // OUCH clients, at most cluster.OUCHTraders
-	Window  int           // requests each keeps under way
+	// Serve is the gateway.serve of the drill's own cluster; empty: ServeAll, if the scenario allows
+	// it. SuspectAfter is its timing.suspect_after.
+	Serve, SuspectAfter string
+	Runs                int
+	For                 time.Duration // in place of Runs, if not 0: a run begins until this is over
+	Clients             int           // FIX clients, at most cluster.SampleTraders
+	OUCH                int           // OUCH clients, at most cluster.OUCHTraders
+	Window              int           // requests each keeps under way
 	// Receivers follow the feed with the consumer library, on lines that lose packets and through
 	// snapshots, and their books are compared with the engine's.
 	Receivers bool
@@ -43,6 +49,31 @@ type Options struct {
 	Logs string
 	// Memory bounds what the drill keeps of orders for its checks, bytes; 0: no bound.
 	Memory uint64
+}
+
+// Values of Options.Serve.
+const (
+	ServeAll    = gateway.ServeAll
+	ServeLeader = gateway.ServeLeader
+)
+
+// configure completes the options of the drill's own cluster.
+func (o *Options) configure(scenario Scenario) {
+	if o.Serve = cmp.Or(o.Serve, ServeAll); scenario.leaderServes {
+		o.Serve = ServeLeader
+	}
+	if o.Serve == ServeAll { // without the key only the leader serves
+		o.Cluster.Serve = ServeAll
+	}
+	market, suspectAfter := scenario.market, o.SuspectAfter
+	if market == nil {
+		market = cluster.SampleMarket
+	}
+	o.Cluster.RestartAfter, o.Cluster.DrillDisks = 0, scenario.disks
+	o.Cluster.Market = func(c *config.Config) {
+		market(c)
+		c.Timing.SuspectAfter = suspectAfter
+	}
 }
 
 // done is which part of a drill is over after so many runs.
@@ -114,8 +145,11 @@ type scene struct {
 	strikes            []int64 // to the next leader's first decision, ns
 	outages            []int64
 	phases             phases
-	repairs            int // how often a journal was damaged
-	struck, next       int // the replica that was struck last, 0: not one alone; who led after it
+	repairs            int   // how often a journal was damaged
+	struck, next       int   // the replica that was struck last, 0: not one alone; who led after it
+	failed             []int // the replicas whose connections the last strike may close
+	// The outages of the struck replica's clients, and those of the others.
+	outagesAtStruck, outagesElsewhere []int64
 }
 
 // Run loads a cluster of its own over FIX and takes the lead from its leader again and again.
@@ -131,10 +165,7 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 	if o.Running != nil {
 		return runAt(ctx, o.Running, scenario, o)
 	}
-	o.Cluster.Market, o.Cluster.RestartAfter, o.Cluster.DrillDisks = cluster.SampleMarket, 0, scenario.disks
-	if scenario.market != nil {
-		o.Cluster.Market = scenario.market
-	}
+	o.configure(scenario)
 	if d := o.Cluster.Durability; scenario.onlyDisk && d != replica.DurabilityDisk {
 		return nil, cluster.StartError{Err: fmt.Errorf("with durability %s the cluster cannot continue by itself after each mistake: choose disk", d)}
 	}
@@ -152,7 +183,7 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 		if o.Receivers {
 			return nil, cluster.StartError{Err: errors.New("--receivers are on this host, and the replicas are not: leave it out")}
 		}
-		if s.network, err = newNetwork(o.Cluster.Replicas); err != nil {
+		if s.network, err = newNetwork(o.Cluster.Replicas + o.Cluster.Gateways); err != nil {
 			return nil, err
 		}
 		defer s.network.close()
@@ -218,6 +249,7 @@ func (s *scene) result() *Report {
 	r.operations, r.placed, r.fills = nil, nil, nil
 	r.Took, r.Outages = int64(time.Since(s.began)), s.outages
 	*s.scenario.times(&r), r.ClientOutage = distribution(s.strikes), distribution(s.outages)
+	r.StruckOutage, r.OthersOutage = distribution(s.outagesAtStruck), distribution(s.outagesElsewhere)
 	r.Hold(s.o.Objectives)
 	return &r
 }
@@ -259,12 +291,13 @@ func (s *scene) populate(ctx context.Context) error {
 		s.following, s.joiners = ctx, late
 		s.follow(early)
 	}
-	fixPorts, ouchPorts := file.Addresses(cluster.Replica.FIXAddress), file.Addresses(cluster.Replica.OUCHAddress)
 	for i := range s.o.Clients {
-		s.loads = append(s.loads, newFIXLoad(file.FIXSessions[i], fixPorts, cluster.ActiveSymbols, s.o, i).load)
+		ports := s.addressesFor(i, cluster.Replica.FIXAddress)
+		s.loads = append(s.loads, newFIXLoad(file.FIXSessions[i], ports, cluster.ActiveSymbols, s.o, i).load)
 	}
 	for i := range s.o.OUCH {
-		s.loads = append(s.loads, newOUCHLoad(file.OUCH[i], ouchPorts, cluster.ActiveSymbols, s.o, i).load)
+		ports := s.addressesFor(i, cluster.Replica.OUCHAddress)
+		s.loads = append(s.loads, newOUCHLoad(file.OUCH[i], ports, cluster.ActiveSymbols, s.o, i).load)
 	}
 	for _, l := range s.loads {
 		l.start(ctx, &s.work)

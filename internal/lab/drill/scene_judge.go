@@ -18,14 +18,17 @@ func (f *findings) fault(format string, args ...any) {
 	}
 }
 
+// fault adds a text to the report's faults, up to a bound.
+func (s *scene) fault(format string, args ...any) {
+	if r := &s.report; len(r.Faults) < 40 {
+		r.Faults = append(r.Faults, fmt.Sprintf(format, args...))
+	}
+}
+
 // judge compares everything that is known.
 func (s *scene) judge() {
-	r := &s.report
-	fault := func(format string, args ...any) {
-		if len(r.Faults) < 40 {
-			r.Faults = append(r.Faults, fmt.Sprintf(format, args...))
-		}
-	}
+	r, fault := &s.report, s.fault
+	s.countConnections()
 	for _, l := range s.loads {
 		l.judge(r, fault)
 	}
@@ -75,6 +78,9 @@ func (s *scene) judgeReplicas(fault func(string, ...any)) {
 	if !v.Agree {
 		s.report.Diverged++
 		fault("state hashes at command %d differ: %v", v.CommonIndex, v.Hashes)
+	}
+	for _, status := range v.Answers() {
+		s.report.FalseAlarms = max(s.report.FalseAlarms, status.FalseAlarms)
 	}
 	if v.FeedAlarm() {
 		s.report.FeedContradictions++

@@ -17,18 +17,18 @@ var mistakenScenarios = []Scenario{
 	{
 		Name: "stale-leader", Short: "the leader is stopped until all clients trade at the next one; it wakes up to a login, which it must not accept",
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Pause(leader) },
-		mend:   (*scene).wakeToLogin,
+		mend:   (*scene).wakeToLogin, leaderServes: true,
 		within: func(r *Report) *Distribution { return &r.StopToFirstDecision },
 	},
 	{
 		Name: "clock-jump", Short: "the leader's clock jumps by a day, forward or back: the market's time must not follow",
-		disks: true, steady: true,
+		disks: true, steady: true, harmless: true,
 		strike: (*scene).jumpClock,
 	},
 	{
 		Name:   "old-cluster",
 		Short:  "all replicas are started once more, and a cluster of the same name: none may replace a running one",
-		steady: true,
+		steady: true, harmless: true,
 		strike: (*scene).startOldCluster,
 	},
 }

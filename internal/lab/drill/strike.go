@@ -33,6 +33,9 @@ func (s *scene) attempt(ctx context.Context) error {
 	if err := s.wait(before, s.flowing, "no client gets answers"); err != nil {
 		return err
 	}
+	if err := s.returnHome(before); err != nil {
+		return err
+	}
 	s.phases.whole = append(s.phases.whole, cluster.Monotonic())
 	// The drill's own garbage collection would take a processor, and count as the exchange's
 	// outage.
@@ -59,12 +62,14 @@ func (s *scene) attempt(ctx context.Context) error {
 	if s.struck = old; s.scenario.whole || s.scenario.inTurn {
 		s.struck = 0
 	}
+	s.countConnections()
+	s.failed = nil
 	for _, l := range s.loads {
 		l.mark(cluster.Monotonic())
 	}
 	s.phases.struck = append(s.phases.struck, cluster.Monotonic())
 	at, err := s.scenario.strike(s, whole, old)
-	if err != nil {
+	if s.noteFailed(); err != nil {
 		return err
 	}
 	s.phases.struck[len(s.phases.struck)-1] = at
@@ -94,6 +99,7 @@ func (s *scene) attempt(ctx context.Context) error {
 		if err := s.wait(whole, answered, "not every client got an answer from the next leader"); err != nil {
 			return err
 		}
+		s.splitOutages(outages)
 		if s.outages = append(s.outages, outages...); !s.scenario.steady {
 			turn.FirstAnswer, turn.AllAnswered = slices.Min(outages), slices.Max(outages)
 		}
@@ -134,7 +140,7 @@ func (s *scene) outagesSince(strike int64) (all []int64) {
 		if s.scenario.steady {
 			all = append(all, l.silent())
 		} else {
-			all = append(all, l.outage(strike))
+			all = append(all, l.outage(strike, strike+s.strikes[len(s.strikes)-1]))
 		}
 	}
 	return all

@@ -52,6 +52,10 @@ func (o *Options) Fits(s Scenario) error {
 	switch p := o.Cluster.Provider; {
 	case o.Running != nil:
 		return o.Running.fits(s)
+	case s.leaderServes && (o.Serve == ServeAll || o.Cluster.Gateways > 0):
+		return errors.New("it is about a cluster in which only the leader serves; leave out --serve and --gateways")
+	case o.Cluster.Gateways > 0 && (s.whole || s.onlyDisk):
+		return errors.New("it ends a majority of the voters, which gateway members cannot hide; leave out --gateways")
 	case !s.network:
 		return nil
 	case p != "" && p != "tcp":

@@ -22,6 +22,9 @@ func (r *Report) Print(w io.Writer) {
 	var t textReport
 	t.line("drill %s: %d runs in %v", r.Scenario, r.Runs, time.Duration(r.Took).Round(time.Second))
 	t.line("%d replicas over %s, durability %s, %d FIX and %d OUCH clients", r.Replicas, r.Provider, r.Durability, r.Clients, r.OUCHClients)
+	if r.Serve != "" {
+		t.line("%s", r.Connections())
+	}
 	if r.Cluster != "" {
 		t.line("in the running cluster %s, trading %s; matching is not checked there", r.Cluster, r.Symbol)
 	}
@@ -32,7 +35,11 @@ func (r *Report) Print(w io.Writer) {
 	for _, why := range slices.Sorted(maps.Keys(r.RejectedFor))[:min(3, len(r.RejectedFor))] {
 		t.line("  rejected: %s: %d", why, r.RejectedFor[why])
 	}
-	for _, d := range []timed{{"time without an answer", r.ClientOutage}, {"order to answer", r.OrderLatency}, {"the same, with a replica down", r.OrderLatencyDisturbed}} {
+	for _, d := range []timed{
+		{"time without an answer", r.ClientOutage}, {"  clients of the failed replica", r.StruckOutage},
+		{"  clients of the other replicas", r.OthersOutage},
+		{"order to answer", r.OrderLatency}, {"the same, with a replica down", r.OrderLatencyDisturbed},
+	} {
 		if d.Max > 0 {
 			t.line("  %-40s p50 %-9s p99 %s", r.worded(d.What), milliseconds(d.P50), milliseconds(d.P99))
 		}
@@ -52,6 +59,17 @@ func (r *Report) Print(w io.Writer) {
 	t.end(w, r.Verdict)
 }
 
+// Connections says where the clients were, and what became of their connections.
+func (r *Report) Connections() string {
+	where := "the leader"
+	if r.Gateways > 0 {
+		where = "gateway members"
+	} else if r.Serve == ServeAll {
+		where = "every replica"
+	}
+	return fmt.Sprintf("clients at %s: %d logons, %d connections closed", where, r.Logons, r.Closed)
+}
+
 // Print writes the results of several drills: a line for each, and what went wrong.
 func (r *Results) Print(w io.Writer) {
 	if len(r.Drills) == 1 {
@@ -59,13 +77,13 @@ func (r *Results) Print(w io.Writer) {
 		return
 	}
 	var t textReport
-	t.line("%-18s %5s %9s %5s %11s %11s %9s", "SCENARIO", "RUNS", "ORDERS", "LOST", "OUTAGE P50", "LONGEST", "")
+	t.line("%-18s %5s %9s %5s %6s %11s %11s %7s", "SCENARIO", "RUNS", "ORDERS", "LOST", "CLOSED", "OUTAGE P50", "LONGEST", "")
 	var faults []string
 	for _, d := range r.Drills {
 		if d.Unfinished() {
-			t.line("%-18s %-45s %9s", d.Scenario, "  not finished", d.Verdict)
+			t.line("%-18s %-52s %7s", d.Scenario, "  not finished", d.Verdict)
 		} else {
-			t.line("%-18s %5d %9d %5d %11s %11s %9s", d.Scenario, d.Runs, d.Acknowledged, d.lost(),
+			t.line("%-18s %5d %9d %5d %6d %11s %11s %7s", d.Scenario, d.Runs, d.Acknowledged, d.lost(), d.Closed,
 				milliseconds(d.ClientOutage.P50), milliseconds(d.ClientOutage.Max), d.Verdict)
 		}
 		for _, o := range d.Broken() {

@@ -64,7 +64,8 @@ var steps = []struct {
 
 // handoverWords replace those that are untrue of a handover, in which no replica fails.
 var handoverWords = strings.NewReplacer(
-	"failed replica back", "old leader follows", "with a replica down", "during a handover")
+	"failed replica back", "old leader follows", "with a replica down", "during a handover",
+	"the failed replica", "the old leader")
 
 func (r *Report) worded(text string) string {
 	if r.Scenario == handoverScenario {

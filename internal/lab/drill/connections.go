@@ -1,0 +1,99 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"exchange/internal/cluster"
+)
+
+// Where all replicas serve, a fault may close only the connections of the replica that it strikes:
+//
+//  1. Each client has a home: the replicas in turn, or only the members without a vote.
+//  2. Before a strike, a client that has failed over logs out and returns home. Otherwise all
+//     clients would gather at the replica that is never struck.
+//  3. Every other end of a connection is counted. One at a replica that did not fail is a fault.
+
+// addressesFor returns the ports that client i tries. The first one is its home.
+func (s *scene) addressesFor(i int, port func(cluster.Replica) string) []string {
+	file := s.cluster.Describe()
+	if s.o.Cluster.Gateways > 0 {
+		file.Replicas = slices.DeleteFunc(slices.Clone(file.Replicas), func(r cluster.Replica) bool { return !r.NonVoter })
+	}
+	all := file.Addresses(port)
+	return slices.Concat(all[i%len(all):], all[:i%len(all)])
+}
+
+func (s *scene) allServe() bool { return s.report.Serve == ServeAll }
+
+// replicaAt returns the id of the replica with a FIX or OUCH address; 0: there is none.
+func (s *scene) replicaAt(address string) int {
+	for _, r := range s.cluster.Describe().Replicas {
+		if address != "" && (address == r.FIXAddress() || address == r.OUCHAddress()) {
+			return r.ID
+		}
+	}
+	return 0
+}
+
+// returnHome is step 2.
+func (s *scene) returnHome(ctx context.Context) error {
+	if !s.allServe() {
+		return nil
+	}
+	for _, l := range s.loads {
+		for moved := false; !l.atHome(); moved = true {
+			if moved {
+				pause(ctx, undisturbed) // its home does not serve yet
+			}
+			if err := l.reconnect(ctx); err != nil {
+				return fmt.Errorf("client %s cannot return to replica %d: %w", l.name, s.replicaAt(l.home), err)
+			}
+		}
+	}
+	return nil
+}
+
+// countConnections is step 3, for the time since its last call.
+func (s *scene) countConnections() {
+	r := &s.report
+	for _, l := range s.loads {
+		closed, logons := l.takeClosed()
+		r.Logons, r.Closed = r.Logons+logons, r.Closed+len(closed)
+		for _, c := range closed {
+			if id := s.replicaAt(c.address); s.allServe() && !slices.Contains(s.failed, id) {
+				r.ClosedElsewhere++
+				s.fault("%s: replica %d did not fail, and its connection closed: %s", l.name, id, c.reason)
+			}
+		}
+	}
+}
+
+// noteFailed records which replicas the strike has made fail.
+func (s *scene) noteFailed() {
+	switch {
+	case s.scenario.harmless:
+	case s.scenario.whole:
+		s.failed = slices.Collect(maps.Keys(s.cluster.HTTP())) // without a majority nobody serves
+	case s.scenario.inTurn:
+		s.failed = s.all()
+	default:
+		s.failed = append(s.failed, s.struck)
+	}
+}
+
+// splitOutages files the clients' outages by where the clients were at the strike.
+func (s *scene) splitOutages(outages []int64) {
+	if s.struck == 0 {
+		return
+	}
+	for i, l := range s.loads {
+		if s.replicaAt(l.markedAddress) == s.struck {
+			s.outagesAtStruck = append(s.outagesAtStruck, outages[i])
+		} else {
+			s.outagesElsewhere = append(s.outagesElsewhere, outages[i])
+		}
+	}
+}
