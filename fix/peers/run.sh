@@ -1,6 +1,6 @@
 #!/bin/sh
 # Builds the exchange and both clients written by others, and kills leaders under four of each. Needs g++ and libquickfix-dev; the Go module of quickfixgo comes over the Go proxy.
-#   fix/peers/run.sh [KILLS [--haproxy docs/examples/haproxy.cfg]]
+#   fix/peers/run.sh [KILLS [--gateways N | --haproxy docs/examples/haproxy.cfg]]
 set -eu
 cd "$(dirname "$0")/../.."
 kills=${1:-50}

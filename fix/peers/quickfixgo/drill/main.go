@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -21,11 +23,12 @@ import (
 type description struct {
 	Leader   int `json:"leader"`
 	Replicas []struct {
-		ID    int    `json:"id"`
-		PID   int    `json:"pid"`
-		Alive bool   `json:"alive"`
-		FIX   string `json:"fix"`
-		HTTP  string `json:"http"`
+		ID       int    `json:"id"`
+		PID      int    `json:"pid"`
+		Alive    bool   `json:"alive"`
+		FIX      string `json:"fix"`
+		HTTP     string `json:"http"`
+		NonVoter bool   `json:"non_voter"`
 	} `json:"replicas"`
 	Sessions []struct {
 		Sender   string `json:"sender"`
@@ -68,7 +71,12 @@ func run() (err error) {
 	port := flag.Int("base-port", 9600, "of the cluster")
 	traders := flag.Int("traders", 4, "our own clients besides")
 	haproxy := flag.String("haproxy", "", "the manual's haproxy.cfg: the clients go through HAProxy")
+	gateways := flag.Int("gateways", 0, "members without a vote: the clients use only those, and must log on only once; "+
+		"before each kill the leader hands over, and the next one is stopped")
 	flag.Parse()
+	if *gateways > 0 && *haproxy != "" {
+		return errors.New("the manual's HAProxy knows no gateway members: leave out --gateways or --haproxy")
+	}
 	var dir string
 	if dir, err = os.MkdirTemp("", "fix-peers"); err != nil {
 		return err
@@ -82,7 +90,7 @@ func run() (err error) {
 	}()
 	demo := exec.Command(*exchange, "demo", "--quiet", "--dir", filepath.Join(dir, "cluster"), "--base-port",
 		fmt.Sprint(*port), "--traders", fmt.Sprint(*traders),
-		"--restart-after", "500ms")
+		"--restart-after", "500ms", "--gateways", fmt.Sprint(*gateways))
 	demo.Stdout, demo.Stderr = io.Discard, os.Stderr
 	demo.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	if err := demo.Start(); err != nil {
@@ -105,7 +113,9 @@ func run() (err error) {
 	}
 	var addresses []string
 	for _, r := range d.Replicas {
-		addresses = append(addresses, r.FIX)
+		if r.NonVoter == (*gateways > 0) {
+			addresses = append(addresses, r.FIX)
+		}
 	}
 	var proxy *balancer
 	if *haproxy != "" {
@@ -117,7 +127,8 @@ func run() (err error) {
 	}
 	var programs []*program
 	for i, path := range strings.Split(*clients, ",") {
-		p, err := startClient(path, addresses, d, i, dir)
+		first := i / 2 % len(addresses) // each engine begins at each replica
+		p, err := startClient(path, slices.Concat(addresses[first:], addresses[:first]), d, i, dir)
 		if err != nil {
 			return err
 		}
@@ -126,6 +137,11 @@ func run() (err error) {
 	}
 	for n := range *kills {
 		time.Sleep(*settle)
+		if *gateways > 0 {
+			if err := handOverAndStop(*exchange, file); err != nil {
+				return fmt.Errorf("before kill %d: %w", n+1, err)
+			}
+		}
 		if d, err = kill(file, d); err != nil {
 			return fmt.Errorf("kill %d: %w", n+1, err)
 		}
@@ -138,7 +154,7 @@ func run() (err error) {
 	}
 	fmt.Fprintln(os.Stderr)
 	time.Sleep(*settle)
-	return judge(programs)
+	return judge(programs, *gateways > 0)
 }
 
 // waitLeader reads the cluster's description until it has a leader other than the process given,
@@ -164,21 +180,28 @@ func waitLeader(file string, not int) (*description, error) {
 	return nil, fmt.Errorf("no leader of a whole cluster in %v", patience)
 }
 
-// votesNow tells whether the process is there and a voter.
-func votesNow(address string, pid int) bool {
+// status is what the drill needs of a replica's status.
+type status struct {
+	PID      int    `json:"pid"`
+	Role     string `json:"role"`
+	Voter    bool   `json:"voter"`
+	NonVoter bool   `json:"non_voter"`
+}
+
+// statusOf returns the zero status if the replica does not answer.
+func statusOf(address string) (s status) {
 	client := http.Client{Timeout: time.Second}
-	answer, err := client.Get("http://" + address + "/v1/status")
-	if err != nil {
-		return false
+	if answer, err := client.Get("http://" + address + "/v1/status"); err == nil {
+		defer answer.Body.Close()
+		_ = json.NewDecoder(answer.Body).Decode(&s)
 	}
-	defer answer.Body.Close()
-	var status struct {
-		PID   int    `json:"pid"`
-		Role  string `json:"role"`
-		Voter bool   `json:"voter"`
-	}
-	return json.NewDecoder(answer.Body).Decode(&status) == nil && status.PID == pid && status.Voter &&
-		status.Role != "learner"
+	return s
+}
+
+// votesNow tells whether the process is there and has caught up.
+func votesNow(address string, pid int) bool {
+	s := statusOf(address)
+	return s.PID == pid && (s.Voter || s.NonVoter) && s.Role != "learner"
 }
 
 func (d *description) leader() int {
@@ -201,6 +224,40 @@ func kill(file string, d *description) (*description, error) {
 		return nil, err
 	}
 	return waitLeader(file, pid)
+}
+
+// stopFor is how long a leader stays stopped: until it counts as silent.
+const stopFor = 300 * time.Millisecond
+
+// handOverAndStop has the leader hand over, and stops the next one until a third leads.
+func handOverAndStop(exchange, file string) error {
+	for end := time.Now().Add(patience); ; {
+		said, err := exec.Command(exchange, "admin", "switchover", "--dir", filepath.Dir(file)).CombinedOutput()
+		if err == nil {
+			break
+		} else if time.Now().After(end) { // on a busy host a leader may give a handover up
+			return fmt.Errorf("switchover: %w: %s", err, said)
+		}
+	}
+	time.Sleep(stopFor) // the demo notes the new leader
+	d, err := waitLeader(file, 0)
+	if err != nil {
+		return err
+	}
+	pid := d.leader()
+	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
+		return err
+	}
+	defer syscall.Kill(pid, syscall.SIGCONT)
+	time.Sleep(stopFor)
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		for _, r := range d.Replicas {
+			if r.PID != pid && statusOf(r.HTTP).Role == "leader" {
+				return nil
+			}
+		}
+	}
+	return fmt.Errorf("no replica replaced the stopped leader in %v", patience)
 }
 
 // program is a running client.
@@ -233,8 +290,8 @@ func startClient(path string, addresses []string, d *description, n int, dir str
 	return &program{c, in, bufio.NewReader(out)}, c.Start()
 }
 
-// judge ends the clients and says whether all is right.
-func judge(programs []*program) error {
+// judge ends the clients and says whether all is right. once: no connection may have closed.
+func judge(programs []*program, once bool) error {
 	for _, p := range programs {
 		p.stdin.Close()
 	}
@@ -251,6 +308,10 @@ func judge(programs []*program) error {
 		}
 		bad += len(s.Unanswered) + len(s.Doubled) + len(s.TooLow) + len(s.Holes) + len(s.Reused) + len(s.Cancelled)
 		if s.Sent == 0 || s.Sent != s.New+s.Rejected {
+			bad++
+		}
+		if once && s.Logons != 1 {
+			fmt.Fprintf(os.Stderr, "drill: %s logged on %d times\n", s.Engine, s.Logons)
 			bad++
 		}
 	}
