@@ -111,6 +111,9 @@ func runDemo(out io.Writer, o demoOptions) error {
 		defer stop()
 	}
 	d.Run(ctx, o.traders, trade, print.say)
+	if o.traders > 0 {
+		print.line(fmt.Sprintf("* connections that the sample traders lost: %d", d.Closed()))
+	}
 	print.line("* stopping")
 	if d.Lasts() {
 		print.line("* the market stays in " + d.Dir() + "; the next demo with this --dir continues it")

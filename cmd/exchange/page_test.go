@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"io"
 	"net/http"
 	"os/exec"
@@ -54,8 +55,29 @@ func TestPage(t *testing.T) {
 		t.Errorf("the demo's second line %q leads to %s %.200s", second, answer.Status, body)
 	}
 	t.Run("browser", func(t *testing.T) {
-		inBrowser(t, openPage(t, needChromium(t), url))
+		inBrowser(t, openPage(t, needChromium(t), url), func(id string) { killWhenWhole(t, dir, id) })
 	})
+}
+
+// killWhenWhole kills a replica of a demo as soon as all three vote.
+func killWhenWhole(t *testing.T, dir, id string) {
+	f, err := cluster.ReadFile(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	addresses := map[int]string{}
+	for _, r := range f.Replicas {
+		addresses[r.ID] = r.HTTP
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	whole, err := cluster.WaitFor(ctx, addresses, func(s cluster.Survey) bool { return s.Voters() == 3 })
+	if err == nil {
+		err = syscall.Kill(whole.Status(int(id[0]-'0')).PID, syscall.SIGKILL)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 // requests checks who may ask what, at the demo's page and at a replica's.
@@ -140,7 +162,7 @@ func request(t *testing.T, method, url string, header map[string]string) (*http.
 	return answer, string(body)
 }
 
-func inBrowser(t *testing.T, b *browser) {
+func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	const newest = "document.querySelector('#order-rows tr')?.innerText ?? ''"
 	b.until("Number(document.querySelector('#last')?.textContent) > 0 && document.querySelector('#trade-rows tr') !== null")
 
@@ -156,6 +178,10 @@ func inBrowser(t *testing.T, b *browser) {
 	b.press()
 	b.until("/1\\.00.*cancelled/s.test(" + newest + ")")
 
+	// Another one rests while the leader is killed.
+	b.enter("#price", "2.00")
+	b.until("/2\\.00.*open/s.test(" + newest + ")")
+
 	// The demo refuses while a replica does not vote.
 	const result = "document.querySelector('#leader-result').textContent"
 	var killed []string
@@ -169,7 +195,24 @@ func inBrowser(t *testing.T, b *browser) {
 			t.Fatalf("the leader was not killed: %s", said)
 		}
 	}
-	b.until("/replica [^" + killed[1] + "]$/.test(document.querySelector('#source').textContent)")
+	// Only a busy host makes the page's replica the leader. Then the page has to say so.
+	own := "FIX connection to replica 3 stayed open"
+	if killed[1] == "3" {
+		own = "FIX connection was closed"
+	}
+	if said := b.eval(result); !strings.Contains(said, own) || !regexp.MustCompile(`after \d+ ms.*closed: [0-2] of 4`).MatchString(said) {
+		t.Errorf("the page says %q; want %q, the outage, and only the killed replica's traders", said, own)
+	}
+	b.eval("document.querySelector('#order-rows button').focus()")
+	b.press()
+	b.until("/2\\.00.*cancelled/s.test(" + newest + ")")
+
+	// The page's market data fails over when its own replica dies.
+	const source = "document.querySelector('#source').textContent"
+	b.until("/^Live from replica \\d$/.test(" + source + ")")
+	lost := strings.TrimPrefix(b.eval(source), "Live from replica ")
+	kill(lost)
+	b.until("/replica [^" + lost + "]$/.test(" + source + ")")
 	volume := b.eval("document.querySelector('#volume').textContent")
 	b.until("document.querySelector('#volume').textContent !== '" + volume + "'")
 	b.eval("document.querySelector('#quantity').value = 8")

@@ -18,6 +18,7 @@ type SampleOptions struct {
 	Session     Credentials
 	Addresses   []string
 	Instruments []SampleInstrument
+	OnDown      func(reason string) // as in Options
 }
 
 // SampleInstrument says how the traders trade an instrument, in its units.
@@ -57,7 +58,7 @@ func RunSample(ctx context.Context, o SampleOptions) {
 	s.next = int(time.Now().UnixMilli()) // an earlier demo in this market has used lower ids
 	c := New(Options{
 		Credentials: o.Session, Addresses: o.Addresses, AdoptNumbers: true,
-		OnReceived: s.take,
+		OnReceived: s.take, OnDown: o.OnDown,
 	})
 	for _, in := range o.Instruments {
 		s.mid = append(s.mid, in.Price)

@@ -4,6 +4,7 @@ package demo
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -65,6 +66,9 @@ func (d *Demo) OperatorURL() string {
 	return "http://" + f.Operator.Username + ":" + f.Operator.Password + "@" + f.Replicas[len(f.Replicas)-1].Admin + "/"
 }
 
+// Closed counts the connections that the sample traders have lost.
+func (d *Demo) Closed() int { return int(d.page.tradersClosed.Load()) }
+
 // Run serves the page and runs so many sample traders until the context ends. If trade is not nil,
 // it gets a line for each trade that a person can follow, and notice gets the news of that feed.
 func (d *Demo) Run(ctx context.Context, traders int, trade, notice func(string)) {
@@ -73,12 +77,19 @@ func (d *Demo) Run(ctx context.Context, traders int, trade, notice func(string))
 	for _, symbol := range cluster.ActiveSymbols {
 		traded = append(traded, client.SampleShare(symbol))
 	}
+	ports := file.Addresses(cluster.Replica.FIXAddress) // each trader begins with another one
 	var work sync.WaitGroup
+	d.page.traders.Store(int64(traders))
 	for i := range traders {
 		work.Go(func() {
 			client.RunSample(ctx, client.SampleOptions{
 				Number: i, Instruments: traded, Session: client.Credentials(file.FIXSessions[i]),
-				Addresses: file.Addresses(cluster.Replica.FIXAddress),
+				Addresses: slices.Concat(ports[i%len(ports):], ports[:i%len(ports)]),
+				OnDown: func(string) {
+					if ctx.Err() == nil {
+						d.page.tradersClosed.Add(1)
+					}
+				},
 			})
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/internal/client/pagedesk"
@@ -40,6 +41,8 @@ type demoPage struct {
 	token   string
 	// one change of leader at a time
 	changing sync.Mutex
+	// how many sample traders there are, and how many connections they have lost
+	traders, tradersClosed atomic.Int64
 }
 
 const (
@@ -53,7 +56,10 @@ const (
 )
 
 func newDemoPage(c *cluster.Cluster, f cluster.File) *demoPage {
-	return &demoPage{cluster: c, desk: pagedesk.New(f, c.Lasts()), address: c.Reserved().Addr().String(), token: rand.Text()}
+	// The live voter with the lowest id leads next, so the last member is least likely to be killed.
+	ports := f.Addresses(cluster.Replica.FIXAddress)
+	slices.Reverse(ports)
+	return &demoPage{cluster: c, desk: pagedesk.New(f, ports, c.Lasts()), address: c.Reserved().Addr().String(), token: rand.Text()}
 }
 
 func (p *demoPage) url() string { return "http://" + p.address + "/" }
@@ -137,16 +143,7 @@ func (p *demoPage) describe() page.Cluster {
 	for _, r := range f.Replicas {
 		d.Replicas = append(d.Replicas, page.Replica{ID: r.ID, URL: "http://" + r.HTTP})
 	}
-	// The page begins with the first: the leader, which the button ends.
-	slices.SortStableFunc(d.Replicas, func(a, b page.Replica) int {
-		switch f.Leader {
-		case a.ID:
-			return -1
-		case b.ID:
-			return 1
-		}
-		return 0
-	})
+	slices.Reverse(d.Replicas) // the page begins with the first, like its FIX session
 	return d
 }
 
@@ -165,6 +162,12 @@ type leaderChange struct {
 	To   int `json:"to"`
 	// Milliseconds from the signal or the request until an order entered afterwards was answered.
 	Milliseconds float64 `json:"milliseconds"`
+	// Replica has the page's FIX connection afterwards. Reconnected: that is a new one.
+	Replica     int  `json:"replica"`
+	Reconnected bool `json:"reconnected"`
+	// TradersClosed of the sample Traders lost their connections.
+	Traders       int64 `json:"traders"`
+	TradersClosed int64 `json:"traders_closed"`
 }
 
 // change kills the leader, or asks it to hand over.
@@ -180,26 +183,55 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 	if left, all := s.Voters()-1, len(p.cluster.HTTP())-len(p.cluster.Gateways()); left <= all/2 {
 		return nil, fmt.Errorf("only %d of %d replicas would be left, which is no majority; wait until all have a role again", max(left, 0), all)
 	}
-	began := time.Now()
+	own, closed := p.connection()
+	tradersClosed, began := p.tradersClosed.Load(), time.Now()
 	var err error
 	if how == "kill" {
-		if _, err = p.cluster.Kill(s.Leader, false); err == nil {
-			err = p.cluster.Ended(s.Leader, changePatience)
-		}
+		_, err = p.cluster.Kill(s.Leader, false)
 	} else {
-		_, err = cluster.Switchover(p.cluster.HTTP()[s.Leader], 0)
+		_, err = cluster.Switchover(p.cluster.HTTP()[s.Leader], successor(s, own))
+	}
+	if err == nil {
+		err = p.desk.Probe(changePatience)
+	}
+	took := time.Since(began)
+	if err == nil && how == "kill" {
+		err = p.cluster.Ended(s.Leader, changePatience)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := p.desk.Probe(changePatience); err != nil {
-		return nil, err
-	}
-	took := time.Since(began)
 	ctx, cancel := context.WithTimeout(context.Background(), changePatience)
 	defer cancel()
 	next, err := cluster.WaitFor(ctx, p.cluster.HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
-	return &leaderChange{From: s.Leader, To: next.Leader, Milliseconds: float64(took.Microseconds()) / 1000}, err
+	own, closedNow := p.connection()
+	return &leaderChange{
+		From: s.Leader, To: next.Leader, Milliseconds: float64(took.Microseconds()) / 1000,
+		Replica: own, Reconnected: closedNow > closed,
+		Traders: p.traders.Load(), TradersClosed: p.tradersClosed.Load() - tradersClosed,
+	}, err
+}
+
+// connection returns the replica of the page's FIX session, or 0, and how many connections of that
+// session have ended.
+func (p *demoPage) connection() (replica, closed int) {
+	address, closed := p.desk.Connection()
+	for _, r := range p.cluster.Describe().Replicas {
+		if r.FIX == address {
+			replica = r.ID
+		}
+	}
+	return replica, closed
+}
+
+// successor chooses a voter to hand over to, other than the page's own replica; 0: any.
+func successor(s cluster.Survey, own int) int {
+	for id, status := range s.Answers() {
+		if status.Voter && id != s.Leader && id != own {
+			return id
+		}
+	}
+	return 0
 }
 
 // read takes a request's JSON.

@@ -74,24 +74,36 @@ type Desk struct {
 	changed chan struct{} // closed with the next version
 	probe   string        // the id of the probe that is under way
 	probed  chan struct{} // closed with its answer; nil: there is none
+	address string        // of the present connection; empty: there is none
+	closed  int           // connections that have ended
 }
 
-// New makes the desk of a demo. lasts: an earlier demo may have traded in its market.
-func New(f cluster.File, lasts bool) *Desk {
+// New makes the desk of a demo. lasts: an earlier demo may have traded in its market. It tries the
+// addresses in their order.
+func New(f cluster.File, addresses []string, lasts bool) *Desk {
 	d := &Desk{symbols: f.Symbols(), listed: f.Products(), version: 1, changed: make(chan struct{})}
 	if lasts {
 		d.prefix = fmt.Sprintf("%x-", time.Now().Unix())
 	}
 	at := slices.IndexFunc(f.FIXSessions, func(s cluster.Session) bool { return s.Sender == sender })
 	d.client = client.New(client.Options{
-		Credentials: client.Credentials(f.FIXSessions[at]), Addresses: f.Addresses(cluster.Replica.FIXAddress), AdoptNumbers: true,
-		OnReceived: d.take,
+		Credentials: client.Credentials(f.FIXSessions[at]), Addresses: addresses, AdoptNumbers: true,
+		OnReceived: d.take, OnUp: d.up, OnDown: d.down,
 	})
 	return d
 }
 
 // Run keeps the session until the context ends.
 func (d *Desk) Run(ctx context.Context) { d.client.Run(ctx) }
+
+func (d *Desk) up(address string) { d.address = address }
+func (d *Desk) down(string)       { d.address, d.closed = "", d.closed+1 }
+
+// Connection returns the address of the present connection, or "", and how many have ended.
+func (d *Desk) Connection() (address string, closed int) {
+	d.client.Locked(func(int64) { address, closed = d.address, d.closed })
+	return address, closed
+}
 
 // Enter sends an order. Without a leader it waits, and is sent when there is one.
 func (d *Desk) Enter(o *Order) (err error) {

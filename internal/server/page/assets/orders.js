@@ -76,8 +76,12 @@ export class Orders {
     buttons.forEach((b) => (b.disabled = true));
     result.textContent = 'Waiting for the next answer to an order…';
     try {
-      const { from, to, milliseconds } = await this.request(how, null);
-      result.textContent = `Replica ${from} ${done}; replica ${to} leads. An order was answered after ${Math.ceil(milliseconds)} ms.`;
+      const change = await this.request(how, null);
+      const own = change.reconnected ? `was closed; it is now at replica ${change.replica}` : `to replica ${change.replica} stayed open`;
+      result.textContent =
+        `Replica ${change.from} ${done}; replica ${change.to} leads. An order was answered after ${Math.ceil(change.milliseconds)} ms. ` +
+        `This page's FIX connection ${own}.` +
+        (change.traders ? ` Connections of sample traders closed: ${change.traders_closed} of ${change.traders}.` : '');
     } catch (error) {
       result.textContent = `The leader stays: ${error.message}`;
     }

@@ -40,7 +40,7 @@ export class Replicas {
     if (answers.some(Boolean)) document.body.classList.toggle('remote', !answers.some((a) => a?.role));
     answers.forEach((a, i) => {
       const { row, cells } = this.lines[i];
-      row.className = a ? (a.serving ? 'leads' : '') : 'gone';
+      row.className = a ? (a.serving && a.role === 'leader' ? 'leads' : '') : 'gone';
       cells[0].textContent = a ? (a.role ? roles[a.role] ?? a.role : 'answers') : 'no answer';
       cells[1].textContent = a?.role ? number(a.applied_index ?? 0) : '';
       cells[2].textContent = a?.role ? number(a.lag_entries ?? 0) : '';
