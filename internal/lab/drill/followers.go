@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -34,14 +35,14 @@ func (s *scene) moreAnswers(ctx context.Context) error {
 	for i, l := range s.loads {
 		before[i] = answers(l)
 	}
-	return s.wait(ctx, func() bool {
-		for i, l := range s.loads {
-			if answers(l) <= before[i]+s.o.Window {
-				return false
-			}
+	for i, l := range s.loads {
+		if !until(ctx, func() bool { return answers(l) > before[i]+s.o.Window }) {
+			address, _ := l.connection()
+			return fmt.Errorf("client %s (connected to %s) gets no answers although a majority runs: %w",
+				l.name, cmp.Or(address, "no replica"), ctx.Err())
 		}
-		return true
-	}, "not every client gets answers while a minority is struck")
+	}
+	return nil
 }
 
 func (s *scene) killFollower(ctx context.Context, leader int) (int64, error) {

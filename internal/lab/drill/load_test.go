@@ -19,7 +19,7 @@ import (
 // An order that a client forgets is never cancelled. A long drill would end with more open orders
 // than a client can send again after a change of leader.
 func TestNoOpenOrderIsForgotten(t *testing.T) {
-	l := newFIXLoad(cluster.Session{Sender: "CLIENT", Target: "VENUE"}, nil, []string{"ABC"}, Options{Window: 50}, 0)
+	l := newFIXLoad(cluster.Session{Sender: "CLIENT", Target: "VENUE"}, []string{"unused"}, []string{"ABC"}, Options{Window: 50}, 0)
 	l.send(true)
 	l.send(false)
 	for n, id := range append([]book.ClientID(nil), l.sequence...) {

@@ -60,12 +60,7 @@ func (o operator) whole() error {
 }
 
 // trade waits until each client has had new answers.
-func (o operator) trade() error {
-	if err := o.moreAnswers(o.ctx); err != nil {
-		return fmt.Errorf("not every client gets answers although a majority runs: %w", o.ctx.Err())
-	}
-	return nil
-}
+func (o operator) trade() error { return o.moreAnswers(o.ctx) }
 
 // until asks the replicas until ok says yes.
 func (o operator) until(ok func(cluster.Survey) bool, ids ...int) (cluster.Survey, error) {
