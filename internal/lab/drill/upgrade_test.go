@@ -39,13 +39,10 @@ func TestUpgradeFromRelease(t *testing.T) {
 			if err := inOrder(u.writeStarter, forEach(u.install(released), 1, 2, 3)); err != nil {
 				t.Fatal(err)
 			}
-			scenario := Scenario{
-				Name: "upgrade", steady: true, inTurn: true, strike: u.strike,
-				market: func(c *config.Config) { cluster.SampleMarket(c); c.Gateway.Serve = "" },
-			}
+			scenario := Scenario{Name: "upgrade", steady: true, inTurn: true, strike: u.strike}
 			report, err := Run(context.Background(), scenario, Options{
 				Cluster: cluster.Options{Replicas: 3, Provider: provider, Durability: replica.DurabilityMemory, Binary: u.starter()},
-				Runs:    1, Clients: 3, Window: 8, Rate: 300, Seed: 1, Patience: 90 * time.Second,
+				Serve:   ServeLeader, Runs: 2, Clients: 3, Window: 8, Rate: 300, Seed: 1, Patience: 90 * time.Second,
 			})
 			var text strings.Builder
 			if report != nil {
@@ -90,6 +87,12 @@ func (u upgrade) install(program string) func(id int) error {
 
 func (u upgrade) strike(s *scene, ctx context.Context, leader int) (int64, error) {
 	o, at := operator{s, ctx}, cluster.Monotonic()
+	if s.report.Runs == 2 {
+		return at, o.changeLeadersUnnoticed()
+	}
+	defer func() { // the second run spreads the clients, and judges their connections
+		s.report.Serve = ServeAll
+	}()
 	first, second := o.except(leader)[0], o.except(leader)[1]
 	// Each mix of programs or settings trades under both kinds of leader.
 	inTurn := func(change func(id int) error) func(id int) error {
@@ -114,6 +117,13 @@ func (u upgrade) strike(s *scene, ctx context.Context, leader int) (int64, error
 		forEach(inTurn(serveAll), leader),
 		o.allShow("that they serve", func(s *server.Status) bool { return s.Serving }),
 	)
+}
+
+// changeLeadersUnnoticed hands over to each replica, and stalls the last. No connection may close.
+func (o operator) changeLeadersUnnoticed() error {
+	o.scenario.harmless = true
+	stall := func() error { _, err := o.slow(o.ctx, 3); return err }
+	return inOrder(o.makeLeader(1), o.trade, o.makeLeader(2), o.trade, o.makeLeader(3), stall, o.trade)
 }
 
 // refuses is a step that checks that a replica ends with status 2, and has the text in its log.
