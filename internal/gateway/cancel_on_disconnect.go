@@ -64,6 +64,7 @@ func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command 
 			q = e.endOfGrace(q, kind, number, &s)
 		}
 	}
+	e.checks.again = false
 	return q
 }
 
@@ -102,11 +103,13 @@ const announceCheck = int64(time.Second)
 type logonChecks struct {
 	by   map[uint16]uint32 // by session: a bit for each gateway that checks one
 	sent map[uint16]bool   // the sessions that this gateway has announced
+	// again: a gateway has opened, which may have missed these announcements.
+	again bool
 }
 
 // announce appends the command by which this gateway begins or ends a check, if that is news.
 func (l *logonChecks) announce(q []book.Command, gateway int, session uint16, checking bool) []book.Command {
-	if l.sent[session] == checking {
+	if l.sent[session] == checking && !(checking && l.again) {
 		return q
 	}
 	c := book.GatewayCommand(book.GatewayChecked, gateway, book.GatewayStream{})
@@ -121,8 +124,8 @@ func (l *logonChecks) announce(q []book.Command, gateway int, session uint16, ch
 	return append(q, c)
 }
 
-// follow takes an applied Gateway command.
-func (l *logonChecks) follow(c *book.Command) {
+// follow takes an applied Gateway command. own is the id of this gateway.
+func (l *logonChecks) follow(c *book.Command, own int) {
 	switch bit := uint32(1) << c.Gateway(); c.Code {
 	case book.GatewayAdvances:
 	case book.GatewayChecks:
@@ -137,6 +140,9 @@ func (l *logonChecks) follow(c *book.Command) {
 	default: // the gateway has lost its connections
 		for session := range l.by {
 			l.by[session] &^= bit
+		}
+		if l.again = l.again || c.Code != book.GatewayCloses; c.Gateway() == own {
+			clear(l.by) // it may have taken a state since it saw them
 		}
 	}
 }

@@ -191,14 +191,20 @@ func (e *Entry) Refresh(earliest int64) {
 func (e *Entry) Applied(c *book.Command) {
 	switch m := e.on.Market(); {
 	case c.Kind == book.Gateway:
-		e.checks.follow(c)
+		e.checks.follow(c, e.cfg.ID)
 	case c.Kind == book.Logon && int(c.Session) <= m.NumSessions():
 		e.proven = e.proven || m.Proof(c.Session) != e.directory.lastProof(c.Session)
 	}
 }
 
-// RestartGraces gives all absent sessions their whole graces again.
-func (e *Entry) RestartGraces() { e.absent, e.checks = e.absent[:0], logonChecks{} }
+// RestartGraces gives all absent sessions their whole graces again. The checks that other
+// gateways have announced since this one's stream began still hold.
+func (e *Entry) RestartGraces() {
+	e.absent, e.checks.sent = e.absent[:0], nil
+	if !e.on.Market().GatewayStream(e.cfg.ID).Open {
+		e.checks.by = nil
+	}
+}
 
 // Refuse ends all connections, drops what waits and refuses connections until Open: clients go to
 // another replica.
