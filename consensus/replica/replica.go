@@ -204,6 +204,8 @@ func Embed(cfg Config, app Application, provider rdmaio.Provider, incarnation ui
 	if err := cfg.completeDurability(); err != nil {
 		return nil, err
 	}
+	// A simulation starts many replicas, and with a small log it wants rings that wrap too.
+	cfg.ringBytes = cmp.Or(cfg.ringBytes, min(cfg.LogBytes/16, defaultRingBytes))
 	r := newReplica(cfg, app)
 	r.beginLife()
 	r.start.number, r.start.learner, r.provider, r.fetch, r.embedded = incarnation, learner, provider, fetch, true

@@ -128,6 +128,12 @@ func (v *Virtual) HaveState() bool { return v.loop.Progress().HaveState }
 // Serving tells whether the replica takes connections and orders.
 func (v *Virtual) Serving() bool { return v.r.entry.Serving() }
 
+// Leads tells whether the replica is the leader, and has brought the market to its start.
+func (v *Virtual) Leads() bool { return v.r.leading.ready }
+
+// Holds tells whether reports of applied entries wait for their release.
+func (v *Virtual) Holds() bool { return v.r.outbox.held.waiting() > 0 }
+
 // Waiting is how many commands wait in the inbox.
 func (v *Virtual) Waiting() int { return v.r.entry.Waiting() }
 

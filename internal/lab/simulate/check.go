@@ -20,6 +20,7 @@ func (r *replica) check() {
 	case len(writers) == 1 && n.Leading():
 		w.violated("replica %d leads, and replica %v may write its log", r.id, writers)
 	}
+	r.checkSeat()
 	r.checkWriter(n, writers)
 	r.checkDecided(n)
 	r.checkKept(n)
@@ -147,7 +148,7 @@ func (r *replica) checkServes(n *consensus.Node) {
 	if serves && !r.serves {
 		r.servesFrom = r.w.net.Now()
 	}
-	if serves && !r.serves && r.v.Applied().Offset < r.ledAbove {
+	if serves && !r.serves && !r.w.plan.servesAll(r.id) && r.v.Applied().Offset < r.ledAbove {
 		r.w.violated("replica %d takes orders with its state at offset %d; before it led, all before offset %d was decided", r.id, r.v.Applied().Offset, r.ledAbove)
 	}
 	r.serves = serves

@@ -24,6 +24,7 @@ type client struct {
 	due      int64
 	retryAt  int64
 	stalled  int64 // reads and writes nothing until then
+	trouble  trouble
 	nextAt   int64 // of the next request
 	server   int   // where it connects to next
 
@@ -36,6 +37,10 @@ type client struct {
 	ledger     *ledger
 	generation int // of the sequence numbers of its last Logon
 	taken      int // how many of the ledger's reports it knows
+
+	// lateLogins counts its logins without an answer: they may still be on their way to the log.
+	lateLogins  int
+	lastLoginAt int // the replica that the last one in the log came through
 
 	// Of its habits.
 	double *double // nil: there is none
@@ -80,7 +85,7 @@ const (
 func (w *world) newClient(k int) *client {
 	c := &client{
 		w: w, number: k + 1, name: sender(k), protocol: w.plan.protocol(k), copies: k+1 == w.plan.copies,
-		rng: rand.New(rand.NewPCG(w.rng.Uint64(), w.rng.Uint64())), server: w.rng.IntN(w.plan.size),
+		rng: rand.New(rand.NewPCG(w.rng.Uint64(), w.rng.Uint64())), server: w.rng.IntN(w.plan.members()),
 		blotter: trader.NewBlotter(), byID: map[book.ClientID]int{}, ledger: &w.truth.ledgers[k+1],
 	}
 	if c.protocol == book.OUCH {
@@ -114,7 +119,9 @@ func (c *client) step() {
 		c.ask(now, wall)
 	}
 	l.send(c.session, now)
+	c.checkConnection(l)
 	if closed, why := c.session.Closed(); closed {
+		c.checkClosed(l, why)
 		c.w.say(0, "%s is disconnected: %s", c.name, why)
 		l.clientClosed = true
 		c.link = nil
@@ -145,7 +152,7 @@ func (c *client) connect(now int64) {
 
 // hear takes a report, once.
 func (c *client) hear(m *fix.Received, r *report) {
-	if c.copies {
+	if c.checkKnownToVoters(r); c.copies {
 		return
 	}
 	faults := c.blotter.FaultCount

@@ -29,6 +29,11 @@ const (
 	ouchResends                // an OUCH client has logged in with unanswered requests, which it sends again
 	ouchSilences               // an OUCH request has come after the end of its order, and gets no answer
 
+	// Of the seeds in which every replica takes clients.
+	connectionsKept // a client was answered on the connection that it had under an earlier leader
+	falseAlarms     // a suspected leader went on
+	strandedClients // a client's orders were cancelled because its replica had failed
+
 	// Of the seeds with several days.
 	scheduledDays      // a day began because it was due
 	operatorDays       // or because the operator asked
@@ -63,6 +68,7 @@ var cameNames = [cameKinds]string{
 	"torn-writes", "stale-writes", "two-leaders", "two-candidates", "laps", "followers-dropped", "entries-adopted", "learners-admitted", "states-taken",
 	"handed-over", "numbers-reset", "logons-refused", "slow-password-checks", "ids-recalled", "id-files-taken",
 	"records-done", "records-refused", "ouch-reports", "ouch-logins-with-resends", "ouch-requests-too-late",
+	"connections-kept", "false-alarms", "clients-stranded",
 	"days-by-schedule", "days-by-operator", "days-across-summer-time", "schedules-changed",
 	"day-changes-taken-over",
 	"clusters-stopped-over-night", "replicas-away-over-night", "clients-away-over-night", "numbers-reset-by-day",
@@ -106,7 +112,9 @@ func (w *world) tally(r *replica) {
 	if r.v == nil {
 		return
 	}
-	c := r.v.Node().Status().Counters
+	status := r.v.Node().Status()
+	c := status.Counters
+	w.came[falseAlarms] += int(status.FalseAlarms)
 	w.came[dropped] += int(c.Dropped)
 	w.came[adopted] += int(c.Adopted)
 	w.came[learners] += int(c.Admitted)

@@ -78,11 +78,16 @@ func (w *world) ordersCancelled(session uint16) {
 		return
 	}
 	r := c.link.at
-	if r.v == nil || w.newest != (led{r.id, r.incarnation}) {
+	if r.v == nil || w.plan.gateways == nil && w.newest != (led{r.id, r.incarnation}) {
 		return
 	}
-	began := max(c.goneAt, r.servesFrom)
-	if since := c.link.check.since; since < began+int64(w.plan.grace/2) {
+	began, since := max(c.goneAt, r.servesFrom), c.link.check.since
+	if w.plan.gateways != nil { // the others have to get to know of the check through the log
+		if began = c.goneAt - 20*w.pace - 20*w.plan.heartbeat; w.disturbedAt >= began || r.servesFrom >= began {
+			return
+		}
+	}
+	if since < began+int64(w.plan.grace/2) {
 		w.violated("the orders of %s are cancelled, though it has returned: its password has been waiting to be checked for %v", c.name, time.Duration(w.net.Now()-since))
 	}
 }

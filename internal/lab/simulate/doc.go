@@ -17,6 +17,8 @@
 //	client_behaviour.go  what clients do with their sessions: resets of the sequence numbers
 //	duplicate_logon.go   a second program that logs on as the same client, and has lost its numbers
 //	crowd.go             a thousand clients that return together: the checks of their passwords take time
+//	gateways.go          seeds in which every replica takes clients: members without a vote, stalls, moves
+//	check_gateways.go    what must hold of their connections
 //	check.go             what must hold after every turn, and at the end
 //	reference_state.go   the results of the first replica that applied a command: all others must have the same
 //	linearizability.go   compares the order of the log with real time, and replays the log on a model
@@ -64,6 +66,15 @@
 // When reference data changes: orders that the change means end, and no others. Every report has
 // the price and quantity that were sent. A session that no file has logs on and uses the present
 // tick, and a removed one is logged out. No other client is disconnected by a change.
+//
+// Where every replica takes clients:
+//
+//   - A connection ends only if its client, its replica or the whole cluster has had trouble for
+//     half a second, or its replica has fallen a whole log behind.
+//   - Once the recovery after a Logon is over, a FIX connection has no gap, no ResendRequest and no
+//     repeated message.
+//   - A member without a vote never stands for leader, and sends no report that no voter has made.
+//   - The orders of a client whose replica has failed are cancelled in time, while leaders change.
 //
 // Refused Logons do not put off the end of an absent client's orders, and orders are not cancelled
 // while the password of a client that has returned in time is being checked.

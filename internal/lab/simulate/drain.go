@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/consensus"
 	trader "exchange/internal/client"
 	"exchange/rdmaio"
 )
@@ -50,8 +51,13 @@ func (w *world) endure() {
 		return
 	}
 	w.quota = w.plan.requests
-	for _, at := range w.rng.Perm(len(w.replicas))[:1+w.rng.IntN(len(w.replicas)/2)] {
+	for _, at := range w.rng.Perm(len(w.replicas))[:1+w.rng.IntN(w.plan.size/2)] {
 		w.lose(w.replicas[at])
+	}
+	for _, r := range w.replicas {
+		if !r.votes && !r.lost && w.rng.IntN(2) == 0 {
+			w.lose(r)
+		}
 	}
 	if w.rng.IntN(2) == 0 && !w.o.Small {
 		w.ballast, w.ballastUntil = 1+w.rng.IntN(8), never
@@ -147,10 +153,12 @@ func (w *world) unsettled() string {
 		case r.lost:
 		case r.v == nil:
 			return fmt.Sprintf("replica %d is dead", r.id)
-		case !r.v.Node().Votes() || !r.v.HaveState():
-			return fmt.Sprintf("replica %d has no vote: %+v", r.id, r.v.Node().Status())
+		case r.v.Node().Votes() != r.votes || r.v.Node().Role() == consensus.Learner || !r.v.HaveState():
+			return fmt.Sprintf("replica %d has not caught up: %+v", r.id, r.v.Node().Status())
 		case r.commands != uint64(len(w.truth.commands)-1):
 			return fmt.Sprintf("replica %d is at command %d of %d", r.id, r.commands, len(w.truth.commands)-1)
+		case r.v.Holds():
+			return fmt.Sprintf("replica %d holds reports back", r.id)
 		case r.v.Market().Unfinished() != 0:
 			return "orders that are to end in pieces still rest"
 		}

@@ -107,7 +107,8 @@ func (d *double) step(now, wall int64) {
 // refused: by now the absence may have lasted for so long that the client's orders are cancelled.
 func (d *double) refused(r *replica, now int64) {
 	c := d.c
-	if number := r.v.Node().Epoch(); number != d.leader {
+	stays := r.v.Market().GatewayOf(uint16(c.number)) != 0 || r.servesFrom > d.since // its absence begins later
+	if number := r.v.Node().Epoch(); number != d.leader || stays && c.w.plan.gateways != nil {
 		d.leader, d.since, d.late = number, now, 0
 		return
 	}

@@ -53,6 +53,10 @@ const (
 	// a minority's state machines are as late as the log allows, and the others part
 	laggards
 	servesAndTakes // a replica that serves its state takes another's meanwhile
+
+	// Only where every replica takes clients.
+	stall      // the leader stands still until it is suspected, and goes on
+	moveClient // a client logs on elsewhere while its old replica has its connection
 	faultKinds
 )
 
@@ -60,6 +64,7 @@ var faultNames = [faultKinds]string{
 	"crash", "power-loss", "pause", "pause-leader", "freeze", "partition", "one-way", "isolate", "delay", "flap", "rivals", "unfenced",
 	"unfenced-leader", "slow-follower", "late-follower", "lone-late-follower", "succession", "late-writes", "load", "crash-in-flight", "pause-in-flight", "cut-in-flight", "clock-jump", "slow-client", "storm", "hand-over", "heal",
 	"idle-break", "slow-application", "aimed", "number-in-flight", "lost-answer", "laggards", "serves-and-takes",
+	"stall", "move-client",
 }
 
 // inflict lets one fault happen, if it can; it tells whether it did.
@@ -179,6 +184,7 @@ func (w *world) inflict(kind fault) bool {
 	case clockJump:
 		r.clock += w.rng.Int64N(int64(40*time.Second)) - int64(20*time.Second)
 		r.clock = min(max(r.clock, -int64(time.Minute)), int64(time.Minute))
+		r.trouble.excuse(now) // the timers of sessions go by the time of day
 		w.say(r.id, "has a clock that is %v ahead", time.Duration(r.clock))
 	case slowClient:
 		c := w.clients[w.rng.IntN(len(w.clients))]
@@ -214,6 +220,10 @@ func (w *world) inflict(kind fault) bool {
 		return w.laggards()
 	case servesAndTakes:
 		return w.servesAndTakes(r)
+	case stall:
+		return w.stall()
+	case moveClient:
+		return w.moveClient()
 	}
 	return true
 }
@@ -236,7 +246,7 @@ func (w *world) load(until int64) bool {
 
 // kill lets a replica die if a majority keeps its memory, and plans its return.
 func (w *world) kill(r *replica, unnoticed bool) bool {
-	if r.v == nil || r.v.Node().Votes() && w.voters()-1 < len(w.replicas)/2+1 {
+	if r.v == nil || r.v.Node().Votes() && w.voters()-1 < w.plan.size/2+1 {
 		return false
 	}
 	w.say(r.id, "dies (noticed: %v)", !unnoticed)
@@ -319,14 +329,14 @@ func (w *world) rivals() bool {
 // as make a majority, and the leader die before the follower has looked at anything.
 func (w *world) loneLate(r *replica) bool {
 	l := w.leader()
-	if l == nil || l == r || w.voters() != len(w.replicas) {
+	if l == nil || l == r || w.voters() != w.plan.size {
 		return false
 	}
 	h, now := w.plan.heartbeat, w.net.Now()
 	w.load(now + 4*h)
-	cut := len(w.replicas) / 2
+	cut := w.plan.size / 2
 	for _, other := range w.replicas {
-		if other != l && other != r && cut > 0 {
+		if other != l && other != r && other.votes && cut > 0 {
 			cut--
 			a, b := rdmaio.NodeID(l.id), rdmaio.NodeID(other.id)
 			w.net.Partition(a, b)

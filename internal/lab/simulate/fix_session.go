@@ -46,6 +46,7 @@ func newFIXSession(c *client) *fixSession {
 		Sender: c.name, Target: venue, Username: w.username(c.name), HeartBtInt: uint16(1 + w.rng.IntN(5)),
 		SendNextExpected: w.rng.IntN(2) == 0, Precision: fix.Microseconds, LogonTimeout: int64(logonPatience),
 		LogoutTimeout: int64(time.Second), SentMessages: 256, SentBytes: 64 << 10, ResetOnLogon: s.resetsOnLogon(),
+		Silence: w.plan.silence(),
 	})
 	return s
 }
@@ -67,6 +68,7 @@ func (s *fixSession) tend(wall int64) (mayAsk bool) {
 // take follows one message.
 func (s *fixSession) take(m *fix.Received) {
 	s.checkTimes(m)
+	s.checkRecovery(m)
 	if m.Is("A") && !m.Duplicate {
 		s.takeLogon(m)
 	}

@@ -32,6 +32,12 @@ type link struct {
 	deposed bool
 	lookAt  int64 // when the venue's timers are due
 
+	// See check_gateways.go. firstRequest is the place of the client's first operation since it
+	// logged on here; leaderships counted the leaders when it was last answered.
+	openedAt, loggedOnAt           int64
+	firstRequest, leaderships      int
+	recovered, overflowed, logsOut bool
+
 	// Of the check of its client's password (crowd.go): known: it has begun.
 	check *checked
 	known bool
@@ -126,7 +132,7 @@ func (w *world) dial(server int, protocol book.Protocol, i terminal) *link {
 	if r.v == nil || len(r.links) >= 4*maxClients {
 		return nil
 	}
-	l := &link{w: w, at: r, server: server, protocol: protocol}
+	l := &link{w: w, at: r, server: server, protocol: protocol, openedAt: w.net.Now()}
 	r.links = append(r.links, l)
 	i.Connect(w.wall())
 	b := i.Bytes()
@@ -232,10 +238,11 @@ func (e venueEnd) Write(b []byte) (int, error) {
 	case l.venueClosed || l.broken && l.w.net.Now() >= l.venueFinds:
 		return 0, net.ErrClosed
 	case len(l.down.bytes)+len(b) > unreadLimit && len(l.down.bytes) > 0:
+		l.overflowed = true
 		return 0, os.ErrDeadlineExceeded
 	case !l.broken && !l.clientClosed:
 		l.down.put(b, l.w.net.Now()+l.w.delay())
-		l.deposed = l.deposed || l.at != nil && l.w.newest != (led{l.at.id, l.at.incarnation})
+		l.deposed = l.deposed || l.at != nil && !l.w.plan.servesAll(l.at.id) && l.w.newest != (led{l.at.id, l.at.incarnation})
 	}
 	return len(b), nil
 }

@@ -108,6 +108,7 @@ func (c *client) prepareNight(rng *rand.Rand) {
 		if c.link != nil && rng.IntN(2) == 0 {
 			c.link.sever(c.w.soon(), c.w.soon())
 		} else if c.link != nil {
+			c.link.logsOut = true
 			c.session.Logout(c.w.wall())
 		}
 	}
@@ -187,7 +188,7 @@ func (w *world) skip(d int64) {
 
 // askForDay runs exchange admin new-day. The operator does not ask again if the leader dies.
 func (w *world) askForDay(rng *rand.Rand) {
-	serves := func() bool { l := w.leader(); return l != nil && l.v.Serving() }
+	serves := func() bool { l := w.leader(); return l != nil && l.v.Serving() && l.v.Leads() }
 	if !w.wait(int64(time.Second)+300*w.plan.heartbeat, serves) {
 		return
 	}

@@ -47,6 +47,7 @@ func newOUCHSession(c *client) *ouchSession {
 	s := &ouchSession{c: c, orders: map[book.ClientID]*ouchOrder{}, byNumber: map[uint32]*ouchOrder{}}
 	s.initiator = ouch.NewInitiator(ouch.InitiatorConfig{
 		Username: c.name, Password: ouchPassword, Number: 1, OnReport: s.take, OnSessionEnd: s.sessionEnded,
+		Silence: c.w.plan.silence(),
 	})
 	return s
 }

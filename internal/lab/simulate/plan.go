@@ -15,8 +15,9 @@ import (
 
 // plan is what a seed draws before it begins.
 type plan struct {
-	size      int
-	heartbeat int64 // interval of consensus, ns
+	size      int       // of the voters
+	gateways  *gateways // nil: only the leader takes clients, and all members vote
+	heartbeat int64     // interval of consensus, ns
 	fabric    sim.Config
 	limits    config.Limits
 	entries   int // applied at most in one turn
@@ -137,9 +138,7 @@ func (p *plan) config(id int) *config.Config {
 		},
 		Feed: config.Feed{MaxKeptBytes: 1}, Journal: config.Journal{IDsInMemory: 2 * p.pieces, IDsOnDisk: math.MaxInt},
 	}
-	for m := 1; m <= p.size; m++ {
-		c.Members = append(c.Members, config.Member{ID: m})
-	}
+	p.configureGateways(c)
 	for _, s := range p.symbols {
 		c.Instruments = append(c.Instruments, config.Instrument{Symbol: s, Tick: "0.01", Lot: 1})
 	}

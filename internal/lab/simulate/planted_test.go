@@ -16,6 +16,7 @@ import (
 	"exchange/fix"
 	"exchange/internal/gateway"
 	"exchange/internal/server"
+	"exchange/ouch"
 )
 
 // plantedBugs are those that simulations have to find. consensus/planted_test.go has more, which
@@ -64,6 +65,7 @@ func plant(bug string) {
 	server.Plant(bug)
 	gateway.Plant(bug)
 	fix.Plant(bug)
+	ouch.Plant(bug)
 }
 
 // firstFound plays seeds, some at a time, and gives the lowest one that has a violation.
@@ -153,4 +155,26 @@ func TestPlantedBugBehindLaggards(t *testing.T) {
 		t.Fatalf("not found in %d seeds", plantedSeeds)
 	}
 	t.Logf("seed %d: %s", found.Seed, found.Violation)
+}
+
+// gatewayBugs show only where every replica takes clients. Each has a test of its own too.
+var gatewayBugs = []string{
+	"record freed when it is written", "streams continue before Lead", "a deposed leader drops its records",
+	"record taken unchecked", "a record that waits for old ids is passed", "a connection adopts a login elsewhere",
+	"sessions of other replicas are absent", "connections outlive their stream",
+}
+
+func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
+	defer plant("")
+	for _, bug := range gatewayBugs {
+		if only := os.Getenv("PLANTED_BUG"); only != "" && only != bug {
+			continue
+		}
+		plant(bug)
+		if found := firstFound(plantedSeeds, Options{gateways: true}); found.Violation == "" {
+			t.Errorf("%s: not found in %d seeds", bug, plantedSeeds)
+		} else {
+			t.Logf("%s: seed %d: %.120s", bug, found.Seed, found.Violation)
+		}
+	}
 }

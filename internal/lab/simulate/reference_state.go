@@ -55,6 +55,12 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 		t.canceled[index] = int(c.Session)
 		r.w.ordersCancelled(c.Session)
 	}
+	if c.Kind == book.Tick && c.ClientID[0] != 0 {
+		r.w.ballastAt = r.w.net.Now()
+	}
+	if c.Kind == book.Logon && int(c.Session) <= len(r.w.clients) {
+		r.w.clients[c.Session-1].lastLoginAt = c.Gateway()
+	}
 	if c.Kind == book.RaiseBehaviour {
 		r.w.days.began = c.Time
 	}

@@ -12,9 +12,10 @@ import (
 
 // replica is one process: at most one incarnation of it runs.
 type replica struct {
-	w  *world
-	id int
-	v  *server.Virtual // nil: dead
+	w     *world
+	id    int
+	votes bool            // it has a seat
+	v     *server.Virtual // nil: dead
 
 	incarnation uint64
 	due         int64 // its next turn
@@ -26,6 +27,9 @@ type replica struct {
 	clock       int64 // its wall clock is this much ahead
 	links       []*link
 	transfer    transfer
+	trouble     trouble
+	// withoutStateAt is when it last waited for the state of another replica.
+	withoutStateAt int64
 
 	// What checks compare with.
 	decided  consensus.Position
@@ -44,7 +48,7 @@ type replica struct {
 	// What moments are told by.
 	writer   rdmaio.NodeID // who may write its log
 	number   uint64        // in its log's header
-	votes    bool
+	admitted bool
 	ledFrom  uint64 // offset behind what it wrote again when it took the lead
 	ledAbove uint64 // offset below which something was decided anywhere when it took the lead
 }
@@ -57,7 +61,7 @@ func (r *replica) start() {
 	r.incarnation++
 	id := rdmaio.NodeID(r.id)
 	v, err := server.OpenVirtual(server.VirtualConfig{
-		Config: w.plan.config(r.id), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: r.incarnation > 1,
+		Config: w.plan.config(r.id), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: r.incarnation > 1 || !r.votes,
 		Limits: w.plan.marketLimits(), Newest: w.plan.pieces > 0, EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: r.wall, Check: w.checks(), Log: r.logger(), Applied: r.applied,
 		IDFile: r.idFile,
 	})
@@ -67,7 +71,7 @@ func (r *replica) start() {
 	r.v, r.pausedUntil, r.heldUntil, r.due, r.restartAt = v, 0, 0, w.net.Now(), never
 	r.kept = append(r.kept[:0], consensus.Position{})
 	r.decided, r.entry, r.commands, r.leads, r.serves = consensus.Position{}, consensus.Position{}, 0, false, false
-	r.held, r.writer, r.number, r.votes = false, 0, 0, v.Node().Votes()
+	r.held, r.writer, r.number, r.admitted = false, 0, 0, v.Node().Votes()
 	r.servesFrom = 0
 	r.links, r.transfer = r.links[:0], transfer{}
 	r.followFeed(1)
@@ -145,7 +149,9 @@ func (r *replica) serveLinks(now int64) {
 // applied is told of each command that the state machine has applied.
 func (r *replica) applied(c *book.Command, events []book.Event) {
 	m := r.v.Market()
-	r.commands = m.Index()
+	if r.commands = m.Index(); r.votes {
+		r.w.votersApplied = max(r.w.votersApplied, r.commands)
+	}
 	if c.Kind == book.Recall && r.leads {
 		r.w.came[recalls]++
 	}

@@ -59,6 +59,12 @@ type world struct {
 	newestNumber uint64
 	reading      *link // whose venue end reads
 	fail         *failure
+
+	// See check_gateways.go. disturbedAt is when any replica last had trouble, however short.
+	trouble       trouble
+	disturbedAt   int64
+	ballastAt     int64  // when ballast was last applied
+	votersApplied uint64 // the last command that a voter has applied
 }
 
 type failure struct {
@@ -82,6 +88,7 @@ func Run(seed uint64, o Options) Result {
 	w.plan.drawAccounts(seed, &w.o)
 	w.plan.drawDays(seed, &w.o)
 	w.plan.drawChanges(seed, &w.o)
+	w.plan.drawGateways(seed, &w.o)
 	w.habits = drawHabits(seed, &w.o)
 	if w.plan.days != nil {
 		// A second program that begins at 1 would be right after a reset.
@@ -93,8 +100,8 @@ func Run(seed uint64, o Options) Result {
 	w.plan.habits = &w.habits
 	w.net = sim.New(w.plan.fabric)
 	w.pace, w.think, w.quota = w.plan.heartbeat/10, 10*w.plan.heartbeat, w.plan.requests-w.plan.later
-	for id := 1; id <= w.plan.size; id++ {
-		r := &replica{w: w, id: id}
+	for id := 1; id <= w.plan.members(); id++ {
+		r := &replica{w: w, id: id, votes: w.plan.votes(id)}
 		w.replicas = append(w.replicas, r)
 		r.start()
 	}
@@ -108,6 +115,10 @@ func Run(seed uint64, o Options) Result {
 	w.endure()
 	w.mend()
 	w.settle("all was mended again")
+	if w.strand() {
+		w.mend()
+		w.settle("a client was stranded")
+	}
 	w.changes.finish()
 	if w.fail == nil {
 		w.checkEnd()
@@ -190,7 +201,7 @@ func (w *world) drawFault() fault {
 	if w.o.only != nil {
 		return w.o.only[w.rng.IntN(len(w.o.only))]
 	}
-	return fault(w.rng.IntN(int(faultKinds)))
+	return w.drawGatewayFault(fault(w.rng.IntN(int(stall))))
 }
 
 // lookClosely lets the time after a fault that comes about within a few heartbeats go by in small
@@ -200,6 +211,9 @@ func (w *world) lookClosely(kind fault) {
 	case flap, rivals, unfencedLeader, loneLate, lateFollower, handOver, ambushCrash, ambushPause, ambushCut:
 		w.pace, w.think = w.plan.heartbeat/20, w.plan.heartbeat
 		w.run(w.net.Now() + 12*w.plan.heartbeat)
+	case stall:
+		w.pace, w.think = w.plan.gateways.suspectAfter/8, w.plan.heartbeat
+		w.run(w.net.Now() + 12*w.plan.gateways.suspectAfter)
 	case lateWrites:
 		w.pace, w.think = w.plan.heartbeat/20, w.plan.heartbeat
 		w.run(w.net.Now() + 24*w.plan.heartbeat)
@@ -235,6 +249,7 @@ func (w *world) run(until int64) {
 			}
 		}
 		w.net.RunUntil(at)
+		w.watchTrouble(at)
 		switch {
 		case who != nil:
 			w.steps++
@@ -256,12 +271,17 @@ func (w *world) run(until int64) {
 	}
 }
 
-// afterTurn gives a leader ballast, and springs an ambush.
+// afterTurn gives ballast to a leader, and now and then to another gateway,
+// and springs an ambush.
 func (w *world) afterTurn(r *replica) {
-	if w.fail != nil || r.v == nil || !r.v.Node().Leading() {
+	if w.fail != nil || r.v == nil {
 		return
 	}
-	if w.ambush != nil && (r.v.Node().Undecided() > 0) != w.whenIdle && (!w.whenIdle || r.v.Serving()) {
+	leads := r.v.Node().Leading()
+	if !leads && (w.plan.gateways == nil || w.ballastUntil <= w.net.Now() || w.rng.IntN(8) > 0) {
+		return
+	}
+	if leads && w.ambush != nil && (r.v.Node().Undecided() > 0) != w.whenIdle && (!w.whenIdle || r.v.Serving()) {
 		spring := w.ambush
 		if w.rng.IntN(2) == 0 {
 			w.ambush = nil // and otherwise the next leader comes to the same

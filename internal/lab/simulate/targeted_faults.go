@@ -82,6 +82,9 @@ func (w *world) breakIdle(a, b *replica) (broken bool) {
 	if w.rng.IntN(4) == 0 {
 		broken = w.net.Break(rdmaio.NodeID(a.id), rdmaio.NodeID(b.id), backgroundPD) || broken
 	}
+	if g := w.plan.gateways; g != nil && g.rng.IntN(2) == 0 {
+		broken = w.net.Break(rdmaio.NodeID(a.id), rdmaio.NodeID(b.id), streamPD) || broken
+	}
 	if broken {
 		w.say(a.id, "loses its connection to %d", b.id)
 	}
@@ -143,7 +146,7 @@ func (w *world) lostAnswer() bool {
 		return false
 	}
 	w.await(letsIn, func(owner, writer *replica) {
-		if !w.net.LoseCompletions(rdmaio.NodeID(owner.id), rdmaio.NodeID(writer.id), backgroundPD) {
+		if !w.loseCompletions(owner, writer, backgroundPD) {
 			return
 		}
 		w.say(owner.id, "gets no completions from %d", writer.id)
@@ -176,8 +179,8 @@ func (w *world) laggards() bool {
 	for at := len(w.replicas) - 1; at >= 0; at-- { // the last to stand: one that lags cannot lead
 		r := w.replicas[at]
 		switch {
-		case r == l || r.v == nil:
-		case len(held) < len(w.replicas)/2:
+		case r == l || r.v == nil || !r.votes:
+		case len(held) < w.plan.size/2:
 			held = append(held, r)
 		default:
 			others = append(others, r)
@@ -273,7 +276,7 @@ func (w *world) aim() bool {
 		case 4:
 			w.breakIdle(r, other)
 		case 5:
-			w.net.LoseCompletions(a, b, rdmaio.PD(w.rng.IntN(2)))
+			w.loseCompletions(r, other, rdmaio.PD(w.rng.IntN(w.plan.domains())))
 			w.say(r.id, "gets no completions from %d", other.id)
 		case 6:
 			w.hold(r, h*(1+w.rng.Int64N(200)))

@@ -35,7 +35,7 @@ func (r *replica) takeTransfer(now int64) {
 		return
 	}
 	s := r.w.replicas[r.w.rng.IntN(len(r.w.replicas))]
-	if !r.reaches(s) || !s.v.HaveState() || s.held {
+	if !s.votes || !r.reaches(s) || !s.v.HaveState() || s.held {
 		r.transfer.at = now + r.w.plan.heartbeat
 		return
 	}

@@ -65,8 +65,8 @@ func (r *replica) seeMoments(writers []rdmaio.NodeID) {
 			w.saw(prepares, r, nil)
 		}
 	}
-	if votes := n.Votes(); votes != r.votes {
-		if r.votes = votes; votes {
+	if votes := n.Votes(); votes != r.admitted {
+		if r.admitted = votes; votes {
 			w.saw(admitted, r, nil)
 		}
 	}
