@@ -51,6 +51,9 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 			}
 			generated := ""
 			if o.Hash != nil {
+				if t.passwordFile != "" && t.operator == "" {
+					return errors.New("--password-file is for the login of --operator; give the new password with --new-password-file")
+				}
 				if generated, err = o.Hash(request); err != nil {
 					return err
 				}

@@ -58,6 +58,10 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	}
 	s.admin("typed\n", "account", "change", "OUCH2", "--ask-password", "--operator", "ann")
 	s.admin("", "instrument", "remove", "DEF")
+	if _, errs, status := run(t, "", "admin", "session", "add", "S", "--password-file", s.file[1], "-c", s.file[1]); status != 2 ||
+		!strings.Contains(errs, "--new-password-file") {
+		t.Errorf("the operator's password in the place of the session's: status %d: %s", status, errs)
+	}
 	edited := old
 	edited.OUCHAccounts = slices.Clone(old.OUCHAccounts)
 	edited.OUCHAccounts[0].Password = "reloaded"

@@ -104,6 +104,7 @@ func settingParameters(k reference.Kind) (all []Parameter) {
 	for _, s := range k.Settings() {
 		p := Parameter{Key: s.Key, Flag: strings.ReplaceAll(s.Key, "_", "-"), Bool: s.Type.Kind() == reflect.Bool,
 			Usage: cmp.Or(strings.ReplaceAll(s.Comment, "`", ""), fmt.Sprintf("As %s of %s in the configuration.", s.Key, k.Section()))}
+		p.Usage = strings.Replace(p.Usage, "The same, but", "As --ignore-tags, but", 1) // flags are in another order
 		if s.Type.Kind() == reflect.Slice {
 			p.Usage += " Put commas between several."
 		}
