@@ -172,11 +172,18 @@ func headerOf(name string) string {
 
 // durations finds those without a unit: the decoder takes a number for one of nanoseconds.
 func (f *configFile) durations() {
+	isDuration := map[string]bool{} // by key without its indexes: a list may have thousands of tables
 	for _, p := range f.places.all {
 		if p.number == "" || p.number == "0" {
 			continue
 		}
-		if t, ok := fieldType(reflect.TypeFor[Config](), p.key); ok && t == reflect.TypeFor[Duration]() {
+		list, rest, _ := strings.Cut(p.key, "[")
+		key := list + strings.TrimLeft(rest, "0123456789]")
+		if _, known := isDuration[key]; !known {
+			t, ok := fieldType(reflect.TypeFor[Config](), p.key)
+			isDuration[key] = ok && t == reflect.TypeFor[Duration]()
+		}
+		if isDuration[key] {
 			f.add(p.line, "", explainValue(p.key, []byte(p.key+" = "+p.number), ""))
 			f.unread[p.key] = true
 		}

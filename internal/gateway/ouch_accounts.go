@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"exchange/book"
 	"exchange/internal/store/reports"
@@ -76,13 +77,30 @@ func (a *OUCHAccount) Check() error {
 // user name, so every replica and every command makes the same hash of the same file. The cost is
 // low, about a millisecond: the files have the password anyway, and may have thousands.
 func (a OUCHAccount) Hashed() OUCHAccount {
-	if a.Password != "" {
-		salt := sha256.Sum256([]byte("exchange: salt of the OUCH account " + strings.ToUpper(a.Username)))
-		h := passwordHash{cost: PassingHashCost, salt: salt[:saltLen]}
-		a.Password, a.PasswordHash = "", h.text(h.of([]byte(strings.ToUpper(a.Password))))
+	if a.Password == "" {
+		return a
 	}
+	login := [2]string{strings.ToUpper(a.Username), strings.ToUpper(a.Password)}
+	plainHashes.Lock()
+	defer plainHashes.Unlock()
+	if plainHashes.of[login] == "" {
+		if len(plainHashes.of) >= 2*reports.MaxSessions {
+			clear(plainHashes.of)
+		}
+		salt := sha256.Sum256([]byte("exchange: salt of the OUCH account " + login[0]))
+		h := passwordHash{cost: PassingHashCost, salt: salt[:saltLen]}
+		plainHashes.of[login] = h.text(h.of([]byte(login[1])))
+	}
+	a.Password, a.PasswordHash = "", plainHashes.of[login]
 	return a
 }
+
+// plainHashes has what Hashed has computed, by user name and password: a large file is read many
+// times while it is applied.
+var plainHashes = struct {
+	sync.Mutex
+	of map[[2]string]string
+}{of: map[[2]string]string{}}
 
 func hashFault(text string) error {
 	_, err := parsePasswordHash(text)
