@@ -262,6 +262,7 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 		err = state.Check(planned, e.Config().BookLimits())
 	}
 	if err == nil {
+		e.answer.Warnings = append(e.answer.Warnings, e.Config().LogonWarnings(reference.Logons(planned))...)
 		err = e.preview(planned)
 	}
 	if n := int64(e.answer.Orders); n > 0 {

@@ -195,7 +195,7 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 		case verb == "remove":
 			return removal(s, key)
 		}
-		return put(s, a, key, settings, verb == "add")
+		return put(s, key, settings, verb == "add")
 	}
 	return p, nil
 }
@@ -249,7 +249,7 @@ func removal(s *reference.State, key reference.Key) ([]reference.Change, error) 
 }
 
 // put adds or changes an entry. Adding succeeds also if the same entry is there already.
-func put(s *reference.State, a *Changes, key reference.Key, settings map[string]string, adds bool) ([]reference.Change, error) {
+func put(s *reference.State, key reference.Key, settings map[string]string, adds bool) ([]reference.Change, error) {
 	from := s.Entry(key)
 	if adds || from == nil && key.Kind == reference.Schedule {
 		from = reference.Blank(key)
@@ -266,10 +266,6 @@ func put(s *reference.State, a *Changes, key reference.Key, settings map[string]
 	changes := s.Differences(reference.NewData(to))
 	if adds && len(changes) > 0 && changes[0].From != nil {
 		return nil, fmt.Errorf("%v exists already, with other settings or another password; use exchange admin %v change", key, key.Kind)
-	}
-	if key.Kind == reference.Session && (adds || from.Settings[reference.PasswordKey] != "") &&
-		to.Settings[reference.PasswordKey]+to.Settings["certificate"] == "" {
-		a.Warnings = append(a.Warnings, "the session has no password; to log on from another host it needs one (--generate-password)")
 	}
 	return changes, nil
 }

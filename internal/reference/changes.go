@@ -233,6 +233,22 @@ func (s *State) Commanded(changes []Change) []Change {
 	return changes
 }
 
+// Logons returns the sessions and accounts that changes add or change.
+func Logons(changes []Change) (sessions []config.FIXSession, accounts []config.OUCHAccount) {
+	for _, c := range changes {
+		if c.To == nil {
+			continue
+		}
+		switch v := c.To.value.(type) {
+		case config.FIXSession:
+			sessions = append(sessions, v)
+		case config.OUCHAccount:
+			accounts = append(accounts, v)
+		}
+	}
+	return sessions, accounts
+}
+
 // problemsShown bounds the problems in one error.
 const problemsShown = 20
 
