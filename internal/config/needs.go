@@ -16,7 +16,7 @@ type Needs struct {
 	Reports int64 `json:"reports_bytes"` // kept for resend requests
 	Feed    int64 `json:"feed_bytes"`    // kept for subscribers
 	Copy    int64 `json:"copy_bytes"`    // of the orders and ids, while a snapshot is saved
-	// the program, the log, and memory that waits to be used again
+	// the program, the log, instruments, connections, and memory that waits to be used again
 	Others int64 `json:"others_bytes"`
 	Memory int64 `json:"memory_bytes"` // all of these
 	Disk   int64 `json:"disk_bytes"`   // snapshots, entries, the archive and the records
@@ -41,7 +41,7 @@ func (c *Config) Needs(orders, ids int) Needs {
 		Copy:    book.SnapshotBytes(orders, ids),
 		Feed:    c.Feed.MaxKeptBytes,
 		Reports: sessions * int64(c.Limits.ReportsPerSession) * int64(unsafe.Sizeof(book.Event{})),
-		Others:  othersBytes + int64(c.Limits.LogBytes),
+		Others:  othersBytes + int64(c.Limits.LogBytes) + c.referenceBytes(),
 	}
 	snapshot := n.Copy
 	if c.Gateway.ServesAll() && c.JournalDir() != "" {
@@ -58,6 +58,12 @@ func (c *Config) Needs(orders, ids int) Needs {
 		n.Disk += int64(c.Records.MaxBytes)
 	}
 	return n
+}
+
+// referenceBytes is what the file's instruments take once they have traded, and its sessions and
+// accounts while they are connected.
+func (c *Config) referenceBytes() int64 {
+	return 12_000*int64(len(c.Instruments)) + 130_000*int64(len(c.FIXSessions)+len(c.OUCHAccounts))
 }
 
 // movesIDs tells whether client ids go to the disk.
@@ -136,10 +142,10 @@ func (c *Config) FitContainer(bytes int64) (lowered []string, fits bool) {
 }
 
 // fits tells whether so many bytes are enough when all limits are reached. Reports are not counted:
-// few sessions fill theirs.
+// few sessions fill theirs. Nor is reference data: a longer file must not lower the limits.
 func (c *Config) fits(bytes int64) bool {
 	n := c.MostNeeds()
-	return n.Memory-n.Reports-othersBytes+leastOthersBytes <= bytes
+	return n.Memory-n.Reports-c.referenceBytes()-othersBytes+leastOthersBytes <= bytes
 }
 
 // halveDefaults halves the limits of memory that were configured with their usual values.
