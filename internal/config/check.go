@@ -262,18 +262,24 @@ func (k *checker) instead() string {
 	return "; choose one of: " + strings.Join(k.Participants, ", ")
 }
 
-// accounts looks at each OUCH account by itself if there is something wrong with them.
+// accounts checks each OUCH account, and how many they are together with the FIX sessions.
 func (k *checker) accounts() {
-	if gateway.CheckAccounts(k.OUCHAccounts, k.Participants, len(k.FIXSessions)) == nil {
-		return
-	}
-	var some []OUCHAccount
+	names := map[string]bool{}
 	for n, a := range k.OUCHAccounts {
-		some = append(some, a)
-		if err := gateway.CheckAccounts(some, k.Participants, len(k.FIXSessions)); err != nil {
-			k.wrong(k.keyIn(fmt.Sprintf("ouch_accounts[%d]", n), a, err), "%v", err)
-			some = some[:len(some)-1]
+		name, err := strings.ToUpper(a.Username), a.Check()
+		switch {
+		case err != nil:
+		case names[name]:
+			err = fmt.Errorf("username %q: each once, whatever the case", a.Username)
+		case !slices.Contains(k.Participants, a.Participant):
+			err = fmt.Errorf("participant %q is not in participants", a.Participant)
 		}
+		if names[name] = true; err != nil {
+			k.wrong(k.keyIn(fmt.Sprintf("ouch_accounts[%d]", n), a, err), "ouch_accounts: %s: %v", a.Username, err)
+		}
+	}
+	if n, most := len(k.FIXSessions)+len(k.OUCHAccounts), k.BookLimits().Sessions; n > most {
+		k.wrong("fix_sessions", "fix_sessions, ouch_accounts: there are too many together: %d, and the limit is %d", n, most)
 	}
 }
 

@@ -25,29 +25,6 @@ const (
 	ouchFirmLen     = 4
 )
 
-// CheckAccounts says what is wrong with the OUCH accounts of a configuration that has so many FIX
-// sessions besides.
-func CheckAccounts(accounts []OUCHAccount, participants []string, fixSessions int) error {
-	names := map[string]bool{}
-	for _, a := range accounts {
-		name := strings.ToUpper(a.Username)
-		switch err := a.Check(); {
-		case err != nil:
-			return fmt.Errorf("ouch_accounts: %s: %w", a.Username, err)
-		case names[name]:
-			return fmt.Errorf("ouch_accounts: username %q: each once, whatever the case", a.Username)
-		case !slices.Contains(participants, a.Participant):
-			return fmt.Errorf("ouch_accounts: %s: participant %q is not in participants", a.Username, a.Participant)
-		}
-		names[name] = true
-	}
-	if fixSessions+len(accounts) >= reports.MaxSessions {
-		return fmt.Errorf("fix_sessions, ouch_accounts: there are too many together; %d are the most",
-			reports.MaxSessions-1)
-	}
-	return nil
-}
-
 // Check says what is wrong with an account by itself, from a file or from a command.
 func (a *OUCHAccount) Check() error {
 	badFirm := func(f string) bool { return len(f) > ouchFirmLen || !printable(f) }
