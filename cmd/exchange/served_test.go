@@ -29,6 +29,7 @@ type served struct {
 	log       map[int]*lockedBuffer
 	addresses map[int]string
 	program   string // empty: the one under test
+	only      int    // the replica at which streamOrders logs on; 0: any
 }
 
 // servedPatience bounds the waits for a state; no test depends on how long one takes.

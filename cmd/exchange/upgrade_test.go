@@ -108,9 +108,11 @@ func (s *served) streamOrders(who client.Credentials, symbol string) *orderStrea
 
 func (s *served) orderPorts(who client.Credentials) (all []string) {
 	for _, m := range s.cfg[1].Members {
-		if who.Sender != "" {
+		switch {
+		case s.only != 0 && m.ID != s.only:
+		case who.Sender != "":
 			all = append(all, m.FIX)
-		} else {
+		default:
 			all = append(all, m.OUCH)
 		}
 	}
