@@ -13,8 +13,8 @@ import (
 	"exchange/internal/gateway"
 )
 
-// largeMarket writes a file with CLIENT1 and ABC, with more instruments, and with more clients, each
-// of a firm of its own: the odd ones FIX sessions, the even ones OUCH accounts.
+// largeMarket writes a file with CLIENT1 and ABC, with more instruments, and with more clients,
+// each of a firm of its own: the odd ones FIX sessions, the even ones OUCH accounts.
 func largeMarket(t *testing.T, instruments, clients int) (file string) {
 	var listed, firms, sessions, accounts strings.Builder
 	hash := gateway.HashPassword("SECRET", gateway.PassingHashCost)

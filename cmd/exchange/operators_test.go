@@ -9,8 +9,9 @@ import (
 	"exchange/internal/gateway"
 )
 
-// An operator who was added by a command logs in at every replica, also at one that waits alone with
-// its journal. One who was removed does not, whatever the file says. A new name in a file is a way in.
+// An operator who was added by a command logs in at every replica, also at one that waits alone
+// with its journal. One who was removed does not, whatever the file says. A new name in a file is a
+// way in.
 func TestOperatorsOfTheState(t *testing.T) {
 	operator := func(name string) config.Operator {
 		return config.Operator{Name: name, PasswordHash: gateway.HashPassword("secret", gateway.PassingHashCost)}

@@ -50,9 +50,9 @@ func (a *OUCHAccount) Check() error {
 	return checkResetRule(a.ResetNumbers)
 }
 
-// Hashed returns the account with a hash in the place of a plain password. The salt follows from the
-// user name, so every replica and every command makes the same hash of the same file. The cost is
-// low, about a millisecond: the files have the password anyway, and may have thousands.
+// Hashed returns the account with a hash in the place of a plain password. The salt follows from
+// the user name, so every replica and every command makes the same hash of the same file. The cost
+// is low, about a millisecond: the files have the password anyway, and may have thousands.
 func (a OUCHAccount) Hashed() OUCHAccount {
 	if a.Password == "" {
 		return a

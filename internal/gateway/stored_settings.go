@@ -9,8 +9,8 @@ import (
 	"exchange/book"
 )
 
-// The replicated state keeps the settings of a session, an account or an operator as one text, which
-// the book does not read. It is a JSON object with the keys of the configuration, sorted, and
+// The replicated state keeps the settings of a session, an account or an operator as one text,
+// which the book does not read. It is a JSON object with the keys of the configuration, sorted, and
 // without the keys that have their zero value. So equal settings have equal texts, and no text is
 // empty.
 //

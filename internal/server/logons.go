@@ -43,8 +43,9 @@ func (r *Replica) readmit(file *config.Config) {
 }
 
 // operatorLogins are those who may log in to the port admin: the operators of the newest state that
-// this replica has, and those of its file that this state has never had. So a replica without a state
-// admits all of its file, and a new name in the file is a way in when nobody knows a password.
+// this replica has, and those of its file that this state has never had. So a replica without a
+// state admits all of its file, and a new name in the file is a way in when nobody knows a
+// password.
 type operatorLogins struct {
 	*gateway.Operators
 

@@ -11,10 +11,11 @@ import (
 	"time"
 )
 
-// proofSecret keys the proofs of passwords in the log (internal/gateway/password.go). It must not be
-// in the log, a snapshot or a backup, which have the hashes. Each replica makes one at its first
-// start, and keeps it in a file beside the journal's directory. Replicas tell each other theirs when
-// they compare their states, and all take the oldest. A lost secret costs one hash for each client.
+// proofSecret keys the proofs of passwords in the log (internal/gateway/password.go). It must not
+// be in the log, a snapshot or a backup, which have the hashes. Each replica makes one at its first
+// start, and keeps it in a file beside the journal's directory. Replicas tell each other theirs
+// when they compare their states, and all take the oldest. A lost secret costs one hash for each
+// client.
 type proofSecret struct {
 	path string
 	use  func(secret []byte)
