@@ -61,9 +61,6 @@ func (p relayProcess) run() (err error) {
 		StreamSilence: time.Hour, Leaderless: time.Hour, MaxLogPin: time.Hour,
 		Waits: func(why string) { fmt.Fprintf(os.Stderr, "replica %d waits: %s\n", p.ID, why) },
 	}
-	if p.Provider == "verbs" { // its processors may be emulated
-		cfg.HeartbeatInterval, cfg.Provider.Unreachable, cfg.SuspectAfter = 100*time.Millisecond, 5*time.Second, time.Second
-	}
 	if a.r, err = Open(cfg, a); err != nil {
 		return err
 	}
@@ -93,7 +90,6 @@ type relayProcesses struct {
 	each    relayProcess
 	running map[int]*exec.Cmd
 	ended   map[int]chan struct{}
-	pause   time.Duration // between two requests
 }
 
 func (c *relayProcesses) start(ids ...int) {
@@ -145,7 +141,7 @@ func (c *relayProcesses) ask(id int, query string) (v relayView) {
 
 func (c *relayProcesses) until(what string, is func() bool) {
 	c.t.Helper()
-	for limit := time.Now().Add(2 * time.Minute); !is(); time.Sleep(c.pause) {
+	for limit := time.Now().Add(2 * time.Minute); !is(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(limit) {
 			c.t.Fatalf("never: %s", what)
 		}
@@ -193,30 +189,19 @@ func (c *relayProcesses) wantKept(bursts uint64, ids ...int) {
 
 func othersThan(id int) []int { return []int{id%3 + 1, (id+1)%3 + 1} }
 
-// REPLICA_PROVIDER=verbs runs it on RDMA, in a build with that tag; REPLICA_HOST is then the card's
-// address.
 func TestStreamsBetweenProcesses(t *testing.T) {
-	providers, host := []string{"tcp", "shm"}, "127.0.0.1"
-	if only := os.Getenv("REPLICA_PROVIDER"); only != "" {
-		providers = []string{only}
-	}
-	if card := os.Getenv("REPLICA_HOST"); card != "" {
-		host = card
-	}
-	for _, provider := range providers {
+	for _, provider := range []string{"tcp", "shm"} {
 		t.Run(provider, func(t *testing.T) {
-			if err := CanRun(provider); err != nil && len(providers) > 1 {
+			if err := CanRun(provider); err != nil {
 				t.Skip(err)
 			}
 			c := &relayProcesses{
-				t: t, each: relayProcess{Dir: t.TempDir(), Provider: provider}, pause: 5 * time.Millisecond,
+				t: t, each: relayProcess{Dir: t.TempDir(), Provider: provider},
 				running: map[int]*exec.Cmd{}, ended: map[int]chan struct{}{},
 			}
-			if provider == "verbs" { // its processors may be emulated
-				c.pause = 500 * time.Millisecond
-			}
 			for id := 1; id <= 3; id++ {
-				c.each.Members = append(c.each.Members, Member{ID: id, Replication: testnet.Address(t, host), State: testnet.Address(t, host)})
+				m := Member{ID: id, Replication: testnet.Address(t, "127.0.0.1"), State: testnet.Address(t, "127.0.0.1")}
+				c.each.Members = append(c.each.Members, m)
 			}
 			defer c.kill(1, 2, 3)
 			c.start(1, 2, 3)
