@@ -22,9 +22,9 @@ const (
 	// Followers sleep that long for crowdedFor after a new leader's first entry, ns: without
 	// streams all clients come to it at once, and nobody waits for a follower.
 	crowdedFor = int64(15 * time.Millisecond)
-	// No WRITE of an election wakes a loop, so it sleeps only electionNap for electionFor ns. It must
-	// not poll instead: the Go scheduler interrupts a loop every 10 ms, and an ordinary thread has to
-	// resume it, which gets no processor from a real-time loop that polls.
+	// No WRITE of an election wakes a loop, so it sleeps only electionNap for electionFor ns. It
+	// must not poll instead: the Go scheduler interrupts a loop every 10 ms, and an ordinary thread
+	// has to resume it, which gets no processor from a real-time loop that polls.
 	electionNap = 50 * time.Microsecond
 	electionFor = int64(5 * time.Millisecond)
 	// A loop that polls yields after so long without work, ns: a client that its answer woke on

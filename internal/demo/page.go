@@ -56,7 +56,7 @@ const (
 )
 
 func newDemoPage(c *cluster.Cluster, f cluster.File) *demoPage {
-	// The live voter with the lowest id leads next, so the last member is least likely to be killed.
+	// The voter with the lowest id leads next, so the last member is least likely to be killed.
 	ports := f.Addresses(cluster.Replica.FIXAddress)
 	slices.Reverse(ports)
 	return &demoPage{cluster: c, desk: pagedesk.New(f, ports, c.Lasts()), address: c.Reserved().Addr().String(), token: rand.Text()}

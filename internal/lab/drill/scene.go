@@ -26,8 +26,8 @@ import (
 type Options struct {
 	Cluster cluster.Options
 	Running *Running // in its place, if not nil
-	// Serve is the gateway.serve of the drill's own cluster; empty: ServeAll, if the scenario allows
-	// it. SuspectAfter is its timing.suspect_after.
+	// Serve is the gateway.serve of the drill's own cluster; empty: ServeAll, if the scenario
+	// allows it. SuspectAfter is its timing.suspect_after.
 	Serve, SuspectAfter string
 	Runs                int
 	For                 time.Duration // in place of Runs, if not 0: a run begins until this is over
