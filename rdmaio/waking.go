@@ -13,8 +13,8 @@ type Notifier interface {
 // Ringer is a QueuePair to a process of the same host. A bell is an aligned 8-byte word of a region
 // that its owner sets to 1 before it sleeps on it, as on a futex that processes share.
 type Ringer interface {
-	// Ring looks at the bell at the offset of the peer's region, after the WRITEs that this pair has
-	// placed. If the bell is set, Ring clears it and wakes the owner. It needs RemoteWrite, gives no
-	// completion, and does nothing if the pair is not ready.
+	// Ring looks at the bell at the offset of the peer's region, after the WRITEs that this pair
+	// has placed. If the bell is set, Ring clears it and wakes the owner. It needs RemoteWrite,
+	// gives no completion, and does nothing if the pair is not ready.
 	Ring(offset uint64)
 }
