@@ -224,6 +224,8 @@ func (a *Acceptor) tickSession(now int64) {
 	if t.heartbeat == 0 || a.state != stateActive {
 		return
 	}
+	// A clock that is set back must not hold up the heartbeats.
+	t.lastOut = min(t.lastOut, now)
 	silent := now - t.lastIn
 	switch {
 	case silent >= t.heartbeat*12/5:

@@ -150,6 +150,8 @@ func (s *Server) EndOfSession(dst []byte, now int64) []byte {
 // Tick appends a heartbeat if it is time for one. An error says that the connection has to be
 // closed: ErrDead or ErrNoLogin.
 func (s *Server) Tick(dst []byte, now int64) ([]byte, error) {
+	// A clock that is set back must not hold up the heartbeats.
+	s.lastSent = min(s.lastSent, now)
 	switch {
 	case s.state == awaitingLogin && now-s.connected >= int64(LoginLimit):
 		return dst, ErrNoLogin

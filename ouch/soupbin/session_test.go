@@ -310,3 +310,15 @@ func TestNothingIsAllocated(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+func TestHeartbeatsContinueWhenTheClockIsSetBack(t *testing.T) {
+	c := MakeClient(Session{}, 1)
+	l := newLink(t, &c)
+	l.login(session(t, "DAY0001"), 1, 10)
+	l.server.AppendSequenced(nil, nil, 60*second)
+	for now := second; now <= 3*second; now += second {
+		if b, err := l.server.Tick(nil, now); err != nil || (len(b) > 0) != (now > second) {
+			t.Errorf("at %v: %q, %v", time.Duration(now), b, err)
+		}
+	}
+}
