@@ -93,7 +93,7 @@ func (e *editor) Decide(records []book.Record) (events []book.Event, err error) 
 // propose queues records, unless the day is changing.
 func (e *editor) propose(m *book.Market, records []book.Record) (proposed bool, err error) {
 	l := &e.r.leading
-	if l.changesDay || m.Opening() || m.NextDay() != "" && l.ready {
+	if l.dayIsChanging(m) {
 		return false, nil
 	}
 	e.first, e.events = e.request(), nil
@@ -105,6 +105,10 @@ func (e *editor) propose(m *book.Market, records []book.Record) (proposed bool, 
 	}
 	l.queue = append(l.queue, commands...)
 	return true, nil
+}
+
+func (l *leadership) dayIsChanging(m *book.Market) bool {
+	return l.changesDay || m.Opening() || m.NextDay() != "" && l.ready
 }
 
 // follow takes the event of the next record that is awaited.

@@ -225,6 +225,16 @@ func (v *Virtual) Connect(protocol book.Protocol, socket net.Conn) *VirtualConne
 // Submit puts a command into the inbox, as a gateway does; false: it is full.
 func (v *Virtual) Submit(c *book.Command) bool { return v.r.entry.Submit(c) }
 
+// ProposeRecord queues the parts of a record, as an operator's change does; false: not now.
+func (v *Virtual) ProposeRecord(parts []book.Command) bool {
+	l := &v.r.leading
+	if !l.active || !l.ready || l.dayIsChanging(v.r.market) {
+		return false
+	}
+	l.queue = append(l.queue, parts...)
+	return true
+}
+
 // SetSchedule takes the schedule of another configuration, as a restart with that file would.
 func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = planOf(c) }
 

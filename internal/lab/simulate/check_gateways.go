@@ -29,6 +29,7 @@ const (
 type trouble struct {
 	since        int64 // 0: there is none now
 	excusesUntil int64
+	lastAt       int64
 }
 
 // see takes in whether there is trouble now.
@@ -38,7 +39,7 @@ func (t *trouble) see(now int64, is bool) {
 	}
 	if !is {
 		t.since = 0
-	} else if t.since == 0 {
+	} else if t.lastAt = now; t.since == 0 {
 		t.since = now
 	}
 }
@@ -130,6 +131,8 @@ func (c *client) checkClosed(l *link, why string) {
 	case now <= max(w.trouble.excusesUntil, r.trouble.excusesUntil, c.trouble.excusesUntil), c.stalled > l.openedAt:
 	case r.withoutStateAt >= l.openedAt: // it has fallen a whole log behind
 	case c.protocol == book.OUCH && c.lateLogins > 0 && c.lastLoginAt != r.id: // the later login wins
+		c.lateLogins--
+	case c.lateLogins > 0 && r.trouble.lastAt >= l.openedAt: // so does a FIX Logon, over a silent replica
 		c.lateLogins--
 	default:
 		w.violated("%s has lost its connection to replica %d, which has not failed: %s", c.name, r.id, why)

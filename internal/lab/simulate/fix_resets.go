@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
+	"exchange/book"
 	"exchange/fix"
 	trader "exchange/internal/client"
 )
@@ -25,6 +26,8 @@ type conduct struct {
 	early bool
 	// fresh: it expects the number 1. told: the exchange has said that the numbers were reset.
 	fresh, told bool
+	// contested: its last refused Logon was refused because of its own earlier connection.
+	contested bool
 	// stored is the first of the client's operations that it would resend.
 	stored int
 	bySeq  map[uint64]int // those operations by their MsgSeqNums
@@ -126,6 +129,11 @@ func (s *fixSession) disconnected() {
 		return
 	}
 	c.server = (c.server + len(c.w.replicas) - 1) % len(c.w.replicas) // that is the leader
+	// What the client sent before it left another replica may be decided late, and counts as a sign
+	// of life there. The client has to log on once more.
+	if s.contested = !s.contested && strings.HasSuffix(why, book.RivalAnswered); s.contested {
+		return
+	}
 	s.told = strings.Contains(why, "sequence numbers were reset")
 	if !s.fresh && !c.missedReset() {
 		c.w.violated("%s has the right sequence numbers, and cannot log on: %s", c.name, why)

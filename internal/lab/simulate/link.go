@@ -37,6 +37,8 @@ type link struct {
 	openedAt, loggedOnAt           int64
 	firstRequest, leaderships      int
 	recovered, overflowed, logsOut bool
+	// unreadSince is when the venue last wrote while the client had read everything.
+	unreadSince int64
 
 	// Of the check of its client's password (crowd.go): known: it has begun.
 	check *checked
@@ -234,10 +236,13 @@ var errUnused = errors.New("simulate: not to be called")
 
 func (e venueEnd) Write(b []byte) (int, error) {
 	l := e.link
+	if len(l.down.bytes) == 0 {
+		l.unreadSince = l.w.net.Now()
+	}
 	switch {
 	case l.venueClosed || l.broken && l.w.net.Now() >= l.venueFinds:
 		return 0, net.ErrClosed
-	case len(l.down.bytes)+len(b) > unreadLimit && len(l.down.bytes) > 0:
+	case len(l.down.bytes)+len(b) > unreadLimit && l.w.net.Now() > l.unreadSince: // one burst always fits
 		l.overflowed = true
 		return 0, os.ErrDeadlineExceeded
 	case !l.broken && !l.clientClosed:

@@ -74,7 +74,7 @@ func (s *ouchSession) Receive(wall int64, b []byte) {
 // Hangup: a reset does not cut a sound connection off. The end of its session comes first.
 func (s *ouchSession) Hangup(int64) {
 	c, l := s.c, s.c.link
-	if s.closed = "connection lost"; !s.initiator.Ready() || !s.following || !c.missedReset() || l.broken || c.away {
+	if s.closed = "connection lost"; !s.initiator.Ready() || !s.following || !c.missedReset() || l.broken || l.logsOut || c.away {
 		return
 	}
 	if r := c.w.replicas[l.server]; r.v != nil && r.serves && r.servesFrom <= s.since && c.stalled <= s.since {

@@ -75,8 +75,7 @@ func (c *changes) step() {
 		n.step(now)
 	}
 	l := w.leader()
-	if now < c.nextAt || c.proposed >= maxChanges || w.settling || l == nil || !l.v.Serving() || c.awaited == w.newestNumber ||
-		l.v.Waiting() > inboxSize/8 {
+	if now < c.nextAt || c.proposed >= maxChanges || w.settling || l == nil || !l.v.Serving() || c.awaited == w.newestNumber {
 		return
 	}
 	r := c.draw()
@@ -85,13 +84,10 @@ func (c *changes) step() {
 		return
 	}
 	parts, err := l.v.Market().AppendRecord(nil, r, changeRequest)
-	if err != nil {
-		return // the rules have not been raised yet
+	if err != nil || !l.v.ProposeRecord(parts) {
+		return // the rules have not been raised yet, or the leader is busy
 	}
 	w.say(l.id, "is asked for %+v", r)
-	for i := range parts {
-		l.v.Submit(&parts[i])
-	}
 	c.proposed, c.awaited = c.proposed+1, w.newestNumber
 	c.nextAt = now + c.rng.Int64N(1+int64(c.proposed)*4*w.pace)
 	for _, n := range c.newcomers {
