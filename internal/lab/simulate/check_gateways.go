@@ -57,8 +57,10 @@ func (w *world) watchTrouble(now int64) {
 	if now-w.lastApplied > int64(standstill) {
 		w.trouble.excuse(now)
 	}
-	// Where turns are far apart, heartbeats wait behind the ballast for seconds.
-	backlog := w.ballastAt != 0 && now-w.ballastAt < backlogTurns*w.pace
+	// Where turns are far apart, heartbeats wait for seconds behind ballast, or behind the commands
+	// that have gathered in an outage: the leader then decides something in nearly every turn.
+	backlog := w.ballastAt != 0 && now-w.ballastAt < backlogTurns*w.pace ||
+		w.pace > int64(longTrouble)/backlogTurns && now-w.lastApplied < 4*w.pace
 	led := false
 	for _, r := range w.replicas {
 		is := !r.running() || r.heldUntil > now

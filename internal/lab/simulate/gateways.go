@@ -25,7 +25,7 @@ const gatewayLogBytes = 1 << 15
 // its own, so that the other seeds stay as they are.
 func (p *plan) drawGateways(seed uint64, o *Options) {
 	rng := rand.New(rand.NewPCG(seed, 0x6777))
-	if rng.IntN(3) > 0 && !o.gateways || o.Small || o.fixOnly || o.only != nil {
+	if rng.IntN(3) > 0 && !o.gateways || o.leaderOnly || o.Small || o.fixOnly || o.only != nil {
 		return
 	}
 	g := &gateways{rng: rng, nonVoters: map[int]bool{}}

@@ -49,7 +49,7 @@ var plantedBugs = []string{
 const plantedSeeds = 1000
 
 // firstSeeds are tried before all others, for bugs that few seeds show: with FIX clients on one
-// day, first without habits and then with them, and then as they are.
+// day, first without habits and then with them, and then with all but gateways.
 var firstSeeds = map[string]uint64{
 	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 872, "kept entries have a gap": 33,
 	"reports before a reset are dropped": 145, "sent again before it was sent": 33,
@@ -110,7 +110,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		plant(bug)
 		found := Result{}
 		if seed := firstSeeds[bug]; seed > 0 {
-			for _, o := range []Options{{fixOnly: true, plain: true}, {fixOnly: true}, {}} {
+			for _, o := range []Options{{fixOnly: true, plain: true}, {fixOnly: true}, {leaderOnly: true}} {
 				if found = Run(seed, o); found.Violation != "" {
 					break
 				}

@@ -16,10 +16,11 @@ type Options struct {
 	// Small makes a history that can be searched for an order: few requests of many clients.
 	Small bool
 
-	only     []fault // if not nil, the faults to draw from
-	plain    bool    // clients have no habits
-	gateways bool    // every replica takes clients
-	fixOnly  bool    // the run has one day, and no OUCH client
+	only       []fault // if not nil, the faults to draw from
+	plain      bool    // clients have no habits
+	leaderOnly bool    // only the leader takes clients
+	gateways   bool    // every replica takes clients
+	fixOnly    bool    // the run has one day, and no OUCH client
 }
 
 // smallHistory bounds the requests of a small run.
