@@ -63,7 +63,8 @@ func (s *scene) countConnections() {
 		closed, logons := l.takeClosed()
 		r.Logons, r.Closed = r.Logons+logons, r.Closed+len(closed)
 		for _, c := range closed {
-			if id := s.replicaAt(c.address); s.allServe() && !slices.Contains(s.failed, id) {
+			id := s.replicaAt(c.address)
+			if s.allServe() && !slices.Contains(s.failed, id) && !(s.scenario.overloads && c.timedOut()) {
 				r.ClosedElsewhere++
 				s.fault("%s: replica %d did not fail, and its connection closed: %s", l.name, id, c.reason)
 			}

@@ -31,6 +31,9 @@ type Scenario struct {
 	// harmless: no replica fails, so where all serve no connection may close. leaderServes: the
 	// scenario is about a cluster in which only the leader serves.
 	harmless, leaderServes bool
+	// overloads: the scenario takes all processors, so whether a client's own timeout ends its
+	// connection depends on the host. That is counted, and not judged.
+	overloads bool
 	// variants is how many different strikes the scenario has, one for each run; 0: all are alike.
 	variants int
 	// market configures the cluster; nil: cluster.SampleMarket.
