@@ -4,6 +4,7 @@ package replica
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,6 +21,9 @@ import (
 
 // relayProcessEnv has a relayProcess as JSON, and makes the test binary run that replica.
 const relayProcessEnv = "REPLICA_RELAY_PROCESS"
+
+// statusAstray ends a replica that outlived a majority, and had applied more than their disks have.
+const statusAstray = 3
 
 type relayProcess struct {
 	ID            int
@@ -43,6 +47,9 @@ func TestMain(m *testing.M) {
 			err = p.run()
 		}
 		fmt.Fprintf(os.Stderr, "replica %d: %v\n", p.ID, err)
+		if errors.Is(err, errAstray) {
+			os.Exit(statusAstray)
+		}
 		os.Exit(1)
 	}
 	os.Exit(m.Run())
@@ -59,7 +66,10 @@ func (p relayProcess) run() (err error) {
 		Cluster: "relays", ID: p.ID, Members: p.Members, Dir: p.Dir, Provider: Provider{Name: p.Provider},
 		Journal: filepath.Join(p.Dir, fmt.Sprint("journal", p.ID)), Durability: DurabilityDisk,
 		StreamSilence: time.Hour, Leaderless: time.Hour, MaxLogPin: time.Hour,
-		Waits: func(why string) { fmt.Fprintf(os.Stderr, "replica %d waits: %s\n", p.ID, why) },
+		// On a loaded host, replicas that find each other silent would begin a new epoch, which
+		// ends all streams. A stopped leader is found by SuspectAfter.
+		HeartbeatInterval: 500 * time.Millisecond,
+		Waits:             func(why string) { fmt.Fprintf(os.Stderr, "replica %d waits: %s\n", p.ID, why) },
 	}
 	if a.r, err = Open(cfg, a); err != nil {
 		return err
@@ -126,7 +136,10 @@ func (c *relayProcesses) ask(id int, query string) (v relayView) {
 	c.until(fmt.Sprintf("replica %d answers", id), func() bool {
 		select {
 		case <-c.ended[id]:
-			c.t.Fatalf("replica %d has ended", id)
+			if c.running[id].ProcessState.ExitCode() != statusAstray {
+				c.t.Fatalf("replica %d has ended", id)
+			}
+			c.start(id)
 		default:
 		}
 		answer, err := http.Get("http://" + c.each.Members[id-1].State + "/relay?" + query)
