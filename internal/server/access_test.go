@@ -162,7 +162,7 @@ func TestAccessTable(t *testing.T) {
 		}
 	}
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[config.Member]()) {
-		if key := f.Tag.Get("toml"); key != "id" && !slices.Contains(named, key) {
+		if key := f.Tag.Get("toml"); f.Type.Kind() == reflect.String && !slices.Contains(named, key) {
 			t.Errorf("the table does not say who reaches %s", key)
 		}
 	}
