@@ -55,7 +55,7 @@ var firstSeeds = map[string]uint64{
 	"reports before a reset are dropped": 145, "sent again before it was sent": 33,
 	// These were real faults.
 	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
-	"a reset inside a session drops details": 789,
+	"a reset inside a session drops details": 1322,
 }
 
 func plant(bug string) {
