@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/book"
@@ -63,11 +64,12 @@ type Entry struct {
 	feed      *eventloop.Relay // nil before Listen
 
 	// Of the loop alone.
-	absent   absences
-	checks   logonChecks
-	proven   bool // a Logon has changed its session's proof since the directory took the proofs
-	statuses statusShares
-	tape     tradeTape
+	absent      absences
+	checks      logonChecks
+	logonCounts [4096]atomic.Uint32 // see decidedLogons
+	proven      bool                // a Logon has changed its session's proof since the directory took the proofs
+	statuses    statusShares
+	tape        tradeTape
 }
 
 const (
@@ -193,8 +195,14 @@ func (e *Entry) Applied(c *book.Command) {
 	case c.Kind == book.Gateway:
 		e.checks.follow(c, e.cfg.ID)
 	case c.Kind == book.Logon && int(c.Session) <= m.NumSessions():
+		e.decidedLogons(c.Session).Add(1)
 		e.proven = e.proven || m.Proof(c.Session) != e.directory.lastProof(c.Session)
 	}
+}
+
+// decidedLogons counts a session's Logons at all replicas. Any goroutine may read it.
+func (e *Entry) decidedLogons(session uint16) *atomic.Uint32 {
+	return &e.logonCounts[int(session)%len(e.logonCounts)]
 }
 
 // RestartGraces gives all absent sessions their whole graces again. The checks that other

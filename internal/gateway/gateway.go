@@ -135,18 +135,26 @@ type client struct {
 	// These change only during the connection's steps.
 	session  uint16 // that its logon is for, 0: none
 	loggedOn bool
-	why      error // what the gateway found wrong with the logon; nil: nothing
+	// logonsBefore is Entry.decidedLogons when its logon came.
+	logonsBefore uint32
+	why          error // what the gateway found wrong with the logon; nil: nothing
 }
 
 // beginLogon notes the session that the logon is for: it is not absent during the check.
 func (c *client) beginLogon(session uint16) {
-	c.session = session
+	c.session, c.logonsBefore = session, c.g.e.decidedLogons(session).Load()
 	c.g.e.logons.begin(c, c.g.e.on.Monotonic())
 }
 
 // checked runs the check of an account's credentials, which waits after failed logons.
 func (c *client) checked(account string, check func() bool) (right bool) {
 	right, c.why = c.g.failures.checked(account, c.from, c.g.e.on.Monotonic, c.g.e.on.Pause, check)
+	// A check may take seconds. A client that has given up meanwhile and logged on at another
+	// replica must not lose that connection, or its sequence numbers, to its own older logon.
+	if right && c.g.e.decidedLogons(c.session).Load() != c.logonsBefore && c.HungUp() {
+		c.Abandon()
+		return false
+	}
 	return right
 }
 

@@ -478,3 +478,22 @@ func TestAReceiptAtAFollowerCounts(t *testing.T) {
 		})
 	}
 }
+
+// The client gives up while its password is checked, and logs on at another replica.
+func TestALogonThatWasGivenUpDoesNotDisturbTheNextOne(t *testing.T) {
+	c := newVirtualCluster(t, allServe)
+	var second *fixPeer
+	first := c.dialFIX(2, "A", 1)
+	c.check = func() {
+		c.check, first.hungUp = func() {}, true
+		second = c.logOn(3, "A", 1)
+		c.run(50 * time.Millisecond)
+	}
+	c.await("the first connection is closed", func() bool { return first.closed })
+	c.run(2 * time.Second)
+	second.order("1")
+	second.await("150=0", 1)
+	if second.undisturbed(1); second.count("35=1") != 0 || len(first.got) != 0 {
+		t.Errorf("the first connection got %s, the second %s", first, second)
+	}
+}

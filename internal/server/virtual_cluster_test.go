@@ -166,6 +166,7 @@ type connection struct {
 	venue      *VirtualConnection
 	sent, got  []byte
 	closed     bool
+	hungUp     bool // by the client
 	busy, over bool
 }
 
@@ -181,6 +182,7 @@ func (c *virtualCluster) connect(at int, protocol book.Protocol) *connection {
 
 func (p *connection) Write(b []byte) (int, error)      { p.got = append(p.got, b...); return len(b), nil }
 func (p *connection) Close() error                     { p.closed = true; return nil }
+func (p *connection) HungUp() bool                     { return p.hungUp }
 func (p *connection) RemoteAddr() net.Addr             { return nil }
 func (p *connection) LocalAddr() net.Addr              { return nil }
 func (p *connection) SetWriteDeadline(time.Time) error { return nil }

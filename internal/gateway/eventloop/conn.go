@@ -431,6 +431,9 @@ func (c *Conn) Visit(f func(Adapter)) {
 // Wall is the time of day, ns since the Unix epoch.
 func (c *Conn) Wall() int64 { return c.group.cfg.Wall() }
 
+// HungUp tells whether the client has closed its side, even if its input has not all been read.
+func (c *Conn) HungUp() bool { return c.socket.hungUp() }
+
 // Socket returns the connection as it was accepted, for its addresses only.
 func (c *Conn) Socket() net.Conn { return c.socket.Conn }
 

@@ -3,6 +3,7 @@ package eventloop
 import (
 	"io"
 	"net"
+	"runtime"
 	"testing"
 	"time"
 
@@ -111,5 +112,34 @@ func TestRelayForgetsNothing(t *testing.T) {
 		case <-time.After(time.Minute):
 			t.Fatalf("no call follows Raise %d", n)
 		}
+	}
+}
+
+func TestASocketKnowsOfAHangUpBehindUnreadInput(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux tells")
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := socket{fd: -1}
+	if s.Conn, err = l.Accept(); err == nil {
+		err = s.detach()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.close()
+	if _, err := client.Write([]byte("logon")); err != nil || s.hungUp() {
+		t.Fatalf("an open connection counts as closed; %v", err)
+	}
+	for client.Close(); !s.hungUp(); {
+		time.Sleep(time.Millisecond)
 	}
 }

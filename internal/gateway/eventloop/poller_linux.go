@@ -158,6 +158,11 @@ func takeDescriptor(conn net.Conn) (fd int, closer func() error, err error) {
 	return fd, func() error { return unix.Close(fd) }, nil
 }
 
+func peerClosed(fd int) bool {
+	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
+	return err == nil && n > 0
+}
+
 func recv(fd int, b []byte) (int, error) { return transfer(unix.SYS_RECVFROM, fd, b) }
 func send(fd int, b []byte) (int, error) { return transfer(unix.SYS_SENDTO, fd, b) }
 

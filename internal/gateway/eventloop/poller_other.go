@@ -38,5 +38,7 @@ func takeDescriptor(conn net.Conn) (fd int, closer func() error, err error) {
 	return fd, conn.Close, err
 }
 
+func peerClosed(int) bool { return false }
+
 func recv(fd int, b []byte) (int, error) { return syscall.Read(fd, b) }
 func send(fd int, b []byte) (int, error) { return syscall.Write(fd, b) }

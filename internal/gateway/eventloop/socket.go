@@ -67,6 +67,16 @@ func descriptor(conn net.Conn) (fd int, err error) {
 	return fd, err
 }
 
+// hungUp asks the system, or a virtual connection.
+func (s *socket) hungUp() bool {
+	if virtual, is := s.Conn.(interface{ HungUp() bool }); is {
+		return virtual.HungUp()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.closed || s.fd >= 0 && peerClosed(s.fd)
+}
+
 // note takes the poller's signals.
 func (s *socket) note(signals uint32) {
 	if signals&readable != 0 {
