@@ -228,7 +228,7 @@ func (c *client) ask(now, wall int64) {
 	if c.w.plan.days != nil && c.protocol == book.FIX && o.tif == book.Day && c.rng.IntN(2) == 0 {
 		o.tif = book.GoodTillCancel
 	}
-	o.sentAt, o.sent, o.resets = wall, c.session.Active(), c.ledger.resets
+	o.sentAt, o.sent, o.resets, o.stale = wall, c.session.Active(), c.ledger.resets, c.missedReset()
 	c.session.request(&o)
 	c.byID[o.id] = len(c.operations)
 	if c.operations = append(c.operations, o); !o.void {

@@ -160,7 +160,7 @@ func (s *fixSession) refusedAsOld(m *fix.Received) bool {
 		return true // a status request, or a request that the client has forgotten
 	}
 	o := &c.operations[at]
-	if o.sent && o.resets == c.ledger.resets && !o.abandoned {
+	if o.sent && o.resets == c.ledger.resets && !o.stale && !o.abandoned {
 		c.w.violated("%s: request %s is refused as one from before the reset, and was sent after it", c.name, o.text())
 	}
 	c.giveUp(o)

@@ -40,6 +40,8 @@ type operation struct {
 	// the session's sequence numbers.
 	sentAt int64
 	sent   bool
+	// stale: it went out over a connection from before the last of those resets.
+	stale  bool
 	resets int
 	day    int // on which it was executed
 }

@@ -252,6 +252,11 @@ func (e venueEnd) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
+// HungUp tells whether the venue's system knows that the client has left.
+func (e venueEnd) HungUp() bool {
+	return e.clientClosed && !e.broken || e.broken && e.w.net.Now() >= e.venueFinds
+}
+
 func (e venueEnd) Close() error {
 	if !e.venueClosed {
 		e.venueClosed = true
