@@ -10,7 +10,7 @@ import "exchange/book"
 type clockWatch struct {
 	looked int64  // monotonic ns
 	asked  int64  // the time that the last Tick was proposed for, ns since the Unix epoch
-	piece  uint64 // of the market's unfinished work that the last Tick was proposed for
+	piece  uint64 // of the market's unfinished work that a Tick is under way for; 0: none
 	marked int64  // monotonic ns: the last Tick that only shows that something is decided
 }
 

@@ -4,6 +4,9 @@ import (
 	"math"
 	"testing"
 	"time"
+
+	"exchange/book"
+	"exchange/internal/admin"
 )
 
 func TestTicksAreProposedWhenTheClockHasSomethingToDo(t *testing.T) {
@@ -30,4 +33,20 @@ func TestTicksAreProposedWhenTheClockHasSomethingToDo(t *testing.T) {
 			t.Errorf("%s: due(%d, %d, %d) is %v", s.what, s.next, s.last, s.wall, got)
 		}
 	}
+}
+
+// A Tick may find its piece done by another command. The change of day behind it must still get
+// its Ticks.
+func TestADayChangesAfterATickThatFoundNothingToDo(t *testing.T) {
+	c := newVirtualCluster(t, allServe, func(vc *VirtualConfig) { vc.Limits.EndAtOnce = 1 })
+	a := c.logOn(2, "A", 1)
+	for _, id := range counted(8) {
+		a.order(id)
+	}
+	a.await("150=0", 8)
+	c.all[c.leader()].r.leading.clock.piece = 1
+	c.propose(book.Command{Kind: book.Tick})
+	c.run(10 * time.Millisecond)
+	c.propose(admin.NewDay("NEXT", false))
+	c.await("the next day begins", func() bool { return c.market().FeedSession() == "NEXT" && c.market().Phase() == 'Q' })
 }

@@ -343,6 +343,11 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	r.outbox.take(events)
 	r.hashes.store(r.market.Index(), r.market.StreamHash())
 	r.lastTime = max(r.lastTime, c.Time)
+	if c.Kind == book.Tick {
+		// Another command may have done the piece that this Tick was for. The next unfinished work
+		// then has the same number, and needs a Tick of its own.
+		r.leading.clock.piece = 0
+	}
 	if c.Kind == book.NewDay {
 		r.leading.changesDay = false
 		if r.leading.active {
