@@ -137,7 +137,7 @@ func (c *client) checkClosed(l *link, why string) {
 	case c.lateLogins > 0 && r.trouble.lastAt >= l.openedAt: // so does a FIX Logon, over a silent replica
 		c.lateLogins--
 	case (c.double != nil || c.lateLogins > 0) && w.pace > int64(longTrouble)/backlogTurns:
-		// With such slow turns, the TestRequest for a second Logon is not answered within its second.
+		// With such slow turns, the TestRequest for a second Logon is answered too late.
 	default:
 		w.violated("%s has lost its connection to replica %d, which has not failed: %s", c.name, r.id, why)
 	}

@@ -26,8 +26,6 @@ type conduct struct {
 	early bool
 	// fresh: it expects the number 1. told: the exchange has said that the numbers were reset.
 	fresh, told bool
-	// contested: its last refused Logon was refused because of its own earlier connection.
-	contested bool
 	// stored is the first of the client's operations that it would resend.
 	stored int
 	bySeq  map[uint64]int // those operations by their MsgSeqNums
@@ -57,6 +55,9 @@ func (s *fixSession) drawConduct(rng *rand.Rand) {
 	}
 }
 
+// manyAttempts is how many Logons a client that has reset too early sends one by one.
+const manyAttempts = 60
+
 // Connect sends the Logon, after a reset of the client's own numbers if it is time for one.
 func (s *fixSession) Connect(wall int64) {
 	switch {
@@ -73,6 +74,11 @@ func (s *fixSession) Connect(wall int64) {
 		s.resetInbound()
 	default:
 		s.restart("as the exchange has")
+	}
+	if _, next := s.Numbers(); s.early && next > manyAttempts { // no reset has come: it hurries
+		for range 9 {
+			s.Initiator.Connect(wall)
+		}
 	}
 	s.told = false
 	s.Initiator.Connect(wall)
@@ -132,11 +138,6 @@ func (s *fixSession) disconnected() {
 		return // a message of its last connection was still on its way to the log: it tries again
 	}
 	c.server = (c.server + len(c.w.replicas) - 1) % len(c.w.replicas) // that is the leader
-	// What the client sent before it left another replica may be decided late, and counts as a sign
-	// of life there. The client has to log on once more.
-	if s.contested = !s.contested && strings.HasSuffix(why, book.RivalAnswered); s.contested {
-		return
-	}
 	s.told = strings.Contains(why, "sequence numbers were reset")
 	if !s.fresh && !c.missedReset() {
 		c.w.violated("%s has the right sequence numbers, and cannot log on: %s", c.name, why)

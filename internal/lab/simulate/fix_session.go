@@ -94,7 +94,7 @@ func (s *fixSession) takeLogon(m *fix.Received) {
 			s.seen = append(s.seen, content{received: true})
 		}
 	}
-	s.fresh, s.early, s.contested = false, false, false
+	s.fresh, s.early = false, false
 }
 
 // takeReport compares a report with what the state machine made for its sequence number.
