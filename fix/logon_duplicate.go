@@ -33,6 +33,8 @@ type Rival struct {
 	// Alive: it has answered. Epoch is its epoch, 0 while it is not logged on.
 	Alive bool
 	Epoch uint32
+	// AskedAt is when it was asked, if that was later than the caller has said.
+	AskedAt int64
 }
 
 // Contest is a Directory that can tell whether a session's connection lives. Without it the second
@@ -49,6 +51,8 @@ type Contest interface {
 type contested struct {
 	frame []byte
 	since int64
+	// until is when the contest is lost; 0: the other connection has not been asked yet.
+	until int64
 	// refused: a Logout is on its way; mark is what it is known by.
 	refused bool
 	mark    uint16
@@ -94,7 +98,10 @@ func (a *Acceptor) contestOn(now int64) {
 		return
 	}
 	rival := a.dir.(Contest).Rival(a.session.Number, now, c.since)
-	late := now-c.since >= contestPatience
+	if c.until == 0 {
+		c.until = max(c.since, rival.AskedAt) + contestPatience
+	}
+	late := now >= c.until
 	switch {
 	case rival.Alive:
 		a.refuseRival(now, &rival, sessionInUse)

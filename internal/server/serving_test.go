@@ -497,3 +497,19 @@ func TestALogonThatWasGivenUpDoesNotDisturbTheNextOne(t *testing.T) {
 		t.Errorf("the first connection got %s, the second %s", first, second)
 	}
 }
+
+// The living connection has its whole second to answer, however long the second Logon's password
+// was checked.
+func TestASlowSecondLogonDoesNotEndALivingSession(t *testing.T) {
+	c := newVirtualCluster(t, allServe)
+	a := c.logOn(2, "A", 1)
+	c.check = func() { c.run(3 * time.Second) }
+	rival := c.dialFIX(2, "A", 1)
+	a.await("35=1", 1)
+	c.run(500 * time.Millisecond)
+	a.send("0", "112=TEST")
+	c.await("the second Logon is refused", func() bool { return rival.closed })
+	if a.closed || rival.count("58="+book.RivalAnswered) != 1 {
+		t.Errorf("the first connection is closed: %v; the second got %s", a.closed, rival)
+	}
+}

@@ -161,8 +161,12 @@ func (a *Adapter) Rival(session uint16, now, since int64) (rival fix.Rival) {
 	if holder == nil {
 		return rival
 	}
+	// now may be from before a long check of the password, which must not use up the other
+	// connection's time to answer.
+	now = max(now, a.conn.Wall())
 	holder.Visit(func(other eventloop.Adapter) {
 		rival = other.(*Adapter).Challenge(now, since)
+		rival.AskedAt = now
 		if closed, _ := other.Closed(); closed {
 			holder.Cut() // it may be waiting for its client to read
 		}
