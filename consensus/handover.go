@@ -58,8 +58,6 @@ func (n *Node) handOver() {
 	case p == nil:
 	case p.state != confirmed || !p.counts || !p.alive:
 		n.giveUpHandOver("it is no longer a confirmed follower")
-	case n.now >= l.successorUntil:
-		n.giveUpHandOver("it did not get all entries in time")
 	case n.fuo.Offset == l.end.Offset && p.acked == l.end.Offset && !p.bgOps.full() && p.background.State() == rdmaio.StateReady:
 		number := l.proposal
 		n.stats.HandedOver++
@@ -67,6 +65,8 @@ func (n *Node) handOver() {
 		n.stepDown(fmt.Sprintf("handed over to replica %d", p.id))
 		n.publish()
 		n.writeBackgroundWord(p, wordSummons, number, op{kind: opSmall})
+	case n.now >= l.successorUntil: // last: on a loaded host one turn may take longer than that
+		n.giveUpHandOver("it did not get all entries in time")
 	}
 }
 
