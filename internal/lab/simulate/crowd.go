@@ -107,3 +107,11 @@ func (w *world) username(client string) string {
 	}
 	return client
 }
+
+// checksPassword tells whether any replica still checks a password. That puts off the end of the
+// session's orders, also if the client has given that Logon up.
+func (w *world) checksPassword() bool {
+	return slices.ContainsFunc(w.replicas, func(r *replica) bool {
+		return slices.ContainsFunc(r.links, func(l *link) bool { return l.check != nil })
+	})
+}

@@ -134,7 +134,7 @@ func (w *world) moveClient() bool {
 func (w *world) strand() bool {
 	c := w.clients[0]
 	if w.plan.gateways == nil || w.fail != nil || w.plan.cancels == 0 || w.habits.doubles || c.link == nil ||
-		c.link.at == nil || len(c.blotter.Open) == 0 {
+		c.link.at == nil || len(c.blotter.Open) == 0 || w.checksPassword() {
 		return false
 	}
 	r, h := c.link.at, w.plan.heartbeat
