@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"exchange/internal/cluster"
+	"exchange/internal/config"
 )
 
 func TestADemoOnDiskContinues(t *testing.T) {
@@ -28,7 +29,14 @@ func TestADemoOnDiskContinues(t *testing.T) {
 		if out, errs, status := run(t, "buy XYZ1 100@10.00\nquit\n", "client", "--dir", dir); status != 0 {
 			t.Fatal(out, errs)
 		}
-		return file.FIXSessions[0].Password
+		written, err := config.Load(filepath.Join(dir, "replica-1.toml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range written.FIXSessions { // another hash would go on record as an edit
+			password += s.PasswordHash
+		}
+		return password + file.FIXSessions[0].Password
 	}
 	password := demo(0, syscall.SIGKILL, "--durability", "disk")
 	for _, other := range []string{"demo --for 1s --durability none", "demo --for 1s --replicas 5", "drill handover --runs 1"} {

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"exchange/consensus/replica"
-	"exchange/internal/gateway"
 )
 
 // A demo whose orders wait for a disk, in a directory of the user's choice, lasts: its files stay
@@ -72,8 +71,8 @@ func (c *Cluster) keepPasswords() {
 	had, has := c.claim.Passwords, map[string]string{}
 	for i := range c.base.FIXSessions {
 		s := &c.base.FIXSessions[i]
-		if old := had[s.Sender]; old != "" {
-			s.Password, s.PasswordHash = old, gateway.HashPassword(old, gateway.PassingHashCost)
+		if s.Password = cmp.Or(had[s.Sender], s.Password); s.Password != "" {
+			s.PasswordHash = sampleHash(s.Sender, s.Password)
 		}
 		has[s.Sender] = s.Password
 	}

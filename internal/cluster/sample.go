@@ -70,7 +70,12 @@ const demoOperator = "demo"
 func (c *Cluster) addOperator() {
 	c.operator = &Account{demoOperator, cmp.Or(c.claim.Passwords[demoOperator], password())}
 	c.base.Operators = []config.Operator{{Name: demoOperator,
-		PasswordHash: gateway.HashPassword(c.operator.Password, gateway.PassingHashCost)}}
+		PasswordHash: sampleHash(demoOperator, c.operator.Password)}}
+}
+
+// sampleHash is the same at each start. Another hash of a password would be an edit of the files.
+func sampleHash(name, password string) string {
+	return gateway.RepeatableHash("demo's "+name, password)
 }
 
 func password() string { return rand.Text()[:12] }

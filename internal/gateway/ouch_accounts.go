@@ -64,9 +64,7 @@ func (a OUCHAccount) Hashed() OUCHAccount {
 		if len(plainHashes.of) >= 2*reports.MaxSessions {
 			clear(plainHashes.of)
 		}
-		salt := sha256.Sum256([]byte("exchange: salt of the OUCH account " + login[0]))
-		h := passwordHash{cost: PassingHashCost, salt: salt[:saltLen]}
-		plainHashes.of[login] = h.text(h.of([]byte(login[1])))
+		plainHashes.of[login] = RepeatableHash("OUCH account "+login[0], login[1])
 	}
 	a.Password, a.PasswordHash = "", plainHashes.of[login]
 	return a
@@ -78,6 +76,14 @@ var plainHashes = struct {
 	sync.Mutex
 	of map[[2]string]string
 }{of: map[[2]string]string{}}
+
+// RepeatableHash is a cheap hash whose salt follows from the name of the password's owner. It is
+// for passwords that are stored in plain text anyway.
+func RepeatableHash(owner, password string) string {
+	salt := sha256.Sum256([]byte("exchange: salt of the " + owner))
+	h := passwordHash{cost: PassingHashCost, salt: salt[:saltLen]}
+	return h.text(h.of([]byte(password)))
+}
 
 func hashFault(text string) error {
 	_, err := parsePasswordHash(text)
