@@ -156,6 +156,9 @@ func cell(text string) string {
 	return strings.TrimPrefix(strings.TrimSuffix(text, `"`), "'")
 }
 
+// failedFormula matches #N/A, #REF! and the like, which are no comments.
+var failedFormula = regexp.MustCompile(`^#(N/A|NV|[\p{Lu}/0]+[!?])$`)
+
 // next reads a row. An empty row, a comment and a repeated header have no settings.
 func (t *table) next() (Row, error) {
 	cells, err := t.reader.Read()
@@ -164,6 +167,9 @@ func (t *table) next() (Row, error) {
 	}
 	line, _ := t.reader.FieldPos(0)
 	row := Row{Line: t.above + line, Settings: map[string]string{}}
+	if failedFormula.MatchString(cells[0]) {
+		return row, fmt.Errorf("line %d begins with %s, the result of a failed formula; correct the cell", row.Line, cells[0])
+	}
 	if strings.HasPrefix(cells[0], "#") || slices.EqualFunc(cells, t.keys,
 		func(text, key string) bool { return keyOfColumn(text) == key }) && len(cells) > 1 {
 		return row, nil

@@ -46,6 +46,8 @@ func TestListsThatAreNotGuessedAt(t *testing.T) {
 		"symbol;tick;lot\nA;1;1.000\n":     "line 2: lot 1.000 may have decimals or thousands",
 		"title\nsymbol,tick\n\nA,0,01\n":   "line 4 has more cells",
 		"symbol,tick\nA,1 cent\n":          `line 2: tick "1 cent" is not a number`,
+		"symbol,tick\nA,1\n#N/A,1\n":       "line 3 begins with #N/A",
+		"symbol,tick\nA,1\n#REF!,1\n":      "line 3 begins with #REF!",
 		"symbol,tick\nA,-0.01\n":           "not a number",
 		"symbol;tick\nA;01.02.2027\n":      "not a number",
 		"symbol,tick\nA,1E+999999999\n":    "not a number",
