@@ -115,6 +115,38 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	s.differences(third, 0)
 }
 
+// Under older rules a SIGHUP shuts an account out. The old file of a replica that comes later does
+// not admit the account again, not even at that replica.
+func TestAnAccountStaysShutOutWhenTheRulesRise(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, func(c *config.Config) { c.Gateway.Serve = "all" })
+	gone, stays := s.cfg[3].OUCHAccounts[0], s.cfg[3].OUCHAccounts[1]
+	s.start(1, "--found")
+	s.start(2, "--found")
+	s.leader(0)
+	for id := 1; id <= 2; id++ {
+		edited := s.cfg[id]
+		edited.OUCHAccounts = edited.OUCHAccounts[1:]
+		s.write(id, edited)
+		s.until("the replica is ready", func() bool { status, _ := s.ask(id, "/readyz"); return status == 200 })
+		_ = s.process[id].Process.Signal(syscall.SIGHUP)
+		s.log[id].wait(t, "configuration reloaded", 1)
+	}
+	if !s.logsIn(stays.Username, stays.Password) || s.logsIn(gone.Username, gone.Password) {
+		t.Errorf("after the SIGHUP, %s should log in and %s should not", stays.Username, gone.Username)
+	}
+
+	s.start(3)
+	s.whole()
+	s.log[3].wait(t, "account "+gone.Username+" is in the file only", 1)
+	third := s.cfg[3].Members[2]
+	logsInThere := func(a config.OUCHAccount) bool {
+		out, errs, _ := run(t, "quit\n", "client", "--ouch", third.OUCH, "--username", a.Username, "--password", a.Password)
+		return strings.Contains(out+errs, "logged in")
+	}
+	s.until("replica 3 admits only the account that stays", func() bool { return logsInThere(stays) && !logsInThere(gone) })
+}
+
 // A large file is applied in rounds, and the command goes on at the next leader.
 func TestApplyAcrossAChangeOfLeader(t *testing.T) {
 	t.Parallel()

@@ -24,6 +24,7 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 //	$ file NAME [OTHER OLD NEW …]  a file: the lines with "|", or another one with words replaced
 //	$ start N NAME, $ sighup N NAME  replica N reads the file; its differences follow
 //	$ open, $ order SESSION SYMBOL TICKS LOTS  the market opens; a good-till-cancelled order to buy
+//	$ old SESSION PARTICIPANT      a FIX session as older rules have added it, without settings
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
 type story struct {
@@ -98,6 +99,9 @@ func (s *story) step(verb string, args []string) string {
 		s.r.apply(book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
 	case "order":
 		s.order(args[0], args[1], s.number(args[2]), s.number(args[3]))
+	case "old":
+		s.r.apply(book.Command{Kind: book.AddParticipant, ClientID: idOf(args[1])},
+			book.Command{Kind: book.AddSession, ClientID: idOf(args[0]), OrigID: idOf(args[1]), Protocol: book.FIX})
 	case "die":
 		s.r.recordsLeft = s.number(args[0])
 	default:

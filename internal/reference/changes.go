@@ -227,7 +227,7 @@ func (s *State) Removal(key Key) (changes []Change) {
 func (s *State) Commanded(changes []Change) []Change {
 	for i := range changes {
 		if c := &changes[i]; c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil {
-			c.history = new(s.histories[c.Key].after(byCommand, c.From))
+			c.history = new(s.histories[c.Key].after(byCommand, c.From, c.To))
 		}
 	}
 	return changes

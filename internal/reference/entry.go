@@ -276,6 +276,19 @@ func (e *Entry) version() string {
 	if e == nil {
 		return absent
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q", e.Settings))
+	return shortHash(e.Settings)
+}
+
+// passwordNotIn is the version of the entry's password, if the other entry does not have that
+// password. Otherwise, and without a password, it is empty. Either entry may be nil.
+func (e *Entry) passwordNotIn(other *Entry) string {
+	if e == nil || e.Settings[PasswordKey] == "" || other != nil && other.Settings[PasswordKey] == e.Settings[PasswordKey] {
+		return ""
+	}
+	return shortHash(e.Settings[PasswordKey])
+}
+
+func shortHash(value any) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", value))
 	return fmt.Sprintf("%x", sum[:6])
 }

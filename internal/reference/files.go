@@ -15,6 +15,7 @@ import (
 //     take effect at once.
 //  3. At a start, such an edit takes effect when no majority of the files has the entry as it was.
 //  4. A start never undoes a SIGHUP or a command, and a SIGHUP never undoes a command.
+//  5. A start never brings back a password that was replaced.
 //
 // Every other difference stays until an operator resolves it.
 
@@ -53,6 +54,11 @@ func (s *State) Follow(file File, replicas int) []Change {
 			}
 		}
 	}
+	for _, e := range s.ShutOut { // a file without it agrees with the state
+		if file.Data.has[e.Kind] && file.Data.Entry(e.Key) == nil {
+			f.agree(e.Key, s.histories[e.Key].files|f.bit)
+		}
+	}
 	return ordered(f.changes)
 }
 
@@ -77,7 +83,11 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 	if old, signalled := f.before(wanted.Key); signalled && old == nil {
 		by = bySIGHUP
 	}
-	if h.removedBy() != 0 && (by == byStart || max(h.removedBy(), h.replacedBy(wanted)) > by) || !f.possible(wanted) {
+	if h.removedBy() != 0 && (by == byStart || h.removedBy() > by || h.forbids(by, nil, wanted)) || !f.possible(wanted) {
+		return
+	}
+	if _, shutOut := f.orders[wanted.Key]; shutOut && by == byStart && h.files != 0 && !f.tips(h.files) {
+		f.agree(wanted.Key, h.files&^f.bit) // the files that lack it were here first
 		return
 	}
 	to, err := resolve(listed, wanted)
@@ -87,7 +97,7 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 	c := Change{Key: to.Key, To: to}
 	if to.Kind.followsFiles() {
 		if by == bySIGHUP {
-			h = h.after(by, nil)
+			h = h.after(by, nil, to)
 		}
 		c.history = &history{files: f.bit, past: h.past}
 	}
@@ -112,7 +122,7 @@ func (f *following) edit(have, wanted *Entry) {
 		}
 	}
 	edited, err := have.With(edits)
-	if err != nil || equal(edited, have) || h.replacedBy(wanted) > bySIGHUP || !f.replace(bySIGHUP, have, edited) {
+	if err != nil || equal(edited, have) || h.forbids(bySIGHUP, have, wanted) || !f.replace(bySIGHUP, have, edited) {
 		f.agree(have.Key, h.files&^f.bit)
 	}
 }
@@ -142,10 +152,15 @@ func (f *following) dropped(k Kind) {
 // leave follows a file that has another entry than the state, or none, without a SIGHUP.
 func (f *following) leave(have, wanted *Entry) {
 	files := f.histories[have.Key].files
-	others := files &^ f.bit
-	if others == files || bits.OnesCount64(others) > f.replicas/2 || !f.replace(byStart, have, wanted) {
-		f.agree(have.Key, others)
+	if !f.tips(files) || !f.replace(byStart, have, wanted) {
+		f.agree(have.Key, files&^f.bit)
 	}
+}
+
+// tips tells whether this file is among those that have agreed with the state, and the others are
+// no majority.
+func (f *following) tips(files uint64) bool {
+	return files&f.bit != 0 && bits.OnesCount64(files&^f.bit) <= f.replicas/2
 }
 
 // agree notes whose files have an entry as it is.
@@ -155,13 +170,13 @@ func (f *following) agree(key Key, files uint64) {
 	}
 }
 
-// replace changes or removes an entry, unless that undoes the change of a higher source.
+// replace changes or removes an entry, unless its history forbids that.
 func (f *following) replace(by source, have, wanted *Entry) (done bool) {
 	h := f.histories[have.Key]
-	if h.replacedBy(wanted) > by || wanted != nil && !f.possible(wanted) {
+	if h.forbids(by, have, wanted) || wanted != nil && !f.possible(wanted) {
 		return false
 	}
-	h = h.after(by, have)
+	h = h.after(by, have, wanted)
 	if by == byStart { // with its bit the file tries again, if the leader dies after the history
 		h.files = f.bit
 	}
@@ -180,7 +195,7 @@ func FollowSchedule(m *book.Market, ofFiles book.Schedule) book.Record {
 	case decided && inForce == ofFiles && !agreed:
 		h.files = 1
 		return book.Note{Name: name, Text: h.note()}
-	case decided && (inForce == ofFiles || !agreed || h.replacedBy(newEntry(config.DayOf(ofFiles))) != 0):
+	case decided && (inForce == ofFiles || !agreed || h.replacedBy(newEntry(config.DayOf(ofFiles)).version()) != 0):
 		return nil
 	}
 	return ofFiles

@@ -22,6 +22,7 @@ type history struct {
 	// files has a bit for each replica whose file has had the entry as it is now.
 	files uint64
 	// past has the versions that were replaced, the oldest first: each is a source and a version.
+	// A replaced password has a version of its own, in front of its entry's.
 	past []string
 }
 
@@ -46,12 +47,19 @@ func (h history) note() string {
 }
 
 // replacedBy tells which source has replaced a version last; 0: none has.
-func (h history) replacedBy(e *Entry) source {
-	version := e.version()
+func (h history) replacedBy(version string) source {
 	if i := slices.IndexFunc(h.past, func(p string) bool { return p[1:] == version }); i >= 0 {
 		return source(h.past[i][0])
 	}
 	return 0
+}
+
+// forbids tells whether a source would undo too much if it replaced an entry: the change of a
+// higher source, or at a start any change of a password. The password counts by itself, because an
+// old file may have been edited in another setting.
+func (h history) forbids(by source, have, wanted *Entry) bool {
+	password := h.replacedBy(wanted.passwordNotIn(have))
+	return max(h.replacedBy(wanted.version()), password) > by || by == byStart && password != 0
 }
 
 // removedBy tells which source has removed an entry that does not exist; 0: it has never existed.
@@ -63,8 +71,14 @@ func (h history) removedBy() source {
 }
 
 // after returns the history after a source has replaced an entry. No file has the new one yet.
-func (h history) after(by source, replaced *Entry) history {
-	version := replaced.version()
+func (h history) after(by source, replaced, next *Entry) history {
+	if password := replaced.passwordNotIn(next); password != "" {
+		h = h.with(by, password)
+	}
+	return h.with(by, replaced.version())
+}
+
+func (h history) with(by source, version string) history {
 	past := slices.DeleteFunc(slices.Clone(h.past), func(p string) bool { return p[1:] == version })
 	if len(past) >= versionsKept { // who has added the entry is never forgotten
 		oldest := slices.IndexFunc(past, func(p string) bool { return p[1:] != absent })

@@ -22,7 +22,7 @@ type State struct {
 	// has given since. They cannot log on, and are not in Data.
 	ShutOut []*Entry
 
-	orders    map[Key]int // open orders of ShutOut
+	orders    map[Key]int // open orders of each entry of ShutOut
 	histories map[Key]history
 	inForce   map[string]listing.Terms // of the instruments whose tick or lot waits
 	currency  string
@@ -181,6 +181,9 @@ func (s *State) decodeSession(e book.SessionEntry, orders int) error {
 // it matters only whether it was removed.
 func (s *State) keysWithHistory(other *Data) []Key {
 	keys := []Key{{Kind: Schedule}}
+	for _, e := range s.ShutOut {
+		keys = append(keys, e.Key)
+	}
 	for k := range Schedule {
 		for i := 0; i < len(s.entries[k]) && k.followsFiles(); i++ {
 			keys = append(keys, s.entries[k][i].Key)

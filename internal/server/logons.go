@@ -37,7 +37,9 @@ func changesOperator(e book.Event) bool {
 
 // readmit takes another file for all who have no settings in the state. The loop's.
 func (r *Replica) readmit(file *config.Config) {
-	r.entry.Directory().Readmit(file.FIXSessions, file.OUCHAccounts)
+	if !r.file.superseded.Load() {
+		r.entry.Directory().Readmit(file.FIXSessions, file.OUCHAccounts)
+	}
 	r.operators.setFile(file.Operators)
 	r.operators.follow(r.market)
 }

@@ -65,7 +65,9 @@ type ownFile struct {
 	watched bool
 	// followed: the file has been followed since the replica started.
 	followed atomic.Bool
-	status   atomic.Pointer[ReferenceStatus]
+	// superseded: the state has all that it takes from the file, and alone says who may log on.
+	superseded atomic.Bool
+	status     atomic.Pointer[ReferenceStatus]
 	// mu guards replacing file.
 	mu     sync.Mutex
 	client fasthttp.Client
@@ -166,6 +168,9 @@ func (r *Replica) compareFile(file *reference.File, leader int) error {
 	if answer.Done > 0 {
 		r.log.Info().Int("replica", r.cfg.ID).Int("changes", answer.Done).Str("first", answer.Overview()).
 			Msg("this replica's file has changed the reference data")
+	}
+	if state.Managed && len(planned) == 0 && !r.file.superseded.Swap(true) {
+		r.do(func() { r.entry.Directory().Readmit(nil, nil) })
 	}
 	r.file.followed.Store(state.Managed)
 	if state.Managed || state.Opened {

@@ -58,12 +58,12 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	}
 	next := *old
 	next.LogLevel, next.Operators = fresh.LogLevel, fresh.Operators // the log is the caller's
-	next.FIXSessions = admitted(old.FIXSessions, fresh.FIXSessions, gateway.FIXSession.Name,
+	next.FIXSessions = admitted(r.cfg.FIXSessions, fresh.FIXSessions, gateway.FIXSession.Name,
 		func(s *config.FIXSession, of config.FIXSession) {
 			s.Username, s.PasswordHash, s.Networks, s.Certificate = of.Username, of.PasswordHash, of.Networks,
 				of.Certificate
 		})
-	next.OUCHAccounts = admitted(old.OUCHAccounts, fresh.OUCHAccounts, func(a config.OUCHAccount) string { return a.Username },
+	next.OUCHAccounts = admitted(r.cfg.OUCHAccounts, fresh.OUCHAccounts, func(a config.OUCHAccount) string { return a.Username },
 		func(a *config.OUCHAccount, of config.OUCHAccount) {
 			a.Password, a.PasswordHash, a.Certificate = of.Password, of.PasswordHash, of.Certificate
 		})
@@ -94,15 +94,17 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	return slices.Compact(changed), config.Differing(&next, fresh), nil
 }
 
-// admitted gives the sessions or accounts as they are, with the credentials that those of the same
-// name have in another list.
-func admitted[S any](old, fresh []S, name func(S) string, take func(s *S, of S)) []S {
-	all := slices.Clone(old)
-	for i := range all {
-		for _, f := range fresh {
-			if name(f) == name(all[i]) {
-				take(&all[i], f)
-			}
+// admitted returns the sessions or accounts of the start that a fresh file still has, with that
+// file's credentials. Older rules let these log on.
+func admitted[S any](started, fresh []S, name func(S) string, take func(s *S, of S)) (all []S) {
+	byName := map[string]S{}
+	for _, f := range fresh {
+		byName[name(f)] = f
+	}
+	for _, s := range started {
+		if f, stays := byName[name(s)]; stays {
+			take(&s, f)
+			all = append(all, s)
 		}
 	}
 	return all
