@@ -263,7 +263,7 @@ func put(s *reference.State, key reference.Key, settings map[string]string, adds
 	if adds && key.Kind == reference.Instrument && to.Settings["tick"] == "" {
 		return nil, fmt.Errorf("%v needs a tick, like --tick 0.01", key)
 	}
-	changes := s.Differences(reference.NewData(to))
+	changes := s.Differences(reference.NewData(s.AsPair(to)))
 	if adds && len(changes) > 0 && changes[0].From != nil {
 		return nil, fmt.Errorf("%v exists already, with other settings or another password; use exchange admin %v change", key, key.Kind)
 	}

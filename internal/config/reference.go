@@ -20,8 +20,8 @@ type Instrument struct {
 	// Lot is a number or a text, as the file has it.
 	Lot              any    `toml:"lot" json:"lot" comment:"Smallest quantity step: a whole number, or a decimal like '0.001'."`
 	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"A usual price. It is published, and a high one gives prices fewer decimals and so more range."`
-	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the first half of a symbol like EUR/USD, or else the symbol."`
-	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: the second half of a symbol like EUR/USD, or else web.quote_currency."`
+	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the symbol, or the first half of one like EUR/USD that is long or has its own decimals."`
+	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: web.quote_currency, or the second half of such a symbol."`
 	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: it follows from the symbol."`
 	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, 0 to 10. Not set: 4, or those of the tick."`
 	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, 0 to 8. Not set: those of the lot."`

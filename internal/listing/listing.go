@@ -115,7 +115,9 @@ func (set *Set) Resolve(s Spec) (Terms, error) {
 	if listed {
 		err = set.checkFixed(&s, t)
 	} else if t, err = set.names(&s); err == nil {
-		t.Decimals, err = s.decimals()
+		if t.Decimals, err = s.decimals(); err == nil {
+			err = set.checkProduct(&s, t)
+		}
 	}
 	if err == nil {
 		err = s.steps(&t, listed)

@@ -38,7 +38,8 @@ func TestDefaults(t *testing.T) {
 }
 
 func TestErrorsNameTheKeyAndTheLimit(t *testing.T) {
-	listed := []Terms{{Symbol: "ABC", Tick: 100, Lot: 1}, {Symbol: "DOGE-USDT", FeedSymbol: "DOGEUSDT", Tick: 1, Lot: 1}}
+	listed := []Terms{{Symbol: "ABC", Tick: 100, Lot: 1}, {Symbol: "DOGE-USDT", FeedSymbol: "DOGEUSDT", Tick: 1, Lot: 1},
+		{Symbol: "ETH-EUR", Tick: 100, Lot: 1}}
 	for _, c := range []struct {
 		spec      Spec
 		key, says string
@@ -60,6 +61,7 @@ func TestErrorsNameTheKeyAndTheLimit(t *testing.T) {
 		{Spec{Symbol: "X", Tick: "1", Quote: "U-S"}, "quote", "letters"},
 		{Spec{Symbol: "DOGEUSDT", Tick: "1"}, "feed_symbol", "DOGE-USDT has that name"},
 		{Spec{Symbol: "DOGE/USDT", Tick: "1"}, "base", "product id DOGE-USDT"},
+		{Spec{Symbol: "ETH/EUR", Tick: "1", Lot: "0.1"}, "base", "product id ETH-EUR"},
 		{Spec{Symbol: "ABC", Tick: "0.00001"}, "tick", "add it again"},
 		{Spec{Symbol: "ABC", Quote: "EUR"}, "quote", "listed with USD"},
 	} {
@@ -95,8 +97,9 @@ func TestProductsHaveOneDash(t *testing.T) {
 		{Symbol: "ABC"}:                        " ",
 		{Symbol: "BRK-B"}:                      " ",
 		{Symbol: "BAC-PRA"}:                    " ",
-		{Symbol: "ETH-EUR"}:                    "ETH EUR",
-		{Symbol: "EUR/GBP"}:                    "EUR GBP",
+		{Symbol: "ETH-EUR"}:                    " ",
+		{Symbol: "EUR/GBP"}:                    " ",
+		{Symbol: "EUR/GBP", Lot: "0.1"}:        "EUR GBP",
 		{Symbol: "UNI-DAI", Lot: "0.1"}:        "UNI DAI",
 		{Symbol: "SAP", Quote: "EUR"}:          "SAP EUR",
 		{Symbol: "BTC-USD-27MAR26"}:            "BTC_USD_27MAR26 ",
@@ -107,6 +110,22 @@ func TestProductsHaveOneDash(t *testing.T) {
 		terms, err := NewSet("USD", nil).Resolve(spec)
 		if base, quote := terms.Product(); base+" "+quote != want || err != nil {
 			t.Errorf("%+v: %q and %q, %v; want %q", spec, base, quote, err, want)
+		}
+	}
+}
+
+func TestACommandListsAPairWithItsCurrencies(t *testing.T) {
+	for spec, want := range map[Spec]string{
+		{Symbol: "ETH-EUR"}:               "ETH EUR",
+		{Symbol: "EUR/GBP"}:               "EUR GBP",
+		{Symbol: "EUR/GBP", Lot: "0.1"}:   " ", // Currencies derives them
+		{Symbol: "EUR/GBP", Quote: "GBX"}: " GBX",
+		{Symbol: "BRK-B"}:                 " ",
+		{Symbol: "BAC-PRA"}:               " ",
+	} {
+		spec.Tick = "0.01"
+		if got := spec.AsPair(); got.Base+" "+got.Quote != want {
+			t.Errorf("%+v: %q and %q; want %q", spec, got.Base, got.Quote, want)
 		}
 	}
 }

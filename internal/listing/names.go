@@ -29,13 +29,29 @@ func (t Terms) OnFeed() string { return cmp.Or(t.FeedSymbol, t.Symbol) }
 
 // Currencies gives what is traded and what prices are in: as listed, or else the halves of a symbol
 // like EUR/USD or DOGE-USDT. An empty base is the instrument itself, an empty quote the market's
-// currency.
+// currency. An instrument like a share has neither: earlier releases could list it, and its clients
+// rely on its currency and its product id.
 func (t Terms) Currencies() (base, quote string) {
-	halves := pairName.FindStringSubmatch(t.Symbol)
-	if halves != nil && (!t.likeShare() || strings.Contains(t.Symbol, "/") || commonQuote.MatchString(t.Symbol)) {
+	if t.likeShare() {
+		return "", ""
+	}
+	if halves := pairName.FindStringSubmatch(t.Symbol); halves != nil {
 		base, quote = halves[1], halves[2]
 	}
 	return cmp.Or(t.Base, base), cmp.Or(t.Quote, quote)
+}
+
+// AsPair sets the base and the quote of a new instrument that is named like a pair, but would be
+// listed like a share. It is for an operator's command: a file may be that of an earlier release.
+func (s Spec) AsPair() Spec {
+	halves := pairName.FindStringSubmatch(s.Symbol)
+	if halves == nil || !strings.Contains(s.Symbol, "/") && !commonQuote.MatchString(s.Symbol) {
+		return s
+	}
+	if t, err := NewSet("", nil).Resolve(s); err == nil && t.likeShare() {
+		s.Base, s.Quote = halves[1], halves[2]
+	}
+	return s
 }
 
 // likeShare tells whether the instrument has nothing but a short symbol, and the decimals of
@@ -55,6 +71,9 @@ func (t Terms) Product() (base, quote string) {
 
 func (set *Set) product(t Terms) string {
 	base, quote := t.Product()
+	if first, rest, _ := strings.Cut(t.Symbol, "-"); base == "" && first != "" && rest != "" {
+		return t.Symbol
+	}
 	return cmp.Or(base, t.Symbol) + "-" + cmp.Or(quote, set.currency)
 }
 
@@ -88,11 +107,16 @@ func (set *Set) names(s *Spec) (Terms, error) {
 	if other, taken := set.feedSymbols[t.OnFeed()]; taken {
 		return t, s.fault("feed_symbol", t.OnFeed(), "%s has that name on the feed; set another feed_symbol", other)
 	}
+	return t, nil
+}
+
+// checkProduct refuses a new instrument whose product id is taken. The id depends on its decimals.
+func (set *Set) checkProduct(s *Spec, t Terms) error {
 	// Short symbols that give one id have always been accepted. The second one gets a longer id.
 	if other, taken := set.products[set.product(t)]; taken && !t.likeShare() {
-		return t, s.fault("base", s.Base, "%s has the product id %s too; set another base", other, set.product(t))
+		return s.fault("base", s.Base, "%s has the product id %s too; set another base", other, set.product(t))
 	}
-	return t, nil
+	return nil
 }
 
 // freeFeedSymbol makes a feed symbol of a long name: its first 8 characters without separators, or

@@ -168,6 +168,18 @@ func resolve(listed *listing.Set, e *Entry) (*Entry, error) {
 	return instrumentEntry(t), nil
 }
 
+// AsPair gives an instrument that a command lists the currencies that its symbol names. It returns
+// any other entry as it is.
+func (s *State) AsPair(e *Entry) *Entry {
+	written, is := e.value.(config.Instrument)
+	if !is || s.Entry(e.Key) != nil {
+		return e
+	}
+	pair := written.Spec().AsPair()
+	written.Base, written.Quote = pair.Base, pair.Quote
+	return newEntry(written)
+}
+
 // ordered sorts changes. Removals come first, since they free names and room. But a participant
 // goes only after its sessions have moved, and an operator only after the new ones can log in.
 func ordered(changes []Change) []Change {
@@ -200,7 +212,7 @@ func (s *State) Imported(rows []Row) ([]Change, error) {
 		case err != nil:
 			return nil, fmt.Errorf("line %d: %w", row.Line, err)
 		}
-		d.put(e)
+		d.put(s.AsPair(e))
 		lines[key] = row.Line
 	}
 	changes := s.Differences(d)
