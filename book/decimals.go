@@ -32,3 +32,17 @@ func (d Decimals) Value() int { return d.Price() + d.Quantity() }
 func (d Decimals) Valid() bool {
 	return d >= 0 && d.Price() <= MaxPriceDecimals && d.Quantity() <= MaxQuantityDecimals
 }
+
+// commonUnits gives one unit of price and of quantity under two decimals, as Tick and Lot. They are
+// counted in the smaller unit of the two.
+func commonUnits(a, b Decimals) (ofA, ofB Instrument) {
+	scale := func(places, others int) int64 {
+		unit := int64(1)
+		for range others - places {
+			unit *= 10
+		}
+		return unit
+	}
+	return Instrument{Tick: scale(a.Price(), b.Price()), Lot: scale(a.Quantity(), b.Quantity())},
+		Instrument{Tick: scale(b.Price(), a.Price()), Lot: scale(b.Quantity(), a.Quantity())}
+}

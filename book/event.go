@@ -181,8 +181,6 @@ const (
 	SessionsFull
 	OperatorsFull
 	NotesFull
-	// SymbolNeeded: a Replace with AnyInstrument is for an instrument with other Decimals.
-	SymbolNeeded
 	reasons
 )
 

@@ -84,6 +84,6 @@ func (e *Event) aboutOver(r *clientid.Outcome) {
 // its id. Without an instrument it names no side either.
 func (m *Market) differs(k levels.Kind, id uint64) bool {
 	c := m.cmd
-	return c.Instrument != 0 && (m.Current(c.Instrument) != m.Current(k.Instrument) || c.Side != Side(k.Side)) ||
+	return c.Instrument != 0 && (!m.ref.Succeeds(c.Instrument, k.Instrument) || c.Side != Side(k.Side)) ||
 		c.NextIn != 0 && c.NextIn != id
 }

@@ -122,3 +122,40 @@ func TestReadsStoredResets(t *testing.T) {
 		t.Errorf("the status is %s", s.event(&e))
 	}
 }
+
+// A client that repeats yesterday's order must not hear that it was rejected, or get it twice.
+func TestARepeatedOrderIsKnownUnderOtherTerms(t *testing.T) {
+	change := func(op Op, d Decimals, tick, lot int64) InstrumentChange {
+		return InstrumentChange{InstrumentSpec{Name: "ABC", Decimals: d, Tick: tick, Lot: lot}, op}
+	}
+	relisted := []InstrumentChange{change(OpRemove, 0, 0, 0), change(OpPut, MakeDecimals(2, 1), 1, 1)}
+	for i, c := range []struct {
+		changes    []InstrumentChange
+		qty, price int64 // as the gateway reads 7 at 10.02, or another order
+		reason     Reason
+		want       EventKind
+	}{
+		{[]InstrumentChange{change(OpPut, 0, 500, 1)}, 7, 0, PriceOffTick, Told},
+		{[]InstrumentChange{change(OpPut, 0, 500, 10)}, 0, 0, PriceOffTick, Told},
+		{[]InstrumentChange{change(OpPut, 0, 500, 1)}, 8, 0, PriceOffTick, Rejected},
+		{[]InstrumentChange{change(OpPut, 0, 200, 1)}, 7, 0, PriceOffTick, Rejected},
+		{relisted, 70, 1002, NoReason, Told},
+		{relisted, 7, 1002, NoReason, Accepted},
+	} {
+		s, play := afterResets(t, 2)
+		s.apply(Command{Kind: RaiseBehaviour, Code: KnownBehaviour()})
+		play("A enter a buy 7@1002 ioc; new-day DAY2")
+		for _, change := range c.changes {
+			parts, _ := s.m.AppendRecord(nil, change, 0)
+			for _, part := range parts {
+				s.apply(part)
+			}
+		}
+		again := s.command(strings.Fields("A enter a buy 7@1002 ioc possresend"))
+		again.Instrument, _ = s.m.InstrumentBySymbol("ABC")
+		again.Qty, again.Price, again.Reason = c.qty, c.price, c.reason
+		if e := s.m.Apply(&again, nil)[0]; e.Kind != c.want {
+			t.Errorf("case %d: %s", i, s.event(&e))
+		}
+	}
+}

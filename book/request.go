@@ -1,6 +1,8 @@
 package book
 
 import (
+	"cmp"
+
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 )
@@ -14,10 +16,14 @@ const (
 	KeepsQty uint16 = 1 << (15 - iota)
 	KeepsPrice
 	// AnyInstrument: the instrument is the order's, and Side must still be the order's. A Replace
-	// then has its prices in 1/10,000 and its quantities in shares.
+	// then has its prices in 1/10,000 and its quantities in shares, unless they are fine.
 	AnyInstrument
 	// SaidSide: a Replace removes the order's SideField, unless it is described with one.
 	SaidSide
+	// FinePrices and FineQuantities, with AnyInstrument: they have the most decimals that an
+	// instrument may have. Both are from ReferenceBehaviour on.
+	FinePrices
+	FineQuantities
 
 	leftOut = KeepsQty | KeepsPrice | AnyInstrument
 )
@@ -25,6 +31,9 @@ const (
 // Supports tells whether the rules in force know all that a request asks for. Older rules would
 // misread such a request, so it must be refused before it is proposed (Restrict).
 func (m *Market) Supports(c *Command) bool {
+	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
+		return m.day.behaviour >= ReferenceBehaviour
+	}
 	if m.day.behaviour >= secondDayBehaviour || c.Protocol == OUCH || c.Session == 0 {
 		return true
 	}
@@ -40,6 +49,18 @@ func (m *Market) Supports(c *Command) bool {
 		return !c.namesByOrderID()
 	}
 	return true
+}
+
+// Decimals are those of a Replace with AnyInstrument.
+func (c *Command) Decimals() Decimals {
+	price, quantity := sharePriceDecimals, 0
+	if c.RefTag&FinePrices != 0 {
+		price = MaxPriceDecimals
+	}
+	if c.RefTag&FineQuantities != 0 {
+		quantity = MaxQuantityDecimals
+	}
+	return MakeDecimals(price, quantity)
 }
 
 // namesByOrderID tells whether a request has no client id of its order, but the order's id.
@@ -88,8 +109,8 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	}
 	if c.RefTag&AnyInstrument != 0 {
 		c.Instrument = o.Instrument
-		if c.Kind == Replace && m.ref.Entries[o.Instrument].Decimals != 0 { // the gateway has read other units
-			c.Reason = SymbolNeeded
+		if to := Decimals(m.ref.Entries[o.Instrument].Decimals); m.day.behaviour >= ReferenceBehaviour {
+			c.toDecimals(to)
 		}
 		c.toTicksAndLots(m.Instrument(o.Instrument))
 	}
@@ -104,6 +125,18 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	if keepsExpiry {
 		c.Expire = m.present(slot).expire
 	}
+}
+
+// toDecimals converts the prices and quantities of a command, or gives it the reason why not.
+func (c *Command) toDecimals(to Decimals) {
+	if c.Decimals() == to {
+		return
+	}
+	var v conversion
+	v.from, v.to = commonUnits(c.Decimals(), to)
+	v.prices(&c.Price, &c.StopPrice, &c.Trail)
+	v.quantities(&c.Qty, &c.MinQty, &c.Display)
+	c.Reason = cmp.Or(c.Reason, v.why)
 }
 
 // toTicksAndLots converts the prices and quantities of a command, or gives it the reason why not.

@@ -115,12 +115,18 @@ func (m *Market) repeatsPastOrder() bool {
 		return false
 	}
 	k := levels.KindOf(r.Kind)
-	if m.Current(k.Instrument) != m.Current(c.Instrument) || Side(k.Side) != c.Side {
+	if !m.ref.Succeeds(c.Instrument, k.Instrument) || Side(k.Side) != c.Side {
 		return false
 	}
 	was, is := m.Instrument(k.Instrument), m.Instrument(c.Instrument)
-	samePrice := r.Price*was.Tick == c.Price*is.Tick || c.Type != Limit || c.Conditions&PostOnlySlide != 0
-	return amendedFlag(r.Number) != 0 || int64(r.Qty)*was.Lot == c.Qty*is.Lot && samePrice
+	old, now := commonUnits(Decimals(m.ref.Entries[k.Instrument].Decimals), Decimals(m.ref.Entries[c.Instrument].Decimals))
+	// The gateway gives 0 for a value that is off the present tick or lot, and a Reason.
+	same := func(past, present, unit int64) bool {
+		return past == present*unit || present == 0 && c.Reason != NoReason && past%unit != 0
+	}
+	samePrice := same(r.Price*was.Tick*old.Tick, c.Price, is.Tick*now.Tick) || c.Type != Limit ||
+		c.Conditions&PostOnlySlide != 0
+	return amendedFlag(r.Number) != 0 || same(int64(r.Qty)*was.Lot*old.Lot, c.Qty, is.Lot*now.Lot) && samePrice
 }
 
 // tellOf gives the event what the request has, and sends it.

@@ -25,7 +25,6 @@ var reasonTexts = [reasons]string{
 	ParticipantRemoved:       "participant was removed",
 	SessionRemoved:           "session was removed",
 	SessionMoved:             "session has another participant or role now",
-	SymbolNeeded:             "a replace in this instrument needs its symbol",
 	NoLongerFits:             "order does not fit the new tick size or lot size",
 	EntryExists:              "it exists already",
 	NoSuchEntry:              "it does not exist",

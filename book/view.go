@@ -27,6 +27,14 @@ func (m *Market) Statistics(instrument uint16) Statistics {
 	return Statistics(m.ref.Instruments[instrument].Day)
 }
 
+// EarlierTrade gives an instrument's last trade in units, if that was under an earlier revision.
+func (m *Market) EarlierTrade(instrument uint16) (price, qty int64) {
+	if before := &m.ref.Entries[instrument].Before; m.ref.Instruments[instrument].Day.LastQty == 0 {
+		return before.Last, before.LastQty
+	}
+	return 0, 0
+}
+
 // PriceLevel is one price of a side as it is shown.
 type PriceLevel struct {
 	Price, Qty int64

@@ -25,7 +25,7 @@ import (
 //	tick DURATION                                                time passes
 //	number SESSION N                                             the session's client goes on with that number
 //	halt SYMBOL | resume SYMBOL
-//	list                                                         lines "SYMBOL TICK LOT"; "SYMBOL" removes it
+//	list                                                         lines "SYMBOL TICK LOT [REFERENCE]"; "SYMBOL" removes it
 //	day CODE                                                     a point of the day
 //	behaviour                                                    the newest rules come into force
 //	resend SESSION FROM TO                                       the session asks for that range again
@@ -114,7 +114,7 @@ func (f tradingFloor) ListingRevision() uint64 { return f.hall.market.ReferenceR
 func (f tradingFloor) Listing(n uint16) Listing {
 	terms := listing.Of(f.hall.market.InstrumentEntry(n).InstrumentSpec)
 	base, quote := terms.Currencies()
-	return Listing{terms.FeedSymbol, base, quote}
+	return Listing{terms.FeedSymbol, base, quote, terms.ReferencePrice}
 }
 
 // list adds or changes an instrument, and without a tick removes it.
@@ -129,7 +129,8 @@ func (tr *trading) list(spec listing.Spec) {
 		if err != nil {
 			tr.t.Fatal(err)
 		}
-		change = book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: t.Symbol, Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot}}
+		change = book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: t.Symbol, Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot,
+			ReferencePrice: t.ReferencePrice}}
 	}
 	parts, err := m.AppendRecord(nil, change, 0)
 	for i := range parts {
@@ -229,8 +230,8 @@ func (tr *trading) play(t *testing.T, d *datadriven.TestData) string {
 		tr.settle()
 	case "list":
 		for line := range strings.Lines(d.Input) {
-			words := append(strings.Fields(line), "", "")
-			tr.list(listing.Spec{Symbol: words[0], Tick: words[1], Lot: words[2]})
+			words := append(strings.Fields(line), "", "", "")
+			tr.list(listing.Spec{Symbol: words[0], Tick: words[1], Lot: words[2], ReferencePrice: words[3]})
 		}
 	case "day":
 		tr.hall.apply(&book.Command{Kind: book.SystemEvent, Code: d.CmdArgs[0].Key[0]}, tr.now)
@@ -395,6 +396,10 @@ func (h *hall) Depth(instrument uint16, side book.Side, n int, dst []book.PriceL
 func (h *hall) Last(instrument uint16) (price, qty int64) {
 	s := h.market.Statistics(instrument)
 	return s.Last, s.LastQty
+}
+
+func (h *hall) EarlierTrade(instrument uint16) (price, qty int64) {
+	return h.market.EarlierTrade(instrument)
 }
 
 func (h *hall) FollowTrades(instrument uint16) (price, qty int64, cursor uint64) {

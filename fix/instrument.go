@@ -26,13 +26,15 @@ type Listings interface {
 	Listing(number uint16) Listing
 }
 
-// Listing has the names of an instrument that orders seldom need.
+// Listing is what orders seldom need of an instrument.
 type Listing struct {
 	// FeedSymbol is its name on ITCH and OUCH; empty: its Symbol.
 	FeedSymbol string
 	// Base is what is traded, if that is a currency or a coin. Quote is the currency of prices;
 	// empty: the market's.
 	Base, Quote string
+	// ReferencePrice is a usual price, in units of the price; 0: none.
+	ReferencePrice int64
 }
 
 // Instrument is what the codec needs to know of an instrument.
@@ -52,7 +54,12 @@ type Instrument struct {
 
 // appendPrice appends a price in ticks with the decimals of the tick.
 func (i *Instrument) appendPrice(dst []byte, ticks int64) []byte {
-	return fixedpoint.Append(dst, ticks*i.Tick, i.Decimals.Price(), i.tickDecimals())
+	return i.appendPriceUnits(dst, ticks*i.Tick)
+}
+
+// appendPriceUnits appends a price in units, with more decimals if it is off the tick.
+func (i *Instrument) appendPriceUnits(dst []byte, units int64) []byte {
+	return fixedpoint.Append(dst, units, i.Decimals.Price(), i.tickDecimals())
 }
 
 func (i *Instrument) tickDecimals() int { return fixedpoint.Needed(i.Tick, i.Decimals.Price()) }

@@ -25,6 +25,14 @@ type TradeView interface {
 	Trades(instrument uint16, cursor uint64, n int) (trades []MarketTrade, next uint64, kept bool)
 }
 
+// RevisionView is a MarketView that remembers an instrument's last trade over a change of its tick
+// or lot.
+type RevisionView interface {
+	MarketView
+	// EarlierTrade is the last trade in units, if it was under an earlier tick or lot; else 0.
+	EarlierTrade(instrument uint16) (price, qty int64)
+}
+
 // MarketTrade is one trade: its match number, its price in ticks, its quantity in lots, and its
 // time in ns since the Unix epoch.
 type MarketTrade struct {
@@ -97,6 +105,8 @@ type marketState struct {
 	price, qty   int64 // of the last trade
 	state, phase byte
 	removed      bool
+	// earlier is the last trade in units, if a snapshot has none under the present tick and lot.
+	earlier struct{ price, qty int64 }
 	// trades are those that are new since the message before, and cursor stands behind them. lost:
 	// the next one is gone.
 	trades []MarketTrade
@@ -410,6 +420,9 @@ func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 			continue
 		}
 		state := a.look(s)
+		if view, ok := a.cfg.Market.(RevisionView); ok && ev.Code == 'W' && s.kinds&trades != 0 && state.qty == 0 {
+			state.earlier.price, state.earlier.qty = view.EarlierTrade(s.instrument)
+		}
 		a.out = a.encodeMarketData(ev, s, &state, a.context(now, false))
 		s.sent, s.under, s.revised = state, false, false
 		s.sent.known, s.sent.trades = true, nil

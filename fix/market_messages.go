@@ -70,7 +70,7 @@ const entryTrade = '2'
 func (w *entryWriter) full(s *subscription, state *marketState) {
 	count := len(state.sides[0]) + len(state.sides[1]) + len(state.trades)
 	onlyLast := state.qty != 0 && len(state.trades) == 0
-	if onlyLast {
+	if onlyLast || state.earlier.qty != 0 {
 		count++
 	}
 	w.e.uint(tagNoMDEntries, uint64(count))
@@ -83,6 +83,10 @@ func (w *entryWriter) full(s *subscription, state *marketState) {
 	if onlyLast {
 		w.e.char(tagMDEntryType, entryTrade)
 		w.priceAndSize(state.price, state.qty, 0)
+	} else if t := state.earlier; t.qty != 0 {
+		w.e.char(tagMDEntryType, entryTrade)
+		w.e.end(w.instrument.appendPriceUnits(w.e.tag(tagMDEntryPx), t.price))
+		w.e.quantity(tagMDEntrySize, &Instrument{Lot: 1, Decimals: w.instrument.Decimals}, t.qty)
 	}
 	for _, t := range state.trades {
 		w.e.char(tagMDEntryType, entryTrade)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"exchange/book"
+	"exchange/internal/fixedpoint"
 )
 
 // A request that fits a pattern does not come here: a new check of a value that is one of
@@ -88,6 +89,10 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Replace, in)
 	instrument := a.meant(c, m, tagOrigClOrdID)
+	if c.RefTag&book.AnyInstrument != 0 {
+		c.RefTag |= fineTerms(m)
+		instrument.Decimals = c.Decimals()
+	}
 	terms(c, m, &instrument, a.dir)
 	c.RefTag |= said(m)
 	c.Conditions |= described
@@ -95,6 +100,21 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 		refuseField(c, m, refused)
 	}
 	a.notePattern(in, a.cmds[first:])
+}
+
+// fineTerms tells whether the prices or the quantities of a replace have more decimals than shares.
+func fineTerms(m *Message) (fine uint16) {
+	exceeds := func(tag, places int) bool {
+		_, status := fixedpoint.Parse(m.get(tag), places)
+		return status == fixedpoint.Inexact
+	}
+	if p := anyInstrument.Decimals.Price(); exceeds(tagPrice, p) || exceeds(tagStopPx, p) || exceeds(tagPegOffsetValue, p) {
+		fine |= book.FinePrices
+	}
+	if exceeds(tagOrderQty, 0) || exceeds(tagMinQty, 0) || exceeds(tagMaxFloor, 0) || exceeds(tagDisplayQty, 0) {
+		fine |= book.FineQuantities
+	}
+	return fine
 }
 
 // said tells what a replace says of the order besides price and quantity. The book takes what is

@@ -99,7 +99,7 @@ func (a *Acceptor) notePattern(in *inbound, commands []book.Command) {
 // counted in its instrument's ticks or lots.
 func repeatable(c *book.Command) bool {
 	return c.Reason == book.NoReason && c.Flags == 0 && c.Type != book.Budget &&
-		c.StopPrice|c.Trail|c.MinQty|c.Display == 0 && !c.HasAddedFields()
+		c.StopPrice|c.Trail|c.MinQty|c.Display == 0 && !c.HasAddedFields() && c.Decimals() == 0
 }
 
 func (p *pattern) learn(m *Message, commands []book.Command) {

@@ -65,7 +65,7 @@ func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	if known && v.ApplVerID == "" {
 		text = appendSteps(nil, &in, v.old)
 	}
-	switch text = appendFeedTerms(text, &in, &l); {
+	switch text = appendListing(text, &in, &l); {
 	case response == definitionOfNone:
 		e.text(tagText, book.UnknownInstrument.String())
 	case response == ofRemoved:

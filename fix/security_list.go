@@ -135,7 +135,7 @@ func securityListEntry(e *encoder, number uint16, removed bool, ctx *EncodeConte
 		e.quantity(tagRoundLot, &in, 1)
 		text = appendSteps(nil, &in, false)
 	}
-	if text = appendFeedTerms(text, &in, &l); len(text) > 0 {
+	if text = appendListing(text, &in, &l); len(text) > 0 {
 		e.bytes(tagText, text)
 	}
 	if hasTick {
@@ -154,15 +154,22 @@ func appendSteps(text []byte, in *Instrument, lot bool) []byte {
 	return text
 }
 
-// appendFeedTerms appends to a Text (58) what a client of ITCH or OUCH has to know, unless that is
-// as for shares.
-func appendFeedTerms(text []byte, in *Instrument, l *Listing) []byte {
-	if l.likeShare(in) {
+// appendListing appends to a Text (58) what a client of ITCH or OUCH has to know, unless that is as
+// for shares, and the reference price if there is one.
+func appendListing(text []byte, in *Instrument, l *Listing) []byte {
+	if !l.likeShare(in) {
+		text = fmt.Appendf(appendComma(text), "price decimals %d, quantity decimals %d, feed symbol %s",
+			in.Decimals.Price(), in.Decimals.Quantity(), cmp.Or(l.FeedSymbol, in.Symbol))
+	}
+	if l.ReferencePrice != 0 {
+		text = in.appendPriceUnits(append(appendComma(text), "reference price "...), l.ReferencePrice)
+	}
+	return text
+}
+
+func appendComma(text []byte) []byte {
+	if len(text) == 0 {
 		return text
 	}
-	if len(text) > 0 {
-		text = append(text, ", "...)
-	}
-	return fmt.Appendf(text, "price decimals %d, quantity decimals %d, feed symbol %s", in.Decimals.Price(),
-		in.Decimals.Quantity(), cmp.Or(l.FeedSymbol, in.Symbol))
+	return append(text, ", "...)
 }

@@ -24,6 +24,12 @@ func (v marketView) Last(instrument uint16) (price, qty int64) {
 	return price, qty
 }
 
+// EarlierTrade is the last trade in units, if that was under an earlier tick or lot.
+func (v marketView) EarlierTrade(instrument uint16) (price, qty int64) {
+	v.e.on.Read(func() { price, qty = v.e.on.Market().EarlierTrade(instrument) })
+	return price, qty
+}
+
 // FollowTrades is Last, and the cursor behind that trade.
 func (v marketView) FollowTrades(instrument uint16) (price, qty int64, cursor uint64) {
 	v.e.tapeBegun.Do(func() {

@@ -56,8 +56,8 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 	ports := &feedPorts{session: name, id: session, store: store, twins: newFeedTwins(cfg, name, store, r.log),
 		contact: newContact(r, store)}
 	ports.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Names: r.productNames,
-		Decided: r.decidedFeed(name), Earlier: s.earlier, OutOfDate: ports.contact.lost,
-		Elsewhere: elsewhere(cfg, marketAddress), Log: r.log}, marketSettings(cfg))
+		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: s.earlier,
+		OutOfDate: ports.contact.lost, Elsewhere: elsewhere(cfg, marketAddress), Log: r.log}, marketSettings(cfg))
 	defer func() {
 		if err != nil {
 			ports.close()
@@ -99,9 +99,13 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 	return ports, err
 }
 
-// tick and productNames tell the web what the feed does not say of an instrument.
+// tick, referencePrice and productNames tell the web what the feed does not say of an instrument.
 func (r *Replica) tick(feedSymbol string) int64 {
 	return r.entry.Directory().TermsOnFeed(feedSymbol).Tick
+}
+
+func (r *Replica) referencePrice(feedSymbol string) int64 {
+	return r.entry.Directory().TermsOnFeed(feedSymbol).ReferencePrice
 }
 
 func (r *Replica) productNames(feedSymbol string) ws.Names {

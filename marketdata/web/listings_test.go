@@ -24,6 +24,8 @@ func (v *venue) terms(feedSymbol string) listing.Terms {
 
 func (v *venue) tick(feedSymbol string) int64 { return cmp.Or(v.terms(feedSymbol).Tick, 100) }
 
+func (v *venue) referencePrice(feedSymbol string) int64 { return v.terms(feedSymbol).ReferencePrice }
+
 func (v *venue) namesOf(feedSymbol string) ws.Names {
 	base, quote := v.terms(feedSymbol).Product()
 	return ws.Names{Symbol: v.terms(feedSymbol).Symbol, Base: base, Quote: quote}
@@ -71,8 +73,10 @@ func TestProductsHaveTheirOwnDecimalsAndNames(t *testing.T) {
 	v := openWebVenue(t)
 	btc, won := v.list("BTC-USD", book.MakeDecimals(2, 5), 1, 1), v.list("BTC-KRW", book.MakeDecimals(0, 3), 1000, 1)
 	v.list("DOGE-USDT", book.MakeDecimals(5, 0), 1, 10)
-	v.list("EUR/USD", 0, 1, 1000)
+	v.list("EUR/USD", book.MakeDecimals(5, 0), 1, 1000)
 	v.list("EUR-USD", 0, 1, 1000)
+	v.list("GBP/USD", 0, 1, 1000)
+	v.listed.Store("ABC", listing.Terms{Symbol: "ABC", ReferencePrice: 10_5000})
 	v.list(`ES-"27MAR26"`, 0, 2500, 1)
 	v.orderIn(btc, book.Sell, 150_000, 65_000_001)
 	v.orderIn(btc, book.Buy, 25, 65_000_001)
@@ -81,11 +85,12 @@ func TestProductsHaveTheirOwnDecimalsAndNames(t *testing.T) {
 	r.has("/products/BTC-USD", `"quote_increment":"0.01","base_increment":"0.00001"`, `"min_market_funds":"0.0000001"`,
 		`"symbol":"BTC-USD","feed_symbol":"BTC-USD","price_decimals":2,"quantity_decimals":5`)
 	r.has("/products/DOGE-USDT", `"base_currency":"DOGE","quote_currency":"USDT","quote_increment":"0.00001"`, `"feed_symbol":"DOGEUSDT"`)
-	for _, id := range []string{"EUR-USD", "EUR%2FUSD", "EUR%2FUSD-USD"} {
+	for _, id := range []string{"EUR-USD", "EUR%2FUSD"} {
 		r.has("/products/"+id, `"id":"EUR-USD"`, `"symbol":"EUR/USD"`)
 	}
 	r.has("/products", `"id":"EUR%2DUSD-USD"`, `"id":"ES_%2227MAR26%22-USD"`, `"symbol":"ES-\"27MAR26\""`)
-	r.has("/products/ABC-USD", "!symbol", "!decimals")
+	r.has("/products/ABC-USD", "!symbol", "!decimals", `"reference_price":"10.50"`)
+	r.has("/products/GBP%2FUSD-USD", `"id":"GBP%2FUSD-USD"`, "!symbol", "!reference") // as in earlier releases
 	r.has("/currencies/BTC", `"max_precision":"0.00001"`)
 	r.has("/products/BTC-USD/book?level=2", `[["650000.01","1.49975",1]]`,
 		fmt.Sprintf(`"checksum":%d`, crc32.ChecksumIEEE([]byte("65000001149975"))))

@@ -111,7 +111,7 @@ func (w *market) begin() error {
 		day = of.Day(last)
 	}
 	w.config = ws.Config{Session: w.Session, Day: day, Quote: w.cfg.Quote, Tick: w.Tick, Records: w.cfg.KeptEvents,
-		Names: w.Names, Earlier: w.Earlier}
+		Names: w.Names, ReferencePrice: w.ReferencePrice, Earlier: w.Earlier}
 	w.market = ws.NewMarket(w.config)
 	return nil
 }

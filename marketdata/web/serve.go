@@ -16,9 +16,10 @@ type Source struct {
 	Session string
 	// Earlier has the trades and candles of the sessions before; nil: there are none.
 	Earlier *ws.EarlierFigures
-	// Tick and Names are those of ws.Config.
-	Tick  func(symbol string) int64
-	Names func(symbol string) ws.Names
+	// Tick, Names and ReferencePrice are those of ws.Config.
+	Tick           func(symbol string) int64
+	Names          func(symbol string) ws.Names
+	ReferencePrice func(symbol string) int64
 	// Decided gives the number of a message of the feed, and how late it was in the log when that
 	// was the last one, ns since the Unix epoch; 0: there is none yet.
 	Decided func() (number uint64, time int64)

@@ -93,7 +93,8 @@ func (v *venue) replica(change func(*Settings)) *replica {
 	}
 	r.catchUp(len(v.messages))
 	decided := func() (uint64, int64) { return r.store.Next() - 1, r.time.Load() }
-	r.feed = newMarket(Source{Feed: r.store, Session: "DAY0000001", Tick: v.tick, Names: v.namesOf, Decided: decided, Log: zerolog.Nop()}, cfg)
+	r.feed = newMarket(Source{Feed: r.store, Session: "DAY0000001", Tick: v.tick, Names: v.namesOf,
+		ReferencePrice: v.referencePrice, Decided: decided, Log: zerolog.Nop()}, cfg)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		v.t.Fatal(err)

@@ -37,6 +37,8 @@ type Config struct {
 	Tick func(symbol string) int64
 	// Names gives its names. Nil: all follow from the feed symbol.
 	Names func(symbol string) Names
+	// ReferencePrice gives its present reference price, in the units of Tick; 0 or nil: none.
+	ReferencePrice func(symbol string) int64
 	// Records bounds the ring of the last events. 0: DefaultRecords.
 	Records int
 	// Earlier has the trades and candles of the sessions before this one. Nil: there are none.
@@ -228,9 +230,6 @@ func (m *Market) name(p *Product) {
 	}
 	p.Base, p.Quote = split(symbol, m.cfg.Quote)
 	plainID := p.Base + "-" + p.Quote
-	if strings.Contains(symbol, "/") && m.Product(plainID) == nil {
-		m.byID[plainID] = p // EUR/USD was EUR%2FUSD-USD, and is still found so
-	}
 	if names.Base != "" {
 		p.Base, p.Quote = url.PathEscape(names.Base), cmp.Or(url.PathEscape(names.Quote), m.cfg.Quote)
 	}

@@ -86,6 +86,14 @@ func (d *Data) Current(number uint16) uint16 {
 	return number
 }
 
+// Succeeds tells whether a number is of the instrument that had the old number: a revision of it,
+// or a listing under its name after it was removed.
+func (d *Data) Succeeds(number, old uint16) bool {
+	number, old = d.Current(number), d.Current(old)
+	return number == old || int(max(number, old)) < len(d.Entries) && d.Instruments[old].Retired &&
+		d.Entries[number].Name == d.Entries[old].Name
+}
+
 // SetPending sets the tick and lot of the next day; 0: they stay.
 func (d *Data) SetPending(number uint16, tick, lot int64) {
 	e := &d.Entries[number]
