@@ -72,6 +72,7 @@ type Initiator struct {
 	pending pending
 	lines   [channels]clientLine
 	ready   bool // logged in, and what was pending is sent again
+	wrote   bool // a request was written in this session
 	in      []byte
 	out     []byte
 	message []byte
@@ -197,6 +198,7 @@ func (i *Initiator) write(now int64, r *Request) {
 	if !i.Ready() {
 		return
 	}
+	i.wrote = true
 	i.append(now, r)
 }
 
@@ -235,7 +237,14 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 		} else if i.refused != nil {
 			i.leaveSession()
 		}
-		if !i.ask(now) {
+		switch {
+		case i.ask(now):
+		case e.Number == 1 && i.wrote && len(i.pending.requests) > 0:
+			// The exchange takes a login for message 1 as a new run. If a day has begun since, it
+			// would execute a resent request again. So the answers that exist are read first: the
+			// answer to a query comes behind them.
+			i.append(now, query(0))
+		default:
 			i.resend(now)
 		}
 	case soupbin.LoginWasRejected:
@@ -265,7 +274,7 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 // leaveSession gives up the requests of a session that has ended.
 func (i *Initiator) leaveSession() {
 	unanswered := i.pending.requests
-	i.pending.requests, i.refused = nil, nil
+	i.pending.requests, i.refused, i.wrote = nil, nil, false
 	if i.cfg.OnSessionEnd != nil {
 		i.cfg.OnSessionEnd(unanswered)
 	}

@@ -181,7 +181,8 @@ func (s *ouchSession) take(number uint64, m *ouch.Report) {
 		c.w.violated("%s got message %d in place of %d", c.name, number, s.received)
 	}
 	said := c.numbered(number)
-	if said == nil || c.w.fail != nil || said.kind == book.SystemEventOccurred && m.Type == ouch.SystemEvent {
+	if said == nil || c.w.fail != nil || said.kind == book.SystemEventOccurred && m.Type == ouch.SystemEvent ||
+		said.kind == book.SessionMessageSent && m.Type == ouch.QueryAnswer {
 		return
 	}
 	if said.report == noReport {
