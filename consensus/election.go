@@ -29,7 +29,7 @@ func (n *Node) heartbeat() {
 
 // learn takes in a record that was read.
 func (n *Node) learn(p *peer) {
-	old := p.fresh.counter
+	old, oldFlags := p.fresh.counter, p.fresh.flags
 	p.seenAt = p.readAt
 	p.fresh = record{
 		counter: load(p.record, wordCounter), incarnation: load(p.record, wordIncarnation), flags: load(p.record, wordFlags),
@@ -56,6 +56,9 @@ func (n *Node) learn(p *peer) {
 	}
 	if p.id == n.holder && p.readAt > n.grantedAt && p.fresh.flags&flagEstablished != 0 && n.cause != causeNone {
 		n.succeeded()
+	}
+	if p.id == n.holder && p.fresh.flags&^oldFlags&flagHandedOver != 0 {
+		n.awaited = awaited{from: p.id, until: n.now + n.silentAfter()}
 	}
 	n.watchHolder(p)
 	if p.id == n.holder && p.fresh.flags&flagEstablished == 0 {
@@ -120,7 +123,7 @@ func (n *Node) elect() {
 	case n.noQuorum:
 		n.stepDown("no quorum reachable")
 	case first == n.cfg.Local && n.role != Candidate:
-		if n.now >= n.standAt {
+		if n.now >= n.standAt && !n.awaitsSuccessor() {
 			n.stand()
 		}
 	case first != n.cfg.Local && n.role == Candidate && !n.summoned():

@@ -18,17 +18,14 @@ import (
 //     that the two of three are a majority; the third looks at the old leader when it is asked, and
 //     sees that it does not lead.
 //
-// If 2 does not come about in time the leader goes on as before. If the successor dies after 2, an
-// ordinary election follows. So a hand-over that fails costs time, and nothing else: the summons
-// gives no rights.
+// If 2 does not come about in time the leader goes on as before. If the successor dies after 2, or
+// does not stand in time, an ordinary election follows. So a hand-over that fails costs time, and
+// nothing else: the summons gives no rights. Each step gets as long as a replica may be silent
+// (timeout.go), so that a loaded host or a slow network only delays it.
 
 // ErrNoSuccessor: the member, or every member, is not a confirmed follower that votes. Nothing was
 // done.
 var ErrNoSuccessor = errors.New("consensus: no successor: choose a confirmed follower that votes")
-
-// handOverPatience is how many heartbeat intervals a leader waits for its successor to have
-// everything, and a successor that was summoned stands without looking at who else might.
-const handOverPatience = 3
 
 // HandOver begins to hand the leadership over to the member; 0: to the follower that has most of
 // the log. It is complete when this node is no longer the leader. HandOverGivenUp reports a
@@ -46,7 +43,7 @@ func (n *Node) HandOver(to rdmaio.NodeID) error {
 	if best == nil {
 		return ErrNoSuccessor
 	}
-	n.lead.successor, n.lead.successorUntil = best, n.now+handOverPatience*n.cfg.HeartbeatInterval
+	n.lead.successor, n.lead.successorUntil = best, n.now+n.silentAfter()
 	return nil
 }
 
@@ -62,6 +59,7 @@ func (n *Node) handOver() {
 		number := l.proposal
 		n.stats.HandedOver++
 		n.handedOver = true
+		n.awaited = awaited{from: n.cfg.Local, successor: p, until: n.now + n.silentAfter()}
 		n.stepDown(fmt.Sprintf("handed over to replica %d", p.id))
 		n.publish()
 		n.writeBackgroundWord(p, wordSummons, number, op{kind: opSmall})
@@ -90,8 +88,30 @@ func (n *Node) answerSummons() {
 	h.yieldedAt = n.now
 	h.fresh.flags &^= flagLeading | flagEstablished
 	n.standFor(causeHandedOver, fmt.Sprintf("replica %d handed over", h.id))
-	n.lead.summonedUntil = n.now + handOverPatience*n.cfg.HeartbeatInterval
+	n.lead.summonedUntil = n.now + n.silentAfter()
 }
 
 // summoned tells whether this attempt is one that the old leader asked for.
 func (n *Node) summoned() bool { return n.role == Candidate && n.now < n.lead.summonedUntil }
+
+// awaited is a hand-over between its steps 2 and 3.
+type awaited struct {
+	from      rdmaio.NodeID
+	successor *peer // nil: only the old leader knows it
+	until     int64
+}
+
+// awaitsSuccessor tells whether this node leaves the election to a successor that was summoned. An
+// attempt of its own would end the successor's, if it has the lower id.
+func (n *Node) awaitsSuccessor() bool {
+	a := &n.awaited
+	if n.holder != a.from || n.now >= a.until {
+		return false
+	}
+	for _, p := range n.peers {
+		if !p.alive && (p == a.successor || a.successor == nil && n.seated(p.id)) {
+			return false
+		}
+	}
+	return true
+}

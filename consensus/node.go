@@ -79,6 +79,7 @@ type Node struct {
 	cause      cause // what ended the last leadership, until another leads
 	changes    [causes]uint64
 	handedOver bool // this one led last, and handed over
+	awaited    awaited
 	delays     delays
 	watch      suspicion
 
