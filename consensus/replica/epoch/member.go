@@ -15,6 +15,9 @@ const (
 	fresh = 25
 	// patience is how long a member looks for a living cluster before it prepares a new epoch.
 	patience = 25
+	// election is how much longer it looks while a majority still runs in its epoch: on a loaded
+	// host, or after a short partition, these members may only be slow to elect a leader.
+	election = 225
 	// beginning is how long an epoch may take to get its first leader.
 	beginning = 100
 	// grace is how long a coordinator waits for further promises when it has enough.
@@ -206,8 +209,25 @@ func (m *Member) Now(time uint64) { m.now = time }
 // way than this member has. It cannot take part with its journal.
 func (m *Member) Astray() bool { return m.astray }
 
-// alone tells whether the running replica has seen no majority for some time.
-func (m *Member) alone() bool { return m.runs && !m.lives && m.tick >= m.standAt }
+// alone tells whether the running replica has seen no majority for some time. To leave an epoch
+// disconnects all clients, so the members that still run in it get time for an election.
+func (m *Member) alone() bool {
+	if !m.runs || m.lives || m.tick < m.standAt {
+		return false
+	}
+	return m.tick >= m.standAt+election || m.order != nil || !m.majorityRuns()
+}
+
+// majorityRuns tells whether a majority, this member included, runs in this member's epoch.
+func (m *Member) majorityRuns() bool {
+	running := 1
+	for _, p := range m.peers {
+		if m.tick-p.at <= fresh && p.Runs && p.Begun == m.record.Begun {
+			running++
+		}
+	}
+	return running >= m.majority()
+}
 
 // Leave tells whether the running replica should stop consensus: it sees no majority, and the
 // members can agree on the next epoch, or have done so.
