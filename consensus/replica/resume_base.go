@@ -117,18 +117,15 @@ func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Mem
 // entry. A member without a vote joins a new cluster a moment after the voters, and with their
 // state its records would lack that moment for ever.
 func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
-	var from Member
-	var last consensus.Position
-	for _, m := range s.r.cfg.voters() {
-		if i, answers := s.peer(m.ID); answers && i.Begun == in && i.Log == in.Number && i.Last.Index > last.Index {
-			from, last = m, i.Last
-		}
-	}
-	if last.Index == 0 {
-		return false
-	}
 	life, end := s.untilStopped()
 	defer end()
+	from, last := s.longestJournal(in)
+	for until := time.Now().Add(firstEntryTime); last.Index == 0; from, last = s.longestJournal(in) {
+		if life.Err() != nil || time.Now().After(until) {
+			return false
+		}
+		time.Sleep(tickEvery)
+	}
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
 	if s.takeSnapshot(life, client, from, 0, consensus.Position{}) != nil {
@@ -140,6 +137,19 @@ func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 	}
 	s.tellEnd()
 	return s.at.Index > 0
+}
+
+// firstEntryTime bounds the wait of fetchBeginning for a new cluster's first entry to reach a disk.
+const firstEntryTime = 3 * time.Second
+
+// longestJournal finds the voter whose journal goes furthest in an epoch.
+func (s *storage) longestJournal(in epoch.Epoch) (of Member, last consensus.Position) {
+	for _, m := range s.r.cfg.voters() {
+		if i, answers := s.peer(m.ID); answers && i.Begun == in && i.Log == in.Number && i.Last.Index > last.Index {
+			of, last = m, i.Last
+		}
+	}
+	return of, last
 }
 
 func (s *storage) extend(life context.Context, client *http.Client, m Member, base consensus.Position) error {

@@ -83,6 +83,18 @@ func TestVotersRunWithoutANonVoter(t *testing.T) {
 	restartVoters()
 }
 
+// A member without a vote that starts with the voters may see their leader before any disk has an
+// entry.
+func TestANonVoterOfANewClusterHasAllEntries(t *testing.T) {
+	c := withNonVoter(t, DurabilityMemory)
+	c.start(1, 2, 3, 4)
+	c.execute(3)
+	c.equal()
+	if first := c.services[4].Replica().storage.journal.First(); first.Index != 0 {
+		t.Errorf("its journal begins behind entry %d", first.Index)
+	}
+}
+
 // A member without a vote may be the first to start. When the voters begin anew, it stops.
 func TestANonVoterWithoutAJournal(t *testing.T) {
 	c := withNonVoter(t, DurabilityNone)
