@@ -134,7 +134,7 @@ func (s *fixSession) disconnected() {
 	if c.w.plan.days == nil || !strings.HasPrefix(why, "Logon refused: ") && !strings.HasPrefix(why, tooLow) {
 		return
 	}
-	if c.w.plan.gateways != nil && strings.HasSuffix(why, book.RivalAnswered) {
+	if strings.HasSuffix(why, book.RivalAnswered) {
 		return // a message of its last connection was still on its way to the log: it tries again
 	}
 	c.server = (c.server + len(c.w.replicas) - 1) % len(c.w.replicas) // that is the leader

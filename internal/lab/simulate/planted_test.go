@@ -49,13 +49,14 @@ var plantedBugs = []string{
 const plantedSeeds = 1000
 
 // firstSeeds are tried before all others, for bugs that few seeds show: with FIX clients on one
-// day, first without habits and then with them, and then with all but gateways.
+// day, first without habits and then with them, then with all but gateways, then with all.
 var firstSeeds = map[string]uint64{
-	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 872, "kept entries have a gap": 33,
-	"reports before a reset are dropped": 145, "sent again before it was sent": 33,
+	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 852, "kept entries have a gap": 67,
+	"reports before a reset are dropped": 145, "sent again before it was sent": 88,
+	"a deposed leader drops its records": 569,
 	// These were real faults.
 	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
-	"a reset inside a session drops details": 1322,
+	"a reset inside a session drops details": 1442,
 }
 
 func plant(bug string) {
@@ -110,7 +111,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		plant(bug)
 		found := Result{}
 		if seed := firstSeeds[bug]; seed > 0 {
-			for _, o := range []Options{{fixOnly: true, plain: true}, {fixOnly: true}, {leaderOnly: true}} {
+			for _, o := range []Options{{fixOnly: true, plain: true}, {fixOnly: true}, {leaderOnly: true}, {}} {
 				if found = Run(seed, o); found.Violation != "" {
 					break
 				}
@@ -171,7 +172,11 @@ func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
 			continue
 		}
 		plant(bug)
-		if found := firstFound(plantedSeeds, Options{gateways: true}); found.Violation == "" {
+		found := Run(max(firstSeeds[bug], 1), Options{gateways: true})
+		if found.Violation == "" {
+			found = firstFound(plantedSeeds, Options{gateways: true})
+		}
+		if found.Violation == "" {
 			t.Errorf("%s: not found in %d seeds", bug, plantedSeeds)
 		} else {
 			t.Logf("%s: seed %d: %.120s", bug, found.Seed, found.Violation)
