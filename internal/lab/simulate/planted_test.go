@@ -53,7 +53,7 @@ const plantedSeeds = 1000
 var firstSeeds = map[string]uint64{
 	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 852, "kept entries have a gap": 67,
 	"reports before a reset are dropped": 145, "sent again before it was sent": 88,
-	"a deposed leader drops its records": 569,
+	"a deposed leader drops its records": 673,
 	// These were real faults.
 	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
 	"a reset inside a session drops details": 1442,
