@@ -153,8 +153,8 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		worked = true
 	}
 	select {
-	case f := <-r.requests:
-		f()
+	case q := <-r.requests:
+		q.run()
 		thread.PassOn() // its caller
 		worked = true
 	default:

@@ -58,7 +58,7 @@ type Replica struct {
 	park      thread.Parker
 	slow      bool          // the application is held: see Hold
 	overslept time.Duration // how much longer than asked for the loop slept, on average
-	requests  chan func()
+	requests  chan request
 	frozen    atomic.Bool // somebody reads the state: entries are not applied (freeze.go)
 	needed    atomic.Bool // of the state that is read: the loop waits for it
 	// frozenLeads: this replica has led since it was frozen.
@@ -218,7 +218,7 @@ func Embed(cfg Config, app Application, provider rdmaio.Provider, incarnation ui
 
 func newReplica(cfg Config, app Application) *Replica {
 	cfg.EntriesPerTurn = cmp.Or(cfg.EntriesPerTurn, defaultEntriesPerTurn)
-	r := &Replica{cfg: cfg, app: app, requests: make(chan func(), queuedRequests), stopped: make(chan struct{})}
+	r := &Replica{cfg: cfg, app: app, requests: make(chan request, queuedRequests), stopped: make(chan struct{})}
 	r.paced, _ = app.(Paced)
 	r.streams.r = r
 	r.streams.app, _ = app.(Streamer)
@@ -337,6 +337,18 @@ func (r *Replica) close() {
 // Wake ends the loop's sleep: there is work for the application's Propose or Turn.
 func (r *Replica) Wake() { r.park.Wake() }
 
+// request is a call of Do that waits for the loop.
+//
+// Invariant: a request runs only while the provider is open. Its function may use the node, whose
+// memory is unmapped after that.
+type request struct {
+	f   func()
+	ran chan bool
+}
+
+func (q request) run()    { q.f(); q.ran <- true }
+func (q request) refuse() { q.ran <- false }
+
 // Do runs f on the loop, between two turns, and waits for it; false: the replica is not running,
 // and f was not called.
 func (r *Replica) Do(f func()) bool {
@@ -347,16 +359,16 @@ func (r *Replica) Do(f func()) bool {
 	if !r.running.Load() {
 		return false
 	}
-	done := make(chan struct{})
+	q := request{f, make(chan bool, 1)}
 	select {
-	case r.requests <- func() { f(); close(done) }:
+	case r.requests <- q:
 	case <-r.stopped:
 		return false
 	}
 	r.park.Wake()
 	select {
-	case <-done:
-		return true
+	case ran := <-q.ran:
+		return ran
 	case <-r.stopped:
 		return false
 	}

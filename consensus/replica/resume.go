@@ -158,8 +158,8 @@ func (s *storage) agree() (epoch.Start, error) {
 		}
 		select {
 		case <-s.event:
-		case f := <-r.requests:
-			f()
+		case q := <-r.requests: // it was meant for the epoch that this replica has left
+			q.refuse()
 		case <-time.After(tickEvery):
 		}
 	}
@@ -222,8 +222,8 @@ func (r *Replica) leave() error {
 	r.endLife()
 	for r.fetching.Load() || r.frozen.Load() || s.saving.Load() {
 		select {
-		case f := <-r.requests:
-			f()
+		case q := <-r.requests:
+			q.run()
 		case <-time.After(time.Millisecond):
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"exchange/consensus"
 )
@@ -386,5 +387,24 @@ func TestStateBehindTheJournal(t *testing.T) {
 		if f.at.Index = c.at; (f.reached() == nil) != c.taken {
 			t.Errorf("%+v: %v", c, f.reached())
 		}
+	}
+}
+
+// A function that waits for the loop when the replica stops is not called: the node's memory is
+// gone by then, and a request for the state would crash the process.
+func TestDoAfterTheLoopHasEnded(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start(1, 2, 3)
+	id := c.leader()
+	r, ran, called := c.services[id].Replica(), make(chan bool), false
+	r.Do(func() {
+		go func() { ran <- r.Do(func() { called = true }) }()
+		for len(r.requests) == 0 {
+			time.Sleep(time.Millisecond)
+		}
+		r.Stop()
+	})
+	if c.stop(id); <-ran || called {
+		t.Error("the function was called after the provider was closed")
 	}
 }

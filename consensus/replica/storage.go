@@ -304,8 +304,8 @@ func (s *storage) close() (err error) {
 		go func() { s.background.Wait(); close(idle) }()
 		for {
 			select {
-			case f := <-s.r.requests: // somebody waits for it, and the loop has ended
-				f()
+			case q := <-s.r.requests: // its caller waits, and the provider is closed
+				q.refuse()
 				continue
 			case <-idle:
 			}
