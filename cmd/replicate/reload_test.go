@@ -27,6 +27,14 @@ func TestAllServersCrash(t *testing.T) {
 			if err := client.Set("key", "kept"); err != nil {
 				t.Fatal(err)
 			}
+			cacheEventually(t, func() error { // one that has joined late saves a snapshot first
+				for _, r := range c.Ask(false).Replicas {
+					if !r.Fit() || r.Replica.Stored == 0 {
+						return fmt.Errorf("the journal of replica %d does not count yet: %+v", r.ID, r.Replica)
+					}
+				}
+				return nil
+			})
 			for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGABRT, syscall.SIGCONT} {
 				for _, m := range c.Members {
 					signalCacheServer(t, s, m.ID, signal)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -53,6 +54,11 @@ func needs(t *testing.T, server, install string) {
 	}
 }
 
+// traceBegins finds the first line of a Go stack trace. Its first traceHead bytes show the cause.
+var traceBegins = regexp.MustCompile(`(?m)^(panic: |fatal error: |unexpected fault |runtime: |SIG[A-Z]+: |.*http: panic )`)
+
+const traceHead = 6000
+
 // start runs a cluster for a test, with a leader and all replicas voting.
 func start(t *testing.T, o cluster.Options) (*cluster.Cluster, cluster.Survey) {
 	t.Helper()
@@ -65,6 +71,10 @@ func start(t *testing.T, o cluster.Options) (*cluster.Cluster, cluster.Survey) {
 		if t.Failed() {
 			for _, m := range c.Members {
 				t.Logf("replica %d: %s", m.ID, c.LastLine(m.ID))
+				log, _ := os.ReadFile(filepath.Join(c.Dir(), fmt.Sprintf("replica-%d.log", m.ID)))
+				if at := traceBegins.FindIndex(log); at != nil {
+					t.Logf("replica %d has crashed:\n%s", m.ID, log[at[0]:min(at[0]+traceHead, len(log))])
+				}
 			}
 		}
 		c.Stop()
