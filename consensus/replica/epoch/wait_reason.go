@@ -1,6 +1,7 @@
 package epoch
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -27,6 +28,8 @@ func (m *Member) Why() string {
 			say(id, "has continued the cluster in another way than this replica")
 		case !answers:
 			say(id, "does not answer")
+		case i.Lives && id != m.cfg.ID:
+			say(id, "reports a running cluster that this replica has not joined yet")
 		case m.record.Begun.Number == 0:
 		case i.Stale || i.Counts && outdated(id, i, told):
 			say(id, "has an old copy of its journal (its disk has lost entries, it has used another directory, or it ran with durability none since)")
@@ -38,7 +41,7 @@ func (m *Member) Why() string {
 			say(id, "may lack its last entries, because its host lost power, or it ran with durability none since")
 		}
 	}
-	text := strings.Join(missing, ", ")
+	text := cmp.Or(strings.Join(missing, ", "), "some replicas answer too late, or from a directory that has been replaced")
 	if m.allGone() {
 		return "this replica ran before, its journal is gone or it had none, and no other one that answers has any. Mount the disk with the journals or correct journal.dir, " +
 			"restore a backup (exchange restore), or start the replicas that have theirs. To begin a new cluster without the orders, start all with --found"
