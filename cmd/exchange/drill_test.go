@@ -70,7 +70,7 @@ func TestInterruptedDrills(t *testing.T) {
 			return false
 		},
 		"leader-isolated": func(dir string, _ []int) bool {
-			return strings.Count(logsIn(dir), "accepts orders as the leader") > 1
+			return strings.Count(logsIn(dir), `"role":"leader"`) > 1
 		},
 	} {
 		t.Run(scenario, func(t *testing.T) {

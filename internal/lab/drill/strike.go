@@ -3,9 +3,11 @@ package drill
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -97,7 +99,7 @@ func (s *scene) attempt(ctx context.Context) error {
 		var outages []int64
 		answered := func() bool { outages = s.outagesSince(at); return !slices.Contains(outages, 0) }
 		if err := s.wait(whole, answered, "not every client got an answer from the next leader"); err != nil {
-			return err
+			return fmt.Errorf("%w (%s)", err, s.waitingClients(outages))
 		}
 		s.splitOutages(outages)
 		if s.outages = append(s.outages, outages...); !s.scenario.steady {
@@ -144,6 +146,23 @@ func (s *scene) outagesSince(strike int64) (all []int64) {
 		}
 	}
 	return all
+}
+
+// waitingClients describes the clients whose outage has not ended.
+func (s *scene) waitingClients(outages []int64) string {
+	var all []string
+	for i, l := range s.loads {
+		if outages[i] != 0 {
+			continue
+		}
+		where, unanswered := "is not logged on", 0
+		if address, _ := l.connection(); address != "" {
+			where = fmt.Sprintf("is at replica %d", s.replicaAt(address))
+		}
+		l.protocol.Locked(func(int64) { unanswered = l.protocol.unanswered() })
+		all = append(all, fmt.Sprintf("%s %s with %d unanswered requests", l.name, where, unanswered))
+	}
+	return strings.Join(all, ", ")
 }
 
 // succession waits until another replica than the old leader leads and has decided something since.
