@@ -36,7 +36,7 @@ func New(o Options) *Client {
 	i := fix.NewInitiator(fix.InitiatorConfig{
 		Sender: o.Sender, Target: o.Target, Username: o.Username, Password: o.Password,
 		HeartBtInt: o.HeartBtInt, AdoptNumbers: o.AdoptNumbers, LogonTimeout: int64(logonTimeout),
-		SentMessages: o.SentMessages, SentBytes: 256 * o.SentMessages,
+		SentMessages: o.SentMessages, SentBytes: 256 * o.SentMessages, Silence: int64(o.Silence),
 	})
 	return &Client{o: o, Initiator: i, protocol: fixProtocol{i, o.OnReceived}}
 }
@@ -78,7 +78,7 @@ func (p fixProtocol) receive(now int64, b []byte, readErr error) (string, error)
 func NewOUCH(o Options) *OUCHClient {
 	p := new(ouchProtocol)
 	cfg := ouch.InitiatorConfig{Username: o.Username, Password: o.Password, Number: o.Number, OnText: o.OnText,
-		OnSessionEnd: o.OnSessionEnd}
+		OnSessionEnd: o.OnSessionEnd, Silence: int64(o.Silence)}
 	if o.OnReport != nil {
 		cfg.OnReport = func(number uint64, r *ouch.Report) { o.OnReport(p.Initiator, number, r, p.now) }
 	}

@@ -30,6 +30,9 @@ type Options struct {
 	// OnUp and OnDown are called when the session is logged on, and when that connection is gone.
 	OnUp   func(address string)
 	OnDown func(reason string)
+	// Silence is how long the exchange may send nothing before the client connects again; 0: the
+	// initiator's default. The protocol's own limit applies if that is shorter.
+	Silence time.Duration
 
 	// HeartBtInt (FIX) in seconds; 0: 30.
 	HeartBtInt uint16

@@ -63,8 +63,7 @@ func (s *scene) countConnections() {
 		closed, logons := l.takeClosed()
 		r.Logons, r.Closed = r.Logons+logons, r.Closed+len(closed)
 		for _, c := range closed {
-			id := s.replicaAt(c.address)
-			if s.allServe() && !slices.Contains(s.failed, id) && !(s.scenario.overloads && c.timedOut()) {
+			if id := s.replicaAt(c.address); s.allServe() && !slices.Contains(s.failed, id) {
 				r.ClosedElsewhere++
 				s.fault("%s: replica %d did not fail, and its connection closed: %s", l.name, id, c.reason)
 			}

@@ -42,8 +42,10 @@ func newFIXLoad(session cluster.Session, addresses, symbols []string, o Options,
 		l.prefix, l.numbers.adopts = "drill-"+strconv.FormatInt(time.Now().UnixMilli(), 36), true
 	}
 	l.protocol, l.misnumbers = l, &l.numbers.findings
+	heartbeat := max(5*time.Second, o.silence) // both sides give up after 2.4 times as long
 	l.Client = client.New(client.Options{
-		Credentials: l.credentials, Addresses: addresses, HeartBtInt: 5, AdoptNumbers: l.numbers.adopts,
+		Credentials: l.credentials, Addresses: addresses, AdoptNumbers: l.numbers.adopts,
+		HeartBtInt: uint16(heartbeat / time.Second), Silence: o.silence,
 		OnReceived: l.received, OnUp: l.loggedOn, OnDown: l.disconnected,
 	})
 	return l

@@ -1,10 +1,6 @@
 package drill
 
-import (
-	"net"
-	"strings"
-	"sync"
-)
+import "sync"
 
 // silence measures for how long a client got no report, and follows its connections. Times are
 // monotonic ns.
@@ -26,11 +22,6 @@ type silence struct {
 
 // closure is a connection that ended although its client did not log out.
 type closure struct{ address, reason string }
-
-// timedOut tells whether the client ended the connection, because nothing arrived for too long.
-func (c closure) timedOut() bool {
-	return strings.Contains(c.reason, net.ErrClosed.Error()) || strings.Contains(c.reason, "has sent nothing")
-}
 
 // answer says when a new order was sent and answered.
 type answer struct{ sent, came int64 }

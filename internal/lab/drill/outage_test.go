@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"net"
 	"testing"
 
 	"exchange/internal/cluster"
@@ -69,20 +68,6 @@ func TestOnlyAFailedReplicaMayCloseConnections(t *testing.T) {
 		s.countConnections()
 		if r := &s.report; r.Logons != 3 || r.Closed != 2 || r.ClosedElsewhere != c.elsewhere || r.Passed() != (c.elsewhere == 0) {
 			t.Errorf("%+v: %s, %d elsewhere; faults %q", c, r.Connections(), r.ClosedElsewhere, r.Faults)
-		}
-	}
-}
-
-func TestOnlyAStormExcusesAClientsTimeout(t *testing.T) {
-	for overloads, want := range map[bool]int{false: 2, true: 1} {
-		l := &load{name: "OT1"}
-		s := &scene{cluster: twoReplicas{}, loads: []*load{l}, scenario: Scenario{overloads: overloads}, report: Report{Serve: ServeAll}}
-		for _, reason := range []string{"read: " + net.ErrClosed.Error(), "connection reset by peer"} {
-			l.connected("a:1", 1)
-			l.disconnected(reason)
-		}
-		if s.countConnections(); s.report.Closed != 2 || s.report.ClosedElsewhere != want {
-			t.Errorf("overloads %v: faults %q", overloads, s.report.Faults)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/ouch/soupbin"
 )
 
 // Scenario is one way to disturb a cluster.
@@ -31,9 +32,9 @@ type Scenario struct {
 	// harmless: no replica fails, so where all serve no connection may close. leaderServes: the
 	// scenario is about a cluster in which only the leader serves.
 	harmless, leaderServes bool
-	// overloads: the scenario takes all processors, so whether a client's own timeout ends its
-	// connection depends on the host. That is counted, and not judged.
-	overloads bool
+	// patient: no client has to leave a silent replica, because the struck one closes its
+	// connections or continues. See clientSilence.
+	patient bool
 	// variants is how many different strikes the scenario has, one for each run; 0: all are alike.
 	variants int
 	// market configures the cluster; nil: cluster.SampleMarket.
@@ -58,6 +59,16 @@ func (s *Scenario) times(r *Report) *Distribution {
 	return &r.StrikeToFirstDecision
 }
 
+// clientSilence is how long the drill's clients wait for a silent replica; 0: as long as by
+// default. Where no client needs that timeout, it would only end connections at healthy replicas
+// on a busy host, and fail the drill.
+func (s *Scenario) clientSilence() time.Duration {
+	if s.patient || s.harmless {
+		return soupbin.DeadAfter // the longest that OUCH allows
+	}
+	return 0
+}
+
 // Durability is the policy of a drill without another choice. With a weaker one than disk a power
 // cut may cost acknowledged orders.
 func (s *Scenario) Durability() string {
@@ -78,13 +89,15 @@ func (s Scenario) NeedsNetwork() bool { return s.network }
 var leaderScenarios = []Scenario{
 	{
 		Name: "leader-kill", Short: "kill -9 of the leader's process at a random moment, again and again",
-		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Kill(leader, true) },
-		mend:   func(s *scene, leader int) error { return s.cluster.Restart(leader) },
-		within: func(r *Report) *Distribution { return &r.KillToFirstDecision },
+		patient: true,
+		strike:  func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Kill(leader, true) },
+		mend:    func(s *scene, leader int) error { return s.cluster.Restart(leader) },
+		within:  func(r *Report) *Distribution { return &r.KillToFirstDecision },
 	},
 	{
 		Name: "leader-stop", Short: "SIGSTOP of the leader; SIGCONT when another leads: the old one wakes up in the belief that it leads",
-		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Pause(leader) },
+		patient: true,
+		strike:  func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Pause(leader) },
 		resume: func(s *scene, leader int) error {
 			s.awaitSilence(leader)
 			time.Sleep(s.upTo(sleepWithin))

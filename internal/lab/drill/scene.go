@@ -49,6 +49,8 @@ type Options struct {
 	Logs string
 	// Memory bounds what the drill keeps of orders for its checks, bytes; 0: no bound.
 	Memory uint64
+
+	silence time.Duration // Scenario.clientSilence
 }
 
 // Values of Options.Serve.
@@ -65,6 +67,7 @@ func (o *Options) configure(scenario Scenario) {
 	if o.Serve == ServeAll { // without the key only the leader serves
 		o.Cluster.Serve = ServeAll
 	}
+	o.silence = scenario.clientSilence()
 	market, suspectAfter := scenario.market, o.SuspectAfter
 	if market == nil {
 		market = cluster.SampleMarket
