@@ -39,6 +39,7 @@ func (s *storage) tick() {
 			if s.r.running.Load() {
 				status := s.r.Status()
 				m.Lives(status.Majority && status.Leader != 0 && (status.Current || status.Leader != s.r.cfg.ID))
+				m.Learns(!status.Voter)
 				m.Stored(s.journal.Last())
 				s.join(m, &status)
 				s.tellPolicy(m)

@@ -71,6 +71,7 @@ type Member struct {
 	start       *Start
 	released    uint64 // in the epoch Begun
 
+	learns     bool // see Info.Learns
 	tick       int
 	noted      int // the tick in which Record.Stored was written
 	standAt    int // not before that tick, an attempt as coordinator
@@ -218,11 +219,17 @@ func (m *Member) alone() bool {
 	return m.tick >= m.standAt+election || m.order != nil || !m.majorityRuns()
 }
 
-// majorityRuns tells whether a majority, this member included, runs in this member's epoch.
+// Learns says whether the running replica still waits to be admitted.
+func (m *Member) Learns(learns bool) { m.learns = learns }
+
+// majorityRuns tells whether a majority runs in this member's epoch, and could elect a leader.
 func (m *Member) majorityRuns() bool {
 	running := 1
+	if m.learns {
+		running = 0
+	}
 	for _, p := range m.peers {
-		if m.tick-p.at <= fresh && p.Runs && p.Begun == m.record.Begun {
+		if m.tick-p.at <= fresh && p.Runs && !p.Learns && p.Begun == m.record.Begun {
 			running++
 		}
 	}

@@ -69,6 +69,8 @@ type Info struct {
 	Released uint64         `json:"released,omitempty"`
 	// Seats are the voters by its configuration; 0: it is an earlier program.
 	Seats consensus.Seats `json:"seats,omitempty"`
+	// Learns: it runs, but has no vote until a leader has admitted it.
+	Learns bool `json:"learns,omitempty"`
 }
 
 const version = 1
@@ -86,7 +88,7 @@ func (m *Member) Info() Info {
 		Directory: r.Directory, Begun: r.Begun, Log: r.Log, Counts: m.counts(), Last: m.last, Broken: r.Broken, Policy: r.Policy,
 		Left: r.Promised != 0, Runs: m.runs, Lives: m.runs && m.lives, Others: maps.Clone(r.Others), Stored: maps.Clone(r.Stored),
 		Version: version, Logs: maps.Clone(r.Logs), Stale: r.Stale, Logged: r.Logged, Since: r.Since, Ran: m.cfg.Ran,
-		Released: r.Released, Seats: m.seats,
+		Released: r.Released, Seats: m.seats, Learns: m.runs && m.learns,
 	}
 	if r.Ends != nil {
 		i.Last = *r.Ends
