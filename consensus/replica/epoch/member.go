@@ -15,9 +15,6 @@ const (
 	fresh = 25
 	// patience is how long a member looks for a living cluster before it prepares a new epoch.
 	patience = 25
-	// election is how much longer it looks while a majority still runs in its epoch: on a loaded
-	// host, or after a short partition, these members may only be slow to elect a leader.
-	election = 225
 	// beginning is how long an epoch may take to get its first leader.
 	beginning = 100
 	// grace is how long a coordinator waits for further promises when it has enough.
@@ -33,6 +30,11 @@ const (
 	// orderLasts is how long an operator's order waits for a majority.
 	orderLasts = 6000
 )
+
+// election is for how many more ticks a member looks for a leader while a majority still runs in
+// its epoch: on a loaded host, or after a short partition, these members may only be slow to elect
+// one. Only tests change it.
+var election = 225
 
 // Config is the configuration of a Member.
 type Config struct {

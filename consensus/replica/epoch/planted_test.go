@@ -7,10 +7,11 @@ import "testing"
 // Each bug is put in, and the simulation has to find it. Seeds from the one given on show it;
 // changes of the code move them.
 func TestPlantedBugsAreFound(t *testing.T) {
-	defer func() { plantedBug = "" }()
+	defer func(usual int) { plantedBug, election = "", usual }(election)
+	election = 0 // the bugs show when an epoch ends, which is more frequent then
 	for bug, first := range map[string]uint64{
-		"accepted value ignored": 100, "base from a minority": 1, "old epoch not left": 1,
-		"counts before it has what was released": 390, "state behind the journal": 1,
+		"accepted value ignored": 269, "base from a minority": 1, "old epoch not left": 1,
+		"counts before it has what was released": 390, "state behind the journal": 12,
 	} {
 		t.Run(bug, func(t *testing.T) {
 			plantedBug = bug
