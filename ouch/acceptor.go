@@ -50,6 +50,7 @@ type Acceptor struct {
 	account Account
 	// epoch is that of the account's last login, own that of this connection's.
 	epoch, own uint32
+	requested  bool // this connection has submitted a request
 	// nonce is what the answer to our Logon is known by, 0 when none is awaited.
 	nonce uint64
 	// early is the login that waits in stateCatchingUp.
@@ -241,6 +242,8 @@ func (a *Acceptor) Next() uint64 {
 // Full tells that so much waits for the client that nothing more is to be delivered now.
 func (a *Acceptor) Full() bool { return len(a.out) >= FullOutput }
 
+const underAnotherLogin = "requests were decided under another login: the client has to repeat them"
+
 // Deliver takes an event of the session: under a number the one that Next tells (earlier ones are
 // passed over), and those without. A number beyond ends the connection, for the stream must have no
 // hole.
@@ -277,9 +280,13 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 		a.epoch = e.Epoch
 		if a.state == stateClosed {
 			a.disconnect()
+		} else if a.requested && !a.ending {
+			// Requests on their way will be dropped. A later one must not pass them: the exchange
+			// would then ignore their UserRefNums when the client repeats them.
+			a.close(underAnotherLogin)
 		}
 	case e.Kind == book.CommandDropped && a.state == stateActive && !a.ending && e.Epoch >= a.own:
-		a.close("requests were decided under another login: the client has to repeat them")
+		a.close(underAnotherLogin)
 	case e.Kind == book.SessionClosed && e.Epoch == a.epoch && a.epoch != 0:
 		a.sessionClosed = true
 		if e.Flags&book.ResetNumbers == 0 && e.Reason == book.NoReason {

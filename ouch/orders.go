@@ -13,6 +13,7 @@ import (
 // order is a Reason in it, and the reject code in RefTag: the refusal too is the state machine's,
 // since it uses up the number.
 func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
+	a.requested = true
 	a.cmds = append(a.cmds, book.Command{Protocol: book.OUCH, Session: a.account.Session, Epoch: a.epoch})
 	c := &a.cmds[len(a.cmds)-1]
 	switch r.Type {
