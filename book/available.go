@@ -23,6 +23,7 @@ func (m *Market) available(slot uint32) (qty uint32, notional int64) {
 	li := ladders[1-o.Side].Best
 	whole := m.orders.First(&ladders[levels.AllOrNones+1-o.Side])
 	need := o.Open
+	reach := m.reachOf(o)
 	for need > 0 {
 		for whole != 0 && m.order(whole).Open > need {
 			whole = m.orders.After(whole)
@@ -33,6 +34,8 @@ func (m *Market) available(slot uint32) (qty uint32, notional int64) {
 			w := m.order(whole)
 			if o.crosses(w.Price) && (!inBook || levels.KeyOf(1-o.Side, w.Price) < levels.KeyOf(1-o.Side, lv.Price)) {
 				switch {
+				case !reach.has(w.Price):
+					return o.Open - need, notional
 				case !m.own(slot, whole):
 					need -= w.Open
 					notional += w.Price * int64(w.Open)
@@ -43,7 +46,7 @@ func (m *Market) available(slot uint32) (qty uint32, notional int64) {
 				continue
 			}
 		}
-		if !inBook {
+		if !inBook || !reach.has(lv.Price) {
 			break
 		}
 		n, stop := m.availableAt(slot, lv)

@@ -69,6 +69,9 @@ const (
 	ofParticipant
 	ofAll
 	ofDay // those that do not outlive it
+	ofPostOnly
+	ofAuction // the on-open orders, and the on-close orders that have joined a call
+	ofClose   // all on-open and on-close orders
 	sweepScopes
 )
 
@@ -111,6 +114,9 @@ type pass struct {
 	nextID           uint64 // that order's id, while a snapshot is read
 }
 
+// beforeFirst is the ladder of a pass that begins behind an instrument.
+const beforeFirst = levels.AtMarket - 1
+
 func newSweeps(l *Limits) sweeps {
 	return sweeps{of: make([]uint8, l.Sessions+1), sizes: sizes{l.EndAtOnce * endSteps, 1, endSteps}}
 }
@@ -118,7 +124,7 @@ func newSweeps(l *Limits) sweeps {
 // Unfinished is not 0 while the market has work left that only a Tick continues, and differs after
 // each piece of it. The leader proposes a Tick for each.
 func (m *Market) Unfinished() (piece uint64) {
-	if len(m.sweeps.asked) == 0 && !m.overdue() && !m.opening.busy && m.ids.Uncarried() == 0 {
+	if len(m.sweeps.asked) == 0 && !m.overdue() && !m.opening.busy && m.ids.Uncarried() == 0 && len(m.venue.working) == 0 {
 		return 0
 	}
 	return m.sweeps.pieces + 1
@@ -154,6 +160,7 @@ func (m *Market) sweepOn() {
 			break
 		}
 	}
+	m.auctionsOn()
 }
 
 // atOnce lets a piece do all that is left: for a point of the day that nothing may come behind.
@@ -167,7 +174,7 @@ func (m *Market) atOnce(piece func()) {
 // startPass begins a pass for all sweeps that wait.
 func (m *Market) startPass(k int) {
 	p, first := &m.sweeps.passes[k], true
-	*p = pass{busy: true, ladder: levels.Ladders - 1}
+	*p = pass{busy: true, ladder: beforeFirst}
 	for i := range m.sweeps.asked {
 		if s := &m.sweeps.asked[i]; s.pass == 0 {
 			s.pass = uint8(k + 1)
@@ -211,6 +218,12 @@ func (m *Market) means(s *sweep, slot uint32) bool {
 		return m.sessions.All[o.Session].Participant == s.of
 	case ofDay:
 		return m.endsWithDay(o)
+	case ofPostOnly:
+		return o.conditions()&(PostOnly|PostOnlySlide) != 0
+	case ofAuction:
+		return forAuction(o.tif()) && !m.held(slot)
+	case ofClose:
+		return forAuction(o.tif())
 	}
 	return true
 }
@@ -239,6 +252,9 @@ func (m *Market) goOn(k int) {
 		slot := p.next
 		if o := m.order(slot); t.of[o.Session]&bit != 0 {
 			if s := m.sweepOf(slot, uint8(k+1)); s != nil {
+				if m.allocated(slot) {
+					return // the pass goes on after the auction's fills
+				}
 				s.count++
 				left -= t.end - t.look
 				m.end(slot, s.why, nil) // which takes the pass to the next order
@@ -251,7 +267,13 @@ func (m *Market) goOn(k int) {
 
 // nextLadder takes a pass to the first order of the next ladder; false: there is none.
 func (m *Market) nextLadder(p *pass) bool {
-	if p.ladder++; p.ladder == levels.Ladders {
+	// Empty ladders of held orders take no step, so a piece ends where it did before they existed.
+	for p.ladder++; p.ladder >= levels.AtMarket && p.ladder < levels.Ladders; p.ladder++ {
+		if int(p.instrument) < len(m.ref.Instruments) && m.orders.Of(p.instrument)[p.ladder].Best != 0 {
+			break
+		}
+	}
+	if p.ladder == levels.Ladders {
 		if p.ladder = 0; p.instrument == math.MaxUint16 {
 			return false
 		}

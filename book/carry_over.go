@@ -1,7 +1,5 @@
 package book
 
-import "exchange/book/internal/levels"
-
 // A new day begins with the orders that live on: each gets its id and its details noted again, and
 // those that others see are listed on the feed. A million of them take more than a second, so that
 // is done in pieces too, one with each Tick. Nothing else can be done meanwhile: any other command
@@ -34,7 +32,7 @@ func (m *Market) openOn() {
 			m.carryIntoDay(slot)
 		case m.nextLadder(p):
 		case !p.busy && m.hasMisfits():
-			*p = pass{busy: true, ladder: levels.Ladders - 1}
+			*p = pass{busy: true, ladder: beforeFirst}
 		default:
 			m.opened()
 			return

@@ -32,6 +32,8 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 		reason = TooLateToCancel
 	case slot == 0:
 		reason = m.unknown(&c.OrigID)
+	case m.allocated(slot):
+		reason = AuctionUnderWay
 	}
 	switch {
 	case reason == NoReason:
@@ -74,11 +76,12 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 		if m.mayRemember(request) {
 			m.ids.AddOver(request, over)
 		}
-		e.aboutOver(over)
+		m.aboutEnded(e, over)
 	default:
 		m.remember(request, 0)
 	}
-	e.Reason, e.InSeq, e.Code = why, c.InSeq, 'F'
+	m.because(e, why)
+	e.InSeq, e.Code = c.InSeq, 'F'
 	e.ClientID = c.ClientID
 	e.OrigID = c.OrigID
 	if c.Kind == Replace {

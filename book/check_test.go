@@ -29,7 +29,7 @@ func (m *Market) check() error {
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		ladders := m.orders.Of(uint16(number))
 		buy, sell := ladders[Buy].Best, ladders[Sell].Best
-		if buy != 0 && sell != 0 && m.orders.Level(buy).Price >= m.orders.Level(sell).Price {
+		if m.venue.of[number].phase == PhaseContinuous && buy != 0 && sell != 0 && m.orders.Level(buy).Price >= m.orders.Level(sell).Price {
 			return fmt.Errorf("instrument %d is crossed: %d over %d", number, m.orders.Level(buy).Price, m.orders.Level(sell).Price)
 		}
 		for k := range ladders {
@@ -72,8 +72,11 @@ func (m *Market) check() error {
 			return fmt.Errorf("session %d has %d open orders, counted are %d", n, open[n], m.sessions.All[n].OpenOrders)
 		}
 	}
-	return nil
+	return m.checkExposure()
 }
+
+// lastWasCorrected tells whether a last price may have changed without a trade that triggers stops.
+func (m *Market) lastWasCorrected() bool { return len(m.venue.trades.Cancels) > 0 }
 
 func (m *Market) checkTrailing(number uint16) error {
 	b, counted := &m.trails[number], 0
@@ -93,7 +96,7 @@ func (m *Market) checkTrailing(number uint16) error {
 			if trailing.has(m.order(s).typ()) != listed[s] {
 				return fmt.Errorf("order %d is, or is not, among the trailing ones", m.order(s).ID)
 			}
-			if m.reached(s) {
+			if m.reached(s) && !m.lastWasCorrected() {
 				return fmt.Errorf("order %d waits at %d, the last trade was at %d", m.order(s).ID, m.orders.Terms(s).Stop, m.Statistics(number).Last)
 			}
 			delete(listed, s)
@@ -121,14 +124,11 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		if known == clientid.NotOrder && m.ids.InSealed(o.ID, &o.Entry) {
 			known = clientid.WasOrder // of the sealed table Look tells only that it has the id
 		}
-		price, whole := o.Price, o.conditions()&AllOrNone != 0
-		if ladder >= levels.Stopped {
-			price = t.Stop
-		}
+		price, whole := levels.PriceIn(ladder, o.Price, t.Stop), o.conditions()&AllOrNone != 0
 		switch {
 		case o.Prev != prev || o.Level != li || price != lv.Price || o.Side != ladder&1 || o.Instrument != number || lv.Ladder != ladder:
 			return 0, fmt.Errorf("order %d is in the wrong place", o.ID)
-		case o.Open == 0 || o.Open > o.Qty || ladder < levels.Stopped && (!rests(o.typ(), o.tif()) || whole != (ladder >= levels.AllOrNones)) || ladder >= levels.Stopped && !stops.has(o.typ()):
+		case o.Open == 0 || o.Open > o.Qty || ladder < levels.Stopped && (!rests(o.typ(), o.tif()) || whole != (ladder >= levels.AllOrNones)) || levels.IsStopped(ladder) && !stops.has(o.typ()):
 			return 0, fmt.Errorf("order %d cannot wait here: %d of %d open", o.ID, o.Open, o.Qty)
 		case m.orders.Find(o.Session, name.raw()) != slot || known != clientid.WasOrder && name[0] != NumberedID && !m.opening.busy:
 			return 0, fmt.Errorf("the id of order %d leads elsewhere", o.ID)

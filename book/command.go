@@ -53,7 +53,12 @@ const (
 	GoodTillCancel TimeInForce = 3
 	// GoodTillDate orders rest until Expire, over days.
 	GoodTillDate TimeInForce = 4
+	// timesInForce counts those that all versions of the rules have.
 	timesInForce TimeInForce = 5
+	// OnOpen orders trade only in the opening auction, and OnClose orders only in the closing
+	// auction. They are limit, market or market-to-limit orders. From VenueBehaviour on.
+	OnOpen  TimeInForce = 5
+	OnClose TimeInForce = 6
 )
 
 // Conditions of an order, as bits.
@@ -199,6 +204,13 @@ const (
 	// Gateway is about a replica that passes commands to the leader. Code: see gateway.go.
 	// RefTag: the replica's id. InSeq and NextIn: the number and offset of its stream.
 	Gateway
+	// SetPhase takes an Instrument to the TradingPhase in Code, by an auction if it is in a call.
+	// Expire 0: an operator asks, and the call is not extended. Otherwise it is the time of a point
+	// of the calendar (AppendPhaseCommands). From VenueBehaviour on.
+	SetPhase
+	// CallTimer ends the call of an Instrument whose earliest end is Expire. With Expire 0 it
+	// publishes the indicative price. From VenueBehaviour on.
+	CallTimer
 	commandKinds
 )
 

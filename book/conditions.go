@@ -87,7 +87,7 @@ func waits(typ OrderType, tif TimeInForce) bool { return rests(typ, tif) || stop
 // which limits all fills together.
 func (m *Market) entryPrice(c *Command) (price int64, why Reason) {
 	switch {
-	case (unpriced &^ (1 << Budget)).has(c.Type):
+	case (unpriced &^ (1 << Budget)).has(c.Type), c.Type == MarketToLimit && m.collects(c.Instrument, c.TIF):
 		return 0, NoReason
 	case c.Type == MarketToLimit:
 		return m.orders.Level(m.orders.Of(c.Instrument)[1-c.Side].Best).Price, NoReason

@@ -28,7 +28,7 @@ func (m *Market) copyReports(first int) {
 // copied tells whether reports of a kind are copied: all that change an order.
 func copied(k EventKind) bool {
 	switch k {
-	case Accepted, Rejected, Filled, Cancelled, Reduced, Replaced, Triggered:
+	case Accepted, Rejected, Filled, Cancelled, Reduced, Replaced, Triggered, TradeCancelled:
 		return true
 	}
 	return false

@@ -8,7 +8,8 @@ const (
 	// symbol. OrigID: the name, if that is another one. See also Event.Decimals and Event.Locate.
 	InstrumentListed EventKind = 1 + iota
 	// TradingStateChanged (feed H): Instrument, Code. Reason InstrumentRemoved: it is not listed
-	// any more.
+	// any more. Code is 'T', 'H' (halted or closed), 'Q' (call) or 'P' (volatility call): see
+	// Event.TradingPhase and Event.Halted.
 	TradingStateChanged
 	// SystemEventOccurred (feed S): Code. With a ClientID it is the first message of the feed's
 	// next session, of that id; Flags ResetNumbers: all sessions' numbers began at 1.
@@ -26,7 +27,9 @@ const (
 	Rested
 	// Filled (report Trade): LastQty at LastPrice, Match. The resting order's event comes first and
 	// is also the feed's E, or P if the order was not shown; the incoming order's event follows at
-	// once with the same Match and no feed number.
+	// once with the same Match and no feed number. In an auction Code is the cross type, the buy
+	// comes first and has Resting, and each event is the feed's C if it takes shown shares off the
+	// book. With Code Correction, OldRef is the match number of the corrected trade.
 	Filled
 	// Cancelled (report Canceled): nothing is left open. Reason says why. If it was asked for,
 	// OrigID is the order's id and ClientID the request's (the order's again, if the request had
@@ -88,6 +91,17 @@ const (
 	// ReferenceChanged: an entry was added, changed or removed. Code: OfInstrument or the like.
 	// ClientID: its name. Qty: its number. No number on the feed or in a session.
 	ReferenceChanged
+	// Indicated (feed I) has the Indication of an Instrument's call. Code: the cross type.
+	Indicated
+	// Uncrossed (feed Q) follows an auction's fills, with its Indication and a Match of its own.
+	// Code: the cross type.
+	Uncrossed
+	// CallTimed (feed J) has the CallTiming of a volatility call that begins, or of an extension.
+	CallTimed
+	// TradeCancelled (report Trade Cancel): the trade Match, of LastQty at LastPrice, is void. Each
+	// owner gets one. The first has Resting and is the feed's B. With Code Correction,
+	// two Filled follow.
+	TradeCancelled
 	eventKinds
 )
 
@@ -181,6 +195,33 @@ const (
 	SessionsFull
 	OperatorsFull
 	NotesFull
+	// Why a phase refuses a request, or ends an order.
+	InstrumentClosed
+	NotInCall
+	OpeningCallOnly
+	AuctionUnderWay
+	CallBegan
+	AuctionEnded
+	// The limits: see Reason.IsLimit.
+	OutsideCollar
+	AboveMaxQty
+	AboveMaxValue
+	AboveMaxOpenOrders
+	AboveMaxOpenValue
+	AboveMaxDayValue
+	AboveMaxPosition
+	AboveMaxOrderRate
+	// Why a calendar, limits or a TradeCancel are refused.
+	CalendarInvalid
+	CalendarInUse
+	CalendarsFull
+	UnknownCalendar
+	LimitInvalid
+	UnknownTrade
+	TradeCancelledAlready
+	TradeNotKept
+	TradeOfOldRevision
+	TradeCancelsFull
 	reasons
 )
 

@@ -26,6 +26,9 @@ func (m *Market) expire() {
 	}
 	for ; left > 0 && m.overdue(); left-- {
 		slot, _ := m.orders.NextDue()
+		if m.allocated(slot) {
+			return
+		}
 		m.end(slot, Expired, nil)
 	}
 }

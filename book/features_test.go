@@ -25,7 +25,14 @@ var shown = map[string]feature{
 		`(?m)^record-refused .* because`, `(?m)^cancelled .* because "instrument was removed"`, `(?m)^cancelled .* because "participant was removed"`,
 		`(?m)^cancelled .* because "session has another participant`, `(?m)^cancelled .* because "order does not fit`,
 	}},
-	"a halt of the whole market": {"market_halt", []string{`(?m)^> halt -\ntrading-state H`, `(?m)^> resume -\ntrading-state T`}},
+	"phases and call auctions": {"auction auction_pieces calendar", []string{
+		`(?m)^indicated O`, `(?m)^uncrossed C`, `on-close .*because "not filled in the auction"`, `because "auction is being executed`,
+		`(?m)^> leader 110\ntrading-state Q`,
+	}},
+	"price corridors":                        {"corridors", []string{`(?m)^trading-state P`, `(?m)^call-timed .*Extensions:1`}},
+	"limits of instruments and participants": {"limits", []string{`limit=\d+ because "price is outside the collar"`, `max_position"`}},
+	"trade cancel and correction":            {"trade_cancel", []string{`(?m)^trade-cancelled .* B\]$`, `(?m)^filled \S+ G .* P\]$`}},
+	"a halt of the whole market":             {"market_halt", []string{`(?m)^> halt -\ntrading-state H`, `(?m)^> resume -\ntrading-state T`}},
 	"market orders": {"time_in_force faults_elsewhere/market_order_rests_unseen", []string{
 		`(?m)^\w enter .*@market$`, `@market .*because "no liquidity"`,
 	}},

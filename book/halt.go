@@ -17,8 +17,11 @@ func (m *Market) tradingAction() {
 		if c.Code == 'H' {
 			m.ref.Entries[c.Instrument].HaltedWithMarket = false
 		}
-	case m.ref.Instruments[c.Instrument].State != c.Code:
-		m.tradingState(c.Instrument, c.Code)
+	case m.ref.Instruments[c.Instrument].State == c.Code:
+	case c.Code == 'T':
+		m.resume(c.Instrument)
+	default:
+		m.tradingState(c.Instrument, 'H')
 	}
 }
 
@@ -31,7 +34,7 @@ func (m *Market) haltMarket(halt bool) {
 			m.tradingState(uint16(number), 'H')
 		case !halt && e.HaltedWithMarket:
 			e.HaltedWithMarket = false
-			m.tradingState(uint16(number), 'T')
+			m.resume(uint16(number))
 		}
 	}
 }
@@ -48,6 +51,7 @@ func (m *Market) tradingState(number uint16, state byte) *Event {
 	m.ref.Instruments[number].State = state
 	e := m.event(TradingStateChanged)
 	e.Instrument, e.Code = number, state
+	m.showPhase(e)
 	m.onOpenFeed(e, 'H')
 	return e
 }

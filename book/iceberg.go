@@ -34,7 +34,7 @@ func (m *Market) refresh(slot uint32) {
 // shrink lowers a resting order's quantity where it stands, of an iceberg first what is not shown.
 // The event is to be sent by the caller.
 func (m *Market) shrink(slot, off uint32) *Event {
-	seen := m.orders.Lower(slot, off, false, m.counters.index)
+	seen := m.lowerOpen(slot, off, false)
 	m.order(slot).Qty -= off
 	e := m.about(Reduced, slot)
 	e.LastQty = int64(off)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"exchange/book/internal/clientid"
-	"exchange/book/internal/levels"
 	"exchange/book/internal/state"
 )
 
@@ -88,7 +87,7 @@ func (m *Market) carryOn() {
 				steps -= carrySteps - t.look
 			}
 		case !p.busy || !m.nextLadder(p):
-			*p = pass{busy: true, ladder: levels.Ladders - 1}
+			*p = pass{busy: true, ladder: beforeFirst}
 		}
 	}
 }

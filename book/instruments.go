@@ -7,6 +7,7 @@ import (
 
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
+	"exchange/book/internal/trades"
 )
 
 // InstrumentSpec is an instrument as a record gives it.
@@ -17,8 +18,8 @@ type InstrumentSpec struct {
 	Name     string   `record:"name"`
 	Symbol   string   `record:"symbol"`
 	Decimals Decimals `record:"decimals"`
-	// Tick, Lot and ReferencePrice are in the units of Decimals. ReferencePrice is only published;
-	// 0: there is none.
+	// Tick, Lot and ReferencePrice are in the units of Decimals. ReferencePrice stands in for the
+	// last price in auctions, collars and corridors until there is a trade; 0: there is none.
 	Tick           int64 `record:"tick"`
 	Lot            int64 `record:"lot"`
 	ReferencePrice int64 `record:"reference_price"`
@@ -198,6 +199,9 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	if old == 0 || old != previous || Decimals(m.ref.Entries[old].Decimals) != s.Decimals {
 		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)
 	}
+	v := m.venue.of[old]
+	m.finishStep(v)
+	v.callState, v.InstrumentLimits, v.calendar, v.limited = callState{}, InstrumentLimits{}, "", false
 	m.ref.Relist(old)
 	m.startTrading(old)
 	return old
@@ -217,6 +221,7 @@ func (m *Market) newInstrument(in refdata.Instrument, name string, decimals Deci
 func (m *Market) addBook() {
 	m.orders.AddInstrument()
 	m.trails = append(m.trails, trails{})
+	m.venue.of, m.venue.trades.Older = append(m.venue.of, new(tradingDay)), append(m.venue.trades.Older, trades.Prices{})
 }
 
 // symbolFor is the symbol that a name had when it was removed, or one that no other name has had:

@@ -120,6 +120,9 @@ func pointOfDay(code byte) int { return strings.IndexByte("\x00OSQMEC", code) }
 // before forgotten. At M (or what comes in its place) the day's orders end: nothing could trade
 // with them any more.
 func (m *Market) systemEvent() {
+	for max(pointOfDay(m.phase), pointOfDay(m.cmd.Code)) >= pointOfDay('M') && len(m.venue.working) > 0 {
+		m.atOnce(m.sweepOn)
+	}
 	for pointOfDay(m.phase) >= pointOfDay('M') && len(m.sweeps.asked) > 0 {
 		m.atOnce(m.sweepOn)
 	}
@@ -156,6 +159,7 @@ func (m *Market) newDay() {
 	m.sessions.RenewShares(true)
 	m.sessions.RenewNumbers()
 	m.ref.NewDay()
+	m.renewVenue()
 	if m.opening.busy {
 		return // nextDay takes the orders over in pieces
 	}

@@ -5,6 +5,7 @@ import (
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
 	"exchange/book/internal/session"
+	"exchange/book/internal/trades"
 )
 
 // Market is the whole state machine. Apply is its only way forward; everything else reads.
@@ -29,6 +30,7 @@ type Market struct {
 	record     unfinishedRecord
 	schedule   schedule
 	reference  reference
+	venue      venue
 	carrying   pass // id_seal.go
 
 	phase byte
@@ -88,6 +90,8 @@ func makeMarket(l Limits, old *Market) *Market {
 		reference: reference{sessions: make([]sessionEntry, 1), named: map[string]uint16{}, accounts: map[string]uint16{}},
 		gateways:  gateways{links: make([]link, l.Sessions+1)},
 	}
+	m.venue.of, m.venue.accounts = []*tradingDay{{}}, make([]account, l.Participants+1)
+	m.venue.trades.Older = make([]trades.Prices, 1)
 	m.bound()
 	m.Touch(min(l.Orders, touchedOrders), min(l.ClientIDs, touchedIDs))
 	return m
@@ -181,6 +185,10 @@ func (m *Market) answer(kind CommandKind) {
 		m.systemEvent()
 	case TradingAction:
 		m.tradingAction()
+	case SetPhase:
+		m.setPhase()
+	case CallTimer:
+		m.callTimer()
 	case Enter:
 		m.enter()
 	case Cancel:

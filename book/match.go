@@ -52,6 +52,9 @@ func (m *Market) enter() {
 	if reason == NoReason {
 		price, reason = m.entryPrice(c)
 	}
+	if reason == NoReason && m.hasLimits(c.Session, c.Instrument) && !(c.Flags&PossResend != 0 && m.repeatsPastOrder()) {
+		reason = m.limitFault(&proposal{Kind: c.kind(), price: price, stop: c.StopPrice, total: c.Qty, open: c.Qty})
+	}
 	if c.Flags&PossResend != 0 && (reason == DuplicateClientID || m.repeatsPastOrder()) {
 		m.tell(&c.ClientID)
 		return
@@ -61,7 +64,7 @@ func (m *Market) enter() {
 		if m.mayRemember(own) {
 			m.keepRefused(own, reason, e.Details())
 		}
-		e.Reason = reason
+		m.because(e, reason)
 		m.send(e, c.Session)
 		return
 	}
@@ -134,7 +137,7 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return c.Reason
 	case !m.ref.Has(c.Instrument):
 		return UnknownInstrument
-	case c.ClientID[0] == 0 || own.Numbered && !m.numbers() || c.Side > Sell || c.Type >= orderTypes || c.TIF >= timesInForce:
+	case c.ClientID[0] == 0 || own.Numbered && !m.numbers() || c.Side > Sell || c.Type >= orderTypes || !m.knowsTIF(c.TIF):
 		return UnsupportedOrder
 	case !own.Numbered && m.noMoreIDs() != NoReason:
 		return m.noMoreIDs()
@@ -152,6 +155,9 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return ShareOfTrailingFull
 	}
 	if why := m.conditionsFault(b); why != NoReason {
+		return why
+	}
+	if why := m.entryPhaseFault(); why != NoReason {
 		return why
 	}
 	return m.detailsFault()
@@ -181,6 +187,9 @@ func (m *Market) arrive(slot, minimum uint32) {
 	o := m.order(slot)
 	why := NoReason
 	switch {
+	case m.collects(o.Instrument, o.tif()):
+		m.collect(slot)
+		return
 	case o.typ() == MarketToLimit && o.Price == 0:
 		m.drop(slot, NoLiquidity) // there is no best price to become its limit
 		return
@@ -208,6 +217,7 @@ func (m *Market) match(slot uint32) Reason {
 	o := m.order(slot)
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
 	whole := m.orders.First(&ladders[levels.AllOrNones+side]) // allornone.go
+	reach := m.reachOf(o)
 	for o.Open > 0 {
 		for whole != 0 && m.order(whole).Open > o.Open {
 			whole = m.orders.After(whole)
@@ -221,6 +231,9 @@ func (m *Market) match(slot uint32) Reason {
 		}
 		if met == 0 || !o.crosses(price) {
 			break
+		}
+		if !reach.has(price) {
+			return m.stopAt(slot, price, &reach)
 		}
 		if !m.own(slot, met) {
 			m.trade(slot, met, price)
@@ -248,9 +261,7 @@ func firstAt(l *levels.Level) uint32 {
 func (m *Market) trade(incoming, resting uint32, price int64) {
 	in, rest := m.order(incoming), m.order(resting)
 	qty := min(in.Open, m.orders.Slice(resting))
-	m.counters.match++
-	m.counters.trades++
-	m.counters.volume += uint64(qty)
+	m.countTrade(rest, in, price, qty, 0)
 	in.Notional += price * int64(qty)
 	rest.Notional += price * int64(qty)
 	in.Open -= qty
@@ -258,7 +269,7 @@ func (m *Market) trade(incoming, resting uint32, price int64) {
 		m.dequeue(resting) // with its open quantity still in place
 		rest.Open = 0
 	} else {
-		m.orders.Lower(resting, qty, true, m.counters.index)
+		m.lowerOpen(resting, qty, true)
 	}
 	for _, slot := range [2]uint32{resting, incoming} {
 		e := m.about(Filled, slot)
@@ -299,22 +310,31 @@ func (m *Market) settle(slot uint32, why Reason) {
 	case !m.orders.HasRoom() && m.orders.LevelAt(o.Instrument, restingLadder(o), o.Price) == 0:
 		m.drop(slot, BookFull)
 	default:
-		m.rest(slot)
-		e := m.justAccepted(o)
-		if e == nil {
-			e = m.about(Rested, slot)
-		}
-		if o.Marks&levels.Unseen == 0 {
-			m.show(e, slot)
-			m.onFeed(e, 'A')
-		}
+		m.restAndShow(slot)
 		m.retry(o.Instrument, 1-o.side())
+	}
+}
+
+// restAndShow puts an order into the book, and on the feed if it is seen.
+func (m *Market) restAndShow(slot uint32) {
+	o := m.order(slot)
+	m.rest(slot)
+	e := m.justAccepted(o)
+	if e == nil {
+		e = m.about(Rested, slot)
+	}
+	if o.Marks&levels.Unseen == 0 {
+		m.show(e, slot)
+		m.onFeed(e, 'A')
 	}
 }
 
 // justAccepted is the order's Accepted if nothing has happened since and it will be seen.
 func (m *Market) justAccepted(o *order) *Event {
-	if e := &m.out[len(m.out)-1]; e.Kind == Accepted && e.OrderID == o.ID && o.Marks&levels.Unseen == 0 {
+	if len(m.out) == 0 || o.Marks&levels.Unseen != 0 {
+		return nil
+	}
+	if e := &m.out[len(m.out)-1]; e.Kind == Accepted && e.OrderID == o.ID && e.Index == m.counters.index {
 		return e
 	}
 	return nil
@@ -340,6 +360,7 @@ func (m *Market) rest(slot uint32) {
 // place puts an order into a ladder and counts it.
 func (m *Market) place(slot uint32, ladder uint8, price int64) {
 	m.orders.Enqueue(slot, ladder, price, m.counters.index)
+	m.expose(m.order(slot), 1)
 	m.counters.resting++
 	m.sessions.All[m.order(slot).Session].OpenOrders++
 }
@@ -360,24 +381,28 @@ func (m *Market) dequeue(slot uint32) {
 	if len(m.sweeps.asked)|m.ids.Uncarried() != 0 {
 		m.passBy(slot)
 	}
+	m.expose(m.order(slot), -1)
 	m.orders.Dequeue(slot, m.counters.index)
 }
 
 // trades tells whether an instrument's orders can trade now.
 func (m *Market) trades(instrument uint16) bool {
-	return m.phase == 'Q' && m.ref.Instruments[instrument].State == 'T'
+	v := m.venue.of[instrument]
+	return m.live(instrument) && v.phase == PhaseContinuous && !v.frozen()
 }
 
 // visible tells whether the feed knows a resting order.
 func (m *Market) visible(slot uint32) bool {
-	return m.order(slot).Marks&levels.Unseen == 0 && !m.waiting(slot)
+	o := m.order(slot)
+	return o.Marks&levels.Unseen == 0 && m.orders.Level(o.Level).Ladder < levels.Stopped
 }
 
 // drop ends an order that is not in the book.
 func (m *Market) drop(slot uint32, why Reason) {
 	o := m.order(slot)
 	e := m.about(Cancelled, slot)
-	e.Reason, e.Leaves = why, 0
+	m.because(e, why)
+	e.Leaves = 0
 	m.send(e, o.Session)
 	if why == SelfTradePrevented && m.kept.price != 0 {
 		m.tellPrevented(e, false)

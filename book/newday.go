@@ -2,7 +2,6 @@ package book
 
 import (
 	"exchange/book/internal/clientid"
-	"exchange/book/internal/levels"
 	"exchange/book/internal/state"
 )
 
@@ -102,7 +101,7 @@ func (m *Market) changeDay(from int) {
 	}
 	m.day.reset, m.schedule.newDay = false, 0
 	m.counters.feed = 0
-	m.opening = opening{busy: true, pass: pass{ladder: levels.Ladders - 1}}
+	m.opening = opening{busy: true, pass: pass{ladder: beforeFirst}}
 	first := len(m.out)
 	m.pointOfNewDay('O')
 	if m.out[first].ClientID = session; reset {

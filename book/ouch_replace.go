@@ -81,7 +81,7 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		again.minimum = uint32(c.MinQty)
 	}
 	// The feed's replace message keeps how an order is shown.
-	again.asNew = again.minimum != 0 || c.TIF == ImmediateOrCancel || (c.Conditions^o.conditions())&Hidden != 0 ||
+	again.asNew = again.asNew || again.minimum != 0 || c.TIF == ImmediateOrCancel || (c.Conditions^o.conditions())&Hidden != 0 ||
 		c.ClientID[DisplayLetter] != o.Name[DisplayLetter]
 	before := m.rename(slot, m.ids.Look(c.Session, c.ClientID.raw()))
 	m.setChainTerms(slot)
@@ -100,6 +100,8 @@ func (m *Market) inheritOptions(slot uint32) {
 		c.Conditions |= PostOnly
 	}
 	switch {
+	case forAuction(m.order(slot).tif()):
+		c.TIF, c.Expire = m.order(slot).tif(), 0
 	case c.TIF != GoodTillDate || c.Expire != 0:
 	case entered.Lifetime != 0:
 		c.Expire = m.counters.time + int64(entered.Lifetime)*second
@@ -129,7 +131,8 @@ func (m *Market) toLotsAndTicks(slot uint32) Reason {
 	case c.Code != 0 && !isLetterOf(c.Code, o.side()),
 		c.Conditions&^(Hidden|PostOnly) != 0,
 		c.Conditions&Hidden != 0 && c.Display != 0,
-		c.TIF != Day && c.TIF != ImmediateOrCancel && c.TIF != GoodTillDate,
+		c.TIF != Day && c.TIF != ImmediateOrCancel && c.TIF != GoodTillDate && !forAuction(o.tif()),
+		forAuction(o.tif()) && (c.Conditions&PostOnly != 0 || c.MinQty != 0),
 		o.typ() != Limit || o.conditions()&^(Hidden|PostOnly) != 0: // OUCH enters no other order that rests
 		return UnsupportedOrder
 	}
@@ -141,6 +144,9 @@ func (m *Market) toLotsAndTicks(slot uint32) Reason {
 func (m *Market) chainFault(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	why := m.terms(&m.ref.Instruments[o.Instrument], Limit, c.Price, c.Qty, false)
+	if why == NoReason {
+		why = m.phaseFault(o.Instrument, c.TIF, c.Conditions, c.MinQty)
+	}
 	switch {
 	case why != NoReason:
 		return why
@@ -153,7 +159,10 @@ func (m *Market) chainFault(slot uint32) Reason {
 	case c.Conditions&PostOnly != 0:
 		_, why = m.postPrice(o.Instrument, o.side(), c.Price, PostOnly)
 	}
-	return cmp.Or(why, m.detailsFault())
+	if why = cmp.Or(why, m.detailsFault()); why != NoReason {
+		return why
+	}
+	return m.changeFault(slot, c.Price, m.present(slot).stop, c.Qty-m.preventedOf(slot))
 }
 
 // setChainTerms gives the Replace's terms to an order that is in no ladder.

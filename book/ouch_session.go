@@ -226,6 +226,11 @@ func (m *Market) modify() {
 	if slot == 0 {
 		return
 	}
+	if m.allocated(slot) {
+		m.instead(Cancel)
+		m.cancel() // which is refused
+		return
+	}
 	o := m.order(slot)
 	left := m.lotsLeft(o, max(c.Qty, 0))
 	if !isLetterOf(letter, o.side()) || left > int64(o.Qty)+m.preventedOf(slot) {
@@ -264,6 +269,10 @@ func (m *Market) replaceNumbered(s *session.State) {
 		m.refuseNumber(s, NotAuthorized)
 		return
 	}
+	if m.allocated(slot) {
+		m.refuseNumber(s, AuctionUnderWay)
+		return
+	}
 	specified, why := m.asSpecified(c.Session), NoReason
 	if specified {
 		why = m.replaceChain(slot)
@@ -273,6 +282,7 @@ func (m *Market) replaceNumbered(s *session.State) {
 	switch {
 	case why == NoReason:
 	case why == MarketClosed || why == InstrumentHalted || why == NotAuthorized,
+		why == InstrumentClosed || why == NotInCall || why == OpeningCallOnly || why == AuctionUnderWay || why.IsLimit(),
 		specified && (why == BookFull || why == ClientIDsFull || why == ShareOfIDsFull):
 		m.refuseNumber(s, why)
 	default:
@@ -347,7 +357,8 @@ func (m *Market) refuseNumber(s *session.State, why Reason) {
 // refuse answers a request that is not done.
 func (m *Market) refuse(why Reason) {
 	e := m.incoming(Rejected)
-	e.Reason, e.RefTag = why, m.cmd.RefTag
+	m.because(e, why)
+	e.RefTag = m.cmd.RefTag
 	m.send(e, m.cmd.Session)
 }
 

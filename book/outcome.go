@@ -47,13 +47,21 @@ func (m *Market) known(id *ClientID) (slot uint32, over *clientid.Outcome) {
 // knownIn is known for an id of any session.
 func (m *Market) knownIn(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
 	if slot, over = m.leadsTo(session, id); slot != 0 {
-		if why := m.ending(slot); why != NoReason {
+		if why := m.endingNow(slot); why != NoReason {
 			m.end(slot, why, nil)
 			return m.leadsTo(session, id)
 		}
 		m.carry(slot)
 	}
 	return slot, over
+}
+
+// endingNow is ending for an order in a ladder: one that may get an auction's fill ends later.
+func (m *Market) endingNow(slot uint32) Reason {
+	if m.allocated(slot) {
+		return NoReason
+	}
+	return m.ending(slot)
 }
 
 // leadsTo is known for an order that may be about to end.

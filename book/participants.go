@@ -83,6 +83,7 @@ func (r ParticipantChange) apply(m *Market) Reason {
 		} else {
 			number = m.unusedParticipant()
 			m.ref.ReuseParticipant(number, id.raw())
+			m.renewAccount(number)
 			m.operations.unblock(number)
 		}
 		m.event(ParticipantAdded).ClientID = id

@@ -31,15 +31,19 @@ type recordKind struct {
 
 // recordKinds has the records by their numbers in the log, which never change.
 var recordKinds = [...]recordKind{
-	1: {RecordBehaviour, reflect.TypeFor[Listing]()},
-	2: {secondDayBehaviour, reflect.TypeFor[Schedule]()},
-	3: {secondDayBehaviour, reflect.TypeFor[ResetRule]()},
-	4: {ReferenceBehaviour, reflect.TypeFor[InstrumentChange]()},
-	5: {ReferenceBehaviour, reflect.TypeFor[ParticipantChange]()},
-	6: {ReferenceBehaviour, reflect.TypeFor[SessionChange]()},
-	7: {ReferenceBehaviour, reflect.TypeFor[OperatorChange]()},
-	8: {ReferenceBehaviour, reflect.TypeFor[Note]()},
-	9: {ReferenceBehaviour, reflect.TypeFor[ActionNote]()},
+	1:  {RecordBehaviour, reflect.TypeFor[Listing]()},
+	2:  {secondDayBehaviour, reflect.TypeFor[Schedule]()},
+	3:  {secondDayBehaviour, reflect.TypeFor[ResetRule]()},
+	4:  {ReferenceBehaviour, reflect.TypeFor[InstrumentChange]()},
+	5:  {ReferenceBehaviour, reflect.TypeFor[ParticipantChange]()},
+	6:  {ReferenceBehaviour, reflect.TypeFor[SessionChange]()},
+	7:  {ReferenceBehaviour, reflect.TypeFor[OperatorChange]()},
+	8:  {ReferenceBehaviour, reflect.TypeFor[Note]()},
+	9:  {ReferenceBehaviour, reflect.TypeFor[ActionNote]()},
+	10: {VenueBehaviour, reflect.TypeFor[CalendarChange]()},
+	11: {VenueBehaviour, reflect.TypeFor[InstrumentRules]()},
+	12: {VenueBehaviour, reflect.TypeFor[ParticipantRules]()},
+	13: {VenueBehaviour, reflect.TypeFor[TradeCancel]()},
 }
 
 // recordFields has the fields of each kind.

@@ -56,6 +56,7 @@ const (
 	OfParticipant byte = 'P'
 	OfSession     byte = 'S'
 	OfOperator    byte = 'O'
+	OfCalendar    byte = 'C'
 )
 
 // reference is what ReferenceBehaviour adds to the state, besides refdata's entries.

@@ -118,7 +118,7 @@ func (m *Market) restated(slot uint32, is wanted) Reason {
 		said&SaidDisplay != 0 && c.Display == 0 && has&Hidden == 0, // to be hidden from now on
 		said&SaidSelfTrade != 0 && c.SelfTrade != o.selfTrade(),
 		said&SaidMinQty != 0 && c.MinQty != m.detailsAt(slot).MinQty,
-		said&SaidTIF != 0 && c.TIF != is.tif && !(livesOn(c.TIF) && livesOn(is.tif)),
+		said&SaidTIF != 0 && c.TIF != is.tif && !(livesOn(c.TIF) && livesOn(is.tif) && !m.bindsToAuction(c.TIF) && !m.bindsToAuction(is.tif)),
 		said&SaidTIF != 0 && (c.TIF == GoodTillDate) != (c.Expire != 0),
 		said&SaidSlide != 0 && (c.Conditions^has)&PostOnlySlide != 0 && m.day.behaviour >= slideBehaviour:
 		return UnsupportedOrder
@@ -146,12 +146,15 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 	c, o := m.cmd, m.order(slot)
 	b := &m.ref.Instruments[o.Instrument]
 	typ := o.typ()
-	if typ == MarketToLimit {
+	if typ == MarketToLimit && (o.Price != 0 || w.price != 0) {
 		typ = Limit // it has become one
 	}
 	why = m.terms(b, typ, w.price, c.Qty, true)
 	if why == BookFull && m.orders.HasRoom() {
 		why = NoReason
+	}
+	if why == NoReason {
+		why = m.phaseFault(o.Instrument, Day, o.conditions(), 0)
 	}
 	is := m.present(slot)
 	switch {
@@ -168,7 +171,10 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 			return 0, why
 		}
 	}
-	return w.price, m.detailsFault()
+	if why = m.detailsFault(); why == NoReason {
+		why = m.changeFault(slot, w.price, w.stop, c.Qty)
+	}
+	return w.price, why
 }
 
 // setTerms gives an order what is wanted besides its price.
@@ -209,7 +215,7 @@ type requeued struct {
 
 // leave takes an order out of its place, for comeAgain.
 func (m *Market) leave(slot uint32) requeued {
-	r := requeued{visible: m.visible(slot), waiting: m.waiting(slot)}
+	r := requeued{visible: m.visible(slot), waiting: m.waiting(slot), asNew: m.held(slot)}
 	m.withdraw(slot)
 	return r
 }
@@ -226,7 +232,7 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	}
 	e := m.about(Replaced, slot)
 	e.OldRef, e.InSeq, e.OrigID = old, c.InSeq, before
-	arrives := r.asNew || !r.waiting && m.meets(o)
+	arrives := r.asNew || !r.waiting && !m.collects(o.Instrument, o.tif()) && m.meets(o)
 	switch {
 	case r.visible && arrives:
 		m.onFeed(e, 'D')

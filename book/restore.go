@@ -50,6 +50,7 @@ func (m *Market) restore(src []byte) (*Market, error) {
 	c := &state.Codec{Reading: true, Format: int(src[head-1] - '0'), Bytes: src[head : len(src)-8]}
 	if m.code(c); c.Err == nil {
 		m.reindex()
+		m.shareRevisions()
 		m.relink(c)
 	}
 	switch {
@@ -80,12 +81,16 @@ func (m *Market) relink(c *state.Codec) {
 	relinkIDs, trailers := m.ids.Relinker(c), []uint32(nil)
 	for slot := range m.orders.All {
 		o, waits := m.order(slot), m.waiting(slot)
-		if o.Session == 0 || int(o.Session) > m.NumSessions() || o.typ() >= orderTypes || o.tif() >= timesInForce ||
-			waits && !stops.has(o.typ()) || !waits && unpriced.has(o.typ()) || o.tif() == GoodTillDate && m.present(slot).expire == 0 {
+		if o.Session == 0 || int(o.Session) > m.NumSessions() || o.typ() >= orderTypes || !m.knowsTIF(o.tif()) ||
+			waits && !stops.has(o.typ()) || !waits && !m.held(slot) && unpriced.has(o.typ()) || o.tif() == GoodTillDate && m.present(slot).expire == 0 {
 			c.Fail("order %d", o.ID)
 			return
 		}
 		m.sessions.All[o.Session].OpenOrders++
+		v := m.venue.of[o.Instrument]
+		changed := v.changed
+		m.expose(o, 1)
+		v.changed = changed
 		if relinkIDs(o.ID, o.Session, &o.Entry, slot); waits && trailing.has(o.typ()) {
 			trailers = append(trailers, slot)
 		}

@@ -17,7 +17,9 @@ import (
 
 // revise lists an instrument under a new number.
 func (m *Market) revise(old uint16, tick, lot int64) uint16 {
+	m.finishStep(m.venue.of[old])
 	m.addBook()
+	m.venue.of[len(m.venue.of)-1] = m.venue.of[old]
 	return m.ref.Revise(old, tick, lot)
 }
 
@@ -125,10 +127,8 @@ func (m *Market) refit(slot uint32) bool {
 	o := m.order(slot)
 	current := m.ref.Current(o.Instrument)
 	r, fits := m.refitted(slot, m.ref.Instruments[current].Tick, m.ref.Instruments[current].Lot)
-	ladder, price := m.orders.Level(o.Level).Ladder, r.Price
-	if ladder >= levels.Stopped {
-		price = r.terms.Stop
-	}
+	ladder := m.orders.Level(o.Level).Ladder
+	price := levels.PriceIn(ladder, r.Price, r.terms.Stop)
 	if !fits || !m.orders.HasRoom() && m.orders.LevelAt(current, ladder, price) == 0 {
 		return false
 	}
@@ -137,7 +137,7 @@ func (m *Market) refit(slot uint32) bool {
 		r.terms.Details = m.details.number(&r.details, nil)
 		*m.orders.Terms(slot) = r.terms
 	}
-	if m.place(slot, ladder, price); ladder >= levels.Stopped && trailing.has(o.typ()) {
+	if m.place(slot, ladder, price); levels.IsStopped(ladder) && trailing.has(o.typ()) {
 		m.startTrailing(slot)
 	}
 	return true

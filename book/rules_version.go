@@ -19,9 +19,10 @@ import "fmt"
 //	10 records (record.go), with Listing; named sections in snapshots
 //	11 the second day: the schedule is state; reports and outcomes outlive a reset; OUCH as revision 1.04 specifies it
 //	12 records change the reference data (reference.go); a halt of the whole market; ActionNote
+//	13 phases, auctions, corridors, limits and trade cancel (venue.go)
 const (
 	firstBehaviour = 1
-	knownBehaviour = 12
+	knownBehaviour = 13
 	// NewestBehaviour is version 9. An exported constant keeps its value.
 	//
 	// Deprecated: KnownBehaviour gives the newest version.
@@ -50,6 +51,8 @@ const (
 	FiguresBehaviour = secondDayBehaviour
 	// ReferenceBehaviour is the first one in which reference data can be changed and removed.
 	ReferenceBehaviour = 12
+	// VenueBehaviour is the first one that has phases, auctions, corridors, limits and TradeCancel.
+	VenueBehaviour = 13
 )
 
 // KnownBehaviour is the newest version that this program knows, as the Code of RaiseBehaviour.
@@ -72,6 +75,9 @@ func (m *Market) raiseBehaviour() {
 		}
 		if m.day.behaviour < secondDayBehaviour && to >= secondDayBehaviour {
 			m.noteEarlierResets()
+		}
+		if m.day.behaviour < VenueBehaviour && to >= VenueBehaviour {
+			m.beginVenue()
 		}
 		m.day.behaviour = to
 		m.details.renews = to >= piecesBehaviour

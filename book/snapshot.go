@@ -11,6 +11,7 @@ import (
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
 	"exchange/book/internal/state"
+	"exchange/book/internal/trades"
 )
 
 // A snapshot is the whole state: magic with the format's number, the sections that Market.code
@@ -78,6 +79,8 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "undelivered", Empty: m.reports.len == 0, Code: m.codeUndelivered, Large: true},
 		state.Section{Name: "past days", Empty: m.past.Len() == 0, Code: m.past.Code, Large: true},
 		state.Section{Name: "reference", Empty: m.day.behaviour < ReferenceBehaviour, Code: m.codeReference, Large: true},
+		state.Section{Name: "venue", Empty: m.day.behaviour < VenueBehaviour, Code: m.codeVenue},
+		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0, Code: m.codeTrades, Large: true},
 	)
 }
 
@@ -138,6 +141,9 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 			return 0, false
 		}
 	}
+	if h, ok = m.venue.trades.Hash(h, stop); !ok {
+		return 0, false
+	}
 	var work, carrying func(*state.Codec)
 	if m.day.behaviour >= piecesBehaviour {
 		work = m.codeWork
@@ -189,7 +195,7 @@ func (m *Market) appendState(dst []byte, stop func() bool) []byte {
 	// what it takes but for orders with terms and details: a copy that grows would cost as much as
 	// it does
 	dst = slices.Grow(dst, 1<<16+m.Resting()*int(levels.StoredBytes)+m.ids.SnapshotBytes()+
-		m.past.SnapshotBytes()+m.reports.len*storedReportBytes)
+		m.past.SnapshotBytes()+m.reports.len*storedReportBytes+m.venue.trades.Len()*trades.StoredBytes)
 	c := state.Codec{Format: m.format(), Bytes: fmt.Appendf(dst, "EXBOOK%02d", m.format()), Stop: stop}
 	m.code(&c)
 	return c.Bytes

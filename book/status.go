@@ -90,7 +90,7 @@ func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
 		m.tellOf(e, 'H')
 	case over != nil:
 		e := m.event(Told)
-		e.aboutOver(over)
+		m.aboutEnded(e, over)
 		e.ClientID = *id
 		m.tellOf(e, 'H')
 	default:

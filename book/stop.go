@@ -11,7 +11,7 @@ import "exchange/book/internal/levels"
 
 // waiting tells whether an order that lies in a ladder is a stop that was not reached.
 func (m *Market) waiting(slot uint32) bool {
-	return m.orders.Level(m.order(slot).Level).Ladder >= levels.Stopped
+	return levels.IsStopped(m.orders.Level(m.order(slot).Level).Ladder)
 }
 
 // reached tells whether the last trade was at the order's stop price or beyond.
@@ -19,7 +19,7 @@ func (m *Market) reached(slot uint32) bool {
 	o := m.order(slot)
 	last, stop := m.ref.LastPrice(o.Instrument), m.orders.Terms(slot).Stop*m.ref.Instruments[o.Instrument].Tick
 	switch {
-	case last == 0:
+	case last == 0 || m.venue.of[o.Instrument].phase != PhaseContinuous:
 		return false
 	case o.side() == Buy:
 		return last >= stop
@@ -74,11 +74,16 @@ func (m *Market) runElected() {
 		if m.electedFirst == 0 {
 			m.electedLast = 0
 		}
-		if why := m.ending(slot); why != NoReason {
+		switch why := m.ending(slot); {
+		case why != NoReason:
 			m.drop(slot, why)
-			continue
+		case m.venue.of[m.order(slot).Instrument].phase == PhaseContinuous:
+			m.trigger(slot)
+		case m.orders.LastRoom(): // a volatility call has begun
+			m.wait(slot)
+		default:
+			m.drop(slot, BookFull)
 		}
-		m.trigger(slot)
 	}
 }
 
@@ -89,5 +94,11 @@ func (m *Market) trigger(slot uint32) {
 	e := m.about(Triggered, slot)
 	m.unasked(e, slot)
 	m.send(e, m.order(slot).Session)
+	if o := m.order(slot); o.Price != 0 && m.venue.of[o.Instrument].limited {
+		if collar := m.collarOf(o.Instrument, o.side()); !collar.Has(o.Price) {
+			m.drop(slot, m.outsideCollar(o.Instrument, o.side(), collar))
+			return
+		}
+	}
 	m.arrive(slot, 0)
 }

@@ -10,6 +10,9 @@ import (
 
 // event writes what an event says, leaving out what is zero.
 func (s *story) event(e *Event) string {
+	if line := s.venueEvent(e); line != "" {
+		return line
+	}
 	b := e.Kind.String()
 	add := func(format string, args ...any) { b += " " + fmt.Sprintf(format, args...) }
 	if e.Session != 0 {
@@ -35,7 +38,7 @@ func (s *story) event(e *Event) string {
 			add("(%s)", idName(&e.OrigID))
 		}
 	}
-	if (e.Kind >= Accepted && e.Kind <= CancelRejected || e.Kind == Triggered || e.Kind == Refreshed || e.Kind == Told) && e.Qty != 0 {
+	if (e.Kind >= Accepted && e.Kind <= CancelRejected || e.Kind == Triggered || e.Kind == Refreshed || e.Kind == Told || e.Kind == TradeCancelled) && e.Qty != 0 {
 		add("%s", terseTerms(e.Side, e.Qty, e.Price, e.Type, e.TIF, e.Conditions, e.StopPrice))
 	}
 	if e.Match != 0 {
@@ -51,7 +54,11 @@ func (s *story) event(e *Event) string {
 	} else if e.LastQty != 0 {
 		add("off=%d", e.LastQty)
 	}
-	heartbeat, flags := e.Seconds, e.Flags
+	heartbeat, flags, shown := e.Seconds, e.Flags, e.Shown
+	if e.Reason.IsLimit() {
+		add("limit=%d", e.Limit())
+		shown = 0
+	}
 	if e.Kind == Told || e.Kind == CancelRejected {
 		if why := e.Ended(); why != NoReason {
 			add("over: %q", why)
@@ -66,7 +73,7 @@ func (s *story) event(e *Event) string {
 		value uint64
 	}{
 		{"order", e.OrderID}, {"ref", e.Ref}, {"oldref", e.OldRef}, {"cum", uint64(e.Cum)}, {"open", uint64(e.Leaves)}, {"notional", uint64(e.Notional)},
-		{"shown", uint64(e.Shown)}, {"heartbeat", uint64(heartbeat)}, {"flags", uint64(flags)},
+		{"shown", uint64(shown)}, {"heartbeat", uint64(heartbeat)}, {"flags", uint64(flags)},
 	} {
 		if f.value != 0 {
 			add("%s=%d", f.name, f.value)
@@ -148,7 +155,7 @@ func terseTerms(side Side, qty, price int64, typ OrderType, tif TimeInForce, con
 	if typ == Budget {
 		b = fmt.Sprintf("%s %d@market budget %d", side, qty, price)
 	}
-	b += [...]string{"", " ioc", " fok", " gtc", " gtd"}[tif]
+	b += [...]string{"", " ioc", " fok", " gtc", " gtd", " on-open", " on-close"}[tif]
 	for i, word := range []string{" post", " slide", " aon", " hidden"} {
 		if conditions>>i&1 != 0 {
 			b += word

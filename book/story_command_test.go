@@ -34,6 +34,8 @@ func (s *story) command(words []string) Command {
 		if kind == "resume" {
 			c.Code = 'T'
 		}
+	case "phase":
+		c = Command{Kind: SetPhase, Instrument: s.instrument(take()), Code: byte(s.phase(take()))}
 	case "tick":
 		c = Command{Kind: Tick}
 	case "behaviour":
@@ -155,6 +157,10 @@ func (s *story) options(c *Command, words []string) {
 			c.TIF = ImmediateOrCancel
 		case w == "fok":
 			c.TIF = FillOrKill
+		case w == "on-open":
+			c.TIF = OnOpen
+		case w == "on-close":
+			c.TIF = OnClose
 		case w == "gtc":
 			c.TIF = GoodTillCancel
 		case key == "gtd":

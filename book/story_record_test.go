@@ -7,6 +7,9 @@ import (
 
 // record reads a line that changes reference data; nil: it is another line.
 func (s *story) record(words []string) Record {
+	if r := s.venueRecord(words); r != nil {
+		return r
+	}
 	op, is := map[string]Op{"put": OpPut, "add": OpAdd, "change": OpChange, "remove": OpRemove}[words[0]]
 	if !is {
 		return nil
@@ -53,6 +56,9 @@ func (s *story) record(words []string) Record {
 
 // play applies the commands of a line, and gives their events.
 func (s *story) play(words []string) (events []Event) {
+	if words[0] == "leader" {
+		return s.lead(words[1:])
+	}
 	r := s.record(words)
 	if r == nil {
 		return s.apply(s.command(words))

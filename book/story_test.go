@@ -33,6 +33,9 @@ import (
 //	  of a session of OUCH: O enter NUMBER …, O replace NUMBER ORIG …, O cancel ORIG TOTAL, O modify ORIG QTY code=S|T|E,
 //	  O control NUMBER code=C|D|E [SYMBOL] [like=LETTER] [of=CHANNEL], O message code=Q; with back=TEXT behind the number, side=LETTER,
 //	  tag=N the gateway's reject code, raw=N a price in 1/10,000; a NUMBER of a channel is CHANNEL/NUMBER, and O message code=Q has channel=CHANNEL
+//	  phase SYMBOL continuous|closed|opening|closing|intraday | enter … on-open|on-close | leader SECOND (what is due then)
+//	  calendar|rules|limits NAME [FIELD=VALUE …] | cancel-trade MATCH [FIELD=VALUE …], with the fields of the records
+//	exposure                                    each participant's figures, and its position in ABC
 //	book [SYMBOL]                               the orders as they would trade, what is shown of them if not all; then those that wait elsewhere
 //	best [SYMBOL]                               the best bid and the best offer
 //	depth N [SYMBOL]                            the N best prices that are shown
@@ -95,6 +98,8 @@ func (s *story) run(d *datadriven.TestData) string {
 		v := s.m.Statistics(s.instrument(symbol))
 		return fmt.Sprintf("last %d@%d open=%d high=%d low=%d trades=%d volume=%d notional=%d\n",
 			v.LastQty, v.Last, v.Open, v.High, v.Low, v.Trades, v.Volume, v.NotionalLo)
+	case "exposure":
+		return s.exposure()
 	case "units":
 		return fmt.Sprintf("%+v\n", s.m.StatisticsInUnits(s.instrument("ABC")))
 	case "preview":

@@ -43,6 +43,31 @@ var reasonTexts = [reasons]string{
 	SessionsFull:             "too many sessions: one that was removed or moved counts for 8 more trading days",
 	OperatorsFull:            "too many operators: at most 1,024",
 	NotesFull:                "too many notes: at most 131,072",
+
+	InstrumentClosed:      "instrument is closed",
+	NotInCall:             "order type is not accepted during a call",
+	OpeningCallOnly:       "on-open orders are accepted in the opening call only",
+	AuctionUnderWay:       "auction is being executed, try again",
+	CallBegan:             "a call auction has begun",
+	AuctionEnded:          "not filled in the auction",
+	OutsideCollar:         "price is outside the collar",
+	AboveMaxQty:           "quantity is above the instrument's max_qty",
+	AboveMaxValue:         "value is above the instrument's max_value",
+	AboveMaxOpenOrders:    "participant would exceed max_open_orders",
+	AboveMaxOpenValue:     "participant would exceed max_open_value",
+	AboveMaxDayValue:      "participant would exceed max_day_value",
+	AboveMaxPosition:      "participant would exceed max_position",
+	AboveMaxOrderRate:     "participant would exceed max_orders_per_second",
+	CalendarInvalid:       "a calendar needs a name of up to 20 characters, rising times within a day, and dates like 2027-01-01",
+	CalendarInUse:         "an instrument follows the calendar: change its rules first",
+	CalendarsFull:         "too many calendars: at most 256",
+	UnknownCalendar:       "unknown calendar: add it first",
+	LimitInvalid:          "a limit is negative, a width is above 100 %, or a time is above a day",
+	UnknownTrade:          "no trade of today has that match number",
+	TradeCancelledAlready: "trade is cancelled already",
+	TradeNotKept:          "trade is no longer in memory: send it with the record",
+	TradeOfOldRevision:    "the instrument has got a new tick size or lot size since the trade",
+	TradeCancelsFull:      "too many trades cancelled today: at most 16,384",
 }
 
 // String is the reason in words that a FIX Text (58) can carry.
@@ -60,6 +85,7 @@ var eventNames = [eventKinds]string{
 	Refreshed: "refreshed", MassCancelled: "mass-cancelled", Told: "told",
 	Operated: "operated", RecordDone: "record-done", RecordRefused: "record-refused",
 	CarriedOver: "carried-over", ReportsLost: "reports-lost", ReferenceChanged: "reference-changed",
+	Indicated: "indicated", Uncrossed: "uncrossed", CallTimed: "call-timed", TradeCancelled: "trade-cancelled",
 }
 
 func (k EventKind) String() string {
@@ -82,7 +108,7 @@ var commandNames = [commandKinds]string{
 	CancelSession: "cancel-session", Tick: "tick", MassCancel: "mass-cancel", Status: "status", Describe: "describe",
 	RaiseBehaviour: "raise-behaviour", NewDay: "new-day", Operate: "operate", SetBounds: "set-bounds",
 	SealIDs: "seal-ids", ForgetIDs: "forget-ids", Recall: "recall", RecordPart: "record",
-	Gateway: "gateway",
+	Gateway: "gateway", SetPhase: "set-phase", CallTimer: "call-timer",
 }
 
 func (k CommandKind) String() string {

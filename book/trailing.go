@@ -97,6 +97,7 @@ func (m *Market) trail(instrument uint16, price int64) {
 				}
 				t.Stop = stop
 				m.orders.Enqueue(slot, levels.Stopped+o.Side, stop, m.counters.index)
+				m.expose(o, 1)
 				if !m.orders.LastRoom() {
 					m.end(slot, BookFull, nil)
 				}

@@ -68,7 +68,7 @@ func (e *Event) Original() Event {
 // client knows that it waits for one, and asks for the order's status.
 func outlivesReset(e *Event) bool {
 	switch e.Kind {
-	case Filled, Cancelled, Triggered, CarriedOver:
+	case Filled, Cancelled, Triggered, CarriedOver, TradeCancelled:
 		return true
 	}
 	return copied(e.Kind) && (e.Flags&DropCopy != 0 || e.Kind == Reduced && e.Reason == SelfTradePrevented)

@@ -18,13 +18,17 @@ type Level struct {
 	Ladder        uint8 // which of the instrument's
 }
 
-// An instrument has six ladders, numbered by what waits in them plus the side: the book;
-// all-or-none orders, which others need not wait for; and stops by their stop prices.
+// An instrument has ten ladders, numbered by what waits in them plus the side: the book;
+// all-or-none orders, which others need not wait for; stops by their stop prices; the market
+// orders of a call; and the orders that wait for the closing call. The last two kinds have the
+// price 0.
 const (
 	InBook     = 0
 	AllOrNones = 2
 	Stopped    = 4
-	Ladders    = 6
+	AtMarket   = 6
+	ForClose   = 8
+	Ladders    = 10
 )
 
 // KeyOf orders the prices of a ladder best first; of stops the one that is reached first is best:
@@ -141,10 +145,25 @@ func (s *Store) Refresh(slot uint32) {
 	o, t := &s.orders[slot], &s.terms[slot]
 	lv := &s.levels[o.Level]
 	s.remove(slot, o, lv)
+	lv.Shown -= int64(t.Shown)
 	t.Shown = min(t.Display, o.Open)
 	lv.Shown += int64(t.Shown)
 	s.insert(slot, o, lv, lv.LastSeen)
 	lv.LastSeen = slot
+}
+
+// IsStopped tells whether a ladder has stops.
+func IsStopped(ladder uint8) bool { return ladder&^1 == Stopped }
+
+// PriceIn is the price of an order's level in a ladder.
+func PriceIn(ladder uint8, limit, stop int64) int64 {
+	switch {
+	case ladder >= AtMarket:
+		return 0
+	case ladder >= Stopped:
+		return stop
+	}
+	return limit
 }
 
 // addLevel makes a level that has no orders yet, and links it with its neighbours.

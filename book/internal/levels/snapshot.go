@@ -81,12 +81,9 @@ func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 		slot, o := s.take()
 		t, ladder := Terms{}, uint8(0)
 		codeOrder(c, o, &t, &ladder, &stamp, &o.Number)
-		price := o.Price
-		if ladder >= Stopped {
-			price = t.Stop
-		}
+		price := PriceIn(ladder, o.Price, t.Stop)
 		if o.Instrument == 0 || int(o.Instrument) >= len(s.ladders) || ladder >= Ladders || ladder&1 != o.Side ||
-			o.Open == 0 || o.Open > o.Qty || !s.nodes.last(0) || ladder >= Stopped && o.Marks&HasTerms == 0 ||
+			o.Open == 0 || o.Open > o.Qty || !s.nodes.last(0) || IsStopped(ladder) && o.Marks&HasTerms == 0 ||
 			t.Display != 0 && ladder < Stopped && (t.Shown == 0 || t.Shown > t.Display || t.Shown > o.Open) {
 			c.Fail("order %d", o.ID)
 			return

@@ -1,0 +1,166 @@
+package book
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"exchange/book/internal/state"
+)
+
+// Calendar has the times of a trading day. The market only keeps it: a leader turns it into
+// commands (AppendPhaseCommands), since hosts' time zone databases may differ.
+type Calendar struct {
+	Name string `record:"name"`
+	// The phases begin so many seconds after midnight, by the clocks of the market's zone. Times
+	// from 86,400 on are on the next date. A call that begins when the next phase does is left out.
+	OpeningCall int64 `record:"opening_call"`
+	Continuous  int64 `record:"continuous"`
+	ClosingCall int64 `record:"closing_call"`
+	Close       int64 `record:"close"`
+	// Weekdays has the bit 1<<time.Weekday of each trading day; 0: all seven.
+	Weekdays uint8 `record:"weekdays"`
+	// Holidays are dates like 2027-01-01, with a blank between them.
+	Holidays string `record:"holidays"`
+	// Every is 0, or the length in seconds of a short day that repeats. Its times then count from
+	// each multiple of Every since the Unix epoch, and it has no Weekdays and no Holidays.
+	Every int64 `record:"every"`
+}
+
+const (
+	// MaxCalendars is how many calendars a market keeps.
+	MaxCalendars = 256
+	secondsOfDay = 24 * 60 * 60
+	// daysBack is how far the last trading day is searched: beyond all holidays of a record.
+	daysBack = 8 * MaxRecordLen / len(time.DateOnly)
+)
+
+func (k *Calendar) valid() bool {
+	for date := range strings.FieldsSeq(k.Holidays) {
+		if _, err := time.Parse(time.DateOnly, date); err != nil {
+			return false
+		}
+	}
+	if !slices.IsSorted([]int64{0, k.OpeningCall, k.Continuous, k.ClosingCall, k.Close}) || k.OpeningCall == k.Close {
+		return false
+	}
+	if k.Every != 0 {
+		return k.Close < k.Every && k.Every <= secondsOfDay && k.Weekdays == 0 && k.Holidays == ""
+	}
+	return k.OpeningCall < secondsOfDay && k.Close-k.OpeningCall < secondsOfDay && k.Weekdays < 1<<7
+}
+
+func (k *Calendar) code(c *state.Codec) {
+	c.Values(&k.Name, &k.OpeningCall, &k.Continuous, &k.ClosingCall, &k.Close, &k.Weekdays, &k.Every)
+	if c.LongText(&k.Holidays); c.Reading && !k.valid() {
+		c.Fail("calendar %q", k.Name)
+	}
+}
+
+// PhaseAt gives the calendar's phase at a time, and when that phase began. Times are ns since the
+// Unix epoch.
+func (k *Calendar) PhaseAt(now int64, zone *time.Location) (phase TradingPhase, since int64) {
+	phases := [...]TradingPhase{PhaseClosed, PhaseClosingCall, PhaseContinuous, PhaseOpeningCall}
+	year, month, day := time.Unix(0, now).In(zone).Date()
+	for back := range daysBack {
+		date := time.Date(year, month, day-back, 12, 0, 0, 0, time.UTC)
+		if k.Weekdays != 0 && k.Weekdays>>date.Weekday()&1 == 0 ||
+			k.Holidays != "" && strings.Contains(k.Holidays, date.Format(time.DateOnly)) {
+			continue
+		}
+		for i, at := range [...]int64{k.Close, k.ClosingCall, k.Continuous, k.OpeningCall} {
+			if k.Every != 0 {
+				since = ((now/second/k.Every-int64(back))*k.Every + at) * second
+			} else {
+				since = time.Date(year, month, day-back, 0, 0, int(at), 0, zone).UnixNano()
+			}
+			if since <= now {
+				return phases[i], since
+			}
+		}
+	}
+	return PhaseClosed, 1
+}
+
+// CalendarChange is the Record that adds, changes or removes a calendar. A change holds from the
+// next point of the new calendar that is later than the last one applied.
+type CalendarChange struct {
+	Calendar
+	Op Op `record:"op"`
+}
+
+func (m *Market) findCalendar(name string) (at int, found bool) {
+	return slices.BinarySearchFunc(m.venue.calendars, name, func(k Calendar, name string) int { return strings.Compare(k.Name, name) })
+}
+
+func (r CalendarChange) check(m *Market) Preview {
+	_, exists := m.findCalendar(r.Name)
+	why := r.Op.fault(exists)
+	switch {
+	case why != NoReason:
+	case r.Op == OpRemove:
+		for number, v := range m.venue.of {
+			if v.calendar == r.Name && !m.ref.Instruments[number].Retired {
+				why = CalendarInUse
+			}
+		}
+	case r.Name == "" || !isWord(r.Name, MaxName) || !r.valid():
+		why = CalendarInvalid
+	case !exists && len(m.venue.calendars) >= MaxCalendars:
+		why = CalendarsFull
+	}
+	return Preview{Reason: why}
+}
+
+func (r CalendarChange) apply(m *Market) Reason {
+	all := &m.venue.calendars
+	switch at, exists := m.findCalendar(r.Name); {
+	case r.Op == OpRemove:
+		*all = slices.Delete(*all, at, at+1)
+	case !exists:
+		*all = slices.Insert(*all, at, r.Calendar)
+	case (*all)[at] == r.Calendar:
+		return NoReason
+	default:
+		(*all)[at] = r.Calendar
+	}
+	m.changed(OfCalendar, 0, r.Name)
+	return NoReason
+}
+
+// Calendars lists all calendars by name.
+func (m *Market) Calendars() []Calendar { return slices.Clone(m.venue.calendars) }
+
+// AppendPhaseCommands appends the commands that are due at a time: points of calendars, ends of
+// calls, and indications. A leader calls it several times a second, and proposes them. A command
+// that is proposed twice changes nothing. secret is a random number that the leader keeps: the
+// random ends of calls are drawn from it. It takes time in proportion to the instruments.
+func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Location, secret uint64) []Command {
+	var points [MaxCalendars]struct {
+		phase TradingPhase
+		since int64
+	}
+	for i := range m.venue.calendars {
+		points[i].phase, points[i].since = m.venue.calendars[i].PhaseAt(now, zone)
+	}
+	for i, v := range m.venue.of {
+		number := uint16(i)
+		if v.calendar == "" && !v.phase.IsCall() || v.step != noStep || m.ref.Instruments[i].Retired {
+			continue
+		}
+		isOver := func(end int64) bool {
+			return now >= end+int64(state.HashWords(secret, uint64(i), uint64(end))%uint64(v.RandomEndSeconds*second+1))
+		}
+		at, has := m.findCalendar(v.calendar)
+		switch {
+		case has && points[at].since > v.point && (!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):
+			dst = append(dst, Command{Kind: SetPhase, Instrument: number, Code: byte(points[at].phase), Expire: points[at].since})
+		case !v.phase.IsCall() || !m.live(number):
+		case v.endsAt != 0 && isOver(v.endsAt):
+			dst = append(dst, Command{Kind: CallTimer, Instrument: number, Expire: v.endsAt})
+		case v.indicationDue(now):
+			dst = append(dst, Command{Kind: CallTimer, Instrument: number})
+		}
+	}
+	return dst
+}

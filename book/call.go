@@ -1,0 +1,202 @@
+package book
+
+import (
+	"exchange/book/internal/auction"
+	"exchange/book/internal/levels"
+)
+
+// In a call, limit orders rest in the book, which may cross. Market orders are held in a ladder of
+// their own. So are on-close orders until the closing call begins. Held orders are not shown.
+
+// forAuction tells whether orders of a time in force trade only in an auction.
+func forAuction(tif TimeInForce) bool { return tif == OnOpen || tif == OnClose }
+
+// bindsToAuction is forAuction for a time in force that a request names, which may be any.
+func (m *Market) bindsToAuction(tif TimeInForce) bool {
+	return tif >= OnOpen && m.day.behaviour >= VenueBehaviour
+}
+
+// knowsTIF tells whether the rules in force have a time in force.
+func (m *Market) knowsTIF(tif TimeInForce) bool {
+	return tif < timesInForce || tif <= OnClose && m.day.behaviour >= VenueBehaviour
+}
+
+// collects tells whether an order that comes in now waits for an auction.
+func (m *Market) collects(instrument uint16, tif TimeInForce) bool {
+	return m.venue.of[instrument].phase != PhaseContinuous || tif == OnClose
+}
+
+// phaseFault is why an instrument's phase takes no such order, or no such replacement.
+func (m *Market) phaseFault(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
+	switch v := m.venue.of[instrument]; {
+	case v.frozen():
+		return AuctionUnderWay
+	case v.phase == PhaseClosed:
+		return InstrumentClosed
+	case tif == OnOpen && v.phase != PhaseOpeningCall:
+		return OpeningCallOnly
+	case v.phase.IsCall() && (!livesOn(tif) || minimum != 0 || conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
+		return NotInCall
+	}
+	return NoReason
+}
+
+// entryPhaseFault is phaseFault for an Enter. A market order needs room if it is held.
+func (m *Market) entryPhaseFault() Reason {
+	c := m.cmd
+	if !m.collects(c.Instrument, c.TIF) && !forAuction(c.TIF) && !m.venue.of[c.Instrument].frozen() {
+		return NoReason
+	}
+	switch why := m.phaseFault(c.Instrument, c.TIF, c.Conditions, c.MinQty); {
+	case forAuction(c.TIF) && (stops.has(c.Type) || c.MinQty != 0 || c.Conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
+		return UnsupportedOrder
+	case why != NoReason:
+		return why
+	case int(m.counters.resting) >= m.most || !m.orders.HasRoom():
+		return BookFull
+	case m.placesUsed(c.Session):
+		return ShareOfOrdersFull
+	}
+	return NoReason
+}
+
+// held tells whether an order that lies in a ladder waits for an auction outside the book.
+func (m *Market) held(slot uint32) bool {
+	return m.orders.Level(m.order(slot).Level).Ladder >= levels.AtMarket
+}
+
+// collect puts an order where it waits for its auction.
+func (m *Market) collect(slot uint32) {
+	o := m.order(slot)
+	v, ladder, price := m.venue.of[o.Instrument], restingLadder(o), o.Price
+	switch {
+	case o.tif() == OnClose && v.phase != PhaseClosingCall:
+		ladder, price = levels.ForClose+o.Side, 0
+	case o.Price == 0:
+		ladder = levels.AtMarket + o.Side
+	}
+	switch {
+	case !m.orders.HasRoom() && m.orders.LevelAt(o.Instrument, ladder, price) == 0:
+		m.drop(slot, BookFull)
+	case ladder < levels.AtMarket:
+		m.restAndShow(slot)
+	default:
+		if !m.holdsOrders(o.Instrument) {
+			v.valuation = m.likelyPrice(o.Instrument, o.side()) * m.ref.Instruments[o.Instrument].Tick
+		}
+		m.place(slot, ladder, 0)
+	}
+}
+
+func (m *Market) holdsOrders(instrument uint16) bool {
+	l := m.orders.Of(instrument)
+	return l[levels.AtMarket].Best|l[levels.AtMarket+1].Best|l[levels.ForClose].Best|l[levels.ForClose+1].Best != 0
+}
+
+// firstHeld is the first order in a pair of ladders, buys before sells; 0: both are empty.
+func (m *Market) firstHeld(instrument uint16, pair uint8) uint32 {
+	ladders := m.orders.Of(instrument)
+	if slot := m.orders.First(&ladders[pair]); slot != 0 {
+		return slot
+	}
+	return m.orders.First(&ladders[pair+1])
+}
+
+// release takes a held order out of its ladder, and collects it again at a price, as the newest
+// order there. An order that is to end anyway ends, since a sweep may have passed its new place.
+func (m *Market) release(slot uint32, price int64) {
+	if why := m.ending(slot); why != NoReason {
+		m.end(slot, why, nil)
+		return
+	}
+	m.withdraw(slot)
+	m.counters.ref++
+	o := m.order(slot)
+	o.Ref, o.Price = m.counters.ref, price
+	m.collect(slot)
+}
+
+// auctionPrice is what would trade if the call ended now. It takes time in proportion to the prices
+// at which something can trade.
+func (m *Market) auctionPrice(instrument uint16) auction.Result {
+	ladders := m.orders.Of(instrument)
+	var sides [2]auction.Side
+	for side := range uint8(2) {
+		other, curve := m.orders.Level(ladders[1-side].Best), m.venue.curves[side][:0]
+		meetsAll := ladders[levels.AtMarket+1-side].Best != 0
+		for level := ladders[side].Best; level != 0; level = m.orders.Level(level).Worse {
+			l := m.orders.Level(level)
+			if !meetsAll && (other.Price == 0 || levels.KeyOf(side, l.Price) > levels.KeyOf(side, other.Price)) {
+				break
+			}
+			curve = append(curve, auction.Level{Price: l.Price, Qty: l.Qty})
+		}
+		m.venue.curves[side] = curve
+		sides[side] = auction.Side{Market: m.marketQty(instrument, Side(side)), Limits: curve}
+	}
+	return auction.Price(sides[Buy], sides[Sell], m.referencePrice(instrument))
+}
+
+// marketQty is the quantity of a side's market orders in a call.
+func (m *Market) marketQty(instrument uint16, side Side) int64 {
+	return m.orders.Level(m.orders.Of(instrument)[levels.AtMarket+side].Best).Qty
+}
+
+// Indication is the result that an auction would have: the Price in ticks, the Volume in lots, and
+// the buys less the sells at that price as Surplus. All is 0 if nothing would trade.
+type Indication auction.Result
+
+// Indication is what was published last about an instrument's call.
+func (m *Market) Indication(instrument uint16) Indication {
+	return Indication(m.venue.of[instrument].indicated)
+}
+
+// Indication is that of an Indicated or an Uncrossed.
+func (e *Event) Indication() Indication { return Indication{e.Price, e.Qty, e.Leaves} }
+
+// indicate publishes the price that the auction would have, at most once a second.
+func (m *Market) indicate(number uint16) {
+	v := m.venue.of[number]
+	if !v.indicationDue(m.counters.time) {
+		return
+	}
+	result, first := m.auctionPrice(number), v.indicatedAt == 0
+	if v.changed, v.indicatedAt = 0, m.counters.time; first || result != v.indicated {
+		v.indicated = result
+		m.auctionEvent(Indicated, 'I', number, result)
+	}
+}
+
+func (v *tradingDay) indicationDue(now int64) bool {
+	return v.changed != 0 && (v.indicatedAt == 0 || now-v.indicatedAt >= second)
+}
+
+func (m *Market) auctionEvent(kind EventKind, feed byte, number uint16, r auction.Result) *Event {
+	e := m.event(kind)
+	e.Instrument, e.Code, e.Price, e.Qty, e.Leaves = number, m.venue.of[number].cross(), r.Price, r.Volume, r.Surplus
+	m.onFeed(e, feed)
+	return e
+}
+
+// The Codes of the events of an auction, also of its fills. They are ITCH's cross types.
+const (
+	OpeningCross  byte = 'O'
+	ClosingCross  byte = 'C'
+	IntradayCross byte = 'H'
+)
+
+func (v *tradingDay) cross() byte {
+	switch v.phase {
+	case PhaseOpeningCall:
+		return OpeningCross
+	case PhaseClosingCall:
+		return ClosingCross
+	}
+	return IntradayCross
+}
+
+// HeldOrders appends the side's orders that wait for an auction outside the book: the market orders
+// of the call, then the on-close orders whose call has not begun.
+func (m *Market) HeldOrders(instrument uint16, side Side, dst []RestingOrder) []RestingOrder {
+	return m.ordersIn(instrument, levels.ForClose+uint8(side), m.ordersIn(instrument, levels.AtMarket+uint8(side), dst))
+}

@@ -1,0 +1,157 @@
+package book
+
+import (
+	"cmp"
+	"math/bits"
+
+	"exchange/book/internal/auction"
+	"exchange/book/internal/risk"
+)
+
+// referencePrice is an instrument's last price, or else that of its listing, on the nearest tick;
+// 0: it has neither.
+func (m *Market) referencePrice(number uint16) int64 {
+	if last := m.ref.Instruments[number].Day.Last; last != 0 {
+		return last
+	}
+	return m.nearestTick(number, m.ref.Entries[number].Before.Last)
+}
+
+// nearestTick converts a price in units, or the price of the listing in place of 0.
+func (m *Market) nearestTick(number uint16, price int64) int64 {
+	l := &m.ref.Instruments[number]
+	if price = cmp.Or(price, m.ref.Entries[number].ReferencePrice); price == 0 {
+		return 0
+	}
+	return min(max((price+l.Tick/2)/l.Tick, 1), l.MaxPrice)
+}
+
+// Bands are an instrument's price ranges in ticks, edges included. A range that is not set is from
+// 0 to math.MaxInt64.
+type Bands struct {
+	// Reference is the last price, or else that of the listing; 0: there is none.
+	Reference int64
+	// A trade outside the corridors begins a volatility call.
+	CorridorLow, CorridorHigh int64
+	// A sell below CollarLow is refused, and so is a buy above CollarHigh.
+	CollarLow, CollarHigh int64
+}
+
+// Bands gives an instrument's price ranges as they are now.
+func (m *Market) Bands(instrument uint16) Bands {
+	corridor, collar := m.corridor(instrument), m.collar(instrument)
+	return Bands{m.referencePrice(instrument), corridor.Low, corridor.High, collar.Low, collar.High}
+}
+
+// corridor has the prices that are inside both the dynamic and the static corridor.
+func (m *Market) corridor(number uint16) risk.Band {
+	v := m.venue.of[number]
+	band := risk.Around(m.referencePrice(number), v.DynamicCorridor, 0)
+	if v.StaticCorridor != 0 {
+		band = band.And(risk.Around(m.nearestTick(number, v.static), v.StaticCorridor, 0))
+	}
+	return band
+}
+
+func (m *Market) collar(number uint16) risk.Band {
+	v := m.venue.of[number]
+	return risk.Around(m.referencePrice(number), v.Collar, v.CollarTicks)
+}
+
+// collarOf has the prices that the collar allows a side.
+func (m *Market) collarOf(number uint16, side Side) risk.Band {
+	if side == Buy {
+		return risk.Band{High: m.collar(number).High}
+	}
+	return risk.Band{Low: m.collar(number).Low, High: risk.Any.High}
+}
+
+// reach says at which prices an incoming order may trade. It is fixed before the order's first
+// trade.
+type reach struct {
+	corridor, collar risk.Band
+	reference        int64
+}
+
+func (r *reach) has(price int64) bool { return r.corridor.Has(price) && r.collar.Has(price) }
+
+// reachOf is that of an order. The collar of a limit order was checked at its entry.
+func (m *Market) reachOf(o *order) reach {
+	r := reach{corridor: risk.Any, collar: risk.Any}
+	if m.venue.of[o.Instrument].limited {
+		r.corridor, r.reference = m.corridor(o.Instrument), m.referencePrice(o.Instrument)
+		if unpriced.has(o.typ()) {
+			r.collar = m.collarOf(o.Instrument, o.side())
+		}
+	}
+	return r
+}
+
+// stopAt stops an incoming order at a price beyond its reach. It gives the reason if the order
+// ends.
+func (m *Market) stopAt(slot uint32, price int64, r *reach) Reason {
+	o := m.order(slot)
+	number := o.Instrument
+	if !r.collar.Has(price) {
+		return m.outsideCollar(number, o.side(), r.collar)
+	}
+	m.beginCall(number, PhaseVolatilityCall, m.counters.time+m.venue.of[number].callLength())
+	if m.showCorridor(number, r.reference, r.corridor); rests(o.typ(), o.tif()) {
+		return NoReason
+	}
+	return CallBegan
+}
+
+func (m *Market) outsideCollar(number uint16, side Side, collar risk.Band) Reason {
+	return m.breach(OutsideCollar, [...]int64{Buy: collar.High, Sell: collar.Low}[side]*m.ref.Instruments[number].Tick)
+}
+
+// extensions are the reasons for which a call was extended, as bits.
+type extensions uint8
+
+const (
+	forPrice extensions = 1 << iota
+	forMarketOrders
+	forOperator
+)
+
+func (x extensions) count() int { return bits.OnesCount8(uint8(x)) }
+
+// extend extends a call that would end with a result, and tells whether it did.
+func (m *Market) extend(number uint16, r auction.Result) bool {
+	v := m.venue.of[number]
+	endsAt := m.counters.time + cmp.Or(v.ExtensionSeconds*second, v.callLength())
+	switch {
+	case v.extended&forOperator != 0:
+		return true
+	case v.extended&forPrice == 0 && r.Price != 0 && !m.corridor(number).Has(r.Price):
+		v.extended |= forPrice
+	case v.extended&forMarketOrders == 0 && max(m.marketQty(number, Buy), m.marketQty(number, Sell)) > r.Volume:
+		v.extended |= forMarketOrders
+	case r.Price != 0 && !risk.Around(m.referencePrice(number), v.WideCorridor, 0).Has(r.Price):
+		v.extended, endsAt = v.extended|forOperator, 0
+	default:
+		return false
+	}
+	v.endsAt = endsAt
+	m.showCorridor(number, m.referencePrice(number), m.corridor(number))
+	return true
+}
+
+// showCorridor publishes the corridor that has begun a volatility call, or that of an extension.
+func (m *Market) showCorridor(number uint16, reference int64, band risk.Band) {
+	v, e := m.venue.of[number], m.event(CallTimed)
+	e.Instrument, e.Code, e.Price = number, v.cross(), reference
+	e.LastPrice, e.StopPrice = band.Low, min(band.High, m.ref.Instruments[number].MaxPrice)
+	e.Qty, e.Notional = int64(v.extended.count()), v.endsAt
+	m.onFeed(e, 'J')
+}
+
+// CallTiming is what a CallTimed says. Prices are in ticks. EndsAt is the call's earliest end, ns
+// since the Unix epoch; 0: only an operator ends it.
+type CallTiming struct{ Reference, Low, High, Extensions, EndsAt int64 }
+
+// CallTiming is that of a CallTimed.
+func (e *Event) CallTiming() CallTiming {
+	return CallTiming{e.Price, e.LastPrice, e.StopPrice, e.Qty, e.Notional}
+}

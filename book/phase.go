@@ -1,0 +1,202 @@
+package book
+
+import "cmp"
+
+// An instrument is in one phase. A halt lies over the phase, and does not change it. A call ends
+// in these steps:
+//
+//  1. SetPhase or CallTimer says that its end is due.
+//  2. Unless an operator asked, the call may be extended (corridor.go).
+//  3. The price and the fills are fixed, and go out in pieces (uncross.go).
+//  4. The next phase begins.
+
+// TradingPhase is the phase of an instrument. It is PhaseContinuous until a SetPhase.
+type TradingPhase uint8
+
+const (
+	PhaseContinuous TradingPhase = iota
+	PhaseClosed
+	PhaseOpeningCall
+	PhaseClosingCall
+	// PhaseIntradayCall is an operator's call, or the one that ends a halt.
+	PhaseIntradayCall
+	// PhaseVolatilityCall begins when a trade would be outside a corridor. SetPhase cannot set it.
+	PhaseVolatilityCall
+	tradingPhases
+)
+
+// IsCall tells whether orders are collected for an auction.
+func (p TradingPhase) IsCall() bool { return p >= PhaseOpeningCall }
+
+func (p TradingPhase) String() string {
+	return [...]string{"continuous", "closed", "opening call", "closing call", "intraday call", "volatility call",
+		"unknown phase"}[min(p, tradingPhases)]
+}
+
+// TradingPhase is that of the instrument of a TradingStateChanged, and Halted tells whether a halt
+// lies over it. The Code is 'H' both for a halt and for PhaseClosed.
+func (e *Event) TradingPhase() TradingPhase { return TradingPhase(e.Seconds) }
+func (e *Event) Halted() bool {
+	return e.Code == 'H' && (e.TradingPhase() != PhaseClosed || e.RefTag == haltedWhileClosed)
+}
+
+const haltedWhileClosed = 1
+
+// showPhase adds the phase to a TradingStateChanged whose Code says whether there is a halt.
+func (m *Market) showPhase(e *Event) {
+	phase := m.venue.of[e.Instrument].phase
+	switch e.Seconds = uint16(phase); {
+	case e.Code == 'H' && phase == PhaseClosed:
+		e.RefTag = haltedWhileClosed
+	case e.Code == 'H':
+	case phase == PhaseClosed:
+		e.Code = 'H'
+	case phase == PhaseVolatilityCall:
+		e.Code = 'P'
+	case phase.IsCall():
+		e.Code = 'Q'
+	}
+}
+
+// PhaseStatus is where an instrument is in its day.
+type PhaseStatus struct {
+	Phase TradingPhase
+	// EndsAt is the earliest end of a call that has a timer, ns since the Unix epoch; 0: none.
+	EndsAt     int64
+	Extensions int
+	// NeedsOperator: the price is beyond the wide corridor, so only an operator ends the call.
+	NeedsOperator bool
+	// Uncrossing: the price is fixed, and the instrument is frozen until the fills are out.
+	Uncrossing bool
+}
+
+// PhaseStatus gives the phase of an instrument. Instrument tells whether it is halted.
+func (m *Market) PhaseStatus(instrument uint16) PhaseStatus {
+	v := m.venue.of[instrument]
+	return PhaseStatus{v.phase, v.endsAt, v.extended.count(), v.extended&forOperator != 0, v.frozen()}
+}
+
+// live tells whether the market is open and an instrument is not halted.
+func (m *Market) live(instrument uint16) bool {
+	return m.phase == 'Q' && m.ref.Instruments[instrument].State == 'T'
+}
+
+// phaseOfCommand is the tradingDay that a SetPhase or CallTimer is about; nil: it changes nothing.
+func (m *Market) phaseOfCommand() *tradingDay {
+	if n := m.cmd.Instrument; m.day.behaviour >= VenueBehaviour && m.ref.Has(n) && !m.ref.Instruments[n].Retired {
+		return m.venue.of[n]
+	}
+	return nil
+}
+
+// setPhase follows a point of the calendar, or an operator.
+func (m *Market) setPhase() {
+	v, number, to, point := m.phaseOfCommand(), m.cmd.Instrument, TradingPhase(m.cmd.Code), m.cmd.Expire
+	byOperator := point == 0
+	if v == nil || to >= PhaseVolatilityCall || !byOperator && (point <= v.point || v.calendar == "" || v.step != noStep) {
+		return
+	}
+	m.finishStep(v)
+	v.point = max(v.point, point)
+	switch {
+	case to == v.phase && v.endsAt == 0 && v.extended == 0:
+	case to.IsCall():
+		m.beginCall(number, to, 0)
+	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator: // the timer ends it
+	case v.phase.IsCall():
+		m.endCall(number, to, byOperator)
+	case to == PhaseContinuous && (!m.live(number) || m.auctionPrice(number).Volume > 0):
+		m.beginCall(number, PhaseOpeningCall, 0) // a close during a halt may have left the book crossed
+		m.endCall(number, to, byOperator)
+	default:
+		m.leaveWithoutAuction(number, to)
+	}
+}
+
+// callTimer ends a call whose time is over, or indicates its price.
+func (m *Market) callTimer() {
+	switch v, c := m.phaseOfCommand(), m.cmd; {
+	case v == nil || !v.phase.IsCall() || v.step != noStep || !m.live(c.Instrument):
+	case c.Expire == 0:
+		m.indicate(c.Instrument)
+	case c.Expire == v.endsAt && m.counters.time >= v.endsAt:
+		m.endCall(c.Instrument, v.next, false)
+	}
+}
+
+// enterPhase changes the phase, and publishes it.
+func (m *Market) enterPhase(number uint16, to TradingPhase) {
+	v, l := m.venue.of[number], &m.ref.Instruments[number]
+	if was := v.phase; to != was {
+		if v.phase = to; !l.Retired {
+			m.tradingState(number, l.State)
+		}
+	}
+}
+
+// beginCall begins a call, or turns one call into another. Continuous trading follows at endsAt,
+// unless that is 0.
+func (m *Market) beginCall(number uint16, phase TradingPhase, endsAt int64) {
+	v := m.venue.of[number]
+	v.endsAt, v.next, v.extended, v.changed, v.indicatedAt = endsAt, PhaseContinuous, 0, 1, 0
+	m.enterPhase(number, phase)
+	if v.postOnly > 0 {
+		m.sweep(sweep{whose: ofPostOnly, instrument: number, why: CallBegan})
+	}
+	if phase == PhaseClosingCall {
+		m.beginStep(number, joining)
+	}
+}
+
+// endCall ends a call whose end is due, if it can.
+func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
+	v := m.venue.of[number]
+	switch live := m.live(number); {
+	case !live && next == PhaseClosed:
+		m.leaveWithoutAuction(number, next)
+		return
+	case !live:
+		v.next, v.endsAt = next, max(m.counters.time, 1)
+		return
+	case next == PhaseClosed && v.phase != PhaseClosingCall:
+		m.beginCall(number, PhaseClosingCall, 0)
+		m.finishStep(v)
+	}
+	v.next = next
+	if result := m.auctionPrice(number); byOperator || !m.extend(number, result) {
+		m.uncross(number, result)
+	}
+}
+
+// leaveWithoutAuction goes to the next phase, and cancels the orders that needed the auction.
+func (m *Market) leaveWithoutAuction(number uint16, next TradingPhase) {
+	v := m.venue.of[number]
+	v.next, v.endsAt, v.extended = next, 0, 0
+	m.beginStep(number, releasing)
+}
+
+// resume ends a halt. An instrument with a calendar or with calls of its own reopens by a call.
+func (m *Market) resume(number uint16) {
+	v := m.venue.of[number]
+	switch reopens := v.calendar != "" || v.hasCalls(); {
+	case v.frozen():
+	case v.endsAt != 0:
+		v.endsAt = m.counters.time + v.callLength()
+	case v.phase == PhaseContinuous && reopens:
+		m.ref.Instruments[number].State = 'T'
+		m.beginCall(number, PhaseIntradayCall, m.counters.time+v.callLength())
+		return
+	}
+	m.tradingState(number, 'T')
+}
+
+// DefaultCallSeconds is the length of a call with a timer, if InstrumentLimits has none.
+const DefaultCallSeconds = 120
+
+func (l *InstrumentLimits) callLength() int64 {
+	return cmp.Or(l.CallSeconds, DefaultCallSeconds) * second
+}
+
+func (l *InstrumentLimits) hasCalls() bool {
+	return l.DynamicCorridor|l.StaticCorridor|l.WideCorridor|l.CallSeconds != 0
+}

@@ -1,0 +1,264 @@
+package book
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+
+	"exchange/book/internal/clientid"
+	"exchange/book/internal/levels"
+	"exchange/book/internal/trades"
+)
+
+// KeptTrades is how many of the day's newest trades the market keeps.
+const KeptTrades = trades.Kept
+
+// Correction is the Code of the events of a correction: TradeCancelled, and the Filled that follow.
+const Correction byte = 'G'
+
+// Trade is a trade of the day. The arrays are by Side.
+type Trade struct {
+	Match uint64
+	// Time is in ns since the Unix epoch, Price in ticks, Qty in lots.
+	Time, Price, Qty int64
+	Instrument       uint16
+	// Code is that of its Filled events: 0, a cross type or Correction. Resting is the side whose
+	// event has Resting.
+	Code      byte
+	Resting   Side
+	OrderIDs  [2]uint64
+	ClientIDs [2]ClientID
+	Sessions  [2]uint16
+	Cancelled bool
+}
+
+func exportedTrade(t *trades.Trade) Trade {
+	return Trade{t.Match, t.Time, t.Price, int64(t.Qty), t.Instrument, t.Code, Side(t.Resting), t.Orders,
+		[2]ClientID{ClientID(t.ClientIDs[Buy]), ClientID(t.ClientIDs[Sell])}, t.Sessions, t.Cancelled != 0}
+}
+
+// TradesFrom appends up to n of the kept trades whose match numbers are at least from, oldest
+// first. whole is false if the day has such trades that are no longer kept.
+func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole bool) {
+	s := &m.venue.trades
+	for i := s.From(from); i < s.Len() && n > 0; i, n = i+1, n-1 {
+		dst = append(dst, exportedTrade(s.At(i)))
+	}
+	return dst, !s.Dropped(max(from, s.Before+1))
+}
+
+// countTrade gives a trade its match number and keeps it. The caller then updates the orders and
+// the instrument's statistics.
+func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code byte) {
+	m.counters.match++
+	m.counters.trades++
+	m.counters.volume += uint64(qty)
+	if m.day.behaviour < VenueBehaviour {
+		return
+	}
+	s := &m.venue.trades
+	t := s.Next()
+	if day := &m.ref.Instruments[resting.Instrument].Day; day.Trades == 0 {
+		s.Older[resting.Instrument] = trades.Prices{Last: day.Last, LastQty: day.LastQty}
+	}
+	t.Match, t.Time, t.Price, t.Qty = m.counters.match, m.counters.time, price, qty
+	t.Instrument, t.Code, t.Resting, t.Cancelled = resting.Instrument, code, resting.Side, 0
+	for _, o := range [2]*order{resting, other} {
+		t.Orders[o.Side&1], t.ClientIDs[o.Side&1], t.Sessions[o.Side&1] = o.ID, o.Name, o.Session
+	}
+	m.movePositions(t, 1)
+}
+
+// movePositions moves the positions and traded values by a trade (sign 1), or back (sign -1).
+func (m *Market) movePositions(t *trades.Trade, sign int64) {
+	l := &m.ref.Instruments[t.Instrument]
+	qty := int64(t.Qty) * l.Lot
+	value := m.money(t.Instrument, t.Price*l.Tick*qty)
+	for side, session := range t.Sessions {
+		participant := m.sessions.All[session].Participant
+		m.venue.accounts[participant].traded.Add(sign * value)
+		m.venue.of[t.Instrument].positions.Of(participant).Net += sign * qty * int64(1-2*side)
+	}
+}
+
+// TradeCancel is the Record that cancels a trade of the day, for good. With a Price or a Qty it is
+// a correction: a new trade of the same orders follows, under a new match number.
+type TradeCancel struct {
+	Match uint64 `record:"match"`
+	// Price and Qty are in the units of Decimals; 0: as it was. Qty cannot rise.
+	Price int64 `record:"price"`
+	Qty   int64 `record:"qty"`
+	// StoredTrade is needed only if the record without it is refused with TradeNotKept.
+	StoredTrade
+}
+
+// StoredTrade is what the market no longer knows of a trade. The sender reads it from the day's
+// stored events. Prices are in ticks, and quantities in lots.
+type StoredTrade struct {
+	Instrument   uint16 `record:"instrument"`
+	TradePrice   int64  `record:"trade_price"`
+	TradeQty     int64  `record:"trade_qty"`
+	BuyOrder     uint64 `record:"buy_order"`
+	SellOrder    uint64 `record:"sell_order"`
+	BuySession   uint16 `record:"buy_session"`
+	SellSession  uint16 `record:"sell_session"`
+	BuyClientID  string `record:"buy_client_id"`
+	SellClientID string `record:"sell_client_id"`
+	// The rest sums up the instrument's other trades that are not cancelled, up to the match number
+	// Through, the newest that the sender has read. If there is none, Open, High and Low are 0, and
+	// Last is the previous close.
+	Through uint64 `record:"through"`
+	Open    int64  `record:"open"`
+	High    int64  `record:"high"`
+	Low     int64  `record:"low"`
+	Last    int64  `record:"last"`
+	LastQty int64  `record:"last_qty"`
+}
+
+// trade is the record's trade, or why it has none.
+func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
+	s := &m.venue.trades
+	t := s.Find(r.Match)
+	switch {
+	case slices.Contains(s.Cancels, r.Match):
+		return nil, TradeCancelledAlready
+	case t == nil && !s.Dropped(r.Match):
+		return nil, UnknownTrade
+	case t != nil && t.Match > s.Older[t.Instrument].Through:
+		return t, NoReason
+	case !m.ref.Has(r.Instrument) || r.Through < max(r.Match, s.Older[r.Instrument].Through):
+		return nil, TradeNotKept
+	case !r.fits(m) || t != nil && t.Instrument != r.Instrument:
+		return nil, MalformedRecord
+	case t != nil:
+		return t, NoReason
+	}
+	return &trades.Trade{Match: r.Match, Price: r.TradePrice, Qty: uint32(r.TradeQty), Instrument: r.Instrument,
+		Orders: [2]uint64{r.BuyOrder, r.SellOrder}, Sessions: [2]uint16{r.BuySession, r.SellSession},
+		ClientIDs: [2]clientid.ID{clientid.ID(idOf(r.BuyClientID)), clientid.ID(idOf(r.SellClientID))}}, NoReason
+}
+
+// fits tells whether the instrument can have had such a trade.
+func (s *StoredTrade) fits(m *Market) bool {
+	l := &m.ref.Instruments[s.Instrument]
+	return s.Through <= m.counters.match && min(s.TradePrice, s.TradeQty) > 0 && min(s.Low, s.Last, s.LastQty) >= 0 &&
+		max(s.TradePrice, s.High, s.Last) <= l.MaxPrice && s.Low <= s.Open && s.Open <= s.High &&
+		s.TradeQty <= l.MaxQty && uint64(s.TradeQty) <= l.Day.Volume && l.Day.Trades > 0 &&
+		(l.Day.NotionalHi > 0 || uint64(s.TradePrice*s.TradeQty) <= l.Day.NotionalLo) &&
+		min(s.BuySession, s.SellSession) > 0 && int(max(s.BuySession, s.SellSession)) <= m.NumSessions()
+}
+
+func (r TradeCancel) check(m *Market) Preview {
+	t, why := r.trade(m)
+	if why != NoReason {
+		return Preview{Reason: why}
+	}
+	switch l := &m.ref.Instruments[t.Instrument]; {
+	case m.phase == 'C':
+		why = MarketClosed // the feed has ended
+	case m.ref.Current(t.Instrument) != t.Instrument:
+		why = TradeOfOldRevision
+	case len(m.venue.trades.Cancels) >= trades.MaxCancels:
+		why = TradeCancelsFull
+	case r.Price < 0 || r.Price > MaxFeedPrice:
+		why = PriceOutOfRange
+	case r.Price%l.Tick != 0:
+		why = PriceOffTick
+	case r.Qty < 0 || r.Qty > int64(t.Qty)*l.Lot:
+		why = QuantityOutOfRange
+	case r.Qty%l.Lot != 0:
+		why = QuantityOffLot
+	}
+	return Preview{Reason: why}
+}
+
+func (r TradeCancel) apply(m *Market) Reason {
+	s := &m.venue.trades
+	found, _ := r.trade(m)
+	found.Cancelled, s.Cancels = 1, append(s.Cancels, r.Match)
+	t, code := *found, byte(0)
+	if r.Price|r.Qty != 0 {
+		code = Correction
+	}
+	if older := &s.Older[t.Instrument]; t.Match <= older.Through || s.Find(t.Match) == nil {
+		*older = trades.Prices{Through: r.Through, Open: r.Open, High: r.High, Low: r.Low, Last: r.Last, LastQty: r.LastQty}
+	}
+	m.uncount(&t)
+	m.reportTrade(TradeCancelled, 'B', &t, code, -1)
+	if l := &m.ref.Instruments[t.Instrument]; code == Correction {
+		m.retrade(&t, cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(uint32(r.Qty/l.Lot), t.Qty))
+	}
+	if v := m.venue.of[t.Instrument]; v.phase.IsCall() {
+		v.changed = 1 // the reference price may be another one
+	}
+	return NoReason
+}
+
+// uncount takes a cancelled trade out of the statistics and the positions. The market's own
+// counters never fall.
+func (m *Market) uncount(t *trades.Trade) {
+	m.movePositions(t, -1)
+	d, p := &m.ref.Instruments[t.Instrument].Day, m.venue.trades.PricesOf(t.Instrument)
+	d.Open, d.High, d.Low, d.Last, d.LastQty = p.Open, p.High, p.Low, p.Last, p.LastQty
+	d.Trades, d.Volume = d.Trades-1, d.Volume-uint64(t.Qty)
+	var borrow uint64
+	d.NotionalLo, borrow = bits.Sub64(d.NotionalLo, uint64(t.Price)*uint64(t.Qty), 0)
+	d.NotionalHi -= borrow
+}
+
+// retrade makes the new trade of a correction. It triggers no stop.
+func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
+	var pair [2]order
+	for side := range pair {
+		o := &pair[side]
+		o.ID, o.Name, o.Session, o.Instrument, o.Side = old.Orders[side], old.ClientIDs[side], old.Sessions[side], old.Instrument, uint8(side)
+	}
+	m.countTrade(&pair[old.Resting], &pair[1-old.Resting], price, qty, Correction)
+	m.ref.Instruments[old.Instrument].Traded(price, qty)
+	m.reportTrade(Filled, 'P', m.venue.trades.Find(m.counters.match), Correction, 1)
+	for i := len(m.out) - len(pair); i < len(m.out); i++ {
+		m.out[i].OldRef = old.Match
+	}
+}
+
+// reportTrade changes both orders by a trade (sign 1) or its cancel (sign -1), and tells their
+// owners. An order's filled and total quantity change alike, so nothing returns to the book.
+func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code byte, sign int64) {
+	qty := sign * int64(t.Qty)
+	for _, side := range [2]uint8{t.Resting, 1 - t.Resting} {
+		e := m.amend(kind, t, side, qty)
+		e.Code, e.LastPrice, e.LastQty, e.Match = code, t.Price, int64(t.Qty), t.Match
+		if e.Resting = side == t.Resting; e.Resting {
+			m.onFeed(e, feed)
+		}
+		m.send(e, t.Sessions[side])
+	}
+}
+
+// aboutEnded is aboutOver with the day's cancels and corrections of the order's trades.
+func (m *Market) aboutEnded(e *Event, over *clientid.Outcome) {
+	a := m.venue.trades.AdjustmentOf(over.ID)
+	e.aboutOver(over)
+	e.Qty, e.Cum, e.Notional = e.Qty+a.Qty, e.Cum+a.Qty, e.Notional+a.Notional
+}
+
+// amend adds a quantity to the fills of one of a trade's orders, and makes an event about the
+// order. Of an order that has ended without an outcome, the event has only what the trade knows.
+func (m *Market) amend(kind EventKind, t *trades.Trade, side uint8, qty int64) *Event {
+	id, session := t.Orders[side], t.Sessions[side]
+	if slot := m.orders.FindID(session, id); slot != 0 && int64(m.order(slot).cum())+qty >= 0 {
+		o := m.order(slot)
+		o.Qty, o.Notional = uint32(int64(o.Qty)+qty), o.Notional+qty*t.Price
+		return m.about(kind, slot)
+	}
+	e := m.event(kind)
+	if over := m.ids.OfOrder(id); over != nil && levels.KindOf(over.Kind).Session == session {
+		m.venue.trades.Adjust(id, qty, qty*t.Price)
+		m.aboutEnded(e, over)
+		e.Seconds, e.Flags = 0, 0
+	} else if qty > 0 {
+		e.Qty, e.Cum, e.Notional = qty, qty, qty*t.Price
+	}
+	e.Instrument, e.Side, e.OrderID, e.ClientID = t.Instrument, Side(side), id, ClientID(t.ClientIDs[side])
+	return e
+}

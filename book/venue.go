@@ -1,0 +1,153 @@
+package book
+
+import (
+	"exchange/book/internal/auction"
+	"exchange/book/internal/refdata"
+	"exchange/book/internal/risk"
+	"exchange/book/internal/state"
+	"exchange/book/internal/trades"
+)
+
+// venue is what VenueBehaviour adds to the state: phases (phase.go), calendars (calendar.go),
+// auctions (call.go, uncross.go), corridors (corridor.go), limits (risk.go) and the day's trades
+// (trade_cancel.go).
+type venue struct {
+	// of is by instrument. The revisions of an instrument share one element.
+	of        []*tradingDay
+	accounts  []account  // by participant
+	calendars []Calendar // by name
+	// working are the instruments whose step is not noStep. The first one gets the next piece.
+	working []uint16
+	trades  trades.Store
+	// breached is the value of the limit that has refused the command.
+	breached int64
+	// curves is memory for the price of an auction.
+	curves [2][]auction.Level
+}
+
+// tradingDay is an instrument's phase, with its rules and the positions in it.
+type tradingDay struct {
+	callState
+	InstrumentLimits
+	calendar  string
+	positions risk.Positions
+	// limited tells whether InstrumentLimits has a value. postOnly and auctionOnly count the open
+	// orders of these kinds. All three are derived.
+	limited               bool
+	postOnly, auctionOnly int
+}
+
+// callState is in snapshots as it lies in memory.
+type callState struct {
+	// point is the time of the calendar's last point that was applied. endsAt is when a call with
+	// a timer ends at the earliest; 0: it has none. indicatedAt is when it was indicated last.
+	point, endsAt, indicatedAt int64
+	// static is the centre of the static corridor, and valuation the price at which the held
+	// market orders count as open value. Both are in units, and 0 if there is none.
+	static, valuation int64
+	// indicated is what the feed knows. fixed is the result of the uncross that is under way, of
+	// which left lots are still to be filled.
+	indicated, fixed auction.Result
+	left             int64
+	// next is the phase that follows a call whose end is due.
+	phase, next TradingPhase
+	step        step
+	extended    extensions
+	// changed is 1 if the orders have changed since the call was indicated.
+	changed uint8
+	// spent is 1 for a side whose first order is an iceberg that has no peak left on the feed.
+	spent [2]uint8
+	_     uint8
+}
+
+// beginVenue starts to keep trades. Those before cannot be cancelled, and move no position.
+func (m *Market) beginVenue() {
+	m.venue.trades.NewDay(m.counters.match)
+	for number := range m.ref.Instruments {
+		d := &m.ref.Instruments[number].Day
+		m.venue.trades.Older[number] = trades.Prices{Through: m.counters.match, Open: d.Open, High: d.High, Low: d.Low,
+			Last: d.Last, LastQty: d.LastQty}
+	}
+}
+
+// renewVenue begins a day: positions and traded values are 0, and the last price is the close.
+func (m *Market) renewVenue() {
+	if m.day.behaviour < VenueBehaviour {
+		return
+	}
+	m.venue.trades.NewDay(m.counters.match)
+	for number := 1; number < len(m.venue.of); number++ {
+		v := m.venue.of[number]
+		v.static = m.ref.LastPrice(uint16(number)) // the newest revision comes last
+		if v.phase.IsCall() {                      // the new feed has no indication yet
+			v.changed, v.indicatedAt, v.indicated = 1, 0, auction.Result{}
+		}
+		for _, p := range v.positions.Held {
+			p.Net = 0
+		}
+	}
+	for i := range m.venue.accounts {
+		m.venue.accounts[i].traded = risk.Sum{}
+	}
+}
+
+// shareRevisions gives the revisions of each restored instrument one tradingDay.
+func (m *Market) shareRevisions() {
+	for number := 1; number < len(m.venue.of); number++ {
+		if next := m.ref.Entries[number].Next; next != 0 {
+			m.venue.of[next] = m.venue.of[number]
+		}
+	}
+}
+
+// codeVenue is the section of all but the trades.
+func (m *Market) codeVenue(c *state.Codec) {
+	t := &m.venue
+	for i := range state.Each[uint16](c, len(t.calendars), MaxCalendars, "calendars") {
+		state.Element(c, &t.calendars, i-1).code(c)
+	}
+	for number := 1; number < len(t.of); number++ {
+		if m.ref.Entries[number].Revision == 1 {
+			t.of[number].code(c, m.NumParticipants())
+		}
+	}
+	for number := 1; number <= m.NumParticipants(); number++ {
+		state.Value(c, &t.accounts[number].accountState)
+	}
+	for i := range state.Each[uint16](c, len(t.working), refdata.MaxNumbers, "auctions") {
+		number := state.Element(c, &t.working, i-1)
+		if state.Value(c, number); !m.ref.Has(*number) {
+			c.Fail("an auction of instrument %d", *number)
+		}
+	}
+	t.trades.CodeHead(c)
+}
+
+func (v *tradingDay) code(c *state.Codec, participants int) {
+	ruled := v.callState != callState{} || v.limited || v.calendar != ""
+	if c.Values(&ruled); ruled {
+		state.Value(c, &v.callState)
+		state.Value(c, &v.InstrumentLimits)
+		c.Values(&v.calendar)
+	}
+	if v.phase >= tradingPhases || v.next >= tradingPhases || v.step >= steps || !v.InstrumentLimits.valid() {
+		c.Fail("the phase or the limits of an instrument")
+	}
+	if !c.Reading {
+		for participant, p := range v.positions.Held {
+			state.Count[uint16](c, int(participant))
+			state.Value(c, &p.Net)
+		}
+		state.Count[uint16](c, 0)
+		return
+	}
+	v.limited = v.InstrumentLimits != InstrumentLimits{}
+	for participant := state.Count[uint16](c, 0); participant != 0; participant = state.Count[uint16](c, 0) {
+		if participant > participants {
+			c.Fail("a position of participant %d", participant)
+		}
+		state.Value(c, &v.positions.Of(uint16(participant)).Net)
+	}
+}
+
+func (m *Market) codeTrades(c *state.Codec) { m.venue.trades.Code(c, m.NumSessions()) }

@@ -1,0 +1,301 @@
+package book
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func oneOf(r *rand.Rand, words ...string) string { return words[r.IntN(len(words))] }
+
+// randomOrder is a story's line with an order of any type.
+func randomOrder(r *rand.Rand, session string, id int) string {
+	qty, price, stop := 1+r.IntN(12), 93+r.IntN(15), 95+r.IntN(11)
+	terms := strings.NewReplacer("P", fmt.Sprint(price), "S", fmt.Sprint(stop), "B", fmt.Sprint(qty*price)).Replace(oneOf(r,
+		"P", "P", "P", "P gtc", "P gtc", "P show=1", "P show=2", "P hidden", "P aon", "P post", "P ioc", "P fok", "P min=1", "market", "best", "best gtc",
+		"market budget=B fok", "market stop=S", "P stop=S", "market trail=2", "P on-open", "market on-open", "P on-close",
+		"P on-close show=1", "market on-close", "best on-close", "P aon on-close"))
+	return fmt.Sprintf("%s enter o%d %s %d@%s ABC", session, id, oneOf(r, "buy", "sell"), qty+1, terms)
+}
+
+func randomPhase(r *rand.Rand) string {
+	return "phase ABC " + oneOf(r, "continuous", "continuous", "continuous", "continuous", "closed", "opening", "opening", "closing", "intraday")
+}
+
+// openOrders lists the market's orders as venueOrders lists the naive ones.
+func openOrders(m *Market) (all []string) {
+	for _, side := range []Side{Buy, Sell} {
+		for _, o := range m.HeldOrders(1, side, m.WaitingOrders(1, side, m.RestingOrders(1, side, nil))) {
+			all = append(all, fmt.Sprint(text(&o.ClientID)+":", o.Open, o.Price, o.StopPrice))
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+func venueOrders(n *naiveVenue) (all []string) {
+	for _, o := range n.orders {
+		all = append(all, fmt.Sprint(text(&o.ClientID)+":", o.open, o.Price, o.StopPrice))
+	}
+	slices.Sort(all)
+	return all
+}
+
+func TestPhasesFollowTheNaiveRules(t *testing.T) {
+	seen := map[Reason]int{}
+	for seed := range uint64(25) {
+		r, s := rand.New(rand.NewPCG(seed, 13)), venueStory(t, 1000)
+		s.m.sweeps.sizes = sizes{piece: 1 + r.IntN(8), end: 1}
+		n := &naiveVenue{listed: 100, limits: InstrumentLimits{MaxQty: 12, MaxValue: 1250, Collar: 600, CollarTicks: 5, CallSeconds: 2,
+			DynamicCorridor: int64(r.IntN(4)) * 200, StaticCorridor: int64(r.IntN(3)) * 400, WideCorridor: 500}}
+		n.firms[1] = ParticipantLimits{MaxOpenOrders: 15, MaxDayValue: 30_000, MaxPosition: 70}
+		s.say("put instrument ABC tick=1 lot=1 reference=100")
+		answer(t, s.m, InstrumentRules{Name: "ABC", InstrumentLimits: n.limits}, 0)
+		answer(t, s.m, ParticipantRules{"FIRM", n.firms[1]}, 0)
+		for i := range 500 {
+			line := randomOrder(r, oneOf(r, "A", "B"), i)
+			switch k := r.IntN(100); {
+			case k < 6:
+				line = randomPhase(r)
+			case k < 20:
+				line = fmt.Sprint("leader ", s.now/second+1)
+			case k < 30 && len(n.orders) > 0:
+				o := n.orders[r.IntN(len(n.orders))]
+				line = fmt.Sprintf("%c cancel - %s", 'A'+o.Session-1, text(&o.ClientID))
+				n.take(o)
+			}
+			events := s.say(line)
+			n.fills, n.now = nil, s.m.Time()
+			for s.m.Unfinished() != 0 {
+				events = append(events, s.say("tick")...)
+			}
+			if words := strings.Fields(line); words[0] == "phase" {
+				n.setPhase(s.phase(words[2]))
+			} else if words[0] == "leader" && n.endsAt != 0 && n.endsAt <= int64(s.number(words[1]))*second {
+				n.timer()
+			} else if words[1] == "enter" {
+				c := s.command(words)
+				c.Time = n.now
+				n.enter(c)
+			}
+			var fills []string
+			for _, e := range events {
+				if seen[e.Reason]++; e.Kind == Filled {
+					fills = append(fills, fmt.Sprintf("%s %d@%d", text(&e.ClientID), e.LastQty, e.LastPrice))
+				} else if want, _ := n.price(); e.Kind == Indicated && e.Indication() != want {
+					t.Fatalf("seed %d, step %d: indicated is %+v, naive %+v", seed, i, e.Indication(), want)
+				}
+			}
+			is := fmt.Sprint(s.m.PhaseStatus(1).Phase, fills, openOrders(s.m), s.m.Position(1, 1).Net, s.m.Exposure(1).DayValue)
+			if want := fmt.Sprint(n.phase, n.fills, venueOrders(n), n.net[1], n.traded[1]); is != want {
+				t.Fatalf("seed %d, step %d, %s:\n%s\nnaive:\n%s", seed, i, line, is, want)
+			}
+		}
+	}
+	for _, why := range []Reason{InstrumentClosed, NotInCall, OpeningCallOnly, CallBegan, AuctionEnded, OutsideCollar, AboveMaxQty,
+		AboveMaxValue, AboveMaxOpenOrders, AboveMaxDayValue, AboveMaxPosition} {
+		if seen[why] == 0 {
+			t.Errorf("the flow never had %q", why)
+		}
+	}
+}
+
+// venueFlow has any command come between the pieces of auctions. A twin is restored now and then.
+type venueFlow struct {
+	*story
+	twin             *Market
+	feed             *feedBook
+	state            byte // of ABC on the feed
+	filled           [2]int64
+	commands, events []byte
+}
+
+func (f *venueFlow) do(c Command) {
+	events := f.apply(c)
+	c.Time = f.now
+	f.commands = c.AppendTo(f.commands)
+	if !slices.Equal(events, f.twin.Apply(&c, nil)) {
+		f.t.Fatalf("%s: the restored market has other events", brief(c))
+	}
+	for _, e := range events {
+		f.events = e.AppendTo(f.events)
+		f.follow(&e)
+	}
+	number, shown := f.instrument("ABC"), int64(0)
+	for _, o := range f.feed.orders {
+		shown += o.qty * o.price
+	}
+	for _, l := range f.m.Depth(number, Sell, 1000, f.m.Depth(number, Buy, 1000, nil)) {
+		shown -= l.Qty * l.Price
+	}
+	if shown != 0 && f.m.venue.of[number].spent == [2]uint8{} && !f.m.Opening() {
+		f.t.Fatalf("%s: the feed's book differs by %d", brief(c), shown)
+	}
+}
+
+// follow rebuilds the book from the feed, and checks what must hold after an auction.
+func (f *venueFlow) follow(e *Event) {
+	err := error(nil)
+	switch {
+	case e.Kind == SystemEventOccurred && e.Code == 'O':
+		f.feed = newFeedBook()
+	case e.Kind == TradingStateChanged:
+		f.state = e.Code
+	case e.Kind == Uncrossed:
+		if f.filled != [2]int64{e.Qty, e.Qty} {
+			err = fmt.Errorf("bought and sold are %v", f.filled)
+		}
+		f.filled = [2]int64{}
+	case e.Feed == 'C':
+		err = f.feed.less(e.Ref, cmp.Or(e.Shown, e.LastQty), e)
+	case e.Feed != 'B' && e.Feed != 'P':
+		err = f.feed.take(e)
+	}
+	if e.Kind == Filled && e.Code != 0 && e.Code != Correction {
+		f.filled[e.Side] += e.LastQty
+	}
+	best := [2]int64{0, 1 << 40}
+	for _, o := range f.feed.orders {
+		best[o.side] = [2]int64{max(best[Buy], o.price), min(best[Sell], o.price)}[o.side]
+	}
+	if err != nil || f.state == 'T' && best[Buy] >= best[Sell] {
+		f.t.Fatalf("%s: %v; the feed has state %c and %v", brief(*e), err, f.state, best)
+	}
+}
+
+func (f *venueFlow) line(line string) {
+	words := strings.Fields(line)
+	record := f.record(words)
+	if record == nil {
+		f.do(f.command(words))
+		return
+	}
+	parts, _ := f.m.AppendRecord(nil, record, 0)
+	for _, part := range parts {
+		f.do(part)
+	}
+}
+
+func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces bool) *venueFlow {
+	r := rand.New(rand.NewPCG(seed, 14))
+	f := &venueFlow{story: venueStory(t, 400), twin: venueStory(t, 400).m, feed: newFeedBook(), state: 'T'}
+	if inPieces {
+		f.m.sweeps.sizes = sizes{piece: 1 + r.IntN(3), end: 1}
+		f.twin.sweeps.sizes = f.m.sweeps.sizes
+	}
+	f.line("calendar DAY opening_call=5 continuous=15 closing_call=40 close=48 every=50")
+	f.line("rules ABC collar=900 dynamic_corridor=400 wide_corridor=700 call_seconds=2 random_end_seconds=1 calendar=" + oneOf(r, "", "DAY"))
+	f.line("limits FIRM max_open_value=20000")
+	for i := range steps {
+		session, old := oneOf(r, "A", "B"), max(i-r.IntN(40), 0)
+		switch k := r.IntN(200); {
+		case k < 6:
+			f.line(randomPhase(r))
+		case k < 20:
+			f.now += second
+			for _, c := range f.m.AppendPhaseCommands(nil, f.now, time.UTC, seed) {
+				f.do(c)
+			}
+		case k < 55:
+			f.line("tick")
+		case k < 85:
+			f.line(oneOf(r, fmt.Sprintf("%s cancel - o%d", session, old), fmt.Sprintf("%s reduce o%d 1", session, old),
+				fmt.Sprintf("%s replace r%d o%d %d@%d", session, i, old, 1+r.IntN(12), []int{0, 97, 100, 103}[r.IntN(4)]),
+				fmt.Sprintf("%s enter o%d buy 3@102 ABC gtd=%d", session, i, f.now+int64(r.IntN(30)))))
+		case k < 89:
+			f.line(fmt.Sprint("cancel-trade ", max(1, int(f.m.counters.match)-r.IntN(5)), oneOf(r, "", " qty=1", " price=101")))
+		case k < 94:
+			f.line(oneOf(r, "halt ABC", "halt -", "resume ABC", "resume ABC", "resume -", "resume -", session+" mass-cancel - session"))
+		case k < 95 && r.IntN(2) == 0:
+			f.line("put instrument ABC lot=1 tick=" + oneOf(r, "1", "1", "2"))
+			for day := fmt.Sprint("D", i); f.m.FeedSession() != day; f.line("tick") {
+				f.line("new-day " + day)
+			}
+		case k < 100:
+			twin, err := RestoreMarket(f.limits, f.m.AppendSnapshot(nil))
+			if err != nil || twin.Hash() != f.twin.Hash() {
+				t.Fatalf("seed %d, step %d: restored: %v", seed, i, err)
+			}
+			f.twin, twin.sweeps.sizes = twin, f.m.sweeps.sizes
+		default:
+			f.line(randomOrder(r, session, i))
+		}
+	}
+	return f
+}
+
+func TestAnythingComesBetweenThePiecesOfAnAuction(t *testing.T) {
+	for seed := range uint64(15) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { playVenueFlow(t, seed, 1000, true) })
+	}
+}
+
+// KEEP_VERSION=testdata/v13 go test ./book -run Thirteenth writes the files anew.
+func TestReadsWhatTheThirteenthVersionWrote(t *testing.T) {
+	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
+		f := playVenueFlow(t, 2, 500, false)
+		for what, b := range map[string][]byte{"commands": f.commands, "events": f.events, "snapshot": f.m.AppendSnapshot(nil)} {
+			if err := os.WriteFile(dir+"/"+what+".bin", b, 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	s, events, kinds := venueStory(t, 400), kept(t, "v13/events"), map[EventKind]bool{}
+	for b := kept(t, "v13/commands"); len(b) > 0; {
+		var c Command
+		n, err := DecodeCommand(b, &c)
+		if b = b[n:]; err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range s.m.Apply(&c, nil) {
+			var was Event
+			if events, kinds[e.Kind] = nextKept(t, events, &was), true; was != e {
+				t.Fatalf("%s: an event was\n%+v\nand is now\n%+v", brief(c), was, e)
+			}
+		}
+	}
+	old, err := RestoreMarket(s.limits, kept(t, "v13/snapshot"))
+	if err != nil || len(events) != 0 || old.Hash() != s.m.Hash() || !slices.Equal(s.m.AppendSnapshot(nil), kept(t, "v13/snapshot")) {
+		t.Errorf("%d bytes of events are left; the snapshot: %v", len(events), err)
+	}
+	if !kinds[Uncrossed] || !kinds[Indicated] || !kinds[CallTimed] || !kinds[TradeCancelled] {
+		t.Errorf("the files have only %v", kinds)
+	}
+}
+
+// BenchmarkAuctionOfAMillionOrders reports how long the commands of an uncross take.
+func BenchmarkAuctionOfAMillionOrders(b *testing.B) {
+	const orders = 1_000_000
+	for b.Loop() {
+		m := NewMarket(Limits{Orders: 3 * orders, ClientIDs: 16, PriceNodes: 10_000, Instruments: 1, Participants: 1, Sessions: 1})
+		var out []Event
+		for _, c := range []Command{{Kind: RaiseBehaviour, Code: VenueBehaviour}, {Kind: ListInstrument, ClientID: name("ABC"), Price: 1, Qty: 1},
+			{Kind: AddParticipant, ClientID: name("F")}, {Kind: AddSession, ClientID: name("O"), OrigID: name("F"), Protocol: OUCH},
+			{Kind: SystemEvent, Code: 'Q'}, {Kind: Logon, Session: 1, Protocol: OUCH}, {Kind: SetPhase, Instrument: 1, Code: byte(PhaseOpeningCall)}} {
+			out = m.Apply(&c, out[:0])
+		}
+		for i := range int64(orders) {
+			out = m.Apply(&Command{Kind: Enter, Protocol: OUCH, Session: 1, Epoch: m.Session(1).Epoch, InSeq: uint64(i + 1), Instrument: 1,
+				ClientID: NumberID(uint32(i + 1)), Side: Side(i & 1), Price: 20_000 - i&1*10_000 + i/2%5000, Qty: 10}, out[:0])
+		}
+		var took []time.Duration
+		for c := (Command{Kind: SetPhase, Instrument: 1}); len(took) == 0 || m.Unfinished() != 0; c = (Command{Kind: Tick}) {
+			began := time.Now()
+			out = m.Apply(&c, out[:0])
+			took = append(took, time.Since(began))
+		}
+		if m.Trades() != orders/2 {
+			b.Fatalf("%d trades", m.Trades())
+		}
+		b.ReportMetric(float64(took[0].Microseconds()), "µs/first")
+		slices.Sort(took)
+		b.ReportMetric(float64(took[len(took)/2].Microseconds()), "µs/median")
+		b.ReportMetric(float64(took[len(took)*99/100].Microseconds()), "µs/p99")
+		b.ReportMetric(float64(took[len(took)-1].Microseconds()), "µs/longest")
+	}
+}
