@@ -191,6 +191,8 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces bool) *venueFl
 	f.line("calendar DAY opening_call=5 continuous=15 closing_call=40 close=48 every=50")
 	f.line("rules ABC collar=900 dynamic_corridor=400 wide_corridor=700 call_seconds=2 random_end_seconds=1 calendar=" + oneOf(r, "", "DAY"))
 	f.line("limits FIRM max_open_value=20000")
+	f.line("session O of=FIRM ouch")
+	f.line("O logon")
 	for i := range steps {
 		session, old := oneOf(r, "A", "B"), max(i-r.IntN(40), 0)
 		switch k := r.IntN(200); {
@@ -222,8 +224,14 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces bool) *venueFl
 				t.Fatalf("seed %d, step %d: restored: %v", seed, i, err)
 			}
 			f.twin, twin.sweeps.sizes = twin, f.m.sweeps.sizes
+		case k < 125:
+			terms := fmt.Sprintf("%d@%d", 1+r.IntN(12), 96+r.IntN(9))
+			old = max(1, int(f.m.NextNumber(3, 0))-1-r.IntN(4))
+			f.line(oneOf(r, fmt.Sprint("O enter ", i+1, oneOf(r, " buy ", " sell "), terms, oneOf(r, "", " on-open", " on-close", " hidden")),
+				fmt.Sprint("O replace ", i+1, " ", old, " ", terms, oneOf(r, "", " ioc", " post", " hidden")),
+				fmt.Sprint("O cancel ", old, " ", r.IntN(3)), fmt.Sprint("O modify ", old, " 2 code=S"), fmt.Sprint("O enter ", old, " buy 1@99")))
 		default:
-			f.line(randomOrder(r, session, i))
+			f.line(randomOrder(r, session, i) + oneOf(r, "", "", "", " stp=oldest", " stp=both", " stp=decrement"))
 		}
 	}
 	return f
