@@ -156,6 +156,8 @@ func (r TradeCancel) check(m *Market) Preview {
 	switch l := &m.ref.Instruments[t.Instrument]; {
 	case m.phase == 'C':
 		why = MarketClosed // the feed has ended
+	case m.venue.of[t.Instrument].step == filling:
+		why = AuctionUnderWay // the feed has not had the auction's volume yet
 	case m.ref.Current(t.Instrument) != t.Instrument:
 		why = TradeOfOldRevision
 	case len(m.venue.trades.Cancels) >= trades.MaxCancels:
