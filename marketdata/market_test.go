@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -131,19 +132,20 @@ func agree(t *testing.T, m *book.Market, infos []itch.InstrumentInfo, b *depth.B
 	for number := 1; number < len(infos); number++ {
 		k := b.Book(infos[number].Symbol.String())
 		for side, letter := range []byte("BS") {
-			want := m.RestingOrders(uint16(number), book.Side(side), nil)
+			want := slices.DeleteFunc(m.RestingOrders(uint16(number), book.Side(side), nil),
+				func(o book.RestingOrder) bool { return o.Shown == 0 })
 			got := k.AppendOrders(nil, letter)
 			if len(got) != len(want) {
 				t.Fatalf("%s %c: %d orders in the feed, %d in the market", k.Symbol, letter, len(got), len(want))
 			}
 			for i := range want {
 				w, g := &want[i], &got[i]
-				if g.Ref != w.Ref || uint64(w.Open*infos[number].Lot) != g.Shares || uint32(w.Price*infos[number].Tick) != g.Price {
+				if g.Ref != w.Ref || uint64(w.Shown*infos[number].Lot) != g.Shares || uint32(w.Price*infos[number].Tick) != g.Price {
 					t.Fatalf("%s %c, place %d: %+v in the feed, %+v in the market", k.Symbol, letter, i, *g, *w)
 				}
 			}
 		}
-		if k.Crossed() {
+		if k.Crossed() && k.State == 'T' {
 			t.Fatalf("%s is crossed", k.Symbol)
 		}
 	}

@@ -16,7 +16,7 @@ type Book struct {
 	// Decimals gives the units of all its prices and shares.
 	Decimals book.Decimals
 	// State is the trading state: H halted, P paused, Q quotation only, T trading; 0 while the feed
-	// has not said it.
+	// has not said it. Phase tells more.
 	State byte
 	// Trades holds the last trades and the day's totals.
 	Trades Trades
@@ -25,6 +25,8 @@ type Book struct {
 	// directory and action are the messages that listed the instrument and set its state last;
 	// their Type is 0 before they came.
 	directory, action itch.Message
+	// imbalance and collar are the newest I and J of the call that is under way; Type 0: none.
+	imbalance, collar itch.Message
 	bids, asks        side
 	orders            *orders
 }
@@ -67,7 +69,8 @@ func best(s *side) (Level, bool) {
 // Shares gives what rests at a price of a side (B or S).
 func (b *Book) Shares(sideLetter byte, price uint32) uint64 { return b.side(sideLetter).shares(price) }
 
-// Crossed tells that somebody bids as much as somebody asks. In continuous trading that cannot be.
+// Crossed tells that somebody bids as much as somebody asks. That happens in a call, but not
+// in continuous trading.
 func (b *Book) Crossed() bool {
 	bid, haveBid := b.BestBid()
 	ask, haveAsk := b.BestAsk()

@@ -134,7 +134,13 @@ func (b *Builder) list(m *itch.Message, c *Change) error {
 func (b *Builder) change(m *itch.Message, c *Change) error {
 	switch m.Type {
 	case itch.TradingAction:
-		c.Book.State, c.Book.action = m.Code, *m
+		c.Book.setState(m)
+	case itch.Imbalance:
+		c.Book.imbalance = *m
+	case itch.AuctionCollar:
+		c.Book.collar = *m
+	case itch.CrossTrade:
+		c.Book.cross(m, c)
 	case itch.AddOrder, itch.AddOrderMPID:
 		return b.add(m, c)
 	case itch.OrderExecuted, itch.ExecutedWithPrice:
@@ -146,7 +152,7 @@ func (b *Builder) change(m *itch.Message, c *Change) error {
 		return b.delete(m, c)
 	case itch.OrderReplace:
 		return b.replace(m, c)
-	case itch.Trade, itch.CrossTrade:
+	case itch.Trade:
 		c.Price, c.Shares, c.Side = m.Price, m.Shares, m.Side
 		c.Book.Trades.add(Trade{Match: m.Match, Price: m.Price, Shares: m.Shares, Timestamp: m.Timestamp})
 	case itch.BrokenTrade:
@@ -206,14 +212,15 @@ func (b *Builder) execute(m *itch.Message, c *Change) error {
 	if err := b.take(m, c); err != nil {
 		return err
 	}
-	printed := true
 	if m.Type == itch.ExecutedWithPrice {
-		c.Price, printed = m.Price, m.Printable == 'Y'
+		c.Price, c.Unprinted = m.Price, m.Printable != 'Y'
 	}
-	if printed {
-		c.Book.Trades.add(Trade{Match: m.Match, Price: c.Price, Shares: m.Shares, Taker: opposite(c.Side),
-			Timestamp: m.Timestamp})
+	if c.Unprinted {
+		c.Book.Trades.addFill(m.Match, m.Shares)
+		return nil
 	}
+	c.Book.Trades.add(Trade{Match: m.Match, Price: c.Price, Shares: m.Shares, Taker: opposite(c.Side),
+		Timestamp: m.Timestamp})
 	return nil
 }
 

@@ -275,3 +275,32 @@ func FuzzApply(f *testing.F) {
 		}
 	})
 }
+
+func TestBrokenTradesCorrectTheTotals(t *testing.T) {
+	b := NewBuilder()
+	apply(t, b, itch.Message{Type: 'R', Locate: 1, Stock: abc, RoundLot: 1})
+	apply(t, b, add(1, 'B', 100, 12_0000))
+	apply(t, b, add(2, 'S', 100, 10_0000))
+	for _, m := range []itch.Message{
+		{Type: 'P', Shares: 5, Price: 9_0000, Match: 1},
+		{Type: 'C', Ref: 1, Shares: 10, Price: 11_0000, Match: 2, Printable: 'N'}, // the peak of an iceberg
+		{Type: 'C', Ref: 2, Shares: 30, Price: 11_0000, Match: 2, Printable: 'N'},
+		{Type: 'C', Ref: 2, Shares: 20, Price: 11_0000, Match: 3, Printable: 'N'},
+		{Type: 'Q', Shares: 50, Price: 11_0000, Match: 4},
+		{Type: 'Q', Match: 5},
+		{Type: 'P', Shares: 7, Price: 99_0000, Match: 6},
+	} {
+		m.Locate = 1
+		apply(t, b, m)
+	}
+	for _, c := range []struct {
+		broken, count, volume uint64
+		high, last            uint32
+	}{{5, 3, 62, 99_0000, 99_0000}, {6, 2, 55, 11_0000, 11_0000}, {2, 2, 25, 11_0000, 11_0000}, {3, 1, 5, 9_0000, 9_0000}} {
+		apply(t, b, itch.Message{Type: 'B', Locate: 1, Match: c.broken})
+		tr := &b.Book("ABC").Trades
+		if last, _ := tr.LastPrice(); tr.Count != c.count || tr.Volume != c.volume || tr.High != c.high || tr.Low != 9_0000 || last != c.last {
+			t.Errorf("%+v: %d trades of %d, %d to %d, last %d", c, tr.Count, tr.Volume, tr.Low, tr.High, last)
+		}
+	}
+}

@@ -20,17 +20,20 @@ type Change struct {
 	LevelShares uint64
 	// Match numbers an execution or trade.
 	Match uint64
-	// Code is the event code or trading state.
+	// Code is the event code, trading state or cross type.
 	Code byte
 	// Timestamp in nanoseconds since midnight UTC.
 	Timestamp uint64
+	// Unprinted tells that a C or Q adds nothing to the volume. The fills of an auction are such,
+	// since its Q has their sum, and so is the Q of an auction without a trade.
+	Unprinted bool
 }
 
-// Traded tells that the change was an execution or a trade.
+// Traded tells that the change was an execution or a trade that counts in the volume.
 func (c *Change) Traded() bool {
 	switch c.Type {
 	case 'E', 'C', 'P', 'Q':
-		return true
+		return !c.Unprinted
 	}
 	return false
 }

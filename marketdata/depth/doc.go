@@ -4,6 +4,7 @@
 //	builder.go  Builder: applies messages, refuses impossible ones
 //	change.go   Change: the effect of a message
 //	book.go     Book: one instrument's levels, queues of orders, trading state
+//	auction.go  the phase, and the indication and corridor of a call
 //	side.go     the levels of one side, best last
 //	order.go    the orders, in one slice, found by reference number
 //	snapshot.go Messages: the books as messages that build them again

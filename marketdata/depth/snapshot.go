@@ -3,10 +3,10 @@ package depth
 import "exchange/marketdata/itch"
 
 // Messages gives the books as they are as the messages that build them again in an empty Builder,
-// in GLIMPSE's order: the last system event, every instrument's directory and trading state, then
-// every order as an addition, instrument by instrument, buyers before sellers, in the order in
-// which they would trade. Times are those of the messages that they stand for. Trades are no part
-// of it. It ends when yield says false.
+// in GLIMPSE's order: the last system event, every instrument's directory and trading state with the
+// collar and imbalance of its call, then every order as an addition, instrument by instrument,
+// buyers before sellers, in the order in which they would trade. Times are those of the messages
+// that they stand for. Trades are no part of it. It ends when yield says false.
 //
 // The same messages applied give the same bytes here, on every replica.
 func (b *Builder) Messages(yield func(*itch.Message) bool) {
@@ -16,7 +16,7 @@ func (b *Builder) Messages(yield func(*itch.Message) bool) {
 	books := b.Books()
 	for _, removed := range []bool{true, false} { // a listed instrument may have the symbol of a removed one
 		for _, k := range books {
-			if k.Removed() == removed && (!yield(&k.directory) || k.action.Type != 0 && !yield(&k.action)) {
+			if k.Removed() == removed && !k.stateMessages(yield) {
 				return
 			}
 		}
@@ -26,6 +26,15 @@ func (b *Builder) Messages(yield func(*itch.Message) bool) {
 			return
 		}
 	}
+}
+
+func (k *Book) stateMessages(yield func(*itch.Message) bool) bool {
+	for _, m := range [...]*itch.Message{&k.directory, &k.action, &k.collar, &k.imbalance} {
+		if m.Type != 0 && !yield(m) {
+			return false
+		}
+	}
+	return true
 }
 
 func (k *Book) orderMessages(s *side, yield func(*itch.Message) bool) bool {

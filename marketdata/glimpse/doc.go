@@ -9,9 +9,10 @@
 //	end.go                 the message that ends a snapshot
 //
 // A login begins a private stream from number 1: the system event, every instrument's directory
-// entry and trading state, every order as an Add Order message in the order of priority, and last
-// End of Snapshot with the number of the first feed message to apply after it. Then the session
-// ends. A client that subscribed to the feed before drops the messages below that number.
+// entry and trading state with the collar and imbalance of its call, every order as an Add Order
+// message in the order of priority, and last End of Snapshot with the number of the first feed
+// message to apply after it. Then the session ends. A client that subscribed to the feed before
+// drops the messages below that number.
 //
 // The matching engine takes no part: the books are built from the messages that it published.
 package glimpse

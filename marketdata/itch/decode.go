@@ -76,6 +76,10 @@ func decodeBody(b []byte, m *Message) {
 		m.Match = binary.BigEndian.Uint64(b[11:])
 	case Imbalance:
 		decodeImbalance(b, m)
+	case AuctionCollar:
+		m.Stock, m.Reference = Symbol(b[11:19]), binary.BigEndian.Uint32(b[19:])
+		m.Upper, m.Lower = binary.BigEndian.Uint32(b[23:]), binary.BigEndian.Uint32(b[27:])
+		m.Extensions = binary.BigEndian.Uint32(b[31:])
 	}
 }
 

@@ -5,6 +5,7 @@
 //	encode.go    Append: a Message as bytes
 //	decode.go    Decode: bytes as a Message
 //	event.go     AppendEvent: a book.Event as bytes; a pure function, the same on every replica
+//	phase.go     an instrument's phase as the state and the reason of a Trading Action
 //
 // Integers are big-endian, text is left-justified and padded with spaces, prices of four bytes are
 // in 1/10,000, times in nanoseconds since midnight UTC. A message contains neither its length nor

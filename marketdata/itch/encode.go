@@ -42,13 +42,13 @@ func Append(dst []byte, m *Message) []byte {
 		dst = appendAdd(dst, m.Ref, m.Side, shares32(m.Shares), m.Stock, m.Price)
 		return binary.BigEndian.AppendUint64(dst, m.Match)
 	case CrossTrade:
-		dst = append(binary.BigEndian.AppendUint64(dst, m.Shares), m.Stock[:]...)
-		dst = binary.BigEndian.AppendUint32(dst, m.Price)
-		return append(binary.BigEndian.AppendUint64(dst, m.Match), m.Code)
+		return appendCross(dst, m.Shares, m.Stock, m.Price, m.Match, m.Code)
 	case BrokenTrade:
 		return binary.BigEndian.AppendUint64(dst, m.Match)
 	case Imbalance:
 		return appendImbalance(dst, m)
+	case AuctionCollar:
+		return appendCollar(dst, m.Stock, m.Reference, m.Upper, m.Lower, m.Extensions)
 	}
 	panic(fmt.Sprintf("itch: no message type %q", m.Type))
 }
@@ -98,4 +98,15 @@ func appendImbalance(dst []byte, m *Message) []byte {
 	dst = append(append(dst, m.Side), m.Stock[:]...)
 	dst = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(dst, m.Far), m.Near)
 	return append(binary.BigEndian.AppendUint32(dst, m.Reference), m.Code, m.Variation)
+}
+
+func appendCross(dst []byte, shares uint64, stock Symbol, price uint32, match uint64, crossType byte) []byte {
+	dst = append(binary.BigEndian.AppendUint64(dst, shares), stock[:]...)
+	return append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(dst, price), match), crossType)
+}
+
+func appendCollar(dst []byte, stock Symbol, reference, upper, lower, extensions uint32) []byte {
+	dst = binary.BigEndian.AppendUint32(append(dst, stock[:]...), reference)
+	dst = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(dst, upper), lower)
+	return binary.BigEndian.AppendUint32(dst, extensions)
 }

@@ -58,17 +58,18 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 		return appendDirectory(append(dst, info.Symbol[:]...), lots(1, info.Lot), &d)
 	case TradingAction:
 		dst = append(dst, info.Symbol[:]...)
-		if e.Reason == book.InstrumentRemoved {
-			return append(append(dst, e.Code, ' '), ReasonRemoved...)
-		}
-		return append(dst, e.Code, ' ', ' ', ' ', ' ', ' ')
+		return append(append(dst, e.Code, ' '), actionReason(e)...)
 	case AddOrder:
 		return appendAdd(dst, e.Ref, sideLetter(e.Side), lots(shown(e, e.Leaves), info.Lot), info.Symbol,
 			ticks(e.Price, info.Tick))
 	case OrderExecuted:
 		return appendExecuted(dst, e.Ref, lots(e.LastQty, info.Lot), e.Match)
 	case ExecutedWithPrice:
-		dst = append(appendExecuted(dst, e.Ref, lots(e.LastQty, info.Lot), e.Match), 'Y')
+		printable := byte('Y')
+		if e.Code != 0 { // an auction's volume is in its Cross Trade
+			printable = 'N'
+		}
+		dst = append(appendExecuted(dst, e.Ref, lots(shown(e, e.LastQty), info.Lot), e.Match), printable)
 		return binary.BigEndian.AppendUint32(dst, ticks(e.LastPrice, info.Tick))
 	case OrderCancel:
 		dst = binary.BigEndian.AppendUint64(dst, e.Ref)
@@ -78,12 +79,41 @@ func AppendEvent(dst []byte, e *book.Event, info InstrumentInfo) []byte {
 	case OrderReplace:
 		return appendReplace(dst, e.OldRef, e.Ref, lots(shown(e, e.Leaves), info.Lot), ticks(e.Price, info.Tick))
 	case Trade:
-		// of an order that was never shown: no reference, and always B, as the specification has it
-		// since 2014
+		// of an order that was never shown, or a correction: no reference, and always B, as the
+		// specification has it since 2014
 		dst = appendAdd(dst, 0, 'B', lots(e.LastQty, info.Lot), info.Symbol, ticks(e.LastPrice, info.Tick))
 		return binary.BigEndian.AppendUint64(dst, e.Match)
+	case CrossTrade:
+		auction := e.Indication()
+		return appendCross(dst, uint64(auction.Volume*info.Lot), info.Symbol, ticks(auction.Price, info.Tick), e.Match, e.Code)
+	case BrokenTrade:
+		return binary.BigEndian.AppendUint64(dst, e.Match)
+	case Imbalance:
+		return appendIndication(dst, e, &info)
+	case AuctionCollar:
+		call := e.CallTiming()
+		return appendCollar(dst, info.Symbol, ticks(call.Reference, info.Tick), ticks(call.High, info.Tick),
+			ticks(call.Low, info.Tick), uint32(call.Extensions))
 	}
 	panic(fmt.Sprintf("itch: event of kind %d with feed type %q has no message", e.Kind, e.Feed))
+}
+
+// appendIndication appends the body of an Imbalance. There is one book for the auction, so the far,
+// near and reference price are all the indicative price.
+func appendIndication(dst []byte, e *book.Event, info *InstrumentInfo) []byte {
+	auction := e.Indication()
+	price := ticks(auction.Price, info.Tick)
+	m := Message{Stock: info.Symbol, Code: e.Code, Far: price, Near: price, Reference: price, Side: 'N', Variation: 'L',
+		Paired: uint64(auction.Volume * info.Lot), Unpaired: uint64(max(auction.Surplus, -auction.Surplus) * info.Lot)}
+	switch {
+	case auction.Volume == 0:
+		m.Side, m.Variation = 'O', ' '
+	case auction.Surplus > 0:
+		m.Side = 'B'
+	case auction.Surplus < 0:
+		m.Side = 'S'
+	}
+	return appendImbalance(dst, &m)
 }
 
 // Attribute makes an addition, which is the whole of message, one with attribution.

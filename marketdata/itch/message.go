@@ -6,7 +6,7 @@ import (
 	"exchange/book"
 )
 
-// The message types. Those of NASDAQ's own rules that this venue has no use for (MWCB, IPO, LULD,
+// The message types. Those of NASDAQ's own rules that this venue has no use for (MWCB, IPO,
 // RPII …) are not among them; Decode gives ErrUnknownType for them.
 const (
 	SystemEvent         = 'S'
@@ -25,6 +25,7 @@ const (
 	CrossTrade          = 'Q'
 	BrokenTrade         = 'B'
 	Imbalance           = 'I'
+	AuctionCollar       = 'J'
 )
 
 // Lengths of the messages in bytes.
@@ -46,6 +47,7 @@ const (
 	CrossTradeLen          = 40
 	BrokenTradeLen         = 19
 	ImbalanceLen           = 50
+	AuctionCollarLen       = 35
 	// MaxLen is the longest message.
 	MaxLen = ImbalanceLen
 )
@@ -58,7 +60,7 @@ var lengths = [256]uint8{
 	ParticipantPosition: ParticipantPositionLen, AddOrder: AddOrderLen, AddOrderMPID: AddOrderMPIDLen,
 	OrderExecuted: OrderExecutedLen, ExecutedWithPrice: ExecutedWithPriceLen, OrderCancel: OrderCancelLen,
 	OrderDelete: OrderDeleteLen, OrderReplace: OrderReplaceLen, Trade: TradeLen, CrossTrade: CrossTradeLen,
-	BrokenTrade: BrokenTradeLen, Imbalance: ImbalanceLen,
+	BrokenTrade: BrokenTradeLen, Imbalance: ImbalanceLen, AuctionCollar: AuctionCollarLen,
 }
 
 // Symbol is an instrument's name, padded with spaces on the right.
@@ -93,7 +95,7 @@ type Message struct {
 	// Code is the event code of S (O S Q M E C), the trading state of H (H P Q T), the action of Y
 	// (0 1 2), the cross type of Q and I (O C H I).
 	Code byte
-	// Stock of R H Y L A F P Q I.
+	// Stock of R H Y L A F P Q I J.
 	Stock Symbol
 	// Ref is the order's reference of A F E C X D P, and the old one of U; NewRef is the new one of
 	// U.
@@ -126,6 +128,10 @@ type Message struct {
 	Paired, Unpaired     uint64
 	Far, Near, Reference uint32
 	Variation            byte
+
+	// Upper and Lower are the collars of J around its Reference, in 1/10,000. Extensions counts how
+	// often the call was extended.
+	Upper, Lower, Extensions uint32
 }
 
 // Directory holds the one- and two-letter fields of a Stock Directory message.

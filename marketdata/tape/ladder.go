@@ -74,6 +74,9 @@ func (l *Ladder) AppendFrame(dst []byte, number uint64, b *depth.Book) []byte {
 		}
 		dst = l.end(dst, green)
 	}
+	if _, inCall := b.Indication(); inCall {
+		l.text(l.units.indication(b))
+	}
 	dst = l.end(dst, "")
 	l.text("last trades")
 	dst = l.end(dst, dim)
@@ -106,13 +109,9 @@ func (l *Ladder) decimals(b *depth.Book, trades int) int {
 // header: symbol, state, last price, the day's volume, the feed's number.
 func (l *Ladder) header(number uint64, b *depth.Book, places int) {
 	l.text(b.Symbol)
-	if b.Removed() {
-		l.text("  " + removed)
-	} else {
-		l.text("  " + stateName(b.State))
-	}
-	if t, ok := b.Trades.Last(0); ok {
-		l.text("  last " + l.units.price(t.Price, places))
+	l.text("  " + phaseName(b))
+	if price, ok := b.Trades.LastPrice(); ok {
+		l.text("  last " + l.units.price(price, places))
 	}
 	if b.Trades.Count > 0 {
 		l.text(fmt.Sprintf("  volume %s in %d trades", l.units.quantity(b.Trades.Volume), b.Trades.Count))
@@ -146,6 +145,9 @@ func (l *Ladder) trade(t *depth.Trade, places int) (color string) {
 	case 'S':
 		l.text("  sell")
 		color = red
+	}
+	if t.Auction {
+		l.text("  auction")
 	}
 	if t.Broken {
 		l.text("  broken")

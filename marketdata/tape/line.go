@@ -3,6 +3,7 @@ package tape
 import (
 	"fmt"
 
+	"exchange/book"
 	"exchange/marketdata/depth"
 )
 
@@ -35,13 +36,20 @@ func describe(c *depth.Change) string {
 	case 'R':
 		return "listed, lot " + u.quantity(uint64(c.Book.RoundLot))
 	case 'H':
-		if c.Book != nil && c.Book.Removed() {
-			return removed
+		if c.Book != nil {
+			return phaseName(c.Book)
 		}
 		return stateName(c.Code)
+	case 'I':
+		return u.indication(c.Book)
+	case 'J':
+		return u.corridor(c.Book)
 	case 'A', 'F':
 		return fmt.Sprintf("add %s %s order %d", side, terms, c.Ref)
 	case 'E', 'C':
+		if c.Unprinted {
+			return fmt.Sprintf("auction fill %s %s order %d, %s left, match %d", side, terms, c.Ref, u.quantity(c.Left), c.Match)
+		}
 		taker := "buy"
 		if c.Side == 'B' {
 			taker = "sell"
@@ -50,6 +58,9 @@ func describe(c *depth.Change) string {
 	case 'P':
 		return fmt.Sprintf("trade of a hidden order %s, match %d", terms, c.Match)
 	case 'Q':
+		if c.Unprinted {
+			return "cross without a trade"
+		}
 		return fmt.Sprintf("cross %s, match %d", terms, c.Match)
 	case 'X':
 		return fmt.Sprintf("reduce by %s order %d, %s left", u.quantity(c.Shares), c.Ref, u.quantity(c.Left))
@@ -92,7 +103,35 @@ func eventName(code byte) string {
 	return "event " + string(rune(code))
 }
 
-const removed = "removed"
+func phaseName(b *depth.Book) string {
+	if b.Removed() {
+		return "removed"
+	}
+	if phase, halted := b.Phase(); !halted && phase != book.PhaseContinuous {
+		return phase.String()
+	}
+	return stateName(b.State)
+}
+
+// indication describes what the book's call would trade now.
+func (u units) indication(b *depth.Book) string {
+	in, _ := b.Indication()
+	switch {
+	case in.Paired == 0:
+		return "no indicative price"
+	case in.Imbalance == 0:
+		return "indicative " + u.quantityAt(in.Paired, in.Price)
+	}
+	return fmt.Sprintf("indicative %s, %s surplus %s", u.quantityAt(in.Paired, in.Price), sideName(in.Side),
+		u.quantity(in.Imbalance))
+}
+
+func (u units) corridor(b *depth.Book) string {
+	c, _ := b.Corridor()
+	price := func(p uint32) string { return u.price(p, u.places(p)) }
+	return fmt.Sprintf("corridor %s to %s around %s, extension %d", price(c.Low), price(c.High), price(c.Reference),
+		c.Extensions)
+}
 
 func stateName(code byte) string {
 	switch code {

@@ -28,6 +28,13 @@ var day = []itch.Message{
 	{Type: 'C', Locate: 1, Ref: 8, Shares: 5, Match: 4, Printable: 'Y', Price: 100_7500, Timestamp: noon + 9},
 	{Type: 'P', Locate: 1, Side: 'B', Shares: 1, Stock: abc, Price: 100_0000, Match: 5, Timestamp: noon + 9},
 	{Type: 'B', Locate: 1, Match: 4, Timestamp: noon + 9},
+	{Type: 'H', Locate: 1, Stock: abc, Code: 'P', Reason: [4]byte([]byte("LUDP")), Timestamp: noon + 9},
+	{Type: 'J', Locate: 1, Stock: abc, Reference: 100_0000, Lower: 99_0000, Upper: 101_0000, Timestamp: noon + 9},
+	{Type: 'I', Locate: 1, Stock: abc, Side: 'O', Timestamp: noon + 9},
+	{Type: 'I', Locate: 1, Stock: abc, Side: 'S', Paired: 10, Unpaired: 5, Near: 101_0000, Timestamp: noon + 9},
+	{Type: 'C', Locate: 1, Ref: 8, Shares: 10, Match: 6, Printable: 'N', Price: 101_0000, Timestamp: noon + 9},
+	{Type: 'Q', Locate: 1, Stock: abc, Shares: 10, Match: 7, Price: 101_0000, Code: 'H', Timestamp: noon + 9},
+	{Type: 'H', Locate: 1, Stock: abc, Code: 'H', Reason: [4]byte([]byte("CLSD")), Timestamp: noon + 9},
 }
 
 const lines = `12:00:00.000000000 #1 start of messages
@@ -43,6 +50,13 @@ const lines = `12:00:00.000000000 #1 start of messages
 12:00:00.000000009 #11 ABC trade 5@100.75 buy hits order 8, 15 left, match 4
 12:00:00.000000009 #12 ABC trade of a hidden order 1@100.00, match 5
 12:00:00.000000009 #13 ABC trade broken, match 4
+12:00:00.000000009 #14 ABC volatility call
+12:00:00.000000009 #15 ABC corridor 99.00 to 101.00 around 100.00, extension 0
+12:00:00.000000009 #16 ABC no indicative price
+12:00:00.000000009 #17 ABC indicative 10@101.00, sell surplus 5
+12:00:00.000000009 #18 ABC auction fill sell 10@101.00 order 8, 5 left, match 6
+12:00:00.000000009 #19 ABC cross 10@101.00, match 7
+12:00:00.000000009 #20 ABC closed
 `
 
 // played applies the first messages of the day.
@@ -97,6 +111,11 @@ func TestTheFrameOfABook(t *testing.T) {
 	}
 	if n := strings.Count(got, "\n"); n != 2*3+2+5 {
 		t.Errorf("%d lines", n)
+	}
+	b, _ = played(t, 17)
+	if got := string(l.AppendFrame(nil, 17, b.Book("ABC"))); !strings.HasPrefix(got, "ABC  volatility call") ||
+		!strings.Contains(got, "\nindicative 10@101.00, sell surplus 5") {
+		t.Errorf("a call:\n%s", got)
 	}
 	b, _ = played(t, 3)
 	empty := string(l.AppendFrame(nil, 3, b.Book("ABC")))
