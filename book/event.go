@@ -222,6 +222,7 @@ const (
 	TradeNotKept
 	TradeOfOldRevision
 	TradeCancelsFull
+	APIKeysFull
 	reasons
 )
 

@@ -31,6 +31,7 @@ type Market struct {
 	schedule   schedule
 	reference  reference
 	venue      venue
+	apiKeys    refdata.Texts
 	carrying   pass // id_seal.go
 
 	phase byte

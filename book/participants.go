@@ -96,6 +96,7 @@ func (r ParticipantChange) apply(m *Market) Reason {
 		m.changed(OfParticipant, number, r.Name)
 	}
 	if p.Retired {
+		m.removeAPIKeys(r.Name)
 		m.retire(sweep{whose: ofParticipant, of: number, why: ParticipantRemoved})
 	}
 	return NoReason

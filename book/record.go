@@ -44,6 +44,7 @@ var recordKinds = [...]recordKind{
 	11: {VenueBehaviour, reflect.TypeFor[InstrumentRules]()},
 	12: {VenueBehaviour, reflect.TypeFor[ParticipantRules]()},
 	13: {VenueBehaviour, reflect.TypeFor[TradeCancel]()},
+	14: {VenueBehaviour, reflect.TypeFor[APIKeyChange]()},
 }
 
 // recordFields has the fields of each kind.

@@ -68,6 +68,7 @@ var reasonTexts = [reasons]string{
 	TradeNotKept:          "trade is no longer in memory: send it with the record",
 	TradeOfOldRevision:    "the instrument has got a new tick size or lot size since the trade",
 	TradeCancelsFull:      "too many trades cancelled today: at most 16,384",
+	APIKeysFull:           "too many API keys: at most 4,096",
 }
 
 // String is the reason in words that a FIX Text (58) can carry.

@@ -51,7 +51,7 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 			}
 			generated := ""
 			if o.Hash != nil {
-				if t.passwordFile != "" && t.operator == "" {
+				if t.passwordFile != "" && t.operator == "" && o.Takes(admin.PasswordKey) {
 					return errors.New("--password-file is for the login of --operator; give the new password with --new-password-file")
 				}
 				if generated, err = o.Hash(request); err != nil {
@@ -69,8 +69,8 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 			if err != nil {
 				return failed(err)
 			}
-			if changes, is := answer.(*admin.Changes); is && !changes.DryRun {
-				changes.Password = generated
+			if a, is := answer.(admin.Revealer); is {
+				a.Reveal(generated)
 			}
 			if asJSON {
 				return printJSON(c.OutOrStdout(), cli.WithSchema(o.Schema, answer))

@@ -76,6 +76,9 @@ func (o *Operation) Takes(key string) bool {
 // Answer is the result of an operation. It has JSON for programs, and text for people.
 type Answer interface{ Print(io.Writer) }
 
+// Revealer is an Answer that shows what Operation.Hash has generated.
+type Revealer interface{ Reveal(generated string) }
+
 // Replica is what an operation needs of the replica that serves it. Callbacks run on the replica's
 // loop: they must not wait, and must not keep the market.
 type Replica interface {

@@ -103,6 +103,13 @@ func (a *Changes) Print(out io.Writer) {
 	}
 }
 
+// Reveal adds a generated password, unless nothing has got it.
+func (a *Changes) Reveal(generated string) {
+	if !a.DryRun {
+		a.Password = generated
+	}
+}
+
 // Summary says in a line what was done.
 func (a *Changes) Summary() string {
 	switch {

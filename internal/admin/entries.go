@@ -56,6 +56,9 @@ var groups = []group{
 
 // GroupHelp returns the help of the group that a word begins.
 func GroupHelp(word string) string {
+	if word == "key" {
+		return "Add and remove API keys, for orders over REST and WebSocket"
+	}
 	for _, g := range groups {
 		if g.kind.String() == word {
 			return g.short
@@ -133,8 +136,8 @@ func (g group) operation(verb, short, long, examples string, parameters []Parame
 			return nil, BadRequest{err}
 		}
 		answer, err := serve(r, request)
-		if a, _ := answer.(*Changes); err == nil && !a.DryRun {
-			a.Password = generated
+		if err == nil {
+			answer.(*Changes).Reveal(generated)
 		}
 		return answer, err
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/apikey"
 	"exchange/ouch/soupbin"
 
 	"github.com/rs/zerolog"
@@ -25,6 +26,7 @@ type Directory struct {
 	// histories are those that ExecIDs name, the oldest first; nil: there are none.
 	histories   atomic.Pointer[[]History]
 	logons      logons
+	keys        apikey.Table
 	log         *zerolog.Logger
 	instruments instruments
 	zones       atomic.Pointer[[]*time.Location]
@@ -70,6 +72,9 @@ func (d *Directory) Details(number uint32) (book.Details, bool) {
 	}
 	return table.Get(number)
 }
+
+// Keys are the API keys of the state.
+func (d *Directory) Keys() *apikey.Table { return &d.keys }
 
 // Currency is that of all prices.
 func (d *Directory) Currency() string { return d.cfg.Currency }

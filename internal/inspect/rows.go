@@ -95,6 +95,8 @@ func recordText(record book.Record) string {
 		return change(r.Op, "session", r.Name, "participant %q", r.Participant)
 	case book.OperatorChange:
 		return change(r.Op, "operator", r.Name, "")
+	case book.APIKeyChange:
+		return change(r.Op, "API key", r.ID, "participant %q", r.Participant)
 	case book.Note:
 		return fmt.Sprintf("note on %q", r.Name)
 	case book.ActionNote:

@@ -14,11 +14,13 @@ func (r *Replica) followLogons() {
 	for n := 1; n <= r.market.NumSessions(); n++ {
 		r.entry.Directory().FollowLogon(r.market, uint16(n))
 	}
+	r.entry.Directory().Keys().Follow(r.market)
 	r.operators.follow(r.market)
 }
 
 // followLogonChanges does the same for what a command has changed.
 func (r *Replica) followLogonChanges(events []book.Event) {
+	keysChanged := false
 	for i := range events {
 		switch e := &events[i]; {
 		case e.Kind == book.SessionAdded:
@@ -27,7 +29,12 @@ func (r *Replica) followLogonChanges(events []book.Event) {
 			r.entry.Directory().FollowLogon(r.market, uint16(e.Qty))
 		case changesOperator(*e):
 			r.operators.follow(r.market)
+		case e.Kind == book.ReferenceChanged && e.Code == book.OfAPIKey:
+			keysChanged = true
 		}
+	}
+	if keysChanged {
+		r.entry.Directory().Keys().Follow(r.market)
 	}
 }
 

@@ -1,0 +1,88 @@
+package book
+
+import (
+	"strings"
+
+	"exchange/book/internal/refdata"
+	"exchange/book/internal/state"
+)
+
+// MaxAPIKeys bounds the API keys of all participants together.
+const MaxAPIKeys = 4096
+
+// OfAPIKey is the Code of a ReferenceChanged about an API key.
+const OfAPIKey byte = 'K'
+
+// APIKey lets a program act for a participant over REST and WebSocket. The market does not
+// interpret its Settings, which must not be empty.
+type APIKey struct {
+	ID          string `record:"id"`
+	Participant string `record:"participant"`
+	Settings    string `record:"settings"`
+}
+
+// storedKey reads a key from its text: the participant, a line end, and the settings.
+func storedKey(t refdata.Text) APIKey {
+	participant, settings, _ := strings.Cut(t.Text, "\n")
+	return APIKey{t.Name, participant, settings}
+}
+
+// APIKeyChange is the Record that adds, changes or removes an API key. It ends no order.
+type APIKeyChange struct {
+	APIKey
+	Op Op `record:"op"`
+}
+
+func (r APIKeyChange) check(m *Market) Preview {
+	_, exists := m.APIKey(r.ID)
+	_, hasParticipant := m.ref.ByName(r.Participant)
+	why := r.Op.fault(exists)
+	switch {
+	case why != NoReason || r.Op == OpRemove:
+	case !isName(r.ID):
+		why = NameInvalid
+	case !hasParticipant || !isName(r.Participant):
+		why = UnknownParticipant
+	case r.Settings == "" || len(r.Settings) > MaxSettings:
+		why = SettingsInvalid
+	case !exists && len(m.apiKeys.All) >= MaxAPIKeys:
+		why = APIKeysFull
+	}
+	return Preview{Reason: why}
+}
+
+func (r APIKeyChange) apply(m *Market) Reason {
+	text := ""
+	if r.Op != OpRemove {
+		text = r.Participant + "\n" + r.Settings
+	}
+	if m.apiKeys.Set(r.ID, text) {
+		m.changed(OfAPIKey, 0, r.ID)
+	}
+	return NoReason
+}
+
+// removeAPIKeys removes the keys of a participant that is removed.
+func (m *Market) removeAPIKeys(participant string) {
+	for _, key := range m.APIKeys() {
+		if key.Participant == participant {
+			APIKeyChange{key, OpRemove}.apply(m)
+		}
+	}
+}
+
+// APIKey finds an API key.
+func (m *Market) APIKey(id string) (APIKey, bool) {
+	text := m.apiKeys.Get(id)
+	return storedKey(refdata.Text{Name: id, Text: text}), text != ""
+}
+
+// APIKeys lists all API keys by id.
+func (m *Market) APIKeys() (all []APIKey) {
+	for _, t := range m.apiKeys.All {
+		all = append(all, storedKey(t))
+	}
+	return all
+}
+
+func (m *Market) codeAPIKeys(c *state.Codec) { m.apiKeys.Code(c, MaxAPIKeys, "API keys") }
