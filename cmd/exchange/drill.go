@@ -40,6 +40,7 @@ func drillCommand() *cobra.Command {
   exchange drill run leader-kill power-cut --slo outage-p99=100ms,lost=0 --out results
   exchange drill run handover leader-kill leader-stop --runs 50 --gateways 2
   exchange drill suite quick --html report.html
+  exchange drill upgrade --from /usr/bin/exchange
   exchange drill week
   exchange drill handover --cluster /tmp/my-demo --allow-production
   exchange drill compare yesterday/report.json results/report.json`,
@@ -51,6 +52,8 @@ func drillCommand() *cobra.Command {
 				needs := ""
 				if s.NeedsNetwork() {
 					needs = " (takes root)"
+				} else if s.NeedsOlder() {
+					needs = " (takes --from)"
 				} else if s.SuitsRunning() {
 					needs = " (also with --cluster)"
 				}
@@ -85,6 +88,11 @@ func scenarioCommand(s drill.Scenario) *cobra.Command {
 	}
 	c.RunE = func(*cobra.Command, []string) error { return d.drill(c, []drill.Scenario{s}, true) }
 	d.flags(c, 20)
+	if s.NeedsOlder() {
+		c.Example = "  exchange drill upgrade --from /usr/bin/exchange\n  exchange drill upgrade --from ./exchange-old --runs 3 --json"
+	} else {
+		_ = c.Flags().MarkHidden("from")
+	}
 	c.Flags().StringVar(&d.o.Durability, "durability", s.Durability(), durabilityText)
 	return c
 }
@@ -152,6 +160,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f.Uint64Var(&d.o.Seed, "seed", 0, "seed of the clients' orders and of the moments (default: a new one)")
 	testClusterFlags(f, &d.o.Cluster)
 	f.StringVar(&d.o.Serve, "serve", "", "which replicas have clients, as gateway.serve: all or leader (default: all)")
+	f.StringVar(&d.o.Older, "from", "", "the older exchange program that the scenario upgrade begins with")
 	f.IntVar(&d.o.Cluster.Gateways, "gateways", 0, "further members without a vote; only they have clients")
 	f.StringVar(&d.o.SuspectAfter, "suspect-after", "", "the shortest stall after which a leader is replaced, as timing.suspect_after: like 2ms, or off")
 	f.DurationVar(&d.o.Cluster.Heartbeat, "heartbeat", 0, heartbeatText)
@@ -202,6 +211,9 @@ func (d *drillFlags) begin() (err error) {
 	}
 	if o.Serve == drill.ServeLeader && o.Cluster.Gateways > 0 {
 		return errors.New("--gateways have no clients with --serve leader; leave one of them out")
+	}
+	if o.Older != "" && !slices.ContainsFunc(o.Scenarios, drill.Scenario.NeedsOlder) {
+		return errors.New("--from is for the scenario upgrade; leave it out")
 	}
 	if o.For < 0 {
 		return fmt.Errorf("--for %v: choose a time like 10m", o.For)

@@ -31,6 +31,7 @@ type Options struct {
 	Heartbeat    time.Duration // between two reads of another's counter; 0: the default
 	RestartAfter time.Duration // a replica that dies is started again after this; 0: never
 	Binary       string        // the exchange program; "": this one
+	Older        string        // another program, with which the replicas begin; see Install
 	Market       func(*config.Config)
 	KeepLogs     bool // leave the replicas' logs behind
 	// SameSession leaves the replicas in the caller's session, where a benchmark's baselines and
@@ -71,6 +72,7 @@ type Cluster struct {
 	stop      sync.Once
 	leader    atomic.Int64 // the last one that was seen
 	mu        sync.Mutex   // of Configure
+	programs  sync.Map     // of Install, by id
 }
 
 // heartbeatsUnreachable is how many heartbeats a connection may stay without an answer, where the
@@ -115,7 +117,7 @@ func (c *Cluster) file(id int, kind string) string { return filepath.Join(c.dir,
 // serve is the command that runs a replica.
 func (c *Cluster) serve(id int, log string) localcluster.Command {
 	return localcluster.Command{
-		Program: c.options.Binary, Args: []string{"serve", "-c", c.Config(id), "--leashed"},
+		Program: c.program(id), Args: []string{"serve", "-c", c.Config(id), "--leashed"},
 		Log: log, SameSession: c.options.SameSession,
 	}
 }

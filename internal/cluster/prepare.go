@@ -69,6 +69,9 @@ func (c *Cluster) prepare() error {
 		replica := c.base
 		replica.ID = m.ID
 		text, err := replica.Encode()
+		if err == nil && c.options.Older != "" {
+			text, err = forProgram(c.options.Older, text)
+		}
 		if err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ func (s *scene) addressesFor(i int, port func(cluster.Replica) string) []string 
 	return slices.Concat(all[i%len(all):], all[:i%len(all)])
 }
 
-func (s *scene) allServe() bool { return s.report.Serve == ServeAll }
+func (s *scene) allServe() bool { return s.report.Serve == ServeAll && !s.leaderOnly }
 
 // replicaAt returns the id of the replica with a FIX or OUCH address; 0: there is none.
 func (s *scene) replicaAt(address string) int {
@@ -74,7 +74,7 @@ func (s *scene) countConnections() {
 // noteFailed records which replicas the strike has made fail.
 func (s *scene) noteFailed() {
 	switch {
-	case s.scenario.harmless:
+	case s.scenario.harmless, s.scenario.stepwise:
 	case s.scenario.whole:
 		s.failed = slices.Collect(maps.Keys(s.cluster.HTTP())) // without a majority nobody serves
 	case s.scenario.inTurn:

@@ -6,6 +6,7 @@
 //	disks.go       what happens to all replicas, or to what one has on disk; disk/ is a disk with faults on request
 //	mistakes.go    what an operator does wrong, in mistakes_*.go; operator.go has the steps
 //	reference_data.go  instruments, participants and accounts change; newcomer.go has their clients
+//	upgrade.go     an older program is replaced; steps.go has the steps of such maintenance
 //	followers.go   what happens to followers, and to a majority
 //	crowds.go      many clients at once, and bad ones
 //	partitions.go  packets lost between replicas; network_linux.go gives each a network of its own

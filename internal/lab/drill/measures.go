@@ -25,6 +25,8 @@ var Measures = []Measure{
 	{Name: "outage-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.ClientOutage.Max }},
 	{Name: "others-p50", What: "time without an answer, at replicas that were not struck", Time: true, of: func(r *Report) int64 { return r.OthersOutage.P50 }},
 	{Name: "others-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.OthersOutage.P99 }},
+	{Name: "planned-p50", What: "longest wait in a step of an upgrade or a change of members", Time: true, of: func(r *Report) int64 { return r.PlannedWait.P50 }},
+	{Name: "planned-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.PlannedWait.Max }},
 	{Name: "decision-p50", What: "from the fault or handover to the first new decision", Time: true, of: func(r *Report) int64 { return r.decision().P50 }},
 	{Name: "decision-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.decision().P99 }},
 	{Name: "decision-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.decision().Max }},

@@ -18,6 +18,7 @@ type silence struct {
 	markedAt      int64
 	markedAddress string
 	answers       []answer // to new orders that were sent since the mark
+	longestWait   int64    // from a new order to its answer, since takeLongestWait
 }
 
 // closure is a connection that ended although its client did not log out.
@@ -91,9 +92,18 @@ func (s *silence) gotReport(now int64) {
 func (s *silence) gotAnswer(a answer) {
 	s.guard.Lock()
 	defer s.guard.Unlock()
+	s.longestWait = max(s.longestWait, a.came-a.sent)
 	if s.markedAt != 0 && a.sent > s.markedAt && len(s.answers) < maxAnswers {
 		s.answers = append(s.answers, a)
 	}
+}
+
+// takeLongestWait returns the longest time from a new order to its answer since its last call.
+func (s *silence) takeLongestWait() (wait int64) {
+	s.guard.Lock()
+	defer s.guard.Unlock()
+	wait, s.longestWait = s.longestWait, 0
+	return wait
 }
 
 // mark begins to measure.

@@ -87,6 +87,11 @@ type Report struct {
 	// The same for the clients of the replica that was struck, and for those of the others.
 	StruckOutage Distribution `json:"struck_replica_outage_ns,omitzero"`
 	OthersOutage Distribution `json:"other_replicas_outage_ns,omitzero"`
+	// PlannedWait is the longest wait for an answer in each step of an upgrade or a change of members
+	// in which no replica fails, of each client that stays connected. LeadersKilled counts the kills
+	// in the other steps.
+	PlannedWait   Distribution `json:"planned_step_wait_ns,omitzero"`
+	LeadersKilled int          `json:"leaders_killed,omitzero"`
 	// From a new order to its answer: with all replicas at work, and while one was away or
 	// returning.
 	OrderLatency          Distribution `json:"order_latency_ns,omitzero"`
@@ -128,6 +133,26 @@ func newReport(scenario Scenario, o Options) Report {
 		Durability: o.Cluster.Durability, Clients: o.Clients, OUCHClients: o.OUCH, Seed: o.Seed, Faults: []string{}, RejectedFor: map[string]int{},
 		Serve: o.Serve, Gateways: o.Cluster.Gateways,
 	}
+}
+
+// add adds the counts, faults and turns of runs with another cluster.
+func (r *Report) add(more *Report) {
+	counts := func(r *Report) []*int {
+		return []*int{&r.Runs, &r.OUCHMessages, &r.Acknowledged, &r.Rejected, &r.Trades, &r.Lost, &r.Doubled, &r.Diverged,
+			&r.NumberFaults, &r.FeedGaps, &r.FeedContradictions, &r.Misordered, &r.Witnessed, &r.RuleFaults, &r.Replayed,
+			&r.Unanswered, &r.AnswersLost, &r.Logons, &r.Closed, &r.ClosedElsewhere, &r.LineMessages, &r.Unexpected,
+			&r.GivenUp, &r.Missed, &r.LeadersKilled}
+	}
+	sums := counts(r)
+	for i, n := range counts(more) {
+		*sums[i] += *n
+	}
+	for why, n := range more.RejectedFor {
+		r.RejectedFor[why] += n
+	}
+	r.Volume, r.FeedMessages = r.Volume+more.Volume, r.FeedMessages+more.FeedMessages
+	r.FalseAlarms, r.FeedSession, r.Receivers = max(r.FalseAlarms, more.FalseAlarms), more.FeedSession, more.Receivers
+	r.Faults, r.Turns = append(r.Faults, more.Faults...), append(r.Turns, more.Turns...)
 }
 
 func (r *Report) conclude() {

@@ -24,6 +24,8 @@ type Scenario struct {
 	// inTurn: one replica after the other is struck, and the cluster has to be whole again after
 	// each.
 	inTurn bool
+	// stepwise: the strike is made of the steps of steps.go, which judge the connections.
+	stepwise bool
 	// network: each replica has a network of its own. durable: a weaker durability than one-disk
 	// would lose orders by design.
 	network, durable bool
@@ -80,7 +82,7 @@ func (s *Scenario) Durability() string {
 
 // Scenarios are all there are.
 var Scenarios = slices.Concat(leaderScenarios, mistakenScenarios, processScenarios, diskScenarios, operatorScenarios, referenceScenarios,
-	crowdScenarios, partitionScenarios)
+	crowdScenarios, partitionScenarios, upgradeScenarios)
 
 // NeedsNetwork tells whether the drill has to run InOwnNetwork, with provider tcp.
 func (s Scenario) NeedsNetwork() bool { return s.network }

@@ -26,6 +26,7 @@ import (
 type Options struct {
 	Cluster cluster.Options
 	Running *Running // in its place, if not nil
+	Older   string   // the program that the scenario upgrade begins with
 	// Serve is the gateway.serve of the drill's own cluster; empty: ServeAll, if the scenario
 	// allows it. SuspectAfter is its timing.suspect_after.
 	Serve, SuspectAfter string
@@ -153,6 +154,9 @@ type scene struct {
 	failed             []int // the replicas whose connections the last strike may close
 	// The outages of the struck replica's clients, and those of the others.
 	outagesAtStruck, outagesElsewhere []int64
+	// plannedWaits has the longest wait of each client that stayed connected in a planned step.
+	plannedWaits []int64
+	leaderOnly   bool // for now only the leader serves, whatever the report says
 }
 
 // Run loads a cluster of its own over FIX and takes the lead from its leader again and again.
@@ -163,7 +167,7 @@ type scene struct {
 //  3. The old leader is brought back; then the next run.
 //  4. At the end every open order is cancelled by the client that knows it, and everything known is
 //     compared.
-func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err error) {
+func Run(ctx context.Context, scenario Scenario, o Options) (*Report, error) {
 	debug.FreeOSMemory() // the orders of the drill before
 	if o.Running != nil {
 		return runAt(ctx, o.Running, scenario, o)
@@ -181,8 +185,16 @@ func Run(ctx context.Context, scenario Scenario, o Options) (report *Report, err
 	if o.Receivers {
 		o.Cluster.LineReceivers = LineReceivers
 	}
-	s := newScene(scenario, o, 0)
-	if scenario.network {
+	if scenario.NeedsOlder() {
+		return runUpgrades(ctx, scenario, o)
+	}
+	return newScene(scenario, o, 0).run(ctx)
+}
+
+// run starts the scene's cluster, and takes the steps of Run.
+func (s *scene) run(ctx context.Context) (report *Report, err error) {
+	o := s.o
+	if s.scenario.network {
 		if o.Receivers {
 			return nil, cluster.StartError{Err: errors.New("--receivers are on this host, and the replicas are not: leave it out")}
 		}
@@ -253,6 +265,7 @@ func (s *scene) result() *Report {
 	r.Took, r.Outages = int64(time.Since(s.began)), s.outages
 	*s.scenario.times(&r), r.ClientOutage = distribution(s.strikes), distribution(s.outages)
 	r.StruckOutage, r.OthersOutage = distribution(s.outagesAtStruck), distribution(s.outagesElsewhere)
+	r.PlannedWait = distribution(s.plannedWaits)
 	r.Hold(s.o.Objectives)
 	return &r
 }

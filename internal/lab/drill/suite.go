@@ -52,6 +52,10 @@ func (o *Options) Fits(s Scenario) error {
 	switch p := o.Cluster.Provider; {
 	case o.Running != nil:
 		return o.Running.fits(s)
+	case s.NeedsOlder() && o.Older == "":
+		return errors.New("it needs the program to begin with; name it with --from")
+	case s.stepwise && o.Cluster.Gateways > 0:
+		return errors.New("its clients are at the voters; leave out --gateways")
 	case s.leaderServes && (o.Serve == ServeAll || o.Cluster.Gateways > 0):
 		return errors.New("it is about a cluster in which only the leader serves; leave out --serve and --gateways")
 	case o.Cluster.Gateways > 0 && (s.whole || s.onlyDisk):

@@ -44,6 +44,12 @@ func (r *Report) Print(w io.Writer) {
 			t.line("  %-40s p50 %-9s p99 %s", r.worded(d.What), milliseconds(d.P50), milliseconds(d.P99))
 		}
 	}
+	if w := r.PlannedWait; w.Max > 0 {
+		t.line("  %-40s p50 %-9s max %s", "longest wait in a planned step", milliseconds(w.P50), milliseconds(w.Max))
+	}
+	if r.LeadersKilled > 0 {
+		t.line("  %d leaders were killed in the other steps", r.LeadersKilled)
+	}
 	if l := r.Loss; l != nil {
 		t.line("  the oldest order lost: %s before the cut (%v are allowed)", milliseconds(l.Oldest), time.Duration(l.Allowed))
 	}

@@ -1,0 +1,125 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/cluster"
+	"exchange/internal/config"
+	"exchange/internal/server"
+)
+
+// An upgrade cannot be taken back, so each run has a cluster of its own, which begins with the
+// older program. While the clients trade:
+//
+//  1. One replica after another is stopped, and started with this program and its old file. Then
+//     the leader is killed, and the upgraded replica leads. So each mix of programs trades under
+//     both kinds of leader.
+//  2. The rules must stay the older program's until the last replica is upgraded, and then rise.
+//     From then on the older program must refuse to run.
+//  3. If the older program lacks settings of the drill, such as gateway.serve, one replica after
+//     another is restarted with them.
+//  4. Each replica leads once. Where all replicas serve, that must close no connection.
+
+const upgradeScenario = "upgrade"
+
+var upgradeScenarios = []Scenario{{
+	Name:   upgradeScenario,
+	Short:  "the program of --from is replaced by this one, replica by replica, and leaders are killed meanwhile",
+	steady: true, inTurn: true, stepwise: true, patient: true, strike: (*scene).upgrade,
+}}
+
+// NeedsOlder tells whether the drill begins with Options.Older.
+func (s Scenario) NeedsOlder() bool { return s.Name == upgradeScenario }
+
+// runUpgrades does the runs, and adds their reports up. It ends after a run that has failed.
+func runUpgrades(ctx context.Context, scenario Scenario, o Options) (*Report, error) {
+	total, began := newScene(scenario, o, 0), time.Now()
+	total.report.Runs = 0
+	one := o
+	one.Cluster.Older, one.Runs, one.For, one.Progress, one.Objectives = o.Older, 1, 0, nil, nil
+	for r := &total.report; r.Passed() && o.done(r.Runs, began) < 1; o.progress(r.Runs, began) {
+		s := newScene(scenario, one, uint64(r.Runs))
+		s.leaderOnly = true
+		report, err := s.run(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("upgrade %d: %w", r.Runs+1, err)
+		}
+		r.add(report)
+		total.strikes, total.outages = append(total.strikes, s.strikes...), append(total.outages, s.outages...)
+		total.outagesAtStruck = append(total.outagesAtStruck, s.outagesAtStruck...)
+		total.outagesElsewhere = append(total.outagesElsewhere, s.outagesElsewhere...)
+		total.plannedWaits = append(total.plannedWaits, s.plannedWaits...)
+	}
+	return total.result(), nil
+}
+
+func (s *scene) upgrade(ctx context.Context, leader int) (int64, error) {
+	o, at := operator{s, ctx}, cluster.Monotonic()
+	older, err := o.settledRules()
+	if err != nil {
+		return 0, err
+	}
+	s.leaderOnly = older.Serve != ServeAll
+	order := append(o.except(leader), leader)
+	newest := int(book.KnownBehaviour())
+	var steps []func() error
+	for _, id := range order {
+		steps = append(steps,
+			o.allShow("the rules of the older program", func(s *server.Status) bool { return s.Behaviour == older.Behaviour }),
+			o.planned(o.affects(id), o.stop(id), o.install(id, ""), o.start(id)),
+			o.disturbed(o.killLeader), o.planned(o.makeLeader(id)))
+	}
+	steps = append(steps, o.allShow("the newest rules", func(s *server.Status) bool { return s.Behaviour == newest }))
+	if id := order[0]; older.Behaviour < newest {
+		steps = append(steps, o.planned(o.affects(id), o.stop(id), o.install(id, s.o.Older), o.start(id),
+			o.refusesOlder(id), o.install(id, ""), o.start(id)))
+	}
+	if s.leaderOnly && s.report.Serve == ServeAll || s.o.SuspectAfter != "" {
+		configure := func(id int) error { return o.own.Configure(id, func(*config.Config) {}) }
+		for _, id := range order {
+			steps = append(steps, o.planned(o.affects(id), forEach(configure, id), o.stop(id), o.start(id)),
+				o.planned(o.makeLeader(id)))
+		}
+	}
+	if err := inOrder(steps...); err != nil {
+		return 0, err
+	}
+	s.leaderOnly = false
+	return at, forEach(func(id int) error { return o.planned(o.makeLeader(id))() }, order...)()
+}
+
+// rulesSettle is longer than a leader takes to raise the rules when all replicas know them.
+const rulesSettle = 1500 * time.Millisecond
+
+// settledRules returns the leader's status when the rules in force have stopped rising.
+func (o operator) settledRules() (*server.Status, error) {
+	for before := 0; ; pause(o.ctx, rulesSettle) {
+		leader, err := awaitLeader(o.ctx, o.cluster, anyLeader)
+		if err != nil || leader.Behaviour == before {
+			return leader, err
+		}
+		before = leader.Behaviour
+	}
+}
+
+// install is a step that chooses the program of a replica's next start; empty: this one.
+func (o operator) install(id int, program string) func() error {
+	return func() error {
+		o.own.Install(id, program)
+		return nil
+	}
+}
+
+// refusesOlder is a step that checks that a replica ends because its program is too old.
+func (o operator) refusesOlder(id int) func() error {
+	return func() error {
+		if status, err := o.own.ExitStatus(o.ctx, id); status != 2 || o.own.Said("run the newer program") == 0 {
+			return fmt.Errorf("the older program has to refuse the new rules with status 2, but replica %d has status %d (%v): %s",
+				id, status, err, o.own.LastWords(id))
+		}
+		return nil
+	}
+}
