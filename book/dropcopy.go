@@ -12,7 +12,7 @@ const DropCopy = session.DropCopy
 func (m *Market) copyReports(first int) {
 	for i, events := first, m.out; i < len(events); i++ {
 		report := &events[i] // it stays readable if m.out is moved
-		if report.OutSeq == 0 || !copied(report.Kind) {
+		if report.OutSeq == 0 || !copied(report.Kind) || report.precedesCorrection() {
 			continue
 		}
 		for _, session := range m.sessions.DropCopies(report.Session) {

@@ -100,8 +100,10 @@ const (
 	CallTimed
 	// TradeCancelled (report Trade Cancel): the trade Match, of LastQty at LastPrice, is void. Each
 	// owner gets one. The first has Resting and is the feed's B. With Code Correction,
-	// two Filled follow.
+	// two Filled follow, and a session of FIX gets only those. See also Event.Amends.
 	TradeCancelled
+	// TradeLogged is an entry of the day's log of trades. Only WithTradeLog makes it.
+	TradeLogged
 	eventKinds
 )
 

@@ -93,6 +93,7 @@ func makeMarket(l Limits, old *Market) *Market {
 	}
 	m.venue.of, m.venue.accounts = []*tradingDay{{}}, make([]account, l.Participants+1)
 	m.venue.trades.Older = make([]trades.Prices, 1)
+	m.venue.capture.requests = map[uint16][]TradeRequest{}
 	m.bound()
 	m.Touch(min(l.Orders, touchedOrders), min(l.ClientIDs, touchedIDs))
 	return m
@@ -128,7 +129,7 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	if (c.Kind == SessionMessage || c.Kind == Disconnect) && c.receipt().To != 0 {
 		m.takeReceipt()
 	}
-	if m.ref.Revised {
+	if m.ref.Revised && c.Kind != CaptureTrades {
 		m.followRevision()
 	}
 	said := m.details.next
@@ -190,6 +191,8 @@ func (m *Market) answer(kind CommandKind) {
 		m.setPhase()
 	case CallTimer:
 		m.callTimer()
+	case CaptureTrades:
+		m.captureTrades()
 	case Enter:
 		m.enter()
 	case Cancel:

@@ -297,6 +297,7 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 		}
 		m.dropUndelivered(number)
 		m.streams[number] = stream{}
+		delete(m.venue.capture.requests, number)
 		m.sessions.Reuse(number, spec.Name, participant, uint8(spec.Protocol), flags)
 	}
 	m.sessionAdded(number, idOf(spec.Name))

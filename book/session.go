@@ -191,6 +191,7 @@ func (m *Market) answerLogon(s *session.State, st *stream, flags uint8) {
 	e := m.event(SessionMessageSent)
 	e.Code, e.InSeq, e.Seconds, e.Flags, e.Price = 'A', c.InSeq, c.Seconds, flags, st.began
 	m.send(e, c.Session)
+	m.resumeCapture(e)
 	if gap && c.Flags&FillsGap == 0 {
 		e := m.event(SessionMessageSent)
 		e.Code, e.InSeq = '2', c.InSeq

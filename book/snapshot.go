@@ -81,6 +81,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "reference", Empty: m.day.behaviour < ReferenceBehaviour, Code: m.codeReference, Large: true},
 		state.Section{Name: "venue", Empty: m.day.behaviour < VenueBehaviour, Code: m.codeVenue},
 		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0, Code: m.codeTrades, Large: true},
+		state.Section{Name: "capture", Empty: m.venue.capture.empty(), Code: m.codeCapture},
 		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.codeAPIKeys},
 	)
 }

@@ -34,7 +34,9 @@ func (s *story) event(e *Event) string {
 		if e.ClientID != (ClientID{}) {
 			add("%s", idName(&e.ClientID))
 		}
-		if e.OrigID != (ClientID{}) {
+		if fill := e.Amends(); e.OrigID[0] == 0 && fill.Match != 0 {
+			add("(of #%d)", fill.OutSeq)
+		} else if e.OrigID != (ClientID{}) {
 			add("(%s)", idName(&e.OrigID))
 		}
 	}

@@ -1,5 +1,7 @@
 package book
 
+import "exchange/internal/fixedpoint"
+
 var reasonTexts = [reasons]string{
 	NoReason: "", UnknownInstrument: "unknown instrument", PriceOffTick: "price is not a multiple of the tick size", PriceOutOfRange: "price out of range",
 	QuantityOutOfRange: "quantity out of range", QuantityOffLot: "quantity is not a multiple of the lot size", DuplicateClientID: "duplicate ClOrdID",
@@ -79,6 +81,22 @@ func (r Reason) String() string {
 	return "unknown reason"
 }
 
+// ReasonText is the event's Reason in words, with the value of the limit that it names. d are the
+// decimals of the event's instrument.
+func (e *Event) ReasonText(d Decimals) string {
+	if !e.Reason.IsLimit() {
+		return e.Reason.String()
+	}
+	before, places, least := " of ", e.Reason.LimitDecimals(d), 0
+	switch e.Reason {
+	case OutsideCollar:
+		before, least = ", which ends at ", min(places, 2)
+	case AboveMaxValue, AboveMaxOpenValue, AboveMaxDayValue:
+		least = 2
+	}
+	return e.Reason.String() + before + fixedpoint.Format(e.Limit(), places, least)
+}
+
 var eventNames = [eventKinds]string{
 	InstrumentListed: "listed", TradingStateChanged: "trading-state", SystemEventOccurred: "system-event", ParticipantAdded: "participant", SessionAdded: "session",
 	Accepted: "accepted", Rejected: "rejected", Rested: "rested", Filled: "filled", Cancelled: "cancelled", Reduced: "reduced", Replaced: "replaced",
@@ -87,6 +105,7 @@ var eventNames = [eventKinds]string{
 	Operated: "operated", RecordDone: "record-done", RecordRefused: "record-refused",
 	CarriedOver: "carried-over", ReportsLost: "reports-lost", ReferenceChanged: "reference-changed",
 	Indicated: "indicated", Uncrossed: "uncrossed", CallTimed: "call-timed", TradeCancelled: "trade-cancelled",
+	TradeLogged: "trade-logged",
 }
 
 func (k EventKind) String() string {
@@ -109,7 +128,7 @@ var commandNames = [commandKinds]string{
 	CancelSession: "cancel-session", Tick: "tick", MassCancel: "mass-cancel", Status: "status", Describe: "describe",
 	RaiseBehaviour: "raise-behaviour", NewDay: "new-day", Operate: "operate", SetBounds: "set-bounds",
 	SealIDs: "seal-ids", ForgetIDs: "forget-ids", Recall: "recall", RecordPart: "record",
-	Gateway: "gateway", SetPhase: "set-phase", CallTimer: "call-timer",
+	Gateway: "gateway", SetPhase: "set-phase", CallTimer: "call-timer", CaptureTrades: "capture-trades",
 }
 
 func (k CommandKind) String() string {

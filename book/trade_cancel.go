@@ -2,6 +2,7 @@ package book
 
 import (
 	"cmp"
+	"encoding/binary"
 	"math/bits"
 	"slices"
 
@@ -48,7 +49,7 @@ func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole b
 }
 
 // countTrade gives a trade its match number and keeps it. The caller then updates the orders and
-// the instrument's statistics.
+// the instrument's statistics, and sends the fills before any other report.
 func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code byte) {
 	m.counters.match++
 	m.counters.trades++
@@ -65,6 +66,10 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	t.Instrument, t.Code, t.Resting, t.Cancelled = resting.Instrument, code, resting.Side, 0
 	for _, o := range [2]*order{resting, other} {
 		t.Orders[o.Side&1], t.ClientIDs[o.Side&1], t.Sessions[o.Side&1] = o.ID, o.Name, o.Session
+		t.Reports[o.Side&1] = m.sessions.All[o.Session].NextOut
+	}
+	if t.Index = m.counters.index; other.Session == resting.Session {
+		t.Reports[other.Side&1]++
 	}
 	m.movePositions(t, 1)
 }
@@ -104,6 +109,10 @@ type StoredTrade struct {
 	SellSession  uint16 `record:"sell_session"`
 	BuyClientID  string `record:"buy_client_id"`
 	SellClientID string `record:"sell_client_id"`
+	// Index is that of the two Filled, BuyReport and SellReport are their OutSeqs.
+	Index      uint64 `record:"index"`
+	BuyReport  uint64 `record:"buy_report"`
+	SellReport uint64 `record:"sell_report"`
 	// The rest sums up the instrument's other trades that are not cancelled, up to the match number
 	// Through, the newest that the sender has read. If there is none, Open, High and Low are 0, and
 	// Last is the previous close.
@@ -135,6 +144,7 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	}
 	return &trades.Trade{Match: r.Match, Price: r.TradePrice, Qty: uint32(r.TradeQty), Instrument: r.Instrument,
 		Orders: [2]uint64{r.BuyOrder, r.SellOrder}, Sessions: [2]uint16{r.BuySession, r.SellSession},
+		Index: r.Index, Reports: [2]uint64{r.BuyReport, r.SellReport},
 		ClientIDs: [2]clientid.ID{clientid.ID(idOf(r.BuyClientID)), clientid.ID(idOf(r.SellClientID))}}, NoReason
 }
 
@@ -220,8 +230,35 @@ func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
 	m.reportTrade(Filled, 'P', m.venue.trades.Find(m.counters.match), Correction, 1)
 	for i := len(m.out) - len(pair); i < len(m.out); i++ {
 		m.out[i].OldRef = old.Match
+		m.out[i].setAmends(old)
 	}
 }
+
+// AmendedFill names the report of a fill. Index is 0 if only the trade is known.
+type AmendedFill struct{ Match, Index, OutSeq uint64 }
+
+// Amends is the owner's fill that a TradeCancelled cancels, or a Filled with the Code Correction
+// replaces. It lies in OrigID, behind zeros: so the event has no such id, and its copies keep it.
+func (e *Event) Amends() AmendedFill {
+	le := binary.LittleEndian
+	return AmendedFill{le.Uint64(e.OrigID[8:]), le.Uint64(e.OrigID[16:]), le.Uint64(e.OrigID[24:])}
+}
+
+func (e *Event) setAmends(t *trades.Trade) {
+	for i, word := range [...]uint64{t.Match, t.Index, t.Reports[e.Side&1]} {
+		binary.LittleEndian.PutUint64(e.OrigID[8+8*i:], word)
+	}
+}
+
+// KnowsOrder is false for the cancel or correction of a trade whose order has ended and is no longer
+// kept. The event then has the order's ids and side, and none of its terms.
+func (e *Event) KnowsOrder() bool {
+	return e.Price != 0 || e.Type != Limit || e.Kind != TradeCancelled && (e.Kind != Filled || e.Code != Correction)
+}
+
+// precedesCorrection tells whether an event is the first half of a correction. FIX has one message
+// for both halves, so its sessions get no number and no copy for this one.
+func (e *Event) precedesCorrection() bool { return e.Kind == TradeCancelled && e.Code == Correction }
 
 // reportTrade changes both orders by a trade (sign 1) or its cancel (sign -1), and tells their
 // owners. An order's filled and total quantity change alike, so nothing returns to the book.
@@ -233,7 +270,12 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 		if e.Resting = side == t.Resting; e.Resting {
 			m.onFeed(e, feed)
 		}
-		m.send(e, t.Sessions[side])
+		if e.Session = t.Sessions[side]; kind == TradeCancelled {
+			e.setAmends(t)
+		}
+		if !e.precedesCorrection() || !m.sessions.All[e.Session].IsFIX() {
+			m.send(e, e.Session)
+		}
 	}
 }
 

@@ -19,6 +19,7 @@ type venue struct {
 	// working are the instruments whose step is not noStep. The first one gets the next piece.
 	working []uint16
 	trades  trades.Store
+	capture capture
 	// breached is the value of the limit that has refused the command.
 	breached int64
 	// curves is memory for the price of an auction.
@@ -62,6 +63,7 @@ type callState struct {
 
 // beginVenue starts to keep trades. Those before cannot be cancelled, and move no position.
 func (m *Market) beginVenue() {
+	m.venue.capture.after = m.counters.match
 	m.venue.trades.NewDay(m.counters.match)
 	for number := range m.ref.Instruments {
 		d := &m.ref.Instruments[number].Day
@@ -75,6 +77,7 @@ func (m *Market) renewVenue() {
 	if m.day.behaviour < VenueBehaviour {
 		return
 	}
+	m.endCaptureDay()
 	m.venue.trades.NewDay(m.counters.match)
 	for number := 1; number < len(m.venue.of); number++ {
 		v := m.venue.of[number]

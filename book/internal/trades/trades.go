@@ -38,6 +38,9 @@ type Trade struct {
 	ClientIDs     [2]clientid.ID
 	Sessions      [2]uint16
 	Cancelled     uint32 // 1: it is
+	// Index is that of the trade's command, and Reports are the OutSeqs of its fills.
+	Index   uint64
+	Reports [2]uint64
 }
 
 // Prices sum up an instrument's trades up to the match number Through, without the cancelled ones.
@@ -79,6 +82,9 @@ type Store struct {
 func (s *Store) NewDay(lastMatch uint64) {
 	s.Before, s.count, s.Cancels, s.Adjustments = lastMatch, 0, nil, nil
 }
+
+// Count is how many trades the day has had.
+func (s *Store) Count() uint64 { return s.count }
 
 // Len is how many trades are in memory, and At gives one of them, the oldest first.
 func (s *Store) Len() int        { return int(min(s.count, Kept)) }

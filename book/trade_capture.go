@@ -1,0 +1,227 @@
+package book
+
+import (
+	"slices"
+
+	"exchange/book/internal/state"
+)
+
+// Trade capture sends a FIX session the trades of the log (trade_log.go). The session's gateway
+// reads the log, and each message passes through the market for its sequence number:
+//
+//  1. CaptureBegins consumes the client's request. The market adds how long the log is, and gives
+//     the request back in an event without a number.
+//  2. The gateway counts the selected trades, and answers with CaptureAnswers.
+//  3. It sends them with CaptureReports, a few at a time. CaptureAdvances notes what it passed over.
+//  4. The market keeps how far each request has come. A later Logon, at any gateway, gets the
+//     requests back as in step 1, so no report is left out or sent twice.
+//
+// The events are of Kind SessionMessageSent, with the Code of their command.
+
+// The Codes of CaptureTrades.
+const (
+	CaptureBegins   byte = 'D'
+	CaptureAnswers  byte = 'Q'
+	CaptureReports  byte = 'E'
+	CaptureAdvances byte = 'P'
+)
+
+// MaxTradeRequests is how many requests of a session may be under way. One of them may subscribe.
+const MaxTradeRequests = 8
+
+// TradeRequest is a request for trades, and how far it has come. A position in the log is twice
+// the OutSeq of a TradeLogged, plus the Side. Snapshots have a request as it lies in memory.
+type TradeRequest struct {
+	ID ClientID
+	// From and To bound the trades' times, To not included. They are ns since the Unix epoch.
+	From, To int64
+	// Next is the first position of the log of Day that is still to be read. The snapshot ends
+	// before End.
+	Day, Next, End uint64
+	// Total is how many reports the snapshot has; negative: they are not counted yet.
+	Total int64
+	// Instrument is any number of the instrument that is asked for; 0: all are.
+	Instrument uint16
+	Options    TradeOptions
+	// Type, Result and ResultTag are the gateway's, for its answer.
+	Type, Result uint8
+	ResultTag    uint16
+}
+
+// TradeOptions are the bits of a TradeRequest.
+type TradeOptions uint16
+
+const (
+	WithoutBuys TradeOptions = 1 << iota
+	WithoutSells
+	// Subscribes: later trades follow the snapshot.
+	Subscribes
+	// RequestEnds: nothing more is sent for the ID.
+	RequestEnds
+)
+
+// FirstPosition is that of a day's first trade.
+const FirstPosition = 2
+
+// Replaces tells whether a request takes the place of another one of its session.
+func (r *TradeRequest) Replaces(other *TradeRequest) bool {
+	return r.ID == other.ID || r.Options&other.Options&Subscribes != 0 && r.Options&RequestEnds == 0
+}
+
+// Done tells whether nothing is left to send.
+func (r *TradeRequest) Done() bool {
+	return r.Options&RequestEnds != 0 || r.Options&Subscribes == 0 && r.Total >= 0 && r.Next >= r.End
+}
+
+// SetTradeRequest fills a CaptureTrades whose Code is not CaptureReports.
+func (c *Command) SetTradeRequest(r *TradeRequest) {
+	c.ClientID, c.Price, c.Qty, c.Display = r.ID, r.From, r.To, r.Total
+	c.StopPrice, c.Trail, c.MinQty = int64(r.Day), int64(r.Next), int64(r.End)
+	c.Instrument, c.Seconds, c.RefTag = r.Instrument, uint16(r.Options), r.ResultTag
+	c.Type, c.TIF = OrderType(r.Type), TimeInForce(r.Result)
+}
+
+// TradeRequest is that of an event with the Code CaptureBegins or CaptureAnswers.
+func (e *Event) TradeRequest() TradeRequest {
+	return TradeRequest{ID: e.ClientID, From: e.Price, To: e.Qty, Total: e.Shown,
+		Day: uint64(e.StopPrice), Next: uint64(e.Cum), End: uint64(e.Leaves),
+		Instrument: e.Instrument, Options: TradeOptions(e.Seconds), ResultTag: e.RefTag, Type: uint8(e.Type), Result: uint8(e.TIF)}
+}
+
+// SetTradeReport fills a CaptureTrades with the Code CaptureReports.
+func (c *Command) SetTradeReport(request *ClientID, position uint64, t *TradeReport) {
+	c.ClientID, c.OrigID, c.NextIn = *request, t.ClientID, position
+	c.Price, c.Qty, c.StopPrice, c.Trail = t.Price<<32|t.Qty, int64(t.OutSeq), int64(t.Match), int64(t.Corrects)
+	c.MinQty, c.Display, c.Expire = int64(t.OrderID), int64(t.Index), t.Time
+	c.Instrument, c.Seconds, c.Side, c.Type = t.Instrument, t.Session, t.Side, OrderType(t.Code)
+	c.TIF = TimeInForce(state.Flag(t.Cancel) | state.Flag(t.Resting)<<1)
+	c.RefTag, c.RefMsgType = uint16(t.Details), [2]byte{byte(t.Details >> 16), byte(t.Details >> 24)}
+}
+
+// TradeReport is that of an event with the Code CaptureReports, whose ClientID is the request's ID.
+// total is the size of the snapshot, and last marks its last report; 0: the report is an update.
+func (e *Event) TradeReport() (t TradeReport, total int64, last bool) {
+	return TradeReport{ClientID: e.OrigID, Price: e.Price >> 32, Qty: int64(uint32(e.Price)), OutSeq: uint64(e.Qty),
+		Match: uint64(e.StopPrice), Corrects: uint64(e.Cum), OrderID: uint64(e.Leaves), Index: uint64(e.Shown),
+		Time: e.Notional, Instrument: e.Instrument, Session: e.Seconds, Side: e.Side, Code: byte(e.Type),
+		Cancel: e.TIF&1 != 0, Resting: e.TIF&2 != 0,
+		Details: uint32(e.RefTag) | uint32(e.RefMsgType[0])<<16 | uint32(e.RefMsgType[1])<<24}, e.LastQty, e.Resting
+}
+
+// capture is the state of trade capture.
+type capture struct {
+	after    uint64                    // see TradeLogAfter
+	requests map[uint16][]TradeRequest // by session; no list is empty
+}
+
+// captureTrades applies a CaptureTrades.
+func (m *Market) captureTrades() {
+	c := m.cmd
+	if m.day.behaviour < VenueBehaviour || !m.accept() || !m.sessions.All[c.Session].IsFIX() {
+		return
+	}
+	e := m.captured(c)
+	if c.Code == CaptureReports {
+		m.noteTradeReport(e)
+		m.send(e, c.Session)
+		return
+	}
+	r := e.TradeRequest()
+	if c.Code == CaptureAnswers {
+		m.send(e, c.Session)
+	} else if m.out = m.out[:len(m.out)-1]; c.Code == CaptureBegins {
+		r.Day, r.Next, r.End, r.Total = m.tradeDay(), FirstPosition, FirstPosition+2*m.loggedTrades(), -1
+		m.giveBack(&r)
+	}
+	m.keepRequest(c.Session, r)
+}
+
+// captured makes an event with the fields of a CaptureTrades.
+func (m *Market) captured(c *Command) *Event {
+	e := m.event(SessionMessageSent)
+	e.Code, e.InSeq, e.Side, e.Type, e.TIF, e.Instrument = c.Code, c.InSeq, c.Side, c.Type, c.TIF, c.Instrument
+	e.Seconds, e.RefTag, e.RefMsgType, e.ClientID, e.OrigID = c.Seconds, c.RefTag, c.RefMsgType, c.ClientID, c.OrigID
+	e.Price, e.Qty, e.StopPrice, e.Cum, e.Leaves = c.Price, c.Qty, c.StopPrice, c.Trail, c.MinQty
+	e.Shown, e.Notional = c.Display, c.Expire
+	return e
+}
+
+// giveBack tells the connection of the command's session to go on with a request.
+func (m *Market) giveBack(r *TradeRequest) {
+	c := Command{Code: CaptureBegins}
+	c.SetTradeRequest(r)
+	e := m.captured(&c)
+	e.Session, e.Epoch = m.cmd.Session, m.sessions.All[m.cmd.Session].Epoch
+}
+
+// noteTradeReport moves a request behind its report.
+func (m *Market) noteTradeReport(e *Event) {
+	c := m.cmd
+	if t, _, _ := e.TradeReport(); t.Details != 0 {
+		m.streams[c.Session].oldestDetails = min(m.streams[c.Session].oldestDetails, t.Details)
+	}
+	for _, r := range m.venue.capture.requests[c.Session] {
+		if r.ID != c.ClientID {
+			continue
+		}
+		if r.Next = c.NextIn + 1; r.Next <= r.End {
+			e.LastQty, e.Resting = r.Total, r.Next == r.End
+		}
+		m.keepRequest(c.Session, r)
+		return
+	}
+}
+
+// keepRequest puts a request in the place of those that it replaces, unless it is done.
+func (m *Market) keepRequest(session uint16, r TradeRequest) {
+	k := &m.venue.capture
+	list := slices.DeleteFunc(k.requests[session], func(other TradeRequest) bool { return r.Replaces(&other) })
+	if !r.Done() && len(list) < MaxTradeRequests {
+		list = append(list, r)
+	}
+	if k.requests[session] = list; len(list) == 0 {
+		delete(k.requests, session)
+	}
+}
+
+// resumeCapture gives a session's requests to the connection whose Logon is accepted. The answer's
+// LastQty counts them. A Logon that resets the numbers ends them.
+func (m *Market) resumeCapture(answer *Event) {
+	k := &m.venue.capture
+	if answer.Flags&ResetNumbers != 0 {
+		delete(k.requests, answer.Session)
+	}
+	list := k.requests[answer.Session]
+	answer.LastQty = int64(len(list))
+	for i := range list {
+		m.giveBack(&list[i])
+	}
+}
+
+// endCaptureDay takes the subscriptions that have read the whole log into the next day.
+func (m *Market) endCaptureDay() {
+	for _, list := range m.venue.capture.requests { // in any order: each changes only itself
+		for i := range list {
+			if r := &list[i]; r.Total >= 0 && r.Day == m.tradeDay() && r.Next >= FirstPosition+2*m.loggedTrades() {
+				r.Day, r.Next, r.End = m.counters.trades, FirstPosition, 0
+			}
+		}
+	}
+}
+
+func (k *capture) empty() bool { return k.after == 0 && len(k.requests) == 0 }
+
+// codeCapture is the section of trade capture.
+func (m *Market) codeCapture(c *state.Codec) {
+	k := &m.venue.capture
+	c.Values(&k.after)
+	for session := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "sessions with trade requests") {
+		list := k.requests[uint16(session)]
+		for i := range state.Each[uint8](c, len(list), MaxTradeRequests, "trade requests") {
+			state.Value(c, state.Element(c, &list, i-1))
+		}
+		if c.Reading && len(list) > 0 {
+			k.requests[uint16(session)] = list
+		}
+	}
+}

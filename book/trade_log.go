@@ -1,0 +1,84 @@
+package book
+
+// The market keeps only the newest trades. So each replica also keeps a log of the whole day's
+// trades and trade cancels among its reports, as if it were a session. Trade capture reads it.
+
+// TradeLog is the Session of the log's events, of Kind TradeLogged. Their OutSeq begins at 1 with
+// each day's first trade.
+const TradeLog uint16 = 1<<16 - 1
+
+// TradeReport is one side of a trade, or of its cancel.
+type TradeReport struct {
+	// Corrects is the match number of the trade that a Correction replaces.
+	Match, Corrects uint64
+	// Index, Time, Session and OutSeq are those of the owner's own report.
+	Index, OutSeq uint64
+	Time          int64
+	Session       uint16
+	Instrument    uint16
+	Price, Qty    int64 // ticks and lots
+	// Code and Resting are those of the Filled, or with Cancel those of the TradeCancelled.
+	Code            byte
+	Cancel, Resting bool
+	Side            Side
+	OrderID         uint64
+	ClientID        ClientID
+	Details         uint32
+}
+
+// TradeLogAfter is the last match number before the log began; false: the rules have no log.
+func (m *Market) TradeLogAfter() (match uint64, logs bool) {
+	return m.venue.capture.after, m.day.behaviour >= VenueBehaviour
+}
+
+// tradeDay names the day of the log by the count of trades before it. A day without a trade has
+// the name of the next one, and no log.
+func (m *Market) tradeDay() uint64 { return m.counters.trades - m.venue.trades.Count() }
+
+// loggedTrades is the OutSeq of the day's last TradeLogged.
+func (m *Market) loggedTrades() uint64 {
+	return m.venue.trades.Count() + uint64(len(m.venue.trades.Cancels))
+}
+
+// WithTradeLog takes the events of the command that was applied last, and appends a TradeLogged for
+// each trade and trade cancel among them.
+func (m *Market) WithTradeLog(events []Event) []Event {
+	own, day, last := len(events), m.tradeDay(), m.loggedTrades()
+	if last == 0 {
+		return events
+	}
+	for i := 0; i+1 < own; i++ {
+		first := &events[i]
+		if !first.Resting || first.Kind != Filled && first.Kind != TradeCancelled || first.Flags&DropCopy != 0 {
+			continue
+		}
+		buy, sell := first, &events[i+1]
+		if first.Side == Sell {
+			buy, sell = sell, buy
+		}
+		events = append(events, Event{Kind: TradeLogged, Session: TradeLog, NextIn: day, Index: first.Index, Time: first.Time,
+			Instrument: first.Instrument, Side: first.Side, Code: first.Code, Resting: first.Kind == Filled,
+			Match: first.Match, OldRef: first.OldRef, LastPrice: first.LastPrice, LastQty: first.LastQty,
+			Epoch:   uint32(buy.Session)<<16 | uint32(sell.Session),
+			OrderID: buy.OrderID, ClientID: buy.ClientID, Price: int64(buy.OutSeq), Cum: int64(buy.Details()),
+			Ref: sell.OrderID, OrigID: sell.ClientID, Qty: int64(sell.OutSeq), Leaves: int64(sell.Details())})
+	}
+	for i := len(events) - 1; i >= own; i, last = i-1, last-1 {
+		events[i].OutSeq = last
+	}
+	return events
+}
+
+// TradeDay is the day of a TradeLogged, as in TradeRequest.
+func (e *Event) TradeDay() uint64 { return e.NextIn }
+
+// LoggedSide gives one side of a TradeLogged.
+func (e *Event) LoggedSide(side Side) TradeReport {
+	t := TradeReport{Match: e.Match, Corrects: e.OldRef, Index: e.Index, Time: e.Time, Instrument: e.Instrument,
+		Price: e.LastPrice, Qty: e.LastQty, Code: e.Code, Cancel: !e.Resting, Resting: side == e.Side, Side: side,
+		Session: uint16(e.Epoch >> 16), OrderID: e.OrderID, ClientID: e.ClientID, OutSeq: uint64(e.Price), Details: uint32(e.Cum)}
+	if side == Sell {
+		t.Session, t.OrderID, t.ClientID, t.OutSeq, t.Details = uint16(e.Epoch), e.Ref, e.OrigID, uint64(e.Qty), uint32(e.Leaves)
+	}
+	return t
+}
