@@ -17,6 +17,7 @@ func tradesCommand() *cobra.Command {
 		Use: "trades", Short: "Export the trades of a day as CSV, JSON Lines or Parquet", Args: cobra.NoArgs,
 		Long: `Writes a row for each trade: its time, symbol, price and quantity, and for the buyer and the seller the participant, session, account and
 order ids. The totals follow on standard error. With --participant a trade is written if either side is that participant's, and has both sides.
+The cancel of a trade is a further row with a negative quantity and value, so that sums are the corrected ones.
 
 ` + exportHelp,
 		Example: `  exchange trades
@@ -36,7 +37,7 @@ order ids. The totals follow on standard error. With --participant a trade is wr
 					return trades.Missing, printJSON(c.OutOrStdout(), struct {
 						exportSummary
 						*export.Trades
-					}{flags.summary("exchange.trades/v1", trades.Trades, &trades.Coverage), trades})
+					}{flags.summary("exchange.trades/v1", trades.Rows(), &trades.Coverage), trades})
 				}
 				printTradeTotals(flags.beginTotals(c, trades.Trades, "trade", &trades.Coverage), trades)
 				return trades.Missing, nil
@@ -57,5 +58,8 @@ func printTradeTotals(out io.Writer, trades *export.Trades) {
 		line(t.Symbol, t)
 	}
 	line("total", trades.Totals)
-	w.Flush()
+	if w.Flush(); trades.Cancels > 0 {
+		fmt.Fprintf(out, "Cancelled or corrected trades: %d. Each has a second row with a negative quantity, and is not in the totals.\n",
+			trades.Cancels)
+	}
 }

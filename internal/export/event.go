@@ -20,6 +20,7 @@ const (
 	carriedOver     = "carried-over"
 	triggered       = "triggered"
 	filled          = "filled"
+	tradeCancelled  = "trade-cancelled"
 	refreshed       = "refreshed"
 	replaced        = "replaced"
 	reduced         = "reduced"
@@ -57,7 +58,7 @@ type event struct {
 
 func (e *event) units() book.Decimals { return e.decimals }
 
-// unknownValue is the filledValue of an event that does not tell it.
+// unknownValue is the filled or filledValue of an event that does not tell it.
 const unknownValue = -1
 
 // ofOrder is a number that may be 0, and is null without an order.
@@ -108,7 +109,7 @@ var (
 	}
 	TimeInForceNames = map[book.TimeInForce]string{
 		book.Day: "day", book.ImmediateOrCancel: "ioc", book.FillOrKill: "fok", book.GoodTillCancel: "gtc",
-		book.GoodTillDate: "gtd",
+		book.GoodTillDate: "gtd", book.OnOpen: "on-open", book.OnClose: "on-close",
 	}
 	// conditionNames are in the order of the bits of book.Conditions.
 	conditionNames = [...]string{"post-only", "post-only-slide", "all-or-none", "hidden"}
@@ -132,7 +133,7 @@ func (s *step) events(row *event, wanted func(*book.Event) bool, f func(*event) 
 		if !s.selects(in.Symbol, session) {
 			continue
 		}
-		*row = event{time: e.Time, feedSession: s.feedSession, kind: kind, symbol: in.Symbol, reason: e.Reason.String(),
+		*row = event{time: e.Time, feedSession: s.feedSession, kind: kind, symbol: in.Symbol, reason: e.ReasonText(in.Decimals),
 			decimals: in.Decimals, party: s.parties.of(e, session, s.execSuffix), feedSeq: e.FeedSeq}
 		s.describe(row, e, in)
 		if err := f(row); err != nil {
@@ -164,7 +165,7 @@ func kindOf(e *book.Event, c *book.Command, opening bool) string {
 		return ""
 	}
 	switch e.Kind {
-	case book.Accepted, book.Triggered, book.Filled, book.Refreshed, book.Replaced, book.Reduced:
+	case book.Accepted, book.Triggered, book.Filled, book.Refreshed, book.Replaced, book.Reduced, book.TradeCancelled:
 		return e.Kind.String()
 	case book.Rested:
 		if opening {
@@ -213,6 +214,23 @@ func (s *step) sessionOf(at int, kind string) uint16 {
 	for i := at - 1; i >= 0; i-- {
 		if before := &s.Events[i]; before.OrderID == e.OrderID && before.Session != 0 && original(before) {
 			return before.Session
+		}
+	}
+	return s.sessionOfHeld(at)
+}
+
+// sessionOfHeld is the session of an order that an auction has moved, and that had no report in the
+// command before that. The order has one later, or it is still open.
+func (s *step) sessionOfHeld(at int) uint16 {
+	e := &s.Events[at]
+	for session := uint16(s.Market.NumSessions()); session > 0; session-- {
+		if o, open := s.Market.OrderByClientID(session, &e.ClientID); open && o.OrderID == e.OrderID {
+			return session
+		}
+	}
+	for i := at + 1; i < len(s.Events); i++ {
+		if later := &s.Events[i]; later.OrderID == e.OrderID && later.Session != 0 && original(later) {
+			return later.Session
 		}
 	}
 	return 0
@@ -325,12 +343,27 @@ func (row *event) setState(e *book.Event, in instrument) {
 	switch e.Kind {
 	case book.Reduced:
 		row.lastQuantity = e.LastQty * in.Lot
-	case book.Filled:
+	case book.Filled, book.TradeCancelled:
 		row.lastPrice, row.lastQuantity, row.tradeID = e.LastPrice*in.Tick, e.LastQty*in.Lot, e.Match
-		if row.liquidity = "taker"; e.Resting {
-			row.liquidity = "maker"
+		if row.liquidity = liquidity(e); !e.KnowsOrder() {
+			row.orderType, row.timeInForce, row.quantity, row.filled, row.filledValue = "", "", 0, unknownValue, unknownValue
 		}
 	}
+}
+
+// liquidity says how a fill came about.
+func liquidity(e *book.Event) string {
+	switch {
+	case e.Kind != book.Filled:
+		return ""
+	case e.Code == book.Correction:
+		return "correction"
+	case e.Code != 0:
+		return "auction"
+	case e.Resting:
+		return "maker"
+	}
+	return "taker"
 }
 
 // nameRefusedField adds the FIX field for which the order was rejected to the reason. The event has

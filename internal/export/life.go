@@ -173,11 +173,23 @@ func (s *search) take(e *event) error {
 			s.orders[e.orderID] = l
 		}
 	}
+	if e.filled == unknownValue && len(l.events) > 0 && l.last().filled != unknownValue {
+		e.continueFrom(l.last())
+	}
 	if s.events++; s.events > mostLifeEvents && len(l.events) > 1 {
 		s.moreEvents, l.events = true, l.events[:len(l.events)-1] // the newest state stays
 	}
 	l.events = append(l.events, *e)
 	return nil
+}
+
+// continueFrom completes the cancel or correction of a trade whose order the market had forgotten.
+func (e *event) continueFrom(before *event) {
+	change := e.lastQuantity
+	if e.kind == tradeCancelled {
+		change = -change
+	}
+	e.quantity, e.filled, e.filledValue = before.quantity+change, before.filled+change, before.filledValue+change*e.lastPrice
 }
 
 // follow reads all events of the found orders, which were accepted up to the entry acceptedBy. It

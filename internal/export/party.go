@@ -104,6 +104,8 @@ func hasExecutionReport(e *book.Event) bool {
 	switch e.Kind {
 	case book.Accepted, book.Rejected, book.Filled, book.Cancelled, book.Reduced, book.Replaced, book.Triggered:
 		return e.OutSeq != 0
+	case book.TradeCancelled: // FIX has only the new trade of a correction
+		return e.Code != book.Correction
 	}
 	return false
 }

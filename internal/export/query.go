@@ -41,6 +41,8 @@ func (e *MissingError) Error() string {
 type Trades struct {
 	Totals
 	Symbols []Totals `json:"symbols"`
+	// Cancels counts the rows that cancel a trade, also for a correction.
+	Cancels int64 `json:"cancels"`
 	Coverage
 }
 
@@ -51,8 +53,9 @@ type Events struct {
 	Coverage
 }
 
-// WriteTrades writes a row for each trade, in the order in which they happened. After an error the
-// output is of no use. A part that the records lack is no error, unless they lack everything.
+// WriteTrades writes a row for each trade and trade cancel, in the order in which they happened.
+// After an error the output is of no use. A part that the records lack is no error, unless they
+// lack everything.
 func (q *Query) WriteTrades(ctx context.Context, format table.Format, out io.Writer) (*Trades, error) {
 	places, err := q.places(ctx, format)
 	if err != nil {
@@ -63,8 +66,11 @@ func (q *Query) WriteTrades(ctx context.Context, format table.Format, out io.Wri
 		return nil, err
 	}
 	totals, row := tradeTotals{}, new(trade)
+	var cancels int64
 	write := func(t *trade) error {
-		totals.add(t)
+		if totals.add(t); t.kind == tradeCancel {
+			cancels++
+		}
 		return w.write(t)
 	}
 	covered, _, err := q.replay(ctx, func(s *step) error { return s.trades(row, write) })
@@ -72,7 +78,7 @@ func (q *Query) WriteTrades(ctx context.Context, format table.Format, out io.Wri
 		return nil, err
 	}
 	all, bySymbol := totals.sums()
-	return &Trades{all, bySymbol, covered}, w.close()
+	return &Trades{all, bySymbol, cancels, covered}, w.close()
 }
 
 // WriteEvents is WriteTrades for all that happened to orders.
@@ -235,3 +241,6 @@ func (w *rowWriter[T]) close() error {
 	}
 	return w.out.sync()
 }
+
+// Rows is how many rows the table has.
+func (t *Trades) Rows() int64 { return t.Trades + 2*t.Cancels }

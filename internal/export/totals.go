@@ -12,7 +12,7 @@ import (
 	"exchange/book"
 )
 
-// Totals are the exact sums of some trades.
+// Totals are the exact sums of some trades, less those that are cancelled.
 type Totals struct {
 	Symbol   string      `json:"symbol,omitempty"` // empty: of all symbols
 	Trades   int64       `json:"trades"`
@@ -21,17 +21,20 @@ type Totals struct {
 }
 
 // sum has 128 bits, because one trade can fill 63.
-type sum struct{ high, low uint64 }
+type sum struct {
+	high int64
+	low  uint64
+}
 
-func (s *sum) add(n uint64) {
+func (s *sum) add(n int64) {
 	var carry uint64
-	s.low, carry = bits.Add64(s.low, n, 0)
-	s.high += carry
+	s.low, carry = bits.Add64(s.low, uint64(n), 0)
+	s.high += int64(carry) + n>>63
 }
 
 func (s sum) decimal(places int) decimal.Decimal {
-	n := new(big.Int).SetUint64(s.high)
-	return decimal.NewFromBigInt(n.Or(n.Lsh(n, 64), new(big.Int).SetUint64(s.low)), int32(-places))
+	n := big.NewInt(s.high)
+	return decimal.NewFromBigInt(n.Add(n.Lsh(n, 64), new(big.Int).SetUint64(s.low)), int32(-places))
 }
 
 // tradeTotals sums trades in their own units. A symbol that was listed anew may have two.
@@ -54,9 +57,13 @@ func (t tradeTotals) add(of *trade) {
 		u = new(unitTotals)
 		t[key] = u
 	}
-	u.trades++
-	u.quantity.add(uint64(of.quantity))
-	u.value.add(uint64(of.value()))
+	if of.kind == tradeCancel {
+		u.trades--
+	} else {
+		u.trades++
+	}
+	u.quantity.add(of.quantity)
+	u.value.add(of.value())
 }
 
 // sums gives the totals of all trades, and those of each symbol in their order.

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,15 +9,28 @@ import (
 	"exchange/internal/export/table"
 )
 
-// trade is a row of the table of trades. Its numbers count in the units of its decimals.
+// The values of the column event.
+const (
+	newTrade        = "trade"
+	tradeCancel     = "cancel"
+	tradeCorrection = "correction"
+)
+
+// auctionNames are by the Code of a fill.
+var auctionNames = [256]string{book.OpeningCross: "opening", book.ClosingCross: "closing", book.IntradayCross: "intraday"}
+
+// trade is a row of the table of trades. Its numbers count in the units of its decimals. A cancel
+// has a negative quantity, so that the sums of any rows are the corrected ones.
 type trade struct {
+	kind, auction   string
+	corrects        uint64
 	time            int64
 	feedSession     string
 	feedSeq, id     uint64
 	symbol          string
 	decimals        book.Decimals
 	price, quantity int64
-	aggressor       book.Side
+	aggressor       string
 	sides           [2]party // by book.Side
 }
 
@@ -34,17 +48,22 @@ var tradeColumns = slices.Concat([]column[trade]{
 	{"price", table.Price, func(t *trade) table.Value { return table.Number(t.price) }},
 	{"quantity", table.Quantity, func(t *trade) table.Value { return table.Number(t.quantity) }},
 	{"value", table.Amount, func(t *trade) table.Value { return table.Number(t.value()) }},
-	{"aggressor", table.Name, func(t *trade) table.Value { return table.String(t.aggressor.String()) }},
+	{"aggressor", table.Name, func(t *trade) table.Value { return table.String(t.aggressor) }},
 },
 	partyColumns("buy_", func(t *trade) *party { return &t.sides[book.Buy] }),
 	partyColumns("sell_", func(t *trade) *party { return &t.sides[book.Sell] }),
+	[]column[trade]{
+		{"event", table.Name, func(t *trade) table.Value { return table.String(t.kind) }},
+		{"auction", table.Name, func(t *trade) table.Value { return table.String(t.auction) }},
+		{"corrects", table.Integer, func(t *trade) table.Value { return id(t.corrects) }},
+	},
 )
 
-// trades gives each selected trade of a command to f, which must not keep it.
+// trades gives each selected trade and trade cancel of a command to f, which must not keep it.
 func (s *step) trades(t *trade, f func(*trade) error) error {
 	for i := range s.Events {
 		resting := &s.Events[i]
-		if resting.Kind != book.Filled || !resting.Resting || !original(resting) {
+		if resting.Kind != book.Filled && resting.Kind != book.TradeCancelled || !resting.Resting || !original(resting) {
 			continue
 		}
 		if i+1 == len(s.Events) || s.Events[i+1].Match != resting.Match {
@@ -54,9 +73,17 @@ func (s *step) trades(t *trade, f func(*trade) error) error {
 		if !s.selects(in.Symbol, resting.Session) && !s.selects(in.Symbol, incoming.Session) {
 			continue
 		}
-		*t = trade{time: resting.Time, feedSession: s.feedSession, feedSeq: resting.FeedSeq, id: resting.Match,
+		*t = trade{time: resting.Time, feedSession: s.feedSession, feedSeq: cmp.Or(resting.FeedSeq, incoming.FeedSeq), id: resting.Match,
 			symbol: in.Symbol, decimals: in.Decimals, price: resting.LastPrice * in.Tick, quantity: resting.LastQty * in.Lot,
-			aggressor: incoming.Side}
+			kind: newTrade, auction: auctionNames[resting.Code]}
+		switch {
+		case resting.Kind == book.TradeCancelled:
+			t.kind, t.quantity = tradeCancel, -t.quantity
+		case resting.Code == book.Correction:
+			t.kind, t.corrects = tradeCorrection, resting.Amends().Match
+		case t.auction == "":
+			t.aggressor = incoming.Side.String()
+		}
 		t.sides[resting.Side] = s.parties.of(resting, resting.Session, s.execSuffix)
 		t.sides[incoming.Side] = s.parties.of(incoming, incoming.Session, s.execSuffix)
 		if err := f(t); err != nil {

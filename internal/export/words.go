@@ -69,6 +69,10 @@ func (l *life) outcome(end time.Time) string {
 	}
 	if !l.ended() {
 		state = fmt.Sprintf("It was still open at %s, with %s", end.Format(wordsTime), last.quantityText(last.open))
+	} else if last.quantity == 0 && last.filled == 0 {
+		return "It has ended: all its trades are cancelled."
+	} else if last.filled == unknownValue {
+		return "It has ended."
 	} else if !l.begins() && state == "It is filled" && last.filled < last.quantity {
 		state = "It has ended"
 	}
@@ -97,9 +101,11 @@ func (e *event) sentence(zone *time.Location) string {
 		if strings.HasPrefix(e.side, "sell") {
 			verb = "sold"
 		}
-		return fmt.Sprintf("%s %s at %s in trade %d, as %s; %s filled, %s open", verb, e.quantityText(e.lastQuantity),
-			e.priceText(e.lastPrice), e.tradeID, e.liquidity,
-			e.quantityText(e.filled), e.quantityText(e.open))
+		return fmt.Sprintf("%s %s at %s in trade %d, %s%s", verb, e.quantityText(e.lastQuantity),
+			e.priceText(e.lastPrice), e.tradeID, liquidityWords[e.liquidity], e.progress())
+	case tradeCancelled:
+		return fmt.Sprintf("trade %d of %s at %s was cancelled by the exchange%s", e.tradeID, e.quantityText(e.lastQuantity),
+			e.priceText(e.lastPrice), e.progress())
 	case refreshed:
 		return fmt.Sprintf("shows its next part, at the back of the queue; %s open", e.quantityText(e.open))
 	case replaced:
@@ -129,6 +135,18 @@ func (e *event) sentence(zone *time.Location) string {
 	return fmt.Sprintf("request rejected (%s)", e.reason)
 }
 
+var liquidityWords = map[string]string{
+	"maker": "as maker", "taker": "as taker", "auction": "in an auction", "correction": "as a correction",
+}
+
+// progress says how far the order is filled, if the event tells that.
+func (e *event) progress() string {
+	if e.filled == unknownValue {
+		return ""
+	}
+	return fmt.Sprintf("; %s filled, %s open", e.quantityText(e.filled), e.quantityText(e.open))
+}
+
 func (e *event) ids() string {
 	if e.ouchClOrdID == "" {
 		return e.clientID
@@ -138,7 +156,7 @@ func (e *event) ids() string {
 
 var timeInForceWords = map[string]string{
 	"day": "for the day", "ioc": "immediate or cancel", "fok": "fill or kill", "gtc": "good till cancelled",
-	"gtd": "good till a date",
+	"gtd": "good till a date", "on-open": "on open", "on-close": "on close",
 }
 
 // termsText is like "buy 500 ABC at 20.05, limit, for the day". A rejected order may lack any part.

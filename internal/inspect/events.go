@@ -76,6 +76,7 @@ func describeEvent(m *book.Market, entry uint64, e *book.Event) string {
 	}
 	switch {
 	case e.Qty == 0, e.Kind == book.InstrumentListed, e.Kind == book.ReferenceChanged:
+	case e.Kind == book.SessionMessageSent, e.Kind == book.Indicated, e.Kind == book.Uncrossed, e.Kind == book.CallTimed:
 	case e.Kind == book.RecordDone:
 		part("%d orders end", e.Qty)
 	case e.Type == book.Budget:
@@ -83,11 +84,27 @@ func describeEvent(m *book.Market, entry uint64, e *book.Event) string {
 	default:
 		part("%s", fmt.Sprintf("%s %s@%s", e.Side, quantity(e.Qty), price(e.Price)))
 	}
-	if e.Kind == book.Filled {
+	switch e.Kind {
+	case book.Filled, book.TradeCancelled:
 		part("%s", fmt.Sprintf("trade %d: %s@%s, %s open", e.Match, quantity(e.LastQty), price(e.LastPrice), quantity(e.Leaves)))
+		if e.Kind == book.Filled && e.Code == book.Correction {
+			part("corrects trade %d", e.Amends().Match)
+		} else if e.Kind == book.Filled && e.Code != 0 {
+			part("%s", "auction")
+		}
+	case book.TradingStateChanged:
+		if phase := e.TradingPhase(); phase != book.PhaseContinuous {
+			part("%s", phase)
+		}
+	case book.Indicated, book.Uncrossed:
+		i := e.Indication()
+		part("%s", fmt.Sprintf("%s@%s, surplus %s", quantity(i.Volume), price(i.Price), quantity(i.Surplus)))
+	case book.CallTimed:
+		t := e.CallTiming()
+		part("%s", fmt.Sprintf("corridor %s to %s, %d extensions", price(t.Low), price(t.High), t.Extensions))
 	}
 	if e.Reason != 0 && e.Kind != book.SessionMessageSent {
-		part("%s", e.Reason)
+		part("%s", e.ReasonText(in.Decimals))
 	}
 	return b.String()
 }
@@ -96,6 +113,9 @@ func describeEvent(m *book.Market, entry uint64, e *book.Event) string {
 func idText(id *book.ClientID) string {
 	if n := id.Number(); n != 0 {
 		return strconv.FormatUint(uint64(n), 10)
+	}
+	if id[0] == 0 { // the rest may be no text
+		return ""
 	}
 	return strings.TrimRight(string(id[:]), "\x00")
 }

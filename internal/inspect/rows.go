@@ -6,6 +6,7 @@ package inspect
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"strings"
 	"time"
 
@@ -54,6 +55,16 @@ func (row Row) of(c *book.Command) Row {
 	} else if c.Code != 0 {
 		row.Code = fmt.Sprint(c.Code)
 	}
+	switch c.Kind {
+	case book.SetPhase:
+		row.Code = book.TradingPhase(c.Code).String()
+	case book.CallTimer:
+		if row.Code = "end"; c.Expire == 0 {
+			row.Code = "indication"
+		}
+	case book.CaptureTrades: // its other fields are no lots and ticks
+		row.Qty, row.Price = 0, 0
+	}
 	return row
 }
 
@@ -97,12 +108,34 @@ func recordText(record book.Record) string {
 		return change(r.Op, "operator", r.Name, "")
 	case book.APIKeyChange:
 		return change(r.Op, "API key", r.ID, "participant %q", r.Participant)
+	case book.CalendarChange:
+		return change(r.Op, "calendar", r.Name, "%s", setFields(r.Calendar))
+	case book.InstrumentRules:
+		return change("", "rules of instrument", r.Name, "calendar %q, %s", r.Calendar, setFields(r.InstrumentLimits))
+	case book.ParticipantRules:
+		return change("", "limits of participant", r.Name, "%s", setFields(r.ParticipantLimits))
+	case book.TradeCancel:
+		if r.Price|r.Qty == 0 {
+			return fmt.Sprintf("cancel trade %d", r.Match)
+		}
+		return fmt.Sprintf("correct trade %d: %s", r.Match, setFields(book.TradeCancel{Price: r.Price, Qty: r.Qty}))
 	case book.Note:
 		return fmt.Sprintf("note on %q", r.Name)
 	case book.ActionNote:
 		return fmt.Sprintf("action %q of %q on %q: %q", r.Verb, r.Operator, r.Subject, r.Result)
 	}
 	return ""
+}
+
+// setFields lists the fields of a struct without secrets that are set, in the units of its record.
+func setFields(record any) string {
+	var set []string
+	for field, value := range reflect.ValueOf(record).Fields() {
+		if name := field.Tag.Get("record"); !value.IsZero() && name != "name" {
+			set = append(set, fmt.Sprint(name, " ", value))
+		}
+	}
+	return cmp.Or(strings.Join(set, ", "), "no limits")
 }
 
 // String is the row in a line for people.

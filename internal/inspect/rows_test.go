@@ -43,7 +43,12 @@ func TestRecordsAreShownWithoutSecrets(t *testing.T) {
 			Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}}: `add instrument "BTC-USD": tick 0.01, lot 0.00001, feed symbol "BTC-USD"`,
 		book.SessionChange{SessionSpec: book.SessionSpec{Name: "A>B", Participant: "F", Settings: secret}}: `put session "A>B": participant "F"`,
 		book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: secret}}:                `put operator "ann"`,
-		book.Note{Name: "session A>B", Text: secret}:                                                       `note on "session A>B"`,
+		book.CalendarChange{Calendar: book.Calendar{Name: "day", Continuous: 60, Close: 90}}:               `put calendar "day": continuous 60, close 90`,
+		book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{Collar: 500}}:            `put rules of instrument "ABC": calendar "", collar 500`,
+		book.ParticipantRules{Name: "F"}:             `put limits of participant "F": no limits`,
+		book.TradeCancel{Match: 7}:                   `cancel trade 7`,
+		book.TradeCancel{Match: 7, Qty: 5}:           `correct trade 7: qty 5`,
+		book.Note{Name: "session A>B", Text: secret}: `note on "session A>B"`,
 	} {
 		m := book.NewMarket(book.Limits{})
 		m.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, nil)
