@@ -56,7 +56,7 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 	ports := &feedPorts{session: name, id: session, store: store, twins: newFeedTwins(cfg, name, store, r.log),
 		contact: newContact(r, store)}
 	ports.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Names: r.productNames,
-		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: s.earlier,
+		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: s.earlier, Cancels: s.cancels,
 		OutOfDate: ports.contact.lost, Elsewhere: elsewhere(cfg, marketAddress), Log: r.log}, marketSettings(cfg))
 	defer func() {
 		if err != nil {

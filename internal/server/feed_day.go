@@ -41,11 +41,13 @@ type feedDays struct {
 	ended   []endedSession // those that linger, the oldest first
 }
 
-// feedSession is a session of the feed: its id, its messages, and the figures before it.
+// feedSession is a session of the feed: its id, its messages, the figures before it, and its
+// trade cancels.
 type feedSession struct {
 	name    string
 	store   *feed.Store
 	earlier *ws.EarlierFigures
+	cancels *ws.TradeCancels
 }
 
 // endedSession is a session that lingers until its time is over, or cut is closed.

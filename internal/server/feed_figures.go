@@ -28,21 +28,25 @@ type tradeFigures struct {
 	carriedFrom, countedAfter uint64
 }
 
-const figuresMagic = "EXFIGS01"
+const figuresMagic, cancelsMagic = "EXFIGS01", "EXCANC01"
 
 // followRules is called after the market has applied a RaiseBehaviour, or was restored.
 func (f *tradeFigures) followRules(m *book.Market) {
-	if f.carriedFrom != 0 || m.Behaviour() < book.FiguresBehaviour {
-		return
+	if f.carriedFrom == 0 && m.Behaviour() >= book.FiguresBehaviour {
+		if f.carriedFrom = m.Index(); m.NextFeedSeq() > snapshotMessages {
+			older := f.all
+			f.all, f.countedAfter = new(ws.Figures), m.Index()
+			f.all.Succeed(older)
+		}
 	}
-	if f.carriedFrom = m.Index(); m.NextFeedSeq() > snapshotMessages {
-		f.all, f.countedAfter = new(ws.Figures), m.Index()
+	if m.Behaviour() >= book.VenueBehaviour {
+		f.all.LogTrades()
 	}
 }
 
 // count takes events[i], which is on the feed.
 func (f *tradeFigures) count(events []book.Event, i int, info itch.InstrumentInfo) {
-	if e := &events[i]; e.Kind == book.Filled && e.Index > f.countedAfter {
+	if e := &events[i]; e.Match != 0 && e.Index > f.countedAfter {
 		f.all.Add(events, i, info)
 	}
 }
@@ -50,7 +54,10 @@ func (f *tradeFigures) count(events []book.Event, i int, info itch.InstrumentInf
 // nextSession takes the first event of a session of the feed.
 func (f *tradeFigures) nextSession(e *book.Event) {
 	if f.carriedFrom == 0 || e.Index < f.carriedFrom || planted("figures begin anew each day") {
-		f.all = new(ws.Figures)
+		logs := f.all.LogsTrades()
+		if f.all = new(ws.Figures); logs {
+			f.all.LogTrades()
+		}
 		return
 	}
 	f.all.NextSession()
@@ -67,13 +74,19 @@ func (f *tradeFigures) copied() *tradeFigures {
 // encode writes the figures' section of a state, little endian:
 //
 //	"EXFIGS01", u64 carriedFrom, u64 countedAfter, ws.Figures.WriteTo
+//	"EXCANC01", ws.Figures.WriteCancels      only under book.VenueBehaviour
 func (f *tradeFigures) encode(out io.Writer) error {
 	head := binary.LittleEndian.AppendUint64([]byte(figuresMagic), f.carriedFrom)
 	if _, err := out.Write(binary.LittleEndian.AppendUint64(head, f.countedAfter)); err != nil {
 		return err
 	}
-	_, err := f.all.WriteTo(out)
-	return err
+	if _, err := f.all.WriteTo(out); err != nil || !f.all.LogsTrades() {
+		return err
+	}
+	if _, err := io.WriteString(out, cancelsMagic); err != nil {
+		return err
+	}
+	return f.all.WriteCancels(out)
 }
 
 // decode reads the section if b begins with one, and gives what follows it.
@@ -87,6 +100,9 @@ func (f *tradeFigures) decode(b []byte) (rest []byte, err error) {
 	}
 	f.carriedFrom, f.countedAfter = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
 	f.all, rest, err = ws.ReadFigures(b[16:])
+	if cancels, there := bytes.CutPrefix(rest, []byte(cancelsMagic)); there {
+		return f.all.ReadCancels(cancels)
+	}
 	return rest, err
 }
 

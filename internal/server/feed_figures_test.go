@@ -106,7 +106,7 @@ func (d *tradingDays) get(request string) (answer string) {
 	d.t.Helper()
 	for i, r := range d.replicas {
 		s := r.outbox.served()
-		server := web.New(web.Source{Feed: s.store, Session: s.name, Earlier: s.earlier, Tick: r.tick, Log: zerolog.Nop(),
+		server := web.New(web.Source{Feed: s.store, Session: s.name, Earlier: s.earlier, Cancels: s.cancels, Tick: r.tick, Log: zerolog.Nop(),
 			Decided: func() (uint64, int64) { return s.store.Next() - 1, d.now.UnixNano() }}, d.cfg.Web)
 		c := asked("GET", "/products/ABC-USD/"+request, "localhost", "127.0.0.1")
 		server.Handle(c)
@@ -208,4 +208,72 @@ func TestStoredFigures(t *testing.T) {
 	}
 	d.newDay(2 * time.Hour)
 	d.expect("candles", `[[1803915000,10.10,10.10,10.10,10.10,5],[1803911400,10.00,10.00,10.00,10.00,7]]`)
+}
+
+func (d *tradingDays) cancelTrade(c book.TradeCancel) {
+	commands, err := d.replicas[0].market.AppendRecord(nil, c, 1)
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	d.give(commands...)
+}
+
+// A trade that is older than the last 1,000 leaves the figures of a replica that applied the
+// cancel, of one that was away meanwhile, of a new one, and those of the next day.
+func TestACancelledTradeLeavesTheFigures(t *testing.T) {
+	d := openTradingDays(t, book.VenueBehaviour)
+	away := bareReplica(d.cfg)
+	d.trade(7, 9900)
+	d.trade(5, 500)
+	d.load(away, d.state)
+	d.replicas = d.replicas[:1]
+	served := away.outbox.served()
+	for range ws.TradesKept + 1 {
+		d.trade(1, 1000)
+	}
+	d.load(bareReplica(d.cfg), d.state)
+	d.now = d.now.Add(time.Hour)
+	d.cancelTrade(book.TradeCancel{Match: 1})
+	d.cancelTrade(book.TradeCancel{Match: 2, Price: 10_0100})
+	d.load(away, d.state)
+	d.load(bareReplica(d.cfg), d.state)
+	if away.outbox.served().cancels != served.cancels {
+		t.Error("the ports of the replica that was away do not learn of the cancels")
+	}
+	for range 2 {
+		d.expect("stats", `{"open":"10.00","high":"10.01","low":"10.00","last":"10.01","volume":"1006","volume_30day":"1006"}`)
+		d.expect("candles", `[[1803915000,10.01,10.01,10.01,10.01,5],[1803911400,10.00,10.00,10.00,10.00,1001]]`)
+		d.expect("candles?granularity=86400", `[[1803859200,10.00,10.01,10.00,10.01,1006]]`)
+		d.newDay(time.Hour)
+	}
+}
+
+// The section of trade cancels stays readable. KEEP_CANCELS=1 writes the file.
+func TestStoredCancels(t *testing.T) {
+	const path = "testdata/cancels-01"
+	d := openTradingDays(t, book.VenueBehaviour)
+	d.trade(7, 9900)
+	d.trade(5, 1010)
+	d.cancelTrade(book.TradeCancel{Match: 1})
+	figures := &d.replicas[0].outbox.figures
+	var b bytes.Buffer
+	if err := figures.encode(&b); err != nil || os.Getenv("KEEP_CANCELS") != "" && os.WriteFile(path, b.Bytes(), 0o644) != nil {
+		t.Fatal("the figures cannot be written")
+	}
+	stored, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if rest, err := figures.decode(stored); err != nil || len(rest) > 0 || len(stored) != b.Len() {
+		t.Fatalf("%d of %d bytes are left: %v", len(rest), len(stored), err)
+	}
+	d.expect("candles", `[[1803911400,10.10,10.10,10.10,10.10,5]]`)
+}
+
+func TestOlderRulesStoreNoCancels(t *testing.T) {
+	d := openTradingDays(t, book.VenueBehaviour-1)
+	d.trade(1, 1000)
+	if state, _ := io.ReadAll(d.state("")); bytes.Contains(state, []byte(cancelsMagic)) {
+		t.Error("an older program cannot read the state")
+	}
 }

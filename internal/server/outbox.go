@@ -142,7 +142,8 @@ func (o *outbox) feedSession() string { return servedAs(o.marketSession(), o.his
 
 // served is the feed's session as its ports get it.
 func (o *outbox) served() feedSession {
-	return feedSession{name: o.feedSession(), store: o.feed, earlier: o.figures.all.Earlier()}
+	return feedSession{name: o.feedSession(), store: o.feed, earlier: o.figures.all.Earlier(),
+		cancels: o.figures.all.Cancels()}
 }
 
 // marketSession is the id that the market knows it by.
@@ -215,6 +216,9 @@ func (o *outbox) flush(wake func(sessions []uint16)) {
 
 // adopt takes over what a state brought: the stores keep their identity, since others follow them.
 func (o *outbox) adopt(in *outbox, m *book.Market) error {
+	if in.session == o.session {
+		in.figures.all.Succeed(o.figures.all)
+	}
 	o.figures = in.figures
 	if planted("feed not taken over") {
 	} else if in.session != o.session {

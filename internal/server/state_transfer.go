@@ -22,6 +22,7 @@ import (
 //	u64 length, market snapshot      book.Market.AppendSnapshot; a piece of the stores has none
 //	u64 entry, output held           only if the length has withHeld: the last entry applied, and what is not released yet (pending_output.go)
 //	"EXFIGS01", figures              only under book.FiguresBehaviour, and not in a piece: trades and candles (feed_figures.go)
+//	"EXCANC01", trade cancels        only behind figures, under book.VenueBehaviour
 //	"EXFEEDAT", u8 length, id        only if the other replica has another session of the feed, of which nothing is needed
 //	feed                             the feed store's export: messages with their numbers
 //	reports                          reports.Export
@@ -348,8 +349,8 @@ func (s *staged) Restore(state io.Reader) error {
 		if err := carried.recount(s.outbox.feed); err != nil {
 			return fmt.Errorf("%w: %w", replica.ErrStaged, err)
 		}
-		carried.followRules(market)
 	}
+	carried.followRules(market)
 	s.market, s.outbox.held, s.outbox.figures = market, waits, carried
 	s.outbox.relist(market)
 	s.r.operators.follow(market) // a replica may wait long with its journal's state, for an operator too

@@ -55,12 +55,12 @@ type market struct {
 }
 
 // product is who subscribed to a product: to which of its streams, each client once; and to
-// channels that go by the clock.
+// the other channels, most of which go by the clock.
 type product struct {
 	streams map[ws.Set][]*client
-	timed   [ws.Channels][]*client
-	count   [ws.Channels]int // of all subscribers, by channel
-	batched uint64           // the last trade that was told as a batch of the ticker
+	timed   [ws.AllChannels][]*client
+	count   [ws.AllChannels]int // of all subscribers, by channel
+	batched uint64              // the sequence of the last batch of the ticker
 }
 
 // waiting is a client that has seen more of a product than this replica has.
@@ -111,7 +111,7 @@ func (w *market) begin() error {
 		day = of.Day(last)
 	}
 	w.config = ws.Config{Session: w.Session, Day: day, Quote: w.cfg.Quote, Tick: w.Tick, Records: w.cfg.KeptEvents,
-		Names: w.Names, ReferencePrice: w.ReferencePrice, Earlier: w.Earlier}
+		Names: w.Names, ReferencePrice: w.ReferencePrice, Earlier: w.Earlier, Cancels: w.Cancels}
 	w.market = ws.NewMarket(w.config)
 	return nil
 }
@@ -202,9 +202,11 @@ func (w *market) passTime() {
 // distribute puts what was made into the subscribers' queues.
 func (w *market) distribute() {
 	w.market.TakeMixed(func(p *ws.Product, mixed func(ws.Set) []byte) {
-		for streams, clients := range w.of(p).streams {
+		q := w.of(p)
+		for streams, clients := range q.streams {
 			sendToAll(clients, mixed(streams))
 		}
+		sendToAll(q.timed[ws.Auction], p.AuctionFrames())
 	})
 	if w.market.StatusChanged() && len(w.status) > 0 {
 		w.sendStatus()
@@ -382,13 +384,13 @@ func (w *market) due(now time.Time) {
 	w.admitWaiting(now)
 }
 
-// sendTickerBatches sends the ticker of each product that has traded since its last batch.
+// sendTickerBatches sends the ticker of each product whose trades have changed since its last batch.
 func (w *market) sendTickerBatches() {
 	w.toAll(ws.TickerBatch, func(p *ws.Product, q *product) []byte {
-		if p.LastTrade() == q.batched {
+		if p.TickerSequence() == q.batched {
 			return nil
 		}
-		q.batched = p.LastTrade()
+		q.batched = p.TickerSequence()
 		return w.market.AppendTicker(nil, p)
 	})
 }

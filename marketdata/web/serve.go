@@ -16,7 +16,8 @@ type Source struct {
 	Session string
 	// Earlier has the trades and candles of the sessions before; nil: there are none.
 	Earlier *ws.EarlierFigures
-	// Tick, Names and ReferencePrice are those of ws.Config.
+	// Cancels, Tick, Names and ReferencePrice are those of ws.Config.
+	Cancels        *ws.TradeCancels
 	Tick           func(symbol string) int64
 	Names          func(symbol string) ws.Names
 	ReferencePrice func(symbol string) int64

@@ -66,7 +66,7 @@ type entry struct {
 const (
 	withEvents = ws.Set(1<<ws.Full | 1<<ws.Matches)
 	resumable  = withEvents | 1<<ws.Level2
-	onDemand   = ws.Streams | 1<<ws.Level2Batch
+	onDemand   = ws.Streams | 1<<ws.Level2Batch | 1<<ws.Auction
 )
 
 // subscribe checks everything first.
@@ -89,7 +89,7 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 	}
 	var begun []byte
 	for i, e := range entries {
-		for channel := range ws.Channel(ws.Channels) {
+		for channel := range ws.Channel(ws.AllChannels) {
 			if e.channels.Has(channel) {
 				w.leave(c, subscription{channel, e.product})
 				c.subscriptions.Add(channel, e.product)
@@ -254,6 +254,9 @@ func (w *market) enter(c *client, e *entry) (frames []byte, done bool, err error
 			frames = m.AppendTicker(frames, p)
 		}
 	}
+	if rest.Has(ws.Auction) {
+		frames = m.AppendAuction(frames, p)
+	}
 	if rest.Has(ws.Status) {
 		frames = m.Status() // its entry has no other channel
 	}
@@ -268,7 +271,7 @@ func (w *market) join(c *client, e *entry) {
 	}
 	q := w.of(e.product)
 	q.move(c, c.streams[e.product], c.streams[e.product]|e.channels&ws.Streams)
-	for channel := range ws.Channel(ws.Channels) {
+	for channel := range ws.Channel(ws.AllChannels) {
 		if !e.channels.Has(channel) {
 			continue
 		}
@@ -382,7 +385,7 @@ func (w *market) admitWaiting(now time.Time) {
 			p := k.entry.product
 			bad = &refusal{ws.ErrNotYet.Error(), fmt.Sprintf("%s is at sequence %d here, not at %d, and did not get there in %v: is it of this session?", p.ID, p.Sequence(), k.entry.after, w.ahead)}
 		}
-		for channel := range ws.Channel(ws.Channels) {
+		for channel := range ws.Channel(ws.AllChannels) {
 			if k.entry.channels.Has(channel) {
 				k.client.subscriptions.Remove(channel, k.entry.product)
 			}

@@ -21,6 +21,13 @@ func (m *Market) CopyBook(dst []byte, p *Product, level int) func(step func()) [
 	o.number("sequence", p.sequence)
 	o.time("time", &m.clock, m.time)
 	o.number("checksum", uint64(p.Checksum()))
+	if m.inCall(p) {
+		o.flag("auction_mode", true)
+		auction := openObject(o.key("auction"))
+		m.auctionFields(&auction, p)
+		auction.time("time", &m.clock, m.time)
+		o.end(auction.close())
+	}
 	if level == 3 {
 		bids, asks, f := p.book.AppendOrders(nil, 'B'), p.book.AppendOrders(nil, 'S'), p.format
 		return func(step func()) []byte {
@@ -61,7 +68,7 @@ func (m *Market) AppendTrades(dst []byte, p *Product, limit int, older, newer ui
 		if n >= limit || t.ID <= newer {
 			break
 		}
-		if older != 0 && t.ID >= older {
+		if older != 0 && t.ID >= older || t.Size == 0 {
 			continue
 		}
 		if n > 0 {
@@ -77,6 +84,9 @@ func (m *Market) AppendTrades(dst []byte, p *Product, limit int, older, newer ui
 		o.size("size", t.Size, p.format)
 		o.price("price", t.Price, p.format)
 		o.time("time", &m.clock, t.Time)
+		if t.Auction {
+			o.flag("auction", true)
+		}
 		dst = o.close()
 	}
 	return append(dst, ']'), first, last
@@ -85,21 +95,14 @@ func (m *Market) AppendTrades(dst []byte, p *Product, limit int, older, newer ui
 // AppendTickerAnswer appends the JSON object that /products/ID/ticker gives. Before the first trade
 // it has no price.
 func (m *Market) AppendTickerAnswer(dst []byte, p *Product) []byte {
-	bid, haveBid := p.book.BestBid()
-	ask, haveAsk := p.book.BestAsk()
+	bid, _ := p.book.BestBid()
+	ask, _ := p.book.BestAsk()
 	o := openObject(dst)
-	priceOrNull := func(key string, price uint32, there bool) {
-		if there {
-			o.price(key, price, p.format)
-		} else {
-			o.raw(key, "null")
-		}
-	}
 	o.number("trade_id", p.trade.ID)
-	priceOrNull("price", p.trade.Price, p.trade.ID != 0)
+	o.priceOrNull("price", p.trade.Price, p.format)
 	o.size("size", p.trade.Size, p.format)
-	priceOrNull("bid", bid.Price, haveBid)
-	priceOrNull("ask", ask.Price, haveAsk)
+	o.priceOrNull("bid", bid.Price, p.format)
+	o.priceOrNull("ask", ask.Price, p.format)
 	o.size("volume", p.history.day(m.time).Volume, p.format)
 	at := p.trade.Time
 	if p.trade.ID == 0 {

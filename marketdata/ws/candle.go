@@ -18,7 +18,7 @@ const (
 // Granularities are the lengths of candles in seconds that can be asked for: a minute to a day.
 var Granularities = []int64{60, 300, 900, 3600, 21600, 86400}
 
-// Trade is one execution.
+// Trade is one execution, or a whole auction.
 type Trade struct {
 	ID       uint64
 	Sequence uint64 // of its match in the product; 0 if the trade is of an earlier session
@@ -26,6 +26,15 @@ type Trade struct {
 	Size     uint64
 	Maker    byte  // side of the resting order, B or S
 	Time     int64 // ns since the Unix epoch
+	// Auction: ID is the match number of the Cross Trade, and Maker is B.
+	Auction bool
+}
+
+// minute is the start of the trade's minute, seconds since the Unix epoch.
+func (t *Trade) minute() int64 { return t.Time / nanosPerMinute * 60 }
+
+func (t *Trade) candle() *Candle {
+	return &Candle{Low: t.Price, High: t.Price, Open: t.Price, Close: t.Price, Volume: t.Size}
 }
 
 // Candle is what traded in a stretch of time.

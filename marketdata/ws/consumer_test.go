@@ -154,7 +154,7 @@ func (o *orders) take(t testing.TB, m message) {
 				t.Fatalf("match of more than there is: %+v of %+v", m, o.queue[i])
 			}
 			o.queue[i].size -= number(m.Size)
-		} else if !strings.HasPrefix(m.Maker, "00000000-0000-0002-") {
+		} else if !strings.HasPrefix(m.Maker, "00000000-0000-0002-") && !strings.HasPrefix(m.Maker, "00000000-0000-0003-") {
 			t.Fatalf("match with an order that does not rest: %+v", m)
 		}
 	case "change":

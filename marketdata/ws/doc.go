@@ -9,10 +9,13 @@
 //	batch.go     updates of a book for several commands together
 //	past.go      an earlier state of a book, for updates that are sent again
 //	event.go     the events as JSON
+//	auction.go   a product's phase and the indication of its call as JSON
 //	status.go    products and currencies as JSON
 //	candle.go    Candle and Trade
 //	history.go   one instrument's trades and candles, and its totals of 24 hours and 30 days
 //	figures.go   Figures: all instruments' histories, which a replica carries from session to session
+//	cancel.go    a cancelled trade is taken out of a history
+//	trade_log.go the session's trades, from which a candle is made again
 //	packed.go    histories as bytes
 //	answer.go    the answers of REST: book, trades, ticker, stats, candles
 //	request.go   the clients' messages
@@ -20,9 +23,9 @@
 //	json.go      objects and arrays
 //	text.go      prices, times and ids as text
 //
-// Everything depends only on the feed and the figures of its earlier sessions, and so on the
-// replicated log: the same message number gives the same sequence numbers and the same bytes on
-// every replica. A client that has sequence n of a product continues at n+1 on any replica.
+// Everything depends only on the feed and the Figures, and so on the replicated log: the same
+// message number gives the same sequence numbers and the same bytes on every replica. A client that
+// has sequence n of a product continues at n+1 on any replica.
 //
 // Terms: a product is an instrument, size is the number of shares, and an order's id is its
 // reference number on the feed. A command stands for all feed messages that one command of the log

@@ -1,11 +1,16 @@
 package ws
 
+import "cmp"
+
 var eventTypes = [...]string{received: "received", opened: "open", filled: "done", canceled: "done", changed: "change"}
 
 // appendEvent appends the frame of an event of full.
 func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
-	if r.kind == matched {
+	switch r.kind {
+	case matched:
 		return m.appendMatch(dst, "match", p, r)
+	case tradeCancelled:
+		return m.appendTradeCancel(dst, p, r)
 	}
 	o := m.openEvent(dst, eventTypes[r.kind], p, r.time, r.sequence)
 	o.id("order_id", r.orderKind, r.order)
@@ -30,6 +35,9 @@ func (m *Market) appendEvent(dst []byte, p *Product, r *record) []byte {
 	case changed:
 		o.size("old_size", r.before, p.format)
 		o.size("new_size", r.size, p.format)
+		if r.auction {
+			o.text("reason", "auction")
+		}
 	}
 	return o.closeMessage()
 }
@@ -43,6 +51,22 @@ func (m *Market) appendMatch(dst []byte, messageType string, p *Product, r *reco
 	o.price("price", r.price, p.format)
 	o.size("size", r.size, p.format)
 	o.text("side", sideName(r.side))
+	if r.auction {
+		o.flag("auction", true)
+	} else if r.orderKind == noOrder {
+		o.number("corrects", r.order)
+	}
+	return o.closeMessage()
+}
+
+func (m *Market) appendTradeCancel(dst []byte, p *Product, r *record) []byte {
+	o := m.openEvent(dst, "trade_cancel", p, r.time, r.sequence)
+	o.number("trade_id", r.trade)
+	o.number("match_number", r.order)
+	o.price("price", r.price, p.format)
+	o.size("size", r.before-r.size, p.format)
+	o.size("remaining_size", r.size, p.format)
+	o.text("side", sideName(r.side))
 	return o.closeMessage()
 }
 
@@ -55,27 +79,30 @@ func (m *Market) openEvent(dst []byte, messageType string, p *Product, time int6
 	return o
 }
 
-// AppendLastMatch appends the frame that begins the channel matches: the product's last match, if
-// it is still kept.
+// AppendLastMatch appends the frame that begins the channel matches: the product's last match that
+// is not cancelled, if it is still kept.
 func (m *Market) AppendLastMatch(dst []byte, p *Product) []byte {
 	r := m.ring.at(p.lastMatch)
 	if r == nil {
 		return dst
 	}
-	return m.appendMatch(dst, "last_match", p, r)
+	last := *r
+	last.size = p.trade.Size // an auction may have lost fills
+	return m.appendMatch(dst, "last_match", p, &last)
 }
 
 // AppendTicker appends the frame of a product's last trade, the best levels and the last 24 hours,
-// for the channels Ticker and TickerBatch. A product without a trade has none.
+// for the channels Ticker and TickerBatch. A product without a trade has none. If all its trades
+// were cancelled in this session, the price is null.
 func (m *Market) AppendTicker(dst []byte, p *Product) []byte {
-	if p.trade.ID == 0 {
+	if p.trade.ID == 0 && p.trade.Sequence == 0 {
 		return dst
 	}
 	t, day := &p.trade, p.history.day(m.time)
 	bid, _ := p.book.BestBid()
 	ask, _ := p.book.BestAsk()
-	o := m.openEvent(dst, "ticker", p, t.Time, t.Sequence)
-	o.price("price", t.Price, p.format)
+	o := m.openEvent(dst, "ticker", p, cmp.Or(t.Time, m.time), t.Sequence)
+	o.priceOrNull("price", t.Price, p.format)
 	o.price("open_24h", day.Open, p.format)
 	o.size("volume_24h", day.Volume, p.format)
 	o.price("low_24h", day.Low, p.format)

@@ -20,6 +20,9 @@ type Figures struct {
 	present []*history // by locate; nil: no trade in this session. They have no earlier layer.
 	// generation rises with each Clone. A history of another generation is shared.
 	generation uint64
+	// log and cancels are of the present session (cancel.go). Either may be nil.
+	log     *tradeLog
+	cancels *TradeCancels
 }
 
 // EarlierFigures are the figures up to the end of a session. They never change, and any goroutine
@@ -49,12 +52,32 @@ func element[T any](all []*T, i int) *T {
 	return all[i]
 }
 
-// Add counts events[i], which is a trade on the feed. events has all events of its command.
+// Add takes events[i], which is on the feed. It counts a trade or an auction, and takes a cancelled
+// trade back. events has all events of its command.
 func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 	e := &events[i]
-	h := f.own(cmp.Or(info.Locate, e.Instrument))
-	h.add(Trade{ID: e.Match, Price: uint32(e.LastPrice * info.Tick), Size: uint64(e.LastQty * info.Lot),
-		Maker: publishedSide(events, i, h), Time: e.Time})
+	locate := cmp.Or(info.Locate, e.Instrument)
+	t := Trade{ID: e.Match, Price: uint32(e.LastPrice * info.Tick), Size: uint64(e.LastQty * info.Lot), Maker: 'B',
+		Time: e.Time}
+	switch {
+	case e.Kind == book.Filled && e.Code == 0:
+		t.Maker = publishedSide(events, i, f.own(locate))
+	case e.Kind == book.Filled && e.Code == book.Correction:
+		if all := f.cancels.all(); len(all) > 0 {
+			t.Maker = all[len(all)-1].trade.Maker
+		}
+	case e.Kind == book.Uncrossed && e.Indication().Volume > 0:
+		auction := e.Indication()
+		t.Price, t.Size, t.Auction = uint32(auction.Price*info.Tick), uint64(auction.Volume*info.Lot), true
+	case e.Kind == book.TradeCancelled:
+		f.cancel(locate, e, &info)
+		return
+	default:
+		return
+	}
+	if f.own(locate).add(t); f.log != nil {
+		f.log.add(locate, &t)
+	}
 }
 
 // own gives an instrument's history to be changed.
@@ -88,6 +111,9 @@ func publishedSide(events []book.Event, i int, h *history) byte {
 		e := &events[j]
 		if e.Instrument != trade.Instrument {
 			continue
+		}
+		if e.Feed == itch.CrossTrade {
+			break
 		}
 		if e.Feed == itch.AddOrder {
 			bought, sold = bought || e.Side == book.Buy, sold || e.Side == book.Sell
@@ -124,7 +150,9 @@ func (f *Figures) Earlier() *EarlierFigures { return f.earlier }
 // NextSession ends the present session. It takes no time: see EarlierFigures.Pack.
 func (f *Figures) NextSession() {
 	earlier, ended := f.earlier, f.present
-	f.present = nil
+	if f.present, f.cancels = nil, nil; f.log != nil {
+		f.log = &tradeLog{writer: rowWriter{rows: f.log.writer.rows[:0]}}
+	}
 	f.earlier = &EarlierFigures{sync.OnceValue(func() []*packedHistory {
 		all := make([]*packedHistory, max(len(earlier.all()), len(ended)))
 		copy(all, earlier.all())
@@ -143,7 +171,9 @@ func (f *Figures) NextSession() {
 // copies one pointer for each instrument; the next trade of an instrument copies its history.
 func (f *Figures) Clone() *Figures {
 	f.generation++
-	return &Figures{earlier: f.earlier, present: slices.Clone(f.present)}
+	c := &Figures{earlier: f.earlier, present: slices.Clone(f.present), log: f.log.clone()}
+	c.Cancels().set(slices.Clip(f.cancels.all()))
+	return c
 }
 
 // Figures gives the market's trades and candles. The market is not to be used afterwards.
@@ -157,10 +187,12 @@ func (m *Market) Figures() *Figures {
 	return f
 }
 
+// writeAtOnce is how many bytes of figures are gathered for one write.
+const writeAtOnce = 64 << 10
+
 // WriteTo writes the figures: a little-endian u32 count of locates, and for each of them from 0 on
 // the packed history of the earlier sessions, and that of the present one.
 func (f *Figures) WriteTo(w io.Writer) (written int64, err error) {
-	const piece = 64 << 10
 	earlier := f.earlier.all()
 	locates := max(len(earlier), len(f.present), 1)
 	b := binary.LittleEndian.AppendUint32(nil, uint32(locates))
@@ -169,7 +201,7 @@ func (f *Figures) WriteTo(w io.Writer) (written int64, err error) {
 		if h := element(f.present, locate); h != nil {
 			present = h.pack()
 		}
-		if b = present.appendTo(element(earlier, locate).appendTo(b)); len(b) < piece && locate < locates-1 {
+		if b = present.appendTo(element(earlier, locate).appendTo(b)); len(b) < writeAtOnce && locate < locates-1 {
 			continue
 		}
 		n, err := w.Write(b)

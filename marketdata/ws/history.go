@@ -11,7 +11,7 @@ import (
 // changes only the first layer and the ring of trades.
 type history struct {
 	open    Candle                // the minute of the last trade, which is in no series yet
-	trades  []Trade               // a ring of TradesKept
+	trades  []Trade               // a ring of TradesKept; a cancelled one stays, with Size 0
 	count   uint64                // of the trades that were put into the ring
 	candles [granularities]series // of the present session
 	earlier *packedHistory        // nil: there were no trades
@@ -46,11 +46,11 @@ func candlesKept(i int) int {
 
 func (h *history) add(t Trade) {
 	h.addToRing(t)
-	if minute := t.Time / nanosPerMinute * 60; minute != h.open.Start {
+	if minute := t.minute(); minute != h.open.Start {
 		h.closeMinute()
 		h.open = Candle{Start: minute}
 	}
-	h.open.add(&Candle{Low: t.Price, High: t.Price, Open: t.Price, Close: t.Price, Volume: t.Size})
+	h.open.add(t.candle())
 }
 
 func (h *history) addToRing(t Trade) {
@@ -96,7 +96,31 @@ func (h *history) clone() *history {
 	return &c
 }
 
-// newestTrades yields the last TradesKept trades, newest first.
+// ringTrades yields the present session's last trades, oldest first.
+func (h *history) ringTrades(yield func(Trade) bool) {
+	for n := h.count - uint64(len(h.trades)); n < h.count && yield(h.trades[n%TradesKept]); n++ {
+	}
+}
+
+// oldestInRing is the id of the first of ringTrades, or 0.
+func (h *history) oldestInRing() uint64 {
+	for t := range h.ringTrades {
+		return t.ID
+	}
+	return 0
+}
+
+// lastTrade is the newest trade that is not cancelled, or zero.
+func (h *history) lastTrade() Trade {
+	for t := range h.newestTrades {
+		if t.Size != 0 {
+			return t
+		}
+	}
+	return Trade{}
+}
+
+// newestTrades yields the last TradesKept trades, newest first, also the cancelled ones.
 func (h *history) newestTrades(yield func(Trade) bool) {
 	for i := range uint64(len(h.trades)) {
 		if !yield(h.trades[(h.count-1-i)%TradesKept]) {

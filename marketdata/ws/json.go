@@ -59,6 +59,16 @@ func (o *object) id(key string, kind idKind, number uint64) {
 func (o *object) price(key string, price uint32, f format) {
 	o.endText(f.appendPrice(o.textKey(key), price))
 }
+
+// priceOrNull writes null for the price 0.
+func (o *object) priceOrNull(key string, price uint32, f format) {
+	if price == 0 {
+		o.raw(key, "null")
+		return
+	}
+	o.price(key, price, f)
+}
+
 func (o *object) size(key string, size uint64, f format) {
 	o.endText(f.appendSize(o.textKey(key), size))
 }

@@ -43,6 +43,9 @@ type Config struct {
 	Records int
 	// Earlier has the trades and candles of the sessions before this one. Nil: there are none.
 	Earlier *EarlierFigures
+	// Cancels has what the feed does not tell of this session's cancelled trades. Nil: only each
+	// product's last TradesKept trades can be cancelled, and no fill of an auction.
+	Cancels *TradeCancels
 }
 
 // Names are those of an instrument beside its feed symbol.
@@ -203,9 +206,7 @@ func (m *Market) list(b *depth.Book) {
 	if p == nil {
 		p = &Product{book: b}
 		p.history.earlier = m.cfg.Earlier.of(b.Locate)
-		for p.trade = range p.history.newestTrades {
-			break
-		}
+		p.trade = p.history.lastTrade()
 		m.products[b.Locate], m.all = p, append(m.all, p)
 	}
 	if m.cfg.Tick != nil {
@@ -288,7 +289,10 @@ func (m *Market) publish(p *Product) {
 	if p.traded && p.wanted[Ticker] {
 		p.frames[Ticker] = m.AppendTicker(p.frames[Ticker], p)
 	}
-	p.traded = false
+	if p.auction.changed && p.auction.wanted {
+		p.auction.frames = m.AppendAuction(p.auction.frames, p)
+	}
+	p.traded, p.auction.changed, p.auction.cross = false, false, nil
 	p.cut()
 }
 
@@ -305,10 +309,15 @@ func (m *Market) involve(p *Product) {
 }
 
 // Want says whether frames are to be made for a product's stream, one of Full, Matches, Level2 and
-// Ticker, or batches for Level2Batch. What was made so far and not taken is dropped.
+// Ticker, or for Auction, or batches for Level2Batch. What was made so far and not taken is
+// dropped.
 func (m *Market) Want(p *Product, c Channel, wanted bool) {
 	if c == Level2Batch {
 		p.batch = levelBatch{wanted: wanted, sequence: p.level2}
+		return
+	}
+	if c == Auction {
+		p.auction = auctionNews{wanted: wanted}
 		return
 	}
 	p.wanted[c] = wanted
@@ -327,6 +336,9 @@ func (m *Market) Take(each func(p *Product, c Channel, frames []byte)) {
 				each(p, c, frames)
 			}
 		}
+		if frames := p.AuctionFrames(); len(frames) > 0 {
+			each(p, Auction, frames)
+		}
 	})
 }
 
@@ -344,7 +356,7 @@ func (m *Market) TakeMixed(each func(p *Product, mixed func(Set) []byte)) {
 				p.frames[c] = make([]byte, 0, min(len(frames)+len(frames)/8, largestRoom))
 			}
 		}
-		p.cuts = p.cuts[:0]
+		p.cuts, p.auction.frames = p.cuts[:0], nil
 	}
 	m.dirty = m.dirty[:0]
 }

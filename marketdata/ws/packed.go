@@ -19,6 +19,31 @@ type rows []byte
 
 type row [6]int64
 
+func (c *Candle) row() row {
+	return row{c.Start, int64(c.Low), int64(c.High), int64(c.Open), int64(c.Close), int64(c.Volume)}
+}
+
+func candleOfRow(r row) Candle {
+	return Candle{Start: r[0], Low: uint32(r[1]), High: uint32(r[2]), Open: uint32(r[3]), Close: uint32(r[4]),
+		Volume: uint64(r[5])}
+}
+
+func (t *Trade) row() row {
+	return row{int64(t.ID), t.Time, int64(t.Price), int64(t.Size), int64(t.Maker), flag(t.Auction)}
+}
+
+func tradeOfRow(r row) Trade {
+	return Trade{ID: uint64(r[0]), Time: r[1], Price: uint32(r[2]), Size: uint64(r[3]), Maker: byte(r[4]),
+		Auction: r[5] != 0}
+}
+
+func flag(on bool) int64 {
+	if on {
+		return 1
+	}
+	return 0
+}
+
 // rowWriter makes rows.
 type rowWriter struct {
 	rows   rows
@@ -55,13 +80,13 @@ func (h *history) pack() *packedHistory {
 	for i := range granularities {
 		var w rowWriter
 		for c := range h.newestCandles(i, h.open) {
-			w.add(row{c.Start, int64(c.Low), int64(c.High), int64(c.Open), int64(c.Close), int64(c.Volume)})
+			w.add(c.row())
 		}
 		p[i] = slices.Clone(w.rows)
 	}
 	var w rowWriter
 	for t := range h.newestTrades {
-		w.add(row{int64(t.ID), t.Time, int64(t.Price), int64(t.Size), int64(t.Maker)})
+		w.add(t.row())
 	}
 	p[packedTrades] = slices.Clone(w.rows)
 	return p
@@ -85,10 +110,7 @@ func (p *packedHistory) newestCandles(i int) iter.Seq[Candle] {
 		if p == nil {
 			return
 		}
-		p[i].each(func(r row) bool {
-			return yield(Candle{Start: r[0], Low: uint32(r[1]), High: uint32(r[2]), Open: uint32(r[3]),
-				Close: uint32(r[4]), Volume: uint64(r[5])})
-		})
+		p[i].each(func(r row) bool { return yield(candleOfRow(r)) })
 	}
 }
 
@@ -96,18 +118,30 @@ func (p *packedHistory) newestTrades(yield func(Trade) bool) {
 	if p == nil {
 		return
 	}
-	p[packedTrades].each(func(r row) bool {
-		return yield(Trade{ID: uint64(r[0]), Time: r[1], Price: uint32(r[2]), Size: uint64(r[3]), Maker: byte(r[4])})
-	})
+	p[packedTrades].each(func(r row) bool { return yield(tradeOfRow(r)) })
 }
 
-// appendTo appends each of the history's rows behind its length, a little-endian u32.
+// appendTo appends the rows behind their length in bytes, a little-endian u32.
+func (b rows) appendTo(dst []byte) []byte {
+	return append(binary.LittleEndian.AppendUint32(dst, uint32(len(b))), b...)
+}
+
+// readRows copies what rows.appendTo wrote, and gives what follows it.
+func readRows(b []byte) (r rows, rest []byte, err error) {
+	if len(b) < 4 || uint64(len(b)-4) < uint64(binary.LittleEndian.Uint32(b)) {
+		return nil, nil, errFiguresCut
+	}
+	end := 4 + int(binary.LittleEndian.Uint32(b))
+	return slices.Clone(b[4:end]), b[end:], nil
+}
+
+// appendTo appends each of the history's rows.
 func (p *packedHistory) appendTo(dst []byte) []byte {
 	if p == nil {
 		p = new(packedHistory)
 	}
 	for _, r := range p {
-		dst = append(binary.LittleEndian.AppendUint32(dst, uint32(len(r))), r...)
+		dst = r.appendTo(dst)
 	}
 	return dst
 }
@@ -118,12 +152,7 @@ var errFiguresCut = errors.New("the trades and candles are cut short or damaged"
 func readPacked(b []byte) (p *packedHistory, rest []byte, err error) {
 	p = new(packedHistory)
 	for i := range p {
-		if len(b) < 4 || uint64(len(b)-4) < uint64(binary.LittleEndian.Uint32(b)) {
-			return nil, nil, errFiguresCut
-		}
-		end := 4 + int(binary.LittleEndian.Uint32(b))
-		p[i], b = slices.Clone(b[4:end]), b[end:]
-		if !p[i].each(func(row) bool { return true }) {
+		if p[i], b, err = readRows(b); err != nil || !p[i].each(func(row) bool { return true }) {
 			return nil, nil, errFiguresCut
 		}
 	}

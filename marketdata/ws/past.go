@@ -65,7 +65,7 @@ func (r *record) level() (l priceLevel, shares int64, shown bool) {
 		shares = int64(r.size) - int64(r.before)
 	}
 	return priceLevel{r.side, r.price}, shares, r.kind == opened || r.kind == canceled || r.kind == changed ||
-		r.kind == matched && r.orderKind != hidden
+		r.kind == matched && r.orderKind == byReference
 }
 
 // apply makes an event's change, or takes it back with times -1.

@@ -23,16 +23,22 @@ const (
 	Status
 	// Level2Batch is Level2 with what several commands did put into one message.
 	Level2Batch
+	// Auction has a product's phase, and what its call would trade.
+	Auction
 	channels
 	// streams is how many channels have a stream of frames for each product.
 	streams = TickerBatch
 )
 
-// Channels are all there are.
-const Channels = int(channels)
+// AllChannels is how many channels there are. Channels counts only those before Auction, since an
+// exported constant keeps its value.
+const (
+	AllChannels = int(channels)
+	Channels    = int(Auction)
+)
 
 var channelNames = [channels]string{"full", "matches", "level2", "ticker", "ticker_batch", "heartbeat", "status",
-	"level2_batch"}
+	"level2_batch", "auction"}
 
 // Set is some channels.
 type Set uint16
@@ -56,6 +62,9 @@ func (c Channel) String() string { return channelNames[c] }
 
 // channelOf finds a channel by name.
 func channelOf(name string) (Channel, bool) {
+	if name == "auctionfeed" { // Coinbase's name
+		return Auction, true
+	}
 	i := slices.Index(channelNames[:], name)
 	return Channel(i), i >= 0
 }
@@ -82,10 +91,12 @@ type Product struct {
 	lately           []priceLevel // those of the last command that made events
 	batch            levelBatch
 	history          history
+	auction          auctionNews
 	// snapshot is the frame with the book by price, as long as the book is that of snapshotOf.
 	snapshot   []byte
 	snapshotOf uint64
-	// traded is the command's last trade, if it made one.
+	// trade is the last one that is not cancelled, with the sequence of the last event that made or
+	// cancelled a trade. traded tells that the command had such an event.
 	traded bool
 	trade  Trade
 }
@@ -107,3 +118,6 @@ func split(symbol, quote string) (base, quoted string) {
 
 // LastTrade is the number of the product's last trade, 0 if there was none.
 func (p *Product) LastTrade() uint64 { return p.trade.ID }
+
+// TickerSequence is the sequence number of the last event that has changed the product's ticker.
+func (p *Product) TickerSequence() uint64 { return p.trade.Sequence }

@@ -10,6 +10,7 @@ const (
 	filled   // done, reason filled
 	canceled // done, reason canceled
 	changed
+	tradeCancelled
 )
 
 // record is one event of the channel full: fixed size, no pointers, so that the ring is nothing for
@@ -20,11 +21,13 @@ type record struct {
 	sequence uint64
 	time     int64 // ns since the Unix epoch
 	// order is the order's number (the resting one's of a match), taker that of the order that came
-	// in.
+	// in. Of a tradeCancelled, order is the match number that was cancelled, and so it is of the
+	// match that corrects it.
 	order, taker uint64
 	trade        uint64
 	// size of the order, or of the match; what is left of an order that is done; of a change the
-	// new one, and before the old one.
+	// new one, and before the old one; of a tradeCancelled what is left of the trade, and before
+	// what it had.
 	size, before uint64
 	price        uint32
 	locate       uint16
@@ -36,7 +39,12 @@ type record struct {
 	begins bool
 	// unpriced is an order that came in and rested nowhere: the feed does not tell its limit.
 	unpriced bool
+	// auction is the match of a whole auction, or the change of an order by its fill there.
+	auction bool
 }
+
+// ofTrades tells whether the channel matches has the event too.
+func (r *record) ofTrades() bool { return r.kind == matched || r.kind == tradeCancelled }
 
 const ringPiece = 512
 

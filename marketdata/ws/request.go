@@ -96,7 +96,7 @@ func ParseRequest(message []byte) (q Request, err error) {
 		}
 		c, known := channelOf(item.Name)
 		if !known {
-			return q, fmt.Errorf("channel %q is unknown: choose full, matches, level2, level2_batch, ticker, ticker_batch, heartbeat and status", clip(item.Name))
+			return q, fmt.Errorf("channel %q is unknown: choose full, matches, level2, level2_batch, ticker, ticker_batch, heartbeat, auction and status", clip(item.Name))
 		}
 		if err := q.add(c, item.ProductIDs); err != nil {
 			return q, err

@@ -125,7 +125,7 @@ func (m *Market) Read(dst []byte, c *Cursor, bytes int) (out []byte, done bool, 
 		if r.sequence > c.after && c.set.Has(Full) {
 			dst = m.appendEvent(dst, c.p, r)
 		}
-		if r.sequence > c.after && c.set.Has(Matches) && r.kind == matched {
+		if r.sequence > c.after && c.set.Has(Matches) && r.ofTrades() {
 			matches = m.appendEvent(matches, c.p, r)
 		}
 		if l, _, shown := r.level(); shown && c.past != nil {

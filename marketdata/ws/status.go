@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"exchange/book"
 	"exchange/internal/fixedpoint"
 )
 
@@ -46,13 +47,17 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	o.endText(fixedpoint.Append(o.textKey("min_market_funds"), p.leastFunds(increment, lot), p.book.Decimals.Value(),
 		p.format.priceDigits))
 	o.text("type", "spot")
-	for _, never := range []string{"margin_enabled", "fx_stablecoin", "post_only", "limit_only", "auction_mode"} {
+	for _, never := range []string{"margin_enabled", "fx_stablecoin", "post_only", "limit_only"} {
 		o.flag(never, false)
 	}
+	o.flag("auction_mode", m.inCall(p))
 	o.flag("cancel_only", !trades)
 	o.flag("trading_disabled", !trades)
 	o.text("status", status)
 	o.text("status_message", message)
+	if phase, _ := p.book.Phase(); phase != book.PhaseContinuous {
+		o.text("phase", m.phaseName(p))
+	}
 	if p.symbol != "" {
 		o.anyText("symbol", p.symbol)
 		o.anyText("feed_symbol", p.book.Symbol)
@@ -77,15 +82,13 @@ func (p *Product) leastFunds(tick uint32, lot uint64) int64 {
 
 // state says whether orders are taken, and why not. Orders can be cancelled at all times.
 func (m *Market) state(p *Product) (status, message string, trades bool) {
-	switch {
+	switch phase, halted := p.book.Phase(); {
 	case m.builder.Day() != 'Q':
 		return "offline", "the market is closed", false
-	case p.book.State == 'H':
+	case halted:
 		return "online", "halted", false
-	case p.book.State == 'P':
-		return "online", "paused", false
-	case p.book.State == 'Q':
-		return "online", "quotation only", false
+	case phase != book.PhaseContinuous:
+		return "online", phase.String(), phase.IsCall()
 	}
 	return "online", "", true
 }

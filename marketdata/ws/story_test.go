@@ -14,12 +14,13 @@ import (
 
 // The stories in testdata are orders and the messages that clients see of them:
 //
-//	open [full] [matches] [level2] [ticker]    a market with ABC-USD and LOTS-USD, and the streams of both that are shown from then on
+//	open [full] [matches] [level2] [ticker] [auction]    a market with ABC-USD and LOTS-USD, and the streams of both that are shown from then on
 //	apply                                      one command a line, a second after the one before:
 //	  buy|sell ID QTY@PRICE|QTY@market [ioc] [hidden] [show=N] [stop=N] [of=LOTS]     (prices in ticks; a session of its own for buyers and sellers)
 //	  cancel|reduce|replace buy|sell ID … [QTY|NEW QTY@PRICE]
 //	  halt|resume|system CODE
-//	last-match, ticker, heartbeat, status, snapshot, products, currencies, stats, ticker-answer
+//	  rules 13 | phase opening|closing|continuous|closed | leader now | corridor BASIS-POINTS | bust MATCH [PRICE]
+//	auction, last-match, ticker, heartbeat, status, snapshot, products, currencies, stats, ticker-answer
 //	book N | trades LIMIT [OLDER NEWER] | candles SECONDS
 //	resume full|matches N | catch-up N
 //	subscribe                                  a client's message, as it is understood; or what is wrong with it
@@ -72,6 +73,8 @@ func (s *story) run(d *datadriven.TestData) string {
 		return s.apply(d)
 	case "last-match":
 		return s.show(m.AppendLastMatch(nil, p))
+	case "auction":
+		return s.show(m.AppendAuction(nil, p))
 	case "ticker":
 		return s.show(m.AppendTicker(nil, p))
 	case "heartbeat":
@@ -127,7 +130,7 @@ func (s *story) open(d *datadriven.TestData) string {
 	s.v.pump(s.t, s.m)
 	for _, a := range d.CmdArgs {
 		c, ok := channelOf(a.Key)
-		if !ok || c >= streams {
+		if !ok || c >= streams && c != Auction {
 			s.t.Fatalf("%s: unknown stream %q", d.Pos, a.Key)
 		}
 		for _, p := range s.m.Products() {
@@ -150,14 +153,47 @@ func (s *story) apply(d *datadriven.TestData) string {
 	var out strings.Builder
 	for line := range strings.SplitSeq(strings.TrimSpace(d.Input), "\n") {
 		fmt.Fprintf(&out, "> %s\n", line)
-		c := s.command(strings.Fields(line))
 		s.seconds++
-		c.Time = opening.UnixNano() + s.seconds*nanosPerSecond
-		s.v.apply(c)
+		now := opening.UnixNano() + s.seconds*nanosPerSecond
+		for _, c := range s.commands(strings.Fields(line), now) {
+			c.Time = now
+			s.v.apply(c)
+		}
 		s.v.pump(s.t, s.m)
 		s.m.Take(func(_ *Product, _ Channel, frames []byte) { out.WriteString(s.show(frames)) })
 	}
 	return out.String()
+}
+
+func (s *story) commands(f []string, now int64) []book.Command {
+	numbers := make([]int64, 3)
+	for i := 1; i < min(len(f), 3); i++ {
+		numbers[i], _ = strconv.ParseInt(f[i], 10, 64)
+	}
+	var record book.Record
+	switch f[0] {
+	case "rules":
+		return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(numbers[1])}}
+	case "leader":
+		return s.v.market.AppendPhaseCommands(nil, now, nil, 1)
+	case "phase":
+		for phase := range book.PhaseIntradayCall {
+			if strings.HasPrefix(phase.String(), f[1]) {
+				return []book.Command{{Kind: book.SetPhase, Instrument: 1, Code: byte(phase)}}
+			}
+		}
+	case "corridor":
+		record = book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{DynamicCorridor: numbers[1]}}
+	case "bust":
+		record = book.TradeCancel{Match: uint64(numbers[1]), Price: 100 * numbers[2]}
+	default:
+		return []book.Command{s.command(f)}
+	}
+	commands, err := s.v.market.AppendRecord(nil, record, 1)
+	if err != nil {
+		s.t.Fatal(f, err)
+	}
+	return commands
 }
 
 func (s *story) command(f []string) (c book.Command) {

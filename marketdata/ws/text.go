@@ -57,6 +57,8 @@ const (
 	byMatch
 	// hidden: the number of the match. The resting order was never shown.
 	hidden
+	// noOrder: the number of the match, which is a whole auction or a correction.
+	noOrder
 )
 
 // appendID appends an order's id in the form of a UUID.

@@ -23,6 +23,8 @@ type taker struct {
 //  3. Each execution is a match, and the resting order is done when nothing is left of it.
 //  4. The incoming order enters the book (open), or is done when the command goes on without it or
 //     ends.
+//  5. The fills of an auction change their orders, and the whole auction is one match.
+//  6. A Broken Trade is a trade_cancel. A Trade directly behind it is its correction.
 func (m *Market) translate() {
 	var t taker
 	for i := range m.changes {
@@ -35,10 +37,24 @@ func (m *Market) translate() {
 		switch c.Type {
 		case itch.SystemEvent, itch.StockDirectory, itch.TradingAction:
 			m.statusDirty, m.status = true, nil
+			m.phaseChanged(p)
+		case itch.Imbalance, itch.AuctionCollar:
+			p.auction.changed = true
+		case itch.CrossTrade:
+			m.finish(&t)
+			m.crossed(p, c)
+		case itch.BrokenTrade:
+			m.finish(&t)
+			m.broken(p, i)
 		case itch.AddOrder, itch.AddOrderMPID:
 			m.entered(&t, p, c.Ref, c)
 		case itch.OrderExecuted, itch.ExecutedWithPrice, itch.Trade:
-			m.executed(&t, p, i)
+			if c.Unprinted {
+				m.finish(&t)
+				m.filledInAuction(p, c)
+			} else if !m.corrects(i) {
+				m.executed(&t, p, i)
+			}
 		case itch.OrderCancel:
 			m.reduced(p, c)
 		case itch.OrderDelete:
@@ -64,7 +80,7 @@ func (m *Market) event(p *Product, r record) {
 	if p.wanted[Full] {
 		p.frames[Full] = m.appendEvent(p.frames[Full], p, &r)
 	}
-	if r.kind == matched && p.wanted[Matches] {
+	if r.ofTrades() && p.wanted[Matches] {
 		p.frames[Matches] = m.appendEvent(p.frames[Matches], p, &r)
 	}
 }
@@ -97,10 +113,7 @@ func (m *Market) executed(t *taker, p *Product, i int) {
 	if c.Type == itch.Trade {
 		r.order, r.orderKind = c.Match, hidden
 	}
-	m.event(p, r)
-	p.traded, p.trade = true, Trade{ID: c.Match, Price: c.Price, Size: c.Shares, Maker: maker, Time: m.time,
-		Sequence: p.sequence}
-	p.history.add(p.trade)
+	m.match(p, r)
 	if c.Type == itch.Trade {
 		return
 	}
@@ -108,6 +121,57 @@ func (m *Market) executed(t *taker, p *Product, i int) {
 		m.done(p, c.Ref, c.Side, c.OrderPrice, 0, filled)
 	}
 	p.touch(c.Side, c.OrderPrice)
+}
+
+// match files a match, and counts its trade.
+func (m *Market) match(p *Product, r record) {
+	m.event(p, r)
+	p.traded, p.trade = true, Trade{ID: r.trade, Price: r.price, Size: r.size, Maker: r.side, Time: m.time,
+		Sequence: p.sequence, Auction: r.auction}
+	p.history.add(p.trade)
+}
+
+// filledInAuction is an order that lost shown shares in an auction. The event has the order's own
+// price, so that it names the level that changes.
+func (m *Market) filledInAuction(p *Product, c *depth.Change) {
+	m.event(p, record{kind: changed, order: c.Ref, size: c.Left, before: c.Left + c.Shares, price: c.OrderPrice,
+		side: c.Side, auction: true})
+	if c.Left == 0 {
+		m.done(p, c.Ref, c.Side, c.OrderPrice, 0, filled)
+	}
+	p.touch(c.Side, c.OrderPrice)
+}
+
+// crossed is the end of an auction's fills.
+func (m *Market) crossed(p *Product, c *depth.Change) {
+	if p.auction.changed, p.auction.cross = true, c; c.Traded() {
+		m.match(p, record{kind: matched, order: c.Match, orderKind: noOrder, taker: c.Match, takerKind: noOrder,
+			trade: c.Match, size: c.Shares, price: c.Price, side: 'B', auction: true})
+	}
+}
+
+// corrects tells whether change i is the new trade of a correction.
+func (m *Market) corrects(i int) bool {
+	return i > 0 && i < len(m.changes) && m.changes[i].Type == itch.Trade &&
+		m.changes[i-1].Type == itch.BrokenTrade && m.changes[i-1].Book == m.changes[i].Book
+}
+
+// broken is the cancel of a trade, change i, with its correction.
+func (m *Market) broken(p *Product, i int) {
+	c := m.cancelOf(p, m.changes[i].Match)
+	p.history.cancel(&c)
+	m.event(p, record{kind: tradeCancelled, order: c.match, trade: c.trade.ID, size: c.trade.Size,
+		before: c.trade.Size + c.size, price: c.trade.Price, side: c.trade.Maker, auction: c.trade.Auction})
+	p.traded, p.trade = true, p.history.lastTrade()
+	p.trade.Sequence = p.sequence
+	for r := m.ring.at(p.lastMatch); r != nil && (r.kind != matched || r.trade > p.trade.ID); r = m.ring.at(p.lastMatch) {
+		p.lastMatch = r.prev
+	}
+	if m.corrects(i + 1) {
+		t := &m.changes[i+1]
+		m.match(p, record{kind: matched, order: c.match, orderKind: noOrder, taker: t.Match, takerKind: noOrder,
+			trade: t.Match, size: t.Shares, price: t.Price, side: c.trade.Maker})
+	}
 }
 
 // makerOf gives the side of a resting order that was not shown, of which the feed tells nothing:
@@ -118,7 +182,7 @@ func (m *Market) makerOf(t *taker, p *Product, i int) byte {
 	}
 	for j := i + 1; j < len(m.changes); j++ {
 		switch c := &m.changes[j]; {
-		case c.Book != p.book:
+		case c.Book != p.book, c.Unprinted:
 		case c.Type == itch.OrderExecuted || c.Type == itch.ExecutedWithPrice:
 			return c.Side
 		case c.Type == itch.AddOrder || c.Type == itch.AddOrderMPID:
@@ -146,6 +210,9 @@ scan:
 		c := &m.changes[j]
 		if c.Book != p.book {
 			continue
+		}
+		if c.Unprinted || c.Type == itch.CrossTrade {
+			break
 		}
 		switch c.Type {
 		case itch.Trade:

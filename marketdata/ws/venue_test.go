@@ -37,12 +37,22 @@ func (v *venue) apply(c book.Command) {
 		if e.FeedSeq != 0 {
 			v.out = itch.AppendEvent(v.out[:0], e, v.infos[e.Instrument])
 			v.store.AppendAt(e.FeedSeq, e.Time, v.out)
-			if e.Kind == book.Filled {
-				v.figures.Add(v.events, i, v.infos[e.Instrument])
-			}
+			v.figures.Add(v.events, i, v.infos[e.Instrument])
 		}
 	}
 	v.store.Publish()
+}
+
+// record applies a record under the rules that have phases.
+func (v *venue) record(t testing.TB, r book.Record) {
+	t.Helper()
+	commands, err := v.market.AppendRecord(nil, r, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range commands {
+		v.apply(c)
+	}
 }
 
 func name(text string) (c book.ClientID) {
@@ -75,7 +85,7 @@ func ticks(symbol string) int64 {
 }
 
 func (v *venue) newMarket(records int) *Market {
-	return NewMarket(Config{Session: "DAY0000001", Day: midnight(), Tick: ticks, Records: records})
+	return NewMarket(Config{Session: "DAY0000001", Day: midnight(), Tick: ticks, Records: records, Cancels: v.figures.Cancels()})
 }
 
 // pump gives a market what is new on the feed, as a reader at its tail does.

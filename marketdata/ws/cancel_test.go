@@ -1,0 +1,152 @@
+package ws
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"exchange/book"
+	"exchange/marketdata/itch"
+)
+
+// reloaded gives the figures as a replica has them after a restart.
+func reloaded(t *testing.T, f *Figures) *Figures {
+	t.Helper()
+	copied := f.Clone()
+	b := bytes.NewBuffer(encoded(t, copied))
+	if err := copied.WriteCancels(b); err != nil {
+		t.Fatal(err)
+	}
+	loaded, rest, err := ReadFigures(b.Bytes())
+	if err == nil {
+		rest, err = loaded.ReadCancels(rest)
+	}
+	if err != nil || len(rest) > 0 {
+		t.Fatalf("%d bytes are left: %v", len(rest), err)
+	}
+	loaded.Succeed(f)
+	return loaded
+}
+
+// With calls, cancels and corrections of trades of any age, and restarts in between, consumers have
+// the engine's book, and trades and candles are those of the engine's trades that are left.
+func TestADayWithAuctionsAndCancelledTrades(t *testing.T) {
+	v, random := openVenue(), rand.New(rand.NewPCG(2, 13))
+	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
+	v.figures.LogTrades()
+	m, f := v.newMarket(1<<12), flow{random: random}
+	v.pump(t, m)
+	byOrder, byPrice := map[string]*orders{}, map[string]*levels{}
+	for _, p := range m.Products() {
+		m.Want(p, Full, true)
+		m.Want(p, Level2, true)
+		byOrder[p.ID], byPrice[p.ID] = &orders{received: map[string]bool{}}, &levels{}
+		byPrice[p.ID].take(t, read(t, contents(t, m.Snapshot(p))[0]))
+	}
+	for step := range 14_000 {
+		c := f.next()
+		switch k := random.IntN(300); {
+		case k < 4:
+			c = book.Command{Kind: book.SetPhase, Instrument: c.Instrument, Code: byte(book.PhaseIntradayCall) * byte(k/3)}
+		case k < 12:
+			v.record(t, book.TradeCancel{Match: 1 + random.Uint64N(v.market.Trades()+1), Price: 90_000 * random.Int64N(2)})
+		case step%1000 == 0:
+			v.figures = *reloaded(t, &v.figures)
+		}
+		for v.apply(c); v.market.Unfinished() != 0; {
+			v.apply(book.Command{Kind: book.Tick})
+		}
+		v.pump(t, m)
+		m.Take(func(p *Product, c Channel, frames []byte) {
+			for _, text := range contents(t, frames) {
+				if c == Full {
+					byOrder[p.ID].take(t, read(t, text))
+				} else {
+					byPrice[p.ID].take(t, read(t, text))
+				}
+			}
+		})
+		if step%100 == 0 {
+			agree(t, v, m, byOrder, byPrice)
+		}
+	}
+	all, _ := v.market.TradesFrom(nil, 0, book.KeptTrades)
+	for i, p := range m.Products() {
+		var left []Trade
+		for _, e := range all {
+			if info := v.infos[i+1]; int(e.Instrument) == i+1 && !e.Cancelled {
+				left = append(left, Trade{Price: uint32(e.Price * info.Tick), Size: uint64(e.Qty * info.Lot), Time: e.Time})
+			}
+		}
+		if len(left) < 3*TradesKept/2 {
+			t.Errorf("only %d trades", len(left))
+		}
+		wantCandles(t, &p.history, left)
+	}
+	fills := slices.DeleteFunc(slices.Clone(v.figures.cancels.all()), func(c tradeCancel) bool { return !c.trade.Auction })
+	if len(fills) < 10 {
+		t.Errorf("only %d fills of auctions were cancelled", len(fills))
+	}
+	if !bytes.Equal(encoded(t, m.Figures()), encoded(t, &v.figures)) {
+		t.Error("the figures of the events and those of the feed differ")
+	}
+}
+
+func wantCandles(t *testing.T, h *history, trades []Trade) {
+	t.Helper()
+	for i, seconds := range Granularities {
+		var want []Candle
+		for end := len(trades); end > 0; {
+			start := trades[end-1].Time / nanosPerSecond / seconds * seconds
+			first := slices.IndexFunc(trades, func(t Trade) bool { return t.Time/nanosPerSecond >= start })
+			c := candleOf(trades[first:end], start)
+			c.Start, end = start, first
+			want = append(want, c)
+		}
+		if got := slices.Collect(h.newestCandles(i, h.open)); !slices.Equal(got, want) {
+			t.Fatalf("the candles of %d s are\n%v, want\n%v", seconds, got, want)
+		}
+	}
+}
+
+// Of a trade that the log has dropped, the volume is taken back, and the prices stay.
+func TestACancelBeyondTheLog(t *testing.T) {
+	f, start := new(Figures), opening.UnixNano()
+	f.LogTrades()
+	for id := range uint64(TradesLogged + 3*pieceTrades) {
+		trade := Trade{ID: id + 1, Price: 100, Size: 1, Time: start + int64(id/pieceTrades)*nanosPerMinute}
+		if id == 5 || id == 5*pieceTrades {
+			trade.Price = 900
+		}
+		addTrade(f, trade)
+	}
+	f = reloaded(t, f)
+	for _, id := range []uint64{6, 5*pieceTrades + 1} {
+		f.Add([]book.Event{{Kind: book.TradeCancelled, Instrument: 1, Match: id, LastPrice: 900, LastQty: 1}}, 0,
+			itch.InstrumentInfo{Tick: 1, Lot: 1})
+	}
+	first, sixth := f.present[1].candles[0][0], f.present[1].candles[0][5]
+	if first.Volume != pieceTrades-1 || first.High != 900 || sixth.Volume != pieceTrades-1 || sixth.High != 100 {
+		t.Errorf("the candles are %+v and %+v", first, sixth)
+	}
+	if f.log.logged > TradesLogged+pieceTrades {
+		t.Errorf("the log has %d trades", f.log.logged)
+	}
+}
+
+func TestAMarketOfTheFeedAloneCancelsItsLastTrades(t *testing.T) {
+	v := openVenue()
+	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
+	for i, price := range []int64{1000, 1000, 1500, 1500} {
+		v.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, Instrument: 1, ClientID: name(string(rune('a' + i))),
+			Side: book.Side(i % 2), Qty: 3, Price: price})
+	}
+	v.record(t, book.TradeCancel{Match: 2})
+	m := NewMarket(Config{Day: midnight(), Tick: ticks})
+	v.pump(t, m)
+	const want = `{"open":"10.00","high":"10.00","low":"10.00","last":"10.00","volume":"3","volume_30day":"3"}`
+	if got := string(m.AppendStats(nil, m.Product("ABC-USD"))); got != want {
+		t.Errorf("got %s", got)
+	}
+}
