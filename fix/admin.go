@@ -31,6 +31,7 @@ type EncodeContext struct {
 
 	second     secondText
 	details    *reportDetails // made at its first use; a pointer keeps the context comparable
+	days       *[]TradingDay  // of the instruments of the next SecurityList; nil: it has no bands
 	possResend bool           // 97=Y goes into the next header
 }
 

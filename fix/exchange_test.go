@@ -20,12 +20,14 @@ import (
 // to be right by the tables of its version.
 //
 //	open [a=FIX.4.2] [b=…] [c=…] [rate=N] [burst=N] [refused=N]   versions; FIX.4.4 where none is named
-//	     [silent=C]                                              what that session is sent is checked, but not told
+//	     [silent=BC]                                             what that session is sent is checked, but not told
 //	send                                                         messages
 //	tick DURATION                                                time passes
 //	number SESSION N                                             the session's client goes on with that number
 //	halt SYMBOL | resume SYMBOL
 //	list                                                         lines "SYMBOL TICK LOT [REFERENCE]"; "SYMBOL" removes it
+//	bands COLLAR CORRIDOR                                        of ABC, in basis points
+//	step                                                         lines "PHASE [SYMBOL]", "indicate" and "bust MATCH [PRICE]"; a tick follows
 //	day CODE                                                     a point of the day
 //	behaviour                                                    the newest rules come into force
 //	resend SESSION FROM TO                                       the session asks for that range again
@@ -233,6 +235,8 @@ func (tr *trading) play(t *testing.T, d *datadriven.TestData) string {
 			words := append(strings.Fields(line), "", "", "")
 			tr.list(listing.Spec{Symbol: words[0], Tick: words[1], Lot: words[2], ReferencePrice: words[3]})
 		}
+	case "bands", "step":
+		tr.playPhases(d)
 	case "day":
 		tr.hall.apply(&book.Command{Kind: book.SystemEvent, Code: d.CmdArgs[0].Key[0]}, tr.now)
 		tr.settle()
@@ -336,7 +340,7 @@ func (tr *trading) check(c *tradingClient, frame []byte) {
 	}
 	tr.note(c, frame, "out")
 	noteSent(v, frame)
-	if c.name == tr.silent {
+	if strings.Contains(tr.silent, c.name) {
 		return
 	}
 	fmt.Fprintf(&tr.out, "%s:", c.name)
@@ -410,7 +414,7 @@ func (h *hall) FollowTrades(instrument uint16) (price, qty int64, cursor uint64)
 func (h *hall) Trades(instrument uint16, cursor uint64, n int) (trades []MarketTrade, next uint64, kept bool) {
 	for next = cursor; next < uint64(len(h.trades)) && len(trades) < n; next++ {
 		if e := &h.trades[next]; e.Instrument == instrument {
-			trades = append(trades, MarketTrade{e.Match, e.LastPrice, e.LastQty, e.Time})
+			trades = append(trades, MarketTradeOf(e))
 		}
 	}
 	return trades, next, true

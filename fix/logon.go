@@ -254,6 +254,8 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	case forRival(ev) || planted("one acknowledgement in a thousand is lost") && ev.Kind == book.Accepted &&
 		ev.OrderID%1000 == 0:
 		a.out = encodeGapFill(a.out, ev.OutSeq, ev.OutSeq+1, a.context(sent, false))
+	case a.listsBands(ev):
+		a.sendSecurityList(sent, ev)
 	case ev.Kind == book.Accepted && ev.Epoch > 1 && plantedOnce("a number is used again after a change of leader"):
 		again := *ev
 		again.OutSeq--

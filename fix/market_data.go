@@ -1,6 +1,10 @@
 package fix
 
-import "exchange/book"
+import (
+	"slices"
+
+	"exchange/book"
+)
 
 // MarketView is the market as it is now, for MarketDataRequest and SecurityStatusRequest. Its
 // methods may wait for the state machine, and are called under Deliver and Tick of one acceptor.
@@ -39,6 +43,25 @@ type MarketTrade struct {
 	Match      uint64
 	Price, Qty int64
 	Time       int64
+	// Code is that of its events: 0, the cross type of an auction, or book.Correction.
+	Code byte
+	// Cancelled: this is the cancel of the trade Match, at Time.
+	Cancelled bool
+}
+
+// IsMarketTrade tells whether an event is the one that stands for a trade, or for its cancel. Each
+// fill of an auction is a trade.
+func IsMarketTrade(e *book.Event) bool {
+	if e.Kind == book.Filled && e.Code != 0 { // the feed has only the shown shares of an auction
+		return e.Resting && e.Flags&book.DropCopy == 0
+	}
+	return e.FeedSeq != 0 && (e.Kind == book.Filled || e.Kind == book.TradeCancelled)
+}
+
+// MarketTradeOf takes such an event.
+func MarketTradeOf(e *book.Event) MarketTrade {
+	return MarketTrade{Match: e.Match, Price: e.LastPrice, Qty: e.LastQty, Time: e.Time, Code: e.Code,
+		Cancelled: e.Kind == book.TradeCancelled}
 }
 
 // Bounds of market data over a session.
@@ -69,6 +92,12 @@ const (
 	bids entryKinds = 1 << iota
 	offers
 	trades
+	openingPrice
+	closingPrice
+	auctionPrice
+	imbalance
+
+	ofCall = openingPrice | closingPrice | auctionPrice | imbalance
 )
 
 // topic is what a subscription follows. That of a status is its MsgType.
@@ -100,11 +129,12 @@ type subscription struct {
 
 // marketState is what was sent last.
 type marketState struct {
-	known        bool
-	sides        [2][]book.PriceLevel
-	price, qty   int64 // of the last trade
-	state, phase byte
-	removed      bool
+	known      bool
+	sides      [2][]book.PriceLevel
+	price, qty int64      // of the last trade
+	day        TradingDay // of a status
+	call       []callEntry
+	removed    bool
 	// earlier is the last trade in units, if a snapshot has none under the present tick and lot.
 	earlier struct{ price, qty int64 }
 	// trades are those that are new since the message before, and cursor stands behind them. lost:
@@ -180,7 +210,10 @@ func (a *Acceptor) wanted(m *Message, id string) (wanted []*subscription, why by
 			case "2":
 				kinds |= trades
 			default:
-				why = '8'
+				kind := callKinds[string(value)]
+				if kinds |= kind; kind == 0 || a.session.Version.old { // FIX.4.2 cannot mark a price as indicative
+					why = '8'
+				}
 			}
 		case tagSymbol:
 			instrument, ok := a.listed(value)
@@ -342,7 +375,7 @@ func (a *Acceptor) endSlowRequest(s *subscription) {
 func (a *Acceptor) look(s *subscription) (now marketState) {
 	view := a.cfg.Market
 	if s.topic != ofPrices {
-		now.state, now.phase = view.State(s.instrument)
+		now.day = a.tradingDay(s.instrument)
 		now.removed = s.topic == ofSecurity && a.present(s.instrument).Removed
 		return now
 	}
@@ -353,6 +386,10 @@ func (a *Acceptor) look(s *subscription) (now marketState) {
 	}
 	if s.kinds&trades != 0 {
 		a.lookAtTrades(s, &now)
+	}
+	if s.kinds&ofCall != 0 {
+		day := a.tradingDay(s.instrument)
+		now.call = callEntries(&day, s.kinds)
 	}
 	return now
 }
@@ -368,7 +405,9 @@ func (a *Acceptor) lookAtTrades(s *subscription, now *marketState) {
 		var kept bool
 		now.trades, now.cursor, kept = view.Trades(s.instrument, s.sent.cursor, maxTrades)
 		now.price, now.qty, now.lost = s.sent.price, s.sent.qty, !kept
-		if n := len(now.trades); n > 0 {
+		if n := len(now.trades); n > 0 && now.trades[n-1].Cancelled {
+			now.price, now.qty = view.Last(s.instrument)
+		} else if n > 0 {
 			now.price, now.qty = now.trades[n-1].Price, now.trades[n-1].Qty
 		}
 	}
@@ -376,7 +415,7 @@ func (a *Acceptor) lookAtTrades(s *subscription, now *marketState) {
 
 // differs tells whether the market has news since what was sent.
 func (now *marketState) differs(sent *marketState) bool {
-	if now.state != sent.state || now.phase != sent.phase || now.price != sent.price || now.qty != sent.qty ||
+	if now.day != sent.day || !slices.Equal(now.call, sent.call) || now.price != sent.price || now.qty != sent.qty ||
 		now.removed != sent.removed || len(now.trades) > 0 {
 		return true
 	}

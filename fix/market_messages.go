@@ -2,6 +2,7 @@ package fix
 
 import (
 	"bytes"
+	"slices"
 
 	"exchange/book"
 )
@@ -25,33 +26,11 @@ func (a *Acceptor) encodeMarketData(ev *book.Event, s *subscription, state *mark
 		e.text(tagMDReqID, s.id)
 		w.changes(s, state)
 	case 'h':
-		tradingSessionBody(&e, s, state.phase)
+		tradingSessionBody(&e, s, &state.day)
 	case 'f':
-		e.text(tagSymbol, instrument.Symbol)
-		switch {
-		case !ctx.Version.has("f", tagText):
-		case state.removed:
-			e.text(tagText, removedText)
-		case s.revised:
-			e.bytes(tagText, appendSteps(nil, &instrument, true))
-		}
-		e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)
-		e.text(tagSecurityStatusReqID, s.id)
-		e.uint(tagSecurityTradingStatus, tradingStatus(state))
+		securityStatusBody(&e, ev, s, state, ctx)
 	}
 	return e.finish()
-}
-
-// tradingStatus is SecurityTradingStatus (326).
-func tradingStatus(state *marketState) uint64 {
-	const halted, ready, notAvailable = 2, 17, 18
-	switch {
-	case state.phase != 'Q', state.removed:
-		return notAvailable
-	case state.state == 'H':
-		return halted
-	}
-	return ready
 }
 
 // entryWriter writes the entries of W and X. Their number comes first, so they are counted before
@@ -68,8 +47,10 @@ var entryTypes = [2]byte{'0', '1'}
 const entryTrade = '2'
 
 func (w *entryWriter) full(s *subscription, state *marketState) {
-	count := len(state.sides[0]) + len(state.sides[1]) + len(state.trades)
-	onlyLast := state.qty != 0 && len(state.trades) == 0
+	// A snapshot cannot take a trade back: a client would count the entry as another trade.
+	trades := slices.DeleteFunc(slices.Clone(state.trades), func(t MarketTrade) bool { return t.Cancelled })
+	count := len(state.sides[0]) + len(state.sides[1]) + len(trades) + len(state.call)
+	onlyLast := state.qty != 0 && len(trades) == 0
 	if onlyLast || state.earlier.qty != 0 {
 		count++
 	}
@@ -88,9 +69,13 @@ func (w *entryWriter) full(s *subscription, state *marketState) {
 		w.e.end(w.instrument.appendPriceUnits(w.e.tag(tagMDEntryPx), t.price))
 		w.e.quantity(tagMDEntrySize, &Instrument{Lot: 1, Decimals: w.instrument.Decimals}, t.qty)
 	}
-	for _, t := range state.trades {
+	for _, t := range trades {
 		w.e.char(tagMDEntryType, entryTrade)
 		w.newTrade(t)
+	}
+	for _, c := range state.call {
+		w.e.char(tagMDEntryType, c.kind)
+		w.callEntry(c)
 	}
 }
 
@@ -101,6 +86,23 @@ func (w *entryWriter) newTrade(t MarketTrade) {
 	date, time, _ := bytes.Cut(w.ctx.second.append(room[:0], t.Time, w.ctx.Precision), []byte("-"))
 	w.e.bytes(tagMDEntryDate, date)
 	w.e.bytes(tagMDEntryTime, time)
+	if kind, special := tradeKinds[t.Code]; special && !t.Cancelled {
+		if kind.subSession != 0 && !w.ctx.Version.old {
+			w.e.char(tagTradingSessionSubID, kind.subSession)
+		}
+		w.e.text(tagText, kind.text)
+	}
+}
+
+// tradeKinds has the TradingSessionSubID (625) and the Text (58) for a MarketTrade's Code.
+var tradeKinds = map[byte]struct {
+	subSession byte
+	text       string
+}{
+	book.OpeningCross:  {subSessions[book.PhaseOpeningCall], "opening auction"},
+	book.ClosingCross:  {subSessions[book.PhaseClosingCall], "closing auction"},
+	book.IntradayCross: {subSessions[book.PhaseIntradayCall], "intraday auction"},
+	book.Correction:    {0, "correction"},
 }
 
 // MDUpdateAction (279).
@@ -110,11 +112,15 @@ const (
 	entryGone    = '2'
 )
 
+// tradeBust is the DeleteReason (285) of a cancelled trade.
+const tradeBust = '0'
+
 // changes writes the levels that are new, changed or gone since what was sent, twice: once to count
-// them. The new trades follow.
+// them. The new and the cancelled trades follow, and the entries of a call.
 func (w *entryWriter) changes(s *subscription, state *marketState) {
 	count := len(state.trades)
 	w.eachChange(s, state, func(byte, byte, book.PriceLevel) { count++ })
+	eachCallChange(s.sent.call, state.call, func(byte, callEntry) { count++ })
 	w.e.uint(tagNoMDEntries, uint64(count))
 	w.eachChange(s, state, func(action, kind byte, l book.PriceLevel) {
 		w.e.char(tagMDUpdateAction, action)
@@ -123,12 +129,23 @@ func (w *entryWriter) changes(s *subscription, state *marketState) {
 		w.priceAndSize(l.Price, l.Qty, l.Orders)
 	})
 	for _, t := range state.trades {
-		w.e.char(tagMDUpdateAction, entryNew)
+		if t.Cancelled {
+			w.e.char(tagMDUpdateAction, entryGone)
+			w.e.char(tagDeleteReason, tradeBust)
+		} else {
+			w.e.char(tagMDUpdateAction, entryNew)
+		}
 		w.e.char(tagMDEntryType, entryTrade)
 		w.e.uint(tagMDEntryID, t.Match)
 		w.e.text(tagSymbol, w.instrument.Symbol)
 		w.newTrade(t)
 	}
+	eachCallChange(s.sent.call, state.call, func(action byte, c callEntry) {
+		w.e.char(tagMDUpdateAction, action)
+		w.e.char(tagMDEntryType, c.kind)
+		w.e.text(tagSymbol, w.instrument.Symbol)
+		w.callEntry(c)
+	})
 }
 
 func (w *entryWriter) eachChange(s *subscription, state *marketState, tell func(action, kind byte, l book.PriceLevel)) {

@@ -51,7 +51,7 @@ func (h *hall) apply(c *book.Command, now int64) {
 	}
 	h.buf = h.market.Apply(c, h.buf[:0])
 	for _, ev := range h.buf {
-		if ev.Kind == book.Filled && ev.FeedSeq != 0 {
+		if IsMarketTrade(&ev) {
 			h.trades = append(h.trades, ev)
 		}
 		if ev.Session == 0 {

@@ -21,7 +21,7 @@ const (
 // A SecurityList's event: RefTag and Seconds are the first and last instrument, RefTag 0 for none.
 // OrigID has a bit for each number between them that is left out. Reason is the result, ClientID
 // the request's id; the flag is moreFollows. What a number means never changes, so the message is
-// the same when it is sent again.
+// the same when it is sent again, but for the price bands.
 const moreFollows = book.OneSide
 
 // removedText is the Text (58) of an instrument that is no longer listed.
@@ -95,8 +95,12 @@ func securityListBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	if len(numbers) > 0 {
 		e.uint(tagNoRelatedSym, uint64(len(numbers)))
 	}
-	for _, n := range numbers {
-		securityListEntry(e, n, ev.Reason == ofRemoved, ctx)
+	for i, n := range numbers {
+		var day TradingDay
+		if ctx.days != nil {
+			day = (*ctx.days)[i]
+		}
+		securityListEntry(e, n, ev.Reason == ofRemoved, &day, ctx)
 	}
 	if result == ofRemoved {
 		result = resultValid
@@ -112,7 +116,7 @@ func securityListBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 }
 
 // securityListEntry writes one instrument, in the order that the version gives the fields.
-func securityListEntry(e *encoder, number uint16, removed bool, ctx *EncodeContext) {
+func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay, ctx *EncodeContext) {
 	const inactive = '2'
 	in, _ := ctx.Instruments.InstrumentByNumber(number)
 	l, hasTick := listingOf(ctx.Instruments, number), ctx.Version.groupHas("y", tagNoRelatedSym, tagMinPriceIncrement)
@@ -137,6 +141,11 @@ func securityListEntry(e *encoder, number uint16, removed bool, ctx *EncodeConte
 	}
 	if text = appendListing(text, &in, &l); len(text) > 0 {
 		e.bytes(tagText, text)
+	}
+	if day.High != 0 {
+		e.price(tagLowLimitPrice, &in, day.Low)
+		e.price(tagHighLimitPrice, &in, day.High)
+		e.price(tagTradingReferencePrice, &in, day.Reference)
 	}
 	if hasTick {
 		e.quantity(tagRoundLot, &in, 1)

@@ -101,9 +101,12 @@ const (
 	tagMDEntrySize                    = 271
 	tagMDEntryDate                    = 272
 	tagMDEntryTime                    = 273
+	tagTradeCondition                 = 277
 	tagMDEntryID                      = 278
 	tagMDUpdateAction                 = 279
 	tagMDReqRejReason                 = 281
+	tagDeleteReason                   = 285
+	tagOpenCloseSettlFlag             = 286
 	tagSecurityReqID                  = 320
 	tagSecurityRequestType            = 321
 	tagSecurityResponseID             = 322
@@ -111,6 +114,8 @@ const (
 	tagSecurityStatusReqID            = 324
 	tagUnsolicitedIndicator           = 325
 	tagSecurityTradingStatus          = 326
+	tagBuyVolume                      = 330
+	tagSellVolume                     = 331
 	tagTradSesReqID                   = 335
 	tagTradingSessionID               = 336
 	tagTradSesStatus                  = 340
@@ -177,6 +182,10 @@ const (
 	tagExDestinationIDSource          = 1133
 	tagDefaultApplVerID               = 1137
 	tagDisplayQty                     = 1138
+	tagLowLimitPrice                  = 1148
+	tagHighLimitPrice                 = 1149
+	tagTradingReferencePrice          = 1150
+	tagSecurityTradingEvent           = 1174
 	tagMarketID                       = 1301
 	tagNoMarketSegments               = 1310
 	tagMassActionReportID             = 1369

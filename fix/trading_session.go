@@ -29,16 +29,21 @@ func (a *Acceptor) tradingSessionStatusRequest(in *inbound) {
 }
 
 // tradingSessionBody writes the body of a TradingSessionStatus.
-func tradingSessionBody(e *encoder, s *subscription, phase byte) {
-	const open, closed, preOpen = 2, 3, 4
+func tradingSessionBody(e *encoder, s *subscription, day *TradingDay) {
+	const open, closed, preOpen, preClose = 2, 3, 4, 5
 	unsolicited, status := byte('N'), uint64(closed)
 	if s.sent.known {
 		unsolicited = 'Y'
 	}
-	switch phase {
-	case 'O', 'S':
+	switch {
+	case day.Point == 'O' || day.Point == 'S':
 		status = preOpen
-	case 'Q':
+	case day.Point != 'Q' || day.Phase == book.PhaseClosed:
+	case day.Phase == book.PhaseOpeningCall:
+		status = preOpen
+	case day.Phase == book.PhaseClosingCall:
+		status = preClose
+	default:
 		status = open
 	}
 	e.char(tagUnsolicitedIndicator, unsolicited)

@@ -45,8 +45,11 @@ func (tr *trading) note(c *tradingClient, frame []byte, way string) {
 var meaningless = []int{21, 38}
 
 // neverSent are fields that a version has and the page tells of for another: a trigger has an
-// ExecType of its own in FIX.5.0SP2, and the tick a field; FIX.4.2 has no trailing stops.
-var neverSent = []used{{FIX42.Name, "out", "8", tagPegOffsetValue}, {FIX50SP2.Name, "out", "8", tagExecRestatementReason}, {FIX50SP2.Name, "out", "y", tagText}}
+// ExecType of its own in FIX.5.0SP2, and the tick a field; FIX.4.2 has no trailing stops,
+// and no entries of a call.
+var neverSent = []used{{FIX42.Name, "out", "8", tagPegOffsetValue}, {FIX50SP2.Name, "out", "8", tagExecRestatementReason}, {FIX50SP2.Name, "out", "y", tagText},
+	{FIX42.Name, "out", "W", tagTradeCondition}, {FIX42.Name, "out", "W", tagOpenCloseSettlFlag},
+	{FIX42.Name, "out", "X", tagTradeCondition}, {FIX42.Name, "out", "X", tagOpenCloseSettlFlag}}
 
 // check holds what was said to docs/fix-fields.md, both ways.
 func (u usage) check(t *testing.T) {

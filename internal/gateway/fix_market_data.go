@@ -60,3 +60,14 @@ func (v marketView) State(instrument uint16) (state, phase byte) {
 	})
 	return state, phase
 }
+
+// TradingDays gives the instruments' phases, indications and bands.
+func (v marketView) TradingDays(instruments ...uint16) []fix.TradingDay {
+	days := make([]fix.TradingDay, len(instruments))
+	v.e.on.Read(func() {
+		for i, number := range instruments {
+			days[i] = fix.TradingDayOf(v.e.on.Market(), number)
+		}
+	})
+	return days
+}

@@ -5,7 +5,7 @@ import (
 	"exchange/fix"
 )
 
-// tapeTrades is how many trades the tape keeps, of all instruments together: 12 MiB.
+// tapeTrades is how many trades the tape keeps, of all instruments together: 14 MiB.
 const tapeTrades = 1 << 18
 
 // tradeTape has the last trades, for FIX subscriptions, which read it with cursors. Trades are
@@ -38,7 +38,7 @@ func (t *tradeTape) of(instrument uint16) *instrumentTape {
 	return &t.instruments[instrument]
 }
 
-// add takes a trade's event for the resting order.
+// add takes the event of a trade, or of its cancel.
 func (t *tradeTape) add(e *book.Event) {
 	t.count++
 	entry := t.at(t.count)
@@ -46,8 +46,7 @@ func (t *tradeTape) add(e *book.Event) {
 		other := t.of(entry.instrument)
 		other.dropped, other.oldest = t.count-uint64(len(t.ring)), entry.next
 	}
-	*entry = tapeEntry{instrument: e.Instrument,
-		trade: fix.MarketTrade{Match: e.Match, Price: e.LastPrice, Qty: e.LastQty, Time: e.Time}}
+	*entry = tapeEntry{instrument: e.Instrument, trade: fix.MarketTradeOf(e)}
 	own := t.of(e.Instrument)
 	if own.oldest == 0 {
 		own.oldest = t.count
@@ -80,7 +79,7 @@ func (e *Entry) NoteTrades(events []book.Event) {
 		return
 	}
 	for i := range events {
-		if ev := &events[i]; ev.Kind == book.Filled && ev.FeedSeq != 0 {
+		if ev := &events[i]; fix.IsMarketTrade(ev) {
 			e.tape.add(ev)
 		}
 	}

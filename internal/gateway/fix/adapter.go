@@ -96,7 +96,7 @@ func (a *Adapter) followReports() bool {
 		a.cursor = first - 1
 	}
 	for i := 0; i < n && !a.WantsResend(); i++ { // live reports wait for the end of a resend
-		if fix.IsMarketData(&a.reports[i]) {
+		if a.ReadsMarket(&a.reports[i]) {
 			if a.subscriber = true; !a.conn.MayWait() {
 				break
 			}
