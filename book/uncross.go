@@ -160,6 +160,12 @@ func (m *Market) fillInAuction(slot, qty uint32) {
 	}
 }
 
+// peakSpent tells whether an order is an iceberg whose next peak the feed gets only in endFills.
+func (m *Market) peakSpent(slot uint32) bool {
+	o := m.order(slot)
+	return m.venue.of[o.Instrument].spent[o.Side] != 0 && slot == m.orders.First(&m.orders.Of(o.Instrument)[o.Side])
+}
+
 // endFills publishes the auction's whole volume, and the new peak of an iceberg.
 func (m *Market) endFills(number uint16) {
 	v := m.venue.of[number]

@@ -112,7 +112,7 @@ func (m *Market) resting(slot uint32) RestingOrder {
 		OrderID: o.ID, Ref: o.Ref, Session: o.Session, Side: o.side(), Type: o.typ(), TIF: o.tif(), Conditions: o.conditions(), SelfTrade: o.selfTrade(),
 		Price: o.Price, Qty: int64(o.Qty), Open: int64(o.Open), Shown: int64(m.orders.Slice(slot)), ClientID: o.Name,
 	}
-	if !m.visible(slot) {
+	if !m.visible(slot) || m.peakSpent(slot) {
 		r.Shown = 0
 	}
 	if o.Marks&levels.HasTerms != 0 {
