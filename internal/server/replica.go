@@ -350,9 +350,9 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	}
 	if c.Kind == book.NewDay {
 		r.leading.changesDay = false
-		if r.leading.active {
-			r.leading.followSchedule(r)
-		}
+	}
+	if (c.Kind == book.NewDay || c.Kind == book.RecordPart) && r.leading.active {
+		r.leading.followSchedule(r) // a changed schedule may be due before the next chores
 	}
 	if c.Kind == book.RecordPart || c.Kind == book.ListInstrument {
 		r.leading.followListing(r, c, events)

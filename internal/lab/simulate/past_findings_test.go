@@ -6,12 +6,13 @@ import "testing"
 // a seed another course.
 func TestSeedsThatHaveShownFaults(t *testing.T) {
 	for seed, fault := range map[uint64]string{
-		6509:  "no heartbeats after a clock was set back",
-		13627: "a Logon that its client had given up began the new day's stream",
-		14714: "a change of day got no Ticks",
-		21361: "a slowly checked second Logon ended a living session",
-		34609: "an OUCH order was executed again after a login for message 1",
-		66078: "an OUCH request passed earlier ones, which a late login had made void",
+		6509:   "no heartbeats after a clock was set back",
+		13627:  "a Logon that its client had given up began the new day's stream",
+		14714:  "a change of day got no Ticks",
+		21361:  "a slowly checked second Logon ended a living session",
+		34609:  "an OUCH order was executed again after a login for message 1",
+		66078:  "an OUCH request passed earlier ones, which a late login had made void",
+		100229: "an order was executed when a changed schedule had just ended the day",
 	} {
 		if r := Run(seed, Options{}); r.Violation != "" {
 			t.Errorf("seed %d (%s): %s", seed, fault, r.Violation)
