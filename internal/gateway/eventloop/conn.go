@@ -70,6 +70,9 @@ const (
 	heldUpAfter = int64(100 * time.Millisecond)
 	// overTimeout bounds the wait for the state machine's answer to the end of a connection, ns.
 	overTimeout = int64(5 * time.Second)
+	// logonOverTimeout is that bound for a client that left before its logon was answered. A stream
+	// keeps the logon while leaders fail, and the session's next connection would take the answer.
+	logonOverTimeout = int64(time.Minute)
 )
 
 // Signals are what has happened to a connection since its last step.
@@ -356,7 +359,7 @@ func (c *Conn) finish() {
 		c.socket.shutdown()
 		c.owner.Closed(reason, c.handshake)
 	}
-	if c.adapter.Over() || c.now-c.closedAt > overTimeout {
+	if waited := c.now - c.closedAt; c.adapter.Over() || c.loggedOn && waited > overTimeout || waited > logonOverTimeout {
 		c.end()
 	}
 }

@@ -13,6 +13,8 @@ func TestSeedsThatHaveShownFaults(t *testing.T) {
 		34609:  "an OUCH order was executed again after a login for message 1",
 		66078:  "an OUCH request passed earlier ones, which a late login had made void",
 		100229: "an order was executed when a changed schedule had just ended the day",
+		108585: "a connection took the refusal of a Logon that its client had given up",
+		112277: "a connection took the answer to a Logon that its client had given up",
 	} {
 		if r := Run(seed, Options{}); r.Violation != "" {
 			t.Errorf("seed %d (%s): %s", seed, fault, r.Violation)
