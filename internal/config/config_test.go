@@ -227,6 +227,20 @@ func TestMembersOnSeveralHosts(t *testing.T) {
 	}
 }
 
+func TestHostsHaveTheirOwnPortsOnEveryAddress(t *testing.T) {
+	for second, taken := range map[string]bool{"192.0.2.2": false, "192.0.2.1": true} {
+		cfg := Default()
+		cfg.Provider, cfg.Gateway.AllowPlain, cfg.Feed.AllowPlain, cfg.Web.AllowPlain, cfg.Replication.AllowPlain = "tcp", true, true, true, true
+		for i, host := range []string{"192.0.2.1", second, "192.0.2.3"} {
+			cfg.Members[i] = MemberAt(host, 9100, i+1)
+			cfg.Members[i].HTTPPublic = ":8080"
+		}
+		if err := cfg.Check(); (err != nil) != taken || taken && !strings.Contains(err.Error(), "is used by") {
+			t.Errorf("member 2 on %s: %v", second, err)
+		}
+	}
+}
+
 // What is unusual and works is taken.
 func TestUnusualConfigurations(t *testing.T) {
 	for _, c := range []struct{ from, to string }{

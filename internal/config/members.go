@@ -97,6 +97,9 @@ func (k *checker) address(m *Member, key string, a addressSetting, users map[str
 		return // the system chooses
 	}
 	host, _, _ := net.SplitHostPort(a.address)
+	if hostOf(a.address) == "" {
+		host = m.host() // members on other hosts may use the same port
+	}
 	for _, same := range []string{net.JoinHostPort(host, fmt.Sprint(port)),
 		fmt.Sprintf("%d on every address of member %d", port, m.ID)} {
 		if other, taken := users[same]; taken {
