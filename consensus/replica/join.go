@@ -163,6 +163,10 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 	return other, nil
 }
 
+// Running tells whether the loop has begun. It has not while the replica joins its cluster, which
+// it does again after it has left an epoch. Any goroutine may call it.
+func (r *Replica) Running() bool { return r.running.Load() }
+
 // Waits says what a replica that has not joined its cluster yet waits for; empty: nothing. Any
 // goroutine may call it.
 func (r *Replica) Waits() string {

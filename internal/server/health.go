@@ -54,9 +54,9 @@ func (h *httpServer) answerHealth(c *fasthttp.RequestCtx) bool {
 	return true
 }
 
-// stuck says that the loop stands still; empty: it turns, or has not begun to.
+// stuck says that the loop stands still; empty: it turns, or the replica waits for others.
 func (r *Replica) stuck(now int64) string {
-	if last := r.turned.Load(); last != 0 && now-last > int64(stuckAfter) {
+	if last := r.turned.Load(); last != 0 && now-last > int64(stuckAfter) && r.loop.Running() {
 		return fmt.Sprintf("the replica's loop has stood still for %v", time.Duration(now-last).Round(time.Second))
 	}
 	return ""

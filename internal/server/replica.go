@@ -104,6 +104,7 @@ type loop interface {
 	Needed() bool
 	Thaw()
 	Answer(request string) (io.WriterTo, error)
+	Running() bool
 	Waits() string
 	History() time.Time
 }
