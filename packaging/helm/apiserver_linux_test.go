@@ -1,0 +1,153 @@
+package helm
+
+import (
+	"bytes"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// namespace enforces the strictest of the Pod Security Standards.
+const namespace = "venue"
+
+// controlPlane is etcd, an API server and the controllers that make pods. It has no nodes.
+type controlPlane struct {
+	t        *testing.T
+	bin, dir string
+}
+
+// startControlPlane needs a network namespace that has nothing in it yet: the test takes fixed
+// ports and addresses, and nothing that it starts can reach another host.
+func startControlPlane(t *testing.T) *controlPlane {
+	k := &controlPlane{t: t, bin: os.Getenv("EXCHANGE_KUBERNETES"), dir: t.TempDir()}
+	if k.bin == "" {
+		t.Skip("needs Helm and the programs of Kubernetes: .ci/run kubernetes")
+	}
+	links, _ := net.Interfaces()
+	if slices.ContainsFunc(links, func(l net.Interface) bool { return l.Flags&net.FlagUp != 0 }) {
+		t.Fatal("run this test below `unshare --net --mount`, as .ci/run does")
+	}
+	k.run("sh", "-ec", `ip link set lo up; mkdir -p /run/netns; mount -t tmpfs none /run/netns
+		ip link add pods address 02:00:00:00:00:01 type bridge
+		ip address add `+nodeAddress+`/24 dev pods; ip link set pods up`)
+	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	der, _ := x509.MarshalECPrivateKey(key)
+	accounts := k.write("accounts.key", string(pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})))
+	t.Setenv("HOME", k.dir)
+	t.Setenv("KUBECONFIG", k.write("kubeconfig", `{"apiVersion": "v1", "kind": "Config", "current-context": "c",
+		"clusters": [{"name": "c", "cluster": {"server": "https://127.0.0.1:6443", "insecure-skip-tls-verify": true}}],
+		"users": [{"name": "u", "user": {"token": "secret"}}],
+		"contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "`+namespace+`"}}]}`))
+	k.start("etcd", k.command("etcd", "--data-dir", k.dir+"/etcd", "--unsafe-no-fsync"))
+	k.start("kube-apiserver", k.command("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379",
+		"--cert-dir="+k.dir, "--bind-address=127.0.0.1", "--advertise-address="+nodeAddress,
+		"--service-cluster-ip-range=10.96.0.0/24", "--service-account-issuer=https://127.0.0.1",
+		"--service-account-key-file="+accounts, "--service-account-signing-key-file="+accounts,
+		"--token-auth-file="+k.write("tokens", "secret,admin,1,system:masters\n")))
+	k.until("the API server is ready", func() error {
+		_, err := k.try("kubectl", "get", "--raw", "/readyz")
+		return err
+	})
+	k.start("kube-controller-manager", k.command("kube-controller-manager", "--kubeconfig="+k.dir+"/kubeconfig",
+		"--leader-elect=false", "--secure-port=0", "--controllers=statefulset,serviceaccount"))
+	k.run("kubectl", "create", "namespace", namespace)
+	k.run("kubectl", "label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
+	return k
+}
+
+func (k *controlPlane) write(name, text string) (path string) {
+	path = filepath.Join(k.dir, name)
+	k.must(os.MkdirAll(filepath.Dir(path), 0o755))
+	k.must(os.WriteFile(path, []byte(text), 0o644))
+	return path
+}
+
+func (k *controlPlane) must(err error) {
+	if k.t.Helper(); err != nil {
+		k.t.Fatal(err)
+	}
+}
+
+func (k *controlPlane) command(program string, args ...string) *exec.Cmd {
+	if _, err := os.Stat(filepath.Join(k.bin, program)); err == nil {
+		program = filepath.Join(k.bin, program)
+	}
+	return exec.Command(program, args...)
+}
+
+func outputOf(c *exec.Cmd) (string, error) {
+	var errors bytes.Buffer
+	c.Stderr = &errors
+	out, err := c.Output()
+	if err != nil {
+		err = fmt.Errorf("%s: %w\n%s%s", filepath.Base(c.Path), err, out, &errors)
+	}
+	return string(out), err
+}
+
+func (k *controlPlane) try(program string, args ...string) (string, error) {
+	return outputOf(k.command(program, args...))
+}
+
+func (k *controlPlane) run(program string, args ...string) string {
+	k.t.Helper()
+	out, err := k.try(program, args...)
+	k.must(err)
+	return out
+}
+
+// get reads an object of the API.
+func (k *controlPlane) get(kind, name string, into any) error {
+	out, err := k.try("kubectl", "get", kind, name, "-o", "json")
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal([]byte(out), into)
+}
+
+// start runs a server until stop is called, or the test ends. A failed test shows the end of its log.
+func (k *controlPlane) start(name string, c *exec.Cmd) (stop func(syscall.Signal)) {
+	log, err := os.CreateTemp(k.dir, "log")
+	k.must(err)
+	c.Stdout, c.Stderr, c.SysProcAttr = log, log, &syscall.SysProcAttr{Setpgid: true}
+	k.must(c.Start())
+	stop = func(signal syscall.Signal) {
+		if c.ProcessState == nil {
+			_ = syscall.Kill(-c.Process.Pid, signal)
+			_ = c.Wait()
+		}
+	}
+	k.t.Cleanup(func() {
+		stop(syscall.SIGKILL)
+		log.Close()
+		if text, _ := os.ReadFile(log.Name()); k.t.Failed() {
+			lines := strings.Split(string(text), "\n")
+			k.t.Logf("%s:\n%s", name, strings.Join(lines[max(0, len(lines)-12):], "\n"))
+		}
+	})
+	return stop
+}
+
+func (k *controlPlane) until(what string, fault func() error) {
+	k.t.Helper()
+	end := time.Now().Add(4 * time.Minute)
+	for err := fault(); err != nil; err = fault() {
+		if time.Now().After(end) {
+			k.t.Fatalf("waited in vain until %s: %v", what, err)
+		}
+		time.Sleep(500 * time.Millisecond)
+	}
+}

@@ -1,0 +1,28 @@
+{{- if not .Values.tls.membersSecret }}
+{{- $name := include "exchange.membersSecret" . }}
+# The certificate by which replicas and commands know each other. It has the names of all 16 ids:
+# the pods of a StatefulSet mount the same Secrets, so separate keys would not separate them.
+# Like the volumes, it outlives the release.
+apiVersion: v1
+kind: Secret
+type: kubernetes.io/tls
+metadata:
+  name: {{ $name }}
+  labels: {{- include "exchange.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+data:
+  {{- with lookup "v1" "Secret" .Release.Namespace $name }}
+  {{- toYaml .data | nindent 2 }}
+  {{- else }}
+  {{- $names := list }}
+  {{- range untilStep 1 17 1 }}
+    {{- $names = append $names (printf "replica-%d.%s" . ($.Values.config.cluster | default "exchange")) }}
+  {{- end }}
+  {{- $authority := genCA "authority" 3650 }}
+  {{- $certificate := genSignedCert "replicas" nil $names 3650 $authority }}
+  ca.crt: {{ b64enc $authority.Cert }}
+  tls.crt: {{ b64enc $certificate.Cert }}
+  tls.key: {{ b64enc $certificate.Key }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,51 @@
+{{- $ports := include "exchange.ports" . | fromYaml }}
+{{- $atGateways := eq .Values.services.clientsAt "gateways" }}
+{{- if and $atGateways (eq (int .Values.gateways.count) 0) }}
+  {{- fail "services.clientsAt is gateways, but gateways.count is 0" }}
+{{- end }}
+# The members' names. Replicas become ready only together, so the names must resolve before that.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-members
+  labels: {{- include "exchange.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "exchange.selector" . | nindent 4 }}
+  ports:
+    {{- range list "replication" "admin" "http" }}
+    - {name: {{ . }}, port: {{ get $ports . }}}
+    {{- end }}
+{{- $served := dict "orders" (list "fix" "ouch") "feed" (list "itch" "glimpse") "web" (list "http_public") }}
+{{- if .Values.tls.clientsSecret }}
+  {{- $served = dict "orders" (list "fix" "ouch") "feed" (list "itch_tls" "glimpse_tls") "web" (list "http_tls") }}
+{{- end }}
+{{- range $name, $keys := $served }}
+{{- $service := get $.Values.services $name }}
+{{- if and (ne $service.type "ClusterIP") (not $.Values.tls.clientsSecret) (not $.Values.tls.allowPlain) }}
+  {{- fail (printf "services.%s would be open to other networks without TLS; set tls.clientsSecret, or tls.allowPlain" $name) }}
+{{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-{{ $name }}
+  labels: {{- include "exchange.labels" $ | nindent 4 }}
+  annotations: {{- toYaml $service.annotations | nindent 4 }}
+spec:
+  type: {{ $service.type }}
+  {{- if ne $service.type "ClusterIP" }}
+  # Keeps the clients' addresses, for the limits per address and a session's networks.
+  externalTrafficPolicy: Local
+  {{- end }}
+  selector:
+    {{- include "exchange.selector" $ | nindent 4 }}
+    {{- if $atGateways }}
+    app.kubernetes.io/component: gateway
+    {{- end }}
+  ports:
+    {{- range $keys }}
+    - {name: {{ replace "_" "-" . }}, port: {{ get $ports . }}}
+    {{- end }}
+{{- end }}

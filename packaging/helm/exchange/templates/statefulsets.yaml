@@ -1,0 +1,132 @@
+{{- range $role := list "voter" "gateway" }}
+{{- $set := get $.Values (print $role "s") }}
+{{- $selector := printf "%s\napp.kubernetes.io/component: %s" (include "exchange.selector" $) $role }}
+{{- if gt (int $set.count) 0 }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $.Release.Name }}-{{ $role }}
+  labels: {{- include "exchange.labels" $ | nindent 4 }}
+spec:
+  replicas: {{ $set.count }}
+  serviceName: {{ $.Release.Name }}-members
+  # No replica is ready without the others. An update still replaces one pod at a time.
+  podManagementPolicy: Parallel
+  minReadySeconds: 5
+  selector:
+    matchLabels: {{- $selector | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- $selector | nindent 8 }}
+      annotations:
+        # Changed settings restart the pods in turn. Changed members do not.
+        checksum/settings: {{ include "exchange.settings" $ | sha256sum | quote }}
+        {{- with $set.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      # A leader hands over at SIGTERM.
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 999
+        runAsGroup: 999
+        fsGroup: 999
+        # Otherwise each start would open the journal's files to the group.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      {{- with $.Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ quote . }}
+        {{- end }}
+      {{- end }}
+      {{- with $set.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
+      nodeSelector: {{- toYaml $set.nodeSelector | nindent 8 }}
+      tolerations: {{- toYaml $set.tolerations | nindent 8 }}
+      {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (fromYaml $selector)) }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq $set.separateNodes "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution: {{- list $apart | toYaml | nindent 12 }}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- list (dict "weight" 100 "podAffinityTerm" $apart) | toYaml | nindent 12 }}
+          {{- end }}
+      containers:
+        - name: exchange
+          image: {{ printf "%s:%s" $.Values.image.repository $.Values.image.tag | quote }}
+          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          args: [serve, -c, /etc/exchange/$(POD).toml]
+          env:
+            - name: POD
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          ports:
+            {{- range $key, $port := include "exchange.ports" $ | fromYaml }}
+            - {name: {{ replace "_" "-" $key }}, containerPort: {{ $port }}}
+            {{- end }}
+          # A replica may take an hour to read a large journal.
+          startupProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 2
+            failureThreshold: 1800
+          livenessProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 3
+          # Ready means caught up, so that an update and the disruption budget wait for it.
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 2
+            failureThreshold: 2
+          resources: {{- toYaml $set.resources | nindent 12 }}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/exchange}
+            - {name: tmp, mountPath: /tmp}
+            - {name: config, mountPath: /etc/exchange, readOnly: true}
+            - {name: members-tls, mountPath: /etc/exchange-members, readOnly: true}
+            {{- if $.Values.tls.clientsSecret }}
+            - {name: clients-tls, mountPath: /etc/exchange-clients, readOnly: true}
+            {{- end }}
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: config
+          secret: {secretName: {{ $.Release.Name }}-config, defaultMode: 288} # mode 0440
+        - name: members-tls
+          secret: {secretName: {{ include "exchange.membersSecret" $ | quote }}, defaultMode: 288}
+        {{- with $.Values.tls.clientsSecret }}
+        - name: clients-tls
+          secret: {secretName: {{ quote . }}, defaultMode: 288}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $set.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ $set.storage.size }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ $.Release.Name }}-{{ $role }}
+  labels: {{- include "exchange.labels" $ | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- $selector | nindent 6 }}
+{{- end }}
+{{- end }}

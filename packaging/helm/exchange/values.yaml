@@ -1,0 +1,69 @@
+# The values of the chart. docs/kubernetes.md explains them by task.
+
+# The image from packaging/Containerfile, in a registry that your cluster can read.
+image:
+  repository: exchange
+  tag: latest
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The members with a vote. They have the ids 1, 2, 3 and so on.
+voters:
+  count: 3
+  # required: each voter needs a node of its own. preferred: voters share nodes if they must.
+  separateNodes: preferred
+  storage:
+    size: 50Gi
+    className: ""
+  # A replica fits its tables to the memory limit. A CPU limit would stall the leader.
+  resources:
+    requests: {cpu: "1", memory: 4Gi}
+    limits: {memory: 4Gi}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  priorityClassName: ""
+
+# The members without a vote. They have the ids 16, 15, 14 and so on.
+gateways:
+  count: 0
+  separateNodes: preferred
+  storage:
+    size: 50Gi
+    className: ""
+  resources:
+    requests: {cpu: "1", memory: 4Gi}
+    limits: {memory: 4Gi}
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  priorityClassName: ""
+
+services:
+  # Where the Services send clients: all, or gateways.
+  clientsAt: all
+  orders: {type: ClusterIP, annotations: {}}
+  feed: {type: ClusterIP, annotations: {}}
+  web: {type: ClusterIP, annotations: {}}
+
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt for the replicas' connections to each other.
+  # Empty: the chart makes one, and keeps it.
+  membersSecret: ""
+  # A Secret with tls.crt and tls.key for the clients' ports. Empty: clients use no TLS.
+  clientsSecret: ""
+  # Allows a Service other than ClusterIP without clientsSecret.
+  allowPlain: false
+
+# The DNS domain of the Kubernetes cluster.
+clusterDomain: cluster.local
+
+# Settings of the configuration file (docs/configuration.md), as YAML. Write decimals in quotation
+# marks. The chart sets id, dir, provider, members and the files for TLS.
+config:
+  durability: disk
+  instruments:
+    - {symbol: ABC, tick: "0.01", lot: 1}
+  participants: [FIRM1, FIRM2]
+  fix_sessions: []
+  ouch_accounts: []
