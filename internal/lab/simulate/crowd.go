@@ -74,7 +74,7 @@ func (l *link) abandon() {
 // is being checked.
 func (w *world) ordersCancelled(session uint16) {
 	c := w.clients[session-1]
-	if c.link == nil || c.link.check == nil || c.link.at == nil {
+	if c.link == nil || c.link.check == nil || c.link.at == nil || c.link.venueClosed {
 		return
 	}
 	r := c.link.at
