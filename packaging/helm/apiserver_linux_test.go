@@ -118,7 +118,7 @@ func (k *controlPlane) get(kind, name string, into any) error {
 	return json.Unmarshal([]byte(out), into)
 }
 
-// start runs a server until stop is called, or the test ends. A failed test shows the end of its log.
+// start runs a server until stop is called, or the test ends. A failed test shows its last lines.
 func (k *controlPlane) start(name string, c *exec.Cmd) (stop func(syscall.Signal)) {
 	log, err := os.CreateTemp(k.dir, "log")
 	k.must(err)
