@@ -34,7 +34,7 @@ func (m *Market) retry(instrument uint16, side Side) {
 
 // tryAgain lets an all-or-none order that waits come in, if it can be filled.
 func (m *Market) tryAgain(slot uint32) {
-	if qty, _ := m.available(slot); qty < m.order(slot).Open {
+	if qty, _ := m.available(m.order(slot)); qty < m.order(slot).Open {
 		return
 	}
 	m.withdraw(slot)

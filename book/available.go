@@ -6,7 +6,7 @@ import "exchange/book/internal/levels"
 // one, or why not.
 func (m *Market) fillable(slot uint32) Reason {
 	o := m.order(slot)
-	switch qty, notional := m.available(slot); {
+	switch qty, notional := m.available(o); {
 	case qty < o.Open && !planted("fill or kill fills in part"):
 		return NotFillable
 	case o.typ() == Budget && (o.side() == Buy && notional > o.Price || o.side() == Sell && notional < o.Price):
@@ -17,8 +17,7 @@ func (m *Market) fillable(slot uint32) Reason {
 
 // available is how much of an order would trade if it came in now, and the sum of price x quantity
 // over those fills: a dry run of match that stops where the order would be stopped.
-func (m *Market) available(slot uint32) (qty uint32, notional int64) {
-	o := m.order(slot)
+func (m *Market) available(o *order) (qty uint32, notional int64) {
 	ladders := m.orders.Of(o.Instrument)
 	li := ladders[1-o.Side].Best
 	whole := m.orders.First(&ladders[levels.AllOrNones+1-o.Side])
@@ -36,7 +35,7 @@ func (m *Market) available(slot uint32) (qty uint32, notional int64) {
 				switch {
 				case !reach.has(w.Price):
 					return o.Open - need, notional
-				case !m.own(slot, whole):
+				case !m.own(o, whole):
 					need -= w.Open
 					notional += w.Price * int64(w.Open)
 				case o.selfTrade() != CancelOldest:
@@ -49,7 +48,7 @@ func (m *Market) available(slot uint32) (qty uint32, notional int64) {
 		if !inBook || !reach.has(lv.Price) {
 			break
 		}
-		n, stop := m.availableAt(slot, lv)
+		n, stop := m.availableAt(o, lv)
 		n = min(n, int64(need))
 		need -= uint32(n)
 		notional += lv.Price * n
@@ -63,8 +62,8 @@ func (m *Market) available(slot uint32) (qty uint32, notional int64) {
 
 // availableAt is what an order would find at one level, and whether an order of its own stops it
 // there.
-func (m *Market) availableAt(slot uint32, lv *levels.Level) (qty int64, stop bool) {
-	mode := m.order(slot).selfTrade()
+func (m *Market) availableAt(o *order, lv *levels.Level) (qty int64, stop bool) {
+	mode := o.selfTrade()
 	if mode == SelfTradeAllowed {
 		return lv.Qty, false
 	}
@@ -74,7 +73,7 @@ func (m *Market) availableAt(slot uint32, lv *levels.Level) (qty int64, stop boo
 	hidden := lv.LastSeen == 0
 	for s := lv.Head; s != 0; s = m.order(s).Next {
 		switch {
-		case !m.own(slot, s):
+		case !m.own(o, s):
 			slices += int64(m.orders.Slice(s))
 			all += int64(m.order(s).Open)
 		case mode == CancelOldest:

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"errors"
 	"fmt"
 	"math"
 
@@ -72,7 +73,7 @@ func (m *Market) check() error {
 			return fmt.Errorf("session %d has %d open orders, counted are %d", n, open[n], m.sessions.All[n].OpenOrders)
 		}
 	}
-	return m.checkExposure()
+	return errors.Join(m.checkExposure(), m.checkFunds())
 }
 
 // lastWasCorrected tells whether a last price may have changed without a trade that triggers stops.

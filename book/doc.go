@@ -20,6 +20,7 @@
 //	reference.go                     changes of reference data, with instruments.go and participants.go
 //	revision.go                      a new tick or lot
 //	reset.go, undelivered.go         a reset of sequence numbers, and the reports that outlive it
+//	funds.go, transfer.go            cover, holds and balances; deposits and withdrawals
 //	record.go                        typed records, such as a listing
 //	match.go, conditions.go          how an order enters: checks, trades, rest or end
 //	change.go, replace.go            cancel and reduce; replace

@@ -225,6 +225,17 @@ const (
 	TradeOfOldRevision
 	TradeCancelsFull
 	APIKeysFull
+	// Why funds refuse or end an order, or refuse a withdrawal.
+	InsufficientFunds
+	FundsNeedLimit
+	// Why funds refuse a record.
+	AmountInvalid
+	TransferIDUsed
+	OrdersWithoutFunds
+	FundsLeft
+	FundsGone
+	TradeBeforeFunds
+	CurrenciesFixed
 	reasons
 )
 

@@ -111,6 +111,8 @@ func (r InstrumentChange) check(m *Market) (p Preview) {
 	switch {
 	case r.Decimals != is.Decimals || cmp.Or(r.Symbol, is.Symbol) != is.Symbol:
 		p.Reason = FixedAtListing
+	case m.changesCurrencies(number, r.InstrumentSpec):
+		p.Reason = CurrenciesFixed
 	case revised && is.PendingTick == 0 && m.ref.NumbersLeft() == 0:
 		p.Reason = InstrumentNumbersUsed
 	default:
@@ -185,7 +187,7 @@ func (r InstrumentChange) apply(m *Market) Reason {
 }
 
 // addInstrument lists an instrument. One that was removed gets its number back, with the tick and
-// lot that it had, if it has the same symbol and decimals.
+// lot that it had, if it has the same symbol and decimals, and for funds the same currencies.
 func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	old := m.ref.LastNamed(s.Name)
 	if s.Symbol == "" {
@@ -196,7 +198,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	for m.hasOrders(previous) && len(m.sweeps.asked) > 0 {
 		m.atOnce(m.sweepOn)
 	}
-	if old == 0 || old != previous || Decimals(m.ref.Entries[old].Decimals) != s.Decimals {
+	if old == 0 || old != previous || Decimals(m.ref.Entries[old].Decimals) != s.Decimals || m.changesCurrencies(old, s) {
 		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)
 	}
 	v := m.venue.of[old]

@@ -32,6 +32,7 @@ type Market struct {
 	reference  reference
 	venue      venue
 	apiKeys    refdata.Texts
+	funds      funds
 	carrying   pass // id_seal.go
 
 	phase byte

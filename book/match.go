@@ -196,7 +196,7 @@ func (m *Market) arrive(slot, minimum uint32) {
 	case o.tif() == FillOrKill || o.conditions()&AllOrNone != 0:
 		why = m.fillable(slot)
 	case minimum > 0:
-		if qty, _ := m.available(slot); qty < minimum {
+		if qty, _ := m.available(o); qty < minimum {
 			m.drop(slot, MinimumNotMet)
 			return
 		}
@@ -235,10 +235,15 @@ func (m *Market) match(slot uint32) Reason {
 		if !reach.has(price) {
 			return m.stopAt(slot, price, &reach)
 		}
-		if !m.own(slot, met) {
+		switch {
+		case m.own(o, met):
+			if why := m.prevent(slot, met, price); why != NoReason {
+				return why
+			}
+		case m.buysWithoutCover(o) && !m.canPay(o, m.cover(o.Kind, price, int64(min(o.Open, m.orders.Slice(met))))):
+			return InsufficientFunds // the dry run ended at an order of its own, and the order goes on
+		default:
 			m.trade(slot, met, price)
-		} else if why := m.prevent(slot, met, price); why != NoReason {
-			return why
 		}
 	}
 	return NoReason

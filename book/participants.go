@@ -50,9 +50,7 @@ func (r ParticipantChange) check(m *Market) (p Preview) {
 	switch p.Reason = r.Op.fault(exists); {
 	case p.Reason != NoReason:
 	case r.Op == OpRemove:
-		for _, session := range m.sessions.Of(number) {
-			p.Orders += m.sessions.All[session].OpenOrders
-		}
+		p.Orders = m.openOrdersOf(number)
 	case !exists && !isName(r.Name) || !isWord(r.Group, MaxName):
 		p.Reason = NameInvalid
 	case m.ref.LastParticipant(r.Name) == 0 && m.NumParticipants() >= m.limits.Participants && m.unusedParticipant() == 0:
@@ -66,7 +64,7 @@ func (m *Market) unusedParticipant() uint16 {
 	inGroup := make([]bool, len(m.ref.Participants))
 	for number := len(m.ref.Participants) - 1; number > 0; number-- {
 		p := &m.ref.Participants[number]
-		if p.Retired && !inGroup[number] && !m.sessions.HasSessions(uint16(number)) {
+		if p.Retired && !inGroup[number] && !m.sessions.HasSessions(uint16(number)) && len(m.Balances(uint16(number))) == 0 {
 			return uint16(number)
 		}
 		inGroup[p.Group] = true // the group's number is not above a member's

@@ -45,6 +45,8 @@ var recordKinds = [...]recordKind{
 	12: {VenueBehaviour, reflect.TypeFor[ParticipantRules]()},
 	13: {VenueBehaviour, reflect.TypeFor[TradeCancel]()},
 	14: {VenueBehaviour, reflect.TypeFor[APIKeyChange]()},
+	15: {VenueBehaviour, reflect.TypeFor[Transfer]()},
+	16: {VenueBehaviour, reflect.TypeFor[FundsEnd]()},
 }
 
 // recordFields has the fields of each kind.

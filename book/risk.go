@@ -128,6 +128,7 @@ func (r ParticipantRules) apply(m *Market) Reason {
 // account has a participant's limits, and what counts against them. open and orders are derived.
 type account struct {
 	accountState
+	wallet
 	open   risk.Sum
 	orders int64
 }
@@ -146,6 +147,7 @@ func (a *account) limited() bool {
 
 // renewAccount clears the account of a number that goes to another participant.
 func (m *Market) renewAccount(participant uint16) {
+	m.endFunds(participant)
 	m.venue.accounts[participant].accountState = accountState{}
 	for _, v := range m.venue.of {
 		if v.positions.Get(participant).Net != 0 {
@@ -203,6 +205,9 @@ func (m *Market) openValue(o *order) int64 {
 func (m *Market) expose(o *order, sign int64) {
 	participant, v := m.sessions.All[o.Session].Participant, m.venue.of[o.Instrument]
 	a := &m.venue.accounts[participant]
+	if a.funded {
+		m.hold(o, m.orders.Level(o.Level).Price, sign)
+	}
 	a.orders += sign
 	a.open.Add(sign * m.openValue(o))
 	v.positions.Of(participant).Open[o.Side&1] += sign * int64(o.Open) * m.ref.Instruments[o.Instrument].Lot
@@ -238,9 +243,10 @@ type proposal struct {
 	replaces uint32
 }
 
-// hasLimits tells whether any limit applies to a session's orders in an instrument.
+// hasLimits tells whether limits or funds apply to a session's orders in an instrument.
 func (m *Market) hasLimits(session, instrument uint16) bool {
-	return m.venue.of[instrument].limited || m.venue.accounts[m.sessions.All[session].Participant].limited()
+	a := &m.venue.accounts[m.sessions.All[session].Participant]
+	return m.venue.of[instrument].limited || a.limited() || a.funded
 }
 
 // changeFault is the first limit that an order would breach with new terms. A replacement
@@ -273,6 +279,9 @@ func (m *Market) limitFault(p *proposal) Reason {
 		return m.breach(AboveMaxQty, v.MaxQty)
 	case v.MaxValue != 0 && m.money(p.Instrument, whole*l.Tick*l.Lot) > v.MaxValue:
 		return m.breach(AboveMaxValue, v.MaxValue)
+	}
+	if why := m.fundsFault(p); why != NoReason {
+		return why
 	}
 	return m.accountFault(p, m.money(p.Instrument, open*l.Tick*l.Lot))
 }

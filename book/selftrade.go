@@ -4,8 +4,7 @@ import "exchange/book/internal/refdata"
 
 // own tells whether two orders belong to one group and the incoming one asks that they do not
 // trade.
-func (m *Market) own(incoming, resting uint32) bool {
-	in := m.order(incoming)
+func (m *Market) own(in *order, resting uint32) bool {
 	if in.Marks < 1<<selfTradeShift {
 		return false
 	}

@@ -83,6 +83,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0, Code: m.codeTrades, Large: true},
 		state.Section{Name: "capture", Empty: m.venue.capture.empty(), Code: m.codeCapture},
 		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.codeAPIKeys},
+		state.Section{Name: "funds", Empty: len(m.funds.booked.all) == 0, Code: m.codeFunds},
 	)
 }
 

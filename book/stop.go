@@ -56,6 +56,7 @@ func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
 	for l.Best != 0 && levels.KeyOf(ladder, m.orders.Level(l.Best).Price) <= levels.KeyOf(ladder, price) {
 		slot := m.orders.First(l)
 		m.withdraw(slot)
+		m.holdElected(slot, 1)
 		m.order(slot).Next = 0
 		if m.electedLast != 0 {
 			m.order(m.electedLast).Next = slot
@@ -74,6 +75,7 @@ func (m *Market) runElected() {
 		if m.electedFirst == 0 {
 			m.electedLast = 0
 		}
+		m.holdElected(slot, -1)
 		switch why := m.ending(slot); {
 		case why != NoReason:
 			m.drop(slot, why)
@@ -99,6 +101,10 @@ func (m *Market) trigger(slot uint32) {
 			m.drop(slot, m.outsideCollar(o.Instrument, o.side(), collar))
 			return
 		}
+	}
+	if o := m.order(slot); m.buysWithoutCover(o) && !m.canPay(o, m.costNow(o)) {
+		m.drop(slot, InsufficientFunds)
+		return
 	}
 	m.arrive(slot, 0)
 }

@@ -10,6 +10,9 @@ func (s *story) record(words []string) Record {
 	if r := s.venueRecord(words); r != nil {
 		return r
 	}
+	if r := s.fundsRecord(words); r != nil {
+		return r
+	}
 	op, is := map[string]Op{"put": OpPut, "add": OpAdd, "change": OpChange, "remove": OpRemove}[words[0]]
 	if !is {
 		return nil
@@ -38,7 +41,7 @@ func (s *story) record(words []string) Record {
 	var r Record
 	switch name := words[2]; words[1] {
 	case "instrument":
-		r = InstrumentChange{InstrumentSpec{name, text("symbol", ""), MakeDecimals(int(number("decimals", "4")), 0), number("tick", "100"),
+		r = InstrumentChange{InstrumentSpec{name, text("symbol", ""), MakeDecimals(int(number("decimals", "4")), int(number("quantity_decimals", "0"))), number("tick", "100"),
 			number("lot", "1"), number("reference", "0"), text("base", ""), text("quote", "")}, op}
 	case "participant":
 		r = ParticipantChange{ParticipantSpec{name, text("group", "")}, op}

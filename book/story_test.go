@@ -16,7 +16,7 @@ import (
 //	                                            market hours; `open closed`: nothing in it; pieces: so many orders of a sweep end at a time
 //	apply                                       one command a line:
 //	  list SYMBOL tick=N lot=N | participant NAME | session NAME of=FIRM [ouch] [cod] [mayreset] | system CODE | halt SYMBOL | resume SYMBOL | tick
-//	  put|add|change|remove instrument NAME [tick=N] [lot=N] [symbol=S] [decimals=N] [reference=N] [base=C] [quote=C] | … participant NAME [group=G]
+//	  put|add|change|remove instrument NAME [tick=N] [lot=N] [symbol=S] [decimals=N] [quantity_decimals=N] [reference=N] [base=C] [quote=C] | … participant NAME [group=G]
 //	  … session NAME [of=FIRM] [ouch] [drop] [mayreset] [reset=RULE] [settings=TEXT] | … operator NAME [settings=TEXT]
 //	  halt - | resume - (the whole market); a digit in place of a session's name is its number, which may be retired
 //	  behaviour N | new-day SESSION [reset]
@@ -35,6 +35,8 @@ import (
 //	  tag=N the gateway's reject code, raw=N a price in 1/10,000; a NUMBER of a channel is CHANNEL/NUMBER, and O message code=Q has channel=CHANNEL
 //	  phase SYMBOL continuous|closed|opening|closing|intraday | enter … on-open|on-close | leader SECOND (what is due then)
 //	  calendar|rules|limits NAME [FIELD=VALUE …] | cancel-trade MATCH [FIELD=VALUE …], with the fields of the records
+//	  deposit|withdraw ID PARTICIPANT AMOUNT CURRENCY | end-funds PARTICIPANT     (the market's currency is USD)
+//	balances                                    all balances and supplies
 //	exposure                                    each participant's figures, and its position in ABC
 //	book [SYMBOL]                               the orders as they would trade, what is shown of them if not all; then those that wait elsewhere
 //	best [SYMBOL]                               the best bid and the best offer
@@ -98,6 +100,8 @@ func (s *story) run(d *datadriven.TestData) string {
 		v := s.m.Statistics(s.instrument(symbol))
 		return fmt.Sprintf("last %d@%d open=%d high=%d low=%d trades=%d volume=%d notional=%d\n",
 			v.LastQty, v.Last, v.Open, v.High, v.Low, v.Trades, v.Volume, v.NotionalLo)
+	case "balances":
+		return s.balances()
 	case "exposure":
 		return s.exposure()
 	case "units":

@@ -71,6 +71,16 @@ var reasonTexts = [reasons]string{
 	TradeOfOldRevision:    "the instrument has got a new tick size or lot size since the trade",
 	TradeCancelsFull:      "too many trades cancelled today: at most 16,384",
 	APIKeysFull:           "too many API keys: at most 4,096",
+
+	InsufficientFunds:  "insufficient funds",
+	FundsNeedLimit:     "insufficient funds for a buy at any auction price: give a limit",
+	AmountInvalid:      "an amount is above 0, with up to 18 digits before the point and 18 behind it, like 1000 or 0.25",
+	TransferIDUsed:     "another deposit or withdrawal has that id",
+	OrdersWithoutFunds: "the participant has open orders without cover: cancel them before its first deposit",
+	FundsLeft:          "the participant has balances: withdraw them first",
+	FundsGone:          "a participant no longer has available what it would give back: cancel its orders, or deposit first",
+	TradeBeforeFunds:   "a trade from before a participant's first deposit can be cancelled, but not corrected",
+	CurrenciesFixed:    "currencies are fixed while participants have funds: remove the instrument and add it again",
 }
 
 // String is the reason in words that a FIX Text (58) can carry.

@@ -74,8 +74,11 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	m.movePositions(t, 1)
 }
 
-// movePositions moves the positions and traded values by a trade (sign 1), or back (sign -1).
+// movePositions moves positions, traded values and funds by a trade (sign 1), or back (sign -1).
 func (m *Market) movePositions(t *trades.Trade, sign int64) {
+	if m.involvesFunds(t) {
+		m.moveFunds(t, sign)
+	}
 	l := &m.ref.Instruments[t.Instrument]
 	qty := int64(t.Qty) * l.Lot
 	value := m.money(t.Instrument, t.Price*l.Tick*qty)
@@ -180,6 +183,10 @@ func (r TradeCancel) check(m *Market) Preview {
 		why = QuantityOutOfRange
 	case r.Qty%l.Lot != 0:
 		why = QuantityOffLot
+	case r.Price|r.Qty == 0:
+		why = m.reversalFault(t, 0, 0)
+	default:
+		why = m.reversalFault(t, cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(r.Qty/l.Lot, int64(t.Qty)))
 	}
 	return Preview{Reason: why}
 }

@@ -36,6 +36,8 @@ type tradingDay struct {
 	// orders of these kinds. All three are derived.
 	limited               bool
 	postOnly, auctionOnly int
+	// paidWith keeps the results of Market.paidWith, by side.
+	paidWith [2]string
 }
 
 // callState is in snapshots as it lies in memory.

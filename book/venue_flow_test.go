@@ -112,6 +112,7 @@ type venueFlow struct {
 	feed             *feedBook
 	state            byte // of ABC on the feed
 	filled           [2]int64
+	reasons          [reasons]int
 	commands, events []byte
 }
 
@@ -124,6 +125,7 @@ func (f *venueFlow) do(c Command) {
 	}
 	for _, e := range events {
 		f.events = e.AppendTo(f.events)
+		f.reasons[e.Reason]++
 		f.follow(&e)
 	}
 	number, shown := f.instrument("ABC"), int64(0)
@@ -181,7 +183,7 @@ func (f *venueFlow) line(line string) {
 	}
 }
 
-func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces bool) *venueFlow {
+func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces, withFunds bool) *venueFlow {
 	r := rand.New(rand.NewPCG(seed, 14))
 	f := &venueFlow{story: venueStory(t, 400), twin: venueStory(t, 400).m, feed: newFeedBook(), state: 'T'}
 	if inPieces {
@@ -193,7 +195,11 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces bool) *venueFl
 	f.line("limits FIRM max_open_value=20000")
 	f.line("session O of=FIRM ouch")
 	f.line("O logon")
+	ofFunds := rand.New(rand.NewPCG(seed, 15))
 	for i := range steps {
+		if withFunds && (i < 4 || ofFunds.IntN(12) == 0) {
+			f.line(randomTransfer(ofFunds, i))
+		}
 		session, old := oneOf(r, "A", "B"), max(i-r.IntN(40), 0)
 		switch k := r.IntN(200); {
 		case k < 6:
@@ -239,14 +245,14 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces bool) *venueFl
 
 func TestAnythingComesBetweenThePiecesOfAnAuction(t *testing.T) {
 	for seed := range uint64(15) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { playVenueFlow(t, seed, 1000, true) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { playVenueFlow(t, seed, 1000, true, false) })
 	}
 }
 
 // KEEP_VERSION=testdata/v13 go test ./book -run Thirteenth writes the files anew.
 func TestReadsWhatTheThirteenthVersionWrote(t *testing.T) {
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
-		f := playVenueFlow(t, 2, 500, false)
+		f := playVenueFlow(t, 2, 500, false, false)
 		for what, b := range map[string][]byte{"commands": f.commands, "events": f.events, "snapshot": f.m.AppendSnapshot(nil)} {
 			if err := os.WriteFile(dir+"/"+what+".bin", b, 0o644); err != nil {
 				t.Fatal(err)

@@ -119,6 +119,11 @@ func recordText(record book.Record) string {
 			return fmt.Sprintf("cancel trade %d", r.Match)
 		}
 		return fmt.Sprintf("correct trade %d: %s", r.Match, setFields(book.TradeCancel{Price: r.Price, Qty: r.Qty}))
+	case book.Transfer:
+		verb := map[bool]string{false: "deposit", true: "withdrawal"}[r.Withdraw]
+		return fmt.Sprintf("%s %q of participant %q: %q of %q", verb, r.ID, r.Participant, r.Amount, r.Currency)
+	case book.FundsEnd:
+		return fmt.Sprintf("end of the funds of participant %q", r.Participant)
 	case book.Note:
 		return fmt.Sprintf("note on %q", r.Name)
 	case book.ActionNote:

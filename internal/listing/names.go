@@ -14,15 +14,7 @@ import (
 // MaxName is the longest symbol, base or quote, in bytes.
 const MaxName = book.MaxName
 
-var (
-	currencyCode = regexp.MustCompile(`^[A-Za-z0-9._]{1,20}$`)
-	// A short second part, as in BRK-B, is a class of shares.
-	pairName = regexp.MustCompile(`^([A-Za-z0-9._]+)[-/]([A-Za-z]{3,5})$`)
-	// A short symbol with a dash and the decimals of shares may be a share, like BAC-PRA. It is a
-	// pair only if it ends in one of these.
-	commonQuote = regexp.MustCompile(`-(USD[TC]?|EUR|GBP|JPY|CHF|CAD|AUD|NZD|CNY|HKD|SGD|SEK|NOK|DKK|` +
-		`PLN|TRY|BRL|MXN|INR|KRW|ZAR|BTC|ETH)$`)
-)
+var currencyCode = regexp.MustCompile(`^[A-Za-z0-9._]{1,20}$`)
 
 // OnFeed is the instrument's name on ITCH and OUCH.
 func (t Terms) OnFeed() string { return cmp.Or(t.FeedSymbol, t.Symbol) }
@@ -35,21 +27,19 @@ func (t Terms) Currencies() (base, quote string) {
 	if t.likeShare() {
 		return "", ""
 	}
-	if halves := pairName.FindStringSubmatch(t.Symbol); halves != nil {
-		base, quote = halves[1], halves[2]
-	}
+	base, quote, _ = book.SplitPair(t.Symbol)
 	return cmp.Or(t.Base, base), cmp.Or(t.Quote, quote)
 }
 
 // AsPair sets the base and the quote of a new instrument that is named like a pair, but would be
 // listed like a share. It is for an operator's command: a file may be that of an earlier release.
 func (s Spec) AsPair() Spec {
-	halves := pairName.FindStringSubmatch(s.Symbol)
-	if halves == nil || !strings.Contains(s.Symbol, "/") && !commonQuote.MatchString(s.Symbol) {
+	base, quote, certain := book.SplitPair(s.Symbol)
+	if !certain {
 		return s
 	}
 	if t, err := NewSet("", nil).Resolve(s); err == nil && t.likeShare() {
-		s.Base, s.Quote = halves[1], halves[2]
+		s.Base, s.Quote = base, quote
 	}
 	return s
 }

@@ -1,0 +1,153 @@
+package book
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"math/rand/v2"
+	"strings"
+	"testing"
+)
+
+// fundsRecord reads a line with a record about funds; nil: it is another line.
+func (s *story) fundsRecord(words []string) Record {
+	switch {
+	case words[0] == "end-funds" && len(words) == 2:
+		return FundsEnd{words[1]}
+	case (words[0] == "deposit" || words[0] == "withdraw") && len(words) == 5:
+		return Transfer{words[1], words[2], words[4], words[3], words[0] == "withdraw", "USD"}
+	}
+	return nil
+}
+
+func (s *story) balances() (out string) {
+	for n := uint16(1); int(n) <= s.m.NumParticipants(); n++ {
+		for _, b := range s.m.Balances(n) {
+			out += fmt.Sprintf("%s %v %s, held %v\n", s.m.Participant(n), b.Total, b.Currency, b.Hold)
+		}
+	}
+	for _, supply := range s.m.Supplies() {
+		out += fmt.Sprintf("deposited %v %s, unfunded %v\n", supply.Deposited, supply.Currency, supply.Unfunded)
+	}
+	return out
+}
+
+func exactly(a Amount) *big.Rat {
+	r, _ := new(big.Rat).SetString(a.String())
+	return r
+}
+
+// decimal is a product of numbers, with so many decimals.
+func decimal(decimals int, factors ...int64) *big.Rat {
+	r, _ := new(big.Rat).SetString(fmt.Sprint("1e-", decimals))
+	for _, f := range factors {
+		r.Mul(r, big.NewRat(f, 1))
+	}
+	return r
+}
+
+// checkFunds checks the invariants of funds.go, and counts the holds again in other arithmetic.
+func (m *Market) checkFunds() error {
+	left := map[string]*big.Rat{} // must come to 0
+	add := func(key string, r *big.Rat) { left[key] = r.Add(r, cmp.Or(left[key], new(big.Rat))) }
+	for _, s := range m.Supplies() {
+		add(s.Currency, exactly(s.Unfunded.Sub(s.Deposited)))
+	}
+	for n := uint16(1); int(n) <= m.NumParticipants(); n++ {
+		for _, b := range m.Balances(n) {
+			if b.Hold.IsNegative() || b.Available().IsNegative() || !m.HasFunds(n) {
+				return fmt.Errorf("participant %d has %v", n, b)
+			}
+			add(b.Currency, exactly(b.Total))
+			add(fmt.Sprint(n, "'s hold of ", b.Currency), exactly(b.Hold))
+		}
+	}
+	for slot := range m.orders.All {
+		o := m.order(slot)
+		n := m.Session(o.Session).Participant
+		if !m.HasFunds(n) {
+			continue
+		}
+		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.present(slot).stop)
+		if base, quote := m.Currencies(o.Instrument); o.side() == Sell {
+			add(fmt.Sprint(n, "'s hold of ", base), decimal(in.Decimals.Quantity(), -int64(o.Open), in.Lot))
+		} else if add(fmt.Sprint(n, "'s hold of ", quote), decimal(in.Decimals.Value(), -int64(o.Open), in.Lot, price, in.Tick)); price == 0 {
+			return fmt.Errorf("order %d waits without cover", o.ID)
+		}
+	}
+	for key, r := range left {
+		if r.Sign() != 0 {
+			return fmt.Errorf("%s is off by %s", key, r.FloatString(AmountDecimals))
+		}
+	}
+	return nil
+}
+
+// randomTransfer is a story's line about funds that suffice for a few of randomOrder's orders.
+func randomTransfer(r *rand.Rand, id int) string {
+	if r.IntN(30) == 0 {
+		return "end-funds " + oneOf(r, "FIRM", "OTHER")
+	}
+	return fmt.Sprintf("%s t%d %s %s", oneOf(r, "deposit", "deposit", "withdraw"), id-r.IntN(2), oneOf(r, "FIRM", "FIRM", "OTHER"),
+		oneOf(r, fmt.Sprint(1+r.IntN(30), " ABC"), fmt.Sprintf("0.%04d USD", 1+r.IntN(3000))))
+}
+
+func TestFundsAreConservedAndNeverNegative(t *testing.T) {
+	var seen [reasons]int
+	for seed := range uint64(12) {
+		for why, count := range playVenueFlow(t, seed, 1000, true, true).reasons {
+			seen[why] += count
+		}
+	}
+	for _, why := range []Reason{InsufficientFunds, FundsNeedLimit, FundsGone, OrdersWithoutFunds, FundsLeft} {
+		if seen[why] == 0 {
+			t.Errorf("the flow never had %q", why)
+		}
+	}
+}
+
+func TestAmountsAreExact(t *testing.T) {
+	const largest = "999999999999999999.999999999999999999"
+	for text, want := range map[string]string{"0": "0", "007.50": "7.5", "100": "100", largest: largest,
+		"0.000000000000000001": "0.000000000000000001"} {
+		if a, err := ParseAmount(text); err != nil || a.String() != want || text != "0" && (Amount{}).Sub(a).String() != "-"+want {
+			t.Errorf("%s: %v, %v", text, a, err)
+		}
+	}
+	for _, text := range []string{"", "-1", "+1", "1e3", "1,000", "1_000", ".5", "5.", " 1", "1\n", "9" + largest, largest + "9"} {
+		if a, err := ParseAmount(text); err == nil {
+			t.Errorf("%q is read as %v", text, a)
+		}
+	}
+	sum, want := amountOf(1<<64-1, 0), decimal(0, 1<<32-1, 1<<32+1)
+	for range 64 { // as many trades as there are match numbers
+		sum, want = sum.Add(sum), want.Add(want, want)
+	}
+	if exactly(sum).Cmp(want) != 0 || sum.IsNegative() {
+		t.Errorf("%v, want %v", sum, want)
+	}
+}
+
+func TestCurrenciesOfInstruments(t *testing.T) {
+	for listing, want := range map[string]string{
+		"ABC": "ABC USD", "BRK-B": "BRK-B USD", "BAC-PRA": "BAC-PRA USD", "ETH-BTC": "ETH BTC", "EUR/CHF": "EUR CHF",
+		"DOGE-XRP decimals=8": "DOGE XRP", "BRK-B decimals=2": "BRK_B USD", "SAP quote=EUR": "SAP EUR", "GOLD base=XAU": "XAU USD",
+	} {
+		s := venueStory(t, 16)
+		s.say("deposit 1 FIRM 1 USD", "put instrument "+listing)
+		if base, quote := s.m.Currencies(s.instrument(strings.Fields(listing)[0])); base+" "+quote != want {
+			t.Errorf("%s has %s and %s, want %s", listing, base, quote, want)
+		}
+	}
+}
+
+func TestOnlyTheNewestTransfersAreRemembered(t *testing.T) {
+	m := venueStory(t, 16).m
+	for i := range KeptTransfers + 1 {
+		Transfer{fmt.Sprint(i), "FIRM", "USD", "1", false, "USD"}.apply(m)
+	}
+	restored, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))
+	if err != nil || restored.Hash() != m.Hash() || restored.Booked("0") || m.Booked("0") || !restored.Booked("1") {
+		t.Errorf("%v; %d are remembered", err, len(m.funds.booked.terms))
+	}
+}
