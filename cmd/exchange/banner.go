@@ -31,7 +31,7 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 	if serve == gateway.ServeLeader {
 		where = " at the leader's port"
 	}
-	lines = append(lines, "", p.bold("log on with your own client")+where+" (more accounts: "+cluster.FileName+")")
+	lines = append(lines, "", p.bold("log on with your own client")+where+" (API keys, more: "+cluster.FileName+")")
 	for _, s := range f.FIXSessions {
 		if strings.HasPrefix(s.Sender, "CLIENT") {
 			lines = append(lines, fmt.Sprintf("  FIX.4.4   49=%s 56=%s 553=%s 554=%s", s.Sender, s.Target, s.Username, s.Password))
@@ -53,6 +53,23 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 		lines = append(lines, p.explained("  "+self+" "+c[0]+in, c[1]))
 	}
 	return append(lines, p.explained("  kill -9 PID", "of the leader: another one takes over"))
+}
+
+// keyLines has a demo's API keys, as variables for a shell.
+func keyLines(f cluster.File, p paint) []string {
+	lines := []string{p.bold("trade over REST") + " at the HTTP ports, as a firm with funds"}
+	for _, k := range f.APIKeys {
+		lines = append(lines, fmt.Sprintf("  %s  API_KEY=%s API_SECRET=%s API_PASSPHRASE=%s", k.Participant, k.Key, k.Secret, k.Passphrase))
+	}
+	return lines
+}
+
+// rowsOf is how many rows of a terminal lines take.
+func rowsOf(lines []string, columns int) (rows int) {
+	for _, line := range lines {
+		rows += 1 + max(len(line)-1, 0)/max(columns, 1)
+	}
+	return rows
 }
 
 // explained puts what a command does behind it, if a line has room for both.

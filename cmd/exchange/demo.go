@@ -32,8 +32,8 @@ Ctrl-C ends all processes and removes all files, unless the market is on disk (s
 that kills the leader; kill -9 from another terminal does it too.
 
 For your own orders there are the FIX sessions CLIENT1 to CLIENT8, the OUCH accounts OUCH1 to OUCH4, and the instruments XYZ1 to
-XYZ4, which the sample traders do not use. cluster.json in the cluster's directory has all addresses and passwords. With --dir the
-directory may contain other files; they are not changed.
+XYZ4, which the sample traders do not use. The firms BOT1 and BOT2 have API keys and funds. cluster.json in the cluster's directory
+has all addresses, passwords and keys. With --dir the directory may contain other files; they are not changed.
 
 With --dir and --durability disk or one-disk the market stays in the directory, and the next demo there continues it, with the
 same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
@@ -97,15 +97,19 @@ func runDemo(out io.Writer, o demoOptions) error {
 	said := append([]string{"page       " + p.bold(d.URL()) + "  market, orders, a leader to kill",
 		"operator   " + d.OperatorURL() + "  daily tasks"},
 		banner(d.Dir(), o.Dir != "", d.Leader, o.Serve, d.Describe(), p)...)
-	trade := print.goOn
+	trade, keys := print.goOn, keyLines(d.Describe(), p)
 	if o.quiet {
 		trade = nil
 	} else if drawsOn(out) {
-		_, rows := terminalSize(out)
-		// a blank line, one for the first notice, and the cursor's
-		print.keep(max(rows-len(said)-3, 3))
+		const fewestTrades = 3
+		columns, rows := terminalSize(out)
+		rows -= len(said) + 3 // a blank line, one for the first notice, and the cursor's
+		if rows-rowsOf(keys, columns) < fewestTrades {
+			keys = nil // they would push the page's address off the screen
+		}
+		print.keep(max(rows-rowsOf(keys, columns), fewestTrades))
 	}
-	print.line(strings.Join(said, "\n") + "\n")
+	print.line(strings.Join(append(said, keys...), "\n") + "\n")
 	if o.length > 0 {
 		ctx, stop = context.WithTimeout(ctx, o.length)
 		defer stop()

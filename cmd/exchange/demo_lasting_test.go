@@ -36,7 +36,7 @@ func TestADemoOnDiskContinues(t *testing.T) {
 		for _, s := range written.FIXSessions { // another hash would go on record as an edit
 			password += s.PasswordHash
 		}
-		return password + file.FIXSessions[0].Password
+		return password + file.FIXSessions[0].Password + file.APIKeys[1].Secret
 	}
 	password := demo(0, syscall.SIGKILL, "--durability", "disk")
 	for _, other := range []string{"demo --for 1s --durability none", "demo --for 1s --replicas 5", "drill handover --runs 1"} {

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/apikey"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
 )
@@ -33,7 +34,10 @@ type Options struct {
 	Binary       string        // the exchange program; "": this one
 	Older        string        // another program, with which the replicas begin; see Install
 	Market       func(*config.Config)
-	KeepLogs     bool // leave the replicas' logs behind
+	// APIKeys are participants that get a key in cluster.json. The caller adds the keys (AddKey), and
+	// then calls KeysAdded.
+	APIKeys  []string
+	KeepLogs bool // leave the replicas' logs behind
 	// SameSession leaves the replicas in the caller's session, where a benchmark's baselines and
 	// peers are. Across sessions a loop cannot yield to the client that it has woken on its own
 	// processor, which costs a round trip some 2 µs.
@@ -73,6 +77,9 @@ type Cluster struct {
 	leader    atomic.Int64 // the last one that was seen
 	mu        sync.Mutex   // of Configure
 	programs  sync.Map     // of Install, by id
+
+	keys        []apikey.Credentials
+	keysPending atomic.Bool
 }
 
 // heartbeatsUnreachable is how many heartbeats a connection may stay without an answer, where the
@@ -231,6 +238,9 @@ func (c *Cluster) remedy(s Survey, lost bool) string {
 func (c *Cluster) Describe() File {
 	f := FileOf(&c.base)
 	f.Leader, f.Demo, f.Operator = int(c.leader.Load()), c.options.Demo, c.operator
+	if f.APIKeys = c.keys; c.keysPending.Load() {
+		f.Leader = 0
+	}
 	for i := range f.Replicas {
 		if p := c.Process(f.Replicas[i].ID); p != nil {
 			f.Replicas[i].PID, f.Replicas[i].Alive = p.PID(), p.Alive()

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"exchange/internal/apikey"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
@@ -23,16 +24,17 @@ const FileName = localcluster.FileName
 // File is DIR/cluster.json: where everything of a running cluster is found. It is replaced as a
 // whole whenever it changes.
 type File struct {
-	Cluster     string              `json:"cluster"`
-	Demo        bool                `json:"demo"` // false: of a drill or a measurement
-	Provider    string              `json:"provider"`
-	Durability  string              `json:"durability"`
-	Leader      int                 `json:"leader"`
-	Replicas    []Replica           `json:"replicas"`
-	Instruments []config.Instrument `json:"instruments"`
-	FIXSessions []Session           `json:"fix_sessions"`
-	OUCH        []Account           `json:"ouch_accounts"`
-	Operator    *Account            `json:"operator,omitempty"`
+	Cluster     string               `json:"cluster"`
+	Demo        bool                 `json:"demo"` // false: of a drill or a measurement
+	Provider    string               `json:"provider"`
+	Durability  string               `json:"durability"`
+	Leader      int                  `json:"leader"`
+	Replicas    []Replica            `json:"replicas"`
+	Instruments []config.Instrument  `json:"instruments"`
+	FIXSessions []Session            `json:"fix_sessions"`
+	OUCH        []Account            `json:"ouch_accounts"`
+	Operator    *Account             `json:"operator,omitempty"`
+	APIKeys     []apikey.Credentials `json:"api_keys,omitempty"`
 }
 
 // FileOf describes the cluster of a configuration: what is known without asking it.

@@ -50,6 +50,9 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 			return answer, err
 		case !o.Repeatable:
 			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again", err)
+		case time.Now().After(until) && request.Has(admin.TransferIDKey):
+			return nil, fmt.Errorf("%w. It may have been booked: when exchange status shows a leader, run the command again with --id %s",
+				err, request.Get(admin.TransferIDKey))
 		case time.Now().After(until):
 			return nil, fmt.Errorf("%w. A part may have been done: run the command again when exchange status shows a leader", err)
 		}

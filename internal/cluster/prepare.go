@@ -55,11 +55,12 @@ func (c *Cluster) prepare() error {
 			return err
 		}
 	}
+	seed := c.claim.Passwords[keySeed]
 	if c.options.lasts() {
 		c.claim.Lasts, c.claim.Gateways = c.options.Durability, c.options.Gateways
 		c.keepPasswords()
 	}
-	if c.options.Demo {
+	if c.makeKeys(seed); c.options.Demo {
 		c.addOperator()
 	}
 	c.addresses = map[int]string{}

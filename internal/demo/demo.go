@@ -36,8 +36,10 @@ type Demo struct {
 // Start starts the cluster with the sample market, and waits until it takes orders. o.Notice must
 // be set.
 func Start(ctx context.Context, o cluster.Options) (*Demo, error) {
-	o.Demo, o.Market = true, func(cfg *config.Config) {
+	var currency string
+	o.Demo, o.APIKeys, o.Market = true, bots, func(cfg *config.Config) {
 		cluster.SampleMarket(cfg)
+		cfg.Participants, currency = append(cfg.Participants, bots...), cfg.Web.Quote
 		cfg.Instruments = append(cfg.Instruments, config.Instrument{Symbol: bitcoin.Symbol, Tick: "0.01", Lot: "0.00001"})
 		pagedesk.AddSession(cfg)
 	}
@@ -52,6 +54,9 @@ func Start(ctx context.Context, o cluster.Options) (*Demo, error) {
 	if err != nil {
 		c.Stop()
 		return nil, err
+	}
+	if err := equipBots(ctx, c, currency); err != nil && ctx.Err() == nil {
+		o.Notice("a firm with an API key lacks its key or some funds: " + err.Error())
 	}
 	return &Demo{Cluster: c, Leader: survey.Leader, page: newDemoPage(c, c.Describe())}, nil
 }

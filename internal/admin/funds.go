@@ -1,0 +1,310 @@
+package admin
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"regexp"
+	"slices"
+	"text/tabwriter"
+
+	"exchange/book"
+	"exchange/internal/cli/spelling"
+)
+
+// TransferIDKey has the id of a deposit or withdrawal. Requests with one id are booked once.
+const TransferIDKey = "transfer_id"
+
+var fundsOperations = []*Operation{
+	transferring(Operation{
+		Name: "deposit", Short: "Add to a participant's balance in a currency, or in shares",
+		Long: `From its first deposit on, a participant has funds: all its orders need cover, over every protocol, and trades move its balances.
+It must have no open order at the first deposit. CURRENCY is what a listed instrument trades, like ABC or BTC, or is priced in, like USD.`,
+		Example: "  exchange admin deposit FIRM1 USD 1000000\n  exchange admin deposit FIRM1 ABC 500 --id wire-4711 --json",
+	}, false),
+	transferring(Operation{
+		Name: "withdraw", Short: "Take from a participant's available balance",
+		Long:    "What open orders hold cannot be withdrawn. The participant's orders still need cover afterwards: see exchange admin end-funds.",
+		Example: "  exchange admin withdraw FIRM1 USD 2500.50\n  exchange admin withdraw FIRM1 ABC 100 --id wire-4712 --json",
+	}, true),
+	strict(Operation{
+		Name: "balances", Short: "List the balances of all participants with funds, or of one",
+		Long: `Without a participant, a second table accounts for each currency: all deposits less withdrawals, and how much of that the
+participants without funds have got by trading. The rest is the sum of the balances.`,
+		Example:    "  exchange admin balances\n  exchange admin balances FIRM1 --json",
+		Parameters: []Parameter{{Key: "participant", Optional: true}},
+		ReadOnly:   true, Schema: "exchange.balances/v1", NewAnswer: func() Answer { return new(Balances) }, Serve: serveBalances,
+	}),
+	strict(Operation{
+		Name: "end-funds", Short: "Let a participant trade without funds again",
+		Long:       "Its orders then need no cover, until its next deposit. Withdraw all its balances first.",
+		Example:    "  exchange admin end-funds FIRM1",
+		Parameters: []Parameter{{Key: "participant"}}, Recorded: true, Repeatable: true,
+		Schema: "exchange.funds-end/v1", NewAnswer: func() Answer { return new(EndedFunds) }, Serve: serveEndFunds,
+	}),
+}
+
+// transferring completes the operation for deposits, or that for withdrawals.
+func transferring(o Operation, withdraw bool) *Operation {
+	o.Long += `
+
+After a change of leader the command asks again by itself, and books the amount once. To repeat a command that was interrupted, give
+it the same --id. exchange admin actions shows the ids.`
+	o.Parameters = []Parameter{{Key: "participant"}, {Key: "currency"}, {Key: "amount"},
+		{Key: TransferIDKey, Flag: "id", Usage: "your reference; a command with the id of a booked one books nothing (default: a new id)"}}
+	o.Prepare = func(request url.Values) error {
+		if !request.Has(TransferIDKey) {
+			request.Set(TransferIDKey, rand.Text())
+		}
+		_, err := requestedTransfer(request)
+		return err
+	}
+	o.Recorded, o.Repeatable, o.Schema, o.NewAnswer = true, true, "exchange.transfer/v1", func() Answer { return new(Transferred) }
+	o.Serve = func(r Replica, request url.Values) (any, error) {
+		t, err := requestedTransfer(request)
+		if err != nil {
+			return nil, BadRequest{err}
+		}
+		t.Withdraw, t.MarketCurrency = withdraw, r.Config().Web.Quote
+		return transfer(r, o.Name, request, t)
+	}
+	return strict(o)
+}
+
+var transferID = regexp.MustCompile(`^[A-Za-z0-9._:/-]{1,40}$`)
+
+func requestedTransfer(request url.Values) (t book.Transfer, err error) {
+	amount, err := book.ParseAmount(request.Get("amount"))
+	t = book.Transfer{ID: request.Get(TransferIDKey), Participant: request.Get("participant"),
+		Currency: request.Get("currency"), Amount: amount.String()}
+	switch {
+	case err != nil || amount == book.Amount{}:
+		return t, fmt.Errorf("amount %q: %v", request.Get("amount"), book.AmountInvalid)
+	case !transferID.MatchString(t.ID):
+		return t, fmt.Errorf("%s %q: give each transfer an id of 1 to 40 letters, digits and . _ : / -, so that it is safe to repeat",
+			TransferIDKey, t.ID)
+	}
+	return t, nil
+}
+
+func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Transferred, error) {
+	a := &Transferred{ID: t.ID, Action: verb, Amount: t.Amount}
+	e := &enactment{subject: fmt.Sprintf("%s %s %s, id %s", t.Participant, t.Currency, t.Amount, t.ID), result: "done"}
+	e.record = func(m *book.Market) (book.Record, error) {
+		if a.Repeated = m.Booked(t.ID); a.Repeated {
+			e.result = "booked before"
+			return t, nil
+		}
+		number, err := holder(m, t.Participant)
+		if err != nil {
+			return nil, err
+		}
+		a.First = !m.HasFunds(number)
+		return t, knownCurrency(m, t.Currency, t.MarketCurrency, number)
+	}
+	e.explain = func(m *book.Market, why book.Reason) string {
+		if why == book.InsufficientFunds {
+			b := balanceOf(m, t.Participant, t.Currency)
+			return fmt.Sprintf(": %s has %s %s available, and open orders hold %s", t.Participant, b.Available, b.Currency, b.Hold)
+		}
+		return ""
+	}
+	if err := enact(r, verb, request, e); err != nil {
+		return nil, err
+	}
+	return a, r.Read(func(m *book.Market, _ bool) { a.Balance = balanceOf(m, t.Participant, t.Currency) })
+}
+
+// holder finds a participant that is admitted, or was removed with funds.
+func holder(m *book.Market, name string) (uint16, error) {
+	if number, known := m.ParticipantByName(name); known {
+		return number, nil
+	}
+	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
+		if m.HasFunds(number) && m.Participant(number) == name {
+			return number, nil
+		}
+	}
+	_, err := knownParticipant(m, name)
+	return 0, err
+}
+
+// knownCurrency refuses a currency that the participant does not have and no instrument uses. It is
+// most likely mistyped.
+func knownCurrency(m *book.Market, typed, configured string, participant uint16) error {
+	known := []string{cmp.Or(m.MarketCurrency(), configured)}
+	for _, b := range m.Balances(participant) {
+		known = append(known, b.Currency)
+	}
+	if slices.Contains(known, typed) {
+		return nil
+	}
+	for number := 1; number <= m.NumInstruments(); number++ {
+		if m.InstrumentEntry(uint16(number)).Retired {
+			continue
+		}
+		base, quote := m.Currencies(uint16(number))
+		if typed == base || typed == quote && quote != "" {
+			return nil
+		}
+		known = append(known, base, cmp.Or(quote, configured))
+	}
+	if number, listed := m.InstrumentBySymbol(typed); listed {
+		base, quote := m.Currencies(number)
+		return fmt.Errorf("%s is an instrument; its currencies are %s and %s", typed, base, cmp.Or(quote, configured))
+	}
+	return fmt.Errorf("no listed instrument trades %q or is priced in it%s", typed,
+		cmp.Or(spelling.Hint(typed, known), "; list the instrument first"))
+}
+
+// Balance is what a participant has of a currency. The amounts are exact decimals.
+type Balance struct {
+	Participant string `json:"participant"`
+	Currency    string `json:"currency"`
+	Balance     string `json:"balance"`
+	Hold        string `json:"hold"`
+	Available   string `json:"available"`
+}
+
+func describeBalance(participant string, b book.Balance) Balance {
+	return Balance{participant, b.Currency, b.Total.String(), b.Hold.String(), b.Available().String()}
+}
+
+func balanceOf(m *book.Market, participant, currency string) Balance {
+	number, _ := holder(m, participant) // 0 has no balances
+	for _, b := range m.Balances(number) {
+		if b.Currency == currency {
+			return describeBalance(participant, b)
+		}
+	}
+	return describeBalance(participant, book.Balance{Currency: currency})
+}
+
+// Transferred is the answer to a deposit or a withdrawal, with the balance after it.
+type Transferred struct {
+	ID     string `json:"transfer_id"`
+	Action string `json:"action"`
+	Amount string `json:"amount"`
+	// Repeated: an earlier request has booked it. First: it has given the participant funds.
+	Repeated bool `json:"repeated"`
+	First    bool `json:"first"`
+	Balance
+}
+
+func (a *Transferred) Print(out io.Writer) {
+	what, when := "deposit", ""
+	if a.Action == "withdraw" {
+		what = "withdrawal"
+	}
+	if a.Repeated {
+		when = " already, and not again"
+	}
+	fmt.Fprintf(out, "the %s of %s %s is booked%s (id %s)\n", what, a.Amount, a.Currency, when, a.ID)
+	fmt.Fprintf(out, "%s has %s %s, of which %s are available\n", a.Participant, a.Balance.Balance, a.Currency, a.Available)
+	if a.First {
+		fmt.Fprintf(out, "from now on, all orders of %s need cover\n", a.Participant)
+	}
+}
+
+// Supply accounts for the whole of a currency: Deposited is Balances plus Unfunded.
+type Supply struct {
+	Currency  string `json:"currency"`
+	Deposited string `json:"deposited"`
+	Balances  string `json:"balances"`
+	Unfunded  string `json:"unfunded"`
+}
+
+// Balances is the answer with the balances that are not 0.
+type Balances struct {
+	// Participants are those with funds.
+	Participants []string  `json:"participants"`
+	Balances     []Balance `json:"balances"`
+	Currencies   []Supply  `json:"currencies,omitempty"`
+	Warnings     []string  `json:"warnings,omitempty"`
+}
+
+func (a *Balances) Print(out io.Writer) {
+	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
+	if len(a.Participants) == 0 {
+		fmt.Fprintln(w, "there are no funds, so orders need no cover")
+	} else {
+		fmt.Fprintln(w, "PARTICIPANT\tCURRENCY\tBALANCE\tHOLD\tAVAILABLE")
+	}
+	listed := map[string]bool{}
+	for _, b := range a.Balances {
+		listed[b.Participant] = true
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", b.Participant, b.Currency, b.Balance, b.Hold, b.Available)
+	}
+	for _, name := range a.Participants {
+		if !listed[name] {
+			fmt.Fprintf(w, "%s\t-\t0\t0\t0\n", name)
+		}
+	}
+	if len(a.Currencies) > 0 {
+		fmt.Fprintln(w, "\nCURRENCY\tDEPOSITED\tBALANCES\tUNFUNDED")
+	}
+	for _, s := range a.Currencies {
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", s.Currency, s.Deposited, s.Balances, s.Unfunded)
+	}
+	w.Flush()
+	for _, warning := range a.Warnings {
+		fmt.Fprintln(out, "warning:", warning)
+	}
+}
+
+// serveBalances reads all balances between two commands, so that they add up.
+func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
+	a := &Balances{Participants: []string{}, Balances: []Balance{}}
+	balances, marketCurrency := map[string][]book.Balance{}, ""
+	var supplies []book.Supply
+	err := r.Read(func(m *book.Market, _ bool) {
+		first, last := uint16(1), uint16(m.NumParticipants())
+		if marketCurrency = m.MarketCurrency(); request.Has("participant") {
+			first, refusal = holder(m, request.Get("participant"))
+			last = first
+		} else {
+			supplies = m.Supplies()
+		}
+		for number := first; number <= last; number++ {
+			if name := m.Participant(number); m.HasFunds(number) {
+				a.Participants, balances[name] = append(a.Participants, name), m.Balances(number)
+			}
+		}
+	})
+	slices.Sort(a.Participants)
+	sums := map[string]book.Amount{}
+	for _, name := range a.Participants {
+		for _, b := range balances[name] {
+			a.Balances, sums[b.Currency] = append(a.Balances, describeBalance(name, b)), sums[b.Currency].Add(b.Total)
+		}
+	}
+	for _, s := range supplies {
+		a.Currencies = append(a.Currencies, Supply{s.Currency, s.Deposited.String(), sums[s.Currency].String(), s.Unfunded.String()})
+	}
+	if configured := r.Config().Web.Quote; marketCurrency != "" && marketCurrency != configured {
+		a.Warnings = append(a.Warnings, fmt.Sprintf("web.quote_currency is %s, but instruments without a quote are paid in %s, "+
+			"as at the first deposit; set it back, or end the funds of all participants", configured, marketCurrency))
+	}
+	return a, errors.Join(err, refusal)
+}
+
+// EndedFunds is the answer to end-funds.
+type EndedFunds struct {
+	Participant string `json:"participant"`
+}
+
+func (a *EndedFunds) Print(out io.Writer) {
+	fmt.Fprintf(out, "%s has no funds: its orders need no cover\n", a.Participant)
+}
+
+func serveEndFunds(r Replica, request url.Values) (any, error) {
+	name := request.Get("participant")
+	return &EndedFunds{name}, enact(r, "end-funds", request, &enactment{subject: name, result: "done",
+		record: func(m *book.Market) (book.Record, error) {
+			_, err := holder(m, name)
+			return book.FundsEnd{Participant: name}, err
+		}})
+}
