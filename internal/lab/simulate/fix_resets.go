@@ -76,7 +76,7 @@ func (s *fixSession) Connect(wall int64) {
 		s.restart("as the exchange has")
 	}
 	if _, next := s.Numbers(); s.early && next > manyAttempts { // no reset has come: it hurries
-		for range 9 {
+		for range 9 + next/1000*100 {
 			s.Initiator.Connect(wall)
 		}
 	}

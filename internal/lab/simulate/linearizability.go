@@ -134,9 +134,11 @@ func witness(operations []operation, reports []clientReport, canceled map[uint64
 		case len(operations) > 0 && operations[0].index == index:
 			what = operations[0].text()
 			expected = m.apply(&operations[0], expected)
-			if operations = operations[1:]; m.closed { // each command then also ends a piece of the day's orders
+			// While the market is closed each command also ends a piece, and an OUCH Replace always.
+			if m.closed || operations[0].requeues {
 				expected = m.cancelSome(reports[:n], pieces, expected)
 			}
+			operations = operations[1:]
 		case m.closed: // also an OUCH request that only ends its own order
 			expected = m.cancelSome(reports[:n], pieces+1, expected)
 		case pieces > 0:
