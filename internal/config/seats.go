@@ -1,8 +1,6 @@
 package config
 
 import (
-	"slices"
-
 	"exchange/consensus"
 )
 
@@ -23,11 +21,6 @@ func (c *Config) Seats() (s consensus.Seats) {
 		}
 	}
 	return s
-}
-
-// OtherVoters lists the voters besides this replica.
-func (c *Config) OtherVoters() []Member {
-	return slices.DeleteFunc(c.Others(), func(m Member) bool { return !m.Votes() })
 }
 
 // seats checks the number of voters.

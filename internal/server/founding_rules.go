@@ -1,8 +1,11 @@
 package server
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
+
+	"exchange/book"
 )
 
 // A new cluster begins with older rules (foundingBehaviour), under which a reset loses undelivered
@@ -25,7 +28,7 @@ func (l *leadership) awaitsFirstRules(r *Replica, now int64) bool {
 	switch {
 	case !f.due || r.twins == nil:
 		return false
-	case r.twins.knownByAll() > 0: // all have answered
+	case r.twins.knownByAll() == int(book.KnownBehaviour()): // all have answered
 	case f.answered == nil:
 		f.answered = new(atomic.Bool)
 		go r.twins.askAll(r.market.Index(), f.answered)
@@ -34,17 +37,30 @@ func (l *leadership) awaitsFirstRules(r *Replica, now int64) bool {
 		return true
 	}
 	f.due = false
+	r.twins.assumeNewest()
 	l.watchRules(r, now)
 	return len(l.queue) > 0
 }
 
-// askAll asks the other voters once, behind a command.
+// askAll asks the other members once, behind a command.
 func (s *stateCheck) askAll(command uint64, done *atomic.Bool) {
 	defer done.Store(true)
 	until := time.Now().Add(foundingPatience)
-	for _, m := range s.cfg.OtherVoters() {
-		if _, ok := s.ask(m.ID, s.cfg.Inner(m), command, until); !ok {
-			return
+	var asking sync.WaitGroup
+	for _, m := range s.cfg.Others() {
+		asking.Go(func() { s.ask(m.ID, s.cfg.Inner(m), command, until) })
+	}
+	asking.Wait()
+}
+
+// assumeNewest takes the members without a vote that have not answered to run this program. In a
+// new cluster they have no data and no clients yet, so they need not hold back the rules.
+func (s *stateCheck) assumeNewest() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, m := range s.cfg.Others() {
+		if !m.Votes() && s.known[m.ID] == 0 {
+			s.known[m.ID] = int(book.KnownBehaviour())
 		}
 	}
 }

@@ -37,4 +37,8 @@ func TestOnlyVotersMakeAMajority(t *testing.T) {
 	if known := s.knownByAll(); known != min(nonVoterBehaviour, int(book.KnownBehaviour())) {
 		t.Errorf("all know behaviour %d", known)
 	}
+	s.known[2], s.known[3] = int(book.KnownBehaviour()), int(book.KnownBehaviour())
+	if s.assumeNewest(); s.knownByAll() != int(book.KnownBehaviour()) {
+		t.Errorf("a new cluster begins with behaviour %d", s.knownByAll())
+	}
 }
