@@ -82,8 +82,8 @@ func (k *Calendar) PhaseAt(now int64, zone *time.Location) (phase TradingPhase, 
 	return PhaseClosed, 1
 }
 
-// CalendarChange is the Record that adds, changes or removes a calendar. A change holds from the
-// next point of the new calendar that is later than the last one applied.
+// CalendarChange is the Record that adds, changes or removes a calendar. An instrument goes to the
+// phase that is due by the new calendar, if that phase began at another time than its present one.
 type CalendarChange struct {
 	Calendar
 	Op Op `record:"op"`
@@ -131,17 +131,28 @@ func (r CalendarChange) apply(m *Market) Reason {
 // Calendars lists all calendars by name.
 func (m *Market) Calendars() []Calendar { return slices.Clone(m.venue.calendars) }
 
+// missedClose in the Flags of a SetPhase says that the next trading day has begun already. The day
+// orders end, but it is too late for an auction.
+const missedClose = 1
+
 // AppendPhaseCommands appends the commands that are due at a time: points of calendars, ends of
 // calls, and indications. A leader calls it several times a second, and proposes them. A command
 // that is proposed twice changes nothing. secret is a random number that the leader keeps: the
-// random ends of calls are drawn from it. It takes time in proportion to the instruments.
+// random ends of calls are drawn from it, and with 0 there are none. It takes time in proportion to
+// the instruments.
 func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Location, secret uint64) []Command {
 	var points [MaxCalendars]struct {
 		phase TradingPhase
-		since int64
+		// since is when the phase began, and closed when the calendar closed last.
+		since, closed int64
 	}
 	for i := range m.venue.calendars {
-		points[i].phase, points[i].since = m.venue.calendars[i].PhaseAt(now, zone)
+		k, p := &m.venue.calendars[i], &points[i]
+		p.phase, p.since = k.PhaseAt(now, zone)
+		p.closed = p.since
+		for phase := p.phase; phase != PhaseClosed; {
+			phase, p.closed = k.PhaseAt(p.closed-1, zone)
+		}
 	}
 	for i, v := range m.venue.of {
 		number := uint16(i)
@@ -149,11 +160,15 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 			continue
 		}
 		isOver := func(end int64) bool {
-			return now >= end+int64(state.HashWords(secret, uint64(i), uint64(end))%uint64(v.RandomEndSeconds*second+1))
+			late := state.HashWords(secret, uint64(i), uint64(end)) % uint64(v.RandomEndSeconds*second+1)
+			return now >= end+int64(late*state.Flag(secret != 0))
 		}
 		at, has := m.findCalendar(v.calendar)
 		switch {
-		case has && points[at].since > v.point && (!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):
+		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
+			dst = append(dst, Command{Kind: SetPhase, Instrument: number, Code: byte(PhaseClosed), Expire: points[at].closed,
+				Flags: missedClose})
+		case has && points[at].since != v.point && (!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):
 			dst = append(dst, Command{Kind: SetPhase, Instrument: number, Code: byte(points[at].phase), Expire: points[at].since})
 		case !v.phase.IsCall() || !m.live(number):
 		case v.endsAt != 0 && isOver(v.endsAt):

@@ -134,6 +134,9 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 		m.venue.curves[side] = curve
 		sides[side] = auction.Side{Market: m.marketQty(instrument, Side(side)), Limits: curve}
 	}
+	if planted("an auction ignores the reference price") {
+		return auction.Price(sides[Buy], sides[Sell], 0)
+	}
 	return auction.Price(sides[Buy], sides[Sell], m.referencePrice(instrument))
 }
 

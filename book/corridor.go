@@ -78,7 +78,7 @@ func (r *reach) has(price int64) bool { return r.corridor.Has(price) && r.collar
 // reachOf is that of an order. The collar of a limit order was checked at its entry.
 func (m *Market) reachOf(o *order) reach {
 	r := reach{corridor: risk.Any, collar: risk.Any}
-	if m.venue.of[o.Instrument].limited {
+	if m.venue.of[o.Instrument].limited && !(planted("sells pass the corridor") && o.side() == Sell) {
 		r.corridor, r.reference = m.corridor(o.Instrument), m.referencePrice(o.Instrument)
 		if unpriced.has(o.typ()) {
 			r.collar = m.collarOf(o.Instrument, o.side())

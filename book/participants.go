@@ -95,6 +95,7 @@ func (r ParticipantChange) apply(m *Market) Reason {
 	}
 	if p.Retired {
 		m.removeAPIKeys(r.Name)
+		m.venue.accounts[number].ParticipantLimits = ParticipantLimits{}
 		m.retire(sweep{whose: ofParticipant, of: number, why: ParticipantRemoved})
 	}
 	return NoReason

@@ -93,13 +93,15 @@ func (m *Market) phaseOfCommand() *tradingDay {
 func (m *Market) setPhase() {
 	v, number, to, point := m.phaseOfCommand(), m.cmd.Instrument, TradingPhase(m.cmd.Code), m.cmd.Expire
 	byOperator := point == 0
-	if v == nil || to >= PhaseVolatilityCall || !byOperator && (point <= v.point || v.calendar == "" || v.step != noStep) {
+	if v == nil || to >= PhaseVolatilityCall || !byOperator && (point == v.point || v.calendar == "" || v.step != noStep) {
 		return
 	}
 	m.finishStep(v)
-	v.point = max(v.point, point)
+	v.point = cmp.Or(point, v.point)
 	switch {
 	case to == v.phase && v.endsAt == 0 && v.extended == 0:
+	case to == PhaseClosed && !byOperator && m.cmd.Flags == missedClose:
+		m.leaveWithoutAuction(number, to)
 	case to.IsCall():
 		m.beginCall(number, to, 0)
 	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator: // the timer ends it

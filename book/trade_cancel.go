@@ -48,6 +48,12 @@ func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole b
 	return dst, !s.Dropped(max(from, s.Before+1))
 }
 
+// LastMatch is the newest match number.
+func (m *Market) LastMatch() uint64 { return m.counters.match }
+
+// CancelledTrades lists the match numbers of the day's trades that were cancelled or corrected.
+func (m *Market) CancelledTrades() []uint64 { return slices.Clone(m.venue.trades.Cancels) }
+
 // countTrade gives a trade its match number and keeps it. The caller then updates the orders and
 // the instrument's statistics, and sends the fills before any other report.
 func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code byte) {
@@ -216,7 +222,9 @@ func (r TradeCancel) apply(m *Market) Reason {
 // uncount takes a cancelled trade out of the statistics and the positions. The market's own
 // counters never fall.
 func (m *Market) uncount(t *trades.Trade) {
-	m.movePositions(t, -1)
+	if !planted("a cancelled trade stays in the position") {
+		m.movePositions(t, -1)
+	}
 	d, p := &m.ref.Instruments[t.Instrument].Day, m.venue.trades.PricesOf(t.Instrument)
 	d.Open, d.High, d.Low, d.Last, d.LastQty = p.Open, p.High, p.Low, p.Last, p.LastQty
 	d.Trades, d.Volume = d.Trades-1, d.Volume-uint64(t.Qty)
