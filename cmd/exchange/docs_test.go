@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -85,11 +86,12 @@ func TestSettingsInTheDocs(t *testing.T) {
 		key, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
 		known[key], known["fix_sessions."+key] = true, true
 	}
-	for field := range reflect.TypeFor[config.Instrument]().Fields() {
+	for _, field := range slices.Concat(reflect.VisibleFields(reflect.TypeFor[config.Instrument]()),
+		reflect.VisibleFields(reflect.TypeFor[config.Calendar]()), reflect.VisibleFields(reflect.TypeFor[config.ParticipantLimits]())) {
 		key, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
 		known[key] = true
 	}
-	known["participant_groups"] = true
+	known["participant_groups"], known["participant_limits"] = true, true
 	var source strings.Builder
 	for _, pattern := range []string{"../../internal/server/*.go", "../../marketdata/web/*.go"} {
 		files, _ := filepath.Glob(pattern)

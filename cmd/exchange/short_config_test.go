@@ -34,6 +34,10 @@ func TestShortConfigurationStarts(t *testing.T) {
 	if status != 0 || !strings.Contains(out, "accepted: buy ABC 100@10.00") {
 		t.Errorf("status %d:\n%s%s", status, out, errs)
 	}
+	out, errs, _ = run(t, "sell ABC 100@10.00\nbuy ABC 4000000000@199999\n", "client", "-c", s.file[1], "--sender", "CLIENT2")
+	if !strings.Contains(out, "rejected") || !strings.Contains(out, "collar") {
+		t.Errorf("an absurd order after a trade:\n%s%s", out, errs)
+	}
 	if journals, _ := filepath.Glob(filepath.Join(dir, "replica-?.journal")); len(journals) != 3 {
 		t.Errorf("journals: %v", journals)
 	}

@@ -45,6 +45,9 @@ type Config struct {
 
 	ParticipantGroups map[string]string `toml:"participant_groups,omitempty" comment:"The group of a participant, by its name. Participants of one group count as one for self-trade prevention."`
 
+	Calendars         []Calendar                   `toml:"calendars,omitempty" comment:"The times of trading days."`
+	ParticipantLimits map[string]ParticipantLimits `toml:"participant_limits,omitempty" comment:"The limits of a participant, by its name."`
+
 	Operators []Operator `toml:"operators" comment:"Who may log in to the port admin."`
 
 	Replication Replication `toml:"replication"`

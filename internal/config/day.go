@@ -62,12 +62,17 @@ func (d Day) Check() error {
 }
 
 func (d *Day) weekBegins() (_ time.Weekday, known bool) {
+	return weekday(cmp.Or(d.WeekBegins, "Sunday"))
+}
+
+// weekday reads an English name, or its first three letters.
+func weekday(name string) (_ time.Weekday, known bool) {
 	for day := range time.Weekday(7) {
-		if strings.EqualFold(d.WeekBegins, day.String()) || strings.EqualFold(d.WeekBegins, day.String()[:3]) {
+		if strings.EqualFold(name, day.String()) || strings.EqualFold(name, day.String()[:3]) {
 			return day, true
 		}
 	}
-	return time.Sunday, d.WeekBegins == ""
+	return time.Sunday, false
 }
 
 func (d *Day) beginsAt() (time.Time, error) { return time.Parse("15:04", d.BeginsAt) }

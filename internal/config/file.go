@@ -348,15 +348,19 @@ func fieldType(t reflect.Type, key string) (reflect.Type, bool) {
 		var name string
 		name, key, _ = strings.Cut(key, ".")
 		name, _, _ = strings.Cut(name, "[")
-		if t.Kind() != reflect.Struct {
+		if t.Kind() == reflect.Map {
+			t = t.Elem()
+			continue
+		} else if t.Kind() != reflect.Struct {
 			return t, false
 		}
-		i := slices.IndexFunc(reflect.VisibleFields(t),
+		fields := reflect.VisibleFields(t)
+		i := slices.IndexFunc(fields,
 			func(f reflect.StructField) bool { return strings.TrimSuffix(f.Tag.Get("toml"), ",omitempty") == name })
 		if i < 0 {
 			return t, false
 		}
-		t = t.Field(i).Type
+		t = fields[i].Type
 	}
 	return t, true
 }

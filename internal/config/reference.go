@@ -25,6 +25,7 @@ type Instrument struct {
 	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: it follows from the symbol."`
 	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, 0 to 10. Not set: 4, or those of the tick."`
 	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, 0 to 8. Not set: those of the lot."`
+	InstrumentRules
 }
 
 // Spec returns the instrument as texts.
@@ -66,7 +67,7 @@ func (i Instrument) Terms() (listing.Terms, error) { return listing.NewSet("", n
 
 // HasReferenceData is false for the file of a cluster that is managed by commands alone.
 func (c *Config) HasReferenceData() bool {
-	return len(c.Instruments)+len(c.Participants)+len(c.FIXSessions)+len(c.OUCHAccounts) > 0
+	return len(c.Calendars)+len(c.Instruments)+len(c.Participants)+len(c.FIXSessions)+len(c.OUCHAccounts) > 0
 }
 
 // HasSchedule tells whether the file says anything of the schedule. With reference data, the
@@ -88,7 +89,9 @@ func ReadReference(name string, text []byte) (c *Config, keys map[string]bool, e
 	c, err = f.checked(name, func(c *Config) []Problem {
 		k := &checker{Config: c}
 		k.reference()
-		return slices.DeleteFunc(k.found, func(p Problem) bool { return p.key == "feed_session" })
+		return slices.DeleteFunc(k.found, func(p Problem) bool { // the cluster may have the calendars
+			return p.key == "feed_session" || !keys["calendars"] && strings.HasSuffix(p.key, "].calendar")
+		})
 	})
 	return c, keys, err
 }
@@ -96,9 +99,11 @@ func ReadReference(name string, text []byte) (c *Config, keys map[string]bool, e
 // reference checks the reference data.
 func (k *checker) reference() {
 	k.day()
+	k.calendars()
 	k.instruments()
 	k.participants()
 	k.groups()
+	k.participantLimits()
 	k.sessions()
 	k.accounts()
 	if err := gateway.CheckOperators(k.Operators); err != nil {
@@ -117,7 +122,10 @@ func (k *checker) instruments() {
 		symbols[i.Symbol] = true
 		// A fault hides the next one, so the check is repeated with a good value in its place.
 		for spec, said := i.Spec(), ""; ; {
-			_, err := set.Resolve(spec)
+			terms, err := set.Resolve(spec)
+			if _, wrong := i.InstrumentRules.Book(terms.Decimals); err == nil && wrong != nil {
+				k.wrongKey(strings.TrimSuffix(key, "."), "instrument "+i.Symbol, wrong)
+			}
 			fault, faulty := errors.AsType[*listing.Error](err)
 			if !faulty || fault.Key == said {
 				break
@@ -139,10 +147,14 @@ func (k *checker) instruments() {
 
 // CheckGroup says what is wrong with the name of a group of participants.
 func CheckGroup(name string) error {
-	if len(name) > book.MaxName || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	if !isWord(name) {
 		return fmt.Errorf("group %q: use at most %d ASCII characters, without blanks", name, book.MaxName)
 	}
 	return nil
+}
+
+func isWord(name string) bool {
+	return len(name) <= book.MaxName && !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
 func (k *checker) groups() {

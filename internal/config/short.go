@@ -18,15 +18,15 @@ members = [
   {id={{.ID}}, {{if not .Votes}}voter=false, {{end}}fix="{{.FIX}}", itch="{{.ITCH}}", http="{{.HTTP}}", replication="{{.Replication}}"},
 {{- end}}
 ]
-instruments = [{symbol="ABC", tick="0.01", lot=1}, {symbol="DEF", tick="0.01", lot=1}]
+instruments = [ # the collar refuses a buy far above the last price, and a sell far below it
+  {symbol="ABC", tick="0.01", lot=1, collar="10%", max_qty=1_000_000, max_value=10_000_000},
+  {symbol="DEF", tick="0.01", lot=1, collar="10%", max_qty=1_000_000, max_value=10_000_000},
+]
 participants = ["FIRM1", "FIRM2"]
-
-# A client on another host than its replica needs password_hash: exchange config hash-password
-fix_sessions = [
+fix_sessions = [ # a client on another host needs password_hash: exchange config hash-password
   {sender="CLIENT1", target="EXCHANGE", participant="FIRM1", may_reset=true},
   {sender="CLIENT2", target="EXCHANGE", participant="FIRM2", may_reset=true},
 ]
-
 # No TLS. Use this only on a private network.
 replication.allow_plain = true
 gateway.allow_plain = true

@@ -41,6 +41,11 @@ func (c *Config) Warnings(file string) (all []string) {
 	if c.JournalDir() == "" && c.Records.Days > 0 && c.Records != defaultRecords() {
 		warn("[records] has no effect with durability %s: there is no journal, so no orders and trades are kept", c.Durability)
 	}
+	for _, calendar := range c.Calendars {
+		if warning := calendar.Warning(c.Day); warning != "" {
+			warn("%s", warning)
+		}
+	}
 	all = append(all, c.LogonWarnings(c.FIXSessions, c.OUCHAccounts)...)
 	c.warnOfTLS(warn, time.Now())
 	return all

@@ -73,7 +73,7 @@ func (c *Change) Difference() string {
 	switch c.Action() {
 	case "add":
 		if c.Problem != nil {
-			return fmt.Sprintf("%v is in the file only: %v", c.Key, c.Problem)
+			return fmt.Sprintf("%v is in the file only: %s", c.Key, strings.TrimPrefix(c.Problem.Error(), c.Key.String()+": "))
 		}
 		return fmt.Sprintf("%v is in the file only", c.Key)
 	case "remove":
@@ -86,6 +86,9 @@ func (c *Change) Difference() string {
 		} else {
 			parts = append(parts, fmt.Sprintf("%s is %s, in the file %s", s.Key, cmp.Or(s.From, "not set"), cmp.Or(s.To, "not set")))
 		}
+	}
+	if errors.Is(c.Problem, errRulesTooOld) {
+		parts = append(parts, errRulesTooOld.Error())
 	}
 	return fmt.Sprintf("%v: %s", c.Key, strings.Join(parts, "; "))
 }
@@ -110,6 +113,9 @@ func (c *Change) Records() (all []book.Record) {
 	if r := c.Record(); r != nil {
 		all = append(all, r)
 	}
+	if c.changesRules() {
+		all = append(all, c.To.rules())
+	}
 	return all
 }
 
@@ -133,9 +139,13 @@ func (s *State) Differences(d *Data) []Change {
 	for _, entries := range d.entries {
 		for _, e := range entries {
 			c := Change{Key: e.Key, From: s.Entry(e.Key)}
-			if c.To, c.Problem = resolve(listed, e); !equal(c.From, c.To) {
-				changes = append(changes, c)
+			if c.To, c.Problem = resolve(listed, e); equal(c.From, c.To) {
+				continue
 			}
+			if s.Behaviour < book.VenueBehaviour && c.Problem == nil && (c.Kind == Calendar || c.To.hasRules()) {
+				c.Problem = fmt.Errorf("%v: %w", c.Key, errRulesTooOld)
+			}
+			changes = append(changes, c)
 		}
 	}
 	return ordered(changes)
@@ -165,7 +175,11 @@ func resolve(listed *listing.Set, e *Entry) (*Entry, error) {
 	if written.ReferencePrice == "" {
 		t.ReferencePrice = 0
 	}
-	return instrumentEntry(t), nil
+	limits, err := written.InstrumentRules.Book(t.Decimals)
+	if err != nil {
+		return e, fmt.Errorf("%v: %w", e.Key, err)
+	}
+	return instrumentEntry(t, written.Calendar, limits), nil
 }
 
 // AsPair gives an instrument that a command lists the currencies that its symbol names. It returns
@@ -181,13 +195,14 @@ func (s *State) AsPair(e *Entry) *Entry {
 }
 
 // ordered sorts changes. Removals come first, since they free names and room. But a participant
-// goes only after its sessions have moved, and an operator only after the new ones can log in.
+// goes only after its sessions have moved, a calendar after its instruments have, and an operator
+// only after the new ones can log in.
 func ordered(changes []Change) []Change {
 	rank := func(c Change) int {
 		switch {
 		case c.Action() != "remove":
 			return 1 + int(c.Kind)
-		case c.Kind == Participant || c.Kind == Operator:
+		case c.Kind == Participant || c.Kind == Calendar || c.Kind == Operator:
 			return 1 + int(numKinds)
 		}
 		return 0
@@ -238,7 +253,8 @@ func (s *State) Removal(key Key) (changes []Change) {
 // Commanded gives changes the histories that keep files from undoing them.
 func (s *State) Commanded(changes []Change) []Change {
 	for i := range changes {
-		if c := &changes[i]; c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil {
+		if c := &changes[i]; c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil ||
+			c.changesRules() && !c.To.hasRules() {
 			c.history = new(s.histories[c.Key].after(byCommand, c.From, c.To))
 		}
 	}
@@ -288,7 +304,7 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 	accounts := map[string]string{}
 	for _, e := range left {
 		count[e.Kind]++
-		if err := s.checkSession(e, after, accounts); err != nil {
+		if err := cmp.Or(s.checkSession(e, after, accounts), s.checkCalendar(e, after)); err != nil {
 			problems = append(problems, err)
 		}
 	}
@@ -298,7 +314,7 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 	}{
 		{"instruments", count[Instrument], limits.Instruments}, {"participants", count[Participant], limits.Participants},
 		{"sessions and accounts", count[Session] + count[Account], limits.Sessions},
-		{"operators", count[Operator], book.MaxOperators},
+		{"operators", count[Operator], book.MaxOperators}, {"calendars", count[Calendar], book.MaxCalendars},
 	} {
 		if bound.n > bound.most {
 			return fmt.Errorf("there would be %d %s, and the limit is %d; remove some first", bound.n, bound.what, bound.most)

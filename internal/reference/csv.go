@@ -38,9 +38,13 @@ var columnNames = map[string][]string{
 	"feed_symbol":       {"itchsymbol"},
 	"price_decimals":    {},
 	"quantity_decimals": {"qtydecimals"},
+
+	"calendar": {}, "max_qty": {"maxquantity"}, "max_value": {}, "collar": {}, "collar_ticks": {},
+	"dynamic_corridor": {}, "static_corridor": {}, "wide_corridor": {},
+	"call_seconds": {}, "extension_seconds": {}, "random_end_seconds": {},
 }
 
-var numberColumns = []string{"tick", "lot", "reference_price", "price_decimals", "quantity_decimals"}
+var numberColumns = []string{"tick", "lot", "reference_price", "price_decimals", "quantity_decimals", "max_qty", "max_value"}
 
 // headerLines is how far from the top the header may stand, below titles and empty rows.
 const headerLines = 50

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"reflect"
+	"strconv"
 
 	"exchange/internal/config"
 
@@ -56,10 +57,10 @@ func dataOf(c *config.Config, has func(Kind) bool) *Data {
 	d := NewData()
 	participants := make([]participant, len(c.Participants))
 	for i, name := range c.Participants {
-		participants[i] = participant{name, c.ParticipantGroups[name]}
+		participants[i] = participant{name, c.ParticipantGroups[name], c.ParticipantLimits[name]}
 	}
-	for k, list := range [numKinds]any{c.Instruments, participants, c.FIXSessions, c.OUCHAccounts, c.Operators,
-		[]config.Day{c.Day}} {
+	for k, list := range [numKinds]any{c.Calendars, c.Instruments, participants, c.FIXSessions, c.OUCHAccounts,
+		c.Operators, []config.Day{c.Day}} {
 		if d.has[k] = has(Kind(k)); d.has[k] {
 			for _, value := range reflect.ValueOf(list).Seq2() {
 				d.put(newEntry(value.Interface()))
@@ -78,17 +79,22 @@ const (
 // Parse reads a replica's whole file or an export. The data has the kinds whose sections are in the
 // text. name is for errors.
 func Parse(name string, text []byte) (*Data, error) {
-	if bytes.Contains(text, []byte(exportBegins)) && !bytes.Contains(text, []byte(exportEnds)) {
+	exported := bytes.Contains(text, []byte(exportBegins))
+	if exported && !bytes.Contains(text, []byte(exportEnds)) {
 		return nil, fmt.Errorf("%s is a part of an export: its last line, %q, is missing; copy the whole file again", name, exportEnds)
 	}
 	c, keys, err := config.ReadReference(name, text)
 	if err != nil {
 		return nil, err
 	}
+	if exported && keys[Instrument.Section()] {
+		keys[Calendar.Section()] = true // see Export
+	}
 	return dataOf(c, func(k Kind) bool { return keys[k.Section()] }), nil
 }
 
 // Export writes the data as a file, with the settings that are set. It has the hashes of passwords.
+// It has no empty list of calendars, because programs from before calendars would refuse the key.
 func (d *Data) Export() []byte {
 	b := bytes.NewBufferString(exportBegins)
 	encoder := toml.NewEncoder(b)
@@ -97,8 +103,16 @@ func (d *Data) Export() []byte {
 			panic(fmt.Sprintf("reference: %s = %v is no TOML: %v", key, value, err))
 		}
 	}
+	table := func(header string, settings any) {
+		fmt.Fprintf(b, "\n%s\n", header)
+		for _, field := range reflect.VisibleFields(reflect.TypeOf(settings)) {
+			if value := reflect.ValueOf(settings).FieldByIndex(field.Index); keyOf(field) != "-" && textOf(value) != "" {
+				line(keyOf(field), value.Interface())
+			}
+		}
+	}
 	for k := range Schedule { // keys of the top level stand above the first table
-		if d.has[k] && (k == Participant || len(d.entries[k]) == 0) {
+		if d.has[k] && k != Calendar && (k == Participant || len(d.entries[k]) == 0) {
 			line(k.Section(), Names(d.entries[k]))
 		}
 	}
@@ -109,17 +123,17 @@ func (d *Data) Export() []byte {
 				b.WriteByte('\n')
 				line("participant_groups", groups)
 			}
+			for _, p := range entries {
+				if p.hasRules() {
+					table("[participant_limits."+strconv.Quote(p.Name)+"]", p.value.(participant).ParticipantLimits)
+				}
+			}
 			continue
 		} else if Kind(k) != Schedule {
 			header = "[" + header + "]"
 		}
 		for _, e := range entries {
-			fmt.Fprintf(b, "\n%s\n", header)
-			for field, value := range reflect.ValueOf(e.value).Fields() {
-				if key := keyOf(field); key != "-" && textOf(value) != "" {
-					line(key, value.Interface())
-				}
-			}
+			table(header, e.value)
 		}
 	}
 	fmt.Fprintf(b, "\n%s\n", exportEnds)

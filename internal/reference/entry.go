@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding"
 	"fmt"
@@ -22,7 +23,8 @@ type Kind uint8
 
 // The kinds. An entry refers only to entries of earlier kinds.
 const (
-	Instrument Kind = iota
+	Calendar Kind = iota
+	Instrument
 	Participant
 	Session
 	Account
@@ -31,10 +33,12 @@ const (
 	numKinds
 )
 
-// participant is what a configuration has of a participant, in participants and participant_groups.
+// participant is what a configuration has of a participant, in participants, participant_groups and
+// participant_limits.
 type participant struct {
 	Name  string `toml:"name"`
 	Group string `toml:"group" comment:"Participants of one group count as one for self-trade prevention. Empty: none."`
+	config.ParticipantLimits
 }
 
 var kinds = [numKinds]struct {
@@ -42,6 +46,7 @@ var kinds = [numKinds]struct {
 	value         any
 	nameKeys      []string
 }{
+	Calendar:    {"calendar", "calendars", config.Calendar{}, []string{"name"}},
 	Instrument:  {"instrument", "instruments", config.Instrument{}, []string{"symbol"}},
 	Participant: {"participant", "participants", participant{}, []string{"name"}},
 	Session:     {"session", "fix_sessions", config.FIXSession{}, []string{"sender", "target"}},
@@ -59,21 +64,25 @@ func (k Kind) Section() string { return kinds[k].section }
 type Setting struct {
 	Key, Comment string
 	Type         reflect.Type
-	field        int
+	field        []int
 }
 
 var settingsOfKinds = func() (all [numKinds][]Setting) {
 	for k, kind := range kinds {
-		for f := range reflect.TypeOf(kind.value).Fields() {
+		for _, f := range reflect.VisibleFields(reflect.TypeOf(kind.value)) {
 			if key := keyOf(f); key != "-" && key != "password" && !slices.Contains(kind.nameKeys, key) {
-				all[k] = append(all[k], Setting{key, f.Tag.Get("comment"), f.Type, f.Index[0]})
+				all[k] = append(all[k], Setting{key, f.Tag.Get("comment"), f.Type, f.Index})
 			}
 		}
 	}
 	return all
 }()
 
+// keyOf is "-" for a field that is no key.
 func keyOf(f reflect.StructField) string {
+	if f.Anonymous {
+		return "-"
+	}
 	key, _, _ := strings.Cut(f.Tag.Get("toml"), ",")
 	return key
 }
@@ -92,8 +101,7 @@ type Key struct {
 
 func (k Key) String() string { return strings.TrimSpace(k.Kind.String() + " " + k.Name) }
 
-// Entry is an instrument, a participant, a session, an account, an operator or the schedule. It is
-// never changed.
+// Entry is an instrument, a session or another thing of a Kind. It is never changed.
 type Entry struct {
 	Key
 	// Settings has those that are set, as texts. Equal entries have equal texts.
@@ -111,10 +119,15 @@ const PasswordKey = "password_hash"
 func newEntry(value any) *Entry {
 	var key Key
 	switch v := value.(type) {
+	case config.Calendar:
+		k, _ := v.Book() // checked with the file, or by With
+		key, value = Key{Calendar, v.Name}, config.CalendarOf(k)
 	case config.Instrument:
 		key = Key{Instrument, v.Symbol}
 	case participant:
-		key = Key{Participant, participantName(v.Name)}
+		limits, _ := v.ParticipantLimits.Book()
+		v.ParticipantLimits = config.ParticipantLimitsOf(limits)
+		key, value = Key{Participant, participantName(v.Name)}, v
 	case config.FIXSession:
 		v.Participant = participantName(v.Participant)
 		key, value = Key{Session, v.Name()}, v
@@ -128,15 +141,17 @@ func newEntry(value any) *Entry {
 	}
 	e, fields := &Entry{Key: key, Settings: map[string]string{}, value: value}, reflect.ValueOf(value)
 	for _, s := range key.Kind.Settings() {
-		if text := textOf(fields.Field(s.field)); text != "" {
+		if text := textOf(fields.FieldByIndex(s.field)); text != "" {
 			e.Settings[s.Key] = text
 		}
 	}
 	return e
 }
 
-func instrumentEntry(t listing.Terms) *Entry {
-	e := newEntry(config.InstrumentOf(t))
+func instrumentEntry(t listing.Terms, calendar string, limits book.InstrumentLimits) *Entry {
+	value := config.InstrumentOf(t)
+	value.InstrumentRules = config.InstrumentRulesOf(calendar, limits, t.Decimals)
+	e := newEntry(value)
 	e.terms = t
 	return e
 }
@@ -148,6 +163,8 @@ func participantName(name string) string { return name[:min(len(name), book.Clie
 func Blank(key Key) *Entry {
 	value := kinds[key.Kind].value
 	switch key.Kind {
+	case Calendar:
+		value = config.Calendar{Name: key.Name}
 	case Instrument:
 		value = config.Instrument{Symbol: key.Name}
 	case Participant:
@@ -177,7 +194,7 @@ func (e *Entry) With(settings map[string]string) (*Entry, error) {
 			}
 			return nil, fmt.Errorf("%v: there is no setting %q%s", e.Key, key, spelling.Hint(key, keys))
 		}
-		if err := setText(value.Field(known[i].field), settings[key]); err != nil {
+		if err := setText(value.FieldByIndex(known[i].field), settings[key]); err != nil {
 			return nil, fmt.Errorf("%v: %s: %w", e.Key, key, err)
 		}
 	}
@@ -191,12 +208,16 @@ func (e *Entry) With(settings map[string]string) (*Entry, error) {
 // state, by resolve.
 func check(value any) error {
 	switch v := value.(type) {
+	case config.Calendar:
+		_, err := v.Book()
+		return err
 	case participant:
 		if v.Name == "" || len(v.Name) > book.ClientIDLen || strings.TrimSpace(v.Name) != v.Name ||
 			strings.ContainsFunc(v.Name, unicode.IsControl) {
 			return fmt.Errorf("a name has 1 to %d bytes, no control characters, and no blanks at its ends", book.ClientIDLen)
 		}
-		return config.CheckGroup(v.Group)
+		_, err := v.ParticipantLimits.Book()
+		return cmp.Or(err, config.CheckGroup(v.Group))
 	case config.FIXSession:
 		return v.Check()
 	case config.OUCHAccount:

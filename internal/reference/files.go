@@ -10,7 +10,7 @@ import (
 
 // What a replica's file changes without a command:
 //
-//  1. It adds what the cluster has never had.
+//  1. It adds what the cluster has never had: entries, and the first rules of an entry (rules.go).
 //  2. At SIGHUP, the edits of sessions, accounts and operators since the replica read the file last
 //     take effect at once.
 //  3. At a start, such an edit takes effect when no majority of the files has the entry as it was.
@@ -51,6 +51,8 @@ func (s *State) Follow(file File, replicas int) []Change {
 				f.add(wanted, listed)
 			} else if k.followsFiles() {
 				f.edit(have, wanted)
+			} else {
+				f.addRules(have, wanted, listed)
 			}
 		}
 	}
@@ -73,12 +75,31 @@ func (f *following) before(key Key) (e *Entry, signalled bool) {
 
 // possible tells whether the book can take an entry by then.
 func (f *following) possible(e *Entry) bool {
-	name, isSession := e.Settings["participant"]
-	firm := Key{Participant, name}
-	return !isSession || (f.Entry(firm) != nil || f.added[firm]) && !e.tooLong()
+	exists := func(key Key) bool { return f.Entry(key) != nil || f.added[key] }
+	if name, isSession := e.Settings["participant"]; isSession {
+		return exists(Key{Participant, name}) && !e.tooLong()
+	} else if name, follows := e.Settings["calendar"]; follows {
+		return exists(Key{Calendar, name})
+	}
+	return e.Kind != Calendar || f.Behaviour >= book.VenueBehaviour
+}
+
+// addRules gives an entry its first rules. It may have been added under an older behaviour, or by
+// a leader that died between the two records. It has a history if a command has removed its rules.
+func (f *following) addRules(have, wanted *Entry, listed *listing.Set) {
+	if f.Behaviour < book.VenueBehaviour || !wanted.hasRules() || have.hasRules() ||
+		len(f.histories[have.Key].past) > 0 || !f.possible(wanted) {
+		return
+	}
+	if to, err := resolve(listed, have.withRulesOf(wanted)); err == nil && to.hasRules() {
+		f.changes = append(f.changes, Change{Key: have.Key, From: have, To: to})
+	}
 }
 
 func (f *following) add(wanted *Entry, listed *listing.Set) {
+	if f.Behaviour < book.VenueBehaviour {
+		wanted = wanted.withoutRules() // they follow when the behaviour is raised
+	}
 	h, by := f.histories[wanted.Key], byStart
 	if old, signalled := f.before(wanted.Key); signalled && old == nil {
 		by = bySIGHUP

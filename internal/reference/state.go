@@ -14,6 +14,8 @@ type State struct {
 	*Data
 	// Revision is the market's when the reading began.
 	Revision uint64
+	// Behaviour is the version of the rules in force.
+	Behaviour int
 	// Managed is false while the rules in force are too old for reference data.
 	Managed bool
 	// Opened is false until the market has opened for the first time today.
@@ -51,8 +53,11 @@ func (look Look) Pieces(count func(*book.Market) int, each func(m *book.Market, 
 
 // copied is what the loop copies of a market. It is decoded afterwards.
 type copied struct {
+	calendars    []book.Calendar
 	instruments  []book.InstrumentEntry
+	rules        []book.InstrumentRules // by index in instruments
 	participants []book.ParticipantEntry
+	limits       []book.ParticipantLimits // by index in participants
 	sessions     []book.SessionEntry
 	orders       []int // by index in sessions
 	operators    []book.OperatorSpec
@@ -68,6 +73,7 @@ func Read(look Look, currency string, other *Data) (*State, error) {
 	var c copied
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
+		s.Behaviour, c.calendars = m.Behaviour(), m.Calendars()
 		s.Opened = m.Phase() != 0 && m.Phase() != 'O'
 		c.operators = append(c.operators, m.Operators()...)
 		if schedule, _, decided := m.Schedule(); decided {
@@ -80,10 +86,10 @@ func Read(look Look, currency string, other *Data) (*State, error) {
 		}
 	}
 	pieces((*book.Market).NumInstruments, func(m *book.Market, n uint16) {
-		c.instruments = append(c.instruments, m.InstrumentEntry(n))
+		c.instruments, c.rules = append(c.instruments, m.InstrumentEntry(n)), append(c.rules, m.InstrumentRules(n))
 	})
 	pieces((*book.Market).NumParticipants, func(m *book.Market, n uint16) {
-		c.participants = append(c.participants, m.ParticipantEntry(n))
+		c.participants, c.limits = append(c.participants, m.ParticipantEntry(n)), append(c.limits, m.Exposure(n).ParticipantLimits)
 	})
 	pieces((*book.Market).NumSessions, func(m *book.Market, n uint16) {
 		c.sessions, c.orders = append(c.sessions, m.SessionEntry(n)), append(c.orders, int(m.Session(n).OpenOrders))
@@ -101,7 +107,10 @@ func (s *State) decode(c *copied) error {
 	for k := range s.has {
 		s.has[k] = true
 	}
-	for _, in := range c.instruments {
+	for _, calendar := range c.calendars {
+		s.put(newEntry(config.CalendarOf(calendar)))
+	}
+	for i, in := range c.instruments {
 		if in.Retired {
 			continue
 		}
@@ -109,11 +118,11 @@ func (s *State) decode(c *copied) error {
 		if in.PendingTick != 0 { // what waits for the next day counts as set
 			s.inForce[in.Name], t.Tick, t.Lot = t, in.PendingTick, in.PendingLot
 		}
-		s.put(instrumentEntry(t))
+		s.put(instrumentEntry(t, c.rules[i].Calendar, c.rules[i].InstrumentLimits))
 	}
-	for _, p := range c.participants {
+	for i, p := range c.participants {
 		if !p.Retired {
-			s.put(newEntry(participant{p.Name, p.Group}))
+			s.put(newEntry(participant{p.Name, p.Group, config.ParticipantLimitsOf(c.limits[i])}))
 		}
 	}
 	for i, session := range c.sessions {
@@ -178,7 +187,7 @@ func (s *State) decodeSession(e book.SessionEntry, orders int) error {
 }
 
 // keysWithHistory lists the entries whose histories can matter. Of an instrument or a participant
-// it matters only whether it was removed.
+// it matters only whether it or its rules were removed.
 func (s *State) keysWithHistory(other *Data) []Key {
 	keys := []Key{{Kind: Schedule}}
 	for _, e := range s.ShutOut {
@@ -189,7 +198,7 @@ func (s *State) keysWithHistory(other *Data) []Key {
 			keys = append(keys, s.entries[k][i].Key)
 		}
 		for _, e := range other.entries[k] {
-			if s.Entry(e.Key) == nil {
+			if have := s.Entry(e.Key); have == nil || e.hasRules() && !have.hasRules() {
 				keys = append(keys, e.Key)
 			}
 		}
@@ -218,6 +227,9 @@ func (e *Entry) record(op book.Op) book.Record {
 		e = Blank(e.Key)
 	}
 	switch v := e.value.(type) {
+	case config.Calendar:
+		k, _ := v.Book() // a removal has only the name
+		return book.CalendarChange{Op: op, Calendar: k}
 	case config.Instrument:
 		t := e.terms
 		return book.InstrumentChange{Op: op, InstrumentSpec: book.InstrumentSpec{Name: e.Name, Symbol: t.OnFeed(),

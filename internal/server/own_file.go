@@ -229,7 +229,7 @@ func differencesOf(state *reference.State, file *reference.Data, planned []refer
 	}
 	for _, c := range state.Differences(file) {
 		undecided := c.Kind == reference.Schedule && c.From == nil // the leader is about to propose it
-		if !followed[c.Key] && !undecided && (state.Managed || c.Kind == reference.Instrument || c.To == nil) {
+		if !followed[c.Key] && !undecided && (state.Managed || c.Kind == reference.Instrument || c.To == nil || c.Problem != nil) {
 			all = append(all, c.Difference())
 		}
 	}

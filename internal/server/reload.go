@@ -73,6 +73,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	if r.managed() { // a restart would change no more than this does
 		next.Instruments, next.Participants, next.ParticipantGroups = fresh.Instruments, fresh.Participants, fresh.ParticipantGroups
 		next.FIXSessions, next.OUCHAccounts = fresh.FIXSessions, fresh.OUCHAccounts
+		next.Calendars, next.ParticipantLimits = fresh.Calendars, fresh.ParticipantLimits
 	}
 	r.file.reloaded(fresh)
 	r.twins.reloaded(next.SharedSettings())

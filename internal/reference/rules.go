@@ -1,0 +1,121 @@
+package reference
+
+import (
+	"cmp"
+	"fmt"
+
+	"exchange/book"
+	"exchange/internal/cli/spelling"
+	"exchange/internal/config"
+)
+
+// An instrument's calendar and limits, and a participant's limits, are the entry's rules. They are
+// settings like any other, but the book takes them in a record of their own, and only from
+// book.VenueBehaviour on.
+
+// errRulesTooOld is the Problem of a change that the behaviour in force cannot make.
+var errRulesTooOld = fmt.Errorf("calendars and limits need behaviour %d on all replicas; try again when exchange status shows it",
+	book.VenueBehaviour)
+
+// rules returns the record with the entry's rules; nil: its kind has none. An instrument must have
+// been resolved.
+func (e *Entry) rules() book.Record {
+	switch v := e.value.(type) {
+	case config.Instrument:
+		limits, _ := v.InstrumentRules.Book(e.terms.Decimals) // checked by resolve
+		return book.InstrumentRules{Name: e.Name, Calendar: v.Calendar, InstrumentLimits: limits}
+	case participant:
+		limits, _ := v.ParticipantLimits.Book() // checked with the file, or by With
+		return book.ParticipantRules{Name: e.Name, ParticipantLimits: limits}
+	}
+	return nil
+}
+
+// hasRules tells whether any of the entry's rules is written.
+func (e *Entry) hasRules() bool {
+	switch v := e.value.(type) {
+	case config.Instrument:
+		return v.InstrumentRules != config.InstrumentRules{}
+	case participant:
+		return v.ParticipantLimits != config.ParticipantLimits{}
+	}
+	return false
+}
+
+func (e *Entry) withoutRules() *Entry { return e.withRulesOf(Blank(e.Key)) }
+
+// withRulesOf returns the entry with the rules of another one of its kind.
+func (e *Entry) withRulesOf(other *Entry) *Entry {
+	switch v := e.value.(type) {
+	case config.Instrument:
+		v.InstrumentRules = other.value.(config.Instrument).InstrumentRules
+		with := newEntry(v)
+		with.terms = e.terms
+		return with
+	case participant:
+		v.ParticipantLimits = other.value.(participant).ParticipantLimits
+		return newEntry(v)
+	}
+	return e
+}
+
+// changesRules tells whether the change needs the record of the entry's rules.
+func (c *Change) changesRules() bool {
+	return c.To != nil && c.To.rules() != cmp.Or(c.From, Blank(c.Key)).rules()
+}
+
+// OnlyAddsRules tells whether the change is what is left of an addition whose leader died between
+// the two records.
+func (c *Change) OnlyAddsRules() bool { return c.To != nil && equal(c.From, c.To.withoutRules()) }
+
+// checkCalendar checks that an instrument's calendar is among all entries.
+func (s *State) checkCalendar(e *Entry, all map[Key]*Entry) error {
+	switch calendar := (Key{Calendar, e.Settings["calendar"]}); {
+	case calendar.Name == "" || all[calendar] != nil:
+		return nil
+	case s.Entry(calendar) != nil:
+		return fmt.Errorf("%v would be removed, but %v follows it; change that instrument too", calendar, e.Key)
+	default:
+		return fmt.Errorf("%v: %v is not known%s", e.Key, calendar,
+			cmp.Or(spelling.Hint(calendar.Name, Names(s.entries[Calendar])), "; add it with exchange admin calendar add"))
+	}
+}
+
+// afterwards finds entries as they are after changes; nil: there is none.
+func (s *State) afterwards(changes []Change) func(Key) *Entry {
+	changed := map[Key]*Entry{}
+	for _, c := range changes {
+		changed[c.Key] = c.To
+	}
+	return func(key Key) *Entry {
+		if e, changes := changed[key]; changes {
+			return e
+		}
+		return s.Entry(key)
+	}
+}
+
+// Timetable is an instrument's calendar and the market's schedule.
+type Timetable struct {
+	Symbol   string
+	Calendar config.Calendar
+	Day      config.Day
+}
+
+// NewTimetables lists the listed instruments that follow another calendar or schedule after the
+// changes.
+func (s *State) NewTimetables(changes []Change) (all []Timetable) {
+	after, schedule := s.afterwards(changes), Key{Kind: Schedule}
+	day := cmp.Or(after(schedule), Blank(schedule))
+	for _, old := range s.entries[Instrument] {
+		in := after(old.Key)
+		if in == nil {
+			continue
+		}
+		calendar := after(Key{Calendar, in.Settings["calendar"]})
+		if calendar != nil && (calendar != s.Entry(Key{Calendar, old.Settings["calendar"]}) || after(schedule) != s.Entry(schedule)) {
+			all = append(all, Timetable{in.Name, calendar.value.(config.Calendar), day.value.(config.Day)})
+		}
+	}
+	return all
+}
