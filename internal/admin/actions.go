@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/cli/spelling"
 	"exchange/internal/cli/textfile"
 )
 
@@ -211,10 +210,8 @@ func cancelOrders(m *book.Market, request url.Values) (c book.Command, err error
 	default:
 		err = errors.New("name a participant, a session or a symbol")
 	}
-	if number, listed := m.InstrumentBySymbol(symbol); listed {
-		c.Instrument = number
-	} else if symbol != "" && err == nil {
-		err = fmt.Errorf("symbol %q is not listed%s", symbol, spelling.Hint(symbol, symbols(m)))
+	if symbol != "" && err == nil {
+		c.Instrument, err = knownInstrument(m, symbol)
 	}
 	return c, err
 }

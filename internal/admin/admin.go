@@ -91,6 +91,9 @@ type Replica interface {
 	Edit() (Editor, error)
 	// HandOver returns when the leader has stepped down for a replica; 0: for any.
 	HandOver(to int) (*Handover, error)
+	// ReplayDay executes the stored commands of a session of the feed again, and gives visit the
+	// market and the events after each. It may take minutes.
+	ReplayDay(session string, visit func(*book.Market, []book.Event)) error
 	// NewRequest returns an id that no other request has. It is not 0.
 	NewRequest() uint64
 	// Outdated names the replicas that may not know the newest behaviour.

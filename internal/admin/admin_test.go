@@ -17,6 +17,7 @@ type oneMarket struct {
 	losesLead bool
 	// recordsLeft is after how many records of an Editor the lead is lost; 0: never.
 	recordsLeft int
+	log         []book.Command
 }
 
 func emptyMarket(behaviour byte) *oneMarket {
@@ -43,6 +44,11 @@ func (r *oneMarket) apply(commands ...book.Command) {
 	for i := range commands {
 		r.Apply(&commands[i], nil)
 	}
+}
+
+func (r *oneMarket) Apply(c *book.Command, events []book.Event) []book.Event {
+	r.log = append(r.log, *c)
+	return r.Market.Apply(c, events)
 }
 
 func (r *oneMarket) Config() *config.Config          { return &r.cfg }

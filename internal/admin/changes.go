@@ -270,7 +270,7 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 	}
 	if err == nil {
 		e.answer.Warnings = append(e.answer.Warnings, e.Config().LogonWarnings(reference.Logons(planned))...)
-		err = e.preview(planned)
+		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)))
 	}
 	if n := int64(e.answer.Orders); n > 0 {
 		e.answer.NeedsYes = strings.TrimSuffix(orders(n)+" would end, and "+e.answer.NeedsYes, ", and ")
@@ -311,8 +311,10 @@ func (e *edit) decide(planned []reference.Change) error {
 		var records []book.Record
 		var ofChanges []int // indexes in records
 		for _, c := range batch {
-			if records = append(records, c.Records()...); c.Action() != "" {
-				ofChanges = append(ofChanges, len(records)-1)
+			for _, record := range c.Records() {
+				if records = append(records, record); record == c.Record() {
+					ofChanges = append(ofChanges, len(records)-1)
+				}
 			}
 		}
 		events, err := e.editor.Decide(records)

@@ -29,16 +29,27 @@ type group struct {
 }
 
 var groups = []group{
+	{kind: reference.Calendar, short: "Set the times of trading days", one: "a calendar", name: "MAIN",
+		add: "MAIN --opening-call 08:50 --continuous 09:00 --closing-call 17:30 --close 17:35 --weekdays Mon-Fri\n" +
+			"SHORT --every 5m --opening-call 0s --continuous 30s --closing-call 4m --close 4m30s",
+		change:     "MAIN --holidays 2027-01-01,2027-03-26",
+		changeHelp: "The change holds at once: the calendar's instruments go to the phase that is due by it. --holidays replaces the whole list.",
+		removal:    "No instrument may follow it.",
+		columns:    []string{"name", "every", "opening_call", "continuous", "closing_call", "close", "weekdays", "holidays"}},
 	{kind: reference.Instrument, short: "Add, change and remove instruments", one: "an instrument", name: "XYZ",
-		add: "XYZ --tick 0.01 --lot 1\nBTC-USD --tick 0.01 --lot 0.00001 --reference-price 65000", change: "XYZ --tick 0.05 --lot 100",
-		changeHelp: "A new tick or lot holds at once if the book is empty, and otherwise from the next day. Orders that do not fit then are cancelled.",
-		removal:    "Its open orders are cancelled with reports.",
-		columns:    []string{"symbol", "tick", "lot", "reference_price", "state", "orders", "pending"}},
+		add:    "XYZ --tick 0.01 --lot 1\nBTC-USD --tick 0.01 --lot 0.00001 --reference-price 65000",
+		change: "XYZ --tick 0.05 --lot 100\nXYZ --calendar MAIN --collar 10% --max-value 1000000 --dynamic-corridor 2%",
+		changeHelp: "A new tick or lot holds at once if the book is empty, and otherwise from the next day. Orders that do not fit then are cancelled.\n" +
+			"A calendar and limits hold at once. New limits leave open orders alone.",
+		removal: "Its open orders are cancelled with reports.",
+		columns: []string{"symbol", "tick", "lot", "reference_price", "state", "phase", "orders", "pending",
+			"calendar", "max_qty", "max_value", "collar", "collar_ticks", "dynamic_corridor", "static_corridor", "wide_corridor"}},
 	{kind: reference.Participant, short: "Admit and remove trading firms", one: "a participant", add: "FIRM3", name: "FIRM3",
-		change:     "FIRM3 --group BANK",
-		changeHelp: "To refuse a participant's orders, use exchange admin block.",
+		change:     "FIRM3 --group BANK\nFIRM3 --max-open-value 5000000 --max-position 100000",
+		changeHelp: "New limits hold at once, and leave open orders alone. To refuse a participant's orders, use exchange admin block.",
 		removal:    "Its sessions and accounts are removed too, and its open orders are cancelled with reports.",
-		columns:    []string{"name", "group", "sessions", "blocked"}},
+		columns: []string{"name", "group", "sessions", "blocked",
+			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second"}},
 	{kind: reference.Session, short: "Admit, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",
 		add:        "CLIENT3 --participant FIRM1 --may-reset --generate-password\n'CLIENT4>EXCHANGE' --participant FIRM1 --drop-copy --ask-password",
 		change:     "CLIENT3 --generate-password\nCLIENT3 --networks 192.0.2.0/24,198.51.100.7 --cancel-on-disconnect=false",
@@ -63,6 +74,9 @@ func GroupHelp(word string) string {
 		if g.kind.String() == word {
 			return g.short
 		}
+	}
+	if word == "trade" {
+		return "List, cancel and correct the day's trades"
 	}
 	return "Show and change when days begin"
 }
@@ -267,7 +281,7 @@ func put(s *reference.State, key reference.Key, settings map[string]string, adds
 		return nil, fmt.Errorf("%v needs a tick, like --tick 0.01", key)
 	}
 	changes := s.Differences(reference.NewData(s.AsPair(to)))
-	if adds && len(changes) > 0 && changes[0].From != nil {
+	if adds && len(changes) > 0 && changes[0].From != nil && !changes[0].OnlyAddsRules() {
 		return nil, fmt.Errorf("%v exists already, with other settings or another password; use exchange admin %v change", key, key.Kind)
 	}
 	return changes, nil

@@ -74,7 +74,7 @@ func planApply(request url.Values) (plan, error) {
 
 var importInstruments = changing(Operation{
 	Name: "instrument import", Short: "Add and change instruments from a CSV file",
-	Long: `The file has a header with symbol and tick, and may have lot, reference_price, base, quote, feed_symbol, price_decimals and quantity_decimals. It may
+	Long: `The file has a header with symbol and tick, and may have lot, reference_price, base, quote, feed_symbol, price_decimals, quantity_decimals, calendar and the limits. It may
 be saved by any spreadsheet: with commas, semicolons or tabs, decimal commas, and UTF-8 or UTF-16. An empty cell keeps the value of a listed
 instrument. Nothing is removed, and one wrong row refuses the whole file.`,
 	Example:    "  exchange admin instrument import instruments.csv --dry-run\n  exchange admin instrument import instruments.csv",
@@ -100,7 +100,7 @@ func (e *Export) Print(out io.Writer) { fmt.Fprint(out, e.File) }
 
 var export = &Operation{
 	Name: "export", Short: "Print the reference data as a file for apply",
-	Long: `Prints the instruments, participants, sessions, accounts, operators and the schedule in the form of the configuration. The text has the hashes of
+	Long: `Prints the calendars, instruments, participants, sessions, accounts, operators and the schedule in the form of the configuration. The text has the hashes of
 the passwords: keep it as secret as a configuration.`,
 	Example:  "  exchange admin export\n  (umask 077; exchange admin export -c replica-1.toml > venue.toml)",
 	ReadOnly: true, Schema: "exchange.export/v1", NewAnswer: func() Answer { return new(Export) },

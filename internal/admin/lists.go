@@ -124,6 +124,9 @@ func (r row) addMarket(m *book.Market, key reference.Key) {
 	case reference.Instrument:
 		if n, listed := m.InstrumentBySymbol(key.Name); listed {
 			r["state"], r["orders"] = string(m.Instrument(n).State), m.OpenOrders(n)
+			if m.PhaseStatus(n).Phase != book.PhaseContinuous || r["calendar"] != nil {
+				r["phase"] = describePhase(m, n)
+			}
 		}
 	case reference.Participant:
 		n, _ := m.ParticipantByName(key.Name)

@@ -25,6 +25,8 @@ type MarketAnswer struct {
 	FeedSession string `json:"feed_session"`
 	// Halted: the whole market is halted.
 	Halted bool `json:"halted"`
+	// TradingPhase describes the instrument's phase, like "continuous" or "opening call".
+	TradingPhase string `json:"trading_phase,omitempty"`
 
 	text func(*MarketAnswer) string
 }
@@ -53,10 +55,15 @@ func market(o Operation, text func(*MarketAnswer) string) *Operation {
 // change has the leader propose commands, and waits until the market has reached the wanted state.
 // The answer includes the state of the instrument, if a symbol is given.
 func change(r Replica, symbol string, commands func(*book.Market) ([]book.Command, error),
-	reached func(*book.Market) bool) (a *MarketAnswer, err error) {
+	reached func(*book.Market) bool) (*MarketAnswer, error) {
 	if err := r.Propose(commands); err != nil {
 		return nil, err
 	}
+	return awaitMarket(r, symbol, reached)
+}
+
+// awaitMarket is the second half of change.
+func awaitMarket(r Replica, symbol string, reached func(*book.Market) bool) (a *MarketAnswer, err error) {
 	err = await(r, func(m *book.Market, leads bool) bool {
 		if !reached(m) {
 			return !leads
@@ -64,7 +71,7 @@ func change(r Replica, symbol string, commands func(*book.Market) ([]book.Comman
 		a = &MarketAnswer{Phase: string(m.Phase()), Symbol: symbol, FeedNumber: m.NextFeedSeq() - 1,
 			FeedSession: r.FeedSession()}
 		if number, listed := m.InstrumentBySymbol(symbol); listed {
-			a.State = string(m.Instrument(number).State)
+			a.State, a.TradingPhase = string(m.Instrument(number).State), describePhase(m, number)
 		}
 		a.Halted = m.Halted()
 		return true
@@ -188,6 +195,9 @@ func tradingState(a *MarketAnswer) string {
 	what := cmp.Or(a.Symbol, "the market")
 	if a.State == "H" || a.Halted {
 		return what + " is halted: orders can be cancelled, and no others are taken"
+	}
+	if a.TradingPhase != "" && a.TradingPhase != book.PhaseContinuous.String() {
+		return what + ": " + a.TradingPhase
 	}
 	return what + " trades"
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // Operations is the table of all operations.
-var Operations = slices.Concat(marketOperations, keyOperations, fundsOperations, referenceOperations())
+var Operations = slices.Concat(marketOperations, tradingDayOperations, keyOperations, fundsOperations, referenceOperations())
 
 var marketOperations = []*Operation{
 	Switchover,

@@ -97,7 +97,10 @@ func (l *line) failed(err error) error {
 }
 
 // tooOld is the refusal of something that needs the rules for reference data.
-func tooOld(r Replica, what string) error {
+func tooOld(r Replica, what string) error { return tooOldFor(r, what, book.ReferenceBehaviour) }
+
+// tooOldFor is the refusal of something that needs a behaviour.
+func tooOldFor(r Replica, what string, behaviour int) error {
 	return fmt.Errorf("%s needs behaviour %d on all replicas (%s); try again when exchange status shows it",
-		what, book.ReferenceBehaviour, r.Outdated())
+		what, behaviour, r.Outdated())
 }

@@ -24,6 +24,7 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 //	$ file NAME [OTHER OLD NEW …]  a file: the lines with "|", or another one with words replaced
 //	$ start N NAME, $ sighup N NAME  replica N reads the file; its differences follow
 //	$ open, $ order SESSION SYMBOL TICKS LOTS  the market opens; a good-till-cancelled order to buy
+//	$ sell SESSION SYMBOL TICKS LOTS  the same, to sell
 //	$ old SESSION PARTICIPANT      a FIX session as older rules have added it, without settings
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
@@ -98,7 +99,9 @@ func (s *story) step(verb string, args []string) string {
 	case "open":
 		s.r.apply(book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
 	case "order":
-		s.order(args[0], args[1], s.number(args[2]), s.number(args[3]))
+		s.order(args[0], args[1], book.Buy, s.number(args[2]), s.number(args[3]))
+	case "sell":
+		s.order(args[0], args[1], book.Sell, s.number(args[2]), s.number(args[3]))
 	case "old":
 		s.r.apply(book.Command{Kind: book.AddParticipant, ClientID: idOf(args[1])},
 			book.Command{Kind: book.AddSession, ClientID: idOf(args[0]), OrigID: idOf(args[1]), Protocol: book.FIX})
@@ -126,19 +129,22 @@ func (s *story) number(text string) int {
 	return n
 }
 
-func (s *story) order(name, symbol string, ticks, lots int) {
+func (s *story) order(name, symbol string, side book.Side, ticks, lots int) {
+	before := s.r.Resting()
+	if s.enter(name, symbol, side, ticks, lots); s.r.Resting() != before+1 {
+		s.t.Fatalf("the order of %s in %s does not rest", name, symbol)
+	}
+}
+
+func (s *story) enter(name, symbol string, side book.Side, ticks, lots int) {
 	session, _ := s.r.SessionByName(name)
 	instrument, _ := s.r.InstrumentBySymbol(symbol)
 	if !s.r.Session(session).Connected {
 		s.r.apply(book.Command{Kind: book.Logon, Session: session, InSeq: s.r.Session(session).NextIn, Seconds: 30, Protocol: book.FIX})
 	}
-	before := s.r.Resting()
 	s.r.apply(book.Command{Kind: book.Enter, Session: session, Epoch: s.r.Session(session).Epoch,
 		InSeq: s.r.Session(session).NextIn, Instrument: instrument,
-		Side: book.Buy, Type: book.Limit, TIF: book.GoodTillCancel, Price: int64(ticks), Qty: int64(lots), ClientID: idOf(fmt.Sprint(s.r.Index()))})
-	if s.r.Resting() != before+1 {
-		s.t.Fatalf("the order of %s in %s does not rest", name, symbol)
-	}
+		Side: side, Type: book.Limit, TIF: book.GoodTillCancel, Price: int64(ticks), Qty: int64(lots), ClientID: idOf(fmt.Sprint(s.r.Index()))})
 }
 
 // ask serves a request. The answer of an export is the file "export" too.

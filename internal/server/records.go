@@ -10,7 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/book"
 	"exchange/consensus/replica"
+	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/records"
 
@@ -164,4 +166,27 @@ func (k *keptRecords) metrics() []metric {
 			"When the oldest day of records is removed for its age, since the Unix epoch.", s.NextRemoval.Unix()))
 	}
 	return all
+}
+
+// ReplayDay reads this replica's own records.
+func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Event)) error {
+	cfg := o.r.cfg
+	if cfg.JournalDir() == "" {
+		return fmt.Errorf("with durability %s there is no journal", cfg.Durability)
+	}
+	reader, err := records.Open([]string{cfg.JournalDir()}, records.Options{Limits: new(cfg.BookLimits())})
+	if err != nil {
+		return err
+	}
+	result, err := reader.Replay(context.Background(), records.Span{Session: session},
+		records.Visitor{Step: func(s *records.Step) error {
+			if visit(s.Market, s.Events); o.r.loop.Stopping() {
+				return admin.ErrStopping
+			}
+			return nil
+		}})
+	if err == nil && len(result.Missing) > 0 {
+		err = fmt.Errorf("replica %d: %v. Let a replica with the whole day lead: exchange admin switchover", cfg.ID, result.Missing[0])
+	}
+	return err
 }

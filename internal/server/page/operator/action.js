@@ -7,7 +7,8 @@ import { count, element, id } from './table.js';
 const shownChanges = 200;
 // unasked are set by the page or the replica. All but the main fields of a long form are folded.
 const unasked = ['operator', 'dry_run', 'yes', 'password_hash'];
-const main = ['symbol', 'name', 'tick', 'lot', 'reference_price', 'participant', 'password', 'generate_password', 'cancel_on_disconnect'];
+const main = ['symbol', 'name', 'tick', 'lot', 'reference_price', 'participant', 'password', 'generate_password', 'cancel_on_disconnect',
+  'calendar', 'collar', 'max_qty', 'max_value', 'opening_call', 'continuous', 'closing_call', 'close', 'weekdays', 'holidays'];
 const longForm = 7;
 
 let operations;
@@ -85,7 +86,8 @@ function describeChange(c) {
 }
 
 function describe(answer) {
-  if (!('changes' in answer)) return ['Done.', answer.orders !== undefined && `Cancelled orders: ${count(answer.orders)}`].filter(Boolean).join('\n');
+  if ('repeated' in answer) return answer.text; // of a trade
+  if (!('changes' in answer)) return ['Done.', answer.trading_phase && `The phase is: ${answer.trading_phase}`, answer.orders !== undefined && `Cancelled orders: ${count(answer.orders)}`].filter(Boolean).join('\n');
   const changes = answer.changes ?? [];
   const more = changes.length - shownChanges;
   return [
@@ -113,7 +115,7 @@ async function submit(event) {
     const answer = await post(action.path, values, file);
     if (action !== current) return;
     Object.assign(action, { previewed: preview, needsYes: Boolean(answer.needs_yes) });
-    show(describe(answer), preview && answer.changes?.length ? 'Carry out' : undefined);
+    show(describe(answer), preview && (answer.changes?.length || (answer.trade && !answer.repeated)) ? 'Carry out' : undefined);
     id('action-close').focus();
   } catch (error) {
     if (action !== current) return;

@@ -1,5 +1,5 @@
-// The lists of sessions, participants, instruments, operators and actions. One is shown at a time;
-// the page's address says which.
+// The lists of reference data, trades and actions. One is shown at a time; the page's address says
+// which.
 
 import { openAction } from './action.js';
 import { get } from './request.js';
@@ -11,6 +11,8 @@ const act = (label, path, fixed, present) => button(label, () => openAction(`/v1
 const edits = (kind, key, row) => [act('Change', `${kind}/change`, { [key]: row[key] }, row), act('Remove', `${kind}/remove`, { [key]: row[key] })];
 const setting = (title, key, className) => [title, (row) => row[key], className];
 const figure = (title, key) => [title, (row) => count(row[key]), 'number'];
+const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_)|_corridor$/.test(key))
+  .map(([key, value]) => `${key.replaceAll('_', ' ')} ${value}`).join(', ');
 
 const sessions = (title, kind) => ({
   title, path: `${kind}/list`, rows: (answer) => answer[`${kind}s`], actions: [['Add', `${kind}/add`]],
@@ -27,7 +29,8 @@ const lists = {
   accounts: sessions('OUCH accounts', 'account'),
   participants: {
     title: 'Participants', path: 'participant/list', rows: (answer) => answer.participants, actions: [['Add', 'participant/add']],
-    columns: [setting('Name', 'name'), setting('Group', 'group'), ['State', (p) => (p.blocked ? 'blocked' : 'may trade')], figure('Sessions', 'sessions')],
+    columns: [setting('Name', 'name'), setting('Group', 'group'), ['State', (p) => (p.blocked ? 'blocked' : 'may trade')], figure('Sessions', 'sessions'),
+      ['Limits', limits, 'long']],
     buttons: (p) => [
       p.blocked ? act('Unblock', 'unblock', { participant: p.name }) : act('Block', 'block', { participant: p.name }),
       act('Cancel orders', 'cancel-orders', { participant: p.name }), ...edits('participant', 'name', p),
@@ -38,12 +41,30 @@ const lists = {
     actions: [['Add', 'instrument/add'], ['Import CSV', 'instrument/import']],
     columns: [
       setting('Symbol', 'symbol'), setting('Tick', 'tick', 'number'), setting('Lot', 'lot', 'number'), setting('Reference price', 'reference_price', 'number'),
-      figure('Open orders', 'orders'), ['State', (i) => [i.state === 'H' ? 'halted' : 'trading', i.pending].filter(Boolean).join('; '), 'long'],
+      figure('Open orders', 'orders'), ['State', (i) => [i.state === 'H' ? 'halted' : !i.phase && 'trading', i.phase, i.pending].filter(Boolean).join('; '), 'long'],
+      ['Calendar and limits', limits, 'long'],
     ],
     buttons: (i) => [
       i.state === 'H' ? act('Resume', 'resume', { symbol: i.symbol }) : act('Halt', 'halt', { symbol: i.symbol }),
-      act('Cancel orders', 'cancel-orders', { symbol: i.symbol }), ...edits('instrument', 'symbol', i),
+      act('Phase', 'phase', { symbol: i.symbol }), act('Cancel orders', 'cancel-orders', { symbol: i.symbol }), ...edits('instrument', 'symbol', i),
     ],
+  },
+  calendars: {
+    title: 'Calendars', path: 'calendar/list', rows: (answer) => answer.calendars, actions: [['Add', 'calendar/add']],
+    columns: [
+      setting('Name', 'name'), setting('Opening call', 'opening_call'), setting('Continuous', 'continuous'), setting('Closing call', 'closing_call'),
+      setting('Close', 'close'), ['Days', (c) => (c.every ? `every ${c.every}` : c.weekdays ?? 'all')], ['Holidays', (c) => c.holidays?.replaceAll(',', ', '), 'long'],
+    ],
+    buttons: (c) => edits('calendar', 'name', c),
+  },
+  trades: {
+    title: 'Trades', path: 'trade/list', rows: (answer) => answer.trades?.toReversed(),
+    actions: [['Cancel by number', 'trade/cancel'], ['Correct by number', 'trade/correct']],
+    columns: [
+      setting('Match', 'match', 'number'), ['Time (UTC)', (t) => time(t.time_ns)], setting('Symbol', 'symbol'), setting('Quantity', 'qty', 'number'),
+      setting('Price', 'price', 'number'), setting('Buyer', 'buyer'), setting('Seller', 'seller'), ['State', (t) => (t.cancelled ? 'cancelled' : '')],
+    ],
+    buttons: (t) => (t.cancelled ? [] : [act('Cancel', 'trade/cancel', { match: t.match }), act('Correct', 'trade/correct', { match: t.match }, t)]),
   },
   operators: {
     title: 'Operators', path: 'operator/list', rows: (answer) => answer.operators, actions: [['Add', 'operator/add']],

@@ -1,0 +1,153 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/cli/spelling"
+	"exchange/internal/listing"
+	"exchange/internal/reference"
+	"exchange/internal/schedule"
+)
+
+var tradingDayOperations = []*Operation{Phase, listTrades, CancelTrade, CorrectTrade, exposure}
+
+// Phase sets the phase of an instrument.
+var Phase = market(Operation{
+	Name: "phase", Short: "Begin a call in an instrument, end it with an auction, or close the instrument",
+	Long: `PHASE is one of:
+  call        orders are collected for an auction until you set another phase, or until the calendar's next time
+  continuous  a call ends with its auction, whatever the corridors say, and continuous trading begins
+  closed      a call ends with the closing auction; day orders end, and good-till orders stay
+The phase holds until the next time of the instrument's calendar. A halted instrument stays halted, and has no auction before it is resumed.`,
+	Example:    "  exchange admin phase ABC call\n  exchange admin phase ABC continuous\n  exchange admin phase ABC closed",
+	Parameters: []Parameter{{Key: "symbol"}, {Key: "phase", Usage: "call, continuous or closed"}},
+	Prepare:    checkPhase, Repeatable: true, Serve: servePhase,
+}, func(a *MarketAnswer) string {
+	if a.State == "H" {
+		return fmt.Sprintf("%s: %s; it is halted until exchange admin resume", a.Symbol, a.TradingPhase)
+	}
+	return a.Symbol + ": " + a.TradingPhase
+})
+
+func checkPhase(request url.Values) error {
+	if word := request.Get("phase"); !slices.Contains([]string{"call", "continuous", "closed"}, word) {
+		return fmt.Errorf("phase %q; choose call, continuous or closed", word)
+	}
+	return nil
+}
+
+// phaseFor is the phase that an operator's word asks for. An opening or closing call keeps its
+// kind, because on-open and on-close orders depend on it.
+func phaseFor(word string, now book.TradingPhase) book.TradingPhase {
+	switch {
+	case word == "continuous":
+		return book.PhaseContinuous
+	case word == "closed":
+		return book.PhaseClosed
+	case now == book.PhaseClosed:
+		return book.PhaseOpeningCall
+	case now == book.PhaseOpeningCall || now == book.PhaseClosingCall:
+		return now
+	}
+	return book.PhaseIntradayCall
+}
+
+func servePhase(r Replica, request url.Values) (any, error) {
+	if err := checkPhase(request); err != nil {
+		return nil, BadRequest{err}
+	}
+	editor, err := r.Edit()
+	if err != nil {
+		return nil, err
+	}
+	defer editor.Close()
+	symbol := request.Get("symbol")
+	if err := r.Propose(func(m *book.Market) ([]book.Command, error) {
+		number, err := knownInstrument(m, symbol)
+		if m.Behaviour() < book.VenueBehaviour {
+			err = tooOldFor(r, "a change of phase", book.VenueBehaviour)
+		}
+		to := phaseFor(request.Get("phase"), m.PhaseStatus(number).Phase)
+		return []book.Command{{Kind: book.SetPhase, Instrument: number, Code: byte(to)}}, err
+	}); err != nil {
+		return nil, err
+	}
+	// SetPhase has no answer, and its phase may not last. An empty note behind it changes nothing,
+	// and has an answer.
+	if _, err := editor.Decide([]book.Record{book.Note{Name: "phase"}}); err != nil {
+		return nil, err
+	}
+	return awaitMarket(r, symbol, func(m *book.Market) bool {
+		number, _ := m.InstrumentBySymbol(symbol)
+		return !m.PhaseStatus(number).Uncrossing
+	})
+}
+
+func knownInstrument(m *book.Market, symbol string) (uint16, error) {
+	if number, listed := m.InstrumentBySymbol(symbol); listed {
+		return number, nil
+	}
+	return 0, fmt.Errorf("symbol %q is not listed%s", symbol, cmp.Or(spelling.Hint(symbol, symbols(m)), "; see exchange admin instrument list"))
+}
+
+// termsOf gives what is needed to write an instrument's prices and quantities.
+func termsOf(m *book.Market, instrument uint16) listing.Terms {
+	return listing.Of(m.InstrumentEntry(instrument).InstrumentSpec)
+}
+
+// describePhase names an instrument's phase, and of a call the end and the indicative price.
+func describePhase(m *book.Market, instrument uint16) string {
+	s := m.PhaseStatus(instrument)
+	text := s.Phase.String()
+	switch {
+	case s.NeedsOperator:
+		text += " until an operator ends it"
+	case s.EndsAt > m.Time() && m.Instrument(instrument).State != 'H':
+		text += time.Unix(0, s.EndsAt).In(schedule.Zone(m)).Format(" until 15:04:05 MST")
+	}
+	if i, t := m.Indication(instrument), termsOf(m, instrument); s.Phase.IsCall() && i.Volume > 0 {
+		text += fmt.Sprintf(", %s would trade at %s", t.Quantity(i.Volume*t.Lot), t.Price(i.Price*t.Tick))
+	}
+	return text
+}
+
+// previewCloses asks for a yes if a new calendar or time zone closes an instrument that has orders.
+func (e *edit) previewCloses(all []reference.Timetable) error {
+	var closing []string
+	err := reference.Look(e.editor.Look).Pieces(func(*book.Market) int { return len(all) }, func(m *book.Market, i int) {
+		number, _ := m.InstrumentBySymbol(all[i].Symbol)
+		calendar, _ := all[i].Calendar.Book() // checked with the plan
+		zone, _ := schedule.LoadZone(all[i].Day.TimeZone)
+		if due, _ := calendar.PhaseAt(m.Time(), zone); due == book.PhaseClosed && m.PhaseStatus(number).Phase != due && m.OpenOrders(number) > 0 {
+			closing = append(closing, all[i].Symbol)
+		}
+	})
+	a := &e.answer
+	for _, t := range all {
+		if w := t.Calendar.Warning(t.Day); w != "" && !slices.Contains(a.Warnings, w) {
+			a.Warnings = append(a.Warnings, w)
+		}
+	}
+	if len(closing) > 0 {
+		a.NeedsYes = strings.TrimSuffix(inOneLine(closing)+" would close now, which ends the day orders, and "+a.NeedsYes, ", and ")
+	}
+	return err
+}
+
+// readVenue is Replica.Read for what needs book.VenueBehaviour.
+func readVenue(r Replica, f func(*book.Market) error) (err error) {
+	stopped := r.Read(func(m *book.Market, _ bool) {
+		if m.Behaviour() < book.VenueBehaviour {
+			err = tooOldFor(r, "this command", book.VenueBehaviour)
+		} else {
+			err = f(m)
+		}
+	})
+	return cmp.Or(stopped, err)
+}

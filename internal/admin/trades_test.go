@@ -1,0 +1,92 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/reference"
+)
+
+// ReplayDay executes all commands again, and gives those of the session.
+func (r *oneMarket) ReplayDay(session string, visit func(*book.Market, []book.Event)) error {
+	m := book.NewMarket(r.cfg.BookLimits())
+	var events []book.Event
+	for i := range r.log {
+		if events = m.Apply(&r.log[i], events[:0]); m.FeedSession() == session {
+			visit(m, events)
+		}
+	}
+	return nil
+}
+
+func TestTradesThatTheStateHasDropped(t *testing.T) {
+	r := emptyMarket(book.KnownBehaviour())
+	r.cfg.Limits.ClientIDs = 1 << 19
+	r.Market = book.NewMarket(r.cfg.BookLimits())
+	begun := r.log
+	r.log = nil
+	r.apply(begun...)
+	if _, err := Follow(r, reference.File{Replica: 1, Data: reference.OfConfig(new(config.Default()))}); err != nil {
+		t.Fatal(err)
+	}
+	s := &story{t: t, r: r}
+	s.step("open", nil)
+	trade := func(symbol string, ticks, lots int) {
+		s.order("CLIENT1>EXCHANGE", symbol, book.Buy, ticks, lots)
+		s.enter("CLIENT2>EXCHANGE", symbol, book.Sell, ticks, lots)
+	}
+	trade("ABC", 900, 1) // 1, the previous close
+	r.apply(NewDay("DAY2", false))
+	trade("ABC", 1000, 2)
+	trade("ABC", 2000, 3)
+	trade("ABC", 1100, 4)
+	s.order("CLIENT1>EXCHANGE", "DEF", book.Buy, 1, book.KeptTrades)
+	for range book.KeptTrades {
+		s.enter("CLIENT2>EXCHANGE", "DEF", book.Sell, 1, 1)
+	}
+	for _, step := range []struct{ request, says, statistics string }{
+		{"trade/cancel?match=1", "no trade of today", "3 trades, 1000 2000 1000 1100"},
+		{"trade/cancel?match=3", "trade 3 (3 ABC at 20.00, FIRM1 buys from FIRM2) is cancelled", "2 trades, 1000 1100 1000 1100"},
+		{"trade/cancel?match=3", "an earlier request", "2 trades, 1000 1100 1000 1100"},
+		{"trade/correct?match=2&price=12", "corrected to 2 at 12, as trade 131077", "2 trades, 1100 1200 1100 1200"},
+		{"trade/cancel?match=4", "is cancelled", "1 trades, 1200 1200 1200 1200"},
+		{"trade/cancel?match=131077", "is cancelled", "0 trades, 0 0 0 900"},
+	} {
+		said, d := s.ask(step.request, nil), r.Statistics(1)
+		if got := fmt.Sprintf("%d trades, %d %d %d %d", d.Trades, d.Open, d.High, d.Low, d.Last); !strings.Contains(said, step.says) || got != step.statistics {
+			t.Errorf("%s: %s; %s, want %q and %s", step.request, said, got, step.says, step.statistics)
+		}
+	}
+	if p := r.Position(1, 1); p.Net != 0 {
+		t.Errorf("the position is %+v", p)
+	}
+	if said := s.ask("trade/list?symbol=ABC", nil); strings.Count(said, "\n") != 2 {
+		t.Errorf("the kept trades of ABC are:\n%s", said)
+	}
+}
+
+// Under older rules a file's instruments are listed without their limits, which follow later.
+func TestLimitsWaitForTheirBehaviour(t *testing.T) {
+	s := &story{t: t, r: emptyMarket(book.ReferenceBehaviour), texts: map[string]string{"file": `
+		participants = ['F']
+		participant_limits.F.max_position = 7
+		calendars = [{name = 'K', continuous = '09:00', close = '17:00'}]
+		instruments = [{symbol = 'ABC', tick = '0.01', calendar = 'K', collar = '5%'}]`}}
+	if said := s.read(1, "file", false); strings.Count(said, "need behaviour 13") != 3 || s.r.NumInstruments() != 1 {
+		t.Errorf("%d instruments:\n%s", s.r.NumInstruments(), said)
+	}
+	for _, request := range []string{"phase?symbol=ABC&phase=call", "trade/cancel?match=1", "trade/list", "exposure?participant=F",
+		"instrument/change?symbol=ABC&max_qty=1", "calendar/add?name=N&continuous=09:00&close=17:00"} {
+		if said := s.ask(request, nil); !strings.Contains(said, "behaviour 13") {
+			t.Errorf("%s: %s", request, said)
+		}
+	}
+	s.r.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
+	said := s.read(1, "file", false)
+	if rules := s.r.InstrumentRules(1); strings.Contains(said, "differs") || rules.Calendar != "K" || rules.Collar != 500 || s.r.Exposure(1).MaxPosition != 7 {
+		t.Errorf("%+v:\n%s", rules, said)
+	}
+}
