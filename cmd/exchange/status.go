@@ -298,6 +298,7 @@ func printDay(out io.Writer, s cluster.Survey) {
 		if id == s.Leader || s.Leader == 0 {
 			fmt.Fprintf(out, "day: feed session %s\n", st.FeedSession)
 			printSchedule(out, st.Schedule, s)
+			printPhases(out, st.Phases)
 			if at := st.ContinuedAt; at != 0 && st.Wall-at < int64(24*time.Hour) {
 				fmt.Fprintln(out, folded(out, fmt.Sprintf("on %s the cluster continued from a backup, or from a replica that an operator chose: clients may have seen orders and numbers that were lost",
 					time.Unix(0, at).UTC().Format(time.DateTime+" MST"))))
@@ -323,6 +324,16 @@ func printFeed(out io.Writer, s cluster.Survey) {
 	}
 	if equalAt > 0 && !alarm {
 		fmt.Fprintf(out, "feeds are equal message by message at least up to %d\n", equalAt)
+	}
+}
+
+// printPhases counts the instruments by phase, unless all trade continuously.
+func printPhases(out io.Writer, p server.PhasesStatus) {
+	if text := p.String(); text != "" {
+		fmt.Fprintln(out, "instruments: "+text)
+	}
+	if p.NeedOperator > 0 {
+		fmt.Fprintln(out, colours(out).red(folded(out, p.Alarm()+"; "+server.StuckCallAdvice)))
 	}
 }
 

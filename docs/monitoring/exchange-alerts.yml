@@ -116,6 +116,12 @@ groups:
         annotations:
           summary: The file of replica {{ $labels.replica }} differs from the reference data in force in {{ $value }} entries.
           action: "`exchange status` names them. If the file is right, run `exchange admin apply FILE`. Otherwise put the output of `exchange admin export` into the file, or delete its reference data, and reload."
+      - alert: ExchangeCallNeedsOperator
+        expr: exchange_calls_needing_operator > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} instruments do not trade, because their auction price is beyond the wide corridor."
+          action: "`exchange admin instrument list` shows the price. Cancel wrong orders, and end the call with `exchange admin phase SYMBOL continuous` or `closed`."
       - alert: ExchangeClockOff
         expr: abs(exchange_peer_clock_offset_seconds) > 0.1
         for: 1m

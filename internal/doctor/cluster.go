@@ -57,6 +57,9 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		if r := s.Reference; r.Differences > 0 {
 			all = append(all, Check{name + " reference data", Warning, "its file differs: " + named(r.First, r.Differences), r.Advice})
 		}
+		if s.ID == s.Leader && s.Phases.NeedOperator > 0 {
+			all = append(all, Check{"calls", Warning, s.Phases.Alarm(), server.StuckCallAdvice})
+		}
 		if cfg.Provider == "shm" && startedIn(cfg.Dir, cfg.ID) && !startedIn(cfg.Dir, m.ID) {
 			all = append(all, Check{name + " dir", Problem, "it runs, but not in " + cfg.Dir,
 				"give all the same dir: with provider shm they find each other there"})

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"math/rand/v2"
 	"time"
 
 	"exchange/book"
@@ -22,6 +23,8 @@ type host struct {
 	limits book.Limits
 	// newest: a leader brings the newest rules into force before it takes orders.
 	newest bool
+	// secret decides the random ends of calls. It is not 0.
+	secret uint64
 	// ids says where older client ids are. With its Go, gateways cannot wait for them.
 	ids oldids.Options
 	// applied, if not nil, is told of each command that was applied.
@@ -32,5 +35,5 @@ type host struct {
 func (r *Replica) system() host {
 	r.time = newTimeOfDay(r.cfg)
 	return host{monotonic: monotonic, wall: r.time.now, agreed: r.time.agreed.Load, pause: time.Sleep,
-		limits: r.cfg.BookLimits(), ids: idsOnDisk(r.cfg)}
+		limits: r.cfg.BookLimits(), ids: idsOnDisk(r.cfg), secret: rand.Uint64() | 1}
 }

@@ -335,7 +335,7 @@ func (r *Replica) freshStatus() *Status {
 
 // publishStatus makes what the HTTP side reads. Only the loop calls it.
 func (r *Replica) publishStatus(now int64) {
-	r.statusWanted.Store(false)
+	r.phases.update(r.market, now, r.statusWanted.Swap(false))
 	n, on, kept := r.loop.Node().Status(), r.loop.Progress(), r.loop.Status()
 	incarnation, _ := r.loop.Incarnation()
 	m, sessions, connected := r.market, 0, 0
@@ -370,7 +370,7 @@ func (r *Replica) publishStatus(now int64) {
 		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
 		FeedSession: r.outbox.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
-		ContinuedAt: r.outbox.continuedAt(), Schedule: r.calendar.status(r.plan),
+		ContinuedAt: r.outbox.continuedAt(), Schedule: r.calendar.status(r.plan), Phases: r.phases.PhasesStatus,
 	}
 	for _, member := range r.cfg.Members {
 		if !member.Votes() {

@@ -28,6 +28,7 @@ type leadership struct {
 	takesFile, proposedFile bool
 	day                     dayWatch
 	founding                founding
+	phases                  phaseWatch
 	// changesDay: a NewDay is proposed and not applied. No client's command may come behind it
 	// until the new day has begun (book.Market.Opening).
 	changesDay bool
@@ -46,8 +47,11 @@ func (l *leadership) end(r *Replica) {
 	r.stopServingAsLeader()
 }
 
-// take gives the leader's own next command.
-func (l *leadership) take(r *Replica, c *book.Command) bool {
+// take gives the leader's own next command, for an entry that will have a time of day.
+func (l *leadership) take(r *Replica, wall int64, c *book.Command) bool {
+	if len(l.queue) == 0 && wall/phasesEvery != l.phases.looked {
+		l.watchPhases(r, wall)
+	}
 	if len(l.queue) == 0 {
 		return false
 	}

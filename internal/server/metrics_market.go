@@ -9,14 +9,14 @@ import (
 
 // marketMetrics has what the state machine counts, the same on all replicas.
 func marketMetrics(s *Status) []metric {
-	return []metric{
+	return append(s.Phases.metrics(),
 		counter("exchange_orders_total", "Orders accepted.", s.Orders),
 		counter("exchange_trades_total", "Trades.", s.Trades),
 		counter("exchange_traded_lots_total", "Lots traded.", s.Volume),
 		gauge("exchange_open_orders", "Orders that are open.", s.Resting),
 		gauge("exchange_sessions", "FIX sessions and OUCH accounts known.", s.Sessions),
 		gauge("exchange_sessions_connected", "Those of them with a connection.", s.Connected),
-	}
+	)
 }
 
 // rejections counts refused requests by reason. The loop counts, and anybody reads.

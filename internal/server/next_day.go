@@ -33,6 +33,7 @@ type dayWatch struct {
 type calendar struct {
 	of                calendarSource
 	nextDay, nextWeek int64 // nextDay 0: none
+	zone              *time.Location
 	unknownZone       error
 }
 
@@ -59,7 +60,7 @@ func (c *calendar) update(r *Replica) (changed bool) {
 	if planted("the schedule ignores summer time") {
 		zone = time.FixedZone(time.Unix(0, of.since).In(zone).Zone())
 	}
-	*c = calendar{of: of, unknownZone: err, nextWeek: schedule.NextWeek(of.Schedule, zone, of.began)}
+	*c = calendar{of: of, zone: zone, unknownZone: err, nextWeek: schedule.NextWeek(of.Schedule, zone, of.began)}
 	if of.began != 0 {
 		c.nextDay = schedule.NextDay(of.Schedule, zone, max(of.began, of.since))
 	}
@@ -120,6 +121,7 @@ func (l *leadership) beginDueDay(r *Replica, now int64) (busy bool) {
 		d.stuck = true
 		return false
 	}
+	l.closeBeforeDay(r)
 	l.queue = append(l.queue, admin.ScheduledDay(session))
 	return true
 }

@@ -54,6 +54,7 @@ type Replica struct {
 	orderTimes orderTimes
 	lastHour   lastHour
 	calendar   calendar // for the status
+	phases     countedPhases
 
 	// Shared.
 	time   *timeOfDay
@@ -357,6 +358,10 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	}
 	if c.Kind == book.RecordPart || c.Kind == book.ListInstrument {
 		r.leading.followListing(r, c, events)
+		r.leading.phases.looked = 0 // a new calendar holds before the next order
+	}
+	if c.Kind == book.SetPhase || c.Kind == book.CallTimer {
+		r.warnOfStuckCall(events)
 	}
 	if c.Kind == book.Operate || c.Kind == book.Tick || c.Kind == book.RecordPart {
 		r.sayOperated(events)
@@ -389,12 +394,13 @@ func (r *Replica) Follow(string) (keep bool) {
 // Propose encodes what waits, stamped with the leader's time: from here on, time is data.
 func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	r.sendRequests()
-	before, end := len(dst), len(dst)+room
+	before, end, wall := len(dst), len(dst)+room, r.host.wall()
 	closed := r.leading.changesDay || r.market.Opening() || r.leading.day.holdsOrders(r.host.wall)
 	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen+book.MaxAddedLen() <= end; n++ {
 		commands := r.taken[:]
-		if !r.leading.take(r, &commands[0]) {
-			if closed && !planted("records are taken while the day changes") || r.outbox.held.bytes >= heldAtMost(r.cfg) {
+		if !r.leading.take(r, wall, &commands[0]) {
+			if closed && !planted("records are taken while the day changes") || r.leading.phases.holdsOrders ||
+				r.outbox.held.bytes >= heldAtMost(r.cfg) {
 				break
 			}
 			if commands = r.takeClients(end - len(dst) - r.leading.records.reserved()); len(commands) == 0 {
@@ -402,7 +408,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			}
 		}
 		if n == 0 { // an entry's commands are sequenced at one moment
-			r.lastTime = max(r.lastTime, r.host.wall())
+			r.lastTime = max(r.lastTime, wall)
 		}
 		for i := range commands {
 			commands[i].Time = r.lastTime
@@ -426,7 +432,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 // not longer than it has to be.
 func long(c *book.Command) bool {
 	switch c.Kind {
-	case book.MassCancel, book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs:
+	case book.MassCancel, book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:
 		return true
 	case book.Status:
 		return c.Code == 'A'

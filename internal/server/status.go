@@ -106,6 +106,7 @@ type Status struct {
 	Records   *records.Status `json:"records,omitempty"`
 	Schedule  ScheduleStatus  `json:"schedule"`
 	Reference ReferenceStatus `json:"reference"`
+	Phases    PhasesStatus    `json:"phases,omitzero"`
 
 	// StateEqualAt is the last command at which this replica and all that answered had the same
 	// state; StateDiffer lists the replicas that had another at the last comparison: an alarm.

@@ -74,8 +74,9 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	r := &Replica{cfg: &cfg, log: c.Log, hashes: newHashRing(virtualHashes)}
 	r.host = host{
 		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, newest: c.Newest, applied: c.Applied, check: c.Check,
-		pause: func(time.Duration) { panic("server: invariant violated: a gateway blocks on a full queue") },
-		ids:   oldids.Options{Peers: []oldids.Peer{c.IDFile}, Go: func(work func()) { work() }},
+		secret: c.Incarnation<<8 | uint64(cfg.ID),
+		pause:  func(time.Duration) { panic("server: invariant violated: a gateway blocks on a full queue") },
+		ids:    oldids.Options{Peers: []oldids.Peer{c.IDFile}, Go: func(work func()) { work() }},
 	}
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
 	r.assemble()
@@ -249,7 +250,7 @@ func (v *Virtual) Operate(o *admin.Operation, request url.Values) error {
 // calledReplica is an admin.Replica whose loop stands still during the operation.
 type calledReplica struct{ operated }
 
-var errNotAwaited = errors.New("the decision is not awaited")
+var errNotAwaited = fmt.Errorf("the decision is not awaited: %w", admin.ErrUndecided)
 
 func (o calledReplica) Read(func(*book.Market, bool)) error { return errNotAwaited }
 
