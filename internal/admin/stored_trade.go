@@ -71,10 +71,10 @@ func (s *tradeSearch) found(e *book.Event) {
 	t, stored := &s.trade, &s.stored
 	t.Time, t.Instrument, t.Price, t.Qty = e.Time, e.Instrument, e.LastPrice, e.LastQty
 	t.OrderIDs[e.Side], t.Sessions[e.Side] = e.OrderID, e.Session
-	stored.Instrument, stored.TradePrice, stored.TradeQty = e.Instrument, e.LastPrice, e.LastQty
+	stored.Instrument, stored.TradePrice, stored.TradeQty, stored.Index = e.Instrument, e.LastPrice, e.LastQty, e.Index
 	if id := strings.TrimRight(string(e.ClientID[:]), "\x00"); e.Side == book.Buy {
-		stored.BuyOrder, stored.BuySession, stored.BuyClientID = e.OrderID, e.Session, id
+		stored.BuyOrder, stored.BuySession, stored.BuyClientID, stored.BuyReport = e.OrderID, e.Session, id, e.OutSeq
 	} else {
-		stored.SellOrder, stored.SellSession, stored.SellClientID = e.OrderID, e.Session, id
+		stored.SellOrder, stored.SellSession, stored.SellClientID, stored.SellReport = e.OrderID, e.Session, id, e.OutSeq
 	}
 }
