@@ -35,7 +35,7 @@ type LimitUse struct {
 	Used  string `json:"used,omitempty"`
 }
 
-// Position is the day's buys less its sells in an instrument, and the quantities of the open orders.
+// Position is the day's buys less its sells in an instrument, and the open quantities.
 type Position struct {
 	Symbol   string `json:"symbol"`
 	Net      string `json:"net"`

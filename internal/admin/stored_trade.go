@@ -19,7 +19,7 @@ type tradeSearch struct {
 	sums    []book.StoredTrade
 }
 
-// readStored takes step 1 for a trade that needs the records. Nobody else cancels a trade meanwhile.
+// readStored takes step 1 from the records. Nobody else cancels a trade meanwhile.
 func (e *tradeEdit) readStored() error {
 	s, session := tradeSearch{leftOut: map[uint64]bool{e.record.Match: true}, trade: book.Trade{Match: e.record.Match}}, ""
 	if err := e.editor.Look(func(m *book.Market) {

@@ -23,8 +23,8 @@ const (
 // phaseWatch is what a leader needs for that.
 type phaseWatch struct {
 	looked int64 // the time of day of the last look, in units of phasesEvery
-	// unconfirmed is since when a time of a calendar waits for the other replicas' clocks, monotonic
-	// ns; 0: none does. Clients' commands wait with it, for clocksPatience at most.
+	// unconfirmed is since when a time of a calendar waits for the other replicas' clocks,
+	// monotonic ns; 0: none does. Clients' commands wait with it, for clocksPatience at most.
 	unconfirmed int64
 	holdsOrders bool
 }
