@@ -12,6 +12,7 @@
 //	selection.go, query.go   what is asked for, and the replay that finds it
 //	party.go                 whose order an event is about, and its ids
 //	trade.go, event.go       the rows and their columns
+//	rows.go                  the same rows as JSON, for a reader that has its own replay
 //	totals.go                the sums of what was written
 //	life.go, words.go        the orders that an id names, and their events as sentences
 //	output.go                files that do not delay a replica's disk

@@ -136,6 +136,7 @@ func (s *step) events(row *event, wanted func(*book.Event) bool, f func(*event) 
 		*row = event{time: e.Time, feedSession: s.feedSession, kind: kind, symbol: in.Symbol, reason: e.ReasonText(in.Decimals),
 			decimals: in.Decimals, party: s.parties.of(e, session, s.execSuffix), feedSeq: e.FeedSeq}
 		s.describe(row, e, in)
+		s.at = i
 		if err := f(row); err != nil {
 			return err
 		}

@@ -137,8 +137,24 @@ type step struct {
 	parties   *parties
 	// feedSession and execSuffix are as clients saw them: a restore changes both.
 	feedSession, execSuffix string
+	// session and history are what those two were made from.
+	session string
+	history time.Time
 	// sessionsOfOrders has the resting orders while a day opens.
 	sessionsOfOrders map[uint64]uint16
+	// at is the index of the event that the present row is about.
+	at int
+}
+
+// enter makes a command the present one, and tells whether feedSession has changed.
+func (s *step) enter(next *records.Step) (renamed bool) {
+	s.Step = next
+	if renamed = next.Session != s.session || !next.History.Equal(s.history); renamed {
+		s.session, s.history = next.Session, next.History
+		s.feedSession, s.execSuffix = server.ServedAs(s.session, s.history), server.ExecIDSuffix(s.history)
+		s.parties = newParties(next.Market) // a new day frees numbers of sessions and of details
+	}
+	return renamed
 }
 
 // selects tells whether the selection has an instrument's orders of a session.
@@ -152,19 +168,15 @@ func (s *step) selects(symbol string, session uint16) bool {
 func (q *Query) replay(ctx context.Context, f func(*step) error) (Coverage, records.Result, error) {
 	r, s := q.records, &step{selection: &q.selection}
 	covered := Coverage{FeedSessions: []string{}}
-	var session string
-	var history time.Time
 	runtime.GC() // the market of an earlier replay
 	result, err := r.reader.Replay(ctx, q.span, records.Visitor{
 		Progress: r.source.Progress,
 		Loaded:   func(m *book.Market) { s.parties, s.sessionsOfOrders = newParties(m), nil },
 		Step: func(next *records.Step) error {
-			if s.Step = next; next.Session != session || !next.History.Equal(history) {
-				if next.Session != session && q.endsWith(session) {
-					return io.EOF
-				}
-				session, history = next.Session, next.History
-				s.feedSession, s.execSuffix = server.ServedAs(session, history), server.ExecIDSuffix(history)
+			if next.Session != s.session && q.endsWith(s.session) {
+				return io.EOF
+			}
+			if s.enter(next) {
 				covered.FeedSessions = append(covered.FeedSessions, s.feedSession)
 			}
 			return f(s)
@@ -212,12 +224,16 @@ type rowWriter[T any] struct {
 func newRowWriter[T any](format table.Format, out io.Writer, columns []column[T], places table.Places,
 	units func(*T) book.Decimals) (w *rowWriter[T], err error) {
 	w = &rowWriter[T]{columns: columns, units: units, values: make([]table.Value, len(columns)), out: newSyncingWriter(out)}
+	w.table, err = table.NewWriter(format, w.out, headsOf(columns), places)
+	return w, err
+}
+
+func headsOf[T any](columns []column[T]) []table.Column {
 	heads := make([]table.Column, len(columns))
 	for i, c := range columns {
 		heads[i] = table.Column{Name: c.name, Kind: c.kind}
 	}
-	w.table, err = table.NewWriter(format, w.out, heads, places)
-	return w, err
+	return heads
 }
 
 func (w *rowWriter[T]) write(row *T) error {

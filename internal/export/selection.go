@@ -106,12 +106,12 @@ func (q *Query) chooseDate(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("--day %s: there is no such date; write it like 2027-01-31", q.selection.Day)
 	}
-	q.span.From, q.span.To, q.date = startOf(date, d.zone), startOf(date.AddDate(0, 0, 1), d.zone), true
+	q.span.From, q.span.To, q.date = StartOf(date, d.zone), StartOf(date.AddDate(0, 0, 1), d.zone), true
 	return nil
 }
 
-// startOf is the first moment of a date in a zone, also if the clocks skip its midnight.
-func startOf(date time.Time, zone *time.Location) time.Time {
+// StartOf is the first moment of a date in a zone, also if the clocks skip its midnight.
+func StartOf(date time.Time, zone *time.Location) time.Time {
 	start := time.Date(date.Year(), date.Month(), date.Day(), 0, 0, 0, 0, zone)
 	if start.Day() != date.Day() {
 		_, start = start.ZoneBounds()
@@ -205,7 +205,7 @@ func (q *Query) parseTime(ctx context.Context, flag, text string, days int) (tim
 		return time.Time{}, err
 	}
 	if date, err := time.Parse(time.DateOnly, text); err == nil {
-		return startOf(date.AddDate(0, 0, days), d.zone), nil
+		return StartOf(date.AddDate(0, 0, days), d.zone), nil
 	}
 	if !strings.Contains(full, "T") {
 		full = q.dateOfClockTimes(d.zone) + "T" + full

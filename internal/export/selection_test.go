@@ -68,7 +68,7 @@ func TestWhatIsUnknownIsAnErrorAndNoEmptyTable(t *testing.T) {
 func TestADateBeginsAlsoWhereItHasNoMidnight(t *testing.T) {
 	zone, err := time.LoadLocation("America/Sao_Paulo")
 	must(t, err)
-	expect(t, startOf(time.Date(2018, 11, 4, 0, 0, 0, 0, time.UTC), zone).Format(time.RFC3339), "2018-11-04T01:00:00-02:00")
+	expect(t, StartOf(time.Date(2018, 11, 4, 0, 0, 0, 0, time.UTC), zone).Format(time.RFC3339), "2018-11-04T01:00:00-02:00")
 }
 
 func TestAnAnswerNamesWhatItLacks(t *testing.T) {

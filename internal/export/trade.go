@@ -86,6 +86,7 @@ func (s *step) trades(t *trade, f func(*trade) error) error {
 		}
 		t.sides[resting.Side] = s.parties.of(resting, resting.Session, s.execSuffix)
 		t.sides[incoming.Side] = s.parties.of(incoming, incoming.Session, s.execSuffix)
+		s.at = i
 		if err := f(t); err != nil {
 			return err
 		}

@@ -84,9 +84,13 @@ func isFormula(s string) bool {
 	return false
 }
 
-// appendJSONRow writes money as strings, because most readers make floats of JSON's numbers.
 func appendJSONRow(b []byte, columns []Column, row []Value) []byte {
-	b = append(b, '{')
+	return append(AppendJSONFields(append(b, '{'), columns, row), "}\n"...)
+}
+
+// AppendJSONFields appends a row as the fields of a JSON object, without the braces. It writes
+// money as strings, because most readers make floats of JSON's numbers.
+func AppendJSONFields(b []byte, columns []Column, row []Value) []byte {
 	for i, c := range columns {
 		b = append(append(append(b, '"'), c.Name...), `":`...)
 		switch v := &row[i]; {
@@ -101,7 +105,7 @@ func appendJSONRow(b []byte, columns []Column, row []Value) []byte {
 		}
 		b = append(b, ',')
 	}
-	return append(b[:len(b)-1], "}\n"...)
+	return b[:len(b)-1]
 }
 
 // appendJSONText takes text that is Printable.

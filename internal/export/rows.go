@@ -1,0 +1,85 @@
+package export
+
+import (
+	"exchange/book"
+	"exchange/internal/export/table"
+	"exchange/internal/records"
+)
+
+// Rows gives the rows of both tables for one command at a time, as JSON Lines have them. It is for
+// a reader that replays one market by itself.
+//
+//	rows.Enter(step)
+//	err := rows.Trades(publish)
+type Rows struct {
+	step   step
+	trade  trade
+	event  event
+	trades *rowWriter[trade]
+	events *rowWriter[event]
+	// tradeFields and eventFields are the tables of those writers.
+	tradeFields, eventFields jsonFields
+}
+
+// Row is valid only during the call that gets it.
+type Row struct {
+	// Event is the index of the step's event that the row is about.
+	Event int
+	// Symbol may be one that a client sent, and that is not listed.
+	Symbol string
+	// Fields are those of a JSON object, without the braces.
+	Fields []byte
+}
+
+// NewRows returns Rows that select everything.
+func NewRows() *Rows {
+	r := &Rows{step: step{selection: new(Selection)}}
+	r.trades = fieldsWriter(&r.tradeFields, tradeColumns, (*trade).units)
+	r.events = fieldsWriter(&r.eventFields, eventColumns, (*event).units)
+	return r
+}
+
+// Enter makes a step the present one, and returns the id that clients have for its feed session.
+func (r *Rows) Enter(s *records.Step) (feedSession string) {
+	if r.step.parties == nil {
+		r.step.parties = newParties(s.Market)
+	}
+	r.step.enter(s)
+	return r.step.feedSession
+}
+
+// Trades gives the step's rows of the table of trades to f.
+func (r *Rows) Trades(f func(Row)) error {
+	return r.step.trades(&r.trade, func(t *trade) error {
+		err := r.trades.write(t)
+		f(Row{r.step.at, t.symbol, r.tradeFields.text})
+		return err
+	})
+}
+
+// Orders gives the step's rows of the table of orders to f.
+func (r *Rows) Orders(f func(Row)) error {
+	return r.step.events(&r.event, nil, func(e *event) error {
+		err := r.events.write(e)
+		f(Row{r.step.at, e.symbol, r.eventFields.text})
+		return err
+	})
+}
+
+// jsonFields is a table.Writer that keeps only the last row.
+type jsonFields struct {
+	columns []table.Column
+	text    []byte
+}
+
+func fieldsWriter[T any](to *jsonFields, columns []column[T], units func(*T) book.Decimals) *rowWriter[T] {
+	to.columns = headsOf(columns)
+	return &rowWriter[T]{columns: columns, units: units, values: make([]table.Value, len(columns)), table: to}
+}
+
+func (j *jsonFields) Write(row []table.Value) error {
+	j.text = table.AppendJSONFields(j.text[:0], j.columns, row)
+	return nil
+}
+
+func (j *jsonFields) Close() error { return nil }
