@@ -25,6 +25,8 @@ type Status struct {
 	Stored     uint64 `json:"stored_index"`
 	Released   uint64 `json:"released_index"`
 	Held       string `json:"held"`
+	// Durable is the last entry on the disks of as many voters as the policy needs, at least one.
+	Durable uint64 `json:"durable_index"`
 	// InForce is the policy that the log has decided: the Durability of the leader.
 	InForce string `json:"durability_in_force"`
 	// Disks is what each replica has on disk: the leader knows all, others only themselves.
@@ -58,6 +60,7 @@ func (r *Replica) publish() {
 		ID: r.cfg.ID, Incarnation: r.start.number, Role: n.Role.String(), Leader: int(n.Leader), Current: r.lead.current, Voter: n.Voter,
 		State: r.haveState, Majority: n.Majority, Decided: n.FUO.Index, Applied: r.applied.Index, Reason: n.Reason,
 		Durability: r.cfg.Durability, Stored: r.node.Stored(rdmaio.NodeID(r.cfg.ID)), Released: min(r.gate.released, r.applied.Index),
+		Durable: r.node.Durable(),
 		InForce: r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(), NonVoter: !r.cfg.votes(),
 	})
 }
