@@ -6,6 +6,9 @@
 //	result, err := r.Replay(ctx, records.Span{Session: "DAY0000007"}, records.Visitor{Step: print})
 //	for _, gap := range result.Missing { ... }
 //
+// A process on another host follows a running replica with a Follower (follower.go), which reads
+// what the replica's Sender writes (sender.go).
+//
 // # Terms
 //
 //	day     the entries of one session of the feed

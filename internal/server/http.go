@@ -36,6 +36,7 @@ import (
 //	GET /v1/state[/stores|/entries]  the state for a replica of this cluster, in three parts (consensus/replica)
 //	GET /v1/state/archive     older reports and feed messages, for such a replica (archived.go)
 //	GET /v1/state/ids?file=F  older client ids, for such a replica (old_ids.go)
+//	GET /v1/log               a market and the entries behind it, for a bridge (log_route.go)
 //	/v1/NAME                  the operations of package admin (operate.go)
 //
 // on the ports admin and http (access.go). The ports http, http_tls and http_public answer
@@ -185,6 +186,8 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 		h.hash(c)
 	case "/v1/state", "/v1/state/stores", "/v1/state/entries", "/v1/state/members", archivePath, idsPath, recordsPath:
 		h.state(c)
+	case LogPath:
+		h.log(c)
 	case "/v1/feed/hash":
 		h.feedHash(c)
 	case samplesPath:

@@ -24,6 +24,8 @@ type queries struct {
 	// states and pieces bound what is on its way to other replicas.
 	states, pieces chan struct{}
 	stateAgain     time.Time // under one
+	// logs bounds the readers of the log.
+	logs chan struct{}
 }
 
 const (
@@ -53,6 +55,7 @@ var errBusy = errors.New("this replica has no time for it while orders come")
 
 func newQueries(r *Replica) *queries {
 	q := &queries{r: r, states: make(chan struct{}, statesAtOnce), pieces: make(chan struct{}, piecesAtOnce)}
+	q.logs = make(chan struct{}, logsAtOnce)
 	q.full = web.Shared[*Status]{Make: q.makeFull, Rest: queryRest}
 	q.books = web.Shared[*booksText]{Make: q.makeBooks, Rest: queryRest}
 	return q

@@ -9,6 +9,7 @@ import (
 
 	"exchange/book"
 	"exchange/consensus"
+	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 	"exchange/consensus/replica/pages"
 	"exchange/internal/config"
@@ -108,6 +109,8 @@ type loop interface {
 	Running() bool
 	Waits() string
 	History() time.Time
+	Lasting() uint64
+	ReadJournal(after uint64) (*journal.Reader, error)
 }
 
 // choreTimes says when the loop last did what it does now and then, monotonic ns.

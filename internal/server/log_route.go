@@ -1,0 +1,89 @@
+package server
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"net/url"
+	"time"
+
+	"exchange/internal/config"
+	"exchange/internal/records"
+	"exchange/marketdata/web"
+
+	"github.com/valyala/fasthttp"
+)
+
+const (
+	// LogPath is where a bridge reads the log (records.Sender). The answer is made from files, so
+	// the replica's loop takes no part in it.
+	LogPath = "/v1/log"
+	// logsAtOnce is how many readers of the log a replica serves at a time.
+	logsAtOnce = 16
+)
+
+func (h *httpServer) log(c *fasthttp.RequestCtx) {
+	r := h.r
+	query, err := url.ParseQuery(c.QueryArgs().String())
+	if err != nil {
+		c.Error(err.Error(), fasthttp.StatusBadRequest)
+		return
+	}
+	request, err := records.ParseRequest(query)
+	status := r.status.Load()
+	switch {
+	case err != nil:
+		c.Error(err.Error(), fasthttp.StatusBadRequest)
+		return
+	case r.cfg.JournalDir() == "":
+		c.Error("this replica has no journal; set durability to 'memory' or more", fasthttp.StatusNotImplemented)
+		return
+	case status == nil || r.loop.Lasting() == 0:
+		c.Error("this replica has not caught up yet", fasthttp.StatusServiceUnavailable)
+		return
+	case !take(h.queries.logs):
+		c.Error(fmt.Sprintf("this replica serves %d readers of its log, the most", logsAtOnce), fasthttp.StatusServiceUnavailable)
+		return
+	}
+	members := h.logMembers(c)
+	sender := records.Sender{
+		Head: records.Head{Cluster: r.cfg.Cluster, Replica: r.cfg.ID, Members: members, Limits: r.cfg.BookLimits(),
+			Applied: status.AppliedIndex, Time: status.Time, Zone: status.Schedule.TimeZone},
+		JournalDir: r.cfg.JournalDir(), Journal: r.loop.ReadJournal,
+		Leads: func() bool { return len(members) > 1 && r.loop.Status().Role == "leader" },
+		Lasting: func() uint64 {
+			if r.loop.Stopping() {
+				return 0
+			}
+			return r.loop.Lasting()
+		},
+	}
+	if status.ContinuedAt != 0 {
+		sender.History = time.Unix(0, status.ContinuedAt)
+	}
+	if marks := r.records.histories.Load(); marks != nil {
+		sender.Histories = *marks
+	}
+	c.SetContentType("application/octet-stream")
+	c.Response.ImmediateHeaderFlush = true // opening the records may take seconds
+	c.SetBodyStreamWriter(func(w *bufio.Writer) {
+		defer leave(h.queries.logs)
+		if err := sender.Send(request, w); err != nil {
+			r.log.Debug().Int("replica", r.cfg.ID).Err(err).Msg("a reader of the log was not served to the end")
+		}
+	})
+}
+
+// logMembers lists the members' addresses of the kind at which a request came in.
+func (h *httpServer) logMembers(c *fasthttp.RequestCtx) (addresses []string) {
+	of := func(m config.Member) string { return m.HTTP }
+	if web.TLSState(c) != nil {
+		of = h.r.cfg.Inner
+	} else if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 && h.r.cfg.Replication.TLSCertificate == "" {
+		of = func(m config.Member) string { return cmp.Or(m.Admin, m.HTTP) }
+	}
+	for _, m := range h.r.cfg.Members {
+		addresses = append(addresses, of(m))
+	}
+	return addresses
+}
