@@ -75,7 +75,7 @@ func TestLinksAndFilesInTheDocs(t *testing.T) {
 			}
 		}
 		for _, m := range fileName.FindAllStringSubmatch(text, -1) {
-			if !strings.HasPrefix(page, "docs/") || madeByPrograms[m[1]] {
+			if !strings.HasPrefix(page, "docs/") || madeByPrograms[m[1]] || strings.HasPrefix(m[1], "github.com/") {
 				continue
 			}
 			checked++

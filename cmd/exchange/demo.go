@@ -3,11 +3,14 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
+	"exchange/internal/bridge"
 	"exchange/internal/cluster"
 	"exchange/internal/demo"
 	"exchange/internal/localcluster"
@@ -21,6 +24,7 @@ type demoOptions struct {
 	traders int
 	length  time.Duration
 	quiet   bool
+	nats    bool
 }
 
 func demoCommand() *cobra.Command {
@@ -41,6 +45,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
   exchange demo --traders 0 --dir /tmp/my-demo --base-port 9100
   exchange demo --dir my-market --durability disk
   exchange demo --gateways 2
+  exchange demo --nats
   exchange demo --for 30s --quiet`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			err := cmp.Or(localcluster.CheckReplicas(o.Replicas), checkServe(o.Serve),
@@ -48,6 +53,9 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 				within("--gateways", o.Gateways, 0, cluster.MostMembers-o.Replicas))
 			if err != nil {
 				return err
+			}
+			if o.nats && o.Durability == "none" {
+				return errors.New("--nats with --durability none: the bridge reads the replicas' journals, and there would be none; choose memory or more")
 			}
 			if !c.Flags().Changed("durability") { // a market that continues has its own
 				o.Durability = ""
@@ -71,6 +79,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 	f.DurationVar(&o.RestartAfter, "restart-after", 2*time.Second, "start a replica that died again after this time; 0: never")
 	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")
 	f.BoolVar(&o.Fresh, "fresh", false, "remove the market that an earlier demo left in --dir")
+	f.BoolVar(&o.nats, "nats", false, "also run a NATS server, and a bridge that publishes the trades and orders there")
 	f.BoolVar(&o.quiet, "quiet", false, "no tape")
 	return c
 }
@@ -97,6 +106,14 @@ func runDemo(out io.Writer, o demoOptions) error {
 	said := append([]string{"page       " + p.bold(d.URL()) + "  market, orders, a leader to kill",
 		"operator   " + d.OperatorURL() + "  daily tasks"},
 		banner(d.Dir(), o.Dir != "", d.Leader, o.Serve, d.Describe(), p)...)
+	if o.nats {
+		n, err := d.StartNATS(ctx, o.Notice)
+		if err != nil {
+			return err
+		}
+		defer n.Stop()
+		said = slices.Insert(said, 2, "nats       "+n.URL+"  stream "+bridge.DefaultStream+": "+bridge.DefaultSubject+".trades.ABC …")
+	}
 	trade, keys := print.goOn, keyLines(d.Describe(), p)
 	if o.quiet {
 		trade = nil

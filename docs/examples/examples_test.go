@@ -42,7 +42,7 @@ func checkConfiguration(t *testing.T, bin string) {
 func checkClients(t *testing.T, bin string) {
 	exchange, dir := filepath.Join(bin, "exchange"), filepath.Join(t.TempDir(), "demo")
 	// The examples do not follow a change of leader, so a busy host must not cause one.
-	demo := command(t, exchange, "demo", "--dir", dir, "--traders", "0", "--heartbeat", "200ms")
+	demo := command(t, exchange, "demo", "--dir", dir, "--traders", "0", "--heartbeat", "200ms", "--nats")
 	waitForLine(t, demo, "kill -9")
 
 	seller := command(t, exchange, "client", "--dir", dir, "--sender", "CLIENT2")
@@ -84,6 +84,9 @@ func checkClients(t *testing.T, bin string) {
 			}
 			waitForLine(t, example("itch", follower.ITCH), "trade 100 at 10.00")
 			waitForLine(t, example("websocket", follower.HTTP), "trade 100 at 10.00")
+			if language == "go" {
+				waitForLine(t, example("nats", file.NATS), "trade 100 at 10.00 in XYZ1")
+			}
 		})
 	}
 }

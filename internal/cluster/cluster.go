@@ -75,6 +75,7 @@ type Cluster struct {
 	reserved  net.Listener // see localcluster.Ports
 	stop      sync.Once
 	leader    atomic.Int64 // the last one that was seen
+	nats      atomic.Value // string
 	mu        sync.Mutex   // of Configure
 	programs  sync.Map     // of Install, by id
 
@@ -241,12 +242,19 @@ func (c *Cluster) Describe() File {
 	if f.APIKeys = c.keys; c.keysPending.Load() {
 		f.Leader = 0
 	}
+	f.NATS, _ = c.nats.Load().(string)
 	for i := range f.Replicas {
 		if p := c.Process(f.Replicas[i].ID); p != nil {
 			f.Replicas[i].PID, f.Replicas[i].Alive = p.PID(), p.Alive()
 		}
 	}
 	return f
+}
+
+// SetNATS adds the URL of a demo's NATS server to cluster.json.
+func (c *Cluster) SetNATS(url string) error {
+	c.nats.Store(url)
+	return c.describe()
 }
 
 // describing keeps two writers from taking each other's place.

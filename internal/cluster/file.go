@@ -35,6 +35,8 @@ type File struct {
 	OUCH        []Account            `json:"ouch_accounts"`
 	Operator    *Account             `json:"operator,omitempty"`
 	APIKeys     []apikey.Credentials `json:"api_keys,omitempty"`
+	// NATS is the URL of a demo's NATS server.
+	NATS string `json:"nats,omitempty"`
 }
 
 // FileOf describes the cluster of a configuration: what is known without asking it.

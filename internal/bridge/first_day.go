@@ -1,0 +1,113 @@
+package bridge
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"exchange/internal/export"
+	"exchange/internal/records"
+	"exchange/internal/server"
+)
+
+// start is the first command that gets messages: the first one from the entry on that is of the
+// day, if that is set.
+type start struct {
+	entry uint64
+	day   *records.Day
+}
+
+var dateShape = regexp.MustCompile(`^\d+-\d+-\d+$`)
+
+func checkDay(day string) error {
+	if _, err := time.Parse(time.DateOnly, day); err != nil && dateShape.MatchString(day) {
+		return usagef("--from-day %s: there is no such date; write it like 2027-01-31", day)
+	}
+	return nil
+}
+
+// firstDay finds where an empty stream begins. Replicas may keep different days, so all are asked
+// unless the first one has the day.
+func (b *bridge) firstDay(ctx context.Context) (start, error) {
+	if b.start != nil {
+		return *b.start, nil
+	}
+	oldest := b.FromDay == "" || b.FromDay == export.AllDays
+	var best *records.Day
+	var name string
+	var failure error
+	for asked := 0; asked < len(b.source.addresses) && (best == nil || oldest && best.First > 1); asked++ {
+		err := b.source.ask(ctx, records.AskDays, 1, func(h *records.Head, _ *bufio.Reader) error {
+			if len(h.Days) == 0 {
+				return errors.New("it has no day yet")
+			}
+			day := &h.Days[0]
+			if !oldest {
+				day, failure = chooseDay(h, b.FromDay, time.Now())
+			}
+			if day != nil && (best == nil || day.First < best.First) {
+				best, name = day, server.ServedAs(day.Session, h.History)
+			}
+			return nil
+		})
+		if err != nil {
+			return start{}, err
+		}
+		b.source.turn()
+	}
+	if best == nil {
+		return start{}, failure
+	}
+	b.notices.note("stream %s has no message yet; the bridge begins with the day %s, at entry %d of the log", b.Stream, name, best.First)
+	b.start = &start{best.First, best}
+	return *b.start, nil
+}
+
+// dayChange is how long after midnight a day may end, and still not count for the new date.
+const dayChange = time.Minute
+
+// chooseDay finds the day that a word, a feed session or a date names. A date names the first
+// trading day that reaches into it.
+func chooseDay(h *records.Head, text string, now time.Time) (*records.Day, error) {
+	days, last := h.Days, len(h.Days)-1
+	at := slices.IndexFunc(days, func(d records.Day) bool { return d.Session == text || server.ServedAs(d.Session, h.History) == text })
+	// follows tells whether no day is missing before one.
+	follows := func(i int) bool { return days[i].First == 1 || i > 0 && days[i-1].Last >= days[i].First }
+	zone, err := time.LoadLocation(h.Zone)
+	if err != nil {
+		return nil, fmt.Errorf("the market's time zone: %w", err)
+	}
+	date, notDate := time.Parse(time.DateOnly, text)
+	switch {
+	case at >= 0:
+	case text == "today":
+		at = last
+	case text == "yesterday" && last > 0 && follows(last):
+		at = last - 1
+	case notDate == nil:
+		midnight := export.StartOf(date, zone)
+		if midnight.After(now) && midnight.After(time.Unix(0, h.Time)) {
+			return nil, usagef("--from-day %s: that date has not come yet", text)
+		}
+		at = slices.IndexFunc(days, func(d records.Day) bool { return d.Ended.IsZero() || d.Ended.After(midnight.Add(dayChange)) })
+		if at >= 0 && !follows(at) && days[at].Began.After(midnight.Add(dayChange)) {
+			at = -1
+		}
+	}
+	if at < 0 {
+		name := func(d *records.Day) string {
+			return fmt.Sprintf("%s (began %s)", server.ServedAs(d.Session, h.History), d.Began.UTC().Format(time.RFC3339))
+		}
+		return nil, usagef("--from-day %s: the replicas do not keep that day. Replica %d has the days from %s to %s; "+
+			"give a feed session, a date like 2027-01-31, today, yesterday or all", text, h.Replica, name(&days[0]), name(&days[last]))
+	}
+	if d := &days[at]; len(d.Missing) > 0 && d.Missing[0].First < d.First {
+		return nil, fmt.Errorf("--from-day %s: the replicas lack the beginning of that day: %v. Begin with a later day, "+
+			"or with all that is kept: --from-day all", text, d.Missing[0])
+	}
+	return &days[at], nil
+}

@@ -1,0 +1,216 @@
+package bridge
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/export/table"
+	"exchange/internal/listing"
+)
+
+// This file has the messages that are no rows of an export. Each lists its fields one by one: the
+// settings of sessions and operators have hashes of passwords, and must never be published.
+
+// field is a name and a value for encoding/json.
+type field struct {
+	name  string
+	value any
+}
+
+// dayEvents are by the codes of ITCH's system events.
+var dayEvents = map[byte]string{
+	'O': "start-of-messages", 'S': "start-of-system-hours", 'Q': "start-of-market-hours",
+	'M': "end-of-market-hours", 'E': "end-of-system-hours", 'C': "end-of-messages",
+}
+
+var auctionTypes = map[byte]string{'O': "opening", 'C': "closing", 'H': "intraday"}
+
+// addMarketEvents adds the step's messages about days, phases and reference data.
+func (e *encoder) addMarketEvents() {
+	clear(e.described)
+	m := e.Market
+	for i := range e.Events {
+		switch event := &e.Events[i]; event.Kind {
+		case book.SystemEventOccurred:
+			if event.FeedSeq == 0 { // the same for one OUCH session
+				continue
+			}
+			e.addFields(dayTopic, e.feedSession, i, firstPart, field{"event", dayEvents[event.Code]}, feedSeq(event))
+			if event.Code == 'O' {
+				e.addAllReference(i)
+			}
+		case book.TradingStateChanged:
+			name := m.InstrumentEntry(event.Instrument).Name
+			e.addFields(phaseTopic, name, i, firstPart, field{"symbol", name},
+				field{"phase", strings.ReplaceAll(event.TradingPhase().String(), " ", "-")}, field{"halted", event.Halted()}, feedSeq(event))
+		case book.Uncrossed:
+			in, result := listing.Of(m.InstrumentEntry(event.Instrument).InstrumentSpec), event.Indication()
+			e.addFields(auctionTopic, in.Symbol, i, firstPart, field{"symbol", in.Symbol}, field{"auction", auctionTypes[event.Code]},
+				field{"price", price(in, result.Price*in.Tick)}, field{"quantity", json.Number(in.Quantity(result.Volume * in.Lot))},
+				feedSeq(event))
+		case book.InstrumentListed:
+			e.addInstrument(i, event.Instrument)
+		case book.ParticipantAdded:
+			number, _ := m.ParticipantByName(nameOf(event))
+			e.addParticipant(i, firstPart, number)
+		case book.SessionAdded:
+			e.addSession(i, firstPart, event.Session)
+		case book.ReferenceChanged:
+			switch number := uint16(event.Qty); event.Code {
+			case book.OfInstrument:
+				e.addInstrument(i, number)
+			case book.OfParticipant:
+				e.addParticipant(i, firstPart, number)
+			case book.OfSession:
+				e.addSession(i, firstPart, number)
+			case book.OfCalendar:
+				e.addCalendar(i, firstPart, nameOf(event))
+			}
+		}
+	}
+}
+
+// addAllReference lets a stream begin with any day. The feed lists the instruments by itself.
+func (e *encoder) addAllReference(event int) {
+	m, part := e.Market, firstListed
+	for i := range m.NumParticipants() {
+		if number := uint16(i + 1); !m.ParticipantEntry(number).Retired {
+			e.addParticipant(event, part, number)
+			part++
+		}
+	}
+	for i := range m.NumSessions() {
+		if number := uint16(i + 1); !m.SessionRetired(number) {
+			e.addSession(event, part, number)
+			part++
+		}
+	}
+	for i, c := range m.Calendars() {
+		e.addCalendar(event, part+i, c.Name)
+	}
+}
+
+// addEntry adds the state of an entry behind the command, unless the step has it already.
+func (e *encoder) addEntry(of named, event, part int, fields ...field) {
+	if !e.described[of] {
+		e.described[of] = true
+		e.addFields(of.topic, of.name, event, part, fields...)
+	}
+}
+
+func (e *encoder) addInstrument(event int, number uint16) {
+	entry, rules := e.Market.InstrumentEntry(number), e.Market.InstrumentRules(number)
+	in := listing.Of(entry.InstrumentSpec)
+	base, quote := in.Currencies()
+	e.addEntry(named{instrumentTopic, in.Symbol, number}, event, firstPart,
+		field{"symbol", in.Symbol}, field{"removed", entry.Retired}, field{"feed_symbol", in.OnFeed()}, field{"locate", entry.Locate},
+		field{"base", orNull(base)}, field{"quote", orNull(quote)},
+		field{"price_decimals", in.Decimals.Price()}, field{"quantity_decimals", in.Decimals.Quantity()},
+		field{"tick", price(in, in.Tick)}, field{"lot", quantity(in, in.Lot)},
+		field{"next_tick", price(in, entry.PendingTick)}, field{"next_lot", quantity(in, entry.PendingLot)},
+		field{"reference_price", price(in, in.ReferencePrice)}, field{"calendar", orNull(rules.Calendar)},
+		field{"max_quantity", quantity(in, rules.MaxQty)}, field{"max_value", money(rules.MaxValue)},
+		field{"collar_bp", orNull(rules.Collar)}, field{"collar_ticks", orNull(rules.CollarTicks)},
+		field{"dynamic_corridor_bp", orNull(rules.DynamicCorridor)}, field{"static_corridor_bp", orNull(rules.StaticCorridor)},
+		field{"wide_corridor_bp", orNull(rules.WideCorridor)})
+}
+
+func (e *encoder) addParticipant(event, part int, number uint16) {
+	p, limits := e.Market.ParticipantEntry(number), e.Market.Exposure(number).ParticipantLimits
+	e.addEntry(named{participantTopic, p.Name, number}, event, part,
+		field{"participant", p.Name}, field{"removed", p.Retired}, field{"group", orNull(p.Group)},
+		field{"max_open_orders", orNull(limits.MaxOpenOrders)}, field{"max_open_value", money(limits.MaxOpenValue)},
+		field{"max_day_value", money(limits.MaxDayValue)}, field{"max_position", orNull(limits.MaxPosition)},
+		field{"max_orders_per_second", orNull(limits.MaxOrdersPerSecond)})
+}
+
+func (e *encoder) addSession(event, part int, number uint16) {
+	s := e.Market.SessionEntry(number)
+	protocol := map[book.Protocol]string{book.FIX: "fix", book.OUCH: "ouch"}[s.Protocol]
+	e.addEntry(named{sessionTopic, s.Name, number}, event, part,
+		field{"session", s.Name}, field{"removed", s.Retired}, field{"participant", s.Participant},
+		field{"protocol", cmp.Or(protocol, "web")}, field{"drop_copy", s.Flags&book.DropCopy != 0})
+}
+
+func (e *encoder) addCalendar(event, part int, name string) {
+	all := e.Market.Calendars()
+	var c book.Calendar
+	at := slices.IndexFunc(all, func(c book.Calendar) bool { return c.Name == name })
+	weekdays := []string{}
+	if at >= 0 {
+		c = all[at]
+		for day := time.Sunday; day <= time.Saturday; day++ {
+			if c.Weekdays == 0 || c.Weekdays&(1<<day) != 0 {
+				weekdays = append(weekdays, day.String()[:3])
+			}
+		}
+	}
+	clock := func(seconds int64) any {
+		if at < 0 {
+			return nil
+		}
+		return fmt.Sprintf("%02d:%02d:%02d", seconds/3600, seconds/60%60, seconds%60)
+	}
+	e.addEntry(named{calendarTopic, name, 0}, event, part,
+		field{"calendar", name}, field{"removed", at < 0}, field{"opening_call", clock(c.OpeningCall)},
+		field{"continuous", clock(c.Continuous)}, field{"closing_call", clock(c.ClosingCall)}, field{"close", clock(c.Close)},
+		field{"weekdays", weekdays}, field{"holidays", append([]string{}, strings.Fields(c.Holidays)...)},
+		field{"every_seconds", orNull(c.Every)})
+}
+
+// timeLayout is that of the exports.
+const timeLayout = "2006-01-02T15:04:05.000000000Z"
+
+// addFields begins with the time and the feed session, as the rows of the exports do.
+func (e *encoder) addFields(t *topic, name string, event, part int, fields ...field) {
+	var b bytes.Buffer
+	values := json.NewEncoder(&b)
+	values.SetEscapeHTML(false)
+	at := time.Unix(0, e.Events[event].Time).UTC().Format(timeLayout)
+	for _, f := range append([]field{{"time", at}, {"feed_session", orNull(e.feedSession)}}, fields...) {
+		fmt.Fprintf(&b, ",%q:", f.name)
+		if text, is := f.value.(string); is {
+			f.value = table.Printable(text)
+		}
+		if err := values.Encode(f.value); err != nil {
+			panic(fmt.Sprintf("bridge: %s = %v is no JSON: %v", f.name, f.value, err))
+		}
+		b.Truncate(b.Len() - len("\n"))
+	}
+	e.add(t, name, event, part, b.Bytes()[len(","):])
+}
+
+func nameOf(e *book.Event) string { return string(bytes.TrimRight(e.ClientID[:], "\x00")) }
+
+func feedSeq(e *book.Event) field { return field{"feed_seq", orNull(e.FeedSeq)} }
+
+// orNull, price, quantity and money give null for a value that is not set.
+func orNull[T comparable](value T) any {
+	if value == *new(T) {
+		return nil
+	}
+	return value
+}
+
+func price(in listing.Terms, units int64) any { return decimal(units, in.Decimals.Price()) }
+func money(units int64) any                   { return decimal(units, book.MoneyDecimals) }
+
+func decimal(units int64, places int) any {
+	if units == 0 {
+		return nil
+	}
+	return string(table.AppendDecimal(nil, units, places))
+}
+
+func quantity(in listing.Terms, units int64) any {
+	if units == 0 {
+		return nil
+	}
+	return json.Number(in.Quantity(units))
+}

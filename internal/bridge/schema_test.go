@@ -1,0 +1,118 @@
+package bridge
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/bridge/natstest"
+)
+
+var rewrite = flag.Bool("rewrite", false, "write testdata/messages.txt anew")
+
+// everything gives a stream with each schema.
+func everything(t *testing.T) []natstest.Message {
+	s := newScene(t)
+	s.record(book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: secret}})
+	s.record(book.CalendarChange{Calendar: book.Calendar{Name: "main", OpeningCall: 8 * 3600, Continuous: 9 * 3600,
+		ClosingCall: 17*3600 + 1800, Close: 17*3600 + 2100, Weekdays: 0b0111110, Holidays: "2027-01-01"}})
+	s.record(book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{MaxQty: 1000, Collar: 500}})
+	s.record(book.ParticipantRules{Name: "BOB", ParticipantLimits: book.ParticipantLimits{MaxOpenValue: 10_000_0000}})
+	s.list("EUR/USD")
+	berkshire := s.list("BRK.B")
+	s.decide(s.order(berkshire, book.Sell, 5), s.order(berkshire, book.Buy, 2))
+	unknown := s.order(0, book.Buy, 1)
+	unknown.OrigID = id("NOT.LISTED")
+	s.decide(unknown)
+
+	s.decide(book.Command{Kind: book.SetPhase, Instrument: 1, Code: byte(book.PhaseIntradayCall)})
+	s.decide(s.order(1, book.Sell, 7), s.order(1, book.Buy, 7))
+	s.decide(book.Command{Kind: book.SetPhase, Instrument: 1, Code: byte(book.PhaseContinuous)})
+	s.settle()
+	s.record(book.TradeCancel{Match: 1, Qty: 1})
+	s.record(book.TradeCancel{Match: 2})
+	s.record(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "EUR/USD"}, Op: book.OpRemove})
+	s.newDay("DAY2")
+	s.trade(1)
+	s.start()
+	return s.equal("all")
+}
+
+// The stored messages show a change of subjects, keys or fields in review. Keys must never change.
+func TestMessages(t *testing.T) {
+	t.Parallel()
+	all := everything(t)
+	var text strings.Builder
+	for _, m := range all {
+		fmt.Fprintln(&text, m.Subject, m.Body)
+	}
+	if strings.Contains(text.String(), "argon2") || strings.Contains(text.String(), `"ann"`) {
+		t.Error("the stream has settings of sessions, or operators")
+	}
+	const file = "testdata/messages.txt"
+	if *rewrite {
+		must(t, os.WriteFile(file, []byte(text.String()), 0o644))
+	}
+	stored, err := os.ReadFile(file)
+	must(t, err)
+	if err := natstest.SameRows(text.String(), string(stored)); err != nil {
+		t.Errorf("%v\nif that is meant, run go test ./internal/bridge -run TestMessages -rewrite", err)
+	}
+	checkManual(t, all)
+}
+
+// checkManual compares the published fields with the schemas in docs/bridge.md, in both directions.
+func checkManual(t *testing.T, all []natstest.Message) {
+	page, err := os.ReadFile("../../docs/bridge.md")
+	must(t, err)
+	documented, unseen := map[string]map[string]string{}, map[string]bool{} // types, by schema and field
+	schema := ""
+	for line := range strings.Lines(string(page)) {
+		if strings.HasPrefix(line, "#") {
+			if _, schema, _ = strings.Cut(strings.TrimSuffix(line, "`\n"), "`"); strings.Contains(line, "Every message") {
+				schema = "all"
+			}
+		}
+		if cells := strings.Split(line, " | "); schema != "" && strings.HasPrefix(line, "| `") {
+			if documented[schema] == nil {
+				documented[schema] = map[string]string{}
+			}
+			for name := range strings.SplitSeq(strings.TrimPrefix(cells[0], "| "), ", ") {
+				name = strings.Trim(name, "`")
+				documented[schema][name], unseen[schema+" "+name] = cells[1], true
+			}
+		}
+	}
+	for _, m := range all {
+		var fields map[string]any
+		must(t, json.Unmarshal([]byte(m.Body), &fields))
+		schema := fields["schema"].(string)
+		for name, value := range fields {
+			of := schema
+			if documented["all"][name] != "" {
+				of = "all"
+			}
+			delete(unseen, of+" "+name)
+			is := map[string]string{"string": "string", "float64": "number", "bool": "boolean", "[]interface {}": "list"}[fmt.Sprintf("%T", value)]
+			if want := documented[of][name]; want == "" || value != nil && is != want {
+				t.Fatalf("%s of %s is %v; docs/bridge.md says %q", name, schema, value, want)
+			}
+		}
+	}
+	if len(unseen) > 0 || len(documented) < 10 {
+		t.Errorf("docs/bridge.md has %d schemas, and these fields that are not published: %v", len(documented), unseen)
+	}
+}
+
+func TestTokens(t *testing.T) {
+	for name, want := range map[string]string{"ABC": "ABC", "BTC-USD": "BTC-USD", "EUR/USD": "EUR/USD", "BRK.B": "BRK%2EB",
+		"BRK%2EB": "BRK%252EB", "A>B *": "A%3EB%20%2A", "é": "%C3%A9", "": "_", "_": "%5F"} {
+		if got := token(name); got != want {
+			t.Errorf("%q gives %q, want %q", name, got, want)
+		}
+	}
+}

@@ -1,0 +1,237 @@
+package bridge
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/records"
+	"exchange/internal/server"
+)
+
+// Times after which a silent replica is left.
+const (
+	// answerTimeout is for the beginning of an answer, and for each entry.
+	answerTimeout = records.IdleLimit + 2*time.Second
+	// filesTimeout is for what a replica has to look for on its disk.
+	filesTimeout = time.Minute
+)
+
+// source asks the replicas in turn. One goroutine at a time uses it.
+type source struct {
+	*Options
+	notices *notices
+	client  *http.Client
+	// addresses are Options.Replicas and the members that a replica has named, the next one first.
+	addresses []string
+	// limits are the highest that a replica has named.
+	limits book.Limits
+	body   *bufio.Reader
+}
+
+func newSource(o *Options, n *notices) *source {
+	return &source{Options: o, notices: n, addresses: slices.Clone(o.Replicas), body: bufio.NewReaderSize(nil, 256<<10),
+		client: &http.Client{Transport: &http.Transport{TLSClientConfig: anyMember(o.TLS), DisableKeepAlives: true}}}
+}
+
+// memberName is the name in a replica's certificate.
+var memberName = regexp.MustCompile(`^replica-\d+(\..+)$`)
+
+// anyMember lets the name of one member stand for all members of its cluster.
+func anyMember(c *tls.Config) *tls.Config {
+	if c == nil || c.InsecureSkipVerify || !memberName.MatchString(c.ServerName) {
+		return c
+	}
+	cluster := memberName.FindStringSubmatch(c.ServerName)[1]
+	c = c.Clone()
+	c.InsecureSkipVerify = true // VerifyConnection verifies instead
+	c.VerifyConnection = func(s tls.ConnectionState) error {
+		o := x509.VerifyOptions{Roots: c.RootCAs, Intermediates: x509.NewCertPool(), DNSName: c.ServerName}
+		for _, more := range s.PeerCertificates[1:] {
+			o.Intermediates.AddCert(more)
+		}
+		for _, name := range s.PeerCertificates[0].DNSNames {
+			if parts := memberName.FindStringSubmatch(name); parts != nil && parts[1] == cluster {
+				o.DNSName = name
+			}
+		}
+		if _, err := s.PeerCertificates[0].Verify(o); err != nil {
+			return &tls.CertificateVerificationError{Err: err}
+		}
+		return nil
+	}
+	return c
+}
+
+// turn makes the next replica the one that is asked.
+func (s *source) turn() { s.addresses = append(s.addresses[1:], s.addresses[0]) }
+
+func (s *source) learn(members []string) {
+	current := s.addresses[0]
+	s.addresses = slices.DeleteFunc(s.addresses, func(a string) bool {
+		return a != current && !slices.Contains(members, a) && !slices.Contains(s.Replicas, a)
+	})
+	for _, a := range slices.Backward(members) { // the last members are the last to lead
+		if !slices.Contains(s.addresses, a) {
+			s.addresses = append(s.addresses, a)
+		}
+	}
+}
+
+// reader gets an answer. An error makes the source ask the next replica, unless it is final.
+type reader func(*records.Head, *bufio.Reader) error
+
+// final tells whether no other replica would help.
+func final(err error) bool {
+	return errors.Is(err, records.ErrStale) || errors.As(err, new(records.ExecutionError))
+}
+
+var errLeads = errors.New("it leads")
+
+// refusal is an answer that will not change: a wrong login, or a replica that cannot serve bridges.
+type refusal struct{ error }
+
+// round has the results of asking each replica once.
+type round struct {
+	gaps, refusals, failures []string
+	leader                   string
+}
+
+func (r *round) add(address string, err error) {
+	line := fmt.Sprintf("%s: %v", address, err)
+	switch {
+	case errors.Is(err, errLeads):
+		r.leader = address
+	case errors.As(err, new(records.GapError)):
+		r.gaps = append(r.gaps, line)
+	case errors.As(err, new(refusal)):
+		r.refusals = append(r.refusals, line)
+	default:
+		r.failures = append(r.failures, line)
+	}
+}
+
+func (r *round) String() string {
+	return strings.Join(slices.Concat(r.gaps, r.refusals, slices.Sorted(slices.Values(r.failures))), ". ")
+}
+
+// ask tries the replicas until read has taken an answer. The leader is asked only for what a
+// follower lacks. A gap is final when every replica has it, or after gapPatience.
+func (s *source) ask(ctx context.Context, what string, entry uint64, read reader) error {
+	for lacking := (time.Time{}); ; {
+		var r round
+		request := records.Request{Ask: what, Entry: entry}
+		for asked := 0; asked < len(s.addresses); asked++ {
+			err := s.get(ctx, s.addresses[0], request, read)
+			if err == nil || final(err) || ctx.Err() != nil {
+				return err
+			}
+			r.add(s.addresses[0], err)
+			s.turn()
+		}
+		if request.OfLeader = r.leader != "" && len(r.gaps) > 0; request.OfLeader {
+			err := s.get(ctx, r.leader, request, read)
+			if err == nil || final(err) || ctx.Err() != nil {
+				return err
+			}
+			r.add(r.leader, err)
+		}
+		if len(r.gaps) == 0 || lacking.IsZero() {
+			lacking = time.Now()
+		}
+		switch {
+		case len(r.gaps) > 0 && (len(r.failures) == 0 || time.Since(lacking) >= gapPatience):
+			return fmt.Errorf("the bridge needs entry %d of the log, and no replica can give it; nothing was left out. %v. "+
+				"Put the missing days back on a replica, or begin a new stream with --stream and --from-day", entry, &r)
+		case len(r.refusals) > 0 && len(r.failures) == 0:
+			return usagef("no replica lets the bridge read its log. %v", &r)
+		}
+		s.notices.trouble("no replica but a leader can be read; trying again. %v", &r)
+		if err := sleep(ctx, retryPause*time.Duration(1+4*len(r.gaps)+4*len(r.refusals))); err != nil {
+			return err
+		}
+	}
+}
+
+// get makes one request.
+func (s *source) get(ctx context.Context, address string, q records.Request, read reader) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, server.URL(address)+server.LogPath+"?"+q.Query(), nil)
+	if err != nil {
+		return refusal{err}
+	}
+	if s.Operator != "" && s.Password != "" {
+		request.SetBasicAuth(s.Operator, s.Password)
+	}
+	body := &watchedReader{timeout: filesTimeout, timer: time.AfterFunc(answerTimeout, func() { cancel(errSilent) })}
+	defer body.timer.Stop()
+	answer, err := s.client.Do(request)
+	if err != nil {
+		if errors.As(err, new(*tls.CertificateVerificationError)) {
+			return refusal{errors.Unwrap(err)}
+		}
+		return err.(*url.Error).Err
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode != http.StatusOK {
+		return statusError(answer)
+	}
+	body.Reader = answer.Body
+	s.body.Reset(body)
+	h, err := records.ReadHead(s.body)
+	if err != nil {
+		return err
+	}
+	s.learn(h.Members)
+	h.RaiseLimits(s.limits)
+	s.limits, body.timeout = h.Limits, answerTimeout
+	switch {
+	case h.Leads:
+		return errLeads
+	case h.Gap != "":
+		return records.GapError(h.Gap)
+	}
+	if err = read(h, s.body); errors.Is(err, io.EOF) {
+		return errors.New("it has no new entries")
+	}
+	return err
+}
+
+func statusError(answer *http.Response) error {
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10))
+	err := errors.New(strings.TrimSpace(string(text)))
+	switch answer.StatusCode {
+	case http.StatusNotFound:
+		return refusal{errors.New("it does not serve bridges; name the port http or admin of a replica, and upgrade older programs")}
+	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotImplemented:
+		return refusal{err}
+	}
+	return err
+}
+
+var errSilent = errors.New("it does not answer in time")
+
+// watchedReader runs a timer while it waits, and not while the bridge waits for NATS.
+type watchedReader struct {
+	io.Reader
+	timer   *time.Timer
+	timeout time.Duration
+}
+
+func (r *watchedReader) Read(b []byte) (int, error) {
+	r.timer.Reset(r.timeout)
+	defer r.timer.Stop()
+	return r.Reader.Read(b)
+}
