@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 
@@ -24,6 +25,8 @@ type conduct struct {
 	silent         bool
 	// early: it has reset before the exchange, and sends no request until it is let in.
 	early bool
+	// farAhead is the number that the last refusal expects, if counting up to it takes too long.
+	farAhead uint64
 	// fresh: it expects the number 1. told: the exchange has said that the numbers were reset.
 	fresh, told bool
 	// stored is the first of the client's operations that it would resend.
@@ -55,6 +58,13 @@ func (s *fixSession) drawConduct(rng *rand.Rand) {
 	}
 }
 
+// noteRefusal reads the expected number from a Logout for a number that is too low.
+func (s *fixSession) noteRefusal(text string) {
+	if _, err := fmt.Sscanf(text, tooLow+", expecting %d", &s.farAhead); err != nil || s.farAhead < 1000 {
+		s.farAhead = 0
+	}
+}
+
 // manyAttempts is how many Logons a client that has reset too early sends one by one.
 const manyAttempts = 60
 
@@ -76,7 +86,7 @@ func (s *fixSession) Connect(wall int64) {
 		s.restart("as the exchange has")
 	}
 	if _, next := s.Numbers(); s.early && next > manyAttempts { // no reset has come: it hurries
-		for range 9 + next/1000*100 {
+		for range max(9, s.farAhead-min(next, s.farAhead)) {
 			s.Initiator.Connect(wall)
 		}
 	}

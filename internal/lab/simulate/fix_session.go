@@ -159,6 +159,9 @@ func (s *fixSession) learn(r *report) {
 
 // follow keeps an eye on the numbers: each is given once, with one content for ever.
 func (s *fixSession) follow(m *fix.Received) {
+	if m.Is("5") {
+		s.noteRefusal(m.Text)
+	}
 	if m.Is("5") && strings.HasPrefix(m.Text, tooLow) && (s.c.w.plan.days == nil || !s.fresh) {
 		s.c.w.violated("%s is logged out: %s", s.c.name, m.Text)
 		return
