@@ -35,7 +35,7 @@ type APIKeyChange struct {
 
 func (r APIKeyChange) check(m *Market) Preview {
 	_, exists := m.APIKey(r.ID)
-	_, hasParticipant := m.ref.ByName(r.Participant)
+	participant, hasParticipant := m.ref.ByName(r.Participant)
 	why := r.Op.fault(exists)
 	switch {
 	case why != NoReason || r.Op == OpRemove:
@@ -47,6 +47,8 @@ func (r APIKeyChange) check(m *Market) Preview {
 		why = SettingsInvalid
 	case !exists && len(m.apiKeys.All) >= MaxAPIKeys:
 		why = APIKeysFull
+	default:
+		why = m.webSessionFault(participant)
 	}
 	return Preview{Reason: why}
 }
@@ -55,6 +57,8 @@ func (r APIKeyChange) apply(m *Market) Reason {
 	text := ""
 	if r.Op != OpRemove {
 		text = r.Participant + "\n" + r.Settings
+		participant, _ := m.ref.ByName(r.Participant)
+		m.openWebSession(participant)
 	}
 	if m.apiKeys.Set(r.ID, text) {
 		m.changed(OfAPIKey, 0, r.ID)

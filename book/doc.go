@@ -27,6 +27,7 @@
 //	status.go, outcome.go            answers about orders, open or over
 //	describe.go, details.go          what owners say of orders besides their terms
 //	masscancel.go, operate.go        many orders end, in batches (cancel_batches.go)
+//	web.go, blotter.go               orders over HTTP, and their lists
 //	actions.go                       the record of what operators did
 //	id_seal.go, id_recall.go         older ids leave the memory, and come back for one request
 //	capacity.go, rules_version.go    the sizes of all tables; the version of the rules

@@ -23,7 +23,7 @@ const (
 	// Rejected (report Rejected): the order was not taken. Reason.
 	Rejected
 	// Rested (feed A, unless it is hidden or all-or-none): Leaves of the order entered the book at
-	// Price under Ref, behind other events of the command. No report.
+	// Price under Ref, behind other events of the command. No report, except to a web session.
 	Rested
 	// Filled (report Trade): LastQty at LastPrice, Match. The resting order's event comes first and
 	// is also the feed's E, or P if the order was not shown; the incoming order's event follows at

@@ -18,7 +18,7 @@ func (m *Market) noMoreIDs() Reason {
 	if left <= 0 {
 		return ClientIDsFull
 	}
-	if s := &m.sessions.All[m.cmd.Session]; m.day.behaviour >= shareBehaviour && s.IsFIX() && s.Requests() > uint64(left) {
+	if s := &m.sessions.All[m.cmd.Session]; m.day.behaviour >= shareBehaviour && (s.IsFIX() || s.IsWeb()) && s.Requests() > uint64(left) {
 		return ShareOfIDsFull
 	}
 	return NoReason

@@ -20,6 +20,7 @@ type Market struct {
 	streams  []stream // by session
 	reports  reportPool
 	gateways gateways
+	blotters blotters
 
 	// the command's first event whose copies have not been made
 	copied     int
@@ -136,6 +137,8 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	said := m.details.next
 	if c.Protocol == OUCH {
 		m.answer(m.numbered())
+	} else if c.Protocol == Web && m.day.behaviour >= VenueBehaviour {
+		m.webRequest()
 	} else {
 		m.answer(c.Kind)
 	}

@@ -61,7 +61,7 @@ func (m *Market) enter() {
 	}
 	if reason != NoReason {
 		e := m.incoming(Rejected)
-		if m.mayRemember(own) {
+		if m.mayRemember(own) && c.Protocol != Web { // a web client sends a refused order again
 			m.keepRefused(own, reason, e.Details())
 		}
 		m.because(e, reason)
@@ -217,6 +217,9 @@ func (m *Market) match(slot uint32) Reason {
 	o := m.order(slot)
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
 	whole := m.orders.First(&ladders[levels.AllOrNones+side]) // allornone.go
+	if o.ID == m.blotters.funded {
+		whole = 0
+	}
 	reach := m.reachOf(o)
 	for o.Open > 0 {
 		for whole != 0 && m.order(whole).Open > o.Open {
@@ -326,7 +329,9 @@ func (m *Market) restAndShow(slot uint32) {
 	m.rest(slot)
 	e := m.justAccepted(o)
 	if e == nil {
-		e = m.about(Rested, slot)
+		if e = m.about(Rested, slot); m.sessions.All[o.Session].IsWeb() {
+			m.send(e, o.Session)
+		}
 	}
 	if o.Marks&levels.Unseen == 0 {
 		m.show(e, slot)

@@ -177,6 +177,9 @@ func (m *Market) sessionNamed(name string) (uint16, bool) {
 // noteSession lets a session be found by its name.
 func (m *Market) noteSession(number uint16) {
 	r, s := &m.reference, &m.sessions.All[number]
+	if s.IsWeb() {
+		return
+	}
 	if r.named[s.Name] = number; s.IsOUCH() && r.sessions[number].retired == NoReason {
 		r.accounts[strings.ToUpper(s.Name)] = number
 	}

@@ -128,6 +128,9 @@ func (m *Market) ResetRule(session uint16) string {
 
 // resetsWithDay tells whether the day that is beginning resets a session's sequence numbers.
 func (m *Market) resetsWithDay(session uint16) bool {
+	if m.sessions.All[session].IsWeb() {
+		return false
+	}
 	s, rule := &m.schedule, m.ResetRule(session)
 	if rule == "" {
 		rule = s.Reset

@@ -8,7 +8,11 @@ func (m *Market) own(in *order, resting uint32) bool {
 	if in.Marks < 1<<selfTradeShift {
 		return false
 	}
-	a, b := m.participantOf(in.Session), m.participantOf(m.order(resting).Session)
+	return m.sameGroup(in.Session, m.order(resting).Session)
+}
+
+func (m *Market) sameGroup(session, other uint16) bool {
+	a, b := m.participantOf(session), m.participantOf(other)
 	return a.Group == b.Group || a.Label != "" && a.Label == b.Label
 }
 

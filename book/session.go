@@ -85,6 +85,9 @@ func (m *Market) accept() bool {
 	if s == nil {
 		return false
 	}
+	if s.IsWeb() {
+		return c.Protocol == Web
+	}
 	next := m.next(s)
 	if c.Epoch != s.Epoch || !s.Connected || c.InSeq != 0 && c.InSeq != *next {
 		if !m.hasMoved() {

@@ -84,6 +84,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "capture", Empty: m.venue.capture.empty(), Code: m.codeCapture},
 		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.codeAPIKeys},
 		state.Section{Name: "funds", Empty: len(m.funds.booked.all) == 0, Code: m.codeFunds},
+		state.Section{Name: "blotters", Empty: m.blotters.empty(), Code: m.codeBlotters, Large: true},
 	)
 }
 
@@ -147,6 +148,9 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	if h, ok = m.venue.trades.Hash(h, stop); !ok {
 		return 0, false
 	}
+	if h, ok = m.blotters.hash(h, stop); !ok {
+		return 0, false
+	}
 	var work, carrying func(*state.Codec)
 	if m.day.behaviour >= piecesBehaviour {
 		work = m.codeWork
@@ -198,7 +202,7 @@ func (m *Market) appendState(dst []byte, stop func() bool) []byte {
 	// what it takes but for orders with terms and details: a copy that grows would cost as much as
 	// it does
 	dst = slices.Grow(dst, 1<<16+m.Resting()*int(levels.StoredBytes)+m.ids.SnapshotBytes()+
-		m.past.SnapshotBytes()+m.reports.len*storedReportBytes+m.venue.trades.Len()*trades.StoredBytes)
+		m.blotters.snapshotBytes()+m.past.SnapshotBytes()+m.reports.len*storedReportBytes+m.venue.trades.Len()*trades.StoredBytes)
 	c := state.Codec{Format: m.format(), Bytes: fmt.Appendf(dst, "EXBOOK%02d", m.format()), Stop: stop}
 	m.code(&c)
 	return c.Bytes

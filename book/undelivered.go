@@ -81,7 +81,9 @@ func (m *Market) keepReports() {
 		return
 	}
 	for ; m.keptUpTo < len(m.out); m.keptUpTo++ {
-		if e := &m.out[m.keptUpTo]; e.OutSeq != 0 {
+		if e := &m.out[m.keptUpTo]; e.OutSeq != 0 && m.sessions.All[e.Session].IsWeb() {
+			m.noteWebReport(e)
+		} else if e.OutSeq != 0 {
 			m.keepReportFor(&m.streams[e.Session], e)
 		}
 	}

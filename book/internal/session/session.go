@@ -9,7 +9,7 @@ import (
 )
 
 // The protocols of a session.
-const FIX, OUCH = 1, 2
+const FIX, OUCH, Web = 1, 2, 3
 
 // DropCopy in a session's Flags: it gets copies of the reports to its participant.
 const DropCopy uint8 = 1 << 0
@@ -34,9 +34,10 @@ type State struct {
 	Proof  clientid.ID
 }
 
-// IsFIX and IsOUCH tell the protocol.
+// IsFIX, IsOUCH and IsWeb tell the protocol.
 func (s *State) IsFIX() bool  { return s.Protocol == FIX }
 func (s *State) IsOUCH() bool { return s.Protocol == OUCH }
+func (s *State) IsWeb() bool  { return s.Protocol == Web }
 
 // Requests is how many the session has made since its share was renewed.
 func (s *State) Requests() uint64 { return s.NextIn - s.before }

@@ -1,0 +1,281 @@
+package book
+
+import (
+	"iter"
+	"unsafe"
+
+	"exchange/book/internal/sorted"
+	"exchange/book/internal/state"
+)
+
+// A web client keeps no state of its own, and asks for its orders and fills. So the market keeps a
+// blotter of each web session, over days. It follows from the session's reports, and has all open
+// orders, and the newest ended orders and fills.
+
+const (
+	// KeptWebOrders and KeptWebFills bound the ended orders and the fills of all blotters together.
+	// Beyond them the oldest go, of the blotter that has most.
+	KeptWebOrders = 1 << 17
+	KeptWebFills  = 1 << 17
+	// droppedAtOnce makes the search for that blotter rare.
+	droppedAtOnce = 32
+)
+
+// WebOrder is an order of a blotter. Prices, quantities and values are in the units of the
+// instrument's Decimals, so a new tick or lot does not change them. Times are ns since the Unix
+// epoch; 0: not yet, or never. Snapshots have a WebOrder as it lies in memory.
+type WebOrder struct {
+	ID                                uint64
+	Created, Triggered, Ended, Expire int64
+	Price, StopPrice, Qty, Display    int64
+	// Cum is what is filled, for the sum Value. Funds bounds that sum; 0: nothing does.
+	Cum, Value, Funds int64
+	ClientID          ClientID
+	Instrument        uint16
+	Side              Side
+	Type              OrderType
+	TIF               TimeInForce
+	Conditions        Conditions
+	SelfTrade         SelfTrade
+	// Reason is why the order was cancelled.
+	Reason Reason
+}
+
+// WebFill is a fill of a blotter, in the units of a WebOrder. A cancelled trade leaves the blotter.
+type WebFill struct {
+	Match, OrderID   uint64
+	Time, Price, Qty int64
+	Instrument       uint16
+	Side             Side
+	Resting          bool
+	spare            uint32
+}
+
+// key orders the fills. A participant may be on both sides of a trade.
+func (f *WebFill) key() uint64 { return 2*f.Match + state.Flag(!f.Resting) }
+
+type blotter struct {
+	open, ended sorted.List[WebOrder] // by ID
+	endings     []uint64              // the ids of ended, in the order in which they ended
+	fills       sorted.List[WebFill]
+	named       map[ClientID]uint64 // the ids of the orders; derived
+}
+
+func (b *blotter) len() int { return b.open.Len() + b.ended.Len() + b.fills.Len() }
+
+// blotters are those of all web sessions.
+type blotters struct {
+	of                 []*blotter // by session; nil: it has none
+	open, ended, fills int        // in all of them
+	// funded is the id of the order with funds that comes in now; 0: none does.
+	funded uint64
+}
+
+// noBlotter is that of a session without orders. It stays empty.
+var noBlotter blotter
+
+func (all *blotters) read(session uint16) *blotter {
+	if int(session) < len(all.of) && all.of[session] != nil {
+		return all.of[session]
+	}
+	return &noBlotter
+}
+
+func (all *blotters) write(session uint16) *blotter {
+	for len(all.of) <= int(session) {
+		all.of = append(all.of, nil)
+	}
+	if all.of[session] == nil {
+		all.of[session] = &blotter{named: map[ClientID]uint64{}}
+	}
+	return all.of[session]
+}
+
+// clear empties the blotter of a number that goes to another participant.
+func (all *blotters) clear(session uint16) {
+	b := all.write(session)
+	all.open, all.ended, all.fills = all.open-b.open.Len(), all.ended-b.ended.Len(), all.fills-b.fills.Len()
+	all.of[session] = nil
+}
+
+// WebOrder finds an order of a web session by its id, or if that is 0 by its client id; nil: the
+// blotter has none. The result is valid until the next command, and must not be changed.
+func (m *Market) WebOrder(session uint16, id uint64, name *ClientID) *WebOrder {
+	b := m.blotters.read(session)
+	if id == 0 {
+		id = b.named[*name]
+	}
+	return b.find(id)
+}
+
+func (b *blotter) find(id uint64) *WebOrder {
+	if o := b.open.Find(id); o != nil {
+		return o
+	}
+	return b.ended.Find(id)
+}
+
+// WebOrders yields the open or the ended orders of a web session with their ids: those above an id,
+// rising, or else those below it, falling. Each is valid as that of WebOrder.
+func (m *Market) WebOrders(session uint16, ended, above bool, id uint64) iter.Seq2[uint64, *WebOrder] {
+	b := m.blotters.read(session)
+	if ended {
+		return from(&b.ended, above, id)
+	}
+	return from(&b.open, above, id)
+}
+
+// WebFills is WebOrders for fills. The position of a fill is twice its match number, and 1 more
+// unless it is Resting.
+func (m *Market) WebFills(session uint16, above bool, position uint64) iter.Seq2[uint64, *WebFill] {
+	return from(&m.blotters.read(session).fills, above, position)
+}
+
+func from[T any](l *sorted.List[T], above bool, key uint64) iter.Seq2[uint64, *T] {
+	if above {
+		return l.Above(key)
+	}
+	return l.Below(key)
+}
+
+// noteWebReport takes a report to a web session into its blotter.
+func (m *Market) noteWebReport(e *Event) {
+	if !copied(e.Kind) || e.Kind == Rejected {
+		return
+	}
+	all, l := &m.blotters, &m.ref.Instruments[e.Instrument]
+	b := all.write(e.Session)
+	if e.Kind == Accepted {
+		c := m.cmd
+		b.open.Insert(e.OrderID, &WebOrder{ID: e.OrderID, Created: e.Time, Expire: c.Expire, Price: e.Price * l.Tick,
+			StopPrice: e.StopPrice * l.Tick, Qty: e.Qty * l.Lot, Display: c.Display * l.Lot, Funds: int64(c.NextIn),
+			ClientID: e.ClientID, Instrument: e.Instrument, Side: e.Side, Type: e.Type, TIF: e.TIF, Conditions: e.Conditions,
+			SelfTrade: c.SelfTrade})
+		b.named[e.ClientID] = e.OrderID
+		all.open++
+		return
+	}
+	fill := WebFill{Match: e.Match, OrderID: e.OrderID, Time: e.Time, Instrument: e.Instrument, Side: e.Side, Resting: e.Resting}
+	switch e.Kind {
+	case Filled:
+		fill.Price, fill.Qty = e.LastPrice*l.Tick, e.LastQty*l.Lot
+		all.addFill(b, &fill)
+	case TradeCancelled:
+		fill.Price, fill.Qty = e.LastPrice*l.Tick, -e.LastQty*l.Lot
+		all.removeFill(b, fill)
+	}
+	o := b.find(e.OrderID)
+	if o == nil {
+		return // a trade is cancelled whose order has left the blotter
+	}
+	if o.Cum, o.Value = o.Cum+fill.Qty, o.Value+fill.Price*fill.Qty; o.Ended != 0 {
+		return
+	}
+	switch o.Qty = e.Qty * l.Lot; {
+	case e.Kind == Triggered:
+		o.Triggered = e.Time
+	case e.Leaves == 0:
+		o.Ended, o.Reason = max(e.Time, 1), e.Reason
+		all.end(b, *o)
+	}
+}
+
+func (all *blotters) end(b *blotter, o WebOrder) {
+	b.open.Delete(o.ID)
+	b.ended.Insert(o.ID, &o)
+	b.endings = append(b.endings, o.ID)
+	if all.open, all.ended = all.open-1, all.ended+1; all.ended <= KeptWebOrders {
+		return
+	}
+	b = all.fullest(func(b *blotter) int { return b.ended.Len() })
+	for range min(droppedAtOnce, len(b.endings)) {
+		id := b.endings[0]
+		delete(b.named, b.ended.Find(id).ClientID)
+		b.ended.Delete(id)
+		b.endings, all.ended = b.endings[1:], all.ended-1
+	}
+}
+
+func (all *blotters) addFill(b *blotter, f *WebFill) {
+	b.fills.Insert(f.key(), f)
+	if all.fills++; all.fills <= KeptWebFills {
+		return
+	}
+	b = all.fullest(func(b *blotter) int { return b.fills.Len() })
+	for range droppedAtOnce {
+		for oldest := range b.fills.Above(0) {
+			b.fills.Delete(oldest)
+			all.fills--
+			break
+		}
+	}
+}
+
+// removeFill removes a fill whichever side has rested: the cancel of an old trade does not know.
+func (all *blotters) removeFill(b *blotter, f WebFill) {
+	for _, f.Resting = range [...]bool{true, false} {
+		if kept := b.fills.Find(f.key()); kept != nil && kept.Side == f.Side {
+			b.fills.Delete(f.key())
+			all.fills--
+		}
+	}
+}
+
+// fullest is the first blotter that has most of something.
+func (all *blotters) fullest(count func(*blotter) int) *blotter {
+	fullest := &noBlotter
+	for _, b := range all.of {
+		if b != nil && count(b) > count(fullest) {
+			fullest = b
+		}
+	}
+	return fullest
+}
+
+func (all *blotters) empty() bool { return all.open+all.ended+all.fills == 0 }
+
+// snapshotBytes is about what the section takes.
+func (all *blotters) snapshotBytes() int {
+	return (all.open+all.ended)*int(unsafe.Sizeof(WebOrder{})) + 8*all.ended + all.fills*int(unsafe.Sizeof(WebFill{}))
+}
+
+// codeBlotters is the section of the blotters.
+func (m *Market) codeBlotters(c *state.Codec) {
+	all := &m.blotters
+	for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "blotters") {
+		b := all.read(uint16(number))
+		if state.Count[uint8](c, int(state.Flag(b.len() > 0))) == 0 {
+			continue
+		} else if c.Reading {
+			b = all.write(uint16(number))
+		}
+		orderID := func(o *WebOrder) uint64 {
+			b.named[o.ClientID] = o.ID
+			return o.ID * state.Flag(int(o.Instrument) <= m.NumInstruments())
+		}
+		b.open.Code(c, "open web orders", orderID)
+		b.ended.Code(c, "ended web orders", orderID)
+		b.fills.Code(c, "web fills", func(f *WebFill) uint64 { return f.key() * state.Flag(int(f.Instrument) <= m.NumInstruments()) })
+		for i := range b.ended.Len() {
+			if state.Value(c, state.Element(c, &b.endings, i)); c.Reading && b.ended.Find(b.endings[i]) == nil {
+				c.Fail("web order %d has not ended", b.endings[i])
+			}
+		}
+		if c.Reading {
+			all.open, all.ended, all.fills = all.open+b.open.Len(), all.ended+b.ended.Len(), all.fills+b.fills.Len()
+		}
+	}
+}
+
+// hash takes the blotters into a rolling hash; ok is false if stop said so.
+func (all *blotters) hash(h uint64, stop func() bool) (_ uint64, ok bool) {
+	for session, b := range all.of {
+		if b != nil && b.len() > 0 {
+			h = state.HashWords(state.HashWords(h, uint64(session)), b.endings...)
+			if !b.open.Hash(&h, stop) || !b.ended.Hash(&h, stop) || !b.fills.Hash(&h, stop) {
+				return 0, false
+			}
+		}
+	}
+	return h, true
+}

@@ -1,0 +1,155 @@
+// Package sorted has a list of values in the order of their keys. It lies in small chunks, so no
+// change moves much memory, and the garbage collector has few pointers to follow.
+package sorted
+
+import (
+	"iter"
+	"math"
+	"slices"
+	"sort"
+
+	"exchange/book/internal/state"
+)
+
+// chunkLen is how many values a chunk has at most.
+const chunkLen = 64
+
+// List has values with different keys. The zero value is empty. A pointer to a value is valid until
+// the next Insert or Delete.
+type List[T any] struct {
+	chunks []chunk[T] // none is empty
+	len    int
+}
+
+type chunk[T any] struct {
+	keys   []uint64
+	values []T
+}
+
+// Len is how many values there are.
+func (l *List[T]) Len() int { return l.len }
+
+// search is the place of the first key that is not below key, or the end of the last chunk.
+func (l *List[T]) search(key uint64) (c, i int, found bool) {
+	if l.len == 0 {
+		return 0, 0, false
+	}
+	c = sort.Search(len(l.chunks)-1, func(c int) bool { return l.chunks[c+1].keys[0] > key })
+	i, found = slices.BinarySearch(l.chunks[c].keys, key)
+	return c, i, found
+}
+
+// Find is the value of a key; nil: there is none.
+func (l *List[T]) Find(key uint64) *T {
+	if c, i, found := l.search(key); found {
+		return &l.chunks[c].values[i]
+	}
+	return nil
+}
+
+// Insert adds a value under a key that the list does not have.
+func (l *List[T]) Insert(key uint64, value *T) {
+	c, i, _ := l.search(key)
+	if l.len == 0 {
+		l.chunks = append(l.chunks, newChunk[T]())
+	} else if full := &l.chunks[c]; len(full.keys) == chunkLen {
+		// Most keys are the highest so far: then the full chunk stays full.
+		next, at := newChunk[T](), max(i, chunkLen/2)
+		next.keys, next.values = append(next.keys, full.keys[at:]...), append(next.values, full.values[at:]...)
+		full.keys, full.values = full.keys[:at], full.values[:at]
+		if l.chunks = slices.Insert(l.chunks, c+1, next); i >= at {
+			c, i = c+1, 0
+		}
+	}
+	k := &l.chunks[c]
+	k.keys, k.values = slices.Insert(k.keys, i, key), slices.Insert(k.values, i, *value)
+	l.len++
+}
+
+func newChunk[T any]() chunk[T] { return chunk[T]{make([]uint64, 0, chunkLen), make([]T, 0, chunkLen)} }
+
+// Delete removes the value of a key, if there is one.
+func (l *List[T]) Delete(key uint64) {
+	c, i, found := l.search(key)
+	if !found {
+		return
+	}
+	k := &l.chunks[c]
+	k.keys, k.values = slices.Delete(k.keys, i, i+1), slices.Delete(k.values, i, i+1)
+	switch l.len--; {
+	case len(k.keys) == 0:
+		l.chunks = slices.Delete(l.chunks, c, c+1)
+	case len(k.keys) < cap(k.keys)/8 && c < len(l.chunks)-1: // a few old values keep no whole chunk
+		k.keys, k.values = slices.Clone(k.keys), slices.Clone(k.values)
+	}
+}
+
+// Above yields the keys above a key with their values, the lowest first. The list must not change
+// meanwhile.
+func (l *List[T]) Above(key uint64) iter.Seq2[uint64, *T] {
+	return func(yield func(uint64, *T) bool) {
+		c, i, found := l.search(key)
+		if found {
+			i++
+		}
+		for ; c < len(l.chunks); c, i = c+1, 0 {
+			for k := &l.chunks[c]; i < len(k.keys); i++ {
+				if !yield(k.keys[i], &k.values[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Below is Above for the keys below a key, the highest first.
+func (l *List[T]) Below(key uint64) iter.Seq2[uint64, *T] {
+	return func(yield func(uint64, *T) bool) {
+		c, end, _ := l.search(key)
+		for ; c >= 0 && l.len > 0; c, end = c-1, chunkLen {
+			k := &l.chunks[c]
+			for i := min(end, len(k.keys)) - 1; i >= 0; i-- {
+				if !yield(k.keys[i], &k.values[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Code writes or reads the values, which are structs of whole words. what names them in errors.
+// key is called for each value that is read, and returns 0 for one that is impossible.
+func (l *List[T]) Code(c *state.Codec, what string, key func(*T) uint64) {
+	var value T
+	chunk, at, last := 0, 0, uint64(0)
+	for range state.Each[uint32](c, l.len, math.MaxInt32, what) {
+		if !c.Reading {
+			state.Value(c, &l.chunks[chunk].values[at])
+			if at++; at == len(l.chunks[chunk].values) {
+				chunk, at = chunk+1, 0
+			}
+			continue
+		}
+		state.Value(c, &value)
+		next := key(&value)
+		if next <= last {
+			c.Fail("%s behind %d", what, last)
+			return
+		}
+		last = next
+		l.Insert(next, &value)
+	}
+}
+
+// Hash takes the values into a rolling hash; false: stop said so.
+func (l *List[T]) Hash(h *uint64, stop func() bool) bool {
+	for _, k := range l.chunks {
+		if stop() {
+			return false
+		}
+		for i := range k.values {
+			*h = state.HashWords(*h, state.Words(&k.values[i])...)
+		}
+	}
+	return true
+}

@@ -1,0 +1,142 @@
+package book
+
+import (
+	"math"
+
+	"exchange/book/internal/clientid"
+	"exchange/book/internal/session"
+)
+
+// Orders over HTTP have no connection and no sequence numbers, and come from all replicas at once.
+// They belong to a participant's web session, which is made with its first API key. That session is
+// never connected and never reset, and no record can name it. Its commands have the Protocol Web,
+// and as InSeq any number by which their gateway knows them:
+//
+//	Enter       With PossResend the ClientID is the client's own, and a repetition is answered with
+//	            a Told about the first order. NextIn bounds the value of a MarketOrder, in the
+//	            units of Decimals.Value; Qty may then be 0.
+//	Cancel      OrigID or NextIn names the order.
+//	MassCancel  as ever.
+//
+// Any other command with that Protocol changes nothing. blotter.go keeps the orders for lists.
+
+// Web is the Protocol of a web session, from VenueBehaviour on.
+const Web Protocol = session.Web
+
+// webSessionOf is a participant's web session; 0: it has none.
+func (m *Market) webSessionOf(participant uint16) uint16 {
+	for _, number := range m.sessions.Of(participant) {
+		if m.sessions.All[number].IsWeb() && !m.SessionRetired(number) {
+			return number
+		}
+	}
+	return 0
+}
+
+// webSessionFault is why openWebSession cannot be called.
+func (m *Market) webSessionFault(participant uint16) Reason {
+	if m.webSessionOf(participant) == 0 && m.NumSessions() >= m.limits.Sessions && m.unusedSession(Web) == 0 {
+		return SessionsFull
+	}
+	return NoReason
+}
+
+// openWebSession gives a participant a web session, unless it has one.
+func (m *Market) openWebSession(participant uint16) {
+	if m.webSessionOf(participant) != 0 {
+		return
+	}
+	name := m.Participant(participant)
+	number := m.renumber(&SessionSpec{Name: "web:" + name, Protocol: Web, Participant: name}, 0)
+	m.reference.sessions[number], m.streams[number] = sessionEntry{}, stream{oldestDetails: math.MaxUint32}
+	m.blotters.clear(number)
+}
+
+// webRequest does what a command with the Protocol Web asks for.
+func (m *Market) webRequest() {
+	switch s := m.sessionOf(); {
+	case s == nil || !s.IsWeb():
+	case m.cmd.Kind == Enter && !m.repeatsWebOrder():
+		s.NextIn++ // it counts against the session's share of the client ids
+		m.enterWeb()
+	case m.cmd.Kind == Cancel:
+		m.cancelWeb()
+	case m.cmd.Kind == MassCancel:
+		m.massCancel()
+	}
+}
+
+// repeatsWebOrder answers an Enter whose client id has made an order before, and tells whether it
+// did. The id is known while the blotter has its order, and at least today and on the next day.
+func (m *Market) repeatsWebOrder() bool {
+	c := m.cmd
+	if o := m.WebOrder(c.Session, 0, &c.ClientID); o != nil {
+		e := m.event(Told)
+		e.OrderID, e.ClientID = o.ID, c.ClientID
+		m.tellOf(e, 'H')
+		return true
+	}
+	if c.Flags&PossResend == 0 {
+		return false
+	}
+	_, over := m.leadsTo(c.Session, &c.ClientID)
+	if over == nil {
+		over = m.pastOutcome(&c.ClientID)
+	}
+	if over != nil {
+		m.tellAbout(&c.ClientID, 0, over)
+	}
+	return over != nil
+}
+
+// enterWeb enters an order. One with funds becomes a market order for what they pay for.
+func (m *Market) enterWeb() {
+	if c := m.cmd; c.NextIn != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
+		if c = m.instead(Enter); c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.NextIn > math.MaxInt64 {
+			c.Reason = UnsupportedOrder
+		} else if lots := m.lotsForFunds(); c.Qty == 0 || lots < c.Qty {
+			c.Qty = lots
+		}
+		m.blotters.funded = m.counters.order + 1
+	}
+	m.enter()
+	m.blotters.funded = 0
+}
+
+// lotsForFunds is how many lots the command's funds pay for, at the prices in the book. What the
+// book lacks is counted at its worst price, so that the order then ends as cancelled. All-or-none
+// orders are left out, as in match: they could make a sale bring more than the funds.
+func (m *Market) lotsForFunds() (lots int64) {
+	c, l := m.cmd, &m.ref.Instruments[m.cmd.Instrument]
+	left, price := int64(c.NextIn)/l.Tick/l.Lot, int64(0)
+	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0; slot = m.orders.After(slot) {
+		o := m.order(slot)
+		if c.SelfTrade == CancelOldest && m.sameGroup(c.Session, o.Session) {
+			continue
+		}
+		if price = o.Price; left/price <= int64(o.Open) || c.Qty != 0 && lots >= c.Qty {
+			break
+		}
+		lots, left = lots+int64(o.Open), left-price*int64(o.Open)
+	}
+	if price == 0 {
+		return 1
+	}
+	return min(lots+left/price, l.MaxQty)
+}
+
+// cancelWeb finds the order in the blotter, which has every open one.
+func (m *Market) cancelWeb() {
+	c := m.instead(Cancel)
+	switch o := m.WebOrder(c.Session, c.NextIn, &c.OrigID); {
+	case o == nil:
+		m.refuseRequest(clientid.Place{}, 0, nil, UnknownOrder)
+	case o.Ended != 0:
+		m.refuseRequest(clientid.Place{}, 0, nil, TooLateToCancel)
+	case c.Instrument != 0 && !m.ref.Succeeds(c.Instrument, o.Instrument):
+		m.refuseRequest(clientid.Place{}, 0, nil, OrderDiffers)
+	default:
+		c.OrigID, c.Instrument = o.ClientID, 0
+		m.cancel()
+	}
+}
