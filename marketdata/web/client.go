@@ -45,6 +45,7 @@ type client struct {
 
 	messages rate.Limiter // of the client
 	opened   time.Time
+	private  PrivateChannel // nil: there is none
 }
 
 // serveWebSocket serves a connection until it ends.
@@ -62,6 +63,10 @@ func (w *market) serveWebSocket(conn *websocket.Conn) {
 		_, _ = c.raw.Write(ws.AppendClose(ws.AppendError(nil, "no connection is possible now", why.Error()),
 			ws.CloseGoingAway, "too many"))
 		return
+	}
+	if w.Private != nil {
+		c.private = w.Private(Connection{c})
+		defer c.private.Close()
 	}
 	go c.write()
 	c.survive(c.read)
@@ -116,6 +121,16 @@ func (c *client) read() {
 		if kind != websocket.TextMessage {
 			c.fail("not a text message", "requests are JSON text", ws.CloseInvalid)
 			break
+		}
+		if c.private != nil {
+			var private bool
+			if message, private = c.private.Request(message); private {
+				subscribed = true
+				_ = c.conn.SetReadDeadline(time.Now().Add(clientSilence))
+			}
+			if message == nil {
+				continue
+			}
 		}
 		q, err := ws.ParseRequest(message)
 		if err != nil {

@@ -36,11 +36,17 @@ type Port struct {
 }
 
 const (
+	// MaxBody bounds the body of a request on the public side. An order has some 200 bytes.
+	MaxBody = 1 << 10
+	// BodyTooLarge is the message of the answer to a longer one.
+	BodyTooLarge = "request body too large: at most 1024 bytes"
+)
+
+const (
 	httpMaxConnections = 256
 	// connections with questions about the market; WebSocket ones no longer count once they are
 	// made
 	httpMaxPublic   = 1024
-	httpMaxBody     = 1 << 10   // no question about the market has a body
 	chunked         = -1        // as the length of a body
 	httpReadBuffer  = 256 << 10 // a state's query names every session
 	httpReadTimeout = 5 * time.Second
@@ -62,6 +68,8 @@ const (
 	// written within it: a long answer may take longer.
 	portWriteTimeout = 10 * time.Second
 	portPiece        = 64 << 10
+	// lingerBytes bounds what is read and dropped of a request that was refused.
+	lingerBytes = 16 << 20
 )
 
 // OpenPort makes a port's two sides around one handler. A handler that panics ends its request.
@@ -75,20 +83,45 @@ func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog
 			Handler: func(c *fasthttp.RequestCtx) {
 				handle(c)
 				p.unread.bound(c)
-				if n := c.Request.Header.ContentLength(); n > httpMaxBody || n == chunked {
-					c.SetConnectionClose() // the rest of the body may be unread
+				if n := c.Request.Header.ContentLength(); n > MaxBody || n == chunked {
+					closeGently(c) // the rest of the body may be unread
 				}
 			}, Name: "exchange", Concurrency: connections, ReadTimeout: httpReadTimeout, IdleTimeout: httpIdleTimeout,
-			ReadBufferSize: head, Logger: quiet{}, CloseOnShutdown: true, MaxRequestBodySize: httpMaxBody,
+			ReadBufferSize: head, Logger: quiet{}, CloseOnShutdown: true, MaxRequestBodySize: MaxBody,
 			SecureErrorLogMessage: true, // quoting garbage for errors that nobody reads is costly
 		}
 	}
 	p.inner, p.public = side(httpMaxConnections, httpReadBuffer), side(httpMaxPublic, readBuffer)
+	p.public.ErrorHandler = refuseUnreadable
 	// The handler reads an inner request's body when it has checked who asks.
 	p.inner.StreamRequestBody, p.inner.DisablePreParseMultipartForm = true, true
 	p.health = side(fasthttp.DefaultConcurrency, readBuffer) // bounded by p.silent, see begin
 	p.health.DisableKeepalive = true
 	return p
+}
+
+// refuseUnreadable answers a request that could not be read.
+func refuseUnreadable(c *fasthttp.RequestCtx, err error) {
+	_, longHead := errors.AsType[*fasthttp.ErrSmallBuffer](err)
+	switch late, _ := errors.AsType[*net.OpError](err); {
+	case errors.Is(err, fasthttp.ErrBodyTooLarge):
+		refuse(c, fasthttp.StatusRequestEntityTooLarge, BodyTooLarge)
+		closeGently(c)
+	case longHead:
+		refuse(c, fasthttp.StatusRequestHeaderFieldsTooLarge, "request header too large")
+	case late != nil && late.Timeout():
+		refuse(c, fasthttp.StatusRequestTimeout, "request timeout")
+	default:
+		refuse(c, fasthttp.StatusBadRequest, "malformed HTTP request")
+	}
+}
+
+// closeGently ends the connection after the answer, which the client gets even if it still sends.
+func closeGently(c *fasthttp.RequestCtx) {
+	if conn, ok := c.Conn().(*portConn); ok {
+		conn.lingers.Store(true)
+	}
+	c.SetConnectionClose()
 }
 
 // TakeBodies lets every request have a long body, which the handler reads; before Serve. It is for
@@ -207,14 +240,20 @@ func (c *portConn) begin() (head []byte, err error) {
 
 // refuse answers the first request, whatever it is, and closes the connection.
 func (c *portConn) refuse(why string) {
+	c.lingers.Store(true)
 	defer c.Close()
 	body, _ := json.Marshal(map[string]string{"message": why})
 	_, _ = fmt.Fprintf(c, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\nContent-Length: %d\r\nRetry-After: 1\r\nConnection: close\r\n\r\n%s", len(body), body)
-	if half, ok := innermost(c.Conn).(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil {
-		// Closed with something unread, the connection would be reset, and the reason lost.
+}
+
+// Close first reads on, if the connection lingers. Closed with something unread, it would be reset,
+// and the last answer lost.
+func (c *portConn) Close() error {
+	if half, ok := innermost(c.Conn).(interface{ CloseWrite() error }); ok && c.lingers.Swap(false) && half.CloseWrite() == nil {
 		_ = c.SetReadDeadline(time.Now().Add(goodbye))
-		_, _ = io.CopyN(io.Discard, c.Conn, httpReadBuffer)
+		_, _ = io.CopyN(io.Discard, c.Conn, lingerBytes)
 	}
+	return c.Conn.Close()
 }
 
 // decided tells whether the head tells the side.
@@ -228,7 +267,8 @@ type portConn struct {
 	net.Conn
 	head []byte
 	// timed: who writes sets the deadlines, as WebSocket does.
-	timed atomic.Bool
+	timed   atomic.Bool
+	lingers atomic.Bool // see Close
 	// when a large answer has to be read, ns since the Unix epoch; 0: there is none
 	until atomic.Int64
 }

@@ -30,6 +30,8 @@ type Source struct {
 	// Elsewhere names the other replicas' addresses for clients: " (A, B)".
 	Elsewhere string
 	Log       zerolog.Logger
+	// Private makes a channel with a login for each WebSocket connection; nil: there is none.
+	Private func(Connection) PrivateChannel
 }
 
 // New makes the web side of a replica: Run it, and give Handle the requests.
