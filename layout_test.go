@@ -30,6 +30,7 @@ var mayImport = map[string][]string{
 	"book/internal/session":      {"book/internal/state", "book/internal/clientid"},
 	"book/internal/refdata":      {"book/internal/state", "book/internal/clientid"},
 	"book/internal/auction":      {},
+	"book/internal/sorted":       {"book/internal/state"},
 	"book/internal/risk":         {},
 	"book/internal/trades":       {"book/internal/state", "book/internal/clientid"},
 	"rdmaio":                     {},
@@ -68,6 +69,8 @@ var mayImport = map[string][]string{
 	"internal/gateway/eventloop": {"book", "consensus/replica/thread", "internal/store/reports"},
 	"internal/gateway/fix":       {"book", "fix", "internal/gateway/eventloop", "internal/store/reports"},
 	"internal/gateway/ouch":      {"book", "ouch", "internal/gateway/eventloop", "internal/store/reports"},
+	"internal/gateway/web":       {"book", "internal/apikey", "internal/fixedpoint", "internal/gateway", "internal/listing", "internal/rate", "internal/store/reports", "marketdata/web", "marketdata/ws"},
+	"internal/client/rest":       {"internal/apikey"},
 	"internal/gateway/idle":      {},
 	"internal/server/page":       {},
 	"internal/gateway":           {"internal/apikey", "book", "fix", "ouch", "internal/store/reports", "internal/gateway", "internal/cli/textfile", "internal/proxied", "internal/listing"},
@@ -115,12 +118,13 @@ var mayImport = map[string][]string{
 // testsMayImport adds what tests of a package may use beyond its row: a provider to run on, the
 // state machine to talk to.
 var testsMayImport = map[string][]string{
-	"fix":             {"internal/listing"},
-	"consensus":       {"rdmaio/sim", "rdmaio/shm", "rdmaio/tcp"},
-	"rdmaio":          {"rdmaio"},
-	"marketdata":      {"book", "marketdata", "internal/listing"},
-	"docs/examples":   {"internal/cluster"},
-	"internal/export": {"consensus", "marketdata/itch"},
+	"fix":                  {"internal/listing"},
+	"consensus":            {"rdmaio/sim", "rdmaio/shm", "rdmaio/tcp"},
+	"rdmaio":               {"rdmaio"},
+	"internal/gateway/web": {"internal/client/rest", "marketdata"},
+	"marketdata":           {"book", "marketdata", "internal/listing"},
+	"docs/examples":        {"internal/cluster"},
+	"internal/export":      {"consensus", "marketdata/itch"},
 }
 
 // dependencyOnlyIn lists the packages that may import an outside library.

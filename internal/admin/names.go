@@ -24,7 +24,7 @@ func knownParticipant(m *book.Market, typed string) (string, error) {
 func knownSession(m *book.Market, typed string) (string, error) {
 	names := all(m.NumSessions(), func(i uint16) (string, bool) {
 		s := m.SessionEntry(i)
-		return s.Name, s.Retired
+		return s.Name, s.Retired || s.Protocol == book.Web
 	})
 	return sessionAmong(names, typed)
 }

@@ -37,6 +37,8 @@ func (c *Config) SharedSettings() map[string]string {
 
 // formerComments has each comment that was changed, and then its text in version 0.1.0.
 var formerComments = strings.NewReplacer(
+	"Allows FIX, OUCH and orders over REST without TLS on addresses that other hosts can reach. Others on the network can then read passwords and orders.",
+	"Allows FIX and OUCH without TLS on addresses that other hosts can reach. Others on the network can then read passwords and orders.",
 	"Has no effect: all replicas run the same book. It is accepted for older files.",
 	"Id of the replica whose book runs without assembly, so that the comparison of states between replicas checks the assembly too. 0: the last of three or more members; -1: none.",
 	"The instruments. Symbols of at most 20 characters. Further keys: reference_price, base, quote, feed_symbol, price_decimals, quantity_decimals.",

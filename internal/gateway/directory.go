@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,7 @@ type Directory struct {
 	histories   atomic.Pointer[[]History]
 	logons      logons
 	keys        apikey.Table
+	webSessions sync.Map // their numbers, by participant
 	log         *zerolog.Logger
 	instruments instruments
 	zones       atomic.Pointer[[]*time.Location]
@@ -75,6 +77,13 @@ func (d *Directory) Details(number uint32) (book.Details, bool) {
 
 // Keys are the API keys of the state.
 func (d *Directory) Keys() *apikey.Table { return &d.keys }
+
+// WebSession is the session of a participant's orders over REST; 0: it has none.
+func (d *Directory) WebSession(participant string) uint16 {
+	number, _ := d.webSessions.Load(participant)
+	session, _ := number.(uint16)
+	return session
+}
 
 // Currency is that of all prices.
 func (d *Directory) Currency() string { return d.cfg.Currency }

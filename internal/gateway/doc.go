@@ -1,6 +1,7 @@
 // Package gateway is the order entry of one replica: it turns what clients send over FIX and
 // OUCH into commands of the state machine, and sends the answers. The replica's loop takes the
-// commands and says which sessions have new reports; see Entry.
+// commands and says which sessions have new reports; see Entry. Package web below this one
+// submits the orders that come over REST.
 //
 // # The way of one order
 //

@@ -115,6 +115,14 @@ func (d *Directory) InstrumentByNumber(number uint16) (fix.Instrument, bool) {
 	return fix.Instrument{}, false
 }
 
+// Terms gives the terms of an instrument's number, and whether the instrument was removed.
+func (d *Directory) Terms(number uint16) (_ listing.Terms, removed, known bool) {
+	if in := d.instruments.byNumber[number].Load(); in != nil {
+		return in.terms, in.fix.Removed, true
+	}
+	return listing.Terms{}, false, false
+}
+
 // ListingRevision changes after an instrument was listed, changed or removed.
 func (d *Directory) ListingRevision() uint64 { return d.instruments.revision.Load() }
 

@@ -65,6 +65,11 @@ func (l *logons) named(protocol book.Protocol, name string) *logon {
 // FollowLogon takes over a session or account of a market, if it is new or has changed. The loop's.
 func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 	e := m.SessionEntry(number)
+	if e.Protocol == book.Web && e.Retired {
+		d.webSessions.CompareAndDelete(e.Participant, number)
+	} else if e.Protocol == book.Web {
+		d.webSessions.Store(e.Participant, number)
+	}
 	stored := storedLogon{e.Name, e.Protocol, e.Flags, e.Settings, e.Retired}
 	if old := d.logons.byNumber[number].Load(); old == nil || old.storedLogon != stored {
 		d.publish(number, stored)
@@ -109,7 +114,7 @@ func (d *Directory) configure(l *logon) (err error) {
 	l.cancel.grace = d.cfg.Gateway.CancelGrace.D()
 	stored := l.settings != ""
 	switch {
-	case l.retired:
+	case l.retired, l.protocol == book.Web:
 	case l.protocol == book.OUCH:
 		a, inFile := d.logons.accounts[l.name]
 		if stored {

@@ -54,7 +54,7 @@ type Settings struct {
 	TLSClientAuthority string   `toml:"tls_client_authority" comment:"PEM file with the authority of clients' certificates, which FIX and OUCH clients then need: ports without TLS are closed. Empty: no certificate needed."`
 	TLSAlways          bool     `toml:"tls_always" comment:"The addresses fix and ouch use TLS too."`
 	AllowNoCredentials bool     `toml:"allow_no_credentials" comment:"FIX sessions without password_hash and certificate may be used from other hosts too. Otherwise they are for clients on this host."`
-	AllowPlain         bool     `toml:"allow_plain" comment:"Allows FIX and OUCH without TLS on addresses that other hosts can reach. Others on the network can then read passwords and orders."`
+	AllowPlain         bool     `toml:"allow_plain" comment:"Allows FIX, OUCH and orders over REST without TLS on addresses that other hosts can reach. Others on the network can then read passwords and orders."`
 
 	// Shown is the certificate of a running replica; nil: it stays as it is.
 	Shown *Certificate `toml:"-"`

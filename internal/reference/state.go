@@ -167,7 +167,7 @@ func (s *State) decodeSession(e book.SessionEntry, orders int) error {
 		key.Kind = Account
 	}
 	switch {
-	case e.Retired:
+	case e.Retired, e.Protocol == book.Web:
 	case e.Settings == "":
 		shut := Blank(key)
 		shut.Settings = map[string]string{"participant": e.Participant}

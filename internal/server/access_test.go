@@ -120,6 +120,13 @@ func TestAccessTable(t *testing.T) {
 				t.Error("without TLS on the network")
 			}
 		},
+		"/orders": func(t *testing.T) {
+			// keys and their rights: TestRefusedRequests of internal/gateway/web
+			c := asked("GET", "/orders", "192.0.2.1", "198.51.100.7")
+			if h.handle(c); !strings.Contains(string(c.Response.Body()), "TLS is required") {
+				t.Errorf("another host gets %s", c.Response.Body())
+			}
+		},
 		"admin": func(t *testing.T) {
 			const path = "/v1/hash?index=99999"
 			want("without a login", status(h.adminHandler, asked("GET", path, "192.0.2.1", "127.0.0.1")), 401)

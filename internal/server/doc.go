@@ -25,6 +25,7 @@
 // # Files by subject
 //
 //	order entry         gateway/: FIX and OUCH connections, sessions, logons; order_entry.go connects it
+//	orders over REST    gateway/web: the private routes and the channel user; web_orders.go connects it
 //	who serves          serving.go: when this replica takes connections; streams.go: their commands
 //	reports             reports/: the messages to clients, and their transfer to another replica
 //	older messages      archive/: reports and feed on disk; archived.go connects it

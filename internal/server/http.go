@@ -110,9 +110,9 @@ func elsewhere(cfg *config.Config, address func(config.Member) string) string {
 // marketAddress is where the public asks a member about the market.
 func marketAddress(m config.Member) string { return cmp.Or(m.HTTPPublic, m.HTTP) }
 
-// market answers questions about the market, from the feed's present session.
+// market answers questions about the market, from the feed's present session, and takes orders.
 func (h *httpServer) market(c *fasthttp.RequestCtx) {
-	if !h.answerHealth(c) {
+	if !h.answerHealth(c) && !h.r.web.Handle(c) {
 		h.r.feed.now().web.Handle(c)
 	}
 }
@@ -345,7 +345,7 @@ func (r *Replica) publishStatus(now int64) {
 	bounds, _ := m.Bounds()
 	r.calendar.update(r)
 	for i := 1; i <= m.NumSessions(); i++ {
-		if m.SessionRetired(uint16(i)) {
+		if m.SessionRetired(uint16(i)) || m.Session(uint16(i)).Protocol == book.Web {
 			continue
 		}
 		if sessions++; m.Session(uint16(i)).Connected {

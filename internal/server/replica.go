@@ -15,6 +15,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
+	webgateway "exchange/internal/gateway/web"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
 	"exchange/rdmaio"
@@ -61,6 +62,7 @@ type Replica struct {
 	time   *timeOfDay
 	plan   *hashedPlan // the schedule in this replica's file
 	entry  *gateway.Entry
+	web    *webgateway.Gateway
 	status atomic.Pointer[Status]
 	turned atomic.Int64 // when the loop last published its status, monotonic ns; 0: never
 	// statusWanted: somebody waits for the next status.
@@ -193,6 +195,7 @@ func (r *Replica) assemble() {
 	r.market = book.NewMarket(r.host.limits)
 	messages := reports.New(r.cfg.Limits.ReportsPerSession)
 	r.entry = gateway.New(orderEntry(r.cfg), r.forOrderEntry(messages))
+	r.web = webgateway.New(r.forWebOrders(messages))
 	r.outbox = newOutbox(r.cfg, r.entry.Directory(), messages)
 	r.outbox.market = func() *book.Market { return r.market }
 	r.entry.Directory().DescribedBy(r.market)
@@ -280,6 +283,7 @@ func (r *Replica) do(f func()) bool { return r.loop.Do(f) }
 func (r *Replica) close() {
 	r.ended.Do(func() {
 		r.entry.Close() // the loop has ended
+		r.web.Refuse()
 		if r.twins != nil {
 			r.twins.ticker.stop()
 		}
@@ -345,6 +349,7 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 		r.followLogonChanges(events)
 	}
 	r.entry.NoteTrades(events)
+	r.web.Applied(r.market, c, events)
 	r.outbox.take(events)
 	r.hashes.store(r.market.Index(), r.market.StreamHash())
 	r.lastTime = max(r.lastTime, c.Time)
@@ -452,7 +457,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.entry.Drop()
 	}
 	r.followReleases()
-	r.outbox.flush(r.entry.Answer)
+	r.outbox.flush(r.answer)
 	if worked = r.entry.Poll(); worked {
 		r.keepAwake.Received(now)
 	}

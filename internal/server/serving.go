@@ -110,6 +110,7 @@ func (r *Replica) stopServing(reason string) {
 	r.outbox.onEvent, r.serving.awaited = nil, r.serving.awaited[:0]
 	r.ids.queue.Drop()
 	r.entry.Refuse(reason)
+	r.web.Refuse()
 }
 
 // awaitRelease notes something that is due when the last applied entry has been released.

@@ -1,0 +1,58 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+
+	"exchange/book"
+)
+
+// balances gives the participant's balance in each currency that it has or can trade, by name.
+func (g *Gateway) balances(c *call) (all []book.Balance, bad *refusal) {
+	if bad = c.params.left(); bad != nil {
+		return nil, bad
+	}
+	if bad = g.catchUp(c.login); bad != nil {
+		return nil, bad
+	}
+	bad = g.read(func(m *book.Market) { all = m.Balances(m.Session(c.session).Participant) })
+	byName := map[string]book.Balance{}
+	for _, p := range g.listed().byID {
+		if !p.removed {
+			byName[p.base], byName[p.quote] = book.Balance{Currency: p.base}, book.Balance{Currency: p.quote}
+		}
+	}
+	for _, b := range all {
+		byName[b.Currency] = b
+	}
+	return slices.SortedFunc(maps.Values(byName), func(a, b book.Balance) int { return cmp.Compare(a.Currency, b.Currency) }), bad
+}
+
+// appendAccount names the currency as the public routes do. That is the account's id too.
+func appendAccount(dst []byte, b *book.Balance, c *call) []byte {
+	return fmt.Appendf(dst,
+		`{"id":"%s","currency":"%[1]s","balance":"%v","hold":"%v","available":"%v","profile_id":%s,"trading_enabled":%t}`,
+		url.PathEscape(b.Currency), b.Total, b.Hold, b.Available(), quoted(c.key.Participant), c.key.Trade)
+}
+
+func (g *Gateway) listAccounts(dst []byte, c *call) ([]byte, *refusal) {
+	all, bad := g.balances(c)
+	return appendArray(dst, all, func(dst []byte, b *book.Balance) []byte { return appendAccount(dst, b, c) }), bad
+}
+
+func (g *Gateway) getAccount(dst []byte, c *call) ([]byte, *refusal) {
+	all, bad := g.balances(c)
+	at := slices.IndexFunc(all, func(b book.Balance) bool { return b.Currency == c.id })
+	if bad != nil || at < 0 {
+		return dst, cmp.Or(bad, errNotFound)
+	}
+	return appendAccount(dst, &all[at], c), nil
+}
+
+// fees are 0: the exchange charges none.
+func (g *Gateway) fees(dst []byte, c *call) ([]byte, *refusal) {
+	return append(dst, `{"maker_fee_rate":"0","taker_fee_rate":"0"}`...), c.params.left()
+}

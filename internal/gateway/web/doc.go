@@ -1,0 +1,18 @@
+// Package web is order entry over REST and WebSocket, in the format of Coinbase Exchange.
+// docs/rest.md is the manual, and openapi.json describes the routes. The package keeps nothing
+// that another replica lacks: orders and fills are in the book, and the messages of the channel
+// user are made of the session's reports.
+//
+// # The way of one order
+//
+//  1. gateway.go: the web port gives the request to Handle, in the connection's goroutine.
+//  2. login.go checks TLS, the key, the signature and the rate.
+//  3. params.go reads the JSON, and new_order.go makes a book.Command of it.
+//  4. sequencing.go puts the command into the inbox, which FIX and OUCH use too, and waits. The
+//     replica's loop notes the result when it applies the command, and hands it over when the
+//     entry is released.
+//  5. objects.go writes the order, or errors.go the refusal.
+//
+// orders.go has the routes that create and cancel, lists.go and accounts.go those that read, and
+// user.go the WebSocket channel.
+package web

@@ -1,0 +1,94 @@
+package web
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"exchange/book"
+	"exchange/internal/fixedpoint"
+	public "exchange/marketdata/web"
+
+	"github.com/valyala/fasthttp"
+)
+
+// refusal is an answer other than 200. Clients such as ccxt choose their exception by the status
+// and by parts of the message, so these must stay as they are. They repeat a request after 403 and
+// 409, so neither is used.
+type refusal struct {
+	status  int
+	message string
+}
+
+var (
+	errKey        = &refusal{401, "Invalid API Key"}
+	errPassphrase = &refusal{401, "Invalid Passphrase"}
+	errSignature  = &refusal{401, "invalid signature"}
+	errTimestamp  = &refusal{401, "invalid timestamp"}
+	errExpired    = &refusal{401, "request timestamp expired"}
+	errReadOnly   = &refusal{401, "Forbidden: this API key may only read"}
+	errPlain      = &refusal{401, "TLS is required from other hosts: use the port http_tls, or set gateway.allow_plain"}
+	errRate       = &refusal{429, "Private rate limit exceeded"}
+	errBody       = &refusal{413, public.BodyTooLarge}
+	errNotFound   = &refusal{404, "NotFound"}
+	errProduct    = &refusal{404, "Product not found"}
+	errOrderID    = &refusal{400, "Invalid order id"}
+	errDone       = &refusal{400, "Order already done"}
+	errFunds      = &refusal{400, "Insufficient funds"}
+	errBusy       = &refusal{503, "this replica is overloaded, and the request was not executed: try again"}
+	errUnknown    = &refusal{503, "the outcome is not known: repeat the request at any replica, an order with the same client_oid"}
+)
+
+func refuse(status int, format string, args ...any) *refusal {
+	return &refusal{status, fmt.Sprintf(format, args...)}
+}
+
+func invalid(format string, args ...any) *refusal {
+	return refuse(fasthttp.StatusBadRequest, format, args...)
+}
+
+func (g *Gateway) notServing() *refusal {
+	return refuse(fasthttp.StatusServiceUnavailable, "this replica takes no orders now: %s", g.on.WhyNot())
+}
+
+func (r *refusal) write(c *fasthttp.RequestCtx) {
+	if r.status == fasthttp.StatusServiceUnavailable || r.status == fasthttp.StatusTooManyRequests {
+		c.Response.Header.Set(fasthttp.HeaderRetryAfter, "1")
+	}
+	c.SetStatusCode(r.status)
+	c.SetBodyString(`{"message":` + quoted(r.message) + "}")
+}
+
+// quoted is any text as a JSON string.
+func quoted(text string) string {
+	b, _ := json.Marshal(text) // it never fails
+	return string(b)
+}
+
+// refusalOf gives the answer to the event with which the book has refused a request.
+func (g *Gateway) refusalOf(e *book.Event) *refusal {
+	switch why := e.Reason; why {
+	case book.UnknownOrder, book.OrderDiffers:
+		return errNotFound
+	case book.TooLateToCancel:
+		return errDone
+	case book.UnknownInstrument, book.InstrumentRemoved:
+		return errProduct
+	case book.InsufficientFunds:
+		return errFunds
+	case book.MarketClosed, book.InstrumentHalted, book.InstrumentClosed:
+		return invalid("Cancel only mode: %v", why)
+	case book.AuctionUnderWay, book.BookFull, book.TooManyMassCancels:
+		return refuse(fasthttp.StatusServiceUnavailable, "%v", why)
+	case book.AboveMaxOrderRate:
+		return refuse(fasthttp.StatusTooManyRequests, "%v: %d", why, e.Limit())
+	case book.QuantityOutOfRange:
+		if e.Qty == 0 {
+			return invalid("size is too small: the funds do not pay for one base_increment")
+		}
+	}
+	if e.Reason.IsLimit() {
+		places := e.Reason.LimitDecimals(g.product(e.Instrument).Decimals)
+		return invalid("%v: %s", e.Reason, fixedpoint.Format(e.Limit(), places, 0))
+	}
+	return invalid("%v", e.Reason)
+}

@@ -1,0 +1,221 @@
+package web
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"exchange/book"
+)
+
+const (
+	maxPage = 1000
+	// usualFills is the limit of a list of fills that names none. That of orders is maxPage: a bot
+	// asks for its open orders without paging.
+	usualFills = 100
+	// lookedAtOnce is how many orders or fills a list looks at between two turns of the loop.
+	lookedAtOnce = 2048
+)
+
+// page is what a request asks of a list.
+type page struct {
+	limit int
+	// Its items have positions between low and high, both left out. With rising they are the oldest
+	// of those, else the newest.
+	low, high uint64
+	rising    bool
+	// start and end are times in whole ms since the Unix epoch, both included.
+	start, end int64
+	product    *product
+	// numbers tells of each instrument number whether it is the product's.
+	numbers []bool
+}
+
+// pageOf takes the parameters that all lists have. cursor gives the lowest and the highest position
+// of a cursor's item.
+func (g *Gateway) pageOf(c *call, limit int, cursor func(string) (low, high uint64, valid bool)) (p page, bad *refusal) {
+	p = page{limit: limit, high: math.MaxUint64, end: math.MaxInt64}
+	if text := c.params.take("limit"); text != "" {
+		if p.limit, _ = strconv.Atoi(text); p.limit < 1 || p.limit > maxPage {
+			return p, invalid("limit must be a number from 1 to %d", maxPage)
+		}
+	}
+	validAfter, validBefore := true, true
+	if text := c.params.take("after"); text != "" {
+		p.high, _, validAfter = cursor(text)
+	}
+	if text := c.params.take("before"); text != "" {
+		_, p.low, validBefore = cursor(text)
+		p.rising = true
+	}
+	if !validAfter || !validBefore {
+		return p, invalid("before and after must be values of the headers CB-BEFORE and CB-AFTER")
+	}
+	for name, ms := range map[string]*int64{"start_date": &p.start, "end_date": &p.end} {
+		text := c.params.take(name)
+		if ns, valid := parseTime(text); valid {
+			*ms = ns / int64(time.Millisecond)
+		} else if text != "" {
+			return p, invalid("%s must be a time like 2026-03-09T14:30:00.000Z", name)
+		}
+	}
+	for name, only := range map[string]string{"sortedBy": "created_at", "sorting": "desc", "market_type": "spot"} {
+		if cmp.Or(c.params.take(name), only) != only {
+			return p, invalid("%s must be %s", name, only)
+		}
+	}
+	if p.product, bad = g.productFilter(c); bad != nil {
+		return p, bad
+	}
+	if bad = c.params.left(); bad == nil {
+		bad = g.catchUp(c.login)
+	}
+	if p.product != nil {
+		for _, other := range g.listed().byNumber {
+			p.numbers = append(p.numbers, other.id == p.product.id)
+		}
+	}
+	return p, bad
+}
+
+// has tells whether an item of an instrument and a time belongs to the page, and whether any later
+// one in the page's direction can.
+func (p *page) has(instrument uint16, ns int64) (has, more bool) {
+	ms := ns / int64(time.Millisecond)
+	return ms >= p.start && ms <= p.end && (p.product == nil || int(instrument) < len(p.numbers) && p.numbers[instrument]),
+		p.rising && ms <= p.end || !p.rising && ms >= p.start
+}
+
+// collect gives up to limit items of a page, in its direction. It reads the market in pieces.
+func collect[T any](g *Gateway, p *page, limit int, items func(m *book.Market, from uint64) iter.Seq2[uint64, *T],
+	wanted func(*T) (has, more bool)) (found []T, bad *refusal) {
+	from, more := p.high, true
+	if p.rising {
+		from = p.low
+	}
+	for more && bad == nil {
+		found = slices.Grow(found, limit-len(found)) // not on the loop
+		bad = g.read(func(m *book.Market) {
+			looked, has := 0, false
+			for position, item := range items(m, from) {
+				if position <= p.low || position >= p.high {
+					break
+				}
+				if has, more = wanted(item); has {
+					found = append(found, *item)
+				}
+				from, looked, more = position, looked+1, more && len(found) < limit
+				if !more || looked == lookedAtOnce {
+					return
+				}
+			}
+			more = false
+		})
+	}
+	return found, bad
+}
+
+// appendPage sets the cursors, and appends the items of collect, the newest first.
+func appendPage[T any](dst []byte, c *call, p *page, items []T, cursor func(*T) []byte,
+	appendItem func([]byte, *T, string) []byte) []byte {
+	if p.rising {
+		slices.Reverse(items)
+	}
+	if len(items) > 0 {
+		c.http.Response.Header.SetBytesV("CB-BEFORE", cursor(&items[0]))
+		c.http.Response.Header.SetBytesV("CB-AFTER", cursor(&items[len(items)-1]))
+	}
+	return appendArray(dst, items, func(dst []byte, item *T) []byte { return appendItem(dst, item, c.key.Participant) })
+}
+
+// statuses are what the parameter status may be, with the statuses of orders that each one means.
+// No order is pending, received or rejected here.
+var statuses = map[string][]string{"open": {"open"}, "active": {"active"}, "done": {"done"},
+	"all": {"open", "active", "done"}, "pending": {}, "received": {}, "rejected": {}}
+
+func statusFilter(p *params) (wanted []string, bad *refusal) {
+	word, found := p.cut("status")
+	if !found {
+		return []string{"open", "active"}, nil
+	}
+	for ; found; word, found = p.cut("status") {
+		if statuses[word] == nil {
+			return nil, invalid("status must be open, active, done or all")
+		}
+		wanted = append(wanted, statuses[word]...)
+	}
+	return wanted, nil
+}
+
+func (g *Gateway) listOrders(dst []byte, c *call) ([]byte, *refusal) {
+	wanted, bad := statusFilter(&c.params)
+	if bad != nil {
+		return dst, bad
+	}
+	p, bad := g.pageOf(c, maxPage, func(text string) (uint64, uint64, bool) {
+		id, _ := parseOrderID(text)
+		return id, id, id != 0
+	})
+	var orders []book.WebOrder
+	// The open orders come first, so an order that ends meanwhile is found twice, and not missed.
+	for _, ended := range [...]bool{false, true} {
+		if bad != nil || ended && !slices.Contains(wanted, "done") || !ended && slices.Equal(wanted, statuses["done"]) {
+			continue
+		}
+		var found []book.WebOrder
+		found, bad = collect(g, &p, p.limit, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebOrder] {
+			return m.WebOrders(c.session, ended, p.rising, from)
+		}, func(o *book.WebOrder) (bool, bool) {
+			has, more := p.has(o.Instrument, o.Created)
+			return has && slices.Contains(wanted, statusOf(o)), more
+		})
+		orders = append(found, orders...)
+	}
+	if bad != nil {
+		return dst, bad
+	}
+	slices.SortStableFunc(orders, func(a, b book.WebOrder) int { return cmp.Compare(b.ID, a.ID) })
+	if orders = slices.CompactFunc(orders, func(a, b book.WebOrder) bool { return a.ID == b.ID }); p.rising {
+		slices.Reverse(orders)
+	}
+	return appendPage(dst, c, &p, orders[:min(len(orders), p.limit)],
+		func(o *book.WebOrder) []byte { return appendOrderID(nil, o.ID) }, g.appendOrder), nil
+}
+
+func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
+	var order uint64
+	text, ofOrder := c.params.cut("order_id")
+	if ofOrder {
+		var bad *refusal
+		if order, bad = parseOrderID(text); bad != nil {
+			return dst, bad
+		}
+	}
+	p, bad := g.pageOf(c, usualFills, func(text string) (uint64, uint64, bool) {
+		match, err := strconv.ParseUint(text, 10, 63)
+		return 2 * match, 2*match + 1, err == nil
+	})
+	if bad != nil {
+		return dst, bad
+	}
+	fills, bad := collect(g, &p, p.limit+1, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
+		return m.WebFills(c.session, p.rising, from)
+	}, func(f *book.WebFill) (bool, bool) {
+		has, more := p.has(f.Instrument, f.Time)
+		return has && (!ofOrder || f.OrderID == order), more
+	})
+	if bad != nil {
+		return dst, bad
+	}
+	// In an auction a participant may trade with itself. Its two fills must be on one page.
+	if n := p.limit; len(fills) > n && fills[n].Match != fills[n-1].Match {
+		fills = fills[:n]
+	} else if len(fills) > n && n > 1 {
+		fills = fills[:n-1]
+	}
+	return appendPage(dst, c, &p, fills, func(f *book.WebFill) []byte { return strconv.AppendUint(nil, f.Match, 10) },
+		g.appendFill), nil
+}

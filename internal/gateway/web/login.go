@@ -1,0 +1,109 @@
+package web
+
+import (
+	"crypto/hmac"
+	"io"
+	"maps"
+	"time"
+
+	"exchange/internal/apikey"
+	"exchange/internal/fixedpoint"
+	"exchange/internal/gateway/admission"
+	"exchange/internal/rate"
+	public "exchange/marketdata/web"
+
+	"github.com/valyala/fasthttp"
+)
+
+const (
+	// timestampWindow is how far a request's time may be from this replica's.
+	timestampWindow = 30 * time.Second
+	// ratesKept is from how many keys on the limiters that have rested are forgotten.
+	ratesKept = 1 << 14
+)
+
+// signed is what a client has sent to prove who it is, and what the signature covers.
+type signed struct {
+	key, passphrase, timestamp, signature string
+	method, target, body                  string
+	// private: the connection has TLS, or comes over loopback.
+	private bool
+}
+
+// login is a key whose holder has signed, and the web session of its participant.
+type login struct {
+	key     *apikey.Key
+	session uint16
+}
+
+func signedRequest(c *fasthttp.RequestCtx, body string) *signed {
+	header := func(name string) string { return string(c.Request.Header.Peek(name)) }
+	return &signed{header("Cb-Access-Key"), header("Cb-Access-Passphrase"), header("Cb-Access-Timestamp"),
+		header("Cb-Access-Sign"), string(c.Method()), string(c.RequestURI()), body,
+		public.TLSState(c) != nil || admission.AddressOf(c.RemoteAddr()).IsLoopback()}
+}
+
+// bodyOf reads a request's body. The port bounds it too, unless the connection began with a request
+// of an operator.
+func bodyOf(c *fasthttp.RequestCtx) (string, *refusal) {
+	if !c.Request.IsBodyStream() {
+		return string(c.Request.Body()), nil
+	}
+	body, err := io.ReadAll(io.LimitReader(c.RequestBodyStream(), public.MaxBody+1))
+	if len(body) > public.MaxBody {
+		return "", errBody
+	} else if err != nil {
+		return "", invalid("the body cannot be read: %v", err)
+	}
+	return string(body), nil
+}
+
+// authenticate checks a signature, and counts the request against the key's rate.
+func (g *Gateway) authenticate(s *signed) (login, *refusal) {
+	if !s.private && !g.on.AllowPlain {
+		return login{}, errPlain
+	}
+	key := g.on.Directory.Keys().Find(s.key)
+	if key == nil {
+		return login{}, errKey
+	}
+	secret, right := key.Secret(s.passphrase)
+	ms, status := fixedpoint.Parse([]byte(s.timestamp), 3)
+	now := g.on.Wall() / int64(time.Millisecond)
+	switch {
+	case !right:
+		return login{}, errPassphrase
+	case status > fixedpoint.Inexact:
+		return login{}, errTimestamp
+	case !hmac.Equal([]byte(apikey.Sign(secret, s.timestamp, s.method, s.target, []byte(s.body))), []byte(s.signature)):
+		return login{}, errSignature
+	case max(ms-now, now-ms) > timestampWindow.Milliseconds():
+		return login{}, errExpired
+	case !g.withinRate(key):
+		return login{}, errRate
+	}
+	session := g.on.Directory.WebSession(key.Participant)
+	if session == 0 { // the key is being added or removed at this moment
+		return login{}, errKey
+	}
+	return login{key, session}, nil
+}
+
+// valid tells whether the key has not been removed.
+func (g *Gateway) valid(l login) bool { return g.on.Directory.Keys().Find(l.key.ID) == l.key }
+
+func (g *Gateway) withinRate(key *apikey.Key) bool {
+	if key.MaxRate == 0 {
+		return true
+	}
+	g.limiting.Lock()
+	defer g.limiting.Unlock()
+	now := g.on.Monotonic()
+	limiter, known := g.rates[key.ID]
+	if !known && len(g.rates) >= ratesKept {
+		maps.DeleteFunc(g.rates, func(_ string, l rate.Limiter) bool { return l.Rested(now) })
+	}
+	within := limiter.Take(now, 1, key.MaxRate, key.MaxRate)
+	g.rates[key.ID] = limiter
+	return within
+}

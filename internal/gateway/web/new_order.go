@@ -1,0 +1,200 @@
+package web
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/fixedpoint"
+)
+
+// The words for the book's values, by value.
+var (
+	sides        = []string{book.Buy: "buy", book.Sell: "sell"}
+	stops        = []string{book.Buy: "entry", book.Sell: "loss"}
+	selfTrades   = []string{book.CancelNewest: "cn", book.CancelOldest: "co", book.CancelBoth: "cb", book.DecrementAndCancel: "dc"}
+	timesInForce = []string{book.Day: "DAY", book.ImmediateOrCancel: "IOC", book.FillOrKill: "FOK", book.GoodTillCancel: "GTC",
+		book.GoodTillDate: "GTT"}
+)
+
+var cancelAfter = map[string]time.Duration{"min": time.Minute, "hour": time.Hour, "day": 24 * time.Hour}
+
+// generatedID begins the client id of an order without a client_oid.
+const generatedID = '~'
+
+// orderForm reads the parameters of a new order. bad is the first fault.
+type orderForm struct {
+	params  *params
+	product *product
+	bad     *refusal
+}
+
+// newOrder makes an Enter without a session. Without a client_oid its ClientID is empty.
+func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
+	id := p.take("product_id")
+	f := orderForm{params: p, product: g.productNamed(id)}
+	if id == "" {
+		return c, invalid("product_id is required")
+	} else if f.product == nil {
+		return c, errProduct
+	}
+	c.Kind, c.Instrument = book.Enter, f.product.number
+	c.Side = book.Side(f.choice("side", sides, ""))
+	c.SelfTrade = book.SelfTrade(f.choice("stp", selfTrades, "dc"))
+	market := f.choice("type", []string{"limit", "market"}, "limit") == 1
+	c.Price, c.StopPrice = f.ticks("price"), f.ticks("stop_price")
+	c.Qty, c.Display, c.NextIn = f.lots("size"), f.lots("max_floor"), f.funds()
+	f.orderType(&c, market)
+	f.timeInForce(&c, g.on.Wall())
+	if oid := p.take("client_oid"); oid != "" {
+		var valid bool
+		c.ClientID, valid = clientID(oid)
+		c.Flags = book.PossResend
+		f.need(valid, `client_oid must have 1 to 40 printable ASCII characters, without blanks, " and \, and not begin with ~`)
+	}
+	return c, cmp.Or(f.bad, p.left())
+}
+
+// clientID converts a client_oid, and tells whether it is valid.
+func clientID(oid string) (id book.ClientID, valid bool) {
+	copy(id[:], oid)
+	return id, oid != "" && len(oid) <= len(id) && oid[0] != generatedID &&
+		!strings.ContainsFunc(oid, func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\\' })
+}
+
+func (f *orderForm) need(holds bool, message string) {
+	if !holds {
+		f.fail("%s", message)
+	}
+}
+
+func (f *orderForm) fail(format string, args ...any) {
+	if f.bad == nil {
+		f.bad = invalid(format, args...)
+	}
+}
+
+func (f *orderForm) orderType(c *book.Command, market bool) {
+	switch {
+	case market && c.StopPrice != 0:
+		c.Type = book.Stop
+	case market:
+		c.Type = book.MarketOrder
+	case c.StopPrice != 0:
+		c.Type = book.StopLimit
+	}
+	f.need(market || c.Price != 0, "price is required for a limit order")
+	f.need(!market || c.Price == 0 && c.Display == 0, "a market order has no price and no max_floor")
+	f.need(c.NextIn == 0 || c.Type == book.MarketOrder, "funds is only for a market order without stop_price: give size")
+	f.need(c.Qty != 0 || c.NextIn != 0, "size is required, or for a market order funds")
+	f.need(c.Display <= c.Qty, "max_floor must not be above size")
+	if stop := f.params.take("stop"); stop != "" {
+		f.need(c.StopPrice != 0, "stop needs stop_price")
+		f.need(stop == stops[c.Side], "stop must be entry for a buy, and loss for a sell")
+	}
+}
+
+// timeInForce also reads post_only, which ccxt may send as the time in force PO.
+func (f *orderForm) timeInForce(c *book.Command, now int64) {
+	usual := "GTC"
+	if c.NextIn != 0 {
+		usual = "IOC" // the funds would not bound it in an auction
+	} else if c.Type == book.MarketOrder {
+		usual = "DAY"
+	}
+	postOnly := f.choice("post_only", []string{"false", "true"}, "false") == 1
+	word := cmp.Or(f.params.take("time_in_force"), usual)
+	switch {
+	case word == "PO":
+		word, postOnly = "GTC", true
+	case word == "GTD":
+		word = "GTT"
+	case word == "GTC" && c.Type == book.MarketOrder: // a default of many clients; no market order rests
+		word = usual
+	}
+	c.TIF = book.TimeInForce(f.among("time_in_force", timesInForce, word))
+	f.need(c.NextIn == 0 || c.TIF == book.ImmediateOrCancel, "with funds, time_in_force must be IOC")
+	if postOnly {
+		c.Conditions = book.PostOnly
+		f.need(c.Type == book.Limit && c.TIF != book.ImmediateOrCancel && c.TIF != book.FillOrKill,
+			"post_only is only for a limit order without stop_price, IOC and FOK")
+	}
+	after, until := f.params.take("cancel_after"), f.params.take("expire_time")
+	switch at, isTime := parseTime(until); {
+	case c.TIF != book.GoodTillDate:
+		f.need(after+until == "", "cancel_after and expire_time need the time_in_force GTT")
+	case until == "" && cancelAfter[after] != 0:
+		c.Expire = now + int64(cancelAfter[after])
+	default:
+		c.Expire = at
+		f.need(after == "" && isTime, "GTT needs either cancel_after (min, hour or day) or expire_time (ISO 8601)")
+	}
+}
+
+// choice is the index of a parameter's value among the words.
+func (f *orderForm) choice(name string, words []string, absent string) int {
+	return f.among(name, words, cmp.Or(f.params.take(name), absent))
+}
+
+func (f *orderForm) among(name string, words []string, word string) int {
+	at := slices.Index(words, word)
+	if at < 0 || word == "" {
+		f.fail("%s must be one of %s", name, strings.Join(strings.Fields(strings.Join(words, " ")), ", "))
+		return 0
+	}
+	return at
+}
+
+// ticks reads a price; 0: it is absent or wrong.
+func (f *orderForm) ticks(name string) int64 {
+	return f.steps(name, f.product.Tick, f.product.Decimals.Price(), "%s too small: the least is %s",
+		"%s too precise: use a multiple of %s")
+}
+
+// lots reads a quantity likewise.
+func (f *orderForm) lots(name string) int64 {
+	return f.steps(name, f.product.Lot, f.product.Decimals.Quantity(), "%s is too small: the least is %s",
+		"%s is too precise: use a multiple of %s")
+}
+
+// funds reads that sum of money likewise.
+func (f *orderForm) funds() uint64 {
+	return uint64(f.steps("funds", 1, f.product.Decimals.Value(), "%s is too small: the least is %s",
+		"%s is too precise: use a multiple of %s"))
+}
+
+// steps reads a decimal as a multiple of step, which is in units of 10^-places.
+func (f *orderForm) steps(name string, step int64, places int, tooSmall, tooPrecise string) int64 {
+	text := f.params.take(name)
+	switch units, status := fixedpoint.Parse([]byte(text), places); {
+	case text == "":
+	case status == fixedpoint.Malformed:
+		f.fail("%s must be a decimal number, such as 12.5", name)
+	case status == fixedpoint.TooLarge:
+		f.fail("%s has too many digits", name)
+	case units < step:
+		f.fail(tooSmall, name, fixedpoint.Format(step, places, 0))
+	case status == fixedpoint.Inexact || units%step != 0:
+		f.fail(tooPrecise, name, fixedpoint.Format(step, places, 0))
+	default:
+		return units / step
+	}
+	return 0
+}
+
+// parseTime reads a time of ISO 8601, in UTC unless it has a zone, as ns since the Unix epoch.
+// Times beyond what that can count give the nearest one.
+func parseTime(text string) (int64, bool) {
+	if text == "" {
+		return 0, false
+	}
+	text = strings.Replace(text, " ", "+", 1) // the sign of a zone that was not escaped in a query
+	for _, layout := range [...]string{time.RFC3339Nano, "2006-01-02T15:04:05", time.DateOnly} {
+		if t, err := time.Parse(layout, text); err == nil {
+			return int64(t.Sub(time.Unix(0, 0))), true
+		}
+	}
+	return 0, false
+}

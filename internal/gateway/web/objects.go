@@ -1,0 +1,198 @@
+package web
+
+import (
+	"bytes"
+	"encoding/hex"
+	"strconv"
+	"strings"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/fixedpoint"
+)
+
+// An order's id is the book's OrderID in the form of a UUID. The digits are decimal, so the end of
+// the id is the OrderID of drop copies and exports.
+const (
+	orderIDForm   = "00000000-0000-4000-8000-000000000000"
+	orderIDMiddle = "000040008000"
+)
+
+func appendOrderID(dst []byte, id uint64) []byte {
+	dst = append(dst, orderIDForm...)
+	text := dst[len(dst)-len(orderIDForm):]
+	for at := len(text) - 1; id != 0; at, id = at-1, id/10 {
+		if text[at] == '-' {
+			at = strings.IndexByte(orderIDForm, '-') - 1
+		}
+		text[at] = '0' + byte(id%10)
+	}
+	return dst
+}
+
+// parseOrderID takes a UUID with or without dashes. It returns 0 for one that no order can have.
+func parseOrderID(text string) (uint64, *refusal) {
+	digits := strings.ReplaceAll(text, "-", "")
+	if raw, err := hex.DecodeString(digits); err != nil || len(raw) != 16 {
+		return 0, errOrderID
+	}
+	id, err := strconv.ParseUint(digits[:8]+digits[20:], 10, 64)
+	if err != nil || digits[8:20] != orderIDMiddle {
+		return 0, nil
+	}
+	return id, nil
+}
+
+// object is a JSON object that is being written. Its numbers are those of a product.
+type object struct {
+	b       []byte
+	product *product
+}
+
+// openObject begins an object with its product_id.
+func openObject(dst []byte, p *product) object {
+	return object{append(append(append(dst, `{"product_id":"`...), p.id...), '"'), p}
+}
+
+func (o *object) close() []byte { return append(o.b, '}') }
+
+func (o *object) key(name string) []byte {
+	return append(append(append(o.b, `,"`...), name...), `":`...)
+}
+
+func (o *object) quote(name string) []byte { return append(o.key(name), '"') }
+
+// text takes a value that needs no escapes.
+func (o *object) text(name, value string)      { o.b = append(append(o.quote(name), value...), '"') }
+func (o *object) flag(name string, set bool)   { o.b = strconv.AppendBool(o.key(name), set) }
+func (o *object) number(name string, n uint64) { o.b = strconv.AppendUint(o.key(name), n, 10) }
+func (o *object) id(name string, id uint64)    { o.b = append(appendOrderID(o.quote(name), id), '"') }
+
+func (o *object) decimal(name string, units int64, places, least int) {
+	o.b = append(fixedpoint.Append(o.quote(name), units, places, least), '"')
+}
+
+// price leaves out a price of 0: the order has none.
+func (o *object) price(name string, units int64) {
+	if places := o.product.Decimals.Price(); units != 0 {
+		o.decimal(name, units, places, fixedpoint.Needed(o.product.Tick, places))
+	}
+}
+
+func (o *object) size(name string, units int64) {
+	o.decimal(name, units, o.product.Decimals.Quantity(), 0)
+}
+func (o *object) value(name string, units int64) {
+	o.decimal(name, units, o.product.Decimals.Value(), 0)
+}
+
+func (o *object) time(name string, ns int64) {
+	o.b = append(time.Unix(0, ns).UTC().AppendFormat(o.quote(name), "2006-01-02T15:04:05.000000Z"), '"')
+}
+
+func (o *object) clientOID(id *book.ClientID) {
+	if id[0] != generatedID {
+		o.b = append(append(o.quote("client_oid"), bytes.TrimRight(id[:], "\x00")...), '"')
+	}
+}
+
+// owner writes the participant, which is both the user and its only profile.
+func (o *object) owner(participant string) {
+	name := quoted(participant)
+	o.b = append(o.key("user_id"), name...)
+	o.b = append(o.key("profile_id"), name...)
+}
+
+// doneReason writes why an order has ended.
+func (o *object) doneReason(name string, filled bool, why book.Reason) {
+	if filled {
+		o.text(name, "filled")
+		return
+	}
+	if o.text(name, "canceled"); why != book.NoReason {
+		o.b = append(o.key("cancel_reason"), quoted(why.String())...)
+	}
+}
+
+func typeOf(t book.OrderType) string {
+	if t == book.MarketOrder || t == book.Stop {
+		return "market"
+	}
+	return "limit"
+}
+
+func statusOf(o *book.WebOrder) string {
+	switch {
+	case o.Ended != 0:
+		return "done"
+	case o.StopPrice != 0 && o.Triggered == 0:
+		return "active"
+	}
+	return "open"
+}
+
+func (g *Gateway) appendOrder(dst []byte, order *book.WebOrder, participant string) []byte {
+	o := openObject(dst, g.product(order.Instrument))
+	o.id("id", order.ID)
+	o.clientOID(&order.ClientID)
+	o.owner(participant)
+	o.text("side", sides[order.Side])
+	o.text("type", typeOf(order.Type))
+	o.price("price", order.Price)
+	o.size("size", order.Qty)
+	if order.Funds != 0 {
+		o.value("funds", order.Funds)
+	}
+	if order.Display != 0 {
+		o.size("max_floor", order.Display)
+	}
+	if order.StopPrice != 0 {
+		o.text("stop", stops[order.Side])
+		o.price("stop_price", order.StopPrice)
+	}
+	if o.text("time_in_force", timesInForce[order.TIF]); order.Expire != 0 {
+		o.time("expire_time", order.Expire)
+	}
+	if o.flag("post_only", order.Conditions&book.PostOnly != 0); order.SelfTrade != book.SelfTradeAllowed {
+		o.text("stp", selfTrades[order.SelfTrade])
+	}
+	o.time("created_at", order.Created)
+	o.size("filled_size", order.Cum)
+	o.value("executed_value", order.Value)
+	o.text("fill_fees", "0")
+	o.text("status", statusOf(order))
+	if o.flag("settled", order.Ended != 0); order.Ended != 0 {
+		o.time("done_at", order.Ended)
+		o.doneReason("done_reason", order.Cum == order.Qty, order.Reason)
+	}
+	return o.close()
+}
+
+func (g *Gateway) appendFill(dst []byte, f *book.WebFill, participant string) []byte {
+	o, liquidity := openObject(dst, g.product(f.Instrument)), "T"
+	if f.Resting {
+		liquidity = "M"
+	}
+	o.number("trade_id", f.Match)
+	o.id("order_id", f.OrderID)
+	o.owner(participant)
+	o.text("side", sides[f.Side])
+	o.price("price", f.Price)
+	o.size("size", f.Qty)
+	o.text("fee", "0")
+	o.text("liquidity", liquidity)
+	o.time("created_at", f.Time)
+	o.flag("settled", true)
+	return o.close()
+}
+
+func appendArray[T any](dst []byte, items []T, appendItem func([]byte, *T) []byte) []byte {
+	dst = append(dst, '[')
+	for i := range items {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = appendItem(dst, &items[i])
+	}
+	return append(dst, ']')
+}

@@ -1,0 +1,103 @@
+package web
+
+import (
+	"cmp"
+	"strings"
+
+	"exchange/book"
+)
+
+func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
+	command, bad := g.newOrder(&c.params)
+	if bad != nil && command.Flags&book.PossResend != 0 {
+		// A repeated order may not fit a tick or lot that has come into force since its first try.
+		if first, _ := g.findOrder(c, 0, &command.ClientID); first.ID != 0 && first.Instrument != command.Instrument &&
+			g.product(first.Instrument).id == g.product(command.Instrument).id {
+			return g.appendOrder(dst, &first, c.key.Participant), nil
+		}
+	}
+	if bad != nil {
+		return dst, bad
+	}
+	r, bad := g.executeFor(c, &command)
+	if bad != nil {
+		return dst, bad
+	}
+	return g.appendOrder(dst, &r.order, c.key.Participant), nil
+}
+
+// executeFor is execute for a call, and turns the book's refusal into that of the call.
+func (g *Gateway) executeFor(c *call, command *book.Command) (*request, *refusal) {
+	command.Session = c.session
+	r, bad := g.execute(command)
+	if bad == nil && r.answer.Kind != book.Cancelled && r.answer.Reason != book.NoReason {
+		return nil, g.refusalOf(&r.answer)
+	}
+	return r, bad
+}
+
+// orderNamed reads the id in a path: an order's id, or client: and its client_oid. If it cannot be
+// of any order, both results are empty.
+func orderNamed(text string) (id uint64, name book.ClientID, bad *refusal) {
+	if oid, own := strings.CutPrefix(text, "client:"); !own {
+		id, bad = parseOrderID(text)
+	} else if own, valid := clientID(oid); valid {
+		name = own
+	}
+	return id, name, bad
+}
+
+func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
+	id, name, bad := orderNamed(c.id)
+	if bad = cmp.Or(bad, c.params.left()); bad != nil {
+		return dst, bad
+	}
+	order, bad := g.findOrder(c, id, &name)
+	if bad != nil || order.ID == 0 {
+		return dst, cmp.Or(bad, errNotFound)
+	}
+	return g.appendOrder(dst, &order, c.key.Participant), nil
+}
+
+// findOrder reads an order as Market.WebOrder names it. Its ID is 0 if there is none.
+func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book.WebOrder, bad *refusal) {
+	if bad = g.catchUp(c.login); bad != nil {
+		return order, bad
+	}
+	bad = g.read(func(m *book.Market) {
+		if o := m.WebOrder(c.session, id, name); o != nil {
+			order = *o
+		}
+	})
+	return order, bad
+}
+
+func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
+	id, name, bad := orderNamed(c.id)
+	if bad == nil {
+		_, bad = g.cancel(c, &book.Command{Kind: book.Cancel, NextIn: id, OrigID: name})
+	}
+	return append(dst, quoted(strings.TrimPrefix(c.id, "client:"))...), bad
+}
+
+func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
+	r, bad := g.cancel(c, &book.Command{Kind: book.MassCancel, Code: 'S'})
+	if bad != nil {
+		return dst, bad
+	}
+	return appendArray(dst, r.cancelled, func(dst []byte, id *uint64) []byte {
+		return append(appendOrderID(append(dst, '"'), *id), '"')
+	}), nil
+}
+
+// cancel executes a command for the product that the call names, if any.
+func (g *Gateway) cancel(c *call, command *book.Command) (*request, *refusal) {
+	p, bad := g.productFilter(c)
+	if bad = cmp.Or(bad, c.params.left()); bad != nil {
+		return nil, bad
+	}
+	if p != nil {
+		command.Instrument = p.number
+	}
+	return g.executeFor(c, command)
+}

@@ -1,0 +1,111 @@
+package web
+
+import (
+	"encoding/json"
+	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/valyala/fasthttp"
+)
+
+// params are those of a request's query and body. A route takes the ones that it knows, and refuses
+// the request if any is left: a filter that is not understood must not cancel everything.
+type params []param
+
+// param has its value as text, also a JSON number or a boolean. That of null is empty.
+type param struct{ name, value string }
+
+const blanks = " \t\r\n"
+
+func paramsOf(query *fasthttp.Args, body string) (p params, bad *refusal) {
+	p = make(params, 0, 8)
+	for name, value := range query.All() {
+		p = append(p, param{string(name), string(value)})
+	}
+	if strings.Trim(body, blanks) == "" {
+		return p, nil
+	}
+	return p.appendJSON(body)
+}
+
+// appendJSON appends the fields of a JSON object, which must have no objects or arrays in it.
+func (p params) appendJSON(text string) (params, *refusal) {
+	if !json.Valid([]byte(text)) {
+		return nil, invalid("malformed JSON in the body")
+	}
+	rest, isObject := strings.CutPrefix(strings.TrimLeft(text, blanks), "{")
+	if !isObject {
+		return nil, invalid("the body must be a JSON object")
+	}
+	for rest = strings.TrimLeft(rest, blanks); rest[0] != '}'; rest = strings.TrimLeft(rest, blanks+",") {
+		var name, value string
+		name, rest = cutString(rest)
+		switch rest = strings.TrimLeft(rest, blanks+":"); rest[0] {
+		case '{', '[':
+			return nil, invalid("%.40q must be a string, a number or a boolean", name)
+		case '"':
+			value, rest = cutString(rest)
+		default:
+			end := strings.IndexAny(rest, blanks+",}")
+			value, rest = literal(rest[:end]), rest[end:]
+		}
+		p = append(p, param{name, value})
+	}
+	return p, nil
+}
+
+// cutString reads the string with which valid JSON begins.
+func cutString(text string) (value, rest string) {
+	end, plain := 1, true
+	for ; text[end] != '"'; end++ {
+		if plain = plain && text[end] != '\\' && text[end] < 0x80; text[end] == '\\' {
+			end++
+		}
+	}
+	if plain {
+		return text[1:end], text[end+1:]
+	}
+	var unquoted string
+	_ = json.Unmarshal([]byte(text[:end+1]), &unquoted) // it is valid
+	return unquoted, text[end+1:]
+}
+
+// literal is the text of a JSON value without quotes. A number loses an exponent of up to two
+// digits: Python writes 0.00001 as 1e-05.
+func literal(text string) string {
+	if text == "null" {
+		return ""
+	}
+	if at := strings.IndexAny(text, "eE"); at > 0 && len(strings.TrimLeft(text[at+1:], "+-")) <= 2 {
+		if exact, isNumber := new(big.Rat).SetString(text); isNumber {
+			return strings.TrimSuffix(strings.TrimRight(exact.FloatString(len(text)+99), "0"), ".")
+		}
+	}
+	return text
+}
+
+// cut removes the first parameter of a name, and returns its value.
+func (p *params) cut(name string) (value string, found bool) {
+	at := slices.IndexFunc(*p, func(p param) bool { return p.name == name })
+	if at < 0 {
+		return "", false
+	}
+	value = (*p)[at].value
+	*p = slices.Delete(*p, at, at+1)
+	return value, true
+}
+
+// take is cut for a parameter that is absent if it is empty.
+func (p *params) take(name string) string {
+	value, _ := p.cut(name)
+	return value
+}
+
+// left refuses a request with a parameter that was not taken.
+func (p params) left() *refusal {
+	if len(p) > 0 {
+		return invalid("unknown or repeated parameter %.40q: /openapi.json lists those of each route", p[0].name)
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package web
+
+import (
+	"cmp"
+	"net/url"
+	"strings"
+
+	"exchange/internal/listing"
+)
+
+// product is one number of an instrument, under the names that the public routes give it.
+type product struct {
+	listing.Terms
+	id, base, quote string
+	number          uint16
+	removed         bool
+}
+
+// products are all instruments at one revision of the directory. They never change.
+type products struct {
+	revision uint64
+	byNumber []*product
+	// byID has the newest number of each, under its id and under that in capitals.
+	byID map[string]*product
+}
+
+func (g *Gateway) listed() *products {
+	d := g.on.Directory
+	all, revision := g.products.Load(), d.ListingRevision()
+	if all != nil && all.revision == revision {
+		return all
+	}
+	all = &products{revision, []*product{{}}, map[string]*product{}}
+	for number := uint16(1); number != 0; number++ {
+		terms, removed, known := d.Terms(number)
+		if !known {
+			break
+		}
+		p := &product{Terms: terms, number: number, removed: removed}
+		if p.base, p.quote = terms.Product(); p.base == "" {
+			if p.base, p.quote, _ = strings.Cut(terms.Symbol, "-"); p.base == "" || p.quote == "" {
+				p.base, p.quote = terms.Symbol, ""
+			}
+		}
+		p.quote = cmp.Or(p.quote, d.Currency())
+		p.id = url.PathEscape(p.base) + "-" + url.PathEscape(p.quote)
+		all.byNumber = append(all.byNumber, p)
+		if newest, _ := d.Instrument([]byte(terms.Symbol)); newest.Number != number {
+			continue
+		}
+		for _, id := range [...]string{p.id, strings.ToUpper(p.id)} {
+			if other := all.byID[id]; other == nil || !removed && (other.removed || other.id != id && id == p.id) {
+				all.byID[id] = p
+			}
+		}
+	}
+	g.products.Store(all)
+	return all
+}
+
+// product is that of a number which a released event has.
+func (g *Gateway) product(number uint16) *product { return g.listed().byNumber[number] }
+
+// productNamed finds a product, also a removed one; nil: there is none. In cancels ccxt writes a
+// slash for the dash.
+func (g *Gateway) productNamed(id string) *product {
+	byID := g.listed().byID
+	id = strings.Replace(id, "/", "-", 1)
+	if p := byID[id]; p != nil {
+		return p
+	}
+	return byID[strings.ToUpper(id)]
+}
+
+// productFilter takes the parameter product_id; nil: the request has none.
+func (g *Gateway) productFilter(c *call) (*product, *refusal) {
+	id, found := c.params.cut("product_id")
+	p := g.productNamed(id)
+	if found && p == nil {
+		return nil, errProduct
+	}
+	return p, nil
+}

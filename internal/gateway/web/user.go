@@ -1,0 +1,283 @@
+package web
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/store/reports"
+	public "exchange/marketdata/web"
+	"exchange/marketdata/ws"
+)
+
+// The channel user follows the reports of a web session with a cursor, as a FIX connection does. So
+// it is the same at every replica, and a slow client loses nothing.
+
+const (
+	// verifyPath is the target that a subscription is signed with. No request goes there.
+	verifyPath = "/users/self/verify"
+	// reportsAtOnce is how many reports are read and sent together.
+	reportsAtOnce = 64
+	// aheadPatience is how long a client that has seen more than this replica waits for it.
+	aheadPatience = 5 * time.Second
+	// keyCheckEvery is how often an idle subscription looks whether its key still exists.
+	keyCheckEvery = time.Second
+)
+
+// users has, by session, a channel that is closed at the next report; nil: nobody waits for one.
+type users [reports.MaxSessions]atomic.Pointer[chan struct{}]
+
+// Answer wakes the subscribers of sessions that have new reports.
+func (g *Gateway) Answer(sessions []uint16) {
+	for _, session := range sessions {
+		if news := &g.users[session]; news.Load() != nil {
+			close(*news.Swap(nil))
+		}
+	}
+}
+
+func (u *users) news(session uint16) <-chan struct{} {
+	for {
+		if news := u[session].Load(); news != nil {
+			return *news
+		}
+		u[session].CompareAndSwap(nil, new(make(chan struct{})))
+	}
+}
+
+// user is the channel on one WebSocket connection. Its fields change only while no follow runs.
+type user struct {
+	g    *Gateway
+	conn public.Connection
+	login
+	// products has the ids that are subscribed to; with all it is not used.
+	products map[string]bool
+	all      bool
+	sent     uint64 // the sequence up to which the client has the messages
+	stop     func() // ends follow, and waits for it; nil: nothing is subscribed
+}
+
+// User makes the channel user for a new WebSocket connection.
+func (g *Gateway) User(conn public.Connection) public.PrivateChannel {
+	return &user{g: g, conn: conn, products: map[string]bool{}}
+}
+
+// subscription is a client's message.
+type subscription struct {
+	Type         string            `json:"type"`
+	ProductIDs   []string          `json:"product_ids,omitempty"`
+	Channels     []json.RawMessage `json:"channels"`
+	FromSequence *uint64           `json:"from_sequence,omitempty"`
+	Session      string            `json:"session,omitempty"`
+	Key          string            `json:"key"`
+	Passphrase   string            `json:"passphrase"`
+	Signature    string            `json:"signature"`
+	Timestamp    json.RawMessage   `json:"timestamp,omitempty"` // a number or a string
+}
+
+// cutUser removes the channel user from the message, and returns its products.
+func (s *subscription) cutUser() (products []string, found bool) {
+	s.Channels = slices.DeleteFunc(s.Channels, func(raw json.RawMessage) bool {
+		channel := struct {
+			Name       string   `json:"name"`
+			ProductIDs []string `json:"product_ids"`
+		}{ProductIDs: slices.Clone(s.ProductIDs)}
+		if json.Unmarshal(raw, &channel.Name) != nil && json.Unmarshal(raw, &channel) != nil || channel.Name != "user" {
+			return false
+		}
+		products, found = append(products, channel.ProductIDs...), true
+		return true
+	})
+	return products, found
+}
+
+// Request is that of public.PrivateChannel.
+func (u *user) Request(message []byte) (rest []byte, subscribed bool) {
+	var s subscription
+	if u.stop == nil && !bytes.Contains(message, []byte("user")) || json.Unmarshal(message, &s) != nil {
+		return message, u.stop != nil
+	}
+	everything := len(s.Channels) == 0
+	switch products, found := s.cutUser(); {
+	case s.Type == "unsubscribe" && everything:
+		u.unsubscribe(s.ProductIDs)
+		return message, u.stop != nil
+	case !found || s.Type != "subscribe" && s.Type != "unsubscribe":
+		return message, u.stop != nil
+	case s.Type == "unsubscribe":
+		u.unsubscribe(products)
+	default:
+		if message, reason := u.subscribe(&s, products); message != "" {
+			u.conn.Send(ws.AppendError(nil, message, reason))
+			return nil, u.stop != nil
+		}
+	}
+	if len(s.Channels) > 0 {
+		rest, _ = json.Marshal(s) // it was JSON before
+	}
+	return rest, u.stop != nil
+}
+
+// subscribe adds products, all of them if none is named. It returns the error for the client.
+func (u *user) subscribe(s *subscription, products []string) (message, reason string) {
+	l, bad := u.g.authenticate(&signed{s.Key, s.Passphrase, strings.Trim(string(s.Timestamp), `"`), s.Signature, "GET",
+		verifyPath, "", u.conn.Private()})
+	switch {
+	case bad == errRate:
+		return bad.message, "subscribe again in a second"
+	case bad == errKey && !u.g.on.Serving() && u.g.on.Directory.ListingRevision() == 0:
+		return "no subscription is possible now", "this replica has no state yet: try another one"
+	case bad != nil:
+		return "Authentication Failed", bad.message
+	case u.stop != nil && l.session != u.session:
+		return "Authentication Failed", "this connection has the channel user of another participant"
+	case s.FromSequence != nil && len(s.Channels) > 0:
+		return "request not understood", "the channel user has a sequence of its own: resume it in a message without other channels"
+	}
+	for i, id := range products {
+		p := u.g.productNamed(id)
+		if p == nil {
+			return "unknown product", fmt.Sprintf("%.32s: GET /products lists all", id)
+		}
+		products[i] = p.id
+	}
+	if s.FromSequence != nil {
+		if message, reason = u.g.checkResume(l.session, *s.FromSequence); message != "" {
+			return message, reason
+		}
+	}
+	if was := u.pause(); s.FromSequence != nil {
+		u.sent = *s.FromSequence
+	} else if !was {
+		last, _ := u.g.on.Reports.Last(l.session)
+		u.sent = 2 * last
+	}
+	u.login, u.all = l, u.all || len(products) == 0
+	for _, id := range products {
+		u.products[id] = true
+	}
+	u.resume()
+	return "", ""
+}
+
+// checkResume tells why the messages behind a sequence cannot be sent.
+func (g *Gateway) checkResume(session uint16, sequence uint64) (message, reason string) {
+	for until := time.Now().Add(aheadPatience); ; time.Sleep(10 * time.Millisecond) {
+		first, next := g.on.Reports.Available(session)
+		switch {
+		case sequence/2+1 < first:
+			return ws.ErrTooOld.Error(), tooOld
+		case sequence <= 2*(next-1):
+			return "", ""
+		case time.Now().After(until):
+			return ws.ErrNotYet.Error(), fmt.Sprintf("the channel user is at sequence %d here, not at %d", 2*(next-1), sequence)
+		}
+	}
+}
+
+const tooOld = "those messages are no longer kept: subscribe without from_sequence, and read /orders and /fills"
+
+// unsubscribe removes products, all of them if none is named.
+func (u *user) unsubscribe(products []string) {
+	u.pause()
+	if u.all && len(products) > 0 {
+		for _, p := range u.g.listed().byID {
+			u.products[p.id] = true
+		}
+	}
+	if u.all = false; len(products) == 0 {
+		clear(u.products)
+	}
+	for _, id := range products {
+		if p := u.g.productNamed(id); p != nil {
+			delete(u.products, p.id)
+		}
+	}
+	u.resume()
+}
+
+// pause stops the messages, and tells whether anything was subscribed.
+func (u *user) pause() bool {
+	stop := u.stop
+	if u.stop = nil; stop != nil {
+		stop()
+	}
+	return stop != nil
+}
+
+// Close is that of public.PrivateChannel.
+func (u *user) Close() { u.pause() }
+
+// resume tells the client what it is subscribed to, and sends the messages from there on.
+func (u *user) resume() {
+	if !u.all && len(u.products) == 0 {
+		u.conn.Send(ws.AppendText(nil, []byte(`{"type":"subscriptions","channels":[]}`)))
+		return
+	}
+	var ids []string
+	if !u.all {
+		ids = slices.Sorted(maps.Keys(u.products))
+	}
+	list := appendArray(nil, ids, func(dst []byte, id *string) []byte { return append(dst, quoted(*id)...) })
+	u.conn.Send(ws.AppendText(nil, fmt.Appendf(nil,
+		`{"type":"subscriptions","channels":[{"name":"user","product_ids":%s,"sequence":%d}]}`, list, u.sent)))
+	stop, ended := make(chan struct{}), make(chan struct{})
+	u.stop = func() { close(stop); <-ended }
+	u.conn.Go(func() {
+		defer close(ended)
+		u.follow(stop)
+	})
+}
+
+// follow sends the messages of the session's reports until stop is closed, or the connection ends.
+func (u *user) follow(stop <-chan struct{}) {
+	events, check := make([]book.Event, reportsAtOnce), time.NewTicker(keyCheckEvery)
+	defer check.Stop()
+	for {
+		news, next := u.g.users.news(u.session), u.sent/2+1
+		n, first := u.g.on.Reports.ReadAvailable(u.session, next, events)
+		switch {
+		case !u.g.valid(u.login):
+			u.conn.Fail("Authentication Failed", "the API key was removed")
+			return
+		case n > 0 && first > next:
+			u.conn.Fail(ws.ErrTooOld.Error(), tooOld)
+			return
+		case n > 0:
+			if !u.conn.Send(u.frames(events[:n])) {
+				return
+			}
+			u.sent, news = 2*events[n-1].OutSeq, closed
+		}
+		select {
+		case <-stop:
+			return
+		case <-news:
+		case <-check.C:
+		}
+	}
+}
+
+// closed is a channel that never makes anybody wait.
+var closed = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
+
+func (u *user) frames(events []book.Event) (frames []byte) {
+	var text []byte
+	for i := range events {
+		e := &events[i]
+		p := u.g.product(e.Instrument)
+		for part, kind := range messagesOf(e) {
+			if sequence := 2*e.OutSeq - 1 + uint64(part); kind != "" && sequence > u.sent && (u.all || u.products[p.id]) {
+				text = appendMessage(text[:0], kind, sequence, e, p, u.key.Participant)
+				frames = ws.AppendText(frames, text)
+			}
+		}
+	}
+	return frames
+}

@@ -1,0 +1,47 @@
+package server
+
+import (
+	"exchange/book"
+	"exchange/internal/config"
+	webgateway "exchange/internal/gateway/web"
+	"exchange/internal/store/reports"
+)
+
+// forWebOrders is what the routes for orders over REST have of this replica.
+func (r *Replica) forWebOrders(messages *reports.Store) webgateway.Exchange {
+	return webgateway.Exchange{
+		Directory: r.entry.Directory(), Reports: messages, Serving: r.entry.Serving, WhyNot: r.whyNoWebOrders,
+		Submit: r.entry.Submit, Monotonic: r.host.monotonic, Wall: r.host.wall,
+		Read:       func(f func(*book.Market)) bool { return r.read(func() { f(r.market) }) },
+		Entry:      func() uint64 { return r.loop.Progress().Applied.Index },
+		AllowPlain: r.cfg.Gateway.AllowPlain, Origins: marketSettings(r.cfg).Origins,
+	}
+}
+
+// whyNoWebOrders tells a client why this replica does not serve, and where to go.
+func (r *Replica) whyNoWebOrders() string {
+	why := "only the leader does (gateway.serve = 'leader')"
+	if s := r.status.Load(); s != nil && s.ServeWhy != "" {
+		why = s.ServeWhy
+	} else if s == nil || r.cfg.Gateway.ServesAll() {
+		why = "it is starting"
+	}
+	return why + "; try again, or at another replica" + elsewhere(r.cfg, func(m config.Member) string {
+		if m.HTTPTLS != "" {
+			return m.HTTPTLS
+		}
+		return marketAddress(m)
+	})
+}
+
+// answer has the new reports of sessions sent, and the web requests answered whose entries are
+// released.
+func (r *Replica) answer(sessions []uint16) {
+	r.entry.Answer(sessions)
+	r.web.Answer(sessions)
+	if held := &r.outbox.held; held.waiting() == 0 {
+		r.web.Release(allReleased)
+	} else {
+		r.web.Release(held.released)
+	}
+}
