@@ -1,24 +1,41 @@
 #!/bin/sh
 # Starts a demo and lets ccxt, unmodified from npm, read its order book, trades and ticker from every replica over REST and WebSocket.
+# Then ccxt trades, and the bot of the manual does so while the leader is killed.
 # Needs Go, node 20.19 or later with npm, and the npm registry.
 set -eu
 cd "$(dirname "$0")/../../.."
 command -v npm >/dev/null || { echo "ccxt: npm is not installed: apt-get install nodejs npm" >&2; exit 2; }
 out=$(mktemp -d)
 demo=
+bot=
 finish() {
+	[ -z "$bot" ] || kill "$bot" 2>/dev/null || true
 	[ -z "$demo" ] || { kill -INT "$demo" 2>/dev/null || true; wait "$demo" 2>/dev/null || true; }
 	rm -rf "$out"
 }
 trap finish EXIT
 trap 'exit 2' INT TERM
-cp marketdata/peers/ccxt/package.json marketdata/peers/ccxt/package-lock.json marketdata/peers/ccxt/read.js "$out"
+cp marketdata/peers/ccxt/package.json marketdata/peers/ccxt/package-lock.json marketdata/peers/ccxt/*.js docs/examples/ccxt/bot.mjs "$out"
 (cd "$out" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error)
 go build -o "$out/exchange" ./cmd/exchange
-"$out/exchange" demo --quiet --dir "$out/demo" --for 5m >"$out/demo.log" 2>&1 &
+"$out/exchange" demo --quiet --dir "$out/demo" --heartbeat 200ms --for 10m >"$out/demo.log" 2>&1 &
 demo=$!
 until [ -e "$out/demo/cluster.json" ] && grep -q '^directory' "$out/demo.log"; do
 	kill -0 "$demo" 2>/dev/null || { cat "$out/demo.log" >&2; exit 1; }
 	sleep 0.2
 done
 timeout 200 node "$out/read.js" "$out/demo/cluster.json"
+timeout 120 node "$out/trade.js" "$out/demo/cluster.json"
+
+leader=$(node -p 'const c = require(process.argv[1]); c.replicas.find(r => r.id === c.leader).pid' "$out/demo/cluster.json")
+timeout 120 node "$out/bot.mjs" "$out/demo/cluster.json" 20 >"$out/bot.log" 2>&1 &
+bot=$!
+until grep -qs '^round' "$out/bot.log"; do
+	kill -0 "$bot" 2>/dev/null || break
+	sleep 0.05
+done
+kill -9 "$leader"
+wait "$bot" || { cat "$out/bot.log" >&2; exit 1; }
+bot=
+grep 'going on at replica' "$out/bot.log"
+tail -1 "$out/bot.log"
