@@ -29,6 +29,8 @@ type Fabric struct {
 	// Slowness divides the rounds of the longest tests: for processors that are emulated, and where
 	// a round trip takes many microseconds. 0 is 1.
 	Slowness int
+	// Addresses are those of the processes, for an rdmaio.Directory that needs them.
+	Addresses map[rdmaio.NodeID]string
 
 	watch func() // looks on after every Advance; see alongside
 }

@@ -47,6 +47,7 @@ func Run(t *testing.T, newFabric func(testing.TB) *Fabric) {
 		{"a new incarnation has no rights and no memory", newIncarnation},
 		{"a dead peer's rights are gone", deadRights},
 		{"each death is told", eachDeath},
+		{"a removed peer is not sought until it is added again", removedPeer},
 		{"a closed provider says so", closed},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(t, newFabric(t)) })

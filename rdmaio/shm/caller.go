@@ -71,6 +71,10 @@ type target struct {
 func (c *caller) run() {
 	pause := firstPause
 	for !c.p.closing.Load() {
+		if !c.p.listed[c.peer].Load() {
+			c.wait(-1)
+			continue
+		}
 		l, err := c.reach()
 		c.p.setProblem(c.peer, err)
 		if err != nil {

@@ -5,7 +5,6 @@ package shm
 import (
 	"fmt"
 	"os"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -140,7 +139,7 @@ func (p *Provider) greet(v *visitor, m *message) bool {
 		return p.refuse(v, refusedUser)
 	case m.cluster != p.cluster.hash:
 		return p.refuse(v, refusedCluster)
-	case !slices.Contains(p.cfg.Peers, m.id) || m.id == p.cfg.Local || m.incarnation == 0:
+	case m.id > rdmaio.MaxNodes || !p.listed[m.id].Load() || m.incarnation == 0:
 		return p.refuse(v, refusedStranger)
 	}
 	v.id, v.incarnation = m.id, m.incarnation

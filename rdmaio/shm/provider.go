@@ -25,6 +25,7 @@ type Provider struct {
 	holder     *holder
 	porterWake waker
 	callers    [rdmaio.MaxNodes + 1]*caller
+	listed     [rdmaio.MaxNodes + 1]atomic.Bool // the id is a peer at present, and has a caller
 	running    sync.WaitGroup
 	closing    atomic.Bool
 	closeOnce  sync.Once
@@ -121,10 +122,8 @@ func (p *Provider) open() (err error) {
 		return fmt.Errorf("shm: eventfd: %w", err)
 	}
 	for _, id := range p.cfg.Peers {
-		p.callers[id] = &caller{p: p, peer: id}
-		if p.callers[id].wake, err = newWaker(); err != nil {
-			p.callers[id].wake = -1
-			return fmt.Errorf("shm: eventfd: %w", err)
+		if err = p.addCaller(id); err != nil {
+			return err
 		}
 	}
 	if p.listener, err = listen(p.cluster, p.cfg.Local); err != nil {

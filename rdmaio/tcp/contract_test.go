@@ -46,6 +46,7 @@ func TestContract(t *testing.T) {
 			Settle:     200,
 			Concurrent: true,
 			Slowness:   20,
+			Addresses:  addresses,
 		}
 	})
 }

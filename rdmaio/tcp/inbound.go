@@ -88,7 +88,7 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 // judge decides on a hello and, where it is welcome, makes the connection the pair's current one.
 func (p *Provider) judge(h *hello, conn net.Conn, in *inbound) answer {
 	a := answer{verdict: refused, incarnation: p.cfg.Incarnation}
-	_, member := p.cfg.Peers[h.from]
+	member := p.listed(h.from) != ""
 	switch {
 	case h.cluster != p.cfg.memory():
 		a.text = fmt.Sprintf("it belongs to cluster %q, this process to %q", h.cluster, p.cfg.memory())

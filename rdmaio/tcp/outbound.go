@@ -27,7 +27,7 @@ const soonTries = 100
 // it has one or its attempt is no longer wanted.
 func (p *Provider) dial(q *queuePair, serial uint64) {
 	wait := backOffFirst
-	for soon := 0; !p.closing.Load() && p.wanted(q, serial); {
+	for soon := 0; !p.closing.Load() && p.wanted(q, serial) && p.listed(q.peer) != ""; {
 		l, again, err := p.connect(q)
 		if err == nil && l != nil {
 			l.serial = serial
@@ -52,7 +52,7 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 // connect tries once. Neither a link nor an error: the peer's end is not there yet; again says that
 // it soon may be.
 func (p *Provider) connect(q *queuePair) (l *link, again bool, err error) {
-	address := p.cfg.Peers[q.peer]
+	address := p.listed(q.peer)
 	conn, err := p.reach(q.peer, address)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s cannot be reached: %w", address, err)
@@ -103,7 +103,7 @@ func (p *Provider) connect(q *queuePair) (l *link, again bool, err error) {
 func (p *Provider) addressOf(peer id) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return cmp.Or(p.peers[peer].at, p.cfg.Peers[peer])
+	return cmp.Or(p.peers[peer].at, p.peers[peer].address)
 }
 
 // reach opens a connection to a peer's host, and judges a refusal.

@@ -7,6 +7,7 @@ type id = rdmaio.NodeID
 // peer is what the goroutines know of another process, under the provider's lock. A new incarnation
 // inherits none of it.
 type peer struct {
+	address     string // empty: it is no peer at present
 	incarnation uint64 // the highest that was heard of
 	dead        bool   // that one is known to be
 	inbound     int    // that one's connections that are served

@@ -65,6 +65,9 @@ func Open(cfg Config) (*Provider, error) {
 	p.setup = contract.Setup{
 		Name: p.Name(), Local: cfg.Local, Peers: slices.Collect(maps.Keys(cfg.Peers)), MaxRegion: MaxRegion, Closed: p.closing.Load,
 	}
+	for id, address := range cfg.Peers {
+		p.peers[id].address = address
+	}
 	p.background.Go(func() { acceptor.Run(l, maxInbound, backOffMost, p.serve) })
 	return p, nil
 }

@@ -18,15 +18,17 @@ import (
 // at the address where we had met it, the process is gone: it listens for as long as it lives. A
 // system that does not answer says nothing.
 type caller struct {
-	owner *Provider
-	peer  *peer
-	met   uint64 // incarnation that answered last
-	at    string // and the address at which it did
+	owner   *Provider
+	peer    *peer
+	ctx     context.Context // ends with the provider, or when the peer gets another address
+	address string
+	met     uint64 // incarnation that answered last
+	at      string // and the address at which it did
 }
 
 func (c *caller) run() {
 	pause := dialPause
-	for c.owner.ctx.Err() == nil {
+	for c.ctx.Err() == nil {
 		greeted, err := c.call()
 		if greeted {
 			pause = dialPause
@@ -37,13 +39,13 @@ func (c *caller) run() {
 			}
 			err = errNobody
 		}
-		if c.owner.ctx.Err() != nil {
+		if c.ctx.Err() != nil {
 			return
 		}
 		c.peer.setProblem(err)
 		select {
 		case <-time.After(pause):
-		case <-c.owner.ctx.Done():
+		case <-c.ctx.Done():
 		}
 		pause = min(2*pause, maxPause)
 	}
@@ -52,7 +54,7 @@ func (c *caller) run() {
 // refusedWhereMet asks at the very address where the peer was met. A name may stand for several,
 // and those where it does not listen say nothing.
 func (c *caller) refusedWhereMet() bool {
-	conn, err := c.owner.dialer.DialContext(c.owner.ctx, "tcp", c.at)
+	conn, err := c.owner.dialer.DialContext(c.ctx, "tcp", c.at)
 	if err == nil {
 		conn.Close()
 	}
@@ -64,12 +66,12 @@ var errNobody = errors.New("no process listens at this address: it is not runnin
 
 // call reaches the peer, exchanges greetings, and converses until the connection ends.
 func (c *caller) call() (greeted bool, err error) {
-	conn, err := c.owner.dialer.DialContext(c.owner.ctx, "tcp", c.peer.address)
+	conn, err := c.owner.dialer.DialContext(c.ctx, "tcp", c.address)
 	if err != nil {
 		return false, err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(c.owner.ctx, func() { conn.Close() })()
+	defer context.AfterFunc(c.ctx, func() { conn.Close() })()
 	if err := c.greet(conn); err != nil {
 		return false, err
 	}

@@ -52,6 +52,7 @@ func newFabric(t testing.TB, choose func(*Config)) *rdmaiotest.Fabric {
 		Settle:     100,
 		Concurrent: true,
 		Slowness:   slowness,
+		Addresses:  addresses,
 	}
 }
 

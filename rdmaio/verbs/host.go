@@ -94,7 +94,7 @@ func (v *visitor) recognize(g *greeting) error {
 		return errors.New("it belongs to a cluster of another name: check cluster and address")
 	case g.to != o.cfg.Local:
 		return fmt.Errorf("this is process %[2]d, not %[1]d: check the addresses", g.to, o.cfg.Local)
-	case g.from < 1 || g.from > rdmaio.MaxNodes || o.peers[g.from] == nil:
+	case g.from < 1 || g.from > rdmaio.MaxNodes || o.peers[g.from] == nil || o.peers[g.from].listed() == "":
 		return fmt.Errorf("process %d is missing in the list of members here: give all processes the same list of members", g.from)
 	}
 	v.peer, v.incarnation = o.peers[g.from], g.incarnation

@@ -5,6 +5,7 @@ package verbs
 import (
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/rdmaio"
@@ -15,8 +16,9 @@ import (
 type peer struct {
 	owner   *Provider
 	id      rdmaio.NodeID
-	address string
-	wake    chan struct{} // of the caller: there is something to ask
+	address atomic.Pointer[string] // see listed
+	hangUp  func()                 // ends its caller; the owner loop's
+	wake    chan struct{}          // of the caller: there is something to ask
 
 	mu          sync.Mutex
 	incarnation uint64 // the newest one met; 0: none
@@ -49,7 +51,7 @@ func poke(wake chan struct{}) {
 func (r *peer) setProblem(err error) {
 	why := err
 	if err != nil {
-		err = fmt.Errorf("verbs: process %d at %s: %w", r.id, r.address, err)
+		err = fmt.Errorf("verbs: process %d at %s: %w", r.id, r.listed(), err)
 	}
 	r.mu.Lock()
 	was := r.problem

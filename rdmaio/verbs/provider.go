@@ -77,12 +77,10 @@ func Open(cfg Config) (*Provider, error) {
 		return nil, err
 	}
 	p.watching.Go(p.watchDevice)
-	p.running.Go(func() { acceptor.Run(p.listener, maxVisitors, maxPause, p.host) })
-	for _, r := range p.peers {
-		if r != nil {
-			p.running.Go((&caller{owner: p, peer: r}).run)
-		}
+	for id, address := range cfg.Peers {
+		p.readdress(p.peers[id], address)
 	}
+	p.running.Go(func() { acceptor.Run(p.listener, maxVisitors, maxPause, p.host) })
 	return p, nil
 }
 
@@ -107,8 +105,10 @@ func (p *Provider) open() (err error) {
 	if p.listener, err = listen.Listen(p.ctx, "tcp", p.cfg.Listen); err != nil {
 		return fmt.Errorf("verbs: listen on %s: %w: is this process already running?", p.cfg.Listen, err)
 	}
-	for id, address := range p.cfg.Peers {
-		p.peers[id] = &peer{owner: p, id: id, address: address, wake: make(chan struct{}, 1)}
+	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
+		if id != p.cfg.Local {
+			p.peers[id] = &peer{owner: p, id: id, wake: make(chan struct{}, 1)}
+		}
 	}
 	return nil
 }
@@ -136,7 +136,7 @@ func (p *Provider) Device() string { return p.port.describe() }
 // Problem is why the peer could not be reached or served when it was tried last, or nil. Any
 // goroutine may ask.
 func (p *Provider) Problem(id rdmaio.NodeID) error {
-	if id > rdmaio.MaxNodes || p.peers[id] == nil {
+	if id > rdmaio.MaxNodes || p.peers[id] == nil || p.peers[id].listed() == "" {
 		return nil
 	}
 	if err := p.problem.Load(); err != nil {

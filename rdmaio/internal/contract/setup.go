@@ -43,6 +43,19 @@ type Setup struct {
 	connected  [rdmaio.MaxNodes + 1][rdmaio.MaxPDs]bool
 }
 
+// AddPeer checks a call of rdmaio.Directory.SetPeer, and allows pairs to the peer.
+func (s *Setup) AddPeer(id rdmaio.NodeID) error {
+	switch {
+	case s.Closed():
+		return rdmaio.ErrClosed
+	case id < 1 || id > rdmaio.MaxNodes || id == s.Local:
+		return s.errorf("peer %d: ids are 1 to %d, and %d is this process", id, rdmaio.MaxNodes, s.Local)
+	case !slices.Contains(s.Peers, id):
+		s.Peers = append(slices.Clip(s.Peers), id)
+	}
+	return nil
+}
+
 // Allocator makes at least size bytes of zeroed, page-aligned memory.
 type Allocator func(size int) ([]byte, error)
 

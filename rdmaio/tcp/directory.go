@@ -1,0 +1,55 @@
+package tcp
+
+import (
+	"fmt"
+	"net"
+
+	"exchange/rdmaio"
+)
+
+// SetPeer adds a peer or changes its address: see rdmaio.Directory.
+func (p *Provider) SetPeer(peer rdmaio.NodeID, address string) error {
+	if _, _, err := net.SplitHostPort(address); err != nil {
+		return fmt.Errorf("tcp: address %q of peer %d is not HOST:PORT", address, peer)
+	}
+	if err := p.setup.AddPeer(peer); err != nil {
+		return err
+	}
+	p.readdress(peer, address)
+	return nil
+}
+
+// RemovePeer forgets a peer: see rdmaio.Directory.
+func (p *Provider) RemovePeer(peer rdmaio.NodeID) {
+	if peer <= rdmaio.MaxNodes {
+		p.readdress(peer, "")
+	}
+}
+
+// readdress ends the connections to a peer's earlier address.
+func (p *Provider) readdress(peer id, address string) {
+	if p.listed(peer) == address || p.closing.Load() {
+		return
+	}
+	p.mu.Lock()
+	p.peers[peer].address, p.peers[peer].at = address, ""
+	p.mu.Unlock()
+	for _, q := range p.pairs {
+		if q.peer != peer {
+			continue
+		}
+		if q.end(rdmaio.RetryExceeded); q.state == rdmaio.StateInit {
+			p.seek(q)
+		}
+	}
+}
+
+// listed is the address of a peer; empty: it is none.
+func (p *Provider) listed(peer id) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if peer > rdmaio.MaxNodes {
+		return ""
+	}
+	return p.peers[peer].address
+}
