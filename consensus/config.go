@@ -16,6 +16,8 @@ type Config struct {
 	// NonVoters are the Members without a seat: they get the log, never lead, and count for no
 	// majority. The other members must be the same everywhere, and an odd number.
 	NonVoters []rdmaio.NodeID
+	// Version is Voters.Version of these members. After a change, the number of voters may be even.
+	Version uint64
 	// Incarnation is the number of this start of the member, from 1.
 	Incarnation uint64
 	// Learner: the memory of an earlier start is lost, so this one does not vote until a leader has
@@ -92,7 +94,7 @@ func (c *Config) complete() error {
 		return fmt.Errorf("consensus: Start %+v: no entry ends there; take the position of a state", c.Start)
 	case c.DiskCopies < 0 || c.DiskCopies > voters:
 		return fmt.Errorf("consensus: DiskCopies %d: there are %d members that vote", c.DiskCopies, voters)
-	case voters%2 != 1:
+	case voters%2 != 1 && (c.Version == 0 || voters < 1):
 		return fmt.Errorf("consensus: %d members: there must be an odd number that vote", voters)
 	}
 	seen := map[rdmaio.NodeID]bool{}

@@ -95,6 +95,9 @@ func (n *Node) storedBy(copies int) uint64 {
 	}
 	for k, id := range voters {
 		at, index := k, n.Stored(id)
+		if copies == 1 && n.OnProbation(id) {
+			index = 0
+		}
 		for ; at > 0 && all[at-1] < index; at-- {
 			all[at] = all[at-1]
 		}

@@ -51,6 +51,12 @@
 // Config.NonVoters get the log, but never lead, count for no majority and delay nothing (seats.go).
 // An application that answers clients there waits for Released.
 //
+// # Changes of members
+//
+// An entry of ProposeChange gives or takes one seat, or changes only what the application keeps
+// about the members. Each node finds it in DecidedChange, and calls SetPeers and SetVoters
+// (members.go).
+//
 // # Disks
 //
 // A decided entry is in the memory of a majority. An application that also keeps the log on disk

@@ -104,7 +104,8 @@ func (n *Node) preferred() rdmaio.NodeID {
 			return id
 		}
 		p := n.byID[id]
-		if p.eligible() && (p.fresh.counter == 0 || p.fresh.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
+		knows := p.fresh.seats() == 0 || p.fresh.seats().Has(int(id)) // that it has a seat
+		if p.eligible() && knows && (p.fresh.counter == 0 || p.fresh.flags&(flagVoter|flagEmpty|flagNoQuorum) == flagVoter) {
 			return id
 		}
 	}
@@ -116,7 +117,7 @@ func (n *Node) preferred() rdmaio.NodeID {
 // to others that may see more.
 func (n *Node) elect() {
 	n.countVoters()
-	if n.role == Leader || !n.voter || n.empty {
+	if n.role == Leader || !n.votes() || n.empty {
 		return
 	}
 	switch first := n.preferred(); {
@@ -149,7 +150,7 @@ func (n *Node) countVoters() {
 // living counts those that live, this node included: with their memory, and without. It is not sure
 // while one of them has not been heard.
 func (n *Node) living() (voters, learners int, sure bool) {
-	if n.voter {
+	if n.votes() {
 		voters++
 	} else if n.seated(n.cfg.Local) {
 		learners++
@@ -170,7 +171,7 @@ func (n *Node) living() (voters, learners int, sure bool) {
 }
 
 func (n *Node) census(voters, learners int) string {
-	s := fmt.Sprintf("%d of %d voters reachable, %d needed", voters, len(n.order), n.majority)
+	s := fmt.Sprintf("%d of %d voters reachable, %d needed", voters, n.seats.Count(), n.majority)
 	if learners > 0 && voters < n.majority {
 		s += fmt.Sprintf("; %d reachable without their memory", learners)
 	}

@@ -41,7 +41,7 @@ func (n *Node) examine(lowest uint64) {
 			break
 		}
 		n.commit = max(n.commit, h.commit)
-		n.scan = h.after()
+		n.scan, n.changed = h.after(), n.changed || h.change
 		if planted("apply above commit") {
 			n.commit = n.scan.Offset
 		}
@@ -143,7 +143,7 @@ func (n *Node) believe() {
 			n.halt("no entry ends at the commit offset %d: the entry after %+v ends at %d", n.commit, n.fuo, after.Offset)
 			return
 		}
-		n.fuo = after
+		n.pass(after)
 	}
 }
 
@@ -161,7 +161,7 @@ func (n *Node) next() (after Position, ok bool) {
 // decideTo moves a leader's first undecided offset. Invariant: it never falls, and stands between
 // entries of our own.
 func (n *Node) decideTo(offset uint64) {
-	if offset == n.lead.end.Offset { // all there is, as after most proposals
+	if offset == n.lead.end.Offset && !n.lead.changing { // all there is, as after most proposals
 		n.fuo = n.lead.end
 		return
 	}
@@ -171,17 +171,21 @@ func (n *Node) decideTo(offset uint64) {
 			n.halt("no entry ends at the decided offset %d: the entry after %+v ends at %d", offset, n.fuo, after.Offset)
 			return
 		}
-		n.fuo = after
+		n.pass(after)
 	}
 }
 
 // seeAdmission makes a learner a voter once a leader has written, behind everything decided, that
 // it is one. Without a seat it becomes a follower only.
 func (n *Node) seeAdmission() {
-	if n.voter || n.role != Learner || load(n.log.region, wordAdmitted) != n.cfg.Incarnation {
+	word := load(n.log.region, wordAdmitted)
+	if n.voter || word&^(admittedToFollow|admittedToVote) != n.cfg.Incarnation {
 		return
 	}
-	n.voter = n.seated(n.cfg.Local)
+	byEarlierProgram := word == n.cfg.Incarnation && !n.changed
+	if n.voter = word&admittedToVote != 0 || byEarlierProgram && n.seated(n.cfg.Local); n.role != Learner {
+		return
+	}
 	n.role = Follower
 	n.reason = "caught up with the decided state"
 	n.tell(Event{Kind: RoleChanged, Role: n.role, Reason: n.reason})
@@ -204,7 +208,7 @@ func (n *Node) InstallSnapshot(at Position) error {
 
 // beginAt makes our log begin at the position, whose state the application has.
 func (n *Node) beginAt(at Position) {
-	n.applied, n.handed, n.fuo, n.scan = at, at, at, at
+	n.applied, n.handed, n.fuo, n.scan, n.change = at, at, at, at, Entry{}
 	if !planted("floor not moved with a state") {
 		n.floor = at.Offset
 	}

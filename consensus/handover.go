@@ -36,7 +36,7 @@ func (n *Node) HandOver(to rdmaio.NodeID) error {
 	}
 	var best *peer
 	for _, p := range n.peers {
-		if p.state == confirmed && p.counts && p.alive && (to == 0 || p.id == to) && (best == nil || p.acked > best.acked) {
+		if n.counted(p) && p.alive && (to == 0 || p.id == to) && (best == nil || p.acked > best.acked) {
 			best = p
 		}
 	}
@@ -53,7 +53,7 @@ func (n *Node) handOver() {
 	p := l.successor
 	switch {
 	case p == nil:
-	case p.state != confirmed || !p.counts || !p.alive:
+	case !n.counted(p) || !p.alive:
 		n.giveUpHandOver("it is no longer a confirmed follower")
 	case n.fuo.Offset == l.end.Offset && p.acked == l.end.Offset && !p.bgOps.full() && p.background.State() == rdmaio.StateReady:
 		number := l.proposal
@@ -82,7 +82,7 @@ func (n *Node) answerSummons() {
 	}
 	n.summons = number
 	h := n.byID[n.holder]
-	if h == nil || n.role != Follower || !n.voter || n.empty || number != load(n.log.region, wordMinProposal) {
+	if h == nil || n.role != Follower || !n.votes() || n.empty || number != load(n.log.region, wordMinProposal) {
 		return
 	}
 	h.yieldedAt = n.now

@@ -17,7 +17,10 @@ func (n *Node) MaxPayload() int { return n.cfg.MaxPayload }
 func (n *Node) Decided() Position { return n.fuo }
 
 // Votes tells whether the node counts for majorities.
-func (n *Node) Votes() bool { return n.voter && n.err == nil }
+func (n *Node) Votes() bool { return n.votes() && n.err == nil }
+
+// Admitted tells whether the node has all that it may have acknowledged: with a seat, it votes.
+func (n *Node) Admitted() bool { return n.voter }
 
 // Epoch is the highest proposal number in this node's log header; a leader's is its own.
 func (n *Node) Epoch() uint64 { return load(n.log.region, wordMinProposal) }

@@ -54,10 +54,12 @@ const (
 	flagNoQuorum                // sees no living majority, so that it cannot lead
 	flagHandedOver              // led last, and handed over
 	flagSuspectable             // has a Config.SuspectAfter: as a leader it may be replaced that soon
+	flagChangeable              // its program knows changes of members
 )
 
-// Above these bits, wordFlags has two fields.
+// Above these bits, wordFlags has three fields.
 const (
+	versionShift = 8  // 32 bits: the member's Voters.Version
 	suspectShift = 40 // a byte: the id of the leader that the member suspects, or 0
 	seatsShift   = 48 // the member's Seats
 )
@@ -72,6 +74,13 @@ const (
 	logStartBytes   = 4096
 )
 
+// A member with flagChangeable finds one of these bits in wordAdmitted, because it may not know yet
+// whether it has a seat.
+const (
+	admittedToFollow = 1 << 62
+	admittedToVote   = 1 << 63
+)
+
 // layoutFormat counts the changes of what is laid out here.
 const layoutFormat = 2
 
@@ -83,7 +92,7 @@ const layoutFormat = 2
 //	 8 u64 offset
 //	16 u32 prevChain  chain before the entry
 //	20 u32 chain      CRC32C of the payload, continued from prevChain: the same whoever proposes the value again
-//	24 u32 length     of the payload in bytes; the top bit marks a skip record
+//	24 u32 length     of the payload in bytes; the top bit marks a skip record, the next a change of members
 //	28 u32 valueCheck of the 28 bytes before: the value
 //	32 u64 proposal   number under which it was written, bound to the value
 //	40 u64 commit     how far before the entry everything was decided when it was written, in bytes, bound to the value
@@ -97,6 +106,7 @@ const (
 	headerBytes = 48
 	align       = 64
 	skipBit     = 1 << 31
+	changeBit   = 1 << 30
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -130,7 +140,7 @@ type header struct {
 	index, offset, proposal, commit uint64
 	prevChain, chain                uint32
 	length                          uint32
-	skip                            bool
+	skip, change                    bool
 }
 
 // size is what the entry takes in the log.
@@ -159,6 +169,9 @@ func (h *header) put(b []byte) {
 	length := h.length
 	if h.skip {
 		length |= skipBit
+	}
+	if h.change {
+		length |= changeBit
 	}
 	chains := uint64(h.prevChain) | uint64(h.chain)<<32
 	value := valueCheck(h.index, h.offset, chains, length)
@@ -197,9 +210,8 @@ func decode(b []byte) header {
 		proposal: binary.LittleEndian.Uint64(b[32:]) >> 24,
 	}
 	h.commit = h.offset - binary.LittleEndian.Uint64(b[40:])>>24
-	if h.skip = h.length&skipBit != 0; h.skip {
-		h.length &^= skipBit
-	}
+	h.skip, h.change = h.length&skipBit != 0, h.length&changeBit != 0
+	h.length &^= skipBit | changeBit
 	return h
 }
 

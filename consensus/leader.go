@@ -4,7 +4,9 @@ import "exchange/rdmaio"
 
 // Propose writes the payload behind everything proposed before. It is decided when Next gives it
 // out. The payload is copied.
-func (n *Node) Propose(payload []byte) (Position, error) {
+func (n *Node) Propose(payload []byte) (Position, error) { return n.propose(payload, false) }
+
+func (n *Node) propose(payload []byte, change bool) (Position, error) {
 	if n.role != Leader {
 		if n.err != nil {
 			return Position{}, n.err
@@ -23,7 +25,11 @@ func (n *Node) Propose(payload []byte) (Position, error) {
 	if l.draining || l.successor != nil || l.end.Offset+needs-n.fuo.Offset > uint64(n.cfg.WindowBytes) || to > l.lowest+uint64(n.cfg.LogBytes) {
 		return Position{}, ErrBusy
 	}
-	l.end = n.log.append(l.end, l.proposal, n.fuo.Offset, payload)
+	if l.changing || n.change.Payload != nil {
+		return Position{}, ErrBusy
+	}
+	l.changing, n.changed = change, n.changed || change
+	l.end = n.log.append(l.end, l.proposal, n.fuo.Offset, payload, change)
 	l.proposed = n.now
 	for _, p := range n.peers {
 		if p.state == confirmed {
@@ -81,7 +87,7 @@ func (n *Node) decide() {
 	k := 1
 	acked[0] = n.lead.end.Offset
 	for _, p := range n.peers {
-		if p.state != confirmed || !p.counts {
+		if !n.counted(p) {
 			continue
 		}
 		// Kept in falling order: there are few of them.
@@ -109,7 +115,7 @@ func (n *Node) decide() {
 func (n *Node) quorum(fits func(*peer) bool) bool {
 	k := 1
 	for _, p := range n.peers {
-		if p.state == confirmed && p.counts && fits(p) {
+		if n.counted(p) && fits(p) {
 			k++
 		}
 	}

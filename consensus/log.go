@@ -28,7 +28,7 @@ func (c *circle) parse(at Position) (header, []byte, bool) { return parse(c.at(a
 
 // append writes an entry behind at and gives the position behind it. Where it does not fit before
 // the end of the circle, a skip record goes first.
-func (c *circle) append(at Position, proposal, commit uint64, payload []byte) Position {
+func (c *circle) append(at Position, proposal, commit uint64, payload []byte, change bool) Position {
 	if left := c.untilEnd(at.Offset); left < entrySize(len(payload)) {
 		skip := header{
 			index: at.Index + 1, offset: at.Offset, proposal: proposal, commit: commit, prevChain: at.Chain, chain: at.Chain,
@@ -41,7 +41,7 @@ func (c *circle) append(at Position, proposal, commit uint64, payload []byte) Po
 	copy(b[headerBytes:], payload)
 	var h header // by fields, not copied from where the compiler would put them together
 	h.index, h.offset, h.proposal, h.commit, h.prevChain = at.Index+1, at.Offset, proposal, commit, at.Chain
-	h.chain, h.length = crc32.Update(at.Chain, castagnoli, payload), uint32(len(payload))
+	h.chain, h.length, h.change = crc32.Update(at.Chain, castagnoli, payload), uint32(len(payload)), change
 	h.put(b)
 	return h.after()
 }
@@ -67,6 +67,11 @@ func (c *circle) adopt(at Position, h header, payload []byte, proposal, commit u
 	return h.after()
 }
 
+// changeAt tells whether the complete entry at the offset is a change of members.
+func (c *circle) changeAt(offset uint64) bool {
+	return binary.LittleEndian.Uint32(c.at(offset)[24:])&changeBit != 0
+}
+
 // past is parse for an entry that was seen complete before, or made here: without checksums, and
 // without what only matters until it is decided. ok is false if no entry follows at.
 func (c *circle) past(at Position) (after Position, payload []byte, skip, ok bool) {
@@ -76,7 +81,7 @@ func (c *circle) past(at Position) (after Position, payload []byte, skip, ok boo
 		return at, nil, false, false
 	}
 	skip = length&skipBit != 0
-	length &^= skipBit
+	length &^= skipBit | changeBit
 	after = Position{Index: index, Offset: at.Offset + entrySize(int(length)), Chain: uint32(chains >> 32)}
 	if skip {
 		after.Index--

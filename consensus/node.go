@@ -3,7 +3,6 @@ package consensus
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"exchange/rdmaio"
 )
@@ -26,18 +25,22 @@ type Node struct {
 	provider rdmaio.Provider
 	cq       rdmaio.CompletionQueue
 	seats    Seats
-	majority int // of the seats
+	majority int    // of the seats
+	voters   Voters // the change that the seats are from
+	change   Entry  // a decided change that is not in force yet; without a payload: none
+	changed  bool   // a change was seen, decided or not: earlier programs are refused
 
 	background []byte
 	log        circle
 	catchup    []byte  // as large as the circle
 	peers      []*peer // all members but this one, by id
 	byID       [rdmaio.MaxNodes + 1]*peer
-	order      []rdmaio.NodeID // the members with a seat, by id
+	met        [rdmaio.MaxNodes + 1]*peer // also those that are no members any more
+	order      []rdmaio.NodeID            // the members with a seat, by id
 
 	now      int64
 	role     Role
-	voter    bool
+	voter    bool // it is admitted: with a seat, it votes
 	empty    bool // a learner without state
 	holder   rdmaio.NodeID
 	reason   string
@@ -131,7 +134,7 @@ type peer struct {
 	state followerState
 	// Offsets of its log: written by us, and known to be placed there.
 	sent, acked uint64
-	counts      bool // its completions count
+	counts      bool // it is admitted: with a seat, its completions count
 	voter       bool // it had its memory when it let a leader in
 	pushed      uint64
 	under       uint64 // number that was new when it waited to be written to; 0: none
@@ -157,7 +160,7 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{cfg: cfg, provider: provider, seats: cfg.seats(), empty: cfg.Learner, reason: "started"}
-	n.majority = n.seats.Majority()
+	n.voters, n.changed = Voters{Seats: n.seats, Version: cfg.Version}, cfg.Version > 0
 	n.voter = n.seated(cfg.Local) && (!cfg.Learner || planted("restarted replica votes"))
 	n.copiesUntil = math.MaxUint64
 	if cfg.Learner {
@@ -178,32 +181,18 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 	if n.catchup, err = provider.AllocLocal(cfg.LogBytes); err != nil {
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
-	if n.cq, err = provider.CreateCQ(4 * opsPerPair * len(cfg.Members)); err != nil {
+	if n.cq, err = provider.CreateCQ(2 * opsPerPair * rdmaio.MaxNodes); err != nil {
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
-	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
-		if !slices.Contains(cfg.Members, id) {
-			continue
-		}
-		if n.seated(id) {
-			n.order = append(n.order, id)
-		}
-		if id == cfg.Local {
-			continue
-		}
-		p, err := n.meet(id)
-		if err != nil {
-			return nil, fmt.Errorf("consensus: member %d: %w", id, err)
-		}
-		n.peers = append(n.peers, p)
-		n.byID[id] = p
+	if err := n.SetPeers(cfg.Members); err != nil {
+		return nil, err
 	}
 	n.publish()
 	return n, nil
 }
 
 func (n *Node) meet(id rdmaio.NodeID) (p *peer, err error) {
-	p = &peer{id: id, score: scoreMax, alive: true}
+	p = &peer{id: id}
 	if p.background, err = n.provider.Connect(id, backgroundPD, n.cq); err != nil {
 		return nil, err
 	}
@@ -211,8 +200,11 @@ func (n *Node) meet(id rdmaio.NodeID) (p *peer, err error) {
 		return nil, err
 	}
 	local, err := n.provider.AllocLocal(64 + 64 + n.cfg.WindowBytes)
+	if err != nil {
+		return nil, err
+	}
 	p.record, p.header, p.tail = local[:recordBytes], local[64:64+logHeaderBytes], local[128:]
-	return p, err
+	return p, nil
 }
 
 // Poll makes all progress there is, without waiting. now is monotonic, in ns.
@@ -257,7 +249,7 @@ func (n *Node) Poll(now int64) {
 
 // publish shows the others what they READ of us.
 func (n *Node) publish() {
-	flags := uint64(n.seats)<<seatsShift | n.suspectFlags()
+	flags := uint64(n.seats)<<seatsShift | uint64(uint32(n.voters.Version))<<versionShift | flagChangeable | n.suspectFlags()
 	if n.voter {
 		flags |= flagVoter
 	}

@@ -20,7 +20,7 @@ func TestACandidateThatWasOvertakenStepsDown(t *testing.T) {
 	r.asleep[2] = true
 	r.until("the READ is done", 1000, func() bool { return false })
 	higher := newCircle(make([]byte, logStartBytes+1<<16))
-	higher.append(candidate.lead.end, proposalAbove(candidate.lead.proposal, 3), candidate.fuo.Offset, []byte("of another leader"))
+	higher.append(candidate.lead.end, proposalAbove(candidate.lead.proposal, 3), candidate.fuo.Offset, []byte("of another leader"), false)
 	copy(candidate.byID[3].tail, higher.at(candidate.lead.end.Offset))
 	r.asleep[2] = false
 	r.turn()

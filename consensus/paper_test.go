@@ -319,7 +319,7 @@ func TestPaperAnIncompleteEntryIsNone(t *testing.T) {
 	region := make([]byte, logStartBytes+1<<12)
 	c := newCircle(region)
 	at := Position{Index: 7, Offset: 640, Chain: 12345}
-	c.append(at, 3<<8|2, 600, []byte("what is written to the log"))
+	c.append(at, 3<<8|2, 600, []byte("what is written to the log"), false)
 	if _, payload, ok := c.parse(at); !ok || string(payload) != "what is written to the log" {
 		t.Fatal("the entry itself does not parse")
 	}

@@ -42,6 +42,9 @@ func (n *Node) servePermissions() {
 		if n.err != nil {
 			return
 		}
+		if !n.mayLead(p) {
+			continue // settling has found a change of members
+		}
 		if err := p.log.ModifyAccess(rdmaio.RemoteRead | rdmaio.RemoteWrite); err != nil {
 			continue
 		}
@@ -164,10 +167,10 @@ func (n *Node) refuse(p *peer) {
 	}
 }
 
-// answered tells whether the peer has granted what was last asked of it, and whether it votes.
+// answered tells whether the peer has granted what was last asked of it, and whether it is admitted.
 func (n *Node) answered(p *peer) (granted, voter bool) {
 	ack := load(n.background, ackAt(p.id))
-	return p.asked != 0 && ack>>1 == p.asked, ack&1 != 0 && n.seated(p.id)
+	return p.asked != 0 && ack>>1 == p.asked, ack&1 != 0
 }
 
 // withdraw takes back what has not been served yet, so that it is not served when nobody wants it

@@ -78,5 +78,5 @@ func (n *Node) pinsTooLong(p *peer) bool {
 
 // spare tells whether a majority remains without the peer.
 func (n *Node) spare(without *peer) bool {
-	return !without.counts || n.quorum(func(p *peer) bool { return p != without })
+	return !n.counted(without) || n.quorum(func(p *peer) bool { return p != without })
 }

@@ -18,8 +18,8 @@ import (
 //  5. It has no vote on when an entry is safe either: the leader tells it (SetReleased).
 //
 // Members show their seats in their records. Members with different seats neither lead nor follow
-// each other, because their majorities need not overlap. They may differ in the members without a
-// seat, so those can be added and removed while the cluster runs.
+// each other, because their majorities need not overlap, unless the log has changed the seats
+// (members.go). They may differ in the members without a seat.
 
 // Seats is the set of members that may vote.
 type Seats uint16
@@ -52,15 +52,34 @@ func (n *Node) Seats() Seats { return n.seats }
 
 func (n *Node) seated(id rdmaio.NodeID) bool { return n.seats.Has(int(id)) }
 
+// votes tells whether this node has a seat and is admitted.
+func (n *Node) votes() bool { return n.voter && n.seated(n.cfg.Local) }
+
+// counted tells whether a leader counts the peer's completions.
+func (n *Node) counted(p *peer) bool {
+	return p.state == confirmed && p.counts && (n.seated(p.id) || planted("non-voter counts"))
+}
+
+// toVote tells whether a leader takes the peer in as a voter: it has a seat, or is about to.
+func (n *Node) toVote(p *peer) bool { return n.seated(p.id) || p == n.lead.nominee }
+
 // hasNonVoters tells whether any member is without a seat.
 func (n *Node) hasNonVoters() bool { return len(n.order) <= len(n.peers) }
 
 // seats returns the seats that a record shows; 0: it is of an earlier program.
 func (r *record) seats() Seats { return Seats(r.flags >> seatsShift) }
 
+func (r *record) version() uint64 { return uint64(uint32(r.flags >> versionShift)) }
+
+// earlierProgram tells whether the record is of a program that knows no changes of members.
+func (r *record) earlierProgram() bool { return r.counter != 0 && r.flags&flagChangeable == 0 }
+
 // otherSeats tells whether the peer is known to count other majorities. An earlier program counts
 // all its members, and does not show them.
 func (n *Node) otherSeats(p *peer) bool {
+	if n.changed || p.fresh.version() > 0 {
+		return p.fresh.earlierProgram()
+	}
 	theirs := p.fresh.seats()
 	return p.fresh.counter != 0 && theirs != n.seats && (theirs != 0 || n.hasNonVoters()) && !planted("seats not compared")
 }
@@ -72,7 +91,9 @@ func (n *Node) refuseSeats(p *peer) {
 	}
 	p.refused = true
 	why := fmt.Sprintf("its voters are %v, and this replica's are %v: make them equal", p.fresh.seats(), n.seats)
-	if p.fresh.seats() == 0 {
+	if n.changed {
+		why = "its program does not know changes of members, and this cluster has had one: upgrade it"
+	} else if p.fresh.seats() == 0 {
 		why = "its program does not know members without a vote: upgrade all replicas before you add one"
 	}
 	n.tell(Event{Kind: LayoutRefused, Peer: p.id, Reason: why})
@@ -81,7 +102,7 @@ func (n *Node) refuseSeats(p *peer) {
 // mayLead tells whether a request for our log may be served. A candidate compares the seats too,
 // unless it is an earlier program.
 func (n *Node) mayLead(asker *peer) bool {
-	if !n.hasNonVoters() {
+	if !n.hasNonVoters() && !n.changed {
 		return true
 	}
 	if asker.fresh.counter == 0 {
@@ -175,11 +196,12 @@ func (n *Node) Released() uint64 {
 // tellReleased writes the index as tellDisks writes its words, and for the same reason a late WRITE
 // does no harm.
 func (n *Node) tellReleased() {
-	if !n.hasNonVoters() {
+	if !n.hasNonVoters() && !n.OnProbation(n.voters.Promoted) {
 		return
 	}
 	for _, p := range n.peers {
-		if p.state == confirmed && !n.seated(p.id) && p.toldReleased != n.released && n.writeDisk(p, wordReleased, n.released) {
+		relies := !n.seated(p.id) || n.OnProbation(p.id)
+		if p.state == confirmed && relies && p.toldReleased != n.released && n.writeDisk(p, wordReleased, n.released) {
 			p.toldReleased = n.released
 		}
 	}

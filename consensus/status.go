@@ -81,10 +81,12 @@ type PeerStatus struct {
 	// a completion, of others the bytes that only this node knows to be decided. Unread are the
 	// decided bytes that its application has not taken.
 	Lag, Unread uint64
+	Version     uint64 // its Voters.Version
 }
 
 func (n *Node) peerStatus(p *peer) PeerStatus {
-	s := PeerStatus{ID: p.id, Alive: p.alive, Score: p.score, Voter: p.fresh.flags&flagVoter != 0, Unread: p.fresh.fuo - min(p.fresh.head, p.fresh.fuo)}
+	s := PeerStatus{ID: p.id, Alive: p.alive, Score: p.score, Voter: p.fresh.flags&flagVoter != 0 && n.seated(p.id), Unread: p.fresh.fuo - min(p.fresh.head, p.fresh.fuo)}
+	s.Version = p.fresh.version()
 	s.State = [...]string{"unknown", "granted", "reading", "known", "confirmed", "needs a state"}[p.state]
 	s.Lag = n.fuo.Offset - min(p.fresh.fuo, n.fuo.Offset)
 	switch {
@@ -130,13 +132,13 @@ type Status struct {
 // Status returns a copy; it allocates.
 func (n *Node) Status() Status {
 	s := Status{
-		Role: n.role, Voter: n.voter, Epoch: load(n.log.region, wordMinProposal), Reason: n.reason, FUO: n.fuo, Applied: n.applied,
+		Role: n.role, Voter: n.votes(), Epoch: load(n.log.region, wordMinProposal), Reason: n.reason, FUO: n.fuo, Applied: n.applied,
 		End: n.fuo.Offset, Counters: n.stats, Changes: n.countedChanges(),
 		Patience: time.Duration(n.silentAfter()), SuspectAfter: n.leaderTimeout(), FalseAlarms: n.watch.falseAlarms,
 	}
 	for _, p := range n.peers {
 		s.Peers = append(s.Peers, n.peerStatus(p))
-		if n.role == Leader && p.state == confirmed && p.counts {
+		if n.role == Leader && n.counted(p) {
 			s.Confirmed = append(s.Confirmed, p.id)
 		}
 	}

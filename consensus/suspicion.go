@@ -97,7 +97,7 @@ func (n *Node) watchLeader() {
 		gap = min(gap, max(timeout, n.cfg.SuspectAfter)/looksPerTimeout)
 	}
 	const watchable = flagEstablished | flagSuspectable
-	if w.silence += gap; w.leader != h || !n.voter || h.fresh.flags&watchable != watchable {
+	if w.silence += gap; w.leader != h || !n.votes() || h.fresh.flags&watchable != watchable {
 		w.leader, w.silence = h, 0
 	}
 	if n.scan.Offset > w.scanned {
@@ -106,7 +106,7 @@ func (n *Node) watchLeader() {
 	w.scanned = n.scan.Offset
 	overdue := timeout > 0 && w.silence >= timeout
 	challenged := n.requestWaits()
-	if overdue || n.now >= w.lookAt && (n.voter || challenged) {
+	if overdue || n.now >= w.lookAt && (n.votes() || challenged) {
 		w.lookAt = n.now + n.cfg.SuspectAfter/looksPerTimeout
 		for _, p := range n.peers {
 			if p == h || overdue || challenged {
@@ -171,12 +171,12 @@ func (n *Node) requestWaits() bool {
 // its last sign of life.
 func (n *Node) suspectedByMajority(leader *peer) bool {
 	votes := 0
-	if n.voter && n.watch.suspect == leader {
+	if n.votes() && n.watch.suspect == leader {
 		votes++
 	}
 	for _, p := range n.peers {
 		suspects := rdmaio.NodeID(p.fresh.flags>>suspectShift&0xff) == leader.id
-		if suspects && p.alive && p.fresh.flags&flagVoter != 0 && p.seenAt >= n.watch.signAt {
+		if suspects && p.alive && n.seated(p.id) && p.fresh.flags&flagVoter != 0 && p.seenAt >= n.watch.signAt {
 			votes++
 		}
 	}
