@@ -19,17 +19,19 @@ import (
 // A snapshot is a file with a header and then the state in blocks. Little endian:
 //
 //	 0 u64 magic    "EXSNAPSH"
-//	 8 u32 format   1
+//	 8 u32 format   1, or 2 with members
 //	12 u32 check    CRC32C of the header with this field zero
 //	16 position     that the state belongs to, 20 bytes
 //	36 u64 epoch
 //	44 u32 version  behaviour version of the application
 //
 // A block is its length (u32), the CRC32C of the state up to its end (u32), and its bytes. The last
-// one has length 0.
+// one has length 0. In format 2 the members come before the state: their length (u32), their CRC32C
+// (u32), and their bytes.
 const (
 	snapshotMagic  = 0x485350414e535845
 	snapshotFormat = 1
+	membersFormat  = 2
 	snapshotHeader = 48
 	snapshotBlock  = 256 << 10
 	snapshotSuffix = ".snapshot"
@@ -41,6 +43,8 @@ type Snapshot struct {
 	Epoch   uint64
 	Version uint32
 	Bytes   int64 // size of the file
+	// Members are those of the cluster there, as its host encodes them; empty: they never changed.
+	Members string
 
 	name string
 	disk Disk
@@ -63,8 +67,13 @@ func snapshotIndex(name string) (uint64, bool) {
 // synced and read back. Any goroutine but the loop's may call it. If the state has a method
 // Pause(), that is called before each piece is read back.
 func (j *Journal) SaveSnapshot(at consensus.Position, epoch uint64, version uint32, state io.WriterTo) error {
-	name := snapshotName(j.dir, at.Index)
-	if err := j.saveSnapshot(name+newSuffix, at, epoch, version, state); err != nil {
+	return j.SaveSnapshotAs(Snapshot{At: at, Epoch: epoch, Version: version}, state)
+}
+
+// SaveSnapshotAs is SaveSnapshot with At, Epoch, Version and Members of about.
+func (j *Journal) SaveSnapshotAs(about Snapshot, state io.WriterTo) error {
+	at, name := about.At, snapshotName(j.dir, about.At.Index)
+	if err := j.saveSnapshot(name+newSuffix, about, state); err != nil {
 		_ = j.disk.Remove(name + newSuffix)
 		return fmt.Errorf("save the snapshot at entry %d: %w", at.Index, err)
 	}
@@ -78,14 +87,14 @@ func (j *Journal) SaveSnapshot(at consensus.Position, epoch uint64, version uint
 	return nil
 }
 
-func (j *Journal) saveSnapshot(name string, at consensus.Position, epoch uint64, version uint32, state io.WriterTo) error {
+func (j *Journal) saveSnapshot(name string, about Snapshot, state io.WriterTo) error {
 	f, err := j.disk.Create(name, 0)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	w := &blockWriter{file: f}
-	w.at, err = writeAt(f, 0, snapshotHead(at, epoch, version))
+	w.at, err = writeAt(f, 0, snapshotHead(about))
 	if err != nil {
 		return err
 	}
@@ -125,15 +134,23 @@ func writeAt(f File, at int64, b []byte) (int64, error) {
 	return at + int64(n), err
 }
 
-func snapshotHead(at consensus.Position, epoch uint64, version uint32) []byte {
+func snapshotHead(s Snapshot) []byte {
+	format := uint32(snapshotFormat)
+	if s.Members != "" {
+		format = membersFormat
+	}
 	b := binary.LittleEndian.AppendUint64(nil, snapshotMagic)
-	b = binary.LittleEndian.AppendUint32(b, snapshotFormat)
+	b = binary.LittleEndian.AppendUint32(b, format)
 	b = binary.LittleEndian.AppendUint32(b, 0)
-	b = at.AppendTo(b)
-	b = binary.LittleEndian.AppendUint64(b, epoch)
-	b = binary.LittleEndian.AppendUint32(b, version)
+	b = s.At.AppendTo(b)
+	b = binary.LittleEndian.AppendUint64(b, s.Epoch)
+	b = binary.LittleEndian.AppendUint32(b, s.Version)
 	binary.LittleEndian.PutUint32(b[12:], crc32.Checksum(b, castagnoli))
-	return b
+	if s.Members != "" {
+		b = binary.LittleEndian.AppendUint32(b, uint32(len(s.Members)))
+		b = binary.LittleEndian.AppendUint32(b, crc32.Checksum([]byte(s.Members), castagnoli))
+	}
+	return append(b, s.Members...)
 }
 
 // snapshotPerSync bounds the bytes of a snapshot that wait for the disk: the journal's syncs would
@@ -306,12 +323,19 @@ func newSnapshotReader(f File) (*snapshotReader, error) {
 	if binary.LittleEndian.Uint64(b) != snapshotMagic || crc32.Checksum(b, castagnoli) != check {
 		return nil, damagedSnapshot("the snapshot's header is damaged; use an older one")
 	}
-	if format := binary.LittleEndian.Uint32(b[8:]); format != snapshotFormat {
-		return nil, fmt.Errorf("the snapshot has format %d; this build reads format %d", format, snapshotFormat)
+	format := binary.LittleEndian.Uint32(b[8:])
+	if format != snapshotFormat && format != membersFormat {
+		return nil, fmt.Errorf("the snapshot has format %d; this build reads formats up to %d", format, membersFormat)
 	}
 	var rest []byte
 	r.about.At, rest, _ = consensus.DecodePosition(b[16:])
 	r.about.Epoch, r.about.Version = binary.LittleEndian.Uint64(rest), binary.LittleEndian.Uint32(rest[8:])
+	if format == membersFormat { // they are laid out like a block
+		if err := r.next(); err != nil {
+			return nil, err
+		}
+		r.about.Members, r.rest, r.check = string(r.rest), nil, 0
+	}
 	return r, nil
 }
 

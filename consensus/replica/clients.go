@@ -164,7 +164,7 @@ func (c *Clients) Intercept(f func(conn net.Conn, pass func(net.Conn))) { c.inte
 // Handler is Service.Handler for an Application.
 func (c *Clients) Handler(serve func(net.Conn)) http.Handler {
 	inner, open := c.replica.Handler(), new(openMembers)
-	forwarded := c.replica.guard(c.forwardedClients(serve), func() bool { return open.exist(c.replica.cfg) })
+	forwarded := c.replica.guard(c.forwardedClients(serve), func() bool { return open.exist(c.replica.cfg, c.replica.Members().Members) })
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		if q.URL.Path == "/v1/client" {
 			forwarded.ServeHTTP(w, q)

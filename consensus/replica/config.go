@@ -16,14 +16,21 @@ import (
 
 // Member is one replica's addresses, host:port.
 type Member struct {
-	ID int
+	ID int `json:"id"`
 	// Replication is where the replica's memory is reached; the provider shm needs none.
-	Replication string
+	Replication string `json:"replication,omitempty"`
 	// State is its HTTP address: other replicas ask there for its state, and forward clients to it.
 	// With https:// before it, they speak TLS (Config.StateTLS) and forward nobody.
-	State string
+	State string `json:"state"`
 	// NonVoter: the member gets all entries, but never leads and counts for no majority (seats.go).
-	NonVoter bool
+	NonVoter bool `json:"non_voter,omitempty"`
+	// Details is the application's, and is stored with the member: its addresses for clients.
+	Details string `json:"details,omitempty"`
+
+	// The cluster sets what follows. Joining: the member gets a vote when it has caught up. Since is
+	// the Membership.Version that added or moved it; 0: it is a founder.
+	Joining bool   `json:"joining,omitempty"`
+	Since   uint64 `json:"since,omitempty"`
 }
 
 // Config is the configuration of a replica. Cluster, Members and the sizes must be equal at all
@@ -37,7 +44,16 @@ type Config struct {
 	// encrypt nothing. Empty: everybody who reaches State gets the state.
 	Secrets []string
 	ID      int // this replica's id; required
+	// Members found the cluster. After the first change of members the stored list counts instead.
 	Members []Member
+	// Join is the State of one member, for a host that is added: Members may be empty then. Open
+	// waits until the list of that member has this ID (AwaitMembers).
+	Join string
+	// MembersChanged is called outside the loop with each new list, and at the start with a stored
+	// one.
+	MembersChanged func(Membership)
+	// Stored is for Embed, which has no files: the list that an earlier start knew.
+	Stored *Membership
 	// Dir is the directory that keeps the count of this replica's starts. With the provider shm,
 	// the replicas of one host share it and find each other by it. Required.
 	Dir string
@@ -184,7 +200,7 @@ func (c *Config) complete() error {
 		return fmt.Errorf("replica: Spin %q is unknown: set %s, %s or %s", c.Spin, SpinAdaptive, SpinBusy, SpinPark)
 	}
 	c.completeSnapshots()
-	if _, known := c.member(c.ID); known {
+	if _, known := c.member(c.ID); known || c.Join != "" && len(c.Members) == 0 {
 		return c.completeDurability()
 	}
 	return fmt.Errorf("replica: ID %d is not in Members", c.ID)

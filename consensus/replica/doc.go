@@ -25,6 +25,7 @@
 //	state_source.go      the other one copies it
 //	state_entries.go     and keeps the entries that were decided meanwhile
 //	transfer_timeout.go  members that do not answer
+//	members.go           changes of members; how they are stored and spread
 //	storage.go           the journal
 //	resume.go            a start with a journal, and what follows when a majority has ended
 //	epoch_members.go     the agreement on where the cluster continues (package epoch)
@@ -49,6 +50,7 @@
 //     applied. Then its state is current.
 //   - A returning replica gets its state from a follower, if there is one, and then the entries
 //     decided since.
+//   - Members are added, removed and moved while the cluster runs (Replica.ChangeMembers).
 //   - Commands longer than a log entry are sent in parts.
 //   - A leader whose state is missing hands over the leadership.
 //   - Clients of a follower are forwarded to the leader, or refused. With a Streamer they stay
@@ -75,5 +77,5 @@
 //
 // Without a journal the state is only in memory: when a majority of the replicas has ended, the
 // cluster cannot continue. While a replica copies its state for another one it applies nothing, but
-// it still votes and receives the log. The members are fixed when the cluster begins.
+// it still votes and receives the log. Member ids are 1 to 16.
 package replica

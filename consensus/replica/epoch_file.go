@@ -16,7 +16,12 @@ import (
 // The file "epoch" in the directory of the journal has what a replica must remember about epochs:
 // one line of JSON, and the CRC32C of that line in hexadecimal digits.
 
-const epochFormat = 1
+// A file with Members has membersEpochFormat, so that an earlier program refuses the directory. A
+// replica without a journal has such a file in Config.Dir, only for them.
+const (
+	epochFormat        = 1
+	membersEpochFormat = 2
+)
 
 // epochFile is the content of the file.
 type epochFile struct {
@@ -28,13 +33,19 @@ type epochFile struct {
 	Incarnation uint64 `json:"incarnation,omitempty"`
 	// NonVoter: the journal is that of a member without a vote. The voters have not counted on it.
 	NonVoter bool `json:"non_voter,omitempty"`
+	// Members is the known list; nil: the members are those of the configuration.
+	Members *Membership `json:"members,omitempty"`
 }
 
 func epochPath(dir string) string { return filepath.Join(dir, "epoch") }
 
 // readEpochFile returns an empty one if there is no file.
-func readEpochFile(disk journal.Disk, dir string) (f epochFile, err error) {
-	text, err := journal.ReadFile(disk, epochPath(dir))
+func readEpochFile(disk journal.Disk, dir string) (epochFile, error) {
+	return readSealed(disk, epochPath(dir))
+}
+
+func readSealed(disk journal.Disk, path string) (f epochFile, err error) {
+	text, err := journal.ReadFile(disk, path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return epochFile{Format: epochFormat}, nil
 	}
@@ -43,24 +54,31 @@ func readEpochFile(disk journal.Disk, dir string) (f epochFile, err error) {
 	}
 	line, sum, _ := bytes.Cut(text, []byte("\n"))
 	if string(bytes.TrimSpace(sum)) != fmt.Sprintf("%08x", crc32.Checksum(line, castagnoli)) {
-		return f, fmt.Errorf("%s is damaged: move the directory away, and this replica takes the state of the others", epochPath(dir))
+		return f, fmt.Errorf("%s is damaged: move the directory away, and this replica takes the state of the others", path)
 	}
-	if err = json.Unmarshal(line, &f); err == nil && f.Format != epochFormat {
-		err = fmt.Errorf("it has format %d, this build reads format %d", f.Format, epochFormat)
+	if err = json.Unmarshal(line, &f); err == nil && f.Format != epochFormat && f.Format != membersEpochFormat {
+		err = fmt.Errorf("it has format %d, this build reads formats up to %d", f.Format, membersEpochFormat)
 	}
 	if err != nil {
-		return f, fmt.Errorf("%s: %w", epochPath(dir), err)
+		return f, fmt.Errorf("%s: %w", path, err)
 	}
 	return f, nil
 }
 
 // write replaces the file. When it returns, the file is synced.
 func (f *epochFile) write(disk journal.Disk, dir string) error {
+	return f.writeTo(disk, epochPath(dir))
+}
+
+func (f *epochFile) writeTo(disk journal.Disk, path string) error {
+	if f.Members != nil {
+		f.Format = membersEpochFormat
+	}
 	line, err := json.Marshal(f)
 	if err != nil {
 		return err
 	}
-	return journal.WriteFile(disk, epochPath(dir), fmt.Appendf(nil, "%s\n%08x\n", line, crc32.Checksum(line, castagnoli)))
+	return journal.WriteFile(disk, path, fmt.Appendf(nil, "%s\n%08x\n", line, crc32.Checksum(line, castagnoli)))
 }
 
 // leaveJournal notes in the journal that this replica had with another Durability, if there is one,

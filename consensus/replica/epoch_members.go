@@ -41,13 +41,16 @@ func (s *storage) tick() {
 				m.Lives(status.Majority && status.Leader != 0 && (status.Current || status.Leader != s.r.cfg.ID))
 				m.Learns(!status.Voter)
 				m.Stored(s.journal.Last())
+				s.tellMembers(m)
 				s.join(m, &status)
 				s.tellPolicy(m)
 				if status.State {
 					m.Released(status.Released)
 				}
 			}
-			m.Tick()
+			if s.r.unlisted(s.r.Members()) == nil { // otherwise another process may have its id
+				m.Tick()
+			}
 		})
 		if time.Since(marked) >= markEvery {
 			s.mark()
@@ -100,14 +103,18 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 }
 
 // send delivers the messages for one member.
-func (s *storage) send(to Member) {
+func (s *storage) send(id int) {
 	client := s.r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
 	for {
 		select {
 		case <-s.ended:
 			return
-		case out := <-s.queues[to.ID]:
+		case out := <-s.queues[id]:
+			to, is := s.r.Members().Member(id)
+			if !is {
+				continue
+			}
 			for _, in := range s.deliver(client, to, out) {
 				if in.From == to.ID {
 					s.with(func(m *epoch.Member) { m.Step(in) })
@@ -161,7 +168,8 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 // It promises nothing, so it has no number of a directory to store. It knows no epochs: one that
 // comes with a journal of its own joins in that which it knows, and takes the state from here.
 func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
-	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}, Seats: r.cfg.Seats()}
+	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}}
+	i.Seats, i.List = r.Members().Seats(), r.Members().Version
 	if status := r.Status(); r.running.Load() && status.Decided > 0 {
 		if i.Begun, i.Runs = in.Info.Begun, true; i.Begun.Number == 0 {
 			i.Begun.Number = 1

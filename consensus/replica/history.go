@@ -35,7 +35,7 @@ func HistoryIsTagged(history time.Time) bool {
 // joins them. shared: one of them has all entries of this journal. What cannot be compared is no
 // error.
 func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
-	for _, m := range s.r.cfg.Members {
+	for _, m := range s.r.others() {
 		i, answers := s.peer(m.ID)
 		if !answers || i.Begun != in || i.Log != in.Number || !i.Counts || i.Last.Index == 0 || s.at.Index == 0 {
 			continue

@@ -54,7 +54,7 @@ var errLeadsHere = errors.New("this replica leads")
 func (r *Replica) forward(client net.Conn) error {
 	var err error
 	for until := time.Now().Add(leaderPatience); time.Now().Before(until) && !r.stopping.Load(); time.Sleep(leaderPause) {
-		m, known := r.cfg.member(r.Status().Leader)
+		m, known := r.Members().Member(r.Status().Leader)
 		if m.ID == r.cfg.ID && r.Status().Current {
 			return errLeadsHere
 		}

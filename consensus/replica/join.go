@@ -37,10 +37,12 @@ type member struct {
 	Seen uint64 `json:"seen"`
 	// Policy is the Durability in force; empty: it has no state, or is an earlier program.
 	Policy string `json:"policy,omitempty"`
-	// Seats are the voters by its configuration; 0: it is an earlier program.
+	// Seats are the voters by its known list; 0: it is an earlier program.
 	Seats consensus.Seats `json:"seats,omitempty"`
 	// Founded is for how long it has run, if it runs in a cluster that it began without a journal.
 	Founded time.Duration `json:"founded,omitempty"`
+	// List is its known list without the members, if they have changed.
+	List *Membership `json:"list,omitempty"`
 }
 
 const (
@@ -54,7 +56,11 @@ const (
 
 // asMember answers another replica that starts.
 func (r *Replica) asMember(asks int) (io.WriterTo, error) {
-	m := member{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used, Seats: r.cfg.Seats()}
+	list := r.Members()
+	m := member{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used, Seats: list.Seats()}
+	if list.Members = nil; list.Version > 0 {
+		m.List = &list
+	}
 	if r.running.Load() && !r.Do(func() {
 		if m.Begun, m.Seen = r.node.Begun(), r.node.Seen(rdmaio.NodeID(asks)); r.haveState {
 			m.Policy = r.gate.policy.String()
@@ -72,15 +78,16 @@ func (r *Replica) asMember(asks int) (io.WriterTo, error) {
 // findCluster returns the incarnation with which a replica with an empty directory joins an
 // existing cluster, or 0 for a new cluster. It waits until that is known.
 func (r *Replica) findCluster() (joins uint64, err error) {
-	if !r.cfg.votes() {
-		return nextStart().await(), nil
-	}
 	client := r.cfg.httpClient(thereTimeout, 0)
 	defer client.CloseIdleConnections()
 	for began, said := time.Now(), (time.Time{}); ; time.Sleep(askEvery) {
+		list := r.Members()
+		if !list.votes(r.cfg.ID) {
+			return max(nextStart().await(), r.seenBefore()+1), nil
+		}
 		var missing []string
 		begun, seen := false, uint64(0)
-		for _, m := range r.cfg.voters() {
+		for _, m := range list.voters() {
 			if r.stopping.Load() {
 				return 0, ErrStopping
 			}
@@ -95,6 +102,9 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 		}
 		if begun {
 			return max(nextStart().await(), seen+1), nil
+		}
+		if !list.same(r.Members()) {
+			continue
 		}
 		if len(missing) == 0 || r.cfg.Found && time.Since(began) >= foundPatience {
 			return 0, nil
@@ -159,6 +169,9 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 	}
 	if other.Cluster != r.cfg.Cluster || other.ID != m.ID {
 		return member{}, fmt.Errorf("replica %d of cluster %q answers at this address", other.ID, other.Cluster)
+	}
+	if other.List != nil && other.List.newer(r.Members()) {
+		r.fetchList(context.Background(), client, m.State, "")
 	}
 	return other, nil
 }

@@ -119,6 +119,8 @@ const (
 	entryLead = 1
 	// entryPayload is followed by a payload of the application.
 	entryPayload = 2
+	// entryMembers is followed by a list of members (members.go).
+	entryMembers = 3
 )
 
 // lead is the state of this replica's own leadership.
@@ -165,6 +167,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if now-r.published >= publishEvery || len(r.notices) > 0 {
 		r.published = now
 		r.chooseSuspicion()
+		r.promoteJoining()
 		r.publish()
 		r.showPolicy()
 		r.tail.expire(now)
@@ -175,6 +178,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 // poll runs one turn of consensus and handles its events.
 func (r *Replica) poll(now int64) {
 	r.node.Poll(now)
+	r.followMembers()
 	r.notices = r.node.AppendEvents(r.notices[:0])
 	for _, e := range r.notices {
 		if r.cfg.Notice != nil {
@@ -247,7 +251,7 @@ func (r *Replica) apply(now int64) (worked bool) {
 		if e.Payload[0]&kindMask == entryLead && !r.streaming() {
 			r.crowdedUntil = now + crowdedFor
 		}
-		r.app.Apply(e.Payload[1:])
+		r.applyEntry(e.Payload)
 		worked = true
 	}
 	return r.release(now) || worked

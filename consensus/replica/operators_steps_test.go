@@ -484,7 +484,7 @@ func copyJournal(from, to journal.Disk) error {
 	snapshot := v.Snapshots()[0]
 	state, err := snapshot.Open()
 	if err == nil {
-		err = errors.Join(v.Has(snapshot.At), j.SaveSnapshot(snapshot.At, snapshot.Epoch, 0, stream{state}), j.Begin(snapshot.At))
+		err = errors.Join(v.Has(snapshot.At), j.SaveSnapshotAs(snapshot, stream{state}), j.Begin(snapshot.At))
 	}
 	if err != nil {
 		return err

@@ -264,8 +264,8 @@ func ordersIn(disk journal.Disk, dir string, has map[string]bool) {
 		}
 	}
 	_ = journal.Salvage(dir, journal.Options{Disk: disk}, 0, func(r journal.Record) bool {
-		if len(r.Payload) > 1 && r.After.Index <= v.Last().Index {
-			has[string(r.Payload[1:])] = true
+		if order, _ := ApplicationPayload(r.Payload); len(order) > 0 && r.After.Index <= v.Last().Index {
+			has[string(order)] = true
 		}
 		return true
 	})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
 )
 
@@ -87,6 +88,22 @@ func TestPlantedBugsOfRareSequencesAreFound(t *testing.T) {
 			t.Errorf("%s: not found", bug)
 		} else {
 			t.Logf("%s, moment %d: %.100v", bug, o.seed, o.finding)
+		}
+	}
+}
+
+func TestPlantedBugsOfMembersAreFound(t *testing.T) {
+	defer Plant("")
+	defer epoch.Plant("")
+	defer consensus.Plant("")
+	for bug, c := range memberCases {
+		Plant(bug)
+		epoch.Plant(bug)
+		consensus.Plant(bug)
+		if o := changing(t, 1, c.policy, c.script); o.finding == nil {
+			t.Errorf("%s: not found", bug)
+		} else {
+			t.Logf("%s: %.100v", bug, o.finding)
 		}
 	}
 }

@@ -100,6 +100,7 @@ func (s *storage) tellPolicy(m *epoch.Member) {
 
 // tellEnd lets the member know where the journal ends, and the policy there. The loop does not run.
 func (s *storage) tellEnd() {
+	s.findMembers()
 	s.named.set(0, 0)
 	if s.at.Index > s.journal.First().Index {
 		if last, err := s.recordAt(s.at.Index); err == nil {
@@ -108,6 +109,7 @@ func (s *storage) tellEnd() {
 	}
 	s.with(func(m *epoch.Member) {
 		m.Stored(s.at)
+		s.tellMembers(m)
 		s.tellPolicy(m)
 	})
 }

@@ -142,6 +142,9 @@ func (r *Replica) releasePort() {
 
 func (r *Replica) openProvider() (err error) {
 	r.releasePort()
-	r.provider, err = OpenProvider(&r.cfg, r.start.number, &thread.Watch{Turns: &r.turns, Clock: Now, Wake: r.park.Wake})
+	listed := r.cfg
+	own, _ := r.cfg.member(r.cfg.ID)
+	listed.Members = append(r.others(), own)
+	r.provider, err = OpenProvider(&listed, r.start.number, &thread.Watch{Turns: &r.turns, Clock: Now, Wake: r.park.Wake})
 	return err
 }

@@ -62,7 +62,7 @@ type gate struct {
 	app     Releaser     // nil: the application does not wait
 	rules   Versioned    // nil: they never change
 
-	relies bool // the replica has no vote, and releases what the leader has released
+	relies bool // see Replica.relies
 
 	own    policy // configured
 	policy policy // in force (policy.go)
@@ -101,7 +101,7 @@ func (r *Replica) beginRelease(at consensus.Position) {
 	g.app, _ = r.app.(Releaser)
 	g.rules, _ = r.app.(Versioned)
 	g.own = policyNamed(r.cfg.Durability)
-	g.relies = !r.cfg.votes() && !planted("non-voter releases by its own journal")
+	g.relies = r.relies()
 	if g.policy = g.own; g.journal != nil || g.relies {
 		g.limit = at.Index
 	}
@@ -112,6 +112,24 @@ func (r *Replica) beginRelease(at consensus.Position) {
 	}
 	r.gate = g
 	r.release(r.now)
+}
+
+// relies tells whether this replica's journal and disk promise nothing, so that it releases what
+// the leader has released.
+func (r *Replica) relies() bool {
+	if !r.node.Seats().Has(r.cfg.ID) {
+		return !planted("non-voter releases by its own journal")
+	}
+	return r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) && !r.node.Leading()
+}
+
+// chooseReliance follows a change of this replica's seat.
+func (r *Replica) chooseReliance() {
+	if g := &r.gate; g.relies != r.relies() {
+		if g.relies, g.limit, g.late = !g.relies, g.released, false; g.journal == nil && !g.relies {
+			g.limit = math.MaxUint64
+		}
+	}
 }
 
 // take returns the next entry to apply.
@@ -156,6 +174,12 @@ func (g *gate) keep(e consensus.Entry) bool {
 // look finds out how far the policy allows to release.
 func (r *Replica) look(now int64) {
 	g := &r.gate
+	if r.members.voting.Promoted != 0 {
+		if g.policy == policyNone {
+			r.node.EndProbation()
+		}
+		r.chooseReliance()
+	}
 	if g.relies {
 		g.limit = max(g.limit, r.node.Released())
 		g.late = g.backlog.age(now, r.applied.Index, g.limit, lateAfter) > lateAfter
@@ -187,7 +211,7 @@ func (r *Replica) look(now int64) {
 	g.limit = max(g.limit, durable)
 	if memory {
 		g.late = g.late || r.applied.Index >= durable+r.cfg.MaxBehindEntries
-		if g.limit = durable; !g.late && g.journal.Answerable() {
+		if g.limit = durable; !g.late && g.journal.Answerable() && !r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) {
 			g.limit += r.cfg.MaxBehindEntries
 		}
 	}
@@ -277,7 +301,7 @@ func (r *Replica) disks() (all []Disk) {
 	if r.gate.journal == nil {
 		return nil
 	}
-	for _, m := range r.cfg.Members {
+	for _, m := range r.members.voting.Members {
 		if stored := r.node.Stored(rdmaio.NodeID(m.ID)); stored > 0 || r.node.Leading() {
 			all = append(all, Disk{ID: m.ID, Stored: stored})
 		}

@@ -110,10 +110,7 @@ func (s *storage) repair(d *journal.Damage, patience time.Duration, repair func(
 	for began, said := time.Now(), (time.Time{}); ; time.Sleep(fetchPause) {
 		var failed error
 		away := false
-		for _, m := range s.r.cfg.Members {
-			if m.ID == s.r.cfg.ID {
-				continue
-			}
+		for _, m := range s.r.others() {
 			err := s.r.answers(m)
 			if away = away || err != nil; err == nil {
 				err = repair(&otherRecords{life: life, client: client, member: m, after: d.First - 1})

@@ -25,6 +25,7 @@ type Replica struct {
 	shown    atomic.Pointer[incarnation] // what other goroutines see of it
 	provider rdmaio.Provider
 	opened   time.Time
+	known    knownMembers
 	reserved net.Listener // holds the provider's port until the provider is opened
 
 	// Of the loop alone.
@@ -39,6 +40,7 @@ type Replica struct {
 	tail      entryTail
 	gate      gate
 	streams   Streams
+	members   loopMembers
 	// shownPolicy is the last one that Config.InForce got, at first the configured one.
 	shownPolicy policy
 	// the application's state is that of applied, whatever haveState says
@@ -69,6 +71,7 @@ type Replica struct {
 	firstEntryAt atomic.Int64
 	fetching     atomic.Bool
 	fetches      atomic.Uint64 // how often a state was asked for
+	fetched      atomic.Int64  // bytes
 	forwarded    forwarded
 	status       atomic.Pointer[Status]
 	running      atomic.Bool // the loop turns
@@ -118,6 +121,9 @@ func (r *Replica) open() (err error) {
 	}
 	if r.start, err = lockIncarnation(&r.cfg); err == nil {
 		r.showStart()
+		err = r.loadMembers()
+	}
+	if err == nil {
 		err = r.lockStorage()
 	}
 	if err == nil {
@@ -169,10 +175,15 @@ func (r *Replica) begin() (err error) {
 // findPlace asks whether there is a cluster, and counts this start.
 func (r *Replica) findPlace() (err error) {
 	joins, seen := uint64(0), uint64(0)
-	if r.start.used {
-		seen = r.seenBefore()
-	} else if joins, err = r.findCluster(); err != nil {
-		return err
+	for asked := false; !asked || r.unlisted(r.Members()) != nil; asked = true { // answers may bring a newer list
+		if err = r.awaitListed(); err != nil {
+			return err
+		}
+		if r.start.used {
+			seen = r.seenBefore()
+		} else if joins, err = r.findCluster(); err != nil {
+			return err
+		}
 	}
 	if err = r.skipJournal(); err != nil {
 		return err
@@ -180,6 +191,8 @@ func (r *Replica) findPlace() (err error) {
 	err = r.start.count(&r.cfg, joins, seen)
 	r.showStart()
 	if err == nil && !r.start.learner {
+		r.members.state = r.Members() // the members of the last cluster found the next one
+		r.members.state.Index, r.members.state.Promoted = 0, 0
 		err = r.leaveJournal()
 	}
 	return err
@@ -210,6 +223,12 @@ func Embed(cfg Config, app Application, provider rdmaio.Provider, incarnation ui
 	r.beginLife()
 	r.start.number, r.start.learner, r.provider, r.fetch, r.embedded = incarnation, learner, provider, fetch, true
 	r.showStart()
+	if err := r.unlisted(r.Members()); err != nil && planted("a removed member begins again") {
+		r.start.learner = false
+		r.known.list.Store(&Membership{Members: cfg.Members})
+	} else if err != nil {
+		return nil, err
+	}
 	if err := r.join(); err != nil {
 		return nil, err
 	}
@@ -219,6 +238,8 @@ func Embed(cfg Config, app Application, provider rdmaio.Provider, incarnation ui
 func newReplica(cfg Config, app Application) *Replica {
 	cfg.EntriesPerTurn = cmp.Or(cfg.EntriesPerTurn, defaultEntriesPerTurn)
 	r := &Replica{cfg: cfg, app: app, requests: make(chan request, queuedRequests), stopped: make(chan struct{})}
+	r.known.keep, r.known.turn = make(chan struct{}, 1), make(chan struct{}, 1)
+	r.known.list.Store(cmp.Or(cfg.Stored, &Membership{Members: cfg.Members}))
 	r.paced, _ = app.(Paced)
 	r.streams.r = r
 	r.streams.app, _ = app.(Streamer)
@@ -228,12 +249,24 @@ func newReplica(cfg Config, app Application) *Replica {
 
 func (r *Replica) join() (err error) {
 	r.haveState, r.atNode = !r.start.learner, r.start.learner
-	on := r.cfg.consensus(r.start)
-	on.Start = r.base
-	if r.node, err = consensus.New(on, r.provider); err == nil {
-		r.beginRelease(consensus.Position{Index: max(r.base.Index, r.gate.released)})
+	list := r.Members()
+	if !r.start.learner {
+		list = r.takeMembers(r.members.state)
 	}
-	return err
+	listed := r.cfg
+	listed.Members = list.Members
+	on := listed.consensus(r.start)
+	on.Start, on.Version = r.base, list.Version
+	if err := r.tellProvider(list); err != nil {
+		return err
+	}
+	if r.node, err = consensus.New(on, r.provider); err != nil {
+		return err
+	}
+	r.members.voting, r.members.connected = list, &list
+	r.beginRelease(consensus.Position{Index: max(r.base.Index, r.gate.released)})
+	r.setVoters(list)
+	return nil
 }
 
 // StartError says why a replica could not join its cluster. Nothing has run.
@@ -245,7 +278,8 @@ func (e StartError) Unwrap() error { return e.error }
 func (r *Replica) Run() error {
 	defer close(r.stopped)
 	defer r.close()
-	if r.storage == nil && !r.cfg.votes() {
+	r.watchMembers()
+	if r.storage == nil {
 		go r.stopIfOutlived()
 	}
 	for again := false; ; again = true {
@@ -325,6 +359,10 @@ func (r *Replica) close() {
 		if r.endLife != nil {
 			r.endLife()
 		}
+		if r.known.end != nil {
+			r.known.end()
+			r.awaitRefusing(&r.known.running)
+		}
 		if r.storage != nil {
 			if err := r.storage.close(); err != nil {
 				r.Fail(fmt.Errorf("close the journal: %w", err))
@@ -332,6 +370,20 @@ func (r *Replica) close() {
 		}
 		r.start.release()
 	})
+}
+
+// awaitRefusing waits for goroutines that may call Do, after the loop has ended.
+func (r *Replica) awaitRefusing(goroutines *sync.WaitGroup) {
+	idle := make(chan struct{})
+	go func() { goroutines.Wait(); close(idle) }()
+	for {
+		select {
+		case q := <-r.requests:
+			q.refuse()
+		case <-idle:
+			return
+		}
+	}
 }
 
 // Wake ends the loop's sleep: there is work for the application's Propose or Turn.

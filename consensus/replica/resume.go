@@ -46,11 +46,17 @@ func (r *Replica) resume() (err error) {
 		if start, err = s.agree(); err != nil {
 			return err
 		}
+		if err := r.awaitListed(); err != nil {
+			return err
+		}
 		if err := r.enter(start); err != nil {
 			return err
 		}
 		if err := r.countStart(due); err != nil {
 			return err
+		}
+		if r.unlisted(r.Members()) != nil {
+			continue // an answer has brought a newer list
 		}
 		s.with(func(m *epoch.Member) { // the others may have gone on to a later epoch meanwhile
 			if runs = m.Start() != nil && *m.Start() == start || planted("starts in an epoch that was left"); runs {
@@ -60,7 +66,7 @@ func (r *Replica) resume() (err error) {
 			}
 		})
 	}
-	s.history = start.Epoch.History
+	s.history, r.members.epoch = start.Epoch.History, start.Epoch
 	r.start.used, r.start.learner = true, !start.Voter
 	r.showStart()
 	r.cfg.epoch, r.gate.epoch = start.Epoch.Memory(), start.Epoch.Number
@@ -132,6 +138,9 @@ func (s *storage) agree() (epoch.Start, error) {
 		start, astray := s.member.Start(), s.member.Astray()
 		if time.Since(explained) >= tickEvery {
 			why, explained = s.member.Why(), time.Now()
+			if err := r.unlisted(r.Members()); err != nil {
+				why = err.Error()
+			}
 		}
 		base, wants := s.member.Wants()
 		s.mu.Unlock()
@@ -176,7 +185,7 @@ func (r *Replica) enter(start epoch.Start) error {
 		return s.firstSnapshot(base)
 	}
 	r.base = consensus.Position{}
-	if !r.cfg.votes() && !r.intact && s.at.Index == 0 && s.fetchBeginning(start.Epoch) {
+	if !r.votes() && !r.intact && s.at.Index == 0 && s.fetchBeginning(start.Epoch) {
 		if err := r.load(math.MaxUint64); err != nil {
 			return err
 		}
@@ -250,6 +259,7 @@ func (r *Replica) leave() error {
 	r.status.Store(nil)
 	s.with(func(m *epoch.Member) {
 		m.Left(s.journal.Last())
+		s.tellMembers(m)
 		s.tellPolicy(m)
 	})
 	return nil

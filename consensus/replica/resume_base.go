@@ -76,10 +76,7 @@ func (s *storage) fetchBase(base consensus.Position) error {
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
 	var failed error
-	for _, m := range s.r.cfg.Members {
-		if m.ID == s.r.cfg.ID {
-			continue
-		}
+	for _, m := range s.r.others() {
 		err := s.r.answers(m)
 		if err == nil && !s.memberHas(m, base) {
 			err = errors.New("its journal does not have that entry")
@@ -144,7 +141,7 @@ const firstEntryTime = 3 * time.Second
 
 // longestJournal finds the voter whose journal goes furthest in an epoch.
 func (s *storage) longestJournal(in epoch.Epoch) (of Member, last consensus.Position) {
-	for _, m := range s.r.cfg.voters() {
+	for _, m := range s.r.Members().voters() {
 		if i, answers := s.peer(m.ID); answers && i.Begun == in && i.Log == in.Number && i.Last.Index > last.Index {
 			of, last = m, i.Last
 		}
@@ -154,12 +151,13 @@ func (s *storage) longestJournal(in epoch.Epoch) (of Member, last consensus.Posi
 
 func (s *storage) extend(life context.Context, client *http.Client, m Member, base consensus.Position) error {
 	for s.at.Index < base.Index {
-		body, err := httpGet(life, client, m.State, entriesAfter(s.at))
+		body, err := httpGet(life, client, m.State, entriesAfter(s.at)+knowsMembers)
 		if err != nil {
 			return err
 		}
 		b, err := io.ReadAll(io.LimitReader(body, maxEntries))
 		body.Close()
+		s.r.fetched.Add(int64(len(b)))
 		if err == nil {
 			b, err = unseal(b, tailMagic)
 		}
@@ -215,7 +213,7 @@ func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Memb
 	body, err := httpGet(life, client, m.State, fmt.Sprintf("/v1/state?saved=%d", base.Index))
 	if errors.Is(err, ErrGone) && oldest == 0 {
 		if _, hasFirst := s.positionOf(m, 1); hasFirst {
-			return s.replace(consensus.Position{}, nil)
+			return s.replace(journal.Snapshot{}, nil)
 		}
 	}
 	if err != nil {
@@ -229,17 +227,18 @@ func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Memb
 	if at.Index < oldest || at.Index > base.Index {
 		return fmt.Errorf("its snapshot at entry %d does not lead to the base", at.Index)
 	}
-	return s.replace(at, stream{c})
+	return s.replace(journal.Snapshot{At: at, Members: c.members}, stream{c})
 }
 
 // replace sets the journal aside, and begins it anew with the state at a position; nil: no state.
-func (s *storage) replace(at consensus.Position, state io.WriterTo) error {
+func (s *storage) replace(about journal.Snapshot, state io.WriterTo) error {
+	at := about.At
 	if err := errors.Join(s.awaitSync(), s.setAllAside(at.Index)); err != nil {
 		return err
 	}
 	s.with((*epoch.Member).Replaces)
 	if state != nil {
-		if err := s.journal.SaveSnapshot(at, 0, 0, state); err != nil {
+		if err := s.journal.SaveSnapshotAs(about, state); err != nil {
 			return err
 		}
 	}
@@ -247,6 +246,7 @@ func (s *storage) replace(at consensus.Position, state io.WriterTo) error {
 		return err
 	}
 	s.at, s.lost = at, false
+	s.members.Store(nil)
 	s.r.unload()
 	return nil
 }

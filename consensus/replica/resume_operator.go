@@ -96,11 +96,11 @@ func (r *Replica) standing() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
-// Survey asks all voters what they have. Of cfg it uses Cluster and Members.
+// Survey asks all voters what they have. cfg is used as by CurrentMembers.
 func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	for _, m := range cfg.voters() {
+	for _, m := range CurrentMembers(ctx, cfg).voters() {
 		s := Standing{}
 		body, err := httpGet(ctx, client, m.State, "/v1/state/members?standing")
 		if err == nil {
@@ -192,7 +192,7 @@ func MostComplete(all []Standing) (id int) {
 // set aside. s is what Survey returned; if the member has changed since, the order is refused. The
 // order ends as epoch.Member.Continue says.
 func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
-	for _, m := range cfg.Members {
+	for _, m := range CurrentMembers(ctx, cfg).Members {
 		if m.ID != s.ID {
 			continue
 		}
@@ -218,7 +218,7 @@ func (r *Replica) takeOrder(given string) (io.WriterTo, error) {
 		switch s := standingOf(r.cfg.ID, m.Info()); {
 		case s.Lives:
 			return errors.New("the cluster runs: there is nothing to recover")
-		case !r.cfg.votes():
+		case !r.votes():
 			return errors.New("this replica has no vote: continue from a voter, or restore a backup of this journal on the voters")
 		case !s.HasJournal():
 			return errors.New("this replica has no journal to continue from")

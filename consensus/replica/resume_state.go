@@ -20,8 +20,9 @@ type Replay struct {
 
 // loaded is a state from disk that the application has not installed yet.
 type loaded struct {
-	staged Staged
-	at     consensus.Position
+	staged  Staged
+	at      consensus.Position
+	members Membership
 }
 
 const replayEvery = time.Second
@@ -76,10 +77,11 @@ func (r *Replica) load(until uint64) error {
 			return ErrStopping
 		}
 		l.at = e.After
-		if app, ok := l.staged.(Replayer); ok && until >= s.at.Index {
-			return app.Replay(e.Payload[1:], payloadsBetween(e.After, s.at))
+		payload, own := ApplicationPayload(e.Payload)
+		if app, ok := l.staged.(Replayer); ok && own && until >= s.at.Index {
+			return app.Replay(payload, payloadsBetween(e.After, s.at))
 		}
-		return l.staged.Apply(e.Payload[1:])
+		return l.members.applyTo(l.staged, e.After.Index, e.Payload)
 	})
 	if err != nil {
 		return err
@@ -88,7 +90,9 @@ func (r *Replica) load(until uint64) error {
 		progress.At, progress.Took = l.at.Index, time.Since(began)
 		r.cfg.Replayed(progress)
 	}
-	r.loaded = l
+	if r.loaded = l; l.at == s.at {
+		s.members.Store(new(l.members))
+	}
 	return nil
 }
 
@@ -112,7 +116,8 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 		}
 		if err = restoreSnapshot(l.staged, snapshot); err == nil {
 			l.at = snapshot.At
-			return nil
+			l.members, err = DecodeMembers(snapshot.Members)
+			return err
 		}
 		if why := snapshot.Verify(); errors.Is(why, journal.ErrSnapshotDamaged) {
 			err = why
@@ -247,6 +252,7 @@ func (r *Replica) advance(to consensus.Position) error {
 		if err := l.staged.Install(); err != nil {
 			return err
 		}
+		r.members.state = l.members
 	}
 	r.loaded, r.intact, r.applied = nil, true, to
 	return nil
@@ -265,7 +271,7 @@ func (r *Replica) replayTo(until uint64) (consensus.Position, error) {
 	if l := r.loaded; l != nil {
 		err := s.replay(l.at, until, func(e journal.Record) error {
 			l.at = e.After
-			return l.staged.Apply(e.Payload[1:])
+			return l.members.applyTo(l.staged, e.After.Index, e.Payload)
 		})
 		return l.at, err
 	}
@@ -275,7 +281,7 @@ func (r *Replica) replayTo(until uint64) (consensus.Position, error) {
 		}
 		err := s.replay(r.applied, until, func(e journal.Record) error {
 			r.applied = e.After
-			r.app.Apply(e.Payload[1:])
+			r.applyEntry(e.Payload)
 			return nil
 		})
 		return r.applied, err

@@ -21,6 +21,7 @@ import (
 // Configurations that disagree about the voters could make two clusters of one. So members with
 // other voters do not work together (packages consensus and epoch), a journal is not opened with
 // other voters than it had (hasAll), and no cluster begins beside a voter of others (awaitSeats).
+// After a change of members, the log says who votes (members.go).
 
 // Seats returns the members that vote.
 func (c *Config) Seats() (s consensus.Seats) {
@@ -32,12 +33,12 @@ func (c *Config) Seats() (s consensus.Seats) {
 	return s
 }
 
-// votes tells whether this replica has a seat.
-func (c *Config) votes() bool { return c.Seats().Has(c.ID) }
+// votes tells whether this replica has a seat by the known list.
+func (r *Replica) votes() bool { return r.Members().votes(r.cfg.ID) }
 
-// voters lists the members with a seat.
-func (c *Config) voters() []Member {
-	return slices.DeleteFunc(slices.Clone(c.Members), func(m Member) bool { return m.NonVoter })
+// others lists the other members of the known list.
+func (r *Replica) others() []Member {
+	return slices.DeleteFunc(slices.Clone(r.Members().Members), func(m Member) bool { return m.ID == r.cfg.ID })
 }
 
 func (c *Config) nonVoters() (ids []rdmaio.NodeID) {
@@ -53,12 +54,11 @@ func (c *Config) nonVoters() (ids []rdmaio.NodeID) {
 func (r *Replica) askAll() []member {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	answers := make([]member, len(r.cfg.Members))
+	others := r.others()
+	answers := make([]member, len(others))
 	var all sync.WaitGroup
-	for i, m := range r.cfg.Members {
-		if m.ID != r.cfg.ID {
-			all.Go(func() { answers[i], _ = r.askMember(client, m) })
-		}
+	for i, m := range others {
+		all.Go(func() { answers[i], _ = r.askMember(client, m) })
 	}
 	all.Wait()
 	return answers
@@ -69,13 +69,13 @@ func (r *Replica) askAll() []member {
 // would not wait for it otherwise.
 func (r *Replica) awaitSeats() error {
 	seats := r.cfg.Seats()
-	if !r.cfg.votes() || seats.Count() == len(r.cfg.Members) || r.start.used && !r.cfg.Found {
+	if !r.votes() || seats.Count() == len(r.cfg.Members) || r.start.used && !r.cfg.Found {
 		return nil
 	}
 	for said := (time.Time{}); !r.stopping.Load(); time.Sleep(fetchPause) {
 		answers := r.askAll()
 		at := slices.IndexFunc(answers, func(m member) bool { return m.Seats.Has(m.ID) && m.Seats != seats })
-		if at < 0 || planted("founds beside other voters") {
+		if at < 0 || r.known.changed.Load() || planted("founds beside other voters") {
 			return nil
 		}
 		why := fmt.Sprintf("the voters of replica %d are %v, and this replica's are %v. Give all members the same voters",
@@ -106,7 +106,7 @@ func (r *Replica) stopIfOutlived() {
 		}
 		status := r.Status()
 		since, moved := r.firstEntryAt.Load(), status.Applied != applied
-		if applied = status.Applied; since == 0 || moved {
+		if applied = status.Applied; since == 0 || moved || r.votes() {
 			continue
 		}
 		age := time.Duration(Now() - since)

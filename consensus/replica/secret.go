@@ -97,13 +97,13 @@ type openMembers struct {
 const openMembersLifetime = 100 * time.Millisecond
 
 // exist tells whether another member answers a request without a secret.
-func (o *openMembers) exist(cfg Config) bool {
+func (o *openMembers) exist(cfg Config, members []Member) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if time.Now().Before(o.expires) {
 		return o.some
 	}
-	cfg.Secrets = nil
+	cfg.Secrets, cfg.Members = nil, members
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
 	answers := make(chan bool, len(cfg.Members))

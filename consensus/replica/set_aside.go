@@ -74,7 +74,7 @@ const maxAsideList = 4 << 20
 
 // SetAsideBy asks a member which folders its journal has set aside.
 func SetAsideBy(ctx context.Context, cfg *Config, id int) (all []journal.Aside, err error) {
-	m, is := cfg.member(id)
+	m, is := CurrentMembers(ctx, cfg).Member(id)
 	if !is {
 		return nil, fmt.Errorf("replica %d is no member", id)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
 )
 
@@ -61,8 +62,8 @@ func (s *storage) snapshots() {
 	}
 	var took time.Duration // to save the last one; 0: it was copied
 	seen := map[int]memberSeen{}
-	for id := range s.queues { // what one that is away has is not known
-		seen[id] = memberSeen{at: taken}
+	for _, m := range s.r.others() { // what one that is away has is not known
+		seen[m.ID] = memberSeen{at: taken}
 	}
 	for every := time.NewTicker(snapshotLook); ; s.saving.Store(false) {
 		select {
@@ -158,7 +159,9 @@ func (s *storage) look(seen map[int]memberSeen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id := range s.queues {
-		if i, answers := s.member.Peer(id); answers && i.Counts {
+		if _, is := s.r.Members().Member(id); !is {
+			delete(seen, id)
+		} else if i, answers := s.member.Peer(id); answers && i.Counts {
 			seen[id] = memberSeen{i.Last, time.Now()}
 		}
 	}
@@ -200,7 +203,8 @@ func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position,
 	if t, ok := c.state.(Trimmer); ok {
 		t.Trim()
 	}
-	return c.at, s.journal.SaveSnapshot(c.at, s.runs.Load(), s.version(), s.pacedFrom(c.at, c.state))
+	about := journal.Snapshot{At: c.at, Epoch: s.runs.Load(), Version: s.version(), Members: c.members}
+	return c.at, s.journal.SaveSnapshotAs(about, s.pacedFrom(c.at, c.state))
 }
 
 // pacedFrom paces the saving of the state at a position. That ends when the journal needs the
@@ -257,7 +261,7 @@ func (s *storage) savedState(until uint64, after string) (io.WriterTo, error) {
 			if err != nil {
 				return nil, err
 			}
-			return &savedState{carried{magic: stateMagic, head: snapshot.At.AppendTo(nil), body: stream{state}}, state}, nil
+			return &savedState{carriedState(snapshot.At, snapshot.Members, stream{state}), state}, nil
 		}
 	}
 	return nil, fmt.Errorf("%w: there is no snapshot up to entry %d", ErrGone, until)

@@ -29,9 +29,10 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 		return consensus.Position{}, err
 	}
 	var inForce policy
+	var members Membership
 	at, err := s.snapshot(false, func() {
 		s.uncopied.Store(false) // a stream opens only after the thaw
-		inForce = r.gate.policy
+		inForce, members = r.gate.policy, r.members.state
 		r.tail.begin(r.applied.Index, r.now)
 		r.tail.held = true
 	})
@@ -53,6 +54,7 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 				}
 				begun, s.at, s.lost = true, at, false
 				s.named.set(inForce, at.Index)
+				s.members.Store(&members)
 			}
 			next, err = s.catchUp(next)
 		})

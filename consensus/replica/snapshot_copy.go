@@ -27,10 +27,7 @@ func (s *storage) copySnapshot(last consensus.Position) (at consensus.Position, 
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
 	gone := false
-	for _, m := range s.r.cfg.Members {
-		if m.ID == s.r.cfg.ID {
-			continue
-		}
+	for _, m := range s.r.others() {
 		at, from := last, s.r.answers(m)
 		if from == nil {
 			at, from = s.copySnapshotFrom(client, m, last)
@@ -71,7 +68,8 @@ func (s *storage) copySnapshotFrom(client *http.Client, m Member, last consensus
 	if err != nil {
 		return at, err
 	}
-	return at, s.journal.SaveSnapshot(at, own.Epoch, own.Version, s.pacedFrom(at, stream{&paced{s: s, r: state}}))
+	about := journal.Snapshot{At: at, Epoch: own.Epoch, Version: own.Version, Members: state.members}
+	return at, s.journal.SaveSnapshotAs(about, s.pacedFrom(at, stream{&paced{s: s, r: state}}))
 }
 
 // recordAt reads one record.

@@ -27,9 +27,9 @@ func (f *fetch) begin() {
 	case r.storage.gap.Load() || f.refused > 0:
 		f.staged, r.intact = r.app.Stage(), false // it may be loaded in place
 	case r.intact && r.applied.Index > 0:
-		f.at, f.live, f.continues = r.applied, true, true
+		f.at, f.members, f.live, f.continues = r.applied, r.members.state, true, true
 	case r.loaded != nil && r.loaded.at.Index > 0:
-		f.staged, f.at, f.continues = r.loaded.staged, r.loaded.at, true
+		f.staged, f.at, f.members, f.continues = r.loaded.staged, r.loaded.at, r.loaded.members, true
 	default:
 		f.staged, r.intact = r.app.Stage(), false
 	}
@@ -95,7 +95,8 @@ func (f *fetch) applyLive(entries []byte) ([]byte, error) {
 		}
 		f.passes(after, payload)
 		f.r.applied, entries = after, rest
-		f.r.app.Apply(payload[1:])
+		f.r.applyEntry(payload)
+		f.members = f.r.members.state
 	}
 	return entries, nil
 }

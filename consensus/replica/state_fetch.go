@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"exchange/consensus"
@@ -83,7 +84,7 @@ func (r *Replica) fetchState() {
 			err := r.answers(m)
 			if err == nil {
 				err = f.from(func(request string) (io.ReadCloser, error) {
-					return httpGet(life, client, m.State, request+spare+joins)
+					return httpGet(life, client, m.State, request+spare+joins+knowsMembers)
 				})
 			}
 			if life.Err() != nil {
@@ -113,8 +114,9 @@ func (r *Replica) fetchState() {
 
 // sources lists the other voters, the leader last.
 func (r *Replica) sources() (all []Member) {
-	leader, _ := r.cfg.member(r.Status().Leader)
-	for _, m := range r.cfg.voters() {
+	list := r.Members()
+	leader, _ := list.Member(r.Status().Leader)
+	for _, m := range list.voters() {
 		if m.ID != r.cfg.ID && m.ID != leader.ID {
 			all = append(all, m)
 		}
@@ -137,14 +139,15 @@ func (r *Replica) TakeState(ask Ask) error {
 
 // fetch is one state transfer, with all its attempts.
 type fetch struct {
-	r      *Replica
-	ask    Ask
-	life   context.Context // of the loop that it is for
-	staged Staged
-	at     consensus.Position // of what is staged
-	policy policy             // in force there
-	began  time.Time
-	done   Transfer
+	r       *Replica
+	ask     Ask
+	life    context.Context // of the loop that it is for
+	staged  Staged
+	at      consensus.Position // of what is staged
+	policy  policy             // in force there
+	members Membership         // the same
+	began   time.Time
+	done    Transfer
 
 	// The journal, or the application, has a state that only lacks entries (state_continue.go).
 	continues bool
@@ -216,10 +219,14 @@ func (f *fetch) state() error {
 		if err != nil {
 			return err
 		}
+		members, err := DecodeMembers(c.members)
+		if err != nil {
+			return err
+		}
 		if err := f.staged.Restore(c); err != nil {
 			return err
 		}
-		f.at, f.done.State = at, c.n
+		f.at, f.members, f.done.State = at, members, c.n
 		if err := drained(c); err != nil {
 			return err
 		}
@@ -312,7 +319,7 @@ func (f *fetch) apply(entries []byte) error {
 			}
 		}
 		if err == nil {
-			err = f.staged.Apply(payload[1:])
+			err = f.members.applyTo(f.staged, after.Index, payload)
 		}
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrStaged, err) // it may be applied in part
@@ -330,8 +337,15 @@ func (f *fetch) install() error {
 		if f.life.Err() != nil {
 			return
 		}
-		if err = f.r.install(f.staged, f.at); err == nil {
-			f.r.putInForce(f.policy)
+		atNode := f.r.atNode
+		if err = f.r.install(f.staged, f.at); err != nil {
+			return
+		}
+		f.r.putInForce(f.policy)
+		// Otherwise the node has the log, and finds the changes there.
+		if list := f.r.takeMembers(f.members); atNode && !planted("a state has no members") {
+			f.r.connectMembers(false)
+			f.r.setVoters(list)
 		}
 	})
 	f.done.At = f.at
@@ -370,7 +384,7 @@ func (f *fetch) get(request string, read func(io.Reader) error) error {
 		return err
 	}
 	defer answer.Close()
-	body := &counted{r: answer}
+	body := &counted{r: answer, all: &f.r.fetched}
 	defer func() { f.done.Bytes += body.n }()
 	return read(body)
 }
@@ -417,12 +431,14 @@ func (r refusal) Error() string { return r.text }
 func (r refusal) Unwrap() error { return ErrGone }
 
 type counted struct {
-	r io.Reader
-	n int64
+	r   io.Reader
+	n   int64
+	all *atomic.Int64
 }
 
 func (c *counted) Read(b []byte) (int, error) {
 	n, err := c.r.Read(b)
 	c.n += int64(n)
+	c.all.Add(int64(n))
 	return n, err
 }

@@ -45,6 +45,7 @@ type Occupied interface {
 type capture struct {
 	state   State
 	at      consensus.Position
+	members string
 	rebuilt Rebuilt // nil: the replica is frozen
 }
 
@@ -78,7 +79,7 @@ func (r *Replica) capture(has string) (c capture, err error) {
 		c.rebuilt = state.Rebuild()
 		r.Thaw()
 	}
-	c.at = r.applied
+	c.at, c.members = r.applied, r.members.state.encode()
 	return c, nil
 }
 
@@ -145,7 +146,7 @@ func (s *storage) replayBeside(at consensus.Position, c capture) error {
 		}
 		var e journal.Record
 		if e, err = records.Next(); err == nil {
-			err = c.rebuilt.Apply(e.Payload[1:])
+			err = new(Membership).applyTo(c.rebuilt, e.After.Index, e.Payload)
 		}
 		if err != nil {
 			return fmt.Errorf("entry %d: %w", at.Index+1, err)

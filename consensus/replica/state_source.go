@@ -29,11 +29,15 @@ import (
 // still have entries that the cluster has given up.
 //
 // A state or a piece is sent as a magic number, the position (only for a state), chunks of a u32
-// length and bytes, a length of 0, and the CRC32C of all that; little endian.
+// length and bytes, a length of 0, and the CRC32C of all that; little endian. After a change of
+// members, a state has membersMagic, and the list follows the position: a u32 length and bytes.
 const (
-	stateMagic = "RPSTATE1"
-	pieceMagic = "RPPIECE1"
-	maxChunk   = 1 << 20
+	stateMagic   = "RPSTATE1"
+	membersMagic = "RPSTATE2"
+	pieceMagic   = "RPPIECE1"
+	// knowsMembers in a request for entries says that the program knows changes of members.
+	knowsMembers = "&members"
+	maxChunk     = 1 << 20
 	// copyRest is how many times as long as a leader copied its state it copies it for nobody else.
 	copyRest = 20
 )
@@ -76,6 +80,10 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 		switch {
 		case q.Has("message"):
 			return r.takeMessage(q.Get("cluster"), q.Get("message"))
+		case q.Has("list"):
+			return r.answerList(q)
+		case q.Has("progress"):
+			return r.ownProgress()
 		case q.Has("standing"):
 			return r.standing()
 		case q.Has("aside"):
@@ -100,7 +108,11 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 		if q.Has("records") && r.storage != nil {
 			return r.storage.records(after)
 		}
-		return r.copyEntries(after, q.Get("chain"))
+		answer, err := r.copyEntries(after, q.Get("chain"))
+		if r.known.changed.Load() && !q.Has("members") && !r.embedded { // last: a change may have come meanwhile
+			return nil, errors.New("the members of this cluster have changed, and this program does not know such entries; upgrade it")
+		}
+		return answer, err
 	}
 	return nil, fmt.Errorf("%w: %s", ErrRequest, u.Path)
 }
@@ -120,7 +132,6 @@ func (s *storage) serves(memory uint64) bool {
 // follow. The caller writes the result outside the loop. A leader that has a follower with the
 // state refuses, unless it is urgent, and copies for a small part of the time only.
 func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error) {
-	c := &carried{magic: stateMagic}
 	var captured capture
 	refusal, leads := ErrStopping, false
 	r.Do(func() {
@@ -139,22 +150,21 @@ func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error)
 			return
 		}
 		r.tail.begin(r.applied.Index, r.now)
-		at := r.applied
-		if planted("snapshot without its index") {
-			at = consensus.Position{}
-		}
-		c.head = at.AppendTo(nil)
 	})
 	if refusal != nil {
 		return nil, refusal
 	}
-	c.body = captured.state
+	at := captured.at
+	if planted("snapshot without its index") {
+		at = consensus.Position{}
+	}
+	c := carriedState(at, captured.members, captured.state)
 	began := Now()
 	err := r.copyCaptured(captured, false)
 	if now := Now(); leads {
 		r.copyAgain.Store(now + copyRest*(now-began))
 	}
-	return c, err
+	return &c, err
 }
 
 // copyPiece gives a piece of the application's Stores.
@@ -178,6 +188,14 @@ type carried struct {
 	magic string
 	head  []byte
 	body  io.WriterTo
+}
+
+func carriedState(at consensus.Position, members string, state io.WriterTo) carried {
+	c := carried{magic: stateMagic, head: at.AppendTo(nil), body: state}
+	if members != "" {
+		c.magic, c.head = membersMagic, append(binary.LittleEndian.AppendUint32(c.head, uint32(len(members))), members...)
+	}
+	return c
 }
 
 func (c *carried) WriteTo(w io.Writer) (int64, error) {
@@ -231,11 +249,12 @@ func (c *chunkWriter) end() error {
 // chunkReader reads what a chunkWriter wrote. It returns io.EOF at the end of the stream only if
 // the checksum is right.
 type chunkReader struct {
-	r    io.Reader
-	sum  hash.Hash32
-	n    int64
-	left int
-	over error
+	r       io.Reader
+	sum     hash.Hash32
+	n       int64
+	left    int
+	over    error
+	members string // of a state
 }
 
 // openChunks reads the magic, and the position if there is one.
@@ -245,7 +264,8 @@ func openChunks(r io.Reader, magic string) (c *chunkReader, at consensus.Positio
 	if err = c.plain(head); err != nil {
 		return nil, at, err
 	}
-	if string(head) != magic {
+	listed := magic == stateMagic && string(head) == membersMagic
+	if string(head) != magic && !listed {
 		return nil, at, errVersion
 	}
 	if magic == stateMagic {
@@ -255,7 +275,21 @@ func openChunks(r io.Reader, magic string) (c *chunkReader, at consensus.Positio
 		}
 		at, _, _ = consensus.DecodePosition(head)
 	}
-	return c, at, nil
+	if listed {
+		err = c.readMembers()
+	}
+	return c, at, err
+}
+
+func (c *chunkReader) readMembers() error {
+	var size [4]byte
+	if c.plain(size[:]) != nil || binary.LittleEndian.Uint32(size[:]) > maxList {
+		return errDamaged
+	}
+	text := make([]byte, binary.LittleEndian.Uint32(size[:]))
+	err := c.plain(text)
+	c.members = string(text)
+	return err
 }
 
 func (c *chunkReader) plain(b []byte) error {

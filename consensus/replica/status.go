@@ -1,6 +1,9 @@
 package replica
 
-import "exchange/rdmaio"
+import (
+	"exchange/consensus"
+	"exchange/rdmaio"
+)
 
 // Status is the status of a replica, at most some ms old. GET /v1/replica returns it as JSON.
 type Status struct {
@@ -32,6 +35,9 @@ type Status struct {
 	// Disks is what each replica has on disk: the leader knows all, others only themselves.
 	Disks []Disk `json:"disks,omitempty"`
 
+	// MembersVersion is the Version of the list in force here.
+	MembersVersion uint64 `json:"members_version,omitempty"`
+
 	Turns TurnTimes `json:"turns"`
 }
 
@@ -47,7 +53,7 @@ func (r *Replica) Status() Status {
 		return *s
 	}
 	number, _ := r.Incarnation()
-	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.cfg.votes(), Reason: r.Waits()}
+	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.votes(), Reason: r.Waits()}
 }
 
 // publish runs on the loop.
@@ -56,11 +62,19 @@ func (r *Replica) publish() {
 	if r.applied.Index > 0 {
 		r.firstEntryAt.CompareAndSwap(0, r.now)
 	}
+	var inStep consensus.Seats
+	for _, p := range n.Peers {
+		if p.Alive && p.Version == r.members.voting.Version {
+			inStep = inStep.With(int(p.ID))
+		}
+	}
+	r.known.inStep.Store(uint32(inStep))
 	r.status.Store(&Status{
 		ID: r.cfg.ID, Incarnation: r.start.number, Role: n.Role.String(), Leader: int(n.Leader), Current: r.lead.current, Voter: n.Voter,
 		State: r.haveState, Majority: n.Majority, Decided: n.FUO.Index, Applied: r.applied.Index, Reason: n.Reason,
 		Durability: r.cfg.Durability, Stored: r.node.Stored(rdmaio.NodeID(r.cfg.ID)), Released: min(r.gate.released, r.applied.Index),
 		Durable: r.node.Durable(),
-		InForce: r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(), NonVoter: !r.cfg.votes(),
+		InForce: r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(),
+		NonVoter: !r.node.Seats().Has(r.cfg.ID), MembersVersion: r.members.voting.Version,
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/rdmaio"
 )
 
 // storage is the journal of a replica, and the replica's part in the agreement on epochs.
@@ -52,8 +53,9 @@ type storage struct {
 	rebuilding, rebuildFailed atomic.Bool
 	admitted                  atomic.Uint64 // as many entries were decided when the replica became a voter
 	named                     namedPolicy
-	marked                    string // see mark
-	history                   uint64 // of the epoch that the replica ran in last; of the goroutine that runs it
+	members                   atomic.Pointer[Membership] // at the end of the journal; nil: not known
+	marked                    string                     // see mark
+	history                   uint64                     // of the epoch that the replica ran in last; of the goroutine that runs it
 
 	// Of the goroutine that appends: the loop, or the one that fetches a state.
 	at   consensus.Position // behind the last record appended
@@ -73,6 +75,9 @@ func (r *Replica) lockStorage() error {
 	s := &storage{
 		r: r, dir: r.cfg.Journal, event: make(chan struct{}, 1), queues: map[int]chan epoch.Message{}, ended: make(chan struct{}),
 		version: func() uint32 { return 0 },
+	}
+	for id := 1; id <= rdmaio.MaxNodes; id++ {
+		s.queues[id] = make(chan epoch.Message, queuedMessages)
 	}
 	if v, ok := r.app.(interface{ BehaviourVersion() uint32 }); ok {
 		s.version = v.BehaviourVersion
@@ -123,13 +128,15 @@ func (s *storage) own() (err error) {
 	if f.Cluster != "" && (f.Cluster != cfg.Cluster || f.ID != cfg.ID) {
 		return fmt.Errorf("it belongs to replica %d of cluster %q; choose another directory", f.ID, f.Cluster)
 	}
-	if err := cfg.hasAll(&f.Record); err != nil {
-		return err
+	if !s.r.known.changed.Load() { // otherwise the journals say who votes
+		if err := cfg.hasAll(&f.Record); err != nil {
+			return err
+		}
+		if f.Record.Begun.Number > 0 && f.NonVoter == s.r.votes() {
+			return cfg.errOtherSeat(cfg.ID)
+		}
 	}
-	if f.Record.Begun.Number > 0 && f.NonVoter == cfg.votes() {
-		return cfg.errOtherSeat(cfg.ID)
-	}
-	f.NonVoter = !cfg.votes()
+	f.NonVoter = !s.r.votes()
 	if s.inspect(); s.unread != nil && repairable(s.unread) == nil {
 		return s.unread
 	}
@@ -169,7 +176,7 @@ func (c *Config) hasAll(r *epoch.Record) error {
 		return nil
 	}
 	return fmt.Errorf("the cluster also has replica %s, which the configuration leaves out, and others may lack orders that it has. "+
-		"Start with all members; to continue with fewer, take a backup there (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
+		"Start with all members, and then remove one (member remove); if that is not possible, take a backup there (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
 		strings.Join(gone, " and "))
 }
 
@@ -180,7 +187,7 @@ func (c *Config) errOtherSeat(id int) error {
 		was, is = "has no vote", "a voter"
 	}
 	return fmt.Errorf("replica %d %s in this cluster, and the configuration makes it %s: the new voters may lack orders that the old ones have. "+
-		"Set it back; to change the voters, take a backup (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
+		"Set it back, and change the voters while the cluster runs (member promote, member demote); or take a backup (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
 		id, was, is)
 }
 
@@ -236,6 +243,7 @@ func (s *storage) findBeginning() error {
 			return err
 		}
 		s.at = snapshot.At
+		s.members.Store(nil)
 		return s.journal.Begin(snapshot.At)
 	}
 	return nil
@@ -243,17 +251,13 @@ func (s *storage) findBeginning() error {
 
 // serve begins to talk to the other members, and the work in the background.
 func (s *storage) serve() {
-	for _, m := range s.r.cfg.Members {
-		if m.ID != s.r.cfg.ID {
-			s.queues[m.ID] = make(chan epoch.Message, queuedMessages)
-		}
-	}
 	s.tellEnd()
+	if k := &s.r.known; k.changed.Load() {
+		s.r.keepMembers(k.list.Load())
+	}
 	s.agrees.Store(!s.r.stopping.Load())
-	for _, m := range s.r.cfg.Members {
-		if m.ID != s.r.cfg.ID {
-			s.background.Go(func() { s.send(m) })
-		}
+	for id := range s.queues {
+		s.background.Go(func() { s.send(id) })
 	}
 	s.background.Go(s.verify)
 	s.background.Go(s.tick)
@@ -277,6 +281,7 @@ func (s *storage) appendRecord(r journal.Record) bool {
 	}
 	s.at = r.After
 	s.named.note(policyOfEntry(r.Payload[0]), r.After.Index)
+	s.noteMembers(&r)
 	return true
 }
 
@@ -300,17 +305,7 @@ func (s *storage) Err() error { return s.journal.Err() }
 func (s *storage) close() (err error) {
 	s.closing.Do(func() {
 		close(s.ended)
-		idle := make(chan struct{})
-		go func() { s.background.Wait(); close(idle) }()
-		for {
-			select {
-			case q := <-s.r.requests: // its caller waits, and the provider is closed
-				q.refuse()
-				continue
-			case <-idle:
-			}
-			break
-		}
+		s.r.awaitRefusing(&s.background)
 		if s.opened.Load() {
 			if s.journal.Err() == nil {
 				s.step((*epoch.Member).Note)

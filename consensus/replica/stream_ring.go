@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"sync/atomic"
 	"unsafe"
 
@@ -135,7 +136,7 @@ type rings struct {
 	region []byte
 	own    ring // the records that this member keeps
 	cq     rdmaio.CompletionQueue
-	links  [rdmaio.MaxNodes + 1]*streamLink // nil: this replica, or no member
+	links  [rdmaio.MaxNodes + 1]*streamLink // nil: this replica, or never a member
 	peers  []*streamLink
 	waking waking
 
@@ -175,19 +176,33 @@ func openRings(r *Replica) (*rings, error) {
 	if g.cq, err = r.provider.CreateCQ(writesPerLink * rdmaio.MaxNodes); err != nil {
 		return nil, err
 	}
-	for _, id := range r.cfg.ids() {
+	return g, g.connect(r, r.members.connected.ids())
+}
+
+// connect makes the members the peers, and lets no others write.
+func (g *rings) connect(r *Replica, members []rdmaio.NodeID) (err error) {
+	for _, l := range g.peers {
+		if !slices.Contains(members, l.id) {
+			_ = l.pair.ModifyAccess(0) // its records are not taken either way
+		}
+	}
+	g.peers = g.peers[:0]
+	for _, id := range members {
 		if int(id) == r.cfg.ID {
 			continue
 		}
-		l := &streamLink{id: id}
-		if l.pair, err = r.provider.Connect(id, streamPD, g.cq); err != nil {
-			return nil, fmt.Errorf("member %d: %w", id, err)
+		if g.links[id] == nil {
+			l := &streamLink{id: id}
+			if l.pair, err = r.provider.Connect(id, streamPD, g.cq); err != nil {
+				return fmt.Errorf("member %d: %w", id, err)
+			}
+			l.ringer, _ = l.pair.(rdmaio.Ringer)
+			g.links[id] = l
 		}
-		l.ringer, _ = l.pair.(rdmaio.Ringer)
-		g.links[id], g.peers = l, append(g.peers, l)
+		g.peers = append(g.peers, g.links[id])
 	}
 	g.findWaking(r)
-	return g, nil
+	return nil
 }
 
 func controlAt(member rdmaio.NodeID, word uint64) uint64 { return controlBytes*uint64(member) + word }

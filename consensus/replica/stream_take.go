@@ -39,16 +39,34 @@ func (s *Streams) lead() {
 	if s.app == nil {
 		return
 	}
-	t, members := &s.all, s.r.cfg.ids()
+	t := &s.all
 	t.sources, t.turn, t.owes = t.sources[:0], 0, false
-	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
-		if at := s.app.Stream(int(id)); at.Open || slices.Contains(members, id) {
-			t.sources = append(t.sources, source{id: id, at: at})
-		}
-	}
+	s.addSources(s.r.members.connected.ids())
 	if t.scratch == nil {
 		t.scratch = make([]byte, checkedBytes+MaxRecord)
 	}
+}
+
+// addSources adds the members and the open streams that this leader has taken nothing of.
+func (s *Streams) addSources(members []rdmaio.NodeID) {
+	t := &s.all
+	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
+		has := slices.ContainsFunc(t.sources, func(m source) bool { return m.id == id })
+		if at := s.app.Stream(int(id)); !has && (at.Open || slices.Contains(members, id)) {
+			t.sources = append(t.sources, source{id: id, at: at})
+		}
+	}
+}
+
+// setPeers follows a change of members.
+func (s *Streams) setPeers(members []rdmaio.NodeID) error {
+	if s.app != nil && s.r.lead.current {
+		s.addSources(members)
+	}
+	if s.rings == nil {
+		return nil
+	}
+	return s.rings.connect(s.r, members)
 }
 
 // propose calls the application's Propose, which may take records.
@@ -155,7 +173,7 @@ func (s *Streams) gone(id rdmaio.NodeID, number uint64) string {
 	}
 	_, died := s.r.node.Alive(id)
 	switch {
-	case s.rings.links[id] == nil:
+	case !slices.Contains(s.rings.peers, s.rings.links[id]):
 		return "it is not a member"
 	case died:
 		return "it died"

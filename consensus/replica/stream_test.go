@@ -154,7 +154,7 @@ func (w *relays) settle() {
 			if !w.runs(id) {
 				continue
 			}
-			if leader == 0 || a.r.node.Votes() != a.r.cfg.votes() || !a.unwanted && !a.settled() || a.state != w.apps[leader].state {
+			if leader == 0 || a.r.node.Votes() != a.r.votes() || !a.unwanted && !a.settled() || a.state != w.apps[leader].state {
 				return false
 			}
 		}

@@ -21,14 +21,14 @@ type trio struct {
 	change   func(*Config)
 	late     time.Duration // what other members wait for an answer
 	unknown  int           // commands that were repeated, and may have been executed twice
-	services [5]*Service
-	machines [5]*history
-	servers  [5]*http.Server
-	ended    [5]chan error
+	services [8]*Service
+	machines [8]*history
+	servers  [8]*http.Server
+	ended    [8]chan error
 
 	mu       sync.Mutex // what follows
-	taken    [5][]Transfer
-	replayed [5]Replay
+	taken    [8][]Transfer
+	replayed [8]Replay
 }
 
 func newTrio(t *testing.T, change func(*Config)) *trio {
@@ -69,7 +69,8 @@ func (c *trio) start(ids ...int) {
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		l, err := net.Listen("tcp", c.members[id-1].State)
+		own, _ := s.Replica().cfg.member(cfg.ID)
+		l, err := net.Listen("tcp", own.State)
 		if err != nil {
 			c.t.Fatal(err)
 		}

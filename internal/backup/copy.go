@@ -192,7 +192,7 @@ func (s *source) copySnapshot(ctx context.Context, j *journal.Journal, snapshot 
 	}
 	defer state.Close()
 	count := &counter{ctx: ctx, total: snapshot.Bytes, progress: s.progress("bytes copied of the snapshot")}
-	if err := j.SaveSnapshot(snapshot.At, snapshot.Epoch, snapshot.Version, stream{io.TeeReader(state, count)}); err != nil {
+	if err := j.SaveSnapshotAs(*snapshot, stream{io.TeeReader(state, count)}); err != nil {
 		return cmp.Or(s.checkSnapshot(ctx, *snapshot), s.notWhole(), err) // the source or the target
 	}
 	if snapshot.At.Index == 0 {

@@ -326,6 +326,9 @@ func (r *Replica) Apply(payload []byte) {
 	r.ids.follow(r.market)
 }
 
+// Skip counts a change of members as an entry without commands.
+func (r *Replica) Skip() { r.Apply(nil) }
+
 // Released lets out what followed from the entries up to the index.
 func (r *Replica) Released(index uint64) {
 	r.outbox.held.released = index

@@ -373,6 +373,9 @@ func (s *staged) Complete() error { return s.r.ids.store.Complete(s.market.AllFo
 // Apply applies an entry that was decided since.
 func (s *staged) Apply(payload []byte) error { return s.Replay(payload, 0) }
 
+// Skip counts a change of members as an entry without commands.
+func (s *staged) Skip() { _ = s.Apply(nil) }
+
 // Replay holds the entry's output, unless so much follows that it must have been released.
 func (s *staged) Replay(payload []byte, following uint64) (err error) {
 	defer func() {

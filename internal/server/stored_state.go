@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/oldids"
@@ -57,7 +58,8 @@ func LoadStoredState(cfg *config.Config, snapshot io.Reader) (_ *StoredState, er
 // Apply executes the payload of the next record of the journal.
 func (s *StoredState) Apply(payload []byte) (err error) {
 	defer panicAsError(&err)
-	return s.staged.Replay(payload[1:], math.MaxUint64) // the first byte is the host's
+	payload, _ = replica.ApplicationPayload(payload)
+	return s.staged.Replay(payload, math.MaxUint64)
 }
 
 // panicAsError is for the market's panics: it has no room, or does not know the rules.

@@ -44,6 +44,8 @@ type VirtualConfig struct {
 	// which is lost.
 	Incarnation uint64
 	Learner     bool
+	// Stored is the list of members that the replica has stored; nil: none.
+	Stored *replica.Membership
 	// Limits of the state machine; the same on all replicas.
 	Limits book.Limits
 	// Newest has a leader bring the newest rules into force at once; otherwise the first ones stay.
@@ -86,7 +88,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	if err != nil {
 		return nil, err
 	}
-	on.Notice, on.EntriesPerTurn = r.notice, c.EntriesPerTurn
+	on.Notice, on.EntriesPerTurn, on.Stored = r.notice, c.EntriesPerTurn, c.Stored
 	v := &Virtual{r: r, wants: c.Learner}
 	if v.loop, err = replica.Embed(on, r, c.Provider, c.Incarnation, c.Learner, func() { v.wants = true }); err != nil {
 		return nil, err
@@ -110,6 +112,15 @@ func (v *Virtual) Turn(now int64) (err error) {
 
 // Node is the replica's consensus.
 func (v *Virtual) Node() *consensus.Node { return v.loop.Node() }
+
+// Members is the newest list that the replica knows.
+func (v *Virtual) Members() replica.Membership { return v.loop.Members() }
+
+// Hear gives the replica the list of another one.
+func (v *Virtual) Hear(list replica.Membership) { v.loop.Hear(list) }
+
+// StepChange has a leader propose the next step of a change of members.
+func (v *Virtual) StepChange(c replica.Change) error { return v.loop.StepChange(c) }
 
 // Market is the replica's state machine; not to be changed.
 func (v *Virtual) Market() *book.Market { return v.r.market }

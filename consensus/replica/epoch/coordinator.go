@@ -1,5 +1,7 @@
 package epoch
 
+import "exchange/consensus"
+
 // Tick is called at regular intervals, some ten ms.
 //
 //  1. Ask the others what they are.
@@ -40,8 +42,9 @@ func (m *Member) pause() int {
 
 // answered tells whether all other members answer and none of them runs.
 func (m *Member) answered() bool {
+	voters := m.presentVoters()
 	for _, id := range m.cfg.Members {
-		if p, known := m.peers[id]; id != m.cfg.ID && (!known || m.tick-p.at > fresh || p.Runs) {
+		if p, known := m.peers[id]; id != m.cfg.ID && voters.Has(id) && (!known || m.tick-p.at > fresh || p.Runs) {
 			return false
 		}
 	}
@@ -58,14 +61,14 @@ func (m *Member) enter() bool {
 		m.starts(true)
 		return true
 	}
-	lives, others := false, 0
-	for _, p := range m.peers {
+	lives, others := false, consensus.Seats(0)
+	for id, p := range m.peers {
 		if m.tick-p.at > fresh || p.Begun != r.Begun || p.Left {
 			continue
 		}
 		lives = lives || p.Lives
 		if p.Others[m.cfg.ID] == r.Directory {
-			others++
+			others = others.With(id)
 		}
 	}
 	if !lives {
@@ -86,7 +89,8 @@ func (m *Member) enter() bool {
 		r.Directory, r.Fresh, m.save = r.Directory+1, true, true
 		return true
 	}
-	if m.votes() && (!m.counts() || r.Promised != 0) && others < m.majority() && !planted("replaced directory not registered") {
+	voters := m.presentVoters()
+	if voters.Has(m.cfg.ID) && (!m.counts() || r.Promised != 0) && !majorityOf(voters, others) && !planted("replaced directory not registered") {
 		return true // it waits until they have stored the number of the directory
 	}
 	r.Promised = 0
@@ -115,11 +119,11 @@ func (m *Member) starts(voter bool) {
 
 // Enough tells whether the members that answer at present could begin the next epoch.
 func (m *Member) Enough() bool {
-	if !m.votes() {
+	if !m.takesPart() {
 		return false
 	}
 	all := m.valid(m.answering())
-	return m.enough(all) || m.acceptedAnOrder() && counting(all) >= m.majority()
+	return m.enough(all) || m.acceptedAnOrder() && majorityOf(m.votersOf(all), counting(all))
 }
 
 // answering returns what this member has, and the others that answer and are in no living cluster.
@@ -135,13 +139,15 @@ func (m *Member) answering() map[int]Message {
 
 // enough tells whether a base may be chosen from the promises.
 func (m *Member) enough(promises map[int]Message) bool {
+	voters, given := m.votersOf(promises), idsOf(promises)
 	switch {
 	case planted("base from a minority"):
 		return true
 	case m.order != nil:
-		return len(promises) >= m.majority()
+		own, _ := m.ownVoters()
+		return majorityOf(voters, given) && majorityOf(own, given)
 	case m.record.Begun.Number == 0:
-		return !m.allGone() && (len(promises) == len(m.cfg.Members) || m.cfg.Found && len(promises) >= m.majority())
+		return !m.allGone() && (voters&^given == 0 || m.cfg.Found && majorityOf(voters, given))
 	}
 	return m.lossless(promises)
 }
@@ -149,9 +155,10 @@ func (m *Member) enough(promises map[int]Message) bool {
 // lossless tells whether the journals of the promises are sure to have everything that was released
 // (see the package comment).
 func (m *Member) lossless(promises map[int]Message) bool {
-	all, counts, unbroken := len(m.cfg.Members), 0, 0
+	voters := m.votersOf(promises)
+	all, counts, unbroken := voters.Count(), 0, 0
 	for id, p := range promises {
-		if !p.Info.Counts || outdated(id, p.Info, promises) {
+		if !voters.Has(id) || !p.Info.Counts || outdated(id, p.Info, promises) {
 			continue
 		}
 		counts++
@@ -161,7 +168,7 @@ func (m *Member) lossless(promises map[int]Message) bool {
 	}
 	switch policyOf(promises) {
 	case Disk:
-		return counts >= m.majority()
+		return counts >= voters.Majority()
 	case OneDisk:
 		return counts == all
 	default:
@@ -209,7 +216,7 @@ func (m *Member) coordinate() {
 		own.From = m.cfg.ID
 		m.accept(own, false)
 	}
-	if len(m.accepted) >= m.majority() {
+	if accepted := idsOf(m.accepted); majorityOf(m.acceptors[0], accepted) && majorityOf(m.acceptors[1], accepted) {
 		m.learn(*m.chosen)
 		m.sendAll(Message{Kind: Tell})
 		return
@@ -224,7 +231,7 @@ func (m *Member) coordinate() {
 func (m *Member) ready() bool {
 	promises := m.valid(m.promises)
 	return m.completes(promises) != nil ||
-		m.enough(promises) && (len(promises) == len(m.cfg.Members) || m.tick-m.began >= grace)
+		m.enough(promises) && (m.votersOf(promises)&^idsOf(promises) == 0 || m.tick-m.began >= grace)
 }
 
 // completes returns the value that was accepted under the highest ballot, if it has to be proposed
@@ -234,9 +241,9 @@ func (m *Member) ready() bool {
 func (m *Member) completes(promises map[int]Message) (highest *Message) {
 	sure := counting(promises)
 	if m.record.Begun.Number == 0 && m.order == nil || planted("an epoch that may have run is completed") {
-		sure = len(promises)
+		sure = idsOf(promises)
 	}
-	if sure < m.majority() {
+	if !majorityOf(m.votersOf(promises), sure) {
 		return nil
 	}
 	for _, p := range promises {
@@ -247,14 +254,14 @@ func (m *Member) completes(promises map[int]Message) (highest *Message) {
 	return highest
 }
 
-// counting is the number of members whose journals count.
-func counting(members map[int]Message) (n int) {
-	for _, m := range members {
+// counting returns the members whose journals count.
+func counting(members map[int]Message) (ids consensus.Seats) {
+	for id, m := range members {
 		if m.Info.Counts {
-			n++
+			ids = ids.With(id)
 		}
 	}
-	return n
+	return ids
 }
 
 // choose returns the next epoch. Its base is the value accepted under the highest ballot, or else
@@ -263,6 +270,8 @@ func (m *Member) choose() *Epoch {
 	next, promises := m.record.Begun, m.valid(m.promises)
 	founds := next.Number == 0
 	next.Number++
+	voters := m.votersOf(promises)
+	m.acceptors = [2]consensus.Seats{voters, voters}
 	if p := m.completes(promises); p != nil && !planted("accepted value ignored") {
 		next.Base, next.Origin = p.Value, p.Origin
 		return &next
@@ -278,6 +287,7 @@ func (m *Member) choose() *Epoch {
 	forced := m.order != nil && (furthest.Last != m.last || !m.lossless(promises))
 	if next.Base = furthest.Last; forced {
 		next.Base = m.last
+		m.acceptors[1], _ = m.ownVoters()
 	}
 	if next.Founded == 0 {
 		next.Founded = max(m.now, 1)

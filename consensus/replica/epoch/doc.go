@@ -38,7 +38,9 @@
 // The policy is decided in the log: each entry names the policy of the leader that proposed it. The
 // last entry of the journal that goes furthest says which one holds (policy.go).
 //
-// Members without a vote take no part: above, "member" means voter (seats.go).
+// Members without a vote take no part: above, "member" means voter (seats.go). When the
+// members have changed, the voters are those at the end of the journal that goes furthest
+// (changes.go).
 //
 // # A lost directory
 //

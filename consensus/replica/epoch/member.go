@@ -58,13 +58,15 @@ type Config struct {
 
 // Member is one member's part in the agreement. One goroutine at a time calls its methods.
 type Member struct {
-	cfg    Config // its Members are the voters only
-	seats  consensus.Seats
-	record Record
-	last   consensus.Position // end of the journal
-	lost   bool               // the journal leads to no state
-	save   bool               // the record has changed
-	out    []Message
+	cfg     Config          // until the members change, its Members are the voters only
+	seats   consensus.Seats // by the configuration
+	list    List            // at the end of the journal
+	changed bool            // see SetPeers
+	record  Record
+	last    consensus.Position // end of the journal
+	lost    bool               // the journal leads to no state
+	save    bool               // the record has changed
+	out     []Message
 
 	now         uint64 // see Now
 	astray      bool   // the others have begun another cluster
@@ -92,6 +94,8 @@ type Member struct {
 	promises map[int]Message
 	chosen   *Epoch // proposed as the next one
 	accepted map[int]bool
+	// A majority of both has to accept: the voters of the promises, and those at the base.
+	acceptors [2]consensus.Seats
 }
 
 // peer is what is known of another member.
@@ -143,8 +147,6 @@ func (m *Member) Peer(id int) (i Info, answers bool) {
 	}
 	return p.Info, known && m.tick-p.at <= max(fresh, 4*m.pause())
 }
-
-func (m *Member) majority() int { return m.seats.Majority() }
 
 // Save returns the record if it has changed. The host stores and syncs it before it does anything
 // else.
@@ -226,16 +228,16 @@ func (m *Member) Learns(learns bool) { m.learns = learns }
 
 // majorityRuns tells whether a majority runs in this member's epoch, and could elect a leader.
 func (m *Member) majorityRuns() bool {
-	running := 1
-	if m.learns {
-		running = 0
+	var running consensus.Seats
+	if !m.learns {
+		running = running.With(m.cfg.ID)
 	}
-	for _, p := range m.peers {
+	for id, p := range m.peers {
 		if m.tick-p.at <= fresh && p.Runs && !p.Learns && p.Begun == m.record.Begun {
-			running++
+			running = running.With(id)
 		}
 	}
-	return running >= m.majority()
+	return majorityOf(m.presentVoters(), running)
 }
 
 // Leave tells whether the running replica should stop consensus: it sees no majority, and the
@@ -316,7 +318,7 @@ func (m *Member) Step(in Message) {
 		m.answerNonVoter(in)
 		return
 	}
-	if in.From == m.cfg.ID || !slices.Contains(m.cfg.Members, in.From) {
+	if in.From == m.cfg.ID || !slices.Contains(m.cfg.Members, in.From) || !m.understands(&in.Info) {
 		return
 	}
 	together := m.sameSeats(in.From, &in.Info) && m.compareHistories(&in.Info)
@@ -365,7 +367,7 @@ func (m *Member) Step(in Message) {
 // admits tells whether the member can take part in the attempt.
 func (m *Member) admits(in Message) bool {
 	r := &m.record
-	if !m.votes() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
+	if !m.takesPart() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
 		return false
 	}
 	if m.runs {

@@ -67,13 +67,16 @@ type Info struct {
 	Since    uint64         `json:"since,omitempty"`
 	Ran      bool           `json:"ran,omitempty"` // see Config
 	Released uint64         `json:"released,omitempty"`
-	// Seats are the voters by its configuration; 0: it is an earlier program.
+	// Seats are the voters at Last; 0: it is an earlier program. List counts the changes of members
+	// up to there; 0: the seats are those of its configuration.
 	Seats consensus.Seats `json:"seats,omitempty"`
+	List  uint64          `json:"list,omitempty"`
 	// Learns: it runs, but has no vote until a leader has admitted it.
 	Learns bool `json:"learns,omitempty"`
 }
 
-const version = 1
+// version 2 knows changes of members.
+const version = 2
 
 // ahead tells whether the journal goes further than another one. Entries of a later epoch count
 // more than any of an earlier one.
@@ -88,8 +91,9 @@ func (m *Member) Info() Info {
 		Directory: r.Directory, Begun: r.Begun, Log: r.Log, Counts: m.counts(), Last: m.last, Broken: r.Broken, Policy: r.Policy,
 		Left: r.Promised != 0, Runs: m.runs, Lives: m.runs && m.lives, Others: maps.Clone(r.Others), Stored: maps.Clone(r.Stored),
 		Version: version, Logs: maps.Clone(r.Logs), Stale: r.Stale, Logged: r.Logged, Since: r.Since, Ran: m.cfg.Ran,
-		Released: r.Released, Seats: m.seats, Learns: m.runs && m.learns,
+		Released: r.Released, Learns: m.runs && m.learns,
 	}
+	i.Seats, i.List = m.ownVoters()
 	if r.Ends != nil {
 		i.Last = *r.Ends
 	}

@@ -8,7 +8,8 @@ import (
 )
 
 // A member without a vote asks the voters which epoch lives, and joins it as a learner. It promises
-// and accepts nothing, and the voters store nothing about it. So it can be added and removed.
+// and accepts nothing, and the voters store nothing about it. So configurations may differ in such
+// members. That ends with the first change of members (changes.go).
 
 // takeSeats leaves only the voters in Config.Members.
 func (m *Member) takeSeats() {
@@ -21,7 +22,11 @@ func (m *Member) takeSeats() {
 	}
 }
 
-func (m *Member) votes() bool { return m.seats.Has(m.cfg.ID) }
+// votes tells whether this member has a seat at the end of its journal.
+func (m *Member) votes() bool {
+	seats, _ := m.ownVoters()
+	return seats.Has(m.cfg.ID)
+}
 
 // answerNonVoter notes what the sender's journal has, so that the host can keep entries for it.
 func (m *Member) answerNonVoter(in Message) {
@@ -36,7 +41,7 @@ func (m *Member) answerNonVoter(in Message) {
 // sameSeats tells whether a voter counts the same majorities. An earlier program counts all its
 // members, and does not name them.
 func (m *Member) sameSeats(from int, i *Info) bool {
-	if i.Seats == m.seats || i.Seats == 0 && len(m.cfg.NonVoters) == 0 {
+	if _, list := m.ownVoters(); list > 0 || i.List > 0 || i.Seats == m.seats || i.Seats == 0 && len(m.cfg.NonVoters) == 0 {
 		delete(m.otherSeats, from)
 		return true
 	}
@@ -55,8 +60,8 @@ func (m *Member) whySeats() string {
 			return fmt.Sprintf("the voters of replica %d are %v, and this replica's are %v. Give all members the same voters", id, theirs, m.seats)
 		}
 	}
-	if !m.votes() {
-		return fmt.Sprintf("this replica has no vote, and waits until the voters (%v) have a leader and this replica among their members", m.seats)
+	if seats := m.presentVoters(); !seats.Has(m.cfg.ID) {
+		return fmt.Sprintf("this replica has no vote, and waits until the voters (%v) have a leader and this replica among their members", seats)
 	}
 	return ""
 }

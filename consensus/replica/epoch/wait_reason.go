@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"exchange/rdmaio"
 )
 
 // Why says why the cluster does not continue by itself, and what to do; empty: it is about to.
@@ -18,7 +20,11 @@ func (m *Member) Why() string {
 	told := m.answering()
 	policy := policyOf(told)
 	say := func(id int, what string) { missing = append(missing, fmt.Sprintf("replica %d %s", id, what)) }
-	for _, id := range m.cfg.Members {
+	voters := m.presentVoters()
+	for id := 1; id <= rdmaio.MaxNodes; id++ {
+		if !voters.Has(id) {
+			continue
+		}
 		i, answers := m.Peer(id)
 		if id == m.cfg.ID {
 			i, answers = m.Info(), true

@@ -1,0 +1,280 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"exchange/consensus"
+	"exchange/rdmaio"
+)
+
+// A Change is a goal. The leader takes one step towards it at a time, each with one entry:
+//
+//	add       the member is listed without a vote
+//	promote   it gets its vote; the leader does that by itself for a member that is Joining
+//	demote    it loses its vote; a leader hands over first
+//	remove    demote, then it leaves the list
+//	move      demote, then it gets the new addresses
+//
+// A voter leaves in two steps because the others may need it until they know that it has no vote.
+// Each step follows from the list alone, so a new leader continues when the change is repeated.
+
+// ChangeKind says what a Change does.
+type ChangeKind string
+
+// The kinds of changes.
+const (
+	AddMember     ChangeKind = "add"
+	RemoveMember  ChangeKind = "remove"
+	PromoteMember ChangeKind = "promote"
+	DemoteMember  ChangeKind = "demote"
+	MoveMember    ChangeKind = "move"
+)
+
+// Change is a change of one member. AddMember and MoveMember use its addresses, and give it a vote
+// when it has caught up there, unless it is a NonVoter. The others need only its ID. A member that
+// only gets other Details keeps its vote.
+type Change struct {
+	Kind   ChangeKind `json:"kind"`
+	Member Member     `json:"member"`
+}
+
+// Errors of changes, which are wrapped with the reason.
+var (
+	// ErrRefused: the change is not possible, or not at present.
+	ErrRefused = errors.New("the change of members is refused")
+	// ErrUnchanged: the list is as the change would make it.
+	ErrUnchanged = errors.New("nothing to change")
+	// ErrPending is an error of StepChange only: call it again.
+	ErrPending = errors.New("the change of members waits")
+)
+
+const (
+	// MaxDetails bounds Member.Details, bytes.
+	MaxDetails = 2 << 10
+
+	changeEvery = time.Millisecond
+	// A refusal that depends on the followers counts after refusalPatience: a new leader has not
+	// confirmed all of them yet. A step may wait for stepPatience.
+	refusalPatience = time.Second
+	stepPatience    = 20 * time.Second
+)
+
+// followersRefusal is ErrRefused because of what the followers have at present.
+type followersRefusal struct{ error }
+
+func (e followersRefusal) Unwrap() error { return e.error }
+
+// ChangeMembers makes a change, and returns the list when a majority has stored it. After
+// ErrNotLeader, repeat it at the leader: a part of it may be done. A leader that is to lose its
+// vote hands over, and returns ErrNotLeader. Any goroutine but the loop's may call it.
+func (r *Replica) ChangeMembers(ctx context.Context, c Change) (Membership, error) {
+	select {
+	case r.known.turn <- struct{}{}:
+		defer func() { <-r.known.turn }()
+	case <-ctx.Done():
+		return r.Members(), ctx.Err()
+	}
+	for stepped, since := false, time.Now(); ; time.Sleep(changeEvery) {
+		err := ErrNotLeader
+		r.Do(func() { err = r.StepChange(c) })
+		switch waited := time.Since(since); {
+		case err == nil:
+			stepped, since = true, time.Now()
+		case errors.Is(err, ErrUnchanged) && stepped:
+			return r.Members(), nil
+		case errors.Is(err, ErrPending) && waited >= stepPatience:
+			return r.Members(), fmt.Errorf("after %v %v. Repeat it when the members are up", stepPatience, err)
+		case errors.Is(err, ErrPending), errors.As(err, new(followersRefusal)) && waited < refusalPatience:
+		default:
+			return r.Members(), err
+		}
+		if ctx.Err() != nil {
+			return r.Members(), ctx.Err()
+		}
+	}
+}
+
+// CheckChange returns the error with which ChangeMembers would end before its first step. Any
+// goroutine but the loop's may call it.
+func (r *Replica) CheckChange(c Change) error {
+	err := ErrNotLeader
+	r.Do(func() { _, _, err = r.planStep(c) })
+	return err
+}
+
+// StepChange proposes the next step of a change; nil: it did. The change is complete with
+// ErrUnchanged. Only functions that Do runs may call it. It is for embedded replicas; others call
+// ChangeMembers.
+func (r *Replica) StepChange(c Change) error {
+	switch {
+	case !r.node.Leading():
+		return ErrNotLeader
+	case planted("a change holds when it is written"):
+	case !r.lead.current:
+		return fmt.Errorf("%w: the leader has not applied its first entry", ErrPending)
+	case !r.node.Settled():
+		return fmt.Errorf("%w: no majority of the voters has stored the last change", ErrPending)
+	}
+	next, entry, err := r.planStep(c)
+	if err != nil {
+		return err
+	}
+	if !next.votes(r.cfg.ID) {
+		r.giveUpLead(r.now)
+		return fmt.Errorf("%w: the leader hands over", ErrPending)
+	}
+	if _, err = r.node.ProposeChange(entry, next.Seats()); err == consensus.ErrBusy {
+		return fmt.Errorf("%w: the log is full, or replica %d is being admitted", ErrPending, c.Member.ID)
+	}
+	return err
+}
+
+// planStep returns the list after the next step of a change, and its entry.
+func (r *Replica) planStep(c Change) (next Membership, entry []byte, err error) {
+	if !r.node.Leading() {
+		return next, nil, ErrNotLeader
+	}
+	if next, err = r.members.voting.in(r.members.epoch).step(c); err != nil {
+		return next, nil, err
+	}
+	if err := r.checkAddresses(next); err != nil {
+		return next, nil, fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	entry = append([]byte{r.gate.own.firstByte(entryMembers)}, next.encode()...)
+	if len(entry) > r.node.MaxPayload() {
+		return next, nil, fmt.Errorf("%w: the list takes %d bytes, and an entry of the log has %d: use a larger log",
+			ErrRefused, len(entry), r.node.MaxPayload())
+	}
+	if err := r.node.CheckChange(next.Seats()); err != nil {
+		return next, nil, followersRefusal{fmt.Errorf("%w: %w", ErrRefused, err)}
+	}
+	return next, entry, nil
+}
+
+// step returns the list after the next step of a change.
+func (m Membership) step(c Change) (Membership, error) {
+	id, wanted := c.Member.ID, c.Member
+	is, listed := m.Member(id)
+	fails := func(err error, format string, a ...any) (Membership, error) {
+		return m, fmt.Errorf("%w: replica %d %s", err, id, fmt.Sprintf(format, a...))
+	}
+	moves := c.Kind == MoveMember && !is.samePlace(wanted)
+	switch {
+	case !slices.Contains([]ChangeKind{AddMember, RemoveMember, PromoteMember, DemoteMember, MoveMember}, c.Kind):
+		return m, fmt.Errorf("%w: %q is no kind of change: choose add, remove, promote, demote or move", ErrRefused, c.Kind)
+	case id < 1 || id > rdmaio.MaxNodes:
+		return fails(ErrRefused, "cannot be a member: ids are 1 to %d", rdmaio.MaxNodes)
+	case len(wanted.Details) > MaxDetails:
+		return fails(ErrRefused, "has %d bytes of details: at most %d", len(wanted.Details), MaxDetails)
+	case !listed && c.Kind == RemoveMember:
+		return fails(ErrUnchanged, "is not a member")
+	case !listed && c.Kind != AddMember:
+		return fails(ErrRefused, "is not a member: add it first")
+	case listed && c.Kind == AddMember && (!is.samePlace(wanted) || is.Details != wanted.Details):
+		return fails(ErrRefused, "is a member at other addresses (%s): move it, or choose another id", is.place())
+	case listed && c.Kind == AddMember:
+		return fails(ErrUnchanged, "is a member already")
+	case c.Kind == PromoteMember && !is.NonVoter:
+		return fails(ErrUnchanged, "votes already")
+	case c.Kind == DemoteMember && !is.toVote():
+		return fails(ErrUnchanged, "has no vote")
+	case c.Kind == MoveMember && !moves && is.Details == wanted.Details:
+		return fails(ErrUnchanged, "is at these addresses already")
+	}
+	next := m
+	next.Version, next.Index, next.Promoted = m.Version+1, 0, 0
+	next.Members = slices.DeleteFunc(slices.Clone(m.Members), func(m Member) bool { return m.ID == id })
+	switch {
+	case listed && !is.NonVoter && (moves || c.Kind == RemoveMember):
+		is.NonVoter = true
+	case c.Kind == RemoveMember:
+		return next, nil
+	case moves || c.Kind == AddMember:
+		is = wanted
+		is.NonVoter, is.Joining, is.Since = true, wanted.toVote(), next.Version
+	case c.Kind == MoveMember:
+		is.Details = wanted.Details
+	default:
+		is.NonVoter, is.Joining, is.Details = c.Kind == DemoteMember, false, cmp.Or(wanted.Details, is.Details)
+		if !is.NonVoter {
+			next.Promoted = id
+		}
+	}
+	next.Members = append(next.Members, is)
+	slices.SortFunc(next.Members, func(a, b Member) int { return a.ID - b.ID })
+	return next, nil
+}
+
+// checkAddresses refuses a list with which members could not reach each other.
+func (r *Replica) checkAddresses(list Membership) error {
+	if r.embedded || r.cfg.simulated != nil {
+		return nil
+	}
+	users := map[string]int{}
+	for _, m := range list.Members {
+		addresses := []string{strings.TrimPrefix(strings.TrimPrefix(m.State, "https://"), "http://"), m.Replication}
+		if r.cfg.Provider.Name == "shm" {
+			addresses = addresses[:1]
+		}
+		for _, address := range addresses {
+			host, port, err := net.SplitHostPort(address)
+			switch {
+			case err != nil || port == "" || port == "0":
+				return fmt.Errorf("the address %q of replica %d is not HOST:PORT", address, m.ID)
+			case r.cfg.Provider.Name != "shm" && m.Since > 0 && (host == "" || net.ParseIP(host).IsUnspecified()):
+				return fmt.Errorf("the address %s of replica %d names no host: give one at which the others reach it", address, m.ID)
+			case users[address] != 0:
+				return fmt.Errorf("the address %s is given to replica %d and to replica %d: choose another one", address, users[address], m.ID)
+			}
+			users[address] = m.ID
+		}
+	}
+	return nil
+}
+
+// promoteJoining gives a vote to the first member that waits for one and has caught up.
+func (r *Replica) promoteJoining() {
+	for _, m := range r.members.voting.Members {
+		if m.Joining && r.lead.current {
+			if err := r.StepChange(Change{Kind: PromoteMember, Member: Member{ID: m.ID}}); !errors.Is(err, ErrRefused) {
+				return
+			}
+		}
+	}
+}
+
+// Changes returns the changes from a list to other members, in an order that keeps the most voters:
+// what adds a voter comes first. Let each member that is added or moved get its vote before the
+// next change.
+func Changes(from Membership, to []Member) (all []Change) {
+	for id := 1; id <= rdmaio.MaxNodes; id++ {
+		is, listed := from.Member(id)
+		wanted, stays := Membership{Members: to}.Member(id)
+		add := func(kind ChangeKind) { all = append(all, Change{kind, wanted}) }
+		switch {
+		case !listed && !stays:
+		case !listed:
+			add(AddMember)
+		case !stays:
+			all = append(all, Change{RemoveMember, is})
+		case !is.samePlace(wanted):
+			add(MoveMember)
+		case wanted.toVote() && !is.toVote():
+			add(PromoteMember)
+		case is.toVote() && !wanted.toVote():
+			add(DemoteMember)
+		case is.Details != wanted.Details:
+			add(MoveMember)
+		}
+	}
+	order := []ChangeKind{AddMember, PromoteMember, MoveMember, DemoteMember, RemoveMember}
+	slices.SortStableFunc(all, func(a, b Change) int { return slices.Index(order, a.Kind) - slices.Index(order, b.Kind) })
+	return all
+}

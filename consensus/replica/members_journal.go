@@ -1,0 +1,70 @@
+package replica
+
+import (
+	"exchange/consensus/journal"
+	"exchange/consensus/replica/epoch"
+)
+
+// storeMembers writes the known list into the epoch file, and lets the member talk to its members.
+// The caller has the lock.
+func (s *storage) storeMembers(m *epoch.Member, list *Membership) error {
+	if s.file.Members == list {
+		return nil
+	}
+	s.file.Members = list
+	if err := s.file.write(s.options.Disk, s.dir); err != nil {
+		return err
+	}
+	var ids []int
+	for _, member := range list.Members {
+		ids = append(ids, member.ID)
+	}
+	m.SetPeers(ids)
+	return nil
+}
+
+// noteMembers is called for each entry that is appended.
+func (s *storage) noteMembers(r *journal.Record) {
+	if r.Payload[0]&kindMask != entryMembers {
+		return
+	}
+	list := new(Membership)
+	if err := list.pass(r.After.Index, r.Payload); err != nil {
+		s.r.Fail(err)
+	}
+	s.members.Store(list)
+}
+
+// findMembers reads which list the journal ends with, unless that is known. The loop does not run.
+// A journal that cannot be read fails when its state is loaded, before it is used.
+func (s *storage) findMembers() {
+	if known := s.members.Load(); s.lost || known != nil && known.Index <= s.at.Index {
+		return
+	}
+	var from journal.Snapshot
+	for _, snapshot := range s.journal.Snapshots() {
+		if snapshot.At.Index <= s.at.Index && s.has(snapshot.At) {
+			from = snapshot
+			break
+		}
+	}
+	list, err := DecodeMembers(from.Members)
+	if err == nil {
+		err = s.replay(from.At, s.at.Index, func(e journal.Record) error { return list.pass(e.After.Index, e.Payload) })
+	}
+	if s.members.Store(nil); err == nil {
+		s.members.Store(&list)
+	}
+}
+
+// tellMembers lets the member know who votes at the end of the journal.
+func (s *storage) tellMembers(m *epoch.Member) {
+	var list Membership
+	if known := s.members.Load(); known != nil {
+		list = *known
+	}
+	m.SetList(list.ofEpoch())
+	if list.Version > 0 && list.ofEpoch().Holds(s.file.Record.Begun) {
+		s.r.hear(list)
+	}
+}

@@ -1,0 +1,126 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"exchange/consensus"
+	"exchange/consensus/replica/epoch"
+	"exchange/rdmaio"
+)
+
+// loopMembers are the lists that only the loop uses.
+type loopMembers struct {
+	state     Membership  // at the applied position; the zero value: the members never changed
+	voting    Membership  // the node's
+	connected *Membership // the known list that provider, node and streams have
+	epoch     epoch.Epoch // that the replica runs in; the zero value without a journal
+}
+
+// applyEntry gives the entry before the applied position to the application.
+func (r *Replica) applyEntry(entry []byte) {
+	if payload, ok := ApplicationPayload(entry); ok {
+		r.app.Apply(payload)
+		return
+	}
+	if s, ok := r.app.(Skipper); ok {
+		s.Skip()
+	}
+	if err := r.members.state.pass(r.applied.Index, entry); err != nil {
+		r.Fail(err)
+	}
+	if planted("a change holds when it is applied") {
+		r.hear(r.members.state)
+		r.connectMembers(true)
+		r.setVoters(r.members.state)
+	}
+}
+
+// takeMembers makes a list that of the application's state, and returns it with its members.
+func (r *Replica) takeMembers(list Membership) Membership {
+	if r.storage != nil && !list.ofEpoch().Holds(r.members.epoch) {
+		list = Membership{} // that of a backup's cluster
+	}
+	if r.members.state = list; list.Version == 0 {
+		if list.Members = r.cfg.Members; r.cfg.Join != "" {
+			return list // those are not the founders
+		}
+	}
+	r.hear(list.in(r.members.epoch))
+	return list
+}
+
+// followMembers connects to the members of a new known list, and puts a decided change in force.
+func (r *Replica) followMembers() {
+	e, decided := r.node.DecidedChange()
+	if !decided {
+		r.connectMembers(false)
+		return
+	}
+	var list Membership
+	if err := list.pass(e.Index, e.Payload); err != nil {
+		r.Fail(err)
+		return
+	}
+	if r.hear(list.in(r.members.epoch)); r.connectMembers(true) {
+		r.setVoters(list)
+	}
+}
+
+func (r *Replica) setVoters(list Membership) {
+	r.members.voting = list
+	r.node.SetVoters(consensus.Voters{Seats: list.Seats(), Version: list.Version, Index: list.Index, Promoted: rdmaio.NodeID(list.Promoted)})
+	if g := &r.gate; g.journal != nil {
+		r.node.SetDiskCopies(g.policy.diskCopies(list.Seats()), r.applied.Index)
+	}
+	r.chooseReliance()
+}
+
+// connectMembers brings provider, node and streams in line with the known list. false: that has to
+// be tried again, or this replica is no member any more and stops.
+func (r *Replica) connectMembers(decided bool) bool {
+	known, was := r.known.list.Load(), r.members.connected
+	if known == was {
+		return true
+	}
+	if err := r.unlisted(*known); err != nil && !planted("a member that has left keeps running") {
+		// A host that was started before it is added has not joined yet, and waits.
+		if decided || was.Version > 0 || r.node.Role() != consensus.Learner {
+			r.Fail(err)
+		}
+		return false
+	}
+	stay := slices.DeleteFunc(known.ids(), func(id rdmaio.NodeID) bool {
+		before, _ := was.Member(int(id))
+		now, _ := known.Member(int(id))
+		return before.Since != now.Since
+	})
+	err := r.node.SetPeers(stay)
+	if err == nil {
+		err = r.tellProvider(*known)
+	}
+	if err == nil {
+		err = errors.Join(r.node.SetPeers(known.ids()), r.streams.setPeers(known.ids()))
+	}
+	if err == nil {
+		r.members.connected = known
+	} else if !errors.Is(err, rdmaio.ErrNotFenced) {
+		r.Fail(fmt.Errorf("replica %d cannot connect to the members: %w", r.cfg.ID, err))
+	}
+	return err == nil
+}
+
+func (r *Replica) tellProvider(list Membership) error {
+	d, ok := r.provider.(rdmaio.Directory)
+	for id := 1; ok && id <= rdmaio.MaxNodes; id++ {
+		if m, is := list.Member(id); !is {
+			d.RemovePeer(rdmaio.NodeID(id))
+		} else if id != r.cfg.ID {
+			if err := d.SetPeer(rdmaio.NodeID(id), m.Replication); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

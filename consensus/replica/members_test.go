@@ -1,0 +1,245 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"exchange/testnet"
+)
+
+// growing is a trio whose further hosts know only one member's address.
+type growing struct {
+	*trio
+	through int         // the member that new hosts ask
+	ids     map[int]int // of hosts that do not have their own number as id
+}
+
+func newGrowing(t *testing.T, provider, policy string) *growing {
+	if err := CanRun(provider); err != nil {
+		t.Skip(err)
+	}
+	g := &growing{through: 3, ids: map[int]int{}}
+	g.trio = newTrio(t, func(cfg *Config) {
+		if cfg.Durability, cfg.Provider.Name, cfg.SnapshotEntries = policy, provider, 8; policy == DurabilityNone {
+			cfg.Journal = ""
+		}
+		if provider == "shm" {
+			cfg.Dir = filepath.Join(g.dir, "shared")
+		}
+		if host := cfg.ID; host > 3 {
+			cfg.Members, cfg.Join = nil, g.members[g.through-1].State
+			if id := g.ids[host]; id != 0 {
+				cfg.ID = id
+			}
+		}
+	})
+	return g
+}
+
+func (g *growing) elsewhere(id int) Member {
+	return Member{ID: id, Replication: testnet.Address(g.t, "127.0.0.1"), State: testnet.Address(g.t, "127.0.0.1")}
+}
+
+// try makes a change at whichever replica leads.
+func (g *growing) try(kind ChangeKind, m Member) (err error) {
+	g.t.Helper()
+	again := false
+	g.wait("a leader", func() bool {
+		for _, s := range g.services {
+			if s != nil && s.Replica().Status().Current {
+				_, err = s.Replica().ChangeMembers(context.Background(), Change{kind, m})
+				if again && errors.Is(err, ErrUnchanged) {
+					err = nil
+				}
+				again = true
+				return !errors.Is(err, ErrNotLeader)
+			}
+		}
+		return false
+	})
+	return err
+}
+
+func (g *growing) must(kind ChangeKind, m Member) {
+	g.t.Helper()
+	if err := g.try(kind, m); err != nil {
+		g.t.Fatalf("%s %d: %v", kind, m.ID, err)
+	}
+}
+
+// voters waits until all hosts that run count these voters.
+func (g *growing) voters(want string) {
+	g.t.Helper()
+	g.wait("the voters "+want, func() bool {
+		return !slices.ContainsFunc(g.services[:], func(s *Service) bool {
+			if s == nil {
+				return false
+			}
+			list := s.Replica().Members()
+			return list.Seats().String() != want || s.Replica().Status().MembersVersion != list.Version
+		})
+	})
+	g.execute(10)
+	g.equal()
+}
+
+// leaves waits until a host ends by itself, because it is no member any more.
+func (g *growing) leaves(host int) {
+	g.t.Helper()
+	select {
+	case err := <-g.ended[host]:
+		if !errors.Is(err, ErrRemoved) {
+			g.t.Fatalf("host %d ends with %v", host, err)
+		}
+	case <-time.After(time.Minute):
+		g.t.Fatalf("host %d runs on", host)
+	}
+	_ = g.servers[host].Close()
+	g.services[host] = nil
+}
+
+func TestTheClusterGrowsAndShrinks(t *testing.T) {
+	for provider, policy := range map[string]string{"tcp": DurabilityDisk, "shm": DurabilityNone} {
+		t.Run(provider, func(t *testing.T) {
+			g := newGrowing(t, provider, policy)
+			g.start(1, 2, 3)
+			g.execute(20)
+			for id := 4; id <= 5; id++ {
+				g.must(AddMember, g.elsewhere(id))
+				g.start(id)
+			}
+			g.voters("1, 2, 3, 4, 5")
+			for _, p := range g.services[4].Replica().MemberProgress() {
+				if !p.Reachable || p.Applied == 0 || p.ID == 4 && p.Fetched == 0 {
+					t.Errorf("%+v", p)
+				}
+			}
+			g.stop(3) // it misses all that follows, and knows only members that have left
+			for id := 1; id <= 2; id++ {
+				g.must(RemoveMember, Member{ID: id})
+				g.leaves(id)
+			}
+			g.start(3)
+			g.voters("3, 4, 5")
+			g.start(1)
+			g.wait("a removed member says why it waits", func() bool {
+				return strings.Contains(g.services[1].Replica().Waits(), "replica 1 is not a member")
+			})
+			g.must(AddMember, g.members[0])
+			g.voters("1, 3, 4, 5")
+			if policy == DurabilityNone {
+				return
+			}
+			before := g.text(1)
+			for _, id := range []int{1, 3, 4, 5} {
+				g.stop(id)
+			}
+			g.start(1, 4, 5)
+			if g.voters("1, 3, 4, 5"); commandsIn(g.text(4)) < commandsIn(before)+10 {
+				t.Errorf("the state was %q, and is %q", before, g.text(4))
+			}
+		})
+	}
+}
+
+func commandsIn(state string) (n int) {
+	_, _ = fmt.Sscan(state, &n)
+	return n
+}
+
+// The old process of a moved voter still runs, and starts again later.
+func TestAVoterMoves(t *testing.T) {
+	g := newGrowing(t, "tcp", DurabilityMemory)
+	g.start(1, 2, 3)
+	moved := g.leader()
+	g.through, g.ids[4] = moved%3+1, moved
+	g.must(MoveMember, g.elsewhere(moved))
+	g.leaves(moved)
+	g.wait("the list is at the member that is asked", func() bool { return g.services[g.through].Replica().Members().Version == 2 })
+	g.start(4)
+	g.wait("the moved member votes", func() bool { return g.services[4].Replica().Status().Voter })
+	g.start(moved)
+	g.wait("the old process says why it waits", func() bool {
+		return strings.Contains(g.services[moved].Replica().Waits(), "member move")
+	})
+	g.stop(moved)
+	g.stop(g.through)
+	g.must(MoveMember, Member{ID: moved, Replication: g.listed(moved).Replication, State: g.listed(moved).State, Details: "other ports"})
+	if m := g.listed(moved); m.NonVoter {
+		t.Errorf("other details have cost the vote: %+v", m)
+	}
+}
+
+func (g *growing) listed(id int) Member {
+	m, _ := g.services[4].Replica().Members().Member(id)
+	return m
+}
+
+func TestChangesAreRefusedWithTheReason(t *testing.T) {
+	g := newGrowing(t, "tcp", DurabilityNone)
+	g.start(1, 2, 3)
+	leader := g.leader()
+	down, up := leader%3+1, (leader+1)%3+1
+	g.must(AddMember, g.elsewhere(4))
+	if err := g.services[up].Replica().CheckChange(Change{RemoveMember, Member{ID: 4}}); err != ErrNotLeader {
+		t.Errorf("a follower: %v", err)
+	}
+	g.stop(down)
+	g.wait("the leader misses a voter", func() (missed bool) {
+		r := g.services[leader].Replica()
+		r.Do(func() { missed = len(r.Node().Status().Confirmed) == 1 })
+		return missed
+	})
+	taken := g.elsewhere(5)
+	taken.State = g.members[0].State
+	for _, c := range []struct {
+		Change
+		is   error
+		says string
+	}{
+		{Change{RemoveMember, Member{ID: up}}, ErrRefused, "would lose its quorum"},
+		{Change{DemoteMember, Member{ID: leader}}, ErrRefused, "would lose its quorum"},
+		{Change{MoveMember, g.elsewhere(up)}, ErrRefused, "would lose its quorum"},
+		{Change{PromoteMember, Member{ID: 4}}, ErrRefused, "replica 4 is not reachable"},
+		{Change{PromoteMember, Member{ID: 9}}, ErrRefused, "is not a member"},
+		{Change{AddMember, g.elsewhere(2)}, ErrRefused, "is a member at other addresses"},
+		{Change{AddMember, g.elsewhere(17)}, ErrRefused, "ids are 1 to 16"},
+		{Change{AddMember, taken}, ErrRefused, "is given to replica 1 and to replica 5"},
+		{Change{AddMember, Member{ID: 5, State: "host", Replication: "host:1"}}, ErrRefused, "is not HOST:PORT"},
+		{Change{AddMember, Member{ID: 5, State: "0.0.0.0:1", Replication: "host:1"}}, ErrRefused, "names no host"},
+		{Change{"evict", Member{ID: 1}}, ErrRefused, "no kind of change"},
+		{Change{RemoveMember, Member{ID: 9}}, ErrUnchanged, "is not a member"},
+		{Change{PromoteMember, Member{ID: up}}, ErrUnchanged, "votes already"},
+	} {
+		if err := g.services[leader].Replica().CheckChange(c.Change); !errors.Is(err, c.is) || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%s %d: %v, want %q", c.Kind, c.Member.ID, err, c.says)
+		}
+	}
+	g.must(RemoveMember, Member{ID: down})
+	g.must(DemoteMember, Member{ID: up})
+	if err := g.try(RemoveMember, Member{ID: leader}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "no voter would be left") {
+		t.Errorf("the last voter: %v", err)
+	}
+	if _, err := g.services[leader].Replica().Answer("/v1/state/entries?after=0"); err == nil || !strings.Contains(err.Error(), "upgrade it") {
+		t.Errorf("an earlier program asks for entries: %v", err)
+	}
+	g.must(PromoteMember, Member{ID: up})
+	g.execute(3)
+}
+
+func TestChangesKeepTheMostVoters(t *testing.T) {
+	from := Membership{Members: []Member{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4, NonVoter: true}, {ID: 6, NonVoter: true, Joining: true}}}
+	var got []string
+	for _, c := range Changes(from, []Member{{ID: 2, NonVoter: true}, {ID: 3, State: "new"}, {ID: 4}, {ID: 5}, {ID: 6}}) {
+		got = append(got, string(c.Kind)+" "+string(rune('0'+c.Member.ID)))
+	}
+	if want := []string{"add 5", "promote 4", "move 3", "demote 2", "remove 1"}; !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}
