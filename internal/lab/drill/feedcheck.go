@@ -24,8 +24,9 @@ type feedCheck struct {
 	gaps           int // numbers passed over by a SoupBinTCP stream
 	sessions       map[string]struct{}
 	lineMessages   int
-	reached        []uint64 // by stream: its last number
-	record         record   // the first stream's messages
+	reached        []uint64     // by stream: its last number
+	record         record       // the first stream's messages
+	auctions       *auctionFeed // nil: the drill has none
 	findings
 }
 
@@ -127,7 +128,7 @@ func (f *feedCheck) take(e *soupbin.ClientEvent, stream int) {
 		}
 		f.reached[stream] = e.Number
 		f.see(e.Number, e.Message, "a SoupBinTCP stream")
-		if stream == 0 {
+		if stream == 0 && !f.auctions.take(e.Message) {
 			f.record.add(e.Message)
 		}
 	}

@@ -199,12 +199,12 @@ func (r *referenceRun) admin(command string, settings ...string) error {
 }
 
 // perform asks the leader until it succeeds, or the patience is over.
-func (r *referenceRun) perform(command string, request url.Values) (answer admin.Answer, err error) {
+func (o operator) perform(command string, request url.Values) (answer admin.Answer, err error) {
 	for {
-		if answer, err = cluster.Perform(r.cluster.HTTP(), admin.At("/v1/"+command), request); err == nil {
+		if answer, err = cluster.Perform(o.cluster.HTTP(), admin.At("/v1/"+command), request); err == nil {
 			return answer, nil
 		}
-		if pause(r.ctx, 50*time.Millisecond); r.ctx.Err() != nil {
+		if pause(o.ctx, 50*time.Millisecond); o.ctx.Err() != nil {
 			return nil, fmt.Errorf("admin %s: %w", command, err)
 		}
 	}

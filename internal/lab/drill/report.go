@@ -108,6 +108,11 @@ type Report struct {
 	Seed       uint64      `json:"seed,omitempty"`
 	Objectives []Objective `json:"objectives,omitempty"`
 
+	// Auctions were checked. In KilledInAuction of them the leader died between the first fill and
+	// the last.
+	Auctions        int `json:"auctions,omitzero"`
+	KilledInAuction int `json:"killed_in_auction,omitzero"`
+
 	// Mistakes are those of an operator that were made and corrected.
 	Mistakes []Mistake `json:"mistakes,omitempty"`
 

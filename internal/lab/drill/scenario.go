@@ -82,7 +82,7 @@ func (s *Scenario) Durability() string {
 
 // Scenarios are all there are.
 var Scenarios = slices.Concat(leaderScenarios, mistakenScenarios, processScenarios, diskScenarios, operatorScenarios, referenceScenarios,
-	crowdScenarios, partitionScenarios, upgradeScenarios)
+	auctionScenarios, crowdScenarios, partitionScenarios, upgradeScenarios)
 
 // NeedsNetwork tells whether the drill has to run InOwnNetwork, with provider tcp.
 func (s Scenario) NeedsNetwork() bool { return s.network }

@@ -141,6 +141,7 @@ type scene struct {
 	network   *network // nil: the replicas have this process's
 	storm     *storm
 	reference *referenceRun // the last one
+	auction   *auctionRun   // likewise
 	// receivers are those that follow, joiners those that will, halfway through the runs.
 	receivers, joiners []*receiver
 	following          context.Context
@@ -326,6 +327,9 @@ func (s *scene) followFeeds(ctx context.Context, after uint64) {
 	file := s.cluster.Describe()
 	feeds := file.Addresses(cluster.Replica.ITCHAddress)
 	s.feed = &feedCheck{after: after, reached: slices.Repeat([]uint64{after}, len(feeds)), sessions: map[string]struct{}{}}
+	if s.scenario.Name == auctionScenario {
+		s.feed.auctions = new(auctionFeed)
+	}
 	for i := range feeds {
 		s.work.Go(func() { s.feed.follow(ctx, new(soupbin.MakeClient(soupbin.Session{}, after+1)), i, i, feeds) })
 	}

@@ -48,7 +48,7 @@ func (s *scene) judge() {
 	}
 	if s.o.Running == nil {
 		rules := s.feed.record.replay(r.operations, r.fills)
-		r.Replayed, r.RuleFaults = rules.messages, rules.count
+		r.Replayed, r.RuleFaults = rules.messages, r.RuleFaults+rules.count
 		for _, f := range rules.faults {
 			fault("%s", f)
 		}

@@ -32,6 +32,9 @@ func (r *Report) Print(w io.Writer) {
 	t.timeline(r.Event(), r.timeline())
 	t.line("")
 	t.line("%d orders acknowledged, %d rejected", r.Acknowledged, r.Rejected)
+	if r.Auctions > 0 {
+		t.line("%d auctions checked; in %d the leader died between the fills", r.Auctions, r.KilledInAuction)
+	}
 	for _, why := range slices.Sorted(maps.Keys(r.RejectedFor))[:min(3, len(r.RejectedFor))] {
 		t.line("  rejected: %s: %d", why, r.RejectedFor[why])
 	}
