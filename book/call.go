@@ -9,7 +9,7 @@ import (
 // their own. So are on-close orders until the closing call begins. Held orders are not shown.
 
 // forAuction tells whether orders of a time in force trade only in an auction.
-func forAuction(tif TimeInForce) bool { return tif == OnOpen || tif == OnClose }
+func forAuction(tif TimeInForce) bool { return tif >= OnOpen && tif <= OnReopen }
 
 // bindsToAuction is forAuction for a time in force that a request names, which may be any.
 func (m *Market) bindsToAuction(tif TimeInForce) bool {
@@ -18,7 +18,7 @@ func (m *Market) bindsToAuction(tif TimeInForce) bool {
 
 // knowsTIF tells whether the rules in force have a time in force.
 func (m *Market) knowsTIF(tif TimeInForce) bool {
-	return tif < timesInForce || tif <= OnClose && m.day.behaviour >= VenueBehaviour
+	return tif < timesInForce || tif <= OnReopen && m.day.behaviour >= VenueBehaviour
 }
 
 // collects tells whether an order that comes in now waits for an auction.
@@ -35,6 +35,8 @@ func (m *Market) phaseFault(instrument uint16, tif TimeInForce, conditions Condi
 		return InstrumentClosed
 	case tif == OnOpen && v.phase != PhaseOpeningCall:
 		return OpeningCallOnly
+	case tif == OnReopen && v.phase < PhaseIntradayCall:
+		return IntradayCallOnly
 	case v.phase.IsCall() && (!livesOn(tif) || minimum != 0 || conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
 		return NotInCall
 	}

@@ -59,6 +59,8 @@ const (
 	// auction. They are limit, market or market-to-limit orders. From VenueBehaviour on.
 	OnOpen  TimeInForce = 5
 	OnClose TimeInForce = 6
+	// OnReopen is OnOpen for an intraday call or a volatility call.
+	OnReopen TimeInForce = 7
 )
 
 // Conditions of an order, as bits.

@@ -236,6 +236,8 @@ const (
 	FundsGone
 	TradeBeforeFunds
 	CurrenciesFixed
+	// Why an OnReopen order is refused.
+	IntradayCallOnly
 	reasons
 )
 

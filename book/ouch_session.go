@@ -282,7 +282,8 @@ func (m *Market) replaceNumbered(s *session.State) {
 	switch {
 	case why == NoReason:
 	case why == MarketClosed || why == InstrumentHalted || why == NotAuthorized,
-		why == InstrumentClosed || why == NotInCall || why == OpeningCallOnly || why == AuctionUnderWay || why.IsLimit(),
+		why == InstrumentClosed || why == NotInCall || why == OpeningCallOnly || why == IntradayCallOnly,
+		why == AuctionUnderWay || why.IsLimit(),
 		specified && (why == BookFull || why == ClientIDsFull || why == ShareOfIDsFull):
 		m.refuseNumber(s, why)
 	default:

@@ -49,6 +49,7 @@ var reasonTexts = [reasons]string{
 	InstrumentClosed:      "instrument is closed",
 	NotInCall:             "order type is not accepted during a call",
 	OpeningCallOnly:       "on-open orders are accepted in the opening call only",
+	IntradayCallOnly:      "halt cross orders are accepted in an intraday or volatility call only",
 	AuctionUnderWay:       "auction is being executed, try again",
 	CallBegan:             "a call auction has begun",
 	AuctionEnded:          "not filled in the auction",

@@ -265,8 +265,8 @@ func (e *Event) setAmends(t *trades.Trade) {
 	}
 }
 
-// KnowsOrder is false for the cancel or correction of a trade whose order has ended and is no longer
-// kept. The event then has the order's ids and side, and none of its terms.
+// KnowsOrder is false for the cancel or correction of a trade whose order has ended and is no
+// longer kept. The event then has the order's ids and side, and none of its terms.
 func (e *Event) KnowsOrder() bool {
 	return e.Price != 0 || e.Type != Limit || e.Kind != TradeCancelled && (e.Kind != Filled || e.Code != Correction)
 }

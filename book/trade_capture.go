@@ -12,7 +12,7 @@ import (
 //  1. CaptureBegins consumes the client's request. The market adds how long the log is, and gives
 //     the request back in an event without a number.
 //  2. The gateway counts the selected trades, and answers with CaptureAnswers.
-//  3. It sends them with CaptureReports, a few at a time. CaptureAdvances notes what it passed over.
+//  3. It sends them with CaptureReports, a few at a time. CaptureAdvances notes what it skipped.
 //  4. The market keeps how far each request has come. A later Logon, at any gateway, gets the
 //     requests back as in step 1, so no report is left out or sent twice.
 //
@@ -131,6 +131,7 @@ func (m *Market) captureTrades() {
 		m.send(e, c.Session)
 	} else if m.out = m.out[:len(m.out)-1]; c.Code == CaptureBegins {
 		r.Day, r.Next, r.End, r.Total = m.tradeDay(), FirstPosition, FirstPosition+2*m.loggedTrades(), -1
+		r.From = max(r.From, m.day.began)
 		m.giveBack(&r)
 	}
 	m.keepRequest(c.Session, r)

@@ -26,6 +26,7 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 		instrument = Instrument{Tick: 1, Lot: 1, Symbol: MakeSymbol("")}
 	}
 	shares := func(lots int64) uint32 { return uint32(lots * instrument.Lot) }
+	id := &e.ClientID
 	switch e.Kind {
 	case book.SystemEventOccurred:
 		r.Type, r.Event = SystemEvent, e.Code
@@ -47,7 +48,13 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 	case book.Filled:
 		r.Type, r.UserRefNum = Executed, e.ClientID.Number()
 		r.Quantity, r.Price, r.Match = shares(e.LastQty), uint64(e.LastPrice*instrument.Tick), e.Match
-		r.Liquidity = liquidity(e)
+		r.Liquidity = cmp.Or(e.Code, liquidity(e)) // the book's codes are OUCH's letters
+	case book.TradeCancelled:
+		r.Type, r.UserRefNum, r.Match, r.Reason = BrokenTrade, e.ClientID.Number(), e.Match, BrokenErroneous
+		copy(r.ClOrdID[:], e.ClientID[carriedClOrdID:])
+	case book.CancelRejected: // of a Cancel or Modify, which has no number of its own
+		id = &e.OrigID
+		r.Type, r.UserRefNum = CancelReject, id.Number()
 	case book.Cancelled:
 		if was := e.OrigID.Number(); was != 0 && was != e.ClientID.Number() { // a Replace has left nothing open
 			r.order(e, &instrument)
@@ -75,7 +82,7 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 	default:
 		r.Type, r.UserRefNum = CancelReject, e.ClientID.Number()
 	}
-	if channel := e.ClientID.Channel(); channel != 0 {
+	if channel := id.Channel(); channel != 0 {
 		r.Tags.Set(TagUserRefIdx, uint64(channel))
 	}
 }
@@ -120,7 +127,7 @@ func (r *Report) sessionMessage(e *book.Event, symbol Symbol) {
 // order is an Accepted or a Replaced.
 func (r *Report) order(e *book.Event, instrument *Instrument) {
 	r.carried(&e.ClientID)
-	r.Type, r.Sweep, r.Cross, r.State = Accepted, 'N', CrossNone, StateLive
+	r.Type, r.Sweep, r.Cross, r.State = Accepted, 'N', cross(e.TIF), StateLive
 	r.Symbol, r.OrderRef = instrument.Symbol, e.Ref
 	r.Quantity, r.Price = uint32(e.Qty*instrument.Lot), uint64(e.Price*instrument.Tick)
 	if e.Type == book.MarketOrder {

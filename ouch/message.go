@@ -87,7 +87,13 @@ const (
 	CapacityRiskless  = 'R'
 	CapacityOther     = 'O'
 
-	CrossNone = 'N'
+	CrossNone    = 'N'
+	CrossOpening = 'O'
+	CrossClosing = 'C'
+	CrossHalt    = 'H'
+
+	// BrokenErroneous is the reason of a BrokenTrade.
+	BrokenErroneous = 'E'
 
 	StateLive = 'L'
 	StateDead = 'D'
@@ -109,6 +115,7 @@ const (
 	RejectDisplay         RejectReason = 0x03
 	RejectMaxFloor        RejectReason = 0x04
 	RejectPegType         RejectReason = 0x05
+	RejectCollar          RejectReason = 0x06
 	RejectHalted          RejectReason = 0x07
 	RejectSweep           RejectReason = 0x08
 	RejectSide            RejectReason = 0x09
@@ -124,6 +131,9 @@ const (
 	RejectSymbol          RejectReason = 0x17
 	RejectRetail          RejectReason = 0x1A
 	RejectPrice           RejectReason = 0x1D
+	RejectMaxQuantity     RejectReason = 0x1E
+	RejectMaxValue        RejectReason = 0x1F
+	RejectExposure        RejectReason = 0x20
 	RejectTooManyMessages RejectReason = 0x29
 )
 
@@ -131,13 +141,15 @@ var rejectTexts = map[RejectReason]string{
 	RejectClosed: "market is closed", RejectDisplay: "display not supported",
 	RejectMaxFloor: "displayed quantity cannot be", RejectHalted: "instrument is halted",
 	RejectSweep: "intermarket sweep not allowed", RejectSide: "unknown side",
-	RejectProcessing: "capacity reached, try again later", RejectNotAuthorized: "order entry is disabled",
+	RejectProcessing: "capacity reached or auction under way, try again later", RejectNotAuthorized: "order entry is disabled",
 	RejectMinQuantity: "minimum quantity cannot be", RejectOther: "not supported",
 	RejectPegging: "pegging not supported", RejectCrossed: "post only, but would trade",
-	RejectQuantity: "quantity cannot be", RejectCross: "crosses are not supported",
+	RejectQuantity: "quantity cannot be", RejectCross: "not accepted in this phase or cross",
 	RejectRouting: "routing not supported", RejectSymbol: "unknown symbol",
 	RejectPrice: "price cannot be", RejectTooManyMessages: "too many messages in a second",
 	RejectPegType: "unknown type of peg", RejectRetail: "retail orders are not supported",
+	RejectCollar: "price is outside the collar", RejectMaxQuantity: "quantity is above the instrument's limit",
+	RejectMaxValue: "value is above the instrument's limit", RejectExposure: "participant would exceed a limit",
 }
 
 func (r RejectReason) String() string {
@@ -159,6 +171,7 @@ const (
 	CanceledSelfMatch    CancelReason = 'Q'
 	CanceledBySystem     CancelReason = 'Z'
 	CanceledHalted       CancelReason = 'H'
+	CanceledCollar       CancelReason = 'K'
 	CanceledClosed       CancelReason = 'E'
 	// CanceledPostOnlyContra: a post-only order would meet an order of the other side. Older
 	// servers send CanceledPostOnly for that.
@@ -171,6 +184,9 @@ const (
 	AddedLiquidity       = 'A'
 	AddedHiddenLiquidity = 'J'
 	RemovedLiquidity     = 'R'
+	// CorrectedTrade marks the execution that replaces a broken one. It takes nothing off the open
+	// shares. An execution in an auction has the letter of its cross.
+	CorrectedTrade = 'G'
 )
 
 // fields takes values off a message whose length was checked.

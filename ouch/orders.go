@@ -68,6 +68,22 @@ func fault(c *book.Command, why book.Reason, code RejectReason) {
 	}
 }
 
+// crosses has the time in force of each Cross Type: such an order ends with its auction.
+var crosses = [256]book.TimeInForce{CrossOpening: book.OnOpen, CrossClosing: book.OnClose, CrossHalt: book.OnReopen}
+
+// cross is the Cross Type of a time in force.
+func cross(tif book.TimeInForce) byte {
+	switch tif {
+	case book.OnOpen:
+		return CrossOpening
+	case book.OnClose:
+		return CrossClosing
+	case book.OnReopen:
+		return CrossHalt
+	}
+	return CrossNone
+}
+
 func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	instrument, known := a.dir.Instrument(r.Symbol)
 	if !known {
@@ -94,10 +110,14 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	default:
 		fault(c, book.UnsupportedOrder, RejectOther)
 	}
-	if r.Cross != CrossNone {
+	tif := crosses[r.Cross]
+	if r.Cross != CrossNone && (tif == 0 || r.TimeInForce == TIFTillTime) {
 		fault(c, book.UnsupportedOrder, RejectCross)
 	}
 	expire := timeInForce(now, c, r)
+	if tif != 0 {
+		c.TIF = tif
+	}
 	a.conditions(c, r, &instrument)
 	if c.Display != 0 && (c.Display > c.Qty || c.Display*book.MaxIcebergParts < c.Qty) {
 		fault(c, book.UnsupportedOrder, RejectMaxFloor)

@@ -25,6 +25,19 @@ type pending struct {
 	max      int
 	orders   map[orderKey]*ClientOrder
 	queries  [channels]bool // asked for the next number of
+	// executions is a ring of those that left their orders open: a BrokenTrade tells no quantity.
+	executions []execution
+	executed   int
+}
+
+// keptExecutions bounds that ring. The break of an older one leaves an order's Quantity and
+// Executed too high, and its open shares right.
+const keptExecutions = 1 << 14
+
+type execution struct {
+	order    *ClientOrder
+	match    uint64
+	quantity uint32
 }
 
 // channels is how many values UserRefIdx has.
@@ -110,9 +123,17 @@ func (p *pending) take(r *Report) {
 		p.queries[key.channel] = false
 	case Executed:
 		if o := p.orders[key]; o != nil {
-			o.Executed += r.Quantity
-			p.lowered(o)
+			p.execute(o, r)
 		}
+	case BrokenTrade:
+		p.takeBack(p.orders[key], r.Match)
+	case CancelReject:
+		first := true
+		p.settle(func(q *Request) bool {
+			refused := first && (q.Type == CancelOrder || q.Type == ModifyOrder) && q.key() == key
+			first = first && !refused
+			return refused
+		})
 	case Canceled, AIQCanceled:
 		if o := p.orders[key]; o != nil {
 			o.Quantity -= min(o.Quantity, r.Quantity)
@@ -127,6 +148,30 @@ func (p *pending) take(r *Report) {
 			p.settle(func(q *Request) bool {
 				return asked(q) && q.Quantity == o.Quantity
 			})
+			p.lowered(o)
+		}
+	}
+}
+
+func (p *pending) execute(o *ClientOrder, r *Report) {
+	if o.Executed += r.Quantity; r.Liquidity == CorrectedTrade {
+		o.Quantity += r.Quantity
+	}
+	if p.lowered(o); o.Open() == 0 {
+		return
+	}
+	if len(p.executions) < keptExecutions {
+		p.executions = append(p.executions, execution{})
+	}
+	p.executions[p.executed%keptExecutions] = execution{o, r.Match, r.Quantity}
+	p.executed++
+}
+
+// takeBack undoes an execution of an order, which may be nil. No shares open again.
+func (p *pending) takeBack(o *ClientOrder, match uint64) {
+	for i, e := range p.executions {
+		if o != nil && e.order == o && e.match == match {
+			o.Quantity, o.Executed, p.executions[i] = o.Quantity-e.quantity, o.Executed-e.quantity, execution{}
 			p.lowered(o)
 		}
 	}

@@ -15,11 +15,29 @@ func rejectReason(e *book.Event) RejectReason {
 		return RejectPrice
 	case book.QuantityOutOfRange, book.QuantityOffLot:
 		return RejectQuantity
-	case book.MarketClosed:
+	case book.MarketClosed, book.InstrumentClosed:
 		return RejectClosed
+	case book.NotInCall, book.OpeningCallOnly, book.IntradayCallOnly:
+		return RejectCross
+	case book.UnsupportedOrder:
+		if cross(e.TIF) != CrossNone {
+			return RejectCross
+		}
+	case book.OutsideCollar:
+		return RejectCollar
+	case book.AboveMaxQty:
+		return RejectMaxQuantity
+	case book.AboveMaxValue:
+		return RejectMaxValue
+	case book.AboveMaxOpenOrders, book.AboveMaxOpenValue, book.AboveMaxDayValue, book.AboveMaxPosition,
+		book.InsufficientFunds, book.FundsNeedLimit:
+		return RejectExposure
+	case book.AboveMaxOrderRate:
+		return RejectTooManyMessages
 	case book.InstrumentHalted:
 		return RejectHalted
-	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull, book.TooManyMassCancels:
+	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull, book.TooManyMassCancels,
+		book.AuctionUnderWay:
 		return RejectProcessing
 	case book.NotAuthorized, book.ParticipantBlocked:
 		return RejectNotAuthorized
@@ -36,8 +54,11 @@ func cancelReason(r book.Reason) CancelReason {
 	switch r {
 	case book.NoReason, book.UserRequest:
 		return CanceledByUser
-	case book.ImmediateOrCancelRest, book.NotFillable, book.MinimumNotMet, book.NoLiquidity, book.BudgetNotMet:
+	case book.ImmediateOrCancelRest, book.NotFillable, book.MinimumNotMet, book.NoLiquidity, book.BudgetNotMet,
+		book.AuctionEnded:
 		return CanceledImmediate
+	case book.OutsideCollar:
+		return CanceledCollar
 	case book.Expired, book.ExpireTimePast:
 		return CanceledTimeout
 	case book.NotAuthorized, book.CancelledByExchange, book.InstrumentRemoved, book.ParticipantRemoved,
@@ -45,7 +66,7 @@ func cancelReason(r book.Reason) CancelReason {
 		return CanceledBySupervisor
 	case book.SelfTradePrevented:
 		return CanceledSelfMatch
-	case book.InstrumentHalted:
+	case book.InstrumentHalted, book.CallBegan:
 		return CanceledHalted
 	case book.DayEnded, book.MarketClosed:
 		return CanceledClosed

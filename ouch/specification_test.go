@@ -3,10 +3,12 @@ package ouch
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -27,6 +29,8 @@ import (
 //	hangup A                       the client closes its socket in order
 //	wait N, tick N                 seconds pass for the market, or for the connections
 //	halt, close, new-day keep|reset
+//	phase opening|continuous|intraday|closing|closed       of ABC
+//	limits JSON, exposure JSON, cancel-trade JSON          records for ABC, for the firm, for a trade
 //	parse < B ref=1                only the codec reads and writes the message
 //
 // A packet that no line expects fails the story. An underscore is a space.
@@ -159,6 +163,16 @@ func (s *wireStory) direct(words []string) {
 		}
 	case "halt":
 		v.decide(book.Command{Kind: book.TradingAction, Instrument: 1, Code: 'H'})
+	case "phase":
+		phase := slices.Index([]string{"continuous", "closed", "opening", "closing", "intraday"}, words[1])
+		v.decide(book.Command{Kind: book.SetPhase, Instrument: 1, Code: byte(phase)})
+	case "limits", "exposure", "cancel-trade":
+		r := map[string]book.Record{"limits": &book.InstrumentRules{Name: "ABC"}, "exposure": &book.ParticipantRules{Name: "FIRM"},
+			"cancel-trade": &book.TradeCancel{}}[words[0]]
+		if err := json.Unmarshal([]byte(words[1]), r); err != nil {
+			s.fail("%v", err)
+		}
+		v.record(r)
 	case "close":
 		v.decide(book.Command{Kind: book.SystemEvent, Code: 'M'})
 	case "new-day":

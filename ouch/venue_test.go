@@ -68,6 +68,9 @@ func (v *venue) decide(c book.Command) {
 				v.reports[i][e.Session] = nil
 			}
 			if e.OutSeq != 0 {
+				if reportOfKind[e.Kind] == 0 {
+					v.t.Fatalf("an event %v has a number, and no report", e.Kind)
+				}
 				if have := len(v.reports[i][e.Session]); e.OutSeq != uint64(have+1) {
 					v.t.Fatalf("message %d of session %d follows %d", e.OutSeq, e.Session, have)
 				}
@@ -79,6 +82,16 @@ func (v *venue) decide(c book.Command) {
 	}
 	if v.markets[0].StreamHash() != v.markets[1].StreamHash() {
 		v.t.Fatal("the replicas differ")
+	}
+}
+
+func (v *venue) record(r book.Record) {
+	parts, err := v.markets[0].AppendRecord(nil, r, 0)
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	for _, part := range parts {
+		v.decide(part)
 	}
 }
 

@@ -109,7 +109,7 @@ var (
 	}
 	TimeInForceNames = map[book.TimeInForce]string{
 		book.Day: "day", book.ImmediateOrCancel: "ioc", book.FillOrKill: "fok", book.GoodTillCancel: "gtc",
-		book.GoodTillDate: "gtd", book.OnOpen: "on-open", book.OnClose: "on-close",
+		book.GoodTillDate: "gtd", book.OnOpen: "on-open", book.OnClose: "on-close", book.OnReopen: "on-reopen",
 	}
 	// conditionNames are in the order of the bits of book.Conditions.
 	conditionNames = [...]string{"post-only", "post-only-slide", "all-or-none", "hidden"}

@@ -156,7 +156,7 @@ func (e *event) ids() string {
 
 var timeInForceWords = map[string]string{
 	"day": "for the day", "ioc": "immediate or cancel", "fok": "fill or kill", "gtc": "good till cancelled",
-	"gtd": "good till a date", "on-open": "on open", "on-close": "on close",
+	"gtd": "good till a date", "on-open": "on open", "on-close": "on close", "on-reopen": "on reopen",
 }
 
 // termsText is like "buy 500 ABC at 20.05, limit, for the day". A rejected order may lack any part.
