@@ -98,7 +98,9 @@ func (o *outbox) file(events []book.Event) {
 			}
 		}
 		if e.OutSeq != 0 {
-			o.reports.Append(e)
+			if o.reports.Append(e); e.Kind == book.TradeLogged {
+				continue // subscriptions read it with their timers
+			}
 			o.touch(e.Session)
 		}
 		if e.FeedSeq != 0 {

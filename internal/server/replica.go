@@ -347,13 +347,14 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	}
 	if c.Kind == book.RaiseBehaviour {
 		r.outbox.figures.followRules(r.market)
+		r.entry.Directory().DescribedBy(r.market)
 	}
 	if c.Kind == book.RecordPart || c.Kind == book.AddSession {
 		r.followLogonChanges(events)
 	}
 	r.entry.NoteTrades(events)
 	r.web.Applied(r.market, c, events)
-	r.outbox.take(events)
+	r.outbox.take(r.market.WithTradeLog(events))
 	r.hashes.store(r.market.Index(), r.market.StreamHash())
 	r.lastTime = max(r.lastTime, c.Time)
 	if c.Kind == book.Tick {

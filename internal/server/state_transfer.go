@@ -62,7 +62,7 @@ type stateCopy struct {
 type since struct {
 	session string // of the feed, empty: the configured one
 	feed    uint64
-	reports []reports.LastReport // by session
+	reports []reports.LastReport // by reports.Place
 }
 
 // String is since as a replica asks with it: the feed's next number, with the id of its session if
@@ -72,9 +72,9 @@ func (s *since) String() string {
 	if s.session != "" {
 		b = fmt.Appendf(b, "@%s", s.session)
 	}
-	for session, l := range s.reports {
+	for place, l := range s.reports {
 		if l.Number > 0 {
-			b = fmt.Appendf(b, "-%d.%d.%d", session, l.Number, l.Command)
+			b = fmt.Appendf(b, "-%d.%d.%d", reports.SessionAt(place), l.Number, l.Command)
 		}
 	}
 	return string(b)
@@ -88,13 +88,14 @@ func parseSince(has string) (s since) {
 	for _, part := range bytes.Split(sessions, []byte("-")) {
 		var session, number, command uint64
 		if n, _ := fmt.Sscanf(string(part), "%d.%d.%d", &session, &number, &command); n != 3 ||
-			session >= reports.MaxSessions {
+			session >= reports.MaxSessions && session != uint64(book.TradeLog) {
 			continue
 		}
-		for len(s.reports) <= int(session) {
+		place := reports.Place(uint16(session))
+		for len(s.reports) <= place {
 			s.reports = append(s.reports, reports.LastReport{})
 		}
-		s.reports[session] = reports.LastReport{Number: number, Command: command}
+		s.reports[place] = reports.LastReport{Number: number, Command: command}
 	}
 	return s
 }
@@ -255,7 +256,7 @@ func (r *Replica) Stage() replica.Staged {
 		if c.Kind == book.RecordPart && slices.ContainsFunc(events, changesOperator) {
 			r.operators.follow(s.market)
 		}
-		s.outbox.take(events)
+		s.outbox.take(s.market.WithTradeLog(events))
 	}
 	s.outbox.session, s.outbox.history, s.outbox.feed = r.outbox.session, r.outbox.history, r.outbox.feed.Clone()
 	if r.standIn == nil && r.market.Index() == 0 {

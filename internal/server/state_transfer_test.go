@@ -265,7 +265,7 @@ func TestSourceThatIsBehind(t *testing.T) {
 
 // What a replica says that it has, its source understands.
 func TestSince(t *testing.T) {
-	has := since{feed: 17, reports: []reports.LastReport{{}, {Number: 5, Command: 40}, {}, {Number: 1 << 40, Command: 1 << 50}}}
+	has := since{feed: 17, reports: []reports.LastReport{{Number: 9, Command: 41}, {}, {Number: 5, Command: 40}, {}, {Number: 1 << 40, Command: 1 << 50}}}
 	if got := parseSince(has.String()); got.String() != has.String() || got.feed != 17 || got.newest() != 1<<50 {
 		t.Errorf("%s was read as %s", has.String(), got.String())
 	}

@@ -19,9 +19,9 @@ func (s *Store) UseArchive(a *archive.Archive) { s.archive = a }
 
 // Sources lists the sessions that have filled a quarter of their memory. Others need no disk.
 func (s *Store) Sources() (all []archive.Source) {
-	for number, r := range *s.sessions.Load() {
+	for place, r := range *s.sessions.Load() {
 		if d, last := r.now(); last >= uint64(s.keep*chunkLen/4) {
-			all = append(all, source{uint16(number), r, d.generation})
+			all = append(all, source{SessionAt(place), r, d.generation})
 		}
 	}
 	return all
@@ -29,9 +29,9 @@ func (s *Store) Sources() (all []archive.Source) {
 
 // Dropped lists the sessions whose first reports are not in memory.
 func (s *Store) Dropped() (all []archive.Source) {
-	for number, r := range *s.sessions.Load() {
+	for place, r := range *s.sessions.Load() {
 		if d, _ := r.now(); d.first > 1 {
-			all = append(all, source{uint16(number), r, d.generation})
+			all = append(all, source{SessionAt(place), r, d.generation})
 		}
 	}
 	return all

@@ -21,14 +21,14 @@ type Reader struct {
 func (s *Store) NewReader(session uint16) *Reader {
 	reader := &Reader{store: s, session: session}
 	_, reader.generation = s.Last(session)
-	s.readers[session].Store(reader)
+	s.readers[Place(session)].Store(reader)
 	return reader
 }
 
 // handOver gives the generation that ends now to its Reader. The writer's.
 func (s *Store) handOver(session uint16, r *sessionReports) {
 	d := *r.state.Load()
-	if reader := s.readers[session].Swap(nil); reader != nil && reader.generation == d.generation {
+	if reader := s.readers[Place(session)].Swap(nil); reader != nil && reader.generation == d.generation {
 		ended := new(sessionReports)
 		d.ended = nil
 		ended.state.Store(&d)

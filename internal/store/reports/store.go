@@ -1,6 +1,7 @@
 // Package reports keeps the messages to sessions: the events of the state machine that have an
 // outbound number. Live sending and resending read the same store, and a replica that comes back
-// takes it over from another one (transfer.go). Older reports are on disk (archived.go).
+// takes it over from another one (transfer.go). Older reports are on disk (archived.go). The log
+// of the day's trades is kept like a session (trades.go).
 package reports
 
 import (
@@ -15,10 +16,10 @@ import (
 // cursor, so a slow reader holds nothing up and a new leader has all that was ever sent. One writer
 // (the loop), any number of readers, no locks.
 type Store struct {
-	sessions atomic.Pointer[[]*sessionReports] // index: session number
-	keep     int                               // chunks per session
-	archive  *archive.Archive                  // nil: there is none
-	readers  [MaxSessions]atomic.Pointer[Reader]
+	sessions atomic.Pointer[[]*sessionReports]       // by Place
+	keep     int                                     // chunks per session
+	archive  *archive.Archive                        // nil: there is none
+	readers  [MaxSessions + 1]atomic.Pointer[Reader] // by Place
 
 	// The writer's, in a batch: the last report, if it is not published yet.
 	_       [64]byte // readers keep their cache line
@@ -29,6 +30,11 @@ type Store struct {
 
 // MaxSessions bounds session numbers; the state machine refuses more.
 const MaxSessions = 1 << 12
+
+// Place is where lists of all sessions have one: first book.TradeLog, then the sessions from 0 on.
+// SessionAt is the inverse.
+func Place(session uint16) int   { return int(session + 1) }
+func SessionAt(place int) uint16 { return uint16(place - 1) }
 
 type sessionReports struct {
 	state atomic.Pointer[directory]
@@ -229,22 +235,22 @@ func (s *Store) Replace(in *Store) { s.sessions.Store(in.sessions.Load()) }
 
 func (s *Store) session(number uint16) *sessionReports {
 	all := *s.sessions.Load()
-	if int(number) >= len(all) {
+	if Place(number) >= len(all) {
 		return nil
 	}
-	return all[number]
+	return all[Place(number)]
 }
 
 func (s *Store) grow(number uint16) *sessionReports {
 	old := *s.sessions.Load()
 	all := append([]*sessionReports(nil), old...)
-	for len(all) <= int(number) {
+	for len(all) <= Place(number) {
 		r := &sessionReports{}
 		r.state.Store(&directory{first: 1})
 		all = append(all, r)
 	}
 	s.sessions.Store(&all)
-	return all[number]
+	return all[Place(number)]
 }
 
 // Last is the highest number stored for the session, and the generation it belongs to.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 
 	"exchange/book"
 )
@@ -11,6 +12,8 @@ import (
 // The reports on their way to a replica that comes back, little endian:
 //
 //	u32 sessions; for each: u64 first number, with startsAnew if what the other has is not continued, u64 count, count encoded events
+//
+// The log of trades follows in the same form, unless it is empty, as it is under older rules.
 
 const (
 	startsAnew = 1 << 63
@@ -22,7 +25,7 @@ const (
 // there is none.
 type LastReport struct{ Number, Command uint64 }
 
-// Export refers to what a store held at one moment, by session.
+// Export refers to what a store held at one moment, by Place.
 type Export []exported
 
 type exported struct {
@@ -31,7 +34,7 @@ type exported struct {
 	dir         *directory
 }
 
-// Has tells what is stored, for who asks for the rest.
+// Has tells what is stored, by Place, for who asks for the rest.
 func (s *Store) Has() (all []LastReport) {
 	for _, r := range *s.sessions.Load() {
 		l := LastReport{Number: r.last.Load()}
@@ -46,13 +49,13 @@ func (s *Store) Has() (all []LastReport) {
 // Export refers to what is stored now, from behind what the other replica has where that is the
 // same. The writer's.
 func (s *Store) Export(has []LastReport) (all Export) {
-	for session, r := range *s.sessions.Load() {
+	for place, r := range *s.sessions.Load() {
 		x := exported{last: r.last.Load(), dir: r.state.Load(), anew: true}
 		x.first = x.dir.first
 		r.shared = x.last
-		if session < len(has) && has[session].Number >= x.first && has[session].Number <= x.last {
-			if e := x.dir.at(has[session].Number); e.Index == has[session].Command {
-				x.first, x.anew = has[session].Number+1, false
+		if place < len(has) && has[place].Number >= x.first && has[place].Number <= x.last {
+			if e := x.dir.at(has[place].Number); e.Index == has[place].Command {
+				x.first, x.anew = has[place].Number+1, false
 			}
 		}
 		all = append(all, x)
@@ -87,8 +90,12 @@ func (d *directory) at(number uint64) (e book.Event) {
 
 // Encode carries the reports out.
 func (all Export) Encode(out io.Writer) error {
-	b := binary.LittleEndian.AppendUint32(make([]byte, 0, bytesAtOnce+book.MaxEventLen), uint32(len(all)))
-	for _, r := range all {
+	sessions := all[min(len(all), 1):]
+	b := binary.LittleEndian.AppendUint32(make([]byte, 0, bytesAtOnce+book.MaxEventLen), uint32(len(sessions)))
+	if len(all) > 0 && (all[0].dir.first > 1 || len(all[0].dir.chunks) > 0) {
+		sessions = slices.Concat(sessions, all[:1])
+	}
+	for _, r := range sessions {
 		first, count := r.first, r.count()
 		if r.anew {
 			first |= startsAnew
@@ -117,7 +124,12 @@ func (s *Store) Load(rest []byte) error {
 	sessions := binary.LittleEndian.Uint32(rest)
 	rest = rest[4:]
 	var e book.Event
-	for session := range sessions {
+	for session := range sessions + 1 {
+		if session == sessions {
+			if session = uint32(book.TradeLog); len(rest) == 0 {
+				break
+			}
+		}
 		if len(rest) < 16 || sessions > MaxSessions {
 			return io.ErrUnexpectedEOF
 		}

@@ -1,0 +1,45 @@
+package reports
+
+import "exchange/book"
+
+// ReadTrades reads the log of trades as a fix.TradeReader does, into dst. Before it waits for the
+// archive it calls mayWait, and reads nothing if that is false.
+func (s *Store) ReadTrades(day, from uint64, dst []book.Event, mayWait func() bool) (n int, kept bool) {
+	r := s.session(book.TradeLog)
+	if r == nil {
+		return 0, true
+	}
+	r.readers.Add(1)
+	defer r.readers.Add(-1)
+	d, last := r.now()
+	if last < d.first {
+		return 0, true
+	}
+	switch present := d.tradeDay(last); {
+	case present < day:
+		return 0, true
+	case present > day: // the day before is in memory as far as there is room
+		before := d.ended
+		if before == nil || before.last < before.first || before.tradeDay(before.last) != day {
+			return 0, false
+		}
+		if from <= before.last {
+			n, first := before.read(before.last, from, dst)
+			return n, first == from
+		}
+		from = 1
+	}
+	n, first := d.read(last, from, dst)
+	if first > from {
+		if !mayWait() {
+			return 0, true
+		}
+		n, first = s.readAvailable(source{book.TradeLog, r, d.generation}, from, dst)
+	}
+	return n, n == 0 || first == from
+}
+
+func (d *directory) tradeDay(number uint64) uint64 {
+	e := d.at(number)
+	return e.TradeDay()
+}
