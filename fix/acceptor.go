@@ -92,6 +92,7 @@ type Acceptor struct {
 	asking   uint64
 	answer   listAnswer
 	market   marketData
+	captures captures
 	throttle throttle
 	// contested is the Logon of a connection whose session has another one.
 	contested contested
@@ -200,6 +201,7 @@ func (a *Acceptor) Tick(now int64) {
 	case stateActive:
 		a.tickSession(now)
 		if a.state == stateActive && !a.resend.active {
+			a.noteCaptures()
 			a.followLists()
 			a.followMarket()
 		}
@@ -342,7 +344,7 @@ func (a *Acceptor) close(reason string) {
 	a.gap.clear()
 	a.receipts.final = a.receipts.final && !a.resend.active
 	a.resend = resendRange{}
-	a.market = marketData{}
+	a.market, a.captures = marketData{}, captures{}
 	a.framer.drop()
 	a.disconnect()
 }

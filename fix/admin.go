@@ -47,7 +47,7 @@ func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	case book.MassCancelled:
 		return encodeMassCancelReport(dst, ev, ctx)
 	case book.Accepted, book.Rejected, book.Filled, book.Cancelled, book.Reduced, book.Replaced, book.Triggered,
-		book.Told:
+		book.Told, book.TradeCancelled:
 		return encodeExecutionReport(dst, ev, ev, ctx)
 	case book.CarriedOver:
 		return encodeCarriedOver(dst, ev, ctx)
@@ -112,8 +112,8 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 		extras = text
 	}
 	msgType := oneByteType(ev.Code)
-	if ev.Code == codeMarketDefinition && ctx.Application == nil {
-		msgType = "BU"
+	if long := longTypes[ev.Code]; long != "" && ctx.Application == nil {
+		msgType = long
 	}
 	ctx.possResend = ev.Flags&book.PossResend != 0
 	header(&e, ctx, msgType, ev.OutSeq, ev.Time, extras)
@@ -158,9 +158,16 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 	return e.finish()
 }
 
+// longTypes are the Codes that stand for a MsgType of two bytes.
+var longTypes = [256]string{codeMarketDefinition: "BU", book.CaptureAnswers: "AQ", book.CaptureReports: "AE"}
+
 // answerBody writes the body of an answer of the exchange's own that says nothing of an order.
 func answerBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	switch ev.Code {
+	case book.CaptureAnswers:
+		captureAckBody(e, ev, ctx)
+	case book.CaptureReports:
+		captureReportBody(e, ev, ctx)
 	case 'y':
 		securityListBody(e, ev, ctx)
 	case 'd':

@@ -66,6 +66,8 @@ func (a *Acceptor) exchange(in *inbound) {
 		a.statusRequest(in)
 	case "AF":
 		a.massStatusRequest(in)
+	case "AD":
+		a.tradeCaptureRequest(in)
 	case "q":
 		a.massCancelRequest(in)
 	case "x":
@@ -88,7 +90,7 @@ func (a *Acceptor) exchange(in *inbound) {
 // readsOnly tells whether a request of a MsgType changes no order.
 func readsOnly(msgType string) bool {
 	switch msgType {
-	case "H", "AF", "V", "c", "e", "g", "x", "BT":
+	case "H", "AD", "AF", "V", "c", "e", "g", "x", "BT":
 		return true
 	}
 	return false

@@ -67,7 +67,11 @@ func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 	e, d := encoderOn(i.scratch[:0]), i.decimals[string(o.Symbol)]
 	e.bytes(tagClOrdID, o.ClOrdID)
 	e.decimal(tagOrderQty, o.Qty, d.Quantity(), 0)
-	e.char(tagOrdType, ordType(o.Type))
+	if v := i.ctx.Version; o.TIF == book.OnClose {
+		e.char(tagOrdType, ordTypeIn(o.Type, o.TIF, v))
+	} else {
+		e.char(tagOrdType, ordType(o.Type))
+	}
 	if len(o.OrigClOrdID) > 0 {
 		e.bytes(tagOrigClOrdID, o.OrigClOrdID)
 	}
@@ -76,7 +80,7 @@ func (i *Initiator) encodeOrder(now int64, o *Order) encoder {
 	}
 	e.char(tagSide, side(o.Side))
 	e.bytes(tagSymbol, o.Symbol)
-	e.char(tagTimeInForce, timeInForce(o.TIF))
+	e.char(tagTimeInForce, timeInForce(o.TIF, i.ctx.Version))
 	e.time(tagTransactTime, now, i.cfg.Precision, &i.ctx.second)
 	return e
 }

@@ -39,6 +39,9 @@ type SessionConfig struct {
 	// DropCopy is a session that gets copies of its participant's reports, and enters nothing. The
 	// book's session must have DropCopy set.
 	DropCopy bool
+	// TradeCapture names the participants besides its own whose trades the session may ask for, or
+	// has AllParticipants.
+	TradeCapture []string
 	// IgnoreTags and EchoTags are accepted in any message, and not checked. A request's fields with
 	// EchoTags come back in its reports. See Version.CheckTags.
 	IgnoreTags, EchoTags []int

@@ -23,6 +23,7 @@
 //	details.go    Account, parties and other fields that an order carries, and its reports bring back
 //	routing.go, listed_tags.go  the same for routing fields, and for the tags that a session lists
 //	mass_requests.go  turns q and AF into a book.Command
+//	trade_capture.go  answers AD from the log of trades; trade_capture_reports.go encodes AQ and AE
 //	security_list.go, security_definition.go, trading_session.go  what clients ask of the market
 //	pattern.go, pattern_request.go  the fast path of all that, for a request like the one before
 //	execution_reports.go  encodes ExecutionReport (8) and OrderCancelReject (9) from a book.Event
@@ -43,7 +44,7 @@
 //  4. On that replica, pass the session's events to Deliver, one by one, from the position that the
 //     store had when the Logon was submitted. Pause while the client does not read Bytes.
 //  5. When ResendRequest returns a range, pass the events of that range to Resend, call ResendDone,
-//     and continue with Deliver.
+//     and continue with Deliver. When all events are delivered, call CaptureTrades.
 //  6. Call Tick at least once a second, and Hangup when the connection is lost.
 //  7. When Closed returns true, write the rest of Bytes and close the connection. Continue to call
 //     Deliver until Over returns true. Then the session is free for another connection.

@@ -30,6 +30,8 @@ import (
 //	step                                                         lines "PHASE [SYMBOL]", "indicate" and "bust MATCH [PRICE]"; a tick follows
 //	day CODE                                                     a point of the day
 //	behaviour                                                    the newest rules come into force
+//	phase SYMBOL opening|continuous|intraday|closing|closed
+//	record                                                       lines "TYPE JSON", as in recordTypes
 //	resend SESSION FROM TO                                       the session asks for that range again
 //
 // Together the stories use every message of docs/fix-fields.md in every version that has it, and
@@ -134,12 +136,16 @@ func (tr *trading) list(spec listing.Spec) {
 		change = book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: t.Symbol, Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot,
 			ReferencePrice: t.ReferencePrice}}
 	}
-	parts, err := m.AppendRecord(nil, change, 0)
+	tr.applyRecord(change)
+}
+
+func (tr *trading) applyRecord(r book.Record) {
+	parts, err := tr.hall.market.AppendRecord(nil, r, 0)
 	for i := range parts {
 		tr.hall.apply(&parts[i], tr.now)
 	}
 	if err != nil || !slices.ContainsFunc(tr.hall.buf, func(e book.Event) bool { return e.Kind == book.RecordDone }) {
-		tr.t.Fatalf("%+v: %v, %+v", spec, err, tr.hall.buf)
+		tr.t.Fatalf("%+v: %v, %+v", r, err, tr.hall.buf)
 	}
 	tr.settle()
 }
@@ -242,6 +248,18 @@ func (tr *trading) play(t *testing.T, d *datadriven.TestData) string {
 		tr.settle()
 	case "behaviour":
 		tr.hall.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, tr.now)
+	case "phase":
+		number, _ := tr.hall.market.InstrumentBySymbol(d.CmdArgs[0].Key)
+		phase := slices.Index([]string{"continuous", "closed", "opening", "closing", "intraday"}, d.CmdArgs[1].Key)
+		if number == 0 || phase < 0 {
+			d.Fatalf(t, "unknown symbol or phase")
+		}
+		tr.hall.apply(&book.Command{Kind: book.SetPhase, Instrument: number, Code: byte(phase)}, tr.now)
+		tr.settle()
+	case "record":
+		for line := range strings.Lines(d.Input) {
+			tr.record(line)
+		}
 	case "resend":
 		tr.send(tr.client(d.CmdArgs[0].Key), "2", fmt.Sprintf("7=%s|16=%s", d.CmdArgs[1].Key, d.CmdArgs[2].Key))
 	default:
@@ -299,6 +317,7 @@ func (tr *trading) settle() {
 				c.acceptor.Deliver(tr.now, &tr.hall.streams[number][c.cursor])
 			}
 			tr.drain(c)
+			again = c.acceptor.CaptureTrades(tr.hall.readTrades) || c.acceptor.HasCommands() || again
 		}
 	}
 }

@@ -37,6 +37,10 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	}
 	execType, status := execTypeOf(ev, v), orderStatus(ev, v)
 	isOrder := ev.Kind != book.Told || ev.OrderID != 0 // otherwise it is not known what the order was
+	isTrade := ev.Kind == book.Filled || ev.Kind == book.TradeCancelled
+	if isTrade && ev.Price == 0 {
+		isOrder = ev.KnowsOrder()
+	}
 
 	b := e.buf[:len(e.buf)-1]
 	b = fixedpoint.Append(append(d.before(b, tagAvgPx), "\x016="...), averagePrice(ev, &in),
@@ -49,10 +53,13 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	if refused != nil || ev.Conditions != 0 || trails(ev) {
 		b = appendExecInst(b, ev, refused, ctx)
 	}
+	if amends(ev) {
+		b = appendExecRefID(b, ev, ctx)
+	}
 	if v.old {
 		b = append(append(d.before(b, tagExecTransType), "\x0120="...), execTransType(ev))
 	}
-	if ev.Kind == book.Filled {
+	if isTrade {
 		b = price(append(d.before(b, tagLastPx), "\x0131="...), ev.LastPrice)
 		b = shares(append(d.before(b, tagLastQty), "\x0132="...), ev.LastQty)
 	}
@@ -62,7 +69,7 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	}
 	b = append(append(d.before(b, tagOrdStatus), "\x0139="...), status)
 	if isOrder {
-		b = char(append(d.before(b, tagOrdType), "\x0140="...), tagOrdType, ordTypeIn(ev.Type, v))
+		b = char(append(d.before(b, tagOrdType), "\x0140="...), tagOrdType, ordTypeIn(ev.Type, ev.TIF, v))
 	}
 	if ev.Kind != book.Rejected && ev.Kind != book.Told && ev.OrigID[0] != 0 {
 		b = appendID(append(d.before(b, tagOrigClOrdID), "\x0141="...), &ev.OrigID)
@@ -80,11 +87,11 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	default:
 		b = append(b, noSymbol...)
 	}
-	if text := reportText(ev, refused, v); text != "" {
+	if text := reportText(ev, refused, &in, v); text != "" {
 		b = append(append(d.before(b, tagText), "\x0158="...), text...)
 	}
 	if isOrder {
-		b = char(append(d.before(b, tagTimeInForce), "\x0159="...), tagTimeInForce, timeInForce(ev.TIF))
+		b = char(append(d.before(b, tagTimeInForce), "\x0159="...), tagTimeInForce, timeInForce(ev.TIF, v))
 	}
 	b = ctx.second.append(append(d.before(b, tagTransactTime), "\x0160="...), ev.Time, ctx.Precision)
 	if ev.StopPrice != 0 {
@@ -124,7 +131,7 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 		b = append(d.before(b, tagExecRestatementReason), "\x01378=4"...)
 	case ev.Kind == book.Reduced && execType == 'D':
 		b = append(d.before(b, tagExecRestatementReason), "\x01378=5"...)
-	case ev.Kind == book.Filled && !v.old:
+	case (ev.Kind == book.Filled || ev.Kind == book.TradeCancelled) && !v.old:
 		b = appendUint(append(d.before(b, tagSecondaryExecID), "\x01527="...), ev.Match)
 	case massStatus:
 		b = append(append(d.before(b, tagMassStatusReqID), "\x01584="...), trimNULs(ev.OrigID[:])...)
@@ -138,6 +145,9 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 	if ev.Flags&book.DropCopy != 0 && !v.old {
 		b = append(d.before(b, tagCopyMsgIndicator), "\x01797=Y"...)
 	}
+	if ev.Kind == book.Filled && !v.old {
+		b = appendLiquidity(b, ev, ctx)
+	}
 	if ev.Conditions&book.PostOnlySlide != 0 && v.ApplVerID != "" {
 		b = append(d.before(b, tagPriceProtectionScope), "\x011092=1"...)
 	}
@@ -145,6 +155,49 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 		b = append(d.before(b, tagDisplayQty), "\x011138=0"...)
 	}
 	return d.before(b, indexedTags)
+}
+
+// appendLiquidity appends LastLiquidityInd (851) if the version has the fill's value. A fill under
+// rules without the log of trades has none: it was first sent without, perhaps by an older program.
+func appendLiquidity(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
+	how := liquidity(ev.Code, ev.Resting)
+	if source, is := ctx.Instruments.(TradeLogSource); is && ctx.Version.fields[tagLastLiquidityInd].goodBytes[how] {
+		if after, logs := source.TradeLogAfter(); logs && ev.Match > after {
+			return append(append(ctx.details.before(b, tagLastLiquidityInd), "\x01851="...), how)
+		}
+	}
+	return b
+}
+
+// liquidity is LastLiquidityInd (851) of a fill with a Code; 0: it has none.
+func liquidity(code byte, resting bool) byte {
+	switch {
+	case code == book.Correction:
+		return 0
+	case code != 0:
+		return '4'
+	case resting:
+		return '1'
+	}
+	return '2'
+}
+
+// amends tells whether a report cancels or corrects a fill.
+func amends(ev *book.Event) bool {
+	return ev.Kind == book.TradeCancelled || ev.Kind == book.Filled && ev.Code == book.Correction
+}
+
+// appendExecRefID appends ExecRefID (19), the ExecID of the fill that a report amends.
+func appendExecRefID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
+	was := ev.Amends()
+	if was.Index == 0 {
+		return b
+	}
+	fill := book.Event{Index: was.Index, Session: ev.Session, OutSeq: was.OutSeq}
+	if ev.Flags&book.DropCopy != 0 {
+		fill.Session = ev.Seconds
+	}
+	return appendExecID(append(ctx.details.before(b, tagExecRefID), "\x0119="...), &fill, ctx)
 }
 
 // appendID appends a client order id as text. That of an order which came over another protocol,
@@ -188,8 +241,13 @@ func trails(ev *book.Event) bool {
 
 // execTransType is ExecTransType (20) of FIX.4.2.
 func execTransType(ev *book.Event) byte {
-	if ev.Kind == book.Told {
+	switch {
+	case ev.Kind == book.Told:
 		return '3'
+	case ev.Kind == book.TradeCancelled:
+		return '1'
+	case amends(ev):
+		return '2'
 	}
 	return '0'
 }
@@ -206,8 +264,8 @@ func encodeCancelReject(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	}
 	if ev.Reason == book.TooLateToCancel && ev.Code == 'G' {
 		e.text(tagText, "too late to replace")
-	} else if text := ev.Reason.String(); text != "" {
-		e.text(tagText, text)
+	} else if in, _ := ctx.Instruments.InstrumentByNumber(ev.Instrument); ev.Reason != book.NoReason {
+		e.text(tagText, ev.ReasonText(in.Decimals))
 	}
 	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)
 	e.uint(tagCxlRejReason, ctx.Version.reason(tagCxlRejReason, cxlRejReason(ev.Reason), 2))
@@ -265,17 +323,30 @@ func ordType(t book.OrderType) byte {
 	return '2'
 }
 
-// ordTypeIn is OrdType (40) as far as the version knows it.
-func ordTypeIn(t book.OrderType, v *Version) byte {
-	c := ordType(t)
-	if v.old && c == 'K' {
+// ordTypeIn is OrdType (40) as far as the version knows it. In FIX.4.2 it also says "on close".
+func ordTypeIn(t book.OrderType, tif book.TimeInForce, v *Version) byte {
+	switch c := ordType(t); {
+	case !v.old:
+		return c
+	case tif == book.OnClose && c == '2':
+		return 'B'
+	case tif == book.OnClose && (c == '1' || c == 'K'):
+		return '5'
+	case c == 'K':
 		return '2'
+	default:
+		return c
 	}
-	return c
 }
 
-func timeInForce(t book.TimeInForce) byte {
+func timeInForce(t book.TimeInForce, v *Version) byte {
 	switch t {
+	case book.OnOpen, book.OnReopen:
+		return '2'
+	case book.OnClose:
+		if !v.old {
+			return '7'
+		}
 	case book.ImmediateOrCancel:
 		return '3'
 	case book.FillOrKill:
@@ -289,7 +360,7 @@ func timeInForce(t book.TimeInForce) byte {
 }
 
 // reportText gives Text (58), if the report has one of its own.
-func reportText(ev *book.Event, refused []byte, v *Version) string {
+func reportText(ev *book.Event, refused []byte, in *Instrument, v *Version) string {
 	switch {
 	case refused != nil:
 		return ev.Reason.String() + ": " + string(trimNULs(ev.OrigID[:]))
@@ -297,7 +368,9 @@ func reportText(ev *book.Event, refused []byte, v *Version) string {
 		return ev.Ended().String()
 	case ev.Kind == book.Rejected, ev.Kind == book.Cancelled && ev.Reason != book.UserRequest, ev.Kind == book.Told &&
 		ev.OrderID == 0:
-		return ev.Reason.String()
+		return ev.ReasonText(in.Decimals)
+	case amends(ev):
+		return amendedText(ev)
 	case ev.Kind == book.Reduced && ev.Reason != book.NoReason: // nobody asked
 		return ev.Reason.String()
 	case ev.Kind == book.Triggered && v.triggered != 'L':
@@ -308,14 +381,28 @@ func reportText(ev *book.Event, refused []byte, v *Version) string {
 	return ""
 }
 
+func amendedText(ev *book.Event) string {
+	text := "trade cancelled by the exchange"
+	if ev.Kind == book.Filled {
+		text = "trade corrected by the exchange"
+	}
+	if !ev.KnowsOrder() {
+		text += "; the order has ended, and its quantities are no longer known"
+	}
+	return text
+}
+
 // reportedRejReason is OrdRejReason (103) of a reject, or of a status report that finds no order.
 func reportedRejReason(ev *book.Event, v *Version) uint64 {
-	const unknownOrder = 5
-	switch {
-	case ev.Kind == book.Rejected:
-		return v.reason(tagOrdRejReason, ordRejReason(ev.Reason), 0)
-	case ev.Ended() != book.NoReason: // refused when it came
-		return v.reason(tagOrdRejReason, ordRejReason(ev.Ended()), 0)
+	const unknownOrder, outsidePriceBand = 5, 16
+	why := ev.Reason
+	if ev.Kind != book.Rejected { // refused when it came
+		if why = ev.Ended(); why == book.NoReason {
+			return unknownOrder
+		}
 	}
-	return unknownOrder
+	if why == book.OutsideCollar {
+		return v.reason(tagOrdRejReason, outsidePriceBand, ordRejReason(why))
+	}
+	return v.reason(tagOrdRejReason, ordRejReason(why), 0)
 }

@@ -9,7 +9,7 @@ import (
 // reads tells whether the next frame may be taken.
 func (a *Acceptor) reads() bool {
 	return a.state != stateClosed && a.state != stateLogonPending && a.state != stateContesting && !a.resend.active &&
-		a.asking == 0
+		a.asking == 0 && a.captures.awaited == 0
 }
 
 // readFrames takes frames from the buffer for as long as the state allows.
@@ -136,7 +136,7 @@ func (a *Acceptor) sessionFrame(now int64, m *Message, f fault) {
 
 // readKept applies what was kept above a gap and is expected now.
 func (a *Acceptor) readKept(now int64) {
-	for a.state == stateActive && !a.resend.active && a.asking == 0 {
+	for a.state == stateActive && !a.resend.active && a.asking == 0 && a.captures.awaited == 0 {
 		if a.gap.onlyLogon(a.expected) {
 			a.sessionMessage(0, a.expected)
 			a.expected++

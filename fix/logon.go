@@ -133,6 +133,9 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 		refusal.OutSeq = uint64(ev.Qty)
 		a.onAnswer(now, &refusal)
 	case ev.OutSeq == 0:
+		if a.isCapture(ev, book.CaptureBegins) {
+			a.beginCapture(now, ev)
+		}
 	case a.state == stateContesting:
 		a.refusal(now, ev)
 	case a.logon.inSeq != 0 && a.answersLogon(ev):
@@ -219,6 +222,7 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 		a.receipts.written(now, ev.OutSeq)
 	}
 	a.gap.clear()
+	a.captures = captures{awaited: int(ev.LastQty)}
 	t := &a.timers
 	t.heartbeat = int64(seen.heartbeat) * nanosPerSecond
 	t.lastIn, t.testing = now, false
@@ -267,6 +271,9 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	if ev.Kind != book.SessionMessageSent {
 		a.receipts.written(now, ev.OutSeq)
 		return
+	}
+	if a.isCapture(ev, book.CaptureReports) {
+		a.captures.underWay--
 	}
 	if ev.Code == '2' {
 		a.gap.request = ev.OutSeq

@@ -7,6 +7,8 @@ import (
 	"exchange/book"
 )
 
+var hallLimits = book.Limits{Orders: 1 << 12, ClientIDs: 1 << 12, PriceNodes: 1 << 10, Instruments: 1024, Participants: 4, Sessions: 8}
+
 // hall is a real market as a machine: the book decides, and every session's events are filed as a
 // server files them.
 type hall struct {
@@ -16,12 +18,12 @@ type hall struct {
 	streams map[uint16][]book.Event
 	stores  map[uint16][]book.Event
 	trades  []book.Event        // the resting orders' fills
+	logged  []book.Event        // the logs of trades of all days
 	applied func(*book.Command) // is told of each command
 }
 
 func newHall(t *testing.T, sessions int) (*hall, []SessionConfig) {
-	limits := book.Limits{Orders: 1 << 12, ClientIDs: 1 << 12, PriceNodes: 1 << 10, Instruments: 1024, Participants: 4, Sessions: 8}
-	h := &hall{t: t, market: book.NewMarket(limits), streams: map[uint16][]book.Event{}, stores: map[uint16][]book.Event{}}
+	h := &hall{t: t, market: book.NewMarket(hallLimits), streams: map[uint16][]book.Event{}, stores: map[uint16][]book.Event{}}
 	setup := func(c book.Command, name, of string) {
 		copy(c.ClientID[:], name)
 		copy(c.OrigID[:], of)
@@ -49,8 +51,12 @@ func (h *hall) apply(c *book.Command, now int64) {
 	if h.applied != nil {
 		h.applied(c)
 	}
-	h.buf = h.market.Apply(c, h.buf[:0])
+	h.buf = h.market.WithTradeLog(h.market.Apply(c, h.buf[:0]))
 	for _, ev := range h.buf {
+		if ev.Kind == book.TradeLogged {
+			h.logged = append(h.logged, ev)
+			continue
+		}
 		if IsMarketTrade(&ev) {
 			h.trades = append(h.trades, ev)
 		}
@@ -59,6 +65,9 @@ func (h *hall) apply(c *book.Command, now int64) {
 		}
 		h.streams[ev.Session] = append(h.streams[ev.Session], ev)
 		if ev.OutSeq != 0 {
+			if messageOfKind[ev.Kind] == "" {
+				h.t.Fatalf("an event %v has a number, and no message", ev.Kind)
+			}
 			h.stores[ev.Session] = append(h.stores[ev.Session], ev)
 			if n := uint64(len(h.stores[ev.Session])); ev.OutSeq != n {
 				h.t.Fatalf("session %d: outbound number %d comes after %d", ev.Session, ev.OutSeq, n-1)

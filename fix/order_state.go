@@ -7,9 +7,14 @@ func execTypeOf(ev *book.Event, v *Version) byte {
 	switch ev.Kind {
 	case book.Accepted:
 		return '0'
-	case book.Filled:
-		if v.old {
-			return openStatus(ev)
+	case book.Filled, book.TradeCancelled:
+		switch {
+		case v.old:
+			return orderStatus(ev, v)
+		case ev.Kind == book.TradeCancelled:
+			return 'H'
+		case ev.Code == book.Correction:
+			return 'G'
 		}
 		return 'F'
 	case book.Cancelled:
@@ -43,6 +48,10 @@ func orderStatus(ev *book.Event, v *Version) byte {
 		}
 	case book.Told:
 		return presentStatus(ev, v)
+	case book.Filled, book.TradeCancelled:
+		if ev.Leaves == 0 && amends(ev) && (ev.Cum == 0 || ev.Cum < ev.Qty) { // it had ended
+			return '4'
+		}
 	}
 	return openStatus(ev)
 }
@@ -55,6 +64,8 @@ func presentStatus(ev *book.Event, v *Version) byte {
 		return '8'
 	case ended != book.NoReason:
 		return endedStatus(ended)
+	case ev.Qty == 0 && ev.Instrument != 0: // all its trades are cancelled
+		return '4'
 	case v.old && ev.Flags&book.Amended != 0 && ev.Cum == 0:
 		return '5'
 	}

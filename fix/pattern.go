@@ -96,9 +96,9 @@ func (a *Acceptor) notePattern(in *inbound, commands []book.Command) {
 }
 
 // repeatable tells whether a request was not refused, and has no terms beyond the blanks that are
-// counted in its instrument's ticks or lots.
+// counted in its instrument's ticks or lots. Nor is it for an auction: OrdType may say so.
 func repeatable(c *book.Command) bool {
-	return c.Reason == book.NoReason && c.Flags == 0 && c.Type != book.Budget &&
+	return c.Reason == book.NoReason && c.Flags == 0 && c.Type != book.Budget && c.TIF < book.OnOpen &&
 		c.StopPrice|c.Trail|c.MinQty|c.Display == 0 && !c.HasAddedFields() && c.Decimals() == 0
 }
 

@@ -80,13 +80,17 @@ func (v *Version) reason(tag int, reason, instead uint64) uint64 {
 
 // ordRejReason is OrdRejReason (103).
 func ordRejReason(r book.Reason) uint64 {
+	if r.IsLimit() {
+		return 3
+	}
 	switch r {
 	case book.UnknownInstrument, book.InstrumentRemoved:
 		return 1
-	case book.MarketClosed, book.InstrumentHalted:
+	case book.MarketClosed, book.InstrumentHalted, book.InstrumentClosed, book.NotInCall, book.OpeningCallOnly,
+		book.IntradayCallOnly, book.AuctionUnderWay:
 		return 2
 	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull,
-		book.ShareOfTrailingFull:
+		book.ShareOfTrailingFull, book.InsufficientFunds, book.FundsNeedLimit:
 		return 3
 	case book.DuplicateClientID:
 		return 6

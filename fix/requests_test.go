@@ -45,10 +45,10 @@ const limitOrder = "21=1|55=ABC|40=2|44=10.00|38=10|60=<now>"
 // order that rests. A request that needs no ClOrdID of its order has the OrderID, as the page says.
 func TestTheRequiredFieldsAreEnough(t *testing.T) {
 	values := map[int]string{11: "next", 21: "1", 37: "1", 38: "10", 40: "2", 41: "rests", 54: "1", 55: "ABC",
-		60: "<now>", 146: "1", 263: "0", 264: "0", 267: "1", 269: "0", 321: "3", 530: "7", 559: "4", 585: "7"}
+		60: "<now>", 146: "1", 263: "0", 264: "0", 267: "1", 269: "0", 321: "3", 530: "7", 559: "4", 585: "7", 569: "0"}
 	answers := map[string]string{"D": "35=8 150=0", "F": "35=8 150=4 41=rests", "G": "35=8 150=5 38=10 44=10.00",
 		"H": "35=8 37=1 39=0", "V": "35=W 268=1", "c": "35=d 55=ABC", "e": "35=f 326=17", "g": "35=h 340=2",
-		"q": "35=r 533=1", "x": "35=y 146=2", "AF": "35=8 37=1 911=1", "BT": "35=BU"}
+		"q": "35=r 533=1", "x": "35=y 146=2", "AF": "35=8 37=1 911=1", "BT": "35=BU", "AD": "35=AQ 749=0"}
 	for kind, m := range readPage(t) {
 		for _, v := range []*Version{FIX42, FIX44, FIX50SP2} {
 			if !m.versions[v.Name] || !slices.Equal(m.ways, []string{"in"}) {

@@ -2,6 +2,7 @@ package fix
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -575,4 +576,21 @@ func TestAReportKeepsItsFieldsOverAResetInsideTheSession(t *testing.T) {
 		d.logon(other, 1, "141=Y").send("D", buying("b"), fmt.Sprint("1=DAY", day)).leave()
 	}
 	d.logon(owner, 1).gets("35=A", "150=F|97=Y|1=FUND-7")
+}
+
+func TestAmendedTradesAreCarriedOver(t *testing.T) {
+	d := newDays(t)
+	d.logon(1, 1).bid("a").leave()
+	d.sell(4)
+	for _, r := range []book.TradeCancel{{Match: 1, Qty: 3}, {Match: 2}} {
+		parts, _ := d.market.AppendRecord(nil, r, 0)
+		d.apply(parts[0])
+	}
+	d.newDay(book.ResetNumbers)
+	got := d.logon(1, 1).gets("35=A", "150=F|14=4", "150=G|14=3|527=2", "150=H|14=0|527=2")
+	for i := 2; i <= 3; i++ {
+		if execID := regexp.MustCompile(`\b17=([0-9-]+)`).FindStringSubmatch(got[i-1])[1]; !strings.Contains(got[i], "19="+execID) {
+			t.Errorf("%s does not refer to %s", got[i], execID)
+		}
+	}
 }

@@ -18,6 +18,7 @@ const (
 	tagEndSeqNo                       = 16
 	tagExecID                         = 17
 	tagExecInst                       = 18
+	tagExecRefID                      = 19
 	tagExecTransType                  = 20
 	tagHandlInst                      = 21
 	tagSecurityIDSource               = 22
@@ -138,10 +139,14 @@ const (
 	tagCxlRejResponseTo               = 434
 	tagClearingFirm                   = 439
 	tagClearingAccount                = 440
+	tagPartyIDSource                  = 447
+	tagPartyID                        = 448
+	tagPartyRole                      = 452
 	tagNoPartyIDs                     = 453
 	tagProduct                        = 460
 	tagCFICode                        = 461
 	tagCommCurrency                   = 479
+	tagTradeReportTransType           = 487
 	tagSecondaryClOrdID               = 526
 	tagSecondaryExecID                = 527
 	tagOrderCapacity                  = 528
@@ -150,11 +155,18 @@ const (
 	tagMassCancelResponse             = 531
 	tagMassCancelRejectReason         = 532
 	tagTotalAffectedOrders            = 533
+	tagNoSides                        = 552
 	tagUsername                       = 553
 	tagPassword                       = 554
 	tagSecurityListRequestType        = 559
 	tagSecurityRequestResult          = 560
 	tagRoundLot                       = 561
+	tagTradeRequestID                 = 568
+	tagTradeRequestType               = 569
+	tagPreviouslyReported             = 570
+	tagTradeReportID                  = 571
+	tagTradeReportRefID               = 572
+	tagNoDates                        = 580
 	tagAccountType                    = 581
 	tagCustOrderCapacity              = 582
 	tagClOrdLinkID                    = 583
@@ -162,16 +174,22 @@ const (
 	tagMassStatusReqType              = 585
 	tagTradingSessionSubID            = 625
 	tagAcctIDSource                   = 660
+	tagResponseTransportType          = 725
+	tagTotNumTradeReports             = 748
+	tagTradeRequestResult             = 749
+	tagTradeRequestStatus             = 750
 	tagLastUpdateTime                 = 779
 	tagNextExpectedMsgSeqNum          = 789
 	tagOrdStatusReqID                 = 790
 	tagCopyMsgIndicator               = 797
+	tagLastLiquidityInd               = 851
 	tagQtyType                        = 854
 	tagLastFragment                   = 893
 	tagTotNumReports                  = 911
 	tagLastRptRequested               = 912
 	tagSecurityStatus                 = 965
 	tagMinPriceIncrement              = 969
+	tagTradeID                        = 1003
 	tagManualOrderIndicator           = 1028
 	tagCustDirectedOrder              = 1029
 	tagReceivedDeptID                 = 1030
@@ -191,13 +209,15 @@ const (
 	tagMassActionReportID             = 1369
 	tagMarketReqID                    = 1393
 	tagMarketReportID                 = 1394
+	tagSideLiquidityInd               = 1444
 	tagSelfMatchPreventionInstruction = 2964
 )
 
 // The tags that docs/fix-fields.md explains in requests, and in the answers to orders.
 const (
 	inboundTags = `1 7 11 16 18 21 36 37 38 40 41 44 45 54 55 58 59 60 98 99 100 108 110 111 112 114 121 123 126 141 146 152 204 211 262 263 264 265
-		266 267 269 320 321 324 335 336 371 372 373 379 380 386 432 530 553 554 559 584 585 789 790 1092 1133 1137 1138 1393 2964`
-	reportTags = `6 11 14 17 18 20 31 32 37 38 39 40 41 44 54 55 58 59 60 99 102 103 110 111 126 150 151 152 211 378 432 434 527 530 531 532 533 584
-		790 797 911 912 1092 1138 1369 2964`
+		266 267 269 320 321 324 335 336 371 372 373 379 380 386 432 530 553 554 559 568 569 580 584 585 789 790 1092 1133 1137 1138 1393
+		2964`
+	reportTags = `6 11 14 17 18 19 20 31 32 37 38 39 40 41 44 54 55 58 59 60 99 102 103 110 111 126 150 151 152 211 378 432 434 527 530 531 532 533
+		584 790 797 851 911 912 1092 1138 1369 2964`
 )

@@ -80,6 +80,12 @@ func (t *termsReader) orderType() {
 		t.c.Type = book.MarketOrder
 	case '2':
 		t.c.Type = book.Limit
+	case '5':
+		t.c.Type = book.MarketOrder
+		t.forAuction(book.OnClose, tagOrdType)
+	case 'B':
+		t.c.Type = book.Limit
+		t.forAuction(book.OnClose, tagOrdType)
 	case '3':
 		t.c.Type = book.Stop
 	case '4':
@@ -107,14 +113,24 @@ func (t *termsReader) orderType() {
 // order that is good till a date may leave out either.
 func (t *termsReader) timeInForce() {
 	c, m := t.c, t.m
-	if m.has(tagTimeInForce) {
+	switch {
+	case !m.has(tagTimeInForce):
+	case c.TIF == book.OnClose: // by its OrdType
+		if !m.is(tagTimeInForce, '0') && !m.is(tagTimeInForce, '7') {
+			t.refuseField(tagTimeInForce)
+		}
+	case m.is(tagTimeInForce, '2'):
+		t.forAuction(book.OnOpen, tagTimeInForce)
+	case m.is(tagTimeInForce, '7'):
+		t.forAuction(book.OnClose, tagTimeInForce)
+	default:
 		var known bool
 		if c.TIF, known = parseTimeInForce(m.get(tagTimeInForce)); !known {
 			t.refuseField(tagTimeInForce)
 		}
 	}
 	t.expire()
-	if c.Kind == book.Replace && c.Expire != 0 && !m.has(tagTimeInForce) {
+	if c.Kind == book.Replace && c.Expire != 0 && !m.has(tagTimeInForce) && c.TIF == book.Day {
 		c.TIF = book.GoodTillDate
 	}
 	keepsExpiry := c.Kind == book.Replace && !m.has(tagExpireTime) && !m.has(tagExpireDate)
@@ -123,6 +139,21 @@ func (t *termsReader) timeInForce() {
 	}
 }
 
+// forAuction binds the order to an auction, as the field with the tag asks. The rules that have
+// auctions are those that have the log of trades.
+func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
+	if source, is := t.market.(TradeLogSource); is {
+		if _, logs := source.TradeLogAfter(); !logs {
+			t.refuseField(tag)
+			return
+		}
+	}
+	if t.c.TIF = tif; t.c.Kind == book.Replace {
+		t.c.RefTag |= book.SaidTIF
+	}
+}
+
+// parseTimeInForce reads the values that a pattern may have: those of no auction.
 func parseTimeInForce(text []byte) (book.TimeInForce, bool) {
 	switch string(text) {
 	case "0":

@@ -48,7 +48,7 @@ func (t *table) versionSource(v version) ([]byte, error) {
 	fmt.Fprintf(&b, "trailer: %s,\n", wrapped(written(t.trailer[v.letter])))
 	b.WriteString("messages: []messageSpec{\n")
 	for _, m := range t.messages {
-		if body, ok := m.body[v.letter]; ok {
+		if body, ok := m.body[v.letter]; ok && !m.onlySent {
 			fmt.Fprintf(&b, "{%q, %q, %s},\n", m.kind, m.name, wrapped(written(body)))
 		}
 	}
@@ -76,7 +76,9 @@ func (t *table) tagSource() ([]byte, error) {
 		fmt.Fprintf(&b, "tag%s = %d\n", name, tag)
 	}
 	b.WriteString(")\n\n// The tags that docs/fix-fields.md explains in requests, and in the answers to orders.\nconst (\n")
-	fmt.Fprintf(&b, "inboundTags = %s\n", t.saidTags(func(_ *message, s saying) bool { return s.way != "out" }))
+	fmt.Fprintf(&b, "inboundTags = %s\n", t.saidTags(func(m *message, s saying) bool {
+		return s.way != "out" && (m.kind != "AD" || s.tag != 75) // sessions may list the TradeDate of their orders
+	}))
 	fmt.Fprintf(&b, "reportTags = %s\n)\n", t.saidTags(func(m *message, _ saying) bool {
 		return m.kind == "8" || m.kind == "9" || m.kind == "r"
 	}))

@@ -45,6 +45,7 @@ type message struct {
 	versions   string
 	body       map[byte][]element
 	says       []saying
+	onlySent   bool // body has just the fields that the exchange sends
 }
 
 // saying is what a field of a message means here.
@@ -109,7 +110,7 @@ func joined(text string) []line {
 
 func (t *table) line(words []string) error {
 	need := map[string]int{"field": 5, "header": 4, "trailer": 4, "message": 4, "body": 4, "needs": 4, "adds": 4,
-		"says": 4, "carried": 2, "code": 2}[words[0]]
+		"sends": 4, "says": 4, "carried": 2, "code": 2}[words[0]]
 	switch {
 	case need == 0:
 		return fmt.Errorf("%q is not the beginning of a line of the table", words[0])
@@ -193,8 +194,8 @@ func (t *table) elements(what string, v byte, elements []element) error {
 	}
 	m := t.messages[len(t.messages)-1]
 	switch what {
-	case "body":
-		m.body[v] = append([]element(nil), elements...)
+	case "body", "sends":
+		m.body[v], m.onlySent = append([]element(nil), elements...), what == "sends"
 	case "adds":
 		m.body[v] = append(m.body[v], elements...)
 	case "needs":

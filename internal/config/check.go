@@ -251,6 +251,11 @@ func (k *checker) sessions() {
 			k.wrong(key+".participant", "fix_sessions: %s: participant %q is not in participants%s", s.Name(),
 				s.Participant, k.instead())
 		}
+		for _, name := range s.Captured() {
+			if !slices.Contains(k.Participants, name) {
+				k.wrong(key+".trade_capture", "fix_sessions: %s: trade_capture: %q is not in participants%s", s.Name(), name, k.instead())
+			}
+		}
 	}
 }
 

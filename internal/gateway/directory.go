@@ -19,6 +19,8 @@ type Directory struct {
 	checker *logonChecker
 	serving atomic.Bool                       // this replica leads and takes orders
 	details atomic.Pointer[book.DetailsTable] // what owners said of their orders
+	// tradeLogAfter is that of the market; nil: its rules have no log of trades.
+	tradeLogAfter atomic.Pointer[uint64]
 	// earliest is the state machine's time when this replica began to take orders, ns since the
 	// Unix epoch: it never falls, though our clock may be behind it.
 	earliest atomic.Int64
@@ -63,8 +65,30 @@ func (d *Directory) lastProof(session uint16) (proof book.ClientID) {
 }
 
 // DescribedBy lets reports bring back what owners said of their orders: it lies in the market's
-// table, which connections may read while the loop goes on.
-func (d *Directory) DescribedBy(m *book.Market) { d.details.Store(m.Details()) }
+// table, which connections may read while the loop goes on. It is called again for new rules.
+func (d *Directory) DescribedBy(m *book.Market) {
+	d.details.Store(m.Details())
+	if after, logs := m.TradeLogAfter(); logs {
+		d.tradeLogAfter.Store(&after)
+	} else {
+		d.tradeLogAfter.Store(nil)
+	}
+}
+
+// TradeLogAfter and Participant are those of a fix.TradeLogSource.
+func (d *Directory) TradeLogAfter() (match uint64, logs bool) {
+	if after := d.tradeLogAfter.Load(); after != nil {
+		return *after, true
+	}
+	return 0, false
+}
+
+func (d *Directory) Participant(session uint16) string {
+	if l := d.logons.byNumber[session].Load(); l != nil {
+		return l.participant
+	}
+	return ""
+}
 
 // Details gives what the owner said of an order, by the number that an event has.
 func (d *Directory) Details(number uint32) (book.Details, bool) {

@@ -62,6 +62,11 @@ func (s *FIXSession) CheckSettings() error {
 	return checkResetRule(s.ResetNumbers)
 }
 
+// Captured lists the participants that TradeCapture names.
+func (s *FIXSession) Captured() []string {
+	return slices.DeleteFunc(slices.Clone(s.TradeCapture), func(name string) bool { return name == fix.AllParticipants })
+}
+
 func checkResetRule(rule string) error {
 	if !slices.Contains([]string{"", book.ResetDaily, book.ResetWeekly, book.ResetNever}, rule) {
 		return fmt.Errorf("reset_numbers %q; choose daily, weekly or never", rule)
@@ -124,6 +129,7 @@ func (c *Config) session(number uint16, s FIXSession, stored bool, checker *logo
 	sc := fix.SessionConfig{
 		Number: number, Sender: s.Sender, Target: s.Target, Version: version, MayReset: s.MayReset,
 		ResetOnLogon: s.ResetOnLogon, DropCopy: s.DropCopy, IgnoreTags: s.IgnoreTags, EchoTags: s.EchoTags,
+		TradeCapture:     s.TradeCapture,
 		SendNextExpected: s.NextExpected, MinHeartbeat: heartbeatSeconds(s.HeartbeatMin, g.HeartbeatMin),
 		MaxHeartbeat:      heartbeatSeconds(s.HeartbeatMax, g.HeartbeatMax),
 		SendingTimeWindow: int64(either(s.TimeTolerance, g.SendingTimeTolerance)),

@@ -39,11 +39,12 @@ type logon struct {
 
 // storedLogon is what the state has of a session or account.
 type storedLogon struct {
-	name     string
-	protocol book.Protocol
-	flags    uint8
-	settings string // empty: the file's hold
-	retired  bool
+	name        string
+	protocol    book.Protocol
+	flags       uint8
+	settings    string // empty: the file's hold
+	retired     bool
+	participant string
 }
 
 // logonKey is a name as it is looked up: the case of an OUCH user name does not count.
@@ -70,7 +71,7 @@ func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 	} else if e.Protocol == book.Web {
 		d.webSessions.Store(e.Participant, number)
 	}
-	stored := storedLogon{e.Name, e.Protocol, e.Flags, e.Settings, e.Retired}
+	stored := storedLogon{e.Name, e.Protocol, e.Flags, e.Settings, e.Retired, e.Participant}
 	if old := d.logons.byNumber[number].Load(); old == nil || old.storedLogon != stored {
 		d.publish(number, stored)
 	}

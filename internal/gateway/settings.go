@@ -111,6 +111,8 @@ type FIXSession struct {
 	IgnoreTags         []int `toml:"ignore_tags,omitempty" json:"-" comment:"Further tags that the client may send, custom ones too. They are ignored."`
 	EchoTags           []int `toml:"echo_tags,omitempty" json:"-" comment:"The same, but the fields come back in the order's reports."`
 
+	TradeCapture []string `toml:"trade_capture,omitempty" json:"-" comment:"For clearing: the participants besides its own whose trades the session may ask for (AD). * means all."`
+
 	// Password is known to those who make a configuration for others to log on to; it is in no
 	// file.
 	Password string `toml:"-" json:"password"`

@@ -338,6 +338,13 @@ func (s *State) checkSession(e *Entry, all map[Key]*Entry, accounts map[string]s
 		}
 		accounts[strings.ToUpper(e.Name)] = e.Name
 	}
+	if session, is := e.value.(config.FIXSession); is {
+		for _, name := range session.Captured() {
+			if all[Key{Participant, name}] == nil {
+				return fmt.Errorf("%v: trade_capture names the participant %s, which would not exist; add it, or take it out there", e.Key, name)
+			}
+		}
+	}
 	firm := Key{Participant, e.Settings["participant"]}
 	switch known := all[firm] != nil; {
 	case known && e == s.Entry(e.Key):

@@ -4,6 +4,7 @@ package fix
 
 import (
 	"io"
+	"time"
 
 	"exchange/book"
 	"exchange/fix"
@@ -33,6 +34,7 @@ type Adapter struct {
 	resendFrom, resendTo uint64
 	// subscriber: the client has asked for market data, so the timers may look at the market.
 	subscriber bool
+	tickedAt   int64
 	reports    [eventloop.ReportsAtOnce]book.Event
 }
 
@@ -70,7 +72,23 @@ func (a *Adapter) Follow() (more bool) {
 	for range events {
 		a.Deliver(a.conn.Wall(), <-a.conn.Events)
 	}
-	return false
+	return a.Captures() && a.followTrades()
+}
+
+// tickWithin bounds the time between two Ticks while the log of trades is read, ns. The event loop
+// gives none as long as there is more to read.
+const tickWithin = int64(100 * time.Millisecond)
+
+// followTrades reads a piece of the log of trades, and tells whether there may be more.
+func (a *Adapter) followTrades() (more bool) {
+	more = a.CaptureTrades(func(day, from uint64) ([]book.Event, bool) {
+		n, kept := a.store.ReadTrades(day, from, a.reports[:], a.conn.MayWait)
+		return a.reports[:n], kept
+	})
+	if since := a.conn.Wall() - a.tickedAt; more && (since > tickWithin || since < 0) {
+		a.Tick()
+	}
+	return more
 }
 
 // followReports gives the acceptor reports that it has not had, and tells whether there were any.
@@ -131,7 +149,8 @@ func (a *Adapter) Tick() {
 	if a.conn.HeldUp() || (a.subscriber || a.Contests()) && !a.conn.MayWait() {
 		return
 	}
-	a.Acceptor.Tick(a.conn.Wall())
+	a.tickedAt = a.conn.Wall()
+	a.Acceptor.Tick(a.tickedAt)
 }
 
 // Hangup closes the session.

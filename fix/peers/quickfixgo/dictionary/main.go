@@ -21,8 +21,8 @@ import (
 // nothing is known of it.
 var must = map[string]string{
 	"FIX.4.2":    "0 1 2 3 4 5 8 9 A W X Y f j",
-	"FIX.4.4":    "0 1 2 3 4 5 8 9 A W X Y f j r y",
-	"FIX.5.0SP2": "0 1 2 3 4 5 8 9 A W X Y f j r y BU",
+	"FIX.4.4":    "0 1 2 3 4 5 8 9 A W X Y f j r y AE AQ",
+	"FIX.5.0SP2": "0 1 2 3 4 5 8 9 A W X Y f j r y AE AQ BU",
 }
 
 // later are fields that came to FIX.5.0SP2 with extension packs that these dictionaries do not

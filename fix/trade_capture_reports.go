@@ -1,0 +1,170 @@
+package fix
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	"exchange/book"
+)
+
+// The Result of a book.TradeRequest. Stored events have these numbers.
+const (
+	captureAccepted = iota
+	captureEnded
+	captureUnknown
+	captureUnknownSymbol
+	captureWrongType
+	captureWrongField
+	captureWrongTimes
+	captureTooMany
+	captureNotKept
+)
+
+// captureResults has TradeRequestResult (749) and Text (58) of each.
+var captureResults = [...]struct {
+	result uint64
+	text   string
+}{
+	captureUnknown:       {99, "no request with this TradeRequestID is under way"},
+	captureUnknownSymbol: {1, "unknown instrument"},
+	captureWrongType:     {8, "TradeRequestType must be 0 or 1"},
+	captureWrongField:    {99, "trades cannot be selected by field "},
+	captureWrongTimes:    {99, "the dates and times select nothing of the present trading day"},
+	captureTooMany:       {99, "too many requests are under way"},
+	captureNotKept:       {99, "some trades are no longer kept: ask again, or ask the exchange for its file of trades"},
+}
+
+// captureAckBody writes the body of a TradeCaptureReportRequestAck (AQ).
+func captureAckBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
+	const accepted, completed, rejected = '0', '1', '2'
+	r := ev.TradeRequest()
+	if in, known := ctx.Instruments.InstrumentByNumber(r.Instrument); known {
+		e.text(tagSymbol, in.Symbol)
+	}
+	status, outcome := byte(accepted), captureResults[min(r.Result, captureNotKept)]
+	if r.Result == captureWrongField {
+		outcome.text += strconv.Itoa(int(r.ResultTag))
+	}
+	if outcome.text != "" {
+		status = rejected
+		e.text(tagText, outcome.text)
+	} else if r.Done() {
+		status = completed
+	}
+	if r.Result == captureEnded || r.Result == captureUnknown {
+		e.char(tagSubscriptionRequestType, '2')
+	} else {
+		e.uint(tagSubscriptionRequestType, uint64(min(r.Options&book.Subscribes, 1)))
+	}
+	e.bytes(tagTradeRequestID, trimNULs(r.ID[:]))
+	e.uint(tagTradeRequestType, uint64(r.Type))
+	if r.Result == captureAccepted {
+		e.uint(tagTotNumTradeReports, uint64(r.Total))
+	}
+	e.uint(tagTradeRequestResult, outcome.result)
+	e.char(tagTradeRequestStatus, status)
+}
+
+// captureReportBody writes the body of a TradeCaptureReport (AE), which has one side of a trade.
+func captureReportBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
+	t, total, last := ev.TradeReport()
+	in, known := ctx.Instruments.InstrumentByNumber(t.Instrument)
+	if !known {
+		in = anyInstrument
+	}
+	execType, transType, refersTo := byte('F'), byte('0'), uint64(0)
+	if t.Cancel {
+		execType, transType, refersTo = 'H', '1', t.Match
+	} else if t.Code == book.Correction {
+		execType, transType, refersTo = 'G', '2', t.Corrects
+	}
+	zones := timeZones(ctx.Instruments)
+	e.end(appendExecID(e.tag(tagExecID), &book.Event{Index: t.Index, Session: t.Session, OutSeq: t.OutSeq}, ctx))
+	e.price(tagLastPx, &in, t.Price)
+	e.quantity(tagLastQty, &in, t.Qty)
+	e.text(tagSymbol, in.Symbol)
+	e.time(tagTransactTime, t.Time, ctx.Precision, &ctx.second)
+	e.end(time.Unix(0, t.Time).In(zones[len(zones)-1]).AppendFormat(e.tag(tagTradeDate), "20060102"))
+	e.char(tagExecType, execType)
+	if total == 0 {
+		e.char(tagUnsolicitedIndicator, 'Y')
+	}
+	e.char(tagTradeReportTransType, transType)
+	e.uint(tagSecondaryExecID, t.Match)
+	e.bytes(tagTradeRequestID, trimNULs(ev.ClientID[:]))
+	e.char(tagPreviouslyReported, 'N')
+	e.end(appendTradeReportID(e.tag(tagTradeReportID), t.Match, t.Side, t.Cancel))
+	if refersTo != 0 {
+		e.end(appendTradeReportID(e.tag(tagTradeReportRefID), refersTo, t.Side, false))
+	}
+	if total > 0 {
+		e.uint(tagTotNumTradeReports, uint64(total))
+		if last {
+			e.char(tagLastRptRequested, 'Y')
+		} else {
+			e.char(tagLastRptRequested, 'N')
+		}
+	}
+	if ctx.Version.ApplVerID != "" {
+		e.uint(tagTradeID, t.Match)
+	}
+	e.tradeSide(&t, ctx) // last: QuickFIX/Go loses fields that follow a group within a group
+}
+
+// appendTradeReportID appends an id like 17B, 17S, or 17SC for a cancel.
+func appendTradeReportID(b []byte, match uint64, side book.Side, cancel bool) []byte {
+	if b = append(appendUint(b, match), "BS"[side&1]); cancel {
+		b = append(b, 'C')
+	}
+	return b
+}
+
+// tradeSide writes the group NoSides (552), in the order that the version gives the fields.
+func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
+	const proprietaryCode, executingFirm = 'D', '1'
+	var said book.Details
+	if source, is := ctx.Instruments.(DetailsSource); is {
+		said, _ = source.Details(t.Details)
+	}
+	var short reportDetails
+	if value := carriedValue(said.Fields, book.SideField); value != "" {
+		short.short = value[0]
+	}
+	order := func() {
+		e.uint(tagOrderID, t.OrderID)
+		e.end(appendID(e.tag(tagClOrdID), &t.ClientID))
+	}
+	newer := ctx.Version.ApplVerID != ""
+	e.char(tagNoSides, '1')
+	if e.char(tagSide, orderSide(&book.Event{Side: t.Side, ClientID: t.ClientID}, &short)); !newer {
+		order()
+	}
+	if source, is := ctx.Instruments.(TradeLogSource); is {
+		e.char(tagNoPartyIDs, '1')
+		e.text(tagPartyID, cmp.Or(source.Participant(t.Session), "NONE"))
+		e.char(tagPartyIDSource, proprietaryCode)
+		e.char(tagPartyRole, executingFirm)
+	}
+	if account := carriedValue(said.Fields, book.AccountField); account != "" {
+		e.text(tagAccount, account)
+	}
+	if !newer {
+		return
+	}
+	order()
+	if how := liquidity(t.Code, t.Resting); how != 0 && !t.Cancel {
+		e.char(tagSideLiquidityInd, how)
+	}
+}
+
+// carriedValue is the value of the field of book.Details with a beginning; empty: there is none.
+func carriedValue(fields, beginning string) string {
+	for field := range strings.SplitSeq(fields, "\x01") {
+		if value, is := strings.CutPrefix(field, beginning); is {
+			return value
+		}
+	}
+	return ""
+}
