@@ -106,6 +106,8 @@ func (b *Blotter) report(r *fix.Received) {
 		b.Answers[r.ClOrdID]++
 	case 'F':
 		b.trade(r)
+	case 'H', 'G':
+		b.amended(r)
 	case '4', 'C':
 		id := r.ClOrdID
 		if b.Open[id] == nil {
@@ -132,6 +134,19 @@ func (b *Blotter) report(r *fix.Received) {
 			b.Open[o.ID] = o
 		}
 	}
+}
+
+// amended follows the cancel or correction of a trade. Trades and Volume stay as first reported.
+func (b *Blotter) amended(r *fix.Received) {
+	o := b.Open[r.ClOrdID]
+	if o == nil || o.Number != r.OrderID { // the order has ended
+		return
+	}
+	if o.Leaves != r.LeavesQty || r.ExecType == 'H' && o.Cum-r.LastQty != r.CumQty {
+		b.fault("order %s has %d filled and %d left, its amended trade says 32=%d 14=%d 151=%d", Text(o.ID), o.Cum, o.Leaves,
+			r.LastQty, r.CumQty, r.LeavesQty)
+	}
+	o.Qty, o.Cum = r.OrderQty, r.CumQty
 }
 
 func (b *Blotter) trade(r *fix.Received) {

@@ -172,6 +172,8 @@ const Help = `  buy ABC 100@10.00                  a limit order; also: buy abc 
   sell ABC 100@market                a market order
   buy BTC-USD 0.005@65000            decimals, as far as the instrument has them
   buy ABC 100@10.00 ioc              time in force: day, ioc, fok or (FIX) gtc
+  buy ABC 100@10.00 on-open          only in the opening auction; also on-close,
+                                     and (OUCH) on-reopen for an intraday call
   sell ABC 100@market stop=9.50      (FIX) a stop order
   sell ABC 100@9.40 stop=9.50        (FIX) a stop-limit order
   buy ABC 100@market budget=1000.00  (FIX) all at once for at most this amount
@@ -323,8 +325,18 @@ func (d *desk) replaced(o order, old, left string) {
 	d.say("< %s replaces %s: %s, %s", o.id, old, o.terms(), left)
 }
 
-func (d *desk) filled(id, qty, price, left string) {
-	d.Show(Fill, fmt.Sprintf("< %s filled %s, %s", id, at(qty, price), left))
+// filled shows a fill. how is empty in continuous trading.
+func (d *desk) filled(id, qty, price, how, left string) {
+	d.Show(Fill, fmt.Sprintf("< %s filled %s%s, %s", id, at(qty, price), how, left))
+}
+
+const (
+	inAuction    = " in an auction"
+	asCorrection = " as the correction of a trade"
+)
+
+func (d *desk) tradeCancelled(id, trade, left string) {
+	d.Show(Refusal, fmt.Sprintf("< %s: the exchange has cancelled trade %s, %s", id, trade, left))
 }
 
 func (d *desk) rejected(id, reason string, unknownSymbol bool) {

@@ -65,6 +65,7 @@ var (
 	fixSides        = map[string]string{"buy": "1", "sell": "2"}
 	fixTimesInForce = map[book.TimeInForce]string{
 		book.Day: "0", book.GoodTillCancel: "1", book.ImmediateOrCancel: "3", book.FillOrKill: "4",
+		book.OnOpen: "2", book.OnClose: "7",
 	}
 	fixStates = map[byte]string{
 		'0': "open", '1': "open", '2': "filled", '3': "done for the day", '4': "cancelled", '8': "rejected", 'C': "expired",
@@ -124,6 +125,9 @@ func (f *fixDesk) askStatus(id string, o order, q request) {
 func (f *fixDesk) enter(o order, words []string) error {
 	if o.channel != 0 {
 		return errors.New("FIX has no channels: leave channel= out, or start the client with --ouch")
+	}
+	if o.tif == book.OnReopen {
+		return errors.New("FIX has no on-reopen: leave it out, or start the client with --ouch")
 	}
 	f.send("D", o, request{}, words, append(termFields(o), "59="+fixTimesInForce[o.tif]))
 	return nil
@@ -219,6 +223,11 @@ func reported(r *fix.Received) order {
 	if r.Side == '1' {
 		o.side = "buy"
 	}
+	for tif, value := range fixTimesInForce {
+		if value == field(r, "59") {
+			o.tif = tif
+		}
+	}
 	return o
 }
 
@@ -243,7 +252,7 @@ func (f *fixDesk) take(_ *fix.Initiator, r *fix.Received, _ int64) {
 
 func (f *fixDesk) takeReport(r *fix.Received) {
 	o := reported(r)
-	if r.OrderID != 0 && r.ExecType != '8' {
+	if r.OrderID != 0 && r.ExecType != '8' && field(r, "38") != "" { // a trade cancel may leave nothing of an order
 		if f.known[o.id], f.open[r.OrderID] = o, o; o.open == "0" {
 			delete(f.open, r.OrderID)
 		}
@@ -253,7 +262,14 @@ func (f *fixDesk) takeReport(r *fix.Received) {
 	case '0':
 		f.accepted(o)
 	case 'F':
-		f.filled(o.id, number(r, "32", 0), number(r, "31", priceDigits), o.progress())
+		f.filled(o.id, number(r, "32", 0), number(r, "31", priceDigits), "", o.progress())
+	case 'G', 'H':
+		qty, price := number(r, "32", 0), number(r, "31", priceDigits)
+		if answers = ""; r.ExecType == 'G' {
+			f.filled(o.id, qty, price, asCorrection, o.progress())
+		} else {
+			f.tradeCancelled(o.id, fmt.Sprintf("%d of %s", r.Match, at(qty, price)), o.progress())
+		}
 	case '5':
 		f.replaced(o, client.Text(r.OrigClOrdID), o.progress())
 	case '4', 'C':

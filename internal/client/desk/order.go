@@ -37,6 +37,11 @@ func (o order) terms() string {
 	if o.budget != "" {
 		text += ", budget " + o.budget
 	}
+	for word, tif := range timesInForce {
+		if tif == o.tif && tif >= book.OnOpen {
+			text += ", " + word
+		}
+	}
 	return text
 }
 
@@ -114,6 +119,7 @@ func (o *order) parseTerms(word string) (err error) {
 
 var timesInForce = map[string]book.TimeInForce{
 	"day": book.Day, "gtc": book.GoodTillCancel, "ioc": book.ImmediateOrCancel, "fok": book.FillOrKill,
+	"on-open": book.OnOpen, "on-close": book.OnClose, "on-reopen": book.OnReopen,
 }
 
 // parseCondition reads a word behind the price. An order may have one word of each kind.
@@ -135,7 +141,7 @@ func (o *order) parseCondition(word string) (kind string, err error) {
 		o.channel, err = parseChannel(value)
 		return key, err
 	}
-	return "", fmt.Errorf("%q: day, gtc, ioc, fok or budget=1000.00, stop=9.50 and channel=7 may follow the price", word)
+	return "", fmt.Errorf("%q: day, gtc, ioc, fok, on-open, on-close or budget=1000.00, stop=9.50 and channel=7 may follow the price", word)
 }
 
 func parseDecimal(what, text string) (string, error) {

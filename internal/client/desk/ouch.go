@@ -126,6 +126,16 @@ func (u *ouchDesk) find(symbol string) (string, book.Decimals) {
 	return cmp.Or(feedSymbol, symbol), d
 }
 
+var (
+	ouchCrosses = map[book.TimeInForce]byte{
+		book.OnOpen: ouch.CrossOpening, book.OnClose: ouch.CrossClosing, book.OnReopen: ouch.CrossHalt,
+	}
+	// ouchFills are by liquidity flag.
+	ouchFills = map[byte]string{
+		ouch.CrossOpening: inAuction, ouch.CrossClosing: inAuction, ouch.CrossHalt: inAuction, ouch.CorrectedTrade: asCorrection,
+	}
+)
+
 // withTerms returns an EnterOrder or ReplaceOrder with quantity and price.
 func withTerms(kind ouch.RequestType, o order, d book.Decimals) (q ouch.Request, _ error) {
 	qty, qtyIs := fixedpoint.Parse([]byte(o.qty), d.Quantity())
@@ -146,7 +156,9 @@ func withTerms(kind ouch.RequestType, o order, d book.Decimals) (q ouch.Request,
 	if o.market {
 		q.Price = ouch.MarketPrice
 	}
-	if o.tif != book.Day {
+	if cross, is := ouchCrosses[o.tif]; is {
+		q.Cross = cross
+	} else if o.tif != book.Day {
 		q.TimeInForce = ouch.TIFImmediate
 	}
 	if o.tif == book.FillOrKill {
@@ -279,9 +291,18 @@ func (u *ouchDesk) take(i *ouch.Initiator, number uint64, r *ouch.Report, _ int6
 	})
 	switch r.Type {
 	case ouch.Accepted:
+		for tif, cross := range ouchCrosses {
+			if cross == r.Cross {
+				o.tif = tif
+			}
+		}
 		u.accepted(o)
 	case ouch.Executed:
-		u.filled(o.id, o.qty, o.price, left)
+		u.filled(o.id, o.qty, o.price, ouchFills[r.Liquidity], left)
+	case ouch.BrokenTrade:
+		u.tradeCancelled(o.id, fmt.Sprint(r.Match), left)
+	case ouch.CancelReject:
+		u.Show(Refusal, fmt.Sprintf("< %s cancel refused: %s", o.id, book.AuctionUnderWay))
 	case ouch.Replaced:
 		if open := i.OrderIn(channel, r.UserRefNum); open != nil {
 			o.qty = u.described(*open).qty // the total, as the user has typed it
