@@ -1,13 +1,16 @@
 package main
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/inspect"
@@ -125,6 +128,80 @@ func TestADecoderOfItsOwnReadsEveryKindOfMessage(t *testing.T) {
 	for _, kind := range []string{"A ", "D ", "E ", "H ", "P ", "R ", "S ", "U ", "X "} {
 		if !strings.Contains(said, "("+kind) && !strings.Contains(said, " "+kind) {
 			t.Errorf("no message %s in the day: %s", kind, said)
+		}
+	}
+}
+
+// dayWithAuctions has calls of all kinds, auctions in several pieces, and cancelled trades.
+func dayWithAuctions(d *inspect.DayWriter) {
+	random := rand.New(rand.NewPCG(13, 13))
+	p := orderflow.NewObservedPlayer(book.DefaultLimits(), 1, d.Observe)
+	m, now := p.Market, int64(0)
+	apply := func(commands ...book.Command) {
+		for _, c := range commands {
+			now += 2_000_000
+			c.Time = now
+			d.Observe(m, m.Apply(&c, nil))
+		}
+	}
+	record := func(r book.Record) {
+		commands, err := m.AppendRecord(nil, r, 1)
+		if err != nil {
+			panic(err)
+		}
+		apply(commands...)
+	}
+	apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
+	record(book.InstrumentRules{Name: m.InstrumentEntry(1).Name,
+		InstrumentLimits: book.InstrumentLimits{DynamicCorridor: 5, CallSeconds: 1}})
+	for n := range 9000 {
+		if n%1500 == 0 {
+			phases := []book.TradingPhase{book.PhaseOpeningCall, book.PhaseContinuous, book.PhaseClosingCall}
+			apply(book.Command{Kind: book.SetPhase, Instrument: 1, Code: byte(phases[n/1500%3])})
+		}
+		c := book.Command{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: uint64(n + 2), Instrument: 1,
+			Side: book.Side(random.IntN(2)), Price: 990 + random.Int64N(21), Qty: 1 + random.Int64N(500)}
+		copy(c.ClientID[:], "n"+strconv.Itoa(n))
+		switch random.IntN(8) {
+		case 0, 1:
+			c.Display = 1 + c.Qty/8
+		case 2:
+			c.Conditions = book.Hidden
+		case 3:
+			c.TIF = book.OnClose
+		}
+		if apply(c, book.Command{Kind: book.Tick}); n%50 == 0 {
+			apply(m.AppendPhaseCommands(nil, now, time.UTC, 0)...)
+			record(book.TradeCancel{Match: 1 + random.Uint64N(m.Trades()+1), Qty: random.Int64N(2)})
+		}
+	}
+	apply(book.Command{Kind: book.SetPhase, Instrument: 1, Code: byte(book.PhaseClosed)})
+	for m.Unfinished() != 0 {
+		apply(book.Command{Kind: book.Tick})
+	}
+}
+
+func TestADecoderOfItsOwnReadsADayWithAuctions(t *testing.T) {
+	feed, books := writtenDay(t, dayWithAuctions)
+	said, ok := decode(t, feed, "--expect", books)
+	if !ok || !regexp.MustCompile(` B \d+ C \d+ .* I \d+ J \d+ P \d+ Q \d+ `).MatchString(said) {
+		t.Fatal(said)
+	}
+	stream, err := os.ReadFile(feed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		kind           byte
+		length, offset int
+	}{"a cross at another price": {'Q', 40, 30}, "a printable fill": {'C', 36, 31}, "a near price of its own": {'I', 50, 43},
+		"a broken trade that never was": {'B', 19, 12}} {
+		at := bytes.LastIndex(stream, []byte{0, byte(c.length + 1), 'S', c.kind}) + 3
+		if err := os.WriteFile(feed, changed(stream, at+c.offset, 'Y'^'N'), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if said, ok := decode(t, feed); ok {
+			t.Errorf("%s: the decoder says: %s", name, said)
 		}
 	}
 }

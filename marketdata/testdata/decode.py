@@ -14,6 +14,8 @@ message then, CRC32 that of the lines below, as they were), and at the end every
 
     SYMBOL SIDE PRICE SHARES REFERENCE
 
+The volume counts a cross once, by its Cross Trade. A broken trade is taken off it, as far as the feed has shown its shares.
+
 Exit status: 0 good; 1 the feed makes no sense, or the books differ; 2 it could not be read.
 """
 import argparse
@@ -38,6 +40,10 @@ EXECUTED = struct.Struct(">QIQ")  # reference, shares, match number
 REPLACED = struct.Struct(">QQII")  # old reference, new one, shares, price
 CANCELLED = struct.Struct(">QI")
 NUMBER = struct.Struct(">Q")
+CROSS = struct.Struct(">Q8sIQc")  # shares, stock, price, match number, cross type
+IMBALANCE = struct.Struct(">QQc8sIIIcc")  # paired, imbalance, direction, stock, far, near and reference price, cross type, variation
+COLLAR = struct.Struct(">8sIIII")  # stock, reference price, upper and lower collar, extensions
+CROSS_TYPES = b"OCH"
 
 
 class Wrong(Exception):
@@ -63,8 +69,16 @@ class Stock:
     def __init__(self, symbol):
         self.symbol = symbol
         self.state = None
+        # The executions that are not printable, since the last cross: shares and price, by match number and side.
+        self.fills = {}
+        self.last_cross = 0  # its match number
         # By side, by price: the references in the order of their turn (a dict keeps it).
         self.levels = {b"B": {}, b"S": {}}
+
+    def crossed(self):
+        """Somebody bids what somebody asks, though the stock is trading."""
+        bids, asks = self.levels[b"B"], self.levels[b"S"]
+        return self.state == b"T" and bids and asks and max(bids) >= min(asks)
 
 
 class Books:
@@ -74,7 +88,7 @@ class Books:
         self.stocks = {}
         self.orders = {}
         self.counts = {}
-        self.matches = set()
+        self.matches = {}  # the shares of each match number, as far as the feed tells them; None: it is broken
         self.trades = self.volume = 0
         self.day = None
 
@@ -119,7 +133,12 @@ class Books:
         self.named(locate, m[11:19])
         if m[19:20] not in TRADING_STATES:
             raise Wrong(f"trading state {m[19:20]!r}")
-        self.stocks[locate].state = m[19:20]
+        stock = self.stocks[locate]
+        stock.state = m[19:20]
+        if stock.crossed():
+            raise Wrong(f"{stock.symbol} begins to trade with a crossed book")
+        if stock.state == b"T" and stock.fills:
+            raise Wrong(f"{stock.symbol} begins to trade, and no cross has its last executions")
 
     def named(self, locate, stock):
         if text(stock) != self.stocks[locate].symbol:
@@ -171,6 +190,8 @@ class Books:
         best = max(levels) if order.side == b"B" else min(levels)
         if order.price != best or next(iter(levels[best])) != ref:
             raise Wrong(f"order {ref} is executed before its turn")
+        if self.stocks[locate].state != b"T":
+            raise Wrong(f"order {ref} is executed at its own price while the stock is not trading")
         self.take(locate, ref, shares)
         self.traded(match, shares)
 
@@ -179,13 +200,22 @@ class Books:
         printable = m[31:32]
         if printable not in (b"Y", b"N"):
             raise Wrong(f"printable {printable!r}")
-        self.take(locate, ref, shares)
-        self.traded(match, shares if printable == b"Y" else 0)
+        (price,) = struct.unpack_from(">I", m, 32)
+        order = self.take(locate, ref, shares)
+        if price > order.price if order.side == b"B" else price < order.price:
+            raise Wrong(f"order {ref} is executed at {price}, beyond its limit of {order.price}")
+        if printable == b"Y":
+            if self.stocks[locate].state != b"T":
+                raise Wrong(f"the execution of order {ref} is printable, and its cross will count it again")
+            return self.traded(match, shares)
+        # The buyer and the seller of a cross may both be shown.
+        if self.stocks[locate].fills.setdefault((match, order.side), (shares, price, ref)) != (shares, price, ref) or match in self.matches:
+            raise Wrong(f"match number {match} is given twice")
 
     def traded(self, match, shares):
         if match in self.matches:
             raise Wrong(f"match number {match} is given twice")
-        self.matches.add(match)
+        self.matches[match] = shares
         self.trades += 1
         self.volume += shares
 
@@ -209,17 +239,55 @@ class Books:
         self.traded(NUMBER.unpack_from(m, 36)[0], shares)
 
     def cross(self, locate, m):
-        (shares,) = NUMBER.unpack_from(m, 11)
-        self.named(locate, m[19:27])
-        self.traded(NUMBER.unpack_from(m, 31)[0], shares)
+        shares, name, price, match, kind = CROSS.unpack_from(m, 11)
+        self.named(locate, name)
+        if kind not in CROSS_TYPES or (shares == 0) != (price == 0):
+            raise Wrong(f"cross of type {kind!r}: {shares} shares at {price}")
+        stock, shown = self.stocks[locate], {b"B": 0, b"S": 0}
+        for (fill, side), (filled, at, _) in stock.fills.items():
+            shown[side] += filled
+            if at != price or shown[side] > shares:
+                raise Wrong(f"match {fill}, {filled} shares at {at}, does not fit the cross of {shares} at {price}")
+            self.matches[fill] = max(self.matches.get(fill, 0), filled)
+        stock.fills = {}
+        if shares:
+            stock.last_cross = match
+            self.traded(match, shares)
 
-    def broken(self, _, m):
+    def broken(self, locate, m):
         (match,) = NUMBER.unpack_from(m, 11)
-        if match not in self.matches:
+        # An execution within a cross has had no message if neither of its orders was shown.
+        if match not in self.matches and match > self.stocks[locate].last_cross:
             raise Wrong(f"match {match} is broken and was never made")
+        shares = self.matches.get(match, 0)
+        if shares is None:
+            raise Wrong(f"match {match} is broken twice")
+        self.matches[match] = None
+        self.volume -= shares
+
+    def imbalance(self, locate, m):
+        paired, left, direction, name, far, near, reference, kind, _ = IMBALANCE.unpack_from(m, 11)
+        self.named(locate, name)
+        stock = self.stocks[locate]
+        if stock.state not in b"QP" or kind not in CROSS_TYPES:
+            raise Wrong(f"an imbalance of cross type {kind!r} in the state {stock.state!r}")
+        fitting = b"O" if paired == 0 else b"N" if left == 0 else b"BS"
+        if direction not in fitting or not far == near == reference or (paired == 0) != (near == 0):
+            raise Wrong(f"imbalance {direction!r} of {left} with {paired} paired at {far}, {near} and {reference}")
+        # The orders that are shown are among those that it counts.
+        for side, sign in (b"B", 1), (b"S", -1):
+            shown = sum(self.orders[ref].shares for price, level in stock.levels[side].items() if sign * price >= sign * near for ref in level)
+            if paired and shown > paired + (left if direction == side else 0):
+                raise Wrong(f"{shown} shares of side {side!r} are shown at {near}, more than the imbalance message counts")
+
+    def collar(self, locate, m):
+        name, _, upper, lower, _ = COLLAR.unpack_from(m, 11)
+        self.named(locate, name)
+        if self.stocks[locate].state not in b"QP" or max(upper, lower) > HIGHEST_PRICE:
+            raise Wrong(f"a collar from {lower} to {upper} in the state {self.stocks[locate].state!r}")
 
     HANDLERS = {b"S": event, b"H": action, b"A": add, b"F": add, b"E": executed, b"C": executed_at, b"X": cancelled, b"D": deleted,
-                b"U": replaced, b"P": trade, b"Q": cross, b"B": broken}
+                b"U": replaced, b"P": trade, b"Q": cross, b"B": broken, b"I": imbalance, b"J": collar}
 
     def lines(self):
         """Every order, one a line."""
@@ -232,11 +300,8 @@ class Books:
                         yield f"{stock.symbol} {side.decode()} {price} {self.orders[ref].shares} {ref}\n"
 
     def crossed(self):
-        """Stocks of which somebody bids what somebody asks."""
-        for stock in self.stocks.values():
-            bids, asks = stock.levels[b"B"], stock.levels[b"S"]
-            if bids and asks and max(bids) >= min(asks):
-                yield stock.symbol
+        """Stocks that are trading with a crossed book."""
+        return [stock.symbol for stock in self.stocks.values() if stock.crossed()]
 
 
 def soup_messages(data):
