@@ -119,7 +119,7 @@ func (d *Desk) Enter(o *Order) (err error) {
 		return fmt.Errorf("side %q: buy or sell", o.Side)
 	}
 	if o.Price == "" {
-		out.Type, out.TIF = book.MarketOrder, book.ImmediateOrCancel
+		out.Type = book.MarketOrder // a day order, so that it may wait in a call
 	} else if price, read := fixedpoint.Parse([]byte(o.Price), places); read != fixedpoint.Exact || price <= 0 {
 		return fmt.Errorf("price %q: a decimal above 0 is needed, with at most %d digits after the point", o.Price, places)
 	} else {
@@ -252,6 +252,9 @@ func (o *Order) follow(r *fix.Received) {
 		if r.LeavesQty == 0 {
 			o.State = "filled"
 		}
+	case 'H', 'G': // a trade was cancelled or corrected, and the order's total with it
+		o.Filled, o.Average = json.Number(fixedpoint.Format(r.CumQty, places, 0)), fixedpoint.Format(r.AvgPx, places, 2)
+		o.Quantity, o.units = json.Number(fixedpoint.Format(r.OrderQty, places, 0)), r.OrderQty
 	case '4', 'C':
 		o.State, o.Reason = "cancelled", r.Text
 	case '8':

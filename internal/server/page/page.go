@@ -7,8 +7,9 @@
 //	assets/main.js       wires the parts together
 //	assets/feed.js       market data of one instrument, from whichever replica answers
 //	assets/book.js       price levels and their depth
+//	assets/auction.js    the phase, and the demand and supply of a call
 //	assets/trades.js     trades
-//	assets/candles.js    candles, drawn by TradingView's lightweight-charts
+//	assets/candles.js    candles and volume bars, drawn by TradingView's lightweight-charts
 //	assets/numbers.js    quantities and prices as text
 //	assets/replicas.js   the replicas' roles and progress
 //	assets/orders.js     order entry, at a demo only

@@ -50,34 +50,46 @@ export class Book {
       .map((level) => ({ ...level, total: (total += level.size) }));
   }
 
-  draw() {
+  // draw shows the book, or in a call the auction. own are one's open orders: {side, price, size}.
+  draw(auction, own) {
     const bids = this.sorted('buy');
     const asks = this.sorted('sell');
     const most = Math.max(Number.MIN_VALUE, bids[Math.min(bids.length, rows) - 1]?.total ?? 0, asks[Math.min(asks.length, rows) - 1]?.total ?? 0);
-    this.drawSide('buy', bids, most);
-    this.drawSide('sell', asks, most);
+    this.drawSide('buy', bids, most, own);
+    this.drawSide('sell', asks, most, own);
     const decimals = decimalsOf((bids[0] ?? asks[0])?.text ?? '');
-    id('spread').textContent = bids.length && asks.length ? `Spread ${(asks[0].price - bids[0].price).toFixed(decimals)}` : 'No spread';
+    const spread = asks[0]?.price - bids[0]?.price; // NaN if a side is empty
+    if (auction.price) id('spread').textContent = `Indicative ${auction.price}`;
+    else id('spread').textContent = spread > 0 ? `Spread ${spread.toFixed(decimals)}` : spread <= 0 ? 'Crossed' : 'No spread';
+    auction.draw(bids, asks);
     this.drawDepth(bids, asks, decimals);
   }
 
   // drawSide fills the table; asks stand upside down, the best one next to the spread.
-  drawSide(side, levels, most) {
+  drawSide(side, levels, most, own) {
     this.lines[side].forEach(({ row, cells }, i) => {
       const level = levels[side === 'sell' ? rows - 1 - i : i];
       cells[0].textContent = level ? level.text : '';
       cells[1].textContent = level ? number(level.size) : '';
       cells[2].textContent = level ? number(level.total) : '';
       row.style.setProperty('--part', `${level ? (100 * level.total) / most : 0}%`);
+      const mine = own.reduce((sum, o) => (o.side === side && o.price === level?.price ? sum + o.size : sum), 0);
+      if (mine) {
+        cells[1].dataset.own = number(mine);
+        row.title = `${number(mine)} of these are yours`;
+      } else {
+        delete cells[1].dataset.own;
+        row.removeAttribute('title');
+      }
     });
   }
 
   drawDepth(bids, asks, decimals) {
     const picture = id('depth-picture');
-    if (!bids.length || !asks.length) {
+    if (!(asks[0]?.price > bids[0]?.price)) {
       for (const name of ['depth-bids', 'depth-asks']) id(name).setAttribute('d', '');
       for (const name of ['depth-from', 'depth-middle', 'depth-to', 'depth-most']) id(name).textContent = '';
-      picture.setAttribute('aria-label', 'Depth: one side of the book is empty');
+      picture.setAttribute('aria-label', 'Depth: the book is crossed, or one side is empty');
       return;
     }
     const middle = (bids[0].price + asks[0].price) / 2;

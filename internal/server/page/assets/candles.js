@@ -1,9 +1,9 @@
-// Candles of one instrument. Those of a minute or more come from the replica, shorter ones are made
-// of the trades that the page knows; what trades later is added to both.
+// Candles and volume bars of one instrument. Those of a minute or more come from the replica, shorter
+// ones are made of the trades that the page knows; what trades later is added to both.
 
-import { createChart, CandlestickSeries } from './lightweight-charts.js';
+import { createChart, CandlestickSeries, HistogramSeries } from './lightweight-charts.js';
 import { ask } from './feed.js';
-import { decimalsOf } from './numbers.js';
+import { decimalsOf, number } from './numbers.js';
 
 const shortest = 60; // seconds; the replicas keep none that are shorter
 
@@ -12,7 +12,10 @@ export class Candles {
     this.box = box;
     this.seconds = 5;
     this.chart = createChart(box, { autoSize: true, layout: { attributionLogo: false }, timeScale: { barSpacing: 9, rightOffset: 4 } }); // the page's foot has it
+    this.volumes = this.chart.addSeries(HistogramSeries, { priceScaleId: '', lastValueVisible: false, priceLineVisible: false });
+    this.volumes.priceScale().applyOptions({ scaleMargins: { top: 0.8, bottom: 0 } }); // the lowest fifth
     this.series = this.chart.addSeries(CandlestickSeries, {});
+    this.series.priceScale().applyOptions({ scaleMargins: { top: 0.08, bottom: 0.24 } });
     const dark = matchMedia('(prefers-color-scheme: dark)');
     dark.addEventListener('change', () => this.paint());
     this.paint();
@@ -30,62 +33,71 @@ export class Candles {
       rightPriceScale: { borderColor: colour('--line') },
       timeScale: { borderColor: colour('--line'), timeVisible: true, secondsVisible: this.seconds < shortest },
     });
+    this.volumes.applyOptions({ color: colour('--volume') });
     const [up, down] = [colour('--buy'), colour('--sell')];
     this.series.applyOptions({ upColor: up, wickUpColor: up, borderUpColor: up, downColor: down, wickDownColor: down, borderDownColor: down });
   }
 
   clear() {
-    this.last = null;
-    this.series.setData([]);
+    this.show([]);
+    this.counted = 0; // the id of the newest trade in the candles
   }
 
-  // load shows what the replica has and the trades known here, newest first. Short candles from
-  // before these trades stay.
+  show(candles) {
+    this.all = candles;
+    this.series.setData(candles.map(prices));
+    this.volumes.setData(candles.map(bar));
+    this.describe();
+  }
+
+  // load shows the trades known here, newest first, and before them what the replica has. Short candles
+  // from before these trades stay.
   async load(replica, product, trades) {
     const { seconds } = this;
     const load = (this.loading = {}); // a later call takes its place
-    const known = seconds < shortest ? [] : await ask(replica, `/products/${product}/candles?granularity=${seconds}`);
+    const known = seconds < shortest ? null : await ask(replica, `/products/${product}/candles?granularity=${seconds}`);
     if (this.loading !== load) return;
-    const fresh = !this.last;
+    const fresh = !this.all.length;
     const all = trades().toReversed();
-    const candles = known.length
-      ? known.reverse().map(([time, low, high, open, close]) => ({ time, low, high, open, close }))
-      : this.series.data().filter((c) => all.length && c.time <= this.begin(all[0]));
-    this.last = candles.at(-1) ?? null;
-    for (const trade of all) {
-      const candle = this.grown(trade);
-      if (candle && candle.time === candles.at(-1)?.time) candles.pop();
-      if (candle) candles.push(candle);
-    }
+    const made = [];
+    for (const trade of all) this.grow(made, trade);
+    const older = (known?.reverse().map(([time, low, high, open, close, volume]) => ({ time, low, high, open, close, volume })) ?? this.all)
+      .filter((c) => (made.length ? c.time <= made[0].time : known));
+    // The first candle of the trades may lack older ones.
+    if (made.length && older.at(-1)?.time === made[0].time) older.at(-1).volume > made[0].volume ? made.shift() : older.pop();
     const decimals = decimalsOf(all[0]?.price ?? '0.00');
     this.series.applyOptions({ priceFormat: { type: 'price', precision: decimals, minMove: 10 ** -decimals } });
-    this.series.setData(candles);
+    this.counted = all.at(-1)?.id ?? 0;
+    this.show([...older, ...made]);
     this.paint();
     if (fresh) this.chart.timeScale().scrollToRealTime();
   }
 
-  // add shows a trade.
-  add(trade) {
-    const candle = this.grown(trade);
-    if (candle) this.series.update(candle);
+  // add shows a match, unless the candles have it already.
+  add(match) {
+    if (match.trade_id <= this.counted) return;
+    this.counted = match.trade_id;
+    this.grow(this.all, match);
+    this.series.update(prices(this.all.at(-1)));
+    this.volumes.update(bar(this.all.at(-1)));
+    this.describe();
   }
 
-  // begin is when the trade's candle begins.
-  begin(trade) {
-    return Math.floor(Date.parse(trade.time) / 1000 / this.seconds) * this.seconds;
-  }
-
-  // grown gives the newest candle with a trade in it; null: the trade is older than that. The same
-  // trade may come twice.
-  grown(trade) {
-    const time = this.begin(trade);
+  // grow puts a trade into the last of some candles, or into a new one.
+  grow(candles, trade) {
+    const time = Math.floor(Date.parse(trade.time) / 1000 / this.seconds) * this.seconds;
     const price = Number(trade.price);
-    const { last } = this;
-    if (last && time < last.time) return null;
-    if (!last || time > last.time) this.last = { time, open: price, high: price, low: price, close: price };
-    else this.last = { ...last, high: Math.max(last.high, price), low: Math.min(last.low, price), close: price };
-    const c = this.last;
-    this.box.setAttribute('aria-label', `Candles; the newest: open ${c.open}, high ${c.high}, low ${c.low}, close ${c.close}`);
-    return c;
+    if (!(candles.at(-1)?.time >= time)) candles.push({ time, open: price, high: price, low: price, volume: 0 });
+    const c = candles.at(-1);
+    Object.assign(c, { high: Math.max(c.high, price), low: Math.min(c.low, price), close: price, volume: c.volume + Number(trade.size) });
+  }
+
+  describe() {
+    const c = this.all.at(-1);
+    const newest = c ? `; the newest: open ${c.open}, high ${c.high}, low ${c.low}, close ${c.close}, volume ${number(c.volume)}` : '';
+    this.box.setAttribute('aria-label', `Candles${newest}`);
   }
 }
+
+const prices = ({ time, open, high, low, close }) => ({ time, open, high, low, close });
+const bar = ({ time, volume }) => ({ time, value: volume });

@@ -3,7 +3,7 @@
 
 const silence = 3500; // ms without a message until a replica counts as lost; heartbeats: 1 s
 const pause = 300; // ms between two rounds through all replicas
-const channels = ['level2_batch', 'matches', 'ticker', 'heartbeat', 'status'];
+const channels = ['level2_batch', 'matches', 'ticker', 'heartbeat', 'status', 'auction'];
 
 export class Feed {
   // on.begin(replica, session) is called when a replica has taken the subscription, on.message(message) for
@@ -29,13 +29,16 @@ export class Feed {
     const socket = new WebSocket(replica.url.replace(/^http/, 'ws') + '/ws');
     this.socket = socket;
     this.watch(socket);
-    socket.onopen = () => socket.send(JSON.stringify({ type: 'subscribe', product_ids: [this.product], channels }));
+    const subscribe = (channels) => socket.send(JSON.stringify({ type: 'subscribe', product_ids: [this.product], channels }));
+    socket.onopen = () => subscribe(channels);
     socket.onclose = () => this.lost(socket, 'does not answer');
     socket.onmessage = (event) => {
       if (socket !== this.socket) return; // an earlier connection's last words
       this.watch(socket);
       const message = JSON.parse(event.data);
-      if (message.type === 'error') {
+      if (message.type === 'error' && message.reason.includes('"auction"')) {
+        subscribe(channels.filter((name) => name !== 'auction')); // an older program, during an upgrade
+      } else if (message.type === 'error') {
         this.lost(socket, `has no market data: ${message.message}`);
       } else if (message.type === 'subscriptions') {
         this.failed = 0;

@@ -1,5 +1,6 @@
 // The page: one instrument at a time, and the replicas of the cluster.
 
+import { Auction } from './auction.js';
 import { Book } from './book.js';
 import { Candles } from './candles.js';
 import { Feed, ask } from './feed.js';
@@ -17,8 +18,9 @@ for (const r of cluster.replicas) if (r.id === cluster.replica) r.url = location
 cluster.replicas.sort((a, b) => (b.id === cluster.replica) - (a.id === cluster.replica));
 id('cluster').textContent = `Exchange ${cluster.cluster}`;
 
-const orders = cluster.token ? new Orders(cluster.token) : null; // a demo's own page alone has it
+const orders = cluster.token ? new Orders(cluster.token, () => (changed = true)) : null; // a demo's own page alone has it
 const book = new Book((price) => orders?.pick(price));
+const auction = new Auction();
 const trades = new Trades(id('trade-rows'));
 const candles = new Candles(id('candles'));
 new Replicas([...cluster.replicas].sort((a, b) => a.id - b.id));
@@ -37,8 +39,10 @@ const feed = new Feed(cluster.replicas, {
     else live(replica);
     try {
       const product = feed.product;
+      const before = [...trades.all];
       const known = await ask(replica, `/products/${product}/trades`);
       if (product !== feed.product) return;
+      trades.forget(before);
       trades.add(known);
       await candles.load(replica, product, () => trades.all);
       changed = true;
@@ -51,7 +55,11 @@ const feed = new Feed(cluster.replicas, {
     else if (m.type === 'l2update') book.update(m);
     else if (m.type === 'ticker') quote(m);
     else if (m.type === 'status') list(m.products);
-    else if (m.type === 'match' || m.type === 'last_match') {
+    else if (m.type === 'auction') auction.take(m);
+    else if (m.type === 'trade_cancel') {
+      trades.cancel(m);
+      reloadCandles();
+    } else if (m.type === 'match' || m.type === 'last_match') {
       trades.add([m]);
       if (m.type === 'match') candles.add(m);
     }
@@ -84,6 +92,7 @@ async function notice(text, gone, replica) {
 
 // quote shows the last trade and the day.
 function quote(m) {
+  if (m.price === null) return clearQuote(); // all trades were cancelled
   const change = Number(m.price) - Number(m.open_24h);
   id('last').textContent = m.price;
   orders?.suggest(m.price);
@@ -93,6 +102,11 @@ function quote(m) {
   id('high').textContent = m.high_24h;
   id('low').textContent = m.low_24h;
   id('volume').textContent = number(m.volume_24h);
+}
+
+function clearQuote() {
+  for (const name of ['last', 'high', 'low', 'volume']) id(name).textContent = '–';
+  id('change').textContent = '';
 }
 
 // list offers the instruments; one that is not traded now says so.
@@ -118,8 +132,8 @@ function show(product) {
   book.clear();
   trades.clear();
   candles.clear();
-  for (const name of ['last', 'high', 'low', 'volume']) id(name).textContent = '–';
-  id('change').textContent = '';
+  auction.clear();
+  clearQuote();
   history.replaceState(null, '', `#${encodeURIComponent(product)}`);
   lost = null;
   orders?.show(symbolOf(listed.get(product)), listed.get(product).base_increment);
@@ -129,14 +143,18 @@ function show(product) {
 id('instrument').onchange = (event) => show(event.target.value);
 id('interval').onchange = (event) => {
   candles.seconds = Number(event.target.value);
-  candles.clear();
-  if (source) candles.load(source, feed.product, () => trades.all);
+  reloadCandles();
 };
+
+function reloadCandles() {
+  candles.clear();
+  if (source) candles.load(source, feed.product, () => trades.all).catch(() => {}); // the next replica loads them
+}
 
 setInterval(() => {
   if (!changed || document.hidden) return;
   changed = false;
-  book.draw();
+  book.draw(auction, orders?.resting() ?? []);
   trades.draw();
 }, redrawEvery);
 

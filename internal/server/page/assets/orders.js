@@ -5,8 +5,11 @@ import { number } from './numbers.js';
 const id = (name) => document.getElementById(name);
 
 export class Orders {
-  constructor(token) {
+  // changed() is called when an order has changed.
+  constructor(token, changed) {
     this.token = token;
+    this.changed = changed;
+    this.all = [];
     this.symbol = '';
     this.told = new Map(); // by order: what was said of it last
     document.body.classList.add('trading');
@@ -30,6 +33,13 @@ export class Orders {
     this.symbol = symbol;
     id('price').value = '';
     this.label();
+  }
+
+  // resting gives the open limit orders in the instrument that is shown, each with its open quantity.
+  resting() {
+    return this.all
+      .filter((o) => o.state === 'open' && o.symbol === this.symbol && o.price)
+      .map((o) => ({ side: o.side, price: Number(o.price), size: o.quantity - o.filled }));
   }
 
   // pick takes a price from the order book; suggest does it while there is none.
@@ -106,6 +116,8 @@ export class Orders {
   }
 
   draw(orders) {
+    this.all = orders;
+    this.changed();
     const body = id('order-rows');
     const focused = document.activeElement?.dataset.order;
     body.replaceChildren(...orders.map((o) => this.row(o)));

@@ -14,6 +14,19 @@ export class Trades {
 
   clear() {
     this.all = [];
+    this.left = new Map(); // by trade id: the size that a cancel has left
+  }
+
+  // cancel takes a trade_cancel. Something may be left of an auction.
+  cancel(m) {
+    this.left.set(m.trade_id, Number(m.remaining_size));
+    this.add([]);
+  }
+
+  // forget drops trades, which the replica may have cancelled while the page was not connected.
+  forget(trades) {
+    const old = new Set(trades);
+    this.all = this.all.filter((t) => !old.has(t));
   }
 
   // add takes trades of either kind: of the feed (match, last_match) or of REST.
@@ -24,8 +37,9 @@ export class Trades {
       if (t.trade_id <= newest && this.all.some((known) => known.id === t.trade_id)) continue;
       sorted &&= t.trade_id > newest;
       // The side told is that of the order that rested: the other one made the trade.
-      this.all.unshift({ id: t.trade_id, price: t.price, size: Number(t.size), time: t.time, bought: t.side === 'sell' });
+      this.all.unshift({ id: t.trade_id, price: t.price, size: Number(t.size), time: t.time, bought: t.side === 'sell', auction: t.auction });
     }
+    if (this.left.size) this.all = this.all.filter((t) => (t.size = this.left.get(t.id) ?? t.size) > 0);
     if (!sorted) this.all.sort((a, b) => b.id - a.id);
     this.all.length = Math.min(this.all.length, kept);
   }
@@ -38,8 +52,8 @@ export class Trades {
     while (this.body.rows.length > this.all.length) this.body.deleteRow(-1);
     [...this.body.rows].forEach((row, i) => {
       const t = this.all[i];
-      row.className = t.bought ? 'up' : 'down';
-      row.cells[0].textContent = `${t.bought ? '▲' : '▼'} ${t.price}`;
+      row.className = t.auction ? '' : t.bought ? 'up' : 'down';
+      row.cells[0].textContent = `${t.auction ? 'Auction' : t.bought ? '▲' : '▼'} ${t.price}`;
       row.cells[1].textContent = number(t.size);
       row.cells[2].textContent = t.time.slice(11, 19);
     });
