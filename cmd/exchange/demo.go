@@ -33,7 +33,8 @@ func demoCommand() *cobra.Command {
 		Use: "demo", Short: "Run a cluster on this host, with sample instruments and traders", Args: cobra.NoArgs,
 		Long: `Starts a cluster of replica processes with sample instruments, and sample traders that send orders over FIX, and shows the trades.
 Ctrl-C ends all processes and removes all files, unless the market is on disk (see below). The address printed first is a web page with the market, order entry, and a button
-that kills the leader; kill -9 from another terminal does it too.
+that kills the leader; kill -9 from another terminal does it too. The instrument AUC goes through a short day every three minutes,
+with an opening and a closing auction.
 
 For your own orders there are the FIX sessions CLIENT1 to CLIENT8, the OUCH accounts OUCH1 to OUCH4, and the instruments XYZ1 to
 XYZ4, which the sample traders do not use. The firms BOT1 and BOT2 have API keys and funds. cluster.json in the cluster's directory

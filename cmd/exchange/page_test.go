@@ -55,7 +55,9 @@ func TestPage(t *testing.T) {
 		t.Errorf("the demo's second line %q leads to %s %.200s", second, answer.Status, body)
 	}
 	t.Run("browser", func(t *testing.T) {
-		inBrowser(t, openPage(t, needChromium(t), url), func(id string) { killWhenWhole(t, dir, id) })
+		b := openPage(t, needChromium(t), url)
+		auctionInBrowser(t, b, dir)
+		inBrowser(t, b, func(id string) { killWhenWhole(t, dir, id) })
 	})
 }
 
@@ -162,8 +164,74 @@ func request(t *testing.T, method, url string, header map[string]string) (*http.
 	return answer, string(body)
 }
 
+// choose shows an instrument.
+func (b *browser) choose(product string) {
+	b.t.Helper()
+	b.until("[...document.querySelectorAll('#instrument option')].some(o => o.value === '" + product + "') && location.hash !== ''")
+	b.eval("(list => { list.value = '" + product + "'; list.dispatchEvent(new Event('change')) })(document.querySelector('#instrument'))")
+}
+
+// has waits until an element's text matches a regular expression.
+func (b *browser) has(element, pattern string) {
+	b.t.Helper()
+	b.until("/" + pattern + "/s.test(document.querySelector('" + element + "')?.innerText)")
+}
+
+// auctionInBrowser follows an auction of the page's own orders, and the cancel of one of its fills.
+// An operator sets the phases, so that the test does not wait for a calendar.
+func auctionInBrowser(t *testing.T, b *browser, dir string) {
+	admin := func(words ...string) string {
+		t.Helper()
+		out, errs, status := run(t, "", append(append([]string{"admin"}, words...), "--dir", dir)...)
+		if status != 0 {
+			t.Fatal(words, out, errs)
+		}
+		return out
+	}
+	order := func(side, quantity, price string) {
+		b.eval("document.querySelector('[name=side][value=" + side + "]').click(); document.querySelector('#quantity').value = " + quantity)
+		b.enter("#price", price)
+		b.has("#order-rows tr", quantity+" XYZ1.*open")
+	}
+	b.choose("XYZ1-USD")
+	b.has("#phase", "Continuous")
+	admin("phase", "XYZ1", "call")
+	b.has("#phase", "Intraday call")
+	order("sell", "10", "10.00")
+	order("sell", "20", "10.01")
+	order("buy", "50", "10.03")
+	b.has("#auction-result", "^30 would trade at 10.03, 20 more to buy$")
+	b.until("['demand', 'supply', 'indicative'].every(path => document.getElementById(path).getBBox().height > 0)")
+	b.until("[...document.querySelectorAll('#ladder [data-own]')].map(cell => cell.dataset.own).join() === '20,10,50'")
+
+	admin("phase", "XYZ1", "continuous")
+	b.has("#trade-rows", "^Auction 10.03\\s+30\\s")
+	b.until("document.querySelector('#auction').hidden && document.querySelector('#bids [data-own]')?.dataset.own === '20'")
+	const candles = "document.querySelector('#candles').ariaLabel"
+	b.until(candles + ".endsWith('close 10.03, volume 30')")
+	fill := regexp.MustCompile(`(?m)^\s*(\d+)\s.*XYZ1.*\s20\s`).FindStringSubmatch(admin("trade", "list", "--symbol", "XYZ1"))
+	if fill == nil {
+		t.Fatal("no trade of 20 shares is listed")
+	}
+	admin("trade", "cancel", fill[1])
+	b.has("#trade-rows", "^Auction 10.03\\s+10\\s")
+	b.has("#volume", "^10$")
+	b.until(candles + ".endsWith('volume 10')")
+
+	// The sample traders' orders cross in a call of the demo's own instrument. Its calendar may end
+	// the call at any moment.
+	b.choose("AUC-USD")
+	for end := time.Now().Add(3 * time.Minute); b.eval("/would trade/.test(document.querySelector('#auction-result').innerText)") != "true" ||
+		b.eval("document.querySelector('#auction').hidden") == "true"; time.Sleep(200 * time.Millisecond) {
+		if admin("phase", "AUC", "call"); time.Now().After(end) {
+			t.Fatalf("the sample traders make no auction:\n%s", b.eval("document.body.innerText"))
+		}
+	}
+}
+
 func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	const newest = "document.querySelector('#order-rows tr')?.innerText ?? ''"
+	b.choose("ABC-USD")
 	b.until("Number(document.querySelector('#last')?.textContent) > 0 && document.querySelector('#trade-rows tr') !== null")
 
 	// Sellers come down to a price as high as this, if there are none yet.
@@ -223,7 +291,7 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.until("/^Live from replica \\d$/.test(document.querySelector('#source').textContent)")
 
 	// An instrument with decimals of its own.
-	b.eval("const list = document.querySelector('#instrument'); list.value = 'BTC-USD'; list.dispatchEvent(new Event('change'))")
+	b.choose("BTC-USD")
 	b.until("/\\d{5}\\.\\d\\d\\s+0\\.0\\d+/.test(document.querySelector('#trade-rows tr')?.innerText)")
 	b.until("/\\d{5}\\.\\d\\d\\s+0\\.\\d+/.test(document.querySelector('#asks').innerText)")
 	b.eval("document.querySelector('#quantity').value = '0.00007'")

@@ -18,7 +18,9 @@ type SampleOptions struct {
 	Session     Credentials
 	Addresses   []string
 	Instruments []SampleInstrument
-	OnDown      func(reason string) // as in Options
+	// WithAuctions is a further instrument, which has phases; nil: there is none.
+	WithAuctions *SampleInstrument
+	OnDown       func(reason string) // as in Options
 }
 
 // SampleInstrument says how the traders trade an instrument, in its units.
@@ -45,11 +47,12 @@ const (
 // sample is one trader: it quotes around a price that wanders, cancels and replaces what lies far
 // off, and crosses now and then.
 type sample struct {
-	o       SampleOptions
-	rng     *rand.Rand
-	blotter *Blotter
-	next    int
-	mid     []int64 // by symbol
+	o        SampleOptions
+	rng      *rand.Rand
+	blotter  *Blotter
+	next     int
+	mid      []int64 // by symbol
+	auctions auctionTrader
 }
 
 // RunSample trades until the context ends.
@@ -58,8 +61,11 @@ func RunSample(ctx context.Context, o SampleOptions) {
 	s.next = int(time.Now().UnixMilli()) // an earlier demo in this market has used lower ids
 	c := New(Options{
 		Credentials: o.Session, Addresses: o.Addresses, AdoptNumbers: true,
-		OnReceived: s.take, OnDown: o.OnDown,
+		OnReceived: s.take, OnDown: o.OnDown, OnUp: func(string) { s.auctions.subscribed = false },
 	})
+	if in := o.WithAuctions; in != nil {
+		s.auctions = auctionTrader{SampleInstrument: in, last: in.Price}
+	}
 	for _, in := range o.Instruments {
 		s.mid = append(s.mid, in.Price)
 		c.Initiator.SetDecimals(in.Symbol, in.Decimals)
@@ -89,6 +95,9 @@ func (s *sample) take(_ *fix.Initiator, r *fix.Received, _ int64) {
 	if at := s.indexOf(r.Symbol); at >= 0 && r.Is("8") && r.ExecType == 'F' {
 		s.mid[at] = r.LastPx
 	}
+	if s.auctions.has(r.Symbol) {
+		s.takeOfAuctions(r)
+	}
 }
 
 func (s *sample) indexOf(symbol [8]byte) int {
@@ -96,13 +105,30 @@ func (s *sample) indexOf(symbol [8]byte) int {
 }
 
 func (s *sample) act(i *fix.Initiator, now int64) {
-	if len(s.blotter.Open) >= sampleOpenMax || len(s.blotter.Open) > 4 && s.rng.IntN(4) == 0 {
-		s.change(i, now)
-		return
+	switch open := s.openIn(false); {
+	case s.o.WithAuctions != nil && (!s.auctions.subscribed || s.rng.IntN(auctionEvery) == 0):
+		s.actInAuctions(i, now)
+	case open >= sampleOpenMax || open > 4 && s.rng.IntN(4) == 0:
+		s.change(i, now, false)
+	default:
+		at := s.rng.IntN(len(s.o.Instruments))
+		i.NewOrderSingle(now, s.order(&s.o.Instruments[at], s.mid[at]))
 	}
-	at := s.rng.IntN(len(s.o.Instruments))
-	in := &s.o.Instruments[at]
-	o := fix.Order{ClOrdID: []byte(s.id()), Symbol: []byte(in.Symbol), Side: book.Side(s.rng.IntN(2)), Qty: int64(1+s.rng.IntN(10)) * in.Size}
+}
+
+// openIn counts the open orders in the instrument with auctions, or those in the others.
+func (s *sample) openIn(auctions bool) (count int) {
+	for _, open := range s.blotter.Open {
+		if s.auctions.has(open.Symbol) == auctions {
+			count++
+		}
+	}
+	return count
+}
+
+// order makes an order for continuous trading, near a price.
+func (s *sample) order(in *SampleInstrument, mid int64) *fix.Order {
+	o := &fix.Order{ClOrdID: []byte(s.id()), Symbol: []byte(in.Symbol), Side: book.Side(s.rng.IntN(2)), Qty: int64(1+s.rng.IntN(10)) * in.Size}
 	away := int64(1+s.rng.IntN(sampleDepth)) * in.Step
 	if s.o.Number%2 == 1 && s.rng.IntN(3) == 0 {
 		away, o.TIF = -int64(s.rng.IntN(4))*in.Step, book.ImmediateOrCancel
@@ -110,22 +136,22 @@ func (s *sample) act(i *fix.Initiator, now int64) {
 	if o.Side == book.Buy {
 		away = -away
 	}
-	o.Price = max(s.mid[at]+away+int64(s.rng.IntN(3)-1)*in.Step, in.Step)
-	i.NewOrderSingle(now, &o)
+	o.Price = max(mid+away+int64(s.rng.IntN(3)-1)*in.Step, in.Step)
+	return o
 }
 
-// change cancels one of the open orders, or moves it to another price.
-func (s *sample) change(i *fix.Initiator, now int64) {
+// change cancels one of the orders that openIn counts, or moves it to another price.
+func (s *sample) change(i *fix.Initiator, now int64, auctions bool) {
 	// whichever comes first: the map's order is as good as any here
 	for _, open := range s.blotter.Open {
-		if open.Asked {
+		if open.Asked || s.auctions.has(open.Symbol) != auctions {
 			continue
 		}
 		o := open.Ask(s.id())
 		if at := s.indexOf(open.Symbol); at >= 0 {
 			o.Price += int64(s.rng.IntN(5)-2) * s.o.Instruments[at].Step
 		}
-		if s.rng.IntN(3) == 0 && o.Price > 0 {
+		if s.rng.IntN(3) == 0 && o.Price > 0 && !auctions {
 			i.OrderCancelReplaceRequest(now, o)
 		} else {
 			i.OrderCancelRequest(now, o)

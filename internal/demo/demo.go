@@ -41,6 +41,7 @@ func Start(ctx context.Context, o cluster.Options) (*Demo, error) {
 		cluster.SampleMarket(cfg)
 		cfg.Participants, currency = append(cfg.Participants, bots...), cfg.Web.Quote
 		cfg.Instruments = append(cfg.Instruments, config.Instrument{Symbol: bitcoin.Symbol, Tick: "0.01", Lot: "0.00001"})
+		addShortDay(cfg)
 		pagedesk.AddSession(cfg)
 	}
 	c, err := cluster.Start(o)
@@ -88,7 +89,7 @@ func (d *Demo) Run(ctx context.Context, traders int, trade, notice func(string))
 	for i := range traders {
 		work.Go(func() {
 			client.RunSample(ctx, client.SampleOptions{
-				Number: i, Instruments: traded, Session: client.Credentials(file.FIXSessions[i]),
+				Number: i, Instruments: traded, WithAuctions: &auctioned, Session: client.Credentials(file.FIXSessions[i]),
 				Addresses: slices.Concat(ports[i%len(ports):], ports[:i%len(ports)]),
 				OnDown: func(string) {
 					if ctx.Err() == nil {
