@@ -24,7 +24,7 @@ until [ -e "$out/demo/cluster.json" ] && grep -q '^directory' "$out/demo.log"; d
 	kill -0 "$demo" 2>/dev/null || { cat "$out/demo.log" >&2; exit 1; }
 	sleep 0.2
 done
-timeout 200 node "$out/read.js" "$out/demo/cluster.json"
+timeout 200 node "$out/read.js" "$out/demo/cluster.json" "$out/exchange" marketdata/testdata/auction-day.sh
 timeout 120 node "$out/trade.js" "$out/demo/cluster.json"
 
 leader=$(node -p 'const c = require(process.argv[1]); c.replicas.find(r => r.id === c.leader).pid' "$out/demo/cluster.json")

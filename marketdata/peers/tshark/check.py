@@ -1,9 +1,14 @@
 #!/usr/bin/env python3
 """Lets tshark decode a capture and judges what it says: check.py quiet|busy CAPTURE BASE_PORT"""
 import collections
+import pathlib
 import re
 import subprocess
 import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "testdata"))
+import decode  # noqa: E402
 
 COMPLAINTS = ("_ws.malformed || _ws.expert.severity >= 0x00600000 || soupbintcp.next_seq_num.invalid || soupbintcp.req_seq_num.invalid || "
               "moldudp64.msglen.invalid || moldudp64.count.invalid")
@@ -77,6 +82,19 @@ def main():
     holes = [n for n in range(1, max(contents, default=0) + 1) if n not in contents]
     if holes:
         faults.append(f"{len(holes)} numbers are missing, the first is {holes[0]}")
+    # Wireshark has no dissector for ITCH 5.0, so the independent decoder reads what the others have unpacked.
+    books = decode.Books()
+    try:
+        for number in range(1, min(holes, default=len(contents) + 1)):
+            books.apply(bytes.fromhex(contents[number].replace(":", "")))
+    except decode.Wrong as wrong:
+        faults.append(f"message {number}: {wrong}")
+    left = [line.split()[:4] for line in books.lines() if line.startswith("XYZ3 ")]
+    if phase == "busy" and left != [["XYZ3", "B", "99000", "70"], ["XYZ3", "S", "109000", "80"]]:
+        faults.append(f"after its day with auctions, the book of XYZ3 is {left}")
+    if phase == "busy" and (lacking := [kind for kind in "BCIJPQ" if kind.encode() not in books.counts]):
+        faults.append(f"no message of the types {lacking}: there is too little to judge")
+    print(f"{phase}: ITCH messages by type: { {kind.decode(): n for kind, n in sorted(books.counts.items())} }")
     print(f"{phase}: SoupBinTCP packets by type: {dict(sorted(packets.items()))}")
     print(f"MoldUDP64: {requests} requests, {heartbeats} heartbeats; messages: {dict(messages)}; numbers 1 to {max(contents, default=0)}")
     # What has to be there for the verdict to say something.

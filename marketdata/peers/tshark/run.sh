@@ -1,7 +1,7 @@
 #!/bin/sh
 # Wireshark's own dissectors read what the exchange sends: a cluster's traffic is captured on the loopback interface while clients follow the feed in every
 # way there is, and tshark must decode every packet of SoupBinTCP and MoldUDP64 without a complaint, number the messages as the exchange did, and find under one number
-# the same bytes on every line and connection.
+# the same bytes on every line and connection. The messages that it finds, among them a day with auctions and cancelled trades, must build books.
 # Needs tshark and the right to capture (root, or membership of the group wireshark).
 #   marketdata/peers/tshark/run.sh [SECONDS]
 set -eu
@@ -30,6 +30,7 @@ phase() {
 	demo=$!
 	for i in $(seq 100); do ./exchange status --dir demo >/dev/null 2>&1 && break; sleep 0.2; done
 	sleep 1
+	[ "$1" = quiet ] || sh "$here/marketdata/testdata/auction-day.sh" ./exchange demo >day.log
 	watch --lines --for "${seconds}s" &
 	lines=$!
 	watch --from-snapshot --for 2s &
