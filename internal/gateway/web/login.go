@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"io"
 	"maps"
@@ -18,6 +19,8 @@ import (
 const (
 	// timestampWindow is how far a request's time may be from this replica's.
 	timestampWindow = 30 * time.Second
+	// strangersPerSecond bounds the barriers that requests without a known key put into the log.
+	strangersPerSecond = 10
 	// ratesKept is from how many keys on the limiters that have rested are forgotten.
 	ratesKept = 1 << 14
 )
@@ -63,9 +66,9 @@ func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 	if !s.private && !g.on.AllowPlain {
 		return login{}, errPlain
 	}
-	key := g.on.Directory.Keys().Find(s.key)
-	if key == nil {
-		return login{}, errKey
+	key, bad := g.findKey(s.key)
+	if bad != nil {
+		return login{}, bad
 	}
 	secret, right := key.Secret(s.passphrase)
 	ms, status := fixedpoint.Parse([]byte(s.timestamp), 3)
@@ -79,7 +82,7 @@ func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 		return login{}, errSignature
 	case max(ms-now, now-ms) > timestampWindow.Milliseconds():
 		return login{}, errExpired
-	case !g.withinRate(key):
+	case !g.withinRate(key.ID, key.MaxRate):
 		return login{}, errRate
 	}
 	session := g.on.Directory.WebSession(key.Participant)
@@ -89,21 +92,35 @@ func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 	return login{key, session}, nil
 }
 
+// findKey looks again behind a barrier before it refuses a key: that may have been added a moment
+// ago, at a replica that is further.
+func (g *Gateway) findKey(id string) (key *apikey.Key, bad *refusal) {
+	keys := g.on.Directory.Keys()
+	if key = keys.Find(id); key == nil && id != "" && g.on.Serving() && g.withinRate("", strangersPerSecond) {
+		bad = g.passBarrier()
+		key = keys.Find(id)
+	}
+	if key == nil {
+		return nil, cmp.Or(bad, errKey)
+	}
+	return key, nil
+}
+
 // valid tells whether the key has not been removed.
 func (g *Gateway) valid(l login) bool { return g.on.Directory.Keys().Find(l.key.ID) == l.key }
 
-func (g *Gateway) withinRate(key *apikey.Key) bool {
-	if key.MaxRate == 0 {
+func (g *Gateway) withinRate(key string, perSecond int) bool {
+	if perSecond == 0 {
 		return true
 	}
 	g.limiting.Lock()
 	defer g.limiting.Unlock()
 	now := g.on.Monotonic()
-	limiter, known := g.rates[key.ID]
+	limiter, known := g.rates[key]
 	if !known && len(g.rates) >= ratesKept {
 		maps.DeleteFunc(g.rates, func(_ string, l rate.Limiter) bool { return l.Rested(now) })
 	}
-	within := limiter.Take(now, 1, key.MaxRate, key.MaxRate)
-	g.rates[key.ID] = limiter
+	within := limiter.Take(now, 1, perSecond, perSecond)
+	g.rates[key] = limiter
 	return within
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/apikey"
 	"exchange/internal/client/rest"
 
 	"github.com/valyala/fasthttp"
@@ -198,6 +199,33 @@ func TestNoAnswerBeforeRelease(t *testing.T) {
 		r.g.Release(r.m.Index() - 1)
 		r.g.Refuse()
 		(<-answers).expect(t, request, 503, "the outcome is not known")
+	}
+}
+
+func TestALaggingReplicaLearnsOfAKeyAndAProduct(t *testing.T) {
+	r := newReplica(t)
+	r.submitted = make(chan book.Command)
+	added, answers := apikey.New("ANN"), make(chan answer)
+	key := rest.Key{Key: added.Key, Secret: added.Secret, Passphrase: added.Passphrase}
+	go func() {
+		answers <- r.send(key, `POST /orders {"product_id":"NEW-USD","side":"buy","price":"1","size":"1"}`)
+	}()
+	for _, late := range []book.Record{added.Record(true, 0),
+		book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "NEW", Symbol: "NEW", Tick: 100, Lot: 1}}} {
+		barrier := <-r.submitted
+		r.propose(late)
+		r.apply(barrier)
+	}
+	r.apply(<-r.submitted)
+	(<-answers).expect(t, "the order", 200, "NEW-USD")
+
+	r.submitted, key.Key = nil, "unknown"
+	before := r.m.Index()
+	for range 3 * strangersPerSecond {
+		r.expect(key, "GET /fees", 401, "Invalid API Key")
+	}
+	if barriers := r.m.Index() - before; barriers > strangersPerSecond {
+		t.Errorf("a stranger has put %d commands into the log", barriers)
 	}
 }
 

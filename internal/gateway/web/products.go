@@ -61,15 +61,22 @@ func (g *Gateway) listed() *products {
 // product is that of a number which a released event has.
 func (g *Gateway) product(number uint16) *product { return g.listed().byNumber[number] }
 
-// productNamed finds a product, also a removed one; nil: there is none. In cancels ccxt writes a
-// slash for the dash.
-func (g *Gateway) productNamed(id string) *product {
-	byID := g.listed().byID
+// named finds a product, also a removed one; nil: there is none. In cancels ccxt writes a slash for
+// the dash.
+func (all *products) named(id string) *product {
 	id = strings.Replace(id, "/", "-", 1)
-	if p := byID[id]; p != nil {
+	if p := all.byID[id]; p != nil {
 		return p
 	}
-	return byID[strings.ToUpper(id)]
+	return all.byID[strings.ToUpper(id)]
+}
+
+// productNamed looks again behind a barrier before it finds none, as findKey does.
+func (g *Gateway) productNamed(id string) *product {
+	if p := g.listed().named(id); p != nil || id == "" || g.passBarrier() != nil {
+		return p
+	}
+	return g.listed().named(id)
 }
 
 // productFilter takes the parameter product_id; nil: the request has none.

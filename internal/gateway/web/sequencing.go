@@ -210,6 +210,14 @@ type barrier struct {
 
 // catchUp is called before a read. So the read sees each write that any replica has answered.
 func (g *Gateway) catchUp(l login) *refusal {
+	bad := g.passBarrier()
+	if bad == nil && !g.valid(l) {
+		return errKey
+	}
+	return bad
+}
+
+func (g *Gateway) passBarrier() *refusal {
 	all := &g.barriers
 	all.mu.Lock()
 	if all.next == nil {
@@ -225,9 +233,6 @@ func (g *Gateway) catchUp(l login) *refusal {
 		all.mu.Unlock()
 		_, b.bad = g.execute(&book.Command{Kind: book.Status})
 	})
-	if b.bad == nil && !g.valid(l) {
-		return errKey
-	}
 	return b.bad
 }
 

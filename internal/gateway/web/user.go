@@ -131,8 +131,8 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 	switch {
 	case bad == errRate:
 		return bad.message, "subscribe again in a second"
-	case bad == errKey && !u.g.on.Serving() && u.g.on.Directory.ListingRevision() == 0:
-		return "no subscription is possible now", "this replica has no state yet: try another one"
+	case bad == errKey && u.g.on.Directory.ListingRevision() == 0, bad != nil && bad.status != errKey.status:
+		return "no subscription is possible now", "this replica lacks the present state: try another one"
 	case bad != nil:
 		return "Authentication Failed", bad.message
 	case u.stop != nil && l.session != u.session:
@@ -195,7 +195,7 @@ func (u *user) unsubscribe(products []string) {
 		clear(u.products)
 	}
 	for _, id := range products {
-		if p := u.g.productNamed(id); p != nil {
+		if p := u.g.listed().named(id); p != nil {
 			delete(u.products, p.id)
 		}
 	}
