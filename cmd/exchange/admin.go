@@ -15,6 +15,7 @@ import (
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/cluster"
+	"exchange/internal/membership"
 
 	"github.com/spf13/cobra"
 )
@@ -61,6 +62,9 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 			addresses, err := t.replicas()
 			if err != nil {
 				return err
+			}
+			if o.ChangesMembers() {
+				return changeMembers(c.OutOrStdout(), addresses, o, request, asJSON)
 			}
 			if o.Takes(admin.FileKey) {
 				return applyFile(c.OutOrStdout(), addresses, o, request, args[0], asJSON)
@@ -184,6 +188,19 @@ func readFile(c *cobra.Command, name string, request url.Values) error {
 
 // applyFile shows the changes that a file asks for, and makes them.
 func applyFile(out io.Writer, addresses map[int]string, o *admin.Operation, request url.Values, name string, asJSON bool) error {
+	var members *membership.Progress
+	if o == admin.Apply {
+		var more bool
+		var err error
+		switch members, more, err = applyMembers(out, addresses, request, asJSON); {
+		case err != nil:
+			return failed(withFileName(err, name))
+		case !more && asJSON:
+			return printJSON(out, cli.WithSchema(o.Schema, &admin.Changes{Changes: []admin.Change{}, DryRun: members.DryRun, Members: members}))
+		case !more:
+			return nil
+		}
+	}
 	var advance func(int)
 	total := 0
 	changes, err := cluster.ApplyFile(addresses, o, request, func(planned *admin.Changes) {
@@ -198,9 +215,12 @@ func applyFile(out io.Writer, addresses map[int]string, o *admin.Operation, requ
 	})
 	switch {
 	case err != nil:
-		return failed(errors.New(strings.Replace(err.Error(), admin.FileName, name, 1)))
+		return failed(withFileName(err, name))
 	case asJSON:
+		changes.Members = members
 		return printJSON(out, cli.WithSchema(o.Schema, changes))
+	case members != nil:
+		fmt.Fprint(out, "reference data: ")
 	}
 	fmt.Fprintln(out, changes.Summary())
 	return nil

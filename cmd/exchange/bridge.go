@@ -12,7 +12,7 @@ import (
 	"exchange/internal/bridge"
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/config"
+	"exchange/internal/cluster"
 
 	"github.com/spf13/cobra"
 )
@@ -92,11 +92,11 @@ func (t *target) forBridge(o *bridge.Options) (err error) {
 		o.Replicas, err = addressesOf("--http", t.http)
 		return err
 	case t.config != "":
-		cfg, err := config.Load(t.config)
+		cfg, err := cluster.Load(t.config)
 		if err != nil {
 			return err
 		}
-		for _, m := range slices.Backward(cfg.Members) { // the last members are the last to lead
+		for _, m := range slices.Backward(cfg.Current()) { // the last members are the last to lead
 			o.Replicas = append(o.Replicas, cfg.Inner(m))
 		}
 		if o.TLS == nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -21,6 +22,10 @@ func configCommand() *cobra.Command {
 		Example: "  exchange config check replica-1.toml",
 		RunE: func(c *cobra.Command, args []string) error {
 			cfg, err := config.Load(args[0])
+			if errors.Is(err, config.ErrNotJoined) {
+				fmt.Fprintf(c.OutOrStdout(), "%s: valid: a host that gets its other settings when it joins\n", args[0])
+				return nil
+			}
 			if err != nil {
 				return err
 			}

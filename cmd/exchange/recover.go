@@ -7,7 +7,6 @@ import (
 	"text/tabwriter"
 
 	"exchange/internal/cluster"
-	"exchange/internal/config"
 
 	"github.com/spf13/cobra"
 )
@@ -34,7 +33,7 @@ effect if the cluster turns out to run, if a replica that was away returns with 
 				}
 				configFile = filepath.Join(found, "replica-1.toml")
 			}
-			cfg, err := config.Load(configFile)
+			cfg, err := cluster.Load(configFile)
 			if err != nil {
 				return err
 			}

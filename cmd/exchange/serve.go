@@ -1,10 +1,12 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 
 	"exchange/internal/cluster"
+	"exchange/internal/config"
 	"exchange/internal/daemon"
 	"exchange/internal/gateway"
 
@@ -14,7 +16,7 @@ import (
 func serveCommand() *cobra.Command {
 	o := daemon.Options{Terminal: onTerminal(os.Stderr), Colour: bool(colours(os.Stderr))}
 	c := &cobra.Command{
-		Use: "serve -c FILE", Short: "Run one replica from a configuration file", Args: cobra.NoArgs,
+		Use: "serve -c FILE", Short: "Run one replica, from a configuration file or as a new member", Args: cobra.NoArgs,
 		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. With SIGTERM a leader hands over before it stops. SIGHUP reads the
 configuration again. The log level and certificates change at once. So do, for the whole cluster, the sessions, accounts and
 operators that you have changed, added or taken out, and new instruments and participants. The log names the changes that need a
@@ -22,10 +24,19 @@ restart or exchange admin apply.
 
 A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. If all
 members answer and none has any state, a new cluster begins. --found begins one without the missing members. Use it only if the
-cluster has never run, or if its orders are lost.`,
+cluster has never run, or if its orders are lost.
+
+A new host of a running cluster needs no file: give it --id and --join, and add it with exchange admin member add. It gets the
+cluster's settings from that member, and keeps them in --dir. The same command starts it again, also when that member is gone.`,
 		Example: `  exchange config print-defaults > replica-1.toml
-  exchange serve -c replica-1.toml`,
-		RunE: func(*cobra.Command, []string) error { return daemon.Run(o) },
+  exchange serve -c replica-1.toml
+  exchange serve --id 4 --join 10.0.0.1:9151 --dir /var/lib/exchange`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if o.File == "" && o.Join.Address == "" {
+				return errors.New("--config is missing; name the replica's file with -c FILE, or a running member with --id ID --join ADDRESS")
+			}
+			return daemon.Run(o)
+		},
 	}
 	c.Flags().StringVarP(&o.File, "config", "c", "", "the replica's TOML file")
 	c.Flags().BoolVar(&o.Found, "found", false, "begin a new cluster although not all members answer")
@@ -36,7 +47,16 @@ cluster has never run, or if its orders are lost.`,
 	_ = c.Flags().MarkHidden("leashed")
 	_ = c.Flags().MarkHidden("drill-clock")
 	_ = c.Flags().MarkHidden("drill-disk")
-	_ = c.MarkFlagRequired("config")
+	c.Flags().StringVar(&o.Join.Address, "join", "", "in place of -c: a running member's address http, or https:// and its address admin")
+	c.Flags().IntVar(&o.Join.ID, "id", 0, "with --join: this member's id")
+	c.Flags().StringVar(&o.Join.Dir, "dir", config.Default().Dir, "with --join: the directory for this member's settings and journal")
+	c.Flags().StringVar(&o.Join.Certificate, "tls-certificate", "", "with --join: PEM file with this member's certificate, for the name replica-ID.CLUSTER")
+	c.Flags().StringVar(&o.Join.Key, "tls-key", "", "with --join: PEM file with its key")
+	c.Flags().StringVar(&o.Join.Authority, "tls-authority", "", "with --join: PEM file with the authority that signed the members' certificates")
+	for _, flag := range []string{"join", "id", "dir", "tls-certificate", "tls-key", "tls-authority"} {
+		c.MarkFlagsMutuallyExclusive("config", flag)
+	}
+	c.MarkFlagsMutuallyExclusive("join", "found")
 	return c
 }
 

@@ -75,7 +75,12 @@ func (s *served) write(id int, c config.Config) {
 // start runs a replica until the end of the test.
 func (s *served) start(id int, flags ...string) {
 	s.t.Helper()
-	p, log := exec.Command(cmp.Or(s.program, program), append([]string{"serve", "-c", s.file[id]}, flags...)...), new(lockedBuffer)
+	s.launch(id, exec.Command(cmp.Or(s.program, program), append([]string{"serve", "-c", s.file[id]}, flags...)...))
+}
+
+func (s *served) launch(id int, p *exec.Cmd) {
+	s.t.Helper()
+	log := new(lockedBuffer)
 	p.Stderr = log
 	if err := p.Start(); err != nil {
 		s.t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/membership"
 	"exchange/internal/schedule"
 	"exchange/internal/server"
 
@@ -110,6 +111,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 		}
 	}
 	printSettings(out, s)
+	printMembers(out, s)
 	printReference(out, s)
 	printDay(out, s)
 	printRecords(out, s)
@@ -264,6 +266,27 @@ func printSettings(out io.Writer, s cluster.Survey) {
 					id, other, strings.Join(st.SettingsDiffer[other], ", "))))
 			}
 		}
+	}
+}
+
+// printMembers names the files that have other members than those in force, each difference once.
+func printMembers(out io.Writer, s cluster.Survey) {
+	var last []string
+	for id, st := range s.Answers() {
+		m := cmp.Or(st.Members, new(server.MemberStatus))
+		if m.Pending != "" {
+			fmt.Fprintln(out, colours(out).yellow(m.Pending))
+		}
+		head := fmt.Sprintf("the file of replica %d differs from the members in force", id)
+		if len(m.Differences) > 0 && slices.Equal(m.Differences, last) {
+			fmt.Fprintln(out, colours(out).yellow(head+" in the same way"))
+		} else if len(m.Differences) > 0 {
+			last = m.Differences
+			fmt.Fprintln(out, colours(out).yellow(head+":\n  "+strings.Join(last, "\n  ")))
+		}
+	}
+	if last != nil {
+		fmt.Fprintln(out, folded(out, membership.Advice))
 	}
 }
 

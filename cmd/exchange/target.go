@@ -7,7 +7,6 @@ import (
 
 	"exchange/internal/cli/login"
 	"exchange/internal/cluster"
-	"exchange/internal/config"
 
 	"github.com/spf13/cobra"
 )
@@ -56,7 +55,7 @@ func (t *target) replicas() (map[int]string, error) {
 		addresses[s.ID] = t.http
 		t.is = "replica at " + t.http
 	case t.config != "":
-		cfg, err := config.Load(t.config)
+		cfg, err := cluster.Load(t.config)
 		if err != nil {
 			return nil, err
 		}
@@ -64,9 +63,7 @@ func (t *target) replicas() (map[int]string, error) {
 			return nil, err
 		}
 		cluster.LogIn(t.operator, password, secure)
-		for _, m := range cfg.Members {
-			addresses[m.ID] = cfg.Inner(m)
-		}
+		addresses = cluster.Addresses(cfg)
 		t.is = "cluster " + cfg.Cluster + " of " + t.config
 	default:
 		dir, f, err := findCluster(t.dir)
@@ -96,7 +93,7 @@ func describedBy(configFile, dir string) (source string, f *cluster.File, err er
 		}
 		return filepath.Join(dir, cluster.FileName), f, nil
 	}
-	cfg, err := config.Load(configFile)
+	cfg, err := cluster.Load(configFile)
 	if err != nil {
 		return "", nil, err
 	}

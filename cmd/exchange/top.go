@@ -73,7 +73,7 @@ func survey(w *screen, addresses map[int]string) {
 		w.Lock()
 		w.above = lines
 		w.Unlock()
-		before, asked = s, now
+		before, asked, addresses = s, now, s.Follow(addresses)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"exchange/book"
+	"exchange/internal/membership"
 	"exchange/internal/reference"
 )
 
@@ -34,6 +35,8 @@ type Changes struct {
 	// NeedsYes says why the changes are refused without yes; empty: they are not.
 	NeedsYes string   `json:"needs_yes,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
+	// Members is what the command apply has done for the members of its file.
+	Members *membership.Progress `json:"members,omitempty"`
 	// Password is a generated password. Nothing keeps it.
 	Password string `json:"password,omitempty"`
 }

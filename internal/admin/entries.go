@@ -67,6 +67,9 @@ var groups = []group{
 
 // GroupHelp returns the help of the group that a word begins.
 func GroupHelp(word string) string {
+	if word == memberGroup {
+		return "Add, remove and move the replicas of a running cluster"
+	}
 	if word == "key" {
 		return "Add and remove API keys, for orders over REST and WebSocket"
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"exchange/internal/cli/textfile"
+	"exchange/internal/config"
 	"exchange/internal/reference"
 )
 
@@ -19,17 +20,19 @@ const (
 	// MaxBody bounds the body of a request, and so a file.
 	MaxBody = 32 << 20
 	// FileName stands in errors for the name of a request's file.
-	FileName = "(the file)"
+	FileName = config.FileName
 )
 
 // Apply makes the state equal to a file.
 var Apply = changing(Operation{
-	Name: "apply", Short: "Make the reference data equal to a file",
+	Name: "apply", Short: "Make the reference data and the members equal to a file",
 	Long: `FILE is a replica's configuration or the output of exchange admin export; - is standard input. The command shows the differences and the orders that would
 end, checks the result as a whole, and then makes the changes while the market runs. If it is interrupted, run it again.
 
 A section that the file lacks stays as it is; write ouch_accounts = [] to remove all accounts. --yes is needed if orders would end, or if the
-file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section.`,
+file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section.
+
+If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing, demoting or moving a member needs --yes.`,
 	Example:    "  exchange admin apply venue.toml --dry-run\n  exchange admin apply replica-1.toml -c replica-1.toml --yes",
 	Parameters: []Parameter{{Key: FileKey}},
 }, planApply)
@@ -46,9 +49,8 @@ func planApply(request url.Values) (plan, error) {
 	return plan{data: file, changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		changes := s.Differences(file)
 		var lacks []string
-		empty, removes := true, false
+		removes := false
 		for k := range reference.Schedule + 1 {
-			empty = empty && !file.Has(k)
 			if !file.Has(k) && len(s.Entries(k)) > 0 && k != reference.Schedule {
 				lacks = append(lacks, k.Section())
 				a.Warnings = append(a.Warnings, fmt.Sprintf("the file has no %s, so the cluster's %d stay; to remove them, write %[1]s = [] at its top",
@@ -59,7 +61,7 @@ func planApply(request url.Values) (plan, error) {
 			day.Settings["begins_at"]+day.Settings["reset_numbers"] != "" {
 			a.Warnings = append(a.Warnings, "the file has no [day], so the schedule stays; an empty [day] gives it the defaults")
 		}
-		if empty {
+		if file.Empty() {
 			return nil, errors.New("the file has no reference data; is it the right one? exchange admin export writes one to start from")
 		}
 		for _, c := range changes {

@@ -7,7 +7,8 @@ import (
 )
 
 // Operations is the table of all operations.
-var Operations = slices.Concat(marketOperations, tradingDayOperations, keyOperations, fundsOperations, referenceOperations())
+var Operations = slices.Concat(marketOperations, tradingDayOperations, keyOperations, fundsOperations, referenceOperations(),
+	memberOperations())
 
 var marketOperations = []*Operation{
 	Switchover,

@@ -38,15 +38,16 @@ type claim struct {
 	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account
 }
 
-// kinds of a replica's files. The replica makes the last four, and a directory with its journal; a
+// kinds of a replica's files. The replica makes the last five, and a directory with its journal; a
 // drill makes the one with requests for its disk.
-var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret"}
+var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret", "members"}
 
 // journalKind ends the name of the directory with a replica's journal, and spareKind that of a
-// journal that a drill has moved or copied.
+// journal that a drill has moved or copied. hostKind ends that of a joined member's directory.
 const (
 	journalKind = "journal"
 	spareKind   = "drill-journal"
+	hostKind    = "drill-host"
 )
 
 func fileName(id int, kind string) string { return fmt.Sprintf("replica-%d.%s", id, kind) }
@@ -65,7 +66,7 @@ func newClaim(dir string, replicas int, directories []string) (*claim, error) {
 	var taken []string
 	names := slices.Collect(maps.Keys(c.Files))
 	for id := 1; id <= replicas; id++ {
-		names = append(names, fileName(id, journalKind), fileName(id, spareKind))
+		names = append(names, fileName(id, journalKind), fileName(id, spareKind), fileName(id, hostKind))
 	}
 	for _, name := range names {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
@@ -167,6 +168,7 @@ func (c *claim) remove(dir string, keepLogs bool) (kept []string) {
 		}
 	}
 	for id := 1; id <= c.Replicas; id++ {
+		_ = os.RemoveAll(filepath.Join(dir, fileName(id, hostKind))) // the directory stays then
 		for _, name := range []string{fileName(id, journalKind), fileName(id, spareKind)} {
 			if err := removeJournal(filepath.Join(dir, name)); err != nil {
 				kept = append(kept, name)

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,6 +26,7 @@ type Options struct {
 	// Gateways are members without a vote, with the ids behind those of the Replicas; 0: as in the
 	// market that continues, or none.
 	Gateways     int
+	Spare        int // further places and ids, for a drill
 	Provider     string
 	Serve        string        // gateway.serve; "": only the leader takes connections
 	Durability   string        // "": as in the market that continues, or memory
@@ -65,19 +67,21 @@ func (o *Options) members() int { return o.Replicas + o.Gateways }
 // Cluster is a running cluster. Its methods may be called by any goroutine.
 type Cluster struct {
 	*localcluster.Supervisor
-	options   Options
-	dir       string
-	lock      *os.File
-	claim     *claim // what this cluster has made
-	base      config.Config
-	addresses map[int]string
-	operator  *Account     // of a demo
-	reserved  net.Listener // see localcluster.Ports
-	stop      sync.Once
-	leader    atomic.Int64 // the last one that was seen
-	nats      atomic.Value // string
-	mu        sync.Mutex   // of Configure
-	programs  sync.Map     // of Install, by id
+	options  Options
+	dir      string
+	lock     *os.File
+	claim    *claim // what this cluster has made
+	base     config.Config
+	roster   atomic.Pointer[roster]
+	places   []config.Member
+	joins    sync.Map     // by id: the address that a replica is started with, in place of a file
+	operator *Account     // of a demo
+	reserved net.Listener // see localcluster.Ports
+	stop     sync.Once
+	leader   atomic.Int64 // the last one that was seen
+	mu       sync.Mutex   // of Configure
+	programs sync.Map     // of Install, by id
+	nats     atomic.Value // string
 
 	keys        []apikey.Credentials
 	keysPending atomic.Bool
@@ -124,8 +128,12 @@ func (c *Cluster) file(id int, kind string) string { return filepath.Join(c.dir,
 
 // serve is the command that runs a replica.
 func (c *Cluster) serve(id int, log string) localcluster.Command {
+	args := []string{"serve", "-c", c.Config(id), "--leashed"}
+	if address, joins := c.joins.Load(id); joins {
+		args = []string{"serve", "--id", fmt.Sprint(id), "--join", address.(string), "--dir", c.file(id, hostKind), "--leashed"}
+	}
 	return localcluster.Command{
-		Program: c.program(id), Args: []string{"serve", "-c", c.Config(id), "--leashed"},
+		Program: c.program(id), Args: args,
 		Log: log, SameSession: c.options.SameSession,
 	}
 }
@@ -186,17 +194,18 @@ func (c *Cluster) follow() {
 	// told: 1, that there is no quorum; 2, that none comes back
 	lacking, told := time.Duration(0), 0
 	for {
-		s := Look(c.addresses, false)
+		s := Look(c.HTTP(), false)
 		select {
 		case <-c.Stopping(): // the replicas end on purpose
 			return
 		default:
 		}
+		c.adopt(&s)
 		if leader := int64(s.Leader); leader != 0 && leader != c.leader.Load() {
 			before := c.leader.Swap(leader)
 			c.describe()
 			if before != 0 && before != leader { // the first is no news
-				m, _ := c.base.Member(s.Leader)
+				m, _ := (&config.Config{Members: c.Members()}).Member(s.Leader)
 				c.options.Notice(fmt.Sprintf("replica %d (pid %d) leads now, FIX at %s: %s", s.Leader, s.Status(s.Leader).PID, m.FIX, s.Status(s.Leader).Reason))
 			}
 		}
@@ -237,7 +246,9 @@ func (c *Cluster) remedy(s Survey, lost bool) string {
 
 // Describe is what cluster.json says now.
 func (c *Cluster) Describe() File {
-	f := FileOf(&c.base)
+	now := c.base
+	now.Members = c.Members()
+	f := FileOf(&now)
 	f.Leader, f.Demo, f.Operator = int(c.leader.Load()), c.options.Demo, c.operator
 	if f.APIKeys = c.keys; c.keysPending.Load() {
 		f.Leader = 0
@@ -269,15 +280,12 @@ func (c *Cluster) describe() error {
 // Dir is the cluster's directory.
 func (c *Cluster) Dir() string { return c.dir }
 
-// HTTP gives the replicas' HTTP addresses by id.
-func (c *Cluster) HTTP() map[int]string { return c.addresses }
-
 // WaitServing waits until a leader takes orders and all members have caught up. Then
 // cluster.json names a leader.
 func (c *Cluster) WaitServing(ctx context.Context) (Survey, error) {
 	var misfit error
-	s, err := WaitFor(ctx, c.addresses, func(s Survey) bool {
-		if s.Leader != 0 && s.Following() == c.options.members() && s.AllServe() {
+	s, err := waitFor(ctx, c.HTTP, func(s Survey) bool {
+		if !c.adopt(&s) && len(s.Replicas) == len(c.HTTP()) && s.Leader != 0 && c.allFollow(s) && s.AllServe() {
 			return true
 		}
 		misfit = c.misfit()
@@ -287,8 +295,8 @@ func (c *Cluster) WaitServing(ctx context.Context) (Survey, error) {
 		return Survey{}, misfit
 	}
 	if err != nil {
-		for id := 1; id <= c.options.members(); id++ {
-			err = fmt.Errorf("%w\n%s", err, c.LastWords(id))
+		for _, m := range c.Members() {
+			err = fmt.Errorf("%w\n%s", err, c.LastWords(m.ID))
 		}
 		return s, err
 	}
@@ -297,12 +305,18 @@ func (c *Cluster) WaitServing(ctx context.Context) (Survey, error) {
 	return s, nil
 }
 
+// allFollow tells whether all members have caught up, but for those that others have to start.
+func (c *Cluster) allFollow(s Survey) bool {
+	s.Replicas = slices.DeleteFunc(slices.Clone(s.Replicas), func(r ReplicaStatus) bool { return c.Process(r.ID) == nil })
+	return s.Following() == len(s.Replicas)
+}
+
 // misfit tells of a replica that could not run (a usage error, a port in use): waiting for it would
 // be in vain.
 func (c *Cluster) misfit() error {
-	for id := range c.addresses {
+	for id := range c.HTTP() {
 		p := c.Process(id)
-		if p.Alive() {
+		if p == nil || p.Alive() {
 			continue
 		}
 		if code := p.State().ExitCode(); code == 1 || code == 2 {
@@ -346,8 +360,10 @@ func (s Survey) Following() (n int) {
 
 // Gateways lists the ids of the members without a vote.
 func (c *Cluster) Gateways() (ids []int) {
-	for id := c.options.Replicas + 1; id <= c.options.members(); id++ {
-		ids = append(ids, id)
+	for _, m := range c.Members() {
+		if !m.Votes() {
+			ids = append(ids, m.ID)
+		}
 	}
 	return ids
 }

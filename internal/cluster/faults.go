@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
-	"exchange/internal/config"
 	"exchange/internal/localcluster"
 )
 
@@ -38,7 +37,7 @@ func (c *Cluster) LastWords(id int) string { return lastWords(c.file(id, "log"))
 
 // Said counts how often a text is in the replicas' logs.
 func (c *Cluster) Said(text string) (n int) {
-	for _, m := range c.base.Members {
+	for _, m := range c.places {
 		log, _ := os.ReadFile(c.file(m.ID, "log"))
 		n += bytes.Count(log, []byte(text))
 	}
@@ -47,9 +46,6 @@ func (c *Cluster) Said(text string) (n int) {
 
 // Log is a replica's log.
 func (c *Cluster) Log(id int) string { return c.file(id, "log") }
-
-// Members are the replicas as their configuration has them.
-func (c *Cluster) Members() []config.Member { return c.base.Members }
 
 // Config is a replica's configuration file.
 func (c *Cluster) Config(id int) string { return c.file(id, "toml") }

@@ -42,7 +42,7 @@ type File struct {
 // FileOf describes the cluster of a configuration: what is known without asking it.
 func FileOf(cfg *config.Config) File {
 	f := File{Cluster: cfg.Cluster, Provider: cfg.Provider, Durability: cfg.Durability, Instruments: cfg.Instruments, OUCH: []Account{}, FIXSessions: []Session{}}
-	for _, m := range cfg.Members {
+	for _, m := range cfg.Current() {
 		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, Admin: m.Admin, NonVoter: !m.Votes()})
 	}
 	for _, s := range cfg.FIXSessions {

@@ -46,8 +46,10 @@ func Applied(cfg *config.Config) (entry uint64, feedSession string) {
 		entry       uint64
 		feedSession string
 	}
-	answers := make(chan answer, len(cfg.Members))
-	for _, m := range cfg.Members {
+	cfg.FollowCluster()
+	members := cfg.Current()
+	answers := make(chan answer, len(members))
+	for _, m := range members {
 		go func() {
 			if s, err := Ask(cfg.Inner(m), false); err == nil && s.Cluster == cfg.Cluster {
 				answers <- answer{s.AppliedIndex, s.FeedSession}
@@ -56,7 +58,7 @@ func Applied(cfg *config.Config) (entry uint64, feedSession string) {
 			}
 		}()
 	}
-	for range cfg.Members {
+	for range members {
 		if a := <-answers; a.entry > entry {
 			entry, feedSession = a.entry, a.feedSession
 		}

@@ -44,6 +44,6 @@ func (c *Cluster) Deposit(participant, currency, amount, id string) error {
 
 func (c *Cluster) perform(route string, request url.Values) error {
 	request.Set("operator", demoOperator)
-	_, err := Perform(c.addresses, admin.At(route), request)
+	_, err := Perform(c.HTTP(), admin.At(route), request)
 	return err
 }

@@ -39,6 +39,9 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 		}
 		return changeLeader(addresses, to, request.Get("operator"))
 	}
+	if o == listMembers {
+		return ListMembers(addresses)
+	}
 	address := leaderOf(addresses, o)
 	if address == "" {
 		return nil, errors.New("there is no leader, so nothing can be decided; see exchange status")
@@ -83,7 +86,7 @@ func requestOnce(address string, o *admin.Operation, request url.Values) (answer
 	answer = o.NewAnswer()
 	err = sendBody(o.Method(), address, o.Path()+"?"+query.Encode(), body, operationTimeout, func(resp *fasthttp.Response) error {
 		if answered = resp.StatusCode() != fasthttp.StatusServiceUnavailable; resp.StatusCode() == fasthttp.StatusNotFound {
-			return fmt.Errorf("%s: the leader runs an older program, which lacks this command; upgrade all replicas", o.Name)
+			return fmt.Errorf("%s: %w", o.Name, ErrOlderLeader)
 		}
 		return decode(o.Name, answer)(resp)
 	})

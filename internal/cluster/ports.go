@@ -21,8 +21,8 @@ func (c *Cluster) choosePorts() (err error) {
 		return nil
 	}
 	c.reserved, err = ports.Reserve(c.options.BasePort, func(base int) (addresses []string) {
-		c.base.Members = nil
-		for id := 1; id <= c.options.members(); id++ {
+		c.places = nil
+		for id := 1; id <= c.options.members()+c.options.Spare; id++ {
 			m := c.memberAt("127.0.0.1", base, id)
 			_, port, _ := net.SplitHostPort(m.Mold)
 			for more := range c.options.LineReceivers {
@@ -32,12 +32,13 @@ func (c *Cluster) choosePorts() (err error) {
 				m.Admin = net.JoinHostPort("127.0.0.1", fmt.Sprint(base+adminDecade+id))
 				addresses = append(addresses, m.Admin)
 			}
-			c.base.Members = append(c.base.Members, m)
+			c.places = append(c.places, m)
 			addresses = append(addresses, m.FIX, m.OUCH, m.ITCH, m.Glimpse, m.HTTP, m.Replication)
 		}
 		return addresses
 	})
 	if err == nil {
+		c.base.Members = c.places[:c.options.members()]
 		c.base.Web.Origins = append(c.base.Web.Origins, "http://"+c.reserved.Addr().String())
 	}
 	return err
@@ -67,6 +68,7 @@ func (c *Cluster) chooseHosts() {
 		m.Mold = config.MemberAt(c.options.FeedHost, hostsBase, id).Mold
 		c.base.Members = append(c.base.Members, m)
 	}
+	c.places = c.base.Members
 	c.base.Gateway.AllowPlain, c.base.Feed.AllowPlain, c.base.Web.AllowPlain, c.base.Replication.AllowPlain = true, true, true, true
 }
 

@@ -63,10 +63,9 @@ func (c *Cluster) prepare() error {
 	if c.makeKeys(seed); c.options.Demo {
 		c.addOperator()
 	}
-	c.addresses = map[int]string{}
+	c.roster.Store(newRoster(0, c.base.Members))
 	texts := map[string][]byte{}
 	for _, m := range c.base.Members {
-		c.addresses[m.ID] = m.HTTP
 		replica := c.base
 		replica.ID = m.ID
 		text, err := replica.Encode()
@@ -79,6 +78,8 @@ func (c *Cluster) prepare() error {
 		c.removeOwn(fileName(m.ID, "toml")) // that of a demo which continues
 		c.claim.Files[fileName(m.ID, "toml")] = sumOf(text)
 		texts[c.file(m.ID, "toml")] = text
+	}
+	for _, m := range c.places {
 		if !c.claim.owns(c.dir, fileName(m.ID, "log")) {
 			texts[c.file(m.ID, "log")] = []byte(c.claim.firstLine(m.ID))
 		}
@@ -144,7 +145,7 @@ func (c *Cluster) takeDir() (err error) {
 		made = append(before.Directories, made...)
 	}
 	c.options.Durability, c.options.Replicas = cmp.Or(c.options.Durability, replica.DurabilityMemory), cmp.Or(c.options.Replicas, 3)
-	if c.claim, err = newClaim(c.dir, c.options.members(), made); err != nil {
+	if c.claim, err = newClaim(c.dir, c.options.members()+c.options.Spare, made); err != nil {
 		c.claim = &claim{Directories: made}
 		return err
 	}

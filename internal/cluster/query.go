@@ -290,8 +290,12 @@ func (s *Survey) stands() string {
 
 // WaitFor asks again and again until ok says yes.
 func WaitFor(ctx context.Context, addresses map[int]string, ok func(Survey) bool) (Survey, error) {
+	return waitFor(ctx, func() map[int]string { return addresses }, ok)
+}
+
+func waitFor(ctx context.Context, addresses func() map[int]string, ok func(Survey) bool) (Survey, error) {
 	for {
-		s := Look(addresses, false)
+		s := Look(addresses(), false)
 		if ok(s) {
 			return s, nil
 		}

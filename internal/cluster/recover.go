@@ -107,7 +107,7 @@ func (r *Recovery) ContinueFrom(ctx context.Context, from int) (*Recovery, error
 	if r.Lives {
 		return nil, errors.New("the cluster runs, and there is nothing to recover; see exchange status")
 	}
-	if m, is := r.cfg.Member(from); is && !m.Votes() {
+	if m, is := r.cfg.Member(from); is && !r.cfg.Seats().Has(m.ID) {
 		return nil, fmt.Errorf("--continue-from %d: it has no vote; choose a voter, or restore a backup of its journal on the voters", from)
 	}
 	for _, m := range r.Members {

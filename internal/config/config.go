@@ -22,6 +22,7 @@ type Config struct {
 	Cluster     string               `toml:"cluster" comment:"Name of the cluster; all its replicas have the same."`
 	ID          int                  `toml:"id" comment:"This replica, 1..16. It must be one of the members."`
 	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. The replicas of a cluster with shm share it; two clusters must not."`
+	Join        string               `toml:"join,omitempty" comment:"For a host that joins a running cluster, in place of members: one member's address http, or https:// and its address admin. The host gets the members and all settings that its file lacks from there."`
 	Provider    string               `toml:"provider" comment:"How replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
 	Durability  string               `toml:"durability" comment:"Which copies of an order there are before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals on disk are a little behind. one-disk: one replica has synced it too. disk: a majority has synced it."`
 	Spin        string               `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps), adaptive (polls, then sleeps), park (sleeps at once)."`
@@ -60,6 +61,8 @@ type Config struct {
 	Day         Day         `toml:"day"`
 	Timing      Timing      `toml:"timing"`
 	Limits      Limits      `toml:"limits"`
+
+	inForce *inForce // nil: Members are in force
 }
 
 // Member is one replica's addresses.
@@ -215,9 +218,13 @@ func (c *Config) Encode() ([]byte, error) {
 	return commentJournalDir(b.Bytes()), nil
 }
 
-// Member finds a member by id.
+// Member finds a member in force by id. This replica's own entry is the one that it started with.
 func (c *Config) Member(id int) (Member, bool) {
-	for _, m := range c.Members {
+	members := c.Current()
+	if id == c.ID {
+		members = c.Members
+	}
+	for _, m := range members {
 		if m.ID == id {
 			return m, true
 		}
@@ -225,9 +232,9 @@ func (c *Config) Member(id int) (Member, bool) {
 	return Member{}, false
 }
 
-// Others lists the members besides this replica.
+// Others lists the members in force besides this replica.
 func (c *Config) Others() []Member {
-	return slices.DeleteFunc(slices.Clone(c.Members), func(m Member) bool { return m.ID == c.ID })
+	return slices.DeleteFunc(slices.Clone(c.Current()), func(m Member) bool { return m.ID == c.ID })
 }
 
 // Path gives a file of this replica in the cluster's directory.

@@ -61,7 +61,13 @@ func Load(path string) (*Config, error) {
 		}
 		return nil, fmt.Errorf("config: %w", err)
 	}
-	return readConfigFile(text).checked(path, func(c *Config) []Problem { return append(c.problems(), c.portsOfFile()...) })
+	f := readConfigFile(text, nil)
+	if f.config.Join != "" {
+		if f, err = loadJoined(path, text, f); err != nil {
+			return nil, err
+		}
+	}
+	return f.checked(path, func(c *Config) []Problem { return append(c.problems(), c.portsOfFile()...) })
 }
 
 // checked returns the configuration, or all problems of the file with their lines.
@@ -83,6 +89,7 @@ func (f *configFile) checked(path string, problems func(*Config) []Problem) (*Co
 // configFile is a file being read.
 type configFile struct {
 	lines    [][]byte // from 1; those that cannot be read are blank
+	base     []byte   // the cluster's settings, for a host that joins
 	places   places
 	config   Config
 	problems []Problem
@@ -90,8 +97,9 @@ type configFile struct {
 	read     bool            // config holds what could be read
 }
 
-func readConfigFile(text []byte) *configFile {
-	f := &configFile{lines: append([][]byte{nil}, bytes.Split(text, []byte{'\n'})...), unread: map[string]bool{}}
+// readConfigFile reads a text over the defaults, and over base if that is not nil.
+func readConfigFile(text, base []byte) *configFile {
+	f := &configFile{base: base, lines: append([][]byte{nil}, bytes.Split(text, []byte{'\n'})...), unread: map[string]bool{}}
 	if f.parse() {
 		f.durations()
 		f.decode()
@@ -196,6 +204,10 @@ func (f *configFile) decode() {
 		f.config = Default()
 		f.config.Members, f.config.Instruments, f.config.Participants, f.config.FIXSessions,
 			f.config.OUCHAccounts = nil, nil, nil, nil, nil
+		if err := toml.NewDecoder(bytes.NewReader(f.base)).DisallowUnknownFields().Decode(&f.config); err != nil {
+			f.add(0, "", fmt.Sprintf("the cluster's settings: %v; run the same version as the members", err))
+			return
+		}
 		err := toml.NewDecoder(bytes.NewReader(f.text())).DisallowUnknownFields().Decode(&f.config)
 		var strict *toml.StrictMissingError
 		var wrong *toml.DecodeError

@@ -32,9 +32,7 @@ func (c *Config) Host() (replica.Config, error) {
 	} else {
 		on.LeftJournal = c.journalDir()
 	}
-	for _, m := range c.Members {
-		on.Members = append(on.Members, replica.Member{ID: m.ID, Replication: m.Replication, State: c.Inner(m), NonVoter: !m.Votes()})
-	}
+	on.Members, on.Join = c.Program().Replicas(Listed(c.Members)), c.Join
 	var err error
 	if on.SuspectAfter, err = c.Timing.suspectAfter(); err != nil {
 		return on, err

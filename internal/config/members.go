@@ -54,15 +54,21 @@ func (c *Config) Addresses() (all []Address) {
 	return all
 }
 
+const wrongID = "members: id %d: ids are 1..16, each once"
+
 func (k *checker) members() {
 	k.seats()
+	k.memberList()
+}
+
+func (k *checker) memberList() {
 	seen := map[int]bool{}
 	users := map[string]string{}
 	for n := range k.Members {
 		m := &k.Members[n]
 		key := fmt.Sprintf("members[%d]", n)
 		if m.ID < 1 || m.ID > 16 || seen[m.ID] {
-			k.wrong(key+".id", "members: id %d: ids are 1..16, each once", m.ID)
+			k.wrong(key+".id", wrongID, m.ID)
 		}
 		seen[m.ID] = true
 		if m.Mold != "" {

@@ -79,7 +79,7 @@ func (c *Config) HasSchedule() bool {
 // ReadReference reads the reference data in a replica's file or in an export, and checks nothing
 // else. keys has the keys and tables at the file's top level. name is for errors.
 func ReadReference(name string, text []byte) (c *Config, keys map[string]bool, err error) {
-	f, keys := readConfigFile(text), map[string]bool{}
+	f, keys := readConfigFile(text, nil), map[string]bool{}
 	for _, p := range f.places.all {
 		keys[p.key[:strings.IndexAny(p.key+".", ".[")]] = true
 	}

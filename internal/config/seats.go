@@ -2,6 +2,7 @@ package config
 
 import (
 	"exchange/consensus"
+	"exchange/internal/membership"
 )
 
 // Votes tells whether the member has a seat: it may lead, and counts for majorities.
@@ -15,7 +16,7 @@ func (m Member) WithoutVote() Member {
 
 // Seats returns the members that vote.
 func (c *Config) Seats() (s consensus.Seats) {
-	for _, m := range c.Members {
+	for _, m := range c.Current() {
 		if m.Votes() {
 			s = s.With(m.ID)
 		}
@@ -23,8 +24,17 @@ func (c *Config) Seats() (s consensus.Seats) {
 	return s
 }
 
-// seats checks the number of voters.
+// storesMembers tells whether this replica's directory has a list of members.
+func (c *Config) storesMembers() bool {
+	on, err := c.Host()
+	return err == nil && membership.Stored(&on) != nil
+}
+
+// seats checks the number of voters with which a cluster begins. Changes may leave any number.
 func (k *checker) seats() {
+	if k.Join != "" || k.Seats().Count()%2 == 0 && k.storesMembers() {
+		return
+	}
 	voters := 0
 	for _, m := range k.Members {
 		if m.Votes() {

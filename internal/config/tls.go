@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"exchange/internal/membership"
 	"exchange/rdmaio"
 	"exchange/rdmaio/tcp"
 )
@@ -78,8 +79,10 @@ func (c *Config) InnerTLS() (*tls.Config, error) {
 			Intermediates: chain}); err != nil {
 			return err
 		}
-		for _, m := range c.Members {
-			if s.PeerCertificates[0].VerifyHostname(tcp.MemberName(rdmaio.NodeID(m.ID), c.Cluster)) == nil {
+		for id := 1; id <= membership.MaxID; id++ {
+			_, is := c.Member(id)
+			is = is || len(c.Members) == 0 // a host that joins does not know the members yet
+			if is && s.PeerCertificates[0].VerifyHostname(tcp.MemberName(rdmaio.NodeID(id), c.Cluster)) == nil {
 				return nil
 			}
 		}

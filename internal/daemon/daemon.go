@@ -26,6 +26,7 @@ import (
 // Options are the flags of serve, and what standard error can show.
 type Options struct {
 	File      string // the configuration
+	Join      Join   // in place of File
 	Found     bool   // begin a new cluster although not all members answer
 	Leashed   bool   // end when standard input is closed
 	DrillDisk string // file with requests for a disk of package drill/disk; empty: the real disk
@@ -48,6 +49,9 @@ const leashPatience = 2 * time.Second
 
 // Run runs a replica until a signal stops it, or until it cannot go on.
 func Run(o Options) (err error) {
+	if stopped, err := join(&o); stopped || err != nil {
+		return err
+	}
 	cfg, err := config.Load(o.File)
 	if err != nil {
 		return err
@@ -123,7 +127,11 @@ func Run(o Options) (err error) {
 	if err := notifyReady(); err != nil {
 		own.Warn().Err(err).Msg("systemd was not notified")
 	}
-	if err = r.Run(); err == nil || errors.As(err, new(replica.StartError)) {
+	if err = r.Run(); errors.Is(err, replica.ErrRemoved) {
+		own.Info().Msg(err.Error())
+		return nil
+	}
+	if err == nil || errors.As(err, new(replica.StartError)) {
 		return err // a StartError: it could not be run
 	}
 	return cli.Failed(err)

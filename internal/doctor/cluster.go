@@ -12,6 +12,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/membership"
 	"exchange/internal/records"
 	"exchange/internal/server"
 )
@@ -28,7 +29,7 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 	}
 	cluster.LogIn("", "", secure)
 	this := server.ThisBuild()
-	for _, m := range cfg.Members {
+	for _, m := range cfg.Current() {
 		name := fmt.Sprintf("replica %d", m.ID)
 		asked := time.Now()
 		s, err := cluster.Ask(cfg.Inner(m), false)
@@ -66,6 +67,15 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		}
 	}
 	return running, all
+}
+
+// membersCheck compares the members of the file with those in force.
+func membersCheck(cfg *config.Config) Check {
+	differences := membership.Differences(config.Listed(cfg.Members), config.Listed(cfg.Current()))
+	if len(differences) == 0 || cfg.Join != "" {
+		return Check{"members", OK, fmt.Sprintf("%d, of which %d vote", len(cfg.Current()), cfg.Seats().Count()), ""}
+	}
+	return Check{"members", Warning, "the file differs from the members in force: " + strings.Join(differences, "; "), membership.Advice}
 }
 
 // startedIn tells whether a replica has ever run with this dir.

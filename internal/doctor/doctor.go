@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 
+	"exchange/internal/cluster"
 	"exchange/internal/config"
 )
 
@@ -31,12 +32,12 @@ func Diagnose(file string) ([]Check, error) {
 		cfg := config.Default()
 		return hostChecks("/", &cfg, true), nil
 	}
-	cfg, err := config.Load(file)
+	cfg, err := cluster.Load(file)
 	if err != nil {
 		return nil, err
 	}
 	all := append(hostChecks("/", cfg, false), diskChecks(cfg)...)
-	all = append(all, accessCheck(cfg), Names(cfg))
+	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	running, others := Cluster(cfg)
 	others = append(others, referenceChecks(cfg, file)...)
 	return append(append(all, portChecks(cfg, running)...), others...), nil

@@ -20,10 +20,7 @@ const differencesNamed = 10
 // the leader's. There is no check without a leader whose rules keep reference data.
 func referenceChecks(cfg *config.Config, file string) []Check {
 	const name = "reference data"
-	addresses := map[int]string{}
-	for _, m := range cfg.Members {
-		addresses[m.ID] = cfg.Inner(m)
-	}
+	addresses := cluster.Addresses(cfg)
 	survey := cluster.Look(addresses, false)
 	if s := survey.Status(survey.Leader); s == nil || s.Cluster != cfg.Cluster || s.Behaviour < book.ReferenceBehaviour {
 		return nil

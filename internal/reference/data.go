@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 
 	"exchange/internal/config"
@@ -92,6 +93,9 @@ func Parse(name string, text []byte) (*Data, error) {
 	}
 	return dataOf(c, func(k Kind) bool { return keys[k.Section()] }), nil
 }
+
+// Empty tells whether the file has no section of reference data.
+func (d *Data) Empty() bool { return !slices.Contains(d.has[:], true) }
 
 // Export writes the data as a file, with the settings that are set. It has the hashes of passwords.
 // It has no empty list of calendars, because programs from before calendars would refuse the key.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"exchange/internal/config"
 	"exchange/internal/gateway/admission"
@@ -36,20 +37,32 @@ import (
 
 // access decides it.
 type access struct {
-	cfg     *config.Config
-	members []*hostName // the members' hosts
+	cfg    *config.Config
+	lookup lookupFunc
+	names  *sync.Map // of *hostName, by the hosts of the members
 }
 
 func newAccess(cfg *config.Config, lookup lookupFunc) access {
+	return access{cfg: cfg, lookup: lookup, names: new(sync.Map)}
+}
+
+// hosts returns the hosts of the members in force.
+func (a *access) hosts() (all []*hostName) {
 	var addresses []string
-	for _, m := range cfg.Members {
+	for _, m := range a.cfg.Current() {
 		addresses = append(addresses, m.HTTP, m.Replication, m.Admin)
 	}
-	a := access{cfg: cfg}
-	for _, host := range hostsOf(addresses...) {
-		a.members = append(a.members, newHostName(host, lookup))
+	hosts := hostsOf(addresses...)
+	for _, host := range hosts {
+		name, _ := a.names.LoadOrStore(host, newHostName(host, a.lookup))
+		all = append(all, name.(*hostName))
 	}
-	return a
+	for host := range a.names.Range {
+		if !slices.Contains(hosts, host.(string)) {
+			a.names.Delete(host)
+		}
+	}
+	return all
 }
 
 // CheckDirect returns an error if a proxy has passed the request on.
@@ -108,7 +121,7 @@ func (a *access) host(c *fasthttp.RequestCtx) error {
 		strings.EqualFold(name, own) {
 		return nil
 	}
-	for _, m := range a.cfg.Members {
+	for _, m := range slices.Concat(a.cfg.Current(), a.cfg.Members) {
 		for _, address := range m.All() {
 			if host, _, err := net.SplitHostPort(address); err == nil && strings.EqualFold(host, name) {
 				return nil
@@ -120,15 +133,16 @@ func (a *access) host(c *fasthttp.RequestCtx) error {
 
 // member tells whether an address is one that a member's host has now.
 func (a *access) member(from netip.Addr) bool {
+	members := a.hosts()
 	has := func(h *hostName) bool { return slices.Contains(h.addresses(), from) }
 	// A known member waits only for its own name: that of a member which is away may take long.
-	if i := slices.IndexFunc(a.members, has); i >= 0 {
-		if refreshNames(a.members[i : i+1]); has(a.members[i]) {
+	if i := slices.IndexFunc(members, has); i >= 0 {
+		if refreshNames(members[i : i+1]); has(members[i]) {
 			return true
 		}
 	}
-	refreshNames(a.members)
-	return slices.ContainsFunc(a.members, has)
+	refreshNames(members)
+	return slices.ContainsFunc(members, has)
 }
 
 // adminHandler is the handler of the port admin.
@@ -173,7 +187,7 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 // certificate.
 func (h *httpServer) operator(c *fasthttp.RequestCtx) (string, error) {
 	if state := web.TLSState(c); state != nil && len(state.VerifiedChains) > 0 && CheckDirect(c) == nil {
-		for _, m := range h.r.cfg.Members {
+		for _, m := range h.r.cfg.Current() {
 			if name := tcp.MemberName(rdmaio.NodeID(m.ID),
 				h.r.cfg.Cluster); state.PeerCertificates[0].VerifyHostname(name) == nil {
 				return name, nil

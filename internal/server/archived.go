@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"path/filepath"
 	"time"
 
@@ -63,22 +64,21 @@ func (r *Replica) openArchive() {
 }
 
 // archivePeers asks the other members' archives.
-func archivePeers(cfg *config.Config) (all []archive.Peer) {
+func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 	client := &fasthttp.Client{NoDefaultUserAgentHeader: true, MaxResponseBodySize: archiveAnswer,
 		ReadTimeout: archivePatience}
 	forMembers(cfg, client)
-	for _, m := range cfg.Others() {
+	return eachOther(cfg, func(m config.Member) archive.Peer {
 		address := URL(cfg.Inner(m))
-		all = append(all, func(stream string, before, count uint64) ([]byte, error) {
+		return func(stream string, before, count uint64) ([]byte, error) {
 			url := fmt.Sprintf("%s%s?stream=%s&before=%d&count=%d", address, archivePath, stream, before, count)
 			status, body, err := client.GetTimeout(nil, url, archivePatience)
 			if err == nil && status != fasthttp.StatusOK {
 				return nil, fmt.Errorf("replica %d: %s", m.ID, body)
 			}
 			return body, err
-		})
-	}
-	return all
+		}
+	})
 }
 
 // archivedBlocks answers what archivePeers asks.

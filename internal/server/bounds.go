@@ -25,10 +25,15 @@ func (s *stateCheck) roomOfAll() (b book.Bounds, all bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	b = s.tables[s.cfg.ID]
-	for _, tables := range s.tables {
-		b = b.Min(tables)
+	all = true
+	for _, m := range s.cfg.Current() {
+		if tables, answered := s.tables[m.ID]; answered {
+			b = b.Min(tables)
+		} else {
+			all = false
+		}
 	}
-	return b, len(s.tables) == len(s.cfg.Members)
+	return b, all
 }
 
 // watchBounds proposes the bounds that all replicas have room for. It raises none before each has

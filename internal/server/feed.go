@@ -57,8 +57,8 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 		contact: newContact(r, store)}
 	ports.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Names: r.productNames,
 		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: s.earlier, Cancels: s.cancels,
-		OutOfDate: ports.contact.lost, Elsewhere: elsewhere(cfg, marketAddress), Log: r.log,
-		Private: r.web.User}, marketSettings(cfg))
+		OutOfDate: ports.contact.lost, Log: r.log, Others: func() string { return elsewhere(cfg, marketAddress) },
+		Origins: func() []string { return pageOrigins(cfg) }, Private: r.web.User}, cfg.Web)
 	defer func() {
 		if err != nil {
 			ports.close()

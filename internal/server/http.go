@@ -19,6 +19,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
+	"exchange/internal/membership"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -29,6 +30,7 @@ import (
 //	GET /v1/status[?full=1]   what Status says; full adds the hash of the whole state (queries.go)
 //	GET /v1/hash?index=N      state hash after command N
 //	GET /v1/feed/hash?number=N  rolling hash over the feed's messages up to N (feed_compare.go)
+//	GET /v1/settings          the cluster's settings, for a host that joins (members.go)
 //	GET /v1/books             every order that the feed shows, as the engine has it (books.go)
 //	GET /v1/last-hour         this replica's rates and latencies, for the operator's page (last_hour.go)
 //	GET /healthz, /readyz     for load balancers: does the process work, can it serve (health.go)
@@ -192,6 +194,8 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 		h.feedHash(c)
 	case samplesPath:
 		answer(c, h.r.lastHour.all())
+	case membership.SettingsPath:
+		h.settings(c)
 	case "/v1/books":
 		h.books(c)
 	case web.MetricsPath:
@@ -235,6 +239,7 @@ func (h *httpServer) status(c *fasthttp.RequestCtx) {
 	s.Feed = h.r.feed.now().status()
 	s.StateEqualAt, s.StateDiffer, _ = h.r.twins.status()
 	s.SettingsDiffer = h.r.twins.settingsDiffer()
+	s.Members = h.r.members.status.Load()
 	s.Records = h.r.records.status()
 	if h.r.cfg.Durability != "none" {
 		s.DiskFree, s.DiskSize, _ = DiskSpace(h.r.cfg.JournalDir()) // 0: not known
@@ -375,7 +380,7 @@ func (r *Replica) publishStatus(now int64) {
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
 		ContinuedAt: r.outbox.continuedAt(), Schedule: r.calendar.status(r.plan), Phases: r.phases.PhasesStatus,
 	}
-	for _, member := range r.cfg.Members {
+	for _, member := range r.cfg.Current() {
 		if !member.Votes() {
 			s.NonVoters = append(s.NonVoters, member.ID)
 		}

@@ -82,7 +82,7 @@ func (h *httpServer) logMembers(c *fasthttp.RequestCtx) (addresses []string) {
 	} else if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 && h.r.cfg.Replication.TLSCertificate == "" {
 		of = func(m config.Member) string { return cmp.Or(m.Admin, m.HTTP) }
 	}
-	for _, m := range h.r.cfg.Members {
+	for _, m := range h.r.cfg.Current() {
 		addresses = append(addresses, of(m))
 	}
 	return addresses

@@ -16,7 +16,9 @@ func (r *Replica) readyMetrics() []metric {
 	fault, _ := r.ready(false)
 	return []metric{
 		flag("exchange_ready", "1: the replica can serve, as /readyz says.", fault == ""),
-		gauge("exchange_members", "Replicas of the cluster by the configuration.", len(r.cfg.Members)),
+		gauge("exchange_members", "Replicas of the cluster.", len(r.cfg.Current())),
+		gauge("exchange_member_file_differences", "Members in which this replica's file differs from the list in force.",
+			len(operated{r}.MemberDifferences())),
 		gauge("exchange_voters", "Those of the replicas that vote.", r.cfg.Seats().Count()),
 		flag("exchange_non_voter", "1: this replica is a member without a vote.", !r.cfg.Seats().Has(r.cfg.ID)),
 	}

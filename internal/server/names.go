@@ -149,7 +149,7 @@ func unresolved(hosts []string, lookup lookupFunc) []string {
 // or the names are misspelt.
 func UnresolvedNames(c *config.Config) []string {
 	var addresses []string
-	for _, m := range c.Members {
+	for _, m := range c.Current() {
 		addresses = slices.Concat(addresses, m.All(), config.MoldAddresses(m.Mold))
 	}
 	return unresolved(hostsOf(addresses...), systemLookup)

@@ -68,7 +68,7 @@ func TestMembersHostsFollowTheirNames(t *testing.T) {
 		{"away again", nil, ""},
 	} {
 		names.set("r2.example", step.answer)
-		lookUpAgain(a.members[1])
+		lookUpAgain(a.hosts()[1])
 		for _, from := range []string{"192.0.2.2", "192.0.2.3"} {
 			if is := a.member(netip.MustParseAddr(from)); is != (from == step.member) {
 				t.Errorf("%s: %s is a member: %v", step.what, from, is)

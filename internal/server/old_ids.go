@@ -72,15 +72,15 @@ func idsOnDisk(c *config.Config) (o oldids.Options) {
 		o.Dir = filepath.Join(dir, IDsDir)
 	}
 	client := filesClient(c)
-	for _, m := range c.Others() {
-		o.Peers = append(o.Peers, func(mark uint64) (io.ReadCloser, error) {
+	o.Peers = eachOther(c, func(m config.Member) oldids.Peer {
+		return func(mark uint64) (io.ReadCloser, error) {
 			file, err := download(context.Background(), client, URL(c.Inner(m))+idsPath+"?file="+oldids.Name(mark))
 			if err != nil {
 				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}
 			return file, nil
-		})
-	}
+		}
+	})
 	return o
 }
 

@@ -13,6 +13,7 @@ import (
 	"exchange/consensus"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/membership"
 	"exchange/internal/reference"
 	"exchange/rdmaio"
 
@@ -34,7 +35,7 @@ func (h *httpServer) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 		answer(c, result)
 	case errors.As(err, new(admin.BadRequest)):
 		c.Error(err.Error(), fasthttp.StatusBadRequest)
-	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided):
+	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided), errors.Is(err, membership.ErrAgain):
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
 	default:
 		c.Error(err.Error(), fasthttp.StatusConflict)

@@ -90,7 +90,7 @@ func (h *httpServer) overview(who string) pageOverview {
 
 // askAll calls ask for all members at once, and returns the results in the members' order.
 func askAll[T any](h *httpServer, ask func(config.Member) T) []T {
-	members := h.r.cfg.Members
+	members := h.r.cfg.Current()
 	results := make([]T, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {

@@ -65,7 +65,7 @@ func (h *httpServer) answerPublic(c *fasthttp.RequestCtx, port pagePort) {
 func (h *httpServer) pageReplica(c *fasthttp.RequestCtx, port pagePort) {
 	p := PageReplica{ID: h.r.cfg.ID}
 	origin := string(c.Request.Header.Peek("Origin"))
-	known := origin == "" || slices.Contains(marketSettings(h.r.cfg).Origins, origin)
+	known := origin == "" || slices.Contains(pageOrigins(h.r.cfg), origin)
 	if known && origin != "" {
 		c.Response.Header.Set("Access-Control-Allow-Origin", origin)
 	}
@@ -87,7 +87,7 @@ func (h *httpServer) pageReplica(c *fasthttp.RequestCtx, port pagePort) {
 // there when this one dies.
 func pageCluster(c *config.Config, port pagePort) page.Cluster {
 	p := page.Cluster{Name: c.Cluster, Replica: c.ID, Replicas: []page.Replica{}}
-	for _, m := range c.Members {
+	for _, m := range c.Current() {
 		if url := port.origin(m); url != "" {
 			p.Replicas = append(p.Replicas, page.Replica{ID: m.ID, URL: url})
 		}
@@ -105,20 +105,19 @@ func pageOrigin(scheme, address string) string {
 	return scheme + "://" + strings.TrimSuffix(address, usual)
 }
 
-// marketSettings are those of [web], with the pages of all replicas among the origins.
-func marketSettings(c *config.Config) config.Web {
-	w := c.Web
-	w.Origins = slices.Clone(w.Origins)
-	for _, m := range c.Members {
+// pageOrigins lists web.origins, and the origins of the pages of all members.
+func pageOrigins(c *config.Config) []string {
+	all := slices.Clone(c.Web.Origins)
+	for _, m := range c.Current() {
 		for _, port := range []pagePort{plainPage, tlsPage, publicPage} {
 			if origin := port.origin(m); origin != "" {
-				w.Origins = append(w.Origins, origin)
+				all = append(all, origin)
 			}
 			host, number, _ := net.SplitHostPort(port.address(m))
 			if at, err := netip.ParseAddr(host); err == nil && at.IsLoopback() && port.scheme == "http" {
-				w.Origins = append(w.Origins, "http://localhost:"+number)
+				all = append(all, "http://localhost:"+number)
 			}
 		}
 	}
-	return w
+	return all
 }

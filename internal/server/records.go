@@ -90,9 +90,9 @@ func (r *Replica) watchRecords() (stop func()) {
 		}
 	}
 	go every(trimmed, func() time.Duration { k.Trim(); return trimEvery })
-	peers, pause := recordsPeers(r.cfg), trimEvery
+	pause := trimEvery
 	go every(filled, func() time.Duration {
-		err := k.Fill(ctx, peers, r.recordsFilled)
+		err := k.Fill(ctx, recordsPeers(r.cfg), r.recordsFilled)
 		if pause = min(2*pause, fillAtLatest); err == nil {
 			pause = trimEvery
 		} else {

@@ -75,6 +75,10 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 		next.FIXSessions, next.OUCHAccounts = fresh.FIXSessions, fresh.OUCHAccounts
 		next.Calendars, next.ParticipantLimits = fresh.Calendars, fresh.ParticipantLimits
 	}
+	r.reloadMembers(fresh)
+	if s := r.members.status.Load(); fresh.Join != "" || s != nil && s.Version > 0 {
+		next.Members, next.Join = fresh.Members, fresh.Join // the list in force stays, also over a restart
+	}
 	r.file.reloaded(fresh)
 	r.twins.reloaded(next.SharedSettings())
 	for _, f := range take {

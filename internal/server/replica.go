@@ -16,6 +16,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	webgateway "exchange/internal/gateway/web"
+	"exchange/internal/membership"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
 	"exchange/rdmaio"
@@ -86,6 +87,7 @@ type Replica struct {
 	syncs   prometheus.Histogram
 	ended   sync.Once
 	reloads reloads
+	members members
 	file    ownFile
 	// editing is held by who changes the reference data.
 	editing sync.Mutex
@@ -131,6 +133,9 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	r := &Replica{cfg: cfg, log: log, hashes: newHashRing(hashesKept)}
 	r.host = r.system()
 	cfg.Gateway.Shown, cfg.Replication.Shown = new(gateway.Certificate), new(gateway.Certificate)
+	if err := r.prepareMembers(); err != nil {
+		return nil, err
+	}
 	on, err := cfg.Host()
 	if err != nil {
 		return nil, err
@@ -146,6 +151,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.Ready, on.Ended, on.Joined, on.Waits, on.Found = r.openPorts, r.close, r.joined, r.waits, cfg.Found
 	on.Replayed, on.SnapshotFailed, on.Damaged, on.Volatile = r.replayed, r.snapshotFailed, r.damaged, r.volatile
 	on.SetAside, on.Orders, on.InForce = r.setAside, ordersOf, r.inForce
+	on.MembersChanged = r.membersChanged
 	on.Over = func() bool { return r.market.Phase() == 'C' } // the next start begins the next day
 	r.assemble()
 	r.openArchive()
@@ -156,6 +162,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 		return nil, err
 	}
 	r.loop, r.streams = opened, opened.Streams()
+	r.members.host.Store(&membership.Host{Program: cfg.Program(), Cluster: cfg.Cluster, Replica: opened})
 	if r.cfg.KeepAwake {
 		if why := r.keepAwake.Open(); why != nil {
 			r.log.Info().Str("why", why.Error()).Msg("cannot keep the processors awake: single orders may take some 20 µs longer")
@@ -180,7 +187,9 @@ func (r *Replica) openPorts() (err error) {
 	if r.http, err = listenHTTP(r); err != nil {
 		return err
 	}
+	r.members.mu.Lock() // membersChanged uses twins
 	r.twins = newStateCheck(r)
+	r.members.mu.Unlock()
 	r.twins.secret.path, r.twins.secret.use = r.cfg.Path("secret"), r.entry.Directory().SetProofSecret
 	r.twins.warnOfSecret(r.twins.secret.open())
 	r.gathered = pages.Gather() // before others see memory whose owner stands still

@@ -236,6 +236,7 @@ func (s *stateCheck) followClocks() {
 	defer s.mu.Unlock()
 	own := clockAhead() + clockError(s.cfg)
 	seats := s.cfg.Seats()
+	maps.DeleteFunc(s.ahead, func(id int, _ int64) bool { return !seats.Has(id) })
 	jumped := s.time.follow(own, seats.Has(s.cfg.ID), slices.Collect(maps.Values(s.ahead)), seats.Majority()) && s.time.agreed.Load()
 	if jumped && !s.jumped {
 		s.log.Error().Int("replica", s.cfg.ID).Dur("ahead", time.Duration(own-s.time.ahead.Load())).
@@ -258,7 +259,7 @@ func (s *stateCheck) judge(command uint64, hashes map[int]string) (err error) {
 	own := hashes[s.cfg.ID]
 	var differ []int
 	votes := map[string]int{}
-	for _, m := range s.cfg.Members {
+	for _, m := range s.cfg.Current() {
 		h, answered := hashes[m.ID]
 		if !answered {
 			continue

@@ -29,7 +29,7 @@ type Status struct {
 	Reason      string `json:"reason"`
 	Majority    bool   `json:"majority"` // a majority with its memory is in reach
 	Confirmed   []int  `json:"confirmed"`
-	NonVoters   []int  `json:"non_voters,omitempty"` // all members without a vote, by this replica's file
+	NonVoters   []int  `json:"non_voters,omitempty"` // all members without a vote
 
 	// Serve is the replica's gateway.serve. With all, ServeWhy says why it takes no orders, or only
 	// as the leader.
@@ -107,6 +107,7 @@ type Status struct {
 	Schedule  ScheduleStatus  `json:"schedule"`
 	Reference ReferenceStatus `json:"reference"`
 	Phases    PhasesStatus    `json:"phases,omitzero"`
+	Members   *MemberStatus   `json:"members,omitempty"`
 
 	// StateEqualAt is the last command at which this replica and all that answered had the same
 	// state; StateDiffer lists the replicas that had another at the last comparison: an alarm.

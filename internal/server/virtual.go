@@ -9,6 +9,7 @@ import (
 	"math"
 	"net"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -78,7 +79,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, newest: c.Newest, applied: c.Applied, check: c.Check,
 		secret: c.Incarnation<<8 | uint64(cfg.ID),
 		pause:  func(time.Duration) { panic("server: invariant violated: a gateway blocks on a full queue") },
-		ids:    oldids.Options{Peers: []oldids.Peer{c.IDFile}, Go: func(work func()) { work() }},
+		ids:    oldids.Options{Peers: slices.Values([]oldids.Peer{c.IDFile}), Go: func(work func()) { work() }},
 	}
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
 	r.assemble()

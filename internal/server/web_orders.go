@@ -14,7 +14,7 @@ func (r *Replica) forWebOrders(messages *reports.Store) webgateway.Exchange {
 		Submit: r.entry.Submit, Monotonic: r.host.monotonic, Wall: r.host.wall,
 		Read:       func(f func(*book.Market)) bool { return r.read(func() { f(r.market) }) },
 		Entry:      func() uint64 { return r.loop.Progress().Applied.Index },
-		AllowPlain: r.cfg.Gateway.AllowPlain, Origins: marketSettings(r.cfg).Origins,
+		AllowPlain: r.cfg.Gateway.AllowPlain, Origins: func() []string { return pageOrigins(r.cfg) },
 	}
 }
 

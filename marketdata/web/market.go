@@ -93,7 +93,7 @@ func (w *market) begin() error {
 	number, last := w.Decided()
 	switch first := w.Feed.FirstAvailable(); {
 	case first > 1: // its archive may get the rest
-		return fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: use another replica%s, or raise feed.max_kept_bytes or journal.archive_bytes", first, w.Elsewhere)
+		return fmt.Errorf("this replica has the feed only from message %d on, and the books need all of it: use another replica%s, or raise feed.max_kept_bytes or journal.archive_bytes", first, w.elsewhere())
 	case number == 0:
 		return errNotOpen
 	}
@@ -159,7 +159,7 @@ func (w *market) pump(step func()) (more bool, err error) {
 func (w *market) survive(err *error) {
 	if p := recover(); p != nil {
 		logPanic(w.Log, "market data over WebSocket and REST", p)
-		*err = errors.New("this replica cannot show the market (see its log): use another one" + w.Elsewhere)
+		*err = errors.New("this replica cannot show the market (see its log): use another one" + w.elsewhere())
 		w.fail(*err)
 	}
 }
@@ -247,7 +247,7 @@ func (w *market) of(p *ws.Product) *product {
 // unlocks. After an error nothing is locked.
 func (w *market) current() error {
 	if err := w.OutOfDate(); err != nil {
-		return fmt.Errorf("%w: use another replica%s", err, w.Elsewhere)
+		return fmt.Errorf("%w: use another replica%s", err, w.elsewhere())
 	}
 	target, start := w.Feed.Whole(), time.Now()
 	for {
@@ -366,7 +366,7 @@ func (w *market) due(now time.Time) {
 	}
 	if err := w.OutOfDate(); err != nil {
 		w.failAll("the market may be out of date",
-			fmt.Sprintf("%v: continue at another replica%s with from_sequence", err, w.Elsewhere))
+			fmt.Sprintf("%v: continue at another replica%s with from_sequence", err, w.elsewhere()))
 		return
 	}
 	if w.market == nil {

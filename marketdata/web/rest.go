@@ -57,6 +57,9 @@ func (s *Server) mayRead(c *fasthttp.RequestCtx) bool {
 	if origin == "" || slices.Contains(s.feed.cfg.Origins, "*") || slices.Contains(s.feed.cfg.Origins, origin) {
 		return true
 	}
+	if more := s.feed.Origins; more != nil && slices.Contains(more(), origin) {
+		return true
+	}
 	_, host, ok := strings.Cut(origin, "://")
 	return ok && strings.EqualFold(host, string(c.Host()))
 }

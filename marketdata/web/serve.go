@@ -29,9 +29,20 @@ type Source struct {
 	OutOfDate func() error
 	// Elsewhere names the other replicas' addresses for clients: " (A, B)".
 	Elsewhere string
-	Log       zerolog.Logger
+	// Others, if not nil, gives Elsewhere in a cluster whose members change.
+	Others func() string
+	// Origins, if not nil, gives more origins than those of the Settings.
+	Origins func() []string
+	Log     zerolog.Logger
 	// Private makes a channel with a login for each WebSocket connection; nil: there is none.
 	Private func(Connection) PrivateChannel
+}
+
+func (s *Source) elsewhere() string {
+	if s.Others != nil {
+		return s.Others()
+	}
+	return s.Elsewhere
 }
 
 // New makes the web side of a replica: Run it, and give Handle the requests.

@@ -38,8 +38,8 @@ type Exchange struct {
 	Monotonic, Wall func() int64
 	// AllowPlain lets other hosts use the routes without TLS.
 	AllowPlain bool
-	// Origins are those of the web pages that may use the routes; "*": any.
-	Origins []string
+	// Origins gives those of the web pages that may use the routes; "*": any.
+	Origins func() []string
 }
 
 // Gateway serves the private routes of one replica. The replica's loop calls Applied, Release,
@@ -149,7 +149,8 @@ func (g *Gateway) allowOrigin(c *fasthttp.RequestCtx) {
 	if origin == "" {
 		return
 	}
-	if h.Set("Vary", "Origin"); !slices.Contains(g.on.Origins, "*") && !slices.Contains(g.on.Origins, origin) {
+	h.Set("Vary", "Origin")
+	if known := g.on.Origins(); !slices.Contains(known, "*") && !slices.Contains(known, origin) {
 		return
 	}
 	h.Set("Access-Control-Allow-Origin", origin)

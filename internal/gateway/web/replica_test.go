@@ -57,7 +57,7 @@ func newReplica(t testing.TB) *replica {
 		InboxCommands: 8}, gateway.Exchange{}).Directory()
 	r.g = New(Exchange{Directory: r.directory, Reports: r.reports, Serving: r.serving.Load, Submit: r.submit,
 		WhyNot: func() string { return "it follows" }, Entry: r.m.Index, Wall: now.UnixNano, Monotonic: now.UnixNano,
-		Origins: []string{"https://page.example"},
+		Origins: func() []string { return []string{"https://page.example"} },
 		Read: func(f func(*book.Market)) bool {
 			r.loop.Lock()
 			defer r.loop.Unlock()

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -18,7 +19,7 @@ type Options struct {
 	Sources func() []Source
 	// MaxBytes is how much all streams may take at present. Beyond it the largest one is removed.
 	MaxBytes func() int64
-	Peers    []Peer
+	Peers    iter.Seq[Peer] // nil: there are none
 	// GiveWay, if not nil, tells whether others need the processors just now. Then older blocks are
 	// neither checked nor fetched; new ones are saved later, by 100 ms at most.
 	GiveWay func() bool

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -166,10 +167,10 @@ func TestPeersGiveWhatWasMissed(t *testing.T) {
 	grow(m, 10_000, stays, away)
 	grow(m, 100_000, stays)
 	away.has(m, 99_000)
-	away.o.Peers = []Peer{other.Answer}
+	away.o.Peers = slices.Values([]Peer{other.Answer})
 	away.fetchOlder()
 	away.has(m, 99_000)
-	away.o.Peers, away.stream("feed").askAt = []Peer{other.Answer, stays.Answer}, time.Time{}
+	away.o.Peers, away.stream("feed").askAt = slices.Values([]Peer{other.Answer, stays.Answer}), time.Time{}
 	away.fetchOlder()
 	away.fetchOlder()
 	away.has(m, 1)
@@ -193,7 +194,7 @@ func TestAChangedBitIsRepairedAndNeverRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := start(t, dir, m)
-		r.o.Peers = []Peer{good.Answer}
+		r.o.Peers = slices.Values([]Peer{good.Answer})
 		r.save()
 		r.fetchOlder()
 		r.has(m, 1)
@@ -203,7 +204,7 @@ func TestAChangedBitIsRepairedAndNeverRead(t *testing.T) {
 func TestTheLargestStreamMakesRoom(t *testing.T) {
 	small, large := newMemory("session-1"), newMemory("session-2")
 	r, peer := start(t, t.TempDir(), small, large), start(t, t.TempDir(), large)
-	r.o.Peers = []Peer{peer.Answer}
+	r.o.Peers = slices.Values([]Peer{peer.Answer})
 	grow(small, 3000, r)
 	grow(large, 100*BlockMessages+1, r, peer)
 	r.makeRoom()
@@ -236,7 +237,7 @@ func TestAReaderWaitsForWhatPeersHave(t *testing.T) {
 	m := newMemory("session-1")
 	peer, fresh := start(t, t.TempDir(), m), start(t, t.TempDir(), m)
 	grow(m, 100_000, peer)
-	fresh.o.Peers = []Peer{func(string, uint64, uint64) ([]byte, error) { return nil, os.ErrClosed }, peer.Answer}
+	fresh.o.Peers = slices.Values([]Peer{func(string, uint64, uint64) ([]byte, error) { return nil, os.ErrClosed }, peer.Answer})
 	fresh.Fetch(m, 1)
 	fresh.has(m, 1)
 }

@@ -56,9 +56,12 @@ func fitting(answer []byte, to boundary) (entries []entry, used int) {
 // ask gives a peer's blocks that lead up to a boundary. Peers that do not answer may be busy, and
 // are asked again.
 func (a *Archive) ask(name string, to boundary, count uint64) (entries []entry, data []byte) {
+	if a.o.Peers == nil {
+		return nil, nil
+	}
 	for began := time.Now(); ; time.Sleep(askPatience / 10) {
 		answered := true
-		for _, peer := range a.o.Peers {
+		for peer := range a.o.Peers {
 			answer, err := peer(name, to.block, count)
 			if entries, used := fitting(answer, to); len(entries) > 0 {
 				return entries, answer[:used]

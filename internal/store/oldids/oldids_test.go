@@ -35,7 +35,7 @@ func id(text string) (id book.ClientID) {
 func newLeader(t *testing.T, peers ...Peer) *leader {
 	l := &leader{T: t, dir: filepath.Join(t.TempDir(), "ids"), delayed: map[uint16]bool{}}
 	l.market = book.NewMarket(book.Limits{Orders: 100, ClientIDs: 100_000, Instruments: 1, Participants: 1, Sessions: 2})
-	l.store = New(Options{Dir: l.dir, Peers: peers, Go: func(work func()) { l.work = append(l.work, work) },
+	l.store = New(Options{Dir: l.dir, Peers: slices.Values(peers), Go: func(work func()) { l.work = append(l.work, work) },
 		Stopping: func() bool { return false }, Warn: func(err error) { l.warned = append(l.warned, err) },
 		Fail: func(err error) { t.Error(err) }})
 	l.queue = NewQueue(l.store, QueueOptions{Most: 10, Wake: func() {},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"time"
 )
 
@@ -69,8 +70,12 @@ func (s *Store) about(mark uint64, err error) error {
 
 // fetch copies a file from the first peer that has a sound one.
 func (s *Store) fetch(mark uint64) error {
+	var peers []Peer
+	if s.o.Peers != nil {
+		peers = slices.Collect(s.o.Peers)
+	}
 	failed := []error{}
-	for _, peer := range s.o.Peers {
+	for _, peer := range peers {
 		from, err := peer(mark)
 		if err == nil {
 			var x *index

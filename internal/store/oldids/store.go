@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,7 +17,7 @@ import (
 type Options struct {
 	// Dir has the files; its parent has to exist. Empty: they stay in memory.
 	Dir   string
-	Peers []Peer
+	Peers iter.Seq[Peer] // nil: there are none
 	// Go runs slow work, nil: in a goroutine of its own. Simulations do it at once.
 	Go func(work func())
 	// Stopping tells whether the replica ends; what waits for disks and peers gives up then.

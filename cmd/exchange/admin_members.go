@@ -1,0 +1,85 @@
+package main
+
+import (
+	"errors"
+	"io"
+	"maps"
+	"net/url"
+	"strings"
+
+	"exchange/internal/admin"
+	"exchange/internal/cli"
+	"exchange/internal/cluster"
+	"exchange/internal/config"
+	"exchange/internal/membership"
+	"exchange/internal/reference"
+)
+
+// changeMembers runs a command that changes members, and shows its steps as they are taken.
+func changeMembers(out io.Writer, addresses map[int]string, o *admin.Operation, request url.Values, asJSON bool) error {
+	p, err := driveMembers(out, addresses, o, request, asJSON)
+	switch {
+	case err != nil:
+		return failed(err)
+	case asJSON:
+		return printJSON(out, cli.WithSchema(o.Schema, p))
+	}
+	p.Finish(out)
+	return nil
+}
+
+func driveMembers(out io.Writer, addresses map[int]string, o *admin.Operation, request url.Values, asJSON bool) (*membership.Progress, error) {
+	ctx, stop := untilInterrupted()
+	defer stop()
+	return cluster.ChangeMembers(ctx, addresses, o, request, func(line string) {
+		if asJSON {
+			onStandardError(line)
+		} else {
+			io.WriteString(out, line+"\n")
+		}
+	})
+}
+
+// applyMembers is the part of admin apply for the members of a file. The result is nil if they are
+// those in force. more tells whether the file has reference data, too.
+func applyMembers(out io.Writer, addresses map[int]string, request url.Values, asJSON bool) (p *membership.Progress, more bool, err error) {
+	text := []byte(request.Get(admin.FileKey))
+	file, err := config.ReadMembers(text)
+	if err != nil || len(file.Members) == 0 {
+		return nil, true, nil // the leader reports what is wrong with the file
+	}
+	data, err := reference.Parse(admin.FileName, text)
+	more = err != nil || !data.Empty()
+	now, err := cluster.ListMembers(addresses)
+	switch {
+	case errors.Is(err, cluster.ErrOlderLeader) && more:
+		return nil, true, nil
+	case err != nil:
+		return nil, more, err
+	case more && len(membership.Differences(file.Members, now.List().Members)) == 0:
+		return nil, true, nil
+	case more && file.Cluster != "" && file.Cluster != now.Cluster:
+		onStandardError("warning: the file is for the cluster " + file.Cluster + ", so its members are not applied to " + now.Cluster)
+		return nil, true, nil
+	case more: // a refusal of the reference data must come before any change
+		dry := maps.Clone(request)
+		dry.Set("dry_run", "true")
+		answer, err := cluster.Perform(addresses, admin.Apply, dry)
+		if err != nil {
+			return nil, more, err
+		}
+		if c := answer.(*admin.Changes); c.NeedsYes != "" && !request.Has("yes") && !request.Has("dry_run") {
+			return nil, more, c.Unconfirmed()
+		}
+	}
+	p, err = driveMembers(out, addresses, admin.At("/v1/member/apply"), request, asJSON)
+	if err == nil && !asJSON {
+		p.Finish(out)
+	}
+	return p, more, err
+}
+
+// withFileName puts the name of a command's file into an error about it.
+func withFileName(err error, name string) error {
+	return errors.New(strings.Replace(err.Error(), admin.FileName, name, 1))
+}

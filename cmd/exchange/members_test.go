@@ -1,0 +1,149 @@
+package main
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"exchange/internal/client"
+	"exchange/internal/cluster"
+	"exchange/internal/config"
+)
+
+// says runs a command with the file of replica 1, and checks its status and its output.
+func (s *served) says(status int, command string, texts ...string) {
+	s.t.Helper()
+	out, errs, got := run(s.t, "", append(strings.Fields(command), "-c", s.file[1])...)
+	for _, text := range texts {
+		if !strings.Contains(strings.Join(strings.Fields(out+errs), " "), text) {
+			got = -1
+		}
+	}
+	if got != status {
+		s.t.Fatalf("%s: want status %d and %q, got:\n%s%s", command, status, texts, out, errs)
+	}
+}
+
+// join starts a new host by flags alone. The same call starts it again.
+func (s *served) join(id int, dir, address string, flags ...string) {
+	s.t.Helper()
+	p := exec.Command(program, append([]string{"serve", "--id", fmt.Sprint(id), "--join", address, "--dir", dir}, flags...)...)
+	s.launch(id, p)
+}
+
+// voting waits until so many replicas vote, as a tool with the file of replica 1 finds them.
+func (s *served) voting(n int) {
+	s.t.Helper()
+	s.until(fmt.Sprint(n, " replicas vote"), func() bool {
+		cfg, err := cluster.Load(s.file[1])
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		v := cluster.Look(cluster.Addresses(cfg), false)
+		return v.Leader != 0 && v.Voters() == n
+	})
+}
+
+// An operator changes the members by all commands, and never edits a replica's file.
+func TestChangesOfMembers(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, func(c *config.Config) { c.Durability, c.Gateway.Serve = "disk", "all" })
+	s.startAll()
+	s.whole()
+	s.only = 1
+	trader := s.streamOrders(client.Credentials{Sender: "CLIENT1", Target: "EXCHANGE"}, "ABC")
+	defer trader.end()
+	s.trades(trader)
+
+	four := t.TempDir()
+	s.join(4, four, s.addresses[3]) // before it is a member
+	s.says(0, "admin member add 4 --host 127.0.0.1 --dry-run", "to do: add member 4")
+	s.says(0, "admin member add 4 --host 127.0.0.1 --wait 1m", "done: add member 4", "4 voters")
+	s.says(0, "admin member add 4 --host 127.0.0.1", "nothing to change")
+	s.says(1, "admin member add 4 --host 127.0.0.9", "exists already")
+	s.says(1, "admin member add 5 --host 127.0.0.1 --fix "+s.cfg[1].Members[0].FIX, "is used by")
+	s.says(1, "admin member remove 9", "there is no member 9")
+	s.says(0, "status", "state hashes of 4 replicas are equal", "member 4 is not in the file")
+	s.says(1, "admin apply "+s.file[1], "nothing was changed", "member 4", "--yes")
+	s.says(0, "admin member remove 3", "remove member 3")
+	if err := s.process[3].Wait(); err != nil {
+		t.Errorf("the removed replica ends with %v", err)
+	}
+	s.end(4)
+	s.says(1, "admin member demote 2", "quorum")
+	s.join(4, four, s.addresses[3]) // that member is gone
+	s.voting(3)
+	s.says(0, "admin member demote 2", "demote member 2")
+	s.says(0, "admin member promote 2", "promote member 2")
+
+	_ = s.process[2].Process.Kill() // the host is lost
+	_ = s.process[2].Wait()
+	s.says(0, "admin member move 2 --host 127.0.0.7", "serve --id 2 --join", "the leader promotes it")
+	s.says(1, "admin member promote 2", "does not answer", "quorum")
+	two := t.TempDir()
+	s.join(2, two, s.addresses[1])
+	s.voting(3)
+	s.says(0, "admin actions", "member add", "member move")
+	if s.trades(trader); trader.logons != 1 {
+		t.Errorf("the client of replica 1 has logged on %d times", trader.logons)
+	}
+
+	s.end(1, 2, 4)
+	s.start(1)
+	s.join(2, two, s.addresses[1])
+	s.join(4, four, s.addresses[3])
+	s.voting(3)
+	s.trades(trader)
+	if out, errs, status := run(t, "", "admin", "member", "list", "-c", filepath.Join(four, "replica-4.toml")); status != 0 ||
+		!strings.Contains(out, "127.0.0.7") {
+		t.Errorf("member list with the file of a host that has joined: status %d\n%s%s", status, out, errs)
+	}
+}
+
+// A file replaces a member in a cluster that lets only certificates in.
+func TestApplyReplacesAMemberOverTLS(t *testing.T) {
+	t.Parallel()
+	keys := t.TempDir()
+	certificates(t, keys, "authority", "replica-1.served", "replica-2.served", "replica-3.served", "replica-4.served")
+	key := func(id int, kind string) string {
+		return filepath.Join(keys, fmt.Sprintf("replica-%d.served.%s", id, kind))
+	}
+	base, authority := 0, filepath.Join(keys, "authority.pem")
+	member := func(id int) config.Member {
+		m := config.MemberAt("127.0.0.1", base, id)
+		m.Admin = fmt.Sprint("127.0.0.1:", base+80+id)
+		return m
+	}
+	s := newServed(t, func(c *config.Config) {
+		_, port, _ := net.SplitHostPort(c.Members[0].FIX)
+		fmt.Sscan(port, &base)
+		base--
+		c.Members, c.Access.HTTPAdministration = []config.Member{member(1), member(2), member(3)}, config.AdministrationNone
+	})
+	for id, c := range s.cfg {
+		c.Replication.TLSCertificate, c.Replication.TLSKey, c.Replication.TLSAuthority = key(id, "pem"), key(id, "key"), authority
+		s.write(id, c)
+	}
+	s.startAll()
+	s.until("a leader", func() bool { _, _, status := run(t, "", "status", "-c", s.file[1]); return status == 0 })
+	next := s.cfg[1]
+	next.Members = []config.Member{member(1), member(2), member(4)}
+	next.Participants = []string{"FIRM1", "FIRM2", "FIRM3"}
+	text, _ := next.Encode()
+	file := filepath.Join(t.TempDir(), "next.toml")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s.join(4, t.TempDir(), member(2).Admin, "--tls-certificate", key(4, "pem"), "--tls-key", key(4, "key"), "--tls-authority", authority)
+	s.until("the file is applied", func() bool { // it is refused until the newest rules are in force
+		_, _, status := run(t, "", "admin", "apply", file, "--dry-run", "-c", s.file[1])
+		return status == 0
+	})
+	s.says(0, "admin apply --yes "+file, "done: add member 4", "remove member 3", "add participant FIRM3")
+	s.says(0, "admin apply "+file, "nothing to change")
+	s.says(0, "status", "state hashes of 3 replicas are equal", "member 3 is only in the file")
+}

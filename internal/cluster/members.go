@@ -1,0 +1,130 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"strings"
+
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/membership"
+)
+
+// Load reads a replica's configuration for a tool, with the members that are in force.
+func Load(file string) (*config.Config, error) {
+	cfg, err := config.Load(file)
+	if err == nil {
+		cfg.FollowCluster()
+	}
+	return cfg, err
+}
+
+// Addresses gives the addresses at which the members in force are asked.
+func Addresses(cfg *config.Config) map[int]string {
+	addresses := map[int]string{}
+	for _, m := range cfg.Current() {
+		addresses[m.ID] = cfg.Inner(m)
+	}
+	return addresses
+}
+
+// newestList returns the newest list that a replica of the survey has. It is empty if the members
+// were never changed.
+func (s *Survey) newestList() (list membership.List) {
+	for _, st := range s.Answers() {
+		if m := st.Members; m != nil && m.Version > list.Version {
+			list.Version, list.Members = m.Version, m.Members
+		}
+	}
+	return list
+}
+
+// Follow returns the addresses of the members that the survey shows, at the same kind of port as
+// those that it was made with.
+func (s *Survey) Follow(addresses map[int]string) map[int]string {
+	return samePorts(addresses, s.newestList().Members)
+}
+
+func samePorts(addresses map[int]string, members []membership.Member) map[int]string {
+	if members == nil {
+		return addresses
+	}
+	key, scheme := "http", ""
+	for id, address := range addresses {
+		if m, _ := membership.Find(members, id); strings.HasPrefix(address, "https://") {
+			key, scheme = "admin", "https://"
+		} else if address == m.Addresses["admin"] {
+			key = "admin"
+		}
+	}
+	all := map[int]string{}
+	for _, m := range members {
+		if all[m.ID] = m.Addresses["http"]; m.Addresses[key] != "" {
+			all[m.ID] = scheme + m.Addresses[key]
+		}
+	}
+	return all
+}
+
+// ErrOlderLeader says that the leader's program lacks an operation.
+var ErrOlderLeader = errors.New("the leader runs an older program, which lacks this command; upgrade all replicas")
+
+var listMembers = admin.At("/v1/member/list")
+
+// ListMembers asks the leader, or without one any replica that answers.
+func ListMembers(addresses map[int]string) (*membership.Progress, error) {
+	s := Look(addresses, false)
+	at := s.Leader
+	for id := range s.Answers() {
+		if at == 0 {
+			at = id
+		}
+	}
+	if at == 0 {
+		return nil, errors.New("no replica answers; see exchange status")
+	}
+	answer, _, err := requestOnce(addresses[at], listMembers, url.Values{})
+	p, _ := answer.(*membership.Progress)
+	return p, err
+}
+
+// ChangeMembers repeats an operation at the leader until the members are as asked. addresses may
+// have one member only. They are replaced by those of the members at the end.
+func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Operation, request url.Values,
+	show func(string)) (*membership.Progress, error) {
+	follow := func(members []membership.Member) {
+		all := maps.Clone(samePorts(addresses, members))
+		clear(addresses)
+		maps.Copy(addresses, all)
+	}
+	leader := 0
+	return membership.Drive(ctx, request, func(query url.Values) (*membership.Progress, error) {
+		if leader == 0 {
+			s := Look(addresses, false)
+			if leader = s.Leader; leader == 0 {
+				if p, err := ListMembers(addresses); err == nil {
+					follow(p.List().Members)
+				}
+				if why, _ := s.NoQuorum(); why != "" && len(addresses) == len(s.Replicas) {
+					return nil, fmt.Errorf("%w: %s", membership.ErrNoLeader, why)
+				}
+				return nil, membership.ErrNoLeader
+			}
+		}
+		answer, answered, err := requestOnce(addresses[leader], o, query)
+		if !answered {
+			leader = 0
+			return nil, membership.Again(err)
+		}
+		p, _ := answer.(*membership.Progress)
+		if err == nil {
+			asked := addresses[leader] // it may be another name of the leader's host
+			follow(p.List().Members)
+			addresses[leader] = asked
+		}
+		return p, err
+	}, show)
+}

@@ -1,0 +1,158 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"exchange/internal/cli/textfile"
+	"exchange/internal/membership"
+)
+
+// Config.Members is the list of the file. After the first change of members the cluster has a list
+// of its own, and that one counts.
+
+// inForce holds the cluster's list. Copies of a Config share it.
+type inForce = atomic.Pointer[[]Member]
+
+// Follow makes a list the one in force; nil: that of the file. The first call comes before the
+// configuration is shared between goroutines.
+func (c *Config) Follow(list []membership.Member) {
+	if c.inForce == nil {
+		c.inForce = new(inForce)
+	}
+	if list != nil {
+		c.inForce.Store(new(MembersOf(list)))
+	}
+}
+
+// Current lists the members in force. Any goroutine may call it, and none may change the list.
+func (c *Config) Current() []Member {
+	if c.inForce != nil {
+		if list := c.inForce.Load(); list != nil {
+			return *list
+		}
+	}
+	return c.Members
+}
+
+// FollowCluster looks for the list in force, for a tool whose file may be old.
+func (c *Config) FollowCluster() {
+	if on, err := c.Host(); err == nil { // the tool reports wrong certificates when it needs them
+		c.Follow(membership.InForce(&on))
+	}
+}
+
+// addressFields yields the addresses of a member by their keys.
+func (m *Member) addressFields(yield func(string, reflect.Value) bool) {
+	for field, value := range reflect.ValueOf(m).Elem().Fields() {
+		key, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
+		if value.Kind() == reflect.String && !yield(key, value) {
+			return
+		}
+	}
+}
+
+// Listed returns the member as package membership has it.
+func (m Member) Listed() membership.Member {
+	listed := membership.Member{ID: m.ID, Voter: m.Votes(), Addresses: map[string]string{}}
+	for key, value := range m.addressFields {
+		if value.String() != "" {
+			listed.Addresses[key] = value.String()
+		}
+	}
+	return listed
+}
+
+// Listed is Member.Listed for a list.
+func Listed(members []Member) (all []membership.Member) {
+	for _, m := range members {
+		all = append(all, m.Listed())
+	}
+	return all
+}
+
+// MemberOf is the reverse of Member.Listed.
+func MemberOf(listed membership.Member) Member {
+	m := Member{ID: listed.ID}
+	for key, value := range m.addressFields {
+		value.SetString(listed.Addresses[key])
+	}
+	if !listed.Voter {
+		return m.WithoutVote()
+	}
+	return m
+}
+
+// MembersOf is MemberOf for a list.
+func MembersOf(list []membership.Member) (all []Member) {
+	for _, m := range list {
+		all = append(all, MemberOf(m))
+	}
+	return all
+}
+
+// MemberKeys lists the keys of a member's addresses.
+func MemberKeys() (keys []string) {
+	for key := range new(Member).addressFields {
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+// Program describes the exchange for package membership.
+func (c *Config) Program() *membership.Program {
+	return &membership.Program{
+		Serve: "exchange serve", Keys: MemberKeys(), ReadFile: ReadMembers, Check: c.checkMember,
+		State: func(m membership.Member) string { return c.Inner(MemberOf(m)) },
+	}
+}
+
+// checkMember says why a new or moved member could not run with this cluster's settings.
+func (c *Config) checkMember(all []membership.Member, changed membership.Member) error {
+	own := *c
+	own.ID, own.Members, own.PlainBook, own.inForce = changed.ID, MembersOf(all), 0, nil
+	own.Access.MetricsNetworks = nil
+	k := &checker{Config: &own}
+	k.memberList()
+	k.access()
+	var faults []error
+	for _, p := range append(k.found, own.portsOfFile()...) {
+		faults = append(faults, errors.New(p.Text))
+	}
+	if len(faults) > 0 {
+		return errors.Join(faults...)
+	}
+	return own.checkListening()
+}
+
+// ReadMembers reads the members in a file, and checks nothing else. The list is empty if the file
+// has none.
+func ReadMembers(text []byte) (list membership.List, err error) {
+	if text, err = textfile.Decode(text); err != nil {
+		return list, err
+	}
+	f := readConfigFile(text, nil)
+	c, err := f.checked(FileName, func(c *Config) (found []Problem) {
+		for n, m := range c.Members {
+			twice := slices.ContainsFunc(c.Members[:n], func(other Member) bool { return other.ID == m.ID })
+			if m.ID < 1 || m.ID > membership.MaxID || twice {
+				found = append(found, Problem{key: fmt.Sprintf("members[%d].id", n), Text: fmt.Sprintf(wrongID, m.ID)})
+			}
+		}
+		return found
+	})
+	if err != nil {
+		return list, err
+	}
+	if list.Members = Listed(c.Members); f.places.line["cluster"] > 0 {
+		list.Cluster = c.Cluster
+	}
+	return list, nil
+}
+
+// FileName stands in errors for the name of a file that came in a request.
+const FileName = "(the file)"

@@ -1,0 +1,60 @@
+package daemon
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+
+	"exchange/internal/config"
+	"exchange/internal/membership"
+)
+
+// Join holds the flags of a host that joins without a file.
+type Join struct {
+	ID                          int
+	Address, Dir                string
+	Certificate, Key, Authority string
+}
+
+// file writes the flags into the host's own file, and returns its path.
+func (j *Join) file() (path string, err error) {
+	keys := map[string]string{"replication.tls_certificate": j.Certificate, "replication.tls_key": j.Key,
+		"replication.tls_authority": j.Authority}
+	for key, file := range keys {
+		if file != "" {
+			if keys[key], err = filepath.Abs(file); err != nil {
+				return "", err
+			}
+		}
+	}
+	return membership.WriteOwnFile(j.Dir, j.ID, j.Address, keys)
+}
+
+// join gets the cluster's settings for a host that joins, and waits until it is a member. stopped:
+// a signal has ended the wait.
+func join(o *Options) (stopped bool, err error) {
+	if o.Join.Address != "" {
+		if o.File, err = o.Join.file(); err != nil {
+			return false, err
+		}
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+	err = config.Join(ctx, o.File, func(why string) {
+		if o.Leashed {
+			go func() { _, _ = io.Copy(io.Discard, os.Stdin); stop() }()
+		}
+		_ = notifyReady() // Run reports a failure
+		if log, end, err := openLog(o, "info"); err == nil {
+			log.Warn().Msg(why)
+			endsWithin(logPatience, end)
+		}
+	})
+	if ctx.Err() != nil {
+		return true, nil
+	}
+	return false, err
+}

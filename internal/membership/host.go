@@ -1,0 +1,230 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"exchange/consensus/replica"
+)
+
+// Replica is what a Host needs of a replica.Replica.
+type Replica interface {
+	Status() replica.Status
+	Members() replica.Membership
+	MemberProgress() []replica.MemberProgress
+	CheckChange(replica.Change) error
+	ChangeMembers(context.Context, replica.Change) (replica.Membership, error)
+}
+
+// Host serves requests at one replica.
+type Host struct {
+	*Program
+	Cluster string
+	Replica Replica
+}
+
+// changeTimeout bounds the wait for the decision of one change.
+const changeTimeout = 10 * time.Second
+
+// Round makes those changes of a request that need not wait for a member. Only a list is answered
+// by others than the leader. After an error that wraps ErrAgain the request should be repeated; any
+// other error is a refusal. The changes that were made are in the answer, also after an error.
+func (h *Host) Round(r *Request) (*Progress, error) {
+	p := h.progress()
+	if r.verb == "list" {
+		return p, nil
+	}
+	if !h.Replica.Status().Current {
+		return p, fmt.Errorf("%w: this replica is not the leader", ErrAgain)
+	}
+	changes, err := h.changes(r, p.List())
+	if err != nil {
+		return p, err
+	}
+	if row := p.row(r.id); r.verb == "promote" && !row.Voter && row.Role == down {
+		return p, fmt.Errorf("member %d does not answer, and a vote for it would put the quorum at risk; start it first", r.id)
+	}
+	for _, c := range changes {
+		p.Left = append(p.Left, describe(c))
+		if r.verb == "apply" && !r.yes && c.Kind != replica.AddMember && c.Kind != replica.PromoteMember {
+			p.NeedsYes = "the file would " + describe(c)
+		}
+	}
+	switch p.DryRun = r.dryRun; {
+	case r.dryRun && len(changes) > 0 && p.awaits(r, changes[0]) == 0:
+		return p, classify(h.Replica.CheckChange(changes[0])) // the later ones depend on it
+	case r.dryRun:
+		return p, nil
+	case p.NeedsYes != "":
+		return p, fmt.Errorf("nothing was changed, because %s; if that is meant, repeat the command with --yes. "+
+			"If the cluster's members are right, correct the file by admin member list", p.NeedsYes)
+	}
+	for _, c := range changes {
+		if p.Awaited = p.awaits(r, c); p.Awaited != 0 {
+			return p, nil
+		}
+		if err := h.change(c); err != nil {
+			return p, err
+		}
+		done, left := append(p.Done, p.Left[0]), p.Left[1:]
+		p = h.progress()
+		p.Done, p.Left = done, left
+	}
+	if i := slices.IndexFunc(p.Members, r.catchesUp); i >= 0 {
+		p.Awaited = p.Members[i].ID
+	}
+	return p, nil
+}
+
+func (h *Host) change(c replica.Change) error {
+	ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
+	defer cancel()
+	_, err := h.Replica.ChangeMembers(ctx, c)
+	return classify(err)
+}
+
+// classify makes an ErrAgain of each error of a change that is no refusal.
+func classify(err error) error {
+	switch {
+	case err == nil, errors.Is(err, replica.ErrUnchanged):
+		return nil
+	case errors.Is(err, replica.ErrRefused):
+		return err
+	default:
+		return fmt.Errorf("%w: %w", ErrAgain, err)
+	}
+}
+
+// changes returns what is left to do for a request, in a safe order.
+func (h *Host) changes(r *Request, now List) ([]replica.Change, error) {
+	wanted, err := h.wanted(r, now)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(wanted, func(m Member) bool { return m.settled().Voter }) {
+		return nil, errors.New("no voter would be left; add or promote another member first")
+	}
+	list := h.Replica.Members()
+	var to []replica.Member
+	for _, w := range wanted {
+		m, is := list.Member(w.ID)
+		if !is || len(changedKeys(memberOf(m), w)) > 0 {
+			if err := h.Check(wanted, w); err != nil {
+				return nil, err
+			}
+			m = h.Program.Replica(w)
+		}
+		m.NonVoter, m.Joining = !w.settled().Voter, false
+		to = append(to, m)
+	}
+	all := replica.Changes(list, to)
+	all = slices.DeleteFunc(all, func(c replica.Change) bool {
+		m, _ := Find(now.Members, c.Member.ID)
+		return c.Kind == replica.PromoteMember && m.Joining // the leader does that by itself
+	})
+	if len(all) > 0 {
+		err = h.checkReachable(wanted)
+	}
+	return all, err
+}
+
+// checkReachable refuses to store an address that is right only in the leader's own file.
+func (h *Host) checkReachable(members []Member) error {
+	for _, m := range members {
+		if isWildcard(h.State(m)) && slices.ContainsFunc(members, func(other Member) bool { return !isLocal(h.State(other)) }) {
+			return fmt.Errorf("member %d has the address %s, at which other hosts cannot reach it; "+
+				"name its host in the leader's file, and restart the leader", m.ID, h.State(m))
+		}
+	}
+	return nil
+}
+
+// awaits returns the member that has to catch up before a change; 0: none. A running voter gives
+// up its vote only when the request's new voters have theirs.
+func (p *Progress) awaits(r *Request, c replica.Change) int {
+	subject := p.row(c.Member.ID)
+	if c.Kind == replica.PromoteMember && subject.Role == catchingUp {
+		return subject.ID
+	}
+	if r.verb != "apply" || !subject.Voter || subject.Role == down {
+		return 0
+	}
+	for _, row := range p.Members {
+		if w, _ := Find(r.file.Members, row.ID); row.Joining && w.Voter {
+			return row.ID
+		}
+	}
+	return 0
+}
+
+// catchesUp tells whether a request has to wait for a member when all its changes are made.
+func (r *Request) catchesUp(row Row) bool {
+	switch r.verb {
+	case "apply":
+		return row.Joining || row.Role == catchingUp
+	case "add", "move", "promote":
+		return row.ID == r.id && (row.Joining || row.Role == catchingUp || row.Role == down && !row.Voter)
+	}
+	return false
+}
+
+func describe(c replica.Change) string {
+	text := fmt.Sprintf("%s member %d", c.Kind, c.Member.ID)
+	switch c.Kind {
+	case replica.AddMember:
+		return text + " at " + c.Member.State
+	case replica.MoveMember:
+		return text + " to " + c.Member.State
+	}
+	return text
+}
+
+// progress asks all members how far they are.
+func (h *Host) progress() *Progress {
+	status := h.Replica.Status()
+	p := &Progress{Cluster: h.Cluster, Version: h.Replica.Members().Version, Leader: status.Leader, Done: []string{}, Left: []string{}}
+	all := h.Replica.MemberProgress()
+	joinAt := "ADDRESS"
+	if i := slices.IndexFunc(all, func(m replica.MemberProgress) bool { return m.Reachable && !m.NonVoter }); i >= 0 {
+		joinAt = all[i].State
+	}
+	for _, m := range all {
+		row := Row{Member: memberOf(m.Member), Address: m.State, Role: "follower", Applied: m.Applied, Lag: m.Behind}
+		switch {
+		case m.Leads:
+			row.Role = "leader"
+		case !m.Reachable && m.Since > 0 && m.NonVoter:
+			row.Role, row.Note = down, fmt.Sprintf("does not answer; start it on its host: %s --id %d --join %s", h.Serve, m.ID, joinAt)
+		case !m.Reachable:
+			row.Role, row.Note = down, "does not answer"
+		case !m.CaughtUp:
+			row.Role, row.Note = catchingUp, "catches up: "+m.Text
+		}
+		p.Members = append(p.Members, row)
+	}
+	return p
+}
+
+// MoveEdited moves the members that do not answer, and whose addresses differ between two versions
+// of the leader's file. It returns the changes that it has made.
+func (h *Host) MoveEdited(before, file []Member) (done []string, err error) {
+	for _, m := range file {
+		was, known := Find(before, m.ID)
+		if !known || h.SamePlace(was, m) || h.progress().row(m.ID).Role != down {
+			continue
+		}
+		addresses := maps.Clone(m.Addresses)
+		for _, key := range h.Keys {
+			addresses[key] += "" // an empty one is removed
+		}
+		p, err := h.Round(&Request{verb: "move", id: m.ID, addresses: addresses})
+		if done = append(done, p.Done...); err != nil {
+			return done, err
+		}
+	}
+	return done, nil
+}

@@ -1,0 +1,153 @@
+package server
+
+import (
+	"errors"
+	"iter"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+	"exchange/internal/membership"
+
+	"github.com/valyala/fasthttp"
+)
+
+// The replica host has the members in force. All parts of the replica read them from
+// config.Config.Current, which membersChanged keeps up to date.
+
+// MemberStatus is a replica's list of members. It is left out of the status until the members are
+// changed, or the file's are.
+type MemberStatus struct {
+	Version uint64              `json:"version"`
+	Members []membership.Member `json:"members"`
+	// Differences are those of the replica's file. Pending names ports that wait for a restart.
+	Differences []string `json:"file_differences,omitempty"`
+	Pending     string   `json:"pending,omitempty"`
+}
+
+// members is what the replica knows of the list.
+type members struct {
+	host   atomic.Pointer[membership.Host] // nil until the replica is open
+	status atomic.Pointer[MemberStatus]
+
+	mu   sync.Mutex
+	list replica.Membership  // the last one that the host has reported
+	file []membership.Member // nil: the replica has joined, and its file has none
+}
+
+// prepareMembers gives the replica the ports that are in force for it. It comes before Config.Host.
+func (r *Replica) prepareMembers() error {
+	cfg := r.cfg
+	cfg.Follow(nil)
+	if cfg.Join != "" {
+		return nil
+	}
+	r.members.file = config.Listed(cfg.Members)
+	on, err := cfg.Host()
+	if i := slices.IndexFunc(cfg.Members, func(m config.Member) bool { return m.ID == cfg.ID }); err == nil && i >= 0 {
+		cfg.Members = slices.Clone(cfg.Members)
+		cfg.Members[i] = config.MemberOf(cfg.Program().Listening(&on, r.members.file[i]))
+	}
+	return err
+}
+
+// membersChanged is replica.Config.MembersChanged.
+func (r *Replica) membersChanged(list replica.Membership) {
+	r.members.mu.Lock()
+	defer r.members.mu.Unlock()
+	before := r.members.list
+	r.members.list = list
+	r.cfg.Follow(membership.Of(list.Members))
+	for id := 1; id <= membership.MaxID; id++ {
+		was, _ := before.Member(id)
+		if m, is := list.Member(id); id != r.cfg.ID && (!is || m.Since != was.Since) {
+			r.twins.forget(id)
+		}
+	}
+	r.publishMembers()
+	r.log.Info().Int("replica", r.cfg.ID).Uint64("version", list.Version).Int("members", len(list.Members)).
+		Stringer("voters", list.Seats()).Strs("file_differences", r.members.status.Load().Differences).
+		Msg("a list of members is in force")
+}
+
+// publishMembers compares the file with the list. Under members.mu.
+func (r *Replica) publishMembers() {
+	s := &MemberStatus{Version: r.members.list.Version, Members: config.Listed(r.cfg.Current())}
+	if s.Version > 0 {
+		s.Members = membership.Of(r.members.list.Members)
+	}
+	if r.members.file != nil {
+		s.Differences = membership.Differences(r.members.file, s.Members)
+	}
+	own, _ := r.cfg.Member(r.cfg.ID)
+	if s.Pending = membership.Pending(own.Listed(), s.Members); s.Version == 0 && len(s.Differences) == 0 {
+		s = nil
+	}
+	r.members.status.Store(s)
+}
+
+// reloadMembers takes the members of the file after a SIGHUP. If the operator has edited the
+// addresses of a member that does not answer, the leader moves it. All else needs a command.
+func (r *Replica) reloadMembers(fresh *config.Config) {
+	if fresh.Join != "" {
+		return
+	}
+	r.members.mu.Lock()
+	before, file := r.members.file, config.Listed(fresh.Members)
+	r.members.file = file
+	r.publishMembers()
+	r.members.mu.Unlock()
+	if host := r.members.host.Load(); host != nil {
+		moved, err := host.MoveEdited(before, file)
+		if len(moved) > 0 || err != nil && !errors.Is(err, membership.ErrAgain) {
+			r.log.Err(err).Int("replica", r.cfg.ID).Strs("done", moved).Msg("this replica's file has new addresses for members that are down")
+		}
+	}
+}
+
+// forget drops what the comparison knows of a member that was removed, or has a new process.
+func (s *stateCheck) forget(id int) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.known[id], s.answers[id], s.plans[id] = 0, false, nil
+	delete(s.tables, id)
+	delete(s.clocks, id)
+	delete(s.otherSettings, id)
+	delete(s.ahead, id)
+}
+
+// eachOther makes something for each other member, from the list that is in force when it is used.
+func eachOther[T any](cfg *config.Config, of func(config.Member) T) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for _, m := range cfg.Others() {
+			if !yield(of(m)) {
+				return
+			}
+		}
+	}
+}
+
+// settings answers a host that joins.
+func (h *httpServer) settings(c *fasthttp.RequestCtx) {
+	text, err := h.r.cfg.ClusterSettings()
+	if err != nil {
+		c.Error(err.Error(), fasthttp.StatusInternalServerError)
+		return
+	}
+	c.SetContentType("application/toml")
+	c.SetBody(text)
+}
+
+func (o operated) Members() *membership.Host { return o.r.members.host.Load() }
+
+func (o operated) MemberDifferences() []string {
+	if s := o.r.members.status.Load(); s != nil {
+		return s.Differences
+	}
+	return nil
+}
