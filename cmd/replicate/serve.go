@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/internal/cli/textfile"
+	"exchange/internal/membership"
 	"exchange/internal/replicate/cluster"
 	"exchange/internal/replicate/node"
 
@@ -16,19 +18,39 @@ import (
 )
 
 func serveCommand(a application) *cobra.Command {
-	var file string
+	var file, join, dir, name, secretFile string
+	var id int
 	var leashed, found bool
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica from a configuration file", Args: cobra.NoArgs,
 		Long: `Runs one replica until SIGINT or SIGTERM. A new cluster begins when all members of the configuration run. One that returns
-takes the state of another replica, while the others continue.`,
-		Example: fmt.Sprintf("  replicate %[1]s config --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 1 > replica.toml\n  replicate %[1]s serve -c replica.toml", a.name),
-		RunE: func(*cobra.Command, []string) error {
+takes the state of another replica, while the others continue.
+
+A new host of a running cluster needs no file: give it --id and --join, and add it with admin member add. It gets the cluster's
+settings from that member, and keeps them in --dir. The same command starts it again, also when that member is gone.`,
+		Example: fmt.Sprintf("  replicate %[1]s config --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --id 1 > replica.toml\n  replicate %[1]s serve -c replica.toml\n  replicate %[1]s serve --id 4 --join 10.0.0.1:6411 --dir /var/lib/replicate", a.name),
+		RunE: func(c *cobra.Command, _ []string) (err error) {
+			if join != "" {
+				file, err = writeOwnFile(dir, id, join, name, secretFile)
+			} else if file == "" {
+				err = errors.New("--config is missing; name the replica's file with -c FILE, or a running member with --id ID --join ADDRESS")
+			}
+			if err != nil {
+				return err
+			}
+			ctx, stop := untilInterrupted()
+			err = cluster.Join(ctx, a.name, file, func(why string) { fmt.Fprintln(c.ErrOrStderr(), why) })
+			interrupted := ctx.Err() != nil
+			if stop(); interrupted {
+				return nil
+			} else if err != nil {
+				return err
+			}
 			cfg, err := cluster.ReadConfig(file)
 			if err != nil {
 				return err
 			}
-			if err = a.Serve(cfg, found, leashed); errors.Is(err, node.ErrReload) {
+			if err = a.Serve(a.name, cfg, found, leashed); errors.Is(err, node.ErrReload) {
 				return failed(errors.Join(err, serveAgain()))
 			}
 			return err
@@ -38,8 +60,30 @@ takes the state of another replica, while the others continue.`,
 	c.Flags().BoolVar(&found, "found", false, "begin a new cluster although not all members answer: acknowledged writes are lost if there was one")
 	c.Flags().BoolVar(&leashed, "leashed", false, "end when standard input is closed")
 	_ = c.Flags().MarkHidden("leashed")
-	_ = c.MarkFlagRequired("config")
+	c.Flags().StringVar(&join, "join", "", "in place of -c: a running member's address state")
+	c.Flags().IntVar(&id, "id", 0, "with --join: this member's id")
+	c.Flags().StringVar(&dir, "dir", "replicate-data", "with --join: the directory for this member's settings and journal")
+	c.Flags().StringVar(&secretFile, "secret-file", "", "with --join: file whose first line is the cluster's secret, or without one the password of Redis")
+	c.Flags().StringVar(&name, "cluster", "", "with --secret-file: the cluster's name (default: "+a.name+")")
+	for _, flag := range []string{"join", "id", "dir", "secret-file", "cluster"} {
+		c.MarkFlagsMutuallyExclusive("config", flag)
+	}
+	c.MarkFlagsMutuallyExclusive("join", "found")
 	return c
+}
+
+// writeOwnFile writes the flags of a host that joins into its own file, and returns its path.
+func writeOwnFile(dir string, id int, join, name, secretFile string) (string, error) {
+	keys := map[string]string{"cluster": name}
+	if secretFile != "" {
+		text, err := textfile.Read(secretFile)
+		if err != nil {
+			return "", fmt.Errorf("--secret-file: %w", err)
+		}
+		line, _, _ := strings.Cut(string(text), "\n")
+		keys["secret"] = strings.TrimSuffix(line, "\r")
+	}
+	return membership.WriteOwnFile(dir, id, join, keys)
 }
 
 // serveAgain replaces this process by a new start with the same id. It returns only if that fails.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"text/tabwriter"
 
 	"exchange/internal/replicate/cluster"
@@ -58,6 +59,9 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 			fmt.Fprintf(w, "%d\t%s\tdown\t-\t-\t-\t-\t-\n", r.ID, r.Clients)
 			continue
 		}
+		if !r.Votes() {
+			r.Replica.Role += " (no vote)"
+		}
 		digest := cmp.Or(r.Application.Digest, "-")
 		fmt.Fprintf(w, "%d\t%s\t%s\t%d\t%d\t%d\t%s\t%.12s\n", r.ID, r.Clients, r.Replica.Role, r.Replica.Applied, r.Application.Offset, r.Application.Clients, r.Replica.Durability, digest)
 	}
@@ -68,6 +72,9 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 		reasons := []string{r.Error}
 		if r.Replica != nil {
 			reasons = append(reasons, r.Replica.Reason, r.Replica.Held, r.Application.Trouble)
+			if all := r.Application.FileDifferences; len(all) > 0 {
+				reasons = append(reasons, "its file differs from the members in force, which count: "+strings.Join(all, "; "))
+			}
 		}
 		for _, why := range reasons {
 			if why != "" {

@@ -31,7 +31,7 @@ func (t *target) command(use, short, example string, args int, run func(*cobra.C
 			if err != nil {
 				return err
 			}
-			client, err := kv.Open(cluster.ClientAddresses(cfg.Members), kv.Options{Timeout: t.timeout})
+			client, err := kv.Open(cluster.ClientAddresses(cfg.Current()), kv.Options{Timeout: t.timeout})
 			if err != nil {
 				return failed(err)
 			}

@@ -25,8 +25,8 @@ type Watch struct {
 	Probe func() error
 	// Timeout is how long the server may give no good answer.
 	Timeout time.Duration
-	// Successors are the other replicas, in the order in which they are offered the lead.
-	Successors []int
+	// Successors gives the other voters, in the order in which they are offered the lead.
+	Successors func() []int
 	// Log gets a line when the server's trouble begins, changes or ends.
 	Log func(trouble string)
 }
@@ -78,14 +78,14 @@ func (s *Server) Watch(w Watch) {
 		if trouble == "" {
 			continue
 		}
-		if err := s.Discarded(); err != nil && len(w.Successors) == 0 {
+		if err := s.Discarded(); err != nil && len(w.Successors()) == 0 {
 			s.Fail(err) // there is no other state than that of the journal
 			return
 		}
 		r.Do(func() {
 			switch p := s.process.Load(); {
 			case r.Node().Leading():
-				r.HandOver(w.Successors...)
+				r.HandOver(w.Successors()...)
 			case p.discarded.Load() != nil && (p != refetched || r.Progress().HaveState):
 				refetched = p
 				r.Refetch()
@@ -98,8 +98,8 @@ func (s *Server) Watch(w Watch) {
 // working server even if several hang.
 func Successors(self int, members []int) []int {
 	members = slices.Sorted(slices.Values(members))
-	at := slices.Index(members, self)
-	return slices.Concat(members[at+1:], members[:at])
+	at, _ := slices.BinarySearch(members, self)
+	return slices.DeleteFunc(slices.Concat(members[at:], members[:at]), func(id int) bool { return id == self })
 }
 
 // probe asks the server unless it has answered somebody else.

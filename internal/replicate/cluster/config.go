@@ -12,10 +12,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"exchange/consensus/replica"
 	"exchange/internal/cli/textfile"
+	"exchange/internal/membership"
 
 	"github.com/pelletier/go-toml/v2"
 )
@@ -26,6 +28,7 @@ type Config struct {
 	Cluster        string   `toml:"cluster" comment:"the same name at all members"`
 	ID             int      `toml:"id" comment:"this replica, one of the members below"`
 	Dir            string   `toml:"dir" comment:"kept as long as the cluster; with provider shm, replicas of one host share it"`
+	Join           string   `toml:"join,omitempty" comment:"for a host that joins a running cluster, in place of members: one member's address state"`
 	Provider       string   `toml:"provider" comment:"how replicas reach each other's memory: shm (one host), tcp or verbs; empty: shm, or tcp where shm cannot run"`
 	Journal        string   `toml:"journal" comment:"directory of this replica's journal; empty: everything is only in memory"`
 	Durability     string   `toml:"durability" comment:"with a journal: memory, one-disk or disk must have a write before its answer"`
@@ -37,6 +40,8 @@ type Config struct {
 	Members        []Member `toml:"members"`
 	Redis          Redis    `toml:"redis"`
 	Memcached      Cache    `toml:"memcached"`
+
+	inForce *atomic.Pointer[[]Member] // nil: Members are in force
 }
 
 // Cache is what only the application memcached needs.
@@ -48,6 +53,7 @@ type Cache struct {
 // Member is one replica's addresses.
 type Member struct {
 	ID          int    `toml:"id" json:"id"`
+	Voter       *bool  `toml:"voter,omitempty" json:"voter,omitempty" comment:"false: the member has the data and forwards clients, but never leads"`
 	Clients     string `toml:"clients" json:"clients" comment:"clients connect here"`
 	State       string `toml:"state" json:"state" comment:"other replicas ask here for its state, by HTTP"`
 	Replication string `toml:"replication" json:"replication" comment:"where its memory is reached (tcp, verbs)"`
@@ -74,7 +80,21 @@ func ReadConfig(path string) (*Config, error) {
 		return nil, fmt.Errorf("config: %w", err)
 	}
 	c := new(Config)
-	err = toml.NewDecoder(bytes.NewReader(text)).DisallowUnknownFields().Decode(c)
+	if err = c.decode(text); err == nil && c.Join != "" {
+		c, err = c.readJoined(text)
+	}
+	if err == nil {
+		err = c.Check()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("config %s: %w", path, err)
+	}
+	return c, nil
+}
+
+// decode reads a text over the configuration.
+func (c *Config) decode(text []byte) error {
+	err := toml.NewDecoder(bytes.NewReader(text)).DisallowUnknownFields().Decode(c)
 	var unknown *toml.StrictMissingError
 	var wrong *toml.DecodeError
 	switch {
@@ -88,13 +108,8 @@ func ReadConfig(path string) (*Config, error) {
 	case errors.As(err, &wrong):
 		line, _ := wrong.Position()
 		err = fmt.Errorf("line %d: %s: %s", line, strings.Join(wrong.Key(), "."), ourTypes.ReplaceAllString(strings.TrimPrefix(wrong.Error(), "toml: "), ""))
-	case err == nil:
-		err = c.Check()
 	}
-	if err != nil {
-		return nil, fmt.Errorf("config %s: %w", path, err)
-	}
-	return c, nil
+	return err
 }
 
 // Check says what is wrong with the configuration: all of it.
@@ -107,7 +122,9 @@ func (c *Config) Check() error {
 	}
 	choose("provider", c.Provider, "", "shm", "tcp", "verbs")
 	choose("durability", c.Durability, "", replica.DurabilityNone, replica.DurabilityMemory, replica.DurabilityOneDisk, replica.DurabilityDisk)
-	if n := len(c.Members); n%2 == 0 {
+	// Changes of members may leave any number of voters.
+	if on, _ := c.Replica(); len(c.Voters())%2 == 0 && c.Join == "" && membership.Stored(&on) == nil {
+		n := len(c.Voters())
 		all = append(all, fmt.Errorf("members: %d of them; an odd number is needed", n))
 	}
 	if _, err := c.Member(); err != nil {
@@ -123,8 +140,14 @@ func (c *Config) Check() error {
 	if c.MaxClients < 0 {
 		all = append(all, fmt.Errorf("max_clients: %d; choose a positive number, or 0 for the default", c.MaxClients))
 	}
+	return errors.Join(append(all, c.checkAddresses(c.Members))...)
+}
+
+// checkAddresses says what is wrong with the addresses of members.
+func (c *Config) checkAddresses(members []Member) error {
+	var all []error
 	users := map[string]string{}
-	for _, m := range c.Members {
+	for _, m := range members {
 		for _, a := range []struct{ key, address string }{{"clients", m.Clients}, {"state", m.State}, {"replication", m.Replication}} {
 			name := fmt.Sprintf("%s of member %d", a.key, m.ID)
 			_, port, err := net.SplitHostPort(a.address)
@@ -213,8 +236,6 @@ func (c *Config) Replica() (replica.Config, error) {
 	if r.HeartbeatInterval, err = c.heartbeat(); err != nil {
 		return r, err
 	}
-	for _, m := range c.Members {
-		r.Members = append(r.Members, replica.Member{ID: m.ID, Replication: m.Replication, State: m.State})
-	}
+	r.Members, r.Join = c.Program("").Replicas(Listed(c.Members)), c.Join
 	return r, nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/internal/localcluster"
+	"exchange/internal/membership"
 )
 
 // File is cluster.json in the directory of a running cluster.
@@ -86,15 +87,22 @@ func Find(application, dir string) (string, *File, error) {
 }
 
 // FindConfig finds a cluster by a replica's configuration file, or a demo by its directory.
+// It has the members that are in force.
 func FindConfig(application, dir, file string) (*Config, error) {
-	if file != "" {
-		return ReadConfig(file)
+	if file == "" {
+		dir, _, err := Find(application, dir)
+		if err != nil {
+			return nil, err
+		}
+		file = filepath.Join(dir, configName(1))
 	}
-	dir, _, err := Find(application, dir)
+	cfg, err := ReadConfig(file)
 	if err != nil {
 		return nil, err
 	}
-	return DemoConfig(dir)
+	on, err := cfg.Replica()
+	cfg.Follow(membership.InForce(&on))
+	return cfg, err
 }
 
 // describeEvery is how often a demo looks whether its cluster.json is still right.

@@ -35,6 +35,8 @@ type Application struct {
 	Digest string `json:"digest,omitempty"` // of all data, if it was asked for
 	// digest of the keys alone, from a cache: its replicas evict and expire items independently
 	Keys string `json:"keys_digest,omitempty"`
+	// how the replica's file differs from the members in force
+	FileDifferences []string `json:"file_differences,omitempty"`
 	// from the proposal of an entry to its decision; 0: there was none
 	Replicate int64 `json:"replicate_p50_ns"`
 	// from the execution at the unmodified server to the decision
@@ -54,8 +56,7 @@ const (
 
 // Ask asks all replicas at once. With digest they also compute one of all their data.
 func (c *Config) Ask(digest bool) Survey {
-	members, header := c.Members, http.Header{}
-	(&replica.Config{Cluster: c.Cluster, Secrets: c.secrets()}).Authorize(header)
+	members, header := c.Current(), c.header()
 	s := Survey{Replicas: make([]Report, len(members))}
 	var all sync.WaitGroup
 	for i, m := range members {
@@ -68,6 +69,13 @@ func (c *Config) Ask(digest bool) Survey {
 		}
 	}
 	return s
+}
+
+// header shows the cluster's secrets.
+func (c *Config) header() http.Header {
+	header := http.Header{}
+	(&replica.Config{Cluster: c.Cluster, Secrets: c.secrets()}).Authorize(header)
+	return header
 }
 
 func askOne(m Member, header http.Header, digest bool) Report {
@@ -115,7 +123,7 @@ func (r *Report) Fit() bool {
 // Ready tells whether one replica serves clients, and all are fit to.
 func (s *Survey) Ready() bool {
 	for _, r := range s.Replicas {
-		if !r.Fit() {
+		if r.Votes() && !r.Fit() {
 			return false
 		}
 	}

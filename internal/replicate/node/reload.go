@@ -39,9 +39,9 @@ func watchForLoss(server *behind.Server, cfg *cluster.Config, log zerolog.Logger
 	}
 }
 
-// allLost tells whether no member has a state. A member that does not answer may have one.
+// allLost tells whether no voter has a state. A voter that does not answer may have one.
 func allLost(s cluster.Survey) bool {
-	return !slices.ContainsFunc(s.Replicas, func(r cluster.Report) bool { return r.Error != "" || r.Replica.State })
+	return !slices.ContainsFunc(s.Replicas, func(r cluster.Report) bool { return r.Votes() && (r.Error != "" || r.Replica.State) })
 }
 
 func reload(r *replica.Replica, cfg *cluster.Config, log zerolog.Logger) {

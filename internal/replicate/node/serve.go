@@ -19,29 +19,36 @@ import (
 	"exchange/consensus/replica"
 	"exchange/consensus/replica/ending"
 	"exchange/internal/cli"
+	"exchange/internal/membership"
 	"exchange/internal/replicate/behind"
 	"exchange/internal/replicate/cluster"
 
 	"github.com/rs/zerolog"
 )
 
-// Serve runs a replica until a signal stops it. With found it begins a new cluster although not all
-// members answer. With leashed it also stops when standard input is closed. After
-// ErrReload the caller starts the program again.
-func (a *Application) Serve(cfg *cluster.Config, found, leashed bool) error {
+// Serve runs a replica of the named application until a signal stops it. With found it begins a new
+// cluster although not all members answer. With leashed it also stops when standard input is
+// closed. After ErrReload the caller starts the program again.
+func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed bool) error {
 	zerolog.TimeFieldFormat = time.RFC3339Nano
 	log := zerolog.New(os.Stderr).With().Timestamp().Int("replica", cfg.ID).Logger()
 	if err := ending.CloseFirst(); err != nil {
 		log.Warn().Err(err).Msg("if this replica is killed, its clients learn of that later")
 	}
 	defer ending.Release()
-	self, err := cfg.Member()
-	if err != nil {
-		return err
-	}
 	on, err := cfg.Replica()
 	if err != nil {
 		return err
+	}
+	self, err := cfg.Listening(&on)
+	if err != nil {
+		return err
+	}
+	cfg.Follow(nil)
+	on.MembersChanged = func(list replica.Membership) {
+		cfg.Follow(membership.Of(list.Members))
+		log.Info().Uint64("version", list.Version).Int("members", len(list.Members)).Stringer("voters", list.Seats()).
+			Strs("file_differences", cfg.Differences()).Msg("a list of members is in force")
 	}
 	if warning := cfg.OpenState(); warning != "" {
 		log.Warn().Msg(warning)
@@ -90,7 +97,8 @@ func (a *Application) Serve(cfg *cluster.Config, found, leashed bool) error {
 	if err := watch(app, cfg, log); err != nil {
 		return err
 	}
-	go func() { _ = http.Serve(others, handler(app, r, served)) }()
+	members := memberRoutes(&membership.Host{Program: cfg.Program(name), Cluster: cfg.Cluster, Replica: r}, cfg)
+	go func() { _ = http.Serve(others, handler(app, cfg, r, served, members)) }()
 	go func() { _ = served.Serve(clients, replica.Forward, app.Serve) }()
 	var asked atomic.Bool // to stop
 	go func() {
@@ -107,6 +115,10 @@ func (a *Application) Serve(cfg *cluster.Config, found, leashed bool) error {
 	if errors.Is(err, ErrReload) && asked.Load() {
 		return nil
 	}
+	if errors.Is(err, replica.ErrRemoved) {
+		log.Info().Msg(err.Error())
+		return nil
+	}
 	var start replica.StartError
 	if errors.As(err, &start) || errors.Is(err, ErrReload) || err == nil {
 		return err
@@ -121,13 +133,9 @@ func watch(app server, cfg *cluster.Config, log zerolog.Logger) error {
 	if !is || err != nil {
 		return err
 	}
-	var members []int
-	for _, m := range cfg.Members {
-		members = append(members, m.ID)
-	}
 	go watchForLoss(w.Behind(), cfg, log)
 	go w.Behind().Watch(behind.Watch{
-		Probe: w.Probe, Timeout: timeout, Successors: behind.Successors(cfg.ID, members),
+		Probe: w.Probe, Timeout: timeout, Successors: func() []int { return behind.Successors(cfg.ID, cfg.Voters()) },
 		Log: func(trouble string) {
 			if trouble == "" {
 				log.Info().Msg("the server works again")
@@ -140,14 +148,16 @@ func watch(app server, cfg *cluster.Config, log zerolog.Logger) error {
 }
 
 // handler answers other replicas, and questions about the status.
-func handler(app server, r *replica.Replica, served *replica.Clients) http.Handler {
+func handler(app server, cfg *cluster.Config, r *replica.Replica, served *replica.Clients, members http.Handler) http.Handler {
 	routes := http.NewServeMux()
 	routes.Handle("/", served.Handler(app.Serve))
-	routes.Handle("/v1/application", r.Guard(applicationStatus(app)))
+	routes.Handle("/v1/application", r.Guard(applicationStatus(app, cfg)))
+	routes.Handle(cluster.MemberPath, r.Guard(members))
+	routes.Handle(membership.SettingsPath, r.Guard(members))
 	return routes
 }
 
-func applicationStatus(app server) http.Handler {
+func applicationStatus(app server, cfg *cluster.Config) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 		trouble := ""
 		if w, is := app.(watched); is {
@@ -161,6 +171,7 @@ func applicationStatus(app server) http.Handler {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
+		s.FileDifferences = cfg.Differences()
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(s)
 	})

@@ -59,7 +59,7 @@ func (p *peers) survey(own version) (older []int) {
 func (p *peers) mayBeOlder(own version) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.ContainsFunc(p.cfg.Members, func(m cluster.Member) bool {
+	return slices.ContainsFunc(p.cfg.Current(), func(m cluster.Member) bool {
 		v, known := p.versions[m.ID]
 		return known && v.before(own) || !known && !p.begun
 	})

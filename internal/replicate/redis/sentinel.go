@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,7 @@ type sentinel struct {
 	cfg    *cluster.Config
 	status func() replica.Status
 	master atomic.Pointer[master]
+	known  sync.Map // members by id, also those that were removed: one of them may be the old master
 }
 
 // master is the last leader that this replica knew.
@@ -43,6 +45,7 @@ func newSentinel(r *replica.Replica, p *peers) *sentinel {
 	go func() {
 		for ; !r.Stopping(); time.Sleep(masterEvery) {
 			if last, id := s.master.Load(), s.status().Leader; id != 0 && id != last.id {
+				s.address(id) // it is known from now on
 				s.master.Store(&master{id: id, epoch: last.epoch + 1, replaced: make(chan struct{})})
 				close(last.replaced)
 			}
@@ -67,7 +70,12 @@ func (s *sentinel) intercept(conn net.Conn, pass func(net.Conn)) {
 
 // address is where clients reach a member.
 func (s *sentinel) address(id int) (host, port string) {
-	m := s.cfg.Members[slices.IndexFunc(s.cfg.Members, func(m cluster.Member) bool { return m.ID == id })]
+	members := s.cfg.Current()
+	if at := slices.IndexFunc(members, func(m cluster.Member) bool { return m.ID == id }); at >= 0 {
+		s.known.Store(id, members[at])
+	}
+	last, _ := s.known.Load(id)
+	m, _ := last.(cluster.Member)
 	host, port, _ = net.SplitHostPort(m.Clients)
 	if at, err := netip.ParseAddr(host); host == "" || err == nil && at.IsUnspecified() {
 		host, _, _ = net.SplitHostPort(m.State)
@@ -146,19 +154,19 @@ func (s *sentinel) describe(id int, name, flags string) fields {
 }
 
 func (s *sentinel) describeMaster(id int, present bool) fields {
-	flags, others := "master", strconv.Itoa(len(s.cfg.Members)-1)
+	flags, others := "master", strconv.Itoa(len(s.cfg.Current())-1)
 	if !present {
 		flags = "s_down,master"
 	}
 	return append(s.describe(id, s.cfg.Cluster, flags), "role-reported", "master",
 		"config-epoch", strconv.Itoa(s.master.Load().epoch), "num-slaves", others, "num-other-sentinels", others,
-		"quorum", strconv.Itoa(len(s.cfg.Members)/2+1))
+		"quorum", strconv.Itoa(len(s.cfg.Voters())/2+1))
 }
 
 // describeOthers lists all members but one.
 func (s *sentinel) describeOthers(but int, role string, more ...any) []any {
 	all := []any{}
-	for _, m := range s.cfg.Members {
+	for _, m := range s.cfg.Current() {
 		flags := role
 		if s.peers.isDown(m.ID) {
 			flags = "s_down," + role
@@ -179,5 +187,5 @@ func (s *sentinel) info() string {
 	}
 	status := map[bool]string{true: "ok", false: "sdown"}[present]
 	return text + fmt.Sprintf("sentinel_masters:1\r\nmaster0:name=%s,status=%s,address=%s,slaves=%d,sentinels=%d\r\n",
-		s.cfg.Cluster, status, net.JoinHostPort(s.address(leader)), len(s.cfg.Members)-1, len(s.cfg.Members))
+		s.cfg.Cluster, status, net.JoinHostPort(s.address(leader)), len(s.cfg.Current())-1, len(s.cfg.Current()))
 }
