@@ -18,7 +18,7 @@ import (
 
 // addressesFor returns the ports that client i tries. The first one is its home.
 func (s *scene) addressesFor(i int, port func(cluster.Replica) string) []string {
-	file := s.cluster.Describe()
+	file := s.places()
 	if s.o.Cluster.Gateways > 0 {
 		file.Replicas = slices.DeleteFunc(slices.Clone(file.Replicas), func(r cluster.Replica) bool { return !r.NonVoter })
 	}
@@ -28,20 +28,25 @@ func (s *scene) addressesFor(i int, port func(cluster.Replica) string) []string 
 
 func (s *scene) allServe() bool { return s.report.Serve == ServeAll && !s.leaderOnly }
 
-// replicaAt returns the id of the replica with a FIX or OUCH address; 0: there is none.
+// replicaAt returns the id of the replica that had a FIX or OUCH address last; 0: there was none.
 func (s *scene) replicaAt(address string) int {
-	for _, r := range s.cluster.Describe().Replicas {
-		if address != "" && (address == r.FIXAddress() || address == r.OUCHAddress()) {
-			return r.ID
-		}
+	if s.replicasAt == nil {
+		s.replicasAt = map[string]int{}
 	}
-	return 0
+	for _, r := range s.cluster.Describe().Replicas {
+		s.replicasAt[r.FIXAddress()], s.replicasAt[r.OUCHAddress()] = r.ID, r.ID
+	}
+	delete(s.replicasAt, "")
+	return s.replicasAt[address]
 }
 
 // returnHome is step 2.
 func (s *scene) returnHome(ctx context.Context) error {
 	if !s.allServe() {
 		return nil
+	}
+	if s.scenario.spare > 0 {
+		s.spreadHomes()
 	}
 	for _, l := range s.loads {
 		for moved := false; !l.atHome(); moved = true {

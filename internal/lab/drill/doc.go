@@ -7,6 +7,7 @@
 //	mistakes.go    what an operator does wrong, in mistakes_*.go; operator.go has the steps
 //	auctions.go     the leader dies in a call or an auction
 //	reference_data.go  instruments, participants and accounts change; newcomer.go has their clients
+//	members.go     members are added, removed and moved
 //	upgrade.go     an older program is replaced; steps.go has the steps of such maintenance
 //	followers.go   what happens to followers, and to a majority
 //	crowds.go      many clients at once, and bad ones

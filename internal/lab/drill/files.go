@@ -125,7 +125,7 @@ func (s *scene) keepLogs() error {
 		return nil
 	}
 	var all []error
-	for id := 1; id <= s.o.Cluster.Replicas+s.o.Cluster.Gateways; id++ {
+	for id := 1; id <= s.o.Cluster.Replicas+s.o.Cluster.Gateways+s.o.Cluster.Spare; id++ {
 		text, err := tail(s.own.Log(id), logBytes)
 		if err == nil {
 			err = os.WriteFile(filepath.Join(s.o.Logs, logName(s.scenario.Name, id)), text, 0o600)

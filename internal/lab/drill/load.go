@@ -22,8 +22,10 @@ type load struct {
 	window   int
 	rate     int    // requests per second at most; 0: as fast as the answers come
 	home     string // the address that it tries first
-	logOut   func() // ends the session that start began, and waits for that
-	logOn    func() // begins it again
+	// addresses are those that its session tries, in this order. They change only while it is out.
+	addresses []string
+	logOut    func() // ends the session that start began, and waits for that
+	logOn     func() // begins it again
 	silence
 
 	// The session's lock guards the rest.
@@ -84,9 +86,9 @@ type taken struct {
 	id     book.ClientID
 }
 
-func newLoad(name, home string, symbols []string, window, rate int, rng *rand.Rand) *load {
+func newLoad(name string, addresses, symbols []string, window, rate int, rng *rand.Rand) *load {
 	return &load{
-		name: name, home: home, symbols: symbols, window: window, rate: rate, rng: rng,
+		name: name, home: addresses[0], addresses: addresses, symbols: symbols, window: window, rate: rate, rng: rng,
 		blotter: client.NewBlotter(), called: map[book.ClientID]call{}, misnumbers: new(findings),
 	}
 }
@@ -127,6 +129,8 @@ func (l *load) reconnect(ctx context.Context) error {
 		return err
 	}
 	l.logOut()
+	at := slices.Index(l.addresses, l.home)
+	l.addresses[0], l.addresses[at] = l.home, l.addresses[0]
 	l.logOn()
 	until(ctx, l.protocol.Up)
 	return ctx.Err()

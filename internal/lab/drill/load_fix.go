@@ -35,7 +35,7 @@ type fixLoad struct {
 // newFIXLoad makes client i of a drill. In a running cluster its session may have been used today.
 func newFIXLoad(session cluster.Session, addresses, symbols []string, o Options, i int) *fixLoad {
 	l := &fixLoad{
-		load:        newLoad(session.Sender, addresses[0], symbols, o.Window, o.Rate, rand.New(rand.NewPCG(o.Seed+uint64(i), 1))),
+		load:        newLoad(session.Sender, addresses, symbols, o.Window, o.Rate, rand.New(rand.NewPCG(o.Seed+uint64(i), 1))),
 		credentials: client.Credentials(session), prefix: session.Sender, waiting: map[book.ClientID]struct{}{},
 	}
 	if o.Running != nil {

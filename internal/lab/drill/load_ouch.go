@@ -35,7 +35,7 @@ var loadChannels = []uint8{0, 1, 255}
 // newOUCHLoad makes OUCH client i of a drill.
 func newOUCHLoad(a cluster.Account, addresses, symbols []string, o Options, i int) *ouchLoad {
 	l := &ouchLoad{
-		load:     newLoad(a.Username, addresses[0], symbols, o.Window, o.Rate, rand.New(rand.NewPCG(o.Seed+uint64(i), 5))),
+		load:     newLoad(a.Username, addresses, symbols, o.Window, o.Rate, rand.New(rand.NewPCG(o.Seed+uint64(i), 5))),
 		login:    client.Options{Credentials: client.Credentials{Username: a.Username, Password: a.Password}, Addresses: addresses},
 		executed: map[uint64]bool{}, orders: map[book.ClientID]placed{}, cancelsOnly: o.Cluster.Older != "",
 	}

@@ -87,11 +87,13 @@ type Report struct {
 	// The same for the clients of the replica that was struck, and for those of the others.
 	StruckOutage Distribution `json:"struck_replica_outage_ns,omitzero"`
 	OthersOutage Distribution `json:"other_replicas_outage_ns,omitzero"`
-	// PlannedWait is the longest wait for an answer in each step of an upgrade or a change of members
-	// in which no replica fails, of each client that stays connected. LeadersKilled counts the kills
-	// in the other steps.
+	// PlannedWait is the longest wait for an answer in each step of an upgrade or a change of
+	// members in which no replica fails, of each client that stays connected. LeadersKilled counts
+	// the kills in the other steps.
 	PlannedWait   Distribution `json:"planned_step_wait_ns,omitzero"`
 	LeadersKilled int          `json:"leaders_killed,omitzero"`
+	// MemberChanges counts the commands admin member.
+	MemberChanges int `json:"member_changes,omitzero"`
 	// From a new order to its answer: with all replicas at work, and while one was away or
 	// returning.
 	OrderLatency          Distribution `json:"order_latency_ns,omitzero"`

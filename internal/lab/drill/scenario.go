@@ -26,6 +26,8 @@ type Scenario struct {
 	inTurn bool
 	// stepwise: the strike is made of the steps of steps.go, which judge the connections.
 	stepwise bool
+	// spare is how many more members than at the start there may be.
+	spare int
 	// network: each replica has a network of its own. durable: a weaker durability than one-disk
 	// would lose orders by design.
 	network, durable bool
@@ -82,7 +84,7 @@ func (s *Scenario) Durability() string {
 
 // Scenarios are all there are.
 var Scenarios = slices.Concat(leaderScenarios, mistakenScenarios, processScenarios, diskScenarios, operatorScenarios, referenceScenarios,
-	auctionScenarios, crowdScenarios, partitionScenarios, upgradeScenarios)
+	auctionScenarios, crowdScenarios, partitionScenarios, memberScenarios, upgradeScenarios)
 
 // NeedsNetwork tells whether the drill has to run InOwnNetwork, with provider tcp.
 func (s Scenario) NeedsNetwork() bool { return s.network }

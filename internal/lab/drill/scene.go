@@ -73,7 +73,7 @@ func (o *Options) configure(scenario Scenario) {
 	if market == nil {
 		market = cluster.SampleMarket
 	}
-	o.Cluster.RestartAfter, o.Cluster.DrillDisks = 0, scenario.disks
+	o.Cluster.RestartAfter, o.Cluster.DrillDisks, o.Cluster.Spare = 0, scenario.disks, scenario.spare
 	o.Cluster.Market = func(c *config.Config) {
 		market(c)
 		c.Timing.SuspectAfter = suspectAfter
@@ -157,7 +157,9 @@ type scene struct {
 	outagesAtStruck, outagesElsewhere []int64
 	// plannedWaits has the longest wait of each client that stayed connected in a planned step.
 	plannedWaits []int64
-	leaderOnly   bool // for now only the leader serves, whatever the report says
+	commandTook  map[string]time.Duration // the last command admin member of each kind without a kill
+	replicasAt   map[string]int           // by the addresses for orders; see replicaAt
+	leaderOnly   bool                     // for now only the leader serves, whatever the report says
 }
 
 // Run loads a cluster of its own over FIX and takes the lead from its leader again and again.
@@ -290,12 +292,13 @@ func liveHeap() uint64 {
 
 // newScene makes a scene without a cluster.
 func newScene(scenario Scenario, o Options, run uint64) *scene {
-	return &scene{o: o, scenario: scenario, began: time.Now(), rng: rand.New(rand.NewPCG(o.Seed+run, 2)), report: newReport(scenario, o)}
+	return &scene{o: o, scenario: scenario, began: time.Now(), rng: rand.New(rand.NewPCG(o.Seed+run, 2)), report: newReport(scenario, o),
+		commandTook: map[string]time.Duration{}}
 }
 
 // populate starts the clients and the feed's receivers.
 func (s *scene) populate(ctx context.Context) error {
-	file := s.cluster.Describe()
+	file := s.places()
 	s.followFeeds(ctx, 0)
 	for _, r := range file.Replicas {
 		line, _, _ := strings.Cut(r.Mold, ",")
@@ -322,9 +325,17 @@ func (s *scene) populate(ctx context.Context) error {
 	return nil
 }
 
+// places describes the cluster with all addresses that its members may get.
+func (s *scene) places() cluster.File {
+	if s.own != nil {
+		return s.own.DescribePlaces()
+	}
+	return s.cluster.Describe()
+}
+
 // followFeeds reads each replica's feed, from behind a number on.
 func (s *scene) followFeeds(ctx context.Context, after uint64) {
-	file := s.cluster.Describe()
+	file := s.places()
 	feeds := file.Addresses(cluster.Replica.ITCHAddress)
 	s.feed = &feedCheck{after: after, reached: slices.Repeat([]uint64{after}, len(feeds)), sessions: map[string]struct{}{}}
 	if s.scenario.Name == auctionScenario {

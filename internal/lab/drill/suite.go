@@ -56,6 +56,8 @@ func (o *Options) Fits(s Scenario) error {
 		return errors.New("it needs the program to begin with; name it with --from")
 	case s.stepwise && o.Cluster.Gateways > 0:
 		return errors.New("its clients are at the voters; leave out --gateways")
+	case s.spare > 0 && o.Receivers:
+		return errors.New("--receivers stay with the first members; leave it out")
 	case s.leaderServes && (o.Serve == ServeAll || o.Cluster.Gateways > 0):
 		return errors.New("it is about a cluster in which only the leader serves; leave out --serve and --gateways")
 	case o.Cluster.Gateways > 0 && (s.whole || s.onlyDisk):

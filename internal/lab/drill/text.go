@@ -50,7 +50,9 @@ func (r *Report) Print(w io.Writer) {
 	if w := r.PlannedWait; w.Max > 0 {
 		t.line("  %-40s p50 %-9s max %s", "longest wait in a planned step", milliseconds(w.P50), milliseconds(w.Max))
 	}
-	if r.LeadersKilled > 0 {
+	if r.MemberChanges > 0 {
+		t.line("  %d changes of members; %d leaders were killed during them", r.MemberChanges, r.LeadersKilled)
+	} else if r.LeadersKilled > 0 {
 		t.line("  %d leaders were killed in the other steps", r.LeadersKilled)
 	}
 	if l := r.Loss; l != nil {

@@ -42,6 +42,8 @@ func (r *Report) Event() string {
 		return "handover"
 	case "rolling-restart", "full-restart":
 		return "restart"
+	case "grow-and-shrink", "replace-host":
+		return "first change"
 	case upgradeScenario:
 		return "start of the upgrade"
 	}
