@@ -68,8 +68,39 @@ func TestChart(t *testing.T) {
 		pods[i].publish()
 	}
 	awaitReady(pods)
-	buy(pods[3], password, "--tls-authority", "/etc/exchange-members/ca.crt", "--tls-name", "replica-1.exchange")
+	secure := []string{"--tls-authority", "/etc/exchange-members/ca.crt", "--tls-name", "replica-1.exchange"}
+	buy(pods[3], password, secure...)
 	awaitBids(pods, "600")
+
+	t.Log("the cluster grows and shrinks by the commands of docs/kubernetes.md, and no pod restarts")
+	template := func() string {
+		return k.run("kubectl", "get", "statefulset", "market-voter", "-o", "jsonpath={.spec.template}")
+	}
+	before := template()
+	k.run("helm", "upgrade", "market", "exchange", "--reuse-values", "--set", "voters.count=5")
+	if template() != before {
+		t.Error("more voters change the template of the pods")
+	}
+	all := append(pods, n.startPod("market-voter-3"), n.startPod("market-voter-4"))
+	all[4].publish()
+	all[5].publish()
+	k.until("a new pod answers", all[5].alive)
+	if all[5].ready() == nil {
+		t.Error("a pod is ready before it is a member")
+	}
+	_, err = all[5].exchange("admin", "member", "apply", all[5].file(), "--yes")
+	k.must(err)
+	awaitReady(all)
+	awaitBids(all, "600")
+	for _, id := range []string{"5", "4"} {
+		_, err = pods[0].exchange("admin", "member", "remove", id)
+		k.must(err)
+	}
+	all[4].end(syscall.SIGTERM)
+	all[5].end(syscall.SIGTERM)
+	pods[1].end(syscall.SIGTERM)
+	buy(pods[3], password, secure...)
+	awaitBids([]*pod{pods[0], pods[2]}, "700")
 }
 
 func refusesWrongValues(k *controlPlane) {
