@@ -36,11 +36,11 @@ func startBridge(t *testing.T, said io.Writer, args ...string) *exec.Cmd {
 	return c
 }
 
-// Two bridges publish to a NATS cluster of three, while traders trade and the day changes. In each
+// Two bridges publish to a NATS cluster of three, while a client trades and the day changes. In each
 // round the leader, a bridge and the stream's leader are killed, in a random order.
 func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 	servers, url := natstest.Cluster(t)
-	dir, stop := startDemo(t, "--traders", "16", "--quiet")
+	dir, stop := startDemo(t, "--quiet")
 	defer stop()
 	js, said := natstest.Connect(t, url), new(lockedBuffer)
 	defer func() { t.Logf("the bridges said:\n%s", said.String()) }()
@@ -97,32 +97,32 @@ func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 	if _, errs, status := run(t, "", "admin", "end-day", "--dir", dir); status != 0 {
 		t.Fatalf("end-day: %s", errs)
 	}
-
-	// Orders of the sample traders are still being rejected, so their export may be longer.
-	natstest.Await(t, "a stream equal to the exports", func() error {
-		all, err := natstest.Read(js, "EXCHANGE")
+	natstest.Await(t, "the end of the day", func() error { // the journals have it then too
+		s, _ := waitFor(t, dir, whole)
+		stream, err := js.Stream(t.Context(), "EXCHANGE")
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(natstest.Rows(all, "exchange.days"), "end-of-messages") {
-			return fmt.Errorf("no day has ended")
+		m, err := stream.GetLastMsgForSubject(t.Context(), "exchange.days."+s.Status(s.Leader).FeedSession)
+		if err == nil && !strings.Contains(string(m.Data), "end-of-messages") {
+			err = fmt.Errorf("the last event of the day is %s", m.Data)
 		}
-		var exports [2]string
-		for i, command := range []string{"trades", "orders"} {
-			out, errs, status := run(t, "", command, "--dir", dir, "--day", "all", "--format", "jsonl", "--full-speed")
-			if exports[i] = out; status != 0 {
-				return fmt.Errorf("%s: %s", command, errs)
-			}
-		}
-		trades, orders := natstest.Rows(all, "exchange.trades"), natstest.Rows(all, "exchange.orders")
-		lastFill := strings.LastIndex(exports[1], `"event":"filled"`)
-		err = cmp.Or(natstest.SameRows(trades, exports[0]), natstest.SameRows(orders, exports[1][:min(max(len(orders), lastFill), len(exports[1]))]))
-		if err == nil && strings.Count(trades, "\n") < 10**bridgeKills {
-			t.Errorf("only %d trades", strings.Count(trades, "\n"))
-		}
-		t.Logf("%d messages, %d trades; %v", len(all), strings.Count(trades, "\n"), err)
 		return err
 	})
+
+	var exports [2]string
+	for i, command := range []string{"trades", "orders"} {
+		out, errs, status := run(t, "", command, "--dir", dir, "--day", "all", "--format", "jsonl", "--full-speed")
+		if exports[i] = out; status != 0 || strings.Count(out, "\n") < 10**bridgeKills {
+			t.Fatalf("%s: status %d, %d rows: %s", command, status, strings.Count(out, "\n"), errs)
+		}
+	}
+	natstest.Await(t, "a stream equal to the exports", func() error {
+		all, err := natstest.Read(js, "EXCHANGE")
+		return cmp.Or(err, natstest.SameRows(natstest.Rows(all, "exchange.trades"), exports[0]),
+			natstest.SameRows(natstest.Rows(all, "exchange.orders"), exports[1]))
+	})
+	t.Logf("%d trades and %d order events are equal", strings.Count(exports[0], "\n"), strings.Count(exports[1], "\n"))
 	for _, b := range bridges {
 		if _ = b.Process.Signal(syscall.SIGTERM); b.Wait() != nil {
 			t.Errorf("at SIGTERM a bridge ends with %v", b.ProcessState)
@@ -130,7 +130,7 @@ func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 	}
 }
 
-// crossOrders lets one client trade with itself in XYZ1, about a hundred times a second.
+// crossOrders lets one client trade with itself in XYZ1, 40 times a second.
 func crossOrders(t *testing.T, dir string) (stop func()) {
 	done := make(chan struct{})
 	var trading sync.WaitGroup
@@ -148,7 +148,7 @@ func crossOrders(t *testing.T, dir string) (stop func()) {
 					_ = c.Process.Kill()
 					_ = c.Wait()
 					return
-				case <-time.After(10 * time.Millisecond):
+				case <-time.After(25 * time.Millisecond):
 				}
 			}
 			_ = c.Wait() // a new day has ended its session

@@ -1,7 +1,7 @@
 package bridge
 
 import (
-	"fmt"
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -12,6 +12,8 @@ import (
 
 	"exchange/book"
 	"exchange/internal/bridge/natstest"
+	"exchange/internal/records"
+	"exchange/internal/server"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -180,6 +182,35 @@ func TestRefusesTheStreamOfAnotherLog(t *testing.T) {
 	}
 }
 
+// A restore that has lost no published event continues the stream. Commands have numbers that were
+// used before, so their keys get the suffix of the ExecIDs, also in a bridge that starts later.
+func TestKeysAfterARestore(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	s.trade(1)
+	s.decide(book.Command{Kind: book.Tick, Code: book.NewHistory, InSeq: uint64(s.now.UnixNano())})
+	restored := records.History{Command: s.market.Index(), Began: time.Unix(0, s.now.UnixNano()).Add(-time.Millisecond)}
+	s.replica.histories = []records.History{restored}
+	s.snapshot()
+	var trades []natstest.Message
+	for want := 2; want <= 3; want++ {
+		s.trade(1)
+		b := s.start()
+		natstest.Await(t, "the trade", func() error {
+			all, err := natstest.Read(s.js, DefaultStream)
+			trades = slices.DeleteFunc(all, func(m natstest.Message) bool { return m.Subject != "exchange.trades.ABC" })
+			return cmp.Or(err, unless(len(trades) == want, "it is missing"))
+		})
+		b.stop()
+	}
+	for i, m := range trades {
+		suffix, session := server.ExecIDSuffix(restored.Began), server.ServedAs("DAY1", restored.Began)
+		if strings.HasSuffix(m.Key, suffix) != (i > 0) || strings.Contains(m.Body, session) != (i > 0) {
+			t.Errorf("trade %d is %s; the restore has the suffix %s and the session %s", i+1, m.Body, suffix, session)
+		}
+	}
+}
+
 func TestPurgedAndDeletedStreams(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -345,17 +376,14 @@ func BenchmarkTrades(b *testing.B) {
 				must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
 				return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 			}
+			s.start().says("reading replica") // its market is made
 			before := used()
 			b.ResetTimer()
-			s.start()
-			natstest.Await(b, "all messages", func() error {
-				stream, err := s.js.Stream(b.Context(), DefaultStream)
-				if err != nil {
-					return err
+			for stored := uint64(0); stored < uint64(perTrade*b.N); time.Sleep(200 * time.Millisecond) {
+				if stream, err := s.js.Stream(b.Context(), DefaultStream); err == nil {
+					stored = stream.CachedInfo().State.Msgs
 				}
-				n := stream.CachedInfo().State.Msgs
-				return unless(n == uint64(perTrade*b.N), fmt.Sprint(n))
-			})
+			}
 			b.StopTimer()
 			b.ReportMetric(float64(used()-before)/float64(b.N), "bridge-ns/trade")
 			b.ReportMetric(float64(s.stream().CachedInfo().State.Bytes)/float64(b.N), "bytes/trade")

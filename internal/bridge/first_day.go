@@ -41,6 +41,9 @@ func (b *bridge) firstDay(ctx context.Context) (start, error) {
 	var name string
 	var failure error
 	for asked := 0; asked < len(b.source.addresses) && (best == nil || oldest && best.First > 1); asked++ {
+		if asked > 0 {
+			b.source.turn()
+		}
 		err := b.source.ask(ctx, records.AskDays, 1, func(h *records.Head, _ *bufio.Reader) error {
 			if len(h.Days) == 0 {
 				return errors.New("it has no day yet")
@@ -57,7 +60,6 @@ func (b *bridge) firstDay(ctx context.Context) (start, error) {
 		if err != nil {
 			return start{}, err
 		}
-		b.source.turn()
 	}
 	if best == nil {
 		return start{}, failure

@@ -18,8 +18,10 @@ import (
 // publisher adds the messages of one market to the stream.
 type publisher struct {
 	*stream
-	// standby counts the looks in a row at which another bridge had published.
-	standby int
+	// standby: the stream had moved on at the last look. sent is the last message that this bridge
+	// has sent, which NATS may store long after the answer was due.
+	standby bool
+	sent    position
 	// checked is when the stream's end was last known, reported when the progress was last told.
 	checked, reported time.Time
 }
@@ -49,7 +51,7 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 			return p.otherLog()
 		}
 		var failure error
-		if p.standby > 0 {
+		if p.standby {
 			sleep(ctx, standbyPause)
 		} else if failure = p.send(ctx, pending); failure == nil {
 			p.checked = time.Now()
@@ -62,11 +64,11 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 		}
 		switch {
 		case p.last != last:
-			if p.standby++; p.standby == standbyNoticed {
+			if p.standby = true; p.last.compare(p.sent) > 0 {
 				p.notices.trouble("another bridge publishes to stream %s; this one stands by", p.Stream)
 			}
-		case p.standby > 0:
-			p.standby = 0
+		case p.standby:
+			p.standby = false
 		case p.sequence == sequence:
 			if err := p.refused(); err != nil {
 				return err
@@ -89,9 +91,6 @@ func (p *publisher) lookAgain(ctx context.Context, next position) error {
 	}
 	return nil
 }
-
-// standbyNoticed is above 1, because a batch without an answer may have been stored too.
-const standbyNoticed = 2
 
 func (p *publisher) otherLog() error {
 	return fmt.Errorf("stream %s is not of this log: its last message is of entry %d, of %s, and the cluster has no such entry. "+
@@ -131,6 +130,7 @@ func (p *publisher) send(ctx context.Context, pending []message) error {
 			batch = append(batch, &pending[i])
 		}
 	}
+	p.sent = batch[len(batch)-1].position
 	id := p.inbox + strings.TrimPrefix(nats.NewInbox(), nats.InboxPrefix)
 	flow := id + "." + strconv.Itoa(batchMessages/4) + ".fail."
 	var key, expected, position [1]string
@@ -156,7 +156,7 @@ func (p *publisher) send(ctx context.Context, pending []message) error {
 	if err := p.awaitAck(ctx, id, uint64(len(batch))); err != nil {
 		return err
 	}
-	p.sequence, p.last = p.sequence+uint64(len(batch)), batch[len(batch)-1].position
+	p.sequence, p.last = p.sequence+uint64(len(batch)), p.sent
 	return nil
 }
 

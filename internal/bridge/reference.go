@@ -2,7 +2,6 @@ package bridge
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -29,7 +28,10 @@ var dayEvents = map[byte]string{
 	'M': "end-of-market-hours", 'E': "end-of-system-hours", 'C': "end-of-messages",
 }
 
-var auctionTypes = map[byte]string{'O': "opening", 'C': "closing", 'H': "intraday"}
+var (
+	auctionTypes = map[byte]string{'O': "opening", 'C': "closing", 'H': "intraday"}
+	protocols    = map[book.Protocol]string{book.FIX: "fix", book.OUCH: "ouch", book.Web: "web"}
+)
 
 // addMarketEvents adds the step's messages about days, phases and reference data.
 func (e *encoder) addMarketEvents() {
@@ -132,10 +134,9 @@ func (e *encoder) addParticipant(event, part int, number uint16) {
 
 func (e *encoder) addSession(event, part int, number uint16) {
 	s := e.Market.SessionEntry(number)
-	protocol := map[book.Protocol]string{book.FIX: "fix", book.OUCH: "ouch"}[s.Protocol]
 	e.addEntry(named{sessionTopic, s.Name, number}, event, part,
 		field{"session", s.Name}, field{"removed", s.Retired}, field{"participant", s.Participant},
-		field{"protocol", cmp.Or(protocol, "web")}, field{"drop_copy", s.Flags&book.DropCopy != 0})
+		field{"protocol", protocols[s.Protocol]}, field{"drop_copy", s.Flags&book.DropCopy != 0})
 }
 
 func (e *encoder) addCalendar(event, part int, name string) {

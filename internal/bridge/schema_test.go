@@ -18,6 +18,7 @@ var rewrite = flag.Bool("rewrite", false, "write testdata/messages.txt anew")
 func everything(t *testing.T) []natstest.Message {
 	s := newScene(t)
 	s.record(book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: secret}})
+	s.record(book.APIKeyChange{APIKey: book.APIKey{ID: "key-of-bob", Participant: "BOB", Settings: secret}})
 	s.record(book.CalendarChange{Calendar: book.Calendar{Name: "main", OpeningCall: 8 * 3600, Continuous: 9 * 3600,
 		ClosingCall: 17*3600 + 1800, Close: 17*3600 + 2100, Weekdays: 0b0111110, Holidays: "2027-01-01"}})
 	s.record(book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{MaxQty: 1000, Collar: 500}})
@@ -50,8 +51,10 @@ func TestMessages(t *testing.T) {
 	for _, m := range all {
 		fmt.Fprintln(&text, m.Subject, m.Body)
 	}
-	if strings.Contains(text.String(), "argon2") || strings.Contains(text.String(), `"ann"`) {
-		t.Error("the stream has settings of sessions, or operators")
+	for _, hidden := range []string{secret, `"ann"`, "key-of-bob"} {
+		if strings.Contains(text.String(), hidden) {
+			t.Errorf("the stream has %s", hidden)
+		}
 	}
 	const file = "testdata/messages.txt"
 	if *rewrite {

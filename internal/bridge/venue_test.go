@@ -204,6 +204,8 @@ type replica struct {
 	// served counts the requests that were not refused for the role.
 	served  atomic.Int64
 	members []string
+	// histories is set before the first request.
+	histories []records.History
 }
 
 func (v *venue) replica() *replica {
@@ -230,7 +232,8 @@ func (r *replica) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		r.served.Add(1)
 	}
 	s := records.Sender{JournalDir: v.dir, Journal: v.journal.Read, Leads: r.leads.Load,
-		Head: records.Head{Cluster: "test", Replica: 1, Members: r.members, Limits: testLimits, Time: v.time.Load(), Applied: uint64(v.applied.Load())},
+		Head: records.Head{Cluster: "test", Replica: 1, Members: r.members, Limits: testLimits, Histories: r.histories,
+			Time: v.time.Load(), Applied: uint64(v.applied.Load())},
 		Lasting: func() uint64 {
 			if r.venue.Load() != v || request.Context().Err() != nil {
 				return 0
