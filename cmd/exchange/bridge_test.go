@@ -36,8 +36,8 @@ func startBridge(t *testing.T, said io.Writer, args ...string) *exec.Cmd {
 	return c
 }
 
-// Two bridges publish to a NATS cluster of three, while a client trades and the day changes. In each
-// round the leader, a bridge and the stream's leader are killed, in a random order.
+// Two bridges publish to a NATS cluster of three, while a client trades and the day changes. In
+// each round the leader, a bridge and the stream's leader are killed, in a random order.
 func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 	servers, url := natstest.Cluster(t)
 	dir, stop := startDemo(t, "--quiet")
