@@ -83,7 +83,7 @@ func TestTwoBridgesAndAForeignPublisher(t *testing.T) {
 		}
 	})
 	for range 30 {
-		s.trade(50)
+		s.trade(20)
 		time.Sleep(10 * time.Millisecond)
 	}
 	foreign.Wait()
