@@ -5,7 +5,7 @@
 //	stale_role.go  a leader that was replaced long ago, or whose clock is wrong
 //	disks.go       what happens to all replicas, or to what one has on disk; disk/ is a disk with faults on request
 //	mistakes.go    what an operator does wrong, in mistakes_*.go; operator.go has the steps
-//	auctions.go     the leader dies in a call or an auction
+//	auctions.go    the leader dies in a call or an auction
 //	reference_data.go  instruments, participants and accounts change; newcomer.go has their clients
 //	members.go     members are added, removed and moved
 //	upgrade.go     an older program is replaced; steps.go has the steps of such maintenance

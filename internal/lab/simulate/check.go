@@ -162,7 +162,7 @@ func (r *replica) checkBooks() {
 	for i := uint16(1); int(i) <= m.NumInstruments(); i++ {
 		bid, bids := m.Best(i, book.Buy)
 		ask, asks := m.Best(i, book.Sell)
-		if bids && asks && bid >= ask {
+		if bids && asks && bid >= ask && m.PhaseStatus(i).Phase == book.PhaseContinuous {
 			r.w.violated("replica %d: instrument %d is crossed: %d over %d", r.id, i, bid, ask)
 		}
 		for _, side := range [...]book.Side{book.Buy, book.Sell} {

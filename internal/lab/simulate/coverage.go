@@ -61,6 +61,14 @@ const (
 	referenceChanges // an operator's record was answered
 	endedByChanges   // an order ended by one
 	newcomerLogons   // a session that no file has logged on
+
+	// Of the seeds with auctions.
+	auctionsHeld      // an auction had trades
+	auctionsTakenOver // one leader began its fills, and another completed them
+	volatilityCalls   // a corridor began a call
+	timedCalls        // a call's timer or the calendar ended or extended it
+	calendarPoints    // a leader proposed a point of the calendar
+	tradeCancels      // a trade was cancelled or corrected
 	cameKinds
 )
 
@@ -76,6 +84,7 @@ var cameNames = [cameKinds]string{
 	"old-requests-refused", "day-orders-expired", "filled-while-away", "reports-carried-over",
 	"reports-repeated", "old-orders-known", "drop-copies", "ouch-sessions-ended",
 	"reference-changes", "orders-ended-by-changes", "newcomer-logons",
+	"auctions", "auctions-taken-over", "volatility-calls", "calls-ended-by-clock", "calendar-points", "trades-cancelled",
 }
 
 // together counts how often a second one came to do what one did already.

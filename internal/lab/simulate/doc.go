@@ -31,6 +31,8 @@
 //	reference_changes.go an operator who lists, changes and removes instruments, participants and sessions
 //	newcomer.go          a FIX client of such a session
 //	reference_check.go   what those changes must do to its orders
+//	auctions.go          an instrument with a calendar and corridors, its bidders, and an operator who cancels trades
+//	auction_check.go     what its phases, auctions and trades must be
 //	trace.go             a line for each event
 //
 // # What is checked
@@ -66,6 +68,10 @@
 // When reference data changes: orders that the change means end, and no others. Every report has
 // the price and quantity that were sent. A session that no file has logs on and uses the present
 // tick, and a removed one is logged out. No other client is disconnected by a change.
+//
+// Where an instrument has phases: no order is accepted or trades in a phase that is over, or trades
+// outside the corridor. Each auction has the price and the fills that the rules give. Statistics
+// and positions are those of the trades that are not cancelled. Calls end.
 //
 // Where every replica takes clients:
 //

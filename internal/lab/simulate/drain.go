@@ -171,7 +171,7 @@ func (w *world) checkEnd() {
 	first := w.replicas[0].v
 	hash := first.Market().Hash()
 	w.mix(hash, hash)
-	if listed := first.Market().NumInstruments(); listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !w.plan.changes {
+	if listed := first.Market().NumInstruments(); listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !w.plan.changes && !w.plan.auctions {
 		w.violated("%d of %d instruments are listed", listed, len(w.plan.symbols))
 	}
 	for _, r := range w.replicas {
@@ -192,8 +192,12 @@ func (w *world) checkEnd() {
 		operations = append(operations, c.executed()...)
 		reports = append(reports, c.reports...)
 	}
+	pieces := w.plan.pieces
+	if w.plan.auctions {
+		pieces = marketLimits.Orders // an operator's change of phase may finish all pieces at once
+	}
 	if w.fail == nil {
-		if err := witness(operations, reports, w.truth.canceled, w.days.changes, w.plan.pieces); err != nil {
+		if err := witness(operations, reports, w.truth.canceled, w.days.changes, pieces); err != nil {
 			w.violated("%v", err)
 		}
 	}

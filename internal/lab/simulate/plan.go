@@ -35,6 +35,7 @@ type plan struct {
 	copies   int       // the client, from 1, that is a drop copy; 0: none is
 	days     *calendar // nil: the run has one day
 	changes  bool      // an operator changes reference data
+	auctions bool      // one more instrument has phases
 	habits   *habits   // of the clients; nil: none
 	// pieces is how many orders of an absent client end at a time, under the newest rules; 0: all,
 	// under the first rules.
@@ -117,7 +118,7 @@ func (p *plan) protocol(client int) book.Protocol {
 // limits are the state machine's.
 func (p *plan) marketLimits() book.Limits {
 	l := marketLimits
-	if l.EndAtOnce = p.pieces; p.changes {
+	if l.EndAtOnce = p.pieces; p.changes || p.auctions {
 		return roomForChanges(l)
 	}
 	return l

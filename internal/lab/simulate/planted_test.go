@@ -39,6 +39,9 @@ var plantedBugs = []string{
 	"a Logon that is being checked is an absence", "sent again before it was sent", "a UserRefNum counts twice",
 	// reference data
 	"an order keeps the ticks of an old revision", "orders that do not fit are kept", "a moved session keeps its orders",
+	// phases
+	"an auction ignores the reference price", "sells pass the corridor", "a cancelled trade stays in the position",
+	"phases are looked at once a second",
 	// days
 	"old numbers are let in", "requests from before a reset are carried out", "a lost Logout lets old numbers in",
 	"reports made while away are forgotten", "orders are taken while a day is due", "the schedule ignores summer time",

@@ -20,7 +20,8 @@ type world struct {
 	clients  []*client
 	truth    truth
 	days     days
-	changes  *changes // of reference data; nil: there are none
+	changes  *changes  // of reference data; nil: there are none
+	auctions *auctions // nil: no instrument has phases
 	// began is the time of day at the start, skipped how much of it the nights have left out.
 	began, skipped int64
 
@@ -35,6 +36,7 @@ type world struct {
 	leaderships int
 	lastApplied int64
 	settling    bool
+	round       int // how many of the plan's faults have begun
 	quota       int // how many requests each client may have made by now
 	// ballast is what a leader is given to write until ballastUntil, commands a turn; ambush is
 	// what happens as soon as a leader has something undecided.
@@ -88,6 +90,7 @@ func Run(seed uint64, o Options) Result {
 	w.plan.drawAccounts(seed, &w.o)
 	w.plan.drawDays(seed, &w.o)
 	w.plan.drawChanges(seed, &w.o)
+	w.plan.drawAuctions(seed, &w.o)
 	w.plan.drawGateways(seed, &w.o)
 	w.habits = drawHabits(seed, &w.o)
 	if w.plan.days != nil {
@@ -109,6 +112,7 @@ func Run(seed uint64, o Options) Result {
 		w.clients = append(w.clients, w.newClient(k))
 	}
 	w.changes = w.newChanges(seed)
+	w.auctions = w.newAuctions(seed)
 	w.suffer()
 	w.mend()
 	w.settle("all was mended")
@@ -120,6 +124,7 @@ func Run(seed uint64, o Options) Result {
 		w.settle("a client was stranded")
 	}
 	w.changes.finish()
+	w.auctions.finish()
 	if w.fail == nil {
 		w.checkEnd()
 	}
@@ -174,6 +179,7 @@ func (w *world) suffer() {
 			w.night(passed)
 			passed++
 		}
+		w.round = n + 1
 		kind := w.drawFault()
 		for range 1 + w.rng.IntN(2) {
 			if w.inflict(kind) {
@@ -256,6 +262,7 @@ func (w *world) run(until int64) {
 			who.due = at + 1 + w.pace + w.rng.Int64N(3*w.pace)
 			who.step()
 			w.changes.step()
+			w.auctions.step()
 		case first != nil && first.v == nil:
 			w.say(first.id, "starts again, without its memory")
 			first.start()
