@@ -137,15 +137,15 @@ func (p PhasesStatus) metrics() []metric {
 	return all
 }
 
-// countedPhases is counted once a second, and when somebody asks: it takes a pass over all
-// instruments.
+// countedPhases takes a pass over all instruments. It is counted when somebody asks, and otherwise
+// the less often the more instruments there are.
 type countedPhases struct {
 	PhasesStatus
 	at int64 // monotonic ns
 }
 
 func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
-	if now-c.at < int64(time.Second) && !wanted {
+	if now-c.at < int64(m.NumInstruments())*int64(50*time.Microsecond) && !wanted {
 		return
 	}
 	*c = countedPhases{PhasesStatus{Instruments: map[string]int{}}, now}
