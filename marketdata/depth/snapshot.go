@@ -3,8 +3,8 @@ package depth
 import "exchange/marketdata/itch"
 
 // Messages gives the books as they are as the messages that build them again in an empty Builder,
-// in GLIMPSE's order: the last system event, every instrument's directory and trading state with the
-// collar and imbalance of its call, then every order as an addition, instrument by instrument,
+// in GLIMPSE's order: the last system event, every instrument's directory and trading state with
+// the collar and imbalance of its call, then every order as an addition, instrument by instrument,
 // buyers before sellers, in the order in which they would trade. Times are those of the messages
 // that they stand for. Trades are no part of it. It ends when yield says false.
 //

@@ -14,7 +14,7 @@ type Trade struct {
 	Timestamp uint64
 	// Broken tells that the trade was cancelled afterwards.
 	Broken bool
-	// Auction tells that the trade is a Cross Trade. Its Shares fall when one of its fills is broken.
+	// Auction tells that the trade is a Cross Trade. A broken fill lowers its Shares.
 	Auction bool
 }
 

@@ -2,8 +2,8 @@ package itch
 
 import "exchange/book"
 
-// The Reasons of a Trading Action that name a phase. NASDAQ has only the last one. Continuous trading
-// and a halt of an open instrument have no reason.
+// The Reasons of a Trading Action that name a phase. NASDAQ has only the last one. Continuous
+// trading and a halt of an open instrument have no reason.
 const (
 	ReasonClosed          = "CLSD" // with the state H, as the next one
 	ReasonClosedAndHalted = "CLSH"

@@ -384,7 +384,7 @@ func (w *market) due(now time.Time) {
 	w.admitWaiting(now)
 }
 
-// sendTickerBatches sends the ticker of each product whose trades have changed since its last batch.
+// sendTickerBatches sends each ticker that has changed since its last batch.
 func (w *market) sendTickerBatches() {
 	w.toAll(ws.TickerBatch, func(p *ws.Product, q *product) []byte {
 		if p.TickerSequence() == q.batched {
