@@ -96,7 +96,8 @@ func (m *Market) stopAt(slot uint32, price int64, r *reach) Reason {
 		return m.outsideCollar(number, o.side(), r.collar)
 	}
 	m.beginCall(number, PhaseVolatilityCall, m.counters.time+m.venue.of[number].callLength())
-	if m.showCorridor(number, r.reference, r.corridor); rests(o.typ(), o.tif()) {
+	if m.showCorridor(number, r.reference, r.corridor); rests(o.typ(), o.tif()) &&
+		o.conditions()&(PostOnly|PostOnlySlide) == 0 {
 		return NoReason
 	}
 	return CallBegan

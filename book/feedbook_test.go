@@ -62,7 +62,7 @@ func (f *feedBook) take(e *Event) error {
 			return fmt.Errorf("the feed trades order %d at %d, it was shown at %d", e.Ref, e.LastPrice, o.price)
 		}
 		return f.less(e.Ref, e.LastQty, e)
-	case 'X':
+	case 'X', 'C':
 		return f.less(e.Ref, shown(e.LastQty), e)
 	case 'D':
 		ref := e.Ref

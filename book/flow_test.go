@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 )
 
 // flow makes commands of all kinds that a market in its hours can see, most of them good.
@@ -22,6 +23,9 @@ type flow struct {
 	often   []int // the cases of condition that come more often than others
 	phase   byte
 	forgets bool // the market forgets ids, and then cannot find all orders by their order ids
+	// venue encodes the records of oracle_venue_test.go, whose parts are pending; nil: the flow has none.
+	venue   *Market
+	pending []Command
 }
 
 // newFlow makes the flow of a seed for a naive market of three instruments: each eighth has plain
@@ -81,7 +85,9 @@ func (f *flow) qty() int64 {
 // never.
 func (f *flow) target() (uint16, ClientID) {
 	k := f.r.IntN(20)
-	switch {
+	switch allocated := slices.IndexFunc(f.n.orders, f.n.allocated); {
+	case k < 8 && allocated >= 0:
+		return f.n.orders[allocated].Session, f.n.orders[allocated].ClientID
 	case k < 17 && len(f.n.orders) > 0:
 		o := f.n.orders[f.r.IntN(len(f.n.orders))]
 		return o.Session, o.ClientID
@@ -97,6 +103,11 @@ func (f *flow) command() Command {
 	f.now += int64(r.IntN(1000)) - 10 // now and then the time given falls; the market's does not
 	if o := f.richest(func(o *naiveOrder) bool { return o.Expire != 0 }); o != nil && r.IntN(50) == 0 {
 		f.now = max(f.now, o.Expire) // to the nanosecond
+	}
+	if f.venue != nil {
+		if c, is := f.venueCommand(); is {
+			return c
+		}
 	}
 	c := Command{Session: uint16(1 + r.IntN(len(f.n.nextIn)-1)), ClientID: f.newID(), Time: f.now}
 	if f.n.away[c.Session] || !f.plain && r.IntN(1500) == 0 {
@@ -126,6 +137,9 @@ func (f *flow) command() Command {
 			}
 			if c.Type == Budget {
 				f.budget(&c)
+			}
+			if f.venue != nil {
+				f.forAuctions(&c)
 			}
 		}
 		if r.IntN(100) == 0 {

@@ -150,13 +150,10 @@ func (m *Market) holdElected(slot uint32, sign int64) {
 // fundsFault is why an order, or an order with new terms, has no cover.
 func (m *Market) fundsFault(p *proposal) Reason {
 	w, side := m.walletOf(p.Session), Side(p.Side)
-	if !w.funded || p.replaces != 0 && planted("a replacement needs no cover") {
+	if !w.funded || side == Sell && planted("a sell needs no cover") {
 		return NoReason
 	}
 	price := cmp.Or(p.price, p.stop)
-	if price == 0 && trailing.has(OrderType(p.Type)) {
-		price = trailFrom(side, m.ref.Instruments[p.Instrument].Day.Last, m.cmd.Trail)
-	}
 	need := m.cover(p.Kind, price, p.open)
 	switch o := m.order(p.replaces); {
 	case p.replaces != 0:

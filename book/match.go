@@ -53,7 +53,7 @@ func (m *Market) enter() {
 		price, reason = m.entryPrice(c)
 	}
 	if reason == NoReason && m.hasLimits(c.Session, c.Instrument) && !(c.Flags&PossResend != 0 && m.repeatsPastOrder()) {
-		reason = m.limitFault(&proposal{Kind: c.kind(), price: price, stop: c.StopPrice, total: c.Qty, open: c.Qty})
+		reason = m.limitFault(&proposal{Kind: c.kind(), price: price, stop: m.firstStop(), total: c.Qty, open: c.Qty})
 	}
 	if c.Flags&PossResend != 0 && (reason == DuplicateClientID || m.repeatsPastOrder()) {
 		m.tell(&c.ClientID)
@@ -109,13 +109,19 @@ func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 func (m *Market) giveTerms(slot uint32) {
 	c := m.cmd
 	t := m.termsOf(slot)
-	t.Stop, t.Trail, t.Display, t.Details = c.StopPrice, c.Trail, uint32(c.Display), m.detailsOf(c)
-	if c.StopPrice == 0 && c.Trail != 0 {
-		t.Stop = trailFrom(c.Side, m.ref.Instruments[c.Instrument].Day.Last, c.Trail)
-	}
+	t.Stop, t.Trail, t.Display, t.Details = m.firstStop(), c.Trail, uint32(c.Display), m.detailsOf(c)
 	if c.TIF == GoodTillDate {
 		m.orders.SetExpire(slot, c.Expire)
 	}
+}
+
+// firstStop is the stop price of the command's order.
+func (m *Market) firstStop() int64 {
+	c := m.cmd
+	if c.StopPrice == 0 && c.Trail != 0 {
+		return trailFrom(c.Side, m.ref.Instruments[c.Instrument].Day.Last, c.Trail)
+	}
+	return c.StopPrice
 }
 
 // termsOf gives an order's terms, which are empty if it had none.

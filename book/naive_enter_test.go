@@ -91,9 +91,17 @@ func (n *naive) enter(c *Command) {
 		why = n.conditions(c)
 	}
 	if why == NoReason {
+		why = n.phaseFault(o, false)
+	}
+	if why == NoReason && n.collects(o) && len(n.orders) >= n.maxOrders {
+		why = BookFull
+	} else if why == NoReason && n.collects(o) && n.placesUsed(c.Session) {
+		why = ShareOfOrdersFull
+	}
+	if why == NoReason {
 		switch {
 		case o.Type == Budget: // its price bounds no single trade
-		case o.anyPrice():
+		case o.anyPrice(), o.Type == MarketToLimit && n.collects(o):
 			o.Price = 0
 		case o.Type == MarketToLimit:
 			o.Price = n.best(o.Instrument, 1-o.Side)
@@ -116,6 +124,9 @@ func (n *naive) enter(c *Command) {
 		n.flow.saw(fmt.Sprintf("used id: %v", c.Kind))
 		why = DuplicateClientID
 	}
+	if why == NoReason {
+		why = n.entryLimitFault(o)
+	}
 	n.remember(c, o)
 	if why != NoReason {
 		*o = naiveOrder{Command: *c, over: true, why: why}
@@ -126,6 +137,7 @@ func (n *naive) enter(c *Command) {
 		n.describe(e, c)
 		e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty, e.ClientID, e.InSeq, e.Reason = c.Instrument, c.Side, c.Type, c.TIF, c.Price, c.Qty, c.ClientID, c.InSeq, why
 		e.Conditions, e.StopPrice = c.Conditions, c.StopPrice
+		n.because(e, why)
 		n.send(e, c.Session)
 		return
 	}
@@ -133,11 +145,6 @@ func (n *naive) enter(c *Command) {
 	n.lastOrder++
 	n.lastRef++
 	o.id, o.ref = n.lastOrder, n.lastRef
-	if o.trails() && o.StopPrice == 0 {
-		if o.StopPrice = n.last[o.Instrument] - o.Trail; o.Side == Buy {
-			o.StopPrice = n.last[o.Instrument] + o.Trail
-		}
-	}
 	e := n.of(Accepted, o)
 	e.InSeq = c.InSeq
 	n.send(e, c.Session)
@@ -152,6 +159,14 @@ func (n *naive) enter(c *Command) {
 	}
 }
 
+// entryLimitFault gives a trailing stop its first stop price, and checks the limits.
+func (n *naive) entryLimitFault(o *naiveOrder) Reason {
+	if o.waits = o.isStop(); o.trails() && o.StopPrice == 0 {
+		o.StopPrice = n.last[o.Instrument] + o.sign()*o.Trail
+	}
+	return n.limitFault(o, nil)
+}
+
 func (n *naive) wait(o *naiveOrder) {
 	o.waits, o.place = true, n.place()
 	n.orders = append(n.orders, o)
@@ -161,6 +176,9 @@ func (n *naive) wait(o *naiveOrder) {
 func (n *naive) arrive(o *naiveOrder, minimum int64) {
 	why := NoReason
 	switch {
+	case n.collects(o):
+		n.collect(o)
+		return
 	case o.Type == MarketToLimit && o.Price == 0:
 		why = NoLiquidity
 		n.flow.saw("market-to-limit without a market")
@@ -188,17 +206,20 @@ func (n *naive) arrive(o *naiveOrder, minimum int64) {
 	case !o.canRest():
 		n.gone(o, ImmediateOrCancelRest)
 	default:
-		n.rest(o)
-		e := &n.events[len(n.events)-1]
-		// accepted and at rest are one event if nothing was between
-		if !o.visible() || e.Kind != Accepted || e.OrderID != o.id {
-			e = n.of(Rested, o)
-		}
-		if o.visible() {
-			n.part(e, o)
-			n.feed(e, 'A')
-		}
+		n.restAndShow(o)
 		n.retry(o.Instrument, 1-o.Side)
+	}
+}
+
+func (n *naive) restAndShow(o *naiveOrder) {
+	n.rest(o)
+	// accepted and at rest are one event if nothing was between
+	if last := len(n.events) - 1; !o.visible() || last < 0 || n.events[last].Kind != Accepted || n.events[last].OrderID != o.id {
+		n.of(Rested, o)
+	}
+	if e := &n.events[len(n.events)-1]; o.visible() {
+		n.part(e, o)
+		n.feed(e, 'A')
 	}
 }
 
@@ -218,7 +239,7 @@ func (n *naive) rest(o *naiveOrder) {
 
 // retry tries the all-or-none orders of a side once each.
 func (n *naive) retry(instrument uint16, side Side) {
-	if n.halted[instrument] || n.closed {
+	if !n.continuous(instrument) {
 		return
 	}
 	_, wholes := n.opposite(&naiveOrder{Command: Command{Instrument: instrument, Side: 1 - side, Type: MarketOrder}})

@@ -7,12 +7,15 @@ import (
 	"slices"
 )
 
-// all lists every open order: by instrument; book, all-or-none, stops; buys, sells; as they would
-// trade.
-func (n *naive) all() []*naiveOrder {
-	list := slices.Clone(n.orders)
+// all lists every open order: by instrument; book, all-or-none, stops, held; buys, sells; as they
+// would trade.
+func (n *naive) all() []*naiveOrder { return ranked(slices.Clone(n.orders)) }
+
+func ranked(list []*naiveOrder) []*naiveOrder {
 	kind := func(o *naiveOrder) int {
 		switch {
+		case o.held != 0:
+			return 2 + o.held
 		case o.waits:
 			return 2
 		case o.whole():
@@ -28,6 +31,9 @@ func (n *naive) all() []*naiveOrder {
 
 // rank orders two orders of one side and kind: who trades, or is reached, first.
 func rank(a, b *naiveOrder) int {
+	if a.held != 0 {
+		return cmp.Compare(a.place, b.place)
+	}
 	pa, pb := a.Price, b.Price
 	if a.Side == Buy {
 		pa, pb = -pa, -pb
@@ -50,7 +56,7 @@ func rank(a, b *naiveOrder) int {
 func (n *naive) opposite(o *naiveOrder) (book, wholes []*naiveOrder) {
 	for _, r := range n.orders {
 		switch {
-		case r.Instrument != o.Instrument || r.Side == o.Side || r.waits || !o.reaches(r.Price):
+		case r.Instrument != o.Instrument || r.Side == o.Side || r.waits || r.held != 0 || !o.reaches(r.Price):
 		case r.whole():
 			wholes = append(wholes, r)
 		default:
@@ -95,7 +101,7 @@ func (n *naive) available(o *naiveOrder) int64 {
 // tried is o as it would be when it had traded as far as it can.
 func (n *naive) tried(o *naiveOrder) *naiveOrder {
 	try := &naive{dry: true, halted: n.halted, group: n.group, firm: n.firm, last: maps.Clone(n.last), nextIn: n.nextIn, epoch: n.epoch,
-		nextOut: slices.Clone(n.nextOut), places: n.places}
+		nextOut: slices.Clone(n.nextOut), places: n.places, listings: n.listings}
 	for _, r := range n.orders {
 		if r != o {
 			copied := *r
@@ -109,12 +115,30 @@ func (n *naive) tried(o *naiveOrder) *naiveOrder {
 
 // trade lets o trade as far as it goes, and tells why it may not go on.
 func (n *naive) trade(o *naiveOrder) Reason {
+	i := o.Instrument
+	reference, corridor, collar := n.reference(i), n.corridor(i), n.collar(o)
 	for o.open() > 0 {
 		r := n.next(o)
-		if r == nil {
-			break
+		switch {
+		case r == nil:
+			return NoReason
+		case o.anyPrice() && !collar.has(r.Price):
+			return n.outsideCollar(o, collar)
+		case !corridor.has(r.Price):
+			if !n.dry {
+				n.beginCall(i, PhaseVolatilityCall, n.time+n.listings[i].length())
+				n.showCorridor(i, reference, corridor)
+			}
+			if o.canRest() && !o.postOnly() {
+				return NoReason
+			}
+			return CallBegan
 		}
 		if o.SelfTrade == SelfTradeAllowed || n.group[o.Session] != n.group[r.Session] {
+			if f := n.firmOf(o); f.funded && o.Side == Buy && o.Price == 0 &&
+				min(o.open(), r.slice())*r.Price*naiveTick > n.availableTo(f, 0, nil) {
+				return InsufficientFunds
+			}
 			n.fill(o, r)
 			continue
 		}
@@ -161,49 +185,62 @@ func (n *naive) prevent(o, r *naiveOrder) Reason {
 	return NoReason
 }
 
+// slice is how much of a resting order trades at once.
+func (o *naiveOrder) slice() int64 {
+	if o.Display != 0 {
+		return o.shown
+	}
+	return o.open()
+}
+
 func (n *naive) fill(o, r *naiveOrder) {
 	n.flow.sawTrade(o, r)
-	qty := min(o.open(), r.open())
+	qty := min(o.open(), r.slice())
 	if r.Display != 0 {
-		qty = min(qty, r.shown)
 		r.shown -= qty
 	}
-	n.lastMatch++
-	r.cum += qty
-	r.notional += qty * r.Price
-	o.cum += qty
-	o.notional += qty * r.Price
-	e := n.of(Filled, r)
-	e.Resting, e.LastPrice, e.LastQty, e.Match = true, r.Price, qty, n.lastMatch
-	if r.secret() {
+	n.count(r, o, r.Price, qty)
+	e := n.filled(r, r.Price, qty)
+	if e.Resting = true; r.secret() {
 		n.feed(e, 'P')
 	} else {
 		n.feed(e, 'E')
 	}
 	n.send(e, r.Session)
-	e = n.of(Filled, o)
-	e.LastPrice, e.LastQty, e.Match = r.Price, qty, n.lastMatch
-	n.send(e, o.Session)
+	n.send(n.filled(o, r.Price, qty), o.Session)
 	if r.open() == 0 {
 		n.remove(r)
 		r.ends(NoReason)
 	} else if r.Display != 0 && r.shown == 0 {
 		n.flow.saw("iceberg refreshed")
-		r.shown = min(r.Display, r.open())
-		r.place = n.place()
-		old := r.ref
-		n.lastRef++
-		r.ref = n.lastRef
-		e := n.of(Refreshed, r)
-		e.OldRef = old
-		n.part(e, r)
-		n.feed(e, 'A')
+		n.refresh(r)
 	}
-	if !n.dry {
-		n.lastQty[o.Instrument] = qty
-		n.day[o.Instrument] = append(n.day[o.Instrument], naiveTrade{r.Price, qty})
+	moved := n.last[o.Instrument] != r.Price
+	if n.last[o.Instrument] = r.Price; n.dry {
+		return
+	} else if moved {
+		n.trail(o.Instrument, r.Price)
 	}
-	n.traded(o.Instrument, r.Price)
+	n.elect(o.Instrument)
+}
+
+// filled fills an order in the last trade.
+func (n *naive) filled(o *naiveOrder, price, qty int64) *Event {
+	o.cum += qty
+	o.notional += qty * price
+	e := n.of(Filled, o)
+	e.LastPrice, e.LastQty, e.Match = price, qty, n.lastMatch
+	return e
+}
+
+func (n *naive) refresh(o *naiveOrder) {
+	old := o.ref
+	n.lastRef++
+	o.shown, o.place, o.ref = min(o.Display, o.open()), n.place(), n.lastRef
+	e := n.of(Refreshed, o)
+	e.OldRef = old
+	n.part(e, o)
+	n.feed(e, 'A')
 }
 
 func (n *naive) place() uint64 {
@@ -211,21 +248,16 @@ func (n *naive) place() uint64 {
 	return n.places
 }
 
-// traded moves what trails and elects what was reached.
-func (n *naive) traded(instrument uint16, price int64) {
-	moved := n.last[instrument] != price
-	n.last[instrument] = price
-	if n.dry {
-		return
-	}
-	stops := slices.DeleteFunc(slices.Clone(n.orders), func(o *naiveOrder) bool { return !o.waits || o.Instrument != instrument })
+// trail moves the stops that follow a price.
+func (n *naive) trail(instrument uint16, price int64) {
+	stops := n.in(instrument, func(o *naiveOrder) bool { return o.waits && o.trails() })
 	slices.SortFunc(stops, func(a, b *naiveOrder) int { return cmp.Or(cmp.Compare(a.Side, b.Side), cmp.Compare(a.id, b.id)) })
 	for _, o := range stops {
 		stop := price - o.Trail
 		if o.Side == Buy {
 			stop = price + o.Trail
 		}
-		if moved && o.trails() && n.sweepOf(o) == nil && (o.Side == Buy && stop < o.StopPrice || o.Side == Sell && stop > o.StopPrice) {
+		if n.sweepOf(o) == nil && (o.Side == Buy && stop < o.StopPrice || o.Side == Sell && stop > o.StopPrice) {
 			if o.Type == TrailingStopLimit {
 				o.Price = min(max(o.Price+stop-o.StopPrice, 1), n.maxPrice)
 			}
@@ -233,19 +265,21 @@ func (n *naive) traded(instrument uint16, price int64) {
 			o.StopPrice, o.place = stop, n.place()
 		}
 	}
-	slices.SortFunc(stops, func(a, b *naiveOrder) int { return cmp.Or(cmp.Compare(a.Side, b.Side), rank(a, b)) })
-	for _, o := range stops {
-		if n.reached(o) {
-			n.flow.saw(fmt.Sprintf("reached: %s %v, in a chain: %v", o.name(), o.Side, n.chained))
-			n.remove(o)
-			n.elected = append(n.elected, o)
-		}
+}
+
+// elect takes out the stops that the last price has reached.
+func (n *naive) elect(instrument uint16) {
+	for _, o := range n.in(instrument, func(o *naiveOrder) bool { return o.waits && n.reached(o) }) {
+		n.flow.saw(fmt.Sprintf("reached: %s %v, in a chain: %v", o.name(), o.Side, n.chained))
+		n.remove(o)
+		n.elected = append(n.elected, o)
 	}
 }
 
 func (n *naive) reached(o *naiveOrder) bool {
 	last := n.last[o.Instrument]
-	return last != 0 && (o.Side == Buy && last >= o.StopPrice || o.Side == Sell && last <= o.StopPrice)
+	return last != 0 && n.listings[o.Instrument].phase == PhaseContinuous &&
+		(o.Side == Buy && last >= o.StopPrice || o.Side == Sell && last <= o.StopPrice)
 }
 
 func (n *naive) runElected() {
@@ -255,6 +289,11 @@ func (n *naive) runElected() {
 		if why := n.ending(o); why != NoReason {
 			n.flow.saw("a stop was reached that was to end: " + why.String())
 			n.gone(o, why)
+			continue
+		}
+		if n.listings[o.Instrument].phase != PhaseContinuous {
+			n.flow.saw("a stop waits again")
+			n.wait(o)
 			continue
 		}
 		n.chained = true
@@ -270,7 +309,14 @@ func (n *naive) trigger(o *naiveOrder) {
 	e := n.of(Triggered, o)
 	n.unasked(e, o)
 	n.send(e, o.Session)
-	n.arrive(o, 0)
+	switch {
+	case o.Price != 0 && !n.collar(o).has(o.Price):
+		n.gone(o, n.outsideCollar(o, n.collar(o)))
+	case n.firmOf(o).funded && !n.covered(o, nil):
+		n.gone(o, InsufficientFunds)
+	default:
+		n.arrive(o, 0)
+	}
 }
 
 // unasked says in an event that nobody asked for whether the order was amended before.

@@ -64,10 +64,13 @@ func (n *naive) renewed(o *naiveOrder, c *Command) (r naiveOrder, why Reason) {
 // newPrice is the price that an order gets by a replace, or why it cannot be done.
 func (n *naive) newPrice(o, r *naiveOrder, c *Command) (int64, Reason) {
 	typ := o.Type
-	if typ == MarketToLimit {
+	if typ == MarketToLimit && (o.Price != 0 || r.Price != 0) {
 		typ = Limit
 	}
 	why := n.why(o.Instrument, typ, r.Price, c.Qty, false)
+	if why == NoReason {
+		why = n.phaseFault(o, true)
+	}
 	switch {
 	case why != NoReason:
 	case r.Display != o.Display && (r.Display < 1 || r.Display > c.Qty), r.Display > 0 && (c.Qty-1)/r.Display >= 1000:
@@ -106,6 +109,9 @@ func (n *naive) replace(c *Command) {
 	if why == NoReason {
 		price, why = n.newPrice(o, &r, c)
 	}
+	if r.Price, r.Qty = price, c.Qty; why == NoReason && (price != o.Price || c.Qty > o.Qty || r.StopPrice != o.StopPrice) {
+		why = n.limitFault(&r, o)
+	}
 	if why != NoReason {
 		n.flow.saw("replace refused: " + why.String())
 		n.refuse(c, o, why)
@@ -134,7 +140,7 @@ func (n *naive) replace(c *Command) {
 	o.ref, o.Price, o.Qty, o.Display, o.StopPrice, o.Trail = n.lastRef, price, c.Qty, r.Display, r.StopPrice, r.Trail
 	o.shown = min(o.Display, o.open())
 	book, wholes := n.opposite(o)
-	meets := !o.waits && len(book)+len(wholes) > 0
+	meets := !o.waits && !n.collects(o) && len(book)+len(wholes) > 0
 	if meets {
 		n.flow.saw("replace: into the other side")
 	}
@@ -154,6 +160,9 @@ func (n *naive) replace(c *Command) {
 		n.trigger(o)
 	case o.waits:
 		n.wait(o)
+	case o.held != 0:
+		n.flow.saw("replace: a held order")
+		n.collect(o)
 	case meets:
 		n.arrive(o, 0)
 	default:
@@ -176,8 +185,10 @@ func (n *naive) rename(o *naiveOrder, c *Command) (old ClientID) {
 func (n *naive) statistics(instrument uint16) Statistics {
 	s := Statistics{Last: n.last[instrument], LastQty: n.lastQty[instrument]}
 	var notional big.Int
-	for i, t := range n.day[instrument] {
-		if i == 0 {
+	for _, t := range n.day[instrument] {
+		if t.cancelled {
+			continue
+		} else if s.Trades == 0 {
 			s.Open, s.High, s.Low = t.price, t.price, t.price
 		}
 		s.High, s.Low = max(s.High, t.price), min(s.Low, t.price)

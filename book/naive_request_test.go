@@ -7,7 +7,8 @@ import (
 
 func (n *naive) gone(o *naiveOrder, why Reason) {
 	e := n.of(Cancelled, o)
-	e.Leaves, e.Reason = 0, why
+	e.Leaves = 0
+	n.because(e, why)
 	n.send(e, o.Session)
 	o.ends(why)
 }
@@ -139,6 +140,9 @@ func (n *naive) find(c *Command) *naiveOrder {
 		n.refuse(c, o, OrderDiffers)
 	case o.over:
 		n.refuse(c, o, TooLateToCancel)
+	case n.allocated(o):
+		n.flow.saw("a request meets an auction's fills")
+		n.refuse(c, o, AuctionUnderWay)
 	default:
 		n.flow.saw(fmt.Sprintf("%v by its own id %v", c.Kind, c.OrigID == o.ClientID))
 		return o
@@ -165,7 +169,7 @@ func (n *naive) refuse(c *Command, o *naiveOrder, why Reason) {
 		}
 	}
 	e.ClientID, e.OrigID, e.InSeq, e.Reason, e.Code = c.ClientID, c.OrigID, c.InSeq, why, 'F'
-	if c.Kind == Replace {
+	if n.because(e, why); c.Kind == Replace {
 		e.Code = 'G'
 	}
 	n.send(e, c.Session)
@@ -226,7 +230,7 @@ func (n *naive) reduce(c *Command) {
 // lowered gives an all-or-none order that has become smaller, and then those of the other side,
 // another try.
 func (n *naive) lowered(o *naiveOrder) {
-	if !o.whole() || o.waits || n.closed || n.halted[o.Instrument] {
+	if !o.whole() || o.waits || !n.continuous(o.Instrument) {
 		return
 	}
 	n.tryAgain(o)

@@ -14,6 +14,8 @@ type naivePieces struct {
 	sweeps []*naiveSweep
 	busy   [passes]bool
 	turn   int
+	// working are the instruments with unfinished auctions, in the order of their turns.
+	working []uint16
 }
 
 type naiveSweep struct {
@@ -26,6 +28,8 @@ type naiveSweep struct {
 	pass   int // from 1, 0: it waits for one
 	of     naiveID
 	epoch  uint32
+	// instrument is set if a phase has asked for it.
+	instrument uint16
 }
 
 func (p *naivePieces) expiring(kind CommandKind) int {
@@ -90,6 +94,8 @@ func (n *naive) endSome(k, most int) {
 		if next == nil {
 			n.endPass(k)
 			return
+		} else if n.allocated(next) {
+			return
 		}
 		by.count++
 		n.flow.saw(by.saw(next))
@@ -119,15 +125,20 @@ func (n *naive) sweepOn() {
 		if n.pieces.busy[n.pieces.turn] {
 			n.flow.saw("a sweep goes on")
 			n.endSome(n.pieces.turn, n.pieces.most)
-			return
+			break
 		}
+	}
+	if working := n.pieces.working; len(working) > 0 {
+		n.pieces.working = working[1:]
+		n.workOn(working[0])
 	}
 }
 
-func (n *naive) finishSweeps() {
+// atOnce does whole sweeps and auctions, in turn, as long as something is unfinished.
+func (n *naive) atOnce(unfinished func() bool) {
 	most := n.pieces.most
 	n.pieces.most = 0
-	for len(n.pieces.sweeps) > 0 {
+	for unfinished() {
 		n.sweepOn()
 	}
 	n.pieces.most = most
@@ -160,7 +171,7 @@ func (n *naive) ending(o *naiveOrder) Reason {
 // lead is the order that an id leads to. If that is to end, it has ended.
 func (n *naive) lead(session uint16, id ClientID) *naiveOrder {
 	o := n.leads[naiveID{session, id}]
-	if o != nil && !o.over {
+	if o != nil && !o.over && !n.allocated(o) {
 		if why := n.ending(o); why != NoReason {
 			n.flow.saw("asked of an order that was to end: " + why.String())
 			n.takenOut(o, why)

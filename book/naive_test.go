@@ -29,8 +29,18 @@ type naive struct {
 	away    []bool // by session: not connected
 	chained bool   // what trades now was a stop
 	firms   []ClientID
-	day     map[uint16][]naiveTrade
+	day     map[uint16][]*naiveTrade
 	flow    *happened // nil in a copy
+
+	// Of naive_venue_test.go and naive_risk_test.go.
+	listings    [4]naiveListing // by instrument
+	closes      [4]naiveTrade   // the last trade before today
+	accounts    [4]naiveFirm
+	hasCalendar bool
+	records     RecordReader
+	breached    int64 // the value of the limit that was checked last
+	trades      uint64
+	fault       error // what must not be
 
 	maxOrders, maxIDs int
 	shared            bool              // the ids of a day are
@@ -50,8 +60,6 @@ type naiveID struct {
 	id      ClientID
 }
 
-type naiveTrade struct{ price, qty int64 }
-
 type naiveOrder struct {
 	Command  // as entered; Price, Qty, StopPrice, Trail, Display and ClientID follow what happens
 	id, ref  uint64
@@ -59,6 +67,7 @@ type naiveOrder struct {
 	notional int64
 	shown    int64 // of an iceberg
 	waits    bool  // a stop that was not reached
+	held     int   // atMarket or forClose; 0: it is not held
 	over     bool
 	why      Reason // for which it ended or was refused, NoReason if it was filled
 	amended  bool
@@ -79,7 +88,8 @@ func (o *naiveOrder) trails() bool { return o.Type == TrailingStop || o.Type == 
 func (o *naiveOrder) anyPrice() bool {
 	return o.Type == MarketOrder || o.Type == Stop || o.Type == TrailingStop || o.Type == Budget
 }
-func (o *naiveOrder) visible() bool { return !o.secret() && !o.waits }
+func (o *naiveOrder) visible() bool { return !o.secret() && !o.waits && o.held == 0 }
+func (o *naiveOrder) lasting() bool { return o.TIF == GoodTillCancel || o.TIF == GoodTillDate }
 func (o *naiveOrder) canRest() bool {
 	return !o.anyPrice() && o.TIF != ImmediateOrCancel && o.TIF != FillOrKill
 }
@@ -179,12 +189,16 @@ func (n *naive) apply(c *Command) []Event {
 	n.expire(n.pieces.expiring(c.Kind))
 	switch c.Kind {
 	case TradingAction:
-		if halt := c.Code == 'H'; n.halted[c.Instrument] != halt {
-			n.halted[c.Instrument] = halt
-			e := n.event(TradingStateChanged)
-			e.Instrument, e.Code = c.Instrument, c.Code
-			n.feed(e, 'H')
-		}
+		n.halt(c.Instrument, c.Code == 'H')
+		return n.events
+	case SetPhase:
+		n.setPhase(c)
+		return n.events
+	case CallTimer:
+		n.callTimer(c)
+		return n.events
+	case RecordPart:
+		n.record(c)
 		return n.events
 	case SystemEvent:
 		n.system(c.Code)
@@ -261,7 +275,7 @@ func (n *naive) connection(c *Command) {
 		spares := n.newest && c.Code == DayOrdersOnly
 		n.sweep(&naiveSweep{why: SessionDisconnected, of: naiveID{session: c.Session}, epoch: c.Epoch,
 			means: func(o *naiveOrder) bool {
-				return o.Session == c.Session && !(spares && (o.TIF == GoodTillCancel || o.TIF == GoodTillDate))
+				return o.Session == c.Session && !(spares && o.lasting())
 			},
 			saw: func(o *naiveOrder) string { return "session's orders cancelled: " + o.where() }})
 	}
@@ -289,7 +303,7 @@ func (n *naive) expire(most int) {
 				due = o
 			}
 		}
-		if due == nil {
+		if due == nil || n.allocated(due) {
 			return
 		}
 		n.flow.saw("expired: " + due.where())
@@ -302,9 +316,8 @@ func (n *naive) expire(most int) {
 
 // system knows the way from Q over M to the next day's O and Q.
 func (n *naive) system(code byte) {
-	if n.phase == 'M' {
-		n.finishSweeps()
-	}
+	n.atOnce(func() bool { return (n.phase == 'M' || code == 'M') && len(n.pieces.working) > 0 })
+	n.atOnce(func() bool { return n.phase == 'M' && len(n.pieces.sweeps) > 0 })
 	if n.phase == code {
 		return
 	}
@@ -317,19 +330,22 @@ func (n *naive) system(code byte) {
 			n.remember(&o.Command, o)
 			o.amended = false
 		}
-		n.day = map[uint16][]naiveTrade{}
+		n.day = map[uint16][]*naiveTrade{}
+		for i := range uint16(len(n.listings)) {
+			n.closes[i] = naiveTrade{price: n.last[i], qty: n.lastQty[i]}
+			n.listings[i].static, n.listings[i].indicated = n.last[i], nil
+		}
 	}
 	e := n.event(SystemEventOccurred)
 	e.Code = code
 	n.feed(e, 'S')
 	if code == 'M' {
-		lasting := func(o *naiveOrder) bool { return o.TIF == GoodTillCancel || o.TIF == GoodTillDate }
 		for _, o := range n.orders {
-			if lasting(o) {
+			if o.lasting() {
 				n.flow.saw("lives over the day: " + o.where())
 			}
 		}
-		n.sweep(&naiveSweep{why: DayEnded, means: func(o *naiveOrder) bool { return !lasting(o) },
+		n.sweep(&naiveSweep{why: DayEnded, means: func(o *naiveOrder) bool { return !o.lasting() },
 			saw: func(o *naiveOrder) string { return "ended with the day: " + o.where() }})
 	}
 }

@@ -3,350 +3,485 @@ package book
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 )
 
-// naiveVenue is one instrument with phases, auctions, corridors and limits, as docs/book.md has
-// them. It keeps one list of orders, sorts it for each decision, and tries an order on a copy.
-// Tick and lot are 1, and session n belongs to participant n.
-type naiveVenue struct {
-	orders              []*venueOrder
-	elected             []*venueOrder
-	phase, next         TradingPhase
-	limits              InstrumentLimits
-	firms               [3]ParticipantLimits
-	net, traded         [3]int64
-	last, listed, fixed int64 // prices: the last trade, the listing, the last auction
-	now, endsAt, clock  int64
-	extended            map[string]bool
-	fills               []string
+// The naive market's phases, auctions and corridors, from docs/book.md. Like a sweep, an auction is
+// done in pieces of naivePieces.most fills or orders.
+
+// naiveListing is an instrument's rules, and where it is in its day.
+type naiveListing struct {
+	InstrumentLimits
+	calendar bool
+	// Prices: of the listing, the centre of the static corridor, and that of held market orders.
+	listed, static, valuation int64
+	phase, next               TradingPhase
+	point, endsAt             int64
+	extended                  map[string]bool
+	indicated                 *Indication // nil: not since the call began
+	// work is what is left to do: "joining", or a step of an auction; empty: nothing.
+	work   string
+	result Indication
+	left   int64
 }
 
-type venueOrder struct {
-	Command
-	open, peak, place int64
-	waits, forClose   bool // as a stop; for the closing call
+// Where an order waits for an auction outside the book.
+const (
+	atMarket = 1 + iota
+	forClose
+)
+
+func (o *naiveOrder) sign() int64       { return 1 - 2*int64(o.Side) }
+func (o *naiveOrder) auctionOnly() bool { return o.TIF == OnOpen || o.TIF == OnClose }
+func (o *naiveOrder) postOnly() bool    { return o.Conditions&(PostOnly|PostOnlySlide) != 0 }
+func (l *naiveListing) frozen() bool    { return l.work != "" && l.work != "joining" }
+func (l *naiveListing) length() int64   { return cmp.Or(l.CallSeconds, 120) * second }
+
+func (l *naiveListing) cross() byte {
+	return cmp.Or(map[TradingPhase]byte{PhaseOpeningCall: 'O', PhaseClosingCall: 'C'}[l.phase], 'H')
 }
 
-func (o *venueOrder) sign() int64  { return 1 - 2*int64(o.Side) }
-func (o *venueOrder) whole() bool  { return o.Conditions&AllOrNone != 0 }
-func (o *venueOrder) market() bool { return o.Price == 0 || o.Type == Budget }
-func (o *venueOrder) takes(price int64) bool {
-	return o.market() || o.sign()*(o.Price-price) >= 0
+func (n *naive) live(i uint16) bool { return !n.closed && !n.halted[i] }
+
+// continuous tells whether an instrument's orders can trade now.
+func (n *naive) continuous(i uint16) bool {
+	return n.live(i) && n.listings[i].phase == PhaseContinuous && !n.listings[i].frozen()
 }
 
-func (n *naiveVenue) reference() int64 { return cmp.Or(n.last, n.listed) }
-
-func within(price, centre, basisPoints int64) bool {
-	return basisPoints == 0 || max(price-centre, centre-price)*10000 <= centre*basisPoints
+// collects tells whether an order that comes in now waits for an auction.
+func (n *naive) collects(o *naiveOrder) bool {
+	return n.listings[o.Instrument].phase != PhaseContinuous || o.TIF == OnClose
 }
 
-func (n *naiveVenue) inCorridors(price, reference int64) bool {
-	return within(price, reference, n.limits.DynamicCorridor) && within(price, cmp.Or(n.fixed, n.listed), n.limits.StaticCorridor)
-}
-
-func (n *naiveVenue) inCollar(o *venueOrder, price, reference int64) bool {
-	return o.sign()*(price-reference) <= n.limits.CollarTicks || within(price, reference, n.limits.Collar)
-}
-
-func (n *naiveVenue) put(o *venueOrder) {
-	n.clock++
-	o.place, o.peak = n.clock, min(cmp.Or(o.Display, o.open), o.open)
-	n.orders = append(n.orders, o)
-}
-
-func (n *naiveVenue) remove(is func(*venueOrder) bool) { n.orders = slices.DeleteFunc(n.orders, is) }
-func (n *naiveVenue) take(o *venueOrder)               { n.remove(func(x *venueOrder) bool { return x == o }) }
-
-// queue has a side's orders that can trade, in the order of their priority.
-func (n *naiveVenue) queue(side Side, withWhole bool) (q []*venueOrder) {
+// in lists an instrument's open orders of some kind, in the order of all.
+func (n *naive) in(i uint16, is func(*naiveOrder) bool) (list []*naiveOrder) {
 	for _, o := range n.orders {
-		if o.Side == side && !o.waits && !o.forClose && (withWhole || !o.whole()) {
-			q = append(q, o)
+		if o.Instrument == i && is(o) {
+			list = append(list, o)
 		}
 	}
-	key := func(o *venueOrder) []int64 {
-		if o.market() {
-			return []int64{0, o.place}
-		}
-		return []int64{1, -o.sign() * o.Price, int64(o.Conditions & AllOrNone), int64(o.Conditions & Hidden), o.place}
-	}
-	slices.SortFunc(q, func(a, b *venueOrder) int { return slices.Compare(key(a), key(b)) })
-	return q
+	return ranked(list)
 }
 
-func (n *naiveVenue) breaches(o *venueOrder) bool {
-	firm, price := n.firms[o.Session], cmp.Or(o.Price, o.StopPrice, n.reference())
-	value, orders, position := price*o.Qty, int64(0), o.sign()*n.net[o.Session]+o.Qty
-	if o.Type == Budget {
-		value = o.Price
+func (n *naive) reference(i uint16) int64 { return cmp.Or(n.last[i], n.listings[i].listed) }
+
+// band is a range of prices, with its edges.
+type band struct{ low, high int64 }
+
+func (b band) has(price int64) bool { return b.low <= price && price <= b.high }
+
+func around(centre, basisPoints, ticks int64) band {
+	if centre == 0 || basisPoints == 0 && ticks == 0 {
+		return band{0, math.MaxInt64}
 	}
-	for _, x := range n.orders {
-		if x.Session == o.Session {
-			if orders++; x.Side == o.Side {
-				position += x.open
-			}
-		}
-	}
-	stays := o.waits || n.phase.IsCall() || o.TIF == OnClose || o.Type != MarketOrder && livesOn(o.TIF)
-	above := func(is, limit int64) bool { return limit != 0 && is > limit }
-	return !o.market() && !n.inCollar(o, o.Price, n.reference()) || above(o.Qty, n.limits.MaxQty) || above(value, n.limits.MaxValue) ||
-		stays && above(orders+1, firm.MaxOpenOrders) || above(n.traded[o.Session]+value, firm.MaxDayValue) || above(position, firm.MaxPosition)
+	width := max(centre*basisPoints/10_000, ticks)
+	return band{max(centre-width, 0), centre + width}
 }
 
-func (n *naiveVenue) enter(c Command) {
-	o := &venueOrder{Command: c, open: c.Qty, waits: stops.has(c.Type), forClose: c.TIF == OnClose && n.phase != PhaseClosingCall}
-	other, special := n.queue(1-c.Side, false), c.MinQty != 0 || c.Conditions&(AllOrNone|PostOnly) != 0
-	if c.Type == MarketToLimit && n.phase == PhaseContinuous && !o.forClose && len(other) > 0 {
-		o.Price = other[0].Price
-	}
+func (n *naive) corridor(i uint16) band {
+	l := &n.listings[i]
+	a, b := around(n.reference(i), l.DynamicCorridor, 0), around(cmp.Or(l.static, l.listed), l.StaticCorridor, 0)
+	return band{max(a.low, b.low), min(a.high, b.high)}
+}
+
+// phaseFault is the table of the requests that each phase takes.
+func (n *naive) phaseFault(o *naiveOrder, replacing bool) Reason {
+	l := &n.listings[o.Instrument]
+	conditional := o.whole() || o.postOnly() || !replacing && o.MinQty != 0
 	switch {
-	case n.phase == PhaseClosed, c.TIF == OnOpen && n.phase != PhaseOpeningCall, c.TIF >= OnOpen && (special || o.waits),
-		n.phase.IsCall() && (special || !livesOn(c.TIF)), c.Trail != 0 && n.last == 0,
-		c.Conditions&PostOnly != 0 && len(other) > 0 && o.takes(other[0].Price), n.breaches(o):
-		return
-	case c.Trail != 0:
-		o.StopPrice = n.last + o.sign()*c.Trail
+	case !replacing && o.auctionOnly() && (conditional || o.isStop()):
+		return UnsupportedOrder
+	case l.frozen():
+		return AuctionUnderWay
+	case l.phase == PhaseClosed:
+		return InstrumentClosed
+	case !replacing && o.TIF == OnOpen && l.phase != PhaseOpeningCall:
+		return OpeningCallOnly
+	case l.phase.IsCall() && (conditional || !replacing && (o.TIF == ImmediateOrCancel || o.TIF == FillOrKill)):
+		return NotInCall
 	}
-	if n.phase.IsCall() || o.forClose || o.waits {
-		n.put(o)
-	} else {
-		n.arrive(o)
-	}
-	if o.waits && n.phase == PhaseContinuous {
-		n.elect()
-	}
-	n.enterStops()
+	return NoReason
 }
 
-// sweep lets an order trade as far as it may, and tells whether a corridor has stopped it.
-func (n *naiveVenue) sweep(o *venueOrder) (value int64, interrupted bool) {
-	reference, skipped := n.reference(), map[*venueOrder]bool{}
-	for o.open > 0 {
-		q := slices.DeleteFunc(n.queue(1-o.Side, true), func(x *venueOrder) bool {
-			skipped[x] = skipped[x] || x.whole() && x.open > o.open
-			return skipped[x]
-		})
-		if len(q) == 0 || !o.takes(q[0].Price) || o.market() && !n.inCollar(o, q[0].Price, reference) {
+// collect puts an order where it waits for its auction.
+func (n *naive) collect(o *naiveOrder) {
+	l := &n.listings[o.Instrument]
+	switch o.held = 0; {
+	case o.TIF == OnClose && l.phase != PhaseClosingCall:
+		o.held = forClose
+	case o.Price == 0:
+		o.held = atMarket
+	default:
+		n.restAndShow(o)
+		return
+	}
+	if len(n.in(o.Instrument, func(x *naiveOrder) bool { return x.held != 0 })) == 0 {
+		l.valuation = n.likelyPrice(o)
+	}
+	n.rest(o)
+}
+
+// showState publishes an instrument's halt and phase.
+func (n *naive) showState(i uint16) {
+	e, phase := n.event(TradingStateChanged), n.listings[i].phase
+	e.Instrument, e.Seconds = i, uint16(phase)
+	e.Code = cmp.Or(map[TradingPhase]byte{PhaseContinuous: 'T', PhaseClosed: 'H', PhaseVolatilityCall: 'P'}[phase], 'Q')
+	if n.halted[i] {
+		if e.Code = 'H'; phase == PhaseClosed {
+			e.RefTag = haltedWhileClosed
+		}
+	}
+	n.feed(e, 'H')
+}
+
+func (n *naive) halt(i uint16, halt bool) {
+	l := &n.listings[i]
+	if n.halted[i] == halt {
+		return
+	}
+	switch n.halted[i] = halt; {
+	case halt || l.frozen():
+	case l.endsAt != 0:
+		n.flow.saw("a halt restarts a call's timer")
+		l.endsAt = n.time + l.length()
+	case l.phase == PhaseContinuous && (l.calendar || l.DynamicCorridor+l.StaticCorridor+l.WideCorridor+l.CallSeconds != 0):
+		n.flow.saw("a halt ends by a call")
+		n.beginCall(i, PhaseIntradayCall, n.time+l.length())
+		return
+	}
+	n.showState(i)
+}
+
+func (n *naive) enterPhase(i uint16, phase TradingPhase) {
+	if l := &n.listings[i]; l.phase != phase {
+		n.flow.saw(fmt.Sprintf("%v follows %v", phase, l.phase))
+		l.phase = phase
+		n.showState(i)
+	}
+}
+
+// sweepOut ends an instrument's orders of some kind, if it has any of a wider kind.
+func (n *naive) sweepOut(i uint16, why Reason, has, means func(*naiveOrder) bool) {
+	if len(n.in(i, has)) > 0 {
+		n.sweep(&naiveSweep{why: why, instrument: i, means: func(o *naiveOrder) bool { return o.Instrument == i && means(o) },
+			saw: func(*naiveOrder) string { return "swept out: " + why.String() }})
+	}
+}
+
+func (n *naive) beginCall(i uint16, phase TradingPhase, endsAt int64) {
+	l := &n.listings[i]
+	l.endsAt, l.next, l.extended, l.indicated = endsAt, PhaseContinuous, nil, nil
+	n.enterPhase(i, phase)
+	n.sweepOut(i, CallBegan, (*naiveOrder).postOnly, (*naiveOrder).postOnly)
+	if phase == PhaseClosingCall {
+		n.begin(i, "joining")
+	}
+}
+
+func (n *naive) setPhase(c *Command) {
+	i, l, to, byOperator := c.Instrument, &n.listings[c.Instrument], TradingPhase(c.Code), c.Expire == 0
+	if !byOperator && (!l.calendar || l.work != "" || c.Expire == l.point) {
+		return
+	}
+	n.finishWork(i)
+	l.point = cmp.Or(c.Expire, l.point)
+	switch {
+	case to == l.phase && l.endsAt == 0 && len(l.extended) == 0:
+	case to == PhaseClosed && !byOperator && c.Flags == missedClose:
+		n.leave(i, to, "releasing", Indication{})
+	case to.IsCall():
+		n.beginCall(i, to, 0)
+	case to == PhaseContinuous && !byOperator && l.endsAt != 0 && l.next == to:
+	case l.phase.IsCall():
+		n.endCall(i, to, byOperator)
+	case to == PhaseContinuous && (!n.live(i) || n.auctionPrice(i).Volume > 0):
+		n.beginCall(i, PhaseOpeningCall, 0)
+		n.endCall(i, to, byOperator)
+	default:
+		n.leave(i, to, "releasing", Indication{})
+	}
+}
+
+// callTimer ends a call, or indicates its price. The flow lets a second pass before an indication.
+func (n *naive) callTimer(c *Command) {
+	switch i, l := c.Instrument, &n.listings[c.Instrument]; {
+	case !l.phase.IsCall() || l.work != "" || !n.live(i):
+	case c.Expire == 0:
+		if r := n.auctionPrice(i); l.indicated == nil || *l.indicated != r {
+			l.indicated = &r
+			n.auctionEvent(Indicated, 'I', i, r)
+		}
+	case c.Expire == l.endsAt && n.time >= l.endsAt:
+		n.endCall(i, l.next, false)
+	}
+}
+
+func (n *naive) auctionEvent(kind EventKind, feed byte, i uint16, r Indication) *Event {
+	e := n.event(kind)
+	e.Instrument, e.Code, e.Price, e.Qty, e.Leaves = i, n.listings[i].cross(), r.Price, r.Volume, r.Surplus
+	n.feed(e, feed)
+	return e
+}
+
+func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
+	l := &n.listings[i]
+	switch {
+	case !n.live(i) && next == PhaseClosed:
+		n.flow.saw("a close without an auction")
+		n.leave(i, next, "releasing", Indication{})
+		return
+	case !n.live(i):
+		l.next, l.endsAt = next, n.time
+		return
+	case next == PhaseClosed && l.phase != PhaseClosingCall:
+		n.beginCall(i, PhaseClosingCall, 0)
+		n.finishWork(i)
+	}
+	l.next = next
+	r, why := n.auctionPrice(i), ""
+	switch {
+	case byOperator:
+	case l.extended["operator"]:
+		return
+	case !l.extended["price"] && r.Volume > 0 && !n.corridor(i).has(r.Price):
+		why = "price"
+	case !l.extended["market orders"] && max(n.demand(i, Buy, math.MaxInt64), n.demand(i, Sell, 0)) > r.Volume:
+		why = "market orders"
+	case r.Volume > 0 && !around(n.reference(i), l.WideCorridor, 0).has(r.Price):
+		why = "operator"
+	}
+	if why == "" {
+		n.leave(i, next, "filling", r)
+		return
+	}
+	if n.flow.saw("extended for " + why); l.extended == nil {
+		l.extended = map[string]bool{}
+	}
+	if l.extended[why], l.endsAt = true, n.time+cmp.Or(l.ExtensionSeconds*second, l.length()); why == "operator" {
+		l.endsAt = 0
+	}
+	n.showCorridor(i, n.reference(i), n.corridor(i))
+}
+
+func (n *naive) showCorridor(i uint16, reference int64, corridor band) {
+	e, l := n.event(CallTimed), &n.listings[i]
+	e.Instrument, e.Code, e.Price, e.LastPrice, e.StopPrice = i, l.cross(), reference, corridor.low, min(corridor.high, n.maxPrice)
+	e.Qty, e.Notional = int64(len(l.extended)), l.endsAt
+	n.feed(e, 'J')
+}
+
+// takesPart tells whether an order would be filled in an auction at a price, if enough is there.
+func (o *naiveOrder) takesPart(price int64) bool {
+	return o.held == atMarket || o.held == 0 && !o.waits && !o.whole() && o.reaches(price)
+}
+
+// demand is a side's quantity that would trade at a price.
+func (n *naive) demand(i uint16, side Side, price int64) (qty int64) {
+	for _, o := range n.orders {
+		if o.Instrument == i && o.Side == side && o.takesPart(price) {
+			qty += o.open()
+		}
+	}
+	return qty
+}
+
+// auctionPrice takes the four steps one after the other.
+func (n *naive) auctionPrice(i uint16) Indication {
+	reference := n.reference(i)
+	prices := []int64{reference}
+	for _, o := range n.in(i, func(o *naiveOrder) bool { return o.held == 0 && o.takesPart(o.Price) }) {
+		prices = append(prices, o.Price)
+	}
+	slices.Sort(prices)
+	var all []Indication
+	for _, p := range slices.Compact(prices) {
+		if buys, sells := n.demand(i, Buy, p), n.demand(i, Sell, p); p != 0 && min(buys, sells) > 0 {
+			all = append(all, Indication{p, min(buys, sells), buys - sells})
+		}
+	}
+	if len(all) == 0 {
+		return Indication{}
+	}
+	keepLeast := func(key func(Indication) int64) {
+		least := key(slices.MinFunc(all, func(a, b Indication) int { return cmp.Compare(key(a), key(b)) }))
+		all = slices.DeleteFunc(all, func(x Indication) bool { return key(x) != least })
+	}
+	keepLeast(func(x Indication) int64 { return -x.Volume })
+	keepLeast(func(x Indication) int64 { return max(x.Surplus, -x.Surplus) })
+	if all[0].Surplus != 0 {
+		firstSell := slices.IndexFunc(all, func(x Indication) bool { return x.Surplus < 0 })
+		if firstSell < 0 {
+			firstSell = len(all)
+		}
+		all = all[max(firstSell-1, 0):min(firstSell+1, len(all))]
+	}
+	keepLeast(func(x Indication) int64 { return max(x.Price-reference, reference-x.Price) })
+	return all[0]
+}
+
+// allocated tells whether an order may still get a fill of an auction whose price is fixed.
+func (n *naive) allocated(o *naiveOrder) bool {
+	l := &n.listings[o.Instrument]
+	return l.work == "filling" && o.takesPart(l.result.Price)
+}
+
+// leave begins the way to the next phase, with an auction's result or without one.
+func (n *naive) leave(i uint16, next TradingPhase, work string, r Indication) {
+	l := &n.listings[i]
+	l.next, l.endsAt, l.extended, l.result, l.left = next, 0, nil, r, r.Volume
+	n.begin(i, work)
+}
+
+func (n *naive) begin(i uint16, work string) {
+	n.listings[i].work = work
+	n.workOn(i)
+}
+
+func (n *naive) finishWork(i uint16) {
+	n.atOnce(func() bool { return n.listings[i].work != "" })
+}
+
+// workOn does a piece of an instrument's work. If some is left, the instrument waits for its turn.
+func (n *naive) workOn(i uint16) {
+	l := &n.listings[i]
+	clears := func(s *naiveSweep) bool { return s.instrument == i && s.why == AuctionEnded }
+	for done := 0; l.work != "" && (n.pieces.most == 0 || done < n.pieces.most); {
+		if l.work == "clearing" && slices.ContainsFunc(n.pieces.sweeps, clears) {
 			break
 		}
-		x := q[0]
-		if !n.inCorridors(x.Price, reference) {
-			return value, true
+		done += n.workOnce(i)
+	}
+	if l.work != "" {
+		n.pieces.working = append(n.pieces.working, i)
+	}
+}
+
+// workOnce does the next thing, and tells how much of a piece that took.
+func (n *naive) workOnce(i uint16) (steps int) {
+	l := &n.listings[i]
+	switch l.work {
+	case "joining":
+		if waiting := n.in(i, func(o *naiveOrder) bool { return o.held == forClose }); len(waiting) > 0 {
+			n.flow.saw("an on-close order joins")
+			n.release(waiting[0], waiting[0].Price)
+			return 1
 		}
-		qty := min(o.open, x.peak)
-		value += qty * x.Price
-		n.trade(x, o, x.Price, qty)
-		n.showNextPeak(x)
-		n.trail()
-		n.elect()
-	}
-	return value, false
-}
-
-func (n *naiveVenue) showNextPeak(o *venueOrder) {
-	if o.peak <= 0 {
-		if n.take(o); o.open > 0 {
-			n.put(o)
+		l.work = ""
+	case "filling":
+		if l.left > 0 {
+			n.fillPair(i)
+			steps = 1
 		}
-	}
-}
-
-func (n *naiveVenue) trade(first, second *venueOrder, price, qty int64) {
-	for _, o := range []*venueOrder{first, second} {
-		o.open, o.peak = o.open-qty, o.peak-qty
-		n.net[o.Session] += o.sign() * qty
-		n.traded[o.Session] += price * qty
-		n.fills = append(n.fills, fmt.Sprintf("%s %d@%d", text(&o.ClientID), qty, price))
-	}
-	n.last = price
-}
-
-// passes tries an order that has a condition on a copy of the market.
-func (n *naiveVenue) passes(o *venueOrder) bool {
-	trial, x := *n, *o
-	trial.orders, trial.elected, trial.fills = nil, nil, nil
-	for _, r := range n.orders {
-		if c := *r; r != o {
-			trial.orders = append(trial.orders, &c)
+		if l.left == 0 {
+			n.endFills(i)
 		}
+	case "releasing":
+		n.releaseNext(i)
+		return 1
+	case "clearing":
+		n.nextPhase(i)
 	}
-	value, _ := trial.sweep(&x)
-	return o.open-x.open >= o.MinQty && (x.open == 0 || o.TIF != FillOrKill && !o.whole()) &&
-		(o.Type != Budget || o.sign()*(o.Price-value) >= 0)
+	return steps
 }
 
-func (n *naiveVenue) arrive(o *venueOrder) {
-	if passes := n.passes(o); !passes && !o.whole() || o.Type == MarketToLimit && o.Price == 0 {
+// release collects a held order again, as the newest at a price.
+func (n *naive) release(o *naiveOrder, price int64) {
+	if why := n.ending(o); why != NoReason {
+		n.takenOut(o, why)
 		return
-	} else if passes {
-		if _, interrupted := n.sweep(o); interrupted {
-			n.beginCall(PhaseVolatilityCall)
-			n.endsAt = n.now + n.limits.CallSeconds*second
-		}
 	}
-	if o.open > 0 && !o.market() && livesOn(o.TIF) {
-		n.put(o)
-		n.tryWholes(1 - o.Side)
-	}
+	n.remove(o)
+	n.lastRef++
+	o.ref, o.Price = n.lastRef, price
+	n.collect(o)
 }
 
-func (n *naiveVenue) tryWholes(side Side) {
-	for _, o := range n.queue(side, true) {
-		if n.phase == PhaseContinuous && o.whole() && n.passes(o) {
-			n.take(o)
-			n.sweep(o)
-		}
+func (n *naive) fillPair(i uint16) {
+	l := &n.listings[i]
+	var pair [2]*naiveOrder
+	for side := range pair {
+		queue := n.in(i, func(o *naiveOrder) bool { return o.Side == Side(side) && o.takesPart(l.result.Price) })
+		pair[side] = queue[max(slices.IndexFunc(queue, func(o *naiveOrder) bool { return o.held == atMarket }), 0)]
 	}
-}
-
-func (n *naiveVenue) trail() {
-	byAge := slices.Clone(n.orders)
-	slices.SortFunc(byAge, func(a, b *venueOrder) int { return cmp.Compare(a.Time, b.Time) })
-	for _, o := range byAge {
-		if stop := n.last + o.sign()*o.Trail; o.waits && o.Trail != 0 && o.sign()*(stop-o.StopPrice) < 0 {
-			o.StopPrice = stop
-			n.take(o)
-			n.put(o)
+	price, qty := l.result.Price, min(pair[Buy].open(), pair[Sell].open(), l.left)
+	l.left -= qty
+	n.count(pair[Buy], pair[Sell], price, qty)
+	for _, o := range pair {
+		n.flow.saw(fmt.Sprintf("auction fill: %s, %s", o.name(), o.where()))
+		shown := int64(0)
+		if o.visible() && o.Display != 0 {
+			shown = min(qty, o.shown)
+			o.shown -= shown
+		} else if o.visible() {
+			shown = qty
 		}
-	}
-}
-
-func (n *naiveVenue) elect() {
-	var reached []*venueOrder
-	n.remove(func(o *venueOrder) bool {
-		is := o.waits && n.last != 0 && o.sign()*(n.last-o.StopPrice) >= 0
-		if is {
-			reached = append(reached, o)
-		}
-		return is
-	})
-	key := func(o *venueOrder) []int64 { return []int64{int64(o.Side), o.sign() * o.StopPrice, o.place} }
-	slices.SortFunc(reached, func(a, b *venueOrder) int { return slices.Compare(key(a), key(b)) })
-	n.elected = append(n.elected, reached...)
-}
-
-func (n *naiveVenue) enterStops() {
-	for ; len(n.elected) > 0; n.elected = n.elected[1:] {
-		if o := n.elected[0]; n.phase != PhaseContinuous {
-			n.put(o)
-		} else if o.waits = false; o.market() || n.inCollar(o, o.Price, n.reference()) {
-			n.arrive(o)
-		}
-	}
-}
-
-func (n *naiveVenue) beginCall(phase TradingPhase) {
-	n.phase, n.next, n.endsAt, n.extended = phase, PhaseContinuous, 0, map[string]bool{}
-	n.remove(func(o *venueOrder) bool { return o.Conditions&PostOnly != 0 })
-	for _, o := range slices.Clone(n.orders) {
-		if o.forClose && phase == PhaseClosingCall {
-			o.forClose = false
-			n.take(o)
-			n.put(o)
-		}
-	}
-}
-
-// price takes the four steps one after the other. It also gives the larger side's market orders.
-func (n *naiveVenue) price() (result Indication, market int64) {
-	sum := func(side Side, price int64) (qty int64) {
-		for _, o := range n.queue(side, false) {
-			if o.takes(price) {
-				qty += o.open
+		e := n.filled(o, price, qty)
+		if e.Code, e.Resting = l.cross(), o.Side == Buy; shown > 0 {
+			if n.feed(e, 'C'); shown != qty {
+				e.Shown = shown
 			}
 		}
-		return qty
-	}
-	var all []Indication
-	for _, o := range slices.Concat(n.queue(Buy, false), n.queue(Sell, false), []*venueOrder{{}}) {
-		p := cmp.Or(o.Price, n.reference())
-		all = append(all, Indication{p, min(sum(Buy, p), sum(Sell, p)), sum(Buy, p) - sum(Sell, p)})
-	}
-	least := func(of []Indication, key func(Indication) int64) []Indication {
-		if len(of) == 0 {
-			return nil
+		if n.send(e, o.Session); o.open() == 0 {
+			n.remove(o)
+			o.ends(NoReason)
 		}
-		best := key(slices.MinFunc(of, func(a, b Indication) int { return cmp.Compare(key(a), key(b)) }))
-		return slices.DeleteFunc(slices.Clone(of), func(x Indication) bool { return key(x) != best })
 	}
-	all = least(all, func(x Indication) int64 { return -x.Volume })
-	all = least(all, func(x Indication) int64 { return max(x.Surplus, -x.Surplus) })
-	if all[0].Surplus != 0 {
-		buys := slices.DeleteFunc(slices.Clone(all), func(x Indication) bool { return x.Surplus < 0 })
-		sells := slices.DeleteFunc(all, func(x Indication) bool { return x.Surplus > 0 })
-		all = append(least(buys, func(x Indication) int64 { return -x.Price }), least(sells, func(x Indication) int64 { return x.Price })...)
-	}
-	if all = least(all, func(x Indication) int64 { return max(x.Price-n.reference(), n.reference()-x.Price) }); all[0].Volume > 0 {
-		result = all[0]
-	}
-	return result, max(sum(Buy, 1<<40), sum(Sell, 0))
+	n.last[i] = price
 }
 
-func (n *naiveVenue) setPhase(to TradingPhase) {
+func (n *naive) endFills(i uint16) {
+	l := &n.listings[i]
+	n.lastMatch++
+	n.auctionEvent(Uncrossed, 'Q', i, l.result).Match = n.lastMatch
+	l.work = "releasing"
+	for _, o := range n.in(i, func(o *naiveOrder) bool { return o.visible() && o.Display != 0 && o.shown == 0 }) {
+		n.flow.saw("an auction has spent a peak")
+		n.refresh(o)
+	}
+	price := l.result.Price
+	if price == 0 {
+		return
+	}
+	l.static = price
+	n.trail(i, price)
+	for _, o := range n.in(i, func(o *naiveOrder) bool { return o.held == 0 && o.takesPart(price) && o.Price != price }) {
+		// Only market orders that are left may keep a better limit of their side from its fill.
+		if n.demand(i, o.Side, max(o.sign(), 0)*math.MaxInt64) == 0 {
+			n.fault = fmt.Errorf("order %d at %d is left by an auction at %d", o.id, o.Price, price)
+		}
+	}
+}
+
+func (n *naive) releaseNext(i uint16) {
+	l := &n.listings[i]
+	left := n.in(i, func(o *naiveOrder) bool { return o.held == atMarket })
 	switch {
-	case to == n.phase && n.endsAt == 0 && len(n.extended) == 0:
-	case to.IsCall():
-		n.beginCall(to)
-	case !n.phase.IsCall():
-		n.endCall(to, Indication{})
+	case len(left) == 0:
+		l.work = "clearing"
+		closes := l.next == PhaseClosed
+		n.sweepOut(i, AuctionEnded, (*naiveOrder).auctionOnly, func(o *naiveOrder) bool { return o.auctionOnly() && (closes || o.held == 0) })
+	case left[0].Type == MarketToLimit && !left[0].auctionOnly() && l.result.Price != 0:
+		n.flow.saw("market-to-limit gets the auction price")
+		n.release(left[0], l.result.Price)
 	default:
-		if to == PhaseClosed {
-			n.beginCall(PhaseClosingCall)
-		}
-		result, _ := n.price()
-		n.endCall(to, result)
+		n.takenOut(left[0], AuctionEnded)
 	}
 }
 
-func (n *naiveVenue) timer() {
-	r, market := n.price()
-	n.endsAt = n.now + n.limits.CallSeconds*second
-	switch {
-	case r.Volume > 0 && !n.inCorridors(r.Price, n.reference()) && !n.extended["price"]:
-		n.extended["price"] = true
-	case market > r.Volume && !n.extended["market"]:
-		n.extended["market"] = true
-	case r.Volume > 0 && !within(r.Price, n.reference(), n.limits.WideCorridor):
-		n.extended["operator"], n.endsAt = true, 0
-	default:
-		n.endCall(n.next, r)
+func (n *naive) nextPhase(i uint16) {
+	l := &n.listings[i]
+	l.work, l.result, l.indicated = "", Indication{}, nil
+	if l.next == PhaseContinuous && !n.live(i) {
+		n.beginCall(i, PhaseIntradayCall, n.time)
+		return
 	}
-}
-
-func (n *naiveVenue) endCall(next TradingPhase, r Indication) {
-	for left := r.Volume; left > 0; {
-		buy, sell := n.queue(Buy, false)[0], n.queue(Sell, false)[0]
-		qty := min(buy.open, sell.open, left)
-		n.trade(buy, sell, r.Price, qty)
-		n.remove(func(o *venueOrder) bool { return o.open == 0 })
-		left, n.fixed = left-qty, r.Price
+	if n.enterPhase(i, l.next); l.phase == PhaseClosed {
+		n.sweepOut(i, DayEnded, func(*naiveOrder) bool { return true }, func(o *naiveOrder) bool { return !o.lasting() })
+		return
 	}
-	for _, o := range slices.Clone(n.orders) {
-		if !o.market() {
-			n.showNextPeak(o)
-		}
-	}
-	if r.Volume > 0 {
-		n.trail()
-	}
-	for _, o := range slices.Clone(n.orders) {
-		switch {
-		case next == PhaseClosed && o.TIF != GoodTillCancel:
-			n.take(o)
-		case o.waits, o.forClose:
-		case o.TIF < OnOpen && o.market() && o.Type == MarketToLimit && r.Volume > 0:
-			o.Price = r.Price
-			n.take(o)
-			n.put(o)
-		case o.TIF >= OnOpen || o.market():
-			n.take(o)
-		}
-	}
-	if n.phase, n.endsAt, n.extended = next, 0, nil; next == PhaseContinuous {
-		n.elect()
-		n.tryWholes(Buy)
-		n.tryWholes(Sell)
-		n.enterStops()
-	}
+	n.elect(i)
+	n.retry(i, Buy)
+	n.retry(i, Sell)
+	n.runElected()
 }

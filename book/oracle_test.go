@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"exchange/book/internal/levels"
 )
 
 // openingCommands list instruments, add three participants and so many sessions, of which 1 and 2
@@ -46,7 +48,7 @@ func openMarket(tb testing.TB, l Limits, instruments, sessions int) (*Market, *n
 	}
 	n := &naive{
 		epoch: make([]uint32, sessions+1), away: make([]bool, sessions+1), firms: []ClientID{{}, name("FIRM"), name("SISTER"), name("STRANGER")},
-		day: map[uint16][]naiveTrade{}, flow: &happened{times: map[string]int{}}, maxOrders: l.Orders, maxIDs: l.ClientIDs,
+		day: map[uint16][]*naiveTrade{}, flow: &happened{times: map[string]int{}}, maxOrders: l.Orders, maxIDs: l.ClientIDs,
 		seen: map[naiveID]bool{}, reports: map[naiveID]Event{}, leads: map[naiveID]*naiveOrder{}, halted: map[uint16]bool{}, last: map[uint16]int64{}, lastQty: map[uint16]int64{}, group: group, firm: firm, phase: 'Q', index: m.Index(), lastFeed: m.NextFeedSeq() - 1,
 		maxPrice: MaxFeedPrice / 100, maxQty: MaxShares, nextIn: make([]uint64, sessions+1), nextOut: make([]uint64, sessions+1), requests: make([]int, sessions+1),
 	}
@@ -195,8 +197,11 @@ func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 			return nil, err
 		}
 	}
-	if o.often || len(o.played)%50 == 0 {
-		if err := errors.Join(o.market.check(), o.feed.compare(o.market), compareBooks(o.market, o.naive)); err != nil {
+	// The feed gets an iceberg's next peak only behind an auction's fills.
+	filling := slices.ContainsFunc(o.naive.listings[:], func(l naiveListing) bool { return l.work == "filling" })
+	if !filling && (o.often || len(o.played)%50 == 0) {
+		if err := errors.Join(o.naive.fault, o.market.check(), o.feed.compare(o.market), compareBooks(o.market, o.naive),
+			compareAccounts(o.market, o.naive)); err != nil {
 			return nil, fmt.Errorf("after command %d %v: %w", len(o.played), c.Kind, err)
 		}
 	}
@@ -214,6 +219,9 @@ func (o *oracle) play(c Command, restore bool) ([]Event, error) {
 // the numbers out: the naive one has its own.
 func (o *oracle) compareDetails(want []Event) error {
 	for i := range min(len(o.out), len(want)) {
+		if want[i].Kind == TradingStateChanged { // it has other things in that place
+			continue
+		}
 		got, _ := o.market.details.Get(o.out[i].Details())
 		var should Details
 		if n := want[i].Details(); n != 0 {
@@ -293,6 +301,9 @@ func compareBooks(m *Market, n *naive) error {
 			}
 		}
 		got = append(append(got, wholes...), stops...)
+		for ladder := uint8(levels.AtMarket); ladder < levels.Ladders; ladder++ {
+			got = m.ordersIn(uint16(i), ladder, got)
+		}
 		if day, want := m.Statistics(uint16(i)), n.statistics(uint16(i)); day != want {
 			return fmt.Errorf("the trades of %d were %+v, should be %+v", i, day, want)
 		}
@@ -315,8 +326,8 @@ func compareBooks(m *Market, n *naive) error {
 			}
 		}
 	}
-	if m.Resting() != len(n.orders) || m.Trades() != n.lastMatch || m.Orders() != n.lastOrder {
-		return fmt.Errorf("%d rest, %d trades, %d orders; should be %d, %d, %d", m.Resting(), m.Trades(), m.Orders(), len(n.orders), n.lastMatch, n.lastOrder)
+	if m.Resting() != len(n.orders) || m.Trades() != n.trades || m.Orders() != n.lastOrder {
+		return fmt.Errorf("%d rest, %d trades, %d orders; should be %d, %d, %d", m.Resting(), m.Trades(), m.Orders(), len(n.orders), n.trades, n.lastOrder)
 	}
 	return nil
 }

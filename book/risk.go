@@ -76,7 +76,9 @@ func (r InstrumentRules) apply(m *Market) Reason {
 		return NoReason
 	}
 	v.calendar, v.InstrumentLimits, v.limited = r.Calendar, r.InstrumentLimits, r.InstrumentLimits != InstrumentLimits{}
-	v.static = cmp.Or(v.static, m.ref.LastPrice(number))
+	if v.static == 0 && m.ref.Entries[number].ReferencePrice == 0 {
+		v.static = m.ref.LastPrice(number)
+	}
 	m.changed(OfInstrument, number, m.ref.Entries[number].Name)
 	return NoReason
 }

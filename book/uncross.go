@@ -175,7 +175,9 @@ func (m *Market) endFills(number uint16) {
 	for side := range v.spent {
 		if v.spent[side] != 0 {
 			v.spent[side] = 0
-			m.refresh(m.orders.First(&m.orders.Of(number)[side]))
+			ladder := &m.orders.Of(number)[side]
+			m.refresh(m.orders.First(ladder))
+			m.orders.Level(ladder.Best).Stamp = m.counters.index
 		}
 	}
 	if v.fixed.Price != 0 {

@@ -69,6 +69,7 @@ func (m *Market) beginVenue() {
 	m.venue.trades.NewDay(m.counters.match)
 	for number := range m.ref.Instruments {
 		d := &m.ref.Instruments[number].Day
+		m.venue.of[number].static = m.ref.LastPrice(uint16(number)) // in place of the previous close
 		m.venue.trades.Older[number] = trades.Prices{Through: m.counters.match, Open: d.Open, High: d.High, Low: d.Low,
 			Last: d.Last, LastQty: d.LastQty}
 	}

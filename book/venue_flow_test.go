@@ -1,7 +1,6 @@
 package book
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -25,84 +24,6 @@ func randomOrder(r *rand.Rand, session string, id int) string {
 
 func randomPhase(r *rand.Rand) string {
 	return "phase ABC " + oneOf(r, "continuous", "continuous", "continuous", "continuous", "closed", "opening", "opening", "closing", "intraday")
-}
-
-// openOrders lists the market's orders as venueOrders lists the naive ones.
-func openOrders(m *Market) (all []string) {
-	for _, side := range []Side{Buy, Sell} {
-		for _, o := range m.HeldOrders(1, side, m.WaitingOrders(1, side, m.RestingOrders(1, side, nil))) {
-			all = append(all, fmt.Sprint(text(&o.ClientID)+":", o.Open, o.Price, o.StopPrice))
-		}
-	}
-	slices.Sort(all)
-	return all
-}
-
-func venueOrders(n *naiveVenue) (all []string) {
-	for _, o := range n.orders {
-		all = append(all, fmt.Sprint(text(&o.ClientID)+":", o.open, o.Price, o.StopPrice))
-	}
-	slices.Sort(all)
-	return all
-}
-
-func TestPhasesFollowTheNaiveRules(t *testing.T) {
-	seen := map[Reason]int{}
-	for seed := range uint64(25) {
-		r, s := rand.New(rand.NewPCG(seed, 13)), venueStory(t, 1000)
-		s.m.sweeps.sizes = sizes{piece: 1 + r.IntN(8), end: 1}
-		n := &naiveVenue{listed: 100, limits: InstrumentLimits{MaxQty: 12, MaxValue: 1250, Collar: 600, CollarTicks: 5, CallSeconds: 2,
-			DynamicCorridor: int64(r.IntN(4)) * 200, StaticCorridor: int64(r.IntN(3)) * 400, WideCorridor: 500}}
-		n.firms[1] = ParticipantLimits{MaxOpenOrders: 15, MaxDayValue: 30_000, MaxPosition: 70}
-		s.say("put instrument ABC tick=1 lot=1 reference=100")
-		answer(t, s.m, InstrumentRules{Name: "ABC", InstrumentLimits: n.limits}, 0)
-		answer(t, s.m, ParticipantRules{"FIRM", n.firms[1]}, 0)
-		for i := range 500 {
-			line := randomOrder(r, oneOf(r, "A", "B"), i)
-			switch k := r.IntN(100); {
-			case k < 6:
-				line = randomPhase(r)
-			case k < 20:
-				line = fmt.Sprint("leader ", s.now/second+1)
-			case k < 30 && len(n.orders) > 0:
-				o := n.orders[r.IntN(len(n.orders))]
-				line = fmt.Sprintf("%c cancel - %s", 'A'+o.Session-1, text(&o.ClientID))
-				n.take(o)
-			}
-			events := s.say(line)
-			n.fills, n.now = nil, s.m.Time()
-			for s.m.Unfinished() != 0 {
-				events = append(events, s.say("tick")...)
-			}
-			if words := strings.Fields(line); words[0] == "phase" {
-				n.setPhase(s.phase(words[2]))
-			} else if words[0] == "leader" && n.endsAt != 0 && n.endsAt <= int64(s.number(words[1]))*second {
-				n.timer()
-			} else if words[1] == "enter" {
-				c := s.command(words)
-				c.Time = n.now
-				n.enter(c)
-			}
-			var fills []string
-			for _, e := range events {
-				if seen[e.Reason]++; e.Kind == Filled {
-					fills = append(fills, fmt.Sprintf("%s %d@%d", text(&e.ClientID), e.LastQty, e.LastPrice))
-				} else if want, _ := n.price(); e.Kind == Indicated && e.Indication() != want {
-					t.Fatalf("seed %d, step %d: indicated is %+v, naive %+v", seed, i, e.Indication(), want)
-				}
-			}
-			is := fmt.Sprint(s.m.PhaseStatus(1).Phase, fills, openOrders(s.m), s.m.Position(1, 1).Net, s.m.Exposure(1).DayValue)
-			if want := fmt.Sprint(n.phase, n.fills, venueOrders(n), n.net[1], n.traded[1]); is != want {
-				t.Fatalf("seed %d, step %d, %s:\n%s\nnaive:\n%s", seed, i, line, is, want)
-			}
-		}
-	}
-	for _, why := range []Reason{InstrumentClosed, NotInCall, OpeningCallOnly, CallBegan, AuctionEnded, OutsideCollar, AboveMaxQty,
-		AboveMaxValue, AboveMaxOpenOrders, AboveMaxDayValue, AboveMaxPosition} {
-		if seen[why] == 0 {
-			t.Errorf("the flow never had %q", why)
-		}
-	}
 }
 
 // venueFlow has any command come between the pieces of auctions. A twin is restored now and then.
@@ -153,9 +74,7 @@ func (f *venueFlow) follow(e *Event) {
 			err = fmt.Errorf("bought and sold are %v", f.filled)
 		}
 		f.filled = [2]int64{}
-	case e.Feed == 'C':
-		err = f.feed.less(e.Ref, cmp.Or(e.Shown, e.LastQty), e)
-	case e.Feed != 'B' && e.Feed != 'P':
+	default:
 		err = f.feed.take(e)
 	}
 	if e.Kind == Filled && e.Code != 0 && e.Code != Correction {

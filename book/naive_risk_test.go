@@ -1,0 +1,396 @@
+package book
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+	"strconv"
+)
+
+// The naive market's limits, funds and trade cancels, from docs/book.md and docs/funds.md. It keeps
+// no sums: each check goes through all open orders and all trades of the day. Values are in
+// 1/10,000 of a dollar, so a tick is worth 100.
+
+const naiveTick = 100
+
+type naiveFirm struct {
+	ParticipantLimits
+	passed   []int64 // the seconds in which orders have passed a limit of the rate
+	funded   bool
+	since    uint64           // the last match number before the first deposit
+	balances map[uint16]int64 // by instrument; 0: money
+}
+
+// naiveTrade has its orders with the resting one, or an auction's buy, first.
+type naiveTrade struct {
+	price, qty   int64
+	match, index uint64
+	orders       [2]*naiveOrder
+	ids          [2]ClientID
+	reports      [2]uint64
+	cancelled    bool
+}
+
+func (n *naive) firmOf(o *naiveOrder) *naiveFirm { return &n.accounts[n.firm[o.Session]] }
+
+func plus(a, b int64) int64 { return a + min(b, math.MaxInt64-a) }
+
+// count notes a trade. Its reports follow at once.
+func (n *naive) count(first, second *naiveOrder, price, qty int64) *naiveTrade {
+	n.lastMatch++
+	t := &naiveTrade{price: price, qty: qty, match: n.lastMatch, index: n.index, orders: [2]*naiveOrder{first, second},
+		ids: [2]ClientID{first.ClientID, second.ClientID}, reports: [2]uint64{n.nextOut[first.Session], n.nextOut[second.Session]}}
+	if first.Session == second.Session {
+		t.reports[1]++
+	}
+	if i := first.Instrument; !n.dry {
+		n.trades++
+		n.day[i], n.lastQty[i] = append(n.day[i], t), qty
+		n.settle(t, qty, price*qty)
+	}
+	return t
+}
+
+// settle moves shares and a sum of ticks between the funds of a trade's owners.
+func (n *naive) settle(t *naiveTrade, qty, sum int64) {
+	for _, o := range t.orders {
+		if f := n.firmOf(o); f.funded && t.match > f.since {
+			f.balances[o.Instrument] += o.sign() * qty
+			f.balances[0] -= o.sign() * sum * naiveTick
+		}
+	}
+}
+
+func (n *naive) likelyPrice(o *naiveOrder) int64 {
+	return cmp.Or(n.reference(o.Instrument), n.best(o.Instrument, 1-o.Side))
+}
+
+// valueOf is that of so many shares of an order. otherwise is the price if it has none.
+func (n *naive) valueOf(o *naiveOrder, qty, otherwise int64) int64 {
+	if o.Type == Budget {
+		return o.Price * naiveTick
+	}
+	return cmp.Or(o.Price, min(max(o.StopPrice, 0), n.maxPrice), otherwise) * naiveTick * qty
+}
+
+func (n *naive) openValue(o *naiveOrder) int64 {
+	if o.held == 0 {
+		return n.valueOf(o, o.open(), 0)
+	}
+	return n.valueOf(o, o.open(), n.listings[o.Instrument].valuation)
+}
+
+// collar has the prices that an order's side may have.
+func (n *naive) collar(o *naiveOrder) band {
+	l := &n.listings[o.Instrument]
+	b := around(n.reference(o.Instrument), l.Collar, l.CollarTicks)
+	if o.Side == Buy {
+		return band{0, b.high}
+	}
+	return band{b.low, math.MaxInt64}
+}
+
+func (n *naive) outsideCollar(o *naiveOrder, collar band) Reason {
+	n.breached = map[Side]int64{Buy: collar.high, Sell: collar.low}[o.Side] * naiveTick
+	return OutsideCollar
+}
+
+// because gives an event a reason, and the value of a limit.
+func (n *naive) because(e *Event, why Reason) {
+	if e.Reason = why; why.IsLimit() {
+		n.flow.saw(fmt.Sprintf("%v: %v", e.Kind, why))
+		e.Shown = n.breached
+	} else if why == InsufficientFunds {
+		n.flow.saw(fmt.Sprintf("%v: %v", e.Kind, why))
+	}
+}
+
+// limitFault is the first limit that an order breaches, in the place of an old one if that is not
+// nil.
+func (n *naive) limitFault(o, old *naiveOrder) Reason {
+	l, f := &n.listings[o.Instrument], n.firmOf(o)
+	above := func(is, limit int64) bool {
+		n.breached = limit
+		return limit != 0 && is > limit
+	}
+	switch {
+	case !o.anyPrice() && o.Price != 0 && !n.collar(o).has(o.Price):
+		return n.outsideCollar(o, n.collar(o))
+	case above(o.Qty, l.MaxQty):
+		return AboveMaxQty
+	case l.MaxValue != 0 && above(n.valueOf(o, o.Qty, n.likelyPrice(o)), l.MaxValue):
+		return AboveMaxValue
+	case f.funded && o.Side == Buy && o.Price == 0 && !o.isStop() && n.collects(o):
+		return FundsNeedLimit
+	case f.funded && !n.covered(o, old):
+		return InsufficientFunds
+	case f.ParticipantLimits == ParticipantLimits{}:
+		return NoReason
+	}
+	value, used := n.valueOf(o, o.open(), n.likelyPrice(o)), n.usedBy(o, old)
+	stays := o.canRest() || o.isStop() || n.collects(o)
+	switch now := n.time / second; {
+	case old == nil && stays && above(used.orders+1, f.MaxOpenOrders):
+		return AboveMaxOpenOrders
+	case stays && (old == nil && value > 0 || old != nil && value > n.openValue(old)) && above(plus(used.open, value), f.MaxOpenValue):
+		return AboveMaxOpenValue
+	case above(plus(used.traded, value), f.MaxDayValue):
+		return AboveMaxDayValue
+	case (old == nil || o.open() > old.open()) && above(used.position+o.open(), f.MaxPosition):
+		return AboveMaxPosition
+	case f.MaxOrdersPerSecond != 0:
+		f.passed = slices.DeleteFunc(f.passed, func(s int64) bool { return s != now })
+		if above(int64(len(f.passed))+1, f.MaxOrdersPerSecond) {
+			return AboveMaxOrderRate
+		}
+		f.passed = append(f.passed, now)
+	}
+	return NoReason
+}
+
+// usedBy is what an order's participant has used without an old order. The position is in the
+// order's instrument and direction.
+func (n *naive) usedBy(o, old *naiveOrder) (used struct{ orders, open, traded, position int64 }) {
+	f := n.firmOf(o)
+	for _, x := range n.orders {
+		if n.firmOf(x) == f && x != old {
+			if used.orders, used.open = used.orders+1, plus(used.open, n.openValue(x)); x.Instrument == o.Instrument && x.Side == o.Side {
+				used.position += x.open()
+			}
+		}
+	}
+	for i, trades := range n.day {
+		for _, t := range trades {
+			for _, x := range t.orders {
+				if !t.cancelled && n.firmOf(x) == f {
+					if used.traded = plus(used.traded, t.price*naiveTick*t.qty); i == o.Instrument {
+						used.position += o.sign() * x.sign() * t.qty
+					}
+				}
+			}
+		}
+	}
+	return used
+}
+
+// cover is what an order needs, and in which currency.
+func (n *naive) cover(o *naiveOrder) (currency uint16, amount int64) {
+	switch {
+	case o.Side == Sell:
+		return o.Instrument, o.open()
+	case o.Type == Budget:
+		return 0, o.Price * naiveTick
+	case o.Price != 0:
+		return 0, o.Price * naiveTick * o.open()
+	case o.waits:
+		return 0, o.StopPrice * naiveTick * o.open()
+	}
+	return 0, n.tried(o).notional * naiveTick
+}
+
+// availableTo is a balance less what all open orders but one hold.
+func (n *naive) availableTo(f *naiveFirm, currency uint16, but *naiveOrder) int64 {
+	amount := f.balances[currency]
+	for _, o := range slices.Concat(n.orders, n.elected) {
+		if n.firmOf(o) == f && o != but {
+			if in, held := n.cover(o); in == currency {
+				amount -= held
+			}
+		}
+	}
+	return amount
+}
+
+func (n *naive) covered(o, old *naiveOrder) bool {
+	currency, amount := n.cover(o)
+	return amount <= n.availableTo(n.firmOf(o), currency, old)
+}
+
+// record applies the records that the flow makes.
+func (n *naive) record(c *Command) {
+	record, last := n.records.Read(c)
+	if !last {
+		return
+	}
+	why, subject := NoReason, ""
+	number := func(instrument string) uint16 { return uint16(instrument[1] - '0') }
+	changed := func(of byte, number uint16, subject string) {
+		e := n.event(ReferenceChanged)
+		e.Code, e.Qty, e.ClientID = of, int64(number), name(subject)
+	}
+	switch r := record.(type) {
+	case CalendarChange:
+		subject, n.hasCalendar = r.Name, true
+		changed(OfCalendar, 0, r.Name)
+	case InstrumentChange:
+		subject, n.listings[number(r.Name)].listed = r.Name, r.ReferencePrice/naiveTick
+		changed(OfInstrument, number(r.Name), r.Name)
+	case InstrumentRules:
+		l := &n.listings[number(r.Name)]
+		if subject = r.Name; r.Calendar != "" && !n.hasCalendar {
+			why = UnknownCalendar
+		} else if l.InstrumentLimits != r.InstrumentLimits || l.calendar != (r.Calendar != "") {
+			if l.calendar != (r.Calendar != "") {
+				l.point = 0
+			}
+			if l.InstrumentLimits, l.calendar = r.InstrumentLimits, r.Calendar != ""; l.static == 0 && l.listed == 0 {
+				l.static = n.last[number(r.Name)]
+			}
+			changed(OfInstrument, number(r.Name), r.Name)
+		}
+	case ParticipantRules:
+		firm := slices.Index(n.firms, name(r.Name))
+		if subject = r.Name; n.accounts[firm].ParticipantLimits != r.ParticipantLimits {
+			n.accounts[firm].ParticipantLimits = r.ParticipantLimits
+			changed(OfParticipant, uint16(firm), r.Name)
+		}
+	case Transfer:
+		subject, why = r.ID, n.transfer(&r)
+	case TradeCancel:
+		why = n.cancelTrade(&r)
+	default:
+		why = MalformedRecord
+	}
+	e := n.event(RecordDone)
+	if e.Code, e.InSeq, e.ClientID, e.Reason = c.Code, c.InSeq, name(subject), why; why != NoReason {
+		n.flow.saw(fmt.Sprintf("%T: %v", record, why))
+		e.Kind = RecordRefused
+	}
+}
+
+// transfer knows whole amounts, and ids that are used once.
+func (n *naive) transfer(r *Transfer) Reason {
+	f, currency := &n.accounts[slices.Index(n.firms, name(r.Participant))], uint16(0)
+	amount, _ := strconv.ParseInt(r.Amount, 10, 64)
+	if r.Currency == "USD" {
+		amount *= 10_000
+	} else {
+		currency = uint16(r.Currency[1] - '0')
+	}
+	switch {
+	case r.Withdraw && (!f.funded || amount > n.availableTo(f, currency, nil)):
+		return InsufficientFunds
+	case r.Withdraw:
+		amount = -amount
+	case f.funded:
+	case slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return n.firmOf(o) == f }):
+		return OrdersWithoutFunds
+	default:
+		f.funded, f.since, f.balances = true, n.lastMatch, map[uint16]int64{}
+	}
+	f.balances[currency] += amount
+	return NoReason
+}
+
+func (n *naive) cancelTrade(r *TradeCancel) Reason {
+	var t *naiveTrade
+	for _, trades := range n.day {
+		if at := slices.IndexFunc(trades, func(t *naiveTrade) bool { return t.match == r.Match }); at >= 0 {
+			t = trades[at]
+		}
+	}
+	switch {
+	case t == nil:
+		return UnknownTrade
+	case t.cancelled:
+		return TradeCancelledAlready
+	case n.listings[t.orders[0].Instrument].work == "filling":
+		return AuctionUnderWay
+	case r.Price > MaxFeedPrice:
+		return PriceOutOfRange
+	case r.Qty > t.qty:
+		return QuantityOutOfRange
+	}
+	i, price, qty, code := t.orders[0].Instrument, int64(0), int64(0), byte(0)
+	if r.Price != 0 || r.Qty != 0 {
+		price, qty, code = cmp.Or(r.Price/naiveTick, t.price), cmp.Or(r.Qty, t.qty), Correction
+	}
+	if why := n.reversalFault(t, price, qty); why != NoReason {
+		return why
+	}
+	t.cancelled = true
+	n.settle(t, -t.qty, -t.qty*t.price)
+	n.last[i], n.lastQty[i] = n.closes[i].price, n.closes[i].qty
+	for _, other := range n.day[i] {
+		if !other.cancelled {
+			n.last[i], n.lastQty[i] = other.price, other.qty
+		}
+	}
+	if n.amend(TradeCancelled, code, t, t, -t.qty); code == Correction {
+		again := n.count(t.orders[0], t.orders[1], price, qty)
+		again.ids, n.last[i] = t.ids, price
+		n.amend(Filled, code, again, t, qty)
+	}
+	return NoReason
+}
+
+// reversalFault tries the change on the funds, and takes it back.
+func (n *naive) reversalFault(t *naiveTrade, price, qty int64) Reason {
+	if qty != 0 && slices.ContainsFunc(t.orders[:], func(o *naiveOrder) bool { return n.firmOf(o).funded && t.match <= n.firmOf(o).since }) {
+		return TradeBeforeFunds
+	}
+	n.settle(t, qty-t.qty, price*qty-t.price*t.qty)
+	defer n.settle(t, t.qty-qty, t.price*t.qty-price*qty)
+	for _, o := range t.orders {
+		if f := n.firmOf(o); f.funded && min(n.availableTo(f, 0, nil), n.availableTo(f, o.Instrument, nil)) < 0 {
+			return FundsGone
+		}
+	}
+	return NoReason
+}
+
+// amend adds a quantity to the fills and the totals of a trade's orders, and reports that.
+func (n *naive) amend(kind EventKind, code byte, t, old *naiveTrade, qty int64) {
+	for k, o := range t.orders {
+		n.flow.saw(fmt.Sprintf("amended by %v: over %v", kind, o.over))
+		o.Qty, o.cum, o.notional = o.Qty+qty, o.cum+qty, o.notional+qty*t.price
+		e := n.of(kind, o)
+		if o.over {
+			e.Ref, e.Leaves, e.ClientID = 0, 0, t.ids[k]
+		}
+		e.Code, e.LastPrice, e.LastQty, e.Match, e.Resting, e.Session = code, t.price, t.qty, t.match, k == 0, o.Session
+		for at, word := range []uint64{old.match, old.index, old.reports[k]} {
+			binary.LittleEndian.PutUint64(e.OrigID[8+8*at:], word)
+		}
+		if k == 0 {
+			n.feed(e, map[EventKind]byte{TradeCancelled: 'B', Filled: 'P'}[kind])
+		}
+		if kind == Filled {
+			e.OldRef = old.match
+		}
+		if kind == Filled || code != Correction { // FIX has one message for a correction
+			n.send(e, o.Session)
+		}
+	}
+}
+
+// compareAccounts compares what the participants have used of their limits, and their funds.
+func compareAccounts(m *Market, n *naive) error {
+	for session := 1; m.Behaviour() >= VenueBehaviour && session < len(n.firm); session++ {
+		probe, number := &naiveOrder{Command: Command{Session: uint16(session), Instrument: 1}}, uint16(n.firm[session])
+		f, used, x, p := n.firmOf(probe), n.usedBy(probe, nil), m.Exposure(number), m.Position(number, 1)
+		if is := [...]int64{x.OpenOrders, x.OpenValue, x.DayValue, p.Net + p.Open[Buy]}; is != [...]int64{used.orders, used.open, used.traded, used.position} {
+			return fmt.Errorf("participant %d has used %v, should be %+v", number, is, used)
+		}
+		is, want := map[string]string{}, map[string]string{}
+		for _, b := range m.Balances(number) {
+			is[b.Currency] = fmt.Sprint(exactly(b.Total), exactly(b.Available()))
+		}
+		for currency, total := range f.balances {
+			code, unit := fmt.Sprint("I", currency), int64(1)
+			if currency == 0 {
+				code, unit = "USD", 10_000
+			}
+			if total != 0 {
+				want[code] = fmt.Sprint(big.NewRat(total, unit), big.NewRat(n.availableTo(f, currency, nil), unit))
+			}
+		}
+		if fmt.Sprint(is) != fmt.Sprint(want) {
+			return fmt.Errorf("participant %d has %v, should have %v", number, is, want)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,140 @@
+package book
+
+import (
+	"fmt"
+	"testing"
+)
+
+// TestOracleWithPhases is TestOracle with phases, auctions, corridors, limits, funds and trade
+// cancels among the commands. In most seeds other commands come between the pieces of an auction.
+func TestOracleWithPhases(t *testing.T) {
+	commands, first := oracleSettings(t)
+	all := &happened{times: map[string]int{}}
+	for seed := first; seed < first+max(1, commands/perSeed); seed++ {
+		o := &oracle{limits: oracleLimits, feed: newFeedBook()}
+		o.market, o.naive = openMarket(t, o.limits, 3, 4)
+		o.endInPieces([]int{1, 1 << 20, 3, 8}[seed%4])
+		o.flow, o.naive.flow = newFlow(uint64(seed), o.naive), all
+		o.flow.plain, o.flow.crowded = false, 40+20*(seed%3)
+		o.flow.found(o.market)
+		for range perSeed / 2 {
+			if _, err := o.step(); err != nil {
+				t.Fatalf("seed %d: %v\n%s", seed, err, shortest(t, o.limits, o.naive.pieces.most, o.played))
+			}
+		}
+	}
+	limits := fmt.Sprintf("{%v;%v;%v;%v;%v;%v;%v;%v}", OutsideCollar, AboveMaxQty, AboveMaxValue, AboveMaxOpenValue, AboveMaxDayValue,
+		AboveMaxPosition, AboveMaxOrderRate, InsufficientFunds)
+	for _, pattern := range []string{
+		"{rejected,cancel-rejected}: " + limits, fmt.Sprint("rejected: ", AboveMaxOpenOrders), fmt.Sprint("cancelled: ", OutsideCollar),
+		"continuous follows {opening call,closing call,intraday call,volatility call,closed}",
+		"closed follows {closing call,continuous}", "volatility call follows continuous", "a close without an auction",
+		"extended for {price,market orders,operator}", "a halt ends by a call", "a halt restarts a call's timer",
+		"auction fill: {limit, in the book;limit, iceberg;limit, hidden;market, in the book;market-to-limit, in the book}",
+		"an auction has spent a peak", "an on-close order joins", "market-to-limit gets the auction price",
+		fmt.Sprintf("swept out: {%v,%v,%v}", CallBegan, AuctionEnded, DayEnded),
+		fmt.Sprintf("replace refused: {%v;%v;%v}", AuctionUnderWay, InstrumentClosed, NotInCall),
+		"a request meets an auction's fills", "a stop waits again", "replace: a held order",
+		fmt.Sprintf("amended by {%v,%v}: over %s", TradeCancelled, Filled, truth),
+		fmt.Sprintf("book.TradeCancel: {%v;%v;%v}", UnknownTrade, TradeCancelledAlready, FundsGone),
+		fmt.Sprintf("book.Transfer: {%v;%v}", InsufficientFunds, OrdersWithoutFunds),
+	} {
+		for _, what := range each(pattern) {
+			if all.times[what] == 0 {
+				t.Errorf("this did not happen: %s", what)
+			} else if testing.Verbose() {
+				t.Logf("%8d %s", all.times[what], what)
+			}
+		}
+	}
+}
+
+// found lets the flow have the commands of VenueBehaviour, and begins with their reference data.
+// The third instrument has no price at first.
+func (f *flow) found(m *Market) {
+	f.venue = m
+	f.propose(CalendarChange{Calendar: Calendar{Name: "DAY", OpeningCall: 1, Continuous: 2, ClosingCall: 3, Close: 4}})
+	for i := uint16(1); i <= 2; i++ {
+		f.propose(InstrumentChange{InstrumentSpec: InstrumentSpec{Name: fmt.Sprint("I", i), Tick: naiveTick, Lot: 1,
+			ReferencePrice: f.mid[i] * naiveTick}})
+		f.propose(f.instrumentRules(i))
+	}
+	for _, currency := range []string{"USD", "I1", "I2"} {
+		f.propose(Transfer{"first " + currency, "SISTER", currency, map[bool]string{true: "20000", false: "300"}[currency == "USD"], false, "USD"})
+	}
+}
+
+func (f *flow) propose(r Record) { f.pending, _ = f.venue.AppendRecord(f.pending, r, 0) }
+
+// perhaps is a value in a third of the cases, and otherwise 0.
+func (f *flow) perhaps(value int64) int64 { return value * int64(f.r.IntN(3)/2) }
+
+func (f *flow) instrumentRules(i uint16) InstrumentRules {
+	r := f.r
+	width := func(ticks int64) int64 { return max(1, (ticks+r.Int64N(ticks))*10_000/f.mid[i]) }
+	return InstrumentRules{fmt.Sprint("I", i), oneOf(r, "", "DAY"), InstrumentLimits{
+		MaxQty: f.perhaps(90), MaxValue: f.perhaps(90 * f.mid[i] * naiveTick), Collar: f.perhaps(width(25)), CollarTicks: f.perhaps(30),
+		DynamicCorridor: f.perhaps(width(10)), StaticCorridor: f.perhaps(width(30)), WideCorridor: f.perhaps(width(5)),
+		CallSeconds: f.perhaps(1), ExtensionSeconds: f.perhaps(2)}}
+}
+
+// venueCommand gives a command of VenueBehaviour, now and then.
+func (f *flow) venueCommand() (c Command, is bool) {
+	r, n := f.r, f.n
+	i := uint16(1 + r.IntN(len(f.mid)-1))
+	l, firm := &n.listings[i], text(&n.firms[1+r.IntN(3)])
+	switch k := r.IntN(1000); {
+	case len(f.pending) > 0:
+	case len(n.pieces.working) > 0 && k < 300:
+		return Command{Kind: Tick, Time: f.now}, true
+	case k < 8 || k < 20 && l.phase != PhaseContinuous && l.endsAt == 0 || k < 150 && l.phase == PhaseClosed:
+		c = Command{Kind: SetPhase, Instrument: i, Code: byte(r.IntN(int(PhaseVolatilityCall))), Time: f.now, Expire: f.perhaps(f.now)}
+		if c.Flags = uint8(f.perhaps(missedClose)); l.phase != PhaseContinuous && r.IntN(2) == 0 {
+			c.Code = byte(PhaseContinuous)
+		}
+		return c, true
+	case k < 45 && l.endsAt != 0:
+		f.now = max(f.now, l.endsAt-f.perhaps(1))
+		return Command{Kind: CallTimer, Instrument: i, Expire: l.endsAt, Time: f.now}, true
+	case k >= 60 && k < 75 && l.phase.IsCall():
+		f.now = max(f.now, n.time) + second
+		return Command{Kind: CallTimer, Instrument: i, Time: f.now}, true
+	case k < 960:
+		return c, false
+	case k < 964:
+		f.propose(f.instrumentRules(i))
+	case k < 970:
+		one := func(which int, limit int64) int64 { return map[int]int64{which: limit}[k%6] } // or none
+		f.propose(ParticipantRules{firm, ParticipantLimits{one(0, 10), one(1, 5e9), one(2, 3e10), one(3, 100), one(4, 20)}})
+	case k < 985:
+		t := Transfer{fmt.Sprint(n.index), oneOf(r, "SISTER", "SISTER", "SISTER", "STRANGER"), "USD", fmt.Sprint(1 + r.IntN(10_000)), r.IntN(3) == 0, "USD"}
+		if r.IntN(2) == 0 {
+			t.Currency, t.Amount = fmt.Sprint("I", i), fmt.Sprint(1+r.IntN(300))
+		}
+		f.propose(t)
+	default:
+		f.propose(TradeCancel{Match: n.lastMatch - min(n.lastMatch, r.Uint64N(20)), Price: f.perhaps(f.price(i, Buy) * naiveTick),
+			Qty: f.perhaps(1 + r.Int64N(10))})
+	}
+	c, f.pending = f.pending[0], f.pending[1:]
+	c.Time = f.now
+	return c, true
+}
+
+// forAuctions makes an entered order one for an auction, now and then.
+func (f *flow) forAuctions(c *Command) {
+	switch k, phase := f.r.IntN(20), f.n.listings[c.Instrument].phase; {
+	case k == 0:
+		c.TIF, c.Expire = OnClose, 0
+	case k == 1 || k == 2 && phase == PhaseOpeningCall:
+		c.TIF, c.Expire = OnOpen, 0
+	case c.Expire != 0 && k < 10: // it outlives some calls
+		c.Expire += f.r.Int64N(3 * second)
+	}
+	if f.n.listings[c.Instrument].phase.IsCall() && c.Type == Limit && f.r.IntN(2) == 0 { // so that the book crosses
+		c.Price = f.mid[c.Instrument] + (1-2*int64(c.Side))*f.r.Int64N(8)
+	}
+	if f.r.IntN(8) == 0 && (c.TIF >= OnOpen || f.n.listings[c.Instrument].phase.IsCall()) {
+		c.Type, c.Price, c.StopPrice, c.Trail = []OrderType{MarketOrder, MarketToLimit}[f.r.IntN(2)], 0, 0, 0
+	}
+}
