@@ -58,9 +58,12 @@ const (
 	ouchSessionEnds    // an OUCH client received the end of its session
 
 	// Of the seeds with changes of reference data.
-	referenceChanges // an operator's record was answered
-	endedByChanges   // an order ended by one
-	newcomerLogons   // a session that no file has logged on
+	referenceChanges  // an operator's record was answered
+	endedByChanges    // an order ended by one
+	newcomerLogons    // a session that no file has logged on
+	fundedFills       // a fill has moved a participant's funds
+	uncoveredOrders   // an order was refused for lack of funds
+	repeatedTransfers // a transfer that was booked was decided again
 
 	// Of the seeds with auctions.
 	auctionsHeld      // an auction had trades
@@ -84,6 +87,7 @@ var cameNames = [cameKinds]string{
 	"old-requests-refused", "day-orders-expired", "filled-while-away", "reports-carried-over",
 	"reports-repeated", "old-orders-known", "drop-copies", "ouch-sessions-ended",
 	"reference-changes", "orders-ended-by-changes", "newcomer-logons",
+	"fills-with-funds", "orders-without-cover", "transfers-repeated",
 	"auctions", "auctions-taken-over", "volatility-calls", "calls-ended-by-clock", "calendar-points", "trades-cancelled",
 }
 

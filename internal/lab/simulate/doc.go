@@ -33,6 +33,7 @@
 //	reference_check.go   what those changes must do to its orders
 //	auctions.go          an instrument with a calendar and corridors, its bidders, and an operator who cancels trades
 //	auction_check.go     what its phases, auctions and trades must be
+//	funds.go             deposits and withdrawals of the newcomers' firms, and what their balances must be
 //	trace.go             a line for each event
 //
 // # What is checked
@@ -72,6 +73,8 @@
 // Where an instrument has phases: no order is accepted or trades in a phase that is over, or trades
 // outside the corridor. Each auction has the price and the fills that the rules give. Statistics
 // and positions are those of the trades that are not cancelled. Calls end.
+// With funds: after each command the balances and holds are those that transfers and reports give.
+// None is negative, and trading changes no currency's sum. A repeated transfer is booked once.
 //
 // Where every replica takes clients:
 //

@@ -42,6 +42,8 @@ var plantedBugs = []string{
 	// phases
 	"an auction ignores the reference price", "sells pass the corridor", "a cancelled trade stays in the position",
 	"phases are looked at once a second",
+	// funds
+	"participants without funds pay nothing", "a repeated transfer is booked again", "a sell needs no cover",
 	// days
 	"old numbers are let in", "requests from before a reset are carried out", "a lost Logout lets old numbers in",
 	"reports made while away are forgotten", "orders are taken while a day is due", "the schedule ignores summer time",
@@ -56,7 +58,8 @@ const plantedSeeds = 1000
 var firstSeeds = map[string]uint64{
 	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 852, "kept entries have a gap": 67,
 	"reports before a reset are dropped": 145, "sent again before it was sent": 88,
-	"a deposed leader drops its records": 673,
+	"a deposed leader drops its records":     673,
+	"participants without funds pay nothing": 47, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
 	// These were real faults.
 	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
 	"a reset inside a session drops details": 1442,

@@ -38,6 +38,7 @@ type changes struct {
 	// awaited is the proposal number of the leader that has the last record, until it is answered.
 	awaited uint64
 	referenceRules
+	funds *funds // nil: nobody gets any
 }
 
 // drawChanges chooses a third of the seeds that run under the newest rules. It draws nothing, so
@@ -56,7 +57,7 @@ func (w *world) newChanges(seed uint64) *changes {
 	if !w.plan.changes {
 		return nil
 	}
-	c := &changes{w: w, rng: rand.New(rand.NewPCG(seed, 0x7266)), referenceRules: newReferenceRules()}
+	c := &changes{w: w, rng: rand.New(rand.NewPCG(seed, 0x7266)), referenceRules: newReferenceRules(), funds: w.newFunds(seed)}
 	for _, sender := range addedSenders {
 		c.newcomers = append(c.newcomers, c.newNewcomer(sender))
 	}
@@ -75,7 +76,10 @@ func (c *changes) step() {
 		n.step(now)
 	}
 	l := w.leader()
-	if now < c.nextAt || c.proposed >= maxChanges || w.settling || l == nil || !l.v.Serving() || c.awaited == w.newestNumber {
+	if w.settling || l == nil || !l.v.Serving() {
+		return
+	}
+	if c.funds.step(l); now < c.nextAt || c.proposed >= maxChanges || c.awaited == w.newestNumber {
 		return
 	}
 	r := c.draw()

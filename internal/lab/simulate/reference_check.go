@@ -40,6 +40,7 @@ func (c *changes) follow(m *book.Market, cmd *book.Command, events []book.Event)
 	if c == nil {
 		return events
 	}
+	events = c.funds.follow(m, cmd, events)
 	w, ours := c.w, cmd.Kind == book.RecordPart && cmd.InSeq == changeRequest
 	if ours {
 		if r, last := c.records.Read(cmd); last {

@@ -1,0 +1,218 @@
+package simulate
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+
+	"exchange/book"
+)
+
+// In half of the seeds with newcomers (reference_changes.go), a cashier makes deposits and
+// withdrawals for their firms. It repeats a transfer at each new leader until it is answered, and
+// now and then afterwards. The rules here (docs/funds.md) follow the balances from the records and
+// the reports alone. Amounts are in 1/10,000.
+
+const (
+	maxTransfers = 40
+	// transferRequest marks the cashier's records.
+	transferRequest = 0x66756e
+	whole           = 10_000
+)
+
+// funds is the cashier of such a seed, and the rules. Its methods do nothing on nil.
+type funds struct {
+	w         *world
+	rng       *rand.Rand
+	transfers []book.Transfer
+	// The last transfer is open until it is answered. askedUnder is the leader's proposal number.
+	open       bool
+	askedUnder uint64
+	nextAt     int64
+
+	records  book.RecordReader
+	booked   map[string]bool
+	funded   map[string]bool
+	balances map[holding]int64
+	orders   map[uint64]heldCover // all open orders of the newcomers
+	// deposited and unfunded are by currency, as in book.Supply.
+	deposited, unfunded map[string]int64
+}
+
+type holding struct{ firm, currency string }
+
+type heldCover struct {
+	holding
+	amount int64
+}
+
+// newFunds draws nothing, so that the other seeds stay as they are.
+func (w *world) newFunds(seed uint64) *funds {
+	if seed%60 < 30 {
+		return nil
+	}
+	return &funds{w: w, rng: rand.New(rand.NewPCG(seed, 0x6675)), booked: map[string]bool{}, funded: map[string]bool{},
+		balances: map[holding]int64{}, orders: map[uint64]heldCover{}, deposited: map[string]int64{}, unfunded: map[string]int64{}}
+}
+
+// currenciesOf gives what the two sides of a newcomers' instrument pay with.
+func currenciesOf(instrument string) (paid [2]string) {
+	halves := strings.FieldsFunc(instrument, func(r rune) bool { return r == '-' || r == '/' })
+	return [2]string{book.Buy: halves[1], book.Sell: halves[0]}
+}
+
+// step asks a leader that takes orders for the next transfer, if one is due.
+func (f *funds) step(l *replica) {
+	if f == nil {
+		return
+	}
+	w, now := f.w, f.w.net.Now()
+	if !f.open && now >= f.nextAt && len(f.transfers) < maxTransfers {
+		f.transfers, f.open, f.askedUnder = append(f.transfers, f.draw()), true, 0
+	}
+	if !f.open || f.askedUnder == w.newestNumber {
+		return
+	}
+	t := f.transfers[len(f.transfers)-1]
+	if parts, err := l.v.Market().AppendRecord(nil, t, transferRequest); err == nil && l.v.ProposeRecord(parts) {
+		w.say(l.id, "is asked for %+v", t)
+		f.askedUnder, f.nextAt = w.newestNumber, now+f.rng.Int64N(1+int64(len(f.transfers))*4*w.pace)
+	}
+}
+
+// draw mostly deposits for the first firm, so that the second one often trades without funds.
+func (f *funds) draw() book.Transfer {
+	rng := f.rng
+	if len(f.transfers) > 0 && rng.IntN(5) == 0 {
+		return pick(rng, f.transfers)
+	}
+	side := book.Side(rng.IntN(2))
+	amount := 1 + rng.Int64N(100)
+	if side == book.Buy {
+		amount *= lowestPrice / whole
+	}
+	return book.Transfer{ID: fmt.Sprint("T", len(f.transfers)), Participant: addedFirms[rng.IntN(20)/19],
+		Currency: currenciesOf(addedInstruments[rng.IntN(6)/5])[side], Amount: fmt.Sprint(amount), Withdraw: rng.IntN(4) == 0,
+		MarketCurrency: "USD"}
+}
+
+// follow takes a command's events, and then compares all balances. It gives the events that are not
+// the cashier's.
+func (f *funds) follow(m *book.Market, cmd *book.Command, events []book.Event) []book.Event {
+	if f == nil {
+		return events
+	}
+	for i := range events {
+		if e := &events[i]; int(e.Instrument) > len(f.w.plan.symbols) && e.OutSeq != 0 && e.Kind != book.CarriedOver {
+			f.report(m, e)
+		}
+	}
+	if cmd.Kind == book.RecordPart && cmd.InSeq == transferRequest {
+		if t, last := f.records.Read(cmd); last {
+			at := slices.IndexFunc(events, func(e book.Event) bool { return e.Kind == book.RecordDone || e.Kind == book.RecordRefused })
+			f.transfer(m, t.(book.Transfer), events[at].Reason)
+			events = slices.Delete(slices.Clone(events), at, at+1)
+		}
+	}
+	f.compare(m)
+	return events
+}
+
+func (f *funds) available(h holding) int64 {
+	amount := f.balances[h]
+	for _, o := range f.orders {
+		if o.holding == h {
+			amount -= o.amount
+		}
+	}
+	return amount
+}
+
+func (f *funds) transfer(m *book.Market, t book.Transfer, answer book.Reason) {
+	f.open = f.open && t != f.transfers[len(f.transfers)-1]
+	amount, _ := strconv.ParseInt(t.Amount, 10, 64)
+	h, want := holding{t.Participant, t.Currency}, book.NoReason
+	admitted, known := f.w.changes.firms[h.firm]
+	switch amount *= whole; {
+	case f.booked[t.ID]:
+		f.w.came[repeatedTransfers]++
+	case !known || !admitted && !t.Withdraw && !f.funded[h.firm]:
+		want = book.UnknownParticipant
+	case t.Withdraw && (!f.funded[h.firm] || amount > f.available(h)):
+		want = book.InsufficientFunds
+	case !f.funded[h.firm] && slices.ContainsFunc(slices.Collect(maps.Values(f.orders)), func(o heldCover) bool { return o.firm == h.firm }):
+		want = book.OrdersWithoutFunds
+	default:
+		if t.Withdraw {
+			amount = -amount
+		}
+		f.booked[t.ID], f.funded[h.firm] = true, true
+		f.balances[h] += amount
+		f.deposited[h.currency] += amount
+	}
+	if answer != want {
+		f.w.violated("command %d: %+v is answered with %q, and not with %q", m.Index(), t, answer, want)
+	}
+}
+
+// report follows a report on a newcomer's order. All of them have limits.
+func (f *funds) report(m *book.Market, e *book.Event) {
+	in, firm := m.InstrumentEntry(e.Instrument), m.SessionEntry(e.Session).Participant
+	paid := currenciesOf(in.Name)
+	cost := func(side book.Side, ticks, lots int64) int64 {
+		return [2]int64{book.Buy: ticks * in.Tick, book.Sell: whole}[side] * lots * in.Lot
+	}
+	pays := holding{firm, paid[e.Side]}
+	switch {
+	case e.Reason == book.InsufficientFunds:
+		if f.w.came[uncoveredOrders]++; !f.funded[firm] || cost(e.Side, e.Price, e.Qty) <= f.available(pays) {
+			f.w.violated("command %d: %s has %d %s available, and its order is refused", e.Index, firm, f.available(pays), pays.currency)
+		}
+	case e.Kind == book.Filled && f.funded[firm]:
+		f.w.came[fundedFills]++
+		f.balances[pays] -= cost(e.Side, e.LastPrice, e.LastQty)
+		f.balances[holding{firm, paid[1-e.Side]}] += cost(1-e.Side, e.LastPrice, e.LastQty)
+	case e.Kind == book.Filled:
+		f.unfunded[pays.currency] -= cost(e.Side, e.LastPrice, e.LastQty)
+		f.unfunded[paid[1-e.Side]] += cost(1-e.Side, e.LastPrice, e.LastQty)
+	}
+	if f.orders[e.OrderID] = (heldCover{pays, cost(e.Side, e.Price, e.Leaves)}); e.Leaves == 0 {
+		delete(f.orders, e.OrderID)
+	}
+}
+
+// compare checks that the market's funds are those of the rules, conserved and not negative.
+func (f *funds) compare(m *book.Market) {
+	units := func(a book.Amount) int64 {
+		integer, fraction, _ := strings.Cut(a.String(), ".")
+		n, _ := strconv.ParseInt(integer+fraction+strings.Repeat("0", max(4-len(fraction), 0)), 10, 64)
+		return n
+	}
+	fail := func(format string, args ...any) {
+		f.w.violated("command %d: %s", m.Index(), fmt.Sprintf(format, args...))
+	}
+	left := maps.Clone(f.deposited)
+	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
+		for _, b := range m.Balances(number) {
+			h := holding{m.Participant(number), b.Currency}
+			if left[b.Currency] -= units(b.Total); b.Available().IsNegative() || b.Hold.IsNegative() {
+				fail("the funds of %s are negative: %v", h.firm, b)
+			} else if units(b.Total) != f.balances[h] || units(b.Available()) != f.available(h) {
+				fail("%s has %v; its transfers and reports give %d, and %d available", h.firm, b, f.balances[h], f.available(h))
+			}
+		}
+	}
+	for _, s := range m.Supplies() {
+		if left[s.Currency] -= units(s.Unfunded); units(s.Unfunded) != f.unfunded[s.Currency] {
+			fail("the market has %v; the reports give %d without funds", s, f.unfunded[s.Currency])
+		}
+	}
+	for _, currency := range slices.Sorted(maps.Keys(left)) {
+		if left[currency] != 0 {
+			fail("%s is not conserved: %d are missing", currency, left[currency])
+		}
+	}
+}
