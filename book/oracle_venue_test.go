@@ -13,7 +13,7 @@ func TestOracleWithPhases(t *testing.T) {
 	for seed := first; seed < first+max(1, commands/perSeed); seed++ {
 		o := &oracle{limits: oracleLimits, feed: newFeedBook()}
 		o.market, o.naive = openMarket(t, o.limits, 3, 4)
-		o.endInPieces([]int{1, 1 << 20, 3, 8}[seed%4])
+		o.endInPieces([]int{1, 1 << 20, 2, 5}[seed%4])
 		o.flow, o.naive.flow = newFlow(uint64(seed), o.naive), all
 		o.flow.plain, o.flow.crowded = false, 40+20*(seed%3)
 		o.flow.found(o.market)
@@ -85,7 +85,7 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	l, firm := &n.listings[i], text(&n.firms[1+r.IntN(3)])
 	switch k := r.IntN(1000); {
 	case len(f.pending) > 0:
-	case len(n.pieces.working) > 0 && k < 300:
+	case len(n.pieces.working) > 0 && k < 150:
 		return Command{Kind: Tick, Time: f.now}, true
 	case k < 8 || k < 20 && l.phase != PhaseContinuous && l.endsAt == 0 || k < 150 && l.phase == PhaseClosed:
 		c = Command{Kind: SetPhase, Instrument: i, Code: byte(r.IntN(int(PhaseVolatilityCall))), Time: f.now, Expire: f.perhaps(f.now)}
@@ -131,7 +131,8 @@ func (f *flow) forAuctions(c *Command) {
 	case c.Expire != 0 && k < 10: // it outlives some calls
 		c.Expire += f.r.Int64N(3 * second)
 	}
-	if f.n.listings[c.Instrument].phase.IsCall() && c.Type == Limit && f.r.IntN(2) == 0 { // so that the book crosses
+	if f.n.listings[c.Instrument].phase.IsCall() && f.r.IntN(3) > 0 { // one that a call takes, and that crosses
+		c.Type, c.Conditions, c.MinQty, c.StopPrice, c.Trail = Limit, c.Conditions&Hidden, 0, 0, 0
 		c.Price = f.mid[c.Instrument] + (1-2*int64(c.Side))*f.r.Int64N(8)
 	}
 	if f.r.IntN(8) == 0 && (c.TIF >= OnOpen || f.n.listings[c.Instrument].phase.IsCall()) {
