@@ -52,6 +52,8 @@ var workloads = []struct {
 	{"book_copy", bookWorkload(costClient{dropCopy: true}), 0.05},
 	{"book_account_parties_copy", bookWorkload(costClient{account: true, parties: true, dropCopy: true}), 0.05},
 	{"fix_plain", fixWorkload(costClient{}), 0.05},
+	{"fix_plain_limits", fixWorkload(costClient{limits: true}), 0.05},
+	{"fix_plain_limits_funds", fixWorkload(costClient{limits: true, funds: true}), 0.05},
 	{"fix_plain_streamed", fixWorkload(costClient{streamed: true}), 0.05},
 	{"fix_account", fixWorkload(costClient{account: true}), 0.05},
 	{"fix_account_parties", fixWorkload(costClient{account: true, parties: true}), 1.3},
@@ -171,7 +173,27 @@ func bookWorkload(client costClient) func(*testing.T) cost {
 }
 
 // costClient says what a client's orders have. streamed: the replica has gateway.serve = 'all'.
-type costClient struct{ account, parties, dropCopy, streamed bool }
+// limits and funds: its orders are checked against all limits, and need cover.
+type costClient struct{ account, parties, dropCopy, streamed, limits, funds bool }
+
+// records set the limits and funds, so high that no order is refused.
+func (client costClient) records() (all []book.Record) {
+	const high, wide = 1 << 60, 10_000
+	if client.limits {
+		all = append(all,
+			book.InstrumentRules{Name: "S0", InstrumentLimits: book.InstrumentLimits{MaxQty: high, MaxValue: high,
+				Collar: wide, CollarTicks: 1 << 20, DynamicCorridor: wide, StaticCorridor: wide}},
+			book.ParticipantRules{Name: "FIRM1", ParticipantLimits: book.ParticipantLimits{MaxOpenOrders: high,
+				MaxOpenValue: high, MaxDayValue: high, MaxPosition: high, MaxOrdersPerSecond: high}})
+	}
+	if client.funds {
+		for _, currency := range []string{"USD", "S0"} {
+			all = append(all, book.Transfer{ID: currency, Participant: "FIRM1", Currency: currency,
+				Amount: "1000000000000", MarketCurrency: "USD"})
+		}
+	}
+	return all
+}
 
 // fixWorkload is FIX bytes in and FIX bytes out through one replica, without kernel and journal.
 func fixWorkload(client costClient) func(*testing.T) cost {
@@ -277,6 +299,16 @@ func openVirtualVenue(t *testing.T, client costClient) *virtualVenue {
 	for !v.replica.Serving() {
 		if v.turn(time.Millisecond); v.network.Now() > int64(10*time.Second) {
 			t.Fatal("the replica does not lead")
+		}
+	}
+	for _, record := range client.records() {
+		m := v.replica.Market()
+		parts, err := m.AppendRecord(nil, record, 1)
+		if why := m.Preview(record).Reason; err != nil || why != book.NoReason || !v.replica.ProposeRecord(parts) {
+			t.Fatalf("%+v: %v %v", record, err, why)
+		}
+		for done := m.Index() + uint64(len(parts)); m.Index() < done; {
+			v.turn(time.Microsecond)
 		}
 	}
 	for i := range c.FIXSessions {
