@@ -96,6 +96,10 @@ func (f *venueFlow) line(line string) {
 		f.do(f.command(words))
 		return
 	}
+	f.propose(record)
+}
+
+func (f *venueFlow) propose(record Record) {
 	parts, _ := f.m.AppendRecord(nil, record, 0)
 	for _, part := range parts {
 		f.do(part)
@@ -170,16 +174,27 @@ func TestAnythingComesBetweenThePiecesOfAnAuction(t *testing.T) {
 
 // KEEP_VERSION=testdata/v13 go test ./book -run Thirteenth writes the files anew.
 func TestReadsWhatTheThirteenthVersionWrote(t *testing.T) {
+	for _, prefix := range []string{"", "funds-"} {
+		readsThirteenthVersion(t, prefix)
+	}
+}
+
+func readsThirteenthVersion(t *testing.T, prefix string) {
+	withFunds := prefix != ""
 	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
-		f := playVenueFlow(t, 2, 500, false, false)
+		f := playVenueFlow(t, 2, 500, false, withFunds)
+		if withFunds {
+			f.propose(APIKeyChange{APIKey: APIKey{"KEY", "FIRM", "{}"}})
+			f.line("end-funds OTHER")
+		}
 		for what, b := range map[string][]byte{"commands": f.commands, "events": f.events, "snapshot": f.m.AppendSnapshot(nil)} {
-			if err := os.WriteFile(dir+"/"+what+".bin", b, 0o644); err != nil {
+			if err := os.WriteFile(dir+"/"+prefix+what+".bin", b, 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	s, events, kinds := venueStory(t, 400), kept(t, "v13/events"), map[EventKind]bool{}
-	for b := kept(t, "v13/commands"); len(b) > 0; {
+	s, events, kinds := venueStory(t, 400), kept(t, "v13/"+prefix+"events"), map[EventKind]bool{}
+	for b := kept(t, "v13/"+prefix+"commands"); len(b) > 0; {
 		var c Command
 		n, err := DecodeCommand(b, &c)
 		if b = b[n:]; err != nil {
@@ -192,11 +207,14 @@ func TestReadsWhatTheThirteenthVersionWrote(t *testing.T) {
 			}
 		}
 	}
-	old, err := RestoreMarket(s.limits, kept(t, "v13/snapshot"))
-	if err != nil || len(events) != 0 || old.Hash() != s.m.Hash() || !slices.Equal(s.m.AppendSnapshot(nil), kept(t, "v13/snapshot")) {
+	snapshot := kept(t, "v13/"+prefix+"snapshot")
+	old, err := RestoreMarket(s.limits, snapshot)
+	if err != nil || len(events) != 0 || old.Hash() != s.m.Hash() || !slices.Equal(s.m.AppendSnapshot(nil), snapshot) {
 		t.Errorf("%d bytes of events are left; the snapshot: %v", len(events), err)
 	}
-	if !kinds[Uncrossed] || !kinds[Indicated] || !kinds[CallTimed] || !kinds[TradeCancelled] {
+	if withFunds && err == nil && (len(old.APIKeys()) != 1 || len(old.Balances(1)) != 2 || old.Trades() == 0) {
+		t.Errorf("the snapshot has %v and %v", old.APIKeys(), old.Balances(1))
+	} else if !withFunds && (!kinds[Uncrossed] || !kinds[Indicated] || !kinds[CallTimed] || !kinds[TradeCancelled]) {
 		t.Errorf("the files have only %v", kinds)
 	}
 }
