@@ -23,7 +23,7 @@ type flow struct {
 	often   []int // the cases of condition that come more often than others
 	phase   byte
 	forgets bool // the market forgets ids, and then cannot find all orders by their order ids
-	// venue encodes the records of oracle_venue_test.go, whose parts are pending; nil: the flow has none.
+	// venue encodes records (oracle_venue_test.go), whose parts are pending; nil: there are none.
 	venue   *Market
 	pending []Command
 }

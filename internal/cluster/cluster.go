@@ -36,7 +36,7 @@ type Options struct {
 	Binary       string        // the exchange program; "": this one
 	Older        string        // another program, with which the replicas begin; see Install
 	Market       func(*config.Config)
-	// APIKeys are participants that get a key in cluster.json. The caller adds the keys (AddKey), and
+	// APIKeys are participants that get a key in cluster.json. The caller adds each (AddKey), and
 	// then calls KeysAdded.
 	APIKeys  []string
 	KeepLogs bool // leave the replicas' logs behind
