@@ -32,11 +32,13 @@ const (
 	forClose
 )
 
-func (o *naiveOrder) sign() int64       { return 1 - 2*int64(o.Side) }
-func (o *naiveOrder) auctionOnly() bool { return o.TIF == OnOpen || o.TIF == OnClose }
-func (o *naiveOrder) postOnly() bool    { return o.Conditions&(PostOnly|PostOnlySlide) != 0 }
-func (l *naiveListing) frozen() bool    { return l.work != "" && l.work != "joining" }
-func (l *naiveListing) length() int64   { return cmp.Or(l.CallSeconds, 120) * second }
+func (o *naiveOrder) sign() int64 { return 1 - 2*int64(o.Side) }
+func (o *naiveOrder) auctionOnly() bool {
+	return o.TIF == OnOpen || o.TIF == OnClose || o.TIF == OnReopen
+}
+func (o *naiveOrder) postOnly() bool  { return o.Conditions&(PostOnly|PostOnlySlide) != 0 }
+func (l *naiveListing) frozen() bool  { return l.work != "" && l.work != "joining" }
+func (l *naiveListing) length() int64 { return cmp.Or(l.CallSeconds, 120) * second }
 
 func (l *naiveListing) cross() byte {
 	return cmp.Or(map[TradingPhase]byte{PhaseOpeningCall: 'O', PhaseClosingCall: 'C'}[l.phase], 'H')
@@ -98,6 +100,8 @@ func (n *naive) phaseFault(o *naiveOrder, replacing bool) Reason {
 		return InstrumentClosed
 	case !replacing && o.TIF == OnOpen && l.phase != PhaseOpeningCall:
 		return OpeningCallOnly
+	case !replacing && o.TIF == OnReopen && l.phase != PhaseIntradayCall && l.phase != PhaseVolatilityCall:
+		return IntradayCallOnly
 	case l.phase.IsCall() && (conditional || !replacing && (o.TIF == ImmediateOrCancel || o.TIF == FillOrKill)):
 		return NotInCall
 	}

@@ -128,6 +128,8 @@ func (f *flow) forAuctions(c *Command) {
 		c.TIF, c.Expire = OnClose, 0
 	case k == 1 || k == 2 && phase == PhaseOpeningCall:
 		c.TIF, c.Expire = OnOpen, 0
+	case k == 3 && phase.IsCall():
+		c.TIF, c.Expire = OnReopen, 0
 	case c.Expire != 0 && k < 10: // it outlives some calls
 		c.Expire += f.r.Int64N(3 * second)
 	}

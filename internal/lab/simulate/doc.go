@@ -73,6 +73,7 @@
 // Where an instrument has phases: no order is accepted or trades in a phase that is over, or trades
 // outside the corridor. Each auction has the price and the fills that the rules give. Statistics
 // and positions are those of the trades that are not cancelled. Calls end.
+//
 // With funds: after each command the balances and holds are those that transfers and reports give.
 // None is negative, and trading changes no currency's sum. A repeated transfer is booked once.
 //
