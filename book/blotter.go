@@ -48,7 +48,7 @@ type WebFill struct {
 	Instrument       uint16
 	Side             Side
 	Resting          bool
-	spare            uint32
+	spare            uint32 // in the place of padding, which would have any bytes
 }
 
 // key orders the fills. A participant may be on both sides of a trade.
@@ -255,7 +255,9 @@ func (m *Market) codeBlotters(c *state.Codec) {
 		}
 		b.open.Code(c, "open web orders", orderID)
 		b.ended.Code(c, "ended web orders", orderID)
-		b.fills.Code(c, "web fills", func(f *WebFill) uint64 { return f.key() * state.Flag(int(f.Instrument) <= m.NumInstruments()) })
+		b.fills.Code(c, "web fills", func(f *WebFill) uint64 {
+			return f.key() * state.Flag(int(f.Instrument) <= m.NumInstruments() && f.spare == 0)
+		})
 		for i := range b.ended.Len() {
 			if state.Value(c, state.Element(c, &b.endings, i)); c.Reading && b.ended.Find(b.endings[i]) == nil {
 				c.Fail("web order %d has not ended", b.endings[i])
