@@ -134,7 +134,7 @@ func witness(operations []operation, reports []clientReport, canceled map[uint64
 		case len(operations) > 0 && operations[0].index == index:
 			what = operations[0].text()
 			expected = m.apply(&operations[0], expected)
-			// While the market is closed each command also ends a piece, and an OUCH Replace always.
+			// An OUCH Replace also ends a piece, as does each command while the market is closed.
 			if m.closed || operations[0].requeues {
 				expected = m.cancelSome(reports[:n], pieces, expected)
 			}
