@@ -64,7 +64,7 @@ func unknownIn(c *cobra.Command, words []string) string {
 			continue // an argument
 		}
 		below := child(c, word)
-		if below == nil && unicode.IsLower([]rune(word)[0]) {
+		if below == nil && word != "" && unicode.IsLower([]rune(word)[0]) {
 			return fmt.Sprintf("%s has no command %s", c.CommandPath(), word)
 		}
 		if below == nil {
