@@ -1,7 +1,7 @@
 #!/bin/sh
 # Looks at every state of the models: the rules as they are must hold, each rule left out must break what it should, and what ought to happen must be possible.
 # Needs spin and a C compiler, some minutes and 3 GiB. Leaves nothing behind.
-#   consensus/model/run.sh
+#   consensus/model/run.sh [MODEL]...
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 for tool in spin gcc; do
@@ -14,6 +14,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 failed=0
+chosen=$*
 
 model=mu # the file that search looks at
 
@@ -25,8 +26,9 @@ rising='(mine>=minProposal\['
 fixed='>=commit\['
 open='(top<=commit\['
 
-# search FLAG...: builds the model so and looks at all its states; what came of it is in $work/out.
+# search FLAG...: builds the model so and looks at all its states; what came of it is in $work/out. It fails if the model was not chosen.
 search() {
+	case " ${chosen:-$model} " in *" $model "*) ;; *) return 1 ;; esac
 	flags=$*
 	rm -rf "$work/pan" && mkdir "$work/pan" || exit 1
 	(
@@ -53,7 +55,7 @@ report() { # RESULT WHAT
 holds() {
 	what=$1
 	shift
-	search "$@"
+	search "$@" || return
 	if grep -q 'errors: 0$' "$work/out" && grep -q 'states, stored' "$work/out" &&
 		! grep -qiE 'max search depth too small|search not completed|out of memory|memlim|pan: reached|hash-?compact|bit statespace' "$work/out"; then
 		report ok "holds: $what"
@@ -64,7 +66,7 @@ holds() {
 
 # reached FLAG...: there is no statement that nothing gets to. Only with d_steps as atomic sequences, and none merged, does pan know.
 reached() {
-	search -o3 -Dd_step=atomic "$@"
+	search -o3 -Dd_step=atomic "$@" || return
 	if grep -q 'errors: 0$' "$work/out" && grep -q '^unreached in' "$work/out" && ! grep 'mu\.pml:[0-9]*, state' "$work/out" | grep -qv '"-end-"'; then
 		report ok "reached: every statement, with $*"
 	else
@@ -76,7 +78,7 @@ reached() {
 breaks() {
 	condition=$1 what=$2
 	shift 2
-	search "$@"
+	search "$@" || return
 	if grep 'errors: 1$' "$work/out" >/dev/null && grep '^pan:1: assertion violated' "$work/out" | grep -q "$condition"; then
 		report ok "breaks: $what"
 	else
@@ -88,7 +90,7 @@ breaks() {
 happens() {
 	what=$1 number=$2
 	shift 2
-	search -DSEEN="$number" "$@"
+	search -DSEEN="$number" "$@" || return
 	if grep 'errors: 1$' "$work/out" >/dev/null && grep '^pan:1: assertion violated' "$work/out" | grep -q "(($number!=$number)||"; then
 		report ok "happens: $what"
 	else
@@ -148,6 +150,27 @@ holds "NOT_CLEARED alone: the taker notices" -DNOT_CLEARED -DENTRIES=5
 holds "ANY_LATER alone: nothing is left out" -DANY_LATER -DENTRIES=5
 breaks 'state\[' "NOT_CLEARED and ANY_LATER, states" -DNOT_CLEARED -DANY_LATER
 breaks 'keeps\[' "happens: one takes a state while it serves one" -DSEEN
+
+model=members
+agreement='(decided\[fuo'
+holds "three voters, and two members that get and lose seats" -DELECTIONS=2
+holds "four voters, of which one leaves while a fifth joins" -DFIRST=15 -DTOGGLED=17 -DSLOTS=2 -DELECTIONS=2
+breaks "$agreement" "WHEN_WRITTEN, agreement" -DWHEN_WRITTEN -DFIRST=15 -DTOGGLED=17 -DSLOTS=2 -DELECTIONS=2
+for rule in OLD_MAJORITY WHEN_APPLIED MOVED_VOTER; do
+	breaks "$agreement" "$rule, agreement" -D$rule
+done
+breaks 'admitted' "NOT_ADMITTED, somebody can lead" -DNOT_ADMITTED -DFIRST=1 -DTOGGLED=2
+breaks 'l==1' "happens: a second leader decides behind two changes" -DSEEN
+
+model=restart
+holds "restarts from the journals of a majority"
+holds "and voters that leave and join in turns" -DIN_TURNS
+holds "restarts from the journals of all voters" -DONE_DISK
+holds "and voters that leave and join in turns" -DONE_DISK -DIN_TURNS
+breaks 'base>=released\|first^counted' "OWN_JOURNAL, one epoch with all that was released" -DOWN_JOURNAL
+breaks 'base>=released\|first^counted' "NOT_SETTLED, the same" -DNOT_SETTLED
+breaks 'base>=released' "NEW_DISK_COUNTS, what was released" -DNEW_DISK_COUNTS -DONE_DISK
+breaks 'counted^7' "happens: two have joined and two have left" -DSEEN
 
 [ "$failed" = 0 ] || { echo "model: failed" >&2; exit 1; }
 echo "model: all as it should be"
