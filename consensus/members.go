@@ -187,6 +187,9 @@ func (n *Node) SetVoters(v Voters) {
 		if n.seated(p.id) && !was.Has(int(p.id)) && !planted("a seat without admission") {
 			p.rejoin()
 		}
+		if p.id == v.Promoted && !p.fresh.earlierProgram() {
+			p.fresh.flags |= flagVoter // it was admitted for this change: its record may be older
+		}
 	}
 	if n.role == Leader && !n.seated(n.cfg.Local) {
 		n.stepDown("this replica has no vote any more")

@@ -167,7 +167,8 @@ func (n *Node) refuse(p *peer) {
 	}
 }
 
-// answered tells whether the peer has granted what was last asked of it, and whether it is admitted.
+// answered tells whether the peer has granted what was last asked of it, and whether it is
+// admitted.
 func (n *Node) answered(p *peer) (granted, voter bool) {
 	ack := load(n.background, ackAt(p.id))
 	return p.asked != 0 && ack>>1 == p.asked, ack&1 != 0

@@ -27,8 +27,8 @@ type Member struct {
 	// Details is the application's, and is stored with the member: its addresses for clients.
 	Details string `json:"details,omitempty"`
 
-	// The cluster sets what follows. Joining: the member gets a vote when it has caught up. Since is
-	// the Membership.Version that added or moved it; 0: it is a founder.
+	// The cluster sets what follows. Joining: the member gets a vote when it has caught up. Since
+	// is the Membership.Version that added or moved it; 0: it is a founder.
 	Joining bool   `json:"joining,omitempty"`
 	Since   uint64 `json:"since,omitempty"`
 }

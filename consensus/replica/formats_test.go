@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"bytes"
+	"errors"
 	"flag"
 	"os"
 	"path/filepath"
@@ -22,7 +24,7 @@ const stateFile = "state"
 
 // A cluster continues from directories that an earlier build wrote: journals, snapshots and epochs.
 func TestStoredFormats(t *testing.T) {
-	if *store != "" {
+	if strings.HasPrefix(*store, "format-") {
 		storeCluster(t, filepath.Join("testdata", *store))
 	}
 	all, err := filepath.Glob("testdata/format-*")
@@ -93,5 +95,66 @@ func storeCluster(t *testing.T, dir string) {
 	}
 	if err := os.WriteFile(filepath.Join(dir, stateFile), []byte(c.machines[1].text+"\n"), 0o600); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// The files of one replica whose members have changed, and its state as it is sent to another one.
+// A new format is stored with -run TestStoredMembers -store members-2.
+func TestStoredMembers(t *testing.T) {
+	alone := func() *growing {
+		g := newGrowing(t, "tcp", DurabilityDisk)
+		g.members = g.members[:1]
+		return g
+	}
+	if strings.HasPrefix(*store, "members-") {
+		storeMembers(alone(), filepath.Join("testdata", *store))
+	}
+	all, _ := filepath.Glob("testdata/members-*")
+	if len(all) == 0 {
+		t.Fatal("there are no stored directories")
+	}
+	for _, dir := range all {
+		g := alone()
+		sent, err := os.ReadFile(filepath.Join(dir, stateFile))
+		if err = errors.Join(err, os.CopyFS(g.dir, os.DirFS(dir))); err != nil {
+			t.Fatal(err)
+		}
+		state, _, err := openChunks(bytes.NewReader(sent), stateMagic)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if list, err := DecodeMembers(state.members); err != nil || list.Version != 3 || list.Members[0].Details != "stored" {
+			t.Errorf("%s: the state has the members %+v, error %v", dir, list, err)
+		}
+		g.start(1)
+		g.leader()
+		r := g.services[1].Replica()
+		if list, err := DecodeMembers(r.storage.journal.Snapshots()[0].Members); err != nil || list.Version < 2 {
+			t.Errorf("%s: the snapshot has the members %+v, error %v", dir, list, err)
+		}
+		if r.Status().MembersVersion != 3 || r.Members().Members[0].Details != "stored" || commandsIn(g.text(1)) != 10 {
+			t.Errorf("%s: the replica has the members %+v, and the state %q", dir, r.Members(), g.text(1))
+		}
+	}
+}
+
+func storeMembers(g *growing, dir string) {
+	g.start(1)
+	g.must(AddMember, g.elsewhere(2))
+	g.must(RemoveMember, Member{ID: 2})
+	g.execute(10)
+	r := g.services[1].Replica()
+	g.wait("a snapshot with members", func() bool { return r.storage.journal.Snapshots()[0].Members != "" })
+	own := g.members[0]
+	own.Details = "stored"
+	g.must(MoveMember, own)
+	var sent bytes.Buffer
+	state, err := r.Answer("/v1/state")
+	if err == nil {
+		_, err = state.WriteTo(&sent)
+	}
+	g.stop(1)
+	if err = errors.Join(err, os.CopyFS(dir, os.DirFS(g.dir)), os.WriteFile(filepath.Join(dir, stateFile), sent.Bytes(), 0o600)); err != nil {
+		g.t.Fatal(err)
 	}
 }

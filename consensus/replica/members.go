@@ -18,8 +18,8 @@ import (
 //     (members_loop.go).
 //   - The state's list goes into snapshots and state transfers.
 //   - The list at the end of the journal says whose journals a restart needs (package epoch).
-//   - The known list is the newest that any member has shown. It is stored, and says whom to connect
-//     to. No majority depends on it (members_known.go).
+//   - The known list is the newest that any member has shown. It is stored, and says whom to
+//     connect to. No majority depends on it (members_known.go).
 //
 // members_change.go plans and proposes changes. members_http.go has the requests.
 

@@ -81,7 +81,10 @@ func (r *Replica) compareMembers(ctx context.Context, client *http.Client) {
 	if r.cfg.Join != "" && !led {
 		addresses = append(addresses, r.cfg.Join)
 	}
-	own, _ := r.cfg.member(r.cfg.ID)
+	own, listed := list.Member(r.cfg.ID)
+	if !listed {
+		own, _ = r.cfg.member(r.cfg.ID)
+	}
 	list.Members = nil
 	has, _ := json.Marshal(list)
 	query := "&has=" + url.QueryEscape(string(has)) + "&at=" + url.QueryEscape(own.State)
@@ -98,21 +101,24 @@ func (r *Replica) fetchList(ctx context.Context, client *http.Client, address, q
 	}
 }
 
-// AwaitMembers returns the list for a host that has Config.Join: the stored one, or else that of
-// the member at Join as soon as it has this ID. Of cfg it also uses Cluster, Dir, Journal, Secrets,
-// StateTLS and Waits.
+// AwaitMembers returns the list for a host that has Config.Join: the stored one or that of the
+// member at Join, whichever is newer, as soon as it has this ID. Of cfg it also uses Cluster, Dir,
+// Journal, Secrets, StateTLS and Waits.
 func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	list, stored, err := cfg.storedMembers()
-	if _, listed := list.Member(cfg.ID); err != nil || stored && listed || cfg.Join == "" {
+	if err != nil || cfg.Join == "" {
 		return list, err
 	}
 	client := cfg.httpClient(thereTimeout, 0)
 	defer client.CloseIdleConnections()
 	for said := (time.Time{}); ; {
 		why := fmt.Sprintf("replica %d is not a member. Add it to the cluster (member add)", cfg.ID)
-		if list, err = cfg.askList(ctx, client, cfg.Join, ""); err != nil {
+		if theirs, err := cfg.askList(ctx, client, cfg.Join, ""); err != nil {
 			why = fmt.Sprintf("this replica asks %s for the members: %v", cfg.Join, err)
-		} else if _, listed := list.Member(cfg.ID); listed {
+		} else if !stored || theirs.newer(list) {
+			list, stored = theirs, true
+		}
+		if _, listed := list.Member(cfg.ID); listed && stored {
 			return list, nil
 		}
 		if time.Since(said) >= sayEvery && cfg.Waits != nil {

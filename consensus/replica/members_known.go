@@ -124,7 +124,7 @@ func (r *Replica) loadMembers() error {
 	if r.cfg.Journal != "" && r.cfg.Join == "" {
 		err = nil // lockStorage reports it
 	}
-	if err == nil && !stored && r.cfg.Join != "" {
+	if err == nil && r.cfg.Join != "" && (!stored || len(r.cfg.Members) == 0) {
 		list, err = AwaitMembers(context.Background(), &r.cfg)
 	}
 	if err != nil {

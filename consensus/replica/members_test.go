@@ -233,6 +233,27 @@ func TestChangesAreRefusedWithTheReason(t *testing.T) {
 	g.execute(3)
 }
 
+// Without journals, the members of a cluster that is over found the next one, whatever their files
+// say.
+func TestTheNextClusterHasTheSameMembers(t *testing.T) {
+	g := newGrowing(t, "tcp", DurabilityNone)
+	usual := g.change
+	g.change = func(cfg *Config) {
+		usual(cfg)
+		cfg.Over = func() bool { return true }
+	}
+	g.start(1, 2, 3)
+	g.must(RemoveMember, Member{ID: 1})
+	g.leaves(1)
+	g.voters("2, 3")
+	g.stop(2)
+	g.stop(3)
+	g.start(2, 3)
+	g.voters("2, 3")
+	g.must(DemoteMember, Member{ID: 3})
+	g.voters("2")
+}
+
 func TestChangesKeepTheMostVoters(t *testing.T) {
 	from := Membership{Members: []Member{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4, NonVoter: true}, {ID: 6, NonVoter: true, Joining: true}}}
 	var got []string

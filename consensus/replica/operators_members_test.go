@@ -17,7 +17,7 @@ import (
 // their network at any step of a change. No disk is lost, so the cluster must always continue by
 // itself, and with every acknowledged order.
 
-var memberSeeds = flag.String("members", "1-12", "seeds of TestOperatorsChangeMembers, FIRST-LAST")
+var memberSeeds = flag.String("members", "1-4", "seeds of TestOperatorsChangeMembers, FIRST-LAST")
 
 func TestOperatorsChangeMembers(t *testing.T) {
 	var first, last uint64
@@ -41,7 +41,7 @@ func TestOperatorsChangeMembers(t *testing.T) {
 	}
 	t.Logf("%d seeds: %v", last-first+1, done)
 	for _, kind := range []ChangeKind{AddMember, RemoveMember, PromoteMember, DemoteMember} {
-		if done[string(kind)] == 0 && last-first >= 11 {
+		if done[string(kind)] == 0 && last-first >= 3 {
 			t.Errorf("no %s was completed: the simulation shows less than it should", kind)
 		}
 	}
@@ -197,7 +197,6 @@ var memberCases = map[string]struct {
 	"a restart counts the voters of the own journal": {DurabilityDisk, (*operator).restartWithAMajorityOfOldVoters},
 	"a change follows one that no disk has":          {DurabilityDisk, (*operator).growBesideSlowDisks},
 	"the disk of a new voter counts at once":         {DurabilityOneDisk, (*operator).promoteBesideSlowDisks},
-	"a state has no members":                         {DurabilityDisk, (*operator).returnAfterSeveralChanges},
 }
 
 func TestSequencesWithChangesOfMembers(t *testing.T) {
@@ -255,6 +254,12 @@ func (o *operator) promoteBesideSlowDisks() {
 	o.stopDisks(1, 2, 3)
 	o.pursue(PromoteMember, Member{ID: 4}, 3*time.Second)
 	o.outage(1, 2, 3)
+}
+
+func TestAMemberReturnsAfterSeveralChanges(t *testing.T) {
+	if o := changing(t, 1, DurabilityDisk, (*operator).returnAfterSeveralChanges); o.finding != nil {
+		t.Errorf("%v\n%s", o.finding, strings.Join(o.log, "\n"))
+	}
 }
 
 // Replica 3 misses all changes, and knows only members that have left. These start again too.

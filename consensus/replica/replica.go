@@ -256,7 +256,9 @@ func (r *Replica) join() (err error) {
 	listed := r.cfg
 	listed.Members = list.Members
 	on := listed.consensus(r.start)
-	on.Start, on.Version = r.base, list.Version
+	if on.Start, on.Version = r.base, list.Version; r.gate.journal == nil {
+		on.DiskCopies = 0 // an embedded replica has none, whatever its Durability
+	}
 	if err := r.tellProvider(list); err != nil {
 		return err
 	}

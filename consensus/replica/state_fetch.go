@@ -343,7 +343,7 @@ func (f *fetch) install() error {
 		}
 		f.r.putInForce(f.policy)
 		// Otherwise the node has the log, and finds the changes there.
-		if list := f.r.takeMembers(f.members); atNode && !planted("a state has no members") {
+		if list := f.r.takeMembers(f.members); atNode {
 			f.r.connectMembers(false)
 			f.r.setVoters(list)
 		}

@@ -1,0 +1,92 @@
+package consensus
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// The simulations of package replica and of the exchange change members under faults. These tests
+// have what they cannot show.
+
+// followChanges lets time pass, and puts decided changes in force. A payload is the next seats.
+func (s *stage) followChanges(d time.Duration, each func()) {
+	for end := s.net.Now() + int64(d); s.net.Now() < end; s.turn() {
+		for _, n := range s.nodes[1:] {
+			if n == nil {
+				continue
+			}
+			if e, decided := n.DecidedChange(); decided {
+				n.SetVoters(Voters{Seats: Seats(e.Payload[0]), Version: n.voters.Version + 1, Index: e.Index})
+			}
+		}
+		each()
+	}
+}
+
+func threeWithAnEntry(t *testing.T) *stage {
+	s := newStage(t, 3, calmFabric(), func(int) Config { return smallConfig() })
+	s.startAll()
+	s.must("1 leads", 5*time.Millisecond, func() bool { return s.leads(1, 2) })
+	s.run(time.Millisecond)
+	s.propose(1, "first")
+	s.run(time.Millisecond)
+	return s
+}
+
+func TestNothingIsProposedBehindAnUndecidedChange(t *testing.T) {
+	s := threeWithAnEntry(t)
+	n := s.nodes[1]
+	if _, err := n.ProposeChange([]byte{0b001}, 0b001); err == nil || !strings.Contains(err.Error(), "one at a time") {
+		t.Errorf("two seats at once: %v", err)
+	}
+	if _, err := n.ProposeChange([]byte{0b011}, 0b011); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // until it is decided, and then until it is in force
+		if _, err := n.Propose([]byte("behind")); err != ErrBusy {
+			t.Errorf("an entry behind the change: %v", err)
+		}
+		s.run(time.Millisecond)
+	}
+	s.followChanges(time.Millisecond, func() {})
+	s.propose(1, "behind")
+	if !n.Settled() || n.stats.StepDowns != 0 || s.nodes[3].Votes() {
+		t.Errorf("the leader should stay, and 3 have no vote:\n%s", s.statuses())
+	}
+}
+
+// asEarlierProgram polls a node as one whose record does not show flagChangeable.
+func (s *stage) asEarlierProgram(id int) func() {
+	s.asleep[id] = true
+	return func() {
+		n := s.nodes[id]
+		n.Poll(s.net.Now())
+		store(n.background, wordFlags, load(n.background, wordFlags)&^flagChangeable)
+	}
+}
+
+func TestNoChangeReachesAnEarlierProgram(t *testing.T) {
+	s := threeWithAnEntry(t)
+	n := s.nodes[1]
+	s.followChanges(time.Millisecond, s.asEarlierProgram(3))
+	if _, err := n.ProposeChange([]byte{0b111}, 0b111); err == nil || !strings.Contains(err.Error(), "replica 3 does not know changes") {
+		t.Fatalf("beside an earlier program: %v", err)
+	}
+	s.crash(3)
+	s.run(time.Millisecond)
+	if _, err := n.ProposeChange([]byte{0b111}, 0b111); err != nil {
+		t.Fatalf("while that replica is down: %v", err)
+	}
+	at := s.states[1]
+	s.start(3)
+	if err := s.nodes[3].InstallSnapshot(at); err != nil {
+		t.Fatal(err)
+	}
+	poll := s.asEarlierProgram(3)
+	poll()
+	s.followChanges(3*time.Millisecond, poll)
+	if _, has := s.nodes[3].Holds(at); has || n.voters.Version != 1 || !strings.Contains(s.told(), "upgrade it") {
+		t.Errorf("the earlier program has the change: %v\n%s", has, s.statuses())
+	}
+}
