@@ -63,7 +63,7 @@ func (w *world) watchTrouble(now int64) {
 		w.pace > int64(longTrouble)/backlogTurns && now-w.lastApplied < 4*w.pace
 	led := false
 	for _, r := range w.replicas {
-		is := !r.running() || r.heldUntil > now
+		is := !r.running() || r.heldUntil > now || r.outside || r.joins
 		led = led || !is && r.v.Leads()
 		for _, other := range w.replicas {
 			a, b := rdmaio.NodeID(r.id), rdmaio.NodeID(other.id)
@@ -145,7 +145,7 @@ func (c *client) checkClosed(l *link, why string) {
 
 // checkSeat: a member without a vote neither leads nor tries to.
 func (r *replica) checkSeat() {
-	if n := r.v.Node(); !r.votes && (n.Leading() || n.Standing() || n.Votes()) {
+	if n := r.v.Node(); !r.votes && (r.w.roster == nil || !n.Seats().Has(r.id)) && (n.Leading() || n.Standing() || n.Votes()) {
 		r.w.violated("replica %d has no seat, and is a %v that votes: %v", r.id, n.Role(), n.Votes())
 	}
 }

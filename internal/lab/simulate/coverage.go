@@ -72,6 +72,11 @@ const (
 	timedCalls        // a call's timer or the calendar ended or extended it
 	calendarPoints    // a leader proposed a point of the calendar
 	tradeCancels      // a trade was cancelled or corrected
+
+	// Of the seeds with changes of members.
+	memberChanges   // a step was decided
+	changesCutShort // its leader died as soon as it had proposed a step
+	membersLeft     // a process stopped because it was removed or moved
 	cameKinds
 )
 
@@ -89,6 +94,7 @@ var cameNames = [cameKinds]string{
 	"reference-changes", "orders-ended-by-changes", "newcomer-logons",
 	"fills-with-funds", "orders-without-cover", "transfers-repeated",
 	"auctions", "auctions-taken-over", "volatility-calls", "calls-ended-by-clock", "calendar-points", "trades-cancelled",
+	"member-changes", "leaders-killed-in-changes", "members-left",
 }
 
 // together counts how often a second one came to do what one did already.

@@ -34,6 +34,7 @@
 //	auctions.go          an instrument with a calendar and corridors, its bidders, and an operator who cancels trades
 //	auction_check.go     what its phases, auctions and trades must be
 //	funds.go             deposits and withdrawals of the newcomers' firms, and what their balances must be
+//	members.go           an operator who adds, removes, promotes, demotes and moves members
 //	trace.go             a line for each event
 //
 // # What is checked
@@ -85,6 +86,10 @@
 //     repeated message.
 //   - A member without a vote never stands for leader, and sends no report that no voter has made.
 //   - The orders of a client whose replica has failed are cancelled in time, while leaders change.
+//
+// When members change: all replicas know the same lists. A node counts the voters of the last
+// change that it knows to be decided. No process votes at an address that it was moved from, and
+// removed members stop. The other members keep their connections as above.
 //
 // Refused Logons do not put off the end of an absent client's orders, and orders are not cancelled
 // while the password of a client that has returned in time is being checked.

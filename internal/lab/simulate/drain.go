@@ -51,7 +51,11 @@ func (w *world) endure() {
 		return
 	}
 	w.quota = w.plan.requests
-	for _, at := range w.rng.Perm(len(w.replicas))[:1+w.rng.IntN(w.plan.size/2)] {
+	voters := w.plan.size
+	if w.roster != nil {
+		voters = w.roster.list().Seats().Count()
+	}
+	for _, at := range w.rng.Perm(len(w.replicas))[:1+w.rng.IntN(voters/2)] {
 		w.lose(w.replicas[at])
 	}
 	for _, r := range w.replicas {
@@ -150,7 +154,9 @@ func (w *world) unsettled() string {
 	}
 	for _, r := range w.replicas {
 		switch {
-		case r.lost:
+		case r.lost, r.outside && r.v == nil:
+		case r.outside:
+			return fmt.Sprintf("replica %d was removed, and runs", r.id)
 		case r.v == nil:
 			return fmt.Sprintf("replica %d is dead", r.id)
 		case r.v.Node().Votes() != r.votes || r.v.Node().Role() == consensus.Learner || !r.v.HaveState():
@@ -175,6 +181,9 @@ func (w *world) checkEnd() {
 		w.violated("%d of %d instruments are listed", listed, len(w.plan.symbols))
 	}
 	for _, r := range w.replicas {
+		if r.outside {
+			continue
+		}
 		if h := r.v.Market().Hash(); h != hash {
 			w.violated("replica %d: its whole state is %016x, that of replica 1 is %016x", r.id, h, hash)
 		}

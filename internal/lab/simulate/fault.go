@@ -246,13 +246,20 @@ func (w *world) load(until int64) bool {
 
 // kill lets a replica die if a majority keeps its memory, and plans its return.
 func (w *world) kill(r *replica, unnoticed bool) bool {
-	if r.v == nil || r.v.Node().Votes() && w.voters()-1 < w.plan.size/2+1 {
+	if r.v == nil || !w.mayLose(r) {
 		return false
 	}
 	w.say(r.id, "dies (noticed: %v)", !unnoticed)
 	r.crash(unnoticed)
 	r.restartAt = w.net.Now() + w.outage()
 	return true
+}
+
+func (w *world) mayLose(r *replica) bool {
+	if w.roster != nil {
+		return w.roster.mayLose(r)
+	}
+	return !r.v.Node().Votes() || w.voters()-1 >= w.plan.size/2+1
 }
 
 // voters counts the living replicas with their memory.

@@ -17,6 +17,7 @@ import (
 type plan struct {
 	size      int       // of the voters
 	gateways  *gateways // nil: only the leader takes clients, and all members vote
+	spares    int       // hosts that are no founders; 0: the members never change
 	heartbeat int64     // interval of consensus, ns
 	fabric    sim.Config
 	limits    config.Limits

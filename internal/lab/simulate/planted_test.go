@@ -189,3 +189,25 @@ func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
 		}
 	}
 }
+
+// memberBugs show only where members change. This simulation has no journals, so the last one is a
+// removed member that starts from its old file; consensus/replica has it with journals.
+var memberBugs = []string{
+	"a change holds when it is written", "a candidate keeps the old majority", "a change holds when it is applied",
+	"a seat without admission", "a member that has left keeps running", "a removed member begins again",
+}
+
+func TestPlantedBugsOfMembersAreFound(t *testing.T) {
+	defer plant("")
+	for _, bug := range memberBugs {
+		if only := os.Getenv("PLANTED_BUG"); only != "" && only != bug {
+			continue
+		}
+		plant(bug)
+		if found := firstFound(plantedSeeds, Options{members: true}); found.Violation == "" {
+			t.Errorf("%s: not found in %d seeds", bug, plantedSeeds)
+		} else {
+			t.Logf("%s: seed %d: %.120s", bug, found.Seed, found.Violation)
+		}
+	}
+}

@@ -1,10 +1,12 @@
 package simulate
 
 import (
+	"errors"
 	"math"
 
 	"exchange/book"
 	"exchange/consensus"
+	host "exchange/consensus/replica"
 	"exchange/internal/server"
 	"exchange/marketdata/feed"
 	"exchange/rdmaio"
@@ -16,6 +18,14 @@ type replica struct {
 	id    int
 	votes bool            // it has a seat
 	v     *server.Virtual // nil: dead
+
+	// With changes of members: it is none; its address, and the one that the list gives it; the
+	// list that it has stored.
+	outside          bool
+	place, nextPlace string
+	stored           *host.Membership
+	// joins: its next start is the first since it was added or moved. restarted: it has died since.
+	joins, restarted bool
 
 	incarnation uint64
 	due         int64 // its next turn
@@ -58,13 +68,23 @@ const never = math.MaxInt64
 // start starts the process: the first time with everything to come, later as a learner.
 func (r *replica) start() {
 	w := r.w
+	if r.joins {
+		r.place, r.stored, r.joins = r.nextPlace, new(w.roster.list()), false
+	}
+	if r.restartAt = never; r.outside && r.incarnation == 0 {
+		return
+	}
 	r.incarnation++
 	id := rdmaio.NodeID(r.id)
 	v, err := server.OpenVirtual(server.VirtualConfig{
-		Config: w.plan.config(r.id), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: r.incarnation > 1 || !r.votes,
+		Config: w.config(r.id, r.place), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: r.incarnation > 1 || !r.votes || r.stored != nil,
 		Limits: w.plan.marketLimits(), Newest: w.plan.pieces > 0, EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: r.wall, Check: w.checks(), Log: r.logger(), Applied: r.applied,
-		IDFile: r.idFile,
+		IDFile: r.idFile, Stored: r.stored,
 	})
+	if errors.Is(err, host.ErrRemoved) {
+		w.net.Crash(id) // a served replica waits without a provider
+		return
+	}
 	if err != nil {
 		panic(err) // the plan makes no configuration that cannot be opened
 	}
@@ -92,7 +112,10 @@ func (r *replica) crash(unnoticed bool) {
 		r.w.net.Crash(id)
 	}
 	r.w.tally(r)
-	r.v, r.leads = nil, false
+	if list := r.v.Members(); list.Version > 0 {
+		r.stored = &list
+	}
+	r.v, r.leads, r.restarted = nil, false, true
 	for _, l := range r.links {
 		l.abandon()
 		l.at = nil
@@ -119,7 +142,10 @@ func (r *replica) turn() {
 	}
 	r.held = now < r.heldUntil
 	r.v.Hold(r.held)
-	if err := r.v.Turn(now); err != nil {
+	if err := r.v.Turn(now); errors.Is(err, host.ErrRemoved) {
+		r.left()
+		return
+	} else if err != nil {
 		w.violated("%v", err)
 		return
 	}
@@ -127,6 +153,7 @@ func (r *replica) turn() {
 		r.serveLinks(now)
 	}
 	r.check()
+	w.roster.follow(r)
 }
 
 func (r *replica) serveLinks(now int64) {
@@ -149,7 +176,7 @@ func (r *replica) serveLinks(now int64) {
 // applied is told of each command that the state machine has applied.
 func (r *replica) applied(c *book.Command, events []book.Event) {
 	m := r.v.Market()
-	if r.commands = m.Index(); r.votes {
+	if r.commands = m.Index(); r.votes || r.v.Node().Seats().Has(r.id) {
 		r.w.votersApplied = max(r.w.votersApplied, r.commands)
 	}
 	if c.Kind == book.Recall && r.leads {

@@ -20,6 +20,7 @@ type Options struct {
 	plain      bool    // clients have no habits
 	leaderOnly bool    // only the leader takes clients
 	gateways   bool    // every replica takes clients
+	members    bool    // the members change
 	fixOnly    bool    // the run has one day, and no OUCH client
 }
 

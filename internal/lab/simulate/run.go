@@ -22,6 +22,7 @@ type world struct {
 	days     days
 	changes  *changes  // of reference data; nil: there are none
 	auctions *auctions // nil: no instrument has phases
+	roster   *roster   // nil: the members never change
 	// began is the time of day at the start, skipped how much of it the nights have left out.
 	began, skipped int64
 
@@ -92,6 +93,7 @@ func Run(seed uint64, o Options) Result {
 	w.plan.drawChanges(seed, &w.o)
 	w.plan.drawAuctions(seed, &w.o)
 	w.plan.drawGateways(seed, &w.o)
+	w.plan.drawMembers(seed, &w.o)
 	w.habits = drawHabits(seed, &w.o)
 	if w.plan.days != nil {
 		// A second program that begins at 1 would be right after a reset.
@@ -108,6 +110,10 @@ func Run(seed uint64, o Options) Result {
 		w.replicas = append(w.replicas, r)
 		r.start()
 	}
+	for range w.plan.spares {
+		w.replicas = append(w.replicas, &replica{w: w, id: len(w.replicas) + 1, outside: true, restartAt: never})
+	}
+	w.roster = w.newRoster(seed)
 	for k := range w.plan.clients {
 		w.clients = append(w.clients, w.newClient(k))
 	}
@@ -115,6 +121,7 @@ func Run(seed uint64, o Options) Result {
 	w.auctions = w.newAuctions(seed)
 	w.suffer()
 	w.mend()
+	w.roster.finish()
 	w.settle("all was mended")
 	w.endure()
 	w.mend()
@@ -263,6 +270,7 @@ func (w *world) run(until int64) {
 			who.step()
 			w.changes.step()
 			w.auctions.step()
+			w.roster.step()
 		case first != nil && first.v == nil:
 			w.say(first.id, "starts again, without its memory")
 			first.start()
