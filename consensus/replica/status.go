@@ -62,6 +62,9 @@ func (r *Replica) publish() {
 	if r.applied.Index > 0 {
 		r.firstEntryAt.CompareAndSwap(0, r.now)
 	}
+	if err := r.unlisted(r.Members()); err != nil {
+		n.Reason = err.Error() // it waits to be added
+	}
 	var inStep consensus.Seats
 	for _, p := range n.Peers {
 		if p.Alive && p.Version == r.members.voting.Version {

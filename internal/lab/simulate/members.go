@@ -71,7 +71,7 @@ func (o *roster) member(id int, place string, votes bool) host.Member {
 		panic(err) // the plan makes no configuration that cannot be opened
 	}
 	m := on.Members[min(id, len(on.Members))-1]
-	m.NonVoter, m.Details = !votes, place
+	m.NonVoter = !votes
 	return m
 }
 
@@ -200,6 +200,10 @@ func (o *roster) follow(r *replica) {
 		w.violated("replica %d has the members %+v, which were not decided", r.id, known)
 	}
 	o.checkVoters(r)
+	if _, listed := known.Member(r.id); !listed && r.stored == nil && r.v.Node().Role() == consensus.Learner {
+		r.left() // it has never joined, and would wait to be added: the operator stops it
+		return
+	}
 	if s := w.replicas[o.rng.IntN(len(w.replicas))]; r.reaches(s) && o.rng.IntN(4) == 0 {
 		_, asks := known.Member(s.id)
 		if _, isAsked := s.v.Members().Member(r.id); asks || isAsked {
@@ -218,7 +222,7 @@ func (o *roster) decided(list host.Membership) {
 		m, listed := list.Member(r.id)
 		r.votes, r.outside = listed && !m.NonVoter, !listed
 		if m.Since == list.Version {
-			r.nextPlace, r.joins, r.restarted = m.Details, true, false
+			r.nextPlace, r.joins, r.restarted = m.State, true, false
 			if r.v == nil {
 				r.restartAt = w.net.Now() + o.rng.Int64N(20*w.pace)
 			}
@@ -241,8 +245,8 @@ func (o *roster) checkVoters(r *replica) {
 	switch want := o.lists[at].Seats(); {
 	case n.Seats() != want && (at > 0 || r.id <= o.w.plan.members()):
 		o.w.violated("replica %d counts the voters %v at entry %d, where they are %v", r.id, n.Seats(), n.Decided().Index, want)
-	case n.Votes() && m.Since > 0 && m.Details != r.place:
-		o.w.violated("replica %d votes at the address %q, and was moved to %q", r.id, r.place, m.Details)
+	case n.Votes() && m.Since > 0 && m.State != r.place:
+		o.w.violated("replica %d votes at the address %q, and was moved to %q", r.id, r.place, m.State)
 	}
 }
 
