@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -82,15 +83,16 @@ func TestOperators(t *testing.T) {
 	admin(1, "did you mean XYZ1", "cancel-orders", "--symbol", "XYZI")
 	admin(1, "did you mean CLIENT1", "disconnect", "CLIENTI")
 	_, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 })
-	var actions struct {
-		Actions []struct {
-			Operator string
-			Orders   int
-			Refused  bool
-		}
+	type action struct {
+		Operator string
+		Orders   int
+		Refused  bool
 	}
+	var actions struct{ Actions []action }
 	_, body := request(t, "GET", "http://"+f.Replicas[0].HTTP+"/v1/actions", nil)
 	err := json.Unmarshal([]byte(body), &actions)
+	// The demo adds its keys and funds as an operator.
+	actions.Actions = slices.DeleteFunc(actions.Actions, func(a action) bool { return a.Operator == "demo" })
 	if err != nil || len(actions.Actions) < 3 || actions.Actions[1].Operator != "ann" || actions.Actions[0].Orders != 2 ||
 		actions.Actions[1].Refused || !actions.Actions[2].Refused {
 		t.Errorf("replica 1 knows %+v, %v", actions, err)

@@ -82,6 +82,7 @@ var noPreemption = func() (set unix.Sigset_t) {
 func ringsAlone(t *testing.T, cfg Config, id int) *Streams {
 	cfg.ID = id
 	r := newReplica(cfg, new(relay))
+	r.members.connected = &Membership{Members: cfg.Members}
 	var err error
 	if r.provider, err = OpenProvider(&cfg, 1, nil); err != nil {
 		t.Fatal(err)

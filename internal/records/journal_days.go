@@ -8,7 +8,7 @@ import (
 	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	"exchange/consensus/replica"
+	host "exchange/consensus/replica"
 )
 
 // Journal is an open journal, or a view of one.
@@ -128,7 +128,7 @@ func sessionOf(id *book.ClientID) string {
 // AppendCommands decodes an entry of the journal, whose first byte is the host's. After an error it
 // returns the commands before the damage.
 func AppendCommands(dst []book.Command, entry []byte) ([]book.Command, error) {
-	entry, _ = replica.ApplicationPayload(entry) // a change of members has no command
+	entry, _ = host.ApplicationPayload(entry) // a change of members has no command
 	for at := 0; at < len(entry); {
 		dst = append(dst, book.Command{})
 		n, err := book.DecodeCommand(entry[at:], &dst[len(dst)-1])

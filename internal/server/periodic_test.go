@@ -209,7 +209,7 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 		if e := d.report(2); e.OutSeq != 2 || e.ClientID != clientID("0") {
 			t.Errorf("the first order's report: %+v", e)
 		}
-		if gaps, state := d.gaps(); len(gaps) > 0 || len(state.Archived()) != 2 || len(state.IDFiles()) != 1 {
+		if gaps, state := d.gaps(); len(gaps) > 0 || len(state.Archived()) != 3 || len(state.IDFiles()) != 1 { // with the log of trades
 			t.Errorf("a snapshot needs %d streams and %d files of ids; gaps: %+v", len(state.Archived()), len(state.IDFiles()), gaps)
 		}
 		if d.pass(11 * time.Minute); len(oldids.Marks(ids)) != 1 || d.log.String() != "" {
