@@ -22,7 +22,7 @@ const module = "exchange"
 // their own) may import these of our packages (and what lies below them). A package without a row
 // fails the test.
 var mayImport = map[string][]string{
-	"book":                       {"book/internal", "internal/fixedpoint"},
+	"book":                       {"book/internal", "internal/fixedpoint", "internal/localtime"},
 	"book/internal/state":        {},
 	"book/internal/table":        {},
 	"book/internal/clientid":     {"book/internal/state", "book/internal/table"},

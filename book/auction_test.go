@@ -105,6 +105,27 @@ func TestCalendarFollowsTheClocksOfItsZone(t *testing.T) {
 	}
 }
 
+// Where summer time skips or repeats a time, a calendar agrees with the schedule of days.
+func TestCalendarAtAChangeOfSummerTime(t *testing.T) {
+	night := Calendar{OpeningCall: 22 * 3600, Continuous: 22 * 3600, ClosingCall: 25*3600 + 55*60, Close: 26 * 3600}
+	for _, c := range []struct{ zone, closes string }{ // in UTC
+		{"America/New_York", "2027-03-14 07:00:00"},
+		{"America/New_York", "2027-11-07 07:00:00"},
+		{"Europe/Berlin", "2027-03-28 01:00:00"},
+		{"Europe/Berlin", "2027-10-31 00:00:00"},
+	} {
+		zone, err := time.LoadLocation(c.zone)
+		if err != nil {
+			t.Fatal(err)
+		}
+		closes, _ := time.Parse(time.DateTime, c.closes)
+		before, _ := night.PhaseAt(closes.UnixNano()-1, zone)
+		if after, since := night.PhaseAt(closes.UnixNano(), zone); before != PhaseClosingCall || after != PhaseClosed || since != closes.UnixNano() {
+			t.Errorf("%s at %s: %v, then %v", c.zone, c.closes, before, after)
+		}
+	}
+}
+
 // A day has more trades than the market keeps. With all limits set, an order allocates nothing.
 func TestATradeThatIsNoLongerKept(t *testing.T) {
 	s := venueStory(t, 64)

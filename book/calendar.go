@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/book/internal/state"
+	"exchange/internal/localtime"
 )
 
 // Calendar has the times of a trading day. The market only keeps it: a leader turns it into
@@ -72,7 +73,7 @@ func (k *Calendar) PhaseAt(now int64, zone *time.Location) (phase TradingPhase, 
 			if k.Every != 0 {
 				since = ((now/second/k.Every-int64(back))*k.Every + at) * second
 			} else {
-				since = time.Date(year, month, day-back, 0, 0, int(at), 0, zone).UnixNano()
+				since = localtime.In(time.Date(year, month, day-back, 0, 0, int(at), 0, time.UTC), zone).UnixNano()
 			}
 			if since <= now {
 				return phases[i], since
