@@ -190,6 +190,10 @@ const (
 	IntradayCross byte = 'H'
 )
 
+func isCross(code byte) bool {
+	return code == OpeningCross || code == ClosingCross || code == IntradayCross
+}
+
 func (v *tradingDay) cross() byte {
 	switch v.phase {
 	case PhaseOpeningCall:

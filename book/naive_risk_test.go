@@ -32,6 +32,7 @@ type naiveTrade struct {
 	ids          [2]ClientID
 	reports      [2]uint64
 	cancelled    bool
+	inAuction    bool
 }
 
 func (n *naive) firmOf(o *naiveOrder) *naiveFirm { return &n.accounts[n.firm[o.Session]] }
@@ -314,9 +315,15 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	t.cancelled = true
 	n.settle(t, -t.qty, -t.qty*t.price)
 	n.last[i], n.lastQty[i] = n.closes[i].price, n.closes[i].qty
+	if t.inAuction {
+		n.listings[i].static = n.closes[i].price
+	}
 	for _, other := range n.day[i] {
 		if !other.cancelled {
 			n.last[i], n.lastQty[i] = other.price, other.qty
+		}
+		if !other.cancelled && other.inAuction && t.inAuction {
+			n.listings[i].static = other.price
 		}
 	}
 	if n.amend(TradeCancelled, code, t, t, -t.qty); code == Correction {

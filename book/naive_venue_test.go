@@ -410,7 +410,7 @@ func (n *naive) fillPair(i uint16) {
 	}
 	price, qty := l.result.Price, min(pair[Buy].open(), pair[Sell].open(), l.left)
 	l.left -= qty
-	n.count(pair[Buy], pair[Sell], price, qty)
+	n.count(pair[Buy], pair[Sell], price, qty).inAuction = true
 	for _, o := range pair {
 		n.flow.saw(fmt.Sprintf("auction fill: %s, %s", o.name(), o.where()))
 		shown := int64(0)

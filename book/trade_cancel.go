@@ -177,7 +177,7 @@ func (r TradeCancel) check(m *Market) Preview {
 		why = MarketClosed // the feed has ended
 	case m.venue.of[t.Instrument].step == filling:
 		why = AuctionUnderWay // the feed has not had the auction's volume yet
-	case m.ref.Current(t.Instrument) != t.Instrument:
+	case m.ref.Current(t.Instrument) != t.Instrument && r.Price|r.Qty != 0:
 		why = TradeOfOldRevision
 	case len(m.venue.trades.Cancels) >= trades.MaxCancels:
 		why = TradeCancelsFull
@@ -231,6 +231,34 @@ func (m *Market) uncount(t *trades.Trade) {
 	var borrow uint64
 	d.NotionalLo, borrow = bits.Sub64(d.NotionalLo, uint64(t.Price)*uint64(t.Qty), 0)
 	d.NotionalHi -= borrow
+	m.recountRevisions(t.Instrument)
+	if isCross(t.Code) {
+		m.venue.of[t.Instrument].static = m.staticPrice(t.Instrument)
+	}
+}
+
+// recountRevisions passes an instrument's changed statistics on to its later revisions.
+func (m *Market) recountRevisions(old uint16) {
+	for next := m.ref.Entries[old].Next; next != 0; old, next = next, m.ref.Entries[next].Next {
+		last := m.ref.Inherit(old, next)
+		if older := &m.venue.trades.Older[next]; older.LastQty == 0 {
+			older.Last = last
+		}
+	}
+}
+
+// staticPrice is the price of the newest auction that has a trade left, in units. If no kept trade
+// is of such an auction, it is the last price before the kept trades: usually the previous close.
+func (m *Market) staticPrice(number uint16) int64 {
+	s := &m.venue.trades
+	for i := s.Len() - 1; i >= 0; i-- {
+		if t := s.At(i); m.venue.of[t.Instrument] == m.venue.of[number] {
+			if number = t.Instrument; t.Cancelled == 0 && isCross(t.Code) {
+				return t.Price * m.ref.Instruments[number].Tick
+			}
+		}
+	}
+	return cmp.Or(s.Older[number].Last*m.ref.Instruments[number].Tick, m.ref.Entries[number].Before.Last)
 }
 
 // retrade makes the new trade of a correction. It triggers no stop.

@@ -64,7 +64,7 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 		b = shares(append(d.before(b, tagLastQty), "\x0132="...), ev.LastQty)
 	}
 	b = appendOrderID(append(d.before(b, tagOrderID), "\x0137="...), ev)
-	if ev.Qty != 0 {
+	if ev.Qty != 0 || ev.Kind == book.TradeCancelled && isOrder { // nothing may be left of it
 		b = shares(append(d.before(b, tagOrderQty), "\x0138="...), ev.Qty)
 	}
 	b = append(append(d.before(b, tagOrdStatus), "\x0139="...), status)

@@ -47,6 +47,9 @@ type MarketTrade struct {
 	Code byte
 	// Cancelled: this is the cancel of the trade Match, at Time.
 	Cancelled bool
+	// InUnits: the trade is from before a new tick or lot, so Price and Qty are in the units of the
+	// instrument's Decimals.
+	InUnits bool
 }
 
 // IsMarketTrade tells whether an event is the one that stands for a trade, or for its cancel. Each

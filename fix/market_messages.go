@@ -66,8 +66,7 @@ func (w *entryWriter) full(s *subscription, state *marketState) {
 		w.priceAndSize(state.price, state.qty, 0)
 	} else if t := state.earlier; t.qty != 0 {
 		w.e.char(tagMDEntryType, entryTrade)
-		w.e.end(w.instrument.appendPriceUnits(w.e.tag(tagMDEntryPx), t.price))
-		w.e.quantity(tagMDEntrySize, &Instrument{Lot: 1, Decimals: w.instrument.Decimals}, t.qty)
+		w.priceAndSizeInUnits(t.price, t.qty)
 	}
 	for _, t := range trades {
 		w.e.char(tagMDEntryType, entryTrade)
@@ -81,7 +80,11 @@ func (w *entryWriter) full(s *subscription, state *marketState) {
 
 // newTrade writes a trade with its time, which tells it from a last trade that a snapshot repeats.
 func (w *entryWriter) newTrade(t MarketTrade) {
-	w.priceAndSize(t.Price, t.Qty, 0)
+	if t.InUnits {
+		w.priceAndSizeInUnits(t.Price, t.Qty)
+	} else {
+		w.priceAndSize(t.Price, t.Qty, 0)
+	}
 	var room [32]byte
 	date, time, _ := bytes.Cut(w.ctx.second.append(room[:0], t.Time, w.ctx.Precision), []byte("-"))
 	w.e.bytes(tagMDEntryDate, date)
@@ -177,6 +180,12 @@ func levelAt(levels []book.PriceLevel, price int64) (book.PriceLevel, bool) {
 		}
 	}
 	return book.PriceLevel{}, false
+}
+
+// priceAndSizeInUnits writes a trade that may be off the present tick and lot.
+func (w *entryWriter) priceAndSizeInUnits(price, qty int64) {
+	w.e.end(w.instrument.appendPriceUnits(w.e.tag(tagMDEntryPx), price))
+	w.e.quantity(tagMDEntrySize, &Instrument{Lot: 1, Decimals: w.instrument.Decimals}, qty)
 }
 
 func (w *entryWriter) priceAndSize(ticks, lots int64, orders int) {

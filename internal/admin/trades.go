@@ -235,6 +235,7 @@ func (r refusal) Error() string {
 	return book.Reason(r).String() + map[book.Reason]string{
 		book.UnknownTrade:       "; exchange admin trade list shows the newest ones",
 		book.QuantityOutOfRange: "; a correction cannot raise the quantity",
+		book.TradeOfOldRevision: "; it can be cancelled, but not corrected",
 		book.MarketClosed:       "; the day has ended, and its trades are final",
 		book.TradeNotKept:       "; the instrument trades faster than its records are read: halt it, and try again",
 	}[book.Reason(r)]

@@ -38,16 +38,16 @@ func (t *tradeTape) of(instrument uint16) *instrumentTape {
 	return &t.instruments[instrument]
 }
 
-// add takes the event of a trade, or of its cancel.
-func (t *tradeTape) add(e *book.Event) {
+// add takes a trade, or its cancel.
+func (t *tradeTape) add(instrument uint16, trade fix.MarketTrade) {
 	t.count++
 	entry := t.at(t.count)
 	if t.count > uint64(len(t.ring)) {
 		other := t.of(entry.instrument)
 		other.dropped, other.oldest = t.count-uint64(len(t.ring)), entry.next
 	}
-	*entry = tapeEntry{instrument: e.Instrument, trade: fix.MarketTradeOf(e)}
-	own := t.of(e.Instrument)
+	*entry = tapeEntry{instrument: instrument, trade: trade}
+	own := t.of(instrument)
 	if own.oldest == 0 {
 		own.oldest = t.count
 	} else {
@@ -79,8 +79,15 @@ func (e *Entry) NoteTrades(events []book.Event) {
 		return
 	}
 	for i := range events {
-		if ev := &events[i]; fix.IsMarketTrade(ev) {
-			e.tape.add(ev)
+		ev := &events[i]
+		if !fix.IsMarketTrade(ev) {
+			continue
 		}
+		instrument, trade := ev.Instrument, fix.MarketTradeOf(ev)
+		if m := e.on.Market(); trade.Cancelled && m.Current(instrument) != instrument {
+			old := m.Instrument(instrument) // subscriptions have moved to the new tick and lot
+			instrument, trade.Price, trade.Qty, trade.InUnits = m.Current(instrument), trade.Price*old.Tick, trade.Qty*old.Lot, true
+		}
+		e.tape.add(instrument, trade)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/fix"
 )
 
 // Readers of three instruments, one of them quiet, read at any pace. Each gets the instrument's
@@ -19,7 +20,7 @@ func TestTheTapeGivesEveryTradeOrSaysSo(t *testing.T) {
 	losses := 0
 	for match := uint64(1); match < 20_000; match++ {
 		instrument := uint16(min(random.IntN(30), 1+random.IntN(2)))
-		tape.add(&book.Event{Instrument: instrument, Match: match})
+		tape.add(instrument, fix.MarketTrade{Match: match})
 		unread[instrument] = append(unread[instrument], match)
 		if random.IntN(3) == 0 {
 			continue
@@ -82,4 +83,30 @@ func TestFIXSubscribersGetEveryTradeOrAReject(t *testing.T) {
 		"58=the subscription has ended: trades were lost because it was read too slowly; subscribe again")
 	watcher.send("V", "262=tape|263=1|264=1|265=1|267=1|269=2|146=1|55=ABC|")
 	watcher.expect("35=W", "268=1", "271=7")
+}
+
+// The trade's price and quantity are off the new tick and lot, and all messages have the true ones.
+func TestATradeIsCancelledAfterANewTick(t *testing.T) {
+	v := openVenue(t, nil, func(*Config) {})
+	change := book.InstrumentChange{Op: book.OpChange, InstrumentSpec: book.InstrumentSpec{Name: "ABC", Tick: 100, Lot: 1}}
+	v.record(change)
+	watcher, trader := v.call("CLIENT1", nil), v.call("CLIENT2", nil)
+	for _, c := range []*fixCaller{watcher, trader} {
+		c.send("A", fixLogon)
+		c.expect("35=A")
+	}
+	trader.send("D", "11=s|55=ABC|54=2|40=2|44=10.01|38=7|60=<now>|")
+	trader.send("D", "11=b|55=ABC|54=1|40=2|44=10.01|38=7|60=<now>|")
+	for _, execType := range []string{"150=0", "150=0", "150=F", "150=F"} {
+		trader.expect(execType)
+	}
+	change.Tick, change.Lot = 500, 10
+	v.record(change)
+	watcher.send("V", "262=tape|263=1|264=1|265=1|267=1|269=2|146=1|55=ABC|")
+	watcher.expect("35=W", "268=1", "270=10.01|271=7")
+	v.record(book.TradeCancel{Match: 1})
+	for _, id := range []string{"11=s", "11=b"} {
+		trader.expect(id, "150=H", "31=10.01", "32=7", "14=0", "38=0", "151=0")
+	}
+	watcher.expect("35=X", "279=2|285=0|269=2|278=1|55=ABC|270=10.01|271=7")
 }

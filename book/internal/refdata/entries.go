@@ -119,14 +119,25 @@ func (d *Data) Relist(number uint16) {
 func (d *Data) Revise(old uint16, tick, lot int64) uint16 {
 	in, e := d.Instruments[old].Instrument, d.Entries[old]
 	in.Tick, in.Lot = tick, lot
-	e.Revision, e.PendingTick, e.PendingLot, e.Before = e.Revision+1, 0, 0, d.InUnits(old)
+	e.Revision, e.PendingTick, e.PendingLot = e.Revision+1, 0, 0
 	d.Retire(old)
 	number := d.List(in, e)
-	if e.Before.Last%tick == 0 {
-		d.Instruments[number].Day.Last = e.Before.Last / tick
-	}
+	d.Inherit(old, number)
 	d.Entries[old].Next, d.Revised = number, true
 	return number
+}
+
+// Inherit gives a revision the trades of the revision before it. It returns their last price in the
+// new ticks; 0: there is none, or it is off the new tick.
+func (d *Data) Inherit(old, number uint16) (last int64) {
+	l, before := &d.Instruments[number], d.InUnits(old)
+	if d.Entries[number].Before = before; before.Last%l.Tick == 0 {
+		last = before.Last / l.Tick
+	}
+	if l.Day.LastQty == 0 {
+		l.Day.Last = last
+	}
+	return last
 }
 
 // LastParticipant is the number of a participant, which may be retired; 0: there is none.
