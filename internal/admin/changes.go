@@ -273,7 +273,7 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 	}
 	if err == nil {
 		e.answer.Warnings = append(e.answer.Warnings, e.Config().LogonWarnings(reference.Logons(planned))...)
-		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)))
+		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)), e.warnOfLeftPhases(planned))
 	}
 	if n := int64(e.answer.Orders); n > 0 {
 		e.answer.NeedsYes = strings.TrimSuffix(orders(n)+" would end, and "+e.answer.NeedsYes, ", and ")

@@ -140,6 +140,26 @@ func (e *edit) previewCloses(all []reference.Timetable) error {
 	return err
 }
 
+// warnOfLeftPhases names the instruments that lose their calendar while they are closed, or in a
+// call that only the calendar would end.
+func (e *edit) warnOfLeftPhases(planned []reference.Change) error {
+	var left []string
+	planned = slices.DeleteFunc(slices.Clone(planned), func(c reference.Change) bool {
+		return c.Kind != reference.Instrument || c.Action() != "change" || c.From.Settings["calendar"] == "" || c.To.Settings["calendar"] != ""
+	})
+	err := reference.Look(e.editor.Look).Pieces(func(*book.Market) int { return len(planned) }, func(m *book.Market, i int) {
+		number, _ := m.InstrumentBySymbol(planned[i].Name)
+		if s := m.PhaseStatus(number); s.Phase != book.PhaseContinuous && s.EndsAt == 0 {
+			left = append(left, planned[i].Name)
+		}
+	})
+	if len(left) > 0 {
+		e.answer.Warnings = append(e.answer.Warnings, "without a calendar, "+inOneLine(left)+
+			" will not begin to trade; use exchange admin phase SYMBOL continuous")
+	}
+	return err
+}
+
 // readVenue is Replica.Read for what needs book.VenueBehaviour.
 func readVenue(r Replica, f func(*book.Market) error) (err error) {
 	stopped := r.Read(func(m *book.Market, _ bool) {
