@@ -56,6 +56,14 @@ func (c *Cluster) findMarket() error {
 func (c *Cluster) takeMarket() error {
 	if !c.options.Fresh {
 		c.options.Notice("the market in " + c.dir + " continues")
+		// An older program has claimed fewer kinds. findMarket has seen that their names are free.
+		for id := 1; id <= c.options.members(); id++ {
+			for _, kind := range kinds {
+				if _, claimed := c.claim.Files[fileName(id, kind)]; !claimed {
+					c.claim.Files[fileName(id, kind)] = ""
+				}
+			}
+		}
 		return nil
 	}
 	c.claim.remove(c.dir, false)
