@@ -12,9 +12,10 @@ import (
 
 // The words for the book's values, by value.
 var (
-	sides        = []string{book.Buy: "buy", book.Sell: "sell"}
-	stops        = []string{book.Buy: "entry", book.Sell: "loss"}
-	selfTrades   = []string{book.CancelNewest: "cn", book.CancelOldest: "co", book.CancelBoth: "cb", book.DecrementAndCancel: "dc"}
+	sides      = []string{book.Buy: "buy", book.Sell: "sell"}
+	stops      = []string{book.Buy: "entry", book.Sell: "loss"}
+	selfTrades = []string{book.SelfTradeAllowed: "none", book.CancelNewest: "cn", book.CancelOldest: "co",
+		book.CancelBoth: "cb", book.DecrementAndCancel: "dc"}
 	timesInForce = []string{book.Day: "DAY", book.ImmediateOrCancel: "IOC", book.FillOrKill: "FOK", book.GoodTillCancel: "GTC",
 		book.GoodTillDate: "GTT"}
 )
@@ -48,7 +49,7 @@ func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 	c.Qty, c.Display, c.NextIn = f.lots("size"), f.lots("max_floor"), f.funds()
 	f.orderType(&c, market)
 	f.timeInForce(&c, g.on.Wall())
-	if oid := p.take("client_oid"); oid != "" {
+	if oid := p.take("client_oid"); oid != "" && !planted("a client_oid is ignored") {
 		var valid bool
 		c.ClientID, valid = clientID(oid)
 		c.Flags = book.PossResend

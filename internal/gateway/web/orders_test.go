@@ -91,7 +91,7 @@ func TestRefusedOrders(t *testing.T) {
 		`"price":"9","size":"1","colour":"red"`:                         "unknown or repeated parameter",
 		`"price":["9"]`:                                                 "must be a string, a number or a boolean",
 		`"price":"9",`:                                                  "malformed JSON",
-		`"price":"9","size":"1","stp":"no"`:                             "stp must be one of cn, co, cb, dc",
+		`"price":"9","size":"1","stp":"no"`:                             "stp must be one of none, cn, co, cb, dc",
 		`"price":"9","size":"1","time_in_force":"GTT"`:                  "GTT needs",
 		`"price":"9","size":"1","cancel_after":"min"`:                   "need the time_in_force GTT",
 		`"price":"9","size":"1","stop":"loss","stop_price":"9"`:         "stop must be entry for a buy",
