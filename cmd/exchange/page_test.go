@@ -50,7 +50,7 @@ func TestPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	replica := "http://" + f.Replicas[0].HTTP
-	t.Run("requests", func(t *testing.T) { requests(t, url, replica) })
+	t.Run("requests", func(t *testing.T) { orderRoutes(t, url, requests(t, url, replica)) })
 	if answer, body := request(t, "GET", regexp.MustCompile(`http://\S+`).FindString(second), nil); !strings.Contains(body, "<title>Operator") {
 		t.Errorf("the demo's second line %q leads to %s %.200s", second, answer.Status, body)
 	}
@@ -58,6 +58,7 @@ func TestPage(t *testing.T) {
 		b := openPage(t, needChromium(t), url)
 		auctionInBrowser(t, b, dir)
 		inBrowser(t, b, func(id string) { killWhenWhole(t, dir, id) })
+		keyInBrowser(t, b, dir, f)
 	})
 }
 
@@ -82,8 +83,9 @@ func killWhenWhole(t *testing.T, dir, id string) {
 	}
 }
 
-// requests checks who may ask what, at the demo's page and at a replica's.
-func requests(t *testing.T, url, replica string) {
+// requests checks who may ask what, at the demo's page and at a replica's. It returns the headers
+// of the demo's page.
+func requests(t *testing.T, url, replica string) map[string]string {
 	secret := regexp.MustCompile(`"token":"(\w+)"`)
 	_, text := request(t, "GET", url+"page/cluster", nil)
 	token := secret.FindStringSubmatch(text)
@@ -122,6 +124,11 @@ func requests(t *testing.T, url, replica string) {
 		{"POST", url + "demo/kill", with("Demo-Token", "guess"), 403, "page"},
 		{"POST", url + "demo/kill", with("X-Forwarded-For", "203.0.113.7"), 403, "proxy"},
 		{"GET", url + "page/cluster", with("Via", "1.1 proxy"), 403, "proxy"},
+		{"POST", url + "demo/key", own, 200, `"participant":"PAGE"`},
+		{"GET", url + "demo/key", own, 403, "POST"},
+		{"POST", url + "demo/key", with("Origin", "http://elsewhere.example"), 403, "page"},
+		{"POST", url + "demo/key", with("Demo-Token", "guess"), 403, "page"},
+		{"POST", url + "demo/key", with("X-Forwarded-For", "203.0.113.7"), 403, "proxy"},
 		{"GET", url + "demo/kill", own, 403, "POST"},
 		{"POST", url + "demo/order", own, 400, "not understood"},
 	} {
@@ -131,17 +138,18 @@ func requests(t *testing.T, url, replica string) {
 		}
 	}
 	if _, text := request(t, "GET", replica+"/page/cluster", nil); secret.MatchString(text) {
-		t.Errorf("a replica's own page may enter orders: %s", text)
+		t.Errorf("a replica's own page has a demo's token: %s", text)
 	}
 	answer, _ := request(t, "GET", replica+"/", nil)
 	if policy := answer.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'; script-src 'self'; style-src 'self'") {
 		t.Errorf("Content-Security-Policy: %q", policy)
 	}
+	return own
 }
 
-func request(t *testing.T, method, url string, header map[string]string) (*http.Response, string) {
+func request(t *testing.T, method, url string, header map[string]string, content ...string) (*http.Response, string) {
 	t.Helper()
-	q, err := http.NewRequest(method, url, nil)
+	q, err := http.NewRequest(method, url, strings.NewReader(strings.Join(content, "")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -264,9 +272,9 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 		}
 	}
 	// Only a busy host makes the page's replica the leader. Then the page has to say so.
-	own := "FIX connection to replica 3 stayed open"
+	own := "connection to replica 3 stayed open"
 	if killed[1] == "3" {
-		own = "FIX connection was closed"
+		own = "connection was closed"
 	}
 	if said := b.eval(result); !strings.Contains(said, own) || !regexp.MustCompile(`after \d+ ms.*closed: [0-2] of 4`).MatchString(said) {
 		t.Errorf("the page says %q; want %q, the outage, and only the killed replica's traders", said, own)

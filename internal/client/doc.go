@@ -14,6 +14,6 @@
 //	blotter.go    a FIX client's own list of its orders, from reports alone
 //	sample.go     the demo's traders
 //	desk/         the commands of `exchange client`
-//	pagedesk/     the orders of the demo's web page
+//	rest/         the client of the REST routes for orders
 //	watch/        the feed for `exchange watch`, `exchange top` and the demo's tape
 package client

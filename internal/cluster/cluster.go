@@ -84,6 +84,7 @@ type Cluster struct {
 	nats     atomic.Value // string
 
 	keys        []apikey.Credentials
+	keySeed     string
 	keysPending atomic.Bool
 }
 

@@ -15,13 +15,18 @@ const keySeed = "api keys"
 
 // makeKeys makes the keys of Options.APIKeys. A demo that continues gets those that it had.
 func (c *Cluster) makeKeys(had string) {
-	seed := cmp.Or(had, rand.Text()+rand.Text())
+	c.keySeed = cmp.Or(had, rand.Text()+rand.Text())
 	for _, participant := range c.options.APIKeys {
-		c.keys = append(c.keys, apikey.FromSeed(participant, seed))
+		c.keys = append(c.keys, c.KeyOf(participant))
 	}
 	if c.keysPending.Store(len(c.keys) > 0); c.options.lasts() {
-		c.claim.Passwords[keySeed] = seed
+		c.claim.Passwords[keySeed] = c.keySeed
 	}
+}
+
+// KeyOf returns a participant's key, which is the same in a demo that continues. AddKey adds it.
+func (c *Cluster) KeyOf(participant string) apikey.Credentials {
+	return apikey.FromSeed(participant, c.keySeed)
 }
 
 // KeysAdded lets cluster.json name the leader. Programs wait for that, and then use the keys.

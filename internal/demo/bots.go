@@ -23,7 +23,8 @@ const (
 )
 
 // equipBots gives the bots their funds and then their keys, so that no order comes before a
-// deposit. A demo that continues books nothing again. It returns the first error that stays.
+// deposit. It also adds the page's key. A demo that continues books nothing again. It returns the
+// first error that stays.
 func equipBots(ctx context.Context, c *cluster.Cluster, currency string) (first error) {
 	file, until := c.Describe(), time.Now().Add(botPatience)
 	try := func(step func() error) {
@@ -49,6 +50,7 @@ func equipBots(ctx context.Context, c *cluster.Cluster, currency string) (first 
 		}
 		try(func() error { return c.AddKey(key) })
 	}
+	try(func() error { return c.AddKey(c.KeyOf(pageFirm)) })
 	added := c.KeysAdded()
 	return cmp.Or(first, added)
 }

@@ -10,7 +10,6 @@ import (
 
 	"exchange/book"
 	"exchange/internal/client"
-	"exchange/internal/client/pagedesk"
 	"exchange/internal/client/watch"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
@@ -42,7 +41,7 @@ func Start(ctx context.Context, o cluster.Options) (*Demo, error) {
 		cfg.Participants, currency = append(cfg.Participants, bots...), cfg.Web.Quote
 		cfg.Instruments = append(cfg.Instruments, config.Instrument{Symbol: bitcoin.Symbol, Tick: "0.01", Lot: "0.00001"})
 		addShortDay(cfg)
-		pagedesk.AddSession(cfg)
+		cfg.Participants = append(cfg.Participants, pageFirm)
 	}
 	c, err := cluster.Start(o)
 	if err != nil {

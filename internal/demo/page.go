@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"exchange/internal/client/pagedesk"
+	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
 	"exchange/internal/server"
 	"exchange/internal/server/page"
@@ -25,18 +25,19 @@ import (
 )
 
 // demoPage serves the cluster's page from the demo's own process, which outlives the replicas. This
-// page can also enter orders, and end the leader:
+// page gets an API key by itself, and can end the leader:
 //
+//	POST /demo/key                    the key of the page's firm
 //	GET  /demo/orders?after=VERSION   the page's orders, when they are of another version
 //	POST /demo/order                  enters one
 //	POST /demo/cancel                 cancels one
-//	POST /demo/kill, /demo/handover   the leader dies, or hands over: how long until orders are answered
+//	POST /demo/kill, /demo/handover   the leader dies, or hands over: how long until the next answer
 //
 // Only the page itself may ask: not through a proxy, by the address in Host and Origin, and with
 // the token that it gets from here, which pages of other origins cannot read.
 type demoPage struct {
 	cluster *cluster.Cluster
-	desk    *pagedesk.Desk
+	orders  *orderRoutes
 	address string
 	token   string
 	// one change of leader at a time
@@ -57,9 +58,12 @@ const (
 
 func newDemoPage(c *cluster.Cluster, f cluster.File) *demoPage {
 	// The voter with the lowest id leads next, so the last member is least likely to be killed.
-	ports := f.Addresses(cluster.Replica.FIXAddress)
-	slices.Reverse(ports)
-	return &demoPage{cluster: c, desk: pagedesk.New(f, ports, c.Lasts()), address: c.Reserved().Addr().String(), token: rand.Text()}
+	var urls []string
+	for _, r := range slices.Backward(f.Replicas) {
+		urls = append(urls, "http://"+r.HTTP)
+	}
+	return &demoPage{cluster: c, orders: newOrderRoutes(rest.KeyOf(c.KeyOf(pageFirm)), urls, c.Lasts()),
+		address: c.Reserved().Addr().String(), token: rand.Text()}
 }
 
 func (p *demoPage) url() string { return "http://" + p.address + "/" }
@@ -72,7 +76,7 @@ func (p *demoPage) serve(ctx context.Context) {
 	}
 	// The cluster closes the listener.
 	go func() { _ = s.Serve(p.cluster.Reserved()) }()
-	p.desk.Run(ctx)
+	p.orders.run(ctx)
 }
 
 // noLog drops fasthttp's lines about broken connections.
@@ -103,11 +107,11 @@ func (p *demoPage) handle(c *fasthttp.RequestCtx) {
 		return
 	}
 	if subtle.ConstantTimeCompare(c.Request.Header.Peek("Demo-Token"), []byte(p.token)) != 1 {
-		fail(c, fasthttp.StatusForbidden, errors.New("this is for the demo's page alone; programs use FIX or OUCH, or the command exchange client"))
+		fail(c, fasthttp.StatusForbidden, errors.New("this is for the demo's page alone; programs use REST, FIX or OUCH, or the command exchange client"))
 		return
 	}
 	if request == "orders" {
-		p.orders(c)
+		p.listOrders(c)
 		return
 	}
 	if !c.IsPost() || string(c.Request.Header.Peek("Origin")) != "http://"+p.address {
@@ -115,25 +119,27 @@ func (p *demoPage) handle(c *fasthttp.RequestCtx) {
 		return
 	}
 	switch request {
+	case "key":
+		give(c, p.cluster.KeyOf(pageFirm), nil)
 	case "order":
-		var o pagedesk.Order
+		var o order
 		err := read(c, &o)
 		if err == nil {
-			err = p.desk.Enter(&o)
+			err = p.orders.enter(o)
 		}
 		give(c, "", err)
 	case "cancel":
 		var o struct{ ID string }
 		err := read(c, &o)
 		if err == nil {
-			err = p.desk.Cancel(o.ID)
+			err = p.orders.cancel(o.ID)
 		}
 		give(c, "", err)
 	case "kill", "handover":
 		changed, err := p.change(request)
 		give(c, changed, err)
 	default:
-		fail(c, fasthttp.StatusNotFound, errors.New("not found: there are orders, order, cancel, kill and handover"))
+		fail(c, fasthttp.StatusNotFound, errors.New("not found: there are key, orders, order, cancel, kill and handover"))
 	}
 }
 
@@ -143,26 +149,26 @@ func (p *demoPage) describe() page.Cluster {
 	for _, r := range f.Replicas {
 		d.Replicas = append(d.Replicas, page.Replica{ID: r.ID, URL: "http://" + r.HTTP})
 	}
-	slices.Reverse(d.Replicas) // the page begins with the first, like its FIX session
+	slices.Reverse(d.Replicas) // the page begins with the first, like the routes for orders
 	return d
 }
 
-// orders answers when there is something that the page does not know yet, or after a while.
-func (p *demoPage) orders(c *fasthttp.RequestCtx) {
+// listOrders answers when there is something that the page does not know yet, or after a while.
+func (p *demoPage) listOrders(c *fasthttp.RequestCtx) {
 	known, err := strconv.ParseUint(string(c.QueryArgs().Peek("after")), 10, 64)
 	if err != nil {
 		known = 0
 	}
-	give(c, p.desk.Changes(known, pageWait), nil)
+	give(c, p.orders.changes(known, pageWait), nil)
 }
 
 // leaderChange is how long a change of leader kept orders waiting.
 type leaderChange struct {
 	From int `json:"from"`
 	To   int `json:"to"`
-	// Milliseconds from the signal or the request until an order entered afterwards was answered.
+	// Milliseconds from the signal or the request until a request sent afterwards was answered.
 	Milliseconds float64 `json:"milliseconds"`
-	// Replica has the page's FIX connection afterwards. Reconnected: that is a new one.
+	// Replica gets the requests of /demo/order afterwards. Reconnected: they have left a replica.
 	Replica     int  `json:"replica"`
 	Reconnected bool `json:"reconnected"`
 	// TradersClosed of the sample Traders lost their connections.
@@ -183,6 +189,9 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 	if left, all := s.Voters()-1, len(p.cluster.HTTP())-len(p.cluster.Gateways()); left <= all/2 {
 		return nil, fmt.Errorf("only %d of %d replicas would be left, which is no majority; wait until all have a role again", max(left, 0), all)
 	}
+	if err := p.orders.probe(changePatience); err != nil { // it finds a replica that serves
+		return nil, err
+	}
 	own, closed := p.connection()
 	tradersClosed, began := p.tradersClosed.Load(), time.Now()
 	var err error
@@ -192,7 +201,7 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 		_, err = cluster.Switchover(p.cluster.HTTP()[s.Leader], successor(s, own))
 	}
 	if err == nil {
-		err = p.desk.Probe(changePatience)
+		err = p.orders.probe(changePatience)
 	}
 	took := time.Since(began)
 	if err == nil && how == "kill" {
@@ -212,12 +221,11 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 	}, err
 }
 
-// connection returns the replica of the page's FIX session, or 0, and how many connections of that
-// session have ended.
+// connection returns the replica that the routes for orders use, and how often they have left one.
 func (p *demoPage) connection() (replica, closed int) {
-	address, closed := p.desk.Connection()
+	url, closed := p.orders.client.At()
 	for _, r := range p.cluster.Describe().Replicas {
-		if r.FIX == address {
+		if "http://"+r.HTTP == url {
 			replica = r.ID
 		}
 	}

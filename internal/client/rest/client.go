@@ -25,6 +25,9 @@ import (
 // Key is an API key as `exchange admin key add` shows it. The Secret is in base64.
 type Key struct{ Key, Secret, Passphrase string }
 
+// KeyOf is the part of a new key that its holder needs.
+func KeyOf(c apikey.Credentials) Key { return Key{c.Key, c.Secret, c.Passphrase} }
+
 func (k Key) sign(timestamp, method, target, body string) string {
 	secret, _ := base64.StdEncoding.DecodeString(k.Secret) // the exchange refuses a wrong one
 	return apikey.Sign(secret, timestamp, method, target, []byte(body))
@@ -87,6 +90,15 @@ func New(key Key, replicas ...string) *Client {
 	return &Client{key: key, replicas: replicas,
 		HTTP: &http.Client{Timeout: answerTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: 256}}}
 }
+
+// At returns the replica that gets the next request, and how often the client has left a replica.
+func (c *Client) At() (replica string, moves int) {
+	moves = int(c.at.Load())
+	return c.replicas[moves%len(c.replicas)], moves
+}
+
+// Move sends the next requests to the next replica.
+func (c *Client) Move() { c.at.Add(1) }
 
 // Do sends a request with a body, if that is not nil, and reads the answer. After status 429 or 503
 // and after a lost connection it sends the request again, until the context ends.

@@ -32,6 +32,7 @@ type Order struct {
 	ExecutedValue string    `json:"executed_value"`
 	Status        string    `json:"status"`
 	DoneReason    string    `json:"done_reason"`
+	CancelReason  string    `json:"cancel_reason"`
 }
 
 // Fill is one side of a trade. Its TradeID is the feed's match number.

@@ -1,6 +1,6 @@
-// Package page serves the web page that shows the market and the replicas of a cluster. Its files
-// are in the program; the browser takes the market data itself, from the replicas' WebSocket and
-// REST (docs/ws.md), and goes on at another replica when one dies.
+// Package page serves the web page that shows the market and the replicas of a cluster, and trades
+// with an API key. Its files are in the program. The browser uses the replicas' WebSocket and REST
+// itself (docs/ws.md, docs/rest.md), and goes on at another replica when one dies.
 //
 //	page.go              the HTTP side: files, the list of replicas, the Content-Security-Policy
 //	assets/index.html    the page
@@ -12,7 +12,10 @@
 //	assets/candles.js    candles and volume bars, drawn by TradingView's lightweight-charts
 //	assets/numbers.js    quantities and prices as text
 //	assets/replicas.js   the replicas' roles and progress
-//	assets/orders.js     order entry, at a demo only
+//	assets/login.js      the dialog for an API key
+//	assets/account.js    signed requests, repeated at the next replica
+//	assets/orders.js     order entry, and the participant's orders
+//	assets/demo.js       a demo's key, and its buttons that end the leader
 //
 // The operator's page, on the port admin, shares the style sheet and the charts:
 //
@@ -53,7 +56,7 @@ type Cluster struct {
 	// Replica is the one that serves the page; 0: the demo does.
 	Replica  int       `json:"replica"`
 	Replicas []Replica `json:"replicas"`
-	// Token allows order entry at a demo; empty: there is none.
+	// Token lets a demo's page get its key and end the leader; empty: this is no demo.
 	Token string `json:"token,omitempty"`
 }
 

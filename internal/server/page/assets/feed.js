@@ -1,5 +1,8 @@
 // Market data of one instrument over WebSocket, from whichever replica answers. When it dies, is
 // silent or has no market data, the next replica is asked. docs/ws.md describes the messages.
+// With an account, the same connection also has the channel user.
+
+import { confidential } from './account.js';
 
 const silence = 3500; // ms without a message until a replica counts as lost; heartbeats: 1 s
 const pause = 300; // ms between two rounds through all replicas
@@ -7,13 +10,25 @@ const channels = ['level2_batch', 'matches', 'ticker', 'heartbeat', 'status', 'a
 
 export class Feed {
   // on.begin(replica, session) is called when a replica has taken the subscription, on.message(message) for
-  // each message behind that, and on.lost(replica, why) when it is over.
+  // each message behind that, and on.lost(replica, why) when it is over. on.user() is called when the
+  // account's orders may have changed, and on.refused(why) when its key is not accepted.
   constructor(replicas, on) {
     this.replicas = replicas;
     this.on = on;
     this.at = 0; // index of the replica that is asked
     this.failed = 0; // replicas asked in vain, one after the other
+    this.losses = 0; // connections that were lost
     this.products = 0; // how many are listed: their status is one message, and may take a ms for each
+  }
+
+  get replica() {
+    return this.replicas[this.at];
+  }
+
+  // use follows the orders of an account from now on; null: of none.
+  use(account) {
+    this.account = account;
+    if (this.product) this.connect();
   }
 
   // show begins with another instrument.
@@ -25,12 +40,15 @@ export class Feed {
   connect() {
     clearTimeout(this.timer);
     this.socket?.close();
-    const replica = this.replicas[this.at];
+    const { replica, account } = this;
     const socket = new WebSocket(replica.url.replace(/^http/, 'ws') + '/ws');
     this.socket = socket;
     this.watch(socket);
     const subscribe = (channels) => socket.send(JSON.stringify({ type: 'subscribe', product_ids: [this.product], channels }));
-    socket.onopen = () => subscribe(channels);
+    socket.onopen = async () => {
+      subscribe(channels);
+      if (account && confidential(replica)) socket.send(JSON.stringify(await account.subscription()));
+    };
     socket.onclose = () => this.lost(socket, 'does not answer');
     socket.onmessage = (event) => {
       if (socket !== this.socket) return; // an earlier connection's last words
@@ -38,6 +56,11 @@ export class Feed {
       const message = JSON.parse(event.data);
       if (message.type === 'error' && message.reason.includes('"auction"')) {
         subscribe(channels.filter((name) => name !== 'auction')); // an older program, during an upgrade
+      } else if (message.type === 'error' && message.message === 'Authentication Failed') {
+        this.account = null;
+        this.on.refused(message.reason);
+      } else if (message.user_id || message.channels?.[0]?.name === 'user') {
+        this.on.user();
       } else if (message.type === 'error') {
         this.lost(socket, `has no market data: ${message.message}`);
       } else if (message.type === 'subscriptions') {
@@ -61,7 +84,8 @@ export class Feed {
     clearTimeout(this.timer);
     this.socket = null;
     socket.close();
-    this.on.lost(this.replicas[this.at], why);
+    this.losses++;
+    this.on.lost(this.replica, why);
     this.at = (this.at + 1) % this.replicas.length;
     this.failed++;
     this.timer = setTimeout(() => this.connect(), this.failed % this.replicas.length === 0 ? pause : 0);

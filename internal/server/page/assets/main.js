@@ -1,9 +1,12 @@
 // The page: one instrument at a time, and the replicas of the cluster.
 
+import { Account } from './account.js';
 import { Auction } from './auction.js';
 import { Book } from './book.js';
 import { Candles } from './candles.js';
+import { Demo } from './demo.js';
 import { Feed, ask } from './feed.js';
+import { Login } from './login.js';
 import { Orders } from './orders.js';
 import { Replicas } from './replicas.js';
 import { Trades } from './trades.js';
@@ -18,8 +21,7 @@ for (const r of cluster.replicas) if (r.id === cluster.replica) r.url = location
 cluster.replicas.sort((a, b) => (b.id === cluster.replica) - (a.id === cluster.replica));
 id('cluster').textContent = `Exchange ${cluster.cluster}`;
 
-const orders = cluster.token ? new Orders(cluster.token, () => (changed = true)) : null; // a demo's own page alone has it
-const book = new Book((price) => orders?.pick(price));
+const book = new Book((price) => orders.pick(price));
 const auction = new Auction();
 const trades = new Trades(id('trade-rows'));
 const candles = new Candles(id('candles'));
@@ -29,6 +31,7 @@ let lost = null; // the one before, if it was lost
 let listed = new Map(); // products by id
 let session = ''; // of the feed
 let changed = true;
+const orders = new Orders(() => (changed = true), (product) => (listed.has(product) ? symbolOf(listed.get(product)) : product ?? ''));
 
 const feed = new Feed(cluster.replicas, {
   async begin(replica, now) {
@@ -70,7 +73,23 @@ const feed = new Feed(cluster.replicas, {
     if (source) say(`Replica ${replica.id} ${why}. Asking the others…`);
     source = null;
   },
+  user: () => orders.read(),
+  refused(why) {
+    if (login) login.ask(`The key is no longer accepted: ${why}`);
+    else id('answer').textContent = `The demo's key is no longer accepted: ${why}. Load the page again.`;
+  },
 });
+
+function trade(account, fields) {
+  orders.use(account, fields);
+  feed.use(account);
+}
+
+const login = cluster.token ? null : new Login(cluster.replicas, trade);
+if (cluster.token) { // a demo's own page alone has it
+  const key = await new Demo(cluster.token, feed).request('key');
+  trade(await Account.open(cluster.replicas, key), { stp: 'none' }); // one visitor may play both sides
+}
 
 function say(text) {
   id('source').textContent = text;
@@ -95,7 +114,7 @@ function quote(m) {
   if (m.price === null) return clearQuote(); // all trades were cancelled
   const change = Number(m.price) - Number(m.open_24h);
   id('last').textContent = m.price;
-  orders?.suggest(m.price);
+  orders.suggest(m.price);
   const size = Math.abs(change);
   id('change').textContent = `${change < 0 ? '−' : change > 0 ? '+' : ''}${size.toFixed(decimalsOf(m.price))} (${((100 * size) / m.open_24h).toFixed(2)} %)`;
   id('change').className = change < 0 ? 'down' : change > 0 ? 'up' : '';
@@ -136,7 +155,7 @@ function show(product) {
   clearQuote();
   history.replaceState(null, '', `#${encodeURIComponent(product)}`);
   lost = null;
-  orders?.show(symbolOf(listed.get(product)), listed.get(product).base_increment);
+  orders.show(product, listed.get(product).base_increment);
   feed.show(product);
 }
 
@@ -154,7 +173,7 @@ function reloadCandles() {
 setInterval(() => {
   if (!changed || document.hidden) return;
   changed = false;
-  book.draw(auction, orders?.resting() ?? []);
+  book.draw(auction, orders.resting());
   trades.draw();
 }, redrawEvery);
 

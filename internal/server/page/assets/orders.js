@@ -1,45 +1,62 @@
-// Order entry, on a demo's own page: orders over the demo's FIX session, and a leader to kill.
+// Order entry, and the participant's orders. The exchange's lists are the truth: the page reads
+// them again after each message of the channel user and each new subscription, so a change of
+// replica loses nothing.
 
+import { Refusal } from './account.js';
 import { number } from './numbers.js';
 
 const id = (name) => document.getElementById(name);
+const shown = 100; // the newest orders, beside the open ones
+const readEvery = 200; // ms between two readings of the lists, at least
+
+const stateOf = (o) => (o.status === 'done' ? (o.done_reason === 'filled' ? 'filled' : 'cancelled') : o.status);
+const average = (o) => (o.executed_value / o.filled_size).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits: 8, useGrouping: false });
 
 export class Orders {
-  // changed() is called when an order has changed.
-  constructor(token, changed) {
-    this.token = token;
+  // changed() is called when an order has changed. symbolOf(id) names a product.
+  constructor(changed, symbolOf) {
     this.changed = changed;
-    this.all = [];
-    this.symbol = '';
-    this.told = new Map(); // by order: what was said of it last
-    document.body.classList.add('trading');
-    for (const name of ['ticket', 'orders', 'leader']) id(name).hidden = false;
+    this.symbolOf = symbolOf;
+    this.use(null);
     const form = id('ticket-form');
     form.onchange = () => this.label();
     form.onsubmit = (event) => {
       event.preventDefault();
       this.enter(new FormData(form));
     };
-    id('kill').onclick = () => this.change('kill', 'was killed');
-    id('handover').onclick = () => this.change('handover', 'handed over');
-    this.follow();
   }
 
-  // show makes the ticket one of another instrument, whose quantities are multiples of the lot.
-  show(symbol, lot) {
+  // use begins to trade with an account, or with null ends it. Each order gets the further fields.
+  use(account, fields = {}) {
+    this.account = account;
+    this.fields = fields;
+    this.listed = [];
+    this.unlisted = []; // entered here, and not in the lists: sent, rejected, or without an answer
+    this.told = null; // by order: what was said of it last; null: the lists are not read yet
+    this.sending = Promise.resolve();
+    document.body.classList.toggle('trading', account !== null);
+    for (const name of ['ticket', 'orders']) id(name).hidden = !account;
+    id('answer').textContent = '';
+    this.draw();
+    this.read();
+  }
+
+  // show makes the ticket one of another product, whose quantities are multiples of the lot.
+  show(product, lot) {
     const quantity = id('quantity');
     if (Number(quantity.step) !== Number(lot)) quantity.value = Number((100 * lot).toFixed(8));
     quantity.min = quantity.step = lot;
-    this.symbol = symbol;
+    this.product = product;
     id('price').value = '';
     this.label();
+    this.draw();
   }
 
-  // resting gives the open limit orders in the instrument that is shown, each with its open quantity.
+  // resting gives the open limit orders in the product that is shown, each with its open quantity.
   resting() {
-    return this.all
-      .filter((o) => o.state === 'open' && o.symbol === this.symbol && o.price)
-      .map((o) => ({ side: o.side, price: Number(o.price), size: o.quantity - o.filled }));
+    return this.listed
+      .filter((o) => o.status === 'open' && o.product_id === this.product && o.price)
+      .map((o) => ({ side: o.side, price: Number(o.price), size: o.size - o.filled_size }));
   }
 
   // pick takes a price from the order book; suggest does it while there is none.
@@ -55,77 +72,94 @@ export class Orders {
     const order = new FormData(id('ticket-form'));
     const market = order.get('type') === 'market';
     id('price').disabled = market;
-    id('enter').textContent = `${order.get('side') === 'buy' ? 'Buy' : 'Sell'} ${this.symbol}`;
+    id('enter').textContent = `${order.get('side') === 'buy' ? 'Buy' : 'Sell'} ${this.symbolOf(this.product)}`;
     id('enter').className = order.get('side');
   }
 
-  async request(path, body) {
-    const answer = await fetch(`/demo/${path}`, {
-      method: body === undefined ? 'GET' : 'POST',
-      headers: { 'Demo-Token': this.token },
-      body: body === undefined ? undefined : JSON.stringify(body),
-    });
-    const result = await answer.json();
-    if (!answer.ok) throw new Error(result.message);
-    return result;
-  }
-
-  async enter(order) {
-    id('answer').textContent = '';
-    try {
-      await this.request('order', { side: order.get('side'), symbol: this.symbol, quantity: number(order.get('quantity')).replaceAll(',', ''), price: order.get('price') ?? '' });
-    } catch (error) {
-      id('answer').textContent = `Not sent: ${error.message}`;
-    }
-  }
-
-  async change(how, done) {
-    const buttons = [id('kill'), id('handover')];
-    const pressed = document.activeElement; // a disabled button loses the focus
-    const result = id('leader-result');
-    buttons.forEach((b) => (b.disabled = true));
-    result.textContent = 'Waiting for the next answer to an order…';
-    try {
-      const change = await this.request(how, null);
-      const own = change.reconnected ? `was closed; it is now at replica ${change.replica}` : `to replica ${change.replica} stayed open`;
-      result.textContent =
-        `Replica ${change.from} ${done}; replica ${change.to} leads. An order was answered after ${Math.ceil(change.milliseconds)} ms. ` +
-        `This page's FIX connection ${own}.` +
-        (change.traders ? ` Connections of sample traders closed: ${change.traders_closed} of ${change.traders}.` : '');
-    } catch (error) {
-      result.textContent = `The leader stays: ${error.message}`;
-    }
-    buttons.forEach((b) => (b.disabled = false));
-    if (document.activeElement === document.body) pressed.focus();
-  }
-
-  // follow shows the orders whenever one changes.
-  async follow() {
-    const ended = 'The demo has ended: no orders are taken.';
-    for (let version = 0; ; ) {
+  // enter sends an order when the earlier ones are answered, so that they keep their sequence.
+  enter(form) {
+    const { account } = this;
+    const size = form.get('quantity');
+    const order = {
+      product_id: this.product,
+      side: form.get('side'),
+      type: form.get('type'),
+      size: /e/i.test(size) ? number(size).replaceAll(',', '') : size,
+      price: form.get('price')?.trim(),
+      time_in_force: 'DAY',
+      client_oid: crypto.randomUUID(),
+      ...this.fields,
+    };
+    const entered = Date.now();
+    const own = { ...order, status: 'sent', filled_size: '0', created_at: new Date(entered).toISOString() };
+    this.unlisted = [own, ...this.unlisted].slice(0, shown);
+    this.draw();
+    this.sending = this.sending.then(async () => {
       try {
-        const state = await this.request(`orders?after=${version}`);
-        if (id('answer').textContent === ended) id('answer').textContent = '';
-        if (state.version !== version) this.draw(state.orders);
-        version = state.version;
-      } catch {
-        id('answer').textContent = ended;
-        await new Promise((wait) => setTimeout(wait, 2000));
+        // An order that has waited long might meet another market than the user saw.
+        if (account !== this.account || Date.now() - entered > 30000) throw new Refusal('not sent: an earlier order had no answer');
+        Object.assign(own, await account.request('POST', '/orders', order));
+      } catch (error) {
+        if (error instanceof Refusal) Object.assign(own, { status: 'rejected', cancel_reason: error.message });
+        else Object.assign(own, { status: 'unknown', cancel_reason: 'no replica has answered; it may still be executed' });
       }
-    }
+      this.draw();
+      this.read();
+    });
   }
 
-  draw(orders) {
-    this.all = orders;
+  async cancel(order) {
+    try {
+      await this.account.request('DELETE', `/orders/${order.id}`);
+    } catch (error) {
+      // After a repetition, the first try may have cancelled it. The list shows how it ended.
+      if (error.message !== 'Order already done') id('answer').textContent = `Not cancelled: ${error.message}`;
+    }
+    this.read();
+  }
+
+  // read reads the lists again. One reading runs at a time, so that no old answer follows a newer one.
+  async read() {
+    this.stale = true;
+    if (this.reading) return;
+    this.reading = true;
+    while (this.stale && this.account) {
+      const { account } = this;
+      const answered = this.unlisted.filter((o) => o.id);
+      this.stale = false;
+      try {
+        const open = await account.request('GET', '/orders');
+        const newest = await account.request('GET', `/orders?status=all&limit=${shown}`);
+        if (account !== this.account) continue;
+        this.listed = [...new Map([...open, ...newest].map((o) => [o.id, o])).values()].sort((a, b) => (a.id < b.id ? 1 : -1));
+        const known = new Set(this.listed.map((o) => o.client_oid));
+        this.unlisted = this.unlisted.filter((o) => !known.has(o.client_oid) && !answered.includes(o));
+        this.told ??= this.wordsOf(this.listed); // older orders are no news
+        if (id('answer').textContent === this.complaint) id('answer').textContent = '';
+        this.draw();
+      } catch (error) {
+        id('answer').textContent = this.complaint = `The orders cannot be read: ${error.message}`;
+        this.stale ||= !(error instanceof Refusal);
+      }
+      await new Promise((wait) => setTimeout(wait, readEvery));
+    }
+    this.reading = false;
+  }
+
+  draw() {
+    const rank = (o) => (o.status === 'sent' ? Infinity : Date.parse(o.created_at));
+    const orders = [...this.unlisted, ...this.listed].sort((a, b) => rank(b) - rank(a) || 0);
     this.changed();
     const body = id('order-rows');
     const focused = document.activeElement?.dataset.order;
     body.replaceChildren(...orders.map((o) => this.row(o)));
     body.querySelector(`[data-order="${focused}"]`)?.focus();
     id('no-orders').hidden = orders.length > 0;
-    const news = orders.find((o) => this.told.get(o.id) !== this.words(o));
-    if (news) id('answer').textContent = this.words(news);
-    this.told = new Map(orders.map((o) => [o.id, this.words(o)]));
+    if (!this.told) return;
+    const words = this.wordsOf(orders);
+    const news = [...words].find(([order, text]) => this.told.get(order) !== text);
+    if (news) id('answer').textContent = news[1];
+    this.told = words;
   }
 
   row(o) {
@@ -136,26 +170,33 @@ export class Orders {
       if (kind) c.className = kind;
       return c;
     };
-    cell(`${o.side === 'buy' ? 'Buy' : 'Sell'} ${number(o.quantity)} ${o.symbol}`, o.side === 'buy' ? 'up' : 'down');
+    cell(this.what(o), o.side === 'buy' ? 'up' : 'down');
     cell(o.price || 'market');
-    cell(o.filled ? `${number(o.filled)} at ${o.average}` : '–');
-    cell(o.reason ? `${o.state}: ${o.reason}` : o.state, 'state');
+    cell(o.filled_size > 0 ? `${number(o.filled_size)} at ${average(o)}` : '–');
+    cell(o.cancel_reason ? `${stateOf(o)}: ${o.cancel_reason}` : stateOf(o), 'state');
     const last = cell('');
-    if (o.state === 'open') {
+    if (o.status === 'open' || o.status === 'active') {
       const button = last.appendChild(document.createElement('button'));
       button.type = 'button';
       button.dataset.order = o.id;
       button.textContent = 'Cancel';
-      button.setAttribute('aria-label', `Cancel ${row.cells[0].textContent}`);
-      button.onclick = () => this.request('cancel', { id: o.id }).catch((error) => (id('answer').textContent = error.message));
+      button.setAttribute('aria-label', `Cancel ${this.what(o)}`);
+      button.onclick = () => this.cancel(o);
     }
     return row;
   }
 
-  // words is what became of an order.
-  words(o) {
-    const what = `${o.side === 'buy' ? 'Buy' : 'Sell'} ${number(o.quantity)} ${o.symbol}`;
-    const filled = o.filled ? `, ${number(o.filled)} filled at ${o.average}` : '';
-    return `${what}: ${o.state}${filled}${o.reason ? `, ${o.reason}` : ''}`;
+  what(o) {
+    return `${o.side === 'buy' ? 'Buy' : 'Sell'} ${number(o.size)} ${this.symbolOf(o.product_id)}`;
+  }
+
+  // wordsOf says what became of each order.
+  wordsOf(orders) {
+    return new Map(
+      orders.map((o) => {
+        const filled = o.filled_size > 0 ? `, ${number(o.filled_size)} filled at ${average(o)}` : '';
+        return [o.client_oid ?? o.id, `${this.what(o)}: ${stateOf(o)}${filled}${o.cancel_reason ? `, ${o.cancel_reason}` : ''}`];
+      }),
+    );
   }
 }
