@@ -88,6 +88,11 @@ func scenarioCommand(s drill.Scenario) *cobra.Command {
 	}
 	c.RunE = func(*cobra.Command, []string) error { return d.drill(c, []drill.Scenario{s}, true) }
 	d.flags(c, 20)
+	if s.HasREST() {
+		c.Long = strings.Replace(c.Long, "FIX and OUCH clients", "FIX, OUCH and REST clients", 1)
+	} else {
+		_ = c.Flags().MarkHidden("rest")
+	}
 	if s.NeedsOlder() {
 		c.Example = "  exchange drill upgrade --from /usr/bin/exchange\n  exchange drill upgrade --from ./exchange-old --runs 3 --json"
 	} else {
@@ -154,6 +159,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	c.MarkFlagsMutuallyExclusive("runs", "for")
 	f.IntVar(&d.o.Clients, "clients", 4, fmt.Sprintf("FIX clients, 1 to %d", cluster.SampleTraders))
 	f.IntVar(&d.o.OUCH, "ouch", 2, fmt.Sprintf("OUCH clients, 0 to %d", cluster.OUCHTraders))
+	f.IntVar(&d.o.REST, "rest", 2, fmt.Sprintf("REST clients with funds in leader-kill, 0 to %d; each sends a tenth of --rate", drill.MostRESTClients))
 	f.BoolVar(&d.o.Receivers, "receivers", false, "four receivers more, on lines that lose packets and joining late through snapshots, whose books have to be the engine's")
 	f.IntVar(&d.o.Window, "window", 16, "requests that each client keeps under way")
 	f.IntVar(&d.o.Rate, "rate", 2000, "requests per second of each client at most; 0: as fast as the answers come")
@@ -204,7 +210,7 @@ func (d *drillFlags) begin() (err error) {
 	if err := errors.Join(
 		atLeast("--runs", o.Runs, 1), within("--clients", o.Clients, 1, cluster.SampleTraders), within("--ouch", o.OUCH, 0, cluster.OUCHTraders),
 		within("--window", o.Window, 1, 4096), atLeast("--rate", o.Rate, 0), threeOrFive(o.Cluster.Replicas),
-		checkServe(cmp.Or(o.Serve, drill.ServeAll)),
+		checkServe(cmp.Or(o.Serve, drill.ServeAll)), within("--rest", o.REST, 0, drill.MostRESTClients),
 		within("--gateways", o.Cluster.Gateways, 0, max(cluster.MostMembers-o.Cluster.Replicas, 0)),
 	); err != nil {
 		return err
@@ -263,6 +269,9 @@ func (d *drillFlags) drill(c *cobra.Command, named []drill.Scenario, alone bool)
 	}
 	if err := d.choose(named); err != nil {
 		return err
+	}
+	if c.Flags().Changed("rest") && d.o.REST > 0 && !slices.ContainsFunc(d.o.Scenarios, drill.Scenario.HasREST) {
+		return errors.New("--rest is for the scenario leader-kill; leave it out")
 	}
 	if slices.ContainsFunc(d.o.Scenarios, drill.Scenario.NeedsNetwork) {
 		if inside, status, err := drill.InOwnNetwork(); err != nil {

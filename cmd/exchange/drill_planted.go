@@ -7,6 +7,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/fix"
+	"exchange/internal/gateway/web"
 )
 
 // plantedBug is the environment variable with the bug that the replicas of a drill have.
@@ -16,4 +17,5 @@ func init() {
 	bug := os.Getenv(plantedBug)
 	fix.Plant(bug)
 	replica.Plant(bug)
+	web.Plant(bug)
 }

@@ -23,6 +23,7 @@ func TestPlantedBugsAreFoundByDrills(t *testing.T) {
 		{"one acknowledgement in a thousand is lost", "leader-kill --runs 10 --ouch 0", `order TRADER\d+-\d+ has no answer`},
 		{"published before it is durable", "power-cut --runs 12 --patience 10s", `order \S+ was acknowledged`},
 		{"a number is used again after a change of leader", "leader-kill --runs 2", `number \d+ is used again: .*11=TRADER\d+-\d+`},
+		{"a client_oid is ignored", "leader-kill --runs 3", `order REST\d-\S+ is \S+, and its repetition got`},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {
 			run := exec.Command(withBugs, append([]string{"drill"}, strings.Fields(c.drill+" --json")...)...)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -23,6 +24,7 @@ func TestMistakesInDrills(t *testing.T) {
 		{"drill handover --slo outage-p99=50", "a time with its unit is needed"}, {"drill handover --slo lost=few", "a whole number is needed"},
 		{"drill handover --out DIR", "the file exists"}, {"drill report DIR/none.json", "no such file"}, {"drill report DIR/report.json", "its schema is"},
 		{"drill handover --rate -1", "--rate -1: choose at least 0"}, {"drill bad-clients --clients 99", "--clients 99: choose 1 to 16"},
+		{"drill handover --rest 1", "--rest is for the scenario leader-kill"}, {"drill leader-kill --rest 9", "--rest 9: choose 0 to 8"},
 		{"drill operator-mistakes --durability one-disk", "choose disk"},
 		{"drill week --durability none", "needs journals"}, {"drill week --requests 0", "--requests 0: choose 5 to"},
 		{"drill week --stock DIR/none", "is no stock client"},
@@ -48,6 +50,13 @@ func TestDrillRun(t *testing.T) {
 		if info, err := os.Stat(filepath.Join(out, name)); err != nil || info.Size() == 0 {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+	var results drill.Results
+	if report, _ := os.ReadFile(saved); json.Unmarshal(report, &results) != nil || len(results.Drills) != 2 {
+		t.Fatalf("the saved report: %s", report)
+	}
+	if kill := results.Drills[0]; !kill.Safe() || kill.RESTClients != 2 || kill.RESTOrders == 0 || results.Drills[1].RESTClients != 0 {
+		t.Errorf("leader-kill had %s; over REST: %s; faults: %q", kill.ClientsText(), kill.RESTText(), kill.Faults)
 	}
 	if again, errs, status := run(t, "", "drill", "report", out); status != 0 || again != text {
 		t.Errorf("status %d: %s%s", status, again, errs)

@@ -17,6 +17,7 @@
 //	strike.go      one repetition: the fault, the next leader, the outages
 //	loss_check.go  what was lost when a drill does not come to its end
 //	load.go        a client that keeps requests under way, and records its reports; load_fix.go and load_ouch.go have the messages
+//	load_rest.go   a REST client that repeats its requests; rest_check.go has its checks
 //	numbers.go     a session's inbound numbers: none missing, none used twice
 //	feedcheck.go   the feed of every replica: no gap, one content for each number, books as the clients know them
 //	timeline.go    what followed each strike, until all replicas vote again

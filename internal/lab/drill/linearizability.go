@@ -49,8 +49,8 @@ type call struct {
 	order asked
 }
 
-// placed is a new order over OUCH that was answered, by what the feed knows it by: its reference,
-// and its first match on the way in, 0 if it had none.
+// placed is a new order over OUCH or REST that was answered, by what the feed knows it by: its
+// reference, which REST does not tell, and a match on the way in, 0 if it had none.
 type placed struct {
 	operation
 	ref, match uint64

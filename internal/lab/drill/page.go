@@ -76,6 +76,9 @@ func (r *Report) checks() []check {
 	if r.Cluster == "" {
 		all = append(all, check{"matches against the market's rules", r.RuleFaults, false})
 	}
+	if r.RESTClients > 0 {
+		all = append(all, check{"balances that differ from the fills", r.BalanceFaults, false})
+	}
 	if r.Serve == ServeAll {
 		all = append(all, check{"connections closed at replicas that did not fail", r.ClosedElsewhere, false})
 	}

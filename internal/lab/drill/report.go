@@ -22,6 +22,15 @@ type Report struct {
 	// OUCHClients are beside the FIX clients; OUCHMessages is how many numbered messages they had.
 	OUCHClients  int `json:"ouch_clients"`
 	OUCHMessages int `json:"ouch_messages"`
+	// RESTClients had so many orders acknowledged, and so many fills. RESTRetries counts the
+	// requests that they repeated for lack of an answer, RESTResent the orders that they sent again
+	// after the answer. BalanceFaults counts accounts that differ from the fills and open orders.
+	RESTClients   int `json:"rest_clients"`
+	RESTOrders    int `json:"rest_orders"`
+	RESTFills     int `json:"rest_fills"`
+	RESTRetries   int `json:"rest_retries"`
+	RESTResent    int `json:"rest_resent"`
+	BalanceFaults int `json:"balance_faults"`
 
 	Acknowledged int `json:"acknowledged"`
 	Rejected     int `json:"rejected"`
@@ -124,7 +133,7 @@ type Report struct {
 	LostWithinBound int   `json:"lost_within_bound"`
 
 	operations []operation // new orders of all FIX clients, and later of all
-	placed     []placed    // of all OUCH clients
+	placed     []placed    // of all OUCH and REST clients
 	fills      []fill      // of all clients
 
 	// EndedEarly: the drill had no memory for its remaining runs.
@@ -138,7 +147,7 @@ func newReport(scenario Scenario, o Options) Report {
 	return Report{
 		Schema: drillSchema, Scenario: scenario.Name, Runs: o.Runs, Replicas: o.Cluster.Replicas, Provider: o.Cluster.Provider,
 		Durability: o.Cluster.Durability, Clients: o.Clients, OUCHClients: o.OUCH, Seed: o.Seed, Faults: []string{}, RejectedFor: map[string]int{},
-		Serve: o.Serve, Gateways: o.Cluster.Gateways,
+		RESTClients: o.REST, Serve: o.Serve, Gateways: o.Cluster.Gateways,
 	}
 }
 
@@ -186,9 +195,9 @@ func distribution(samples []int64) Distribution {
 }
 
 // Safe tells whether nothing was lost beyond what the durability allows, or doubled, diverged,
-// misordered, matched or numbered wrongly.
+// misordered, or matched, booked or numbered wrongly.
 func (r *Report) Safe() bool {
-	return (r.Loss == nil || r.Loss.Oldest <= r.Loss.Allowed) && r.Lost == 0 && r.AnswersLost == 0 && r.Doubled == 0 && r.Diverged == 0 && r.NumberFaults == 0 && r.FeedGaps == 0 && r.FeedContradictions == 0 && r.Misordered == 0 && r.RuleFaults == 0
+	return (r.Loss == nil || r.Loss.Oldest <= r.Loss.Allowed) && r.Lost == 0 && r.AnswersLost == 0 && r.Doubled == 0 && r.Diverged == 0 && r.NumberFaults == 0 && r.FeedGaps == 0 && r.FeedContradictions == 0 && r.Misordered == 0 && r.RuleFaults == 0 && r.BalanceFaults == 0
 }
 
 // Passed tells whether the drill held: safe, every request answered, the objectives kept, no

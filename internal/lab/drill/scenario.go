@@ -39,6 +39,8 @@ type Scenario struct {
 	// patient: no client has to leave a silent replica, because the struck one closes its
 	// connections or continues. See clientSilence.
 	patient bool
+	// rest: there are REST clients too.
+	rest bool
 	// variants is how many different strikes the scenario has, one for each run; 0: all are alike.
 	variants int
 	// market configures the cluster; nil: cluster.SampleMarket.
@@ -89,14 +91,17 @@ var Scenarios = slices.Concat(leaderScenarios, mistakenScenarios, processScenari
 // NeedsNetwork tells whether the drill has to run InOwnNetwork, with provider tcp.
 func (s Scenario) NeedsNetwork() bool { return s.network }
 
+// HasREST tells whether the drill has REST clients, if the cluster is its own.
+func (s Scenario) HasREST() bool { return s.rest }
+
 // leaderScenarios take the lead from the leader.
 var leaderScenarios = []Scenario{
 	{
 		Name: "leader-kill", Short: "kill -9 of the leader's process at a random moment, again and again",
-		patient: true,
-		strike:  func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Kill(leader, true) },
-		mend:    func(s *scene, leader int) error { return s.cluster.Restart(leader) },
-		within:  func(r *Report) *Distribution { return &r.KillToFirstDecision },
+		patient: true, rest: true,
+		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Kill(leader, true) },
+		mend:   func(s *scene, leader int) error { return s.cluster.Restart(leader) },
+		within: func(r *Report) *Distribution { return &r.KillToFirstDecision },
 	},
 	{
 		Name: "leader-stop", Short: "SIGSTOP of the leader; SIGCONT when another leads: the old one wakes up in the belief that it leads",

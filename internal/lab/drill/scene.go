@@ -34,6 +34,7 @@ type Options struct {
 	For                 time.Duration // in place of Runs, if not 0: a run begins until this is over
 	Clients             int           // FIX clients, at most cluster.SampleTraders
 	OUCH                int           // OUCH clients, at most cluster.OUCHTraders
+	REST                int           // REST clients, at most MostRESTClients; see Scenario.HasREST
 	Window              int           // requests each keeps under way
 	// Receivers follow the feed with the consumer library, on lines that lose packets and through
 	// snapshots, and their books are compared with the engine's.
@@ -69,7 +70,10 @@ func (o *Options) configure(scenario Scenario) {
 		o.Cluster.Serve = ServeAll
 	}
 	o.silence = scenario.clientSilence()
-	market, suspectAfter := scenario.market, o.SuspectAfter
+	if !scenario.rest {
+		o.REST = 0
+	}
+	market, suspectAfter, restFirms := scenario.market, o.SuspectAfter, o.REST
 	if market == nil {
 		market = cluster.SampleMarket
 	}
@@ -77,6 +81,9 @@ func (o *Options) configure(scenario Scenario) {
 	o.Cluster.Market = func(c *config.Config) {
 		market(c)
 		c.Timing.SuspectAfter = suspectAfter
+		for i := range restFirms {
+			c.Participants = append(c.Participants, restFirm(i))
+		}
 	}
 }
 
@@ -137,6 +144,7 @@ type scene struct {
 	own       *cluster.Cluster // the same; nil: the drill has not started it
 	rng       *rand.Rand
 	loads     []*load
+	restLoads []*restLoad
 	feed      *feedCheck
 	network   *network // nil: the replicas have this process's
 	storm     *storm
@@ -251,7 +259,11 @@ func (s *scene) repeat(ctx context.Context) error {
 			s.follow(s.joiners)
 			s.joiners = nil
 		}
-		if err := s.once(ctx); err != nil {
+		err := s.once(ctx)
+		if err == nil {
+			err = s.readRESTLists(ctx)
+		}
+		if err != nil {
 			return fmt.Errorf("run %d: %w", run+1, err)
 		}
 		if s.o.progress(run+1, began); s.outOfMemory(began) {
@@ -322,7 +334,7 @@ func (s *scene) populate(ctx context.Context) error {
 	for _, l := range s.loads {
 		l.start(ctx, &s.work)
 	}
-	return nil
+	return s.startREST(ctx)
 }
 
 // places describes the cluster with all addresses that its members may get.
@@ -359,7 +371,8 @@ var errMissed = errors.New("the chosen replica was no longer the leader")
 
 // flowing tells whether every client has had answers.
 func (s *scene) flowing() bool {
-	return !slices.ContainsFunc(s.loads, func(l *load) bool { return !l.flowing() })
+	return !slices.ContainsFunc(s.loads, func(l *load) bool { return !l.flowing() }) &&
+		!slices.ContainsFunc(s.restLoads, func(l *restLoad) bool { return !l.flowing() })
 }
 
 // until asks again and again until ok says yes; false: the context ended before.
@@ -395,6 +408,11 @@ func (s *scene) settle(ctx context.Context) error {
 	for _, l := range s.loads {
 		l.send(false)
 	}
+	for _, l := range s.restLoads {
+		if err := l.stop(ctx); err != nil {
+			return err
+		}
+	}
 	if s.own != nil { // others' clusters get the cancels also while a replica is away
 		if _, err := s.own.WaitServing(ctx); err != nil {
 			return err
@@ -413,6 +431,9 @@ func (s *scene) settle(ctx context.Context) error {
 			}
 		}
 		// With what rests now, and again when all is cancelled.
+		if err := s.auditREST(ctx, cancelled); err != nil {
+			return err
+		}
 		if err := s.compareBooks(ctx); err != nil {
 			return err
 		}

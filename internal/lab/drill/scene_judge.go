@@ -32,12 +32,16 @@ func (s *scene) judge() {
 	for _, l := range s.loads {
 		l.judge(r, fault)
 	}
+	for _, l := range s.restLoads {
+		l.judge(r, fault)
+		r.RESTRetries, r.RESTResent = r.RESTRetries+int(l.client.Repeats.Load()), r.RESTResent+int(l.resent.Load())
+	}
 	s.judgeReplicas(fault)
 	s.feed.mu.Lock()
 	overOUCH, missing := s.feed.record.place(r.placed)
 	if r.operations = append(r.operations, overOUCH...); missing > 0 {
 		r.Lost += missing
-		fault("%d orders that were acknowledged over OUCH never came on the feed", missing)
+		fault("%d orders that were acknowledged over OUCH or REST never came on the feed", missing)
 	}
 	r.Witnessed = len(r.operations)
 	r.OrderLatency, r.OrderLatencyDisturbed = s.phases.latencies(r.operations)

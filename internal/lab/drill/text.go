@@ -21,7 +21,7 @@ const (
 func (r *Report) Print(w io.Writer) {
 	var t textReport
 	t.line("drill %s: %d runs in %v", r.Scenario, r.Runs, time.Duration(r.Took).Round(time.Second))
-	t.line("%d replicas over %s, durability %s, %d FIX and %d OUCH clients", r.Replicas, r.Provider, r.Durability, r.Clients, r.OUCHClients)
+	t.line("%d replicas over %s, durability %s, %s", r.Replicas, r.Provider, r.Durability, r.ClientsText())
 	if r.Serve != "" {
 		t.line("%s", r.Connections())
 	}
@@ -31,7 +31,11 @@ func (r *Report) Print(w io.Writer) {
 	t.mistakes(r.Mistakes)
 	t.timeline(r.Event(), r.timeline())
 	t.line("")
-	t.line("%d orders acknowledged, %d rejected", r.Acknowledged, r.Rejected)
+	overREST := ""
+	if r.RESTClients > 0 {
+		overREST = fmt.Sprintf("; %d over REST, with %d retries", r.RESTOrders, r.RESTRetries)
+	}
+	t.line("%d orders acknowledged, %d rejected%s", r.Acknowledged, r.Rejected, overREST)
 	if r.Auctions > 0 {
 		t.line("%d auctions checked; in %d the leader died between the fills", r.Auctions, r.KilledInAuction)
 	}
@@ -68,6 +72,19 @@ func (r *Report) Print(w io.Writer) {
 	t.objectives(r.Objectives)
 	t.faults(r.Faults)
 	t.end(w, r.Verdict)
+}
+
+// ClientsText counts the clients.
+func (r *Report) ClientsText() string {
+	if r.RESTClients == 0 {
+		return fmt.Sprintf("%d FIX and %d OUCH clients", r.Clients, r.OUCHClients)
+	}
+	return fmt.Sprintf("%d FIX, %d OUCH and %d REST clients", r.Clients, r.OUCHClients, r.RESTClients)
+}
+
+// RESTText says what the REST clients did.
+func (r *Report) RESTText() string {
+	return fmt.Sprintf("%d orders, %d fills, %d retries, %d sent twice", r.RESTOrders, r.RESTFills, r.RESTRetries, r.RESTResent)
 }
 
 // Connections says where the clients were, and what became of their connections.
