@@ -21,7 +21,7 @@ func benchCommand() *cobra.Command {
 	}
 	c.AddCommand(benchAllCommand(), benchRDMACommand(), benchReplicateCommand(), benchFailoverCommand(),
 		benchDurabilityCommand(), benchBookCommand(), benchOUCHCommand(), benchOrdersCommand(), benchDayCommand(),
-		benchFIXCommand(), benchFeedCommand(), benchWSCommand())
+		benchFIXCommand(), benchRESTCommand(), benchFeedCommand(), benchWSCommand())
 	return c
 }
 

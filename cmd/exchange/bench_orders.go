@@ -109,6 +109,32 @@ writes as many bytes as a request and its report have in the mean.`,
 	}, func(ctx context.Context) (*bench.Report, error) { return bench.Orders(ctx, o) })
 }
 
+func benchRESTCommand() *cobra.Command {
+	o := bench.RESTOptions{Progress: onStandardError}
+	c := &cobra.Command{
+		Use: "rest", Short: "Orders a second over REST, and what they cost FIX clients",
+		Long: `Starts a cluster of three replicas. Two firms with funds send signed orders to the leader, one at a time on each connection.
+That gives the highest rate. Then FIX clients enter and cancel orders by the clock: first alone, which is the baseline, and then
+while the REST clients send --rate orders a second.`,
+		Example: "  exchange bench rest\n  exchange bench rest --connections 16 --rate 5000 --json",
+	}
+	f := c.Flags()
+	providerFlag(f, &o.Provider)
+	f.IntVar(&o.REST, "connections", 32, "REST connections, an even number up to 64")
+	f.IntVar(&o.Rate, "rate", 10_000, "REST orders a second beside the FIX clients")
+	f.IntVar(&o.FIX, "fix", 4, "FIX connections, 1 to 64")
+	f.IntVar(&o.FIXRate, "fix-rate", 2000, "requests a second of all FIX clients")
+	f.DurationVar(&o.Time, "time", 3*time.Second, "for each measurement")
+	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
+	return asBenchmark(c, &o.Setup, func() error {
+		if o.REST%2 != 0 {
+			return fmt.Errorf("--connections %d: half of them buy and half sell; choose an even number", o.REST)
+		}
+		return cmp.Or(within("--connections", o.REST, 2, bench.MaxConnections), within("--fix", o.FIX, 1, bench.MaxConnections),
+			atLeast("--rate", o.Rate, 1), atLeast("--fix-rate", o.FIXRate, 1), within("--time", o.Time, 10*time.Millisecond, time.Minute))
+	}, func(ctx context.Context) (*bench.Report, error) { return bench.REST(ctx, o) })
+}
+
 func benchDayCommand() *cobra.Command {
 	o := bench.DayOptions{Progress: onStandardError}
 	c := &cobra.Command{

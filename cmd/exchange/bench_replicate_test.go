@@ -31,7 +31,7 @@ func benched(t *testing.T, args ...string) (o benchObject) {
 	// on a busy machine the benchmark's own process may be taken for dead, and lead no more
 	for try := 0; try < 10; try++ {
 		out, errs, status = run(t, "", append(append([]string{"bench"}, args...), "--json")...)
-		if status == 0 || !strings.Contains(errs, "not the leader") {
+		if status == 0 || !strings.Contains(errs, "not the leader") && !strings.Contains(errs, "if the leader has changed") {
 			break
 		}
 	}
@@ -69,6 +69,14 @@ func TestBenchReplicateObject(t *testing.T) {
 	}
 	if o.Schema != "exchange.bench.replicate/v1" || o.Ratios["propose_over_floor_p50"] <= 0 || o.Ratios["propose_over_floor_p50_256"] <= 0 || o.Peers == nil || len(o.Peers) > 0 {
 		t.Errorf("schema %q, ratios %v, peers %v", o.Schema, o.Ratios, o.Peers)
+	}
+}
+
+func TestBenchRESTObject(t *testing.T) {
+	o := benched(t, "rest", "--connections", "2", "--rate", "200", "--fix", "1", "--time", "100ms")
+	if o.Schema != "exchange.bench.rest/v1" || len(o.Figures) != 3 || o.Figures[1].Samples != 20 ||
+		o.Ratios["fix_with_rest_over_alone_p99"] <= 0 {
+		t.Errorf("%+v", o)
 	}
 }
 
