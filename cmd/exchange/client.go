@@ -36,6 +36,7 @@ type clientOptions struct {
 
 	passwordFile string
 	decimals     []string
+	curl         curlOptions
 }
 
 // demoAddresses, as the value of --ouch, stands for the addresses of the demo or of -c.
@@ -44,13 +45,15 @@ const demoAddresses = "demo"
 func clientCommand() *cobra.Command {
 	var o clientOptions
 	c := &cobra.Command{
-		Use: "client", Short: "Enter orders by hand or from a script, over FIX or OUCH", Args: cobra.NoArgs,
+		Use: "client", Short: "Enter orders over FIX or OUCH, or print a REST request", Args: cobra.NoArgs,
 		Long: `Reads one command per line from standard input and shows the exchange's answers. It connects to the leader,
 and continues its session at the next one when the leader dies.
 
 ` + desk.Help + `
 
-On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D or Ctrl-C ends the client.`,
+On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D or Ctrl-C ends the client.
+
+` + curlHelp,
 		Example: `  exchange client
   exchange client --sender CLIENT2
   echo "buy XYZ1 100@10.00" | exchange client --dir /tmp/my-demo
@@ -58,10 +61,18 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
   exchange client < orders.txt
   exchange client --fix 127.0.0.1:9101,127.0.0.1:9102 --sender CLIENT1 --target EXCHANGE
   exchange client -c replica.toml --sender CLIENT1 --password SECRET
+  exchange client --curl
+  exchange client --curl --request 'GET /accounts' --http https://venue.example:9251 --key-file key.json
   exchange client --ouch demo
   exchange client --ouch 127.0.0.1:9111,127.0.0.1:9112 --username OUCH2 --password-file ouch2.txt
   exchange client --fix venue.example:9131 --sender CLIENT1 --tls-authority venue.pem --tls-certificate own.pem --tls-key own.key`,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
+			if err := o.curl.check(); err != nil {
+				return err
+			}
+			if o.curl.on {
+				return o.curl.print(c, o.config, o.dir)
+			}
 			if o.session.Password, err = login.Password(o.session.Password, o.passwordFile); err != nil {
 				return err
 			}
@@ -82,6 +93,7 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 	o.secure.Flags(c)
 	f.StringArrayVar(&o.decimals, "decimals", nil, "with --ouch, an instrument's decimals of prices and quantities, like BTC-USD=2,5; may be repeated (default: asked of the demo, or of the cluster of -c)")
 	f.DurationVar(&o.patience, "patience", 10*time.Second, "how long to wait for a logon, and at the end for answers")
+	o.curl.flags(c)
 	return c
 }
 
