@@ -88,9 +88,12 @@ var openAPI []byte
 
 // Handle answers a request, if its path is one of the gateway's, and tells whether it did.
 func (g *Gateway) Handle(c *fasthttp.RequestCtx) bool {
-	path, id := strings.TrimSuffix(string(c.URI().PathOriginal()), "/"), ""
+	path, id := string(c.URI().PathOriginal()), ""
+	if !c.IsDelete() { // DELETE /orders/$ID with an empty ID must not cancel all orders
+		path = strings.TrimSuffix(path, "/")
+	}
 	if first, rest, found := strings.Cut(strings.TrimPrefix(path, "/"), "/"); found {
-		path, id = "/"+first+"/{id}", rest
+		path, id = "/"+first+"/{id}", strings.TrimSuffix(rest, "/")
 	}
 	methods, described := routes[path], path == "/openapi.json" && c.IsGet()
 	if methods == nil && !described || websocket.FastHTTPIsWebSocketUpgrade(c) {

@@ -109,6 +109,9 @@ func (o *object) doneReason(name string, filled bool, why book.Reason) {
 		o.text(name, "filled")
 		return
 	}
+	if why == book.NotAuthorized { // that of the exchange's own mass cancel, and nothing about the key
+		why = book.CancelledByExchange
+	}
 	if o.text(name, "canceled"); why != book.NoReason {
 		o.b = append(o.key("cancel_reason"), quoted(why.String())...)
 	}

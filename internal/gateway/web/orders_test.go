@@ -264,12 +264,16 @@ func TestCancelAllListsWhatItEnds(t *testing.T) {
 			t.Errorf("%s: %.100s", filter, a.text)
 		}
 	}
+	r.expect(r.ann, "DELETE /orders/", 400, "Invalid order id")
+	r.expect(r.ann, "DELETE /orders/?product_id=ABC-USD", 400, "Invalid order id")
 	if ids := r.expect(r.ann, `DELETE /orders {"product_id":"ABC/USD"}`, 200).value.([]any); len(ids) != 1000 {
 		t.Errorf("%d ids", len(ids))
 	}
 	r.expect(r.ann, "DELETE /orders", 200, `["`+idOf(1501)+`"]`)
 	r.expect(r.ann, "DELETE /orders", 200, "[]")
 	r.expect(r.bob, "GET /orders", 200, idOf(1502))
+	r.apply(book.Command{Kind: book.MassCancel, Code: 'P'}) // as exchange admin end-day does
+	r.expect(r.bob, "GET /orders/"+idOf(1502), 200, `"cancel_reason":"cancelled by the exchange"`)
 }
 
 func TestPages(t *testing.T) {
