@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/internal/rate"
@@ -46,6 +47,8 @@ type client struct {
 	messages rate.Limiter // of the client
 	opened   time.Time
 	private  PrivateChannel // nil: there is none
+	// hasPrivate tells whether the client is subscribed to that channel.
+	hasPrivate atomic.Bool
 }
 
 // serveWebSocket serves a connection until it ends.
@@ -123,11 +126,15 @@ func (c *client) read() {
 			break
 		}
 		if c.private != nil {
-			var private bool
+			asked, private := time.Now(), false
 			if message, private = c.private.Request(message); private {
 				subscribed = true
 				_ = c.conn.SetReadDeadline(time.Now().Add(clientSilence))
+			} else if !subscribed { // the time that the answer took is not the client's
+				until = until.Add(time.Since(asked))
+				_ = c.conn.SetReadDeadline(until)
 			}
+			c.hasPrivate.Store(private)
 			if message == nil {
 				continue
 			}

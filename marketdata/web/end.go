@@ -10,6 +10,8 @@ import (
 const (
 	sessionOver   = "the session of the feed is over"
 	subscribeAnew = "subscribe again for the next one, without from_sequence"
+	// resumePrivate is for subscribers of the private channel, whose sequence has no sessions.
+	resumePrivate = "; but resume the channel user with from_sequence, or you miss messages"
 	// endPatience is how long the end of a session waits for a client's snapshots and replays.
 	endPatience = 5 * time.Second
 	endLook     = 5 * time.Millisecond
@@ -60,7 +62,11 @@ func (w *market) tellEnd() (all bool) {
 			all = false
 			continue
 		}
-		c.finish(ws.AppendClose(ws.AppendError(nil, sessionOver, subscribeAnew), ws.CloseGoingAway, sessionOver))
+		advice := subscribeAnew
+		if c.hasPrivate.Load() {
+			advice += resumePrivate
+		}
+		c.finish(ws.AppendClose(ws.AppendError(nil, sessionOver, advice), ws.CloseGoingAway, sessionOver))
 	}
 	return all
 }

@@ -30,6 +30,7 @@ type replica struct {
 	t       testing.TB
 	g       *Gateway
 	url     string
+	market  *public.Server
 	serving atomic.Bool
 	// the keys of the participants ANN and BOB
 	ann, bob rest.Key
@@ -95,7 +96,7 @@ func (r *replica) listen() {
 		port.Close()
 		market.Close()
 	})
-	r.url = "http://" + l.Addr().String()
+	r.url, r.market = "http://"+l.Addr().String(), market
 }
 
 func (r *replica) addKey(participant string, trade bool, rate int) rest.Key {

@@ -112,3 +112,22 @@ func TestSubscriptionsToUser(t *testing.T) {
 	s.send(r.ann, map[string]any{"from_sequence": 2})
 	s.expect("error message=too_old")
 }
+
+// The wait for a sequence is as long as the time in which a new connection has to subscribe.
+func TestAResumeAheadOfTheReplicaKeepsItsConnection(t *testing.T) {
+	t.Parallel()
+	r := newReplica(t)
+	s := r.subscribe(r.ann, map[string]any{"from_sequence": 99})
+	s.expect("error message=not_yet")
+	s.send(r.ann, nil)
+	s.expect("subscriptions")
+}
+
+func TestANewDayTellsSubscribersToResume(t *testing.T) {
+	r := newReplica(t)
+	s := r.subscribe(r.ann, nil)
+	s.send(r.ann, nil) // its answer shows that the first request is finished
+	s.expect("subscriptions", "subscriptions")
+	r.market.EndSession()
+	s.expect("error message=over reason=resume")
+}
