@@ -31,7 +31,7 @@ var shown = map[string]feature{
 	}},
 	"price corridors":                        {"corridors", []string{`(?m)^trading-state P`, `(?m)^call-timed .*Extensions:1`}},
 	"limits of instruments and participants": {"limits", []string{`limit=\d+ because "price is outside the collar"`, `max_position"`}},
-	"funds":                                  {"funds funds_stops funds_trade_cancel", []string{`(?m)^rejected .* "insufficient funds"$`, `, held [1-9]`}},
+	"funds":                                  {"funds funds_ouch funds_stops funds_trade_cancel", []string{`(?m)^rejected .* "insufficient funds"$`, `, held [1-9]`}},
 	"trade cancel and correction":            {"trade_cancel trade_cancel_prices", []string{`(?m)^trade-cancelled .* B\]$`, `(?m)^filled \S+ G .* P\]$`}},
 	"a halt of the whole market":             {"market_halt", []string{`(?m)^> halt -\ntrading-state H`, `(?m)^> resume -\ntrading-state T`}},
 	"market orders": {"time_in_force faults_elsewhere/market_order_rests_unseen", []string{

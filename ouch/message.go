@@ -149,7 +149,7 @@ var rejectTexts = map[RejectReason]string{
 	RejectPrice: "price cannot be", RejectTooManyMessages: "too many messages in a second",
 	RejectPegType: "unknown type of peg", RejectRetail: "retail orders are not supported",
 	RejectCollar: "price is outside the collar", RejectMaxQuantity: "quantity is above the instrument's limit",
-	RejectMaxValue: "value is above the instrument's limit", RejectExposure: "participant would exceed a limit",
+	RejectMaxValue: "value is above the instrument's limit", RejectExposure: "participant would exceed a limit or its funds",
 }
 
 func (r RejectReason) String() string {
