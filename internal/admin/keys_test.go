@@ -75,3 +75,15 @@ func TestWrongKeysAreRefused(t *testing.T) {
 		t.Errorf("under older rules: %v", err)
 	}
 }
+
+// Exports show the name, so an operator may well type it.
+func TestTheSessionOfRESTOrdersIsExplained(t *testing.T) {
+	r := openMarket()
+	if err := serve(t, r, "key/add?participant=FIRM"); err != nil {
+		t.Fatal(err)
+	}
+	err := serve(t, r, "cancel-orders?operator=o&session=web:FIRM")
+	if err == nil || !strings.Contains(err.Error(), "name the participant FIRM") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -22,6 +22,12 @@ func knownParticipant(m *book.Market, typed string) (string, error) {
 
 // knownSession finds a session by its name. Of a FIX session, SENDER>TARGET, the sender is enough.
 func knownSession(m *book.Market, typed string) (string, error) {
+	for number := uint16(1); int(number) <= m.NumSessions(); number++ {
+		if s := m.SessionEntry(number); s.Protocol == book.Web && !s.Retired && s.Name == typed {
+			return "", fmt.Errorf("%s stands for orders over REST, and is no session: name the participant %s, or remove its keys",
+				typed, m.Participant(m.Session(number).Participant))
+		}
+	}
 	names := all(m.NumSessions(), func(i uint16) (string, bool) {
 		s := m.SessionEntry(i)
 		return s.Name, s.Retired || s.Protocol == book.Web
