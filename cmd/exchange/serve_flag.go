@@ -10,7 +10,7 @@ import (
 
 // serveFlag adds --serve, which is gateway.serve, to a command that starts a cluster.
 func serveFlag(f *pflag.FlagSet, serve *string) {
-	f.StringVar(serve, "serve", gateway.ServeAll, "which replicas take FIX and OUCH connections: all or leader")
+	f.StringVar(serve, "serve", gateway.ServeAll, "which replicas take orders over FIX, OUCH and REST: all or leader")
 }
 
 func checkServe(serve string) error {

@@ -12,7 +12,7 @@ id = {{.ID}}
 dir = {{printf "%q" .Dir}} # holds the journal
 provider = "tcp"
 durability = "disk" # an order is acknowledged when a majority has synced it to disk
-gateway.serve = "all" # every replica takes FIX and OUCH connections
+gateway.serve = "all" # every replica takes orders over FIX, OUCH and REST
 members = [
 {{- range .Members}}
   {id={{.ID}}, {{if not .Votes}}voter=false, {{end}}fix="{{.FIX}}", itch="{{.ITCH}}", http="{{.HTTP}}", replication="{{.Replication}}"},
