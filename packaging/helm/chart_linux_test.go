@@ -35,9 +35,12 @@ func TestChart(t *testing.T) {
 			t.Errorf("the port %s gives the status without a login", port)
 		}
 	}
-	added, err := pods[0].exchange("admin", "session", "add", "CLIENT1", "--participant", "FIRM1", "--may-reset",
-		"--generate-password")
-	k.must(err)
+	var added string
+	k.until("the newest rules are in force", func() (err error) {
+		added, err = pods[0].exchange("admin", "session", "add", "CLIENT1", "--participant", "FIRM1", "--may-reset",
+			"--generate-password")
+		return err
+	})
 	password := regexp.MustCompile(`\b[A-Z2-7]{12,}\b`).FindString(added)
 	buy(pods[3], password)
 
@@ -88,7 +91,7 @@ func TestChart(t *testing.T) {
 	if all[5].ready() == nil {
 		t.Error("a pod is ready before it is a member")
 	}
-	_, err = all[5].exchange("admin", "member", "apply", all[5].file(), "--yes")
+	_, err := all[5].exchange("admin", "member", "apply", all[5].file(), "--yes")
 	k.must(err)
 	awaitReady(all)
 	awaitBids(all, "600")
