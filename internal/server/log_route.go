@@ -45,6 +45,7 @@ func (h *httpServer) log(c *fasthttp.RequestCtx) {
 		c.Error(fmt.Sprintf("this replica serves %d readers of its log, the most", logsAtOnce), fasthttp.StatusServiceUnavailable)
 		return
 	}
+	version := r.members.version()
 	members := h.logMembers(c)
 	sender := records.Sender{
 		Head: records.Head{Cluster: r.cfg.Cluster, Replica: r.cfg.ID, Members: members, Limits: r.cfg.BookLimits(),
@@ -52,7 +53,8 @@ func (h *httpServer) log(c *fasthttp.RequestCtx) {
 		JournalDir: r.cfg.JournalDir(), Journal: r.loop.ReadJournal,
 		Leads: func() bool { return len(members) > 1 && r.loop.Status().Role == "leader" },
 		Lasting: func() uint64 {
-			if r.loop.Stopping() {
+			// A reader learns the members from the head, so it has to ask again after each change.
+			if r.loop.Stopping() || r.members.version() != version {
 				return 0
 			}
 			return r.loop.Lasting()

@@ -37,6 +37,14 @@ type members struct {
 	file []membership.Member // nil: the replica has joined, and its file has none
 }
 
+// version is that of the list which config.Config.Current has. Any goroutine may call it.
+func (m *members) version() uint64 {
+	if s := m.status.Load(); s != nil {
+		return s.Version
+	}
+	return 0
+}
+
 // prepareMembers gives the replica the ports that are in force for it. It comes before Config.Host.
 func (r *Replica) prepareMembers() error {
 	cfg := r.cfg
@@ -66,14 +74,14 @@ func (r *Replica) membersChanged(list replica.Membership) {
 			r.twins.forget(id)
 		}
 	}
-	r.publishMembers()
+	differences := r.publishMembers()
 	r.log.Info().Int("replica", r.cfg.ID).Uint64("version", list.Version).Int("members", len(list.Members)).
-		Stringer("voters", list.Seats()).Strs("file_differences", r.members.status.Load().Differences).
+		Stringer("voters", list.Seats()).Strs("file_differences", differences).
 		Msg("a list of members is in force")
 }
 
 // publishMembers compares the file with the list. Under members.mu.
-func (r *Replica) publishMembers() {
+func (r *Replica) publishMembers() (differences []string) {
 	s := &MemberStatus{Version: r.members.list.Version, Members: config.Listed(r.cfg.Current())}
 	if s.Version > 0 {
 		s.Members = membership.Of(r.members.list.Members)
@@ -83,9 +91,11 @@ func (r *Replica) publishMembers() {
 	}
 	own, _ := r.cfg.Member(r.cfg.ID)
 	if s.Pending = membership.Pending(own.Listed(), s.Members); s.Version == 0 && len(s.Differences) == 0 {
-		s = nil
+		r.members.status.Store(nil)
+		return nil
 	}
 	r.members.status.Store(s)
+	return s.Differences
 }
 
 // reloadMembers takes the members of the file after a SIGHUP. If the operator has edited the
