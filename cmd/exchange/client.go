@@ -123,7 +123,11 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	if d.Find = finder(told, f.Products()); s.Addresses == nil {
 		s.Addresses = f.Addresses(port)
 	}
-	if d.Symbols = f.Symbols(); d.OUCH {
+	d.Symbols = f.Symbols()
+	if len(f.FIXSessions) == 0 && len(f.OUCH) == 0 {
+		return d, nil // only the cluster has the reference data, as on a host that has joined
+	}
+	if d.OUCH {
 		at := slices.IndexFunc(f.OUCH, func(a cluster.Account) bool { return strings.EqualFold(a.Username, s.Username) })
 		if at < 0 {
 			return d, fmt.Errorf("%s has no OUCH account %s: see its ouch_accounts, and choose with --username", source, s.Username)
