@@ -212,6 +212,21 @@ func (m Membership) step(c Change) (Membership, error) {
 	return next, nil
 }
 
+// OnlyGrown tells whether all changes so far have added members and given them their first votes.
+// Each of those takes one version, so any further version was a step of another kind.
+func (m Membership) OnlyGrown() bool {
+	var steps uint64
+	for _, member := range m.Members {
+		if member.Since > 0 {
+			steps++
+		}
+		if member.Since > 0 && !member.NonVoter {
+			steps++
+		}
+	}
+	return m.Version <= steps
+}
+
 // checkAddresses refuses a list with which members could not reach each other.
 func (r *Replica) checkAddresses(list Membership) error {
 	if r.embedded || r.cfg.simulated != nil {

@@ -191,7 +191,7 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 	case s.Leader == 0:
 		p.Text = "has no leader"
 	case s.Role == consensus.Learner.String():
-		p.Text = "catches up"
+		p.Text = "applies the entries that it lacks"
 	case s.Current:
 		p.Text, p.CaughtUp = "leads", true
 	default:

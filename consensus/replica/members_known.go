@@ -73,6 +73,9 @@ func (r *Replica) unlisted(list Membership) error {
 	switch listed, is := list.Member(r.cfg.ID); {
 	case !is:
 		return fmt.Errorf("%w: replica %d is not a member. To use it, add it to the cluster (member add)", ErrRemoved, r.cfg.ID)
+	case listed.Since > 0 && !listed.samePlace(own) && r.cfg.Join != "":
+		return fmt.Errorf("%w: replica %d was moved to %s, and this process is at %s. If that is this host, start it again",
+			ErrRemoved, r.cfg.ID, listed.place(), own.place())
 	case listed.Since > 0 && !listed.samePlace(own):
 		return fmt.Errorf("%w: replica %d is at %s, and this process is at %s. Correct its addresses, or move it here (member move)",
 			ErrRemoved, r.cfg.ID, listed.place(), own.place())

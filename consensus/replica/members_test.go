@@ -264,3 +264,24 @@ func TestChangesKeepTheMostVoters(t *testing.T) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }
+
+func TestOnlyGrown(t *testing.T) {
+	four := Member{ID: 4, State: "four:1"}
+	grow := []Change{{AddMember, four}, {PromoteMember, four}, {AddMember, Member{ID: 5, NonVoter: true}}}
+	for _, last := range []Change{{RemoveMember, Member{ID: 1}}, {RemoveMember, Member{ID: 5}}, {DemoteMember, four},
+		{MoveMember, Member{ID: 4, State: "other:1"}}} {
+		list := Membership{Members: []Member{{ID: 1}, {ID: 2}, {ID: 3}}}
+		for _, c := range append(grow, last) {
+			if !list.OnlyGrown() {
+				t.Errorf("%+v has only grown", list)
+			}
+			var err error
+			if list, err = list.step(c); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if list.OnlyGrown() {
+			t.Errorf("%+v has not only grown", list)
+		}
+	}
+}

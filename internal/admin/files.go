@@ -32,7 +32,8 @@ end, checks the result as a whole, and then makes the changes while the market r
 A section that the file lacks stays as it is; write ouch_accounts = [] to remove all accounts. --yes is needed if orders would end, or if the
 file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section.
 
-If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing, demoting or moving a member needs --yes.`,
+If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing, demoting or moving a member needs --yes. Once the
+members have been changed, a file may be old, so it may change either the members or the reference data.`,
 	Example:    "  exchange admin apply venue.toml --dry-run\n  exchange admin apply replica-1.toml -c replica-1.toml --yes",
 	Parameters: []Parameter{{Key: FileKey}},
 }, planApply)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"exchange/consensus/replica"
@@ -50,9 +51,9 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 	}
 	for _, c := range changes {
 		p.Left = append(p.Left, describe(c))
-		if r.verb == "apply" && !r.yes && c.Kind != replica.AddMember && c.Kind != replica.PromoteMember {
-			p.NeedsYes = "the file would " + describe(c)
-		}
+	}
+	if r.verb == "apply" && !r.yes && slices.ContainsFunc(changes, h.mayUndo) {
+		p.NeedsYes = "the file would " + strings.Join(p.Left, ", and ")
 	}
 	switch p.DryRun = r.dryRun; {
 	case r.dryRun && len(changes) > 0 && p.awaits(r, changes[0]) == 0:
@@ -61,7 +62,7 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		return p, nil
 	case p.NeedsYes != "":
 		return p, fmt.Errorf("nothing was changed, because %s; if that is meant, repeat the command with --yes. "+
-			"If the cluster's members are right, correct the file by admin member list", p.NeedsYes)
+			"If the cluster's members are right, correct the file by admin member list, or apply a copy without members", p.NeedsYes)
 	}
 	for _, c := range changes {
 		if p.Awaited = p.awaits(r, c); p.Awaited != 0 {
@@ -78,6 +79,12 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		p.Awaited = p.Members[i].ID
 	}
 	return p, nil
+}
+
+// mayUndo tells whether an old file could ask for a change. Such a file adds or promotes a member
+// only if one was removed or demoted since.
+func (h *Host) mayUndo(c replica.Change) bool {
+	return c.Kind != replica.AddMember && c.Kind != replica.PromoteMember || !h.Replica.Members().OnlyGrown()
 }
 
 func (h *Host) change(c replica.Change) error {

@@ -84,15 +84,16 @@ If only ports for clients change, the member keeps its vote, and opens them at i
 	},
 	{
 		Name: "list", Short: "List the members in force, and how far each one is",
-		Long:     "It also names the replicas whose files have other members. --json has all addresses.",
+		Long:     "It also shows how the file of the replica that answers differs. --json has all addresses.",
 		Examples: []string{"", "--json"},
 	},
 	{
 		Name: "apply", Short: "Make the members equal to those of a file", Argument: FileKey,
 		Long: `FILE is a replica's configuration, or only its members. The changes are made one at a time. New members get their votes before running members give theirs up. ` +
-			`--yes is needed to remove, demote or move a member. If the command is interrupted, run it again.`,
+			`--yes is needed to remove, demote or move a member. Once that has happened, a file may be old, and every change needs --yes. ` +
+			`If the command is interrupted, run it again.`,
 		Examples: []string{"members.toml --dry-run", "members.toml --yes"},
-		Flags:    []Flag{{"yes", "confirm that members are removed, demoted or moved", true}, waitFlag, dryRunFlag},
+		Flags:    []Flag{{"yes", "confirm changes that an old file could ask for, too", true}, waitFlag, dryRunFlag},
 	},
 }
 
