@@ -88,7 +88,7 @@ var mayImport = map[string][]string{
 	"internal/export":            {"book", "fix", "ouch", "internal/cli/spelling", "internal/disk", "internal/export", "internal/records", "internal/schedule", "internal/server", "internal/fixedpoint"},
 	"internal/export/table":      {"internal/fixedpoint"},
 	"internal/records":           {"book", "consensus", "internal/config", "internal/disk"},
-	"internal/backup":            {"book", "consensus", "internal/config", "internal/server", "internal/store", "internal/disk", "internal/records"},
+	"internal/backup":            {"book", "consensus", "internal/config", "internal/server", "internal/store", "internal/disk", "internal/records", "internal/membership"},
 	"internal/server":            {"internal/reference", "book", "internal/schedule", "consensus", "rdmaio", "fix", "ouch", "marketdata", "internal/admin", "internal/config", "internal/server", "internal/gateway", "internal/store", "internal/cli", "internal/proxied", "internal/records", "internal/membership"},
 	"internal/client":            {"fix", "ouch", "book"},
 	"internal/client/watch":      {"marketdata", "internal/cluster", "internal/cli/textfile"},

@@ -6,9 +6,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"exchange/internal/bridge/natstest"
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
@@ -48,6 +50,26 @@ func (s *served) voting(n int) {
 	})
 }
 
+// member returns a member in force.
+func (s *served) member(id int) config.Member {
+	s.t.Helper()
+	cfg, err := cluster.Load(s.file[1])
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return cfg.Current()[slices.IndexFunc(cfg.Current(), func(m config.Member) bool { return m.ID == id })]
+}
+
+func fileWith(t *testing.T, c config.Config) string {
+	t.Helper()
+	text, _ := c.Encode()
+	file := filepath.Join(t.TempDir(), "next.toml")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
 // An operator changes the members by all commands, and never edits a replica's file.
 func TestChangesOfMembers(t *testing.T) {
 	t.Parallel()
@@ -69,7 +91,13 @@ func TestChangesOfMembers(t *testing.T) {
 	s.says(1, "admin member remove 9", "there is no member 9")
 	s.says(0, "status", "state hashes of 4 replicas are equal", "member 4 is not in the file")
 	s.says(1, "admin apply "+s.file[1], "nothing was changed", "member 4", "--yes")
+	edited := s.cfg[1]
+	edited.Participants = []string{"FIRM1", "FIRM2", "FIRM3"}
+	s.says(1, "admin apply --yes "+fileWith(t, edited), "nothing was changed", "member 4 is not in the file")
 	s.says(0, "admin member remove 3", "remove member 3")
+	edited = s.cfg[1]
+	edited.Members = append(slices.Clone(edited.Members), s.member(4))
+	s.says(1, "admin apply "+fileWith(t, edited), "nothing was changed", "would add member 3", "--yes")
 	if err := s.process[3].Wait(); err != nil {
 		t.Errorf("the removed replica ends with %v", err)
 	}
@@ -133,11 +161,7 @@ func TestApplyReplacesAMemberOverTLS(t *testing.T) {
 	next := s.cfg[1]
 	next.Members = []config.Member{member(1), member(2), member(4)}
 	next.Participants = []string{"FIRM1", "FIRM2", "FIRM3"}
-	text, _ := next.Encode()
-	file := filepath.Join(t.TempDir(), "next.toml")
-	if err := os.WriteFile(file, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := fileWith(t, next)
 	s.join(4, t.TempDir(), member(2).Admin, "--tls-certificate", key(4, "pem"), "--tls-key", key(4, "key"), "--tls-authority", authority)
 	s.until("the file is applied", func() bool { // it is refused until the newest rules are in force
 		_, _, status := run(t, "", "admin", "apply", file, "--dry-run", "-c", s.file[1])
@@ -146,4 +170,43 @@ func TestApplyReplacesAMemberOverTLS(t *testing.T) {
 	s.says(0, "admin apply --yes "+file, "done: add member 4", "remove member 3", "add participant FIRM3")
 	s.says(0, "admin apply "+file, "nothing to change")
 	s.says(0, "status", "state hashes of 3 replicas are equal", "member 3 is only in the file")
+}
+
+// No founder is left. The bridge, the client and a restore use the host that has joined.
+func TestAClusterMovesToAnotherHost(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, func(c *config.Config) { c.Durability, c.Members = "disk", c.Members[:1] })
+	s.start(1)
+	said := new(lockedBuffer)
+	startBridge(t, said, "-c", s.file[1], "--nats", natstest.Start(t, "").URL())
+	s.until("the bridge reads", func() bool { return strings.Contains(said.String(), "reading replica 1") })
+	two := t.TempDir()
+	s.join(2, two, s.addresses[1])
+	s.says(0, "admin member add 2 --host 127.0.0.1 --wait 1m", "2 voters")
+	member := s.member(2)
+	s.says(0, "admin member remove 1", "remove member 1")
+	s.until("the bridge follows", func() bool { return strings.Contains(said.String(), "reading replica 2") })
+
+	joined, backup := filepath.Join(two, "replica-2.toml"), filepath.Join(t.TempDir(), "backup")
+	does := func(status int, text, stdin string, args ...string) {
+		t.Helper()
+		if out, errs, got := run(t, stdin, args...); got != status || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), text) {
+			t.Fatalf("%v: want status %d and %q, got %d:\n%s%s", args, status, text, got, out, errs)
+		}
+	}
+	does(0, "accepted", "buy ABC 1@10.00\n", "client", "-c", joined)
+	does(0, "has the state", "", "backup", "-o", backup, "-c", joined)
+	s.end(2)
+	if err := os.RemoveAll(filepath.Join(two, "replica-2.journal")); err != nil {
+		t.Fatal(err)
+	}
+	does(2, "this file has the key join", "", "restore", backup, "-c", joined)
+	c := s.cfg[1]
+	c.Dir = t.TempDir()
+	does(0, "The backup had 2 at "+member.HTTP, "", "restore", backup, "-c", fileWith(t, c))
+	c.ID, c.Dir, c.Members = 2, two, []config.Member{member}
+	s.write(2, c)
+	does(0, "has the state", "", "restore", backup, "-c", s.file[2])
+	s.start(2)
+	s.leader(1)
 }

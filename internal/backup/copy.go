@@ -84,6 +84,9 @@ func (s *source) admit(ctx context.Context, as Kind) error {
 	if err := s.notWhole(); err != nil || as == Backup || s.Config == nil {
 		return err
 	}
+	if s.Config.Join != "" {
+		return errJoined(s.Config)
+	}
 	if wanted := cmp.Or(s.FromCluster, s.Config.Cluster); s.cluster != "" && s.cluster != wanted {
 		return fmt.Errorf("%s is of cluster %q, not of %q; if that is intended, add --from-cluster %s", s.dir, s.cluster, wanted, s.cluster)
 	}
@@ -105,6 +108,8 @@ func (s *source) fill(ctx context.Context, to string, as Kind) (c *Copied, err e
 		}
 		if err == nil && as == Backup {
 			err = s.seal(ctx, j, to, c)
+		} else if err == nil {
+			err = s.compareMembers(c)
 		}
 		if err != nil {
 			return errors.Join(err, removeOthers(to))
@@ -159,7 +164,7 @@ func (s *source) copyJournal(ctx context.Context, j *journal.Journal) (*Copied, 
 		return nil, err
 	}
 	if snapshot != nil {
-		c.Snapshot, c.SnapshotBytes = snapshot.At.Index, snapshot.Bytes
+		c.Snapshot, c.SnapshotBytes, s.members = snapshot.At.Index, snapshot.Bytes, snapshot.Members
 		if err := s.copySnapshot(ctx, j, snapshot); err != nil {
 			return nil, err
 		}
@@ -167,6 +172,7 @@ func (s *source) copyJournal(ctx context.Context, j *journal.Journal) (*Copied, 
 	c.Index = c.Snapshot
 	err = s.eachRecord(ctx, s.view, c.Snapshot, "entries copied", func(r journal.Record) error {
 		c.Index = r.After.Index
+		s.noteMembers(r)
 		return untilDone(j, func() bool { return j.Append(r) })
 	})
 	if err != nil {

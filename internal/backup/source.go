@@ -60,6 +60,7 @@ type source struct {
 	cluster  string        // empty: not known
 	manifest *manifest     // nil: there is none, or it is damaged
 	view     *journal.View // nil: the journal of a backup cannot be read, and Faults says why
+	members  string        // the last list of members that was copied; empty: they never changed
 }
 
 // open finds out what a directory is. It checks a Backup against its manifest.
