@@ -39,10 +39,11 @@ type roster struct {
 	// proposed are the voters after steps that may still be decided.
 	proposed []consensus.Seats
 
-	change   *host.Change // that is being made; nil: none
-	patience int          // for how many more steps of clients the operator waits, or tries
-	finished bool         // all replicas have the last list
-	places   int          // addresses used so far
+	change    *host.Change // that is being made; nil: none
+	patience  int          // for how many more steps of clients the operator waits, or tries
+	finishing bool         // the last changes are being made
+	finished  bool         // all replicas have the last list
+	places    int          // addresses used so far
 }
 
 func (w *world) newRoster(seed uint64) *roster {
@@ -120,7 +121,9 @@ func (o *roster) pursue(c host.Change) (complete bool) {
 	if next &^= consensus.Seats(0).With(c.Member.ID); c.Kind == host.PromoteMember {
 		next = next.With(c.Member.ID)
 	}
-	if l == nil || next != 0 && !o.survives(next, nil) {
+	// A restarted member without a vote is admitted only for its promotion, so the last changes
+	// cannot wait for that.
+	if l == nil || next != 0 && !o.survives(next, nil) && !(o.finishing && c.Kind == host.PromoteMember) {
 		return false
 	}
 	err := l.v.StepChange(c)
@@ -267,6 +270,7 @@ func (o *roster) finish() {
 	voters := 3 + 2*o.rng.IntN(2)
 	order := append([]int{-1}, o.rng.Perm(len(w.replicas)-1)...)
 	w.settle("all was mended")
+	o.finishing = true
 	var wanted []host.Member
 	for k, at := range order {
 		if m, listed := o.list().Member(at + 2); k < voters || listed && o.rng.IntN(2) == 0 {
