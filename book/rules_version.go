@@ -20,9 +20,10 @@ import "fmt"
 //	11 the second day: the schedule is state; reports and outcomes outlive a reset; OUCH as revision 1.04 specifies it
 //	12 records change the reference data (reference.go); a halt of the whole market; ActionNote
 //	13 phases, auctions, corridors, limits and trade cancel (venue.go)
+//	14 one command does bounded work; hidden orders and rights are checked in the order of the log
 const (
 	firstBehaviour = 1
-	knownBehaviour = 13
+	knownBehaviour = 14
 	// NewestBehaviour is version 9. An exported constant keeps its value.
 	//
 	// Deprecated: KnownBehaviour gives the newest version.
@@ -53,6 +54,8 @@ const (
 	ReferenceBehaviour = 12
 	// VenueBehaviour is the first one that has phases, auctions, corridors, limits and TradeCancel.
 	VenueBehaviour = 13
+	// IsolationBehaviour is the first one in which no firm can delay or observe the others.
+	IsolationBehaviour = 14
 )
 
 // KnownBehaviour is the newest version that this program knows, as the Code of RaiseBehaviour.
