@@ -22,6 +22,7 @@ import (
 //     that earlier leaders decided. So each record is applied once, and in order.
 //  4. stream_wake.go  The WRITE wakes the leader. The leader pushes the decision to the member at
 //     once, and wakes that.
+//  5. stream_beat.go  The leader ends the stream of a member whose WRITEs do not arrive.
 //
 // A stream ends in the log: by a RecordEnd, or by the RecordBegin of the member's next stream. Of
 // the records that were not applied when a member closed its stream, the first ones may still be
@@ -140,10 +141,13 @@ func (s *Streams) flush(now int64) (worked bool) {
 		s.watched = now
 		s.rings.tend()
 		s.watchMembers(passed)
+		s.watchWrites(passed)
 		s.watchOwn(passed)
+		s.countBeats(passed)
 	}
 	if l := s.rings.links[s.r.node.Writer()]; l != nil {
 		s.write(l)
+		s.writeBeat(l)
 	}
 	s.rings.complete()
 	worked, s.worked = s.worked, false

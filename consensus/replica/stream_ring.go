@@ -35,6 +35,7 @@ const (
 	wordWish     = 0  // the member's wish
 	wordEnd      = 8  // offset behind the last record that it has written
 	wordPushed   = 16 // of a leader: the index of the last decision that it has pushed
+	wordBeat     = 24 // see stream_beat.go
 
 	ringsStart = 4096
 	// defaultRingBytes makes the region fit one large page. It bounds a member's records that are
@@ -161,6 +162,7 @@ type remoteCopy struct {
 	incarnation uint64
 	wish        wish
 	sent, end   uint64 // the offset behind its records, and its wordEnd
+	beat        uint64
 }
 
 func openRings(r *Replica) (*rings, error) {

@@ -17,8 +17,11 @@ type sender struct {
 	end     uint64
 	scratch []byte // for one record
 
-	unserved int64  // for how long this replica could not have answered
-	decided  uint64 // index, when that was last looked at
+	unserved  int64  // for how long this replica could not have answered
+	undecided int64  // for how long its oldest record has waited for a decision
+	decided   uint64 // index, when that was last looked at
+	sinceBeat int64  // time since beats last rose
+	beats     uint32
 }
 
 // Open tells whether this replica has a stream: between StreamOpened and StreamClosed.
@@ -68,7 +71,7 @@ func (s *Streams) followOwn(wanted bool) (worked bool) {
 		if o.scratch == nil {
 			o.scratch = make([]byte, checkedBytes+MaxRecord)
 		}
-		o.open, o.unserved = true, 0
+		o.open, o.unserved, o.undecided = true, 0, 0
 		s.app.StreamOpened()
 		return true
 	case !o.wish.open() || at.Number >= number:
@@ -87,6 +90,7 @@ func (s *Streams) free(applied uint64) {
 	}
 	if applied > o.kept {
 		o.kept, s.activeAt = applied, s.r.now
+		o.undecided, o.unserved = 0, 0
 	}
 }
 
@@ -103,18 +107,31 @@ func (s *Streams) close(reason string) bool {
 }
 
 // watchOwn closes the stream of a replica that cannot answer, so that its clients move on: it has
-// no leader, its leader's decisions do not arrive, or its journal takes no entry.
+// no leader, its leader's decisions do not arrive, its records are not decided, or its journal
+// takes no entry. Decisions alone prove nothing: they arrive also if only the way to the leader is
+// cut.
 func (s *Streams) watchOwn(passed int64) {
 	o, limit := &s.own, int64(cmp.Or(s.r.cfg.Leaderless, defaultLeaderless))
 	led, behind := s.r.node.Led()
 	decided, stuck := s.r.node.Decided().Index, s.r.gate.fullAt != 0
-	if o.unserved += min(passed, limit/timeoutParts); !stuck && (led && !behind || decided != o.decided) {
+	passed = min(passed, limit/timeoutParts)
+	if o.unserved += passed; !stuck && led && (!behind || decided != o.decided) {
 		o.unserved = 0
 	}
+	if o.kept == o.end || s.r.node.Leading() {
+		o.undecided = 0
+	} else if s.r.applied.Index >= decided { // otherwise the record may be decided, and not applied
+		o.undecided += passed
+	}
+	if planted("any decision shows that the leader is reached") && decided != o.decided {
+		o.unserved, o.undecided = 0, 0
+	}
 	switch o.decided = decided; {
-	case !o.open || o.unserved < limit:
+	case !o.open || max(o.unserved, o.undecided) < limit:
 	case stuck:
 		s.close(fmt.Sprintf("this replica has had no room in its journal for %v", time.Duration(limit)))
+	case led && !behind:
+		s.close(fmt.Sprintf("the leader has decided no command of this replica for %v", time.Duration(limit)))
 	default:
 		s.close(fmt.Sprintf("this replica has had no leader for %v", time.Duration(limit)))
 	}

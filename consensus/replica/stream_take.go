@@ -31,6 +31,9 @@ type source struct {
 	taken  bool   // a record of it is in the entry that is being proposed
 	// The member waits for the decision of entry awaits, and was notified of those up to pushed.
 	awaits, pushed uint64
+
+	words   [3]uint64 // its wish, end and beat, when they were last looked at
+	unheard int64     // for how long none of them has changed
 }
 
 // lead finds where each stream continues. The state must have everything that earlier leaders
@@ -132,12 +135,12 @@ func (s *Streams) look(m *source) bool {
 	if !own {
 		w, end = wish(g.control(m.id, wordWish)), g.control(m.id, wordEnd)
 	}
-	if w.open() && w.number() > m.at.Number && s.gone(m.id, w.number()) == "" {
+	if w.open() && w.number() > m.at.Number && s.gone(m, w.number()) == "" {
 		t.record = Record{Kind: RecordBegin, Member: int(m.id), After: Stream{Number: w.number(), Open: true}}
 		return true
 	}
 	if m.at.Open {
-		reason := s.gone(m.id, m.at.Number)
+		reason := s.gone(m, m.at.Number)
 		if reason == "" && !w.open() && w.number() >= m.at.Number {
 			reason = "it has closed its stream"
 		}
@@ -167,7 +170,8 @@ func (s *Streams) look(m *source) bool {
 }
 
 // gone says why a member cannot have the stream with the number; empty: it can.
-func (s *Streams) gone(id rdmaio.NodeID, number uint64) string {
+func (s *Streams) gone(m *source, number uint64) string {
+	id := m.id
 	if id == s.local() {
 		return ""
 	}
@@ -181,6 +185,8 @@ func (s *Streams) gone(id rdmaio.NodeID, number uint64) string {
 		return "it has started again"
 	case s.all.silent[id] >= s.silence():
 		return "it does not answer"
+	case s.unheard(m, number):
+		return "it cannot reach the leader"
 	}
 	return ""
 }

@@ -498,8 +498,10 @@ func (w *relays) fault(rng *rand.Rand) {
 	case 2:
 		w.cutOff(id)
 	case 3:
-		if other != id {
+		if other != id && steps%2 == 0 {
 			w.net.PartitionOneWay(rdmaio.NodeID(id), rdmaio.NodeID(other))
+		} else if other != id {
+			w.net.BlockRequests(rdmaio.NodeID(other), rdmaio.NodeID(id))
 		}
 	case 4:
 		a.r.HandOver(other)

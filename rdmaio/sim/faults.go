@@ -35,9 +35,14 @@ func (n *Network) Partition(a, b rdmaio.NodeID) {
 // other's requests.
 func (n *Network) PartitionOneWay(from, to rdmaio.NodeID) { n.cut[from][to] = true }
 
+// BlockRequests cuts the requests of one process to another, and their answers, as a firewall does
+// that drops the connections which the process opens. The other one's requests still work.
+func (n *Network) BlockRequests(from, to rdmaio.NodeID) { n.blocked[from][to] = true }
+
 // Heal mends the link between two processes, both ways.
 func (n *Network) Heal(a, b rdmaio.NodeID) {
 	n.cut[a][b], n.cut[b][a] = false, false
+	n.blocked[a][b], n.blocked[b][a] = false, false
 	n.reunite(a, b)
 	n.reunite(b, a)
 }
@@ -46,7 +51,7 @@ func (n *Network) Heal(a, b rdmaio.NodeID) {
 func (n *Network) HealAll() {
 	for a := rdmaio.NodeID(1); a <= rdmaio.MaxNodes; a++ {
 		for b := a + 1; b <= rdmaio.MaxNodes; b++ {
-			if n.cut[a][b] || n.cut[b][a] {
+			if n.Cut(a, b) {
 				n.Heal(a, b)
 			}
 		}
@@ -112,4 +117,6 @@ func (n *Network) Writers(owner rdmaio.NodeID, pd rdmaio.PD) (all []rdmaio.NodeI
 func (n *Network) Placed(pd rdmaio.PD) (torn, refused uint64) { return n.torn[pd], n.refused[pd] }
 
 // Cut tells whether a link between two processes is cut, in either direction.
-func (n *Network) Cut(a, b rdmaio.NodeID) bool { return !n.connected(a, b) }
+func (n *Network) Cut(a, b rdmaio.NodeID) bool {
+	return !n.connected(a, b) || n.blocked[a][b] || n.blocked[b][a]
+}

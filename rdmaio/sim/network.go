@@ -50,13 +50,14 @@ const (
 
 // Network is the fabric: its processes, its links and its clock.
 type Network struct {
-	cfg   Config
-	rng   *rand.Rand
-	now   int64
-	queue []event
-	procs [rdmaio.MaxNodes + 1]*Provider
-	cut   [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool
-	delay [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]int64
+	cfg     Config
+	rng     *rand.Rand
+	now     int64
+	queue   []event
+	procs   [rdmaio.MaxNodes + 1]*Provider
+	cut     [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool
+	blocked [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool // see BlockRequests
+	delay   [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]int64
 	// torn and refused count WRITEs by protection domain: see Placed.
 	torn, refused [rdmaio.MaxPDs]uint64
 	unfenc        [rdmaio.MaxNodes + 1][rdmaio.MaxNodes + 1]bool

@@ -101,7 +101,7 @@ func (n *Network) seek(q *QueuePair) {
 func (n *Network) meet(q *QueuePair) {
 	q.seeking = false
 	p, other := q.owner, n.procs[q.peer]
-	if p.dead || q.state != rdmaio.StateInit || other == nil || other.dead || !n.connected(p.id, q.peer) {
+	if p.dead || q.state != rdmaio.StateInit || other == nil || other.dead || !n.connected(p.id, q.peer) || n.blocked[p.id][q.peer] {
 		return
 	}
 	end := other.pairs[p.id][q.pd]

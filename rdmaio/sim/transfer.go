@@ -37,7 +37,7 @@ func (n *Network) placeHead(q *QueuePair) {
 	if q.met.dead {
 		return // the retry timer or the notice of death ends it
 	}
-	if n.cut[q.owner.id][q.peer] {
+	if n.cut[q.owner.id][q.peer] || n.blocked[q.owner.id][q.peer] {
 		n.schedulePlacing(q, n.retransmitAt())
 		return
 	}
@@ -106,7 +106,7 @@ func (q *QueuePair) target(op rdmaio.Opcode, grant, offset uint64, length int) [
 
 func (n *Network) answerHead(q *QueuePair) {
 	q.answering = false
-	if n.cut[q.peer][q.owner.id] {
+	if n.cut[q.peer][q.owner.id] || n.blocked[q.owner.id][q.peer] {
 		n.scheduleAnswer(q, n.retransmitAt())
 		return
 	}
@@ -193,7 +193,7 @@ func (n *Network) placeStray(s *stray) {
 	if s.gen != q.gen || s.to != q.met || s.to.dead || s.gen == q.strayLost {
 		return
 	}
-	if n.cut[writer.id][q.peer] {
+	if n.cut[writer.id][q.peer] || n.blocked[writer.id][q.peer] {
 		// and with it what was posted behind it: writes of a pair are placed in order
 		q.strayLost = s.gen
 		return

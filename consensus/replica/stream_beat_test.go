@@ -1,0 +1,82 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"exchange/rdmaio"
+)
+
+// A firewall drops the requests of replica 3 to the leader, while decisions still arrive there.
+func TestAMemberThatCannotReachTheLeader(t *testing.T) {
+	for _, c := range []struct {
+		records    int
+		leaderEnds bool // otherwise the member has to find it out, as with an earlier leader
+		closed     string
+	}{
+		{0, true, "the leader has ended"}, {3, true, "the leader has ended"},
+		{0, false, "no leader for 6ms"}, {3, false, "no leader for 6ms"},
+	} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			w := openRelays(t, nil)
+			if !c.leaderEnds {
+				w.apps[1].r.cfg.StreamSilence *= 10
+			}
+			w.net.BlockRequests(3, 1)
+			w.apps[3].due = c.records
+			for range 12 {
+				w.apps[2].due++
+				w.run(w.cfg.Leaderless / 8)
+			}
+			if w.apps[3].r.streams.Open() {
+				t.Fatal("replica 3 keeps its stream")
+			}
+			if c.leaderEnds && !slices.Equal(w.apps[1].ended, []string{"3: it cannot reach the leader"}) {
+				t.Fatalf("the leader has not ended the stream: %q", w.apps[1].ended)
+			}
+			wantReasons(t, w.apps[3].closed, c.closed)
+			w.net.HealAll()
+			w.settle()
+			w.wantOpen(1, 2)
+		})
+	}
+}
+
+// The cut is there before the leader is, so that not even the member's wish arrives.
+func TestANewLeaderEndsAStreamThatNeverReachesIt(t *testing.T) {
+	w := openRelays(t, nil)
+	w.net.BlockRequests(3, 2)
+	w.until("replica 2 leads", func() bool { w.apps[1].r.HandOver(2); return w.leader() == 2 })
+	w.until("the stream ends", func() bool { return !w.apps[2].state.Streams[3].Open })
+	wantReasons(t, w.apps[2].ended, "3: it cannot reach the leader")
+	w.wantOpen(1, 2)
+}
+
+// Only the connection for streams fails, so the member still sees its leader.
+func TestAMemberWhoseRecordsAreNotDecided(t *testing.T) {
+	w := openRelays(t, nil)
+	leader := w.apps[1].r
+	leader.cfg.StreamSilence *= 10
+	w.apps[3].r.streams.rings.links[1].pair = lostWrites{w.apps[3].r.streams.rings.links[1].pair}
+	w.send(1)
+	w.run(w.cfg.Leaderless * 3 / 4)
+	wantReasons(t, w.apps[3].closed)
+	w.run(w.cfg.Leaderless / 2)
+	wantReasons(t, w.apps[3].closed, "has decided no command of this replica for 6ms")
+}
+
+// lostWrites is a pair that takes no request.
+type lostWrites struct{ rdmaio.QueuePair }
+
+func (lostWrites) State() rdmaio.QPState { return rdmaio.StateInit }
+
+// An earlier program writes no beat, and keeps its stream while it is idle.
+func TestAnIdleMemberWithoutBeatsKeepsItsStream(t *testing.T) {
+	w := openRelays(t, nil)
+	w.apps[3].r.cfg.StreamSilence *= 1000 // its beat stands still
+	*w.apps[1].r.streams.rings.word(controlAt(3, wordBeat)) = 0
+	w.run(3 * w.cfg.StreamSilence)
+	wantReasons(t, w.apps[1].ended)
+	w.wantOpen(1, 2, 3)
+}
