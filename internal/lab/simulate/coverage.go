@@ -33,6 +33,7 @@ const (
 	connectionsKept // a client was answered on the connection that it had under an earlier leader
 	falseAlarms     // a suspected leader went on
 	strandedClients // a client's orders were cancelled because its replica had failed
+	blockedGateways // one direction between a client's replica and the leader was cut
 
 	// Of the seeds with several days.
 	scheduledDays      // a day began because it was due
@@ -84,7 +85,7 @@ var cameNames = [cameKinds]string{
 	"torn-writes", "stale-writes", "two-leaders", "two-candidates", "laps", "followers-dropped", "entries-adopted", "learners-admitted", "states-taken",
 	"handed-over", "numbers-reset", "logons-refused", "slow-password-checks", "ids-recalled", "id-files-taken",
 	"records-done", "records-refused", "ouch-reports", "ouch-logins-with-resends", "ouch-requests-too-late",
-	"connections-kept", "false-alarms", "clients-stranded",
+	"connections-kept", "false-alarms", "clients-stranded", "gateways-blocked",
 	"days-by-schedule", "days-by-operator", "days-across-summer-time", "schedules-changed",
 	"day-changes-taken-over",
 	"clusters-stopped-over-night", "replicas-away-over-night", "clients-away-over-night", "numbers-reset-by-day",

@@ -95,6 +95,8 @@ func (w *world) inflict(kind fault) bool {
 		if kind == partition {
 			w.net.Partition(a, b)
 			w.say(r.id, "is cut off from %d", other.id)
+		} else if g := w.plan.gateways; g != nil && g.rng.IntN(2) == 0 {
+			w.block(r, other)
 		} else {
 			w.net.PartitionOneWay(a, b)
 			w.say(r.id, "does not reach %d", other.id)

@@ -130,6 +130,10 @@ func Run(seed uint64, o Options) Result {
 		w.mend()
 		w.settle("a client was stranded")
 	}
+	if w.blockGateway() {
+		w.mend()
+		w.settle("a gateway was cut off in one direction")
+	}
 	w.changes.finish()
 	w.auctions.finish()
 	if w.fail == nil {
