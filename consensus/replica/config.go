@@ -64,9 +64,13 @@ type Config struct {
 	// Only DurabilityNone uses it: to note there that the journal is out of date.
 	LeftJournal string
 	// Durability says which copies of an entry there are before anything that follows from it is
-	// sent: DurabilityNone, DurabilityMemory, DurabilityOneDisk or DurabilityDisk. That of the
-	// leader is in force. Empty: DurabilityMemory with a journal, otherwise DurabilityNone.
+	// sent: DurabilityNone, DurabilityMemory, DurabilityOneDisk or DurabilityDisk. The policy in
+	// force is lowered only when most voters have a weaker one. Empty: DurabilityMemory with a
+	// journal, otherwise DurabilityNone.
 	Durability string
+	// DurabilityFollows says that Durability is a copy of Replica.ClusterDurability, which no
+	// operator chose for this replica. It then neither raises nor lowers the policy in force.
+	DurabilityFollows bool
 	// InForce is called on the loop when another Durability has come into force.
 	InForce func(durability string)
 	// MaxBehindEntries and MaxBehind are the bounds of DurabilityMemory.

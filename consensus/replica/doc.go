@@ -36,6 +36,8 @@
 //	snapshot.go          snapshots
 //	durability.go        the policies: which copies there are before an answer
 //	policy.go            which of them is in force
+//	policy_voters.go     the voters' configurations choose it
+//	unjournaled.go       the epoch of a replica without a journal
 //	release.go           what is sent waits for disks
 //	backlog.go           for how long
 //	pace.go              pauses in long work on the disk
@@ -70,8 +72,8 @@
 //
 // The state machine runs ahead; only what is sent waits. A Service does that for its answers. An
 // Application that sends anything itself implements Releaser. When the policy cannot be met,
-// nothing is released, and Status.Held says why. The policy in force is that of the leader. A
-// replica whose journal fails stops, and the others continue.
+// nothing is released, and Status.Held says why. The policy in force is lowered only when most
+// voters ask for that. A replica whose journal fails stops, and the others continue.
 //
 // # Limits
 //

@@ -220,6 +220,9 @@ func (r *Replica) enter(start epoch.Start) error {
 // leave ends this replica's part in an epoch. Its journal is complete after that.
 func (r *Replica) leave() error {
 	s := r.storage
+	if s == nil {
+		return r.leaveUnjournaled()
+	}
 	r.running.Store(false)
 	r.streams.leave()
 	if l := r.lead; l.active {

@@ -84,6 +84,8 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 			return r.answerList(q)
 		case q.Has("progress"):
 			return r.ownProgress()
+		case q.Has("durability"):
+			return r.answerDurability()
 		case q.Has("standing"):
 			return r.standing()
 		case q.Has("aside"):
