@@ -36,9 +36,9 @@ func (n *Node) SetStored(index uint64) {
 	n.tellDisks()
 }
 
-// SetDiskCopies replaces Config.DiskCopies, which must not be 0, for an application that decides
-// the number in its log. It holds for the entries up to an index: later ones may ask for more
-// copies, so this node does not find them durable yet.
+// SetDiskCopies replaces Config.DiskCopies, for an application that decides the number in its log.
+// It holds for the entries up to an index: later ones may ask for more copies, so this node does
+// not find them durable yet.
 func (n *Node) SetDiskCopies(copies int, until uint64) {
 	n.cfg.DiskCopies, n.copiesUntil = copies, until
 }

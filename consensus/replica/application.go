@@ -10,8 +10,8 @@ import "io"
 // goroutines and an answer to each, Machine is simpler.
 type Application interface {
 	// Apply takes the next decided payload: all replicas get the same ones in the same order. It is
-	// valid until Apply returns. An empty payload says that a new leader proposed what follows:
-	// what an earlier leader sent in part will not be continued.
+	// valid until Apply returns. An empty payload says that what a leader sent in part will not be
+	// continued: a new leader proposed what follows, or the leader's Propose had nothing more.
 	Apply(payload []byte)
 	// Lead says that this replica is the leader and has applied everything that earlier leaders
 	// decided: its answers are current.

@@ -165,15 +165,18 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 }
 
 // withoutJournal is what a member without a journal answers, so that others can join its cluster.
-// It promises nothing, so it has no number of a directory to store. It knows no epochs: one that
-// comes with a journal of its own joins in that which it knows, and takes the state from here.
+// It promises nothing, so it has no number of a directory to store. Unless it has adopted an epoch,
+// one that comes with a journal of its own joins in that which it knows, and takes the state from
+// here.
 func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
 	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}}
 	i.Seats, i.List = r.Members().Seats(), r.Members().Version
 	if status := r.Status(); r.running.Load() && status.Decided > 0 {
-		if i.Begun, i.Runs = in.Info.Begun, true; i.Begun.Number == 0 {
-			i.Begun.Number = 1
+		i.Begun, i.Runs = in.Info.Begun, true
+		if e := r.adopted.Load(); e != nil {
+			i.Begun = *e
 		}
+		i.Begun.Number = max(i.Begun.Number, 1)
 		i.Lives = status.Majority && status.Leader != 0 && (status.Current || status.Leader != r.cfg.ID)
 	}
 	return epoch.Message{Kind: epoch.Tell, From: r.cfg.ID, To: in.From, Info: i}

@@ -75,7 +75,7 @@ func (r *Replica) loop() {
 // scheduler runs it as soon as it wakes. With DurabilityDisk answers do wait for the followers, and
 // a disk's word wakes nobody. A follower whose own clients are sending polls like a leader.
 func (r *Replica) spinTime() int64 {
-	disks := r.gate.policy == policyDisk && r.gate.journal != nil
+	disks := r.gate.policy == policyDisk && r.waitsForDisks()
 	switch {
 	case disks && r.node.Leading() && r.gate.released < r.applied.Index:
 		return syncSpin
@@ -115,7 +115,8 @@ func (r *Replica) longestNap() time.Duration {
 // The low bits of an entry's first byte say what it is. The others name a policy (policy.go).
 const (
 	// entryLead is a new leader's first entry, which has no payload. When it is applied, everything
-	// that earlier leaders decided has been applied.
+	// that earlier leaders decided has been applied. While a leader lowers the policy, its payloads
+	// have this kind too.
 	entryLead = 1
 	// entryPayload is followed by a payload of the application.
 	entryPayload = 2
@@ -129,10 +130,12 @@ type lead struct {
 	// its own first entry is released: the application was notified (Lead)
 	current  bool
 	own      consensus.Position // after that entry; zero: not proposed yet
-	lowers   bool               // that entry is released; own is the second one, which lowers the policy
-	since    int64              // when the node became leader
-	first    int64              // when it became current
-	handover int64              // when it last began to hand over because its state is missing
+	applied  bool               // the first entry is applied
+	change   policyChange
+	lowers   bool  // that entry is released; own is the second one, which lowers the policy
+	since    int64 // when the node became leader
+	first    int64 // when it became current
+	handover int64 // when it last began to hand over because its state is missing
 }
 
 // Turn is one turn of the loop; worked: there was something to do.
@@ -242,7 +245,7 @@ func (r *Replica) apply(now int64) (worked bool) {
 			break
 		}
 		if g, first := &r.gate, e.Payload[0]; first != g.first {
-			r.putInForce(g.policy.after(first, g.own))
+			r.putInForce(g.after(first, policyNamed(r.cfg.Durability), now))
 			g.first = first
 		}
 		r.gate.permit(e.Index)
@@ -273,6 +276,8 @@ func (r *Replica) propose(now int64) bool {
 		kind := byte(entryLead)
 		if r.lead.lowers {
 			kind = entryPayload
+		} else {
+			r.gate.own = r.firstPolicy()
 		}
 		after, err := r.node.Propose([]byte{r.gate.own.firstByte(kind)})
 		if err == nil {
@@ -280,19 +285,22 @@ func (r *Replica) propose(now int64) bool {
 		}
 		return err == nil
 	}
+	kind, needed := r.entryKind()
 	if len(r.batch) == 0 {
-		r.batch = r.streams.propose(now, append(r.batch, r.gate.own.firstByte(entryPayload)), r.node.MaxPayload()-1)
-		if len(r.batch) == 1 {
+		r.batch = r.streams.propose(now, append(r.batch, 0), r.node.MaxPayload()-1)
+		if len(r.batch) == 1 && !needed {
 			r.batch = r.batch[:0]
 			return false
 		}
 	}
+	r.batch[0] = r.gate.own.firstByte(kind)
 	after, err := r.node.Propose(r.batch)
 	if err == consensus.ErrBusy {
 		return false // the log is full of undecided or unread entries
 	}
 	if err == nil {
 		r.streams.proposed(after.Index)
+		r.lead.change.proposed(kind, after.Index)
 	}
 	// proposed, or this is no longer the leader and the sender repeats it to the next one
 	r.batch = r.batch[:0]

@@ -119,6 +119,8 @@ func (r *Replica) StepChange(c Change) error {
 	case planted("a change holds when it is written"):
 	case !r.lead.current:
 		return fmt.Errorf("%w: the leader has not applied its first entry", ErrPending)
+	case r.lowering():
+		return fmt.Errorf("%w: the leader lowers the durability", ErrPending)
 	case !r.node.Settled():
 		return fmt.Errorf("%w: no majority of the voters has stored the last change", ErrPending)
 	}

@@ -42,6 +42,11 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"record taken unchecked", "TestStreamsUnderFaults", "wrong record"},
 		{"record of any lap or stream", "TestStreamsUnderFaults", "wrong record"},
 		{"records of an ended stream are taken", "TestASilentMemberLosesItsStream", "which has ended"},
+		{"any decision shows that the leader is reached", "TestAMemberThatCannotReachTheLeader", "keeps its stream"},
+		{"a member that is read has a stream", "TestAMemberThatCannotReachTheLeader", "has not ended the stream"},
+		{"the leader's own policy is in force", "TestOneVoterDoesNotLowerThePolicy", "want disk"},
+		{"a voter without a journal waits for no disk", "TestOneVoterDoesNotLowerThePolicy", "before the disks"},
+		{"a replica without a journal knows no epoch", "TestThePolicyGoesToNoneAndBack", "in another epoch"},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {
 			run := exec.Command(os.Args[0], "-test.run", "^"+c.test+"$")

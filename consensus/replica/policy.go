@@ -1,23 +1,26 @@
 package replica
 
 import (
+	"math"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
 )
 
 // The policy in force is decided in the log. The first byte of each entry names the policy that its
-// leader is configured with, and all replicas release by the entries that they have applied:
+// leader aims at (policy_voters.go), and all replicas release by the entries that they have
+// applied:
 //
-//   - A stronger policy holds from the leader's first entry on.
-//   - A weaker one holds from the leader's second entry on. The leader proposes that entry when its
-//     first one is released, and so stored as the stronger policy demands. Then every set of
-//     journals that is enough for a restart under the stronger policy has an entry that names the
-//     weaker one (package epoch).
+//   - A stronger policy holds from the first entry that names it.
+//   - A weaker one does not hold from an entryLead, but from the next entry of another kind. The
+//     leader proposes that entry when the entryLead is released, and so stored as the stronger
+//     policy demands. Then every set of journals that is enough for a restart under the stronger
+//     policy has an entry that names the weaker one (package epoch).
 //
-// A leader without a journal cannot wait for disks, so it lowers the policy at once.
+// policyNone holds at once: the voters that ask for it have no journals to wait for.
 
 // policy is a Config.Durability; a higher one waits for more. 0: an entry of an earlier program,
 // which names none.
@@ -58,6 +61,51 @@ func (p policy) after(first byte, own policy) policy {
 		return max(p, named)
 	}
 	return named
+}
+
+// loweredShownFor is for how long Status.LoweredFrom reports a weaker policy, ns.
+const loweredShownFor = int64(24 * time.Hour)
+
+// policyState is what the applied entries say about the policy.
+type policyState struct {
+	policy policy // in force
+	// logged is the policy of the cluster. It differs from policy only at the beginning of an
+	// epoch, whose first entry has to meet policyDisk.
+	logged      policy
+	loweredFrom policy // the strongest earlier value of logged; 0: none was stronger
+	loweredAt   int64
+}
+
+// after returns the state after an entry.
+func (s policyState) after(first byte, own policy, now int64) policyState {
+	before := s.logged
+	s.policy, s.logged = s.policy.after(first, own), before.after(first, own)
+	if s.logged < before {
+		s.loweredFrom, s.loweredAt = max(before, s.lowered(now)), now
+	} else if s.logged >= s.loweredFrom {
+		s.loweredFrom = 0
+	}
+	return s
+}
+
+// lowered returns the policy that was lowered not long ago; 0: none.
+func (s policyState) lowered(now int64) policy {
+	if now-s.loweredAt > loweredShownFor {
+		return 0
+	}
+	return s.loweredFrom
+}
+
+// lastPolicy returns the policy that an epoch continues with, which begins at the journal's end.
+func (s *storage) lastPolicy() policy {
+	if p, _ := s.named.get(); p > policyNone {
+		return p
+	}
+	own := policyNamed(s.r.cfg.Durability)
+	if record := s.record(); record.Logged { // the journal begins with a snapshot
+		return max(own, policyNamed(record.Policy.String()))
+	}
+	return own
 }
 
 // diskCopies is on how many disks an entry must be to count as stored by the cluster.
@@ -115,14 +163,24 @@ func (s *storage) tellEnd() {
 }
 
 // putInForce makes the loop release by a policy.
-func (r *Replica) putInForce(p policy) {
-	g := &r.gate
-	if g.first = 0; p == g.policy {
-		return
-	}
-	if g.policy = p; g.journal != nil && !g.relies {
+func (r *Replica) putInForce(next policyState) {
+	g, before := &r.gate, r.gate.policy
+	g.first, g.policyState = 0, next
+	switch {
+	case g.policy == before || g.relies:
+	case r.waitsForDisks():
 		g.limit = r.node.Durable() // what the policy before allowed ahead of the disks
+	default:
+		g.limit, g.late = math.MaxUint64, false
+		r.node.SetDiskCopies(0, 0)
 	}
+}
+
+// waitsForDisks tells whether the replica follows what is durable. A replica without a journal
+// does so too while the policy in force has journals: its clients have the same promises.
+func (r *Replica) waitsForDisks() bool {
+	g := &r.gate
+	return g.journal != nil || g.policy > policyNone && !r.embedded && !planted("a voter without a journal waits for no disk")
 }
 
 // showPolicy reports a change of the policy that a current leader has brought about.

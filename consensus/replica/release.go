@@ -64,9 +64,9 @@ type gate struct {
 
 	relies bool // see Replica.relies
 
-	own    policy // configured
-	policy policy // in force (policy.go)
-	first  byte   // of the last entry applied; 0: none since the policy was set otherwise
+	policyState
+	own   policy // that this replica's entries name when it leads
+	first byte   // of the last entry applied; 0: none since the policy was set otherwise
 
 	aside    aside
 	full     bool            // the journal had no room for
@@ -102,13 +102,13 @@ func (r *Replica) beginRelease(at consensus.Position) {
 	g.rules, _ = r.app.(Versioned)
 	g.own = policyNamed(r.cfg.Durability)
 	g.relies = r.relies()
-	if g.policy = g.own; g.journal != nil || g.relies {
+	if g.policy, g.logged = g.own, g.own; g.journal != nil || g.relies {
 		g.limit = at.Index
 	}
 	if r.storage != nil && !r.start.learner {
 		// Journals that end at the base may name any policy, so the first entry of the epoch has to
 		// meet the strongest one.
-		g.policy = policyDisk
+		g.policy, g.logged = policyDisk, r.storage.lastPolicy()
 	}
 	r.gate = g
 	r.release(r.now)
@@ -126,7 +126,7 @@ func (r *Replica) relies() bool {
 // chooseReliance follows a change of this replica's seat.
 func (r *Replica) chooseReliance() {
 	if g := &r.gate; g.relies != r.relies() {
-		if g.relies, g.limit, g.late = !g.relies, g.released, false; g.journal == nil && !g.relies {
+		if g.relies, g.limit, g.late = !g.relies, g.released, false; !r.waitsForDisks() && !g.relies {
 			g.limit = math.MaxUint64
 		}
 	}
@@ -171,6 +171,14 @@ func (g *gate) keep(e consensus.Entry) bool {
 	return g.journal.Append(record)
 }
 
+// stored is the last entry on this replica's disk.
+func (g *gate) stored() uint64 {
+	if g.journal == nil {
+		return 0
+	}
+	return g.journal.Stored()
+}
+
 // look finds out how far the policy allows to release.
 func (r *Replica) look(now int64) {
 	g := &r.gate
@@ -184,18 +192,18 @@ func (r *Replica) look(now int64) {
 		g.limit = max(g.limit, r.node.Released())
 		g.late = g.backlog.age(now, r.applied.Index, g.limit, lateAfter) > lateAfter
 	}
-	if g.journal == nil {
+	if !r.waitsForDisks() {
 		return
 	}
-	if err := g.journal.Err(); err != nil {
-		r.Fail(fmt.Errorf("replica %d stops, and the others continue without it: %w", r.cfg.ID, err))
+	if g.journal != nil && g.journal.Err() != nil {
+		r.Fail(fmt.Errorf("replica %d stops, and the others continue without it: %w", r.cfg.ID, g.journal.Err()))
 		return
 	}
 	memory := g.policy <= policyMemory
 	r.node.SetDiskCopies(g.policy.diskCopies(r.node.Seats()), r.applied.Index)
 	if !g.relies && (!memory || g.late) || now-g.toldAt >= tellEvery {
 		g.toldAt = now
-		r.node.SetStored(g.journal.Stored())
+		r.node.SetStored(g.stored())
 	}
 	if g.relies {
 		return
@@ -211,7 +219,7 @@ func (r *Replica) look(now int64) {
 	g.limit = max(g.limit, durable)
 	if memory {
 		g.late = g.late || r.applied.Index >= durable+r.cfg.MaxBehindEntries
-		if g.limit = durable; !g.late && g.journal.Answerable() && !r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) {
+		if g.limit = durable; !g.late && (g.journal == nil || g.journal.Answerable()) && !r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) {
 			g.limit += r.cfg.MaxBehindEntries
 		}
 	}
@@ -234,20 +242,35 @@ func (r *Replica) release(now int64) (worked bool) {
 		worked = true
 	}
 	r.node.SetReleased(min(g.released, r.applied.Index))
-	if l := &r.lead; l.active && !l.current && l.own.Index != 0 && l.own.Index <= r.applied.Index && (l.own.Index <= g.released || planted("leads before its entry is released")) {
-		if g.policy != g.own {
-			l.own, l.lowers = consensus.Position{}, true
-			return true
-		}
-		l.current, l.first = true, now
-		if !planted("streams continue before Lead") {
-			r.streams.lead()
-		}
-		r.app.Lead()
-		r.turns.Calm() // the threads that accept clients are next
-		worked = true
+	if l := &r.lead; l.active && !l.current && l.own.Index != 0 && l.own.Index <= r.applied.Index {
+		return r.becomeCurrent(now) || worked
 	}
 	return worked
+}
+
+// becomeCurrent takes the next step of a new leader whose own entry is applied.
+func (r *Replica) becomeCurrent(now int64) (worked bool) {
+	g, l := &r.gate, &r.lead
+	if !l.applied { // earlier leaders may have raised the policy after this one chose its own
+		l.applied, g.own = true, max(g.own, r.firstPolicy())
+	}
+	switch released := l.own.Index <= g.released || planted("leads before its entry is released"); {
+	case g.policy != g.own && (released || g.own == policyNone):
+		l.own, l.lowers = consensus.Position{}, true
+		return true
+	case !released:
+		return false
+	}
+	l.current, l.first = true, now
+	if !planted("streams continue before Lead") {
+		r.streams.lead()
+	}
+	r.app.Lead()
+	r.turns.Calm() // the threads that accept clients are next
+	if g.own != policyNamed(r.cfg.Durability) {
+		r.askVotersSoon()
+	}
+	return true
 }
 
 // nap is the longest sleep for the policy: others wait for what the journal has, or for what the
@@ -257,7 +280,7 @@ func (r *Replica) nap(longest time.Duration) time.Duration {
 	if g.relies && g.released < r.applied.Index && !g.late {
 		return min(longest, releaseNap)
 	}
-	if g.journal == nil || g.relies || g.policy <= policyMemory && !g.late {
+	if !r.waitsForDisks() || g.relies || g.policy <= policyMemory && !g.late {
 		return longest
 	}
 	if g.released < r.applied.Index || r.now-r.appliedAt < busyFor {
@@ -287,7 +310,7 @@ func (r *Replica) held() string {
 // disksText says what each replica has on disk, as far as this one knows.
 func (r *Replica) disksText() string {
 	if !r.node.Leading() {
-		return fmt.Sprintf("this replica has entry %d; the leader knows of the others", r.gate.journal.Stored())
+		return fmt.Sprintf("this replica has entry %d; the leader knows of the others", r.gate.stored())
 	}
 	var all []string
 	for _, d := range r.disks() {
@@ -298,7 +321,7 @@ func (r *Replica) disksText() string {
 
 // disks lists what the replicas have on disk, as far as this one knows.
 func (r *Replica) disks() (all []Disk) {
-	if r.gate.journal == nil {
+	if !r.waitsForDisks() {
 		return nil
 	}
 	for _, m := range r.members.voting.Members {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/consensus/replica/epoch"
 	"exchange/consensus/replica/thread"
 	"exchange/rdmaio"
 )
@@ -84,6 +85,9 @@ type Replica struct {
 	embedded     bool // whoever calls Turn is the only goroutine there is
 	fetch        func()
 
+	askVotersNow chan struct{}               // wakes followVoters
+	adopted      atomic.Pointer[epoch.Epoch] // see unjournaled.go
+
 	// With a journal.
 	storage *storage
 	loaded  *loaded                         // nil: the application has its state, or none
@@ -151,8 +155,8 @@ func (r *Replica) begin() (err error) {
 	}
 	if r.storage != nil {
 		err = r.resume()
-	} else {
-		err = r.findPlace()
+	} else if err = r.findPlace(); err == nil {
+		r.adoptEpoch()
 	}
 	if err != nil {
 		return err
@@ -241,7 +245,7 @@ func newReplica(cfg Config, app Application) *Replica {
 	r.known.keep, r.known.turn = make(chan struct{}, 1), make(chan struct{}, 1)
 	r.known.list.Store(cmp.Or(cfg.Stored, &Membership{Members: cfg.Members}))
 	r.paced, _ = app.(Paced)
-	r.streams.r = r
+	r.streams.r, r.askVotersNow = r, make(chan struct{}, 1)
 	r.streams.app, _ = app.(Streamer)
 	r.shownPolicy = policyNamed(cfg.Durability)
 	return r
@@ -281,6 +285,7 @@ func (r *Replica) Run() error {
 	defer close(r.stopped)
 	defer r.close()
 	r.watchMembers()
+	go r.followVoters()
 	if r.storage == nil {
 		go r.stopIfOutlived()
 	}

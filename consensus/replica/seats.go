@@ -106,7 +106,10 @@ func (r *Replica) stopIfOutlived() {
 		}
 		status := r.Status()
 		since, moved := r.firstEntryAt.Load(), status.Applied != applied
-		if applied = status.Applied; since == 0 || moved || r.votes() {
+		if applied = status.Applied; !moved && (status.Leader == 0 || !status.Majority) {
+			r.followEpoch()
+		}
+		if since == 0 || moved || r.votes() {
 			continue
 		}
 		age := time.Duration(Now() - since)

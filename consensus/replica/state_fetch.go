@@ -74,7 +74,7 @@ func (r *Replica) fetchState() {
 	client := r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
 	// who has just started does not know yet who leads; the leader does
-	last, spare, joins := "", "&spare=leader", ""
+	last, spare, joins := "", "&spare=leader", fmt.Sprint("&epoch=", r.adoptedMemory())
 	if r.storage != nil {
 		joins = fmt.Sprint("&epoch=", r.storage.record().Begun.Memory())
 	}
@@ -139,15 +139,16 @@ func (r *Replica) TakeState(ask Ask) error {
 
 // fetch is one state transfer, with all its attempts.
 type fetch struct {
-	r       *Replica
-	ask     Ask
-	life    context.Context // of the loop that it is for
-	staged  Staged
-	at      consensus.Position // of what is staged
-	policy  policy             // in force there
-	members Membership         // the same
-	began   time.Time
-	done    Transfer
+	r        *Replica
+	ask      Ask
+	life     context.Context // of the loop that it is for
+	staged   Staged
+	at       consensus.Position // of what is staged
+	policy   policyState        // there
+	members  Membership         // the same
+	policyAt int64              // when the source was asked for the policy
+	began    time.Time
+	done     Transfer
 
 	// The journal, or the application, has a state that only lacks entries (state_continue.go).
 	continues bool
@@ -290,24 +291,31 @@ func (f *fetch) follow() error {
 // stronger one demands.
 func (f *fetch) askPolicy() error {
 	r := f.r
-	if f.policy = policyNamed(r.cfg.Durability); r.embedded {
+	own := policyNamed(r.cfg.Durability)
+	if f.policy = (policyState{policy: own, logged: own}); r.embedded {
 		return nil
 	}
-	var source member
-	err := f.get(fmt.Sprintf("/v1/state/members?asks=%d", r.cfg.ID), func(body io.Reader) error {
+	var source durabilityAnswer
+	err := f.get(durabilityRequest, func(body io.Reader) error {
 		return json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&source)
 	})
-	f.policy = cmp.Or(policyNamed(source.Policy), f.policy)
-	if f.continues { // the source may be behind this journal
+	p := &f.policy
+	f.policyAt = Now()
+	p.policy = cmp.Or(policyNamed(source.InForce), own)
+	p.logged = cmp.Or(policyNamed(source.Logged), p.policy)
+	p.loweredFrom, p.loweredAt = policyNamed(source.LoweredFrom), Now()-int64(source.LoweredAgo)
+	if f.continues { // the source may be behind this journal, or have no state
 		named, _ := r.storage.named.get()
-		f.policy = max(f.policy, named)
+		if p.policy, p.logged = max(p.policy, named), max(p.logged, named); source.InForce == "" {
+			p.logged = cmp.Or(named, own)
+		}
 	}
 	return err
 }
 
 // passes notes an entry that the staged state has got.
 func (f *fetch) passes(after consensus.Position, payload []byte) {
-	f.at, f.policy = after, f.policy.after(payload[0], policyNamed(f.r.cfg.Durability))
+	f.at, f.policy = after, f.policy.after(payload[0], policyNamed(f.r.cfg.Durability), f.policyAt)
 }
 
 func (f *fetch) apply(entries []byte) error {

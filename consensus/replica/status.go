@@ -30,8 +30,10 @@ type Status struct {
 	Held       string `json:"held"`
 	// Durable is the last entry on the disks of as many voters as the policy needs, at least one.
 	Durable uint64 `json:"durable_index"`
-	// InForce is the policy that the log has decided: the Durability of the leader.
-	InForce string `json:"durability_in_force"`
+	// InForce is the policy that the log has decided. LoweredFrom is a stronger one that was in
+	// force within the last 24 hours, as far as the running replicas know.
+	InForce     string `json:"durability_in_force"`
+	LoweredFrom string `json:"durability_lowered_from,omitempty"`
 	// Disks is what each replica has on disk: the leader knows all, others only themselves.
 	Disks []Disk `json:"disks,omitempty"`
 
@@ -76,7 +78,7 @@ func (r *Replica) publish() {
 		ID: r.cfg.ID, Incarnation: r.start.number, Role: n.Role.String(), Leader: int(n.Leader), Current: r.lead.current, Voter: n.Voter,
 		State: r.haveState, Majority: n.Majority, Decided: n.FUO.Index, Applied: r.applied.Index, Reason: n.Reason,
 		Durability: r.cfg.Durability, Stored: r.node.Stored(rdmaio.NodeID(r.cfg.ID)), Released: min(r.gate.released, r.applied.Index),
-		Durable: r.node.Durable(),
+		Durable: r.node.Durable(), LoweredFrom: r.gate.lowered(r.now).String(),
 		InForce: r.gate.policy.String(), Held: r.held(), Disks: r.disks(), Turns: r.times.recent(),
 		NonVoter: !r.node.Seats().Has(r.cfg.ID), MembersVersion: r.members.voting.Version,
 	})

@@ -1,0 +1,174 @@
+package replica
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
+	// A voter that is silent has "-", and one that follows has its policy after "~".
+	for _, c := range []struct{ logged, voters, want string }{
+		{"disk", "none", "none"},
+		{"disk", "disk none", "disk"},
+		{"disk", "disk disk none", "disk"},
+		{"disk", "disk memory none", "memory"},
+		{"disk", "memory memory -", "memory"},
+		{"disk", "memory - -", "disk"},
+		{"disk", "disk ~none ~none", "disk"},
+		{"disk", "memory ~disk ~disk", "memory"},
+		{"disk", "~none ~none ~none", "disk"},
+		{"memory", "disk memory", "memory"},
+		{"memory", "disk one-disk none", "one-disk"},
+		{"none", "disk none none", "none"},
+		{"none", "disk disk -", "disk"},
+	} {
+		var voters []durabilityAnswer
+		for word := range strings.FieldsSeq(c.voters) {
+			configured, follows := strings.CutPrefix(strings.TrimPrefix(word, "-"), "~")
+			voters = append(voters, durabilityAnswer{Configured: configured, Follows: follows})
+		}
+		if got := agreedPolicy(voters, policyNamed(c.logged)).String(); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestALoweredPolicyIsShownForADay(t *testing.T) {
+	s := policyState{policy: policyDisk, logged: policyMemory} // an epoch begins
+	pass := func(p policy, now int64) { s = s.after(p.firstByte(entryPayload), policyDisk, now) }
+	if pass(policyMemory, 1); s.lowered(1) != 0 {
+		t.Errorf("the beginning of an epoch counts as lowered: %+v", s)
+	}
+	pass(policyDisk, 2)
+	pass(policyOneDisk, 3)
+	if pass(policyNone, 4); s.lowered(4+loweredShownFor) != policyDisk || s.lowered(5+loweredShownFor) != 0 {
+		t.Errorf("%+v", s)
+	}
+	if pass(policyDisk, 5); s.lowered(5) != 0 {
+		t.Errorf("still lowered: %+v", s)
+	}
+}
+
+// mixedTrio is a trio whose replicas have their own policies, at first disk.
+type mixedTrio struct {
+	*trio
+	policies [4]string
+}
+
+func newMixedTrio(t *testing.T) *mixedTrio {
+	c := &mixedTrio{policies: [4]string{"", DurabilityDisk, DurabilityDisk, DurabilityDisk}}
+	c.trio = newTrio(t, func(cfg *Config) {
+		if cfg.Durability = c.policies[cfg.ID]; cfg.Durability == DurabilityNone {
+			cfg.Journal, cfg.LeftJournal = "", cfg.Journal
+		}
+	})
+	c.start(1, 2, 3)
+	c.execute(1)
+	return c
+}
+
+func (c *mixedTrio) replica(id int) *Replica { return c.services[id].Replica() }
+
+// restart gives a replica another policy, and waits until it votes again.
+func (c *mixedTrio) restart(id int, durability string) {
+	c.t.Helper()
+	c.stop(id)
+	c.policies[id] = durability
+	c.start(id)
+	r := c.replica(id)
+	c.wait("it runs", r.Running)
+	var own, theirs uint64
+	r.Do(func() { own = r.cfg.epoch })
+	other := c.replica(id%3 + 1)
+	if other.Do(func() { theirs = other.cfg.epoch }); max(own, 1) != max(theirs, 1) {
+		c.t.Fatalf("replica %d is in another epoch: %d, not %d", id, own, theirs)
+	}
+	c.execute(1)
+}
+
+func (c *mixedTrio) handOver(to int) {
+	c.t.Helper()
+	c.wait("the handover", func() bool {
+		r := c.replica(c.leader())
+		r.Do(func() { r.HandOver(to) })
+		return c.leader() == to
+	})
+}
+
+func (c *mixedTrio) awaitPolicy(inForce, loweredFrom string) {
+	c.t.Helper()
+	for id := 1; id <= 3; id++ {
+		c.wait(inForce+" is in force, lowered from "+loweredFrom, func() bool {
+			s := c.replica(id).Status()
+			return s.InForce == inForce && s.LoweredFrom == loweredFrom
+		})
+	}
+}
+
+func TestOneVoterDoesNotLowerThePolicy(t *testing.T) {
+	for _, weaker := range []string{DurabilityMemory, DurabilityNone} {
+		c := newMixedTrio(t)
+		c.restart(3, weaker)
+		c.handOver(3)
+		for r, n := c.replica(3), 0; n < 20; n++ {
+			c.execute(1)
+			var inForce policy
+			var released, durable uint64
+			r.Do(func() { inForce, released, durable = r.gate.policy, r.gate.released, r.node.Durable() })
+			if inForce != policyDisk {
+				t.Fatalf("a leader with %s has brought %v into force, want disk", weaker, inForce)
+			}
+			if released > durable {
+				t.Fatalf("a leader with %s releases entry %d before the disks, which have %d", weaker, released, durable)
+			}
+		}
+		if got, known := c.replica(3).ClusterDurability(); got != DurabilityDisk || !known {
+			t.Errorf("a host that joins through a voter with %s gets %s", weaker, got)
+		}
+	}
+}
+
+// The leader's own policy stays the same, and so does the leader.
+func TestMostVotersLowerThePolicy(t *testing.T) {
+	c := newMixedTrio(t)
+	c.restart(3, DurabilityMemory)
+	c.handOver(3)
+	c.restart(2, DurabilityMemory)
+	c.awaitPolicy(DurabilityMemory, DurabilityDisk)
+	c.restart(1, DurabilityMemory)
+	c.awaitPolicy(DurabilityMemory, DurabilityDisk)
+	c.equal()
+}
+
+func TestThePolicyGoesToNoneAndBack(t *testing.T) {
+	c := newMixedTrio(t)
+	for id := 1; id <= 3; id++ {
+		c.stop(id)
+	}
+	c.start(1, 2, 3) // the second epoch
+	c.execute(1)
+	for id := 1; id <= 3; id++ {
+		c.restart(id, DurabilityNone)
+	}
+	c.awaitPolicy(DurabilityNone, DurabilityDisk)
+	for id := 1; id <= 3; id++ {
+		c.restart(id, DurabilityDisk)
+	}
+	c.awaitPolicy(DurabilityDisk, "")
+	c.equal()
+}
+
+// The replica without a journal starts first, and cannot know the epoch yet.
+func TestAReplicaWithoutAJournalFollowsIntoALaterEpoch(t *testing.T) {
+	c := newMixedTrio(t)
+	c.restart(3, DurabilityNone)
+	for id := 1; id <= 3; id++ {
+		c.stop(id)
+	}
+	c.start(3)
+	c.wait("it runs", c.replica(3).Running)
+	c.start(1, 2)
+	c.execute(1)
+	c.equal()
+	c.awaitPolicy(DurabilityDisk, "")
+}

@@ -1,0 +1,96 @@
+package replica
+
+import (
+	"fmt"
+	"time"
+
+	"exchange/consensus/replica/epoch"
+)
+
+// A replica without a journal takes no part in the agreement on epochs, but it connects only to the
+// memory of its own epoch. So it adopts the epoch that the voters run in, and passes that on to
+// others. If the voters begin a later epoch, it joins again, or stops if it has a state already.
+
+// runsIn returns the epoch of the loop; the zero value: it is not known. Only the loop may call it.
+func (r *Replica) runsIn() epoch.Epoch {
+	if e := r.adopted.Load(); e != nil {
+		return *e
+	}
+	return r.members.epoch
+}
+
+// votersEpoch returns the latest epoch that another voter runs in; nil: none knows one.
+func (r *Replica) votersEpoch() (latest *epoch.Epoch) {
+	client := r.cfg.httpClient(askTimeout, 0)
+	defer client.CloseIdleConnections()
+	for _, v := range r.askVoters(client, Membership{Members: r.others()}) {
+		if v.Epoch != nil && (latest == nil || laterEpoch(v.Epoch, latest)) {
+			latest = v.Epoch
+		}
+	}
+	return latest
+}
+
+func laterEpoch(e, than *epoch.Epoch) bool {
+	if e.History != than.History {
+		return e.History > than.History
+	}
+	return e.Number > than.Number
+}
+
+// adoptEpoch chooses the memory that a learner without a journal connects to.
+func (r *Replica) adoptEpoch() {
+	if !r.start.learner || planted("a replica without a journal knows no epoch") {
+		return
+	}
+	if e := r.votersEpoch(); e != nil {
+		r.adopted.Store(e)
+		r.cfg.epoch = e.Memory()
+	}
+}
+
+// adoptedMemory is Epoch.Memory of a replica without a journal. Any goroutine may call it.
+func (r *Replica) adoptedMemory() uint64 {
+	if e := r.adopted.Load(); e != nil {
+		return e.Memory()
+	}
+	return 1
+}
+
+// followEpoch makes a replica without a journal leave an epoch that the voters have left.
+func (r *Replica) followEpoch() {
+	theirs, own := r.votersEpoch(), r.adopted.Load()
+	if theirs == nil || theirs.Memory() == r.adoptedMemory() || own != nil && !laterEpoch(theirs, own) {
+		return
+	}
+	r.Do(func() {
+		switch {
+		case r.adopted.Load() != own: // it has joined again meanwhile
+		case r.applied.Index > 0:
+			r.Fail(fmt.Errorf("replica %d stops: the voters have continued from their journals, and it has no journal to compare "+
+				"its state with. Start it again, and it takes their state", r.cfg.ID))
+		default:
+			r.leaving.Store(true)
+		}
+	})
+}
+
+// leaveUnjournaled is leave for a replica that has neither a journal nor a state.
+func (r *Replica) leaveUnjournaled() error {
+	r.running.Store(false)
+	r.streams.leave()
+	r.lead = lead{}
+	r.endLife()
+	for r.fetching.Load() {
+		select {
+		case q := <-r.requests:
+			q.refuse()
+		case <-time.After(time.Millisecond):
+		}
+	}
+	_ = r.provider.Close()
+	r.provider, r.start.used = nil, true
+	r.leaving.Store(false)
+	r.status.Store(nil)
+	return nil
+}
