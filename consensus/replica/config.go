@@ -11,6 +11,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/consensus/replica/epoch"
 	"exchange/rdmaio"
 )
 
@@ -168,6 +169,8 @@ type simulated struct {
 	journal   journal.Options      // sizes, and Manual
 	connect   func(*Replica) error // sets the provider and calls join
 	loop      func(*Replica)       // has Turn called until the replica stops or leaves
+	// deliver answers a message about epochs, or has byHTTP send it.
+	deliver func(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message
 }
 
 // Provider says how replicas access each other's memory.

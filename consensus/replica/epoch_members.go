@@ -102,6 +102,14 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	return s.member.Messages()
 }
 
+// exchange sends a message, and returns the answers.
+func (s *storage) exchange(client *http.Client, to Member, out epoch.Message) []epoch.Message {
+	if simulated := s.r.cfg.simulated; simulated != nil {
+		return simulated.deliver(to, out, func() []epoch.Message { return s.deliver(client, to, out) })
+	}
+	return s.deliver(client, to, out)
+}
+
 // send delivers the messages for one member.
 func (s *storage) send(id int) {
 	client := s.r.cfg.httpClient(askTimeout, 0)
@@ -115,7 +123,7 @@ func (s *storage) send(id int) {
 			if !is {
 				continue
 			}
-			for _, in := range s.deliver(client, to, out) {
+			for _, in := range s.exchange(client, to, out) {
 				if in.From == to.ID {
 					s.with(func(m *epoch.Member) { m.Step(in) })
 				}

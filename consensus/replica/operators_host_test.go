@@ -16,6 +16,7 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/consensus/journal/simdisk"
+	"exchange/consensus/replica/epoch"
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
 )
@@ -77,6 +78,10 @@ type process struct {
 	turns  chan struct{} // closed to end the loop; nil: the loop does not run
 	fabric *sim.Network
 	worked time.Time // when its journal last had work
+
+	// asked has the last question about epochs that each member answered over HTTP. Each element
+	// belongs to the goroutine that sends to that member.
+	asked [rdmaio.MaxNodes + 1]question
 }
 
 const journalDir = "journal"
@@ -122,6 +127,7 @@ func (s *site) config(p *process) Config {
 		s.note("replica %d is in epoch %+v, learner %v", h.id, r.storage.record().Begun, r.start.learner)
 	}
 	cfg.simulated.journal.Manual = true
+	cfg.simulated.deliver = link{s, p}.deliver
 	cfg.simulated.connect = func(r *Replica) error {
 		done := make(chan error)
 		s.connects <- func() { done <- s.connect(p, r) }
@@ -335,6 +341,37 @@ func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
 		return nil, syscall.ECONNRESET
 	}
 	return &http.Response{StatusCode: answer.Code, Body: io.NopCloser(bytes.NewReader(answer.Body.Bytes()))}, nil
+}
+
+// question is an epoch.Ask that was answered over HTTP.
+type question struct {
+	of        *process
+	from, to  epoch.Epoch
+	shortcuts int
+}
+
+// deliver saves most of the time of a seed: members that wait ask each other 25 times a second. A
+// question that only repeats one which was answered over HTTP skips JSON and HTTP, 31 times of 32.
+func (l link) deliver(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message {
+	p := l.site.hosts[to.ID-1].process.Load()
+	if p == nil || p.dead.Load() || p.host.cutOff.Load() || l.from.dead.Load() || l.from.host.cutOff.Load() {
+		return nil
+	}
+	last, s := &l.from.asked[to.ID], p.replica.storage
+	if out.Kind == epoch.Ask && last.of == p && last.from == out.Info.Begun && last.shortcuts < 31 && s != nil {
+		s.mu.Lock()
+		if s.agrees.Load() && s.file.Record.Begun == last.to {
+			defer s.mu.Unlock()
+			last.shortcuts++
+			return s.stepLocked(func(m *epoch.Member) { m.Step(out) })
+		}
+		s.mu.Unlock()
+	}
+	answers := byHTTP()
+	if *last = (question{}); len(answers) > 0 {
+		*last = question{of: p, from: out.Info.Begun, to: answers[0].Info.Begun}
+	}
+	return answers
 }
 
 // processDisk is a disk as one process sees it. The goroutines of a dead process run on for a

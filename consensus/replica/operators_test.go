@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -40,6 +41,7 @@ func TestOperators(t *testing.T) {
 	if _, err := fmt.Sscanf(*operatorSeeds, "%d-%d", &first, &last); err != nil {
 		t.Fatalf("-operators %s: give FIRST-LAST", *operatorSeeds)
 	}
+	defer debug.SetGCPercent(debug.SetGCPercent(1600)) // the heap is small, and most of it garbage
 	done := map[string]int{}
 	for seed := first; seed <= last; seed++ {
 		o := operate(t, seed)

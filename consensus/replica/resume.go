@@ -27,6 +27,9 @@ import (
 // answerTime is how long the other members have to answer before this one says that it waits.
 const answerTime = time.Second
 
+// explainEvery is how often a replica that waits works out why.
+const explainEvery = 100 * time.Millisecond
+
 // errAstray: the application has gone on in a way that the cluster has not.
 var errAstray = errors.New("this replica has executed entries that the cluster has continued without; start it again, and it loads its state from disk")
 
@@ -126,7 +129,7 @@ func (r *Replica) countStart(due startTime) error {
 // agree waits until it is known how this replica takes part.
 func (s *storage) agree() (epoch.Start, error) {
 	r := s.r
-	why, explained := "", time.Now().Add(answerTime-tickEvery) // once a tick, not for each message
+	why, explained := "", time.Now().Add(answerTime-explainEvery)
 	for said := (time.Time{}); ; {
 		if r.stopping.Load() {
 			return epoch.Start{}, ErrStopping
@@ -136,7 +139,7 @@ func (s *storage) agree() (epoch.Start, error) {
 		}
 		s.mu.Lock()
 		start, astray := s.member.Start(), s.member.Astray()
-		if time.Since(explained) >= tickEvery {
+		if time.Since(explained) >= explainEvery {
 			why, explained = s.member.Why(), time.Now()
 			if err := r.unlisted(r.Members()); err != nil {
 				why = err.Error()

@@ -72,7 +72,7 @@ func (m *Member) presentVoters() consensus.Seats {
 	if !m.changed {
 		return m.votersOf(nil)
 	}
-	all := map[int]Message{m.cfg.ID: {Info: m.Info()}}
+	all := map[int]Message{m.cfg.ID: {Info: m.info()}}
 	for id, p := range m.peers {
 		if m.tick-p.at <= fresh {
 			all[id] = Message{Info: p.Info}

@@ -128,7 +128,7 @@ func (m *Member) Enough() bool {
 
 // answering returns what this member has, and the others that answer and are in no living cluster.
 func (m *Member) answering() map[int]Message {
-	all := map[int]Message{m.cfg.ID: {Info: m.Info()}}
+	all := map[int]Message{m.cfg.ID: {Info: m.info()}}
 	for id, p := range m.peers {
 		if m.tick-p.at <= fresh && !p.Lives {
 			all[id] = Message{Info: p.Info}

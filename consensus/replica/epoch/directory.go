@@ -36,7 +36,7 @@ func (m *Member) compareDirectories(from int, i *Info) bool {
 	m.highest = max(m.highest, i.Others[m.cfg.ID])
 	if r.Directory != 0 && m.highest > r.Directory {
 		m.replaced()
-	} else if !m.runs && r.Accepted == 0 && m.counts() && i.knowsMoreOf(m.cfg.ID, m.Info()) {
+	} else if !m.runs && r.Accepted == 0 && m.counts() && i.knowsMoreOf(m.cfg.ID, m.info()) {
 		m.replaced()
 	}
 	known := r.Others[from]

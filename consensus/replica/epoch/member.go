@@ -151,9 +151,11 @@ func (m *Member) Peer(id int) (i Info, answers bool) {
 // Save returns the record if it has changed. The host stores and syncs it before it does anything
 // else.
 func (m *Member) Save() (Record, bool) {
-	save := m.save
+	if !m.save {
+		return m.record, false
+	}
 	m.save = false
-	return m.Record(), save
+	return m.Record(), true
 }
 
 // Record returns what the member has stored, or has to store.
@@ -167,8 +169,11 @@ func (m *Member) Record() Record {
 func (m *Member) Messages() []Message {
 	out := m.out
 	m.out = nil
-	for i := range out {
-		out[i].Info = m.Info()
+	if len(out) > 0 {
+		info := m.Info() // no receiver changes its maps
+		for i := range out {
+			out[i].Info = info
+		}
 	}
 	return out
 }

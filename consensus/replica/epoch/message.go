@@ -86,11 +86,18 @@ func (i *Info) ahead(of *Info) bool {
 
 // Info returns what this member tells the others.
 func (m *Member) Info() Info {
+	i := m.info()
+	i.Others, i.Stored, i.Logs = maps.Clone(i.Others), maps.Clone(i.Stored), maps.Clone(i.Logs)
+	return i
+}
+
+// info is Info with the maps of the record, for a caller that does not keep it.
+func (m *Member) info() Info {
 	r := &m.record
 	i := Info{
 		Directory: r.Directory, Begun: r.Begun, Log: r.Log, Counts: m.counts(), Last: m.last, Broken: r.Broken, Policy: r.Policy,
-		Left: r.Promised != 0, Runs: m.runs, Lives: m.runs && m.lives, Others: maps.Clone(r.Others), Stored: maps.Clone(r.Stored),
-		Version: version, Logs: maps.Clone(r.Logs), Stale: r.Stale, Logged: r.Logged, Since: r.Since, Ran: m.cfg.Ran,
+		Left: r.Promised != 0, Runs: m.runs, Lives: m.runs && m.lives, Others: r.Others, Stored: r.Stored,
+		Version: version, Logs: r.Logs, Stale: r.Stale, Logged: r.Logged, Since: r.Since, Ran: m.cfg.Ran,
 		Released: r.Released, Learns: m.runs && m.learns,
 	}
 	i.Seats, i.List = m.ownVoters()
