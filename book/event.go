@@ -238,6 +238,8 @@ const (
 	CurrenciesFixed
 	// Why an OnReopen order is refused.
 	IntradayCallOnly
+	// Why a command is dropped whose key or password no longer holds.
+	CredentialsChanged
 	reasons
 )
 

@@ -38,6 +38,7 @@ var reasonTexts = [reasons]string{
 	DecimalsOutOfRange:       "a price has 0 to 10 decimals, a quantity 0 to 8",
 	ReferencePriceOutOfRange: "reference price out of range",
 	FixedAtListing:           "decimals and feed symbol are fixed at listing: remove the instrument and add it again",
+	CredentialsChanged:       "the credentials were changed or removed",
 	InstrumentNumbersUsed:    "all 65,535 instrument numbers are used: each listing and each new tick or lot takes one",
 	UnknownParticipant:       "unknown participant: add it first",
 	SettingsInvalid:          "protocol, flags or reset rule are invalid, or the settings are empty or above 3,584 bytes",
