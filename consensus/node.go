@@ -87,6 +87,7 @@ type Node struct {
 	watch      suspicion
 
 	lead  leadership
+	round uint64 // the last one of Reconfirm
 	wrID  uint64
 	stats Counters
 
@@ -132,6 +133,8 @@ type peer struct {
 
 	asked uint64 // number of our request that its array holds; 0: none
 	state followerState
+	// Rounds of Reconfirm: the last one written to it, and the last one that it has taken.
+	roundSent, roundAcked uint64
 	// Offsets of its log: written by us, and known to be placed there.
 	sent, acked uint64
 	counts      bool // it is admitted: with a seat, its completions count
