@@ -101,6 +101,9 @@ func hashAdded(h uint64, owner int, words []uint64) uint64 {
 // force, since some replica could not decode them, and has an order that used one rejected. So it
 // does with a request that those rules would misread.
 func (m *Market) Restrict(c *Command) {
+	if m.day.behaviour < IsolationBehaviour {
+		c.Credentials = 0 // the gateway's check has to do
+	}
 	used := clearNewer(c.added(), addedSince[:], m.day.behaviour)
 	// Older rules would ignore the MinQty of an OUCH Replace.
 	used = used || c.Protocol == OUCH && c.Kind == Replace && c.MinQty != 0 && m.day.behaviour < secondDayBehaviour

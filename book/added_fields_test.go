@@ -107,7 +107,7 @@ func TestFieldsOfNewerRulesAreCleared(t *testing.T) {
 	c := randomCommand(rand.New(rand.NewPCG(15, 16)))
 	c.Kind, c.Reason = Enter, NoReason
 	NewMarket(Limits{}).Restrict(&c)
-	if c.AppendTo(nil)[0] == addedVersion || (c.Reason == UnsupportedOrder) != (len(addedSince) > 0) {
+	if c.AppendTo(nil)[0] == addedVersion || (c.Reason == UnsupportedOrder) != (len(addedSince) > 1) { // Credentials rejects nothing
 		t.Errorf("under the first rules the log gets %+v", c)
 	}
 }

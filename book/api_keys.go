@@ -55,7 +55,11 @@ func (r APIKeyChange) check(m *Market) Preview {
 
 func (r APIKeyChange) apply(m *Market) Reason {
 	text := ""
+	if old, exists := m.APIKey(r.ID); exists {
+		delete(m.apiKeys.holders, old.Credentials())
+	}
 	if r.Op != OpRemove {
+		m.apiKeys.admit(r.APIKey)
 		text = r.Participant + "\n" + r.Settings
 		participant, _ := m.ref.ByName(r.Participant)
 		m.openWebSession(participant)
@@ -89,4 +93,10 @@ func (m *Market) APIKeys() (all []APIKey) {
 	return all
 }
 
-func (m *Market) codeAPIKeys(c *state.Codec) { m.apiKeys.Code(c, MaxAPIKeys, "API keys") }
+func (m *Market) codeAPIKeys(c *state.Codec) {
+	if m.apiKeys.Code(c, MaxAPIKeys, "API keys"); c.Reading {
+		for _, key := range m.APIKeys() {
+			m.apiKeys.admit(key)
+		}
+	}
+}

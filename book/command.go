@@ -303,11 +303,14 @@ type Command struct {
 	ClientID ClientID
 	// OrigID is the id of the order meant (FIX OrigClOrdID).
 	OrigID ClientID
+	// Credentials names the API key of a web session's command, or the settings against which a
+	// Logon was checked (credentials.go); 0: none.
+	Credentials int64
 	// New fields go here (added_fields.go), each with an entry in addedSince.
 }
 
 // addedSince has the first version of the rules for each added field of Command, in their order.
-var addedSince [commandWords - fixedCommandWords]uint8 = [...]uint8{}
+var addedSince [commandWords - fixedCommandWords]uint8 = [...]uint8{IsolationBehaviour}
 
 // MaxText is the longest text of a session message, in bytes: it lies in ClientID and OrigID
 // together.

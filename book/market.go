@@ -32,7 +32,7 @@ type Market struct {
 	schedule   schedule
 	reference  reference
 	venue      venue
-	apiKeys    refdata.Texts
+	apiKeys    apiKeys
 	funds      funds
 	carrying   pass // id_seal.go
 
@@ -206,7 +206,7 @@ func (m *Market) answer(kind CommandKind) {
 	case Reduce:
 		m.reduce()
 	case Logon:
-		if !m.refusesRetired() {
+		if !m.refusesRetired() && !m.refusesOldLogon() {
 			m.logon()
 		}
 	case SessionMessage:

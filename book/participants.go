@@ -266,6 +266,10 @@ func (r SessionChange) apply(m *Market) Reason {
 		number = m.renumber(&r.SessionSpec, number)
 	}
 	s, e := &m.sessions.All[number], &m.reference.sessions[number]
+	if e.retired != NoReason && m.day.behaviour >= IsolationBehaviour {
+		// The name is back before its orders have ended. The old client must not go on under it.
+		m.closeSession(number, e.retired.String(), false)
+	}
 	s.Flags = s.Flags&^specFlags | r.Flags
 	*e = sessionEntry{}
 	e.set(r.Settings, r.Reset)
@@ -300,6 +304,9 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 		m.dropUndelivered(number)
 		m.streams[number] = stream{}
 		delete(m.venue.capture.requests, number)
+		if m.day.behaviour >= IsolationBehaviour {
+			m.blotters.clear(number)
+		}
 		m.sessions.Reuse(number, spec.Name, participant, uint8(spec.Protocol), flags)
 	}
 	m.sessionAdded(number, idOf(spec.Name))

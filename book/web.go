@@ -55,7 +55,7 @@ func (m *Market) openWebSession(participant uint16) {
 // webRequest does what a command with the Protocol Web asks for.
 func (m *Market) webRequest() {
 	switch s := m.sessionOf(); {
-	case s == nil || !s.IsWeb():
+	case s == nil || !s.IsWeb() || m.refusesKey(s.Participant):
 	case m.cmd.Kind == Enter && !m.repeatsWebOrder():
 		s.NextIn++ // it counts against the session's share of the client ids
 		m.enterWeb()

@@ -89,13 +89,15 @@ func (s Settings) Text() string {
 type Key struct {
 	ID, Participant string
 	Settings
+	// Credentials is the book.Command.Credentials of the key's requests.
+	Credentials  int64
 	stored       book.APIKey
 	salt, digest []byte
 }
 
 // Parse reads a key of the state.
 func Parse(stored book.APIKey) (*Key, error) {
-	k := &Key{ID: stored.ID, Participant: stored.Participant, stored: stored}
+	k := &Key{ID: stored.ID, Participant: stored.Participant, Credentials: stored.Credentials(), stored: stored}
 	if err := json.Unmarshal([]byte(stored.Settings), &k.Settings); err != nil {
 		return nil, err
 	}

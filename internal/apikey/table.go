@@ -33,3 +33,15 @@ func (t *Table) Follow(m *book.Market) {
 	}
 	t.keys.Store(&keys)
 }
+
+// HasPassphrase tells whether a text is the passphrase of any key. It takes a hash for each key.
+func (t *Table) HasPassphrase(text string) bool {
+	if keys := t.keys.Load(); keys != nil {
+		for _, k := range *keys {
+			if _, is := k.Secret(text); is {
+				return true
+			}
+		}
+	}
+	return false
+}

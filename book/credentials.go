@@ -1,0 +1,62 @@
+package book
+
+import (
+	"exchange/book/internal/clientid"
+	"exchange/book/internal/refdata"
+	"exchange/book/internal/state"
+)
+
+// A gateway checks a signature or a password against the state that it has applied, and that state
+// may be old. So a command names the credentials that the gateway has accepted, and from
+// IsolationBehaviour on the market checks that they still hold at the command's place in the log.
+// A command that fails this check changes nothing, and uses no sequence number.
+
+// fingerprint is a value of Command.Credentials. It is never 0.
+func fingerprint(texts ...string) int64 { return int64(state.HashTexts(state.Seed, texts...) | 1) }
+
+// Credentials is the Command.Credentials of a request that this key has signed.
+func (k APIKey) Credentials() int64 { return fingerprint(k.ID, k.Participant, k.Settings) }
+
+// Credentials is the Command.Credentials of a Logon that was checked against these settings.
+func (s SessionSpec) Credentials() int64 { return fingerprint(s.Name, s.Participant, s.Settings) }
+
+// apiKeys are the API keys by id.
+type apiKeys struct {
+	refdata.Texts
+	// holders has the participant of each key, by the key's Credentials. It is derived.
+	holders map[int64]clientid.ID
+}
+
+func (all *apiKeys) admit(k APIKey) {
+	if all.holders == nil {
+		all.holders = map[int64]clientid.ID{}
+	}
+	all.holders[k.Credentials()] = clientid.ID(idOf(k.Participant))
+}
+
+func (m *Market) checksCredentials() bool {
+	return m.cmd.Credentials != 0 && m.day.behaviour >= IsolationBehaviour
+}
+
+// refusesKey drops a command of a web session if its key is not one of the participant's.
+func (m *Market) refusesKey(participant uint16) bool {
+	c := m.cmd
+	if !m.checksCredentials() || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name {
+		return false
+	}
+	e := m.event(CommandDropped)
+	e.Session, e.InSeq, e.Reason = c.Session, c.InSeq, CredentialsChanged
+	return true
+}
+
+// refusesOldLogon drops a Logon that was checked against settings which the session no longer has.
+// A connection that the session has at another gateway stays.
+func (m *Market) refusesOldLogon() bool {
+	c := m.cmd
+	if !m.checksCredentials() || m.sessionOf() == nil || m.SessionEntry(c.Session).Credentials() == c.Credentials {
+		return false
+	}
+	e := m.event(CommandDropped)
+	e.Session, e.InSeq, e.Reason, e.Match = c.Session, c.InSeq, CredentialsChanged, uint64(c.Gateway())
+	return true
+}
