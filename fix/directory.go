@@ -45,7 +45,7 @@ type SessionConfig struct {
 	// IgnoreTags and EchoTags are accepted in any message, and not checked. A request's fields with
 	// EchoTags come back in its reports. See Version.CheckTags.
 	IgnoreTags, EchoTags []int
-	// MessagesPerSecond bounds application messages, MessageBurst those at once; 0: no bound. What
+	// MessagesPerSecond bounds messages of all kinds, MessageBurst those at once; 0: no bound. What
 	// is too much is refused, and after more than MaxRefused in a row the session is logged out; 0:
 	// never.
 	MessagesPerSecond, MessageBurst, MaxRefused int

@@ -32,6 +32,9 @@ func (a *Acceptor) readFrames(now int64) {
 		case frameReady:
 			a.readFrame(now, frame)
 		}
+		if a.session.MessagesPerSecond > 0 {
+			a.countFrame(now)
+		}
 	}
 }
 

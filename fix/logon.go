@@ -185,7 +185,11 @@ func (a *Acceptor) onCommandDropped(ev *book.Event) {
 	switch {
 	case a.logon.inSeq != 0 && ev.InSeq == a.logon.inSeq:
 		a.logon.inSeq = 0
-		a.close("Logon dropped by the book")
+		if ev.Reason == book.CredentialsChanged {
+			a.close(ev.Reason.String())
+		} else {
+			a.close("Logon dropped by the book")
+		}
 	case a.epoch != 0 && ev.Epoch == a.epoch && a.logon.inSeq == 0 && !a.sessionClosed:
 		a.close("the MsgSeqNum does not match the session's next inbound number")
 	}

@@ -2,26 +2,53 @@ package fix
 
 import "exchange/internal/rate"
 
-// throttle bounds the application messages of a session: so many a second on the long run, so many
-// at once.
+// throttle bounds the messages of a session: so many a second in the long run, and so many at once.
+// Every frame counts, also a garbled one. Only application messages are refused for the rate,
+// since the session's own rules have to go on. But too many of any kind end the session.
 type throttle struct {
-	rate    rate.Limiter
-	refused int
+	rate rate.Limiter
+	// allowance is for what passes beyond the rate: session messages, and messages that fill a gap.
+	// A client can open a gap of any size.
+	allowance rate.Limiter
+	refused   int
+	counted   bool // the present frame is
 }
 
-// counted tells whether a message counts for the rate: all do that are not the session's own, those
-// too that are not taken or have a fault.
-func (m *Message) counted() bool {
+// allowanceSeconds is for how long a client may have sent at its full rate into a gap.
+const allowanceSeconds = 60
+
+func (t *throttle) allows(now int64, s *SessionConfig) bool {
+	return t.allowance.Take(now, 1, s.MessagesPerSecond, s.MessageBurst+s.MaxRefused+allowanceSeconds*s.MessagesPerSecond)
+}
+
+// refusable tells whether a message can be refused for the rate: all can that are not the session's
+// own, also those that are not supported or have a fault.
+func (m *Message) refusable() bool {
 	kind := m.msgType()
 	return len(kind) != 1 || kind[0] != 'A' && kind[0] != 'j' && kind[0]-'0' > 5
 }
 
-// tooMany counts a message when it comes, and tells whether it is one too many. What fills a gap
-// that we asked for is not counted.
+// tooMany counts a message when it comes, and tells whether it is to be refused.
 func (a *Acceptor) tooMany(now int64, in *inbound) bool {
-	s := &a.session
-	return s.MessagesPerSecond > 0 && in.seq > a.gap.until && in.m.counted() &&
-		!a.throttle.take(now, s.MessagesPerSecond, s.MessageBurst)
+	s, t := &a.session, &a.throttle
+	if s.MessagesPerSecond <= 0 {
+		return false
+	}
+	if in.seq <= a.gap.until && t.allows(now, s) {
+		t.counted = true
+		return false
+	}
+	return in.m.refusable() && !t.take(now, s.MessagesPerSecond, s.MessageBurst)
+}
+
+// countFrame counts a frame that tooMany has not counted, after it has been handled.
+func (a *Acceptor) countFrame(now int64) {
+	s, t := &a.session, &a.throttle
+	if !t.counted && a.state == stateActive && !t.take(now, s.MessagesPerSecond, s.MessageBurst) && s.MaxRefused > 0 &&
+		(t.refused > s.MaxRefused || !t.allows(now, s)) {
+		a.logoutAndClose(now, "Message rate exceeded")
+	}
+	t.counted = false
 }
 
 // admitted tells whether a message is within the session's rate. One too many is answered here; too
@@ -45,7 +72,7 @@ func (a *Acceptor) admitted(now int64, in *inbound) bool {
 
 // take tells whether a message may pass now; it counts those in a row that may not.
 func (t *throttle) take(now int64, perSecond, burst int) bool {
-	if !t.rate.Take(now, 1, perSecond, burst) {
+	if t.counted = true; !t.rate.Take(now, 1, perSecond, burst) {
 		t.refused++
 		return false
 	}

@@ -71,13 +71,15 @@ type Acceptor struct {
 	repeats  repeats
 	receipts receipts
 
-	throttle rate.Limiter
-	in       []byte // what is not done with of the input, at most maxInput
-	out      []byte
-	message  []byte
-	cmds     []book.Command
-	request  Request
-	report   Report
+	// See throttle.go.
+	throttle, excess rate.Limiter
+	counted          bool   // the present request is
+	in               []byte // what is not done with of the input, at most maxInput
+	out              []byte
+	message          []byte
+	cmds             []book.Command
+	request          Request
+	report           Report
 }
 
 // NewAcceptor makes the core for one connection, accepted now.
@@ -143,9 +145,14 @@ func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
 			login := e.Login // which alone goes to the heap
 			a.login(now, &login)
 		case soupbin.UnsequencedData:
-			a.readRequest(now, e.Message)
+			if a.readRequest(now, e.Message); !a.counted {
+				a.countUnrefused(now)
+			}
+			a.counted = false
 		case soupbin.LogoutRequested:
 			a.HangupInOrder("logged out by the client")
+		default: // heartbeats and debug packets do not use up the rate of orders
+			a.countExcess(now)
 		}
 	}
 	return done
@@ -285,6 +292,10 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 			// would then ignore their UserRefNums when the client repeats them.
 			a.close(underAnotherLogin)
 		}
+	case e.Kind == book.CommandDropped && e.Reason == book.CredentialsChanged:
+		if e.InSeq == a.nonce && a.nonce != 0 {
+			a.refuseOldPassword(now)
+		}
 	case e.Kind == book.CommandDropped && a.state == stateActive && !a.ending && e.Epoch >= a.own:
 		a.close(underAnotherLogin)
 	case e.Kind == book.SessionClosed && e.Epoch == a.epoch && a.epoch != 0:
@@ -324,6 +335,14 @@ func (a *Acceptor) refuseOldNumber(now int64) {
 		a.wanted, a.account.Stream)
 	a.out = a.soup.Reject(soupbin.AppendPacket(a.out, soupbin.Debug, []byte(why)), soupbin.SessionNotAvailable, now)
 	a.close(why)
+}
+
+// refuseOldPassword rejects a login that was checked against an account's former settings.
+func (a *Acceptor) refuseOldPassword(now int64) {
+	if a.nonce = 0; a.state != stateClosed {
+		a.out = a.soup.Reject(a.out, soupbin.NotAuthorized, now)
+		a.close(book.CredentialsChanged.String())
+	}
 }
 
 // answered begins the stream: the state machine knows of the connection.

@@ -54,13 +54,6 @@ func (a *Acceptor) checkFirm(c *book.Command, firm Firm) {
 	}
 }
 
-// limitRate refuses an order, not cancelling what it would have replaced, when too many come.
-func (a *Acceptor) limitRate(now int64, c *book.Command) {
-	if !a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
-		c.Reason, c.RefTag = book.NotAuthorized, uint16(RejectTooManyMessages)
-	}
-}
-
 // fault notes the first thing that is wrong.
 func fault(c *book.Command, why book.Reason, code RejectReason) {
 	if c.Reason == book.NoReason {
