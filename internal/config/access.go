@@ -13,6 +13,7 @@ type Access struct {
 	HTTPAdministration string   `toml:"http_administration" comment:"Who gets status, metrics, state and administration on the port http. members: clients on the members' hosts, which includes a proxy there that adds no header. none: nobody; replicas and commands use the port admin, which needs replication.tls_*."`
 	MetricsNetworks    []string `toml:"metrics_networks" comment:"Addresses or CIDR networks that may also read /metrics, and nothing else, on the ports http and admin without a login: the hosts of Prometheus."`
 	ProxyNetworks      []string `toml:"proxy_networks" comment:"Addresses or CIDR networks of load balancers. Their connections must begin with the PROXY protocol (version 1 or 2), whose client address then counts. This holds on all TCP ports for clients, except http and admin."`
+	MaxConnections     int      `toml:"max_connections,omitempty" comment:"Connections at a time for /v1/ and /metrics, on each port. A further one closes an idle one, first of a client without a login. No value: 256."`
 }
 
 // Values of access.http_administration.
@@ -58,6 +59,10 @@ func (k *checker) proxies() {
 func (k *checker) access() {
 	const closedKey, metricsKey = "access.http_administration", "access.metrics_networks"
 	k.proxies()
+	// Each other member keeps a few connections, and each connection has a buffer of 256 KiB.
+	if n := k.Access.MaxConnections; n != 0 && (n < 32 || n > 4096) {
+		k.wrong("access.max_connections", "access.max_connections: %d; it must lie in 32..4096", n)
+	}
 	if k.Access.Closed() {
 		for _, m := range k.Members {
 			if m.Admin == "" {

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/connlimit"
 	"exchange/internal/rate"
 	"exchange/marketdata/ws"
 
@@ -49,6 +50,10 @@ type client struct {
 	private  PrivateChannel // nil: there is none
 	// hasPrivate tells whether the client is subscribed to that channel.
 	hasPrivate atomic.Bool
+
+	// Of the reader alone. full is why the client is on standby; nil: it has a place.
+	slot *connlimit.Slot
+	full error
 }
 
 // serveWebSocket serves a connection until it ends.
@@ -63,8 +68,7 @@ func (w *market) serveWebSocket(conn *websocket.Conn) {
 		_ = socket.SetWriteBuffer(socketBuffer)
 	}
 	if why := w.add(c); why != nil {
-		_, _ = c.raw.Write(ws.AppendClose(ws.AppendError(nil, "no connection is possible now", why.Error()),
-			ws.CloseGoingAway, "too many"))
+		_, _ = c.raw.Write(noRoom(why))
 		return
 	}
 	if w.Private != nil {
@@ -96,21 +100,32 @@ func (c *client) survive(serve func()) {
 
 // read takes the client's messages until it goes, or breaks a rule and was told so.
 func (c *client) read() {
-	c.conn.SetPingHandler(func(content string) error {
+	subscribed := false
+	alive := func(string) error {
 		if !c.mayspeak(time.Now()) {
 			return errRate
+		} else if c.full != nil { // the time on standby is not extended
+			return nil
 		}
-		c.send(ws.AppendPong(nil, content))
 		return c.conn.SetReadDeadline(time.Now().Add(clientSilence))
+	}
+	c.conn.SetPingHandler(func(content string) error {
+		err := alive(content)
+		if err == nil {
+			c.send(ws.AppendPong(nil, content))
+		}
+		return err
 	})
-	c.conn.SetPongHandler(func(string) error { return c.conn.SetReadDeadline(time.Now().Add(clientSilence)) })
+	c.conn.SetPongHandler(alive)
 	c.conn.SetCloseHandler(func(code int, _ string) error {
 		c.finish(ws.AppendClose(nil, ws.CloseNormal, ""))
 		return nil
 	})
 	until := time.Now().Add(c.feed.subscribeWithin)
+	if c.full != nil {
+		until = time.Now().Add(standbyTime)
+	}
 	_ = c.conn.SetReadDeadline(until)
-	subscribed := false
 	for {
 		kind, message, err := c.message()
 		if err != nil {
@@ -134,7 +149,10 @@ func (c *client) read() {
 				until = until.Add(time.Since(asked))
 				_ = c.conn.SetReadDeadline(until)
 			}
-			c.hasPrivate.Store(private)
+			if c.hasPrivate.Store(private); c.full != nil {
+				c.ended(c.full, subscribed)
+				break
+			}
 			if message == nil {
 				continue
 			}
@@ -182,6 +200,8 @@ func (c *client) message() (kind int, message []byte, err error) {
 func (c *client) ended(err error, subscribed bool) {
 	var timeout net.Error
 	switch {
+	case c.full != nil:
+		c.finish(noRoom(c.full))
 	case errors.Is(err, errRate):
 		c.fail("too many messages", "send fewer messages a second: put more products into one", ws.ClosePolicy)
 	case errors.Is(err, errLong):

@@ -7,6 +7,7 @@
 //	rewind.go     events that are no longer kept, made again from the feed
 //	end.go        the end of a session, and of the service
 //	client.go     one WebSocket connection, its queue and its writer
+//	places.go     which clients get a place, and which give way
 //	private.go    the hook for a channel with a login
 //	rest.go       the REST requests
 //	port.go       the port that these share with the replica's own HTTP requests

@@ -1,12 +1,14 @@
 package web
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/connlimit"
 	"exchange/marketdata/bulk"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/ws"
@@ -39,11 +41,12 @@ type market struct {
 	products map[*ws.Product]*product
 	status   map[*client]struct{}
 	clients  map[*client]struct{}
-	shares   share // of the addresses in them
-	waiting  []waiting
-	beat     time.Time
-	batch    time.Time
-	batching bool // somebody may have subscribed to level2_batch
+	// places has the clients, and standby the connections that came when it was full.
+	places, standby connlimit.Table
+	waiting         []waiting
+	beat            time.Time
+	batch           time.Time
+	batching        bool // somebody may have subscribed to level2_batch
 	// rewinding has all clients that rewind, and some that did. They read under rewindTurn.
 	rewinding  []*client
 	rewindTurn sync.Mutex
@@ -76,6 +79,8 @@ func newMarket(from Source, cfg Settings) *market {
 	}
 	return &market{
 		Source: from, cfg: cfg, subscribeWithin: subscribeWithin, ahead: aheadPatience,
+		places:   connlimit.Table{Most: cfg.MaxConnections, MostEach: cfg.MaxPerAddress},
+		standby:  connlimit.Table{Most: cmp.Or(cfg.MaxHTTPConnections, httpMaxPublic)},
 		products: map[*ws.Product]*product{}, status: map[*client]struct{}{}, clients: map[*client]struct{}{},
 		wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}

@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/connlimit"
 	"exchange/marketdata/bulk"
 
 	"github.com/rs/zerolog"
@@ -22,6 +24,9 @@ import (
 // whoever watches over them ask (paths below /v1/, and /metrics; few connections, long heads) and
 // what everybody asks of the market. The first request of a connection tells which side it is.
 //
+// A full side refuses nobody. It closes another connection, and first one that has shown no right
+// (Identify). So idle, slow and refused clients cannot keep out those who have a right.
+//
 // Health checks belong to neither side, and are answered when both are full. A load balancer whose
 // check is refused takes the replica for dead, and ends the sessions of order entry too.
 type Port struct {
@@ -29,10 +34,10 @@ type Port struct {
 	inner    *fasthttp.Server
 	public   *fasthttp.Server
 	health   *fasthttp.Server
-	silent   silent
-	// the addresses of the connections on each side, without those of WebSocket
-	inside, asking share
-	unread         *unread
+	// The connections that have not said yet what they want, and those of each side. WebSocket
+	// connections have a table of their own once they are made.
+	silent, inside, asking connlimit.Table
+	unread                 *unread
 }
 
 const (
@@ -43,22 +48,17 @@ const (
 )
 
 const (
+	// httpMaxConnections and httpMaxPublic are the usual bounds of the inner and the public side.
 	httpMaxConnections = 256
-	// connections with questions about the market; WebSocket ones no longer count once they are
-	// made
-	httpMaxPublic   = 1024
-	chunked         = -1        // as the length of a body
-	httpReadBuffer  = 256 << 10 // a state's query names every session
-	httpReadTimeout = 5 * time.Second
-	httpIdleTimeout = 30 * time.Second
+	httpMaxPublic      = 1024
+	chunked            = -1        // as the length of a body
+	httpReadBuffer     = 256 << 10 // a state's query names every session
+	httpReadTimeout    = 5 * time.Second
+	httpIdleTimeout    = 30 * time.Second
 	// portHead is how much of a request is read to tell the sides apart: the method and the
 	// beginning of the path.
-	portHead = 16
-	// portUndecided is how many connections may be there while they are told apart.
-	portUndecided = 256
-	// addressShare is which part of a side's connections one address may have.
-	addressShare = 2
-	innerPath    = "/v1/"
+	portHead  = 16
+	innerPath = "/v1/"
 	// MetricsPath is the path of the figures for whoever watches over replicas.
 	MetricsPath = "/metrics"
 	// HealthPath and ReadyPath are the paths of health checks. Neither is longer than MetricsPath.
@@ -76,26 +76,31 @@ const (
 //
 // WebSocket connections are bounded by who serves them; their number is not needed here.
 func OpenPort(l net.Listener, handle fasthttp.RequestHandler, _ int, log zerolog.Logger) *Port {
-	p := &Port{listener: l, silent: silent{most: portUndecided}, unread: newUnread(unreadAtMost)}
+	p := &Port{listener: l, unread: newUnread(unreadAtMost)}
+	p.Bound(0, 0)
 	handle = guarded(handle, log)
-	side := func(connections, head int) *fasthttp.Server {
+	side := func(head int) *fasthttp.Server {
 		return &fasthttp.Server{
 			Handler: func(c *fasthttp.RequestCtx) {
+				if conn, ok := c.Conn().(*portConn); ok {
+					conn.slot.SetBusy(true)
+					defer conn.slot.SetBusy(false)
+				}
 				handle(c)
 				p.unread.bound(c)
 				if n := c.Request.Header.ContentLength(); n > MaxBody || n == chunked {
 					closeGently(c) // the rest of the body may be unread
 				}
-			}, Name: "exchange", Concurrency: connections, ReadTimeout: httpReadTimeout, IdleTimeout: httpIdleTimeout,
+			}, Name: "exchange", ReadTimeout: httpReadTimeout, IdleTimeout: httpIdleTimeout,
 			ReadBufferSize: head, Logger: quiet{}, CloseOnShutdown: true, MaxRequestBodySize: MaxBody,
 			SecureErrorLogMessage: true, // quoting garbage for errors that nobody reads is costly
 		}
 	}
-	p.inner, p.public = side(httpMaxConnections, httpReadBuffer), side(httpMaxPublic, readBuffer)
+	p.inner, p.public = side(httpReadBuffer), side(readBuffer)
 	p.public.ErrorHandler = refuseUnreadable
 	// The handler reads an inner request's body when it has checked who asks.
 	p.inner.StreamRequestBody, p.inner.DisablePreParseMultipartForm = true, true
-	p.health = side(fasthttp.DefaultConcurrency, readBuffer) // bounded by p.silent, see begin
+	p.health = side(readBuffer) // bounded by p.silent, see begin
 	p.health.DisableKeepalive = true
 	return p
 }
@@ -131,14 +136,29 @@ func (p *Port) TakeBodies() {
 }
 
 // BoundSilent bounds the connections that have not said yet what they want; before Serve.
-func (p *Port) BoundSilent(most int) { p.silent.most = most }
+func (p *Port) BoundSilent(most int) { p.silent.Most = most }
+
+// Bound sets the most connections of the public and of the inner side; before Serve. 0 means 1,024
+// and 256. As many as on the public side may not have said yet what they want.
+func (p *Port) Bound(public, inner int) {
+	p.asking.Most, p.inside.Most = cmp.Or(public, httpMaxPublic), cmp.Or(inner, httpMaxConnections)
+	p.silent.Most = p.asking.Most
+}
+
+// Identify says that a request has proven a right, and whose. Its connection then keeps its place
+// when others come.
+func Identify(c *fasthttp.RequestCtx, holder string) {
+	if conn, ok := c.Conn().(*portConn); ok {
+		conn.slot.Identify(holder)
+	}
+}
 
 // guarded answers 500 when a handler panics, and closes the connection.
 func guarded(handle fasthttp.RequestHandler, log zerolog.Logger) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) {
 		defer func() {
 			if p := recover(); p != nil {
-				logPanic(log, fmt.Sprintf("%s %s", c.Method(), c.Path()), p)
+				logPanic(log, "an HTTP request", p) // its path may have a secret
 				c.Error("internal error: see the replica's log", fasthttp.StatusInternalServerError)
 				c.SetConnectionClose()
 			}
@@ -193,34 +213,31 @@ func (p *Port) Addr() net.Addr { return p.listener.Addr() }
 
 // begin gives the connection to its side, which its first request tells.
 func (p *Port) begin(c *portConn) {
-	at := p.silent.add(c)
+	from, cut := addressOf(c.RemoteAddr()), func() { _ = c.cut() }
+	c.slot = p.silent.Enter(from, cut)
 	head, err := c.begin()
 	_, path, _ := bytes.Cut(head, []byte{' '})
 	if isHealthCheck(path) {
 		// The connection gets one answer, and counts as silent until then. So checks that stall
 		// are closed to make room for a new one.
-		defer p.silent.remove(at)
+		defer c.slot.Leave()
 		_ = p.health.ServeConn(c)
 		return
 	}
-	p.silent.remove(at)
-	if err != nil {
+	side, table := p.public, &p.asking
+	if IsInner(path) {
+		side, table = p.inner, &p.inside
+	}
+	if err == nil && table.Overloaded(from) {
+		c.refuse("too many requests of your address are still being checked; try again in a moment")
+		err = net.ErrClosed
+	}
+	if c.slot.Leave(); err != nil {
 		c.Close()
 		return
 	}
-	side, most, addresses := p.public, httpMaxPublic, &p.asking
-	if IsInner(path) {
-		side, most, addresses = p.inner, httpMaxConnections, &p.inside
-	}
-	if !addresses.enter(c.RemoteAddr(), most/addressShare) {
-		c.refuse(fmt.Sprintf("your address has %d connections here, the most; close some first", most/addressShare))
-		return
-	}
-	defer addresses.leave(c.RemoteAddr())
-	if int(side.GetCurrentConcurrency()) >= most {
-		c.refuse(fmt.Sprintf("there are %d connections, the most; try again in a moment", most))
-		return
-	}
+	c.slot = table.Enter(from, cut)
+	defer c.slot.Leave()
 	_ = side.ServeConn(c)
 }
 
@@ -266,6 +283,7 @@ func decided(head []byte) bool {
 type portConn struct {
 	net.Conn
 	head []byte
+	slot *connlimit.Slot
 	// timed: who writes sets the deadlines, as WebSocket does.
 	timed   atomic.Bool
 	lingers atomic.Bool // see Close
@@ -290,6 +308,7 @@ func (c *portConn) Write(b []byte) (n int, err error) {
 			var written int
 			written, err = c.Conn.Write(b[n:min(n+portPiece, len(b))])
 			n += written
+			c.slot.Touch()
 		}
 	}
 	return n, err
@@ -336,3 +355,17 @@ func (c *portConn) UnsafeConn() net.Conn { return c.Conn }
 type quiet struct{}
 
 func (quiet) Printf(string, ...any) {}
+
+// portConnOf finds the port's connection in the wrapper of a WebSocket; nil: there is none.
+func portConnOf(c net.Conn) *portConn {
+	for {
+		if conn, ok := c.(*portConn); ok {
+			return conn
+		}
+		wrapper, ok := c.(interface{ UnsafeConn() net.Conn })
+		if !ok {
+			return nil
+		}
+		c = wrapper.UnsafeConn()
+	}
+}

@@ -140,67 +140,51 @@ func TestWritesHaveTheirTime(t *testing.T) {
 // guest is a connection that comes from some address.
 type guest struct {
 	net.Conn
-	from  string
-	ended bool
+	from string
 }
 
 func (g *guest) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(g.from), Port: 1} }
 
-func (g *guest) Close() error {
-	g.ended = true
-	if g.Conn == nil {
-		return nil
-	}
-	return g.Conn.Close()
-}
-
-// TestSilentConnectionsOfOthersStay: whoever opens many connections and says nothing closes its
-// own.
-func TestSilentConnectionsOfOthersStay(t *testing.T) {
-	s := silent{most: 3}
-	other := &guest{from: "192.0.2.1"}
-	s.add(&portConn{Conn: other})
-	var many []*guest
-	for range 10 {
-		many = append(many, &guest{from: "192.0.2.2"})
-		s.add(&portConn{Conn: many[len(many)-1]})
-	}
-	if other.ended || !many[0].ended || !many[7].ended || many[8].ended || many[9].ended {
-		t.Errorf("another client's connection was closed: %v; those of the one with many: %v %v %v %v", other.ended, many[0].ended, many[7].ended, many[8].ended, many[9].ended)
-	}
-	s.add(&portConn{Conn: &guest{from: "192.0.2.3"}})
-	if !other.ended {
-		t.Error("a new address closes the oldest connection")
-	}
-}
-
-// TestOneAddressLeavesRoom: one address that keeps all connections that it gets leaves some to
-// others, on both sides of the port.
-func TestOneAddressLeavesRoom(t *testing.T) {
-	port := OpenPort(nil, func(c *fasthttp.RequestCtx) { c.SetBodyString("good") }, 0, zerolog.Nop())
-	ask := func(from, path string) (status int) {
-		t.Helper()
-		client, server := net.Pipe()
-		t.Cleanup(func() { client.Close() })
-		go port.begin(&portConn{Conn: &guest{Conn: server, from: from}})
-		go func() { _, _ = client.Write([]byte("GET " + path + " HTTP/1.1\r\nHost: here\r\n\r\n")) }() // one that is refused is not read
-		a, err := http.ReadResponse(bufio.NewReader(client), nil)
-		if err != nil {
-			t.Fatal(err)
+// Idle and refused connections give way on both sides of the port, also if all clients have a
+// proxy's address. A connection that has shown a right stays.
+func TestIdleConnectionsGiveWay(t *testing.T) {
+	const most = 8
+	for _, path := range []string{"/v1/status", "/orders"} {
+		port := OpenPort(nil, func(c *fasthttp.RequestCtx) {
+			if c.QueryArgs().Has("right") {
+				Identify(c, "FIRM")
+			} else {
+				c.SetStatusCode(http.StatusForbidden)
+			}
+		}, 0, zerolog.Nop())
+		port.Bound(most, most)
+		connect := func() net.Conn {
+			client, server := net.Pipe()
+			t.Cleanup(func() { client.Close() })
+			go port.begin(&portConn{Conn: &guest{Conn: server, from: "192.0.2.1"}})
+			return client
 		}
-		return a.StatusCode
-	}
-	for path, most := range map[string]int{"/v1/status": httpMaxConnections, "/products": httpMaxPublic} {
-		for n := range most / addressShare {
-			if status := ask("192.0.2.1", path); status != http.StatusOK {
-				t.Fatalf("%s, connection %d: %d", path, n+1, status)
+		ask := func(client net.Conn, query string) (status int) {
+			go func() { _, _ = client.Write([]byte("GET " + path + query + " HTTP/1.1\r\nHost: here\r\n\r\n")) }()
+			a, err := http.ReadResponse(bufio.NewReader(client), nil)
+			if err != nil {
+				return 0
+			}
+			return a.StatusCode
+		}
+		early := connect()
+		ask(early, "?right")
+		var refused []net.Conn
+		for i := range 3 * most {
+			if refused = append(refused, connect()); ask(refused[i], "") != http.StatusForbidden {
+				t.Fatalf("%s: connection %d got no answer", path, i)
 			}
 		}
-		if status := ask("192.0.2.1", path); status != http.StatusServiceUnavailable {
-			t.Errorf("%s, one connection more: %d", path, status)
+		if before, after := ask(early, "?right"), ask(connect(), "?right"); before != http.StatusOK || after != http.StatusOK {
+			t.Errorf("%s: the firm's old connection gets %d, and a new one %d", path, before, after)
 		}
-		if status := ask("192.0.2.2", path); status != http.StatusOK {
-			t.Errorf("%s, another address: %d", path, status)
+		if open := len(slices.DeleteFunc(refused, func(c net.Conn) bool { return ask(c, "") == 0 })); open != most-2 {
+			t.Errorf("%s: %d refused clients are connected beside the firm's two", path, open)
 		}
 	}
 }
@@ -232,11 +216,8 @@ func TestHealthChecksAreAnsweredAtAFullPort(t *testing.T) {
 		for range most {
 			ask(path)
 		}
-		if status := ask(path).StatusCode; status != http.StatusServiceUnavailable {
-			t.Fatalf("%s, one connection more: %d", path, status)
-		}
 	}
-	for range 2 * portUndecided { // checks that stall
+	for range 2 * httpMaxPublic { // checks that stall
 		_, _ = connect().Write([]byte("GET /readyz HTTP/1.1\r\n"))
 	}
 	for _, path := range []string{HealthPath, ReadyPath, ReadyPath + "?role=leader"} {

@@ -17,7 +17,8 @@ type PrivateChannel interface {
 	Close()
 }
 
-// Connection is what a PrivateChannel has of its connection. Any goroutine may use it.
+// Connection is what a PrivateChannel has of its connection. Any goroutine may use it, except
+// Identify.
 type Connection struct{ c *client }
 
 // roomPause is how long Send waits before it looks at a long queue again.
@@ -47,3 +48,8 @@ func (p Connection) Private() bool {
 	_, secure := innermost(p.c.raw).(*tls.Conn)
 	return secure || addressOf(p.c.raw.RemoteAddr()).IsLoopback()
 }
+
+// Identify says that the client has proven a right, and whose. It then has a place even if
+// web.max_connections is reached; false: the server is closing. Only PrivateChannel.Request may
+// call it.
+func (p Connection) Identify(holder string) bool { return p.c.feed.identify(p.c, holder) }

@@ -72,6 +72,7 @@ func (s *Server) Abandon() {
 func Serve(l net.Listener, from Source, cfg Settings) (stop func()) {
 	s := New(from, cfg)
 	port := OpenPort(l, s.Handle, cfg.MaxConnections, from.Log)
+	port.Bound(cfg.MaxHTTPConnections, 0)
 	go port.Serve()
 	go s.Run()
 	return func() {

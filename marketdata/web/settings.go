@@ -21,6 +21,8 @@ type Settings struct {
 	KeptEvents       int      `toml:"kept_events" comment:"Events kept for clients that go on behind a sequence number, all products together, some 100 bytes each. Older ones are made again from the feed, which takes longer."`
 	AllowPlain       bool     `toml:"allow_plain" comment:"http without TLS on an address that other hosts reach, as replicas on several hosts need it. It gives the replica's whole state too."`
 	Origins          []string `toml:"origins" comment:"Origins of web pages that may read this data from a browser, like \"https://example.com\"; \"*\": any. Pages of the same host and programs always may."`
+
+	MaxHTTPConnections int `toml:"max_http_connections,omitempty" comment:"HTTP connections at a time on each web port, for market data and orders. A further one closes an idle one, first of a client without a key. No value: 1024."`
 }
 
 // DefaultSettings is what Config has without a file.
@@ -39,6 +41,7 @@ func (w *Settings) Check() error {
 		v, lo, hi int
 	}{
 		{"max_connections", w.MaxConnections, 0, 1 << 20}, {"max_connections_per_address", w.MaxPerAddress, 0, 1 << 20},
+		{"max_http_connections", w.MaxHTTPConnections, 0, 1 << 14},
 		{"max_queue_bytes", w.MaxQueueBytes, 1 << 12, 1 << 30},
 		{"max_subscriptions", w.MaxSubscriptions, 1, 1 << 16},
 		{"messages_per_second", w.Messages, 1, 1 << 20}, {"message_burst", w.MessageBurst, 1, 1 << 20},

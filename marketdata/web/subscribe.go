@@ -395,29 +395,11 @@ func (w *market) admitWaiting(now time.Time) {
 	}
 }
 
-// add takes a client in; false: there are too many, or none are served any more.
-func (w *market) add(c *client) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	switch {
-	case w.broken != nil:
-		return errors.New("the replica is stopping, or cannot show the market: try another one")
-	case len(w.clients) >= w.cfg.MaxConnections:
-		return fmt.Errorf("too many connections: web.max_connections is %d; try another replica", w.cfg.MaxConnections)
-	case !w.shares.enter(c.raw.RemoteAddr(), w.cfg.MaxPerAddress):
-		return fmt.Errorf("too many connections of your address: web.max_connections_per_address is %d",
-			w.cfg.MaxPerAddress)
-	}
-	w.clients[c] = struct{}{}
-	signal(w.wake)
-	return nil
-}
-
 // remove ends all that a client had.
 func (w *market) remove(c *client) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.shares.leave(c.raw.RemoteAddr())
+	c.slot.Leave()
 	delete(w.clients, c)
 	c.gone = true
 	for _, s := range c.subscribed() {

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"exchange/internal/connlimit"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -29,16 +31,18 @@ func (o *openFiles) take(operators bool) error {
 	if !operators {
 		most -= OperatorDescriptors
 	}
-	if o.open.Add(1) <= max(most, 1) {
+	// Web clients without a right give way. Closing one may take a moment, which keptDescriptors
+	// allows for.
+	lacking := o.open.Add(1) - max(most, 1)
+	for lacking > 0 && connlimit.CloseAnonymous() {
+		lacking--
+	}
+	if lacking <= 0 {
 		return nil
 	}
 	o.open.Add(-1)
 	return Full{Reason: fmt.Sprintf("this replica may have %d open files, and clients have all that it can spare; raise its limit (ulimit -n)", o.most+keptDescriptors)}
 }
-
-// FewDescriptors tells that this process may have but so many open files that each port has to
-// save.
-func FewDescriptors() bool { return descriptors.most < 4096 }
 
 // GrowTable makes room in the kernel's table of this process's files. Each time that table doubles,
 // the caller waits for milliseconds: that would be when all clients come to a new leader.
