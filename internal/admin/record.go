@@ -21,6 +21,9 @@ type line struct {
 	note    book.ActionNote
 	request uint64
 	begun   bool
+	// typed has the request's values, and subject the whole subject of the note.
+	typed   url.Values
+	subject string
 }
 
 func checkOperator(name string) error {
@@ -33,7 +36,7 @@ func checkOperator(name string) error {
 // newLine prepares a line. Some routes have always been asked without the operator's name.
 func newLine(r Replica, request url.Values, verb, subject string) (*line, error) {
 	operator := cmp.Or(request.Get("operator"), "unknown")
-	return &line{Replica: r, request: r.NewRequest(),
+	return &line{Replica: r, request: r.NewRequest(), typed: request, subject: subject,
 		note: book.ActionNote{Operator: operator, Verb: verb, Subject: brief(subject)}}, checkOperator(operator)
 }
 
@@ -83,7 +86,11 @@ func (l *line) complete(result string, orders int64) {
 func (l *line) refused(err error) error {
 	if !errors.As(err, new(BadRequest)) {
 		l.note.Refused = true
-		l.finish(err.Error(), 0)
+		_ = l.Replica.Propose(func(m *book.Market) ([]book.Command, error) {
+			l.note.Subject = brief(conceal(m, l.typed, cmp.Or(l.subject, l.note.Subject)))
+			l.note.Result, l.note.Orders = brief(conceal(m, l.typed, err.Error())), 0
+			return m.AppendRecord(nil, l.note, l.request)
+		})
 	}
 	return err
 }

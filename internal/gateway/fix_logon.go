@@ -39,7 +39,8 @@ func newFIXClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	c.spoke.Store(true)
 	c.sender, c.target = shortened(sender), shortened(target)
-	s := c.logons.named(book.FIX, string(sender)+">"+string(target)).fix
+	entry := c.logons.named(book.FIX, string(sender)+">"+string(target))
+	s := entry.fix
 	switch {
 	case s == nil:
 		c.why = errors.New("unknown SenderCompID or TargetCompID")
@@ -52,13 +53,14 @@ func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	case !certified(c.TLS(), s.certificate):
 		c.why = errors.New("no client certificate for the name that the session asks for")
 	default:
-		c.beginLogon(s.config.Number)
+		c.beginLogon(entry)
 		config := s.config
 		if s.check != nil {
 			config.Authenticate = func(username, password []byte) bool { return c.authenticate(s, username, password) }
 		}
 		return config, true
 	}
+	c.suspect.Store(true)
 	c.g.failures.note(c.sender, c.from, false, c.g.e.on.Monotonic())
 	return fix.SessionConfig{}, false
 }
@@ -93,6 +95,9 @@ func (c *fixClient) Closed(reason string, handshake error) {
 		c.why = handshake
 	}
 	if !c.loggedOn && !c.Abandoned() && (c.spoke.Load() || c.why != nil || reason != fix.ClosedByClient) {
-		c.refusedLogon(reason).Str("sender", c.sender).Str("target", c.target).Msg("FIX logon refused")
+		if line := c.refusedLogon(reason); line != nil {
+			line.Str("sender", c.logons.loggedCompID(c.sender)).Str("target", c.logons.loggedCompID(c.target)).
+				Msg("FIX logon refused")
+		}
 	}
 }

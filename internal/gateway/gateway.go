@@ -35,7 +35,7 @@ type gateway struct {
 	failures failures
 
 	mu      sync.Mutex
-	clients map[*client]struct{} // at most Gateway.MaxConnections
+	clients map[*client]struct{} // at most Gateway.MaxConnections, and those that are giving way
 }
 
 func newGateway(e *Entry, p protocol) *gateway {
@@ -76,9 +76,9 @@ func (g *gateway) admit(socket net.Conn, p *orderPort) *client {
 		socket.Close()
 		return nil
 	}
-	why := g.enter(socket, p, len(g.clients))
+	why := g.enter(socket, p)
 	if why != nil && makeRoom(g.clients, socket.RemoteAddr(), why) {
-		why = g.enter(socket, p, len(g.clients)-1)
+		why = g.enter(socket, p)
 	}
 	if why != nil {
 		g.refuse(socket, p, why)
@@ -129,6 +129,7 @@ type client struct {
 	proxied bool         // from is what a proxy has said
 	came    int64        // monotonic ns
 	spoke   atomic.Bool  // its logon has come
+	suspect atomic.Bool  // that logon has failed, or is delayed after failures
 	left    atomic.Bool  // it is not counted at the door any more
 	barrier atomic.Int64 // that its login has sent; 0: none
 
@@ -141,14 +142,19 @@ type client struct {
 }
 
 // beginLogon notes the session that the logon is for: it is not absent during the check.
-func (c *client) beginLogon(session uint16) {
-	c.session, c.logonsBefore = session, c.g.e.decidedLogons(session).Load()
+func (c *client) beginLogon(entry *logon) {
+	c.session, c.logonsBefore = entry.number, c.g.e.decidedLogons(entry.number).Load()
+	c.Credentials = entry.credentials()
 	c.g.e.logons.begin(c, c.g.e.on.Monotonic())
 }
 
 // checked runs the check of an account's credentials, which waits after failed logons.
 func (c *client) checked(account string, check func() bool) (right bool) {
-	right, c.why = c.g.failures.checked(account, c.from, c.g.e.on.Monotonic, c.g.e.on.Pause, check)
+	right, c.why = c.g.failures.checked(account, c.from, c.g.e.on.Monotonic, func(delay time.Duration) {
+		c.suspect.Store(true)
+		c.g.e.on.Pause(delay)
+	}, check)
+	c.suspect.Store(!right)
 	// A check may take seconds. A client that has given up meanwhile and logged on at another
 	// replica must not lose that connection, or its sequence numbers, to its own older logon.
 	if right && c.g.e.decidedLogons(c.session).Load() != c.logonsBefore && c.HungUp() {
@@ -187,7 +193,9 @@ func (c *client) Ended() {
 	delete(c.g.clients, c)
 }
 
-func (c *client) silent() (since int64, is bool) { return c.came, !c.spoke.Load() && !c.left.Load() }
+func (c *client) expendable() (since int64, is bool) {
+	return c.came, (!c.spoke.Load() || c.suspect.Load()) && !c.left.Load()
+}
 
 func (c *client) remote() net.Addr { return c.Socket().RemoteAddr() }
 

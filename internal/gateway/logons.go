@@ -47,6 +47,11 @@ type storedLogon struct {
 	participant string
 }
 
+// credentials is the book.Command.Credentials of a client that was checked against this entry.
+func (l *storedLogon) credentials() int64 {
+	return book.SessionSpec{Name: l.name, Participant: l.participant, Settings: l.settings}.Credentials()
+}
+
 // logonKey is a name as it is looked up: the case of an OUCH user name does not count.
 func logonKey(protocol book.Protocol, name string) string {
 	if protocol == book.OUCH {

@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -74,10 +76,9 @@ func (o *Operators) Admit(stored []book.OperatorSpec, file []Operator) {
 	o.texts.Store(&texts)
 }
 
-// hash returns the hash of an operator's password. For an unknown name it is another operator's, so
-// that the name costs as much as a wrong password; nil: there is none.
-func (o *Operators) hash(name string) (_ *passwordHash, known bool) {
-	texts := *o.texts.Load()
+// operatorHash returns the hash of an operator's password. For an unknown name it is another
+// operator's, so that the name costs as much as a wrong password; nil: there is none.
+func operatorHash(texts map[string]string, name string) (_ *passwordHash, known bool) {
 	text, known := texts[name]
 	if !known {
 		for name, text = range texts {
@@ -92,9 +93,26 @@ func (o *Operators) hash(name string) (_ *passwordHash, known bool) {
 	return &hash, known
 }
 
-// Login checks a name and a password. It may take some seconds after failures.
-func (o *Operators) Login(name, password string, from netip.Addr) error {
-	hash, known := o.hash(name)
+// OperatorCredentials is a fingerprint of an operator's settings, which changes with the password.
+// It is 0 only for empty settings.
+func OperatorCredentials(settings string) uint64 {
+	if settings == "" {
+		return 0
+	}
+	sum := sha256.Sum256([]byte(settings))
+	return binary.LittleEndian.Uint64(sum[:]) | 1
+}
+
+// Credentials returns the OperatorCredentials of a name; 0: there is no such operator.
+func (o *Operators) Credentials(name string) uint64 {
+	return OperatorCredentials((*o.texts.Load())[name])
+}
+
+// Login checks a name and a password, and returns the OperatorCredentials that it went by. It may
+// take some seconds after failures.
+func (o *Operators) Login(name, password string, from netip.Addr) (credentials uint64, err error) {
+	texts := *o.texts.Load()
+	hash, known := operatorHash(texts, name)
 	right, why := o.failures.checked(name, from, o.monotonic, time.Sleep, func() bool {
 		if hash == nil {
 			return false
@@ -103,9 +121,9 @@ func (o *Operators) Login(name, password string, from netip.Addr) error {
 		return right && known
 	})
 	if why == nil && !right {
-		return ErrLogin
+		return 0, ErrLogin
 	}
-	return why
+	return OperatorCredentials(texts[name]), why
 }
 
 // Failed is how many logins were refused.

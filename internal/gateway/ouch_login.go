@@ -70,9 +70,10 @@ func newOUCHClient(of *client) (eventloop.Adapter, eventloop.Owner) {
 func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 	c.spoke.Store(true)
 	c.username = string(ouch.Trim(l.Username[:]))
-	a := c.d.logons.named(book.OUCH, c.username).ouch
+	entry := c.d.logons.named(book.OUCH, c.username)
+	a := entry.ouch
 	if a != nil {
-		c.beginLogon(a.account.Session)
+		c.beginLogon(entry)
 	}
 	if !c.checked(strings.ToUpper(c.username), func() (right bool) {
 		if a != nil {
@@ -93,8 +94,14 @@ func (c *ouchClient) StreamName(session uint16) soupbin.Session { return c.d.log
 
 // Closed logs a login that was refused.
 func (c *ouchClient) Closed(reason string, _ error) {
-	if c.closed(reason); !c.Claimed() && c.username != "" {
-		c.refusedLogon(reason).Str("username", c.username).Msg("OUCH login refused")
+	if c.username != "" && c.session == 0 {
+		reason = "no such user name" // the acceptor's reason repeats the name
+	}
+	if c.closed(reason); c.Claimed() || c.username == "" {
+		return
+	}
+	if line := c.refusedLogon(reason); line != nil {
+		line.Str("username", c.d.logons.loggedUserName(c.username)).Msg("OUCH login refused")
 	}
 }
 

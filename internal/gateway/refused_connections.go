@@ -2,9 +2,12 @@ package gateway
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
+	"slices"
 	"time"
 
 	"exchange/internal/gateway/admission"
@@ -22,10 +25,10 @@ func (s *Settings) door() *admission.Door {
 // errNeedsCertificate closes the ports without TLS where clients need certificates.
 var errNeedsCertificate = errors.New("gateway.tls_client_authority: clients need a certificate, and this port has no TLS; use the one with TLS")
 
-// enter lets a new connection in, or says why not. open is how many the gateway has.
-func (g *gateway) enter(socket net.Conn, p *orderPort, open int) error {
+// enter lets a new connection in, or says why not.
+func (g *gateway) enter(socket net.Conn, p *orderPort) error {
 	settings := &g.e.cfg.Gateway
-	if most := settings.MaxConnections; open >= most {
+	if most := settings.MaxConnections; g.door.Connections() >= most {
 		return admission.Full{Reason: fmt.Sprintf("gateway.max_connections: there are %d, the most; try again in a moment", most)}
 	}
 	if p.secure == nil && settings.TLSClientAuthority != "" {
@@ -34,37 +37,42 @@ func (g *gateway) enter(socket net.Conn, p *orderPort, open int) error {
 	return g.door.Enter(socket.RemoteAddr(), time.Unix(0, g.e.on.Wall()))
 }
 
-// newcomer is a connection that may not have said anything yet.
+// newcomer is a connection that may not have shown a right yet.
 type newcomer interface {
 	comparable
-	// silent tells whether it has not, and since when it is there, monotonic ns.
-	silent() (since int64, is bool)
+	// expendable tells whether it has sent no logon, or one that has failed or is delayed after
+	// failures; and since when it is there, monotonic ns.
+	expendable() (since int64, is bool)
 	// giveWay closes it and counts it out at the door.
 	giveWay()
 	remote() net.Addr
 }
 
-// makeRoom closes the connection that has been there for longest without a word, if that lets in
-// the one that was refused: a client that wants something says so at once. One of the same address
-// goes first, and no other if the limit is that of the address. It tells whether there was one.
+// makeRoom closes an expendable connection, if that lets in the one that was refused: the oldest of
+// the address that has most, counting the new one. If the limit is that of the address, it is one of
+// the same address. It tells whether there was one.
 func makeRoom[C newcomer](conns map[C]struct{}, address net.Addr, why error) bool {
 	var full admission.Full
 	if !errors.As(why, &full) {
 		return false
 	}
-	var oldest C
-	since, own, found := int64(0), false, false
+	own := admission.AddressOf(address)
+	counts, candidates := map[netip.Addr]int{own: 1}, []C(nil)
 	for c := range conns {
-		at, silent := c.silent()
-		mine := admission.AddressOf(c.remote()) == admission.AddressOf(address)
-		if silent && (mine || !full.Own) && (!found || mine && !own || mine == own && at < since) {
-			oldest, since, own, found = c, at, mine, true
+		if _, is := c.expendable(); is && (!full.Own || admission.AddressOf(c.remote()) == own) {
+			counts[admission.AddressOf(c.remote())]++
+			candidates = append(candidates, c)
 		}
 	}
-	if found {
-		oldest.giveWay()
+	if len(candidates) == 0 {
+		return false
 	}
-	return found
+	slices.MinFunc(candidates, func(a, b C) int {
+		sinceA, _ := a.expendable()
+		sinceB, _ := b.expendable()
+		return cmp.Or(counts[admission.AddressOf(b.remote())]-counts[admission.AddressOf(a.remote())], cmp.Compare(sinceA, sinceB))
+	}).giveWay()
+	return true
 }
 
 // refuse writes a line about a connection that is not let in, and tells the client why.

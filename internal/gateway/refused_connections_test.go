@@ -18,8 +18,8 @@ type waiting struct {
 	ended   bool
 }
 
-func (w *waiting) silent() (int64, bool) { return w.since, !w.spoke }
-func (w *waiting) giveWay()              { w.ended = true }
+func (w *waiting) expendable() (int64, bool) { return w.since, !w.spoke }
+func (w *waiting) giveWay()                  { w.ended = true }
 func (w *waiting) remote() net.Addr {
 	return &net.TCPAddr{IP: net.ParseIP(w.address), Port: int(w.since)}
 }
@@ -49,6 +49,7 @@ func TestWhoGivesWay(t *testing.T) {
 	}{
 		{full, []*waiting{{other, 2, false, false}, {other, 1, false, false}, {other, 0, true, false}}, 2},
 		{full, []*waiting{{other, 1, false, false}, {newcomer, 2, false, false}}, 2},
+		{full, []*waiting{{newcomer, 1, false, false}, {other, 3, false, false}, {other, 2, false, false}, {other, 4, false, false}}, 3},
 		{full, []*waiting{{other, 1, true, false}}, 0},
 		{itsOwn, []*waiting{{other, 1, false, false}, {newcomer, 2, false, false}}, 2},
 		{itsOwn, []*waiting{{other, 1, false, false}, {newcomer, 2, true, false}}, 0},

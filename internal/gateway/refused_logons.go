@@ -2,8 +2,12 @@ package gateway
 
 import (
 	"net/netip"
+	"regexp"
+	"strings"
 	"sync"
 	"time"
+
+	"exchange/ouch/soupbin"
 
 	"github.com/rs/zerolog"
 )
@@ -38,4 +42,41 @@ func (e *Entry) logRefusal(from netip.Addr, reason string) *zerolog.Event {
 	line := e.on.Log.Warn().Stringer("address", from).Str("reason", reason).Int("not_logged_before", r.skipped)
 	r.lines, r.skipped = r.lines+1, 0
 	return line
+}
+
+// UnknownName stands in the log for a name that may be a password in the wrong field.
+const UnknownName = "(unknown)"
+
+// plainName matches a CompID that does not look like a password: a short word in capitals,
+// perhaps with a number behind it.
+var plainName = regexp.MustCompile(`^[A-Z]{0,7}[-_]?[0-9]{0,2}$`)
+
+// loggedCompID returns a CompID of a refused Logon for the log. A mistyped one is worth showing, so
+// it is replaced only if it is neither plain nor part of any session's name.
+func (l *logons) loggedCompID(id string) string {
+	if plainName.MatchString(id) || l.everNamed(id) {
+		return id
+	}
+	return UnknownName
+}
+
+// loggedUserName is loggedCompID for OUCH. A name that fills its field may be the beginning of a
+// password.
+func (l *logons) loggedUserName(name string) string {
+	if len(name) < len(soupbin.Login{}.Username) && plainName.MatchString(name) || l.everNamed(name) {
+		return name
+	}
+	return UnknownName
+}
+
+// everNamed tells whether a text is a user name or a CompID of a session, also of a removed one.
+func (l *logons) everNamed(text string) bool {
+	for n := range l.byNumber {
+		if entry := l.byNumber[n].Load(); entry != nil {
+			if sender, target, _ := strings.Cut(entry.name, ">"); text == sender || text == target {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"exchange/internal/config"
+	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	"exchange/internal/proxied"
 	"exchange/marketdata/web"
@@ -151,6 +152,7 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 		return
 	}
 	if h.access.scrapes(c) {
+		web.Identify(c, admission.AddressOf(c.RemoteAddr()).String())
 		h.own(c, web.MetricsPath)
 		return
 	}
@@ -158,9 +160,16 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 	if err == nil {
 		err = h.access.host(c)
 	}
-	if err != nil {
-		c.Error(err.Error(), fasthttp.StatusUnauthorized)
-		c.Response.Header.Set(fasthttp.HeaderWWWAuthenticate, `Basic realm="exchange"`)
+	if err == nil {
+		web.Identify(c, who)
+		login, _ := c.UserValue(loginKey).(operatorLogin)
+		err = h.confirmLogin(login, mustGetThrough(c))
+	}
+	if errors.Is(err, errUnconfirmed) {
+		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
+		return
+	} else if err != nil {
+		refuseLogin(c, err)
 		return
 	}
 	if !web.IsInner(c.Path()) {
@@ -173,8 +182,7 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 		if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 {
 			c.QueryArgs().Set("operator", who) // nobody acts in another's name
 		}
-		h.r.log.Info().Int("replica", h.r.cfg.ID).Str("operator", who).Str("request",
-			withoutSecrets(c)).Msg("an operator asks")
+		h.r.log.Info().Int("replica", h.r.cfg.ID).Str("operator", who).Str("request", forLog(c)).Msg("an operator asks")
 		if fromOperatorPage(c) {
 			h.actForPage(c)
 			return
@@ -183,8 +191,21 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 	h.own(c, string(c.Path()))
 }
 
+func refuseLogin(c *fasthttp.RequestCtx, why error) {
+	c.Error(why.Error(), fasthttp.StatusUnauthorized)
+	c.Response.Header.Set(fasthttp.HeaderWWWAuthenticate, `Basic realm="exchange"`)
+}
+
+// basicLogin returns the name and the password in a request's header Authorization.
+func basicLogin(c *fasthttp.RequestCtx) (name, password string, found bool) {
+	scheme, text, _ := bytes.Cut(c.Request.Header.Peek(fasthttp.HeaderAuthorization), []byte(" "))
+	pair, err := base64.StdEncoding.DecodeString(string(text))
+	name, password, whole := strings.Cut(string(pair), ":")
+	return name, password, strings.EqualFold(string(scheme), "Basic") && err == nil && whole
+}
+
 // operator gives the name of who asks on the port admin: an operator's, or a replica's by its
-// certificate.
+// certificate. It keeps an operator's login with the request.
 func (h *httpServer) operator(c *fasthttp.RequestCtx) (string, error) {
 	if state := web.TLSState(c); state != nil && len(state.VerifiedChains) > 0 && CheckDirect(c) == nil {
 		for _, m := range h.r.cfg.Current() {
@@ -194,17 +215,20 @@ func (h *httpServer) operator(c *fasthttp.RequestCtx) (string, error) {
 			}
 		}
 	}
-	scheme, text, _ := bytes.Cut(c.Request.Header.Peek(fasthttp.HeaderAuthorization), []byte(" "))
-	pair, err := base64.StdEncoding.DecodeString(string(text))
-	name, password, whole := strings.Cut(string(pair), ":")
-	if !strings.EqualFold(string(scheme), "Basic") || err != nil || !whole {
+	name, password, found := basicLogin(c)
+	if !found {
 		return "", errors.New("a login is needed: name and password of an operator, or a replica's certificate")
 	}
 	from := admission.AddressOf(c.RemoteAddr())
-	if err := h.r.operators.Login(name, password, from); err != nil {
+	credentials, err := h.r.operators.Login(name, password, from)
+	if err != nil {
+		if h.r.operators.Credentials(name) == 0 {
+			name = gateway.UnknownName // it may be a password
+		}
 		h.r.log.Warn().Str("operator", name).Stringer("address", from).Err(err).Msg("login at the port admin refused")
 		return "", err
 	}
+	c.SetUserValue(loginKey, operatorLogin{name, credentials})
 	return name, nil
 }
 

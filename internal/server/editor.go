@@ -23,11 +23,15 @@ type editor struct {
 	do      func(func()) bool
 	request func() uint64
 	// first is the request of the first record that is awaited. The others follow it.
-	first  uint64
-	events []book.Event
+	first   uint64
+	records []book.Record
+	events  []book.Event
 }
 
 func (o operated) Edit() (admin.Editor, error) { return o.r.edit(o.r.do, o.NewRequest) }
+
+// undecided returns the records that are proposed and not applied.
+func (e *editor) undecided() []book.Record { return e.records[len(e.events):] }
 
 func (r *Replica) edit(do func(func()) bool, request func() uint64) (*editor, error) {
 	r.editing.Lock()
@@ -96,14 +100,14 @@ func (e *editor) propose(m *book.Market, records []book.Record) (proposed bool, 
 	if l.dayIsChanging(m) {
 		return false, nil
 	}
-	e.first, e.events = e.request(), nil
+	e.first, e.records, e.events = e.request(), nil, nil
 	var commands []book.Command
 	for i, record := range records {
 		if commands, err = m.AppendRecord(commands, record, e.first+uint64(i)); err != nil {
 			return false, err
 		}
 	}
-	l.queue = append(l.queue, commands...)
+	l.queue, e.records = append(l.queue, commands...), records
 	return true, nil
 }
 
@@ -115,7 +119,7 @@ func (l *leadership) dayIsChanging(m *book.Market) bool {
 func (e *editor) follow(events []book.Event) {
 	for i := range events {
 		if event := &events[i]; (event.Kind == book.RecordDone || event.Kind == book.RecordRefused) &&
-			event.InSeq == e.first+uint64(len(e.events)) && e.first != 0 {
+			event.InSeq == e.first+uint64(len(e.events)) && len(e.events) < len(e.records) {
 			e.events = append(e.events, *event)
 		}
 	}

@@ -38,6 +38,7 @@ import (
 //	GET /v1/state[/stores|/entries]  the state for a replica of this cluster, in three parts (consensus/replica)
 //	GET /v1/state/archive     older reports and feed messages, for such a replica (archived.go)
 //	GET /v1/state/ids?file=F  older client ids, for such a replica (old_ids.go)
+//	GET /v1/read-index        what a replica must have applied before it answers a read (read_index.go)
 //	GET /v1/log               a market and the entries behind it, for a bridge (log_route.go)
 //	/v1/NAME                  the operations of package admin (operate.go)
 //
@@ -85,9 +86,7 @@ func listenHTTP(r *Replica) (*httpServer, error) {
 		}
 		for _, l := range opened {
 			port := web.OpenPort(l, p.handle, r.cfg.Web.MaxConnections, r.log)
-			if admission.FewDescriptors() {
-				port.BoundSilent(admission.OperatorDescriptors / 2)
-			}
+			port.Bound(r.cfg.Web.MaxHTTPConnections, r.cfg.Access.MaxConnections)
 			if p.name == "admin" {
 				port.TakeBodies()
 			}
@@ -162,6 +161,7 @@ func (h *httpServer) handle(c *fasthttp.RequestCtx) {
 		c.Error(err.Error(), fasthttp.StatusForbidden)
 		return
 	}
+	web.Identify(c, admission.AddressOf(c.RemoteAddr()).String())
 	h.own(c, string(c.Path()))
 }
 
@@ -188,6 +188,8 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 		h.hash(c)
 	case "/v1/state", "/v1/state/stores", "/v1/state/entries", "/v1/state/members", archivePath, idsPath, recordsPath:
 		h.state(c)
+	case readIndexPath:
+		h.answerReadIndex(c)
 	case LogPath:
 		h.log(c)
 	case "/v1/feed/hash":

@@ -46,7 +46,7 @@ func (h *httpServer) log(c *fasthttp.RequestCtx) {
 		return
 	}
 	version := r.members.version()
-	members := h.logMembers(c)
+	members, login := h.logMembers(c), loginOf(c)
 	sender := records.Sender{
 		Head: records.Head{Cluster: r.cfg.Cluster, Replica: r.cfg.ID, Members: members, Limits: r.cfg.BookLimits(),
 			Applied: status.AppliedIndex, Time: status.Time, Zone: status.Schedule.TimeZone},
@@ -57,7 +57,11 @@ func (h *httpServer) log(c *fasthttp.RequestCtx) {
 			if r.loop.Stopping() || r.members.version() != version {
 				return 0
 			}
-			return r.loop.Lasting()
+			// The index comes first: the login is then checked against a state that is not older.
+			if lasting := r.loop.Lasting(); login.name == "" || r.operators.Credentials(login.name) == login.credentials {
+				return lasting
+			}
+			return 0
 		},
 	}
 	if status.ContinuedAt != 0 {

@@ -75,6 +75,6 @@ func (o *operatorLogins) follow(m *book.Market) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.Admit(m.Operators(), slices.DeleteFunc(slices.Clone(o.file), func(of gateway.Operator) bool {
-		return m.Note("operator "+of.Name) != "" // its history, which outlives a removal
+		return hadOperator(m, of.Name)
 	}))
 }

@@ -27,7 +27,7 @@ func TestOperatorsFollowTheState(t *testing.T) {
 		var got []string
 		for _, name := range []string{"ann", "bob", "eve", "new"} {
 			for _, password := range []string{"file", "state"} {
-				if r.operators.Login(name, password, netip.Addr{}) == nil {
+				if _, err := r.operators.Login(name, password, netip.Addr{}); err == nil {
 					got = append(got, name+":"+password)
 				}
 			}

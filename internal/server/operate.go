@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/url"
+	"strings"
 	"time"
 
 	"exchange/book"
@@ -14,7 +15,6 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/membership"
-	"exchange/internal/reference"
 	"exchange/rdmaio"
 
 	"github.com/valyala/fasthttp"
@@ -27,12 +27,18 @@ func (h *httpServer) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	if err == nil && o == admin.FollowFile && !h.r.file.followed.Load() {
 		err = errNotLeader
 	}
+	if err == nil && !o.ReadOnly {
+		_, password, _ := basicLogin(c)
+		err = admin.CheckSecrets(request, h.r.entry.Directory().Keys(), password)
+	}
 	if err == nil {
-		result, err = o.Serve(operated{h.r}, request)
+		result, err = (&mandate{operated: operated{h.r}, login: loginOf(c)}).serve(o, request)
 	}
 	switch {
 	case err == nil:
 		answer(c, result)
+	case errors.Is(err, errRevoked):
+		refuseLogin(c, errRevoked)
 	case errors.As(err, new(admin.BadRequest)):
 		c.Error(err.Error(), fasthttp.StatusBadRequest)
 	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided), errors.Is(err, membership.ErrAgain):
@@ -80,13 +86,20 @@ func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, 
 	return request, nil
 }
 
-// withoutSecrets returns a request's path and query for the log.
-func withoutSecrets(c *fasthttp.RequestCtx) string {
-	var query fasthttp.Args
-	c.QueryArgs().CopyTo(&query)
-	query.Del(admin.PasswordKey)
-	query.Del(reference.PasswordKey)
-	return string(c.Path()) + "?" + query.String()
+// forLog returns a request's route and the names of its parameters. It has no text that the client
+// has chosen, since that may be a secret in the wrong place.
+func forLog(c *fasthttp.RequestCtx) string {
+	o := admin.At(string(c.Path()))
+	if o == nil {
+		return "an unknown route"
+	}
+	var given []string
+	for _, p := range o.Parameters {
+		if c.QueryArgs().Has(p.Key) {
+			given = append(given, p.Key)
+		}
+	}
+	return strings.TrimSuffix(o.Path()+"?"+strings.Join(given, "&"), "?")
 }
 
 // operated is a replica as an admin.Replica.

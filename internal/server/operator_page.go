@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"net/url"
+	"strconv"
 	"sync"
 	"time"
 
@@ -113,10 +114,7 @@ func fromOperatorPage(c *fasthttp.RequestCtx) bool {
 
 // actForPage has the leader carry out an action of the page, in the name that the query has.
 func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
-	id := 0
-	if s := h.r.status.Load(); s != nil {
-		id = s.Leader
-	}
+	id := h.r.leaderID()
 	leader, known := h.r.cfg.Member(id)
 	if !known || id == h.r.cfg.ID {
 		c.Request.Header.Del(fasthttp.HeaderOrigin)
@@ -128,6 +126,9 @@ func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
 		c.Error("the request's body: "+err.Error(), fasthttp.StatusBadRequest)
 		return
 	}
+	if !h.mayPassOn(c, body) {
+		return
+	}
 	q, a := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(q)
 	defer fasthttp.ReleaseResponse(a)
@@ -135,6 +136,9 @@ func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
 	q.SetRequestURI(URL(h.r.cfg.Inner(leader)))
 	q.URI().SetPathBytes(c.Path())
 	q.URI().SetQueryStringBytes(c.QueryArgs().QueryString())
+	if login := loginOf(c); login.name != "" {
+		q.Header.Set(credentialsHeader, strconv.FormatUint(login.credentials, 10))
+	}
 	q.SetBodyRaw(body)
 	q.SetConnectionClose() // a kept connection may be one to a leader that has restarted
 	if err := h.members.DoTimeout(q, a, pageActionTimeout); err != nil {
@@ -145,4 +149,19 @@ func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
 	c.SetStatusCode(a.StatusCode())
 	c.SetContentTypeBytes(a.Header.ContentType())
 	c.SetBody(a.Body())
+}
+
+// mayPassOn refuses a form that has the operator's own password, which the leader cannot recognise.
+func (h *httpServer) mayPassOn(c *fasthttp.RequestCtx, body []byte) bool {
+	o := admin.At(string(c.Path()))
+	if o == nil || o.Takes(admin.FileKey) {
+		return true
+	}
+	form, _ := url.ParseQuery(string(body) + "&" + c.QueryArgs().String()) // the leader refuses a malformed one
+	_, password, _ := basicLogin(c)
+	err := admin.CheckSecrets(form, h.r.entry.Directory().Keys(), password)
+	if err != nil {
+		c.Error(err.Error(), fasthttp.StatusBadRequest)
+	}
+	return err == nil
 }

@@ -86,6 +86,8 @@ func (o *outbox) file(events []book.Event) {
 			if e.Code == book.OfInstrument {
 				o.followInstrument(uint16(e.Qty))
 			}
+		case book.SessionAdded:
+			o.beginEmpty(e.Session)
 		case book.Rejected, book.CancelRejected:
 			o.rejected.count(e)
 		case book.SessionClosed:
@@ -117,6 +119,24 @@ func (o *outbox) file(events []book.Event) {
 		if o.onEvent != nil && e.Session != 0 && e.OutSeq == 0 {
 			o.reports.Publish() // the session's earlier reports come first
 			o.onEvent(e)
+		}
+	}
+}
+
+// beginEmpty drops the reports that a session's number has from an earlier owner.
+func (o *outbox) beginEmpty(session uint16) {
+	if _, next := o.reports.Kept(session); next > 1 {
+		o.reports.Publish()
+		o.reports.Restart(session, 1)
+	}
+}
+
+// dropInherited is beginEmpty for a state that an older program has stored. A web session is never
+// reset, so if it has had no report, those in the store are not its own.
+func (o *outbox) dropInherited(m *book.Market) {
+	for number := uint16(1); int(number) <= m.NumSessions(); number++ {
+		if s := m.Session(number); s.Protocol == book.Web && s.NextOut == 1 {
+			o.beginEmpty(number)
 		}
 	}
 }
@@ -229,6 +249,7 @@ func (o *outbox) adopt(in *outbox, m *book.Market) error {
 		return err
 	}
 	if !planted("reports not taken over") {
+		in.dropInherited(m)
 		o.reports.Replace(in.reports)
 	}
 	o.specs = in.specs

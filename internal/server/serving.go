@@ -22,11 +22,12 @@ import (
 // Invariant: no direct command follows the beginning of a stream within one leadership. So all of
 // them are decided when the stream opens, and each Logon among gateways names its own.
 type serving struct {
-	streamed bool           // the replica's stream is open
-	queue    []book.Command // the gateway's own, to be sent before those of the inbox
-	awaited  []awaited      // in the order of their entries
-	record   []byte         // the one that is being sent
-	why      string         // the last stream was closed
+	streamed   bool           // the replica's stream is open
+	queue      []book.Command // the gateway's own, to be sent before those of the inbox
+	awaited    []awaited      // in the order of their entries
+	conditions []condition    // see awaitOnLoop
+	record     []byte         // the one that is being sent
+	why        string         // the last stream was closed
 }
 
 // awaited is an applied entry for whose release the gateway waits.
@@ -121,6 +122,9 @@ func (r *Replica) awaitRelease(barrier int64) {
 // followReleases does what has waited for entries that are released now.
 func (r *Replica) followReleases() {
 	s, held := &r.serving, &r.outbox.held
+	if len(s.conditions) > 0 {
+		r.followConditions()
+	}
 	for len(s.awaited) > 0 && (held.waiting() == 0 || held.released >= s.awaited[0].index) {
 		switch barrier := s.awaited[0].barrier; {
 		case barrier != 0:

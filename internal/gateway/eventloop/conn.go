@@ -93,6 +93,9 @@ type Conn struct {
 	Events chan *book.Event
 	// Proof is that of the client's password. It goes into each Logon command.
 	Proof book.ClientID
+	// Credentials are those that the client was checked against. They go into its first Logon only:
+	// a client that is logged on stays when its password changes.
+	Credentials int64
 
 	group *Group
 	loop  *loop // nil: the connection is virtual
@@ -202,7 +205,9 @@ func (c *Conn) submit() {
 	commands := c.adapter.Commands()
 	for i := range commands {
 		if commands[i].Kind == book.Logon {
-			commands[i].ClientID = c.Proof
+			if commands[i].ClientID = c.Proof; !c.loggedOn {
+				commands[i].Credentials = c.Credentials
+			}
 		}
 	}
 	if len(c.commands) > 0 {

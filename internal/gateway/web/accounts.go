@@ -54,5 +54,8 @@ func (g *Gateway) getAccount(dst []byte, c *call) ([]byte, *refusal) {
 
 // fees are 0: the exchange charges none.
 func (g *Gateway) fees(dst []byte, c *call) ([]byte, *refusal) {
-	return append(dst, `{"maker_fee_rate":"0","taker_fee_rate":"0"}`...), c.params.left()
+	if bad := c.params.left(); bad != nil {
+		return dst, bad
+	}
+	return append(dst, `{"maker_fee_rate":"0","taker_fee_rate":"0"}`...), g.catchUp(c.login)
 }

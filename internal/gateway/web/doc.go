@@ -14,5 +14,6 @@
 //  5. objects.go writes the order, or errors.go the refusal.
 //
 // orders.go has the routes that create and cancel, lists.go and accounts.go those that read, and
-// user.go the WebSocket channel.
+// user.go the WebSocket channel. A read first passes a barrier (sequencing.go), and a list takes
+// turns with other lists (list_turns.go).
 package web

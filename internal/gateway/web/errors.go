@@ -67,6 +67,8 @@ func quoted(text string) string {
 // refusalOf gives the answer to the event with which the book has refused a request.
 func (g *Gateway) refusalOf(e *book.Event) *refusal {
 	switch why := e.Reason; why {
+	case book.CredentialsChanged:
+		return errKey
 	case book.UnknownOrder, book.OrderDiffers:
 		return errNotFound
 	case book.TooLateToCancel:

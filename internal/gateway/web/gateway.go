@@ -14,6 +14,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/rate"
 	"exchange/internal/store/reports"
+	public "exchange/marketdata/web"
 
 	"github.com/fasthttp/websocket"
 	"github.com/valyala/fasthttp"
@@ -32,6 +33,9 @@ type Exchange struct {
 	// Read runs a function on the loop, and waits until what it saw may leave the replica; false:
 	// the loop has ended.
 	Read func(func(*book.Market)) bool
+	// CatchUp waits until the replica has applied all that was decided before the call, without
+	// writing to the log; false: the leader has not said how much that is.
+	CatchUp func() bool
 	// Entry is the index of the entry that is being applied. Only Applied calls it.
 	Entry func() uint64
 	// Monotonic never falls, and Wall is the time of day since the Unix epoch. Both are in ns.
@@ -50,6 +54,7 @@ type Gateway struct {
 	requests requests
 	barriers barriers
 	users    users
+	lists    listTurns
 
 	limiting sync.Mutex
 	rates    map[string]rate.Limiter // by key
@@ -125,12 +130,14 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	if bad != nil {
 		return bad
 	}
-	switch c.login, bad = g.authenticate(signedRequest(http, body)); {
-	case bad != errPlain && !g.on.Serving(): // it may not know the key yet
+	request := signedRequest(http, body)
+	if g.mayLogIn(request) && !g.on.Serving() { // it may not know the key yet
 		return g.notServing()
-	case bad != nil:
+	}
+	if c.login, bad = g.authenticate(request); bad != nil {
 		return bad
 	}
+	public.Identify(http, c.key.Participant)
 	if !http.IsGet() && !c.key.Trade {
 		return errReadOnly
 	}
@@ -143,6 +150,9 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	}
 	answer, bad := serve(g, http.Response.SwapBody(nil)[:0], c)
 	http.Response.SwapBody(answer)
+	if http.IsGet() && !g.valid(c.login) { // it was removed during the read
+		return errKey
+	}
 	return bad
 }
 

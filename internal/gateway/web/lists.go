@@ -90,7 +90,7 @@ func (p *page) has(instrument uint16, ns int64) (has, more bool) {
 }
 
 // collect gives up to limit items of a page, in its direction. It reads the market in pieces.
-func collect[T any](g *Gateway, p *page, limit int, items func(m *book.Market, from uint64) iter.Seq2[uint64, *T],
+func collect[T any](g *Gateway, c *call, p *page, limit int, items func(m *book.Market, from uint64) iter.Seq2[uint64, *T],
 	wanted func(*T) (has, more bool)) (found []T, bad *refusal) {
 	from, more := p.high, true
 	if p.rising {
@@ -98,7 +98,7 @@ func collect[T any](g *Gateway, p *page, limit int, items func(m *book.Market, f
 	}
 	for more && bad == nil {
 		found = slices.Grow(found, limit-len(found)) // not on the loop
-		bad = g.read(func(m *book.Market) {
+		bad = g.readPiece(c, func(m *book.Market) {
 			looked, has := 0, false
 			for position, item := range items(m, from) {
 				if position <= p.low || position >= p.high {
@@ -166,7 +166,7 @@ func (g *Gateway) listOrders(dst []byte, c *call) ([]byte, *refusal) {
 			continue
 		}
 		var found []book.WebOrder
-		found, bad = collect(g, &p, p.limit, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebOrder] {
+		found, bad = collect(g, c, &p, p.limit, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebOrder] {
 			return m.WebOrders(c.session, ended, p.rising, from)
 		}, func(o *book.WebOrder) (bool, bool) {
 			has, more := p.has(o.Instrument, o.Created)
@@ -201,7 +201,7 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 	if bad != nil {
 		return dst, bad
 	}
-	fills, bad := collect(g, &p, p.limit+1, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
+	fills, bad := collect(g, c, &p, p.limit+1, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
 		return m.WebFills(c.session, p.rising, from)
 	}, func(f *book.WebFill) (bool, bool) {
 		has, more := p.has(f.Instrument, f.Time)

@@ -19,7 +19,7 @@ import (
 const (
 	// timestampWindow is how far a request's time may be from this replica's.
 	timestampWindow = 30 * time.Second
-	// strangersPerSecond bounds the barriers that requests without a known key put into the log.
+	// strangersPerSecond bounds the barriers for requests without a known key.
 	strangersPerSecond = 10
 	// ratesKept is from how many keys on the limiters that have rested are forgotten.
 	ratesKept = 1 << 14
@@ -61,9 +61,13 @@ func bodyOf(c *fasthttp.RequestCtx) (string, *refusal) {
 	return string(body), nil
 }
 
-// authenticate checks a signature, and counts the request against the key's rate.
+// mayLogIn tells whether a request's connection is fit for a passphrase.
+func (g *Gateway) mayLogIn(s *signed) bool { return s.private || g.on.AllowPlain }
+
+// authenticate checks a signature. Each request with the right passphrase counts against the key's
+// rate, whatever else is wrong with it. One without does not: anybody may know a key's id.
 func (g *Gateway) authenticate(s *signed) (login, *refusal) {
-	if !s.private && !g.on.AllowPlain {
+	if !g.mayLogIn(s) {
 		return login{}, errPlain
 	}
 	key, bad := g.findKey(s.key)
@@ -76,14 +80,14 @@ func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 	switch {
 	case !right:
 		return login{}, errPassphrase
+	case !g.withinRate(key.ID, key.MaxRate):
+		return login{}, errRate
 	case status > fixedpoint.Inexact:
 		return login{}, errTimestamp
 	case !hmac.Equal([]byte(apikey.Sign(secret, s.timestamp, s.method, s.target, []byte(s.body))), []byte(s.signature)):
 		return login{}, errSignature
 	case max(ms-now, now-ms) > timestampWindow.Milliseconds():
 		return login{}, errExpired
-	case !g.withinRate(key.ID, key.MaxRate):
-		return login{}, errRate
 	}
 	session := g.on.Directory.WebSession(key.Participant)
 	if session == 0 { // the key is being added or removed at this moment

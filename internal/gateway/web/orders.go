@@ -28,7 +28,7 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 
 // executeFor is execute for a call, and turns the book's refusal into that of the call.
 func (g *Gateway) executeFor(c *call, command *book.Command) (*request, *refusal) {
-	command.Session = c.session
+	command.Session, command.Credentials = c.session, c.key.Credentials
 	r, bad := g.execute(command)
 	if bad == nil && r.answer.Kind != book.Cancelled && r.answer.Reason != book.NoReason {
 		return nil, g.refusalOf(&r.answer)

@@ -50,7 +50,7 @@ type replica struct {
 var now = time.Date(2026, 3, 9, 14, 30, 0, 0, time.UTC)
 
 // newReplica lists ABC-USD in cents and whole shares, and BTC-EUR in 0.1 and 0.001.
-func newReplica(t testing.TB) *replica {
+func newReplica(t testing.TB, change ...func(*public.Settings)) *replica {
 	r := &replica{t: t, m: book.NewMarket(book.Limits{Orders: 1 << 13, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4,
 		Participants: 4, Sessions: 8}), reports: reports.New(512), feed: feed.NewStore(1 << 24),
 		listed: map[uint16]itch.InstrumentInfo{}, time: now.UnixNano()}
@@ -58,6 +58,7 @@ func newReplica(t testing.TB) *replica {
 		InboxCommands: 8}, gateway.Exchange{}).Directory()
 	r.g = New(Exchange{Directory: r.directory, Reports: r.reports, Serving: r.serving.Load, Submit: r.submit,
 		WhyNot: func() string { return "it follows" }, Entry: r.m.Index, Wall: now.UnixNano, Monotonic: now.UnixNano,
+		CatchUp: func() bool { return r.submitted == nil },
 		Origins: func() []string { return []string{"https://page.example"} },
 		Read: func(f func(*book.Market)) bool {
 			r.loop.Lock()
@@ -73,18 +74,22 @@ func newReplica(t testing.TB) *replica {
 		Decimals: book.MakeDecimals(2, 3)}})
 	r.apply(book.Command{Kind: book.SystemEvent, Code: 'Q'})
 	r.ann, r.bob = r.addKey("ANN", true, 0), r.addKey("BOB", true, 0)
-	r.listen()
+	settings := public.DefaultSettings()
+	for _, f := range change {
+		f(&settings)
+	}
+	r.listen(settings)
 	return r
 }
 
-func (r *replica) listen() {
+func (r *replica) listen(settings public.Settings) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	market := public.New(public.Source{Feed: r.feed, Session: "DAY1", Log: zerolog.Nop(), Private: r.g.User,
 		Tick:    func(symbol string) int64 { return r.directory.TermsOnFeed(symbol).Tick },
-		Decided: func() (uint64, int64) { return r.feed.Next() - 1, now.UnixNano() }}, public.DefaultSettings())
+		Decided: func() (uint64, int64) { return r.feed.Next() - 1, now.UnixNano() }}, settings)
 	port := public.OpenPort(l, func(c *fasthttp.RequestCtx) {
 		if !r.g.Handle(c) {
 			market.Handle(c)

@@ -27,6 +27,8 @@ const (
 	answerWithin = 8 * time.Second
 	// inboxPause is how long a request waits before it tries a full inbox again.
 	inboxPause = 500 * time.Microsecond
+	// failedCatchUpShare is how many times as long as a failed CatchUp took, reads do without it.
+	failedCatchUpShare = 10
 )
 
 // request is a command that waits for its result. The loop writes the result, and then sends to
@@ -110,7 +112,7 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 	all := &g.requests
 	switch r := all.waiting[c.InSeq%maxRequests].Load(); {
 	case c.Protocol != book.Web || r == nil || r.token != c.InSeq:
-	case c.Kind == book.MassCancel:
+	case c.Kind == book.MassCancel && !slices.ContainsFunc(events, r.dropped):
 		all.sweeping = append(all.sweeping, r)
 	default:
 		r.noteAnswer(m, events)
@@ -127,6 +129,11 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 func (g *Gateway) await(r *request) {
 	r.entry = g.on.Entry()
 	g.requests.applied = append(g.requests.applied, r)
+}
+
+// dropped tells whether an event says that the book has not executed the request.
+func (r *request) dropped(e book.Event) bool {
+	return e.Kind == book.CommandDropped && e.InSeq == r.token
 }
 
 // noteAnswer keeps the event that answers the request, and its order as it is now.
@@ -197,10 +204,15 @@ func (r *request) finish(answered bool) {
 
 // barriers let reads wait until this replica has everything that was decided before they came. One
 // barrier is under way at a time, and all reads that come meanwhile share the next one.
+//
+// A barrier is a call of Exchange.CatchUp. Only if that fails, it is a command that changes nothing:
+// that waits for a new leader, and needs no more of it than an order does.
 type barriers struct {
 	sending sync.Mutex
-	mu      sync.Mutex
-	next    *barrier // it has not been sent
+	// inLogUntil is until when CatchUp is not tried again, monotonic ns. Under sending.
+	inLogUntil int64
+	mu         sync.Mutex
+	next       *barrier // it has not been sent
 }
 
 type barrier struct {
@@ -231,6 +243,13 @@ func (g *Gateway) passBarrier() *refusal {
 		all.mu.Lock()
 		all.next = nil
 		all.mu.Unlock()
+		if began := g.on.Monotonic(); began >= all.inLogUntil || !g.on.Serving() {
+			if g.on.CatchUp() {
+				return
+			}
+			ended := g.on.Monotonic()
+			all.inLogUntil = ended + failedCatchUpShare*(ended-began)
+		}
 		_, b.bad = g.execute(&book.Command{Kind: book.Status})
 	})
 	return b.bad

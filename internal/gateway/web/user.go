@@ -12,6 +12,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/store/reports"
+	"exchange/marketdata/bulk"
 	public "exchange/marketdata/web"
 	"exchange/marketdata/ws"
 )
@@ -26,6 +27,10 @@ const (
 	reportsAtOnce = 64
 	// aheadPatience is how long a client that has seen more than this replica waits for it.
 	aheadPatience = 5 * time.Second
+	// leaderPatience is how long a subscription waits for a leader, and leaderPause how long between
+	// two tries.
+	leaderPatience = 3 * time.Second
+	leaderPause    = 20 * time.Millisecond
 	// keyCheckEvery is how often an idle subscription looks whether its key still exists.
 	keyCheckEvery = time.Second
 )
@@ -60,7 +65,9 @@ type user struct {
 	products map[string]bool
 	all      bool
 	sent     uint64 // the sequence up to which the client has the messages
-	stop     func() // ends follow, and waits for it; nil: nothing is subscribed
+	// replayEnd is the last report from before a resume. Those up to it are sent as bulk work.
+	replayEnd uint64
+	stop      func() // ends follow, and waits for it; nil: nothing is subscribed
 }
 
 // User makes the channel user for a new WebSocket connection.
@@ -83,13 +90,17 @@ type subscription struct {
 
 // cutUser removes the channel user from the message, and returns its products.
 func (s *subscription) cutUser() (products []string, found bool) {
+	common := s.ProductIDs
 	s.Channels = slices.DeleteFunc(s.Channels, func(raw json.RawMessage) bool {
-		channel := struct {
+		var channel struct {
 			Name       string   `json:"name"`
 			ProductIDs []string `json:"product_ids"`
-		}{ProductIDs: slices.Clone(s.ProductIDs)}
+		}
 		if json.Unmarshal(raw, &channel.Name) != nil && json.Unmarshal(raw, &channel) != nil || channel.Name != "user" {
 			return false
+		}
+		if channel.ProductIDs == nil { // the message's products count once, however often it names the channel
+			channel.ProductIDs, common = common, nil
 		}
 		products, found = append(products, channel.ProductIDs...), true
 		return true
@@ -128,6 +139,9 @@ func (u *user) Request(message []byte) (rest []byte, subscribed bool) {
 func (u *user) subscribe(s *subscription, products []string) (message, reason string) {
 	l, bad := u.g.authenticate(&signed{s.Key, s.Passphrase, strings.Trim(string(s.Timestamp), `"`), s.Signature, "GET",
 		verifyPath, "", u.conn.Private()})
+	if bad == nil {
+		bad = u.g.catchUpToSubscribe(l)
+	}
 	switch {
 	case bad == errRate:
 		return bad.message, "subscribe again in a second"
@@ -140,8 +154,11 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 	case s.FromSequence != nil && len(s.Channels) > 0:
 		return "request not understood", "the channel user has a sequence of its own: resume it in a message without other channels"
 	}
+	if !u.conn.Identify(l.key.Participant) {
+		return "no subscription is possible now", "this replica is stopping: try another one"
+	}
 	for i, id := range products {
-		p := u.g.productNamed(id)
+		p := u.g.listed().named(id)
 		if p == nil {
 			return "unknown product", fmt.Sprintf("%.32s: GET /products lists all", id)
 		}
@@ -152,10 +169,10 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 			return message, reason
 		}
 	}
+	last, _ := u.g.on.Reports.Last(l.session)
 	if was := u.pause(); s.FromSequence != nil {
-		u.sent = *s.FromSequence
+		u.sent, u.replayEnd = *s.FromSequence, last
 	} else if !was {
-		last, _ := u.g.on.Reports.Last(l.session)
 		u.sent = 2 * last
 	}
 	u.login, u.all = l, u.all || len(products) == 0
@@ -164,6 +181,25 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 	}
 	u.resume()
 	return "", ""
+}
+
+// catchUpToSubscribe is catchUp for a subscription, which a replica also takes while it takes no
+// orders. That replica cannot use the log, so it tries again while leaders change. Under older
+// rules the leader may not know the question, and the replica goes by the state that it has.
+func (g *Gateway) catchUpToSubscribe(l login) *refusal {
+	for until := time.Now().Add(leaderPatience); ; time.Sleep(leaderPause) {
+		bad, older := g.catchUp(l), false
+		// This also waits for the release of the entry with which the session began empty.
+		stopped := g.read(func(m *book.Market) { older = m.Behaviour() < book.IsolationBehaviour })
+		switch {
+		case stopped != nil:
+			return stopped
+		case bad == nil, bad == errKey, !older && time.Now().After(until):
+			return bad
+		case older:
+			return nil
+		}
+	}
 }
 
 // checkResume tells why the messages behind a sequence cannot be sent.
@@ -239,6 +275,7 @@ func (u *user) resume() {
 func (u *user) follow(stop <-chan struct{}) {
 	events, check := make([]book.Event, reportsAtOnce), time.NewTicker(keyCheckEvery)
 	defer check.Stop()
+	var replay bulk.Work
 	for {
 		news, next := u.g.users.news(u.session), u.sent/2+1
 		n, first := u.g.on.Reports.ReadAvailable(u.session, next, events)
@@ -253,7 +290,9 @@ func (u *user) follow(stop <-chan struct{}) {
 			if !u.conn.Send(u.frames(events[:n])) {
 				return
 			}
-			u.sent, news = 2*events[n-1].OutSeq, closed
+			if u.sent, news = 2*events[n-1].OutSeq, closed; u.sent < 2*u.replayEnd {
+				replay.Pace()
+			}
 		}
 		select {
 		case <-stop:

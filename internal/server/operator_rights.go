@@ -1,0 +1,184 @@
+package server
+
+import (
+	"errors"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/admin"
+	"exchange/internal/gateway"
+	"exchange/marketdata/web"
+
+	"github.com/valyala/fasthttp"
+)
+
+// A replica checks an operator's password against the state that it has applied, which may be old.
+// So the leader checks the login again:
+//
+//  1. Before any answer, the replica asks the leader whether the login still holds.
+//  2. The leader checks it once more at the moment when it queues the request's first command,
+//     against its state and against the changes of operators that it has queued before. That is the
+//     order of the log.
+
+// operatorLogin is an operator whose password was right, and gateway.OperatorCredentials of the
+// settings that it was checked against. The zero value stands for a client that needs no password.
+type operatorLogin struct {
+	name        string
+	credentials uint64
+}
+
+const (
+	// loginKey names the operatorLogin among a request's values.
+	loginKey = "login"
+	// credentialsHeader carries a login's credentials when a replica passes an operator's request to
+	// the leader. It gives no right: the leader can only refuse the request because of it.
+	credentialsHeader = "Exchange-Operator-Credentials"
+	// loginPatience bounds step 1, and briefPatience does for a request that must get through.
+	loginPatience = 3 * time.Second
+	briefPatience = 300 * time.Millisecond
+	loginRetry    = 10 * time.Millisecond
+)
+
+var (
+	errRevoked     = errors.New("the operator was removed, or has another password now")
+	errUnconfirmed = errors.New("the leader has not confirmed the login; try again, or ask another replica")
+)
+
+// loginOf returns the login on whose behalf a request is made.
+func loginOf(c *fasthttp.RequestCtx) operatorLogin {
+	if login, _ := c.UserValue(loginKey).(operatorLogin); login.name != "" {
+		return login
+	}
+	credentials, err := strconv.ParseUint(string(c.Request.Header.Peek(credentialsHeader)), 10, 64)
+	if err != nil {
+		return operatorLogin{}
+	}
+	return operatorLogin{string(c.QueryArgs().Peek("operator")), credentials}
+}
+
+// mustGetThrough tells whether a request goes on if the leader does not answer in step 1. Operators
+// need the status and their page just then, and a change still has to pass step 2.
+func mustGetThrough(c *fasthttp.RequestCtx) bool {
+	path := string(c.Path())
+	return c.IsPost() || path == "/v1/status" || path == web.MetricsPath || !web.IsInner(c.Path())
+}
+
+// confirmLogin takes step 1. A replica without a leader goes by the last state that it has, which
+// the operator was allowed to read.
+func (h *httpServer) confirmLogin(login operatorLogin, urgent bool) error {
+	until := time.Now().Add(loginPatience)
+	if urgent {
+		until = time.Now().Add(briefPatience)
+	}
+	for login.name != "" && h.r.expectsLeader() {
+		a, err := h.readIndex(login, min(time.Until(until), readIndexTimeout))
+		switch late := time.Now().After(until); {
+		case err == nil && a.Revoked:
+			return errRevoked
+		case err == nil, errors.Is(err, errOldLeader), late && urgent:
+			return nil
+		case late:
+			return errUnconfirmed
+		}
+		time.Sleep(loginRetry)
+	}
+	return nil
+}
+
+// expectsLeader tells whether this replica is part of a cluster with a majority, which has a leader
+// or is about to elect one.
+func (r *Replica) expectsLeader() bool {
+	return r.status.Load() != nil && r.loop.Waits() == "" && r.loop.Status().Majority
+}
+
+// revoked tells whether a login will no longer hold when all that this leader has queued is
+// applied. An operator whom the state has never had is one of a file. The loop's.
+func (r *Replica) revoked(login operatorLogin) bool {
+	if login.name == "" {
+		return false
+	}
+	if e := r.leading.editor; e != nil {
+		for _, record := range slices.Backward(e.undecided()) {
+			if change, is := record.(book.OperatorChange); is && change.Name == login.name {
+				return change.Op == book.OpRemove || gateway.OperatorCredentials(change.Settings) != login.credentials
+			}
+		}
+	}
+	if stored, exists := r.market.Operator(login.name); exists {
+		return gateway.OperatorCredentials(stored.Settings) != login.credentials
+	}
+	return hadOperator(r.market, login.name)
+}
+
+// hadOperator tells whether the state has an operator's history, which outlives a removal.
+func hadOperator(m *book.Market, name string) bool { return m.Note("operator "+name) != "" }
+
+// mandate is the admin.Replica of one request. It takes step 2.
+type mandate struct {
+	operated
+	login operatorLogin
+	// begun: the request has a place in the log. It may then put its result on record, even if it
+	// has changed its own operator. The loop's.
+	begun bool
+}
+
+// serve carries an operation out. A change of members is no command of the leader's queue, so it
+// keeps the operators from being changed meanwhile.
+func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
+	if o.ChangesMembers() && m.login.name != "" {
+		m.r.editing.Lock()
+		defer m.r.editing.Unlock()
+		if err := m.begin(); err != nil {
+			return nil, err
+		}
+	}
+	return o.Serve(m, request)
+}
+
+func (m *mandate) holds() bool { return m.begun || !m.r.revoked(m.login) }
+
+// begin returns errRevoked unless the request may take effect from now on.
+func (m *mandate) begin() error {
+	holds := false
+	switch running := m.r.do(func() { holds = m.holds(); m.begun = holds }); {
+	case !running:
+		return admin.ErrStopping
+	case !holds:
+		return errRevoked
+	}
+	return nil
+}
+
+func (m *mandate) Propose(f func(*book.Market) ([]book.Command, error)) error {
+	return m.operated.Propose(func(market *book.Market) ([]book.Command, error) {
+		if !m.holds() {
+			return nil, errRevoked
+		}
+		commands, err := f(market)
+		m.begun = m.begun || err == nil
+		return commands, err
+	})
+}
+
+// Edit checks the login once it has the editor: nobody else can change operators then.
+func (m *mandate) Edit() (admin.Editor, error) {
+	editor, err := m.operated.Edit()
+	if err != nil {
+		return nil, err
+	}
+	if err := m.begin(); err != nil {
+		editor.Close()
+		return nil, err
+	}
+	return editor, nil
+}
+
+func (m *mandate) HandOver(to int) (*admin.Handover, error) {
+	if err := m.begin(); err != nil {
+		return nil, err
+	}
+	return m.operated.HandOver(to)
+}

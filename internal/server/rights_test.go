@@ -1,0 +1,156 @@
+package server
+
+import (
+	"bytes"
+	"errors"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/gateway"
+	"exchange/ouch/soupbin"
+
+	"github.com/rs/zerolog"
+)
+
+// change has the leader apply records.
+func (c *virtualCluster) change(records ...book.Record) {
+	c.t.Helper()
+	for _, record := range records {
+		parts, err := c.market().AppendRecord(nil, record, 0)
+		if err != nil || !c.all[c.leader()].ProposeRecord(parts) {
+			c.t.Fatalf("%+v is not proposed: %v", record, err)
+		}
+	}
+	c.run(5 * time.Millisecond)
+}
+
+// Replica 2 checks a logon against settings that the leader has replaced.
+func TestAnOldPasswordOpensNothingAtALaggingReplica(t *testing.T) {
+	c := newVirtualCluster(t, [3]string{"all", "all", "all"})
+	session := func(name string) book.SessionChange {
+		number, _ := c.market().SessionByName(name)
+		return book.SessionChange{SessionSpec: c.market().SessionEntry(number).SessionSpec}
+	}
+	owner, account := c.logOn(3, "A", 1), c.logIn(3, 1)
+	fix, ouch := session("A>EX"), session("O1")
+	fix.Settings = config.FIXSession{Sender: "A", Target: "EX", Username: "another"}.Text()
+	ouch.Settings = config.OUCHAccount{Username: "O1", PasswordHash: gateway.HashPassword("NEW", gateway.PassingHashCost)}.Text()
+
+	c.all[2].Hold(true)
+	c.change(fix, ouch)
+	oldFIX, oldOUCH := c.dialFIX(2, "A", 2), c.dialOUCH(2, 1)
+	c.run(5 * time.Millisecond)
+	c.all[2].Hold(false)
+	c.await("both are refused", func() bool { return oldFIX.closed && oldOUCH.closed })
+	if len(oldFIX.got) > 0 || !bytes.HasSuffix(oldOUCH.got, []byte{byte(soupbin.LoginRejected), byte(soupbin.NotAuthorized)}) {
+		t.Errorf("the old credentials got %q and %q", oldFIX.got, oldOUCH.got)
+	}
+	owner.order("1")
+	owner.undisturbed(1)
+	account.order(1)
+	account.undisturbed(1)
+	c.dialFIX(2, "B", 1).await("35=A", 1)
+}
+
+func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
+	c := newVirtualCluster(t, [3]string{})
+	r := c.all[1].r
+	ann := book.OperatorSpec{Name: "ann", Settings: "first"}
+	c.change(book.OperatorChange{OperatorSpec: ann}, book.Note{Name: "operator ann", Text: "added"})
+	as := func(name, settings string) *mandate {
+		return &mandate{operated: operated{r}, login: operatorLogin{name, gateway.OperatorCredentials(settings)}}
+	}
+	nothing := func(*book.Market) ([]book.Command, error) { return nil, nil }
+	refusesAll := func(when string) {
+		t.Helper()
+		queued := len(r.leading.queue)
+		for route, query := range map[string]string{"block": "participant=FIRM", "halt": "", "switchover": "", "new-day": "",
+			"participant/add": "name=NEW", "key/add": "participant=FIRM", "member/remove": "id=3"} {
+			request, _ := url.ParseQuery(query + "&operator=ann")
+			editor := r.leading.editor
+			if len(editor.undecided()) > 0 && strings.Contains(route, "/") {
+				continue // it waits for the editor
+			}
+			if _, err := as("ann", "first").serve(admin.At("/v1/"+route), request); !errors.Is(err, errRevoked) {
+				t.Errorf("%s, %s: %v", when, route, err)
+			}
+		}
+		if len(r.leading.queue) != queued {
+			t.Errorf("%s: %d commands were queued", when, len(r.leading.queue)-queued)
+		}
+	}
+
+	own := as("ann", "first")
+	editor, err := calledReplica{own.operated}.Edit()
+	if err != nil || own.Propose(nothing) != nil {
+		t.Fatalf("the operator may not act: %v", err)
+	}
+	_, _ = editor.Decide([]book.Record{book.OperatorChange{OperatorSpec: ann, Op: book.OpRemove}})
+	refusesAll("the removal is queued")
+	c.run(5 * time.Millisecond)
+	editor.Close()
+	refusesAll("the removal is applied")
+	if err := own.Propose(nothing); err != nil {
+		t.Errorf("the removal cannot put its result on record: %v", err)
+	}
+	c.change(book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: "second"}})
+	refusesAll("the name is back with another password")
+	if err := errors.Join(as("ann", "second").Propose(nothing), as("of-a-file", "any").Propose(nothing)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestTheLogHasNoTextOfARequest(t *testing.T) {
+	const secret = "Tr0ub4dor"
+	var log bytes.Buffer
+	r := openDay(t).r
+	r.log = zerolog.New(&log)
+	r.operators.Admit(nil, []config.Operator{{Name: "ann", PasswordHash: gateway.HashPassword("right", gateway.PassingHashCost)}})
+	h := &httpServer{r: r, queries: newQueries(r), access: newAccess(r.cfg, new(nameServer).lookup)}
+	for target, login := range map[string]string{"/v1/key/remove?key=" + secret: "ann:right", "/v1/key/remove?" + secret: "ann:right",
+		"/v1/key/remove/" + secret: "ann:right", "/v1/status": secret + ":ann"} {
+		h.adminHandler(asked("POST", target, "127.0.0.1", "127.0.0.1", login))
+	}
+	if text := log.String(); strings.Contains(text, secret) || strings.Count(text, "\n") != 4 ||
+		!strings.Contains(text, `"/v1/key/remove?key"`) {
+		t.Errorf("the log has\n%s", text)
+	}
+}
+
+func TestASessionNumberThatIsUsedAgainBeginsEmpty(t *testing.T) {
+	for _, protocol := range []book.Protocol{book.FIX, book.Web} {
+		c := newVirtualCluster(t, [3]string{}, func(v *VirtualConfig) { v.Limits.Sessions = 5 })
+		old := c.logOn(1, "A", 1)
+		old.order("1")
+		old.undisturbed(1)
+		number, _ := c.market().SessionByName("A>EX")
+		c.change(book.SessionChange{SessionSpec: book.SessionSpec{Name: "A>EX"}, Op: book.OpRemove},
+			book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: "NEXT"}})
+		for day := range 9 {
+			c.propose(admin.NewDay("NEXT"+string(rune('A'+day)), false))
+			c.run(30 * time.Millisecond)
+		}
+		if protocol == book.Web {
+			c.change(book.APIKeyChange{APIKey: book.APIKey{ID: "key", Participant: "NEXT", Settings: "{}"}})
+		} else {
+			c.change(book.SessionChange{SessionSpec: book.SessionSpec{Name: "N>EX", Protocol: protocol, Participant: "NEXT", Settings: "{}"}})
+		}
+		for id, v := range c.all[1:] {
+			if entry := v.Market().SessionEntry(number); entry.Participant != "NEXT" || v.LastReport(number) != 0 {
+				t.Errorf("replica %d has %d reports for %+v", id+1, v.LastReport(number), entry)
+			}
+		}
+		if protocol == book.Web { // as in a state that an older program has stored
+			o := &c.all[1].r.outbox
+			o.reports.Append(&book.Event{Kind: book.Accepted, Session: number, OutSeq: 1})
+			if o.dropInherited(c.market()); c.all[1].LastReport(number) != 0 {
+				t.Error("a stored state keeps the reports of the number's earlier owner")
+			}
+		}
+	}
+}
