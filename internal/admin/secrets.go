@@ -23,8 +23,8 @@ var (
 	secretForm = regexp.MustCompile(`[A-Za-z0-9+/ ]{85}[AQgw]==`)
 	// passwordForm matches a password that hashPassword has generated, and a word of 26 capitals.
 	passwordForm = regexp.MustCompile(`\b[A-Z2-7]{26}\b`)
-	// passphraseForm matches what may be the passphrase of an API key, or else a hash in a transfer's
-	// id.
+	// passphraseForm matches what may be the passphrase of an API key, or else a hash in a
+	// transfer's id.
 	passphraseForm = regexp.MustCompile(`\b[0-9a-f]{40}\b`)
 	// plainValue matches numbers, times and dates.
 	plainValue = regexp.MustCompile(`^[-+]?\d{0,18}([-.:T]\d{1,18})+Z?$|^(true|false)$`)

@@ -9,7 +9,8 @@
 //  3. one without a request in progress, if there is one;
 //  4. the one that has been idle longest.
 //
-// Behind a proxy all clients have one address. Steps 1, 3 and 4 still keep a client with a right in.
+// Behind a proxy all clients have one address. Steps 1, 3 and 4 still keep a client with a right
+// in.
 package connlimit
 
 import (
@@ -27,7 +28,8 @@ const (
 	few = 8
 )
 
-// Table counts connections. Set the bounds before its first use. Any goroutine may call its methods.
+// Table counts connections. Set the bounds before its first use. Any goroutine may call its
+// methods.
 type Table struct {
 	// Most bounds all connections, and MostEach those of one address or holder; 0: any number.
 	Most, MostEach int

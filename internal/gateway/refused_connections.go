@@ -49,8 +49,8 @@ type newcomer interface {
 }
 
 // makeRoom closes an expendable connection, if that lets in the one that was refused: the oldest of
-// the address that has most, counting the new one. If the limit is that of the address, it is one of
-// the same address. It tells whether there was one.
+// the address that has most, counting the new one. If the limit is that of the address, it is one
+// of the same address. It tells whether there was one.
 func makeRoom[C newcomer](conns map[C]struct{}, address net.Addr, why error) bool {
 	var full admission.Full
 	if !errors.As(why, &full) {

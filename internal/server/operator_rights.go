@@ -33,8 +33,8 @@ type operatorLogin struct {
 const (
 	// loginKey names the operatorLogin among a request's values.
 	loginKey = "login"
-	// credentialsHeader carries a login's credentials when a replica passes an operator's request to
-	// the leader. It gives no right: the leader can only refuse the request because of it.
+	// credentialsHeader carries a login's credentials when a replica passes an operator's request
+	// to the leader. It gives no right: the leader can only refuse the request because of it.
 	credentialsHeader = "Exchange-Operator-Credentials"
 	// loginPatience bounds step 1, and briefPatience does for a request that must get through.
 	loginPatience = 3 * time.Second

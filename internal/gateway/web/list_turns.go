@@ -21,7 +21,8 @@ const (
 
 // listTurns orders the pieces of all lists.
 type listTurns struct {
-	// A piece takes its session's lock first, so each participant has one piece waiting for the loop.
+	// A piece takes its session's lock first, so each participant has one piece waiting for the
+	// loop.
 	ofSession [reports.MaxSessions]sync.Mutex
 	loop      sync.Mutex
 	// restedAt is when the pauses for all pieces so far are over, monotonic ns. Under loop.

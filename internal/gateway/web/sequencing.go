@@ -205,8 +205,8 @@ func (r *request) finish(answered bool) {
 // barriers let reads wait until this replica has everything that was decided before they came. One
 // barrier is under way at a time, and all reads that come meanwhile share the next one.
 //
-// A barrier is a call of Exchange.CatchUp. Only if that fails, it is a command that changes nothing:
-// that waits for a new leader, and needs no more of it than an order does.
+// A barrier is a call of Exchange.CatchUp. Only if that fails, it is a command that changes
+// nothing: that waits for a new leader, and needs no more of it than an order does.
 type barriers struct {
 	sending sync.Mutex
 	// inLogUntil is until when CatchUp is not tried again, monotonic ns. Under sending.

@@ -27,8 +27,8 @@ const (
 	reportsAtOnce = 64
 	// aheadPatience is how long a client that has seen more than this replica waits for it.
 	aheadPatience = 5 * time.Second
-	// leaderPatience is how long a subscription waits for a leader, and leaderPause how long between
-	// two tries.
+	// leaderPatience is how long a subscription waits for a leader, and leaderPause how long
+	// between two tries.
 	leaderPatience = 3 * time.Second
 	leaderPause    = 20 * time.Millisecond
 	// keyCheckEvery is how often an idle subscription looks whether its key still exists.
