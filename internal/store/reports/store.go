@@ -21,11 +21,10 @@ type Store struct {
 	archive  *archive.Archive                        // nil: there is none
 	readers  [MaxSessions + 1]atomic.Pointer[Reader] // by Place
 
-	// The writer's, in a batch: the last report, if it is not published yet.
+	// The writer's, in a batch: the sessions with reports that are not published yet.
 	_       [64]byte // readers keep their cache line
 	batch   bool
-	pending *sessionReports
-	number  uint64
+	pending []*sessionReports
 }
 
 // MaxSessions bounds session numbers; the state machine refuses more.
@@ -50,6 +49,8 @@ type sessionReports struct {
 	spares int
 	free   int // of the spares: nobody read after they were dropped
 	shared uint64
+	// appended is the number of the last report while the session is in Store.pending, else 0.
+	appended uint64
 }
 
 // spareChunks bounds the chunks kept to be filled again.
@@ -113,11 +114,11 @@ func (s *Store) Append(e *book.Event) {
 		r = s.grow(e.Session)
 	}
 	d := r.state.Load()
-	if r != s.pending || e.OutSeq == 1 || (e.OutSeq-d.first)%chunkLen == 0 {
-		s.Publish()
+	if r.appended == 0 || (e.OutSeq-d.first)%chunkLen == 0 {
 		r.sweep()
 	}
 	if e.OutSeq == 1 && (d.first != 1 || len(d.chunks) > 0) {
+		s.Publish()
 		s.handOver(e.Session, r)
 		d = &directory{generation: d.generation + 1, first: 1,
 			ended: &directory{generation: d.generation, first: d.first, chunks: d.chunks, last: r.last.Load()}}
@@ -127,6 +128,9 @@ func (s *Store) Append(e *book.Event) {
 	at := e.OutSeq - d.first
 	if at/chunkLen == uint64(len(d.chunks)) {
 		n := d.extended(s.chunksToKeep(r), r.chunkAfter(d.chunks))
+		if n.first > r.last.Load()+1 {
+			s.Publish() // no report is dropped before readers could see it
+		}
 		r.state.Store(n)
 		if n.first > d.first {
 			r.dropped(d.chunks[0], d.first)
@@ -134,13 +138,17 @@ func (s *Store) Append(e *book.Event) {
 		d, at = n, e.OutSeq-n.first
 	}
 	d.chunks[at/chunkLen].put(at%chunkLen, e)
-	if s.pending, s.number = r, e.OutSeq; !s.batch {
+	if r.appended == 0 {
+		s.pending = append(s.pending, r)
+	}
+	if r.appended = e.OutSeq; !s.batch {
 		s.Publish()
 	}
 }
 
-// BeginBatch lets Append publish successive reports of a session together: to publish one, the
-// processor waits until it is in memory. Until EndBatch the writer calls only Append and Publish.
+// BeginBatch lets Append leave the reports unpublished until EndBatch. So a replica that dies in
+// the middle of an entry has sent none of them, and its command can still be set aside. Until
+// EndBatch the writer calls only Append and Publish.
 func (s *Store) BeginBatch() { s.batch = true }
 
 // EndBatch publishes what is left.
@@ -151,10 +159,11 @@ func (s *Store) EndBatch() {
 
 // Publish lets readers see all reports.
 func (s *Store) Publish() {
-	if s.pending != nil {
-		s.pending.last.Store(s.number)
-		s.pending = nil
+	for _, r := range s.pending {
+		r.last.Store(r.appended)
+		r.appended = 0
 	}
+	s.pending = s.pending[:0]
 }
 
 // Restart forgets the session's reports: the next one has the number given.

@@ -177,3 +177,22 @@ func TestBatchesStoreTheSame(t *testing.T) {
 		}
 	}
 }
+
+// A replica that dies in the middle of an entry must have shown none of its reports.
+func TestABatchIsPublishedAtItsEnd(t *testing.T) {
+	s := New(8 * chunkLen)
+	s.BeginBatch()
+	const each = 2*chunkLen + 1
+	for number := uint64(1); number <= each; number++ {
+		s.Append(report(1, number))
+		s.Append(report(2, number))
+	}
+	for _, want := range []uint64{0, each} {
+		for session := uint16(1); session <= 2; session++ {
+			if last, _ := s.Last(session); last != want {
+				t.Errorf("session %d shows %d reports, want %d", session, last, want)
+			}
+		}
+		s.EndBatch()
+	}
+}
