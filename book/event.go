@@ -240,6 +240,8 @@ const (
 	IntradayCallOnly
 	// Why a command is dropped whose key or password no longer holds.
 	CredentialsChanged
+	// SetAsideByOperator: the replicas could not execute the request (set_aside.go).
+	SetAsideByOperator
 	reasons
 )
 

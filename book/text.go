@@ -83,6 +83,8 @@ var reasonTexts = [reasons]string{
 	FundsGone:          "a participant no longer has available what it would give back: cancel its orders, or deposit first",
 	TradeBeforeFunds:   "a trade from before a participant's first deposit can be cancelled, but not corrected",
 	CurrenciesFixed:    "currencies are fixed while participants have funds: remove the instrument and add it again",
+
+	SetAsideByOperator: "the exchange could not execute the request, and an operator set it aside",
 }
 
 // String is the reason in words that a FIX Text (58) can carry.

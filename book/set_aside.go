@@ -1,0 +1,172 @@
+package book
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"exchange/internal/fixedpoint"
+)
+
+// An operator may set aside a command whose execution ends the replicas. Ordinary commands take its
+// place in the log, so a replay needs to know nothing of it:
+//
+//  1. A halt of the whole market.
+//  2. The operator's ActionNote.
+//  3. The command as a gateway refuses it, with the Reason SetAsideByOperator. That consumes its
+//     inbound sequence number, and sends the reject.
+
+// SetAsideVerb is the Verb of that ActionNote.
+const SetAsideVerb = "set-aside"
+
+// SetAside returns the commands of the next entry with commands[at] set aside. It changes neither
+// the market nor its arguments. Rules before ReferenceBehaviour cannot keep the note.
+func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Command, error) {
+	c := commands[at]
+	instead := m.appendHalt(nil)
+	if note.Verb = SetAsideVerb; m.day.behaviour >= ReferenceBehaviour {
+		var err error
+		if instead, err = m.AppendRecord(instead, note, 0); err != nil {
+			return nil, err
+		}
+	}
+	if refused, is := refusalOf(c); is {
+		instead = append(instead, refused)
+	}
+	amended := slices.Concat(commands[:at], instead, commands[at+1:])
+	if slices.ContainsFunc(commands[at+1:], func(c Command) bool { return c.Kind == TradingAction }) {
+		amended = m.appendHalt(amended)
+	}
+	for i := range amended {
+		if amended[i].Time == 0 {
+			amended[i].Time = c.Time
+		}
+	}
+	return amended, nil
+}
+
+// appendHalt appends the commands that halt every instrument.
+func (m *Market) appendHalt(dst []Command) []Command {
+	if m.day.behaviour >= ReferenceBehaviour {
+		return append(dst, Command{Kind: TradingAction, Code: 'H'})
+	}
+	for number := 1; number <= m.NumInstruments(); number++ {
+		dst = append(dst, Command{Kind: TradingAction, Code: 'H', Instrument: uint16(number)})
+	}
+	return dst
+}
+
+// refusalOf returns the command that rejects c; false: nobody waits for an answer under a sequence
+// number. If the reject of a request is set aside in turn, less of the request is repeated.
+func refusalOf(c Command) (_ Command, is bool) {
+	again := c.Reason == SetAsideByOperator
+	c.Reason = SetAsideByOperator
+	switch {
+	case c.Session == 0 || !fromConnection(c.Kind):
+		return c, false
+	case c.Protocol == OUCH && (c.Kind == Cancel || c.Kind == Reduce):
+		c.Kind, c.Code, c.Qty = Cancel, 0, 0 // only a whole cancel has a reject
+		return c, !again
+	case c.Protocol == OUCH:
+		// A refused Replace would cancel its order, so the UserRefNum is rejected by itself.
+		numbered := Command{Kind: SessionMessage, Protocol: OUCH, Code: 'C', Reason: c.Reason, Session: c.Session,
+			Epoch: c.Epoch, InSeq: c.InSeq, ClientID: c.ClientID}
+		if c.Kind == Enter && !again {
+			return c, true
+		}
+		return numbered, c.InSeq != 0 && c.ClientID.Number() != 0 && !(again && c.Kind == SessionMessage)
+	case c.Kind != SessionMessage && c.Kind != CaptureTrades && !again:
+		return c, true
+	}
+	return sessionReject(&c), c.Protocol != Web && c.InSeq != 0
+}
+
+// fromConnection tells whether commands of a kind are requests of a client that is logged on.
+func fromConnection(kind CommandKind) bool {
+	switch kind {
+	case Enter, Cancel, Replace, Reduce, MassCancel, Status, SessionMessage, CaptureTrades:
+		return true
+	}
+	return false
+}
+
+// otherRejectReason is SessionRejectReason (373) 99.
+const otherRejectReason Reason = 99
+
+// sessionReject makes the FIX Reject of a message.
+func sessionReject(c *Command) Command {
+	reject := Command{Kind: SessionMessage, Protocol: c.Protocol, Code: '3', Reason: otherRejectReason,
+		Session: c.Session, Epoch: c.Epoch, InSeq: c.InSeq}
+	if c.Kind == SessionMessage {
+		reject.NextIn = c.NextIn // of a gap fill
+	}
+	why := SetAsideByOperator.String()
+	copy(reject.OrigID[:], why[copy(reject.ClientID[:], why):])
+	return reject
+}
+
+// Explain says in words what a command of the next entry asks for, and whose it is. It shows no
+// password, and no field of a record.
+func (m *Market) Explain(c *Command) string {
+	switch {
+	case c.Session != 0 && int(c.Session) <= m.NumSessions() && c.Kind != Gateway:
+		s := m.Session(c.Session)
+		way := map[Protocol]string{FIX: "FIX session " + s.Name, OUCH: "OUCH account " + s.Name, Web: "REST"}
+		return fmt.Sprintf("%s of participant %s (%s)", m.explainRequest(c), m.Participant(s.Participant), way[s.Protocol])
+	case c.Kind == Operate:
+		return fmt.Sprintf("an action of operator %q on %q", text(&c.ClientID), text(&c.OrigID))
+	case c.Kind == RecordPart && c.Code != 0 && int(c.Code) < len(recordKinds):
+		return fmt.Sprintf("a record %s %s", recordKinds[c.Code].typ.Name(), m.explainAuthor())
+	case c.Kind == Tick, c.Kind == CallTimer, c.Kind == Gateway, c.Kind == SetPhase && c.Expire != 0:
+		return fmt.Sprintf("the leader's own command %v%s", c.Kind, m.explainInstrument(c))
+	}
+	return fmt.Sprintf("the command %v%s %s", c.Kind, m.explainInstrument(c), m.explainAuthor())
+}
+
+// explainAuthor names the operator whose action is under way.
+func (m *Market) explainAuthor() string {
+	if all := m.operations.actions; len(all) > 0 && !all[len(all)-1].Done && all[len(all)-1].Code == OperateNote {
+		a := &all[len(all)-1]
+		return fmt.Sprintf("while operator %q asks for %s", text(&a.Operator), a.Verb)
+	}
+	return "of an operator or the leader"
+}
+
+func (m *Market) explainInstrument(c *Command) string {
+	if !m.ref.Has(c.Instrument) {
+		return ""
+	}
+	return " in " + m.InstrumentEntry(c.Instrument).Name
+}
+
+func (m *Market) explainRequest(c *Command) string {
+	id := func(id *ClientID) string {
+		if c.Protocol == OUCH {
+			return fmt.Sprint("with UserRefNum ", id.Number())
+		}
+		return strconv.Quote(text(id))
+	}
+	switch c.Kind {
+	case Enter:
+		return fmt.Sprintf("the order %s to %v%s", id(&c.ClientID), c.Side, m.explainTerms(c))
+	case Cancel, Replace, Reduce:
+		if c.namesByOrderID() {
+			return fmt.Sprintf("a request to %v the order with the order id %d", c.Kind, c.NextIn)
+		}
+		return fmt.Sprintf("a request to %v the order %s", c.Kind, id(&c.OrigID))
+	}
+	return fmt.Sprintf("the command %v%s", c.Kind, m.explainInstrument(c))
+}
+
+// explainTerms writes the quantity, the instrument and the limit of a new order.
+func (m *Market) explainTerms(c *Command) string {
+	if !m.ref.Has(c.Instrument) {
+		return ""
+	}
+	in := m.InstrumentEntry(c.Instrument)
+	terms := fmt.Sprintf(" %s %s", fixedpoint.Format(c.Qty*in.Lot, in.Decimals.Quantity(), 0), in.Name)
+	if c.Price != 0 && c.Type != Budget {
+		terms += " at " + fixedpoint.Format(c.Price*in.Tick, in.Decimals.Price(), min(in.Decimals.Price(), 2))
+	}
+	return terms
+}
