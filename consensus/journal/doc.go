@@ -26,6 +26,7 @@
 //	0000000001.segment               records, after two copies of a header   segment.go, record.go
 //	00000000000000001000.snapshot    the state behind entry 1000             snapshot.go
 //	epoch                            what a replica has promised             consensus/replica/epoch_file.go
+//	poison, replaying                entries at which a replica has died     consensus/replica/poison_deaths.go
 //	set-aside/*/                     journals as they were before a cut      aside.go
 //	records/                         entries that outlive the journal        consensus/replica/keeper.go
 //	*.new                            is not complete yet; Open removes it

@@ -70,6 +70,7 @@ func (j *Journal) recover() error {
 		h.cut = h.cut || after.cut && !planted("cut forgotten with an empty segment")
 		after = j.before(after)
 	}
+	j.SetExecution(Execution{})
 	j.ring.store(ringNext, h.session)
 	if err := j.begin(h, after, 0); err != nil {
 		return err

@@ -14,16 +14,17 @@ import (
 //
 // Words of the first page. The loop writes the head, the writer the tail and what is stored.
 const (
-	ringMagic   = 0   // format
-	ringOwner   = 8   // id of the journal, 16 bytes
-	ringBytes   = 24  // bytes of the circle
-	ringHead    = 64  // end of the last record
-	ringTail    = 128 // end of the last record that is synced
-	ringStored  = 192 // index up to which everything is synced
-	ringSession = 256 // of the journal that uses the ring,
-	ringNext    = 264 // and the one that is about to
-	ringPage    = 4096
-	ringFormat1 = 0x31474e49524a5845 // "EXJRING1"
+	ringMagic     = 0   // format
+	ringOwner     = 8   // id of the journal, 16 bytes
+	ringBytes     = 24  // bytes of the circle
+	ringHead      = 64  // end of the last record
+	ringTail      = 128 // end of the last record that is synced
+	ringStored    = 192 // index up to which everything is synced
+	ringSession   = 256 // of the journal that uses the ring,
+	ringNext      = 264 // and the one that is about to
+	ringExecution = 320 // the loop's: see Execution
+	ringPage      = 4096
+	ringFormat1   = 0x31474e49524a5845 // "EXJRING1"
 )
 
 // The header of a record in the ring. The payload follows, and what comes next is aligned to 8.

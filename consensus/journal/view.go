@@ -9,8 +9,9 @@ import (
 // nothing and keeps nobody from using the journal.
 type View struct {
 	files
-	ended  End
-	damage *Damage
+	ended     End
+	damage    *Damage
+	execution Execution
 }
 
 // ErrNone says that a directory has no journal.
@@ -43,7 +44,8 @@ func Inspect(dir string, o Options) (*View, error) {
 		}
 	}
 	if e.until != noLimit {
-		v.tail = newRing(m).records(v.position)
+		ring := newRing(m)
+		v.tail, v.execution = ring.records(v.position), ring.execution()
 	}
 	return v, nil
 }

@@ -102,6 +102,9 @@ type Config struct {
 	// Orders, if not nil, counts the orders of such an entry. The first byte is not the
 	// application's.
 	Orders func(entry []byte) int
+	// Amends says that the application's Staged is an Amender. A replica with a journal that has
+	// died twice at one entry then waits before it, until its command is set aside (poison.go).
+	Amends bool
 	// Volatile is called at the start if a killed process loses entries that are not synced.
 	Volatile func(why string)
 	// Replayed is called while the journal is replayed at the start, every second and at the end.
@@ -157,8 +160,6 @@ type Config struct {
 	StateTaken func(Transfer, error)
 
 	epoch uint64 // of the cluster's memory; replicas of other epochs are not connected
-
-	clusterID func() string // of the replica that has this Config; nil: it is a tool's
 
 	ringBytes int // of a stream, in tests; 0: defaultRingBytes
 

@@ -31,6 +31,7 @@
 //	epoch_members.go     the agreement on where the cluster continues (package epoch)
 //	history.go           whether journals have the same entries
 //	set_aside.go         entries that the cluster continues without
+//	poison.go            entries whose execution ends the process
 //	stored_mark.go       whether the journal was cut short
 //	repair.go            damaged records
 //	snapshot.go          snapshots

@@ -170,7 +170,6 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if now-r.published >= publishEvery || len(r.notices) > 0 {
 		r.published = now
 		r.chooseSuspicion()
-		r.proposeIdentity()
 		r.promoteJoining()
 		r.publish()
 		r.showPolicy()

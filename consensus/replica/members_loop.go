@@ -21,13 +21,18 @@ type loopMembers struct {
 // applyEntry gives the entry before the applied position to the application.
 func (r *Replica) applyEntry(entry []byte) {
 	if payload, ok := ApplicationPayload(entry); ok {
-		r.app.Apply(payload)
+		if s := r.storage; s != nil {
+			s.noteExecution(r.applied.Index, false)
+			r.app.Apply(payload)
+			s.noteExecution(r.applied.Index, true)
+		} else {
+			r.app.Apply(payload)
+		}
 		return
 	}
 	if s, ok := r.app.(Skipper); ok {
 		s.Skip()
 	}
-	r.applyIdentity(entry)
 	if err := r.members.state.pass(r.applied.Index, entry); err != nil {
 		r.Fail(err)
 	}

@@ -76,13 +76,33 @@ func (r *Replica) resume() (err error) {
 	return nil
 }
 
-// openStorage loads the state and opens the journal. A state that cannot be loaded leaves the
-// directory as it was.
-func (r *Replica) openStorage() (err error) {
+// openStorage loads the state, opens the journal, and begins to talk to the others.
+func (r *Replica) openStorage() error {
 	s := r.storage
 	if err := s.repairView(); err != nil {
 		return err
 	}
+	entry, poisoned, err := s.countDeath()
+	if poisoned {
+		err = r.openPoisoned(entry)
+	} else if err == nil {
+		err = r.loadAndOpen()
+	}
+	if err == nil {
+		err = s.survived()
+	}
+	if err != nil {
+		return err
+	}
+	r.waits.Store(nil)
+	s.serve()
+	return nil
+}
+
+// loadAndOpen loads the state and opens the journal. A state that cannot be loaded leaves the
+// journal as it was.
+func (r *Replica) loadAndOpen() (err error) {
+	s := r.storage
 	// A backup is loaded only if a cluster begins with it.
 	if s.view != nil && s.file.Record.Log > 0 {
 		if err = r.load(math.MaxUint64); err != nil && !errors.Is(err, errNoBeginning) {
@@ -95,15 +115,18 @@ func (r *Replica) openStorage() (err error) {
 	if err != nil && s.borrowSnapshot(err) || r.loaded != nil && r.loaded.at != s.at {
 		err = r.load(math.MaxUint64)
 	}
-	if s.lost = errors.Is(err, errNoBeginning); s.lost {
+	if errors.Is(err, errNoBeginning) {
 		s.damaged(err, 0)
-		s.with((*epoch.Member).Lost) // the replica gets the state of the others
-	} else if err != nil {
-		return err
+		s.lose()
+		return nil
 	}
-	r.waits.Store(nil)
-	s.serve()
-	return nil
+	return err
+}
+
+// lose says that the journal leads to no state: the replica gets the state of the others.
+func (s *storage) lose() {
+	s.lost = true
+	s.with((*epoch.Member).Lost)
 }
 
 // countStart counts this start in the journal's directory, and then in Config.Dir. A journal with a
@@ -140,7 +163,7 @@ func (s *storage) agree() (epoch.Start, error) {
 		s.mu.Lock()
 		start, astray := s.member.Start(), s.member.Astray()
 		if time.Since(explained) >= explainEvery {
-			why, explained = r.explain(s.member.Why()), time.Now()
+			why, explained = s.member.Why(), time.Now()
 			if err := r.unlisted(r.Members()); err != nil {
 				why = err.Error()
 			}
@@ -196,6 +219,11 @@ func (r *Replica) enter(start epoch.Start) error {
 	shared, err := s.compareJournals(start.Epoch)
 	if err != nil {
 		return err
+	}
+	if !shared && s.at != base && s.record().Log < start.Epoch.Number {
+		if err := s.dropAmendedEntry(); err != nil {
+			return err
+		}
 	}
 	unproven := s.record().Log < start.Epoch.Number && !shared && s.at != base
 	if unproven && r.intact && (s.history != start.Epoch.History || r.gate.released < r.applied.Index) &&

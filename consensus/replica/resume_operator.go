@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"strconv"
 	"strings"
 	"syscall"
@@ -24,7 +25,7 @@ import (
 // Standing is what one member has.
 type Standing struct {
 	ID    int    `json:"id"`
-	Error string `json:"error,omitempty"` // why nothing is known about it; the rest is empty then
+	Error string `json:"error,omitempty"` // why its journal is not known; only Running is set then
 	// Running: a process answers. Lives: it sees a leader and a majority, so that there is nothing
 	// to recover.
 	Running bool `json:"running"`
@@ -46,8 +47,8 @@ type Standing struct {
 	Stale bool `json:"stale,omitempty"`
 	// Ordered: an order to continue from this member waits for a majority.
 	Ordered bool `json:"ordered,omitempty"`
-	// ClusterID is the id of the cluster that the member belongs to; empty: not known.
-	ClusterID string `json:"cluster_id,omitempty"`
+	// Poison is the command that the member has died at twice, and waits before; nil: none.
+	Poison *Poison `json:"poison,omitempty"`
 }
 
 // HasJournal tells whether the cluster can continue from the member.
@@ -62,7 +63,7 @@ func (s Standing) ahead(of Standing) bool {
 func standingOf(id int, i epoch.Info) Standing {
 	s := Standing{
 		ID: id, Lives: i.Lives, Epoch: i.Log, Last: i.Last, Unbroken: !i.Broken, Policy: i.Policy.String(), Directory: i.Directory,
-		History: i.Begun.History, Stale: i.Stale, ClusterID: idOf(i.Begun.Founded),
+		History: i.Begun.History, Stale: i.Stale,
 	}
 	if s.Epoch == 0 && i.Counts {
 		s.Epoch = i.Begun.Number
@@ -87,7 +88,9 @@ func (r *Replica) asOperator(f func(*epoch.Member) error) (err error) {
 // standing answers Survey.
 func (r *Replica) standing() (io.WriterTo, error) {
 	var s Standing
-	if err := r.asOperator(func(m *epoch.Member) error {
+	if held := r.heldEntry(); held != nil {
+		s = held.standing
+	} else if err := r.asOperator(func(m *epoch.Member) error {
 		s = standingOf(r.cfg.ID, m.Info())
 		s.Running, s.Waits, s.Ordered = true, r.Waits(), m.Ordered()
 		return nil
@@ -119,7 +122,8 @@ func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 		case errors.As(err, &timeout) && timeout.Timeout():
 			s = Standing{ID: m.ID, Error: "no answer in time from " + m.State}
 		case err != nil:
-			s = Standing{ID: m.ID, Error: err.Error()}
+			// Without a url.Error there was an answer, as of a member that loads its journal.
+			s = Standing{ID: m.ID, Error: err.Error(), Running: s.ID == 0 && !errors.As(err, new(*url.Error))}
 		}
 		all = append(all, s)
 	}
@@ -136,10 +140,15 @@ func Inspect(dir string) (s Standing, err error) {
 	if err != nil {
 		return s, err
 	}
+	return stoppedStanding(f, view), nil
+}
+
+// stoppedStanding is what a member has whose journal is not open.
+func stoppedStanding(f epochFile, view *journal.View) Standing {
 	m := epoch.New(epoch.Config{ID: f.ID, Members: []int{f.ID}}, f.Record, view.Last())
-	s = standingOf(f.ID, m.Info())
+	s := standingOf(f.ID, m.Info())
 	s.Unbroken = s.Unbroken && view.Unbroken()
-	return s, nil
+	return s
 }
 
 // MayBeLost says what is lost if the cluster continues from the member: at least so many entries,
@@ -162,8 +171,6 @@ func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 			unknown = append(unknown, fmt.Sprintf("replica %d has a backup up to entry %d in place of its journal", s.ID, s.Last.Index))
 		case s.Epoch == 0:
 			unknown = append(unknown, fmt.Sprintf("replica %d has lost its journal", s.ID))
-		case s.ClusterID != own.ClusterID && s.ClusterID != "" && own.ClusterID != "":
-			unknown = append(unknown, fmt.Sprintf("replica %d has the journal of another cluster, with the id %s", s.ID, s.ClusterID))
 		case s.Stale:
 			unknown = append(unknown, fmt.Sprintf("replica %d has an old copy of its journal", s.ID))
 		}

@@ -68,7 +68,7 @@ func (r *Replica) load(until uint64) error {
 	}
 	progress := Replay{Snapshot: l.at.Index, Of: min(until, s.at.Index)}
 	said := began
-	err = s.replay(l.at, until, func(e journal.Record) error {
+	err = s.replayInto(l, until, func(e journal.Record) error {
 		if now := time.Now(); r.cfg.Replayed != nil && now.Sub(said) >= replayEvery {
 			said, progress.At, progress.Took = now, e.After.Index, now.Sub(began)
 			r.cfg.Replayed(progress)
@@ -269,7 +269,7 @@ func (r *Replica) replayTo(until uint64) (consensus.Position, error) {
 		}
 	}
 	if l := r.loaded; l != nil {
-		err := s.replay(l.at, until, func(e journal.Record) error {
+		err := s.replayInto(l, until, func(e journal.Record) error {
 			l.at = e.After
 			return l.members.applyTo(l.staged, e.After.Index, e.Payload)
 		})

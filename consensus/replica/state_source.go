@@ -66,9 +66,6 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 		return nil, fmt.Errorf("%w: %w", ErrRequest, err)
 	}
 	q := u.Query()
-	if err := r.checkRequest(q); err != nil {
-		return nil, err
-	}
 	if q.Get("spare") == "leader" && r.Status().Current {
 		return nil, errLeads
 	}
@@ -93,6 +90,10 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 			return r.standing()
 		case q.Has("aside"):
 			return r.asideList()
+		case q.Has("decisions"):
+			return r.decisions()
+		case q.Has("set_aside"):
+			return r.takeDecision(q)
 		case q.Has("continue"):
 			return r.takeOrder(q.Get("continue"))
 		}

@@ -40,11 +40,6 @@ type Status struct {
 	// MembersVersion is the Version of the list in force here.
 	MembersVersion uint64 `json:"members_version,omitempty"`
 
-	// ClusterID is that of Replica.ClusterID. Foreign has a sentence for each member's address at
-	// which another cluster answers.
-	ClusterID string   `json:"cluster_id,omitempty"`
-	Foreign   []string `json:"foreign,omitempty"`
-
 	Turns TurnTimes `json:"turns"`
 }
 
@@ -57,12 +52,10 @@ type Disk struct {
 // Status returns the last published status. Any goroutine may call it.
 func (r *Replica) Status() Status {
 	if s := r.status.Load(); s != nil {
-		status := *s
-		status.ClusterID, status.Foreign = r.ClusterID(), r.foreign()
-		return status
+		return *s
 	}
 	number, _ := r.Incarnation()
-	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.votes(), Reason: r.Waits(), ClusterID: r.ClusterID(), Foreign: r.foreign()}
+	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.votes(), Reason: r.Waits()}
 }
 
 // publish runs on the loop.

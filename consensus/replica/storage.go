@@ -61,6 +61,8 @@ type storage struct {
 	at   consensus.Position // behind the last record appended
 	lost bool               // the journal has no snapshot to begin with
 
+	poison poisonWatch
+
 	closing    sync.Once
 	ended      chan struct{}
 	background sync.WaitGroup
@@ -314,7 +316,7 @@ func (s *storage) close() (err error) {
 			s.mu.Lock()
 			s.agrees.Store(false) // no answer writes to the directory after it is unlocked
 			s.mu.Unlock()
-			err = s.journal.Close()
+			err = errors.Join(s.noteEnd(), s.journal.Close())
 		}
 		err = errors.Join(err, s.unlock())
 	})

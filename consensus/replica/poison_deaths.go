@@ -1,0 +1,270 @@
+package replica
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"exchange/consensus"
+	"exchange/consensus/journal"
+)
+
+// A process that the kernel kills says nothing, so a replica notes beforehand which entry it
+// executes, in memory that outlasts it. The next start counts a death if the note is still there.
+//
+//   - The loop notes it in the journal's ring (journal.Execution), which no disk delays.
+//   - A replay notes it in a mapped file, since the journal is not open yet. At the entry of an
+//     earlier death it also notes the command.
+//
+// A kill -9 under load often hits some entry, and counts as its first death. The next replay passes
+// that entry, and the count is forgotten.
+
+// Files in the journal's directory.
+const (
+	poisonFile   = "poison"    // a poisonNote as JSON
+	replayedFile = "replaying" // u64 index of the entry, u64 command in it; little endian
+	replayedLen  = 16
+)
+
+const (
+	poisonFormat = 1
+	// poisonDeaths is after how many deaths at one entry a replica does not execute it.
+	poisonDeaths = 2
+	// decisionsKept bounds poisonNote.Decisions.
+	decisionsKept = 32
+)
+
+// poisonNote is what a replica stores about poisoned entries.
+type poisonNote struct {
+	Format int `json:"format"`
+	// Executed is the last entry that the loop is known to have executed completely.
+	Executed uint64 `json:"executed"`
+	// Deaths counts the deaths at the entry before Suspect. Command is that of the last one; 0: it
+	// is not known.
+	Suspect consensus.Position `json:"suspect,omitzero"`
+	Deaths  int                `json:"deaths,omitempty"`
+	Command int                `json:"command,omitempty"`
+	// Decisions are the last commands that were set aside, the oldest first.
+	Decisions []Poison `json:"decisions,omitempty"`
+}
+
+// poisonWatch is the part of a storage that deals with poisoned entries.
+type poisonWatch struct {
+	held atomic.Pointer[heldEntry] // nil: the replica waits before no entry
+	note atomic.Pointer[poisonNote]
+	// mu is held to change the note, and to use the loaded state while held is set.
+	mu sync.Mutex
+
+	// execution is what the ring has. Only the goroutine that runs the replica uses it.
+	execution journal.Execution
+}
+
+func (w *poisonWatch) copied() poisonNote {
+	if n := w.note.Load(); n != nil {
+		return *n
+	}
+	return poisonNote{}
+}
+
+// noteExecution is called by the loop before and after it executes an entry.
+func (s *storage) noteExecution(index uint64, ended bool) {
+	s.poison.execution = journal.Execution{Index: index, Ended: ended}
+	s.journal.SetExecution(s.poison.execution)
+}
+
+// changeNote stores a change of the note. While an entry is held, the caller has poisonWatch.mu.
+func (s *storage) changeNote(change func(*poisonNote)) error {
+	note := s.poison.copied()
+	change(&note)
+	note.Format = poisonFormat
+	text, err := json.MarshalIndent(note, "", "  ")
+	if err == nil {
+		err = journal.WriteFile(s.options.Disk, filepath.Join(s.dir, poisonFile), append(text, '\n'))
+	}
+	if err == nil {
+		s.poison.note.Store(&note)
+	}
+	return err
+}
+
+func (s *storage) readNote() error {
+	name := filepath.Join(s.dir, poisonFile)
+	text, err := journal.ReadFile(s.options.Disk, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	note := new(poisonNote)
+	if err := json.Unmarshal(text, note); err != nil {
+		return fmt.Errorf("%s is damaged: %w; remove it, which forgets at which entry this replica has died", name, err)
+	}
+	if note.Format != poisonFormat {
+		return fmt.Errorf("%s has format %d, and this program reads format %d; run the program that wrote it",
+			name, note.Format, poisonFormat)
+	}
+	s.poison.note.Store(note)
+	return nil
+}
+
+// noteDecision stores a decision, unless the note has it.
+func (s *storage) noteDecision(p Poison) error {
+	kept := s.poison.copied().Decisions
+	if slices.Contains(kept, p) {
+		return nil
+	}
+	kept = slices.Clone(kept[max(0, len(kept)+1-decisionsKept):])
+	return s.changeNote(func(n *poisonNote) { n.Decisions = append(kept, p) })
+}
+
+// countDeath finds out whether the last process died at an entry. It returns the entry if that is
+// poisoned, and the next replay would execute it. The journal is not open yet.
+func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) {
+	if !s.r.cfg.Amends {
+		return entry, false, nil
+	}
+	if err := s.readNote(); err != nil || s.view == nil {
+		return entry, false, err
+	}
+	name := filepath.Join(s.dir, replayedFile)
+	replayed, _ := os.ReadFile(name) // it is missing if no replay was under way
+	_ = os.Remove(name)              // lasting with the note: no death counts twice
+	note := s.poison.copied()
+	if at, is := s.replayedAt(note.Suspect.Index); !is || at.After != note.Suspect {
+		note.forgetDeaths()
+	}
+	s.countInLoop(&note, s.view.Execution())
+	if len(replayed) == replayedLen {
+		if at, is := s.replayedAt(binary.LittleEndian.Uint64(replayed)); is {
+			if at.After != note.Suspect {
+				note.forgetDeaths()
+			}
+			note.Suspect, note.Deaths = at.After, note.Deaths+1
+			note.Command = int(binary.LittleEndian.Uint64(replayed[8:]))
+		}
+	}
+	if was := s.poison.copied(); note.Executed != was.Executed || note.Suspect != was.Suspect || note.Deaths != was.Deaths {
+		if err := s.changeNote(func(n *poisonNote) { *n = note }); err != nil {
+			return entry, false, err
+		}
+	}
+	if note.Deaths < poisonDeaths {
+		return entry, false, nil
+	}
+	entry, poisoned = s.replayedAt(note.Suspect.Index)
+	return entry, poisoned, nil
+}
+
+// countInLoop notes how the loop of a process ended. The ring keeps that until the journal is
+// opened again, so it may come more than once, and counts only as a first death.
+func (s *storage) countInLoop(note *poisonNote, e journal.Execution) {
+	if e.Index == 0 {
+		return
+	}
+	if note.Executed = e.Index; e.Ended {
+		return
+	}
+	note.Executed--
+	if at, is := s.replayedAt(e.Index); is && note.Deaths == 0 {
+		note.Suspect, note.Deaths = at.After, 1
+	}
+}
+
+func (n *poisonNote) forgetDeaths() { n.Suspect, n.Deaths, n.Command = consensus.Position{}, 0, 0 }
+
+// replayedAt returns an entry of the journal, if no snapshot has it.
+func (s *storage) replayedAt(index uint64) (journal.Record, bool) {
+	inSnapshot := func(snapshot journal.Snapshot) bool { return snapshot.At.Index >= index }
+	if index <= s.files().First().Index || index > s.at.Index || slices.ContainsFunc(s.files().Snapshots(), inSnapshot) {
+		return journal.Record{}, false
+	}
+	entry, err := s.recordAt(index) // a replay reports what is wrong with it
+	entry.Payload = slices.Clone(entry.Payload)
+	return entry, err == nil
+}
+
+// survived is called when the state is loaded, or given up for that of the others.
+func (s *storage) survived() error {
+	if s.poison.copied().Deaths == 0 {
+		return nil
+	}
+	return s.changeNote((*poisonNote).forgetDeaths)
+}
+
+// noteEnd stores how the loop ended, before the journal is closed and its ring is removed.
+func (s *storage) noteEnd() error {
+	if !s.r.cfg.Amends || s.poison.execution.Index == 0 {
+		return nil
+	}
+	if err := s.awaitSync(); err != nil {
+		return nil // Close reports it, and keeps the ring
+	}
+	return s.changeNote(func(n *poisonNote) { s.countInLoop(n, s.poison.execution) })
+}
+
+// replayInto applies the entries behind a loaded state, up to the index. apply executes one entry.
+func (s *storage) replayInto(l *loaded, until uint64, apply func(journal.Record) error) (err error) {
+	if !s.r.cfg.Amends || l.at.Index >= min(until, s.at.Index) {
+		return s.replay(l.at, until, apply)
+	}
+	name := filepath.Join(s.dir, replayedFile)
+	replayed, err := mapNewFile(name, replayedLen)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		_ = syscall.Munmap(replayed)
+		if p := recover(); p != nil { // the file stays, and the process ends with the usual status
+			s.r.Fail(fmt.Errorf("replica %d: invariant violated in entry %d: %v\n%s", s.r.cfg.ID, l.at.Index, p, debug.Stack()))
+			err = ErrStopping
+			return
+		}
+		_ = os.Remove(name)
+	}()
+	suspect := s.poison.copied().Suspect
+	return s.replay(l.at, until, func(e journal.Record) error {
+		binary.LittleEndian.PutUint64(replayed, e.After.Index)
+		var err error
+		if payload, own := ApplicationPayload(e.Payload); own && e.After == suspect {
+			l.at = e.After
+			err = s.r.replaySuspect(l, payload, replayed[8:])
+		} else {
+			err = apply(e)
+		}
+		clear(replayed)
+		return err
+	})
+}
+
+// replaySuspect executes the entry of an earlier death, and notes each command.
+func (r *Replica) replaySuspect(l *loaded, payload, command []byte) error {
+	defer r.waits.Store(r.waits.Swap(new(fmt.Sprintf("this replica executes entry %d, at which it has died before. "+
+		"If that does not end, kill it and start it again", l.at.Index))))
+	begun := uint64(0)
+	return l.staged.(Amender).ApplyEach(payload, func() {
+		begun++
+		binary.LittleEndian.PutUint64(command, begun)
+	})
+}
+
+// mapNewFile makes a file of zeros, and maps it.
+func mapNewFile(name string, size int) ([]byte, error) {
+	f, err := os.OpenFile(name, os.O_CREATE|os.O_TRUNC|os.O_RDWR|syscall.O_NOFOLLOW, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if _, err := f.Write(make([]byte, size)); err != nil { // a full disk shows here, not in a store
+		return nil, err
+	}
+	return syscall.Mmap(int(f.Fd()), 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+}

@@ -1,0 +1,134 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// SetCommandAside sets the command of a poisoned entry aside, in the name of an operator, and
+// returns the decision. It refuses if a voter may have answered for the entry. without lists the
+// voters that do not answer, and for which the operator accepts that risk.
+//
+// Members without a vote need not be asked: they send only what a leader has executed.
+func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator string, without []int) (Poison, error) {
+	all := Survey(ctx, cfg)
+	held, err := maySetAside(all, entry, without)
+	if err != nil {
+		return Poison{}, err
+	}
+	m, _ := CurrentMembers(ctx, cfg).Member(held.ID)
+	order := url.Values{"entry": {fmt.Sprint(entry)}, "chain": {fmt.Sprint(held.Poison.Chain)}, "operator": {operator}}
+	var decision Poison
+	if err := cfg.askJSON(ctx, m, "set_aside&"+order.Encode(), &decision); err != nil {
+		return Poison{}, fmt.Errorf("replica %d: %w", held.ID, err)
+	}
+	return decision, nil
+}
+
+// maySetAside returns the member that takes the decision about an entry, or why none may.
+func maySetAside(all []Standing, entry uint64, without []int) (held Standing, err error) {
+	first := slices.IndexFunc(all, func(s Standing) bool { return s.Poison != nil && s.Poison.Entry == entry })
+	if first < 0 {
+		return held, fmt.Errorf("no voter waits before entry %d; exchange recover shows what they wait for", entry)
+	}
+	held = all[first]
+	for _, id := range without {
+		if !slices.ContainsFunc(all, func(s Standing) bool { return s.ID == id && !s.Running }) {
+			return held, fmt.Errorf("replica %d answers, or is no voter; leave it out of --without", id)
+		}
+	}
+	for _, s := range all {
+		waits := s.Poison != nil && s.Poison.Entry == entry && s.Poison.Chain == held.Poison.Chain
+		switch {
+		case s.Error != "" && s.Running:
+			return held, fmt.Errorf("replica %d cannot say yet whether it has answered for entry %d: %s. Try again", s.ID, entry, s.Error)
+		case s.Error != "" && !slices.Contains(without, s.ID):
+			return held, fmt.Errorf("whether replica %d has answered for entry %d is not known: %s. "+
+				"Start it. If it cannot come back, accept that risk with --without %d", s.ID, entry, s.Error, s.ID)
+		case s.Error != "":
+		case s.Lives:
+			return held, fmt.Errorf("the cluster runs, and may have answered for entry %d. "+
+				"Replica %d takes its state by itself", entry, held.ID)
+		case waits && !s.Poison.Executed:
+		case waits, !held.ahead(s) && s.HasJournal():
+			return held, fmt.Errorf("replica %d has executed entry %d, and may have answered for it. "+
+				"Give the replicas that die more memory or a mended program, and start them again. "+
+				"If replica %d still executes the entry, kill it and start it again", s.ID, entry, s.ID)
+		}
+	}
+	return held, nil
+}
+
+// takeDecision sets the command aside that this replica waits before.
+func (r *Replica) takeDecision(order url.Values) (io.WriterTo, error) {
+	s := r.storage
+	entry, _ := strconv.ParseUint(order.Get("entry"), 10, 64)
+	chain, _ := strconv.ParseUint(order.Get("chain"), 10, 32)
+	operator := order.Get("operator")
+	if s == nil || operator == "" || len(operator) > maxOperator {
+		return nil, fmt.Errorf("%w: it needs a journal, and an operator's name of up to %d bytes", ErrRequest, maxOperator)
+	}
+	s.poison.mu.Lock()
+	defer s.poison.mu.Unlock()
+	held := s.poison.held.Load()
+	if held == nil || held.standing.Poison.Entry != entry || held.standing.Poison.Chain != uint32(chain) {
+		return nil, errors.New("this replica does not wait before that entry any more: look again")
+	}
+	decision := *held.standing.Poison
+	if decision.Executed {
+		return nil, fmt.Errorf("this replica has executed entry %d, and may have answered for it", entry)
+	}
+	decision.Operator, decision.SetAside = operator, time.Now().UnixNano()
+	for _, earlier := range s.poison.copied().Decisions {
+		if earlier.isAt(held.standing.Last) {
+			decision = earlier // the order is repeated
+		}
+	}
+	if _, err := held.amend(decision); err != nil {
+		return nil, err
+	}
+	if err := s.noteDecision(decision); err != nil {
+		return nil, err
+	}
+	b, err := json.Marshal(decision)
+	return bytes.NewReader(b), err
+}
+
+// maxOperator bounds the name of an operator, bytes.
+const maxOperator = 64
+
+// CommandsSetAsideBy asks a member for the last commands that it has set aside, the oldest first.
+func CommandsSetAsideBy(ctx context.Context, cfg *Config, id int) ([]Poison, error) {
+	m, is := CurrentMembers(ctx, cfg).Member(id)
+	if !is {
+		return nil, fmt.Errorf("replica %d is no member", id)
+	}
+	return cfg.askDecisions(ctx, m)
+}
+
+func (c *Config) askDecisions(ctx context.Context, m Member) (all []Poison, err error) {
+	if err := c.askJSON(ctx, m, "decisions", &all); err != nil {
+		return nil, err // an earlier program answers with an object
+	}
+	return all, nil
+}
+
+// askJSON sends a query about its part in the cluster to a member, and reads the answer.
+func (c *Config) askJSON(ctx context.Context, m Member, query string, into any) error {
+	client := c.httpClient(askTimeout, 0)
+	defer client.CloseIdleConnections()
+	body, err := httpGet(ctx, client, m.State, "/v1/state/members?"+query)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	return json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(into)
+}
