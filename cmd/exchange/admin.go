@@ -1,13 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
 	"os"
-	"os/user"
 	"strings"
 
 	"exchange/internal/admin"
@@ -144,10 +142,7 @@ func requestOf(o *admin.Operation, c *cobra.Command, args []string, operator str
 		}
 	}
 	if o.Recorded {
-		if who, err := user.Current(); operator == "" && err == nil {
-			operator = who.Username
-		}
-		request.Set("operator", cmp.Or(operator, fmt.Sprint("user ", os.Getuid())))
+		request.Set("operator", operatorName(operator))
 	}
 	return request, nil
 }

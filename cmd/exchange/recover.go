@@ -14,6 +14,7 @@ import (
 func recoverCommand() *cobra.Command {
 	var configFile, dir string
 	var from int
+	var aside setAsideFlags
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "recover", Short: "Show what each replica has on disk, and continue from one of them", Args: cobra.NoArgs,
@@ -23,9 +24,17 @@ possible first: one that does not run cannot show what it has. EPOCH counts how 
 each time after a majority of the replicas had stopped. It is not the EPOCH of exchange status.
 
 Replicas set aside the entries that the cluster continues without, and this lists them. An order of --continue-from ends without
-effect if the cluster turns out to run, if a replica that was away returns with more entries, and after two minutes.`,
-		Example: "  exchange recover -c replica-1.toml\n  exchange recover -c replica-1.toml --continue-from 2",
+effect if the cluster turns out to run, if a replica that was away returns with more entries, and after two minutes.
+
+A replica that has died twice at one entry runs without executing it, and this shows the command and whose it is. --set-aside
+takes that command out of the entry: its owner gets a reject, the other commands stay, and the market continues halted. It is
+refused if a replica may have answered for the entry.`,
+		Example: "  exchange recover -c replica-1.toml\n  exchange recover -c replica-1.toml --continue-from 2\n" +
+			"  exchange recover -c replica-1.toml --set-aside 81234",
 		RunE: func(c *cobra.Command, _ []string) error {
+			if err := aside.check(c); err != nil {
+				return err
+			}
 			if configFile == "" {
 				found, _, err := findCluster(dir)
 				if err != nil {
@@ -51,27 +60,37 @@ effect if the cluster turns out to run, if a replica that was away returns with 
 					return failed(err)
 				}
 			}
+			if aside.entry != 0 {
+				if r, err = r.SetCommandAside(ctx, aside.entry, operatorName(aside.operator), aside.without); err != nil {
+					return failed(err)
+				}
+			}
 			if asJSON {
 				return printJSON(c.OutOrStdout(), r)
 			}
-			return printRecovery(c.OutOrStdout(), r, from != 0)
+			return printRecovery(c.OutOrStdout(), r, from != 0, aside.entry != 0)
 		},
 	}
 	c.Flags().StringVarP(&configFile, "config", "c", "", "the configuration file of any replica")
 	c.Flags().StringVar(&dir, "dir", "", "directory of a demo's cluster (default: the one that is running)")
 	c.Flags().IntVar(&from, "continue-from", 0, "the replica whose state the cluster continues with; what only others have is lost")
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
+	aside.add(c)
 	c.MarkFlagsMutuallyExclusive("dir", "config")
+	c.MarkFlagsMutuallyExclusive("continue-from", "set-aside")
 	return c
 }
 
-// printRecovery prints what the members have; ordered: --continue-from was given.
-func printRecovery(out io.Writer, r *cluster.Recovery, ordered bool) error {
+// printRecovery prints what the members have; ordered: --continue-from was given, amended:
+// --set-aside.
+func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) error {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "REPLICA\tRUNS\tEPOCH\tLAST ENTRY\tEND")
 	for _, m := range r.Members {
 		end := "complete"
 		switch {
+		case m.Poison != nil:
+			end = fmt.Sprintf("it does not execute entry %d", m.Poison.Entry)
 		case m.Epoch == 0:
 			end = "a backup, or a journal that was replaced"
 		case m.Stale:
@@ -81,7 +100,7 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered bool) error {
 		}
 		switch {
 		case m.Error != "":
-			fmt.Fprintf(w, "%d\tno\t-\t-\t%s\n", m.ID, m.Error)
+			fmt.Fprintf(w, "%d\t%s\t-\t-\t%s\n", m.ID, yes(m.Running), m.Error)
 		case !m.HasJournal():
 			fmt.Fprintf(w, "%d\t%s\t-\t-\tit has no state\n", m.ID, yes(m.Running))
 		default:
@@ -92,8 +111,11 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered bool) error {
 		return err
 	}
 	switch {
+	case !r.Lives && printPoison(out, r):
 	case !r.Lives:
 		printChoices(out, r)
+	case amended:
+		fmt.Fprintln(out, "the cluster runs again, and the market is halted; continue it with: exchange admin resume")
 	case r.Accepted != nil:
 		fmt.Fprintln(out, "the cluster runs again, with new sessions of the feed and of OUCH; FIX clients have to reset their sequence numbers")
 	case ordered:
@@ -101,6 +123,7 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered bool) error {
 	default:
 		fmt.Fprintln(out, "the cluster runs: there is nothing to recover")
 	}
+	printCommandsSetAside(out, r)
 	for _, m := range r.Members {
 		printAside(out, fmt.Sprintf("SET ASIDE BY REPLICA %d, ON ITS HOST", m.ID), r.SetAside[m.ID])
 	}

@@ -44,6 +44,8 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 	c.Flags().BoolVar(&o.Leashed, "leashed", false, "end when standard input is closed")
 	c.Flags().StringVar(&o.DrillDisk, "drill-disk", "", "file with requests for a disk that loses what was not synced")
 	c.Flags().StringVar(&o.DrillClock, "drill-clock", "", "file that says how far the clock is ahead")
+	c.Flags().StringVar(&o.DrillPoison, "drill-poison", "", "panic at requests whose client id has this text")
+	_ = c.Flags().MarkHidden("drill-poison")
 	_ = c.Flags().MarkHidden("leashed")
 	_ = c.Flags().MarkHidden("drill-clock")
 	_ = c.Flags().MarkHidden("drill-disk")

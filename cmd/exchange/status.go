@@ -117,8 +117,9 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	printRecords(out, s)
 	printFeed(out, s)
 	printChanges(out, s)
+	leaderless, _ := s.NoQuorum()
 	for _, r := range s.Replicas {
-		if r.Waits != "" && s.Leader == 0 {
+		if r.Waits != "" && s.Leader == 0 && strings.Contains(leaderless, r.Waits) {
 			continue // that is why nobody leads, and is said then
 		}
 		if r.Status == nil {

@@ -37,6 +37,12 @@ groups:
         annotations:
           summary: Replica {{ $labels.replica }} runs and cannot serve.
           action: Its /readyz says why.
+      - alert: ExchangePoisonedEntry
+        expr: exchange_poisoned_entry > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Replica {{ $labels.replica }} has died twice at entry {{ $value | printf "%.0f" }}, at {{ $labels.command }}.
+          action: Run `exchange recover`. It says how to try again, or to set the command aside.
       - alert: ExchangeStatesDiffer
         expr: exchange_state_differing_replicas > 0 or exchange_feed_differing_replicas > 0 or exchange_feed_fault > 0 or increase(exchange_state_mismatches_total[10m]) > 0
         labels: {severity: critical}

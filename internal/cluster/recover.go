@@ -35,6 +35,8 @@ type Recovery struct {
 	SetAside map[int][]journal.Aside `json:"set_aside"`
 	// Accepted is the loss that --continue-from has accepted; nil: no order was carried out.
 	Accepted *Loss `json:"accepted_loss,omitempty"`
+	// CommandsSetAside are the last commands that operators have set aside, the oldest first.
+	CommandsSetAside []replica.Poison `json:"commands_set_aside,omitempty"`
 
 	cfg *config.Config
 	on  *replica.Config
@@ -82,8 +84,10 @@ func surveyMembers(ctx context.Context, on *replica.Config, cfg *config.Config) 
 		var aside []journal.Aside
 		if m.Error == "" {
 			aside, _ = replica.SetAsideBy(ctx, on, m.ID) // an earlier program has set nothing aside
+			r.addDecisions(ctx, m.ID)
 		} else if own.JournalDir() != "" {
 			if s, err := replica.Inspect(own.JournalDir()); err == nil && s.ID == m.ID {
+				s.Running = m.Running
 				*m = s
 				aside, _ = journal.ListAside(own.JournalDir())
 			}
@@ -94,7 +98,7 @@ func surveyMembers(ctx context.Context, on *replica.Config, cfg *config.Config) 
 		r.Lives = r.Lives || m.Lives
 	}
 	for _, m := range r.Members {
-		if m.HasJournal() && !r.Lives {
+		if m.HasJournal() && !r.Lives && m.Poison == nil {
 			entries, unknown := replica.MayBeLost(r.Members, m.ID)
 			r.Loss[m.ID] = Loss{entries, unknown}
 		}

@@ -32,7 +32,9 @@ type Options struct {
 	DrillDisk string // file with requests for a disk of package drill/disk; empty: the real disk
 	// DrillClock is such a file that only sets the clock; empty: the host's clock.
 	DrillClock string
-	LogFormat  string
+	// DrillPoison, unless empty, makes the replica die at requests whose client id has this text.
+	DrillPoison string
+	LogFormat   string
 	// Terminal says that the log goes to a terminal, Colour that it may have colours.
 	Terminal, Colour bool
 }
@@ -106,6 +108,9 @@ func Run(o Options) (err error) {
 	r, err := server.Open(cfg, log)
 	if err != nil {
 		return err
+	}
+	if o.DrillPoison != "" {
+		r.PlantPanic(o.DrillPoison)
 	}
 	profiler, err := server.ServeProfiler(cfg.Pprof)
 	if err != nil {

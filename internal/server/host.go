@@ -29,6 +29,8 @@ type host struct {
 	ids oldids.Options
 	// applied, if not nil, is told of each command that was applied.
 	applied func(c *book.Command, events []book.Event)
+	// planted, if not nil, is the same for a state that is being loaded: see PlantPanic.
+	planted func(c *book.Command)
 }
 
 // system is the host of a served replica.

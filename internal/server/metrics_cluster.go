@@ -15,6 +15,7 @@ var roles = []string{"leader", "candidate", "follower", "learner"}
 func (r *Replica) readyMetrics() []metric {
 	fault, _ := r.ready(false)
 	return []metric{
+		r.poisonMetric(),
 		flag("exchange_ready", "1: the replica can serve, as /readyz says.", fault == ""),
 		gauge("exchange_members", "Replicas of the cluster.", len(r.cfg.Current())),
 		gauge("exchange_member_file_differences", "Members in which this replica's file differs from the list in force.",

@@ -112,6 +112,7 @@ type loop interface {
 	Answer(request string) (io.WriterTo, error)
 	Running() bool
 	Waits() string
+	Poisoned() (replica.Poison, bool)
 	History() time.Time
 	Lasting() uint64
 	ReadJournal(after uint64) (*journal.Reader, error)
@@ -151,7 +152,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.Ready, on.Ended, on.Joined, on.Waits, on.Found = r.openPorts, r.close, r.joined, r.waits, cfg.Found
 	on.Replayed, on.SnapshotFailed, on.Damaged, on.Volatile = r.replayed, r.snapshotFailed, r.damaged, r.volatile
 	on.SetAside, on.Orders, on.InForce = r.setAside, ordersOf, r.inForce
-	on.MembersChanged = r.membersChanged
+	on.MembersChanged, on.Amends = r.membersChanged, true
 	on.Over = func() bool { return r.market.Phase() == 'C' } // the next start begins the next day
 	r.assemble()
 	r.openArchive()

@@ -239,6 +239,8 @@ type staged struct {
 
 	decided []book.Command // of an entry, decodedAtOnce at most
 	then    func(*book.Command, []book.Event)
+	// begin is called before each command, which is then applied by itself; nil: nobody asks.
+	begin func()
 }
 
 // Stage begins with what the replica has itself: everything of a stream that is the same on all.
@@ -257,6 +259,9 @@ func (r *Replica) Stage() replica.Staged {
 			r.operators.follow(s.market)
 		}
 		s.outbox.take(s.market.WithTradeLog(events))
+		if r.host.planted != nil {
+			r.host.planted(c)
+		}
 	}
 	s.outbox.session, s.outbox.history, s.outbox.feed = r.outbox.session, r.outbox.history, r.outbox.feed.Clone()
 	if r.standIn == nil && r.market.Index() == 0 {
@@ -405,7 +410,10 @@ func (s *staged) Replay(payload []byte, following uint64) (err error) {
 			if err != nil {
 				return err
 			}
-			payload = payload[n:]
+			if payload = payload[n:]; s.begin != nil {
+				s.begin()
+				break
+			}
 		}
 		s.outbox.events = s.market.ApplyAll(s.decided, s.outbox.events, s.then)
 		s.outbox.touched = s.outbox.touched[:0]

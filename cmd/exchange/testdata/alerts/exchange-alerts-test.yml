@@ -18,6 +18,19 @@ tests:
       - {series: 'exchange_peer_clock_offset_seconds{job="exchange",instance="a",replica="1",peer="2"}', values: '0.001x60'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 4m, exp_samples: [{labels: '{}', value: 0}]}
+  - name: a replica waits before a poisoned entry
+    interval: 5s
+    input_series:
+      - {series: 'exchange_poisoned_entry{job="exchange",instance="a",replica="1",command="an order of FIRM1"}', values: '81234567x60'}
+      - {series: 'exchange_poisoned_entry{job="exchange",instance="b",replica="2"}', values: '0x60'}
+    alert_rule_test:
+      - eval_time: 10s
+        alertname: ExchangePoisonedEntry
+        exp_alerts:
+          - exp_labels: {severity: critical, job: exchange, instance: a, replica: "1", command: an order of FIRM1}
+            exp_annotations:
+              summary: Replica 1 has died twice at entry 81234567, at an order of FIRM1.
+              action: Run `exchange recover`. It says how to try again, or to set the command aside.
   - name: nobody leads, and one replica is away
     interval: 5s
     input_series:
