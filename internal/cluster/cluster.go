@@ -47,6 +47,8 @@ type Options struct {
 	// DrillDisks gives the replicas disks that lose what was not synced with the process, and do
 	// what AskDisk says.
 	DrillDisks bool
+	// Poison, unless empty, makes the replicas panic at requests whose client id has this text.
+	Poison string
 	// ClocksAhead, unless 0, is how far the replicas' clocks are ahead of the host's at their
 	// start. SetClocks changes that.
 	ClocksAhead time.Duration
@@ -143,6 +145,9 @@ func (c *Cluster) launch(id int, _ *localcluster.Process) (p *localcluster.Proce
 	command := c.serve(id, c.Log(id))
 	if c.options.DrillDisks {
 		command.Args = append(command.Args, "--drill-disk", c.file(id, "disk"))
+	}
+	if c.options.Poison != "" {
+		command.Args = append(command.Args, "--drill-poison", c.options.Poison)
 	}
 	if c.options.ClocksAhead != 0 {
 		command.Args = append(command.Args, "--drill-clock", filepath.Join(c.dir, clockName))

@@ -41,6 +41,8 @@ type Scenario struct {
 	patient bool
 	// rest: there are REST clients too.
 	rest bool
+	// poison, unless empty, is in the client order ids that the replicas panic at.
+	poison string
 	// variants is how many different strikes the scenario has, one for each run; 0: all are alike.
 	variants int
 	// market configures the cluster; nil: cluster.SampleMarket.
@@ -86,7 +88,7 @@ func (s *Scenario) Durability() string {
 
 // Scenarios are all there are.
 var Scenarios = slices.Concat(leaderScenarios, mistakenScenarios, processScenarios, diskScenarios, operatorScenarios, referenceScenarios,
-	auctionScenarios, crowdScenarios, partitionScenarios, memberScenarios, upgradeScenarios)
+	auctionScenarios, crowdScenarios, partitionScenarios, memberScenarios, poisonScenarios, upgradeScenarios)
 
 // NeedsNetwork tells whether the drill has to run InOwnNetwork, with provider tcp.
 func (s Scenario) NeedsNetwork() bool { return s.network }

@@ -78,6 +78,7 @@ func (o *Options) configure(scenario Scenario) {
 		market = cluster.SampleMarket
 	}
 	o.Cluster.RestartAfter, o.Cluster.DrillDisks, o.Cluster.Spare = 0, scenario.disks, scenario.spare
+	o.Cluster.Poison = scenario.poison
 	o.Cluster.Market = func(c *config.Config) {
 		market(c)
 		c.Timing.SuspectAfter = suspectAfter
@@ -189,6 +190,9 @@ func Run(ctx context.Context, scenario Scenario, o Options) (*Report, error) {
 	}
 	if d := o.Cluster.Durability; scenario.durable && (d == replica.DurabilityMemory || d == replica.DurabilityNone) {
 		return nil, cluster.StartError{Err: fmt.Errorf("durability %s loses orders when a majority ends: choose one-disk or disk", d)}
+	}
+	if scenario.poison != "" && o.Cluster.Durability == replica.DurabilityNone {
+		return nil, cluster.StartError{Err: errors.New("with durability none the market ends with the replicas: choose another one")}
 	}
 	if scenario.loses(o.Cluster.Durability) {
 		return runLosses(ctx, scenario, o)
