@@ -65,6 +65,8 @@ type VirtualConfig struct {
 	IDFile oldids.Peer
 	// Applied is told of each command after it was applied, with its events; neither is to be kept.
 	Applied func(c *book.Command, events []book.Event)
+	// Executes, if not nil, is told of each entry's payload before it is applied.
+	Executes func(index uint64, payload []byte)
 }
 
 // virtualHashes is how many state hashes a Virtual remembers: nobody asks for them from outside.
@@ -91,7 +93,11 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	}
 	on.Notice, on.EntriesPerTurn, on.Stored = r.notice, c.EntriesPerTurn, c.Stored
 	v := &Virtual{r: r, wants: c.Learner}
-	if v.loop, err = replica.Embed(on, r, c.Provider, c.Incarnation, c.Learner, func() { v.wants = true }); err != nil {
+	var app replica.Application = r
+	if c.Executes != nil {
+		app = journaled{r, c.Executes}
+	}
+	if v.loop, err = replica.Embed(on, app, c.Provider, c.Incarnation, c.Learner, func() { v.wants = true }); err != nil {
 		return nil, err
 	}
 	r.loop, r.streams = v.loop, v.loop.Streams()

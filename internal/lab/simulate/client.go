@@ -185,6 +185,7 @@ func (c *client) answered(o *operation, r *report) {
 	if o.sent && r.resets != o.resets {
 		c.w.violated("%s: request %s was sent before a reset, and is executed after it: %s", c.name, o.text(), r.text())
 	}
+	o.halted = c.w.halted(o.symbol, r.Index)
 	if o.returned, o.index, o.day = c.w.net.Now(), r.Index, r.day; !o.abandoned {
 		c.waiting--
 	}

@@ -78,6 +78,8 @@ const (
 	memberChanges   // a step was decided
 	changesCutShort // its leader died as soon as it had proposed a step
 	membersLeft     // a process stopped because it was removed or moved
+
+	commandsSetAside // all replicas died at an order, and an operator set it aside
 	cameKinds
 )
 
@@ -96,6 +98,7 @@ var cameNames = [cameKinds]string{
 	"fills-with-funds", "orders-without-cover", "transfers-repeated",
 	"auctions", "auctions-taken-over", "volatility-calls", "calls-ended-by-clock", "calendar-points", "trades-cancelled",
 	"member-changes", "leaders-killed-in-changes", "members-left",
+	"commands-set-aside",
 }
 
 // together counts how often a second one came to do what one did already.

@@ -35,6 +35,7 @@
 //	auction_check.go     what its phases, auctions and trades must be
 //	funds.go             deposits and withdrawals of the newcomers' firms, and what their balances must be
 //	members.go           an operator who adds, removes, promotes, demotes and moves members
+//	poison.go            an order at which all replicas die, and which an operator sets aside
 //	trace.go             a line for each event
 //
 // # What is checked

@@ -32,6 +32,8 @@ type operation struct {
 	answers          int
 	// requeues: a replacement always loses the order's place, as over OUCH.
 	requeues bool
+	// halted: it was executed while its instrument was halted.
+	halted bool
 	// void: the request had no effect and gets no answer.
 	void bool
 	// abandoned: the client has given the request up with a reset. It may still learn the answer.

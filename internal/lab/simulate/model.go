@@ -51,7 +51,7 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 	}
 	answer := clientReport{session: o.client, id: o.id, orig: o.orig, answer: true}
 	switch {
-	case o.kind == 'D' && (again || o.symbol == "NONE" || m.closed):
+	case o.kind == 'D' && (again || o.symbol == "NONE" || m.closed || o.halted):
 		answer.exec = '8'
 		return append(reports, answer)
 	case o.kind == 'D':
@@ -82,7 +82,7 @@ func (m *model) apply(o *operation, reports []clientReport) []clientReport {
 		}
 		return append(reports, answer)
 	}
-	if m.closed {
+	if m.closed || o.halted {
 		answer.exec = 'R'
 		return append(reports, answer)
 	}

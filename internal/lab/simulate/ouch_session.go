@@ -120,7 +120,8 @@ func (s *ouchSession) tend(wall int64) (mayAsk bool) {
 
 func (s *ouchSession) request(o *operation) {
 	order := s.orders[o.order]
-	if o.kind != 'D' && (order.change != 0 || s.c.operations[s.c.byID[o.order]].abandoned) {
+	if o.kind != 'D' && (order.change != 0 || s.c.operations[s.c.byID[o.order]].abandoned) ||
+		o.kind == 'G' && s.c.w.poison.underWay { // this client cannot follow a rejected Replace
 		o.kind, o.order, o.orig = 'D', o.id, book.ClientID{}
 	}
 	r := ouchRequest(o)

@@ -74,12 +74,18 @@ func (r *replica) start() {
 	if r.restartAt = never; r.outside && r.incarnation == 0 {
 		return
 	}
+	r.open(r.incarnation > 0 || !r.votes || r.stored != nil)
+}
+
+// open makes the next incarnation.
+func (r *replica) open(learner bool) {
+	w := r.w
 	r.incarnation++
 	id := rdmaio.NodeID(r.id)
 	v, err := server.OpenVirtual(server.VirtualConfig{
-		Config: w.config(r.id, r.place), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: r.incarnation > 1 || !r.votes || r.stored != nil,
+		Config: w.config(r.id, r.place), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: learner,
 		Limits: w.plan.marketLimits(), Newest: w.plan.pieces > 0, EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: r.wall, Check: w.checks(), Log: r.logger(), Applied: r.applied,
-		IDFile: r.idFile, Stored: r.stored,
+		IDFile: r.idFile, Stored: r.stored, Executes: w.poison.executes,
 	})
 	if errors.Is(err, host.ErrRemoved) {
 		w.net.Crash(id) // a served replica waits without a provider
@@ -145,6 +151,9 @@ func (r *replica) turn() {
 	if err := r.v.Turn(now); errors.Is(err, host.ErrRemoved) {
 		r.left()
 		return
+	} else if w.poison.struck {
+		w.poisoned(r)
+		return
 	} else if err != nil {
 		w.violated("%v", err)
 		return
@@ -176,6 +185,9 @@ func (r *replica) serveLinks(now int64) {
 // applied is told of each command that the state machine has applied.
 func (r *replica) applied(c *book.Command, events []book.Event) {
 	m := r.v.Market()
+	if r.w.poison.command++; m.Index() == uint64(len(r.w.truth.commands)) {
+		r.w.poison.follow(c, events)
+	}
 	if r.commands = m.Index(); r.votes || r.v.Node().Seats().Has(r.id) {
 		r.w.votersApplied = max(r.w.votersApplied, r.commands)
 	}

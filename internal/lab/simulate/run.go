@@ -22,7 +22,8 @@ type world struct {
 	days     days
 	changes  *changes  // of reference data; nil: there are none
 	auctions *auctions // nil: no instrument has phases
-	roster   *roster   // nil: the members never change
+	poison   poison
+	roster   *roster // nil: the members never change
 	// began is the time of day at the start, skipped how much of it the nights have left out.
 	began, skipped int64
 
@@ -102,7 +103,7 @@ func Run(seed uint64, o Options) Result {
 	if w.habits.crowd > 0 {
 		w.plan.cancels = max(w.plan.cancels, 1)
 	}
-	w.plan.habits = &w.habits
+	w.plan.habits, w.poison = &w.habits, newPoison(&w.plan, &w.o)
 	w.net = sim.New(w.plan.fabric)
 	w.pace, w.think, w.quota = w.plan.heartbeat/10, 10*w.plan.heartbeat, w.plan.requests-w.plan.later
 	for id := 1; id <= w.plan.members(); id++ {
@@ -134,6 +135,7 @@ func Run(seed uint64, o Options) Result {
 		w.mend()
 		w.settle("a gateway was cut off in one direction")
 	}
+	w.setPoisonAside()
 	w.changes.finish()
 	w.auctions.finish()
 	if w.fail == nil {
