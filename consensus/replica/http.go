@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"exchange/internal/names"
 )
 
 // Handler answers what other replicas ask over HTTP, on the address that is their Member.State: for
@@ -64,7 +67,7 @@ func (r *Replica) forward(client net.Conn) error {
 		}
 		var leader net.Conn
 		var rest io.Reader
-		if leader, err = net.DialTimeout("tcp", m.State, dialTimeout); err != nil {
+		if leader, err = names.Dial(context.Background(), &net.Dialer{Timeout: dialTimeout}, m.State); err != nil {
 			continue
 		}
 		r.forwarded.add(leader, m.ID)

@@ -2,13 +2,13 @@ package replica
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"exchange/consensus/replica/thread"
+	"exchange/internal/names"
 	"exchange/rdmaio"
 	"exchange/rdmaio/shm"
 	"exchange/rdmaio/tcp"
@@ -120,7 +120,7 @@ func (r *Replica) reservePort() error {
 	if r.cfg.Provider.Name == "shm" || r.cfg.simulated != nil {
 		return nil
 	}
-	l, err := net.Listen("tcp", self.Replication)
+	l, err := names.Listen(self.Replication)
 	if err != nil {
 		return fmt.Errorf("provider %s: %w; stop what uses this port, or choose another one for replication", r.cfg.Provider.Name, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/internal/names"
 )
 
 const (
@@ -402,7 +403,8 @@ func (c *Config) httpClient(whole, header time.Duration) *http.Client {
 	if c.simulated != nil {
 		return &http.Client{Transport: c.simulated.transport}
 	}
-	transport := &http.Transport{ResponseHeaderTimeout: header, TLSClientConfig: c.StateTLS}
+	names.Recall(names.File(c.Dir, c.ID)) // for those who ask before the replica is open
+	transport := &http.Transport{ResponseHeaderTimeout: header, TLSClientConfig: c.StateTLS, DialContext: names.DialHTTP}
 	return &http.Client{Timeout: whole, Transport: withSecrets{transport, c}}
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/names"
 	"exchange/testnet"
 )
 
@@ -70,7 +71,7 @@ func (c *trio) start(ids ...int) {
 			c.t.Fatal(err)
 		}
 		own, _ := s.Replica().cfg.member(cfg.ID)
-		l, err := net.Listen("tcp", own.State)
+		l, err := names.Listen(own.State)
 		if err != nil {
 			c.t.Fatal(err)
 		}

@@ -15,6 +15,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
+	"exchange/internal/names"
 	"exchange/internal/proxied"
 	"exchange/marketdata/web"
 	"exchange/rdmaio"
@@ -94,7 +95,7 @@ func (a *access) atPlainPort(c *fasthttp.RequestCtx) error {
 		return nil
 	case a.cfg.Access.Closed():
 		refusal = errHTTPClosed
-	case from.IsLoopback() || from == admission.AddressOf(c.LocalAddr()) || a.member(from):
+	case names.Local(from) || from == admission.AddressOf(c.LocalAddr()) || a.member(from):
 		return a.host(c)
 	}
 	if string(c.Path()) == web.MetricsPath {

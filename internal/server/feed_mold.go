@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/names"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/moldudp64"
 	"exchange/ouch/soupbin"
@@ -69,7 +70,11 @@ func listenRequests(cfg *config.Config, ports *feedPorts) (*moldudp64.RequestSer
 	if m.MoldRequest == "" {
 		return nil, nil
 	}
-	requests, err := moldudp64.ListenRequests(m.MoldRequest, ports.store,
+	address, err := names.Numeric(m.MoldRequest)
+	if err != nil {
+		return nil, fmt.Errorf("mold_request in [[members]]: %w", err)
+	}
+	requests, err := moldudp64.ListenRequests(address, ports.store,
 		moldudp64.RequestConfig{Session: ports.id, MaxPacket: cfg.Feed.MaxPacket})
 	if err != nil {
 		return nil, fmt.Errorf("%w; stop what uses it, or change mold_request in [[members]]", err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/names"
 	"exchange/marketdata/moldudp64"
 )
 
@@ -20,7 +21,7 @@ type moldReceiver struct {
 func moldReceivers(setting string) (all []moldReceiver, err error) {
 	destinations, err := config.MoldDestinations(setting)
 	for _, d := range destinations {
-		all = append(all, moldReceiver{newHostName(d.Host, systemLookup), d.Port})
+		all = append(all, moldReceiver{newHostName(d.Host, names.Confirmed), d.Port})
 	}
 	return all, err
 }

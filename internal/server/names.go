@@ -12,13 +12,14 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/names"
 
 	"github.com/valyala/fasthttp"
 )
 
 // In a container network a name resolves only while its container runs, and may have another
-// address afterwards. So checking a configuration looks up no name, and no address is kept for
-// long.
+// address afterwards. So checking a configuration looks up no name, and names are looked up again
+// every second. Package names keeps their last addresses while the name servers fail.
 
 const (
 	// nameLifetime is how long the answer to a lookup is used.
@@ -36,6 +37,7 @@ const (
 // lookupFunc returns the addresses of a name.
 type lookupFunc func(ctx context.Context, name string) ([]netip.Addr, error)
 
+// systemLookup asks the name servers, and knows no earlier answer.
 func systemLookup(ctx context.Context, name string) ([]netip.Addr, error) {
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 }
@@ -157,12 +159,30 @@ func UnresolvedNames(c *config.Config) []string {
 
 // AwaitOwnNames waits until the names at which this replica listens resolve: a name service may
 // learn of a host only after the host has started. waits is called once if they do not at first.
-func AwaitOwnNames(c *config.Config, waits func(names []string)) error {
+// If the name servers fail, the addresses of the replica's last start count.
+func AwaitOwnNames(c *config.Config, waits func(missing []string)) error {
+	names.Recall(names.File(c.Dir, c.ID))
 	var addresses []string
 	for _, a := range c.Addresses() {
 		addresses = append(addresses, a.Address)
 	}
-	return awaitNames(hostsOf(addresses...), systemLookup, ownNamePatience, waits)
+	return awaitNames(hostsOf(addresses...), ownLookup, ownNamePatience, waits)
+}
+
+// ownLookup returns the addresses of a replica's own name, if it can listen at one of them. The
+// last address of a container that has moved is useless.
+func ownLookup(ctx context.Context, name string) ([]netip.Addr, error) {
+	found, err := names.Lookup(ctx, name)
+	if _, isAddress := netip.ParseAddr(name); err != nil || isAddress == nil {
+		return found, err
+	}
+	if l, err := names.Listen(net.JoinHostPort(name, "0")); err == nil {
+		return found, l.Close()
+	}
+	if now, err := systemLookup(ctx, name); err != nil || !slices.Contains(found, now[0].Unmap()) {
+		return nil, fmt.Errorf("the last address of %s is not one of this host", name)
+	}
+	return found, nil // the name leads to another host, which the port reports
 }
 
 func awaitNames(hosts []string, lookup lookupFunc, patience time.Duration, waits func([]string)) error {
@@ -179,13 +199,13 @@ func awaitNames(hosts []string, lookup lookupFunc, patience time.Duration, waits
 	return nil
 }
 
-// DialMember connects to a member at the address that its name has now. fasthttp's own dialer keeps
-// an address for a minute, and knows only IPv4. A timeout of 0 means the default.
+// DialMember connects to a member as names.Dial does. fasthttp's own dialer keeps an address for a
+// minute, and knows only IPv4. A timeout of 0 means the default.
 func DialMember(address string, timeout time.Duration) (net.Conn, error) {
 	if timeout <= 0 {
 		timeout = dialTimeout
 	}
-	return net.DialTimeout("tcp", address, timeout)
+	return names.Dial(context.Background(), &net.Dialer{Timeout: timeout}, address)
 }
 
 // forMembers prepares a client for requests to the other members.

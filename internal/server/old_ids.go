@@ -12,6 +12,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/names"
 	"exchange/internal/store/oldids"
 
 	"github.com/valyala/fasthttp"
@@ -87,7 +88,7 @@ func idsOnDisk(c *config.Config) (o oldids.Options) {
 // filesClient is for downloads from other members.
 func filesClient(c *config.Config) *http.Client {
 	secure, _ := c.InnerTLS() // an error keeps the replica from starting
-	return &http.Client{Transport: &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}}
+	return &http.Client{Transport: &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true, DialContext: names.DialHTTP}}
 }
 
 // download asks for a file. Reading it fails when nothing comes for idsPatience.

@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -9,6 +10,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"exchange/internal/names"
 )
 
 // link is a connection that was made for a pair, on its way to the owner loop.
@@ -111,7 +114,7 @@ func (p *Provider) reach(peer id, address string) (net.Conn, error) {
 	p.mu.Lock()
 	known := p.peers[peer].incarnation
 	p.mu.Unlock()
-	conn, err := net.DialTimeout("tcp", address, p.cfg.Unreachable)
+	conn, err := names.Dial(context.Background(), &net.Dialer{Timeout: p.cfg.Unreachable}, address)
 	if err != nil {
 		p.judgeRefusal(peer, known, err)
 	}

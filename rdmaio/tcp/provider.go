@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"exchange/internal/names"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/acceptor"
 	"exchange/rdmaio/internal/contract"
@@ -57,7 +58,7 @@ func Open(cfg Config) (*Provider, error) {
 	if err := cfg.complete(); err != nil {
 		return nil, err
 	}
-	l, err := net.Listen("tcp", cfg.Listen)
+	l, err := names.Listen(cfg.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("tcp: listen for the other replicas: %w; choose another address", err)
 	}

@@ -9,6 +9,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"exchange/internal/names"
 )
 
 // caller goes to one peer's host: it asks for gates on behalf of the owner loop, and finds out
@@ -66,7 +68,7 @@ var errNobody = errors.New("no process listens at this address: it is not runnin
 
 // call reaches the peer, exchanges greetings, and converses until the connection ends.
 func (c *caller) call() (greeted bool, err error) {
-	conn, err := c.owner.dialer.DialContext(c.ctx, "tcp", c.address)
+	conn, err := names.Dial(c.ctx, &c.owner.dialer, c.address)
 	if err != nil {
 		return false, err
 	}

@@ -22,6 +22,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"exchange/internal/blocking"
+	"exchange/internal/names"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/acceptor"
 	"exchange/rdmaio/internal/contract"
@@ -102,7 +103,11 @@ func (p *Provider) open() (err error) {
 	alive := net.KeepAliveConfig{Enable: true, Idle: max(time.Second, p.cfg.UnreachableAfter), Interval: time.Second, Count: 3}
 	p.dialer = net.Dialer{Timeout: dialTimeout, KeepAliveConfig: alive, Control: boundSilence}
 	listen := net.ListenConfig{KeepAliveConfig: alive, Control: boundSilence}
-	if p.listener, err = listen.Listen(p.ctx, "tcp", p.cfg.Listen); err != nil {
+	address, err := names.Numeric(p.cfg.Listen)
+	if err == nil {
+		p.listener, err = listen.Listen(p.ctx, "tcp", address)
+	}
+	if err != nil {
 		return fmt.Errorf("verbs: listen on %s: %w: is this process already running?", p.cfg.Listen, err)
 	}
 	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
