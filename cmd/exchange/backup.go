@@ -10,6 +10,7 @@ import (
 
 	host "exchange/consensus/replica"
 	"exchange/internal/backup"
+	"exchange/internal/cli/datadir"
 	"exchange/internal/config"
 	"exchange/internal/machine"
 
@@ -96,6 +97,12 @@ backup on each, and start them. What was decided after the backup is lost. A bac
 			}
 			if err == nil {
 				err = replicaStopped(o.Config) // it would go on to write there
+			}
+			if err == nil {
+				if err = o.Config.NoteDirectory(config); errors.Is(err, datadir.ErrNotNoted) {
+					fmt.Fprintln(c.ErrOrStderr(), "warning:", err)
+					err = nil
+				}
 			}
 			if err != nil {
 				return err

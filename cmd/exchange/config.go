@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 
 	"exchange/internal/cli/login"
@@ -84,8 +85,12 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 			} else if n = cmp.Or(n, len(cfg.Members)) + len(gateways); id < 1 || id > n {
 				return fmt.Errorf("--id %d: there are %d replicas, so choose 1 to %d", id, n, n)
 			}
-			if dir != "" {
-				cfg.Dir = dir
+			// The check below refuses a ~ or $NAME that the shell has left.
+			if cfg.Dir = cmp.Or(dir, cfg.Dir); !strings.ContainsAny(cfg.Dir[:1], "~$") {
+				var err error
+				if cfg.Dir, err = filepath.Abs(cfg.Dir); err != nil {
+					return fmt.Errorf("%w; give --dir a whole path", err)
+				}
 			}
 			if len(hosts) > 0 {
 				cfg.Provider, cfg.Members = "tcp", nil
@@ -112,7 +117,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 	c.Flags().StringSliceVar(&gateways, "gateways", nil, "hosts of further members without a vote, ADDRESS[,ADDRESS…]")
 	c.Flags().BoolVar(&short, "short", false, "print only the settings that a first cluster needs")
 	c.Flags().IntVar(&id, "id", id, "the replica that the configuration is for, from 1")
-	c.Flags().StringVar(&dir, "dir", "", "directory for the replica's files, as a whole path for a service")
+	c.Flags().StringVar(&dir, "dir", "", "directory for the replica's files (default: exchange-data in the working directory)")
 	return c
 }
 

@@ -73,6 +73,9 @@ func Load(path string) (*Config, error) {
 // checked returns the configuration, or all problems of the file with their lines.
 func (f *configFile) checked(path string, problems func(*Config) []Problem) (*Config, error) {
 	if f.read {
+		if err := f.config.dataPaths(path).Resolve(); err != nil {
+			f.add(f.places.near("dir"), "dir", "dir: "+err.Error())
+		}
 		for _, p := range problems(&f.config) {
 			if !f.unread["participants"] || !strings.Contains(p.Text, "is not in participants") {
 				f.add(f.places.near(p.key), p.key, p.Text)

@@ -16,6 +16,7 @@ import (
 	"exchange/consensus/replica/ending"
 	"exchange/consensus/replica/pages"
 	"exchange/internal/cli"
+	"exchange/internal/cli/datadir"
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/lab/drill/disk"
@@ -88,6 +89,11 @@ func Run(o Options) (err error) {
 	}
 	for _, w := range cfg.Warnings(o.File) {
 		own.Warn().Msg(w)
+	}
+	if err := cfg.NoteDirectory(o.File); errors.Is(err, datadir.ErrNotNoted) {
+		own.Warn().Msg(err.Error())
+	} else if err != nil {
+		return err
 	}
 	if err := server.AwaitOwnNames(cfg, func(names []string) {
 		own.Warn().Strs("names", names).Msg("waiting for this replica's own name to resolve")
