@@ -60,6 +60,8 @@ type Options struct {
 	Hosts    []string
 	FeedHost string
 	Within   func(id int, start func() error) error
+	// OwnAddresses gives each member a loopback address of its own, unless there are Hosts.
+	OwnAddresses bool
 	// Notice is told one line for each change a person would want to know of; may be nil.
 	Notice func(string)
 }
@@ -69,21 +71,22 @@ func (o *Options) members() int { return o.Replicas + o.Gateways }
 // Cluster is a running cluster. Its methods may be called by any goroutine.
 type Cluster struct {
 	*localcluster.Supervisor
-	options  Options
-	dir      string
-	lock     *os.File
-	claim    *claim // what this cluster has made
-	base     config.Config
-	roster   atomic.Pointer[roster]
-	places   []config.Member
-	joins    sync.Map     // by id: the address that a replica is started with, in place of a file
-	operator *Account     // of a demo
-	reserved net.Listener // see localcluster.Ports
-	stop     sync.Once
-	leader   atomic.Int64 // the last one that was seen
-	mu       sync.Mutex   // of Configure
-	programs sync.Map     // of Install, by id
-	nats     atomic.Value // string
+	options   Options
+	dir       string
+	lock      *os.File
+	claim     *claim // what this cluster has made
+	base      config.Config
+	roster    atomic.Pointer[roster]
+	places    []config.Member
+	joins     sync.Map     // by id: the address that a replica is started with, in place of a file
+	lastHosts sync.Map     // see environment
+	operator  *Account     // of a demo
+	reserved  net.Listener // see localcluster.Ports
+	stop      sync.Once
+	leader    atomic.Int64 // the last one that was seen
+	mu        sync.Mutex   // of Configure
+	programs  sync.Map     // of Install, by id
+	nats      atomic.Value // string
 
 	keys        []apikey.Credentials
 	keySeed     string
@@ -136,7 +139,7 @@ func (c *Cluster) serve(id int, log string) localcluster.Command {
 		args = []string{"serve", "--id", fmt.Sprint(id), "--join", address.(string), "--dir", c.file(id, hostKind), "--leashed"}
 	}
 	return localcluster.Command{
-		Program: c.program(id), Args: args,
+		Program: c.program(id), Args: args, Env: c.environment(id),
 		Log: log, SameSession: c.options.SameSession,
 	}
 }

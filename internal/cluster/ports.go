@@ -23,7 +23,8 @@ func (c *Cluster) choosePorts() (err error) {
 	c.reserved, err = ports.Reserve(c.options.BasePort, func(base int) (addresses []string) {
 		c.places = nil
 		for id := 1; id <= c.options.members()+c.options.Spare; id++ {
-			m := c.memberAt("127.0.0.1", base, id)
+			m := c.memberAt(c.hostOf(id), base, id)
+			m.Mold = config.MemberAt(sharedHost, base, id).Mold
 			_, port, _ := net.SplitHostPort(m.Mold)
 			for more := range c.options.LineReceivers {
 				m.Mold += fmt.Sprintf(",127.0.0.%d:%s", 2+more, port)

@@ -15,7 +15,8 @@ import (
 type Command struct {
 	Program string // "": this program
 	Args    []string
-	Log     string // the file that its output is appended to
+	Env     []string // beside the caller's variables
+	Log     string   // the file that its output is appended to
 	// SameSession leaves the replica in the caller's session. Linux shares the processors between
 	// sessions first, so a replica with its own session has as much as a service has, whatever else
 	// was started from the same terminal.
@@ -43,7 +44,7 @@ func (c Command) Start(id int) (_ *Process, err error) {
 	}
 	defer out.Close()
 	p := &Process{ID: id, cmd: exec.Command(c.Program, c.Args...), exited: make(chan struct{})}
-	p.cmd.Stdout, p.cmd.Stderr = out, out
+	p.cmd.Stdout, p.cmd.Stderr, p.cmd.Env = out, out, append(os.Environ(), c.Env...)
 	// A Ctrl-C at the terminal goes to the parent alone, which then stops the replicas in order.
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: !c.SameSession, Setpgid: c.SameSession}
 	if p.leash, err = p.cmd.StdinPipe(); err != nil {

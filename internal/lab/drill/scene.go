@@ -69,7 +69,7 @@ func (o *Options) configure(scenario Scenario) {
 	if o.Serve == ServeAll { // without the key only the leader serves
 		o.Cluster.Serve = ServeAll
 	}
-	o.silence = scenario.clientSilence()
+	o.silence, o.Cluster.OwnAddresses = scenario.clientSilence(), true
 	if !scenario.rest {
 		o.REST = 0
 	}

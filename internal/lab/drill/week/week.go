@@ -65,6 +65,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 	w.cast()
 	w.ahead.Store(int64(time.Until(w.first.Add(opening))))
 	o.Cluster.Market, o.Cluster.ClocksAhead = w.configure, time.Duration(w.ahead.Load())
+	o.Cluster.OwnAddresses = true
 	if w.cluster, err = cluster.Start(o.Cluster); err != nil {
 		return nil, err
 	}
