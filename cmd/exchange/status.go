@@ -209,12 +209,21 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 	return nil
 }
 
-// printInForce names the durability in force if a replica is configured with another one.
+// printInForce names the durability in force if it was lowered, or if a replica is configured with
+// another one.
 func printInForce(out io.Writer, s cluster.Survey, leader *server.Status) {
+	if leader.LoweredFrom != "" {
+		fmt.Fprintf(out, "durability was lowered from %s to %s within the last 24 hours, as the voters' files ask\n",
+			leader.LoweredFrom, leader.InForce)
+	}
+	why := "as the leader has it"
+	if leader.Durability != leader.InForce {
+		why = "until most voters have another one"
+	}
 	for id, st := range s.Answers() {
 		if st.Durability != leader.InForce {
-			fmt.Fprintf(out, "durability %s is in force, as the leader has it; replica %d is configured with %s\n",
-				leader.InForce, id, st.Durability)
+			fmt.Fprintf(out, "durability %s is in force, %s; replica %d is configured with %s\n",
+				leader.InForce, why, id, st.Durability)
 		}
 	}
 }

@@ -56,6 +56,12 @@ groups:
         annotations:
           summary: Replica {{ $labels.replica }} acknowledges no orders, since the durability policy is not met.
           action: Look at the disks of the journals; `exchange status` says whose are behind.
+      - alert: ExchangeDurabilityLowered
+        expr: exchange_durability_lowered == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Replica {{ $labels.replica }} has seen the durability lowered within the last 24 hours.
+          action: If nobody meant that, set `durability` back in the voters' files, and restart them in turn.
       - alert: ExchangeJournalBehind
         expr: exchange_journal_lag_entries > 50000
         for: 10s

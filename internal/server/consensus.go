@@ -100,7 +100,7 @@ func (r *Replica) inForce(durability string) {
 		line = r.log.Warn()
 	}
 	line.Int("replica", r.cfg.ID).Str("in_force", durability).Str("configured", r.cfg.Durability).
-		Msg("the durability in force has changed: it is the one that the leader is configured with")
+		Msg("the durability in force has changed")
 }
 
 // BehaviourVersion is the version of the rules under which the next entry is applied.

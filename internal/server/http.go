@@ -20,6 +20,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	"exchange/internal/membership"
+	"exchange/internal/names"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -56,7 +57,7 @@ type httpServer struct {
 }
 
 func listenHTTP(r *Replica) (*httpServer, error) {
-	h := &httpServer{r: r, queries: newQueries(r), access: newAccess(r.cfg, systemLookup), metrics: r.metricsHandler(),
+	h := &httpServer{r: r, queries: newQueries(r), access: newAccess(r.cfg, names.Confirmed), metrics: r.metricsHandler(),
 		ports: map[string]*web.Port{}}
 	forMembers(r.cfg, &h.members)
 	marketTLS, err := r.cfg.MarketTLS()
@@ -130,7 +131,7 @@ func (r *Replica) decidedFeed(session string) func() (uint64, int64) {
 
 // listen opens a TCP port, or says which setting to change.
 func listen(setting, address string) (net.Listener, error) {
-	l, err := net.Listen("tcp", address)
+	l, err := names.Listen(address)
 	if err != nil {
 		return nil, fmt.Errorf("%s port %s cannot be opened: %w; stop what uses it, or change %s in [[members]]",
 			setting, address, err, setting)
@@ -373,7 +374,7 @@ func (r *Replica) publishStatus(now int64) {
 		CommitIndex: n.FUO.Index, AppliedIndex: on.Applied.Index, LagEntries: n.FUO.Index - on.Applied.Index,
 		LogUsed: n.End - on.Applied.Offset, Chain: on.Applied.Chain,
 		StoredIndex: kept.Stored, ReleasedIndex: kept.Released, Held: kept.Held, Disks: kept.Disks, Turns: kept.Turns,
-		InForce:   kept.InForce,
+		InForce: kept.InForce, LoweredFrom: kept.LoweredFrom,
 		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: hex(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(), Halted: m.Halted(),
 		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),

@@ -18,6 +18,8 @@ func diskMetrics(s *Status) []metric {
 			s.ReleasedIndex),
 		flag("exchange_output_held", "1: the durability policy is not met, and no order is acknowledged: an alarm.",
 			s.Held != ""),
+		flag("exchange_durability_lowered", "1: a stronger durability was in force within the last 24 hours.",
+			s.LoweredFrom != ""),
 	}
 	if s.Durability != "none" {
 		all = append(all, gauge("exchange_journal_lag_entries", "Entries applied and not yet on this replica's disk.",

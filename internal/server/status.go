@@ -67,6 +67,8 @@ type Status struct {
 	DiskSize uint64 `json:"disk_size_bytes,omitempty"`
 	// InForce is the durability that the log has decided; Durability is the configured one.
 	InForce string `json:"durability_in_force"`
+	// LoweredFrom is a stronger durability that was in force within the last 24 hours.
+	LoweredFrom string `json:"durability_lowered_from,omitempty"`
 
 	// Turns says how long the loop's turns took: others wait meanwhile.
 	Turns replica.TurnTimes `json:"turns"`
