@@ -24,7 +24,7 @@ restart or exchange admin apply.
 
 A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. If all
 members answer and none has any state, a new cluster begins. --found begins one without the missing members. Use it only if the
-cluster has never run, or if its orders are lost.
+cluster has never run, or if its orders are lost. With durability none, start all voters with --found after all have ended.
 
 A new host of a running cluster needs no file: give it --id and --join, and add it with exchange admin member add. It gets the
 cluster's settings from that member, and keeps them in --dir. The same command starts it again, also when that member is gone.`,
@@ -58,7 +58,6 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 	for _, flag := range []string{"join", "id", "dir", "tls-certificate", "tls-key", "tls-authority"} {
 		c.MarkFlagsMutuallyExclusive("config", flag)
 	}
-	c.MarkFlagsMutuallyExclusive("join", "found")
 	return c
 }
 

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/internal/cli/datadir"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/membership"
 	"exchange/internal/replicate/cluster"
@@ -50,6 +51,11 @@ settings from that member, and keeps them in --dir. The same command starts it a
 			if err != nil {
 				return err
 			}
+			if err = cfg.DataPaths(file).Note(); errors.Is(err, datadir.ErrNotNoted) {
+				fmt.Fprintln(c.ErrOrStderr(), "warning:", err)
+			} else if err != nil {
+				return err
+			}
 			if err = a.Serve(a.name, cfg, found, leashed); errors.Is(err, node.ErrReload) {
 				return failed(errors.Join(err, serveAgain()))
 			}
@@ -68,7 +74,6 @@ settings from that member, and keeps them in --dir. The same command starts it a
 	for _, flag := range []string{"join", "id", "dir", "secret-file", "cluster"} {
 		c.MarkFlagsMutuallyExclusive("config", flag)
 	}
-	c.MarkFlagsMutuallyExclusive("join", "found")
 	return c
 }
 

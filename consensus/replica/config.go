@@ -135,7 +135,8 @@ type Config struct {
 	Realtime bool
 
 	// Found lets a replica with an empty directory begin a new cluster although not all members
-	// answer. Acknowledged entries are lost if there was one.
+	// answer. Acknowledged entries are lost if there was one. Without a journal it also lets
+	// replicas that have run before begin a new cluster, if all voters answer and have Found.
 	Found bool
 	// Waits is called every 10 s while a replica with an empty directory waits for other members.
 	Waits func(why string)

@@ -192,6 +192,8 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 		p.Text = "has no leader"
 	case s.Role == consensus.Learner.String():
 		p.Text = "applies the entries that it lacks"
+	case s.NonVoter && r.storage == nil && s.InForce != DurabilityNone:
+		p.Text, p.CaughtUp = fmt.Sprintf("has no journal, so it can get no vote while durability %s is in force", s.InForce), true
 	case s.Current:
 		p.Text, p.CaughtUp = "leads", true
 	default:

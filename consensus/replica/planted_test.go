@@ -47,6 +47,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"the leader's own policy is in force", "TestOneVoterDoesNotLowerThePolicy", "want disk"},
 		{"a voter without a journal waits for no disk", "TestOneVoterDoesNotLowerThePolicy", "before the disks"},
 		{"a replica without a journal knows no epoch", "TestThePolicyGoesToNoneAndBack", "in another epoch"},
+		{"a used directory never founds", "TestFoundBeginsAnewWithoutJournals", "is a learner"},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {
 			run := exec.Command(os.Args[0], "-test.run", "^"+c.test+"$")

@@ -172,3 +172,26 @@ func TestAReplicaWithoutAJournalFollowsIntoALaterEpoch(t *testing.T) {
 	c.equal()
 	c.awaitPolicy(DurabilityDisk, "")
 }
+
+func TestFoundBeginsAnewWithoutJournals(t *testing.T) {
+	c := newTrio(t, func(cfg *Config) { cfg.Journal, cfg.Durability, cfg.Found = "", DurabilityNone, true })
+	c.start(1, 2, 3)
+	c.execute(1)
+	c.stop(3)
+	c.start(3) // the cluster lives
+	c.execute(1)
+	if _, learner := c.services[3].Replica().Incarnation(); !learner {
+		t.Fatal("replica 3 has voted without its memory")
+	}
+	for id := 1; id <= 3; id++ {
+		c.stop(id)
+	}
+	c.start(1, 2)
+	first := c.services[1].Replica()
+	if c.wait("it waits or runs", func() bool { return first.Waits() != "" || first.Running() }); first.Running() {
+		t.Fatalf("replica 1 is a learner, or does not wait for replica 3: %+v", first.Status())
+	}
+	c.start(3)
+	c.execute(1)
+	c.equal()
+}

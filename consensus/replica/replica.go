@@ -14,6 +14,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
 	"exchange/consensus/replica/thread"
+	"exchange/internal/names"
 	"exchange/rdmaio"
 )
 
@@ -85,6 +86,8 @@ type Replica struct {
 	embedded     bool // whoever calls Turn is the only goroutine there is
 	fetch        func()
 
+	releaseNames func()                      // nil: the directory is not locked
+	foundsAgain  bool                        // see offerToFound
 	askVotersNow chan struct{}               // wakes followVoters
 	adopted      atomic.Pointer[epoch.Epoch] // see unjournaled.go
 
@@ -124,7 +127,9 @@ func (r *Replica) open() (err error) {
 		return err
 	}
 	if r.start, err = lockIncarnation(&r.cfg); err == nil {
+		r.offerToFound()
 		r.showStart()
+		r.releaseNames = names.Keep(names.File(r.cfg.Dir, r.cfg.ID))
 		err = r.loadMembers()
 	}
 	if err == nil {
@@ -192,7 +197,12 @@ func (r *Replica) findPlace() (err error) {
 	if err = r.skipJournal(); err != nil {
 		return err
 	}
-	err = r.start.count(&r.cfg, joins, seen)
+	if r.foundsAgain && !r.start.used && joins == 0 {
+		err = r.start.forget()
+	}
+	if err == nil {
+		err = r.start.count(&r.cfg, joins, seen)
+	}
 	r.showStart()
 	if err == nil && !r.start.learner {
 		r.members.state = r.Members() // the members of the last cluster found the next one
@@ -374,6 +384,9 @@ func (r *Replica) close() {
 			if err := r.storage.close(); err != nil {
 				r.Fail(fmt.Errorf("close the journal: %w", err))
 			}
+		}
+		if r.releaseNames != nil {
+			r.releaseNames()
 		}
 		r.start.release()
 	})

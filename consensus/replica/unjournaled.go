@@ -11,6 +11,15 @@ import (
 // memory of its own epoch. So it adopts the epoch that the voters run in, and passes that on to
 // others. If the voters begin a later epoch, it joins again, or stops if it has a state already.
 
+// offerToFound lets Config.Found count for a directory that has had starts, but holds no state. The
+// replica then acts as with an empty directory, except that it waits for all voters: one that does
+// not answer may have the state.
+func (r *Replica) offerToFound() {
+	if c := &r.cfg; c.Found && c.Journal == "" && r.start.used && !planted("a used directory never founds") {
+		r.foundsAgain, r.start.used, c.Found = true, false, false
+	}
+}
+
 // runsIn returns the epoch of the loop; the zero value: it is not known. Only the loop may call it.
 func (r *Replica) runsIn() epoch.Epoch {
 	if e := r.adopted.Load(); e != nil {

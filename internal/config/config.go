@@ -63,6 +63,11 @@ type Config struct {
 	Limits      Limits      `toml:"limits"`
 
 	inForce *inForce // nil: Members are in force
+
+	// Of a host that has joined: its membership.SettingsFile, and whether its own file leaves the
+	// durability to the cluster.
+	copyFile          string
+	durabilityFollows bool
 }
 
 // Member is one replica's addresses.

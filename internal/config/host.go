@@ -14,7 +14,7 @@ func (c *Config) Host() (replica.Config, error) {
 		Cluster: c.Cluster, ID: c.ID, Dir: c.Dir, LogBytes: c.Limits.LogBytes,
 		HeartbeatInterval: c.Timing.HeartbeatInterval.D(), CommitPush: c.Timing.CommitPush.D(),
 		MaxLogPin: c.Timing.MaxLogPin.D(),
-		Spin:      c.Spin, FollowerNap: c.FollowerNap.D(), Realtime: c.Realtime,
+		Spin:      c.Spin, FollowerNap: c.FollowerNap.D(), Realtime: c.Realtime, DurabilityFollows: c.durabilityFollows,
 		Provider: replica.Provider{
 			Name: c.Provider, Unreachable: c.Replication.Unreachable.D(),
 			Device: c.Replication.Device, Port: c.Replication.Port, GIDIndex: c.Replication.GIDIndex,

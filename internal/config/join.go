@@ -18,9 +18,18 @@ import (
 
 // A file with the key join is read over the cluster's settings; see package membership.
 
-// ClusterSettings returns what a member gives to a host that joins: its own settings, without those
-// of its host, and without the reference data, which is in the state.
-func (c *Config) ClusterSettings() ([]byte, error) {
+// ClusterSettings returns what a member gives to a host that joins: see membership.Settings.
+func (c *Config) ClusterSettings(h *membership.Host) ([]byte, error) {
+	own, err := c.withoutHost()
+	if err != nil {
+		return nil, err
+	}
+	return membership.Settings(own, c.copyFile, h)
+}
+
+// withoutHost encodes the settings without those of this host, and without the reference data,
+// which is in the state.
+func (c *Config) withoutHost() ([]byte, error) {
 	shared := *c
 	for _, value := range reflect.ValueOf(&shared).Elem().Fields() {
 		if value.CanSet() && (value.Kind() == reflect.Slice || value.Kind() == reflect.Map) {
@@ -36,10 +45,12 @@ func (c *Config) ClusterSettings() ([]byte, error) {
 	return shared.Encode()
 }
 
-// overSettings reads a file with the key join over the cluster's settings.
-func overSettings(text, settings []byte) *configFile {
-	own, f := &readConfigFile(text, nil).config, readConfigFile(text, settings)
-	cluster := &readConfigFile(settings, nil).config
+// overSettings reads a file with the key join over the cluster's settings. own is that file alone.
+func overSettings(own *Config, text, settings []byte) *configFile {
+	f, cluster := readConfigFile(text, settings), &readConfigFile(settings, nil).config
+	f.config.Journal.Dir = own.Journal.Dir // it may have been relative
+	f.config.copyFile = membership.SettingsFile(own.Dir, own.ID)
+	f.config.durabilityFollows = f.places.line["durability"] == 0
 	f.config.ID, f.config.Dir, f.config.Join = own.ID, own.Dir, cmp.Or(cluster.Join, own.Join)
 	if f.config.Provider == "shm" { // the members find each other in one directory
 		f.config.Journal.Dir, f.config.Dir = f.config.journalDir(), cluster.Dir
@@ -74,7 +85,7 @@ func loadJoined(path string, text []byte, f *configFile) (*configFile, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("config: %w", err)
 	}
-	return overSettings(text, settings), nil
+	return overSettings(own, text, settings), nil
 }
 
 // ErrNotJoined is the error of Load for a right file of a host that has not got its settings yet.
@@ -110,7 +121,7 @@ func Join(ctx context.Context, path string, waits func(why string)) error {
 	return own.Program().Join(ctx, membership.Joining{
 		Own: replica.Config{ID: own.ID, Dir: own.Dir, Join: own.Join, StateTLS: secure, Waits: waits},
 		Host: func(settings []byte) (replica.Config, error) {
-			c, err := overSettings(text, settings).checked(path, func(*Config) []Problem { return nil })
+			c, err := overSettings(own, text, settings).checked(path, func(*Config) []Problem { return nil })
 			if err != nil {
 				return replica.Config{}, err
 			}

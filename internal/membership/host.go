@@ -17,6 +17,7 @@ type Replica interface {
 	Status() replica.Status
 	Members() replica.Membership
 	MemberProgress() []replica.MemberProgress
+	ClusterDurability() (string, bool)
 	CheckChange(replica.Change) error
 	ChangeMembers(context.Context, replica.Change) (replica.Membership, error)
 }
@@ -210,6 +211,8 @@ func (h *Host) progress() *Progress {
 			row.Role, row.Note = down, "does not answer"
 		case !m.CaughtUp:
 			row.Role, row.Note = catchingUp, "catches up: "+m.Text
+		case m.Joining:
+			row.Note = m.Text // it may say why the member gets no vote
 		}
 		p.Members = append(p.Members, row)
 	}

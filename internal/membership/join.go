@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/names"
 
 	"github.com/pelletier/go-toml/v2"
 )
@@ -22,8 +23,8 @@ import (
 //
 //   - Its own has the keys id, dir and join, and whatever else differs on this host. An operator
 //     writes it, or serve --join does.
-//   - The other one, in dir, has the cluster's settings and members. Join gets them from a member
-//     at each start. If none answers, those of the last start are used.
+//   - The other one, in dir, has the cluster's settings and members. Join gets them from the voters
+//     at each start (settings.go). If none answers, those of the last start are used.
 //
 // The replica's configuration is the first file read over the second.
 
@@ -110,6 +111,7 @@ func (p *Program) Join(ctx context.Context, j Joining) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	names.Recall(names.File(j.Own.Dir, j.Own.ID))
 	settings, from, err := p.fetchSettings(ctx, &j.Own, saved)
 	if err != nil {
 		return err
@@ -134,6 +136,9 @@ func (p *Program) Join(ctx context.Context, j Joining) error {
 	members := Of(list.Members)
 	if newer := InForce(&on); slices.ContainsFunc(newer, func(m Member) bool { return m.ID == on.ID }) {
 		members = newer // the member may have moved, or got other ports, since it stored its list
+	}
+	if keys, err = p.agreedSettings(ctx, &j.Own, members, keys, before); err != nil {
+		return err
 	}
 	var tables []map[string]any
 	for _, m := range members {
@@ -198,7 +203,7 @@ func getSettings(ctx context.Context, own *replica.Config, address string) ([]by
 		return nil, err
 	}
 	own.Authorize(q.Header)
-	client := http.Client{Timeout: askTimeout, Transport: &http.Transport{TLSClientConfig: own.StateTLS, DisableKeepAlives: true}}
+	client := http.Client{Timeout: askTimeout, Transport: &http.Transport{TLSClientConfig: own.StateTLS, DisableKeepAlives: true, DialContext: names.DialHTTP}}
 	answer, err := client.Do(q)
 	if err != nil {
 		return nil, err

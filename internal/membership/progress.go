@@ -131,6 +131,7 @@ func Drive(ctx context.Context, query url.Values, round func(url.Values) (*Progr
 	query = maps.Clone(query)
 	done, note := []string{}, ""
 	var shown time.Time
+	var before Row // the awaited member in the last round
 	for answered, heard := time.Now(), time.Now(); ; {
 		var p *Progress
 		err := noteVote(query, round)
@@ -153,18 +154,22 @@ func Drive(ctx context.Context, query url.Values, round func(url.Values) (*Progr
 				show("done: " + text)
 			}
 			row := p.row(p.Awaited)
-			if answered = time.Now(); row.Role != down || len(p.Done) > 0 {
+			if answered = time.Now(); row.advances(before) || len(p.Done) > 0 {
 				heard = answered
 			}
+			before = row
 			if row.Note != "" && row.Note != note && time.Since(shown) >= showEvery {
 				show(fmt.Sprintf("member %d %s", row.ID, row.Note))
 				note, shown = row.Note, time.Now()
 			}
 			done = append(done, p.Done...)
-			if p.Done = done; len(p.Left) == 0 && (p.Awaited == 0 || wait == 0 && time.Since(heard) > defaultWait) {
+			if p.Done = done; len(p.Left) == 0 && (p.Awaited == 0 || wait == 0 && row.Role == down && time.Since(heard) > defaultWait) {
 				return p, nil
 			}
-			if limit := cmp.Or(wait, longWait); time.Since(heard) > limit {
+			if limit := cmp.Or(wait, longWait); time.Since(heard) > limit && row.Role != down {
+				return nil, fmt.Errorf("member %d has made no progress for %v: it %s; see its log, and run the command again",
+					row.ID, limit, cmp.Or(row.Note, "has caught up, and gets no vote"))
+			} else if time.Since(heard) > limit {
 				return nil, fmt.Errorf("member %d has not answered for %v; start it, and run the command again", row.ID, limit)
 			}
 		}
@@ -174,6 +179,13 @@ func Drive(ctx context.Context, query url.Values, round func(url.Values) (*Progr
 		case <-time.After(roundPause):
 		}
 	}
+}
+
+// advances tells whether a member has come closer to its goal since an earlier round. One that has
+// caught up only follows the log.
+func (r Row) advances(since Row) bool {
+	return r.Role != since.Role || r.Role == catchingUp && (r.Note != since.Note || r.Applied > since.Applied) ||
+		r.Role != down && planted("a member that answers is awaited for ever")
 }
 
 // noteVote sets votedKey in the request about one member, before anything is changed.

@@ -44,7 +44,7 @@ const (
 
 var (
 	dryRunFlag = Flag{"dry-run", "show the steps, and change nothing", true}
-	waitFlag   = Flag{"wait", "how long to wait for a member that does not run yet, like 10m (default 5s)", false}
+	waitFlag   = Flag{"wait", "how long to wait for a member that does not run yet or makes no progress, like 10m (default 5s for one that does not run)", false}
 	hostFlag   = Flag{"host", "the member's host, a name or an IP address", false}
 )
 

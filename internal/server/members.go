@@ -144,7 +144,7 @@ func eachOther[T any](cfg *config.Config, of func(config.Member) T) iter.Seq[T] 
 
 // settings answers a host that joins.
 func (h *httpServer) settings(c *fasthttp.RequestCtx) {
-	text, err := h.r.cfg.ClusterSettings()
+	text, err := h.r.cfg.ClusterSettings(h.r.members.host.Load())
 	if err != nil {
 		c.Error(err.Error(), fasthttp.StatusInternalServerError)
 		return

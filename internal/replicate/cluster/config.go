@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/cli/datadir"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/membership"
 
@@ -42,6 +43,11 @@ type Config struct {
 	Memcached      Cache    `toml:"memcached"`
 
 	inForce *atomic.Pointer[[]Member] // nil: Members are in force
+
+	// Of a host that has joined: its membership.SettingsFile, and whether its own file leaves the
+	// durability to the cluster.
+	copyFile          string
+	durabilityFollows bool
 }
 
 // Cache is what only the application memcached needs.
@@ -80,7 +86,10 @@ func ReadConfig(path string) (*Config, error) {
 		return nil, fmt.Errorf("config: %w", err)
 	}
 	c := new(Config)
-	if err = c.decode(text); err == nil && c.Join != "" {
+	if err = c.decode(text); err == nil {
+		err = c.DataPaths(path).Resolve()
+	}
+	if err == nil && c.Join != "" {
 		c, err = c.readJoined(text)
 	}
 	if err == nil {
@@ -90,6 +99,11 @@ func ReadConfig(path string) (*Config, error) {
 		return nil, fmt.Errorf("config %s: %w", path, err)
 	}
 	return c, nil
+}
+
+// DataPaths are the settings that may be relative in the file of the configuration.
+func (c *Config) DataPaths(file string) datadir.Paths {
+	return datadir.Paths{File: file, ID: c.ID, Dir: &c.Dir, Journal: &c.Journal}
 }
 
 // decode reads a text over the configuration.
@@ -228,6 +242,7 @@ func (c *Config) Replica() (replica.Config, error) {
 	r := replica.Config{
 		Cluster: c.Cluster, ID: c.ID, Dir: c.Dir, Journal: c.Journal, Durability: c.Durability,
 		LogBytes: logBytes, MaxPayload: maxPayload, Realtime: true, Secrets: c.secrets(),
+		DurabilityFollows: c.durabilityFollows,
 	}
 	// A window would cost the leader a page fault for each 4 KiB that it writes. Without one,
 	// permission takes longer to change hands: 60 ns for each page.

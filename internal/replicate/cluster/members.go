@@ -127,7 +127,7 @@ func (c *Config) Listening(on *replica.Config) (Member, error) {
 const theSecret = "(the secret)"
 
 // ClusterSettings returns what a member gives to a host that joins.
-func (c *Config) ClusterSettings() ([]byte, error) {
+func (c *Config) ClusterSettings(h *membership.Host) ([]byte, error) {
 	shared := *c
 	if shared.Secret == "" && shared.Redis.Password != "" {
 		shared.Redis.Password = theSecret
@@ -137,7 +137,11 @@ func (c *Config) ClusterSettings() ([]byte, error) {
 	if shared.Dir, err = filepath.Abs(c.Dir); err != nil {
 		return nil, err
 	}
-	return toml.Marshal(&shared)
+	own, err := toml.Marshal(&shared)
+	if err != nil {
+		return nil, err
+	}
+	return membership.Settings(own, c.copyFile, h)
 }
 
 // over reads the file of a host that joins over the cluster's settings.
@@ -147,14 +151,17 @@ func (c *Config) over(text, settings []byte) (*Config, error) {
 		return nil, fmt.Errorf("the cluster's settings: %w; run the same version as the members", err)
 	}
 	shared, join := all.Dir, cmp.Or(all.Join, c.Join)
-	if all.Journal != "" {
+	if all.Durability == replica.DurabilityNone {
+		all.Durability, all.Journal = "", ""
+	} else if all.Journal != "" || all.Durability != "" {
 		all.Journal = filepath.Join(c.Dir, journalName(c.ID))
 	}
+	all.copyFile, all.durabilityFollows = membership.SettingsFile(c.Dir, c.ID), c.Durability == "" && c.Journal == ""
 	if all.Redis.Password == theSecret {
 		all.Redis.Password = c.Secret
 	}
 	err := all.decode(text)
-	all.Join = join
+	all.Join, all.Dir, all.Journal = join, c.Dir, cmp.Or(c.Journal, all.Journal) // they may have been relative
 	if provider, _ := replica.BestProvider(); cmp.Or(all.Provider, provider) == "shm" {
 		all.Dir = shared // the members find each other there
 	}
@@ -180,6 +187,9 @@ func Join(ctx context.Context, application, path string, waits func(why string))
 	}
 	if _, _, err := net.SplitHostPort(own.Join); err != nil || own.ID < 1 || own.ID > membership.MaxID || own.Dir == "" || len(own.Members) > 0 {
 		return fmt.Errorf("config %s: a host that joins needs join as HOST:PORT, its id and its dir, and no members", path)
+	}
+	if err := own.DataPaths(path).Resolve(); err != nil {
+		return fmt.Errorf("config %s: %w", path, err)
 	}
 	return own.Program(application).Join(ctx, membership.Joining{
 		Own: replica.Config{Cluster: own.Cluster, ID: own.ID, Dir: own.Dir, Join: own.Join, Secrets: own.secrets(), Waits: waits},

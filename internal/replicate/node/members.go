@@ -15,7 +15,7 @@ import (
 func memberRoutes(host *membership.Host, cfg *cluster.Config) http.Handler {
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET "+membership.SettingsPath, func(w http.ResponseWriter, _ *http.Request) {
-		text, err := cfg.ClusterSettings()
+		text, err := cfg.ClusterSettings(host)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return

@@ -20,6 +20,7 @@ import (
 	"exchange/consensus/replica/ending"
 	"exchange/internal/cli"
 	"exchange/internal/membership"
+	"exchange/internal/names"
 	"exchange/internal/replicate/behind"
 	"exchange/internal/replicate/cluster"
 
@@ -70,7 +71,8 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	on.StateTaken = func(t replica.Transfer, err error) {
 		log.Err(err).Int("from", t.From).Int64("bytes", t.Bytes).Dur("took", t.Took).Msg("state of another replica")
 	}
-	clients, err := net.Listen("tcp", self.Clients)
+	names.Recall(names.File(cfg.Dir, cfg.ID))
+	clients, err := names.Listen(self.Clients)
 	if err != nil {
 		return fmt.Errorf("clients: %w", err)
 	}
@@ -78,7 +80,7 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	if clients, err = listenTLS(clients, &cfg.Redis); err != nil {
 		return err
 	}
-	others, err := net.Listen("tcp", self.State)
+	others, err := names.Listen(self.State)
 	if err != nil {
 		return fmt.Errorf("state: %w", err)
 	}

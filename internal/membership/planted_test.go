@@ -1,0 +1,21 @@
+//go:build planted
+
+package membership
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestPlantedBugsAreFound(t *testing.T) {
+	defer Plant("")
+	for _, bug := range []string{"a member hands out its own settings", "a host takes the settings of the member that it asks"} {
+		if Plant(bug); len(wrongSettings(t)) == 0 {
+			t.Errorf("%s: not found", bug)
+		}
+	}
+	Plant("a member that answers is awaited for ever")
+	if err := awaitMember(t, "follower"); strings.Contains(err.Error(), "no progress") {
+		t.Errorf("the endless wait is not found: %v", err)
+	}
+}
