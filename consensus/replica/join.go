@@ -2,12 +2,14 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +23,8 @@ import (
 //
 //  1. A member holds an entry, or has lost its memory: the cluster exists. The replica joins it as
 //     a learner.
-//  2. All members answer, and none holds an entry: a new cluster begins, and the replica votes.
+//  2. All members answer, none holds an entry, and no member with a history calls
+//     (identity_founding.go): a new cluster begins, and the replica votes.
 //  3. Otherwise it waits for the missing members. With Config.Found it waits a moment only: that
 //     may be set at every start, also when a living cluster is there to be joined.
 //
@@ -43,6 +46,8 @@ type member struct {
 	Founded time.Duration `json:"founded,omitempty"`
 	// List is its known list without the members, if they have changed.
 	List *Membership `json:"list,omitempty"`
+	// ClusterID is empty if it has none yet; nil: it is an earlier program.
+	ClusterID *string `json:"cluster_id,omitempty"`
 }
 
 const (
@@ -57,7 +62,7 @@ const (
 // asMember answers another replica that starts.
 func (r *Replica) asMember(asks int) (io.WriterTo, error) {
 	list := r.Members()
-	m := member{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used, Seats: list.Seats()}
+	m := member{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used, Seats: list.Seats(), ClusterID: new(r.ClusterID())}
 	if list.Members = nil; list.Version > 0 {
 		m.List = &list
 	}
@@ -106,11 +111,17 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 		if !list.same(r.Members()) {
 			continue
 		}
+		may, held := r.mayFound()
 		if len(missing) == 0 || r.cfg.Found && time.Since(began) >= foundPatience {
-			return 0, nil
+			if may {
+				return 0, nil
+			} else if held == "" {
+				continue
+			}
 		}
 		why := "this replica has an empty directory and waits for replica " + strings.Join(missing, ", ") +
 			". Start them: a new cluster begins when all members answer. If one cannot, and the cluster has never run, start this replica with --found"
+		why = cmp.Or(held, why)
 		r.waits.Store(&why)
 		if time.Since(said) >= sayEvery {
 			if said = time.Now(); r.cfg.Waits != nil {
@@ -161,6 +172,9 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 		if errors.As(err, &timeout) {
 			return other, errors.New("no answer")
 		}
+		if refusedBy(err) != "" {
+			r.fetchList(context.Background(), client, m) // which takes note of the other cluster
+		}
 		return other, err
 	}
 	defer body.Close()
@@ -170,10 +184,38 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 	if other.Cluster != r.cfg.Cluster || other.ID != m.ID {
 		return member{}, fmt.Errorf("replica %d of cluster %q answers at this address", other.ID, other.Cluster)
 	}
-	if other.List != nil && other.List.newer(r.Members()) {
-		r.fetchList(context.Background(), client, m.State, "")
+	id := *cmp.Or(other.ClusterID, new(""))
+	if other.List != nil {
+		id = cmp.Or(id, idOf(other.List.Founded))
 	}
+	if other.List != nil && other.List.newer(r.Members()) || id != "" && id != r.ClusterID() {
+		r.fetchList(context.Background(), client, m)
+	}
+	if own := r.ClusterID(); id != "" && id != own && !planted("requests carry no id") {
+		return member{}, otherCluster{id, cmp.Or(own, "this replica's")}
+	}
+	r.noteProgram(m.ID, other.ClusterID == nil)
 	return other, nil
+}
+
+// awaitNumber keeps a replica without a journal waiting while it has no number, and only clusters
+// answer that do not count it as their member. Its connections would displace a member of theirs.
+func (r *Replica) awaitNumber() error {
+	for said := time.Now().Add(answerTime - sayEvery); r.ClusterID() == ""; time.Sleep(fetchPause) {
+		if r.stopping.Load() {
+			return ErrStopping
+		}
+		begun := slices.ContainsFunc(r.askAll(), func(m member) bool { return m.Begun })
+		if r.showForeign(); begun || len(r.foreign()) == 0 {
+			break
+		}
+		why := r.explain("")
+		if r.waits.Store(&why); time.Since(said) >= sayEvery && r.cfg.Waits != nil {
+			said = time.Now()
+			r.cfg.Waits(why)
+		}
+	}
+	return nil
 }
 
 // Running tells whether the loop has begun. It has not while the replica joins its cluster, which

@@ -71,12 +71,15 @@ func (m Membership) same(as Membership) bool {
 	return m.Version == as.Version && slices.Equal(m.Members, as.Members)
 }
 
-// newer tells whether the list replaces another one.
+// newer tells whether the list replaces another one. That of another cluster never does.
 func (m Membership) newer(than Membership) bool {
-	byEpoch := cmp.Or(cmp.Compare(m.Founded, than.Founded), cmp.Compare(m.History, than.History), cmp.Compare(m.Epoch, than.Epoch))
+	if m.Founded != than.Founded && m.Founded != 0 && than.Founded != 0 {
+		return m.Founded > than.Founded && planted("a list of another cluster is taken")
+	}
+	byEpoch := cmp.Or(cmp.Compare(m.History, than.History), cmp.Compare(m.Epoch, than.Epoch))
 	byVersion := cmp.Compare(m.Version, than.Version)
 	if m.Founded == 0 || than.Founded == 0 { // a member without a journal knows no epochs
-		return cmp.Or(byVersion, byEpoch) > 0
+		return cmp.Or(byVersion, cmp.Compare(m.Founded, than.Founded), byEpoch) > 0
 	}
 	return cmp.Or(byEpoch, byVersion) > 0
 }
@@ -126,9 +129,9 @@ func DecodeMembers(text string) (Membership, error) {
 }
 
 // ApplicationPayload returns the application's part of an entry of a journal. false: the entry is a
-// change of members, and has none.
+// change of members or the cluster's id, and has none.
 func ApplicationPayload(entry []byte) ([]byte, bool) {
-	if len(entry) == 0 || entry[0]&kindMask == entryMembers {
+	if len(entry) == 0 || entry[0]&kindMask == entryMembers || entry[0]&kindMask == entryIdentity {
 		return nil, false
 	}
 	return entry[1:], true
@@ -145,7 +148,7 @@ func (m *Membership) pass(index uint64, entry []byte) (err error) {
 
 // Skipper is implemented by an Application, Staged or Rebuilt that counts entries.
 type Skipper interface {
-	// Skip is called instead of Apply for a change of members.
+	// Skip is called instead of Apply for a change of members, and for the cluster's id.
 	Skip()
 }
 

@@ -10,16 +10,21 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
 	"exchange/consensus"
+	"exchange/rdmaio"
 )
 
 // Requests about members, which Answer answers:
 //
 //	GET  /v1/state/members?list      the known list; with &has=JSON&at=STATE the sender says which
-//	                                 version it has, and where that can be fetched
+//	                                 version it has, and where that can be fetched; the other
+//	                                 parameters are about its cluster (identity_calls.go)
 //	GET  /v1/state/members?progress  the MemberProgress of this member
 
 // maxList bounds an answer with a list, bytes.
@@ -28,16 +33,32 @@ const maxList = 1 << 20
 type listAnswer struct {
 	Cluster string      `json:"cluster"`
 	List    *Membership `json:"list"` // nil: an earlier program answers
+
+	// Numbers: the program knows that clusters have numbers, and sends what follows.
+	Numbers bool   `json:"numbers,omitempty"`
+	Number  uint64 `json:"number,omitempty"`  // of its cluster; 0: it has none yet
+	History bool   `json:"history,omitempty"` // see hasHistory
+	Votes   bool   `json:"votes,omitempty"`
+	Lives   bool   `json:"lives,omitempty"` // it has a leader and a majority
 }
 
+var errEarlierProgram = errors.New("its program does not know changes of members: upgrade it")
+
 func (r *Replica) answerList(q url.Values) (io.WriterTo, error) {
-	var theirs Membership
-	list := r.Members()
-	if json.Unmarshal([]byte(q.Get("has")), &theirs) == nil && theirs.Version > 0 && theirs.newer(list) {
-		r.known.hint.Store(new(q.Get("at")))
-	}
-	b, err := json.Marshal(listAnswer{r.cfg.Cluster, &list})
+	r.noteCall(r.parseCall(q))
+	number, list, status := r.identity.number.Load(), r.Members(), r.Status()
+	b, err := json.Marshal(listAnswer{
+		Cluster: r.cfg.Cluster, List: &list, Numbers: true, Number: number,
+		History: r.hasHistory(), Votes: r.votes(), Lives: status.Majority && status.Leader != 0,
+	})
 	return bytes.NewReader(b), err
+}
+
+// hasHistory tells whether a cluster could continue with what this replica has. Nobody takes the
+// state of a member without a vote, but its journal can be restored.
+func (r *Replica) hasHistory() bool {
+	status := r.Status()
+	return r.identity.journal.Load() || status.State && status.Applied > 0 && !status.NonVoter
 }
 
 func getJSON(ctx context.Context, client *http.Client, address, request string, into any) error {
@@ -50,73 +71,118 @@ func getJSON(ctx context.Context, client *http.Client, address, request string, 
 }
 
 // askList asks a member for its known list.
-func (c *Config) askList(ctx context.Context, client *http.Client, address, query string) (Membership, error) {
-	var a listAnswer
+func (c *Config) askList(ctx context.Context, client *http.Client, address, query string) (a listAnswer, err error) {
 	switch err := getJSON(ctx, client, address, "/v1/state/members?list"+query, &a); {
 	case err != nil:
-		return Membership{}, err
+		return listAnswer{}, err
 	case a.Cluster != c.Cluster:
-		return Membership{}, fmt.Errorf("a replica of cluster %q answers there", a.Cluster)
+		return listAnswer{Cluster: a.Cluster}, fmt.Errorf("a replica of cluster %q answers there", a.Cluster)
 	case a.List == nil:
-		return Membership{}, errors.New("its program does not know changes of members: upgrade it")
+		return a, errEarlierProgram
+	case !a.Numbers: // its list has a number only if it has run in that cluster
+		a.Number, a.History, a.Votes, a.Lives = a.List.Founded, true, true, true
 	}
-	return *a.List, nil
+	return a, nil
 }
 
-// compareMembers exchanges the known list with the members that are not connected.
-func (r *Replica) compareMembers(ctx context.Context, client *http.Client) {
-	list, inStep, led := r.Members(), consensus.Seats(r.known.inStep.Load()), r.Status().Leader != 0
-	var addresses []string
-	if hint := r.known.hint.Swap(nil); hint != nil {
-		addresses = append(addresses, *hint)
-	}
-	for _, m := range list.Members {
-		if m.ID != r.cfg.ID && (!led || list.Version > 0 && !inStep.Has(m.ID)) {
-			addresses = append(addresses, m.State)
+// compareMembers exchanges the known list with the members that are not connected, until the
+// context ends. An address that does not answer delays no other one.
+func (r *Replica) compareMembers(ctx context.Context) {
+	client := r.cfg.httpClient(askTimeout, 0)
+	defer client.CloseIdleConnections()
+	var asking sync.Map // by address
+	var all sync.WaitGroup
+	defer all.Wait()
+	ask := func(m Member) {
+		if _, busy := asking.LoadOrStore(m.State, true); !busy {
+			all.Go(func() {
+				defer asking.Delete(m.State)
+				r.fetchList(ctx, client, m)
+			})
 		}
 	}
-	if len(addresses) == 0 {
-		return
+	every := time.NewTicker(compareEvery)
+	defer every.Stop()
+	for hints := 0; ; {
+		select {
+		case <-every.C:
+			hints = 0
+			for _, m := range r.missed() {
+				ask(m)
+			}
+			r.showForeign()
+		case <-r.known.compare:
+		case <-ctx.Done():
+			return
+		}
+		if hint := r.known.hint.Swap(nil); hint != nil && hints < rdmaio.MaxNodes {
+			hints++
+			ask(Member{State: *hint})
+		}
 	}
-	if r.cfg.Join != "" && !led {
-		addresses = append(addresses, r.cfg.Join)
+}
+
+// missed returns whom to ask for the list. Until the cluster has a number, that is all members.
+func (r *Replica) missed() []Member {
+	inStep, led := r.inStep(), r.Status().Leader != 0
+	all := slices.DeleteFunc(r.others(), func(m Member) bool {
+		return led && inStep.Has(m.ID) && r.identity.number.Load() != 0
+	})
+	if r.cfg.Join != "" && !led && len(all) > 0 {
+		all = append(all, Member{State: r.cfg.Join})
 	}
+	return all
+}
+
+// fetchList calls a member, whose id may be 0, and takes its answer.
+func (r *Replica) fetchList(ctx context.Context, client *http.Client, m Member) {
+	list := r.Members()
 	own, listed := list.Member(r.cfg.ID)
 	if !listed {
 		own, _ = r.cfg.member(r.cfg.ID)
 	}
 	list.Members = nil
 	has, _ := json.Marshal(list)
-	query := "&has=" + url.QueryEscape(string(has)) + "&at=" + url.QueryEscape(own.State)
-	var all sync.WaitGroup
-	for _, address := range addresses {
-		all.Go(func() { r.fetchList(ctx, client, address, query) })
+	q := url.Values{"has": {string(has)}, "at": {own.State}, "cluster": {r.cfg.Cluster}, "to": {strconv.Itoa(m.ID)}}
+	if listed && r.hasHistory() {
+		q.Set("history", "")
 	}
-	all.Wait()
+	if r.votes() {
+		q.Set("votes", "")
+	}
+	asked := time.Now()
+	a, err := r.cfg.askList(ctx, client, m.State, "&"+q.Encode()+proof(r.identity.number.Load()))
+	r.takeAnswer(m.ID, m.State, asked, a, err)
 }
 
-func (r *Replica) fetchList(ctx context.Context, client *http.Client, address, query string) {
-	if list, err := r.cfg.askList(ctx, client, address, query); err == nil && (list.Version > 0 || r.known.changed.Load()) {
-		r.hear(list)
-	}
-}
+// proof is the parameter by which a request shows the number of its cluster.
+func proof(number uint64) string { return "&proof=" + strconv.FormatUint(number, 10) }
 
-// AwaitMembers returns the list for a host that has Config.Join: the stored one or that of the
-// member at Join, whichever is newer, as soon as it has this ID. Of cfg it also uses Cluster, Dir,
-// Journal, Secrets, StateTLS and Waits.
+// AwaitMembers returns the list for a host that has Config.Join: the stored one or that of a member,
+// whichever is newer, as soon as it has this ID. It asks the member at Join, and if that does not
+// answer the others that it knows. Of cfg it also uses Cluster, Dir, Journal, Secrets, StateTLS and
+// Waits.
 func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	list, stored, err := cfg.storedMembers()
 	if err != nil || cfg.Join == "" {
 		return list, err
 	}
-	client := cfg.httpClient(thereTimeout, 0)
+	client, number := cfg.httpClient(thereTimeout, 0), cfg.storedNumber()
 	defer client.CloseIdleConnections()
 	for said := (time.Time{}); ; {
 		why := fmt.Sprintf("replica %d is not a member. Add it to the cluster (member add)", cfg.ID)
-		if theirs, err := cfg.askList(ctx, client, cfg.Join, ""); err != nil {
+		_, was := list.Member(cfg.ID)
+		known := list.Members
+		if was && stored {
+			known = nil // the replica asks them itself
+		}
+		a, err := cfg.askAnyMember(ctx, client, known, number)
+		if err != nil {
 			why = fmt.Sprintf("this replica asks %s for the members: %v", cfg.Join, err)
-		} else if !stored || theirs.newer(list) {
-			list, stored = theirs, true
+		} else if _, is := a.List.Member(cfg.ID); was && stored && !is {
+			return list, nil // the replica learns of its removal, stores that, and ends
+		} else if number = cmp.Or(number, a.Number); !stored || a.List.newer(list) {
+			list, stored = *a.List, true
 		}
 		if _, listed := list.Member(cfg.ID); listed && stored {
 			return list, nil
@@ -133,27 +199,62 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	}
 }
 
-// CurrentMembers returns the newest list that can be found from a configuration: the stored one, or
-// that of a member which answers.
+// askAnyMember returns the first answer of the cluster with a number; 0: of any. It begins at Join,
+// and an error is the one from there.
+func (c *Config) askAnyMember(ctx context.Context, client *http.Client, known []Member, number uint64) (_ listAnswer, first error) {
+	for _, m := range append([]Member{{State: c.Join}}, known...) {
+		if m.ID == c.ID {
+			continue
+		}
+		a, err := c.askList(ctx, client, m.State, proof(number))
+		if err == nil && number != 0 && a.Number != 0 && a.Number != number {
+			err = otherCluster{idOf(a.Number), idOf(number)}
+		}
+		if err == nil {
+			return a, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return listAnswer{}, first
+}
+
+// CurrentMembers returns the list of FindCluster.
 func CurrentMembers(ctx context.Context, cfg *Config) Membership {
-	newest, _ := StoredMembers(cfg) // after an error those of cfg
-	client := cfg.httpClient(askTimeout, 0)
+	list, _, _ := FindCluster(ctx, cfg)
+	return list
+}
+
+// FindCluster returns the newest list and the id of the cluster that a configuration means. That is
+// the cluster of its directories. If they are not on this host, it is the one that answers at the
+// members' addresses. If several do, the error wraps ErrOtherCluster and names them, and the list
+// is that of cfg. The id is empty if it is not known.
+func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string, err error) {
+	own, _ := StoredMembers(cfg) // after an error those of cfg
+	client, number := cfg.httpClient(askTimeout, 0), cfg.storedNumber()
 	defer client.CloseIdleConnections()
 	var mu sync.Mutex
+	newest = own
+	found := map[uint64]string{} // an address of each cluster
 	for asked, more := map[string]bool{"": true}, true; more; {
 		var all sync.WaitGroup
 		more = false
-		for _, m := range append(append([]Member{{State: cfg.Join}}, cfg.Members...), newest.Members...) {
+		for _, m := range slices.Concat([]Member{{State: cfg.Join}}, cfg.Members, newest.Members) {
 			if asked[m.State] {
 				continue
 			}
 			asked[m.State], more = true, true
 			all.Go(func() {
-				list, err := cfg.askList(ctx, client, m.State, "")
+				a, err := cfg.askList(ctx, client, m.State, proof(number))
 				mu.Lock()
 				defer mu.Unlock()
-				if err == nil && (list.newer(newest) || len(newest.Members) == 0) {
-					newest = list
+				if err != nil || number != 0 && a.Number != 0 && a.Number != number {
+					return
+				}
+				if a.Number != 0 {
+					found[a.Number] = m.State
+				}
+				if a.List.newer(newest) || len(newest.Members) == 0 {
+					newest = *a.List
 				}
 			})
 		}
@@ -162,7 +263,15 @@ func CurrentMembers(ctx context.Context, cfg *Config) Membership {
 	if newest.Version == 0 && len(cfg.Members) > 0 {
 		newest.Members = cfg.Members
 	}
-	return newest
+	var clusters []string
+	for n, address := range found {
+		number, clusters = n, append(clusters, fmt.Sprintf("%s at %s", idOf(n), address))
+	}
+	if slices.Sort(clusters); len(clusters) > 1 {
+		return own, "", fmt.Errorf("it is not clear which cluster is meant, because %w answers at a member's address: there are the ids %s. "+
+			"Correct the addresses in the file, or use the file on its replica's host", ErrOtherCluster, strings.Join(clusters, " and "))
+	}
+	return newest, idOf(number), nil
 }
 
 // MemberProgress says how far a member is.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
 )
 
@@ -29,6 +30,7 @@ type knownMembers struct {
 	hint    atomic.Pointer[string] // the State of a member that has a newer one
 	inStep  atomic.Uint32          // Seats of the members that are connected, and have the node's list
 	keep    chan struct{}          // it is to be stored
+	compare chan struct{}          // the hint is new
 	turn    chan struct{}          // taken by the ChangeMembers that runs
 
 	end     context.CancelFunc
@@ -46,7 +48,8 @@ func (r *Replica) hear(list Membership) {
 	k := &r.known
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if !list.newer(r.Members()) {
+	was := r.Members()
+	if r.CheckCluster(idOf(list.Founded)) != nil && !planted("a list of another cluster is taken") || !list.newer(was) {
 		return
 	}
 	if list.Version > 0 {
@@ -57,7 +60,12 @@ func (r *Replica) hear(list Membership) {
 	k.list.Store(&list)
 	r.keepSoon()
 	r.park.Wake()
+	if err := r.unlisted(list); err != nil && r.shown.Load().used && r.unlisted(was) == nil && !r.running.Load() {
+		r.Fail(err) // it was removed while it was away. A replica that runs ends in its loop
+	}
 }
+
+func (r *Replica) inStep() consensus.Seats { return consensus.Seats(r.known.inStep.Load()) }
 
 func (r *Replica) keepSoon() {
 	select {
@@ -115,7 +123,10 @@ func (c *Config) storedMembers() (list Membership, stored bool, err error) {
 	if stored = err == nil && f.Members != nil && f.Cluster == c.Cluster && f.ID == c.ID; stored {
 		list = *f.Members
 	}
-	if !stored || list.Version == 0 && c.Join == "" {
+	if own := f.Record.Begun.Founded; own != 0 && list.Founded != 0 && list.Founded != own {
+		list = Membership{} // an earlier program took another cluster's list. The journal has the right one
+	}
+	if !stored || list.Version == 0 && (c.Join == "" || list.Members == nil) {
 		list.Members = c.Members
 	}
 	return list, stored, err
@@ -138,6 +149,9 @@ func (r *Replica) loadMembers() error {
 	}
 	r.known.list.Store(&list)
 	r.known.changed.Store(stored || r.cfg.Join != "")
+	if r.cfg.Journal != "" {
+		r.takeNumber(list.Founded)
+	}
 	return nil
 }
 
@@ -147,6 +161,7 @@ func (r *Replica) watchMembers() {
 	ctx, end := context.WithCancel(context.Background())
 	k.end = end
 	r.keepSoon()
+	r.listen()
 	k.running.Go(func() {
 		var shown *Membership
 		for last := false; !last; {
@@ -155,6 +170,7 @@ func (r *Replica) watchMembers() {
 			case <-ctx.Done():
 				last = true
 			}
+			r.keepIdentity()
 			if list := k.list.Load(); k.changed.Load() {
 				r.keepMembers(list)
 				if r.cfg.MembersChanged != nil && (shown == nil || !shown.same(*list)) {
@@ -164,18 +180,7 @@ func (r *Replica) watchMembers() {
 			}
 		}
 	})
-	k.running.Go(func() {
-		client := r.cfg.httpClient(askTimeout, 0)
-		defer client.CloseIdleConnections()
-		for {
-			select {
-			case <-time.After(compareEvery):
-				r.compareMembers(ctx, client)
-			case <-ctx.Done():
-				return
-			}
-		}
-	})
+	k.running.Go(func() { r.compareMembers(ctx) })
 }
 
 // keepMembers stores the list. Only then the agreement on epochs may note other members than those

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"maps"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,8 +27,16 @@ func (c *Config) tokens() (all []string) {
 	return all
 }
 
-// Authorize shows Config.Secrets in the header of a request to a member's State.
+// Authorize shows Config.Secrets in the header of a request to a member's State, and the id of the
+// cluster that Config.Dir belongs to.
 func (c *Config) Authorize(h http.Header) {
+	c.showSecrets(h)
+	if id := c.shownID()(); id != "" {
+		h.Set(ClusterHeader, id)
+	}
+}
+
+func (c *Config) showSecrets(h http.Header) {
 	for _, token := range c.tokens() {
 		h.Add(secretHeader, token)
 	}
@@ -46,8 +55,9 @@ func (c *Config) authorized(h http.Header) bool {
 }
 
 // Guard answers 403 to requests that came through a proxy, and to those without one of
-// Config.Secrets. Replica.Handler, Service.Handler and Clients.Handler are guarded already; use
-// Guard for a program's own routes on Member.State.
+// Config.Secrets, and 409 to those whose ClusterHeader has another id. Replica.Handler,
+// Service.Handler and Clients.Handler are guarded already; use Guard for a program's own routes on
+// Member.State.
 func (r *Replica) Guard(inner http.Handler) http.Handler {
 	return r.guard(inner, func() bool { return false })
 }
@@ -55,7 +65,10 @@ func (r *Replica) Guard(inner http.Handler) http.Handler {
 // guard is Guard, with an exception for requests without a secret.
 func (r *Replica) guard(inner http.Handler, excepted func() bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+		other := r.CheckCluster(q.Header.Get(ClusterHeader))
 		switch err := proxied.Check(maps.Keys(q.Header)); {
+		case other != nil:
+			http.Error(w, other.Error(), http.StatusConflict)
 		case err != nil:
 			http.Error(w, err.Error(), http.StatusForbidden)
 		case !r.cfg.authorized(q.Header) && !excepted():
@@ -67,15 +80,19 @@ func (r *Replica) guard(inner http.Handler, excepted func() bool) http.Handler {
 	})
 }
 
-// withSecrets is a transport whose requests show the secrets.
+// withSecrets is a transport whose requests show the secrets, and the id of their cluster.
 type withSecrets struct {
 	http.RoundTripper
 	cfg *Config
+	id  func() string
 }
 
 func (t withSecrets) RoundTrip(q *http.Request) (*http.Response, error) {
 	q = q.Clone(q.Context())
-	t.cfg.Authorize(q.Header)
+	t.cfg.showSecrets(q.Header)
+	if id := t.id(); id != "" {
+		q.URL.RawQuery = strings.TrimPrefix(q.URL.RawQuery+"&"+clusterKey+"="+id, "&")
+	}
 	return t.RoundTripper.RoundTrip(q)
 }
 

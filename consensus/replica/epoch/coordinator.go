@@ -1,6 +1,10 @@
 package epoch
 
-import "exchange/consensus"
+import (
+	"cmp"
+
+	"exchange/consensus"
+)
 
 // Tick is called at regular intervals, some ten ms.
 //
@@ -119,7 +123,7 @@ func (m *Member) starts(voter bool) {
 
 // Enough tells whether the members that answer at present could begin the next epoch.
 func (m *Member) Enough() bool {
-	if !m.takesPart() {
+	if !m.takesPart() || m.barred() {
 		return false
 	}
 	all := m.valid(m.answering())
@@ -229,6 +233,9 @@ func (m *Member) coordinate() {
 // ready tells whether the base can be chosen. With enough promises the coordinator still waits a
 // little for the rest, so that these members are voters from the beginning.
 func (m *Member) ready() bool {
+	if m.barred() {
+		return false
+	}
 	promises := m.valid(m.promises)
 	return m.completes(promises) != nil ||
 		m.enough(promises) && (m.votersOf(promises)&^idsOf(promises) == 0 || m.tick-m.began >= grace)
@@ -290,7 +297,7 @@ func (m *Member) choose() *Epoch {
 		m.acceptors[1], _ = m.ownVoters()
 	}
 	if next.Founded == 0 {
-		next.Founded = max(m.now, 1)
+		next.Founded = cmp.Or(m.founds, m.now, 1)
 	}
 	if forced || founds && (next.Base.Index > 0 || ran) {
 		next.History = m.nextHistory(promises)

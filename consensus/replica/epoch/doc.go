@@ -59,11 +59,16 @@
 // that. A directory that is an old copy, or was replaced, is stale. It keeps its journal, which
 // counts again when the member has joined an epoch, and which an operator may continue from.
 //
-// # Histories
+// # Clusters
 //
 // When all directories are empty, a new cluster begins; but not if a member knows that it ran
-// before (Config.Ran). Each cluster has an Origin: a member that was away while the others began a
-// new one is told from them by that, whatever the numbers of their epochs are.
+// before (Config.Ran), or has heard of a history elsewhere (MayFound). Each cluster has a number
+// (Origin.Founded), and members of different clusters do not work together. Neither cluster counts
+// as the later one. A member with a journal stays in its own, and only its start fails (Astray) if
+// a majority of its voters has the journals of another one. A member without a journal goes over to
+// a cluster that lives, or that an operator continues.
+//
+// # Histories
 //
 // An operator's order begins a new history of the cluster. Every epoch of a later history is later
 // than all epochs of an earlier one. A member of the earlier history learns that, and joins as a

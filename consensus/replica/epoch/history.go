@@ -71,16 +71,19 @@ func (m *Member) forked(i *Info) bool {
 
 // compareHistories learns the sender's epoch if that is a later one. It returns false if the two
 // members cannot work together at present.
-func (m *Member) compareHistories(i *Info) bool {
-	own, living := m.record.Begun, m.runs && m.lives
+func (m *Member) compareHistories(in *Message) bool {
+	i, own, living := &in.Info, m.record.Begun, m.runs && m.lives
 	if i.Begun.Founded == 0 && i.Begun.Number > 0 { // an older program has left it out
 		i.Begun.Origin = own.Origin
 	}
-	if i.Begun.another(own.Origin) || m.forked(i) {
-		// The cluster that lives is the present one, and otherwise the later one: a clock may have
+	if i.Begun.another(own.Origin) {
+		if !m.meetCluster(in) {
+			return false
+		}
+	} else if m.forked(i) {
+		// The history that lives is the present one, and otherwise the later one: a clock may have
 		// been wrong.
-		later := i.Begun.Founded > own.Founded || i.Begun.Founded == own.Founded && i.Begun.History > own.History
-		if living || !i.Lives && !later {
+		if living || !i.Lives && i.Begun.History <= own.History {
 			return false
 		}
 		if m.record.Log > 0 {

@@ -70,6 +70,8 @@ type Member struct {
 
 	now         uint64 // see Now
 	astray      bool   // the others have begun another cluster
+	founds      uint64 // see MayFound
+	held        bool   // the same
 	runs, lives bool
 	leave       bool // another member prepares the next epoch, and this one sees no majority
 	start       *Start
@@ -82,6 +84,7 @@ type Member struct {
 	ballots    int // promised since the last epoch began
 	peers      map[int]peer
 	guests     map[int]peer            // the same of members without a vote, which no decision looks at
+	strangers  map[int]peer            // the same of members of other clusters
 	apart      map[int]int             // members that this one cannot work with, and the tick of their last message
 	otherSeats map[int]consensus.Seats // of those that are apart because of their voters
 	highest    uint64                  // the highest number of a directory of this member that another one knows
@@ -115,6 +118,7 @@ type Start struct {
 // New returns a Member with what it stored before, and the end of its journal.
 func New(cfg Config, record Record, last consensus.Position) *Member {
 	m := &Member{cfg: cfg, record: record, last: last, standAt: patience, peers: map[int]peer{}, apart: map[int]int{}}
+	m.strangers = map[int]peer{}
 	m.takeSeats()
 	r := &m.record
 	r.makeMaps()
@@ -326,7 +330,7 @@ func (m *Member) Step(in Message) {
 	if in.From == m.cfg.ID || !slices.Contains(m.cfg.Members, in.From) || !m.understands(&in.Info) {
 		return
 	}
-	together := m.sameSeats(in.From, &in.Info) && m.compareHistories(&in.Info)
+	together := m.sameSeats(in.From, &in.Info) && m.compareHistories(&in)
 	if delete(m.apart, in.From); !together {
 		m.apart[in.From] = m.tick
 	}
@@ -372,7 +376,7 @@ func (m *Member) Step(in Message) {
 // admits tells whether the member can take part in the attempt.
 func (m *Member) admits(in Message) bool {
 	r := &m.record
-	if !m.takesPart() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
+	if !m.takesPart() || m.barred() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
 		return false
 	}
 	if m.runs {

@@ -19,14 +19,14 @@ type Epoch struct {
 }
 
 // Origin says of which cluster, and of which of its histories, an epoch is. It is agreed on with
-// the base. Both are times of Member.Now.
+// the base.
 type Origin struct {
-	// Founded is when the first epoch began. The same members may begin a new cluster when they
-	// have lost everything, and one that was away may have the journal of the old one. 0: not
-	// known.
+	// Founded tells clusters apart: it is the number that the cluster got with its first epoch
+	// (Member.MayFound). The same members may begin a new cluster when they have lost everything,
+	// and one that was away may have the journal of the old one. 0: not known.
 	Founded uint64 `json:"founded,omitempty"`
 	// History is when the cluster last continued from a state that may lack what clients have seen:
-	// an operator chose it, or it is a backup. 0: it never did.
+	// an operator chose it, or it is a backup. It is a time of Member.Now. 0: it never did.
 	History uint64 `json:"history,omitempty"`
 }
 

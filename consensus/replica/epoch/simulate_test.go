@@ -143,33 +143,36 @@ func TestAnOldCopyDoesNotCount(t *testing.T) {
 	}
 }
 
-// A member has the journal of a cluster in whose place the others began another one. It is the one
-// that goes, also if a clock was wrong when the clusters began.
+// A member has the journal of one cluster, and members of another one answer. Only its start fails,
+// and only if they are a majority. Neither number counts as the later one.
 func TestAMemberOfAnotherCluster(t *testing.T) {
 	of := func(founded uint64) Info {
-		return Info{Directory: 1, Begun: Epoch{Number: 3, Origin: Origin{Founded: founded}}, Log: 3, Counts: true, Policy: Disk}
+		return Info{Directory: 1, Begun: Epoch{Number: 3, Origin: Origin{Founded: founded}}, Log: 3, Counts: true, Policy: Disk, Lives: true}
 	}
 	for _, c := range []struct {
-		own, other        uint64
-		lives, otherLives bool
-		astray            bool
+		own    uint64
+		others []uint64
+		runs   bool
+		astray bool
 	}{
-		{own: 5, other: 5},
-		{own: 5, other: 6, astray: true},
-		{own: 6, other: 5},
-		{own: 5, other: 6, lives: true},
-		{own: 6, other: 5, otherLives: true, astray: true},
-		{own: 0, other: 5}, // begun by an older program
+		{own: 5, others: []uint64{5, 5}},
+		{own: 5, others: []uint64{6}},
+		{own: 5, others: []uint64{6, 7}},
+		{own: 5, others: []uint64{6, 6}, astray: true},
+		{own: 6, others: []uint64{5, 5}, astray: true},
+		{own: 5, others: []uint64{6, 6}, runs: true},
+		{own: 0, others: []uint64{5, 5}}, // begun by an older program
 	} {
-		own, other := of(c.own), of(c.other)
-		m := New(Config{ID: 1, Members: []int{1, 2, 3}, Policy: Disk}, Record{Directory: 1, Begun: own.Begun, Log: 3, Entered: 3, Policy: Disk}, consensus.Position{})
-		if c.lives {
+		begun := of(c.own).Begun
+		m := New(Config{ID: 1, Members: []int{1, 2, 3}, Policy: Disk}, Record{Directory: 1, Begun: begun, Log: 3, Entered: 3, Policy: Disk}, consensus.Position{})
+		if c.runs {
 			m.Runs()
-			m.Lives(true)
 		}
-		other.Lives = c.otherLives
-		if m.Step(Message{Kind: Tell, From: 2, To: 1, Info: other}); m.Astray() != c.astray || m.Leave() {
-			t.Errorf("%+v: astray %v, leaves %v", c, m.Astray(), m.Leave())
+		for k, founded := range c.others {
+			m.Step(Message{Kind: Tell, From: 2 + k, To: 1, Info: of(founded)})
+		}
+		if m.Astray() != c.astray || m.Leave() || m.Begun() != begun {
+			t.Errorf("%+v: astray %v, leaves %v, in %+v", c, m.Astray(), m.Leave(), m.Begun())
 		}
 	}
 }

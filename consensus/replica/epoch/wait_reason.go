@@ -30,6 +30,8 @@ func (m *Member) Why() string {
 			i, answers = m.Info(), true
 		}
 		switch at, apart := m.apart[id]; {
+		case apart && m.tick-at <= fresh && m.strangers[id].at == at:
+			say(id, "belongs to another cluster")
 		case apart && m.tick-at <= fresh, answers && i.Lives && m.record.Begun.after(i.Begun):
 			say(id, "has continued the cluster in another way than this replica")
 		case !answers:
