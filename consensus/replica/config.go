@@ -162,6 +162,8 @@ type Config struct {
 
 	epoch uint64 // of the cluster's memory; replicas of other epochs are not connected
 
+	clusterID func() string // of the replica that has this Config; nil: it is a tool's
+
 	ringBytes int // of a stream, in tests; 0: defaultRingBytes
 
 	simulated *simulated // nil: the replica runs on a real host

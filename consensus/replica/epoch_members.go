@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -77,7 +78,9 @@ func (s *storage) step(f func(*epoch.Member)) []epoch.Message {
 }
 
 func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
+	s.member.MayFound(s.founding())
 	f(s.member)
+	s.followNumber(s.member)
 	if record, changed := s.member.Save(); changed {
 		s.file.Record = record
 		if err := s.file.write(s.options.Disk, s.dir); err != nil {
@@ -124,7 +127,7 @@ func (s *storage) send(id int) {
 				continue
 			}
 			for _, in := range s.exchange(client, to, out) {
-				if in.From == to.ID {
+				if in.From == to.ID && s.listensTo(to, &in.Info) {
 					s.with(func(m *epoch.Member) { m.Step(in) })
 				}
 			}
@@ -165,6 +168,8 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 			return nil, s.errLoading()
 		}
 		out = s.stepLocked(func(m *epoch.Member) { m.Step(in) })
+	} else if err := r.CheckCluster(idOf(in.Info.Begun.Founded)); err != nil {
+		return nil, err
 	} else {
 		out = []epoch.Message{r.withoutJournal(&in)}
 	}
@@ -185,6 +190,7 @@ func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
 			i.Begun = *e
 		}
 		i.Begun.Number = max(i.Begun.Number, 1)
+		i.Begun.Founded = cmp.Or(i.Begun.Founded, r.identity.number.Load())
 		i.Lives = status.Majority && status.Leader != 0 && (status.Current || status.Leader != r.cfg.ID)
 	}
 	return epoch.Message{Kind: epoch.Tell, From: r.cfg.ID, To: in.From, Info: i}

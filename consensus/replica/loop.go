@@ -170,6 +170,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if now-r.published >= publishEvery || len(r.notices) > 0 {
 		r.published = now
 		r.chooseSuspicion()
+		r.proposeIdentity()
 		r.promoteJoining()
 		r.publish()
 		r.showPolicy()

@@ -33,6 +33,7 @@ func (r *Replica) applyEntry(entry []byte) {
 	if s, ok := r.app.(Skipper); ok {
 		s.Skip()
 	}
+	r.applyIdentity(entry)
 	if err := r.members.state.pass(r.applied.Index, entry); err != nil {
 		r.Fail(err)
 	}

@@ -28,6 +28,7 @@ type Replica struct {
 	provider rdmaio.Provider
 	opened   time.Time
 	known    knownMembers
+	identity identity
 	reserved net.Listener // holds the provider's port until the provider is opened
 
 	// Of the loop alone.
@@ -53,6 +54,8 @@ type Replica struct {
 	times     TurnTimes // of the loop
 	now       int64     // of the present turn
 	published int64
+	// numberedIn is the lead.since of the leadership that has proposed the cluster's number.
+	numberedIn int64
 	// crowdedUntil is until when clients are on their way to a new leader.
 	crowdedUntil int64
 	// electionUntil is until when other replicas may wait for this one in an election.
@@ -80,6 +83,7 @@ type Replica struct {
 	waits        atomic.Pointer[string]
 	stopping     atomic.Bool
 	leaving      atomic.Bool // the replica leaves its epoch (resume.go)
+	restored     atomic.Bool // the journal is a backup
 	stopped      chan struct{}
 	failure      atomic.Pointer[error]
 	ended        sync.Once
@@ -130,6 +134,7 @@ func (r *Replica) open() (err error) {
 		r.offerToFound()
 		r.showStart()
 		r.releaseNames = names.Keep(names.File(r.cfg.Dir, r.cfg.ID))
+		r.loadIdentity()
 		err = r.loadMembers()
 	}
 	if err == nil {
@@ -194,7 +199,13 @@ func (r *Replica) findPlace() (err error) {
 			return err
 		}
 	}
-	if err = r.skipJournal(); err != nil {
+	if r.start.used || joins != 0 {
+		err = r.awaitNumber()
+	}
+	if err == nil {
+		err = r.skipJournal()
+	}
+	if err != nil {
 		return err
 	}
 	if r.foundsAgain && !r.start.used && joins == 0 {
@@ -205,8 +216,10 @@ func (r *Replica) findPlace() (err error) {
 	}
 	r.showStart()
 	if err == nil && !r.start.learner {
-		r.members.state = r.Members() // the members of the last cluster found the next one
-		r.members.state.Index, r.members.state.Promoted = 0, 0
+		last := r.Members() // the members of the last cluster found the next one
+		r.members.state = Membership{Version: last.Version, Members: last.Members}
+		r.known.list.Store(new(r.members.state))
+		r.changeNumber(r.identity.number.Load(), 0)
 		err = r.leaveJournal()
 	}
 	return err
@@ -253,6 +266,8 @@ func newReplica(cfg Config, app Application) *Replica {
 	cfg.EntriesPerTurn = cmp.Or(cfg.EntriesPerTurn, defaultEntriesPerTurn)
 	r := &Replica{cfg: cfg, app: app, requests: make(chan request, queuedRequests), stopped: make(chan struct{})}
 	r.known.keep, r.known.turn = make(chan struct{}, 1), make(chan struct{}, 1)
+	r.known.compare, r.identity.earlier = make(chan struct{}, 1), map[int]bool{}
+	r.identity.answers, r.identity.claims = map[int]sighting{}, map[string]time.Time{}
 	r.known.list.Store(cmp.Or(cfg.Stored, &Membership{Members: cfg.Members}))
 	r.paced, _ = app.(Paced)
 	r.streams.r, r.askVotersNow = r, make(chan struct{}, 1)

@@ -163,7 +163,7 @@ func (s *storage) agree() (epoch.Start, error) {
 		s.mu.Lock()
 		start, astray := s.member.Start(), s.member.Astray()
 		if time.Since(explained) >= explainEvery {
-			why, explained = s.member.Why(), time.Now()
+			why, explained = r.explain(s.member.Why()), time.Now()
 			if err := r.unlisted(r.Members()); err != nil {
 				why = err.Error()
 			}

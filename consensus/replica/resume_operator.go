@@ -49,6 +49,8 @@ type Standing struct {
 	Ordered bool `json:"ordered,omitempty"`
 	// Poison is the command that the member has died at twice, and waits before; nil: none.
 	Poison *Poison `json:"poison,omitempty"`
+	// ClusterID is the id of the cluster that the member belongs to; empty: not known.
+	ClusterID string `json:"cluster_id,omitempty"`
 }
 
 // HasJournal tells whether the cluster can continue from the member.
@@ -63,7 +65,7 @@ func (s Standing) ahead(of Standing) bool {
 func standingOf(id int, i epoch.Info) Standing {
 	s := Standing{
 		ID: id, Lives: i.Lives, Epoch: i.Log, Last: i.Last, Unbroken: !i.Broken, Policy: i.Policy.String(), Directory: i.Directory,
-		History: i.Begun.History, Stale: i.Stale,
+		History: i.Begun.History, Stale: i.Stale, ClusterID: idOf(i.Begun.Founded),
 	}
 	if s.Epoch == 0 && i.Counts {
 		s.Epoch = i.Begun.Number
@@ -171,6 +173,8 @@ func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 			unknown = append(unknown, fmt.Sprintf("replica %d has a backup up to entry %d in place of its journal", s.ID, s.Last.Index))
 		case s.Epoch == 0:
 			unknown = append(unknown, fmt.Sprintf("replica %d has lost its journal", s.ID))
+		case s.ClusterID != own.ClusterID && s.ClusterID != "" && own.ClusterID != "":
+			unknown = append(unknown, fmt.Sprintf("replica %d has the journal of another cluster, with the id %s", s.ID, s.ClusterID))
 		case s.Stale:
 			unknown = append(unknown, fmt.Sprintf("replica %d has an old copy of its journal", s.ID))
 		}

@@ -115,10 +115,14 @@ func (r *Replica) stopIfOutlived() {
 		age := time.Duration(Now() - since)
 		for _, m := range r.askAll() {
 			if m.Founded > 0 && m.Founded < age {
-				r.Fail(fmt.Errorf("replica %d stops: the voters have begun a new cluster, and its state is that of the old one. "+
-					"Start it again, and it takes their state", r.cfg.ID))
+				r.Fail(r.errOutlived())
 				return
 			}
 		}
 	}
+}
+
+func (r *Replica) errOutlived() error {
+	return fmt.Errorf("replica %d stops: the voters have begun a new cluster, and its state is that of the old one. "+
+		"Start it again, and it takes their state", r.cfg.ID)
 }

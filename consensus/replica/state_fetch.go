@@ -401,11 +401,11 @@ func (f *fetch) get(request string, read func(io.Reader) error) error {
 // httpClient makes a client for the other members' State; 0: no bound.
 func (c *Config) httpClient(whole, header time.Duration) *http.Client {
 	if c.simulated != nil {
-		return &http.Client{Transport: c.simulated.transport}
+		return &http.Client{Transport: withSecrets{c.simulated.transport, c, c.shownID()}}
 	}
 	names.Recall(names.File(c.Dir, c.ID)) // for those who ask before the replica is open
 	transport := &http.Transport{ResponseHeaderTimeout: header, TLSClientConfig: c.StateTLS, DialContext: names.DialHTTP}
-	return &http.Client{Timeout: whole, Transport: withSecrets{transport, c}}
+	return &http.Client{Timeout: whole, Transport: withSecrets{transport, c, c.shownID()}}
 }
 
 func httpGet(ctx context.Context, client *http.Client, address, request string) (io.ReadCloser, error) {

@@ -66,6 +66,9 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 		return nil, fmt.Errorf("%w: %w", ErrRequest, err)
 	}
 	q := u.Query()
+	if err := r.checkRequest(q); err != nil {
+		return nil, err
+	}
 	if q.Get("spare") == "leader" && r.Status().Current {
 		return nil, errLeads
 	}

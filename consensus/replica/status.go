@@ -40,6 +40,11 @@ type Status struct {
 	// MembersVersion is the Version of the list in force here.
 	MembersVersion uint64 `json:"members_version,omitempty"`
 
+	// ClusterID is that of Replica.ClusterID. Foreign has a sentence for each member's address at
+	// which another cluster answers.
+	ClusterID string   `json:"cluster_id,omitempty"`
+	Foreign   []string `json:"foreign,omitempty"`
+
 	Turns TurnTimes `json:"turns"`
 }
 
@@ -52,10 +57,12 @@ type Disk struct {
 // Status returns the last published status. Any goroutine may call it.
 func (r *Replica) Status() Status {
 	if s := r.status.Load(); s != nil {
-		return *s
+		status := *s
+		status.ClusterID, status.Foreign = r.ClusterID(), r.foreign()
+		return status
 	}
 	number, _ := r.Incarnation()
-	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.votes(), Reason: r.Waits()}
+	return Status{ID: r.cfg.ID, Incarnation: number, Role: "starting", NonVoter: !r.votes(), Reason: r.Waits(), ClusterID: r.ClusterID(), Foreign: r.foreign()}
 }
 
 // publish runs on the loop.
