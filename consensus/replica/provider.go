@@ -64,12 +64,12 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 	switch name {
 	case "tcp":
 		p, err = tcp.Open(tcp.Config{
-			Cluster: cfg.Cluster, Epoch: cfg.epoch, Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
+			Cluster: cfg.Cluster, ClusterID: cfg.clusterID, Epoch: cfg.epoch, Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
 			Unreachable: cfg.Provider.Unreachable, TLS: cfg.Provider.TLS, Notice: cfg.Connection,
 		})
 	case "verbs":
 		p, err = verbs.Open(verbs.Config{
-			Cluster: cfg.memoryName(), Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
+			Cluster: cfg.memoryName(), ClusterID: cfg.clusterID, Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
 			Device: cfg.Provider.Device, Port: cfg.Provider.Port, GIDIndex: cfg.Provider.GIDIndex, UnreachableAfter: cfg.Provider.Unreachable, Batch: true, Notice: cfg.Connection,
 		})
 	default:

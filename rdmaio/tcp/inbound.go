@@ -68,7 +68,7 @@ func (p *Provider) greet(conn net.Conn) (*inbound, error) {
 		}
 		secure = t
 	}
-	h, err := readHello(secure)
+	h, err := p.readGreeting(secure)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,10 @@ const soonTries = 100
 func (p *Provider) dial(q *queuePair, serial uint64) {
 	wait := backOffFirst
 	for soon := 0; !p.closing.Load() && p.wanted(q, serial) && p.listed(q.peer) != ""; {
-		l, again, err := p.connect(q)
+		l, again, err := p.connect(q, true)
+		if errors.Is(err, errNoIDs) {
+			l, again, err = p.connect(q, false)
+		}
 		if err == nil && l != nil {
 			l.serial = serial
 			p.tell(news{kind: newsLinked, peer: q.peer, incarnation: l.incarnation, link: l})
@@ -54,7 +57,7 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 
 // connect tries once. Neither a link nor an error: the peer's end is not there yet; again says that
 // it soon may be.
-func (p *Provider) connect(q *queuePair) (l *link, again bool, err error) {
+func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err error) {
 	address := p.listed(q.peer)
 	conn, err := p.reach(q.peer, address)
 	if err != nil {
@@ -74,6 +77,11 @@ func (p *Provider) connect(q *queuePair) (l *link, again bool, err error) {
 		c.ServerName = MemberName(q.peer, p.cfg.Cluster)
 		secure = tls.Client(conn, c)
 		talk = secure
+	}
+	if withID {
+		if err := p.showID(talk); err != nil {
+			return nil, false, fmt.Errorf("%s: greeting: %w", address, err)
+		}
 	}
 	h := hello{from: p.cfg.Local, to: q.peer, pd: q.pd, incarnation: p.cfg.Incarnation, cluster: p.cfg.memory()}
 	if _, err := talk.Write(h.encode()); err != nil {

@@ -85,7 +85,7 @@ func (c *caller) greet(conn net.Conn) error {
 	if err := conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
 		return err
 	}
-	hello := greeting{kind: kindHello, from: o.cfg.Local, to: c.peer.id, incarnation: o.cfg.Incarnation, cluster: o.cluster}
+	hello := greeting{kind: kindHello, from: o.cfg.Local, to: c.peer.id, incarnation: o.cfg.Incarnation, cluster: o.cluster, why: o.cfg.clusterID()}
 	f := hello.encode()
 	if _, err := conn.Write(f[:]); err != nil {
 		return err

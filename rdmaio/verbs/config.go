@@ -17,6 +17,9 @@ import (
 type Config struct {
 	// Cluster is the cluster's name. Processes of another name are refused.
 	Cluster string
+	// ClusterID, if not nil, returns the cluster's id, or "" while that is not known. Processes with
+	// another id are refused. Goroutines of the provider call it.
+	ClusterID func() string
 	// Local is this process's id.
 	Local rdmaio.NodeID
 	// Incarnation is above that of every earlier process with this id.
@@ -122,4 +125,12 @@ func checkConfig(cfg *Config) error {
 func timeoutCode(unreachable time.Duration) uint8 {
 	tries := uint64(unreachable) / (retryCount + 1) / 4096
 	return uint8(min(max(bits.Len64(tries)-1, 1), 31)) // 0 would wait for ever
+}
+
+// clusterID is empty if it is not known.
+func (cfg *Config) clusterID() string {
+	if cfg.ClusterID == nil {
+		return ""
+	}
+	return cfg.ClusterID()
 }

@@ -92,6 +92,8 @@ func (v *visitor) recognize(g *greeting) error {
 		return errOtherProgram
 	case g.cluster != o.cluster:
 		return errors.New("it belongs to a cluster of another name: check cluster and address")
+	case g.why != "" && o.cfg.clusterID() != "" && g.why != o.cfg.clusterID():
+		return fmt.Errorf("this is the cluster with the id %s, not %.16q", o.cfg.clusterID(), g.why)
 	case g.to != o.cfg.Local:
 		return fmt.Errorf("this is process %[2]d, not %[1]d: check the addresses", g.to, o.cfg.Local)
 	case g.from < 1 || g.from > rdmaio.MaxNodes || o.peers[g.from] == nil || o.peers[g.from].listed() == "":

@@ -39,7 +39,7 @@ import (
 //	 4     4  magic
 //	 8     8  incarnation of the sender
 //	16    32  hash of the cluster's name
-//	48    80  why it is refused, padded with zeros
+//	48    80  a text, padded with zeros: of a hello the cluster's id, of a refusal the reason
 const (
 	frameSize  = 128
 	version    = 1
