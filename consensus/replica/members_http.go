@@ -178,7 +178,9 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 		}
 		a, err := cfg.askAnyMember(ctx, client, known, number)
 		if err != nil {
-			why = fmt.Sprintf("this replica asks %s for the members: %v", cfg.Join, err)
+			if why = fmt.Sprintf("this replica asks %s for the members: %v", cfg.Join, err); refusedBy(err) != "" {
+				why += ". Correct the address. If the cluster has begun anew, give this replica empty directories"
+			}
 		} else if _, is := a.List.Member(cfg.ID); was && stored && !is {
 			return list, nil // the replica learns of its removal, stores that, and ends
 		} else if number = cmp.Or(number, a.Number); !stored || a.List.newer(list) {

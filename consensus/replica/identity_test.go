@@ -1,0 +1,155 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func withoutJournals(cfg *Config) { cfg.Journal, cfg.Durability = "", DurabilityNone }
+
+// forBothKinds runs a test for clusters with journals and without.
+func forBothKinds(t *testing.T, test func(*testing.T, func(*Config))) {
+	for name, change := range map[string]func(*Config){"journals": func(*Config) {}, "none": withoutJournals} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, change)
+		})
+	}
+}
+
+// clusterID waits until all that run have the same id, also in their directories.
+func (c *trio) clusterID() (id string) {
+	c.t.Helper()
+	c.wait("one id", func() bool {
+		id = c.services[c.leader()].Replica().ClusterID()
+		for member, s := range c.services {
+			dir := &Config{ID: member, Dir: filepath.Join(c.dir, fmt.Sprint(member))}
+			if s != nil && (s.Replica().Status().ClusterID != id || StoredClusterID(dir) != id) {
+				return false
+			}
+		}
+		return len(id) == 16
+	})
+	return id
+}
+
+func (c *trio) wipe(id int) {
+	c.stop(id)
+	if err := errors.Join(os.RemoveAll(c.journal(id)), os.RemoveAll(filepath.Join(c.dir, fmt.Sprint(id)))); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// Another cluster of the same name takes the addresses of a stopped member. Both go on, and each
+// keeps its id and its list. A tool that has only the addresses cannot tell which one is meant.
+func TestAnotherClusterAtAMembersAddress(t *testing.T) {
+	forBothKinds(t, func(t *testing.T, change func(*Config)) {
+		c, other := newTrio(t, change), newTrio(t, change)
+		other.members = []Member{{ID: 4, Replication: c.members[2].Replication, State: c.members[2].State}}
+		c.start(1, 2, 3)
+		own := c.clusterID()
+		c.stop(3)
+		other.start(4)
+		theirs := other.clusterID()
+		if theirs == own {
+			t.Fatalf("both have the id %s", own)
+		}
+		_, refusal := c.services[1].Replica().askMember(c.services[1].Replica().cfg.httpClient(thereTimeout, 0), c.members[2])
+		if refusal == nil || refusedBy(refusal) != theirs {
+			t.Fatalf("the other cluster does not refuse a request: %v", refusal)
+		}
+		c.wait("the other cluster is named", func() bool {
+			return strings.Contains(fmt.Sprint(c.services[1].Replica().Status().Foreign), theirs)
+		})
+		c.execute(1)
+		other.execute(1)
+		tool := Config{Cluster: "trio", ID: 1, Members: c.members}
+		if _, id, err := FindCluster(context.Background(), &tool); !errors.Is(err, ErrOtherCluster) {
+			t.Errorf("without a directory: id %q, %v", id, err)
+		}
+		tool.Dir = filepath.Join(c.dir, "1")
+		if list, id, err := FindCluster(context.Background(), &tool); id != own || len(list.Members) != 3 || err != nil {
+			t.Errorf("with a directory: id %q, %+v, %v", id, list, err)
+		}
+		other.stop(4)
+		c.wipe(3)
+		c.start(3)
+		if c.equal(); c.clusterID() != own || other.machines[4].text == "" {
+			t.Errorf("the id was %s, and is %s", own, c.clusterID())
+		}
+	})
+}
+
+// The file of the founder names only itself. With empty directories it joins the two others.
+func TestAFounderWithANewDisk(t *testing.T) {
+	forBothKinds(t, func(t *testing.T, change func(*Config)) {
+		var c *trio
+		c = newTrio(t, func(cfg *Config) {
+			if change(cfg); cfg.ID == 1 {
+				cfg.Members = c.members[:1]
+			} else {
+				cfg.Members, cfg.Join = nil, c.members[0].State
+			}
+		})
+		c.start(1)
+		c.execute(3)
+		id := c.clusterID()
+		for _, m := range c.members[1:] {
+			if _, err := c.services[1].Replica().ChangeMembers(t.Context(), Change{AddMember, m}); err != nil {
+				t.Fatal(err)
+			}
+			c.start(m.ID)
+			c.wait("it votes", func() bool {
+				return c.services[m.ID].Replica().Status().Voter && c.services[1].Replica().Members().votes(m.ID)
+			})
+		}
+		c.execute(1)
+		c.wipe(1)
+		c.start(1)
+		r := c.services[1].Replica()
+		c.wait("it has a cluster", func() bool { return r.Status().State && r.ClusterID() != "" })
+		if r.ClusterID() != id {
+			t.Fatalf("it has founded the cluster %s beside %s", r.ClusterID(), id)
+		}
+		c.equal()
+	})
+}
+
+func TestNoListOfAnotherClusterIsTaken(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start(1, 2, 3)
+	c.clusterID()
+	r := c.services[1].Replica()
+	for _, founded := range []uint64{r.identity.number.Load() - 1, r.identity.number.Load() + 1} {
+		if r.Hear(Membership{Version: 9, Founded: founded, Epoch: 9, Members: c.members[:1]}); len(r.Members().Members) != 3 {
+			t.Fatalf("it has taken the list %+v", r.Members())
+		}
+	}
+}
+
+// A host that is in no list may ask for the list with the cluster's number, and for nothing else.
+func TestProofOfAMember(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start(1, 2, 3)
+	id, r := c.clusterID(), c.services[1].Replica()
+	number := r.identity.number.Load()
+	for request, want := range map[string]bool{
+		"/v1/state/members?list" + proof(number):                                     true,
+		fmt.Sprintf(`/v1/state/members?list&has={"version":1,"founded":%d}`, number): true, // an earlier program
+		"/v1/state/members?list":                                                     false,
+		"/v1/state/members?list&proof=" + id:                                         false,
+		"/v1/state/members?list" + proof(number+1):                                   false,
+		"/v1/state/members?list&message={}" + proof(number):                          false,
+		"/v1/state/members?continue=1" + proof(number):                               false,
+		"/v1/state?list" + proof(number):                                             false,
+	} {
+		if r.Admits(request) != want {
+			t.Errorf("%s: admitted %v, want %v", request, !want, want)
+		}
+	}
+}
