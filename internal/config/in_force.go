@@ -15,8 +15,11 @@ import (
 // Config.Members is the list of the file. After the first change of members the cluster has a list
 // of its own, and that one counts.
 
-// inForce holds the cluster's list. Copies of a Config share it.
-type inForce = atomic.Pointer[[]Member]
+// inForce holds the cluster's list and id. Copies of a Config share it.
+type inForce struct {
+	atomic.Pointer[[]Member]
+	id atomic.Pointer[func() string]
+}
 
 // Follow makes a list the one in force; nil: that of the file. The first call comes before the
 // configuration is shared between goroutines.
@@ -39,11 +42,31 @@ func (c *Config) Current() []Member {
 	return c.Members
 }
 
-// FollowCluster looks for the list in force, for a tool whose file may be old.
-func (c *Config) FollowCluster() {
-	if on, err := c.Host(); err == nil { // the tool reports wrong certificates when it needs them
-		c.Follow(membership.InForce(&on))
+// Identify says where ClusterID comes from. It may be called when Follow may.
+func (c *Config) Identify(id func() string) {
+	c.Follow(nil)
+	c.inForce.id.Store(&id)
+}
+
+// ClusterID returns the cluster's id; empty: it is not known. Any goroutine may call it.
+func (c *Config) ClusterID() string {
+	if c.inForce == nil || c.inForce.id.Load() == nil {
+		return ""
 	}
+	return (*c.inForce.id.Load())()
+}
+
+// FollowCluster looks for the list in force and the cluster's id, for a tool whose file may be old.
+// After an error it is not clear which cluster the file means.
+func (c *Config) FollowCluster() error {
+	on, err := c.Host()
+	if err != nil {
+		return nil // the tool reports wrong certificates when it needs them
+	}
+	list, id, err := membership.FindCluster(&on)
+	c.Follow(list)
+	c.Identify(func() string { return id })
+	return err
 }
 
 // addressFields yields the addresses of a member by their keys.

@@ -79,16 +79,23 @@ func (c *Config) InnerTLS() (*tls.Config, error) {
 			Intermediates: chain}); err != nil {
 			return err
 		}
-		for id := 1; id <= membership.MaxID; id++ {
-			_, is := c.Member(id)
-			is = is || len(c.Members) == 0 // a host that joins does not know the members yet
-			if is && s.PeerCertificates[0].VerifyHostname(tcp.MemberName(rdmaio.NodeID(id), c.Cluster)) == nil {
-				return nil
-			}
+		if c.IsReplica(s.PeerCertificates[0]) {
+			return nil
 		}
 		return fmt.Errorf("the certificate is of no member of cluster %s", c.Cluster)
 	}
 	return t, nil
+}
+
+// IsReplica tells whether a certificate is for a replica of this cluster. That need not be in the
+// list of members, which may be old.
+func (c *Config) IsReplica(certificate *x509.Certificate) bool {
+	for id := 1; id <= membership.MaxID; id++ {
+		if certificate.VerifyHostname(tcp.MemberName(rdmaio.NodeID(id), c.Cluster)) == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // Inner is where a member is asked for its status and state: the port admin, if there are

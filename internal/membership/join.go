@@ -222,9 +222,16 @@ func getSettings(ctx context.Context, own *replica.Config, address string) ([]by
 // InForce returns the newest list that a replica's directory or the members have; nil: the members
 // were never changed.
 func InForce(on *replica.Config) []Member {
+	list, _, _ := FindCluster(on)
+	return list
+}
+
+// FindCluster is InForce with the id and the error of replica.FindCluster.
+func FindCluster(on *replica.Config) (list []Member, id string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
-	return changed(replica.CurrentMembers(ctx, on))
+	newest, id, err := replica.FindCluster(ctx, on)
+	return changed(newest), id, err
 }
 
 // Stored is InForce for the directory alone.

@@ -74,6 +74,8 @@ type Head struct {
 	Format  int    `json:"format"`
 	Cluster string `json:"cluster"`
 	Replica int    `json:"replica"`
+	// ClusterID is empty in the answer of an earlier program.
+	ClusterID string `json:"cluster_id,omitempty"`
 	// Members are the addresses at which all replicas answer such requests.
 	Members []string    `json:"members"`
 	Limits  book.Limits `json:"limits"`

@@ -75,10 +75,10 @@ func listenHTTP(r *Replica) (*httpServer, error) {
 		door          *admission.Door
 		handle        fasthttp.RequestHandler
 	}{
-		{"http", m.HTTP, nil, r.doors.http, h.handle},
+		{"http", m.HTTP, nil, r.doors.http, h.forCluster("http", h.handle)},
 		{"http_tls", m.HTTPTLS, marketTLS, r.doors.http, h.public(tlsPage)},
 		{"http_public", m.HTTPPublic, nil, r.doors.httpPublic, h.public(publicPage)},
-		{"admin", m.Admin, adminTLS, r.doors.http, h.adminHandler},
+		{"admin", m.Admin, adminTLS, r.doors.http, h.forCluster("admin", h.adminHandler)},
 	} {
 		opened, err := r.listenAll(p.secure, portSetting{p.name, p.address, p.secure != nil, p.door, httpRefusal})
 		if err != nil {
@@ -243,6 +243,7 @@ func (h *httpServer) status(c *fasthttp.RequestCtx) {
 	s.StateEqualAt, s.StateDiffer, _ = h.r.twins.status()
 	s.SettingsDiffer = h.r.twins.settingsDiffer()
 	s.Members = h.r.members.status.Load()
+	s.ClusterID, s.Foreign = h.r.loop.ClusterID(), h.r.loop.Status().Foreign
 	s.Records = h.r.records.status()
 	if h.r.cfg.Durability != "none" {
 		s.DiskFree, s.DiskSize, _ = DiskSpace(h.r.cfg.JournalDir()) // 0: not known

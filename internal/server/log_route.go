@@ -48,7 +48,7 @@ func (h *httpServer) log(c *fasthttp.RequestCtx) {
 	version := r.members.version()
 	members, login := h.logMembers(c), loginOf(c)
 	sender := records.Sender{
-		Head: records.Head{Cluster: r.cfg.Cluster, Replica: r.cfg.ID, Members: members, Limits: r.cfg.BookLimits(),
+		Head: records.Head{Cluster: r.cfg.Cluster, ClusterID: r.loop.ClusterID(), Replica: r.cfg.ID, Members: members, Limits: r.cfg.BookLimits(),
 			Applied: status.AppliedIndex, Time: status.Time, Zone: status.Schedule.TimeZone},
 		JournalDir: r.cfg.JournalDir(), Journal: r.loop.ReadJournal,
 		Leads: func() bool { return len(members) > 1 && r.loop.Status().Role == "leader" },

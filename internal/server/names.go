@@ -210,7 +210,7 @@ func DialMember(address string, timeout time.Duration) (net.Conn, error) {
 
 // forMembers prepares a client for requests to the other members.
 func forMembers(c *config.Config, client *fasthttp.Client) {
-	client.DialTimeout = DialMember
+	client.DialTimeout, client.Transport = DialMember, namesCluster{c}
 	client.TLSConfig, _ = c.InnerTLS() // an error keeps the replica from starting
 }
 

@@ -88,7 +88,8 @@ func idsOnDisk(c *config.Config) (o oldids.Options) {
 // filesClient is for downloads from other members.
 func filesClient(c *config.Config) *http.Client {
 	secure, _ := c.InnerTLS() // an error keeps the replica from starting
-	return &http.Client{Transport: &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true, DialContext: names.DialHTTP}}
+	transport := &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true, DialContext: names.DialHTTP}
+	return &http.Client{Transport: filesOfCluster{transport, c}}
 }
 
 // download asks for a file. Reading it fails when nothing comes for idsPatience.

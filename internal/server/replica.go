@@ -110,6 +110,9 @@ type loop interface {
 	Needed() bool
 	Thaw()
 	Answer(request string) (io.WriterTo, error)
+	Admits(request string) bool
+	ClusterID() string
+	CheckCluster(meant string) error
 	Running() bool
 	Waits() string
 	Poisoned() (replica.Poison, bool)
@@ -163,6 +166,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 		return nil, err
 	}
 	r.loop, r.streams = opened, opened.Streams()
+	cfg.Identify(opened.ClusterID)
 	r.members.host.Store(&membership.Host{Program: cfg.Program(), Cluster: cfg.Cluster, Replica: opened})
 	if r.cfg.KeepAwake {
 		if why := r.keepAwake.Open(); why != nil {

@@ -28,11 +28,12 @@ type stateCheck struct {
 	// managed tells whether the reference data is state; it may be nil.
 	managed func() bool
 	// stop ends this replica.
-	stop   func(error)
-	time   *timeOfDay // nil: the clocks are not followed
-	http   fasthttp.Client
-	ticker ticker
-	secret proofSecret
+	stop    func(error)
+	time    *timeOfDay // nil: the clocks are not followed
+	http    fasthttp.Client
+	members *members
+	ticker  ticker
+	secret  proofSecret
 
 	mu         sync.Mutex
 	equalAt    uint64                // last command at which all that answered were equal
@@ -88,7 +89,7 @@ func newStateCheck(r *Replica) *stateCheck {
 		}
 		return 0, ""
 	}
-	s := &stateCheck{cfg: r.cfg, log: r.log, own: own, stop: r.fail, managed: r.managed,
+	s := &stateCheck{cfg: r.cfg, log: r.log, own: own, stop: r.fail, managed: r.managed, members: &r.members,
 		settings: r.cfg.SharedSettings(), otherSettings: map[int][]string{},
 		tables: map[int]book.Bounds{r.cfg.ID: r.host.limits.Bounds()},
 		time:   r.time, clocks: map[int]time.Duration{}, ahead: map[int]int64{}}
@@ -101,10 +102,13 @@ func newStateCheck(r *Replica) *stateCheck {
 const nonVoterBehaviour = 12
 
 // knownBy is the newest behaviour that a member is known to know. So a member without a vote that
-// is away holds back only later rules than nonVoterBehaviour.
+// is away holds back only later rules than nonVoterBehaviour. So does any member after a change of
+// members, which shuts out the programs before that. A host that joins needs these rules: its file
+// has no sessions and accounts.
 func (s *stateCheck) knownBy(m config.Member) int {
-	if !m.Votes() && s.known[m.ID] == 0 {
-		return nonVoterBehaviour
+	changed := s.members != nil && s.members.version() > 0 && !planted("a lost member holds back the rules of a host that joins")
+	if changed || !m.Votes() && s.known[m.ID] == 0 {
+		return max(s.known[m.ID], nonVoterBehaviour)
 	}
 	return s.known[m.ID]
 }

@@ -1,0 +1,88 @@
+package server
+
+import (
+	"net/http"
+
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+	"exchange/marketdata/web"
+
+	"github.com/valyala/fasthttp"
+)
+
+// Requests of replicas and commands name the cluster that they are meant for, and another cluster
+// refuses them. A host that is in no list of this replica may still be a member: it was added while
+// this replica was away, or removed without being told. It may compare lists if it proves that.
+
+// membersPath is where replicas compare their lists.
+const membersPath = "/v1/state/members"
+
+// forCluster puts both rules before the handler of the port http or admin.
+func (h *httpServer) forCluster(port string, next fasthttp.RequestHandler) fasthttp.RequestHandler {
+	return func(c *fasthttp.RequestCtx) {
+		if !web.IsInner(c.Path()) {
+			next(c)
+			return
+		}
+		if h.refuseOther(c, c.Request.Header.Peek(replica.ClusterHeader)) {
+			return
+		}
+		next(c)
+		status := c.Response.StatusCode()
+		if string(c.Path()) != membersPath || status != fasthttp.StatusForbidden && status != fasthttp.StatusUnauthorized {
+			return
+		}
+		if c.IsGet() && h.mayProve(port, c) && h.r.loop.Admits(string(c.RequestURI())) {
+			c.Response.Reset()
+			h.state(c)
+			return
+		}
+		h.refuseOther(c, c.QueryArgs().Peek("cluster_id")) // so that the caller can name this cluster
+	}
+}
+
+// refuseOther answers a request that is meant for another cluster.
+func (h *httpServer) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool) {
+	err := h.r.loop.CheckCluster(string(meant))
+	if err == nil || planted("a command for another cluster is carried out") {
+		return false
+	}
+	c.Error(err.Error(), fasthttp.StatusConflict)
+	return true
+}
+
+// mayProve tells whether a request has come as those of members do: with the certificate of a
+// replica of this cluster if members have one, and otherwise to the port http.
+func (h *httpServer) mayProve(port string, c *fasthttp.RequestCtx) bool {
+	cfg := h.r.cfg
+	if CheckDirect(c) != nil {
+		return false
+	}
+	if own, _ := cfg.Member(cfg.ID); cfg.Inner(own) == own.HTTP {
+		return port == "http" && !cfg.Access.Closed()
+	}
+	state := web.TLSState(c)
+	return state != nil && len(state.VerifiedChains) > 0 && cfg.IsReplica(state.PeerCertificates[0])
+}
+
+// namesCluster is a transport whose requests name the cluster of a configuration.
+type namesCluster struct{ cfg *config.Config }
+
+func (t namesCluster) RoundTrip(host *fasthttp.HostClient, q *fasthttp.Request, a *fasthttp.Response) (retry bool, err error) {
+	if id := t.cfg.ClusterID(); id != "" {
+		q.Header.Set(replica.ClusterHeader, id)
+	}
+	return fasthttp.DefaultTransport.RoundTrip(host, q, a)
+}
+
+// filesOfCluster is namesCluster for package net/http.
+type filesOfCluster struct {
+	http.RoundTripper
+	cfg *config.Config
+}
+
+func (t filesOfCluster) RoundTrip(q *http.Request) (*http.Response, error) {
+	q = q.Clone(q.Context())
+	q.Header.Set(replica.ClusterHeader, t.cfg.ClusterID())
+	return t.RoundTripper.RoundTrip(q)
+}

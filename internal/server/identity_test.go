@@ -1,0 +1,88 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+)
+
+// knownCluster is a loop of the cluster with the id "own", whose proof is "right".
+type knownCluster struct{ loop }
+
+func (knownCluster) Admits(request string) bool { return strings.HasSuffix(request, "proof=right") }
+
+func (knownCluster) Answer(string) (io.WriterTo, error) { return strings.NewReader("the list"), nil }
+
+func (knownCluster) CheckCluster(meant string) error {
+	if meant != "" && meant != "own" {
+		return errors.New("another cluster")
+	}
+	return nil
+}
+
+// checkRequestsOfHosts sends requests from a member's host, 192.0.2.2, and from a host in no list.
+func checkRequestsOfHosts(t *testing.T) (wrong error) {
+	r := openDay(t).r
+	r.loop, r.cfg.Members[1].HTTP = knownCluster{r.loop}, "192.0.2.2:9152"
+	h := &httpServer{r: r, queries: newQueries(r), access: newAccess(r.cfg, new(nameServer).lookup)}
+	for _, c := range []struct {
+		from, uri, meant, proxy string
+		closed                  bool
+		status                  int
+	}{
+		{from: "192.0.2.2", uri: membersPath + "?list", meant: "own", status: 200},
+		{from: "192.0.2.2", uri: membersPath + "?list", meant: "other", status: 409},
+		{from: "192.0.2.2", uri: "/v1/deposit", meant: "other", status: 409},
+		{from: "192.0.2.9", uri: membersPath + "?list&proof=right", status: 200},
+		{from: "192.0.2.9", uri: membersPath + "?list&proof=wrong", status: 403},
+		{from: "192.0.2.9", uri: membersPath + "?list&cluster_id=other", status: 409},
+		{from: "192.0.2.9", uri: "/v1/state?proof=right", status: 403},
+		{from: "192.0.2.9", uri: membersPath + "?list&proof=right", proxy: "198.51.100.1", status: 403},
+		{from: "192.0.2.9", uri: membersPath + "?list&proof=right", closed: true, status: 403},
+	} {
+		q := asked("GET", c.uri, "192.0.2.1", c.from)
+		if q.Request.Header.Set(replica.ClusterHeader, c.meant); c.proxy != "" {
+			q.Request.Header.Set("X-Forwarded-For", c.proxy)
+		}
+		if c.closed {
+			r.cfg.Access.HTTPAdministration = config.AdministrationNone
+		}
+		if h.forCluster("http", h.handle)(q); q.Response.StatusCode() != c.status {
+			wrong = errors.Join(wrong, fmt.Errorf("%+v: status %d", c, q.Response.StatusCode()))
+		}
+		q.Response.Body() // the answer's writer ends
+	}
+	return wrong
+}
+
+func TestRequestsOfOtherClustersAndUnknownHosts(t *testing.T) {
+	if err := checkRequestsOfHosts(t); err != nil {
+		t.Error(err)
+	}
+}
+
+// checkRulesAfterAChange has a voter that never answers.
+func checkRulesAfterAChange(t *testing.T) error {
+	r := openDay(t).r
+	s := &stateCheck{cfg: r.cfg, members: &r.members}
+	s.knows(2, int(book.KnownBehaviour()))
+	before := s.knownByAll()
+	if r.members.status.Store(&MemberStatus{Version: 1}); before != 0 || s.knownByAll() != book.ReferenceBehaviour {
+		return fmt.Errorf("all know version %d of the rules, and after a change of members %d", before, s.knownByAll())
+	}
+	return nil
+}
+
+// A host that joins has its sessions from the state alone. So a lost member must not keep the rules
+// below those that put the sessions there.
+func TestAChangeOfMembersRaisesTheRules(t *testing.T) {
+	if err := checkRulesAfterAChange(t); err != nil {
+		t.Error(err)
+	}
+}
