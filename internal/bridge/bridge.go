@@ -25,6 +25,8 @@ const (
 type Options struct {
 	// Replicas are HTTP addresses of members. The bridge learns the others from them.
 	Replicas []string
+	// Cluster and ClusterID say which cluster is read, as far as that is known (identity.go).
+	Cluster, ClusterID string
 	// Operator and Password are the login at the port admin. TLS is for addresses with https://.
 	Operator, Password string
 	TLS                *tls.Config
@@ -131,6 +133,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	b.source = newSource(&o, b.notices)
 	if b.stream, err = connect(ctx, &o, b.kinds, b.notices); err == nil {
 		defer b.stream.close()
+		b.stream.cluster = b.source.cluster
 		for err = b.follow(ctx); errors.Is(err, records.ErrStale); err = b.follow(ctx) {
 			b.notices.trouble("%v", err)
 			sleep(ctx, retryPause)
@@ -145,6 +148,13 @@ func Run(ctx context.Context, o Options) (err error) {
 // follow publishes with one market, from the stream's end on.
 func (b *bridge) follow(ctx context.Context) (err error) {
 	if err := b.stream.look(ctx); err != nil {
+		return err
+	}
+	if id := b.stream.lastCluster; id != "" && !b.source.resumes {
+		b.source.clusterID.Store(&id)
+	}
+	b.source.resumes = b.stream.last.entry != 0
+	if err := b.source.chooseCluster(ctx); err != nil {
 		return err
 	}
 	from := start{entry: b.stream.last.entry}

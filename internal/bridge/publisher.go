@@ -136,6 +136,9 @@ func (p *publisher) send(ctx context.Context, pending []message) error {
 	var key, expected, position [1]string
 	out := nats.Msg{Header: nats.Header{jetstream.MsgIDHeader: key[:], jetstream.ExpectedLastSeqHeader: expected[:],
 		positionHeader: position[:]}}
+	if id := p.cluster(); id != "" {
+		out.Header.Set(clusterHeader, id)
+	}
 	var text []byte
 	for i, m := range batch {
 		operation := batchAppend

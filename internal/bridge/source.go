@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"exchange/book"
@@ -38,11 +39,17 @@ type source struct {
 	// limits are the highest that a replica has named.
 	limits book.Limits
 	body   *bufio.Reader
+	// clusterID is that of the cluster that is read. resumes: the stream has messages, with which
+	// the log is compared.
+	clusterID atomic.Pointer[string]
+	resumes   bool
 }
 
 func newSource(o *Options, n *notices) *source {
-	return &source{Options: o, notices: n, addresses: slices.Clone(o.Replicas), body: bufio.NewReaderSize(nil, 256<<10),
+	s := &source{Options: o, notices: n, addresses: slices.Clone(o.Replicas), body: bufio.NewReaderSize(nil, 256<<10),
 		client: &http.Client{Transport: &http.Transport{TLSClientConfig: anyMember(o.TLS), DisableKeepAlives: true}}}
+	s.clusterID.Store(&o.ClusterID)
+	return s
 }
 
 // memberName is the name in a replica's certificate.
@@ -102,14 +109,20 @@ var errLeads = errors.New("it leads")
 // refusal is an answer that will not change: a wrong login, or a replica that cannot serve bridges.
 type refusal struct{ error }
 
+func (r refusal) Unwrap() error { return r.error }
+
 // round has the results of asking each replica once.
 type round struct {
 	gaps, refusals, failures []string
 	leader                   string
+	restored                 []string // the ids of other clusters that were restored
 }
 
 func (r *round) add(address string, err error) {
 	line := fmt.Sprintf("%s: %v", address, err)
+	if other, is := errors.AsType[otherCluster](err); is && other.restored {
+		r.restored = append(r.restored, other.id)
+	}
 	switch {
 	case errors.Is(err, errLeads):
 		r.leader = address
@@ -139,6 +152,9 @@ func (s *source) ask(ctx context.Context, what string, entry uint64, read reader
 			}
 			r.add(s.addresses[0], err)
 			s.turn()
+		}
+		if (s.resumes || what == records.AskEntries) && s.followRestore(&r) {
+			continue
 		}
 		if request.OfLeader = r.leader != "" && len(r.gaps) > 0; request.OfLeader {
 			err := s.get(ctx, r.leader, request, read)
@@ -191,6 +207,9 @@ func (s *source) get(ctx context.Context, address string, q records.Request, rea
 	body.Reader = answer.Body
 	s.body.Reset(body)
 	h, err := records.ReadHead(s.body)
+	if err == nil {
+		err = s.checkCluster(h)
+	}
 	if err != nil {
 		return err
 	}

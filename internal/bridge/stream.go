@@ -29,6 +29,10 @@ type stream struct {
 	// a bridge has published; zero: there is none.
 	sequence uint64
 	last     position
+	// lastCluster is the id in that message, if the stream was read for it. cluster gives that of
+	// the next messages.
+	lastCluster string
+	cluster     func() string
 	// exists: the stream was seen. batched: it takes many messages for one acknowledgement.
 	exists, batched bool
 	// enabled is when the bridge last tried to enable batches.
@@ -216,6 +220,7 @@ func (s *stream) findLast(ctx context.Context, js jetstream.Stream) error {
 				return finalError{usagef("stream %s has %s, and this bridge would publish %s; give the same --only, or another --stream",
 					s.Stream, strings.Join(of.names(), ","), strings.Join(s.kinds.names(), ","))}
 			}
+			s.lastCluster = m.Header.Get(clusterHeader)
 			return found(last, at)
 		}
 		if at == s.sequence && s.last != (position{}) {

@@ -204,7 +204,8 @@ type replica struct {
 	// served counts the requests that were not refused for the role.
 	served  atomic.Int64
 	members []string
-	// histories is set before the first request.
+	// clusterID and histories are set before the first request.
+	clusterID string
 	histories []records.History
 }
 
@@ -232,7 +233,7 @@ func (r *replica) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		r.served.Add(1)
 	}
 	s := records.Sender{JournalDir: v.dir, Journal: v.journal.Read, Leads: r.leads.Load,
-		Head: records.Head{Cluster: "test", Replica: 1, Members: r.members, Limits: testLimits, Histories: r.histories,
+		Head: records.Head{Cluster: "test", ClusterID: r.clusterID, Replica: 1, Members: r.members, Limits: testLimits, Histories: r.histories,
 			Time: v.time.Load(), Applied: uint64(v.applied.Load())},
 		Lasting: func() uint64 {
 			if r.venue.Load() != v || request.Context().Err() != nil {
