@@ -87,10 +87,7 @@ func (s *source) admit(ctx context.Context, as Kind) error {
 	if s.Config.Join != "" {
 		return errJoined(s.Config)
 	}
-	if wanted := cmp.Or(s.FromCluster, s.Config.Cluster); s.cluster != "" && s.cluster != wanted {
-		return fmt.Errorf("%s is of cluster %q, not of %q; if that is intended, add --from-cluster %s", s.dir, s.cluster, wanted, s.cluster)
-	}
-	return nil
+	return s.checkCluster()
 }
 
 // fill is steps 2 to 8.
@@ -109,7 +106,7 @@ func (s *source) fill(ctx context.Context, to string, as Kind) (c *Copied, err e
 		if err == nil && as == Backup {
 			err = s.seal(ctx, j, to, c)
 		} else if err == nil {
-			err = s.compareMembers(c)
+			err = errors.Join(s.compareMembers(c), s.noteRestored())
 		}
 		if err != nil {
 			return errors.Join(err, removeOthers(to))
@@ -239,7 +236,7 @@ func (s *source) seal(ctx context.Context, j *journal.Journal, to string, c *Cop
 	if err != nil {
 		return err
 	}
-	m := manifest{Format: manifestFormat, Cluster: s.cluster, Written: time.Now().UTC().Truncate(time.Second),
+	m := manifest{Format: manifestFormat, Cluster: s.cluster, ClusterID: s.clusterID, Written: time.Now().UTC().Truncate(time.Second),
 		Snapshot: c.Snapshot, Index: c.Index, Warnings: c.Warnings}
 	return errors.Join(m.write(ctx, to, s.progress("bytes listed in the manifest")), unlock())
 }

@@ -31,11 +31,12 @@ const (
 )
 
 type manifest struct {
-	Format   int       `json:"format"`
-	Cluster  string    `json:"cluster"` // empty: not known
-	Written  time.Time `json:"written"`
-	Snapshot uint64    `json:"snapshot_index"`
-	Index    uint64    `json:"index"`
+	Format    int       `json:"format"`
+	Cluster   string    `json:"cluster"` // empty: not known
+	ClusterID string    `json:"cluster_id,omitempty"`
+	Written   time.Time `json:"written"`
+	Snapshot  uint64    `json:"snapshot_index"`
+	Index     uint64    `json:"index"`
 	// Warnings are those of Write. Verify and Restore repeat them.
 	Warnings []string `json:"warnings,omitempty"`
 	Files    []file   `json:"files"`
@@ -103,7 +104,7 @@ func (s *source) checkManifest(ctx context.Context) error {
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	s.cluster, s.Warnings = s.manifest.Cluster, slices.Clone(s.manifest.Warnings)
+	s.cluster, s.clusterID, s.Warnings = s.manifest.Cluster, s.manifest.ClusterID, slices.Clone(s.manifest.Warnings)
 	return s.compare(ctx, s.dir, folders)
 }
 

@@ -22,7 +22,10 @@ func errJoined(c *config.Config) error {
 
 // noteMembers is called for each entry that is copied.
 func (s *source) noteMembers(r journal.Record) {
-	if _, ofApplication := replica.ApplicationPayload(r.Payload); !ofApplication && len(r.Payload) > 0 {
+	if _, ofApplication := replica.ApplicationPayload(r.Payload); ofApplication || len(r.Payload) == 0 {
+		return
+	}
+	if _, err := replica.DecodeMembers(string(r.Payload[1:])); err == nil { // not the cluster's id
 		s.members = string(r.Payload[1:])
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
+	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/server"
 )
@@ -24,7 +25,7 @@ type Options struct {
 	AllowGaps bool
 	// RecordDays is how many of the newest days of records are copied. 0: all; NoRecords: none.
 	RecordDays int
-	// FromCluster lets Restore take a backup of the cluster with that name.
+	// FromCluster lets Restore take a backup of the cluster with that name or id.
 	FromCluster string
 	// Progress, if not nil, is told how far a step is.
 	Progress func(step string, done, total int64)
@@ -55,12 +56,13 @@ const (
 type source struct {
 	Options
 	Findings
-	dir      string
-	kind     Kind
-	cluster  string        // empty: not known
-	manifest *manifest     // nil: there is none, or it is damaged
-	view     *journal.View // nil: the journal of a backup cannot be read, and Faults says why
-	members  string        // the last list of members that was copied; empty: they never changed
+	dir       string
+	kind      Kind
+	cluster   string        // empty: not known
+	clusterID string        // the same
+	manifest  *manifest     // nil: there is none, or it is damaged
+	view      *journal.View // nil: the journal of a backup cannot be read, and Faults says why
+	members   string        // the last list of members that was copied; empty: they never changed
 }
 
 // open finds out what a directory is. It checks a Backup against its manifest.
@@ -73,7 +75,7 @@ func open(ctx context.Context, dir string, o Options) (*source, error) {
 	s.view = view
 	epoch, err := os.ReadFile(filepath.Join(dir, "epoch"))
 	if err == nil {
-		s.kind, s.cluster = Replica, clusterOf(epoch)
+		s.kind, s.cluster, s.clusterID = Replica, clusterOf(epoch), replica.JournalClusterID(dir)
 		return s, unreadable
 	}
 	_, noManifest := os.Lstat(filepath.Join(dir, manifestName))
