@@ -111,7 +111,7 @@ backup on each, and start them. What was decided after the backup is lost. A bac
 		},
 	}
 	c.Flags().StringVarP(&config, "config", "c", "", "the replica's configuration file, which names the journal")
-	c.Flags().StringVar(&o.FromCluster, "from-cluster", "", "name of the cluster that the backup is of, if the configuration has another one")
+	c.Flags().StringVar(&o.FromCluster, "from-cluster", "", "name or id of the cluster that the backup is of, if this replica has another one")
 	c.Flags().BoolVar(&o.AllowGaps, "allow-gaps", false, allowGapsHelp)
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
 	return c

@@ -96,6 +96,7 @@ func (t *target) forBridge(o *bridge.Options) (err error) {
 		if err != nil {
 			return err
 		}
+		o.Cluster, o.ClusterID = cfg.Cluster, cfg.ClusterID()
 		for _, m := range slices.Backward(cfg.Current()) { // the last members are the last to lead
 			o.Replicas = append(o.Replicas, cfg.Inner(m))
 		}

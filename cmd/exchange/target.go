@@ -53,6 +53,7 @@ func (t *target) replicas() (map[int]string, error) {
 			return nil, fmt.Errorf("%w; is a replica running there?", err)
 		}
 		addresses[s.ID] = t.http
+		cluster.Mean(s.Cluster, s.ClusterID)
 		t.is = "replica at " + t.http
 	case t.config != "":
 		cfg, err := cluster.Load(t.config)
@@ -63,6 +64,7 @@ func (t *target) replicas() (map[int]string, error) {
 			return nil, err
 		}
 		cluster.LogIn(t.operator, password, secure)
+		cluster.MeanLoaded(cfg)
 		addresses = cluster.Addresses(cfg)
 		t.is = "cluster " + cfg.Cluster + " of " + t.config
 	default:
@@ -73,6 +75,7 @@ func (t *target) replicas() (map[int]string, error) {
 		for _, r := range f.Replicas {
 			addresses[r.ID] = r.HTTP
 		}
+		cluster.MeanDemo(dir, f)
 		t.is = "demo in " + dir
 	}
 	return addresses, nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -68,10 +69,14 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
+	if i := slices.IndexFunc(s.Replicas, func(r cluster.Report) bool { return r.Replica != nil && r.Replica.ClusterID != "" }); i >= 0 {
+		fmt.Fprintln(out, "cluster id:", s.Replicas[i].Replica.ClusterID)
+	}
 	for _, r := range s.Replicas {
 		reasons := []string{r.Error}
 		if r.Replica != nil {
 			reasons = append(reasons, r.Replica.Reason, r.Replica.Held, r.Application.Trouble)
+			reasons = append(reasons, r.Replica.Foreign...)
 			if all := r.Application.FileDifferences; len(all) > 0 {
 				reasons = append(reasons, "its file differs from the members in force, which count: "+strings.Join(all, "; "))
 			}

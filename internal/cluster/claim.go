@@ -38,9 +38,9 @@ type claim struct {
 	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account
 }
 
-// kinds of a replica's files. The replica makes the last seven, and a directory with its journal; a
+// kinds of a replica's files. The replica makes the last eight, and a directory with its journal; a
 // drill makes the one with requests for its disk.
-var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret", "names", "members", "id"}
+var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret", "names", "members", "id", "restored"}
 
 // journalKind ends the name of the directory with a replica's journal, and spareKind that of a
 // journal that a drill has moved or copied. hostKind ends that of a joined member's directory.

@@ -46,12 +46,14 @@ func Applied(cfg *config.Config) (entry uint64, feedSession string) {
 		entry       uint64
 		feedSession string
 	}
-	cfg.FollowCluster()
+	if cfg.FollowCluster() != nil {
+		return 0, ""
+	}
 	members := cfg.Current()
 	answers := make(chan answer, len(members))
 	for _, m := range members {
 		go func() {
-			if s, err := Ask(cfg.Inner(m), false); err == nil && s.Cluster == cfg.Cluster {
+			if s, err := Ask(cfg.Inner(m), false); err == nil && s.Cluster == cfg.Cluster && (s.ClusterID == "" || s.ClusterID == cfg.ClusterID()) {
 				answers <- answer{s.AppliedIndex, s.FeedSession}
 			} else {
 				answers <- answer{}

@@ -17,7 +17,7 @@ import (
 func Load(file string) (*config.Config, error) {
 	cfg, err := config.Load(file)
 	if err == nil {
-		cfg.FollowCluster()
+		err = cfg.FollowCluster()
 	}
 	return cfg, err
 }
@@ -84,7 +84,7 @@ func ListMembers(addresses map[int]string) (*membership.Progress, error) {
 		}
 	}
 	if at == 0 {
-		return nil, errors.New("no replica answers; see exchange status")
+		return nil, errors.New("no replica answers; see exchange status" + s.foreign())
 	}
 	answer, _, err := requestOnce(addresses[at], listMembers, url.Values{})
 	p, _ := answer.(*membership.Progress)
@@ -107,6 +107,9 @@ func ChangeMembers(ctx context.Context, addresses map[int]string, o *admin.Opera
 			if leader = s.Leader; leader == 0 {
 				if p, err := ListMembers(addresses); err == nil {
 					follow(p.List().Members)
+				}
+				if s.foreign() != "" {
+					return nil, fmt.Errorf("%w%s", membership.ErrNoLeader, s.foreign())
 				}
 				if why, _ := s.NoQuorum(); why != "" && len(addresses) == len(s.Replicas) {
 					return nil, fmt.Errorf("%w: %s", membership.ErrNoLeader, why)

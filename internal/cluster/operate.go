@@ -42,9 +42,9 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 	if o == listMembers {
 		return ListMembers(addresses)
 	}
-	address := leaderOf(addresses, o)
+	address, foreign := leaderOf(addresses, o)
 	if address == "" {
-		return nil, errors.New("there is no leader, so nothing can be decided; see exchange status")
+		return nil, errors.New("there is no leader, so nothing can be decided; see exchange status" + foreign)
 	}
 	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
 		answer, answered, err := requestOnce(address, o, request)
@@ -59,19 +59,24 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 		case time.Now().After(until):
 			return nil, fmt.Errorf("%w. A part may have been done: run the command again when exchange status shows a leader", err)
 		}
-		address = cmp.Or(leaderOf(addresses, o), address)
+		if next, foreign := leaderOf(addresses, o); next != "" {
+			address = next
+		} else if foreign != "" {
+			return nil, fmt.Errorf("%w. It may have been done: look at exchange admin actions before you ask again%s", err, foreign)
+		}
 	}
 }
 
 // leaderOf returns the address at which to ask; empty: there is none. A replica that was named
-// alone may be read although it does not lead.
-func leaderOf(addresses map[int]string, o *admin.Operation) string {
+// alone may be read although it does not lead. foreign is that of the survey.
+func leaderOf(addresses map[int]string, o *admin.Operation) (address, foreign string) {
+	s := Look(addresses, false)
 	for _, address := range addresses {
-		if len(addresses) == 1 && o.ReadOnly {
-			return address
+		if len(addresses) == 1 && o.ReadOnly && s.foreign() == "" {
+			return address, ""
 		}
 	}
-	return addresses[Look(addresses, false).Leader]
+	return addresses[s.Leader], s.foreign()
 }
 
 // requestOnce sends one request. answered is false if it is not known whether it was carried out.
@@ -160,7 +165,7 @@ func changeLeader(addresses map[int]string, to int, operator string) (admin.Answ
 	leader := survey.Status(survey.Leader)
 	switch {
 	case leader == nil:
-		return nil, fmt.Errorf("there is no leader that could hand over; see exchange status")
+		return nil, fmt.Errorf("there is no leader that could hand over; see exchange status%s", survey.foreign())
 	case to == survey.Leader:
 		return nil, fmt.Errorf("replica %d is already the leader", to)
 	case to != 0 && len(addresses) > 1 && addresses[to] == "":

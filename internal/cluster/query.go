@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/consensus/replica"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/server"
 
@@ -67,6 +68,9 @@ func sendBody(method, address, path, body string, timeout time.Duration, read fu
 	if body != "" {
 		req.SetBodyString(body)
 	}
+	if meant.id != "" {
+		req.Header.Set(replica.ClusterHeader, meant.id)
+	}
 	// A name without a password is only for the record: then the certificate is the login.
 	if login.name != "" && login.password != "" {
 		req.Header.Set(fasthttp.HeaderAuthorization, "Basic "+base64.StdEncoding.EncodeToString([]byte(login.name+":"+login.password)))
@@ -88,6 +92,8 @@ func get(address, path string, timeout time.Duration, into any) error {
 			return waits(textfile.Printable(string(resp.Body())))
 		case string(resp.Body()) == server.StartingText:
 			return errStarting
+		case resp.StatusCode() == fasthttp.StatusConflict:
+			return otherCluster{fmt.Errorf("%s: %s", address, textfile.Printable(string(resp.Body())))}
 		case resp.StatusCode() != fasthttp.StatusOK:
 			return fmt.Errorf("ask %s%s: %d %s", address, path, resp.StatusCode(), resp.Body())
 		}
@@ -113,8 +119,13 @@ func Ask(address string, full bool) (*server.Status, error) {
 	}
 	s := new(server.Status)
 	err := get(address, path, timeout, s)
-	s.Heard = Monotonic()
-	return s, err
+	if s.Heard = Monotonic(); err != nil {
+		return s, err
+	}
+	if err := checkMeant(address, s); err != nil {
+		return new(server.Status), otherCluster{err}
+	}
+	return s, nil
 }
 
 // HashAt gives the replica's state hash after the command with the given index; "" if it is not
@@ -146,6 +157,8 @@ type ReplicaStatus struct {
 	Down bool `json:"down,omitempty"`
 	// it is a member without a vote, as it says itself or the others say
 	NonVoter bool `json:"non_voter,omitempty"`
+	// another cluster answers at its address
+	Foreign bool `json:"foreign,omitempty"`
 	// it runs, and has no status yet
 	Starting bool `json:"starting,omitempty"`
 	// it runs, and is not part of a cluster yet: what it waits for
@@ -164,6 +177,7 @@ func Look(addresses map[int]string, full bool) Survey {
 		asking.Go(func() { s.Replicas[i] = lookAt(id, addresses[id], full) })
 	}
 	asking.Wait()
+	s.refuseMixed()
 	s.markNonVoters()
 	first := true
 	for id, st := range s.Answers() {
@@ -201,7 +215,7 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 		return ReplicaStatus{ID: id, Error: "no process answers at " + address, Down: true}
 	}
 	why, _ := err.(waits)
-	return ReplicaStatus{ID: id, Error: err.Error(), Starting: err == errStarting, Waits: string(why)}
+	return ReplicaStatus{ID: id, Error: err.Error(), Starting: err == errStarting, Waits: string(why), Foreign: errors.As(err, new(otherCluster))}
 }
 
 // Answers yields the id and the status of each replica that has answered.

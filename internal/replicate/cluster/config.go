@@ -42,7 +42,8 @@ type Config struct {
 	Redis          Redis    `toml:"redis"`
 	Memcached      Cache    `toml:"memcached"`
 
-	inForce *atomic.Pointer[[]Member] // nil: Members are in force
+	inForce   *atomic.Pointer[[]Member] // nil: Members are in force
+	clusterID string                    // of the cluster that a command means; empty: not known
 
 	// Of a host that has joined: its membership.SettingsFile, and whether its own file leaves the
 	// durability to the cluster.

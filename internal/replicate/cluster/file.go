@@ -101,7 +101,12 @@ func FindConfig(application, dir, file string) (*Config, error) {
 		return nil, err
 	}
 	on, err := cfg.Replica()
-	cfg.Follow(membership.InForce(&on))
+	if err != nil {
+		return nil, err
+	}
+	list, id, err := membership.FindCluster(&on)
+	cfg.Follow(list)
+	cfg.clusterID = id
 	return cfg, err
 }
 

@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/cli/textfile"
 )
 
 // Report is what one replica answers.
@@ -60,7 +62,7 @@ func (c *Config) Ask(digest bool) Survey {
 	s := Survey{Replicas: make([]Report, len(members))}
 	var all sync.WaitGroup
 	for i, m := range members {
-		all.Go(func() { s.Replicas[i] = askOne(m, header, digest) })
+		all.Go(func() { s.Replicas[i] = c.askOne(m, header, digest) })
 	}
 	all.Wait()
 	for _, r := range s.Replicas {
@@ -71,14 +73,17 @@ func (c *Config) Ask(digest bool) Survey {
 	return s
 }
 
-// header shows the cluster's secrets.
+// header shows the cluster's secrets and id.
 func (c *Config) header() http.Header {
 	header := http.Header{}
 	(&replica.Config{Cluster: c.Cluster, Secrets: c.secrets()}).Authorize(header)
+	if c.clusterID != "" {
+		header.Set(replica.ClusterHeader, c.clusterID)
+	}
 	return header
 }
 
-func askOne(m Member, header http.Header, digest bool) Report {
+func (c *Config) askOne(m Member, header http.Header, digest bool) Report {
 	r := Report{Member: m, Replica: new(replica.Status), Application: new(Application)}
 	request, timeout := "/v1/application", askTimeout
 	if digest {
@@ -86,6 +91,12 @@ func askOne(m Member, header http.Header, digest bool) Report {
 	}
 	client := http.Client{Timeout: timeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	err := get(&client, header, m.State, "/v1/replica", r.Replica)
+	if err == nil && (c.clusterID == "" || r.Replica.ClusterID == "") { // no id was compared
+		var named struct{ Cluster string }
+		if get(&client, header, m.State, "/v1/state/members?list", &named) == nil && named.Cluster != c.Cluster {
+			err = fmt.Errorf("%s belongs to the cluster %q, not to %q", m.State, named.Cluster, c.Cluster)
+		}
+	}
 	if err == nil {
 		err = get(&client, header, m.State, request, r.Application)
 	}
@@ -108,6 +119,10 @@ func get(client *http.Client, header http.Header, address, path string, into any
 	defer answer.Body.Close()
 	if answer.StatusCode == http.StatusForbidden {
 		return fmt.Errorf("%s refuses the request; use a configuration with the secret or password of that replica", address)
+	}
+	if answer.StatusCode == http.StatusConflict {
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10))
+		return fmt.Errorf("%s: %s", address, textfile.Printable(strings.TrimSpace(string(text))))
 	}
 	if answer.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s answers %s", address, answer.Status)

@@ -1,0 +1,106 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+	"exchange/internal/server"
+)
+
+// Another cluster may answer at a member's address. A command acts only on the cluster that it was
+// given, and on none if it cannot tell which one that is.
+
+// meant is the cluster that is asked. What is not known is empty.
+var meant struct {
+	name, id string
+	// host is how a replica is asked whose status has no id; nil: it is not asked.
+	host *replica.Config
+}
+
+// Mean sets the cluster that is asked from now on. It is called before anything is asked.
+func Mean(name, id string) { meant.name, meant.id, meant.host = name, id, nil }
+
+// MeanLoaded is Mean for a configuration that Load has returned.
+func MeanLoaded(cfg *config.Config) {
+	Mean(cfg.Cluster, cfg.ClusterID())
+	if on, err := cfg.Host(); err == nil {
+		meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}
+	}
+}
+
+// MeanDemo is Mean for the cluster in a directory. Without journals it has a new id after each
+// start, which a replica that was left out does not have.
+func MeanDemo(dir string, f *File) {
+	var ids []string
+	for _, r := range f.Replicas {
+		if id := replica.StoredClusterID(&replica.Config{Dir: dir, ID: r.ID}); id != "" {
+			ids = append(ids, id)
+		}
+	}
+	if Mean("", ""); len(slices.Compact(ids)) == 1 {
+		Mean("", ids[0])
+	}
+}
+
+// checkMeant refuses the status of a replica of another cluster. The present program refuses such a
+// request by itself, unless the id is not known here.
+func checkMeant(address string, s *server.Status) error {
+	if meant.name != "" && s.Cluster != meant.name {
+		return fmt.Errorf("%s belongs to the cluster %q, not to %q", address, s.Cluster, meant.name)
+	}
+	id := s.ClusterID
+	if id == "" && meant.id != "" && meant.host != nil { // an earlier program has it in its list
+		ctx, cancel := context.WithTimeout(context.Background(), queryTimeout)
+		defer cancel()
+		one := *meant.host
+		one.Join = address
+		_, id, _ = replica.FindCluster(ctx, &one) // none if its list leads to a second cluster
+	}
+	if id != "" && meant.id != "" && id != meant.id {
+		return fmt.Errorf("%s belongs to the cluster with the id %s, not to %s", address, id, meant.id)
+	}
+	return nil
+}
+
+// refuseMixed takes all answers out of a survey in which several clusters have answered.
+func (s *Survey) refuseMixed() {
+	var name, id string
+	mixed := false
+	for _, st := range s.Answers() {
+		name, id = cmp.Or(name, st.Cluster), cmp.Or(id, st.ClusterID)
+		mixed = mixed || st.Cluster != name || st.ClusterID != "" && st.ClusterID != id
+	}
+	for i, r := range s.Replicas {
+		if mixed && r.Status != nil {
+			s.Replicas[i] = ReplicaStatus{ID: r.ID, Foreign: true, Error: fmt.Sprintf("it is not clear which cluster is meant: "+
+				"this replica belongs to %q with the id %s, and others do not", r.Status.Cluster, cmp.Or(r.Status.ClusterID, "unknown"))}
+		}
+	}
+}
+
+// ClusterID is the id that the answers of a survey have; empty: none has one.
+func (s *Survey) ClusterID() (id string) {
+	for _, st := range s.Answers() {
+		id = cmp.Or(id, st.ClusterID)
+	}
+	return id
+}
+
+// foreign names the addresses at which another cluster answers, for the end of an error.
+func (s *Survey) foreign() string {
+	var all []string
+	for _, r := range s.Replicas {
+		if r.Foreign {
+			all = append(all, fmt.Sprintf(". Replica %d: %s", r.ID, r.Error))
+		}
+	}
+	return strings.Join(all, "")
+}
+
+// otherCluster is the error for an address at which another cluster answers.
+type otherCluster struct{ error }
