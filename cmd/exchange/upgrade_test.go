@@ -9,7 +9,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"exchange/book"
 	"exchange/fix"
@@ -149,9 +148,9 @@ func (s *served) refuses(who client.Credentials) {
 	})
 }
 
-// writeOlder writes the files with the keys that the older program has.
+// writeOlder writes the files with the keys that s.program has.
 func (s *served) writeOlder(keys ...string) {
-	defaults, err := exec.Command(*olderProgram, "config", "print-defaults").Output()
+	defaults, err := exec.Command(s.program, "config", "print-defaults").Output()
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -207,33 +206,16 @@ func TestRollingUpgrade(t *testing.T) {
 		return []client.Credentials{{Sender: "F" + n, Target: "EX", Username: "user", Password: "fix" + n},
 			{Username: "PLAIN" + n, Password: "plain" + n}, {Username: "hash" + n, Password: "Hashed" + n}}
 	}
+	s.program = *olderProgram
 	s.writeOlder("cluster", "id", "dir", "provider", "durability", "members", "instruments", "participants", "fix_sessions",
 		"ouch_accounts", "operators", "limits")
-	s.program = *olderProgram
 	s.startAll()
 	s.whole()
 	var streams []*orderStream
 	for i, who := range clients("1") {
 		streams = append(streams, s.streamOrders(who, s.cfg[1].Instruments[i%2].Symbol))
 	}
-	loaded, unload := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(loaded)
-		for {
-			for _, o := range streams {
-				if o.up() {
-					o.next()
-				}
-			}
-			select {
-			case <-unload:
-				return
-			case <-t.Context().Done():
-				return
-			case <-time.After(2 * time.Millisecond):
-			}
-		}
-	}()
+	stopTrading := keepTrading(t, streams)
 	trade := func() {
 		t.Helper()
 		for _, o := range streams {
@@ -269,8 +251,7 @@ func TestRollingUpgrade(t *testing.T) {
 		s.write(id, cfg)
 		restart(id)
 	}
-	close(unload)
-	<-loaded
+	stopTrading()
 	orders := 0
 	for i, o := range streams {
 		s.until("the last order is answered", func() (all bool) { o.locked(func() { all = o.accepted >= o.sent }); return all })
