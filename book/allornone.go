@@ -13,30 +13,110 @@ import "exchange/book/internal/levels"
 //  2. An all-or-none order comes in only if a dry run of that very matching fills it. If not, it
 //     waits.
 //  3. Whenever an order comes to rest, the waiting ones of the other side are tried, best price and
-//     longest first, once each: one that can be filled now comes in as if it were new, and trades
-//     at the resting orders' prices. One whose quantity was lowered is tried too.
+//     longest first. The first one that can be filled comes in as if it were new, and trades at the
+//     resting orders' prices. Then the search begins again; before IsolationBehaviour each order is
+//     tried once. Both sides are tried when an all-or-none order's quantity was lowered.
 //
 // No other combination of orders is searched for: price and time decide, not size.
 
-// retry tries the all-or-none orders of one side again, each once.
-func (m *Market) retry(instrument uint16, side Side) {
-	l := &m.orders.Of(instrument)[levels.AllOrNones+side]
-	if l.Best == 0 || !m.trades(instrument) {
-		return
+const (
+	// mostAllOrNone is how many all-or-none orders may be open in an instrument.
+	mostAllOrNone = 4096
+	// retryingFirms is how many participants may use up their retrySteps before a search ends.
+	retryingFirms = 16
+)
+
+// allOrNoneUsed reports whether the participant of a session has its share of an instrument's
+// all-or-none orders: as many as there are places left.
+func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
+	v := m.venue.of[instrument]
+	own := v.positions.Get(m.sessions.All[session].Participant).AllOrNone
+	return m.bounded() && int(own) >= mostAllOrNone-v.allOrNone && !planted("all-or-none orders are all tried")
+}
+
+// passOver returns the first all-or-none order from whole on that an incoming order meets with so
+// many lots left; 0: there is none. decided is false if the search has paused for lack of steps.
+func (m *Market) passOver(whole uint32, o *order, lots uint32, r *reach, mayPause bool) (_ uint32, decided bool) {
+	for ; whole != 0; whole = m.orders.After(whole) {
+		switch w := m.order(whole); {
+		case !o.crosses(w.Price):
+			return 0, true
+		case w.Open <= lots && (r.has(w.Price) || !m.bounded()):
+			return whole, true
+		case mayPause && !m.work.affords(m.work.look):
+			return 0, false
+		}
+		m.work.step()
 	}
-	// Those tried leave the ladder only by trading, and then are all that leaves it on this side.
-	for s := m.orders.First(l); s != 0; {
-		next := m.orders.After(s)
-		m.tryAgain(s)
-		s = next
+	return 0, true
+}
+
+// retry has the all-or-none orders of one side tried again.
+func (m *Market) retry(instrument uint16, side Side) {
+	if l := &m.orders.Of(instrument)[levels.AllOrNones+side]; l.Best != 0 && m.trades(instrument) {
+		m.retryFrom(m.orders.First(l))
 	}
 }
 
-// tryAgain lets an all-or-none order that waits come in, if it can be filled.
-func (m *Market) tryAgain(slot uint32) {
-	if qty, _ := m.available(m.order(slot)); qty < m.order(slot).Open {
-		return
+func (m *Market) retryFrom(slot uint32) {
+	switch o := m.order(slot); {
+	case planted("all-or-none orders are all tried"):
+		for sizes := m.work.workSizes; slot != 0; slot = m.orders.After(slot) {
+			m.work.look = 0
+			m.dryRun(m.order(slot), m.order(slot).Open)
+			m.work.workSizes = sizes
+		}
+	case !m.crossesAny(o):
+	case m.bounded():
+		m.backlogOf(o.Instrument).retry[o.Side] = true
+	default:
+		// Those tried leave the ladder only by trading, and then are all that leaves it on this side.
+		for slot != 0 && m.crossesAny(m.order(slot)) {
+			next := m.orders.After(slot)
+			m.tryAgain(slot)
+			slot = next
+		}
 	}
-	m.withdraw(slot)
-	m.settle(slot, m.match(slot))
+}
+
+// tryAgain lets an all-or-none order that waits come in, if it can be filled. It returns why not.
+func (m *Market) tryAgain(slot uint32) Reason {
+	o := m.order(slot)
+	why := m.fillable(o, o.Open, NotFillable)
+	if why == NoReason {
+		r := m.reachOf(o)
+		m.withdraw(slot)
+		m.settle(slot, m.match(slot, &r, o.Open))
+	}
+	return why
+}
+
+// retryFirst lets the first all-or-none order of a side come in that can be filled. It returns
+// NoReason if there was one, NotFillable if there is none, or paused.
+//
+// A participant whose orders have taken retrySteps in vain has its further orders passed over. So a
+// firm with orders that are costly to try keeps only its own orders from trading.
+func (m *Market) retryFirst(instrument uint16, side Side) Reason {
+	if m.matching.tried == nil {
+		m.matching.tried = map[uint16]int{}
+	}
+	tried, total := m.matching.tried, 0
+	clear(tried)
+	slot := m.orders.First(&m.orders.Of(instrument)[levels.AllOrNones+side])
+	for ; slot != 0 && m.crossesAny(m.order(slot)) && total < retryingFirms*m.work.retry; slot = m.orders.After(slot) {
+		if !m.work.affords(m.work.look) {
+			return paused
+		}
+		m.work.step()
+		firm, before := m.sessions.All[m.order(slot).Session].Participant, m.work.looked
+		if tried[firm] >= m.work.retry {
+			continue
+		}
+		if why := m.tryAgain(slot); why == NoReason || why == paused {
+			return why
+		}
+		steps := min(int(m.work.looked-before), m.work.retry)
+		tried[firm], total = tried[firm]+steps, total+steps
+	}
+	return NotFillable
 }

@@ -2,87 +2,122 @@ package book
 
 import "exchange/book/internal/levels"
 
-// fillable counts an order out: NoReason if all of it would trade now, within its budget if it has
-// one, or why not.
-func (m *Market) fillable(slot uint32) Reason {
-	o := m.order(slot)
-	switch qty, notional := m.available(o); {
-	case qty < o.Open && !planted("fill or kill fills in part"):
-		return NotFillable
-	case o.typ() == Budget && (o.side() == Buy && notional > o.Price || o.side() == Sell && notional < o.Price):
+// fillable returns NoReason if so many lots of an order would trade now, within its budget if it
+// has one. Otherwise it returns why not, which is lacking if the quantity is not there, or paused
+// if the order has to wait for a piece of its own.
+func (m *Market) fillable(o *order, lots uint32, lacking Reason) Reason {
+	switch t := m.dryRun(o, lots); {
+	case t.stopped == paused || t.stopped == TooManyFills:
+		return t.stopped
+	case t.qty < lots && !(lacking == NotFillable && planted("fill or kill fills in part")):
+		return lacking
+	case o.typ() == Budget && (o.side() == Buy && t.notional > o.Price || o.side() == Sell && t.notional < o.Price):
 		return BudgetNotMet
+	case !m.work.affords(t.met * m.work.fill):
+		return paused
 	}
 	return NoReason
 }
 
-// available is how much of an order would trade if it came in now, and the sum of price x quantity
-// over those fills: a dry run of match that stops where the order would be stopped.
-func (m *Market) available(o *order) (qty uint32, notional int64) {
-	ladders := m.orders.Of(o.Instrument)
-	li := ladders[1-o.Side].Best
-	whole := m.orders.First(&ladders[levels.AllOrNones+1-o.Side])
-	need := o.Open
-	reach := m.reachOf(o)
-	for need > 0 {
-		for whole != 0 && m.order(whole).Open > need {
-			whole = m.orders.After(whole)
-		}
-		lv := m.orders.Level(li)
-		inBook := li != 0 && o.crosses(lv.Price)
-		if whole != 0 {
-			w := m.order(whole)
-			if o.crosses(w.Price) && (!inBook || levels.KeyOf(1-o.Side, w.Price) < levels.KeyOf(1-o.Side, lv.Price)) {
-				switch {
-				case !reach.has(w.Price):
-					return o.Open - need, notional
-				case !m.own(o, whole):
-					need -= w.Open
-					notional += w.Price * int64(w.Open)
-				case o.selfTrade() != CancelOldest:
-					return o.Open - need, notional
-				}
-				whole = m.orders.After(whole)
-				continue
-			}
-		}
-		if !inBook || !reach.has(lv.Price) {
-			break
-		}
-		n, stop := m.availableAt(o, lv)
-		n = min(n, int64(need))
-		need -= uint32(n)
-		notional += lv.Price * n
-		if stop {
-			break
-		}
-		li = lv.Worse
-	}
-	return o.Open - need, notional
+// trial is a dry run of an order that is to trade goal lots. qty lots have traded so far, for the
+// sum notional.
+type trial struct {
+	o         *order
+	goal, qty uint32
+	notional  int64
+	// met counts the fills, and the orders that self-trade prevention would cancel.
+	met int
+	// stopped is why the order would not go on; NoReason: it would.
+	stopped Reason
 }
 
-// availableAt is what an order would find at one level, and whether an order of its own stops it
-// there.
-func (m *Market) availableAt(o *order, lv *levels.Level) (qty int64, stop bool) {
-	mode := o.selfTrade()
-	if mode == SelfTradeAllowed {
-		return lv.Qty, false
-	}
-	// of the seen orders so far: icebergs trade all they have before the first hidden order has its
-	// turn
-	slices, all := int64(0), int64(0)
-	hidden := lv.LastSeen == 0
-	for s := lv.Head; s != 0; s = m.order(s).Next {
-		switch {
-		case !m.own(o, s):
-			slices += int64(m.orders.Slice(s))
-			all += int64(m.order(s).Open)
-		case mode == CancelOldest:
-		case hidden:
-			return all, true
-		default:
-			return slices, true
+func (t *trial) goesOn() bool { return t.qty < t.goal && t.stopped == NoReason }
+
+func (t *trial) fill(price, qty int64) {
+	qty = min(qty, int64(t.o.Open-t.qty))
+	t.qty, t.notional = t.qty+uint32(qty), t.notional+price*qty
+}
+
+// dryRun does what match would do until goal lots have traded, and changes nothing. It stops where
+// the order would be stopped.
+func (m *Market) dryRun(o *order, goal uint32) trial {
+	t := trial{o: o, goal: min(goal, o.Open)}
+	ladders, side, reach := m.orders.Of(o.Instrument), 1-o.Side, m.reachOf(o)
+	index, whole := ladders[side].Best, m.orders.First(&ladders[levels.AllOrNones+side])
+	for t.goesOn() {
+		var decided bool
+		if whole, decided = m.passOver(whole, o, o.Open-t.qty, &reach, true); !decided {
+			t.stopped = paused
+			break
 		}
-		hidden = hidden || s == lv.LastSeen
+		lv, w := m.orders.Level(index), m.order(whole)
+		inBook := index != 0 && o.crosses(lv.Price)
+		switch {
+		case whole != 0 && (!inBook || levels.KeyOf(side, w.Price) < levels.KeyOf(side, lv.Price)):
+			if !reach.has(w.Price) {
+				return t
+			}
+			m.meet(&t, whole, w.Open)
+			whole = m.orders.After(whole)
+		case !inBook || !reach.has(lv.Price):
+			return t
+		default:
+			m.dryRunAt(&t, lv)
+			index = lv.Worse
+		}
 	}
-	return all, false
+	return t
+}
+
+// meet lets a trial meet so many lots of a resting order, and reports whether they would trade.
+func (m *Market) meet(t *trial, slot, qty uint32) bool {
+	own := m.own(t.o, slot)
+	switch {
+	case own && t.o.selfTrade() != CancelOldest:
+		t.stopped = SelfTradePrevented
+	case t.met >= m.work.atOnce:
+		t.stopped = TooManyFills
+	case !m.work.affords(m.work.look):
+		t.stopped = paused
+	default:
+		m.work.step()
+		if t.met++; !own {
+			t.fill(m.order(slot).Price, int64(qty))
+		}
+	}
+	return t.stopped == NoReason && !own
+}
+
+// reserve is the hidden part of an iceberg in a trial.
+type reserve struct{ slot, open uint32 }
+
+// dryRunAt takes a trial through one level: what is shown, then the further parts of icebergs in
+// turn, then the hidden orders.
+func (m *Market) dryRunAt(t *trial, lv *levels.Level) {
+	if !m.bounded() && t.o.selfTrade() == SelfTradeAllowed {
+		t.fill(lv.Price, lv.Qty) // the fills need not be counted
+		return
+	}
+	slot, reserves := lv.Head, m.matching.reserves[:0]
+	for ; slot != 0 && m.order(slot).Marks&levels.Unseen == 0 && t.goesOn(); slot = m.order(slot).Next {
+		if shown := m.orders.Slice(slot); m.meet(t, slot, shown) && shown < m.order(slot).Open {
+			reserves = append(reserves, reserve{slot, m.order(slot).Open - shown})
+		}
+	}
+	for m.matching.reserves = reserves; len(reserves) > 0 && t.goesOn(); {
+		left := reserves[:0]
+		for _, r := range reserves {
+			part := r.open
+			if m.bounded() {
+				part = min(part, m.orders.Terms(r.slot).Display)
+			}
+			if t.goesOn() && m.meet(t, r.slot, part) && part < r.open {
+				left = append(left, reserve{r.slot, r.open - part})
+			}
+		}
+		reserves = left
+	}
+	for ; slot != 0 && t.goesOn(); slot = m.order(slot).Next {
+		m.meet(t, slot, m.order(slot).Open)
+	}
 }

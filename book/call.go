@@ -62,7 +62,8 @@ func (m *Market) entryPhaseFault() Reason {
 	return NoReason
 }
 
-// held tells whether an order that lies in a ladder waits for an auction outside the book.
+// held tells whether an order that lies in a ladder waits outside the book, for an auction or for
+// its turn.
 func (m *Market) held(slot uint32) bool {
 	return m.orders.Level(m.order(slot).Level).Ladder >= levels.AtMarket
 }
@@ -80,6 +81,8 @@ func (m *Market) collect(slot uint32) {
 	switch {
 	case !m.orders.HasRoom() && m.orders.LevelAt(o.Instrument, ladder, price) == 0:
 		m.drop(slot, BookFull)
+	case ladder < levels.AtMarket && m.levelsUsed(o):
+		m.drop(slot, ShareOfLevelsFull)
 	case ladder < levels.AtMarket:
 		m.restAndShow(slot)
 	default:
@@ -134,6 +137,7 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 			curve = append(curve, auction.Level{Price: l.Price, Qty: l.Qty})
 		}
 		m.venue.curves[side] = curve
+		m.work.looked += uint64(len(curve))
 		sides[side] = auction.Side{Market: m.marketQty(instrument, Side(side)), Limits: curve}
 	}
 	if planted("an auction ignores the reference price") {

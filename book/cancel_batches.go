@@ -124,7 +124,8 @@ func newSweeps(l *Limits) sweeps {
 // Unfinished is not 0 while the market has work left that only a Tick continues, and differs after
 // each piece of it. The leader proposes a Tick for each.
 func (m *Market) Unfinished() (piece uint64) {
-	if len(m.sweeps.asked) == 0 && !m.overdue() && !m.opening.busy && m.ids.Uncarried() == 0 && len(m.venue.working) == 0 {
+	if len(m.sweeps.asked) == 0 && !m.overdue() && !m.opening.busy && m.ids.Uncarried() == 0 && len(m.venue.working) == 0 &&
+		len(m.matching.busy) == 0 {
 		return 0
 	}
 	return m.sweeps.pieces + 1
@@ -161,6 +162,7 @@ func (m *Market) sweepOn() {
 		}
 	}
 	m.auctionsOn()
+	m.matchingOn()
 }
 
 // atOnce lets a piece do all that is left: for a point of the day that nothing may come behind.
@@ -221,7 +223,7 @@ func (m *Market) means(s *sweep, slot uint32) bool {
 	case ofPostOnly:
 		return o.conditions()&(PostOnly|PostOnlySlide) != 0
 	case ofAuction:
-		return forAuction(o.tif()) && !m.held(slot)
+		return forAuction(o.tif()) && (o.tif() != OnClose || !m.held(slot))
 	case ofClose:
 		return forAuction(o.tif())
 	}
@@ -242,6 +244,7 @@ func (m *Market) goOn(k int) {
 	p, bit, left := &t.passes[k], uint8(1)<<k, m.pieceNow()
 	for left > 0 {
 		left -= t.look
+		m.work.looked++
 		if p.next == 0 {
 			if !m.nextLadder(p) {
 				m.endPass(k)
@@ -334,6 +337,13 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	e.setDetails(s.details)
 	m.send(e, s.session)
 	return e
+}
+
+// refusesMassCancel reports whether a session has too many mass cancels under way. The end of a day
+// waits for all of them, so meanwhile a large market takes none: a firm could keep it from ending.
+func (m *Market) refusesMassCancel(session uint16) bool {
+	return m.sweepsOf(session) >= sweepsPerSession ||
+		m.bounded() && (m.phase == 'M' || m.phase == 'E' || m.day.next != ClientID{}) && m.Resting() > pieceSteps
 }
 
 // sweepsOf is how many sweeps that a session asked for are under way.

@@ -179,13 +179,15 @@ func (m *Market) lower(slot, off uint32, before ClientID) {
 	e := m.shrink(slot, off)
 	e.InSeq, e.OrigID = m.cmd.InSeq, before
 	m.send(e, o.Session)
-	if off == 0 || o.conditions()&AllOrNone == 0 || m.waiting(slot) {
+	if off == 0 || o.conditions()&AllOrNone == 0 || m.waiting(slot) || m.queued(o) {
 		return
 	}
 	instrument, side := o.Instrument, o.side()
-	if m.trades(instrument) {
+	if m.bounded() {
+		m.retry(instrument, side)
+	} else if m.trades(instrument) {
 		m.tryAgain(slot)
-		m.retry(instrument, 1-side)
-		m.runElected()
 	}
+	m.retry(instrument, 1-side)
+	m.followUp()
 }

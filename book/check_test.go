@@ -19,8 +19,8 @@ import (
 //     slot is in no free list;
 //   - an iceberg shows something, and no more than it may; the lists of trailing stops and the heap
 //     of what expires hold those and only those;
-//   - no stop waits whose price the last trade reached; nothing was left in the list of stops to
-//     come in;
+//   - no stop waits whose price the last trade reached, unless a halt may have met a backlog; nothing
+//     was left in the list of stops to come in;
 //   - the counters of open orders, of the market and of each session, count them.
 //
 // Package levels checks its free lists and its indexes itself.
@@ -46,7 +46,7 @@ func (m *Market) check() error {
 				if lv.Better != better || better != 0 && levels.KeyOf(uint8(k), m.orders.Level(better).Price) >= key {
 					return fmt.Errorf("instrument %d ladder %d: the level at %d does not follow the better one", number, k, lv.Price)
 				}
-				if m.orders.LevelAt(uint16(number), uint8(k), lv.Price) != li {
+				if k < levels.Paused && m.orders.LevelAt(uint16(number), uint8(k), lv.Price) != li {
 					return fmt.Errorf("instrument %d ladder %d: the level at %d is not found", number, k, lv.Price)
 				}
 				resting += n
@@ -57,6 +57,9 @@ func (m *Market) check() error {
 					firstDue = min(firstDue, at)
 				}
 			}
+		}
+		if waiting := ladders[levels.Paused].Best | ladders[levels.Elected].Best | ladders[levels.Arrived].Best; waiting != 0 && !m.busy(uint16(number)) {
+			return fmt.Errorf("instrument %d has queued orders, and is not busy", number)
 		}
 		if err := m.checkTrailing(uint16(number)); err != nil {
 			return err
@@ -82,12 +85,13 @@ func (m *Market) lastWasCorrected() bool { return len(m.venue.trades.Cancels) > 
 func (m *Market) checkTrailing(number uint16) error {
 	b, counted := &m.trails[number], 0
 	for side := range b.oldest {
-		listed, last, older := map[uint32]bool{}, uint64(0), uint32(0)
+		listed, older := map[uint32]bool{}, uint32(0)
 		for s := b.oldest[side]; s != 0; s = m.orders.Terms(s).Newer {
-			if m.order(s).ID <= last || m.orders.Terms(s).Older != older {
+			t := m.orders.Terms(s)
+			if t.Older != older || away(uint8(side), trailFrom(1-Side(side), t.Stop, t.Trail)) < b.still[side] {
 				return fmt.Errorf("trailing order %d stands wrong", m.order(s).ID)
 			}
-			listed[s], last, older = true, m.order(s).ID, s
+			listed[s], older = true, s
 			counted++
 		}
 		if b.newest[side] != older {
@@ -97,7 +101,7 @@ func (m *Market) checkTrailing(number uint16) error {
 			if trailing.has(m.order(s).typ()) != listed[s] {
 				return fmt.Errorf("order %d is, or is not, among the trailing ones", m.order(s).ID)
 			}
-			if m.reached(s) && !m.lastWasCorrected() {
+			if m.reached(s) && !m.lastWasCorrected() && m.work.saved >= savedSteps && !m.busy(number) {
 				return fmt.Errorf("order %d waits at %d, the last trade was at %d", m.order(s).ID, m.orders.Terms(s).Stop, m.Statistics(number).Last)
 			}
 			delete(listed, s)
@@ -127,7 +131,7 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		}
 		price, whole := levels.PriceIn(ladder, o.Price, t.Stop), o.conditions()&AllOrNone != 0
 		switch {
-		case o.Prev != prev || o.Level != li || price != lv.Price || o.Side != ladder&1 || o.Instrument != number || lv.Ladder != ladder:
+		case o.Prev != prev || o.Level != li || price != lv.Price || o.Side != ladder&1 && ladder < levels.Paused || o.Instrument != number || lv.Ladder != ladder:
 			return 0, fmt.Errorf("order %d is in the wrong place", o.ID)
 		case o.Open == 0 || o.Open > o.Qty || ladder < levels.Stopped && (!rests(o.typ(), o.tif()) || whole != (ladder >= levels.AllOrNones)) || levels.IsStopped(ladder) && !stops.has(o.typ()):
 			return 0, fmt.Errorf("order %d cannot wait here: %d of %d open", o.ID, o.Open, o.Qty)

@@ -90,7 +90,7 @@ func (m *Market) entryPrice(c *Command) (price int64, why Reason) {
 	case (unpriced &^ (1 << Budget)).has(c.Type), c.Type == MarketToLimit && m.collects(c.Instrument, c.TIF):
 		return 0, NoReason
 	case c.Type == MarketToLimit:
-		return m.orders.Level(m.orders.Of(c.Instrument)[1-c.Side].Best).Price, NoReason
+		return m.bestKnown(c.Instrument, 1-c.Side), NoReason
 	case c.Conditions&(PostOnly|PostOnlySlide) != 0:
 		return m.postPrice(c.Instrument, c.Side, c.Price, c.Conditions)
 	}

@@ -87,11 +87,19 @@ func (m *Market) reachOf(o *order) reach {
 	return r
 }
 
-// stopAt stops an incoming order at a price beyond its reach. It gives the reason if the order
-// ends.
-func (m *Market) stopAt(slot uint32, price int64, r *reach) Reason {
+// stopAt stops an incoming order at a resting one whose price is beyond its reach. It gives the
+// reason if the order ends.
+func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 	o := m.order(slot)
 	number := o.Instrument
+	if m.conceals(met) && !rests(o.typ(), o.tif()) {
+		switch shown := m.bestKnown(number, 1-o.side()); {
+		case shown == 0 || !o.crosses(shown):
+			return NoReason
+		case !r.has(shown):
+			price = shown
+		}
+	}
 	if !r.collar.Has(price) {
 		return m.outsideCollar(number, o.side(), r.collar)
 	}

@@ -242,6 +242,11 @@ const (
 	CredentialsChanged
 	// SetAsideByOperator: the replicas could not execute the request (set_aside.go).
 	SetAsideByOperator
+	// TooManyFills: an order that must trade at once would meet more than MaxFillsAtOnce orders.
+	TooManyFills
+	// The participant has its share of an instrument's all-or-none orders, or of its price levels.
+	ShareOfAllOrNoneFull
+	ShareOfLevelsFull
 	reasons
 )
 

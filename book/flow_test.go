@@ -115,7 +115,7 @@ func (f *flow) command() Command {
 			return c
 		}
 	}
-	if len(f.n.pieces.sweeps) > 0 && r.IntN(8) == 0 {
+	if len(f.n.pieces.sweeps) > 0 && r.IntN(8) == 0 || len(f.n.work.busy) > 0 && r.IntN(3) > 0 {
 		return Command{Kind: Tick, Time: f.now}
 	}
 	k := r.IntN(100)

@@ -3,6 +3,7 @@ package book
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 
 	"exchange/book/internal/levels"
@@ -14,7 +15,7 @@ import (
 //
 //  1. An order or a replacement needs cover in the available balance (fundsFault).
 //  2. An open order holds its cover, also a stop between its trigger and its entry (hold).
-//  3. A buy without a limit holds nothing while it matches, so each fill is checked (canPay).
+//  3. A buy without a limit holds nothing while it matches, so each fill is checked (payable).
 //  4. A trade, its cancel and its correction move the balances (moveFunds). Where the other side
 //     has no funds, the currency's Unfunded takes its place.
 //
@@ -140,7 +141,7 @@ func (m *Market) hold(o *order, stop, sign int64) {
 }
 
 // holdElected keeps the hold of a stop that has left its ladder, until it comes in. Otherwise a
-// market order before it could spend its cover.
+// market order before it could spend its cover. Before IsolationBehaviour.
 func (m *Market) holdElected(slot uint32, sign int64) {
 	if o := m.order(slot); m.walletOf(o.Session).funded {
 		m.hold(o, m.orders.Terms(slot).Stop, sign)
@@ -172,10 +173,43 @@ func (m *Market) fundsFault(p *proposal) Reason {
 	return NoReason
 }
 
-// costNow is what a buy would cost if it came in now.
+// costNow is what a buy would cost if it came in now. From IsolationBehaviour on only displayed
+// orders count, so that a refusal tells nothing of the others.
 func (m *Market) costNow(o *order) Amount {
-	_, sum := m.available(o)
-	return m.valueOf(o.Instrument, uint64(sum))
+	if m.bounded() {
+		return m.valueOf(o.Instrument, uint64(m.shownCost(o)))
+	}
+	return m.valueOf(o.Instrument, uint64(m.dryRun(o, o.Open).notional))
+}
+
+// payable is how many of qty lots an order without a limit can trade at a price: within its own
+// funds (0: it has none), and within its owner's balance.
+func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
+	if funds != 0 && m.bounded() {
+		lots := max(funds-o.Notional, 0) / price
+		if o.side() == Sell && o.cum() == 0 {
+			lots = max(lots, 1) // or a seller could find a hidden bid above its funds without a trade
+		}
+		qty = uint32(min(int64(qty), lots))
+	}
+	switch {
+	case !m.buysWithoutCover(o) || m.canPay(o, m.cover(o.Kind, price, int64(qty))):
+		return qty
+	case !m.bounded():
+		return 0
+	}
+	return uint32(sort.Search(int(qty), func(lots int) bool { return !m.canPay(o, m.cover(o.Kind, price, int64(lots)+1)) }))
+}
+
+// stopUnpaid stops an order that cannot pay for one lot of a resting order. It gives the reason if
+// the order ends. An order without a fill ends as it would without the hidden orders.
+func (m *Market) stopUnpaid(slot, met uint32, r *reach) Reason {
+	if o := m.order(slot); m.conceals(met) && o.cum() == 0 {
+		if shown := m.bestKnown(o.Instrument, 1-o.side()); shown == 0 || !r.has(shown) {
+			return m.stopAt(slot, met, shown, r)
+		}
+	}
+	return InsufficientFunds
 }
 
 // buysWithoutCover tells whether an incoming order is a buy with funds that no limit bounds.

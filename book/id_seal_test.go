@@ -140,7 +140,9 @@ func TestForgottenIDsGetTheSameAnswers(t *testing.T) {
 					c.ClientID, c.Flags = old, c.Flags|uint8(f.r.IntN(2))*PossResend
 				}
 			}
-			used[c.Session] = append(used[c.Session], c.ClientID)
+			if c.ClientID != (ClientID{}) {
+				used[c.Session] = append(used[c.Session], c.ClientID)
+			}
 			f.play(c)
 		}
 	}

@@ -202,6 +202,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)
 	}
 	v := m.venue.of[old]
+	v.deferred = phaseChange{}
 	m.finishStep(v)
 	v.callState, v.InstrumentLimits, v.calendar, v.limited = callState{}, InstrumentLimits{}, "", false
 	m.ref.Relist(old)

@@ -120,14 +120,17 @@ func pointOfDay(code byte) int { return strings.IndexByte("\x00OSQMEC", code) }
 // before forgotten. At M (or what comes in its place) the day's orders end: nothing could trade
 // with them any more.
 func (m *Market) systemEvent() {
-	for max(pointOfDay(m.phase), pointOfDay(m.cmd.Code)) >= pointOfDay('M') && len(m.venue.working) > 0 {
-		m.atOnce(m.sweepOn)
-	}
-	for pointOfDay(m.phase) >= pointOfDay('M') && len(m.sweeps.asked) > 0 {
-		m.atOnce(m.sweepOn)
-	}
 	now, next, end := pointOfDay(m.phase), pointOfDay(m.cmd.Code), pointOfDay('M')
 	newDay := now >= end && m.cmd.Code == 'O'
+	// Under bounded rules the work goes on after M, and the leader waits for it with later points.
+	if !m.bounded() || newDay || next > max(now, end) {
+		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
+			m.atOnce(m.sweepOn)
+		}
+		for now >= end && len(m.sweeps.asked) > 0 {
+			m.atOnce(m.sweepOn)
+		}
+	}
 	if next <= now && !newDay {
 		return
 	}

@@ -1,6 +1,8 @@
 package book
 
 import (
+	"math"
+
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
@@ -35,6 +37,10 @@ type Market struct {
 	apiKeys    apiKeys
 	funds      funds
 	carrying   pass // id_seal.go
+	work       work
+	matching   matching
+	parts      eventParts
+	sizing     sizing
 
 	phase byte
 	day   day
@@ -45,7 +51,7 @@ type Market struct {
 	// keptUpTo is how many events of out keepReports has seen.
 	keptUpTo int
 	// electedFirst to electedLast (slots, 0: none) are the stops that were reached and come in
-	// before the command is done.
+	// before the command is done. Before IsolationBehaviour.
 	electedFirst, electedLast uint32
 	// kept is the trade that was prevented last.
 	kept prevented
@@ -89,6 +95,8 @@ func makeMarket(l Limits, old *Market) *Market {
 		sessions: session.NewTable(l.Sessions, l.Participants, l.Channels), ids: clientid.NewStore(l.ids(), &old.ids),
 		orders: levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders), trails: make([]trails, 1),
 		details: newDetailsTable(l.ClientIDs), sweeps: newSweeps(&l), day: day{behaviour: firstBehaviour},
+		work:      work{workSizes: unbounded},
+		parts:     eventParts{from: math.MaxInt},
 		streams:   make([]stream, l.Sessions+1),
 		reference: reference{sessions: make([]sessionEntry, 1), named: map[string]uint16{}, accounts: map[string]uint16{}},
 		gateways:  gateways{links: make([]link, l.Sessions+1)},
@@ -121,6 +129,7 @@ func (m *Market) begin(c *Command) {
 func (m *Market) Apply(c *Command, out []Event) []Event {
 	first := len(out)
 	m.begin(c)
+	m.work.earn()
 	m.cmd, m.out, m.keptUpTo, m.copied = c, out, first, first
 	if m.opening.busy && c.Kind != Tick {
 		m.atOnce(m.openOn)
@@ -148,6 +157,10 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	if c.Kind != Recall {
 		m.endRecall()
 	}
+	if len(m.parts.packed) != 0 {
+		m.finishParts(c)
+		return m.out
+	}
 	if m.sessions.HasDropCopies() {
 		m.copyReports(m.copied)
 	}
@@ -168,8 +181,11 @@ func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, [
 		if large {
 			m.lookAhead(commands, i)
 		}
-		out = m.Apply(&commands[i], out[:0])
-		then(&commands[i], out)
+		if out = m.Apply(&commands[i], out[:0]); len(m.parts.packed) != 0 {
+			out = m.giveParts(&commands[i], out, then)
+		} else {
+			then(&commands[i], out)
+		}
 	}
 	return out[:cap(out)]
 }

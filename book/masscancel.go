@@ -29,7 +29,7 @@ func (m *Market) massCancel() {
 		why = UnknownInstrument
 	case c.Code != 'S' && c.Code != 'P', c.Side > Sell:
 		why = UnsupportedOrder
-	case m.sweepsOf(c.Session) >= sweepsPerSession:
+	case m.refusesMassCancel(c.Session):
 		why = TooManyMassCancels
 	}
 	kept := m.remember(request, 0)

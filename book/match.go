@@ -1,6 +1,8 @@
 package book
 
 import (
+	"cmp"
+
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
@@ -49,11 +51,18 @@ func (m *Market) enter() {
 	}
 	own := m.ids.Look(c.Session, c.ClientID.raw())
 	reason, price := m.refusal(&own), int64(0)
+	if m.hasRate(c.Session) {
+		reason = cmp.Or(reason, m.rateFault(c.Session))
+	}
 	if reason == NoReason {
 		price, reason = m.entryPrice(c)
 	}
-	if reason == NoReason && m.hasLimits(c.Session, c.Instrument) && !(c.Flags&PossResend != 0 && m.repeatsPastOrder()) {
-		reason = m.limitFault(&proposal{Kind: c.kind(), price: price, stop: m.firstStop(), total: c.Qty, open: c.Qty})
+	switch {
+	case reason != NoReason:
+	case m.sizing.active:
+		reason = m.sizeByFunds()
+	case m.hasLimits(c.Session, c.Instrument) && !(c.Flags&PossResend != 0 && m.repeatsPastOrder()):
+		reason = m.entryLimitFault(price)
 	}
 	if c.Flags&PossResend != 0 && (reason == DuplicateClientID || m.repeatsPastOrder()) {
 		m.tell(&c.ClientID)
@@ -75,16 +84,23 @@ func (m *Market) enter() {
 		e.OrigID = c.OrigID
 	}
 	m.send(e, c.Session)
-	if stops.has(c.Type) && !m.reached(slot) {
-		m.wait(slot)
-		return
-	}
-	if stops.has(c.Type) {
-		m.trigger(slot)
-	} else {
+	switch {
+	case m.busy(c.Instrument):
+		m.enqueue(slot, levels.Arrived, uint32(c.MinQty), stops.has(c.Type))
+	case !stops.has(c.Type):
 		m.arrive(slot, uint32(c.MinQty))
+	case m.reached(slot):
+		m.trigger(slot)
+	default:
+		m.wait(slot)
 	}
-	m.runElected()
+	m.followUp()
+}
+
+// entryLimitFault is the first limit that the command's order would breach with a price.
+func (m *Market) entryLimitFault(price int64) Reason {
+	c := m.cmd
+	return m.limitFault(&proposal{Kind: c.kind(), price: price, stop: m.firstStop(), total: c.Qty, open: c.Qty})
 }
 
 // admit gives the command's order a slot and its numbers.
@@ -149,16 +165,19 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return m.noMoreIDs()
 	}
 	b := &m.ref.Instruments[c.Instrument]
-	if why := m.terms(b, c.Type, c.Price, c.Qty, waits(c.Type, c.TIF)); why != NoReason {
+	needsRoom := waits(c.Type, c.TIF) || m.busy(c.Instrument)
+	if why := m.terms(b, c.Type, c.Price, c.Qty, needsRoom); why != NoReason {
 		return why
 	}
 	switch {
 	case m.barred(c.Session) != NoReason:
 		return m.barred(c.Session)
-	case waits(c.Type, c.TIF) && m.placesUsed(c.Session):
+	case needsRoom && m.placesUsed(c.Session):
 		return ShareOfOrdersFull
 	case trailing.has(c.Type) && m.trailingUsed(c.Instrument, c.Session):
 		return ShareOfTrailingFull
+	case c.Conditions&AllOrNone != 0 && waits(c.Type, c.TIF) && m.allOrNoneUsed(c.Instrument, c.Session):
+		return ShareOfAllOrNoneFull
 	}
 	if why := m.conditionsFault(b); why != NoReason {
 		return why
@@ -191,7 +210,7 @@ func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, waits
 // arrive lets an order come in: what its conditions ask for first, then trades, then rest or end.
 func (m *Market) arrive(slot, minimum uint32) {
 	o := m.order(slot)
-	why := NoReason
+	why, atOnce := NoReason, minimum
 	switch {
 	case m.collects(o.Instrument, o.tif()):
 		m.collect(slot)
@@ -200,17 +219,17 @@ func (m *Market) arrive(slot, minimum uint32) {
 		m.drop(slot, NoLiquidity) // there is no best price to become its limit
 		return
 	case o.tif() == FillOrKill || o.conditions()&AllOrNone != 0:
-		why = m.fillable(slot)
+		why, atOnce = m.fillable(o, o.Open, NotFillable), o.Open
 	case minimum > 0:
-		if qty, _ := m.available(o); qty < minimum {
-			m.drop(slot, MinimumNotMet)
-			return
-		}
+		why = m.fillable(o, minimum, MinimumNotMet)
 	}
 	switch {
 	case why == NoReason:
-		why = m.match(slot)
-	case rests(o.typ(), o.tif()): // an all-or-none waits
+		r := m.reachOf(o)
+		why = m.match(slot, &r, atOnce)
+	case why == paused:
+		why = m.pause(slot, minimum, nil)
+	case minimum == 0 && rests(o.typ(), o.tif()): // an all-or-none waits
 		why = NoReason
 	}
 	m.settle(slot, why)
@@ -218,18 +237,21 @@ func (m *Market) arrive(slot, minimum uint32) {
 
 // match trades the order with the other side: best price first, at each price the order that has
 // been there longest, at the resting order's price. It gives the reason if the order must not go
-// on.
-func (m *Market) match(slot uint32) Reason {
+// on. The first atOnce lots trade whatever that costs. After them the order may pause.
+func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	o := m.order(slot)
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
 	whole := m.orders.First(&ladders[levels.AllOrNones+side]) // allornone.go
-	if o.ID == m.blotters.funded {
+	funds := m.fundsOf(o)
+	if funds != 0 {
 		whole = 0
 	}
-	reach := m.reachOf(o)
-	for o.Open > 0 {
-		for whole != 0 && m.order(whole).Open > o.Open {
-			whole = m.orders.After(whole)
+	for mayPause := o.Open - atOnce; o.Open > 0; {
+		if whole != 0 {
+			var decided bool
+			if whole, decided = m.passOver(whole, o, o.Open, reach, o.Open <= mayPause); !decided {
+				return m.pause(slot, 0, reach)
+			}
 		}
 		l := m.orders.Level(ladders[side].Best)
 		met, price := firstAt(l), l.Price
@@ -242,18 +264,27 @@ func (m *Market) match(slot uint32) Reason {
 			break
 		}
 		if !reach.has(price) {
-			return m.stopAt(slot, price, &reach)
+			return m.stopAt(slot, met, price, reach)
 		}
-		switch {
-		case m.own(o, met):
+		if o.Open <= mayPause && !m.work.affords(m.work.fill) && !planted("an order has any number of fills") {
+			return m.pause(slot, 0, reach)
+		}
+		if m.work.complete(m.work.fill); len(m.out) >= m.parts.from {
+			m.packEvents()
+		}
+		if m.own(o, met) {
 			if why := m.prevent(slot, met, price); why != NoReason {
 				return why
 			}
-		case m.buysWithoutCover(o) && !m.canPay(o, m.cover(o.Kind, price, int64(min(o.Open, m.orders.Slice(met))))):
-			return InsufficientFunds // the dry run ended at an order of its own, and the order goes on
-		default:
-			m.trade(slot, met, price)
+			continue
 		}
+		qty := min(o.Open, m.orders.Slice(met))
+		if o.Price == 0 {
+			if qty = m.payable(o, funds, price, qty); qty == 0 {
+				return m.stopUnpaid(slot, met, reach)
+			}
+		}
+		m.trade(slot, met, price, qty)
 	}
 	return NoReason
 }
@@ -272,9 +303,8 @@ func firstAt(l *levels.Level) uint32 {
 }
 
 // trade fills both orders. The resting one's event comes first, and is the feed's.
-func (m *Market) trade(incoming, resting uint32, price int64) {
+func (m *Market) trade(incoming, resting uint32, price int64, qty uint32) {
 	in, rest := m.order(incoming), m.order(resting)
-	qty := min(in.Open, m.orders.Slice(resting))
 	m.countTrade(rest, in, price, qty, 0)
 	in.Notional += price * int64(qty)
 	rest.Notional += price * int64(qty)
@@ -315,6 +345,7 @@ func (m *Market) settle(slot uint32, why Reason) {
 	switch {
 	case o.Open == 0:
 		m.forget(slot, NoReason)
+	case why == paused:
 	case why != NoReason:
 		m.drop(slot, why)
 	case unpriced.has(o.typ()):
@@ -323,6 +354,8 @@ func (m *Market) settle(slot uint32, why Reason) {
 		m.drop(slot, ImmediateOrCancelRest)
 	case !m.orders.HasRoom() && m.orders.LevelAt(o.Instrument, restingLadder(o), o.Price) == 0:
 		m.drop(slot, BookFull)
+	case m.levelsUsed(o):
+		m.drop(slot, ShareOfLevelsFull)
 	default:
 		m.restAndShow(slot)
 		m.retry(o.Instrument, 1-o.side())
@@ -387,7 +420,9 @@ func (m *Market) withdraw(slot uint32) {
 	if trailing.has(o.typ()) && m.waiting(slot) {
 		m.stopTrailing(slot)
 	}
-	m.dequeue(slot)
+	if m.dequeue(slot); len(m.matching.arrivals) != 0 {
+		delete(m.matching.arrivals, o.ID)
+	}
 	m.counters.resting--
 	m.sessions.All[o.Session].OpenOrders--
 }

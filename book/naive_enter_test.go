@@ -1,6 +1,9 @@
 package book
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // why is what is wrong with an order's terms; room tells whether it may need some.
 func (n *naive) why(instrument uint16, typ OrderType, price, qty int64, room bool) Reason {
@@ -82,9 +85,9 @@ func (n *naive) enter(c *Command) {
 		why = n.noMoreIDs(c.Session)
 	}
 	if why == NoReason {
-		why = n.why(c.Instrument, c.Type, c.Price, c.Qty, o.canRest() || o.isStop())
+		why = n.why(c.Instrument, c.Type, c.Price, c.Qty, o.canRest() || o.isStop() || n.busy(c.Instrument))
 	}
-	if why == NoReason && (o.canRest() || o.isStop()) && n.placesUsed(c.Session) {
+	if why == NoReason && (o.canRest() || o.isStop() || n.busy(c.Instrument)) && n.placesUsed(c.Session) {
 		why = ShareOfOrdersFull
 	}
 	if why == NoReason {
@@ -98,13 +101,16 @@ func (n *naive) enter(c *Command) {
 	} else if why == NoReason && n.collects(o) && n.placesUsed(c.Session) {
 		why = ShareOfOrdersFull
 	}
+	if n.work.on {
+		why = cmp.Or(why, n.rateFault(o))
+	}
 	if why == NoReason {
 		switch {
 		case o.Type == Budget: // its price bounds no single trade
 		case o.anyPrice(), o.Type == MarketToLimit && n.collects(o):
 			o.Price = 0
 		case o.Type == MarketToLimit:
-			o.Price = n.best(o.Instrument, 1-o.Side)
+			o.Price = n.bestKnown(o.Instrument, 1-o.Side)
 		case o.Conditions&(PostOnly|PostOnlySlide) != 0:
 			o.Price, why = n.post(o, o.Price)
 			if why == NoReason && o.Price != c.Price {
@@ -149,6 +155,9 @@ func (n *naive) enter(c *Command) {
 	e.InSeq = c.InSeq
 	n.send(e, c.Session)
 	switch {
+	case n.busy(o.Instrument):
+		o.minimum = c.MinQty
+		n.enqueue(o, inArrived)
 	case o.isStop() && !n.reached(o):
 		n.wait(o)
 	case o.isStop():
@@ -174,7 +183,7 @@ func (n *naive) wait(o *naiveOrder) {
 
 // arrive lets an order come in, and rests or ends what is left of it.
 func (n *naive) arrive(o *naiveOrder, minimum int64) {
-	why := NoReason
+	why, atOnce := NoReason, minimum
 	switch {
 	case n.collects(o):
 		n.collect(o)
@@ -182,23 +191,32 @@ func (n *naive) arrive(o *naiveOrder, minimum int64) {
 	case o.Type == MarketToLimit && o.Price == 0:
 		why = NoLiquidity
 		n.flow.saw("market-to-limit without a market")
-	case o.TIF == FillOrKill && n.available(o) < o.open(), o.whole() && n.available(o) < o.open() && !o.canRest():
-		why = NotFillable
-	case o.Type == Budget && !n.affords(o):
-		why = BudgetNotMet
-	case o.whole() && n.available(o) < o.open():
+	case o.TIF == FillOrKill || o.whole():
+		why, atOnce = n.fillable(o, o.open(), NotFillable), o.open()
+	case minimum > 0:
+		why = n.fillable(o, minimum, MinimumNotMet)
+	}
+	switch {
+	case why == paused:
+		why = n.pause(o, minimum, nil)
+	case why != NoReason && o.whole() && o.canRest():
 		n.flow.saw("all-or-none waits")
-	case minimum > 0 && n.available(o) < minimum:
-		why = MinimumNotMet
-	default:
+		why = NoReason
+	case why == NoReason:
 		if minimum > 0 {
 			n.flow.saw("minimum quantity met")
 		}
-		why = n.trade(o)
+		why = n.trade(o, nil, atOnce)
 	}
+	n.settleOrder(o, why)
+}
+
+// settleOrder rests or ends what is left of an incoming order.
+func (n *naive) settleOrder(o *naiveOrder, why Reason) {
 	switch {
 	case o.open() == 0:
 		o.ends(NoReason)
+	case why == paused:
 	case why != NoReason:
 		n.gone(o, why)
 	case o.anyPrice():
@@ -241,6 +259,9 @@ func (n *naive) rest(o *naiveOrder) {
 func (n *naive) retry(instrument uint16, side Side) {
 	if !n.continuous(instrument) {
 		return
+	} else if n.work.on {
+		n.listings[instrument].backlog.retry[side] = true
+		return
 	}
 	_, wholes := n.opposite(&naiveOrder{Command: Command{Instrument: instrument, Side: 1 - side, Type: MarketOrder}})
 	for _, o := range wholes {
@@ -252,7 +273,7 @@ func (n *naive) tryAgain(o *naiveOrder) {
 	if n.available(o) == o.open() {
 		n.flow.saw("all-or-none tried again with success")
 		n.remove(o)
-		n.trade(o)
+		n.trade(o, nil, 0)
 		o.ends(NoReason)
 	}
 }

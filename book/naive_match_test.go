@@ -24,7 +24,11 @@ func ranked(list []*naiveOrder) []*naiveOrder {
 		return 0
 	}
 	slices.SortFunc(list, func(a, b *naiveOrder) int {
-		return cmp.Or(cmp.Compare(a.Instrument, b.Instrument), cmp.Compare(kind(a), kind(b)), cmp.Compare(a.Side, b.Side), rank(a, b))
+		sides := cmp.Compare(a.Side, b.Side)
+		if a.queued() {
+			sides = 0
+		}
+		return cmp.Or(cmp.Compare(a.Instrument, b.Instrument), cmp.Compare(kind(a), kind(b)), sides, rank(a, b))
 	})
 	return list
 }
@@ -70,13 +74,14 @@ func (n *naive) opposite(o *naiveOrder) (book, wholes []*naiveOrder) {
 
 // next is whom o trades with next: the book before what waits as all-or-none at the same price, of
 // those the first that is not too large.
-func (n *naive) next(o *naiveOrder) *naiveOrder {
+func (n *naive) next(o *naiveOrder, reach *naiveReach) *naiveOrder {
 	book, wholes := n.opposite(o)
 	candidates := len(wholes)
 	wholes = slices.DeleteFunc(wholes, func(w *naiveOrder) bool { return w.open() > o.open() })
 	if len(wholes) < candidates {
 		n.flow.saw("all-or-none passed over: too large")
 	}
+	wholes = slices.DeleteFunc(wholes, func(w *naiveOrder) bool { return n.work.on && !reach.has(w.Price) })
 	switch {
 	case len(wholes) == 0 && len(book) == 0:
 		return nil
@@ -100,8 +105,14 @@ func (n *naive) available(o *naiveOrder) int64 {
 
 // tried is o as it would be when it had traded as far as it can.
 func (n *naive) tried(o *naiveOrder) *naiveOrder {
+	filled, _ := n.triedFor(o, o.open())
+	return filled
+}
+
+// triedFor is tried until so many lots have traded. met is how many orders o would meet for them.
+func (n *naive) triedFor(o *naiveOrder, lots int64) (filled *naiveOrder, met int) {
 	try := &naive{dry: true, halted: n.halted, group: n.group, firm: n.firm, last: maps.Clone(n.last), nextIn: n.nextIn, epoch: n.epoch,
-		nextOut: slices.Clone(n.nextOut), places: n.places, listings: n.listings}
+		nextOut: slices.Clone(n.nextOut), places: n.places, listings: n.listings, work: naiveWork{on: n.work.on, goal: o.cum + lots}}
 	for _, r := range n.orders {
 		if r != o {
 			copied := *r
@@ -109,48 +120,87 @@ func (n *naive) tried(o *naiveOrder) *naiveOrder {
 		}
 	}
 	copied := *o
-	try.trade(&copied)
-	return &copied
+	try.trade(&copied, nil, copied.open())
+	return &copied, try.work.met
 }
 
-// trade lets o trade as far as it goes, and tells why it may not go on.
-func (n *naive) trade(o *naiveOrder) Reason {
-	i := o.Instrument
-	reference, corridor, collar := n.reference(i), n.corridor(i), n.collar(o)
-	for o.open() > 0 {
-		r := n.next(o)
+func (n *naive) reachOf(o *naiveOrder) *naiveReach {
+	r := &naiveReach{n.reference(o.Instrument), n.corridor(o.Instrument), around(0, 0, 0)}
+	if o.anyPrice() {
+		r.collar = n.collar(o)
+	}
+	return r
+}
+
+func (r *naiveReach) has(price int64) bool { return r.corridor.has(price) && r.collar.has(price) }
+
+// trade lets o trade as far as it goes, and tells why it may not go on. It pauses only behind atOnce
+// lots. reach is nil unless it has paused before.
+func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
+	if reach == nil {
+		reach = n.reachOf(o)
+	}
+	for atOnce += o.cum; o.open() > 0 && !(n.dry && o.cum >= n.work.goal); {
+		r := n.next(o, reach)
+		own := r != nil && o.SelfTrade != SelfTradeAllowed && n.group[o.Session] == n.group[r.Session]
 		switch {
 		case r == nil:
 			return NoReason
-		case o.anyPrice() && !collar.has(r.Price):
-			return n.outsideCollar(o, collar)
-		case !corridor.has(r.Price):
-			if !n.dry {
-				n.beginCall(i, PhaseVolatilityCall, n.time+n.listings[i].length())
-				n.showCorridor(i, reference, corridor)
-			}
-			if o.canRest() && !o.postOnly() {
-				return NoReason
-			}
-			return CallBegan
+		case !reach.has(r.Price):
+			return n.stopAt(o, r, r.Price, reach)
+		case n.dry && own && o.SelfTrade != CancelOldest:
+			return SelfTradePrevented
+		case o.cum >= atOnce && !n.work.affords(1):
+			return n.pause(o, 0, reach)
 		}
-		if o.SelfTrade == SelfTradeAllowed || n.group[o.Session] != n.group[r.Session] {
-			if f := n.firmOf(o); f.funded && o.Side == Buy && o.Price == 0 &&
-				min(o.open(), r.slice())*r.Price*naiveTick > n.availableTo(f, 0, nil) {
-				return InsufficientFunds
+		n.work.met++
+		if n.work.spend(); own {
+			n.flow.sawPrevented(o, r)
+			if why := n.prevent(o, r); why != NoReason {
+				return why
 			}
-			n.fill(o, r)
 			continue
 		}
-		if n.dry && o.SelfTrade != CancelOldest {
-			return SelfTradePrevented
+		qty := min(o.open(), r.slice())
+		if f := n.firmOf(o); f.funded && o.Side == Buy && o.Price == 0 {
+			switch lots := n.availableTo(f, 0, nil) / (r.Price * naiveTick); {
+			case lots >= qty:
+			case !n.work.on:
+				return InsufficientFunds
+			case lots > 0:
+				qty = lots
+			case r.secret() && o.cum == 0 && (n.bestKnown(o.Instrument, Sell) == 0 || !reach.has(n.bestKnown(o.Instrument, Sell))):
+				return n.stopAt(o, r, n.bestKnown(o.Instrument, Sell), reach)
+			default:
+				return InsufficientFunds
+			}
 		}
-		n.flow.sawPrevented(o, r)
-		if why := n.prevent(o, r); why != NoReason {
-			return why
-		}
+		n.fill(o, r, qty)
 	}
 	return NoReason
+}
+
+// stopAt ends an order's trades at a price beyond its reach.
+func (n *naive) stopAt(o, r *naiveOrder, price int64, reach *naiveReach) Reason {
+	i := o.Instrument
+	if shown := n.bestKnown(i, r.Side); n.work.on && r.secret() && !o.canRest() {
+		if shown == 0 || !o.reaches(shown) {
+			return NoReason
+		} else if !reach.has(shown) {
+			price = shown
+		}
+	}
+	if !reach.collar.has(price) {
+		return n.outsideCollar(o, reach.collar)
+	}
+	if !n.dry {
+		n.beginCall(i, PhaseVolatilityCall, n.time+n.listings[i].length())
+		n.showCorridor(i, reach.reference, reach.corridor)
+	}
+	if o.canRest() && !o.postOnly() {
+		return NoReason
+	}
+	return CallBegan
 }
 
 func (n *naive) prevent(o, r *naiveOrder) Reason {
@@ -193,9 +243,8 @@ func (o *naiveOrder) slice() int64 {
 	return o.open()
 }
 
-func (n *naive) fill(o, r *naiveOrder) {
+func (n *naive) fill(o, r *naiveOrder, qty int64) {
 	n.flow.sawTrade(o, r)
-	qty := min(o.open(), r.slice())
 	if r.Display != 0 {
 		r.shown -= qty
 	}
@@ -217,6 +266,9 @@ func (n *naive) fill(o, r *naiveOrder) {
 	}
 	moved := n.last[o.Instrument] != r.Price
 	if n.last[o.Instrument] = r.Price; n.dry {
+		return
+	} else if b := &n.listings[o.Instrument].backlog; n.work.on {
+		b.prices = append(b.prices, naivePrice{price: r.Price, moved: moved})
 		return
 	} else if moved {
 		n.trail(o.Instrument, r.Price)
@@ -250,7 +302,7 @@ func (n *naive) place() uint64 {
 
 // trail moves the stops that follow a price.
 func (n *naive) trail(instrument uint16, price int64) {
-	stops := n.in(instrument, func(o *naiveOrder) bool { return o.waits && o.trails() })
+	stops := n.in(instrument, func(o *naiveOrder) bool { return o.waits && o.trails() && o.held == 0 })
 	slices.SortFunc(stops, func(a, b *naiveOrder) int { return cmp.Or(cmp.Compare(a.Side, b.Side), cmp.Compare(a.id, b.id)) })
 	for _, o := range stops {
 		stop := price - o.Trail

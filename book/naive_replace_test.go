@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"math"
 	"math/big"
 )
@@ -105,6 +106,10 @@ func (n *naive) replace(c *Command) {
 		o.ends(NoReason)
 		return
 	}
+	lowers := c.Qty < o.Qty && r.Price == o.Price && r.StopPrice == o.StopPrice && r.Trail == o.Trail && r.Display == o.Display
+	if n.work.on && !lowers && (c.Qty < 1 || c.Qty > o.cum) {
+		why = cmp.Or(why, n.rateFault(o))
+	}
 	price := int64(0)
 	if why == NoReason {
 		price, why = n.newPrice(o, &r, c)
@@ -141,6 +146,9 @@ func (n *naive) replace(c *Command) {
 	o.shown = min(o.Display, o.open())
 	book, wholes := n.opposite(o)
 	meets := !o.waits && !n.collects(o) && len(book)+len(wholes) > 0
+	if n.work.on {
+		meets = meets && n.next(o, n.reachOf(o)) != nil || n.busy(o.Instrument)
+	}
 	if meets {
 		n.flow.saw("replace: into the other side")
 	}
@@ -155,6 +163,9 @@ func (n *naive) replace(c *Command) {
 	}
 	n.send(e, o.Session)
 	switch {
+	case n.busy(o.Instrument):
+		o.reach = nil
+		n.enqueue(o, inArrived)
 	case o.waits && n.reached(o):
 		n.flow.saw("replace: a stop into reach")
 		n.trigger(o)
@@ -166,7 +177,9 @@ func (n *naive) replace(c *Command) {
 	case meets:
 		n.arrive(o, 0)
 	default:
-		n.rest(o)
+		if n.rest(o); n.work.on {
+			n.retry(o.Instrument, 1-o.Side)
+		}
 	}
 }
 

@@ -192,7 +192,7 @@ func (n *naive) cancel(o *naiveOrder, c *Command) {
 // lower takes quantity off an order where it stands: of an iceberg first what is not shown.
 func (n *naive) lower(o *naiveOrder, off int64) *Event {
 	seen := off
-	if o.Display != 0 && !o.waits {
+	if o.Display != 0 && !o.waits && !o.queued() {
 		seen = max(0, off-(o.open()-o.shown))
 		o.shown -= seen
 	}
@@ -230,10 +230,14 @@ func (n *naive) reduce(c *Command) {
 // lowered gives an all-or-none order that has become smaller, and then those of the other side,
 // another try.
 func (n *naive) lowered(o *naiveOrder) {
-	if !o.whole() || o.waits || !n.continuous(o.Instrument) {
+	if !o.whole() || o.waits || o.queued() || !n.continuous(o.Instrument) {
 		return
 	}
-	n.tryAgain(o)
+	if n.work.on {
+		n.retry(o.Instrument, o.Side)
+	} else {
+		n.tryAgain(o)
+	}
 	n.retry(o.Instrument, 1-o.Side)
 }
 

@@ -66,7 +66,7 @@ func (n *naive) settle(t *naiveTrade, qty, sum int64) {
 }
 
 func (n *naive) likelyPrice(o *naiveOrder) int64 {
-	return cmp.Or(n.reference(o.Instrument), n.best(o.Instrument, 1-o.Side))
+	return cmp.Or(n.reference(o.Instrument), n.bestKnown(o.Instrument, 1-o.Side))
 }
 
 // valueOf is that of so many shares of an order. otherwise is the price if it has none.
@@ -78,7 +78,9 @@ func (n *naive) valueOf(o *naiveOrder, qty, otherwise int64) int64 {
 }
 
 func (n *naive) openValue(o *naiveOrder) int64 {
-	if o.held == 0 {
+	if o.queued() && !o.waits && o.Price == 0 {
+		return 0
+	} else if o.held == 0 || o.queued() {
 		return n.valueOf(o, o.open(), 0)
 	}
 	return n.valueOf(o, o.open(), n.listings[o.Instrument].valuation)
@@ -133,7 +135,7 @@ func (n *naive) limitFault(o, old *naiveOrder) Reason {
 	}
 	value, used := n.valueOf(o, o.open(), n.likelyPrice(o)), n.usedBy(o, old)
 	stays := o.canRest() || o.isStop() || n.collects(o)
-	switch now := n.time / second; {
+	switch {
 	case old == nil && stays && above(used.orders+1, f.MaxOpenOrders):
 		return AboveMaxOpenOrders
 	case stays && (old == nil && value > 0 || old != nil && value > n.openValue(old)) && above(plus(used.open, value), f.MaxOpenValue):
@@ -142,12 +144,8 @@ func (n *naive) limitFault(o, old *naiveOrder) Reason {
 		return AboveMaxDayValue
 	case (old == nil || o.open() > old.open()) && above(used.position+o.open(), f.MaxPosition):
 		return AboveMaxPosition
-	case f.MaxOrdersPerSecond != 0:
-		f.passed = slices.DeleteFunc(f.passed, func(s int64) bool { return s != now })
-		if above(int64(len(f.passed))+1, f.MaxOrdersPerSecond) {
-			return AboveMaxOrderRate
-		}
-		f.passed = append(f.passed, now)
+	case !n.work.on:
+		return n.rateFault(o)
 	}
 	return NoReason
 }
@@ -188,6 +186,10 @@ func (n *naive) cover(o *naiveOrder) (currency uint16, amount int64) {
 		return 0, o.Price * naiveTick * o.open()
 	case o.waits:
 		return 0, o.StopPrice * naiveTick * o.open()
+	case o.queued():
+		return 0, 0
+	case n.work.on:
+		return 0, n.shownCost(o) * naiveTick
 	}
 	return 0, n.tried(o).notional * naiveTick
 }

@@ -48,6 +48,7 @@ type naive struct {
 	reports           map[naiveID]Event // the answers to mass cancels of the day
 	requests          []int             // of a day, by session
 	pieces            naivePieces
+	work              naiveWork
 
 	index, lastOrder, lastRef, lastMatch, lastFeed, places uint64
 	time                                                   int64
@@ -67,7 +68,7 @@ type naiveOrder struct {
 	notional int64
 	shown    int64 // of an iceberg
 	waits    bool  // a stop that was not reached
-	held     int   // atMarket or forClose; 0: it is not held
+	held     int   // atMarket, forClose or a queue; 0: it is not held
 	over     bool
 	why      Reason // for which it ended or was refused, NoReason if it was filled
 	amended  bool
@@ -76,6 +77,9 @@ type naiveOrder struct {
 	// What its owner was told last.
 	toldStop, toldPrice int64
 	place               uint64 // when it came to where it stands
+	// What a queued order needs for its turn.
+	minimum int64
+	reach   *naiveReach
 }
 
 func (o *naiveOrder) open() int64  { return o.Qty - o.cum }
@@ -186,6 +190,7 @@ func (n *naive) apply(c *Command) []Event {
 	n.events, n.says = nil, n.says[:0]
 	n.index++
 	n.time = max(n.time, c.Time)
+	n.work.left, n.chained = min(n.work.left+n.work.earned, n.work.saved), false
 	n.expire(n.pieces.expiring(c.Kind))
 	switch c.Kind {
 	case TradingAction:
@@ -250,7 +255,7 @@ func (n *naive) apply(c *Command) []Event {
 	case Status:
 		n.tell(c, c.OrigID, c.ClientID)
 	}
-	n.runElected()
+	n.followUp()
 	return n.events
 }
 
@@ -316,8 +321,10 @@ func (n *naive) expire(most int) {
 
 // system knows the way from Q over M to the next day's O and Q.
 func (n *naive) system(code byte) {
-	n.atOnce(func() bool { return (n.phase == 'M' || code == 'M') && len(n.pieces.working) > 0 })
-	n.atOnce(func() bool { return n.phase == 'M' && len(n.pieces.sweeps) > 0 })
+	if !n.work.on || n.phase == 'M' && code == 'O' {
+		n.atOnce(func() bool { return (n.phase == 'M' || code == 'M') && len(n.pieces.working)+len(n.work.busy) > 0 })
+		n.atOnce(func() bool { return n.phase == 'M' && len(n.pieces.sweeps) > 0 })
+	}
 	if n.phase == code {
 		return
 	}

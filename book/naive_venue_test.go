@@ -24,6 +24,9 @@ type naiveListing struct {
 	work   string
 	result Indication
 	left   int64
+
+	backlog  naiveBacklog
+	deferred phaseChange
 }
 
 // Where an order waits for an auction outside the book.
@@ -120,7 +123,7 @@ func (n *naive) collect(o *naiveOrder) {
 		n.restAndShow(o)
 		return
 	}
-	if len(n.in(o.Instrument, func(x *naiveOrder) bool { return x.held != 0 })) == 0 {
+	if len(n.in(o.Instrument, func(x *naiveOrder) bool { return x.held != 0 && !x.queued() })) == 0 {
 		l.valuation = n.likelyPrice(o)
 	}
 	n.rest(o)
@@ -188,12 +191,22 @@ func (n *naive) setPhase(c *Command) {
 	if !byOperator && (!l.calendar || l.work != "" || c.Expire == l.point) {
 		return
 	}
-	n.finishWork(i)
+	if !n.finishWork(i, to, byOperator) {
+		return
+	}
 	l.point = cmp.Or(c.Expire, l.point)
 	switch {
 	case to == l.phase && l.endsAt == 0 && len(l.extended) == 0:
 	case to == PhaseClosed && !byOperator && c.Flags == missedClose:
 		n.leave(i, to, "releasing", Indication{})
+	default:
+		n.changePhase(i, to, byOperator)
+	}
+}
+
+func (n *naive) changePhase(i uint16, to TradingPhase, byOperator bool) {
+	switch l := &n.listings[i]; {
+	case to == l.phase && l.endsAt == 0 && len(l.extended) == 0:
 	case to.IsCall():
 		n.beginCall(i, to, 0)
 	case to == PhaseContinuous && !byOperator && l.endsAt != 0 && l.next == to:
@@ -239,8 +252,9 @@ func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 		l.next, l.endsAt = next, n.time
 		return
 	case next == PhaseClosed && l.phase != PhaseClosingCall:
-		n.beginCall(i, PhaseClosingCall, 0)
-		n.finishWork(i)
+		if n.beginCall(i, PhaseClosingCall, 0); !n.finishWork(i, next, byOperator) {
+			return
+		}
 	}
 	l.next = next
 	r, why := n.auctionPrice(i), ""
@@ -342,8 +356,13 @@ func (n *naive) begin(i uint16, work string) {
 	n.workOn(i)
 }
 
-func (n *naive) finishWork(i uint16) {
-	n.atOnce(func() bool { return n.listings[i].work != "" })
+// finishWork reports whether a change of phase can happen now. If not, it is kept for later.
+func (n *naive) finishWork(i uint16, to TradingPhase, byOperator bool) bool {
+	l := &n.listings[i]
+	if n.atOnce(func() bool { return l.work != "" && !n.work.on }); l.work != "" {
+		l.deferred = phaseChange{true, byOperator, to}
+	}
+	return l.work == ""
 }
 
 // workOn does a piece of an instrument's work. If some is left, the instrument waits for its turn.
@@ -464,7 +483,7 @@ func (n *naive) releaseNext(i uint16) {
 	case len(left) == 0:
 		l.work = "clearing"
 		closes := l.next == PhaseClosed
-		n.sweepOut(i, AuctionEnded, (*naiveOrder).auctionOnly, func(o *naiveOrder) bool { return o.auctionOnly() && (closes || o.held == 0) })
+		n.sweepOut(i, AuctionEnded, (*naiveOrder).auctionOnly, func(o *naiveOrder) bool { return o.auctionOnly() && (closes || o.held == 0 || o.TIF != OnClose) })
 	case left[0].Type == MarketToLimit && !left[0].auctionOnly() && l.result.Price != 0:
 		n.flow.saw("market-to-limit gets the auction price")
 		n.release(left[0], l.result.Price)
@@ -484,8 +503,12 @@ func (n *naive) nextPhase(i uint16) {
 		n.sweepOut(i, DayEnded, func(*naiveOrder) bool { return true }, func(o *naiveOrder) bool { return !o.lasting() })
 		return
 	}
-	n.elect(i)
+	if !n.work.on {
+		n.elect(i)
+	} else if n.last[i] != 0 {
+		l.backlog.prices = []naivePrice{{price: n.last[i]}}
+	}
 	n.retry(i, Buy)
 	n.retry(i, Sell)
-	n.runElected()
+	n.followUp()
 }

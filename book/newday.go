@@ -57,7 +57,7 @@ func (m *Market) nextDay() {
 			m.pointOfNewDay('M')
 		}
 	}
-	if len(m.sweeps.asked) == 0 {
+	if len(m.sweeps.asked) == 0 && (!m.bounded() || len(m.venue.working)+len(m.matching.busy) == 0) {
 		if d.behaviour >= secondDayBehaviour {
 			from = m.copied // orders may have expired at the start of this command
 		}

@@ -162,12 +162,20 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 }
 
 // endInPieces has so many orders end at a time where a command means many; 0: all, as before there
-// were pieces.
+// were pieces. With 3 and 5 the rules are those of VenueBehaviour. With the others they are the
+// newest, and the budget is so small that many orders go on in later commands.
 func (o *oracle) endInPieces(most int) {
 	if most == 0 {
 		return
 	}
-	o.market.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+	if most == 3 || most == 5 {
+		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: VenueBehaviour}, nil)
+	} else {
+		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+		w := naiveWork{on: true, left: most, earned: 1, saved: most, atOnce: 3 + most}
+		o.market.work = work{left: w.left, workSizes: workSizes{command: w.earned, saved: w.saved, fill: 1, atOnce: w.atOnce, retry: endless}}
+		o.naive.work = w
+	}
 	o.market.sweeps.sizes = sizes{piece: most, end: 1}
 	o.naive.pieces.most, o.naive.shared, o.naive.newest = most, true, true
 	o.naive.index++
@@ -259,7 +267,7 @@ func comeBack(l Limits, m *Market) (*Market, error) {
 	snapshot := m.AppendSnapshot(nil)
 	again, err := RestoreMarket(l, snapshot)
 	if err == nil {
-		again.details.limit, again.sweeps.sizes = m.details.limit, m.sweeps.sizes
+		again.details.limit, again.sweeps.sizes, again.work.workSizes = m.details.limit, m.sweeps.sizes, m.work.workSizes
 	}
 	switch {
 	case err != nil:
@@ -293,7 +301,9 @@ func compareBooks(m *Market, n *naive) error {
 		var wholes, stops []RestingOrder
 		for _, side := range []Side{Buy, Sell} {
 			for _, o := range m.WaitingOrders(uint16(i), side, nil) {
-				if o.Conditions&AllOrNone != 0 && !m.waiting(m.slotOf(&o)) {
+				if m.queued(m.order(m.slotOf(&o))) {
+					continue
+				} else if o.Conditions&AllOrNone != 0 && !m.waiting(m.slotOf(&o)) {
 					wholes = append(wholes, o)
 				} else {
 					stops = append(stops, o)

@@ -13,7 +13,7 @@ func TestOracleWithPhases(t *testing.T) {
 	for seed := first; seed < first+max(1, commands/perSeed); seed++ {
 		o := &oracle{limits: oracleLimits, feed: newFeedBook()}
 		o.market, o.naive = openMarket(t, o.limits, 3, 4)
-		o.endInPieces([]int{1, 1 << 20, 2, 5}[seed%4])
+		o.endInPieces([]int{1, 1 << 20, 2, 5, 4, 3}[seed%6])
 		o.flow, o.naive.flow = newFlow(uint64(seed), o.naive), all
 		o.flow.plain, o.flow.crowded = false, 40+20*(seed%3)
 		o.flow.found(o.market)
@@ -34,6 +34,8 @@ func TestOracleWithPhases(t *testing.T) {
 		"an auction has spent a peak", "an on-close order joins", "market-to-limit gets the auction price",
 		fmt.Sprintf("swept out: {%v,%v,%v}", CallBegan, AuctionEnded, DayEnded),
 		fmt.Sprintf("replace refused: {%v;%v;%v}", AuctionUnderWay, InstrumentClosed, NotInCall),
+		"queue {1,2,3}", "an order goes on", "an order waits for a piece of its own", "stops are elected in pieces",
+		"a change of phase was deferred",
 		"a request meets an auction's fills", "a stop waits again", "replace: a held order",
 		fmt.Sprintf("amended by {%v,%v}: over %s", TradeCancelled, Filled, truth),
 		fmt.Sprintf("book.TradeCancel: {%v;%v;%v}", UnknownTrade, TradeCancelledAlready, FundsGone),

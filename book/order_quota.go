@@ -11,3 +11,21 @@ func (m *Market) placesUsed(session uint16) bool {
 	left := m.most - resting
 	return m.day.behaviour >= placesBehaviour && resting >= left && m.sessions.OpenOrders(session) >= left
 }
+
+// An auction's price takes time in proportion to the price levels that cross. So beyond mostLevels
+// on a side, only a participant with fewer than fewOrders in the instrument may add a level.
+const (
+	mostLevels = 1 << 17
+	fewOrders  = 1 << 12
+)
+
+// levelsUsed reports whether an order that is to rest needs a level that its participant may not
+// add.
+func (m *Market) levelsUsed(o *order) bool {
+	return m.orders.Of(o.Instrument)[o.Side&1].Levels >= mostLevels && m.addsLevel(o)
+}
+
+func (m *Market) addsLevel(o *order) bool {
+	own := m.venue.of[o.Instrument].positions.Get(m.sessions.All[o.Session].Participant).Orders
+	return m.bounded() && own >= fewOrders && restingLadder(o) == o.Side && m.orders.LevelAt(o.Instrument, o.Side, o.Price) == 0
+}

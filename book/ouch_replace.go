@@ -65,6 +65,10 @@ func (m *Market) replaceChain(slot uint32) Reason {
 	}
 	total := c.Qty - m.preventedOf(slot)
 	if total > int64(o.cum()) {
+		sameTerms := c.Price == o.Price && c.Display == m.present(slot).display && c.Conditions == o.conditions()
+		if why := m.changeRateFault(o, total, sameTerms); why != NoReason {
+			return why
+		}
 		if why := m.chainFault(slot); why != NoReason {
 			return why
 		}
@@ -77,7 +81,7 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		return NoReason
 	}
 	again := m.leave(slot)
-	if c.MinQty > int64(o.cum()) {
+	if again.minimum = 0; c.MinQty > int64(o.cum()) {
 		again.minimum = uint32(c.MinQty)
 	}
 	// The feed's replace message keeps how an order is shown.
@@ -86,7 +90,7 @@ func (m *Market) replaceChain(slot uint32) Reason {
 	before := m.rename(slot, m.ids.Look(c.Session, c.ClientID.raw()))
 	m.setChainTerms(slot)
 	m.comeAgain(slot, c.Price, before, again)
-	m.runElected()
+	m.followUp()
 	return NoReason
 }
 

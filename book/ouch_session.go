@@ -374,7 +374,7 @@ func (m *Market) entryControl(s *session.State) {
 		m.refuseNumber(s, UnsupportedOrder)
 		return
 	}
-	if c.Code == 'C' && m.sweepsOf(c.Session) >= sweepsPerSession {
+	if c.Code == 'C' && m.refusesMassCancel(c.Session) {
 		m.refuseNumber(s, TooManyMassCancels)
 		return
 	}

@@ -96,12 +96,43 @@ func (m *Market) setPhase() {
 	if v == nil || to >= PhaseVolatilityCall || !byOperator && (point == v.point || v.calendar == "" || v.step != noStep) {
 		return
 	}
-	m.finishStep(v)
+	if m.defers(v, to, byOperator) {
+		return
+	}
 	v.point = cmp.Or(point, v.point)
-	switch {
-	case to == v.phase && v.endsAt == 0 && v.extended == 0:
-	case to == PhaseClosed && !byOperator && m.cmd.Flags == missedClose:
+	if to == PhaseClosed && !byOperator && m.cmd.Flags == missedClose && !v.isIn(to) {
 		m.leaveWithoutAuction(number, to)
+	} else {
+		m.changePhase(number, to, byOperator)
+	}
+}
+
+// phaseChange is a change of phase that an operator or the calendar has asked for.
+type phaseChange struct {
+	due, byOperator bool
+	to              TradingPhase
+}
+
+// defers reports whether a change of phase has to wait for the end of the instrument's step, and
+// keeps the change if so. Before IsolationBehaviour the step is finished at once.
+func (m *Market) defers(v *tradingDay, to TradingPhase, byOperator bool) bool {
+	if !m.bounded() {
+		m.finishStep(v)
+	} else if v.step != noStep {
+		v.deferred = phaseChange{true, byOperator, to}
+	}
+	return v.step != noStep
+}
+
+// isIn reports whether an instrument is in a phase, and nothing is due to end it.
+func (v *tradingDay) isIn(phase TradingPhase) bool {
+	return phase == v.phase && v.endsAt == 0 && v.extended == 0
+}
+
+// changePhase takes an instrument that has no step left to a phase.
+func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
+	switch v := m.venue.of[number]; {
+	case v.isIn(to):
 	case to.IsCall():
 		m.beginCall(number, to, 0)
 	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator: // the timer ends it
@@ -161,8 +192,9 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 		v.next, v.endsAt = next, max(m.counters.time, 1)
 		return
 	case next == PhaseClosed && v.phase != PhaseClosingCall:
-		m.beginCall(number, PhaseClosingCall, 0)
-		m.finishStep(v)
+		if m.beginCall(number, PhaseClosingCall, 0); m.defers(v, next, byOperator) {
+			return
+		}
 	}
 	v.next = next
 	if result := m.auctionPrice(number); byOperator || !m.extend(number, result) {

@@ -1,6 +1,10 @@
 package book
 
-import "exchange/book/internal/levels"
+import (
+	"cmp"
+
+	"exchange/book/internal/levels"
+)
 
 // A Replace says what an order is to be: a new total and price, and again or anew what else its
 // owner says of it. What is said again as it is is no change; what is left out stays. What cannot
@@ -24,6 +28,10 @@ func (m *Market) replace() {
 	is := m.present(slot)
 	w, why := m.wanted(slot, is)
 	filled := c.Qty >= 1 && c.Qty <= int64(o.cum()) // nothing is to be left open
+	if !filled {
+		sameTerms := w.price == is.price && w.stop == is.stop && w.trail == is.trail && w.display == is.display
+		why = cmp.Or(why, m.changeRateFault(o, c.Qty, sameTerms))
+	}
 	if why == NoReason && !filled {
 		w.price, why = m.replaceable(slot, &w)
 	}
@@ -44,7 +52,7 @@ func (m *Market) replace() {
 		m.lower(slot, o.Qty-uint32(c.Qty), before)
 	default:
 		m.comeAgain(slot, w.price, before, m.leave(slot))
-		m.runElected()
+		m.followUp()
 	}
 }
 
@@ -90,7 +98,7 @@ func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 		}
 	}
 	switch {
-	case (moves || w.trail != is.trail) && !m.waiting(slot), w.trail != is.trail && !trailing.has(o.typ()), w.display != 0 && is.display == 0:
+	case (moves || w.trail != is.trail) && !m.untriggered(slot), w.trail != is.trail && !trailing.has(o.typ()), w.display != 0 && is.display == 0:
 		return is, UnsupportedOrder
 	case moves && trailing.has(o.typ()) && nearer(o.side(), is.stop, w.stop) != w.stop:
 		return is, StopPriceOutOfRange // a trailing stop never moves away from the market
@@ -113,7 +121,7 @@ func (m *Market) restated(slot uint32, is wanted) Reason {
 	has := o.conditions()
 	switch {
 	// a stop that was reached, and what was to trade first, are limit orders
-	case said&SaidType != 0 && c.Type != o.typ() && (c.Type != Limit || unpriced.has(o.typ()) || m.waiting(slot)),
+	case said&SaidType != 0 && c.Type != o.typ() && (c.Type != Limit || unpriced.has(o.typ()) || m.untriggered(slot)),
 		said&SaidConditions != 0 && c.Conditions.instructions() != has.instructions(),
 		said&SaidDisplay != 0 && c.Display == 0 && has&Hidden == 0, // to be hidden from now on
 		said&SaidSelfTrade != 0 && c.SelfTrade != o.selfTrade(),
@@ -215,7 +223,8 @@ type requeued struct {
 
 // leave takes an order out of its place, for comeAgain.
 func (m *Market) leave(slot uint32) requeued {
-	r := requeued{visible: m.visible(slot), waiting: m.waiting(slot), asNew: m.held(slot)}
+	r := requeued{visible: m.visible(slot), waiting: m.untriggered(slot), asNew: m.held(slot),
+		minimum: m.arrivalOf(m.order(slot)).minimum}
 	m.withdraw(slot)
 	return r
 }
@@ -232,7 +241,8 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	}
 	e := m.about(Replaced, slot)
 	e.OldRef, e.InSeq, e.OrigID = old, c.InSeq, before
-	arrives := r.asNew || !r.waiting && !m.collects(o.Instrument, o.tif()) && m.meets(o)
+	busy := m.busy(o.Instrument)
+	arrives := r.asNew || busy || !r.waiting && (m.levelsUsed(o) || !m.collects(o.Instrument, o.tif()) && m.meets(o))
 	switch {
 	case r.visible && arrives:
 		m.onFeed(e, 'D')
@@ -242,6 +252,8 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	}
 	m.send(e, o.Session)
 	switch {
+	case busy:
+		m.enqueue(slot, levels.Arrived, r.minimum, r.waiting)
 	case r.waiting && m.reached(slot):
 		m.trigger(slot)
 	case r.waiting:
@@ -249,12 +261,28 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	case arrives:
 		m.arrive(slot, r.minimum)
 	default:
-		m.rest(slot)
+		if m.rest(slot); m.bounded() {
+			m.retry(o.Instrument, 1-o.side())
+		}
 	}
 }
 
-// meets tells whether there is anything on the other side at a price that the order reaches.
+// meets reports whether an order would meet one of the other side. From IsolationBehaviour on, the
+// all-or-none orders that it passes over do not count: the feed would show that they are there.
 func (m *Market) meets(o *order) bool {
+	if !m.bounded() {
+		return m.crossesAny(o)
+	}
+	ladders, r := m.orders.Of(o.Instrument), m.reachOf(o)
+	if best := ladders[1-o.Side].Best; best != 0 && o.crosses(m.orders.Level(best).Price) {
+		return true
+	}
+	whole, decided := m.passOver(m.orders.First(&ladders[levels.AllOrNones+1-o.Side]), o, o.Open, &r, true)
+	return whole != 0 || !decided
+}
+
+// crossesAny reports whether there is anything on the other side at a price that the order reaches.
+func (m *Market) crossesAny(o *order) bool {
 	ladders := m.orders.Of(o.Instrument)
 	for _, l := range [2]*levels.Ladder{&ladders[1-o.Side], &ladders[levels.AllOrNones+1-o.Side]} {
 		if l.Best != 0 && o.crosses(m.orders.Level(l.Best).Price) {

@@ -78,7 +78,7 @@ func (m *Market) relink(c *state.Codec) {
 		under = append(under, &m.sweeps.passes[k])
 	}
 	under = slices.DeleteFunc(under, func(p *pass) bool { return p.nextID == 0 })
-	relinkIDs, trailers := m.ids.Relinker(c), []uint32(nil)
+	relinkIDs := m.ids.Relinker(c)
 	for slot := range m.orders.All {
 		o, waits := m.order(slot), m.waiting(slot)
 		if o.Session == 0 || int(o.Session) > m.NumSessions() || o.typ() >= orderTypes || !m.knowsTIF(o.tif()) ||
@@ -92,7 +92,7 @@ func (m *Market) relink(c *state.Codec) {
 		m.expose(o, 1)
 		v.changed = changed
 		if relinkIDs(o.ID, o.Session, &o.Entry, slot); waits && trailing.has(o.typ()) {
-			trailers = append(trailers, slot)
+			m.startTrailing(slot)
 		}
 		for _, p := range under {
 			if p.nextID == o.ID {
@@ -102,9 +102,5 @@ func (m *Market) relink(c *state.Codec) {
 	}
 	if slices.ContainsFunc(under, func(p *pass) bool { return p.nextID != 0 && p != &m.carrying }) {
 		c.Fail("a pass is at an order that is not open")
-	}
-	slices.SortFunc(trailers, m.orders.OlderFirst)
-	for _, slot := range trailers {
-		m.startTrailing(slot)
 	}
 }

@@ -99,7 +99,7 @@ type ParticipantLimits struct {
 	// MaxPosition bounds, in each instrument, the day's net position with the open orders of one
 	// side. It is in whole shares or coins.
 	MaxPosition int64 `record:"max_position"`
-	// MaxOrdersPerSecond counts orders and replacements that pass all limits, by the log's seconds.
+	// MaxOrdersPerSecond counts orders and replacements, also refused ones, by the log's seconds.
 	MaxOrdersPerSecond int64 `record:"max_orders_per_second"`
 }
 
@@ -176,7 +176,7 @@ type Position risk.Position
 
 // Position gives that of a participant in an instrument.
 func (m *Market) Position(participant, instrument uint16) Position {
-	return Position(m.venue.of[instrument].positions.Get(participant))
+	return Position(m.venue.of[instrument].positions.Get(participant).Position)
 }
 
 // money converts a price times a quantity, both in an instrument's units.
@@ -192,12 +192,15 @@ func (m *Market) money(instrument uint16, value int64) int64 {
 func (m *Market) openValue(o *order) int64 {
 	l := &m.ref.Instruments[o.Instrument]
 	price := o.Price * l.Tick
-	if price == 0 {
-		if level := m.orders.Level(o.Level); level.Ladder >= levels.AtMarket {
-			price = m.venue.of[o.Instrument].valuation
-		} else {
-			price = min(max(level.Price, 0), l.MaxPrice) * l.Tick // a trail may lead out of the range
-		}
+	switch {
+	case !(unpriced | 1<<MarketToLimit).has(o.typ()):
+	case o.typ() == Budget:
+		return m.money(o.Instrument, price*l.Lot)
+	case price != 0:
+	case m.orders.Level(o.Level).Ladder >= levels.AtMarket && !m.queued(o):
+		price = m.venue.of[o.Instrument].valuation
+	default:
+		price = min(max(m.heldAt(o), 0), l.MaxPrice) * l.Tick // a trail may lead out of the range
 	}
 	return m.money(o.Instrument, price*int64(o.Open)*l.Lot)
 }
@@ -208,18 +211,24 @@ func (m *Market) expose(o *order, sign int64) {
 	participant, v := m.sessions.All[o.Session].Participant, m.venue.of[o.Instrument]
 	a := &m.venue.accounts[participant]
 	if a.funded {
-		m.hold(o, m.orders.Level(o.Level).Price, sign)
+		m.hold(o, m.heldAt(o), sign)
 	}
 	a.orders += sign
 	a.open.Add(sign * m.openValue(o))
-	v.positions.Of(participant).Open[o.Side&1] += sign * int64(o.Open) * m.ref.Instruments[o.Instrument].Lot
+	h := v.positions.Of(participant)
+	h.Open[o.Side&1] += sign * int64(o.Open) * m.ref.Instruments[o.Instrument].Lot
+	h.Orders += int32(sign)
 	if v.phase.IsCall() {
 		v.changed = 1
 	}
-	if forAuction(o.tif()) {
+	switch {
+	case forAuction(o.tif()):
 		v.auctionOnly += int(sign)
-	} else if o.conditions()&(PostOnly|PostOnlySlide) != 0 {
+	case o.conditions()&(PostOnly|PostOnlySlide|AllOrNone) == 0:
+	case o.conditions()&AllOrNone == 0:
 		v.postOnly += int(sign)
+	default:
+		v.allOrNone, h.AllOrNone = v.allOrNone+int(sign), h.AllOrNone+int32(sign)
 	}
 }
 
@@ -232,9 +241,9 @@ func (m *Market) lowerOpen(slot, off uint32, fill bool) (seen uint32) {
 }
 
 // likelyPrice is the price in ticks at which a market order is valued: the reference price, or else
-// the best price of the other side; 0: there is neither.
+// the best known price of the other side; 0: there is neither.
 func (m *Market) likelyPrice(instrument uint16, side Side) int64 {
-	return cmp.Or(m.referencePrice(instrument), m.orders.Level(m.orders.Of(instrument)[1-side].Best).Price)
+	return cmp.Or(m.referencePrice(instrument), m.bestKnown(instrument, 1-side))
 }
 
 // proposal is an order as it would be after the command, in ticks and lots.
@@ -259,6 +268,14 @@ func (m *Market) changeFault(slot uint32, price, stop, total int64) Reason {
 		return NoReason
 	}
 	return m.limitFault(&proposal{o.Kind, price, stop, total, total - int64(o.cum()), slot})
+}
+
+// changeRateFault counts a replacement against the rate, unless it only lowers the quantity.
+func (m *Market) changeRateFault(o *order, total int64, sameTerms bool) Reason {
+	if !m.hasRate(o.Session) || sameTerms && total < int64(o.Qty) {
+		return NoReason
+	}
+	return m.rateFault(o.Session)
 }
 
 // limitFault is the first limit that an order would breach.
@@ -311,7 +328,21 @@ func (m *Market) accountFault(p *proposal, value int64) Reason {
 	case a.MaxPosition != 0 && moreQty > 0 && m.positionWith(participant, p, moreQty) >
 		risk.Shift(a.MaxPosition, Decimals(m.ref.Entries[p.Instrument].Decimals).Quantity()):
 		return m.breach(AboveMaxPosition, a.MaxPosition)
-	case a.MaxOrdersPerSecond == 0:
+	case a.MaxOrdersPerSecond != 0 && !m.bounded():
+		return m.rateFault(p.Session)
+	}
+	return NoReason
+}
+
+// hasRate reports whether a session's orders count against a rate before all other limits. Before
+// IsolationBehaviour only those count that pass them.
+func (m *Market) hasRate(session uint16) bool {
+	return m.venue.accounts[m.sessions.All[session].Participant].MaxOrdersPerSecond != 0 && m.bounded()
+}
+
+// rateFault counts an order or a replacement, unless it is beyond its participant's rate.
+func (m *Market) rateFault(session uint16) Reason {
+	switch a := &m.venue.accounts[m.sessions.All[session].Participant]; {
 	case a.second != m.counters.time/second:
 		a.second, a.passed = m.counters.time/second, 1
 	case a.passed >= a.MaxOrdersPerSecond:

@@ -82,6 +82,9 @@ func (m *Market) raiseBehaviour() {
 		if m.day.behaviour < VenueBehaviour && to >= VenueBehaviour {
 			m.beginVenue()
 		}
+		if m.day.behaviour < IsolationBehaviour && to >= IsolationBehaviour {
+			m.boundWork()
+		}
 		m.day.behaviour = to
 		m.details.renews = to >= piecesBehaviour
 		m.bound()

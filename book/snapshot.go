@@ -85,6 +85,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.codeAPIKeys},
 		state.Section{Name: "funds", Empty: len(m.funds.booked.all) == 0, Code: m.codeFunds},
 		state.Section{Name: "blotters", Empty: m.blotters.empty(), Code: m.codeBlotters, Large: true},
+		state.Section{Name: "matching", Empty: !m.bounded(), Code: m.codeMatching},
 	)
 }
 

@@ -14,6 +14,11 @@ func (m *Market) waiting(slot uint32) bool {
 	return levels.IsStopped(m.orders.Level(m.order(slot).Level).Ladder)
 }
 
+// untriggered reports whether an order that lies in a ladder is a stop that has had no Triggered.
+func (m *Market) untriggered(slot uint32) bool {
+	return m.waiting(slot) || m.arrivalOf(m.order(slot)).untriggered
+}
+
 // reached tells whether the last trade was at the order's stop price or beyond.
 func (m *Market) reached(slot uint32) bool {
 	o := m.order(slot)
@@ -38,23 +43,43 @@ func (m *Market) wait(slot uint32) {
 	}
 }
 
+// waitAnew is wait for a stop that has had no place at its stop price for a while.
+func (m *Market) waitAnew(slot uint32) {
+	if m.orders.LastRoom() {
+		m.wait(slot)
+	} else {
+		m.drop(slot, BookFull)
+	}
+}
+
 // traded notes a trade: statistics first, then what follows from its price.
 func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b := &m.ref.Instruments[instrument]
 	last := b.Day.Last
-	if b.Traded(price, qty); price != last {
+	if b.Traded(price, qty); m.bounded() {
+		m.notePrice(instrument, price*b.Tick, price != last)
+		return
+	}
+	if price != last {
 		m.trail(instrument, price)
 	}
 	m.elect(instrument, levels.Stopped+uint8(Buy), price)
 	m.elect(instrument, levels.Stopped+uint8(Sell), price)
 }
 
-// elect takes the stops that were reached out of their ladder, to come in when the order at hand is
-// done.
-func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
+// firstReached is the first stop of a ladder that a price reaches, 0 if there is none.
+func (m *Market) firstReached(instrument uint16, ladder uint8, price int64) uint32 {
 	l := &m.orders.Of(instrument)[ladder]
-	for l.Best != 0 && levels.KeyOf(ladder, m.orders.Level(l.Best).Price) <= levels.KeyOf(ladder, price) {
-		slot := m.orders.First(l)
+	if l.Best == 0 || levels.KeyOf(ladder, m.orders.Level(l.Best).Price) > levels.KeyOf(ladder, price) {
+		return 0
+	}
+	return m.orders.First(l)
+}
+
+// elect takes all stops that were reached out of their ladder, to come in when the order at hand is
+// done. From IsolationBehaviour on, followPrice does that in pieces.
+func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
+	for slot := m.firstReached(instrument, ladder, price); slot != 0; slot = m.firstReached(instrument, ladder, price) {
 		m.withdraw(slot)
 		m.holdElected(slot, 1)
 		m.order(slot).Next = 0
@@ -67,9 +92,12 @@ func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
 	}
 }
 
-// runElected lets come in what was reached, until nothing more is.
+// runElected lets come in what elect has taken, until nothing more is reached.
 func (m *Market) runElected() {
 	for m.electedFirst != 0 {
+		if len(m.out) >= m.parts.from {
+			m.packEvents()
+		}
 		slot := m.electedFirst
 		m.electedFirst = m.order(slot).Next
 		if m.electedFirst == 0 {
@@ -81,10 +109,8 @@ func (m *Market) runElected() {
 			m.drop(slot, why)
 		case m.venue.of[m.order(slot).Instrument].phase == PhaseContinuous:
 			m.trigger(slot)
-		case m.orders.LastRoom(): // a volatility call has begun
-			m.wait(slot)
-		default:
-			m.drop(slot, BookFull)
+		default: // a volatility call has begun
+			m.waitAnew(slot)
 		}
 	}
 }

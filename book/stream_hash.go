@@ -53,6 +53,11 @@ func rollSoft(h uint64, time int64, c *Command, events []Event) uint64 {
 	for i := range events {
 		l.take(events[i].words()[:fixedEventWords])
 	}
+	return l.fold(h, time)
+}
+
+// fold takes what the lanes have become into the stream's hash.
+func (l *fourLanes) fold(h uint64, time int64) uint64 {
 	x, y := aesRound(l[0], l[2]), aesRound(l[1], l[3])
 	x = aesRound(x, y)
 	x = aesRound(aesRound(x, lanes[0]), lanes[1])

@@ -84,7 +84,10 @@ var reasonTexts = [reasons]string{
 	TradeBeforeFunds:   "a trade from before a participant's first deposit can be cancelled, but not corrected",
 	CurrenciesFixed:    "currencies are fixed while participants have funds: remove the instrument and add it again",
 
-	SetAsideByOperator: "the exchange could not execute the request, and an operator set it aside",
+	SetAsideByOperator:   "the exchange could not execute the request, and an operator set it aside",
+	TooManyFills:         "more than 4,096 fills would have to happen at once: split the order",
+	ShareOfAllOrNoneFull: "participant has used its share of the instrument's all-or-none orders",
+	ShareOfLevelsFull:    "participant has used its share of the instrument's price levels",
 }
 
 // String is the reason in words that a FIX Text (58) can carry.

@@ -47,6 +47,7 @@ func (m *Market) WithTradeLog(events []Event) []Event {
 	if last == 0 {
 		return events
 	}
+	last -= m.parts.tradesAfter
 	for i := 0; i+1 < own; i++ {
 		first := &events[i]
 		if !first.Resting || first.Kind != Filled && first.Kind != TradeCancelled || first.Flags&DropCopy != 0 {

@@ -1,6 +1,11 @@
 package book
 
-import "exchange/book/internal/levels"
+import (
+	"math"
+	"slices"
+
+	"exchange/book/internal/levels"
+)
 
 // Trailing stops. Each trade that is further away from them than any before moves all those of its
 // side, so there are only so many in an instrument: more would have everybody wait for whoever
@@ -16,6 +21,9 @@ type trails struct {
 	oldest, newest [2]uint32
 	all            int
 	of             []uint32 // empty before the first
+	// still is, as away gives it, a price up to which no stop of a side moves. It stays when stops
+	// leave, and decides what a trade costs. So from IsolationBehaviour on it is part of the state.
+	still [2]int64
 }
 
 func (t *trails) count(participant uint16, more int) {
@@ -44,22 +52,32 @@ func trailFrom(side Side, last, distance int64) int64 {
 	return last - distance
 }
 
-// startTrailing adds a stop to its instrument's trailing ones, which stand in the order of their
-// ids.
+// startTrailing adds a stop to its instrument's trailing ones.
 func (m *Market) startTrailing(slot uint32) {
 	o := m.order(slot)
 	b := &m.trails[o.Instrument]
 	b.count(m.sessions.All[o.Session].Participant, 1)
-	before := b.newest[o.Side]
-	for before != 0 && m.order(before).ID > o.ID { // only one that was replaced goes back
-		before = m.orders.Terms(before).Older
+	b.noteStill(o.Side, m.orders.Terms(slot))
+	m.linkTrailing(o, b.newest[o.Side], slot)
+	m.linkTrailing(o, slot, 0)
+}
+
+// noteStill lowers still to the furthest price that leaves a stop where it is.
+func (t *trails) noteStill(side uint8, stop *levels.Terms) {
+	t.still[side] = min(t.still[side], away(side, trailFrom(1-Side(side), stop.Stop, stop.Trail)))
+}
+
+// away rises as a price gets further away from the stops of a side.
+func away(side uint8, price int64) int64 {
+	if Side(side) == Buy {
+		return -price
 	}
-	behind := b.oldest[o.Side]
-	if before != 0 {
-		behind = m.orders.Terms(before).Newer
-	}
-	m.linkTrailing(o, before, slot)
-	m.linkTrailing(o, slot, behind)
+	return price
+}
+
+// mayMove reports whether a price may move trailing stops of a side.
+func (t *trails) mayMove(side uint8, price int64) bool {
+	return t.oldest[side] != 0 && away(side, price) > t.still[side]
 }
 
 // stopTrailing takes a stop out of its instrument's trailing ones.
@@ -81,28 +99,43 @@ func (m *Market) linkTrailing(of *order, older, newer uint32) {
 }
 
 // trail moves the trailing stops that a trade's price has got further away from, in the order of
-// their ids. It takes time in proportion to their number. One for which there is no room at its new
-// price is cancelled.
+// their ids. It takes time in proportion to their number, unless none can move. One for which there
+// is no room at its new price is cancelled.
 func (m *Market) trail(instrument uint16, price int64) {
 	b := &m.trails[instrument]
-	for side := range b.oldest {
-		for slot := b.oldest[side]; slot != 0; {
-			o, t := m.order(slot), m.orders.Terms(slot)
-			next := t.Newer
-			stop := trailFrom(o.side(), price, t.Trail)
-			if (o.side() == Buy && stop < t.Stop || o.side() == Sell && stop > t.Stop) && m.sweepOf(slot, 0) == nil {
-				m.dequeue(slot)
-				if o.typ() == TrailingStopLimit {
-					o.Price = min(max(o.Price+stop-t.Stop, 1), m.ref.Instruments[instrument].MaxPrice)
-				}
-				t.Stop = stop
-				m.orders.Enqueue(slot, levels.Stopped+o.Side, stop, m.counters.index)
-				m.expose(o, 1)
-				if !m.orders.LastRoom() {
-					m.end(slot, BookFull, nil)
-				}
-			}
-			slot = next
+	for side := range uint8(2) {
+		if !b.mayMove(side, price) {
+			continue
 		}
+		moving := m.matching.moving[:0]
+		b.still[side] = math.MaxInt64
+		for slot := b.oldest[side]; slot != 0; slot = m.orders.Terms(slot).Newer {
+			t := m.orders.Terms(slot)
+			if m.work.looked++; away(side, trailFrom(Side(side), price, t.Trail)) > away(side, t.Stop) && m.sweepOf(slot, 0) == nil {
+				moving = append(moving, slot)
+			} else {
+				b.noteStill(side, t)
+			}
+		}
+		slices.SortFunc(moving, m.orders.OlderFirst)
+		for _, slot := range moving {
+			m.moveStop(slot, price)
+		}
+		m.matching.moving = moving
+	}
+}
+
+// moveStop puts a trailing stop at its distance from a price.
+func (m *Market) moveStop(slot uint32, price int64) {
+	o, t := m.order(slot), m.orders.Terms(slot)
+	stop := trailFrom(o.side(), price, t.Trail)
+	if m.dequeue(slot); o.typ() == TrailingStopLimit {
+		o.Price = min(max(o.Price+stop-t.Stop, 1), m.ref.Instruments[o.Instrument].MaxPrice)
+	}
+	t.Stop = stop
+	m.trails[o.Instrument].noteStill(o.Side, t)
+	m.orders.Enqueue(slot, levels.Stopped+o.Side, stop, m.counters.index)
+	if m.expose(o, 1); !m.orders.LastRoom() {
+		m.end(slot, BookFull, nil)
 	}
 }

@@ -68,6 +68,10 @@ func (m *Market) auctionsOn() {
 	number := m.ref.Current(t.working[0])
 	if t.working = slices.Delete(t.working, 0, 1); !m.stepOn(number) {
 		t.working = append(t.working, number)
+	} else if v := t.of[number]; v.deferred.due {
+		change := v.deferred
+		v.deferred = phaseChange{}
+		m.changePhase(number, change.to, change.byOperator)
 	}
 }
 
@@ -91,6 +95,9 @@ func (m *Market) stepOn(number uint16) (done bool) {
 				left -= m.sweeps.end
 			}
 		case filling:
+			if len(m.out) >= m.parts.from {
+				m.packEvents()
+			}
 			if v.left > 0 {
 				m.fillPair(number)
 				left -= m.sweeps.end
@@ -229,11 +236,16 @@ func (m *Market) beginNextPhase(number uint16) {
 		}
 		return
 	}
-	if last, tick := m.ref.LastPrice(number), m.ref.Instruments[number].Tick; last != 0 {
+	switch last, tick := m.ref.LastPrice(number), m.ref.Instruments[number].Tick; {
+	case last == 0:
+	case m.bounded():
+		v.backlog.prices = 0 // those from before the call are out of date
+		m.notePrice(number, last, false)
+	default:
 		m.elect(number, levels.Stopped+uint8(Buy), last/tick)
 		m.elect(number, levels.Stopped+uint8(Sell), (last+tick-1)/tick)
 	}
 	m.retry(number, Buy)
 	m.retry(number, Sell)
-	m.runElected()
+	m.followUp()
 }

@@ -32,10 +32,13 @@ type tradingDay struct {
 	InstrumentLimits
 	calendar  string
 	positions risk.Positions
-	// limited tells whether InstrumentLimits has a value. postOnly and auctionOnly count the open
-	// orders of these kinds. All three are derived.
-	limited               bool
-	postOnly, auctionOnly int
+	backlog   backlog
+	// deferred is a change of phase that waits for the end of the step.
+	deferred phaseChange
+	// limited tells whether InstrumentLimits has a value. postOnly, auctionOnly and allOrNone count
+	// the open orders of these kinds. All four are derived.
+	limited                          bool
+	postOnly, auctionOnly, allOrNone int
 	// paidWith keeps the results of Market.paidWith, by side.
 	paidWith [2]string
 }

@@ -83,9 +83,18 @@ func (m *Market) RestingOrders(instrument uint16, side Side, dst []RestingOrder)
 }
 
 // WaitingOrders appends the side's orders that are not in its book: all-or-none orders best price
-// first, then stops, the one reached first before the others.
+// first, then stops, the one reached first before the others, then the incoming orders that wait
+// for their turn.
 func (m *Market) WaitingOrders(instrument uint16, side Side, dst []RestingOrder) []RestingOrder {
-	return m.ordersIn(instrument, levels.Stopped+uint8(side), m.ordersIn(instrument, levels.AllOrNones+uint8(side), dst))
+	dst = m.ordersIn(instrument, levels.Stopped+uint8(side), m.ordersIn(instrument, levels.AllOrNones+uint8(side), dst))
+	for ladder := levels.Paused; ladder < levels.Ladders; ladder++ {
+		for s := m.orders.First(&m.orders.Of(instrument)[ladder]); s != 0; s = m.orders.After(s) {
+			if m.order(s).side() == side {
+				dst = append(dst, m.resting(s))
+			}
+		}
+	}
+	return dst
 }
 
 // EachResting gives the orders of RestingOrders to a function, one after the other, until it

@@ -89,42 +89,6 @@ func (m *Market) repeatsWebOrder() bool {
 	return over != nil
 }
 
-// enterWeb enters an order. One with funds becomes a market order for what they pay for.
-func (m *Market) enterWeb() {
-	if c := m.cmd; c.NextIn != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
-		if c = m.instead(Enter); c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.NextIn > math.MaxInt64 {
-			c.Reason = UnsupportedOrder
-		} else if lots := m.lotsForFunds(); c.Qty == 0 || lots < c.Qty {
-			c.Qty = lots
-		}
-		m.blotters.funded = m.counters.order + 1
-	}
-	m.enter()
-	m.blotters.funded = 0
-}
-
-// lotsForFunds is how many lots the command's funds pay for, at the prices in the book. What the
-// book lacks is counted at its worst price, so that the order then ends as cancelled. All-or-none
-// orders are left out, as in match: they could make a sale bring more than the funds.
-func (m *Market) lotsForFunds() (lots int64) {
-	c, l := m.cmd, &m.ref.Instruments[m.cmd.Instrument]
-	left, price := int64(c.NextIn)/l.Tick/l.Lot, int64(0)
-	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0; slot = m.orders.After(slot) {
-		o := m.order(slot)
-		if c.SelfTrade == CancelOldest && m.sameGroup(c.Session, o.Session) {
-			continue
-		}
-		if price = o.Price; left/price <= int64(o.Open) || c.Qty != 0 && lots >= c.Qty {
-			break
-		}
-		lots, left = lots+int64(o.Open), left-price*int64(o.Open)
-	}
-	if price == 0 {
-		return 1
-	}
-	return min(lots+left/price, l.MaxQty)
-}
-
 // cancelWeb finds the order in the blotter, which has every open one.
 func (m *Market) cancelWeb() {
 	c := m.instead(Cancel)

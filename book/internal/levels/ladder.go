@@ -26,6 +26,8 @@ type Ladder struct {
 	height uint32
 	shift  uint32 // where the root's digit is in a key
 	Best   uint32
+	// Levels counts the prices.
+	Levels uint32
 }
 
 const (

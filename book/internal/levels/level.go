@@ -18,17 +18,24 @@ type Level struct {
 	Ladder        uint8 // which of the instrument's
 }
 
-// An instrument has ten ladders, numbered by what waits in them plus the side: the book;
+// An instrument has ten ladders that are numbered by what waits in them plus the side: the book;
 // all-or-none orders, which others need not wait for; stops by their stop prices; the market
 // orders of a call; and the orders that wait for the closing call. The last two kinds have the
 // price 0.
+//
+// Three more ladders are queues of incoming orders of both sides: the order whose matching has
+// paused, the stops that were reached, and the orders that have arrived since. A queue is one
+// level of the price 0. It takes no node, so there is always room for it.
 const (
 	InBook     = 0
 	AllOrNones = 2
 	Stopped    = 4
 	AtMarket   = 6
 	ForClose   = 8
-	Ladders    = 10
+	Paused     = 10
+	Elected    = 11
+	Arrived    = 12
+	Ladders    = 13
 )
 
 // KeyOf orders the prices of a ladder best first; of stops the one that is reached first is best:
@@ -168,9 +175,13 @@ func PriceIn(ladder uint8, limit, stop int64) int64 {
 
 // addLevel makes a level that has no orders yet, and links it with its neighbours.
 func (s *Store) addLevel(l *Ladder, key uint64, ladder uint8, price int64) (index uint32) {
+	if ladder >= Paused {
+		return s.queueLevel(l, ladder)
+	}
 	index = s.freeLevel
 	lv := &s.levels[index]
 	s.freeLevel = lv.Worse
+	l.Levels++
 	*lv = Level{Price: price, Ladder: ladder, Better: s.nodes.insert(l, key, index), Worse: l.Best}
 	if lv.Better != 0 {
 		lv.Worse, s.levels[lv.Better].Worse = s.levels[lv.Better].Worse, index
@@ -183,6 +194,15 @@ func (s *Store) addLevel(l *Ladder, key uint64, ladder uint8, price int64) (inde
 	return index
 }
 
+// queueLevel is the only level of a queue, which it makes if the queue is empty.
+func (s *Store) queueLevel(l *Ladder, ladder uint8) uint32 {
+	if l.Best == 0 {
+		l.Best, s.freeLevel = s.freeLevel, s.levels[s.freeLevel].Worse
+		s.levels[l.Best] = Level{Ladder: ladder}
+	}
+	return l.Best
+}
+
 func (s *Store) removeLevel(l *Ladder, index uint32) {
 	lv := &s.levels[index]
 	if lv.Better != 0 {
@@ -193,6 +213,9 @@ func (s *Store) removeLevel(l *Ladder, index uint32) {
 	if lv.Worse != 0 {
 		s.levels[lv.Worse].Better = lv.Better
 	}
-	s.nodes.remove(l, KeyOf(lv.Ladder, lv.Price))
+	if lv.Ladder < Paused {
+		l.Levels--
+		s.nodes.remove(l, KeyOf(lv.Ladder, lv.Price))
+	}
 	lv.Worse, s.freeLevel = s.freeLevel, index
 }

@@ -82,7 +82,8 @@ func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 		t, ladder := Terms{}, uint8(0)
 		codeOrder(c, o, &t, &ladder, &stamp, &o.Number)
 		price := PriceIn(ladder, o.Price, t.Stop)
-		if o.Instrument == 0 || int(o.Instrument) >= len(s.ladders) || ladder >= Ladders || ladder&1 != o.Side ||
+		if o.Instrument == 0 || int(o.Instrument) >= len(s.ladders) || ladder >= Ladders || o.Side > 1 ||
+			ladder < Paused && ladder&1 != o.Side ||
 			o.Open == 0 || o.Open > o.Qty || !s.nodes.last(0) || IsStopped(ladder) && o.Marks&HasTerms == 0 ||
 			t.Display != 0 && ladder < Stopped && (t.Shown == 0 || t.Shown > t.Display || t.Shown > o.Open) {
 			c.Fail("order %d", o.ID)

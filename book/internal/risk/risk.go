@@ -78,12 +78,18 @@ type Position struct {
 
 // Positions are those of one instrument, by participant. Memory is taken a page at a time, for the
 // participants that use the instrument.
-type Positions struct{ pages []*[pageLen]Position }
+type Positions struct{ pages []*[pageLen]Holding }
+
+// Holding is a Position with the number of the open orders, and of the all-or-none ones among them.
+type Holding struct {
+	Position
+	Orders, AllOrNone int32
+}
 
 const pageLen = 16
 
 // Of gives a participant's position, to be changed.
-func (p *Positions) Of(participant uint16) *Position {
+func (p *Positions) Of(participant uint16) *Holding {
 	page := int(participant / pageLen)
 	if page >= len(p.pages) || p.pages[page] == nil {
 		p.grow(page)
@@ -95,22 +101,22 @@ func (p *Positions) grow(page int) {
 	for len(p.pages) <= page {
 		p.pages = append(p.pages, nil)
 	}
-	p.pages[page] = new([pageLen]Position)
+	p.pages[page] = new([pageLen]Holding)
 }
 
 // Get reads a participant's position.
-func (p *Positions) Get(participant uint16) Position {
+func (p *Positions) Get(participant uint16) Holding {
 	if page := int(participant / pageLen); page < len(p.pages) && p.pages[page] != nil {
 		return p.pages[page][participant%pageLen]
 	}
-	return Position{}
+	return Holding{}
 }
 
 // Held yields the positions whose Net is not 0, by participant.
 func (p *Positions) Held(yield func(uint16, *Position) bool) {
 	for i, page := range p.pages {
 		for k := 0; page != nil && k < pageLen; k++ {
-			if page[k].Net != 0 && !yield(uint16(i*pageLen+k), &page[k]) {
+			if page[k].Net != 0 && !yield(uint16(i*pageLen+k), &page[k].Position) {
 				return
 			}
 		}

@@ -1,0 +1,367 @@
+package book
+
+import (
+	"math"
+	"slices"
+
+	"exchange/book/internal/levels"
+	"exchange/book/internal/refdata"
+	"exchange/book/internal/state"
+)
+
+// An order may cause more work than its command's budget covers (work.go). Its instrument is then
+// busy, and Ticks go on with the backlog while other instruments trade. The backlog is done in this
+// order, so the trades are those that one command would have made:
+//
+//  1. The prices of the last trades move the trailing stops, and elect the stops that they reach.
+//  2. The order whose matching has paused goes on.
+//  3. The all-or-none orders are tried.
+//  4. The elected stops come in, one after the other.
+//  5. The orders and replacements come in that have arrived meanwhile. They were accepted at once.
+//
+// The orders of 2, 4 and 5 lie in queues. They are open orders: they hold funds, count against
+// limits, expire, and can be cancelled. A cancel, a halt and a change of phase never wait for the
+// backlog, so an order finds the book and the phase as they are at its turn.
+
+// paused is returned in place of a Reason: the order goes on in a later piece.
+const paused Reason = math.MaxUint8
+
+// moveSteps is what one trailing stop takes when a price may move it.
+const moveSteps = 4
+
+// matching is the market's part of all backlogs.
+type matching struct {
+	// busy are the instruments with a backlog. The first one gets the next piece.
+	busy []uint16
+	// due is the instrument that the command has given work; 0: none.
+	due uint16
+	// arrivals is by the id of a queued order. It leaves out those that are 0.
+	arrivals map[uint64]arrival
+
+	// Memory that is used again.
+	moving   []uint32
+	reserves []reserve
+	tried    map[uint16]int
+}
+
+// arrival is what a queued order needs for its turn.
+type arrival struct {
+	// stop is the price at which an untriggered stop holds its cover.
+	stop        int64
+	minimum     uint32
+	untriggered bool
+}
+
+// backlog is what an instrument has left to do, besides its queues.
+type backlog struct {
+	busy  bool
+	retry [2]bool // by side
+	// traded has so many prices for step 1. An order's prices only rise or only fall, so the first
+	// one, the first one that differs from the last price, and the last one do all that the others
+	// would do.
+	prices uint8
+	traded [3]tradedPrice
+	// begun: the paused order is past its dry run, and keeps this reach.
+	begun bool
+	reach reach
+}
+
+// tradedPrice is in the instrument's units. trails: it is still to move the trailing stops.
+type tradedPrice struct {
+	price  int64
+	trails bool
+}
+
+// busy reports whether an instrument has a backlog from an earlier command.
+func (m *Market) busy(instrument uint16) bool {
+	return len(m.matching.busy) != 0 && m.venue.of[instrument].backlog.busy
+}
+
+// backlogOf gives an instrument's backlog, to add work to it.
+func (m *Market) backlogOf(instrument uint16) *backlog {
+	b := &m.venue.of[instrument].backlog
+	if !b.busy {
+		m.matching.due = instrument
+	}
+	return b
+}
+
+// queued reports whether an order that lies in a ladder waits for its turn.
+func (m *Market) queued(o *order) bool { return m.orders.Level(o.Level).Ladder >= levels.Paused }
+
+func (m *Market) arrivalOf(o *order) arrival { return m.matching.arrivals[o.ID] }
+
+// heldAt is the price at which an order without a limit counts in its ladder.
+func (m *Market) heldAt(o *order) int64 {
+	if m.queued(o) {
+		return m.arrivalOf(o).stop
+	}
+	return m.orders.Level(o.Level).Price
+}
+
+// enqueue puts an order that is in no ladder at the end of a queue.
+func (m *Market) enqueue(slot uint32, queue uint8, minimum uint32, untriggered bool) {
+	a := arrival{minimum: minimum, untriggered: untriggered}
+	if untriggered {
+		a.stop = m.orders.Terms(slot).Stop
+	}
+	m.matching.keep(m.order(slot).ID, a)
+	m.place(slot, queue, 0)
+}
+
+func (t *matching) keep(id uint64, a arrival) {
+	if a == (arrival{}) {
+		return
+	}
+	if t.arrivals == nil {
+		t.arrivals = map[uint64]arrival{}
+	}
+	t.arrivals[id] = a
+}
+
+// pause keeps an incoming order for a later piece, and returns paused. r is its reach; nil: it has
+// not begun to match. Only an order that came in without a slot of the book can find no room.
+func (m *Market) pause(slot, minimum uint32, r *reach) Reason {
+	if m.Resting() >= m.most {
+		return BookFull
+	}
+	b := m.backlogOf(m.order(slot).Instrument)
+	if b.begun, b.reach = r != nil, (reach{}); b.begun {
+		b.reach = *r
+	}
+	m.enqueue(slot, levels.Paused, minimum, false)
+	return paused
+}
+
+// notePrice notes a trade's price for step 1. moved: it differs from the last price.
+func (m *Market) notePrice(instrument uint16, price int64, moved bool) {
+	if l := m.orders.Of(instrument); l[levels.Stopped].Best|l[levels.Stopped+1].Best == 0 {
+		return
+	}
+	switch b := m.backlogOf(instrument); {
+	case b.prices > 0 && !moved:
+	case b.prices > 1 && b.traded[b.prices-2].trails:
+		b.traded[b.prices-1].price = price
+	default:
+		b.traded[b.prices] = tradedPrice{price, moved}
+		b.prices++
+	}
+}
+
+// followUp does what follows from the command's order, as far as the budget goes.
+func (m *Market) followUp() {
+	if m.electedFirst != 0 {
+		m.runElected()
+	}
+	if m.matching.due != 0 {
+		m.beginBacklog()
+	}
+}
+
+func (m *Market) beginBacklog() {
+	number := m.matching.due
+	b := &m.venue.of[number].backlog
+	m.matching.due, b.busy = 0, true
+	if m.orders.Of(number)[levels.Paused].Best != 0 || !m.workOff(number) {
+		m.matching.busy = append(m.matching.busy, number)
+	}
+}
+
+// matchingOn does a piece for the instrument whose turn it is.
+func (m *Market) matchingOn() {
+	t := &m.matching
+	if len(t.busy) == 0 {
+		return
+	}
+	number, saved := m.ref.Current(t.busy[0]), m.work.left
+	m.work.left, m.work.first = m.work.saved, true
+	if t.busy = slices.Delete(t.busy, 0, 1); !m.workOff(number) {
+		t.busy = append(t.busy, number)
+	}
+	m.work.left, m.work.first = saved, false
+}
+
+// workOff does an instrument's backlog as far as the budget goes, and reports whether it is done.
+func (m *Market) workOff(number uint16) (done bool) {
+	v, ladders := m.venue.of[number], m.orders.Of(number)
+	for b, goesOn := &v.backlog, true; goesOn && !v.frozen(); {
+		switch {
+		case b.prices > 0:
+			goesOn = m.followPrice(number, b)
+		case ladders[levels.Paused].Best != 0:
+			goesOn = m.nextTurn(number, levels.Paused)
+		case b.retry[Buy]:
+			goesOn = m.retrySide(number, Buy)
+		case b.retry[Sell]:
+			goesOn = m.retrySide(number, Sell)
+		case ladders[levels.Elected].Best != 0:
+			goesOn = m.nextTurn(number, levels.Elected)
+		case ladders[levels.Arrived].Best != 0:
+			goesOn = m.nextTurn(number, levels.Arrived)
+		default:
+			*b = backlog{}
+			return true
+		}
+	}
+	return false
+}
+
+// followPrice does the next part of step 1, and reports whether the budget covered it.
+func (m *Market) followPrice(number uint16, b *backlog) bool {
+	p, tick := &b.traded[0], m.ref.Instruments[number].Tick
+	if t := &m.trails[number]; p.trails && (t.mayMove(uint8(Buy), p.price/tick) || t.mayMove(uint8(Sell), p.price/tick)) {
+		steps := t.all * moveSteps * m.work.look
+		if !m.work.affords(steps) {
+			return false
+		}
+		if m.trail(number, p.price/tick); steps > 0 {
+			m.work.complete(steps)
+		}
+	}
+	p.trails = false
+	slot := m.firstReached(number, levels.Stopped+uint8(Buy), p.price/tick)
+	if slot == 0 {
+		slot = m.firstReached(number, levels.Stopped+uint8(Sell), (p.price+tick-1)/tick)
+	}
+	switch {
+	case slot == 0:
+		b.traded, b.prices = [...]tradedPrice{b.traded[1], b.traded[2], {}}, b.prices-1
+	case !m.work.affords(m.work.fill):
+		return false
+	default:
+		m.work.looked++
+		m.work.complete(m.work.fill)
+		m.withdraw(slot)
+		m.enqueue(slot, levels.Elected, 0, true)
+	}
+	return true
+}
+
+// retrySide does the next part of step 3, and reports whether the budget covered it.
+func (m *Market) retrySide(number uint16, side Side) bool {
+	why := NotFillable
+	if m.trades(number) {
+		why = m.retryFirst(number, side)
+	}
+	if why == NotFillable {
+		m.venue.of[number].backlog.retry[side] = false
+	}
+	if why != paused && m.work.left == 0 {
+		m.work.first = false // the search alone was a piece
+	}
+	return why != paused
+}
+
+// nextTurn lets the first order of a queue come in, and reports whether the budget covered it.
+func (m *Market) nextTurn(number uint16, queue uint8) bool {
+	if !m.work.affords(m.work.fill) {
+		return false
+	}
+	ladders := m.orders.Of(number)
+	slot := m.orders.First(&ladders[queue])
+	a := m.arrivalOf(m.order(slot))
+	m.work.looked++
+	m.withdraw(slot)
+	m.takeTurn(slot, queue, a)
+	m.work.complete(m.work.fill)
+	return ladders[levels.Paused].Best == 0
+}
+
+// takeTurn lets an order come in that has left a queue.
+func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
+	o := m.order(slot)
+	b := &m.venue.of[o.Instrument].backlog
+	why := m.ending(slot)
+	if why == NoReason && !a.untriggered {
+		why = m.turnFault(o, queue, a.minimum)
+	}
+	switch trades := m.trades(o.Instrument); {
+	case why != NoReason:
+		m.drop(slot, why)
+	case a.untriggered && trades && (queue == levels.Elected || m.reached(slot)):
+		m.trigger(slot)
+	case a.untriggered:
+		m.waitAnew(slot)
+	case m.collects(o.Instrument, o.tif()):
+		m.collect(slot)
+	case !trades:
+		m.settle(slot, NoReason)
+	case queue == levels.Paused && b.begun:
+		r := b.reach
+		m.settle(slot, m.match(slot, &r, 0))
+	default:
+		m.arrive(slot, min(a.minimum, o.Open))
+	}
+}
+
+// turnFault is why an order that was accepted cannot come in at its turn.
+func (m *Market) turnFault(o *order, queue uint8, minimum uint32) Reason {
+	phase, postOnly := m.venue.of[o.Instrument].phase, o.conditions()&(PostOnly|PostOnlySlide) != 0
+	canWait := livesOn(o.tif()) && minimum == 0
+	best := m.orders.Of(o.Instrument)[1-o.Side].Best
+	crosses := best != 0 && o.crosses(m.orders.Level(best).Price)
+	switch {
+	case o.tif() == OnClose:
+	case phase == PhaseClosed && (!canWait || postOnly || o.Price == 0):
+		return InstrumentClosed
+	case phase.IsCall() && (!canWait || postOnly || o.Price == 0 && (queue == levels.Paused || stops.has(o.typ()) || m.buysWithoutCover(o))):
+		return CallBegan
+	case phase != PhaseContinuous:
+	case m.live(o.Instrument):
+		if postOnly && crosses {
+			return WouldTrade
+		}
+	case canWait && o.Price != 0 && (!crosses || o.conditions()&AllOrNone != 0): // it can rest until trading resumes
+	case m.phase != 'Q':
+		return MarketClosed
+	default:
+		return InstrumentHalted
+	}
+	return NoReason
+}
+
+// codeMatching is the section of the budget, the backlogs, and what else bounded work keeps.
+func (m *Market) codeMatching(c *state.Codec) {
+	t := &m.matching
+	if left := state.Count[uint32](c, m.work.left); c.Reading {
+		m.work.workSizes, m.work.left = boundedWork, left
+	}
+	for i := range state.Each[uint16](c, len(t.busy), refdata.MaxNumbers, "busy instruments") {
+		number := state.Element(c, &t.busy, i-1)
+		if state.Value(c, number); !m.ref.Has(*number) {
+			c.Fail("a backlog of instrument %d", *number)
+			return
+		}
+		m.codeBacklog(c, m.ref.Current(*number))
+	}
+	for number := 1; number < len(m.venue.of); number++ {
+		d, still := &m.venue.of[number].deferred, &m.trails[number].still
+		has := d.due || *still != [2]int64{}
+		if c.Values(&has); has {
+			c.Values(&d.due, &d.byOperator, &d.to, still)
+		}
+		if d.to >= PhaseVolatilityCall {
+			c.Fail("a change of instrument %d to the phase %d", number, d.to)
+		}
+	}
+}
+
+func (m *Market) codeBacklog(c *state.Codec, number uint16) {
+	b := &m.venue.of[number].backlog
+	c.Values(&b.busy, &b.retry[Buy], &b.retry[Sell], &b.begun, &b.reach, &b.prices)
+	if int(b.prices) > len(b.traded) || !b.busy {
+		c.Fail("the backlog of instrument %d", number)
+		return
+	}
+	for i := range b.prices {
+		c.Values(&b.traded[i].price, &b.traded[i].trails)
+	}
+	for queue := levels.Paused; queue < levels.Ladders; queue++ {
+		for slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0; slot = m.orders.After(slot) {
+			a := m.arrivalOf(m.order(slot))
+			if c.Values(&a.stop, &a.minimum, &a.untriggered); c.Reading {
+				m.matching.keep(m.order(slot).ID, a)
+			}
+		}
+	}
+}

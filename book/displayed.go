@@ -1,0 +1,61 @@
+package book
+
+import (
+	"iter"
+
+	"exchange/book/internal/levels"
+)
+
+// From IsolationBehaviour on, the answer to an order that does not trade depends only on the
+// displayed book. Otherwise a firm could measure hidden orders without a risk. docs/security.md
+// lists the exceptions.
+
+// maxKnownLevels bounds the levels that the checks of one order look at.
+const maxKnownLevels = 128
+
+// conceals reports whether a resting order is one that answers must not reveal.
+func (m *Market) conceals(slot uint32) bool {
+	return m.bounded() && m.order(slot).Marks&levels.Unseen != 0
+}
+
+// knownLevels yields a side's displayed levels among its best maxKnownLevels, best first. If the
+// side has more levels than that, the last one counts even if it is hidden, so that hidden orders
+// cannot make the side look empty.
+func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Level] {
+	return func(yield func(*levels.Level) bool) {
+		index := m.orders.Of(instrument)[side].Best
+		for left := maxKnownLevels; index != 0 && left > 0; left-- {
+			l := m.orders.Level(index)
+			if m.work.looked++; (l.Seen != 0 || left == 1 && l.Worse != 0) && !yield(l) {
+				return
+			}
+			index = l.Worse
+		}
+	}
+}
+
+// bestKnown is the best displayed price of a side; 0: there is none. Under older rules hidden
+// orders count too.
+func (m *Market) bestKnown(instrument uint16, side Side) int64 {
+	if !m.bounded() || planted("hidden prices are known") {
+		return m.orders.Level(m.orders.Of(instrument)[side].Best).Price
+	}
+	for l := range m.knownLevels(instrument, side) {
+		return l.Price
+	}
+	return 0
+}
+
+// shownCost is the sum of price times quantity that an order without a limit would trade with the
+// displayed book.
+func (m *Market) shownCost(o *order) (sum int64) {
+	need, r := int64(o.Open), m.reachOf(o)
+	for l := range m.knownLevels(o.Instrument, 1-o.side()) {
+		if need == 0 || !r.has(l.Price) {
+			break
+		}
+		qty := min(need, l.Shown)
+		need, sum = need-qty, sum+qty*l.Price
+	}
+	return sum
+}

@@ -1,0 +1,293 @@
+package book
+
+import (
+	"fmt"
+	"slices"
+)
+
+// The naive market's budget and backlogs, from docs/book.md. Its budget counts only fills and
+// turns: to look at an order is free.
+
+type naiveWork struct {
+	on                    bool // IsolationBehaviour is in force
+	left                  int
+	earned, saved, atOnce int
+	first                 bool
+	busy                  []uint16
+	met                   int // by a dry run
+	goal                  int64
+}
+
+type naiveBacklog struct {
+	prices []naivePrice // of every trade
+	retry  [2]bool
+}
+
+type naivePrice struct {
+	price          int64
+	moved, trailed bool
+}
+
+// naiveReach is fixed before an order's first trade.
+type naiveReach struct {
+	reference        int64
+	corridor, collar band
+}
+
+// The queues, as values of naiveOrder.held.
+const (
+	inPaused = forClose + 1 + iota
+	inElected
+	inArrived
+)
+
+func (o *naiveOrder) queued() bool { return o.held >= inPaused }
+
+func (w *naiveWork) affords(fills int) bool { return !w.on || fills <= w.left || w.first }
+func (w *naiveWork) spend()                 { w.left, w.first = max(w.left-1, 0), false }
+
+func (n *naive) busy(i uint16) bool { return slices.Contains(n.work.busy, i) }
+
+func (n *naive) enqueue(o *naiveOrder, queue int) {
+	n.flow.saw(fmt.Sprintf("queue %d", queue-forClose))
+	o.held, o.place = queue, n.place()
+	n.orders = append(n.orders, o)
+}
+
+func (n *naive) firstIn(i uint16, queue int) *naiveOrder {
+	if list := n.in(i, func(o *naiveOrder) bool { return o.held == queue }); len(list) > 0 {
+		return list[0]
+	}
+	return nil
+}
+
+func (n *naive) pause(o *naiveOrder, minimum int64, reach *naiveReach) Reason {
+	if len(n.orders) >= n.maxOrders {
+		return BookFull
+	}
+	o.minimum, o.reach, o.waits = minimum, reach, false
+	n.enqueue(o, inPaused)
+	return paused
+}
+
+// followUp begins the backlog of each instrument that has got one.
+func (n *naive) followUp() {
+	n.runElected()
+	for i := uint16(1); n.work.on && int(i) < len(n.listings); i++ {
+		b := &n.listings[i].backlog
+		switch {
+		case n.busy(i):
+		case n.firstIn(i, inPaused) != nil, (len(b.prices) > 0 || b.retry != [2]bool{}) && !n.workOff(i):
+			n.work.busy = append(n.work.busy, i)
+		}
+	}
+}
+
+// matchingOn is what a Tick does for the backlogs.
+func (n *naive) matchingOn() {
+	w := &n.work
+	if len(w.busy) == 0 {
+		return
+	}
+	i, left := w.busy[0], w.left
+	w.left, w.first = w.saved, true
+	if done := n.workOff(i); !done {
+		w.busy = append(w.busy, i)
+	}
+	w.busy, w.left, w.first = w.busy[1:], left, false
+}
+
+func (n *naive) workOff(i uint16) (done bool) {
+	l, w := &n.listings[i], &n.work
+	for b := &l.backlog; !l.frozen(); {
+		next := n.firstIn(i, inPaused)
+		switch side := slices.Index(b.retry[:], true); {
+		case len(b.prices) > 0:
+			if !n.followPrice(i, b) {
+				return false
+			}
+			continue
+		case next == nil && side >= 0:
+			if why := n.retryFirst(i, Side(side)); why == paused {
+				return false
+			} else if why != NoReason {
+				b.retry[side] = false
+			}
+			continue
+		}
+		for queue := inElected; next == nil && queue <= inArrived; queue++ {
+			next = n.firstIn(i, queue)
+		}
+		if next == nil {
+			return true
+		} else if !w.affords(1) {
+			return false
+		}
+		n.takeTurn(next)
+		if w.spend(); n.firstIn(i, inPaused) != nil {
+			return false
+		}
+	}
+	return false
+}
+
+func (n *naive) followPrice(i uint16, b *naiveBacklog) bool {
+	p := &b.prices[0]
+	if p.moved && !p.trailed {
+		n.trail(i, p.price)
+		p.trailed = true
+	}
+	for _, o := range n.in(i, func(o *naiveOrder) bool { return o.waits && o.held == 0 && o.sign()*(p.price-o.StopPrice) >= 0 }) {
+		if !n.work.affords(1) {
+			n.flow.saw("stops are elected in pieces")
+			return false
+		}
+		n.flow.saw(fmt.Sprintf("reached: %s %v, in a chain: %v", o.name(), o.Side, n.chained))
+		n.work.spend()
+		n.remove(o)
+		n.enqueue(o, inElected)
+	}
+	if last := len(b.prices) - 1; p.moved && last > 0 { // the trailing stops now go all the way
+		for _, q := range b.prices[1:] {
+			if q.moved {
+				n.trail(i, q.price)
+			}
+		}
+		b.prices = []naivePrice{{}, {price: b.prices[last].price}}
+	}
+	b.prices = b.prices[1:]
+	return true
+}
+
+func (n *naive) retryFirst(i uint16, side Side) Reason {
+	_, wholes := n.opposite(&naiveOrder{Command: Command{Instrument: i, Side: 1 - side, Type: MarketOrder}})
+	for _, o := range wholes {
+		if !n.continuous(i) {
+			break
+		}
+		if why := n.fillable(o, o.open(), NotFillable); why == paused {
+			return why
+		} else if why == NoReason {
+			n.flow.saw("all-or-none tried again with success")
+			n.remove(o)
+			n.trade(o, nil, o.open())
+			o.ends(NoReason)
+			return why
+		}
+	}
+	return NotFillable
+}
+
+// fillable is why so many lots of an order cannot trade at once now.
+func (n *naive) fillable(o *naiveOrder, lots int64, lacking Reason) Reason {
+	filled, met := n.triedFor(o, lots)
+	switch {
+	case n.work.on && met > n.work.atOnce:
+		return TooManyFills
+	case filled.cum-o.cum < lots:
+		return lacking
+	case o.Type == Budget && !n.affords(o):
+		return BudgetNotMet
+	case !n.work.affords(met):
+		n.flow.saw("an order waits for a piece of its own")
+		return paused
+	}
+	return NoReason
+}
+
+func (n *naive) takeTurn(o *naiveOrder) {
+	queue, minimum, reach, i := o.held, o.minimum, o.reach, o.Instrument
+	n.remove(o)
+	o.held, o.minimum, o.reach = 0, 0, nil
+	why := n.ending(o)
+	if why == NoReason && !o.waits {
+		why = n.turnFault(o, queue, minimum)
+	}
+	switch {
+	case why != NoReason:
+		n.flow.saw("ends at its turn: " + why.String())
+		n.gone(o, why)
+	case o.waits && n.continuous(i) && (queue == inElected || n.reached(o)):
+		n.chained = true
+		n.trigger(o)
+	case o.waits:
+		n.flow.saw("a stop waits again")
+		n.wait(o)
+	case n.collects(o):
+		n.collect(o)
+	case !n.continuous(i):
+		n.restAndShow(o)
+	case reach != nil:
+		n.flow.saw("an order goes on")
+		n.settleOrder(o, n.trade(o, reach, 0))
+	default:
+		n.arrive(o, min(minimum, o.open()))
+	}
+}
+
+func (n *naive) turnFault(o *naiveOrder, queue int, minimum int64) Reason {
+	phase := n.listings[o.Instrument].phase
+	immediate := o.TIF == ImmediateOrCancel || o.TIF == FillOrKill || minimum != 0
+	book, _ := n.opposite(o)
+	switch {
+	case o.TIF == OnClose:
+		return NoReason
+	case phase == PhaseClosed && (immediate || o.postOnly() || o.Price == 0):
+		return InstrumentClosed
+	case phase.IsCall() && (immediate || o.postOnly()),
+		phase.IsCall() && o.Price == 0 && (queue == inPaused || o.isStop() || o.Side == Buy && n.firmOf(o).funded):
+		return CallBegan
+	case phase != PhaseContinuous:
+		return NoReason
+	case n.live(o.Instrument) && o.postOnly() && len(book) > 0:
+		return WouldTrade
+	case n.live(o.Instrument), !immediate && o.Price != 0 && (len(book) == 0 || o.whole()):
+		return NoReason
+	case n.closed:
+		return MarketClosed
+	}
+	return InstrumentHalted
+}
+
+// shown lists the displayed orders that a market order of a side would meet.
+func (n *naive) shown(i uint16, side Side) []*naiveOrder {
+	book, _ := n.opposite(&naiveOrder{Command: Command{Instrument: i, Side: side, Type: MarketOrder}})
+	return slices.DeleteFunc(book, (*naiveOrder).secret)
+}
+
+// bestKnown is the best price of a side that answers may depend on.
+func (n *naive) bestKnown(i uint16, side Side) int64 {
+	if !n.work.on {
+		return n.best(i, side)
+	} else if book := n.shown(i, 1-side); len(book) > 0 {
+		return book[0].Price
+	}
+	return 0
+}
+
+// shownCost is what a market buy would pay for the displayed orders.
+func (n *naive) shownCost(o *naiveOrder) (sum int64) {
+	need := o.open()
+	for _, r := range n.shown(o.Instrument, o.Side) {
+		if !n.corridor(o.Instrument).has(r.Price) || !n.collar(o).has(r.Price) {
+			break
+		}
+		qty := min(need, r.slice())
+		need, sum = need-qty, sum+qty*r.Price
+	}
+	return sum
+}
+
+// rateFault counts a request of an order's participant, unless it is beyond the rate.
+func (n *naive) rateFault(o *naiveOrder) Reason {
+	f, now := n.firmOf(o), n.time/second
+	if f.MaxOrdersPerSecond == 0 {
+		return NoReason
+	}
+	if f.passed = slices.DeleteFunc(f.passed, func(s int64) bool { return s != now }); int64(len(f.passed)) >= f.MaxOrdersPerSecond {
+		n.breached = f.MaxOrdersPerSecond
+		return AboveMaxOrderRate
+	}
+	f.passed = append(f.passed, now)
+	return NoReason
+}

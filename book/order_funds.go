@@ -1,0 +1,159 @@
+package book
+
+import (
+	"math"
+)
+
+// A market order over HTTP may have funds: a sum that bounds its fills. It gets the quantity that
+// the funds pay for. From IsolationBehaviour on:
+//
+//  1. The checks that need no quantity come first.
+//  2. The order is sized by the displayed book, and the limits are checked with that size.
+//  3. Only if its first fill is certain, it is sized again by the whole book.
+//  4. No fill takes it beyond its funds (payable), since the book may change before its turn.
+
+// sizing is about the order with funds that is being entered.
+type sizing struct {
+	active bool
+	// most is the quantity that the client has named; 0: none.
+	most int64
+}
+
+// enterWeb enters an order. One with funds becomes a market order for what they pay for.
+func (m *Market) enterWeb() {
+	if c := m.cmd; c.NextIn != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
+		switch c = m.instead(Enter); {
+		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.NextIn > math.MaxInt64:
+			c.Reason = UnsupportedOrder
+		case m.bounded() && !planted("funds are sized before the checks"):
+			if m.sizing = (sizing{true, c.Qty}); c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
+				c.Qty = 1
+			}
+		default:
+			c.Qty = m.wholeSize(c.Qty, math.MaxInt)
+		}
+		m.blotters.funded = m.counters.order + 1
+	}
+	m.enter()
+	m.blotters.funded, m.sizing = 0, sizing{}
+}
+
+// fundsOf returns the funds of an incoming order in ticks times lots, but at least 1; 0: it has
+// none.
+func (m *Market) fundsOf(o *order) int64 {
+	if o.typ() != MarketOrder || !m.sessions.All[o.Session].IsWeb() {
+		return 0
+	}
+	funds := int64(m.cmd.NextIn)
+	if o.ID != m.blotters.funded {
+		entered := m.WebOrder(o.Session, o.ID, nil)
+		if entered == nil || entered.Funds == 0 {
+			return 0
+		}
+		funds = entered.Funds
+	}
+	l := &m.ref.Instruments[o.Instrument]
+	return max(funds/l.Tick/l.Lot, 1)
+}
+
+// sizeByFunds gives the command's order its quantity, or returns why the order is refused.
+func (m *Market) sizeByFunds() Reason {
+	c := m.cmd
+	fault := func() Reason {
+		if m.hasLimits(c.Session, c.Instrument) {
+			return m.entryLimitFault(0)
+		}
+		return NoReason
+	}
+	s := m.newPurse(m.sizing.most)
+	for l := range m.knownLevels(c.Instrument, 1-c.Side) {
+		if !s.take(l.Price, l.Shown) {
+			break
+		}
+	}
+	shown := s.size()
+	if c.Qty = shown; shown < 1 {
+		return QuantityOutOfRange
+	}
+	if why := fault(); why != NoReason || !m.tradesAtOnce() {
+		return why
+	}
+	if c.Qty = max(m.wholeSize(m.sizing.most, MaxFillsAtOnce), 1); c.Qty > shown && fault() != NoReason {
+		c.Qty = shown
+	}
+	return NoReason
+}
+
+// tradesAtOnce reports whether the command's order with funds is certain to get a fill.
+func (m *Market) tradesAtOnce() bool {
+	c, l := m.cmd, &m.ref.Instruments[m.cmd.Instrument]
+	var o order
+	o.Kind, o.Open = c.kind(), 1
+	first := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side])
+	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.own(&o, first) && n < maxKnownLevels; n++ {
+		first = m.orders.After(first)
+	}
+	if first == 0 || m.own(&o, first) || m.busy(c.Instrument) {
+		return false
+	}
+	r, price := m.reachOf(&o), m.order(first).Price
+	return r.has(price) && m.payable(&o, max(int64(c.NextIn)/l.Tick/l.Lot, 1), price, 1) == 1
+}
+
+// wholeSize is how many lots the command's funds pay for among all orders of the book, in so many
+// steps. All-or-none orders are left out, as in match: they could make a sale bring more than the
+// funds.
+func (m *Market) wholeSize(most int64, steps int) int64 {
+	c, s := m.cmd, m.newPurse(most)
+	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
+		o := m.order(slot)
+		qty := int64(o.Open)
+		switch m.work.step(); {
+		case c.SelfTrade == CancelOldest && m.sameGroup(c.Session, o.Session):
+			slot = m.orders.After(slot)
+			continue
+		case c.SelfTrade != CancelOldest && m.bounded():
+			l := m.orders.Level(o.Level)
+			qty, slot = l.Qty, l.Tail
+		}
+		if !s.take(o.Price, qty) {
+			break
+		}
+		slot = m.orders.After(slot)
+	}
+	return s.size()
+}
+
+// purse counts the lots that funds pay for, from the best price on.
+type purse struct {
+	left, lots, price int64
+	// most is the quantity that the client has named (0: none), largest that of any order.
+	most, largest int64
+}
+
+func (m *Market) newPurse(most int64) purse {
+	l := &m.ref.Instruments[m.cmd.Instrument]
+	return purse{left: int64(m.cmd.NextIn) / l.Tick / l.Lot, most: most, largest: l.MaxQty}
+}
+
+// take counts a quantity at a price, and reports whether more is needed.
+func (p *purse) take(price, qty int64) bool {
+	if p.price = price; p.left/price <= qty || p.most != 0 && p.lots >= p.most {
+		return false
+	}
+	p.lots, p.left = p.lots+qty, p.left-price*qty
+	return true
+}
+
+// size is the order's quantity. What the book lacks is counted at its worst price, so that the
+// order then ends as cancelled.
+func (p *purse) size() int64 {
+	lots := int64(1)
+	if p.price != 0 {
+		lots = min(p.lots+p.left/p.price, p.largest)
+	}
+	if p.most != 0 {
+		return min(lots, p.most)
+	}
+	return lots
+}
