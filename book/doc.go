@@ -23,6 +23,9 @@
 //	funds.go, transfer.go            cover, holds and balances; deposits and withdrawals
 //	record.go                        typed records, such as a listing
 //	match.go, conditions.go          how an order enters: checks, trades, rest or end
+//	work.go, backlog.go              the budget of a command; matching that goes on in later ones
+//	displayed.go                     what answers may reveal of the book
+//	event_parts.go                   old commands with millions of events
 //	change.go, replace.go            cancel and reduce; replace
 //	status.go, outcome.go            answers about orders, open or over
 //	describe.go, details.go          what owners say of orders besides their terms

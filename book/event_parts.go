@@ -88,10 +88,10 @@ func (m *Market) finishParts(c *Command) {
 	for _, part := range m.parts.packed {
 		m.out = part.unpack(m.out)
 		for i := range m.out {
-			l.take(m.out[i].words()[:fixedEventWords]) // the rules of parts have no added fields
+			l.take(m.out[i].words()[:fixedEventWords]) // under these rules no event has added fields
 		}
 	}
-	m.counters.stream = l.fold(m.counters.stream, m.counters.time)
+	m.counters.stream = hashAdded(l.fold(m.counters.stream, m.counters.time), 0, c.added())
 }
 
 // giveParts passes the parts on, and forgets them.

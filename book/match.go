@@ -85,7 +85,7 @@ func (m *Market) enter() {
 	}
 	m.send(e, c.Session)
 	switch {
-	case m.busy(c.Instrument):
+	case m.busy(c.Instrument) && !planted("a new order passes the backlog"):
 		m.enqueue(slot, levels.Arrived, uint32(c.MinQty), stops.has(c.Type))
 	case !stops.has(c.Type):
 		m.arrive(slot, uint32(c.MinQty))

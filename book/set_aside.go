@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"exchange/book/internal/levels"
 	"exchange/internal/fixedpoint"
 )
 
@@ -117,10 +118,24 @@ func (m *Market) Explain(c *Command) string {
 		return fmt.Sprintf("an action of operator %q on %q", text(&c.ClientID), text(&c.OrigID))
 	case c.Kind == RecordPart && c.Code != 0 && int(c.Code) < len(recordKinds):
 		return fmt.Sprintf("a record %s %s", recordKinds[c.Code].typ.Name(), m.explainAuthor())
+	case c.Kind == Tick && len(m.matching.busy) > 0:
+		return "the leader's own command tick, which goes on with " + m.explainBacklog(m.ref.Current(m.matching.busy[0]))
 	case c.Kind == Tick, c.Kind == CallTimer, c.Kind == Gateway, c.Kind == SetPhase && c.Expire != 0:
 		return fmt.Sprintf("the leader's own command %v%s", c.Kind, m.explainInstrument(c))
 	}
 	return fmt.Sprintf("the command %v%s %s", c.Kind, m.explainInstrument(c), m.explainAuthor())
+}
+
+// explainBacklog names the order whose turn it is in a busy instrument.
+func (m *Market) explainBacklog(number uint16) string {
+	name := m.InstrumentEntry(number).Name
+	for queue := levels.Paused; queue < levels.Ladders; queue++ {
+		if slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0 {
+			o := m.order(slot)
+			return fmt.Sprintf("order %d of participant %s in %s", o.ID, m.Participant(m.Session(o.Session).Participant), name)
+		}
+	}
+	return "the stops and all-or-none orders of " + name
 }
 
 // explainAuthor names the operator whose action is under way.

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func oneOf(r *rand.Rand, words ...string) string { return words[r.IntN(len(words))] }
+func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
 // randomOrder is a story's line with an order of any type.
 func randomOrder(r *rand.Rand, session string, id int) string {

@@ -1,0 +1,208 @@
+package book
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// backlogStory has the instruments ABC and XYZ, the sessions A and W (web) of FIRM, and B of OTHER.
+func backlogStory(t *testing.T, behaviour int) webStory {
+	s := webStory{&story{t: t, limits: Limits{Orders: 1 << 14, ClientIDs: 1 << 15, PriceNodes: 1000, Instruments: 2, Participants: 2, Sessions: 5}}}
+	s.m = NewMarket(s.limits)
+	s.play(fmt.Sprint("behaviour ", behaviour))
+	s.play("list ABC tick=100 lot=1; list XYZ tick=100 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER")
+	s.apply(Command{Kind: AddSession, ClientID: name("D"), OrigID: name("FIRM"), Protocol: FIX, Flags: DropCopy})
+	s.play("system Q; A logon; B logon")
+	s.propose(APIKeyChange{APIKey: APIKey{"k1", "FIRM", "{}"}})
+	return s
+}
+
+// many plays a line so many times, with the count in place of #.
+func (s webStory) many(times int, line string) {
+	for i := range times {
+		s.play(strings.ReplaceAll(line, "#", fmt.Sprint(i)))
+	}
+}
+
+// drain plays Ticks until nothing is left to do, each in a restored market. It returns why orders
+// were cancelled.
+func (s webStory) drain() (cancels []string) {
+	for s.m.Unfinished() != 0 {
+		s.m = restored(s.t, s.limits, s.m)
+		for _, e := range s.apply(Command{Kind: Tick}) {
+			if e.Kind == Cancelled && e.Flags&DropCopy == 0 {
+				cancels = append(cancels, fmt.Sprint(text(&e.ClientID), ": ", e.Reason))
+			}
+		}
+	}
+	return cancels
+}
+
+func (s webStory) reasonOf(line string) Reason {
+	events := s.apply(s.command(strings.Fields(line)))
+	return events[len(events)-1].Reason
+}
+
+func TestALargeOrderKeepsItsPriority(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.many(2, "A enter s# sell 1000@100 ABC show=1")
+	s.play("B enter large buy 1999@100 ABC; B enter late buy 5@101 ABC; A enter x sell 1@7 XYZ; B enter y buy 1@7 XYZ")
+	if abc, xyz := s.m.Statistics(1).Volume, s.m.Statistics(2).Volume; abc != savedSteps/fillSteps || xyz != 1 {
+		t.Fatalf("before the first Tick %d and %d have traded", abc, xyz)
+	}
+	s.drain()
+	if rest := s.m.RestingOrders(1, Buy, nil); len(rest) != 1 || text(&rest[0].ClientID) != "late" || rest[0].Open != 4 {
+		t.Errorf("the buys that rest are %+v", rest)
+	}
+}
+
+func TestWhatEndsQueuedOrders(t *testing.T) {
+	for line, want := range map[string]string{
+		"halt ABC":           "large: instrument is halted; ioc: instrument is halted",
+		"phase ABC intraday": "ioc: a call auction has begun; post: a call auction has begun",
+		"B cancel c large":   "",
+	} {
+		s := backlogStory(t, IsolationBehaviour)
+		s.play("A enter s sell 1000@100 ABC show=1 gtc; B enter large buy 1000@100 ABC")
+		s.many(256, "B enter far# buy 1@1 ABC")
+		s.play("B enter ioc buy 1@100 ABC ioc; B enter post buy 1@99 ABC post")
+		events := s.apply(s.command(strings.Fields(line)))
+		got := s.drain()
+		if strings.HasPrefix(line, "phase") { // the call's sweep has ended the post-only order
+			got = append(got, fmt.Sprint(text(&events[1].ClientID), ": ", events[1].Reason))
+		}
+		if volume := s.m.Statistics(1).Volume; strings.Join(got, "; ") != want || volume > 257 {
+			t.Errorf("%s: %d have traded, and the cancels are %q", line, volume, got)
+		}
+	}
+}
+
+func TestFillOrKillTradesInOneCommandOrNotAtAll(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.many(9, "A enter s# sell 1000@100 ABC show=1")
+	s.play("B enter over buy 4097@100 ABC fok; B enter whole buy 4096@100 ABC fok")
+	if volume := s.m.Statistics(1).Volume; volume != 0 {
+		t.Fatalf("%d have traded before the orders' own pieces", volume)
+	}
+	for s.m.Statistics(1).Volume == 0 && s.m.Unfinished() != 0 {
+		s.apply(Command{Kind: Tick})
+	}
+	over := s.apply(Command{Kind: Status, Session: 2, Epoch: 1, Code: 'H', OrigID: name("over")})[0]
+	if volume := s.m.Statistics(1).Volume; volume != MaxFillsAtOnce || over.Cum != 0 || Reason(over.Seconds) != TooManyFills {
+		t.Errorf("%d have traded, and the larger order is %s", volume, brief(over))
+	}
+}
+
+func TestAllOrNoneOrdersHaveShares(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.many(mostAllOrNone/2, "A enter s# sell 2@100 ABC aon")
+	if own, others := s.reasonOf("A enter x sell 2@100 ABC aon"), s.reasonOf("B enter x sell 2@100 ABC aon"); own != ShareOfAllOrNoneFull || others != NoReason {
+		t.Errorf("the firm gets %q, and another one %q", own, others)
+	}
+}
+
+func TestCostlyAllOrNoneOrdersDoNotKeepOthersFromTrading(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.many(150, "A enter s# sell 5000@101 ABC aon; A enter b# buy 4000@102 ABC aon")
+	s.play("B enter whole buy 10@100 ABC aon; B enter first sell 5@100 ABC; B enter second sell 5@100 ABC")
+	if s.drain(); s.m.Statistics(1).Volume != 10 {
+		t.Errorf("%d have traded, should be 10", s.m.Statistics(1).Volume)
+	}
+}
+
+func TestPriceLevelsHaveShares(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.many(fewOrders, "A enter b# buy 1@5 ABC")
+	s.m.orders.Of(1)[Buy].Levels = mostLevels
+	got := [...]Reason{s.reasonOf("A enter x buy 1@6 ABC"), s.reasonOf("A enter y buy 1@5 ABC"), s.reasonOf("B enter z buy 1@7 ABC")}
+	if got != [...]Reason{ShareOfLevelsFull, NoReason, NoReason} {
+		t.Errorf("a new level, an old one, and another firm's new one get %q", got)
+	}
+}
+
+func TestAQueuedOrderStaysWithinItsFunds(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.play("B enter s sell 1000@100 ABC show=1; B enter dear sell 1000@400 ABC; B enter large buy 1000@100 ABC")
+	s.apply(Command{Kind: Enter, Protocol: Web, Session: webSession, ClientID: name("w"), Instrument: 1, Type: MarketOrder,
+		TIF: ImmediateOrCancel, NextIn: 1000 * 100})
+	s.drain()
+	if o := s.m.WebOrder(webSession, 4, nil); o.Cum != 2 || o.Value != 800*100 || o.Reason != InsufficientFunds {
+		t.Errorf("the order is %+v", o)
+	}
+}
+
+func TestRefusedAndUnchangedRequestsCountAgainstTheRate(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.propose(ParticipantRules{"FIRM", ParticipantLimits{MaxOrdersPerSecond: 3}})
+	var got []Reason
+	for _, line := range []string{"A enter a buy 9@100 ABC", "A enter b buy 0@100 ABC", "A replace c a 9@100", "A replace d a 9@100", "A replace e a 8@100"} {
+		got = append(got, s.reasonOf(line))
+	}
+	if want := []Reason{NoReason, QuantityOutOfRange, NoReason, AboveMaxOrderRate, NoReason}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// With a budget so small that even a look at an order may pause, the trades are those of a market
+// without a budget.
+func TestPiecesMakeTheSameTrades(t *testing.T) {
+	trades := func(events []Event) (all []string) {
+		for _, e := range events {
+			if e.Kind == Filled || e.Kind == Cancelled || e.Kind == Triggered {
+				all = append(all, fmt.Sprint(e.Kind, e.OrderID, e.LastPrice, e.LastQty, e.Leaves, e.StopPrice, e.Reason))
+			}
+		}
+		return all
+	}
+	pieces := 0
+	for seed := range uint64(12) {
+		o := &oracle{}
+		o.market, o.naive = openMarket(t, oracleLimits, 3, 4)
+		o.endInPieces(1 << 20)
+		small, f := restored(t, oracleLimits, o.market), newFlow(8*seed+1+seed%7, o.naive)
+		small.work.workSizes = workSizes{command: 1, saved: 2 + int(seed), fill: 2, look: 1, atOnce: endless, retry: endless}
+		for range 1500 {
+			c := f.command()
+			for _, c := range []Command{{Kind: Tick, Time: c.Time}, c} { // nothing expires between the pieces
+				o.naive.apply(&c)
+				got := small.Apply(&c, nil)
+				for ; len(small.matching.busy) > 0; pieces++ {
+					got = small.Apply(&Command{Kind: Tick}, got)
+				}
+				if want := o.market.Apply(&c, nil); !slices.Equal(trades(got), trades(want)) {
+					t.Fatalf("seed %d, %s:\n%q\nshould be\n%q", seed, brief(c), trades(got), trades(want))
+				}
+			}
+		}
+		if small.BookHash() != o.market.BookHash() {
+			t.Fatalf("seed %d: the books differ", seed)
+		}
+	}
+	if pieces < 1000 {
+		t.Errorf("only %d pieces", pieces)
+	}
+}
+
+// A command of the rules before IsolationBehaviour has the same events and hashes in parts.
+func TestOldCommandsInParts(t *testing.T) {
+	s := backlogStory(t, VenueBehaviour)
+	s.many(20, "A enter s# sell 1000@100 ABC show=1; B enter t# buy 1@market ABC stop=100")
+	s.apply(Command{Kind: Enter, Protocol: Web, Session: webSession, ClientID: name("w"), Instrument: 1, Side: Sell, Price: 100, Qty: 1000, Display: 1})
+	large := []Command{s.command(strings.Fields("B enter large buy 20000@100 ABC"))}
+	inParts := restored(t, s.limits, s.m)
+	var got, gotLog []Event
+	longest, parts := 0, 0
+	inParts.ApplyInParts(large, nil, func(_ *Command, events []Event) {
+		got, longest, parts = append(got, events...), max(longest, len(events)), parts+1
+		gotLog = append(gotLog, inParts.WithTradeLog(events)[len(events):]...)
+	})
+	want := s.m.Apply(&large[0], nil)
+	if wantLog := s.m.WithTradeLog(want)[len(want):]; !slices.Equal(got, want) || !slices.Equal(gotLog, wantLog) {
+		t.Fatalf("events: %s\ntrade log: %s", difference(got, want), difference(gotLog, wantLog))
+	}
+	if inParts.Hash() != s.m.Hash() || inParts.StreamHash() != s.m.StreamHash() || parts < 5 || longest > partEvents+eventsPerFill {
+		t.Errorf("%d parts of up to %d events; the hashes are %x and %x", parts, longest, inParts.Hash(), s.m.Hash())
+	}
+}

@@ -1,0 +1,25 @@
+//go:build planted
+
+package book
+
+import "testing"
+
+// The search must find each fault of cost by itself, without the plans that are known.
+func TestPlantedFaultsOfCost(t *testing.T) {
+	defer Plant("")
+	for _, bug := range []string{"an order has any number of fills", "all-or-none orders are all tried", "funds are sized before the checks"} {
+		Plant(bug)
+		if _, err := searchWorstCase(1, nil, func(plans int) bool { return plans < 2000 }); err == nil {
+			t.Errorf("%s: not found", bug)
+		} else {
+			t.Logf("%s: %v", bug, err)
+		}
+	}
+}
+
+func TestPlantedLeakOfHiddenPrices(t *testing.T) {
+	defer Plant("")
+	if Plant("hidden prices are known"); compareHiddenStates(map[string]int{}) == nil {
+		t.Error("not found")
+	}
+}
