@@ -90,6 +90,7 @@ type badScene struct {
 	without answerTimes
 	with    []answerTimes
 	sent    uint32 // by the account that reads no reports
+	costly  int    // requests of the firm with the costliest orders
 }
 
 // RunBadClients measures good clients alone and beside each kind of bad ones, in turns.

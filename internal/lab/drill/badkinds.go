@@ -32,6 +32,7 @@ var badKinds = []struct {
 	{"garbage", garbage},
 	{"snapshots again and again", snapshots},
 	{"an account that reads no reports", unreadReports},
+	{"a firm with the costliest orders", costlyOrders},
 }
 
 // BadKinds is how many kinds there are.

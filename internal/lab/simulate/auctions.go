@@ -4,12 +4,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/url"
-	"time"
 
 	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/admin"
-	"exchange/internal/gateway"
 )
 
 // In some seeds one more instrument has a calendar and corridors. Two bidders trade it, and an
@@ -54,12 +52,7 @@ func (w *world) newAuctions(seed uint64) *auctions {
 		return nil
 	}
 	a := &auctions{w: w, rng: rand.New(rand.NewPCG(seed, 0x6175)), auctionRules: newAuctionRules()}
-	for _, sender := range []string{"B1", "B2"} {
-		a.bidders = append(a.bidders, &bidder{a: a, name: sender, Initiator: fix.NewInitiator(fix.InitiatorConfig{
-			Sender: sender, Target: venue, HeartBtInt: 3, ResetOnLogon: true, Precision: fix.Microseconds,
-			LogonTimeout: int64(logonPatience), LogoutTimeout: int64(time.Second), SentMessages: 256, SentBytes: 64 << 10,
-		})})
-	}
+	a.bidders = newBidders(w, a.rng)
 	return a
 }
 
@@ -75,7 +68,7 @@ func (a *auctions) step() {
 	}
 	w, now := a.w, a.w.net.Now()
 	for _, b := range a.bidders {
-		b.step(now)
+		b.step(a.listed, a.mayAsk(b.sent, maxBids), a.received, a.bid)
 	}
 	switch l := w.leader(); {
 	case l != nil && a.uncross != nil && !a.uncross.aimedAt && !w.settling:
@@ -94,23 +87,10 @@ func (a *auctions) step() {
 
 // list asks each leader once for the bidders and the instrument, until they are there.
 func (a *auctions) list(l *replica) {
-	var records []book.Record
-	for _, b := range a.bidders {
-		s := gateway.FIXSession{Sender: b.name, Target: venue, MayReset: true}
-		records = append(records, book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: b.name}},
-			book.SessionChange{SessionSpec: book.SessionSpec{Name: s.Name(), Protocol: book.FIX, Participant: b.name,
-				Flags: s.Flags(), Settings: s.Text()}})
-	}
-	var parts []book.Command
-	for _, r := range append(records, book.CalendarChange{Calendar: shortDay},
+	listBidders(l, &a.askedOf, a.bidders, book.CalendarChange{Calendar: shortDay},
 		book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: auctionSymbol, Tick: priceTick, Lot: 1, ReferencePrice: auctionPrice * priceTick}},
 		book.InstrumentRules{Name: auctionSymbol, Calendar: shortDay.Name, InstrumentLimits: book.InstrumentLimits{
-			DynamicCorridor: dynamicCorridor, WideCorridor: wideCorridor, CallSeconds: callSeconds, RandomEndSeconds: randomEndSeconds}}) {
-		parts, _ = l.v.Market().AppendRecord(parts, r, 0) // the rules in force have them all
-	}
-	if number := l.v.Node().Epoch(); a.askedOf != number && l.v.ProposeRecord(parts) {
-		a.askedOf = number
-	}
+			DynamicCorridor: dynamicCorridor, WideCorridor: wideCorridor, CallSeconds: callSeconds, RandomEndSeconds: randomEndSeconds}})
 }
 
 // operate runs an admin command. The operator does not wait for its answer, and may be refused.
@@ -159,50 +139,13 @@ func (a *auctions) finish() {
 	w.settle("the bidders have traded")
 }
 
-// bidder is a FIX client of that instrument. It resets its sequence numbers with each Logon, and
-// does not wait for answers.
-type bidder struct {
-	*fix.Initiator
-	a               *auctions
-	name            string
-	link            *link // nil: not connected
-	server, sent    int
-	retryAt, nextAt int64
-}
-
-func (b *bidder) step(now int64) {
-	a, w := b.a, b.a.w
-	if b.link == nil {
-		if now >= b.retryAt && a.listed {
-			b.server, b.retryAt = (b.server+1)%len(w.replicas), now+a.rng.Int64N(2*w.plan.heartbeat)
-			b.link = w.dial(b.server, book.FIX, b)
-		}
-		return
-	}
-	b.link.receive(b, a.rng, now)
-	received := b.Received()
-	for i := range received {
-		a.received(&received[i])
-	}
-	if b.Tick(w.wall()); b.Active() && now >= b.nextAt && a.mayAsk(b.sent, maxBids) {
-		b.nextAt = now + a.rng.Int64N(1+20*w.pace)
-		b.bid()
-	}
-	b.link.send(b, now)
-	if closed, why := b.Closed(); closed {
-		w.say(0, "%s is disconnected: %s", b.name, why)
-		b.link.clientClosed, b.link = true, nil
-	}
-}
-
 // bid sends an order, or the cancel of an earlier one.
-func (b *bidder) bid() {
-	rng, wall := b.a.rng, b.a.w.wall()
-	b.sent++
+func (a *auctions) bid(b *bidder) {
+	rng, wall := a.rng, a.w.wall()
 	id := func(n int) []byte { return fmt.Appendf(nil, "%s-%d", b.name, n) }
 	side := func(n int) book.Side { return book.Side(n % 2) }
 	o := fix.Order{ClOrdID: id(b.sent), Symbol: []byte(auctionSymbol), Side: side(b.sent), Qty: 1 + rng.Int64N(3),
-		Price: (b.a.reference() + rng.Int64N(9) - 4) * priceTick,
+		Price: (a.reference() + rng.Int64N(9) - 4) * priceTick,
 		TIF:   pick(rng, []book.TimeInForce{book.Day, book.Day, book.Day, book.GoodTillCancel, book.ImmediateOrCancel, book.OnOpen, book.OnClose})}
 	switch rng.IntN(12) {
 	case 0:

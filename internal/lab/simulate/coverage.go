@@ -80,6 +80,10 @@ const (
 	membersLeft     // a process stopped because it was removed or moved
 
 	commandsSetAside // all replicas died at an order, and an operator set it aside
+
+	// Of the seeds with large orders.
+	backlogsTakenOver // one leader began an order's fills, and another went on with them
+	ordersQueued      // an order arrived while its instrument was busy
 	cameKinds
 )
 
@@ -99,6 +103,7 @@ var cameNames = [cameKinds]string{
 	"auctions", "auctions-taken-over", "volatility-calls", "calls-ended-by-clock", "calendar-points", "trades-cancelled",
 	"member-changes", "leaders-killed-in-changes", "members-left",
 	"commands-set-aside",
+	"backlogs-taken-over", "orders-queued",
 }
 
 // together counts how often a second one came to do what one did already.

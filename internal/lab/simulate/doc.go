@@ -33,6 +33,8 @@
 //	reference_check.go   what those changes must do to its orders
 //	auctions.go          an instrument with a calendar and corridors, its bidders, and an operator who cancels trades
 //	auction_check.go     what its phases, auctions and trades must be
+//	backlogs.go          an instrument whose orders need several entries, and what their fills must be
+//	bidder.go            a FIX client of those two instruments
 //	funds.go             deposits and withdrawals of the newcomers' firms, and what their balances must be
 //	members.go           an operator who adds, removes, promotes, demotes and moves members
 //	poison.go            an order at which all replicas die, and which an operator sets aside
@@ -75,6 +77,9 @@
 // Where an instrument has phases: no order is accepted or trades in a phase that is over, or trades
 // outside the corridor. Each auction has the price and the fills that the rules give. Statistics
 // and positions are those of the trades that are not cancelled. Calls end.
+//
+// Where orders need several entries: each order gets the fills that it would get in one command,
+// whichever leaders propose the pieces.
 //
 // With funds: after each command the balances and holds are those that transfers and reports give.
 // None is negative, and trading changes no currency's sum. A repeated transfer is booked once.

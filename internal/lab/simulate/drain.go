@@ -177,7 +177,7 @@ func (w *world) checkEnd() {
 	first := w.replicas[0].v
 	hash := first.Market().Hash()
 	w.mix(hash, hash)
-	if listed := first.Market().NumInstruments(); listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !w.plan.changes && !w.plan.auctions {
+	if listed := first.Market().NumInstruments(); listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !w.plan.changes && !w.plan.auctions && !w.plan.backlogs {
 		w.violated("%d of %d instruments are listed", listed, len(w.plan.symbols))
 	}
 	for _, r := range w.replicas {

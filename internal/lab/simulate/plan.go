@@ -37,6 +37,7 @@ type plan struct {
 	days     *calendar // nil: the run has one day
 	changes  bool      // an operator changes reference data
 	auctions bool      // one more instrument has phases
+	backlogs bool      // one more instrument has orders whose fills take several entries
 	habits   *habits   // of the clients; nil: none
 	// pieces is how many orders of an absent client end at a time, under the newest rules; 0: all,
 	// under the first rules.
@@ -119,7 +120,7 @@ func (p *plan) protocol(client int) book.Protocol {
 // limits are the state machine's.
 func (p *plan) marketLimits() book.Limits {
 	l := marketLimits
-	if l.EndAtOnce = p.pieces; p.changes || p.auctions {
+	if l.EndAtOnce = p.pieces; p.changes || p.auctions || p.backlogs {
 		return roomForChanges(l)
 	}
 	return l

@@ -31,7 +31,7 @@ var plantedBugs = []string{
 	"promise of a dead incarnation", "all have to let it in", "the dead hold the log",
 	// book
 	"wall clock in apply", "map order in matching", "last come first served", "replacement keeps its price", "fill or kill fills in part",
-	"outbound number skipped", "snapshot without the ids of the day",
+	"outbound number skipped", "snapshot without the ids of the day", "a new order passes the backlog",
 	// server
 	"snapshot without its index", "reports not taken over", "feed not taken over", "older ids are not looked for",
 	// sessions

@@ -22,6 +22,7 @@ type world struct {
 	days     days
 	changes  *changes  // of reference data; nil: there are none
 	auctions *auctions // nil: no instrument has phases
+	backlogs *backlogs // nil: no instrument has large orders
 	poison   poison
 	roster   *roster // nil: the members never change
 	// began is the time of day at the start, skipped how much of it the nights have left out.
@@ -103,6 +104,7 @@ func Run(seed uint64, o Options) Result {
 	if w.habits.crowd > 0 {
 		w.plan.cancels = max(w.plan.cancels, 1)
 	}
+	w.plan.drawBacklogs(seed, &w.o)
 	w.plan.habits, w.poison = &w.habits, newPoison(&w.plan, &w.o)
 	w.net = sim.New(w.plan.fabric)
 	w.pace, w.think, w.quota = w.plan.heartbeat/10, 10*w.plan.heartbeat, w.plan.requests-w.plan.later
@@ -119,7 +121,7 @@ func Run(seed uint64, o Options) Result {
 		w.clients = append(w.clients, w.newClient(k))
 	}
 	w.changes = w.newChanges(seed)
-	w.auctions = w.newAuctions(seed)
+	w.auctions, w.backlogs = w.newAuctions(seed), w.newBacklogs(seed)
 	w.suffer()
 	w.mend()
 	w.roster.finish()
@@ -138,6 +140,7 @@ func Run(seed uint64, o Options) Result {
 	w.setPoisonAside()
 	w.changes.finish()
 	w.auctions.finish()
+	w.backlogs.finish()
 	if w.fail == nil {
 		w.checkEnd()
 	}
@@ -276,6 +279,7 @@ func (w *world) run(until int64) {
 			who.step()
 			w.changes.step()
 			w.auctions.step()
+			w.backlogs.step()
 			w.roster.step()
 		case first != nil && first.v == nil:
 			w.say(first.id, "starts again, without its memory")

@@ -1,0 +1,193 @@
+package simulate
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"exchange/book"
+	"exchange/fix"
+)
+
+// In some seeds two bidders trade one more instrument with icebergs, stops, and orders whose fills
+// take several entries. Leaders die between those entries. A second market executes the same orders
+// under rules that do each of them in one command, and both must make the same reports in the same
+// order.
+
+const (
+	backlogSymbol = "BIG"
+	maxLargeBids  = 12 // of one bidder
+)
+
+// backlogs is that instrument. All methods do nothing on nil.
+type backlogs struct {
+	w       *world
+	rng     *rand.Rand
+	bidders []*bidder
+	askedOf uint64
+	// listed: the instrument is there. resting: nobody asks for anything new.
+	listed, resting bool
+
+	atOnce *book.Market
+	// due are the reports of atOnce that the exchange has not made yet.
+	due []outcome
+	// leader is the proposal number of the last piece. aimedAt: a fault has had its chance.
+	leader  uint64
+	aimedAt bool
+	// owed has the ExecIDs of the fills that no bidder has yet.
+	owed   map[string]bool
+	others []book.Event
+}
+
+// outcome is what both markets must agree on in a report.
+type outcome struct {
+	kind               book.EventKind
+	id                 book.ClientID
+	price, qty, leaves int64
+}
+
+func outcomeOf(e *book.Event) (o outcome, is bool) {
+	is = e.Kind == book.Filled || e.Kind == book.Cancelled || e.Kind == book.Triggered
+	return outcome{e.Kind, e.ClientID, e.LastPrice, e.LastQty, e.Leaves}, is
+}
+
+// drawBacklogs chooses among the seeds of one day that run under the newest rules, and have no
+// other operator. It draws nothing, so that the other seeds stay as they are.
+func (p *plan) drawBacklogs(seed uint64, o *Options) {
+	p.backlogs = (seed%15 == 4 || seed%15 == 12) && p.days == nil && p.spares == 0 && !o.Small && !o.fixOnly && o.only == nil
+}
+
+func (w *world) newBacklogs(seed uint64) *backlogs {
+	if !w.plan.backlogs {
+		return nil
+	}
+	b := &backlogs{w: w, rng: rand.New(rand.NewPCG(seed, 0x626c)), owed: map[string]bool{}, atOnce: book.NewMarket(marketLimits)}
+	b.bidders = newBidders(w, b.rng)
+	id := func(text string) (id book.ClientID) {
+		copy(id[:], text)
+		return id
+	}
+	for _, c := range []book.Command{
+		{Kind: book.ListInstrument, ClientID: id(backlogSymbol), Price: priceTick, Qty: 1},
+		{Kind: book.AddParticipant, ClientID: id("B")}, {Kind: book.AddSession, ClientID: id("B"), OrigID: id("B")},
+		{Kind: book.SystemEvent, Code: 'Q'}, {Kind: book.Logon, Session: 1, InSeq: 1},
+	} {
+		b.atOnce.Apply(&c, nil)
+	}
+	return b
+}
+
+// step lets the bidders run. Now and then the leader dies between two pieces.
+func (b *backlogs) step() {
+	if b == nil {
+		return
+	}
+	w := b.w
+	for _, bidder := range b.bidders {
+		bidder.step(b.listed, !b.resting && bidder.sent < maxLargeBids*(w.round+1)/(w.plan.faults+1), b.received, b.bid)
+	}
+	switch l := w.leader(); {
+	case l != nil && len(b.due) > 0 && !b.aimedAt && !w.settling:
+		if b.aimedAt = true; b.rng.IntN(4) > 0 && w.kill(l, false) {
+			w.faults[crash]++
+		}
+	case l == nil || b.listed || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.IsolationBehaviour:
+	default:
+		listBidders(l, &b.askedOf, b.bidders,
+			book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: backlogSymbol, Tick: priceTick, Lot: 1}})
+	}
+}
+
+// bid sends a stop or a small order. Every sixth time it sends icebergs, an order that takes them,
+// and a small order behind that.
+func (b *backlogs) bid(from *bidder) {
+	rng, wall, n := b.rng, b.w.wall(), 0
+	send := func(format string, args ...any) {
+		n++
+		text := fmt.Sprintf("11=%s-%d-%d|55=%s|60=%s|%s|", from.name, from.sent, n, backlogSymbol,
+			time.Unix(0, wall).UTC().Format("20060102-15:04:05"), fmt.Sprintf(format, args...))
+		from.Send(wall, "D", []byte(strings.ReplaceAll(text, "|", "\x01")))
+	}
+	side := 1 + rng.IntN(2)
+	switch {
+	case from.sent%6 == 3:
+		send("54=%d|38=%d|111=1|40=2|44=10.01", side, 130+rng.IntN(40))
+		send("54=%d|38=%d|111=1|40=2|44=10.0%d", side, 140+rng.IntN(40), 2*rng.IntN(2))
+		send("54=%d|38=%d|40=2|44=%s|59=%d", 3-side, 265+rng.IntN(60), [...]string{1: "9.99", 2: "10.03"}[side], pick(rng, []int{0, 0, 3, 4}))
+	case rng.IntN(2) == 0:
+		send("54=%d|38=%d|40=3|99=10.0%d", side, 1+rng.IntN(3), rng.IntN(3))
+	}
+	send("54=%d|38=%d|40=2|44=10.0%d", 1+rng.IntN(2), 1+rng.IntN(3), rng.IntN(3))
+}
+
+func (b *backlogs) received(m *fix.Received) {
+	if delete(b.owed, string(m.ExecID[:m.ExecIDLen])); m.Is("3") {
+		b.w.violated("a bidder gets %s", fix.Readable(m.Raw))
+	}
+}
+
+// follow checks a command's events, as far as they concern the instrument and its bidders. It gives
+// the other events, valid until the next call.
+func (b *backlogs) follow(m *book.Market, c *book.Command, events []book.Event) []book.Event {
+	if b == nil {
+		return events
+	}
+	w := b.w
+	_, b.listed = m.InstrumentBySymbol(backlogSymbol)
+	b.others = b.others[:0]
+	for i := range events {
+		if e := &events[i]; int(e.Session) > len(w.clients) || int(e.Instrument) > len(w.plan.symbols) {
+			b.take(c, e)
+		} else {
+			b.others = append(b.others, *e)
+		}
+	}
+	if len(b.due) == 0 {
+		b.leader, b.aimedAt = 0, false
+	} else if m.Unfinished() == 0 {
+		w.violated("command %d: nothing is left to do, and %d reports of %s are missing", m.Index(), len(b.due), backlogSymbol)
+	}
+	return b.others
+}
+
+func (b *backlogs) take(c *book.Command, e *book.Event) {
+	w := b.w
+	if e.Kind == book.Accepted {
+		if len(b.due) > 0 {
+			w.came[ordersQueued]++
+		}
+		same := *c
+		same.Instrument, same.Session, same.Epoch, same.InSeq, same.Conditions = 1, 1, 1, 0, c.Conditions&^book.Described
+		for _, e := range b.atOnce.Apply(&same, nil) {
+			if o, is := outcomeOf(&e); is {
+				b.due = append(b.due, o)
+			}
+		}
+	}
+	got, is := outcomeOf(e)
+	if !is {
+		return
+	} else if len(b.due) == 0 || b.due[0] != got {
+		w.violated("command %d: order %d is %v with %d at %d; in one command it would not be", e.Index, e.OrderID, e.Kind, e.LastQty, e.LastPrice)
+		return
+	}
+	if b.due = b.due[1:]; b.leader != 0 && b.leader != w.newestNumber {
+		w.came[backlogsTakenOver]++
+	}
+	if b.leader = w.newestNumber; e.Kind == book.Filled {
+		b.owed[execID(e)] = true
+	}
+}
+
+// finish is called when all is mended. The backlog must end, and the bidders get all their fills.
+func (b *backlogs) finish() {
+	if b == nil || b.w.fail != nil {
+		return
+	}
+	b.resting = true
+	if !b.w.wait(b.w.settlePatience(), func() bool { return len(b.due)+len(b.owed) == 0 }) {
+		b.w.violated("%s: %d reports are not made, and %d fills not received", backlogSymbol, len(b.due), len(b.owed))
+	}
+	b.w.settle("the large orders have traded")
+}

@@ -1,0 +1,79 @@
+package simulate
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"exchange/book"
+	"exchange/fix"
+	"exchange/internal/gateway"
+)
+
+// bidder is a FIX client of an instrument that is listed during the run. It resets its sequence
+// numbers with each Logon, and does not wait for answers.
+type bidder struct {
+	*fix.Initiator
+	w               *world
+	rng             *rand.Rand
+	name            string
+	link            *link // nil: not connected
+	server, sent    int
+	retryAt, nextAt int64
+}
+
+func newBidders(w *world, rng *rand.Rand) (all []*bidder) {
+	for _, sender := range []string{"B1", "B2"} {
+		all = append(all, &bidder{w: w, rng: rng, name: sender, Initiator: fix.NewInitiator(fix.InitiatorConfig{
+			Sender: sender, Target: venue, HeartBtInt: 3, ResetOnLogon: true, Precision: fix.Microseconds,
+			LogonTimeout: int64(logonPatience), LogoutTimeout: int64(time.Second), SentMessages: 256, SentBytes: 64 << 10,
+		})})
+	}
+	return all
+}
+
+// listBidders asks a leader for the bidders and more records, unless askedOf has its proposal
+// number.
+func listBidders(l *replica, askedOf *uint64, bidders []*bidder, more ...book.Record) {
+	var records []book.Record
+	for _, b := range bidders {
+		s := gateway.FIXSession{Sender: b.name, Target: venue, MayReset: true}
+		records = append(records, book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: b.name}},
+			book.SessionChange{SessionSpec: book.SessionSpec{Name: s.Name(), Protocol: book.FIX, Participant: b.name,
+				Flags: s.Flags(), Settings: s.Text()}})
+	}
+	var parts []book.Command
+	for _, r := range append(records, more...) {
+		parts, _ = l.v.Market().AppendRecord(parts, r, 0) // the rules in force have them all
+	}
+	if number := l.v.Node().Epoch(); *askedOf != number && l.v.ProposeRecord(parts) {
+		*askedOf = number
+	}
+}
+
+// step connects once the bidder is listed, passes its messages to received, and calls bid now and
+// then if it may ask.
+func (b *bidder) step(listed, mayAsk bool, received func(*fix.Received), bid func(*bidder)) {
+	w, now := b.w, b.w.net.Now()
+	if b.link == nil {
+		if now >= b.retryAt && listed {
+			b.server, b.retryAt = (b.server+1)%len(w.replicas), now+b.rng.Int64N(2*w.plan.heartbeat)
+			b.link = w.dial(b.server, book.FIX, b)
+		}
+		return
+	}
+	b.link.receive(b, b.rng, now)
+	messages := b.Received()
+	for i := range messages {
+		received(&messages[i])
+	}
+	if b.Tick(w.wall()); b.Active() && now >= b.nextAt && mayAsk {
+		b.nextAt = now + b.rng.Int64N(1+20*w.pace)
+		b.sent++
+		bid(b)
+	}
+	b.link.send(b, now)
+	if closed, why := b.Closed(); closed {
+		w.say(0, "%s is disconnected: %s", b.name, why)
+		b.link.clientClosed, b.link = true, nil
+	}
+}
