@@ -55,7 +55,7 @@ func cancelReason(r book.Reason) CancelReason {
 	case book.NoReason, book.UserRequest:
 		return CanceledByUser
 	case book.ImmediateOrCancelRest, book.NotFillable, book.MinimumNotMet, book.NoLiquidity, book.BudgetNotMet,
-		book.AuctionEnded:
+		book.AuctionEnded, book.TooManyFills:
 		return CanceledImmediate
 	case book.OutsideCollar:
 		return CanceledCollar
@@ -68,7 +68,7 @@ func cancelReason(r book.Reason) CancelReason {
 		return CanceledSelfMatch
 	case book.InstrumentHalted, book.CallBegan:
 		return CanceledHalted
-	case book.DayEnded, book.MarketClosed:
+	case book.DayEnded, book.MarketClosed, book.InstrumentClosed:
 		return CanceledClosed
 	case book.WouldTrade:
 		return CanceledPostOnlyContra

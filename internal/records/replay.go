@@ -22,7 +22,8 @@ type Span struct {
 }
 
 // Step is a command and what followed from it. It is valid only during the call that gets it. The
-// command that changes the day is two steps, one of each day.
+// command that changes the day is two steps, one of each day. A command with very many events is
+// several steps (book.Market.ApplyInParts).
 type Step struct {
 	Entry   uint64
 	Session string
@@ -283,36 +284,45 @@ func (p *replay) apply(e *journal.Record) (err error) {
 	}
 	p.step.Entry = e.After.Index
 	for i := range p.commands {
-		if err := p.execute(&p.commands[i]); err != nil {
+		if err := p.execute(p.commands[i : i+1]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *replay) execute(c *book.Command) error {
-	s := &p.step
-	if max(c.Time, s.Market.Time()) >= p.to {
+// execute applies one command.
+func (p *replay) execute(one []book.Command) (err error) {
+	if max(one[0].Time, p.step.Market.Time()) >= p.to {
 		return io.EOF
 	}
 	p.applying = true
-	p.events = s.Market.Apply(c, p.events[:0])
-	p.applying, s.Command = false, c
-	if MarksHistory(c) {
+	p.events = p.step.Market.ApplyInParts(one, p.events, func(c *book.Command, events []book.Event) {
+		if p.applying = false; err == nil {
+			err = p.makeSteps(c, events)
+		}
+	})
+	return err
+}
+
+// makeSteps makes steps of a command's events.
+func (p *replay) makeSteps(c *book.Command, events []book.Event) error {
+	s := &p.step
+	if s.Command = c; MarksHistory(c) {
 		s.History = timeOf(int64(c.InSeq))
 	} else if c.Kind == book.RaiseBehaviour {
 		p.nameSession()
 	}
-	rest := p.events
-	for i := range p.events {
-		if e := &p.events[i]; e.Kind == book.SystemEventOccurred && e.FeedSeq == 1 && e.ClientID != (book.ClientID{}) {
-			if err := p.give(p.events[:i]); err != nil {
+	rest := events
+	for i := range events {
+		if e := &events[i]; e.Kind == book.SystemEventOccurred && e.FeedSeq == 1 && e.ClientID != (book.ClientID{}) {
+			if err := p.give(events[:i]); err != nil {
 				return err
 			}
 			if s.Session == p.span.Session && p.day != nil {
 				return io.EOF
 			}
-			rest, s.Session = p.events[i:], s.Market.FeedSession()
+			rest, s.Session = events[i:], s.Market.FeedSession()
 			break
 		}
 	}

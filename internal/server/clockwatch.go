@@ -53,7 +53,8 @@ func (l *leadership) watchClock(r *Replica, now int64) {
 		return
 	}
 	if piece := r.market.Unfinished(); piece != 0 {
-		if piece != l.clock.piece && (now-l.clock.looked >= pieceEvery || r.market.Opening()) {
+		if piece != l.clock.piece && (now-l.clock.looked >= pieceEvery || r.market.Opening()) &&
+			r.outbox.held.count() < heldEventsAtMost {
 			l.clock.piece, l.clock.looked = piece, now
 			l.queue = append(l.queue, book.Command{Kind: book.Tick})
 		}

@@ -44,6 +44,17 @@ const (
 // not be released, and no others.
 func heldAtMost(c *config.Config) int { return c.Limits.LogBytes }
 
+// A short entry may have many events, so those have bounds too. The leader proposes neither orders
+// nor pieces of large work while heldEventsAtMost wait. A replay takes for released what so many
+// more events follow.
+const (
+	heldEventsAtMost     = 1 << 18
+	replayedEventsAtMost = 4 * heldEventsAtMost
+)
+
+// count is how many events are held.
+func (h *held) count() int { return len(h.events) - h.first }
+
 // begin holds an entry, whose events follow.
 func (h *held) begin(index uint64, payload int) {
 	h.entries = append(h.entries, heldEntry{index, len(h.events), payload})
@@ -74,6 +85,18 @@ func (h *held) trim(atMost int, file func([]book.Event)) {
 		h.release(file)
 		h.released = was
 	}
+}
+
+// trimEvents files the oldest entries until at most so many events are held.
+func (h *held) trimEvents(atMost int, file func([]book.Event)) {
+	if h.count() <= atMost {
+		return
+	}
+	left, bytes := h.count(), h.bytes
+	for n := h.gone; left > atMost; n++ {
+		left, bytes = len(h.events)-h.entries[n].end, bytes-h.entries[n].bytes
+	}
+	h.trim(bytes, file)
 }
 
 // release files what may leave now, in order.

@@ -52,7 +52,7 @@ func ReadPast(v *journal.View, cfg *config.Config, to Moment) (*Past, error) {
 			if to.Time != 0 && commands[i].Time > to.Time {
 				return io.EOF
 			}
-			events = p.Market.Apply(&commands[i], events[:0])
+			events = p.Market.ApplyInParts(commands[i:i+1], events, dropEvents)
 		}
 		p.At = entry.After
 		return nil

@@ -333,7 +333,7 @@ func (r *Replica) Apply(payload []byte) {
 			}
 			rest = rest[n:]
 		}
-		r.outbox.events = r.market.ApplyAll(r.decided, r.outbox.events, r.then)
+		r.outbox.events = r.market.ApplyInParts(r.decided, r.outbox.events, r.then)
 	}
 	r.outbox.reports.EndBatch()
 	r.hashes.publish()
@@ -426,7 +426,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 		commands := r.taken[:]
 		if !r.leading.take(r, wall, &commands[0]) {
 			if closed && !planted("records are taken while the day changes") || r.leading.phases.holdsOrders ||
-				r.outbox.held.bytes >= heldAtMost(r.cfg) {
+				r.outbox.held.bytes >= heldAtMost(r.cfg) || r.outbox.held.count() >= heldEventsAtMost {
 				break
 			}
 			if commands = r.takeClients(end - len(dst) - r.leading.records.reserved()); len(commands) == 0 {

@@ -59,18 +59,20 @@ func (b *rebuiltMarket) Restore(state io.Reader) (err error) {
 // Apply executes an entry, and drops its events.
 func (b *rebuiltMarket) Apply(payload []byte) (err error) {
 	defer panicAsError(&err)
-	var c book.Command
+	var c [1]book.Command
 	for len(payload) > 0 {
-		c = book.Command{}
-		n, err := book.DecodeCommand(payload, &c)
+		c[0] = book.Command{}
+		n, err := book.DecodeCommand(payload, &c[0])
 		if err != nil {
 			return err
 		}
-		b.events, payload = b.market.Apply(&c, b.events[:0]), payload[n:]
+		b.events, payload = b.market.ApplyInParts(c[:], b.events, dropEvents), payload[n:]
 	}
 	b.work.Pace()
 	return nil
 }
+
+func dropEvents(*book.Command, []book.Event) {}
 
 // Copy copies the second market, and gives its memory back.
 func (b *rebuiltMarket) Copy() error {

@@ -258,7 +258,10 @@ func (r *Replica) Stage() replica.Staged {
 		if c.Kind == book.RecordPart && slices.ContainsFunc(events, changesOperator) {
 			r.operators.follow(s.market)
 		}
-		s.outbox.take(s.market.WithTradeLog(events))
+		if s.outbox.take(s.market.WithTradeLog(events)); s.outbox.holds {
+			s.outbox.held.trimEvents(replayedEventsAtMost, s.outbox.file)
+			s.outbox.holds = s.outbox.held.waiting() > 0
+		}
 		if r.host.planted != nil {
 			r.host.planted(c)
 		}
@@ -415,7 +418,7 @@ func (s *staged) Replay(payload []byte, following uint64) (err error) {
 				break
 			}
 		}
-		s.outbox.events = s.market.ApplyAll(s.decided, s.outbox.events, s.then)
+		s.outbox.events = s.market.ApplyInParts(s.decided, s.outbox.events, s.then)
 		s.outbox.touched = s.outbox.touched[:0]
 	}
 	s.outbox.feed.Publish()

@@ -114,6 +114,7 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 	case c.Protocol != book.Web || r == nil || r.token != c.InSeq:
 	case c.Kind == book.MassCancel && !slices.ContainsFunc(events, r.dropped):
 		all.sweeping = append(all.sweeping, r)
+	case r.answer.Kind != 0: // a further part of the command's events
 	default:
 		r.noteAnswer(m, events)
 		g.await(r)
