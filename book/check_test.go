@@ -147,7 +147,7 @@ func (m *Market) checkLevel(number uint16, ladder uint8, li uint32, open []int) 
 		} else if lastHidden != 0 {
 			return 0, fmt.Errorf("order %d is seen and stands behind a hidden one", o.ID)
 		}
-		if o.Ref <= *ref && ladder < levels.Stopped {
+		if o.Ref <= *ref && ladder < levels.Stopped && m.work.saved >= savedSteps { // a queued order keeps its reference
 			return 0, fmt.Errorf("order %d with reference %d stands behind %d", o.ID, o.Ref, *ref)
 		}
 		*ref = o.Ref

@@ -48,7 +48,7 @@ func heldAtMost(c *config.Config) int { return c.Limits.LogBytes }
 // nor pieces of large work while heldEventsAtMost wait. A replay takes for released what so many
 // more events follow.
 const (
-	heldEventsAtMost     = 1 << 18
+	heldEventsAtMost     = 1 << 17
 	replayedEventsAtMost = 4 * heldEventsAtMost
 )
 

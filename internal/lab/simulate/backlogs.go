@@ -17,7 +17,7 @@ import (
 
 const (
 	backlogSymbol = "BIG"
-	maxLargeBids  = 12 // of one bidder
+	maxLargeBids  = 6 // of one bidder
 )
 
 // backlogs is that instrument. All methods do nothing on nil.
@@ -32,7 +32,7 @@ type backlogs struct {
 	atOnce *book.Market
 	// due are the reports of atOnce that the exchange has not made yet.
 	due []outcome
-	// leader is the proposal number of the last piece. aimedAt: a fault has had its chance.
+	// leader is the proposal number of the last piece. aimedAt: a leader was killed.
 	leader  uint64
 	aimedAt bool
 	// owed has the ExecIDs of the fills that no bidder has yet.
@@ -55,7 +55,10 @@ func outcomeOf(e *book.Event) (o outcome, is bool) {
 // drawBacklogs chooses among the seeds of one day that run under the newest rules, and have no
 // other operator. It draws nothing, so that the other seeds stay as they are.
 func (p *plan) drawBacklogs(seed uint64, o *Options) {
-	p.backlogs = (seed%15 == 4 || seed%15 == 12) && p.days == nil && p.spares == 0 && !o.Small && !o.fixOnly && o.only == nil
+	p.backlogs = p.pieces > 0 && !p.auctions && !p.changes && p.days == nil && p.spares == 0 && !o.Small && !o.fixOnly && o.only == nil
+	if p.backlogs {
+		p.limits.ReportsPerSession = 1 << 13 // there is no archive for a bidder that falls behind
+	}
 }
 
 func (w *world) newBacklogs(seed uint64) *backlogs {
@@ -85,11 +88,11 @@ func (b *backlogs) step() {
 	}
 	w := b.w
 	for _, bidder := range b.bidders {
-		bidder.step(b.listed, !b.resting && bidder.sent < maxLargeBids*(w.round+1)/(w.plan.faults+1), b.received, b.bid)
+		bidder.step(b.listed, !b.resting && bidder.sent <= maxLargeBids*(w.round+1)/(w.plan.faults+1), b.received, b.bid)
 	}
 	switch l := w.leader(); {
 	case l != nil && len(b.due) > 0 && !b.aimedAt && !w.settling:
-		if b.aimedAt = true; b.rng.IntN(4) > 0 && w.kill(l, false) {
+		if b.aimedAt = w.kill(l, false); b.aimedAt {
 			w.faults[crash]++
 		}
 	case l == nil || b.listed || !l.v.Serving() || !l.v.Leads() || l.v.Market().Behaviour() < book.IsolationBehaviour:
@@ -99,7 +102,7 @@ func (b *backlogs) step() {
 	}
 }
 
-// bid sends a stop or a small order. Every sixth time it sends icebergs, an order that takes them,
+// bid sends a stop or a small order. Every second time it sends icebergs, an order that takes them,
 // and a small order behind that.
 func (b *backlogs) bid(from *bidder) {
 	rng, wall, n := b.rng, b.w.wall(), 0
@@ -111,7 +114,7 @@ func (b *backlogs) bid(from *bidder) {
 	}
 	side := 1 + rng.IntN(2)
 	switch {
-	case from.sent%6 == 3:
+	case from.sent%2 == 1:
 		send("54=%d|38=%d|111=1|40=2|44=10.01", side, 130+rng.IntN(40))
 		send("54=%d|38=%d|111=1|40=2|44=10.0%d", side, 140+rng.IntN(40), 2*rng.IntN(2))
 		send("54=%d|38=%d|40=2|44=%s|59=%d", 3-side, 265+rng.IntN(60), [...]string{1: "9.99", 2: "10.03"}[side], pick(rng, []int{0, 0, 3, 4}))

@@ -169,7 +169,10 @@ func (r *replica) checkBooks() {
 			r.orders = m.RestingOrders(i, side, r.orders[:0])
 			for k := range r.orders {
 				o := &r.orders[k]
-				if before := &r.orders[max(k-1, 0)]; k > 0 && !goesBefore(side, before.Price, o.Price, before.Ref, o.Ref) {
+				before := &r.orders[max(k-1, 0)]
+				// A queued order keeps its reference. backlogs.go checks the priority of those.
+				queued := r.w.plan.backlogs && int(i) > len(r.w.plan.symbols) && before.Price == o.Price
+				if k > 0 && !queued && !goesBefore(side, before.Price, o.Price, before.Ref, o.Ref) {
 					r.w.violated("replica %d: instrument %d side %d: order %d at %d stands behind order %d at %d", r.id, i, side, o.Ref, o.Price, before.Ref, before.Price)
 				}
 				if int(i) <= len(r.w.plan.symbols) { // reference_check.go follows the other orders
