@@ -137,7 +137,7 @@ func setJournalAside(dir string) (aside string, err error) {
 
 // removeJournal removes what a replica keeps in its journal's directory, unless that is in use.
 func removeJournal(dir string) error {
-	if err := journal.Remove(dir, "epoch", "epoch.new"); err != nil {
+	if err := journal.Remove(dir, "epoch", "epoch.new", "poison", "poison.new", "replaying"); err != nil {
 		return err
 	}
 	err := server.RemoveBesideJournal(dir)
