@@ -70,10 +70,11 @@ func (l *logons) loggedUserName(name string) string {
 }
 
 // everNamed tells whether a text is a user name or a CompID of a session, also of a removed one.
+// Case does not count, as in OUCH.
 func (l *logons) everNamed(text string) bool {
 	for n := range l.byNumber {
 		if entry := l.byNumber[n].Load(); entry != nil {
-			if sender, target, _ := strings.Cut(entry.name, ">"); text == sender || text == target {
+			if sender, target, _ := strings.Cut(entry.name, ">"); strings.EqualFold(text, sender) || strings.EqualFold(text, target) {
 				return true
 			}
 		}

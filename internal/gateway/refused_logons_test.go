@@ -16,7 +16,7 @@ func TestACompIDThatMayBeAPasswordIsNotLogged(t *testing.T) {
 func TestAUserNameThatMayBeAPasswordIsNotLogged(t *testing.T) {
 	var l logons
 	l.byNumber[1].Store(&logon{storedLogon: storedLogon{name: "FORMER", retired: true}})
-	for name, want := range map[string]string{"FORMER": "FORMER", "OUCH9": "OUCH9", "QVJKXW": UnknownName} {
+	for name, want := range map[string]string{"FORMER": "FORMER", "former": "former", "OUCH9": "OUCH9", "QVJKXW": UnknownName} {
 		if got := l.loggedUserName(name); got != want {
 			t.Errorf("%s is logged as %s", name, got)
 		}
