@@ -316,9 +316,10 @@ func explainSyntax(whole string, line []byte, what string) string {
 		slices.Contains([]reflect.Kind{reflect.Bool, reflect.Int, reflect.Int64}, wanted.Kind()):
 		return explainValue(whole, line, what)
 	case isValue && !strings.ContainsAny(value[:1], `"'[{`):
+		value = shownValue(key, value)
 		return fmt.Sprintf("%s = %s: text stands in quotation marks; write %s = '%s'", key, value, key, value)
 	case !isValue && !strings.HasPrefix(key, "["):
-		return fmt.Sprintf("%q is neither KEY = VALUE nor [TABLE]", key)
+		return fmt.Sprintf("%q is neither KEY = VALUE nor [TABLE]", shownLine(key))
 	}
 	return what
 }
@@ -351,7 +352,7 @@ func explainValue(key string, line []byte, what string) string {
 			wanted = "a table is needed; write [" + key + "]"
 		}
 	}
-	return fmt.Sprintf("%s = %s: %s", key, value, wanted)
+	return fmt.Sprintf("%s = %s: %s", key, shownValue(key, value), wanted)
 }
 
 // fieldType finds the type of what a key, with or without indexes, stands for.
