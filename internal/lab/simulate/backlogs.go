@@ -61,6 +61,10 @@ func (p *plan) drawBacklogs(seed uint64, o *Options) {
 	}
 }
 
+// queuesOrdersOf reports whether an instrument's orders may be queued. Such an order keeps its
+// reference, so references do not show its priority. The second market checks that.
+func (p *plan) queuesOrdersOf(instrument int) bool { return p.backlogs && instrument > len(p.symbols) }
+
 func (w *world) newBacklogs(seed uint64) *backlogs {
 	if !w.plan.backlogs {
 		return nil

@@ -170,8 +170,7 @@ func (r *replica) checkBooks() {
 			for k := range r.orders {
 				o := &r.orders[k]
 				before := &r.orders[max(k-1, 0)]
-				// A queued order keeps its reference. backlogs.go checks the priority of those.
-				queued := r.w.plan.backlogs && int(i) > len(r.w.plan.symbols) && before.Price == o.Price
+				queued := r.w.plan.queuesOrdersOf(int(i)) && before.Price == o.Price
 				if k > 0 && !queued && !goesBefore(side, before.Price, o.Price, before.Ref, o.Ref) {
 					r.w.violated("replica %d: instrument %d side %d: order %d at %d stands behind order %d at %d", r.id, i, side, o.Ref, o.Price, before.Ref, before.Price)
 				}

@@ -241,7 +241,7 @@ func (c *client) checkOpen(m *book.Market) {
 				if side == book.Buy {
 					d = -d
 				}
-				if d == 0 {
+				if d == 0 && !c.w.plan.queuesOrdersOf(i) {
 					d = int64(a.Ref) - int64(b.Ref)
 				}
 				return int(d)
