@@ -1,22 +1,18 @@
 package replica
 
 import (
-	"bytes"
+	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing/synctest"
 	"time"
 
 	"exchange/consensus/journal"
 	"exchange/consensus/journal/simdisk"
-	"exchange/consensus/replica/epoch"
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
 )
@@ -27,35 +23,54 @@ import (
 
 // site is the hosts of one cluster.
 type site struct {
+	*network
 	dir     string // of the operating system, with a Config.Dir for each host
 	seed    uint64
+	label   string // in the log
+	mark    string // begins its orders, and is in its lists of members
 	hosts   []*host
-	members []Member
+	former  []*host  // whose ids other hosts have got, or may get
+	members []Member // the founders
 	change  func(*Config)
-	step    time.Duration // of the clock
-	began   time.Time
-	// connects are run by the goroutine that moves the clock: only that one may use a fabric.
-	connects chan func()
+	streams bool // members pass orders to the leader
+	fabrics map[fabricName]*fabric
 
-	mu      sync.Mutex // what follows
-	fabrics map[uint64]*sim.Network
-	log     []string
+	mu      sync.Mutex      // what follows
 	folders map[string]bool // that any replica has begun to set aside
 
-	// released, if not nil, is called for each sequence number that a replica releases, and observe
-	// after each step of the clock.
+	// released is called for each sequence number that a replica releases, ended when a replica has
+	// ended by itself, and observe after each step of the clock.
 	released func(p *process, number int, order string)
+	ended    func(p *process, why error)
 	observe  func()
+}
+
+// fabricName says who is connected.
+type fabricName struct {
+	epoch uint64
+	stray *process
 }
 
 // host is a machine with a journal's disk.
 type host struct {
-	id     int
-	disk   *simdisk.Disk // that journal.dir is on at present
-	dir    string        // Config.Dir
-	policy string
-	limit  int // orders that its state may hold; 0: any number
-	found  bool
+	site    *site
+	id      int
+	address string
+	disk    *simdisk.Disk // that journal.dir is on at present
+	dir     string        // Config.Dir
+
+	// Its file.
+	members []Member
+	join    string
+	policy  string
+	follows bool // the file has no policy: it is the cluster's
+	limit   int  // orders that its state may hold; 0: any number
+	found   bool
+
+	// earlier: its requests and answers are those of the last release.
+	earlier bool
+	// stray: the operator has done something after which it may run in a cluster of its own.
+	stray bool
 
 	process atomic.Pointer[process] // nil: none runs
 	ended   error                   // why the last one ended by itself
@@ -66,6 +81,7 @@ type host struct {
 type process struct {
 	host    *host
 	disk    *simdisk.Disk
+	earlier bool // see host
 	replica *Replica
 	ledger  *ledger
 	done    chan error
@@ -74,9 +90,8 @@ type process struct {
 	// fuse is after how many operations on the disk the power fails; below 1: never.
 	fuse atomic.Int64
 
-	// Under site.mu.
-	turns  chan struct{} // closed to end the loop; nil: the loop does not run
-	fabric *sim.Network
+	turns  chan struct{} // under site.mu; closed to end the loop; nil: the loop does not run
+	fabric *fabric
 	worked time.Time // when its journal last had work
 
 	// asked has the last question about epochs that each member answered over HTTP. Each element
@@ -86,35 +101,56 @@ type process struct {
 
 const journalDir = "journal"
 
+// newSite makes a site on a network of its own.
 func newSite(dir string, seed uint64, members int, policy string) *site {
-	time.Sleep(time.Until(clockStart.Round(0).Add(time.Hour))) // Now must not be negative
-	s := &site{dir: dir, seed: seed, step: 10 * time.Millisecond, began: time.Now(), fabrics: map[uint64]*sim.Network{}, folders: map[string]bool{}}
-	s.connects = make(chan func(), members)
+	return newNetwork().addSite(dir, seed, "o", members, policy)
+}
+
+func (n *network) addSite(dir string, seed uint64, mark string, members int, policy string) *site {
+	s := &site{network: n, dir: dir, seed: seed, mark: mark, fabrics: map[fabricName]*fabric{}, folders: map[string]bool{}}
+	s.released, s.ended, s.observe = func(*process, int, string) {}, func(*process, error) {}, func() {}
+	n.sites = append(n.sites, s)
 	for id := 1; id <= members; id++ {
-		s.members = append(s.members, Member{ID: id, State: fmt.Sprint("host", id)})
-		s.hosts = append(s.hosts, &host{id: id, disk: simdisk.New(seed + uint64(id)<<32), dir: filepath.Join(dir, fmt.Sprint(id)), policy: policy})
+		s.members = append(s.members, s.newHost(id, fmt.Sprint(mark, id), policy).member())
+	}
+	for _, h := range s.hosts {
+		h.members = s.members
 	}
 	return s
 }
 
-func (s *site) note(format string, a ...any) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.noteLocked(format, a...)
+// newHost makes the host of a member, with empty directories.
+func (s *site) newHost(id int, address, policy string) *host {
+	serial := len(s.hosts) + len(s.former) + 1
+	h := &host{
+		site: s, id: id, address: address, policy: policy,
+		disk: simdisk.New(s.seed + uint64(serial)<<32), dir: filepath.Join(s.dir, fmt.Sprint(s.mark, serial)),
+	}
+	if s.plug(h); id > len(s.hosts) {
+		s.hosts = append(s.hosts, h)
+	} else {
+		s.former, s.hosts[id-1] = append(s.former, s.hosts[id-1]), h
+	}
+	return h
 }
 
-func (s *site) noteLocked(format string, a ...any) {
-	s.log = append(s.log, fmt.Sprintf("%7.3f ", time.Since(s.began).Seconds())+fmt.Sprintf(format, a...))
+func (h *host) member() Member {
+	return Member{ID: h.id, State: h.address, Replication: h.address, Details: h.site.mark}
 }
 
-// config is that of a process, or of the operator's commands if p is nil.
+// config is that of a process, or of the operator's commands if p is nil. All clusters have the
+// same name.
 func (s *site) config(p *process) Config {
-	cfg := Config{Cluster: "site", Members: s.members, simulated: &simulated{transport: link{s, p}}}
+	cfg := Config{Cluster: "site", Members: s.members, simulated: &simulated{transport: link{s.network, p}}}
 	if p == nil {
 		return cfg
 	}
 	h := p.host
-	cfg.ID, cfg.Dir, cfg.Journal, cfg.Durability, cfg.Found = h.id, h.dir, journalDir, h.policy, h.found
+	cfg.ID, cfg.Members, cfg.Join, cfg.Dir, cfg.Found = h.id, h.members, h.join, h.dir, h.found
+	if cfg.Durability, cfg.Journal = h.policy, journalDir; h.policy == DurabilityNone {
+		cfg.Journal, cfg.LeftJournal = "", journalDir
+	}
+	cfg.DurabilityFollows = h.follows
 	cfg.JournalDisk, cfg.Provider.Name = processDisk{p.disk, p}, "tcp"
 	cfg.LogBytes, cfg.HeartbeatInterval = 1<<14, s.step
 	cfg.SetAside = func(a journal.Aside) {
@@ -123,11 +159,16 @@ func (s *site) config(p *process) Config {
 	cfg.Damaged = func(why error, from int) { s.note("replica %d: repaired from %d: %v", h.id, from, why) }
 	cfg.Joined = func() {
 		r := p.replica
+		if r.storage == nil {
+			p.session.Store(r.runsIn().History)
+			s.note("replica %d runs without a journal, learner %v", h.id, r.start.learner)
+			return
+		}
 		p.session.Store(r.storage.record().Begun.History)
 		s.note("replica %d is in epoch %+v, learner %v", h.id, r.storage.record().Begun, r.start.learner)
 	}
 	cfg.simulated.journal.Manual = true
-	cfg.simulated.deliver = link{s, p}.deliver
+	cfg.simulated.deliver = link{s.network, p}.deliver
 	cfg.simulated.connect = func(r *Replica) error {
 		done := make(chan error)
 		s.connects <- func() { done <- s.connect(p, r) }
@@ -149,11 +190,25 @@ func (s *site) start(h *host) {
 	if h.process.Load() != nil {
 		return
 	}
-	p := &process{host: h, disk: h.disk, done: make(chan error, 1)}
+	p := &process{host: h, disk: h.disk, earlier: h.earlier, done: make(chan error, 1)}
 	p.ledger = &ledger{site: s, process: p, limit: h.limit}
-	if p.replica, h.ended = Open(s.config(p), p.ledger); h.ended != nil {
+	cfg := s.config(p)
+	if h.join != "" { // Open would wait for the list, and the clock with it
+		once, cancel := context.WithCancel(context.Background())
+		cancel()
+		if _, err := AwaitMembers(once, &cfg); errors.Is(err, context.Canceled) {
+			h.ended = err
+			return
+		}
+	}
+	if p.replica, h.ended = Open(cfg, p.ledger); h.ended != nil {
 		h.ended = StartError{h.ended}
 		s.note("replica %d does not start: %v", h.id, h.ended)
+		return
+	}
+	if own, _ := p.replica.cfg.member(h.id); own.State != h.address { // it has moved, and the list says so
+		p.replica.close()
+		h.ended = StartError{fmt.Errorf("host %s cannot listen on %s", h.address, own.State)}
 		return
 	}
 	h.process.Store(p)
@@ -162,43 +217,31 @@ func (s *site) start(h *host) {
 
 // connect gives a replica the memory of its epoch.
 func (s *site) connect(p *process, r *Replica) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	if p.dead.Load() {
 		return ErrStopping
 	}
-	if s.fabrics[r.cfg.epoch] == nil {
-		fabric := sim.New(sim.Config{Seed: s.seed, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000})
-		fabric.RunUntil(Now())
-		s.fabrics[r.cfg.epoch] = fabric
+	name := fabricName{epoch: max(r.cfg.epoch, 1)}
+	if p.host.stray {
+		name.stray = p
 	}
-	p.fabric = s.fabrics[r.cfg.epoch]
-	for _, other := range s.hosts {
-		s.wire(p.fabric, p.host, other)
+	f := s.fabrics[name]
+	if f == nil {
+		f = &fabric{Network: sim.New(sim.Config{Seed: s.seed, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000})}
+		f.RunUntil(Now())
+		s.fabrics[name] = f
 	}
-	r.provider = p.fabric.Provider(rdmaio.NodeID(r.cfg.ID), r.start.number)
+	if id := rdmaio.NodeID(r.cfg.ID); f.Alive(id) {
+		s.find("replica %d connects at %s, and runs at %s", id, p.host.address, f.cards[id].process.host.address)
+		return ErrStopping
+	}
+	if before := f.cards[r.cfg.ID]; before != nil && before.Incarnation() >= r.start.number {
+		s.find("replica %d connects as incarnation %d, after %d", r.cfg.ID, r.start.number, before.Incarnation())
+		return ErrStopping
+	}
+	c := &card{Provider: f.Provider(rdmaio.NodeID(r.cfg.ID), r.start.number), process: p}
+	p.fabric, f.cards[r.cfg.ID], r.provider, s.rewire = f, c, c, true
+	defer s.wire()
 	return r.join()
-}
-
-func (s *site) wire(fabric *sim.Network, a, b *host) {
-	from, to := rdmaio.NodeID(a.id), rdmaio.NodeID(b.id)
-	if cut := a.cutOff.Load() || b.cutOff.Load(); a != b && cut {
-		fabric.Partition(from, to)
-	} else if fabric.Cut(from, to) {
-		fabric.Heal(from, to)
-	}
-}
-
-// cutOff takes a host off the network, or back.
-func (s *site) cutOff(h *host, off bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	h.cutOff.Store(off)
-	for _, fabric := range s.fabrics {
-		for _, other := range s.hosts {
-			s.wire(fabric, h, other)
-		}
-	}
 }
 
 // How a process ends.
@@ -244,30 +287,33 @@ func (s *site) run(atMost time.Duration, until func() bool) bool {
 }
 
 // advance is one step of the clock. Loops turn until they have no work; then the disks sync.
-func (s *site) advance() {
-	time.Sleep(s.step)
+func (n *network) advance() {
+	time.Sleep(n.step)
 	synctest.Wait()
-	for len(s.connects) > 0 {
-		(<-s.connects)()
+	for len(n.connects) > 0 {
+		(<-n.connects)()
 		synctest.Wait()
 	}
-	for _, h := range s.hosts {
-		s.reap(h)
+	all := make([]*process, 0, 16)
+	for _, s := range n.sites {
+		for _, h := range s.everyHost() {
+			if s.reap(h); h.process.Load() != nil {
+				all = append(all, h.process.Load())
+			}
+		}
 	}
 	for round, busy := int64(0), true; round < 2 || busy && round < 50; round++ {
 		busy = false
-		for _, h := range s.hosts {
-			if p := h.process.Load(); p != nil && s.turn(p, Now()+round*50_000) {
-				busy = true
-			}
+		for _, p := range all {
+			busy = p.host.site.turn(p, Now()+round*50_000) || busy
+			n.wire()
 		}
 		if busy {
 			synctest.Wait() // for those whose requests the loops have run
 		}
 	}
-	for _, h := range s.hosts {
-		p := h.process.Load()
-		if p == nil || !p.replica.storage.opened.Load() {
+	for _, p := range all {
+		if s := p.replica.storage; s == nil || !s.opened.Load() {
 			continue
 		}
 		j, idle := p.replica.storage.journal, time.Since(p.worked)
@@ -277,10 +323,13 @@ func (s *site) advance() {
 			j.Mark()
 		}
 	}
-	if synctest.Wait(); s.observe != nil {
+	synctest.Wait()
+	for _, s := range n.sites {
 		s.observe()
 	}
 }
+
+func (s *site) everyHost() []*host { return append(slices.Clip(s.hosts), s.former...) }
 
 // reap takes note of a process that has ended.
 func (s *site) reap(h *host) {
@@ -294,6 +343,7 @@ func (s *site) reap(h *host) {
 		p.disk.Kill()
 		if h.ended = err; err != nil && !p.dead.Load() {
 			s.note("replica %d has ended: %v", h.id, err)
+			s.ended(p, err)
 		} else if p.dead.Load() {
 			h.ended = nil
 		}
@@ -319,59 +369,6 @@ func (s *site) turn(p *process, now int64) (worked bool) {
 	}
 	p.fabric.RunUntil(max(now, p.fabric.Now()))
 	return r.Turn(now)
-}
-
-// link carries the requests of a process, or of the operator, to the State of members.
-type link struct {
-	site *site
-	from *process
-}
-
-func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
-	to := l.site.hosts[q.URL.Host[len("host")]-'1']
-	p := to.process.Load()
-	gone := func() bool {
-		return p == nil || p.dead.Load() || to.cutOff.Load() || l.from != nil && (l.from.dead.Load() || l.from.host.cutOff.Load())
-	}
-	if gone() {
-		return nil, syscall.ECONNREFUSED
-	}
-	answer := httptest.NewRecorder()
-	if p.replica.answer(answer, q); gone() {
-		return nil, syscall.ECONNRESET
-	}
-	return &http.Response{StatusCode: answer.Code, Body: io.NopCloser(bytes.NewReader(answer.Body.Bytes()))}, nil
-}
-
-// question is an epoch.Ask that was answered over HTTP.
-type question struct {
-	of        *process
-	from, to  epoch.Epoch
-	shortcuts int
-}
-
-// deliver saves most of the time of a seed: members that wait ask each other 25 times a second. A
-// question that only repeats one which was answered over HTTP skips JSON and HTTP, 31 times of 32.
-func (l link) deliver(to Member, out epoch.Message, byHTTP func() []epoch.Message) []epoch.Message {
-	p := l.site.hosts[to.ID-1].process.Load()
-	if p == nil || p.dead.Load() || p.host.cutOff.Load() || l.from.dead.Load() || l.from.host.cutOff.Load() {
-		return nil
-	}
-	last, s := &l.from.asked[to.ID], p.replica.storage
-	if out.Kind == epoch.Ask && last.of == p && last.from == out.Info.Begun && last.shortcuts < 31 && s != nil {
-		s.mu.Lock()
-		if s.agrees.Load() && s.file.Record.Begun == last.to {
-			defer s.mu.Unlock()
-			last.shortcuts++
-			return s.stepLocked(func(m *epoch.Member) { m.Step(out) })
-		}
-		s.mu.Unlock()
-	}
-	answers := byHTTP()
-	if *last = (question{}); len(answers) > 0 {
-		*last = question{of: p, from: out.Info.Begun, to: answers[0].Info.Begun}
-	}
-	return answers
 }
 
 // processDisk is a disk as one process sees it. The goroutines of a dead process run on for a

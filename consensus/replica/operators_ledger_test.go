@@ -2,10 +2,14 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"time"
+
+	"exchange/rdmaio"
 )
 
 // ledger is the application of the simulated site: a list of orders. An order's place in the list
@@ -21,11 +25,52 @@ type ledger struct {
 
 	leads   bool
 	waiting []string // to be proposed
+
+	streams  [rdmaio.MaxNodes + 1]Stream // follows from orders
+	sent     string                      // the order that a client of this member waits for
+	sentAt   time.Time
+	closedAt time.Time // when its stream closed last
+	closed   uint64    // that stream
+	opened   uint64
+}
+
+// A record of a stream is in the list like an order, with Record.After behind it.
+const recordFormat = "%d:%d:%d:%t"
+
+func (l *ledger) noteRecord(order string) {
+	data, after, is := strings.Cut(order, "@")
+	if !is {
+		return
+	}
+	var member int
+	var s Stream
+	if _, err := fmt.Sscanf(after, recordFormat, &member, &s.Number, &s.Offset, &s.Open); err != nil {
+		panic(err)
+	}
+	if l.streams[member] = s; data == l.sent {
+		l.sent = ""
+	}
+}
+
+func (l *ledger) Streaming() (inForce, own bool) { return l.site.streams, true }
+func (l *ledger) Stream(member int) Stream       { return l.streams[member] }
+func (l *ledger) StreamOpened()                  { l.opened = l.streams[l.process.host.id].Number }
+func (l *ledger) StreamClosed(reason string) {
+	l.sent, l.closed, l.closedAt = "", l.opened, time.Now()
+	l.site.note("replica %d closes its stream: %s", l.process.host.id, reason)
+}
+
+// send passes an order to the leader, unless one is under way or the member takes no clients.
+func (l *ledger) send(order string) {
+	if r := l.process.replica; l.sent == "" && r.running.Load() && r.Streams().Send([]byte(order)) {
+		l.sent, l.sentAt = order, time.Now()
+	}
 }
 
 func (l *ledger) Apply(payload []byte) {
 	if len(payload) > 0 {
 		l.orders = append(l.orders, string(payload))
+		l.noteRecord(string(payload))
 		l.entries = append(l.entries, l.process.replica.applied.Index)
 		l.Released(l.upTo)
 	}
@@ -34,7 +79,7 @@ func (l *ledger) Apply(payload []byte) {
 func (l *ledger) Released(index uint64) {
 	r := l.process.replica
 	for l.upTo = index; len(l.entries) > 0 && l.entries[0] <= index; l.entries = l.entries[1:] {
-		if number := len(l.orders) - len(l.entries) + 1; l.site.released != nil && r.running.Load() && !l.process.dead.Load() {
+		if number := len(l.orders) - len(l.entries) + 1; r.running.Load() && !l.process.dead.Load() {
 			l.site.released(l.process, number, l.orders[number-1])
 		}
 	}
@@ -50,6 +95,10 @@ func (l *ledger) Follow(string) bool {
 func (l *ledger) Propose(_ int64, dst []byte, _ int) []byte {
 	if len(l.waiting) > 0 {
 		dst, l.waiting = append(dst, l.waiting[0]...), l.waiting[1:]
+	} else if r, is := l.process.replica.Streams().Peek(); is {
+		dst = append(dst, cmp.Or(string(r.Data), l.site.mark)+"@"...)
+		dst = fmt.Appendf(dst, recordFormat, r.Member, r.After.Number, r.After.Offset, r.After.Open)
+		l.process.replica.Streams().Take()
 	}
 	return dst
 }
@@ -99,5 +148,9 @@ func (s *stagedLedger) fits() error {
 
 func (s *stagedLedger) Install() error {
 	s.of.orders, s.of.entries = slices.Clip(s.orders), nil
+	clear(s.of.streams[:])
+	for _, order := range s.orders {
+		s.of.noteRecord(order)
+	}
 	return nil
 }

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"exchange/consensus/journal/simdisk"
 )
 
 // The simulation of operators, with changes of members: hosts are killed, lose their power and
@@ -51,18 +49,12 @@ func TestOperatorsChangeMembers(t *testing.T) {
 // themselves. Then all members must come back.
 func changing(t *testing.T, seed uint64, policy string, script func(*operator)) *operator {
 	return operateBy(t, seed, 3, policy, func(o *operator) {
-		usual := o.change
-		o.change = func(cfg *Config) {
-			if usual(cfg); cfg.ID > 3 {
-				cfg.Members = append(slices.Clip(cfg.Members), Member{ID: cfg.ID, State: fmt.Sprint("host", cfg.ID), NonVoter: true})
-			}
-		}
-		o.mu.Lock()
 		for id := 4; id <= 5; id++ {
-			o.hosts = append(o.hosts[:id-1], &host{id: id, disk: simdisk.New(seed + uint64(id)<<32), dir: o.newDir(), policy: policy})
-			o.shelves = append(o.shelves, shelf{})
+			h := o.newHost(id, fmt.Sprint(o.mark, id), policy)
+			own := h.member()
+			own.NonVoter = true
+			h.members = append(slices.Clip(o.members), own)
 		}
-		o.mu.Unlock()
 		script(o)
 		o.bringBack()
 	})
@@ -101,7 +93,9 @@ func (o *operator) bringBack() {
 
 // pursue takes the steps of a change while orders come; false: it is not complete after the time.
 func (o *operator) pursue(kind ChangeKind, m Member, atMost time.Duration) bool {
-	m.State = fmt.Sprint("host", m.ID)
+	if own := o.hosts[m.ID-1].member(); m.State == "" {
+		m.State, m.Replication, m.Details = own.State, own.Replication, own.Details
+	}
 	stepped := false
 	return o.run(atMost, func() bool {
 		leader := o.leader()

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
+	"exchange/rdmaio"
 )
 
 // The simulation of operators. A seed chooses a cluster, and what its operator does to it
@@ -28,11 +29,14 @@ import (
 //  3. The documented steps bring the cluster back, and are needed only where a disk or the policy
 //     may have lost something.
 //
+// Even seeds have two clusters, and further checks (operators_clusters_test.go).
+//
 // A seed gives the same cluster and the same choices. Goroutines that wake at one moment may run in
 // another order, so a finding may need some runs to show again.
 
 var (
-	operatorSeeds = flag.String("operators", "1-40", "seeds of TestOperators, FIRST-LAST")
+	operatorSeeds = flag.String("operators", "1-80", "seeds of TestOperators, FIRST-LAST")
+	operatorStep  = flag.String("operators-step", "", "the only step of each seed, one of clusterSteps")
 	operatorLog   = flag.Bool("operators-log", false, "print what happens in each seed")
 )
 
@@ -41,11 +45,23 @@ func TestOperators(t *testing.T) {
 	if _, err := fmt.Sscanf(*operatorSeeds, "%d-%d", &first, &last); err != nil {
 		t.Fatalf("-operators %s: give FIRST-LAST", *operatorSeeds)
 	}
+	if *operatorStep != "" && clusterSteps[*operatorStep] == nil {
+		t.Fatalf("-operators-step %s: choose one of %q", *operatorStep, slices.Sorted(maps.Keys(clusterSteps)))
+	}
 	defer debug.SetGCPercent(debug.SetGCPercent(1600)) // the heap is small, and most of it garbage
-	done := map[string]int{}
+	done, findings, began := map[string]int{}, 0, time.Now()
 	for seed := first; seed <= last; seed++ {
-		o := operate(t, seed)
+		var o *operator
+		switch {
+		case *operatorStep != "":
+			o = operateClustersBy(t, seed, func(c *cluster) { c.takeStep(*operatorStep) })
+		case seed%2 == 0:
+			o = operateClusters(t, seed)
+		default:
+			o = operate(t, seed)
+		}
 		if o.finding != nil {
+			findings++
 			t.Errorf("seed %d: %v\n%s", seed, o.finding, strings.Join(o.log, "\n"))
 		} else if *operatorLog {
 			t.Logf("seed %d:\n%s", seed, strings.Join(o.log, "\n"))
@@ -53,10 +69,14 @@ func TestOperators(t *testing.T) {
 		for what, n := range o.done {
 			done[what] += n
 		}
+		if (seed-first+1)%500 == 0 {
+			t.Logf("%d seeds in %v, with %d findings", seed-first+1, time.Since(began).Round(time.Second), findings)
+		}
 	}
 	t.Logf("%d seeds: %v", last-first+1, done)
-	for _, what := range append(slices.Collect(maps.Keys(steps)), "new session", "orders given up", "continued by itself") {
-		if done[what] == 0 && last-first >= 39 {
+	outcomes := []string{"new session", "orders given up", "continued by itself", "address of the other cluster", "backup of the other cluster", "policy lowered"}
+	for _, what := range slices.Concat(slices.Collect(maps.Keys(steps)), slices.Collect(maps.Keys(clusterSteps)), outcomes) {
+		if done[what] == 0 && last-first >= 79 && *operatorStep == "" {
 			t.Errorf("%q never happened: the simulation shows less than it should", what)
 		}
 	}
@@ -65,9 +85,7 @@ func TestOperators(t *testing.T) {
 // operator is the one who works at a site, and the checks.
 type operator struct {
 	*site
-	random  *rand.Rand
-	finding error
-	done    map[string]int // how often each thing happened
+	random *rand.Rand
 
 	orders   int                       // entered so far
 	numbered map[uint64]map[int]string // what was released, by session and sequence number
@@ -113,38 +131,44 @@ func operateBy(t *testing.T, seed uint64, members int, policy string, script fun
 			members = pick(random, 3, 3, 3, 3, 3, 3, 3, 5)
 			policy = pick(random, DurabilityDisk, DurabilityDisk, DurabilityOneDisk, DurabilityMemory)
 		}
-		o = &operator{
-			site: newSite(t.TempDir(), seed, members, policy), random: random,
-			done: map[string]int{}, numbered: map[uint64]map[int]string{}, accepted: map[int]listedLoss{},
-			holds: map[journal.Disk][]string{}, damaged: map[journal.Disk]bool{}, shelves: make([]shelf, members+1),
-		}
-		snapshotEntries, awayBytes := pick[uint64](random, 10, 30, 1000), pick[uint64](random, 1, 1<<20)
-		o.change = func(cfg *Config) {
-			cfg.SnapshotEntries, cfg.AwayBytes = snapshotEntries, awayBytes
-			cfg.simulated.journal.SegmentBytes, cfg.simulated.journal.RingBytes = 12<<10, 32<<10
-		}
-		o.released, o.observe = o.checkNumber, o.checkLeader
+		o = newOperator(newSite(t.TempDir(), seed, members, policy), random)
 		o.followTheManual()
 		script(o)
-		o.end(stopped, o.hosts...)
-		for _, h := range o.hosts {
-			o.checkDisk(h)
-		}
+		o.finish()
 		time.Sleep(time.Minute) // for goroutines that wait to see that their replica has ended
 	})
 	return o
 }
 
-func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
+func newOperator(s *site, random *rand.Rand) *operator {
+	o := &operator{
+		site: s, random: random,
+		numbered: map[uint64]map[int]string{}, accepted: map[int]listedLoss{},
+		holds: map[journal.Disk][]string{}, damaged: map[journal.Disk]bool{}, shelves: make([]shelf, rdmaio.MaxNodes+1),
+	}
+	snapshotEntries, awayBytes := pick[uint64](random, 10, 30, 1000), pick[uint64](random, 1, 1<<20)
+	o.change = func(cfg *Config) {
+		cfg.SnapshotEntries, cfg.AwayBytes = snapshotEntries, awayBytes
+		cfg.simulated.journal.SegmentBytes, cfg.simulated.journal.RingBytes = 12<<10, 32<<10
+	}
+	o.released, o.observe = o.checkNumber, o.checkLeader
+	return o
+}
 
-func (o *operator) find(format string, a ...any) {
-	if o.finding == nil {
-		o.finding = fmt.Errorf(format, a...)
-		o.note("FINDING: %v", o.finding)
+// finish stops all replicas.
+func (o *operator) finish() {
+	o.end(stopped, o.everyHost()...)
+	for _, h := range o.hosts {
+		o.checkDisk(h)
 	}
 }
 
+func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
+
 func (o *operator) checkNumber(p *process, number int, order string) {
+	if p.host.stray {
+		return
+	}
 	session := p.session.Load()
 	if o.numbered[session] == nil {
 		o.numbered[session] = map[int]string{}
@@ -156,13 +180,13 @@ func (o *operator) checkNumber(p *process, number int, order string) {
 }
 
 // leader is the replica that takes orders; nil: there is none.
-func (o *operator) leader() *process {
+func (o *operator) leader() (leader *process) {
 	for _, h := range o.hosts {
-		if p := h.process.Load(); lives(p) && p.ledger.leads {
-			return p
+		if p := h.process.Load(); lives(p) && p.ledger.leads && !h.stray && (leader == nil || p.replica.applied.Index > leader.replica.applied.Index) {
+			leader = p
 		}
 	}
-	return nil
+	return leader
 }
 
 // lives tells whether the process runs in a cluster with a leader.
@@ -185,7 +209,7 @@ func (o *operator) checkLeader() {
 		if p != nil && o.shelves[h.id].unmounted != nil && time.Since(o.livedAt) < time.Second {
 			o.risk = "an empty directory may have taken the place of a journal"
 		}
-		if p != nil && p.replica.storage.gap.Load() && o.weak {
+		if p != nil && p.replica.storage != nil && p.replica.storage.gap.Load() && o.weak {
 			o.risk = "a replica has applied entries that its journal lacks"
 		}
 	}
@@ -289,9 +313,13 @@ func (o *operator) start(hosts ...*host) {
 // enter gives orders to the leader, if there is one.
 func (o *operator) enter(orders int) {
 	for leader := o.leader(); leader != nil && orders > 0; orders-- {
-		o.orders++
-		leader.ledger.waiting = append(leader.ledger.waiting, fmt.Sprint("o", o.orders))
+		leader.ledger.waiting = append(leader.ledger.waiting, o.nextOrder())
 	}
+}
+
+func (o *operator) nextOrder() string {
+	o.orders++
+	return fmt.Sprint(o.mark, o.orders)
 }
 
 // trade lets time pass while orders come. It ends early when some have come.
@@ -430,7 +458,7 @@ func (o *operator) describe() (text string) {
 		}
 		s := p.replica.Status()
 		text += fmt.Sprintf("\nreplica %d: %s, state %v, applied %d, stored %d, released %d, %s %s", h.id, s.Role, s.State, s.Applied, s.Stored, s.Released, s.Reason, s.Held)
-		if p.replica.storage.opened.Load() {
+		if p.replica.storage != nil && p.replica.storage.opened.Load() {
 			text += fmt.Sprintf("\n  %+v, last %d", p.replica.storage.record(), p.replica.storage.journal.Last().Index)
 		}
 	}

@@ -1,0 +1,279 @@
+package replica
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// The simulation of operators, with two clusters of the same name on one network. Each has its own
+// operator (operators_clusters_steps_test.go), and takes orders at every member. An address that
+// one gives up may go to the other. No step loses a majority of the disks, so both must always
+// continue by themselves. Besides the checks of operators_test.go:
+//
+//  4. No replica serves another history than that of its cluster.
+//  5. No order and no list of members passes from one cluster to the other.
+//  6. A replica ends only for a removal that its own cluster decided. A removed one takes no part.
+//  7. After each step all members run, have all orders, and show the list that is in force.
+//  8. The policy in force falls only to one that most voters have in their own files.
+//  9. A member gets a client's order decided, or closes its stream. The leader ends that stream.
+
+const (
+	// leaderless is Config.Leaderless. It is shorter than the default, which makes a seed cheaper.
+	leaderless = time.Second
+	// slack is how much later than its time a replica may act.
+	slack = time.Second
+)
+
+// cluster is a site with its operator, beside another one.
+type cluster struct {
+	*operator
+	neighbour *cluster
+	free      *[]string // addresses that either cluster has given up
+
+	silence   time.Duration // Config.StreamSilence
+	list      Membership    // in force after the last change
+	id        string        // empty: it has not begun
+	inherited int           // orders of the other cluster's backup
+	leaving   map[*host]bool
+
+	inForce   policy
+	allowedAt [policyDisk + 1]time.Time // when most voters last had this policy, or a weaker one
+}
+
+// operateClusters runs one seed.
+func operateClusters(t *testing.T, seed uint64) *operator {
+	return operateClustersBy(t, seed, func(c *cluster) {
+		for range 3 + c.random.IntN(2) {
+			pick(c.random, c, c, c, c.neighbour).takeStep(pick(c.random, slices.Sorted(maps.Keys(clusterSteps))...))
+		}
+	})
+}
+
+func operateClustersBy(t *testing.T, seed uint64, script func(*cluster)) (o *operator) {
+	synctest.Test(t, func(t *testing.T) {
+		random, n, dir := rand.New(rand.NewPCG(seed, 60)), newNetwork(), t.TempDir()
+		found := func(mark string, members int) *cluster {
+			policy := pick(random, DurabilityDisk, DurabilityDisk, DurabilityDisk, DurabilityOneDisk, DurabilityMemory, DurabilityNone)
+			return newCluster(newOperator(n.addSite(dir, seed, mark, members, policy), random))
+		}
+		a, b := found("a", pick(random, 1, 1, 3)), found("b", pick(random, 1, 1, 1, 1, 3))
+		a.neighbour, b.neighbour, b.free = b, a, a.free
+		n.trusting = random.IntN(3) == 0
+		older := pick(random, a, b)
+		if older.mend(); random.IntN(5) == 0 {
+			older.neighbour.beginWithBackup()
+		}
+		older.neighbour.mend()
+		script(a)
+		a.mend()
+		b.mend()
+		a.finish()
+		b.finish()
+		time.Sleep(time.Minute) // for goroutines that wait to see that their replica has ended
+		o = a.operator
+	})
+	return o
+}
+
+func newCluster(o *operator) *cluster {
+	c := &cluster{operator: o, free: new([]string), list: Membership{Members: o.members}, leaving: map[*host]bool{}}
+	for id := len(c.hosts) + 1; id <= mostMembers; id++ {
+		c.newHost(id, c.unusedAddress(), DurabilityDisk) // it is replaced when the id is given out
+	}
+	c.silence = pick(c.random, leaderless/2, leaderless/2, 3*leaderless)
+	usual := c.site.change
+	c.site.change = func(cfg *Config) {
+		usual(cfg)
+		cfg.ringBytes, cfg.SuspectAfter, cfg.StreamSilence, cfg.Leaderless = 1<<10, SuspectNever, c.silence, leaderless
+	}
+	c.label, c.streams, c.ended, c.observe = o.mark+": ", true, c.checkEnd, c.check
+	return c
+}
+
+func (c *cluster) takeStep(name string) {
+	if c.finding == nil {
+		c.done[name]++
+		c.note("-- %s", name)
+		clusterSteps[name](c)
+		c.mend()
+	}
+}
+
+// check runs after each step of the clock.
+func (c *cluster) check() {
+	for _, h := range c.everyHost() {
+		if p := h.process.Load(); p != nil && !p.dead.Load() && !h.stray {
+			c.checkProcess(p)
+		}
+	}
+	c.checkLeader()
+	if leader := c.leader(); leader != nil {
+		c.checkPolicy(leader)
+	}
+}
+
+func (c *cluster) checkProcess(p *process) {
+	r, id := p.replica, p.host.id
+	if list := r.Members().Members; len(list) > 0 && list[0].Details != c.mark {
+		c.find("replica %d has the list of members of the other cluster: %+v", id, list)
+	}
+	if orders := p.ledger.orders; len(orders) > c.inherited && !strings.HasPrefix(orders[len(orders)-1], c.mark) {
+		c.find("replica %d has order %s of the other cluster", id, orders[len(orders)-1])
+	}
+	if own := r.ClusterID(); r.running.Load() && own != "" {
+		if c.id = cmp.Or(c.id, own); own == c.neighbour.id {
+			c.find("replica %d runs with the id of the other cluster", id)
+		} else if own != c.id {
+			c.find("replica %d runs in a new cluster, although its own has a history", id)
+		}
+	}
+	if l := p.ledger; l.sent != "" && time.Since(l.sentAt) > leaderless+slack {
+		c.find("replica %d neither gets order %s decided nor closes its stream", id, l.sent)
+	}
+}
+
+// checkEnd checks why a replica has ended by itself.
+func (c *cluster) checkEnd(p *process, why error) {
+	switch h := p.host; {
+	case h.stray, errors.Is(why, ErrRemoved) && c.leaving[h]:
+	case errors.Is(why, ErrRemoved):
+		c.find("replica %d leaves, although its cluster has not removed it: %v", h.id, why)
+	case !strings.Contains(strings.ToLower(why.Error()), "start it again"):
+		c.find("replica %d has ended: %v", h.id, why)
+	}
+}
+
+// checkPolicy checks that the policy in force falls only by the files of the voters.
+func (c *cluster) checkPolicy(leader *process) {
+	var files [policyDisk + 1]int
+	all, weaker := 0, 0
+	for _, m := range leader.replica.members.voting.Members {
+		if h := c.hosts[m.ID-1]; !m.NonVoter && !h.follows {
+			files[policyNamed(h.policy)]++
+			all++
+		}
+	}
+	for p := range files {
+		if weaker += files[p]; 2*weaker > all {
+			c.allowedAt[p] = time.Now()
+		}
+	}
+	now := leader.replica.gate.policy
+	if now < c.inForce {
+		if c.done["policy lowered"]++; time.Since(c.allowedAt[now]) > 2*slack {
+			c.find("replica %d lowers the policy from %v to %v; the files of the voters have %v", leader.host.id, c.inForce, now, files[1:])
+		}
+	}
+	c.inForce = now
+}
+
+// checkDisksAreAwaited stops all disks of a cluster at rest. No order may be acknowledged then,
+// unless the policy in force allows it.
+func (c *cluster) checkDisksAreAwaited() {
+	before := len(c.numbered[c.session])
+	c.slowDisks(c.hosts)
+	c.send()
+	if c.run(10*c.step, nil); c.inForce >= policyOneDisk && len(c.numbered[c.session]) > before {
+		c.find("an order is acknowledged before any disk has it, under the policy %v", c.inForce)
+	}
+	for _, h := range c.running() {
+		h.process.Load().worked = time.Now()
+	}
+}
+
+// listed returns the hosts of the members.
+func (c *cluster) listed() (all []*host) {
+	for _, m := range c.list.Members {
+		all = append(all, c.hosts[m.ID-1])
+	}
+	return all
+}
+
+// serves tells whether a member has what the leader has, and takes orders.
+func (c *cluster) serves(h *host, leader *process) bool {
+	p, list := h.process.Load(), leader.replica.members.voting
+	m, _ := list.Member(h.id)
+	if !lives(p) || m.Joining || p.replica.Status().Voter == m.NonVoter || !p.replica.Streams().Open() || p.ledger.sent != "" ||
+		!slices.Equal(p.ledger.orders, leader.ledger.orders) || len(p.ledger.entries) > 0 ||
+		list.Version > 0 && !p.replica.Members().same(list) {
+		return false
+	}
+	if p.replica.ClusterID() == "" && !slices.ContainsFunc(c.hosts, func(h *host) bool { return h.earlier }) {
+		return false
+	}
+	s := p.replica.storage
+	return s == nil || s.counts.Load() && !s.record().Broken && s.journal.Stored() == leader.replica.applied.Index
+}
+
+// await lets time pass until something is so with a leader. A replica that asks for it is started
+// again, and a host that waits to be added asks again.
+func (c *cluster) await(what string, hosts []*host, so func(leader *process) bool) {
+	done := func() bool { leader := c.leader(); return c.finding != nil || leader != nil && so(leader) }
+	for began := time.Now(); c.finding == nil; {
+		c.start(hosts...)
+		if c.run(200*time.Millisecond, done) {
+			break
+		}
+		if time.Since(began) > 30*time.Second {
+			c.find("%s%s", what, c.describe())
+		}
+	}
+	if leader := c.leader(); leader != nil && leader.replica.members.voting.Version > 0 {
+		c.list = leader.replica.members.voting
+	}
+}
+
+// awaitServing starts hosts, and waits until each has taken an order.
+func (c *cluster) awaitServing(hosts ...*host) {
+	serve := func(leader *process) bool {
+		return !slices.ContainsFunc(hosts, func(h *host) bool { return !c.serves(h, leader) })
+	}
+	c.await("the members do not come back", hosts, serve)
+	c.send()
+	c.await("the members take no orders", hosts, serve)
+}
+
+// send gives an order to each member that takes clients.
+func (c *cluster) send() {
+	for _, h := range c.hosts {
+		if p := h.process.Load(); p != nil && !h.stray {
+			p.ledger.send(c.nextOrder())
+		}
+	}
+}
+
+// mend ends all cuts, and waits until all members serve.
+func (c *cluster) mend() {
+	c.rewired(func() {
+		clear(c.cuts)
+		for _, h := range c.everyHost() {
+			h.cutOff.Store(false)
+		}
+	})
+	c.awaitServing(c.listed()...)
+	for h := range c.leaving {
+		if p := h.process.Load(); lives(p) {
+			c.find("replica %d at %s has left the cluster, and serves", h.id, h.address)
+		}
+	}
+}
+
+// checkStreamsEnded checks that the leader has ended the streams that members closed some time ago.
+// The exchange cancels the orders of their clients then.
+func (c *cluster) checkStreamsEnded() {
+	leader := c.leader()
+	for id := 1; leader != nil && id <= mostMembers; id++ {
+		p, at := c.hosts[id-1].process.Load(), leader.ledger.streams[id]
+		if p != nil && at.Open && at.Number == p.ledger.closed && time.Since(p.ledger.closedAt) > c.silence+slack/2 &&
+			Now()-leader.replica.lead.first > int64(c.silence+slack) {
+			c.find("replica %d has closed its stream, and the leader does not end it", id)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+//go:build planted
+
+package replica
+
+import (
+	"strings"
+	"testing"
+
+	"exchange/consensus/replica/epoch"
+)
+
+// Each of these faults is put in, and a step of the simulation of two clusters has to find it.
+func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
+	defer Plant("")
+	defer epoch.Plant("")
+	for _, fault := range []struct{ bug, step, says string }{
+		{"a list of another cluster is taken", "wrong address", "list of members of the other cluster"},
+		{"requests carry no id", "wrong address", "answers a request of the other cluster"},
+		{"another cluster stops a replica", "wrong address", "has ended"},
+		{"the journal of another cluster is opened", "foreign disk", "should end"},
+		{"founds without listening", "replace the first disk", "runs in a new cluster"},
+		{"only listed hosts are answered", "remove a member", "keeps running"},
+		{"the leader's own policy is in force", "one weak file", "lowers the policy"},
+		{"a voter without a journal waits for no disk", "one weak file", "before any disk has it"},
+		{"a replica without a journal knows no epoch", "join through a gateway", "do not come back"},
+		{"only journals name the voters", "change all files", "do not come back"},
+		{"any decision shows that the leader is reached", "cut one way", "nor closes its stream"},
+		{"a member that is read has a stream", "cut one way", "the leader does not end it"},
+	} {
+		t.Run(strings.ReplaceAll(fault.bug, " ", "_"), func(t *testing.T) {
+			Plant(fault.bug)
+			epoch.Plant(fault.bug)
+			for seed := uint64(1); seed <= 1000; seed++ {
+				o := operateClustersBy(t, seed, func(c *cluster) { c.takeStep(fault.step) })
+				if o.finding != nil && strings.Contains(o.finding.Error(), fault.says) {
+					t.Logf("seed %d: %.100v", seed, o.finding)
+					return
+				}
+			}
+			t.Error("not found")
+		})
+	}
+}
