@@ -164,7 +164,7 @@ func proof(number uint64) string { return "&proof=" + strconv.FormatUint(number,
 // Waits.
 func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	list, stored, err := cfg.storedMembers()
-	if err != nil || cfg.Join == "" {
+	if err = cmp.Or(err, cfg.checkDirectories()); err != nil || cfg.Join == "" {
 		return list, err
 	}
 	client, number := cfg.httpClient(thereTimeout, 0), cfg.storedNumber()

@@ -115,11 +115,7 @@ func StoredMembers(cfg *Config) (Membership, error) {
 }
 
 func (c *Config) storedMembers() (list Membership, stored bool, err error) {
-	path := c.path("members")
-	if c.Journal != "" {
-		path = epochPath(c.Journal)
-	}
-	f, err := readSealed(c.Disk(), path)
+	f, err := c.membersFile()
 	if stored = err == nil && f.Members != nil && f.Cluster == c.Cluster && f.ID == c.ID; stored {
 		list = *f.Members
 	}
@@ -134,6 +130,9 @@ func (c *Config) storedMembers() (list Membership, stored bool, err error) {
 
 // loadMembers reads the known list. A host that has only Config.Join asks for it.
 func (r *Replica) loadMembers() error {
+	if err := r.cfg.checkDirectories(); err != nil {
+		return err
+	}
 	list, stored, err := r.cfg.storedMembers()
 	if r.cfg.Journal != "" && r.cfg.Join == "" {
 		err = nil // lockStorage reports it
