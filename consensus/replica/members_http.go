@@ -134,6 +134,18 @@ func (r *Replica) missed() []Member {
 	return all
 }
 
+// exchangeLists calls all other members once. After a removal or a move they answer no other
+// request of this host.
+func (r *Replica) exchangeLists() {
+	client := r.cfg.httpClient(askTimeout, 0)
+	defer client.CloseIdleConnections()
+	var all sync.WaitGroup
+	for _, m := range r.others() {
+		all.Go(func() { r.fetchList(context.Background(), client, m) })
+	}
+	all.Wait()
+}
+
 // fetchList calls a member, whose id may be 0, and takes its answer.
 func (r *Replica) fetchList(ctx context.Context, client *http.Client, m Member) {
 	list := r.Members()

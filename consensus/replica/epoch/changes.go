@@ -81,6 +81,24 @@ func (m *Member) presentVoters() consensus.Seats {
 	return m.votersOf(all)
 }
 
+// livingVoters returns the voters of a cluster that lives. Members without journals may have made
+// changes that no journal has.
+func (m *Member) livingVoters() consensus.Seats {
+	voters := m.presentVoters()
+	_, newest := m.ownVoters()
+	for _, p := range m.peers {
+		if m.tick-p.at <= fresh && p.Counts {
+			newest = max(newest, p.List)
+		}
+	}
+	for _, p := range m.peers {
+		if m.tick-p.at <= fresh && p.Lives && p.List > newest && !planted("only journals name the voters") {
+			voters, newest = p.Seats, p.List
+		}
+	}
+	return voters
+}
+
 // takesPart tells whether this member promises, accepts and coordinates.
 func (m *Member) takesPart() bool {
 	if m.changed {

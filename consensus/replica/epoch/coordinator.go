@@ -93,7 +93,7 @@ func (m *Member) enter() bool {
 		r.Directory, r.Fresh, m.save = r.Directory+1, true, true
 		return true
 	}
-	voters := m.presentVoters()
+	voters := m.livingVoters()
 	if voters.Has(m.cfg.ID) && (!m.counts() || r.Promised != 0) && !majorityOf(voters, others) && !planted("replaced directory not registered") {
 		return true // it waits until they have stored the number of the directory
 	}
