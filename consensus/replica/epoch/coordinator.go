@@ -14,7 +14,7 @@ import (
 func (m *Member) Tick() {
 	m.tick++
 	if every := m.pause(); m.tick%every == 1 {
-		m.sendAll(Message{Kind: Ask})
+		m.sendAll(Message{Kind: Ask, Forced: m.order != nil}) // see meetCluster
 	}
 	if m.tick-m.noted >= noteEvery {
 		m.Note()
