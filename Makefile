@@ -8,7 +8,7 @@ CORES = exchange/(consensus|consensus/replica/epoch|internal/lab/orderflow)
 race:   ; go test -race -timeout 30m $$(go list ./consensus/... ./fix/... ./marketdata/... ./ouch/... ./rdmaio/sim ./rdmaio/tcp ./internal/... ./cmd/... | grep -Evx '$(CORES)')
 drill:  ; go run ./cmd/exchange drill leader-kill --runs 20
 simulate: ; go run ./cmd/exchange simulate --seeds 1-2000
-operators: ; go test ./consensus/replica -timeout 2h -run TestOperators -operators 1-300
+operators: ; go test ./consensus/replica -timeout 2h -run TestOperators -operators 1-800
 # Every package with such a test, so that a test that moves is still run.
 PLANTED = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestPlanted' .)))
 planted: ; go test -tags planted -timeout 30m -run Planted -v $(PLANTED)
