@@ -57,6 +57,8 @@ type identity struct {
 	history   time.Time            // when a member with a history was last heard of
 	historian string               // that member's address
 	earlier   map[int]bool         // by member: its last answer was that of an earlier program
+
+	makesNoCall map[int]bool // by member: see noteCalling
 }
 
 // drawNumber returns the number of a new cluster. Earlier programs used the time in ns, and take a

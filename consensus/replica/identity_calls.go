@@ -129,9 +129,35 @@ func (r *Replica) claimedBy(id string) (claims, majority bool) {
 }
 
 // mayBelongTo tells whether a replica that has no history may take a cluster for its own.
+// Another cluster may have got most addresses of an old file. So a majority of the answers is
+// enough only from a cluster that would not call this replica.
 func (r *Replica) mayBelongTo(number uint64) bool {
 	claims, majority := r.claimedBy(idOf(number))
-	return claims || majority
+	if claims || !majority {
+		return claims
+	}
+	r.identity.mu.Lock()
+	defer r.identity.mu.Unlock()
+	for member, a := range r.identity.answers {
+		if a.id == idOf(number) && r.identity.makesNoCall[member] {
+			return true
+		}
+	}
+	return planted("most addresses prove a cluster")
+}
+
+// noteCalling notes whether a member would call this replica if both were of one cluster. An
+// earlier program may not. Nor does a member that does not list this replica: files may differ in
+// members without a vote, and such a member may be started before it is added.
+func (r *Replica) noteCalling(member int, a *listAnswer) {
+	calls := a.Numbers
+	if calls && a.List != nil {
+		_, listed := a.List.Member(r.cfg.ID)
+		calls = listed || a.List.Version > 0 && r.votes()
+	}
+	r.identity.mu.Lock()
+	defer r.identity.mu.Unlock()
+	r.identity.makesNoCall[member] = !calls
 }
 
 // takeAnswer takes what a member has answered about its list. from is the member that was expected
@@ -147,6 +173,7 @@ func (r *Replica) takeAnswer(from int, address string, asked time.Time, a listAn
 	}
 	if r.noteSighting(from, seen); from != 0 && a.Cluster == r.cfg.Cluster {
 		r.noteProgram(from, !a.Numbers)
+		r.noteCalling(from, &a)
 	}
 	if err == nil && r.isOwnCluster(from, address, &a) && (a.List.Version > 0 || r.known.changed.Load()) {
 		r.hear(*a.List)

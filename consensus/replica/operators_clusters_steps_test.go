@@ -374,6 +374,17 @@ func (c *cluster) replaceDiskAmongStrangers() {
 			c.neighbour.succeed(gone)
 		}
 	}
+	if len(h.members) > 1 && h.join == "" && c.random.IntN(2) == 0 { // its own cluster calls late
+		c.empty(h)
+		c.rewired(func() {
+			for _, other := range c.listed() {
+				c.cuts[[2]*host{other, h}] = dialsCut
+			}
+		})
+		c.start(h)
+		c.run(time.Second, nil)
+		return
+	}
 	c.replaceDisk(h)
 }
 

@@ -14,7 +14,7 @@ func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 	defer Plant("")
 	defer epoch.Plant("")
 	for _, fault := range []struct{ bug, step, says string }{
-		{"a list of another cluster is taken", "wrong address", "list of members of the other cluster"},
+		{"most addresses prove a cluster", "old file, new disk", "the other cluster"},
 		{"requests carry no id", "wrong address", "answers a request of the other cluster"},
 		{"another cluster stops a replica", "wrong address", "has ended"},
 		{"the journal of another cluster is opened", "foreign disk", "should end"},

@@ -268,6 +268,7 @@ func newReplica(cfg Config, app Application) *Replica {
 	r := &Replica{cfg: cfg, app: app, requests: make(chan request, queuedRequests), stopped: make(chan struct{})}
 	r.known.keep, r.known.turn = make(chan struct{}, 1), make(chan struct{}, 1)
 	r.known.compare, r.identity.earlier = make(chan struct{}, 1), map[int]bool{}
+	r.identity.makesNoCall = map[int]bool{}
 	r.identity.answers, r.identity.claims = map[int]sighting{}, map[string]time.Time{}
 	r.known.list.Store(cmp.Or(cfg.Stored, &Membership{Members: cfg.Members}))
 	r.paced, _ = app.(Paced)
