@@ -160,6 +160,9 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 	if cluster != r.cfg.Cluster || in.To != r.cfg.ID {
 		return nil, fmt.Errorf("%w: this is replica %d of cluster %q", ErrRequest, r.cfg.ID, r.cfg.Cluster)
 	}
+	if err := r.CheckCluster(idOf(in.Info.Begun.Founded)); err != nil && in.Kind == epoch.Tell && r.identity.journal.Load() {
+		return nil, err // it would count as an answer from a member's address
+	}
 	var out []epoch.Message
 	if s := r.storage; s != nil {
 		s.mu.Lock()

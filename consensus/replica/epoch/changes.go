@@ -37,6 +37,7 @@ func (m *Member) SetList(l List) { m.list = l }
 func (m *Member) SetPeers(ids []int) {
 	m.cfg.Members, m.cfg.NonVoters, m.changed = slices.Sorted(slices.Values(ids)), nil, true
 	clear(m.guests)
+	clear(m.successors)
 	for id := range m.peers {
 		if !slices.Contains(ids, id) {
 			delete(m.peers, id)

@@ -4,6 +4,10 @@ import "exchange/consensus"
 
 // Which cluster a member belongs to: see "Clusters" in the package comment.
 
+// awaitCalls is for how many ticks after its start a member does not give up for another cluster.
+// Its own one may live at other addresses, and call it.
+const awaitCalls = 60
+
 // MayFound gives the number of a cluster that this member founds. With 0 it takes no part in
 // founding one. A host that never calls it founds clusters with the time as their number.
 func (m *Member) MayFound(number uint64) { m.founds, m.held = number, number == 0 }
@@ -37,8 +41,12 @@ func (m *Member) meetCluster(in *Message) bool {
 		}
 		return goesOver
 	}
+	// A call proves nothing: any cluster may have this member's address by mistake.
+	if in.Kind == Tell {
+		m.successors[in.From] = peer{*i, m.tick}
+	}
 	var same consensus.Seats
-	for id, p := range m.strangers {
+	for id, p := range m.successors {
 		if m.tick-p.at <= 2*calm && p.Begun.Founded == i.Begun.Founded && p.Log > 0 {
 			same = same.With(id)
 		}
@@ -46,7 +54,7 @@ func (m *Member) meetCluster(in *Message) bool {
 	if planted("another cluster stops a replica") && i.Lives && !m.lives {
 		m.astray, m.leave = true, m.runs
 	}
-	m.astray = m.astray || !m.runs && !m.ownClusterLives() && majorityOf(m.presentVoters(), same)
+	m.astray = m.astray || !m.runs && m.tick >= awaitCalls && !m.ownClusterLives() && majorityOf(m.presentVoters(), same)
 	return false
 }
 

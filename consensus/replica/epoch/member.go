@@ -85,6 +85,7 @@ type Member struct {
 	peers      map[int]peer
 	guests     map[int]peer            // the same of members without a vote, which no decision looks at
 	strangers  map[int]peer            // the same of members of other clusters
+	successors map[int]peer            // those of them that answer at the members' addresses
 	apart      map[int]int             // members that this one cannot work with, and the tick of their last message
 	otherSeats map[int]consensus.Seats // of those that are apart because of their voters
 	highest    uint64                  // the highest number of a directory of this member that another one knows
@@ -118,7 +119,7 @@ type Start struct {
 // New returns a Member with what it stored before, and the end of its journal.
 func New(cfg Config, record Record, last consensus.Position) *Member {
 	m := &Member{cfg: cfg, record: record, last: last, standAt: patience, peers: map[int]peer{}, apart: map[int]int{}}
-	m.strangers = map[int]peer{}
+	m.strangers, m.successors = map[int]peer{}, map[int]peer{}
 	m.takeSeats()
 	r := &m.record
 	r.makeMaps()

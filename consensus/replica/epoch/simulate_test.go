@@ -153,6 +153,8 @@ func TestAMemberOfAnotherCluster(t *testing.T) {
 		own    uint64
 		others []uint64
 		runs   bool
+		calls  bool // the others call, and do not answer at the members' addresses
+		early  bool // its own cluster has had no time to call
 		astray bool
 	}{
 		{own: 5, others: []uint64{5, 5}},
@@ -161,6 +163,8 @@ func TestAMemberOfAnotherCluster(t *testing.T) {
 		{own: 5, others: []uint64{6, 6}, astray: true},
 		{own: 6, others: []uint64{5, 5}, astray: true},
 		{own: 5, others: []uint64{6, 6}, runs: true},
+		{own: 5, others: []uint64{6, 6}, calls: true},
+		{own: 5, others: []uint64{6, 6}, early: true},
 		{own: 0, others: []uint64{5, 5}}, // begun by an older program
 	} {
 		begun := of(c.own).Begun
@@ -168,8 +172,15 @@ func TestAMemberOfAnotherCluster(t *testing.T) {
 		if c.runs {
 			m.Runs()
 		}
+		for k := 0; k < awaitCalls && !c.early; k++ {
+			m.Tick()
+		}
+		kind := Tell
+		if c.calls {
+			kind = Ask
+		}
 		for k, founded := range c.others {
-			m.Step(Message{Kind: Tell, From: 2 + k, To: 1, Info: of(founded)})
+			m.Step(Message{Kind: kind, From: 2 + k, To: 1, Info: of(founded)})
 		}
 		if m.Astray() != c.astray || m.Leave() || m.Begun() != begun {
 			t.Errorf("%+v: astray %v, leaves %v, in %+v", c, m.Astray(), m.Leave(), m.Begun())
