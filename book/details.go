@@ -3,6 +3,7 @@ package book
 import (
 	"bytes"
 	"encoding/binary"
+	"hash/maphash"
 	"math"
 	"strings"
 	"sync/atomic"
@@ -214,10 +215,13 @@ func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 	return number
 }
 
+// detailsSeed keeps a client from choosing details that share one place in the index.
+var detailsSeed = maphash.MakeSeed()
+
 // find is where the index has equal details, or would have them.
 func (t *DetailsTable) find(key []byte) (at int, found bool) {
 	v, mask := t.view.Load(), len(t.index)-1
-	for at = int(state.HashBytes(state.Seed, key)) & mask; t.index[at] != 0; at = (at + 1) & mask {
+	for at = int(maphash.Bytes(detailsSeed, key)) & mask; t.index[at] != 0; at = (at + 1) & mask {
 		if bytes.Equal(v.at(t.index[at]), key) {
 			return at, true
 		}

@@ -75,7 +75,7 @@ func (m *Market) orderOfSibling(session uint16) (slot uint32, over *clientid.Out
 		id = parseChannelID(text(&id))
 	}
 	if slot, over = m.knownIn(session, &id); slot == 0 && over == nil && id[0] > NumberedID {
-		over = m.past.Outcome(session, id.raw())
+		over = m.ownOutcome(session, m.past.Outcome(session, id.raw()))
 	}
 	return slot, over
 }

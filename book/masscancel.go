@@ -86,7 +86,7 @@ func (m *Market) reportAgain() bool {
 		}
 	}
 	_, r := m.ids.Lead(c.Session, c.ClientID.raw())
-	if r == nil || r.Number != 0 {
+	if r = m.ownOutcome(c.Session, r); r == nil || r.Number != 0 {
 		return false
 	}
 	e := m.event(MassCancelled)

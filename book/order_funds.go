@@ -78,7 +78,7 @@ func (m *Market) sizeByFunds() Reason {
 	if why := fault(); why != NoReason || !m.tradesAtOnce() {
 		return why
 	}
-	if c.Qty = max(m.wholeSize(m.sizing.most, MaxFillsAtOnce), 1); c.Qty > shown && fault() != NoReason {
+	if c.Qty = max(m.wholeSize(m.sizing.most, min(m.work.left, MaxFillsAtOnce)), 1); c.Qty > shown && fault() != NoReason {
 		c.Qty = shown
 	}
 	return NoReason

@@ -72,7 +72,19 @@ func (m *Market) leadsTo(session uint16, id *ClientID) (slot uint32, over *clien
 	if slot, over = m.ids.Lead(session, id.raw()); over != nil && over.Number == 0 { // of a mass cancel
 		return 0, nil
 	}
-	return slot, over
+	if slot != 0 && m.order(slot).Session != session && m.bounded() {
+		return 0, nil
+	}
+	return slot, m.ownOutcome(session, over)
+}
+
+// ownOutcome returns an outcome only if it is the session's. Ids are known by a hash, and a client
+// can make up an id that has the hash of another session's.
+func (m *Market) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
+	if over != nil && levels.KindOf(over.Kind).Session != session && m.bounded() {
+		return nil
+	}
+	return over
 }
 
 // aboutOver fills in an event what is known of an order that is over.

@@ -104,7 +104,7 @@ func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 	if m.cmd.PastIDToRecall() == nil {
 		return nil
 	}
-	return m.past.Outcome(m.cmd.Session, id.raw())
+	return m.ownOutcome(m.cmd.Session, m.past.Outcome(m.cmd.Session, id.raw()))
 }
 
 // repeatsPastOrder tells whether an Enter with PossResend was accepted on an earlier day. Its id

@@ -32,9 +32,9 @@ const eventsPerFill = 3
 var costBounds = map[string]cost{
 	// The checks look at the displayed book for the size, the value and the cover.
 	"refused request": {3 * maxKnownLevels, expireByAny + 2},
-	// Besides the budget: the checks, the size by funds, and the first piece of a call's sweep.
-	"request": {savedSteps + 6*maxKnownLevels + MaxFillsAtOnce + pieceSteps, eventsPerFill*savedSteps/fillSteps + 256},
-	"64 requests": {savedSteps + 64*(commandSteps+6*maxKnownLevels+MaxFillsAtOnce+pieceSteps),
+	// Besides the budget: the checks, and the first piece of a call's sweep.
+	"request": {savedSteps + 6*maxKnownLevels + pieceSteps, eventsPerFill*savedSteps/fillSteps + 256},
+	"64 requests": {savedSteps + 64*(commandSteps+6*maxKnownLevels) + 4*pieceSteps,
 		eventsPerFill*(savedSteps+64*commandSteps)/fillSteps + 64*8},
 	// A piece may begin with the search among the all-or-none orders, and the order that it finds.
 	"piece": {mostAllOrNone + retryingFirms*(retrySteps+mostAllOrNone+MaxFillsAtOnce) + 4*savedSteps, eventsPerFill*MaxFillsAtOnce + 2048},

@@ -6,6 +6,7 @@ package clientid
 import (
 	"bytes"
 	"math/bits"
+	"math/rand/v2"
 	"unsafe"
 
 	"exchange/book/internal/state"
@@ -51,16 +52,21 @@ func Hash(h uint64, id *ID) uint64 {
 	return h
 }
 
+// salt keeps a client from choosing ids that share one chain, which would make each of its orders
+// slower than the last. It differs between processes: chains are no part of the state, and what a
+// search finds does not depend on them.
+var salt = [...]uint64{rand.Uint64(), rand.Uint64(), rand.Uint64(), rand.Uint64()}
+
 // ChainHash is an id's hash, the same for all that a number's id carries along. A cancel waits for
 // it, so it is as short as may be: the last byte is added to the hash of what stands before.
 func ChainHash(session uint16, id *ID) uint32 {
 	a, b, c, d, e := words(id)
-	s := uint64(session)*state.K4 ^ state.K1
+	s := uint64(session)*state.K4 ^ salt[1]
 	if b|c|d|e != 0 || a&0xff == Numbered {
 		return longHash(s, id)
 	}
 	w := a << (bits.LeadingZeros64(a) & 56)
-	return uint32(state.Fold(w<<8^state.K0, s)) + uint32(w>>56)
+	return uint32(state.Fold(w<<8^salt[0], s)) + uint32(w>>56)
 }
 
 // longHash is ChainHash of an id of more than one word, or of a number. Two thousand numbers that
@@ -69,14 +75,14 @@ func longHash(s uint64, id *ID) uint32 {
 	a, b, c, d, e := words(id)
 	if a&0xff == Numbered {
 		number := uint64(bits.ReverseBytes32(uint32(a >> 8)))
-		return uint32(state.Fold(number>>11^state.K0, a>>(8*ChannelAt)&0xff<<16^s)) + uint32(number&2047)
+		return uint32(state.Fold(number>>11^salt[0], a>>(8*ChannelAt)&0xff<<16^s)) + uint32(number&2047)
 	}
 	w, rest := b, uint64(0)
 	if c|d|e != 0 {
-		rest = state.Fold(b^state.K2, state.K5)
+		rest = state.Fold(b^salt[2], state.K5)
 		switch {
 		case e != 0:
-			w, rest = e, state.Fold(c^rest, d^state.K3)
+			w, rest = e, state.Fold(c^rest, d^salt[3])
 		case d != 0:
 			w, rest = d, state.Fold(c^rest, state.K3)
 		default:
@@ -84,5 +90,5 @@ func longHash(s uint64, id *ID) uint32 {
 		}
 	}
 	w <<= bits.LeadingZeros64(w) & 56
-	return uint32(state.Fold(w<<8^rest^state.K0, a^s)) + uint32(w>>56)
+	return uint32(state.Fold(w<<8^rest^salt[0], a^s)) + uint32(w>>56)
 }

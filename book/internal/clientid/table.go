@@ -132,7 +132,9 @@ func (t *Table) findOlder(session uint16, id *ID) State {
 }
 
 // familyHash gives neighbouring chains to most families that differ in their last byte only.
-func familyHash(lo uint64, hi uint32) uint32 { return uint32(lo) + hi&31 }
+func familyHash(lo uint64, hi uint32) uint32 {
+	return uint32(state.Fold(lo^salt[0], uint64(hi>>lastBits)^salt[1])) + hi&31
+}
 
 // home is the head of the chain that has a key's family.
 func (t *Table) home(k Key) *uint32 { return t.chains.Head(familyHash(k.Lo, k.Hi)) }
