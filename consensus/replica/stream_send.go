@@ -118,7 +118,7 @@ func (s *Streams) watchOwn(passed int64) {
 	if o.unserved += passed; !stuck && led && (!behind || decided != o.decided) {
 		o.unserved = 0
 	}
-	if o.kept == o.end || s.r.node.Leading() {
+	if o.kept == o.end {
 		o.undecided = 0
 	} else if s.r.applied.Index >= decided { // otherwise the record may be decided, and not applied
 		o.undecided += passed
