@@ -1,0 +1,69 @@
+package replica
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// Sequences with two clusters that random steps seldom reach.
+func TestRareSequencesOfClusters(t *testing.T) {
+	for name, script := range map[string]func(*cluster){
+		"a joined host changes its policy after the member at Join has left": (*cluster).changePolicyAfterJoinHasLeft,
+		"the old host of a member without a journal returns":                 (*cluster).returnWithoutJournal,
+		"a member starts while the other cluster calls it":                   (*cluster).startWhileCalled,
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := uint64(1); seed <= 3; seed++ {
+				if o := operateClustersBy(t, seed, script); o.finding != nil {
+					t.Errorf("seed %d: %v\n%s", seed, o.finding, strings.Join(o.log, "\n"))
+				}
+			}
+		})
+	}
+}
+
+// addThrough adds a member without a vote that joins through a member.
+func (c *cluster) addThrough(member *host) *host {
+	h := c.newHost(c.freeID(), c.unusedAddress(), "")
+	c.joinThrough(h, member)
+	c.admit(h, false)
+	return h
+}
+
+func (c *cluster) changePolicyAfterJoinHasLeft() {
+	through := c.addThrough(c.hosts[0])
+	h := c.addThrough(through)
+	c.remove(through)
+	c.restartWith(h, DurabilityNone)
+	c.restartWith(h, DurabilityMemory)
+}
+
+func (c *cluster) returnWithoutJournal() {
+	c.trusting = false
+	old := c.addThrough(c.hosts[0])
+	old.join, old.members = "", c.list.Members
+	c.restartWith(old, DurabilityNone)
+	c.move(old, c.unusedAddress())
+	c.start(old)
+	c.run(time.Second, nil)
+}
+
+func (c *cluster) startWhileCalled() {
+	c.trusting = true
+	c.haveVoters(3)
+	c.neighbour.haveVoters(3)
+	called := c.neighbour.addThrough(c.neighbour.hosts[0])
+	m := c.newHost(called.id, c.unusedAddress(), DurabilityDisk).member()
+	m.State, m.Replication = called.address, called.address
+	c.changeMembers(AddMember, m)
+	c.neighbour.end(stopped, called)
+	c.rewired(func() {
+		for _, h := range c.neighbour.voters() {
+			c.cuts[[2]*host{called, h}] = packetsCut
+		}
+	})
+	c.neighbour.start(called)
+	c.run(3*time.Second, nil)
+	c.changeMembers(RemoveMember, m)
+}
