@@ -20,6 +20,7 @@
 //	forwarded.go         when a forwarded client has to connect again
 //	stream.go            clients at every member: their commands pass to the leader by WRITEs
 //	join.go              whether a cluster exists
+//	identity.go          which cluster it is, and who belongs to it
 //	incarnation.go       which start of the replica this is
 //	state_fetch.go       a returning replica fetches its state from another one
 //	state_source.go      the other one copies it
