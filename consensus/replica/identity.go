@@ -191,7 +191,7 @@ func (r *Replica) keepIdentity() {
 	case number == 0:
 		err = os.Remove(path)
 	default:
-		err = journal.WriteFile(journal.SystemDisk(), path, fmt.Appendf(nil, "%s %d\n", idOf(number), number))
+		err = journal.WriteFile(journal.SystemDisk(), path, fmt.Appendf(nil, "%s %020d\n", idOf(number), number))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		r.Fail(fmt.Errorf("replica %d stops, because it cannot store its cluster's id: %w", r.cfg.ID, advised(err)))

@@ -38,8 +38,8 @@ type claim struct {
 	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account
 }
 
-// kinds of a replica's files. The replica makes the last eight, and a directory with its journal; a
-// drill makes the one with requests for its disk.
+// kinds of a replica's files. The replica makes those from incarnation to id, and a directory with
+// its journal; restore makes the last one, and a drill the one with requests for its disk.
 var kinds = []string{"toml", "log", "disk", "incarnation", "line", "stored", "secret", "names", "members", "id", "restored"}
 
 // journalKind ends the name of the directory with a replica's journal, and spareKind that of a

@@ -91,7 +91,7 @@ func (c *claim) waitForReplicas(dir string, patience time.Duration) error {
 }
 
 // servedText is what `exchange serve` writes into a replica's files: the cluster and which start
-// this is; the feed's session and a number; a secret and its time.
+// this is; the feed's session and a number; a secret and its time; the cluster's id and number.
 var servedText = regexp.MustCompile(`^[^ \n]+ +[0-9]{20}\n`)
 
 // cleanServed removes what replicas that were started one by one have noted in the directory, so
@@ -99,7 +99,7 @@ var servedText = regexp.MustCompile(`^[^ \n]+ +[0-9]{20}\n`)
 // the only copy of the orders.
 func cleanServed(dir string, patience time.Duration) (Cleaned, error) {
 	made := &claim{Files: map[string]string{}}
-	for _, kind := range []string{"incarnation", "line", "stored", "secret", "members", "id", "restored"} {
+	for _, kind := range []string{"incarnation", "line", "stored", "secret", "members", "id"} {
 		files, _ := filepath.Glob(filepath.Join(dir, "replica-*."+kind))
 		for _, f := range files {
 			if text, err := os.ReadFile(f); err == nil && (len(text) == 0 || servedText.Match(text)) {
