@@ -140,12 +140,10 @@ func (s *storage) deliver(client *http.Client, to Member, out epoch.Message) (an
 	if err != nil {
 		return nil
 	}
-	body, err := httpGet(context.Background(), client, to.State, "/v1/state/members?cluster="+url.QueryEscape(s.r.cfg.Cluster)+"&message="+url.QueryEscape(string(text)))
-	if err != nil {
+	request := "/v1/state/members?cluster=" + url.QueryEscape(s.r.cfg.Cluster) + "&message=" + url.QueryEscape(string(text))
+	if getJSON(context.Background(), client, to.State, request, &answer) != nil {
 		return nil // it is repeated
 	}
-	defer body.Close()
-	_ = json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&answer)
 	return answer
 }
 

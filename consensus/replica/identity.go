@@ -35,10 +35,11 @@ import (
 var ErrOtherCluster = errors.New("another cluster")
 
 // ClusterHeader has the id of the cluster that a request is meant for. Requests between replicas
-// have it as the parameter clusterKey.
+// have it as the parameter clusterKey, and the name as nameKey: a tool may know only that.
 const (
 	ClusterHeader = "Cluster-Id"
 	clusterKey    = "cluster_id"
+	nameKey       = "cluster_name"
 )
 
 // identity is what a replica knows of its own cluster's number, and of other clusters.

@@ -73,6 +73,9 @@ func (r *Replica) Admits(request string) bool {
 // checkRequest refuses a request of another cluster. Messages about epochs name their cluster
 // themselves, and package epoch has to see them.
 func (r *Replica) checkRequest(q url.Values) error {
+	if name := q.Get(nameKey); name != "" && name != r.cfg.Cluster && !q.Has("list") { // its answer has the name
+		return fmt.Errorf("%w answers at this address: it has the name %q", ErrOtherCluster, r.cfg.Cluster)
+	}
 	err := r.CheckCluster(q.Get(clusterKey))
 	if err == nil || q.Has("message") {
 		return nil

@@ -72,6 +72,10 @@ func TestAnotherClusterAtAMembersAddress(t *testing.T) {
 		if _, id, err := FindCluster(context.Background(), &tool); !errors.Is(err, ErrOtherCluster) {
 			t.Errorf("without a directory: id %q, %v", id, err)
 		}
+		named := Config{Cluster: "other", Members: c.members[:1]}
+		if s := Survey(context.Background(), &named); !strings.Contains(s[0].Error, `it has the name "trio"`) {
+			t.Errorf("with another name: %+v", s)
+		}
 		tool.Dir = filepath.Join(c.dir, "1")
 		if list, id, err := FindCluster(context.Background(), &tool); id != own || len(list.Members) != 3 || err != nil {
 			t.Errorf("with a directory: id %q, %+v, %v", id, list, err)

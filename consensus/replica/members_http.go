@@ -67,7 +67,11 @@ func getJSON(ctx context.Context, client *http.Client, address, request string, 
 		return err
 	}
 	defer body.Close()
-	return json.NewDecoder(io.LimitReader(body, maxList)).Decode(into)
+	text, err := io.ReadAll(io.LimitReader(body, maxList)) // only then is the connection used again
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
 }
 
 // askList asks a member for its known list.

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"maps"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -80,7 +81,7 @@ func (r *Replica) guard(inner http.Handler, excepted func() bool) http.Handler {
 	})
 }
 
-// withSecrets is a transport whose requests show the secrets, and the id of their cluster.
+// withSecrets is a transport whose requests show the secrets, and which cluster they are for.
 type withSecrets struct {
 	http.RoundTripper
 	cfg *Config
@@ -90,9 +91,8 @@ type withSecrets struct {
 func (t withSecrets) RoundTrip(q *http.Request) (*http.Response, error) {
 	q = q.Clone(q.Context())
 	t.cfg.showSecrets(q.Header)
-	if id := t.id(); id != "" {
-		q.URL.RawQuery = strings.TrimPrefix(q.URL.RawQuery+"&"+clusterKey+"="+id, "&")
-	}
+	meant := clusterKey + "=" + t.id() + "&" + nameKey + "=" + url.QueryEscape(t.cfg.Cluster)
+	q.URL.RawQuery = strings.TrimPrefix(q.URL.RawQuery+"&"+meant, "&")
 	return t.RoundTripper.RoundTrip(q)
 }
 
