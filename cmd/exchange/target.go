@@ -100,6 +100,7 @@ func describedBy(configFile, dir string) (source string, f *cluster.File, err er
 	if err != nil {
 		return "", nil, err
 	}
+	cluster.MeanLoaded(cfg)
 	file := cluster.FileOf(cfg)
 	return configFile, &file, nil
 }

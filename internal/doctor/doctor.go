@@ -36,6 +36,7 @@ func Diagnose(file string) ([]Check, error) {
 	if err != nil {
 		return nil, err
 	}
+	cluster.MeanLoaded(cfg)
 	all := append(hostChecks("/", cfg, false), diskChecks(cfg)...)
 	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	running, others := Cluster(cfg)
