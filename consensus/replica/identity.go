@@ -222,8 +222,8 @@ func (r *Replica) changeNumber(old, number uint64) {
 	r.keepSoon()
 }
 
-// followNumber makes the number that of the member's epoch. An epoch that began without journals has
-// none, and gets this replica's. The caller has the lock.
+// followNumber makes the number that of the member's epoch. An epoch that began without journals
+// has none, and gets this replica's. The caller has the lock.
 func (s *storage) followNumber(m *epoch.Member) {
 	i := &s.r.identity
 	m.Identify(i.number.Load())

@@ -174,10 +174,10 @@ func (r *Replica) fetchList(ctx context.Context, client *http.Client, m Member) 
 // proof is the parameter by which a request shows the number of its cluster.
 func proof(number uint64) string { return "&proof=" + strconv.FormatUint(number, 10) }
 
-// AwaitMembers returns the list for a host that has Config.Join: the stored one or that of a member,
-// whichever is newer, as soon as it has this ID. It asks the member at Join, and if that does not
-// answer the others that it knows. Of cfg it also uses Cluster, Dir, Journal, Secrets, StateTLS and
-// Waits.
+// AwaitMembers returns the list for a host that has Config.Join: the stored one or that of a
+// member, whichever is newer, as soon as it has this ID. It asks the member at Join, and if that
+// does not answer the others that it knows. Of cfg it also uses Cluster, Dir, Journal, Secrets,
+// StateTLS and Waits.
 func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 	list, stored, err := cfg.storedMembers()
 	if err = cmp.Or(err, cfg.checkDirectories()); err != nil || cfg.Join == "" {

@@ -12,8 +12,8 @@ type Status struct {
 	ID       int    `json:"id"`
 	PID      int    `json:"pid"`
 	Provider string `json:"provider"`
-	// ClusterID is empty until the cluster has one. Foreign has a sentence for each member's address
-	// at which another cluster answers.
+	// ClusterID is empty until the cluster has one. Foreign has a sentence for each member's
+	// address at which another cluster answers.
 	ClusterID string   `json:"cluster_id,omitempty"`
 	Foreign   []string `json:"foreign,omitempty"`
 	// Build is the program, Wall the replica's time of day when it answered, ns since the Unix

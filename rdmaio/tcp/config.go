@@ -18,8 +18,8 @@ import (
 type Config struct {
 	// Cluster is the cluster's name, at most 64 bytes. Processes of another name are refused.
 	Cluster string
-	// ClusterID, if not nil, returns the cluster's id, or "" while that is not known. Processes with
-	// another id are refused. Goroutines of the provider call it.
+	// ClusterID, if not nil, returns the cluster's id, or "" while that is not known. Processes
+	// with another id are refused. Goroutines of the provider call it.
 	ClusterID func() string
 	// Epoch numbers the lives of the cluster's memory: processes of another one are refused. 0 and
 	// 1 are the first.

@@ -17,8 +17,8 @@ import (
 type Config struct {
 	// Cluster is the cluster's name. Processes of another name are refused.
 	Cluster string
-	// ClusterID, if not nil, returns the cluster's id, or "" while that is not known. Processes with
-	// another id are refused. Goroutines of the provider call it.
+	// ClusterID, if not nil, returns the cluster's id, or "" while that is not known. Processes
+	// with another id are refused. Goroutines of the provider call it.
 	ClusterID func() string
 	// Local is this process's id.
 	Local rdmaio.NodeID
