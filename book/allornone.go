@@ -1,6 +1,10 @@
 package book
 
-import "exchange/book/internal/levels"
+import (
+	"slices"
+
+	"exchange/book/internal/levels"
+)
 
 // All-or-none. An order with this condition trades its whole open quantity in one go, as the
 // incoming or the resting order, or nothing of it. It is not shown, and nobody waits for it:
@@ -24,6 +28,8 @@ const (
 	mostAllOrNone = 4096
 	// retryingFirms is how many participants may use up their retrySteps before a search ends.
 	retryingFirms = 16
+	// retryPause is how long such a participant is left out, ns. mostCostly of them are remembered.
+	retryPause, mostCostly = second / 100, 256
 )
 
 // allOrNoneUsed reports whether the participant of a session has its share of an instrument's
@@ -94,14 +100,11 @@ func (m *Market) tryAgain(slot uint32) Reason {
 // retryFirst lets the first all-or-none order of a side come in that can be filled. It returns
 // NoReason if there was one, NotFillable if there is none, or paused.
 //
-// A participant whose orders have taken retrySteps in vain has its further orders passed over. So a
-// firm with orders that are costly to try keeps only its own orders from trading.
+// A participant whose orders have taken retrySteps in vain is left out, also of the searches of the
+// next retryPause. So a firm with orders that are costly to try keeps only its own from trading.
 func (m *Market) retryFirst(instrument uint16, side Side) Reason {
-	if m.matching.tried == nil {
-		m.matching.tried = map[uint16]int{}
-	}
-	tried, total := m.matching.tried, 0
-	clear(tried)
+	t, total := &m.matching, 0
+	tried := m.leftOut(instrument, side)
 	slot := m.orders.First(&m.orders.Of(instrument)[levels.AllOrNones+side])
 	for ; slot != 0 && m.crossesAny(m.order(slot)) && total < retryingFirms*m.work.retry; slot = m.orders.After(slot) {
 		if !m.work.affords(m.work.look) {
@@ -116,7 +119,36 @@ func (m *Market) retryFirst(instrument uint16, side Side) Reason {
 			return why
 		}
 		steps := min(int(m.work.looked-before), m.work.retry)
-		tried[firm], total = tried[firm]+steps, total+steps
+		if tried[firm], total = tried[firm]+steps, total+steps; tried[firm] >= m.work.retry {
+			t.costly = append(t.costly, costlyFirm{m.counters.time + retryPause, instrument, firm, side})
+		}
 	}
 	return NotFillable
+}
+
+// costlyFirm is a participant whose all-or-none orders of one side are not tried until a time.
+type costlyFirm struct {
+	until                   int64
+	instrument, participant uint16
+	side                    Side
+}
+
+// leftOut returns the steps that each participant has used when a search begins.
+func (m *Market) leftOut(instrument uint16, side Side) []int {
+	t := &m.matching
+	if len(t.tried) <= m.NumParticipants() {
+		t.tried = make([]int, m.NumParticipants()+1)
+	}
+	clear(t.tried)
+	over := 0
+	for over < len(t.costly) && (t.costly[over].until <= m.counters.time || len(t.costly)-over > mostCostly) {
+		over++
+	}
+	t.costly = slices.Delete(t.costly, 0, over)
+	for _, f := range t.costly {
+		if f.instrument == instrument && f.side == side {
+			t.tried[f.participant] = m.work.retry
+		}
+	}
+	return t.tried
 }

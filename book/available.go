@@ -13,6 +13,8 @@ func (m *Market) fillable(o *order, lots uint32, lacking Reason) Reason {
 		return lacking
 	case o.typ() == Budget && (o.side() == Buy && t.notional > o.Price || o.side() == Sell && t.notional < o.Price):
 		return BudgetNotMet
+	case m.bounded() && m.buysWithoutCover(o) && !m.canPay(o, m.valueOf(o.Instrument, uint64(t.goalNotional))):
+		return InsufficientFunds
 	case !m.work.affords(t.met * m.work.fill):
 		return paused
 	}
@@ -20,11 +22,11 @@ func (m *Market) fillable(o *order, lots uint32, lacking Reason) Reason {
 }
 
 // trial is a dry run of an order that is to trade goal lots. qty lots have traded so far, for the
-// sum notional.
+// sum notional. goalNotional is the part of that sum for the goal.
 type trial struct {
-	o         *order
-	goal, qty uint32
-	notional  int64
+	o                      *order
+	goal, qty              uint32
+	notional, goalNotional int64
 	// met counts the fills, and the orders that self-trade prevention would cancel.
 	met int
 	// stopped is why the order would not go on; NoReason: it would.
@@ -35,6 +37,7 @@ func (t *trial) goesOn() bool { return t.qty < t.goal && t.stopped == NoReason }
 
 func (t *trial) fill(price, qty int64) {
 	qty = min(qty, int64(t.o.Open-t.qty))
+	t.goalNotional += price * min(qty, int64(t.goal-t.qty))
 	t.qty, t.notional = t.qty+uint32(qty), t.notional+price*qty
 }
 

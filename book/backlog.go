@@ -2,7 +2,6 @@ package book
 
 import (
 	"math"
-	"slices"
 
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
@@ -20,14 +19,15 @@ import (
 //  5. The orders and replacements come in that have arrived meanwhile. They were accepted at once.
 //
 // The orders of 2, 4 and 5 lie in queues. They are open orders: they hold funds, count against
-// limits, expire, and can be cancelled. A cancel, a halt and a change of phase never wait for the
-// backlog, so an order finds the book and the phase as they are at its turn.
+// limits, expire, and can be cancelled. A cancel, a halt and the beginning of a call never wait for
+// the backlog, so an order finds the book and the phase as they are at its turn. The end of a call
+// does wait, and the instrument takes no order meanwhile.
 
 // paused is returned in place of a Reason: the order goes on in a later piece.
 const paused Reason = math.MaxUint8
 
 // moveSteps is what one trailing stop takes when a price may move it.
-const moveSteps = 4
+const moveSteps = 16
 
 // matching is the market's part of all backlogs.
 type matching struct {
@@ -37,11 +37,13 @@ type matching struct {
 	due uint16
 	// arrivals is by the id of a queued order. It leaves out those that are 0.
 	arrivals map[uint64]arrival
+	costly   []costlyFirm // the oldest first
 
 	// Memory that is used again.
 	moving   []uint32
 	reserves []reserve
-	tried    map[uint16]int
+	tried    []int
+	behind   []uint16
 }
 
 // arrival is what a queued order needs for its turn.
@@ -54,7 +56,9 @@ type arrival struct {
 
 // backlog is what an instrument has left to do, besides its queues.
 type backlog struct {
-	busy  bool
+	busy bool
+	// owner is the participant whose command has made the instrument busy; 0: none.
+	owner uint16
 	retry [2]bool // by side
 	// traded has so many prices for step 1. An order's prices only rise or only fall, so the first
 	// one, the first one that differs from the last price, and the last one do all that the others
@@ -104,9 +108,26 @@ func (m *Market) enqueue(slot uint32, queue uint8, minimum uint32, untriggered b
 	a := arrival{minimum: minimum, untriggered: untriggered}
 	if untriggered {
 		a.stop = m.orders.Terms(slot).Stop
+		m.countQueuedStop(m.order(slot), 1)
 	}
 	m.matching.keep(m.order(slot).ID, a)
 	m.place(slot, queue, 0)
+}
+
+// countQueuedStop lets an untriggered trailing stop keep its place among the instrument's while it
+// is queued (more 1), or gives that up (more -1).
+func (m *Market) countQueuedStop(o *order, more int) {
+	if trailing.has(o.typ()) {
+		m.trails[o.Instrument].count(m.sessions.All[o.Session].Participant, more)
+	}
+}
+
+// forgetArrival is called for an order that leaves its ladder.
+func (m *Market) forgetArrival(o *order) {
+	if m.arrivalOf(o).untriggered {
+		m.countQueuedStop(o, -1)
+	}
+	delete(m.matching.arrivals, o.ID)
 }
 
 func (t *matching) keep(id uint64, a arrival) {
@@ -163,11 +184,16 @@ func (m *Market) beginBacklog() {
 	b := &m.venue.of[number].backlog
 	m.matching.due, b.busy = 0, true
 	if m.orders.Of(number)[levels.Paused].Best != 0 || !m.workOff(number) {
+		if s := m.sessionOf(); s != nil {
+			b.owner = s.Participant
+		}
 		m.matching.busy = append(m.matching.busy, number)
 	}
 }
 
-// matchingOn does a piece for the instrument whose turn it is.
+// matchingOn does a piece for the instrument whose turn it is. All instruments of the same owner
+// then go to the back, so a firm gets no more turns by keeping many of them busy. What the piece
+// leaves of its steps is saved.
 func (m *Market) matchingOn() {
 	t := &m.matching
 	if len(t.busy) == 0 {
@@ -175,10 +201,21 @@ func (m *Market) matchingOn() {
 	}
 	number, saved := m.ref.Current(t.busy[0]), m.work.left
 	m.work.left, m.work.first = m.work.saved, true
-	if t.busy = slices.Delete(t.busy, 0, 1); !m.workOff(number) {
-		t.busy = append(t.busy, number)
+	v, others, behind := m.venue.of[number], t.busy[:0], t.behind[:0]
+	for _, n := range t.busy[1:] {
+		if m.venue.of[n].backlog.owner == v.backlog.owner {
+			behind = append(behind, n)
+		} else {
+			others = append(others, n)
+		}
 	}
-	m.work.left, m.work.first = saved, false
+	t.busy, t.behind = append(others, behind...), behind
+	done := m.workOff(number)
+	if m.work.left, m.work.first = max(saved, m.work.left), false; !done {
+		t.busy = append(t.busy, number)
+	} else if v.step == noStep {
+		m.changeDeferred(number)
+	}
 }
 
 // workOff does an instrument's backlog as far as the budget goes, and reports whether it is done.
@@ -307,10 +344,11 @@ func (m *Market) turnFault(o *order, queue uint8, minimum uint32) Reason {
 	case phase.IsCall() && (!canWait || postOnly || o.Price == 0 && (queue == levels.Paused || stops.has(o.typ()) || m.buysWithoutCover(o))):
 		return CallBegan
 	case phase != PhaseContinuous:
+	case m.live(o.Instrument) && postOnly && crosses:
+		return WouldTrade
+	case m.live(o.Instrument) && queue == levels.Arrived:
+		return m.dayValueFault(o)
 	case m.live(o.Instrument):
-		if postOnly && crosses {
-			return WouldTrade
-		}
 	case canWait && o.Price != 0 && (!crosses || o.conditions()&AllOrNone != 0): // it can rest until trading resumes
 	case m.phase != 'Q':
 		return MarketClosed
@@ -325,6 +363,13 @@ func (m *Market) codeMatching(c *state.Codec) {
 	t := &m.matching
 	if left := state.Count[uint32](c, m.work.left); c.Reading {
 		m.work.workSizes, m.work.left = boundedWork, left
+		m.shareRevisions()
+	}
+	for i := range state.Each[uint16](c, len(t.costly), mostCostly+retryingFirms, "firms with costly all-or-none orders") {
+		f := state.Element(c, &t.costly, i-1)
+		if c.Values(&f.until, &f.instrument, &f.participant, &f.side); int(f.participant) > m.NumParticipants() {
+			c.Fail("all-or-none orders of participant %d", f.participant)
+		}
 	}
 	for i := range state.Each[uint16](c, len(t.busy), refdata.MaxNumbers, "busy instruments") {
 		number := state.Element(c, &t.busy, i-1)
@@ -348,7 +393,7 @@ func (m *Market) codeMatching(c *state.Codec) {
 
 func (m *Market) codeBacklog(c *state.Codec, number uint16) {
 	b := &m.venue.of[number].backlog
-	c.Values(&b.busy, &b.retry[Buy], &b.retry[Sell], &b.begun, &b.reach, &b.prices)
+	c.Values(&b.busy, &b.owner, &b.retry[Buy], &b.retry[Sell], &b.begun, &b.reach, &b.prices)
 	if int(b.prices) > len(b.traded) || !b.busy {
 		c.Fail("the backlog of instrument %d", number)
 		return
@@ -360,7 +405,9 @@ func (m *Market) codeBacklog(c *state.Codec, number uint16) {
 		for slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0; slot = m.orders.After(slot) {
 			a := m.arrivalOf(m.order(slot))
 			if c.Values(&a.stop, &a.minimum, &a.untriggered); c.Reading {
-				m.matching.keep(m.order(slot).ID, a)
+				if m.matching.keep(m.order(slot).ID, a); a.untriggered && int(m.order(slot).Session) <= m.NumSessions() {
+					m.countQueuedStop(m.order(slot), 1)
+				}
 			}
 		}
 	}

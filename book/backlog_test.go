@@ -9,7 +9,7 @@ import (
 
 // backlogStory has the instruments ABC and XYZ, the sessions A and W (web) of FIRM, and B of OTHER.
 func backlogStory(t *testing.T, behaviour int) webStory {
-	s := webStory{&story{t: t, limits: Limits{Orders: 1 << 14, ClientIDs: 1 << 15, PriceNodes: 1000, Instruments: 2, Participants: 2, Sessions: 5}}}
+	s := webStory{&story{t: t, limits: Limits{Orders: 1 << 14, ClientIDs: 1 << 15, PriceNodes: 1000, Instruments: 20, Participants: 2, Sessions: 5}}}
 	s.m = NewMarket(s.limits)
 	s.play(fmt.Sprint("behaviour ", behaviour))
 	s.play("list ABC tick=100 lot=1; list XYZ tick=100 lot=1; participant FIRM; participant OTHER; session A of=FIRM; session B of=OTHER")
@@ -20,10 +20,24 @@ func backlogStory(t *testing.T, behaviour int) webStory {
 }
 
 // many plays a line so many times, with the count in place of #.
-func (s webStory) many(times int, line string) {
+// It leaves out the story's check of the whole market.
+func (s webStory) many(times int, lines string) {
 	for i := range times {
-		s.play(strings.ReplaceAll(line, "#", fmt.Sprint(i)))
+		for line := range strings.SplitSeq(strings.ReplaceAll(lines, "#", fmt.Sprint(i)), ";") {
+			c := s.command(strings.Fields(line))
+			s.now++
+			c.Time = s.now
+			s.m.Apply(&c, nil)
+		}
 	}
+}
+
+// ticks plays Ticks while an instrument is busy, and returns how many.
+func (s webStory) ticks(instrument uint16) (n int) {
+	for ; s.m.busy(instrument); n++ {
+		s.many(1, "tick")
+	}
+	return n
 }
 
 // drain plays Ticks until nothing is left to do, each in a restored market. It returns why orders
@@ -41,7 +55,7 @@ func (s webStory) drain() (cancels []string) {
 }
 
 func (s webStory) reasonOf(line string) Reason {
-	events := s.apply(s.command(strings.Fields(line)))
+	events := slices.DeleteFunc(s.apply(s.command(strings.Fields(line))), func(e Event) bool { return e.Flags&DropCopy != 0 })
 	return events[len(events)-1].Reason
 }
 
@@ -116,9 +130,10 @@ func TestPriceLevelsHaveShares(t *testing.T) {
 	s := backlogStory(t, IsolationBehaviour)
 	s.many(fewOrders, "A enter b# buy 1@5 ABC")
 	s.m.orders.Of(1)[Buy].Levels = mostLevels
+	s.play("B enter h buy 1@6 ABC hidden")
 	got := [...]Reason{s.reasonOf("A enter x buy 1@6 ABC"), s.reasonOf("A enter y buy 1@5 ABC"), s.reasonOf("B enter z buy 1@7 ABC")}
 	if got != [...]Reason{ShareOfLevelsFull, NoReason, NoReason} {
-		t.Errorf("a new level, an old one, and another firm's new one get %q", got)
+		t.Errorf("a hidden level, a shown one, and another firm's new one get %q", got)
 	}
 }
 
@@ -142,6 +157,82 @@ func TestRefusedAndUnchangedRequestsCountAgainstTheRate(t *testing.T) {
 	}
 	if want := []Reason{NoReason, QuantityOutOfRange, NoReason, AboveMaxOrderRate, NoReason}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestABusyInstrumentWithANewTickIsRestored(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.propose(InstrumentChange{InstrumentSpec{Name: "ABC", Tick: 50, Lot: 1}, OpChange})
+	s.play("A enter s sell 1000@100 ABC show=1; B enter large buy 1000@100 ABC")
+	if s.drain(); s.m.Statistics(s.m.Current(1)).Volume != 1000 {
+		t.Errorf("%d have traded", s.m.Statistics(s.m.Current(1)).Volume)
+	}
+}
+
+func TestWhatMustTradeAtOnceNeedsFundsForAll(t *testing.T) {
+	for terms, want := range map[string]uint64{"fok": 0, "ioc min=11": 0, "ioc min=10": 10} {
+		s := backlogStory(t, IsolationBehaviour)
+		s.propose(Transfer{"d", "OTHER", "USD", "10", false, "USD"})
+		s.play("A enter s sell 100@100 ABC show=3")
+		if why := s.reasonOf("B enter b buy 50@market ABC " + terms); why != InsufficientFunds || s.m.Statistics(1).Volume != want {
+			t.Errorf("%s: %d have traded, then %q", terms, s.m.Statistics(1).Volume, why)
+		}
+	}
+}
+
+// busyStory has a backlog in ABC, behind which 700 are offered at 100.
+func busyStory(t *testing.T) webStory {
+	s := backlogStory(t, IsolationBehaviour)
+	s.play("A enter s sell 1000@100 ABC show=1; A enter large buy 300@100 ABC")
+	return s
+}
+
+func TestQueuedTrailingStopsHaveShares(t *testing.T) {
+	s := busyStory(t)
+	s.many(mostTrailing, "A enter t# sell 1@market ABC trail=50")
+	if s.drain(); s.m.trails[1].all != mostTrailing/2 {
+		t.Errorf("one firm has %d trailing stops", s.m.trails[1].all)
+	}
+}
+
+func TestQueuedOrdersKeepTheLimits(t *testing.T) {
+	for _, limits := range []ParticipantLimits{{MaxOpenOrders: 2}, {MaxOpenValue: 10_0000}, {MaxDayValue: 10_0000}} {
+		s := busyStory(t)
+		s.propose(ParticipantRules{"OTHER", limits})
+		s.many(20, "B enter b# buy 5@100 ABC ioc")
+		if s.drain(); s.m.Position(2, 1).Net != 10 {
+			t.Errorf("%+v: %d have traded, should be 10", limits, s.m.Position(2, 1).Net)
+		}
+	}
+}
+
+func TestQueuedOrdersGetTheirTrades(t *testing.T) {
+	for _, lines := range []string{"B enter b buy 5@100 ABC on-close; phase ABC closing; phase ABC closed", "B enter b buy 5@100 ABC aon; halt ABC; tick; resume ABC"} {
+		s := busyStory(t)
+		s.play(lines)
+		if s.drain(); s.m.Position(2, 1).Net != 5 {
+			t.Errorf("%s: %d have traded, should be 5", lines, s.m.Position(2, 1).Net)
+		}
+	}
+}
+
+func TestCostlyAllOrNoneOrdersDoNotSlowTheInstrument(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.many(5, "A enter is# sell 1000@9000 ABC show=1; A enter ib# buy 1000@1 ABC show=1")
+	s.many(1, "A enter wb buy 1000000@9000 ABC aon; A enter ws sell 2000000@1 ABC aon")
+	before := s.m.work.looked
+	s.many(2000, "A reduce wb 1; B enter s# sell 1@200 ABC; tick")
+	if looked := s.m.work.looked - before; s.ticks(1) > 0 || looked > 2000*20 {
+		t.Errorf("2,000 plain orders took %d steps", looked)
+	}
+}
+
+func TestManyBusyInstrumentsGiveAFirmNoMoreTurns(t *testing.T) {
+	s := backlogStory(t, IsolationBehaviour)
+	s.many(18, "list I# tick=100 lot=1; A enter s# sell 1000@100 I# show=1; B enter s# sell 1@100 ABC")
+	s.many(18, "A enter b# buy 1000@100 I#")
+	if s.many(1, "B enter b buy 18@100 ABC"); s.ticks(1) != 2 {
+		t.Error("the other firm's order did not get the second piece")
 	}
 }
 

@@ -29,7 +29,7 @@ func (m *Market) collects(instrument uint16, tif TimeInForce) bool {
 // phaseFault is why an instrument's phase takes no such order, or no such replacement.
 func (m *Market) phaseFault(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
 	switch v := m.venue.of[instrument]; {
-	case v.frozen():
+	case v.frozen() || v.deferred.due:
 		return AuctionUnderWay
 	case v.phase == PhaseClosed:
 		return InstrumentClosed

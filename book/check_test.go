@@ -49,6 +49,13 @@ func (m *Market) check() error {
 				if k < levels.Paused && m.orders.LevelAt(uint16(number), uint8(k), lv.Price) != li {
 					return fmt.Errorf("instrument %d ladder %d: the level at %d is not found", number, k, lv.Price)
 				}
+				shown := li
+				for shown != 0 && m.orders.Level(shown).Seen == 0 {
+					shown = m.orders.Level(shown).Worse
+				}
+				if m.orders.ShownFrom(l, li) != shown {
+					return fmt.Errorf("instrument %d ladder %d: the next shown level from %d is not found", number, k, lv.Price)
+				}
 				resting += n
 				better = li
 			}
@@ -108,6 +115,11 @@ func (m *Market) checkTrailing(number uint16) error {
 		}
 		if len(listed) != 0 {
 			return fmt.Errorf("%d trailing orders wait nowhere", len(listed))
+		}
+	}
+	for _, o := range m.ordersIn(number, levels.Elected, m.ordersIn(number, levels.Arrived, nil)) {
+		if trailing.has(o.Type) && m.untriggered(m.slotOf(&o)) {
+			counted++
 		}
 	}
 	if b.all != counted {

@@ -18,18 +18,17 @@ func (m *Market) conceals(slot uint32) bool {
 	return m.bounded() && m.order(slot).Marks&levels.Unseen != 0
 }
 
-// knownLevels yields a side's displayed levels among its best maxKnownLevels, best first. If the
-// side has more levels than that, the last one counts even if it is hidden, so that hidden orders
-// cannot make the side look empty.
+// knownLevels yields the best maxKnownLevels displayed levels of a side, best first.
 func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Level] {
 	return func(yield func(*levels.Level) bool) {
-		index := m.orders.Of(instrument)[side].Best
+		ladder := &m.orders.Of(instrument)[side]
+		index := m.orders.ShownFrom(ladder, ladder.Best)
 		for left := maxKnownLevels; index != 0 && left > 0; left-- {
 			l := m.orders.Level(index)
-			if m.work.looked++; (l.Seen != 0 || left == 1 && l.Worse != 0) && !yield(l) {
+			if m.work.looked++; !yield(l) {
 				return
 			}
-			index = l.Worse
+			index = m.orders.ShownFrom(ladder, l.Worse)
 		}
 	}
 }

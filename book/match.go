@@ -421,7 +421,7 @@ func (m *Market) withdraw(slot uint32) {
 		m.stopTrailing(slot)
 	}
 	if m.dequeue(slot); len(m.matching.arrivals) != 0 {
-		delete(m.matching.arrivals, o.ID)
+		m.forgetArrival(o)
 	}
 	m.counters.resting--
 	m.sessions.All[o.Session].OpenOrders--

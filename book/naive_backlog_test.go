@@ -3,6 +3,8 @@ package book
 import (
 	"fmt"
 	"slices"
+
+	"exchange/book/internal/state"
 )
 
 // The naive market's budget and backlogs, from docs/book.md. Its budget counts only fills and
@@ -14,6 +16,7 @@ type naiveWork struct {
 	earned, saved, atOnce int
 	first                 bool
 	busy                  []uint16
+	firm                  int // of the command
 	met                   int // by a dry run
 	goal                  int64
 }
@@ -21,6 +24,7 @@ type naiveWork struct {
 type naiveBacklog struct {
 	prices []naivePrice // of every trade
 	retry  [2]bool
+	owner  int
 }
 
 type naivePrice struct {
@@ -78,7 +82,7 @@ func (n *naive) followUp() {
 		switch {
 		case n.busy(i):
 		case n.firstIn(i, inPaused) != nil, (len(b.prices) > 0 || b.retry != [2]bool{}) && !n.workOff(i):
-			n.work.busy = append(n.work.busy, i)
+			n.work.busy, b.owner = append(n.work.busy, i), n.work.firm
 		}
 	}
 }
@@ -91,10 +95,23 @@ func (n *naive) matchingOn() {
 	}
 	i, left := w.busy[0], w.left
 	w.left, w.first = w.saved, true
-	if done := n.workOff(i); !done {
+	done := n.workOff(i)
+	w.busy, w.left, w.first = w.busy[1:], max(left, w.left), false
+	same := func(k uint16) int { return int(state.Flag(n.listings[k].backlog.owner == n.listings[i].backlog.owner)) }
+	if slices.SortStableFunc(w.busy, func(a, b uint16) int { return same(a) - same(b) }); !done {
 		w.busy = append(w.busy, i)
+	} else {
+		n.changeDeferred(i)
 	}
-	w.busy, w.left, w.first = w.busy[1:], left, false
+}
+
+func (n *naive) changeDeferred(i uint16) {
+	l := &n.listings[i]
+	if change := l.deferred; l.work == "" && change.due {
+		n.flow.saw("a change of phase was deferred")
+		l.deferred = phaseChange{}
+		n.changePhase(i, change.to, change.byOperator)
+	}
 }
 
 func (n *naive) workOff(i uint16) (done bool) {
@@ -188,6 +205,9 @@ func (n *naive) fillable(o *naiveOrder, lots int64, lacking Reason) Reason {
 		return lacking
 	case o.Type == Budget && !n.affords(o):
 		return BudgetNotMet
+	case n.work.on && n.firmOf(o).funded && o.Side == Buy && o.Price == 0 &&
+		(filled.notional-o.notional-(filled.cum-o.cum-lots)*filled.lastPrice)*naiveTick > n.availableTo(n.firmOf(o), 0, nil):
+		return InsufficientFunds
 	case !n.work.affords(met):
 		n.flow.saw("an order waits for a piece of its own")
 		return paused
@@ -229,6 +249,9 @@ func (n *naive) turnFault(o *naiveOrder, queue int, minimum int64) Reason {
 	phase := n.listings[o.Instrument].phase
 	immediate := o.TIF == ImmediateOrCancel || o.TIF == FillOrKill || minimum != 0
 	book, _ := n.opposite(o)
+	unstopped := *o
+	unstopped.StopPrice = 0
+	f, value := n.firmOf(o), n.valueOf(&unstopped, o.open(), n.likelyPrice(o))
 	switch {
 	case o.TIF == OnClose:
 		return NoReason
@@ -241,6 +264,9 @@ func (n *naive) turnFault(o *naiveOrder, queue int, minimum int64) Reason {
 		return NoReason
 	case n.live(o.Instrument) && o.postOnly() && len(book) > 0:
 		return WouldTrade
+	case n.live(o.Instrument) && queue == inArrived && f.MaxDayValue != 0 && plus(n.usedBy(o, nil).traded, value) > f.MaxDayValue:
+		n.breached = f.MaxDayValue
+		return AboveMaxDayValue
 	case n.live(o.Instrument), !immediate && o.Price != 0 && (len(book) == 0 || o.whole()):
 		return NoReason
 	case n.closed:

@@ -279,7 +279,7 @@ func (n *naive) fill(o, r *naiveOrder, qty int64) {
 // filled fills an order in the last trade.
 func (n *naive) filled(o *naiveOrder, price, qty int64) *Event {
 	o.cum += qty
-	o.notional += qty * price
+	o.notional, o.lastPrice = o.notional+qty*price, price
 	e := n.of(Filled, o)
 	e.LastPrice, e.LastQty, e.Match = price, qty, n.lastMatch
 	return e

@@ -134,7 +134,7 @@ func (n *naive) limitFault(o, old *naiveOrder) Reason {
 		return NoReason
 	}
 	value, used := n.valueOf(o, o.open(), n.likelyPrice(o)), n.usedBy(o, old)
-	stays := o.canRest() || o.isStop() || n.collects(o)
+	stays := o.canRest() || o.isStop() || n.collects(o) || n.busy(o.Instrument)
 	switch {
 	case old == nil && stays && above(used.orders+1, f.MaxOpenOrders):
 		return AboveMaxOpenOrders

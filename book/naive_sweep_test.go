@@ -130,13 +130,8 @@ func (n *naive) sweepOn() {
 	}
 	if working := n.pieces.working; len(working) > 0 {
 		n.pieces.working = working[1:]
-		i, l := working[0], &n.listings[working[0]]
-		if n.workOn(i); l.work == "" && l.deferred.due {
-			n.flow.saw("a change of phase was deferred")
-			change := l.deferred
-			l.deferred = phaseChange{}
-			n.changePhase(i, change.to, change.byOperator)
-		}
+		n.workOn(working[0])
+		n.changeDeferred(working[0])
 	}
 	n.matchingOn()
 }

@@ -62,16 +62,17 @@ type naiveID struct {
 }
 
 type naiveOrder struct {
-	Command  // as entered; Price, Qty, StopPrice, Trail, Display and ClientID follow what happens
-	id, ref  uint64
-	cum      int64
-	notional int64
-	shown    int64 // of an iceberg
-	waits    bool  // a stop that was not reached
-	held     int   // atMarket, forClose or a queue; 0: it is not held
-	over     bool
-	why      Reason // for which it ended or was refused, NoReason if it was filled
-	amended  bool
+	Command   // as entered; Price, Qty, StopPrice, Trail, Display and ClientID follow what happens
+	id, ref   uint64
+	cum       int64
+	notional  int64
+	lastPrice int64
+	shown     int64 // of an iceberg
+	waits     bool  // a stop that was not reached
+	held      int   // atMarket, forClose or a queue; 0: it is not held
+	over      bool
+	why       Reason // for which it ended or was refused, NoReason if it was filled
+	amended   bool
 	// prevented is what self-trade prevention has taken off it.
 	prevented int64
 	// What its owner was told last.
@@ -191,6 +192,7 @@ func (n *naive) apply(c *Command) []Event {
 	n.index++
 	n.time = max(n.time, c.Time)
 	n.work.left, n.chained = min(n.work.left+n.work.earned, n.work.saved), false
+	n.work.firm = n.firm[c.Session]
 	n.expire(n.pieces.expiring(c.Kind))
 	switch c.Kind {
 	case TradingAction:

@@ -97,7 +97,7 @@ func (n *naive) phaseFault(o *naiveOrder, replacing bool) Reason {
 	switch {
 	case !replacing && o.auctionOnly() && (conditional || o.isStop()):
 		return UnsupportedOrder
-	case l.frozen():
+	case l.frozen() || l.deferred.due:
 		return AuctionUnderWay
 	case l.phase == PhaseClosed:
 		return InstrumentClosed
@@ -157,7 +157,11 @@ func (n *naive) halt(i uint16, halt bool) {
 		n.beginCall(i, PhaseIntradayCall, n.time+l.length())
 		return
 	}
-	n.showState(i)
+	if n.showState(i); n.work.on {
+		n.retry(i, Buy)
+		n.retry(i, Sell)
+		n.followUp()
+	}
 }
 
 func (n *naive) enterPhase(i uint16, phase TradingPhase) {
@@ -194,7 +198,7 @@ func (n *naive) setPhase(c *Command) {
 	if !n.finishWork(i, to, byOperator) {
 		return
 	}
-	l.point = cmp.Or(c.Expire, l.point)
+	l.point, l.deferred = cmp.Or(c.Expire, l.point), phaseChange{}
 	switch {
 	case to == l.phase && l.endsAt == 0 && len(l.extended) == 0:
 	case to == PhaseClosed && !byOperator && c.Flags == missedClose:
@@ -255,6 +259,10 @@ func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 		if n.beginCall(i, PhaseClosingCall, 0); !n.finishWork(i, next, byOperator) {
 			return
 		}
+	}
+	if n.busy(i) {
+		l.deferred = phaseChange{true, byOperator, next}
+		return
 	}
 	l.next = next
 	r, why := n.auctionPrice(i), ""

@@ -25,7 +25,9 @@ func (m *Market) levelsUsed(o *order) bool {
 	return m.orders.Of(o.Instrument)[o.Side&1].Levels >= mostLevels && m.addsLevel(o)
 }
 
+// addsLevel takes a hidden level for a new one, so that the answer does not reveal it.
 func (m *Market) addsLevel(o *order) bool {
 	own := m.venue.of[o.Instrument].positions.Get(m.sessions.All[o.Session].Participant).Orders
-	return m.bounded() && own >= fewOrders && restingLadder(o) == o.Side && m.orders.LevelAt(o.Instrument, o.Side, o.Price) == 0
+	return m.bounded() && own >= fewOrders && restingLadder(o) == o.Side &&
+		m.orders.Level(m.orders.LevelAt(o.Instrument, o.Side, o.Price)).Seen == 0
 }

@@ -99,7 +99,7 @@ func (m *Market) setPhase() {
 	if m.defers(v, to, byOperator) {
 		return
 	}
-	v.point = cmp.Or(point, v.point)
+	v.point, v.deferred = cmp.Or(point, v.point), phaseChange{}
 	if to == PhaseClosed && !byOperator && m.cmd.Flags == missedClose && !v.isIn(to) {
 		m.leaveWithoutAuction(number, to)
 	} else {
@@ -122,6 +122,15 @@ func (m *Market) defers(v *tradingDay, to TradingPhase, byOperator bool) bool {
 		v.deferred = phaseChange{true, byOperator, to}
 	}
 	return v.step != noStep
+}
+
+// changeDeferred makes the change of phase that has waited, if there is one.
+func (m *Market) changeDeferred(number uint16) {
+	v := m.venue.of[number]
+	if change := v.deferred; change.due {
+		v.deferred = phaseChange{}
+		m.changePhase(number, change.to, change.byOperator)
+	}
 }
 
 // isIn reports whether an instrument is in a phase, and nothing is due to end it.
@@ -196,6 +205,10 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 			return
 		}
 	}
+	if m.busy(number) { // the queued orders take part
+		v.deferred = phaseChange{true, byOperator, next}
+		return
+	}
 	v.next = next
 	if result := m.auctionPrice(number); byOperator || !m.extend(number, result) {
 		m.uncross(number, result)
@@ -221,7 +234,11 @@ func (m *Market) resume(number uint16) {
 		m.beginCall(number, PhaseIntradayCall, m.counters.time+v.callLength())
 		return
 	}
-	m.tradingState(number, 'T')
+	if m.tradingState(number, 'T'); m.bounded() { // a queued all-or-none order may have come to rest
+		m.retry(number, Buy)
+		m.retry(number, Sell)
+		m.followUp()
+	}
 }
 
 // DefaultCallSeconds is the length of a call with a timer, if InstrumentLimits has none.

@@ -315,7 +315,7 @@ func (m *Market) accountFault(p *proposal, value int64) Reason {
 	moreValue, moreQty, moreOrders := value, p.open, int64(1)
 	if o := m.order(p.replaces); p.replaces != 0 {
 		moreValue, moreQty, moreOrders = value-m.openValue(o), p.open-int64(o.Open), 0
-	} else if tif := TimeInForce(p.TIF); !waits(OrderType(p.Type), tif) && !m.collects(p.Instrument, tif) {
+	} else if tif := TimeInForce(p.TIF); !waits(OrderType(p.Type), tif) && !m.collects(p.Instrument, tif) && !m.busy(p.Instrument) {
 		moreValue, moreOrders = 0, 0 // it is never open
 	}
 	switch {
@@ -330,6 +330,23 @@ func (m *Market) accountFault(p *proposal, value int64) Reason {
 		return m.breach(AboveMaxPosition, a.MaxPosition)
 	case a.MaxOrdersPerSecond != 0 && !m.bounded():
 		return m.rateFault(p.Session)
+	}
+	return NoReason
+}
+
+// dayValueFault checks max_day_value again for an order that was queued: the orders before it have
+// traded since it was accepted.
+func (m *Market) dayValueFault(o *order) Reason {
+	a, l := &m.venue.accounts[m.sessions.All[o.Session].Participant], &m.ref.Instruments[o.Instrument]
+	if a.MaxDayValue == 0 {
+		return NoReason
+	}
+	sum := o.Price
+	if o.typ() != Budget {
+		sum = cmp.Or(o.Price, m.likelyPrice(o.Instrument, o.side())) * int64(o.Open)
+	}
+	if a.traded.Plus(m.money(o.Instrument, sum*l.Tick*l.Lot)) > a.MaxDayValue {
+		return m.breach(AboveMaxDayValue, a.MaxDayValue)
 	}
 	return NoReason
 }

@@ -68,10 +68,8 @@ func (m *Market) auctionsOn() {
 	number := m.ref.Current(t.working[0])
 	if t.working = slices.Delete(t.working, 0, 1); !m.stepOn(number) {
 		t.working = append(t.working, number)
-	} else if v := t.of[number]; v.deferred.due {
-		change := v.deferred
-		v.deferred = phaseChange{}
-		m.changePhase(number, change.to, change.byOperator)
+	} else {
+		m.changeDeferred(number)
 	}
 }
 

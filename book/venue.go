@@ -33,7 +33,7 @@ type tradingDay struct {
 	calendar  string
 	positions risk.Positions
 	backlog   backlog
-	// deferred is a change of phase that waits for the end of the step.
+	// deferred is a change of phase that waits for the end of the step, or of the backlog.
 	deferred phaseChange
 	// limited tells whether InstrumentLimits has a value. postOnly, auctionOnly and allOrNone count
 	// the open orders of these kinds. All four are derived.

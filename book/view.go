@@ -47,13 +47,14 @@ type PriceLevel struct {
 // Depth appends the side's best n levels that are shown, best first. What is hidden of them is left
 // out.
 func (m *Market) Depth(instrument uint16, side Side, n int, dst []PriceLevel) []PriceLevel {
-	for li := m.orders.Of(instrument)[side].Best; li != 0 && n > 0; {
+	ladder := &m.orders.Of(instrument)[side]
+	for li := m.orders.ShownFrom(ladder, ladder.Best); li != 0 && n > 0; {
 		l := m.orders.Level(li)
 		if l.Shown != 0 {
 			dst = append(dst, PriceLevel{Price: l.Price, Qty: l.Shown, Orders: int(l.Seen), Stamp: l.Stamp})
 			n--
 		}
-		li = l.Worse
+		li = m.orders.ShownFrom(ladder, l.Worse)
 	}
 	return dst
 }

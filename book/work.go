@@ -13,7 +13,7 @@ package book
 // So n commands in a row take at most savedSteps + n * commandSteps, besides the pieces of Ticks.
 // The budget is part of the state: it decides which command an event belongs to.
 const (
-	fillSteps    = 32
+	fillSteps    = 128
 	commandSteps = 8 * fillSteps
 	savedSteps   = 256 * fillSteps
 	// retrySteps is what a participant's all-or-none orders may take in one search (allornone.go).

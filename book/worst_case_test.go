@@ -37,7 +37,7 @@ var costBounds = map[string]cost{
 	"64 requests": {savedSteps + 64*(commandSteps+6*maxKnownLevels) + 4*pieceSteps,
 		eventsPerFill*(savedSteps+64*commandSteps)/fillSteps + 64*8},
 	// A piece may begin with the search among the all-or-none orders, and the order that it finds.
-	"piece": {mostAllOrNone + retryingFirms*(retrySteps+mostAllOrNone+MaxFillsAtOnce) + 4*savedSteps, eventsPerFill*MaxFillsAtOnce + 2048},
+	"piece": {mostAllOrNone + retryingFirms*(retrySteps+mostAllOrNone+MaxFillsAtOnce) + 2*savedSteps, eventsPerFill*MaxFillsAtOnce + 2048},
 }
 
 var worstCaseLimits = Limits{Orders: 1 << 15, ClientIDs: 1 << 16, PriceNodes: 1 << 13, Instruments: 2, Participants: 3, Sessions: 8}

@@ -26,8 +26,8 @@ type Ladder struct {
 	height uint32
 	shift  uint32 // where the root's digit is in a key
 	Best   uint32
-	// Levels counts the prices.
-	Levels uint32
+	// Levels counts the prices, and hidden those of them that show nothing (shown.go).
+	Levels, hidden uint32
 }
 
 const (
@@ -41,10 +41,11 @@ const (
 // touchedNodes are written to at the start, so that the first orders do not wait for their memory.
 const touchedNodes = 1 << 16
 
-// node has a bit for each child there is. A leaf's children are levels, another node's are nodes.
+// node has a bit for each child there is, and for each one that has only hidden levels. A leaf's
+// children are levels, another node's are nodes.
 type node struct {
-	present uint64
-	child   [ladderWays]uint32
+	present, hidden uint64
+	child           [ladderWays]uint32
 }
 
 type nodePool struct {
@@ -118,7 +119,9 @@ func (p *nodePool) insert(l *Ladder, key uint64, level uint32) (better uint32) {
 	nodes := p.nodes
 	for (key^l.base)&l.outside != 0 {
 		r, d := p.take(), l.base>>((l.shift+digitBits)&63)&digitMask
-		nodes[r].present, nodes[r].child[d] = 1<<d, l.root
+		if nodes[r].present, nodes[r].child[d] = 1<<d, l.root; nodes[l.root].allHidden() {
+			nodes[r].hidden = 1 << d
+		}
 		l.root = r
 		l.setHeight(l.height + 1)
 	}
@@ -201,6 +204,6 @@ func (p *nodePool) remove(l *Ladder, key uint64) {
 // takeOut takes a child from a node, and gives it.
 func (n *node) takeOut(digit uint64) (child uint32) {
 	child, n.child[digit] = n.child[digit], 0
-	n.present &^= 1 << digit
+	n.present, n.hidden = n.present&^(1<<digit), n.hidden&^(1<<digit)
 	return child
 }

@@ -16,6 +16,7 @@ type Level struct {
 	// Better and Worse are the neighbouring levels; Worse also links free ones.
 	Better, Worse uint32
 	Ladder        uint8 // which of the instrument's
+	hidden        bool  // it counts as a level that shows nothing
 }
 
 // An instrument has ten ladders that are numbered by what waits in them plus the side: the book;
@@ -70,6 +71,9 @@ func (s *Store) Enqueue(slot uint32, ladder uint8, price int64, stamp uint64) {
 		behind, lv.LastSeen = lv.LastSeen, slot
 	}
 	s.insert(slot, o, lv, behind)
+	if lv.Seen == 0 || l.hidden != 0 {
+		s.noteHidden(l, lv)
+	}
 }
 
 // shown is what an order adds to its level's Shown. Outside the book all orders count in full.
@@ -122,8 +126,12 @@ func (s *Store) Dequeue(slot uint32, stamp uint64) {
 	if shown := s.shown(slot, o, lv); shown != 0 {
 		lv.Shown, lv.Seen, lv.Stamp = lv.Shown-int64(shown), lv.Seen-1, stamp
 	}
+	l := &s.ladders[o.Instrument][lv.Ladder]
 	if lv.Count--; lv.Count == 0 {
-		s.removeLevel(&s.ladders[o.Instrument][lv.Ladder], o.Level)
+		s.removeLevel(l, o.Level)
+	}
+	if l.hidden != 0 || lv.Seen == 0 && lv.Count != 0 {
+		s.noteHidden(l, lv)
 	}
 }
 

@@ -51,9 +51,9 @@ func TestStoreLosesNothing(t *testing.T) {
 	for n := range uint64(4000) {
 		switch k := r.IntN(max(1, len(open))); {
 		case len(open) == 0 || len(open) < 300 && r.IntN(100) < []int{70, 25}[n/1000%2]:
-			id, ladder := name(fmt.Sprint("o", n)), uint8(r.IntN(Ladders))
+			id, ladder := name(fmt.Sprint("o", n)), uint8(r.IntN(Ladders)*r.IntN(2))
 			slot, o := s.Take(uint16(1+r.IntN(3)), &id)
-			o.ID, o.Open, o.Instrument, o.Marks, *s.Terms(slot) = n, 5, uint16(1+r.IntN(2)), HasTerms, Terms{}
+			o.ID, o.Open, o.Instrument, o.Marks, *s.Terms(slot) = n, 5, uint16(1+r.IntN(2)), HasTerms|Unseen*Marks(min(r.IntN(4), 1)), Terms{}
 			s.SetExpire(slot, r.Int64N(20))
 			s.Enqueue(slot, ladder, r.Int64N(9)<<(r.IntN(3)*12), n)
 			open = append(open, slot)
@@ -78,9 +78,20 @@ func (s *Store) checkPools(open int) error {
 		l, linked, reach := &s.ladders[i/Ladders][i%Ladders], 0, uint64(0)
 		for at := l.Best; at != 0; at = s.levels[at].Worse {
 			linked, reach = linked+1, max(reach, ^KeyOf(uint8(i%Ladders), s.levels[at].Price))
+			shown := at
+			for shown != 0 && s.levels[shown].Seen == 0 {
+				shown = s.levels[shown].Worse
+			}
+			if s.ShownFrom(l, at) != shown {
+				return fmt.Errorf("ladder %d: the next shown level from %d is not found", i, s.levels[at].Price)
+			}
+		}
+		if i%Ladders >= Paused { // a queue has no tree
+			levels += linked
+			continue
 		}
 		leaves, all := s.nodes.countLeaves(l)
-		if leaves != linked || l.reach != reach {
+		if leaves != linked || int(l.Levels) != linked || l.reach != reach {
 			return fmt.Errorf("ladder %d: %d levels, %d leaves; reach %#x, want %#x", i, linked, leaves, l.reach, reach)
 		}
 		levels, nodes = levels+leaves, nodes+all
