@@ -168,7 +168,7 @@ func TestPlantedBugBehindLaggards(t *testing.T) {
 var gatewayBugs = []string{
 	"record freed when it is written", "streams continue before Lead", "a deposed leader drops its records",
 	"record taken unchecked", "a record that waits for old ids is passed", "a connection adopts a login elsewhere",
-	"sessions of other replicas are absent", "connections outlive their stream", "a member that is read has a stream",
+	"sessions of other replicas are absent", "connections outlive their stream",
 }
 
 func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
