@@ -306,7 +306,10 @@ func (o *operator) wrongLimit() {
 	for _, h := range hosts {
 		has := map[string]bool{}
 		ordersIn(h.disk, journalDir, has)
-		if f, _ := readEpochFile(h.disk, journalDir); len(has) > 1 && f.Record.Log > 0 && !o.damaged[h.disk] {
+		f, _ := readEpochFile(h.disk, journalDir)
+		// The journal of a cluster that a restore has replaced is refused before it is loaded.
+		inDir := (&Config{ID: h.id, Dir: h.dir}).numberInDir()
+		if len(has) > 1 && f.Record.Log > 0 && !o.damaged[h.disk] && (inDir == 0 || inDir == f.Record.Begun.Founded) {
 			h.limit = 1
 			o.expectRefusal([]*host{h}, "the limit is 1")
 			h.limit = 0
