@@ -76,7 +76,8 @@ func (m *Market) retryFrom(slot uint32) {
 	case m.bounded():
 		m.backlogOf(o.Instrument).retry[o.Side] = true
 	default:
-		// Those tried leave the ladder only by trading, and then are all that leaves it on this side.
+		// Those tried leave the ladder only by trading, and then are all that leaves it on this
+		// side.
 		for slot != 0 && m.crossesAny(m.order(slot)) {
 			next := m.orders.After(slot)
 			m.tryAgain(slot)

@@ -19,8 +19,8 @@ import (
 //     slot is in no free list;
 //   - an iceberg shows something, and no more than it may; the lists of trailing stops and the heap
 //     of what expires hold those and only those;
-//   - no stop waits whose price the last trade reached, unless a halt may have met a backlog; nothing
-//     was left in the list of stops to come in;
+//   - no stop waits whose price the last trade reached, unless a halt may have met a backlog;
+//     nothing was left in the list of stops to come in;
 //   - the counters of open orders, of the market and of each session, count them.
 //
 // Package levels checks its free lists and its indexes itself.

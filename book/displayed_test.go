@@ -103,7 +103,8 @@ func compareHiddenStates(saw map[string]int) error {
 		for i := range answers {
 			h := newHiddenMarket(side, rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, uint64(3+i))))
 			answers[i] = h.apply(probe)
-			// A call begins if the order reaches a hidden one outside the corridor, and could rest or trade behind it.
+			// A call begins if the order reaches a hidden one outside the corridor, and could rest
+			// or trade behind it.
 			shown, has := h.m.Best(1, side)
 			mayCall := rests(probe.Type, probe.TIF) || has && h.m.corridor(1).Has(shown)
 			excepted = excepted || h.m.Trades() > 0 || mayCall && h.m.PhaseStatus(1).Phase.IsCall()

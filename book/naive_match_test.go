@@ -134,8 +134,8 @@ func (n *naive) reachOf(o *naiveOrder) *naiveReach {
 
 func (r *naiveReach) has(price int64) bool { return r.corridor.has(price) && r.collar.has(price) }
 
-// trade lets o trade as far as it goes, and tells why it may not go on. It pauses only behind atOnce
-// lots. reach is nil unless it has paused before.
+// trade lets o trade as far as it goes, and tells why it may not go on. It pauses only behind
+// atOnce lots. reach is nil unless it has paused before.
 func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 	if reach == nil {
 		reach = n.reachOf(o)

@@ -7,8 +7,8 @@ package book
 //  2. Each command earns commandSteps. What commands do not use is saved, up to savedSteps.
 //  3. An instrument whose work the budget does not cover becomes busy (backlog.go). Each Tick gives
 //     one busy instrument a piece of savedSteps.
-//  4. Some work cannot be divided, such as a fill-or-kill order. It begins only if the budget covers
-//     all of it, or as the first work of a piece. MaxFillsAtOnce bounds it.
+//  4. Some work cannot be divided, such as a fill-or-kill order. It begins only if the budget
+//     covers all of it, or as the first work of a piece. MaxFillsAtOnce bounds it.
 //
 // So n commands in a row take at most savedSteps + n * commandSteps, besides the pieces of Ticks.
 // The budget is part of the state: it decides which command an event belongs to.
@@ -20,8 +20,9 @@ const (
 	retrySteps = 1024
 )
 
-// MaxFillsAtOnce is how many resting orders and parts of icebergs an order may meet for the quantity
-// that it must trade at once: all of a fill-or-kill or all-or-none order, or a minimum quantity.
+// MaxFillsAtOnce is how many resting orders and parts of icebergs an order may meet for the
+// quantity that it must trade at once: all of a fill-or-kill or all-or-none order, or a minimum
+// quantity.
 const MaxFillsAtOnce = 4096
 
 // workSizes are those constants. Tests make them smaller.
@@ -40,8 +41,8 @@ type work struct {
 	// first: the piece has completed no work yet, so its next work may take any number of steps.
 	first bool
 	workSizes
-	// looked counts the orders and levels that were looked at, whatever the budget. It is no part of
-	// the state: the search for the worst case reads it.
+	// looked counts the orders and levels that were looked at, whatever the budget. It is no part
+	// of the state: the search for the worst case reads it.
 	looked uint64
 }
 

@@ -243,7 +243,8 @@ func (a *attack) judge(kind string, used cost) {
 }
 
 // searchWorstCase mutates the plans that have cost most, until goesOn says no or a plan passes a
-// bound. It begins with the plans first, and keeps the best plan for each figure, and of equal ones that with the fewest commands.
+// bound. It begins with the plans first, and keeps the best plan for each figure, and of equal ones
+// that with the fewest commands.
 func searchWorstCase(seed uint64, first []string, goesOn func(plans int) bool) (most map[string]cost, err error) {
 	type champion struct {
 		plan           []byte

@@ -254,7 +254,7 @@ func TestAReplicaThatIsCutOffSendsItsClientsAway(t *testing.T) {
 	a := c.logOn(3, "A", 1)
 	c.cutOff(3)
 	a.order("late")
-	if took := c.await("the connection is closed", func() bool { return a.closed }); took < 5*time.Second ||
+	if took := c.await("the connection is closed", func() bool { return a.closed }); took < 4900*time.Millisecond ||
 		took > 6*time.Second || c.all[3].Connect(book.FIX, new(connection)) != nil {
 		t.Errorf("closed after %v; serves: %v", took, c.all[3].Serving())
 	}

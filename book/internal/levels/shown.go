@@ -42,7 +42,8 @@ func (s *Store) ShownFrom(l *Ladder, index uint32) uint32 {
 	return index
 }
 
-// shownFrom is the first shown level below a node whose digits from there on are at least the key's.
+// shownFrom is the first shown level below a node whose digits from there on are at least the
+// key's.
 func (p *nodePool) shownFrom(n, shift uint32, key uint64) uint32 {
 	nd, first := &p.nodes[n], key>>shift&digitMask
 	for shown := nd.present &^ nd.hidden &^ (1<<first - 1); shown != 0; shown &= shown - 1 {
