@@ -395,7 +395,12 @@ func (o *operator) followTheManual() {
 }
 
 // startAgain starts a replica that does not run, after the correction that its message asks for.
+// A replica that runs in a cluster which the others have replaced says so, and is stopped first.
 func (o *operator) startAgain(h *host) {
+	if p, leader := h.process.Load(), o.leader(); p != nil && leader != nil && p.replica.running.Load() && !lives(p) &&
+		len(p.replica.Status().Foreign) > 0 && leader.replica.CheckCluster(p.replica.ClusterID()) != nil {
+		o.end(stopped, h)
+	}
 	if h.process.Load() != nil {
 		return
 	}
