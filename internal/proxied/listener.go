@@ -8,16 +8,27 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
 const (
-	// headerTimeout bounds the wait for a header. A proxy sends it with the connection.
+	// headerTimeout bounds the wait for a header.
 	headerTimeout = 3 * time.Second
-	// headersAtOnce bounds the connections of a port whose header is being read. The limits per
-	// address do not count them yet. Further ones wait in the system's queue.
-	headersAtOnce = 16
+	// lateHeader is after how long a connection without a header gives way at a full port. Some
+	// load balancers send the header only with the client's first bytes, so any idle client has
+	// such a connection.
+	lateHeader = 250 * time.Millisecond
 )
+
+// HeadersAtOnce bounds the connections of a port whose header is being read. The limits per address
+// do not count them yet, and further ones wait in the system's queue. It is from 16 to 512, as the
+// process has file descriptors.
+func HeadersAtOnce() int {
+	var files syscall.Rlimit
+	_ = syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) // after an error the least counts
+	return int(min(max(files.Cur/128, 16), 512))
+}
 
 // Conn is a connection that came through a proxy.
 type Conn struct {
@@ -43,6 +54,10 @@ type listener struct {
 	proxies []netip.Prefix
 	refused func(proxy netip.Addr, why error)
 
+	// reading has an element for each connection whose header is being read. Whoever receives from
+	// crowded has a late header, and closes its connection.
+	reading, crowded chan struct{}
+
 	begin, end sync.Once
 	accepted   chan accepted
 	closed     chan struct{}
@@ -63,6 +78,7 @@ func Listen(l net.Listener, proxies []netip.Prefix, refused func(proxy netip.Add
 	}
 	return &listener{
 		Listener: l, proxies: proxies, refused: refused, accepted: make(chan accepted), closed: make(chan struct{}),
+		reading: make(chan struct{}, HeadersAtOnce()), crowded: make(chan struct{}),
 	}
 }
 
@@ -85,7 +101,6 @@ func (l *listener) Close() error {
 
 func (l *listener) run() {
 	defer l.Close()
-	reading := make(chan struct{}, headersAtOnce)
 	for {
 		conn, err := l.Listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
@@ -96,12 +111,41 @@ func (l *listener) run() {
 			l.pass(conn, err)
 			continue
 		}
-		reading <- struct{}{}
+		l.awaitRoom()
 		go func() {
 			l.receive(Socket(conn), proxy)
-			<-reading
+			<-l.reading
 		}()
 	}
+}
+
+// awaitRoom takes a place in reading. If there is none, a connection with a late header gives way.
+func (l *listener) awaitRoom() {
+	select {
+	case l.reading <- struct{}{}:
+		return
+	default:
+	}
+	select {
+	case l.reading <- struct{}{}:
+	case l.crowded <- struct{}{}:
+		l.reading <- struct{}{}
+	}
+}
+
+// awaitHeader is readHeader for a connection that may have to give way.
+func (l *listener) awaitHeader(tcp *net.TCPConn) (netip.AddrPort, error) {
+	read := make(chan struct{})
+	defer close(read)
+	defer time.AfterFunc(lateHeader, func() {
+		select {
+		case <-l.crowded:
+			tcp.Close()
+		case <-read:
+		}
+	}).Stop()
+	_ = tcp.SetReadDeadline(time.Now().Add(headerTimeout))
+	return readHeader(tcp)
 }
 
 func (l *listener) proxyOf(conn net.Conn) (from netip.Addr, listed bool) {
@@ -114,8 +158,7 @@ func (l *listener) proxyOf(conn net.Conn) (from netip.Addr, listed bool) {
 
 // receive reads a proxy's header, and passes the connection on.
 func (l *listener) receive(tcp *net.TCPConn, proxy netip.Addr) {
-	_ = tcp.SetReadDeadline(time.Now().Add(headerTimeout))
-	client, err := readHeader(tcp)
+	client, err := l.awaitHeader(tcp)
 	if errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errNoHeader
 	}

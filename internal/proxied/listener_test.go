@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/iotest"
 )
@@ -63,6 +64,9 @@ func TestMalformedHeadersAreRefused(t *testing.T) {
 	}
 }
 
+// headersAtOnce is the bound of a port in these tests.
+const headersAtOnce = 16
+
 // port listens on this host. call connects to it and sends a text.
 func port(t *testing.T, proxies string, refused func(netip.Addr, error)) (l net.Listener, call func(string) net.Conn) {
 	plain, err := net.Listen("tcp", "127.0.0.1:0")
@@ -70,6 +74,7 @@ func port(t *testing.T, proxies string, refused func(netip.Addr, error)) (l net.
 		t.Fatal(err)
 	}
 	l = Listen(plain, []netip.Prefix{netip.MustParsePrefix(proxies)}, refused)
+	l.(*listener).reading = make(chan struct{}, headersAtOnce)
 	t.Cleanup(func() { l.Close() })
 	return l, func(text string) net.Conn {
 		conn, err := net.Dial("tcp", l.Addr().String())
@@ -122,5 +127,20 @@ func TestOthersCannotNameAClient(t *testing.T) {
 	call(textHeader).Close()
 	if from, text := next(t, l); from != "127.0.0.1" || text != textHeader {
 		t.Errorf("%s sent %q", from, text)
+	}
+}
+
+// Some load balancers send the header only with the client's first bytes. Their idle clients give
+// way. If one had kept its place until headerTimeout, it would be refused.
+func TestIdleClientsOfAProxyGiveWay(t *testing.T) {
+	var timedOut atomic.Int32
+	l, call := port(t, "127.0.0.0/8", func(netip.Addr, error) { timedOut.Add(1) })
+	const idle = 3 * headersAtOnce
+	for range idle {
+		call("")
+	}
+	call(textHeader + "hello").Close()
+	if from, text := next(t, l); from != "192.0.2.7" || text != "hello" || timedOut.Load() > 2*headersAtOnce {
+		t.Errorf("%s sent %q, after %d of %d idle clients had used up their time", from, text, timedOut.Load(), idle)
 	}
 }

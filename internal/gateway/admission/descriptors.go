@@ -6,17 +6,22 @@ import (
 	"syscall"
 
 	"exchange/internal/connlimit"
+	"exchange/internal/proxied"
 
 	"golang.org/x/sys/unix"
 )
 
 const (
-	// keptDescriptors is how many file descriptors the replica keeps for itself: for its journal,
-	// the other replicas, and refusals. Without one of these it would have to stop.
-	keptDescriptors = 140
+	// proxiedPorts is how many ports can have connections that wait for a proxy's header.
+	proxiedPorts = 10
 	// OperatorDescriptors are kept for the ports with Limits.Operators beside that.
 	OperatorDescriptors = 60
 )
+
+// keptDescriptors is how many file descriptors the replica keeps for itself: for its journal, the
+// other replicas, and refusals. Without one of these it would have to stop. A process with many
+// descriptors also keeps those that its ports then use for proxies' headers.
+var keptDescriptors = 140 + proxiedPorts*int64(proxied.HeadersAtOnce()-16)
 
 // descriptors are those that clients' connections may take, of the whole process.
 var descriptors = openFiles{most: descriptorLimit()}
