@@ -19,6 +19,21 @@ type failures struct {
 	count  atomic.Uint64 // of all failed logons
 }
 
+// guesses counts the failures of accounts that exist apart from those of other names. Behind a
+// proxy all clients have one address, and names that anybody can make up must delay no account.
+type guesses struct{ real, madeUp failures }
+
+// of returns the failures that count for a name.
+func (g *guesses) of(exists bool) *failures {
+	if exists {
+		return &g.real
+	}
+	return &g.madeUp
+}
+
+// count is how many logons have failed.
+func (g *guesses) count() uint64 { return g.real.count.Load() + g.madeUp.count.Load() }
+
 type failed struct {
 	account string // "": all of the address
 	address netip.Addr
@@ -159,5 +174,5 @@ func (f *failures) checked(account string, address netip.Addr, now func() int64,
 
 // FailedLogons is how many logons failed over FIX and OUCH.
 func (e *Entry) FailedLogons() (fix, ouch uint64) {
-	return e.fix.failures.count.Load(), e.ouch.failures.count.Load()
+	return e.fix.failures.count(), e.ouch.failures.count()
 }

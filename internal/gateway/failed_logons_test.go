@@ -121,6 +121,24 @@ func TestFailedLogonsOfAnAddress(t *testing.T) {
 	}
 }
 
+// Behind a proxy, a client that makes up names has the address of all others.
+func TestMadeUpNamesDelayNoOperator(t *testing.T) {
+	at, now := netip.MustParseAddr("192.0.2.1"), int64(time.Hour)
+	o := NewOperators([]Operator{{Name: "ann", PasswordHash: HashPassword("right", PassingHashCost)}}, func() int64 { return now })
+	for i := range 2 * failuresOfAddress {
+		now += int64(longestDelay)
+		if _, err := o.Login(strings.Repeat("x", i+1), "wrong", at); err != ErrLogin {
+			t.Fatal(err)
+		}
+	}
+	if d, _ := o.failures.of(false).wait("another", at, now); d != longestDelay {
+		t.Errorf("a further name waits %v", d)
+	}
+	if _, err := o.Login("ann", "right", at); err != nil || o.Failed() != 2*failuresOfAddress {
+		t.Errorf("after %d failures the operator gets: %v", o.Failed(), err)
+	}
+}
+
 // One client with a wrong password that tries for ever does not hold up the others of its address.
 func TestFailedLogonsOfOneClient(t *testing.T) {
 	var f failures

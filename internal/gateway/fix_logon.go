@@ -61,7 +61,7 @@ func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 		return config, true
 	}
 	c.suspect.Store(true)
-	c.g.failures.note(c.sender, c.from, false, c.g.e.on.Monotonic())
+	c.g.failures.of(s != nil).note(c.sender, c.from, false, c.g.e.on.Monotonic())
 	return fix.SessionConfig{}, false
 }
 

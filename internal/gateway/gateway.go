@@ -32,7 +32,7 @@ type gateway struct {
 	e        *Entry
 	ports    []*orderPort // the plain one, then the one with TLS; this member may have none
 	door     *admission.Door
-	failures failures
+	failures guesses
 
 	mu      sync.Mutex
 	clients map[*client]struct{} // at most Gateway.MaxConnections, and those that are giving way
@@ -150,7 +150,7 @@ func (c *client) beginLogon(entry *logon) {
 
 // checked runs the check of an account's credentials, which waits after failed logons.
 func (c *client) checked(account string, check func() bool) (right bool) {
-	right, c.why = c.g.failures.checked(account, c.from, c.g.e.on.Monotonic, func(delay time.Duration) {
+	right, c.why = c.g.failures.of(c.session != 0).checked(account, c.from, c.g.e.on.Monotonic, func(delay time.Duration) {
 		c.suspect.Store(true)
 		c.g.e.on.Pause(delay)
 	}, check)

@@ -23,7 +23,7 @@ type Operator struct {
 type Operators struct {
 	texts     atomic.Pointer[map[string]string] // by name; see Operator.Text
 	checker   *logonChecker
-	failures  failures
+	failures  guesses
 	monotonic func() int64
 }
 
@@ -113,7 +113,7 @@ func (o *Operators) Credentials(name string) uint64 {
 func (o *Operators) Login(name, password string, from netip.Addr) (credentials uint64, err error) {
 	texts := *o.texts.Load()
 	hash, known := operatorHash(texts, name)
-	right, why := o.failures.checked(name, from, o.monotonic, time.Sleep, func() bool {
+	right, why := o.failures.of(known).checked(name, from, o.monotonic, time.Sleep, func() bool {
 		if hash == nil {
 			return false
 		}
@@ -127,4 +127,4 @@ func (o *Operators) Login(name, password string, from netip.Addr) (credentials u
 }
 
 // Failed is how many logins were refused.
-func (o *Operators) Failed() uint64 { return o.failures.count.Load() }
+func (o *Operators) Failed() uint64 { return o.failures.count() }
