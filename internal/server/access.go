@@ -163,10 +163,9 @@ func (h *httpServer) adminHandler(c *fasthttp.RequestCtx) {
 	}
 	if err == nil {
 		web.Identify(c, who)
-		login, _ := c.UserValue(loginKey).(operatorLogin)
-		err = h.confirmLogin(login, mustGetThrough(c))
+		err = h.admitLogin(c)
 	}
-	if errors.Is(err, errUnconfirmed) {
+	if errors.Is(err, errUnconfirmed) || errors.Is(err, errStarting) {
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
 		return
 	} else if err != nil {

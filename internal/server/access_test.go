@@ -132,7 +132,8 @@ func TestAccessTable(t *testing.T) {
 			want("without a login", status(h.adminHandler, asked("GET", path, "192.0.2.1", "127.0.0.1")), 401)
 			want("with a wrong password", status(h.adminHandler, asked("GET", path, "192.0.2.1", "198.51.100.7", "ann:wrong")), 401)
 			want("with a wrong name", status(h.adminHandler, asked("GET", path, "192.0.2.1", "198.51.100.7", "bob:secret")), 401)
-			want("with a login", status(h.adminHandler, asked("GET", path, "192.0.2.1", "198.51.100.7", "ann:secret")), 404)
+			want("with a login, before the replica runs", status(h.adminHandler, asked("GET", path, "192.0.2.1", "198.51.100.7", "ann:secret")), 503)
+			want("a change with a login", status(h.adminHandler, asked("POST", "/v1/none", "192.0.2.1", "198.51.100.7", "ann:secret")), 405)
 			if plain(func(c *config.Config) { c.Members[0].Admin = away }) {
 				t.Error("without TLS on the network")
 			}

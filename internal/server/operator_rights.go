@@ -45,6 +45,7 @@ const (
 var (
 	errRevoked     = errors.New("the operator was removed, or has another password now")
 	errUnconfirmed = errors.New("the leader has not confirmed the login; try again, or ask another replica")
+	errStarting    = errors.New("this replica is starting, and cannot check the login yet; try again, or ask another replica")
 )
 
 // loginOf returns the login on whose behalf a request is made.
@@ -64,6 +65,17 @@ func loginOf(c *fasthttp.RequestCtx) operatorLogin {
 func mustGetThrough(c *fasthttp.RequestCtx) bool {
 	path := string(c.Path())
 	return c.IsPost() || path == "/v1/status" || path == web.MetricsPath || !web.IsInner(c.Path())
+}
+
+// admitLogin returns an error unless an operator's request may be answered now. While a replica
+// loads its journal, it has the operators of an early state, and on disk all that came later. So it
+// shows no orders until it runs.
+func (h *httpServer) admitLogin(c *fasthttp.RequestCtx) error {
+	login, _ := c.UserValue(loginKey).(operatorLogin)
+	if login.name != "" && h.r.status.Load() == nil && !mustGetThrough(c) && string(c.Path()) != membersPath {
+		return errStarting
+	}
+	return h.confirmLogin(login, mustGetThrough(c))
 }
 
 // confirmLogin takes step 1. A replica without a leader goes by the last state that it has, which

@@ -105,6 +105,20 @@ func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
 	}
 }
 
+// A replica that loads its journal has the operators of its snapshot, and later orders on disk.
+func TestAStartingReplicaShowsAnOperatorNoOrders(t *testing.T) {
+	r := openDay(t).r
+	r.operators.Admit(nil, []config.Operator{{Name: "ann", PasswordHash: gateway.HashPassword("right", gateway.PassingHashCost)}})
+	h := &httpServer{r: r}
+	for path, want := range map[string]error{"/v1/state/entries?records&after=0": errStarting, recordsPath: errStarting,
+		archivePath: errStarting, idsPath: errStarting, "/v1/status": nil, "/metrics": nil, membersPath + "?standing": nil} {
+		c := asked("GET", path, "127.0.0.1", "127.0.0.1", "ann:right")
+		if _, err := h.operator(c); err != nil || h.admitLogin(c) != want {
+			t.Errorf("%s: %v, %v", path, err, h.admitLogin(c))
+		}
+	}
+}
+
 func TestTheLogHasNoTextOfARequest(t *testing.T) {
 	const secret = "Tr0ub4dor"
 	var log bytes.Buffer
