@@ -59,5 +59,20 @@ func (v *View) Unbroken() bool { return v.ended != EndLost }
 // Damage is what keeps Open from opening the journal, or nil. Verify finds all damage.
 func (v *View) Damage() *Damage { return v.damage }
 
+// OmitLast lets the view end before its last entry. The files stay as they are.
+func (v *View) OmitLast() error {
+	if n := len(v.tail); n > 0 {
+		v.tail = v.tail[:n-1]
+		return nil
+	}
+	r, err := v.read(v.position.Index - 1)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	v.position = r.Position()
+	return nil
+}
+
 // Read returns a reader of the records behind the index.
 func (v *View) Read(after uint64) (*Reader, error) { return v.read(after) }

@@ -176,7 +176,7 @@ func (s *storage) hold(entry journal.Record) *heldEntry {
 	payload, _ := ApplicationPayload(entry.Payload)
 	p := &Poison{Entry: entry.After.Index, Chain: entry.After.Chain, Command: max(note.Command, 1)}
 	p.Text = state.Describe(payload, p.Command)
-	p.Executed = s.at.Index > p.Entry || max(note.Executed, record.Released, record.Begun.Base.Index) >= p.Entry
+	p.Executed = s.at.Index > p.Entry || note.executed(p.Entry, &record)
 	standing := stoppedStanding(s.file, s.view)
 	standing.Running, standing.Poison = true, p
 	standing.Waits = fmt.Sprintf("this replica has died twice at %v. It does not execute that entry. ", p) +

@@ -16,6 +16,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/consensus/replica/epoch"
 )
 
 // A process that the kernel kills says nothing, so a replica notes beforehand which entry it
@@ -96,24 +97,46 @@ func (s *storage) changeNote(change func(*poisonNote)) error {
 	return err
 }
 
-func (s *storage) readNote() error {
-	name := filepath.Join(s.dir, poisonFile)
-	text, err := journal.ReadFile(s.options.Disk, name)
+// readNote returns the note in a journal's directory; nil: there is none.
+func readNote(disk journal.Disk, dir string) (*poisonNote, error) {
+	name := filepath.Join(dir, poisonFile)
+	text, err := journal.ReadFile(disk, name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return nil, nil
 	} else if err != nil {
-		return err
+		return nil, err
 	}
 	note := new(poisonNote)
 	if err := json.Unmarshal(text, note); err != nil {
-		return fmt.Errorf("%s is damaged: %w; remove it, which forgets at which entry this replica has died", name, err)
+		return nil, fmt.Errorf("%s is damaged: %w; remove it, which forgets at which entry this replica has died", name, err)
 	}
 	if note.Format != poisonFormat {
-		return fmt.Errorf("%s has format %d, and this program reads format %d; run the program that wrote it",
+		return nil, fmt.Errorf("%s has format %d, and this program reads format %d; run the program that wrote it",
 			name, note.Format, poisonFormat)
 	}
-	s.poison.note.Store(note)
-	return nil
+	return note, nil
+}
+
+// executed tells whether the replica has executed an entry completely.
+func (n *poisonNote) executed(index uint64, record *epoch.Record) bool {
+	return max(n.Executed, record.Released, record.Begun.Base.Index) >= index
+}
+
+// OmitPoisoned takes the last entry out of a view of the journal in a directory, if the replica has
+// died twice at that entry and has never executed it. It tells whether it did. Backups and exports
+// would die at the entry too, or have trades that an operator may still set aside.
+func OmitPoisoned(view *journal.View, dir string) (bool, error) {
+	disk, last := journal.ReadOnlyDisk(), view.Last()
+	note, err := readNote(disk, dir)
+	// Command is known from the second death on, and stays when a stop allows one more try.
+	if note == nil || note.Deaths < poisonDeaths && note.Command == 0 || note.Suspect != last {
+		return false, err
+	}
+	f, err := readEpochFile(disk, dir)
+	if err != nil || note.executed(last.Index, &f.Record) {
+		return false, err
+	}
+	return true, view.OmitLast()
 }
 
 // noteDecision stores a decision, unless the note has it.
@@ -132,7 +155,8 @@ func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) 
 	if !s.r.cfg.Amends {
 		return entry, false, nil
 	}
-	if err := s.readNote(); err != nil || s.view == nil {
+	stored, err := readNote(s.options.Disk, s.dir)
+	if s.poison.note.Store(stored); err != nil || s.view == nil {
 		return entry, false, err
 	}
 	name := filepath.Join(s.dir, replayedFile)

@@ -303,6 +303,42 @@ func TestOnlyTheGuiltyCommandsAreSetAside(t *testing.T) {
 	}
 }
 
+// lastForReaders is the last entry of a replica that a backup or an export gets.
+func (c *poisoned) lastForReaders(id int) (index uint64) {
+	c.t.Helper()
+	view, err := journal.Inspect(c.journal(id), journal.Options{})
+	if err == nil {
+		_, err = OmitPoisoned(view, c.journal(id))
+	}
+	var records *journal.Reader
+	if err == nil {
+		records, err = view.Read(view.First().Index)
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer records.Close()
+	for err == nil {
+		_, err = records.Next()
+	}
+	if err != io.EOF || records.Position() != view.Last() {
+		c.t.Fatalf("the records end at %+v with %v, and the view at %+v", records.Position(), err, view.Last())
+	}
+	return view.Last().Index
+}
+
+func TestReadersOfAJournalOmitAPoisonedEntry(t *testing.T) {
+	c := newPoisoned(t, DurabilityMemory)
+	c.poison("!a", 1)
+	afterOneDeath := c.lastForReaders(1) // which may be a kill
+	entry := c.holdAfterSecondDeath("!a", 1)
+	held := c.lastForReaders(1)
+	c.stop(1)
+	if stopped := c.lastForReaders(1); afterOneDeath != entry || held != entry-1 || stopped != entry-1 {
+		t.Errorf("with entry %d poisoned, readers get up to %d, %d and %d", entry, afterOneDeath, held, stopped)
+	}
+}
+
 func TestAReplicaThatWasAwayObeysTheDecision(t *testing.T) {
 	for _, immune := range []bool{false, true} {
 		t.Run(fmt.Sprint("immune=", immune), func(t *testing.T) {
@@ -356,7 +392,11 @@ func TestAnAnsweredEntryIsNotSetAside(t *testing.T) {
 	immunize(false)
 	c.start(1, 2, 3)
 	c.dies(1, 2, 3)
-	c.mustRefuse("may have answered", c.holdAfterSecondDeath("!a", 1, 2, 3))
+	entry := c.holdAfterSecondDeath("!a", 1, 2, 3)
+	c.mustRefuse("may have answered", entry)
+	if last := c.lastForReaders(1); last < entry {
+		t.Errorf("a backup would end at entry %d, before the answered entry %d", last, entry)
+	}
 
 	c.stop(1, 2, 3) // which lets them try again
 	immunize(true)

@@ -76,7 +76,14 @@ func open(ctx context.Context, dir string, o Options) (*source, error) {
 	epoch, err := os.ReadFile(filepath.Join(dir, "epoch"))
 	if err == nil {
 		s.kind, s.cluster, s.clusterID = Replica, clusterOf(epoch), replica.JournalClusterID(dir)
-		return s, unreadable
+		if unreadable != nil {
+			return s, unreadable
+		}
+		omitted, err := replica.OmitPoisoned(view, dir)
+		if omitted {
+			s.warn("entry %d is left out: the replica has died twice at it, and has not executed it", view.Last().Index+1)
+		}
+		return s, err
 	}
 	_, noManifest := os.Lstat(filepath.Join(dir, manifestName))
 	if noManifest != nil && (unreadable != nil || !view.HasLabel(server.BackupLabel)) {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"exchange/consensus/journal"
+	"exchange/consensus/replica"
 )
 
 // shelf is everything that some places had at one moment.
@@ -110,6 +111,9 @@ func inspect(dir string) (view *journal.View, err error) {
 		if !errors.Is(err, fs.ErrNotExist) && !errors.As(err, new(*journal.Damage)) {
 			break
 		}
+	}
+	if err == nil {
+		_, err = replica.OmitPoisoned(view, dir)
 	}
 	return view, err
 }
