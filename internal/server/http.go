@@ -318,7 +318,7 @@ func (h *httpServer) stateAnswer(c *fasthttp.RequestCtx, person bool) (io.Writer
 	case idsPath:
 		return h.r.idFile(c.QueryArgs())
 	}
-	return h.r.loop.Answer(string(c.RequestURI()))
+	return h.r.loop.Answer(inOwnName(c))
 }
 
 func answer(c *fasthttp.RequestCtx, v any) {

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"exchange/book"
@@ -58,6 +59,19 @@ func loginOf(c *fasthttp.RequestCtx) operatorLogin {
 		return operatorLogin{}
 	}
 	return operatorLogin{string(c.QueryArgs().Peek("operator")), credentials}
+}
+
+// inOwnName returns a request's path and query. An operator's order to set a command aside goes on
+// record, so it gets the name of the login.
+func inOwnName(c *fasthttp.RequestCtx) string {
+	login := loginOf(c)
+	if login.name == "" {
+		return string(c.RequestURI())
+	}
+	path, text, _ := strings.Cut(string(c.RequestURI()), "?")
+	query, _ := url.ParseQuery(text) // as the replica reads it
+	query.Set("operator", login.name)
+	return path + "?" + query.Encode()
 }
 
 // mustGetThrough tells whether a request goes on if the leader does not answer in step 1. Operators

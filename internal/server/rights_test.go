@@ -119,6 +119,18 @@ func TestAStartingReplicaShowsAnOperatorNoOrders(t *testing.T) {
 	}
 }
 
+func TestAnOperatorSetsAsideInNoOtherName(t *testing.T) {
+	const order = membersPath + "?entry=7&operator=bob&operator=eve&set_aside"
+	c := asked("GET", order, "127.0.0.1", "127.0.0.1")
+	if got := inOwnName(c); got != order {
+		t.Errorf("a command on the host asks %s", got)
+	}
+	c.SetUserValue(loginKey, operatorLogin{"ann", 1})
+	if got := inOwnName(c); got != membersPath+"?entry=7&operator=ann&set_aside=" {
+		t.Errorf("ann asks %s", got)
+	}
+}
+
 func TestTheLogHasNoTextOfARequest(t *testing.T) {
 	const secret = "Tr0ub4dor"
 	var log bytes.Buffer
