@@ -50,16 +50,20 @@ func operatorName(given string) string {
 // printPoison says which commands replicas wait before, and tells whether there are any.
 func printPoison(out io.Writer, r *cluster.Recovery) bool {
 	var entry uint64
+	executed := false
 	for _, m := range r.Members {
 		if p := m.Poison; p != nil {
 			fmt.Fprintf(out, "replica %d has died twice at %s\n", m.ID, textfile.Printable(p.String()))
 			if entry = p.Entry; p.Executed {
+				executed = true
 				fmt.Fprintf(out, "replica %d has executed that entry before, so it cannot be set aside\n", m.ID)
 			}
 		}
 	}
 	if entry != 0 {
 		fmt.Fprintln(out, "to try again, with more memory or a mended program: stop and start these replicas")
+	}
+	if entry != 0 && !executed {
 		fmt.Fprintf(out, "to reject the command and continue with the market halted: add --set-aside %d\n", entry)
 	}
 	return entry != 0
