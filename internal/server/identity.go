@@ -43,6 +43,9 @@ func (h *httpServer) forCluster(port string, next fasthttp.RequestHandler) fasth
 
 // refuseOther answers a request that is meant for another cluster.
 func (h *httpServer) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool) {
+	if len(meant) == 0 {
+		return false
+	}
 	err := h.r.loop.CheckCluster(string(meant))
 	if err == nil || planted("a command for another cluster is carried out") {
 		return false
