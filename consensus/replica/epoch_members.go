@@ -82,6 +82,7 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	f(s.member)
 	s.followNumber(s.member)
 	if record, changed := s.member.Save(); changed {
+		s.r.keepIdentity() // first, or a power cut leaves the directories with two ids
 		s.file.Record = record
 		if err := s.file.write(s.options.Disk, s.dir); err != nil {
 			s.agrees.Store(false)

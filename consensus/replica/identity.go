@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/binary"
@@ -50,8 +51,10 @@ type identity struct {
 	draft   uint64                   // the number of a cluster that this process founds
 	foreign atomic.Pointer[[]string] // see Status.Foreign
 
+	storing sync.Mutex // of stored and its file
+	stored  uint64     // the number in Config.Dir
+
 	mu        sync.Mutex
-	stored    uint64               // the number in Config.Dir
 	answers   map[int]sighting     // the last one from the address of each member
 	claims    map[string]time.Time // when a cluster last showed that this replica is its member
 	listens   time.Time            // until when an empty directory waits for calls
@@ -127,11 +130,11 @@ func JournalClusterID(dir string) string {
 }
 
 // storedNumber prefers the journal: Dir may be on another disk, and earlier programs left no number
-// there.
+// there. A journal without a number is new, or is a backup.
 func (c *Config) storedNumber() uint64 {
 	if c.Journal != "" {
 		if f, err := readEpochFile(c.Disk(), c.Journal); err == nil && f.Cluster != "" && f.ID == c.ID {
-			return f.Record.Begun.Founded
+			return cmp.Or(f.Record.Begun.Founded, c.numberInDir())
 		}
 	}
 	return c.numberInDir()
@@ -179,19 +182,21 @@ func (r *Replica) loadIdentity() {
 	i.id.Store(new(idOf(i.number.Load())))
 }
 
-// keepIdentity writes the number into Config.Dir, unless it is there.
+// keepIdentity writes the number into Config.Dir, unless it is there. A replica whose journal is
+// lost leaves the last one there until it has another: commands and a restore still need it.
 func (r *Replica) keepIdentity() {
 	i := &r.identity
-	i.mu.Lock()
-	number, stored := i.number.Load(), i.stored
+	i.storing.Lock()
+	defer i.storing.Unlock()
+	number := i.number.Load()
+	if number == i.stored || number == 0 && r.cfg.Journal != "" {
+		return
+	}
 	i.stored = number
-	i.mu.Unlock()
 	var err error
-	switch path := r.cfg.path("id"); {
-	case number == stored:
-	case number == 0:
+	if path := r.cfg.path("id"); number == 0 {
 		err = os.Remove(path)
-	default:
+	} else {
 		err = journal.WriteFile(journal.SystemDisk(), path, fmt.Appendf(nil, "%s %020d\n", idOf(number), number))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -157,3 +157,25 @@ func TestProofOfAMember(t *testing.T) {
 		}
 	}
 }
+
+// A service manager starts a replica again whose journal's disk is lost. Commands and a restore
+// must still know its cluster then.
+func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start(1, 2, 3)
+	id := c.clusterID()
+	for member := 1; member <= 3; member++ {
+		c.stop(member)
+	}
+	if err := os.RemoveAll(c.journal(1)); err != nil {
+		t.Fatal(err)
+	}
+	c.start(1)
+	c.wait("it waits", func() bool { return c.services[1].Replica().Waits() != "" })
+	c.stop(1)
+	for _, journal := range []string{"", c.journal(1)} {
+		if got := StoredClusterID(&Config{ID: 1, Dir: filepath.Join(c.dir, "1"), Journal: journal}); got != id {
+			t.Errorf("with the journal %q the directories have the id %q, not %s", journal, got, id)
+		}
+	}
+}
