@@ -179,3 +179,25 @@ func TestTheIDOutlastsAStartWithoutTheJournal(t *testing.T) {
 		}
 	}
 }
+
+// The cluster of a file is down, and its directories are elsewhere. Another cluster of the same
+// name is the only one that answers.
+func TestALoneAnswerOfAnotherCluster(t *testing.T) {
+	c, other := newTrio(t, nil), newTrio(t, nil)
+	other.members = c.members[2:]
+	other.start(3)
+	theirs := other.clusterID()
+	tool := Config{Cluster: "trio", ID: 1, Members: c.members}
+	c.wait("the other cluster is named", func() bool {
+		_, id, err := FindCluster(t.Context(), &tool)
+		if id != "" {
+			t.Fatalf("the file is taken for that of the cluster %s", id)
+		}
+		return errors.Is(err, ErrOtherCluster) && strings.Contains(err.Error(), theirs)
+	})
+	tool.Members = other.members
+	c.wait("its own file finds it", func() bool {
+		_, id, _ := FindCluster(t.Context(), &tool)
+		return id == theirs
+	})
+}

@@ -244,8 +244,8 @@ func CurrentMembers(ctx context.Context, cfg *Config) Membership {
 
 // FindCluster returns the newest list and the id of the cluster that a configuration means. That is
 // the cluster of its directories. If they are not on this host, it is the one that answers at the
-// members' addresses. If several do, the error wraps ErrOtherCluster and names them, and the list
-// is that of cfg. The id is empty if it is not known.
+// members' addresses. If several do, or one that was founded with other members, the error wraps
+// ErrOtherCluster and names them, and the list is that of cfg. The id is empty if it is not known.
 func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string, err error) {
 	own, _ := StoredMembers(cfg) // after an error those of cfg
 	client, number := cfg.httpClient(askTimeout, 0), cfg.storedNumber()
@@ -253,6 +253,7 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 	var mu sync.Mutex
 	newest = own
 	found := map[uint64]string{} // an address of each cluster
+	var theirs []Member          // the addresses that have answered, and those in their lists
 	for asked, more := map[string]bool{"": true}, true; more; {
 		var all sync.WaitGroup
 		more = false
@@ -271,6 +272,7 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 				if a.Number != 0 {
 					found[a.Number] = m.State
 				}
+				theirs = append(append(theirs, m), a.List.Members...)
 				if a.List.newer(newest) || len(newest.Members) == 0 {
 					newest = *a.List
 				}
@@ -281,6 +283,7 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 	if newest.Version == 0 && len(cfg.Members) > 0 {
 		newest.Members = cfg.Members
 	}
+	guessed := number == 0
 	var clusters []string
 	for n, address := range found {
 		number, clusters = n, append(clusters, fmt.Sprintf("%s at %s", idOf(n), address))
@@ -289,7 +292,21 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 		return own, "", fmt.Errorf("it is not clear which cluster is meant, because %w answers at a member's address: there are the ids %s. "+
 			"Correct the addresses in the file, or use the file on its replica's host", ErrOtherCluster, strings.Join(clusters, " and "))
 	}
+	// A file may be older than a change of members. Without any change it has the cluster's voters.
+	if guessed && len(clusters) == 1 && newest.Version == 0 && !mostAreAmong(own.voters(), theirs) {
+		return own, "", fmt.Errorf("it is not clear which cluster is meant, because %w may answer at a member's address: "+
+			"the id %s has other members than the file. Correct the addresses in the file, or use the file on its replica's host",
+			ErrOtherCluster, clusters[0])
+	}
 	return newest, idOf(number), nil
+}
+
+// mostAreAmong tells whether more than half of the voters have the State of one of the members.
+func mostAreAmong(voters, members []Member) bool {
+	missing := slices.DeleteFunc(slices.Clone(voters), func(v Member) bool {
+		return slices.ContainsFunc(members, func(m Member) bool { return sameAddress(m.State, v.State) })
+	})
+	return len(missing) == 0 || 2*len(missing) < len(voters)
 }
 
 // MemberProgress says how far a member is.
