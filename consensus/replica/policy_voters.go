@@ -19,7 +19,8 @@ import (
 //   - The leader asks the voters for their configurations, and moves the policy to the one that
 //     more than half of them have.
 //   - A voter that does not answer counts for the policy of the log. A voter with
-//     Config.DurabilityFollows does not count.
+//     Config.DurabilityFollows leaves its say to the voters with whole configurations. If all
+//     have joined, it counts for the policy of the log too.
 //
 // The simulations of Embed have no requests: there each leader has its own policy.
 
@@ -37,6 +38,7 @@ type durabilityAnswer struct {
 
 	Configured string `json:"configured,omitempty"`
 	Follows    bool   `json:"follows,omitempty"`
+	Joined     bool   `json:"joined,omitempty"` // it has Config.Join
 	// Logged and LoweredFrom are those of policyState.
 	Logged      string        `json:"logged,omitempty"`
 	LoweredFrom string        `json:"lowered_from,omitempty"`
@@ -47,6 +49,7 @@ type durabilityAnswer struct {
 
 func (r *Replica) ownDurability() durabilityAnswer {
 	a := durabilityAnswer{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Configured: r.cfg.Durability, Follows: r.cfg.DurabilityFollows}
+	a.Joined = r.cfg.Join != ""
 	r.Do(func() {
 		if e := r.runsIn(); e.Number > 0 {
 			a.Epoch = &e
@@ -88,9 +91,11 @@ func (r *Replica) askVoters(client *http.Client, list Membership) []durabilityAn
 
 // agreedPolicy returns the policy furthest from logged that more than half of the voters ask for.
 func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
+	// The keys of a host that has joined are its own, and no other voter follows them.
+	wholeFile := slices.ContainsFunc(voters, func(v durabilityAnswer) bool { return v.Configured != "" && !v.Joined })
 	var named []policy
 	for _, v := range voters {
-		if p := policyNamed(v.Configured); p == 0 {
+		if p := policyNamed(v.Configured); p == 0 || v.Follows && !wholeFile {
 			named = append(named, logged)
 		} else if !v.Follows {
 			named = append(named, p)

@@ -6,7 +6,8 @@ import (
 )
 
 func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
-	// A voter that is silent has "-", and one that follows has its policy after "~".
+	// A voter that is silent has "-", and one that follows has its policy after "~". One that has
+	// joined with a policy of its own has it after "+".
 	for _, c := range []struct{ logged, voters, want string }{
 		{"disk", "none", "none"},
 		{"disk", "disk none", "disk"},
@@ -17,6 +18,9 @@ func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
 		{"disk", "disk ~none ~none", "disk"},
 		{"disk", "memory ~disk ~disk", "memory"},
 		{"disk", "~none ~none ~none", "disk"},
+		{"disk", "+memory ~disk ~disk", "disk"},
+		{"disk", "+none ~disk ~disk", "disk"},
+		{"disk", "+memory +memory ~disk", "memory"},
 		{"memory", "disk memory", "memory"},
 		{"memory", "disk one-disk none", "one-disk"},
 		{"none", "disk none none", "none"},
@@ -25,7 +29,8 @@ func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
 		var voters []durabilityAnswer
 		for word := range strings.FieldsSeq(c.voters) {
 			configured, follows := strings.CutPrefix(strings.TrimPrefix(word, "-"), "~")
-			voters = append(voters, durabilityAnswer{Configured: configured, Follows: follows})
+			configured, joined := strings.CutPrefix(configured, "+")
+			voters = append(voters, durabilityAnswer{Configured: configured, Follows: follows, Joined: joined || follows})
 		}
 		if got := agreedPolicy(voters, policyNamed(c.logged)).String(); got != c.want {
 			t.Errorf("%+v: %s", c, got)
