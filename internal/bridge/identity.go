@@ -13,7 +13,7 @@ import (
 )
 
 // A bridge reads one cluster: that of its stream's last message, or else that of Options, or else
-// the one that answers. A restore gives a cluster a new id. The bridge follows it if all replicas
+// the one that answers. A restore gives a cluster a new id. The bridge follows it if most replicas
 // have that id, because the entries' checksums then show whether the log is the same.
 
 // clusterHeader has the id of a message's cluster.
@@ -44,12 +44,13 @@ func (s *source) checkCluster(h *records.Head) error {
 	return nil
 }
 
-// followRestore takes the id of a restored cluster that has answered at all addresses of a round.
+// followRestore takes the id of a restored cluster that has answered at most addresses of a round,
+// if the present cluster has answered at none. A host may be lost, which is often why one restores.
 func (s *source) followRestore(r *round) bool {
-	if len(r.restored) != len(s.addresses) || len(slices.Compact(r.restored)) != 1 {
+	if 2*len(r.restored) <= len(s.addresses) || r.leader != "" || len(r.gaps) > 0 || len(slices.Compact(r.restored)) != 1 {
 		return false
 	}
-	s.notices.note("all replicas belong to a restored cluster with the id %s, and no longer to %s; the bridge compares the log", r.restored[0], s.cluster())
+	s.notices.note("most replicas belong to a restored cluster with the id %s, and no longer to %s; the bridge compares the log", r.restored[0], s.cluster())
 	s.clusterID.Store(&r.restored[0])
 	return true
 }

@@ -204,8 +204,9 @@ type replica struct {
 	// served counts the requests that were not refused for the role.
 	served  atomic.Int64
 	members []string
-	// clusterID and histories are set before the first request.
+	// clusterID, history and histories are set before the first request.
 	clusterID string
+	history   time.Time
 	histories []records.History
 }
 
@@ -234,7 +235,7 @@ func (r *replica) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	}
 	s := records.Sender{JournalDir: v.dir, Journal: v.journal.Read, Leads: r.leads.Load,
 		Head: records.Head{Cluster: "test", ClusterID: r.clusterID, Replica: 1, Members: r.members, Limits: testLimits, Histories: r.histories,
-			Time: v.time.Load(), Applied: uint64(v.applied.Load())},
+			History: r.history, Time: v.time.Load(), Applied: uint64(v.applied.Load())},
 		Lasting: func() uint64 {
 			if r.venue.Load() != v || request.Context().Err() != nil {
 				return 0
