@@ -25,18 +25,23 @@ func (c *Config) checkDirectories() error {
 }
 
 // membersFile reads the file with the known list: that of the journal, or without a journal one in
-// Dir. A host that has joined has no other list, and the member at Join may be gone. So after a
-// change of Durability it reads the file that it used before.
+// Dir. After a change of Durability it reads the file that it used before: the member at Join may
+// be gone, and the addresses in Members may belong to another cluster by now.
 func (c *Config) membersFile() (epochFile, error) {
 	path, other := c.path("members"), epochPath(cmp.Or(c.Journal, c.LeftJournal))
 	if c.Journal != "" {
 		path, other = other, path
 	}
 	f, err := readSealed(c.Disk(), path)
-	if err == nil && f.Members == nil && c.Join != "" && c.Journal+c.LeftJournal != "" {
-		if before, err := readSealed(c.Disk(), other); err == nil && before.Members != nil {
-			return before, nil
-		}
+	if err != nil || c.Journal+c.LeftJournal == "" {
+		return f, err
 	}
-	return f, err
+	switch before, err := readSealed(c.Disk(), other); {
+	case err != nil || before.Members == nil:
+	case f.Members == nil && c.Join != "":
+		return before, nil
+	case c.Journal == "" && before.Members.Founded == c.numberInDir() && (f.Members == nil || before.Members.newer(*f.Members)):
+		return before, nil
+	}
+	return f, nil
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ func TestRareSequencesOfClusters(t *testing.T) {
 		"a joined host changes its policy after the member at Join has left": (*cluster).changePolicyAfterJoinHasLeft,
 		"the old host of a member without a journal returns":                 (*cluster).returnWithoutJournal,
 		"a member starts while the other cluster calls it":                   (*cluster).startWhileCalled,
+		"a founder gives up its journal among strangers":                     (*cluster).loseJournalAmongStrangers,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := uint64(1); seed <= 3; seed++ {
@@ -37,6 +39,19 @@ func (c *cluster) changePolicyAfterJoinHasLeft() {
 	c.remove(through)
 	c.restartWith(h, DurabilityNone)
 	c.restartWith(h, DurabilityMemory)
+}
+
+// The other cluster gets all other addresses in the founder's file.
+func (c *cluster) loseJournalAmongStrangers() {
+	c.haveVoters(3)
+	h := c.first()
+	for _, m := range h.members {
+		if gone := c.at[m.State]; gone != h && slices.Contains(c.listed(), gone) {
+			c.move(gone, c.unusedAddress())
+			c.neighbour.succeed(gone)
+		}
+	}
+	c.restartWith(h, DurabilityNone)
 }
 
 func (c *cluster) returnWithoutJournal() {
