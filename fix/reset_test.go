@@ -67,6 +67,11 @@ func (d *days) apply(c book.Command) {
 			v.events = append(v.events, e)
 		}
 	}
+	if c.Kind == book.Enter { // as the leader does for a large order
+		for d.market.Unfinished() != 0 {
+			d.apply(book.Command{Kind: book.Tick})
+		}
+	}
 }
 
 // settle applies and delivers until nothing more happens.

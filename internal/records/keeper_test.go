@@ -13,7 +13,7 @@ import (
 )
 
 // expectDays checks that each day's folder has that day whole, without any other file.
-func (r *replica) expectDays(first, last int) {
+func (r *member) expectDays(first, last int) {
 	r.t.Helper()
 	for day := first; day <= last; day++ {
 		r.expectWhole(r.open(r.folder(day)), Span{Session: session(day)}, r.tradesOf(day, day))
@@ -263,9 +263,9 @@ func (v *venue) fill() {
 // One endless day stays within its space, and within that of the disk.
 func TestTheOldestRecordsGoForSpaceAfterAWarning(t *testing.T) {
 	t.Parallel()
-	for setting, limit := range map[string]func(*replica){
-		"records.max_bytes":       func(r *replica) { r.policy.MaxBytes = 20 << 20 },
-		"records.keep_free_bytes": func(r *replica) { r.diskSize = r.policy.KeepFree + 20<<20 },
+	for setting, limit := range map[string]func(*member){
+		"records.max_bytes":       func(r *member) { r.policy.MaxBytes = 20 << 20 },
+		"records.keep_free_bytes": func(r *member) { r.diskSize = r.policy.KeepFree + 20<<20 },
 	} {
 		v := newVenue(t, 1, 1<<20)
 		r := v.replicas[0]

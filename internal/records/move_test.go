@@ -123,7 +123,7 @@ func TestAMoveThatFailsLeavesTheDay(t *testing.T) {
 
 // copyOf copies a journal as a backup does: its newest snapshot and the entries behind it. Then it
 // lets the venue go on, and copies the records.
-func (r *replica) copyOf(days int, meanwhile func()) (dir string, copied Copied) {
+func (r *member) copyOf(days int, meanwhile func()) (dir string, copied Copied) {
 	view, err := inspect(r.dir)
 	must(r.t, err)
 	dir, snapshot := scratch(r.t), view.Snapshots()[0]

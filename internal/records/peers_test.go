@@ -11,7 +11,7 @@ import (
 )
 
 // peer lets another replica ask this one. harm, if not nil, changes the answer on its way.
-func (r *replica) peer(harm func([]byte) []byte) Peer {
+func (r *member) peer(harm func([]byte) []byte) Peer {
 	return func(ctx context.Context, query url.Values) (io.ReadCloser, error) {
 		answer, err := r.keeper.Answer(ctx, query)
 		if err != nil {
@@ -26,7 +26,7 @@ func (r *replica) peer(harm func([]byte) []byte) Peer {
 	}
 }
 
-func (r *replica) fillFrom(peers ...Peer) error {
+func (r *member) fillFrom(peers ...Peer) error {
 	return r.keeper.Fill(r.t.Context(), peers, func(string, uint64, uint64) {})
 }
 

@@ -66,11 +66,11 @@ type venue struct {
 	day, ids int
 	sequence uint64
 	trades   []trade
-	replicas []*replica
+	replicas []*member
 }
 
-// replica is a journal with its keeper.
-type replica struct {
+// member is a journal with its keeper.
+type member struct {
 	*venue
 	dir      string
 	options  journal.Options
@@ -100,7 +100,7 @@ func newEmptyVenue(t testing.TB, replicas int, segmentBytes int64) *venue {
 	v := &venue{t: t, limits: cfg.BookLimits(), now: firstMorning, day: 1}
 	v.market = book.NewMarket(v.limits)
 	for range replicas {
-		r := &replica{venue: v, dir: scratch(t), diskSize: 1 << 40, policy: Policy{Days: 30, MaxBytes: 64 << 30, KeepFree: 2 << 30}}
+		r := &member{venue: v, dir: scratch(t), diskSize: 1 << 40, policy: Policy{Days: 30, MaxBytes: 64 << 30, KeepFree: 2 << 30}}
 		r.options = journal.Options{SegmentBytes: segmentBytes, RingBytes: 8 << 20, Manual: true, Disk: journal.ReservingDisk()}
 		must(t, os.WriteFile(filepath.Join(r.dir, "epoch"), nil, 0o600))
 		r.start()
@@ -124,7 +124,7 @@ func (v *venue) begin(rules byte) {
 
 func session(day int) string { return fmt.Sprintf("DAY%d", day) }
 
-func (r *replica) start() {
+func (r *member) start() {
 	var err error
 	r.journal, err = journal.Open(r.dir, r.options)
 	must(r.t, err)
@@ -138,7 +138,7 @@ func (r *replica) start() {
 	})
 }
 
-func (r *replica) restart() {
+func (r *member) restart() {
 	must(r.t, r.journal.Close())
 	r.start()
 }
@@ -155,7 +155,7 @@ func sizeOf(t testing.TB, dir string) (size int64) {
 }
 
 // logged returns the lines of the replica's log that have a text.
-func (r *replica) logged(text string) []string {
+func (r *member) logged(text string) []string {
 	return slices.DeleteFunc(slices.Clone(r.log), func(line string) bool { return !strings.Contains(line, text) })
 }
 
@@ -248,7 +248,7 @@ func (v *venue) days(n, tradesPerSnapshot int) {
 }
 
 // takeState is the return of a replica that was away.
-func (r *replica) takeState() {
+func (r *member) takeState() {
 	must(r.t, r.keeper.Leave(r.journal, r.journal.Last().Index))
 	must(r.t, r.journal.SaveSnapshot(r.at, 1, 0, r.state()))
 	must(r.t, r.journal.Begin(r.at))
@@ -304,7 +304,7 @@ func (v *venue) expectGap(r *Reader, span Span, text string) ([]trade, Gap) {
 }
 
 // folder returns that of a day.
-func (r *replica) folder(day int) string {
+func (r *member) folder(day int) string {
 	r.t.Helper()
 	found, _ := filepath.Glob(filepath.Join(r.dir, Dir, "*-"+session(day)))
 	if len(found) != 1 {
