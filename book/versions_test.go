@@ -350,3 +350,28 @@ func kept(t *testing.T, what string) []byte {
 	}
 	return b
 }
+
+// TestReadsWhatTheFourteenthVersionWrote: a large order has begun to trade with four icebergs, and
+// two orders of another firm wait behind it. KEEP_VERSION=testdata/v14 writes the file anew.
+func TestReadsWhatTheFourteenthVersionWrote(t *testing.T) {
+	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
+		a := new(attack)
+		a.play(planOf("2 0 1 2 3 1 2 0, 0 0 0 2 5 1 0 0, 0 4 1 2 2 1 1 0"))
+		if err := os.WriteFile(dir+"/snapshot.bin", a.m.AppendSnapshot(nil), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	m, err := RestoreMarket(worstCaseLimits, kept(t, "v14/snapshot"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if m.Unfinished() == 0 || m.Volume() == 0 || m.Volume() >= 4000 {
+		t.Fatalf("the snapshot is not in the middle of the order: %d have traded", m.Volume())
+	}
+	for m.Unfinished() != 0 {
+		m.Apply(&Command{Kind: Tick, Time: second}, nil)
+	}
+	if m.Volume() != 4000+2*3 || m.Resting() != 1 {
+		t.Errorf("%d have traded, and %d orders rest", m.Volume(), m.Resting())
+	}
+}
