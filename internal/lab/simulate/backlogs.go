@@ -31,7 +31,7 @@ type backlogs struct {
 
 	atOnce *book.Market
 	// due are the reports of atOnce that the exchange has not made yet.
-	due []outcome
+	due []tradingStep
 	// leader is the proposal number of the last piece. aimedAt: a leader was killed.
 	leader  uint64
 	aimedAt bool
@@ -40,16 +40,16 @@ type backlogs struct {
 	others []book.Event
 }
 
-// outcome is what both markets must agree on in a report.
-type outcome struct {
+// tradingStep is what both markets must agree on in a report.
+type tradingStep struct {
 	kind               book.EventKind
 	id                 book.ClientID
 	price, qty, leaves int64
 }
 
-func outcomeOf(e *book.Event) (o outcome, is bool) {
+func tradingStepOf(e *book.Event) (o tradingStep, is bool) {
 	is = e.Kind == book.Filled || e.Kind == book.Cancelled || e.Kind == book.Triggered
-	return outcome{e.Kind, e.ClientID, e.LastPrice, e.LastQty, e.Leaves}, is
+	return tradingStep{e.Kind, e.ClientID, e.LastPrice, e.LastQty, e.Leaves}, is
 }
 
 // drawBacklogs chooses among the seeds of one day that run under the newest rules, and have no
@@ -167,12 +167,12 @@ func (b *backlogs) take(c *book.Command, e *book.Event) {
 		same := *c
 		same.Instrument, same.Session, same.Epoch, same.InSeq, same.Conditions = 1, 1, 1, 0, c.Conditions&^book.Described
 		for _, e := range b.atOnce.Apply(&same, nil) {
-			if o, is := outcomeOf(&e); is {
+			if o, is := tradingStepOf(&e); is {
 				b.due = append(b.due, o)
 			}
 		}
 	}
-	got, is := outcomeOf(e)
+	got, is := tradingStepOf(e)
 	if !is {
 		return
 	} else if len(b.due) == 0 || b.due[0] != got {
