@@ -126,11 +126,3 @@ func timeoutCode(unreachable time.Duration) uint8 {
 	tries := uint64(unreachable) / (retryCount + 1) / 4096
 	return uint8(min(max(bits.Len64(tries)-1, 1), 31)) // 0 would wait for ever
 }
-
-// clusterID is empty if it is not known.
-func (cfg *Config) clusterID() string {
-	if cfg.ClusterID == nil {
-		return ""
-	}
-	return cfg.ClusterID()
-}

@@ -131,3 +131,11 @@ func (v *visitor) send(m *message) error {
 	_, err := v.conn.Write(f[:])
 	return err
 }
+
+// clusterID is empty if it is not known.
+func (cfg *Config) clusterID() string {
+	if cfg.ClusterID == nil {
+		return ""
+	}
+	return cfg.ClusterID()
+}
