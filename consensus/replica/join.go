@@ -185,8 +185,10 @@ func (r *Replica) askMember(client *http.Client, m Member) (other member, err er
 		return member{}, fmt.Errorf("replica %d of cluster %q answers at this address", other.ID, other.Cluster)
 	}
 	id := *cmp.Or(other.ClusterID, new(""))
-	if other.List != nil {
-		id = cmp.Or(id, idOf(other.List.Founded))
+	// Only an earlier program is known by its list. With Config.Found a list may be that of a
+	// cluster which has ended.
+	if other.ClusterID == nil && other.List != nil {
+		id = idOf(other.List.Founded)
 	}
 	if other.List != nil && other.List.newer(r.Members()) || id != "" && id != r.ClusterID() {
 		r.fetchList(context.Background(), client, m)
