@@ -60,7 +60,7 @@ func TestCommandsInTheDocs(t *testing.T) {
 func TestSettingsInTheDocs(t *testing.T) {
 	cfg := config.Default()
 	cfg.Operators = []config.Operator{{}}
-	cfg.Timing.SuspectAfter = "off" // omitted if empty
+	cfg.Timing.SuspectAfter, cfg.Web.MaxHTTPConnections, cfg.Access.MaxConnections = "off", 1, 1 // omitted if empty
 	text, err := cfg.Encode()
 	if err != nil {
 		t.Fatal(err)
