@@ -64,7 +64,7 @@ func (r *Replica) mayFound() (may bool, why string) {
 	listens, history, historian := i.listens, i.history, i.historian
 	i.mu.Unlock()
 	switch number := i.number.Load(); {
-	case planted("founds without listening"):
+	case planted("founds without listening") || planted("founds beside other voters"):
 		return true, ""
 	case time.Since(history) < rememberFor:
 		return false, fmt.Sprintf("this replica founds no cluster, because the member at %s has the history of one. "+
