@@ -221,6 +221,9 @@ func (r *Replica) endLead() {
 	current := r.lead.current
 	r.lead = lead{}
 	r.batch = r.batch[:0]
+	if planted("a deposed leader drops its records") {
+		r.streams.own.kept = r.streams.own.end
+	}
 	if current && !r.app.Follow(r.node.Status().Reason) {
 		r.Refetch()
 	}

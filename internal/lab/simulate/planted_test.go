@@ -56,9 +56,8 @@ const plantedSeeds = 1000
 // firstSeeds are tried before all others, for bugs that few seeds show: with FIX clients on one
 // day, first without habits and then with them, then with all but gateways, then with all.
 var firstSeeds = map[string]uint64{
-	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 852, "kept entries have a gap": 67,
+	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 932, "kept entries have a gap": 122,
 	"reports before a reset are dropped": 145, "sent again before it was sent": 88,
-	"a deposed leader drops its records":     673,
 	"participants without funds pay nothing": 47, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
 	// These were real faults.
 	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
