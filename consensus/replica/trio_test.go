@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -30,6 +31,7 @@ type trio struct {
 	mu       sync.Mutex // what follows
 	taken    [8][]Transfer
 	replayed [8]Replay
+	stopped  bool // a replica was stopped, so a copy of its snapshot may fail
 }
 
 func newTrio(t *testing.T, change func(*Config)) *trio {
@@ -59,8 +61,13 @@ func (c *trio) start(ids ...int) {
 				}
 				c.mu.Unlock()
 			},
-			Replayed:       func(r Replay) { c.mu.Lock(); c.replayed[id] = r; c.mu.Unlock() },
-			SnapshotFailed: func(err error) { c.t.Errorf("replica %d: %v", id, err) },
+			Replayed: func(r Replay) { c.mu.Lock(); c.replayed[id] = r; c.mu.Unlock() },
+			SnapshotFailed: func(err error) {
+				if c.mu.Lock(); !c.stopped || !strings.HasPrefix(err.Error(), "copy a snapshot of") {
+					c.t.Errorf("replica %d: %v", id, err)
+				}
+				c.mu.Unlock()
+			},
 		}
 		if c.change != nil {
 			c.change(&cfg)
@@ -90,6 +97,9 @@ func (c *trio) stop(id int) {
 	if c.services[id] == nil {
 		return
 	}
+	c.mu.Lock()
+	c.stopped = true
+	c.mu.Unlock()
 	c.services[id].Replica().Stop()
 	if err := <-c.ended[id]; err != nil {
 		c.t.Errorf("replica %d: %v", id, err)
