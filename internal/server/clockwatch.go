@@ -8,6 +8,10 @@ import "exchange/book"
 // time of day (statistics over 24 hours, candles) are the same on all replicas that way. The loop's
 // own.
 type clockWatch struct {
+	// clientsNext: no entry has had room for clients since the last piece. A piece may take longer
+	// than pieceEvery, and ends its entry, so the pause alone would let pieces shut them out.
+	clientsNext bool
+
 	looked int64  // monotonic ns
 	asked  int64  // the time that the last Tick was proposed for, ns since the Unix epoch
 	piece  uint64 // of the market's unfinished work that a Tick is under way for; 0: none
@@ -53,9 +57,9 @@ func (l *leadership) watchClock(r *Replica, now int64) {
 		return
 	}
 	if piece := r.market.Unfinished(); piece != 0 {
-		if piece != l.clock.piece && (now-l.clock.looked >= pieceEvery || r.market.Opening()) &&
-			r.outbox.held.count() < heldEventsAtMost {
-			l.clock.piece, l.clock.looked = piece, now
+		paused := now-l.clock.looked >= pieceEvery && !l.clock.clientsNext
+		if piece != l.clock.piece && (paused || r.market.Opening()) && r.outbox.held.count() < heldEventsAtMost {
+			l.clock.piece, l.clock.looked, l.clock.clientsNext = piece, now, true
 			l.queue = append(l.queue, book.Command{Kind: book.Tick})
 		}
 		return

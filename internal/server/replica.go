@@ -425,6 +425,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen+book.MaxAddedLen() <= end; n++ {
 		commands := r.taken[:]
 		if !r.leading.take(r, wall, &commands[0]) {
+			r.leading.clock.clientsNext = false
 			if closed && !planted("records are taken while the day changes") || r.leading.phases.holdsOrders ||
 				r.outbox.held.bytes >= heldAtMost(r.cfg) || r.outbox.held.count() >= heldEventsAtMost {
 				break
