@@ -23,6 +23,7 @@ func TestPlantedBugsFailTheirTests(t *testing.T) {
 		"old numbers are let in":                       "TestOldNumbersAreRefusedAndMoveNothing",
 		"requests from before a reset are carried out": "TestAGapInTheFirstLogonIsFilled",
 		"reports made while away are forgotten":        "TestReportsMadeWhileAwayComeOnce",
+		"a reset inside a session drops details":       "TestAReportKeepsItsFieldsOverAResetInsideTheSession",
 	} {
 		run := exec.Command(os.Args[0], "-test.run", "^"+test+"$")
 		run.Env = append(os.Environ(), plantedFor+"="+bug)

@@ -47,7 +47,7 @@ var plantedBugs = []string{
 	// days
 	"old numbers are let in", "requests from before a reset are carried out", "a lost Logout lets old numbers in",
 	"reports made while away are forgotten", "orders are taken while a day is due", "the schedule ignores summer time",
-	"a changed schedule holds for the past", "a late Logon dates the reset back", "a reset inside a session drops details",
+	"a changed schedule holds for the past", "a late Logon dates the reset back",
 }
 
 // plantedSeeds is within how many seeds each must be found.
@@ -56,12 +56,11 @@ const plantedSeeds = 1000
 // firstSeeds are tried before all others, for bugs that few seeds show: with FIX clients on one
 // day, first without habits and then with them, then with all but gateways, then with all.
 var firstSeeds = map[string]uint64{
-	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 932, "kept entries have a gap": 122,
+	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 932, "kept entries have a gap": 241,
 	"reports before a reset are dropped": 145, "sent again before it was sent": 88,
 	"participants without funds pay nothing": 47, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
 	// These were real faults.
 	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
-	"a reset inside a session drops details": 1442,
 }
 
 func plant(bug string) {
