@@ -71,8 +71,9 @@ func (c *Cluster) FreePlaces() (free []membership.Member) {
 }
 
 // Join starts a replica as a new host does: with an empty directory, its id and a member's address.
-// It starts in the same way from then on. The replica's last process must have ended.
-func (c *Cluster) Join(id int, address string) error {
+// It starts in the same way from then on. The replica's last process must have ended. host is the
+// address of its place, which the list of members may not have yet.
+func (c *Cluster) Join(id int, host, address string) error {
 	if p := c.Process(id); p != nil {
 		<-p.Exited()
 		p.AwaitPorts()
@@ -81,5 +82,6 @@ func (c *Cluster) Join(id int, address string) error {
 		return err
 	}
 	c.joins.Store(id, address)
+	c.lastHosts.Store(id, host)
 	return c.Restart(id)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/url"
 	"slices"
 	"strconv"
@@ -97,7 +98,8 @@ func (o operator) newHost(id int) (url.Values, func(id int) error) {
 	for key, address := range free[o.rng.IntN(len(free))].Addresses {
 		request.Set(key, address)
 	}
-	return request, func(id int) error { return o.own.Join(id, join) }
+	host, _, _ := net.SplitHostPort(request.Get("http")) // the cluster has made the address
+	return request, func(id int) error { return o.own.Join(id, host, join) }
 }
 
 // whenListed is a step that starts a host when the list has its addresses.
