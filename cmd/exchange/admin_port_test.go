@@ -9,7 +9,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // Every operation works on the port admin: with a replica's certificate, and with an operator's
@@ -23,7 +23,7 @@ func TestOperationsOnThePortAdmin(t *testing.T) {
 		m, r := &c.Members[0], &c.Replication
 		m.Admin, m.OUCH = m.OUCH, "" // this port is free
 		r.TLSCertificate, r.TLSKey, r.TLSAuthority = own+".pem", own+".key", authority
-		c.Operators = []config.Operator{{Name: "ann", PasswordHash: gateway.HashPassword("secret", gateway.PassingHashCost)}}
+		c.Operators = []config.Operator{{Name: "ann", PasswordHash: logon.HashPassword("secret", logon.PassingHashCost)}}
 	})
 	s.start(1)
 	s.until("operators can act", func() bool {

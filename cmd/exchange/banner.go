@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"exchange/internal/cluster"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // banner is what a demo says of itself when it takes orders, in 15 lines of 80 columns for three
@@ -28,7 +28,7 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 		lines = append(lines, fmt.Sprintf("%-8d %-8d %-6s %-6s %-6s %-6s", r.ID, r.PID, portPart(r.FIX), portPart(r.OUCH), portPart(r.ITCH), portPart(r.HTTP))+note)
 	}
 	where := " at any replica's port"
-	if serve == gateway.ServeLeader {
+	if serve == logon.ServeLeader {
 		where = " at the leader's port"
 	}
 	lines = append(lines, "", p.bold("log on with your own client")+where+" (API keys, more: "+cluster.FileName+")")

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
-	"exchange/internal/gateway"
 	"exchange/internal/lab/bench"
+	"exchange/internal/logon"
 
 	"github.com/spf13/cobra"
 )
@@ -30,7 +30,7 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 	serveFlag(f, &o.Serve)
 	f.BoolVar(&o.AtFollower, "follower", false, "connect to a follower, not to the leader")
 	return asBenchmark(c, &o.Setup, func() error {
-		if o.AtFollower && o.Serve == gateway.ServeLeader {
+		if o.AtFollower && o.Serve == logon.ServeLeader {
 			return errors.New("--follower: with --serve leader a follower takes no connections")
 		}
 		return cmp.Or(checkServe(o.Serve), allWithin("--in-flight", o.InFlight, 1, mostInFlight), atLeast("--orders", o.Orders, 1),

@@ -19,7 +19,7 @@ import (
 	"exchange/internal/bridge/natstest"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/testnet"
 )
 
@@ -165,7 +165,7 @@ func TestBridgeOverTLS(t *testing.T) {
 	server := natstest.Start(t, fmt.Sprintf("tls { cert_file: %q, key_file: %q, ca_file: %q, verify: true }",
 		pem("nats.pem"), pem("nats.key"), pem("authority.pem")))
 	s := newServed(t, func(c *config.Config) {
-		hash := gateway.HashPassword("a password of the bridge", gateway.PassingHashCost)
+		hash := logon.HashPassword("a password of the bridge", logon.PassingHashCost)
 		c.Operators, c.Access.HTTPAdministration = []config.Operator{{Name: "bridge", PasswordHash: hash}}, "none"
 		for i := range c.Members {
 			c.Members[i].Admin = testnet.Address(t, "127.0.0.1")

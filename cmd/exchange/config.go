@@ -11,7 +11,7 @@ import (
 	"exchange/internal/cli/login"
 	"exchange/internal/config"
 	"exchange/internal/doctor"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 
 	"github.com/spf13/cobra"
 )
@@ -70,7 +70,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
   exchange config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --gateways 10.0.0.4 --id 4`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg := config.Default()
-			cfg.ID, cfg.Gateway.Serve = id, gateway.ServeAll
+			cfg.ID, cfg.Gateway.Serve = id, logon.ServeAll
 			encode := cfg.Encode
 			if short {
 				if encode = cfg.EncodeShort; len(hosts) == 0 {
@@ -147,12 +147,12 @@ func hashPasswordCommand() *cobra.Command {
 				return fmt.Errorf("the password is empty; type one, or give it as a line of standard input")
 			}
 			if ouch {
-				if err := gateway.CheckOUCHPassword(password); err != nil {
+				if err := logon.CheckOUCHPassword(password); err != nil {
 					return fmt.Errorf("--ouch: %w", err)
 				}
 				password = strings.ToUpper(password)
 			}
-			fmt.Fprintln(c.OutOrStdout(), gateway.HashPassword(password, gateway.DefaultHashCost))
+			fmt.Fprintln(c.OutOrStdout(), logon.HashPassword(password, logon.DefaultHashCost))
 			return nil
 		},
 	}

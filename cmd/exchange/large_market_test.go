@@ -10,14 +10,14 @@ import (
 
 	"exchange/internal/client"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // largeMarket writes a file with CLIENT1 and ABC, with more instruments, and with more clients,
 // each of a firm of its own: the odd ones FIX sessions, the even ones OUCH accounts.
 func largeMarket(t *testing.T, instruments, clients int) (file string) {
 	var listed, firms, sessions, accounts strings.Builder
-	hash := gateway.HashPassword("SECRET", gateway.PassingHashCost)
+	hash := logon.HashPassword("SECRET", logon.PassingHashCost)
 	for n := 1; n <= instruments; n++ {
 		fmt.Fprintf(&listed, "{symbol='I%d', tick='0.01', lot=1},\n", n)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // markup is a valid name of a participant, and would make an element if a page took it for HTML.
@@ -27,7 +27,7 @@ func TestOperatorPage(t *testing.T) {
 			m.Admin, m.Glimpse = m.Glimpse, "" // this port is free
 		}
 		c.Participants = append(c.Participants, markup)
-		c.Operators = []config.Operator{{Name: "ann", PasswordHash: gateway.HashPassword("secret", gateway.PassingHashCost)}}
+		c.Operators = []config.Operator{{Name: "ann", PasswordHash: logon.HashPassword("secret", logon.PassingHashCost)}}
 	})
 	s.startAll()
 	leader := s.whole()

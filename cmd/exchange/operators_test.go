@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // An operator who was added by a command logs in at every replica, also at one that waits alone
@@ -14,7 +14,7 @@ import (
 // way in.
 func TestOperatorsOfTheState(t *testing.T) {
 	operator := func(name string) config.Operator {
-		return config.Operator{Name: name, PasswordHash: gateway.HashPassword("secret", gateway.PassingHashCost)}
+		return config.Operator{Name: name, PasswordHash: logon.HashPassword("secret", logon.PassingHashCost)}
 	}
 	s := newServed(t, func(c *config.Config) {
 		c.Durability, c.Operators, c.OUCHAccounts = "disk", []config.Operator{operator("ann")}, nil

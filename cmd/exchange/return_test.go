@@ -14,7 +14,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // returning is a client with a password and an order that rests, which goes when it stays away.
@@ -50,7 +50,7 @@ func TestManySessionsReturn(t *testing.T) {
 			var hashes sync.WaitGroup
 			for k := range cfg.FIXSessions {
 				cfg.FIXSessions[k] = config.FIXSession{Sender: fmt.Sprintf("R%d", k), Target: cluster.Target, Participant: "FIRM1", CancelOnDisconnect: true}
-				hashes.Go(func() { cfg.FIXSessions[k].PasswordHash = gateway.HashPassword(secret, gateway.PassingHashCost) })
+				hashes.Go(func() { cfg.FIXSessions[k].PasswordHash = logon.HashPassword(secret, logon.PassingHashCost) })
 			}
 			hashes.Wait()
 			cfg.Gateway.MaxPerAddress, cfg.Gateway.NewPerAddress, cfg.Gateway.MaxConnections = 0, 0, max(1024, 2*n)

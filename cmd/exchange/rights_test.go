@@ -14,7 +14,7 @@ import (
 
 	"exchange/internal/client/rest"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/internal/server"
 )
 
@@ -44,9 +44,9 @@ func sendOnly(t *testing.T, q *http.Request) func() (int, string) {
 // still, and that follower finds their requests when it goes on.
 func TestRightsAndReadsAtAFollower(t *testing.T) {
 	s := newServed(t, func(c *config.Config) {
-		c.Gateway.Serve, c.OUCHAccounts = gateway.ServeAll, nil
+		c.Gateway.Serve, c.OUCHAccounts = logon.ServeAll, nil
 		for _, name := range []string{"ann", "bob"} {
-			c.Operators = append(c.Operators, config.Operator{Name: name, PasswordHash: gateway.HashPassword("secret", gateway.PassingHashCost)})
+			c.Operators = append(c.Operators, config.Operator{Name: name, PasswordHash: logon.HashPassword("secret", logon.PassingHashCost)})
 		}
 		for i := range c.Members {
 			c.Members[i].Admin, c.Members[i].OUCH = c.Members[i].OUCH, "" // this port is free

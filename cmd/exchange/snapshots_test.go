@@ -8,14 +8,14 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // Replicas that all serve make their snapshots from their journals. One that has lost its journal
 // gets a state that was made in the same way, and all start again from such snapshots.
 func TestSnapshotsOfReplicasThatServe(t *testing.T) {
 	t.Parallel()
-	s := newServed(t, func(c *config.Config) { c.Gateway.Serve, c.Journal.SnapshotEntries = gateway.ServeAll, 3 })
+	s := newServed(t, func(c *config.Config) { c.Gateway.Serve, c.Journal.SnapshotEntries = logon.ServeAll, 3 })
 	agree := func() {
 		s.until("all serve, with equal states", func() bool {
 			survey := cluster.Look(s.addresses, false)

@@ -15,7 +15,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/ouch"
 
 	"github.com/pelletier/go-toml/v2"
@@ -190,7 +190,7 @@ func TestRollingUpgrade(t *testing.T) {
 	if *olderProgram == "" {
 		t.Skip("it needs -older-exchange PROGRAM; .ci/run upgrade builds that")
 	}
-	hash := func(password string) string { return gateway.HashPassword(password, gateway.PassingHashCost) }
+	hash := func(password string) string { return logon.HashPassword(password, logon.PassingHashCost) }
 	s := newServed(t, func(c *config.Config) {
 		c.Durability, c.FIXSessions, c.OUCHAccounts = "disk", nil, nil
 		c.Instruments[1].Tick = "0.05"

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"exchange/internal/cli/spelling"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/internal/reference"
 )
 
@@ -174,7 +174,7 @@ func hashPassword(k reference.Kind, adds bool, request url.Values) (generated st
 		return "", errors.New("the password is empty")
 	case generate || adds && !typed && !hashed && k != reference.Session:
 		if password = rand.Text(); k == reference.Account {
-			password = password[:gateway.OUCHPasswordLen]
+			password = password[:logon.OUCHPasswordLen]
 		}
 		generated = password
 	}
@@ -184,9 +184,9 @@ func hashPassword(k reference.Kind, adds bool, request url.Values) (generated st
 		return "", nil
 	}
 	if k == reference.Account {
-		err, password = gateway.CheckOUCHPassword(password), strings.ToUpper(password)
+		err, password = logon.CheckOUCHPassword(password), strings.ToUpper(password)
 	}
-	request.Set(reference.PasswordKey, gateway.HashPassword(password, gateway.DefaultHashCost))
+	request.Set(reference.PasswordKey, logon.HashPassword(password, logon.DefaultHashCost))
 	return generated, err
 }
 

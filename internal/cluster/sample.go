@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // Target is the exchange's CompID in the sample market.
@@ -43,7 +43,7 @@ func SampleMarket(c *config.Config) {
 		secret := password()
 		c.FIXSessions = append(c.FIXSessions, config.FIXSession{
 			Sender: sender, Target: Target, Participant: firm, Username: sender, Password: secret, MayReset: true,
-			PasswordHash: gateway.HashPassword(secret, gateway.PassingHashCost),
+			PasswordHash: logon.HashPassword(secret, logon.PassingHashCost),
 		})
 	}
 	for i := 1; i <= SampleTraders; i++ {
@@ -57,7 +57,7 @@ func SampleMarket(c *config.Config) {
 		for i := 1; i <= count; i++ {
 			name := fmt.Sprintf("%s%d", kind, i)
 			c.Participants = append(c.Participants, "OF"+name)
-			c.OUCHAccounts = append(c.OUCHAccounts, config.OUCHAccount{Username: name, Password: password()[:gateway.OUCHPasswordLen], Participant: "OF" + name, Firms: firms})
+			c.OUCHAccounts = append(c.OUCHAccounts, config.OUCHAccount{Username: name, Password: password()[:logon.OUCHPasswordLen], Participant: "OF" + name, Firms: firms})
 		}
 	}
 	account("OT", OUCHTraders, LoadFirm)
@@ -75,7 +75,7 @@ func (c *Cluster) addOperator() {
 
 // sampleHash is the same at each start. Another hash of a password would be an edit of the files.
 func sampleHash(name, password string) string {
-	return gateway.RepeatableHash("demo's "+name, password)
+	return logon.RepeatableHash("demo's "+name, password)
 }
 
 func password() string { return rand.Text()[:12] }

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // Access holds the settings that say who may use what is not public (access.go).
@@ -28,7 +28,7 @@ func (a *Access) Closed() bool { return a.HTTPAdministration == AdministrationNo
 // MayScrape tells whether an address is in metrics_networks.
 func (a *Access) MayScrape(from netip.Addr) bool {
 	return slices.ContainsFunc(a.MetricsNetworks, func(text string) bool {
-		network, err := gateway.ParseNetwork(text)
+		network, err := logon.ParseNetwork(text)
 		return err == nil && network.Contains(from)
 	})
 }
@@ -36,7 +36,7 @@ func (a *Access) MayScrape(from netip.Addr) bool {
 // Proxies are the networks of proxy_networks.
 func (a *Access) Proxies() (all []netip.Prefix) {
 	for _, text := range a.ProxyNetworks {
-		if network, err := gateway.ParseNetwork(text); err == nil {
+		if network, err := logon.ParseNetwork(text); err == nil {
 			all = append(all, network)
 		}
 	}
@@ -47,7 +47,7 @@ func (a *Access) Proxies() (all []netip.Prefix) {
 func (k *checker) proxies() {
 	const key = "access.proxy_networks"
 	for _, text := range k.Access.ProxyNetworks {
-		if network, err := gateway.ParseNetwork(text); err != nil {
+		if network, err := logon.ParseNetwork(text); err != nil {
 			k.wrong(key, "%s: %v", key, err)
 		} else if network.Bits() == 0 {
 			k.wrong(key, "%s: with %s every client could name any address as its own; list the load balancers only", key, text)
@@ -76,7 +76,7 @@ func (k *checker) access() {
 	m, known := k.Member(k.ID)
 	onlyHere := known && loopback(m.HTTP) && (m.Admin == "" || loopback(m.Admin))
 	for _, text := range k.Access.MetricsNetworks {
-		switch network, err := gateway.ParseNetwork(text); {
+		switch network, err := logon.ParseNetwork(text); {
 		case err != nil:
 			k.wrong(metricsKey, "%s: %v", metricsKey, err)
 		case onlyHere && !network.Addr().IsLoopback() && network.Bits() > 0:

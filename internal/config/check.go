@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/marketdata/web"
 )
 
@@ -106,7 +106,7 @@ func (k *checker) choices() {
 		{"provider", k.Provider, []string{"shm", "tcp", "verbs"}},
 		{"durability", k.Durability, durabilities},
 		{"spin", k.Spin, []string{"busy", "adaptive", "park"}},
-		{"gateway.serve", cmp.Or(k.Gateway.Serve, gateway.ServeLeader), []string{gateway.ServeAll, gateway.ServeLeader}},
+		{"gateway.serve", cmp.Or(k.Gateway.Serve, logon.ServeLeader), []string{logon.ServeAll, logon.ServeLeader}},
 		{"gateway.time_precision", k.Gateway.TimePrecision, []string{"ms", "us"}},
 		{"access.http_administration", k.Access.HTTPAdministration, []string{AdministrationMembers, AdministrationNone}},
 		{"log_level", k.LogLevel, []string{"debug", "info", "warn", "error"}},

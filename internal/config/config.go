@@ -10,7 +10,7 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/marketdata/web"
 
 	"github.com/pelletier/go-toml/v2"
@@ -102,7 +102,7 @@ type Replication struct {
 	Port           int      `toml:"port" comment:"verbs: port of the device; 0: the first active one."`
 	GIDIndex       int      `toml:"gid_index" comment:"verbs: entry of the port's address table; 0: the first RoCEv2 one with an IPv4 address, where there is one."`
 	// Shown is the certificate of a running replica; nil: it stays as it is.
-	Shown *gateway.Certificate `toml:"-"`
+	Shown *logon.Certificate `toml:"-"`
 }
 
 // Feed holds the market data settings.
@@ -148,13 +148,13 @@ const (
 // Settings that belong to the packages that they are for.
 type (
 	// Gateway holds the settings of order entry.
-	Gateway = gateway.Settings
+	Gateway = logon.Settings
 	// FIXSession is one counterparty's FIX session.
-	FIXSession = gateway.FIXSession
+	FIXSession = logon.FIXSession
 	// Operator may use the port admin.
-	Operator = gateway.Operator
+	Operator = logon.Operator
 	// OUCHAccount is one counterparty's OUCH account.
-	OUCHAccount = gateway.OUCHAccount
+	OUCHAccount = logon.OUCHAccount
 	// Web holds the settings of market data over WebSocket and REST.
 	Web = web.Settings
 	// Duration is a time.Duration written as text.
@@ -179,7 +179,7 @@ func Default() Config {
 			{Username: "OUCH2", Password: "change-me2", Participant: "FIRM2", CancelOnDisconnect: true},
 		},
 		Replication: Replication{Unreachable: Duration(250 * time.Millisecond)},
-		Gateway:     gateway.DefaultSettings(),
+		Gateway:     logon.DefaultSettings(),
 		Feed: Feed{MaxPacket: 1400, MulticastTTL: 1, Heartbeat: seconds(1), MaxKeptBytes: 1 << 30,
 			MaxConnection: 256, MaxSnapshots: 64, MaxPerAddress: 128, MaxSnapshotsPerAddress: 32, NewPerAddress: 500},
 		Web:     web.DefaultSettings(),

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 func write(t *testing.T, text string) string {
@@ -269,7 +269,7 @@ func TestAnotherKindOfFile(t *testing.T) {
 
 // What is wrong with accounts is told by name.
 func TestBadAccountsAreExplained(t *testing.T) {
-	hash := gateway.HashPassword("P", gateway.PassingHashCost)
+	hash := logon.HashPassword("P", logon.PassingHashCost)
 	good := OUCHAccount{Username: "A1", Password: "p", Participant: "FIRM1"}
 	for says, change := range map[string]func(*OUCHAccount){
 		"username": func(a *OUCHAccount) { a.Username = "TOOLONG" }, "each once": func(a *OUCHAccount) { a.Username = "b1" },

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"exchange/book"
-	"exchange/internal/gateway"
 	"exchange/internal/listing"
+	"exchange/internal/logon"
 )
 
 // Instrument is one thing that is traded.
@@ -106,7 +106,7 @@ func (k *checker) reference() {
 	k.participantLimits()
 	k.sessions()
 	k.accounts()
-	if err := gateway.CheckOperators(k.Operators); err != nil {
+	if err := logon.CheckOperators(k.Operators); err != nil {
 		k.wrong("operators", "%v", err)
 	}
 }

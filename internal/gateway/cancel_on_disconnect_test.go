@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/logon"
 )
 
 func (v *venue) upgrade() {
@@ -70,7 +71,7 @@ func TestWhatCancelOnDisconnectSpares(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := openVenue(t, nil, func(cfg *Config) {
-				cfg.Gateway.CancelGrace = Duration(time.Hour)
+				cfg.Gateway.CancelGrace = logon.Duration(time.Hour)
 				cfg.FIXSessions[1].CancelSparesGTC, cfg.FIXSessions[1].CancelSparesLogout = c.gtc, c.logout
 			})
 			v.upgrade()
@@ -89,7 +90,7 @@ func TestWhatCancelOnDisconnectSpares(t *testing.T) {
 }
 
 func TestSettingsOfASessionThatDoNothing(t *testing.T) {
-	for want, s := range map[string]FIXSession{
+	for want, s := range map[string]logon.FIXSession{
 		"need cancel_on_disconnect": {CancelSparesGTC: true},
 		"tag 38 cannot be listed":   {EchoTags: []int{5000, 38}},
 	} {

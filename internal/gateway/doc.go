@@ -18,12 +18,12 @@
 // # Files by subject
 //
 //	FIX Logon     fix_logon.go (who, from where), fix_session.go (settings of a session)
-//	OUCH login    ouch_login.go, barrier.go (a replica that lags), ouch_accounts.go
-//	both          logons.go (sessions and accounts), stored_settings.go (their form in the state), directory.go (instruments),
+//	OUCH login    ouch_login.go, barrier.go (a replica that lags)
+//	both          logons.go (sessions and accounts), directory.go (instruments),
 //	              tls.go, refused_logons.go (their log lines)
-//	passwords     password.go (hashes and proofs), hashing.go (when and where they are computed), failed_logons.go
+//	passwords     password.go (proofs), hashing.go (when and where hashes are computed), failed_logons.go
 //	connections   gateway.go has what both protocols do with them; cancel_on_disconnect.go: sessions that stay away
 //	mass status   mass_status.go: a participant's share of them
 //	market data   fix_market_data.go: the book for FIX requests; fix_trade_tape.go: the trades
-//	settings      settings.go
+//	settings      config.go; package logon has their keys and checks
 package gateway

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/logon"
 	"exchange/ouch/soupbin"
 )
 
@@ -88,7 +89,7 @@ func TestGuessesThatComeAtOnce(t *testing.T) {
 
 // Logons of one address that wait for a hash delay neither other addresses nor known passwords.
 func TestAnAddressHasOnePlaceInTheQueueForHashes(t *testing.T) {
-	hash, _ := parsePasswordHash(HashPassword("right", PassingHashCost))
+	hash, _ := parsePasswordHash(logon.HashPassword("right", logon.PassingHashCost), false)
 	c, bad, good := newLogonChecker(), netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
 	check := func(password string, from netip.Addr) bool {
 		_, right := c.check(&hash, book.ClientID{}, from, []byte(password))
@@ -124,7 +125,7 @@ func TestFailedLogonsOfAnAddress(t *testing.T) {
 // Behind a proxy, a client that makes up names has the address of all others.
 func TestMadeUpNamesDelayNoOperator(t *testing.T) {
 	at, now := netip.MustParseAddr("192.0.2.1"), int64(time.Hour)
-	o := NewOperators([]Operator{{Name: "ann", PasswordHash: HashPassword("right", PassingHashCost)}}, func() int64 { return now })
+	o := NewOperators([]logon.Operator{{Name: "ann", PasswordHash: logon.HashPassword("right", logon.PassingHashCost)}}, func() int64 { return now })
 	for i := range 2 * failuresOfAddress {
 		now += int64(longestDelay)
 		if _, err := o.Login(strings.Repeat("x", i+1), "wrong", at); err != ErrLogin {
@@ -160,7 +161,7 @@ func TestFailedLogonsOfOneClient(t *testing.T) {
 // has found right is not hashed again by the next.
 func TestOUCHPasswordHash(t *testing.T) {
 	v := openVenue(t, nil, func(c *Config) {
-		c.OUCHAccounts[0].Password, c.OUCHAccounts[0].PasswordHash = "", HashPassword("SECRET1", PassingHashCost)
+		c.OUCHAccounts[0].Password, c.OUCHAccounts[0].PasswordHash = "", logon.HashPassword("SECRET1", logon.PassingHashCost)
 	})
 	v.do(func() { v.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}) })
 	login := func(password string) (answer soupbin.PacketType) {

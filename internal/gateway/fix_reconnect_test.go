@@ -15,6 +15,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/gateway/eventloop"
+	"exchange/internal/logon"
 )
 
 // orders asks the state machine how many orders a session has.
@@ -61,7 +62,7 @@ const restingBuy = "55=ABC|54=1|40=2|44=10.00|38=10|59=1|60=<now>|"
 // What was numbered before a reset is sent before its answer, also by a connection that comes to
 // it later. Market data that is followed goes on.
 func TestFIXResetLosesNothing(t *testing.T) {
-	v := openVenue(t, nil, func(c *Config) { c.Gateway.MarketDataInterval = Duration(time.Millisecond) })
+	v := openVenue(t, nil, func(c *Config) { c.Gateway.MarketDataInterval = logon.Duration(time.Millisecond) })
 	a, b := v.logon("CLIENT1"), v.logon("CLIENT2")
 	a.send("D", "11=rests|"+restingBuy)
 	a.expect("35=8", "34=2", "150=0")
@@ -93,7 +94,7 @@ func TestFIXResetLosesNothing(t *testing.T) {
 // Refused Logons do not end an absence: the orders go when the grace is over.
 func TestFIXRefusedLogonsKeepNoOrders(t *testing.T) {
 	v := openVenue(t, nil, func(c *Config) {
-		c.FIXSessions[0].CancelOnDisconnect, c.Gateway.CancelGrace = true, Duration(200*time.Millisecond)
+		c.FIXSessions[0].CancelOnDisconnect, c.Gateway.CancelGrace = true, logon.Duration(200*time.Millisecond)
 	})
 	a := v.logon("CLIENT1")
 	a.send("D", "11=left|"+restingBuy)
@@ -113,10 +114,10 @@ func TestFIXRefusedLogonsKeepNoOrders(t *testing.T) {
 func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 	v := openVenue(t, nil, func(c *Config) {
 		for i := range 2 {
-			c.FIXSessions[i].PasswordHash = HashPassword("secret-word", PassingHashCost)
+			c.FIXSessions[i].PasswordHash = logon.HashPassword("secret-word", logon.PassingHashCost)
 			c.FIXSessions[i].CancelOnDisconnect = true
 		}
-		c.Gateway.ReconnectGrace, c.Gateway.CancelGrace = Duration(time.Hour), Duration(time.Hour)
+		c.Gateway.ReconnectGrace, c.Gateway.CancelGrace = logon.Duration(time.Hour), logon.Duration(time.Hour)
 	})
 	const logon = fixLogon + "554=secret-word|"
 	callers := map[string]*fixCaller{}
@@ -153,9 +154,9 @@ func TestFIXLogonUnderWayEndsAnAbsence(t *testing.T) {
 // over: the session is absent when it is, and its orders are cancelled.
 func TestFIXLogonOfAnEarlierLeadership(t *testing.T) {
 	v := openVenue(t, nil, func(c *Config) {
-		c.FIXSessions[0].PasswordHash = HashPassword("secret-word", PassingHashCost)
+		c.FIXSessions[0].PasswordHash = logon.HashPassword("secret-word", logon.PassingHashCost)
 		c.FIXSessions[0].CancelOnDisconnect = true
-		c.Gateway.CancelGrace = Duration(time.Hour)
+		c.Gateway.CancelGrace = logon.Duration(time.Hour)
 	})
 	const logon = fixLogon + "554=secret-word|"
 	a := v.call("CLIENT1", nil)
@@ -196,7 +197,9 @@ func stopHashing(t *testing.T) (resume func()) {
 
 // What a leader has found right is not hashed again by the next.
 func TestFIXPasswordsAreNotHashedAgain(t *testing.T) {
-	v := openVenue(t, nil, func(c *Config) { c.FIXSessions[0].PasswordHash = HashPassword("secret-word", PassingHashCost) })
+	v := openVenue(t, nil, func(c *Config) {
+		c.FIXSessions[0].PasswordHash = logon.HashPassword("secret-word", logon.PassingHashCost)
+	})
 	c := v.call("CLIENT1", nil)
 	c.send("A", fixLogon+"554=secret-word|")
 	c.expect("35=A")
@@ -303,10 +306,10 @@ func TestFIXManyReturnAtOnce(t *testing.T) {
 		n, _ = strconv.Atoi(text)
 	}
 	v := openVenue(t, nil, func(c *Config) {
-		hash := HashPassword("secret-word", PassingHashCost)
+		hash := logon.HashPassword("secret-word", logon.PassingHashCost)
 		c.FIXSessions = nil
 		for k := range n {
-			c.FIXSessions = append(c.FIXSessions, FIXSession{Sender: fmt.Sprintf("P%d", k), Target: "EXCHANGE", Participant: "FIRM1", PasswordHash: hash, CancelOnDisconnect: true})
+			c.FIXSessions = append(c.FIXSessions, logon.FIXSession{Sender: fmt.Sprintf("P%d", k), Target: "EXCHANGE", Participant: "FIRM1", PasswordHash: hash, CancelOnDisconnect: true})
 		}
 		c.Gateway.NewPerAddress, c.Gateway.MaxPerAddress, c.Gateway.MaxConnections = 0, 0, 2*n
 	})

@@ -12,6 +12,7 @@ import (
 
 	"exchange/book"
 	"exchange/fix"
+	"exchange/internal/logon"
 )
 
 // Who does not log on is cut, whether nothing comes, part of a Logon, or no handshake.
@@ -34,7 +35,7 @@ func TestFIXLogonTimeLimit(t *testing.T) {
 		defer v.e.fix.mu.Unlock()
 		return len(v.e.fix.clients) == 3
 	})
-	v.later.Add(int64(DefaultSettings().LogonTimeout))
+	v.later.Add(int64(logon.DefaultSettings().LogonTimeout))
 	silent.refused()
 	slow.refused()
 	(&fixCaller{t: t, conn: noHandshake}).refused()
@@ -127,7 +128,7 @@ func (v *venue) gone(session uint16) {
 func TestFIXSecretsStayOutOfTheLog(t *testing.T) {
 	var log notes
 	v := openVenue(t, &log, func(c *Config) {
-		c.FIXSessions[0].Username, c.FIXSessions[0].PasswordHash = "me", HashPassword("secret-word", PassingHashCost)
+		c.FIXSessions[0].Username, c.FIXSessions[0].PasswordHash = "me", logon.HashPassword("secret-word", logon.PassingHashCost)
 		c.FIXSessions[0].MayReset = true
 	})
 	credentials := "553=me|554=secret-word|"
@@ -158,15 +159,12 @@ func TestFIXSecretsStayOutOfTheLog(t *testing.T) {
 	if text := log.String(); strings.Contains(text, "secret") || len(text) == 0 {
 		t.Errorf("a password is in the log, or nothing is: %s", text)
 	}
-	if _, err := parsePasswordHash("secret-word"); err == nil || strings.Contains(err.Error(), "secret") {
-		t.Errorf("a password in the place of its hash: %v", err)
-	}
 }
 
 // A client that sends and does not read is cut, the exchange goes on, and when it comes back it has
 // every number without a hole and each order answered once.
 func TestSlowFIXClientLosesNothing(t *testing.T) {
-	v := openVenue(t, nil, func(c *Config) { c.Gateway.WriteTimeout = Duration(time.Hour) })
+	v := openVenue(t, nil, func(c *Config) { c.Gateway.WriteTimeout = logon.Duration(time.Hour) })
 	const orders = 8000 // with two reports each: more than the sockets' buffers and ours hold
 	session, _ := v.market.SessionByName("CLIENT1>EXCHANGE")
 	client := fix.NewInitiator(fix.InitiatorConfig{Sender: "CLIENT1", Target: "EXCHANGE", SentMessages: 2 * orders, SentBytes: 8 << 20})
@@ -265,8 +263,8 @@ func TestFIXOrdersOfTheAbsentAreCancelled(t *testing.T) {
 	} {
 		v := openVenue(t, nil, func(cfg *Config) {
 			cfg.FIXSessions[0].CancelOnDisconnect = true
-			cfg.Gateway.ReconnectGrace = Duration(c.reconnect)
-			cfg.FIXSessions[0].CancelGrace = Duration(c.grace)
+			cfg.Gateway.ReconnectGrace = logon.Duration(c.reconnect)
+			cfg.FIXSessions[0].CancelGrace = logon.Duration(c.grace)
 		})
 		client := v.call("CLIENT1", nil)
 		client.send("A", fixLogon)

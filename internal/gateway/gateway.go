@@ -39,7 +39,7 @@ type gateway struct {
 }
 
 func newGateway(e *Entry, p protocol) *gateway {
-	return &gateway{protocol: p, e: e, door: e.cfg.Gateway.door(), clients: map[*client]struct{}{}}
+	return &gateway{protocol: p, e: e, door: door(&e.cfg.Gateway), clients: map[*client]struct{}{}}
 }
 
 // ProxyRefused is the log's message about a proxy's connection without a valid header.
@@ -142,7 +142,7 @@ type client struct {
 }
 
 // beginLogon notes the session that the logon is for: it is not absent during the check.
-func (c *client) beginLogon(entry *logon) {
+func (c *client) beginLogon(entry *logonEntry) {
 	c.session, c.logonsBefore = entry.number, c.g.e.decidedLogons(entry.number).Load()
 	c.Credentials = entry.credentials()
 	c.g.e.logons.begin(c, c.g.e.on.Monotonic())

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/gateway/idle"
+	"exchange/internal/logon"
 )
 
 // hashPatience is how long an idle process may take for one KiB and pass: some ten times what it
@@ -31,7 +32,7 @@ var hashing = hasher{places: make(chan struct{}, min(max(runtime.GOMAXPROCS(0)/4
 
 type hashQuestion struct {
 	Password, Salt []byte
-	Cost           HashCost
+	Cost           logon.HashCost
 }
 
 // HashGuessesWith names the program that calls ServeHashes, before any port is open.
@@ -42,7 +43,7 @@ func HashGuessesWith(command ...string) {
 // ServeHashes is the idle process.
 func ServeHashes(in io.Reader, out io.Writer) error {
 	return idle.Serve(in, out, func(q hashQuestion) []byte {
-		return (&passwordHash{cost: q.Cost, salt: q.Salt}).of(q.Password)
+		return (&logon.PasswordHash{Cost: q.Cost, Salt: q.Salt}).Of(q.Password)
 	})
 }
 
@@ -50,7 +51,7 @@ func ServeHashes(in io.Reader, out io.Writer) error {
 func (s *hasher) matches(h *passwordHash, password []byte) bool {
 	s.places <- struct{}{}
 	defer func() { <-s.places }()
-	right := subtle.ConstantTimeCompare(s.sum(h, password), h.sum) == 1
+	right := subtle.ConstantTimeCompare(s.sum(h, password), h.Sum) == 1
 	if !right {
 		s.lastWrong.Store(new(time.Now()))
 	}
@@ -59,11 +60,11 @@ func (s *hasher) matches(h *passwordHash, password []byte) bool {
 
 func (s *hasher) sum(h *passwordHash, password []byte) []byte {
 	if last := s.lastWrong.Load(); s.worker != nil && last != nil && time.Since(*last) < failuresForgotten {
-		patience := time.Duration(h.cost.Memory*h.cost.Passes) * hashPatience
+		patience := time.Duration(h.Cost.Memory*h.Cost.Passes) * hashPatience
 		// A copy: Ask may return before the password is sent.
-		if sum, err := s.worker.Ask(hashQuestion{bytes.Clone(password), h.salt, h.cost}, patience); err == nil {
+		if sum, err := s.worker.Ask(hashQuestion{bytes.Clone(password), h.Salt, h.Cost}, patience); err == nil {
 			return sum
 		}
 	}
-	return h.of(password)
+	return h.Of(password)
 }

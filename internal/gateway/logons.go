@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"exchange/book"
+	"exchange/internal/logon"
 	"exchange/internal/store/reports"
 	"exchange/ouch/soupbin"
 )
@@ -16,20 +17,20 @@ import (
 // The loop replaces single entries, and any goroutine reads them. A connection keeps the entry of
 // its logon, so a change delays and disconnects nobody.
 type logons struct {
-	byNumber [reports.MaxSessions]atomic.Pointer[logon]
-	byName   sync.Map // logonKey to *logon, without those that are refused
+	byNumber [reports.MaxSessions]atomic.Pointer[logonEntry]
+	byName   sync.Map // logonKey to *logonEntry, without those that are refused
 
 	// streams names the streams of OUCH accounts, except those that have a name in ownStreams.
 	streams    atomic.Pointer[soupbin.Session]
 	ownStreams [reports.MaxSessions]atomic.Pointer[soupbin.Session]
 
 	// The file's, by name. Of the loop alone.
-	sessions map[string]FIXSession
-	accounts map[string]OUCHAccount
+	sessions map[string]logon.FIXSession
+	accounts map[string]logon.OUCHAccount
 }
 
-// logon is one session or account. It is never changed.
-type logon struct {
+// logonEntry is one session or account. It is never changed.
+type logonEntry struct {
 	storedLogon
 	number uint16
 	fix    *fixSession // nil unless it may log on over FIX
@@ -61,11 +62,11 @@ func logonKey(protocol book.Protocol, name string) string {
 }
 
 // named finds a session or account that may log on. The empty logon stands for all others.
-func (l *logons) named(protocol book.Protocol, name string) *logon {
+func (l *logons) named(protocol book.Protocol, name string) *logonEntry {
 	if found, ok := l.byName.Load(logonKey(protocol, name)); ok {
-		return found.(*logon)
+		return found.(*logonEntry)
 	}
-	return new(logon)
+	return new(logonEntry)
 }
 
 // FollowLogon takes over a session or account of a market, if it is new or has changed. The loop's.
@@ -84,9 +85,9 @@ func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 
 // Readmit takes the sessions and accounts of another file, for those that have no settings in the
 // state. Those that are logged on stay. The loop's.
-func (d *Directory) Readmit(sessions []FIXSession, accounts []OUCHAccount) {
+func (d *Directory) Readmit(sessions []logon.FIXSession, accounts []logon.OUCHAccount) {
 	l := &d.logons
-	l.sessions, l.accounts = map[string]FIXSession{}, map[string]OUCHAccount{}
+	l.sessions, l.accounts = map[string]logon.FIXSession{}, map[string]logon.OUCHAccount{}
 	for _, s := range sessions {
 		l.sessions[s.Name()] = s
 	}
@@ -102,7 +103,7 @@ func (d *Directory) Readmit(sessions []FIXSession, accounts []OUCHAccount) {
 
 // publish replaces the entry of a session number. A name that stays can be found all the time.
 func (d *Directory) publish(number uint16, stored storedLogon) {
-	l, next := &d.logons, &logon{storedLogon: stored, number: number}
+	l, next := &d.logons, &logonEntry{storedLogon: stored, number: number}
 	if err := d.configure(next); err != nil {
 		d.log.Error().Err(err).Str("session", stored.name).Msg("the session cannot log on at this replica")
 	}
@@ -116,7 +117,7 @@ func (d *Directory) publish(number uint16, stored storedLogon) {
 
 // configure gives an entry the settings of the state, or else those of the file. Without any it
 // cannot log on.
-func (d *Directory) configure(l *logon) (err error) {
+func (d *Directory) configure(l *logonEntry) (err error) {
 	l.cancel.grace = d.cfg.Gateway.CancelGrace.D()
 	stored := l.settings != ""
 	switch {
@@ -124,7 +125,7 @@ func (d *Directory) configure(l *logon) (err error) {
 	case l.protocol == book.OUCH:
 		a, inFile := d.logons.accounts[l.name]
 		if stored {
-			a, err = ParseOUCHAccount(l.name, l.flags, l.settings)
+			a, err = logon.ParseOUCHAccount(l.name, l.flags, l.settings)
 		}
 		if (stored || inFile) && err == nil {
 			l.ouch = newOUCHLogin(l.number, a, stored)
@@ -132,7 +133,7 @@ func (d *Directory) configure(l *logon) (err error) {
 	default:
 		s, inFile := d.logons.sessions[l.name]
 		if stored {
-			s, err = ParseFIXSession(l.name, l.flags, l.settings)
+			s, err = logon.ParseFIXSession(l.name, l.flags, l.settings)
 		}
 		if (stored || inFile) && err == nil {
 			l.fix = new(d.cfg.session(l.number, s, stored, d.checker))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/logon"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 )
@@ -29,14 +30,14 @@ func (v *venue) record(r book.Record) {
 	})
 }
 
-func (v *venue) putSession(s FIXSession) {
+func (v *venue) putSession(s logon.FIXSession) {
 	v.t.Helper()
 	s.Target = "EXCHANGE"
 	v.record(book.SessionChange{SessionSpec: book.SessionSpec{Name: s.Name(), Protocol: book.FIX,
 		Participant: s.Participant, Flags: s.Flags(), Settings: s.Text()}})
 }
 
-func (v *venue) putAccount(a OUCHAccount) {
+func (v *venue) putAccount(a logon.OUCHAccount) {
 	v.t.Helper()
 	v.record(book.SessionChange{SessionSpec: book.SessionSpec{Name: a.Username, Protocol: book.OUCH,
 		Participant: a.Participant, Flags: a.Flags(), Settings: a.Text()}})
@@ -77,14 +78,14 @@ func TestFIXSessionsFollowTheState(t *testing.T) {
 	v := openVenue(t, nil, func(*Config) {})
 	other := v.logon("CLIENT2")
 	v.refuses("NEW", fixLogon)
-	s := FIXSession{Sender: "NEW", Participant: "FIRM1", PasswordHash: HashPassword("first", PassingHashCost)}
+	s := logon.FIXSession{Sender: "NEW", Participant: "FIRM1", PasswordHash: logon.HashPassword("first", logon.PassingHashCost)}
 	v.putSession(s)
 	v.refuses("NEW", fixLogon)
 	c := v.call("NEW", nil)
 	c.send("A", fixLogon+"554=first|")
 	c.expect("35=A")
 
-	s.PasswordHash = HashPassword("second", PassingHashCost)
+	s.PasswordHash = logon.HashPassword("second", logon.PassingHashCost)
 	v.putSession(s)
 	c.alive()
 	v.refuses("NEW", fixLogon+"554=first|")
@@ -100,7 +101,7 @@ func TestFIXSessionsFollowTheState(t *testing.T) {
 
 	// The file has CLIENT1 without a password, also when it is read again.
 	file := testConfig()
-	v.putSession(FIXSession{Sender: "CLIENT1", Participant: "FIRM1", PasswordHash: s.PasswordHash})
+	v.putSession(logon.FIXSession{Sender: "CLIENT1", Participant: "FIRM1", PasswordHash: s.PasswordHash})
 	v.do(func() { v.e.Directory().Readmit(file.FIXSessions, file.OUCHAccounts) })
 	v.refuses("CLIENT1", fixLogon)
 	v.remove("CLIENT1>EXCHANGE")
@@ -113,24 +114,24 @@ func TestFIXSessionsFollowTheState(t *testing.T) {
 func TestFIXSettingsHoldFromTheNextLogon(t *testing.T) {
 	const order = "11=a|" + restingBuy + "9001=mine|"
 	for key, c := range map[string]struct {
-		change func(*FIXSession)
+		change func(*logon.FIXSession)
 		next   func(*fixCaller)
 	}{
-		"username":       {func(s *FIXSession) { s.Username = "me" }, (*fixCaller).refused},
-		"networks":       {func(s *FIXSession) { s.Networks = []string{"10.0.0.0/8"} }, (*fixCaller).refused},
-		"certificate":    {func(s *FIXSession) { s.Certificate = "me" }, (*fixCaller).refused},
-		"version":        {func(s *FIXSession) { s.Version = "FIX.4.2" }, (*fixCaller).notLetIn},
-		"heartbeat_min":  {func(s *FIXSession) { s.HeartbeatMin = seconds(31) }, (*fixCaller).notLetIn},
-		"heartbeat_max":  {func(s *FIXSession) { s.HeartbeatMax = seconds(29) }, (*fixCaller).notLetIn},
-		"tolerance":      {func(s *FIXSession) { s.TimeTolerance = 1 }, (*fixCaller).notLetIn},
-		"next_expected":  {func(s *FIXSession) { s.NextExpected = true }, func(c *fixCaller) { c.expect("35=A", "789=5") }},
-		"reset_on_logon": {func(s *FIXSession) { s.ResetOnLogon, s.MayReset = true, true }, func(c *fixCaller) { c.expect("35=A", "34=1") }},
-		"echo_tags": {func(s *FIXSession) { s.EchoTags = []int{9001} }, func(c *fixCaller) {
+		"username":       {func(s *logon.FIXSession) { s.Username = "me" }, (*fixCaller).refused},
+		"networks":       {func(s *logon.FIXSession) { s.Networks = []string{"10.0.0.0/8"} }, (*fixCaller).refused},
+		"certificate":    {func(s *logon.FIXSession) { s.Certificate = "me" }, (*fixCaller).refused},
+		"version":        {func(s *logon.FIXSession) { s.Version = "FIX.4.2" }, (*fixCaller).notLetIn},
+		"heartbeat_min":  {func(s *logon.FIXSession) { s.HeartbeatMin = logon.Duration(31 * time.Second) }, (*fixCaller).notLetIn},
+		"heartbeat_max":  {func(s *logon.FIXSession) { s.HeartbeatMax = logon.Duration(29 * time.Second) }, (*fixCaller).notLetIn},
+		"tolerance":      {func(s *logon.FIXSession) { s.TimeTolerance = 1 }, (*fixCaller).notLetIn},
+		"next_expected":  {func(s *logon.FIXSession) { s.NextExpected = true }, func(c *fixCaller) { c.expect("35=A", "789=5") }},
+		"reset_on_logon": {func(s *logon.FIXSession) { s.ResetOnLogon, s.MayReset = true, true }, func(c *fixCaller) { c.expect("35=A", "34=1") }},
+		"echo_tags": {func(s *logon.FIXSession) { s.EchoTags = []int{9001} }, func(c *fixCaller) {
 			c.expect("35=A")
 			c.send("D", order)
 			c.expect("35=8", "150=0", "9001=mine")
 		}},
-		"ignore_tags": {func(s *FIXSession) { s.IgnoreTags = []int{9001} }, func(c *fixCaller) {
+		"ignore_tags": {func(s *logon.FIXSession) { s.IgnoreTags = []int{9001} }, func(c *fixCaller) {
 			c.expect("35=A")
 			c.send("D", order)
 			c.expect("35=8", "150=0")
@@ -138,7 +139,7 @@ func TestFIXSettingsHoldFromTheNextLogon(t *testing.T) {
 	} {
 		t.Run(key, func(t *testing.T) {
 			v := openVenue(t, nil, func(*Config) {})
-			caller, s := v.logon("CLIENT1"), FIXSession{Sender: "CLIENT1", Participant: "FIRM1"}
+			caller, s := v.logon("CLIENT1"), logon.FIXSession{Sender: "CLIENT1", Participant: "FIRM1"}
 			c.change(&s)
 			v.putSession(s)
 			caller.alive()
@@ -158,13 +159,13 @@ func (c *fixCaller) notLetIn() {
 
 // The settings of cancel on disconnect hold at once, without a new Logon.
 func TestCancelOnDisconnectFollowsTheState(t *testing.T) {
-	v := openVenue(t, nil, func(c *Config) { c.Gateway.CancelGrace = Duration(1000 * time.Hour) })
+	v := openVenue(t, nil, func(c *Config) { c.Gateway.CancelGrace = logon.Duration(1000 * time.Hour) })
 	c := v.logon("CLIENT1")
 	c.send("D", "11=day|"+strings.Replace(restingBuy, "59=1", "59=0", 1))
 	c.expect("35=8", "150=0")
 	c.send("D", "11=gtc|"+restingBuy)
 	c.expect("35=8", "150=0")
-	v.putSession(FIXSession{Sender: "CLIENT1", Participant: "FIRM1", CancelOnDisconnect: true, CancelSparesGTC: true,
+	v.putSession(logon.FIXSession{Sender: "CLIENT1", Participant: "FIRM1", CancelOnDisconnect: true, CancelSparesGTC: true,
 		CancelGrace: 1})
 	c.conn.Close()
 	await(t, "the day order is cancelled", func() bool { return v.orders(1) < 2 })
@@ -178,14 +179,14 @@ func TestDropCopiesFollowTheState(t *testing.T) {
 	v := openVenue(t, nil, func(*Config) {})
 	first, second := v.logon("CLIENT1"), v.logon("CLIENT2")
 	for _, firm := range []string{"FIRM1", "FIRM2"} {
-		v.putSession(FIXSession{Sender: "COPY", Participant: firm, DropCopy: true})
+		v.putSession(logon.FIXSession{Sender: "COPY", Participant: firm, DropCopy: true})
 		copies := v.logon("COPY")
 		first.send("D", "11=FIRM1-"+firm+"|"+restingBuy)
 		first.expect("35=8", "150=0")
 		second.send("D", "11=FIRM2-"+firm+"|"+restingBuy)
 		second.expect("35=8", "150=0")
 		copies.expect("35=8", "11="+firm+"-"+firm)
-		if v.putSession(FIXSession{Sender: "COPY", Participant: "FIRM2", DropCopy: true}); firm == "FIRM1" {
+		if v.putSession(logon.FIXSession{Sender: "COPY", Participant: "FIRM2", DropCopy: true}); firm == "FIRM1" {
 			copies.expect("35=5", "58="+book.SessionMoved.String())
 		}
 	}
@@ -244,7 +245,7 @@ func (r *reader) last() string {
 func TestOUCHAccountsFollowTheState(t *testing.T) {
 	v := openVenue(t, nil, func(*Config) {})
 	other := v.logon("CLIENT2")
-	a := OUCHAccount{Username: "New", Password: "first", Participant: "FIRM1", Firm: "ONE"}
+	a := logon.OUCHAccount{Username: "New", Password: "first", Participant: "FIRM1", Firm: "ONE"}
 	if v.tryLogin("NEW", "first") != nil || v.tryLogin("A>B", "") != nil {
 		t.Fatal("an unknown account logs in")
 	}

@@ -4,20 +4,13 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"net/netip"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"exchange/book"
+	"exchange/internal/logon"
 )
-
-// Operator may use the administrative port.
-type Operator struct {
-	Name         string `toml:"name"`
-	PasswordHash string `toml:"password_hash" comment:"argon2id hash of the password, from exchange config hash-password."`
-}
 
 // Operators checks their logins, with the same delays after failures as those of clients.
 type Operators struct {
@@ -30,34 +23,8 @@ type Operators struct {
 // ErrLogin: name or password is wrong.
 var ErrLogin = errors.New("name or password is wrong")
 
-// CheckOperators says what is wrong with the operators of a configuration.
-func CheckOperators(all []Operator) error {
-	names := map[string]bool{}
-	for _, o := range all {
-		if err := o.Check(); err != nil {
-			return fmt.Errorf("operators: %s: %w", o.Name, err)
-		}
-		if names[o.Name] {
-			return fmt.Errorf("operators: name %q: each once", o.Name)
-		}
-		names[o.Name] = true
-	}
-	return nil
-}
-
-// Check says what is wrong with an operator, from a file or from a command.
-func (o *Operator) Check() error {
-	if o.Name == "" || len(o.Name) > 32 || !printable(o.Name) || strings.ContainsAny(o.Name, " :") {
-		return fmt.Errorf("name %q: 1 to 32 characters without blank and colon", o.Name)
-	}
-	if err := hashFault(o.PasswordHash); err != nil {
-		return fmt.Errorf("password_hash: %w", err)
-	}
-	return nil
-}
-
 // NewOperators admits operators of a file that were checked.
-func NewOperators(all []Operator, monotonic func() int64) *Operators {
+func NewOperators(all []logon.Operator, monotonic func() int64) *Operators {
 	o := &Operators{checker: newLogonChecker(), monotonic: monotonic}
 	o.Admit(nil, all)
 	return o
@@ -65,7 +32,7 @@ func NewOperators(all []Operator, monotonic func() int64) *Operators {
 
 // Admit replaces the operators with those of the state and of a file. Where both have a name, the
 // state's password counts. Delays after failed logins stay.
-func (o *Operators) Admit(stored []book.OperatorSpec, file []Operator) {
+func (o *Operators) Admit(stored []book.OperatorSpec, file []logon.Operator) {
 	texts := map[string]string{}
 	for _, operator := range file {
 		texts[operator.Name] = operator.Text()
@@ -85,11 +52,11 @@ func operatorHash(texts map[string]string, name string) (_ *passwordHash, known 
 			break
 		}
 	}
-	operator, err := ParseOperator(name, text)
+	operator, err := logon.ParseOperator(name, text)
 	if err != nil {
 		return nil, false
 	}
-	hash, _ := parsePasswordHash(operator.PasswordHash)
+	hash, _ := parsePasswordHash(operator.PasswordHash, false)
 	return &hash, known
 }
 

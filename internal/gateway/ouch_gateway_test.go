@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/logon"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 )
@@ -94,7 +95,7 @@ func orderPackets(from, to uint32) (b []byte) {
 // back it has every message, none twice, and every order counted once although it sends them all
 // again.
 func TestSlowOUCHClientLosesNothing(t *testing.T) {
-	v := openVenue(t, nil, func(c *Config) { c.Gateway.WriteTimeout = Duration(time.Hour) })
+	v := openVenue(t, nil, func(c *Config) { c.Gateway.WriteTimeout = logon.Duration(time.Hour) })
 	v.narrow(v.e.ouch.ports[0])
 	const orders = 20_000 // with two reports each: more than the sockets' buffers and ours hold
 	slow := &reader{t: t, soup: soupbin.MakeClient(soupbin.Session{}, 1)}
@@ -240,7 +241,7 @@ func TestOUCHChannelsAreNumberedApart(t *testing.T) {
 func TestOUCHOrdersOfTheAbsentAreCancelled(t *testing.T) {
 	for _, grace := range []time.Duration{time.Millisecond, time.Hour} {
 		v := openVenue(t, nil, func(c *Config) {
-			c.Gateway.CancelGrace = Duration(grace)
+			c.Gateway.CancelGrace = logon.Duration(grace)
 			c.OUCHAccounts[0].CancelOnDisconnect = true
 		})
 		r := &reader{t: t, soup: soupbin.MakeClient(soupbin.Session{}, 1)}

@@ -9,6 +9,7 @@ import (
 	"exchange/book"
 	"exchange/internal/gateway/eventloop"
 	ouchadapter "exchange/internal/gateway/ouch"
+	"exchange/internal/logon"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 )
@@ -33,16 +34,15 @@ func (a *ouchLogin) is(l *soupbin.Login, e *Entry, from netip.Addr) (proof book.
 }
 
 // newOUCHLogin takes an account that has been checked. stored: its settings are the state's.
-func newOUCHLogin(number uint16, a OUCHAccount, stored bool) *ouchLogin {
+func newOUCHLogin(number uint16, a logon.OUCHAccount, stored bool) *ouchLogin {
 	login := &ouchLogin{username: a.Username, password: a.Password, certificate: a.Certificate, account: ouch.Account{
 		Session: number, Firm: ouch.MakeFirm(a.Firm), Firms: []ouch.Firm{}, MaxRate: a.MaxRate,
-		SelfTrade: selfTrades[a.SelfTrade],
+		SelfTrade: a.SelfTradeRule(),
 	}}
 	for _, f := range a.Firms {
 		login.account.Firms = append(login.account.Firms, ouch.MakeFirm(f))
 	}
-	if hash, err := parsePasswordHash(a.PasswordHash); err == nil {
-		hash.stored = stored
+	if hash, err := parsePasswordHash(a.PasswordHash, stored); err == nil {
 		login.hash = &hash
 	}
 	return login

@@ -10,13 +10,14 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/logon"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 )
 
 // openDays opens a venue with the newest rules.
 func openDays(t *testing.T) *venue {
-	v := openVenue(t, nil, func(c *Config) { c.Gateway.WriteTimeout = Duration(time.Hour) })
+	v := openVenue(t, nil, func(c *Config) { c.Gateway.WriteTimeout = logon.Duration(time.Hour) })
 	v.do(func() { v.apply(&book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}) })
 	return v
 }

@@ -7,6 +7,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/gateway/eventloop"
+	"exchange/internal/logon"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 )
@@ -46,8 +47,8 @@ func TestOUCHIsHeardBehindALateLogin(t *testing.T) {
 func TestOUCHLoginUnderWayEndsAnAbsence(t *testing.T) {
 	v := openVenue(t, nil, func(c *Config) {
 		c.OUCHAccounts[0].CancelOnDisconnect = true
-		c.OUCHAccounts[0].Password, c.OUCHAccounts[0].PasswordHash = "", HashPassword("CHANGE-ME1", PassingHashCost)
-		c.Gateway.ReconnectGrace, c.Gateway.CancelGrace = Duration(time.Hour), Duration(time.Hour)
+		c.OUCHAccounts[0].Password, c.OUCHAccounts[0].PasswordHash = "", logon.HashPassword("CHANGE-ME1", logon.PassingHashCost)
+		c.Gateway.ReconnectGrace, c.Gateway.CancelGrace = logon.Duration(time.Hour), logon.Duration(time.Hour)
 	})
 	account, _ := v.market.SessionByName("OUCH1")
 	other, _ := v.market.SessionByName("OUCH2")

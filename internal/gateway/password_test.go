@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/internal/logon"
 )
 
 // With the hash in the state, the proof beside it must not let anybody try passwords quickly.
 func TestProofOfAStoredHashNeedsTheSecret(t *testing.T) {
 	password := []byte("secret-word")
-	inFile, _ := parsePasswordHash(HashPassword(string(password), PassingHashCost))
+	inFile, _ := parsePasswordHash(logon.HashPassword(string(password), logon.PassingHashCost), false)
 	stored := inFile
 	stored.stored = true
 	prove := func(secret string, h *passwordHash, last book.ClientID) book.ClientID {
@@ -30,7 +31,7 @@ func TestProofOfAStoredHashNeedsTheSecret(t *testing.T) {
 	if ofState == ofFile || prove("b", &stored, ofState) == ofState {
 		t.Error("the proof does not depend on the secret")
 	}
-	stored.cost.Passes++ // hashing fails now: only a proof lets the password pass
+	stored.Cost.Passes++ // hashing fails now: only a proof lets the password pass
 	if prove("a", &stored, ofState) != ofState || prove("a", &stored, ofFile) != ofState {
 		t.Error("the next leader makes another proof")
 	}

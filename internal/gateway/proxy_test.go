@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"exchange/internal/logon"
 )
 
 // behindProxy opens a venue for which this host is a proxy.
@@ -26,8 +28,8 @@ func (v *venue) callFor(sender, client string) *fixCaller {
 
 const proxyLogon = fixLogon + "553=me|554=secret-word|"
 
-func withPassword(s *FIXSession) {
-	s.Username, s.PasswordHash = "me", HashPassword("secret-word", PassingHashCost)
+func withPassword(s *logon.FIXSession) {
+	s.Username, s.PasswordHash = "me", logon.HashPassword("secret-word", logon.PassingHashCost)
 }
 
 func TestRulesAboutAddressesUseTheClientOfAProxy(t *testing.T) {

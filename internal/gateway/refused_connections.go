@@ -11,11 +11,12 @@ import (
 	"time"
 
 	"exchange/internal/gateway/admission"
+	"exchange/internal/logon"
 	"exchange/ouch/soupbin"
 )
 
 // door makes the door of one of the gateways: each has the same limits, and counts by itself.
-func (s *Settings) door() *admission.Door {
+func door(s *logon.Settings) *admission.Door {
 	return admission.New(admission.Limits{
 		Connections: s.MaxPerAddress, ConnectionsSetting: "gateway.max_connections_per_address",
 		PerSecond: s.NewPerAddress, PerSecondSetting: "gateway.new_connections_per_second",

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/internal/gateway/eventloop"
+	"exchange/internal/logon"
 )
 
 // onAllPaths runs a test on both kinds of machine, without and with TLS. connect logs on CLIENT1,
@@ -23,7 +24,7 @@ func onAllPaths(t *testing.T, test func(t *testing.T, v *venue, connect func(wra
 		for port, name := range []string{"plain", "TLS"} {
 			t.Run(name, func(t *testing.T) {
 				v := openVenue(t, nil, func(c *Config) {
-					c.FIXTLS, c.Gateway.WriteTimeout = "127.0.0.1:0", Duration(time.Hour)
+					c.FIXTLS, c.Gateway.WriteTimeout = "127.0.0.1:0", logon.Duration(time.Hour)
 					c.Gateway.TLSCertificate, c.Gateway.TLSKey = filepath.Join(dir, "venue.pem"), filepath.Join(dir, "venue.key")
 				})
 				test(t, v, func(wrap func(net.Conn) net.Conn) *fixCaller {
@@ -116,7 +117,7 @@ func TestConnectionsCostNoGoroutines(t *testing.T) {
 	const connections = 200
 	each := map[bool]int{true: 0, false: 2}[runtime.GOOS == "linux"]
 	onBothMachines(t, func(t *testing.T) {
-		v := openVenue(t, nil, func(c *Config) { c.Gateway.LogonTimeout = Duration(time.Hour) })
+		v := openVenue(t, nil, func(c *Config) { c.Gateway.LogonTimeout = logon.Duration(time.Hour) })
 		before := runtime.NumGoroutine()
 		for range connections {
 			v.call("CLIENT1", nil)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/logon"
 	"exchange/internal/store/reports"
 
 	"github.com/rs/zerolog"
@@ -38,13 +39,13 @@ type venue struct {
 // testConfig has two firms with a FIX session and an OUCH account each, and a drop-copy session.
 func testConfig() Config {
 	return Config{
-		FIX: "127.0.0.1:0", OUCH: "127.0.0.1:0", Gateway: DefaultSettings(), FeedSession: "DAY0000001", Currency: "USD", InboxCommands: 8192,
-		FIXSessions: []FIXSession{
+		FIX: "127.0.0.1:0", OUCH: "127.0.0.1:0", Gateway: logon.DefaultSettings(), FeedSession: "DAY0000001", Currency: "USD", InboxCommands: 8192,
+		FIXSessions: []logon.FIXSession{
 			{Sender: "CLIENT1", Target: "EXCHANGE", Participant: "FIRM1", MayReset: true},
 			{Sender: "CLIENT2", Target: "EXCHANGE", Participant: "FIRM2", MayReset: true, CancelOnDisconnect: true},
 			{Sender: "DROP", Target: "EXCHANGE", Participant: "FIRM1", DropCopy: true},
 		},
-		OUCHAccounts: []OUCHAccount{
+		OUCHAccounts: []logon.OUCHAccount{
 			{Username: "OUCH1", Password: "change-me1", Participant: "FIRM1"},
 			{Username: "OUCH2", Password: "change-me2", Participant: "FIRM2", CancelOnDisconnect: true},
 		},

@@ -5,8 +5,8 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
 	"exchange/internal/listing"
+	"exchange/internal/logon"
 )
 
 // State is the reference data of a market.
@@ -131,7 +131,7 @@ func (s *State) decode(c *copied) error {
 		}
 	}
 	for _, o := range c.operators {
-		operator, err := gateway.ParseOperator(o.Name, o.Settings)
+		operator, err := logon.ParseOperator(o.Name, o.Settings)
 		if err != nil {
 			return fmt.Errorf("operator %s: %w", o.Name, err)
 		}
@@ -173,12 +173,12 @@ func (s *State) decodeSession(e book.SessionEntry, orders int) error {
 		shut.Settings = map[string]string{"participant": e.Participant}
 		s.ShutOut, s.orders[key] = append(s.ShutOut, shut), orders
 	case key.Kind == Account:
-		a, err := gateway.ParseOUCHAccount(e.Name, e.Flags, e.Settings)
+		a, err := logon.ParseOUCHAccount(e.Name, e.Flags, e.Settings)
 		a.Participant, a.ResetNumbers = e.Participant, e.Reset
 		s.put(newEntry(a))
 		return err
 	default:
-		f, err := gateway.ParseFIXSession(e.Name, e.Flags, e.Settings)
+		f, err := logon.ParseFIXSession(e.Name, e.Flags, e.Settings)
 		f.Participant, f.ResetNumbers = e.Participant, e.Reset
 		s.put(newEntry(f))
 		return err

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 
 	"github.com/valyala/fasthttp"
 )
@@ -60,7 +60,7 @@ func accessTable(t *testing.T) (rows [][]string) {
 func TestAccessTable(t *testing.T) {
 	d := openDay(t)
 	cfg := d.r.cfg
-	cfg.Operators = []config.Operator{{Name: "ann", PasswordHash: gateway.HashPassword("secret", gateway.PassingHashCost)}}
+	cfg.Operators = []config.Operator{{Name: "ann", PasswordHash: logon.HashPassword("secret", logon.PassingHashCost)}}
 	cfg.Members[1].HTTP, cfg.Members[1].Replication = "192.0.2.2:9152", "192.0.2.2:9172"
 	cfg.Members[2].HTTP = "replica-3.example:9153"
 	h := &httpServer{r: d.r, queries: newQueries(d.r), access: newAccess(cfg, new(nameServer).lookup)}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -97,7 +97,7 @@ func (r *Replica) ready(asLeader bool) (fault, fine string) {
 		return "waits for disks, as the durability policy says", ""
 	case on.Role != "leader" && on.Role != "follower":
 		return "joins the cluster as a " + on.Role, ""
-	case s.Serve == gateway.ServeAll && s.Behaviour >= book.GatewayBehaviour && (!s.Serving || !r.entry.Serving()):
+	case s.Serve == logon.ServeAll && s.Behaviour >= book.GatewayBehaviour && (!s.Serving || !r.entry.Serving()):
 		// The status is a moment older than the ports.
 		return "takes no FIX and OUCH connections: " + cmp.Or(s.ServeWhy, "its stream has ended"), ""
 	case asLeader && on.Role != "leader":

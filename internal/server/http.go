@@ -17,8 +17,8 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
+	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/names"
 	"exchange/marketdata/web"
@@ -365,7 +365,7 @@ func (r *Replica) publishStatus(now int64) {
 		Schema: "exchange.replica/v1", Cluster: r.cfg.Cluster, ID: r.cfg.ID, PID: os.Getpid(), Provider: r.cfg.Provider,
 		Durability: r.cfg.Durability, Fencing: r.loop.Fencing(),
 		Role: n.Role.String(), Leader: int(n.Leader), Voter: n.Voter, NonVoter: kept.NonVoter, Serving: r.entry.Serving(),
-		Serve: cmp.Or(r.cfg.Gateway.Serve, gateway.ServeLeader), ServeWhy: r.whyNotServing(),
+		Serve: cmp.Or(r.cfg.Gateway.Serve, logon.ServeLeader), ServeWhy: r.whyNotServing(),
 		Incarnation: incarnation, Epoch: n.Epoch, Reason: n.Reason, Majority: n.Majority,
 		LeaderChanges: map[string]uint64{
 			"first": n.Changes.First, "died": n.Changes.Died, "silent": n.Changes.Silent,

@@ -7,6 +7,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // followLogons lets those log on whom a market admits that has just been installed. The loop's.
@@ -59,11 +60,11 @@ type operatorLogins struct {
 	*gateway.Operators
 
 	mu   sync.Mutex
-	file []gateway.Operator
+	file []logon.Operator
 }
 
 // setFile takes the operators of a file. They count from the next follow on.
-func (o *operatorLogins) setFile(all []gateway.Operator) {
+func (o *operatorLogins) setFile(all []logon.Operator) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.file = all
@@ -74,7 +75,7 @@ func (o *operatorLogins) setFile(all []gateway.Operator) {
 func (o *operatorLogins) follow(m *book.Market) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.Admit(m.Operators(), slices.DeleteFunc(slices.Clone(o.file), func(of gateway.Operator) bool {
+	o.Admit(m.Operators(), slices.DeleteFunc(slices.Clone(o.file), func(of logon.Operator) bool {
 		return hadOperator(m, of.Name)
 	}))
 }

@@ -8,11 +8,11 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 func operatorWith(name, password string) config.Operator {
-	return config.Operator{Name: name, PasswordHash: gateway.HashPassword(password, gateway.PassingHashCost)}
+	return config.Operator{Name: name, PasswordHash: logon.HashPassword(password, logon.PassingHashCost)}
 }
 
 // Operators come from the state, also from one that is loaded and not installed yet. The file adds

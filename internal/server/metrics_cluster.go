@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // roles are the values of the label role.
@@ -38,7 +38,7 @@ func clusterMetrics(s *Status) (all []metric) {
 	return append(all,
 		flag("exchange_serving", "1: this replica takes FIX and OUCH connections.", s.Serving),
 		flag("exchange_serves_all", "1: it has gateway.serve = 'all', and should always take them.",
-			s.Serve == gateway.ServeAll),
+			s.Serve == logon.ServeAll),
 		gauge("exchange_suspect_after_seconds", "How long the leader may stand still before this replica wants another one.",
 			float64(s.SuspectAfter)/1e9),
 		counter("exchange_false_alarms_total", "Leaders that this replica suspected, and that continued soon.", s.FalseAlarms),

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // Reload takes over what can change while the replica runs: passwords, certificates and their keys,
@@ -34,7 +34,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 		setting          string
 		certificate, key string
 		used             bool
-		shown            *gateway.Certificate
+		shown            *logon.Certificate
 	}{
 		{"gateway.tls_certificate", wanted.TLSCertificate, wanted.TLSKey, old.Gateway.TLSCertificate != "",
 			r.cfg.Gateway.Shown},
@@ -58,7 +58,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 	}
 	next := *old
 	next.LogLevel, next.Operators = fresh.LogLevel, fresh.Operators // the log is the caller's
-	next.FIXSessions = admitted(r.cfg.FIXSessions, fresh.FIXSessions, gateway.FIXSession.Name,
+	next.FIXSessions = admitted(r.cfg.FIXSessions, fresh.FIXSessions, logon.FIXSession.Name,
 		func(s *config.FIXSession, of config.FIXSession) {
 			s.Username, s.PasswordHash, s.Networks, s.Certificate = of.Username, of.PasswordHash, of.Networks,
 				of.Certificate

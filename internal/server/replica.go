@@ -16,6 +16,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	webgateway "exchange/internal/gateway/web"
+	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
@@ -136,7 +137,7 @@ const (
 func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	r := &Replica{cfg: cfg, log: log, hashes: newHashRing(hashesKept)}
 	r.host = r.system()
-	cfg.Gateway.Shown, cfg.Replication.Shown = new(gateway.Certificate), new(gateway.Certificate)
+	cfg.Gateway.Shown, cfg.Replication.Shown = new(logon.Certificate), new(logon.Certificate)
 	if err := r.prepareMembers(); err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/ouch/soupbin"
 
 	"github.com/rs/zerolog"
@@ -39,7 +40,7 @@ func TestAnOldPasswordOpensNothingAtALaggingReplica(t *testing.T) {
 	owner, account := c.logOn(3, "A", 1), c.logIn(3, 1)
 	fix, ouch := session("A>EX"), session("O1")
 	fix.Settings = config.FIXSession{Sender: "A", Target: "EX", Username: "another"}.Text()
-	ouch.Settings = config.OUCHAccount{Username: "O1", PasswordHash: gateway.HashPassword("NEW", gateway.PassingHashCost)}.Text()
+	ouch.Settings = config.OUCHAccount{Username: "O1", PasswordHash: logon.HashPassword("NEW", logon.PassingHashCost)}.Text()
 
 	c.all[2].Hold(true)
 	c.change(fix, ouch)
@@ -108,7 +109,7 @@ func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
 // A replica that loads its journal has the operators of its snapshot, and later orders on disk.
 func TestAStartingReplicaShowsAnOperatorNoOrders(t *testing.T) {
 	r := openDay(t).r
-	r.operators.Admit(nil, []config.Operator{{Name: "ann", PasswordHash: gateway.HashPassword("right", gateway.PassingHashCost)}})
+	r.operators.Admit(nil, []config.Operator{{Name: "ann", PasswordHash: logon.HashPassword("right", logon.PassingHashCost)}})
 	h := &httpServer{r: r}
 	for path, want := range map[string]error{"/v1/state/entries?records&after=0": errStarting, recordsPath: errStarting,
 		archivePath: errStarting, idsPath: errStarting, "/v1/status": nil, "/metrics": nil, membersPath + "?standing": nil} {
@@ -136,7 +137,7 @@ func TestTheLogHasNoTextOfARequest(t *testing.T) {
 	var log bytes.Buffer
 	r := openDay(t).r
 	r.log = zerolog.New(&log)
-	r.operators.Admit(nil, []config.Operator{{Name: "ann", PasswordHash: gateway.HashPassword("right", gateway.PassingHashCost)}})
+	r.operators.Admit(nil, []config.Operator{{Name: "ann", PasswordHash: logon.HashPassword("right", logon.PassingHashCost)}})
 	h := &httpServer{r: r, queries: newQueries(r), access: newAccess(r.cfg, new(nameServer).lookup)}
 	for target, login := range map[string]string{"/v1/key/remove?key=" + secret: "ann:right", "/v1/key/remove?" + secret: "ann:right",
 		"/v1/key/remove/" + secret: "ann:right", "/v1/status": secret + ":ann"} {

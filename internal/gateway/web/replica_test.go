@@ -15,6 +15,7 @@ import (
 	"exchange/internal/apikey"
 	"exchange/internal/client/rest"
 	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/internal/store/reports"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
@@ -54,7 +55,7 @@ func newReplica(t testing.TB, change ...func(*public.Settings)) *replica {
 	r := &replica{t: t, m: book.NewMarket(book.Limits{Orders: 1 << 13, ClientIDs: 1 << 15, PriceNodes: 1 << 12, Instruments: 4,
 		Participants: 4, Sessions: 8}), reports: reports.New(512), feed: feed.NewStore(1 << 24),
 		listed: map[uint16]itch.InstrumentInfo{}, time: now.UnixNano()}
-	r.directory = gateway.New(gateway.Config{Gateway: gateway.DefaultSettings(), Currency: "USD", FeedSession: "DAY1",
+	r.directory = gateway.New(gateway.Config{Gateway: logon.DefaultSettings(), Currency: "USD", FeedSession: "DAY1",
 		InboxCommands: 8}, gateway.Exchange{}).Directory()
 	r.g = New(Exchange{Directory: r.directory, Reports: r.reports, Serving: r.serving.Load, Submit: r.submit,
 		WhyNot: func() string { return "it follows" }, Entry: r.m.Index, Wall: now.UnixNano, Monotonic: now.UnixNano,

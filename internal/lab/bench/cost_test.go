@@ -17,8 +17,8 @@ import (
 	"exchange/book"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
 	"exchange/internal/lab/orderflow"
+	"exchange/internal/logon"
 	"exchange/internal/server"
 	"exchange/rdmaio/sim"
 
@@ -279,8 +279,8 @@ func openVirtualVenue(t *testing.T, client costClient) *virtualVenue {
 	c.Provider, c.Durability, c.Members = "sim", "none", []config.Member{{ID: 1}}
 	c.Instruments, c.OUCHAccounts = []config.Instrument{{Symbol: "S0", Tick: "0.01", Lot: 1}}, nil
 	c.FIXSessions = []config.FIXSession{{Sender: fixSender(1), Target: cluster.Target, Participant: "FIRM1"}}
-	if c.Gateway.Serve = gateway.ServeLeader; client.streamed {
-		c.Gateway.Serve = gateway.ServeAll
+	if c.Gateway.Serve = logon.ServeLeader; client.streamed {
+		c.Gateway.Serve = logon.ServeAll
 	}
 	if client.dropCopy {
 		c.FIXSessions = append(c.FIXSessions,

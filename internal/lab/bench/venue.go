@@ -10,7 +10,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 const (
@@ -81,7 +81,7 @@ func (c clients) market(cfg *config.Config) {
 	addFIX(c.dropCopies(), copySender, true)
 	for n := 1; n <= c.ouch; n++ {
 		cfg.OUCHAccounts = append(cfg.OUCHAccounts, config.OUCHAccount{Username: ouchAccount(n),
-			Password: rand.Text()[:gateway.OUCHPasswordLen], Participant: firm(n)})
+			Password: rand.Text()[:logon.OUCHPasswordLen], Participant: firm(n)})
 	}
 }
 
@@ -89,7 +89,7 @@ func (c clients) market(cfg *config.Config) {
 func (s Setup) clusterOptions(replicas int, market func(*config.Config)) cluster.Options {
 	return cluster.Options{Replicas: replicas, Provider: s.Provider, Durability: s.Durability, Binary: s.Binary,
 		Serve: s.Serve, Market: func(c *config.Config) {
-			if market(c); s.Serve == gateway.ServeAll {
+			if market(c); s.Serve == logon.ServeAll {
 				c.Timing.SuspectAfter = "off" // the clients' replica is to keep its role
 			}
 		}}

@@ -13,7 +13,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/ouch/soupbin"
 )
 
@@ -171,7 +171,7 @@ func guessedMarket(c *config.Config) {
 	cluster.SampleMarket(c)
 	for i := range c.FIXSessions {
 		if s := &c.FIXSessions[i]; s.Sender == guessed {
-			s.PasswordHash = gateway.HashPassword(s.Password, gateway.DefaultHashCost)
+			s.PasswordHash = logon.HashPassword(s.Password, logon.DefaultHashCost)
 		}
 	}
 }

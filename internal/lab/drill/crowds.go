@@ -11,7 +11,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/ouch/soupbin"
 )
 
@@ -56,7 +56,7 @@ const stormFirm = "STORM"
 
 // addStorm adds the sessions of the clients that log on at once.
 func addStorm(c *config.Config) {
-	hash := gateway.HashPassword(stormFirm, gateway.PassingHashCost)
+	hash := logon.HashPassword(stormFirm, logon.PassingHashCost)
 	c.Participants = append(c.Participants, stormFirm)
 	for i := range stormClients() {
 		name := fmt.Sprintf("%s%d", stormFirm, i+1)

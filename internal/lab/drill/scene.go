@@ -17,7 +17,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/internal/server"
 	"exchange/ouch/soupbin"
 )
@@ -57,8 +57,8 @@ type Options struct {
 
 // Values of Options.Serve.
 const (
-	ServeAll    = gateway.ServeAll
-	ServeLeader = gateway.ServeLeader
+	ServeAll    = logon.ServeAll
+	ServeLeader = logon.ServeLeader
 )
 
 // configure completes the options of the drill's own cluster.

@@ -6,7 +6,7 @@ import (
 
 	"exchange/book"
 	"exchange/fix"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // bidder is a FIX client of an instrument that is listed during the run. It resets its sequence
@@ -36,7 +36,7 @@ func newBidders(w *world, rng *rand.Rand) (all []*bidder) {
 func listBidders(l *replica, askedOf *uint64, bidders []*bidder, more ...book.Record) {
 	var records []book.Record
 	for _, b := range bidders {
-		s := gateway.FIXSession{Sender: b.name, Target: venue, MayReset: true}
+		s := logon.FIXSession{Sender: b.name, Target: venue, MayReset: true}
 		records = append(records, book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: b.name}},
 			book.SessionChange{SessionSpec: book.SessionSpec{Name: s.Name(), Protocol: book.FIX, Participant: b.name,
 				Flags: s.Flags(), Settings: s.Text()}})

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 	"exchange/rdmaio"
 )
 
@@ -90,7 +90,7 @@ func (p *plan) configureGateways(c *config.Config) {
 		c.Members = append(c.Members, m)
 	}
 	if p.servesAll(c.ID) {
-		c.Gateway.Serve, c.Timing.SuspectAfter = gateway.ServeAll, time.Duration(p.gateways.suspectAfter).String()
+		c.Gateway.Serve, c.Timing.SuspectAfter = logon.ServeAll, time.Duration(p.gateways.suspectAfter).String()
 	}
 }
 

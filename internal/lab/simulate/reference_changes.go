@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 
 	"exchange/book"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // In some seeds an operator lists, changes and removes instruments, participants and sessions that
@@ -103,7 +103,7 @@ func (c *changes) step() {
 func (c *changes) draw() book.Record {
 	rng, op := c.rng, book.OpPut
 	name, firm, sender := pick(rng, addedInstruments), pick(rng, addedFirms), pick(rng, addedSenders)
-	session := gateway.FIXSession{Sender: sender, Target: venue, MayReset: true}
+	session := logon.FIXSession{Sender: sender, Target: venue, MayReset: true}
 	kind := rng.IntN(6)
 	switch {
 	case !c.firms[firm] && rng.IntN(8) > 0:

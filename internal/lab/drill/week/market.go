@@ -7,7 +7,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/gateway"
+	"exchange/internal/logon"
 )
 
 // instrument is one of the venue's. Its orders have prices around mid, in 1/10,000.
@@ -118,7 +118,7 @@ func (w *week) configure(c *config.Config) {
 	c.Day.BeginsAt, c.Day.TimeZone = "00:00", w.first.Location().String()
 	w.currency = c.Web.Quote
 	for _, t := range w.traders {
-		t.password = rand.Text()[:gateway.OUCHPasswordLen]
+		t.password = rand.Text()[:logon.OUCHPasswordLen]
 		if t.ouch {
 			c.OUCHAccounts = append(c.OUCHAccounts, config.OUCHAccount{
 				Username: t.name, Password: t.password, Participant: t.firm, ResetNumbers: t.resets,
@@ -127,7 +127,7 @@ func (w *week) configure(c *config.Config) {
 		}
 		c.FIXSessions = append(c.FIXSessions, config.FIXSession{
 			Sender: t.name, Target: cluster.Target, Participant: t.firm, DropCopy: t.dropCopy, ResetNumbers: t.resets,
-			Username: t.name, PasswordHash: gateway.HashPassword(t.password, gateway.PassingHashCost),
+			Username: t.name, PasswordHash: logon.HashPassword(t.password, logon.PassingHashCost),
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package gateway
+package logon
 
 import (
 	"encoding/json"
@@ -104,7 +104,7 @@ func encodeSettings(settings any) string {
 	}
 	text, err := json.Marshal(set)
 	if err != nil {
-		panic(fmt.Sprintf("gateway: a %T has a setting that JSON cannot carry: %v", settings, err))
+		panic(fmt.Sprintf("logon: a %T has a setting that JSON cannot carry: %v", settings, err))
 	}
 	return string(text)
 }

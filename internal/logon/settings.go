@@ -1,7 +1,6 @@
-package gateway
+package logon
 
 import (
-	"net/netip"
 	"time"
 
 	"exchange/internal/cli/textfile"
@@ -9,24 +8,6 @@ import (
 
 // Duration is written as text.
 type Duration = textfile.Duration
-
-// Config is what order entry has of a replica's configuration.
-type Config struct {
-	// ID is the replica's, by which the book knows this gateway.
-	ID int
-	// Addresses of the ports, HOST:PORT; empty: there is none.
-	FIX, FIXTLS, OUCH, OUCHTLS string
-	// Proxies begin their connections with the PROXY protocol.
-	Proxies []netip.Prefix
-
-	Gateway      Settings
-	FIXSessions  []FIXSession
-	OUCHAccounts []OUCHAccount
-
-	FeedSession   string // which the streams of OUCH accounts are named after
-	Currency      string // of all prices
-	InboxCommands int    // room for commands that wait to be sequenced; a power of two
-}
 
 // Settings are what a configuration has in [gateway].
 type Settings struct {

@@ -1,4 +1,4 @@
-package gateway
+package logon
 
 import (
 	"crypto/sha256"
@@ -50,6 +50,9 @@ func (a *OUCHAccount) Check() error {
 	return checkResetRule(a.ResetNumbers)
 }
 
+// SelfTradeRule returns the rule that the setting self_trade names.
+func (a *OUCHAccount) SelfTradeRule() book.SelfTrade { return selfTrades[a.SelfTrade] }
+
 // Hashed returns the account with a hash in the place of a plain password. The salt follows from
 // the user name, so every replica and every command makes the same hash of the same file. The cost
 // is low, about a millisecond: the files have the password anyway, and may have thousands.
@@ -81,12 +84,12 @@ var plainHashes = struct {
 // for passwords that are stored in plain text anyway.
 func RepeatableHash(owner, password string) string {
 	salt := sha256.Sum256([]byte("exchange: salt of the " + owner))
-	h := passwordHash{cost: PassingHashCost, salt: salt[:saltLen]}
-	return h.text(h.of([]byte(password)))
+	h := PasswordHash{Cost: PassingHashCost, Salt: salt[:saltLen]}
+	return h.text(h.Of([]byte(password)))
 }
 
 func hashFault(text string) error {
-	_, err := parsePasswordHash(text)
+	_, err := ParsePasswordHash(text)
 	return err
 }
 
