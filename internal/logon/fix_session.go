@@ -13,10 +13,10 @@ import (
 	"exchange/fix"
 )
 
-// Check says what is wrong with a session by itself, from a file or from a command.
+// Check validates a session from a file or a command. It does not look at other sessions.
 func (s *FIXSession) Check() error { return cmp.Or(s.CheckName(), s.CheckSettings()) }
 
-// CheckName is the part of Check that is about the CompIDs.
+// CheckName validates the CompIDs.
 func (s *FIXSession) CheckName() error {
 	if s.Sender == "" || s.Target == "" || len(s.Name()) > book.ClientIDLen || strings.ContainsAny(s.Name(), " \x00\x01=") {
 		return errors.New("sender and target are needed, 39 characters together, without blanks and =")
@@ -24,7 +24,7 @@ func (s *FIXSession) CheckName() error {
 	return nil
 }
 
-// CheckSettings is the rest of Check.
+// CheckSettings validates everything but the CompIDs.
 func (s *FIXSession) CheckSettings() error {
 	version, err := s.FIXVersion()
 	if err != nil {

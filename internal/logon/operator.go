@@ -11,7 +11,7 @@ type Operator struct {
 	PasswordHash string `toml:"password_hash" comment:"argon2id hash of the password, from exchange config hash-password."`
 }
 
-// CheckOperators says what is wrong with the operators of a configuration.
+// CheckOperators validates the operators of a configuration, and refuses a repeated name.
 func CheckOperators(all []Operator) error {
 	names := map[string]bool{}
 	for _, o := range all {
@@ -26,12 +26,12 @@ func CheckOperators(all []Operator) error {
 	return nil
 }
 
-// Check says what is wrong with an operator, from a file or from a command.
+// Check validates an operator from a file or a command.
 func (o *Operator) Check() error {
 	if o.Name == "" || len(o.Name) > 32 || !printable(o.Name) || strings.ContainsAny(o.Name, " :") {
 		return fmt.Errorf("name %q: 1 to 32 characters without blank and colon", o.Name)
 	}
-	if err := hashFault(o.PasswordHash); err != nil {
+	if err := checkHash(o.PasswordHash); err != nil {
 		return fmt.Errorf("password_hash: %w", err)
 	}
 	return nil

@@ -18,14 +18,14 @@ var selfTrades = map[string]book.SelfTrade{
 	"decrement": book.DecrementAndCancel,
 }
 
-// Lengths of what a login carries.
+// The lengths of the fields of a login and of a firm, in bytes.
 const (
 	ouchUsernameLen = 6
 	OUCHPasswordLen = 10
 	ouchFirmLen     = 4
 )
 
-// Check says what is wrong with an account by itself, from a file or from a command.
+// Check validates an account from a file or a command. It does not look at other accounts.
 func (a *OUCHAccount) Check() error {
 	badFirm := func(f string) bool { return len(f) > ouchFirmLen || !printable(f) }
 	switch {
@@ -34,8 +34,8 @@ func (a *OUCHAccount) Check() error {
 		return fmt.Errorf("username %q: 1 to %d letters and digits", a.Username, ouchUsernameLen)
 	case a.PasswordHash != "" && a.Password != "":
 		return errors.New("password and password_hash: set one of them")
-	case a.PasswordHash != "" && hashFault(a.PasswordHash) != nil:
-		return fmt.Errorf("password_hash: %w", hashFault(a.PasswordHash))
+	case a.PasswordHash != "" && checkHash(a.PasswordHash) != nil:
+		return fmt.Errorf("password_hash: %w", checkHash(a.PasswordHash))
 	case slices.ContainsFunc(a.Firms, badFirm) || slices.Contains(a.Firms, ""):
 		return fmt.Errorf("firms %q: each of 1 to %d letters", a.Firms, ouchFirmLen)
 	case a.PasswordHash == "" && CheckOUCHPassword(a.Password) != nil:
@@ -73,22 +73,22 @@ func (a OUCHAccount) Hashed() OUCHAccount {
 	return a
 }
 
-// plainHashes has what Hashed has computed, by user name and password: a large file is read many
+// plainHashes caches the results of Hashed, by user name and password: a large file is read many
 // times while it is applied.
 var plainHashes = struct {
 	sync.Mutex
 	of map[[2]string]string
 }{of: map[[2]string]string{}}
 
-// RepeatableHash is a cheap hash whose salt follows from the name of the password's owner. It is
-// for passwords that are stored in plain text anyway.
+// RepeatableHash returns a cheap hash whose salt follows from the name of the password's owner. It
+// is for passwords that are stored in plain text anyway.
 func RepeatableHash(owner, password string) string {
 	salt := sha256.Sum256([]byte("exchange: salt of the " + owner))
 	h := PasswordHash{Cost: PassingHashCost, Salt: salt[:saltLen]}
 	return h.text(h.Of([]byte(password)))
 }
 
-func hashFault(text string) error {
+func checkHash(text string) error {
 	_, err := ParsePasswordHash(text)
 	return err
 }
@@ -107,7 +107,7 @@ func printable(s string) bool {
 	return true
 }
 
-// CheckOUCHPassword says why a login could not carry the password.
+// CheckOUCHPassword returns an error if a login cannot carry the password.
 func CheckOUCHPassword(password string) error {
 	if password == "" || len(password) > OUCHPasswordLen || !printable(password) ||
 		strings.TrimSpace(password) != password {

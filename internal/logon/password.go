@@ -10,7 +10,7 @@ import (
 	"golang.org/x/crypto/argon2"
 )
 
-// HashCost is what one check of a password costs: memory in KiB and passes over it.
+// HashCost is the cost of one check of a password: memory in KiB and passes over it.
 type HashCost struct{ Memory, Passes uint32 }
 
 // The costs of hashes made here. DefaultHashCost is for passwords that people or files keep;
@@ -20,7 +20,7 @@ var (
 	PassingHashCost = HashCost{Memory: 1 << 10, Passes: 1}
 )
 
-// Bounds of a hash from a configuration: what a check may cost at most.
+// Bounds of a hash from a configuration, which limit the cost of a check.
 const (
 	maxHashMemory = 256 << 10 // KiB
 	maxHashPasses = 16
@@ -28,7 +28,7 @@ const (
 	saltLen       = 16
 )
 
-// HashPassword gives the argon2id hash of a password, with a salt of its own, in the usual text
+// HashPassword returns the argon2id hash of a password, with a salt of its own, in the usual text
 // form.
 func HashPassword(password string, cost HashCost) string {
 	salt := make([]byte, saltLen)
@@ -37,7 +37,7 @@ func HashPassword(password string, cost HashCost) string {
 	return h.text(h.Of([]byte(password)))
 }
 
-// PasswordHash is a hash from a configuration or from the state.
+// PasswordHash is a parsed hash from a configuration or from the state.
 type PasswordHash struct {
 	Cost HashCost
 	Salt []byte
@@ -57,7 +57,7 @@ func (h *PasswordHash) text(sum []byte) string {
 
 var errPasswordHash = errors.New("not an argon2id hash; `exchange config hash-password` makes one")
 
-// ParsePasswordHash reads what HashPassword wrote.
+// ParsePasswordHash reads a text that HashPassword has made.
 func ParsePasswordHash(text string) (h PasswordHash, err error) {
 	parts := strings.Split(text, "$")
 	var version int

@@ -9,7 +9,7 @@ import (
 // Duration is written as text.
 type Duration = textfile.Duration
 
-// Settings are what a configuration has in [gateway].
+// Settings are the keys of the table [gateway].
 type Settings struct {
 	Serve string `toml:"serve,omitempty" comment:"Which replicas take FIX and OUCH connections. all: this one always does, and a change of leader closes none. leader, or no value: only while it leads."`
 
@@ -47,10 +47,10 @@ const (
 	ServeAll    = "all"
 )
 
-// ServesAll tells whether the replica takes connections in every role.
+// ServesAll reports whether the replica takes connections in every role.
 func (s *Settings) ServesAll() bool { return s.Serve == ServeAll }
 
-// DefaultSettings is what a configuration has in [gateway] without a file.
+// DefaultSettings returns the values of [gateway] for keys that a file does not set.
 func DefaultSettings() Settings {
 	return Settings{
 		HeartbeatMin: seconds(1), HeartbeatMax: seconds(3600), LogonTimeout: seconds(10),
@@ -99,7 +99,7 @@ type FIXSession struct {
 	Password string `toml:"-" json:"password"`
 }
 
-// Name is the session's name in the replicated state.
+// Name returns the session's name in the replicated state.
 func (s FIXSession) Name() string { return s.Sender + ">" + s.Target }
 
 // OUCHAccount is one counterparty's OUCH account. Its user name is its session's name in the

@@ -10,20 +10,20 @@ import (
 	"sync/atomic"
 )
 
-// Certificate is the one that a running replica shows, which can be replaced. Connections that
-// exist keep theirs.
+// Certificate holds the certificate of a running replica, so that it can be replaced. Open
+// connections keep the old one.
 type Certificate struct {
 	now atomic.Pointer[tls.Certificate]
 }
 
-// Replace takes another certificate into use, and tells whether it is another one.
+// Replace takes a certificate into use, and reports whether it differs from the old one.
 func (c *Certificate) Replace(pair tls.Certificate) bool {
 	old := c.now.Swap(&pair)
 	return old == nil || !slices.EqualFunc(old.Certificate, pair.Certificate, bytes.Equal)
 }
 
-// Show has a TLS configuration show the certificate as it is at each handshake, from that of the
-// configuration on.
+// Show makes a TLS configuration present the current certificate at each handshake. Before the
+// first Replace, that is the configuration's own.
 func (c *Certificate) Show(t *tls.Config) {
 	if c == nil {
 		return
@@ -34,7 +34,7 @@ func (c *Certificate) Show(t *tls.Config) {
 	t.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return c.now.Load(), nil }
 }
 
-// TLS is what the ports for orders speak TLS with; nil: there is no certificate.
+// TLS returns the TLS configuration of the ports for orders; nil: there is no certificate.
 func (g *Settings) TLS() (*tls.Config, error) {
 	if g.TLSCertificate == "" {
 		return nil, nil
