@@ -13,6 +13,7 @@ import (
 	"exchange/internal/cli/outfile"
 	"exchange/internal/inspect"
 	"exchange/internal/records"
+	"exchange/internal/replicaapi"
 	"exchange/internal/server"
 
 	"github.com/spf13/cobra"
@@ -74,7 +75,7 @@ func (j *journalReplay) run(out io.Writer) error {
 	}
 	if j.books != "" {
 		if err := outfile.Write("--books-to", j.books, true, func(w io.Writer) error {
-			_, err := w.Write(server.AppendBooks(nil, p.Market))
+			_, err := w.Write(replicaapi.AppendBooks(nil, p.Market))
 			return err
 		}); err != nil {
 			return err

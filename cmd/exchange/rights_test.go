@@ -15,7 +15,7 @@ import (
 	"exchange/internal/client/rest"
 	"exchange/internal/config"
 	"exchange/internal/logon"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // sendOnly sends a request, and returns the function that reads its answer.
@@ -61,7 +61,7 @@ func TestRightsAndReadsAtAFollower(t *testing.T) {
 		q, _ := http.NewRequest(method, "http://"+address+target, strings.NewReader(body))
 		return q
 	}
-	status := func(id int) (status server.Status) {
+	status := func(id int) (status replicaapi.Status) {
 		_, text := sendOnly(t, request("GET", members[id-1].HTTP, "/v1/status", ""))()
 		_ = json.Unmarshal([]byte(text), &status) // it stays empty
 		return status

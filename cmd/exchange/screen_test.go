@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/itch"
 )
 
@@ -54,8 +54,8 @@ func TestLadderFitsTheTerminal(t *testing.T) {
 
 // What stands above the ladder takes its rows from it, and is cut to the terminal too.
 func TestReplicasAboveTheLadder(t *testing.T) {
-	status := func(id int, orders uint64) *server.Status {
-		return &server.Status{ID: id, PID: 4711, Role: "follower", Incarnation: 1, AppliedIndex: 90, CommitIndex: 100, Orders: orders}
+	status := func(id int, orders uint64) *replicaapi.Status {
+		return &replicaapi.Status{ID: id, PID: 4711, Role: "follower", Incarnation: 1, AppliedIndex: 90, CommitIndex: 100, Orders: orders}
 	}
 	before := cluster.Survey{Replicas: []cluster.ReplicaStatus{{ID: 1, Status: status(1, 1000)}, {ID: 2, Status: status(2, 1000)}}}
 	now := cluster.Survey{Agree: true, Replicas: []cluster.ReplicaStatus{{ID: 1, Status: status(1, 1500)}, {ID: 2, Down: true, Error: "gone"}}}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // systemd learns when a replica runs, and before that of what keeps it from starting.
@@ -53,12 +53,12 @@ func TestVersionNamesTheCommit(t *testing.T) {
 	_, revision, _ := strings.Cut(want, `"revision": "`)
 	out, _, _ := run(t, "", "--version")
 	if len(revision) < 12 || revision[0] == '"' { // the tests do not run in a checkout
-		if out != "exchange "+server.Version+"\n" {
+		if out != "exchange "+replicaapi.Version+"\n" {
 			t.Errorf("%q", out)
 		}
 		return
 	}
-	if !strings.HasPrefix(out, "exchange "+server.Version+" (commit "+revision[:12]) {
+	if !strings.HasPrefix(out, "exchange "+replicaapi.Version+" (commit "+revision[:12]) {
 		t.Errorf("%q, with revision %q", out, revision[:12])
 	}
 }

@@ -13,8 +13,8 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/membership"
+	"exchange/internal/replicaapi"
 	"exchange/internal/schedule"
-	"exchange/internal/server"
 
 	"github.com/spf13/cobra"
 )
@@ -212,7 +212,7 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 
 // printInForce names the durability in force if it was lowered, or if a replica is configured with
 // another one.
-func printInForce(out io.Writer, s cluster.Survey, leader *server.Status) {
+func printInForce(out io.Writer, s cluster.Survey, leader *replicaapi.Status) {
 	if leader.LoweredFrom != "" {
 		fmt.Fprintf(out, "durability was lowered from %s to %s within the last 24 hours, as the voters' files ask\n",
 			leader.LoweredFrom, leader.InForce)
@@ -284,7 +284,7 @@ func printSettings(out io.Writer, s cluster.Survey) {
 func printMembers(out io.Writer, s cluster.Survey) {
 	var last []string
 	for id, st := range s.Answers() {
-		m := cmp.Or(st.Members, new(server.MemberStatus))
+		m := cmp.Or(st.Members, new(replicaapi.MemberStatus))
 		if m.Pending != "" {
 			fmt.Fprintln(out, colours(out).yellow(m.Pending))
 		}
@@ -362,17 +362,17 @@ func printFeed(out io.Writer, s cluster.Survey) {
 }
 
 // printPhases counts the instruments by phase, unless all trade continuously.
-func printPhases(out io.Writer, p server.PhasesStatus) {
+func printPhases(out io.Writer, p replicaapi.PhasesStatus) {
 	if text := p.String(); text != "" {
 		fmt.Fprintln(out, "instruments: "+text)
 	}
 	if p.NeedOperator > 0 {
-		fmt.Fprintln(out, colours(out).red(folded(out, p.Alarm()+"; "+server.StuckCallAdvice)))
+		fmt.Fprintln(out, colours(out).red(folded(out, p.Alarm()+"; "+replicaapi.StuckCallAdvice)))
 	}
 }
 
 // printSchedule says when the next day begins, and whose file says otherwise.
-func printSchedule(out io.Writer, inForce server.ScheduleStatus, s cluster.Survey) {
+func printSchedule(out io.Writer, inForce replicaapi.ScheduleStatus, s cluster.Survey) {
 	if inForce.NextDay != 0 {
 		zone, _ := schedule.LoadZone(inForce.TimeZone)
 		fmt.Fprintf(out, "the next day begins on %s (%s)\n",

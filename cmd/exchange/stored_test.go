@@ -17,7 +17,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // durable is the cluster of testdata/stored, and what its client C1 knows.
@@ -82,7 +82,7 @@ func (d *durable) restore(backup string, says ...string) {
 }
 
 // status waits until all replicas vote and name the same feed session, and gives the leader's.
-func (d *durable) status() (s *server.Status) {
+func (d *durable) status() (s *replicaapi.Status) {
 	d.until("all replicas vote in one feed session", func() bool {
 		v := cluster.Look(d.addresses, false)
 		if v.Leader == 0 || v.Voters() < 3 {

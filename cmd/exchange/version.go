@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 
 	"github.com/spf13/cobra"
 )
@@ -14,7 +14,7 @@ func versionCommand() *cobra.Command {
 		Use: "version", Short: "Print the version of the program", Args: cobra.NoArgs,
 		Example: "  exchange version\n  exchange version --json",
 		RunE: func(c *cobra.Command, _ []string) error {
-			b := server.ThisBuild()
+			b := replicaapi.ThisBuild()
 			if asJSON {
 				return printJSON(c.OutOrStdout(), map[string]string{
 					"schema": "exchange.version/v1", "version": b.Version, "revision": b.Revision,

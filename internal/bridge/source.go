@@ -18,7 +18,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/records"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // Times after which a silent replica is left.
@@ -184,7 +184,7 @@ func (s *source) ask(ctx context.Context, what string, entry uint64, read reader
 func (s *source) get(ctx context.Context, address string, q records.Request, read reader) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, server.URL(address)+server.LogPath+"?"+q.Query(), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, replicaapi.URL(address)+replicaapi.LogPath+"?"+q.Query(), nil)
 	if err != nil {
 		return refusal{err}
 	}

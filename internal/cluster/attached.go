@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // Attached is a cluster that somebody else has started, for one goroutine of a drill. Its methods
@@ -103,7 +103,7 @@ func (a *Attached) signal(id int, s syscall.Signal) (at int64, err error) {
 // listens tells whether a process of this host has the port of an address of this host. The id that
 // a replica reports may be one of another host or container, and mean another process here.
 func listens(pid int, address string) bool {
-	u, err := url.Parse(server.URL(address))
+	u, err := url.Parse(replicaapi.URL(address))
 	if err != nil {
 		return false
 	}

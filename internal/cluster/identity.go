@@ -9,7 +9,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/config"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // Another cluster may answer at a member's address. A command acts only on the cluster that it was
@@ -49,7 +49,7 @@ func MeanDemo(dir string, f *File) {
 
 // checkMeant refuses the status of a replica of another cluster. The present program refuses such a
 // request by itself, unless the id is not known here.
-func checkMeant(address string, s *server.Status) error {
+func checkMeant(address string, s *replicaapi.Status) error {
 	if meant.name != "" && s.Cluster != meant.name {
 		return fmt.Errorf("%s belongs to the cluster %q, not to %q", address, s.Cluster, meant.name)
 	}

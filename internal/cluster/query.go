@@ -21,7 +21,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/cli/textfile"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
 )
@@ -32,7 +32,7 @@ const (
 	longTimeout  = 10 * time.Second
 )
 
-var httpClient = fasthttp.Client{MaxIdleConnDuration: 5 * time.Second, NoDefaultUserAgentHeader: true, DialTimeout: server.DialMember}
+var httpClient = fasthttp.Client{MaxIdleConnDuration: 5 * time.Second, NoDefaultUserAgentHeader: true, DialTimeout: replicaapi.DialMember}
 
 // DialWith has replicas asked over the connections that dial makes. It is called before anything is
 // asked.
@@ -64,7 +64,7 @@ func sendBody(method, address, path, body string, timeout time.Duration, read fu
 	defer fasthttp.ReleaseRequest(req)
 	defer fasthttp.ReleaseResponse(resp)
 	req.Header.SetMethod(method)
-	req.SetRequestURI(server.URL(address) + path)
+	req.SetRequestURI(replicaapi.URL(address) + path)
 	if body != "" {
 		req.SetBodyString(body)
 	}
@@ -88,9 +88,9 @@ func sendBody(method, address, path, body string, timeout time.Duration, read fu
 func get(address, path string, timeout time.Duration, into any) error {
 	return send(fasthttp.MethodGet, address, path, timeout, func(resp *fasthttp.Response) error {
 		switch {
-		case len(resp.Header.Peek(server.WaitsHeader)) > 0:
+		case len(resp.Header.Peek(replicaapi.WaitsHeader)) > 0:
 			return waits(textfile.Printable(string(resp.Body())))
-		case string(resp.Body()) == server.StartingText:
+		case string(resp.Body()) == replicaapi.StartingText:
 			return errStarting
 		case resp.StatusCode() == fasthttp.StatusConflict:
 			return otherCluster{fmt.Errorf("%s: %s", address, textfile.Printable(string(resp.Body())))}
@@ -103,7 +103,7 @@ func get(address, path string, timeout time.Duration, into any) error {
 	})
 }
 
-var errStarting = errors.New(server.StartingText)
+var errStarting = errors.New(replicaapi.StartingText)
 
 // waits is the answer of a replica that is not part of a cluster yet: what it waits for.
 type waits string
@@ -112,18 +112,18 @@ func (w waits) Error() string { return "it waits: " + string(w) }
 
 // Ask gives the status of the replica whose HTTP address it is. full asks for the hash of the whole
 // state too.
-func Ask(address string, full bool) (*server.Status, error) {
-	path, timeout := "/v1/status", queryTimeout
+func Ask(address string, full bool) (*replicaapi.Status, error) {
+	path, timeout := replicaapi.StatusPath, queryTimeout
 	if full {
-		path, timeout = "/v1/status?full=1", longTimeout
+		path, timeout = replicaapi.StatusPath+"?full=1", longTimeout
 	}
-	s := new(server.Status)
+	s := new(replicaapi.Status)
 	err := get(address, path, timeout, s)
 	if s.Heard = Monotonic(); err != nil {
 		return s, err
 	}
 	if err := checkMeant(address, s); err != nil {
-		return new(server.Status), otherCluster{err}
+		return new(replicaapi.Status), otherCluster{err}
 	}
 	return s, nil
 }
@@ -131,10 +131,8 @@ func Ask(address string, full bool) (*server.Status, error) {
 // HashAt gives the replica's state hash after the command with the given index; "" if it is not
 // there (yet, or any more).
 func HashAt(address string, index uint64) (string, error) {
-	var answer struct {
-		Hash string `json:"hash"`
-	}
-	err := get(address, fmt.Sprintf("/v1/hash?index=%d", index), queryTimeout, &answer)
+	var answer replicaapi.StateHash
+	err := get(address, fmt.Sprintf("%s?index=%d", replicaapi.HashPath, index), queryTimeout, &answer)
 	return answer.Hash, err
 }
 
@@ -162,8 +160,8 @@ type ReplicaStatus struct {
 	// it runs, and has no status yet
 	Starting bool `json:"starting,omitempty"`
 	// it runs, and is not part of a cluster yet: what it waits for
-	Waits  string         `json:"waits,omitempty"`
-	Status *server.Status `json:"status,omitempty"`
+	Waits  string             `json:"waits,omitempty"`
+	Status *replicaapi.Status `json:"status,omitempty"`
 }
 
 // Look asks all replicas, and for their state hashes at a common index. addresses: HTTP address by
@@ -219,8 +217,8 @@ func lookAt(id int, address string, full bool) ReplicaStatus {
 }
 
 // Answers yields the id and the status of each replica that has answered.
-func (s *Survey) Answers() iter.Seq2[int, *server.Status] {
-	return func(yield func(int, *server.Status) bool) {
+func (s *Survey) Answers() iter.Seq2[int, *replicaapi.Status] {
+	return func(yield func(int, *replicaapi.Status) bool) {
 		for _, r := range s.Replicas {
 			if r.Status != nil && !yield(r.ID, r.Status) {
 				return
@@ -249,22 +247,22 @@ func (s *Survey) FeedAlarm() bool {
 	return slices.ContainsFunc(s.Replicas, func(r ReplicaStatus) bool { return r.Status != nil && r.Status.Feed.Alarm() })
 }
 
-// Books gives the replica's books as the engine has them (server.AppendBooks), and the number of
-// the feed's last message before them.
+// Books gives the replica's books as the engine has them (replicaapi.AppendBooks), and the number
+// of the feed's last message before them.
 func Books(address string) (text string, feedNumber uint64, err error) {
-	err = send(fasthttp.MethodGet, address, "/v1/books", longTimeout, func(resp *fasthttp.Response) (err error) {
+	err = send(fasthttp.MethodGet, address, replicaapi.BooksPath, longTimeout, func(resp *fasthttp.Response) (err error) {
 		if resp.StatusCode() != fasthttp.StatusOK {
 			return fmt.Errorf("books of %s: %s", address, resp.Body())
 		}
 		text = string(resp.Body())
-		feedNumber, err = strconv.ParseUint(string(resp.Header.Peek(server.FeedNumberHeader)), 10, 64)
+		feedNumber, err = strconv.ParseUint(string(resp.Header.Peek(replicaapi.FeedNumberHeader)), 10, 64)
 		return err
 	})
 	return text, feedNumber, err
 }
 
 // Status is the answer of a replica, nil if there is none.
-func (s *Survey) Status(id int) *server.Status {
+func (s *Survey) Status(id int) *replicaapi.Status {
 	for _, r := range s.Replicas {
 		if r.ID == id {
 			return r.Status

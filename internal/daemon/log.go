@@ -8,7 +8,7 @@ import (
 
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 
 	"github.com/rs/zerolog"
 	"github.com/rs/zerolog/diode"
@@ -62,7 +62,7 @@ func setLogLevel(level string) {
 
 // logStart says which program begins with which addresses.
 func logStart(log zerolog.Logger, cfg *config.Config) {
-	b := server.ThisBuild()
+	b := replicaapi.ThisBuild()
 	line := log.Info().Str("cluster", cfg.Cluster).Str("version", b.Version).Str("revision", b.Revision).Str("go", b.Go).
 		Int("pid", os.Getpid()).Str("dir", cfg.Dir)
 	addresses := line.CreateDict()

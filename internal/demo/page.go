@@ -18,7 +18,7 @@ import (
 
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 	"exchange/internal/server/page"
 
 	"github.com/valyala/fasthttp"
@@ -85,7 +85,7 @@ type noLog struct{}
 func (noLog) Printf(string, ...any) {}
 
 func (p *demoPage) handle(c *fasthttp.RequestCtx) {
-	if err := server.CheckDirect(c); err != nil {
+	if err := replicaapi.CheckDirect(c); err != nil {
 		fail(c, fasthttp.StatusForbidden, err)
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -13,8 +14,9 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/membership"
+	"exchange/internal/names"
 	"exchange/internal/records"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // clockTolerance is how far the clocks of two replicas may be apart: orders have the leader's time.
@@ -28,7 +30,7 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		return false, []Check{{"cluster", Problem, err.Error(), "correct replication.tls_* in the configuration"}}
 	}
 	cluster.LogIn("", "", secure)
-	this := server.ThisBuild()
+	this := replicaapi.ThisBuild()
 	for _, m := range cfg.Current() {
 		name := fmt.Sprintf("replica %d", m.ID)
 		asked := time.Now()
@@ -59,7 +61,7 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 			all = append(all, Check{name + " reference data", Warning, "its file differs: " + named(r.First, r.Differences), r.Advice})
 		}
 		if s.ID == s.Leader && s.Phases.NeedOperator > 0 {
-			all = append(all, Check{"calls", Warning, s.Phases.Alarm(), server.StuckCallAdvice})
+			all = append(all, Check{"calls", Warning, s.Phases.Alarm(), replicaapi.StuckCallAdvice})
 		}
 		if cfg.Provider == "shm" && startedIn(cfg.Dir, cfg.ID) && !startedIn(cfg.Dir, m.ID) {
 			all = append(all, Check{name + " dir", Problem, "it runs, but not in " + cfg.Dir,
@@ -97,7 +99,7 @@ func clockCheck(name string, wall int64, asked, answered time.Time) Check {
 	if wall == 0 {
 		return Check{name, Warning, "it does not say its time", "run the same version on all hosts"}
 	}
-	offset := server.ClockOffset(wall, asked, answered)
+	offset := replicaapi.ClockOffset(wall, asked, answered)
 	doubt := answered.Sub(asked) / 2
 	side := "ahead of"
 	if offset < 0 {
@@ -110,7 +112,7 @@ func clockCheck(name string, wall int64, asked, answered time.Time) Check {
 	return Check{name, OK, text, ""}
 }
 
-func versionCheck(name string, s *server.Status, this server.Build) Check {
+func versionCheck(name string, s *replicaapi.Status, this replicaapi.Build) Check {
 	name += " program"
 	text := strings.TrimSpace(s.Build.Version + " " + s.Build.Revision)
 	if s.Build.Version != this.Version || s.Build.Revision != this.Revision {
@@ -120,7 +122,7 @@ func versionCheck(name string, s *server.Status, this server.Build) Check {
 }
 
 // settingsCheck has what the replica itself found out about the others.
-func settingsCheck(name string, s *server.Status) Check {
+func settingsCheck(name string, s *replicaapi.Status) Check {
 	name += " settings"
 	for id, settings := range s.SettingsDiffer {
 		return Check{name, Problem, fmt.Sprintf("replica %d has other %s", id, strings.Join(settings, ", ")), "give all replicas the same file, with another id"}
@@ -161,7 +163,7 @@ func accessCheck(cfg *config.Config) Check {
 
 // Names reports the names in [[members]] that have no address now.
 func Names(cfg *config.Config) Check {
-	unresolved := server.UnresolvedNames(cfg)
+	unresolved := unresolvedNames(cfg)
 	if len(unresolved) == 0 {
 		return Check{"names", OK, "all hosts in [[members]] have an address", ""}
 	}
@@ -191,4 +193,14 @@ func portChecks(cfg *config.Config, running bool) (all []Check) {
 		return []Check{{"ports", OK, fmt.Sprintf("all %d are free", len(cfg.Addresses())), ""}}
 	}
 	return all
+}
+
+// unresolvedNames returns the names in [[members]] that have no address now: their hosts are away,
+// or the names are misspelt.
+func unresolvedNames(c *config.Config) []string {
+	var addresses []string
+	for _, m := range c.Current() {
+		addresses = slices.Concat(addresses, m.All(), config.MoldAddresses(m.Mold))
+	}
+	return names.Unresolved(names.Hosts(addresses...), names.SystemLookup)
 }

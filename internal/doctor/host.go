@@ -12,8 +12,8 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/disk"
 	"exchange/internal/machine"
-	"exchange/internal/server"
 
 	"golang.org/x/sys/unix"
 )
@@ -230,7 +230,7 @@ func measureSyncs(dir string) (took []time.Duration, err error) {
 
 func freeCheck(dir string, needs int64) Check {
 	const name = "free disk space"
-	free, _, err := server.DiskSpace(dir)
+	free, _, err := disk.Space(dir)
 	text := fmt.Sprintf("%s; full tables take %s", GiB(int64(free)), GiB(needs))
 	switch {
 	case err != nil:

@@ -10,7 +10,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/reference"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // differencesNamed bounds the differences in one check.
@@ -41,7 +41,7 @@ func referenceChecks(cfg *config.Config, file string) []Check {
 		return []Check{{name, OK, "the file agrees with the cluster", ""}}
 	}
 	return []Check{{name, Warning, "the file differs from what is in force: " + named(differences, len(differences)),
-		server.ReferenceAdvice(file)}}
+		replicaapi.ReferenceAdvice(file)}}
 }
 
 // named lists the first of so many differences.

@@ -10,7 +10,7 @@ import (
 	"os"
 
 	"exchange/book"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/itch"
 	"exchange/ouch/soupbin"
 )
@@ -88,7 +88,7 @@ func (d *DayWriter) Observe(m *book.Market, events []book.Event) {
 		}
 	}
 	if d.count++; d.books != nil && d.every > 0 && d.count%d.every == 0 {
-		d.text = server.AppendBooks(d.text[:0], m)
+		d.text = replicaapi.AppendBooks(d.text[:0], m)
 		d.write(d.books, fmt.Appendf(nil, "# after %d %d %08x\n", d.last, bytes.Count(d.text, []byte("\n")), crc32.ChecksumIEEE(d.text)))
 	}
 }
@@ -105,7 +105,7 @@ func (d *DayWriter) Finish() error {
 		d.write(d.feed, d.core.EndOfSession(nil, 0))
 	}
 	if d.books != nil {
-		d.write(d.books, server.AppendBooks(nil, d.market))
+		d.write(d.books, replicaapi.AppendBooks(nil, d.market))
 	}
 	return errors.Join(d.err, d.close())
 }

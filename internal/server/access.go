@@ -16,7 +16,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	"exchange/internal/names"
-	"exchange/internal/proxied"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/web"
 	"exchange/rdmaio"
 	"exchange/rdmaio/tcp"
@@ -40,11 +40,11 @@ import (
 // access decides it.
 type access struct {
 	cfg    *config.Config
-	lookup lookupFunc
+	lookup names.LookupFunc
 	names  *sync.Map // of *hostName, by the hosts of the members
 }
 
-func newAccess(cfg *config.Config, lookup lookupFunc) access {
+func newAccess(cfg *config.Config, lookup names.LookupFunc) access {
 	return access{cfg: cfg, lookup: lookup, names: new(sync.Map)}
 }
 
@@ -54,7 +54,7 @@ func (a *access) hosts() (all []*hostName) {
 	for _, m := range a.cfg.Current() {
 		addresses = append(addresses, m.HTTP, m.Replication, m.Admin)
 	}
-	hosts := hostsOf(addresses...)
+	hosts := names.Hosts(addresses...)
 	for _, host := range hosts {
 		name, _ := a.names.LoadOrStore(host, newHostName(host, a.lookup))
 		all = append(all, name.(*hostName))
@@ -67,17 +67,6 @@ func (a *access) hosts() (all []*hostName) {
 	return all
 }
 
-// CheckDirect returns an error if a proxy has passed the request on.
-func CheckDirect(c *fasthttp.RequestCtx) error {
-	return proxied.Check(func(yield func([]byte) bool) {
-		for name := range c.Request.Header.All() {
-			if !yield(name) {
-				return
-			}
-		}
-	})
-}
-
 var (
 	errHTTPClosed = errors.New("this port serves public data only (access.http_administration = 'none'); use the port admin of [[members]]: with -c and a replica's configuration that has replication.tls_*, or with --http https://HOST:PORT --operator NAME")
 	errNoMember   = errors.New("this port has the market only for other hosts; use the port admin of [[members]], or ask on the replica's host")
@@ -86,7 +75,7 @@ var (
 
 // atPlainPort tells why a client may not use a route of the port http; nil: it may.
 func (a *access) atPlainPort(c *fasthttp.RequestCtx) error {
-	if err := CheckDirect(c); err != nil {
+	if err := replicaapi.CheckDirect(c); err != nil {
 		return err
 	}
 	from, refusal := admission.AddressOf(c.RemoteAddr()), errNoMember
@@ -108,7 +97,7 @@ func (a *access) atPlainPort(c *fasthttp.RequestCtx) error {
 // not matter: Prometheus may know this host by any name.
 func (a *access) scrapes(c *fasthttp.RequestCtx) bool {
 	return string(c.Path()) == web.MetricsPath && a.cfg.Access.MayScrape(admission.AddressOf(c.RemoteAddr())) &&
-		CheckDirect(c) == nil
+		replicaapi.CheckDirect(c) == nil
 }
 
 // host refuses names that are not of this host.
@@ -207,7 +196,7 @@ func basicLogin(c *fasthttp.RequestCtx) (name, password string, found bool) {
 // operator gives the name of who asks on the port admin: an operator's, or a replica's by its
 // certificate. It keeps an operator's login with the request.
 func (h *httpServer) operator(c *fasthttp.RequestCtx) (string, error) {
-	if state := web.TLSState(c); state != nil && len(state.VerifiedChains) > 0 && CheckDirect(c) == nil {
+	if state := web.TLSState(c); state != nil && len(state.VerifiedChains) > 0 && replicaapi.CheckDirect(c) == nil {
 		for _, m := range h.r.cfg.Current() {
 			if name := tcp.MemberName(rdmaio.NodeID(m.ID),
 				h.r.cfg.Cluster); state.PeerCertificates[0].VerifyHostname(name) == nil {
@@ -230,12 +219,4 @@ func (h *httpServer) operator(c *fasthttp.RequestCtx) (string, error) {
 	}
 	c.SetUserValue(loginKey, operatorLogin{name, credentials})
 	return name, nil
-}
-
-// URL is the beginning of the URLs at an address, which is HOST:PORT or has https:// before that.
-func URL(address string) string {
-	if strings.Contains(address, "://") {
-		return address
-	}
-	return "http://" + address
 }

@@ -12,7 +12,9 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/disk"
 	"exchange/internal/records"
+	"exchange/internal/replicaapi"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/oldids"
 	"exchange/marketdata/feed"
@@ -23,8 +25,6 @@ import (
 const (
 	// ArchiveDir is the directory of the archive, inside that of the journal.
 	ArchiveDir = "archive"
-	// archivePath is where replicas ask each other for blocks.
-	archivePath = "/v1/state/archive"
 	// archivePatience bounds the wait for another replica's blocks, archiveAnswer their bytes.
 	archivePatience = 2 * time.Second
 	archiveAnswer   = 64 << 20
@@ -50,7 +50,7 @@ func (r *Replica) openArchive() {
 		},
 		MaxBytes: func() int64 {
 			most := int64(r.cfg.Journal.ArchiveBytes)
-			if free, _, err := DiskSpace(dir); err == nil {
+			if free, _, err := disk.Space(dir); err == nil {
 				most = min(most, int64(free)) // the journal must not find the disk full
 			}
 			return most
@@ -69,9 +69,9 @@ func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
 		ReadTimeout: archivePatience}
 	forMembers(cfg, client)
 	return eachOther(cfg, func(m config.Member) archive.Peer {
-		address := URL(cfg.Inner(m))
+		address := replicaapi.URL(cfg.Inner(m))
 		return func(stream string, before, count uint64) ([]byte, error) {
-			url := fmt.Sprintf("%s%s?stream=%s&before=%d&count=%d", address, archivePath, stream, before, count)
+			url := fmt.Sprintf("%s%s?stream=%s&before=%d&count=%d", address, replicaapi.ArchivePath, stream, before, count)
 			status, body, err := client.GetTimeout(nil, url, archivePatience)
 			if err == nil && status != fasthttp.StatusOK {
 				return nil, fmt.Errorf("replica %d: %s", m.ID, body)

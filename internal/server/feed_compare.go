@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/feed"
 
 	"github.com/rs/zerolog"
@@ -45,13 +46,6 @@ const (
 	strangeAtMost = 10
 )
 
-// feedHash is the answer to /v1/feed/hash.
-type feedHash struct {
-	Session string `json:"session"`
-	Number  uint64 `json:"number"`
-	Hash    string `json:"hash"` // over messages 1 to number
-}
-
 func newFeedTwins(cfg *config.Config, session string, store *feed.Store, log zerolog.Logger) *feedTwins {
 	t := &feedTwins{cfg: cfg, session: session, store: store, log: log, others: map[int]twin{}}
 	t.http.NoDefaultUserAgentHeader = true
@@ -71,19 +65,19 @@ func (t *feedTwins) start() {
 // compare asks one replica. One that does not answer, or has what this one has no longer, is passed
 // over.
 func (t *feedTwins) compare(m config.Member) {
-	var theirs feedHash
+	var theirs replicaapi.FeedHash
 	last := t.store.Next() - 1
 	if last == 0 {
 		return
 	}
-	_, err := askMember(&t.http, t.cfg.Inner(m), fmt.Sprint("/v1/feed/hash?number=", last), time.Now().Add(comparePatience), &theirs)
+	_, err := askMember(&t.http, t.cfg.Inner(m), fmt.Sprint(replicaapi.FeedHashPath, "?number=", last), time.Now().Add(comparePatience), &theirs)
 	if err == nil && theirs.Number != 0 {
 		t.judge(m.ID, &theirs)
 	}
 }
 
 // judge compares another replica's hash with ours.
-func (t *feedTwins) judge(id int, theirs *feedHash) {
+func (t *feedTwins) judge(id int, theirs *replicaapi.FeedHash) {
 	t.mu.Lock()
 	was := t.others[id]
 	t.mu.Unlock()
@@ -97,14 +91,14 @@ func (t *feedTwins) judge(id int, theirs *feedHash) {
 		if ours, err = t.store.HashAt(theirs.Number); err != nil {
 			return
 		}
-		is = twin{number: theirs.Number, differs: was.differs || theirs.Hash != hex(ours)}
+		is = twin{number: theirs.Number, differs: was.differs || theirs.Hash != replicaapi.HashText(ours)}
 	}
 	t.mu.Lock()
 	t.others[id] = is
 	t.mu.Unlock()
 	if is.differs && !was.differs {
 		t.log.Error().Int("replica", t.cfg.ID).Int("other", id).Uint64("number", theirs.Number).Str("session",
-			t.session).Str("hash", hex(ours)).
+			t.session).Str("hash", replicaapi.HashText(ours)).
 			Str("other_session", theirs.Session).Str("other_hash", theirs.Hash).Uint64("equal_at", was.number).
 			Msg("the feeds of two replicas differ: subscribers may get different messages for one number; keep both directories and logs")
 	}
@@ -139,7 +133,7 @@ func (h *httpServer) feedHash(c *fasthttp.RequestCtx) {
 	hash, err := store.HashAt(at)
 	switch {
 	case err == nil:
-		answer(c, feedHash{Session: f.session, Number: at, Hash: hex(hash)})
+		answer(c, replicaapi.FeedHash{Session: f.session, Number: at, Hash: replicaapi.HashText(hash)})
 	case errors.Is(err, feed.ErrDropped):
 		c.Error("no longer kept", fasthttp.StatusGone)
 	default:

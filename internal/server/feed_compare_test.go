@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/feed"
 
 	"github.com/rs/zerolog"
@@ -29,7 +30,7 @@ func other(t *testing.T, session string, store *feed.Store) config.Member {
 			http.Error(w, err.Error(), http.StatusGone)
 			return
 		}
-		fmt.Fprintf(w, `{"session":%q,"number":%d,"hash":%q}`, session, number, hex(h))
+		fmt.Fprintf(w, `{"session":%q,"number":%d,"hash":%q}`, session, number, replicaapi.HashText(h))
 	}))
 	t.Cleanup(s.Close)
 	return config.Member{HTTP: strings.TrimPrefix(s.URL, "http://")}
@@ -96,7 +97,7 @@ func TestFeedsThatDifferRaiseAnAlarm(t *testing.T) {
 
 func TestMetricsTellOfTheAlarm(t *testing.T) {
 	said := map[string]float64{}
-	for _, m := range feedMetrics(&Status{FeedNumber: 77}, FeedStatus{Differ: []int{1}, SnapshotFault: "bad", LinePackets: 9}) {
+	for _, m := range feedMetrics(&replicaapi.Status{FeedNumber: 77}, replicaapi.FeedStatus{Differ: []int{1}, SnapshotFault: "bad", LinePackets: 9}) {
 		said[m.name] = m.value
 	}
 	for name, want := range map[string]float64{
@@ -106,7 +107,7 @@ func TestMetricsTellOfTheAlarm(t *testing.T) {
 			t.Errorf("%s is %v, want %v", name, said[name], want)
 		}
 	}
-	if f := (&FeedStatus{}); f.Alarm() {
+	if f := (&replicaapi.FeedStatus{}); f.Alarm() {
 		t.Error("an alarm for nothing")
 	}
 }

@@ -17,10 +17,12 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/disk"
 	"exchange/internal/gateway/admission"
 	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/names"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -183,23 +185,24 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 		return
 	}
 	switch path {
-	case "/v1/status":
+	case replicaapi.StatusPath:
 		h.status(c)
-	case "/v1/hash":
+	case replicaapi.HashPath:
 		h.hash(c)
-	case "/v1/state", "/v1/state/stores", "/v1/state/entries", "/v1/state/members", archivePath, idsPath, recordsPath:
+	case replicaapi.StatePath, replicaapi.StoresPath, replicaapi.EntriesPath, replicaapi.MembersPath,
+		replicaapi.ArchivePath, replicaapi.IDsPath, replicaapi.RecordsPath:
 		h.state(c)
-	case readIndexPath:
+	case replicaapi.ReadIndexPath:
 		h.answerReadIndex(c)
-	case LogPath:
+	case replicaapi.LogPath:
 		h.log(c)
-	case "/v1/feed/hash":
+	case replicaapi.FeedHashPath:
 		h.feedHash(c)
-	case samplesPath:
+	case replicaapi.LastHourPath:
 		answer(c, h.r.lastHour.all())
 	case membership.SettingsPath:
 		h.settings(c)
-	case "/v1/books":
+	case replicaapi.BooksPath:
 		h.books(c)
 	case web.MetricsPath:
 		h.metrics(c)
@@ -213,21 +216,14 @@ func (h *httpServer) own(c *fasthttp.RequestCtx, path string) {
 	}
 }
 
-// WaitsHeader is in the answer to /v1/status of a replica that runs and is not part of a cluster
-// yet. The answer says what it waits for.
-const WaitsHeader = "Waits"
-
-// StartingText is the answer about the status of a replica that has none yet.
-const StartingText = "the replica is starting"
-
 func (h *httpServer) status(c *fasthttp.RequestCtx) {
 	if why := h.r.loop.Waits(); why != "" {
 		c.Error(why, fasthttp.StatusServiceUnavailable)
-		c.Response.Header.Set(WaitsHeader, "1")
+		c.Response.Header.Set(replicaapi.WaitsHeader, "1")
 		return
 	}
 	if h.r.status.Load() == nil {
-		c.Error(StartingText, fasthttp.StatusServiceUnavailable)
+		c.Error(replicaapi.StartingText, fasthttp.StatusServiceUnavailable)
 		return
 	}
 	s := *h.r.freshStatus()
@@ -246,9 +242,9 @@ func (h *httpServer) status(c *fasthttp.RequestCtx) {
 	s.ClusterID, s.Foreign = h.r.loop.ClusterID(), h.r.loop.Status().Foreign
 	s.Records = h.r.records.status()
 	if h.r.cfg.Durability != "none" {
-		s.DiskFree, s.DiskSize, _ = DiskSpace(h.r.cfg.JournalDir()) // 0: not known
+		s.DiskFree, s.DiskSize, _ = disk.Space(h.r.cfg.JournalDir()) // 0: not known
 	}
-	s.MonoNow, s.Wall, s.Build = monotonic(), time.Now().UnixNano()+clockError(h.r.cfg), thisBuild()
+	s.MonoNow, s.Wall, s.Build = monotonic(), time.Now().UnixNano()+clockError(h.r.cfg), replicaapi.ThisBuild()
 	answer(c, s)
 }
 
@@ -263,7 +259,7 @@ func (h *httpServer) hash(c *fasthttp.RequestCtx) {
 		c.Error("not applied yet, or no longer kept", fasthttp.StatusNotFound)
 		return
 	}
-	answer(c, stateHash{Cluster: h.r.cfg.Cluster, Index: uint64(index), Hash: hex(hash),
+	answer(c, replicaapi.StateHash{Cluster: h.r.cfg.Cluster, Index: uint64(index), Hash: replicaapi.HashText(hash),
 		Behaviour: int(book.KnownBehaviour()), Wall: time.Now().UnixNano() + clockError(h.r.cfg),
 		Settings: h.r.twins.shared(), Tables: h.r.host.limits.Bounds(), Secret: h.r.twins.secret.get(),
 		Schedule: h.r.planFor(string(c.QueryArgs().Peek("schedule")))})
@@ -274,7 +270,7 @@ const personPause = 100 * time.Millisecond
 
 // state gives another replica what it asks for to come back.
 func (h *httpServer) state(c *fasthttp.RequestCtx) {
-	person := string(c.RequestURI()) == "/v1/state" // a replica says what it has
+	person := string(c.RequestURI()) == replicaapi.StatePath // a replica says what it has
 	if person {
 		time.Sleep(personPause)
 	}
@@ -311,11 +307,11 @@ func (h *httpServer) stateAnswer(c *fasthttp.RequestCtx, person bool) (io.Writer
 		return h.queries.state()
 	}
 	switch string(c.Path()) {
-	case archivePath:
+	case replicaapi.ArchivePath:
 		return h.r.archivedBlocks(c.QueryArgs())
-	case recordsPath:
+	case replicaapi.RecordsPath:
 		return h.r.recordsPart(c.QueryArgs())
-	case idsPath:
+	case replicaapi.IDsPath:
 		return h.r.idFile(c.QueryArgs())
 	}
 	return h.r.loop.Answer(inOwnName(c))
@@ -328,14 +324,12 @@ func answer(c *fasthttp.RequestCtx, v any) {
 	}
 }
 
-func hex(v uint64) string { return fmt.Sprintf("%016x", v) }
-
 // statusPatience bounds the wait for a fresh status: a loop that stands still has one too.
 const statusPatience = 50 * time.Millisecond
 
 // freshStatus has the loop publish its status now, so that it counts every order that was
 // acknowledged before the question.
-func (r *Replica) freshStatus() *Status {
+func (r *Replica) freshStatus() *replicaapi.Status {
 	old := r.status.Load()
 	r.statusWanted.Store(true)
 	r.loop.Wake()
@@ -361,7 +355,7 @@ func (r *Replica) publishStatus(now int64) {
 			connected++
 		}
 	}
-	s := &Status{
+	s := &replicaapi.Status{
 		Schema: "exchange.replica/v1", Cluster: r.cfg.Cluster, ID: r.cfg.ID, PID: os.Getpid(), Provider: r.cfg.Provider,
 		Durability: r.cfg.Durability, Fencing: r.loop.Fencing(),
 		Role: n.Role.String(), Leader: int(n.Leader), Voter: n.Voter, NonVoter: kept.NonVoter, Serving: r.entry.Serving(),
@@ -376,7 +370,7 @@ func (r *Replica) publishStatus(now int64) {
 		LogUsed: n.End - on.Applied.Offset, Chain: on.Applied.Chain,
 		StoredIndex: kept.Stored, ReleasedIndex: kept.Released, Held: kept.Held, Disks: kept.Disks, Turns: kept.Turns,
 		InForce: kept.InForce, LoweredFrom: kept.LoweredFrom,
-		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: hex(m.StreamHash()), Orders: m.Orders(),
+		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: replicaapi.HashText(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(), Halted: m.Halted(),
 		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),
 		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
@@ -398,7 +392,7 @@ func (r *Replica) publishStatus(now int64) {
 		f.endSession()
 	}
 	if h, err := r.outbox.feed.HashAt(s.FeedNumber); err == nil {
-		s.FeedHash = hex(h)
+		s.FeedHash = replicaapi.HashText(h)
 	}
 	r.status.Store(s)
 	r.turned.Store(now)

@@ -5,6 +5,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -13,9 +14,6 @@ import (
 // Requests of replicas and commands name the cluster that they are meant for, and another cluster
 // refuses them. A host that is in no list of this replica may still be a member: it was added while
 // this replica was away, or removed without being told. It may compare lists if it proves that.
-
-// membersPath is where replicas compare their lists.
-const membersPath = "/v1/state/members"
 
 // forCluster puts both rules before the handler of the port http or admin.
 func (h *httpServer) forCluster(port string, next fasthttp.RequestHandler) fasthttp.RequestHandler {
@@ -29,7 +27,7 @@ func (h *httpServer) forCluster(port string, next fasthttp.RequestHandler) fasth
 		}
 		next(c)
 		status := c.Response.StatusCode()
-		if string(c.Path()) != membersPath || status != fasthttp.StatusForbidden && status != fasthttp.StatusUnauthorized {
+		if string(c.Path()) != replicaapi.MembersPath || status != fasthttp.StatusForbidden && status != fasthttp.StatusUnauthorized {
 			return
 		}
 		if c.IsGet() && h.mayProve(port, c) && h.r.loop.Admits(string(c.RequestURI())) {
@@ -58,7 +56,7 @@ func (h *httpServer) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused 
 // replica of this cluster if members have one, and otherwise to the port http.
 func (h *httpServer) mayProve(port string, c *fasthttp.RequestCtx) bool {
 	cfg := h.r.cfg
-	if CheckDirect(c) != nil {
+	if replicaapi.CheckDirect(c) != nil {
 		return false
 	}
 	if own, _ := cfg.Member(cfg.ID); cfg.Inner(own) == own.HTTP {

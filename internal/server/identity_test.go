@@ -10,6 +10,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 )
 
 // knownCluster is a loop of the cluster with the id "own", whose proof is "right".
@@ -36,15 +37,15 @@ func checkRequestsOfHosts(t *testing.T) (wrong error) {
 		closed                  bool
 		status                  int
 	}{
-		{from: "192.0.2.2", uri: membersPath + "?list", meant: "own", status: 200},
-		{from: "192.0.2.2", uri: membersPath + "?list", meant: "other", status: 409},
+		{from: "192.0.2.2", uri: replicaapi.MembersPath + "?list", meant: "own", status: 200},
+		{from: "192.0.2.2", uri: replicaapi.MembersPath + "?list", meant: "other", status: 409},
 		{from: "192.0.2.2", uri: "/v1/deposit", meant: "other", status: 409},
-		{from: "192.0.2.9", uri: membersPath + "?list&proof=right", status: 200},
-		{from: "192.0.2.9", uri: membersPath + "?list&proof=wrong", status: 403},
-		{from: "192.0.2.9", uri: membersPath + "?list&cluster_id=other", status: 409},
+		{from: "192.0.2.9", uri: replicaapi.MembersPath + "?list&proof=right", status: 200},
+		{from: "192.0.2.9", uri: replicaapi.MembersPath + "?list&proof=wrong", status: 403},
+		{from: "192.0.2.9", uri: replicaapi.MembersPath + "?list&cluster_id=other", status: 409},
 		{from: "192.0.2.9", uri: "/v1/state?proof=right", status: 403},
-		{from: "192.0.2.9", uri: membersPath + "?list&proof=right", proxy: "198.51.100.1", status: 403},
-		{from: "192.0.2.9", uri: membersPath + "?list&proof=right", closed: true, status: 403},
+		{from: "192.0.2.9", uri: replicaapi.MembersPath + "?list&proof=right", proxy: "198.51.100.1", status: 403},
+		{from: "192.0.2.9", uri: replicaapi.MembersPath + "?list&proof=right", closed: true, status: 403},
 	} {
 		q := asked("GET", c.uri, "192.0.2.1", c.from)
 		if q.Request.Header.Set(replica.ClusterHeader, c.meant); c.proxy != "" {
@@ -73,7 +74,7 @@ func checkRulesAfterAChange(t *testing.T) error {
 	s := &stateCheck{cfg: r.cfg, members: &r.members}
 	s.knows(2, int(book.KnownBehaviour()))
 	before := s.knownByAll()
-	if r.members.status.Store(&MemberStatus{Version: 1}); before != 0 || s.knownByAll() != book.ReferenceBehaviour {
+	if r.members.status.Store(&replicaapi.MemberStatus{Version: 1}); before != 0 || s.knownByAll() != book.ReferenceBehaviour {
 		return fmt.Errorf("all know version %d of the rules, and after a change of members %d", before, s.knownByAll())
 	}
 	return nil

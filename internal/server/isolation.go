@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
 
@@ -16,7 +17,7 @@ import (
 // it, or stands still: in both cases it must not show its own as the present one. After the last
 // message of the session there is nothing to miss.
 type contact struct {
-	status func() *Status
+	status func() *replicaapi.Status
 	now    func() int64 // CLOCK_MONOTONIC, ns
 	store  *feed.Store
 	log    zerolog.Logger

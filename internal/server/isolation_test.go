@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
 
@@ -13,20 +14,20 @@ import (
 // TestContactWithAMajority: what was decided last says it, until the session is over.
 func TestContactWithAMajority(t *testing.T) {
 	store, second := feed.NewStore(0), int64(time.Second)
-	var status *Status
+	var status *replicaapi.Status
 	now := 100 * second
-	c := &contact{status: func() *Status { return status }, now: func() int64 { return now }, store: store, log: zerolog.Nop()}
+	c := &contact{status: func() *replicaapi.Status { return status }, now: func() int64 { return now }, store: store, log: zerolog.Nop()}
 	store.Append(1, itch.Append(nil, &itch.Message{Type: 'S', Code: 'O'}))
 	store.Publish()
 	for _, step := range []struct {
 		what   string
-		status *Status
+		status *replicaapi.Status
 		lost   bool
 	}{
 		{"the replica starts", nil, false},
-		{"nothing was decided yet", &Status{}, false},
-		{"just now", &Status{DecidedAt: 99 * second}, false},
-		{"some time ago", &Status{DecidedAt: 90 * second}, true},
+		{"nothing was decided yet", &replicaapi.Status{}, false},
+		{"just now", &replicaapi.Status{DecidedAt: 99 * second}, false},
+		{"some time ago", &replicaapi.Status{DecidedAt: 90 * second}, true},
 	} {
 		if status = step.status; (c.lost() != nil) != step.lost {
 			t.Errorf("%s: %v", step.what, c.lost())

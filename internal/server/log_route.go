@@ -14,13 +14,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-const (
-	// LogPath is where a bridge reads the log (records.Sender). The answer is made from files, so
-	// the replica's loop takes no part in it.
-	LogPath = "/v1/log"
-	// logsAtOnce is how many readers of the log a replica serves at a time.
-	logsAtOnce = 16
-)
+// logsAtOnce is how many readers of the log a replica serves at a time.
+const logsAtOnce = 16
 
 func (h *httpServer) log(c *fasthttp.RequestCtx) {
 	r := h.r

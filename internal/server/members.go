@@ -10,6 +10,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/membership"
+	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
 )
@@ -17,20 +18,10 @@ import (
 // The replica host has the members in force. All parts of the replica read them from
 // config.Config.Current, which membersChanged keeps up to date.
 
-// MemberStatus is a replica's list of members. It is left out of the status until the members are
-// changed, or the file's are.
-type MemberStatus struct {
-	Version uint64              `json:"version"`
-	Members []membership.Member `json:"members"`
-	// Differences are those of the replica's file. Pending names ports that wait for a restart.
-	Differences []string `json:"file_differences,omitempty"`
-	Pending     string   `json:"pending,omitempty"`
-}
-
 // members is what the replica knows of the list.
 type members struct {
 	host   atomic.Pointer[membership.Host] // nil until the replica is open
-	status atomic.Pointer[MemberStatus]
+	status atomic.Pointer[replicaapi.MemberStatus]
 
 	mu   sync.Mutex
 	list replica.Membership  // the last one that the host has reported
@@ -82,7 +73,7 @@ func (r *Replica) membersChanged(list replica.Membership) {
 
 // publishMembers compares the file with the list. Under members.mu.
 func (r *Replica) publishMembers() (differences []string) {
-	s := &MemberStatus{Version: r.members.list.Version, Members: config.Listed(r.cfg.Current())}
+	s := &replicaapi.MemberStatus{Version: r.members.list.Version, Members: config.Listed(r.cfg.Current())}
 	if s.Version > 0 {
 		s.Members = membership.Of(r.members.list.Members)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"exchange/consensus/replica"
+	"exchange/internal/replicaapi"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -176,7 +177,7 @@ func (m *metric) made() prometheus.Metric {
 
 // buildMetrics says which program this is.
 func buildMetrics() []metric {
-	b := ThisBuild()
+	b := replicaapi.ThisBuild()
 	return []metric{gauge("exchange_build_info", "1, with the version of the program as labels.", 1,
 		"version", b.Version, "revision", b.Revision, "goversion", b.Go, "behaviour", fmt.Sprint(b.Behaviour))}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
 )
 
 // roles are the values of the label role.
@@ -26,7 +27,7 @@ func (r *Replica) readyMetrics() []metric {
 }
 
 // clusterMetrics has the replica's part in the cluster, and how far it is.
-func clusterMetrics(s *Status) (all []metric) {
+func clusterMetrics(s *replicaapi.Status) (all []metric) {
 	for _, role := range roles {
 		all = append(all, flag("exchange_role", "1 for the replica's present role.", s.Role == role, "role", role))
 	}

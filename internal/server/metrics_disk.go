@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
+	"exchange/internal/disk"
+	"exchange/internal/replicaapi"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-func diskMetrics(s *Status) []metric {
+func diskMetrics(s *replicaapi.Status) []metric {
 	all := []metric{
 		gauge("exchange_stored_index", "Last entry on this replica's disk.", s.StoredIndex),
 		gauge("exchange_released_index", "Last entry whose reports and feed messages may leave the replica.",
@@ -30,7 +32,7 @@ func diskMetrics(s *Status) []metric {
 
 // journalDirMetrics has what the file system says of the journal's directory.
 func journalDirMetrics(dir string) (all []metric) {
-	if free, size, err := DiskSpace(dir); err == nil {
+	if free, size, err := disk.Space(dir); err == nil {
 		all = append(all, gauge("exchange_journal_disk_free_bytes", "Free space on the disk of the journal.", free),
 			gauge("exchange_journal_disk_size_bytes", "Size of the disk of the journal.", size))
 	}

@@ -1,7 +1,9 @@
 package server
 
+import "exchange/internal/replicaapi"
+
 // feedMetrics has the figures of this replica's market data.
-func feedMetrics(s *Status, f FeedStatus) []metric {
+func feedMetrics(s *replicaapi.Status, f replicaapi.FeedStatus) []metric {
 	return []metric{
 		gauge("exchange_feed_number", "Number of the feed's last message.", s.FeedNumber),
 		gauge("exchange_feed_first_kept", "Lowest feed number that is kept.", f.First),

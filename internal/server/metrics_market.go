@@ -5,11 +5,12 @@ import (
 
 	"exchange/book"
 	"exchange/internal/gateway/admission"
+	"exchange/internal/replicaapi"
 )
 
 // marketMetrics has what the state machine counts, the same on all replicas.
-func marketMetrics(s *Status) []metric {
-	return append(s.Phases.metrics(),
+func marketMetrics(s *replicaapi.Status) []metric {
+	return append(phaseMetrics(s.Phases),
 		counter("exchange_orders_total", "Orders accepted.", s.Orders),
 		counter("exchange_trades_total", "Trades.", s.Trades),
 		counter("exchange_traded_lots_total", "Lots traded.", s.Volume),
@@ -78,7 +79,7 @@ func door(port string, d *admission.Door) (p struct {
 
 // limitMetrics compares what is used with the limits of the configuration. Memory in which the
 // oldest gives way to the newest, such as the feed's, is full on every busy day and not among them.
-func (r *Replica) limitMetrics(s *Status) (all []metric) {
+func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
 	fix, ouch := r.entry.Connections()
 	most := r.cfg.Limits
 	for _, l := range []struct {

@@ -13,6 +13,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/names"
+	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
 )
@@ -27,26 +28,17 @@ const (
 	// namePatience is how long a lookup delays others, who then use the previous answer. It is
 	// below the time for which replicas wait for each other's answers.
 	namePatience = 200 * time.Millisecond
-	// lookupTimeout bounds a lookup, dialTimeout a connection to a member with its lookup.
+	// lookupTimeout bounds a lookup.
 	lookupTimeout = 5 * time.Second
-	dialTimeout   = 3 * time.Second
 	// ownNamePatience is how long a replica that starts waits for its own names.
 	ownNamePatience = 20 * time.Second
 )
-
-// lookupFunc returns the addresses of a name.
-type lookupFunc func(ctx context.Context, name string) ([]netip.Addr, error)
-
-// systemLookup asks the name servers, and knows no earlier answer.
-func systemLookup(ctx context.Context, name string) ([]netip.Addr, error) {
-	return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
-}
 
 // hostName is the host of an address in the configuration: an IP address, or a name with the
 // addresses that it has now. Any goroutine may use it.
 type hostName struct {
 	name   string
-	lookup lookupFunc // nil: name is an IP address
+	lookup names.LookupFunc // nil: name is an IP address
 
 	mu       sync.Mutex
 	found    []netip.Addr  // sorted, so IPv4 first; replaced, never changed
@@ -55,7 +47,7 @@ type hostName struct {
 	patience time.Time     // until when that lookup is waited for
 }
 
-func newHostName(name string, lookup lookupFunc) *hostName {
+func newHostName(name string, lookup names.LookupFunc) *hostName {
 	if at, err := netip.ParseAddr(name); err == nil {
 		return &hostName{name: name, found: []netip.Addr{at.Unmap()}}
 	}
@@ -120,43 +112,6 @@ func (h *hostName) resolve() {
 	h.pending, h.expires = nil, time.Now().Add(nameLifetime)
 }
 
-// hostsOf lists the hosts of addresses, each once.
-func hostsOf(addresses ...string) (hosts []string) {
-	for _, address := range addresses {
-		if host, _, _ := net.SplitHostPort(address); host != "" && !slices.Contains(hosts, host) {
-			hosts = append(hosts, host)
-		}
-	}
-	return hosts
-}
-
-// unresolved returns the hosts that have no address now.
-func unresolved(hosts []string, lookup lookupFunc) []string {
-	var all sync.WaitGroup
-	missing := make([]string, len(hosts))
-	for i, host := range hosts {
-		all.Go(func() {
-			ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
-			defer cancel()
-			if _, err := lookup(ctx, host); err != nil {
-				missing[i] = host
-			}
-		})
-	}
-	all.Wait()
-	return slices.DeleteFunc(missing, func(host string) bool { return host == "" })
-}
-
-// UnresolvedNames returns the names in [[members]] that have no address now: their hosts are away,
-// or the names are misspelt.
-func UnresolvedNames(c *config.Config) []string {
-	var addresses []string
-	for _, m := range c.Current() {
-		addresses = slices.Concat(addresses, m.All(), config.MoldAddresses(m.Mold))
-	}
-	return unresolved(hostsOf(addresses...), systemLookup)
-}
-
 // AwaitOwnNames waits until the names at which this replica listens resolve: a name service may
 // learn of a host only after the host has started. waits is called once if they do not at first.
 // If the name servers fail, the addresses of the replica's last start count.
@@ -166,7 +121,7 @@ func AwaitOwnNames(c *config.Config, waits func(missing []string)) error {
 	for _, a := range c.Addresses() {
 		addresses = append(addresses, a.Address)
 	}
-	return awaitNames(hostsOf(addresses...), ownLookup, ownNamePatience, waits)
+	return awaitNames(names.Hosts(addresses...), ownLookup, ownNamePatience, waits)
 }
 
 // ownLookup returns the addresses of a replica's own name, if it can listen at one of them. The
@@ -179,18 +134,18 @@ func ownLookup(ctx context.Context, name string) ([]netip.Addr, error) {
 	if l, err := names.Listen(net.JoinHostPort(name, "0")); err == nil {
 		return found, l.Close()
 	}
-	if now, err := systemLookup(ctx, name); err != nil || !slices.Contains(found, now[0].Unmap()) {
+	if now, err := names.SystemLookup(ctx, name); err != nil || !slices.Contains(found, now[0].Unmap()) {
 		return nil, fmt.Errorf("the last address of %s is not one of this host", name)
 	}
 	return found, nil // the name leads to another host, which the port reports
 }
 
-func awaitNames(hosts []string, lookup lookupFunc, patience time.Duration, waits func([]string)) error {
-	missing := unresolved(hosts, lookup)
+func awaitNames(hosts []string, lookup names.LookupFunc, patience time.Duration, waits func([]string)) error {
+	missing := names.Unresolved(hosts, lookup)
 	if len(missing) > 0 {
 		waits(missing)
 	}
-	for end := time.Now().Add(patience); len(missing) > 0; missing = unresolved(missing, lookup) {
+	for end := time.Now().Add(patience); len(missing) > 0; missing = names.Unresolved(missing, lookup) {
 		if time.Now().After(end) {
 			return fmt.Errorf("this replica cannot listen at %s: the name does not resolve; correct it in [[members]], or add it to the name service", missing[0])
 		}
@@ -199,18 +154,9 @@ func awaitNames(hosts []string, lookup lookupFunc, patience time.Duration, waits
 	return nil
 }
 
-// DialMember connects to a member as names.Dial does. fasthttp's own dialer keeps an address for a
-// minute, and knows only IPv4. A timeout of 0 means the default.
-func DialMember(address string, timeout time.Duration) (net.Conn, error) {
-	if timeout <= 0 {
-		timeout = dialTimeout
-	}
-	return names.Dial(context.Background(), &net.Dialer{Timeout: timeout}, address)
-}
-
 // forMembers prepares a client for requests to the other members.
 func forMembers(c *config.Config, client *fasthttp.Client) {
-	client.DialTimeout, client.Transport = DialMember, namesCluster{c}
+	client.DialTimeout, client.Transport = replicaapi.DialMember, namesCluster{c}
 	client.TLSConfig, _ = c.InnerTLS() // an error keeps the replica from starting
 }
 
@@ -219,7 +165,7 @@ func askMember(client *fasthttp.Client, address, path string, until time.Time, i
 	q, a := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(q)
 	defer fasthttp.ReleaseResponse(a)
-	q.SetRequestURI(URL(address) + path)
+	q.SetRequestURI(replicaapi.URL(address) + path)
 	if err := client.DoDeadline(q, a, until); err != nil {
 		return 0, err
 	}

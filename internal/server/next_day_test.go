@@ -10,6 +10,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 )
 
 // scheduled is the leader of three replicas, with a clock that the test moves. The other two exist
@@ -70,7 +71,7 @@ func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 	r.twins = newStateCheck(r)
 	for i, cfg := range others {
 		other := &Replica{plan: hashPlan(cfg.Schedule())}
-		r.twins.hasPlan(i+2, &stateHash{Settings: cfg.SharedSettings(), Schedule: other.planFor(r.plan.hash)})
+		r.twins.hasPlan(i+2, &replicaapi.StateHash{Settings: cfg.SharedSettings(), Schedule: other.planFor(r.plan.hash)})
 		r.twins.knows(i+2, int(book.KnownBehaviour()))
 	}
 	r.leading.begin()

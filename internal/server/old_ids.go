@@ -12,7 +12,9 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/disk"
 	"exchange/internal/names"
+	"exchange/internal/replicaapi"
 	"exchange/internal/store/oldids"
 
 	"github.com/valyala/fasthttp"
@@ -21,9 +23,7 @@ import (
 const (
 	// IDsDir is the directory of the older client ids, inside that of the journal.
 	IDsDir = "ids"
-	// idsPath is where replicas ask each other for its files, idsPatience how long they wait for
-	// the next byte.
-	idsPath     = "/v1/state/ids"
+	// idsPatience is how long a replica waits for the next byte of a file.
 	idsPatience = 10 * time.Second
 	// leftForJournal is how much of the disk stays free when ids are moved there.
 	leftForJournal = 1 << 30
@@ -75,7 +75,7 @@ func idsOnDisk(c *config.Config) (o oldids.Options) {
 	client := filesClient(c)
 	o.Peers = eachOther(c, func(m config.Member) oldids.Peer {
 		return func(mark uint64) (io.ReadCloser, error) {
-			file, err := download(context.Background(), client, URL(c.Inner(m))+idsPath+"?file="+oldids.Name(mark))
+			file, err := download(context.Background(), client, replicaapi.URL(c.Inner(m))+replicaapi.IDsPath+"?file="+oldids.Name(mark))
 			if err != nil {
 				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}
@@ -149,7 +149,7 @@ func (s sentOnce) WriteTo(w io.Writer) (int64, error) {
 func (r *Replica) watchIDFiles() {
 	dir := r.cfg.JournalDir()
 	for ; dir != "" && !r.loop.Stopping(); time.Sleep(time.Second) {
-		if free, _, err := DiskSpace(dir); err == nil {
+		if free, _, err := disk.Space(dir); err == nil {
 			r.ids.free.Store(int64(free))
 		} else {
 			r.ids.free.Store(1 << 62) // this system does not tell

@@ -9,6 +9,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 	"exchange/internal/server/page"
 
 	"github.com/valyala/fasthttp"
@@ -21,8 +22,6 @@ const (
 	// pageHeader marks a request of the operator's page. A page of another origin cannot send it:
 	// the browser would first ask for permission, which no route gives.
 	pageHeader = "Exchange-Page"
-	// samplesPath gives a replica's own samples of the last hour.
-	samplesPath = "/v1/last-hour"
 	// pageAskTimeout bounds the wait for another replica's figures, pageActionTimeout that for the
 	// leader's answer to an action.
 	pageAskTimeout    = time.Second
@@ -39,9 +38,9 @@ type pageOverview struct {
 
 // pageMember has a member's status, or why there is none.
 type pageMember struct {
-	ID     int     `json:"id"`
-	Status *Status `json:"status,omitempty"`
-	Error  string  `json:"error,omitempty"`
+	ID     int                `json:"id"`
+	Status *replicaapi.Status `json:"status,omitempty"`
+	Error  string             `json:"error,omitempty"`
 }
 
 // pageOperation is a row of admin.Operations, from which the page makes a form.
@@ -63,7 +62,7 @@ func (h *httpServer) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool
 		answer(c, h.overview(who))
 	case page.OperatorPath + "last-hour":
 		answer(c, joinSamples(time.Now(), askAll(h, func(m config.Member) (samples []sample) {
-			_ = h.ask(m, samplesPath, &samples) // the overview says who does not answer
+			_ = h.ask(m, replicaapi.LastHourPath, &samples) // the overview says who does not answer
 			return samples
 		})...))
 	case page.OperatorPath + "operations":
@@ -81,8 +80,8 @@ func (h *httpServer) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool
 
 func (h *httpServer) overview(who string) pageOverview {
 	return pageOverview{h.r.cfg.Cluster, who, h.r.cfg.ID, askAll(h, func(m config.Member) pageMember {
-		var s Status
-		if err := h.ask(m, "/v1/status", &s); err != nil {
+		var s replicaapi.Status
+		if err := h.ask(m, replicaapi.StatusPath, &s); err != nil {
 			return pageMember{ID: m.ID, Error: err.Error()}
 		}
 		return pageMember{ID: m.ID, Status: &s}
@@ -133,7 +132,7 @@ func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
 	defer fasthttp.ReleaseRequest(q)
 	defer fasthttp.ReleaseResponse(a)
 	q.Header.SetMethod(fasthttp.MethodPost)
-	q.SetRequestURI(URL(h.r.cfg.Inner(leader)))
+	q.SetRequestURI(replicaapi.URL(h.r.cfg.Inner(leader)))
 	q.URI().SetPathBytes(c.Path())
 	q.URI().SetQueryStringBytes(c.QueryArgs().QueryString())
 	if login := loginOf(c); login.name != "" {

@@ -11,6 +11,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/gateway"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -78,7 +79,7 @@ func inOwnName(c *fasthttp.RequestCtx) string {
 // need the status and their page just then, and a change still has to pass step 2.
 func mustGetThrough(c *fasthttp.RequestCtx) bool {
 	path := string(c.Path())
-	return c.IsPost() || path == "/v1/status" || path == web.MetricsPath || !web.IsInner(c.Path())
+	return c.IsPost() || path == replicaapi.StatusPath || path == web.MetricsPath || !web.IsInner(c.Path())
 }
 
 // admitLogin returns an error unless an operator's request may be answered now. While a replica
@@ -86,7 +87,7 @@ func mustGetThrough(c *fasthttp.RequestCtx) bool {
 // shows no orders until it runs.
 func (h *httpServer) admitLogin(c *fasthttp.RequestCtx) error {
 	login, _ := c.UserValue(loginKey).(operatorLogin)
-	if login.name != "" && h.r.status.Load() == nil && !mustGetThrough(c) && string(c.Path()) != membersPath {
+	if login.name != "" && h.r.status.Load() == nil && !mustGetThrough(c) && string(c.Path()) != replicaapi.MembersPath {
 		return errStarting
 	}
 	return h.confirmLogin(login, mustGetThrough(c))

@@ -13,6 +13,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/reference"
+	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
 )
@@ -43,21 +44,6 @@ const (
 	differencesNamed = 10
 )
 
-// ReferenceStatus says how the reference data in a replica's file differs from the state.
-type ReferenceStatus struct {
-	// Revision rises with each change of the state's reference data.
-	Revision    uint64   `json:"revision"`
-	Differences int      `json:"differences"`
-	First       []string `json:"first,omitempty"`
-	Advice      string   `json:"advice,omitempty"`
-}
-
-// ReferenceAdvice says how to resolve the differences of a file.
-func ReferenceAdvice(file string) string {
-	return fmt.Sprintf("if the file is right, run exchange admin apply %s -c %[1]s. If the cluster is right, replace the file's "+
-		"reference data by the output of exchange admin export, or delete it from the file, and send SIGHUP", file)
-}
-
 // ownFile is the reference data in this replica's file.
 type ownFile struct {
 	file atomic.Pointer[reference.File]
@@ -67,7 +53,7 @@ type ownFile struct {
 	followed atomic.Bool
 	// superseded: the state has all that it takes from the file, and alone says who may log on.
 	superseded atomic.Bool
-	status     atomic.Pointer[ReferenceStatus]
+	status     atomic.Pointer[replicaapi.ReferenceStatus]
 	// mu guards replacing file.
 	mu     sync.Mutex
 	client fasthttp.Client
@@ -75,7 +61,7 @@ type ownFile struct {
 
 func (f *ownFile) read(cfg *config.Config) {
 	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg)})
-	f.status.Store(new(ReferenceStatus))
+	f.status.Store(new(replicaapi.ReferenceStatus))
 }
 
 // reloaded takes the file after a SIGHUP, and waits a little for its changes.
@@ -201,7 +187,7 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 	defer fasthttp.ReleaseRequest(q)
 	defer fasthttp.ReleaseResponse(a)
 	q.Header.SetMethod(admin.FollowFile.Method())
-	q.SetRequestURI(URL(r.cfg.Inner(m)) + admin.FollowFile.Path())
+	q.SetRequestURI(replicaapi.URL(r.cfg.Inner(m)) + admin.FollowFile.Path())
 	q.SetBodyString(admin.FileRequest(*file).Encode())
 	answer := new(admin.Changes)
 	switch err := r.file.client.DoTimeout(q, a, fileTimeout); {
@@ -242,9 +228,9 @@ func differencesOf(state *reference.State, file *reference.Data, planned []refer
 }
 
 func (r *Replica) publishDifferences(all []string) {
-	s := &ReferenceStatus{Differences: len(all), First: all[:min(len(all), differencesNamed)]}
+	s := &replicaapi.ReferenceStatus{Differences: len(all), First: all[:min(len(all), differencesNamed)]}
 	if len(all) > 0 {
-		s.Advice = ReferenceAdvice("FILE")
+		s.Advice = replicaapi.ReferenceAdvice("FILE")
 	}
 	switch old := r.file.status.Swap(s); {
 	case old.Differences == s.Differences && slices.Equal(old.First, s.First):

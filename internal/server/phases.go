@@ -1,12 +1,11 @@
 package server
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"exchange/book"
+	"exchange/internal/replicaapi"
 )
 
 // The book keeps calendars and the ends of calls, but has no clock. The leader looks at them ten
@@ -74,64 +73,20 @@ func (l *leadership) closeBeforeDay(r *Replica) {
 	}
 }
 
-// StuckCallAdvice says what to do about a call that only an operator ends.
-const StuckCallAdvice = "look at the price with exchange admin instrument list, cancel wrong orders, " +
-	"and end the call with exchange admin phase SYMBOL continuous or closed"
-
 // warnOfStuckCall logs that a call has been extended without an end.
 func (r *Replica) warnOfStuckCall(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.CallTimed && e.CallTiming().EndsAt == 0 {
 			r.log.Warn().Int("replica", r.cfg.ID).Str("symbol", r.market.InstrumentEntry(e.Instrument).Name).
-				Msg("an auction price is beyond the wide corridor; " + StuckCallAdvice)
+				Msg("an auction price is beyond the wide corridor; " + replicaapi.StuckCallAdvice)
 		}
 	}
 }
 
-// PhasesStatus counts the listed instruments. A halted instrument counts as "halted" only.
-type PhasesStatus struct {
-	Instruments map[string]int `json:"instruments,omitempty"` // by phase
-	// NeedOperator counts the calls that only an operator ends, and First names some of them.
-	NeedOperator int      `json:"need_operator"`
-	First        []string `json:"first,omitempty"`
-}
-
-// phaseNames are the keys of PhasesStatus.Instruments: those of book.TradingPhase, and "halted".
-var phaseNames = func() (all [book.PhaseVolatilityCall + 2]string) {
-	for phase := range book.PhaseVolatilityCall + 1 {
-		all[phase] = phase.String()
-	}
-	all[len(all)-1] = "halted"
-	return all
-}()
-
-// String is empty if all instruments trade continuously.
-func (p PhasesStatus) String() string {
-	var parts []string
-	for _, name := range phaseNames {
-		if n := p.Instruments[name]; n > 0 {
-			parts = append(parts, fmt.Sprint(n, " ", name))
-		}
-	}
-	if len(parts) == 1 && p.Instruments[book.PhaseContinuous.String()] > 0 {
-		return ""
-	}
-	return strings.Join(parts, ", ")
-}
-
-// Alarm names the calls that only an operator ends.
-func (p PhasesStatus) Alarm() string {
-	text := "the auction price is beyond the wide corridor in " + strings.Join(p.First, ", ")
-	if more := p.NeedOperator - len(p.First); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}
-
-func (p PhasesStatus) metrics() []metric {
+func phaseMetrics(p replicaapi.PhasesStatus) []metric {
 	all := []metric{gauge("exchange_calls_needing_operator",
 		"Instruments whose auction price is beyond the wide corridor: only an operator ends their calls.", p.NeedOperator)}
-	for _, name := range phaseNames {
+	for _, name := range replicaapi.PhaseNames {
 		all = append(all, gauge("exchange_instruments", "Listed instruments, by phase.", p.Instruments[name], "phase", name))
 	}
 	return all
@@ -140,7 +95,7 @@ func (p PhasesStatus) metrics() []metric {
 // countedPhases takes a pass over all instruments. It is counted when somebody asks, and otherwise
 // the less often the more instruments there are.
 type countedPhases struct {
-	PhasesStatus
+	replicaapi.PhasesStatus
 	at int64 // monotonic ns
 }
 
@@ -148,8 +103,8 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 	if now-c.at < int64(m.NumInstruments())*int64(50*time.Microsecond) && !wanted {
 		return
 	}
-	*c = countedPhases{PhasesStatus{Instruments: map[string]int{}}, now}
-	var counts [len(phaseNames)]int
+	*c = countedPhases{replicaapi.PhasesStatus{Instruments: map[string]int{}}, now}
+	var counts [len(replicaapi.PhaseNames)]int
 	for i := range m.NumInstruments() {
 		number := uint16(i + 1)
 		switch in, s := m.Instrument(number), m.PhaseStatus(number); {
@@ -167,7 +122,7 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 	}
 	for i, n := range counts {
 		if n > 0 {
-			c.Instruments[phaseNames[i]] = n
+			c.Instruments[replicaapi.PhaseNames[i]] = n
 		}
 	}
 }

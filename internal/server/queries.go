@@ -9,6 +9,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/admin"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/bulk"
 	"exchange/marketdata/web"
 )
@@ -19,7 +20,7 @@ import (
 type queries struct {
 	r     *Replica
 	one   sync.Mutex // held while the market is read
-	full  web.Shared[*Status]
+	full  web.Shared[*replicaapi.Status]
 	books web.Shared[*booksText]
 	// states and pieces bound what is on its way to other replicas.
 	states, pieces chan struct{}
@@ -56,7 +57,7 @@ var errBusy = errors.New("this replica has no time for it while orders come")
 func newQueries(r *Replica) *queries {
 	q := &queries{r: r, states: make(chan struct{}, statesAtOnce), pieces: make(chan struct{}, piecesAtOnce)}
 	q.logs = make(chan struct{}, logsAtOnce)
-	q.full = web.Shared[*Status]{Make: q.makeFull, Rest: queryRest}
+	q.full = web.Shared[*replicaapi.Status]{Make: q.makeFull, Rest: queryRest}
 	q.books = web.Shared[*booksText]{Make: q.makeBooks, Rest: queryRest}
 	return q
 }
@@ -118,8 +119,8 @@ func (q *queries) stop() func() bool {
 }
 
 // makeFull gives the status with the hashes of the whole state, or says in it why there are none.
-func (q *queries) makeFull() (*Status, error) {
-	var s Status
+func (q *queries) makeFull() (*replicaapi.Status, error) {
+	var s replicaapi.Status
 	var whole, books uint64
 	err := q.read(func() {
 		q.r.publishStatus(monotonic())
@@ -135,7 +136,7 @@ func (q *queries) makeFull() (*Status, error) {
 		s = *q.r.status.Load()
 		s.FullHashMissing = err.Error()
 	default:
-		s.FullHash, s.BookHash = hex(whole), hex(books)
+		s.FullHash, s.BookHash = replicaapi.HashText(whole), replicaapi.HashText(books)
 	}
 	return &s, nil
 }
@@ -153,7 +154,7 @@ func (q *queries) makeBooks() (*booksText, error) {
 		q.r.outbox.feed.Publish()
 		b.feed = q.r.market.NextFeedSeq() - 1
 	}, func(m *book.Market, stop func() bool) (ok bool) {
-		b.text, ok = appendBooks(b.text[:0], m, stop)
+		b.text, ok = replicaapi.AppendBooksUnless(b.text[:0], m, stop)
 		return ok
 	})
 	return &b, err
@@ -167,7 +168,7 @@ func (q *queries) state() (io.WriterTo, error) {
 	if wait := q.stateAgain.Sub(began); wait > 0 {
 		return nil, fmt.Errorf("the state was copied a moment ago; try again in %d s", wait/time.Second+1)
 	}
-	state, err := q.r.loop.Answer("/v1/state")
+	state, err := q.r.loop.Answer(replicaapi.StatePath)
 	if took := time.Since(began); err == nil && took > shortCopy {
 		q.stateAgain = began.Add(min(stateRest*took, time.Minute))
 	}
@@ -177,9 +178,9 @@ func (q *queries) state() (io.WriterTo, error) {
 // places gives those that a request for a part of the state needs; nil: it needs none.
 func (q *queries) places(path string) chan struct{} {
 	switch path {
-	case "/v1/state":
+	case replicaapi.StatePath:
 		return q.states
-	case "/v1/state/members": // short, and needed to begin
+	case replicaapi.MembersPath: // short, and needed to begin
 		return nil
 	}
 	return q.pieces

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"exchange/internal/replicaapi"
+
 	"github.com/valyala/fasthttp"
 )
 
@@ -18,23 +20,12 @@ import (
 //  2. Another replica asks the leader for the read index over HTTP.
 //  3. The replica waits until it has applied that entry.
 
-const (
-	readIndexPath = "/v1/read-index"
-	// readIndexTimeout bounds each of the three steps.
-	readIndexTimeout = time.Second
-)
-
-// readIndex is the leader's answer.
-type readIndex struct {
-	Cluster string `json:"cluster"`
-	Index   uint64 `json:"index"`
-	// Revoked tells whether the operator's login that the request has named no longer holds.
-	Revoked bool `json:"revoked,omitempty"`
-}
+// readIndexTimeout bounds each of the three steps.
+const readIndexTimeout = time.Second
 
 var (
 	errNoReadIndex = errors.New("no leader has confirmed its majority")
-	// errOldLeader says that the leader's program has no readIndexPath.
+	// errOldLeader says that the leader's program has no route for read indexes.
 	errOldLeader = errors.New("the leader runs an older program")
 )
 
@@ -77,9 +68,9 @@ func (r *Replica) followConditions() {
 }
 
 // ownReadIndex takes step 1.
-func (r *Replica) ownReadIndex(of operatorLogin, timeout time.Duration) (readIndex, error) {
+func (r *Replica) ownReadIndex(of operatorLogin, timeout time.Duration) (replicaapi.ReadIndex, error) {
 	var round uint64
-	var confirmed *readIndex
+	var confirmed *replicaapi.ReadIndex
 	if !r.awaitOnLoop(timeout, func() bool {
 		node := r.loop.Node()
 		if !r.leading.active {
@@ -89,17 +80,17 @@ func (r *Replica) ownReadIndex(of operatorLogin, timeout time.Duration) (readInd
 			round = node.Reconfirm()
 		}
 		if node.Reconfirmed(round) {
-			confirmed = &readIndex{r.cfg.Cluster, node.Decided().Index, r.revoked(of)}
+			confirmed = &replicaapi.ReadIndex{Cluster: r.cfg.Cluster, Index: node.Decided().Index, Revoked: r.revoked(of)}
 		}
 		return confirmed != nil
 	}) || confirmed == nil {
-		return readIndex{}, errNoReadIndex
+		return replicaapi.ReadIndex{}, errNoReadIndex
 	}
 	return *confirmed, nil
 }
 
 // readIndex takes step 1 or step 2, with the leader that this replica knows.
-func (h *httpServer) readIndex(of operatorLogin, timeout time.Duration) (a readIndex, err error) {
+func (h *httpServer) readIndex(of operatorLogin, timeout time.Duration) (a replicaapi.ReadIndex, err error) {
 	id := h.r.leaderID()
 	leader, known := h.r.cfg.Member(id)
 	switch {
@@ -108,7 +99,7 @@ func (h *httpServer) readIndex(of operatorLogin, timeout time.Duration) (a readI
 	case id == h.r.cfg.ID:
 		return h.r.ownReadIndex(of, timeout)
 	}
-	path := readIndexPath
+	path := replicaapi.ReadIndexPath
 	if of.name != "" {
 		path += fmt.Sprintf("?operator=%s&credentials=%d", url.QueryEscape(of.name), of.credentials)
 	}

@@ -14,14 +14,14 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/disk"
 	"exchange/internal/records"
+	"exchange/internal/replicaapi"
 
 	"github.com/valyala/fasthttp"
 )
 
 const (
-	// recordsPath is where replicas ask each other for the records that they lack.
-	recordsPath = "/v1/state/records"
 	// trimEvery is how often the records' age and size are looked at.
 	trimEvery = 5 * time.Second
 	// fillAtLatest bounds the pause between two tries to fill a gap, which doubles from trimEvery.
@@ -53,7 +53,7 @@ func (r *Replica) openRecords(on *replica.Config) {
 		Policy: records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes), KeepFree: int64(settings.KeepFreeBytes)},
 		Now:    func() time.Time { return time.Now().Add(time.Duration(clockError(r.cfg))) },
 		Free: func() int64 {
-			if free, _, err := DiskSpace(dir); err == nil {
+			if free, _, err := disk.Space(dir); err == nil {
 				return int64(free)
 			}
 			return math.MaxInt64 / 2 // this system does not tell
@@ -112,7 +112,7 @@ func recordsPeers(c *config.Config) (all []records.Peer) {
 	client := filesClient(c)
 	for _, m := range c.Others() {
 		all = append(all, func(ctx context.Context, query url.Values) (io.ReadCloser, error) {
-			body, err := download(ctx, client, URL(c.Inner(m))+recordsPath+"?"+query.Encode())
+			body, err := download(ctx, client, replicaapi.URL(c.Inner(m))+replicaapi.RecordsPath+"?"+query.Encode())
 			if err != nil {
 				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}

@@ -18,6 +18,7 @@ import (
 	webgateway "exchange/internal/gateway/web"
 	"exchange/internal/logon"
 	"exchange/internal/membership"
+	"exchange/internal/replicaapi"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
 	"exchange/rdmaio"
@@ -65,7 +66,7 @@ type Replica struct {
 	plan   *hashedPlan // the schedule in this replica's file
 	entry  *gateway.Entry
 	web    *webgateway.Gateway
-	status atomic.Pointer[Status]
+	status atomic.Pointer[replicaapi.Status]
 	turned atomic.Int64 // when the loop last published its status, monotonic ns; 0: never
 	// statusWanted: somebody waits for the next status.
 	statusWanted atomic.Bool

@@ -13,6 +13,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
 	"exchange/ouch/soupbin"
 
 	"github.com/rs/zerolog"
@@ -111,8 +112,8 @@ func TestAStartingReplicaShowsAnOperatorNoOrders(t *testing.T) {
 	r := openDay(t).r
 	r.operators.Admit(nil, []config.Operator{{Name: "ann", PasswordHash: logon.HashPassword("right", logon.PassingHashCost)}})
 	h := &httpServer{r: r}
-	for path, want := range map[string]error{"/v1/state/entries?records&after=0": errStarting, recordsPath: errStarting,
-		archivePath: errStarting, idsPath: errStarting, "/v1/status": nil, "/metrics": nil, membersPath + "?standing": nil} {
+	for path, want := range map[string]error{"/v1/state/entries?records&after=0": errStarting, replicaapi.RecordsPath: errStarting,
+		replicaapi.ArchivePath: errStarting, replicaapi.IDsPath: errStarting, "/v1/status": nil, "/metrics": nil, replicaapi.MembersPath + "?standing": nil} {
 		c := asked("GET", path, "127.0.0.1", "127.0.0.1", "ann:right")
 		if _, err := h.operator(c); err != nil || h.admitLogin(c) != want {
 			t.Errorf("%s: %v, %v", path, err, h.admitLogin(c))
@@ -121,13 +122,13 @@ func TestAStartingReplicaShowsAnOperatorNoOrders(t *testing.T) {
 }
 
 func TestAnOperatorSetsAsideInNoOtherName(t *testing.T) {
-	const order = membersPath + "?entry=7&operator=bob&operator=eve&set_aside"
+	const order = replicaapi.MembersPath + "?entry=7&operator=bob&operator=eve&set_aside"
 	c := asked("GET", order, "127.0.0.1", "127.0.0.1")
 	if got := inOwnName(c); got != order {
 		t.Errorf("a command on the host asks %s", got)
 	}
 	c.SetUserValue(loginKey, operatorLogin{"ann", 1})
-	if got := inOwnName(c); got != membersPath+"?entry=7&operator=ann&set_aside=" {
+	if got := inOwnName(c); got != replicaapi.MembersPath+"?entry=7&operator=ann&set_aside=" {
 		t.Errorf("ann asks %s", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/reference"
+	"exchange/internal/replicaapi"
 	"exchange/internal/schedule"
 )
 
@@ -38,7 +39,7 @@ func (r *Replica) planFor(hash string) *schedule.Plan {
 }
 
 // hasPlan notes the plan that another replica has answered with.
-func (s *stateCheck) hasPlan(id int, answer *stateHash) {
+func (s *stateCheck) hasPlan(id int, answer *replicaapi.StateHash) {
 	var plan *hashedPlan // nil: an older program
 	if answer.Schedule != nil {
 		plan = hashPlan(*answer.Schedule)
@@ -119,20 +120,8 @@ func (r *Replica) clocksReached(at int64) bool {
 	return reached >= r.cfg.Seats().Majority()
 }
 
-// ScheduleStatus is the schedule in force.
-type ScheduleStatus struct {
-	BeginsAt string `json:"begins_at"`
-	TimeZone string `json:"time_zone"`
-	// NextDay is when the next day begins, ns since the Unix epoch; 0: only by a command.
-	NextDay int64 `json:"next_day_ns"`
-	// Waits: the file has a schedule or reset rules, and the log has none yet.
-	Waits bool `json:"waits"`
-	// FileDiffers: this replica's file has other [day] settings than those in force.
-	FileDiffers bool `json:"file_differs"`
-}
-
-func (c *calendar) status(file *hashedPlan) ScheduleStatus {
-	return ScheduleStatus{BeginsAt: c.of.BeginsAt, TimeZone: c.of.TimeZone, NextDay: c.nextDay,
+func (c *calendar) status(file *hashedPlan) replicaapi.ScheduleStatus {
+	return replicaapi.ScheduleStatus{BeginsAt: c.of.BeginsAt, TimeZone: c.of.TimeZone, NextDay: c.nextDay,
 		Waits:       !c.of.decided && (file.BeginsAt != "" || len(file.Rules) > 0),
 		FileDiffers: !file.silent && file.Schedule != c.of.Schedule}
 }

@@ -10,7 +10,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
-	"exchange/internal/schedule"
+	"exchange/internal/replicaapi"
 
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"
@@ -61,26 +61,6 @@ const (
 	// clockDoubt is how long an answer may take that the clocks are compared by.
 	clockDoubt = 50 * time.Millisecond
 )
-
-// stateHash is the answer to /v1/hash.
-type stateHash struct {
-	Cluster string `json:"cluster"`
-	Index   uint64 `json:"index"` // of the command
-	Hash    string `json:"hash"`
-	// Behaviour is the newest version of the rules that the replica's program knows; 0: a program
-	// that knows but the first.
-	Behaviour int `json:"behaviour"`
-	// Wall is the replica's time of day, ns since the Unix epoch; 0: an older program.
-	Wall int64 `json:"wall_ns"`
-	// Settings are hashes of those that must be equal, by name.
-	Settings map[string]string `json:"settings,omitempty"`
-	// Tables is what the replica has room for; zero: an older program.
-	Tables book.Bounds `json:"tables"`
-	// Schedule is that of the replica's file, if the asking replica has another one.
-	Schedule *schedule.Plan `json:"schedule,omitempty"`
-	// Secret is the replica's proofSecret; empty: an older program.
-	Secret string `json:"secret,omitempty"`
-}
 
 func newStateCheck(r *Replica) *stateCheck {
 	own := func() (uint64, string) {
@@ -175,9 +155,9 @@ func (s *stateCheck) compare() {
 // again until the time is over.
 func (s *stateCheck) ask(id int, address string, command uint64, until time.Time) (hash string, ok bool) {
 	for {
-		var theirs stateHash
+		var theirs replicaapi.StateHash
 		asked := time.Now()
-		question := fmt.Sprintf("/v1/hash?index=%d&schedule=%s", command, s.plan.hash)
+		question := fmt.Sprintf("%s?index=%d&schedule=%s", replicaapi.HashPath, command, s.plan.hash)
 		status, err := askMember(&s.http, address, question, until.Add(stateCheckPatience), &theirs)
 		if err == nil && theirs.Cluster == s.cfg.Cluster && theirs.Index == command {
 			s.hasTables(id, theirs.Tables)
@@ -225,7 +205,7 @@ func (s *stateCheck) compareClocks(id int, wall int64, asked, answered time.Time
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.clocks[id] = ClockOffset(wall, asked, answered)
+	s.clocks[id] = replicaapi.ClockOffset(wall, asked, answered)
 	if s.ahead != nil && s.cfg.Seats().Has(id) {
 		s.ahead[id] = wall - (monotonic() - int64(time.Since(asked)/2))
 	}
@@ -249,12 +229,6 @@ func (s *stateCheck) followClocks() {
 		s.log.Info().Int("replica", s.cfg.ID).Msg("this host's clock agrees with those of the other replicas again")
 	}
 	s.jumped = jumped
-}
-
-// ClockOffset is how far a clock is ahead that said wall, ns since the Unix epoch, between two
-// times.
-func ClockOffset(wall int64, asked, answered time.Time) time.Duration {
-	return time.Unix(0, wall).Sub(asked.Add(answered.Sub(asked) / 2))
 }
 
 // judge compares the hashes behind one command, by replica, this one's included. The error says

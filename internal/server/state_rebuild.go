@@ -7,6 +7,7 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/replica"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/bulk"
 )
 
@@ -79,7 +80,7 @@ func (b *rebuiltMarket) Copy() error {
 	m := b.market
 	if m.Index() != b.index || m.StreamHash() != b.hash {
 		return fmt.Errorf("the journal leads to command %d with the hash %s, the market was at command %d with %s",
-			m.Index(), hex(m.StreamHash()), b.index, hex(b.hash))
+			m.Index(), replicaapi.HashText(m.StreamHash()), b.index, replicaapi.HashText(b.hash))
 	}
 	b.of.market, _ = m.CopyUnless(func() bool { b.work.Pace(); return false })
 	if b.market = nil; m.Large() {

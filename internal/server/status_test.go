@@ -1,6 +1,10 @@
 package server
 
-import "testing"
+import (
+	"testing"
+
+	"exchange/internal/replicaapi"
+)
 
 // wokenLoop is a loop that calls a function when it is woken.
 type wokenLoop struct {
@@ -12,10 +16,10 @@ func (l wokenLoop) Wake() { l.turn() }
 
 func TestFreshStatus(t *testing.T) {
 	r, stands := new(Replica), false
-	r.status.Store(&Status{Resting: 0})
+	r.status.Store(&replicaapi.Status{Resting: 0})
 	r.loop = wokenLoop{turn: func() {
 		if !stands && r.statusWanted.Swap(false) {
-			r.status.Store(&Status{Resting: 1})
+			r.status.Store(&replicaapi.Status{Resting: 1})
 		}
 	}}
 	if s := r.freshStatus(); s.Resting != 1 {

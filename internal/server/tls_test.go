@@ -21,6 +21,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 	"exchange/marketdata/client"
 
 	"github.com/fasthttp/websocket"
@@ -82,7 +83,7 @@ func TestMarketDataOverTLS(t *testing.T) {
 	t.Cleanup(func() { d.r.http.close(); d.r.feed.close() })
 	d.enter(1, "a", book.Buy, 1000, 100, nil)
 	d.enter(2, "b", book.Sell, 1000, 30, nil)
-	d.r.status.Store(&Status{FeedSession: cfg.FeedSession, FeedNumber: d.r.outbox.feed.Next() - 1, Time: time.Now().UnixNano()})
+	d.r.status.Store(&replicaapi.Status{FeedSession: cfg.FeedSession, FeedNumber: d.r.outbox.feed.Next() - 1, Time: time.Now().UnixNano()})
 	d.give(admin.EndOfDay(d.r.market, nil)[0]) // M: the day's orders end
 	d.r.feed.now().server.EndSession()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)

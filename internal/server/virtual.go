@@ -20,6 +20,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/gateway/eventloop"
+	"exchange/internal/replicaapi"
 	"exchange/internal/store/oldids"
 	"exchange/marketdata/feed"
 	"exchange/rdmaio"
@@ -203,8 +204,8 @@ func (v *Virtual) answer(request string, w io.Writer) error {
 }
 
 const (
-	stateRequest   = "/v1/state"
-	entriesRequest = "/v1/state/entries?after="
+	stateRequest   = replicaapi.StatePath
+	entriesRequest = replicaapi.EntriesPath + "?after="
 )
 
 // TakeState installs the state of another replica, which then gives the entries behind it. An error

@@ -13,7 +13,7 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/machine"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 )
@@ -284,7 +284,7 @@ func (s *badScene) fill(ctx context.Context, orders int) (io.Closer, error) {
 	if err := enterOrders(conn, 1, uint32(orders)); err != nil {
 		return nil, err
 	}
-	_, err = awaitLeader(ctx, s.cluster, func(leader *server.Status) bool { return leader.Resting >= orders })
+	_, err = awaitLeader(ctx, s.cluster, func(leader *replicaapi.Status) bool { return leader.Resting >= orders })
 	if err != nil {
 		return nil, errors.Join(errors.New("the orders do not rest"), err)
 	}

@@ -7,7 +7,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // lowLimit is the lowest limits.orders that a configuration may have.
@@ -28,7 +28,7 @@ func (o operator) startWithLowLimit(int) error {
 
 // awaitOpenOrders waits until more orders are open than lowLimit allows.
 func (o operator) awaitOpenOrders() error {
-	_, err := awaitLeader(o.ctx, o.own, func(leader *server.Status) bool { return leader.Resting > 3*lowLimit })
+	_, err := awaitLeader(o.ctx, o.own, func(leader *replicaapi.Status) bool { return leader.Resting > 3*lowLimit })
 	if err != nil {
 		return fmt.Errorf("too few orders are open; choose a higher --rate: %w", err)
 	}

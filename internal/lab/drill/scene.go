@@ -18,7 +18,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/logon"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 	"exchange/ouch/soupbin"
 )
 
@@ -397,13 +397,13 @@ func (s *scene) wait(ctx context.Context, ok func() bool, complaint string) erro
 }
 
 // awaitLeader waits for a leader whose status is ok.
-func awaitLeader(ctx context.Context, c replicas, ok func(*server.Status) bool) (*server.Status, error) {
+func awaitLeader(ctx context.Context, c replicas, ok func(*replicaapi.Status) bool) (*replicaapi.Status, error) {
 	v, err := cluster.WaitFor(ctx, c.HTTP(), func(v cluster.Survey) bool { return v.Leader != 0 && ok(v.Status(v.Leader)) })
 	return v.Status(v.Leader), err
 }
 
-func anyLeader(*server.Status) bool         { return true }
-func idleLeader(leader *server.Status) bool { return leader.InboxWaiting == 0 }
+func anyLeader(*replicaapi.Status) bool         { return true }
+func idleLeader(leader *replicaapi.Status) bool { return leader.InboxWaiting == 0 }
 
 // settle lets everything under way end, and cancels what is open.
 func (s *scene) settle(ctx context.Context) error {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 	"exchange/ouch/soupbin"
 )
 
@@ -103,7 +103,7 @@ func (s *scene) jumpClock(ctx context.Context, leader int) (int64, error) {
 		return 0, err
 	}
 	noticed := time.Now() // the market's time never falls: a clock that is behind would stop it
-	status, err := awaitLeader(ctx, s.cluster, func(now *server.Status) bool { return now.Time > noticed.UnixNano() })
+	status, err := awaitLeader(ctx, s.cluster, func(now *replicaapi.Status) bool { return now.Time > noticed.UnixNano() })
 	if err != nil {
 		return 0, fmt.Errorf("the market's time stands still: %w", err)
 	}

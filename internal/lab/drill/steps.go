@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"exchange/internal/cluster"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // A run of planned maintenance has many steps. Each step names the replicas that it stops. It may
@@ -81,7 +81,7 @@ func (o operator) makeLeader(id int) func() error {
 }
 
 // allShow is a step that waits until the status of every replica fits.
-func (o operator) allShow(what string, fits func(*server.Status) bool) func() error {
+func (o operator) allShow(what string, fits func(*replicaapi.Status) bool) func() error {
 	differs := func(r cluster.ReplicaStatus) bool { return r.Status == nil || !fits(r.Status) }
 	return func() error {
 		_, err := cluster.WaitFor(o.ctx, o.own.HTTP(), func(v cluster.Survey) bool { return !slices.ContainsFunc(v.Replicas, differs) })

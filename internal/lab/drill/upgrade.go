@@ -8,7 +8,7 @@ import (
 	"exchange/book"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // An upgrade cannot be taken back, so each run has a cluster of its own, which begins with the
@@ -68,11 +68,11 @@ func (s *scene) upgrade(ctx context.Context, leader int) (int64, error) {
 	var steps []func() error
 	for _, id := range order {
 		steps = append(steps,
-			o.allShow("the rules of the older program", func(s *server.Status) bool { return s.Behaviour == older.Behaviour }),
+			o.allShow("the rules of the older program", func(s *replicaapi.Status) bool { return s.Behaviour == older.Behaviour }),
 			o.planned(o.affects(id), o.stop(id), o.install(id, ""), o.start(id)),
 			o.disturbed(o.killLeader), o.planned(o.makeLeader(id)))
 	}
-	steps = append(steps, o.allShow("the newest rules", func(s *server.Status) bool { return s.Behaviour == newest }))
+	steps = append(steps, o.allShow("the newest rules", func(s *replicaapi.Status) bool { return s.Behaviour == newest }))
 	if id := order[0]; older.Behaviour < newest {
 		steps = append(steps, o.planned(o.affects(id), o.stop(id), o.install(id, s.o.Older), o.start(id),
 			o.refusesOlder(id), o.install(id, ""), o.start(id)))
@@ -95,7 +95,7 @@ func (s *scene) upgrade(ctx context.Context, leader int) (int64, error) {
 const rulesSettle = 1500 * time.Millisecond
 
 // settledRules returns the leader's status when the rules in force have stopped rising.
-func (o operator) settledRules() (*server.Status, error) {
+func (o operator) settledRules() (*replicaapi.Status, error) {
 	for before := 0; ; pause(o.ctx, rulesSettle) {
 		leader, err := awaitLeader(o.ctx, o.cluster, anyLeader)
 		if err != nil || leader.Behaviour == before {

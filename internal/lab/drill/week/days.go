@@ -10,7 +10,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/cluster"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // step is a part of the plan. It may be nil.
@@ -72,7 +72,7 @@ func (w *week) setClocks(to time.Time) error {
 
 // play plays the plan.
 func (w *week) play(ctx context.Context, report *Report) error {
-	leader, err := w.awaitLeader(ctx, "the newest rules", func(s *server.Status, v cluster.Survey) bool {
+	leader, err := w.awaitLeader(ctx, "the newest rules", func(s *replicaapi.Status, v cluster.Survey) bool {
 		return s.Behaviour == int(book.KnownBehaviour()) && v.Voters() == w.o.Cluster.Replicas
 	})
 	if err != nil {
@@ -115,14 +115,14 @@ func (w *week) settle(ctx context.Context) error {
 }
 
 // awaitNextDay waits until the leader takes orders in the feed's next session.
-func (w *week) awaitNextDay(ctx context.Context) (*server.Status, error) {
-	return w.awaitLeader(ctx, "the next day", func(s *server.Status, _ cluster.Survey) bool {
+func (w *week) awaitNextDay(ctx context.Context) (*replicaapi.Status, error) {
+	return w.awaitLeader(ctx, "the next day", func(s *replicaapi.Status, _ cluster.Survey) bool {
 		return s.FeedSession != w.days[w.today].session
 	})
 }
 
 // dayBegan makes the leader's day the present one.
-func (w *week) dayBegan(leader *server.Status) {
+func (w *week) dayBegan(leader *replicaapi.Status) {
 	w.today++
 	w.morning, w.days = time.Unix(0, leader.Time), append(w.days, tradingDay{leader.FeedSession, w.begins(w.today + 1)})
 }
@@ -139,7 +139,7 @@ func (w *week) midnight(ctx context.Context) error {
 	if err := w.setClocks(late); err != nil {
 		return err
 	}
-	if _, err := w.awaitLeader(ctx, "the market's time to follow the clocks", func(s *server.Status, _ cluster.Survey) bool {
+	if _, err := w.awaitLeader(ctx, "the market's time to follow the clocks", func(s *replicaapi.Status, _ cluster.Survey) bool {
 		return s.Time >= late.UnixNano()
 	}); err != nil {
 		return err
@@ -205,7 +205,7 @@ func (w *week) midnightWithKill(ctx context.Context) error {
 	if err := <-killed; err != nil {
 		return err
 	}
-	if _, err := w.awaitLeader(ctx, "the next leader", func(s *server.Status, _ cluster.Survey) bool {
+	if _, err := w.awaitLeader(ctx, "the next leader", func(s *replicaapi.Status, _ cluster.Survey) bool {
 		return s.ID != victim
 	}); err != nil {
 		return err

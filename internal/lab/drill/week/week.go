@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
-	"exchange/internal/server"
+	"exchange/internal/replicaapi"
 )
 
 // Short describes the drill in one line.
@@ -169,8 +169,8 @@ const surveyEvery = 30 * time.Millisecond
 
 // awaitLeader waits for a leader that takes orders, in a cluster that is ok.
 func (w *week) awaitLeader(ctx context.Context, what string,
-	ok func(*server.Status, cluster.Survey) bool) (*server.Status, error) {
-	var leader *server.Status
+	ok func(*replicaapi.Status, cluster.Survey) bool) (*replicaapi.Status, error) {
+	var leader *replicaapi.Status
 	var died error
 	err := w.wait(ctx, what, func() bool {
 		for _, m := range w.cluster.Members() {
@@ -193,10 +193,10 @@ func (w *week) awaitLeader(ctx context.Context, what string,
 }
 
 // whole waits until all replicas vote, except the one that is away.
-func (w *week) whole(ctx context.Context) (*server.Status, error) {
+func (w *week) whole(ctx context.Context) (*replicaapi.Status, error) {
 	voters := w.o.Cluster.Replicas - min(w.absent, 1)
 	return w.awaitLeader(ctx, fmt.Sprintf("a leader and %d voters", voters),
-		func(_ *server.Status, s cluster.Survey) bool { return s.Voters() == voters })
+		func(_ *replicaapi.Status, s cluster.Survey) bool { return s.Voters() == voters })
 }
 
 // awaitFeed waits until the subscribers have a session up to the number.

@@ -1,9 +1,9 @@
-package server
+package disk
 
 import "golang.org/x/sys/unix"
 
-// DiskSpace gives the free bytes and the size of the disk that a directory is on.
-func DiskSpace(dir string) (free, size uint64, err error) {
+// Space returns the free bytes and the size of the disk that a directory is on.
+func Space(dir string) (free, size uint64, err error) {
 	var s unix.Statfs_t
 	if err = unix.Statfs(dir, &s); err != nil {
 		return 0, 0, err

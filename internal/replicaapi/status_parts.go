@@ -1,0 +1,120 @@
+package replicaapi
+
+import (
+	"fmt"
+	"strings"
+
+	"exchange/book"
+	"exchange/internal/membership"
+)
+
+// FeedStatus is what a replica says of its market data.
+type FeedStatus struct {
+	// EqualAt is the highest feed number at which every other replica that answered had the same
+	// messages up to there; Differ names those that had others: an alarm.
+	EqualAt uint64 `json:"equal_at"`
+	Differ  []int  `json:"differ"`
+	// SnapshotNext is the number that a snapshot taken now would at least go on from; 0: none is
+	// given.
+	SnapshotNext     uint64 `json:"snapshot_next"`
+	SnapshotsSent    uint64 `json:"snapshots_sent"`
+	SnapshotsRefused uint64 `json:"snapshots_refused"`
+	// SnapshotFault is why the feed makes no books, which is an alarm; empty: it does.
+	SnapshotFault string `json:"snapshot_fault"`
+	// First is the lowest number that is kept, Connections the clients over SoupBinTCP.
+	First       uint64 `json:"first_kept"`
+	Connections int    `json:"connections"`
+	// Of the line: packets sent, errors of the socket, messages that were no longer kept when their
+	// turn came, messages for which nobody had the port open; requests that came and those
+	// answered.
+	LinePackets      uint64 `json:"line_packets"`
+	LineErrors       uint64 `json:"line_errors"`
+	LineSkipped      uint64 `json:"line_skipped"`
+	LineUnheard      uint64 `json:"line_unheard"`
+	RequestsReceived uint64 `json:"requests_received"`
+	RequestsAnswered uint64 `json:"requests_answered"`
+}
+
+// Alarm tells that the feed is not to be trusted.
+func (s *FeedStatus) Alarm() bool { return len(s.Differ) > 0 || s.SnapshotFault != "" }
+
+// ScheduleStatus is the schedule in force.
+type ScheduleStatus struct {
+	BeginsAt string `json:"begins_at"`
+	TimeZone string `json:"time_zone"`
+	// NextDay is when the next day begins, ns since the Unix epoch; 0: only by a command.
+	NextDay int64 `json:"next_day_ns"`
+	// Waits: the file has a schedule or reset rules, and the log has none yet.
+	Waits bool `json:"waits"`
+	// FileDiffers: this replica's file has other [day] settings than those in force.
+	FileDiffers bool `json:"file_differs"`
+}
+
+// ReferenceStatus says how the reference data in a replica's file differs from the state.
+type ReferenceStatus struct {
+	// Revision rises with each change of the state's reference data.
+	Revision    uint64   `json:"revision"`
+	Differences int      `json:"differences"`
+	First       []string `json:"first,omitempty"`
+	Advice      string   `json:"advice,omitempty"`
+}
+
+// ReferenceAdvice says how to resolve the differences of a file.
+func ReferenceAdvice(file string) string {
+	return fmt.Sprintf("if the file is right, run exchange admin apply %s -c %[1]s. If the cluster is right, replace the file's "+
+		"reference data by the output of exchange admin export, or delete it from the file, and send SIGHUP", file)
+}
+
+// PhasesStatus counts the listed instruments. A halted instrument counts as "halted" only.
+type PhasesStatus struct {
+	Instruments map[string]int `json:"instruments,omitempty"` // by phase
+	// NeedOperator counts the calls that only an operator ends, and First names some of them.
+	NeedOperator int      `json:"need_operator"`
+	First        []string `json:"first,omitempty"`
+}
+
+// PhaseNames are the keys of PhasesStatus.Instruments: those of book.TradingPhase, and "halted".
+var PhaseNames = func() (all [book.PhaseVolatilityCall + 2]string) {
+	for phase := range book.PhaseVolatilityCall + 1 {
+		all[phase] = phase.String()
+	}
+	all[len(all)-1] = "halted"
+	return all
+}()
+
+// String is empty if all instruments trade continuously.
+func (p PhasesStatus) String() string {
+	var parts []string
+	for _, name := range PhaseNames {
+		if n := p.Instruments[name]; n > 0 {
+			parts = append(parts, fmt.Sprint(n, " ", name))
+		}
+	}
+	if len(parts) == 1 && p.Instruments[book.PhaseContinuous.String()] > 0 {
+		return ""
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Alarm names the calls that only an operator ends.
+func (p PhasesStatus) Alarm() string {
+	text := "the auction price is beyond the wide corridor in " + strings.Join(p.First, ", ")
+	if more := p.NeedOperator - len(p.First); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// StuckCallAdvice says what to do about a call that only an operator ends.
+const StuckCallAdvice = "look at the price with exchange admin instrument list, cancel wrong orders, " +
+	"and end the call with exchange admin phase SYMBOL continuous or closed"
+
+// MemberStatus is a replica's list of members. It is left out of the status until the members are
+// changed, or the file's are.
+type MemberStatus struct {
+	Version uint64              `json:"version"`
+	Members []membership.Member `json:"members"`
+	// Differences are those of the replica's file. Pending names ports that wait for a restart.
+	Differences []string `json:"file_differences,omitempty"`
+	Pending     string   `json:"pending,omitempty"`
+}
