@@ -33,7 +33,7 @@ const (
 type source struct {
 	*Options
 	notices *notices
-	client  *http.Client
+	client  *replicaapi.Client
 	// addresses are Options.Replicas and the members that a replica has named, the next one first.
 	addresses []string
 	// limits are the highest that a replica has named.
@@ -47,7 +47,7 @@ type source struct {
 
 func newSource(o *Options, n *notices) *source {
 	s := &source{Options: o, notices: n, addresses: slices.Clone(o.Replicas), body: bufio.NewReaderSize(nil, 256<<10),
-		client: &http.Client{Transport: &http.Transport{TLSClientConfig: anyMember(o.TLS), DisableKeepAlives: true}}}
+		client: replicaapi.NewClient(replicaapi.Options{TLS: anyMember(o.TLS), Operator: o.Operator, Password: o.Password})}
 	s.clusterID.Store(&o.ClusterID)
 	return s
 }
@@ -184,21 +184,19 @@ func (s *source) ask(ctx context.Context, what string, entry uint64, read reader
 func (s *source) get(ctx context.Context, address string, q records.Request, read reader) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, replicaapi.URL(address)+replicaapi.LogPath+"?"+q.Query(), nil)
-	if err != nil {
-		return refusal{err}
-	}
-	if s.Operator != "" && s.Password != "" {
-		request.SetBasicAuth(s.Operator, s.Password)
-	}
 	body := &watchedReader{timeout: filesTimeout, timer: time.AfterFunc(answerTimeout, func() { cancel(errSilent) })}
 	defer body.timer.Stop()
-	answer, err := s.client.Do(request)
-	if err != nil {
-		if errors.As(err, new(*tls.CertificateVerificationError)) {
-			return refusal{errors.Unwrap(err)}
+	answer, err := s.client.Open(ctx, address, replicaapi.LogPath+"?"+q.Query())
+	if failure, failed := errors.AsType[*url.Error](err); failed {
+		switch {
+		case failure.Op == "parse":
+			return refusal{err}
+		case errors.As(err, new(*tls.CertificateVerificationError)):
+			return refusal{failure.Err}
 		}
-		return err.(*url.Error).Err
+		return failure.Err
+	} else if err != nil {
+		return err
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {

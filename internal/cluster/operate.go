@@ -89,7 +89,7 @@ func requestOnce(address string, o *admin.Operation, request url.Values) (answer
 		delete(query, reference.PasswordKey)
 	}
 	answer = o.NewAnswer()
-	err = sendBody(o.Method(), address, o.Path()+"?"+query.Encode(), body, operationTimeout, func(resp *fasthttp.Response) error {
+	err = send(o.Method(), address, o.Path()+"?"+query.Encode(), body, operationTimeout, func(resp *fasthttp.Response) error {
 		if answered = resp.StatusCode() != fasthttp.StatusServiceUnavailable; resp.StatusCode() == fasthttp.StatusNotFound {
 			return fmt.Errorf("%s: %w", o.Name, ErrOlderLeader)
 		}
@@ -154,7 +154,7 @@ func Switchover(address string, to int) (*admin.Handover, error) {
 func switchover(address string, to int, operator string) (*admin.Handover, error) {
 	o, h := admin.Switchover, new(admin.Handover)
 	query := url.Values{"to": {strconv.Itoa(to)}, "operator": {operator}}
-	return h, send(o.Method(), address, o.Path()+"?"+query.Encode(), switchoverTimeout, decode("hand over", h))
+	return h, send(o.Method(), address, o.Path()+"?"+query.Encode(), "", switchoverTimeout, decode("hand over", h))
 }
 
 // changeLeader has the leader hand over, and waits for the first decision of the next leader.

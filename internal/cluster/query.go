@@ -3,14 +3,11 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
 	"maps"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,7 +16,6 @@ import (
 	"time"
 
 	"exchange/book"
-	"exchange/consensus/replica"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/replicaapi"
 
@@ -32,61 +28,8 @@ const (
 	longTimeout  = 10 * time.Second
 )
 
-var httpClient = fasthttp.Client{MaxIdleConnDuration: 5 * time.Second, NoDefaultUserAgentHeader: true, DialTimeout: replicaapi.DialMember}
-
-// DialWith has replicas asked over the connections that dial makes. It is called before anything is
-// asked.
-func DialWith(dial func(address string) (net.Conn, error)) {
-	httpClient.Dial, httpClient.DialTimeout = dial, nil
-}
-
-// login is an operator's name and password; empty: none is given.
-var login struct{ name, password string }
-
-// LogIn sets what the replicas are asked with from now on: an operator's name and password for
-// their port admin, and TLS for addresses that begin with https://. It is called before anything is
-// asked.
-func LogIn(name, password string, secure *tls.Config) {
-	login.name, login.password = name, password
-	httpClient.TLSConfig = secure
-}
-
-// HangUp closes the connections that are kept for the next query.
-func HangUp() { httpClient.CloseIdleConnections() }
-
-// send makes one request to a replica, with the login, and lets read look at the response.
-func send(method, address, path string, timeout time.Duration, read func(*fasthttp.Response) error) error {
-	return sendBody(method, address, path, "", timeout, read)
-}
-
-func sendBody(method, address, path, body string, timeout time.Duration, read func(*fasthttp.Response) error) error {
-	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
-	defer fasthttp.ReleaseRequest(req)
-	defer fasthttp.ReleaseResponse(resp)
-	req.Header.SetMethod(method)
-	req.SetRequestURI(replicaapi.URL(address) + path)
-	if body != "" {
-		req.SetBodyString(body)
-	}
-	if meant.id != "" {
-		req.Header.Set(replica.ClusterHeader, meant.id)
-	}
-	// A name without a password is only for the record: then the certificate is the login.
-	if login.name != "" && login.password != "" {
-		req.Header.Set(fasthttp.HeaderAuthorization, "Basic "+base64.StdEncoding.EncodeToString([]byte(login.name+":"+login.password)))
-		timeout = max(timeout, longTimeout) // to check a password takes a while, on purpose
-	}
-	if err := httpClient.DoTimeout(req, resp, timeout); err != nil {
-		if strings.Contains(err.Error(), "response headers") { // it is followed by what came
-			err = errors.New("what answers there does not speak HTTP; the port is http of a member")
-		}
-		return fmt.Errorf("ask %s: %w", address, err)
-	}
-	return read(resp)
-}
-
 func get(address, path string, timeout time.Duration, into any) error {
-	return send(fasthttp.MethodGet, address, path, timeout, func(resp *fasthttp.Response) error {
+	return send(fasthttp.MethodGet, address, path, "", timeout, func(resp *fasthttp.Response) error {
 		switch {
 		case len(resp.Header.Peek(replicaapi.WaitsHeader)) > 0:
 			return waits(textfile.Printable(string(resp.Body())))
@@ -250,7 +193,7 @@ func (s *Survey) FeedAlarm() bool {
 // Books gives the replica's books as the engine has them (replicaapi.AppendBooks), and the number
 // of the feed's last message before them.
 func Books(address string) (text string, feedNumber uint64, err error) {
-	err = send(fasthttp.MethodGet, address, replicaapi.BooksPath, longTimeout, func(resp *fasthttp.Response) (err error) {
+	err = send(fasthttp.MethodGet, address, replicaapi.BooksPath, "", longTimeout, func(resp *fasthttp.Response) (err error) {
 		if resp.StatusCode() != fasthttp.StatusOK {
 			return fmt.Errorf("books of %s: %s", address, resp.Body())
 		}

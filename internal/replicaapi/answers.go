@@ -13,18 +13,18 @@ type StateHash struct {
 	Cluster string `json:"cluster"`
 	Index   uint64 `json:"index"` // of the command
 	Hash    string `json:"hash"`
-	// Behaviour is the newest version of the rules that the replica's program knows; 0: a program
-	// that knows but the first.
+	// Behaviour is the newest rules version that the replica's program knows; 0: it knows only the
+	// first one.
 	Behaviour int `json:"behaviour"`
 	// Wall is the replica's time of day, ns since the Unix epoch; 0: an older program.
 	Wall int64 `json:"wall_ns"`
 	// Settings are hashes of those that must be equal, by name.
 	Settings map[string]string `json:"settings,omitempty"`
-	// Tables is what the replica has room for; zero: an older program.
+	// Tables are the sizes of the replica's tables; zero: an older program.
 	Tables book.Bounds `json:"tables"`
 	// Schedule is that of the replica's file, if the asking replica has another one.
 	Schedule *schedule.Plan `json:"schedule,omitempty"`
-	// Secret is the replica's proofSecret; empty: an older program.
+	// Secret is the replica's secret for proofs of logons; empty: an older program.
 	Secret string `json:"secret,omitempty"`
 }
 
@@ -35,18 +35,19 @@ type FeedHash struct {
 	Hash    string `json:"hash"` // over messages 1 to number
 }
 
-// ReadIndex is the leader's answer.
+// ReadIndex is the leader's answer to /v1/read-index.
 type ReadIndex struct {
 	Cluster string `json:"cluster"`
 	Index   uint64 `json:"index"`
-	// Revoked tells whether the operator's login that the request has named no longer holds.
+	// Revoked reports whether the operator's login that the request has named no longer holds.
 	Revoked bool `json:"revoked,omitempty"`
 }
 
+// HashText returns a hash as the answers have it.
 func HashText(v uint64) string { return fmt.Sprintf("%016x", v) }
 
-// ClockOffset is how far a clock is ahead that said wall, ns since the Unix epoch, between two
-// times.
+// ClockOffset returns how far a replica's clock is ahead. wall is the time in its answer, ns since
+// the Unix epoch.
 func ClockOffset(wall int64, asked, answered time.Time) time.Duration {
 	return time.Unix(0, wall).Sub(asked.Add(answered.Sub(asked) / 2))
 }

@@ -13,13 +13,14 @@ import (
 //	SYMBOL SIDE PRICE SHARES REFERENCE
 //
 // with B or S, the price in the feed's units, and what is shown of the order, as the feed has it.
-// Orders of which nothing is shown are left out. It is what a reader of the feed has to come to.
+// Orders of which nothing is shown are left out. A subscriber of the feed must have the same
+// books.
 func AppendBooks(dst []byte, m *book.Market) []byte {
 	dst, _ = AppendBooksUnless(dst, m, func() bool { return false })
 	return dst
 }
 
-// stopEvery is after how many orders a reader asks whether he is to stop.
+// stopEvery is after how many orders AppendBooksUnless calls stop.
 const stopEvery = 64
 
 // AppendBooksUnless is AppendBooks until stop reports that others need the market. Then whole is

@@ -17,11 +17,11 @@ type Build struct {
 	Revision string `json:"revision"` // empty: not built from a checkout
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
-	// Behaviour is the newest version of the state machine's rules that the program knows.
+	// Behaviour is the newest rules version that the program knows.
 	Behaviour int `json:"behaviour"`
 }
 
-// ThisBuild is that of this process.
+// ThisBuild returns the Build of this process.
 func ThisBuild() Build { return thisBuild() }
 
 var thisBuild = sync.OnceValue(func() Build {

@@ -51,7 +51,8 @@ const StartingText = "the replica is starting"
 // message before them.
 const FeedNumberHeader = "Feed-Number"
 
-// URL is the beginning of the URLs at an address, which is HOST:PORT or has https:// before that.
+// URL returns the beginning of the URLs at an address, which is HOST:PORT or has https:// before
+// that.
 func URL(address string) string {
 	if strings.Contains(address, "://") {
 		return address

@@ -5,7 +5,7 @@ import (
 	"exchange/internal/records"
 )
 
-// Status is what one replica says of itself, as /v1/status gives it. Times are nanoseconds.
+// Status describes one replica. It is the answer to /v1/status. Times are nanoseconds.
 type Status struct {
 	Schema   string `json:"schema"` // exchange.replica/v1
 	Cluster  string `json:"cluster"`
@@ -131,9 +131,9 @@ type Status struct {
 	// with a majority, and its market may be out of date. 0: never.
 	DecidedAt int64 `json:"decided_mono_ns"`
 	MonoNow   int64 `json:"mono_now_ns"`
-	Heard     int64 `json:"-"` // when the one who asked had the answer, by his own clock
+	Heard     int64 `json:"-"` // when the answer arrived, by the client's clock
 }
 
-// ClockOffset is what has to be added to the replica's times to make them the asker's, but for the
+// ClockOffset returns the difference from the replica's monotonic clock to the client's, plus the
 // time that the answer took.
 func (s *Status) ClockOffset() int64 { return s.Heard - s.MonoNow }

@@ -8,7 +8,7 @@ import (
 	"exchange/internal/membership"
 )
 
-// FeedStatus is what a replica says of its market data.
+// FeedStatus describes a replica's market data.
 type FeedStatus struct {
 	// EqualAt is the highest feed number at which every other replica that answered had the same
 	// messages up to there; Differ names those that had others: an alarm.
@@ -35,7 +35,7 @@ type FeedStatus struct {
 	RequestsAnswered uint64 `json:"requests_answered"`
 }
 
-// Alarm tells that the feed is not to be trusted.
+// Alarm reports whether the feed may be wrong.
 func (s *FeedStatus) Alarm() bool { return len(s.Differ) > 0 || s.SnapshotFault != "" }
 
 // ScheduleStatus is the schedule in force.
@@ -59,7 +59,7 @@ type ReferenceStatus struct {
 	Advice      string   `json:"advice,omitempty"`
 }
 
-// ReferenceAdvice says how to resolve the differences of a file.
+// ReferenceAdvice returns advice on how to resolve the differences of a file.
 func ReferenceAdvice(file string) string {
 	return fmt.Sprintf("if the file is right, run exchange admin apply %s -c %[1]s. If the cluster is right, replace the file's "+
 		"reference data by the output of exchange admin export, or delete it from the file, and send SIGHUP", file)

@@ -25,9 +25,9 @@ import (
 const (
 	// ArchiveDir is the directory of the archive, inside that of the journal.
 	ArchiveDir = "archive"
-	// archivePatience bounds the wait for another replica's blocks, archiveAnswer their bytes.
-	archivePatience = 2 * time.Second
-	archiveAnswer   = 64 << 20
+	// archiveTimeout bounds the wait for another replica's blocks, archiveAnswer their bytes.
+	archiveTimeout = 2 * time.Second
+	archiveAnswer  = 64 << 20
 	// snapshotMessages is how many of the feed's last messages a snapshot has at least. They last
 	// for seconds, so another replica that copies the snapshot has archived the older ones too.
 	snapshotMessages = 1 << 20
@@ -65,18 +65,20 @@ func (r *Replica) openArchive() {
 
 // archivePeers asks the other members' archives.
 func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
-	client := &fasthttp.Client{NoDefaultUserAgentHeader: true, MaxResponseBodySize: archiveAnswer,
-		ReadTimeout: archivePatience}
-	forMembers(cfg, client)
+	options := replicaapi.MemberOptions(cfg)
+	options.MaxAnswerBytes = archiveAnswer
+	client := replicaapi.NewClient(options)
 	return eachOther(cfg, func(m config.Member) archive.Peer {
-		address := replicaapi.URL(cfg.Inner(m))
-		return func(stream string, before, count uint64) ([]byte, error) {
-			url := fmt.Sprintf("%s%s?stream=%s&before=%d&count=%d", address, replicaapi.ArchivePath, stream, before, count)
-			status, body, err := client.GetTimeout(nil, url, archivePatience)
-			if err == nil && status != fasthttp.StatusOK {
-				return nil, fmt.Errorf("replica %d: %s", m.ID, body)
+		return func(series string, before, count uint64) ([]byte, error) {
+			path := fmt.Sprintf("%s?stream=%s&before=%d&count=%d", replicaapi.ArchivePath, series, before, count)
+			answer, err := client.Do(fasthttp.MethodGet, cfg.Inner(m), path, "", archiveTimeout)
+			if err != nil {
+				return nil, err
 			}
-			return body, err
+			if answer.StatusCode() != fasthttp.StatusOK {
+				return nil, fmt.Errorf("replica %d: %s", m.ID, answer.Body())
+			}
+			return answer.Body(), nil
 		}
 	})
 }

@@ -22,7 +22,7 @@ type feedTwins struct {
 	session string
 	store   *feed.Store
 	log     zerolog.Logger
-	http    fasthttp.Client
+	client  *replicaapi.Client
 	ticker  ticker
 
 	mu     sync.Mutex
@@ -48,8 +48,7 @@ const (
 
 func newFeedTwins(cfg *config.Config, session string, store *feed.Store, log zerolog.Logger) *feedTwins {
 	t := &feedTwins{cfg: cfg, session: session, store: store, log: log, others: map[int]twin{}}
-	t.http.NoDefaultUserAgentHeader = true
-	forMembers(cfg, &t.http)
+	t.client = replicaapi.NewClient(replicaapi.MemberOptions(cfg))
 	return t
 }
 
@@ -70,7 +69,7 @@ func (t *feedTwins) compare(m config.Member) {
 	if last == 0 {
 		return
 	}
-	_, err := askMember(&t.http, t.cfg.Inner(m), fmt.Sprint(replicaapi.FeedHashPath, "?number=", last), time.Now().Add(comparePatience), &theirs)
+	_, err := t.client.Get(t.cfg.Inner(m), fmt.Sprint(replicaapi.FeedHashPath, "?number=", last), comparePatience, &theirs)
 	if err == nil && theirs.Number != 0 {
 		t.judge(m.ID, &theirs)
 	}

@@ -55,13 +55,13 @@ type httpServer struct {
 	// metrics answers /metrics.
 	metrics fasthttp.RequestHandler
 	// members asks the replicas for the operator's page.
-	members fasthttp.Client
+	members *replicaapi.Client
 }
 
 func listenHTTP(r *Replica) (*httpServer, error) {
 	h := &httpServer{r: r, queries: newQueries(r), access: newAccess(r.cfg, names.Confirmed), metrics: r.metricsHandler(),
 		ports: map[string]*web.Port{}}
-	forMembers(r.cfg, &h.members)
+	h.members = replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	marketTLS, err := r.cfg.MarketTLS()
 	if err != nil {
 		return nil, err

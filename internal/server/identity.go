@@ -1,10 +1,7 @@
 package server
 
 import (
-	"net/http"
-
 	"exchange/consensus/replica"
-	"exchange/internal/config"
 	"exchange/internal/replicaapi"
 	"exchange/marketdata/web"
 
@@ -64,26 +61,4 @@ func (h *httpServer) mayProve(port string, c *fasthttp.RequestCtx) bool {
 	}
 	state := web.TLSState(c)
 	return state != nil && len(state.VerifiedChains) > 0 && cfg.IsReplica(state.PeerCertificates[0])
-}
-
-// namesCluster is a transport whose requests name the cluster of a configuration.
-type namesCluster struct{ cfg *config.Config }
-
-func (t namesCluster) RoundTrip(host *fasthttp.HostClient, q *fasthttp.Request, a *fasthttp.Response) (retry bool, err error) {
-	if id := t.cfg.ClusterID(); id != "" {
-		q.Header.Set(replica.ClusterHeader, id)
-	}
-	return fasthttp.DefaultTransport.RoundTrip(host, q, a)
-}
-
-// filesOfCluster is namesCluster for package net/http.
-type filesOfCluster struct {
-	http.RoundTripper
-	cfg *config.Config
-}
-
-func (t filesOfCluster) RoundTrip(q *http.Request) (*http.Response, error) {
-	q = q.Clone(q.Context())
-	q.Header.Set(replica.ClusterHeader, t.cfg.ClusterID())
-	return t.RoundTripper.RoundTrip(q)
 }

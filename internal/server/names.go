@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -13,9 +12,6 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/names"
-	"exchange/internal/replicaapi"
-
-	"github.com/valyala/fasthttp"
 )
 
 // In a container network a name resolves only while its container runs, and may have another
@@ -152,25 +148,4 @@ func awaitNames(hosts []string, lookup names.LookupFunc, patience time.Duration,
 		time.Sleep(namePatience)
 	}
 	return nil
-}
-
-// forMembers prepares a client for requests to the other members.
-func forMembers(c *config.Config, client *fasthttp.Client) {
-	client.DialTimeout, client.Transport = replicaapi.DialMember, namesCluster{c}
-	client.TLSConfig, _ = c.InnerTLS() // an error keeps the replica from starting
-}
-
-// askMember decodes another member's answer to a GET, if its status is OK.
-func askMember(client *fasthttp.Client, address, path string, until time.Time, into any) (status int, err error) {
-	q, a := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
-	defer fasthttp.ReleaseRequest(q)
-	defer fasthttp.ReleaseResponse(a)
-	q.SetRequestURI(replicaapi.URL(address) + path)
-	if err := client.DoDeadline(q, a, until); err != nil {
-		return 0, err
-	}
-	if a.StatusCode() != fasthttp.StatusOK {
-		return a.StatusCode(), fmt.Errorf("%s", a.Body())
-	}
-	return a.StatusCode(), json.Unmarshal(a.Body(), into)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/disk"
-	"exchange/internal/names"
 	"exchange/internal/replicaapi"
 	"exchange/internal/store/oldids"
 
@@ -23,8 +21,6 @@ import (
 const (
 	// IDsDir is the directory of the older client ids, inside that of the journal.
 	IDsDir = "ids"
-	// idsPatience is how long a replica waits for the next byte of a file.
-	idsPatience = 10 * time.Second
 	// leftForJournal is how much of the disk stays free when ids are moved there.
 	leftForJournal = 1 << 30
 	// waitingInboxes is how many times the inbox's commands may wait for older ids.
@@ -72,10 +68,10 @@ func idsOnDisk(c *config.Config) (o oldids.Options) {
 	if dir := c.JournalDir(); dir != "" {
 		o.Dir = filepath.Join(dir, IDsDir)
 	}
-	client := filesClient(c)
+	client := replicaapi.NewClient(replicaapi.MemberOptions(c))
 	o.Peers = eachOther(c, func(m config.Member) oldids.Peer {
 		return func(mark uint64) (io.ReadCloser, error) {
-			file, err := download(context.Background(), client, replicaapi.URL(c.Inner(m))+replicaapi.IDsPath+"?file="+oldids.Name(mark))
+			file, err := client.Download(context.Background(), c.Inner(m), replicaapi.IDsPath+"?file="+oldids.Name(mark))
 			if err != nil {
 				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}
@@ -83,45 +79,6 @@ func idsOnDisk(c *config.Config) (o oldids.Options) {
 		}
 	})
 	return o
-}
-
-// filesClient is for downloads from other members.
-func filesClient(c *config.Config) *http.Client {
-	secure, _ := c.InnerTLS() // an error keeps the replica from starting
-	transport := &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true, DialContext: names.DialHTTP}
-	return &http.Client{Transport: filesOfCluster{transport, c}}
-}
-
-// download asks for a file. Reading it fails when nothing comes for idsPatience.
-func download(ctx context.Context, client *http.Client, url string) (io.ReadCloser, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		cancel()
-		return nil, err
-	}
-	silence := time.AfterFunc(idsPatience, cancel)
-	answer, err := client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	if answer.StatusCode != http.StatusOK {
-		defer answer.Body.Close()
-		text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10))
-		return nil, fmt.Errorf("%s", text)
-	}
-	return watchedBody{answer.Body, silence}, nil
-}
-
-// watchedBody restarts a timer with each Read.
-type watchedBody struct {
-	io.ReadCloser
-	silence *time.Timer
-}
-
-func (b watchedBody) Read(p []byte) (int, error) {
-	b.silence.Reset(idsPatience)
-	return b.ReadCloser.Read(p)
 }
 
 // idFile answers what idsOnDisk's peers ask.

@@ -101,7 +101,7 @@ func askAll[T any](h *httpServer, ask func(config.Member) T) []T {
 }
 
 func (h *httpServer) ask(m config.Member, path string, into any) error {
-	_, err := askMember(&h.members, h.r.cfg.Inner(m), path, time.Now().Add(pageAskTimeout), into)
+	_, err := h.members.Get(h.r.cfg.Inner(m), path, pageAskTimeout, into)
 	return err
 }
 
@@ -128,9 +128,8 @@ func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
 	if !h.mayPassOn(c, body) {
 		return
 	}
-	q, a := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
+	q := fasthttp.AcquireRequest()
 	defer fasthttp.ReleaseRequest(q)
-	defer fasthttp.ReleaseResponse(a)
 	q.Header.SetMethod(fasthttp.MethodPost)
 	q.SetRequestURI(replicaapi.URL(h.r.cfg.Inner(leader)))
 	q.URI().SetPathBytes(c.Path())
@@ -140,7 +139,8 @@ func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
 	}
 	q.SetBodyRaw(body)
 	q.SetConnectionClose() // a kept connection may be one to a leader that has restarted
-	if err := h.members.DoTimeout(q, a, pageActionTimeout); err != nil {
+	a, err := h.members.Send(q, pageActionTimeout)
+	if err != nil {
 		c.Error(fmt.Sprintf("the leader, replica %d, did not answer: %v. The action may have been carried out; "+
 			"look at the record of actions before you repeat it", id, err), fasthttp.StatusBadGateway)
 		return

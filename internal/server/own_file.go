@@ -56,7 +56,7 @@ type ownFile struct {
 	status     atomic.Pointer[replicaapi.ReferenceStatus]
 	// mu guards replacing file.
 	mu     sync.Mutex
-	client fasthttp.Client
+	client *replicaapi.Client
 }
 
 func (f *ownFile) read(cfg *config.Config) {
@@ -92,7 +92,7 @@ func (f *ownFile) done(file *reference.File) *reference.File {
 // watchFile compares the file with the state until ended is closed.
 func (r *Replica) watchFile(ended <-chan struct{}) {
 	f := &r.file
-	forMembers(r.cfg, &f.client)
+	f.client = replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	var compared *reference.File
 	var revision uint64
 	var at, rested time.Time // when it was compared, and when it may be again for a new revision
@@ -183,14 +183,10 @@ func (r *Replica) offerFile(file *reference.File, leader int) (*admin.Changes, e
 		return answer, err
 	}
 	m, _ := r.cfg.Member(leader)
-	q, a := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
-	defer fasthttp.ReleaseRequest(q)
-	defer fasthttp.ReleaseResponse(a)
-	q.Header.SetMethod(admin.FollowFile.Method())
-	q.SetRequestURI(replicaapi.URL(r.cfg.Inner(m)) + admin.FollowFile.Path())
-	q.SetBodyString(admin.FileRequest(*file).Encode())
+	a, err := r.file.client.Do(admin.FollowFile.Method(), r.cfg.Inner(m), admin.FollowFile.Path(),
+		admin.FileRequest(*file).Encode(), fileTimeout)
 	answer := new(admin.Changes)
-	switch err := r.file.client.DoTimeout(q, a, fileTimeout); {
+	switch {
 	case err != nil:
 		return nil, err
 	case a.StatusCode() == fasthttp.StatusServiceUnavailable:

@@ -103,7 +103,7 @@ func (h *httpServer) readIndex(of operatorLogin, timeout time.Duration) (a repli
 	if of.name != "" {
 		path += fmt.Sprintf("?operator=%s&credentials=%d", url.QueryEscape(of.name), of.credentials)
 	}
-	switch status, err := askMember(&h.members, h.r.cfg.Inner(leader), path, time.Now().Add(timeout), &a); {
+	switch status, err := h.members.Get(h.r.cfg.Inner(leader), path, timeout, &a); {
 	case status == fasthttp.StatusNotFound:
 		return a, errOldLeader
 	case err != nil || a.Cluster != h.r.cfg.Cluster:

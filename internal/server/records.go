@@ -109,10 +109,10 @@ func (r *Replica) recordsFilled(session string, first, last uint64) {
 }
 
 func recordsPeers(c *config.Config) (all []records.Peer) {
-	client := filesClient(c)
+	client := replicaapi.NewClient(replicaapi.MemberOptions(c))
 	for _, m := range c.Others() {
 		all = append(all, func(ctx context.Context, query url.Values) (io.ReadCloser, error) {
-			body, err := download(ctx, client, replicaapi.URL(c.Inner(m))+replicaapi.RecordsPath+"?"+query.Encode())
+			body, err := client.Download(ctx, c.Inner(m), replicaapi.RecordsPath+"?"+query.Encode())
 			if err != nil {
 				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}

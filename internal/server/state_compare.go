@@ -30,7 +30,7 @@ type stateCheck struct {
 	// stop ends this replica.
 	stop    func(error)
 	time    *timeOfDay // nil: the clocks are not followed
-	http    fasthttp.Client
+	client  *replicaapi.Client
 	members *members
 	ticker  ticker
 	secret  proofSecret
@@ -74,7 +74,7 @@ func newStateCheck(r *Replica) *stateCheck {
 		tables: map[int]book.Bounds{r.cfg.ID: r.host.limits.Bounds()},
 		time:   r.time, clocks: map[int]time.Duration{}, ahead: map[int]int64{}}
 	s.plan, s.plans[r.cfg.ID] = r.plan, r.plan
-	forMembers(r.cfg, &s.http)
+	s.client = replicaapi.NewClient(replicaapi.MemberOptions(r.cfg))
 	return s
 }
 
@@ -158,7 +158,7 @@ func (s *stateCheck) ask(id int, address string, command uint64, until time.Time
 		var theirs replicaapi.StateHash
 		asked := time.Now()
 		question := fmt.Sprintf("%s?index=%d&schedule=%s", replicaapi.HashPath, command, s.plan.hash)
-		status, err := askMember(&s.http, address, question, until.Add(stateCheckPatience), &theirs)
+		status, err := s.client.Get(address, question, time.Until(until)+stateCheckPatience, &theirs)
 		if err == nil && theirs.Cluster == s.cfg.Cluster && theirs.Index == command {
 			s.hasTables(id, theirs.Tables)
 			s.hasPlan(id, &theirs)

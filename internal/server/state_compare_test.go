@@ -14,6 +14,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
 	"exchange/testnet"
 
 	"github.com/rs/zerolog"
@@ -69,7 +70,7 @@ func TestStatesThatDiffer(t *testing.T) {
 			}
 			var log bytes.Buffer
 			var stopped error
-			s := &stateCheck{cfg: &cfg, plan: hashPlan(cfg.Schedule()), log: zerolog.New(&log), own: func() (uint64, string) { return 100, "a" }, stop: func(err error) { stopped = err }}
+			s := &stateCheck{cfg: &cfg, client: replicaapi.NewClient(replicaapi.Options{}), plan: hashPlan(cfg.Schedule()), log: zerolog.New(&log), own: func() (uint64, string) { return 100, "a" }, stop: func(err error) { stopped = err }}
 			s.compare()
 			s.compare()
 			equalAt, differ, mismatches := s.status()
@@ -91,7 +92,7 @@ func TestStatesThatDiffer(t *testing.T) {
 func TestStateOfAnotherClusterIsNotCompared(t *testing.T) {
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, hashServer(t, 2, "another", "b"), hashServer(t, 3, "another", "b")}
-	s := &stateCheck{cfg: &cfg, plan: hashPlan(cfg.Schedule()), own: func() (uint64, string) { return 100, "a" }, stop: func(err error) { t.Error(err) }}
+	s := &stateCheck{cfg: &cfg, client: replicaapi.NewClient(replicaapi.Options{}), plan: hashPlan(cfg.Schedule()), own: func() (uint64, string) { return 100, "a" }, stop: func(err error) { t.Error(err) }}
 	s.compare()
 	if _, differ, _ := s.status(); differ != nil {
 		t.Errorf("%v differ", differ)
@@ -103,7 +104,7 @@ func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
 	newest := int(book.KnownBehaviour())
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, HTTP: testnet.Address(t, "127.0.0.1")}}
-	s := &stateCheck{cfg: &cfg, plan: hashPlan(cfg.Schedule()), own: func() (uint64, string) { return 100, "a" }}
+	s := &stateCheck{cfg: &cfg, client: replicaapi.NewClient(replicaapi.Options{}), plan: hashPlan(cfg.Schedule()), own: func() (uint64, string) { return 100, "a" }}
 	r := &Replica{cfg: &cfg, twins: s, loop: idleLoop{}, host: host{monotonic: monotonic}}
 	for how, leaves := range map[string]func(){
 		"does not answer": s.compare,
