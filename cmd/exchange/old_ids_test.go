@@ -14,7 +14,6 @@ import (
 	"exchange/internal/client"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/server"
 )
 
 // manyIDs is a client that uses more ids than the replicas' memory has room for.
@@ -170,7 +169,7 @@ func (d *manyIDs) lead(id int) {
 }
 
 func (d *manyIDs) files(id int) []string {
-	names, _ := filepath.Glob(filepath.Join(d.c.Journal(id), server.IDsDir, "*.ids1"))
+	names, _ := filepath.Glob(filepath.Join(d.c.Journal(id), config.IDsDir, "*.ids1"))
 	if len(names) < manyIDsOrders/manyIDsInMemory {
 		d.Fatalf("replica %d has %d files of ids", id, len(names))
 	}

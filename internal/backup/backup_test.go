@@ -204,9 +204,9 @@ func TestFilesOfAnotherBackupAreRefused(t *testing.T) {
 func TestTheEntriesRelyOnTheArchiveToo(t *testing.T) {
 	t.Parallel()
 	dir := unpack(t, replicaDir)
-	must(t, errors.Join(os.Remove(filepath.Join(dir, snapshotFile)), os.RemoveAll(filepath.Join(dir, server.IDsDir))))
+	must(t, errors.Join(os.Remove(filepath.Join(dir, snapshotFile)), os.RemoveAll(filepath.Join(dir, config.IDsDir))))
 	whole(t, dir) // a start writes the ids again
-	must(t, os.RemoveAll(filepath.Join(dir, server.ArchiveDir)))
+	must(t, os.RemoveAll(filepath.Join(dir, config.ArchiveDir)))
 	names(t, refused(t, dir, Write), indexFile+": the file is missing; messages 1 to 768")
 
 	o := options()
@@ -234,7 +234,7 @@ func TestGapsThatWereChosenAreWarnings(t *testing.T) {
 		}
 	}
 	dir, o := unpack(t, replicaDir), options()
-	must(t, os.RemoveAll(filepath.Join(dir, server.IDsDir)))
+	must(t, os.RemoveAll(filepath.Join(dir, config.IDsDir)))
 	o.AllowGaps = true
 	if _, err := Write(t.Context(), dir, filepath.Join(t.TempDir(), "backup"), o); !errors.As(err, new(*NotWhole)) {
 		t.Errorf("without ids: %v", err)

@@ -12,8 +12,9 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
+	"exchange/internal/config"
 	"exchange/internal/disk"
-	"exchange/internal/server"
+	"exchange/internal/records"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/oldids"
 )
@@ -97,7 +98,7 @@ func (s *source) fill(ctx context.Context, to string, as Kind) (c *Copied, err e
 	}
 	var o journal.Options
 	if as == Backup {
-		o.Label = server.BackupLabel
+		o.Label = config.BackupLabel
 	}
 	err = journal.Fill(to, o, func(j *journal.Journal) (err error) {
 		if err = removeOthers(to); err == nil { // of a copy that was killed
@@ -121,7 +122,7 @@ func removeOthers(dir string) error {
 	if err := os.Remove(filepath.Join(dir, manifestName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return server.RemoveBesideJournal(dir)
+	return records.RemoveBesideJournal(dir)
 }
 
 // copyAll is steps 3 to 6.
@@ -210,16 +211,16 @@ type stream struct{ from io.Reader }
 func (s stream) WriteTo(w io.Writer) (int64, error) { return io.Copy(w, s.from) }
 
 func (s *source) copyBeside(ctx context.Context, to string) error {
-	err := archive.Copy(ctx, filepath.Join(s.dir, server.ArchiveDir), filepath.Join(to, server.ArchiveDir),
+	err := archive.Copy(ctx, filepath.Join(s.dir, config.ArchiveDir), filepath.Join(to, config.ArchiveDir),
 		s.progress("bytes copied of the archive"))
 	if err != nil {
 		return err
 	}
-	from := filepath.Join(s.dir, server.IDsDir)
+	from := filepath.Join(s.dir, config.IDsDir)
 	marks := oldids.Marks(from)
 	for i, mark := range marks {
 		// A missing file is being written, or was pruned. Step 6 reports it if it is needed.
-		if err := oldids.Copy(ctx, from, filepath.Join(to, server.IDsDir), mark); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := oldids.Copy(ctx, from, filepath.Join(to, config.IDsDir), mark); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		s.progress("files of ids copied")(int64(i+1), int64(len(marks)))

@@ -17,16 +17,16 @@ import (
 	"strings"
 	"time"
 
+	"exchange/internal/config"
 	"exchange/internal/disk"
 	"exchange/internal/records"
-	"exchange/internal/server"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/oldids"
 )
 
 // The manifest is a JSON object, and then a line with the SHA-256 of all bytes before that line.
 const (
-	manifestName   = server.BackupManifest
+	manifestName   = config.BackupManifest
 	manifestFormat = 1
 )
 
@@ -170,8 +170,8 @@ func (f folder) list(dir string) (all []file, err error) {
 
 var (
 	besideJournal = []folder{
-		{server.ArchiveDir, archive.IsFile},
-		{server.IDsDir, func(name string) bool { _, is := oldids.MarkOf(name); return is }},
+		{config.ArchiveDir, archive.IsFile},
+		{config.IDsDir, func(name string) bool { _, is := oldids.MarkOf(name); return is }},
 	}
 	folders = append([]folder{{".", isJournalFile}, {records.Dir, nil}}, besideJournal...)
 )

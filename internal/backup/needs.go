@@ -173,18 +173,18 @@ const progressEvery = 1024
 // checkBeside reads the archive and the ids in a directory, the source or its copy. Faults name the
 // source's files.
 func (s *source) checkBeside(ctx context.Context, dir string, n needs) error {
-	gaps, err := archive.Check(ctx, filepath.Join(dir, server.ArchiveDir), n.archived, s.progress("bytes checked of the archive"))
+	gaps, err := archive.Check(ctx, filepath.Join(dir, config.ArchiveDir), n.archived, s.progress("bytes checked of the archive"))
 	if err != nil {
 		return err
 	}
 	for _, gap := range gaps {
 		s.noteGap(gap)
 	}
-	ids := filepath.Join(dir, server.IDsDir)
+	ids := filepath.Join(dir, config.IDsDir)
 	marks := slices.Compact(slices.Sorted(slices.Values(append(oldids.Marks(ids), n.ids...))))
 	for i, mark := range marks {
 		err := oldids.Check(ctx, ids, mark)
-		switch name := filepath.Join(s.dir, server.IDsDir, oldids.Name(mark)); {
+		switch name := filepath.Join(s.dir, config.IDsDir, oldids.Name(mark)); {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, fs.ErrNotExist) && slices.Contains(n.ids, mark):
@@ -199,7 +199,7 @@ func (s *source) checkBeside(ctx context.Context, dir string, n needs) error {
 
 // noteGap decides whether a gap in the archive is a fault.
 func (s *source) noteGap(gap archive.Gap) {
-	f := Fault{File: filepath.Join(s.dir, server.ArchiveDir, gap.File), Offset: gap.Offset, Found: gap.Found, InArchive: true}
+	f := Fault{File: filepath.Join(s.dir, config.ArchiveDir, gap.File), Offset: gap.Offset, Found: gap.Found, InArchive: true}
 	switch {
 	case gap.Removed || gap.Unwritten && s.kind == OldBackup: // older programs did not note a removal
 		s.warn("%s: %s: they were removed to make room (journal.archive_bytes)", f.File, f.Found)

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"exchange/internal/records"
-	"exchange/internal/server"
 )
 
 // NoRecords, as Options.RecordDays, leaves the records out.
@@ -20,7 +19,7 @@ func (s *source) copyRecords(ctx context.Context, to string, snapshot uint64) (d
 	c := records.Copy{From: s.dir, To: to, Journal: s.view, Snapshot: snapshot, Days: s.RecordDays,
 		Progress: s.progress("bytes copied and checked of the records")}
 	if s.Config != nil {
-		c.Venue = server.VenueOf(s.Config)
+		c.Venue = records.VenueOf(s.Config)
 	}
 	c.Cluster = s.cluster
 	copied, err := c.Run(ctx)

@@ -13,7 +13,6 @@ import (
 	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
-	"exchange/internal/server"
 )
 
 // Options say how a directory is checked.
@@ -86,7 +85,7 @@ func open(ctx context.Context, dir string, o Options) (*source, error) {
 		return s, err
 	}
 	_, noManifest := os.Lstat(filepath.Join(dir, manifestName))
-	if noManifest != nil && (unreadable != nil || !view.HasLabel(server.BackupLabel)) {
+	if noManifest != nil && (unreadable != nil || !view.HasLabel(config.BackupLabel)) {
 		s.kind = OldBackup
 		return s, unreadable
 	}

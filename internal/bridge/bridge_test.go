@@ -13,7 +13,6 @@ import (
 	"exchange/book"
 	"exchange/internal/bridge/natstest"
 	"exchange/internal/records"
-	"exchange/internal/server"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -204,7 +203,7 @@ func TestKeysAfterARestore(t *testing.T) {
 		b.stop()
 	}
 	for i, m := range trades {
-		suffix, session := server.ExecIDSuffix(restored.Began), server.ServedAs("DAY1", restored.Began)
+		suffix, session := records.ExecIDSuffix(restored.Began), records.ServedAs("DAY1", restored.Began)
 		if strings.HasSuffix(m.Key, suffix) != (i > 0) || strings.Contains(m.Body, session) != (i > 0) {
 			t.Errorf("trade %d is %s; the restore has the suffix %s and the session %s", i+1, m.Body, suffix, session)
 		}

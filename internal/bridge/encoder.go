@@ -8,7 +8,6 @@ import (
 	"exchange/consensus"
 	"exchange/internal/export"
 	"exchange/internal/records"
-	"exchange/internal/server"
 )
 
 // topic is a kind of message with one schema.
@@ -92,7 +91,7 @@ func (e *encoder) addStep(s *records.Step) error {
 	}
 	e.Step = s
 	if feedSession := e.rows.Enter(s); feedSession != e.feedSession {
-		e.feedSession, e.suffix = feedSession, server.ExecIDSuffix(s.History)
+		e.feedSession, e.suffix = feedSession, records.ExecIDSuffix(s.History)
 		clear(e.subjects) // the names of removed entries
 	}
 	first := len(e.messages)

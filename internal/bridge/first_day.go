@@ -11,7 +11,6 @@ import (
 
 	"exchange/internal/export"
 	"exchange/internal/records"
-	"exchange/internal/server"
 )
 
 // start is the first command that gets messages: the first one from the entry on that is of the
@@ -53,7 +52,7 @@ func (b *bridge) firstDay(ctx context.Context) (start, error) {
 				day, failure = chooseDay(h, b.FromDay, time.Now())
 			}
 			if day != nil && (best == nil || day.First < best.First) {
-				best, name = day, server.ServedAs(day.Session, h.History)
+				best, name = day, records.ServedAs(day.Session, h.History)
 			}
 			return nil
 		})
@@ -76,7 +75,7 @@ const dayChange = time.Minute
 // trading day that reaches into it.
 func chooseDay(h *records.Head, text string, now time.Time) (*records.Day, error) {
 	days, last := h.Days, len(h.Days)-1
-	at := slices.IndexFunc(days, func(d records.Day) bool { return d.Session == text || server.ServedAs(d.Session, h.History) == text })
+	at := slices.IndexFunc(days, func(d records.Day) bool { return d.Session == text || records.ServedAs(d.Session, h.History) == text })
 	// follows tells whether no day is missing before one.
 	follows := func(i int) bool { return days[i].First == 1 || i > 0 && days[i-1].Last >= days[i].First }
 	zone, err := time.LoadLocation(h.Zone)
@@ -102,7 +101,7 @@ func chooseDay(h *records.Head, text string, now time.Time) (*records.Day, error
 	}
 	if at < 0 {
 		name := func(d *records.Day) string {
-			return fmt.Sprintf("%s (began %s)", server.ServedAs(d.Session, h.History), d.Began.UTC().Format(time.RFC3339))
+			return fmt.Sprintf("%s (began %s)", records.ServedAs(d.Session, h.History), d.Began.UTC().Format(time.RFC3339))
 		}
 		return nil, usagef("--from-day %s: the replicas do not keep that day. Replica %d has the days from %s to %s; "+
 			"give a feed session, a date like 2027-01-31, today, yesterday or all", text, h.Replica, name(&days[0]), name(&days[last]))

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
-	"exchange/internal/server"
+	"exchange/internal/records"
 )
 
 // Cleaned is a directory that Clean has looked after.
@@ -140,7 +140,7 @@ func removeJournal(dir string) error {
 	if err := journal.Remove(dir, "epoch", "epoch.new", "poison", "poison.new", "replaying"); err != nil {
 		return err
 	}
-	err := server.RemoveBesideJournal(dir)
+	err := records.RemoveBesideJournal(dir)
 	_ = syscall.Rmdir(dir) // it fails if there is something else
 	return err
 }

@@ -13,7 +13,6 @@ import (
 	"exchange/internal/export/table"
 	"exchange/internal/records"
 	"exchange/internal/schedule"
-	"exchange/internal/server"
 )
 
 // Coverage says which part of the records an answer is about.
@@ -151,7 +150,7 @@ func (s *step) enter(next *records.Step) (renamed bool) {
 	s.Step = next
 	if renamed = next.Session != s.session || !next.History.Equal(s.history); renamed {
 		s.session, s.history = next.Session, next.History
-		s.feedSession, s.execSuffix = server.ServedAs(s.session, s.history), server.ExecIDSuffix(s.history)
+		s.feedSession, s.execSuffix = records.ServedAs(s.session, s.history), records.ExecIDSuffix(s.history)
 		s.parties = newParties(next.Market) // a new day frees numbers of sessions and of details
 	}
 	return renamed

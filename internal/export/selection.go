@@ -10,7 +10,6 @@ import (
 
 	"exchange/internal/cli/spelling"
 	"exchange/internal/records"
-	"exchange/internal/server"
 )
 
 // Selection is what a user asks for, as typed. All fields that are set must hold. Without Day,
@@ -125,7 +124,7 @@ func (r *Records) dayServedAs(ctx context.Context, id string) (int, error) {
 		return 0, err
 	}
 	for i, d := range r.days {
-		if server.ServedAs(d.Session, r.history) == id {
+		if records.ServedAs(d.Session, r.history) == id {
 			return i, nil
 		}
 	}

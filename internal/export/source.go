@@ -8,7 +8,6 @@ import (
 	"exchange/book"
 	"exchange/internal/records"
 	"exchange/internal/schedule"
-	"exchange/internal/server"
 )
 
 // Source says where records are.
@@ -93,7 +92,7 @@ func (r *Records) checkToday(ctx context.Context) error {
 	if _, err := r.directory(ctx); err != nil {
 		return err
 	}
-	if own := server.ServedAs(r.lastDay().Session, r.history); own != today {
+	if own := records.ServedAs(r.lastDay().Session, r.history); own != today {
 		return &MissingError{[]string{fmt.Sprintf("today is %s, but these records end in the day %s: %s", today, own, behind[0])}}
 	}
 	return nil

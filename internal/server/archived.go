@@ -3,7 +3,6 @@ package server
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -13,18 +12,14 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/disk"
-	"exchange/internal/records"
 	"exchange/internal/replicaapi"
 	"exchange/internal/store/archive"
-	"exchange/internal/store/oldids"
 	"exchange/marketdata/feed"
 
 	"github.com/valyala/fasthttp"
 )
 
 const (
-	// ArchiveDir is the directory of the archive, inside that of the journal.
-	ArchiveDir = "archive"
 	// archiveTimeout bounds the wait for another replica's blocks, archiveAnswer their bytes.
 	archiveTimeout = 2 * time.Second
 	archiveAnswer  = 64 << 20
@@ -40,7 +35,7 @@ func (r *Replica) openArchive() {
 		return
 	}
 	r.archive = archive.New(archive.Options{
-		Dir: filepath.Join(dir, ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsMove,
+		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsMove,
 		Sources: func() []archive.Source {
 			all := messages.Sources()
 			if store := r.feed.now().store; store.Fill() >= 0.25 || store.Next() > snapshotMessages { // a shorter feed needs no disk
@@ -137,9 +132,4 @@ func (f archivedFeed) Read(number uint64) (messages [][]byte, first uint64) {
 		messages, block = append(messages, block[2:end:end]), block[end:]
 	}
 	return messages, first
-}
-
-// RemoveBesideJournal removes the archive, the older ids and the records of a journal.
-func RemoveBesideJournal(dir string) error {
-	return errors.Join(archive.Remove(filepath.Join(dir, ArchiveDir)), oldids.Remove(filepath.Join(dir, IDsDir)), records.Remove(dir))
 }

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"strconv"
 	"time"
 
 	"exchange/book"
@@ -69,17 +68,9 @@ func (r *Replica) publishHistories() {
 	var marks []records.History
 	for _, mark := range r.outbox.historyMarks() {
 		began := time.Unix(0, int64(mark.InSeq)).UTC()
-		all = append(all, gateway.History{First: mark.Index, Suffix: ExecIDSuffix(began)})
+		all = append(all, gateway.History{First: mark.Index, Suffix: records.ExecIDSuffix(began)})
 		marks = append(marks, records.History{Command: mark.Index, Began: began})
 	}
 	r.records.histories.Store(&marks)
 	r.entry.Directory().SetHistories(all)
-}
-
-// ExecIDSuffix ends the ExecIDs of the history that began at a time; zero: the first history.
-func ExecIDSuffix(history time.Time) string {
-	if history.IsZero() {
-		return ""
-	}
-	return "-" + strconv.FormatUint(uint64(history.UnixNano()), idBase)
 }

@@ -6,15 +6,7 @@ import (
 	"path/filepath"
 
 	"exchange/consensus/journal"
-)
-
-// What tells a backup from a journal.
-const (
-	// BackupManifest is the file that lists all others.
-	BackupManifest = "manifest"
-	// BackupLabel is in each segment, so that a backup without its manifest is not taken for an old
-	// one, which never had any.
-	BackupLabel = "EXBACKUP"
+	"exchange/internal/config"
 )
 
 // refuseBackup keeps a replica from running on a backup, or on a copy of one: only restore checks
@@ -23,8 +15,8 @@ func refuseBackup(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, "epoch")); dir == "" || err == nil {
 		return nil
 	}
-	if _, err := os.Lstat(filepath.Join(dir, BackupManifest)); err != nil {
-		if view, err := journal.Inspect(dir, journal.Options{}); err != nil || !view.HasLabel(BackupLabel) {
+	if _, err := os.Lstat(filepath.Join(dir, config.BackupManifest)); err != nil {
+		if view, err := journal.Inspect(dir, journal.Options{}); err != nil || !view.HasLabel(config.BackupLabel) {
 			return nil // the start reports what cannot be read
 		}
 	}

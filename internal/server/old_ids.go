@@ -19,8 +19,6 @@ import (
 )
 
 const (
-	// IDsDir is the directory of the older client ids, inside that of the journal.
-	IDsDir = "ids"
 	// leftForJournal is how much of the disk stays free when ids are moved there.
 	leftForJournal = 1 << 30
 	// waitingInboxes is how many times the inbox's commands may wait for older ids.
@@ -66,7 +64,7 @@ func (o *olderIDs) follow(m *book.Market) {
 // idsOnDisk says where a served replica has its older ids, and gets those that it lacks.
 func idsOnDisk(c *config.Config) (o oldids.Options) {
 	if dir := c.JournalDir(); dir != "" {
-		o.Dir = filepath.Join(dir, IDsDir)
+		o.Dir = filepath.Join(dir, config.IDsDir)
 	}
 	client := replicaapi.NewClient(replicaapi.MemberOptions(c))
 	o.Peers = eachOther(c, func(m config.Member) oldids.Peer {

@@ -15,6 +15,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/membership"
+	"exchange/internal/records"
 	"exchange/rdmaio"
 
 	"github.com/valyala/fasthttp"
@@ -111,7 +112,9 @@ func (o operated) Outdated() string       { return o.r.twins.unknowing() }
 func (o operated) FeedSession() string {
 	return o.ServedAs(cmp.Or(o.r.market.FeedSession(), o.r.cfg.FeedSession))
 }
-func (o operated) ServedAs(session string) string { return servedAs(session, o.r.outbox.history) }
+func (o operated) ServedAs(session string) string {
+	return records.ServedAs(session, o.r.outbox.history)
+}
 
 func (o operated) Read(f func(m *book.Market, leads bool)) error {
 	if !o.r.read(func() { f(o.r.market, o.r.leading.active) }) {

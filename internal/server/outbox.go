@@ -7,6 +7,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/gateway"
+	"exchange/internal/records"
 	"exchange/internal/store/reports"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
@@ -24,7 +25,7 @@ type outbox struct {
 	reports   *reports.Store
 	feed      *feed.Store
 	session   string    // the feed's session in the market, empty: the configured one
-	history   time.Time // see servedAs
+	history   time.Time // see records.ServedAs
 	figures   tradeFigures
 	// begun is told of each new session of the feed; nil: nobody is.
 	begun   func(feedSession)
@@ -92,7 +93,7 @@ func (o *outbox) file(events []book.Event) {
 			o.rejected.count(e)
 		case book.SessionClosed:
 			if e.Flags&book.ResetNumbers != 0 && e.ClientID != (book.ClientID{}) {
-				o.directory.NameStream(e.Session, servedAs(name(e.ClientID), o.history))
+				o.directory.NameStream(e.Session, records.ServedAs(name(e.ClientID), o.history))
 			}
 		case book.SystemEventOccurred:
 			if e.FeedSeq == 1 && e.ClientID != (book.ClientID{}) {
@@ -160,7 +161,7 @@ func (r *Replica) warnOfLostReports(events []book.Event) {
 }
 
 // feedSession is the id of the feed's session.
-func (o *outbox) feedSession() string { return servedAs(o.marketSession(), o.history) }
+func (o *outbox) feedSession() string { return records.ServedAs(o.marketSession(), o.history) }
 
 // served is the feed's session as its ports get it.
 func (o *outbox) served() feedSession {
@@ -216,10 +217,10 @@ func (o *outbox) relist(m *book.Market) {
 
 // nameStreams gives the streams of OUCH accounts the ids that they have in the present history.
 func (o *outbox) nameStreams(m *book.Market) {
-	o.directory.NameStreams(servedAs(cmp.Or(m.Streams(), o.cfg.FeedSession), o.history))
+	o.directory.NameStreams(records.ServedAs(cmp.Or(m.Streams(), o.cfg.FeedSession), o.history))
 	for i := 1; i <= m.NumSessions(); i++ {
 		if own := m.Stream(uint16(i)); own != m.Streams() {
-			o.directory.NameStream(uint16(i), servedAs(own, o.history))
+			o.directory.NameStream(uint16(i), records.ServedAs(own, o.history))
 		}
 	}
 }

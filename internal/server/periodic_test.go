@@ -163,13 +163,13 @@ func (d *defaultDay) gaps() (gaps []archive.Gap, state *StoredState) {
 	dir := d.r.cfg.Journal.Dir
 	state, err := LoadStoredState(d.r.cfg, snapshotOf(d.T, d.r))
 	if err == nil {
-		gaps, err = archive.Check(d.Context(), filepath.Join(dir, ArchiveDir), state.Archived(), func(_, _ int64) {})
+		gaps, err = archive.Check(d.Context(), filepath.Join(dir, config.ArchiveDir), state.Archived(), func(_, _ int64) {})
 	}
 	if err != nil {
 		d.Fatal(err)
 	}
 	for _, mark := range state.IDFiles() {
-		if err := oldids.Check(d.Context(), filepath.Join(dir, IDsDir), mark); err != nil {
+		if err := oldids.Check(d.Context(), filepath.Join(dir, config.IDsDir), mark); err != nil {
 			d.Error(err)
 		}
 	}
@@ -178,7 +178,7 @@ func (d *defaultDay) gaps() (gaps []archive.Gap, state *StoredState) {
 
 // overfill makes a stream as large as the whole archive may be, with a file that takes no space.
 func (d *defaultDay) overfill(stream string) {
-	name := filepath.Join(d.r.cfg.Journal.Dir, ArchiveDir, stream+".blocks1")
+	name := filepath.Join(d.r.cfg.Journal.Dir, config.ArchiveDir, stream+".blocks1")
 	if err := os.Truncate(name, int64(d.r.cfg.Journal.ArchiveBytes)); err != nil {
 		d.Fatal(err)
 	}
@@ -193,7 +193,7 @@ func (d *defaultDay) overfill(stream string) {
 func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := openDefaultDay(t)
-		r, ids := d.r, filepath.Join(d.r.cfg.Journal.Dir, IDsDir)
+		r, ids := d.r, filepath.Join(d.r.cfg.Journal.Dir, config.IDsDir)
 		d.trade(r.cfg.Journal.IDsInMemory + 100_000)
 		if r.market.Orders() != uint64(d.orders) {
 			t.Fatalf("%d of %d orders were accepted", r.market.Orders(), d.orders)

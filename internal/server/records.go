@@ -34,18 +34,12 @@ type keptRecords struct {
 	histories atomic.Pointer[[]records.History]
 }
 
-// VenueOf is what the records note of a replica's configuration.
-func VenueOf(c *config.Config) records.Venue {
-	zone, _ := time.LoadLocation(c.Day.TimeZone) // nil after an error, which the check reports
-	return records.Venue{Cluster: c.Cluster, Limits: c.BookLimits(), Zone: zone}
-}
-
 // openRecords lets the journal pass its entries on to the records.
 func (r *Replica) openRecords(on *replica.Config) {
 	if !r.cfg.KeepsRecords() {
 		return
 	}
-	dir, settings, venue := r.cfg.JournalDir(), r.cfg.Records, VenueOf(r.cfg)
+	dir, settings, venue := r.cfg.JournalDir(), r.cfg.Records, records.VenueOf(r.cfg)
 	r.records.histories.Store(new([]records.History))
 	venue.Histories = func() []records.History { return *r.records.histories.Load() }
 	r.records.keeper = records.NewKeeper(records.KeeperOptions{
