@@ -5,16 +5,19 @@ import (
 	"fmt"
 	"os"
 
+	"exchange/consensus/journal"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/daemon"
 	"exchange/internal/gateway"
+	"exchange/internal/lab/drill/disk"
 
 	"github.com/spf13/cobra"
 )
 
 func serveCommand() *cobra.Command {
 	o := daemon.Options{Terminal: onTerminal(os.Stderr), Colour: bool(colours(os.Stderr))}
+	var drillDisk, drillClock string
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica, from a configuration file or as a new member", Args: cobra.NoArgs,
 		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. With SIGTERM a leader hands over before it stops. SIGHUP reads the
@@ -35,6 +38,7 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 			if o.File == "" && o.Join.Address == "" {
 				return errors.New("--config is missing; name the replica's file with -c FILE, or a running member with --id ID --join ADDRESS")
 			}
+			o.Drill = func(cfg *config.Config) { useDrillFiles(cfg, drillDisk, drillClock) }
 			return daemon.Run(o)
 		},
 	}
@@ -42,8 +46,8 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 	c.Flags().BoolVar(&o.Found, "found", false, "begin a new cluster although not all members answer")
 	c.Flags().StringVar(&o.LogFormat, "log-format", "auto", "json, text, or auto: text on a terminal, otherwise JSON")
 	c.Flags().BoolVar(&o.Leashed, "leashed", false, "end when standard input is closed")
-	c.Flags().StringVar(&o.DrillDisk, "drill-disk", "", "file with requests for a disk that loses what was not synced")
-	c.Flags().StringVar(&o.DrillClock, "drill-clock", "", "file that says how far the clock is ahead")
+	c.Flags().StringVar(&drillDisk, "drill-disk", "", "file with requests for a disk that loses what was not synced")
+	c.Flags().StringVar(&drillClock, "drill-clock", "", "file that says how far the clock is ahead")
 	c.Flags().StringVar(&o.DrillPoison, "drill-poison", "", "panic at requests whose client id has this text")
 	_ = c.Flags().MarkHidden("drill-poison")
 	_ = c.Flags().MarkHidden("leashed")
@@ -59,6 +63,17 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 		c.MarkFlagsMutuallyExclusive("config", flag)
 	}
 	return c
+}
+
+// useDrillFiles lets a drill control the replica's disk and clock, or only its clock, through files
+// of requests (package drill/disk). An empty name leaves the real one.
+func useDrillFiles(cfg *config.Config, diskFile, clockFile string) {
+	if diskFile != "" {
+		cfg.JournalDisk, cfg.ClockError = disk.Over(journal.SystemDisk(), diskFile), disk.ClockError(diskFile)
+	}
+	if clockFile != "" {
+		cfg.ClockError = disk.ClockError(clockFile)
+	}
 }
 
 func cleanCommand() *cobra.Command {

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 	"exchange/consensus/replica/ending"
 	"exchange/consensus/replica/pages"
@@ -19,20 +18,19 @@ import (
 	"exchange/internal/cli/datadir"
 	"exchange/internal/config"
 	"exchange/internal/gateway"
-	"exchange/internal/lab/drill/disk"
 	"exchange/internal/machine"
 	"exchange/internal/server"
 )
 
 // Options are the flags of serve, and what standard error can show.
 type Options struct {
-	File      string // the configuration
-	Join      Join   // in place of File
-	Found     bool   // begin a new cluster although not all members answer
-	Leashed   bool   // end when standard input is closed
-	DrillDisk string // file with requests for a disk of package drill/disk; empty: the real disk
-	// DrillClock is such a file that only sets the clock; empty: the host's clock.
-	DrillClock string
+	File    string // the configuration
+	Join    Join   // in place of File
+	Found   bool   // begin a new cluster although not all members answer
+	Leashed bool   // end when standard input is closed
+	// Drill, unless nil, replaces the disk or the clock in the configuration before the replica
+	// opens them.
+	Drill func(*config.Config)
 	// DrillPoison, unless empty, makes the replica die at requests whose client id has this text.
 	DrillPoison string
 	LogFormat   string
@@ -81,11 +79,8 @@ func Run(o Options) (err error) {
 		own.Warn().Err(err).Msg("if this replica is killed, its clients learn of that later")
 	}
 	defer ending.Release()
-	if cfg.Found = o.Found; o.DrillDisk != "" {
-		cfg.JournalDisk, cfg.ClockError = disk.Over(journal.SystemDisk(), o.DrillDisk), disk.ClockError(o.DrillDisk)
-	}
-	if o.DrillClock != "" {
-		cfg.ClockError = disk.ClockError(o.DrillClock)
+	if cfg.Found = o.Found; o.Drill != nil {
+		o.Drill(cfg)
 	}
 	for _, w := range cfg.Warnings(o.File) {
 		own.Warn().Msg(w)
