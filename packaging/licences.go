@@ -73,7 +73,7 @@ func licences(infos []*debug.BuildInfo) ([]byte, error) {
 			return nil, err
 		}
 	}
-	charts, err := os.ReadFile("internal/server/page/assets/lightweight-charts.LICENSE.txt")
+	charts, err := os.ReadFile("internal/page/assets/lightweight-charts.LICENSE.txt")
 	fmt.Fprintf(&out, "==== lightweight-charts, in the web page\n\n%s\n", bytes.TrimSpace(charts))
 	return out.Bytes(), err
 }

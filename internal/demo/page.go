@@ -18,8 +18,8 @@ import (
 
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
+	"exchange/internal/page"
 	"exchange/internal/replicaapi"
-	"exchange/internal/server/page"
 
 	"github.com/valyala/fasthttp"
 )

@@ -35,7 +35,7 @@
 //	comparison          state_compare.go and feed_compare.go: replicas must have equal states and feeds
 //	trades and candles  feed_figures.go: kept from day to day, as a part of the state
 //	market data         feed*.go, isolation.go (no market data without contact to a majority)
-//	web page            page.go, page/: the market and the replicas, in a browser
+//	web page            page.go, package page: the market and the replicas, in a browser
 //	administration      http.go status.go books.go hashes.go reload.go resign.go; operate.go serves package admin
 //	access              access.go: who may use which route; names.go: the members' addresses
 //	monitoring          health.go metrics*.go order_times.go profiler.go build.go

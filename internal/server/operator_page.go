@@ -9,8 +9,8 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/page"
 	"exchange/internal/replicaapi"
-	"exchange/internal/server/page"
 
 	"github.com/valyala/fasthttp"
 )

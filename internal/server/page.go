@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"exchange/internal/config"
-	"exchange/internal/server/page"
+	"exchange/internal/page"
 
 	"github.com/fasthttp/websocket"
 	"github.com/valyala/fasthttp"
