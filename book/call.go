@@ -160,9 +160,6 @@ func (m *Market) Indication(instrument uint16) Indication {
 	return Indication(m.venue.of[instrument].indicated)
 }
 
-// Indication is that of an Indicated or an Uncrossed.
-func (e *Event) Indication() Indication { return Indication{e.Price, e.Qty, e.Leaves} }
-
 // indicate publishes the price that the auction would have, at most once a second.
 func (m *Market) indicate(number uint16) {
 	v := m.venue.of[number]

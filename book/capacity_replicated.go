@@ -27,11 +27,6 @@ func (b Bounds) Min(o Bounds) Bounds {
 	return Bounds{min(b.Orders, o.Orders), min(b.ClientIDs, o.ClientIDs), min(b.PriceNodes, o.PriceNodes)}
 }
 
-// Command brings them into force.
-func (b Bounds) Command() Command {
-	return Command{Kind: SetBounds, Qty: int64(b.Orders), Price: int64(b.ClientIDs), StopPrice: int64(b.PriceNodes)}
-}
-
 func (b Bounds) valid() bool {
 	return b == Limits{Orders: b.Orders, ClientIDs: b.ClientIDs, PriceNodes: b.PriceNodes}.Bounds()
 }

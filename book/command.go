@@ -1,9 +1,6 @@
 package book
 
-import (
-	"exchange/book/internal/clientid"
-	"exchange/book/internal/session"
-)
+import "exchange/book/internal/session"
 
 // Side of an order.
 type Side uint8
@@ -96,17 +93,6 @@ const (
 	DecrementAndCancel
 	selfTrades
 )
-
-// ClientIDLen is the longest client order id, in bytes.
-const ClientIDLen = clientid.Len
-
-// ClientID is a client's own name for an order (FIX ClOrdID), padded with NULs on the right.
-type ClientID [ClientIDLen]byte
-
-func (id *ClientID) raw() *clientid.ID { return (*clientid.ID)(id) }
-
-// text is an id up to its first NUL.
-func text(id *ClientID) string { return string(clientid.Bytes(id.raw())) }
 
 // CommandKind is what a command asks of the state machine.
 type CommandKind uint8

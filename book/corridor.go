@@ -155,12 +155,3 @@ func (m *Market) showCorridor(number uint16, reference int64, band risk.Band) {
 	e.Qty, e.Notional = int64(v.extended.count()), v.endsAt
 	m.onFeed(e, 'J')
 }
-
-// CallTiming is what a CallTimed says. Prices are in ticks. EndsAt is the call's earliest end, ns
-// since the Unix epoch; 0: only an operator ends it.
-type CallTiming struct{ Reference, Low, High, Extensions, EndsAt int64 }
-
-// CallTiming is that of a CallTimed.
-func (e *Event) CallTiming() CallTiming {
-	return CallTiming{e.Price, e.LastPrice, e.StopPrice, e.Qty, e.Notional}
-}

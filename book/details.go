@@ -60,23 +60,6 @@ const (
 // for: the order was replaced or reduced at least once.
 const Amended uint8 = 1 << 1
 
-// Ended is why the order that a Told or CancelRejected is about was cancelled or refused; NoReason:
-// it is open or filled.
-func (e *Event) Ended() Reason { return Reason(e.Seconds) }
-
-// Details is the number of what the owner said of the order, 0: nothing. It lies where session
-// messages have what they refer to, and refusals of OUCH, which drop copies repeat, their code.
-func (e *Event) Details() uint32 {
-	if e.Kind == SessionMessageSent || e.Kind == Rejected && e.ClientID[0] == NumberedID {
-		return 0
-	}
-	return uint32(e.RefTag) | uint32(e.RefMsgType[0])<<16 | uint32(e.RefMsgType[1])<<24
-}
-
-func (e *Event) setDetails(number uint32) {
-	e.RefTag, e.RefMsgType = uint16(number), [2]byte{byte(number >> 16), byte(number >> 24)}
-}
-
 // DetailsTable gives details by number. It is safe to use while the market goes on: whoever has an
 // event can read its details.
 type DetailsTable struct {

@@ -78,25 +78,6 @@ type link struct {
 	nextIn       uint64
 }
 
-// GatewayCommand makes a Gateway command, after which the gateway's stream is as given.
-func GatewayCommand(code byte, gateway int, after GatewayStream) Command {
-	return Command{Kind: Gateway, Code: code, RefTag: uint16(gateway), InSeq: after.Number, NextIn: after.Offset}
-}
-
-// Gateway is the gateway that a Gateway command or a Logon names; 0: none.
-func (c *Command) Gateway() int { return int(c.RefTag) }
-
-// LogonAt gives a Logon its gateway. silent is the epoch of the session's present connection if the
-// gateway of that connection does not respond, else 0.
-func (c *Command) LogonAt(gateway int, silent uint32) {
-	c.RefTag, c.MinQty = uint16(gateway), int64(silent)
-}
-
-// ForOtherGateway tells whether the event answers a Logon of another gateway than the given one.
-func (e *Event) ForOtherGateway(gateway int) bool {
-	return (e.Kind == SessionMessageSent || e.Kind == CommandDropped) && e.Match != 0 && e.Match != uint64(gateway)
-}
-
 // GatewayStream returns the newest stream of a gateway.
 func (m *Market) GatewayStream(gateway int) GatewayStream { return m.gateways.streams[gateway] }
 

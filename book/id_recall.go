@@ -34,15 +34,6 @@ func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bo
 func (r *IDRecord) outcome() *clientid.Outcome { return (*clientid.Outcome)(unsafe.Pointer(r)) }
 func recordOf(o clientid.Outcome) IDRecord     { return IDRecord(state.Words(&o)) }
 
-// Command is the Recall of a session's id.
-func (r *IDRecord) Command(session uint16, id *ClientID) Command {
-	c := Command{Kind: Recall, Session: session, ClientID: *id, NextIn: r[7]}
-	*c.priceToExpire() = [7]uint64(r[:])
-	return c
-}
-
-func (c *Command) priceToExpire() *[7]uint64 { return (*[7]uint64)(unsafe.Pointer(&c.Price)) }
-
 func (m *Market) recall() {
 	r := IDRecord{7: m.cmd.NextIn}
 	copy(r[:], m.cmd.priceToExpire()[:])
@@ -58,16 +49,6 @@ func (m *Market) endRecall() {
 	if day := m.past.Oldest(); day != nil {
 		day.EndRecall()
 	}
-}
-
-// recallPast is the Code of a Recall from the tables of Market.ForgottenInPast.
-const recallPast = 'P'
-
-// PastCommand is Command for a record of those tables.
-func (r *IDRecord) PastCommand(session uint16, id *ClientID) Command {
-	c := r.Command(session, id)
-	c.Code = recallPast
-	return c
 }
 
 // PastIDToRecall gives the id that the market also looks up among those of earlier days; nil: none.

@@ -55,10 +55,6 @@ func (m *Market) InstrumentEntry(number uint16) InstrumentEntry {
 // Current is the number of an instrument's last revision.
 func (m *Market) Current(instrument uint16) uint16 { return m.ref.Current(instrument) }
 
-// Decimals and Locate are those of the instrument of an InstrumentListed.
-func (e *Event) Decimals() Decimals { return Decimals(e.Seconds) }
-func (e *Event) Locate() uint16     { return cmp.Or(uint16(e.Epoch), e.Instrument) }
-
 // OpenOrders is how many orders an instrument has. It takes time in proportion to its prices.
 func (m *Market) OpenOrders(instrument uint16) (open int) {
 	for _, ladder := range m.orders.Of(instrument) {

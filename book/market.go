@@ -337,9 +337,3 @@ func (m *Market) OrderByClientID(session uint16, id *ClientID) (RestingOrder, bo
 	}
 	return m.resting(slot), true
 }
-
-// textOnly is an id without what follows its text, which a snapshot would not keep.
-func textOnly(id *ClientID) (only ClientID) {
-	copy(only[:], text(id))
-	return only
-}

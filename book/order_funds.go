@@ -1,8 +1,6 @@
 package book
 
-import (
-	"math"
-)
+import "math"
 
 // A market order over HTTP may have funds: a sum that bounds its fills. It gets the quantity that
 // the funds pay for. From IsolationBehaviour on:

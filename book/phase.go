@@ -33,15 +33,6 @@ func (p TradingPhase) String() string {
 		"unknown phase"}[min(p, tradingPhases)]
 }
 
-// TradingPhase is that of the instrument of a TradingStateChanged, and Halted tells whether a halt
-// lies over it. The Code is 'H' both for a halt and for PhaseClosed.
-func (e *Event) TradingPhase() TradingPhase { return TradingPhase(e.Seconds) }
-func (e *Event) Halted() bool {
-	return e.Code == 'H' && (e.TradingPhase() != PhaseClosed || e.RefTag == haltedWhileClosed)
-}
-
-const haltedWhileClosed = 1
-
 // showPhase adds the phase to a TradingStateChanged whose Code says whether there is a halt.
 func (m *Market) showPhase(e *Event) {
 	phase := m.venue.of[e.Instrument].phase

@@ -119,11 +119,6 @@ func (m *Market) changed(of byte, number uint16, name string) {
 	e.Code, e.Qty, e.ClientID = of, int64(number), idOf(name)
 }
 
-func idOf(text string) (id ClientID) {
-	copy(id[:], text)
-	return id
-}
-
 // isWord tells whether a text has at most so many printable ASCII characters, and no blank.
 func isWord(text string, most int) bool {
 	return len(text) <= most && !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' })

@@ -1,8 +1,6 @@
 package book
 
-import (
-	"exchange/book/internal/state"
-)
+import "exchange/book/internal/state"
 
 const (
 	reportsInChunk = 64

@@ -51,18 +51,6 @@ func (m *Market) Supports(c *Command) bool {
 	return true
 }
 
-// Decimals are those of a Replace with AnyInstrument.
-func (c *Command) Decimals() Decimals {
-	price, quantity := sharePriceDecimals, 0
-	if c.RefTag&FinePrices != 0 {
-		price = MaxPriceDecimals
-	}
-	if c.RefTag&FineQuantities != 0 {
-		quantity = MaxQuantityDecimals
-	}
-	return MakeDecimals(price, quantity)
-}
-
 // namesByOrderID tells whether a request has no client id of its order, but the order's id.
 func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.NextIn != 0 }
 

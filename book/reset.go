@@ -131,13 +131,6 @@ func (m *Market) beginStream(s *session.State, st *stream) {
 	}
 }
 
-// LogonTimes gives a Logon its SendingTime, and the time of its arrival by the gateway's clock.
-func (c *Command) LogonTimes(sent, arrived int64) { c.Expire, c.Trail = sent, arrived }
-
-// StreamBegan is, in the answer to a Logon of FIX, when the numbers were last reset by the client's
-// clock, ns since the Unix epoch; 0: not known.
-func (e *Event) StreamBegan() int64 { return e.Price }
-
 // noteDoubt notes an accepted Logon whose number may be an old one.
 func (m *Market) noteDoubt(s *session.State, st *stream) {
 	if s.NextIn == 1 && st.mayBeOld(m.cmd.InSeq) {

@@ -396,15 +396,6 @@ func (m *Market) because(e *Event, why Reason) {
 	}
 }
 
-// Limit is the value of the limit that the Reason of a Rejected, CancelRejected or Cancelled names,
-// in the units of its record. Of OutsideCollar it is the edge, in the units of Decimals.
-func (e *Event) Limit() int64 {
-	if !e.Reason.IsLimit() {
-		return 0
-	}
-	return e.Shown
-}
-
 // LimitDecimals is how many decimals Event.Limit has for a reason, in an instrument.
 func (r Reason) LimitDecimals(d Decimals) int {
 	switch r {

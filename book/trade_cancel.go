@@ -2,7 +2,6 @@ package book
 
 import (
 	"cmp"
-	"encoding/binary"
 	"math/bits"
 	"slices"
 
@@ -274,22 +273,6 @@ func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
 	for i := len(m.out) - len(pair); i < len(m.out); i++ {
 		m.out[i].OldRef = old.Match
 		m.out[i].setAmends(old)
-	}
-}
-
-// AmendedFill names the report of a fill. Index is 0 if only the trade is known.
-type AmendedFill struct{ Match, Index, OutSeq uint64 }
-
-// Amends is the owner's fill that a TradeCancelled cancels, or a Filled with the Code Correction
-// replaces. It lies in OrigID, behind zeros: so the event has no such id, and its copies keep it.
-func (e *Event) Amends() AmendedFill {
-	le := binary.LittleEndian
-	return AmendedFill{le.Uint64(e.OrigID[8:]), le.Uint64(e.OrigID[16:]), le.Uint64(e.OrigID[24:])}
-}
-
-func (e *Event) setAmends(t *trades.Trade) {
-	for i, word := range [...]uint64{t.Match, t.Index, t.Reports[e.Side&1]} {
-		binary.LittleEndian.PutUint64(e.OrigID[8+8*i:], word)
 	}
 }
 

@@ -69,17 +69,3 @@ func (m *Market) WithTradeLog(events []Event) []Event {
 	}
 	return events
 }
-
-// TradeDay is the day of a TradeLogged, as in TradeRequest.
-func (e *Event) TradeDay() uint64 { return e.NextIn }
-
-// LoggedSide gives one side of a TradeLogged.
-func (e *Event) LoggedSide(side Side) TradeReport {
-	t := TradeReport{Match: e.Match, Corrects: e.OldRef, Index: e.Index, Time: e.Time, Instrument: e.Instrument,
-		Price: e.LastPrice, Qty: e.LastQty, Code: e.Code, Cancel: !e.Resting, Resting: side == e.Side, Side: side,
-		Session: uint16(e.Epoch >> 16), OrderID: e.OrderID, ClientID: e.ClientID, OutSeq: uint64(e.Price), Details: uint32(e.Cum)}
-	if side == Sell {
-		t.Session, t.OrderID, t.ClientID, t.OutSeq, t.Details = uint16(e.Epoch), e.Ref, e.OrigID, uint64(e.Qty), uint32(e.Leaves)
-	}
-	return t
-}

@@ -42,28 +42,6 @@ const (
 	madeWaiting                   // the stream waited: no client knows its number
 )
 
-// Receipt says what a client has received: all that its connection has written up to the number To.
-// From is the lowest number that the connection has written, also in a resend.
-type Receipt struct{ From, To uint64 }
-
-// Confirm adds a receipt to a Disconnect or a SessionMessage. It counts until the session's next
-// Logon, also when the connection is closed. On a Logon that resets the numbers inside a
-// connection, only From counts. Rules before version 11 ignore a receipt.
-func (c *Command) Confirm(r Receipt) { c.Qty, c.Price = int64(r.From), int64(r.To) }
-
-func (c *Command) receipt() Receipt { return Receipt{From: uint64(c.Qty), To: uint64(c.Price)} }
-
-// Original is the report that a CarriedOver repeats, with its own Kind, Index, Time and OutSeq, and
-// without what only the feed needs. Of any other event it is that event.
-func (e *Event) Original() Event {
-	o := *e
-	if e.Kind == CarriedOver {
-		o.Kind, o.Index, o.Time, o.OutSeq = EventKind(e.Epoch), e.NextIn, int64(e.OldRef), e.InSeq
-		o.Epoch, o.NextIn, o.OldRef, o.Flags = 0, 0, 0, e.Flags&^PossResend
-	}
-	return o
-}
-
 // outlivesReset tells whether a message is carried over. Other answers to requests are not: the
 // client knows that it waits for one, and asks for the order's status.
 func outlivesReset(e *Event) bool {
