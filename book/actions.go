@@ -50,7 +50,7 @@ func (r ActionNote) apply(m *Market) Reason {
 	cut := func(text string, most int) string {
 		return strings.Clone(strings.ToValidUTF8(text[:min(len(text), most)], ""))
 	}
-	operator, verb, request := idOf(cut(r.Operator, ClientIDLen)), cut(r.Verb, ClientIDLen), m.cmd.InSeq
+	operator, verb, request := MakeClientID(cut(r.Operator, ClientIDLen)), cut(r.Verb, ClientIDLen), m.cmd.InSeq
 	a := m.operations.byRequest(request)
 	if a == nil || a.Done || a.Code != OperateNote || a.Operator != operator || a.Verb != verb {
 		a = m.newAction(Action{Request: request, Code: OperateNote, Operator: operator, Verb: verb})

@@ -350,7 +350,7 @@ func (m *Market) turnFault(o *order, queue uint8, minimum uint32) Reason {
 		return m.dayValueFault(o)
 	case m.live(o.Instrument):
 	case canWait && o.Price != 0 && (!crosses || o.conditions()&AllOrNone != 0): // it can rest until trading resumes
-	case m.phase != 'Q':
+	case m.phase != StartOfMarketHours:
 		return MarketClosed
 	default:
 		return InstrumentHalted

@@ -47,7 +47,7 @@ func (s webStory) drain() (cancels []string) {
 		s.m = restored(s.t, s.limits, s.m)
 		for _, e := range s.apply(Command{Kind: Tick}) {
 			if e.Kind == Cancelled && e.Flags&DropCopy == 0 {
-				cancels = append(cancels, fmt.Sprint(text(&e.ClientID), ": ", e.Reason))
+				cancels = append(cancels, fmt.Sprint(e.ClientID.Text(), ": ", e.Reason))
 			}
 		}
 	}
@@ -67,7 +67,7 @@ func TestALargeOrderKeepsItsPriority(t *testing.T) {
 		t.Fatalf("before the first Tick %d and %d have traded", abc, xyz)
 	}
 	s.drain()
-	if rest := s.m.RestingOrders(1, Buy, nil); len(rest) != 1 || text(&rest[0].ClientID) != "late" || rest[0].Open != 4 {
+	if rest := s.m.RestingOrders(1, Buy, nil); len(rest) != 1 || rest[0].ClientID.Text() != "late" || rest[0].Open != 4 {
 		t.Errorf("the buys that rest are %+v", rest)
 	}
 }
@@ -85,7 +85,7 @@ func TestWhatEndsQueuedOrders(t *testing.T) {
 		events := s.apply(s.command(strings.Fields(line)))
 		got := s.drain()
 		if strings.HasPrefix(line, "phase") { // the call's sweep has ended the post-only order
-			got = append(got, fmt.Sprint(text(&events[1].ClientID), ": ", events[1].Reason))
+			got = append(got, fmt.Sprint(events[1].ClientID.Text(), ": ", events[1].Reason))
 		}
 		if volume := s.m.Statistics(1).Volume; strings.Join(got, "; ") != want || volume > 257 {
 			t.Errorf("%s: %d have traded, and the cancels are %q", line, volume, got)

@@ -148,7 +148,7 @@ func (m *Market) noteWebReport(e *Event) {
 	if e.Kind == Accepted {
 		c := m.cmd
 		b.open.Insert(e.OrderID, &WebOrder{ID: e.OrderID, Created: e.Time, Expire: c.Expire, Price: e.Price * l.Tick,
-			StopPrice: e.StopPrice * l.Tick, Qty: e.Qty * l.Lot, Display: c.Display * l.Lot, Funds: int64(c.NextIn),
+			StopPrice: e.StopPrice * l.Tick, Qty: e.Qty * l.Lot, Display: c.Display * l.Lot, Funds: int64(c.Funds()),
 			ClientID: e.ClientID, Instrument: e.Instrument, Side: e.Side, Type: e.Type, TIF: e.TIF, Conditions: e.Conditions,
 			SelfTrade: c.SelfTrade})
 		b.named[e.ClientID] = e.OrderID

@@ -132,10 +132,6 @@ func (r CalendarChange) apply(m *Market) Reason {
 // Calendars lists all calendars by name.
 func (m *Market) Calendars() []Calendar { return slices.Clone(m.venue.calendars) }
 
-// missedClose in the Flags of a SetPhase says that the next trading day has begun already. The day
-// orders end, but it is too late for an auction.
-const missedClose = 1
-
 // AppendPhaseCommands appends the commands that are due at a time: points of calendars, ends of
 // calls, and indications. A leader calls it several times a second, and proposes them. A command
 // that is proposed twice changes nothing. secret is a random number that the leader keeps: the
@@ -167,10 +163,9 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 		at, has := m.findCalendar(v.calendar)
 		switch {
 		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
-			dst = append(dst, Command{Kind: SetPhase, Instrument: number, Code: byte(PhaseClosed), Expire: points[at].closed,
-				Flags: missedClose})
+			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))
 		case has && points[at].since != v.point && (!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):
-			dst = append(dst, Command{Kind: SetPhase, Instrument: number, Code: byte(points[at].phase), Expire: points[at].since})
+			dst = append(dst, phasePoint{to: points[at].phase, at: points[at].since}.command(number))
 		case !v.phase.IsCall() || !m.live(number):
 		case v.endsAt != 0 && isOver(v.endsAt):
 			dst = append(dst, Command{Kind: CallTimer, Instrument: number, Expire: v.endsAt})

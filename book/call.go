@@ -169,7 +169,7 @@ func (m *Market) indicate(number uint16) {
 	result, first := m.auctionPrice(number), v.indicatedAt == 0
 	if v.changed, v.indicatedAt = 0, m.counters.time; first || result != v.indicated {
 		v.indicated = result
-		m.auctionEvent(Indicated, 'I', number, result)
+		m.auctionEvent(Indicated, feedImbalance, number, result)
 	}
 }
 
@@ -179,7 +179,8 @@ func (v *tradingDay) indicationDue(now int64) bool {
 
 func (m *Market) auctionEvent(kind EventKind, feed byte, number uint16, r auction.Result) *Event {
 	e := m.event(kind)
-	e.Instrument, e.Code, e.Price, e.Qty, e.Leaves = number, m.venue.of[number].cross(), r.Price, r.Volume, r.Surplus
+	e.Instrument, e.Code = number, m.venue.of[number].cross()
+	e.setIndication(Indication(r))
 	m.onFeed(e, feed)
 	return e
 }

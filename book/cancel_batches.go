@@ -333,8 +333,9 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 		return nil
 	}
 	e := m.event(MassCancelled)
-	e.Code, e.Instrument, e.Side, e.Flags, e.Qty, e.Reason, e.InSeq, e.ClientID = s.code, s.instrument, s.side, s.flags, s.count, why, s.inSeq, s.id
-	e.setDetails(s.details)
+	e.InSeq, e.ClientID = s.inSeq, s.id
+	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags, why: why, orders: s.count})
+	e.SetDetails(s.details)
 	m.send(e, s.session)
 	return e
 }
@@ -343,7 +344,7 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 // waits for all of them, so meanwhile a large market takes none: a firm could keep it from ending.
 func (m *Market) refusesMassCancel(session uint16) bool {
 	return m.sweepsOf(session) >= sweepsPerSession ||
-		m.bounded() && (m.phase == 'M' || m.phase == 'E' || m.day.next != ClientID{}) && m.Resting() > pieceSteps
+		m.bounded() && (m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) && m.Resting() > pieceSteps
 }
 
 // sweepsOf is how many sweeps that a session asked for are under way.

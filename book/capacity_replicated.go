@@ -52,8 +52,7 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 
 // setBounds ends no order: where more are open than may be now, new ones are rejected.
 func (m *Market) setBounds() {
-	c := m.cmd
-	if b := (Bounds{int(c.Qty), int(c.Price), int(c.StopPrice)}); m.day.behaviour >= BoundsBehaviour && b.valid() {
+	if b := m.cmd.bounds(); m.day.behaviour >= BoundsBehaviour && b.valid() {
 		m.day.bounds = b
 		m.bound()
 	}

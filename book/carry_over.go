@@ -53,13 +53,13 @@ func (m *Market) carryIntoDay(slot uint32) {
 		m.takeOver(slot)
 		e := m.about(Rested, slot)
 		m.show(e, slot)
-		m.onFeed(e, 'A')
+		m.onFeed(e, feedAdd)
 	}
 }
 
 func (m *Market) opened() {
 	m.tookOver()
 	m.opening = opening{}
-	m.pointOfNewDay('S')
-	m.pointOfNewDay('Q')
+	m.pointOfNewDay(StartOfSystemHours)
+	m.pointOfNewDay(StartOfMarketHours)
 }

@@ -52,7 +52,7 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 func (m *Market) unknown(id *ClientID) Reason {
 	c := m.cmd
 	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.day.behaviour >= secondDayBehaviour &&
-		c.NextIn <= m.counters.order && !m.ids.SearchesAll() {
+		c.OrderID() <= m.counters.order && !m.ids.SearchesAll() {
 		return TooLateToCancel
 	}
 	return UnknownOrder
@@ -81,11 +81,11 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 		m.remember(request, 0)
 	}
 	m.because(e, why)
-	e.InSeq, e.Code = c.InSeq, 'F'
+	e.InSeq, e.Code = c.InSeq, RefusedCancel
 	e.ClientID = c.ClientID
 	e.OrigID = c.OrigID
 	if c.Kind == Replace {
-		e.Code = 'G'
+		e.Code = RefusedReplace
 	}
 	m.describeAnswer(e)
 	m.send(e, c.Session)

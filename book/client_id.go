@@ -8,18 +8,19 @@ const ClientIDLen = clientid.Len
 // ClientID is a client's own name for an order (FIX ClOrdID), padded with NULs on the right.
 type ClientID [ClientIDLen]byte
 
-func (id *ClientID) raw() *clientid.ID { return (*clientid.ID)(id) }
-
-func idOf(text string) (id ClientID) {
+// MakeClientID pads a text with NULs. It cuts a text that is longer than ClientIDLen.
+func MakeClientID(text string) (id ClientID) {
 	copy(id[:], text)
 	return id
 }
 
-// text is an id up to its first NUL.
-func text(id *ClientID) string { return string(clientid.Bytes(id.raw())) }
+// Text returns the id up to its first NUL. The id of an OUCH order is no text: see Number.
+func (id *ClientID) Text() string { return string(clientid.Bytes(id.raw())) }
 
-// textOnly is an id without what follows its text, which a snapshot would not keep.
+func (id *ClientID) raw() *clientid.ID { return (*clientid.ID)(id) }
+
+// textOnly returns the id without the bytes after its text, which a snapshot would not keep.
 func textOnly(id *ClientID) (only ClientID) {
-	copy(only[:], text(id))
+	copy(only[:], clientid.Bytes(id.raw()))
 	return only
 }

@@ -122,27 +122,25 @@ const (
 	// are needed. conditions.go says what goes with what.
 	Enter
 	// Cancel takes an order out. OrigID: an id that leads to the order; ClientID: the request's own
-	// id. Instrument with Side, and the order's number in NextIn, must be the order's where they
-	// are not 0. Without OrigID, NextIn alone names the order. See also request.go.
+	// id. Instrument with Side, and the order id (SetOrderID), must be the order's where they are
+	// not 0. Without OrigID, the order id alone names the order. See also request.go.
 	Cancel
 	// Replace changes an order to Price and Qty (its new total, executed quantity included).
-	// OrigID, ClientID, Instrument, Side and NextIn as in Cancel. A quantity that is not higher, at
-	// the same price, keeps priority unless Flags has Requeue; anything else loses it. Display
-	// changes that of an iceberg, StopPrice and Trail those of an order that waits; 0 leaves them.
-	// RefTag tells what else is said of the order (SaidTIF …).
+	// OrigID, ClientID, Instrument, Side and the order id as in Cancel. A quantity that is not
+	// higher, at the same price, keeps priority unless Flags has Requeue; anything else loses it.
+	// Display changes that of an iceberg, StopPrice and Trail those of an order that waits; 0
+	// leaves them. Say marks the other terms that the request names (SaidTIF …).
 	Replace
 	// Reduce takes Qty off an order's open quantity, keeping priority; at or above the open
 	// quantity it cancels. OrigID.
 	Reduce
-	// Logon opens a session's connection. InSeq: MsgSeqNum of the Logon. Seconds: HeartBtInt.
-	// Flags: ResetNumbers. NextIn: NextExpectedMsgSeqNum (789), 0 if absent. Answer: a
-	// SessionMessage event with Code 'A' (and what follows from numbers too high or too low),
-	// carrying the session's new Epoch.
+	// Logon opens a session's connection. InSeq: MsgSeqNum of the Logon. Flags: ResetNumbers.
+	// view_logon.go has the rest. The answer is a MsgLogon with the session's new Epoch, or the
+	// messages that follow from sequence numbers that are too high or too low.
 	Logon
 	// SessionMessage consumes an inbound number (InSeq, 0: none) and, if Code is not 0, sends the
-	// session message Code (FIX MsgType: '0' '1' '2' '3' '5' 'j'). NextIn not 0: a gap fill or
-	// reset, the expected number becomes NextIn. Text, RefTag, Reason, RefMsgType, Seconds fill the
-	// message sent.
+	// session message Code (FIX MsgType: '0' '1' '2' '3' '5' 'j'). SkipTo makes it a gap fill
+	// or a reset. Its text, Reason, Seconds, RefTag and RefMsgType are copied into the message.
 	SessionMessage
 	// Disconnect says that the connection Epoch of the session is gone.
 	Disconnect
@@ -157,9 +155,9 @@ const (
 	// own: Code 'P', OrigID names the participant, empty: all.
 	MassCancel
 	// Status tells of orders of the session. Code 'H': the one that OrigID leads to, with
-	// Instrument, Side and NextIn as in Cancel. 'A': all that are open, in Instrument (0: all),
-	// with Flags OneSide those of Side, with OrigID those of that account. ClientID: the request's
-	// own id, which is not remembered. Reason: why the gateway refused it.
+	// Instrument, Side and the order id as in Cancel. 'A': all that are open, in Instrument (0:
+	// all), with Flags OneSide those of Side, with OrigID those of that account. ClientID: the
+	// request's own id, which is not remembered. Reason: why the gateway refused it.
 	Status
 	// Describe says what the session's next order has besides its terms: ClientID and OrigID:
 	// fields, each NAME=VALUE ended by FieldEnd. OneSide: they go on with those of the Describe
@@ -190,7 +188,7 @@ const (
 	// kind. Qty: its length. Price: where the part begins in it. InSeq: any number of the sender.
 	RecordPart
 	// Gateway is about a replica that passes commands to the leader. Code: see gateway.go.
-	// RefTag: the replica's id. InSeq and NextIn: the number and offset of its stream.
+	// GatewayCommand makes it.
 	Gateway
 	// SetPhase takes an Instrument to the TradingPhase in Code, by an auction if it is in a call.
 	// Expire 0: an operator asks, and the call is not extended. Otherwise it is the time of a point
@@ -237,7 +235,8 @@ const (
 )
 
 // Command is one decided input of the state machine: flat, fixed size, no pointers. Which fields a
-// kind uses is said at the kind; the others are zero.
+// kind uses is said at the kind; the others are zero. A new value gets an added field or a Record,
+// never a second meaning of an old field.
 type Command struct {
 	Kind     CommandKind
 	Side     Side
@@ -254,9 +253,9 @@ type Command struct {
 	Reason     Reason
 	Instrument uint16
 	Session    uint16
-	// Seconds is HeartBtInt.
-	Seconds uint16
-	// RefTag is RefTagID (371), RefMsgType is 372; on SessionMessage '3' and 'j'.
+	// Seconds, RefTag, RefMsgType and NextIn carry different values in different kinds. Use the
+	// methods in view_*.go, such as SetLogonTerms, SetOrderID and Say.
+	Seconds    uint16
 	RefTag     uint16
 	RefMsgType [2]byte
 	Conditions Conditions
@@ -266,8 +265,7 @@ type Command struct {
 	Epoch uint32
 	// InSeq is the inbound number that the command consumes; it applies only if that is the
 	// expected one. 0: consumes none.
-	InSeq uint64
-	// NextIn: see Logon and SessionMessage.
+	InSeq  uint64
 	NextIn uint64
 	// Time is the leader's time at sequencing in nanoseconds since the Unix epoch; it never falls.
 	Time int64

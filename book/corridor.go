@@ -150,8 +150,8 @@ func (m *Market) extend(number uint16, r auction.Result) bool {
 // showCorridor publishes the corridor that has begun a volatility call, or that of an extension.
 func (m *Market) showCorridor(number uint16, reference int64, band risk.Band) {
 	v, e := m.venue.of[number], m.event(CallTimed)
-	e.Instrument, e.Code, e.Price = number, v.cross(), reference
-	e.LastPrice, e.StopPrice = band.Low, min(band.High, m.ref.Instruments[number].MaxPrice)
-	e.Qty, e.Notional = int64(v.extended.count()), v.endsAt
-	m.onFeed(e, 'J')
+	e.Instrument, e.Code = number, v.cross()
+	e.setCallTiming(CallTiming{Reference: reference, Low: band.Low, High: min(band.High, m.ref.Instruments[number].MaxPrice),
+		Extensions: int64(v.extended.count()), EndsAt: v.endsAt})
+	m.onFeed(e, feedAuctionCollar)
 }

@@ -31,7 +31,7 @@ func (all *apiKeys) admit(k APIKey) {
 	if all.holders == nil {
 		all.holders = map[int64]clientid.ID{}
 	}
-	all.holders[k.Credentials()] = clientid.ID(idOf(k.Participant))
+	all.holders[k.Credentials()] = clientid.ID(MakeClientID(k.Participant))
 }
 
 func (m *Market) checksCredentials() bool {
@@ -57,6 +57,7 @@ func (m *Market) refusesOldLogon() bool {
 		return false
 	}
 	e := m.event(CommandDropped)
-	e.Session, e.InSeq, e.Reason, e.Match = c.Session, c.InSeq, CredentialsChanged, uint64(c.Gateway())
+	e.Session, e.InSeq, e.Reason = c.Session, c.InSeq, CredentialsChanged
+	e.setGateway(c.Gateway())
 	return true
 }

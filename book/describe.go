@@ -109,7 +109,7 @@ func (m *Market) detailsOf(c *Command) uint32 {
 // event has something else there.
 func (m *Market) describeIncoming(e *Event) {
 	if m.cmd.Protocol != OUCH && !m.noMoreDetails(m.cmd.Session) {
-		e.setDetails(m.detailsOf(m.cmd))
+		e.SetDetails(m.detailsOf(m.cmd))
 	}
 }
 
@@ -135,7 +135,7 @@ func (m *Market) redescribe(slot uint32) {
 	}
 	d := m.detailsAt(slot)
 	d.Expire, d.Trail, d.Display = t.Expire, t.Trail, int64(t.Display)
-	if m.cmd.RefTag&SaidSide != 0 && m.day.behaviour >= secondDayBehaviour {
+	if m.cmd.Says(SaidSide) && m.day.behaviour >= secondDayBehaviour {
 		d.Fields = withoutField(d.Fields, SideField)
 	}
 	d.Fields = withFields(d.Fields, string(said))
@@ -156,7 +156,7 @@ func (m *Market) requestDetails() uint32 {
 // describeAnswer gives an answer that is no report of an order the fields of its request.
 func (m *Market) describeAnswer(e *Event) {
 	if number := m.requestDetails(); number != 0 {
-		e.setDetails(number)
+		e.SetDetails(number)
 	}
 }
 

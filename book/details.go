@@ -44,8 +44,8 @@ const MaxFields = 800
 // Enter or Replace.
 const Described Conditions = 1 << 4
 
-// What a Replace says of the order besides price and quantity, as bits of RefTag. What is said and
-// equal changes nothing; what is not said stays as it is.
+// What a Replace says of the order besides price and quantity, as bits of Command.Say. What is said
+// and equal changes nothing; what is not said stays as it is.
 const (
 	SaidTIF uint16 = 1 << iota // with Expire
 	SaidConditions

@@ -4,8 +4,8 @@ import "exchange/book/internal/session"
 
 // DropCopy in the Flags of AddSession, and of the Session: the session gets copies of the reports
 // on its participant's orders, in the order they are made, under numbers of its own. In the Flags
-// of an event: it is such a copy; Seconds is the session and InSeq the number of the report it
-// copies, everything else that says something of the order is the same.
+// of an event: it is such a copy. Event.Source names the report that it copies, and all fields
+// about the order are the same.
 const DropCopy = session.DropCopy
 
 // copyReports copies the command's reports to the drop-copy sessions. The events begin at first.
@@ -17,9 +17,7 @@ func (m *Market) copyReports(first int) {
 		}
 		for _, session := range m.sessions.DropCopies(report.Session) {
 			e := m.vacant()
-			*e = *report
-			e.Feed, e.FeedSeq = 0, 0
-			e.Seconds, e.InSeq, e.Flags = report.Session, report.OutSeq, DropCopy|report.Flags&Amended
+			e.setCopyOf(report)
 			m.send(e, session)
 		}
 	}

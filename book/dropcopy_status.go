@@ -42,7 +42,7 @@ func (m *Market) participantsOrders(of uint16, dst []uint32) []uint32 {
 func (m *Market) participantsOrder() (slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	fits := func(k levels.Kind, id uint64) bool {
-		return !m.differs(k, id) && (c.RefTag&AnyInstrument == 0 || Side(k.Side) == c.Side)
+		return !m.differs(k, id) && (!c.Says(AnyInstrument) || Side(k.Side) == c.Side)
 	}
 	for _, session := range m.sessions.Siblings(c.Session) {
 		open, ended := m.orderOfSibling(session)
@@ -69,10 +69,10 @@ func (m *Market) orderOfSibling(session uint16) (slot uint32, over *clientid.Out
 	switch s := &m.sessions.All[session]; {
 	case s.Flags&DropCopy != 0:
 		return 0, nil
-	case c.NextIn != 0:
-		return m.knownByOrderID(session, c.NextIn)
+	case c.OrderID() != 0:
+		return m.knownByOrderID(session, c.OrderID())
 	case s.IsOUCH():
-		id = parseChannelID(text(&id))
+		id = parseChannelID(id.Text())
 	}
 	if slot, over = m.knownIn(session, &id); slot == 0 && over == nil && id[0] > NumberedID {
 		over = m.ownOutcome(session, m.past.Outcome(session, id.raw()))

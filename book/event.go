@@ -51,12 +51,11 @@ const (
 	// in the command.
 	SessionMessageSent
 	// SessionClosed: the connection Epoch of the session is over (no number). With Flags
-	// ResetNumbers the stream of a session of OUCH has ended: Qty is its last sequence number, and
-	// ClientID the name of the next stream. With a Reason a session of OUCH was retired: Qty
-	// likewise.
+	// ResetNumbers the stream of a session of OUCH has ended, and ClientID is the name of the next
+	// one. With a Reason a session of OUCH was retired. Both have a LastOutbound.
 	SessionClosed
 	// CommandDropped: a command of an old connection or with a number that is not the expected one
-	// changed nothing (no number). NextIn is the expected number.
+	// changed nothing (no number). NextInbound is the expected number.
 	CommandDropped
 	// Triggered (report Triggered): the stop price was reached, the order comes in now: fills and a
 	// Rested may follow. StopPrice.
@@ -70,8 +69,7 @@ const (
 	MassCancelled
 	// Told answers a Status with an order's present state; OrigID is the request's id. Without an
 	// OrderID there is no such order: Reason says whether it is over (TooLateToCancel) or never
-	// existed. Code is that of the Status. For 'A' (all orders) LastQty is their number, and Shown
-	// is how many answers follow.
+	// existed. Code is that of the Status. StatusOfAll has a StatusCount.
 	Told
 	// Operated: an operator's action is done. Qty: how many orders ended by it; the rest as in
 	// Operate. No number.
@@ -265,7 +263,9 @@ type Event struct {
 	Resting    bool
 	Instrument uint16
 	// Session the message goes to, 0 if it goes to none.
-	Session    uint16
+	Session uint16
+	// Seconds, RefTag, RefMsgType and NextIn carry different values in different kinds. Use the
+	// methods in view_*.go, such as Details, Source and NextInbound.
 	Seconds    uint16
 	RefTag     uint16
 	RefMsgType [2]byte
@@ -280,9 +280,7 @@ type Event struct {
 	Index uint64
 	// Time is the command's time, ns since the Unix epoch.
 	Time int64
-	// NextIn is the session's expected inbound number after the command: that of channel 0, but in
-	// a SessionMessageSent to OUCH that of the channel which was asked in. InSeq is the inbound
-	// number the command carried.
+	// InSeq is the inbound sequence number that the command carried.
 	NextIn, InSeq uint64
 	// OrderID is the order's number, from 1, for ever the same. Ref is its reference on the feed,
 	// new whenever priority is lost.

@@ -28,7 +28,7 @@ func TestAForgedIDLeadsToNoOrderOfAnotherFirm(t *testing.T) {
 		for _, kind := range []CommandKind{Status, Cancel} {
 			events := s.apply(Command{Kind: kind, Session: 2, Epoch: 1, Code: 'H', OrigID: id})
 			if len(events) != 1 || events[0].OrderID != 0 || events[0].Reason != UnknownOrder {
-				t.Errorf("%v of %s gets %s", kind, text(&victim), brief(events[0]))
+				t.Errorf("%v of %s gets %s", kind, victim.Text(), brief(events[0]))
 			}
 		}
 	}

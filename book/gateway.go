@@ -15,7 +15,7 @@ import (
 //  1. The Logon changes nothing, and the session is sent a TestRequest. A CommandDropped with the
 //     Code SessionInUse asks the new gateway to repeat the Logon.
 //  2. If the old connection has sent a message since, the repeated Logon is refused with a Logout.
-//  3. If it has sent none for challengePatience, the Logon is taken. So it is at once if the old
+//  3. If it has sent none for challengeTimeout, the Logon is taken. So it is at once if the old
 //     gateway has closed, or the leader has found it silent, or the old client has logged out.
 //
 // The answer to a Logon names its gateway. The old connection ends when it sees that answer.
@@ -26,7 +26,7 @@ const (
 	// MaxGateway is the highest id of a gateway; the lowest is 1.
 	MaxGateway = 16
 
-	challengePatience = second
+	challengeTimeout = second
 )
 
 // The Codes of a Gateway command.
@@ -96,16 +96,16 @@ func (m *Market) GatewayOf(session uint16) int { return int(m.gateways.links[ses
 
 // gateway applies a Gateway command.
 func (m *Market) gateway() {
-	c := m.cmd
-	if m.day.behaviour < GatewayBehaviour || c.RefTag == 0 || c.RefTag > MaxGateway {
+	c, id := m.cmd, m.cmd.Gateway()
+	if m.day.behaviour < GatewayBehaviour || id == 0 || id > MaxGateway {
 		return
 	}
-	switch stream := &m.gateways.streams[c.RefTag]; c.Code {
+	switch stream := &m.gateways.streams[id]; c.Code {
 	case GatewayAdvances:
-		stream.Offset = c.NextIn
+		stream.Offset = c.gatewayStream().Offset
 	case GatewayOpens, GatewayAdopts, GatewayCloses:
-		*stream = GatewayStream{Number: c.InSeq, Offset: c.NextIn, Open: c.Code != GatewayCloses}
-		m.moveSessions(c.RefTag, c.Code == GatewayAdopts)
+		*stream = c.gatewayStream()
+		m.moveSessions(uint16(id), c.Code == GatewayAdopts)
 	}
 }
 
@@ -131,23 +131,24 @@ func (m *Market) logon() {
 	if s == nil {
 		return
 	}
-	if c.RefTag == 0 || c.RefTag > MaxGateway || !m.gateways.streams[c.RefTag].Open {
+	at := uint16(c.Gateway())
+	if at == 0 || at > MaxGateway || !m.gateways.streams[at].Open {
 		m.takeLogon(s)
 		return
 	}
 	l, first, epoch := &m.gateways.links[c.Session], len(m.out), s.Epoch
-	if s.IsOUCH() || l.gateway == 0 || l.gateway == c.RefTag || !m.contest(s, l) {
+	if s.IsOUCH() || l.gateway == 0 || l.gateway == at || !m.contest(s, l) {
 		m.takeLogon(s)
 	}
 	if s.Connected && s.Epoch != epoch {
-		if l.gateway != c.RefTag {
-			l.gateway, l.firstEpoch = c.RefTag, s.Epoch
+		if l.gateway != at {
+			l.gateway, l.firstEpoch = at, s.Epoch
 		}
 		l.challengedAt, l.nextIn = 0, 0
 	}
 	for i := first; i < len(m.out); i++ {
-		if e := &m.out[i]; e.Kind == CommandDropped || e.Kind == SessionMessageSent && (e.Code == 'A' || e.Code == '5') {
-			e.Match = uint64(c.RefTag)
+		if e := &m.out[i]; e.Kind == CommandDropped || e.Kind == SessionMessageSent && (e.Code == MsgLogon || e.Code == MsgLogout) {
+			e.setGateway(c.Gateway())
 		}
 	}
 }
@@ -158,12 +159,12 @@ func (m *Market) contest(s *session.State, l *link) (keeps bool) {
 	c, code := m.cmd, byte(SessionInUse)
 	// A loaded gateway is silent now and then, so only a client that continues the numbers is
 	// believed at once.
-	silent := c.MinQty == int64(s.Epoch) && c.InSeq >= s.NextIn && c.Flags&ResetNumbers == 0
+	silent := c.findsSilent(s.Epoch) && c.InSeq >= s.NextIn && c.Flags&ResetNumbers == 0
 	switch {
 	case c.Epoch != 0: // a reset inside a connection that has been replaced
 		code = 0
 	case silent, s.Flags&LoggedOut != 0, planted("a Logon elsewhere ends a living session"),
-		l.unanswered(s) && m.counters.time-l.challengedAt >= challengePatience:
+		l.unanswered(s) && m.counters.time-l.challengedAt >= challengeTimeout:
 		return false
 	case l.unanswered(s):
 	case l.challengedAt != 0 && c.Code == SessionInUse:
@@ -173,12 +174,13 @@ func (m *Market) contest(s *session.State, l *link) (keeps bool) {
 	default:
 		l.challengedAt, l.nextIn = max(m.counters.time, 1), s.NextIn
 		e := m.event(SessionMessageSent)
-		e.Code = '1'
-		copy(e.ClientID[:], "TEST")
+		e.Code = MsgTestRequest
+		e.setText([]byte("TEST"))
 		m.send(e, c.Session)
 	}
 	e := m.event(CommandDropped)
-	e.Code, e.Session, e.Epoch, e.InSeq, e.NextIn = code, c.Session, c.Epoch, c.InSeq, s.NextIn
+	e.Code, e.Session, e.Epoch, e.InSeq = code, c.Session, c.Epoch, c.InSeq
+	e.setNextInbound(s.NextIn)
 	return true
 }
 

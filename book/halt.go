@@ -9,19 +9,19 @@ func (m *Market) Halted() bool { return m.reference.halted }
 func (m *Market) tradingAction() {
 	c := m.cmd
 	switch {
-	case c.Code != 'H' && c.Code != 'T':
+	case c.Code != StateHalted && c.Code != StateTrading:
 	case c.Instrument == 0 && m.day.behaviour >= ReferenceBehaviour:
-		m.haltMarket(c.Code == 'H')
+		m.haltMarket(c.Code == StateHalted)
 	case !m.ref.Has(c.Instrument) || m.ref.Instruments[c.Instrument].Retired:
 	case m.reference.halted:
-		if c.Code == 'H' {
+		if c.Code == StateHalted {
 			m.ref.Entries[c.Instrument].HaltedWithMarket = false
 		}
 	case m.ref.Instruments[c.Instrument].State == c.Code:
-	case c.Code == 'T':
+	case c.Code == StateTrading:
 		m.resume(c.Instrument)
 	default:
-		m.tradingState(c.Instrument, 'H')
+		m.tradingState(c.Instrument, StateHalted)
 	}
 }
 
@@ -29,9 +29,9 @@ func (m *Market) haltMarket(halt bool) {
 	m.reference.halted = halt
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		switch e := &m.ref.Entries[number]; {
-		case halt && m.ref.Instruments[number].State == 'T':
+		case halt && m.ref.Instruments[number].State == StateTrading:
 			e.HaltedWithMarket = true
-			m.tradingState(uint16(number), 'H')
+			m.tradingState(uint16(number), StateHalted)
 		case !halt && e.HaltedWithMarket:
 			e.HaltedWithMarket = false
 			m.resume(uint16(number))
@@ -42,16 +42,16 @@ func (m *Market) haltMarket(halt bool) {
 // startTrading gives an instrument that is being listed the state of the market.
 func (m *Market) startTrading(number uint16) {
 	l := &m.ref.Instruments[number]
-	if l.State, m.ref.Entries[number].HaltedWithMarket = 'T', m.reference.halted; m.reference.halted {
-		l.State = 'H'
+	if l.State, m.ref.Entries[number].HaltedWithMarket = StateTrading, m.reference.halted; m.reference.halted {
+		l.State = StateHalted
 	}
 }
 
 func (m *Market) tradingState(number uint16, state byte) *Event {
 	m.ref.Instruments[number].State = state
 	e := m.event(TradingStateChanged)
-	e.Instrument, e.Code = number, state
-	m.showPhase(e)
-	m.onOpenFeed(e, 'H')
+	e.Instrument = number
+	e.setTradingState(m.venue.of[number].phase, state == StateHalted)
+	m.onOpenFeed(e, feedTradingAction)
 	return e
 }

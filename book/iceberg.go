@@ -25,7 +25,7 @@ func (m *Market) refresh(slot uint32) {
 	e := m.about(Refreshed, slot)
 	e.OldRef = old
 	m.show(e, slot)
-	m.onFeed(e, 'A')
+	m.onFeed(e, feedAdd)
 	if m.sessions.All[o.Session].IsOUCH() { // which tells its clients of it
 		m.send(e, o.Session)
 	}
@@ -42,7 +42,7 @@ func (m *Market) shrink(slot, off uint32) *Event {
 		if seen != off {
 			e.Shown = int64(seen)
 		}
-		m.onFeed(e, 'X')
+		m.onFeed(e, feedReduce)
 	}
 	return e
 }

@@ -35,8 +35,7 @@ func (r *IDRecord) outcome() *clientid.Outcome { return (*clientid.Outcome)(unsa
 func recordOf(o clientid.Outcome) IDRecord     { return IDRecord(state.Words(&o)) }
 
 func (m *Market) recall() {
-	r := IDRecord{7: m.cmd.NextIn}
-	copy(r[:], m.cmd.priceToExpire()[:])
+	r := m.cmd.recalled()
 	if day := m.past.Oldest(); m.cmd.Code != recallPast || m.day.behaviour < secondDayBehaviour {
 		m.ids.Recall(m.cmd.Session, m.cmd.ClientID.raw(), *r.outcome())
 	} else if day != nil {
@@ -55,7 +54,7 @@ func (m *Market) endRecall() {
 // Such a command has only that one id to recall.
 func (c *Command) PastIDToRecall() (id *ClientID) {
 	switch {
-	case c.Kind == Status && c.Code != 'A':
+	case c.Kind == Status && c.Code != StatusOfAll:
 		id = &c.OrigID
 	case c.Kind == Enter && c.Flags&PossResend != 0:
 		id = &c.ClientID
@@ -74,7 +73,7 @@ func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	case Cancel, Replace, Reduce:
 		ids[0], ids[1] = &c.ClientID, &c.OrigID
 	case Status:
-		if c.Code != 'A' {
+		if c.Code != StatusOfAll {
 			ids[1] = &c.OrigID
 		}
 	}

@@ -174,7 +174,7 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	e := &m.ref.Entries[number]
 	e.ReferencePrice, e.Base, e.Quote, e.Complete = r.ReferencePrice, r.Base, r.Quote, true
 	if number != announced {
-		m.announce(number, idOf(m.ref.Instruments[number].Symbol))
+		m.announce(number, MakeClientID(m.ref.Instruments[number].Symbol))
 	}
 	if m.InstrumentEntry(number) != before {
 		m.changed(OfInstrument, number, e.Name)
@@ -251,7 +251,7 @@ func (m *Market) symbolFor(name string) string {
 
 func (m *Market) removeInstrument(number uint16) {
 	m.ref.Retire(number)
-	m.tradingState(number, 'H').Reason = InstrumentRemoved
+	m.tradingState(number, StateHalted).Reason = InstrumentRemoved
 	m.changed(OfInstrument, number, m.ref.Entries[number].Name)
 	if m.hasOrders(number) {
 		m.sweep(sweep{whose: ofAll, instrument: number, why: InstrumentRemoved})

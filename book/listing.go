@@ -1,7 +1,7 @@
 package book
 
 import (
-	"strings"
+	"bytes"
 
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
@@ -18,7 +18,7 @@ func (l Listing) apply(m *Market) Reason {
 	if !isWord(l.Symbol, MaxSymbol) {
 		return SymbolInvalid
 	}
-	symbol := idOf(l.Symbol)
+	symbol := MakeClientID(l.Symbol)
 	return m.list(&symbol, l.Tick, l.Lot)
 }
 
@@ -33,7 +33,7 @@ func (m *Market) limitNow(limit, earlier int) int {
 // list lists an instrument, or returns why it cannot. Like addParticipant and addSession, it does
 // not bring back a name that was removed.
 func (m *Market) list(id *ClientID, tick, lot int64) Reason {
-	symbol := text(id)
+	symbol := id.Text()
 	switch {
 	case symbol == "" || len(symbol) > MaxSymbol:
 		return SymbolInvalid
@@ -53,28 +53,26 @@ func (m *Market) list(id *ClientID, tick, lot int64) Reason {
 // announce says on the feed that an instrument is listed, and its state.
 func (m *Market) announce(number uint16, symbol ClientID) {
 	in, entry, e := &m.ref.Instruments[number], &m.ref.Entries[number], m.event(InstrumentListed)
-	e.Instrument, e.Price, e.Qty, e.ClientID, e.Seconds = number, in.Tick, in.Lot, symbol, uint16(entry.Decimals)
+	l := listed{instrument: number, locate: entry.Locate, symbol: symbol, tick: in.Tick, lot: in.Lot, decimals: Decimals(entry.Decimals)}
 	if entry.Name != in.Symbol {
-		e.OrigID = idOf(entry.Name)
+		l.name = MakeClientID(entry.Name)
 	}
-	if entry.Locate != number {
-		e.Epoch = uint32(entry.Locate)
-	}
-	m.onOpenFeed(e, 'R')
+	e.setListed(&l)
+	m.onOpenFeed(e, feedDirectory)
 	m.tradingState(number, in.State)
 }
 
 // onOpenFeed is onFeed, unless the day's last message has been sent. The next day begins with all
 // instruments and their states.
 func (m *Market) onOpenFeed(e *Event, message byte) {
-	if m.phase != 'C' || m.day.behaviour < ReferenceBehaviour {
+	if m.phase != EndOfMessages || m.day.behaviour < ReferenceBehaviour {
 		m.onFeed(e, message)
 	}
 }
 
 func (m *Market) addParticipant() {
-	c, name := m.cmd, text(&m.cmd.ClientID)
-	member, joins := m.ref.ByName(text(&c.OrigID))
+	c, name := m.cmd, m.cmd.ClientID.Text()
+	member, joins := m.ref.ByName(c.OrigID.Text())
 	if name == "" || m.ref.LastParticipant(name) != 0 || !joins && c.OrigID != (ClientID{}) ||
 		m.NumParticipants() >= m.limitNow(m.limits.Participants, m.limits.EarlierParticipants) {
 		return
@@ -85,8 +83,8 @@ func (m *Market) addParticipant() {
 
 func (m *Market) addSession() {
 	c := m.cmd
-	name := text(&c.ClientID)
-	participant, ok := m.ParticipantByName(text(&c.OrigID))
+	name := c.ClientID.Text()
+	participant, ok := m.ParticipantByName(c.OrigID.Text())
 	if number := m.reference.named[name]; number != 0 {
 		s := &m.sessions.All[number]
 		flags := s.Flags&^SessionSettings | c.Flags&SessionSettings
@@ -110,18 +108,20 @@ func (m *Market) setByRecord(session uint16) bool {
 	return m.reference.sessions[session].settings != "" || m.reference.sessions[session].retired != NoReason
 }
 
-// pointOfDay orders the system events: O start of messages, S start of system hours, Q start of
-// market hours, M end of market hours, E end of system hours, C end of messages. 0 is before the
-// first, negative is none.
-func pointOfDay(code byte) int { return strings.IndexByte("\x00OSQMEC", code) }
+// pointOfDay returns the place of a system event in the day, from 1. 0 is before the first, and a
+// negative result is none.
+func pointOfDay(code byte) int {
+	return bytes.IndexByte([]byte{0, StartOfMessages, StartOfSystemHours, StartOfMarketHours, EndOfMarketHours,
+		EndOfSystemHours, EndOfMessages}, code)
+}
 
 // systemEvent moves the day on. Points may be left out but not gone back to, so a second Q of a new
 // leader changes nothing; O after the end of market hours begins a new day, with the ids of the day
 // before forgotten. At M (or what comes in its place) the day's orders end: nothing could trade
 // with them any more.
 func (m *Market) systemEvent() {
-	now, next, end := pointOfDay(m.phase), pointOfDay(m.cmd.Code), pointOfDay('M')
-	newDay := now >= end && m.cmd.Code == 'O'
+	now, next, end := pointOfDay(m.phase), pointOfDay(m.cmd.Code), pointOfDay(EndOfMarketHours)
+	newDay := now >= end && m.cmd.Code == StartOfMessages
 	// Under bounded rules the work goes on after M, and the leader waits for it with later points.
 	if !m.bounded() || newDay || next > max(now, end) {
 		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
@@ -140,7 +140,7 @@ func (m *Market) systemEvent() {
 	m.phase = m.cmd.Code
 	e := m.event(SystemEventOccurred)
 	e.Code = m.cmd.Code
-	m.onFeed(e, 'S')
+	m.onFeed(e, feedSystemEvent)
 	if newDay {
 		now = 0
 	}

@@ -1,9 +1,6 @@
 package book
 
-import (
-	"exchange/book/internal/clientid"
-	"exchange/book/internal/levels"
-)
+import "exchange/book/internal/clientid"
 
 // massCancel ends all orders that the command means, instrument by instrument, and answers with
 // their number.
@@ -27,7 +24,7 @@ func (m *Market) massCancel() {
 		why = DuplicateClientID
 	case int(c.Instrument) >= len(m.ref.Instruments):
 		why = UnknownInstrument
-	case c.Code != 'S' && c.Code != 'P', c.Side > Sell:
+	case c.Code != CancelOfSession && c.Code != CancelOfParticipant, c.Side > Sell:
 		why = UnsupportedOrder
 	case m.refusesMassCancel(c.Session):
 		why = TooManyMassCancels
@@ -45,7 +42,7 @@ func (m *Market) massCancel() {
 		}
 		return
 	}
-	if c.Code == 'P' {
+	if c.Code == CancelOfParticipant {
 		s.whose, s.of = ofParticipant, m.sessions.All[c.Session].Participant
 	}
 	m.sweep(s)
@@ -55,9 +52,9 @@ func (m *Market) massCancel() {
 // everybody's. It answers nobody.
 func (m *Market) exchangeCancels() {
 	c := m.cmd
-	participant, known := m.ParticipantByName(text(&c.OrigID))
+	participant, known := m.ParticipantByName(c.OrigID.Text())
 	everybody := c.OrigID == ClientID{}
-	if c.Code != 'P' || c.Side > Sell || int(c.Instrument) >= len(m.ref.Instruments) || !known && !everybody {
+	if c.Code != CancelOfParticipant || c.Side > Sell || int(c.Instrument) >= len(m.ref.Instruments) || !known && !everybody {
 		return
 	}
 	s := sweep{whose: ofParticipant, of: participant, why: NotAuthorized, instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide}
@@ -71,8 +68,7 @@ func (m *Market) exchangeCancels() {
 // outcomes of orders, as one without a number.
 func (m *Market) keepReport(e *Event) {
 	if m.day.behaviour >= answersBehaviour {
-		k := levels.Kind{Session: e.Session, Instrument: e.Instrument, Side: uint8(e.Side), Type: e.Code, TIF: e.Flags}
-		m.ids.KeepReport(e.Session, e.ClientID.raw(), clientid.Outcome{ID: e.Index, Notional: e.Qty, Why: uint64(e.Reason), Kind: k.Word()})
+		m.ids.KeepReport(e.Session, e.ClientID.raw(), e.massCancelOutcome())
 	}
 }
 
@@ -90,9 +86,8 @@ func (m *Market) reportAgain() bool {
 		return false
 	}
 	e := m.event(MassCancelled)
-	e.OrderID, e.Qty, e.Reason, e.InSeq, e.ClientID = r.ID, r.Notional, Reason(r.Why), c.InSeq, c.ClientID
-	k := levels.KindOf(r.Kind)
-	e.Instrument, e.Side, e.Code, e.Flags = k.Instrument, Side(k.Side), k.Type, k.TIF
+	e.InSeq, e.ClientID = c.InSeq, c.ClientID
+	e.setMassCancelAnswer(repeatedMassCancel(r))
 	m.describeAnswer(e)
 	m.send(e, c.Session)
 	return true

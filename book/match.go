@@ -36,7 +36,7 @@ func (m *Market) about(kind EventKind, slot uint32) *Event {
 		if o.Marks&levels.HasTerms != 0 {
 			t := m.orders.Terms(slot)
 			e.StopPrice = t.Stop
-			e.setDetails(t.Details)
+			e.SetDetails(t.Details)
 			t.ToldStop, t.ToldPrice = t.Stop, o.Price
 		}
 	}
@@ -191,11 +191,11 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 // terms checks what can change from moment to moment, price and quantity.
 func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, waits bool) Reason {
 	switch {
-	case m.phase != 'Q':
+	case m.phase != StartOfMarketHours:
 		return MarketClosed
-	case b.State != 'T' && b.Retired:
+	case b.State != StateTrading && b.Retired:
 		return InstrumentRemoved
-	case b.State != 'T':
+	case b.State != StateTrading:
 		return InstrumentHalted
 	case qty < 1 || qty > b.MaxQty:
 		return QuantityOutOfRange
@@ -321,9 +321,9 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32) {
 		if slot == resting {
 			e.Resting = true
 			if rest.Marks&levels.Unseen == 0 {
-				m.onFeed(e, 'E')
+				m.onFeed(e, feedExecuted)
 			} else {
-				m.onFeed(e, 'P')
+				m.onFeed(e, feedTrade)
 			}
 		}
 		m.send(e, m.order(slot).Session)
@@ -374,7 +374,7 @@ func (m *Market) restAndShow(slot uint32) {
 	}
 	if o.Marks&levels.Unseen == 0 {
 		m.show(e, slot)
-		m.onFeed(e, 'A')
+		m.onFeed(e, feedAdd)
 	}
 }
 
@@ -477,7 +477,7 @@ func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 		}
 	}
 	if visible {
-		m.onFeed(e, 'D')
+		m.onFeed(e, feedDelete)
 	}
 	m.send(e, o.Session)
 	m.forget(slot, why)

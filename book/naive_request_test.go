@@ -163,7 +163,7 @@ func (n *naive) refuse(c *Command, o *naiveOrder, why Reason) {
 		e = n.of(CancelRejected, o)
 		o.toldStop, o.toldPrice = stop, price
 		e.Conditions, e.StopPrice = 0, 0
-		e.setDetails(0)
+		e.SetDetails(0)
 		if o.amended {
 			e.Flags = Amended
 		}

@@ -139,7 +139,7 @@ func (n *naive) of(kind EventKind, o *naiveOrder) *Event {
 func (n *naive) describe(e *Event, c *Command) {
 	if d := (Details{Expire: c.Expire, Trail: c.Trail, MinQty: c.MinQty, Display: c.Display, SelfTrade: c.SelfTrade}); d != (Details{}) {
 		n.says = append(n.says, d)
-		e.setDetails(uint32(len(n.says)))
+		e.SetDetails(uint32(len(n.says)))
 	}
 }
 

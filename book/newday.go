@@ -24,11 +24,11 @@ type day struct {
 const maxFeedSession = 10
 
 // FeedSession is the id of the feed's session since the last NewDay, empty before the first.
-func (m *Market) FeedSession() string { return text(&m.day.session) }
+func (m *Market) FeedSession() string { return m.day.session.Text() }
 
 // Streams is the id of the feed's session on the day on which all sessions' numbers began at 1;
 // empty: no NewDay has reset them. The streams of OUCH sessions are named after it.
-func (m *Market) Streams() string { return text(&m.day.streams) }
+func (m *Market) Streams() string { return m.day.streams.Text() }
 
 // DayBegan is when the day began, or when the behaviour was raised in it, ns since the Unix epoch;
 // 0: not known.
@@ -47,14 +47,14 @@ func (m *Market) DayBegan() int64 { return m.day.began }
 // Where many live on, 4 is (carry_over.go). A command that comes again after that changes nothing.
 func (m *Market) nextDay() {
 	from, d, session := len(m.out), &m.day, textOnly(&m.cmd.ClientID)
-	if n := len(text(&session)); d.behaviour < DayBehaviour || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
+	if n := len(session.Text()); d.behaviour < DayBehaviour || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
 		return
 	}
 	if d.next == (ClientID{}) {
 		d.next, d.reset = session, m.cmd.Flags&ResetNumbers != 0
 		m.schedule.beginNewDay(m.cmd.Code)
 		if m.phase != 0 {
-			m.pointOfNewDay('M')
+			m.pointOfNewDay(EndOfMarketHours)
 		}
 	}
 	if len(m.sweeps.asked) == 0 && (!m.bounded() || len(m.venue.working)+len(m.matching.busy) == 0) {
@@ -78,8 +78,8 @@ func (m *Market) changeDay(from int) {
 	session, reset := m.day.next, m.day.reset
 	m.day.next = ClientID{}
 	if m.phase != 0 {
-		m.pointOfNewDay('E')
-		m.pointOfNewDay('C')
+		m.pointOfNewDay(EndOfSystemHours)
+		m.pointOfNewDay(EndOfMessages)
 	}
 	m.day.session, m.day.began = session, m.counters.time
 	if reset {
@@ -103,7 +103,7 @@ func (m *Market) changeDay(from int) {
 	m.counters.feed = 0
 	m.opening = opening{busy: true, pass: pass{ladder: beforeFirst}}
 	first := len(m.out)
-	m.pointOfNewDay('O')
+	m.pointOfNewDay(StartOfMessages)
 	if m.out[first].ClientID = session; reset {
 		m.out[first].Flags = ResetNumbers
 	}
@@ -111,7 +111,7 @@ func (m *Market) changeDay(from int) {
 	m.revisePending()
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		if in := &m.ref.Instruments[number]; !in.Retired {
-			m.announce(uint16(number), idOf(in.Symbol))
+			m.announce(uint16(number), MakeClientID(in.Symbol))
 		}
 	}
 	m.openOn()
@@ -119,7 +119,7 @@ func (m *Market) changeDay(from int) {
 
 // NextDay is the id of the feed's session on the day that is to begin when the orders of this one
 // have ended; empty: none is.
-func (m *Market) NextDay() string { return text(&m.day.next) }
+func (m *Market) NextDay() string { return m.day.next.Text() }
 
 // codeDay is the day's section of a snapshot.
 func (m *Market) codeDay(c *state.Codec) {

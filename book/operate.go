@@ -44,8 +44,8 @@ func (m *Market) Blocked(participant uint16) bool {
 // operate does what an operator asks for. What names nobody changes nothing.
 func (m *Market) operate() {
 	c, o := *m.cmd, &m.operations
-	participant, isParticipant := m.ParticipantByName(text(&c.OrigID))
-	session, isSession := m.SessionByName(text(&c.OrigID))
+	participant, isParticipant := m.ParticipantByName(c.OrigID.Text())
+	session, isSession := m.SessionByName(c.OrigID.Text())
 	s := sweep{why: CancelledByExchange, instrument: c.Instrument}
 	known := isParticipant
 	switch c.Code {

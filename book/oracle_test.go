@@ -240,7 +240,7 @@ func (o *oracle) compareDetails(want []Event) error {
 		}
 		for _, e := range []*Event{&o.out[i], &want[i]} {
 			if e.Kind != SessionMessageSent {
-				e.setDetails(0)
+				e.SetDetails(0)
 			}
 		}
 	}

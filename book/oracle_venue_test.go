@@ -84,7 +84,7 @@ func (f *flow) instrumentRules(i uint16) InstrumentRules {
 func (f *flow) venueCommand() (c Command, is bool) {
 	r, n := f.r, f.n
 	i := uint16(1 + r.IntN(len(f.mid)-1))
-	l, firm := &n.listings[i], text(&n.firms[1+r.IntN(3)])
+	l, firm := &n.listings[i], n.firms[1+r.IntN(3)].Text()
 	switch k := r.IntN(1000); {
 	case len(f.pending) > 0:
 	case len(n.pieces.working) > 0 && k < 150:

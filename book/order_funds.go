@@ -19,9 +19,9 @@ type sizing struct {
 
 // enterWeb enters an order. One with funds becomes a market order for what they pay for.
 func (m *Market) enterWeb() {
-	if c := m.cmd; c.NextIn != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
+	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
 		switch c = m.instead(Enter); {
-		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.NextIn > math.MaxInt64:
+		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
 			c.Reason = UnsupportedOrder
 		case m.bounded() && !planted("funds are sized before the checks"):
 			if m.sizing = (sizing{true, c.Qty}); c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
@@ -42,7 +42,7 @@ func (m *Market) fundsOf(o *order) int64 {
 	if o.typ() != MarketOrder || !m.sessions.All[o.Session].IsWeb() {
 		return 0
 	}
-	funds := int64(m.cmd.NextIn)
+	funds := int64(m.cmd.Funds())
 	if o.ID != m.blotters.funded {
 		entered := m.WebOrder(o.Session, o.ID, nil)
 		if entered == nil || entered.Funds == 0 {
@@ -95,7 +95,7 @@ func (m *Market) tradesAtOnce() bool {
 		return false
 	}
 	r, price := m.reachOf(&o), m.order(first).Price
-	return r.has(price) && m.payable(&o, max(int64(c.NextIn)/l.Tick/l.Lot, 1), price, 1) == 1
+	return r.has(price) && m.payable(&o, max(int64(c.Funds())/l.Tick/l.Lot, 1), price, 1) == 1
 }
 
 // wholeSize is how many lots the command's funds pay for among all orders of the book, in so many
@@ -131,7 +131,7 @@ type purse struct {
 
 func (m *Market) newPurse(most int64) purse {
 	l := &m.ref.Instruments[m.cmd.Instrument]
-	return purse{left: int64(m.cmd.NextIn) / l.Tick / l.Lot, most: most, largest: l.MaxQty}
+	return purse{left: int64(m.cmd.Funds()) / l.Tick / l.Lot, most: most, largest: l.MaxQty}
 }
 
 // take counts a quantity at a price, and reports whether more is needed.

@@ -8,8 +8,9 @@ import (
 
 // A Replace of OUCH, from secondDayBehaviour on. An order and its replacements are a chain.
 //
-//  1. What the Replace leaves out is as in the chain's Enter. Seconds has SaidDisplay, SaidMinQty
-//     and SaidConditions (for PostOnly) where a 0 is not left out. Code is the side's new letter.
+//  1. What the Replace leaves out is as in the chain's Enter. SayOverOUCH adds SaidDisplay,
+//     SaidMinQty and SaidConditions (for PostOnly) where a 0 is not left out. Code is the side's
+//     new letter.
 //  2. Qty is the chain's total. It includes what was executed, and what self-trade prevention has
 //     taken off. If that leaves nothing open, a Cancelled with both ids answers the Replace; its
 //     LastPrice is the new price.
@@ -97,10 +98,10 @@ func (m *Market) replaceChain(slot uint32) Reason {
 // inheritOptions fills in what the Replace leaves out. A lifetime counts from the Replace.
 func (m *Market) inheritOptions(slot uint32) {
 	c, entered := m.cmd, m.enteredOptions(slot)
-	if c.Display == 0 && c.Seconds&SaidDisplay == 0 && c.Conditions&Hidden == 0 {
+	if c.Display == 0 && !c.saysOverOUCH(SaidDisplay) && c.Conditions&Hidden == 0 {
 		c.Display = int64(entered.MaxFloor)
 	}
-	if c.Seconds&SaidConditions == 0 && entered.PostOnly {
+	if !c.saysOverOUCH(SaidConditions) && entered.PostOnly {
 		c.Conditions |= PostOnly
 	}
 	switch {
@@ -178,7 +179,7 @@ func (m *Market) setChainTerms(slot uint32) {
 		return
 	}
 	t, d := m.termsOf(slot), m.detailsAt(slot)
-	if c.MinQty != 0 || c.Seconds&SaidMinQty != 0 {
+	if c.MinQty != 0 || c.saysOverOUCH(SaidMinQty) {
 		d.MinQty = c.MinQty
 	}
 	t.Display, d.Display, d.Expire = uint32(c.Display), c.Display, t.Expire

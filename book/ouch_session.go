@@ -26,11 +26,11 @@ import (
 //	                cancelled; in both cases the new number is still free. No trading now: Rejected, the order lives. More in ouch_replace.go
 //	Cancel          OrigID: the order's; Qty: the total to be left, 0: none. No number; an order that is not open: nothing happens
 //	Reduce          OrigID; Code: the side's new letter; Qty: the new total. Answered by a Reduced that has the Code
-//	SessionMessage  Code Q: answered with NextIn, that of the channel whose number 0 ClientID is. InSeq and ClientID, as in Enter, with the others: C
+//	SessionMessage  Code Q: answered with NextInbound, that of the channel whose number 0 ClientID is. InSeq and ClientID, as in Enter, with the others: C
 //	                cancels the session's orders in Instrument (0: all) whose ids are equal to OrigID wherever that is not 0 (with SaidGroup also at GroupAt); D refuses orders from now
 //	                on, E takes them again: those of the channel, without one all
 //
-// A Reason on Enter or SessionMessage is answered with Rejected, with the command's RefTag, and
+// A Reason on Enter or SessionMessage is answered with Rejected, with its RejectCode, and
 // consumes the number; on Replace it cancels the order, unless it is NotAuthorized, which is
 // answered like that too.
 
@@ -49,7 +49,7 @@ const (
 	GroupAt       = 30
 )
 
-// SaidGroup in the Seconds of a mass cancel: it means only the orders whose group is that of
+// SaidGroup (Command.SayOverOUCH): a mass cancel means only the orders whose group is that of
 // OrigID, also where that has zeros. Its sweep has oneGroup in its flags.
 const (
 	SaidGroup uint16 = 1 << 15
@@ -88,9 +88,9 @@ func (m *Market) numbered() CommandKind {
 		return m.cancelTo()
 	case c.Kind == Reduce:
 		m.modify()
-	case c.Kind == SessionMessage && c.Code == 'Q' && c.ClientID.Channel() == 0:
+	case c.Kind == SessionMessage && c.Code == OUCHQuery && c.ClientID.Channel() == 0:
 		return SessionMessage
-	case c.Kind == SessionMessage && c.Code == 'Q':
+	case c.Kind == SessionMessage && c.Code == OUCHQuery:
 		m.tellNext()
 	case c.Kind != Enter && c.Kind != Replace && c.Kind != SessionMessage:
 		return c.Kind
@@ -169,7 +169,7 @@ func (m *Market) tellNext() {
 	e := m.event(SessionMessageSent)
 	e.Code, e.ClientID = c.Code, c.ClientID
 	m.send(e, c.Session)
-	e.NextIn = m.NextNumber(c.Session, c.ClientID.Channel())
+	e.setNextInbound(m.NextNumber(c.Session, c.ClientID.Channel()))
 }
 
 // toTrim is the open order that a Cancel or Modify means, 0 if there is none. A former number of
@@ -263,7 +263,8 @@ func (m *Market) replaceNumbered(s *session.State) {
 			c.ClientID[i] = o.Name[i]
 		}
 	}
-	c.Instrument, c.Side, c.NextIn = o.Instrument, o.side(), 0 // replace must not refuse it below
+	c.Instrument, c.Side = o.Instrument, o.side() // replace must not refuse it below
+	c.SetOrderID(0)
 	c.Flags |= Requeue
 	if m.entryDisabled(s) {
 		m.refuseNumber(s, NotAuthorized)
@@ -359,7 +360,7 @@ func (m *Market) refuseNumber(s *session.State, why Reason) {
 func (m *Market) refuse(why Reason) {
 	e := m.incoming(Rejected)
 	m.because(e, why)
-	e.RefTag = m.cmd.RefTag
+	e.repeatRejectCode(m.cmd)
 	m.send(e, m.cmd.Session)
 }
 
@@ -370,11 +371,11 @@ func (m *Market) entryControl(s *session.State) {
 		m.refuseNumber(s, c.Reason)
 		return
 	}
-	if c.Code != 'C' && c.Code != 'D' && c.Code != 'E' || int(c.Instrument) >= len(m.ref.Instruments) {
+	if c.Code != OUCHMassCancel && c.Code != OUCHDisableEntry && c.Code != OUCHEnableEntry || int(c.Instrument) >= len(m.ref.Instruments) {
 		m.refuseNumber(s, UnsupportedOrder)
 		return
 	}
-	if c.Code == 'C' && m.refusesMassCancel(c.Session) {
+	if c.Code == OUCHMassCancel && m.refusesMassCancel(c.Session) {
 		m.refuseNumber(s, TooManyMassCancels)
 		return
 	}
@@ -382,18 +383,18 @@ func (m *Market) entryControl(s *session.State) {
 	e := m.event(SessionMessageSent)
 	e.Code, e.InSeq, e.Instrument, e.ClientID = c.Code, c.InSeq, c.Instrument, c.ClientID
 	m.send(e, c.Session)
-	e.NextIn = *m.next(s)
+	e.setNextInbound(*m.next(s))
 	switch c.Code {
-	case 'C':
+	case OUCHMassCancel:
 		w := sweep{whose: ofSession, of: c.Session, why: UserRequest, instrument: c.Instrument, pattern: c.OrigID}
-		if c.Seconds&SaidGroup != 0 && m.asSpecified(c.Session) {
+		if c.saysOverOUCH(SaidGroup) && m.asSpecified(c.Session) {
 			w.flags = oneGroup
 		}
 		if s.OpenOrders > 0 {
 			m.sweep(w)
 		}
-	case 'D', 'E':
-		m.disableEntry(s, c.Code == 'D')
+	case OUCHDisableEntry, OUCHEnableEntry:
+		m.disableEntry(s, c.Code == OUCHDisableEntry)
 	}
 }
 
@@ -416,7 +417,7 @@ func (m *Market) endsWithDay(o *order) bool {
 
 // tellOfDay tells the sessions of OUCH that the day's system hours begin (S) or end (E).
 func (m *Market) tellOfDay(before, after int) {
-	for _, code := range [2]byte{'S', 'E'} {
+	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {
 		if point := pointOfDay(code); point <= before || point > after {
 			continue
 		}
@@ -430,7 +431,7 @@ func (m *Market) tellOfDay(before, after int) {
 
 // tellDaySoFar repeats that in a stream which begins again during the day.
 func (m *Market) tellDaySoFar(session uint16) {
-	for _, code := range [2]byte{'S', 'E'} {
+	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {
 		if pointOfDay(code) <= pointOfDay(m.phase) {
 			m.tellPoint(session, code)
 		}
@@ -440,7 +441,7 @@ func (m *Market) tellDaySoFar(session uint16) {
 func (m *Market) tellPoint(session uint16, code byte) {
 	e := m.event(SystemEventOccurred)
 	e.Code = code
-	if m.send(e, session); code == 'S' && m.asSpecified(session) {
+	if m.send(e, session); code == StartOfSystemHours && m.asSpecified(session) {
 		m.streams[session].dayStart = e.OutSeq
 	}
 }

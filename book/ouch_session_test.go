@@ -103,7 +103,7 @@ func (s *story) numberedCommand(c Command, words []string) Command {
 // idName is an id as a story shows it: a number with what lies behind it, or a text.
 func idName(id *ClientID) string {
 	if id[0] != NumberedID {
-		return text(id)
+		return id.Text()
 	}
 	number := fmt.Sprint(id.Number())
 	if channel := id.Channel(); channel != 0 {
@@ -429,7 +429,7 @@ func TestTheIDOfANumberIsItsOwn(t *testing.T) {
 		for _, kind := range []CommandKind{Enter, Replace, SessionMessage} {
 			c.Kind, c.InSeq, c.ClientID, c.OrigID, c.Code = kind, 5, id, NumberID(1), 'C'
 			if out := m.Apply(&c, nil); len(out) != 0 || m.NextNumber(1, 0) != 2 || m.Resting() != 1 {
-				t.Errorf("%v with the id %q: %+v", kind, text(&id), out)
+				t.Errorf("%v with the id %q: %+v", kind, id.Text(), out)
 			}
 			if err := m.check(); err != nil {
 				t.Fatal(err)

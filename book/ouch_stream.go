@@ -8,7 +8,7 @@ package book
 // stream; empty: no NewDay has reset its sequence numbers.
 func (m *Market) Stream(session uint16) string {
 	if st := &m.streams[session]; st.name != (ClientID{}) {
-		return text(&st.name)
+		return st.name.Text()
 	}
 	return m.Streams()
 }
@@ -22,18 +22,20 @@ func (m *Market) endStream(number uint16, next ClientID) {
 	s.NextOut, m.streams[number].name = 1, next
 	m.sessionClosed(number, s.Epoch)
 	e := &m.out[len(m.out)-1]
-	e.Flags, e.Qty, e.ClientID = ResetNumbers, int64(last), next
+	e.Flags, e.ClientID = ResetNumbers, next
+	e.setLastOutbound(last)
 }
 
-// refusesLogin answers a Logon of OUCH with Code '5' if it continues a stream that has ended.
-// NextIn is the sequence number that a client asks for without naming the stream. A number above 1
-// cannot be of a stream that the account has never read, and the client's requests are as old.
+// refusesLogin answers a Logon of OUCH with a MsgLogout if it continues a sequence period that has
+// ended. NextExpected is the sequence number that a client asks for without naming the period. A
+// number above 1 cannot be of a period that the account has never read, and the client's requests
+// are as old.
 func (m *Market) refusesLogin() bool {
 	c := m.cmd
-	if c.NextIn <= 1 || !m.streams[c.Session].waits || planted("an OUCH login continues an ended stream") {
+	if c.LogonTerms().NextExpected <= 1 || !m.streams[c.Session].waits || planted("an OUCH login continues an ended stream") {
 		return false
 	}
 	e := m.event(SessionMessageSent)
-	e.Code, e.InSeq, e.Session = '5', c.InSeq, c.Session
+	e.Code, e.InSeq, e.Session = MsgLogout, c.InSeq, c.Session
 	return true
 }

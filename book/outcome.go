@@ -94,10 +94,11 @@ func (e *Event) aboutOver(r *clientid.Outcome) {
 		why = UserRequest
 	}
 	e.Instrument, e.Side, e.Type, e.TIF = k.Instrument, Side(k.Side), OrderType(k.Type), TimeInForce(k.TIF)
-	e.Conditions, e.StopPrice, e.Seconds = Conditions(k.Marks)&conditions, r.Stop, uint16(why)
+	e.Conditions, e.StopPrice = Conditions(k.Marks)&conditions, r.Stop
+	e.setEnded(why)
 	e.OrderID, e.Price, e.Qty, e.Cum, e.Notional = r.ID, r.Price, int64(r.Qty), int64(r.Qty-r.Open), r.Notional
 	e.Flags |= amendedFlag(r.Number)
-	e.setDetails(r.Details)
+	e.SetDetails(r.Details)
 }
 
 // differs tells whether the command names another order by its side, instrument or number than by
@@ -105,5 +106,5 @@ func (e *Event) aboutOver(r *clientid.Outcome) {
 func (m *Market) differs(k levels.Kind, id uint64) bool {
 	c := m.cmd
 	return c.Instrument != 0 && (!m.ref.Succeeds(c.Instrument, k.Instrument) || c.Side != Side(k.Side)) ||
-		c.NextIn != 0 && c.NextIn != id
+		c.OrderID() != 0 && c.OrderID() != id
 }

@@ -73,7 +73,7 @@ func (m *Market) unusedParticipant() uint16 {
 }
 
 func (r ParticipantChange) apply(m *Market) Reason {
-	number, id := m.ref.LastParticipant(r.Name), idOf(r.Name)
+	number, id := m.ref.LastParticipant(r.Name), MakeClientID(r.Name)
 	before := m.ParticipantEntry(number)
 	if number == 0 {
 		if m.ref.AddParticipant(id.raw(), 0) {
@@ -309,7 +309,7 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 		}
 		m.sessions.Reuse(number, spec.Name, participant, uint8(spec.Protocol), flags)
 	}
-	m.sessionAdded(number, idOf(spec.Name))
+	m.sessionAdded(number, MakeClientID(spec.Name))
 	// To a client the new number is a reset: what it sent before must not be carried out again.
 	s, st := &m.sessions.All[number], &m.streams[number]
 	if s.IsFIX() && was.IsFIX() {
@@ -319,7 +319,7 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 	if old != 0 || reused {
 		m.noteReset(number)
 		if s.Expect(1); s.IsOUCH() {
-			m.endStream(number, idOf("N"+strconv.FormatUint(m.reference.changes%1e9, 10)))
+			m.endStream(number, MakeClientID("N"+strconv.FormatUint(m.reference.changes%1e9, 10)))
 		}
 	}
 	if s.IsOUCH() {
@@ -392,7 +392,8 @@ func (m *Market) closeRetired(s *sweep) {
 		toldByEvent := session.Connected && session.IsOUCH() // OUCH has no Logout with a text
 		if m.closeSession(number, e.retired.String(), false); toldByEvent {
 			closed := &m.out[len(m.out)-1]
-			closed.Reason, closed.Qty = e.retired, int64(session.NextOut-1)
+			closed.Reason = e.retired
+			closed.setLastOutbound(session.NextOut - 1)
 		}
 		if m.sessions.Copy(number, false); e.replaced {
 			m.dropUndelivered(number)
@@ -430,7 +431,7 @@ func (m *Market) refusesRetired() bool {
 		m.refuseLogon([]byte(m.reference.sessions[c.Session].retired.String()))
 	} else {
 		e := m.event(SessionMessageSent)
-		e.Code, e.InSeq, e.Session = '5', c.InSeq, c.Session
+		e.Code, e.InSeq, e.Session = MsgLogout, c.InSeq, c.Session
 	}
 	return true
 }

@@ -33,22 +33,6 @@ func (p TradingPhase) String() string {
 		"unknown phase"}[min(p, tradingPhases)]
 }
 
-// showPhase adds the phase to a TradingStateChanged whose Code says whether there is a halt.
-func (m *Market) showPhase(e *Event) {
-	phase := m.venue.of[e.Instrument].phase
-	switch e.Seconds = uint16(phase); {
-	case e.Code == 'H' && phase == PhaseClosed:
-		e.RefTag = haltedWhileClosed
-	case e.Code == 'H':
-	case phase == PhaseClosed:
-		e.Code = 'H'
-	case phase == PhaseVolatilityCall:
-		e.Code = 'P'
-	case phase.IsCall():
-		e.Code = 'Q'
-	}
-}
-
 // PhaseStatus is where an instrument is in its day.
 type PhaseStatus struct {
 	Phase TradingPhase
@@ -69,7 +53,7 @@ func (m *Market) PhaseStatus(instrument uint16) PhaseStatus {
 
 // live tells whether the market is open and an instrument is not halted.
 func (m *Market) live(instrument uint16) bool {
-	return m.phase == 'Q' && m.ref.Instruments[instrument].State == 'T'
+	return m.phase == StartOfMarketHours && m.ref.Instruments[instrument].State == StateTrading
 }
 
 // phaseOfCommand is the tradingDay that a SetPhase or CallTimer is about; nil: it changes nothing.
@@ -82,8 +66,8 @@ func (m *Market) phaseOfCommand() *tradingDay {
 
 // setPhase follows a point of the calendar, or an operator.
 func (m *Market) setPhase() {
-	v, number, to, point := m.phaseOfCommand(), m.cmd.Instrument, TradingPhase(m.cmd.Code), m.cmd.Expire
-	byOperator := point == 0
+	v, number, p := m.phaseOfCommand(), m.cmd.Instrument, m.cmd.phasePoint()
+	to, point, byOperator := p.to, p.at, p.at == 0
 	if v == nil || to >= PhaseVolatilityCall || !byOperator && (point == v.point || v.calendar == "" || v.step != noStep) {
 		return
 	}
@@ -91,7 +75,7 @@ func (m *Market) setPhase() {
 		return
 	}
 	v.point, v.deferred = cmp.Or(point, v.point), phaseChange{}
-	if to == PhaseClosed && !byOperator && m.cmd.Flags == missedClose && !v.isIn(to) {
+	if to == PhaseClosed && !byOperator && p.missed && !v.isIn(to) {
 		m.leaveWithoutAuction(number, to)
 	} else {
 		m.changePhase(number, to, byOperator)
@@ -221,11 +205,11 @@ func (m *Market) resume(number uint16) {
 	case v.endsAt != 0:
 		v.endsAt = m.counters.time + v.callLength()
 	case v.phase == PhaseContinuous && reopens:
-		m.ref.Instruments[number].State = 'T'
+		m.ref.Instruments[number].State = StateTrading
 		m.beginCall(number, PhaseIntradayCall, m.counters.time+v.callLength())
 		return
 	}
-	if m.tradingState(number, 'T'); m.bounded() { // a queued all-or-none order may have come to rest
+	if m.tradingState(number, StateTrading); m.bounded() { // a queued all-or-none order may have come to rest
 		m.retry(number, Buy)
 		m.retry(number, Sell)
 		m.followUp()

@@ -111,10 +111,9 @@ func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Comman
 	if len(c.Bytes) > MaxRecordLen {
 		return dst, fmt.Errorf("%w: a %T of %d bytes, at most %d are allowed", ErrValue, r, len(c.Bytes), MaxRecordLen)
 	}
+	head := recordHead{byte(kind), request, int64(len(c.Bytes))}
 	for at := 0; at == 0 || at < len(c.Bytes); at += MaxText {
-		part := Command{Kind: RecordPart, Code: byte(kind), InSeq: request, Qty: int64(len(c.Bytes)), Price: int64(at)}
-		copy(part.OrigID[:], c.Bytes[at+copy(part.ClientID[:], c.Bytes[at:]):])
-		dst = append(dst, part)
+		dst = append(dst, head.part(c.Bytes, at))
 	}
 	return dst, nil
 }
@@ -123,13 +122,6 @@ func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Comman
 type unfinishedRecord struct {
 	recordHead
 	fields []byte
-}
-
-// recordHead is what all parts of a record say alike.
-type recordHead struct {
-	kind    byte
-	request uint64
-	length  int64
 }
 
 func (u *unfinishedRecord) code(c *state.Codec) {
@@ -141,16 +133,16 @@ func (u *unfinishedRecord) code(c *state.Codec) {
 
 // take adds a part. last: no other one follows; then why says if the parts give no record.
 func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reason) {
-	head := recordHead{c.Code, c.InSeq, c.Qty}
-	if c.Price == 0 {
+	head, offset := c.recordPart()
+	if offset == 0 {
 		*u = unfinishedRecord{recordHead: head}
 	}
 	why = MalformedRecord
-	if head == u.recordHead && c.Price == int64(len(u.fields)) && c.Qty >= c.Price && c.Qty <= MaxRecordLen {
-		if u.fields = append(append(u.fields, c.ClientID[:]...), c.OrigID[:]...); int64(len(u.fields)) < c.Qty {
+	if head == u.recordHead && offset == int64(len(u.fields)) && head.length >= offset && head.length <= MaxRecordLen {
+		if u.fields = c.appendText(u.fields); int64(len(u.fields)) < head.length {
 			return nil, false, NoReason
 		}
-		fields, why = u.fields[:c.Qty], NoReason
+		fields, why = u.fields[:head.length], NoReason
 	}
 	*u = unfinishedRecord{}
 	return fields, true, why

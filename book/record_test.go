@@ -36,7 +36,7 @@ func told(t *testing.T, m *Market, commands ...Command) string {
 			t.Fatal(err)
 		}
 		for _, e := range m.Apply(&c, nil) {
-			all = append(all, strings.TrimSpace(fmt.Sprintf("%v %d %.9s %v", e.Kind, e.InSeq, text(&e.ClientID), e.Reason)))
+			all = append(all, strings.TrimSpace(fmt.Sprintf("%v %d %.9s %v", e.Kind, e.InSeq, e.ClientID.Text(), e.Reason)))
 		}
 	}
 	return strings.Join(all, "; ")
@@ -57,7 +57,7 @@ func TestListingsAreDoneOrRefused(t *testing.T) {
 	} {
 		before, id := m.NumInstruments(), ClientID{}
 		copy(id[:], c.listing.Symbol)
-		want := fmt.Sprintf("record-refused 7 %.9s %v", text(&id), c.why)
+		want := fmt.Sprintf("record-refused 7 %.9s %v", id.Text(), c.why)
 		if c.why == NoReason {
 			want, before = fmt.Sprintf("listed 0 %s; trading-state 0; record-done 7 %[1]s", c.listing.Symbol), before+1
 		}

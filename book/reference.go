@@ -116,7 +116,7 @@ func (m *Market) countChange() {
 func (m *Market) changed(of byte, number uint16, name string) {
 	m.countChange()
 	e := m.event(ReferenceChanged)
-	e.Code, e.Qty, e.ClientID = of, int64(number), idOf(name)
+	e.Code, e.Qty, e.ClientID = of, int64(number), MakeClientID(name)
 }
 
 // isWord tells whether a text has at most so many printable ASCII characters, and no blank.

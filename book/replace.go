@@ -81,7 +81,7 @@ func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 	if o.typ() != TrailingStopLimit || c.Price != told.ToldPrice {
 		w.price = c.Price
 	}
-	if c.RefTag&SaidTIF != 0 {
+	if c.Says(SaidTIF) {
 		w.tif, w.expire = c.TIF, c.Expire
 	}
 	if c.Display != 0 {
@@ -117,20 +117,19 @@ func nearer(side Side, a, b int64) int64 {
 // restated checks what the command says of an order that a Replace cannot change.
 func (m *Market) restated(slot uint32, is wanted) Reason {
 	c, o := m.cmd, m.order(slot)
-	said := c.RefTag
 	has := o.conditions()
 	switch {
 	// a stop that was reached, and what was to trade first, are limit orders
-	case said&SaidType != 0 && c.Type != o.typ() && (c.Type != Limit || unpriced.has(o.typ()) || m.untriggered(slot)),
-		said&SaidConditions != 0 && c.Conditions.instructions() != has.instructions(),
-		said&SaidDisplay != 0 && c.Display == 0 && has&Hidden == 0, // to be hidden from now on
-		said&SaidSelfTrade != 0 && c.SelfTrade != o.selfTrade(),
-		said&SaidMinQty != 0 && c.MinQty != m.detailsAt(slot).MinQty,
-		said&SaidTIF != 0 && c.TIF != is.tif && !(livesOn(c.TIF) && livesOn(is.tif) && !m.bindsToAuction(c.TIF) && !m.bindsToAuction(is.tif)),
-		said&SaidTIF != 0 && (c.TIF == GoodTillDate) != (c.Expire != 0),
-		said&SaidSlide != 0 && (c.Conditions^has)&PostOnlySlide != 0 && m.day.behaviour >= slideBehaviour:
+	case c.Says(SaidType) && c.Type != o.typ() && (c.Type != Limit || unpriced.has(o.typ()) || m.untriggered(slot)),
+		c.Says(SaidConditions) && c.Conditions.instructions() != has.instructions(),
+		c.Says(SaidDisplay) && c.Display == 0 && has&Hidden == 0, // to be hidden from now on
+		c.Says(SaidSelfTrade) && c.SelfTrade != o.selfTrade(),
+		c.Says(SaidMinQty) && c.MinQty != m.detailsAt(slot).MinQty,
+		c.Says(SaidTIF) && c.TIF != is.tif && !(livesOn(c.TIF) && livesOn(is.tif) && !m.bindsToAuction(c.TIF) && !m.bindsToAuction(is.tif)),
+		c.Says(SaidTIF) && (c.TIF == GoodTillDate) != (c.Expire != 0),
+		c.Says(SaidSlide) && (c.Conditions^has)&PostOnlySlide != 0 && m.day.behaviour >= slideBehaviour:
 		return UnsupportedOrder
-	case said&SaidTIF != 0 && c.TIF == GoodTillDate && c.Expire <= m.counters.time:
+	case c.Says(SaidTIF) && c.TIF == GoodTillDate && c.Expire <= m.counters.time:
 		return ExpireTimePast
 	}
 	return NoReason
@@ -207,7 +206,7 @@ func (m *Market) finish(slot uint32, before ClientID) {
 	e := m.about(Reduced, slot)
 	e.InSeq, e.OrigID, e.LastQty = m.cmd.InSeq, before, int64(off)
 	if visible {
-		m.onFeed(e, 'D')
+		m.onFeed(e, feedDelete)
 	}
 	m.send(e, o.Session)
 	m.forget(slot, NoReason)
@@ -245,10 +244,10 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	arrives := r.asNew || busy || !r.waiting && (m.levelsUsed(o) || !m.collects(o.Instrument, o.tif()) && m.meets(o))
 	switch {
 	case r.visible && arrives:
-		m.onFeed(e, 'D')
+		m.onFeed(e, feedDelete)
 	case r.visible:
 		m.show(e, slot)
-		m.onFeed(e, 'U')
+		m.onFeed(e, feedReplace)
 	}
 	m.send(e, o.Session)
 	switch {

@@ -10,7 +10,7 @@ import (
 // A request need not repeat what the market knows of its order. From secondDayBehaviour on, the
 // market finds the order first, and completes the request from it.
 
-// What a Cancel, Replace or Status leaves out, as bits of RefTag beside SaidTIF and the like.
+// What a Cancel, Replace or Status leaves out, as bits of Command.Say beside SaidTIF and the like.
 const (
 	// KeepsQty and KeepsPrice: the order's total or limit stays.
 	KeepsQty uint16 = 1 << (15 - iota)
@@ -40,11 +40,11 @@ func (m *Market) Supports(c *Command) bool {
 	switch {
 	case c.Kind == Status && int(c.Session) < len(m.sessions.All) && m.sessions.All[c.Session].Flags&DropCopy != 0:
 		return false
-	case c.Kind == MassCancel, c.Kind == Status && c.Code == 'A':
+	case c.Kind == MassCancel, c.Kind == Status && c.Code == StatusOfAll:
 		return c.OrigID[0] == 0
 	case c.Kind == Replace:
 		priced := !unpriced.has(c.Type)
-		return !c.namesByOrderID() && c.RefTag&(KeepsQty|AnyInstrument) == 0 && (c.RefTag&KeepsPrice == 0 || !priced)
+		return !c.namesByOrderID() && !c.Says(KeepsQty|AnyInstrument) && (!c.Says(KeepsPrice) || !priced)
 	case c.Kind == Cancel, c.Kind == Status:
 		return !c.namesByOrderID()
 	}
@@ -52,12 +52,12 @@ func (m *Market) Supports(c *Command) bool {
 }
 
 // namesByOrderID tells whether a request has no client id of its order, but the order's id.
-func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.NextIn != 0 }
+func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID() != 0 }
 
 // named is the order that the command names: the slot of an open one, or what became of it.
 func (m *Market) named() (slot uint32, over *clientid.Outcome) {
 	if c := m.cmd; c.namesByOrderID() && m.day.behaviour >= secondDayBehaviour {
-		return m.knownByOrderID(c.Session, c.NextIn)
+		return m.knownByOrderID(c.Session, c.OrderID())
 	}
 	return m.known(&m.cmd.OrigID)
 }
@@ -81,12 +81,12 @@ func (m *Market) knownByOrderID(session uint16, id uint64) (slot uint32, over *c
 func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	keepsExpiry := c.TIF == GoodTillDate && c.Expire == 0
-	if c.RefTag&leftOut == 0 && c.OrigID[0] != 0 && !keepsExpiry || m.day.behaviour < secondDayBehaviour ||
+	if !c.Says(leftOut) && c.OrigID[0] != 0 && !keepsExpiry || m.day.behaviour < secondDayBehaviour ||
 		c.Protocol == OUCH || slot == 0 && over == nil {
 		return
 	}
 	if c = m.instead(c.Kind); slot == 0 {
-		if c.RefTag&AnyInstrument != 0 {
+		if c.Says(AnyInstrument) {
 			c.Instrument = levels.KindOf(over.Kind).Instrument
 		}
 		return
@@ -95,17 +95,17 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	if c.OrigID[0] == 0 {
 		c.OrigID = o.Name
 	}
-	if c.RefTag&AnyInstrument != 0 {
+	if c.Says(AnyInstrument) {
 		c.Instrument = o.Instrument
 		if to := Decimals(m.ref.Entries[o.Instrument].Decimals); m.day.behaviour >= ReferenceBehaviour {
 			c.toDecimals(to)
 		}
 		c.toTicksAndLots(m.Instrument(o.Instrument))
 	}
-	if c.RefTag&KeepsQty != 0 {
+	if c.Says(KeepsQty) {
 		c.Qty = int64(o.Qty)
 	}
-	if c.RefTag&KeepsPrice != 0 {
+	if c.Says(KeepsPrice) {
 		if c.Price = o.Price; c.Type == TrailingStop && o.typ() == TrailingStopLimit {
 			c.Type = TrailingStopLimit // only the price tells them apart
 		}

@@ -23,7 +23,7 @@ import (
 // NumbersWereReset is the text of the Logout for a client that has not reset its numbers.
 const NumbersWereReset = "sequence numbers were reset: set both to 1, and log on again"
 
-// NumberTooLow is the Reason of a SessionMessage '5' that answers a client which has logged out
+// NumberTooLow is the Reason of a MsgLogout that answers a client which has logged out
 // because our sequence number was too low.
 const NumberTooLow Reason = 2
 
@@ -96,9 +96,9 @@ func (st *stream) expectOld(number uint64) { st.oldLast = max(st.oldLast, number
 func (m *Market) continuesOldNumbers(st *stream) bool {
 	c, now := m.cmd, m.counters.time
 	switch {
-	case !st.waits || c.InSeq == 1 || c.NextIn == 1 || planted("old numbers are let in"):
+	case !st.waits || c.InSeq == 1 || c.LogonTerms().NextExpected == 1 || planted("old numbers are let in"):
 		return false
-	case c.NextIn > 2: // quickfixgo says 2 where it expects 1
+	case c.LogonTerms().NextExpected > 2: // quickfixgo says 2 where it expects 1
 		return true
 	case c.InSeq < st.oldFirst || c.InSeq > st.oldLast:
 		return false
@@ -124,7 +124,7 @@ func (m *Market) beginStream(s *session.State, st *stream) {
 	// stream began as long before the Logon's SendingTime as the reset was before its arrival. That
 	// is too early by the Logon's delay, and the two times may be of different leaders' clocks. So
 	// it is not for a client that may still have the old stream's requests.
-	sent, arrived := c.Expire, c.Trail
+	sent, arrived := c.logonTimes()
 	if st.began = sent; c.InSeq > 1 && sent > 0 && (!st.mayBeOld(c.InSeq) || planted("a late Logon dates the reset back")) {
 		roundedOff := second * int64(state.Flag(sent%second == 0))
 		st.began = min(sent, sent+roundedOff-(arrived-st.resetAt))
@@ -145,13 +145,13 @@ func (st *stream) mayBeOld(number uint64) bool { return st.oldFirst > 0 && numbe
 // nor new numbers. With old ones it would skip the reports below the number that it expects.
 func (m *Market) mayPassReports(s *session.State, st *stream) bool {
 	c := m.cmd
-	return st.doubted != 0 && s.NextIn == 1 && c.InSeq > st.doubted && c.NextIn == 0 && st.len() > 0 &&
+	return st.doubted != 0 && s.NextIn == 1 && c.InSeq > st.doubted && c.LogonTerms().NextExpected == 0 && st.len() > 0 &&
 		!planted("a lost Logout lets old numbers in")
 }
 
 // provesOldNumbers tells whether the command shows that the doubted Logon had old numbers.
 func (m *Market) provesOldNumbers(s *session.State, st *stream) bool {
-	return m.cmd.Code == '5' && m.cmd.Reason == NumberTooLow && st.doubted != 0 && s.NextIn == 1
+	return m.cmd.Code == MsgLogout && m.cmd.Reason == NumberTooLow && st.doubted != 0 && s.NextIn == 1
 }
 
 // waitAgain ends the connection of a client with old numbers, and takes the stream back.

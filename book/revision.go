@@ -74,7 +74,7 @@ func (m *Market) followRevision() {
 	c, v := &m.revised, conversion{from: m.Instrument(m.cmd.Instrument), to: m.Instrument(current)}
 	*c = *m.cmd
 	c.Instrument = current
-	if c.Kind == Enter || c.Kind == Replace && c.Protocol != OUCH && c.RefTag&AnyInstrument == 0 {
+	if c.Kind == Enter || c.Kind == Replace && c.Protocol != OUCH && !c.Says(AnyInstrument) {
 		if c.Type == Budget {
 			v.sum(&c.Price)
 		} else {

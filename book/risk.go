@@ -390,11 +390,7 @@ func (m *Market) breach(why Reason, limit int64) Reason {
 func (r Reason) IsLimit() bool { return r >= OutsideCollar && r <= AboveMaxOrderRate }
 
 // because gives an event its reason, with the value of the limit if one was breached.
-func (m *Market) because(e *Event, why Reason) {
-	if e.Reason = why; why.IsLimit() {
-		e.Shown = m.venue.breached
-	}
-}
+func (m *Market) because(e *Event, why Reason) { e.setReason(why, m.venue.breached) }
 
 // LimitDecimals is how many decimals Event.Limit has for a reason, in an instrument.
 func (r Reason) LimitDecimals(d Decimals) int {

@@ -88,7 +88,7 @@ func (m *Market) raiseBehaviour() {
 		m.day.behaviour = to
 		m.details.renews = to >= piecesBehaviour
 		m.bound()
-		if m.day.session == (ClientID{}) && len(text(&m.cmd.ClientID)) <= maxFeedSession {
+		if m.day.session == (ClientID{}) && len(m.cmd.ClientID.Text()) <= maxFeedSession {
 			m.day.session = textOnly(&m.cmd.ClientID)
 		}
 	}

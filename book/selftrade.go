@@ -54,13 +54,13 @@ func (m *Market) prevent(incoming, resting uint32, price int64) Reason {
 }
 
 // cancelOldest ends the resting order. OUCH also tells its owner what would have traded, with Code
-// 'O'.
+// cancelledOldest.
 func (m *Market) cancelOldest(incoming, resting uint32, price int64) {
 	rest := m.order(resting)
 	qty, told := min(m.order(incoming).Open, rest.Open), m.asSpecified(rest.Session)
 	if m.end(resting, SelfTradePrevented, nil); told {
 		e := &m.out[len(m.out)-1]
-		e.LastQty, e.LastPrice, e.Resting, e.Code = int64(qty), price, true, 'O'
+		e.LastQty, e.LastPrice, e.Resting, e.Code = int64(qty), price, true, cancelledOldest
 	}
 }
 

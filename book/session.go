@@ -54,7 +54,8 @@ func (m *Market) SessionByName(name string) (uint16, bool) { return m.sessionNam
 // send gives the event its number in its session.
 func (m *Market) send(e *Event, session uint16) {
 	s := &m.sessions.All[session]
-	e.Session, e.OutSeq, e.NextIn, e.Epoch = session, s.NextOut, s.NextIn, s.Epoch
+	e.Session, e.OutSeq, e.Epoch = session, s.NextOut, s.Epoch
+	e.setNextInbound(s.NextIn)
 	s.NextOut++
 	if planted("outbound number skipped") && e.Kind == Replaced {
 		s.NextOut++
@@ -92,7 +93,8 @@ func (m *Market) accept() bool {
 	if c.Epoch != s.Epoch || !s.Connected || c.InSeq != 0 && c.InSeq != *next {
 		if !m.hasMoved() {
 			e := m.event(CommandDropped)
-			e.Session, e.Epoch, e.InSeq, e.NextIn = c.Session, c.Epoch, c.InSeq, *next
+			e.Session, e.Epoch, e.InSeq = c.Session, c.Epoch, c.InSeq
+			e.setNextInbound(*next)
 		}
 		return false
 	}
@@ -116,8 +118,7 @@ func (m *Market) resetNumbers(s *session.State) uint8 {
 
 // openStream answers the login of an OUCH session, whose inbound messages have no numbers and whose
 // outbound stream has reports only: the answer has no number either; it says InSeq again, by which
-// its connection knows it. Its Qty is how many reports of earlier streams this one begins with,
-// its LastQty the sequence number at which the present day begins.
+// its connection knows it.
 func (m *Market) openStream(s *session.State) {
 	st, carried := &m.streams[m.cmd.Session], 0
 	if st.waits && st.len() > 0 {
@@ -128,8 +129,9 @@ func (m *Market) openStream(s *session.State) {
 	st.waits, s.Connected = false, true
 	m.noteOffer(st)
 	e := m.event(SessionMessageSent)
-	e.Qty, e.LastQty = int64(carried), int64(st.dayStart)
-	e.Code, e.InSeq, e.Session, e.Epoch, e.NextIn = 'A', m.cmd.InSeq, m.cmd.Session, s.Epoch, s.NextIn
+	e.setOUCHLogin(OUCHLogin{Carried: carried, DayStart: st.dayStart})
+	e.Code, e.InSeq, e.Session, e.Epoch = MsgLogon, m.cmd.InSeq, m.cmd.Session, s.Epoch
+	e.setNextInbound(s.NextIn)
 }
 
 // takeLogon opens a connection: a new epoch. If the one before was still open, the higher epoch is
@@ -168,7 +170,7 @@ func (m *Market) takeLogon(s *session.State) {
 
 // answerLogon checks the numbers of a Logon of FIX, and accepts or refuses it.
 func (m *Market) answerLogon(s *session.State, st *stream, flags uint8) {
-	c := m.cmd
+	c, terms := m.cmd, m.cmd.LogonTerms()
 	if c.InSeq < s.NextIn && c.Flags&PossDup == 0 {
 		m.refuseNumbers("MsgSeqNum too low, expecting ", s.NextIn, c.InSeq)
 		return
@@ -177,11 +179,11 @@ func (m *Market) answerLogon(s *session.State, st *stream, flags uint8) {
 	if c.InSeq == s.NextIn {
 		s.Expect(s.NextIn + 1)
 	}
-	if c.NextIn > s.NextOut {
-		m.refuseNumbers("NextExpectedMsgSeqNum too high, expecting ", s.NextOut, c.NextIn)
+	if terms.NextExpected > s.NextOut {
+		m.refuseNumbers("NextExpectedMsgSeqNum too high, expecting ", s.NextOut, terms.NextExpected)
 		return
 	}
-	s.Connected, s.Heartbeat, s.Epoch = true, c.Seconds, s.Logons
+	s.Connected, s.Heartbeat, s.Epoch = true, terms.Heartbeat, s.Logons
 	if m.day.behaviour >= secondDayBehaviour {
 		s.Flags &^= LoggedOut
 	}
@@ -192,12 +194,16 @@ func (m *Market) answerLogon(s *session.State, st *stream, flags uint8) {
 		m.noteDoubt(s, st)
 	}
 	e := m.event(SessionMessageSent)
-	e.Code, e.InSeq, e.Seconds, e.Flags, e.Price = 'A', c.InSeq, c.Seconds, flags, st.began
+	e.Code, e.InSeq, e.Flags = MsgLogon, c.InSeq, flags
+	requests := m.resumeCapture(c.Session, flags)
+	e.setFIXLogon(FIXLogon{Heartbeat: terms.Heartbeat, ResetAt: st.began, TradeRequests: len(requests)})
 	m.send(e, c.Session)
-	m.resumeCapture(e)
+	for i := range requests {
+		m.giveBack(&requests[i])
+	}
 	if gap && c.Flags&FillsGap == 0 {
 		e := m.event(SessionMessageSent)
-		e.Code, e.InSeq = '2', c.InSeq
+		e.Code, e.InSeq = MsgResendRequest, c.InSeq
 		m.send(e, c.Session)
 	}
 }
@@ -213,7 +219,7 @@ func (m *Market) refuseNumbers(why string, expected, received uint64) {
 // who was away still is, and its orders are cancelled in time.
 //
 // Refusals in a row share one number, and those before a stream begins use none. Such a Logout has
-// no OutSeq; Qty is the number that it is sent under.
+// no OutSeq; LastOutbound is the number that it is sent under.
 func (m *Market) refuseLogon(why []byte) {
 	s, st := m.sessionOf(), &m.streams[m.cmd.Session]
 	if planted("a refused Logon ends an absence") {
@@ -221,7 +227,8 @@ func (m *Market) refuseLogon(why []byte) {
 	}
 	e := m.logOut(m.cmd.Session, why)
 	if st.waits || st.refusal != 0 && st.refusal == e.OutSeq-1 {
-		e.Qty, e.OutSeq = int64(max(st.refusal, 1)), 0
+		e.setLastOutbound(max(st.refusal, 1))
+		e.OutSeq = 0
 		s.NextOut--
 	} else if m.day.behaviour >= secondDayBehaviour {
 		st.refusal = e.OutSeq
@@ -235,7 +242,8 @@ func (m *Market) sessionClosed(session uint16, epoch uint32) {
 	s, e := &m.sessions.All[session], m.event(SessionClosed)
 	s.Connected = false
 	m.gateways.unlink(session)
-	e.Session, e.Epoch, e.NextIn = session, epoch, s.NextIn
+	e.Session, e.Epoch = session, epoch
+	e.setNextInbound(s.NextIn)
 }
 
 func (m *Market) sessionMessage() {
@@ -259,18 +267,18 @@ func (m *Market) sessionMessage() {
 	if c.InSeq != 0 {
 		s.NoRequest()
 	}
-	if c.Code == '5' && c.InSeq != 0 && c.Reason == NoReason {
+	if c.Code == MsgLogout && c.InSeq != 0 && c.Reason == NoReason {
 		m.noteLogout(s)
 	}
-	if c.NextIn > s.NextIn {
-		s.Expect(c.NextIn)
+	if c.skipsTo() > s.NextIn {
+		s.Expect(c.skipsTo())
 	}
 	if c.Code == 0 {
 		return
 	}
 	e := m.event(SessionMessageSent)
-	e.Code, e.InSeq, e.Seconds, e.RefTag, e.RefMsgType, e.Reason, e.Flags = c.Code, c.InSeq, c.Seconds, c.RefTag, c.RefMsgType, c.Reason, flags
-	e.ClientID, e.OrigID = c.ClientID, c.OrigID
+	e.InSeq, e.Flags = c.InSeq, flags
+	e.repeatMessage(c)
 	m.send(e, c.Session)
 }
 
@@ -328,8 +336,8 @@ func (m *Market) closeSession(number uint16, why string, reset bool) {
 // logOut sends a session a Logout that says why.
 func (m *Market) logOut(session uint16, why []byte) *Event {
 	e := m.event(SessionMessageSent)
-	e.Code = '5'
-	copy(e.OrigID[:], why[copy(e.ClientID[:], why):])
+	e.Code = MsgLogout
+	e.setText(why)
 	m.send(e, session)
 	return e
 }

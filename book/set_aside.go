@@ -49,10 +49,10 @@ func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Comman
 // appendHalt appends the commands that halt every instrument.
 func (m *Market) appendHalt(dst []Command) []Command {
 	if m.day.behaviour >= ReferenceBehaviour {
-		return append(dst, Command{Kind: TradingAction, Code: 'H'})
+		return append(dst, Command{Kind: TradingAction, Code: StateHalted})
 	}
 	for number := 1; number <= m.NumInstruments(); number++ {
-		dst = append(dst, Command{Kind: TradingAction, Code: 'H', Instrument: uint16(number)})
+		dst = append(dst, Command{Kind: TradingAction, Code: StateHalted, Instrument: uint16(number)})
 	}
 	return dst
 }
@@ -70,7 +70,7 @@ func refusalOf(c Command) (_ Command, is bool) {
 		return c, !again
 	case c.Protocol == OUCH:
 		// A refused Replace would cancel its order, so the UserRefNum is rejected by itself.
-		numbered := Command{Kind: SessionMessage, Protocol: OUCH, Code: 'C', Reason: c.Reason, Session: c.Session,
+		numbered := Command{Kind: SessionMessage, Protocol: OUCH, Code: OUCHMassCancel, Reason: c.Reason, Session: c.Session,
 			Epoch: c.Epoch, InSeq: c.InSeq, ClientID: c.ClientID}
 		if c.Kind == Enter && !again {
 			return c, true
@@ -96,13 +96,12 @@ const otherRejectReason Reason = 99
 
 // sessionReject makes the FIX Reject of a message.
 func sessionReject(c *Command) Command {
-	reject := Command{Kind: SessionMessage, Protocol: c.Protocol, Code: '3', Reason: otherRejectReason,
+	reject := Command{Kind: SessionMessage, Protocol: c.Protocol, Code: MsgReject, Reason: otherRejectReason,
 		Session: c.Session, Epoch: c.Epoch, InSeq: c.InSeq}
 	if c.Kind == SessionMessage {
-		reject.NextIn = c.NextIn // of a gap fill
+		reject.SkipTo(c.skipsTo()) // of a gap fill
 	}
-	why := SetAsideByOperator.String()
-	copy(reject.OrigID[:], why[copy(reject.ClientID[:], why):])
+	reject.setText([]byte(SetAsideByOperator.String()))
 	return reject
 }
 
@@ -115,12 +114,12 @@ func (m *Market) Explain(c *Command) string {
 		way := map[Protocol]string{FIX: "FIX session " + s.Name, OUCH: "OUCH account " + s.Name, Web: "REST"}
 		return fmt.Sprintf("%s of participant %s (%s)", m.explainRequest(c), m.Participant(s.Participant), way[s.Protocol])
 	case c.Kind == Operate:
-		return fmt.Sprintf("an action of operator %q on %q", text(&c.ClientID), text(&c.OrigID))
+		return fmt.Sprintf("an action of operator %q on %q", c.ClientID.Text(), c.OrigID.Text())
 	case c.Kind == RecordPart && c.Code != 0 && int(c.Code) < len(recordKinds):
 		return fmt.Sprintf("a record %s %s", recordKinds[c.Code].typ.Name(), m.explainAuthor())
 	case c.Kind == Tick && len(m.matching.busy) > 0:
 		return "the leader's own command tick, which goes on with " + m.explainBacklog(m.ref.Current(m.matching.busy[0]))
-	case c.Kind == Tick, c.Kind == CallTimer, c.Kind == Gateway, c.Kind == SetPhase && c.Expire != 0:
+	case c.Kind == Tick, c.Kind == CallTimer, c.Kind == Gateway, c.Kind == SetPhase && c.phasePoint().at != 0:
 		return fmt.Sprintf("the leader's own command %v%s", c.Kind, m.explainInstrument(c))
 	}
 	return fmt.Sprintf("the command %v%s %s", c.Kind, m.explainInstrument(c), m.explainAuthor())
@@ -142,7 +141,7 @@ func (m *Market) explainBacklog(number uint16) string {
 func (m *Market) explainAuthor() string {
 	if all := m.operations.actions; len(all) > 0 && !all[len(all)-1].Done && all[len(all)-1].Code == OperateNote {
 		a := &all[len(all)-1]
-		return fmt.Sprintf("while operator %q asks for %s", text(&a.Operator), a.Verb)
+		return fmt.Sprintf("while operator %q asks for %s", a.Operator.Text(), a.Verb)
 	}
 	return "of an operator or the leader"
 }
@@ -159,14 +158,14 @@ func (m *Market) explainRequest(c *Command) string {
 		if c.Protocol == OUCH {
 			return fmt.Sprint("with UserRefNum ", id.Number())
 		}
-		return strconv.Quote(text(id))
+		return strconv.Quote(id.Text())
 	}
 	switch c.Kind {
 	case Enter:
 		return fmt.Sprintf("the order %s to %v%s", id(&c.ClientID), c.Side, m.explainTerms(c))
 	case Cancel, Replace, Reduce:
 		if c.namesByOrderID() {
-			return fmt.Sprintf("a request to %v the order with the order id %d", c.Kind, c.NextIn)
+			return fmt.Sprintf("a request to %v the order with the order id %d", c.Kind, c.OrderID())
 		}
 		return fmt.Sprintf("a request to %v the order %s", c.Kind, id(&c.OrigID))
 	}

@@ -13,13 +13,13 @@ const asideFIX, asideOUCH = 1, 2
 func asideMarket(behaviour byte) *Market {
 	m := NewMarket(Limits{Orders: 16, ClientIDs: 1024, PriceNodes: 64, Instruments: 4, Participants: 4, Sessions: 4})
 	for _, c := range []Command{
-		{Kind: RaiseBehaviour, Code: behaviour, ClientID: idOf("DAY1")}, {Kind: SystemEvent, Code: 'O'},
-		{Kind: ListInstrument, ClientID: idOf("ABC"), Price: 100, Qty: 1}, {Kind: AddParticipant, ClientID: idOf("FIRM")},
-		{Kind: AddSession, ClientID: idOf("A>X"), OrigID: idOf("FIRM"), Protocol: FIX},
-		{Kind: AddSession, ClientID: idOf("USER"), OrigID: idOf("FIRM"), Protocol: OUCH},
+		{Kind: RaiseBehaviour, Code: behaviour, ClientID: MakeClientID("DAY1")}, {Kind: SystemEvent, Code: 'O'},
+		{Kind: ListInstrument, ClientID: MakeClientID("ABC"), Price: 100, Qty: 1}, {Kind: AddParticipant, ClientID: MakeClientID("FIRM")},
+		{Kind: AddSession, ClientID: MakeClientID("A>X"), OrigID: MakeClientID("FIRM"), Protocol: FIX},
+		{Kind: AddSession, ClientID: MakeClientID("USER"), OrigID: MakeClientID("FIRM"), Protocol: OUCH},
 		{Kind: SystemEvent, Code: 'S'}, {Kind: SystemEvent, Code: 'Q'},
 		{Kind: Logon, Session: asideFIX, Protocol: FIX, InSeq: 1, Seconds: 30}, {Kind: Logon, Session: asideOUCH, Protocol: OUCH},
-		{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 2, ClientID: idOf("old"), Instrument: 1, Price: 5, Qty: 10},
+		{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 2, ClientID: MakeClientID("old"), Instrument: 1, Price: 5, Qty: 10},
 		{Kind: Enter, Session: asideOUCH, Protocol: OUCH, Epoch: 1, InSeq: 2, ClientID: NumberID(2), Instrument: 1, Price: 5, Qty: 10},
 	} {
 		m.Apply(&c, nil)
@@ -29,7 +29,7 @@ func asideMarket(behaviour byte) *Market {
 
 func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 	fix := func(c Command) Command {
-		c.Session, c.Protocol, c.Epoch, c.InSeq, c.ClientID = asideFIX, FIX, 1, 3, idOf("new")
+		c.Session, c.Protocol, c.Epoch, c.InSeq, c.ClientID = asideFIX, FIX, 1, 3, MakeClientID("new")
 		return c
 	}
 	ouch := func(c Command, number uint32) Command {
@@ -46,8 +46,8 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 		nextIn  uint64
 	}{
 		{fix(order), `the order "new" to sell 7 ABC at 0.05 of participant FIRM (FIX session A>X)`, Rejected, 4},
-		{fix(Command{Kind: Cancel, OrigID: idOf("old")}), `a request to cancel the order "old" of`, CancelRejected, 4},
-		{fix(Command{Kind: Replace, OrigID: idOf("old"), Price: 6, Qty: 1}), "replace the order", CancelRejected, 4},
+		{fix(Command{Kind: Cancel, OrigID: MakeClientID("old")}), `a request to cancel the order "old" of`, CancelRejected, 4},
+		{fix(Command{Kind: Replace, OrigID: MakeClientID("old"), Price: 6, Qty: 1}), "replace the order", CancelRejected, 4},
 		{fix(Command{Kind: MassCancel, Code: 'S'}), "mass-cancel of participant FIRM", MassCancelled, 4},
 		{fix(Command{Kind: Status, Code: 'A'}), "status of participant FIRM", Told, 4},
 		{fix(Command{Kind: SessionMessage, Code: '0'}), "message of participant FIRM", SessionMessageSent, 4},
@@ -58,7 +58,7 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 		{ouch(Command{Kind: Cancel, OrigID: NumberID(2), Qty: 4}, 0), "cancel the order with UserRefNum 2", CancelRejected, 3},
 		{ouch(Command{Kind: Reduce, OrigID: NumberID(2), Code: 'B', Qty: 4}, 0), "reduce the order", CancelRejected, 3},
 		{ouch(Command{Kind: SessionMessage, Code: 'C'}, 3), "OUCH account USER", Rejected, 4},
-		{Command{Kind: Operate, Code: OperateBlock, ClientID: idOf("ann"), OrigID: idOf("FIRM")}, `operator "ann" on "FIRM"`, 0, 0},
+		{Command{Kind: Operate, Code: OperateBlock, ClientID: MakeClientID("ann"), OrigID: MakeClientID("FIRM")}, `operator "ann" on "FIRM"`, 0, 0},
 		{Command{Kind: CallTimer, Instrument: 1}, "the leader's own command call-timer in ABC", 0, 0},
 		{Command{Kind: RecordPart, Code: 1}, "a record Listing of an operator or the leader", 0, 0},
 	} {
@@ -94,7 +94,7 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 				t.Errorf("%s: %d orders rest after %d trades, in the state %c", words, m.Resting(), m.Trades(), m.Instrument(1).State)
 			}
 			if actions := m.Actions(nil); behaviour >= ReferenceBehaviour &&
-				(len(actions) != 1 || actions[0].Verb != SetAsideVerb || text(&actions[0].Operator) != "bob") {
+				(len(actions) != 1 || actions[0].Verb != SetAsideVerb || actions[0].Operator.Text() != "bob") {
 				t.Errorf("%s: on record is %+v", words, actions)
 			}
 		}
@@ -104,7 +104,7 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 // If the reject of a request ends the replicas too, the sequence number is still consumed.
 func TestARejectThatIsSetAsideRepeatsLess(t *testing.T) {
 	m := asideMarket(knownBehaviour)
-	reject := Command{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 3, ClientID: idOf("new"), Reason: SetAsideByOperator}
+	reject := Command{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 3, ClientID: MakeClientID("new"), Reason: SetAsideByOperator}
 	amended, err := m.SetAside([]Command{reject}, 0, ActionNote{Result: "done"})
 	if err != nil || slices.Contains(amended, reject) {
 		t.Fatalf("the reject stays: %v", err)

@@ -87,7 +87,7 @@ func brief(c any) string {
 			continue
 		}
 		if id, ok := f.Interface().(ClientID); ok {
-			words = append(words, v.Type().Field(i).Name+"="+text(&id))
+			words = append(words, v.Type().Field(i).Name+"="+id.Text())
 			continue
 		}
 		words = append(words, fmt.Sprintf("%s=%v", v.Type().Field(i).Name, f.Interface()))

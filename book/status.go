@@ -13,7 +13,7 @@ func (m *Market) status() {
 	if !m.accept() {
 		return
 	}
-	if c.Code != 'A' {
+	if c.Code != StatusOfAll {
 		m.statusOfOne()
 		return
 	}
@@ -42,8 +42,8 @@ func (m *Market) status() {
 	m.out = slices.Grow(m.out, len(m.statusSlots)) // once: each growth copies into fresh memory
 	for i, slot := range m.statusSlots {
 		e := m.about(Told, slot)
-		m.tellOf(e, 'A')
-		e.LastQty, e.Shown = int64(len(m.statusSlots)), int64(len(m.statusSlots)-1-i)
+		m.tellOf(e, StatusOfAll)
+		e.setStatusCount(StatusCount{Total: int64(len(m.statusSlots)), Following: int64(len(m.statusSlots) - 1 - i)})
 	}
 }
 
@@ -87,12 +87,12 @@ func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
 		if e.ClientID[0] != NumberedID || !m.asksForParticipant(m.cmd.Session) { // its id has its side
 			e.ClientID = *id
 		}
-		m.tellOf(e, 'H')
+		m.tellOf(e, StatusOfOrder)
 	case over != nil:
 		e := m.event(Told)
 		m.aboutEnded(e, over)
 		e.ClientID = *id
-		m.tellOf(e, 'H')
+		m.tellOf(e, StatusOfOrder)
 	default:
 		m.tellOfNone(m.unknown(id))
 	}
@@ -144,12 +144,12 @@ func (m *Market) tellOfNone(why Reason) {
 	c := m.cmd
 	e := m.event(Told)
 	e.Reason, e.Instrument, e.Side = why, c.Instrument, c.Side
-	code := byte('H')
+	code := byte(StatusOfOrder)
 	switch {
 	case c.Kind != Status:
 		e.ClientID = c.ClientID
-	case c.Code == 'A':
-		code = 'A'
+	case c.Code == StatusOfAll:
+		code = StatusOfAll
 	default:
 		e.ClientID = c.OrigID
 	}

@@ -27,7 +27,7 @@ func (s *story) event(e *Event) string {
 	if e.Kind == SessionMessageSent {
 		if e.ClientID[0] == NumberedID {
 			add("%s", idName(&e.ClientID))
-		} else if text := text(&e.ClientID) + text(&e.OrigID); text != "" {
+		} else if text := e.ClientID.Text() + e.OrigID.Text(); text != "" {
 			add("%q", text)
 		}
 	} else {

@@ -153,7 +153,7 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	return &trades.Trade{Match: r.Match, Price: r.TradePrice, Qty: uint32(r.TradeQty), Instrument: r.Instrument,
 		Orders: [2]uint64{r.BuyOrder, r.SellOrder}, Sessions: [2]uint16{r.BuySession, r.SellSession},
 		Index: r.Index, Reports: [2]uint64{r.BuyReport, r.SellReport},
-		ClientIDs: [2]clientid.ID{clientid.ID(idOf(r.BuyClientID)), clientid.ID(idOf(r.SellClientID))}}, NoReason
+		ClientIDs: [2]clientid.ID{clientid.ID(MakeClientID(r.BuyClientID)), clientid.ID(MakeClientID(r.SellClientID))}}, NoReason
 }
 
 // fits tells whether the instrument can have had such a trade.
@@ -172,7 +172,7 @@ func (r TradeCancel) check(m *Market) Preview {
 		return Preview{Reason: why}
 	}
 	switch l := &m.ref.Instruments[t.Instrument]; {
-	case m.phase == 'C':
+	case m.phase == EndOfMessages:
 		why = MarketClosed // the feed has ended
 	case m.venue.of[t.Instrument].step == filling:
 		why = AuctionUnderWay // the feed has not had the auction's volume yet
@@ -208,7 +208,7 @@ func (r TradeCancel) apply(m *Market) Reason {
 		*older = trades.Prices{Through: r.Through, Open: r.Open, High: r.High, Low: r.Low, Last: r.Last, LastQty: r.LastQty}
 	}
 	m.uncount(&t)
-	m.reportTrade(TradeCancelled, 'B', &t, code, -1)
+	m.reportTrade(TradeCancelled, feedBrokenTrade, &t, code, -1)
 	if l := &m.ref.Instruments[t.Instrument]; code == Correction {
 		m.retrade(&t, cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(uint32(r.Qty/l.Lot), t.Qty))
 	}
@@ -269,11 +269,15 @@ func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
 	}
 	m.countTrade(&pair[old.Resting], &pair[1-old.Resting], price, qty, Correction)
 	m.ref.Instruments[old.Instrument].Traded(price, qty)
-	m.reportTrade(Filled, 'P', m.venue.trades.Find(m.counters.match), Correction, 1)
+	m.reportTrade(Filled, feedTrade, m.venue.trades.Find(m.counters.match), Correction, 1)
 	for i := len(m.out) - len(pair); i < len(m.out); i++ {
-		m.out[i].OldRef = old.Match
-		m.out[i].setAmends(old)
+		m.out[i].setAmends(fillOf(old, m.out[i].Side))
 	}
+}
+
+// fillOf names the report of a trade to one of its sides.
+func fillOf(t *trades.Trade, side Side) AmendedFill {
+	return AmendedFill{t.Match, t.Index, t.Reports[side&1]}
 }
 
 // KnowsOrder is false for the cancel or correction of a trade whose order has ended and is no
@@ -297,7 +301,7 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 			m.onFeed(e, feed)
 		}
 		if e.Session = t.Sessions[side]; kind == TradeCancelled {
-			e.setAmends(t)
+			e.setAmends(fillOf(t, e.Side))
 		}
 		if !e.precedesCorrection() || !m.sessions.All[e.Session].IsFIX() {
 			m.send(e, e.Session)
@@ -325,7 +329,8 @@ func (m *Market) amend(kind EventKind, t *trades.Trade, side uint8, qty int64) *
 	if over := m.ids.OfOrder(id); over != nil && levels.KindOf(over.Kind).Session == session {
 		m.venue.trades.Adjust(id, qty, qty*t.Price)
 		m.aboutEnded(e, over)
-		e.Seconds, e.Flags = 0, 0
+		e.setEnded(NoReason)
+		e.Flags = 0
 	} else if qty > 0 {
 		e.Qty, e.Cum, e.Notional = qty, qty, qty*t.Price
 	}

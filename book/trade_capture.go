@@ -105,10 +105,7 @@ func (m *Market) captureTrades() {
 // captured makes an event with the fields of a CaptureTrades.
 func (m *Market) captured(c *Command) *Event {
 	e := m.event(SessionMessageSent)
-	e.Code, e.InSeq, e.Side, e.Type, e.TIF, e.Instrument = c.Code, c.InSeq, c.Side, c.Type, c.TIF, c.Instrument
-	e.Seconds, e.RefTag, e.RefMsgType, e.ClientID, e.OrigID = c.Seconds, c.RefTag, c.RefMsgType, c.ClientID, c.OrigID
-	e.Price, e.Qty, e.StopPrice, e.Cum, e.Leaves = c.Price, c.Qty, c.StopPrice, c.Trail, c.MinQty
-	e.Shown, e.Notional = c.Display, c.Expire
+	e.repeatCapture(c)
 	return e
 }
 
@@ -130,8 +127,8 @@ func (m *Market) noteTradeReport(e *Event) {
 		if r.ID != c.ClientID {
 			continue
 		}
-		if r.Next = c.NextIn + 1; r.Next <= r.End {
-			e.LastQty, e.Resting = r.Total, r.Next == r.End
+		if r.Next = c.reportPosition() + 1; r.Next <= r.End {
+			e.setSnapshotPlace(r.Total, r.Next == r.End)
 		}
 		m.keepRequest(c.Session, r)
 		return
@@ -150,18 +147,14 @@ func (m *Market) keepRequest(session uint16, r TradeRequest) {
 	}
 }
 
-// resumeCapture gives a session's requests to the connection whose Logon is accepted. The answer's
-// LastQty counts them. A Logon that resets the numbers ends them.
-func (m *Market) resumeCapture(answer *Event) {
+// resumeCapture returns the requests of a session whose Logon is accepted. A Logon that resets the
+// sequence numbers ends them.
+func (m *Market) resumeCapture(session uint16, flags uint8) []TradeRequest {
 	k := &m.venue.capture
-	if answer.Flags&ResetNumbers != 0 {
-		delete(k.requests, answer.Session)
+	if flags&ResetNumbers != 0 {
+		delete(k.requests, session)
 	}
-	list := k.requests[answer.Session]
-	answer.LastQty = int64(len(list))
-	for i := range list {
-		m.giveBack(&list[i])
-	}
+	return k.requests[session]
 }
 
 // endCaptureDay takes the subscriptions that have read the whole log into the next day.

@@ -48,21 +48,9 @@ func (m *Market) WithTradeLog(events []Event) []Event {
 		return events
 	}
 	last -= m.parts.tradesAfter
-	for i := 0; i+1 < own; i++ {
-		first := &events[i]
-		if !first.Resting || first.Kind != Filled && first.Kind != TradeCancelled || first.Flags&DropCopy != 0 {
-			continue
-		}
-		buy, sell := first, &events[i+1]
-		if first.Side == Sell {
-			buy, sell = sell, buy
-		}
-		events = append(events, Event{Kind: TradeLogged, Session: TradeLog, NextIn: day, Index: first.Index, Time: first.Time,
-			Instrument: first.Instrument, Side: first.Side, Code: first.Code, Resting: first.Kind == Filled,
-			Match: first.Match, OldRef: first.OldRef, LastPrice: first.LastPrice, LastQty: first.LastQty,
-			Epoch:   uint32(buy.Session)<<16 | uint32(sell.Session),
-			OrderID: buy.OrderID, ClientID: buy.ClientID, Price: int64(buy.OutSeq), Cum: int64(buy.Details()),
-			Ref: sell.OrderID, OrigID: sell.ClientID, Qty: int64(sell.OutSeq), Leaves: int64(sell.Details())})
+	for t := range TradesIn(events) {
+		events = append(events, Event{})
+		events[len(events)-1].setLogged(t, day)
 	}
 	for i := len(events) - 1; i >= own; i, last = i-1, last-1 {
 		events[i].OutSeq = last

@@ -156,7 +156,7 @@ func (m *Market) fillInAuction(slot, qty uint32) {
 	e := m.about(Filled, slot)
 	e.Code, e.LastPrice, e.LastQty, e.Match, e.Resting = v.cross(), v.fixed.Price, int64(qty), m.counters.match, o.side() == Buy
 	if shown != 0 {
-		if m.onFeed(e, 'C'); shown != qty {
+		if m.onFeed(e, feedExecutedAtPrice); shown != qty {
 			e.Shown = int64(shown)
 		}
 	}
@@ -175,7 +175,7 @@ func (m *Market) peakSpent(slot uint32) bool {
 func (m *Market) endFills(number uint16) {
 	v := m.venue.of[number]
 	m.counters.match++
-	m.auctionEvent(Uncrossed, 'Q', number, v.fixed).Match = m.counters.match
+	m.auctionEvent(Uncrossed, feedCross, number, v.fixed).Match = m.counters.match
 	v.step = releasing
 	for side := range v.spent {
 		if v.spent[side] != 0 {

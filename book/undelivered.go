@@ -204,10 +204,7 @@ func (m *Market) carryOver(number uint16) (count int) {
 		*e = o
 		e.Kind, e.Index, e.Time, e.Feed, e.FeedSeq = CarriedOver, m.counters.index, m.counters.time, 0, 0
 		m.send(e, number)
-		e.Epoch, e.NextIn, e.OldRef = uint32(o.Kind), o.Index, uint64(o.Time)
-		if o.Flags&DropCopy == 0 { // a copy has the number of its own original there
-			e.InSeq = o.OutSeq
-		}
+		e.setOriginal(&o)
 		if r.delivery == madeConnected || r.Index <= st.offered || r.Flags&PossResend != 0 {
 			e.Flags |= PossResend
 		}

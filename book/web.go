@@ -13,9 +13,9 @@ import (
 // and as InSeq any number by which their gateway knows them:
 //
 //	Enter       With PossResend the ClientID is the client's own, and a repetition is answered with
-//	            a Told about the first order. NextIn bounds the value of a MarketOrder, in the
+//	            a Told about the first order. SetFunds bounds the value of a MarketOrder, in the
 //	            units of Decimals.Value; Qty may then be 0.
-//	Cancel      OrigID or NextIn names the order.
+//	Cancel      OrigID or SetOrderID names the order.
 //	MassCancel  as ever.
 //
 // Any other command with that Protocol changes nothing. blotter.go keeps the orders for lists.
@@ -73,7 +73,7 @@ func (m *Market) repeatsWebOrder() bool {
 	if o := m.WebOrder(c.Session, 0, &c.ClientID); o != nil {
 		e := m.event(Told)
 		e.OrderID, e.ClientID = o.ID, c.ClientID
-		m.tellOf(e, 'H')
+		m.tellOf(e, StatusOfOrder)
 		return true
 	}
 	if c.Flags&PossResend == 0 {
@@ -92,7 +92,7 @@ func (m *Market) repeatsWebOrder() bool {
 // cancelWeb finds the order in the blotter, which has every open one.
 func (m *Market) cancelWeb() {
 	c := m.instead(Cancel)
-	switch o := m.WebOrder(c.Session, c.NextIn, &c.OrigID); {
+	switch o := m.WebOrder(c.Session, c.OrderID(), &c.OrigID); {
 	case o == nil:
 		m.refuseRequest(clientid.Place{}, 0, nil, UnknownOrder)
 	case o.Ended != 0:

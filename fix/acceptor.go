@@ -235,14 +235,14 @@ func (a *Acceptor) tickSession(now int64) {
 		return
 	case silent >= t.heartbeat*6/5 && !t.testing:
 		t.testing = true
-		c := a.sessionMessage('1', 0)
+		c := a.sessionMessage(book.MsgTestRequest, 0)
 		setText(c, []byte("TEST"))
 		t.lastOut = now
 	}
 	// a TestRequest that waits for its answer says that we live
 	if now-t.lastOut >= t.heartbeat && !t.testing {
 		t.lastOut = now
-		a.sessionMessage('0', 0)
+		a.sessionMessage(codeHeartbeat, 0)
 	}
 }
 
@@ -376,7 +376,7 @@ func (a *Acceptor) sessionMessage(code byte, inSeq uint64) *book.Command {
 
 // logout submits our Logout and waits for the client's, up to the time-out.
 func (a *Acceptor) logout(now int64, text string) {
-	c := a.sessionMessage('5', 0)
+	c := a.sessionMessage(book.MsgLogout, 0)
 	setText(c, []byte(text))
 	a.state = stateLogoutPending
 	a.reason = text

@@ -64,7 +64,8 @@ func Resendable(ev *book.Event) bool {
 		return true
 	}
 	switch ev.Code {
-	case '0', '1', '2', '3', '4', '5', 'A', 'W', 'X', 'f', 'h':
+	case codeHeartbeat, book.MsgTestRequest, book.MsgResendRequest, book.MsgReject, codeSequenceReset, book.MsgLogout,
+		book.MsgLogon, codeMarketSnapshot, codeMarketIncrement, codeSecurityStatus, codeSessionStatus:
 		return false
 	}
 	return true
@@ -108,7 +109,7 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 	text := eventText(ev)
 	e := encoderOn(dst)
 	var extras []byte
-	if ev.Code == '3' || ev.Code == 'j' {
+	if ev.Code == book.MsgReject || ev.Code == codeBusinessReject {
 		extras = text
 	}
 	msgType := oneByteType(ev.Code)
@@ -119,34 +120,34 @@ func encodeSessionMessage(dst []byte, ev *book.Event, ctx *EncodeContext) []byte
 	header(&e, ctx, msgType, ev.OutSeq, ev.Time, extras)
 	ctx.possResend = false
 	switch ev.Code {
-	case 'A':
+	case book.MsgLogon:
 		e.char(tagEncryptMethod, '0')
-		e.uint(tagHeartBtInt, uint64(ev.Seconds))
+		e.uint(tagHeartBtInt, uint64(ev.FIXLogon().Heartbeat))
 		if ev.Flags&book.ResetNumbers != 0 && !ctx.ResetUnasked {
 			e.char(tagResetSeqNumFlag, 'Y')
 		}
 		if ctx.NextExpected {
-			e.uint(tagNextExpectedMsgSeqNum, ev.NextIn)
+			e.uint(tagNextExpectedMsgSeqNum, ev.NextInbound())
 		}
 		if ctx.Version.ApplVerID != "" {
 			e.text(tagDefaultApplVerID, ctx.Version.ApplVerID)
 		}
-	case '0', '1':
+	case codeHeartbeat, book.MsgTestRequest:
 		if len(text) > 0 {
 			e.bytes(tagTestReqID, text)
 		}
-	case '2':
-		e.uint(tagBeginSeqNo, ev.NextIn)
+	case book.MsgResendRequest:
+		e.uint(tagBeginSeqNo, ev.NextInbound())
 		e.char(tagEndSeqNo, '0')
-	case '3':
+	case book.MsgReject:
 		rejectBody(&e, ev, ctx, extras)
-	case '4':
-		e.uint(tagNewSeqNo, ev.NextIn)
-	case '5':
+	case codeSequenceReset:
+		e.uint(tagNewSeqNo, ev.NextInbound())
+	case book.MsgLogout:
 		if len(text) > 0 {
 			e.bytes(tagText, text)
 		}
-	case 'j':
+	case codeBusinessReject:
 		businessRejectBody(&e, ev, extras)
 	default:
 		if ctx.Application != nil {
@@ -168,15 +169,15 @@ func answerBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 		captureAckBody(e, ev, ctx)
 	case book.CaptureReports:
 		captureReportBody(e, ev, ctx)
-	case 'y':
+	case codeSecurityList:
 		securityListBody(e, ev, ctx)
-	case 'd':
+	case codeSecurityDefinition:
 		securityDefinitionBody(e, ev, ctx)
 	case codeMarketDefinition:
 		e.text(tagMarketID, ctx.Sender)
 		e.bytes(tagMarketReqID, eventText(ev))
 		e.uint(tagMarketReportID, ev.Index)
-	case 'Y':
+	case codeMarketDataReject:
 		e.text(tagText, marketDataRejectText(ev))
 		e.bytes(tagMDReqID, eventText(ev))
 		e.char(tagMDReqRejReason, byte(ev.Reason))
@@ -185,7 +186,7 @@ func answerBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 
 // marketDataRejectText is the Text (58) that goes with a MDReqRejReason.
 func marketDataRejectText(ev *book.Event) string {
-	if ev.RefTag != 0 { // see endSlowRequest
+	if subscribed(ev) != 0 { // see endSlowRequest
 		return "the subscription has ended: trades were lost because it was read too slowly; subscribe again"
 	}
 	switch byte(ev.Reason) {
@@ -224,8 +225,8 @@ func rejectBody(e *encoder, ev *book.Event, ctx *EncodeContext, extras []byte) {
 	}
 	if value := extra(extras, tagRefTagID); value != nil {
 		e.bytes(tagRefTagID, value)
-	} else if ev.RefTag != 0 {
-		e.uint(tagRefTagID, uint64(ev.RefTag))
+	} else if tag := rejectedTag(ev); tag != 0 {
+		e.uint(tagRefTagID, uint64(tag))
 	}
 	e.refMsgType(ev, extras)
 	if text := appendUint(make([]byte, 0, 16), uint64(reason)); ctx.Version.rejectReason.has(text) {
@@ -256,8 +257,8 @@ func (e *encoder) extraOr(extras []byte, tag int, n uint64) {
 func (e *encoder) refMsgType(ev *book.Event, extras []byte) {
 	if value := extra(extras, tagRefMsgType); value != nil {
 		e.bytes(tagRefMsgType, value)
-	} else if ev.RefMsgType[0] != 0 {
-		e.bytes(tagRefMsgType, trimNULs(ev.RefMsgType[:]))
+	} else if msgType := rejectedType(ev); len(msgType) > 0 {
+		e.bytes(tagRefMsgType, msgType)
 	}
 }
 

@@ -29,6 +29,7 @@
 //	execution_reports.go  encodes ExecutionReport (8) and OrderCancelReject (9) from a book.Event
 //	order_state.go        gives their ExecType and OrdStatus
 //	admin.go      encodes session messages (A 0 1 2 3 4 5) and j
+//	view_messages.go  the values that such a message carries through the book
 //	encoder.go    header, BodyLength, CheckSum; number.go timestamp.go checksum.go
 //	directory.go  the sessions and instruments that an Acceptor looks up
 //	initiator.go  the client's end: initiator_inbound.go received messages, client_messages.go typed

@@ -18,10 +18,7 @@ func appendExecID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	if ev.Kind == book.Told {
 		return append(b, '0')
 	}
-	session, number := ev.Session, ev.OutSeq
-	if ev.Flags&book.DropCopy != 0 {
-		session, number = ev.Seconds, ev.InSeq
-	}
+	session, number := ev.Source()
 	b = appendUint(append(appendUint(b, ev.Index), '-'), uint64(session))
 	b = appendUint(append(b, '-'), number)
 	if ctx.Histories != nil {

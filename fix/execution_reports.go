@@ -45,7 +45,7 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	b := e.buf[:len(e.buf)-1]
 	b = fixedpoint.Append(append(d.before(b, tagAvgPx), "\x016="...), averagePrice(ev, &in),
 		places+averageDecimals, decimals)
-	if ev.ClientID[0] != 0 || ev.Code != 'H' { // the ClOrdID of an order that has ended is not kept
+	if ev.ClientID[0] != 0 || ev.Code != book.StatusOfOrder { // the ClOrdID of an order that has ended is not kept
 		b = appendID(append(d.before(b, tagClOrdID), "\x0111="...), &ev.ClientID)
 	}
 	b = shares(append(d.before(b, tagCumQty), "\x0114="...), ev.Cum)
@@ -125,7 +125,7 @@ func averagePrice(ev *book.Event, in *Instrument) int64 {
 // appendReportTail appends the fields from 378 on.
 func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContext) []byte {
 	v, d := ctx.Version, ctx.details
-	massStatus := ev.Kind == book.Told && ev.Code == 'A'
+	massStatus := ev.Kind == book.Told && ev.Code == book.StatusOfAll
 	switch {
 	case ev.Kind == book.Triggered && execType == 'D':
 		b = append(d.before(b, tagExecRestatementReason), "\x01378=4"...)
@@ -135,8 +135,8 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 		b = appendUint(append(d.before(b, tagSecondaryExecID), "\x01527="...), ev.Match)
 	case massStatus:
 		b = append(append(d.before(b, tagMassStatusReqID), "\x01584="...), trimNULs(ev.OrigID[:])...)
-		b = appendUint(append(d.before(b, tagTotNumReports), "\x01911="...), uint64(max(ev.LastQty, 0)))
-		if b = append(d.before(b, tagLastRptRequested), "\x01912=Y"...); ev.Shown != 0 {
+		b = appendUint(append(d.before(b, tagTotNumReports), "\x01911="...), uint64(max(ev.StatusCount().Total, 0)))
+		if b = append(d.before(b, tagLastRptRequested), "\x01912=Y"...); ev.StatusCount().Following != 0 {
 			b[len(b)-1] = 'N'
 		}
 	case ev.Kind == book.Told && ev.OrigID[0] != 0:
@@ -193,10 +193,8 @@ func appendExecRefID(b []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	if was.Index == 0 {
 		return b
 	}
-	fill := book.Event{Index: was.Index, Session: ev.Session, OutSeq: was.OutSeq}
-	if ev.Flags&book.DropCopy != 0 {
-		fill.Session = ev.Seconds
-	}
+	owner, _ := ev.Source()
+	fill := book.Event{Index: was.Index, Session: owner, OutSeq: was.OutSeq}
 	return appendExecID(append(ctx.details.before(b, tagExecRefID), "\x0119="...), &fill, ctx)
 }
 
@@ -262,14 +260,14 @@ func encodeCancelReject(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 	if ev.OrigID[0] != 0 {
 		e.bytes(tagOrigClOrdID, trimNULs(ev.OrigID[:]))
 	}
-	if ev.Reason == book.TooLateToCancel && ev.Code == 'G' {
+	if ev.Reason == book.TooLateToCancel && ev.Code == book.RefusedReplace {
 		e.text(tagText, "too late to replace")
 	} else if in, _ := ctx.Instruments.InstrumentByNumber(ev.Instrument); ev.Reason != book.NoReason {
 		e.text(tagText, ev.ReasonText(in.Decimals))
 	}
 	e.time(tagTransactTime, ev.Time, ctx.Precision, &ctx.second)
 	e.uint(tagCxlRejReason, ctx.Version.reason(tagCxlRejReason, cxlRejReason(ev.Reason), 2))
-	if ev.Code == 'G' {
+	if ev.Code == book.RefusedReplace {
 		e.char(tagCxlRejResponseTo, '2')
 	} else {
 		e.char(tagCxlRejResponseTo, '1')

@@ -225,7 +225,7 @@ func (a *Acceptor) ownRules(now int64, in *inbound) bool {
 		switch {
 		case next > a.expected:
 			c := a.sessionMessage(0, 0)
-			c.NextIn = next
+			c.SkipTo(next)
 			a.jumpTo(next)
 		case next < a.expected:
 			in.seq = unconsumed(in.seq)
@@ -264,7 +264,7 @@ func (a *Acceptor) tooHigh(now int64, in *inbound) {
 	}
 	a.gap.keep(in.seq, keptFrame{frame: in.m.frame, fault: in.fault, refused: a.tooMany(now, in)})
 	if a.gap.ask(in.seq - 1) {
-		a.sessionMessage('2', 0)
+		a.sessionMessage(book.MsgResendRequest, 0)
 	} else if in.resent() && a.gap.leftOut(in.seq) {
 		a.askAgain(now)
 	}
@@ -277,7 +277,7 @@ func (a *Acceptor) tooHigh(now int64, in *inbound) {
 // client has something to put right, and must know what.
 func (a *Acceptor) askAgain(now int64) {
 	if a.gap.again(now, a.expected) {
-		a.sessionMessage('2', 0)
+		a.sessionMessage(book.MsgResendRequest, 0)
 		return
 	}
 	a.logout(now, neverCame(a.expected))
@@ -286,7 +286,7 @@ func (a *Acceptor) askAgain(now int64) {
 // answerLogout answers a Logout that does not come in order: the session is over, whatever is
 // missing, and its number stays free.
 func (a *Acceptor) answerLogout(now int64, logout *Message) {
-	if c := a.sessionMessage('5', 0); saysTooLow(logout) {
+	if c := a.sessionMessage(book.MsgLogout, 0); saysTooLow(logout) {
 		c.Reason = book.NumberTooLow
 	}
 	a.loggedOut(now)
@@ -371,7 +371,7 @@ func (a *Acceptor) dispatch(now int64, in *inbound) {
 			a.reject(in, faultOf(rejectValueOutOfRange, tagTestReqID))
 			return
 		}
-		setText(a.consume(in, '0'), id)
+		setText(a.consume(in, codeHeartbeat), id)
 	case '2':
 		a.resendRequest(in)
 	case '4':
@@ -382,10 +382,10 @@ func (a *Acceptor) dispatch(now int64, in *inbound) {
 			return
 		}
 		c := a.consume(in, 0)
-		c.NextIn = next
+		c.SkipTo(next)
 		a.jumpTo(next)
 	case '5':
-		c := a.consume(in, '5')
+		c := a.consume(in, book.MsgLogout)
 		if a.receipts.loggedOut = !saysTooLow(m); !a.receipts.loggedOut {
 			c.Reason = book.NumberTooLow
 		}

@@ -97,8 +97,7 @@ func (a *Acceptor) submitLogon(arrived int64, m *Message, seq uint64) {
 			next = 0 // the client does not know of the reset: it means a number from before
 		}
 	}
-	c.Seconds = uint16(heartbeat)
-	c.NextIn = next
+	c.SetLogonTerms(book.LogonTerms{Heartbeat: uint16(heartbeat), NextExpected: next})
 	sent, _ := m.time(tagSendingTime)
 	c.LogonTimes(sent, arrived)
 	c.Confirm(book.Receipt{From: a.receipts.from})
@@ -130,7 +129,7 @@ func (a *Acceptor) Deliver(now int64, ev *book.Event) {
 		a.onCommandDropped(ev)
 	case ev.OutSeq == 0 && a.logon.inSeq != 0 && a.answersLogon(ev): // a refusal that uses no number
 		refusal := *ev
-		refusal.OutSeq = uint64(ev.Qty)
+		refusal.OutSeq = ev.LastOutbound()
 		a.onAnswer(now, &refusal)
 	case ev.OutSeq == 0:
 		if a.isCapture(ev, book.CaptureBegins) {
@@ -154,8 +153,8 @@ func (a *Acceptor) answeredAll(now int64, ev *book.Event) {
 	if a.asking == 0 {
 		return
 	}
-	last := ev.Kind == book.Told && ev.Code == 'A' && ev.Shown == 0
-	refused := ev.Kind == book.SessionMessageSent && ev.Code == 'j'
+	last := ev.Kind == book.Told && ev.Code == book.StatusOfAll && ev.StatusCount().Following == 0
+	refused := ev.Kind == book.SessionMessageSent && ev.Code == codeBusinessReject
 	if !a.listsOn(ev) && (ev.InSeq != a.asking || !last && !refused) {
 		return
 	}
@@ -197,7 +196,7 @@ func (a *Acceptor) onCommandDropped(ev *book.Event) {
 
 // answersLogon tells whether the event is the answer to our Logon.
 func (a *Acceptor) answersLogon(ev *book.Event) bool {
-	return ev.Kind == book.SessionMessageSent && (ev.Code == 'A' || ev.Code == '5') && ev.InSeq == a.logon.inSeq &&
+	return ev.Kind == book.SessionMessageSent && (ev.Code == book.MsgLogon || ev.Code == book.MsgLogout) && ev.InSeq == a.logon.inSeq &&
 		ev.Epoch > a.epoch
 }
 
@@ -208,11 +207,11 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 	a.lastOut, a.receipts = ev.OutSeq-1, receipts{from: ev.OutSeq}
 	if a.state == stateClosed {
 		// The client went away in the meantime. A Logon refused has no connection to end.
-		a.sessionClosed = ev.Code == '5'
+		a.sessionClosed = ev.Code == book.MsgLogout
 		a.disconnect()
 		return
 	}
-	if ev.Code == '5' {
+	if ev.Code == book.MsgLogout {
 		a.state = stateLogoutPending
 		a.closeOnLogout = true
 		a.sessionClosed = true
@@ -221,18 +220,18 @@ func (a *Acceptor) onAnswer(now int64, ev *book.Event) {
 		return
 	}
 	a.state = stateActive
-	a.expected, a.began = ev.NextIn, ev.StreamBegan()
+	a.expected, a.began = ev.NextInbound(), ev.FIXLogon().ResetAt
 	if ev.OutSeq > 1 || seen.reset { // reports of an earlier connection or stream may be in doubt
 		a.receipts.written(now, ev.OutSeq)
 	}
 	a.gap.clear()
-	a.captures = captures{awaited: int(ev.LastQty)}
+	a.captures = captures{awaited: ev.FIXLogon().TradeRequests}
 	t := &a.timers
 	t.heartbeat = int64(seen.heartbeat) * nanosPerSecond
 	t.lastIn, t.testing = now, false
 	a.context(now, false).ResetUnasked = !seen.reset && a.session.QuietReset
 	a.send(now, ev)
-	if seen.inSeq >= ev.NextIn {
+	if seen.inSeq >= ev.NextInbound() {
 		// The client fills the gap because of our 789, or the book asks for it, under the number
 		// after the answer's.
 		a.gap.ask(seen.inSeq)
@@ -279,10 +278,10 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	if a.isCapture(ev, book.CaptureReports) {
 		a.captures.underWay--
 	}
-	if ev.Code == '2' {
+	if ev.Code == book.MsgResendRequest {
 		a.gap.request = ev.OutSeq
 	}
-	if ev.Code != '5' || forRival(ev) {
+	if ev.Code != book.MsgLogout || forRival(ev) {
 		return
 	}
 	a.receipts.final = a.receipts.loggedOut

@@ -116,14 +116,15 @@ func (a *Acceptor) contestOn(now int64) {
 func (a *Acceptor) refuseRival(now int64, rival *Rival, why string) {
 	c := &a.contested
 	c.refused, c.mark, c.since = true, uint16(now>>10), now
-	m := a.sessionMessage('5', 0)
-	m.Epoch, m.Reason, m.RefTag = rival.Epoch, refusedRival, c.mark
+	m := a.sessionMessage(book.MsgLogout, 0)
+	m.Epoch, m.Reason = rival.Epoch, refusedRival
+	setRivalMark(m, c.mark)
 	setText(m, []byte(why))
 }
 
 // refusal takes the Logout that refuses this connection.
 func (a *Acceptor) refusal(now int64, ev *book.Event) {
-	if !a.contested.refused || !forRival(ev) || ev.RefTag != a.contested.mark {
+	if !a.contested.refused || !forRival(ev) || rivalMark(ev) != a.contested.mark {
 		return
 	}
 	a.out = EncodeEvent(a.out, ev, a.context(now, false))
@@ -173,7 +174,7 @@ func (a *Acceptor) repeatLogon(now int64) {
 // forRival tells whether an event is a Logout for a connection that was refused, and not for the
 // session's own.
 func forRival(ev *book.Event) bool {
-	return ev.Kind == book.SessionMessageSent && ev.Code == '5' && ev.Reason == refusedRival
+	return ev.Kind == book.SessionMessageSent && ev.Code == book.MsgLogout && ev.Reason == refusedRival
 }
 
 // Challenge asks the client for a sign of life, for another connection that wants the session since
@@ -189,7 +190,7 @@ func (a *Acceptor) Challenge(now, since int64) Rival {
 		// one that is unanswered stays: a client that tries again and again in less time than the
 		// answer may take would never get in
 		t.challenged = now
-		setText(a.sessionMessage('1', 0), []byte("TEST"))
+		setText(a.sessionMessage(book.MsgTestRequest, 0), []byte("TEST"))
 	case t.lastIn > t.challenged:
 		return Rival{Alive: true, Epoch: a.epoch}
 	case now-t.challenged >= challengePatience:

@@ -39,7 +39,7 @@ func (a *Acceptor) readMalformed(now int64, frame []byte, why garbledFrame) {
 func (a *Acceptor) answerFault(in *inbound) {
 	switch in.fault.tag {
 	case unreadableTag:
-		a.refuse(in, '3').Reason = book.Reason(in.fault.reason)
+		a.refuse(in, book.MsgReject).Reason = book.Reason(in.fault.reason)
 	case overlongTag:
 		a.rejectText(in, faultOf(in.fault.reason, 0), "Message too long")
 	default:

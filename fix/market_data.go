@@ -108,8 +108,8 @@ type topic byte
 
 const (
 	ofPrices         topic = 0
-	ofSecurity       topic = 'f'
-	ofTradingSession topic = 'h'
+	ofSecurity       topic = codeSecurityStatus
+	ofTradingSession topic = codeSessionStatus
 )
 
 // subscription is one instrument that is followed, or asked for once.
@@ -166,16 +166,16 @@ func (a *Acceptor) marketDataRequest(in *inbound) {
 	}
 	wanted, why := a.wanted(m, id)
 	if why != 0 {
-		c := a.consume(in, 'Y')
+		c := a.consume(in, codeMarketDataReject)
 		c.Reason = book.Reason(why)
 		setText(c, []byte(id))
 		return
 	}
 	for k, s := range wanted {
 		if k == 0 {
-			a.askMarketData(a.consume(in, 'W'), s)
+			a.askMarketData(a.consume(in, codeMarketSnapshot), s)
 		} else {
-			a.askMarketData(a.sessionMessage('W', 0), s)
+			a.askMarketData(a.sessionMessage(codeMarketSnapshot, 0), s)
 		}
 		a.market.subscriptions = append(a.market.subscriptions, s)
 	}
@@ -184,7 +184,7 @@ func (a *Acceptor) marketDataRequest(in *inbound) {
 // askMarketData fills the command that takes the number for what is sent of the subscription.
 func (a *Acceptor) askMarketData(c *book.Command, s *subscription) {
 	s.under = true
-	c.RefTag = s.instrument
+	setSubscribed(c, s.instrument)
 	setText(c, []byte(s.id))
 }
 
@@ -368,8 +368,9 @@ func (a *Acceptor) askUpdate(s *subscription) {
 // reject names an instrument in its command.
 func (a *Acceptor) endSlowRequest(s *subscription) {
 	const insufficientBandwidth = '2'
-	c := a.sessionMessage('Y', 0)
-	c.Reason, c.RefTag = insufficientBandwidth, s.instrument
+	c := a.sessionMessage(codeMarketDataReject, 0)
+	c.Reason = insufficientBandwidth
+	setSubscribed(c, s.instrument)
 	setText(c, []byte(s.id))
 	a.unsubscribe(s.id, ofPrices)
 }
@@ -442,7 +443,7 @@ func sameLevel(a, b book.PriceLevel) bool {
 // IsMarketData tells whether an event's content is the market at the time it is sent. Deliver then
 // calls the MarketView, which may wait.
 func IsMarketData(ev *book.Event) bool {
-	return ev.Kind == book.SessionMessageSent && (ev.Code == 'W' || ev.Code == 'X' || topicOf(ev) != ofPrices)
+	return ev.Kind == book.SessionMessageSent && (ev.Code == codeMarketSnapshot || ev.Code == codeMarketIncrement || topicOf(ev) != ofPrices)
 }
 
 // topicOf is the topic of market data.
@@ -458,11 +459,11 @@ func topicOf(ev *book.Event) topic {
 func (a *Acceptor) sendMarketData(now int64, ev *book.Event) {
 	id := string(eventText(ev))
 	for i, s := range a.market.subscriptions {
-		if s.id != id || s.instrument != ev.RefTag || s.topic != topicOf(ev) {
+		if s.id != id || s.instrument != subscribed(ev) || s.topic != topicOf(ev) {
 			continue
 		}
 		state := a.look(s)
-		if view, ok := a.cfg.Market.(RevisionView); ok && ev.Code == 'W' && s.kinds&trades != 0 && state.qty == 0 {
+		if view, ok := a.cfg.Market.(RevisionView); ok && ev.Code == codeMarketSnapshot && s.kinds&trades != 0 && state.qty == 0 {
 			state.earlier.price, state.earlier.qty = view.EarlierTrade(s.instrument)
 		}
 		a.out = a.encodeMarketData(ev, s, &state, a.context(now, false))

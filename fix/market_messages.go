@@ -15,19 +15,19 @@ func (a *Acceptor) encodeMarketData(ev *book.Event, s *subscription, state *mark
 	instrument, _ := ctx.Instruments.InstrumentByNumber(s.instrument)
 	w := entryWriter{e: &e, instrument: &instrument, ctx: ctx}
 	switch ev.Code {
-	case 'W':
+	case codeMarketSnapshot:
 		e.text(tagSymbol, instrument.Symbol)
 		e.text(tagMDReqID, s.id)
 		w.full(s, state)
 		if ctx.Version.has("W", tagLastUpdateTime) {
 			e.time(tagLastUpdateTime, ev.Time, ctx.Precision, &ctx.second)
 		}
-	case 'X':
+	case codeMarketIncrement:
 		e.text(tagMDReqID, s.id)
 		w.changes(s, state)
-	case 'h':
+	case codeSessionStatus:
 		tradingSessionBody(&e, s, &state.day)
-	case 'f':
+	case codeSecurityStatus:
 		securityStatusBody(&e, ev, s, state, ctx)
 	}
 	return e.finish()

@@ -67,7 +67,9 @@ func marketPhase(m *book.Market) book.TradingPhase {
 	return phase
 }
 
-func (d *TradingDay) inCall() bool { return d.Phase.IsCall() && d.Point == 'Q' && d.State == 'T' }
+func (d *TradingDay) inCall() bool {
+	return d.Phase.IsCall() && d.Point == book.StartOfMarketHours && d.State == book.StateTrading
+}
 
 // tradingDay reads a subscription's instrument, without the bands, which no update has.
 func (a *Acceptor) tradingDay(instrument uint16) (d TradingDay) {
@@ -91,9 +93,9 @@ const (
 
 func tradingStatus(state *marketState, v *Version) uint64 {
 	switch d := &state.day; {
-	case d.Point != 'Q', state.removed:
+	case d.Point != book.StartOfMarketHours, state.removed:
 		return statusNotAvailable
-	case d.State == 'H':
+	case d.State == book.StateHalted:
 		return statusHalted
 	case d.Phase == book.PhaseClosed:
 		return statusNotAvailable
@@ -232,7 +234,7 @@ func (a *Acceptor) ReadsMarket(ev *book.Event) bool { return IsMarketData(ev) ||
 
 // listsBands tells whether an event is a SecurityList whose version has price bands.
 func (a *Acceptor) listsBands(ev *book.Event) bool {
-	if ev.Kind != book.SessionMessageSent || ev.Code != 'y' || ev.RefTag == 0 || a.session.Version == nil {
+	if ev.Kind != book.SessionMessageSent || ev.Code != codeSecurityList || listRangeOf(ev).first == 0 || a.session.Version == nil {
 		return false
 	}
 	_, known := a.cfg.Market.(PhaseView)

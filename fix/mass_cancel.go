@@ -22,7 +22,7 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 		e.text(tagSymbol, instrument.Symbol)
 	}
 	// refused for what it asked for, which the command carried there
-	if ev.Code != 'S' && ev.Code != 'P' {
+	if ev.Code != book.CancelOfSession && ev.Code != book.CancelOfParticipant {
 		asked = ev.Code
 	}
 	if text := d.value(tagText); text != nil && ev.Reason == book.UnsupportedOrder { // it names the field

@@ -57,7 +57,7 @@ func (a *Acceptor) massStatusRequest(in *inbound) {
 	}
 	described := a.submitFields(a.requestFields(m))
 	c := a.orderCommand(book.Status, in)
-	c.Code, c.Conditions, a.asking = 'A', described, in.seq
+	c.Code, c.Conditions, a.asking = book.StatusOfAll, described, in.seq
 	copy(c.ClientID[:], m.get(tagMassStatusReqID))
 	s.fill(c)
 }
@@ -77,7 +77,7 @@ func (a *Acceptor) massCancelRequest(in *inbound) {
 	}
 	described := a.submitFields(fields)
 	c := a.orderCommand(book.MassCancel, in)
-	c.Code, c.Conditions = 'S', described
+	c.Code, c.Conditions = book.CancelOfSession, described
 	if s.fill(c); s.why != book.NoReason {
 		c.Code = m.get(tagMassCancelRequestType)[0] // for the answer: nothing is cancelled by it
 	}

@@ -61,18 +61,19 @@ func (a *Acceptor) meant(c *book.Command, m *Message, tag int) (instrument Instr
 	if m.has(tagSymbol) {
 		instrument, _ = a.instrument(c, m)
 	} else {
-		instrument, c.RefTag = anyInstrument, book.AnyInstrument
+		instrument = anyInstrument
+		c.Say(book.AnyInstrument)
 	}
 	var known bool
 	c.Side, known = sideOf(m)
 	if m.has(tagOrderID) {
-		var ok bool
-		c.NextIn, ok = parseUint(m.get(tagOrderID))
-		known = known && ok && c.NextIn != 0
+		id, ok := parseUint(m.get(tagOrderID))
+		c.SetOrderID(id)
+		known = known && ok && id != 0
 	}
 	switch {
 	case known || c.Reason != book.NoReason:
-	case c.NextIn == 0 && !m.has(tag):
+	case c.OrderID() == 0 && !m.has(tag):
 		c.Reason = book.UnknownOrder
 	default:
 		c.Reason = book.OrderDiffers
@@ -89,12 +90,12 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Replace, in)
 	instrument := a.meant(c, m, tagOrigClOrdID)
-	if c.RefTag&book.AnyInstrument != 0 {
-		c.RefTag |= fineTerms(m)
+	if c.Says(book.AnyInstrument) {
+		c.Say(fineTerms(m))
 		instrument.Decimals = c.Decimals()
 	}
 	terms(c, m, &instrument, a.dir)
-	c.RefTag |= said(m)
+	c.Say(said(m))
 	c.Conditions |= described
 	if refused != 0 {
 		refuseField(c, m, refused)
@@ -146,7 +147,7 @@ func (a *Acceptor) statusRequest(in *inbound) {
 	m := in.m
 	described := a.submitFields(appendShortMark(a.requestFields(m), m))
 	c := a.orderCommand(book.Status, in)
-	c.Code, c.Conditions, c.ClientID = 'H', described, book.ClientID{}
+	c.Code, c.Conditions, c.ClientID = book.StatusOfOrder, described, book.ClientID{}
 	copy(c.ClientID[:], m.get(tagOrdStatusReqID))
 	a.meant(c, m, tagClOrdID)
 }

@@ -71,7 +71,8 @@ func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 		}
 	}
 	if text := f.value(blankOrderID); len(text) > 0 {
-		if c.NextIn, _ = parseUint(text); c.NextIn == 0 {
+		id, _ := parseUint(text)
+		if c.SetOrderID(id); id == 0 {
 			return false
 		}
 	}
@@ -104,7 +105,7 @@ func fillTerms(c *book.Command, in *Instrument, f *filled) (ok bool) {
 			return false
 		}
 	}
-	if c.RefTag&book.KeepsQty != 0 {
+	if c.Says(book.KeepsQty) {
 		return true
 	}
 	c.Qty, _ = in.lots(f.value(blankQty))

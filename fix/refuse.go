@@ -56,13 +56,13 @@ func appendExtraOf(b, extras []byte, tag int) []byte {
 
 // reject submits a Reject. The number is consumed if it is the expected one.
 func (a *Acceptor) reject(in *inbound, f fault) {
-	c := a.refuse(in, '3')
+	c := a.refuse(in, book.MsgReject)
 	c.Reason = book.Reason(f.reason)
 	extras := takeText(c)
 	if f.tag > 0xffff || f.tag <= 0 && f.reason == rejectInvalidTag {
 		extras = appendExtra(extras, tagRefTagID, strconv.AppendInt(nil, int64(f.tag), 10))
 	} else {
-		c.RefTag = uint16(f.tag)
+		setRejectedTag(c, uint16(f.tag))
 	}
 	setText(c, extras)
 }
@@ -89,7 +89,7 @@ func (a *Acceptor) refuseText(in *inbound, reason uint8, text string) {
 // refuseRequest submits a BusinessMessageReject, with the Text and the request's id unless they are
 // empty. The SubIDs get the room that is left.
 func (a *Acceptor) refuseRequest(in *inbound, reason uint8, text string, id []byte) {
-	c := a.refuse(in, 'j')
+	c := a.refuse(in, codeBusinessReject)
 	c.Reason = book.Reason(reason)
 	if text != "" {
 		setText(c, appendExtra(takeText(c), tagText, []byte(text)))
@@ -104,12 +104,12 @@ func (a *Acceptor) refuseRequest(in *inbound, reason uint8, text string, id []by
 // none.
 func RefuseMassStatus(c *book.Command, text string) {
 	msgType, id := "AF", c.ClientID
-	if c.Code == 'H' {
+	if c.Code == book.StatusOfOrder {
 		msgType, id = "H", c.OrigID
 	}
 	*c = book.Command{Kind: book.SessionMessage, Protocol: book.FIX, Session: c.Session, Epoch: c.Epoch, InSeq: c.InSeq,
-		Code: 'j', Reason: businessOther}
-	copy(c.RefMsgType[:], msgType)
+		Code: codeBusinessReject, Reason: businessOther}
+	setRejectedType(c, []byte(msgType))
 	setText(c, appendExtra(nil, tagText, []byte(text)))
 	referTo(c, trimNULs(id[:]))
 }
@@ -139,10 +139,7 @@ func (a *Acceptor) refuse(in *inbound, code byte) *book.Command {
 	if consumed == 0 {
 		extras = appendExtra(extras, tagRefSeqNum, appendUint(nil, in.seq&^unconsumedBit))
 	}
-	msgType := in.m.msgType()
-	if len(msgType) <= len(c.RefMsgType) {
-		copy(c.RefMsgType[:], msgType)
-	} else {
+	if msgType := in.m.msgType(); !setRejectedType(c, msgType) {
 		extras = appendExtra(extras, tagRefMsgType, msgType)
 	}
 	for _, route := range routes {

@@ -4,9 +4,8 @@ import "exchange/book"
 
 // A SecurityDefinitionRequest (c) gets one SecurityDefinition (d) for each instrument.
 //
-// The event of a SecurityDefinition has the instrument in RefTag (0: none), the number of
-// instruments in the answer in Seconds, SecurityResponseType (323) in Reason, and the request's id
-// as its text.
+// The event of a SecurityDefinition has a definition, SecurityResponseType (323) in Reason, and the
+// request's id as its text.
 
 // SecurityResponseType (323).
 const (
@@ -36,12 +35,12 @@ func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 		none = definitionOfNone
 	}
 	if none != 0 {
-		c := a.consume(in, 'd')
+		c := a.consume(in, codeSecurityDefinition)
 		c.Reason = none
 		setText(c, m.get(tagSecurityReqID))
 		return
 	}
-	switch s := a.requestedList(in, 'd', symbol); {
+	switch s := a.requestedList(in, codeSecurityDefinition, symbol); {
 	case s == nil:
 	case len(s.known) == 0:
 		a.answerList(in, s, nil, definitionOfNone)
@@ -55,8 +54,9 @@ func (a *Acceptor) securityDefinitionRequest(in *inbound) {
 // securityDefinitionBody writes the body of a SecurityDefinition (d). The tick and the lot stand in
 // Text (58) as far as the version has no fields for them.
 func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
-	v, l, response := ctx.Version, listingOf(ctx.Instruments, ev.RefTag), ev.Reason
-	in, known := ctx.Instruments.InstrumentByNumber(ev.RefTag)
+	d := definitionOf(ev)
+	v, l, response := ctx.Version, listingOf(ctx.Instruments, d.instrument), ev.Reason
+	in, known := ctx.Instruments.InstrumentByNumber(d.instrument)
 	if known {
 		e.text(tagCurrency, l.Quote)
 		e.text(tagSymbol, in.Symbol)
@@ -82,7 +82,7 @@ func securityDefinitionBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	e.uint(tagSecurityResponseType, v.definitionType(response))
 	switch {
 	case v.old:
-		e.uint(tagTotNoRelatedSym, uint64(ev.Seconds))
+		e.uint(tagTotNoRelatedSym, uint64(d.total))
 	case known && v.ApplVerID == "":
 		e.quantity(tagRoundLot, &in, 1)
 	case known:

@@ -18,7 +18,7 @@ const (
 	resultNothing = 2
 )
 
-// A SecurityList's event: RefTag and Seconds are the first and last instrument, RefTag 0 for none.
+// A SecurityList's event has a listRange, with its first and last instrument.
 // OrigID has a bit for each number between them that is left out. Reason is the result, ClientID
 // the request's id; the flag is moreFollows. What a number means never changes, so the message is
 // the same when it is sent again, but for the price bands.
@@ -39,12 +39,12 @@ func (a *Acceptor) securityListRequest(in *inbound) {
 	case m.is(tagSecurityListRequestType, '0'):
 		symbol = []byte(noSymbol)
 	case !m.is(tagSecurityListRequestType, '4'):
-		c := a.consume(in, 'y')
+		c := a.consume(in, codeSecurityList)
 		c.Reason = resultInvalid
 		setText(c, m.get(tagSecurityReqID))
 		return
 	}
-	if s := a.requestedList(in, 'y', symbol); s != nil && len(s.known) == 0 {
+	if s := a.requestedList(in, codeSecurityList, symbol); s != nil && len(s.known) == 0 {
 		a.answerList(in, s, nil, resultNothing)
 	} else if s != nil {
 		a.answerList(in, s, s.known, resultValid)
@@ -56,14 +56,14 @@ func fillFragment(c *book.Command, numbers []uint16) (rest []uint16) {
 	if len(numbers) == 0 {
 		return nil
 	}
-	c.RefTag, c.Seconds, rest = numbers[0], numbers[0], numbers[1:]
-	for n := 1; n < symbolsAtOnce && len(rest) > 0 && int(rest[0]-c.RefTag) < 8*len(c.OrigID); n++ {
-		for gap := c.Seconds + 1 - c.RefTag; gap < rest[0]-c.RefTag; gap++ {
+	r, rest := listRange{numbers[0], numbers[0]}, numbers[1:]
+	for n := 1; n < symbolsAtOnce && len(rest) > 0 && int(rest[0]-r.first) < 8*len(c.OrigID); n++ {
+		for gap := r.last + 1 - r.first; gap < rest[0]-r.first; gap++ {
 			c.OrigID[gap/8] |= 1 << (gap % 8)
 		}
-		c.Seconds, rest = rest[0], rest[1:]
+		r.last, rest = rest[0], rest[1:]
 	}
-	if len(rest) > 0 {
+	if r.pack(c); len(rest) > 0 {
 		c.Flags |= moreFollows
 	}
 	return rest
@@ -71,9 +71,10 @@ func fillFragment(c *book.Command, numbers []uint16) (rest []uint16) {
 
 // fragmentOf gives the numbers that fillFragment has named.
 func fragmentOf(ev *book.Event) (numbers []uint16) {
-	for i := 0; ev.RefTag != 0 && i <= int(ev.Seconds-ev.RefTag) && i < 8*len(ev.OrigID); i++ {
+	r := listRangeOf(ev)
+	for i := 0; r.first != 0 && i <= int(r.last-r.first) && i < 8*len(ev.OrigID); i++ {
 		if ev.OrigID[i/8]>>(i%8)&1 == 0 {
-			numbers = append(numbers, ev.RefTag+uint16(i))
+			numbers = append(numbers, r.first+uint16(i))
 		}
 	}
 	return numbers

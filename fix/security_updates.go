@@ -85,7 +85,7 @@ func (a *Acceptor) followLists() {
 			a.answerList(nil, s, removed, ofRemoved)
 			continue
 		}
-		if added := without(now, s.known); len(added) > 0 && s.code == 'y' {
+		if added := without(now, s.known); len(added) > 0 && s.code == codeSecurityList {
 			a.answerList(nil, s, added, resultValid)
 		} else if len(added) > 0 {
 			a.answerList(nil, s, added, definitionInList)
@@ -144,10 +144,11 @@ func (a *Acceptor) submitPiece() {
 // next fills the command of the answer's next message.
 func (l *listAnswer) next(c *book.Command) {
 	c.ClientID, c.Reason = l.id, l.reason
-	if l.under++; l.code == 'y' {
+	if l.under++; l.code == codeSecurityList {
 		l.left = fillFragment(c, l.left)
 	} else if len(l.left) > 0 {
-		c.RefTag, c.Seconds, l.left = l.left[0], l.total, l.left[1:]
+		definition{l.left[0], l.total}.pack(c)
+		l.left = l.left[1:]
 	}
 }
 

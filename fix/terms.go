@@ -38,7 +38,7 @@ func terms(c *book.Command, m *Message, instrument *Instrument, market Instrumen
 	t.budget()
 	t.limit()
 	if c.Kind == book.Replace && !m.has(tagOrderQty) {
-		c.RefTag |= book.KeepsQty
+		c.Say(book.KeepsQty)
 	} else if c.Qty = t.quantity(tagOrderQty); c.Qty == 0 {
 		t.refuse(book.QuantityOutOfRange)
 	}
@@ -55,7 +55,7 @@ func (t *termsReader) limit() {
 	case c.Type == book.Budget:
 		c.Price = t.money(tagCashOrderQty)
 	case replaces && !given:
-		c.RefTag |= book.KeepsPrice
+		c.Say(book.KeepsPrice)
 	case c.Type == book.Limit, c.Type == book.StopLimit, c.Type == book.TrailingStopLimit,
 		replaces && c.Type == book.MarketToLimit:
 		c.Price = t.price(tagPrice, book.MissingPrice, book.PriceOutOfRange)
@@ -149,7 +149,7 @@ func (t *termsReader) forAuction(tif book.TimeInForce, tag int) {
 		}
 	}
 	if t.c.TIF = tif; t.c.Kind == book.Replace {
-		t.c.RefTag |= book.SaidTIF
+		t.c.Say(book.SaidTIF)
 	}
 }
 

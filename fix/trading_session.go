@@ -38,7 +38,7 @@ func tradingSessionBody(e *encoder, s *subscription, day *TradingDay) {
 	switch {
 	case day.Point == 'O' || day.Point == 'S':
 		status = preOpen
-	case day.Point != 'Q' || day.Phase == book.PhaseClosed:
+	case day.Point != book.StartOfMarketHours || day.Phase == book.PhaseClosed:
 	case day.Phase == book.PhaseOpeningCall:
 		status = preOpen
 	case day.Phase == book.PhaseClosingCall:

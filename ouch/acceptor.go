@@ -217,7 +217,8 @@ func (a *Acceptor) admit(now int64, l *soupbin.Login, account Account) {
 	a.state = stateLoginPending
 	logon := book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: account.Session, InSeq: a.nonce}
 	if l.Session.Blank() {
-		logon.NextIn = l.Number // the state machine knows whether it can be of the present stream
+		// The market knows whether the number can be of the present sequence period.
+		logon.SetLogonTerms(book.LogonTerms{NextExpected: l.Number})
 	}
 	a.cmds = append(a.cmds, logon)
 }
@@ -273,15 +274,15 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 	}
 	switch {
 	case e.ForOtherGateway(a.account.Gateway) && !planted("a connection adopts a login elsewhere"):
-		if e.Code == 'A' && a.epoch != 0 {
+		if e.Code == book.MsgLogon && a.epoch != 0 {
 			a.sessionClosed = true
 			a.close("the account has logged in at another replica")
 		}
-	case e.Kind == book.SessionMessageSent && e.Code == 'A' && e.InSeq == a.nonce && a.nonce != 0:
+	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon && e.InSeq == a.nonce && a.nonce != 0:
 		a.answered(now, e)
-	case e.Kind == book.SessionMessageSent && e.Code == '5' && e.InSeq == a.nonce && a.nonce != 0:
+	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogout && e.InSeq == a.nonce && a.nonce != 0:
 		a.refuseOldNumber(now)
-	case e.Kind == book.SessionMessageSent && e.Code == 'A' && a.epoch != 0:
+	case e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon && a.epoch != 0:
 		// The login of a connection that this one has replaced was decided last. The account is
 		// this one's all the same.
 		a.epoch = e.Epoch
@@ -303,7 +304,7 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 		if e.Flags&book.ResetNumbers == 0 && e.Reason == book.NoReason {
 			a.close("the exchange has closed the session")
 		} else if !a.ending {
-			a.ending, a.last, a.retired = true, uint64(e.Qty), e.Reason
+			a.ending, a.last, a.retired = true, e.LastOutbound(), e.Reason
 			a.endIfAllSent(now)
 		}
 	}
@@ -358,8 +359,8 @@ func (a *Acceptor) answered(now int64, e *book.Event) {
 		a.refuse(now, errors.New("a new session has begun during the login: log in again"))
 		return
 	}
-	a.repeats.begin(now, a.wanted, uint64(e.LastQty), next)
-	if a.wanted == 0 && e.Qty > 0 { // the reports that were carried over are new to the client
+	a.repeats.begin(now, a.wanted, e.OUCHLogin().DayStart, next)
+	if a.wanted == 0 && e.OUCHLogin().Carried > 0 { // the reports that were carried over are new to the client
 		a.wanted = 1
 	}
 	a.receipts = makeReceipts(now, a.wanted, cmp.Or(a.wanted, next))

@@ -11,7 +11,7 @@
 //	message.go    symbols, prices, codes of one letter, reject codes
 //	request.go    the client's messages, encoded and decoded; report.go the exchange's messages
 //	tags.go       the optional tags at the end of both
-//	orders.go     turns a Request into a book.Command; carried.go data kept in the order's id
+//	orders.go     turns a Request into a book.Command; view_id.go data kept in the order's id
 //	events.go     turns a book.Event into a Report; reasons.go its reason as an OUCH code
 //	directory.go  the accounts and instruments that an Acceptor looks up
 //	acceptor.go   the exchange's end of a connection; repeated.go requests resent from an earlier day

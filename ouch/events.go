@@ -51,7 +51,7 @@ func (r *Report) FromEvent(e *book.Event, table InstrumentTable) {
 		r.Liquidity = cmp.Or(e.Code, liquidity(e)) // the book's codes are OUCH's letters
 	case book.TradeCancelled:
 		r.Type, r.UserRefNum, r.Match, r.Reason = BrokenTrade, e.ClientID.Number(), e.Match, BrokenErroneous
-		copy(r.ClOrdID[:], e.ClientID[carriedClOrdID:])
+		r.ClOrdID = clOrdIDOf(&e.ClientID)
 	case book.CancelRejected: // of a Cancel or Modify, which has no number of its own
 		id = &e.OrigID
 		r.Type, r.UserRefNum = CancelReject, id.Number()
@@ -110,17 +110,17 @@ func (r *Report) prevented(e *book.Event, instrument *Instrument) {
 // sessionMessage is the answer to a request about the account.
 func (r *Report) sessionMessage(e *book.Event, symbol Symbol) {
 	r.UserRefNum = e.ClientID.Number()
-	copy(r.Firm[:], e.ClientID[carriedFirm:])
+	r.Firm = firmOf(&e.ClientID)
 	switch e.Code {
-	case 'C':
+	case book.OUCHMassCancel:
 		r.Type, r.Symbol = MassCancelAnswer, symbol
 		r.criteria(&e.ClientID)
-	case 'D':
+	case book.OUCHDisableEntry:
 		r.Type = DisableAnswer
-	case 'E':
+	case book.OUCHEnableEntry:
 		r.Type = EnableAnswer
 	default:
-		r.Type, r.UserRefNum = QueryAnswer, uint32(e.NextIn)
+		r.Type, r.UserRefNum = QueryAnswer, uint32(e.NextInbound())
 	}
 }
 

@@ -1,7 +1,6 @@
 package ouch
 
 import (
-	"encoding/binary"
 	"math"
 	"slices"
 	"strings"
@@ -10,7 +9,7 @@ import (
 )
 
 // commandOf turns a request into the command that the state machine gets. What is wrong with an
-// order is a Reason in it, and the reject code in RefTag: the refusal too is the state machine's,
+// order is a Reason in it, with OUCH's reject code: the refusal too is the state machine's,
 // since it uses up the number.
 func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 	a.requested = true
@@ -31,14 +30,13 @@ func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 	case ModifyOrder:
 		c.Kind, c.OrigID, c.Code, c.Qty = book.Reduce, r.id(), r.Side, int64(r.Quantity)
 	case MassCancel:
-		c.Kind, c.Code, c.InSeq = book.SessionMessage, 'C', uint64(r.UserRefNum)
+		c.Kind, c.Code, c.InSeq = book.SessionMessage, book.OUCHMassCancel, uint64(r.UserRefNum)
 		c.ClientID, c.OrigID = carryMassCancel(r), pattern(r)
 		a.massCancel(c, r)
 	case DisableEntry, EnableEntry:
-		c.Kind, c.Code, c.InSeq, c.ClientID = book.SessionMessage, byte(r.Type), uint64(r.UserRefNum), r.id()
-		copy(c.ClientID[carriedFirm:], r.Firm[:])
+		c.Kind, c.Code, c.InSeq, c.ClientID = book.SessionMessage, byte(r.Type), uint64(r.UserRefNum), carryFirm(r)
 	case AccountQuery:
-		c.Kind, c.Code = book.SessionMessage, 'Q'
+		c.Kind, c.Code = book.SessionMessage, book.OUCHQuery
 		if channel := r.Tags.UserRefIdx(); channel != 0 {
 			c.ClientID = book.ChannelID(channel, 0)
 		}
@@ -57,7 +55,7 @@ func (a *Acceptor) checkFirm(c *book.Command, firm Firm) {
 // fault notes the first thing that is wrong.
 func fault(c *book.Command, why book.Reason, code RejectReason) {
 	if c.Reason == book.NoReason {
-		c.Reason, c.RefTag = why, uint16(code)
+		c.RefuseOverOUCH(why, uint16(code))
 	}
 }
 
@@ -115,13 +113,8 @@ func (a *Acceptor) enter(now int64, c *book.Command, r *Request) {
 	if c.Display != 0 && (c.Display > c.Qty || c.Display*book.MaxIcebergParts < c.Qty) {
 		fault(c, book.UnsupportedOrder, RejectMaxFloor)
 	}
-	be, floor := binary.BigEndian, uint32(r.Tags.Number(TagMaxFloor))
-	be.PutUint32(c.OrigID[carriedMinQty:], uint32(r.Tags.Number(TagMinQty)))
-	be.PutUint32(c.OrigID[carriedMaxFloor:], floor)
-	be.PutUint32(c.OrigID[carriedExpireTime:], expire)
-	if r.Tags.Letter(TagSharesLocated) == 'Y' {
-		c.OrigID[carriedLocated] = 'Y'
-	}
+	floor := uint32(r.Tags.Number(TagMaxFloor))
+	c.OrigID = carryForAccepted(r, expire)
 	c.ClientID.SetOptions(book.Options{MaxFloor: floor, Lifetime: expire, PostOnly: c.Conditions&book.PostOnly != 0})
 	if c.Reason != book.NoReason {
 		c.Conditions, c.SelfTrade, c.MinQty, c.Display, c.Expire = 0, 0, 0, 0, 0
@@ -146,7 +139,7 @@ func (a *Acceptor) replace(now int64, c *book.Command, r *Request) {
 		said uint16
 	}{{TagMaxFloor, book.SaidDisplay}, {TagMinQty, book.SaidMinQty}, {TagPostOnly, book.SaidConditions}} {
 		if r.Tags.Has(s.tag) {
-			c.Seconds |= s.said
+			c.SayOverOUCH(s.said)
 		}
 	}
 }
@@ -266,7 +259,7 @@ func (a *Acceptor) massCancel(c *book.Command, r *Request) {
 		fault(c, book.UnsupportedOrder, RejectSide)
 	}
 	if r.Tags.Has(TagGroupID) {
-		c.Seconds = book.SaidGroup
+		c.SayOverOUCH(book.SaidGroup)
 	}
 	if len(Trim(r.Symbol[:])) == 0 {
 		return

@@ -3,10 +3,10 @@ package ouch
 import "exchange/book"
 
 // rejectReason is why the state machine refused a request. What the acceptor found wrong it said in
-// the event's RefTag.
+// the event's RejectCode.
 func rejectReason(e *book.Event) RejectReason {
-	if e.RefTag != 0 {
-		return RejectReason(e.RefTag)
+	if e.RejectCode() != 0 {
+		return RejectReason(e.RejectCode())
 	}
 	switch e.Reason {
 	case book.UnknownInstrument, book.InstrumentRemoved:

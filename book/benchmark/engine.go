@@ -43,13 +43,15 @@ func newEngine(q *C.queue) *engine {
 	e.market.Touch(1<<20, 6<<20) // no order waits for memory
 	room := C.touched_memory(C.size_t(translatedAtMost * unsafe.Sizeof(book.Command{})))
 	e.commands = unsafe.Slice((*book.Command)(room), translatedAtMost)[:0]
+	logon := book.Command{Kind: book.Logon, Session: session, InSeq: e.inSeq}
+	logon.SetLogonTerms(book.LogonTerms{Heartbeat: 30})
 	for _, c := range []book.Command{
-		{Kind: book.SystemEvent, Code: 'O'},
+		{Kind: book.SystemEvent, Code: book.StartOfMessages},
 		{Kind: book.ListInstrument, ClientID: name("BENCH"), Price: 1, Qty: 1},
 		{Kind: book.AddParticipant, ClientID: name("TRADER")},
 		{Kind: book.AddSession, ClientID: name("TRADER>BENCH"), OrigID: name("TRADER"), Protocol: book.FIX},
-		{Kind: book.SystemEvent, Code: 'S'}, {Kind: book.SystemEvent, Code: 'Q'},
-		{Kind: book.Logon, Session: session, InSeq: e.inSeq, Seconds: 30},
+		{Kind: book.SystemEvent, Code: book.StartOfSystemHours}, {Kind: book.SystemEvent, Code: book.StartOfMarketHours},
+		logon,
 	} {
 		e.market.Apply(&c, e.events)
 	}

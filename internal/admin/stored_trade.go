@@ -48,13 +48,14 @@ func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 		closed := m.Statistics(uint16(number))
 		s.sums = append(s.sums, book.StoredTrade{Last: closed.Last, LastQty: closed.LastQty})
 	}
-	for i := range events {
-		e := &events[i]
-		if e.Kind != book.Filled || e.Flags&book.DropCopy != 0 {
+	for t := range book.TradesIn(events) {
+		e := t.First
+		if e.Kind != book.Filled {
 			continue
 		}
 		if e.Match == s.trade.Match {
-			s.found(e)
+			s.found(t.First)
+			s.found(t.Second)
 		}
 		sum := &s.sums[e.Instrument]
 		if sum.Through = e.Match; s.leftOut[e.Match] {

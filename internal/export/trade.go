@@ -61,15 +61,12 @@ var tradeColumns = slices.Concat([]column[trade]{
 
 // trades gives each selected trade and trade cancel of a command to f, which must not keep it.
 func (s *step) trades(t *trade, f func(*trade) error) error {
-	for i := range s.Events {
-		resting := &s.Events[i]
-		if resting.Kind != book.Filled && resting.Kind != book.TradeCancelled || !resting.Resting || !original(resting) {
-			continue
-		}
-		if i+1 == len(s.Events) || s.Events[i+1].Match != resting.Match {
+	for pair := range book.TradesIn(s.Events) {
+		resting, incoming := pair.First, pair.Second
+		if incoming.Match != resting.Match {
 			return fmt.Errorf("invariant violated: trade %d in entry %d has one side", resting.Match, s.Entry)
 		}
-		incoming, in := &s.Events[i+1], s.instrument(resting.Instrument)
+		in := s.instrument(resting.Instrument)
 		if !s.selects(in.Symbol, resting.Session) && !s.selects(in.Symbol, incoming.Session) {
 			continue
 		}
@@ -86,7 +83,7 @@ func (s *step) trades(t *trade, f func(*trade) error) error {
 		}
 		t.sides[resting.Side] = s.parties.of(resting, resting.Session, s.execSuffix)
 		t.sides[incoming.Side] = s.parties.of(incoming, incoming.Session, s.execSuffix)
-		s.at = i
+		s.at = pair.At
 		if err := f(t); err != nil {
 			return err
 		}

@@ -142,7 +142,7 @@ func order(id book.ClientID, side book.Side, instrument uint16, lots, ticks int6
 	return book.Command{Kind: book.Enter, ClientID: id, Side: side, Instrument: instrument, Qty: lots, Price: ticks, TIF: tif}
 }
 
-// ouchID is the id that the gateway makes of an Enter Order: see ouch/carried.go.
+// ouchID is the id that the gateway makes of an Enter Order: see ouch/view_id.go.
 func ouchID(number uint32, side byte, clOrdID, firm string) book.ClientID {
 	id := book.NumberID(number)
 	copy(id[book.SideLetter:], string(side)+(clOrdID + strings.Repeat(" ", 14))[:14]+"0YA"+firm)

@@ -18,7 +18,7 @@ type barriers struct{ reached atomic.Int64 }
 
 // Barrier returns the time of a barrier of this gateway; 0: the command is none.
 func (e *Entry) Barrier(c *book.Command) int64 {
-	if c.Kind != book.Tick || c.Code != barrierCode || int(c.RefTag) != e.cfg.ID {
+	if c.Kind != book.Tick || c.Code != barrierCode || c.Gateway() != e.cfg.ID {
 		return 0
 	}
 	return int64(c.InSeq)
@@ -37,8 +37,9 @@ func (c *ouchClient) CaughtUp() bool {
 	e := c.g.e
 	if c.barrier.Load() == 0 {
 		at := max(e.on.Monotonic(), e.barriers.reached.Load()+1)
-		if c.barrier.Store(at); !e.Submit(&book.Command{Kind: book.Tick, Code: barrierCode,
-			RefTag: uint16(e.cfg.ID), InSeq: uint64(at)}) {
+		barrier := book.Command{Kind: book.Tick, Code: barrierCode, InSeq: uint64(at)}
+		barrier.SetGateway(e.cfg.ID)
+		if c.barrier.Store(at); !e.Submit(&barrier) {
 			c.barrier.Store(0) // the next Tick tries again
 			return false
 		}

@@ -46,7 +46,8 @@ func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 	c.SelfTrade = book.SelfTrade(f.choice("stp", selfTrades, "dc"))
 	market := f.choice("type", []string{"limit", "market"}, "limit") == 1
 	c.Price, c.StopPrice = f.ticks("price"), f.ticks("stop_price")
-	c.Qty, c.Display, c.NextIn = f.lots("size"), f.lots("max_floor"), f.funds()
+	c.Qty, c.Display = f.lots("size"), f.lots("max_floor")
+	c.SetFunds(f.funds())
 	f.orderType(&c, market)
 	f.timeInForce(&c, g.on.Wall())
 	if oid := p.take("client_oid"); oid != "" && !planted("a client_oid is ignored") {
@@ -88,8 +89,8 @@ func (f *orderForm) orderType(c *book.Command, market bool) {
 	}
 	f.need(market || c.Price != 0, "price is required for a limit order")
 	f.need(!market || c.Price == 0 && c.Display == 0, "a market order has no price and no max_floor")
-	f.need(c.NextIn == 0 || c.Type == book.MarketOrder, "funds is only for a market order without stop_price: give size")
-	f.need(c.Qty != 0 || c.NextIn != 0, "size is required, or for a market order funds")
+	f.need(c.Funds() == 0 || c.Type == book.MarketOrder, "funds is only for a market order without stop_price: give size")
+	f.need(c.Qty != 0 || c.Funds() != 0, "size is required, or for a market order funds")
 	f.need(c.Display <= c.Qty, "max_floor must not be above size")
 	if stop := f.params.take("stop"); stop != "" {
 		f.need(c.StopPrice != 0, "stop needs stop_price")
@@ -100,7 +101,7 @@ func (f *orderForm) orderType(c *book.Command, market bool) {
 // timeInForce also reads post_only, which ccxt may send as the time in force PO.
 func (f *orderForm) timeInForce(c *book.Command, now int64) {
 	usual := "GTC"
-	if c.NextIn != 0 {
+	if c.Funds() != 0 {
 		usual = "IOC" // the funds would not bound it in an auction
 	} else if c.Type == book.MarketOrder {
 		usual = "DAY"
@@ -116,7 +117,7 @@ func (f *orderForm) timeInForce(c *book.Command, now int64) {
 		word = usual
 	}
 	c.TIF = book.TimeInForce(f.among("time_in_force", timesInForce, word))
-	f.need(c.NextIn == 0 || c.TIF == book.ImmediateOrCancel, "with funds, time_in_force must be IOC")
+	f.need(c.Funds() == 0 || c.TIF == book.ImmediateOrCancel, "with funds, time_in_force must be IOC")
 	if postOnly {
 		c.Conditions = book.PostOnly
 		f.need(c.Type == book.Limit && c.TIF != book.ImmediateOrCancel && c.TIF != book.FillOrKill,

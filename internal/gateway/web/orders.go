@@ -75,13 +75,15 @@ func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book
 func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
 	id, name, bad := orderNamed(c.id)
 	if bad == nil {
-		_, bad = g.cancel(c, &book.Command{Kind: book.Cancel, NextIn: id, OrigID: name})
+		cancel := book.Command{Kind: book.Cancel, OrigID: name}
+		cancel.SetOrderID(id)
+		_, bad = g.cancel(c, &cancel)
 	}
 	return append(dst, quoted(strings.TrimPrefix(c.id, "client:"))...), bad
 }
 
 func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
-	r, bad := g.cancel(c, &book.Command{Kind: book.MassCancel, Code: 'S'})
+	r, bad := g.cancel(c, &book.Command{Kind: book.MassCancel, Code: book.CancelOfSession})
 	if bad != nil {
 		return dst, bad
 	}

@@ -186,7 +186,7 @@ func fixCodecFigures(c clients) []Figure {
 	ctx := &fix.EncodeContext{Version: fix.FIX44, Sender: cluster.Target, Target: fixSender(1),
 		SendingTime: report.Time, Instruments: oneInstrument{}}
 	if !c.plain {
-		report.RefTag = 1 // the number of its details
+		report.SetDetails(1)
 	}
 	var buf []byte
 	return []Figure{meanFigure("parse", func() {

@@ -9,15 +9,17 @@ import (
 // Opening gives the commands that bring a new market to where a file of so many symbols can be
 // played: instruments S0 …, one participant, one session, market hours, a logon.
 func Opening(symbols int) []book.Command {
-	commands := []book.Command{{Kind: book.SystemEvent, Code: 'O'}}
+	commands := []book.Command{{Kind: book.SystemEvent, Code: book.StartOfMessages}}
 	for s := range symbols {
 		commands = append(commands, book.Command{Kind: book.ListInstrument, ClientID: clientID(Symbol(uint16(s))), Price: 100, Qty: 1})
 	}
+	logon := book.Command{Kind: book.Logon, Session: 1, InSeq: 1}
+	logon.SetLogonTerms(book.LogonTerms{Heartbeat: 30})
 	return append(commands,
 		book.Command{Kind: book.AddParticipant, ClientID: clientID("FLOW")},
 		book.Command{Kind: book.AddSession, ClientID: clientID("FLOW>EXCHANGE"), OrigID: clientID("FLOW"), Protocol: book.FIX},
-		book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'},
-		book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30})
+		book.Command{Kind: book.SystemEvent, Code: book.StartOfSystemHours}, book.Command{Kind: book.SystemEvent, Code: book.StartOfMarketHours},
+		logon)
 }
 
 func clientID(s string) (id book.ClientID) {

@@ -129,7 +129,8 @@ func (w *world) followNumbers(m *book.Market, c *book.Command) {
 	d := &w.days
 	if c.Kind == book.Logon && c.Protocol != book.OUCH && int(c.Session) <= len(w.clients) {
 		old := d.oldNumbers[c.Session]
-		continues := old > 1 && c.InSeq == old && (c.NextIn == 0 || c.NextIn > 2) && c.Flags&book.ResetNumbers == 0
+		expects := c.LogonTerms().NextExpected
+		continues := old > 1 && c.InSeq == old && (expects == 0 || expects > 2) && c.Flags&book.ResetNumbers == 0
 		if d.oldNumbers[c.Session] = 0; continues && m.Session(c.Session).Connected {
 			w.violated("command %d: %s is let in with the MsgSeqNum %d from before a reset", m.Index(),
 				w.clients[c.Session-1].name, old)

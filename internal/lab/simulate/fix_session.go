@@ -127,7 +127,8 @@ func (s *fixSession) takeReport(m *fix.Received) {
 func (s *fixSession) checkAccount(m *fix.Received, r *report) {
 	owner := s.c
 	if owner.copies {
-		owner = s.c.w.clients[r.Seconds-1]
+		session, _ := r.Source()
+		owner = s.c.w.clients[session-1]
 	}
 	at, known := owner.byID[m.ClOrdID]
 	if owner.w.plan.days == nil || owner.protocol != book.FIX || !known || !m.Is("8") || m.ExecType == '8' {

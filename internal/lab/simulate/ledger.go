@@ -51,10 +51,8 @@ func (r *report) text() string {
 
 // execID is the ExecID of a report. A drop copy has that of its original.
 func execID(e *book.Event) string {
-	if e.Flags&book.DropCopy != 0 {
-		return fmt.Sprintf("%d-%d-%d", e.Index, e.Seconds, e.InSeq)
-	}
-	return fmt.Sprintf("%d-%d-%d", e.Index, e.Session, e.OutSeq)
+	session, outSeq := e.Source()
+	return fmt.Sprintf("%d-%d-%d", e.Index, session, outSeq)
 }
 
 // generation is the present one.
@@ -81,7 +79,7 @@ func (l *ledger) file(e *book.Event, day int) error {
 			return err
 		}
 	}
-	if e.Kind != book.CarriedOver && e.OutSeq != 0 && e.NextIn > 1 {
+	if e.Kind != book.CarriedOver && e.OutSeq != 0 && e.NextInbound() > 1 {
 		l.mayBegin = false
 	}
 	if e.Kind == book.SessionMessageSent && e.Code == 'A' {

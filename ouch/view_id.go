@@ -7,9 +7,9 @@ import (
 	"exchange/book"
 )
 
-// What an order's client id carries behind its number, so that every report of it can say it again
-// and a mass cancel can look for it. A zero is nothing; in a Replace it stands for what the order
-// has.
+// An order's client id carries some of its fields after its number, so that every report can repeat
+// them and a mass cancel can select by them. This file alone knows where they lie. A zero is no
+// value; in a Replace it keeps the order's value.
 //
 //	8  side's letter   9 ClOrdID (14)   23 time in force   24 display   25 capacity   26 Firm (4)
 //	30 GroupID (2)   32 customer type; of a mass cancel 1 if it has a GroupID   33 book.Options (7)
@@ -24,8 +24,8 @@ const (
 	carriedCustomer = carriedGroup + 2
 )
 
-// What an Enter's OrigID carries, for its Accepted only: MinQty, MaxFloor and ExpireTime, 4 bytes
-// each, and the letter of SharesLocated. Zero: none.
+// An Enter's OrigID carries MinQty, MaxFloor and ExpireTime for its Accepted, in 4 bytes each, and
+// the letter of SharesLocated. Zero: none.
 const (
 	carriedMinQty = iota * 4
 	carriedMaxFloor
@@ -90,14 +90,23 @@ func pattern(r *Request) (id book.ClientID) {
 
 // carryMassCancel packs what the answer to a mass cancel repeats.
 func carryMassCancel(r *Request) (id book.ClientID) {
-	id = r.id()
-	copy(id[carriedFirm:], r.Firm[:])
+	id = carryFirm(r)
 	if id[carriedSide] = r.Tags.Letter(TagSide); r.Tags.Has(TagGroupID) {
 		binary.BigEndian.PutUint16(id[carriedGroup:], uint16(r.Tags.Number(TagGroupID)))
 		id[carriedCustomer] = 1
 	}
 	return id
 }
+
+// carryFirm packs the Firm that the answer to a request about the account repeats.
+func carryFirm(r *Request) (id book.ClientID) {
+	id = r.id()
+	copy(id[carriedFirm:], r.Firm[:])
+	return id
+}
+
+func firmOf(id *book.ClientID) Firm       { return Firm(id[carriedFirm:]) }
+func clOrdIDOf(id *book.ClientID) ClOrdID { return ClOrdID(id[carriedClOrdID:]) }
 
 // criteria fills the tags of the answer to a mass cancel.
 func (r *Report) criteria(id *book.ClientID) {
@@ -118,6 +127,18 @@ func (r *Report) carried(id *book.ClientID) {
 	if id[carriedFirm] != 0 {
 		r.Tags.SetText(TagFirm, Firm(id[carriedFirm:]))
 	}
+}
+
+// carryForAccepted packs the tags that only an Accepted repeats. expire is the order's lifetime.
+func carryForAccepted(r *Request, expire uint32) (origID book.ClientID) {
+	be := binary.BigEndian
+	be.PutUint32(origID[carriedMinQty:], uint32(r.Tags.Number(TagMinQty)))
+	be.PutUint32(origID[carriedMaxFloor:], uint32(r.Tags.Number(TagMaxFloor)))
+	be.PutUint32(origID[carriedExpireTime:], expire)
+	if r.Tags.Letter(TagSharesLocated) == 'Y' {
+		origID[carriedLocated] = 'Y'
+	}
+	return origID
 }
 
 // entered adds the tags that only an Accepted has.

@@ -1,0 +1,80 @@
+package book
+
+import (
+	"unsafe"
+
+	"exchange/book/internal/state"
+)
+
+// The views of the leader's own commands.
+
+// Command returns the SetBounds that brings the bounds into force.
+func (b Bounds) Command() Command {
+	return Command{Kind: SetBounds, Qty: int64(b.Orders), Price: int64(b.ClientIDs), StopPrice: int64(b.PriceNodes)}
+}
+
+func (c *Command) bounds() Bounds { return Bounds{int(c.Qty), int(c.Price), int(c.StopPrice)} }
+
+// Command returns the Recall of a session's id.
+func (r *IDRecord) Command(session uint16, id *ClientID) Command {
+	c := Command{Kind: Recall, Session: session, ClientID: *id, NextIn: r[7]}
+	*c.priceToExpire() = [7]uint64(r[:])
+	return c
+}
+
+// recallPast is the Code of a Recall from the tables of Market.ForgottenInPast.
+const recallPast = 'P'
+
+// PastCommand is Command for an IDRecord of those tables.
+func (r *IDRecord) PastCommand(session uint16, id *ClientID) Command {
+	c := r.Command(session, id)
+	c.Code = recallPast
+	return c
+}
+
+func (c *Command) recalled() IDRecord {
+	r := IDRecord{7: c.NextIn}
+	copy(r[:], c.priceToExpire()[:])
+	return r
+}
+
+func (c *Command) priceToExpire() *[7]uint64 { return (*[7]uint64)(unsafe.Pointer(&c.Price)) }
+
+// recordHead is the same in all parts of a change record. length is in bytes.
+type recordHead struct {
+	kind    byte
+	request uint64
+	length  int64
+}
+
+// part returns the RecordPart with the record's bytes from an offset on.
+func (h recordHead) part(fields []byte, offset int) Command {
+	c := Command{Kind: RecordPart, Code: h.kind, InSeq: h.request, Qty: h.length, Price: int64(offset)}
+	c.setText(fields[offset:])
+	return c
+}
+
+func (c *Command) recordPart() (h recordHead, offset int64) {
+	return recordHead{c.Code, c.InSeq, c.Qty}, c.Price
+}
+
+// phasePoint is the content of a SetPhase.
+type phasePoint struct {
+	to TradingPhase
+	// at is the time of the calendar's point, ns since the Unix epoch; 0: an operator asks.
+	at int64
+	// missed: the next trading day has begun already. The day orders end, but it is too late for a
+	// closing auction.
+	missed bool
+}
+
+const missedClose = 1
+
+func (p phasePoint) command(instrument uint16) Command {
+	return Command{Kind: SetPhase, Instrument: instrument, Code: byte(p.to), Expire: p.at,
+		Flags: missedClose * uint8(state.Flag(p.missed))}
+}
+
+func (c *Command) phasePoint() phasePoint {
+	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose}
+}
