@@ -14,7 +14,6 @@ import (
 	"exchange/internal/inspect"
 	"exchange/internal/records"
 	"exchange/internal/replicaapi"
-	"exchange/internal/server"
 
 	"github.com/spf13/cobra"
 )
@@ -100,7 +99,7 @@ func (j *journalReplay) run(out io.Writer) error {
 }
 
 // moment reads an entry's index or a time.
-func moment(text string) (m server.Moment, err error) {
+func moment(text string) (m records.Moment, err error) {
 	if text == "" {
 		return m, nil
 	}
@@ -111,5 +110,5 @@ func moment(text string) (m server.Moment, err error) {
 	if err != nil {
 		return m, fmt.Errorf("--to %q: give the index of an entry, or a time like 2027-01-31T09:30:00.5Z", text)
 	}
-	return server.Moment{Time: t.UnixNano()}, nil
+	return records.Moment{Time: t.UnixNano()}, nil
 }

@@ -328,7 +328,7 @@ func TestWithoutAConfigurationTheTablesGrow(t *testing.T) {
 		{Kind: book.AddSession, ClientID: book.ClientID{'S'}, OrigID: book.ClientID{'P'}, Protocol: book.FIX},
 		{Kind: book.SystemEvent, Code: 'Q'}, {Kind: book.Logon, Session: 1, InSeq: 1},
 	}
-	for n := range server.GrowingConfigs()[0].Limits.Orders * 5 / 4 {
+	for n := range growingConfigs()[0].Limits.Orders * 5 / 4 {
 		c := book.Command{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: uint64(n + 2), Instrument: 1, Type: book.Limit, TIF: book.Day, Price: 1, Qty: 1}
 		copy(c.ClientID[:], strconv.Itoa(n))
 		commands = append(commands, c)
@@ -346,7 +346,7 @@ func TestWithoutAConfigurationTheTablesGrow(t *testing.T) {
 		}
 		return nil
 	}))
-	if _, err := Verify(t.Context(), dir, Options{Config: server.GrowingConfigs()[0]}); !errors.Is(err, book.ErrTables) {
+	if _, err := Verify(t.Context(), dir, Options{Config: growingConfigs()[0]}); !errors.Is(err, book.ErrTables) {
 		t.Errorf("with the smallest tables: %v", err)
 	}
 	r, err := Verify(t.Context(), dir, Options{})

@@ -13,7 +13,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/internal/config"
-	"exchange/internal/server"
+	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/oldids"
 )
@@ -92,7 +92,7 @@ func (s *source) needsOf(ctx context.Context, j readable) (n needs, err error) {
 	if s.Config != nil {
 		return s.replay(ctx, s.Config, snapshot, j)
 	}
-	for _, cfg := range server.GrowingConfigs() {
+	for _, cfg := range growingConfigs() {
 		if n, err = s.replay(ctx, cfg, snapshot, j); !errors.Is(err, book.ErrTables) && !errors.Is(err, book.ErrSnapshot) {
 			break
 		}
@@ -100,29 +100,41 @@ func (s *source) needsOf(ctx context.Context, j readable) (n needs, err error) {
 	return n, err
 }
 
+// growingConfigs returns the default configuration with ever larger tables, for a state whose own
+// is not known. The largest tables take more addresses than a small host has. The first has the
+// limits that the default one has before the log decides them.
+func growingConfigs() (all []*config.Config) {
+	for size := 1; size <= 128; size *= 2 {
+		cfg := config.Default()
+		cfg.Limits.Orders, cfg.Limits.ClientIDs = size<<18, size<<21
+		all = append(all, &cfg)
+	}
+	return all
+}
+
 func (s *source) replay(ctx context.Context, cfg *config.Config, snapshot *journal.Snapshot, j readable) (n needs, err error) {
-	state, after, err := s.load(cfg, snapshot)
-	if err != nil || state == nil {
+	stored, after, err := s.load(cfg, snapshot)
+	if err != nil || stored == nil {
 		return n, err
 	}
 	err = s.eachRecord(ctx, j, after, "entries executed", func(r journal.Record) error {
-		return cannotLoad(state.Apply(r.Payload))
+		return cannotLoad(stored.Apply(r.Payload))
 	})
-	return needs{state.Archived(), state.IDFiles()}, err
+	return needs{stored.Archived(), stored.IDFiles()}, err
 }
 
 // load gives the state of a snapshot, and its entry; nil: it is that of another application.
-func (s *source) load(cfg *config.Config, snapshot *journal.Snapshot) (_ *server.StoredState, index uint64, err error) {
+func (s *source) load(cfg *config.Config, snapshot *journal.Snapshot) (_ *state.Stored, index uint64, err error) {
 	if snapshot == nil {
-		state, err := server.LoadStoredState(cfg, nil)
-		return state, 0, cannotLoad(err)
+		stored, err := state.LoadStored(cfg, nil)
+		return stored, 0, cannotLoad(err)
 	}
 	head, err := snapshot.Open()
 	if err != nil {
 		return nil, 0, err
 	}
 	defer head.Close()
-	if !server.IsState(head) {
+	if !state.IsSnapshot(head) {
 		s.warn("the snapshot is not a state of the exchange; nothing is known of other files that it needs")
 		return nil, 0, nil
 	}
@@ -131,8 +143,8 @@ func (s *source) load(cfg *config.Config, snapshot *journal.Snapshot) (_ *server
 		return nil, 0, err
 	}
 	defer whole.Close()
-	state, err := server.LoadStoredState(cfg, whole)
-	return state, snapshot.At.Index, cannotLoad(err)
+	stored, err := state.LoadStored(cfg, whole)
+	return stored, snapshot.At.Index, cannotLoad(err)
 }
 
 func cannotLoad(err error) error {

@@ -12,7 +12,6 @@ import (
 	"exchange/internal/cli"
 	"exchange/internal/export/table"
 	"exchange/internal/records"
-	"exchange/internal/server"
 )
 
 // Span is a part of a journal and of the records beside it, by its first and last entry; 0: as far
@@ -45,7 +44,7 @@ func (s Span) Each(dir string, f func(*Row) error) ([]records.Gap, error) {
 		return nil, err
 	}
 	defer r.Close()
-	if err := server.ReadEntries(r, to, rowsTo(f)); err != nil {
+	if err := records.ReadEntries(r, to, rowsTo(f)); err != nil {
 		return nil, cli.Failed(err)
 	}
 	return nil, nil

@@ -1,7 +1,6 @@
 package records
 
 import (
-	"encoding/binary"
 	"fmt"
 	"io"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/internal/state"
 )
 
 // base is a market from which the entries behind it can be replayed.
@@ -60,34 +60,35 @@ func basesOf(j Journal) (all []*base) {
 		if s.At.Index < max(first, 1) || s.At.Index > last {
 			continue
 		}
-		b := &base{at: s.At, name: s.File(), open: func() (io.ReadCloser, int64, error) { return OpenMarket(s) }}
-		if b.readHead() == nil {
+		if b := snapshotBase(s); b.readHead() == nil {
 			all = append(all, b)
 		}
 	}
 	return all
 }
 
-// OpenMarket returns the market's snapshot inside a replica's snapshot, and its length. It comes
-// first there, behind its length, whose top bit is a flag (internal/server/state_transfer.go).
-func OpenMarket(s journal.Snapshot) (io.ReadCloser, int64, error) {
-	state, err := s.Open()
+func snapshotBase(s journal.Snapshot) *base {
+	return &base{at: s.At, name: s.File(), open: func() (io.ReadCloser, int64, error) { return openMarket(s) }}
+}
+
+// openMarket returns the market's section of a replica's snapshot, and its length.
+func openMarket(s journal.Snapshot) (io.ReadCloser, int64, error) {
+	file, err := s.Open()
 	if err != nil {
 		return nil, 0, err
 	}
-	var length uint64
-	if err = binary.Read(state, binary.LittleEndian, &length); err == nil && length&^(1<<63) > uint64(s.Bytes) {
+	market, size, err := state.OpenMarket(file)
+	if err == nil && size > s.Bytes {
 		err = fmt.Errorf("%s is not a snapshot of the exchange", s.File())
 	}
 	if err != nil {
-		state.Close()
+		file.Close()
 		return nil, 0, err
 	}
-	size := int64(length &^ (1 << 63))
 	return struct {
 		io.Reader
 		io.Closer
-	}{io.LimitReader(state, size), state}, size, nil
+	}{market, file}, size, nil
 }
 
 func (b *base) readHead() error {

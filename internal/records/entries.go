@@ -11,6 +11,7 @@ import (
 	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/internal/state"
 )
 
 // Entries calls each with the entries of a span and their commands, which it must not keep. each
@@ -21,7 +22,7 @@ func (r *Reader) Entries(ctx context.Context, span Span, each func(*journal.Reco
 	var commands []book.Command
 	for c := (cursor{at: consensus.Position{Index: first - 1}}); c.at.Index < last; {
 		err := r.follow(ctx, &c, last, func(e *journal.Record) (err error) {
-			if commands, err = decode(commands, e); err != nil {
+			if commands, err = commandsOf(commands[:0], e); err != nil {
 				return err
 			}
 			for i := range commands {
@@ -57,12 +58,37 @@ func ignoreEOF(err error) error {
 	return err
 }
 
-func decode(buffer []book.Command, e *journal.Record) ([]book.Command, error) {
-	commands, err := AppendCommands(buffer[:0], e.Payload)
-	if err != nil {
-		return nil, fmt.Errorf("entry %d: %w; was it written by a newer build?", e.After.Index, err)
+// ReadEntries is Reader.Entries for one journal, up to the entry last. Damage is an error here.
+func ReadEntries(r *journal.Reader, last uint64, each func(*journal.Record, []book.Command) error) error {
+	var commands []book.Command
+	for {
+		entry, err := r.Next()
+		if err == nil && entry.After.Index > last {
+			return nil
+		}
+		if err == nil {
+			commands, err = commandsOf(commands[:0], &entry)
+		}
+		if err == nil {
+			err = each(&entry, commands)
+		}
+		if err != nil {
+			return ignoreEOF(err)
+		}
 	}
-	return commands, nil
+}
+
+func commandsOf(dst []book.Command, e *journal.Record) ([]book.Command, error) {
+	commands, err := state.AppendCommands(dst, state.Payload(e.Payload))
+	return commands, explainDecoding(e, err)
+}
+
+// explainDecoding adds the entry and the likely cause to a *state.DecodeError.
+func explainDecoding(e *journal.Record, err error) error {
+	if _, undecoded := err.(*state.DecodeError); undecoded {
+		return fmt.Errorf("entry %d: %w; was it written by a newer build?", e.After.Index, err)
+	}
+	return err
 }
 
 // cursor is a place in the history.

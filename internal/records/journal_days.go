@@ -8,7 +8,7 @@ import (
 	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/journal"
-	host "exchange/consensus/replica"
+	"exchange/internal/state"
 )
 
 // Journal is an open journal, or a view of one.
@@ -86,7 +86,7 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 	for known := len(days); r.Position().Index < last; {
 		entry, err := r.Next()
 		if err == nil {
-			commands, err = AppendCommands(commands[:0], entry.Payload)
+			commands, err = state.AppendCommands(commands[:0], state.Payload(entry.Payload))
 		}
 		if err != nil {
 			return days, fmt.Errorf("behind entry %d: %w", r.Position().Index, err)
@@ -124,22 +124,3 @@ func sessionOf(id *book.ClientID) string {
 	text, _, _ := bytes.Cut(id[:], []byte{0})
 	return string(text)
 }
-
-// AppendCommands decodes an entry of the journal, whose first byte is the host's. After an error it
-// returns the commands before the damage.
-func AppendCommands(dst []book.Command, entry []byte) ([]book.Command, error) {
-	entry, _ = host.ApplicationPayload(entry) // a change of members has no command
-	for at := 0; at < len(entry); {
-		dst = append(dst, book.Command{})
-		n, err := book.DecodeCommand(entry[at:], &dst[len(dst)-1])
-		if err != nil {
-			return dst[:len(dst)-1], err
-		}
-		at += n
-	}
-	return dst, nil
-}
-
-// MarksHistory tells whether a command marks that the cluster continues from a backup, or from a
-// replica that an operator chose. Its InSeq is the time of that.
-func MarksHistory(c *book.Command) bool { return c.Kind == book.Tick && c.Code == book.NewHistory }

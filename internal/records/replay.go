@@ -12,6 +12,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/journal"
 	"exchange/internal/config"
+	"exchange/internal/state"
 )
 
 // Span selects commands. All fields that are set must hold. The zero Span is all days.
@@ -116,11 +117,8 @@ func atLeast(l, other book.Limits) book.Limits {
 func (r *Reader) Replay(ctx context.Context, span Span, v Visitor) (result Result, err error) {
 	p := &replay{Reader: r, Visitor: v, span: span, failed: map[string]bool{}, result: Result{Earlier: r.earlier()}}
 	defer func() {
-		if cause := recover(); cause != nil {
-			if !p.applying {
-				panic(cause)
-			}
-			result, err = p.result, fmt.Errorf("entry %d: %v; use the program and the limits (-c FILE) of the replica that wrote it", p.step.Entry, cause)
+		if p.applying {
+			result, err = p.result, p.panicError(recover())
 		}
 	}()
 	if !p.bound() {
@@ -152,9 +150,14 @@ type replay struct {
 
 	step        Step
 	applying    bool
-	commands    []book.Command
-	events      []book.Event
+	executor    state.Executor
+	stopped     error // of a step of the present entry
 	done, total int64
+}
+
+// panicError describes a panic of the market.
+func (p *replay) panicError(cause any) error {
+	return fmt.Errorf("entry %d: %v; use the program and the limits (-c FILE) of the replica that wrote it", p.step.Entry, cause)
 }
 
 // bound finds the entries that the span can have. false: there are none.
@@ -275,40 +278,39 @@ func (p *replay) nameSession() {
 // progressEvery is after how many entries the progress is told.
 const progressEvery = 1024
 
-func (p *replay) apply(e *journal.Record) (err error) {
-	if p.commands, err = decode(p.commands, e); err != nil {
-		return err
-	}
+// apply executes an entry, and passes its steps on.
+func (p *replay) apply(e *journal.Record) error {
 	if p.done++; p.Progress != nil && p.done%progressEvery == 0 {
 		p.Progress(min(p.done, p.total), p.total)
 	}
-	p.step.Entry = e.After.Index
-	for i := range p.commands {
-		if err := p.execute(p.commands[i : i+1]); err != nil {
-			return err
-		}
+	if p.executor.Before == nil {
+		p.executor.Before = p.beforeCommand
 	}
-	return nil
+	p.step.Entry, p.stopped = e.After.Index, nil
+	err := p.executor.Execute(p.step.Market, state.Payload(e.Payload), func(c *book.Command, events []book.Event) {
+		if p.applying = false; p.stopped == nil {
+			p.stopped = p.makeSteps(c, events)
+		}
+	})
+	return cmp.Or(p.stopped, explainDecoding(e, err))
 }
 
-// execute applies one command.
-func (p *replay) execute(one []book.Command) (err error) {
-	if max(one[0].Time, p.step.Market.Time()) >= p.to {
+// beforeCommand ends an entry after a step that has failed, and at the end of the span.
+func (p *replay) beforeCommand(c *book.Command) error {
+	if p.stopped != nil {
+		return p.stopped
+	}
+	if max(c.Time, p.step.Market.Time()) >= p.to {
 		return io.EOF
 	}
 	p.applying = true
-	p.events = p.step.Market.ApplyInParts(one, p.events, func(c *book.Command, events []book.Event) {
-		if p.applying = false; err == nil {
-			err = p.makeSteps(c, events)
-		}
-	})
-	return err
+	return nil
 }
 
 // makeSteps makes steps of a command's events.
 func (p *replay) makeSteps(c *book.Command, events []book.Event) error {
 	s := &p.step
-	if s.Command = c; MarksHistory(c) {
+	if s.Command = c; state.MarksHistory(c) {
 		s.History = timeOf(int64(c.InSeq))
 	} else if c.Kind == book.RaiseBehaviour {
 		p.nameSession()

@@ -25,6 +25,9 @@ type shelf struct {
 	replica bool
 	// broken says why journals cannot be read.
 	broken []error
+	// journal is that of the last place, or nil. unread then says why.
+	journal *journal.View
+	unread  error
 }
 
 // run is the entries behind after, up to last, in a file of a part or in a journal.
@@ -97,7 +100,8 @@ func (s *shelf) addPlace(dir string) error {
 	}
 	s.addParts(parts)
 	s.gone = slices.Concat(s.gone, readGone(dir), readGone(filepath.Join(dir, Dir)))
-	if unread == nil {
+	if s.journal, s.unread = nil, unread; unread == nil {
+		s.journal = view
 		s.addJournal(dir, view, bases, days, parts)
 	} else if !errors.Is(unread, journal.ErrNone) {
 		s.broken = append(s.broken, unread)

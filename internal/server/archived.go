@@ -2,7 +2,6 @@ package server
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"iter"
@@ -13,8 +12,8 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/disk"
 	"exchange/internal/replicaapi"
+	"exchange/internal/state"
 	"exchange/internal/store/archive"
-	"exchange/marketdata/feed"
 
 	"github.com/valyala/fasthttp"
 )
@@ -23,14 +22,11 @@ const (
 	// archiveTimeout bounds the wait for another replica's blocks, archiveAnswer their bytes.
 	archiveTimeout = 2 * time.Second
 	archiveAnswer  = 64 << 20
-	// snapshotMessages is how many of the feed's last messages a snapshot has at least. They last
-	// for seconds, so another replica that copies the snapshot has archived the older ones too.
-	snapshotMessages = 1 << 20
 )
 
 // openArchive keeps reports and feed messages beyond memory, if this replica has a journal.
 func (r *Replica) openArchive() {
-	dir, messages := r.cfg.JournalDir(), r.outbox.reports
+	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
 	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
 		return
 	}
@@ -38,8 +34,8 @@ func (r *Replica) openArchive() {
 		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsMove,
 		Sources: func() []archive.Source {
 			all := messages.Sources()
-			if store := r.feed.now().store; store.Fill() >= 0.25 || store.Next() > snapshotMessages { // a shorter feed needs no disk
-				all = append(all, archivedFeed{store, r.archive})
+			if store := r.feed.now().store; store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages { // a shorter feed needs no disk
+				all = append(all, state.ArchivedFeed{Store: store, Archive: r.archive})
 			}
 			return all
 		},
@@ -89,47 +85,4 @@ func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
 		return nil, fmt.Errorf("%w: %w", replica.ErrGone, err)
 	}
 	return bytes.NewReader(blocks), nil
-}
-
-// archivedFeed is a session of the feed as the archive's source, and the archive as its store sees
-// it. A block has each message behind its length, a big-endian u16.
-type archivedFeed struct {
-	store   *feed.Store
-	archive *archive.Archive
-}
-
-func (archivedFeed) Name() string                 { return "feed" }
-func (archivedFeed) Saved(uint64)                 {} // its memory lasts for many seconds
-func (f archivedFeed) Kept() (first, next uint64) { return f.store.First(), f.store.Next() }
-
-func (f archivedFeed) Mark(number uint64) (uint64, bool) {
-	hash, err := f.store.HashAt(number)
-	return hash, err == nil
-}
-
-func (f archivedFeed) AppendBlock(dst []byte, first uint64) ([]byte, bool) {
-	reader := f.store.NewReader(first)
-	for range archive.BlockMessages {
-		message, err := reader.Next()
-		if err != nil {
-			return dst, false
-		}
-		dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(message))), message...)
-	}
-	return dst, true
-}
-
-func (f archivedFeed) First() uint64 { return f.archive.First(f) }
-
-func (f archivedFeed) Read(number uint64) (messages [][]byte, first uint64) {
-	block, first := f.archive.Read(f, number)
-	messages = make([][]byte, 0, archive.BlockMessages)
-	for len(block) >= 2 {
-		end := 2 + int(binary.BigEndian.Uint16(block))
-		if end > len(block) {
-			break
-		}
-		messages, block = append(messages, block[2:end:end]), block[end:]
-	}
-	return messages, first
 }

@@ -6,6 +6,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
+	"exchange/internal/state"
 )
 
 // An older program logged its bounds behind the first orders.
@@ -26,9 +27,9 @@ func TestReplayOfOrdersBeforeTheBounds(t *testing.T) {
 
 	for orders, refused := range map[int]bool{16: true, 29: true, 30: false, 100: false} {
 		cfg.Limits.Orders = orders
-		state, err := LoadStoredState(&cfg, nil)
+		stored, err := state.LoadStored(&cfg, nil)
 		for i := 0; i < len(journal) && err == nil; i++ {
-			err = state.Apply(journal[i].AppendTo([]byte{0}))
+			err = stored.Apply(journal[i].AppendTo([]byte{0}))
 		}
 		if refused != errors.Is(err, book.ErrTables) || !refused && err != nil {
 			t.Errorf("limits.orders = %d: %v", orders, err)

@@ -58,7 +58,7 @@ func (l *leadership) watchClock(r *Replica, now int64) {
 	}
 	if piece := r.market.Unfinished(); piece != 0 {
 		paused := now-l.clock.looked >= pieceEvery && !l.clock.clientsNext
-		if piece != l.clock.piece && (paused || r.market.Opening()) && r.outbox.held.count() < heldEventsAtMost {
+		if piece != l.clock.piece && (paused || r.market.Opening()) && !r.outbox.FullOfEvents() {
 			l.clock.piece, l.clock.looked, l.clock.clientsNext = piece, now, true
 			l.queue = append(l.queue, book.Command{Kind: book.Tick})
 		}

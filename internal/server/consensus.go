@@ -7,7 +7,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica"
-	"exchange/internal/records"
+	"exchange/internal/state"
 )
 
 // moveTime is for how long after a failure or a change of role clients may be on their way to the
@@ -84,7 +84,7 @@ func (r *Replica) setAside(a journal.Aside) {
 
 // ordersOf counts the new orders in an entry of the journal.
 func ordersOf(entry []byte) (orders int) {
-	commands, _ := records.AppendCommands(nil, entry) // those that can be read count
+	commands, _ := state.AppendCommands(nil, state.Payload(entry)) // those that can be read count
 	for i := range commands {
 		if commands[i].Kind == book.Enter {
 			orders++

@@ -42,9 +42,9 @@ func (d *day) give(commands ...book.Command) {
 	for i := range commands {
 		d.time += 1000
 		commands[i].Time = d.time
-		d.r.outbox.apply(d.r.market, &commands[i])
+		d.r.outbox.Take(d.r.market.Apply(&commands[i], nil))
 	}
-	d.r.outbox.flush(func([]uint16) {})
+	d.r.outbox.Flush(func([]uint16) {})
 }
 
 // of gives a session's command.
@@ -77,8 +77,8 @@ func (d *day) end(most int) (steps int) {
 // kinds lists what is on the feed, from a number on: of system events and trading actions with
 // their code.
 func (d *day) kinds(from uint64) (all []string) {
-	for number := from; number < d.r.outbox.feed.Next(); number++ {
-		b, err := d.r.outbox.feed.Read(number)
+	for number := from; number < d.r.outbox.Feed.Next(); number++ {
+		b, err := d.r.outbox.Feed.Read(number)
 		if err != nil {
 			d.t.Fatal(err)
 		}
@@ -112,7 +112,7 @@ func TestTheFeedOfADay(t *testing.T) {
 	d.give(book.Command{Kind: book.TradingAction, Instrument: 1, Code: 'H'}, book.Command{Kind: book.TradingAction, Instrument: 1, Code: 'T'})
 	d.enter(1, "today", book.Buy, 990, 10, nil)
 	d.enter(1, "longer", book.Buy, 991, 10, func(c *book.Command) { c.TIF = book.GoodTillCancel })
-	before := d.r.outbox.feed.Next()
+	before := d.r.outbox.Feed.Next()
 	d.end(math.MaxInt)
 	if got := strings.Join(d.kinds(before), " "); got != "SM D D SE SC" {
 		t.Errorf("the day ends with %s", got)
@@ -121,7 +121,7 @@ func TestTheFeedOfADay(t *testing.T) {
 		t.Errorf("%d orders outlive the session", d.r.market.Resting())
 	}
 	// Nothing that comes later is on the feed.
-	after := d.r.outbox.feed.Next()
+	after := d.r.outbox.Feed.Next()
 	d.enter(1, "late", book.Buy, 990, 10, nil)
 	d.of(1, book.Command{Kind: book.Cancel, OrigID: clientID("longer"), ClientID: clientID("l1")})
 	d.of(1, book.Command{Kind: book.Replace, OrigID: clientID("longer"), ClientID: clientID("l2"), Price: 999, Qty: 90})
@@ -150,7 +150,7 @@ func TestTheEndOfADayOutlivesLeaders(t *testing.T) {
 		t.Run(fmt.Sprint(done), func(t *testing.T) {
 			d := openDay(t)
 			d.enter(1, "longer", book.Buy, 991, 10, func(c *book.Command) { c.TIF = book.GoodTillCancel })
-			before := d.r.outbox.feed.Next()
+			before := d.r.outbox.Feed.Next()
 			if d.end(done) != done {
 				t.Fatalf("the day's end has less than %d steps", done)
 			}
@@ -203,7 +203,7 @@ func TestOrdersWithAttribution(t *testing.T) {
 			t.Fatalf("%d of 4 orders were entered", entered)
 		}
 	}
-	store, builder := r.outbox.feed, depth.NewBuilder()
+	store, builder := r.outbox.Feed, depth.NewBuilder()
 	var got []string
 	for number := uint64(1); number < store.Next(); number++ {
 		b, err := store.Read(number)

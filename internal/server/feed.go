@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/state"
 	"exchange/marketdata"
 	"exchange/marketdata/client"
 	"exchange/marketdata/depth"
@@ -51,7 +52,7 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 		return nil, fmt.Errorf("feed_session: %w", err)
 	}
 	if r.archive != nil {
-		store.UseArchive(archivedFeed{store, r.archive})
+		store.UseArchive(state.ArchivedFeed{Store: store, Archive: r.archive})
 	}
 	ports := &feedPorts{session: name, id: session, store: store, twins: newFeedTwins(cfg, name, store, r.log),
 		contact: newContact(r, store)}

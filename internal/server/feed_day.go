@@ -69,7 +69,7 @@ const (
 // openFeedDays opens the ports for the session there is.
 func openFeedDays(r *Replica) (*feedDays, error) {
 	f := &feedDays{r: r, linger: max(lingerAtLeast, lingerHeartbeats*r.cfg.Feed.Heartbeat.D())}
-	ports, err := listenFeed(r, r.outbox.served())
+	ports, err := listenFeed(r, r.servedFeed())
 	if err != nil {
 		return nil, err
 	}

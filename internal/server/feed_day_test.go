@@ -54,7 +54,7 @@ func serveDays(t testing.TB, linger time.Duration) *servedDays {
 	if days.serve(); days.start() != nil {
 		t.Fatal("the line does not start")
 	}
-	return &servedDays{feedDays: days, t: t, line: cfg.Members[0].Mold, store: r.outbox.feed, day: 1}
+	return &servedDays{feedDays: days, t: t, line: cfg.Members[0].Mold, store: r.outbox.Feed, day: 1}
 }
 
 func dayID(day int) (id soupbin.Session) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -48,7 +49,7 @@ func (d *tradingDays) give(commands ...book.Command) {
 	}
 	for _, r := range d.replicas {
 		r.Apply(payload)
-		r.outbox.flush(func([]uint16) {})
+		r.outbox.Flush(func([]uint16) {})
 	}
 }
 
@@ -101,11 +102,33 @@ func (d *tradingDays) state(has string) io.Reader {
 	return &b
 }
 
+// sections divides the first replica's snapshot around the figures.
+func (d *tradingDays) sections() (market, figures, stores []byte) {
+	var piece bytes.Buffer
+	p, err := d.replicas[0].Piece("") // a small state fits into one
+	if err == nil {
+		_, err = p.WriteTo(&piece)
+	}
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	all, _ := io.ReadAll(d.state(""))
+	from, to := bytes.Index(all, []byte("EXFIGS01")), len(all)-piece.Len()
+	return all[:from], all[from:to], all[to:]
+}
+
+// restartWith replaces the replicas by one that has loaded their snapshot with other figures.
+func (d *tradingDays) restartWith(figures []byte) {
+	market, _, stores := d.sections()
+	d.replicas = nil
+	d.load(bareReplica(d.cfg), func(string) io.Reader { return bytes.NewReader(slices.Concat(market, figures, stores)) })
+}
+
 // get asks all replicas about ABC, and gives their common answer.
 func (d *tradingDays) get(request string) (answer string) {
 	d.t.Helper()
 	for i, r := range d.replicas {
-		s := r.outbox.served()
+		s := r.servedFeed()
 		server := web.New(web.Source{Feed: s.store, Session: s.name, Earlier: s.earlier, Cancels: s.cancels, Tick: r.tick, Log: zerolog.Nop(),
 			Decided: func() (uint64, int64) { return s.store.Next() - 1, d.now.UnixNano() }}, d.cfg.Web)
 		c := asked("GET", "/products/ABC-USD/"+request, "localhost", "127.0.0.1")
@@ -175,7 +198,7 @@ func TestFiguresOfAnUpgrade(t *testing.T) {
 	d.trade(1, 1000)
 	d.newDay(time.Hour)
 	d.trade(20, 1001)
-	if state, _ := io.ReadAll(d.state("")); bytes.Contains(state, []byte(figuresMagic)) {
+	if state, _ := io.ReadAll(d.state("")); bytes.Contains(state, []byte("EXFIGS01")) {
 		t.Error("an older program cannot read the state")
 	}
 	d.load(bareReplica(d.cfg), d.state)
@@ -193,8 +216,7 @@ func TestStoredFigures(t *testing.T) {
 		d.trade(7, 1000)
 		d.newDay(time.Hour)
 		d.trade(5, 1010)
-		var b bytes.Buffer
-		if err := d.replicas[0].outbox.figures.encode(&b); err != nil || os.WriteFile(path, b.Bytes(), 0o644) != nil {
+		if _, figures, _ := d.sections(); os.WriteFile(path, figures, 0o644) != nil {
 			t.Fatal("the figures cannot be written")
 		}
 		return
@@ -203,9 +225,7 @@ func TestStoredFigures(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if rest, err := d.replicas[0].outbox.figures.decode(stored); err != nil || len(rest) > 0 {
-		t.Fatalf("%d bytes are left: %v", len(rest), err)
-	}
+	d.restartWith(stored)
 	d.newDay(2 * time.Hour)
 	d.expect("candles", `[[1803915000,10.10,10.10,10.10,10.10,5],[1803911400,10.00,10.00,10.00,10.00,7]]`)
 }
@@ -227,7 +247,7 @@ func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 	d.trade(5, 500)
 	d.load(away, d.state)
 	d.replicas = d.replicas[:1]
-	served := away.outbox.served()
+	served := away.servedFeed()
 	for range ws.TradesKept + 1 {
 		d.trade(1, 1000)
 	}
@@ -237,7 +257,7 @@ func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 	d.cancelTrade(book.TradeCancel{Match: 2, Price: 10_0100})
 	d.load(away, d.state)
 	d.load(bareReplica(d.cfg), d.state)
-	if away.outbox.served().cancels != served.cancels {
+	if away.servedFeed().cancels != served.cancels {
 		t.Error("the ports of the replica that was away do not learn of the cancels")
 	}
 	for range 2 {
@@ -255,25 +275,25 @@ func TestStoredCancels(t *testing.T) {
 	d.trade(7, 9900)
 	d.trade(5, 1010)
 	d.cancelTrade(book.TradeCancel{Match: 1})
-	figures := &d.replicas[0].outbox.figures
-	var b bytes.Buffer
-	if err := figures.encode(&b); err != nil || os.Getenv("KEEP_CANCELS") != "" && os.WriteFile(path, b.Bytes(), 0o644) != nil {
+	_, figures, _ := d.sections()
+	if os.Getenv("KEEP_CANCELS") != "" && os.WriteFile(path, figures, 0o644) != nil {
 		t.Fatal("the figures cannot be written")
 	}
 	stored, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if rest, err := figures.decode(stored); err != nil || len(rest) > 0 || len(stored) != b.Len() {
-		t.Fatalf("%d of %d bytes are left: %v", len(rest), len(stored), err)
+	if len(stored) != len(figures) {
+		t.Fatalf("the section has %d bytes, the stored one %d", len(figures), len(stored))
 	}
+	d.restartWith(stored)
 	d.expect("candles", `[[1803911400,10.10,10.10,10.10,10.10,5]]`)
 }
 
 func TestOlderRulesStoreNoCancels(t *testing.T) {
 	d := openTradingDays(t, book.VenueBehaviour-1)
 	d.trade(1, 1000)
-	if state, _ := io.ReadAll(d.state("")); bytes.Contains(state, []byte(cancelsMagic)) {
+	if state, _ := io.ReadAll(d.state("")); bytes.Contains(state, []byte("EXCANC01")) {
 		t.Error("an older program cannot read the state")
 	}
 }

@@ -17,7 +17,7 @@ var (
 
 // beginHistory lets a replica lead in a history, and gives the entry that it proposes first.
 func beginHistory(r *Replica, history time.Time) []byte {
-	r.outbox.history = history
+	r.history = history
 	r.Lead()
 	return r.Propose(0, nil, 1<<16)
 }

@@ -373,10 +373,10 @@ func (r *Replica) publishStatus(now int64) {
 		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: replicaapi.HashText(m.StreamHash()), Orders: m.Orders(),
 		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(), Halted: m.Halted(),
 		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),
-		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.feed.Next() - 1,
-		FeedSession: r.outbox.feedSession(), Time: m.Time(),
+		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.Feed.Next() - 1,
+		FeedSession: r.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
-		ContinuedAt: r.outbox.continuedAt(), Schedule: r.calendar.status(r.plan), Phases: r.phases.PhasesStatus,
+		ContinuedAt: r.continuedAt(), Schedule: r.calendar.status(r.plan), Phases: r.phases.PhasesStatus,
 	}
 	for _, member := range r.cfg.Current() {
 		if !member.Votes() {
@@ -388,10 +388,10 @@ func (r *Replica) publishStatus(now int64) {
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))
 	}
-	if f := r.feed.now(); m.Phase() == 'C' && f.store == r.outbox.feed && f.store.Next() == m.NextFeedSeq() {
+	if f := r.feed.now(); m.Phase() == 'C' && f.store == r.outbox.Feed && f.store.Next() == m.NextFeedSeq() {
 		f.endSession()
 	}
-	if h, err := r.outbox.feed.HashAt(s.FeedNumber); err == nil {
+	if h, err := r.outbox.Feed.HashAt(s.FeedNumber); err == nil {
 		s.FeedHash = replicaapi.HashText(h)
 	}
 	r.status.Store(s)

@@ -76,7 +76,7 @@ func (l *leadership) tend(r *Replica, now int64) {
 	if !l.ready {
 		if r.host.newest && r.market.Behaviour() < int(book.KnownBehaviour()) {
 			l.queue = append(l.queue, book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(),
-				ClientID: clientID(r.outbox.marketSession())})
+				ClientID: clientID(r.outbox.FeedSession())})
 			l.asked = r.market.Index() + 1
 			return
 		}

@@ -62,7 +62,7 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 		t.Fatal(err)
 	}
 	for _, c := range start(r.cfg, r.market, nil) {
-		r.outbox.apply(r.market, &c)
+		r.outbox.Take(r.market.Apply(&c, nil))
 	}
 	r.followLogons()
 	r.Lead()
@@ -74,7 +74,7 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 			if payload := r.Propose(monotonic(), nil, 1<<16); len(payload) > 0 {
 				r.Apply(payload)
 			}
-			r.outbox.flush(r.entry.Answer)
+			r.outbox.Flush(r.entry.Answer)
 			r.entry.Poll()
 			r.leading.tend(r, monotonic())
 			time.Sleep(50 * time.Microsecond)

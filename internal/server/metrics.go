@@ -110,7 +110,7 @@ func (r *Replica) figures() []metric {
 	all = append(all, stateMetrics(r.twins.status())...)
 	all = append(all, r.twins.peerMetrics()...)
 	all = append(all, marketMetrics(s)...)
-	all = append(all, r.outbox.rejected.metrics()...)
+	all = append(all, rejectionMetrics(r.outbox.Rejections)...)
 	all = append(all, diskMetrics(s)...)
 	all = append(all, feedMetrics(s, r.feed.now().status())...)
 	all = append(all, r.limitMetrics(s)...)

@@ -1,11 +1,10 @@
 package server
 
 import (
-	"sync/atomic"
-
 	"exchange/book"
 	"exchange/internal/gateway/admission"
 	"exchange/internal/replicaapi"
+	"exchange/internal/state"
 )
 
 // marketMetrics has what the state machine counts, the same on all replicas.
@@ -20,22 +19,11 @@ func marketMetrics(s *replicaapi.Status) []metric {
 	)
 }
 
-// rejections counts refused requests by reason. The loop counts, and anybody reads.
-type rejections struct{ orders, changes [256]atomic.Uint64 }
-
-func (r *rejections) count(e *book.Event) {
-	if e.Kind == book.Rejected {
-		r.orders[e.Reason].Add(1)
-	} else {
-		r.changes[e.Reason].Add(1)
-	}
-}
-
-// metrics has a line for each reason that has occurred.
-func (r *rejections) metrics() (all []metric) {
-	for reason := range r.orders {
-		for request, n := range map[string]uint64{"order": r.orders[reason].Load(),
-			"change": r.changes[reason].Load()} {
+// rejectionMetrics has a line for each reason that has occurred.
+func rejectionMetrics(r *state.Rejections) (all []metric) {
+	for reason := range r.Orders {
+		for request, n := range map[string]uint64{"order": r.Orders[reason].Load(),
+			"change": r.Changes[reason].Load()} {
 			if n > 0 {
 				all = append(all, counter("exchange_rejections_total",
 					"New orders, and cancels and replacements (change), that were refused, by reason.", n,

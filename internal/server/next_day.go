@@ -152,7 +152,7 @@ func (l *leadership) watchRules(r *Replica, now int64) {
 		r.log.Info().Int("replica", r.cfg.ID).Int("behaviour",
 			known).Msg("all replicas know a newer behaviour; it comes into force")
 		l.queue = append(l.queue, book.Command{Kind: book.RaiseBehaviour, Code: byte(known),
-			ClientID: clientID(r.outbox.marketSession())})
+			ClientID: clientID(r.outbox.FeedSession())})
 		l.watchBounds(r, known)
 		l.asked, l.day.looked = r.market.Index()+uint64(len(l.queue)), 0 // the schedule follows at once
 	} else {

@@ -60,13 +60,9 @@ func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 	r.loop = awakeLoop{}
 	r.host.wall, r.host.agreed = func() int64 { return s.wall }, func() bool { return true }
 	if s.r != nil {
-		var err error
-		if r.market, err = book.RestoreMarket(r.host.limits, s.r.market.AppendSnapshot(nil)); err != nil {
+		if err := restored(s.t, r, snapshotOf(s.t, s.r)).Install(); err != nil {
 			s.t.Fatal(err)
 		}
-		r.outbox.relist(r.market)
-		r.entry.Directory().FollowInstruments(r.market)
-		r.outbox.feed, r.outbox.session = s.r.outbox.feed, s.r.outbox.session
 	}
 	r.twins = newStateCheck(r)
 	for i, cfg := range others {

@@ -113,7 +113,7 @@ func (o operated) FeedSession() string {
 	return o.ServedAs(cmp.Or(o.r.market.FeedSession(), o.r.cfg.FeedSession))
 }
 func (o operated) ServedAs(session string) string {
-	return records.ServedAs(session, o.r.outbox.history)
+	return records.ServedAs(session, o.r.history)
 }
 
 func (o operated) Read(f func(m *book.Market, leads bool)) error {

@@ -15,6 +15,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/oldids"
 
@@ -72,8 +73,8 @@ func openDefaultDay(t *testing.T) *defaultDay {
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
 	r.assemble()
 	r.feed = new(feedDays)
-	r.outbox.begun = func(s feedSession) { r.feed.present.Store(&feedPorts{store: s.store}) } // without ports
-	r.outbox.begun(feedSession{store: r.outbox.feed})
+	r.outbox.FeedBegun = func() { r.feed.present.Store(&feedPorts{store: r.outbox.Feed}) } // without ports
+	r.outbox.FeedBegun()
 	r.openArchive()
 	r.archive.Start()
 	go r.watchIDFiles()
@@ -144,36 +145,36 @@ func (d *defaultDay) trade(orders int) {
 // report reads one of the session's reports, from memory or from the archive.
 func (d *defaultDay) report(number uint64) book.Event {
 	var e [1]book.Event
-	d.r.outbox.reports.ReadAvailable(1, number, e[:])
+	d.r.outbox.Reports.ReadAvailable(1, number, e[:])
 	return e[0]
 }
 
 // answer enters an order with the id of an earlier one.
 func (d *defaultDay) answer(n int) book.Event {
 	d.logOn()
-	_, next := d.r.outbox.reports.Kept(1)
+	_, next := d.r.outbox.Reports.Kept(1)
 	d.submit(numberedOrder(n))
 	d.pass(200 * time.Millisecond)
 	return d.report(next)
 }
 
 // gaps checks the directory against a snapshot that is taken now, as a backup does.
-func (d *defaultDay) gaps() (gaps []archive.Gap, state *StoredState) {
+func (d *defaultDay) gaps() (gaps []archive.Gap, stored *state.Stored) {
 	d.Helper()
 	dir := d.r.cfg.Journal.Dir
-	state, err := LoadStoredState(d.r.cfg, snapshotOf(d.T, d.r))
+	stored, err := state.LoadStored(d.r.cfg, snapshotOf(d.T, d.r))
 	if err == nil {
-		gaps, err = archive.Check(d.Context(), filepath.Join(dir, config.ArchiveDir), state.Archived(), func(_, _ int64) {})
+		gaps, err = archive.Check(d.Context(), filepath.Join(dir, config.ArchiveDir), stored.Archived(), func(_, _ int64) {})
 	}
 	if err != nil {
 		d.Fatal(err)
 	}
-	for _, mark := range state.IDFiles() {
+	for _, mark := range stored.IDFiles() {
 		if err := oldids.Check(d.Context(), filepath.Join(dir, config.IDsDir), mark); err != nil {
 			d.Error(err)
 		}
 	}
-	return gaps, state
+	return gaps, stored
 }
 
 // overfill makes a stream as large as the whole archive may be, with a file that takes no space.
@@ -209,8 +210,8 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 		if e := d.report(2); e.OutSeq != 2 || e.ClientID != clientID("0") {
 			t.Errorf("the first order's report: %+v", e)
 		}
-		if gaps, state := d.gaps(); len(gaps) > 0 || len(state.Archived()) != 3 || len(state.IDFiles()) != 1 { // with the log of trades
-			t.Errorf("a snapshot needs %d streams and %d files of ids; gaps: %+v", len(state.Archived()), len(state.IDFiles()), gaps)
+		if gaps, stored := d.gaps(); len(gaps) > 0 || len(stored.Archived()) != 3 || len(stored.IDFiles()) != 1 { // with the log of trades
+			t.Errorf("a snapshot needs %d streams and %d files of ids; gaps: %+v", len(stored.Archived()), len(stored.IDFiles()), gaps)
 		}
 		if d.pass(11 * time.Minute); len(oldids.Marks(ids)) != 1 || d.log.String() != "" {
 			t.Fatalf("files of ids: %x\n%s", oldids.Marks(ids), &d.log)

@@ -2,6 +2,8 @@
 
 package server
 
+import "exchange/internal/state"
+
 // Bugs put in on purpose, to see that the tests of this package and the simulations find them. Only
 // a build with the tag planted has them, and only the one that is planted at the moment.
 
@@ -9,7 +11,10 @@ var plantedBug string
 
 // Plant puts a bug in and takes the one before out; "" leaves none. Nothing of this package may run
 // meanwhile.
-func Plant(bug string) { plantedBug = bug }
+func Plant(bug string) {
+	plantedBug = bug
+	state.Plant(bug)
+}
 
 // planted tells whether a bug is in.
 func planted(bug string) bool { return bug == plantedBug }

@@ -9,17 +9,11 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/replica"
+	"exchange/internal/state"
 )
 
 // The exchange's part in setting a poisoned command aside. Package consensus/replica finds the
 // command and replaces its entry; book.Market.SetAside says what takes the command's place.
-
-// ApplyEach applies an entry one command at a time, so that a death can be traced to its command.
-func (s *staged) ApplyEach(payload []byte, begin func()) error {
-	s.begin = begin
-	defer func() { s.begin = nil }()
-	return s.Apply(payload)
-}
 
 // Describe says in words what a command of the next entry is, and whose.
 func (s *staged) Describe(payload []byte, command int) string {
@@ -27,12 +21,12 @@ func (s *staged) Describe(payload []byte, command int) string {
 	if err != nil {
 		return err.Error()
 	}
-	return s.market.Explain(&commands[command-1])
+	return s.Market.Explain(&commands[command-1])
 }
 
 // Amend returns the next entry with the poisoned command set aside.
 func (s *staged) Amend(payload []byte, p replica.Poison) ([]byte, error) {
-	return amend(s.market, payload, p)
+	return amend(s.Market, payload, p)
 }
 
 func amend(m *book.Market, payload []byte, p replica.Poison) (amended []byte, err error) {
@@ -52,13 +46,8 @@ func amend(m *book.Market, payload []byte, p replica.Poison) (amended []byte, er
 
 // commandsUpTo decodes all commands of an entry, which must have at least so many.
 func commandsUpTo(payload []byte, least int) (all []book.Command, err error) {
-	for len(payload) > 0 {
-		all = append(all, book.Command{})
-		n, err := book.DecodeCommand(payload, &all[len(all)-1])
-		if err != nil {
-			return nil, fmt.Errorf("the entry cannot be read: %w", err)
-		}
-		payload = payload[n:]
+	if all, err = state.AppendCommands(nil, payload); err != nil {
+		return nil, fmt.Errorf("the entry cannot be read: %w", err)
 	}
 	if least < 1 || least > len(all) {
 		return nil, fmt.Errorf("the entry has no command %d", least)

@@ -151,7 +151,7 @@ func (q *queries) makeBooks() (*booksText, error) {
 	// the market is not held for that
 	b := booksText{text: make([]byte, 0, textOfOrder*q.r.status.Load().Resting)}
 	err := q.read(func() {
-		q.r.outbox.feed.Publish()
+		q.r.outbox.Feed.Publish()
 		b.feed = q.r.market.NextFeedSeq() - 1
 	}, func(m *book.Market, stop func() bool) (ok bool) {
 		b.text, ok = replicaapi.AppendBooksUnless(b.text[:0], m, stop)

@@ -19,6 +19,7 @@ import (
 	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
+	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
 	"exchange/rdmaio"
@@ -40,19 +41,18 @@ type Replica struct {
 
 	// Of the loop alone.
 	market *book.Market
-	// standIn is in the place of the first market while a state is loaded into that, from disk or
-	// from another replica.
-	standIn *book.Market
-	copying atomic.Int32 // see stateCopy
-	// an empty one in the memory of a market that was replaced, for the next state; nil: there is
-	// none
-	renewed    atomic.Pointer[book.Market]
-	outbox     outbox
+	// placeholder takes the place of the first market while a state is loaded into that, from disk
+	// or from another replica.
+	placeholder *book.Market
+	memory      state.Memory
+	outbox      state.Outbox
+	// history is when the present history began; zero: it is the first. See records.ServedAs.
+	history    time.Time
 	leading    leadership
 	serving    serving
 	lastTime   int64 // leader's time of the last command, ns since the Unix epoch; never falls
 	taken      [1]book.Command
-	decided    []book.Command                    // of an entry, decodedAtOnce at most
+	executor   state.Executor
 	then       func(*book.Command, []book.Event) // followed
 	chores     choreTimes
 	keepAwake  replica.KeepAwake
@@ -129,9 +129,6 @@ type choreTimes struct{ status, leadership int64 }
 const (
 	statusEvery     = int64(10 * time.Millisecond)
 	leadershipEvery = int64(20 * time.Millisecond)
-	// decodedAtOnce bounds how many commands of an entry are decoded before they are applied: what
-	// the state machine looks ahead at, and little enough to stay in the nearest cache.
-	decodedAtOnce = 64
 )
 
 // Open makes a replica from its configuration: memory, sockets, consensus. Nothing runs before Run.
@@ -162,7 +159,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	r.assemble()
 	r.openArchive()
 	r.openRecords(&on)
-	r.outbox.held.released = 0 // the loop says what is
+	r.outbox.AwaitReleases() // the loop says what is
 	opened, err := replica.Open(on, r)
 	if err != nil {
 		return nil, err
@@ -185,12 +182,12 @@ func (r *Replica) openPorts() (err error) {
 	if err = r.entry.Listen(); err != nil {
 		return err
 	}
-	r.outbox.wake = r.entry.WakeFeed
-	r.outbox.feed.PassOn(r.outbox.wake)
+	r.outbox.WakeFeed = r.entry.WakeFeed
+	r.outbox.Feed.PassOn(r.outbox.WakeFeed)
 	if r.feed, err = openFeedDays(r); err != nil {
 		return err
 	}
-	r.outbox.begun = r.feed.begin
+	r.outbox.FeedBegun = func() { r.feed.begin(r.servedFeed()) }
 	if r.http, err = listenHTTP(r); err != nil {
 		return err
 	}
@@ -206,14 +203,13 @@ func (r *Replica) openPorts() (err error) {
 // assemble makes what needs no other process: the state machine and what lies before and behind it.
 func (r *Replica) assemble() {
 	r.doors, r.plan = newDoors(&r.cfg.Feed), planOf(r.cfg)
-	r.decided, r.then = make([]book.Command, 0, decodedAtOnce), r.followed
+	r.executor, r.then = state.NewExecutor(), r.followed
 	r.file.read(r.cfg)
 	r.market = book.NewMarket(r.host.limits)
 	messages := reports.New(r.cfg.Limits.ReportsPerSession)
 	r.entry = gateway.New(orderEntry(r.cfg), r.forOrderEntry(messages))
 	r.web = webgateway.New(r.forWebOrders(messages))
-	r.outbox = newOutbox(r.cfg, r.entry.Directory(), messages)
-	r.outbox.market = func() *book.Market { return r.market }
+	r.outbox = state.NewOutbox(r.cfg, messages, outboxGateways{r: r, history: &r.history})
 	r.entry.Directory().DescribedBy(r.market)
 	r.operators.Operators, r.operators.file = gateway.NewOperators(r.cfg.Operators, monotonic), r.cfg.Operators
 	r.openOlderIDs()
@@ -239,9 +235,9 @@ func (r *Replica) Run() error {
 
 // joined is called when the cluster is joined, before the loop turns.
 func (r *Replica) joined() {
-	r.outbox.beat = r.loop.Node().Beat
+	r.outbox.Beat = r.loop.Node().Beat
 	number, learner := r.loop.Incarnation()
-	if r.market == r.standIn && !learner {
+	if r.market == r.placeholder && !learner {
 		r.market = book.NewMarket(r.host.limits) // what was loaded is not needed
 		r.entry.Directory().DescribedBy(r.market)
 	}
@@ -279,13 +275,13 @@ func (r *Replica) read(f func()) bool {
 	seen, out := uint64(0), true
 	running := r.do(func() {
 		f()
-		if out = r.outbox.held.waiting() == 0; !out {
+		if out = r.outbox.HeldEntries() == 0; !out {
 			seen = r.loop.Progress().Applied.Index
 		}
 	})
 	for running && !out {
 		time.Sleep(releaseLook)
-		running = r.do(func() { out = r.outbox.held.waiting() == 0 || r.outbox.held.released >= seen })
+		running = r.do(func() { out = r.outbox.FiledUpTo() >= seen })
 	}
 	return running
 }
@@ -319,25 +315,16 @@ func (r *Replica) close() {
 
 // Apply gives a decided entry's commands to the state machine, and what follows to the outbox.
 func (r *Replica) Apply(payload []byte) {
-	if r.outbox.held.released != allReleased {
-		r.outbox.begin(r.loop.Progress().Applied.Index, len(payload))
+	if r.outbox.AwaitsReleases() {
+		r.outbox.BeginEntry(r.loop.Progress().Applied.Index, len(payload))
 	}
 	r.orderTimes.apply()
-	r.outbox.reports.BeginBatch()
-	for rest := payload; len(rest) > 0; {
-		r.decided = r.decided[:0]
-		for len(rest) > 0 && len(r.decided) < decodedAtOnce {
-			r.decided = r.decided[:len(r.decided)+1]
-			n, err := book.DecodeCommand(rest, &r.decided[len(r.decided)-1])
-			if err != nil {
-				panic(fmt.Sprintf("a decided entry does not decode at byte %d of %d: %v", len(payload)-len(rest),
-					len(payload), err))
-			}
-			rest = rest[n:]
-		}
-		r.outbox.events = r.market.ApplyInParts(r.decided, r.outbox.events, r.then)
+	r.outbox.Reports.BeginBatch()
+	if err := r.executor.Execute(r.market, payload, r.then); err != nil {
+		panic(fmt.Sprintf("a decided entry does not decode at byte %d of %d: %v", err.(*state.DecodeError).Offset,
+			len(payload), err))
 	}
-	r.outbox.reports.EndBatch()
+	r.outbox.Reports.EndBatch()
 	r.hashes.publish()
 	r.ids.follow(r.market)
 }
@@ -346,23 +333,15 @@ func (r *Replica) Apply(payload []byte) {
 func (r *Replica) Skip() { r.Apply(nil) }
 
 // Released lets out what followed from the entries up to the index.
-func (r *Replica) Released(index uint64) {
-	r.outbox.held.released = index
-	if r.outbox.held.waiting() > 0 {
-		r.outbox.reports.BeginBatch()
-		r.outbox.held.release(r.outbox.file)
-		r.outbox.reports.EndBatch()
-	}
-}
+func (r *Replica) Released(index uint64) { r.outbox.Release(index) }
 
 // followed takes what followed from a decided command.
 func (r *Replica) followed(c *book.Command, events []book.Event) {
-	if marksHistory(c) {
-		r.outbox.noteHistory(c, r.market.Index())
+	r.outbox.NoteCommand(r.market, c)
+	if state.MarksHistory(c) {
 		r.publishHistories()
 	}
 	if c.Kind == book.RaiseBehaviour {
-		r.outbox.figures.followRules(r.market)
 		r.entry.Directory().DescribedBy(r.market)
 	}
 	if c.Kind == book.RecordPart || c.Kind == book.AddSession {
@@ -370,7 +349,7 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	}
 	r.entry.NoteTrades(events)
 	r.web.Applied(r.market, c, events)
-	r.outbox.take(r.market.WithTradeLog(events))
+	r.outbox.Take(r.market.WithTradeLog(events))
 	r.hashes.store(r.market.Index(), r.market.StreamHash())
 	r.lastTime = max(r.lastTime, c.Time)
 	if c.Kind == book.Tick {
@@ -429,7 +408,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 		if !r.leading.take(r, wall, &commands[0]) {
 			r.leading.clock.clientsNext = false
 			if closed && !planted("records are taken while the day changes") || r.leading.phases.holdsOrders ||
-				r.outbox.held.bytes >= heldAtMost(r.cfg) || r.outbox.held.count() >= heldEventsAtMost {
+				r.outbox.Full() {
 				break
 			}
 			if commands = r.takeClients(end - len(dst) - r.leading.records.reserved()); len(commands) == 0 {
@@ -478,7 +457,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.entry.Drop()
 	}
 	r.followReleases()
-	r.outbox.flush(r.answer)
+	r.outbox.Flush(r.answer)
 	if worked = r.entry.Poll(); worked {
 		r.keepAwake.Received(now)
 	}

@@ -48,7 +48,7 @@ func BenchmarkRestart(b *testing.B) {
 			time.Sleep(time.Millisecond)
 		}
 		r.Apply(payload[1:])
-		r.outbox.flush(func([]uint16) {})
+		r.outbox.Flush(func([]uint16) {})
 	}
 	const first, second = 3, 4 // sessions of OUCH
 	decide(append(start(cfg, r.market, nil), book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: first, InSeq: 1}, book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: second, InSeq: 1}))

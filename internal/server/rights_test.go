@@ -174,9 +174,14 @@ func TestASessionNumberThatIsUsedAgainBeginsEmpty(t *testing.T) {
 			}
 		}
 		if protocol == book.Web { // as in a state that an older program has stored
-			o := &c.all[1].r.outbox
-			o.reports.Append(&book.Event{Kind: book.Accepted, Session: number, OutSeq: 1})
-			if o.dropInherited(c.market()); c.all[1].LastReport(number) != 0 {
+			older := c.all[1].r
+			older.outbox.Reports.Append(&book.Event{Kind: book.Accepted, Session: number, OutSeq: 1})
+			older.outbox.Reports.Publish()
+			loaded := restored(t, bareReplica(older.cfg), snapshotOf(t, older))
+			if last, _ := loaded.Outbox.Reports.Last(number); last != 1 || loaded.Install() != nil {
+				t.Fatalf("the state has %d reports of the earlier owner, or cannot be installed", last)
+			}
+			if last, _ := loaded.r.outbox.Reports.Last(number); last != 0 {
 				t.Error("a stored state keeps the reports of the number's earlier owner")
 			}
 		}

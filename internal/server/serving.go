@@ -94,7 +94,7 @@ func (r *Replica) stopServingAsLeader() {
 
 func (r *Replica) startServing() {
 	r.leading.followSchedule(r)
-	r.outbox.onEvent = r.entry.Deliver
+	r.outbox.Deliver = r.entry.Deliver
 	if err := r.entry.Open(r.lastTime); err != nil {
 		r.fail(err)
 	}
@@ -108,7 +108,7 @@ func (r *Replica) startServing() {
 
 // stopServing closes the connections and drops what waits: clients send it again elsewhere.
 func (r *Replica) stopServing(reason string) {
-	r.outbox.onEvent, r.serving.awaited = nil, r.serving.awaited[:0]
+	r.outbox.Deliver, r.serving.awaited = nil, r.serving.awaited[:0]
 	r.ids.queue.Drop()
 	r.entry.Refuse(reason)
 	r.web.Refuse()
@@ -121,11 +121,11 @@ func (r *Replica) awaitRelease(barrier int64) {
 
 // followReleases does what has waited for entries that are released now.
 func (r *Replica) followReleases() {
-	s, held := &r.serving, &r.outbox.held
+	s := &r.serving
 	if len(s.conditions) > 0 {
 		r.followConditions()
 	}
-	for len(s.awaited) > 0 && (held.waiting() == 0 || held.released >= s.awaited[0].index) {
+	for len(s.awaited) > 0 && r.outbox.FiledUpTo() >= s.awaited[0].index {
 		switch barrier := s.awaited[0].barrier; {
 		case barrier != 0:
 			r.entry.Reached(barrier)

@@ -5,21 +5,22 @@ import (
 	"testing"
 	"time"
 
+	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/marketdata/feed"
 )
 
 func snapshotOf(t *testing.T, r *Replica) io.Reader {
 	t.Helper()
-	state, err := r.State("")
+	copied, err := r.State("")
 	if err == nil {
-		err = state.Copy()
+		err = copied.Copy()
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	state.(*stateCopy).Trim()
-	return carry(t, state)
+	copied.(*state.Copy).Trim()
+	return carry(t, copied)
 }
 
 func restored(t *testing.T, into *Replica, snapshot io.Reader) *staged {
@@ -33,8 +34,8 @@ func restored(t *testing.T, into *Replica, snapshot io.Reader) *staged {
 
 func archiveOf(t *testing.T, store *feed.Store, dir string) (a *archive.Archive) {
 	a = archive.New(archive.Options{Dir: dir, MaxBytes: func() int64 { return 1 << 30 }, Warn: func(err error) { t.Error(err) },
-		Sources: func() []archive.Source { return []archive.Source{archivedFeed{store, a}} }})
-	store.UseArchive(archivedFeed{store, a})
+		Sources: func() []archive.Source { return []archive.Source{state.ArchivedFeed{Store: store, Archive: a}} }})
+	store.UseArchive(state.ArchivedFeed{Store: store, Archive: a})
 	t.Cleanup(a.Close)
 	return a
 }
@@ -43,23 +44,23 @@ func TestASnapshotLeavesArchivedMessagesOut(t *testing.T) {
 	const older = 5000
 	all, _ := openSources(t, 2)
 	r, dir := all[0].r, t.TempDir()
-	store := r.outbox.feed
-	for n := store.Next(); n < snapshotMessages+older; n++ {
+	store := r.outbox.Feed
+	for n := store.Next(); n < state.SnapshotMessages+older; n++ {
 		store.Append(n, []byte{byte(n), byte(n >> 8)})
 	}
 	r.archive = archiveOf(t, store, dir)
-	if first := restored(t, bareReplica(r.cfg), snapshotOf(t, r)).outbox.feed.First(); first != 1 {
+	if first := restored(t, bareReplica(r.cfg), snapshotOf(t, r)).Outbox.Feed.First(); first != 1 {
 		t.Fatalf("the snapshot begins with message %d while the archive is empty", first)
 	}
 	r.archive.Start()
-	for r.archive.Synced(archivedFeed{store, r.archive}) < 2*older && !t.Failed() {
+	for r.archive.Synced(state.ArchivedFeed{Store: store, Archive: r.archive}) < 2*older && !t.Failed() {
 		time.Sleep(10 * time.Millisecond)
 	}
 	r.archive.Close()
 
 	// The second replica has the feed's first messages, and lacks those before the snapshot's.
 	for _, into := range []*Replica{bareReplica(r.cfg), all[1].r} {
-		back := restored(t, into, snapshotOf(t, r)).outbox.feed
+		back := restored(t, into, snapshotOf(t, r)).Outbox.Feed
 		if back.First() != older {
 			t.Fatalf("the snapshot begins with message %d, want %d", back.First(), older)
 		}
@@ -93,9 +94,9 @@ func TestAReplayHoldsTheLastEntries(t *testing.T) {
 			t.Fatal("an entry does not decode")
 		}
 	}
-	knows.outbox.feed.Publish()
-	plain.outbox.feed.Publish()
-	if got, want := knows.outbox.held.waiting(), plain.outbox.held.waiting(); got != want || want == 0 || want >= 300 {
+	knows.Outbox.Feed.Publish()
+	plain.Outbox.Feed.Publish()
+	if got, want := knows.Outbox.HeldEntries(), plain.Outbox.HeldEntries(); got != want || want == 0 || want >= 300 {
 		t.Errorf("%d entries are held, want %d", got, want)
 	}
 	if knows.Has() != plain.Has() {

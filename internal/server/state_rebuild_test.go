@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/state"
 )
 
 // A state that is rebuilt from an earlier one is the state of its moment, byte for byte, although
@@ -20,12 +21,12 @@ func TestARebuiltStateIsTheSame(t *testing.T) {
 	s.entries = nil
 	decide(50)
 	entries, want := s.entries, snapshotOf(t, s.r).(*bytes.Buffer).Bytes()
-	rebuild := func(entries [][]byte) (*stateCopy, error) {
-		state, err := s.r.State("")
+	rebuild := func(entries [][]byte) (*state.Copy, error) {
+		snapshot, err := s.r.State("")
 		if err != nil {
 			t.Fatal(err)
 		}
-		b := state.(*stateCopy).Rebuild()
+		b := snapshot.(*state.Copy).Rebuild()
 		decide(10)
 		if err := b.Restore(bytes.NewReader(earlier)); err != nil {
 			t.Fatal(err)
@@ -35,10 +36,10 @@ func TestARebuiltStateIsTheSame(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		return state.(*stateCopy), b.Copy()
+		return snapshot.(*state.Copy), b.Copy()
 	}
-	state, err := rebuild(entries)
-	if err != nil || !bytes.Equal(carry(t, state).(*bytes.Buffer).Bytes(), want) || s.r.copying.Load() != 0 {
+	snapshot, err := rebuild(entries)
+	if err != nil || !bytes.Equal(carry(t, snapshot).(*bytes.Buffer).Bytes(), want) || s.r.memory.Copying() {
 		t.Errorf("the rebuilt state differs: %v", err)
 	}
 	if _, err := rebuild(entries); err == nil || !strings.Contains(err.Error(), "the journal leads to") {
@@ -56,26 +57,26 @@ func BenchmarkCopyOfALargeBook(b *testing.B) {
 	apply := func(c book.Command) []byte {
 		payload := c.AppendTo(nil)
 		r.Apply(payload)
-		r.outbox.flush(func([]uint16) {})
+		r.outbox.Flush(func([]uint16) {})
 		return payload
 	}
 	for _, c := range append(start(cfg, r.market, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30}) {
 		apply(c)
 	}
-	copied := func() *stateCopy {
-		state, err := r.State("")
+	copied := func() *state.Copy {
+		snapshot, err := r.State("")
 		if err != nil {
 			b.Fatal(err)
 		}
-		return state.(*stateCopy)
+		return snapshot.(*state.Copy)
 	}
 	var earlier bytes.Buffer
 	var entries [][]byte
 	for id := range orders {
 		if id == orders-later {
-			state := copied()
-			_ = state.Copy()
-			_, _ = state.WriteTo(&earlier)
+			snapshot := copied()
+			_ = snapshot.Copy()
+			_, _ = snapshot.WriteTo(&earlier)
 			entries = nil
 		}
 		entries = append(entries, apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: uint64(2 + id), Instrument: 1,

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"testing"
 
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
-	"exchange/internal/store/reports"
-	"exchange/marketdata/feed"
+	"exchange/internal/state"
 	"exchange/marketdata/ws"
 
 	"github.com/rs/zerolog"
@@ -40,7 +40,7 @@ func openSources(t *testing.T, n int) (all []*source, decide func(entries int)) 
 		}
 		for _, s := range all {
 			s.r.Apply(payload)
-			s.r.outbox.flush(func([]uint16) {})
+			s.r.outbox.Flush(func([]uint16) {})
 			s.entries = append(s.entries, payload)
 		}
 	}
@@ -131,34 +131,34 @@ func (s *source) take(t *testing.T, in *staged, meanwhile func()) (pieces, carri
 // check compares what was taken with the source.
 func (s *source) check(t *testing.T, took *staged) {
 	t.Helper()
-	if took.market == nil {
+	if took.Market == nil {
 		t.Fatal("nothing was installed")
 	}
-	if hash, ok := s.r.hashes.at(took.market.Index()); !ok || hash != took.market.StreamHash() {
-		t.Fatalf("after command %d the state has hash %x, the source had %x", took.market.Index(), took.market.StreamHash(), hash)
+	if hash, ok := s.r.hashes.at(took.Market.Index()); !ok || hash != took.Market.StreamHash() {
+		t.Fatalf("after command %d the state has hash %x, the source had %x", took.Market.Index(), took.Market.StreamHash(), hash)
 	}
-	last := took.outbox.feed.Next() - 1
-	if n := took.market.NextFeedSeq() - 1; n != last {
+	last := took.Outbox.Feed.Next() - 1
+	if n := took.Market.NextFeedSeq() - 1; n != last {
 		t.Fatalf("the feed is kept up to %d, the state is at %d", last, n)
 	}
-	a, err := took.outbox.feed.HashAt(last)
-	if b, other := s.r.outbox.feed.HashAt(last); err != nil || other != nil || a != b || took.outbox.feed.First() != s.r.outbox.feed.First() {
+	a, err := took.Outbox.Feed.HashAt(last)
+	if b, other := s.r.outbox.Feed.HashAt(last); err != nil || other != nil || a != b || took.Outbox.Feed.First() != s.r.outbox.Feed.First() {
 		t.Fatalf("the feed up to %d has hash %x and %x: %v, %v", last, a, b, err, other)
 	}
 	compared := 0
 	for session := uint16(1); session <= 2; session++ {
-		end, _ := took.outbox.reports.Last(session)
-		first, _ := took.outbox.reports.Kept(session)
+		end, _ := took.Outbox.Reports.Last(session)
+		first, _ := took.Outbox.Reports.Kept(session)
 		if end == 0 {
 			t.Fatalf("session %d has no reports", session)
 		}
-		if sourceFirst, _ := s.r.outbox.reports.Kept(session); first > sourceFirst {
+		if sourceFirst, _ := s.r.outbox.Reports.Kept(session); first > sourceFirst {
 			t.Fatalf("session %d: reports from %d on, the source has them from %d on", session, first, sourceFirst)
 		}
 		for number := first; number <= end; number++ {
 			var a, b [1]book.Event
-			took.outbox.reports.Read(session, number, a[:])
-			if s.r.outbox.reports.Read(session, number, b[:]); b[0].OutSeq == number {
+			took.Outbox.Reports.Read(session, number, a[:])
+			if s.r.outbox.Reports.Read(session, number, b[:]); b[0].OutSeq == number {
 				compared++
 				if a != b {
 					t.Fatalf("session %d: report %d is %+v, the source's is %+v", session, number, a, b)
@@ -180,17 +180,17 @@ func TestStateIsTakenOverWhileTheSourceGoesOn(t *testing.T) {
 		t.Fatalf("%d pieces of the stores: the test shows nothing", pieces)
 	}
 	all[0].check(t, took)
-	if took.market.Index() != all[0].r.market.Index() {
-		t.Fatalf("the state is at command %d, the source at %d", took.market.Index(), all[0].r.market.Index())
+	if took.Market.Index() != all[0].r.market.Index() {
+		t.Fatalf("the state is at command %d, the source at %d", took.Market.Index(), all[0].r.market.Index())
 	}
 	// So it serves what the source serves, from any sequence: the market over WebSocket and REST is
 	// made from the feed.
-	web := func(o *outbox) (books []byte) {
+	web := func(o *state.Outbox) (books []byte) {
 		m := ws.NewMarket(ws.Config{Session: "DAY", Tick: func(string) int64 { return 100 }})
-		for m.Next() < o.feed.Next() {
-			message, err := o.feed.Read(m.Next())
+		for m.Next() < o.Feed.Next() {
+			message, err := o.Feed.Read(m.Next())
 			if err == nil {
-				midnight, _ := o.feed.Midnight(m.Next())
+				midnight, _ := o.Feed.Midnight(m.Next())
 				m.SetDay(midnight)
 				err = m.Apply(message)
 			}
@@ -215,7 +215,7 @@ func TestStateIsTakenOverWhileTheSourceGoesOn(t *testing.T) {
 		}
 		return books
 	}
-	if a, b := web(&took.outbox), web(&all[0].r.outbox); !bytes.Equal(a, b) {
+	if a, b := web(&took.Outbox), web(&all[0].r.outbox); !bytes.Equal(a, b) {
 		t.Fatalf("the market over WebSocket is %.300s, the source's %.300s", a, b)
 	}
 }
@@ -236,7 +236,7 @@ func TestStateGoesOnAtAnotherSource(t *testing.T) {
 	_, rest := all[1].take(t, took, func() {})
 	all[1].check(t, took)
 	whole := bareReplica(transferConfig()).Stage().(*staged)
-	if _, size := all[1].take(t, whole, func() {}); rest > size-storesFull {
+	if _, size := all[1].take(t, whole, func() {}); rest > size-1<<20 {
 		t.Fatalf("%d bytes came from the second source, all is %d", rest, size)
 	}
 }
@@ -258,20 +258,7 @@ func TestSourceThatIsBehind(t *testing.T) {
 	} else if _, err := took.LoadPiece(carry(t, p)); !errors.Is(err, replica.ErrStaged) {
 		t.Errorf("what is there already is taken again: %v", err)
 	}
-	if err := (&outbox{feed: feed.NewStore(0), reports: reports.New(0)}).loadStores([]byte("nonsense")); !errors.Is(err, replica.ErrStaged) {
+	if _, err := bareReplica(transferConfig()).Stage().(*staged).LoadPiece(strings.NewReader("nonsense")); !errors.Is(err, replica.ErrStaged) {
 		t.Errorf("nonsense for stores: %v", err)
-	}
-}
-
-// What a replica says that it has, its source understands.
-func TestSince(t *testing.T) {
-	has := since{feed: 17, reports: []reports.LastReport{{Number: 9, Command: 41}, {}, {Number: 5, Command: 40}, {}, {Number: 1 << 40, Command: 1 << 50}}}
-	if got := parseSince(has.String()); got.String() != has.String() || got.feed != 17 || got.newest() != 1<<50 {
-		t.Errorf("%s was read as %s", has.String(), got.String())
-	}
-	for _, text := range []string{"", "x", "3-", "3-1.2", "3-99999999.1.1"} {
-		if got := parseSince(text); len(got.reports) != 0 {
-			t.Errorf("%q was read as %s", text, got.String())
-		}
 	}
 }

@@ -83,12 +83,12 @@ func TestMarketDataOverTLS(t *testing.T) {
 	t.Cleanup(func() { d.r.http.close(); d.r.feed.close() })
 	d.enter(1, "a", book.Buy, 1000, 100, nil)
 	d.enter(2, "b", book.Sell, 1000, 30, nil)
-	d.r.status.Store(&replicaapi.Status{FeedSession: cfg.FeedSession, FeedNumber: d.r.outbox.feed.Next() - 1, Time: time.Now().UnixNano()})
+	d.r.status.Store(&replicaapi.Status{FeedSession: cfg.FeedSession, FeedNumber: d.r.outbox.Feed.Next() - 1, Time: time.Now().UnixNano()})
 	d.give(admin.EndOfDay(d.r.market, nil)[0]) // M: the day's orders end
 	d.r.feed.now().server.EndSession()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	next := d.r.outbox.feed.Next()
+	next := d.r.outbox.Feed.Next()
 	last := uint64(0)
 	soup := client.Soup{Addresses: []string{d.r.feed.now().listeners[1].Addr().String()}, TLS: trusting}
 	if err := soup.Run(ctx, func(number uint64, _ []byte) error { last = number; return nil }); err != nil || last+1 != next {

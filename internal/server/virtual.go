@@ -87,7 +87,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
 	r.assemble()
 	r.ids.free.Store(math.MaxInt64)
-	r.outbox.held.released = 0
+	r.outbox.AwaitReleases()
 	on, err := c.Config.Host()
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 		return nil, err
 	}
 	r.loop, r.streams = v.loop, v.loop.Streams()
-	r.outbox.beat = v.loop.Node().Beat
+	r.outbox.Beat = v.loop.Node().Beat
 	return v, nil
 }
 
@@ -134,10 +134,10 @@ func (v *Virtual) StepChange(c replica.Change) error { return v.loop.StepChange(
 func (v *Virtual) Market() *book.Market { return v.r.market }
 
 // Feed is the replica's feed store.
-func (v *Virtual) Feed() *feed.Store { return v.r.outbox.feed }
+func (v *Virtual) Feed() *feed.Store { return v.r.outbox.Feed }
 
 // FeedSession is the id of the session that Feed has.
-func (v *Virtual) FeedSession() string { return v.r.outbox.marketSession() }
+func (v *Virtual) FeedSession() string { return v.r.outbox.FeedSession() }
 
 // Applied is the log position of the state.
 func (v *Virtual) Applied() consensus.Position { return v.loop.Progress().Applied }
@@ -152,21 +152,21 @@ func (v *Virtual) Serving() bool { return v.r.entry.Serving() }
 func (v *Virtual) Leads() bool { return v.r.leading.ready }
 
 // Holds tells whether reports of applied entries wait for their release.
-func (v *Virtual) Holds() bool { return v.r.outbox.held.waiting() > 0 }
+func (v *Virtual) Holds() bool { return v.r.outbox.HeldEntries() > 0 }
 
 // Waiting is how many commands wait in the inbox.
 func (v *Virtual) Waiting() int { return v.r.entry.Waiting() }
 
 // LastReport is the number of the last message kept for the session.
 func (v *Virtual) LastReport(session uint16) uint64 {
-	last, _ := v.r.outbox.reports.Last(session)
+	last, _ := v.r.outbox.Reports.Last(session)
 	return last
 }
 
 // Report reads the session's message with the number, if it is kept.
 func (v *Virtual) Report(session uint16, number uint64) (book.Event, bool) {
 	var e [1]book.Event
-	n, first := v.r.outbox.reports.Read(session, number, e[:])
+	n, first := v.r.outbox.Reports.Read(session, number, e[:])
 	return e[0], n == 1 && first == number
 }
 

@@ -2,6 +2,7 @@ package server
 
 import (
 	"exchange/consensus/replica"
+	"exchange/internal/state"
 )
 
 // A Virtual has no disk. A simulation that ends all replicas keeps the journal itself, and begins a
@@ -21,9 +22,9 @@ func (j journaled) Apply(payload []byte) {
 // SetAside loads a journal whose last entry is poisoned, as a start does, and executes that entry
 // with the command set aside. It is called before the first Turn, and returns the amended entry.
 func (v *Virtual) SetAside(journal [][]byte, p replica.Poison) (amended []byte, err error) {
-	defer panicAsError(&err)
+	defer state.PanicAsError(&err)
 	s, last := v.r.Stage().(*staged), journal[len(journal)-1]
-	s.market, s.spare = s.spare, nil
+	s.BeginEmpty()
 	for _, payload := range journal[:len(journal)-1] {
 		if err := s.Apply(payload); err != nil {
 			return nil, err

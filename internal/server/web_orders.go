@@ -40,9 +40,5 @@ func (r *Replica) whyNoWebOrders() string {
 func (r *Replica) answer(sessions []uint16) {
 	r.entry.Answer(sessions)
 	r.web.Answer(sessions)
-	if held := &r.outbox.held; held.waiting() == 0 {
-		r.web.Release(allReleased)
-	} else {
-		r.web.Release(held.released)
-	}
+	r.web.Release(r.outbox.FiledUpTo())
 }

@@ -1,4 +1,4 @@
-package server
+package state
 
 import (
 	"encoding/binary"
@@ -11,9 +11,53 @@ import (
 	"exchange/internal/config"
 )
 
-// held is what followed from entries that are applied and not released: the state machine runs
-// ahead of the disks. It leaves the replica in order, when the cluster's durability policy is met
-// for its entry. With a policy that releases an entry before it is applied nothing is ever held.
+// The market runs ahead of the disks. The events of an entry are held until the cluster's
+// durability policy is met for it, and are then filed in order. With a policy that releases an
+// entry before it is applied, nothing is ever held.
+
+// AwaitReleases has the outbox hold the events of all entries that Release has not named.
+func (o *Outbox) AwaitReleases() { o.held.released = 0 }
+
+// AwaitsReleases reports whether BeginEntry must be called before each entry.
+func (o *Outbox) AwaitsReleases() bool { return o.held.released != allReleased }
+
+// BeginEntry names the entry whose events follow, and the length of its payload.
+func (o *Outbox) BeginEntry(index uint64, payloadBytes int) {
+	if o.holds = index > o.held.released; o.holds {
+		o.held.begin(index, payloadBytes)
+	}
+}
+
+// Release files the held events of the entries up to an index.
+func (o *Outbox) Release(index uint64) {
+	o.held.released = index
+	if o.held.waiting() > 0 {
+		o.Reports.BeginBatch()
+		o.held.release(o.file)
+		o.Reports.EndBatch()
+	}
+}
+
+// HeldEntries returns how many entries wait for their release.
+func (o *Outbox) HeldEntries() int { return o.held.waiting() }
+
+// FiledUpTo returns the last entry whose events are filed. If nothing is held, that is above every
+// entry.
+func (o *Outbox) FiledUpTo() uint64 {
+	if o.held.waiting() == 0 {
+		return allReleased
+	}
+	return o.held.released
+}
+
+// Full reports whether so much is held that the leader must take no more orders.
+func (o *Outbox) Full() bool { return o.held.bytes >= heldAtMost(o.cfg) || o.FullOfEvents() }
+
+// FullOfEvents reports whether so many events are held that the leader must not propose pieces of
+// large work either.
+func (o *Outbox) FullOfEvents() bool { return o.held.count() >= heldEventsAtMost }
+
+// held is the queue of held events.
 type held struct {
 	events  []book.Event
 	first   int         // of events: the oldest that is held
@@ -39,20 +83,19 @@ const (
 	heldEvents = 1 << 16
 )
 
-// Bounds of what is held, by the size of the log: the leader takes no more orders when entries of
-// so many bytes wait. As many may be under way then, so of a state's last entries twice as many may
-// not be released, and no others.
+// heldAtMost returns the bytes of held entries at which the leader takes no more orders. As many
+// may be under way then. So only a state's last entries, of twice as many bytes, can be unreleased.
 func heldAtMost(c *config.Config) int { return c.Limits.LogBytes }
 
 // A short entry may have many events, so those have bounds too. The leader proposes neither orders
-// nor pieces of large work while heldEventsAtMost wait. A replay takes for released what so many
-// more events follow.
+// nor pieces of large work while heldEventsAtMost wait. In a replay, an entry counts as released
+// when replayedEventsAtMost events follow it.
 const (
 	heldEventsAtMost     = 1 << 17
 	replayedEventsAtMost = 4 * heldEventsAtMost
 )
 
-// count is how many events are held.
+// count returns how many events are held.
 func (h *held) count() int { return len(h.events) - h.first }
 
 // begin holds an entry, whose events follow.
@@ -70,10 +113,10 @@ func (h *held) add(events []book.Event) {
 	h.entries[len(h.entries)-1].end = len(h.events)
 }
 
-// waiting is how many entries are held.
+// waiting returns how many entries are held.
 func (h *held) waiting() int { return len(h.entries) - h.gone }
 
-// trim files what must have been released, since so many bytes follow it.
+// trim files the entries that must have been released, since over atMost bytes follow them.
 func (h *held) trim(atMost int, file func([]book.Event)) {
 	n := h.gone
 	for left := h.bytes; left > atMost; n++ {
@@ -99,7 +142,7 @@ func (h *held) trimEvents(atMost int, file func([]book.Event)) {
 	h.trim(bytes, file)
 }
 
-// release files what may leave now, in order.
+// release files the events of released entries, in order.
 func (h *held) release(file func([]book.Event)) {
 	n, first := h.gone, h.first
 	for n < len(h.entries) && h.entries[n].index <= h.released {
@@ -118,7 +161,7 @@ func (h *held) release(file func([]book.Event)) {
 	}
 }
 
-// compact moves what is left to the front.
+// compact moves the held events to the front.
 func (h *held) compact() {
 	h.entries = h.entries[:copy(h.entries, h.entries[h.gone:])]
 	h.events = h.events[:copy(h.events, h.events[h.first:])]
@@ -128,7 +171,7 @@ func (h *held) compact() {
 	h.gone, h.first = 0, 0
 }
 
-// copied gives what is held now, for a state that another replica takes.
+// copied returns a copy of the queue, for a snapshot.
 func (h *held) copied() *held {
 	c := &held{events: slices.Clone(h.events[h.first:]), entries: slices.Clone(h.entries[h.gone:]), bytes: h.bytes}
 	for i := range c.entries {
@@ -137,7 +180,7 @@ func (h *held) copied() *held {
 	return c
 }
 
-// The held output on its way to another replica, little endian:
+// encode writes the held events as a section of a snapshot, little endian:
 //
 //	u32 entries; for each: u64 index, u32 bytes of its payload, u32 count of events, the events
 func (h *held) encode(out io.Writer) error {
@@ -159,7 +202,7 @@ func (h *held) encode(out io.Writer) error {
 	return err
 }
 
-// decode reads what encode wrote, and gives what follows it.
+// decode reads what encode wrote, and returns the bytes after it.
 func (h *held) decode(b []byte) (rest []byte, err error) {
 	if len(b) < 4 {
 		return nil, io.ErrUnexpectedEOF

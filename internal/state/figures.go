@@ -1,4 +1,4 @@
-package server
+package state
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ import (
 // An older program cannot read a state that has them. So until book.FiguresBehaviour is in force no
 // state has them, and they begin anew with each session, as they do in that program. A replica that
 // loads such a state counts the present session's trades again from the feed. That is bounded by
-// snapshotMessages: if the feed is longer when the rules come into force, every replica counts only
+// SnapshotMessages: if the feed is longer when the rules come into force, every replica counts only
 // the trades from then on.
 type tradeFigures struct {
 	all *ws.Figures
@@ -33,7 +33,7 @@ const figuresMagic, cancelsMagic = "EXFIGS01", "EXCANC01"
 // followRules is called after the market has applied a RaiseBehaviour, or was restored.
 func (f *tradeFigures) followRules(m *book.Market) {
 	if f.carriedFrom == 0 && m.Behaviour() >= book.FiguresBehaviour {
-		if f.carriedFrom = m.Index(); m.NextFeedSeq() > snapshotMessages {
+		if f.carriedFrom = m.Index(); m.NextFeedSeq() > SnapshotMessages {
 			older := f.all
 			f.all, f.countedAfter = new(ws.Figures), m.Index()
 			f.all.Succeed(older)
@@ -63,7 +63,7 @@ func (f *tradeFigures) nextSession(e *book.Event) {
 	f.all.NextSession()
 }
 
-// copied gives the figures as they are now, for a state; nil: states do not have them yet.
+// copied returns the figures as they are now, for a state; nil: states do not have them yet.
 func (f *tradeFigures) copied() *tradeFigures {
 	if f.carriedFrom == 0 || planted("figures not taken over") {
 		return nil
@@ -89,7 +89,7 @@ func (f *tradeFigures) encode(out io.Writer) error {
 	return f.all.WriteCancels(out)
 }
 
-// decode reads the section if b begins with one, and gives what follows it.
+// decode reads the section if b begins with one, and returns the bytes after it.
 func (f *tradeFigures) decode(b []byte) (rest []byte, err error) {
 	b, there := bytes.CutPrefix(b, []byte(figuresMagic))
 	if !there {
@@ -108,7 +108,7 @@ func (f *tradeFigures) decode(b []byte) (rest []byte, err error) {
 
 // recount makes the figures of a state that has none from the state's feed.
 func (f *tradeFigures) recount(store *feed.Store) error {
-	if f.all = new(ws.Figures); store.First() > 1 || store.Next() > snapshotMessages {
+	if f.all = new(ws.Figures); store.First() > 1 || store.Next() > SnapshotMessages {
 		return nil
 	}
 	m := ws.NewMarket(ws.Config{Records: 1})

@@ -1,19 +1,21 @@
-package server
+package state
 
 import (
 	"slices"
 	"testing"
 
 	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/store/reports"
 )
 
 // A command with very many events does not make the replica look dead to the others: it beats while
 // it files them.
 func TestFilingManyEventsBeats(t *testing.T) {
-	o := &bareReplica(transferConfig()).outbox
+	o := emptyOutbox()
 	beats, filed := 0, uint64(0)
-	o.beat = func() {
-		if last, _ := o.reports.Last(3); last < filed+beatEvery/2 {
+	o.Beat = func() {
+		if last, _ := o.Reports.Last(3); last < filed+beatEvery/2 {
 			t.Errorf("a beat after %d events, and the one before after %d", last, filed)
 		} else {
 			filed = last
@@ -30,18 +32,18 @@ func TestFilingManyEventsBeats(t *testing.T) {
 	}
 }
 
-// Nobody hears of what his order did before the feed's followers can.
+// No firm learns of its own order before the feed's subscribers can.
 func TestFeedIsToldBeforeTheOwner(t *testing.T) {
-	o := &bareReplica(transferConfig()).outbox
+	o := emptyOutbox()
 	var told []string
-	f, err := o.feed.FollowExpress(func() bool { told = append(told, "feed"); return true }, nil)
+	f, err := o.Feed.FollowExpress(func() bool { told = append(told, "feed"); return true }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
 	f.Arm()
 	o.file([]book.Event{{Kind: book.SystemEventOccurred, Session: 3, OutSeq: 1, Feed: 'S', FeedSeq: 1, Code: 'O'}})
-	o.flush(func(sessions []uint16) {
+	o.Flush(func(sessions []uint16) {
 		if slices.Equal(sessions, []uint16{3}) {
 			told = append(told, "owner")
 		}
@@ -51,8 +53,6 @@ func TestFeedIsToldBeforeTheOwner(t *testing.T) {
 	}
 }
 
-// apply gives the command to the state machine and files what follows.
-func (o *outbox) apply(m *book.Market, c *book.Command) {
-	o.events = m.Apply(c, o.events[:0])
-	o.take(o.events)
+func emptyOutbox() *Outbox {
+	return new(NewOutbox(new(config.Default()), reports.New(1<<16), nil))
 }

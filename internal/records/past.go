@@ -1,0 +1,161 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"exchange/book"
+	"exchange/consensus/journal"
+)
+
+// Moment ends a replay: before the first entry above Index, and before the first command after Time
+// (ns since the Unix epoch). Zero: no bound.
+type Moment struct {
+	Index uint64
+	Time  int64
+}
+
+func (m Moment) lastEntry() uint64 { return cmp.Or(m.Index, math.MaxUint64) }
+
+// Past is the market at a moment.
+type Past struct {
+	Market *book.Market
+	// From is the entry that the replay began after, and At its last entry.
+	From, At uint64
+	// Missing lists the gaps between them.
+	Missing []Gap
+}
+
+// MarketAt returns the market at a moment, from one place. Without each, it begins at the journal's
+// newest snapshot before the moment, and at a base of the day history if the journal has none. A
+// damaged journal or a gap is then an error. With each, it begins at the oldest base and passes on
+// all steps.
+func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*Step)) (*Past, error) {
+	r, err := Open([]string{dir}, o)
+	if each == nil && isDamage(err) {
+		return nil, errors.Unwrap(err) // the journal's own error names the directory
+	} else if err != nil {
+		return nil, err
+	}
+	var unread error
+	if each == nil {
+		past, err := r.replayJournal(to)
+		if err == nil || isDamage(err) {
+			return past, err
+		}
+		unread = err
+	}
+	past, first := new(Past), true
+	visit := func(s *Step) error {
+		if past.At = s.Entry; first {
+			past.From, first = s.Entry-1, false
+		}
+		if each != nil {
+			each(s)
+		}
+		return nil
+	}
+	result, err := r.Replay(ctx, r.spanUpTo(to, each != nil), Visitor{Step: visit, Before: visit})
+	switch past.Market, past.Missing = result.Market, result.Missing; {
+	case err != nil:
+		return nil, err
+	case len(past.Missing) > 0 && (past.Market == nil || each == nil):
+		return nil, errors.Join(unread, errors.New(past.Missing[0].String()))
+	case past.Market == nil:
+		return nil, errors.Join(unread, fmt.Errorf("%s has no snapshot from before that moment", dir))
+	}
+	return past, nil
+}
+
+func isDamage(err error) bool { return errors.As(err, new(*journal.Damage)) }
+
+// replayJournal replays the journal alone.
+func (r *Reader) replayJournal(to Moment) (past *Past, err error) {
+	b, err := r.shelf.journalBase(to)
+	if err != nil {
+		return nil, err
+	}
+	p := &replay{Reader: r, to: math.MaxInt64}
+	if to.Time != 0 {
+		p.to = to.Time + 1
+	}
+	defer func() {
+		if p.applying {
+			past, err = nil, p.panicError(recover())
+		}
+	}()
+	if err := p.load(b); err != nil {
+		return nil, snapshotError(b, err)
+	}
+	entries, err := r.shelf.journal.Read(b.at.Index)
+	if err != nil {
+		return nil, err
+	}
+	defer entries.Close()
+	for past = (&Past{Market: p.result.Market, From: b.at.Index, At: b.at.Index}); ; past.At++ {
+		e, err := entries.Next()
+		if err == nil && e.After.Index > to.lastEntry() {
+			return past, nil
+		}
+		if err == nil {
+			err = p.apply(&e)
+		}
+		if err != nil {
+			return past, ignoreEOF(err)
+		}
+	}
+}
+
+// journalBase returns the journal's newest snapshot that is not after a moment.
+func (s *shelf) journalBase(to Moment) (*base, error) {
+	if s.journal == nil {
+		return nil, s.unread
+	}
+	var limits *book.Limits
+	if p := newest(s.parts); p != nil {
+		limits = &p.Limits
+	}
+	first := s.journal.First().Index
+	for _, snapshot := range s.journal.Snapshots() { // the newest first
+		if snapshot.At.Index > to.lastEntry() || snapshot.At.Index < first {
+			continue
+		}
+		b := snapshotBase(snapshot)
+		if err := b.readHead(); err != nil {
+			return nil, snapshotError(b, err)
+		}
+		if b.limits = limits; to.Time == 0 || !b.time.After(time.Unix(0, to.Time)) {
+			return b, nil
+		}
+	}
+	if first > 0 {
+		return nil, fmt.Errorf("the journal begins behind entry %d, and has no snapshot from before that moment", first)
+	}
+	return &base{limits: limits}, nil
+}
+
+func snapshotError(b *base, err error) error {
+	return fmt.Errorf("the snapshot of entry %d: %w", b.at.Index, err)
+}
+
+// spanUpTo returns a span that ends at a moment. It has only that moment, or all before it too.
+func (r *Reader) spanUpTo(to Moment, all bool) Span {
+	span := Span{Last: to.Index}
+	if to.Time != 0 {
+		span.To = time.Unix(0, to.Time+1)
+	}
+	switch {
+	case all:
+	case to.Time != 0:
+		span.From = time.Unix(0, to.Time)
+	case to.Index != 0:
+		span.First = to.Index
+	case len(r.days) > 0:
+		span.First = r.days[len(r.days)-1].Last
+	}
+	return span
+}

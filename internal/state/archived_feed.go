@@ -1,0 +1,55 @@
+package state
+
+import (
+	"encoding/binary"
+
+	"exchange/internal/store/archive"
+	"exchange/marketdata/feed"
+)
+
+// SnapshotMessages is how many of the feed's last messages a snapshot has at least. They last for
+// seconds, so another replica that copies the snapshot has archived the older ones too.
+const SnapshotMessages = 1 << 20
+
+// ArchivedFeed is a session of the feed as the archive's source, and the archive as its store sees
+// it. A block has each message after its length, a big-endian u16.
+type ArchivedFeed struct {
+	Store   *feed.Store
+	Archive *archive.Archive
+}
+
+func (ArchivedFeed) Name() string                 { return "feed" }
+func (ArchivedFeed) Saved(uint64)                 {} // its memory lasts for many seconds
+func (f ArchivedFeed) Kept() (first, next uint64) { return f.Store.First(), f.Store.Next() }
+
+func (f ArchivedFeed) Mark(number uint64) (uint64, bool) {
+	hash, err := f.Store.HashAt(number)
+	return hash, err == nil
+}
+
+func (f ArchivedFeed) AppendBlock(dst []byte, first uint64) ([]byte, bool) {
+	reader := f.Store.NewReader(first)
+	for range archive.BlockMessages {
+		message, err := reader.Next()
+		if err != nil {
+			return dst, false
+		}
+		dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(message))), message...)
+	}
+	return dst, true
+}
+
+func (f ArchivedFeed) First() uint64 { return f.Archive.First(f) }
+
+func (f ArchivedFeed) Read(number uint64) (messages [][]byte, first uint64) {
+	block, first := f.Archive.Read(f, number)
+	messages = make([][]byte, 0, archive.BlockMessages)
+	for len(block) >= 2 {
+		end := 2 + int(binary.BigEndian.Uint16(block))
+		if end > len(block) {
+			break
+		}
+		messages, block = append(messages, block[2:end:end]), block[end:]
+	}
+	return messages, first
+}

@@ -1,0 +1,39 @@
+// Package state owns a replica's state: a market with its stores of reports and feed messages. It
+// is the only package that executes an entry of the log, and the only one that knows the layout of
+// a snapshot. The live replica, a state transfer, the readers of the journal and backup all use it.
+//
+//	outbox := state.NewOutbox(cfg, reports.New(cfg.Limits.ReportsPerSession), nil)
+//	var executor state.Executor
+//	err := executor.Execute(market, payload, func(c *book.Command, events []book.Event) {
+//		outbox.NoteCommand(market, c)
+//		outbox.Take(market.WithTradeLog(events))
+//	})
+//
+// One goroutine uses a value at a time. Other goroutines read only the outbox's stores.
+//
+// # Terms
+//
+//	payload   the commands of one entry of the log
+//	to file   to put events into the report store and the feed store, where clients read them
+//	held      applied, and not filed until the durability policy releases the entry
+//	piece     a part of the two stores, which another replica loads before the snapshot
+//
+// # Files
+//
+//	entry.go          decoding and executing an entry
+//	outbox.go         filing events
+//	held.go           events that wait for their release
+//	figures.go        trades and candles that outlive a day
+//	history.go        the marks of restores in the log
+//	rejections.go     counts of rejected requests
+//	archived_feed.go  the feed's blocks in the archive
+//	snapshot.go       the layout of a snapshot: how it is written and read
+//	copy.go           a state at one moment, for the disk or for another replica
+//	since.go          what the other replica has already
+//	rebuilt.go        the market of such a copy, made from an earlier snapshot and the journal
+//	staged.go         a state that is being loaded
+//	early_orders.go   its check of orders from before the limits were in the log
+//	stored.go         a state that is loaded only to learn which files it needs
+//	memory.go         the reuse of a market's memory
+//	planted.go, planted_not.go   bugs that tests must find
+package state

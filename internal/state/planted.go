@@ -1,0 +1,15 @@
+//go:build planted
+
+package state
+
+// Bugs put in on purpose, to see that the tests of the server and the simulations find them. Only
+// a build with the tag planted has them, and only the one that is planted at the moment.
+
+var plantedBug string
+
+// Plant puts a bug in and takes the one before out; "" leaves none. Nothing of this package may run
+// meanwhile.
+func Plant(bug string) { plantedBug = bug }
+
+// planted reports whether a bug is in.
+func planted(bug string) bool { return bug == plantedBug }
