@@ -41,7 +41,7 @@ import (
 type access struct {
 	cfg    *config.Config
 	lookup names.LookupFunc
-	names  *sync.Map // of *hostName, by the hosts of the members
+	names  *sync.Map // of *names.Host, by the hosts of the members
 }
 
 func newAccess(cfg *config.Config, lookup names.LookupFunc) access {
@@ -49,15 +49,15 @@ func newAccess(cfg *config.Config, lookup names.LookupFunc) access {
 }
 
 // hosts returns the hosts of the members in force.
-func (a *access) hosts() (all []*hostName) {
+func (a *access) hosts() (all []*names.Host) {
 	var addresses []string
 	for _, m := range a.cfg.Current() {
 		addresses = append(addresses, m.HTTP, m.Replication, m.Admin)
 	}
 	hosts := names.Hosts(addresses...)
 	for _, host := range hosts {
-		name, _ := a.names.LoadOrStore(host, newHostName(host, a.lookup))
-		all = append(all, name.(*hostName))
+		name, _ := a.names.LoadOrStore(host, names.NewHost(host, a.lookup))
+		all = append(all, name.(*names.Host))
 	}
 	for host := range a.names.Range {
 		if !slices.Contains(hosts, host.(string)) {
@@ -125,14 +125,14 @@ func (a *access) host(c *fasthttp.RequestCtx) error {
 // member tells whether an address is one that a member's host has now.
 func (a *access) member(from netip.Addr) bool {
 	members := a.hosts()
-	has := func(h *hostName) bool { return slices.Contains(h.addresses(), from) }
+	has := func(h *names.Host) bool { return slices.Contains(h.Addresses(), from) }
 	// A known member waits only for its own name: that of a member which is away may take long.
 	if i := slices.IndexFunc(members, has); i >= 0 {
-		if refreshNames(members[i : i+1]); has(members[i]) {
+		if names.Refresh(members[i : i+1]); has(members[i]) {
 			return true
 		}
 	}
-	refreshNames(members)
+	names.Refresh(members)
 	return slices.ContainsFunc(members, has)
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/logon"
+	"exchange/internal/server/ports"
 
 	"github.com/valyala/fasthttp"
 )
@@ -113,7 +114,7 @@ func TestAccessTable(t *testing.T) {
 		"http_public": func(t *testing.T) {
 			// its routes: TestAdministrationClosedOnHTTP of cmd/exchange
 			c := asked("GET", "/page/replica", "127.0.0.1", "127.0.0.1")
-			if h.public(publicPage)(c); strings.TrimSpace(string(c.Response.Body())) != `{"id":1}` {
+			if h.public(ports.PublicPage)(c); strings.TrimSpace(string(c.Response.Body())) != `{"id":1}` {
 				t.Errorf("the page gets %s", c.Response.Body())
 			}
 			if plain(func(c *config.Config) { c.Members[0].HTTPPublic = away }) {
@@ -204,7 +205,7 @@ func TestWhatIsNotPublic(t *testing.T) {
 		if status, body := ask(h.handle, "POST", "/v1/end-day", from, header); status != 403 || !strings.Contains(body, says) {
 			t.Errorf("end-day from %s with %q: %d %s", from, header, status, body)
 		}
-		for _, handle := range []fasthttp.RequestHandler{h.handle, h.public(tlsPage)} {
+		for _, handle := range []fasthttp.RequestHandler{h.handle, h.public(ports.TLSPage)} {
 			if status, body := ask(handle, "GET", "/page/replica", from, header); status != 200 || strings.Contains(body, "role") {
 				t.Errorf("the page of %s with %q: %d %s", from, header, status, body)
 			}

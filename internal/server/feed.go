@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/server/ports"
 	"exchange/internal/state"
 	"exchange/marketdata"
 	"exchange/marketdata/client"
@@ -44,8 +45,8 @@ type feedPorts struct {
 	unwatched, closed sync.Once
 }
 
-func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
-	cfg, name, store := r.cfg, s.name, s.store
+func listenFeed(r *Replica, of feedSession) (f *feedPorts, err error) {
+	cfg, name, store := r.cfg, of.name, of.store
 	m, _ := cfg.Member(cfg.ID)
 	session, err := soupbin.MakeSession(name)
 	if err != nil {
@@ -54,15 +55,15 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 	if r.archive != nil {
 		store.UseArchive(state.ArchivedFeed{Store: store, Archive: r.archive})
 	}
-	ports := &feedPorts{session: name, id: session, store: store, twins: newFeedTwins(cfg, name, store, r.log),
+	s := &feedPorts{session: name, id: session, store: store, twins: newFeedTwins(cfg, name, store, r.log),
 		contact: newContact(r, store)}
-	ports.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Names: r.productNames,
-		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: s.earlier, Cancels: s.cancels,
-		OutOfDate: ports.contact.lost, Log: r.log, Others: func() string { return elsewhere(cfg, marketAddress) },
-		Origins: func() []string { return pageOrigins(cfg) }, Private: r.web.User}, cfg.Web)
+	s.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Names: r.productNames,
+		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: of.earlier, Cancels: of.cancels,
+		OutOfDate: s.contact.lost, Log: r.log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
+		Origins: func() []string { return ports.PageOrigins(cfg) }, Private: r.web.User}, cfg.Web)
 	defer func() {
 		if err != nil {
-			ports.close()
+			s.close()
 			f = nil
 		}
 	}()
@@ -70,25 +71,24 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if ports.listeners, err = r.listenAll(secure, portSetting{"itch", m.ITCH, false, r.doors.itch, soupRefusal},
-		portSetting{"itch_tls", m.ITCHTLS, true, r.doors.itch, soupRefusal}); err != nil {
+	if s.listeners, err = r.ports.Listen(ports.Port{Setting: "itch", Address: m.ITCH},
+		ports.Port{Setting: "itch_tls", Address: m.ITCHTLS, TLS: secure}); err != nil {
 		return nil, err
 	}
-	if ports.server, err = marketdata.NewServer(store,
+	if s.server, err = marketdata.NewServer(store,
 		marketdata.ServerConfig{MaxConnections: cfg.Feed.MaxConnection}); err != nil {
 		return nil, err
 	}
-	ports.server.SetSession(session)
-	if ports.line, err = openMoldLine(cfg, m, name, store, r.log); err != nil {
+	s.server.SetSession(session)
+	if s.line, err = openMoldLine(cfg, m, name, store, r.log); err != nil {
 		return nil, err
 	}
-	ports.glimpseListeners, err = r.listenAll(secure,
-		portSetting{"glimpse", m.Glimpse, false, r.doors.glimpse, soupRefusal},
-		portSetting{"glimpse_tls", m.GlimpseTLS, true, r.doors.glimpse, soupRefusal})
-	if err != nil || len(ports.glimpseListeners) == 0 {
-		return ports, err
+	s.glimpseListeners, err = r.ports.Listen(ports.Port{Setting: "glimpse", Address: m.Glimpse},
+		ports.Port{Setting: "glimpse_tls", Address: m.GlimpseTLS, TLS: secure})
+	if err != nil || len(s.glimpseListeners) == 0 {
+		return s, err
 	}
-	ports.keeper = glimpse.NewKeeper(store, glimpse.KeeperConfig{
+	s.keeper = glimpse.NewKeeper(store, glimpse.KeeperConfig{
 		MaxBehind: min(snapshotsBehind, uint64(cfg.Feed.MaxKeptBytes/feed.ChunkSize)*keptPerChunk/2),
 		Seed:      func(ctx context.Context) (*depth.Builder, uint64, error) { return seedBooks(ctx, cfg, name) },
 		GiveWay:   r.clientsMove,
@@ -96,9 +96,9 @@ func listenFeed(r *Replica, s feedSession) (f *feedPorts, err error) {
 			r.log.Error().Err(err).Msg("the feed does not fit the books: this replica sends no more snapshots; keep its log")
 		},
 	})
-	ports.glimpse, err = glimpse.NewServer(ports.keeper,
+	s.glimpse, err = glimpse.NewServer(s.keeper,
 		glimpse.ServerConfig{Session: session, MaxConnections: cfg.Feed.MaxSnapshots})
-	return ports, err
+	return s, err
 }
 
 // tick, referencePrice and productNames tell the web what the feed does not say of an instrument.
@@ -200,8 +200,8 @@ func (f *feedPorts) resume() {
 // stopWatching ends the checks of contact and of the other replicas' feeds.
 func (f *feedPorts) stopWatching() {
 	f.unwatched.Do(func() {
-		f.contact.ticker.stop()
-		f.twins.ticker.stop()
+		f.contact.ticker.Stop()
+		f.twins.ticker.Stop()
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/ticker"
 	"exchange/marketdata/feed"
 
 	"github.com/rs/zerolog"
@@ -23,7 +24,7 @@ type feedTwins struct {
 	store   *feed.Store
 	log     zerolog.Logger
 	client  *replicaapi.Client
-	ticker  ticker
+	ticker  ticker.Ticker
 
 	mu     sync.Mutex
 	others map[int]twin
@@ -54,7 +55,7 @@ func newFeedTwins(cfg *config.Config, session string, store *feed.Store, log zer
 
 // start begins to compare, once this replica has a feed of its own.
 func (t *feedTwins) start() {
-	t.ticker.start(compareEvery, func() {
+	t.ticker.Start(compareEvery, func() {
 		for _, m := range t.cfg.Others() {
 			t.compare(m)
 		}

@@ -13,7 +13,7 @@ import (
 
 // moldReceiver is one destination of a line: a multicast group, or a receiver's host.
 type moldReceiver struct {
-	host *hostName
+	host *names.Host
 	port uint16
 }
 
@@ -21,27 +21,27 @@ type moldReceiver struct {
 func moldReceivers(setting string) (all []moldReceiver, err error) {
 	destinations, err := config.MoldDestinations(setting)
 	for _, d := range destinations {
-		all = append(all, moldReceiver{newHostName(d.Host, names.Confirmed), d.Port})
+		all = append(all, moldReceiver{names.NewHost(d.Host, names.Confirmed), d.Port})
 	}
 	return all, err
 }
 
 // lookUpReceivers refreshes the addresses of the line's receivers.
 func (l *moldLine) lookUpReceivers() {
-	var hosts []*hostName
+	var hosts []*names.Host
 	for _, r := range l.receivers {
 		hosts = append(hosts, r.host)
 	}
-	refreshNames(hosts)
+	names.Refresh(hosts)
 }
 
 // destinations returns the receivers' addresses by the last lookup, and the names that have none.
 func (l *moldLine) destinations() (all []netip.AddrPort, away []string) {
 	for _, r := range l.receivers {
-		if found := r.host.addresses(); len(found) > 0 {
+		if found := r.host.Addresses(); len(found) > 0 {
 			all = append(all, netip.AddrPortFrom(found[0], r.port))
 		} else {
-			away = append(away, r.host.name)
+			away = append(away, r.host.Name)
 		}
 	}
 	return all, away
@@ -52,7 +52,7 @@ func (l *moldLine) followReceivers(p *moldudp64.Publisher) {
 	sendsTo, reported := l.config.Destinations, []string(nil)
 	for {
 		select {
-		case <-time.After(nameLifetime):
+		case <-time.After(names.HostLifetime):
 		case <-l.closed:
 			return
 		}

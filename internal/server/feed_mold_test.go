@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/names"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/moldudp64"
 
@@ -188,14 +189,14 @@ func TestWhereALineBegins(t *testing.T) {
 
 // A line begins although its receiver's name does not resolve, and follows the name.
 func TestALineFollowsItsReceiversName(t *testing.T) {
-	r, names, store := hearLine(t), new(nameServer), feed.NewStore(1<<24)
+	r, receiver, store := hearLine(t), new(nameServer), feed.NewStore(1<<24)
 	l := lineOf(t, lineConfig(t), r, store)
 	defer l.close()
-	l.receivers[0].host = newHostName("receiver.example", names.lookup)
+	l.receivers[0].host = names.NewHost("receiver.example", receiver.lookup)
 	if err := l.start(); err != nil {
 		t.Fatal(err)
 	}
-	names.set("receiver.example", "127.0.0.1")
+	receiver.set("receiver.example", "127.0.0.1")
 	_ = r.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err := r.conn.Read(make([]byte, 64)); err != nil {
 		t.Fatalf("no heartbeat: %v", err)

@@ -8,21 +8,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
-	"strings"
 	"time"
 
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
-	"exchange/internal/config"
 	"exchange/internal/disk"
 	"exchange/internal/gateway/admission"
 	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/names"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/ports"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -74,15 +72,14 @@ func listenHTTP(r *Replica) (*httpServer, error) {
 	for _, p := range []struct {
 		name, address string
 		secure        *tls.Config
-		door          *admission.Door
 		handle        fasthttp.RequestHandler
 	}{
-		{"http", m.HTTP, nil, r.doors.http, h.forCluster("http", h.handle)},
-		{"http_tls", m.HTTPTLS, marketTLS, r.doors.http, h.public(tlsPage)},
-		{"http_public", m.HTTPPublic, nil, r.doors.httpPublic, h.public(publicPage)},
-		{"admin", m.Admin, adminTLS, r.doors.http, h.forCluster("admin", h.adminHandler)},
+		{"http", m.HTTP, nil, h.forCluster("http", h.handle)},
+		{"http_tls", m.HTTPTLS, marketTLS, h.public(ports.TLSPage)},
+		{"http_public", m.HTTPPublic, nil, h.public(ports.PublicPage)},
+		{"admin", m.Admin, adminTLS, h.forCluster("admin", h.adminHandler)},
 	} {
-		opened, err := r.listenAll(p.secure, portSetting{p.name, p.address, p.secure != nil, p.door, httpRefusal})
+		opened, err := r.ports.Listen(ports.Port{Setting: p.name, Address: p.address, TLS: p.secure})
 		if err != nil {
 			h.close()
 			return nil, err
@@ -98,21 +95,6 @@ func listenHTTP(r *Replica) (*httpServer, error) {
 	}
 	return h, nil
 }
-
-// elsewhere lists the other replicas' addresses of one kind: " (A, B)".
-func elsewhere(cfg *config.Config, address func(config.Member) string) string {
-	var others []string
-	for _, m := range cfg.Others() {
-		others = append(others, address(m))
-	}
-	if len(others) == 0 {
-		return ""
-	}
-	return " (" + strings.Join(others, ", ") + ")"
-}
-
-// marketAddress is where the public asks a member about the market.
-func marketAddress(m config.Member) string { return cmp.Or(m.HTTPPublic, m.HTTP) }
 
 // market answers questions about the market, from the feed's present session, and takes orders.
 func (h *httpServer) market(c *fasthttp.RequestCtx) {
@@ -131,16 +113,6 @@ func (r *Replica) decidedFeed(session string) func() (uint64, int64) {
 	}
 }
 
-// listen opens a TCP port, or says which setting to change.
-func listen(setting, address string) (net.Listener, error) {
-	l, err := names.Listen(address)
-	if err != nil {
-		return nil, fmt.Errorf("%s port %s cannot be opened: %w; stop what uses it, or change %s in [[members]]",
-			setting, address, err, setting)
-	}
-	return l, nil
-}
-
 func (h *httpServer) serve() {
 	for _, p := range h.ports {
 		go p.Serve()
@@ -157,7 +129,7 @@ func (h *httpServer) close() {
 // for those near it.
 func (h *httpServer) handle(c *fasthttp.RequestCtx) {
 	if !web.IsInner(c.Path()) {
-		h.answerPublic(c, plainPage)
+		h.answerPublic(c, ports.PlainPage)
 		return
 	}
 	if err := h.access.atPlainPort(c); err != nil {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/ticker"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
 
@@ -21,7 +22,7 @@ type contact struct {
 	now    func() int64 // CLOCK_MONOTONIC, ns
 	store  *feed.Store
 	log    zerolog.Logger
-	ticker ticker
+	ticker ticker.Ticker
 }
 
 const (
@@ -57,7 +58,7 @@ func (c *contact) over() bool {
 // watch calls lost and found when contact is lost and found again, until the ticker is stopped.
 func (c *contact) watch(lost func(why string), found func()) {
 	was := false
-	c.ticker.start(contactEvery, func() {
+	c.ticker.Start(contactEvery, func() {
 		why := c.lost()
 		switch {
 		case why != nil && !was:

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"exchange/internal/server/ticker"
 )
 
 const (
@@ -15,7 +17,7 @@ const (
 
 // lastHour keeps this replica's rates and latencies for the operator's page, in memory.
 type lastHour struct {
-	ticker ticker
+	ticker ticker.Ticker
 
 	mu      sync.Mutex
 	before  totals

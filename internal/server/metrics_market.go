@@ -43,8 +43,8 @@ func (r *Replica) portMetrics() (all []metric) {
 		name          string
 		refused, open uint64
 	}{
-		{"fix", fix, uint64(fixOpen)}, {"ouch", ouch, uint64(ouchOpen)}, door("itch", r.doors.itch),
-		door("glimpse", r.doors.glimpse), door("http", r.doors.http),
+		{"fix", fix, uint64(fixOpen)}, {"ouch", ouch, uint64(ouchOpen)}, door("itch", r.ports.Limits.ITCH),
+		door("glimpse", r.ports.Limits.Glimpse), door("http", r.ports.Limits.HTTP),
 	} {
 		all = append(all, counter("exchange_refused_connections_total",
 			"Connections refused because a limit was reached, by port.", p.refused, "port", p.name),
@@ -81,8 +81,8 @@ func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
 		{"limits.log_bytes", int(s.LogUsed), most.LogBytes},
 		{"gateway.max_connections of fix", fix, r.cfg.Gateway.MaxConnections},
 		{"gateway.max_connections of ouch", ouch, r.cfg.Gateway.MaxConnections},
-		{"feed.max_connections", r.doors.itch.Connections(), r.cfg.Feed.MaxConnection},
-		{"feed.max_snapshots", r.doors.glimpse.Connections(), r.cfg.Feed.MaxSnapshots},
+		{"feed.max_connections", r.ports.Limits.ITCH.Connections(), r.cfg.Feed.MaxConnection},
+		{"feed.max_snapshots", r.ports.Limits.Glimpse.Connections(), r.cfg.Feed.MaxSnapshots},
 		{"web.max_connections", r.feed.now().web.Clients(), r.cfg.Web.MaxConnections},
 	} {
 		if l.most > 0 {

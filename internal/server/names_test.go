@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"exchange/internal/config"
@@ -32,24 +33,10 @@ func (n *nameServer) lookup(_ context.Context, name string) ([]netip.Addr, error
 	return nil, &net.DNSError{Name: name, IsNotFound: true}
 }
 
-// lookUpAgain lets the answer for a name expire, and waits for the next one.
-func lookUpAgain(h *hostName) {
-	for range 2 { // the first lookup may have begun before
-		h.mu.Lock()
-		h.expires = time.Time{}
-		h.mu.Unlock()
-		h.refresh()
-		h.mu.Lock()
-		pending := h.pending
-		h.mu.Unlock()
-		if pending != nil {
-			<-pending
-		}
-	}
-}
-
 // The right to administer goes with a member's name to its next address.
-func TestMembersHostsFollowTheirNames(t *testing.T) {
+func TestMembersHostsFollowTheirNames(t *testing.T) { synctest.Test(t, membersHostsFollowTheirNames) }
+
+func membersHostsFollowTheirNames(t *testing.T) {
 	cfg, names := config.Default(), new(nameServer)
 	cfg.Members = []config.Member{config.MemberAt("r1.example", 9100, 1), config.MemberAt("r2.example", 9100, 2)}
 	hangs := make(chan struct{})
@@ -68,7 +55,7 @@ func TestMembersHostsFollowTheirNames(t *testing.T) {
 		{"away again", nil, ""},
 	} {
 		names.set("r2.example", step.answer)
-		lookUpAgain(a.hosts()[1])
+		time.Sleep(2 * time.Second) // the last answer expires
 		for _, from := range []string{"192.0.2.2", "192.0.2.3"} {
 			if is := a.member(netip.MustParseAddr(from)); is != (from == step.member) {
 				t.Errorf("%s: %s is a member: %v", step.what, from, is)

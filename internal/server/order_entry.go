@@ -6,6 +6,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/gateway"
+	"exchange/internal/server/ports"
 	"exchange/internal/store/reports"
 )
 
@@ -25,7 +26,7 @@ func orderEntry(c *config.Config) gateway.Config {
 func (r *Replica) forOrderEntry(messages *reports.Store) gateway.Exchange {
 	return gateway.Exchange{
 		Log: r.log, Reports: messages, Monotonic: r.host.monotonic, Wall: r.host.wall, Pause: r.host.pause,
-		Listen: listen, Check: r.host.check, Processors: runtime.GOMAXPROCS(0),
+		Listen: ports.ListenTCP, Check: r.host.check, Processors: runtime.GOMAXPROCS(0),
 		Wake: func() { r.loop.Wake() }, Stopping: func() bool { return r.loop.Stopping() },
 		Read: r.read, Market: func() *book.Market { return r.market }, WakeFeed: func() { r.feed.wake() },
 	}

@@ -1,13 +1,11 @@
 package server
 
 import (
-	"net"
-	"net/netip"
 	"slices"
-	"strings"
 
 	"exchange/internal/config"
 	"exchange/internal/page"
+	"exchange/internal/server/ports"
 
 	"github.com/fasthttp/websocket"
 	"github.com/valyala/fasthttp"
@@ -27,30 +25,13 @@ type PageReplica struct {
 	Differ  []int  `json:"differ,omitempty"`
 }
 
-// pagePort is a kind of port that has the page.
-type pagePort struct {
-	scheme  string
-	address func(config.Member) string
-	// roles: clients that may use /v1/ on the port http see the replica's role and progress.
-	roles bool
-}
-
-var (
-	plainPage  = pagePort{"http", func(m config.Member) string { return m.HTTP }, true}
-	tlsPage    = pagePort{"https", func(m config.Member) string { return m.HTTPTLS }, true}
-	publicPage = pagePort{"http", func(m config.Member) string { return m.HTTPPublic }, false}
-)
-
-// origin is that of a member's page at such a port; empty: it has none.
-func (p pagePort) origin(m config.Member) string { return pageOrigin(p.scheme, p.address(m)) }
-
 // public is the handler of a port that has none of the replica's own routes.
-func (h *httpServer) public(port pagePort) fasthttp.RequestHandler {
+func (h *httpServer) public(port ports.Page) fasthttp.RequestHandler {
 	return func(c *fasthttp.RequestCtx) { h.answerPublic(c, port) }
 }
 
 // answerPublic answers everybody's questions: for the page, and about the market.
-func (h *httpServer) answerPublic(c *fasthttp.RequestCtx, port pagePort) {
+func (h *httpServer) answerPublic(c *fasthttp.RequestCtx, port ports.Page) {
 	if string(c.Path()) == page.Path+"replica" && (c.IsGet() || c.IsHead()) &&
 		!websocket.FastHTTPIsWebSocketUpgrade(c) {
 		h.pageReplica(c, port)
@@ -62,16 +43,16 @@ func (h *httpServer) answerPublic(c *fasthttp.RequestCtx, port pagePort) {
 }
 
 // pageReplica answers to pages of this cluster's replicas, and to those in web.origins.
-func (h *httpServer) pageReplica(c *fasthttp.RequestCtx, port pagePort) {
+func (h *httpServer) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
 	p := PageReplica{ID: h.r.cfg.ID}
 	origin := string(c.Request.Header.Peek("Origin"))
-	known := origin == "" || slices.Contains(pageOrigins(h.r.cfg), origin)
+	known := origin == "" || slices.Contains(ports.PageOrigins(h.r.cfg), origin)
 	if known && origin != "" {
 		c.Response.Header.Set("Access-Control-Allow-Origin", origin)
 	}
 	c.Response.Header.Set("Vary", "Origin")
 	c.Response.Header.Set("Cache-Control", "no-store")
-	if known && port.roles && h.access.atPlainPort(c) == nil {
+	if known && port.Roles && h.access.atPlainPort(c) == nil {
 		if s := h.r.status.Load(); s == nil || h.r.loop.Waits() != "" {
 			p.Role = "waiting"
 		} else {
@@ -85,39 +66,12 @@ func (h *httpServer) pageReplica(c *fasthttp.RequestCtx, port pagePort) {
 
 // pageCluster is what a page of this replica has to know: also where the others are, for it goes on
 // there when this one dies.
-func pageCluster(c *config.Config, port pagePort) page.Cluster {
+func pageCluster(c *config.Config, port ports.Page) page.Cluster {
 	p := page.Cluster{Name: c.Cluster, Replica: c.ID, Replicas: []page.Replica{}}
 	for _, m := range c.Current() {
-		if url := port.origin(m); url != "" {
+		if url := port.Origin(m); url != "" {
 			p.Replicas = append(p.Replicas, page.Replica{ID: m.ID, URL: url})
 		}
 	}
 	return p
-}
-
-// pageOrigin is the origin of the pages at an address, as browsers write it; empty without an
-// address.
-func pageOrigin(scheme, address string) string {
-	if address == "" {
-		return ""
-	}
-	usual := map[string]string{"http": ":80", "https": ":443"}[scheme]
-	return scheme + "://" + strings.TrimSuffix(address, usual)
-}
-
-// pageOrigins lists web.origins, and the origins of the pages of all members.
-func pageOrigins(c *config.Config) []string {
-	all := slices.Clone(c.Web.Origins)
-	for _, m := range c.Current() {
-		for _, port := range []pagePort{plainPage, tlsPage, publicPage} {
-			if origin := port.origin(m); origin != "" {
-				all = append(all, origin)
-			}
-			host, number, _ := net.SplitHostPort(port.address(m))
-			if at, err := netip.ParseAddr(host); err == nil && at.IsLoopback() && port.scheme == "http" {
-				all = append(all, "http://localhost:"+number)
-			}
-		}
-	}
-	return all
 }

@@ -10,6 +10,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/ports"
 	"exchange/marketdata/bulk"
 	"exchange/marketdata/web"
 )
@@ -75,7 +76,7 @@ func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bo
 			return err
 		}
 		if time.Now().Add(pause).After(until) {
-			return fmt.Errorf("%w: ask another one%s, or later", err, elsewhere(q.r.cfg, q.r.cfg.Inner))
+			return fmt.Errorf("%w: ask another one%s, or later", err, ports.Elsewhere(q.r.cfg, q.r.cfg.Inner))
 		}
 		time.Sleep(pause)
 	}

@@ -19,6 +19,7 @@ import (
 	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/ports"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
@@ -81,7 +82,7 @@ type Replica struct {
 	ids     olderIDs
 	records keptRecords
 
-	doors     doors
+	ports     *ports.Ports
 	operators operatorLogins
 
 	gathered int // bytes in large pages
@@ -202,7 +203,7 @@ func (r *Replica) openPorts() (err error) {
 
 // assemble makes what needs no other process: the state machine and what lies before and behind it.
 func (r *Replica) assemble() {
-	r.doors, r.plan = newDoors(&r.cfg.Feed), planOf(r.cfg)
+	r.ports, r.plan = ports.New(r.cfg, r.log), planOf(r.cfg)
 	r.executor, r.then = state.NewExecutor(), r.followed
 	r.file.read(r.cfg)
 	r.market = book.NewMarket(r.host.limits)
@@ -220,9 +221,9 @@ func (r *Replica) Run() error {
 	r.entry.Serve()
 	r.feed.serve()
 	go r.http.serve()
-	r.twins.ticker.start(stateCheckEvery, r.twins.compare)
-	r.lastHour.ticker.start(time.Second, r.sampleLastHour)
-	defer r.lastHour.ticker.stop()
+	r.twins.ticker.Start(stateCheckEvery, r.twins.compare)
+	r.lastHour.ticker.Start(time.Second, r.sampleLastHour)
+	defer r.lastHour.ticker.Stop()
 	go r.watchIDFiles()
 	defer r.watchRecords()()
 	ended := make(chan struct{})
@@ -297,7 +298,7 @@ func (r *Replica) close() {
 		r.entry.Close() // the loop has ended
 		r.web.Refuse()
 		if r.twins != nil {
-			r.twins.ticker.stop()
+			r.twins.ticker.Stop()
 		}
 		if r.feed != nil {
 			r.feed.close()

@@ -11,6 +11,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/ticker"
 
 	"github.com/rs/zerolog"
 	"github.com/valyala/fasthttp"
@@ -32,7 +33,7 @@ type stateCheck struct {
 	time    *timeOfDay // nil: the clocks are not followed
 	client  *replicaapi.Client
 	members *members
-	ticker  ticker
+	ticker  ticker.Ticker
 	secret  proofSecret
 
 	mu         sync.Mutex
@@ -173,7 +174,7 @@ func (s *stateCheck) ask(id int, address string, command uint64, until time.Time
 		}
 		select {
 		case <-time.After(stateCheckRetry):
-		case <-s.ticker.done:
+		case <-s.ticker.Stopping():
 			return "", false
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	webgateway "exchange/internal/gateway/web"
+	"exchange/internal/server/ports"
 	"exchange/internal/store/reports"
 )
 
@@ -15,7 +16,7 @@ func (r *Replica) forWebOrders(messages *reports.Store) webgateway.Exchange {
 		Read:       func(f func(*book.Market)) bool { return r.read(func() { f(r.market) }) },
 		CatchUp:    func() bool { return r.http.catchUp() },
 		Entry:      func() uint64 { return r.loop.Progress().Applied.Index },
-		AllowPlain: r.cfg.Gateway.AllowPlain, Origins: func() []string { return pageOrigins(r.cfg) },
+		AllowPlain: r.cfg.Gateway.AllowPlain, Origins: func() []string { return ports.PageOrigins(r.cfg) },
 	}
 }
 
@@ -27,11 +28,11 @@ func (r *Replica) whyNoWebOrders() string {
 	} else if s == nil || r.cfg.Gateway.ServesAll() {
 		why = "it is starting"
 	}
-	return why + "; try again, or at another replica" + elsewhere(r.cfg, func(m config.Member) string {
+	return why + "; try again, or at another replica" + ports.Elsewhere(r.cfg, func(m config.Member) string {
 		if m.HTTPTLS != "" {
 			return m.HTTPTLS
 		}
-		return marketAddress(m)
+		return ports.MarketAddress(m)
 	})
 }
 

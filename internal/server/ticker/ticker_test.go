@@ -1,4 +1,4 @@
-package server
+package ticker
 
 import (
 	"testing"
@@ -6,20 +6,20 @@ import (
 )
 
 func TestTickerStartsOnceAndNotAfterStop(t *testing.T) {
-	var running, stopped ticker
+	var running, stopped Ticker
 	ticks, never := make(chan bool, 1), func() { t.Error("a function ran that was given too late") }
-	running.start(time.Millisecond, func() {
+	running.Start(time.Millisecond, func() {
 		select {
 		case ticks <- true:
 		default:
 		}
 	})
-	running.start(time.Nanosecond, never)
-	stopped.stop()
-	stopped.start(time.Nanosecond, never)
+	running.Start(time.Nanosecond, never)
+	stopped.Stop()
+	stopped.Start(time.Nanosecond, never)
 	for range 3 {
 		<-ticks
 	}
-	running.stop()
+	running.Stop()
 	close(ticks) // a later call would panic
 }

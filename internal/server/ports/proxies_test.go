@@ -1,4 +1,4 @@
-package server
+package ports
 
 import (
 	"io"
@@ -16,18 +16,16 @@ import (
 func TestWhichPortsTakeTheProxyProtocol(t *testing.T) {
 	cfg := config.Default()
 	cfg.Access.ProxyNetworks = []string{"127.0.0.0/8"}
-	r := &Replica{cfg: &cfg, log: zerolog.Nop()}
+	cfg.Feed.MaxPerAddress, cfg.Feed.MaxSnapshotsPerAddress = 1, 1
+	ports := New(&cfg, zerolog.Nop())
+	ports.Limits.HTTPPublic = admission.New(admission.Limits{Connections: 1})
 	for setting, takes := range map[string]bool{"itch": true, "glimpse": true, "http_public": true, "http": false, "admin": false} {
-		limit, clients := admission.Limits{Connections: 1}, []string{"192.0.2.7", "192.0.2.8"}
-		if !takes {
-			limit = admission.Limits{}
-		}
-		opened, err := r.listenAll(nil, portSetting{setting, "127.0.0.1:0", false, admission.New(limit), soupRefusal})
+		opened, err := ports.Listen(Port{Setting: setting, Address: "127.0.0.1:0"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer opened[0].Close()
-		for _, client := range clients {
+		for _, client := range []string{"192.0.2.7", "192.0.2.8"} {
 			proxy, err := net.Dial("tcp", opened[0].Addr().String())
 			if err != nil {
 				t.Fatal(err)
