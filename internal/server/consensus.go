@@ -28,7 +28,7 @@ func (r *Replica) notice(e consensus.Event) {
 		r.entry.Expect(electionTime)
 	}
 	if e.Kind == consensus.PeerDied || e.Kind == consensus.PeerSilent {
-		r.twins.forgetProgram(int(e.Peer))
+		r.peers.ForgetProgram(int(e.Peer))
 	}
 	switch e.Kind {
 	case consensus.PeerDied, consensus.PeerSilent, consensus.RoleChanged:

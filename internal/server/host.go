@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/server/peers"
 	"exchange/internal/store/oldids"
 )
 
@@ -35,7 +36,7 @@ type host struct {
 
 // system is the host of a served replica.
 func (r *Replica) system() host {
-	r.time = newTimeOfDay(r.cfg)
-	return host{monotonic: monotonic, wall: r.time.now, agreed: r.time.agreed.Load, pause: time.Sleep,
+	r.clock = peers.NewClock(r.cfg)
+	return host{monotonic: monotonic, wall: r.clock.Now, agreed: r.clock.Agreed, pause: time.Sleep,
 		limits: r.cfg.BookLimits(), ids: idsOnDisk(r.cfg), secret: rand.Uint64() | 1}
 }

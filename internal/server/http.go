@@ -20,6 +20,7 @@ import (
 	"exchange/internal/membership"
 	"exchange/internal/names"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 	"exchange/marketdata/web"
 
@@ -208,15 +209,15 @@ func (h *httpServer) status(c *fasthttp.RequestCtx) {
 		s = *full
 	}
 	s.Feed = h.r.feed.now().status()
-	s.StateEqualAt, s.StateDiffer, _ = h.r.twins.status()
-	s.SettingsDiffer = h.r.twins.settingsDiffer()
+	s.StateEqualAt, s.StateDiffer, _ = h.r.peers.States()
+	s.SettingsDiffer = h.r.peers.SettingsDiffer()
 	s.Members = h.r.members.status.Load()
 	s.ClusterID, s.Foreign = h.r.loop.ClusterID(), h.r.loop.Status().Foreign
 	s.Records = h.r.records.status()
 	if h.r.cfg.Durability != "none" {
 		s.DiskFree, s.DiskSize, _ = disk.Space(h.r.cfg.JournalDir()) // 0: not known
 	}
-	s.MonoNow, s.Wall, s.Build = monotonic(), time.Now().UnixNano()+clockError(h.r.cfg), replicaapi.ThisBuild()
+	s.MonoNow, s.Wall, s.Build = monotonic(), peers.HostTime(h.r.cfg).UnixNano(), replicaapi.ThisBuild()
 	answer(c, s)
 }
 
@@ -226,15 +227,12 @@ func (h *httpServer) hash(c *fasthttp.RequestCtx) {
 		c.Error("index: give a number, at least 1", fasthttp.StatusBadRequest)
 		return
 	}
-	hash, ok := h.r.hashes.at(uint64(index))
+	hash, ok := h.r.peers.Answer(uint64(index), string(c.QueryArgs().Peek("schedule")))
 	if !ok {
 		c.Error("not applied yet, or no longer kept", fasthttp.StatusNotFound)
 		return
 	}
-	answer(c, replicaapi.StateHash{Cluster: h.r.cfg.Cluster, Index: uint64(index), Hash: replicaapi.HashText(hash),
-		Behaviour: int(book.KnownBehaviour()), Wall: time.Now().UnixNano() + clockError(h.r.cfg),
-		Settings: h.r.twins.shared(), Tables: h.r.host.limits.Bounds(), Secret: h.r.twins.secret.get(),
-		Schedule: h.r.planFor(string(c.QueryArgs().Peek("schedule")))})
+	answer(c, hash)
 }
 
 // personPause slows down those who repeat a request for the state whenever it is refused.

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
@@ -64,26 +63,6 @@ func checkRequestsOfHosts(t *testing.T) (wrong error) {
 
 func TestRequestsOfOtherClustersAndUnknownHosts(t *testing.T) {
 	if err := checkRequestsOfHosts(t); err != nil {
-		t.Error(err)
-	}
-}
-
-// checkRulesAfterAChange has a voter that never answers.
-func checkRulesAfterAChange(t *testing.T) error {
-	r := openDay(t).r
-	s := &stateCheck{cfg: r.cfg, members: &r.members}
-	s.knows(2, int(book.KnownBehaviour()))
-	before := s.knownByAll()
-	if r.members.status.Store(&replicaapi.MemberStatus{Version: 1}); before != 0 || s.knownByAll() != book.ReferenceBehaviour {
-		return fmt.Errorf("all know version %d of the rules, and after a change of members %d", before, s.knownByAll())
-	}
-	return nil
-}
-
-// A host that joins has its sessions from the state alone. So a lost member must not keep the rules
-// below those that put the sessions there.
-func TestAChangeOfMembersRaisesTheRules(t *testing.T) {
-	if err := checkRulesAfterAChange(t); err != nil {
 		t.Error(err)
 	}
 }

@@ -62,7 +62,7 @@ func (r *Replica) membersChanged(list replica.Membership) {
 	for id := 1; id <= membership.MaxID; id++ {
 		was, _ := before.Member(id)
 		if m, is := list.Member(id); id != r.cfg.ID && (!is || m.Since != was.Since) {
-			r.twins.forget(id)
+			r.peers.Forget(id)
 		}
 	}
 	differences := r.publishMembers()
@@ -106,20 +106,6 @@ func (r *Replica) reloadMembers(fresh *config.Config) {
 			r.log.Err(err).Int("replica", r.cfg.ID).Strs("done", moved).Msg("this replica's file has new addresses for members that are down")
 		}
 	}
-}
-
-// forget drops what the comparison knows of a member that was removed, or has a new process.
-func (s *stateCheck) forget(id int) {
-	if s == nil {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.known[id], s.answers[id], s.plans[id] = 0, false, nil
-	delete(s.tables, id)
-	delete(s.clocks, id)
-	delete(s.otherSettings, id)
-	delete(s.ahead, id)
 }
 
 // eachOther makes something for each other member, from the list that is in force when it is used.

@@ -107,8 +107,8 @@ func (r *Replica) figures() []metric {
 		return all
 	}
 	all = append(all, clusterMetrics(s)...)
-	all = append(all, stateMetrics(r.twins.status())...)
-	all = append(all, r.twins.peerMetrics()...)
+	all = append(all, stateMetrics(r.peers.States())...)
+	all = append(all, peerMetrics(r.peers.Peers())...)
 	all = append(all, marketMetrics(s)...)
 	all = append(all, rejectionMetrics(r.outbox.Rejections)...)
 	all = append(all, diskMetrics(s)...)

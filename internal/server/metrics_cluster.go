@@ -7,6 +7,7 @@ import (
 
 	"exchange/internal/logon"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
 )
 
 // roles are the values of the label role.
@@ -66,25 +67,18 @@ func stateMetrics(equalAt uint64, differ []int, mismatches uint64) []metric {
 }
 
 // peerMetrics has what the comparison of states knows of each other replica.
-func (s *stateCheck) peerMetrics() (all []metric) {
-	if s == nil {
-		return nil
-	}
-	differ := s.settingsDiffer()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, m := range s.cfg.Others() {
-		peer := fmt.Sprint(m.ID)
-		at, known := s.clocks[m.ID]
+func peerMetrics(others []peers.Peer) (all []metric) {
+	for _, p := range others {
+		peer := fmt.Sprint(p.ID)
 		all = append(all,
 			flag("exchange_peer_answers", "1: the other replica answered the last comparison of states.",
-				s.answers[m.ID], "peer", peer),
-			flag("exchange_peer_votes", "1: the other replica is a voter.", m.Votes(), "peer", peer),
+				p.Answers, "peer", peer),
+			flag("exchange_peer_votes", "1: the other replica is a voter.", p.Votes, "peer", peer),
 			gauge("exchange_peer_settings_differing", "Settings in which the other replica differs and must not.",
-				len(differ[m.ID]), "peer", peer))
-		if known {
+				p.SettingsDiffer, "peer", peer))
+		if p.ClockKnown {
 			all = append(all, gauge("exchange_peer_clock_offset_seconds",
-				"How far the other replica's time of day is ahead of this one's.", at.Seconds(), "peer", peer))
+				"How far the other replica's time of day is ahead of this one's.", p.ClockAhead.Seconds(), "peer", peer))
 		}
 	}
 	return all

@@ -146,9 +146,9 @@ func (l *leadership) watchRules(r *Replica, now int64) {
 		return
 	}
 	l.day.looked = now
-	if r.twins == nil {
+	if r.peers == nil {
 		l.watchPlan(r)
-	} else if known := r.twins.knownByAll(); known > r.market.Behaviour() {
+	} else if known := r.peers.KnownByAll(); known > r.market.Behaviour() {
 		r.log.Info().Int("replica", r.cfg.ID).Int("behaviour",
 			known).Msg("all replicas know a newer behaviour; it comes into force")
 		l.queue = append(l.queue, book.Command{Kind: book.RaiseBehaviour, Code: byte(known),

@@ -10,7 +10,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
-	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
 )
 
 // scheduled is the leader of three replicas, with a clock that the test moves. The other two exist
@@ -64,11 +64,9 @@ func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 			s.t.Fatal(err)
 		}
 	}
-	r.twins = newStateCheck(r)
+	r.peers = peers.New(r.forPeers())
 	for i, cfg := range others {
-		other := &Replica{plan: hashPlan(cfg.Schedule())}
-		r.twins.hasPlan(i+2, &replicaapi.StateHash{Settings: cfg.SharedSettings(), Schedule: other.planFor(r.plan.hash)})
-		r.twins.knows(i+2, int(book.KnownBehaviour()))
+		r.peers.Learn(i+2, answerOf(r, cfg), time.Now())
 	}
 	r.leading.begin()
 	s.r = r

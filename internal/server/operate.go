@@ -108,7 +108,7 @@ type operated struct{ r *Replica }
 
 func (o operated) Config() *config.Config { return o.r.cfg }
 func (o operated) NewRequest() uint64     { return rand.Uint64()>>1 + 1 }
-func (o operated) Outdated() string       { return o.r.twins.unknowing() }
+func (o operated) Outdated() string       { return o.r.peers.Outdated() }
 func (o operated) FeedSession() string {
 	return o.ServedAs(cmp.Or(o.r.market.FeedSession(), o.r.cfg.FeedSession))
 }

@@ -57,7 +57,7 @@ func (h *httpServer) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
 			p.Role = "waiting"
 		} else {
 			p.Role, p.Serving, p.AppliedIndex, p.LagEntries = s.Role, s.Serving, s.AppliedIndex, s.LagEntries
-			p.EqualAt, p.Differ, _ = h.r.twins.status()
+			p.EqualAt, p.Differ, _ = h.r.peers.States()
 			p.Differ = append(slices.Clone(p.Differ), h.r.feed.now().status().Differ...)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/server/peers"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/oldids"
@@ -66,7 +67,7 @@ func openDefaultDay(t *testing.T) *defaultDay {
 	cfg := config.Default()
 	cfg.Members, cfg.Journal.Dir = cfg.Members[:1], t.TempDir()
 	d, on := &defaultDay{T: t, inSeq: 1}, decidingLoop{newTestLoop(), t}
-	r := &Replica{cfg: &cfg, hashes: newHashRing(hashesKept), loop: on,
+	r := &Replica{cfg: &cfg, hashes: peers.NewHashes(peers.HashesKept), loop: on,
 		log: zerolog.New(&d.log).Level(zerolog.WarnLevel)}
 	now := func() int64 { return time.Now().UnixNano() }
 	r.host = host{monotonic: now, wall: now, pause: time.Sleep, limits: cfg.BookLimits(), ids: idsOnDisk(&cfg), newest: true}

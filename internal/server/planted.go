@@ -2,7 +2,10 @@
 
 package server
 
-import "exchange/internal/state"
+import (
+	"exchange/internal/server/peers"
+	"exchange/internal/state"
+)
 
 // Bugs put in on purpose, to see that the tests of this package and the simulations find them. Only
 // a build with the tag planted has them, and only the one that is planted at the moment.
@@ -13,6 +16,7 @@ var plantedBug string
 // meanwhile.
 func Plant(bug string) {
 	plantedBug = bug
+	peers.Plant(bug)
 	state.Plant(bug)
 }
 

@@ -17,6 +17,7 @@ import (
 	"exchange/internal/disk"
 	"exchange/internal/records"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
 
 	"github.com/valyala/fasthttp"
 )
@@ -45,7 +46,7 @@ func (r *Replica) openRecords(on *replica.Config) {
 	r.records.keeper = records.NewKeeper(records.KeeperOptions{
 		JournalDir: dir, Venue: venue, SetAside: r.setAside,
 		Policy: records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes), KeepFree: int64(settings.KeepFreeBytes)},
-		Now:    func() time.Time { return time.Now().Add(time.Duration(clockError(r.cfg))) },
+		Now:    func() time.Time { return peers.HostTime(r.cfg) },
 		Free: func() int64 {
 			if free, _, err := disk.Space(dir); err == nil {
 				return int64(free)

@@ -80,7 +80,7 @@ func (r *Replica) Reload(fresh *config.Config) (changed, restart []string, err e
 		next.Members, next.Join = fresh.Members, fresh.Join // the list in force stays, also over a restart
 	}
 	r.file.reloaded(fresh)
-	r.twins.reloaded(next.SharedSettings())
+	r.peers.Reloaded(next.SharedSettings())
 	for _, f := range take {
 		f()
 	}

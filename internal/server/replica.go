@@ -19,6 +19,7 @@ import (
 	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
@@ -63,8 +64,8 @@ type Replica struct {
 	phases     countedPhases
 
 	// Shared.
-	time   *timeOfDay
-	plan   *hashedPlan // the schedule in this replica's file
+	clock  *peers.Clock
+	plan   *peers.Plan // the schedule in this replica's file
 	entry  *gateway.Entry
 	web    *webgateway.Gateway
 	status atomic.Pointer[replicaapi.Status]
@@ -73,10 +74,10 @@ type Replica struct {
 	statusWanted atomic.Bool
 	// movedBy is until when clients may be on their way to the next leader, monotonic ns.
 	movedBy atomic.Int64
-	hashes  *hashRing
+	hashes  *peers.Hashes
 	feed    *feedDays
 	http    *httpServer
-	twins   *stateCheck
+	peers   *peers.Monitor
 	// archive has older reports and feed messages; nil: there is none.
 	archive *archive.Archive
 	ids     olderIDs
@@ -134,7 +135,7 @@ const (
 
 // Open makes a replica from its configuration: memory, sockets, consensus. Nothing runs before Run.
 func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
-	r := &Replica{cfg: cfg, log: log, hashes: newHashRing(hashesKept)}
+	r := &Replica{cfg: cfg, log: log, hashes: peers.NewHashes(peers.HashesKept)}
 	r.host = r.system()
 	cfg.Gateway.Shown, cfg.Replication.Shown = new(logon.Certificate), new(logon.Certificate)
 	if err := r.prepareMembers(); err != nil {
@@ -192,18 +193,17 @@ func (r *Replica) openPorts() (err error) {
 	if r.http, err = listenHTTP(r); err != nil {
 		return err
 	}
-	r.members.mu.Lock() // membersChanged uses twins
-	r.twins = newStateCheck(r)
+	r.members.mu.Lock() // membersChanged uses peers
+	r.peers = peers.New(r.forPeers())
 	r.members.mu.Unlock()
-	r.twins.secret.path, r.twins.secret.use = r.cfg.Path("secret"), r.entry.Directory().SetProofSecret
-	r.twins.warnOfSecret(r.twins.secret.open())
+	r.peers.OpenSecret()
 	r.gathered = pages.Gather() // before others see memory whose owner stands still
 	return nil
 }
 
 // assemble makes what needs no other process: the state machine and what lies before and behind it.
 func (r *Replica) assemble() {
-	r.ports, r.plan = ports.New(r.cfg, r.log), planOf(r.cfg)
+	r.ports, r.plan = ports.New(r.cfg, r.log), peers.PlanOf(r.cfg)
 	r.executor, r.then = state.NewExecutor(), r.followed
 	r.file.read(r.cfg)
 	r.market = book.NewMarket(r.host.limits)
@@ -221,7 +221,7 @@ func (r *Replica) Run() error {
 	r.entry.Serve()
 	r.feed.serve()
 	go r.http.serve()
-	r.twins.ticker.Start(stateCheckEvery, r.twins.compare)
+	r.peers.Start()
 	r.lastHour.ticker.Start(time.Second, r.sampleLastHour)
 	defer r.lastHour.ticker.Stop()
 	go r.watchIDFiles()
@@ -297,8 +297,8 @@ func (r *Replica) close() {
 	r.ended.Do(func() {
 		r.entry.Close() // the loop has ended
 		r.web.Refuse()
-		if r.twins != nil {
-			r.twins.ticker.Stop()
+		if r.peers != nil {
+			r.peers.Stop()
 		}
 		if r.feed != nil {
 			r.feed.close()
@@ -326,7 +326,7 @@ func (r *Replica) Apply(payload []byte) {
 			len(payload), err))
 	}
 	r.outbox.Reports.EndBatch()
-	r.hashes.publish()
+	r.hashes.Publish()
 	r.ids.follow(r.market)
 }
 
@@ -351,7 +351,7 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	r.entry.NoteTrades(events)
 	r.web.Applied(r.market, c, events)
 	r.outbox.Take(r.market.WithTradeLog(events))
-	r.hashes.store(r.market.Index(), r.market.StreamHash())
+	r.hashes.Store(r.market.Index(), r.market.StreamHash())
 	r.lastTime = max(r.lastTime, c.Time)
 	if c.Kind == book.Tick {
 		// Another command may have done the piece that this Tick was for. The next unfinished work
@@ -462,7 +462,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 	if worked = r.entry.Poll(); worked {
 		r.keepAwake.Received(now)
 	}
-	r.hashes.publish() // if a reader was in Apply's way
+	r.hashes.Publish() // if a reader was in Apply's way
 	if now-r.chores.leadership >= leadershipEvery || r.leading.active && !r.leading.ready {
 		r.chores.leadership = now
 		r.leading.tend(r, now)

@@ -169,8 +169,8 @@ func (r *Replica) whyNotServing() string {
 		return cmp.Or(r.serving.why, "it waits for the leader")
 	}
 	why := fmt.Sprintf("only the leader serves until version %d of the rules is in force", book.GatewayBehaviour)
-	if r.twins != nil && r.twins.knownByAll() < book.GatewayBehaviour {
-		why += "; " + r.twins.unknowing()
+	if r.peers != nil && r.peers.KnownByAll() < book.GatewayBehaviour {
+		why += "; " + r.peers.Outdated()
 	}
 	return why
 }

@@ -89,7 +89,7 @@ func (s *staged) Install() error {
 	r.followLogons()
 	r.publishHistories()
 	r.lastTime = max(r.lastTime, r.market.Time())
-	r.hashes.store(r.market.Index(), r.market.StreamHash())
-	r.hashes.publish()
+	r.hashes.Store(r.market.Index(), r.market.StreamHash())
+	r.hashes.Publish()
 	return nil
 }

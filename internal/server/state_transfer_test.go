@@ -11,6 +11,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/server/peers"
 	"exchange/internal/state"
 	"exchange/marketdata/ws"
 
@@ -74,7 +75,7 @@ func transferConfig() *config.Config {
 
 // bareReplica is an exchange without ports, consensus and loop: its methods are called.
 func bareReplica(cfg *config.Config) *Replica {
-	r := &Replica{cfg: cfg, log: zerolog.Nop(), hashes: newHashRing(hashesKept)}
+	r := &Replica{cfg: cfg, log: zerolog.Nop(), hashes: peers.NewHashes(peers.HashesKept)}
 	r.host = r.system()
 	r.assemble()
 	return r
@@ -134,7 +135,7 @@ func (s *source) check(t *testing.T, took *staged) {
 	if took.Market == nil {
 		t.Fatal("nothing was installed")
 	}
-	if hash, ok := s.r.hashes.at(took.Market.Index()); !ok || hash != took.Market.StreamHash() {
+	if hash, ok := s.r.hashes.At(took.Market.Index()); !ok || hash != took.Market.StreamHash() {
 		t.Fatalf("after command %d the state has hash %x, the source had %x", took.Market.Index(), took.Market.StreamHash(), hash)
 	}
 	last := took.Outbox.Feed.Next() - 1

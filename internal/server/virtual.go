@@ -21,6 +21,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway/eventloop"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
 	"exchange/internal/store/oldids"
 	"exchange/marketdata/feed"
 	"exchange/rdmaio"
@@ -77,7 +78,7 @@ const virtualHashes = 64
 func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	cfg := *c.Config
 	cfg.Gateway.MaxPerAddress, cfg.Gateway.NewPerAddress = 0, 0 // its clients have no addresses
-	r := &Replica{cfg: &cfg, log: c.Log, hashes: newHashRing(virtualHashes)}
+	r := &Replica{cfg: &cfg, log: c.Log, hashes: peers.NewHashes(virtualHashes)}
 	r.host = host{
 		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, newest: c.Newest, applied: c.Applied, check: c.Check,
 		secret: c.Incarnation<<8 | uint64(cfg.ID),
@@ -256,7 +257,7 @@ func (v *Virtual) ProposeRecord(parts []book.Command) bool {
 }
 
 // SetSchedule takes the schedule of another configuration, as a restart with that file would.
-func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = planOf(c) }
+func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = peers.PlanOf(c) }
 
 // Operate has a leader propose what an operator asks for. It does not wait for the decision.
 func (v *Virtual) Operate(o *admin.Operation, request url.Values) error {

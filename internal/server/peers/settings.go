@@ -1,4 +1,4 @@
-package server
+package peers
 
 import "slices"
 
@@ -8,12 +8,12 @@ var stateSettings = []string{"instruments", "participants", "fix_sessions", "ouc
 
 // compareSettings notes in which settings another replica differs, and says so when that changes.
 // One that says nothing has an older program.
-func (s *stateCheck) compareSettings(id int, theirs map[string]string) {
+func (s *Monitor) compareSettings(id int, theirs map[string]string) {
 	if len(theirs) == 0 {
 		return
 	}
 	var differ []string
-	ours, managed := s.shared(), s.managed != nil && s.managed()
+	ours, managed := s.shared(), s.managed()
 	for name, hash := range theirs {
 		if own, known := ours[name]; known && own != hash && !(managed && slices.Contains(stateSettings, name)) {
 			differ = append(differ, name)
@@ -31,27 +31,21 @@ func (s *stateCheck) compareSettings(id int, theirs map[string]string) {
 }
 
 // shared are the hashes that other replicas compare with theirs.
-func (s *stateCheck) shared() map[string]string {
-	if s == nil {
-		return nil
-	}
+func (s *Monitor) shared() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.settings // never changed, only replaced
 }
 
-// reloaded notes that settings were changed while the replica runs.
-func (s *stateCheck) reloaded(settings map[string]string) {
+// Reloaded notes that settings were changed while the replica runs.
+func (s *Monitor) Reloaded(settings map[string]string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.settings = settings
 }
 
-// settingsDiffer gives the settings in which other replicas differ from this one, by replica.
-func (s *stateCheck) settingsDiffer() map[int][]string {
-	if s == nil {
-		return nil
-	}
+// SettingsDiffer gives the settings in which other replicas differ from this one, by replica.
+func (s *Monitor) SettingsDiffer() map[int][]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := map[int][]string{}

@@ -1,4 +1,4 @@
-package server
+package peers
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestOnlyVotersMakeAMajority(t *testing.T) {
 	for id := 4; id <= 7; id++ {
 		cfg.Members = append(cfg.Members, config.MemberAt("127.0.0.1", 9100, id).WithoutVote())
 	}
-	s := &stateCheck{cfg: &cfg}
+	s := monitorOf(&cfg, nil)
 	if err := s.judge(1, map[int]string{1: "a", 2: "a", 3: "b", 4: "b", 5: "b", 6: "b", 7: "b"}); err != nil {
 		t.Errorf("outvoted by members without a vote: %v", err)
 	}
@@ -22,23 +22,23 @@ func TestOnlyVotersMakeAMajority(t *testing.T) {
 		t.Error("two of three voters are no majority")
 	}
 
-	own, other := &hashedPlan{hash: "own"}, &hashedPlan{hash: "other"}
-	s.plans = [17]*hashedPlan{nil, own, own, other, other, other, other, other}
-	if plan, agreed := (&Replica{cfg: &cfg, twins: s, plan: own}).planOfMajority(); plan != own || !agreed {
-		t.Errorf("the schedule is %q, agreed: %v", plan.hash, agreed)
+	own, other := &Plan{Hash: "own"}, &Plan{Hash: "other"}
+	s.plans = [17]*Plan{nil, own, own, other, other, other, other, other}
+	if plan, agreed := s.PlanOfMajority(); plan != own || !agreed {
+		t.Errorf("the schedule is %q, agreed: %v", plan.Hash, agreed)
 	}
 
-	var clock timeOfDay
+	var clock Clock
 	if clock.follow(9*clocksAgree, false, []int64{9 * clocksAgree, 0}, 2); clock.agreed.Load() {
 		t.Error("the clocks of one voter and of a member without a vote are a majority")
 	}
 
-	s.known[2], s.known[3] = nonVoterBehaviour+1, nonVoterBehaviour+1
-	if known := s.knownByAll(); known != min(nonVoterBehaviour, int(book.KnownBehaviour())) {
+	s.known[2], s.known[3] = nonVoterRules+1, nonVoterRules+1
+	if known := s.KnownByAll(); known != min(nonVoterRules, int(book.KnownBehaviour())) {
 		t.Errorf("all know behaviour %d", known)
 	}
 	s.known[2], s.known[3] = int(book.KnownBehaviour()), int(book.KnownBehaviour())
-	if s.assumeNewest(); s.knownByAll() != int(book.KnownBehaviour()) {
-		t.Errorf("a new cluster begins with behaviour %d", s.knownByAll())
+	if s.AssumeNewest(); s.KnownByAll() != int(book.KnownBehaviour()) {
+		t.Errorf("a new cluster begins with behaviour %d", s.KnownByAll())
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package peers
 
 import (
 	"os"

@@ -1,10 +1,10 @@
-package server
+package peers
 
 import (
 	"testing"
 	"time"
 
-	"exchange/book"
+	"exchange/consensus/replica"
 	"exchange/internal/config"
 )
 
@@ -33,7 +33,7 @@ func TestTimeOfDayFollowsAMajorityOfClocks(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			var clock timeOfDay
+			var clock Clock
 			jumped := clock.follow(c.own, true, c.others, c.of/2+1)
 			if got := clock.ahead.Load(); got != c.want {
 				t.Errorf("the time is %v off", time.Duration(got-c.want))
@@ -48,42 +48,33 @@ func TestTimeOfDayFollowsAMajorityOfClocks(t *testing.T) {
 	}
 }
 
-// The schedule begins no day because the leader's clock alone says that it is time.
-func TestADayBeginsByAMajorityOfClocks(t *testing.T) {
-	d := openDay(t)
-	r := d.r
-	r.cfg.Day = config.Day{BeginsAt: "22:00", TimeZone: "UTC"}
-	r.cfg.Members, r.plan = []config.Member{{ID: 1}, {ID: 2}, {ID: 3}}, hashPlan(r.cfg.Schedule())
-	r.twins = newStateCheck(r)
-	noon := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC).UnixNano()
-	d.time = noon
-	d.give(book.Command{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour(), ClientID: clientID("DAY1")})
-	d.give(r.host.limits.Bounds().Command())
-	begins := func(own int64, others ...int64) bool {
-		ahead := func(wall int64) int64 { return wall - monotonic() }
-		for i := range others {
-			others[i] = ahead(others[i])
-		}
-		r.time.follow(ahead(own), true, others, 2)
-		r.leading.queue = nil
-		r.leading.beginDueDay(r, monotonic())
-		return len(r.leading.queue) > 0 && r.leading.queue[0].Kind == book.NewDay
-	}
+// A day begins when the time of day has reached its time, and a majority of the clocks has too.
+func TestATimeIsReachedByAMajorityOfClocks(t *testing.T) {
 	const hour = int64(time.Hour)
-	if r.time.ahead.Store(noon + 11*hour - monotonic()); begins(noon+11*hour, noon) {
+	cfg := config.Default()
+	s, clock := monitorOf(&cfg, nil), new(Clock)
+	noon := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC).UnixNano()
+	reached := func(own int64, others ...int64) bool {
+		for i := range others {
+			others[i] -= replica.Now()
+		}
+		clock.follow(own-replica.Now(), true, others, 2)
+		return clock.Now() >= noon+10*hour && (clock.Agreed() || s.ClocksReached(noon+10*hour))
+	}
+	if clock.ahead.Store(noon + 11*hour - replica.Now()); reached(noon+11*hour, noon) {
 		t.Error("a day begins although two clocks differ and no majority agreed before")
 	}
-	r.twins.ahead[2] = noon + 11*hour + 5*clocksAgree - monotonic()
-	if !begins(noon+11*hour, noon+11*hour+5*clocksAgree) {
+	s.ahead[2] = noon + 11*hour + 5*clocksAgree - replica.Now()
+	if !reached(noon+11*hour, noon+11*hour+5*clocksAgree) {
 		t.Error("no day begins although two clocks, some seconds apart, are past its time")
 	}
-	if clear(r.twins.ahead); begins(noon+11*hour, noon, noon) {
+	if clear(s.ahead); reached(noon+11*hour, noon, noon) {
 		t.Error("a day begins because the leader's clock has jumped")
 	}
-	if !begins(noon-11*hour, noon+11*hour, noon+11*hour) {
+	if !reached(noon-11*hour, noon+11*hour, noon+11*hour) {
 		t.Error("no day begins because the leader's clock is behind")
 	}
-	if !begins(noon+70*hour, noon+70*hour, noon+70*hour) {
+	if !reached(noon+70*hour, noon+70*hour, noon+70*hour) {
 		t.Error("no day begins after a weekend")
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package peers
 
 import (
 	"bytes"
@@ -11,8 +11,6 @@ import (
 	"testing"
 
 	"exchange/book"
-	"exchange/consensus"
-	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
 	"exchange/testnet"
@@ -70,10 +68,11 @@ func TestStatesThatDiffer(t *testing.T) {
 			}
 			var log bytes.Buffer
 			var stopped error
-			s := &stateCheck{cfg: &cfg, client: replicaapi.NewClient(replicaapi.Options{}), plan: hashPlan(cfg.Schedule()), log: zerolog.New(&log), own: func() (uint64, string) { return 100, "a" }, stop: func(err error) { stopped = err }}
+			s := monitorOf(&cfg, func(err error) { stopped = err })
+			s.log = zerolog.New(&log)
 			s.compare()
 			s.compare()
-			equalAt, differ, mismatches := s.status()
+			equalAt, differ, mismatches := s.States()
 			if equalAt != c.equalAt || !slices.Equal(differ, c.differ) || (mismatches == 2) != (len(c.differ) > 0) {
 				t.Errorf("equal at %d, %v differ, %d mismatches", equalAt, differ, mismatches)
 			}
@@ -92,34 +91,30 @@ func TestStatesThatDiffer(t *testing.T) {
 func TestStateOfAnotherClusterIsNotCompared(t *testing.T) {
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, hashServer(t, 2, "another", "b"), hashServer(t, 3, "another", "b")}
-	s := &stateCheck{cfg: &cfg, client: replicaapi.NewClient(replicaapi.Options{}), plan: hashPlan(cfg.Schedule()), own: func() (uint64, string) { return 100, "a" }, stop: func(err error) { t.Error(err) }}
+	s := monitorOf(&cfg, func(err error) { t.Error(err) })
 	s.compare()
-	if _, differ, _ := s.status(); differ != nil {
+	if _, differ, _ := s.States(); differ != nil {
 		t.Errorf("%v differ", differ)
 	}
 }
 
-// A replica that is away may return with an older program than it had, as in a roll-back.
-func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
+// monitorOf returns the Monitor of a replica that has the hash "a" after command 100.
+func monitorOf(cfg *config.Config, fail func(error)) *Monitor {
+	return New(Replica{Config: cfg, Log: zerolog.Nop(), Plan: PlanOf(cfg), Fail: fail,
+		Status:         func() *replicaapi.Status { return &replicaapi.Status{Commands: 100, StateHash: "a"} },
+		MembersChanged: func() bool { return false }})
+}
+
+// A replica that does not answer may return with an older program than it had, as in a roll-back.
+func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
 	newest := int(book.KnownBehaviour())
 	cfg := config.Default()
 	cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, HTTP: testnet.Address(t, "127.0.0.1")}}
-	s := &stateCheck{cfg: &cfg, client: replicaapi.NewClient(replicaapi.Options{}), plan: hashPlan(cfg.Schedule()), own: func() (uint64, string) { return 100, "a" }}
-	r := &Replica{cfg: &cfg, twins: s, loop: idleLoop{}, host: host{monotonic: monotonic}}
-	for how, leaves := range map[string]func(){
-		"does not answer": s.compare,
-		"has died":        func() { r.notice(consensus.Event{Kind: consensus.PeerDied, Peer: 2}) },
-	} {
-		if s.knows(2, newest); s.knownByAll() != newest {
-			t.Fatalf("all know version %d, want %d", s.knownByAll(), newest)
-		}
-		if leaves(); s.knownByAll() != 0 {
-			t.Errorf("replica 2 %s, and version %d may come into force", how, s.knownByAll())
-		}
+	s := monitorOf(&cfg, nil)
+	if s.knows(2, newest); s.KnownByAll() != newest {
+		t.Fatalf("all know version %d, want %d", s.KnownByAll(), newest)
+	}
+	if s.compare(); s.KnownByAll() != 0 {
+		t.Errorf("version %d may come into effect", s.KnownByAll())
 	}
 }
-
-// idleLoop has applied nothing.
-type idleLoop struct{ loop }
-
-func (idleLoop) Progress() replica.Progress { return replica.Progress{} }

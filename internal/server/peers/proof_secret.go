@@ -1,4 +1,4 @@
-package server
+package peers
 
 import (
 	"crypto/rand"
@@ -67,9 +67,12 @@ func (p *proofSecret) get() string {
 }
 
 // warnOfSecret logs that the secret is not in its file.
-func (s *stateCheck) warnOfSecret(err error) {
+func (s *Monitor) warnOfSecret(err error) {
 	if err != nil {
 		s.log.Warn().Int("replica", s.cfg.ID).Err(err).
 			Msg("cannot save the secret of password checks, so logons are slower after a restart of all replicas; check dir")
 	}
 }
+
+// OpenSecret reads this replica's secret from its file, or makes one.
+func (s *Monitor) OpenSecret() { s.warnOfSecret(s.secret.open()) }

@@ -1,0 +1,64 @@
+package server
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"exchange/book"
+	"exchange/consensus"
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
+)
+
+// answerOf returns what a replica with the newest program and a file tells r.
+func answerOf(r *Replica, cfg *config.Config) *replicaapi.StateHash {
+	hashes := peers.NewHashes(1)
+	hashes.Store(1, 0)
+	hashes.Publish()
+	answer, _ := peers.New(peers.Replica{Config: cfg, Plan: peers.PlanOf(cfg), Hashes: hashes}).Answer(1, r.plan.Hash)
+	answer.Wall = 0 // the tests have clocks of their own
+	return answer
+}
+
+// A replica that has died may return with an older program than it had, as in a roll-back.
+func TestRulesWaitForAReplicaThatIsAway(t *testing.T) {
+	r := bareReplica(transferConfig())
+	r.loop, r.peers = idleLoop{}, peers.New(r.forPeers())
+	for id := 2; id <= 3; id++ {
+		r.peers.Learn(id, answerOf(r, r.cfg), time.Now())
+	}
+	if known := r.peers.KnownByAll(); known != int(book.KnownBehaviour()) {
+		t.Fatalf("all know version %d", known)
+	}
+	if r.notice(consensus.Event{Kind: consensus.PeerDied, Peer: 2}); r.peers.KnownByAll() != 0 {
+		t.Errorf("version %d may come into effect", r.peers.KnownByAll())
+	}
+}
+
+// idleLoop has applied nothing.
+type idleLoop struct{ loop }
+
+func (idleLoop) Progress() replica.Progress { return replica.Progress{} }
+
+// checkRulesAfterAChange has a voter that never answers.
+func checkRulesAfterAChange(t *testing.T) error {
+	r := openDay(t).r
+	s := peers.New(r.forPeers())
+	s.Learn(2, answerOf(r, r.cfg), time.Now())
+	before := s.KnownByAll()
+	if r.members.status.Store(&replicaapi.MemberStatus{Version: 1}); before != 0 || s.KnownByAll() != book.ReferenceBehaviour {
+		return fmt.Errorf("all know version %d of the rules, and after a change of members %d", before, s.KnownByAll())
+	}
+	return nil
+}
+
+// A host that joins has its sessions from the state alone. So a lost member must not keep the rules
+// below those that put the sessions there.
+func TestAChangeOfMembersRaisesTheRules(t *testing.T) {
+	if err := checkRulesAfterAChange(t); err != nil {
+		t.Error(err)
+	}
+}
