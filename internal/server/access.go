@@ -17,6 +17,7 @@ import (
 	"exchange/internal/gateway/admission"
 	"exchange/internal/names"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
 	"exchange/marketdata/web"
 	"exchange/rdmaio"
 	"exchange/rdmaio/tcp"
@@ -217,6 +218,6 @@ func (h *httpServer) operator(c *fasthttp.RequestCtx) (string, error) {
 		h.r.log.Warn().Str("operator", name).Stringer("address", from).Err(err).Msg("login at the port admin refused")
 		return "", err
 	}
-	c.SetUserValue(loginKey, operatorLogin{name, credentials})
+	c.SetUserValue(loginKey, leader.Login{Name: name, Credentials: credentials})
 	return name, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
+	"exchange/internal/server/leader"
 	"exchange/internal/state"
 )
 
@@ -14,7 +15,7 @@ func TestReplayOfOrdersBeforeTheBounds(t *testing.T) {
 	cfg := config.Default()
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 100, 1000
 	m := book.NewMarket(cfg.BookLimits())
-	journal := append(start(&cfg, m, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30})
+	journal := append(leader.AppendStart(&cfg, m, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30})
 	for i := range journal {
 		m.Apply(&journal[i], nil)
 	}
@@ -23,7 +24,7 @@ func TestReplayOfOrdersBeforeTheBounds(t *testing.T) {
 		c.Side, c.Session, c.Epoch, c.InSeq = book.Buy, 1, m.Session(1).Epoch, uint64(n+2)
 		journal = append(journal, c)
 	}
-	journal = append(journal, book.Command{Kind: book.RaiseBehaviour, Code: foundingBehaviour}, cfg.BookLimits().Bounds().Command())
+	journal = append(journal, book.Command{Kind: book.RaiseBehaviour, Code: 9}, cfg.BookLimits().Bounds().Command())
 
 	for orders, refused := range map[int]bool{16: true, 29: true, 30: false, 100: false} {
 		cfg.Limits.Orders = orders

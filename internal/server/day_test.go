@@ -12,6 +12,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/server/leader"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
 	"exchange/ouch"
@@ -30,7 +31,7 @@ type day struct {
 
 func openDay(t *testing.T) *day {
 	d := &day{t: t, r: bareReplica(transferConfig()), next: map[uint16]uint64{1: 1, 2: 1}}
-	d.give(start(d.r.cfg, d.r.market, nil)...)
+	d.give(leader.AppendStart(d.r.cfg, d.r.market, nil)...)
 	for session := range d.next {
 		d.give(book.Command{Kind: book.Logon, Session: session, InSeq: 1, Seconds: 30})
 		d.next[session] = 2
@@ -128,7 +129,7 @@ func TestTheFeedOfADay(t *testing.T) {
 	d.of(1, book.Command{Kind: book.MassCancel, Code: 'S', ClientID: clientID("l3")})
 	d.give(book.Command{Kind: book.Disconnect, Session: 1, Epoch: 1}, book.Command{Kind: book.CancelSession, Session: 1, Epoch: 1}, book.Command{Kind: book.Tick})
 	d.end(math.MaxInt)
-	d.give(start(d.r.cfg, d.r.market, nil)...)
+	d.give(leader.AppendStart(d.r.cfg, d.r.market, nil)...)
 	if got := d.kinds(after); len(got) > 0 {
 		t.Errorf("behind the end of messages: %v", got)
 	}
@@ -154,7 +155,7 @@ func TestTheEndOfADayOutlivesLeaders(t *testing.T) {
 			if d.end(done) != done {
 				t.Fatalf("the day's end has less than %d steps", done)
 			}
-			for next := start(d.r.cfg, d.r.market, nil); len(next) > 0; next = start(d.r.cfg, d.r.market, nil) {
+			for next := leader.AppendStart(d.r.cfg, d.r.market, nil); len(next) > 0; next = leader.AppendStart(d.r.cfg, d.r.market, nil) {
 				d.give(next...)
 			}
 			want := "SM D SE SC"
@@ -241,7 +242,7 @@ func TestOrdersWithAttribution(t *testing.T) {
 // A request that names something that there is not changes nothing.
 func TestWhatOperatorsMistype(t *testing.T) {
 	d := openDay(t)
-	d.r.leading.active, d.r.leading.ready = true, true
+	d.r.leader.Begin()
 	h := &httpServer{r: d.r, access: access{cfg: d.r.cfg}}
 	for _, path := range []string{"/v1/switchover?to=two", "/v1/switchover?to=-1", "/v1/switchover?to=9", "/v1/switchover?to=257", "/v1/new-day?reset=perhaps", "/v1/new-day?reset"} {
 		c := asked("POST", path, "localhost", "127.0.0.1")
@@ -263,7 +264,7 @@ func TestWhatOperatorsMistype(t *testing.T) {
 // done, and neither can a question.
 func TestPagesChangeNothing(t *testing.T) {
 	d := openDay(t)
-	d.r.leading.active, d.r.leading.ready = true, true
+	d.r.leader.Begin()
 	h := &httpServer{r: d.r, access: access{cfg: d.r.cfg}}
 	ask := func(method, path, origin string) int {
 		c := asked(method, path, "localhost", "127.0.0.1")
@@ -287,7 +288,12 @@ func TestPagesChangeNothing(t *testing.T) {
 			t.Errorf("%s: a question is answered %d", o.Name, s)
 		}
 	}
-	if n := len(d.r.leading.queue); n != 0 || d.r.market.Phase() != 'Q' {
+	if n := d.r.leader.Queued(); n != 0 || d.r.market.Phase() != 'Q' {
 		t.Errorf("%d commands are queued", n)
 	}
+}
+
+func clientID(s string) (id book.ClientID) {
+	copy(id[:], s)
+	return id
 }

@@ -14,6 +14,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/server/leader"
 	"exchange/marketdata/web"
 	"exchange/marketdata/ws"
 
@@ -37,7 +38,7 @@ func openTradingDays(t testing.TB, rules byte) *tradingDays {
 	d := &tradingDays{t: t, cfg: &cfg, now: time.Date(2027, 3, 1, 14, 30, 0, 0, time.UTC), days: 1}
 	d.replicas = []*Replica{bareReplica(d.cfg)}
 	d.give(book.Command{Kind: book.RaiseBehaviour, Code: rules, ClientID: clientID(cfg.FeedSession)})
-	d.give(start(d.cfg, d.replicas[0].market, nil)...)
+	d.give(leader.AppendStart(d.cfg, d.replicas[0].market, nil)...)
 	return d
 }
 

@@ -22,23 +22,6 @@ import (
 // Under older rules the mark changes nothing in the market, and no format: an older program applies
 // it as a Tick, and loads the reports of that session like any others.
 
-// markHistory proposes the mark if the log lacks it. It is called when a leadership begins.
-func (r *Replica) markHistory() {
-	history := r.history
-	if history.IsZero() {
-		return
-	}
-	if !replica.HistoryIsTagged(history) && r.market.Time() >= history.UnixNano() {
-		return // an older program has served this history, and may still be a member
-	}
-	at := uint64(history.UnixNano())
-	if marks := r.outbox.HistoryMarks(); len(marks) > 0 && marks[len(marks)-1].InSeq == at {
-		return
-	}
-	r.leading.queue = append(r.leading.queue, book.Command{Kind: book.Tick, Code: book.NewHistory, InSeq: at})
-	r.leading.asked = r.market.Index() + 1
-}
-
 // publishHistories gives the marks to the gateways and the records.
 func (r *Replica) publishHistories() {
 	var all []gateway.History
@@ -50,4 +33,20 @@ func (r *Replica) publishHistories() {
 	}
 	r.records.histories.Store(&marks)
 	r.entry.Directory().SetHistories(all)
+}
+
+// missingHistoryMark returns the mark if the log lacks it. It is called when a leadership begins.
+func (r *Replica) missingHistoryMark() []book.Command {
+	history := r.history
+	if history.IsZero() {
+		return nil
+	}
+	if !replica.HistoryIsTagged(history) && r.market.Time() >= history.UnixNano() {
+		return nil // an older program has served this history, and may still be a member
+	}
+	at := uint64(history.UnixNano())
+	if marks := r.outbox.HistoryMarks(); len(marks) > 0 && marks[len(marks)-1].InSeq == at {
+		return nil
+	}
+	return []book.Command{{Kind: book.Tick, Code: book.NewHistory, InSeq: at}}
 }

@@ -316,7 +316,6 @@ func (r *Replica) publishStatus(now int64) {
 	incarnation, _ := r.loop.Incarnation()
 	m, sessions, connected := r.market, 0, 0
 	bounds, _ := m.Bounds()
-	r.calendar.update(r)
 	for i := 1; i <= m.NumSessions(); i++ {
 		if m.SessionRetired(uint16(i)) || m.Session(uint16(i)).Protocol == book.Web {
 			continue
@@ -346,7 +345,7 @@ func (r *Replica) publishStatus(now int64) {
 		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.Feed.Next() - 1,
 		FeedSession: r.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
-		ContinuedAt: r.continuedAt(), Schedule: r.calendar.status(r.plan), Phases: r.phases.PhasesStatus,
+		ContinuedAt: r.continuedAt(), Schedule: r.leader.ScheduleStatus(), Phases: r.phases.PhasesStatus,
 	}
 	for _, member := range r.cfg.Current() {
 		if !member.Votes() {

@@ -39,21 +39,3 @@ func TestContactWithAMajority(t *testing.T) {
 		t.Errorf("after the session's end: %v", err)
 	}
 }
-
-// TestALeaderShowsThatAMajorityDecides each second, also while its time of day is behind the
-// replicated time.
-func TestALeaderShowsThatAMajorityDecides(t *testing.T) {
-	second := int64(time.Second)
-	var c clockWatch
-	for _, step := range []struct {
-		applied, now int64
-		want         bool
-	}{
-		{10 * second, 10*second + 5, false}, {10 * second, 11 * second, true}, {10 * second, 11*second + 5, false}, {10 * second, 12 * second, true},
-		{12*second + 5, 13 * second, false}, {12*second + 5, 13*second + 5, true},
-	} {
-		if got := c.silent(step.applied, step.now); got != step.want {
-			t.Errorf("applied at %d, now %d: %v", step.applied, step.now, got)
-		}
-	}
-}

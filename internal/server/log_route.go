@@ -53,7 +53,7 @@ func (h *httpServer) log(c *fasthttp.RequestCtx) {
 				return 0
 			}
 			// The index comes first: the login is then checked against a state that is not older.
-			if lasting := r.loop.Lasting(); login.name == "" || r.operators.Credentials(login.name) == login.credentials {
+			if lasting := r.loop.Lasting(); login.Name == "" || r.operators.Credentials(login.Name) == login.Credentials {
 				return lasting
 			}
 			return 0

@@ -8,6 +8,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway"
 	"exchange/internal/logon"
+	"exchange/internal/server/leader"
 )
 
 // followLogons lets those log on whom a market admits that has just been installed. The loop's.
@@ -20,7 +21,10 @@ func (r *Replica) followLogons() {
 }
 
 // followLogonChanges does the same for what a command has changed.
-func (r *Replica) followLogonChanges(events []book.Event) {
+func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
+	if c.Kind != book.RecordPart && c.Kind != book.AddSession {
+		return
+	}
 	keysChanged := false
 	for i := range events {
 		switch e := &events[i]; {
@@ -76,6 +80,6 @@ func (o *operatorLogins) follow(m *book.Market) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.Admit(m.Operators(), slices.DeleteFunc(slices.Clone(o.file), func(of logon.Operator) bool {
-		return hadOperator(m, of.Name)
+		return leader.HadOperator(m, of.Name)
 	}))
 }

@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/server/leader"
 	"exchange/testnet"
 )
 
@@ -61,7 +63,7 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 	if err := r.entry.Listen(); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range start(r.cfg, r.market, nil) {
+	for _, c := range leader.AppendStart(r.cfg, r.market, nil) {
 		r.outbox.Take(r.market.Apply(&c, nil))
 	}
 	r.followLogons()
@@ -76,7 +78,7 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 			}
 			r.outbox.Flush(r.entry.Answer)
 			r.entry.Poll()
-			r.leading.tend(r, monotonic())
+			r.leader.Tend(monotonic())
 			time.Sleep(50 * time.Microsecond)
 		}
 	}()
@@ -96,4 +98,12 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 	t.Cleanup(func() { client.Close() })
 	_ = client.SetDeadline(time.Now().Add(time.Minute))
 	return r, client
+}
+
+// queue has a leader propose a command, as for an operator.
+func queue(t *testing.T, r *Replica, c book.Command) {
+	t.Helper()
+	if err := r.leader.Propose(func(*book.Market) ([]book.Command, error) { return []book.Command{c}, nil }); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -93,3 +93,12 @@ func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
 	}
 	return all
 }
+
+func phaseMetrics(p replicaapi.PhasesStatus) []metric {
+	all := []metric{gauge("exchange_calls_needing_operator",
+		"Instruments whose auction price is beyond the wide corridor: only an operator ends their calls.", p.NeedOperator)}
+	for _, name := range replicaapi.PhaseNames {
+		all = append(all, gauge("exchange_instruments", "Listed instruments, by phase.", p.Instruments[name], "phase", name))
+	}
+	return all
+}

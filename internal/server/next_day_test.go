@@ -19,6 +19,8 @@ type scheduled struct {
 	t          *testing.T
 	r          *Replica
 	wall, mono int64
+	// clocksDiffer: no majority of the clocks agrees with wall.
+	clocksDiffer bool
 }
 
 // awakeLoop is a loop that the test turns itself.
@@ -56,9 +58,10 @@ func (s *scheduled) at(when string) {
 
 // lead starts a replica with a file and the state of the one before, and makes it the leader.
 func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
-	r := bareReplica(own)
+	r := bareReplica(own, func(h *host) {
+		h.wall, h.agreed, h.secret = func() int64 { return s.wall }, func() bool { return !s.clocksDiffer }, 1
+	})
 	r.loop = awakeLoop{}
-	r.host.wall, r.host.agreed = func() int64 { return s.wall }, func() bool { return true }
 	if s.r != nil {
 		if err := restored(s.t, r, snapshotOf(s.t, s.r)).Install(); err != nil {
 			s.t.Fatal(err)
@@ -68,14 +71,14 @@ func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 	for i, cfg := range others {
 		r.peers.Learn(i+2, answerOf(r, cfg), time.Now())
 	}
-	r.leading.begin()
+	r.leader.Begin()
 	s.r = r
 }
 
 // turn does the leader's chores once, and applies what it proposes.
 func (s *scheduled) turn() {
-	s.mono += dayEvery
-	s.r.leading.tend(s.r, s.mono)
+	s.mono += int64(time.Second)
+	s.r.leader.Tend(s.mono)
 	s.propose()
 }
 
@@ -103,13 +106,11 @@ func TestADueDayBeginsBeforeTheGatewaysOpen(t *testing.T) {
 	s := newScheduled(t, cfg)
 	s.at("04 09:00")
 	s.lead(cfg, cfg, cfg)
-	agreed := false
-	s.r.host.agreed = func() bool { return agreed }
 	for turn := 0; turn < 20 && !s.r.entry.Serving(); turn++ {
-		agreed = turn >= 5
+		s.clocksDiffer = turn < 5
 		s.turn()
 	}
-	if got := s.r.market.FeedSession(); got != "DAY0000002" || !agreed || !s.r.entry.Serving() {
+	if got := s.r.market.FeedSession(); got != "DAY0000002" || s.clocksDiffer || !s.r.entry.Serving() {
 		t.Fatalf("the gateways open in session %s", got)
 	}
 	s.expect("DAY0000002") // one new day for all that were missed
@@ -163,7 +164,7 @@ func TestOneReplicasFileDoesNotChangeTheSchedule(t *testing.T) {
 			if zones := s.r.entry.Directory().TimeZones(); fmt.Sprint(zones) != "[America/New_York]" {
 				t.Errorf("the gateways read dates in %v", zones)
 			}
-			if status := s.r.leading.day.status(s.r.plan); !status.FileDiffers || status.BeginsAt != "23:00" {
+			if status := s.r.leader.ScheduleStatus(); !status.FileDiffers || status.BeginsAt != "23:00" {
 				t.Errorf("the status is %+v", status)
 			}
 		})
@@ -193,7 +194,7 @@ func TestSequenceNumbersAreResetDailyWeeklyOrNever(t *testing.T) {
 		}
 		s.turns()
 		if s.at(c.when); c.byHand {
-			s.r.leading.queue = append(s.r.leading.queue, admin.ScheduledDay("BYHAND"))
+			queue(t, s.r, admin.ScheduledDay("BYHAND"))
 		}
 		s.turns()
 		var reset []uint16

@@ -35,6 +35,8 @@ type olderIDs struct {
 	// spare is a table for the market; making: one is being made, or waits there.
 	spare  atomic.Pointer[book.IDTable]
 	making bool
+	// warned: the log says, in this leadership, that ids cannot go to the disk.
+	warned bool
 }
 
 func (r *Replica) openOlderIDs() {
@@ -133,26 +135,6 @@ func (r *Replica) prepareTable() {
 	}
 }
 
-// watchIDs proposes the next step by which ids leave the memory (book/id_seal.go). Without room on
-// the disk they stay, until limits.client_ids is reached.
-func (l *leadership) watchIDs(r *Replica) {
-	m, o := r.market, &r.ids
-	if t := m.Sealed(); t != nil && o.store.Has(t.Mark()) {
-		l.queue = append(l.queue, book.Command{Kind: book.ForgetIDs, InSeq: t.Mark()})
-	}
-	due, ids := r.idsDue(), m.NewIDs()
-	if due == 0 || ids < due || !m.MaySeal() {
-		return
-	}
-	if o.queue.OnDisk()+ids <= r.cfg.Journal.IDsOnDisk && o.free.Load() >= int64(ids)*config.IDBytes+leftForJournal {
-		l.queue = append(l.queue, book.Command{Kind: book.SealIDs})
-	} else if !l.idsSaid {
-		l.idsSaid = true
-		r.log.Warn().Int("replica", r.cfg.ID).Int("on_disk", o.queue.OnDisk()).Int64("free_bytes", o.free.Load()).
-			Msg("client ids stay in memory until limits.client_ids is reached: free the journal's disk, or raise journal.ids_on_disk")
-	}
-}
-
 // takeRequest gives a client's next command, behind the Recalls that it needs; nothing: none waits.
 // The entry has room for so many bytes, and for one command at least.
 func (r *Replica) takeRequest(room int) []book.Command {
@@ -168,4 +150,25 @@ func (r *Replica) takeRequest(room int) []book.Command {
 		}
 	}
 	return nil
+}
+
+// appendIDSteps appends the next step by which ids leave the memory (book/id_seal.go). Without room on
+// the disk they stay, until limits.client_ids is reached.
+func (r *Replica) appendIDSteps(queue []book.Command) []book.Command {
+	m, o := r.market, &r.ids
+	if t := m.Sealed(); t != nil && o.store.Has(t.Mark()) {
+		queue = append(queue, book.Command{Kind: book.ForgetIDs, InSeq: t.Mark()})
+	}
+	due, ids := r.idsDue(), m.NewIDs()
+	if due == 0 || ids < due || !m.MaySeal() {
+		return queue
+	}
+	if o.queue.OnDisk()+ids <= r.cfg.Journal.IDsOnDisk && o.free.Load() >= int64(ids)*config.IDBytes+leftForJournal {
+		queue = append(queue, book.Command{Kind: book.SealIDs})
+	} else if !o.warned {
+		o.warned = true
+		r.log.Warn().Int("replica", r.cfg.ID).Int("on_disk", o.queue.OnDisk()).Int64("free_bytes", o.free.Load()).
+			Msg("client ids stay in memory until limits.client_ids is reached: free the journal's disk, or raise journal.ids_on_disk")
+	}
+	return queue
 }

@@ -16,6 +16,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/membership"
 	"exchange/internal/records"
+	"exchange/internal/server/leader"
 	"exchange/rdmaio"
 
 	"github.com/valyala/fasthttp"
@@ -26,7 +27,7 @@ func (h *httpServer) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	var result any
 	request, err := requestOf(c, o)
 	if err == nil && o == admin.FollowFile && !h.r.file.followed.Load() {
-		err = errNotLeader
+		err = leader.ErrNotLeader
 	}
 	if err == nil && !o.ReadOnly {
 		_, password, _ := basicLogin(c)
@@ -38,8 +39,8 @@ func (h *httpServer) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	switch {
 	case err == nil:
 		answer(c, result)
-	case errors.Is(err, errRevoked):
-		refuseLogin(c, errRevoked)
+	case errors.Is(err, leader.ErrRevoked):
+		refuseLogin(c, leader.ErrRevoked)
 	case errors.As(err, new(admin.BadRequest)):
 		c.Error(err.Error(), fasthttp.StatusBadRequest)
 	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided), errors.Is(err, membership.ErrAgain):
@@ -117,28 +118,15 @@ func (o operated) ServedAs(session string) string {
 }
 
 func (o operated) Read(f func(m *book.Market, leads bool)) error {
-	if !o.r.read(func() { f(o.r.market, o.r.leading.active) }) {
+	if !o.r.read(func() { f(o.r.market, o.r.leader.Active()) }) {
 		return admin.ErrStopping
 	}
 	return nil
 }
 
 func (o operated) Propose(f func(*book.Market) ([]book.Command, error)) (err error) {
-	if !o.r.do(func() { err = o.propose(f) }) {
+	if !o.r.do(func() { err = o.r.leader.Propose(f) }) {
 		return admin.ErrStopping
-	}
-	return err
-}
-
-// propose is the part of Propose that runs on the loop.
-func (o operated) propose(f func(*book.Market) ([]book.Command, error)) error {
-	l := &o.r.leading
-	if !l.active || !l.ready && !l.takesFile {
-		return errors.New("this replica is not the leader; ask the leader")
-	}
-	commands, err := f(o.r.market)
-	if err == nil {
-		l.queue = append(l.queue, commands...)
 	}
 	return err
 }
@@ -173,24 +161,4 @@ func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 	return done, err
 }
 
-// actionRecord is the Code of the events about a book.ActionNote.
-const actionRecord = 9
-
-// sayOperated writes a line about each action that is done.
-func (r *Replica) sayOperated(events []book.Event) {
-	for i := range events {
-		if e := &events[i]; e.Kind == book.Operated {
-			a := admin.Describe(r.market, &book.Action{Done: true, Code: e.Code, Instrument: e.Instrument, Operator: e.ClientID,
-				About: e.OrigID})
-			r.log.Info().Int("replica", r.cfg.ID).Str("operator", a.Operator).Str("action", a.What).Str("participant",
-				a.Participant).Str("session", a.Session).
-				Str("symbol", a.Symbol).Int64("orders", e.Qty).Msg("an operator has acted")
-		} else if e.Kind == book.RecordDone && e.InSeq != 0 && e.Code == actionRecord {
-			if done, _ := r.market.ActionByRequest(e.InSeq); done.Done {
-				a := admin.Describe(r.market, &done)
-				r.log.Info().Int("replica", r.cfg.ID).Str("operator", a.Operator).Str("action", a.What).
-					Str("subject", a.Subject).Str("result", a.Result).Bool("refused", a.Refused).Msg("an operator has acted")
-			}
-		}
-	}
-}
+func (o operated) Edit() (admin.Editor, error) { return o.r.leader.Edit(o.r.do, o.NewRequest) }

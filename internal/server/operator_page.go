@@ -134,8 +134,8 @@ func (h *httpServer) actForPage(c *fasthttp.RequestCtx) {
 	q.SetRequestURI(replicaapi.URL(h.r.cfg.Inner(leader)))
 	q.URI().SetPathBytes(c.Path())
 	q.URI().SetQueryStringBytes(c.QueryArgs().QueryString())
-	if login := loginOf(c); login.name != "" {
-		q.Header.Set(credentialsHeader, strconv.FormatUint(login.credentials, 10))
+	if login := loginOf(c); login.Name != "" {
+		q.Header.Set(credentialsHeader, strconv.FormatUint(login.Credentials, 10))
 	}
 	q.SetBodyRaw(body)
 	q.SetConnectionClose() // a kept connection may be one to a leader that has restarted

@@ -3,15 +3,14 @@ package server
 import (
 	"errors"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"exchange/book"
 	"exchange/internal/admin"
-	"exchange/internal/gateway"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -25,15 +24,8 @@ import (
 //     against its state and against the changes of operators that it has queued before. That is the
 //     order of the log.
 
-// operatorLogin is an operator whose password was right, and gateway.OperatorCredentials of the
-// settings that it was checked against. The zero value stands for a client that needs no password.
-type operatorLogin struct {
-	name        string
-	credentials uint64
-}
-
 const (
-	// loginKey names the operatorLogin among a request's values.
+	// loginKey names the leader.Login among a request's values.
 	loginKey = "login"
 	// credentialsHeader carries a login's credentials when a replica passes an operator's request
 	// to the leader. It gives no right: the leader can only refuse the request because of it.
@@ -45,33 +37,32 @@ const (
 )
 
 var (
-	errRevoked     = errors.New("the operator was removed, or has another password now")
 	errUnconfirmed = errors.New("the leader has not confirmed the login; try again, or ask another replica")
 	errStarting    = errors.New("this replica is starting, and cannot check the login yet; try again, or ask another replica")
 )
 
 // loginOf returns the login on whose behalf a request is made.
-func loginOf(c *fasthttp.RequestCtx) operatorLogin {
-	if login, _ := c.UserValue(loginKey).(operatorLogin); login.name != "" {
+func loginOf(c *fasthttp.RequestCtx) leader.Login {
+	if login, _ := c.UserValue(loginKey).(leader.Login); login.Name != "" {
 		return login
 	}
 	credentials, err := strconv.ParseUint(string(c.Request.Header.Peek(credentialsHeader)), 10, 64)
 	if err != nil {
-		return operatorLogin{}
+		return leader.Login{}
 	}
-	return operatorLogin{string(c.QueryArgs().Peek("operator")), credentials}
+	return leader.Login{Name: string(c.QueryArgs().Peek("operator")), Credentials: credentials}
 }
 
 // inOwnName returns a request's path and query. An operator's order to set a command aside goes on
 // record, so it gets the name of the login.
 func inOwnName(c *fasthttp.RequestCtx) string {
 	login := loginOf(c)
-	if login.name == "" {
+	if login.Name == "" {
 		return string(c.RequestURI())
 	}
 	path, text, _ := strings.Cut(string(c.RequestURI()), "?")
 	query, _ := url.ParseQuery(text) // as the replica reads it
-	query.Set("operator", login.name)
+	query.Set("operator", login.Name)
 	return path + "?" + query.Encode()
 }
 
@@ -86,8 +77,8 @@ func mustGetThrough(c *fasthttp.RequestCtx) bool {
 // loads its journal, it has the operators of an early state, and on disk all that came later. So it
 // shows no orders until it runs.
 func (h *httpServer) admitLogin(c *fasthttp.RequestCtx) error {
-	login, _ := c.UserValue(loginKey).(operatorLogin)
-	if login.name != "" && h.r.status.Load() == nil && !mustGetThrough(c) && string(c.Path()) != replicaapi.MembersPath {
+	login, _ := c.UserValue(loginKey).(leader.Login)
+	if login.Name != "" && h.r.status.Load() == nil && !mustGetThrough(c) && string(c.Path()) != replicaapi.MembersPath {
 		return errStarting
 	}
 	return h.confirmLogin(login, mustGetThrough(c))
@@ -95,16 +86,16 @@ func (h *httpServer) admitLogin(c *fasthttp.RequestCtx) error {
 
 // confirmLogin takes step 1. A replica without a leader goes by the last state that it has, which
 // the operator was allowed to read.
-func (h *httpServer) confirmLogin(login operatorLogin, urgent bool) error {
+func (h *httpServer) confirmLogin(login leader.Login, urgent bool) error {
 	until := time.Now().Add(loginPatience)
 	if urgent {
 		until = time.Now().Add(briefPatience)
 	}
-	for login.name != "" && h.r.expectsLeader() {
+	for login.Name != "" && h.r.expectsLeader() {
 		a, err := h.readIndex(login, min(time.Until(until), readIndexTimeout))
 		switch late := time.Now().After(until); {
 		case err == nil && a.Revoked:
-			return errRevoked
+			return leader.ErrRevoked
 		case err == nil, errors.Is(err, errOldLeader), late && urgent:
 			return nil
 		case late:
@@ -121,32 +112,10 @@ func (r *Replica) expectsLeader() bool {
 	return r.status.Load() != nil && r.loop.Waits() == "" && r.loop.Status().Majority
 }
 
-// revoked tells whether a login will no longer hold when all that this leader has queued is
-// applied. An operator whom the state has never had is one of a file. The loop's.
-func (r *Replica) revoked(login operatorLogin) bool {
-	if login.name == "" {
-		return false
-	}
-	if e := r.leading.editor; e != nil {
-		for _, record := range slices.Backward(e.undecided()) {
-			if change, is := record.(book.OperatorChange); is && change.Name == login.name {
-				return change.Op == book.OpRemove || gateway.OperatorCredentials(change.Settings) != login.credentials
-			}
-		}
-	}
-	if stored, exists := r.market.Operator(login.name); exists {
-		return gateway.OperatorCredentials(stored.Settings) != login.credentials
-	}
-	return hadOperator(r.market, login.name)
-}
-
-// hadOperator tells whether the state has an operator's history, which outlives a removal.
-func hadOperator(m *book.Market, name string) bool { return m.Note("operator "+name) != "" }
-
 // mandate is the admin.Replica of one request. It takes step 2.
 type mandate struct {
 	operated
-	login operatorLogin
+	login leader.Login
 	// begun: the request has a place in the log. It may then put its result on record, even if it
 	// has changed its own operator. The loop's.
 	begun bool
@@ -155,9 +124,8 @@ type mandate struct {
 // serve carries an operation out. A change of members is no command of the leader's queue, so it
 // keeps the operators from being changed meanwhile.
 func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
-	if o.ChangesMembers() && m.login.name != "" {
-		m.r.editing.Lock()
-		defer m.r.editing.Unlock()
+	if o.ChangesMembers() && m.login.Name != "" {
+		defer m.r.leader.BlockEditors()()
 		if err := m.begin(); err != nil {
 			return nil, err
 		}
@@ -165,16 +133,16 @@ func (m *mandate) serve(o *admin.Operation, request url.Values) (any, error) {
 	return o.Serve(m, request)
 }
 
-func (m *mandate) holds() bool { return m.begun || !m.r.revoked(m.login) }
+func (m *mandate) holds() bool { return m.begun || !m.r.leader.Revokes(m.login) }
 
-// begin returns errRevoked unless the request may take effect from now on.
+// begin returns leader.ErrRevoked unless the request may take effect from now on.
 func (m *mandate) begin() error {
 	holds := false
 	switch running := m.r.do(func() { holds = m.holds(); m.begun = holds }); {
 	case !running:
 		return admin.ErrStopping
 	case !holds:
-		return errRevoked
+		return leader.ErrRevoked
 	}
 	return nil
 }
@@ -182,7 +150,7 @@ func (m *mandate) begin() error {
 func (m *mandate) Propose(f func(*book.Market) ([]book.Command, error)) error {
 	return m.operated.Propose(func(market *book.Market) ([]book.Command, error) {
 		if !m.holds() {
-			return nil, errRevoked
+			return nil, leader.ErrRevoked
 		}
 		commands, err := f(market)
 		m.begun = m.begun || err == nil

@@ -52,16 +52,6 @@ func (r *Replica) servedFeed() feedSession {
 	return feedSession{name: r.feedSession(), store: r.outbox.Feed, earlier: earlier, cancels: cancels}
 }
 
-// warnOfLostReports logs that a session's reports could not be carried over a reset.
-func (r *Replica) warnOfLostReports(events []book.Event) {
-	for i := range events {
-		if e := &events[i]; e.Kind == book.ReportsLost {
-			r.log.Warn().Int("replica", r.cfg.ID).Str("session", r.market.Session(e.Session).Name).Int64("reports", e.Qty).
-				Msg("too many reports were undelivered at a reset, and the oldest are dropped: send the participant its trades (exchange trades)")
-		}
-	}
-}
-
 // name returns the text that an event carries in place of a client id.
 func name(id book.ClientID) string {
 	n := 0

@@ -244,26 +244,10 @@ func (r *Replica) managed() bool {
 	return s != nil && s.Behaviour >= book.ReferenceBehaviour
 }
 
-// awaitsFile tells whether the market must stay closed until the leader's own file is followed. A
-// replica whose loop is called has no goroutine for that, and does it here.
-func (l *leadership) awaitsFile(r *Replica) bool {
-	if l.takesFile = r.market.Behaviour() >= book.ReferenceBehaviour && !r.file.followed.Load(); !l.takesFile || r.file.watched {
-		return l.takesFile
+// unwatched returns the file of a replica in virtual time, which has no goroutine to follow it.
+func (f *ownFile) unwatched() *reference.File {
+	if f.watched {
+		return nil
 	}
-	file := r.file.file.Load()
-	state, err := reference.Read(func(f func(*book.Market)) error { f(r.market); return nil }, r.cfg.Web.Quote, file.Data)
-	if err != nil {
-		r.fail(err)
-		return true
-	}
-	if !l.proposedFile {
-		for _, c := range state.Follow(*file, len(r.cfg.Members)) {
-			for _, record := range c.Records() {
-				l.queue, _ = r.market.AppendRecord(l.queue, record, 0) // the book would refuse one that is too long
-			}
-		}
-	}
-	l.proposedFile, l.asked = true, r.market.Index()+uint64(len(l.queue))
-	r.file.followed.Store(len(l.queue) == 0)
-	return len(l.queue) > 0
+	return f.file.Load()
 }

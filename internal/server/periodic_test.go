@@ -224,12 +224,12 @@ func TestBackgroundWorkAtTheDefaultSizes(t *testing.T) {
 			t.Errorf("after the session was removed: %+v\n%s", gaps, &d.log)
 		}
 
-		r.leading.queue = append(r.leading.queue, admin.NewDay("DAY0000002", false))
+		queue(t, r, admin.NewDay("DAY0000002", false))
 		if d.pass(11 * time.Minute); len(oldids.Marks(ids)) != 1 {
 			t.Error("yesterday's ids are removed while status requests need them")
 		}
 		for day := '3'; day <= '9'; day++ {
-			r.leading.queue = append(r.leading.queue, admin.NewDay("DAY000000"+string(day), false))
+			queue(t, r, admin.NewDay("DAY000000"+string(day), false))
 			d.pass(time.Second)
 		}
 		if d.pass(9 * time.Minute); len(oldids.Marks(ids)) != 1 {

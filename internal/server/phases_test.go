@@ -35,7 +35,7 @@ func (s *scheduled) expectPhase(phase book.TradingPhase, trades uint64, open int
 	s.t.Helper()
 	for range 3 {
 		s.turns()
-		s.wall += phasesEvery
+		s.wall += int64(100 * time.Millisecond)
 	}
 	if m := s.r.market; m.PhaseStatus(1).Phase != phase || m.Trades() != trades || m.Resting() != open {
 		s.t.Fatalf("at %v: %v, %d trades, %d open orders; want %v, %d, %d", time.Unix(0, s.wall).UTC(),
@@ -58,7 +58,6 @@ func TestInstrumentsFollowTheirCalendar(t *testing.T) {
 	s := inClosingCall(t, cfg)
 	s.at("01 16:00")
 	s.lead(cfg, cfg, cfg)
-	s.r.host.secret = 1
 	s.expectPhase(book.PhaseClosingCall, 0, 2) // the end is random
 	for _, c := range []struct {
 		when  string
@@ -95,11 +94,11 @@ func TestOneClockDoesNotCloseAnInstrument(t *testing.T) {
 	s := newScheduled(t, cfg)
 	s.order(book.Buy, 1000)
 	s.at("01 17:00")
-	s.r.host.agreed = func() bool { return false }
+	s.clocksDiffer = true
 	if s.order(book.Sell, 1000); s.r.market.Trades() != 0 || s.r.market.Resting() != 1 {
 		t.Fatalf("%d trades and %d open orders while the close waits for clocks", s.r.market.Trades(), s.r.market.Resting())
 	}
-	s.r.host.agreed = func() bool { return true }
+	s.clocksDiffer = false
 	s.expectPhase(book.PhaseClosed, 0, 0)
 }
 

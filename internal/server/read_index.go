@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
 
 	"github.com/valyala/fasthttp"
 )
@@ -68,19 +69,19 @@ func (r *Replica) followConditions() {
 }
 
 // ownReadIndex takes step 1.
-func (r *Replica) ownReadIndex(of operatorLogin, timeout time.Duration) (replicaapi.ReadIndex, error) {
+func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) (replicaapi.ReadIndex, error) {
 	var round uint64
 	var confirmed *replicaapi.ReadIndex
 	if !r.awaitOnLoop(timeout, func() bool {
 		node := r.loop.Node()
-		if !r.leading.active {
+		if !r.leader.Active() {
 			return true
 		}
 		if round == 0 {
 			round = node.Reconfirm()
 		}
 		if node.Reconfirmed(round) {
-			confirmed = &replicaapi.ReadIndex{Cluster: r.cfg.Cluster, Index: node.Decided().Index, Revoked: r.revoked(of)}
+			confirmed = &replicaapi.ReadIndex{Cluster: r.cfg.Cluster, Index: node.Decided().Index, Revoked: r.leader.Revokes(of)}
 		}
 		return confirmed != nil
 	}) || confirmed == nil {
@@ -90,7 +91,7 @@ func (r *Replica) ownReadIndex(of operatorLogin, timeout time.Duration) (replica
 }
 
 // readIndex takes step 1 or step 2, with the leader that this replica knows.
-func (h *httpServer) readIndex(of operatorLogin, timeout time.Duration) (a replicaapi.ReadIndex, err error) {
+func (h *httpServer) readIndex(of leader.Login, timeout time.Duration) (a replicaapi.ReadIndex, err error) {
 	id := h.r.leaderID()
 	leader, known := h.r.cfg.Member(id)
 	switch {
@@ -100,8 +101,8 @@ func (h *httpServer) readIndex(of operatorLogin, timeout time.Duration) (a repli
 		return h.r.ownReadIndex(of, timeout)
 	}
 	path := replicaapi.ReadIndexPath
-	if of.name != "" {
-		path += fmt.Sprintf("?operator=%s&credentials=%d", url.QueryEscape(of.name), of.credentials)
+	if of.Name != "" {
+		path += fmt.Sprintf("?operator=%s&credentials=%d", url.QueryEscape(of.Name), of.Credentials)
 	}
 	switch status, err := h.members.Get(h.r.cfg.Inner(leader), path, timeout, &a); {
 	case status == fasthttp.StatusNotFound:
@@ -122,8 +123,8 @@ func (r *Replica) leaderID() int {
 
 // answerReadIndex is the leader's side of step 2.
 func (h *httpServer) answerReadIndex(c *fasthttp.RequestCtx) {
-	of := operatorLogin{name: string(c.QueryArgs().Peek("operator"))}
-	of.credentials, _ = strconv.ParseUint(string(c.QueryArgs().Peek("credentials")), 10, 64) // 0 matches none
+	of := leader.Login{Name: string(c.QueryArgs().Peek("operator"))}
+	of.Credentials, _ = strconv.ParseUint(string(c.QueryArgs().Peek("credentials")), 10, 64) // 0 matches none
 	a, err := h.r.ownReadIndex(of, readIndexTimeout)
 	if err != nil {
 		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
@@ -135,7 +136,7 @@ func (h *httpServer) answerReadIndex(c *fasthttp.RequestCtx) {
 // catchUp takes all three steps, and tells whether it could.
 func (h *httpServer) catchUp() bool {
 	r := h.r
-	a, err := h.readIndex(operatorLogin{}, readIndexTimeout)
+	a, err := h.readIndex(leader.Login{}, readIndexTimeout)
 	return err == nil && r.awaitOnLoop(readIndexTimeout, func() bool {
 		on := r.loop.Progress()
 		return on.HaveState && on.Applied.Index >= a.Index

@@ -19,6 +19,7 @@ import (
 	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 	"exchange/internal/state"
@@ -50,7 +51,8 @@ type Replica struct {
 	outbox      state.Outbox
 	// history is when the present history began; zero: it is the first. See records.ServedAs.
 	history    time.Time
-	leading    leadership
+	leader     *leader.Leader
+	intake     takenRecords
 	serving    serving
 	lastTime   int64 // leader's time of the last command, ns since the Unix epoch; never falls
 	taken      [1]book.Command
@@ -60,7 +62,6 @@ type Replica struct {
 	keepAwake  replica.KeepAwake
 	orderTimes orderTimes
 	lastHour   lastHour
-	calendar   calendar // for the status
 	phases     countedPhases
 
 	// Shared.
@@ -93,8 +94,6 @@ type Replica struct {
 	reloads reloads
 	members members
 	file    ownFile
-	// editing is held by who changes the reference data.
-	editing sync.Mutex
 }
 
 // loop is what the exchange runs on: a replica.Replica.
@@ -214,6 +213,7 @@ func (r *Replica) assemble() {
 	r.entry.Directory().DescribedBy(r.market)
 	r.operators.Operators, r.operators.file = gateway.NewOperators(r.cfg.Operators, monotonic), r.cfg.Operators
 	r.openOlderIDs()
+	r.leader = leader.New(r.forLeader())
 }
 
 // Run joins the cluster and serves until Stop, or until the replica cannot go on.
@@ -345,116 +345,24 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	if c.Kind == book.RaiseBehaviour {
 		r.entry.Directory().DescribedBy(r.market)
 	}
-	if c.Kind == book.RecordPart || c.Kind == book.AddSession {
-		r.followLogonChanges(events)
-	}
+	r.followLogonChanges(c, events)
 	r.entry.NoteTrades(events)
 	r.web.Applied(r.market, c, events)
 	r.outbox.Take(r.market.WithTradeLog(events))
 	r.hashes.Store(r.market.Index(), r.market.StreamHash())
 	r.lastTime = max(r.lastTime, c.Time)
-	if c.Kind == book.Tick {
-		// Another command may have done the piece that this Tick was for. The next unfinished work
-		// then has the same number, and needs a Tick of its own.
-		r.leading.clock.piece = 0
-	}
-	if c.Kind == book.NewDay {
-		r.leading.changesDay = false
-	}
-	if (c.Kind == book.NewDay || c.Kind == book.RecordPart) && r.leading.active {
-		r.leading.followSchedule(r) // a changed schedule may be due before the next chores
-	}
-	if c.Kind == book.RecordPart || c.Kind == book.ListInstrument {
-		r.leading.followListing(r, c, events)
-		r.leading.phases.looked = 0 // a new calendar holds before the next order
-	}
-	if c.Kind == book.SetPhase || c.Kind == book.CallTimer {
-		r.warnOfStuckCall(events)
-	}
-	if c.Kind == book.Operate || c.Kind == book.Tick || c.Kind == book.RecordPart {
-		r.sayOperated(events)
-	}
-	if c.Kind == book.Logon || c.Kind == book.Gateway || c.Kind == book.Tick {
-		r.followGateways(c)
-	}
-	if c.Kind == book.Logon {
-		r.warnOfLostReports(events)
-	}
+	r.leader.Applied(c, events)
+	r.logEvents(c, events)
+	r.followGateways(c)
 	if r.host.applied != nil {
 		r.host.applied(c, events)
 	}
 }
 
-// Lead begins to lead: the state is current.
-func (r *Replica) Lead() {
-	r.keepAwake.Expects(r.host.monotonic())
-	r.orderTimes.begin()
-	r.leading.begin()
-	r.markHistory()
-}
-
-// Follow ends it.
-func (r *Replica) Follow(string) (keep bool) {
-	r.leading.end(r)
-	return true
-}
-
-// Propose encodes what waits, stamped with the leader's time: from here on, time is data.
-func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
-	r.sendRequests()
-	before, end, wall := len(dst), len(dst)+room, r.host.wall()
-	closed := r.leading.changesDay || r.market.Opening() || r.leading.day.holdsOrders(r.host.wall)
-	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen+book.MaxAddedLen() <= end; n++ {
-		commands := r.taken[:]
-		if !r.leading.take(r, wall, &commands[0]) {
-			r.leading.clock.clientsNext = false
-			if closed && !planted("records are taken while the day changes") || r.leading.phases.holdsOrders ||
-				r.outbox.Full() {
-				break
-			}
-			if commands = r.takeClients(end - len(dst) - r.leading.records.reserved()); len(commands) == 0 {
-				break
-			}
-		}
-		if n == 0 { // an entry's commands are sequenced at one moment
-			r.lastTime = max(r.lastTime, wall)
-		}
-		for i := range commands {
-			commands[i].Time = r.lastTime
-			r.entry.Admit(&commands[i])
-			r.market.Restrict(&commands[i])
-			dst = commands[i].AppendTo(dst)
-		}
-		if long(&commands[len(commands)-1]) {
-			break
-		}
-	}
-	dst = r.appendOffsets(dst)
-	r.ids.queue.Look()
-	if len(dst) > before {
-		r.orderTimes.propose(now)
-	}
-	return dst
-}
-
-// long tells whether a command looks at many orders: an entry has one of those, so that a turn is
-// not longer than it has to be.
-func long(c *book.Command) bool {
-	switch c.Kind {
-	case book.MassCancel, book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:
-		return true
-	case book.Status:
-		return c.Code == 'A'
-	case book.SessionMessage:
-		return c.Protocol == book.OUCH && c.Code == 'C'
-	}
-	return false
-}
-
 // Turn lets out what followed from the turn's commands, and does the chores whose time has come.
 func (r *Replica) Turn(now int64) (worked bool) {
 	r.orderTimes.turn(now)
-	if !r.leading.active && !r.entry.Serving() {
+	if !r.leader.Active() && !r.entry.Serving() {
 		r.entry.Drop()
 	}
 	r.followReleases()
@@ -463,14 +371,14 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.keepAwake.Received(now)
 	}
 	r.hashes.Publish() // if a reader was in Apply's way
-	if now-r.chores.leadership >= leadershipEvery || r.leading.active && !r.leading.ready {
+	if now-r.chores.leadership >= leadershipEvery || r.leader.Active() && !r.leader.Ready() {
 		r.chores.leadership = now
-		r.leading.tend(r, now)
+		r.leader.Tend(now)
 		r.tendGateway(now)
 		r.prepareTable()
 	}
 	r.sendRequests()
-	r.leading.watchClock(r, now)
+	r.leader.WatchClock(r.market, now, !r.outbox.FullOfEvents())
 	if now-r.chores.status >= statusEvery || r.statusWanted.Load() {
 		r.chores.status = now
 		r.keepAwake.Tend(now)

@@ -10,6 +10,7 @@ import (
 	"exchange/book"
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/internal/server/leader"
 )
 
 // benchSize reads a size from the environment.
@@ -51,7 +52,7 @@ func BenchmarkRestart(b *testing.B) {
 		r.outbox.Flush(func([]uint16) {})
 	}
 	const first, second = 3, 4 // sessions of OUCH
-	decide(append(start(cfg, r.market, nil), book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: first, InSeq: 1}, book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: second, InSeq: 1}))
+	decide(append(leader.AppendStart(cfg, r.market, nil), book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: first, InSeq: 1}, book.Command{Kind: book.Logon, Protocol: book.OUCH, Session: second, InSeq: 1}))
 	orders := 0
 	order := func(side book.Side, price int64) book.Command {
 		orders++

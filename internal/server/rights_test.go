@@ -14,6 +14,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/logon"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
 	"exchange/ouch/soupbin"
 
 	"github.com/rs/zerolog"
@@ -65,25 +66,24 @@ func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
 	ann := book.OperatorSpec{Name: "ann", Settings: "first"}
 	c.change(book.OperatorChange{OperatorSpec: ann}, book.Note{Name: "operator ann", Text: "added"})
 	as := func(name, settings string) *mandate {
-		return &mandate{operated: operated{r}, login: operatorLogin{name, gateway.OperatorCredentials(settings)}}
+		return &mandate{operated: operated{r}, login: leader.Login{Name: name, Credentials: gateway.OperatorCredentials(settings)}}
 	}
 	nothing := func(*book.Market) ([]book.Command, error) { return nil, nil }
-	refusesAll := func(when string) {
+	refusesAll := func(when string, editing bool) {
 		t.Helper()
-		queued := len(r.leading.queue)
+		queued := r.leader.Queued()
 		for route, query := range map[string]string{"block": "participant=FIRM", "halt": "", "switchover": "", "new-day": "",
 			"participant/add": "name=NEW", "key/add": "participant=FIRM", "member/remove": "id=3"} {
 			request, _ := url.ParseQuery(query + "&operator=ann")
-			editor := r.leading.editor
-			if len(editor.undecided()) > 0 && strings.Contains(route, "/") {
+			if editing && strings.Contains(route, "/") {
 				continue // it waits for the editor
 			}
-			if _, err := as("ann", "first").serve(admin.At("/v1/"+route), request); !errors.Is(err, errRevoked) {
+			if _, err := as("ann", "first").serve(admin.At("/v1/"+route), request); !errors.Is(err, leader.ErrRevoked) {
 				t.Errorf("%s, %s: %v", when, route, err)
 			}
 		}
-		if len(r.leading.queue) != queued {
-			t.Errorf("%s: %d commands were queued", when, len(r.leading.queue)-queued)
+		if r.leader.Queued() != queued {
+			t.Errorf("%s: %d commands were queued", when, r.leader.Queued()-queued)
 		}
 	}
 
@@ -93,15 +93,15 @@ func TestAnOperatorIsCheckedInTheOrderOfTheLog(t *testing.T) {
 		t.Fatalf("the operator may not act: %v", err)
 	}
 	_, _ = editor.Decide([]book.Record{book.OperatorChange{OperatorSpec: ann, Op: book.OpRemove}})
-	refusesAll("the removal is queued")
+	refusesAll("the removal is queued", true)
 	c.run(5 * time.Millisecond)
 	editor.Close()
-	refusesAll("the removal is applied")
+	refusesAll("the removal is applied", false)
 	if err := own.Propose(nothing); err != nil {
 		t.Errorf("the removal cannot put its result on record: %v", err)
 	}
 	c.change(book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: "second"}})
-	refusesAll("the name is back with another password")
+	refusesAll("the name is back with another password", false)
 	if err := errors.Join(as("ann", "second").Propose(nothing), as("of-a-file", "any").Propose(nothing)); err != nil {
 		t.Error(err)
 	}
@@ -127,7 +127,7 @@ func TestAnOperatorSetsAsideInNoOtherName(t *testing.T) {
 	if got := inOwnName(c); got != order {
 		t.Errorf("a command on the host asks %s", got)
 	}
-	c.SetUserValue(loginKey, operatorLogin{"ann", 1})
+	c.SetUserValue(loginKey, leader.Login{Name: "ann", Credentials: 1})
 	if got := inOwnName(c); got != replicaapi.MembersPath+"?entry=7&operator=ann&set_aside=" {
 		t.Errorf("ann asks %s", got)
 	}

@@ -39,7 +39,7 @@ type awaited struct {
 // Streaming is that of replica.Streamer.
 func (r *Replica) Streaming() (inForce, own bool) {
 	inForce = r.market.Behaviour() >= book.GatewayBehaviour
-	return inForce, inForce && (r.cfg.Gateway.ServesAll() || r.leading.ready && r.leading.amongGateways)
+	return inForce, inForce && (r.cfg.Gateway.ServesAll() || r.leader.Ready() && r.intake.amongGateways)
 }
 
 // wantsStream tells whether the commands of this replica's clients have to go through a stream.
@@ -75,7 +75,7 @@ func (r *Replica) StreamClosed(reason string) {
 
 // serveAsLeader is called when a leader has brought the market to its start.
 func (r *Replica) serveAsLeader() {
-	r.leading.amongGateways = r.market.HasGateways()
+	r.intake.amongGateways = r.market.HasGateways()
 	if !r.wantsStream() {
 		r.startServing()
 	} else if planted("a new leader restarts the graces") && r.entry.Serving() {
@@ -93,7 +93,7 @@ func (r *Replica) stopServingAsLeader() {
 }
 
 func (r *Replica) startServing() {
-	r.leading.followSchedule(r)
+	r.leader.FollowSchedule()
 	r.outbox.Deliver = r.entry.Deliver
 	if err := r.entry.Open(r.lastTime); err != nil {
 		r.fail(err)
@@ -137,11 +137,11 @@ func (r *Replica) followReleases() {
 	}
 }
 
-// tendGateway does for a replica with a stream what leadership.tend does for a leader without one.
+// tendGateway does for a replica with a stream what Leader.Tend does for a leader without one.
 // Every gateway times the graces, so a change of leader does not restart them.
 func (r *Replica) tendGateway(now int64) {
 	if s := &r.serving; s.streamed && r.entry.Serving() {
-		r.leading.followSchedule(r)
+		r.leader.FollowSchedule()
 		r.entry.Refresh(r.lastTime)
 		if len(s.queue) == 0 {
 			s.queue = r.entry.Absences(now, s.queue)
@@ -151,6 +151,9 @@ func (r *Replica) tendGateway(now int64) {
 
 // followGateways takes the applied commands that concern this replica's gateway.
 func (r *Replica) followGateways(c *book.Command) {
+	if c.Kind != book.Logon && c.Kind != book.Gateway && c.Kind != book.Tick {
+		return
+	}
 	r.entry.Applied(c)
 	if barrier := r.entry.Barrier(c); barrier != 0 && r.entry.Serving() {
 		r.awaitRelease(barrier)

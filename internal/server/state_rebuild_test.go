@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/server/leader"
 	"exchange/internal/state"
 )
 
@@ -60,7 +61,7 @@ func BenchmarkCopyOfALargeBook(b *testing.B) {
 		r.outbox.Flush(func([]uint16) {})
 		return payload
 	}
-	for _, c := range append(start(cfg, r.market, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30}) {
+	for _, c := range append(leader.AppendStart(cfg, r.market, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30}) {
 		apply(c)
 	}
 	copied := func() *state.Copy {

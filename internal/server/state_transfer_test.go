@@ -11,6 +11,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
 	"exchange/internal/state"
 	"exchange/marketdata/ws"
@@ -45,7 +46,7 @@ func openSources(t *testing.T, n int) (all []*source, decide func(entries int)) 
 			s.entries = append(s.entries, payload)
 		}
 	}
-	give(append(start(cfg, all[0].r.market, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30},
+	give(append(leader.AppendStart(cfg, all[0].r.market, nil), book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30},
 		book.Command{Kind: book.Logon, Session: 2, InSeq: 1, Seconds: 30}))
 	id := 0
 	decide = func(entries int) {
@@ -74,9 +75,12 @@ func transferConfig() *config.Config {
 }
 
 // bareReplica is an exchange without ports, consensus and loop: its methods are called.
-func bareReplica(cfg *config.Config) *Replica {
+func bareReplica(cfg *config.Config, changes ...func(*host)) *Replica {
 	r := &Replica{cfg: cfg, log: zerolog.Nop(), hashes: peers.NewHashes(peers.HashesKept)}
 	r.host = r.system()
+	for _, change := range changes {
+		change(&r.host)
+	}
 	r.assemble()
 	return r
 }

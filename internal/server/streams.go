@@ -35,6 +35,8 @@ type takenRecords struct {
 	after    [book.MaxGateway + 1]replica.Stream
 	// gateway is that of the record whose ids are being looked for again; 0: none.
 	gateway int
+	// amongGateways: a stream is or was open during this leadership (serving.go).
+	amongGateways bool
 }
 
 // reserved is the room that the entry needs for step 3.
@@ -70,7 +72,7 @@ func (r *Replica) sendRequests() {
 // nothing: none wait, or the entry has no room for them.
 func (r *Replica) takeClients(room int) []book.Command {
 	inForce, own := r.Streaming()
-	if inForce && r.leading.ready && r.streams != nil {
+	if inForce && r.leader.Ready() && r.streams != nil {
 		if commands := r.takeRecord(room); len(commands) > 0 {
 			return commands
 		}
@@ -109,7 +111,7 @@ func (r *Replica) takeRecord(room int) []book.Command {
 
 // boundaryOf makes the command for the beginning or the end of a stream.
 func (r *Replica) boundaryOf(record *replica.Record) []book.Command {
-	t, code := &r.leading.records, byte(book.GatewayOpens)
+	t, code := &r.intake, byte(book.GatewayOpens)
 	switch {
 	case record.Kind == replica.RecordEnd:
 		code = book.GatewayCloses
@@ -122,7 +124,7 @@ func (r *Replica) boundaryOf(record *replica.Record) []book.Command {
 		t.gateway = 0
 		r.ids.again.Drop()
 	}
-	r.leading.amongGateways = true
+	r.intake.amongGateways = true
 	t.advanced &^= 1 << record.Member
 	t.commands = append(t.commands[:0], book.GatewayCommand(code, record.Member, book.GatewayStream(record.After)))
 	return t.commands
@@ -130,7 +132,7 @@ func (r *Replica) boundaryOf(record *replica.Record) []book.Command {
 
 // requestOf gives the commands of a record; nothing: it waits for old ids.
 func (r *Replica) requestOf(record *replica.Record) []book.Command {
-	t := &r.leading.records
+	t := &r.intake
 	mark := t.decode(record)
 	commands := t.commands
 	if t.gateway == record.Member || mark != r.ids.queue.Mark() && !planted("old ids are not looked for again") {
@@ -165,7 +167,7 @@ func (t *takenRecords) decode(record *replica.Record) (mark uint64) {
 // lookAgain gives a request behind the Recalls that it needs now; nil: it has to wait. Tables
 // change seldom, so one record at a time is enough.
 func (r *Replica) lookAgain(record *replica.Record, request []book.Command) []book.Command {
-	t, q := &r.leading.records, r.ids.again
+	t, q := &r.intake, r.ids.again
 	switch {
 	case t.gateway == 0 && !q.Delays(&request[0]):
 		return request
@@ -195,7 +197,7 @@ func (r *Replica) silentEpoch(session uint16) uint32 {
 
 // appendOffsets ends an entry that has records.
 func (r *Replica) appendOffsets(dst []byte) []byte {
-	t := &r.leading.records
+	t := &r.intake
 	for ; t.advanced != 0; t.advanced &= t.advanced - 1 {
 		gateway := bits.TrailingZeros32(t.advanced)
 		c := book.GatewayCommand(book.GatewayAdvances, gateway, book.GatewayStream(t.after[gateway]))

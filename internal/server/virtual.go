@@ -21,6 +21,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/gateway/eventloop"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
 	"exchange/internal/store/oldids"
 	"exchange/marketdata/feed"
@@ -150,7 +151,7 @@ func (v *Virtual) HaveState() bool { return v.loop.Progress().HaveState }
 func (v *Virtual) Serving() bool { return v.r.entry.Serving() }
 
 // Leads tells whether the replica is the leader, and has brought the market to its start.
-func (v *Virtual) Leads() bool { return v.r.leading.ready }
+func (v *Virtual) Leads() bool { return v.r.leader.Ready() }
 
 // Holds tells whether reports of applied entries wait for their release.
 func (v *Virtual) Holds() bool { return v.r.outbox.HeldEntries() > 0 }
@@ -246,16 +247,6 @@ func (v *Virtual) Connect(protocol book.Protocol, socket net.Conn) *VirtualConne
 // Submit puts a command into the inbox, as a gateway does; false: it is full.
 func (v *Virtual) Submit(c *book.Command) bool { return v.r.entry.Submit(c) }
 
-// ProposeRecord queues the parts of a record, as an operator's change does; false: not now.
-func (v *Virtual) ProposeRecord(parts []book.Command) bool {
-	l := &v.r.leading
-	if !l.active || !l.ready || l.dayIsChanging(v.r.market) {
-		return false
-	}
-	l.queue = append(l.queue, parts...)
-	return true
-}
-
 // SetSchedule takes the schedule of another configuration, as a restart with that file would.
 func (v *Virtual) SetSchedule(c *config.Config) { v.r.plan = peers.PlanOf(c) }
 
@@ -275,25 +266,31 @@ var errNotAwaited = fmt.Errorf("the decision is not awaited: %w", admin.ErrUndec
 func (o calledReplica) Read(func(*book.Market, bool)) error { return errNotAwaited }
 
 func (o calledReplica) Propose(f func(*book.Market) ([]book.Command, error)) error {
-	return o.propose(f)
+	return o.r.leader.Propose(f)
 }
 
 // NewRequest takes no random number: a simulation repeats.
 func (o calledReplica) NewRequest() uint64 {
-	return o.r.market.Index()<<32 | uint64(len(o.r.leading.queue)+1)<<16
+	return o.r.market.Index()<<32 | uint64(o.r.leader.Queued()+1)<<16
 }
 
 func (o calledReplica) Edit() (admin.Editor, error) {
-	e, err := o.r.edit(func(f func()) bool { f(); return true }, o.NewRequest)
+	e, err := o.r.leader.Edit(func(f func()) bool { f(); return true }, o.NewRequest)
 	return calledEditor{e}, err
 }
 
 // calledEditor proposes the first batch of a change.
-type calledEditor struct{ *editor }
+type calledEditor struct{ *leader.Editor }
 
 func (e calledEditor) Decide(records []book.Record) ([]book.Event, error) {
-	if proposed, err := e.propose(e.r.market, records); !proposed {
+	if proposed, err := e.Propose(records); !proposed {
 		return nil, cmp.Or(err, errors.New("the day is changing"))
 	}
 	return nil, errNotAwaited
+}
+
+// ProposeRecord queues the parts of a record, as an operator's change does; false: not now.
+func (v *Virtual) ProposeRecord(parts []book.Command) bool {
+	l := v.r.leader
+	return l.Ready() && !l.DayIsChanging() && l.Propose(func(*book.Market) ([]book.Command, error) { return parts, nil }) == nil
 }

@@ -120,7 +120,7 @@ func (c *virtualCluster) await(what string, holds func() bool) time.Duration {
 // leader is the running replica that leads and is ready; 0: none.
 func (c *virtualCluster) leader() int {
 	for id, v := range c.all {
-		if v != nil && !c.stopped[id] && v.r.leading.ready {
+		if v != nil && !c.stopped[id] && v.r.leader.Ready() {
 			return id
 		}
 	}
@@ -155,8 +155,7 @@ func (c *virtualCluster) cutOff(id int) {
 
 // propose has the leader propose a command of its own.
 func (c *virtualCluster) propose(command book.Command) {
-	l := &c.all[c.leader()].r.leading
-	l.queue = append(l.queue, command)
+	queue(c.t, c.all[c.leader()].r, command)
 }
 
 // connection is a client's socket. Its other methods are not called.

@@ -1,4 +1,4 @@
-package server
+package leader
 
 import (
 	"errors"
@@ -13,8 +13,8 @@ import (
 const (
 	// dayEvery is how often the leader compares the rules and the schedule with the replicas', ns.
 	dayEvery = int64(time.Second)
-	// clocksPatience is how long a day that is due waits for the clocks of the other replicas.
-	clocksPatience = int64(10 * time.Second)
+	// clocksTimeout is how long a day that is due waits for the clocks of the other replicas.
+	clocksTimeout = int64(10 * time.Second)
 )
 
 // errClocksDiffer: one clock alone does not begin a day.
@@ -44,10 +44,10 @@ type calendarSource struct {
 }
 
 // update follows the market's schedule and its day.
-func (c *calendar) update(r *Replica) (changed bool) {
-	of := calendarSource{began: r.market.DayBegan()}
-	if of.Schedule, of.since, of.decided = r.market.Schedule(); !of.decided {
-		plan, _ := r.planOfMajority()
+func (c *calendar) update(l *Leader) (changed bool) {
+	of := calendarSource{began: l.r.Market().DayBegan()}
+	if of.Schedule, of.since, of.decided = l.r.Market().Schedule(); !of.decided {
+		plan, _ := l.planOfMajority()
 		of.Schedule = plan.Schedule
 	}
 	if planted("a changed schedule holds for the past") {
@@ -72,13 +72,13 @@ func (d *dayWatch) holdsOrders(wall func() int64) bool {
 	return d.nextDay != 0 && !d.stuck && wall() >= d.nextDay && !planted("orders are taken while a day is due")
 }
 
-// followSchedule updates the leader's calendar, and the zones by which gateways read dates.
-func (l *leadership) followSchedule(r *Replica) {
-	if !l.day.update(r) {
+// FollowSchedule updates the leader's calendar, and the zones by which gateways read dates.
+func (l *Leader) FollowSchedule() {
+	if !l.day.update(l) {
 		return
 	}
 	l.day.due, l.day.stuck = 0, false
-	names := r.market.TimeZones()
+	names := l.r.Market().TimeZones()
 	if len(names) == 0 {
 		names = []string{l.day.of.TimeZone}
 	}
@@ -86,77 +86,55 @@ func (l *leadership) followSchedule(r *Replica) {
 	for i, name := range names {
 		zones[i], _ = schedule.LoadZone(name)
 	}
-	r.entry.Directory().SetTimeZones(zones)
+	l.r.SetTimeZones(zones)
 	if err := l.day.unknownZone; err != nil {
-		r.log.Error().Err(err).Int("replica", r.cfg.ID).
+		l.r.Log.Error().Err(err).Int("replica", l.r.Config.ID).
 			Msg("this host does not know the market's time zone, and uses UTC; install the time zone database (tzdata)")
 	}
 }
 
 // beginDueDay proposes the next day if its time has come. busy: it is proposed, or waits for the
 // clocks of the other replicas.
-func (l *leadership) beginDueDay(r *Replica, now int64) (busy bool) {
-	l.followSchedule(r)
+func (l *Leader) beginDueDay(now int64) (busy bool) {
+	l.FollowSchedule()
 	d := &l.day
-	if d.nextDay == 0 || r.host.wall() < d.nextDay || r.market.NextDay() != "" {
+	if d.nextDay == 0 || l.r.Wall() < d.nextDay || l.r.Market().NextDay() != "" {
 		return false
 	}
-	session, err := config.ScheduledSession(r.market.FeedSession())
+	session, err := config.ScheduledSession(l.r.Market().FeedSession())
 	if err == nil {
 		err = d.unknownZone
 	}
-	if err == nil && !r.clocksReached(d.nextDay) {
+	if err == nil && !l.clocksReached(d.nextDay) {
 		if d.due == 0 {
 			d.due = now
 		}
-		if now-d.due < clocksPatience {
+		if now-d.due < clocksTimeout {
 			return true // the other replicas have not been asked yet
 		}
 		err = errClocksDiffer
 	}
 	if err != nil {
 		if !d.stuck {
-			r.log.Error().Err(err).Msg("the next day cannot begin by the schedule; use exchange admin new-day")
+			l.r.Log.Error().Err(err).Msg("the next day cannot begin by the schedule; use exchange admin new-day")
 		}
 		d.stuck = true
 		return false
 	}
-	l.closeBeforeDay(r)
+	l.closeBeforeDay()
 	l.queue = append(l.queue, admin.ScheduledDay(session))
 	return true
 }
 
 // chooseResets completes a NewDay that resets sequence numbers by the schedule, at the moment when
 // it is proposed.
-func (l *leadership) chooseResets(r *Replica, c *book.Command) {
-	l.followSchedule(r)
+func (l *Leader) chooseResets(c *book.Command) {
+	l.FollowSchedule()
 	switch of := &l.day.of; {
 	case c.Code != book.ScheduledDay:
 	case !of.decided: // the rules in force can reset only all sessions
 		*c = admin.NewDay(name(c.ClientID), of.Reset == book.ResetDaily)
-	case max(r.lastTime, r.host.wall()) >= l.day.nextWeek:
+	case max(l.r.LastTime(), l.r.Wall()) >= l.day.nextWeek:
 		c.Code = book.ScheduledWeek
-	}
-}
-
-// watchRules raises the behaviour when all replicas know a newer one, and keeps the bounds and the
-// schedule as the replicas' files say.
-func (l *leadership) watchRules(r *Replica, now int64) {
-	if now-l.day.looked < dayEvery {
-		return
-	}
-	l.day.looked = now
-	if r.peers == nil {
-		l.watchPlan(r)
-	} else if known := r.peers.KnownByAll(); known > r.market.Behaviour() {
-		r.log.Info().Int("replica", r.cfg.ID).Int("behaviour",
-			known).Msg("all replicas know a newer behaviour; it comes into force")
-		l.queue = append(l.queue, book.Command{Kind: book.RaiseBehaviour, Code: byte(known),
-			ClientID: clientID(r.outbox.FeedSession())})
-		l.watchBounds(r, known)
-		l.asked, l.day.looked = r.market.Index()+uint64(len(l.queue)), 0 // the schedule follows at once
-	} else {
-		l.watchBounds(r, r.market.Behaviour())
-		l.watchPlan(r)
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package leader
 
 import "exchange/book"
 
@@ -8,30 +8,30 @@ import "exchange/book"
 
 // watchBounds proposes the bounds that all replicas have room for. It raises none before each has
 // answered. behaviour is the one in force behind what is queued.
-func (l *leadership) watchBounds(r *Replica, behaviour int) {
-	inForce, decided := r.market.Bounds()
-	b, all := r.peers.RoomOfAll()
+func (l *Leader) watchBounds(behaviour int) {
+	inForce, decided := l.r.Market().Bounds()
+	b, all := l.r.Peers().RoomOfAll()
 	if decided && !all {
 		b = b.Min(inForce)
 	}
 	if behaviour < book.BoundsBehaviour || decided && b == inForce {
 		return
 	}
-	r.log.Info().Int("replica", r.cfg.ID).Int("orders", b.Orders).Int("client_ids", b.ClientIDs).
+	l.r.Log.Info().Int("replica", l.r.Config.ID).Int("orders", b.Orders).Int("client_ids", b.ClientIDs).
 		Msg("the lowest limits among the replicas come into force")
 	l.queue = append(l.queue, b.Command())
 }
 
-// foundingBehaviour is the version of the rules that every supported release knows.
-const foundingBehaviour = 9
+// foundingRules is the version of the rules that every supported release knows.
+const foundingRules = 9
 
 // foundingBounds lists what a new market needs before its first order. The leader cannot wait for
 // the other replicas' limits, since one of them may be away. watchBounds lowers its own later.
-func foundingBounds(r *Replica) []book.Command {
-	if _, decided := r.market.Bounds(); decided || r.market.Phase() != 0 || r.peers == nil {
+func (l *Leader) foundingBounds() []book.Command {
+	if _, decided := l.r.Market().Bounds(); decided || l.r.Market().Phase() != 0 || l.r.Peers() == nil {
 		return nil
 	}
-	raise := book.Command{Kind: book.RaiseBehaviour, Code: foundingBehaviour, ClientID: clientID(r.outbox.FeedSession())}
-	room, _ := r.peers.RoomOfAll()
+	raise := l.raiseRules(foundingRules)
+	room, _ := l.r.Peers().RoomOfAll()
 	return []book.Command{raise, room.Command()}
 }

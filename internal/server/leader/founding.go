@@ -1,4 +1,4 @@
-package server
+package leader
 
 import (
 	"sync/atomic"
@@ -6,7 +6,7 @@ import (
 	"exchange/book"
 )
 
-// A new cluster begins with older rules (foundingBehaviour), under which a reset loses undelivered
+// A new cluster begins with older rules (foundingRules), under which a reset loses undelivered
 // reports. So its first leader asks the other replicas which rules they know before it takes an
 // order, and does not leave that to the next comparison of states.
 
@@ -17,21 +17,21 @@ type founding struct {
 }
 
 // awaitsFirstRules tells whether the gateways of a new cluster must stay closed for now.
-func (l *leadership) awaitsFirstRules(r *Replica, now int64) bool {
+func (l *Leader) awaitsFirstRules(now int64) bool {
 	f := &l.founding
 	switch {
-	case !f.due || r.peers == nil:
+	case !f.due || l.r.Peers() == nil:
 		return false
-	case r.peers.KnownByAll() == int(book.KnownBehaviour()): // all have answered
+	case l.r.Peers().KnownByAll() == int(book.KnownBehaviour()): // all have answered
 	case f.answered == nil:
 		f.answered = new(atomic.Bool)
-		go r.peers.AskAll(r.market.Index(), f.answered)
+		go l.r.Peers().AskAll(l.r.Market().Index(), f.answered)
 		return true
 	case !f.answered.Load():
 		return true
 	}
 	f.due = false
-	r.peers.AssumeNewest()
-	l.watchRules(r, now)
+	l.r.Peers().AssumeNewest()
+	l.watchRules(now)
 	return len(l.queue) > 0
 }

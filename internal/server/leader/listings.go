@@ -1,4 +1,4 @@
-package server
+package leader
 
 import (
 	"slices"
@@ -27,7 +27,7 @@ const listingRecord = 1
 
 // followListing reports a listing that the market has refused. The leader does not propose it
 // again, and opens the market without the instrument.
-func (l *leadership) followListing(r *Replica, c *book.Command, events []book.Event) {
+func (l *Leader) followListing(c *book.Command, events []book.Event) {
 	if l.editor != nil {
 		l.editor.follow(events)
 	}
@@ -39,16 +39,16 @@ func (l *leadership) followListing(r *Replica, c *book.Command, events []book.Ev
 		}
 		symbol, why = events[i].ClientID, events[i].Reason.String()
 	}
-	if _, listed := r.market.InstrumentBySymbol(name(symbol)); l.active && !listed {
+	if _, listed := l.r.Market().InstrumentBySymbol(name(symbol)); l.active && !listed {
 		l.refused = append(l.refused, symbol)
-		r.log.Error().Int("replica", r.cfg.ID).Str("symbol", name(symbol)).Str("reason", why).
+		l.r.Log.Error().Int("replica", l.r.Config.ID).Str("symbol", name(symbol)).Str("reason", why).
 			Msg("an instrument cannot be listed, and the market opens without it; correct [[instruments]]")
 	}
 }
 
 // toAdd is the configuration with the reference data that the leader adds by the older commands:
 // without the instruments that the market has refused, and with none once records add it.
-func (l *leadership) toAdd(cfg config.Config, m *book.Market) *config.Config {
+func (l *Leader) toAdd(cfg config.Config, m *book.Market) *config.Config {
 	if m.Behaviour() >= book.ReferenceBehaviour {
 		cfg.Instruments, cfg.Participants, cfg.FIXSessions, cfg.OUCHAccounts = nil, nil, nil, nil
 	}

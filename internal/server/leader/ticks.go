@@ -1,4 +1,4 @@
-package server
+package leader
 
 import "exchange/book"
 
@@ -51,14 +51,15 @@ func (c *clockWatch) silent(appliedAt, now int64) bool {
 	return true
 }
 
-// watchClock proposes a Tick when the clock has something to do.
-func (l *leadership) watchClock(r *Replica, now int64) {
+// WatchClock proposes a Tick when the clock has something to do. A piece of large work waits
+// unless mayAddOutput.
+func (l *Leader) WatchClock(m *book.Market, now int64, mayAddOutput bool) {
 	if !l.active {
 		return
 	}
-	if piece := r.market.Unfinished(); piece != 0 {
+	if piece := m.Unfinished(); piece != 0 {
 		paused := now-l.clock.looked >= pieceEvery && !l.clock.clientsNext
-		if piece != l.clock.piece && (paused || r.market.Opening()) && !r.outbox.FullOfEvents() {
+		if piece != l.clock.piece && (paused || m.Opening()) && mayAddOutput {
 			l.clock.piece, l.clock.looked, l.clock.clientsNext = piece, now, true
 			l.queue = append(l.queue, book.Command{Kind: book.Tick})
 		}
@@ -68,8 +69,8 @@ func (l *leadership) watchClock(r *Replica, now int64) {
 		return
 	}
 	l.clock.looked = now
-	if l.clock.due(r.market.NextDue(), r.market.Time(), r.host.wall()) ||
-		l.clock.silent(r.loop.Progress().AppliedAt, now) {
+	if l.clock.due(m.NextDue(), m.Time(), l.r.Wall()) ||
+		l.clock.silent(l.r.AppliedAt(), now) {
 		l.queue = append(l.queue, book.Command{Kind: book.Tick})
 	}
 }

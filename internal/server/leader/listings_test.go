@@ -1,4 +1,4 @@
-package server
+package leader
 
 import (
 	"bytes"
@@ -13,22 +13,22 @@ import (
 
 func TestALeaderReportsARefusedListingAndGoesOn(t *testing.T) {
 	for behaviour, reason := range map[byte]string{
-		foundingBehaviour: "give no reason", book.RecordBehaviour: book.LotOutOfRange.String(),
+		foundingRules: "give no reason", book.RecordBehaviour: book.LotOutOfRange.String(),
 	} {
 		var log bytes.Buffer
-		r := bareReplica(transferConfig())
-		r.log, r.leading.active = zerolog.New(&log), true
-		cfg, records := *r.cfg, 0
+		r := newAlone(func(*book.Limits) {})
+		r.r.Log = zerolog.New(&log)
+		cfg, records := *r.r.Config, 0
 		cfg.Instruments = []config.Instrument{{Symbol: "WRONG", Tick: "0.01", Lot: 0}, {Symbol: "RIGHT", Tick: "0.01", Lot: 1}}
 		r.market.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: behaviour}, nil)
-		for _, c := range start(r.leading.toAdd(cfg, r.market), r.market, nil) {
+		for _, c := range AppendStart(r.toAdd(cfg, r.market), r.market, nil) {
 			events := r.market.Apply(&c, nil)
 			if c.Kind == book.RecordPart {
 				records++
 			}
-			r.followed(&c, events)
+			r.Applied(&c, events)
 		}
-		if left := start(r.leading.toAdd(cfg, r.market), r.market, nil); len(left) > 0 || r.market.NumInstruments() != 1 {
+		if left := AppendStart(r.toAdd(cfg, r.market), r.market, nil); len(left) > 0 || r.market.NumInstruments() != 1 {
 			t.Errorf("behaviour %d: %d instruments, and %d commands are proposed again", behaviour, r.market.NumInstruments(), len(left))
 		}
 		if (records == 2) != (behaviour >= book.RecordBehaviour) {

@@ -1,0 +1,73 @@
+package leader
+
+import (
+	"slices"
+	"time"
+
+	"exchange/book"
+)
+
+// The book keeps calendars and the ends of calls, but has no clock. The leader looks at them ten
+// times a second, and proposes what is due in front of the clients' commands. So no order of a new
+// leader, or after an outage, meets a phase that is over.
+
+const (
+	// phasesEvery divides a second, so the leader looks at each time of a calendar.
+	phasesEvery = int64(100 * time.Millisecond)
+	// lateClose is how late a day may begin for the closing auctions of the day before to run.
+	lateClose = int64(time.Minute)
+)
+
+// phaseWatch is what a leader needs for that.
+type phaseWatch struct {
+	looked int64 // the time of day of the last look, in units of phasesEvery
+	// unconfirmed is since when a time of a calendar waits for the other replicas' clocks,
+	// monotonic ns; 0: none does. Clients' commands wait with it, for clocksTimeout at most.
+	unconfirmed int64
+	holdsOrders bool
+}
+
+// watchPhases queues the commands that are due. The queue is empty.
+func (l *Leader) watchPhases(wall int64) {
+	p, m := &l.phases, l.r.Market()
+	if !l.ready || m.Behaviour() < book.VenueBehaviour {
+		return
+	}
+	if l.FollowSchedule(); l.DayIsChanging() || l.day.holdsOrders(l.r.Wall) {
+		return // the phases that are due belong to the next day
+	}
+	p.looked = wall / phasesEvery
+	if planted("phases are looked at once a second") && p.looked%10 != 5 {
+		return
+	}
+	held := false
+	l.queue = slices.DeleteFunc(m.AppendPhaseCommands(l.queue, max(wall, l.r.LastTime()), l.day.zone, l.r.Secret),
+		func(c book.Command) bool { // a close ends orders, so one clock alone does not decide it
+			unconfirmed := c.Kind == book.SetPhase && !l.clocksReached(c.Expire)
+			held = held || unconfirmed
+			return unconfirmed || c.Kind == book.SetPhase && l.day.unknownZone != nil
+		})
+	switch {
+	case !held:
+		p.unconfirmed, p.holdsOrders = 0, false
+	case p.unconfirmed == 0:
+		p.unconfirmed, p.holdsOrders = l.r.Monotonic(), true
+	case p.holdsOrders && l.r.Monotonic()-p.unconfirmed >= clocksTimeout:
+		p.holdsOrders = false
+		l.r.Log.Error().Err(errClocksDiffer).Msg("instruments cannot follow their calendars; use exchange admin phase")
+	}
+}
+
+// closeBeforeDay queues the closes that are due when the next day begins, without their random
+// ends. Otherwise the new day would end the orders of the closing auctions. After an outage it is
+// too late for those auctions.
+func (l *Leader) closeBeforeDay() {
+	if l.r.Market().Behaviour() < book.VenueBehaviour || l.r.Wall()-l.day.nextDay > lateClose {
+		return
+	}
+	for _, c := range l.r.Market().AppendPhaseCommands(nil, max(l.day.nextDay, l.r.LastTime()), l.day.zone, 0) {
+		if c.Kind == book.SetPhase && book.TradingPhase(c.Code) == book.PhaseClosed {
+			l.queue = append(l.queue, c)
+		}
+	}
+}

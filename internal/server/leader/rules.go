@@ -1,0 +1,29 @@
+package leader
+
+import "exchange/book"
+
+// watchRules raises the behaviour when all replicas know a newer one, and keeps the bounds and the
+// schedule as the replicas' files say.
+func (l *Leader) watchRules(now int64) {
+	if now-l.day.looked < dayEvery {
+		return
+	}
+	l.day.looked = now
+	if l.r.Peers() == nil {
+		l.watchPlan()
+	} else if known := l.r.Peers().KnownByAll(); known > l.r.Market().Behaviour() {
+		l.r.Log.Info().Int("replica", l.r.Config.ID).Int("behaviour",
+			known).Msg("all replicas know a newer behaviour; it comes into force")
+		l.queue = append(l.queue, l.raiseRules(byte(known)))
+		l.watchBounds(known)
+		l.asked, l.day.looked = l.r.Market().Index()+uint64(len(l.queue)), 0 // the schedule follows at once
+	} else {
+		l.watchBounds(l.r.Market().Behaviour())
+		l.watchPlan()
+	}
+}
+
+// raiseRules returns the command that brings a rules version into effect.
+func (l *Leader) raiseRules(version byte) book.Command {
+	return book.Command{Kind: book.RaiseBehaviour, Code: version, ClientID: clientID(l.r.MarketSession())}
+}

@@ -1,0 +1,98 @@
+package server
+
+import (
+	"exchange/book"
+	"exchange/internal/server/leader"
+	"exchange/internal/server/peers"
+)
+
+// forLeader is what the leader's duties have of this replica.
+func (r *Replica) forLeader() leader.Replica {
+	return leader.Replica{
+		Config: r.cfg, Log: r.log, Market: func() *book.Market { return r.market },
+		MarketSession: func() string { return r.outbox.FeedSession() },
+		Monotonic:     r.host.monotonic, Wall: r.host.wall, ClocksAgree: r.host.agreed,
+		LastTime: func() int64 { return r.lastTime }, AppliedAt: func() int64 { return r.loop.Progress().AppliedAt },
+		Peers: func() *peers.Monitor { return r.peers }, Plan: func() *peers.Plan { return r.plan },
+		NewestRules: r.host.newest, Secret: r.host.secret,
+		FileFollowed: &r.file.followed, UnwatchedFile: r.file.unwatched,
+		Opened: r.serveAsLeader, AppendChores: r.appendChores, SetTimeZones: r.entry.Directory().SetTimeZones,
+		Fail: r.fail,
+	}
+}
+
+// appendChores appends what order entry and the store of older ids want from a leader.
+func (r *Replica) appendChores(now int64, queue []book.Command) []book.Command {
+	if !r.wantsStream() {
+		queue = r.entry.Absences(now, queue)
+	}
+	return r.appendIDSteps(queue)
+}
+
+// Lead begins to lead: the state is current.
+func (r *Replica) Lead() {
+	r.keepAwake.Expects(r.host.monotonic())
+	r.orderTimes.begin()
+	r.intake, r.ids.warned = takenRecords{}, false
+	r.leader.Begin(r.missingHistoryMark()...)
+}
+
+// Follow ends a leadership.
+func (r *Replica) Follow(string) (keep bool) {
+	r.leader.End()
+	r.intake = takenRecords{}
+	r.ids.again.Drop()
+	r.stopServingAsLeader()
+	return true
+}
+
+// Propose encodes what waits, stamped with the leader's time: from here on, time is data.
+func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
+	r.sendRequests()
+	before, end, wall := len(dst), len(dst)+room, r.host.wall()
+	closed := r.leader.AwaitsDay(r.market)
+	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen+book.MaxAddedLen() <= end; n++ {
+		commands := r.taken[:]
+		if !r.leader.Take(wall, &commands[0]) {
+			if closed && !planted("records are taken while the day changes") || r.leader.AwaitsClocks() ||
+				r.outbox.Full() {
+				break
+			}
+			if commands = r.takeClients(end - len(dst) - r.intake.reserved()); len(commands) == 0 {
+				break
+			}
+		}
+		if n == 0 { // an entry's commands are sequenced at one moment
+			r.lastTime = max(r.lastTime, wall)
+		}
+		for i := range commands {
+			commands[i].Time = r.lastTime
+			r.entry.Admit(&commands[i])
+			r.market.Restrict(&commands[i])
+			dst = commands[i].AppendTo(dst)
+		}
+		if long(&commands[len(commands)-1]) {
+			break
+		}
+	}
+	dst = r.appendOffsets(dst)
+	r.ids.queue.Look()
+	if len(dst) > before {
+		r.orderTimes.propose(now)
+	}
+	return dst
+}
+
+// long tells whether a command looks at many orders: an entry has one of those, so that a turn is
+// not longer than it has to be.
+func long(c *book.Command) bool {
+	switch c.Kind {
+	case book.MassCancel, book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:
+		return true
+	case book.Status:
+		return c.Code == 'A'
+	case book.SessionMessage:
+		return c.Protocol == book.OUCH && c.Code == 'C'
+	}
+	return false
+}

@@ -1,0 +1,43 @@
+package server
+
+import (
+	"time"
+
+	"exchange/book"
+	"exchange/internal/replicaapi"
+)
+
+// countedPhases takes a pass over all instruments. It is counted when somebody asks, and otherwise
+// the less often the more instruments there are.
+type countedPhases struct {
+	replicaapi.PhasesStatus
+	at int64 // monotonic ns
+}
+
+func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
+	if now-c.at < int64(m.NumInstruments())*int64(50*time.Microsecond) && !wanted {
+		return
+	}
+	*c = countedPhases{replicaapi.PhasesStatus{Instruments: map[string]int{}}, now}
+	var counts [len(replicaapi.PhaseNames)]int
+	for i := range m.NumInstruments() {
+		number := uint16(i + 1)
+		switch in, s := m.Instrument(number), m.PhaseStatus(number); {
+		case m.InstrumentEntry(number).Retired:
+		case in.State == 'H':
+			counts[len(counts)-1]++
+		default:
+			if counts[s.Phase]++; !s.NeedsOperator {
+				continue
+			}
+			if c.NeedOperator++; len(c.First) < differencesNamed {
+				c.First = append(c.First, m.InstrumentEntry(number).Name)
+			}
+		}
+	}
+	for i, n := range counts {
+		if n > 0 {
+			c.Instruments[replicaapi.PhaseNames[i]] = n
+		}
+	}
+}
