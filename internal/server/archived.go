@@ -14,6 +14,7 @@ import (
 	"exchange/internal/replicaapi"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
+	"exchange/marketdata/feed"
 
 	"github.com/valyala/fasthttp"
 )
@@ -25,7 +26,7 @@ const (
 )
 
 // openArchive keeps reports and feed messages beyond memory, if this replica has a journal.
-func (r *Replica) openArchive() {
+func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 	dir, messages := r.cfg.JournalDir(), r.outbox.Reports
 	if dir == "" || r.cfg.Journal.ArchiveBytes == 0 {
 		return
@@ -34,7 +35,7 @@ func (r *Replica) openArchive() {
 		Dir: filepath.Join(dir, config.ArchiveDir), Peers: archivePeers(r.cfg), GiveWay: r.clientsMove,
 		Sources: func() []archive.Source {
 			all := messages.Sources()
-			if store := r.feed.now().store; store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages { // a shorter feed needs no disk
+			if store := servedFeed(); store.Fill() >= 0.25 || store.Next() > state.SnapshotMessages { // a shorter feed needs no disk
 				all = append(all, state.ArchivedFeed{Store: store, Archive: r.archive})
 			}
 			return all
@@ -85,4 +86,11 @@ func (r *Replica) archivedBlocks(q *fasthttp.Args) (io.WriterTo, error) {
 		return nil, fmt.Errorf("%w: %w", replica.ErrGone, err)
 	}
 	return bytes.NewReader(blocks), nil
+}
+
+// archiveFeed lets a session of the feed read its older messages from the archive.
+func (r *Replica) archiveFeed(store *feed.Store) {
+	if r.archive != nil {
+		store.UseArchive(state.ArchivedFeed{Store: store, Archive: r.archive})
+	}
 }

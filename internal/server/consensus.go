@@ -115,7 +115,7 @@ func (r *Replica) stateTaken(t replica.Transfer, err error) {
 	r.log.Info().Int("from", t.From).Int64("bytes", t.Bytes).Int64("bytes_state", t.State).Int64("bytes_entries",
 		t.Entries).
 		Dur("stores", t.Pieces).Dur("took", t.Took).Msg("state installed")
-	if err := r.feed.start(); err != nil {
+	if err := r.feed.Start(); err != nil {
 		r.fail(err)
 	}
 }

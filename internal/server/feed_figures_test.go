@@ -130,8 +130,8 @@ func (d *tradingDays) get(request string) (answer string) {
 	d.t.Helper()
 	for i, r := range d.replicas {
 		s := r.servedFeed()
-		server := web.New(web.Source{Feed: s.store, Session: s.name, Earlier: s.earlier, Cancels: s.cancels, Tick: r.tick, Log: zerolog.Nop(),
-			Decided: func() (uint64, int64) { return s.store.Next() - 1, d.now.UnixNano() }}, d.cfg.Web)
+		server := web.New(web.Source{Feed: s.Store, Session: s.Name, Earlier: s.Earlier, Cancels: s.Cancels, Tick: func(symbol string) int64 { return r.entry.Directory().TermsOnFeed(symbol).Tick }, Log: zerolog.Nop(),
+			Decided: func() (uint64, int64) { return s.Store.Next() - 1, d.now.UnixNano() }}, d.cfg.Web)
 		c := asked("GET", "/products/ABC-USD/"+request, "localhost", "127.0.0.1")
 		server.Handle(c)
 		got := string(c.Response.Body())
@@ -258,7 +258,7 @@ func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 	d.cancelTrade(book.TradeCancel{Match: 2, Price: 10_0100})
 	d.load(away, d.state)
 	d.load(bareReplica(d.cfg), d.state)
-	if away.servedFeed().cancels != served.cancels {
+	if away.servedFeed().Cancels != served.Cancels {
 		t.Error("the ports of the replica that was away do not learn of the cancels")
 	}
 	for range 2 {

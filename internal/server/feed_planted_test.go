@@ -20,9 +20,8 @@ func (f *findings) Errorf(format string, args ...any) {
 func TestPlantedFeedBugsAreFound(t *testing.T) {
 	defer Plant("")
 	for bug, test := range map[string]func(testing.TB){
-		"figures begin anew each day":    figuresSpanDays,
-		"figures not taken over":         figuresSpanDays,
-		"an ended session is not served": endedSessionsAreServed,
+		"figures begin anew each day": figuresSpanDays,
+		"figures not taken over":      figuresSpanDays,
 	} {
 		t.Run(bug, func(t *testing.T) {
 			Plant(bug)

@@ -87,7 +87,7 @@ func (r *Replica) ready(asLeader bool) (fault, fine string) {
 		return r.stuck(monotonic()), ""
 	case !on.State:
 		return "waits for the state of another replica", ""
-	case !on.Majority || r.feed.now().contact.lost() != nil:
+	case !on.Majority || r.feed.OutOfDate() != nil:
 		return "no quorum: a majority of the replicas is not reachable", ""
 	case on.Leader == 0:
 		return "no leader", ""

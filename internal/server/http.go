@@ -22,6 +22,7 @@ import (
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
+	"exchange/marketdata/feed"
 	"exchange/marketdata/web"
 
 	"github.com/valyala/fasthttp"
@@ -100,17 +101,7 @@ func listenHTTP(r *Replica) (*httpServer, error) {
 // market answers questions about the market, from the feed's present session, and takes orders.
 func (h *httpServer) market(c *fasthttp.RequestCtx) {
 	if !h.answerHealth(c) && !h.r.web.Handle(c) {
-		h.r.feed.now().web.Handle(c)
-	}
-}
-
-// decidedFeed gives what the status says of the last message of a session, and the time.
-func (r *Replica) decidedFeed(session string) func() (uint64, int64) {
-	return func() (uint64, int64) {
-		if s := r.status.Load(); s != nil && s.FeedSession == session {
-			return s.FeedNumber, s.Time
-		}
-		return 0, 0
+		h.r.feed.Handle(c)
 	}
 }
 
@@ -208,7 +199,7 @@ func (h *httpServer) status(c *fasthttp.RequestCtx) {
 		}
 		s = *full
 	}
-	s.Feed = h.r.feed.now().status()
+	s.Feed = h.r.feed.Status()
 	s.StateEqualAt, s.StateDiffer, _ = h.r.peers.States()
 	s.SettingsDiffer = h.r.peers.SettingsDiffer()
 	s.Members = h.r.members.status.Load()
@@ -357,12 +348,31 @@ func (r *Replica) publishStatus(now int64) {
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))
 	}
-	if f := r.feed.now(); m.Phase() == 'C' && f.store == r.outbox.Feed && f.store.Next() == m.NextFeedSeq() {
-		f.endSession()
+	if m.Phase() == 'C' && r.outbox.Feed.Next() == m.NextFeedSeq() {
+		r.feed.EndSession(r.outbox.Feed)
 	}
 	if h, err := r.outbox.Feed.HashAt(s.FeedNumber); err == nil {
 		s.FeedHash = replicaapi.HashText(h)
 	}
 	r.status.Store(s)
 	r.turned.Store(now)
+}
+
+// feedHash answers with this replica's hash after the number asked for, or after its last one if
+// that is lower.
+func (h *httpServer) feedHash(c *fasthttp.RequestCtx) {
+	number, err := c.QueryArgs().GetUint("number")
+	if err != nil || number < 1 {
+		c.Error("number: give a feed number, at least 1", fasthttp.StatusBadRequest)
+		return
+	}
+	hash, err := h.r.feed.Hash(uint64(number))
+	switch {
+	case err == nil:
+		answer(c, hash)
+	case errors.Is(err, feed.ErrDropped):
+		c.Error("no longer kept", fasthttp.StatusGone)
+	default:
+		c.Error(err.Error(), fasthttp.StatusNotFound)
+	}
 }

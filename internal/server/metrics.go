@@ -112,7 +112,7 @@ func (r *Replica) figures() []metric {
 	all = append(all, marketMetrics(s)...)
 	all = append(all, rejectionMetrics(r.outbox.Rejections)...)
 	all = append(all, diskMetrics(s)...)
-	all = append(all, feedMetrics(s, r.feed.now().status())...)
+	all = append(all, feedMetrics(s, r.feed.Status())...)
 	all = append(all, r.limitMetrics(s)...)
 	all = append(all, turnMetrics(&s.Turns)...)
 	return append(all, r.orderTimes.metric())

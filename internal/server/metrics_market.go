@@ -83,7 +83,7 @@ func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
 		{"gateway.max_connections of ouch", ouch, r.cfg.Gateway.MaxConnections},
 		{"feed.max_connections", r.ports.Limits.ITCH.Connections(), r.cfg.Feed.MaxConnection},
 		{"feed.max_snapshots", r.ports.Limits.Glimpse.Connections(), r.cfg.Feed.MaxSnapshots},
-		{"web.max_connections", r.feed.now().web.Clients(), r.cfg.Web.MaxConnections},
+		{"web.max_connections", r.feed.WebClients(), r.cfg.Web.MaxConnections},
 	} {
 		if l.most > 0 {
 			all = append(all, gauge("exchange_limit", "Limits of the configuration, by the setting's name.", l.most,

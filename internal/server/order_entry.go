@@ -28,6 +28,6 @@ func (r *Replica) forOrderEntry(messages *reports.Store) gateway.Exchange {
 		Log: r.log, Reports: messages, Monotonic: r.host.monotonic, Wall: r.host.wall, Pause: r.host.pause,
 		Listen: ports.ListenTCP, Check: r.host.check, Processors: runtime.GOMAXPROCS(0),
 		Wake: func() { r.loop.Wake() }, Stopping: func() bool { return r.loop.Stopping() },
-		Read: r.read, Market: func() *book.Market { return r.market }, WakeFeed: func() { r.feed.wake() },
+		Read: r.read, Market: func() *book.Market { return r.market }, WakeFeed: func() { r.feed.Wake() },
 	}
 }

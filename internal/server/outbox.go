@@ -6,6 +6,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/records"
+	"exchange/internal/server/publish"
 )
 
 // outboxGateways passes the outbox's notices on to the directory of the gateways.
@@ -47,9 +48,9 @@ func (r *Replica) namePeriods() {
 func (r *Replica) feedSession() string { return records.ServedAs(r.outbox.FeedSession(), r.history) }
 
 // servedFeed returns the feed's session for its ports.
-func (r *Replica) servedFeed() feedSession {
+func (r *Replica) servedFeed() publish.Session {
 	earlier, cancels := r.outbox.Figures()
-	return feedSession{name: r.feedSession(), store: r.outbox.Feed, earlier: earlier, cancels: cancels}
+	return publish.Session{Name: r.feedSession(), Store: r.outbox.Feed, Earlier: earlier, Cancels: cancels}
 }
 
 // name returns the text that an event carries in place of a client id.

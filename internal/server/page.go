@@ -58,7 +58,7 @@ func (h *httpServer) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
 		} else {
 			p.Role, p.Serving, p.AppliedIndex, p.LagEntries = s.Role, s.Serving, s.AppliedIndex, s.LagEntries
 			p.EqualAt, p.Differ, _ = h.r.peers.States()
-			p.Differ = append(slices.Clone(p.Differ), h.r.feed.now().status().Differ...)
+			p.Differ = append(slices.Clone(p.Differ), h.r.feed.Status().Differ...)
 		}
 	}
 	answer(c, p)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/oldids"
+	"exchange/marketdata/feed"
 
 	"github.com/rs/zerolog"
 )
@@ -73,10 +75,10 @@ func openDefaultDay(t *testing.T) *defaultDay {
 	r.host = host{monotonic: now, wall: now, pause: time.Sleep, limits: cfg.BookLimits(), ids: idsOnDisk(&cfg), newest: true}
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
 	r.assemble()
-	r.feed = new(feedDays)
-	r.outbox.FeedBegun = func() { r.feed.present.Store(&feedPorts{store: r.outbox.Feed}) } // without ports
-	r.outbox.FeedBegun()
-	r.openArchive()
+	var served atomic.Pointer[feed.Store] // without ports
+	served.Store(r.outbox.Feed)
+	r.outbox.FeedBegun = func() { served.Store(r.outbox.Feed) }
+	r.openArchive(served.Load)
 	r.archive.Start()
 	go r.watchIDFiles()
 	t.Cleanup(func() {

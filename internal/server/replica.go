@@ -22,9 +22,11 @@ import (
 	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
+	"exchange/internal/server/publish"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
+	"exchange/marketdata/feed"
 	"exchange/rdmaio"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -76,7 +78,7 @@ type Replica struct {
 	// movedBy is until when clients may be on their way to the next leader, monotonic ns.
 	movedBy atomic.Int64
 	hashes  *peers.Hashes
-	feed    *feedDays
+	feed    *publish.Feed
 	http    *httpServer
 	peers   *peers.Monitor
 	// archive has older reports and feed messages; nil: there is none.
@@ -158,7 +160,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.MembersChanged, on.Amends = r.membersChanged, true
 	on.Over = func() bool { return r.market.Phase() == 'C' } // the next start begins the next day
 	r.assemble()
-	r.openArchive()
+	r.openArchive(func() *feed.Store { return r.feed.Store() })
 	r.openRecords(&on)
 	r.outbox.AwaitReleases() // the loop says what is
 	opened, err := replica.Open(on, r)
@@ -185,10 +187,10 @@ func (r *Replica) openPorts() (err error) {
 	}
 	r.outbox.WakeFeed = r.entry.WakeFeed
 	r.outbox.Feed.PassOn(r.outbox.WakeFeed)
-	if r.feed, err = openFeedDays(r); err != nil {
+	if r.feed, err = publish.Open(r.forFeed(), r.servedFeed()); err != nil {
 		return err
 	}
-	r.outbox.FeedBegun = func() { r.feed.begin(r.servedFeed()) }
+	r.outbox.FeedBegun = func() { r.feed.Begin(r.servedFeed()) }
 	if r.http, err = listenHTTP(r); err != nil {
 		return err
 	}
@@ -219,7 +221,7 @@ func (r *Replica) assemble() {
 // Run joins the cluster and serves until Stop, or until the replica cannot go on.
 func (r *Replica) Run() error {
 	r.entry.Serve()
-	r.feed.serve()
+	r.feed.Serve()
 	go r.http.serve()
 	r.peers.Start()
 	r.lastHour.ticker.Start(time.Second, r.sampleLastHour)
@@ -250,7 +252,7 @@ func (r *Replica) joined() {
 		r.archive.Start()
 	}
 	if !learner {
-		if err := r.feed.start(); err != nil {
+		if err := r.feed.Start(); err != nil {
 			r.fail(err)
 		}
 	}
@@ -301,7 +303,7 @@ func (r *Replica) close() {
 			r.peers.Stop()
 		}
 		if r.feed != nil {
-			r.feed.close()
+			r.feed.Close()
 		}
 		if r.http != nil {
 			r.http.close()

@@ -22,7 +22,9 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/publish"
 	"exchange/marketdata/client"
+	"exchange/testnet"
 
 	"github.com/fasthttp/websocket"
 )
@@ -70,35 +72,36 @@ func TestMarketDataOverTLS(t *testing.T) {
 	cfg.Gateway.TLSCertificate, cfg.Gateway.TLSKey = certificate, key
 	cfg.Gateway.TLSClientAuthority = certificate // for orders
 	m := &cfg.Members[0]
-	*m = config.Member{ID: 1, FIX: m.FIX, ITCH: "127.0.0.2:0", ITCHTLS: "127.0.0.1:0", Glimpse: "127.0.0.2:0", GlimpseTLS: "127.0.0.1:0", HTTP: "127.0.0.2:0", HTTPTLS: "127.0.0.1:0"}
+	free := func() string { return testnet.Address(t, "127.0.0.1") }
+	*m = config.Member{ID: 1, FIX: m.FIX, ITCH: free(), ITCHTLS: free(), Glimpse: free(), GlimpseTLS: free(), HTTP: free(), HTTPTLS: free()}
 	var err error
-	if d.r.feed, err = openFeedDays(d.r); err != nil {
+	if d.r.feed, err = publish.Open(d.r.forFeed(), d.r.servedFeed()); err != nil {
 		t.Fatal(err)
 	}
 	if d.r.http, err = listenHTTP(d.r); err != nil {
 		t.Fatal(err)
 	}
-	d.r.feed.serve()
+	d.r.feed.Serve()
 	go d.r.http.serve()
-	t.Cleanup(func() { d.r.http.close(); d.r.feed.close() })
+	t.Cleanup(func() { d.r.http.close(); d.r.feed.Close() })
 	d.enter(1, "a", book.Buy, 1000, 100, nil)
 	d.enter(2, "b", book.Sell, 1000, 30, nil)
 	d.r.status.Store(&replicaapi.Status{FeedSession: cfg.FeedSession, FeedNumber: d.r.outbox.Feed.Next() - 1, Time: time.Now().UnixNano()})
 	d.give(admin.EndOfDay(d.r.market, nil)[0]) // M: the day's orders end
-	d.r.feed.now().server.EndSession()
+	d.r.feed.EndSession(d.r.feed.Store())
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	next := d.r.outbox.Feed.Next()
 	last := uint64(0)
-	soup := client.Soup{Addresses: []string{d.r.feed.now().listeners[1].Addr().String()}, TLS: trusting}
+	soup := client.Soup{Addresses: []string{m.ITCHTLS}, TLS: trusting}
 	if err := soup.Run(ctx, func(number uint64, _ []byte) error { last = number; return nil }); err != nil || last+1 != next {
 		t.Errorf("the feed over TLS: up to message %d of %d: %v", last, next-1, err)
 	}
-	snapshot := client.Snapshot{Addresses: []string{d.r.feed.now().glimpseListeners[1].Addr().String()}, TLS: trusting}
+	snapshot := client.Snapshot{Addresses: []string{m.GlimpseTLS}, TLS: trusting}
 	if taken, err := snapshot.Take(ctx); err != nil || taken.Next != next {
 		t.Errorf("a snapshot over TLS: %+v %v", taken, err)
 	}
-	address := d.r.http.ports["http_tls"].Addr().String()
+	address := m.HTTPTLS
 	web := http.Client{Transport: &http.Transport{TLSClientConfig: trusting}, Timeout: time.Minute}
 	get := func(path string) (int, string) {
 		resp, err := web.Get("https://" + address + path)
@@ -118,7 +121,7 @@ func TestMarketDataOverTLS(t *testing.T) {
 			t.Errorf("%s over TLS: %d %.80s", path, status, body)
 		}
 	}
-	resp, err := http.Get("http://" + d.r.http.ports["http"].Addr().String() + "/metrics")
+	resp, err := http.Get("http://" + m.HTTP + "/metrics")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package server
+package publish
 
 import (
 	"fmt"
@@ -65,7 +65,7 @@ func openMoldLine(cfg *config.Config, m config.Member, name string, store *feed.
 }
 
 // listenRequests opens the request server, for the ports' session; nil: it has no port.
-func listenRequests(cfg *config.Config, ports *feedPorts) (*moldudp64.RequestServer, error) {
+func listenRequests(cfg *config.Config, ports *sessionPorts) (*moldudp64.RequestServer, error) {
 	m, _ := cfg.Member(cfg.ID)
 	if m.MoldRequest == "" {
 		return nil, nil

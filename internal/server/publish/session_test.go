@@ -1,4 +1,4 @@
-package server
+package publish
 
 import (
 	"net"
@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"exchange/internal/config"
-
-	"github.com/rs/zerolog"
 )
 
 // TestAFeedPortInUseIsAnError: whichever of the feed's ports cannot be opened, the others are
@@ -32,9 +30,7 @@ func TestAFeedPortInUseIsAnError(t *testing.T) {
 		m := config.Member{ID: cfg.ID, ITCH: free(), Glimpse: free(), MoldRequest: free()}
 		*map[string]*string{"itch": &m.ITCH, "glimpse": &m.Glimpse, "mold_request": &m.MoldRequest}[setting] = taken
 		cfg.Members = []config.Member{m}
-		r := &Replica{cfg: cfg, log: zerolog.Nop()}
-		r.assemble()
-		ports, err := openFeedDays(r)
+		ports, err := openFeed(t, cfg)
 		if ports != nil || err == nil || !strings.Contains(err.Error(), setting) {
 			t.Errorf("%s is in use: %v, %v", setting, ports, err)
 		}

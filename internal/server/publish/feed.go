@@ -1,4 +1,4 @@
-package server
+package publish
 
 import (
 	"slices"
@@ -6,13 +6,41 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/config"
+	"exchange/internal/gateway"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/ports"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/moldudp64"
+	"exchange/marketdata/web"
 	"exchange/marketdata/ws"
 	"exchange/ouch/soupbin"
+
+	"github.com/rs/zerolog"
+	"github.com/valyala/fasthttp"
 )
 
-// feedDays serves one session of the feed after the other. The state machine begins a new session
+// Replica is what a Feed needs from its replica. Any goroutine may call the functions.
+type Replica struct {
+	Config *config.Config
+	Log    zerolog.Logger
+	Ports  *ports.Ports
+	// Status returns the last status that the loop has published; nil: none yet.
+	Status func() *replicaapi.Status
+	// Directory has what the feed's messages do not say of an instrument.
+	Directory *gateway.Directory
+	// Private serves the WebSocket channel user.
+	Private func(web.Connection) web.PrivateChannel
+	// UseArchive lets a session's store read its older messages from disk, if there is an archive.
+	UseArchive func(*feed.Store)
+	// GiveWay reports whether work that can wait should.
+	GiveWay func() bool
+	// Stopping reports whether the replica ends, and Fail ends it.
+	Stopping func() bool
+	Fail     func(error)
+}
+
+// Feed serves one session of the feed after the other. The state machine begins a new session
 // with a new day, on every replica at the same message. Then:
 //
 //  1. The old session's ports take no more connections, and its line sends what is left and the end
@@ -24,35 +52,35 @@ import (
 //
 // A replica that took a later state from another one lacks the old session's last messages. It
 // closes that session without an end, which would tell clients that they have all of it.
-type feedDays struct {
+type Feed struct {
 	r        *Replica
-	present  atomic.Pointer[feedPorts]
-	next     atomic.Pointer[feedSession] // the newest one
-	requests *moldudp64.RequestServer    // of all sessions; nil: there is no port for it
+	present  atomic.Pointer[sessionPorts]
+	next     atomic.Pointer[Session]  // the newest one
+	requests *moldudp64.RequestServer // of all sessions; nil: there is no port for it
 	linger   time.Duration
 	changes  sync.WaitGroup
 
-	queueing sync.Mutex    // held only to change waiting, so that the loop may take it
-	waiting  []feedSession // begun and not served yet, the oldest first
+	queueing sync.Mutex // held only to change waiting, so that the loop may take it
+	waiting  []Session  // begun and not served yet, the oldest first
 
 	mu      sync.Mutex // held while ports are opened, begun or closed
-	started bool       // there is a state: see feedPorts.start
+	started bool       // there is a state: see sessionPorts.start
 	closed  bool
 	ended   []endedSession // those that linger, the oldest first
 }
 
-// feedSession is a session of the feed: its id, its messages, the figures before it, and its
+// Session is a session of the feed: its id, its messages, the figures before it, and its
 // trade cancels.
-type feedSession struct {
-	name    string
-	store   *feed.Store
-	earlier *ws.EarlierFigures
-	cancels *ws.TradeCancels
+type Session struct {
+	Name    string
+	Store   *feed.Store
+	Earlier *ws.EarlierFigures
+	Cancels *ws.TradeCancels
 }
 
 // endedSession is a session that lingers until its time is over, or cut is closed.
 type endedSession struct {
-	ports *feedPorts
+	ports *sessionPorts
 	cut   chan struct{}
 }
 
@@ -66,38 +94,40 @@ const (
 	reopenEvery = 100 * time.Millisecond
 )
 
-// openFeedDays opens the ports for the session there is.
-func openFeedDays(r *Replica) (*feedDays, error) {
-	f := &feedDays{r: r, linger: max(lingerAtLeast, lingerHeartbeats*r.cfg.Feed.Heartbeat.D())}
-	ports, err := listenFeed(r, r.servedFeed())
+// Open opens the ports for the present session.
+func Open(of Replica, s Session) (*Feed, error) {
+	r := &of
+	f := &Feed{r: r, linger: max(lingerAtLeast, lingerHeartbeats*r.Config.Feed.Heartbeat.D())}
+	served, err := listen(r, s)
 	if err != nil {
 		return nil, err
 	}
-	if f.requests, err = listenRequests(r.cfg, ports); err != nil {
-		ports.close()
+	if f.requests, err = listenRequests(r.Config, served); err != nil {
+		served.close()
 		return nil, err
 	}
-	ports.requests = f.requests
-	f.present.Store(ports)
+	served.requests = f.requests
+	f.present.Store(served)
 	return f, nil
 }
 
-// now is what serves the present session.
-func (f *feedDays) now() *feedPorts { return f.present.Load() }
+// now returns what serves the present session.
+func (f *Feed) now() *sessionPorts { return f.present.Load() }
 
-// wake wakes those who follow the feed: the newest session's, and the one's before while it is
+// Wake wakes those who follow the feed: the newest session's, and the one's before while it is
 // still served.
-func (f *feedDays) wake() {
+func (f *Feed) Wake() {
 	f.now().store.Wake()
 	if s := f.next.Load(); s != nil {
-		s.store.Wake()
+		s.Store.Wake()
 	}
 }
 
-func (f *feedDays) serve() { f.now().serve() }
+// Serve begins to take connections.
+func (f *Feed) Serve() { f.now().serve() }
 
-// start begins what needs a state.
-func (f *feedDays) start() error {
+// Start begins what needs a state.
+func (f *Feed) Start() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.started = true; f.closed {
@@ -106,8 +136,8 @@ func (f *feedDays) start() error {
 	return f.now().start()
 }
 
-// begin goes over to another session. The loop calls it, and does not wait.
-func (f *feedDays) begin(s feedSession) {
+// Begin goes over to another session. The loop calls it, and does not wait.
+func (f *Feed) Begin(s Session) {
 	f.next.Store(&s)
 	f.queueing.Lock()
 	if f.waiting = append(f.waiting, s); len(f.waiting) > sessionsAtMost {
@@ -115,11 +145,11 @@ func (f *feedDays) begin(s feedSession) {
 	}
 	f.queueing.Unlock()
 	f.changes.Go(f.change)
-	f.changes.Go(s.earlier.Pack)
+	f.changes.Go(s.Earlier.Pack)
 }
 
 // takeWaiting gives the oldest session that is not served yet.
-func (f *feedDays) takeWaiting() (s feedSession, ok bool) {
+func (f *Feed) takeWaiting() (s Session, ok bool) {
 	f.queueing.Lock()
 	defer f.queueing.Unlock()
 	if len(f.waiting) == 0 {
@@ -131,15 +161,15 @@ func (f *feedDays) takeWaiting() (s feedSession, ok bool) {
 }
 
 // change goes from the present session to the next one that waits.
-func (f *feedDays) change() {
+func (f *Feed) change() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	s, ok := f.takeWaiting()
 	old := f.now()
-	if !ok || f.closed || old.store == s.store && old.session == s.name {
+	if !ok || f.closed || old.store == s.Store && old.session == s.Name {
 		return
 	}
-	complete := old.store != s.store && old.contact.over()
+	complete := old.store != s.Store && old.contact.over()
 	if complete {
 		old.finish()
 		f.ended = append(f.ended, endedSession{old, make(chan struct{})})
@@ -148,31 +178,31 @@ func (f *feedDays) change() {
 		old.web.Abandon()
 		old.close()
 	}
-	ports := f.reopen(s)
-	if ports == nil {
+	served := f.reopen(s)
+	if served == nil {
 		return
 	}
-	ports.requests, ports.line.fromFirst = f.requests, complete
-	f.present.Store(ports)
+	served.requests, served.line.fromFirst = f.requests, complete
+	f.present.Store(served)
 	f.nameSessions()
-	if ports.serve(); f.started {
-		if err := ports.start(); err != nil {
-			f.r.fail(err)
+	if served.serve(); f.started {
+		if err := served.start(); err != nil {
+			f.r.Fail(err)
 			return
 		}
 	}
-	f.r.log.Info().Int("replica", f.r.cfg.ID).Str("session", s.name).Msg("the feed has a new session")
+	f.r.Log.Info().Int("replica", f.r.Config.ID).Str("session", s.Name).Msg("the feed has a new session")
 }
 
 // reopen opens the ports for a session; nil: the replica stops.
-func (f *feedDays) reopen(s feedSession) *feedPorts {
+func (f *Feed) reopen(s Session) *sessionPorts {
 	for said := false; ; said = true {
-		ports, err := listenFeed(f.r, s)
-		if err == nil || f.r.loop.Stopping() {
-			return ports
+		served, err := listen(f.r, s)
+		if err == nil || f.r.Stopping() {
+			return served
 		}
 		if !said {
-			f.r.log.Error().Err(err).Msg("the feed's new session cannot be served yet")
+			f.r.Log.Error().Err(err).Msg("the feed's new session cannot be served yet")
 		}
 		time.Sleep(reopenEvery)
 	}
@@ -180,7 +210,7 @@ func (f *feedDays) reopen(s feedSession) *feedPorts {
 
 // nameSessions tells the request server and the present ports which sessions they serve. mu is
 // held.
-func (f *feedDays) nameSessions() {
+func (f *Feed) nameSessions() {
 	all, present := map[soupbin.Session]*feed.Store{}, f.now()
 	for _, e := range f.ended {
 		if !planted("an ended session is not served") {
@@ -196,7 +226,7 @@ func (f *feedDays) nameSessions() {
 
 // letLinger closes an ended session when its time is over, and the oldest one at once if there are
 // too many. mu is held.
-func (f *feedDays) letLinger(e endedSession) {
+func (f *Feed) letLinger(e endedSession) {
 	if len(f.ended) > sessionsAtMost {
 		f.cutOldest()
 		f.nameSessions()
@@ -220,13 +250,13 @@ func (f *feedDays) letLinger(e endedSession) {
 }
 
 // cutOldest ends the lingering of the oldest session. mu is held.
-func (f *feedDays) cutOldest() {
+func (f *Feed) cutOldest() {
 	close(f.ended[0].cut)
 	f.ended = slices.Delete(f.ended, 0, 1)
 }
 
-// close ends it all.
-func (f *feedDays) close() {
+// Close ends it all.
+func (f *Feed) Close() {
 	f.mu.Lock()
 	if !f.closed {
 		f.closed = true
@@ -244,7 +274,7 @@ func (f *feedDays) close() {
 
 // finish frees the ports, the line and the archive for the next session. The clients that are
 // connected read on to the end of this one.
-func (f *feedPorts) finish() {
+func (f *sessionPorts) finish() {
 	f.closeListeners()
 	f.store.UseArchive(memoryOnly{f.store})
 	f.server.EndSession()
@@ -256,3 +286,23 @@ type memoryOnly struct{ store *feed.Store }
 
 func (m memoryOnly) First() uint64                { return m.store.First() }
 func (memoryOnly) Read(uint64) ([][]byte, uint64) { return nil, 0 }
+
+// Store returns the messages of the session that is served.
+func (f *Feed) Store() *feed.Store { return f.now().store }
+
+// EndSession tells all who follow the feed that the store's last message was published, if its
+// session is the one that is served. Only the loop calls it, again and again.
+func (f *Feed) EndSession(store *feed.Store) {
+	if s := f.now(); s.store == store {
+		s.endSession()
+	}
+}
+
+// Handle answers a question about the market, over REST or WebSocket.
+func (f *Feed) Handle(c *fasthttp.RequestCtx) { f.now().web.Handle(c) }
+
+// WebClients returns how many clients are connected over WebSocket.
+func (f *Feed) WebClients() int { return f.now().web.Clients() }
+
+// OutOfDate returns an error while this replica has no contact with a majority.
+func (f *Feed) OutOfDate() error { return f.now().contact.lost() }

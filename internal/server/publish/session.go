@@ -1,4 +1,4 @@
-package server
+package publish
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 
 	"exchange/internal/config"
 	"exchange/internal/server/ports"
-	"exchange/internal/state"
 	"exchange/marketdata"
 	"exchange/marketdata/client"
 	"exchange/marketdata/depth"
@@ -22,10 +21,10 @@ import (
 	"exchange/ouch/soupbin"
 )
 
-// feedPorts publish this replica's copy of one session of the feed: over SoupBinTCP from any
+// sessionPorts publish this replica's copy of one session of the feed: over SoupBinTCP from any
 // number, as one MoldUDP64 line with a request server, as snapshots of the books, and over
-// WebSocket and REST. Every replica does, whoever leads: one replica's feed is another's twin.
-type feedPorts struct {
+// WebSocket and REST. Every replica does, whoever leads: all replicas have the same feed.
+type sessionPorts struct {
 	session   string
 	id        soupbin.Session // session, as the protocols have it
 	store     *feed.Store
@@ -33,34 +32,32 @@ type feedPorts struct {
 	listeners []net.Listener
 	server    *marketdata.Server
 	line      *moldLine
-	requests  *moldudp64.RequestServer // feedDays.requests
+	requests  *moldudp64.RequestServer // Feed.requests
 	// Snapshots; nil if there is no port for them.
 	glimpseListeners  []net.Listener
 	keeper            *glimpse.Keeper
 	glimpse           *glimpse.Server
 	serving           sync.WaitGroup
-	twins             *feedTwins
+	comparison        *comparison
 	ended             bool // of the loop: the end of the session was passed on
 	contact           *contact
 	unwatched, closed sync.Once
 }
 
-func listenFeed(r *Replica, of feedSession) (f *feedPorts, err error) {
-	cfg, name, store := r.cfg, of.name, of.store
+func listen(r *Replica, of Session) (f *sessionPorts, err error) {
+	cfg, name, store := r.Config, of.Name, of.Store
 	m, _ := cfg.Member(cfg.ID)
 	session, err := soupbin.MakeSession(name)
 	if err != nil {
 		return nil, fmt.Errorf("feed_session: %w", err)
 	}
-	if r.archive != nil {
-		store.UseArchive(state.ArchivedFeed{Store: store, Archive: r.archive})
-	}
-	s := &feedPorts{session: name, id: session, store: store, twins: newFeedTwins(cfg, name, store, r.log),
+	r.UseArchive(store)
+	s := &sessionPorts{session: name, id: session, store: store, comparison: newComparison(cfg, name, store, r.Log),
 		contact: newContact(r, store)}
 	s.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Names: r.productNames,
-		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: of.earlier, Cancels: of.cancels,
-		OutOfDate: s.contact.lost, Log: r.log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
-		Origins: func() []string { return ports.PageOrigins(cfg) }, Private: r.web.User}, cfg.Web)
+		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
+		OutOfDate: s.contact.lost, Log: r.Log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
+		Origins: func() []string { return ports.PageOrigins(cfg) }, Private: r.Private}, cfg.Web)
 	defer func() {
 		if err != nil {
 			s.close()
@@ -71,7 +68,7 @@ func listenFeed(r *Replica, of feedSession) (f *feedPorts, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.listeners, err = r.ports.Listen(ports.Port{Setting: "itch", Address: m.ITCH},
+	if s.listeners, err = r.Ports.Listen(ports.Port{Setting: "itch", Address: m.ITCH},
 		ports.Port{Setting: "itch_tls", Address: m.ITCHTLS, TLS: secure}); err != nil {
 		return nil, err
 	}
@@ -80,10 +77,10 @@ func listenFeed(r *Replica, of feedSession) (f *feedPorts, err error) {
 		return nil, err
 	}
 	s.server.SetSession(session)
-	if s.line, err = openMoldLine(cfg, m, name, store, r.log); err != nil {
+	if s.line, err = openMoldLine(cfg, m, name, store, r.Log); err != nil {
 		return nil, err
 	}
-	s.glimpseListeners, err = r.ports.Listen(ports.Port{Setting: "glimpse", Address: m.Glimpse},
+	s.glimpseListeners, err = r.Ports.Listen(ports.Port{Setting: "glimpse", Address: m.Glimpse},
 		ports.Port{Setting: "glimpse_tls", Address: m.GlimpseTLS, TLS: secure})
 	if err != nil || len(s.glimpseListeners) == 0 {
 		return s, err
@@ -91,9 +88,9 @@ func listenFeed(r *Replica, of feedSession) (f *feedPorts, err error) {
 	s.keeper = glimpse.NewKeeper(store, glimpse.KeeperConfig{
 		MaxBehind: min(snapshotsBehind, uint64(cfg.Feed.MaxKeptBytes/feed.ChunkSize)*keptPerChunk/2),
 		Seed:      func(ctx context.Context) (*depth.Builder, uint64, error) { return seedBooks(ctx, cfg, name) },
-		GiveWay:   r.clientsMove,
+		GiveWay:   r.GiveWay,
 		Fault: func(err error) {
-			r.log.Error().Err(err).Msg("the feed does not fit the books: this replica sends no more snapshots; keep its log")
+			r.Log.Error().Err(err).Msg("the feed does not fit the books: this replica sends no more snapshots; keep its log")
 		},
 	})
 	s.glimpse, err = glimpse.NewServer(s.keeper,
@@ -103,15 +100,15 @@ func listenFeed(r *Replica, of feedSession) (f *feedPorts, err error) {
 
 // tick, referencePrice and productNames tell the web what the feed does not say of an instrument.
 func (r *Replica) tick(feedSymbol string) int64 {
-	return r.entry.Directory().TermsOnFeed(feedSymbol).Tick
+	return r.Directory.TermsOnFeed(feedSymbol).Tick
 }
 
 func (r *Replica) referencePrice(feedSymbol string) int64 {
-	return r.entry.Directory().TermsOnFeed(feedSymbol).ReferencePrice
+	return r.Directory.TermsOnFeed(feedSymbol).ReferencePrice
 }
 
 func (r *Replica) productNames(feedSymbol string) ws.Names {
-	terms := r.entry.Directory().TermsOnFeed(feedSymbol)
+	terms := r.Directory.TermsOnFeed(feedSymbol)
 	base, quote := terms.Product()
 	return ws.Names{Symbol: terms.Symbol, Base: base, Quote: quote}
 }
@@ -121,14 +118,14 @@ const (
 	// less than what a chunk of the store holds of it.
 	snapshotsBehind = 1 << 18
 	keptPerChunk    = 1 << 14
-	// seedPatience bounds one try to get another replica's books.
-	seedPatience = 30 * time.Second
+	// seedTimeout bounds one try to get another replica's books.
+	seedTimeout = 30 * time.Second
 )
 
 // seedBooks takes the books from another replica: this one has not kept the feed from its first
 // message.
 func seedBooks(ctx context.Context, cfg *config.Config, session string) (*depth.Builder, uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, seedPatience)
+	ctx, cancel := context.WithTimeout(ctx, seedTimeout)
 	defer cancel()
 	from := client.Snapshot{Session: session}
 	for _, m := range cfg.Others() {
@@ -144,7 +141,7 @@ func seedBooks(ctx context.Context, cfg *config.Config, session string) (*depth.
 }
 
 // serve begins to take connections.
-func (f *feedPorts) serve() {
+func (f *sessionPorts) serve() {
 	go f.web.Run()
 	for _, l := range f.listeners {
 		f.serving.Go(func() { _ = f.server.Serve(l) })
@@ -155,8 +152,8 @@ func (f *feedPorts) serve() {
 }
 
 // start begins what needs a feed: the line, and the comparison with the other replicas.
-func (f *feedPorts) start() error {
-	f.twins.start()
+func (f *sessionPorts) start() error {
+	f.comparison.start()
 	if err := f.line.start(); err != nil {
 		return err
 	}
@@ -167,7 +164,7 @@ func (f *feedPorts) start() error {
 // endSession tells all who follow the feed that its last message was published; what is kept can be
 // asked for as before. The loop's, which calls it until the line, which may begin later, has heard
 // it too.
-func (f *feedPorts) endSession() {
+func (f *sessionPorts) endSession() {
 	if f.ended || !f.line.endSession() {
 		return
 	}
@@ -176,7 +173,7 @@ func (f *feedPorts) endSession() {
 }
 
 // suspend stops serving a market that may be out of date.
-func (f *feedPorts) suspend(why string) {
+func (f *sessionPorts) suspend(why string) {
 	f.server.Suspend(why)
 	if f.glimpse != nil {
 		f.glimpse.Suspend(why)
@@ -187,7 +184,7 @@ func (f *feedPorts) suspend(why string) {
 }
 
 // resume serves it again.
-func (f *feedPorts) resume() {
+func (f *sessionPorts) resume() {
 	f.server.Resume()
 	if f.glimpse != nil {
 		f.glimpse.Resume()
@@ -198,21 +195,21 @@ func (f *feedPorts) resume() {
 }
 
 // stopWatching ends the checks of contact and of the other replicas' feeds.
-func (f *feedPorts) stopWatching() {
+func (f *sessionPorts) stopWatching() {
 	f.unwatched.Do(func() {
 		f.contact.ticker.Stop()
-		f.twins.ticker.Stop()
+		f.comparison.ticker.Stop()
 	})
 }
 
-func (f *feedPorts) closeListeners() {
+func (f *sessionPorts) closeListeners() {
 	for _, l := range slices.Concat(f.listeners, f.glimpseListeners) {
 		l.Close()
 	}
 }
 
 // close ends all of it; what was not opened is passed over.
-func (f *feedPorts) close() {
+func (f *sessionPorts) close() {
 	f.closed.Do(func() {
 		f.web.Close()
 		f.closeListeners()
@@ -229,4 +226,14 @@ func (f *feedPorts) close() {
 		f.line.close()
 		f.serving.Wait()
 	})
+}
+
+// decidedFeed returns what the status says of the last message of a session, and the time.
+func (r *Replica) decidedFeed(session string) func() (uint64, int64) {
+	return func() (uint64, int64) {
+		if s := r.Status(); s != nil && s.FeedSession == session {
+			return s.FeedNumber, s.Time
+		}
+		return 0, 0
+	}
 }

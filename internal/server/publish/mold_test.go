@@ -1,10 +1,13 @@
-package server
+package publish
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -94,7 +97,7 @@ func lineOf(t *testing.T, cfg *config.Config, r *lineReceiver, store *feed.Store
 	return l
 }
 
-func lineConfig(t *testing.T) *config.Config {
+func lineConfig(t testing.TB) *config.Config {
 	cfg := config.Default()
 	cfg.Dir = t.TempDir()
 	return &cfg
@@ -189,14 +192,20 @@ func TestWhereALineBegins(t *testing.T) {
 
 // A line begins although its receiver's name does not resolve, and follows the name.
 func TestALineFollowsItsReceiversName(t *testing.T) {
-	r, receiver, store := hearLine(t), new(nameServer), feed.NewStore(1<<24)
+	var resolves atomic.Bool
+	r, store := hearLine(t), feed.NewStore(1<<24)
 	l := lineOf(t, lineConfig(t), r, store)
 	defer l.close()
-	l.receivers[0].host = names.NewHost("receiver.example", receiver.lookup)
+	l.receivers[0].host = names.NewHost("receiver.example", func(context.Context, string) ([]netip.Addr, error) {
+		if !resolves.Load() {
+			return nil, &net.DNSError{IsNotFound: true}
+		}
+		return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil
+	})
 	if err := l.start(); err != nil {
 		t.Fatal(err)
 	}
-	receiver.set("receiver.example", "127.0.0.1")
+	resolves.Store(true)
 	_ = r.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err := r.conn.Read(make([]byte, 64)); err != nil {
 		t.Fatalf("no heartbeat: %v", err)

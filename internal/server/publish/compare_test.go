@@ -1,4 +1,4 @@
-package server
+package publish
 
 import (
 	"bytes"
@@ -48,22 +48,22 @@ func storeOf(messages ...string) *feed.Store {
 func TestFeedsThatDifferRaiseAnAlarm(t *testing.T) {
 	cfg := config.Default()
 	var log bytes.Buffer
-	twins := newFeedTwins(&cfg, cfg.FeedSession, storeOf("one", "two", "three"), zerolog.New(&log))
+	comparison := newComparison(&cfg, cfg.FeedSession, storeOf("one", "two", "three"), zerolog.New(&log))
 	same, ahead, behind := storeOf("one", "two", "three"), storeOf("one", "two", "three", "four"), storeOf("one", "two")
 	for id, store := range map[int]*feed.Store{2: same, 3: ahead, 4: behind} {
 		m := other(t, cfg.FeedSession, store)
 		m.ID = id
-		twins.compare(m)
+		comparison.compare(m)
 	}
-	if at, differ := twins.status(); at != 2 || len(differ) != 0 || log.Len() != 0 {
+	if at, differ := comparison.status(); at != 2 || len(differ) != 0 || log.Len() != 0 {
 		t.Fatalf("equal feeds: equal at %d, differ %v, log %s", at, differ, &log)
 	}
 	gone := config.Member{ID: 5, HTTP: "127.0.0.1:1"}
 	empty := other(t, cfg.FeedSession, storeOf())
 	empty.ID = 6
-	twins.compare(gone)
-	twins.compare(empty)
-	if at, differ := twins.status(); at != 2 || len(differ) != 0 {
+	comparison.compare(gone)
+	comparison.compare(empty)
+	if at, differ := comparison.status(); at != 2 || len(differ) != 0 {
 		t.Fatalf("who says nothing: equal at %d, differ %v", at, differ)
 	}
 
@@ -72,13 +72,13 @@ func TestFeedsThatDifferRaiseAnAlarm(t *testing.T) {
 	renamed := other(t, "DAY2", same)
 	renamed.ID = 8
 	for range strangeAtMost + 1 { // a session that ended a moment ago is no fault
-		if _, differ := twins.status(); slices.Contains(differ, renamed.ID) {
+		if _, differ := comparison.status(); slices.Contains(differ, renamed.ID) {
 			t.Fatal("another session is an alarm at once")
 		}
-		twins.compare(bad)
-		twins.compare(renamed)
+		comparison.compare(bad)
+		comparison.compare(renamed)
 	}
-	_, differ := twins.status()
+	_, differ := comparison.status()
 	slices.Sort(differ)
 	if !slices.Equal(differ, []int{7, 8}) {
 		t.Errorf("differ %v", differ)
@@ -89,26 +89,9 @@ func TestFeedsThatDifferRaiseAnAlarm(t *testing.T) {
 	// Once seen, it stays: a replica that was replaced since has the same name.
 	healed := other(t, cfg.FeedSession, same)
 	healed.ID = 7
-	twins.compare(healed)
-	if _, differ := twins.status(); len(differ) != 2 {
+	comparison.compare(healed)
+	if _, differ := comparison.status(); len(differ) != 2 {
 		t.Errorf("forgotten: %v", differ)
-	}
-}
-
-func TestMetricsTellOfTheAlarm(t *testing.T) {
-	said := map[string]float64{}
-	for _, m := range feedMetrics(&replicaapi.Status{FeedNumber: 77}, replicaapi.FeedStatus{Differ: []int{1}, SnapshotFault: "bad", LinePackets: 9}) {
-		said[m.name] = m.value
-	}
-	for name, want := range map[string]float64{
-		"exchange_feed_differing_replicas": 1, "exchange_feed_fault": 1, "exchange_feed_number": 77, "exchange_feed_line_packets_total": 9,
-	} {
-		if said[name] != want {
-			t.Errorf("%s is %v, want %v", name, said[name], want)
-		}
-	}
-	if f := (&replicaapi.FeedStatus{}); f.Alarm() {
-		t.Error("an alarm for nothing")
 	}
 }
 

@@ -1,9 +1,10 @@
-package server
+package publish
 
 import (
 	"fmt"
 	"time"
 
+	"exchange/consensus/replica"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/ticker"
 	"exchange/marketdata/feed"
@@ -31,7 +32,7 @@ const (
 )
 
 func newContact(r *Replica, store *feed.Store) *contact {
-	return &contact{status: r.status.Load, now: monotonic, store: store, log: r.log}
+	return &contact{status: r.Status, now: replica.Now, store: store, log: r.Log}
 }
 
 // lost tells since when nothing was decided here; nil: the market is the present one, or has not

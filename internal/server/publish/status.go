@@ -1,4 +1,4 @@
-package server
+package publish
 
 import (
 	"slices"
@@ -6,13 +6,12 @@ import (
 	"exchange/internal/replicaapi"
 )
 
-// status gathers it; any goroutine may call it.
-func (f *feedPorts) status() (s replicaapi.FeedStatus) {
+// Status returns the figures of the session that is served.
+func (f *Feed) Status() replicaapi.FeedStatus { return f.now().status() }
+
+func (f *sessionPorts) status() (s replicaapi.FeedStatus) {
 	s.Differ = []int{}
-	if f == nil {
-		return s
-	}
-	equalAt, differ := f.twins.status()
+	equalAt, differ := f.comparison.status()
 	slices.Sort(differ)
 	s.EqualAt, s.Differ = equalAt, append(s.Differ, differ...)
 	if f.glimpse != nil {

@@ -1,7 +1,6 @@
-package server
+package publish
 
 import (
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -12,13 +11,12 @@ import (
 	"exchange/marketdata/feed"
 
 	"github.com/rs/zerolog"
-	"github.com/valyala/fasthttp"
 )
 
-// feedTwins compares this replica's feed with the others' by the rolling hash, at the last number
+// comparison compares this replica's feed with the others' by the rolling hash, at the last number
 // that both have. A consumer takes any replica's message for any other's, so feeds that differ are
 // an alarm: a line in the log at once, and the status and the metrics say so from then on.
-type feedTwins struct {
+type comparison struct {
 	cfg     *config.Config
 	session string
 	store   *feed.Store
@@ -27,34 +25,34 @@ type feedTwins struct {
 	ticker  ticker.Ticker
 
 	mu     sync.Mutex
-	others map[int]twin
+	others map[int]compared
 }
 
-// twin is what the last comparison with a replica said.
-type twin struct {
+// compared is what the last comparison with a replica said.
+type compared struct {
 	number  uint64 // the hashes after it were compared; 0: never
 	differs bool   // they once were not equal
 	strange int    // how often in a row it had another session
 }
 
 const (
-	// compareEvery is how often every other replica is asked, comparePatience how long one may take
+	// compareEvery is how often every other replica is asked, compareTimeout how long one may take
 	// to answer.
-	compareEvery    = time.Second
-	comparePatience = 500 * time.Millisecond
+	compareEvery   = time.Second
+	compareTimeout = 500 * time.Millisecond
 	// strangeAtMost is how often in a row another replica may have another session of the feed:
 	// they do not begin a new one at the same moment.
 	strangeAtMost = 10
 )
 
-func newFeedTwins(cfg *config.Config, session string, store *feed.Store, log zerolog.Logger) *feedTwins {
-	t := &feedTwins{cfg: cfg, session: session, store: store, log: log, others: map[int]twin{}}
+func newComparison(cfg *config.Config, session string, store *feed.Store, log zerolog.Logger) *comparison {
+	t := &comparison{cfg: cfg, session: session, store: store, log: log, others: map[int]compared{}}
 	t.client = replicaapi.NewClient(replicaapi.MemberOptions(cfg))
 	return t
 }
 
 // start begins to compare, once this replica has a feed of its own.
-func (t *feedTwins) start() {
+func (t *comparison) start() {
 	t.ticker.Start(compareEvery, func() {
 		for _, m := range t.cfg.Others() {
 			t.compare(m)
@@ -64,20 +62,20 @@ func (t *feedTwins) start() {
 
 // compare asks one replica. One that does not answer, or has what this one has no longer, is passed
 // over.
-func (t *feedTwins) compare(m config.Member) {
+func (t *comparison) compare(m config.Member) {
 	var theirs replicaapi.FeedHash
 	last := t.store.Next() - 1
 	if last == 0 {
 		return
 	}
-	_, err := t.client.Get(t.cfg.Inner(m), fmt.Sprint(replicaapi.FeedHashPath, "?number=", last), comparePatience, &theirs)
+	_, err := t.client.Get(t.cfg.Inner(m), fmt.Sprint(replicaapi.FeedHashPath, "?number=", last), compareTimeout, &theirs)
 	if err == nil && theirs.Number != 0 {
 		t.judge(m.ID, &theirs)
 	}
 }
 
 // judge compares another replica's hash with ours.
-func (t *feedTwins) judge(id int, theirs *replicaapi.FeedHash) {
+func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 	t.mu.Lock()
 	was := t.others[id]
 	t.mu.Unlock()
@@ -91,7 +89,7 @@ func (t *feedTwins) judge(id int, theirs *replicaapi.FeedHash) {
 		if ours, err = t.store.HashAt(theirs.Number); err != nil {
 			return
 		}
-		is = twin{number: theirs.Number, differs: was.differs || theirs.Hash != replicaapi.HashText(ours)}
+		is = compared{number: theirs.Number, differs: was.differs || theirs.Hash != replicaapi.HashText(ours)}
 	}
 	t.mu.Lock()
 	t.others[id] = is
@@ -106,7 +104,7 @@ func (t *feedTwins) judge(id int, theirs *replicaapi.FeedHash) {
 
 // status gives the highest number at which every replica that ever answered has the same feed as
 // this one, and who has another.
-func (t *feedTwins) status() (equalAt uint64, differ []int) {
+func (t *comparison) status() (equalAt uint64, differ []int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, o := range t.others {
@@ -119,24 +117,11 @@ func (t *feedTwins) status() (equalAt uint64, differ []int) {
 	return equalAt, differ
 }
 
-// feedHash answers with this replica's hash after the number asked for, or after its last one if
-// that is lower.
-func (h *httpServer) feedHash(c *fasthttp.RequestCtx) {
-	number, err := c.QueryArgs().GetUint("number")
-	if err != nil || number < 1 {
-		c.Error("number: give a feed number, at least 1", fasthttp.StatusBadRequest)
-		return
-	}
-	f := h.r.feed.now()
-	store := f.store
-	at := min(uint64(number), store.Next()-1)
-	hash, err := store.HashAt(at)
-	switch {
-	case err == nil:
-		answer(c, replicaapi.FeedHash{Session: f.session, Number: at, Hash: replicaapi.HashText(hash)})
-	case errors.Is(err, feed.ErrDropped):
-		c.Error("no longer kept", fasthttp.StatusGone)
-	default:
-		c.Error(err.Error(), fasthttp.StatusNotFound)
-	}
+// Hash returns the rolling hash after the message with a number, or after the last message if that
+// has a lower number.
+func (f *Feed) Hash(number uint64) (replicaapi.FeedHash, error) {
+	s := f.now()
+	at := min(number, s.store.Next()-1)
+	hash, err := s.store.HashAt(at)
+	return replicaapi.FeedHash{Session: s.session, Number: at, Hash: replicaapi.HashText(hash)}, err
 }

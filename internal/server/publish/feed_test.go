@@ -1,4 +1,4 @@
-package server
+package publish
 
 import (
 	"context"
@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"exchange/internal/config"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/ports"
 	"exchange/marketdata/client"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
@@ -21,7 +23,7 @@ import (
 
 // servedDays is a replica's feed ports, and sessions that the test fills.
 type servedDays struct {
-	*feedDays
+	*Feed
 	t     testing.TB
 	line  string // where the line goes
 	store *feed.Store
@@ -40,21 +42,19 @@ func udpSocket(t testing.TB, address string) *net.UDPConn {
 func serveDays(t testing.TB, linger time.Duration) *servedDays {
 	free := udpSocket(t, "127.0.0.1:0")
 	free.Close()
-	cfg := transferConfig()
-	cfg.Dir, cfg.Feed.Heartbeat = t.TempDir(), config.Duration(20*time.Millisecond)
+	cfg := lineConfig(t)
+	cfg.Feed.Heartbeat = config.Duration(20 * time.Millisecond)
 	cfg.Members = []config.Member{{ID: cfg.ID, ITCH: "127.0.0.1:0", Mold: free.LocalAddr().String(), MoldRequest: "127.0.0.1:0"}}
-	r := &Replica{cfg: cfg, log: zerolog.Nop(), loop: newTestLoop()}
-	r.assemble()
-	days, err := openFeedDays(r)
+	days, err := openFeed(t, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(days.close)
+	t.Cleanup(days.Close)
 	days.linger = linger
-	if days.serve(); days.start() != nil {
+	if days.Serve(); days.Start() != nil {
 		t.Fatal("the line does not start")
 	}
-	return &servedDays{feedDays: days, t: t, line: cfg.Members[0].Mold, store: r.outbox.Feed, day: 1}
+	return &servedDays{Feed: days, t: t, line: cfg.Members[0].Mold, store: days.Store(), day: 1}
 }
 
 func dayID(day int) (id soupbin.Session) {
@@ -74,7 +74,7 @@ func (d *servedDays) publish(codes string) {
 func (d *servedDays) nextDay(codes string) {
 	d.day, d.store = d.day+1, feed.NewStore(1<<22)
 	d.publish(codes)
-	d.begin(feedSession{name: dayID(d.day).String(), store: d.store})
+	d.Begin(Session{Name: dayID(d.day).String(), Store: d.store})
 }
 
 func (d *servedDays) await(what string, done func() bool) {
@@ -236,4 +236,12 @@ func TestASubscriberRecoversTheEndOfASession(t *testing.T) {
 	if err := mold.Run(ctx, collect); codes != "OX" {
 		t.Fatalf("day 2 has %q: %v", codes, err)
 	}
+}
+
+// openFeed opens the ports of a replica that has no status yet, for an empty session.
+func openFeed(t testing.TB, cfg *config.Config) (*Feed, error) {
+	return Open(Replica{
+		Config: cfg, Log: zerolog.Nop(), Ports: ports.New(cfg, zerolog.Nop()), Status: func() *replicaapi.Status { return nil },
+		UseArchive: func(*feed.Store) {}, Stopping: func() bool { return false }, Fail: func(err error) { t.Error(err) },
+	}, Session{Name: cfg.FeedSession, Store: feed.NewStore(cfg.Feed.MaxKeptBytes)})
 }

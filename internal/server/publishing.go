@@ -1,0 +1,12 @@
+package server
+
+import "exchange/internal/server/publish"
+
+// forFeed is what market data has of this replica.
+func (r *Replica) forFeed() publish.Replica {
+	return publish.Replica{
+		Config: r.cfg, Log: r.log, Ports: r.ports, Status: r.status.Load, Directory: r.entry.Directory(),
+		Private: r.web.User, UseArchive: r.archiveFeed, GiveWay: r.clientsMove,
+		Stopping: func() bool { return r.loop.Stopping() }, Fail: r.fail,
+	}
+}
