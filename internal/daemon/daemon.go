@@ -20,6 +20,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/machine"
 	"exchange/internal/server"
+	"exchange/internal/server/httpapi"
 )
 
 // Options are the flags of serve, and what standard error can show.
@@ -113,7 +114,7 @@ func Run(o Options) (err error) {
 	if o.DrillPoison != "" {
 		r.PlantPanic(o.DrillPoison)
 	}
-	profiler, err := server.ServeProfiler(cfg.Pprof)
+	profiler, err := httpapi.ServeProfiler(cfg.Pprof)
 	if err != nil {
 		return err
 	}

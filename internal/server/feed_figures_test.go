@@ -19,6 +19,7 @@ import (
 	"exchange/marketdata/ws"
 
 	"github.com/rs/zerolog"
+	"github.com/valyala/fasthttp"
 )
 
 // tradingDays gives the same commands to some replicas, at times that the test moves.
@@ -130,9 +131,11 @@ func (d *tradingDays) get(request string) (answer string) {
 	d.t.Helper()
 	for i, r := range d.replicas {
 		s := r.servedFeed()
-		server := web.New(web.Source{Feed: s.Store, Session: s.Name, Earlier: s.Earlier, Cancels: s.Cancels, Tick: func(symbol string) int64 { return r.entry.Directory().TermsOnFeed(symbol).Tick }, Log: zerolog.Nop(),
+		server := web.New(web.Source{Feed: s.Store, Session: s.Name, Earlier: s.Earlier, Cancels: s.Cancels, Log: zerolog.Nop(),
+			Tick:    func(symbol string) int64 { return r.entry.Directory().TermsOnFeed(symbol).Tick },
 			Decided: func() (uint64, int64) { return s.Store.Next() - 1, d.now.UnixNano() }}, d.cfg.Web)
-		c := asked("GET", "/products/ABC-USD/"+request, "localhost", "127.0.0.1")
+		c := new(fasthttp.RequestCtx)
+		c.Request.SetRequestURI("/products/ABC-USD/" + request)
 		server.Handle(c)
 		got := string(c.Response.Body())
 		if i > 0 && got != answer {

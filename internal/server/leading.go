@@ -32,7 +32,7 @@ func (r *Replica) appendChores(now int64, queue []book.Command) []book.Command {
 // Lead begins to lead: the state is current.
 func (r *Replica) Lead() {
 	r.keepAwake.Expects(r.host.monotonic())
-	r.orderTimes.begin()
+	r.orderTimes.Begin()
 	r.intake, r.ids.warned = takenRecords{}, false
 	r.leader.Begin(r.missingHistoryMark()...)
 }
@@ -78,7 +78,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	dst = r.appendOffsets(dst)
 	r.ids.queue.Look()
 	if len(dst) > before {
-		r.orderTimes.propose(now)
+		r.orderTimes.Propose(now)
 	}
 	return dst
 }

@@ -11,8 +11,6 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
-
-	"github.com/valyala/fasthttp"
 )
 
 // The replica host has the members in force. All parts of the replica read them from
@@ -117,17 +115,6 @@ func eachOther[T any](cfg *config.Config, of func(config.Member) T) iter.Seq[T] 
 			}
 		}
 	}
-}
-
-// settings answers a host that joins.
-func (h *httpServer) settings(c *fasthttp.RequestCtx) {
-	text, err := h.r.cfg.ClusterSettings(h.r.members.host.Load())
-	if err != nil {
-		c.Error(err.Error(), fasthttp.StatusInternalServerError)
-		return
-	}
-	c.SetContentType("application/toml")
-	c.SetBody(text)
 }
 
 func (o operated) Members() *membership.Host { return o.r.members.host.Load() }

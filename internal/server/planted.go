@@ -17,6 +17,7 @@ var plantedBug string
 func Plant(bug string) {
 	plantedBug = bug
 	peers.Plant(bug)
+	httpapi.Plant(bug)
 	publish.Plant(bug)
 	leader.Plant(bug)
 	state.Plant(bug)

@@ -55,16 +55,6 @@ func commandsUpTo(payload []byte, least int) (all []book.Command, err error) {
 	return all, nil
 }
 
-// poisonMetric names the command that the replica waits before.
-func (r *Replica) poisonMetric() metric {
-	var p replica.Poison
-	if r.loop != nil {
-		p, _ = r.loop.Poisoned()
-	}
-	return gauge("exchange_poisoned_entry", "The entry that this replica has died at twice, and does not execute; 0: none.",
-		p.Entry, "command", p.Text)
-}
-
 // PlantPanic is for drills: the replica panics when it has executed a request whose client id has
 // the text, unless that request is refused beforehand. If the id also has "KILL", the process gets
 // SIGKILL instead. It is called before Run.

@@ -1,34 +1,14 @@
 package server
 
 import (
-	"errors"
-	"fmt"
-	"net/url"
 	"slices"
-	"strconv"
 	"time"
 
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/leader"
-
-	"github.com/valyala/fasthttp"
 )
 
-// A read has to see every write that any replica has answered, and must leave nothing in the log:
-//
-//  1. The leader has a majority confirm that it still leads (consensus.Node.Reconfirm). The index
-//     of its last decided entry is then the read index.
-//  2. Another replica asks the leader for the read index over HTTP.
-//  3. The replica waits until it has applied that entry.
-
-// readIndexTimeout bounds each of the three steps.
-const readIndexTimeout = time.Second
-
-var (
-	errNoReadIndex = errors.New("no leader has confirmed its majority")
-	// errOldLeader says that the leader's program has no route for read indexes.
-	errOldLeader = errors.New("the leader runs an older program")
-)
+// The loop's part in a read that has to see every write: see httpapi/read_index.go.
 
 // condition is what a goroutine waits for. The loop evaluates it in each turn.
 type condition struct {
@@ -68,8 +48,8 @@ func (r *Replica) followConditions() {
 	})
 }
 
-// ownReadIndex takes step 1.
-func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) (replicaapi.ReadIndex, error) {
+// ownReadIndex has a majority confirm that this replica leads; nil: it has not in time.
+func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) *replicaapi.ReadIndex {
 	var round uint64
 	var confirmed *replicaapi.ReadIndex
 	if !r.awaitOnLoop(timeout, func() bool {
@@ -84,61 +64,16 @@ func (r *Replica) ownReadIndex(of leader.Login, timeout time.Duration) (replicaa
 			confirmed = &replicaapi.ReadIndex{Cluster: r.cfg.Cluster, Index: node.Decided().Index, Revoked: r.leader.Revokes(of)}
 		}
 		return confirmed != nil
-	}) || confirmed == nil {
-		return replicaapi.ReadIndex{}, errNoReadIndex
+	}) {
+		return nil
 	}
-	return *confirmed, nil
+	return confirmed
 }
 
-// readIndex takes step 1 or step 2, with the leader that this replica knows.
-func (h *httpServer) readIndex(of leader.Login, timeout time.Duration) (a replicaapi.ReadIndex, err error) {
-	id := h.r.leaderID()
-	leader, known := h.r.cfg.Member(id)
-	switch {
-	case !known:
-		return a, errNoReadIndex
-	case id == h.r.cfg.ID:
-		return h.r.ownReadIndex(of, timeout)
-	}
-	path := replicaapi.ReadIndexPath
-	if of.Name != "" {
-		path += fmt.Sprintf("?operator=%s&credentials=%d", url.QueryEscape(of.Name), of.Credentials)
-	}
-	switch status, err := h.members.Get(h.r.cfg.Inner(leader), path, timeout, &a); {
-	case status == fasthttp.StatusNotFound:
-		return a, errOldLeader
-	case err != nil || a.Cluster != h.r.cfg.Cluster:
-		return a, errNoReadIndex
-	}
-	return a, nil
-}
-
-// leaderID is the replica that leads as far as this one knows; 0: none.
-func (r *Replica) leaderID() int {
-	if s := r.status.Load(); s != nil {
-		return s.Leader
-	}
-	return 0
-}
-
-// answerReadIndex is the leader's side of step 2.
-func (h *httpServer) answerReadIndex(c *fasthttp.RequestCtx) {
-	of := leader.Login{Name: string(c.QueryArgs().Peek("operator"))}
-	of.Credentials, _ = strconv.ParseUint(string(c.QueryArgs().Peek("credentials")), 10, 64) // 0 matches none
-	a, err := h.r.ownReadIndex(of, readIndexTimeout)
-	if err != nil {
-		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
-		return
-	}
-	answer(c, a)
-}
-
-// catchUp takes all three steps, and tells whether it could.
-func (h *httpServer) catchUp() bool {
-	r := h.r
-	a, err := h.readIndex(leader.Login{}, readIndexTimeout)
-	return err == nil && r.awaitOnLoop(readIndexTimeout, func() bool {
+// awaitApplied waits until the entry with the index is applied, and reports whether it was in time.
+func (r *Replica) awaitApplied(index uint64, timeout time.Duration) bool {
+	return r.awaitOnLoop(timeout, func() bool {
 		on := r.loop.Progress()
-		return on.HaveState && on.Applied.Index >= a.Index
+		return on.HaveState && on.Applied.Index >= index
 	})
 }

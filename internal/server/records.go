@@ -41,8 +41,7 @@ func (r *Replica) openRecords(on *replica.Config) {
 		return
 	}
 	dir, settings, venue := r.cfg.JournalDir(), r.cfg.Records, records.VenueOf(r.cfg)
-	r.records.histories.Store(new([]records.History))
-	venue.Histories = func() []records.History { return *r.records.histories.Load() }
+	venue.Histories = r.records.allHistories
 	r.records.keeper = records.NewKeeper(records.KeeperOptions{
 		JournalDir: dir, Venue: venue, SetAside: r.setAside,
 		Policy: records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes), KeepFree: int64(settings.KeepFreeBytes)},
@@ -141,28 +140,6 @@ func (k *keptRecords) status() *records.Status {
 	return new(k.keeper.Status())
 }
 
-func (k *keptRecords) metrics() []metric {
-	s := k.status()
-	if s == nil {
-		return nil
-	}
-	all := []metric{
-		gauge("exchange_records_folders", "Days of orders and trades on this replica's disk.", s.Days),
-		gauge("exchange_records_bytes", "Disk space of the records.", s.Bytes),
-		gauge("exchange_records_room_bytes", "Disk space beyond which the oldest records are removed.", s.RoomBytes),
-		flag("exchange_records_expiring", "1: a day of records is removed for its age within three days.", s.Expiring),
-		flag("exchange_records_nearly_full", "1: the oldest records are soon removed for lack of space.", s.NearlyFull),
-		gauge("exchange_records_gaps", "Places at which this replica's records lack entries.", s.Gaps),
-		flag("exchange_records_failing", "1: entries cannot be added to the records, or old days not be removed.", s.Failing),
-		counter("exchange_records_removed_total", "Days of records, or parts of large days, that were removed.", s.Removed),
-	}
-	if !s.NextRemoval.IsZero() {
-		all = append(all, gauge("exchange_records_next_removal_timestamp_seconds",
-			"When the oldest day of records is removed for its age, since the Unix epoch.", s.NextRemoval.Unix()))
-	}
-	return all
-}
-
 // ReplayDay reads this replica's own records.
 func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Event)) error {
 	cfg := o.r.cfg
@@ -184,4 +161,12 @@ func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Even
 		err = fmt.Errorf("replica %d: %v. Let a replica with the whole day lead: exchange admin switchover", cfg.ID, result.Missing[0])
 	}
 	return err
+}
+
+// allHistories lists the restores and recoveries that the cluster has continued from.
+func (k *keptRecords) allHistories() []records.History {
+	if marks := k.histories.Load(); marks != nil {
+		return *marks
+	}
+	return nil
 }

@@ -2,14 +2,12 @@ package server
 
 import (
 	"fmt"
-	"io"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"exchange/book"
 	"exchange/consensus"
-	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 	"exchange/consensus/replica/pages"
 	"exchange/internal/config"
@@ -19,7 +17,9 @@ import (
 	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/httpapi"
 	"exchange/internal/server/leader"
+	"exchange/internal/server/metrics"
 	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 	"exchange/internal/server/publish"
@@ -62,8 +62,8 @@ type Replica struct {
 	then       func(*book.Command, []book.Event) // followed
 	chores     choreTimes
 	keepAwake  replica.KeepAwake
-	orderTimes orderTimes
-	lastHour   lastHour
+	orderTimes metrics.OrderTimes
+	lastHour   metrics.LastHour
 	phases     countedPhases
 
 	// Shared.
@@ -79,7 +79,7 @@ type Replica struct {
 	movedBy atomic.Int64
 	hashes  *peers.Hashes
 	feed    *publish.Feed
-	http    *httpServer
+	http    *httpapi.Server
 	peers   *peers.Monitor
 	// archive has older reports and feed messages; nil: there is none.
 	archive *archive.Archive
@@ -100,30 +100,16 @@ type Replica struct {
 
 // loop is what the exchange runs on: a replica.Replica.
 type loop interface {
+	httpapi.Loop
 	Run() error
 	Stop()
-	Stopping() bool
 	Fail(error)
 	Wake()
-	Do(func()) bool
 	Node() *consensus.Node
-	Progress() replica.Progress
-	Status() replica.Status
 	Incarnation() (number uint64, learner bool)
 	Fencing() string
-	Freeze() error
-	Needed() bool
-	Thaw()
-	Answer(request string) (io.WriterTo, error)
-	Admits(request string) bool
-	ClusterID() string
-	CheckCluster(meant string) error
-	Running() bool
-	Waits() string
 	Poisoned() (replica.Poison, bool)
 	History() time.Time
-	Lasting() uint64
-	ReadJournal(after uint64) (*journal.Reader, error)
 }
 
 // choreTimes says when the loop last did what it does now and then, monotonic ns.
@@ -150,8 +136,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 		return nil, err
 	}
 	if on.Journal != "" {
-		r.syncs = newSyncTimes()
-		on.JournalDisk = timedDisk{on.Disk(), r.syncs}
+		on.JournalDisk, r.syncs = metrics.TimeSyncs(on.Disk())
 	}
 	on.Notice, on.Connection, on.StateTaken = r.notice, r.noticeConnection, r.stateTaken
 	on.Ready, on.Ended, on.Joined, on.Waits, on.Found = r.openPorts, r.close, r.joined, r.waits, cfg.Found
@@ -191,12 +176,12 @@ func (r *Replica) openPorts() (err error) {
 		return err
 	}
 	r.outbox.FeedBegun = func() { r.feed.Begin(r.servedFeed()) }
-	if r.http, err = listenHTTP(r); err != nil {
-		return err
-	}
 	r.members.mu.Lock() // membersChanged uses peers
 	r.peers = peers.New(r.forPeers())
 	r.members.mu.Unlock()
+	if r.http, err = httpapi.Listen(r.forHTTP()); err != nil {
+		return err
+	}
 	r.peers.OpenSecret()
 	r.gathered = pages.Gather() // before others see memory whose owner stands still
 	return nil
@@ -222,10 +207,10 @@ func (r *Replica) assemble() {
 func (r *Replica) Run() error {
 	r.entry.Serve()
 	r.feed.Serve()
-	go r.http.serve()
+	r.http.Serve(r.loop)
 	r.peers.Start()
-	r.lastHour.ticker.Start(time.Second, r.sampleLastHour)
-	defer r.lastHour.ticker.Stop()
+	r.lastHour.Start(r.status.Load, &r.orderTimes)
+	defer r.lastHour.Stop()
 	go r.watchIDFiles()
 	defer r.watchRecords()()
 	ended := make(chan struct{})
@@ -306,7 +291,7 @@ func (r *Replica) close() {
 			r.feed.Close()
 		}
 		if r.http != nil {
-			r.http.close()
+			r.http.Close()
 		}
 		if r.archive != nil {
 			r.archive.Close()
@@ -321,7 +306,7 @@ func (r *Replica) Apply(payload []byte) {
 	if r.outbox.AwaitsReleases() {
 		r.outbox.BeginEntry(r.loop.Progress().Applied.Index, len(payload))
 	}
-	r.orderTimes.apply()
+	r.orderTimes.Apply()
 	r.outbox.Reports.BeginBatch()
 	if err := r.executor.Execute(r.market, payload, r.then); err != nil {
 		panic(fmt.Sprintf("a decided entry does not decode at byte %d of %d: %v", err.(*state.DecodeError).Offset,
@@ -363,7 +348,7 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 
 // Turn lets out what followed from the turn's commands, and does the chores whose time has come.
 func (r *Replica) Turn(now int64) (worked bool) {
-	r.orderTimes.turn(now)
+	r.orderTimes.Turn(now)
 	if !r.leader.Active() && !r.entry.Serving() {
 		r.entry.Drop()
 	}

@@ -19,9 +19,12 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
+	"exchange/internal/server/httpapi"
+	"exchange/internal/server/peers"
 	"exchange/internal/server/publish"
 	"exchange/marketdata/client"
 	"exchange/testnet"
@@ -78,12 +81,13 @@ func TestMarketDataOverTLS(t *testing.T) {
 	if d.r.feed, err = publish.Open(d.r.forFeed(), d.r.servedFeed()); err != nil {
 		t.Fatal(err)
 	}
-	if d.r.http, err = listenHTTP(d.r); err != nil {
+	d.r.loop, d.r.peers = waitingLoop{}, peers.New(d.r.forPeers())
+	if d.r.http, err = httpapi.Listen(d.r.forHTTP()); err != nil {
 		t.Fatal(err)
 	}
 	d.r.feed.Serve()
-	go d.r.http.serve()
-	t.Cleanup(func() { d.r.http.close(); d.r.feed.Close() })
+	d.r.http.Serve(d.r.loop)
+	t.Cleanup(func() { d.r.http.Close(); d.r.feed.Close() })
 	d.enter(1, "a", book.Buy, 1000, 100, nil)
 	d.enter(2, "b", book.Sell, 1000, 30, nil)
 	d.r.status.Store(&replicaapi.Status{FeedSession: cfg.FeedSession, FeedNumber: d.r.outbox.Feed.Next() - 1, Time: time.Now().UnixNano()})
@@ -147,3 +151,10 @@ func TestMarketDataOverTLS(t *testing.T) {
 		text += string(b)
 	}
 }
+
+// waitingLoop is part of no cluster yet.
+type waitingLoop struct{ loop }
+
+func (waitingLoop) Waits() string                    { return "it waits for other replicas" }
+func (waitingLoop) Status() replica.Status           { return replica.Status{} }
+func (waitingLoop) Poisoned() (replica.Poison, bool) { return replica.Poison{}, false }

@@ -1,0 +1,223 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"exchange/internal/config"
+	"exchange/internal/gateway"
+	"exchange/internal/gateway/admission"
+	"exchange/internal/names"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
+	"exchange/marketdata/web"
+	"exchange/rdmaio"
+	"exchange/rdmaio/tcp"
+
+	"github.com/valyala/fasthttp"
+)
+
+// Who may use the replica's own routes, below /v1/ and /metrics. They give the whole state and all
+// participants' reports, and change the market:
+//
+//  1. on the port admin: operators with name and password, and the other replicas;
+//  2. on the port http: clients on this host, and on the other members' hosts, unless
+//     access.http_administration is none;
+//  3. on both, /metrics alone: clients in access.metrics_networks;
+//  4. on http_public and http_tls: nobody.
+//
+// A request that a proxy has passed on has the proxy's address and certificate, so only a password
+// counts for it. The name in Host has to be one of this host, or a web page could have a browser
+// ask in its name, by a DNS entry that leads here.
+
+// access decides it.
+type access struct {
+	cfg    *config.Config
+	lookup names.LookupFunc
+	names  *sync.Map // of *names.Host, by the hosts of the members
+}
+
+func newAccess(cfg *config.Config, lookup names.LookupFunc) access {
+	return access{cfg: cfg, lookup: lookup, names: new(sync.Map)}
+}
+
+// hosts returns the hosts of the members in force.
+func (a *access) hosts() (all []*names.Host) {
+	var addresses []string
+	for _, m := range a.cfg.Current() {
+		addresses = append(addresses, m.HTTP, m.Replication, m.Admin)
+	}
+	hosts := names.Hosts(addresses...)
+	for _, host := range hosts {
+		name, _ := a.names.LoadOrStore(host, names.NewHost(host, a.lookup))
+		all = append(all, name.(*names.Host))
+	}
+	for host := range a.names.Range {
+		if !slices.Contains(hosts, host.(string)) {
+			a.names.Delete(host)
+		}
+	}
+	return all
+}
+
+var (
+	errHTTPClosed = errors.New("this port serves public data only (access.http_administration = 'none'); use the port admin of [[members]]: with -c and a replica's configuration that has replication.tls_*, or with --http https://HOST:PORT --operator NAME")
+	errNoMember   = errors.New("this port has the market only for other hosts; use the port admin of [[members]], or ask on the replica's host")
+	errNoScraper  = errors.New("this host may not read /metrics; add its address to access.metrics_networks")
+)
+
+// atPlainPort tells why a client may not use a route of the port http; nil: it may.
+func (a *access) atPlainPort(c *fasthttp.RequestCtx) error {
+	if err := replicaapi.CheckDirect(c); err != nil {
+		return err
+	}
+	from, refusal := admission.AddressOf(c.RemoteAddr()), errNoMember
+	switch {
+	case a.scrapes(c):
+		return nil
+	case a.cfg.Access.Closed():
+		refusal = errHTTPClosed
+	case names.Local(from) || from == admission.AddressOf(c.LocalAddr()) || a.member(from):
+		return a.host(c)
+	}
+	if string(c.Path()) == web.MetricsPath {
+		return errNoScraper
+	}
+	return refusal
+}
+
+// scrapes tells whether a request is one for /metrics from access.metrics_networks. Its Host does
+// not matter: Prometheus may know this host by any name.
+func (a *access) scrapes(c *fasthttp.RequestCtx) bool {
+	return string(c.Path()) == web.MetricsPath && a.cfg.Access.MayScrape(admission.AddressOf(c.RemoteAddr())) &&
+		replicaapi.CheckDirect(c) == nil
+}
+
+// host refuses names that are not of this host.
+func (a *access) host(c *fasthttp.RequestCtx) error {
+	name := string(c.Host())
+	if host, _, err := net.SplitHostPort(name); err == nil {
+		name = host
+	}
+	name = strings.Trim(name, "[]")
+	own, _ := os.Hostname()
+	if _, err := netip.ParseAddr(name); err == nil || name == "" || strings.EqualFold(name, "localhost") ||
+		strings.EqualFold(name, own) {
+		return nil
+	}
+	for _, m := range slices.Concat(a.cfg.Current(), a.cfg.Members) {
+		for _, address := range m.All() {
+			if host, _, err := net.SplitHostPort(address); err == nil && strings.EqualFold(host, name) {
+				return nil
+			}
+		}
+	}
+	return fmt.Errorf("%q is no name of this host in [[members]]; use its address", name)
+}
+
+// member tells whether an address is one that a member's host has now.
+func (a *access) member(from netip.Addr) bool {
+	members := a.hosts()
+	has := func(h *names.Host) bool { return slices.Contains(h.Addresses(), from) }
+	// A known member waits only for its own name: that of a member which is away may take long.
+	if i := slices.IndexFunc(members, has); i >= 0 {
+		if names.Refresh(members[i : i+1]); has(members[i]) {
+			return true
+		}
+	}
+	names.Refresh(members)
+	return slices.ContainsFunc(members, has)
+}
+
+// adminHandler is the handler of the port admin.
+func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
+	if h.answerHealth(c) {
+		return
+	}
+	if h.access.scrapes(c) {
+		web.Identify(c, admission.AddressOf(c.RemoteAddr()).String())
+		h.own(c, web.MetricsPath)
+		return
+	}
+	who, err := h.operator(c)
+	if err == nil {
+		err = h.access.host(c)
+	}
+	if err == nil {
+		web.Identify(c, who)
+		err = h.admitLogin(c)
+	}
+	if errors.Is(err, errUnconfirmed) || errors.Is(err, errStarting) {
+		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
+		return
+	} else if err != nil {
+		refuseLogin(c, err)
+		return
+	}
+	if !web.IsInner(c.Path()) {
+		if !h.answerOperatorPage(c, who) {
+			h.market(c)
+		}
+		return
+	}
+	if c.IsPost() {
+		if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 {
+			c.QueryArgs().Set("operator", who) // nobody acts in another's name
+		}
+		h.r.Log.Info().Int("replica", h.r.Config.ID).Str("operator", who).Str("request", forLog(c)).Msg("an operator asks")
+		if fromOperatorPage(c) {
+			h.actForPage(c)
+			return
+		}
+	}
+	h.own(c, string(c.Path()))
+}
+
+func refuseLogin(c *fasthttp.RequestCtx, why error) {
+	c.Error(why.Error(), fasthttp.StatusUnauthorized)
+	c.Response.Header.Set(fasthttp.HeaderWWWAuthenticate, `Basic realm="exchange"`)
+}
+
+// basicLogin returns the name and the password in a request's header Authorization.
+func basicLogin(c *fasthttp.RequestCtx) (name, password string, found bool) {
+	scheme, text, _ := bytes.Cut(c.Request.Header.Peek(fasthttp.HeaderAuthorization), []byte(" "))
+	pair, err := base64.StdEncoding.DecodeString(string(text))
+	name, password, whole := strings.Cut(string(pair), ":")
+	return name, password, strings.EqualFold(string(scheme), "Basic") && err == nil && whole
+}
+
+// operator gives the name of who asks on the port admin: an operator's, or a replica's by its
+// certificate. It keeps an operator's login with the request.
+func (h *Server) operator(c *fasthttp.RequestCtx) (string, error) {
+	if state := web.TLSState(c); state != nil && len(state.VerifiedChains) > 0 && replicaapi.CheckDirect(c) == nil {
+		for _, m := range h.r.Config.Current() {
+			if name := tcp.MemberName(rdmaio.NodeID(m.ID),
+				h.r.Config.Cluster); state.PeerCertificates[0].VerifyHostname(name) == nil {
+				return name, nil
+			}
+		}
+	}
+	name, password, found := basicLogin(c)
+	if !found {
+		return "", errors.New("a login is needed: name and password of an operator, or a replica's certificate")
+	}
+	from := admission.AddressOf(c.RemoteAddr())
+	credentials, err := h.r.Operators.Login(name, password, from)
+	if err != nil {
+		if h.r.Operators.Credentials(name) == 0 {
+			name = gateway.UnknownName // it may be a password
+		}
+		h.r.Log.Warn().Str("operator", name).Stringer("address", from).Err(err).Msg("login at the port admin refused")
+		return "", err
+	}
+	c.SetUserValue(loginKey, leader.Login{Name: name, Credentials: credentials})
+	return name, nil
+}

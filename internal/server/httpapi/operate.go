@@ -1,0 +1,98 @@
+package httpapi
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"time"
+
+	"exchange/internal/admin"
+	"exchange/internal/membership"
+	"exchange/internal/server/leader"
+
+	"github.com/valyala/fasthttp"
+)
+
+// operate serves an operation of package admin.
+func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
+	var result any
+	request, err := requestOf(c, o)
+	if err == nil && o == admin.FollowFile && !h.r.FileFollowed() {
+		err = leader.ErrNotLeader
+	}
+	if err == nil && !o.ReadOnly {
+		_, password, _ := basicLogin(c)
+		err = admin.CheckSecrets(request, h.r.Entry.Directory().Keys(), password)
+	}
+	if err == nil {
+		result, err = h.r.Operate(o, request, loginOf(c))
+	}
+	switch {
+	case err == nil:
+		answer(c, result)
+	case errors.Is(err, leader.ErrRevoked):
+		refuseLogin(c, leader.ErrRevoked)
+	case errors.As(err, new(admin.BadRequest)):
+		c.Error(err.Error(), fasthttp.StatusBadRequest)
+	case errors.Is(err, admin.ErrStopping), errors.Is(err, admin.ErrUndecided), errors.Is(err, membership.ErrAgain):
+		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
+	default:
+		c.Error(err.Error(), fasthttp.StatusConflict)
+	}
+}
+
+// bodyTimeout bounds the reading of a request's body.
+const bodyTimeout = time.Minute
+
+// bodyOf reads a request's body, or one byte more than admin.MaxBody of it.
+func bodyOf(c *fasthttp.RequestCtx) ([]byte, error) {
+	stream := c.RequestBodyStream()
+	if stream == nil {
+		return c.PostBody(), nil
+	}
+	_ = c.Conn().SetReadDeadline(time.Now().Add(bodyTimeout)) // if that fails, so does the read
+	return io.ReadAll(io.LimitReader(stream, admin.MaxBody+1))
+}
+
+// requestOf reads an operation's parameters. The body is a file, if the operation takes one, or a
+// form. It cannot name the operator if the query does: the port admin sets that name.
+func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, err error) {
+	body, err := bodyOf(c)
+	switch {
+	case err != nil:
+	case len(body) > admin.MaxBody:
+		err = fmt.Errorf("it has more than the limit of %d MB", admin.MaxBody>>20)
+	case o.Takes(admin.FileKey):
+		request = url.Values{admin.FileKey: {string(body)}}
+	default:
+		request, err = url.ParseQuery(string(body))
+	}
+	if err != nil {
+		return nil, admin.BadRequest{Err: fmt.Errorf("the request's body: %w", err)}
+	}
+	if c.QueryArgs().Has("operator") {
+		request.Del("operator")
+	}
+	for key, value := range c.QueryArgs().All() {
+		request.Add(string(key), string(value))
+	}
+	return request, nil
+}
+
+// forLog returns a request's route and the names of its parameters. It has no text that the client
+// has chosen, since that may be a secret in the wrong place.
+func forLog(c *fasthttp.RequestCtx) string {
+	o := admin.At(string(c.Path()))
+	if o == nil {
+		return "an unknown route"
+	}
+	var given []string
+	for _, p := range o.Parameters {
+		if c.QueryArgs().Has(p.Key) {
+			given = append(given, p.Key)
+		}
+	}
+	return strings.TrimSuffix(o.Path()+"?"+strings.Join(given, "&"), "?")
+}

@@ -1,0 +1,167 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/url"
+	"strconv"
+	"sync"
+	"time"
+
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/page"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/metrics"
+
+	"github.com/valyala/fasthttp"
+)
+
+// The operator's page is on the port admin, behind its login. A browser has logged in at one
+// replica only, so that replica asks the others for it, and passes its actions to the leader.
+
+const (
+	// pageHeader marks a request of the operator's page. A page of another origin cannot send it:
+	// the browser would first ask for permission, which no route gives.
+	pageHeader = "Exchange-Page"
+	// pageAskTimeout bounds the wait for another replica's figures, pageActionTimeout that for the
+	// leader's answer to an action.
+	pageAskTimeout    = time.Second
+	pageActionTimeout = 5 * time.Minute
+)
+
+// pageOverview is what the page shows of the replicas.
+type pageOverview struct {
+	Cluster  string       `json:"cluster"`
+	Operator string       `json:"operator"`
+	Replica  int          `json:"replica"` // the one that serves the page
+	Members  []pageMember `json:"members"`
+}
+
+// pageMember has a member's status, or why there is none.
+type pageMember struct {
+	ID     int                `json:"id"`
+	Status *replicaapi.Status `json:"status,omitempty"`
+	Error  string             `json:"error,omitempty"`
+}
+
+// pageOperation is a row of admin.Operations, from which the page makes a form.
+type pageOperation struct {
+	Short, Long string
+	Parameters  []admin.Parameter
+}
+
+// answerOperatorPage answers an operator who has logged in; false: the request is not the page's.
+func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
+	if page.AnswerOperator(c) {
+		return true
+	}
+	if !c.IsGet() {
+		return false
+	}
+	switch string(c.Path()) {
+	case page.OperatorPath + "overview":
+		answer(c, h.overview(who))
+	case page.OperatorPath + "last-hour":
+		answer(c, metrics.JoinSamples(time.Now(), askAll(h, func(m config.Member) (samples []metrics.Sample) {
+			_ = h.ask(m, replicaapi.LastHourPath, &samples) // the overview says who does not answer
+			return samples
+		})...))
+	case page.OperatorPath + "operations":
+		all := map[string]pageOperation{}
+		for _, o := range admin.Operations {
+			all[o.Path()] = pageOperation{o.Short, o.Long, o.Parameters}
+		}
+		answer(c, all)
+	default:
+		return false
+	}
+	c.Response.Header.Set("Cache-Control", "no-store")
+	return true
+}
+
+func (h *Server) overview(who string) pageOverview {
+	return pageOverview{h.r.Config.Cluster, who, h.r.Config.ID, askAll(h, func(m config.Member) pageMember {
+		var s replicaapi.Status
+		if err := h.ask(m, replicaapi.StatusPath, &s); err != nil {
+			return pageMember{ID: m.ID, Error: err.Error()}
+		}
+		return pageMember{ID: m.ID, Status: &s}
+	})}
+}
+
+// askAll calls ask for all members at once, and returns the results in the members' order.
+func askAll[T any](h *Server, ask func(config.Member) T) []T {
+	members := h.r.Config.Current()
+	results := make([]T, len(members))
+	var asking sync.WaitGroup
+	for i, m := range members {
+		asking.Go(func() { results[i] = ask(m) })
+	}
+	asking.Wait()
+	return results
+}
+
+func (h *Server) ask(m config.Member, path string, into any) error {
+	_, err := h.members.Get(h.r.Config.Inner(m), path, pageAskTimeout, into)
+	return err
+}
+
+// fromOperatorPage tells whether the operator's page of this port has sent a request.
+func fromOperatorPage(c *fasthttp.RequestCtx) bool {
+	origin, err := url.Parse(string(c.Request.Header.Peek(fasthttp.HeaderOrigin)))
+	return err == nil && origin.Host == string(c.Host()) && len(c.Request.Header.Peek(pageHeader)) > 0
+}
+
+// actForPage has the leader carry out an action of the page, in the name that the query has.
+func (h *Server) actForPage(c *fasthttp.RequestCtx) {
+	id := h.r.leaderID()
+	member, known := h.r.Config.Member(id)
+	if !known || id == h.r.Config.ID {
+		c.Request.Header.Del(fasthttp.HeaderOrigin)
+		h.own(c, string(c.Path()))
+		return
+	}
+	body, err := bodyOf(c)
+	if err != nil {
+		c.Error("the request's body: "+err.Error(), fasthttp.StatusBadRequest)
+		return
+	}
+	if !h.mayPassOn(c, body) {
+		return
+	}
+	q := fasthttp.AcquireRequest()
+	defer fasthttp.ReleaseRequest(q)
+	q.Header.SetMethod(fasthttp.MethodPost)
+	q.SetRequestURI(replicaapi.URL(h.r.Config.Inner(member)))
+	q.URI().SetPathBytes(c.Path())
+	q.URI().SetQueryStringBytes(c.QueryArgs().QueryString())
+	if login := loginOf(c); login.Name != "" {
+		q.Header.Set(credentialsHeader, strconv.FormatUint(login.Credentials, 10))
+	}
+	q.SetBodyRaw(body)
+	q.SetConnectionClose() // a kept connection may be one to a leader that has restarted
+	a, err := h.members.Send(q, pageActionTimeout)
+	if err != nil {
+		c.Error(fmt.Sprintf("the leader, replica %d, did not answer: %v. The action may have been carried out; "+
+			"look at the record of actions before you repeat it", id, err), fasthttp.StatusBadGateway)
+		return
+	}
+	c.SetStatusCode(a.StatusCode())
+	c.SetContentTypeBytes(a.Header.ContentType())
+	c.SetBody(a.Body())
+}
+
+// mayPassOn refuses a form that has the operator's own password, which the leader cannot recognise.
+func (h *Server) mayPassOn(c *fasthttp.RequestCtx, body []byte) bool {
+	o := admin.At(string(c.Path()))
+	if o == nil || o.Takes(admin.FileKey) {
+		return true
+	}
+	form, _ := url.ParseQuery(string(body) + "&" + c.QueryArgs().String()) // the leader refuses a malformed one
+	_, password, _ := basicLogin(c)
+	err := admin.CheckSecrets(form, h.r.Entry.Directory().Keys(), password)
+	if err != nil {
+		c.Error(err.Error(), fasthttp.StatusBadRequest)
+	}
+	return err == nil
+}

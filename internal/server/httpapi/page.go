@@ -1,0 +1,77 @@
+package httpapi
+
+import (
+	"slices"
+
+	"exchange/internal/config"
+	"exchange/internal/page"
+	"exchange/internal/server/ports"
+
+	"github.com/fasthttp/websocket"
+	"github.com/valyala/fasthttp"
+)
+
+// PageReplica is what a replica's page shows of a replica, at /page/replica. Other hosts than the
+// members' get the id alone.
+type PageReplica struct {
+	ID           int    `json:"id"`
+	Role         string `json:"role,omitempty"` // as in /v1/status, or waiting: it is part of no cluster yet
+	Serving      bool   `json:"serving,omitempty"`
+	AppliedIndex uint64 `json:"applied_index,omitempty"`
+	LagEntries   uint64 `json:"lag_entries,omitempty"`
+	// EqualAt is the last command at which this replica had the same state as all that answered;
+	// Differ lists those that had another state, or another feed, at the last comparison: an alarm.
+	EqualAt uint64 `json:"equal_at,omitempty"`
+	Differ  []int  `json:"differ,omitempty"`
+}
+
+// public is the handler of a port that has none of the replica's own routes.
+func (h *Server) public(port ports.Page) fasthttp.RequestHandler {
+	return func(c *fasthttp.RequestCtx) { h.answerPublic(c, port) }
+}
+
+// answerPublic answers everybody's questions: for the page, and about the market.
+func (h *Server) answerPublic(c *fasthttp.RequestCtx, port ports.Page) {
+	if string(c.Path()) == page.Path+"replica" && (c.IsGet() || c.IsHead()) &&
+		!websocket.FastHTTPIsWebSocketUpgrade(c) {
+		h.pageReplica(c, port)
+		return
+	}
+	if !page.Answer(c, func() page.Cluster { return pageCluster(h.r.Config, port) }) {
+		h.market(c)
+	}
+}
+
+// pageReplica answers to pages of this cluster's replicas, and to those in web.origins.
+func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
+	p := PageReplica{ID: h.r.Config.ID}
+	origin := string(c.Request.Header.Peek("Origin"))
+	known := origin == "" || slices.Contains(ports.PageOrigins(h.r.Config), origin)
+	if known && origin != "" {
+		c.Response.Header.Set("Access-Control-Allow-Origin", origin)
+	}
+	c.Response.Header.Set("Vary", "Origin")
+	c.Response.Header.Set("Cache-Control", "no-store")
+	if known && port.Roles && h.access.atPlainPort(c) == nil {
+		if s := h.r.Status(); s == nil || h.r.loop.Waits() != "" {
+			p.Role = "waiting"
+		} else {
+			p.Role, p.Serving, p.AppliedIndex, p.LagEntries = s.Role, s.Serving, s.AppliedIndex, s.LagEntries
+			p.EqualAt, p.Differ, _ = h.r.Peers.States()
+			p.Differ = append(slices.Clone(p.Differ), h.r.Feed.Status().Differ...)
+		}
+	}
+	answer(c, p)
+}
+
+// pageCluster is what a page of this replica has to know: also where the others are, for it goes on
+// there when this one dies.
+func pageCluster(c *config.Config, port ports.Page) page.Cluster {
+	p := page.Cluster{Name: c.Cluster, Replica: c.ID, Replicas: []page.Replica{}}
+	for _, m := range c.Current() {
+		if url := port.Origin(m); url != "" {
+			p.Replicas = append(p.Replicas, page.Replica{ID: m.ID, URL: url})
+		}
+	}
+	return p
+}

@@ -1,0 +1,47 @@
+package httpapi
+
+import (
+	"errors"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/pprof"
+	"net/netip"
+	"time"
+
+	"exchange/internal/proxied"
+)
+
+// ServeProfiler serves Go's profiler at the address, if there is one, until the listener
+// is closed. It is for users of this host: a name in Host, which a web page could have
+// led here, is refused, and so is a request through a proxy.
+func ServeProfiler(address string) (net.Listener, error) {
+	if address == "" {
+		return nil, nil
+	}
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return nil, errors.Join(errors.New("pprof: the port cannot be opened; stop what uses it, or change the setting"), err)
+	}
+	routes := http.NewServeMux()
+	routes.HandleFunc("/debug/pprof/", pprof.Index)
+	routes.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
+	routes.HandleFunc("/debug/pprof/profile", pprof.Profile)
+	routes.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
+	routes.HandleFunc("/debug/pprof/trace", pprof.Trace)
+	server := &http.Server{ReadHeaderTimeout: 5 * time.Second, MaxHeaderBytes: 1 << 13,
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+			if err := proxied.Check(maps.Keys(q.Header)); err != nil {
+				http.Error(w, err.Error(), http.StatusForbidden)
+				return
+			}
+			host, _, _ := net.SplitHostPort(q.Host)
+			if _, err := netip.ParseAddr(host); err != nil && host != "localhost" {
+				http.Error(w, "use the address of this host", http.StatusForbidden)
+				return
+			}
+			routes.ServeHTTP(w, q)
+		})}
+	go func() { _ = server.Serve(l) }()
+	return l, nil
+}

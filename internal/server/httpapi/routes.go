@@ -1,0 +1,91 @@
+package httpapi
+
+import (
+	"encoding/json"
+
+	"exchange/internal/admin"
+	"exchange/internal/gateway/admission"
+	"exchange/internal/membership"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/ports"
+	"exchange/marketdata/web"
+
+	"github.com/valyala/fasthttp"
+)
+
+// market answers questions about the market, from the feed's present session, and takes orders.
+func (h *Server) market(c *fasthttp.RequestCtx) {
+	if !h.answerHealth(c) && !h.r.Orders.Handle(c) {
+		h.r.Feed.Handle(c)
+	}
+}
+
+// handle is the handler of the port http: the market for everybody, and the replica's own routes
+// for those near it.
+func (h *Server) handle(c *fasthttp.RequestCtx) {
+	if !web.IsInner(c.Path()) {
+		h.answerPublic(c, ports.PlainPage)
+		return
+	}
+	if err := h.access.atPlainPort(c); err != nil {
+		c.Error(err.Error(), fasthttp.StatusForbidden)
+		return
+	}
+	web.Identify(c, admission.AddressOf(c.RemoteAddr()).String())
+	h.own(c, string(c.Path()))
+}
+
+// own answers on the replica's own routes.
+func (h *Server) own(c *fasthttp.RequestCtx, path string) {
+	operation := admin.At(path)
+	changes := operation != nil && !operation.ReadOnly
+	switch {
+	case changes && !c.IsPost():
+		web.RefuseMethod(c, "POST", "POST is needed: this changes something")
+		return
+	case !changes && !c.IsGet() && !c.IsHead():
+		web.RefuseMethod(c, "GET, HEAD", "GET is answered here, and POST for what changes something")
+		return
+	}
+	if changes && len(c.Request.Header.Peek("Origin")) > 0 {
+		c.Error("no web page but the operator's may change anything; use the program exchange", fasthttp.StatusForbidden)
+		return
+	}
+	switch path {
+	case replicaapi.StatusPath:
+		h.status(c)
+	case replicaapi.HashPath:
+		h.hash(c)
+	case replicaapi.StatePath, replicaapi.StoresPath, replicaapi.EntriesPath, replicaapi.MembersPath,
+		replicaapi.ArchivePath, replicaapi.IDsPath, replicaapi.RecordsPath:
+		h.state(c)
+	case replicaapi.ReadIndexPath:
+		h.answerReadIndex(c)
+	case replicaapi.LogPath:
+		h.log(c)
+	case replicaapi.FeedHashPath:
+		h.feedHash(c)
+	case replicaapi.LastHourPath:
+		answer(c, h.r.LastHour.Samples())
+	case membership.SettingsPath:
+		h.settings(c)
+	case replicaapi.BooksPath:
+		h.books(c)
+	case web.MetricsPath:
+		h.r.Metrics(c)
+	default:
+		if operation == nil {
+			c.Error("not found; use /v1/status, /v1/hash?index=N, /v1/state, /v1/feed/hash?number=N, /v1/books, /metrics, "+
+				admin.Routes(), fasthttp.StatusNotFound)
+			return
+		}
+		h.operate(c, operation)
+	}
+}
+
+func answer(c *fasthttp.RequestCtx, v any) {
+	c.SetContentType("application/json")
+	if err := json.NewEncoder(c).Encode(v); err != nil {
+		c.Error(err.Error(), fasthttp.StatusInternalServerError)
+	}
+}

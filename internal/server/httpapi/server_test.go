@@ -1,0 +1,69 @@
+package httpapi
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"net/url"
+	"sync"
+
+	"exchange/consensus/replica"
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/gateway"
+	webgateway "exchange/internal/gateway/web"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
+	"exchange/internal/server/peers"
+	"exchange/internal/store/reports"
+
+	"github.com/rs/zerolog"
+	"github.com/valyala/fasthttp"
+)
+
+// startingServer returns the Server of a replica that has no status yet. It has no ports: tests call
+// its handlers.
+func startingServer() *Server {
+	cfg := config.Default()
+	status := func() *replicaapi.Status { return nil }
+	messages := reports.New(cfg.Limits.ReportsPerSession)
+	entry := gateway.New(gateway.Config{ID: cfg.ID, Gateway: cfg.Gateway, InboxCommands: cfg.Limits.InboxCommands},
+		gateway.Exchange{Reports: messages, Monotonic: replica.Now, Wall: replica.Now, Processors: 1})
+	return newServer(&Replica{
+		Config: &cfg, Log: zerolog.Nop(), Entry: entry, Status: status, Operators: gateway.NewOperators(nil, replica.Now),
+		Orders: webgateway.New(webgateway.Exchange{Directory: entry.Directory(), Reports: messages,
+			Monotonic: replica.Now, Wall: replica.Now}),
+		Peers:   peers.New(peers.Replica{Config: &cfg, Hashes: peers.NewHashes(1)}),
+		Metrics: func(*fasthttp.RequestCtx) {},
+		Operate: func(o *admin.Operation, request url.Values, _ leader.Login) (any, error) {
+			return o.Serve(untouched{cfg: &cfg}, request)
+		},
+	}, new(nameServer).lookup)
+}
+
+// untouched is a replica that panics when an operation reads or changes its market.
+type untouched struct {
+	admin.Replica
+	cfg *config.Config
+}
+
+func (u untouched) Config() *config.Config { return u.cfg }
+
+// nameServer is a name service that a test fills.
+type nameServer struct{ answers sync.Map }
+
+// set gives a name an address, an error, or a channel that its lookup waits for.
+func (n *nameServer) set(name string, answer any) { n.answers.Store(name, answer) }
+
+func (n *nameServer) lookup(_ context.Context, name string) ([]netip.Addr, error) {
+	answer, _ := n.answers.Load(name)
+	switch answer := answer.(type) {
+	case string:
+		return []netip.Addr{netip.MustParseAddr(answer)}, nil
+	case error:
+		return nil, answer
+	case chan struct{}:
+		<-answer
+	}
+	return nil, &net.DNSError{Name: name, IsNotFound: true}
+}

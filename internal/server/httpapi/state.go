@@ -1,0 +1,72 @@
+package httpapi
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"exchange/consensus/replica"
+	"exchange/internal/replicaapi"
+
+	"github.com/valyala/fasthttp"
+)
+
+// personPause slows down those who repeat a request for the state whenever it is refused.
+const personPause = 100 * time.Millisecond
+
+// state sends another replica what it asks for to come back.
+func (h *Server) state(c *fasthttp.RequestCtx) {
+	person := string(c.RequestURI()) == replicaapi.StatePath // a replica says what it has
+	if person {
+		time.Sleep(personPause)
+	}
+	places := h.queries.places(string(c.Path()))
+	if !take(places) {
+		c.Error(fmt.Sprintf("%d replicas are being given as much already, the most at a time; try again", cap(places)),
+			fasthttp.StatusServiceUnavailable)
+		return
+	}
+	a, err := h.stateAnswer(c, person)
+	if err != nil {
+		leave(places)
+	}
+	switch {
+	case err == nil:
+		c.SetContentType("application/octet-stream")
+		c.SetBodyStreamWriter(func(w *bufio.Writer) {
+			defer leave(places)
+			if _, err := a.WriteTo(&pacedWriter{w: w, began: time.Now(), bulk: person}); err != nil {
+				h.r.Log.Warn().Err(err).Msg("state transfer was interrupted")
+			}
+		})
+	case errors.Is(err, replica.ErrRequest):
+		c.Error(err.Error(), fasthttp.StatusBadRequest)
+	case errors.Is(err, replica.ErrGone):
+		c.Error(err.Error(), fasthttp.StatusGone)
+	default:
+		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
+	}
+}
+
+func (h *Server) stateAnswer(c *fasthttp.RequestCtx, person bool) (io.WriterTo, error) {
+	if person {
+		return h.queries.state()
+	}
+	if part := h.r.StoredParts[string(c.Path())]; part != nil {
+		return part(c.QueryArgs())
+	}
+	return h.r.loop.Answer(inOwnName(c))
+}
+
+// settings answers a host that joins.
+func (h *Server) settings(c *fasthttp.RequestCtx) {
+	text, err := h.r.Settings()
+	if err != nil {
+		c.Error(err.Error(), fasthttp.StatusInternalServerError)
+		return
+	}
+	c.SetContentType("application/toml")
+	c.SetBody(text)
+}

@@ -1,0 +1,79 @@
+package httpapi
+
+import (
+	"errors"
+	"strconv"
+
+	"exchange/internal/replicaapi"
+	"exchange/marketdata/feed"
+
+	"github.com/valyala/fasthttp"
+)
+
+func (h *Server) status(c *fasthttp.RequestCtx) {
+	if why := h.r.loop.Waits(); why != "" {
+		c.Error(why, fasthttp.StatusServiceUnavailable)
+		c.Response.Header.Set(replicaapi.WaitsHeader, "1")
+		return
+	}
+	if h.r.Status() == nil {
+		c.Error(replicaapi.StartingText, fasthttp.StatusServiceUnavailable)
+		return
+	}
+	s := *h.r.FreshStatus()
+	if c.QueryArgs().GetBool("full") {
+		full, err := h.queries.full.Ask()
+		if err != nil {
+			c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
+			return
+		}
+		s = *full
+	}
+	h.r.Complete(&s)
+	answer(c, s)
+}
+
+func (h *Server) hash(c *fasthttp.RequestCtx) {
+	index, err := c.QueryArgs().GetUint("index")
+	if err != nil || index < 1 {
+		c.Error("index: give a number, at least 1", fasthttp.StatusBadRequest)
+		return
+	}
+	hash, ok := h.r.Peers.Answer(uint64(index), string(c.QueryArgs().Peek("schedule")))
+	if !ok {
+		c.Error("not applied yet, or no longer kept", fasthttp.StatusNotFound)
+		return
+	}
+	answer(c, hash)
+}
+
+// feedHash answers with this replica's hash after the number asked for, or after its last one if
+// that is lower.
+func (h *Server) feedHash(c *fasthttp.RequestCtx) {
+	number, err := c.QueryArgs().GetUint("number")
+	if err != nil || number < 1 {
+		c.Error("number: give a feed number, at least 1", fasthttp.StatusBadRequest)
+		return
+	}
+	hash, err := h.r.Feed.Hash(uint64(number))
+	switch {
+	case err == nil:
+		answer(c, hash)
+	case errors.Is(err, feed.ErrDropped):
+		c.Error("no longer kept", fasthttp.StatusGone)
+	default:
+		c.Error(err.Error(), fasthttp.StatusNotFound)
+	}
+}
+
+// books answers with the text of replicaapi.AppendBooks.
+func (h *Server) books(c *fasthttp.RequestCtx) {
+	b, err := h.queries.books.Ask()
+	if err != nil {
+		c.Error(err.Error(), fasthttp.StatusServiceUnavailable)
+		return
+	}
+	c.SetContentType("text/plain; charset=utf-8")
+	c.Response.Header.Set(replicaapi.FeedNumberHeader, strconv.FormatUint(b.feed, 10))
+	c.Response.SetBodyRaw(b.text)
+}

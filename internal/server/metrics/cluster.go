@@ -1,0 +1,91 @@
+package metrics
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
+)
+
+// roles are the values of the label role.
+var roles = []string{"leader", "candidate", "follower", "learner"}
+
+// readyMetrics has what /readyz says.
+func (r *Replica) readyMetrics() []metric {
+	return []metric{
+		r.poisonMetric(),
+		flag("exchange_ready", "1: the replica can serve, as /readyz says.", r.Ready()),
+		gauge("exchange_members", "Replicas of the cluster.", len(r.Config.Current())),
+		gauge("exchange_member_file_differences", "Members in which this replica's file differs from the list in force.",
+			len(r.MemberDifferences())),
+		gauge("exchange_voters", "Those of the replicas that vote.", r.Config.Seats().Count()),
+		flag("exchange_non_voter", "1: this replica is a member without a vote.", !r.Config.Seats().Has(r.Config.ID)),
+	}
+}
+
+// clusterMetrics has the replica's part in the cluster, and how far it is.
+func clusterMetrics(s *replicaapi.Status) (all []metric) {
+	for _, role := range roles {
+		all = append(all, flag("exchange_role", "1 for the replica's present role.", s.Role == role, "role", role))
+	}
+	for _, reason := range slices.Sorted(maps.Keys(s.LeaderChanges)) {
+		all = append(all, counter("exchange_leader_changes_total",
+			"Changes of leader that this replica saw, by what ended the leadership before.", s.LeaderChanges[reason],
+			"reason", reason))
+	}
+	return append(all,
+		flag("exchange_serving", "1: this replica takes FIX and OUCH connections.", s.Serving),
+		flag("exchange_serves_all", "1: it has gateway.serve = 'all', and should always take them.",
+			s.Serve == logon.ServeAll),
+		gauge("exchange_suspect_after_seconds", "How long the leader may stand still before this replica wants another one.",
+			float64(s.SuspectAfter)/1e9),
+		counter("exchange_false_alarms_total", "Leaders that this replica suspected, and that continued soon.", s.FalseAlarms),
+		gauge("exchange_leader", "Id of the replica that leads, as far as this one knows; 0: none.", s.Leader),
+		gauge("exchange_epoch", "Proposal number of the last leader. It rises with each leader until a majority restarts.", s.Epoch),
+		flag("exchange_quorum", "1: a majority of the voters is reachable.", s.Majority),
+		gauge("exchange_commit_index", "Entries decided.", s.CommitIndex),
+		gauge("exchange_applied_index", "Last entry applied.", s.AppliedIndex),
+		gauge("exchange_lag_entries", "Entries decided and not yet applied.", s.LagEntries),
+		gauge("exchange_file_differences", "Entries of reference data in which this replica's file differs from the state.",
+			s.Reference.Differences),
+		counter("exchange_commands_total", "Commands applied.", s.Commands),
+	)
+}
+
+func stateMetrics(equalAt uint64, differ []int, mismatches uint64) []metric {
+	return []metric{
+		gauge("exchange_state_differing_replicas",
+			"Replicas whose state was another after the same command: an alarm from 1.", len(differ)),
+		gauge("exchange_state_equal_at", "Last command at which all replicas that answered had the same state.",
+			equalAt),
+		counter("exchange_state_mismatches_total", "Comparisons that found a difference.", mismatches),
+	}
+}
+
+// peerMetrics has what the comparison of states knows of each other replica.
+func peerMetrics(others []peers.Peer) (all []metric) {
+	for _, p := range others {
+		peer := fmt.Sprint(p.ID)
+		all = append(all,
+			flag("exchange_peer_answers", "1: the other replica answered the last comparison of states.",
+				p.Answers, "peer", peer),
+			flag("exchange_peer_votes", "1: the other replica is a voter.", p.Votes, "peer", peer),
+			gauge("exchange_peer_settings_differing", "Settings in which the other replica differs and must not.",
+				p.SettingsDiffer, "peer", peer))
+		if p.ClockKnown {
+			all = append(all, gauge("exchange_peer_clock_offset_seconds",
+				"How far the other replica's time of day is ahead of this one's.", p.ClockAhead.Seconds(), "peer", peer))
+		}
+	}
+	return all
+}
+
+// poisonMetric names the command that the replica waits before.
+func (r *Replica) poisonMetric() metric {
+	p, _ := r.Poisoned()
+	return gauge("exchange_poisoned_entry", "The entry that this replica has died at twice, and does not execute; 0: none.",
+		p.Entry, "command", p.Text)
+}

@@ -1,0 +1,71 @@
+package metrics
+
+import (
+	"os"
+	"path/filepath"
+	"time"
+
+	"exchange/internal/disk"
+	"exchange/internal/records"
+	"exchange/internal/replicaapi"
+)
+
+func diskMetrics(s *replicaapi.Status) []metric {
+	all := []metric{
+		gauge("exchange_stored_index", "Last entry on this replica's disk.", s.StoredIndex),
+		gauge("exchange_released_index", "Last entry whose reports and feed messages may leave the replica.",
+			s.ReleasedIndex),
+		flag("exchange_output_held", "1: the durability policy is not met, and no order is acknowledged: an alarm.",
+			s.Held != ""),
+		flag("exchange_durability_lowered", "1: a stronger durability was in force within the last 24 hours.",
+			s.LoweredFrom != ""),
+	}
+	if s.Durability != "none" {
+		all = append(all, gauge("exchange_journal_lag_entries", "Entries applied and not yet on this replica's disk.",
+			s.AppliedIndex-min(s.StoredIndex, s.AppliedIndex)))
+	}
+	return all
+}
+
+// journalDirMetrics has what the file system says of the journal's directory.
+func journalDirMetrics(dir string) (all []metric) {
+	if free, size, err := disk.Space(dir); err == nil {
+		all = append(all, gauge("exchange_journal_disk_free_bytes", "Free space on the disk of the journal.", free),
+			gauge("exchange_journal_disk_size_bytes", "Size of the disk of the journal.", size))
+	}
+	var newest time.Time
+	files, _ := filepath.Glob(filepath.Join(dir, "*.snapshot"))
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil && info.ModTime().After(newest) {
+			newest = info.ModTime()
+		}
+	}
+	if !newest.IsZero() {
+		all = append(all, gauge("exchange_snapshot_timestamp_seconds",
+			"When the newest snapshot on this replica's disk was saved, since the Unix epoch.",
+			float64(newest.UnixMilli())/1e3))
+	}
+	return all
+}
+
+// recordsMetrics has the figures of the day history; s is nil if none is kept.
+func recordsMetrics(s *records.Status) []metric {
+	if s == nil {
+		return nil
+	}
+	all := []metric{
+		gauge("exchange_records_folders", "Days of orders and trades on this replica's disk.", s.Days),
+		gauge("exchange_records_bytes", "Disk space of the records.", s.Bytes),
+		gauge("exchange_records_room_bytes", "Disk space beyond which the oldest records are removed.", s.RoomBytes),
+		flag("exchange_records_expiring", "1: a day of records is removed for its age within three days.", s.Expiring),
+		flag("exchange_records_nearly_full", "1: the oldest records are soon removed for lack of space.", s.NearlyFull),
+		gauge("exchange_records_gaps", "Places at which this replica's records lack entries.", s.Gaps),
+		flag("exchange_records_failing", "1: entries cannot be added to the records, or old days not be removed.", s.Failing),
+		counter("exchange_records_removed_total", "Days of records, or parts of large days, that were removed.", s.Removed),
+	}
+	if !s.NextRemoval.IsZero() {
+		all = append(all, gauge("exchange_records_next_removal_timestamp_seconds",
+			"When the oldest day of records is removed for its age, since the Unix epoch.", s.NextRemoval.Unix()))
+	}
+	return all
+}

@@ -1,0 +1,104 @@
+package metrics
+
+import (
+	"exchange/book"
+	"exchange/internal/gateway/admission"
+	"exchange/internal/replicaapi"
+	"exchange/internal/state"
+)
+
+// marketMetrics has what the state machine counts, the same on all replicas.
+func marketMetrics(s *replicaapi.Status) []metric {
+	return append(phaseMetrics(s.Phases),
+		counter("exchange_orders_total", "Orders accepted.", s.Orders),
+		counter("exchange_trades_total", "Trades.", s.Trades),
+		counter("exchange_traded_lots_total", "Lots traded.", s.Volume),
+		gauge("exchange_open_orders", "Orders that are open.", s.Resting),
+		gauge("exchange_sessions", "FIX sessions and OUCH accounts known.", s.Sessions),
+		gauge("exchange_sessions_connected", "Those of them with a connection.", s.Connected),
+	)
+}
+
+// rejectionMetrics has a line for each reason that has occurred.
+func rejectionMetrics(r *state.Rejections) (all []metric) {
+	for reason := range r.Orders {
+		for request, n := range map[string]uint64{"order": r.Orders[reason].Load(),
+			"change": r.Changes[reason].Load()} {
+			if n > 0 {
+				all = append(all, counter("exchange_rejections_total",
+					"New orders, and cancels and replacements (change), that were refused, by reason.", n,
+					"request", request, "reason", book.Reason(reason).String()))
+			}
+		}
+	}
+	return all
+}
+
+// portMetrics has a line for each kind of port.
+func (r *Replica) portMetrics() (all []metric) {
+	fix, ouch := r.Entry.Refused()
+	fixLogons, ouchLogons := r.Entry.FailedLogons()
+	fixOpen, ouchOpen := r.Entry.Connections()
+	for _, p := range []struct {
+		name          string
+		refused, open uint64
+	}{
+		{"fix", fix, uint64(fixOpen)}, {"ouch", ouch, uint64(ouchOpen)}, door("itch", r.Ports.Limits.ITCH),
+		door("glimpse", r.Ports.Limits.Glimpse), door("http", r.Ports.Limits.HTTP),
+	} {
+		all = append(all, counter("exchange_refused_connections_total",
+			"Connections refused because a limit was reached, by port.", p.refused, "port", p.name),
+			gauge("exchange_connections", "Open connections, by port.", p.open, "port", p.name))
+	}
+	for port, failed := range map[string]uint64{"fix": fixLogons, "ouch": ouchLogons} {
+		all = append(all, counter("exchange_failed_logons_total",
+			"Logons with an unknown account or wrong credentials, by port.", failed, "port", port))
+	}
+	return all
+}
+
+func door(port string, d *admission.Door) (p struct {
+	name          string
+	refused, open uint64
+}) {
+	p.name, p.refused, p.open = port, d.Refused(), uint64(d.Connections())
+	return p
+}
+
+// limitMetrics compares what is used with the limits of the configuration. Memory in which the
+// oldest gives way to the newest, such as the feed's, is full on every busy day and not among them.
+func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
+	fix, ouch := r.Entry.Connections()
+	most := r.Config.Limits
+	for _, l := range []struct {
+		name       string
+		used, most int
+	}{
+		{"limits.orders", s.Resting, s.OrdersLimit},
+		{"limits.client_ids", s.ClientIDs, s.ClientIDsLimit},
+		{"journal.ids_on_disk", s.ClientIDsOnDisk, r.Config.Journal.IDsOnDisk},
+		{"limits.inbox_commands", s.InboxWaiting, most.InboxCommands},
+		{"limits.log_bytes", int(s.LogUsed), most.LogBytes},
+		{"gateway.max_connections of fix", fix, r.Config.Gateway.MaxConnections},
+		{"gateway.max_connections of ouch", ouch, r.Config.Gateway.MaxConnections},
+		{"feed.max_connections", r.Ports.Limits.ITCH.Connections(), r.Config.Feed.MaxConnection},
+		{"feed.max_snapshots", r.Ports.Limits.Glimpse.Connections(), r.Config.Feed.MaxSnapshots},
+		{"web.max_connections", r.Feed.WebClients(), r.Config.Web.MaxConnections},
+	} {
+		if l.most > 0 {
+			all = append(all, gauge("exchange_limit", "Limits of the configuration, by the setting's name.", l.most,
+				"limit", l.name),
+				gauge("exchange_limit_used", "How much of each limit is used.", l.used, "limit", l.name))
+		}
+	}
+	return all
+}
+
+func phaseMetrics(p replicaapi.PhasesStatus) []metric {
+	all := []metric{gauge("exchange_calls_needing_operator",
+		"Instruments whose auction price is beyond the wide corridor: only an operator ends their calls.", p.NeedOperator)}
+	for _, name := range replicaapi.PhaseNames {
+		all = append(all, gauge("exchange_instruments", "Listed instruments, by phase.", p.Instruments[name], "phase", name))
+	}
+	return all
+}

@@ -1,0 +1,100 @@
+package server
+
+import (
+	"cmp"
+	"os"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/disk"
+	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/peers"
+)
+
+// statusTimeout bounds the wait for a fresh status: a loop that stands still has one too.
+const statusTimeout = 50 * time.Millisecond
+
+// freshStatus has the loop publish its status now, so that it counts every order that was
+// acknowledged before the question.
+func (r *Replica) freshStatus() *replicaapi.Status {
+	old := r.status.Load()
+	r.statusWanted.Store(true)
+	r.loop.Wake()
+	for end := time.Now().Add(statusTimeout); r.status.Load() == old && time.Now().Before(end); {
+		time.Sleep(releaseLook)
+	}
+	return r.status.Load()
+}
+
+// publishStatus makes what the HTTP side reads. Only the loop calls it.
+func (r *Replica) publishStatus(now int64) {
+	r.phases.update(r.market, now, r.statusWanted.Swap(false))
+	n, on, kept := r.loop.Node().Status(), r.loop.Progress(), r.loop.Status()
+	incarnation, _ := r.loop.Incarnation()
+	m, sessions, connected := r.market, 0, 0
+	bounds, _ := m.Bounds()
+	for i := 1; i <= m.NumSessions(); i++ {
+		if m.SessionRetired(uint16(i)) || m.Session(uint16(i)).Protocol == book.Web {
+			continue
+		}
+		if sessions++; m.Session(uint16(i)).Connected {
+			connected++
+		}
+	}
+	s := &replicaapi.Status{
+		Schema: "exchange.replica/v1", Cluster: r.cfg.Cluster, ID: r.cfg.ID, PID: os.Getpid(), Provider: r.cfg.Provider,
+		Durability: r.cfg.Durability, Fencing: r.loop.Fencing(),
+		Role: n.Role.String(), Leader: int(n.Leader), Voter: n.Voter, NonVoter: kept.NonVoter, Serving: r.entry.Serving(),
+		Serve: cmp.Or(r.cfg.Gateway.Serve, logon.ServeLeader), ServeWhy: r.whyNotServing(),
+		Incarnation: incarnation, Epoch: n.Epoch, Reason: n.Reason, Majority: n.Majority,
+		LeaderChanges: map[string]uint64{
+			"first": n.Changes.First, "died": n.Changes.Died, "silent": n.Changes.Silent,
+			"handed_over": n.Changes.HandedOver, "gave_up": n.Changes.GaveUp,
+		},
+		SilenceAllowed: int64(n.Patience), SuspectAfter: int64(n.SuspectAfter), FalseAlarms: n.FalseAlarms,
+		CommitIndex: n.FUO.Index, AppliedIndex: on.Applied.Index, LagEntries: n.FUO.Index - on.Applied.Index,
+		LogUsed: n.End - on.Applied.Offset, Chain: on.Applied.Chain,
+		StoredIndex: kept.Stored, ReleasedIndex: kept.Released, Held: kept.Held, Disks: kept.Disks, Turns: kept.Turns,
+		InForce: kept.InForce, LoweredFrom: kept.LoweredFrom,
+		Behaviour: m.Behaviour(), Commands: m.Index(), StateHash: replicaapi.HashText(m.StreamHash()), Orders: m.Orders(),
+		Trades: m.Trades(), Volume: m.Volume(), Resting: m.Resting(), Halted: m.Halted(),
+		OrdersLimit: bounds.Orders, ClientIDsLimit: bounds.ClientIDs, ClientIDsOnDisk: r.ids.queue.OnDisk(),
+		ClientIDs: m.ClientIDs(), Sessions: sessions, Connected: connected, FeedNumber: r.outbox.Feed.Next() - 1,
+		FeedSession: r.feedSession(), Time: m.Time(),
+		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
+		ContinuedAt: r.continuedAt(), Schedule: r.leader.ScheduleStatus(), Phases: r.phases.PhasesStatus,
+	}
+	for _, member := range r.cfg.Current() {
+		if !member.Votes() {
+			s.NonVoters = append(s.NonVoters, member.ID)
+		}
+	}
+	s.Reference = *r.file.status.Load()
+	s.Reference.Revision = m.ReferenceRevision()
+	for _, id := range n.Confirmed {
+		s.Confirmed = append(s.Confirmed, int(id))
+	}
+	if m.Phase() == 'C' && r.outbox.Feed.Next() == m.NextFeedSeq() {
+		r.feed.EndSession(r.outbox.Feed)
+	}
+	if h, err := r.outbox.Feed.HashAt(s.FeedNumber); err == nil {
+		s.FeedHash = replicaapi.HashText(h)
+	}
+	r.status.Store(s)
+	r.turned.Store(now)
+}
+
+// completeStatus adds to a copy of the status what the loop does not publish.
+func (r *Replica) completeStatus(s *replicaapi.Status) {
+	s.Feed = r.feed.Status()
+	s.StateEqualAt, s.StateDiffer, _ = r.peers.States()
+	s.SettingsDiffer = r.peers.SettingsDiffer()
+	s.Members = r.members.status.Load()
+	s.ClusterID, s.Foreign = r.loop.ClusterID(), r.loop.Status().Foreign
+	s.Records = r.records.status()
+	if r.cfg.Durability != "none" {
+		s.DiskFree, s.DiskSize, _ = disk.Space(r.cfg.JournalDir()) // 0: not known
+	}
+	s.MonoNow, s.Wall, s.Build = monotonic(), peers.HostTime(r.cfg).UnixNano(), replicaapi.ThisBuild()
+}
