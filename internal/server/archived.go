@@ -48,7 +48,7 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 			return most
 		},
 		Warn: func(err error) {
-			r.log.Warn().Int("replica", r.cfg.ID).Err(err).
+			r.log.Warn().Err(err).
 				Msg("older reports or feed messages may be missing here: check the journal's disk and journal.archive_bytes")
 		},
 	})

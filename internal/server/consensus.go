@@ -35,7 +35,7 @@ func (r *Replica) notice(e consensus.Event) {
 		r.movedBy.Store(replica.Now() + moveTime)
 		r.keepAwake.Expects(r.host.monotonic())
 	}
-	line := r.log.Info().Int("replica", r.cfg.ID).Uint64("entry", r.loop.Progress().Applied.Index)
+	line := r.log.Info().Uint64("entry", r.loop.Progress().Applied.Index)
 	if e.Peer != 0 {
 		line = line.Int("peer", int(e.Peer))
 	}
@@ -50,34 +50,34 @@ func (r *Replica) notice(e consensus.Event) {
 
 // replayed writes a line while the journal is replayed at the start, and at the end.
 func (r *Replica) replayed(p replica.Replay) {
-	r.log.Info().Int("replica", r.cfg.ID).Uint64("snapshot", p.Snapshot).Uint64("entry", p.At).Uint64("of",
+	r.log.Info().Uint64("snapshot", p.Snapshot).Uint64("entry", p.At).Uint64("of",
 		p.Of).Dur("took", p.Took).Msg("journal replayed")
 }
 
 // snapshotFailed writes a line when there is no new snapshot on disk.
 func (r *Replica) snapshotFailed(err error) {
-	r.log.Error().Int("replica", r.cfg.ID).Err(err).Msg("no snapshot was saved; the journal has every entry, and a start takes longer")
+	r.log.Error().Err(err).Msg("no snapshot was saved; the journal has every entry, and a start takes longer")
 }
 
 // volatile writes a line if the journal has no memory that outlasts the process.
 func (r *Replica) volatile(why string) {
-	r.log.Warn().Int("replica", r.cfg.ID).Str("why",
+	r.log.Warn().Str("why",
 		why).Msg("if this process is killed, entries that are not on disk yet are lost here")
 }
 
 // damaged writes a line when something in the journal was damaged.
 func (r *Replica) damaged(why error, from int) {
 	if from != 0 {
-		r.log.Warn().Int("replica", r.cfg.ID).Int("from",
+		r.log.Warn().Int("from",
 			from).Err(why).Msg("the journal was damaged, and is repaired; check the disk")
 		return
 	}
-	r.log.Error().Int("replica", r.cfg.ID).Err(why).Msg("the journal is damaged; check the disk")
+	r.log.Error().Err(why).Msg("the journal is damaged; check the disk")
 }
 
 // setAside writes a line when entries have left the journal.
 func (r *Replica) setAside(a journal.Aside) {
-	r.log.Warn().Int("replica", r.cfg.ID).Str("folder", a.Folder).Uint64("first_entry", a.First).Uint64("last_entry", a.Last).
+	r.log.Warn().Str("folder", a.Folder).Uint64("first_entry", a.First).Uint64("last_entry", a.Last).
 		Uint64("orders", a.Orders).Int("snapshots", a.Snapshots).Int64("bytes", a.Bytes).Str("why", a.Why).
 		Msgf("entries with %d orders were set aside; exchange journal dump --dir FOLDER reads them", a.Orders)
 }
@@ -99,7 +99,7 @@ func (r *Replica) inForce(durability string) {
 	if durability != r.cfg.Durability {
 		line = r.log.Warn()
 	}
-	line.Int("replica", r.cfg.ID).Str("in_force", durability).Str("configured", r.cfg.Durability).
+	line.Str("in_force", durability).Str("configured", r.cfg.Durability).
 		Msg("the durability in force has changed")
 }
 

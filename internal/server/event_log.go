@@ -22,7 +22,7 @@ func (r *Replica) logEvents(c *book.Command, events []book.Event) {
 func (r *Replica) warnOfStuckCall(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.CallTimed && e.CallTiming().EndsAt == 0 {
-			r.log.Warn().Int("replica", r.cfg.ID).Str("symbol", r.market.InstrumentEntry(e.Instrument).Name).
+			r.log.Warn().Str("symbol", r.market.InstrumentEntry(e.Instrument).Name).
 				Msg("an auction price is beyond the wide corridor; " + replicaapi.StuckCallAdvice)
 		}
 	}
@@ -37,13 +37,13 @@ func (r *Replica) logActions(events []book.Event) {
 		if e := &events[i]; e.Kind == book.Operated {
 			a := admin.Describe(r.market, &book.Action{Done: true, Code: e.Code, Instrument: e.Instrument, Operator: e.ClientID,
 				About: e.OrigID})
-			r.log.Info().Int("replica", r.cfg.ID).Str("operator", a.Operator).Str("action", a.What).Str("participant",
+			r.log.Info().Str("operator", a.Operator).Str("action", a.What).Str("participant",
 				a.Participant).Str("session", a.Session).
 				Str("symbol", a.Symbol).Int64("orders", e.Qty).Msg("an operator has acted")
 		} else if e.Kind == book.RecordDone && e.InSeq != 0 && e.Code == actionRecord {
 			if done, _ := r.market.ActionByRequest(e.InSeq); done.Done {
 				a := admin.Describe(r.market, &done)
-				r.log.Info().Int("replica", r.cfg.ID).Str("operator", a.Operator).Str("action", a.What).
+				r.log.Info().Str("operator", a.Operator).Str("action", a.What).
 					Str("subject", a.Subject).Str("result", a.Result).Bool("refused", a.Refused).Msg("an operator has acted")
 			}
 		}
@@ -54,7 +54,7 @@ func (r *Replica) logActions(events []book.Event) {
 func (r *Replica) warnOfLostReports(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.ReportsLost {
-			r.log.Warn().Int("replica", r.cfg.ID).Str("session", r.market.Session(e.Session).Name).Int64("reports", e.Qty).
+			r.log.Warn().Str("session", r.market.Session(e.Session).Name).Int64("reports", e.Qty).
 				Msg("too many reports were undelivered at a reset, and the oldest are dropped: send the participant its trades (exchange trades)")
 		}
 	}

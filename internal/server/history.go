@@ -16,7 +16,7 @@ func (r *Replica) continueHistory(history time.Time) {
 		return
 	}
 	r.history = history
-	r.log.Warn().Int("replica", r.cfg.ID).Time("since", history).Str("feed_session", r.feedSession()).
+	r.log.Warn().Time("since", history).Str("feed_session", r.feedSession()).
 		Msg("the cluster continued from a backup, or from a replica that an operator chose: clients may have seen orders and numbers that were lost")
 	r.namePeriods()
 	if r.outbox.FeedBegun != nil {

@@ -64,7 +64,7 @@ func (r *Replica) membersChanged(list replica.Membership) {
 		}
 	}
 	differences := r.publishMembers()
-	r.log.Info().Int("replica", r.cfg.ID).Uint64("version", list.Version).Int("members", len(list.Members)).
+	r.log.Info().Uint64("version", list.Version).Int("members", len(list.Members)).
 		Stringer("voters", list.Seats()).Strs("file_differences", differences).
 		Msg("a list of members is in force")
 }
@@ -101,7 +101,7 @@ func (r *Replica) reloadMembers(fresh *config.Config) {
 	if host := r.members.host.Load(); host != nil {
 		moved, err := host.MoveEdited(before, file)
 		if len(moved) > 0 || err != nil && !errors.Is(err, membership.ErrAgain) {
-			r.log.Err(err).Int("replica", r.cfg.ID).Strs("done", moved).Msg("this replica's file has new addresses for members that are down")
+			r.log.Err(err).Strs("done", moved).Msg("this replica's file has new addresses for members that are down")
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (r *Replica) openOlderIDs() {
 	}
 	o.Stopping, o.Fail = func() bool { return r.loop.Stopping() }, r.fail
 	o.Warn = func(err error) {
-		r.log.Error().Int("replica", r.cfg.ID).Err(err).Msg("older client ids cannot be read; check the disk")
+		r.log.Error().Err(err).Msg("older client ids cannot be read; check the disk")
 	}
 	r.ids.store = oldids.New(o)
 	r.ids.queue = oldids.NewQueue(r.ids.store, oldids.QueueOptions{
@@ -167,7 +167,7 @@ func (r *Replica) appendIDSteps(queue []book.Command) []book.Command {
 		queue = append(queue, book.Command{Kind: book.SealIDs})
 	} else if !o.warned {
 		o.warned = true
-		r.log.Warn().Int("replica", r.cfg.ID).Int("on_disk", o.queue.OnDisk()).Int64("free_bytes", o.free.Load()).
+		r.log.Warn().Int("on_disk", o.queue.OnDisk()).Int64("free_bytes", o.free.Load()).
 			Msg("client ids stay in memory until limits.client_ids is reached: free the journal's disk, or raise journal.ids_on_disk")
 	}
 	return queue

@@ -122,7 +122,7 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 			continue
 		}
 		if !said {
-			r.log.Warn().Int("replica", r.cfg.ID).Err(err).Msg("the changes in this replica's file are not in force yet; it goes on trying")
+			r.log.Warn().Err(err).Msg("the changes in this replica's file are not in force yet; it goes on trying")
 		}
 		if said = true; s.Leader == r.cfg.ID {
 			f.followed.Store(true) // the market opens without these changes
@@ -152,7 +152,7 @@ func (r *Replica) compareFile(file *reference.File, leader int) error {
 		}
 	}
 	if answer.Done > 0 {
-		r.log.Info().Int("replica", r.cfg.ID).Int("changes", answer.Done).Str("first", answer.Overview()).
+		r.log.Info().Int("changes", answer.Done).Str("first", answer.Overview()).
 			Msg("this replica's file has changed the reference data")
 	}
 	if state.Managed && len(planned) == 0 && !r.file.superseded.Swap(true) {
@@ -231,9 +231,9 @@ func (r *Replica) publishDifferences(all []string) {
 	switch old := r.file.status.Swap(s); {
 	case old.Differences == s.Differences && slices.Equal(old.First, s.First):
 	case len(all) == 0:
-		r.log.Info().Int("replica", r.cfg.ID).Msg("this replica's file agrees with the cluster's reference data again")
+		r.log.Info().Msg("this replica's file agrees with the cluster's reference data again")
 	default:
-		r.log.Warn().Int("replica", r.cfg.ID).Int("differences", s.Differences).Strs("first", s.First).
+		r.log.Warn().Int("differences", s.Differences).Strs("first", s.First).
 			Msg("this replica's file differs from the cluster's reference data, which is in force; " + s.Advice)
 	}
 }

@@ -52,9 +52,9 @@ func (r *Replica) openRecords(on *replica.Config) {
 			}
 			return math.MaxInt64 / 2 // this system does not tell
 		},
-		Warn: func(warning string) { r.log.Warn().Int("replica", r.cfg.ID).Msg(warning) },
+		Warn: func(warning string) { r.log.Warn().Msg(warning) },
 		Removed: func(p records.Removal) {
-			r.log.Warn().Int("replica", r.cfg.ID).Str("session", p.Session).Str("folder", p.Folder).Uint64("first_entry", p.First).
+			r.log.Warn().Str("session", p.Session).Str("folder", p.Folder).Uint64("first_entry", p.First).
 				Uint64("last_entry", p.Last).Int64("bytes", p.Bytes).Str("by", p.Why).Msg("records are removed")
 		},
 	})
@@ -90,7 +90,7 @@ func (r *Replica) watchRecords() (stop func()) {
 		if pause = min(2*pause, fillAtLatest); err == nil {
 			pause = trimEvery
 		} else {
-			r.log.Debug().Int("replica", r.cfg.ID).Err(err).Msg("a gap in the records is not filled yet")
+			r.log.Debug().Err(err).Msg("a gap in the records is not filled yet")
 		}
 		return pause
 	})
@@ -98,7 +98,7 @@ func (r *Replica) watchRecords() (stop func()) {
 }
 
 func (r *Replica) recordsFilled(session string, first, last uint64) {
-	r.log.Info().Int("replica", r.cfg.ID).Str("session", session).Uint64("first_entry", first).Uint64("last_entry", last).
+	r.log.Info().Str("session", session).Uint64("first_entry", first).Uint64("last_entry", last).
 		Msg("a gap in the records was filled from another replica")
 }
 

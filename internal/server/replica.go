@@ -122,7 +122,7 @@ const (
 
 // Open makes a replica from its configuration: memory, sockets, consensus. Nothing runs before Run.
 func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
-	r := &Replica{cfg: cfg, log: log, hashes: peers.NewHashes(peers.HashesKept)}
+	r := &Replica{cfg: cfg, log: logOf(cfg, log), hashes: peers.NewHashes(peers.HashesKept)}
 	r.host = r.system()
 	cfg.Gateway.Shown, cfg.Replication.Shown = new(logon.Certificate), new(logon.Certificate)
 	if err := r.prepareMembers(); err != nil {
@@ -139,7 +139,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 		on.JournalDisk, r.syncs = metrics.TimeSyncs(on.Disk())
 	}
 	on.Notice, on.Connection, on.StateTaken = r.notice, r.noticeConnection, r.stateTaken
-	on.Ready, on.Ended, on.Joined, on.Waits, on.Found = r.openPorts, r.close, r.joined, r.waits, cfg.Found
+	on.Ready, on.Ended, on.Joined, on.Waits, on.Found = r.openPorts, r.close, r.joined, r.logWaiting, cfg.Found
 	on.Replayed, on.SnapshotFailed, on.Damaged, on.Volatile = r.replayed, r.snapshotFailed, r.damaged, r.volatile
 	on.SetAside, on.Orders, on.InForce = r.setAside, ordersOf, r.inForce
 	on.MembersChanged, on.Amends = r.membersChanged, true
@@ -161,6 +161,11 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 		}
 	}
 	return r, nil
+}
+
+// logOf returns a log whose lines name the replica.
+func logOf(cfg *config.Config, log zerolog.Logger) zerolog.Logger {
+	return log.With().Int("replica", cfg.ID).Logger()
 }
 
 // openPorts opens all sockets, before any memory is joined to the cluster: a port in use is told
@@ -229,7 +234,7 @@ func (r *Replica) joined() {
 		r.market = book.NewMarket(r.host.limits) // what was loaded is not needed
 		r.entry.Directory().DescribedBy(r.market)
 	}
-	r.log.Info().Int("replica", r.cfg.ID).Uint64("incarnation", number).Bool("learner", learner).
+	r.log.Info().Uint64("incarnation", number).Bool("learner", learner).
 		Str("provider", r.cfg.Provider).Str("fencing", r.loop.Fencing()).Int("large_pages_bytes",
 		r.gathered).Msg("replica started")
 	r.continueHistory(r.loop.History())
@@ -243,12 +248,12 @@ func (r *Replica) joined() {
 	}
 }
 
-// waits writes a line while the replica has not joined.
-func (r *Replica) waits(why string) { r.log.Warn().Int("replica", r.cfg.ID).Msg(why) }
+// logWaiting writes a line while the replica has not joined.
+func (r *Replica) logWaiting(why string) { r.log.Warn().Msg(why) }
 
 // noticeConnection writes a line about a connection to another replica.
 func (r *Replica) noticeConnection(peer rdmaio.NodeID, what string) {
-	r.log.Info().Int("replica", r.cfg.ID).Int("peer", int(peer)).Msg(what)
+	r.log.Info().Int("peer", int(peer)).Msg(what)
 }
 
 // Stop makes Run return. It may be called by any goroutine, more than once.

@@ -68,7 +68,7 @@ func (r *Replica) StreamClosed(reason string) {
 		return
 	}
 	if r.entry.Serving() {
-		r.log.Warn().Int("replica", r.cfg.ID).Str("reason", reason).Msg("replica accepts no orders")
+		r.log.Warn().Str("reason", reason).Msg("replica accepts no orders")
 	}
 	r.stopServing(reason)
 }
@@ -103,7 +103,7 @@ func (r *Replica) startServing() {
 	if r.serving.streamed && r.cfg.Gateway.ServesAll() {
 		message = "replica accepts orders in every role"
 	}
-	r.log.Info().Int("replica", r.cfg.ID).Uint64("commands", r.market.Index()).Msg(message)
+	r.log.Info().Uint64("commands", r.market.Index()).Msg(message)
 }
 
 // stopServing closes the connections and drops what waits: clients send it again elsewhere.

@@ -115,7 +115,7 @@ func (r *Replica) boundaryOf(record *replica.Record) []book.Command {
 	switch {
 	case record.Kind == replica.RecordEnd:
 		code = book.GatewayCloses
-		r.log.Info().Int("replica", r.cfg.ID).Int("peer", record.Member).Str("reason", record.Reason).
+		r.log.Info().Int("peer", record.Member).Str("reason", record.Reason).
 			Msg("the sessions of a replica count as absent")
 	case record.Member == r.cfg.ID && r.entry.Serving():
 		code = book.GatewayAdopts

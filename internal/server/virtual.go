@@ -79,7 +79,7 @@ const virtualHashes = 64
 func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	cfg := *c.Config
 	cfg.Gateway.MaxPerAddress, cfg.Gateway.NewPerAddress = 0, 0 // its clients have no addresses
-	r := &Replica{cfg: &cfg, log: c.Log, hashes: peers.NewHashes(virtualHashes)}
+	r := &Replica{cfg: &cfg, log: logOf(&cfg, c.Log), hashes: peers.NewHashes(virtualHashes)}
 	r.host = host{
 		monotonic: c.Monotonic, wall: c.Wall, limits: c.Limits, newest: c.Newest, applied: c.Applied, check: c.Check,
 		secret: c.Incarnation<<8 | uint64(cfg.ID),

@@ -172,7 +172,7 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 		if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 {
 			c.QueryArgs().Set("operator", who) // nobody acts in another's name
 		}
-		h.r.Log.Info().Int("replica", h.r.Config.ID).Str("operator", who).Str("request", forLog(c)).Msg("an operator asks")
+		h.r.Log.Info().Str("operator", who).Str("request", forLog(c)).Msg("an operator asks")
 		if fromOperatorPage(c) {
 			h.actForPage(c)
 			return

@@ -68,7 +68,7 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 	c.SetBodyStreamWriter(func(w *bufio.Writer) {
 		defer leave(h.queries.logs)
 		if err := sender.Send(request, w); err != nil {
-			r.Log.Debug().Int("replica", r.Config.ID).Err(err).Msg("a reader of the log was not served to the end")
+			r.Log.Debug().Err(err).Msg("a reader of the log was not served to the end")
 		}
 	})
 }

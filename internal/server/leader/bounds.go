@@ -17,7 +17,7 @@ func (l *Leader) watchBounds(behaviour int) {
 	if behaviour < book.BoundsBehaviour || decided && b == inForce {
 		return
 	}
-	l.r.Log.Info().Int("replica", l.r.Config.ID).Int("orders", b.Orders).Int("client_ids", b.ClientIDs).
+	l.r.Log.Info().Int("orders", b.Orders).Int("client_ids", b.ClientIDs).
 		Msg("the lowest limits among the replicas come into force")
 	l.queue = append(l.queue, b.Command())
 }

@@ -41,7 +41,7 @@ func (l *Leader) followListing(c *book.Command, events []book.Event) {
 	}
 	if _, listed := l.r.Market().InstrumentBySymbol(name(symbol)); l.active && !listed {
 		l.refused = append(l.refused, symbol)
-		l.r.Log.Error().Int("replica", l.r.Config.ID).Str("symbol", name(symbol)).Str("reason", why).
+		l.r.Log.Error().Str("symbol", name(symbol)).Str("reason", why).
 			Msg("an instrument cannot be listed, and the market opens without it; correct [[instruments]]")
 	}
 }

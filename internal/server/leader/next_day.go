@@ -88,7 +88,7 @@ func (l *Leader) FollowSchedule() {
 	}
 	l.r.SetTimeZones(zones)
 	if err := l.day.unknownZone; err != nil {
-		l.r.Log.Error().Err(err).Int("replica", l.r.Config.ID).
+		l.r.Log.Error().Err(err).
 			Msg("this host does not know the market's time zone, and uses UTC; install the time zone database (tzdata)")
 	}
 }

@@ -12,7 +12,7 @@ func (l *Leader) watchRules(now int64) {
 	if l.r.Peers() == nil {
 		l.watchPlan()
 	} else if known := l.r.Peers().KnownByAll(); known > l.r.Market().Behaviour() {
-		l.r.Log.Info().Int("replica", l.r.Config.ID).Int("behaviour",
+		l.r.Log.Info().Int("behaviour",
 			known).Msg("all replicas know a newer behaviour; it comes into force")
 		l.queue = append(l.queue, l.raiseRules(byte(known)))
 		l.watchBounds(known)

@@ -27,7 +27,7 @@ func (l *Leader) watchPlan() {
 		l.day.plan, fresh = plan.Hash, len(changes) > 0
 	}
 	if l.queue = append(l.queue, changes...); fresh {
-		l.r.Log.Info().Int("replica", l.r.Config.ID).Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
+		l.r.Log.Info().Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
 			Msg("the schedule in the files of a majority comes into force")
 	}
 }

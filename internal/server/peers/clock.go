@@ -99,10 +99,10 @@ func (s *Monitor) followClocks() {
 	maps.DeleteFunc(s.ahead, func(id int, _ int64) bool { return !seats.Has(id) })
 	jumped := s.r.Clock.follow(own, seats.Has(s.cfg.ID), slices.Collect(maps.Values(s.ahead)), seats.Majority()) && s.r.Clock.agreed.Load()
 	if jumped && !s.jumped {
-		s.log.Error().Int("replica", s.cfg.ID).Dur("ahead", time.Duration(own-s.r.Clock.ahead.Load())).
+		s.log.Error().Dur("ahead", time.Duration(own-s.r.Clock.ahead.Load())).
 			Msg("this host's clock differs from those of the other replicas; set it. Meanwhile this replica keeps the time without it")
 	} else if !jumped && s.jumped {
-		s.log.Info().Int("replica", s.cfg.ID).Msg("this host's clock agrees with those of the other replicas again")
+		s.log.Info().Msg("this host's clock agrees with those of the other replicas again")
 	}
 	s.jumped = jumped
 }

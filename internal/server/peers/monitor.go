@@ -203,7 +203,7 @@ func (s *Monitor) judge(command uint64, hashes map[int]string) (err error) {
 	equalAt := s.equalAt
 	s.mu.Unlock()
 	if fresh {
-		s.log.Error().Int("replica", s.cfg.ID).Ints("others", differ).Uint64("command", command).Str("hash",
+		s.log.Error().Ints("others", differ).Uint64("command", command).Str("hash",
 			own).Interface("hashes", hashes).
 			Uint64("equal_at", equalAt).Msg("replicas have different states after the same command; keep their directories and logs")
 	}

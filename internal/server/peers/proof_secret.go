@@ -69,7 +69,7 @@ func (p *proofSecret) get() string {
 // warnOfSecret logs that the secret is not in its file.
 func (s *Monitor) warnOfSecret(err error) {
 	if err != nil {
-		s.log.Warn().Int("replica", s.cfg.ID).Err(err).
+		s.log.Warn().Err(err).
 			Msg("cannot save the secret of password checks, so logons are slower after a restart of all replicas; check dir")
 	}
 }

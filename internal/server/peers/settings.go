@@ -25,7 +25,7 @@ func (s *Monitor) compareSettings(id int, theirs map[string]string) {
 	s.otherSettings[id] = differ
 	s.mu.Unlock()
 	if fresh {
-		s.log.Warn().Int("replica", s.cfg.ID).Int("other", id).Strs("settings", differ).
+		s.log.Warn().Int("other", id).Strs("settings", differ).
 			Msg("another replica has other settings; give all the same file, with another id")
 	}
 }

@@ -95,7 +95,7 @@ func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 	t.others[id] = is
 	t.mu.Unlock()
 	if is.differs && !was.differs {
-		t.log.Error().Int("replica", t.cfg.ID).Int("other", id).Uint64("number", theirs.Number).Str("session",
+		t.log.Error().Int("other", id).Uint64("number", theirs.Number).Str("session",
 			t.session).Str("hash", replicaapi.HashText(ours)).
 			Str("other_session", theirs.Session).Str("other_hash", theirs.Hash).Uint64("equal_at", was.number).
 			Msg("the feeds of two replicas differ: subscribers may get different messages for one number; keep both directories and logs")

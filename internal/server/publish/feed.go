@@ -191,7 +191,7 @@ func (f *Feed) change() {
 			return
 		}
 	}
-	f.r.Log.Info().Int("replica", f.r.Config.ID).Str("session", s.Name).Msg("the feed has a new session")
+	f.r.Log.Info().Str("session", s.Name).Msg("the feed has a new session")
 }
 
 // reopen opens the ports for a session; nil: the replica stops.
