@@ -38,7 +38,7 @@ func asked(method, uri, host, from string, login ...string) *fasthttp.RequestCtx
 // accessTable reads the table of ports in docs/security.md: the names in the first column of each
 // row.
 func accessTable(t *testing.T) (rows [][]string) {
-	text, err := os.ReadFile("../../docs/security.md")
+	text, err := os.ReadFile("../../../docs/security.md")
 	if err != nil {
 		t.Fatal(err)
 	}

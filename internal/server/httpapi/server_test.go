@@ -21,8 +21,8 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// startingServer returns the Server of a replica that has no status yet. It has no ports: tests call
-// its handlers.
+// startingServer returns the Server of a replica that has no status yet. It has no ports: tests
+// call its handlers.
 func startingServer() *Server {
 	cfg := config.Default()
 	status := func() *replicaapi.Status { return nil }
@@ -67,3 +67,4 @@ func (n *nameServer) lookup(_ context.Context, name string) ([]netip.Addr, error
 	}
 	return nil, &net.DNSError{Name: name, IsNotFound: true}
 }
+func (u untouched) NewRequest() uint64 { return 1 }

@@ -67,7 +67,8 @@ func TestADayChangesAfterATickThatFoundNothingToDo(t *testing.T) {
 // A piece ends its entry. However long it takes, the next entry has room for clients.
 func TestClientsGetAnEntryBetweenTwoPieces(t *testing.T) {
 	a := withOrders(t)
-	a.apply(book.Command{Kind: book.MassCancel, Session: 1, Epoch: a.market.Session(1).Epoch, InSeq: a.inSeq + 1})
+	a.apply(book.Command{Kind: book.MassCancel, Session: 1, Epoch: a.market.Session(1).Epoch, InSeq: a.inSeq + 1, Code: 'S',
+		ClientID: book.ClientID{'m'}})
 	entries := ""
 	for a.market.Unfinished() != 0 && len(entries) < 100 {
 		if c, proposed := a.turn(); !proposed {
