@@ -1,46 +1,51 @@
-// Package server is one replica of the exchange: it connects order entry, the replicated state
-// machine and market data. Package consensus/replica runs the replica's loop: elections,
-// replication and state transfer. This package is the application that the loop calls.
+// Package server is one replica of the exchange: it connects order entry, the market and market
+// data. Package consensus/replica runs the replica's loop: elections, replication and state
+// transfer. This package is the application that the loop calls, and wires the parts below it.
 //
 // # The way of one order
 //
 //  1. gateway/fix: the bytes of a FIX connection go into a fix.Acceptor. It splits them into
-//     messages, checks the session, and turns an order into a book.Command.
-//     gateway/ouch does the same with an ouch.Acceptor.
+//     messages, checks the session, and turns an order into a book.Command. gateway/ouch does the
+//     same with an ouch.Acceptor. gateway/web does it for a request that httpapi has received.
 //  2. gateway/eventloop: the command waits in the bounded inbox. When the inbox is full, the
 //     connections stop reading. streams.go passes it to the leader, unless only that serves.
-//  3. replica.go, Propose: on the leader, the loop takes the waiting commands, adds the time, and
+//  3. leading.go, Propose: on the leader, the loop takes the waiting commands, adds the time, and
 //     encodes them. From here on the time is data, and equal on all replicas.
 //  4. consensus replicates the commands. They are decided when a majority of the replicas has them.
 //     A leader that has lost its permission notices it here, before it has answered a client.
-//  5. replica.go, Apply: every replica applies the decided commands in the same order.
-//     book.Market.Apply turns each command into events, which are equal on all replicas.
-//  6. outbox.go: every replica stores the events: messages to clients in the report store
-//     (reports/store.go), feed messages in the feed store (marketdata/feed).
-//  7. gateway/eventloop: on the client's replica, the event loop reads the report store and sends
-//     each session's new messages.
-//  8. feed.go: every replica publishes the feed from its store. marketdata/web serves it over
-//     WebSocket and REST.
+//  5. replica.go, Apply: every replica executes the decided entries in the same order, with a
+//     state.Executor. book.Market turns each command into events, which are equal on all replicas.
+//     Replica.followed passes them to each part.
+//  6. state.Outbox: every replica stores the events, once the durability policy allows it: messages
+//     to clients in the report store (store/reports), feed messages in the feed store.
+//  7. replica.go, Turn: on the client's replica, the event loop reads the report store and sends
+//     each session's new messages. gateway/web answers the request that waits.
+//  8. publish: every replica serves the feed from its store.
 //
-// # Files by subject
+// # Parts
 //
-//	order entry         gateway/: FIX and OUCH connections, sessions, logons; order_entry.go connects it
-//	orders over REST    gateway/web: the private routes and the channel user; web_orders.go connects it
-//	who serves          serving.go: when this replica takes connections; streams.go: their commands
-//	reports             reports/: the messages to clients, and their transfer to another replica
-//	older messages      archive/: reports and feed on disk; archived.go connects it
-//	older client ids    oldids/: on disk, and how requests wait for them; old_ids.go connects it
-//	the application     replica.go outbox.go leadership.go bounds.go clockwatch.go consensus.go
-//	state transfer      state_transfer.go: the exchange's part of it
-//	comparison          state_compare.go and feed_compare.go: replicas must have equal states and feeds
-//	trades and candles  feed_figures.go: kept from day to day, as a part of the state
-//	market data         feed*.go, isolation.go (no market data without contact to a majority)
-//	web page            page.go, package page: the market and the replicas, in a browser
-//	administration      http.go status.go books.go hashes.go reload.go resign.go; operate.go serves package admin
-//	access              access.go: who may use which route; names.go: the members' addresses
-//	monitoring          health.go metrics*.go order_times.go profiler.go build.go
-//	configuration       package config has every setting; provider.go and tls.go apply them
-//	simulation          virtual.go: a replica in virtual time; host.go what differs
+// No part can name Replica. Each declares what it needs in a struct of its own, also named Replica.
+//
+//	leader   what a leader proposes by itself: the market's start, days, phases, rules, ticks
+//	publish  the feed's ports and line
+//	peers    the comparison with the other replicas: states, clocks, versions, settings
+//	httpapi  the HTTP ports: access, the status, operators' actions, the pages
+//	metrics  /metrics, and the last hour for the operator's page
+//	ports    opening a port, with its connection limits, proxies and TLS
+//	ticker   calls at an interval
+//
+// # Files
+//
+//	what the loop calls   replica.go leading.go consensus.go state_transfer.go poison.go
+//	wiring of the parts   leading.go publishing.go peers.go http.go outbox.go
+//	order entry           order_entry.go web_orders.go logons.go
+//	who takes clients     serving.go, and streams.go for their commands
+//	beside the journal    archived.go old_ids.go records.go not_a_backup.go
+//	after a restore       history.go history_exec_ids.go
+//	operators             operate.go mandate.go event_log.go resign.go
+//	the replica's file    own_file.go reload.go members.go own_names.go provider.go
+//	what others read      status.go status_phases.go read_index.go
+//	simulation            virtual.go virtual_journal.go, and host.go for what differs
 //
 // # Threads
 //

@@ -6,7 +6,7 @@ import (
 	"exchange/internal/server/peers"
 )
 
-// forLeader is what the leader's duties have of this replica.
+// forLeader returns what the leader's duties have of this replica.
 func (r *Replica) forLeader() leader.Replica {
 	return leader.Replica{
 		Config: r.cfg, Log: r.log, Market: func() *book.Market { return r.market },
@@ -83,7 +83,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	return dst
 }
 
-// long tells whether a command looks at many orders: an entry has one of those, so that a turn is
+// long reports whether a command looks at many orders: an entry has one of those, so that a turn is
 // not longer than it has to be.
 func long(c *book.Command) bool {
 	switch c.Kind {

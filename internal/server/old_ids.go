@@ -152,8 +152,8 @@ func (r *Replica) takeRequest(room int) []book.Command {
 	return nil
 }
 
-// appendIDSteps appends the next step by which ids leave the memory (book/id_seal.go). Without room on
-// the disk they stay, until limits.client_ids is reached.
+// appendIDSteps appends the next step by which ids leave the memory (book/id_seal.go). Without room
+// on the disk they stay, until limits.client_ids is reached.
 func (r *Replica) appendIDSteps(queue []book.Command) []book.Command {
 	m, o := r.market, &r.ids
 	if t := m.Sealed(); t != nil && o.store.Has(t.Mark()) {

@@ -2,7 +2,7 @@ package server
 
 import "exchange/internal/server/peers"
 
-// forPeers is what the comparison with the other replicas has of this replica.
+// forPeers returns what the comparison with the other replicas has of this replica.
 func (r *Replica) forPeers() peers.Replica {
 	return peers.Replica{
 		Config: r.cfg, Log: r.log, Status: r.status.Load, Hashes: r.hashes, Clock: r.clock, Plan: r.plan,

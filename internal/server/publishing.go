@@ -2,7 +2,7 @@ package server
 
 import "exchange/internal/server/publish"
 
-// forFeed is what market data has of this replica.
+// forFeed returns what market data has of this replica.
 func (r *Replica) forFeed() publish.Replica {
 	return publish.Replica{
 		Config: r.cfg, Log: r.log, Ports: r.ports, Status: r.status.Load, Directory: r.entry.Directory(),

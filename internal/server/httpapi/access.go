@@ -49,7 +49,7 @@ func newAccess(cfg *config.Config, lookup names.LookupFunc) access {
 	return access{cfg: cfg, lookup: lookup, names: new(sync.Map)}
 }
 
-// hosts returns the hosts of the members in force.
+// hosts returns the hosts of the members in effect.
 func (a *access) hosts() (all []*names.Host) {
 	var addresses []string
 	for _, m := range a.cfg.Current() {
@@ -94,7 +94,7 @@ func (a *access) atPlainPort(c *fasthttp.RequestCtx) error {
 	return refusal
 }
 
-// scrapes tells whether a request is one for /metrics from access.metrics_networks. Its Host does
+// scrapes reports whether a request is one for /metrics from access.metrics_networks. Its Host does
 // not matter: Prometheus may know this host by any name.
 func (a *access) scrapes(c *fasthttp.RequestCtx) bool {
 	return string(c.Path()) == web.MetricsPath && a.cfg.Access.MayScrape(admission.AddressOf(c.RemoteAddr())) &&
@@ -123,7 +123,7 @@ func (a *access) host(c *fasthttp.RequestCtx) error {
 	return fmt.Errorf("%q is no name of this host in [[members]]; use its address", name)
 }
 
-// member tells whether an address is one that a member's host has now.
+// member reports whether an address is one that a member's host has now.
 func (a *access) member(from netip.Addr) bool {
 	members := a.hosts()
 	has := func(h *names.Host) bool { return slices.Contains(h.Addresses(), from) }
@@ -194,7 +194,7 @@ func basicLogin(c *fasthttp.RequestCtx) (name, password string, found bool) {
 	return name, password, strings.EqualFold(string(scheme), "Basic") && err == nil && whole
 }
 
-// operator gives the name of who asks on the port admin: an operator's, or a replica's by its
+// operator returns the name of who asks on the port admin: an operator's, or a replica's by its
 // certificate. It keeps an operator's login with the request.
 func (h *Server) operator(c *fasthttp.RequestCtx) (string, error) {
 	if state := web.TLSState(c); state != nil && len(state.VerifiedChains) > 0 && replicaapi.CheckDirect(c) == nil {

@@ -49,7 +49,7 @@ func (h *Server) refuseOther(c *fasthttp.RequestCtx, meant []byte) (refused bool
 	return true
 }
 
-// mayProve tells whether a request has come as those of members do: with the certificate of a
+// mayProve reports whether a request has come as those of members do: with the certificate of a
 // replica of this cluster if members have one, and otherwise to the port http.
 func (h *Server) mayProve(port string, c *fasthttp.RequestCtx) bool {
 	cfg := h.r.Config

@@ -64,8 +64,8 @@ func inOwnName(c *fasthttp.RequestCtx) string {
 	return path + "?" + query.Encode()
 }
 
-// mustGetThrough tells whether a request goes on if the leader does not answer in step 1. Operators
-// need the status and their page just then, and a change still has to pass step 2.
+// mustGetThrough reports whether a request goes on if the leader does not answer in step 1.
+// Operators need the status and their page just then, and a change still has to pass step 2.
 func mustGetThrough(c *fasthttp.RequestCtx) bool {
 	path := string(c.Path())
 	return c.IsPost() || path == replicaapi.StatusPath || path == web.MetricsPath || !web.IsInner(c.Path())
@@ -104,8 +104,8 @@ func (h *Server) confirmLogin(login leader.Login, urgent bool) error {
 	return nil
 }
 
-// expectsLeader tells whether this replica is part of a cluster with a majority, which has a leader
-// or is about to elect one.
+// expectsLeader reports whether this replica is part of a cluster with a majority, which has a
+// leader or is about to elect one.
 func (r *Replica) expectsLeader() bool {
 	return r.Status() != nil && r.loop.Waits() == "" && r.loop.Status().Majority
 }

@@ -106,7 +106,7 @@ func (h *Server) ask(m config.Member, path string, into any) error {
 	return err
 }
 
-// fromOperatorPage tells whether the operator's page of this port has sent a request.
+// fromOperatorPage reports whether the operator's page of this port has sent a request.
 func fromOperatorPage(c *fasthttp.RequestCtx) bool {
 	origin, err := url.Parse(string(c.Request.Header.Peek(fasthttp.HeaderOrigin)))
 	return err == nil && origin.Host == string(c.Host()) && len(c.Request.Header.Peek(pageHeader)) > 0

@@ -64,8 +64,8 @@ func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
 	answer(c, p)
 }
 
-// pageCluster is what a page of this replica has to know: also where the others are, for it goes on
-// there when this one dies.
+// pageCluster returns what a page of this replica has to know: also where the others are, for it
+// goes on there when this one dies.
 func pageCluster(c *config.Config, port ports.Page) page.Cluster {
 	p := page.Cluster{Name: c.Cluster, Replica: c.ID, Replicas: []page.Replica{}}
 	for _, m := range c.Current() {

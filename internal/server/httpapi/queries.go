@@ -82,7 +82,7 @@ func (q *queries) read(first func(), f func(m *book.Market, stop func() bool) bo
 	}
 }
 
-// tryRead tells whether the function came to its end; lasting: it is of no use to try again.
+// tryRead reports whether the function came to its end; lasting: it is of no use to try again.
 func (q *queries) tryRead(first func(), f func(m *book.Market, stop func() bool) bool) (whole, lasting bool,
 	err error) {
 	var market *book.Market
@@ -119,7 +119,7 @@ func (q *queries) stop() func() bool {
 	}
 }
 
-// makeFull gives the status with the hashes of the whole state, or says in it why there are none.
+// makeFull returns the status with the hashes of the whole state, or says in it why there are none.
 func (q *queries) makeFull() (*replicaapi.Status, error) {
 	var s replicaapi.Status
 	var whole, books uint64
@@ -176,7 +176,7 @@ func (q *queries) state() (io.WriterTo, error) {
 	return state, err
 }
 
-// places gives those that a request for a part of the state needs; nil: it needs none.
+// places returns those that a request for a part of the state needs; nil: it needs none.
 func (q *queries) places(path string) chan struct{} {
 	switch path {
 	case replicaapi.StatePath:

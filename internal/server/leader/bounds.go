@@ -7,14 +7,14 @@ import "exchange/book"
 // reject the same orders, and a journal is replayed as it was executed after they were changed.
 
 // watchBounds proposes the bounds that all replicas have room for. It raises none before each has
-// answered. behaviour is the one in force behind what is queued.
-func (l *Leader) watchBounds(behaviour int) {
+// answered. version is the one in effect after what is queued.
+func (l *Leader) watchBounds(version int) {
 	inForce, decided := l.r.Market().Bounds()
 	b, all := l.r.Peers().RoomOfAll()
 	if decided && !all {
 		b = b.Min(inForce)
 	}
-	if behaviour < book.BoundsBehaviour || decided && b == inForce {
+	if version < book.BoundsBehaviour || decided && b == inForce {
 		return
 	}
 	l.r.Log.Info().Int("orders", b.Orders).Int("client_ids", b.ClientIDs).

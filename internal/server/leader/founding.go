@@ -16,7 +16,7 @@ type founding struct {
 	answered *atomic.Bool // nil: nobody has been asked yet
 }
 
-// awaitsFirstRules tells whether the gateways of a new cluster must stay closed for now.
+// awaitsFirstRules reports whether the gateways of a new cluster must stay closed for now.
 func (l *Leader) awaitsFirstRules(now int64) bool {
 	f := &l.founding
 	switch {

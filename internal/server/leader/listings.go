@@ -7,7 +7,7 @@ import (
 	"exchange/internal/config"
 )
 
-// appendListing appends the commands that list an instrument: a record, if the rules in force have
+// appendListing appends the commands that list an instrument: a record, if the rules in effect have
 // records and it fits into one, or else the older command.
 func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book.Command {
 	t, err := i.Terms()

@@ -24,7 +24,7 @@ var errClocksDiffer = errors.New("no majority of the replicas' clocks agrees on 
 type dayWatch struct {
 	calendar
 	looked int64  // when the rules and the schedule were compared, monotonic ns
-	plan   string // hash of the plan that was found to be in force
+	plan   string // hash of the plan that was found to be in effect
 	due    int64  // since when the next day waits for clocks, monotonic ns; 0: it does not
 	stuck  bool   // the next day cannot begin, and the log says why
 }
@@ -67,7 +67,7 @@ func (c *calendar) update(l *Leader) (changed bool) {
 	return true
 }
 
-// holdsOrders tells whether clients' commands must wait, because they belong to the next day.
+// holdsOrders reports whether clients' commands must wait, because they belong to the next day.
 func (d *dayWatch) holdsOrders(wall func() int64) bool {
 	return d.nextDay != 0 && !d.stuck && wall() >= d.nextDay && !planted("orders are taken while a day is due")
 }
@@ -132,7 +132,7 @@ func (l *Leader) chooseResets(c *book.Command) {
 	l.FollowSchedule()
 	switch of := &l.day.of; {
 	case c.Code != book.ScheduledDay:
-	case !of.decided: // the rules in force can reset only all sessions
+	case !of.decided: // the rules in effect can reset only all sessions
 		*c = admin.NewDay(name(c.ClientID), of.Reset == book.ResetDaily)
 	case max(l.r.LastTime(), l.r.Wall()) >= l.day.nextWeek:
 		c.Code = book.ScheduledWeek

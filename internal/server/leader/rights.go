@@ -18,7 +18,7 @@ type Login struct {
 	Credentials uint64
 }
 
-// Revokes tells whether a login will no longer hold when all that this leader has queued is
+// Revokes reports whether a login will no longer hold when all that this leader has queued is
 // applied. An operator whom the state has never had is one of a file. The loop's.
 func (l *Leader) Revokes(login Login) bool {
 	if login.Name == "" {
@@ -37,5 +37,5 @@ func (l *Leader) Revokes(login Login) bool {
 	return HadOperator(l.r.Market(), login.Name)
 }
 
-// HadOperator tells whether the state has an operator's history, which outlives a removal.
+// HadOperator reports whether the state has an operator's history, which outlives a removal.
 func HadOperator(m *book.Market, name string) bool { return m.Note("operator "+name) != "" }

@@ -2,8 +2,8 @@ package leader
 
 import "exchange/book"
 
-// watchRules raises the behaviour when all replicas know a newer one, and keeps the bounds and the
-// schedule as the replicas' files say.
+// watchRules raises the rules version when all replicas know a newer one, and keeps the bounds and
+// the schedule as the replicas' files say.
 func (l *Leader) watchRules(now int64) {
 	if now-l.day.looked < dayEvery {
 		return

@@ -22,7 +22,7 @@ func (l *Leader) watchPlan() {
 	case plan.Hash != l.day.plan:
 		var err error
 		if changes, err = plan.AppendChanges(nil, l.r.Market()); err != nil {
-			return // the rules in force have no schedule
+			return // the rules in effect have no schedule
 		}
 		l.day.plan, fresh = plan.Hash, len(changes) > 0
 	}
@@ -41,8 +41,8 @@ func (l *Leader) planOfMajority() (plan *peers.Plan, agreed bool) {
 	return l.r.Peers().PlanOfMajority()
 }
 
-// clocksReached tells whether the clocks of a majority have reached a time that this replica's time
-// of day has reached, ns since the Unix epoch.
+// clocksReached reports whether the clocks of a majority have reached a time that this replica's
+// time of day has reached, ns since the Unix epoch.
 func (l *Leader) clocksReached(at int64) bool {
 	return l.r.Peers() == nil || l.r.ClocksAgree() || l.r.Peers().ClocksReached(at)
 }

@@ -10,8 +10,8 @@ import (
 	"exchange/internal/reference"
 )
 
-// starts takes the next step of the market's start, and tells whether there was one. A new cluster
-// settles its rules first, because they decide how reference data is added.
+// starts takes the next step of the market's start, and reports whether there was one. A new
+// cluster settles its rules first, because they decide how reference data is added.
 func (l *Leader) starts(now int64) bool {
 	if l.r.Market().Phase() == 0 {
 		l.founding.due = true
@@ -25,9 +25,10 @@ func (l *Leader) starts(now int64) bool {
 	return len(l.queue) > 0
 }
 
-// AppendStart appends what is missing between the market's state and its configured start, in order: start
-// of messages, directory, system hours, market hours; or what is missing of a day's end that was
-// begun. A leader that died in the middle is followed by one that goes on where it stopped.
+// AppendStart appends what is missing between the market's state and its configured start, in
+// order: start of messages, directory, system hours, market hours; or what is missing of a day's
+// end that was begun. A leader that died in the middle is followed by one that goes on where it
+// stopped.
 func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Command {
 	phase := m.Phase()
 	event := func(code byte) { q = append(q, book.Command{Kind: book.SystemEvent, Code: code}) }

@@ -29,8 +29,9 @@ const (
 	timeMarkEvery = int64(1_000_000_000)
 )
 
-// due tells whether a Tick has to be proposed now. next is when the state machine has something to
-// do by itself, last the time of its last command, wall the time of day; ns since the Unix epoch.
+// due reports whether a Tick has to be proposed now. next is when the state machine has something
+// to do by itself, last the time of its last command, wall the time of day; ns since the Unix
+// epoch.
 func (c *clockWatch) due(next, last, wall int64) bool {
 	next = min(next, last+timeMarkEvery)
 	if wall < next || c.asked == next {
@@ -40,7 +41,7 @@ func (c *clockWatch) due(next, last, wall int64) bool {
 	return true
 }
 
-// silent tells whether a Tick has to show the other replicas, and all who read the market, that a
+// silent reports whether a Tick has to show the other replicas, and all who read the market, that a
 // majority goes on deciding: also while this leader's time of day is behind the replicated time,
 // which does not move then.
 func (c *clockWatch) silent(appliedAt, now int64) bool {

@@ -57,7 +57,7 @@ const scrapesAtOnce = 4
 func Handler(r *Replica) fasthttp.RequestHandler {
 	handler := func(g prometheus.Gatherer) fasthttp.RequestHandler {
 		return fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(g, promhttp.HandlerOpts{
-			MaxRequestsInFlight: scrapesAtOnce, ErrorHandling: promhttp.ContinueOnError, ErrorLog: scrapeFaults{r.Log},
+			MaxRequestsInFlight: scrapesAtOnce, ErrorHandling: promhttp.ContinueOnError, ErrorLog: scrapeErrors{r.Log},
 		}))
 	}
 	registry, old := r.metricsRegistry(), prometheus.NewRegistry()
@@ -80,10 +80,10 @@ func (r *Replica) labelled(registry *prometheus.Registry) prometheus.Registerer 
 	return prometheus.WrapRegistererWith(prometheus.Labels{"replica": strconv.Itoa(r.Config.ID)}, registry)
 }
 
-// scrapeFaults writes to the log what could not be gathered.
-type scrapeFaults struct{ log zerolog.Logger }
+// scrapeErrors writes to the log what could not be gathered.
+type scrapeErrors struct{ log zerolog.Logger }
 
-func (f scrapeFaults) Println(what ...any) {
+func (f scrapeErrors) Println(what ...any) {
 	f.log.Error().Msg(strings.TrimSpace(fmt.Sprintln(what...)))
 }
 
@@ -99,13 +99,13 @@ func (r *Replica) metricsRegistry() *prometheus.Registry {
 	return registry
 }
 
-// figures is a collector of what a function gives. Which metrics there are depends on how far the
+// figures is a collector of what a function returns. Which metrics there are depends on how far the
 // replica is, so none are described before.
 type figures func() []metric
 
 func (figures) Describe(chan<- *prometheus.Desc) {}
 
-// Collect runs on a goroutine of its own. A fault in it must not end the replica: the log says what
+// Collect runs on a goroutine of its own. A panic in it must not end the replica: the log says what
 // is wrong, and the page has the other figures.
 func (f figures) Collect(out chan<- prometheus.Metric) {
 	defer func() {
@@ -147,7 +147,7 @@ func (r *Replica) figures() []metric {
 	return append(all, r.OrderTimes.metric())
 }
 
-// errFigures is a fault in the program.
+// errFigures is a bug in the program.
 var errFigures = errors.New("the replica's figures cannot be read")
 
 // buildMetrics says which program this is.

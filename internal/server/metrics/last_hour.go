@@ -126,7 +126,7 @@ func JoinSamples(now time.Time, replicas ...[]Sample) []HourPoint {
 }
 
 // percentile is the upper bound of the class that has it, in seconds; 0: nothing was counted. The
-// last class has no bound, and gives that of the class before.
+// last class has no bound, and returns that of the class before.
 func (c *latencyCounts) percentile(percent uint64) float64 {
 	var total, below uint64
 	for _, n := range c {

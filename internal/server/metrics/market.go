@@ -66,7 +66,8 @@ func door(port string, d *admission.Door) (p struct {
 }
 
 // limitMetrics compares what is used with the limits of the configuration. Memory in which the
-// oldest gives way to the newest, such as the feed's, is full on every busy day and not among them.
+// oldest returns way to the newest, such as the feed's, is full on every busy day and not among
+// them.
 func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
 	fix, ouch := r.Entry.Connections()
 	most := r.Config.Limits

@@ -121,7 +121,7 @@ func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 	s.compareSettings(id, answer.Settings)
 }
 
-// compare asks every other replica for its hash behind the last command applied here. One that does
+// compare asks every other replica for its hash after the last command applied here. One that does
 // not answer is passed over.
 func (s *Monitor) compare() {
 	own := s.r.Status()
@@ -151,7 +151,7 @@ func (s *Monitor) compare() {
 	}
 }
 
-// ask gives a replica's hash behind the command; a replica that has not applied it yet is asked
+// ask returns a replica's hash after the command; a replica that has not applied it yet is asked
 // again until the time is over.
 func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (hash string, ok bool) {
 	for {
@@ -174,7 +174,7 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 	}
 }
 
-// judge compares the hashes behind one command, by replica, this one's included. The error says
+// judge compares the hashes after one command, by replica, this one's included. The error says
 // that a majority agrees on another state than this replica's.
 func (s *Monitor) judge(command uint64, hashes map[int]string) (err error) {
 	own := hashes[s.cfg.ID]

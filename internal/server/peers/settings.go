@@ -44,7 +44,7 @@ func (s *Monitor) Reloaded(settings map[string]string) {
 	s.settings = settings
 }
 
-// SettingsDiffer gives the settings in which other replicas differ from this one, by replica.
+// SettingsDiffer returns the settings in which other replicas differ from this one, by replica.
 func (s *Monitor) SettingsDiffer() map[int][]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,7 +14,7 @@ func (s *Monitor) hasTables(id int, tables book.Bounds) {
 	}
 }
 
-// RoomOfAll is what the replicas that have answered have room for; all: every member has.
+// RoomOfAll returns what the replicas that have answered have room for; all: every member has.
 func (s *Monitor) RoomOfAll() (b book.Bounds, all bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

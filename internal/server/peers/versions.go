@@ -14,10 +14,10 @@ import (
 // nonVoterRules is known to every program that accepts voter = false.
 const nonVoterRules = 12
 
-// knownBy is the newest behaviour that a member is known to know. So a member without a vote that
-// is away holds back only later rules than nonVoterRules. So does any member after a change of
-// members, which shuts out the programs before that. A host that joins needs these rules: its file
-// has no sessions and accounts.
+// knownBy returns the newest rules version that a member is known to know. So a member without a
+// vote that is away holds back only later rules than nonVoterRules. So does any member after a
+// change of members, which shuts out the programs before that. A host that joins needs these rules:
+// its file has no sessions and accounts.
 func (s *Monitor) knownBy(m config.Member) int {
 	changed := s.r.MembersChanged() && !planted("a lost member holds back the rules of a host that joins")
 	if changed || !m.Votes() && s.known[m.ID] == 0 {
@@ -26,8 +26,8 @@ func (s *Monitor) knownBy(m config.Member) int {
 	return s.known[m.ID]
 }
 
-// KnownByAll is the newest behaviour that the programs of all replicas know; 0: a voter has not
-// answered yet, or is away.
+// KnownByAll returns the newest rules version that the programs of all replicas know; 0: a voter
+// has not answered yet, or is away.
 func (s *Monitor) KnownByAll() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,7 +38,7 @@ func (s *Monitor) KnownByAll() int {
 	return known
 }
 
-// Outdated names the replicas that are not known to know the newest behaviour.
+// Outdated names the replicas that are not known to know the newest rules version.
 func (s *Monitor) Outdated() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,10 +54,10 @@ func (s *Monitor) Outdated() string {
 	return strings.Join(all, ", ") + ": does not answer, or runs an older program"
 }
 
-func (s *Monitor) knows(id, behaviour int) {
+func (s *Monitor) knows(id, version int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.known[id] = max(behaviour, 1)
+	s.known[id] = max(version, 1)
 }
 
 // ForgetProgram is called for a replica that has died or does not answer: it may return with an

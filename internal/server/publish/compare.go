@@ -102,7 +102,7 @@ func (t *comparison) judge(id int, theirs *replicaapi.FeedHash) {
 	}
 }
 
-// status gives the highest number at which every replica that ever answered has the same feed as
+// status returns the highest number at which every replica that ever answered has the same feed as
 // this one, and who has another.
 func (t *comparison) status() (equalAt uint64, differ []int) {
 	t.mu.Lock()

@@ -13,11 +13,11 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// contact tells whether this replica still hears what is decided. A leader proposes something every
-// second, and it is decided only with a majority; so a replica at which nothing was decided for
-// lostAfter is cut off from the majority, whether it leads or follows. The market goes on without
-// it, or stands still: in both cases it must not show its own as the present one. After the last
-// message of the session there is nothing to miss.
+// contact reports whether this replica still hears what is decided. A leader proposes something
+// every second, and it is decided only with a majority; so a replica at which nothing was decided
+// for lostAfter is cut off from the majority, whether it leads or follows. The market goes on
+// without it, or stands still: in both cases it must not show its own as the present one. After the
+// last message of the session there is nothing to miss.
 type contact struct {
 	status func() *replicaapi.Status
 	now    func() int64 // CLOCK_MONOTONIC, ns
@@ -49,7 +49,7 @@ func (c *contact) lost() error {
 	return fmt.Errorf("this replica has had no contact with a majority for %v", silent.Round(time.Second))
 }
 
-// over tells whether the feed has had its last message.
+// over reports whether the feed has had its last message.
 func (c *contact) over() bool {
 	var m itch.Message
 	last, err := c.store.Read(c.store.Next() - 1)

@@ -148,7 +148,7 @@ func (f *Feed) Begin(s Session) {
 	f.changes.Go(s.Earlier.Pack)
 }
 
-// takeWaiting gives the oldest session that is not served yet.
+// takeWaiting returns the oldest session that is not served yet.
 func (f *Feed) takeWaiting() (s Session, ok bool) {
 	f.queueing.Lock()
 	defer f.queueing.Unlock()
