@@ -2,18 +2,19 @@ package config
 
 import (
 	"crypto/sha256"
+	_ "embed"
 	"fmt"
 	"reflect"
 	"strings"
+	"sync"
 )
 
 // SharedSettings hashes the settings that must be the same at every replica, by their names in the
 // configuration. Whoever leads goes by its own: with another list of accounts it would refuse a
 // client that its predecessor knew, or take one without a password.
 //
-// The hashed text has every key and comment of an empty Config. A key that is added there, or a
-// comment that is changed, makes replicas of two versions report different settings: give a new
-// key omitempty, and add a changed comment to formerComments.
+// The hashed text has every key of an empty Config, so a new key needs omitempty. Otherwise
+// replicas of two versions would report different settings. The help of a key is free to change.
 func (c *Config) SharedSettings() map[string]string {
 	plan := c.Schedule()
 	hashes := map[string]string{"day": plan.Hash()}
@@ -26,7 +27,7 @@ func (c *Config) SharedSettings() map[string]string {
 		if err != nil {
 			continue // this part is not compared
 		}
-		sum := sha256.Sum256([]byte(formerComments.Replace(string(text))))
+		sum := sha256.Sum256(withHashedComments(text))
 		hashes[name] = fmt.Sprintf("%x", sum[:8])
 	}
 	if !c.HasSchedule() {
@@ -35,17 +36,41 @@ func (c *Config) SharedSettings() map[string]string {
 	return hashes
 }
 
-// formerComments has each comment that was changed, and then its text in version 0.1.0.
-var formerComments = strings.NewReplacer(
-	"Allows FIX, OUCH and orders over REST without TLS on addresses that other hosts can reach. Others on the network can then read passwords and orders.",
-	"Allows FIX and OUCH without TLS on addresses that other hosts can reach. Others on the network can then read passwords and orders.",
-	"Has no effect: all replicas run the same book. It is accepted for older files.",
-	"Id of the replica whose book runs without assembly, so that the comparison of states between replicas checks the assembly too. 0: the last of three or more members; -1: none.",
-	"The instruments. Symbols of at most 20 characters. Further keys: reference_price, base, quote, feed_symbol, price_decimals, quantity_decimals.",
-	"The instruments. Symbols of at most 8 characters; ticks with at most 4 decimals.",
-	"Smallest quantity step: a whole number, or a decimal like '0.001'.",
-	"Smallest quantity step, shares.",
-)
+// hashedCommentsText has a line "KEY COMMENT" for each comment that released programs hash with the
+// settings. It is frozen: it is no help, and a new key gets no line.
+//
+//go:embed hashed_comments.txt
+var hashedCommentsText string
+
+var hashedComments = sync.OnceValue(func() map[string]string {
+	comments := map[string]string{}
+	for line := range strings.Lines(hashedCommentsText) {
+		key, comment, _ := strings.Cut(line, " ")
+		comments[key] = "# " + comment
+	}
+	return comments
+})
+
+// withHashedComments replaces the help in an encoded configuration by the frozen comments. A value
+// has one line, and a list of tables has its comment above the first table.
+func withHashedComments(text []byte) (hashed []byte) {
+	table := ""
+	for line := range strings.Lines(string(text)) {
+		key, _, _ := strings.Cut(line, " = ")
+		switch name := strings.Trim(line, "[]\n"); {
+		case table == "journal." && line == emptyJournalDir:
+			key = "journal.dir"
+		case line[0] == '#':
+			continue
+		case line[0] != '[':
+			key = table + key
+		case table != name+".":
+			key, table = name, name+"."
+		}
+		hashed = append(append(hashed, hashedComments()[key]...), line...)
+	}
+	return hashed
+}
 
 // Differing names the settings in which two configurations differ: lists as a whole, and those of a
 // table each, like limits.orders.

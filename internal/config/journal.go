@@ -53,11 +53,13 @@ func (c *Config) journalDir() string {
 	return c.Path("journal")
 }
 
+const emptyJournalDir = "# dir = ''\n"
+
 // commentJournalDir makes an empty dir in [journal] a comment of a configuration written as TOML.
 // Scripts that fill in the cluster's directory replace each line that begins with dir, and would
 // give the replicas of a host one journal.
 func commentJournalDir(text []byte) []byte {
 	begin := bytes.Index(text, []byte("\n[journal]\n"))
-	return append(text[:begin:begin], bytes.Replace(text[begin:], []byte("\ndir = ''\n"), []byte("\n# dir = ''\n"),
+	return append(text[:begin:begin], bytes.Replace(text[begin:], []byte("\ndir = ''\n"), []byte("\n"+emptyJournalDir),
 		1)...)
 }
