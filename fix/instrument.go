@@ -37,6 +37,15 @@ type Listing struct {
 	ReferencePrice int64
 }
 
+// ListingOf returns the Listing of an instrument of the book. Base and Quote are as it was listed.
+func ListingOf(in book.InstrumentSpec) Listing {
+	l := Listing{Base: in.Base, Quote: in.Quote, ReferencePrice: in.ReferencePrice}
+	if in.Symbol != in.Name {
+		l.FeedSymbol = in.Symbol
+	}
+	return l
+}
+
 // Instrument is what the codec needs to know of an instrument.
 type Instrument struct {
 	Symbol string

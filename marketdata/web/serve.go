@@ -3,6 +3,7 @@ package web
 import (
 	"net"
 
+	"exchange/book"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/ws"
 
@@ -16,11 +17,12 @@ type Source struct {
 	Session string
 	// Earlier has the trades and candles of the sessions before; nil: there are none.
 	Earlier *ws.EarlierFigures
-	// Cancels, Tick, Names and ReferencePrice are those of ws.Config.
+	// Cancels, Tick, Names, ReferencePrice and Instrument are those of ws.Config.
 	Cancels        *ws.TradeCancels
 	Tick           func(symbol string) int64
 	Names          func(symbol string) ws.Names
 	ReferencePrice func(symbol string) int64
+	Instrument     func(symbol string) book.InstrumentSpec
 	// Decided gives the number of a message of the feed, and how late it was in the log when that
 	// was the last one, ns since the Unix epoch; 0: there is none yet.
 	Decided func() (number uint64, time int64)

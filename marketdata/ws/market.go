@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"exchange/book"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/itch"
 )
@@ -39,6 +40,9 @@ type Config struct {
 	Names func(symbol string) Names
 	// ReferencePrice gives its present reference price, in the units of Tick; 0 or nil: none.
 	ReferencePrice func(symbol string) int64
+	// Instrument returns all its present terms; the zero value if it is not known. If it is set,
+	// Tick and ReferencePrice are not called.
+	Instrument func(symbol string) book.InstrumentSpec
 	// Records bounds the ring of the last events. 0: DefaultRecords.
 	Records int
 	// Earlier has the trades and candles of the sessions before this one. Nil: there are none.
@@ -46,6 +50,20 @@ type Config struct {
 	// Cancels has what the feed does not tell of this session's cancelled trades. Nil: only each
 	// product's last TradesKept trades can be cancelled, and no fill of an auction.
 	Cancels *TradeCancels
+}
+
+// instrument returns the terms of the instrument with a feed symbol, as far as they are known.
+func (c *Config) instrument(symbol string) (in book.InstrumentSpec) {
+	if c.Instrument != nil {
+		return c.Instrument(symbol)
+	}
+	if c.Tick != nil {
+		in.Tick = c.Tick(symbol)
+	}
+	if c.ReferencePrice != nil {
+		in.ReferencePrice = c.ReferencePrice(symbol)
+	}
+	return in
 }
 
 // Names are those of an instrument beside its feed symbol.
@@ -209,9 +227,7 @@ func (m *Market) list(b *depth.Book) {
 		p.trade = p.history.lastTrade()
 		m.products[b.Locate], m.all = p, append(m.all, p)
 	}
-	if m.cfg.Tick != nil {
-		p.tick = m.cfg.Tick(b.Symbol)
-	}
+	p.tick = m.cfg.instrument(b.Symbol).Tick
 	p.format = formatOf(b.Decimals, p.tick)
 	if p.ID == "" || b.Removed() { // the state follows the listing
 		m.name(p)

@@ -64,10 +64,9 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 		o.number("price_decimals", uint64(p.format.pricePlaces))
 		o.number("quantity_decimals", uint64(p.format.sizePlaces))
 	}
-	if m.cfg.ReferencePrice != nil {
-		if price := m.cfg.ReferencePrice(p.book.Symbol); price != 0 {
-			o.price("reference_price", uint32(price), p.format)
-		}
+	in := m.cfg.instrument(p.book.Symbol)
+	if in.ReferencePrice != 0 {
+		o.price("reference_price", uint32(in.ReferencePrice), p.format)
 	}
 	return o.close()
 }
