@@ -117,8 +117,9 @@ func (f tradingFloor) ListingRevision() uint64 { return f.hall.market.ReferenceR
 
 func (f tradingFloor) Listing(n uint16) Listing {
 	terms := listing.Of(f.hall.market.InstrumentEntry(n).InstrumentSpec)
-	base, quote := terms.Currencies()
-	return Listing{terms.FeedSymbol, base, quote, terms.ReferencePrice}
+	l := ListingOf(terms.InstrumentSpec)
+	l.Base, l.Quote = terms.Currencies()
+	return l
 }
 
 // list adds or changes an instrument, and without a tick removes it.
@@ -133,8 +134,10 @@ func (tr *trading) list(spec listing.Spec) {
 		if err != nil {
 			tr.t.Fatal(err)
 		}
-		change = book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: t.Symbol, Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot,
-			ReferencePrice: t.ReferencePrice}}
+		change = book.InstrumentChange{InstrumentSpec: t.InstrumentSpec}
+		if _, listed := m.InstrumentBySymbol(t.Name); !listed {
+			change.Symbol = "" // the market derives it
+		}
 	}
 	tr.applyRecord(change)
 }

@@ -156,7 +156,7 @@ func TestApplyAcrossAChangeOfLeader(t *testing.T) {
 	s.until("the rules keep reference data", func() bool { status, _ := s.ask(leader, "/v1/export"); return status == 200 })
 	c := s.cfg[1]
 	for i := range 4500 {
-		c.Instruments = append(c.Instruments, config.Instrument{Symbol: fmt.Sprint("S", i), Tick: "0.01", Lot: 1})
+		c.Instruments = append(c.Instruments, config.NewInstrument(fmt.Sprint("S", i), "0.01", 1))
 	}
 	text, err := c.Encode()
 	file := filepath.Join(t.TempDir(), "large.toml")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -77,12 +78,21 @@ func planApply(request url.Values) (plan, error) {
 
 var importInstruments = changing(Operation{
 	Name: "instrument import", Short: "Add and change instruments from a CSV file",
-	Long: `The file has a header with symbol and tick, and may have lot, reference_price, base, quote, feed_symbol, price_decimals, quantity_decimals, calendar and the limits. It may
+	Long: `The file has a header with symbol and tick, and may have ` + optionalColumns() + ` and the limits. It may
 be saved by any spreadsheet: with commas, semicolons or tabs, decimal commas, and UTF-8 or UTF-16. An empty cell keeps the value of a listed
 instrument. Nothing is removed, and one wrong row refuses the whole file.`,
 	Example:    "  exchange admin instrument import instruments.csv --dry-run\n  exchange admin instrument import instruments.csv",
 	Parameters: []Parameter{{Key: FileKey}},
 }, planImport)
+
+// optionalColumns lists the settings of an instrument after the tick and before the limits.
+func optionalColumns() string {
+	var keys []string
+	for _, s := range reference.Instrument.Settings() {
+		keys = append(keys, s.Key)
+	}
+	return strings.Join(keys[slices.Index(keys, "tick")+1:slices.Index(keys, "calendar")+1], ", ")
+}
 
 func planImport(request url.Values) (plan, error) {
 	rows, ignored, err := reference.ReadCSV([]byte(request.Get(FileKey)))

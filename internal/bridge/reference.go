@@ -53,7 +53,7 @@ func (e *encoder) addMarketEvents() {
 				field{"phase", strings.ReplaceAll(event.TradingPhase().String(), " ", "-")}, field{"halted", event.Halted()}, feedSeq(event))
 		case book.Uncrossed:
 			in, result := listing.Of(m.InstrumentEntry(event.Instrument).InstrumentSpec), event.Indication()
-			e.addFields(auctionTopic, in.Symbol, i, firstPart, field{"symbol", in.Symbol}, field{"auction", auctionTypes[event.Code]},
+			e.addFields(auctionTopic, in.Name, i, firstPart, field{"symbol", in.Name}, field{"auction", auctionTypes[event.Code]},
 				field{"price", price(in, result.Price*in.Tick)}, field{"quantity", json.Number(in.Quantity(result.Volume * in.Lot))},
 				feedSeq(event))
 		case book.InstrumentListed:
@@ -110,8 +110,8 @@ func (e *encoder) addInstrument(event int, number uint16) {
 	entry, rules := e.Market.InstrumentEntry(number), e.Market.InstrumentRules(number)
 	in := listing.Of(entry.InstrumentSpec)
 	base, quote := in.Currencies()
-	e.addEntry(named{instrumentTopic, in.Symbol, number}, event, firstPart,
-		field{"symbol", in.Symbol}, field{"removed", entry.Retired}, field{"feed_symbol", in.OnFeed()}, field{"locate", entry.Locate},
+	e.addEntry(named{instrumentTopic, in.Name, number}, event, firstPart,
+		field{"symbol", in.Name}, field{"removed", entry.Retired}, field{"feed_symbol", in.OnFeed()}, field{"locate", entry.Locate},
 		field{"base", orNull(base)}, field{"quote", orNull(quote)},
 		field{"price_decimals", in.Decimals.Price()}, field{"quantity_decimals", in.Decimals.Quantity()},
 		field{"tick", price(in, in.Tick)}, field{"lot", quantity(in, in.Lot)},

@@ -61,9 +61,9 @@ func (p *Products) Find(symbol string) (l Listed, found bool, err error) {
 		return l, found, nil
 	}
 	for _, i := range p.file.Instruments {
-		if i.Symbol == symbol || i.Spec().FeedSymbol == symbol {
+		if i.Symbol == symbol || i.FeedSymbol == symbol {
 			t, err := i.Terms()
-			return Listed{t.Symbol, t.OnFeed(), t.Decimals}, err == nil, err
+			return Listed{t.Name, t.OnFeed(), t.Decimals}, err == nil, err
 		}
 	}
 	return l, false, p.err

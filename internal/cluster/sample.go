@@ -35,7 +35,7 @@ var (
 func SampleMarket(c *config.Config) {
 	c.Instruments = nil
 	for _, s := range append(append([]string(nil), ActiveSymbols...), IdleSymbols...) {
-		c.Instruments = append(c.Instruments, config.Instrument{Symbol: s, Tick: "0.01", Lot: 1})
+		c.Instruments = append(c.Instruments, config.NewInstrument(s, "0.01", 1))
 	}
 	c.Participants, c.FIXSessions, c.OUCHAccounts = nil, nil, nil
 	add := func(sender, firm string) {

@@ -39,7 +39,7 @@ type Config struct {
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`
 
 	Members      []Member      `toml:"members" comment:"All replicas."`
-	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. Further keys: reference_price, base, quote, feed_symbol, price_decimals, quantity_decimals."`
+	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. The flags of exchange admin instrument add are their further keys."`
 	Participants []string      `toml:"participants" comment:"Trading firms."`
 	FIXSessions  []FIXSession  `toml:"fix_sessions" comment:"Who may log on over FIX."`
 	OUCHAccounts []OUCHAccount `toml:"ouch_accounts" comment:"Who may log in over OUCH."`
@@ -168,7 +168,7 @@ func Default() Config {
 		Cluster: "exchange", ID: 1, Dir: "exchange-data", Provider: "shm", Durability: "memory", Spin: "adaptive",
 		FollowerNap: Duration(400 * time.Microsecond), KeepAwake: true, Realtime: true,
 		LogLevel: "info", FeedSession: "DAY0000001",
-		Instruments:  []Instrument{{Symbol: "ABC", Tick: "0.01", Lot: int64(1)}, {Symbol: "DEF", Tick: "0.01", Lot: int64(1)}},
+		Instruments:  []Instrument{NewInstrument("ABC", "0.01", int64(1)), NewInstrument("DEF", "0.01", int64(1))},
 		Participants: []string{"FIRM1", "FIRM2"},
 		FIXSessions: []FIXSession{
 			{Sender: "CLIENT1", Target: "EXCHANGE", Participant: "FIRM1", MayReset: true},

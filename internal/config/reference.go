@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"exchange/book"
@@ -15,55 +14,18 @@ import (
 
 // Instrument is one thing that is traded.
 type Instrument struct {
-	Symbol string `toml:"symbol" json:"symbol"`
-	Tick   string `toml:"tick" json:"tick" comment:"Smallest price step, a decimal."`
-	// Lot is a number or a text, as the file has it.
-	Lot              any    `toml:"lot" json:"lot" comment:"Smallest quantity step: a whole number, or a decimal like '0.001'."`
-	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"A usual price. It is published, and a high one gives prices fewer decimals and so more range."`
-	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the symbol, or the first half of one like EUR/USD that is long or has its own decimals."`
-	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: web.quote_currency, or the second half of such a symbol."`
-	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: it follows from the symbol."`
-	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, 0 to 10. Not set: 4, or those of the tick."`
-	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, 0 to 8. Not set: those of the lot."`
+	listing.Spec
 	InstrumentRules
 }
 
-// Spec returns the instrument as texts.
-func (i Instrument) Spec() listing.Spec {
-	text := func(n *int) string {
-		if n == nil {
-			return ""
-		}
-		return strconv.Itoa(*n)
-	}
-	s := listing.Spec{Symbol: i.Symbol, Tick: i.Tick, ReferencePrice: i.ReferencePrice, Base: i.Base, Quote: i.Quote,
-		FeedSymbol: i.FeedSymbol, PriceDecimals: text(i.PriceDecimals), QuantityDecimals: text(i.QuantityDecimals)}
-	if i.Lot != nil {
-		s.Lot = fmt.Sprint(i.Lot)
-	}
-	return s
+// NewInstrument returns an instrument with the defaults for all other keys. The lot is a number or
+// a text.
+func NewInstrument(symbol, tick string, lot any) Instrument {
+	return Instrument{Spec: listing.Spec{Symbol: symbol, Tick: tick, Lot: lot}}
 }
 
-// InstrumentOf returns the shortest settings that list an instrument with these terms.
-func InstrumentOf(t listing.Terms) Instrument {
-	number := func(text string) *int {
-		if n, err := strconv.Atoi(text); err == nil {
-			return &n
-		}
-		return nil
-	}
-	s := t.Spec()
-	i := Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot, ReferencePrice: s.ReferencePrice, Base: s.Base,
-		Quote: s.Quote, FeedSymbol: s.FeedSymbol, PriceDecimals: number(s.PriceDecimals),
-		QuantityDecimals: number(s.QuantityDecimals)}
-	if whole, err := strconv.ParseInt(s.Lot, 10, 64); err == nil {
-		i.Lot = whole
-	}
-	return i
-}
-
-// Terms returns what the instrument is listed with in an empty market.
-func (i Instrument) Terms() (listing.Terms, error) { return listing.NewSet("", nil).Resolve(i.Spec()) }
+// Terms returns the terms that the instrument gets in an empty market.
+func (i Instrument) Terms() (listing.Terms, error) { return listing.NewSet("", nil).Resolve(i.Spec) }
 
 // HasReferenceData is false for the file of a cluster that is managed by commands alone.
 func (c *Config) HasReferenceData() bool {
@@ -120,18 +82,18 @@ func (k *checker) instruments() {
 			continue
 		}
 		symbols[i.Symbol] = true
-		// A fault hides the next one, so the check is repeated with a good value in its place.
-		for spec, said := i.Spec(), ""; ; {
+		// An error hides the next one, so the check is repeated with a good value in its place.
+		for spec, said := i.Spec, ""; ; {
 			terms, err := set.Resolve(spec)
 			if _, wrong := i.InstrumentRules.Book(terms.Decimals); err == nil && wrong != nil {
 				k.wrongKey(strings.TrimSuffix(key, "."), "instrument "+i.Symbol, wrong)
 			}
-			fault, faulty := errors.AsType[*listing.Error](err)
-			if !faulty || fault.Key == said {
+			wrong, invalid := errors.AsType[*listing.Error](err)
+			if !invalid || wrong.Key == said {
 				break
 			}
-			k.wrong(key+fault.Key, "instruments: %v", fault)
-			if said = fault.Key; said == "tick" && spec.Tick != "1" {
+			k.wrong(key+wrong.Key, "instruments: %v", wrong)
+			if said = wrong.Key; said == "tick" && spec.Tick != "1" {
 				spec.Tick, spec.ReferencePrice = "1", ""
 			} else if said == "symbol" {
 				spec.Symbol = fmt.Sprint("#", n)

@@ -21,7 +21,7 @@ func TestALotIsANumberOrAText(t *testing.T) {
 		if err != nil || terms.Lot != want.lot || terms.Decimals.Quantity() != want.decimals {
 			t.Errorf("lot = %s: %+v, error %v", written, terms, err)
 		}
-		if again, err := InstrumentOf(terms).Terms(); err != nil || again != terms {
+		if again, err := (Instrument{Spec: terms.Spec()}).Terms(); err != nil || again != terms {
 			t.Errorf("lot = %s: written and read again it is %+v, error %v", written, again, err)
 		}
 	}

@@ -39,7 +39,7 @@ func Start(ctx context.Context, o cluster.Options) (*Demo, error) {
 	o.Demo, o.APIKeys, o.Market = true, bots, func(cfg *config.Config) {
 		cluster.SampleMarket(cfg)
 		cfg.Participants, currency = append(cfg.Participants, bots...), cfg.Web.Quote
-		cfg.Instruments = append(cfg.Instruments, config.Instrument{Symbol: bitcoin.Symbol, Tick: "0.01", Lot: "0.00001"})
+		cfg.Instruments = append(cfg.Instruments, config.NewInstrument(bitcoin.Symbol, "0.01", "0.00001"))
 		addShortDay(cfg)
 		cfg.Participants = append(cfg.Participants, pageFirm)
 	}

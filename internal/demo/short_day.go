@@ -15,12 +15,12 @@ func addShortDay(cfg *config.Config) {
 	cfg.Calendars = append(cfg.Calendars, config.Calendar{
 		Name: calendar, Every: "3m", OpeningCall: "0s", Continuous: "40s", ClosingCall: "2m10s", Close: "2m50s",
 	})
-	cfg.Instruments = append(cfg.Instruments, config.Instrument{
-		Symbol: auctioned.Symbol, Tick: "0.01", Lot: 1, ReferencePrice: "100.00",
-		InstrumentRules: config.InstrumentRules{
-			Calendar: calendar, MaxQty: 10_000, MaxValue: 500_000, Collar: "10%",
-			DynamicCorridor: "1%", StaticCorridor: "5%", WideCorridor: "20%",
-			CallSeconds: 15, ExtensionSeconds: 5, RandomEndSeconds: 2,
-		},
-	})
+	in := config.NewInstrument(auctioned.Symbol, "0.01", 1)
+	in.ReferencePrice = "100.00"
+	in.InstrumentRules = config.InstrumentRules{
+		Calendar: calendar, MaxQty: 10_000, MaxValue: 500_000, Collar: "10%",
+		DynamicCorridor: "1%", StaticCorridor: "5%", WideCorridor: "20%",
+		CallSeconds: 15, ExtensionSeconds: 5, RandomEndSeconds: 2,
+	}
+	cfg.Instruments = append(cfg.Instruments, in)
 }

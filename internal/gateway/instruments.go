@@ -79,7 +79,7 @@ func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
 		fix: fix.Instrument{Symbol: entry.Name, Number: number, Tick: entry.Tick, Lot: entry.Lot,
 			Decimals: entry.Decimals, Removed: removed},
 		ouch:    ouch.Instrument{Symbol: ouch.MakeSymbol(entry.Symbol), Number: number, Tick: entry.Tick, Lot: entry.Lot},
-		listing: fix.Listing{FeedSymbol: terms.FeedSymbol, ReferencePrice: terms.ReferencePrice}, terms: terms,
+		listing: fix.ListingOf(entry.InstrumentSpec), terms: terms,
 	}
 	in.listing.Base, in.listing.Quote = terms.Currencies()
 	if entry.Decimals != 0 {

@@ -1,65 +1,38 @@
-// Package listing turns what a person writes about an instrument into the integers and names that
-// the book keeps, and back. The configuration file, the admin commands and imported lists all use
-// it, so they have the same defaults and the same limits.
+// Package listing turns a written instrument (Spec) into the integers and names that the book keeps
+// (Terms), and back. The configuration file, the admin commands, imported lists and the export all
+// use it, so they have the same keys, defaults and limits.
 //
 //	listed := listing.NewSet("USD", nil)
 //	terms, err := listed.Resolve(listing.Spec{Symbol: "BTC-USD", Tick: "0.01", Lot: "0.00001"})
+//
+// # Files
+//
+//	fields.go   the fields of an instrument: their keys and help, and how they are parsed and printed
+//	spec.go     the fields of a Spec by their keys
+//	listing.go  Terms, and the Set that resolves a Spec
+//	names.go    symbols, currencies and product ids
+//	numbers.go  prices, quantities and their decimals
 package listing
 
 import (
 	"cmp"
-	"fmt"
-	"strconv"
 
 	"exchange/book"
 	"exchange/internal/fixedpoint"
 )
 
-// Spec is an instrument as a person writes it. An empty field has its default, or for a listed
-// instrument keeps its value.
-type Spec struct {
-	Symbol, Tick, Lot, ReferencePrice string
-	Base, Quote, FeedSymbol           string
-	PriceDecimals, QuantityDecimals   string
-}
+// Terms is an instrument as the book keeps it. Name is the key symbol of a file, and Symbol its key
+// feed_symbol. Base and Quote are empty where Currencies derives them.
+type Terms struct{ book.InstrumentSpec }
 
-// Terms is an instrument as the book keeps it.
-type Terms struct {
-	// Symbol is the name. FeedSymbol is the name on ITCH and OUCH; empty: the same.
-	Symbol, FeedSymbol string
-	// Base and Quote are empty where Currencies derives them.
-	Base, Quote string
-	Decimals    book.Decimals
-	// Tick and ReferencePrice (0: none) are in units of the price, Lot in units of the quantity.
-	Tick, Lot, ReferencePrice int64
-}
+// Of returns the terms of an instrument of the book.
+func Of(in book.InstrumentSpec) Terms { return Terms{in} }
 
-// Of gives the terms of an instrument of the book.
-func Of(in book.InstrumentSpec) Terms {
-	t := Terms{in.Name, in.Symbol, in.Base, in.Quote, in.Decimals, in.Tick, in.Lot, in.ReferencePrice}
-	if t.FeedSymbol == t.Symbol {
-		t.FeedSymbol = ""
-	}
-	return t
-}
-
-// Error is a fault in one field of a Spec.
-type Error struct {
-	// Key is the field's name in the configuration file.
-	Key     string
-	message string
-}
-
-func (e *Error) Error() string { return e.message }
-
-func (s *Spec) fault(key, value, format string, args ...any) error {
-	return &Error{key, fmt.Sprintf("%s %q of %s: ", key, value, s.Symbol) + fmt.Sprintf(format, args...)}
-}
-
-// Plain tells whether every version of the rules can list the instrument: it has nothing but a
+// Plain reports whether every version of the rules can list the instrument: it has nothing but a
 // short symbol, a tick and a lot.
 func (t Terms) Plain() bool {
-	return t.likeShare() && t.ReferencePrice == 0
+	t.Symbol = t.ownFeedSymbol()
+	return t.InstrumentSpec == book.InstrumentSpec{Name: t.Name, Tick: t.Tick, Lot: t.Lot}
 }
 
 // Price writes units of the price with the decimals of the tick.
@@ -72,15 +45,12 @@ func (t Terms) Quantity(units int64) string {
 	return fixedpoint.Format(units, t.Decimals.Quantity(), 0)
 }
 
-// Spec gives the shortest Spec that lists the instrument with these terms in any market.
-func (t Terms) Spec() Spec {
-	s := Spec{Symbol: t.Symbol, Tick: t.Price(t.Tick), Lot: t.Quantity(t.Lot), Base: t.Base, Quote: t.Quote,
-		FeedSymbol: t.FeedSymbol}
-	if t.ReferencePrice != 0 {
-		s.ReferencePrice = t.Price(t.ReferencePrice)
-	}
-	if usual, _ := s.decimals(); usual != t.Decimals {
-		s.PriceDecimals, s.QuantityDecimals = strconv.Itoa(t.Decimals.Price()), strconv.Itoa(t.Decimals.Quantity())
+// Spec returns the shortest Spec that lists the instrument with these terms in any market.
+func (t Terms) Spec() (s Spec) {
+	for _, f := range Fields {
+		if text := f.print(t); text != "" {
+			s.setText(f.Key, text)
+		}
 	}
 	return s
 }
@@ -88,8 +58,8 @@ func (t Terms) Spec() Spec {
 // Set is the instruments of a market. It keeps their feed symbols and product ids apart.
 type Set struct {
 	currency string
-	bySymbol map[string]Terms
-	// the symbol of the instrument that has a feed symbol, and a product id
+	byName   map[string]Terms
+	// the name of the instrument that has a feed symbol, and a product id
 	feedSymbols, products map[string]string
 }
 
@@ -103,47 +73,81 @@ func NewSet(currency string, listed []Terms) *Set {
 }
 
 func (set *Set) add(t Terms) {
-	set.bySymbol[t.Symbol] = t
-	set.feedSymbols[t.OnFeed()], set.products[set.product(t)] = t.Symbol, t.Symbol
+	set.byName[t.Name] = t
+	set.feedSymbols[t.OnFeed()], set.products[set.product(t)] = t.Name, t.Name
 }
 
-// Resolve gives the terms of a new instrument, or the changed terms of one that is in the set, and
-// puts them into the set. The error is an *Error.
+// parser builds Terms from a Spec.
+type parser struct {
+	Terms
+	spec   Spec
+	listed bool   // the instrument is in the set already
+	key    string // of the field that is being parsed
+}
+
+// Resolve returns the terms of a new instrument, or the changed terms of one that is in the set,
+// and puts them into the set. The error is an *Error.
 func (set *Set) Resolve(s Spec) (Terms, error) {
-	t, listed := set.bySymbol[s.Symbol]
+	p := &parser{spec: s}
 	var err error
-	if listed {
-		err = set.checkFixed(&s, t)
-	} else if t, err = set.names(&s); err == nil {
-		if t.Decimals, err = s.decimals(); err == nil {
-			err = set.checkProduct(&s, t)
-		}
+	if p.Terms, p.listed = set.byName[s.Symbol]; p.listed {
+		err = set.checkFixed(p)
+	} else {
+		err = set.parseFixed(p)
 	}
 	if err == nil {
-		err = s.steps(&t, listed)
+		err = p.parse(func(f Field) bool { return f.fixed == nil })
 	}
 	if err != nil {
 		return Terms{}, err
 	}
-	set.add(t)
-	return t, nil
+	set.add(p.Terms)
+	return p.Terms, nil
+}
+
+// parse parses the chosen fields, up to the first error.
+func (p *parser) parse(chosen func(Field) bool) error {
+	for _, f := range Fields {
+		if p.key = f.Key; chosen(f) && f.parse != nil {
+			if err := f.parse(p, p.spec.text(f.Key)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// invalid returns the error for the value of the field that is being parsed.
+func (p *parser) invalid(value, format string, args ...any) error {
+	return p.spec.invalid(p.key, value, format, args...)
+}
+
+// parseFixed gives a new instrument its names and decimals.
+func (set *Set) parseFixed(p *parser) (err error) {
+	if err = p.parse(func(f Field) bool { return f.fixed != nil }); err != nil {
+		return err
+	}
+	p.Symbol = cmp.Or(p.Symbol, set.defaultFeedSymbol(p.Name))
+	if other, taken := set.feedSymbols[p.Symbol]; taken {
+		return p.spec.invalid("feed_symbol", p.Symbol, "%s has that name on the feed; set another feed_symbol", other)
+	}
+	if p.Decimals, err = p.spec.decimals(); err != nil {
+		return err
+	}
+	return set.checkProduct(&p.spec, p.Terms)
 }
 
 // relist says what to do about a term that cannot change.
 const relist = "remove the instrument and add it again"
 
-// checkFixed refuses a change of what clients and stored records rely on.
-func (set *Set) checkFixed(s *Spec, t Terms) error {
-	base, quote := t.Currencies()
-	for _, f := range [...]struct{ key, written, listed string }{
-		{"feed_symbol", s.FeedSymbol, t.OnFeed()},
-		{"base", s.Base, cmp.Or(base, t.Symbol)},
-		{"quote", s.Quote, cmp.Or(quote, set.currency)},
-		{"price_decimals", s.PriceDecimals, strconv.Itoa(t.Decimals.Price())},
-		{"quantity_decimals", s.QuantityDecimals, strconv.Itoa(t.Decimals.Quantity())},
-	} {
-		if f.written != "" && f.written != f.listed {
-			return s.fault(f.key, f.written, "it was listed with %s, which cannot change; %s", f.listed, relist)
+// checkFixed refuses a change of the fields that clients and stored trades rely on.
+func (set *Set) checkFixed(p *parser) error {
+	for _, f := range Fields {
+		if f.fixed == nil {
+			continue
+		}
+		if written, listed := p.spec.text(f.Key), f.fixed(p.Terms, set.currency); written != "" && written != listed {
+			return p.spec.invalid(f.Key, written, "it was listed with %s, which cannot change; %s", listed, relist)
 		}
 	}
 	return nil

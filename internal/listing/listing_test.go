@@ -1,8 +1,11 @@
 package listing
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,19 +17,19 @@ func TestDefaults(t *testing.T) {
 		spec Spec
 		want Terms
 	}{
-		{Spec{Symbol: "ABC", Tick: "0.01"}, Terms{Tick: 100, Lot: 1}},
-		{Spec{Symbol: "EUR/USD", Tick: "1e-4", Lot: "1000"}, Terms{Tick: 1, Lot: 1000}},
-		{Spec{Symbol: "EUR/USD", Tick: "1E-05", Lot: "1000.0"}, Terms{Decimals: book.MakeDecimals(5, 0), Tick: 1, Lot: 1000}},
-		{Spec{Symbol: "BTC-USD", Tick: "0.01", Lot: "0.00001"}, Terms{Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}},
-		{Spec{Symbol: "BTC-KRW", Tick: "1000", Lot: "0.001"}, Terms{Decimals: book.MakeDecimals(0, 3), Tick: 1000, Lot: 1}},
+		{Spec{Symbol: "ABC", Tick: "0.01"}, Of(book.InstrumentSpec{Tick: 100, Lot: 1})},
+		{Spec{Symbol: "EUR/USD", Tick: "1e-4", Lot: "1000"}, Of(book.InstrumentSpec{Tick: 1, Lot: 1000})},
+		{Spec{Symbol: "EUR/USD", Tick: "1E-05", Lot: "1000.0"}, Of(book.InstrumentSpec{Decimals: book.MakeDecimals(5, 0), Tick: 1, Lot: 1000})},
+		{Spec{Symbol: "BTC-USD", Tick: "0.01", Lot: "0.00001"}, Of(book.InstrumentSpec{Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1})},
+		{Spec{Symbol: "BTC-KRW", Tick: "1000", Lot: "0.001"}, Of(book.InstrumentSpec{Decimals: book.MakeDecimals(0, 3), Tick: 1000, Lot: 1})},
 		{Spec{Symbol: "DOGE-USDT", Tick: "0.00001"},
-			Terms{FeedSymbol: "DOGEUSDT", Decimals: book.MakeDecimals(5, 0), Tick: 1, Lot: 1}},
+			Of(book.InstrumentSpec{Symbol: "DOGEUSDT", Decimals: book.MakeDecimals(5, 0), Tick: 1, Lot: 1})},
 		{Spec{Symbol: "BRK.A", Tick: "0.01", ReferencePrice: "650000"},
-			Terms{Decimals: book.MakeDecimals(2, 0), Tick: 1, Lot: 1, ReferencePrice: 65_000_000}},
-		{Spec{Symbol: "XAU", Tick: "0.5", Lot: "1", PriceDecimals: "3", QuantityDecimals: "2", Quote: "CHF", FeedSymbol: "GOLD"},
-			Terms{FeedSymbol: "GOLD", Quote: "CHF", Decimals: book.MakeDecimals(3, 2), Tick: 500, Lot: 100}},
+			Of(book.InstrumentSpec{Decimals: book.MakeDecimals(2, 0), Tick: 1, Lot: 1, ReferencePrice: 65_000_000})},
+		{Spec{Symbol: "XAU", Tick: "0.5", Lot: "1", PriceDecimals: new(3), QuantityDecimals: new(2), Quote: "CHF", FeedSymbol: "GOLD"},
+			Of(book.InstrumentSpec{Symbol: "GOLD", Quote: "CHF", Decimals: book.MakeDecimals(3, 2), Tick: 500, Lot: 100})},
 	} {
-		c.want.Symbol = c.spec.Symbol
+		c.want.Name, c.want.Symbol = c.spec.Symbol, cmp.Or(c.want.Symbol, c.spec.Symbol)
 		got, err := NewSet("USD", nil).Resolve(c.spec)
 		if got != c.want || err != nil {
 			t.Errorf("%+v: %+v, %v; want %+v", c.spec, got, err, c.want)
@@ -38,8 +41,9 @@ func TestDefaults(t *testing.T) {
 }
 
 func TestErrorsNameTheKeyAndTheLimit(t *testing.T) {
-	listed := []Terms{{Symbol: "ABC", Tick: 100, Lot: 1}, {Symbol: "DOGE-USDT", FeedSymbol: "DOGEUSDT", Tick: 1, Lot: 1},
-		{Symbol: "ETH-EUR", Tick: 100, Lot: 1}}
+	listed := []Terms{Of(book.InstrumentSpec{Name: "ABC", Tick: 100, Lot: 1}),
+		Of(book.InstrumentSpec{Name: "DOGE-USDT", Symbol: "DOGEUSDT", Tick: 1, Lot: 1}),
+		Of(book.InstrumentSpec{Name: "ETH-EUR", Tick: 100, Lot: 1})}
 	for _, c := range []struct {
 		spec      Spec
 		key, says string
@@ -50,12 +54,12 @@ func TestErrorsNameTheKeyAndTheLimit(t *testing.T) {
 		{Spec{Symbol: "X", Tick: "0,01"}, "tick", "not a decimal"},
 		{Spec{Symbol: "X", Tick: "1e-999999999"}, "tick", "not a decimal"},
 		{Spec{Symbol: "X", Tick: "0.00000000001"}, "tick", "the limit is 10"},
-		{Spec{Symbol: "X", Tick: "0.001", PriceDecimals: "2"}, "tick", "raise price_decimals"},
+		{Spec{Symbol: "X", Tick: "0.001", PriceDecimals: new(2)}, "tick", "raise price_decimals"},
 		{Spec{Symbol: "X", Tick: "200001"}, "tick", "the limit is 200000;"},
 		{Spec{Symbol: "X", Tick: "1", Lot: "0"}, "lot", "above 0"},
 		{Spec{Symbol: "X", Tick: "1", Lot: "0.000000001"}, "lot", "the limit is 8"},
 		{Spec{Symbol: "X", Tick: "1", Lot: "4294967296"}, "lot", "the limit is 4294967295"},
-		{Spec{Symbol: "X", Tick: "1", PriceDecimals: "11"}, "price_decimals", "0 to 10"},
+		{Spec{Symbol: "X", Tick: "1", PriceDecimals: new(11)}, "price_decimals", "0 to 10"},
 		{Spec{Symbol: "X", Tick: "0.00001", ReferencePrice: "650000"}, "reference_price", "the limit is 20000;"},
 		{Spec{Symbol: "X", Tick: "0.05", ReferencePrice: "1.01"}, "reference_price", "tick 0.05"},
 		{Spec{Symbol: "X", Tick: "1", Quote: "U-S"}, "quote", "letters"},
@@ -67,13 +71,13 @@ func TestErrorsNameTheKeyAndTheLimit(t *testing.T) {
 	} {
 		_, err := NewSet("USD", listed).Resolve(c.spec)
 		if e := (*Error)(nil); !errors.As(err, &e) || e.Key != c.key || !strings.Contains(e.Error(), c.says) {
-			t.Errorf("%+v: %v; want a fault in %s that says %q", c.spec, err, c.key, c.says)
+			t.Errorf("%+v: %v; want an error in %s that says %q", c.spec, err, c.key, c.says)
 		}
 	}
 }
 
 func TestAChangeKeepsWhatItDoesNotName(t *testing.T) {
-	was := Terms{Symbol: "BTC-USD", Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}
+	was := Of(book.InstrumentSpec{Name: "BTC-USD", Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1})
 	want := was
 	want.Lot = 100_000
 	if got, err := NewSet("USD", []Terms{was}).Resolve(Spec{Symbol: "BTC-USD", Lot: "1", Base: "BTC"}); got != want {
@@ -127,5 +131,22 @@ func TestACommandListsAPairWithItsCurrencies(t *testing.T) {
 		if got := spec.AsPair(); got.Base+" "+got.Quote != want {
 			t.Errorf("%+v: %q and %q; want %q", spec, got.Base, got.Quote, want)
 		}
+	}
+}
+
+func TestEachFieldOfASpecHasOneRow(t *testing.T) {
+	var rows []string
+	for _, f := range Fields {
+		rows = append(rows, f.Key)
+	}
+	if keys := slices.Sorted(maps.Keys(specIndex)); !slices.Equal(slices.Sorted(slices.Values(rows)), keys) {
+		t.Errorf("Fields has the rows %v, and Spec the keys %v", rows, keys)
+	}
+}
+
+func TestAnEmptyReferencePriceRemovesIt(t *testing.T) {
+	was := Of(book.InstrumentSpec{Name: "ABC", Symbol: "ABC", Tick: 100, Lot: 1, ReferencePrice: 500})
+	if got, err := NewSet("USD", []Terms{was}).Resolve(Spec{Symbol: "ABC"}); err != nil || !got.Plain() || was.Plain() {
+		t.Errorf("%+v, %v", got, err)
 	}
 }

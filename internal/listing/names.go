@@ -16,18 +16,26 @@ const MaxName = book.MaxName
 
 var currencyCode = regexp.MustCompile(`^[A-Za-z0-9._]{1,20}$`)
 
-// OnFeed is the instrument's name on ITCH and OUCH.
-func (t Terms) OnFeed() string { return cmp.Or(t.FeedSymbol, t.Symbol) }
+// OnFeed returns the instrument's name on ITCH and OUCH. A change record may leave Symbol empty.
+func (t Terms) OnFeed() string { return cmp.Or(t.Symbol, t.Name) }
 
-// Currencies gives what is traded and what prices are in: as listed, or else the halves of a symbol
-// like EUR/USD or DOGE-USDT. An empty base is the instrument itself, an empty quote the market's
-// currency. An instrument like a share has neither: earlier releases could list it, and its clients
-// rely on its currency and its product id.
+// ownFeedSymbol returns the name on ITCH and OUCH if it differs from Name.
+func (t Terms) ownFeedSymbol() string {
+	if t.Symbol == t.Name {
+		return ""
+	}
+	return t.Symbol
+}
+
+// Currencies returns the traded currency and that of prices: as listed, or else the halves of a
+// symbol like EUR/USD or DOGE-USDT. An empty base is the instrument itself, an empty quote the
+// market's currency. An instrument like a share has neither: earlier releases could list it, and
+// its clients rely on its currency and its product id.
 func (t Terms) Currencies() (base, quote string) {
 	if t.likeShare() {
 		return "", ""
 	}
-	base, quote, _ = book.SplitPair(t.Symbol)
+	base, quote, _ = book.SplitPair(t.Name)
 	return cmp.Or(t.Base, base), cmp.Or(t.Quote, quote)
 }
 
@@ -44,27 +52,27 @@ func (s Spec) AsPair() Spec {
 	return s
 }
 
-// likeShare tells whether the instrument has nothing but a short symbol, and the decimals of
+// likeShare reports whether the instrument has nothing but a short symbol, and the decimals of
 // shares.
 func (t Terms) likeShare() bool {
-	return t.Decimals == 0 && t.FeedSymbol == "" && t.Base == "" && t.Quote == ""
+	return t.Decimals == 0 && t.ownFeedSymbol() == "" && t.Base == "" && t.Quote == ""
 }
 
-// Product gives the halves of the instrument's id on REST and WebSocket. Trading libraries divide
-// the id at a dash, so the base has none. An empty base leaves the id to the feed symbol.
+// Product returns the halves of the instrument's id on REST and WebSocket. Trading libraries
+// divide the id at a dash, so the base has none. An empty base leaves the id to the feed symbol.
 func (t Terms) Product() (base, quote string) {
 	if base, quote = t.Currencies(); base == "" && !t.likeShare() {
-		base = strings.NewReplacer("-", "_", "/", "_").Replace(t.Symbol)
+		base = strings.NewReplacer("-", "_", "/", "_").Replace(t.Name)
 	}
 	return base, quote
 }
 
 func (set *Set) product(t Terms) string {
 	base, quote := t.Product()
-	if first, rest, _ := strings.Cut(t.Symbol, "-"); base == "" && first != "" && rest != "" {
-		return t.Symbol
+	if first, rest, _ := strings.Cut(t.Name, "-"); base == "" && first != "" && rest != "" {
+		return t.Name
 	}
-	return cmp.Or(base, t.Symbol) + "-" + cmp.Or(quote, set.currency)
+	return cmp.Or(base, t.Name) + "-" + cmp.Or(quote, set.currency)
 }
 
 // validSymbol allows no byte that FIX or the padding of ITCH would misread. Only short symbols may
@@ -75,43 +83,44 @@ func validSymbol(symbol string, longest int) bool {
 	})
 }
 
-// names gives the terms of a new instrument with its names alone.
-func (set *Set) names(s *Spec) (Terms, error) {
-	t := Terms{Symbol: s.Symbol, FeedSymbol: s.FeedSymbol, Base: s.Base, Quote: s.Quote}
-	const characters = "use 1 to %d ASCII characters, without blanks and ="
-	const code = "use 1 to %d letters, digits, points and underscores"
-	switch {
-	case !validSymbol(s.Symbol, MaxName):
-		return t, &Error{"symbol", fmt.Sprintf("symbol %q: "+characters, s.Symbol, MaxName)}
-	case s.FeedSymbol != "" && !validSymbol(s.FeedSymbol, book.MaxSymbol):
-		return t, s.fault("feed_symbol", s.FeedSymbol, characters, book.MaxSymbol)
-	case s.Base != "" && !currencyCode.MatchString(s.Base):
-		return t, s.fault("base", s.Base, code, MaxName)
-	case s.Quote != "" && !currencyCode.MatchString(s.Quote):
-		return t, s.fault("quote", s.Quote, code, MaxName)
-	case s.FeedSymbol == s.Symbol:
-		t.FeedSymbol = ""
-	case s.FeedSymbol == "" && len(s.Symbol) > book.MaxSymbol:
-		t.FeedSymbol = set.freeFeedSymbol(s.Symbol)
+const symbolHint = "use 1 to %d ASCII characters, without blanks and ="
+
+func (p *parser) name(text string) error {
+	if p.Name = text; !validSymbol(text, MaxName) {
+		return &Error{p.key, fmt.Sprintf("symbol %q: "+symbolHint, text, MaxName)}
 	}
-	if other, taken := set.feedSymbols[t.OnFeed()]; taken {
-		return t, s.fault("feed_symbol", t.OnFeed(), "%s has that name on the feed; set another feed_symbol", other)
+	return nil
+}
+
+func (p *parser) feedSymbol(text string) error {
+	if p.Symbol = text; text != "" && !validSymbol(text, book.MaxSymbol) {
+		return p.invalid(text, symbolHint, book.MaxSymbol)
 	}
-	return t, nil
+	return nil
+}
+
+func (p *parser) currency(code *string, text string) error {
+	if *code = text; text != "" && !currencyCode.MatchString(text) {
+		return p.invalid(text, "use 1 to %d letters, digits, points and underscores", MaxName)
+	}
+	return nil
 }
 
 // checkProduct refuses a new instrument whose product id is taken. The id depends on its decimals.
 func (set *Set) checkProduct(s *Spec, t Terms) error {
 	// Short symbols that give one id have always been accepted. The second one gets a longer id.
 	if other, taken := set.products[set.product(t)]; taken && !t.likeShare() {
-		return s.fault("base", s.Base, "%s has the product id %s too; set another base", other, set.product(t))
+		return s.invalid("base", s.Base, "%s has the product id %s too; set another base", other, set.product(t))
 	}
 	return nil
 }
 
-// freeFeedSymbol makes a feed symbol of a long name: its first 8 characters without separators, or
-// if those are taken, the first 4 and a checksum of the name.
-func (set *Set) freeFeedSymbol(name string) string {
+// defaultFeedSymbol returns a short name as it is. Of a long name it returns the first 8 characters
+// without separators, or if those are taken, the first 4 and a checksum of the name.
+func (set *Set) defaultFeedSymbol(name string) string {
+	if len(name) <= book.MaxSymbol {
+		return name
+	}
 	const checksums = 36 * 36 * 36 * 36
 	short := cmp.Or(strings.NewReplacer("-", "", "/", "", "_", "").Replace(name), name)
 	symbol := short[:min(len(short), book.MaxSymbol)]

@@ -23,7 +23,7 @@ func (s *Spec) number(key, text string) (d decimal.Decimal, places int, err erro
 		d, err = decimal.NewFromString(text)
 	}
 	if err != nil || !d.IsPositive() || max(d.Exponent(), -d.Exponent()) > longestNumber {
-		return d, 0, s.fault(key, text, `not a decimal above 0; write it like "0.01"`)
+		return d, 0, s.invalid(key, text, `not a decimal above 0; write it like "0.01"`)
 	}
 	for !d.Shift(int32(places)).IsInteger() {
 		places++
@@ -36,78 +36,102 @@ func (s *Spec) number(key, text string) (d decimal.Decimal, places int, err erro
 // if quantities have decimals or the reference price is high.
 func (s *Spec) decimals() (book.Decimals, error) {
 	_, tick, tickErr := s.number("tick", s.Tick)
-	_, lot, lotErr := s.number("lot", cmp.Or(s.Lot, "1"))
+	_, lot, lotErr := s.number("lot", cmp.Or(s.text("lot"), "1"))
 	if err := cmp.Or(tickErr, lotErr); err != nil {
 		return 0, err
 	}
-	quantity, err := s.places("quantity_decimals", s.QuantityDecimals, min(lot, book.MaxQuantityDecimals), book.MaxQuantityDecimals)
+	quantity, err := s.places("quantity_decimals", min(lot, book.MaxQuantityDecimals), book.MaxQuantityDecimals)
 	if err != nil {
 		return 0, err
 	}
 	usual := book.Decimals(0).Price()
-	reference, _, _ := s.number("reference_price", s.ReferencePrice) // steps reports a fault
+	reference, _, _ := s.number("reference_price", s.ReferencePrice) // its own row reports an error
 	if tick > usual || quantity > 0 || reference.GreaterThan(decimal.New(book.MaxFeedPrice/headroom, int32(-usual))) {
 		usual = min(tick, book.MaxPriceDecimals)
 	}
-	price, err := s.places("price_decimals", s.PriceDecimals, usual, book.MaxPriceDecimals)
+	price, err := s.places("price_decimals", usual, book.MaxPriceDecimals)
 	return book.MakeDecimals(price, quantity), err
 }
 
-func (s *Spec) places(key, text string, usual, most int) (int, error) {
+// unusualDecimals returns the price's or the quantity's decimals as a text, unless Spec.decimals
+// would choose both as they are.
+func (t Terms) unusualDecimals(of func(book.Decimals) int) string {
+	s := Spec{Tick: t.Price(t.Tick), Lot: t.Quantity(t.Lot), ReferencePrice: t.optionalPrice(t.ReferencePrice)}
+	if usual, _ := s.decimals(); usual == t.Decimals {
+		return ""
+	}
+	return strconv.Itoa(of(t.Decimals))
+}
+
+func (s *Spec) places(key string, usual, most int) (int, error) {
+	text := s.text(key)
 	if text == "" {
 		return usual, nil
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || n > most {
-		return 0, s.fault(key, text, "use a whole number from 0 to %d", most)
+		return 0, s.invalid(key, text, "use a whole number from 0 to %d", most)
 	}
 	return n, nil
 }
 
-// scale is how prices or quantities of one instrument are counted.
+// scale describes the units of the prices or the quantities of one instrument.
 type scale struct {
-	key              string
-	places, atMost   int
-	largest          int64
-	cannotBeRescaled bool
+	key            string
+	places, atMost int
+	largest        int64
 }
 
-// steps sets the tick, the lot and the reference price, as far as they are written.
-func (s *Spec) steps(t *Terms, listed bool) error {
-	price := scale{"price_decimals", t.Decimals.Price(), book.MaxPriceDecimals, book.MaxFeedPrice, listed}
-	quantity := scale{"quantity_decimals", t.Decimals.Quantity(), book.MaxQuantityDecimals, book.MaxShares, listed}
-	if !listed {
-		s.Lot = cmp.Or(s.Lot, "1")
-	}
-	err := cmp.Or(s.units(&t.Tick, "tick", s.Tick, price), s.units(&t.Lot, "lot", s.Lot, quantity),
-		s.units(&t.ReferencePrice, "reference_price", s.ReferencePrice, price))
-	if err == nil && s.ReferencePrice != "" && t.ReferencePrice%t.Tick != 0 {
-		return s.fault("reference_price", s.ReferencePrice, "not a multiple of the tick %s", t.Price(t.Tick))
+func (p *parser) price(units *int64, text string) error {
+	return p.units(units, text, scale{"price_decimals", p.Decimals.Price(), book.MaxPriceDecimals, book.MaxFeedPrice})
+}
+
+// optionalPrice parses a price on the tick. An empty text removes the price.
+func (p *parser) optionalPrice(units *int64, text string) error {
+	*units = 0
+	err := p.price(units, text)
+	if err == nil && *units != 0 && *units%p.Tick != 0 {
+		return p.invalid(text, "not a multiple of the tick %s", p.Price(p.Tick))
 	}
 	return err
 }
 
-func (s *Spec) units(units *int64, key, text string, in scale) error {
+func (t Terms) optionalPrice(units int64) string {
+	if units == 0 {
+		return ""
+	}
+	return t.Price(units)
+}
+
+func (p *parser) lot(text string) error {
+	if !p.listed {
+		text = cmp.Or(text, "1")
+	}
+	return p.units(&p.Lot, text, scale{"quantity_decimals", p.Decimals.Quantity(), book.MaxQuantityDecimals, book.MaxShares})
+}
+
+// units parses a number into units of a scale. An empty text leaves them as they are.
+func (p *parser) units(units *int64, text string, in scale) error {
 	if text == "" {
 		return nil
 	}
-	d, places, err := s.number(key, text)
+	d, places, err := p.spec.number(p.key, text)
 	more, fewer := "raise "+in.key, "lower "+in.key
-	if in.cannotBeRescaled {
+	if p.listed {
 		more, fewer = "for more, "+relist, "for fewer, "+relist
 	}
 	switch {
 	case err != nil:
 		return err
 	case places > in.atMost:
-		return s.fault(key, text, "it has %d decimals, and the limit is %d; choose a coarser one", places, in.atMost)
+		return p.invalid(text, "it has %d decimals, and the limit is %d; choose a coarser one", places, in.atMost)
 	case places > in.places:
-		return s.fault(key, text, "it has %d decimals, and %s is %d; %s", places, in.key, in.places, more)
+		return p.invalid(text, "it has %d decimals, and %s is %d; %s", places, in.key, in.places, more)
 	case d.GreaterThan(decimal.New(in.largest, int32(-in.places))):
 		if in.places == 0 {
 			fewer = "choose a smaller one"
 		}
-		return s.fault(key, text, "with %d decimals the limit is %s; %s", in.places,
+		return p.invalid(text, "with %d decimals the limit is %s; %s", in.places,
 			fixedpoint.Format(in.largest, in.places, 0), fewer)
 	}
 	*units = d.Shift(int32(in.places)).IntPart()

@@ -168,12 +168,9 @@ func resolve(listed *listing.Set, e *Entry) (*Entry, error) {
 	if !is {
 		return e, nil
 	}
-	t, err := listed.Resolve(written.Spec())
+	t, err := listed.Resolve(written.Spec)
 	if err != nil {
 		return e, err
-	}
-	if written.ReferencePrice == "" {
-		t.ReferencePrice = 0
 	}
 	limits, err := written.InstrumentRules.Book(t.Decimals)
 	if err != nil {
@@ -189,8 +186,7 @@ func (s *State) AsPair(e *Entry) *Entry {
 	if !is || s.Entry(e.Key) != nil {
 		return e
 	}
-	pair := written.Spec().AsPair()
-	written.Base, written.Quote = pair.Base, pair.Quote
+	written.Spec = written.AsPair()
 	return newEntry(written)
 }
 

@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"exchange/internal/cli/textfile"
+	"exchange/internal/listing"
 
 	"github.com/shopspring/decimal"
 )
@@ -26,25 +27,24 @@ type Row struct {
 	Settings map[string]string
 }
 
-// columnNames has the headers of a column, as plainHeader gives them, by its key. The key itself is
-// a header too.
-var columnNames = map[string][]string{
-	"symbol":            {"ticker", "instrument", "code", "pair", "market", "product", "tickersymbol"},
-	"tick":              {"ticksize", "priceincrement", "pricestep", "pricetick", "minpriceincrement", "mintick"},
-	"lot":               {"lotsize", "roundlot", "quantityincrement", "quantitystep", "qtystep", "stepsize"},
-	"reference_price":   {"refprice", "reference"},
-	"base":              {"basecurrency", "baseasset", "baseccy"},
-	"quote":             {"quotecurrency", "quoteasset", "quoteccy", "currency"},
-	"feed_symbol":       {"itchsymbol"},
-	"price_decimals":    {},
-	"quantity_decimals": {"qtydecimals"},
-
-	"calendar": {}, "max_qty": {"maxquantity"}, "max_value": {}, "collar": {}, "collar_ticks": {},
-	"dynamic_corridor": {}, "static_corridor": {}, "wide_corridor": {},
-	"call_seconds": {}, "extension_seconds": {}, "random_end_seconds": {},
-}
-
-var numberColumns = []string{"tick", "lot", "reference_price", "price_decimals", "quantity_decimals", "max_qty", "max_value"}
+// columnKeys has the key of each column, by its headers as plainHeader returns them. numberColumns
+// has the keys of the numbers that a spreadsheet may write with its own decimal mark.
+var columnKeys, numberColumns = func() (keys map[string]string, numbers []string) {
+	keys = map[string]string{"maxquantity": "max_qty"}
+	isNumber := map[string]bool{"max_qty": true, "max_value": true}
+	for _, f := range listing.Fields {
+		isNumber[f.Key] = f.Number
+		for _, header := range append([]string{f.Key}, f.Headers...) {
+			keys[plainHeader(header)] = f.Key
+		}
+	}
+	for _, s := range Instrument.Settings() {
+		if keys[plainHeader(s.Key)] = s.Key; isNumber[s.Key] {
+			numbers = append(numbers, s.Key)
+		}
+	}
+	return keys, numbers
+}()
 
 // headerLines is how far from the top the header may stand, below titles and empty rows.
 const headerLines = 50
@@ -129,15 +129,7 @@ func (t *table) takeHeader(headers []string) (found bool, err error) {
 	return known > 1 && slices.Contains(t.keys, "symbol"), err
 }
 
-func keyOfColumn(header string) string {
-	plain := plainHeader(header)
-	for key, names := range columnNames {
-		if plain == plainHeader(key) || slices.Contains(names, plain) {
-			return key
-		}
-	}
-	return ""
-}
+func keyOfColumn(header string) string { return columnKeys[plainHeader(header)] }
 
 // plainHeader keeps the letters and digits of a header, in lower case.
 func plainHeader(header string) string {

@@ -149,9 +149,7 @@ func newEntry(value any) *Entry {
 }
 
 func instrumentEntry(t listing.Terms, calendar string, limits book.InstrumentLimits) *Entry {
-	value := config.InstrumentOf(t)
-	value.InstrumentRules = config.InstrumentRulesOf(calendar, limits, t.Decimals)
-	e := newEntry(value)
+	e := newEntry(config.Instrument{Spec: t.Spec(), InstrumentRules: config.InstrumentRulesOf(calendar, limits, t.Decimals)})
 	e.terms = t
 	return e
 }
@@ -166,7 +164,7 @@ func Blank(key Key) *Entry {
 	case Calendar:
 		value = config.Calendar{Name: key.Name}
 	case Instrument:
-		value = config.Instrument{Symbol: key.Name}
+		value = config.Instrument{Spec: listing.Spec{Symbol: key.Name}}
 	case Participant:
 		value = participant{Name: key.Name}
 	case Session:

@@ -114,7 +114,7 @@ func (s *State) decode(c *copied) error {
 		if in.Retired {
 			continue
 		}
-		t := termsOf(in)
+		t := listing.Of(in.InstrumentSpec)
 		if in.PendingTick != 0 { // what waits for the next day counts as set
 			s.inForce[in.Name], t.Tick, t.Lot = t, in.PendingTick, in.PendingLot
 		}
@@ -150,15 +150,6 @@ func (s *State) InForce(symbol string) (tick, lot string, waits bool) {
 		return t.Price(t.Tick), t.Quantity(t.Lot), true
 	}
 	return "", "", false
-}
-
-func termsOf(in book.InstrumentEntry) listing.Terms {
-	t := listing.Terms{Symbol: in.Name, Base: in.Base, Quote: in.Quote, Decimals: in.Decimals, Tick: in.Tick,
-		Lot: in.Lot, ReferencePrice: in.ReferencePrice}
-	if in.Symbol != in.Name {
-		t.FeedSymbol = in.Symbol
-	}
-	return t
 }
 
 func (s *State) decodeSession(e book.SessionEntry, orders int) error {
@@ -231,9 +222,9 @@ func (e *Entry) record(op book.Op) book.Record {
 		k, _ := v.Book() // a removal has only the name
 		return book.CalendarChange{Op: op, Calendar: k}
 	case config.Instrument:
-		t := e.terms
-		return book.InstrumentChange{Op: op, InstrumentSpec: book.InstrumentSpec{Name: e.Name, Symbol: t.OnFeed(),
-			Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot, ReferencePrice: t.ReferencePrice, Base: t.Base, Quote: t.Quote}}
+		spec := e.terms.InstrumentSpec
+		spec.Name = e.Name // a removal has no terms
+		return book.InstrumentChange{Op: op, InstrumentSpec: spec}
 	case participant:
 		return book.ParticipantChange{Op: op, ParticipantSpec: book.ParticipantSpec{Name: e.Name, Group: v.Group}}
 	case config.FIXSession:

@@ -14,8 +14,8 @@ func calendarConfig(beginsAt string) *config.Config {
 	cfg := scheduledConfig(beginsAt)
 	cfg.Calendars = []config.Calendar{{Name: "NY", OpeningCall: "09:00", Continuous: "09:30", ClosingCall: "15:50",
 		Close: "16:00", Weekdays: []string{"Mon-Fri"}, Holidays: []string{"2026-12-03"}}}
-	cfg.Instruments = []config.Instrument{{Symbol: "ABC", Tick: "0.01", Lot: 1,
-		InstrumentRules: config.InstrumentRules{Calendar: "NY", DynamicCorridor: "5%", WideCorridor: "10%", RandomEndSeconds: 30}}}
+	cfg.Instruments = []config.Instrument{config.NewInstrument("ABC", "0.01", 1)}
+	cfg.Instruments[0].InstrumentRules = config.InstrumentRules{Calendar: "NY", DynamicCorridor: "5%", WideCorridor: "10%", RandomEndSeconds: 30}
 	return cfg
 }
 

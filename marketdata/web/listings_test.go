@@ -28,7 +28,7 @@ func (v *venue) referencePrice(feedSymbol string) int64 { return v.terms(feedSym
 
 func (v *venue) namesOf(feedSymbol string) ws.Names {
 	base, quote := v.terms(feedSymbol).Product()
-	return ws.Names{Symbol: v.terms(feedSymbol).Symbol, Base: base, Quote: quote}
+	return ws.Names{Symbol: v.terms(feedSymbol).Name, Base: base, Quote: quote}
 }
 
 // list adds or changes an instrument, and without a tick removes it.
@@ -76,7 +76,7 @@ func TestProductsHaveTheirOwnDecimalsAndNames(t *testing.T) {
 	v.list("EUR/USD", book.MakeDecimals(5, 0), 1, 1000)
 	v.list("EUR-USD", 0, 1, 1000)
 	v.list("GBP/USD", 0, 1, 1000)
-	v.listed.Store("ABC", listing.Terms{Symbol: "ABC", ReferencePrice: 10_5000})
+	v.listed.Store("ABC", listing.Of(book.InstrumentSpec{Name: "ABC", ReferencePrice: 10_5000}))
 	v.list(`ES-"27MAR26"`, 0, 2500, 1)
 	v.orderIn(btc, book.Sell, 150_000, 65_000_001)
 	v.orderIn(btc, book.Buy, 25, 65_000_001)

@@ -38,14 +38,14 @@ func (g *Gateway) listed() *products {
 		}
 		p := &product{Terms: terms, number: number, removed: removed}
 		if p.base, p.quote = terms.Product(); p.base == "" {
-			if p.base, p.quote, _ = strings.Cut(terms.Symbol, "-"); p.base == "" || p.quote == "" {
-				p.base, p.quote = terms.Symbol, ""
+			if p.base, p.quote, _ = strings.Cut(terms.Name, "-"); p.base == "" || p.quote == "" {
+				p.base, p.quote = terms.Name, ""
 			}
 		}
 		p.quote = cmp.Or(p.quote, d.Currency())
 		p.id = url.PathEscape(p.base) + "-" + url.PathEscape(p.quote)
 		all.byNumber = append(all.byNumber, p)
-		if newest, _ := d.Instrument([]byte(terms.Symbol)); newest.Number != number {
+		if newest, _ := d.Instrument([]byte(terms.Name)); newest.Number != number {
 			continue
 		}
 		for _, id := range [...]string{p.id, strings.ToUpper(p.id)} {

@@ -277,7 +277,7 @@ type virtualSession struct {
 func openVirtualVenue(t *testing.T, client costClient) *virtualVenue {
 	c := config.Default()
 	c.Provider, c.Durability, c.Members = "sim", "none", []config.Member{{ID: 1}}
-	c.Instruments, c.OUCHAccounts = []config.Instrument{{Symbol: "S0", Tick: "0.01", Lot: 1}}, nil
+	c.Instruments, c.OUCHAccounts = []config.Instrument{config.NewInstrument("S0", "0.01", 1)}, nil
 	c.FIXSessions = []config.FIXSession{{Sender: fixSender(1), Target: cluster.Target, Participant: "FIRM1"}}
 	if c.Gateway.Serve = logon.ServeLeader; client.streamed {
 		c.Gateway.Serve = logon.ServeAll

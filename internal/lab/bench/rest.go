@@ -42,7 +42,7 @@ func REST(ctx context.Context, o RESTOptions) (*Report, error) {
 		v.market(c)
 		c.Limits.ClientIDs = config.Default().Limits.ClientIDs
 		c.Participants = append(c.Participants, restFirms[:]...)
-		c.Instruments = append(c.Instruments, config.Instrument{Symbol: restSymbol, Tick: "0.01", Lot: 1})
+		c.Instruments = append(c.Instruments, config.NewInstrument(restSymbol, "0.01", 1))
 	})); err != nil {
 		return nil, err
 	}

@@ -88,7 +88,7 @@ func Replay(ctx context.Context, f *orderflow.File, o cluster.Options, window in
 func flowMarket(c *config.Config, f *orderflow.File) {
 	c.Instruments, c.Participants = nil, []string{"FLOW"}
 	for s := range f.Symbols {
-		c.Instruments = append(c.Instruments, config.Instrument{Symbol: orderflow.Symbol(uint16(s)), Tick: "0.01", Lot: 1})
+		c.Instruments = append(c.Instruments, config.NewInstrument(orderflow.Symbol(uint16(s)), "0.01", 1))
 	}
 	c.FIXSessions = []config.FIXSession{{Sender: flowSender, Target: cluster.Target, Participant: "FLOW"}}
 	c.OUCHAccounts = nil

@@ -143,7 +143,7 @@ func (p *plan) config(id int) *config.Config {
 	}
 	p.configureGateways(c)
 	for _, s := range p.symbols {
-		c.Instruments = append(c.Instruments, config.Instrument{Symbol: s, Tick: "0.01", Lot: 1})
+		c.Instruments = append(c.Instruments, config.NewInstrument(s, "0.01", 1))
 	}
 	if p.pieces > 1 { // a record that takes three commands, and is refused
 		c.Participants, c.ParticipantGroups = append(c.Participants, "ODD"), map[string]string{"ODD": strings.Repeat("LONG", 40)}

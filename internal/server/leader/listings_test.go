@@ -19,7 +19,7 @@ func TestALeaderReportsARefusedListingAndGoesOn(t *testing.T) {
 		r := newAlone(func(*book.Limits) {})
 		r.r.Log = zerolog.New(&log)
 		cfg, records := *r.r.Config, 0
-		cfg.Instruments = []config.Instrument{{Symbol: "WRONG", Tick: "0.01", Lot: 0}, {Symbol: "RIGHT", Tick: "0.01", Lot: 1}}
+		cfg.Instruments = []config.Instrument{config.NewInstrument("WRONG", "0.01", 0), config.NewInstrument("RIGHT", "0.01", 1)}
 		r.market.Apply(&book.Command{Kind: book.RaiseBehaviour, Code: behaviour}, nil)
 		for _, c := range AppendStart(r.toAdd(cfg, r.market), r.market, nil) {
 			events := r.market.Apply(&c, nil)

@@ -113,7 +113,7 @@ func (w *week) cast() {
 func (w *week) configure(c *config.Config) {
 	c.Instruments, c.Participants, c.FIXSessions, c.OUCHAccounts = nil, firms, nil, nil
 	for _, in := range instruments() {
-		c.Instruments = append(c.Instruments, config.Instrument{Symbol: in.symbol, Tick: price(in.tick), Lot: in.lot})
+		c.Instruments = append(c.Instruments, config.NewInstrument(in.symbol, price(in.tick), in.lot))
 	}
 	c.Day.BeginsAt, c.Day.TimeZone = "00:00", w.first.Location().String()
 	w.currency = c.Web.Quote

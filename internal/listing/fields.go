@@ -1,0 +1,100 @@
+package listing
+
+import (
+	"cmp"
+	"strconv"
+
+	"exchange/book"
+)
+
+// Spec is an instrument as a person writes it. Its tags are the keys of the configuration file and
+// their help; the flags, the columns of a CSV file, the lists and the export follow from them. Each
+// field has a row in Fields.
+//
+// An empty field has its default. For a listed instrument, an empty tick, lot or fixed field keeps
+// its value.
+type Spec struct {
+	Symbol string `toml:"symbol" json:"symbol"`
+	Tick   string `toml:"tick" json:"tick" comment:"Smallest price step, a decimal."`
+	// Lot is a number or a text, as the file has it.
+	Lot              any    `toml:"lot" json:"lot" comment:"Smallest quantity step: a whole number, or a decimal like '0.001'."`
+	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"A usual price. It is published, and a high one gives prices fewer decimals and so more range."`
+	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the symbol, or the first half of one like EUR/USD that is long or has its own decimals."`
+	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: web.quote_currency, or the second half of such a symbol."`
+	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: it follows from the symbol."`
+	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, 0 to 10. Not set: 4, or those of the tick."`
+	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, 0 to 8. Not set: those of the lot."`
+}
+
+// Field joins a field of Spec with its value in Terms.
+type Field struct {
+	// Key is the field's name in the configuration file.
+	Key string
+	// Headers are its other names in the header of a CSV file, in lower-case letters and digits.
+	Headers []string
+	// Number is true if a spreadsheet may write the value with its own decimal mark.
+	Number bool
+
+	// parse stores a written value, which may be empty. It is nil for the decimals, which
+	// Spec.decimals chooses from several fields.
+	parse func(p *parser, text string) error
+	// print returns the value to write; empty: the default gives the same terms.
+	print func(t Terms) string
+	// fixed returns the value that a listed instrument must keep; nil: the field may change.
+	fixed func(t Terms, marketCurrency string) string
+}
+
+// Fields has a row for each field of Spec, in the order of their checks. The fixed fields come
+// first, because the other fields are read in the units of the decimals.
+var Fields = []Field{
+	{
+		Key:     "symbol",
+		Headers: []string{"ticker", "instrument", "code", "pair", "market", "product", "tickersymbol"},
+		parse:   (*parser).name,
+		print:   func(t Terms) string { return t.Name },
+		fixed:   func(t Terms, _ string) string { return t.Name },
+	}, {
+		Key: "feed_symbol", Headers: []string{"itchsymbol"},
+		parse: (*parser).feedSymbol,
+		print: Terms.ownFeedSymbol,
+		fixed: func(t Terms, _ string) string { return t.OnFeed() },
+	}, {
+		Key: "base", Headers: []string{"basecurrency", "baseasset", "baseccy"},
+		parse: func(p *parser, text string) error { return p.currency(&p.Base, text) },
+		print: func(t Terms) string { return t.Base },
+		fixed: func(t Terms, _ string) string {
+			base, _ := t.Currencies()
+			return cmp.Or(base, t.Name)
+		},
+	}, {
+		Key: "quote", Headers: []string{"quotecurrency", "quoteasset", "quoteccy", "currency"},
+		parse: func(p *parser, text string) error { return p.currency(&p.Quote, text) },
+		print: func(t Terms) string { return t.Quote },
+		fixed: func(t Terms, marketCurrency string) string {
+			_, quote := t.Currencies()
+			return cmp.Or(quote, marketCurrency)
+		},
+	}, {
+		Key: "price_decimals", Number: true,
+		print: func(t Terms) string { return t.unusualDecimals(book.Decimals.Price) },
+		fixed: func(t Terms, _ string) string { return strconv.Itoa(t.Decimals.Price()) },
+	}, {
+		Key: "quantity_decimals", Number: true, Headers: []string{"qtydecimals"},
+		print: func(t Terms) string { return t.unusualDecimals(book.Decimals.Quantity) },
+		fixed: func(t Terms, _ string) string { return strconv.Itoa(t.Decimals.Quantity()) },
+	}, {
+		Key: "tick", Number: true,
+		Headers: []string{"ticksize", "priceincrement", "pricestep", "pricetick", "minpriceincrement", "mintick"},
+		parse:   func(p *parser, text string) error { return p.price(&p.Tick, text) },
+		print:   func(t Terms) string { return t.Price(t.Tick) },
+	}, {
+		Key: "lot", Number: true,
+		Headers: []string{"lotsize", "roundlot", "quantityincrement", "quantitystep", "qtystep", "stepsize"},
+		parse:   (*parser).lot,
+		print:   func(t Terms) string { return t.Quantity(t.Lot) },
+	}, {
+		Key: "reference_price", Number: true, Headers: []string{"refprice", "reference"},
+		parse: func(p *parser, text string) error { return p.optionalPrice(&p.ReferencePrice, text) },
+		print: func(t Terms) string { return t.optionalPrice(t.ReferencePrice) },
+	},
+}
