@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/server/ports"
 	"exchange/marketdata"
@@ -54,8 +55,8 @@ func listen(r *Replica, of Session) (f *sessionPorts, err error) {
 	r.UseArchive(store)
 	s := &sessionPorts{session: name, id: session, store: store, comparison: newComparison(cfg, name, store, r.Log),
 		contact: newContact(r, store)}
-	s.web = web.New(web.Source{Feed: store, Session: name, Tick: r.tick, Names: r.productNames,
-		ReferencePrice: r.referencePrice, Decided: r.decidedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
+	s.web = web.New(web.Source{Feed: store, Session: name, Instrument: r.instrument, Names: r.productNames,
+		Decided: r.decidedFeed(name), Earlier: of.Earlier, Cancels: of.Cancels,
 		OutOfDate: s.contact.lost, Log: r.Log, Others: func() string { return ports.Elsewhere(cfg, ports.MarketAddress) },
 		Origins: func() []string { return ports.PageOrigins(cfg) }, Private: r.Private}, cfg.Web)
 	defer func() {
@@ -98,19 +99,15 @@ func listen(r *Replica, of Session) (f *sessionPorts, err error) {
 	return s, err
 }
 
-// tick, referencePrice and productNames tell the web what the feed does not say of an instrument.
-func (r *Replica) tick(feedSymbol string) int64 {
-	return r.Directory.TermsOnFeed(feedSymbol).Tick
-}
-
-func (r *Replica) referencePrice(feedSymbol string) int64 {
-	return r.Directory.TermsOnFeed(feedSymbol).ReferencePrice
+// instrument and productNames return the terms and names of an instrument, which the feed lacks.
+func (r *Replica) instrument(feedSymbol string) book.InstrumentSpec {
+	return r.Directory.TermsOnFeed(feedSymbol).InstrumentSpec
 }
 
 func (r *Replica) productNames(feedSymbol string) ws.Names {
 	terms := r.Directory.TermsOnFeed(feedSymbol)
 	base, quote := terms.Product()
-	return ws.Names{Symbol: terms.Symbol, Base: base, Quote: quote}
+	return ws.Names{Symbol: terms.Name, Base: base, Quote: quote}
 }
 
 const (
