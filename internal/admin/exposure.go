@@ -75,7 +75,7 @@ func serveExposure(r Replica, request url.Values) (any, error) {
 		number := uint16(i + 1)
 		if p := m.Position(participant, number); p != (book.Position{}) && m.Current(number) == number {
 			t := termsOf(m, number)
-			x.Positions = append(x.Positions, Position{t.Symbol, t.Quantity(p.Net), t.Quantity(p.Open[book.Buy]), t.Quantity(p.Open[book.Sell])})
+			x.Positions = append(x.Positions, Position{t.Name, t.Quantity(p.Net), t.Quantity(p.Open[book.Buy]), t.Quantity(p.Open[book.Sell])})
 		}
 	})
 }

@@ -25,6 +25,7 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 //	$ start N NAME, $ sighup N NAME  replica N reads the file; its differences follow
 //	$ open, $ order SESSION SYMBOL TICKS LOTS  the market opens; a good-till-cancelled order to buy
 //	$ sell SESSION SYMBOL TICKS LOTS  the same, to sell
+//	$ trade SESSION SYMBOL TICKS LOTS  an order to sell that need not rest
 //	$ old SESSION PARTICIPANT      a FIX session as older rules have added it, without settings
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
@@ -102,6 +103,8 @@ func (s *story) step(verb string, args []string) string {
 		s.order(args[0], args[1], book.Buy, s.number(args[2]), s.number(args[3]))
 	case "sell":
 		s.order(args[0], args[1], book.Sell, s.number(args[2]), s.number(args[3]))
+	case "trade":
+		s.enter(args[0], args[1], book.Sell, s.number(args[2]), s.number(args[3]))
 	case "old":
 		s.r.apply(book.Command{Kind: book.AddParticipant, ClientID: idOf(args[1])},
 			book.Command{Kind: book.AddSession, ClientID: idOf(args[0]), OrigID: idOf(args[1]), Protocol: book.FIX})

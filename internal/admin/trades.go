@@ -75,7 +75,7 @@ type Trade struct {
 func describeTrade(m *book.Market, t *book.Trade) *Trade {
 	terms := termsOf(m, t.Instrument)
 	owner := func(side book.Side) string { return m.Participant(m.Session(t.Sessions[side]).Participant) }
-	return &Trade{t.Match, t.Time, terms.Symbol, terms.Price(t.Price * terms.Tick), terms.Quantity(t.Qty * terms.Lot),
+	return &Trade{t.Match, t.Time, terms.Name, terms.Price(t.Price * terms.Tick), terms.Quantity(t.Qty * terms.Lot),
 		owner(book.Buy), owner(book.Sell), t.Cancelled}
 }
 
