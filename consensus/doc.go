@@ -64,6 +64,17 @@
 // that continues from disk begins its log at the position of the state that all voters have
 // (Config.Start).
 //
+// # Other files
+//
+//	config.go          Config, and its defaults
+//	log.go             the node's own log, a ring
+//	peers.go           for applications whose followers pass requests to the leader
+//	reconfirm.go       a leader checks that it still leads, without an entry in the log
+//	status.go          events, counters and the status
+//	leader_changes.go  counts changes of leader by their reason
+//	assert.go          the invariants below
+//	inspect.go         what a simulation or a test may read of a node
+//
 // # Duties of those who use this package without package replica
 //
 //   - Give every start of a replica a higher Incarnation, and store it on disk before New. Set

@@ -10,6 +10,7 @@
 //	depth/      order books built from the messages, order by order
 //	ws/         the messages as JSON in the format of Coinbase Exchange, for WebSocket and REST
 //	web/        the WebSocket and REST server: connections, subscriptions, requests
+//	bulk/       paces long work for readers, so that orders do not wait for a processor
 //	peers/      other people's programs that read the market data, as tests
 //	tape/       a book and its trades as text for a terminal
 //

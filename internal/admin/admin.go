@@ -4,9 +4,10 @@
 // To add an operation:
 //
 //  1. add a row to Operations (operations.go);
-//  2. write its serve function, which asks a Replica, and its Answer, unless one of them fits.
+//  2. write its Serve function, which asks a Replica, and its Answer, unless one of them fits.
 //
-// Package server decides who may ask (access.go), and package cluster sends the requests.
+// Package server/httpapi serves the routes, decides who may ask, and gives the rows to the
+// operator's page, which makes its forms from them. Package cluster sends the requests.
 package admin
 
 import (

@@ -16,5 +16,6 @@
 //     number that the stream must have before it, so NATS refuses it if the stream has changed.
 //     After any failure the publisher reads the stream's last message again.
 //
-// Steps 2 and 3 run in one goroutine, and step 4 in another. A bridge keeps no state of its own.
+// Steps 2 and 3 run in one goroutine, and step 4 in another (bridge.go). A bridge keeps no state of
+// its own. connect.go has the connection to NATS, and identity.go chooses which cluster is read.
 package bridge

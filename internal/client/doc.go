@@ -12,7 +12,7 @@
 //	protocols.go  what differs between FIX and OUCH
 //	connect.go    the order and the pace in which addresses are tried
 //	blotter.go    a FIX client's own list of its orders, from reports alone
-//	sample.go     the demo's traders
+//	sample.go     the demo's traders; sample_auction.go what they do in auctions
 //	desk/         the commands of `exchange client`
 //	rest/         the client of the REST routes for orders
 //	watch/        the feed for `exchange watch`, `exchange top` and the demo's tape

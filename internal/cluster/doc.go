@@ -1,17 +1,36 @@
-// Package cluster runs the replicas of a cluster as processes of this host. It writes their
-// configuration, starts and restarts them, kills them for a drill, keeps DIR/cluster.json up to
-// date, and removes everything when it stops.
+// Package cluster runs the replicas of a cluster as processes of this host, and sends the requests
+// of commands to any running cluster. It writes the replicas' configuration, starts and restarts
+// them, kills them for a drill, and keeps DIR/cluster.json up to date. When it stops it removes its
+// files, except those of a lasting demo.
 //
 // A cluster on one host is a directory. A lock on DIR/cluster.lock says that the cluster runs, and
 // ends with its process. Replica processes watch a pipe from their parent and end when it does.
 // Shared memory and its sockets have no names in the file system, so a crash of everything leaves
 // none of them behind.
 //
-//	file.go     DIR/cluster.json, by which commands find a running cluster
-//	cluster.go  start, follow, stop; package localcluster supervises the processes
-//	claim.go    which files in the directory belong to the cluster; lock.go, clean.go
-//	quorum.go   whether a majority can decide
-//	query.go    requests to replicas over HTTP; operate.go sends those of package admin
-//	recover.go  what the members have on disk, and the order to continue from one
-//	sample.go   the sample market of the demo
+// # A cluster on this host
+//
+//	cluster.go     start, follow, stop; package localcluster supervises the processes
+//	file.go        DIR/cluster.json, by which commands find a running cluster
+//	prepare.go     writes the replicas' files; configure.go changes one for its next start
+//	ports.go       the replicas' ports; addresses.go their loopback addresses
+//	hosts.go       follows changes of members
+//	claim.go       which files in the directory belong to the cluster; lock.go, clean.go, trust.go
+//	persistent.go  a lasting demo: the next one continues its market
+//	sample.go      the sample market of the demo; keys.go API keys and deposits
+//	faults.go      for drills: faults of disks and clocks, and the replicas' logs
+//	older.go       for drills: a replica runs another version of the program
+//	attached.go    for drills: a cluster that somebody else has started
+//
+// # Requests to any cluster
+//
+//	client.go      the process's one replicaapi.Client, and its login
+//	identity.go    a command acts only on the cluster that it was given
+//	query.go       questions to replicas; operate.go sends the operations of package admin
+//	quorum.go      whether a majority can decide
+//	members.go     the members in force, and changes of them
+//	products.go    the instruments that are listed now
+//	journals.go    where a demo's journals are, and how far the replicas have got
+//	recover.go     what the members have on disk, and the order to continue from one
+//	recover_poison.go  the order to set a poisoned command aside
 package cluster

@@ -1,2 +1,3 @@
-// Package disk has what the writers of large files need of the system besides package os.
+// Package disk has what writers of files need besides package os: syncs of files and directories,
+// the free space, and a way to drop a file from the cache.
 package disk

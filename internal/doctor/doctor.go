@@ -1,5 +1,5 @@
-// Package doctor checks whether a host is fit for a replica, and says what to do if it is not. It
-// changes nothing.
+// Package doctor checks whether a host is fit for a replica, and whether its configuration agrees
+// with the running cluster. It says what to do about each problem, and changes nothing.
 package doctor
 
 import (

@@ -1,4 +1,5 @@
-// Package machine reads how much memory this host has, and how much of it this process may use.
+// Package machine reads how much memory this host has, how much of it this process may use, and how
+// much a process uses.
 package machine
 
 import (

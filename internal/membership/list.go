@@ -7,6 +7,7 @@
 //	host.go      the leader makes the changes that lead to that list
 //	progress.go  the command repeats its request until all are made, also at a new leader
 //	join.go      a new host gets its settings from a member
+//	settings.go  the cluster's settings are those that most voters have
 //
 // A request says what the list should be, so it can be repeated after any failure.
 package membership

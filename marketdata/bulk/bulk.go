@@ -1,6 +1,7 @@
 // Package bulk paces long work for readers of market data: snapshots, whole books, replays of the
 // feed. All of it together gets a tenth of the host's processors, in short slices and in turns, so
-// that orders do not wait for a processor however many readers ask.
+// that orders do not wait for a processor however many readers ask. New connections have a
+// second budget of that size.
 package bulk
 
 import (

@@ -6,7 +6,8 @@
 //	book.go     Book: one instrument's levels, queues of orders, trading state
 //	auction.go  the phase, and the indication and corridor of a call
 //	side.go     the levels of one side, best last
-//	order.go    the orders, in one slice, found by reference number
+//	order.go    the orders, in one slice
+//	places.go   finds an order by its reference number
 //	snapshot.go Messages: the books as messages that build them again
 //	trades.go   the last trades and the day's totals
 //

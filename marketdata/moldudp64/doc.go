@@ -2,10 +2,13 @@
 // session and the number of its first message.
 //
 //	packet.go        the packets: AppendHeader, AppendMessage, Parse, Request
-//	publisher.go     Publisher: one line. It reads the store, fills packets, sends heartbeats and the end of
-//	                 the session, and sends no packets while nobody receives them
+//	packetizer.go    fills a packet from the store
+//	publisher.go     Publisher: one line. It sends packets, heartbeats and the end of the session,
+//	                 but no packets while nobody receives them
+//	sender_*.go      a line's sockets; multicast_unix.go their options for groups
 //	requests.go      Requests: answers requests for lost messages; RequestServer is its socket
-//	receiver.go      Receiver: merges lines, finds gaps, requests lost messages; it has no socket
+//	receiver.go      Receiver: merges lines and finds gaps; it has no socket
+//	rerequest.go     how a Receiver requests lost messages
 //
 // The specification's terms: a packet is a datagram, a block is a message with its length. A line
 // is one of the streams of packets with the same messages (A and B, one from each replica). Lines

@@ -10,6 +10,8 @@
 //	places.go     which clients get a place, and which give way
 //	private.go    the hook for a channel with a login
 //	rest.go       the REST requests
+//	books.go      whole books, made once for all who wait (shared_response.go)
+//	unread.go     bounds the memory of large answers that clients have not read
 //	port.go       the port that these share with the replica's own HTTP requests
 //	settings.go   settings and bounds
 package web

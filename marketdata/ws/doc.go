@@ -3,7 +3,8 @@
 //
 //	market.go    Market: applies the feed's messages, command by command
 //	translate.go the effect of a command as events of the channel full
-//	record.go    a ring of the last events, from which a client continues after a lost connection
+//	record.go    a ring of the last events
+//	resume.go    a client continues at a sequence number after a lost connection
 //	product.go   Product: one instrument's names, numbers and streams
 //	level2.go    snapshots, updates and checksums of a book by price
 //	batch.go     updates of a book for several commands together
@@ -13,7 +14,7 @@
 //	status.go    products and currencies as JSON
 //	candle.go    Candle and Trade
 //	history.go   one instrument's trades and candles, and its totals of 24 hours and 30 days
-//	figures.go   Figures: all instruments' histories, which a replica carries from session to session
+//	figures.go   Figures: all instruments' histories, carried from session to session
 //	cancel.go    a cancelled trade is taken out of a history
 //	trade_log.go the session's trades, from which a candle is made again
 //	packed.go    histories as bytes

@@ -12,7 +12,7 @@
 //
 //	Network   the fabric and its clock; it runs events in order of virtual time
 //	Provider  one process, one incarnation
-//	fault     Crash, Restart, Partition, Heal, SetDelay, Unfence: called by the test, at the present virtual time
+//	fault     what a test causes at the present virtual time: Crash, Partition, Break and others
 //	stray     a request still in flight after its pair failed, was reset, or lost its process
 //
 // A paused process is one that the test does not poll: others can still write its memory, and the

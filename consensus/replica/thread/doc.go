@@ -1,6 +1,6 @@
 // Package thread sets up the one thread that a replica's loop runs on: sleeps that last as long as
 // asked for and that others can end, short time slices, and a processor at once when the leader has
-// died.
+// died. Awake keeps the host's processors out of deep sleep.
 //
 // Replicas share processors with each other, with clients, and with a leader that is being killed:
 // the kernel needs a processor for some milliseconds to end that process. An ordinary thread that

@@ -1,6 +1,7 @@
 // Package textfile reads text files in the encodings that editors write: with a byte-order mark, in
 // UTF-16 or UTF-32, with the line ends of Windows or of old Macs. The result is UTF-8 with line
-// feeds, so that line numbers are those of an editor.
+// feeds, so that line numbers are those of an editor. The package also has Duration, for times in
+// such files, and Printable, for showing the text of others on a terminal.
 //
 //	text, err := textfile.Read("replica.toml")
 //	lines := bufio.NewScanner(textfile.NewReader(os.Stdin))

@@ -4,7 +4,8 @@
 //
 //	err := desk.Trade(ctx, desk.Options{Session: session, Patience: time.Second, Show: show}, lines)
 //
-// desk.go has what both protocols share, order.go the syntax, fix.go and ouch.go the messages.
+// desk.go has what both protocols share, order.go the syntax, fix.go and ouch.go the messages,
+// and refusal.go the reason why there is no session.
 package desk
 
 import (

@@ -13,9 +13,10 @@
 //
 // # Who runs the steps
 //
-// An event loop (loop.go) gives each ready connection one step in turn. On a small machine the
-// replica's loop runs the only event loop, through Group.Poll. On a large one a few goroutines run
-// one each (group.go). A simulation calls the steps itself (virtual.go).
+// An event loop (loop.go) finds the ready connections (poller_*.go), and gives each one step in
+// turn. On a small machine the replica's loop runs the only event loop, through Group.Poll. On a
+// large one a few goroutines run one each (group.go). A simulation calls the steps itself
+// (virtual.go).
 //
 // Some work has to wait: for a password's hash, the archive, or a look at the market. An adapter
 // calls Conn.MayWait before it. The event loop then lends the connection to a goroutine, which

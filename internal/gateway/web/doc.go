@@ -14,6 +14,7 @@
 //  5. objects.go writes the order, or errors.go the refusal.
 //
 // orders.go has the routes that create and cancel, lists.go and accounts.go those that read, and
-// user.go the WebSocket channel. A read first passes a barrier (sequencing.go), and a list takes
-// turns with other lists (list_turns.go).
+// products.go the names of instruments. user.go is the WebSocket channel, and user_messages.go
+// makes its messages. A read first waits until the replica has applied all that was decided
+// (sequencing.go), and a list takes turns with other lists (list_turns.go).
 package web

@@ -1,29 +1,56 @@
 // Package drill repeatedly disturbs a cluster of real processes under load, and checks that nothing
 // was lost, duplicated or numbered wrongly.
 //
-//	scenario.go    what happens to the leader: killed, stopped, asked to hand over
-//	stale_role.go  a leader that was replaced long ago, or whose clock is wrong
-//	disks.go       what happens to all replicas, or to what one has on disk; disk/ is a disk with faults on request
-//	mistakes.go    what an operator does wrong, in mistakes_*.go; operator.go has the steps
-//	auctions.go    the leader dies in a call or an auction
+// # Faults
+//
+//	scenario.go        what happens to the leader: killed, stopped, asked to hand over
+//	stale_role.go      a leader that was replaced long ago, or whose clock is wrong
+//	followers.go       what happens to followers, and to a majority
+//	disks.go           what happens to all replicas, or to what one has on disk
+//	loss.go            a power cut that may cost orders: how many, and from how long before
+//	partitions.go      packets lost between replicas; network_*.go gives each a network of its own
+//	mistakes*.go       what an operator does wrong; operator.go has the steps
+//	auctions.go        the leader dies in a call or an auction
 //	reference_data.go  instruments, participants and accounts change; newcomer.go has their clients
-//	members.go     members are added, removed and moved
-//	upgrade.go     an older program is replaced; steps.go has the steps of such maintenance
-//	followers.go   what happens to followers, and to a majority
-//	crowds.go      many clients at once, and bad ones
-//	partitions.go  packets lost between replicas; network_linux.go gives each a network of its own
-//	loss.go        a power cut that may cost orders: how many, and from how long before
-//	scene.go       one drill: cluster, clients, receivers, repetitions, and the comparison at the end
-//	strike.go      one repetition: the fault, the next leader, the outages
-//	loss_check.go  what was lost when a drill does not come to its end
-//	load.go        a client that keeps requests under way, and records its reports; load_fix.go and load_ouch.go have the messages
-//	load_rest.go   a REST client that repeats its requests; rest_check.go has its checks
-//	numbers.go     a session's inbound numbers: none missing, none used twice
-//	feedcheck.go   the feed of every replica: no gap, one content for each number, books as the clients know them
-//	timeline.go    what followed each strike, until all replicas vote again
-//	report.go      one drill's result; results.go several, as they are saved
-//	measures.go    the figures with names, and objectives for them; compare.go compares two runs by them
-//	text.go        page.go junit.go  the results for a terminal, a browser and a build server
-//	suite.go       several scenarios with one report; files.go saves reports and logs
-//	week/          a drill of its own: seven trading days
+//	members.go         members are added, removed and moved
+//	upgrade.go         an older program is replaced; steps.go has the steps of such maintenance
+//	poison.go          an order that ends every process that executes it
+//	crowds.go          many clients at once, and bad ones
+//	disk/              a disk with faults on request
+//
+// # One drill
+//
+//	scene.go           cluster, clients, receivers and repetitions
+//	running.go         a drill on a cluster that runs already
+//	strike.go          one repetition: the fault, the next leader, the outages
+//	load.go            a client that keeps requests under way; load_fix.go, load_ouch.go
+//	load_rest.go       a REST client that repeats its requests
+//	receivers.go       subscribers that keep books from the feed
+//	series.go          the list in which clients and receivers record what they get
+//
+// # Checks
+//
+//	scene_judge.go     the comparison at the end; rest_check.go that of the REST client
+//	loss_check.go      what was lost when a drill does not come to its end
+//	numbers.go         a session's inbound numbers: none missing, none used twice
+//	feedcheck.go       every replica's feed: no gap, one content for each number, the right books
+//	linearizability.go the order of the log agrees with real time; rules.go replays it on a model
+//	connections.go     which connections a fault may close
+//	file_sums.go       which files of a directory have changed
+//
+// # Results
+//
+//	outage.go          for how long a client got no report
+//	latency.go         answer times; fault_window.go those around the strikes
+//	timeline.go        what followed each strike, until all replicas vote again
+//	report.go          one drill's result; results.go several, as they are saved
+//	measures.go        the figures with names, and objectives; compare.go compares two runs by them
+//	text.go            the results for a terminal; page.go for a browser; junit.go for CI
+//	suite.go           several scenarios with one report; files.go saves reports and logs
+//
+// # Drills of their own
+//
+//	bad*.go            what bad clients cost good ones; stolen.go leaves out a virtual host's pauses
+//	replay.go          plays an order-flow file through a cluster; replay_feed.go saves its feed
+//	week/              seven trading days
 package drill

@@ -4,38 +4,41 @@
 // is checked at every step. The same seed gives the same run, which its hash shows.
 //
 //	run.go               Run: a seed from its first order to the last check
-//	result.go            its result
-//	drain.go             the end: all faults are repaired, or a minority stays lost; every request must be answered
+//	result.go            its result; series.go the sum over a range of seeds
+//	drain.go             the end: faults are repaired, and every request must be answered
 //	plan.go              what a seed determines before the run: sizes, timings, clients
 //	fault.go             the faults, and how each is caused
+//	targeted_faults.go   faults of several steps, which wait for a moment that triggers.go finds
+//	one_way.go           connections between replicas that are cut in one direction
 //	coverage.go          their effects: stale writes, torn writes, two leaders at once, …
-//	replica.go           one process: its turns, its death and return, state transfers
+//	replica.go           one process: its turns, its death and return
+//	transfer.go          a state on its way to another replica
 //	link.go              a byte stream between a client and a replica
 //	client.go            a client: its orders, and the reports that it got
 //	fix_session.go       the session of a FIX client
 //	ouch_session.go      the session of an OUCH client
 //	client_behaviour.go  what clients do with their sessions: resets of the sequence numbers
-//	duplicate_logon.go   a second program that logs on as the same client, and has lost its numbers
-//	crowd.go             a thousand clients that return together: the checks of their passwords take time
-//	gateways.go          seeds in which every replica takes clients: members without a vote, stalls, moves
+//	duplicate_logon.go   a second program that logs on as the same client, without its numbers
+//	crowd.go             a thousand clients that return together, and the checks of their passwords
+//	gateways.go          seeds in which every replica takes clients, also members without a vote
 //	check_gateways.go    what must hold of their connections
 //	check.go             what must hold after every turn, and at the end
-//	reference_state.go   the results of the first replica that applied a command: all others must have the same
-//	linearizability.go   compares the order of the log with real time, and replays the log on a model
-//	model.go             the model: the exchange's rules for plain orders, written separately from the rules
-//	ledger.go            what the state machine has made for a session, and what its client has received of it
-//	calendar.go          the schedule of a seed with several days, and its own reckoning of the times
+//	reference_state.go   the first replica's results of a command: all others must have the same
+//	linearizability.go   compares the log's order with real time, and replays the log on a model
+//	model.go             the model: the rules for plain orders, written separately from package book
+//	ledger.go            the reports made for a session, and which of them its client has received
+//	calendar.go          the schedule of a seed with several days, and the times that it expects
 //	night.go             a change of day: who is away, which fault is aimed at it, how time skips
 //	fix_resets.go        how FIX clients meet a reset: in time, early, late or never
 //	check_days.go        what must hold of the changes of day
-//	reference_changes.go an operator who lists, changes and removes instruments, participants and sessions
+//	reference_changes.go an operator who changes instruments, participants and sessions
 //	newcomer.go          a FIX client of such a session
 //	reference_check.go   what those changes must do to its orders
-//	auctions.go          an instrument with a calendar and corridors, its bidders, and an operator who cancels trades
+//	auctions.go          an instrument with a calendar and corridors; an operator who cancels trades
 //	auction_check.go     what its phases, auctions and trades must be
-//	backlogs.go          an instrument whose orders need several entries, and what their fills must be
+//	backlogs.go          an instrument whose orders need several entries, and their expected fills
 //	bidder.go            a FIX client of those two instruments
-//	funds.go             deposits and withdrawals of the newcomers' firms, and what their balances must be
+//	funds.go             deposits and withdrawals of the newcomers' firms, and the expected balances
 //	members.go           an operator who adds, removes, promotes, demotes and moves members
 //	poison.go            an order at which all replicas die, and which an operator sets aside
 //	trace.go             a line for each event

@@ -4,7 +4,7 @@
 // A command passes these steps on the leader:
 //
 //  1. session.go passes it to redis-server, on a connection of the client's own. The loop does that
-//     itself while it can (direct_linux.go).
+//     itself while it can (direct_*.go).
 //  2. redis-server executes it. What it changed appears in the replication stream, which stream.go
 //     receives as if it were a replica.
 //  3. The loop proposes the stream (application.go).
@@ -23,4 +23,15 @@
 // A leader executes before the cluster has decided. When it loses the lead, redis-server may have
 // something that is never decided. Its offset shows that, and then the replica takes the state of
 // another one (state.go).
+//
+// # Other files
+//
+//	the server    server.go (its process), version.go, connection.go (this process's own)
+//	a session     requests.go and syntax.go (read commands), replies.go (reads answers),
+//	              batch.go (commands that were sent at once)
+//	commands      commands.go (which are refused or special), reread.go (XREADGROUP with an id),
+//	              defining.go and pending_scripts.go (scripts and settings)
+//	the stream    effects.go (on its way to the loop), times.go (how long a decision takes)
+//	Sentinel      sentinel_client.go (one connection)
+//	for drills    client.go (a plain client of any Redis server)
 package redis

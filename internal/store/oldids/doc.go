@@ -10,5 +10,6 @@
 //	store.go   writes the files, and removes those of earlier days
 //	peers.go   files that are missing or damaged come from another replica
 //	file.go    the format on disk
+//	folder.go  the directory that has the files
 //	filter.go  which families a file may have
 package oldids
