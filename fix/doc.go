@@ -10,30 +10,41 @@
 //
 // # Files, in the order of one order's way
 //
-//	framer.go     bytes to frames: BodyLength, the end of a message, size limits
-//	message.go    a frame to a table of fields; BodyLength and CheckSum
-//	validate.go   checks the table against the dictionary: session-level rejects
-//	dictionary.go, table_*.go  what each FIX version defines, and which part the exchange supports
-//	acceptor.go   the states and timers of a connection
-//	logon.go      checks a Logon, and sends events to the client
-//	inbound.go    the rules of the session; gap.go messages that arrive too early
-//	resend.go     resends; refuse.go rejects
-//	receipts.go   what the client has received, and reports from before a reset
-//	application.go  dispatches application messages; orders.go turns D, F and G into a book.Command
-//	details.go    Account, parties and other fields that an order carries, and its reports bring back
-//	routing.go, listed_tags.go  the same for routing fields, and for the tags that a session lists
-//	mass_requests.go  turns q and AF into a book.Command
-//	trade_capture.go  answers AD from the log of trades; trade_capture_reports.go encodes AQ and AE
-//	security_list.go, security_definition.go, trading_session.go  what clients ask of the market
-//	pattern.go, pattern_request.go  the fast path of all that, for a request like the one before
+//	framer.go       bytes to frames: BodyLength, the end of a message, size limits
+//	overlong.go     passes over a message that is longer than the buffer
+//	message.go      a frame to a table of fields; malformed.go fields that are not tag=value
+//	validate.go     checks the table against the dictionary: session-level rejects
+//	dictionary.go   with table_*.go and tags.go: what each version defines, and what is supported
+//	acceptor.go     the states and timers of a connection; throttle.go its message rate
+//	logon.go        checks a Logon, and sends events to the client
+//	logon_duplicate.go  a Logon for a session that has a connection already
+//	inbound.go      the rules of the session; gap.go messages that arrive too early
+//	resend.go       resends; refuse.go rejects
+//	receipts.go     what the client has received, and reports from before a reset
+//	application.go  dispatches application messages
+//	orders.go       turns D, F and G into a book.Command; mass_requests.go does so for q and AF
+//	terms.go        side, type, prices and time in force; expire_date.go ExpireDate
+//	details.go      Account, parties and other fields that an order carries to its reports
+//	routing.go      the same for routing fields; listed_tags.go for tags that a session lists
+//	refused_field.go  the field for which an order is refused
+//	pattern.go      with pattern_request.go: the fast path, for a request like the one before
 //	execution_reports.go  encodes ExecutionReport (8) and OrderCancelReject (9) from a book.Event
-//	order_state.go        gives their ExecType and OrdStatus
-//	admin.go      encodes session messages (A 0 1 2 3 4 5) and j
+//	order_state.go  their ExecType and OrdStatus; exec_id.go and report_ids.go their ids
+//	reasons.go      the codes and texts of rejects
+//	mass_cancel.go  encodes OrderMassCancelReport (r)
+//	admin.go        encodes session messages (A 0 1 2 3 4 5) and j
 //	view_messages.go  the values that such a message carries through the book
-//	encoder.go    header, BodyLength, CheckSum; number.go timestamp.go checksum.go
-//	directory.go  the sessions and instruments that an Acceptor looks up
-//	initiator.go  the client's end: initiator_inbound.go received messages, client_messages.go typed
-//	              messages, sent.go messages kept for a resend, initiator_state.go a saved session
+//	encoder.go      header, BodyLength, CheckSum; number.go timestamp.go checksum.go
+//
+// # Other files
+//
+//	look-ups        directory.go (sessions), instrument.go (instruments and their prices)
+//	trade capture   trade_capture.go answers AD; trade_capture_reports.go encodes AQ and AE
+//	reference data  security_list.go, security_definition.go, security_updates.go
+//	market data     market_data.go (requests), market_messages.go (W, X, f and h),
+//	                market_phases.go (phases and auctions), trading_session.go
+//	the client      initiator.go, initiator_inbound.go (received messages), client_messages.go
+//	                (typed messages), sent.go (kept for a resend), initiator_state.go (saved)
 //
 // # How a server uses an Acceptor
 //
@@ -58,6 +69,6 @@
 //	frame     one FIX message as bytes, from 8= to the SOH after 10=nnn
 //	garbled   a frame that counts as not received: it is dropped and uses up no number
 //	expected  the MsgSeqNum that the next inbound message must have
-//	gap       the numbers from expected up to one that arrived too early; the other side fills it after a
-//	          ResendRequest
+//	gap       the numbers from expected up to one that arrived too early; the other side fills it
+//	          after a ResendRequest
 package fix

@@ -13,19 +13,22 @@
 //	tags.go       the optional tags at the end of both
 //	orders.go     turns a Request into a book.Command; view_id.go data kept in the order's id
 //	events.go     turns a book.Event into a Report; reasons.go its reason as an OUCH code
-//	directory.go  the accounts and instruments that an Acceptor looks up
-//	acceptor.go   the exchange's end of a connection; repeated.go requests resent from an earlier day
+//	details.go    MinQty, MaxFloor and ExpireTime in a Replaced
+//	directory.go  the accounts that an Acceptor looks up; instrument.go the instruments
+//	acceptor.go   the exchange's end of a connection; repeated.go requests from an earlier day
+//	throttle.go   an account's rate of requests
 //	receipts.go   which reports the client is known to have
-//	initiator.go  the client's end: numbers, reconnects, repeated requests; pending.go unanswered requests
+//	initiator.go  the client's end: numbers, reconnects, repeats; pending.go unanswered requests
 //
 // # Terms
 //
 //	account      a user name and password; the session of one participant
-//	UserRefNum   the client's number for a request. Numbers rise, may have gaps, and are used once a day.
-//	             A request with a used number is ignored, so a client can repeat every request without an
-//	             answer
-//	channel      a part of an account with its own UserRefNums, selected by the tag UserRefIdx; 0 without it
-//	stream       the numbered messages from the exchange to an account, over all connections and leaders
-//	appendage    optional tags after a message: 2 bytes of length, then for each tag its length, number and
-//	             value
+//	UserRefNum   the client's number for a request. Numbers rise, may have gaps, and are used once a
+//	             day. A request with a used number is ignored, so a client can repeat every request
+//	             without an answer
+//	channel      a part of an account with its own UserRefNums, selected by the tag UserRefIdx;
+//	             0 without it
+//	stream       the numbered messages to an account, over all connections and leaders
+//	appendage    optional tags after a message: 2 bytes of length, then for each tag its length,
+//	             number and value
 package ouch

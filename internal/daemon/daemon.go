@@ -1,5 +1,6 @@
 // Package daemon is the process around one replica of the exchange: its log, its signals, its
-// memory limit, and what it tells systemd. Package server is the replica.
+// memory limit, what it tells systemd, and the settings of a host that joins without a file.
+// Package server is the replica.
 package daemon
 
 import (

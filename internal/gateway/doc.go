@@ -5,7 +5,7 @@
 //
 // # The way of one order
 //
-//  1. port.go: the ports accept connections while the replica serves, and refuse them otherwise.
+//  1. port*.go: the ports accept connections while the replica serves, and refuse them otherwise.
 //     refused_connections.go limits the connections of one address (package admission).
 //  2. gateway.go: a connection that is let in goes to an event loop (package eventloop), with the
 //     adapter of its protocol (packages fix and ouch below this one).
@@ -19,10 +19,12 @@
 //
 //	FIX Logon     fix_logon.go (who, from where), fix_session.go (settings of a session)
 //	OUCH login    ouch_login.go, barrier.go (a replica that lags)
-//	both          logons.go (sessions and accounts), directory.go (instruments),
-//	              tls.go, refused_logons.go (their log lines)
-//	passwords     password.go (proofs), hashing.go (when and where hashes are computed), failed_logons.go
-//	connections   gateway.go has what both protocols do with them; cancel_on_disconnect.go: sessions that stay away
+//	both          logons.go (sessions and accounts), tls.go, refused_logons.go (their log lines)
+//	look-ups      directory.go (what connections know of the state), instruments.go,
+//	              histories.go (ExecIDs after a restore)
+//	passwords     password.go (proofs), hashing.go (when and where hashes are computed),
+//	              turns.go (how many at once), failed_logons.go, operators.go (operators' logins)
+//	connections   gateway.go (both protocols), cancel_on_disconnect.go (sessions that stay away)
 //	mass status   mass_status.go: a participant's share of them
 //	market data   fix_market_data.go: the book for FIX requests; fix_trade_tape.go: the trades
 //	settings      config.go; package logon has their keys and checks
