@@ -15,6 +15,8 @@
 //	verify.go    Verify, and the checks of a journal
 //	needs.go     whether the archive and the ids have what the state needs
 //	records.go   the days of orders and trades
+//	identity.go  which cluster a backup belongs to, and the ids of restored clusters
+//	members.go   warns if the backup's members are not those of the configuration
 //	manifest.go  the format of the manifest, and the check of files against it
 //	findings.go  faults and warnings
 package backup
