@@ -12,6 +12,7 @@ import (
 	"sort"
 	"strconv"
 	"strings"
+	"sync"
 
 	"exchange/consensus"
 )
@@ -98,7 +99,9 @@ func (j *Journal) saveSnapshot(name string, about Snapshot, state io.WriterTo) e
 	if err != nil {
 		return err
 	}
-	blocks := bufio.NewWriterSize(w, snapshotBlock)
+	blocks := blockBuffers.Get().(*bufio.Writer)
+	defer func() { blocks.Reset(nil); blockBuffers.Put(blocks) }()
+	blocks.Reset(w)
 	if _, err := state.WriteTo(blocks); err != nil {
 		return err
 	}
@@ -119,6 +122,10 @@ func (j *Journal) saveSnapshot(name string, about Snapshot, state io.WriterTo) e
 	}
 	return readWhole(f)
 }
+
+// blockBuffers has the writers that divide a state into blocks. A small state would otherwise cost
+// less to save than its buffer does to allocate.
+var blockBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, snapshotBlock) }}
 
 // readWhole reads a snapshot to its end.
 func readWhole(f File) error {

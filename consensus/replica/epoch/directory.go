@@ -87,12 +87,12 @@ func outdated(id int, of Info, others map[int]Message) bool {
 }
 
 // valid returns the promises of directories that have not been replaced, also not by an older copy.
-// An operator may choose to continue with an old copy.
+// An operator may choose to continue with an old copy. The caller must not change the result.
 func (m *Member) valid(promises map[int]Message) map[int]Message {
 	all := valid(promises)
 	for id, p := range promises {
 		if m.order == nil && outdated(id, p.Info, promises) {
-			delete(all, id)
+			all = without(all, id)
 		}
 	}
 	return all
@@ -101,16 +101,23 @@ func (m *Member) valid(promises map[int]Message) map[int]Message {
 // valid returns the promises of directories that have not been replaced. A directory without a
 // number gets a new one when it promises.
 func valid(promises map[int]Message) map[int]Message {
-	all := maps.Clone(promises)
+	all := promises
 	if planted("replaced directory not registered") {
 		return all
 	}
 	for id, p := range promises {
 		for _, other := range promises {
 			if p.Info.Directory != 0 && other.Info.Others[id] > p.Info.Directory {
-				delete(all, id)
+				all = without(all, id)
 			}
 		}
 	}
 	return all
+}
+
+// without returns a copy of the promises that lacks one member's.
+func without(promises map[int]Message, id int) map[int]Message {
+	rest := maps.Clone(promises)
+	delete(rest, id)
+	return rest
 }
