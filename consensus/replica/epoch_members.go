@@ -109,9 +109,9 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 // exchange sends a message, and returns the answers.
 func (s *storage) exchange(client *http.Client, to Member, out epoch.Message) []epoch.Message {
 	if simulated := s.r.cfg.simulated; simulated != nil {
-		return simulated.deliver(to, out, func() []epoch.Message { return s.deliver(client, to, out) })
+		return simulated.deliver(to, out, func() []epoch.Message { return s.r.cfg.deliver(client, to, out) })
 	}
-	return s.deliver(client, to, out)
+	return s.r.cfg.deliver(client, to, out)
 }
 
 // send delivers the messages for one member.
@@ -136,12 +136,12 @@ func (s *storage) send(id int) {
 	}
 }
 
-func (s *storage) deliver(client *http.Client, to Member, out epoch.Message) (answer []epoch.Message) {
+func (c *Config) deliver(client *http.Client, to Member, out epoch.Message) (answer []epoch.Message) {
 	text, err := json.Marshal(out)
 	if err != nil {
 		return nil
 	}
-	request := "/v1/state/members?cluster=" + url.QueryEscape(s.r.cfg.Cluster) + "&message=" + url.QueryEscape(string(text))
+	request := "/v1/state/members?cluster=" + url.QueryEscape(c.Cluster) + "&message=" + url.QueryEscape(string(text))
 	if getJSON(context.Background(), client, to.State, request, &answer) != nil {
 		return nil // it is repeated
 	}

@@ -93,7 +93,7 @@ func (r *Replica) ChangeMembers(ctx context.Context, c Change) (Membership, erro
 			return r.Members(), fmt.Errorf("after %v %v. Repeat it when the members are up", stepPatience, err)
 		case errors.Is(err, ErrPending), errors.As(err, new(followersRefusal)) && waited < refusalPatience:
 		default:
-			return r.Members(), err
+			return r.Members(), r.explainRefusal(c, err)
 		}
 		if ctx.Err() != nil {
 			return r.Members(), ctx.Err()
@@ -106,6 +106,22 @@ func (r *Replica) ChangeMembers(ctx context.Context, c Change) (Membership, erro
 func (r *Replica) CheckChange(c Change) error {
 	err := ErrNotLeader
 	r.Do(func() { _, _, err = r.planStep(c) })
+	return r.explainRefusal(c, err)
+}
+
+// explainRefusal replaces the refusal of a promotion if the member has no journal. To consensus it
+// looks like a member that has not caught up yet, but waiting would not help.
+func (r *Replica) explainRefusal(c Change, err error) error {
+	if c.Kind != PromoteMember || !errors.As(err, new(followersRefusal)) {
+		return err
+	}
+	client := r.cfg.httpClient(askTimeout, 0)
+	defer client.CloseIdleConnections()
+	m, _ := r.Members().Member(c.Member.ID)
+	if inForce := r.Status().InForce; inForce != DurabilityNone && r.askDurability(client, m).Configured == DurabilityNone {
+		return fmt.Errorf("%w: replica %d has no journal, so it can get no vote while durability %s is in force. "+
+			"Start it again with that durability, and repeat the change", ErrRefused, m.ID, inForce)
+	}
 	return err
 }
 

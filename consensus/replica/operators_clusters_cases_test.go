@@ -14,6 +14,8 @@ func TestRareSequencesOfClusters(t *testing.T) {
 		"the old host of a member without a journal returns":                 (*cluster).returnWithoutJournal,
 		"a member starts while the other cluster calls it":                   (*cluster).startWhileCalled,
 		"a founder gives up its journal among strangers":                     (*cluster).loseJournalAmongStrangers,
+		"a member without a journal starts among earlier programs":           (*cluster).startUnjournaledAmongEarlier,
+		"the founder's file alone changes the policy":                        (*cluster).changeFoundersPolicy,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := uint64(1); seed <= 3; seed++ {
@@ -81,4 +83,36 @@ func (c *cluster) startWhileCalled() {
 	c.neighbour.start(called)
 	c.run(3*time.Second, nil)
 	c.changeMembers(RemoveMember, m)
+}
+
+// The voters run in their second epoch.
+func (c *cluster) startUnjournaledAmongEarlier() {
+	c.haveVoters(3)
+	c.setPolicy(DurabilityDisk)
+	c.restartAll()
+	c.mend()
+	gateway := c.addThrough(c.hosts[0])
+	for _, h := range c.voters() {
+		h.earlier = true
+		c.restartWith(h, DurabilityDisk)
+	}
+	c.restartWith(gateway, DurabilityNone)
+}
+
+// The other voters have only a copy of the policy. The founder's file does not lower it, and does
+// not raise it while they have no journals.
+func (c *cluster) changeFoundersPolicy() {
+	c.haveVoters(3)
+	for _, change := range [][2]string{{DurabilityDisk, DurabilityMemory}, {DurabilityNone, DurabilityDisk}} {
+		c.setPolicy(change[0])
+		for _, h := range c.listed()[1:] {
+			c.end(stopped, h)
+			h.follows = true
+			c.mend()
+		}
+		c.restartWith(c.first(), change[1])
+		if c.handOver(c.first()); c.inForce.String() != change[0] {
+			c.find("one file has changed the policy from %s to %v", change[0], c.inForce)
+		}
+	}
 }

@@ -508,11 +508,16 @@ func (c *cluster) changeAllFiles() {
 		policies = []string{DurabilityNone, policies[0]}
 	}
 	for _, policy := range policies {
-		for _, h := range c.running() {
-			c.restartWith(h, policy)
-		}
-		c.await("durability "+policy+" does not come into force", nil, func(*process) bool { return c.inForce.String() == policy })
+		c.setPolicy(policy)
 	}
+}
+
+// setPolicy restarts the members in turn with a policy in their files.
+func (c *cluster) setPolicy(policy string) {
+	for _, h := range c.running() {
+		c.restartWith(h, policy)
+	}
+	c.await("durability "+policy+" does not come into force", nil, func(*process) bool { return c.inForce.String() == policy })
 }
 
 // upgrade goes back to the earlier program, and upgrades one replica after another. Meanwhile a

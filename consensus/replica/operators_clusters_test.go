@@ -153,15 +153,14 @@ func (c *cluster) checkEnd(p *process, why error) {
 // checkPolicy checks that the policy in force falls only by the files of the voters.
 func (c *cluster) checkPolicy(leader *process) {
 	var files [policyDisk + 1]int
-	all, weaker := 0, 0
-	for _, m := range leader.replica.members.voting.Members {
-		if h := c.hosts[m.ID-1]; !m.NonVoter && !h.follows {
+	voters, weaker := leader.replica.members.voting.voters(), 0
+	for _, m := range voters {
+		if h := c.hosts[m.ID-1]; !h.follows {
 			files[policyNamed(h.policy)]++
-			all++
 		}
 	}
 	for p := range files {
-		if weaker += files[p]; 2*weaker > all {
+		if weaker += files[p]; 2*weaker > len(voters) {
 			c.allowedAt[p] = time.Now()
 		}
 	}

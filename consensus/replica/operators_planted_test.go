@@ -41,3 +41,21 @@ func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 		})
 	}
 }
+
+// These faults need a sequence that random steps seldom reach.
+func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {
+	defer Plant("")
+	for _, fault := range []struct {
+		bug, says string
+		script    func(*cluster)
+	}{
+		{"an earlier program names no epoch", "do not come back", (*cluster).startUnjournaledAmongEarlier},
+		{"the founder's file lowers the policy", "lowers the policy", (*cluster).changeFoundersPolicy},
+		{"the policy rises without journals", "from none to disk", (*cluster).changeFoundersPolicy},
+	} {
+		Plant(fault.bug)
+		if o := operateClustersBy(t, 1, fault.script); o.finding == nil || !strings.Contains(o.finding.Error(), fault.says) {
+			t.Errorf("%s: %v", fault.bug, o.finding)
+		}
+	}
+}

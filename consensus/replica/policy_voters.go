@@ -18,9 +18,9 @@ import (
 //   - A new leader keeps the policy of the log. Its own configuration can only raise it.
 //   - The leader asks the voters for their configurations, and moves the policy to the one that
 //     more than half of them have.
-//   - A voter that does not answer counts for the policy of the log. A voter with
-//     Config.DurabilityFollows leaves its say to the voters with whole configurations. If all
-//     have joined, it counts for the policy of the log too.
+//   - A voter that does not answer counts for the policy of the log. So does a voter with
+//     Config.DurabilityFollows, unless the voters with whole configurations raise the policy.
+//   - The policy rises only when more than half of the voters run with a journal.
 //
 // The simulations of Embed have no requests: there each leader has its own policy.
 
@@ -75,38 +75,65 @@ func (r *Replica) askVoters(client *http.Client, list Membership) []durabilityAn
 	answers := make([]durabilityAnswer, len(voters))
 	var all sync.WaitGroup
 	for i, m := range voters {
-		all.Go(func() {
-			var a durabilityAnswer
-			if m.ID == r.cfg.ID {
-				answers[i] = r.ownDurability()
-			} else if getJSON(context.Background(), client, m.State, durabilityRequest, &a) == nil &&
-				a.Cluster == r.cfg.Cluster && a.ID == m.ID {
-				answers[i] = a
-			}
-		})
+		all.Go(func() { answers[i] = r.askDurability(client, m) })
 	}
 	all.Wait()
 	return answers
 }
 
-// agreedPolicy returns the policy furthest from logged that more than half of the voters ask for.
+// askDurability asks a member; the zero value: it does not answer.
+func (r *Replica) askDurability(client *http.Client, m Member) (a durabilityAnswer) {
+	if m.ID == r.cfg.ID {
+		return r.ownDurability()
+	}
+	if getJSON(context.Background(), client, m.State, durabilityRequest, &a) != nil || a.Cluster != r.cfg.Cluster || a.ID != m.ID {
+		return durabilityAnswer{}
+	}
+	return a
+}
+
+// agreedPolicy returns the policy that a leader aims at. A host that has joined gets a journal only
+// at its next start, and until then a stronger policy would make every entry wait.
 func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
-	// The keys of a host that has joined are its own, and no other voter follows them.
-	wholeFile := slices.ContainsFunc(voters, func(v durabilityAnswer) bool { return v.Configured != "" && !v.Joined })
-	var named []policy
+	journals := 0
 	for _, v := range voters {
-		if p := policyNamed(v.Configured); p == 0 || v.Follows && !wholeFile {
-			named = append(named, logged)
-		} else if !v.Follows {
-			named = append(named, p)
+		if policyNamed(v.Configured) > policyNone {
+			journals++
 		}
 	}
-	if len(named) == 0 {
+	asked := askedPolicy(voters, logged)
+	if 2*journals <= len(voters) && !planted("the policy rises without journals") {
+		return min(asked, logged)
+	}
+	return asked
+}
+
+// askedPolicy returns the policy furthest from logged that more than half of the voters ask for.
+func askedPolicy(voters []durabilityAnswer, logged policy) policy {
+	// The keys of a host that has joined are its own, and no other voter follows them.
+	wholeFile := slices.ContainsFunc(voters, func(v durabilityAnswer) bool { return v.Configured != "" && !v.Joined })
+	var all, raising []policy
+	for _, v := range voters {
+		p := policyNamed(v.Configured)
+		if p == 0 || v.Follows {
+			p = logged
+		}
+		if all = append(all, p); !v.Follows || !wholeFile {
+			raising = append(raising, p)
+		}
+	}
+	if len(raising) == 0 {
 		return logged
 	}
-	slices.Sort(named)
-	atLeast, atMost := named[(len(named)-1)/2], named[len(named)/2]
-	return min(max(logged, atLeast), atMost)
+	if planted("the founder's file lowers the policy") {
+		all = raising
+	}
+	slices.Sort(all)
+	slices.Sort(raising)
+	if atLeast := raising[(len(raising)-1)/2]; atLeast > logged {
+		return atLeast
+	}
+	return min(logged, all[len(all)/2])
 }
 
 // ClusterDurability returns the Durability for a host that joins: the policy in force, or a
@@ -123,7 +150,7 @@ func (r *Replica) ClusterDurability() (string, bool) {
 		}
 		logged = max(logged, policyNamed(v.Logged))
 	}
-	return max(logged, agreedPolicy(voters, logged)).String(), logged != 0
+	return max(logged, askedPolicy(voters, logged)).String(), logged != 0
 }
 
 // followVoters gives a leader the voters' policy, until the replica stops.

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"strings"
 	"testing"
 )
@@ -16,7 +17,13 @@ func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
 		{"disk", "memory memory -", "memory"},
 		{"disk", "memory - -", "disk"},
 		{"disk", "disk ~none ~none", "disk"},
-		{"disk", "memory ~disk ~disk", "memory"},
+		{"disk", "memory ~disk ~disk", "disk"},
+		{"disk", "memory memory ~disk", "memory"},
+		{"disk", "memory +none ~disk", "memory"},
+		{"disk", "none none ~disk ~disk", "disk"},
+		{"memory", "disk ~memory ~memory", "disk"},
+		{"none", "disk ~none ~none", "none"},
+		{"none", "disk ~disk ~none", "disk"},
 		{"disk", "~none ~none ~none", "disk"},
 		{"disk", "+memory ~disk ~disk", "disk"},
 		{"disk", "+none ~disk ~disk", "disk"},
@@ -35,6 +42,14 @@ func TestThePolicyThatTheVotersAgreeOn(t *testing.T) {
 		if got := agreedPolicy(voters, policyNamed(c.logged)).String(); got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
+	}
+}
+
+// The hosts that have joined get their journals at their next start, and then the policy rises.
+func TestAJoinedHostTakesAPolicyThatWaitsForItsJournal(t *testing.T) {
+	joined := durabilityAnswer{Configured: DurabilityNone, Follows: true, Joined: true}
+	if got := askedPolicy([]durabilityAnswer{{Configured: DurabilityDisk}, joined, joined}, policyNone); got != policyDisk {
+		t.Errorf("it takes %v", got)
 	}
 }
 
@@ -199,4 +214,27 @@ func TestFoundBeginsAnewWithoutJournals(t *testing.T) {
 	c.start(3)
 	c.execute(1)
 	c.equal()
+}
+
+func TestAMemberWithoutAJournalIsToldWhyItGetsNoVote(t *testing.T) {
+	g := newGrowing(t, "tcp", DurabilityDisk)
+	usual := g.change
+	g.change = func(cfg *Config) {
+		if usual(cfg); cfg.ID == 4 {
+			cfg.Durability, cfg.Journal = DurabilityNone, ""
+		}
+	}
+	g.start(1, 2, 3)
+	g.execute(1)
+	m := g.elsewhere(4)
+	m.NonVoter = true
+	g.must(AddMember, m)
+	g.start(4)
+	g.equal()
+	checked := g.services[g.leader()].Replica().CheckChange(Change{PromoteMember, m})
+	for _, err := range []error{checked, g.try(PromoteMember, m)} {
+		if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "no journal, so it can get no vote while durability disk") {
+			t.Error(err)
+		}
+	}
 }

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"net/http"
 	"time"
 
 	"exchange/consensus/replica/epoch"
@@ -32,12 +33,31 @@ func (r *Replica) runsIn() epoch.Epoch {
 func (r *Replica) votersEpoch() (latest *epoch.Epoch) {
 	client := r.cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
-	for _, v := range r.askVoters(client, Membership{Members: r.others()}) {
+	others := Membership{Members: r.others()}
+	for _, v := range r.askVoters(client, others) {
+		if m, answers := others.Member(v.ID); answers && v.Configured == "" {
+			v.Epoch = r.epochOfEarlierProgram(client, m)
+		}
 		if v.Epoch != nil && (latest == nil || laterEpoch(v.Epoch, latest)) {
 			latest = v.Epoch
 		}
 	}
 	return latest
+}
+
+// epochOfEarlierProgram returns the epoch that a voter runs in; nil: it knows none. An earlier
+// program names it only in the agreement, so this replica asks like one with an empty directory.
+func (r *Replica) epochOfEarlierProgram(client *http.Client, m Member) *epoch.Epoch {
+	list := r.Members()
+	ask := epoch.Message{Kind: epoch.Ask, From: r.cfg.ID, To: m.ID, Info: epoch.Info{Seats: list.Seats(), List: list.Version}}
+	for _, answer := range r.cfg.deliver(client, m, ask) {
+		// Without a journal it only repeats the question's epoch. It refuses no other cluster.
+		if i := answer.Info; answer.From == m.ID && i.Runs && i.Log > 0 && r.CheckCluster(idOf(i.Begun.Founded)) == nil &&
+			!planted("an earlier program names no epoch") {
+			return &i.Begun
+		}
+	}
+	return nil
 }
 
 func laterEpoch(e, than *epoch.Epoch) bool {
