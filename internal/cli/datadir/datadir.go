@@ -1,9 +1,10 @@
 // Package datadir finds the directory from which the relative paths of a replica's data count.
 //
 // They count from the working directory of the replica's first start. That start notes the working
-// directory beside the configuration, in FILE.workdir, so that later starts and commands find the
-// data from anywhere. Without a note, the data is looked for in the working directory, and then
-// beside the configuration.
+// directory beside the configuration, in FILE.workdir, or else in the user's state directory, so
+// that later starts and commands find the data from anywhere. Without a note, the data is looked
+// for in the working directory, and then beside the configuration. If it is in neither, a start
+// searches further before it makes a new directory.
 //
 //	paths := datadir.Paths{File: "replica-1.toml", ID: 1, Dir: &cfg.Dir, Journal: &cfg.Journal}
 //	err := paths.Resolve() // in every command
@@ -49,7 +50,7 @@ func (p Paths) Resolve() error {
 
 // base chooses the directory from which the paths count.
 func (p Paths) base(here string) (string, error) {
-	noted, beside := p.noted(), filepath.Dir(p.notePath())
+	noted, beside := p.noted(), filepath.Dir(p.file())
 	switch {
 	case noted != "" && p.hasData(noted) && p.hasData(here) && !same(noted, here):
 		return "", fmt.Errorf("%s is relative, and replica %d has data below %s, where it ran last, and below %s; "+
@@ -66,25 +67,27 @@ func (p Paths) base(here string) (string, error) {
 	return here, nil
 }
 
-// Note stores the working directory beside the configuration, if Resolve has left a path relative.
-// If that fails, a replica must not begin with a new directory: its data may be elsewhere.
+// Note stores the working directory, if Resolve has left a path relative. It refuses a new
+// directory if data that has no note, and may be this replica's, is below another directory.
 func (p Paths) Note() error {
 	if len(p.relative()) == 0 {
 		return nil
 	}
 	here, err := os.Getwd()
-	if err == nil && p.noted() != here {
-		err = writeSynced(p.notePath(), here+"\n")
+	if err != nil || p.noted() == here {
+		return err
 	}
-	switch path := *p.relative()[0]; {
-	case err == nil || same(here, filepath.Dir(p.notePath())):
+	if err := p.refuseNewDir(here, p.ofEarlierProgram); err != nil {
+		return err
+	}
+	unwritten := p.writeNote(here)
+	if unwritten == nil {
 		return nil
-	case exists(path):
-		return fmt.Errorf("%w: %s is relative, and %w; write the whole path into %s", ErrNotNoted, path, err, p.File)
-	default:
-		return fmt.Errorf("%s is relative and does not exist in %s, so the data may be below another working directory, "+
-			"which cannot be noted: %w; write the whole path into %s, or make that directory for a new replica", path, here, err, p.File)
 	}
+	if err := p.refuseNewDir(here, p.hasData); err != nil || same(here, filepath.Dir(p.file())) {
+		return err
+	}
+	return fmt.Errorf("%w: %s is relative, and %w; write the whole path into %s", ErrNotNoted, *p.relative()[0], unwritten, p.File)
 }
 
 // relative lists the paths that count from a base. The configuration's check refuses ~ and $NAME.
@@ -113,31 +116,13 @@ func (p Paths) hasData(base string) bool {
 	return false
 }
 
-// notePath is beside the file itself, so that all links to it share one note.
-func (p Paths) notePath() string {
+// file is the configuration itself, so that all links to it share one note.
+func (p Paths) file() string {
 	path, _ := filepath.Abs(p.File) // Resolve reports an unknown working directory
 	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real
+		return real
 	}
-	return path + ".workdir"
-}
-
-// noted returns the directory in the note; empty: there is none.
-func (p Paths) noted() string {
-	text, _ := os.ReadFile(p.notePath())
-	if dir := strings.TrimSuffix(string(text), "\n"); filepath.IsAbs(dir) {
-		return dir
-	}
-	return ""
-}
-
-func writeSynced(path, text string) error {
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(text)
-	return errors.Join(err, f.Sync(), f.Close())
+	return path
 }
 
 func exists(path string) bool {

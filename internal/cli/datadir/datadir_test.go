@@ -20,7 +20,10 @@ func newHost(t *testing.T, dir, journal string) *host {
 	if err != nil {
 		t.Fatal(err)
 	}
+	root = filepath.Join(root, "host") // so that a search does not reach the hosts of other cases
 	h := &host{t, root, dir, journal}
+	t.Setenv("HOME", filepath.Join(root, "users/own"))
+	t.Setenv("XDG_STATE_HOME", "")
 	for _, file := range []string{"etc/replica.toml", "home/.keep", "other/.keep"} {
 		h.create(file)
 	}
@@ -103,17 +106,62 @@ func TestDataThatWasMovedOrCopied(t *testing.T) {
 	}
 }
 
-func TestANoteThatCannotBeWritten(t *testing.T) {
+func TestAReadOnlyConfiguration(t *testing.T) {
 	h := newHost(t, "data", "")
 	h.create("etc/replica.toml.workdir/.keep") // also root cannot write a directory
-	if _, err := h.from("home", true); err == nil || errors.Is(err, ErrNotNoted) {
-		t.Errorf("a new directory that nobody would find: %v", err)
+	for _, workdir := range []string{"home", "other", "etc"} {
+		if got, err := h.from(workdir, true); got != "home/data" || err != nil {
+			t.Errorf("from %s: %s, %v", workdir, got, err)
+		}
 	}
+}
+
+func TestANoteThatCannotBeWritten(t *testing.T) {
+	h := newHost(t, "data", "")
+	h.create("etc/replica.toml.workdir/.keep")
+	h.create("users/own") // a file, so nothing can be written below it
 	if _, err := h.from("etc", true); err != nil {
 		t.Errorf("beside the file: %v", err)
 	}
-	h.create("home/data/replica-1.incarnation")
-	if got, err := h.from("home", true); got != "home/data" || !errors.Is(err, ErrNotNoted) {
-		t.Errorf("existing data: %s, %v", got, err)
+	for _, start := range []string{"first", "second"} {
+		if got, err := h.from("home", true); got != "home/data" || !errors.Is(err, ErrNotNoted) {
+			t.Errorf("%s start: %s, %v", start, got, err)
+		}
+		h.create("home/data/replica-1.incarnation")
+		h.create("home/data/replica-1.id")
+	}
+	h.refuses("other", "home/data")
+	h.refuses("etc", "home/data")
+}
+
+// refuses checks that a start in a working directory fails, and names the data.
+func (h *host) refuses(workdir, data string) {
+	h.t.Helper()
+	if _, err := h.from(workdir, true); err == nil || !strings.Contains(err.Error(), "has data in "+filepath.Join(h.root, data)) {
+		h.t.Errorf("a start in %s with data in %s: %v", workdir, data, err)
+	}
+}
+
+func TestNoEmptyDirectoryReplacesTheDataOfAnEarlierProgram(t *testing.T) {
+	for _, base := range []string{".", "home", "other/below", "etc/below", "users/own", "users/own/run", "users/another"} {
+		h := newHost(t, "data", "")
+		h.create(base + "/data/replica-1.incarnation")
+		h.refuses("other", base+"/data")
+		h.refuses("other", base+"/data") // the refused start has left no note
+		h.create("other/data/.keep")
+		if got, err := h.from("other", true); got != "other/data" || err != nil {
+			t.Errorf("after the operator has made the directory: %s, %v", got, err)
+		}
+	}
+}
+
+func TestANewReplicaBeginsBesideAnotherInstallation(t *testing.T) {
+	for _, sign := range []string{"home/data/replica-1.id", "home/replica.toml"} {
+		h := newHost(t, "data", "")
+		h.create("home/data/replica-1.incarnation")
+		h.create(sign)
+		if got, err := h.from("other", true); got != "other/data" || err != nil {
+			t.Errorf("with %s: %s, %v", sign, got, err)
+		}
 	}
 }
