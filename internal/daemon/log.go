@@ -11,7 +11,6 @@ import (
 	"exchange/internal/replicaapi"
 
 	"github.com/rs/zerolog"
-	"github.com/rs/zerolog/diode"
 )
 
 // logFormats are the values of --log-format.
@@ -36,8 +35,8 @@ func openLog(o *Options, level string) (log zerolog.Logger, end func(), err erro
 	}
 	zerolog.TimeFieldFormat = time.RFC3339Nano
 	setLogLevel(level)
-	lines := diode.NewWriter(out, logLines, 0, nil)
-	return zerolog.New(lines).With().Timestamp().Logger(), func() { lines.Close() }, nil
+	lines := newLogQueue(out, logLines)
+	return zerolog.New(lines).With().Timestamp().Logger(), lines.close, nil
 }
 
 // textLog writes lines for people. What came from others cannot control the terminal.
