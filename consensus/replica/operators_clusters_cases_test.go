@@ -16,6 +16,7 @@ func TestRareSequencesOfClusters(t *testing.T) {
 		"a founder gives up its journal among strangers":                     (*cluster).loseJournalAmongStrangers,
 		"a member without a journal starts among earlier programs":           (*cluster).startUnjournaledAmongEarlier,
 		"the founder's file alone changes the policy":                        (*cluster).changeFoundersPolicy,
+		"four voters give up their journals":                                 (*cluster).lowerFourVoters,
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := uint64(1); seed <= 3; seed++ {
@@ -115,4 +116,10 @@ func (c *cluster) changeFoundersPolicy() {
 			c.find("one file has changed the policy from %s to %v", change[0], c.inForce)
 		}
 	}
+}
+
+func (c *cluster) lowerFourVoters() {
+	c.haveVoters(4)
+	c.setPolicy(DurabilityDisk)
+	c.setPolicy(DurabilityNone)
 }

@@ -484,8 +484,27 @@ func (c *cluster) handOver(h *host) {
 func (c *cluster) restartWith(h *host, policy string) {
 	c.end(stopped, h)
 	c.note("durability %s for %d", policy, h.id)
-	h.policy, h.follows = policy, false
-	c.awaitServing(c.listed()...)
+	if h.policy, h.follows = policy, false; !c.halfLackJournals() {
+		c.awaitServing(c.listed()...)
+		return
+	}
+	c.start(h)
+	back := func() bool { p := h.process.Load(); return lives(p) && p.replica.Status().Voter == c.list.votes(h.id) }
+	if !c.run(30*time.Second, back) {
+		c.find("replica %d does not come back while orders pause%s", h.id, c.describe())
+	}
+}
+
+// halfLackJournals reports whether orders must pause: the policy disk needs more journals than are
+// left, and too few voters have none to lower it. The manual says to restart the next replica then.
+func (c *cluster) halfLackJournals() bool {
+	voters, lacking := c.list.voters(), 0
+	for _, m := range voters {
+		if c.hosts[m.ID-1].policy == DurabilityNone {
+			lacking++
+		}
+	}
+	return c.inForce == policyDisk && 2*lacking == len(voters)
 }
 
 // weakenOneFile gives one voter a weaker policy, and lets it lead.
