@@ -90,9 +90,6 @@ func (m *Market) backlogOf(instrument uint16) *backlog {
 	return b
 }
 
-// queued reports whether an order that lies in a ladder waits for its turn.
-func (m *Market) queued(o *order) bool { return m.orders.Level(o.Level).Ladder >= levels.Paused }
-
 func (m *Market) arrivalOf(o *order) arrival { return m.matching.arrivals[o.ID] }
 
 // heldAt is the price at which an order without a limit counts in its ladder.

@@ -98,37 +98,11 @@ func (all *blotters) clear(session uint16) {
 	all.of[session] = nil
 }
 
-// WebOrder finds an order of a web session by its id, or if that is 0 by its client id; nil: the
-// blotter has none. The result is valid until the next command, and must not be changed.
-func (m *Market) WebOrder(session uint16, id uint64, name *ClientID) *WebOrder {
-	b := m.blotters.read(session)
-	if id == 0 {
-		id = b.named[*name]
-	}
-	return b.find(id)
-}
-
 func (b *blotter) find(id uint64) *WebOrder {
 	if o := b.open.Find(id); o != nil {
 		return o
 	}
 	return b.ended.Find(id)
-}
-
-// WebOrders yields the open or the ended orders of a web session with their ids: those above an id,
-// rising, or else those below it, falling. Each is valid as that of WebOrder.
-func (m *Market) WebOrders(session uint16, ended, above bool, id uint64) iter.Seq2[uint64, *WebOrder] {
-	b := m.blotters.read(session)
-	if ended {
-		return from(&b.ended, above, id)
-	}
-	return from(&b.open, above, id)
-}
-
-// WebFills is WebOrders for fills. The position of a fill is twice its match number, and 1 more
-// unless it is Resting.
-func (m *Market) WebFills(session uint16, above bool, position uint64) iter.Seq2[uint64, *WebFill] {
-	return from(&m.blotters.read(session).fills, above, position)
 }
 
 func from[T any](l *sorted.List[T], above bool, key uint64) iter.Seq2[uint64, *T] {

@@ -62,12 +62,6 @@ func (m *Market) entryPhaseFault() Reason {
 	return NoReason
 }
 
-// held tells whether an order that lies in a ladder waits outside the book, for an auction or for
-// its turn.
-func (m *Market) held(slot uint32) bool {
-	return m.orders.Level(m.order(slot).Level).Ladder >= levels.AtMarket
-}
-
 // collect puts an order where it waits for its auction.
 func (m *Market) collect(slot uint32) {
 	o := m.order(slot)
@@ -91,20 +85,6 @@ func (m *Market) collect(slot uint32) {
 		}
 		m.place(slot, ladder, 0)
 	}
-}
-
-func (m *Market) holdsOrders(instrument uint16) bool {
-	l := m.orders.Of(instrument)
-	return l[levels.AtMarket].Best|l[levels.AtMarket+1].Best|l[levels.ForClose].Best|l[levels.ForClose+1].Best != 0
-}
-
-// firstHeld is the first order in a pair of ladders, buys before sells; 0: both are empty.
-func (m *Market) firstHeld(instrument uint16, pair uint8) uint32 {
-	ladders := m.orders.Of(instrument)
-	if slot := m.orders.First(&ladders[pair]); slot != 0 {
-		return slot
-	}
-	return m.orders.First(&ladders[pair+1])
 }
 
 // release takes a held order out of its ladder, and collects it again at a price, as the newest
@@ -144,11 +124,6 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 		return auction.Price(sides[Buy], sides[Sell], 0)
 	}
 	return auction.Price(sides[Buy], sides[Sell], m.referencePrice(instrument))
-}
-
-// marketQty is the quantity of a side's market orders in a call.
-func (m *Market) marketQty(instrument uint16, side Side) int64 {
-	return m.orders.Level(m.orders.Of(instrument)[levels.AtMarket+side].Best).Qty
 }
 
 // Indication is the result that an auction would have: the Price in ticks, the Volume in lots, and

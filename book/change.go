@@ -99,13 +99,6 @@ func amendedFlag(number uint32) uint8 {
 	return 0
 }
 
-// unasked says in an event that nobody asked for whether the order was amended before: it still is.
-func (m *Market) unasked(e *Event, slot uint32) {
-	if m.day.behaviour >= answersBehaviour {
-		e.Flags = amendedFlag(m.order(slot).Number)
-	}
-}
-
 func (m *Market) cancel() {
 	slot, request := m.target()
 	if slot == 0 {

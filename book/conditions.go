@@ -96,24 +96,3 @@ func (m *Market) entryPrice(c *Command) (price int64, why Reason) {
 	}
 	return c.Price, NoReason
 }
-
-// postPrice is the price of an order that is only to rest, or why it cannot have one. What waits as
-// all-or-none does not count: that comes to it.
-func (m *Market) postPrice(instrument uint16, side Side, price int64, conditions Conditions) (int64, Reason) {
-	best := m.orders.Of(instrument)[1-side].Best
-	if best == 0 {
-		return price, NoReason
-	}
-	other := m.orders.Level(best).Price
-	limit := other - 1
-	if side == Sell {
-		limit = other + 1
-	}
-	switch {
-	case side == Buy && price <= limit, side == Sell && price >= limit:
-		return price, NoReason
-	case conditions&PostOnly != 0 || limit < 1 || limit > m.ref.Instruments[instrument].MaxPrice:
-		return 0, WouldTrade
-	}
-	return limit, NoReason
-}

@@ -8,24 +8,6 @@ import (
 	"exchange/book/internal/risk"
 )
 
-// referencePrice is an instrument's last price, or else that of its listing, on the nearest tick;
-// 0: it has neither.
-func (m *Market) referencePrice(number uint16) int64 {
-	if last := m.ref.Instruments[number].Day.Last; last != 0 {
-		return last
-	}
-	return m.nearestTick(number, m.ref.Entries[number].Before.Last)
-}
-
-// nearestTick converts a price in units, or the price of the listing in place of 0.
-func (m *Market) nearestTick(number uint16, price int64) int64 {
-	l := &m.ref.Instruments[number]
-	if price = cmp.Or(price, m.ref.Entries[number].ReferencePrice); price == 0 {
-		return 0
-	}
-	return min(max((price+l.Tick/2)/l.Tick, 1), l.MaxPrice)
-}
-
 // Bands are an instrument's price ranges in ticks, edges included. A range that is not set is from
 // 0 to math.MaxInt64.
 type Bands struct {

@@ -60,13 +60,3 @@ func (m *Market) changesCurrencies(number uint16, to InstrumentSpec) bool {
 	newBase, newQuote := m.currenciesOf(&s)
 	return newBase != base || newQuote != quote
 }
-
-// paidWith is the currency that a side gives away: the quote for a buy, the base for a sell. Only
-// funds use it, so the names that it keeps cannot change (changesCurrencies, endFunds).
-func (m *Market) paidWith(instrument uint16, side Side) string {
-	names := &m.venue.of[instrument].paidWith
-	if names[Buy] == "" {
-		names[Sell], names[Buy] = m.Currencies(instrument)
-	}
-	return names[side]
-}

@@ -13,11 +13,6 @@ import (
 // maxKnownLevels bounds the levels that the checks of one order look at.
 const maxKnownLevels = 128
 
-// conceals reports whether a resting order is one that answers must not reveal.
-func (m *Market) conceals(slot uint32) bool {
-	return m.bounded() && m.order(slot).Marks&levels.Unseen != 0
-}
-
 // knownLevels yields the best maxKnownLevels displayed levels of a side, best first.
 func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Level] {
 	return func(yield func(*levels.Level) bool) {

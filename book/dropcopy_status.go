@@ -1,7 +1,6 @@
 package book
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -23,17 +22,6 @@ func (m *Market) StatusCost(session uint16) (open, sessions int) {
 		return m.sessions.OpenOrders(session), len(m.sessions.Siblings(session))
 	}
 	return m.sessions.All[session].OpenOrders, 1
-}
-
-// participantsOrders lists the slots of the open orders of a session's participant in dst, the
-// oldest first.
-func (m *Market) participantsOrders(of uint16, dst []uint32) []uint32 {
-	dst = slices.Grow(dst[:0], m.sessions.OpenOrders(of))
-	for _, session := range m.sessions.Siblings(of) {
-		dst = append(dst, m.orders.OfSession(session, m.sessions.All[session].OpenOrders, dst[len(dst):])...)
-	}
-	slices.SortFunc(dst, m.orders.OlderFirst)
-	return dst
 }
 
 // participantsOrder is the order that the Status of a drop-copy session names. Several sessions may

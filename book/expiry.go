@@ -9,12 +9,6 @@ const (
 	expireByAny  = 4
 )
 
-// overdue tells whether the time of an open order has come.
-func (m *Market) overdue() bool {
-	slot, at := m.orders.NextDue()
-	return slot != 0 && at <= m.counters.time
-}
-
 // expire ends the orders whose time has come.
 func (m *Market) expire() {
 	left := expireByAny

@@ -39,14 +39,6 @@ func (m *Market) haltMarket(halt bool) {
 	}
 }
 
-// startTrading gives an instrument that is being listed the state of the market.
-func (m *Market) startTrading(number uint16) {
-	l := &m.ref.Instruments[number]
-	if l.State, m.ref.Entries[number].HaltedWithMarket = StateTrading, m.reference.halted; m.reference.halted {
-		l.State = StateHalted
-	}
-}
-
 func (m *Market) tradingState(number uint16, state byte) *Event {
 	m.ref.Instruments[number].State = state
 	e := m.event(TradingStateChanged)

@@ -1,16 +1,5 @@
 package book
 
-import "exchange/book/internal/levels"
-
-// show notes in an event for the feed how much of the order is shown, where that is not all of it.
-func (m *Market) show(e *Event, slot uint32) {
-	if o := m.order(slot); o.Marks&levels.HasTerms != 0 {
-		if t := m.orders.Terms(slot); t.Display != 0 && t.Shown != o.Open {
-			e.Shown = int64(t.Shown)
-		}
-	}
-}
-
 // refresh shows the next part of an iceberg, at the back of those that are seen at its price.
 func (m *Market) refresh(slot uint32) {
 	o := m.order(slot)

@@ -2,10 +2,7 @@ package book
 
 import (
 	"cmp"
-	"strconv"
-	"strings"
 
-	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
 	"exchange/book/internal/trades"
 )
@@ -65,15 +62,6 @@ func (m *Market) OpenOrders(instrument uint16) (open int) {
 	return open
 }
 
-func (m *Market) hasOrders(instrument uint16) bool {
-	for k := range levels.Ladders {
-		if m.orders.Of(instrument)[k].Best != 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // InstrumentChange is the Record that lists, changes or removes an instrument. With OpChange and
 // OpRemove, Name may be the instrument's Symbol. A new tick or lot holds at once if the instrument
 // has no orders, and otherwise from the next day (revision.go).
@@ -130,25 +118,6 @@ func (s *InstrumentSpec) fault() Reason {
 		return ReferencePriceOutOfRange
 	case !isWord(s.Base, MaxName) || !isWord(s.Quote, MaxName):
 		return CurrencyInvalid
-	}
-	return NoReason
-}
-
-// listingFault is why an instrument that is not listed cannot be.
-func (m *Market) listingFault(s InstrumentSpec) Reason {
-	_, nameTaken := m.ref.BySymbol(s.Name)
-	_, symbolTaken := m.ref.BySymbol(s.Symbol)
-	switch {
-	case s.Name == "" || !isWord(s.Name, MaxName):
-		return InstrumentNameInvalid
-	case !isWord(s.Symbol, MaxSymbol):
-		return SymbolInvalid
-	case nameTaken || symbolTaken:
-		return SymbolTaken
-	case m.ref.NumListed() >= m.limits.Instruments:
-		return InstrumentsFull
-	case m.ref.NumbersLeft() == 0:
-		return InstrumentNumbersUsed
 	}
 	return NoReason
 }
@@ -221,32 +190,6 @@ func (m *Market) addBook() {
 	m.orders.AddInstrument()
 	m.trails = append(m.trails, trails{})
 	m.venue.of, m.venue.trades.Older = append(m.venue.of, new(tradingDay)), append(m.venue.trades.Older, trades.Prices{})
-}
-
-// symbolFor is the symbol that a name had when it was removed, or one that no other name has had:
-// the name, or its first letters and digits, perhaps with a number at the end.
-func (m *Market) symbolFor(name string) string {
-	if old := m.ref.LastNamed(name); old != 0 {
-		if _, taken := m.ref.BySymbol(m.ref.Instruments[old].Symbol); !taken {
-			return m.ref.Instruments[old].Symbol
-		}
-	}
-	if len(name) <= MaxSymbol {
-		return name
-	}
-	letters := strings.Map(func(r rune) rune {
-		if '0' <= r && r <= '9' || 'A' <= r && r <= 'Z' || 'a' <= r && r <= 'z' {
-			return r
-		}
-		return -1
-	}, name)
-	symbol := letters[:min(len(letters), MaxSymbol)]
-	// Counting from the next number finds a free symbol at once, however many names begin alike.
-	for n := len(m.ref.Instruments); symbol == "" || m.ref.LastWithSymbol(symbol)|m.ref.LastNamed(symbol) != 0; n++ {
-		digits := strconv.Itoa(n)
-		symbol = letters[:min(len(letters), MaxSymbol-len(digits))] + digits
-	}
-	return symbol
 }
 
 func (m *Market) removeInstrument(number uint16) {

@@ -140,15 +140,6 @@ func (m *Market) firstStop() int64 {
 	return c.StopPrice
 }
 
-// termsOf gives an order's terms, which are empty if it had none.
-func (m *Market) termsOf(slot uint32) *levels.Terms {
-	o, t := m.order(slot), m.orders.Terms(slot)
-	if o.Marks&levels.HasTerms == 0 {
-		o.Marks, *t = o.Marks|levels.HasTerms, levels.Terms{}
-	}
-	return t
-}
-
 // refusal is why an order cannot be taken, NoReason if it can.
 func (m *Market) refusal(own *clientid.Place) Reason {
 	c := m.cmd
@@ -440,12 +431,6 @@ func (m *Market) dequeue(slot uint32) {
 func (m *Market) trades(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.live(instrument) && v.phase == PhaseContinuous && !v.frozen()
-}
-
-// visible tells whether the feed knows a resting order.
-func (m *Market) visible(slot uint32) bool {
-	o := m.order(slot)
-	return o.Marks&levels.Unseen == 0 && m.orders.Level(o.Level).Ladder < levels.Stopped
 }
 
 // drop ends an order that is not in the book.

@@ -1,7 +1,5 @@
 package book
 
-import "math"
-
 // A market order over HTTP may have funds: a sum that bounds its fills. It gets the quantity that
 // the funds pay for. From IsolationBehaviour on:
 //
@@ -15,43 +13,6 @@ type sizing struct {
 	active bool
 	// most is the quantity that the client has named; 0: none.
 	most int64
-}
-
-// enterWeb enters an order. One with funds becomes a market order for what they pay for.
-func (m *Market) enterWeb() {
-	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
-		switch c = m.instead(Enter); {
-		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
-			c.Reason = UnsupportedOrder
-		case m.bounded() && !planted("funds are sized before the checks"):
-			if m.sizing = (sizing{true, c.Qty}); c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
-				c.Qty = 1
-			}
-		default:
-			c.Qty = m.wholeSize(c.Qty, math.MaxInt)
-		}
-		m.blotters.funded = m.counters.order + 1
-	}
-	m.enter()
-	m.blotters.funded, m.sizing = 0, sizing{}
-}
-
-// fundsOf returns the funds of an incoming order in ticks times lots, but at least 1; 0: it has
-// none.
-func (m *Market) fundsOf(o *order) int64 {
-	if o.typ() != MarketOrder || !m.sessions.All[o.Session].IsWeb() {
-		return 0
-	}
-	funds := int64(m.cmd.Funds())
-	if o.ID != m.blotters.funded {
-		entered := m.WebOrder(o.Session, o.ID, nil)
-		if entered == nil || entered.Funds == 0 {
-			return 0
-		}
-		funds = entered.Funds
-	}
-	l := &m.ref.Instruments[o.Instrument]
-	return max(funds/l.Tick/l.Lot, 1)
 }
 
 // sizeByFunds gives the command's order its quantity, or returns why the order is refused.

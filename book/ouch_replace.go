@@ -186,14 +186,6 @@ func (m *Market) setChainTerms(slot uint32) {
 	t.Details = m.details.number(&d, nil)
 }
 
-// preventedOf is how many lots self-trade prevention has taken off an order's chain.
-func (m *Market) preventedOf(slot uint32) int64 {
-	if m.order(slot).Marks&levels.HasTerms == 0 {
-		return 0
-	}
-	return int64(m.orders.Terms(slot).Prevented)
-}
-
 // isLetterOf tells whether OUCH has the letter for the side.
 func isLetterOf(letter byte, side Side) bool {
 	if side == Buy {

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 
 	"exchange/book/internal/clientid"
-	"exchange/book/internal/levels"
 	"exchange/book/internal/session"
 )
 
@@ -208,12 +207,6 @@ func (m *Market) cancelTo() CommandKind {
 	return Reduce
 }
 
-// lotsLeft is what is to be left of an order in lots: a part of a lot is not taken off.
-func (m *Market) lotsLeft(o *order, shares int64) int64 {
-	lot := m.ref.Instruments[o.Instrument].Lot
-	return shares/lot + (shares%lot+lot-1)/lot
-}
-
 // modify changes the letter of an order's side, and lowers its quantity. What it may not do it does
 // not do, without an answer. A total may count what self-trade prevention has taken off.
 func (m *Market) modify() {
@@ -337,17 +330,6 @@ func (m *Market) replacementFault(slot uint32) Reason {
 		_, why = m.replaceable(slot, &w)
 	}
 	return why
-}
-
-// retime gives an order another time in force.
-func (m *Market) retime(slot uint32, tif TimeInForce, expire int64) {
-	o := m.order(slot)
-	if o.TIF = uint8(tif); tif == GoodTillDate {
-		m.termsOf(slot)
-		m.orders.SetExpire(slot, expire)
-	} else if o.Marks&levels.HasTerms != 0 {
-		m.orders.SetExpire(slot, 0)
-	}
 }
 
 // refuseNumber consumes the number of a request that is not done.

@@ -401,16 +401,6 @@ func (m *Market) closeRetired(s *sweep) {
 	}
 }
 
-// dropUndelivered drops the reports of a number under which nobody can log on again.
-func (m *Market) dropUndelivered(number uint16) {
-	m.keepReports()
-	for _, q := range [...]*reportQueue{&m.streams[number].missed, &m.streams[number].pending} {
-		for q.len > 0 {
-			m.reports.pop(q)
-		}
-	}
-}
-
 // barred is why a session may enter no orders.
 func (m *Market) barred(session uint16) Reason {
 	why := m.reference.sessions[session].retired

@@ -56,17 +56,6 @@ func (m *Market) replace() {
 	}
 }
 
-// present is what an order is.
-func (m *Market) present(slot uint32) wanted {
-	o := m.order(slot)
-	w := wanted{price: o.Price, tif: o.tif()}
-	if o.Marks&levels.HasTerms != 0 {
-		t := m.orders.Terms(slot)
-		w.stop, w.trail, w.display, w.expire = t.Stop, t.Trail, int64(t.Display), t.Expire
-	}
-	return w
-}
-
 // wanted is what the command makes of an order that is so, or why it cannot.
 func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 	c, o := m.cmd, m.order(slot)
@@ -278,15 +267,4 @@ func (m *Market) meets(o *order) bool {
 	}
 	whole, decided := m.passOver(m.orders.First(&ladders[levels.AllOrNones+1-o.Side]), o, o.Open, &r, true)
 	return whole != 0 || !decided
-}
-
-// crossesAny reports whether there is anything on the other side at a price that the order reaches.
-func (m *Market) crossesAny(o *order) bool {
-	ladders := m.orders.Of(o.Instrument)
-	for _, l := range [2]*levels.Ladder{&ladders[1-o.Side], &ladders[levels.AllOrNones+1-o.Side]} {
-		if l.Best != 0 && o.crosses(m.orders.Level(l.Best).Price) {
-			return true
-		}
-	}
-	return false
 }

@@ -9,11 +9,6 @@ import "exchange/book/internal/levels"
 // the others, of one price the longest waiting; and what their trades reach comes in behind them. A
 // stop whose price was reached before it was entered comes in at once.
 
-// waiting tells whether an order that lies in a ladder is a stop that was not reached.
-func (m *Market) waiting(slot uint32) bool {
-	return levels.IsStopped(m.orders.Level(m.order(slot).Level).Ladder)
-}
-
 // untriggered reports whether an order that lies in a ladder is a stop that has had no Triggered.
 func (m *Market) untriggered(slot uint32) bool {
 	return m.waiting(slot) || m.arrivalOf(m.order(slot)).untriggered
@@ -65,15 +60,6 @@ func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	}
 	m.elect(instrument, levels.Stopped+uint8(Buy), price)
 	m.elect(instrument, levels.Stopped+uint8(Sell), price)
-}
-
-// firstReached is the first stop of a ladder that a price reaches, 0 if there is none.
-func (m *Market) firstReached(instrument uint16, ladder uint8, price int64) uint32 {
-	l := &m.orders.Of(instrument)[ladder]
-	if l.Best == 0 || levels.KeyOf(ladder, m.orders.Level(l.Best).Price) > levels.KeyOf(ladder, price) {
-		return 0
-	}
-	return m.orders.First(l)
 }
 
 // elect takes all stops that were reached out of their ladder, to come in when the order at hand is

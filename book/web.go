@@ -1,6 +1,7 @@
 package book
 
 import (
+	"iter"
 	"math"
 
 	"exchange/book/internal/clientid"
@@ -103,4 +104,67 @@ func (m *Market) cancelWeb() {
 		c.OrigID, c.Instrument = o.ClientID, 0
 		m.cancel()
 	}
+}
+
+// enterWeb enters an order. One with funds becomes a market order for what they pay for.
+func (m *Market) enterWeb() {
+	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
+		switch c = m.instead(Enter); {
+		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
+			c.Reason = UnsupportedOrder
+		case m.bounded() && !planted("funds are sized before the checks"):
+			if m.sizing = (sizing{true, c.Qty}); c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
+				c.Qty = 1
+			}
+		default:
+			c.Qty = m.wholeSize(c.Qty, math.MaxInt)
+		}
+		m.blotters.funded = m.counters.order + 1
+	}
+	m.enter()
+	m.blotters.funded, m.sizing = 0, sizing{}
+}
+
+// fundsOf returns the funds of an incoming order in ticks times lots, but at least 1; 0: it has
+// none.
+func (m *Market) fundsOf(o *order) int64 {
+	if o.typ() != MarketOrder || !m.sessions.All[o.Session].IsWeb() {
+		return 0
+	}
+	funds := int64(m.cmd.Funds())
+	if o.ID != m.blotters.funded {
+		entered := m.WebOrder(o.Session, o.ID, nil)
+		if entered == nil || entered.Funds == 0 {
+			return 0
+		}
+		funds = entered.Funds
+	}
+	l := &m.ref.Instruments[o.Instrument]
+	return max(funds/l.Tick/l.Lot, 1)
+}
+
+// WebOrder finds an order of a web session by its id, or if that is 0 by its client id; nil: the
+// blotter has none. The result is valid until the next command, and must not be changed.
+func (m *Market) WebOrder(session uint16, id uint64, name *ClientID) *WebOrder {
+	b := m.blotters.read(session)
+	if id == 0 {
+		id = b.named[*name]
+	}
+	return b.find(id)
+}
+
+// WebOrders yields the open or the ended orders of a web session with their ids: those above an id,
+// rising, or else those below it, falling. Each is valid as that of WebOrder.
+func (m *Market) WebOrders(session uint16, ended, above bool, id uint64) iter.Seq2[uint64, *WebOrder] {
+	b := m.blotters.read(session)
+	if ended {
+		return from(&b.ended, above, id)
+	}
+	return from(&b.open, above, id)
+}
+
+// WebFills is WebOrders for fills. The position of a fill is twice its match number, and 1 more
+// unless it is Resting.
+func (m *Market) WebFills(session uint16, above bool, position uint64) iter.Seq2[uint64, *WebFill] {
+	return from(&m.blotters.read(session).fills, above, position)
 }

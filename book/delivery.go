@@ -52,21 +52,6 @@ func outlivesReset(e *Event) bool {
 	return copied(e.Kind) && (e.Flags&DropCopy != 0 || e.Kind == Reduced && e.Reason == SelfTradePrevented)
 }
 
-// keepReports goes through the command's events that it has not seen yet. It is called when they
-// are complete, and before a session's connection or stream changes.
-func (m *Market) keepReports() {
-	if m.day.behaviour < secondDayBehaviour {
-		return
-	}
-	for ; m.keptUpTo < len(m.out); m.keptUpTo++ {
-		if e := &m.out[m.keptUpTo]; e.OutSeq != 0 && m.sessions.All[e.Session].IsWeb() {
-			m.noteWebReport(e)
-		} else if e.OutSeq != 0 {
-			m.keepReportFor(&m.streams[e.Session], e)
-		}
-	}
-}
-
 func (m *Market) keepReportFor(st *stream, e *Event) {
 	if e.OutSeq == 1 && st.len() == 0 {
 		st.oldestDetails = math.MaxUint32
@@ -123,30 +108,6 @@ func (m *Market) loseOldest(st *stream) {
 	}
 }
 
-// takeReceipt drops the reports that the command confirms. A report that was made before the
-// connection and has not been asked for is missed.
-func (m *Market) takeReceipt() {
-	c, s := m.cmd, m.sessionOf()
-	if m.day.behaviour < secondDayBehaviour || s == nil || s.Epoch != c.Epoch {
-		return
-	}
-	m.keepReports()
-	st, receipt := &m.streams[c.Session], c.receipt()
-	for st.pending.len > 0 {
-		r := st.pending.first()
-		if r.delivery == madeWaiting || r.number > receipt.To {
-			break
-		}
-		if r.delivery == madeAway && r.number < receipt.From {
-			*m.reports.push(&st.missed) = *r
-		}
-		m.reports.pop(&st.pending)
-	}
-	if receipt.To >= st.lostUpTo {
-		st.lost, st.lostUpTo = 0, 0
-	}
-}
-
 // setAside makes the pending reports missed ones, at the beginning of a stream. If the connection
 // goes on, follows is the lowest number that it has written, else 0. Those reports arrive before
 // the new stream's first message, so a receipt for that covers them.
@@ -175,42 +136,10 @@ func (m *Market) noteOffer(st *stream) {
 	}
 }
 
-// NewHistory is the Code of the Tick that marks where a cluster continues from a backup. In the
-// part of the log that was lost, clients may have got any report.
-const NewHistory = 'H'
-
 func (m *Market) offerAll() {
 	for number := 1; number < len(m.sessions.All); number++ {
 		m.noteOffer(&m.streams[number])
 	}
-}
-
-// carryOver sends the missed reports in the stream that has begun, and returns how many.
-func (m *Market) carryOver(number uint16) (count int) {
-	st := &m.streams[number]
-	if st.lost > 0 {
-		e := m.event(ReportsLost)
-		e.Session, e.Qty, e.InSeq = number, int64(st.lost), m.cmd.InSeq
-		if st.lost, st.lostUpTo = 0, 0; m.sessions.All[number].IsFIX() {
-			m.send(e, number)
-		}
-	}
-	for ; st.missed.len > 0; m.reports.pop(&st.missed) {
-		r := st.missed.first()
-		if planted("reports made while away are forgotten") && r.delivery == madeAway {
-			continue
-		}
-		o, e := r.Original(), m.vacant()
-		*e = o
-		e.Kind, e.Index, e.Time, e.Feed, e.FeedSeq = CarriedOver, m.counters.index, m.counters.time, 0, 0
-		m.send(e, number)
-		e.setOriginal(&o)
-		if r.delivery == madeConnected || r.Index <= st.offered || r.Flags&PossResend != 0 {
-			e.Flags |= PossResend
-		}
-		count++
-	}
-	return count
 }
 
 // codeUndelivered is the section of the undelivered reports.

@@ -1,0 +1,81 @@
+package book
+
+import "exchange/book/internal/trades"
+
+// KeptTrades is how many of the day's newest trades the market keeps.
+const KeptTrades = trades.Kept
+
+// Trade is a trade of the day. The arrays are by Side.
+type Trade struct {
+	Match uint64
+	// Time is in ns since the Unix epoch, Price in ticks, Qty in lots.
+	Time, Price, Qty int64
+	Instrument       uint16
+	// Code is that of its Filled events: 0, a cross type or Correction. Resting is the side whose
+	// event has Resting.
+	Code      byte
+	Resting   Side
+	OrderIDs  [2]uint64
+	ClientIDs [2]ClientID
+	Sessions  [2]uint16
+	Cancelled bool
+}
+
+func exportedTrade(t *trades.Trade) Trade {
+	return Trade{t.Match, t.Time, t.Price, int64(t.Qty), t.Instrument, t.Code, Side(t.Resting), t.Orders,
+		[2]ClientID{ClientID(t.ClientIDs[Buy]), ClientID(t.ClientIDs[Sell])}, t.Sessions, t.Cancelled != 0}
+}
+
+// TradesFrom appends up to n of the kept trades whose match numbers are at least from, oldest
+// first. whole is false if the day has such trades that are no longer kept.
+func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole bool) {
+	s := &m.venue.trades
+	for i := s.From(from); i < s.Len() && n > 0; i, n = i+1, n-1 {
+		dst = append(dst, exportedTrade(s.At(i)))
+	}
+	return dst, !s.Dropped(max(from, s.Before+1))
+}
+
+// LastMatch is the newest match number.
+func (m *Market) LastMatch() uint64 { return m.counters.match }
+
+// countTrade gives a trade its match number and keeps it. The caller then updates the orders and
+// the instrument's statistics, and sends the fills before any other report.
+func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code byte) {
+	m.counters.match++
+	m.counters.trades++
+	m.counters.volume += uint64(qty)
+	if m.day.behaviour < VenueBehaviour {
+		return
+	}
+	s := &m.venue.trades
+	t := s.Next()
+	if day := &m.ref.Instruments[resting.Instrument].Day; day.Trades == 0 {
+		s.Older[resting.Instrument] = trades.Prices{Last: day.Last, LastQty: day.LastQty}
+	}
+	t.Match, t.Time, t.Price, t.Qty = m.counters.match, m.counters.time, price, qty
+	t.Instrument, t.Code, t.Resting, t.Cancelled = resting.Instrument, code, resting.Side, 0
+	for _, o := range [2]*order{resting, other} {
+		t.Orders[o.Side&1], t.ClientIDs[o.Side&1], t.Sessions[o.Side&1] = o.ID, o.Name, o.Session
+		t.Reports[o.Side&1] = m.sessions.All[o.Session].NextOut
+	}
+	if t.Index = m.counters.index; other.Session == resting.Session {
+		t.Reports[other.Side&1]++
+	}
+	m.movePositions(t, 1)
+}
+
+// movePositions moves positions, traded values and funds by a trade (sign 1), or back (sign -1).
+func (m *Market) movePositions(t *trades.Trade, sign int64) {
+	if m.involvesFunds(t) {
+		m.moveFunds(t, sign)
+	}
+	l := &m.ref.Instruments[t.Instrument]
+	qty := int64(t.Qty) * l.Lot
+	value := m.money(t.Instrument, t.Price*l.Tick*qty)
+	for side, session := range t.Sessions {
+		participant := m.sessions.All[session].Participant
+		m.venue.accounts[participant].traded.Add(sign * value)
+		m.venue.of[t.Instrument].positions.Of(participant).Net += sign * qty * int64(1-2*side)
+	}
+}
