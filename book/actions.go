@@ -53,7 +53,7 @@ func (r ActionNote) apply(m *Market) Reason {
 	operator, verb, request := MakeClientID(cut(r.Operator, ClientIDLen)), cut(r.Verb, ClientIDLen), m.cmd.InSeq
 	a := m.operations.byRequest(request)
 	if a == nil || a.Done || a.Code != OperateNote || a.Operator != operator || a.Verb != verb {
-		a = m.newAction(Action{Request: request, Code: OperateNote, Operator: operator, Verb: verb})
+		a = m.operations.newAction(m.rules, m.counters.time, Action{Request: request, Code: OperateNote, Operator: operator, Verb: verb})
 	}
 	if r.Subject != "" {
 		a.Subject = cut(r.Subject, maxActionText)
@@ -63,13 +63,13 @@ func (r ActionNote) apply(m *Market) Reason {
 }
 
 // newAction puts an action on record, with its number and time.
-func (m *Market) newAction(a Action) *Action {
-	o, kept := &m.operations, actionsKept
-	if m.day.behaviour < ReferenceBehaviour {
+func (o *operations) newAction(rules rulesVersion, now int64, a Action) *Action {
+	kept := actionsKept
+	if rules < ReferenceBehaviour {
 		kept = fewActionsKept
 	}
 	o.count++
-	a.Number, a.Time = o.count, m.counters.time
+	a.Number, a.Time = o.count, now
 	o.actions = append(o.actions[max(0, len(o.actions)+1-kept):], a)
 	return &o.actions[len(o.actions)-1]
 }

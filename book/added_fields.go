@@ -33,10 +33,10 @@ func (d *Details) added() []uint64 {
 	return (*[detailsWords]uint64)(unsafe.Pointer(d))[fixedDetailsWords:]
 }
 
-// HasAddedFields tells whether a field behind OrigID is set.
+// HasAddedFields reports whether a field behind OrigID is set.
 func (c *Command) HasAddedFields() bool { return wordsSet(c.added()) > 0 }
 
-// MaxAddedLen is how many bytes the added fields of a command or an event may take when it is
+// MaxAddedLen returns how many bytes the added fields of a command or an event may take when it is
 // encoded, besides MaxCommandLen or MaxEventLen.
 func MaxAddedLen() int {
 	n := int(max(commandWords-fixedCommandWords, eventWords-fixedEventWords))
@@ -101,12 +101,12 @@ func hashAdded(h uint64, owner int, words []uint64) uint64 {
 // force, since some replica could not decode them, and has an order that used one rejected. So it
 // does with a request that those rules would misread.
 func (m *Market) Restrict(c *Command) {
-	if m.day.behaviour < IsolationBehaviour {
+	if m.rules < IsolationBehaviour {
 		c.Credentials = 0 // the gateway's check has to do
 	}
-	used := clearNewer(c.added(), addedSince[:], m.day.behaviour)
+	used := clearNewer(c.added(), addedSince[:], uint8(m.rules))
 	// Older rules would ignore the MinQty of an OUCH Replace.
-	used = used || c.Protocol == OUCH && c.Kind == Replace && c.MinQty != 0 && m.day.behaviour < secondDayBehaviour
+	used = used || c.Protocol == OUCH && c.Kind == Replace && c.MinQty != 0 && m.rules < secondDayBehaviour
 	if c.Reason == NoReason && (used && (c.Kind == Enter || c.Kind == Replace) || !m.Supports(c)) {
 		c.Reason = UnsupportedOrder
 	}

@@ -37,7 +37,7 @@ const (
 func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 	v := m.venue.of[instrument]
 	own := v.positions.Get(m.sessions.All[session].Participant).AllOrNone
-	return m.bounded() && int(own) >= mostAllOrNone-v.allOrNone && !planted("all-or-none orders are all tried")
+	return m.rules.bounded() && int(own) >= mostAllOrNone-v.allOrNone && !planted("all-or-none orders are all tried")
 }
 
 // passOver returns the first all-or-none order from whole on that an incoming order meets with so
@@ -47,7 +47,7 @@ func (m *Market) passOver(whole uint32, o *order, lots uint32, r *reach, mayPaus
 		switch w := m.order(whole); {
 		case !o.crosses(w.Price):
 			return 0, true
-		case w.Open <= lots && (r.has(w.Price) || !m.bounded()):
+		case w.Open <= lots && (r.has(w.Price) || !m.rules.bounded()):
 			return whole, true
 		case mayPause && !m.work.affords(m.work.look):
 			return 0, false
@@ -72,13 +72,13 @@ func (m *Market) retryFrom(slot uint32) {
 			m.dryRun(m.order(slot), m.order(slot).Open)
 			m.work.workSizes = sizes
 		}
-	case !m.crossesAny(o):
-	case m.bounded():
+	case !m.orders.crossesAny(o):
+	case m.rules.bounded():
 		m.backlogOf(o.Instrument).retry[o.Side] = true
 	default:
 		// Those tried leave the ladder only by trading, and then are all that leaves it on this
 		// side.
-		for slot != 0 && m.crossesAny(m.order(slot)) {
+		for slot != 0 && m.orders.crossesAny(m.order(slot)) {
 			next := m.orders.After(slot)
 			m.tryAgain(slot)
 			slot = next
@@ -91,7 +91,7 @@ func (m *Market) tryAgain(slot uint32) Reason {
 	o := m.order(slot)
 	why := m.fillable(o, o.Open, NotFillable)
 	if why == NoReason {
-		r := m.reachOf(o)
+		r := m.venue.reachOf(&m.ref, o)
 		m.withdraw(slot)
 		m.settle(slot, m.match(slot, &r, o.Open))
 	}
@@ -105,9 +105,9 @@ func (m *Market) tryAgain(slot uint32) Reason {
 // next retryPause. So a firm with orders that are costly to try keeps only its own from trading.
 func (m *Market) retryFirst(instrument uint16, side Side) Reason {
 	t, total := &m.matching, 0
-	tried := m.leftOut(instrument, side)
+	tried := m.matching.leftOut(m.NumParticipants(), m.work.retry, m.counters.time, instrument, side)
 	slot := m.orders.First(&m.orders.Of(instrument)[levels.AllOrNones+side])
-	for ; slot != 0 && m.crossesAny(m.order(slot)) && total < retryingFirms*m.work.retry; slot = m.orders.After(slot) {
+	for ; slot != 0 && m.orders.crossesAny(m.order(slot)) && total < retryingFirms*m.work.retry; slot = m.orders.After(slot) {
 		if !m.work.affords(m.work.look) {
 			return paused
 		}
@@ -135,20 +135,19 @@ type costlyFirm struct {
 }
 
 // leftOut returns the steps that each participant has used when a search begins.
-func (m *Market) leftOut(instrument uint16, side Side) []int {
-	t := &m.matching
-	if len(t.tried) <= m.NumParticipants() {
-		t.tried = make([]int, m.NumParticipants()+1)
+func (t *matching) leftOut(participants int, retry int, now int64, instrument uint16, side Side) []int {
+	if len(t.tried) <= participants {
+		t.tried = make([]int, participants+1)
 	}
 	clear(t.tried)
 	over := 0
-	for over < len(t.costly) && (t.costly[over].until <= m.counters.time || len(t.costly)-over > mostCostly) {
+	for over < len(t.costly) && (t.costly[over].until <= now || len(t.costly)-over > mostCostly) {
 		over++
 	}
 	t.costly = slices.Delete(t.costly, 0, over)
 	for _, f := range t.costly {
 		if f.instrument == instrument && f.side == side {
-			t.tried[f.participant] = m.work.retry
+			t.tried[f.participant] = retry
 		}
 	}
 	return t.tried

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	"exchange/book/internal/levels"
 	"exchange/book/internal/risk"
 )
 
@@ -25,7 +26,7 @@ func amountOf(units uint64, decimals int) (a Amount) {
 	return a
 }
 
-// Add is a + b.
+// Add returns a + b.
 func (a Amount) Add(b Amount) Amount {
 	var carry uint64
 	a.lo, carry = bits.Add64(a.lo, b.lo, 0)
@@ -34,7 +35,7 @@ func (a Amount) Add(b Amount) Amount {
 	return a
 }
 
-// Sub is a - b.
+// Sub returns a - b.
 func (a Amount) Sub(b Amount) Amount { return a.Add(b.negated()) }
 
 func (a Amount) negated() Amount { return Amount{^a.lo, ^a.mid, ^a.hi}.Add(Amount{lo: 1}) }
@@ -47,10 +48,10 @@ func (a Amount) times(sign int64) Amount {
 	return a
 }
 
-// IsNegative tells whether a is below 0.
+// IsNegative reports whether a is below 0.
 func (a Amount) IsNegative() bool { return int64(a.hi) < 0 }
 
-// String is the exact decimal number, without zeros at the end of its fraction.
+// String returns the exact decimal number, without zeros at the end of its fraction.
 func (a Amount) String() string {
 	if a.IsNegative() {
 		return "-" + a.negated().String()
@@ -80,4 +81,40 @@ func ParseAmount(text string) (Amount, error) {
 		return n
 	}
 	return amountOf(number(parts[1]), 0).Add(amountOf(number(parts[2]), len(parts[2]))), nil
+}
+
+// units converts the ticks and lots of an instrument's revision to amounts.
+type units struct {
+	tick, lot int64
+	decimals  Decimals
+}
+
+// value returns the amount of a sum of ticks times lots. The largest sum, of a trailing stop beyond
+// the highest price, is below 2^64 units.
+func (u units) value(sum uint64) Amount {
+	return amountOf(sum*uint64(u.tick)*uint64(u.lot), u.decimals.Value())
+}
+
+func (u units) quantity(lots int64) Amount {
+	return amountOf(uint64(lots*u.lot), u.decimals.Quantity())
+}
+
+// cover returns the amount that so many lots of an order need at a price, in the currency that the
+// order pays with.
+func (u units) cover(k levels.Kind, price, lots int64) Amount {
+	switch {
+	case Side(k.Side) == Sell:
+		return u.quantity(lots)
+	case OrderType(k.Type) == Budget:
+		return u.value(uint64(price))
+	}
+	return u.value(uint64(price) * uint64(lots))
+}
+
+// money converts a price times a quantity, both with these decimals, to MoneyDecimals.
+func (d Decimals) money(value int64) int64 {
+	if d != 0 {
+		return risk.Shift(value, MoneyDecimals-d.Value())
+	}
+	return value
 }

@@ -36,7 +36,7 @@ type APIKeyChange struct {
 func (r APIKeyChange) check(m *Market) Preview {
 	_, exists := m.APIKey(r.ID)
 	participant, hasParticipant := m.ref.ByName(r.Participant)
-	why := r.Op.fault(exists)
+	why := r.Op.rejectReason(exists)
 	switch {
 	case why != NoReason || r.Op == OpRemove:
 	case !isName(r.ID):
@@ -48,7 +48,7 @@ func (r APIKeyChange) check(m *Market) Preview {
 	case !exists && len(m.apiKeys.All) >= MaxAPIKeys:
 		why = APIKeysFull
 	default:
-		why = m.webSessionFault(participant)
+		why = m.webSessionReason(participant)
 	}
 	return Preview{Reason: why}
 }
@@ -86,17 +86,19 @@ func (m *Market) APIKey(id string) (APIKey, bool) {
 }
 
 // APIKeys lists all API keys by id.
-func (m *Market) APIKeys() (all []APIKey) {
-	for _, t := range m.apiKeys.All {
-		all = append(all, storedKey(t))
+func (m *Market) APIKeys() []APIKey { return m.apiKeys.list() }
+
+func (all *apiKeys) list() (keys []APIKey) {
+	for _, t := range all.All {
+		keys = append(keys, storedKey(t))
 	}
-	return all
+	return keys
 }
 
-func (m *Market) codeAPIKeys(c *state.Codec) {
-	if m.apiKeys.Code(c, MaxAPIKeys, "API keys"); c.Reading {
-		for _, key := range m.APIKeys() {
-			m.apiKeys.admit(key)
+func (all *apiKeys) code(c *state.Codec) {
+	if all.Code(c, MaxAPIKeys, "API keys"); c.Reading {
+		for _, key := range all.list() {
+			all.admit(key)
 		}
 	}
 }

@@ -13,7 +13,7 @@ func (m *Market) fillable(o *order, lots uint32, lacking Reason) Reason {
 		return lacking
 	case o.typ() == Budget && (o.side() == Buy && t.notional > o.Price || o.side() == Sell && t.notional < o.Price):
 		return BudgetNotMet
-	case m.bounded() && m.buysWithoutCover(o) && !m.canPay(o, m.valueOf(o.Instrument, uint64(t.goalNotional))):
+	case m.rules.bounded() && m.buysWithoutCover(o) && !m.canPay(o, m.ref.units(o.Instrument).value(uint64(t.goalNotional))):
 		return InsufficientFunds
 	case !m.work.affords(t.met * m.work.fill):
 		return paused
@@ -45,7 +45,7 @@ func (t *trial) fill(price, qty int64) {
 // the order would be stopped.
 func (m *Market) dryRun(o *order, goal uint32) trial {
 	t := trial{o: o, goal: min(goal, o.Open)}
-	ladders, side, reach := m.orders.Of(o.Instrument), 1-o.Side, m.reachOf(o)
+	ladders, side, reach := m.orders.Of(o.Instrument), 1-o.Side, m.venue.reachOf(&m.ref, o)
 	index, whole := ladders[side].Best, m.orders.First(&ladders[levels.AllOrNones+side])
 	for t.goesOn() {
 		var decided bool
@@ -97,7 +97,7 @@ type reserve struct{ slot, open uint32 }
 // dryRunAt takes a trial through one level: what is shown, then the further parts of icebergs in
 // turn, then the hidden orders.
 func (m *Market) dryRunAt(t *trial, lv *levels.Level) {
-	if !m.bounded() && t.o.selfTrade() == SelfTradeAllowed {
+	if !m.rules.bounded() && t.o.selfTrade() == SelfTradeAllowed {
 		t.fill(lv.Price, lv.Qty) // the fills need not be counted
 		return
 	}
@@ -111,7 +111,7 @@ func (m *Market) dryRunAt(t *trial, lv *levels.Level) {
 		left := reserves[:0]
 		for _, r := range reserves {
 			part := r.open
-			if m.bounded() {
+			if m.rules.bounded() {
 				part = min(part, m.orders.Terms(r.slot).Display)
 			}
 			if t.goesOn() && m.meet(t, r.slot, part) && part < r.open {

@@ -81,7 +81,7 @@ func (m *Market) busy(instrument uint16) bool {
 	return len(m.matching.busy) != 0 && m.venue.of[instrument].backlog.busy
 }
 
-// backlogOf gives an instrument's backlog, to add work to it.
+// backlogOf returns an instrument's backlog, to add work to it.
 func (m *Market) backlogOf(instrument uint16) *backlog {
 	b := &m.venue.of[instrument].backlog
 	if !b.busy {
@@ -90,14 +90,14 @@ func (m *Market) backlogOf(instrument uint16) *backlog {
 	return b
 }
 
-func (m *Market) arrivalOf(o *order) arrival { return m.matching.arrivals[o.ID] }
+func (t *matching) arrivalOf(o *order) arrival { return t.arrivals[o.ID] }
 
-// heldAt is the price at which an order without a limit counts in its ladder.
-func (m *Market) heldAt(o *order) int64 {
-	if m.queued(o) {
-		return m.arrivalOf(o).stop
+// heldAt returns the price at which an order without a limit counts in its ladder.
+func (t *matching) heldAt(orders *openOrders, o *order) int64 {
+	if orders.queued(o) {
+		return t.arrivalOf(o).stop
 	}
-	return m.orders.Level(o.Level).Price
+	return orders.Level(o.Level).Price
 }
 
 // enqueue puts an order that is in no ladder at the end of a queue.
@@ -121,7 +121,7 @@ func (m *Market) countQueuedStop(o *order, more int) {
 
 // forgetArrival is called for an order that leaves its ladder.
 func (m *Market) forgetArrival(o *order) {
-	if m.arrivalOf(o).untriggered {
+	if m.matching.arrivalOf(o).untriggered {
 		m.countQueuedStop(o, -1)
 	}
 	delete(m.matching.arrivals, o.ID)
@@ -253,9 +253,9 @@ func (m *Market) followPrice(number uint16, b *backlog) bool {
 		}
 	}
 	p.trails = false
-	slot := m.firstReached(number, levels.Stopped+uint8(Buy), p.price/tick)
+	slot := m.orders.firstReached(number, levels.Stopped+uint8(Buy), p.price/tick)
 	if slot == 0 {
-		slot = m.firstReached(number, levels.Stopped+uint8(Sell), (p.price+tick-1)/tick)
+		slot = m.orders.firstReached(number, levels.Stopped+uint8(Sell), (p.price+tick-1)/tick)
 	}
 	switch {
 	case slot == 0:
@@ -293,7 +293,7 @@ func (m *Market) nextTurn(number uint16, queue uint8) bool {
 	}
 	ladders := m.orders.Of(number)
 	slot := m.orders.First(&ladders[queue])
-	a := m.arrivalOf(m.order(slot))
+	a := m.matching.arrivalOf(m.order(slot))
 	m.work.looked++
 	m.withdraw(slot)
 	m.takeTurn(slot, queue, a)
@@ -307,16 +307,16 @@ func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	b := &m.venue.of[o.Instrument].backlog
 	why := m.ending(slot)
 	if why == NoReason && !a.untriggered {
-		why = m.turnFault(o, queue, a.minimum)
+		why = m.turnReason(o, queue, a.minimum)
 	}
 	switch trades := m.trades(o.Instrument); {
 	case why != NoReason:
 		m.drop(slot, why)
-	case a.untriggered && trades && (queue == levels.Elected || m.reached(slot)):
+	case a.untriggered && trades && (queue == levels.Elected || m.venue.reached(&m.ref, &m.orders, slot)):
 		m.trigger(slot)
 	case a.untriggered:
 		m.waitAnew(slot)
-	case m.collects(o.Instrument, o.tif()):
+	case m.venue.collects(o.Instrument, o.tif()):
 		m.collect(slot)
 	case !trades:
 		m.settle(slot, NoReason)
@@ -328,8 +328,8 @@ func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	}
 }
 
-// turnFault is why an order that was accepted cannot come in at its turn.
-func (m *Market) turnFault(o *order, queue uint8, minimum uint32) Reason {
+// turnReason returns the reject reason if an order that was accepted cannot come in at its turn.
+func (m *Market) turnReason(o *order, queue uint8, minimum uint32) Reason {
 	phase, postOnly := m.venue.of[o.Instrument].phase, o.conditions()&(PostOnly|PostOnlySlide) != 0
 	canWait := livesOn(o.tif()) && minimum == 0
 	best := m.orders.Of(o.Instrument)[1-o.Side].Best
@@ -344,7 +344,7 @@ func (m *Market) turnFault(o *order, queue uint8, minimum uint32) Reason {
 	case m.live(o.Instrument) && postOnly && crosses:
 		return WouldTrade
 	case m.live(o.Instrument) && queue == levels.Arrived:
-		return m.dayValueFault(o)
+		return m.dayValueReason(o)
 	case m.live(o.Instrument):
 	case canWait && o.Price != 0 && (!crosses || o.conditions()&AllOrNone != 0): // it can rest until trading resumes
 	case m.phase != StartOfMarketHours:
@@ -360,7 +360,7 @@ func (m *Market) codeMatching(c *state.Codec) {
 	t := &m.matching
 	if left := state.Count[uint32](c, m.work.left); c.Reading {
 		m.work.workSizes, m.work.left = boundedWork, left
-		m.shareRevisions()
+		m.venue.shareRevisions(&m.ref)
 	}
 	for i := range state.Each[uint16](c, len(t.costly), mostCostly+retryingFirms, "firms with costly all-or-none orders") {
 		f := state.Element(c, &t.costly, i-1)
@@ -400,7 +400,7 @@ func (m *Market) codeBacklog(c *state.Codec, number uint16) {
 	}
 	for queue := levels.Paused; queue < levels.Ladders; queue++ {
 		for slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0; slot = m.orders.After(slot) {
-			a := m.arrivalOf(m.order(slot))
+			a := m.matching.arrivalOf(m.order(slot))
 			if c.Values(&a.stop, &a.minimum, &a.untriggered); c.Reading {
 				if m.matching.keep(m.order(slot).ID, a); a.untriggered && int(m.order(slot).Session) <= m.NumSessions() {
 					m.countQueuedStop(m.order(slot), 1)

@@ -67,8 +67,6 @@ func (b *blotter) len() int { return b.open.Len() + b.ended.Len() + b.fills.Len(
 type blotters struct {
 	of                 []*blotter // by session; nil: it has none
 	open, ended, fills int        // in all of them
-	// funded is the id of the order with funds that comes in now; 0: none does.
-	funded uint64
 }
 
 // noBlotter is that of a session without orders. It stays empty.
@@ -105,6 +103,27 @@ func (b *blotter) find(id uint64) *WebOrder {
 	return b.ended.Find(id)
 }
 
+// order, ordersFrom and fillsFrom answer WebOrder, WebOrders and WebFills.
+func (all *blotters) order(session uint16, id uint64, name *ClientID) *WebOrder {
+	b := all.read(session)
+	if id == 0 {
+		id = b.named[*name]
+	}
+	return b.find(id)
+}
+
+func (all *blotters) ordersFrom(session uint16, ended, above bool, id uint64) iter.Seq2[uint64, *WebOrder] {
+	b := all.read(session)
+	if ended {
+		return from(&b.ended, above, id)
+	}
+	return from(&b.open, above, id)
+}
+
+func (all *blotters) fillsFrom(session uint16, above bool, position uint64) iter.Seq2[uint64, *WebFill] {
+	return from(&all.read(session).fills, above, position)
+}
+
 func from[T any](l *sorted.List[T], above bool, key uint64) iter.Seq2[uint64, *T] {
 	if above {
 		return l.Above(key)
@@ -112,17 +131,16 @@ func from[T any](l *sorted.List[T], above bool, key uint64) iter.Seq2[uint64, *T
 	return l.Below(key)
 }
 
-// noteWebReport takes a report to a web session into its blotter.
-func (m *Market) noteWebReport(e *Event) {
-	if !copied(e.Kind) || e.Kind == Rejected {
-		return
-	}
-	all, l := &m.blotters, &m.ref.Instruments[e.Instrument]
+// changesBlotter reports whether reports of a kind change a blotter.
+func changesBlotter(k EventKind) bool { return copied(k) && k != Rejected }
+
+// note takes such a report into its session's blotter. c is the command that has caused it, and u
+// are the units of its instrument.
+func (all *blotters) note(e *Event, c *Command, u units) {
 	b := all.write(e.Session)
 	if e.Kind == Accepted {
-		c := m.cmd
-		b.open.Insert(e.OrderID, &WebOrder{ID: e.OrderID, Created: e.Time, Expire: c.Expire, Price: e.Price * l.Tick,
-			StopPrice: e.StopPrice * l.Tick, Qty: e.Qty * l.Lot, Display: c.Display * l.Lot, Funds: int64(c.Funds()),
+		b.open.Insert(e.OrderID, &WebOrder{ID: e.OrderID, Created: e.Time, Expire: c.Expire, Price: e.Price * u.tick,
+			StopPrice: e.StopPrice * u.tick, Qty: e.Qty * u.lot, Display: c.Display * u.lot, Funds: int64(c.Funds()),
 			ClientID: e.ClientID, Instrument: e.Instrument, Side: e.Side, Type: e.Type, TIF: e.TIF, Conditions: e.Conditions,
 			SelfTrade: c.SelfTrade})
 		b.named[e.ClientID] = e.OrderID
@@ -132,10 +150,10 @@ func (m *Market) noteWebReport(e *Event) {
 	fill := WebFill{Match: e.Match, OrderID: e.OrderID, Time: e.Time, Instrument: e.Instrument, Side: e.Side, Resting: e.Resting}
 	switch e.Kind {
 	case Filled:
-		fill.Price, fill.Qty = e.LastPrice*l.Tick, e.LastQty*l.Lot
+		fill.Price, fill.Qty = e.LastPrice*u.tick, e.LastQty*u.lot
 		all.addFill(b, &fill)
 	case TradeCancelled:
-		fill.Price, fill.Qty = e.LastPrice*l.Tick, -e.LastQty*l.Lot
+		fill.Price, fill.Qty = e.LastPrice*u.tick, -e.LastQty*u.lot
 		all.removeFill(b, fill)
 	}
 	o := b.find(e.OrderID)
@@ -145,7 +163,7 @@ func (m *Market) noteWebReport(e *Event) {
 	if o.Cum, o.Value = o.Cum+fill.Qty, o.Value+fill.Price*fill.Qty; o.Ended != 0 {
 		return
 	}
-	switch o.Qty = e.Qty * l.Lot; {
+	switch o.Qty = e.Qty * u.lot; {
 	case e.Kind == Triggered:
 		o.Triggered = e.Time
 	case e.Leaves == 0:
@@ -195,7 +213,7 @@ func (all *blotters) removeFill(b *blotter, f WebFill) {
 	}
 }
 
-// fullest is the first blotter that has most of something.
+// fullest returns the first blotter that has most of something.
 func (all *blotters) fullest(count func(*blotter) int) *blotter {
 	fullest := &noBlotter
 	for _, b := range all.of {
@@ -213,10 +231,15 @@ func (all *blotters) snapshotBytes() int {
 	return (all.open+all.ended)*int(unsafe.Sizeof(WebOrder{})) + 8*all.ended + all.fills*int(unsafe.Sizeof(WebFill{}))
 }
 
-// codeBlotters is the section of the blotters.
-func (m *Market) codeBlotters(c *state.Codec) {
-	all := &m.blotters
-	for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "blotters") {
+// section returns the blotters' section of a snapshot. It is large, so hash takes its place in the
+// state's hash.
+func (all *blotters) section(sessions, instruments int) state.Section {
+	return state.Section{Name: "blotters", Empty: all.empty(), Large: true,
+		Code: func(c *state.Codec) { all.code(c, sessions, instruments) }}
+}
+
+func (all *blotters) code(c *state.Codec, sessions, instruments int) {
+	for number := range state.Each[uint16](c, sessions, sessions, "blotters") {
 		b := all.read(uint16(number))
 		if state.Count[uint8](c, int(state.Flag(b.len() > 0))) == 0 {
 			continue
@@ -225,12 +248,12 @@ func (m *Market) codeBlotters(c *state.Codec) {
 		}
 		orderID := func(o *WebOrder) uint64 {
 			b.named[o.ClientID] = o.ID
-			return o.ID * state.Flag(int(o.Instrument) <= m.NumInstruments())
+			return o.ID * state.Flag(int(o.Instrument) <= instruments)
 		}
 		b.open.Code(c, "open web orders", orderID)
 		b.ended.Code(c, "ended web orders", orderID)
 		b.fills.Code(c, "web fills", func(f *WebFill) uint64 {
-			return f.key() * state.Flag(int(f.Instrument) <= m.NumInstruments() && f.spare == 0)
+			return f.key() * state.Flag(int(f.Instrument) <= instruments && f.spare == 0)
 		})
 		for i := range b.ended.Len() {
 			if state.Value(c, state.Element(c, &b.endings, i)); c.Reading && b.ended.Find(b.endings[i]) == nil {

@@ -58,7 +58,7 @@ func (k *Calendar) code(c *state.Codec) {
 	}
 }
 
-// PhaseAt gives the calendar's phase at a time, and when that phase began. Times are ns since the
+// PhaseAt returns the calendar's phase at a time, and when that phase began. Times are ns since the
 // Unix epoch.
 func (k *Calendar) PhaseAt(now int64, zone *time.Location) (phase TradingPhase, since int64) {
 	phases := [...]TradingPhase{PhaseClosed, PhaseClosingCall, PhaseContinuous, PhaseOpeningCall}
@@ -90,13 +90,13 @@ type CalendarChange struct {
 	Op Op `record:"op"`
 }
 
-func (m *Market) findCalendar(name string) (at int, found bool) {
-	return slices.BinarySearchFunc(m.venue.calendars, name, func(k Calendar, name string) int { return strings.Compare(k.Name, name) })
+func (ve *venue) findCalendar(name string) (at int, found bool) {
+	return slices.BinarySearchFunc(ve.calendars, name, func(k Calendar, name string) int { return strings.Compare(k.Name, name) })
 }
 
 func (r CalendarChange) check(m *Market) Preview {
-	_, exists := m.findCalendar(r.Name)
-	why := r.Op.fault(exists)
+	_, exists := m.venue.findCalendar(r.Name)
+	why := r.Op.rejectReason(exists)
 	switch {
 	case why != NoReason:
 	case r.Op == OpRemove:
@@ -115,7 +115,7 @@ func (r CalendarChange) check(m *Market) Preview {
 
 func (r CalendarChange) apply(m *Market) Reason {
 	all := &m.venue.calendars
-	switch at, exists := m.findCalendar(r.Name); {
+	switch at, exists := m.venue.findCalendar(r.Name); {
 	case r.Op == OpRemove:
 		*all = slices.Delete(*all, at, at+1)
 	case !exists:
@@ -160,7 +160,7 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 			late := state.HashWords(secret, uint64(i), uint64(end)) % uint64(v.RandomEndSeconds*second+1)
 			return now >= end+int64(late*state.Flag(secret != 0))
 		}
-		at, has := m.findCalendar(v.calendar)
+		at, has := m.venue.findCalendar(v.calendar)
 		switch {
 		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
 			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))

@@ -8,27 +8,28 @@ import (
 // In a call, limit orders rest in the book, which may cross. Market orders are held in a ladder of
 // their own. So are on-close orders until the closing call begins. Held orders are not shown.
 
-// forAuction tells whether orders of a time in force trade only in an auction.
+// forAuction reports whether orders of a time in force trade only in an auction.
 func forAuction(tif TimeInForce) bool { return tif >= OnOpen && tif <= OnReopen }
 
 // bindsToAuction is forAuction for a time in force that a request names, which may be any.
-func (m *Market) bindsToAuction(tif TimeInForce) bool {
-	return tif >= OnOpen && m.day.behaviour >= VenueBehaviour
+func (rules rulesVersion) bindsToAuction(tif TimeInForce) bool {
+	return tif >= OnOpen && rules >= VenueBehaviour
 }
 
-// knowsTIF tells whether the rules in force have a time in force.
-func (m *Market) knowsTIF(tif TimeInForce) bool {
-	return tif < timesInForce || tif <= OnReopen && m.day.behaviour >= VenueBehaviour
+// knowsTIF reports whether the rules in force have a time in force.
+func (rules rulesVersion) knowsTIF(tif TimeInForce) bool {
+	return tif < timesInForce || tif <= OnReopen && rules >= VenueBehaviour
 }
 
-// collects tells whether an order that comes in now waits for an auction.
-func (m *Market) collects(instrument uint16, tif TimeInForce) bool {
-	return m.venue.of[instrument].phase != PhaseContinuous || tif == OnClose
+// collects reports whether an order that comes in now waits for an auction.
+func (ve *venue) collects(instrument uint16, tif TimeInForce) bool {
+	return ve.of[instrument].phase != PhaseContinuous || tif == OnClose
 }
 
-// phaseFault is why an instrument's phase takes no such order, or no such replacement.
-func (m *Market) phaseFault(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
-	switch v := m.venue.of[instrument]; {
+// phaseReason returns the reject reason if an instrument's phase takes no such order, or no such
+// replacement.
+func (ve *venue) phaseReason(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
+	switch v := ve.of[instrument]; {
 	case v.frozen() || v.deferred.due:
 		return AuctionUnderWay
 	case v.phase == PhaseClosed:
@@ -43,13 +44,13 @@ func (m *Market) phaseFault(instrument uint16, tif TimeInForce, conditions Condi
 	return NoReason
 }
 
-// entryPhaseFault is phaseFault for an Enter. A market order needs room if it is held.
-func (m *Market) entryPhaseFault() Reason {
+// entryPhaseReason is phaseReason for an Enter. A market order needs room if it is held.
+func (m *Market) entryPhaseReason() Reason {
 	c := m.cmd
-	if !m.collects(c.Instrument, c.TIF) && !forAuction(c.TIF) && !m.venue.of[c.Instrument].frozen() {
+	if !m.venue.collects(c.Instrument, c.TIF) && !forAuction(c.TIF) && !m.venue.of[c.Instrument].frozen() {
 		return NoReason
 	}
-	switch why := m.phaseFault(c.Instrument, c.TIF, c.Conditions, c.MinQty); {
+	switch why := m.venue.phaseReason(c.Instrument, c.TIF, c.Conditions, c.MinQty); {
 	case forAuction(c.TIF) && (stops.has(c.Type) || c.MinQty != 0 || c.Conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
 		return UnsupportedOrder
 	case why != NoReason:
@@ -80,7 +81,7 @@ func (m *Market) collect(slot uint32) {
 	case ladder < levels.AtMarket:
 		m.restAndShow(slot)
 	default:
-		if !m.holdsOrders(o.Instrument) {
+		if !m.orders.holdsOrders(o.Instrument) {
 			v.valuation = m.likelyPrice(o.Instrument, o.side()) * m.ref.Instruments[o.Instrument].Tick
 		}
 		m.place(slot, ladder, 0)
@@ -101,8 +102,8 @@ func (m *Market) release(slot uint32, price int64) {
 	m.collect(slot)
 }
 
-// auctionPrice is what would trade if the call ended now. It takes time in proportion to the prices
-// at which something can trade.
+// auctionPrice returns what would trade if the call ended now. It takes time in proportion to the
+// prices at which something can trade.
 func (m *Market) auctionPrice(instrument uint16) auction.Result {
 	ladders := m.orders.Of(instrument)
 	var sides [2]auction.Side
@@ -118,19 +119,19 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 		}
 		m.venue.curves[side] = curve
 		m.work.looked += uint64(len(curve))
-		sides[side] = auction.Side{Market: m.marketQty(instrument, Side(side)), Limits: curve}
+		sides[side] = auction.Side{Market: m.orders.marketQty(instrument, Side(side)), Limits: curve}
 	}
 	if planted("an auction ignores the reference price") {
 		return auction.Price(sides[Buy], sides[Sell], 0)
 	}
-	return auction.Price(sides[Buy], sides[Sell], m.referencePrice(instrument))
+	return auction.Price(sides[Buy], sides[Sell], m.ref.referencePrice(instrument))
 }
 
 // Indication is the result that an auction would have: the Price in ticks, the Volume in lots, and
 // the buys less the sells at that price as Surplus. All is 0 if nothing would trade.
 type Indication auction.Result
 
-// Indication is what was published last about an instrument's call.
+// Indication returns what was published last about an instrument's call.
 func (m *Market) Indication(instrument uint16) Indication {
 	return Indication(m.venue.of[instrument].indicated)
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"exchange/book/internal/levels"
+	"exchange/book/internal/session"
 	"exchange/book/internal/state"
 )
 
@@ -25,7 +26,7 @@ import (
 // request about it ends it and comes too late, a stop does not come in, and does not trail. So none
 // ever moves to where the sweep has been. Orders that are entered later are not meant.
 //
-// Under the behaviours before piecesBehaviour the first piece is always all of it.
+// Under the rules before piecesBehaviour the first piece is always all of it.
 
 // sweep is one request to end orders.
 type sweep struct {
@@ -124,7 +125,7 @@ func newSweeps(l *Limits) sweeps {
 // Unfinished is not 0 while the market has work left that only a Tick continues, and differs after
 // each piece of it. The leader proposes a Tick for each.
 func (m *Market) Unfinished() (piece uint64) {
-	if len(m.sweeps.asked) == 0 && !m.overdue() && !m.opening.busy && m.ids.Uncarried() == 0 && len(m.venue.working) == 0 &&
+	if len(m.sweeps.asked) == 0 && !m.orders.overdue(m.counters.time) && !m.opening.busy && m.ids.Uncarried() == 0 && len(m.venue.working) == 0 &&
 		len(m.matching.busy) == 0 {
 		return 0
 	}
@@ -137,7 +138,7 @@ func (m *Market) sweep(s sweep) {
 	m.sweeps.asked = append(m.sweeps.asked, s)
 	for k := range m.sweeps.passes {
 		if !m.sweeps.passes[k].busy {
-			m.startPass(k)
+			m.sweeps.startPass(&m.sessions, k)
 			m.goOn(k)
 			return
 		}
@@ -174,13 +175,13 @@ func (m *Market) atOnce(piece func()) {
 }
 
 // startPass begins a pass for all sweeps that wait.
-func (m *Market) startPass(k int) {
-	p, first := &m.sweeps.passes[k], true
+func (t *sweeps) startPass(sessions *session.Table, k int) {
+	p, first := &t.passes[k], true
 	*p = pass{busy: true, ladder: beforeFirst}
-	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; s.pass == 0 {
+	for i := range t.asked {
+		if s := &t.asked[i]; s.pass == 0 {
 			s.pass = uint8(k + 1)
-			m.noteSweep(s)
+			t.note(sessions, s)
 			if first {
 				p.only = s.instrument
 			} else if s.instrument != p.only {
@@ -194,22 +195,22 @@ func (m *Market) startPass(k int) {
 	}
 }
 
-// noteSweep notes whose orders a sweep may mean.
-func (m *Market) noteSweep(s *sweep) {
-	for number := range m.sessions.All {
-		if s.whose >= ofAll || s.whose == ofSession && uint16(number) == s.of || s.whose == ofParticipant && m.sessions.All[number].Participant == s.of {
-			m.sweeps.of[number] |= 1 << (s.pass - 1)
+// note marks the sessions whose orders a sweep may mean.
+func (t *sweeps) note(sessions *session.Table, s *sweep) {
+	for number := range sessions.All {
+		if s.whose >= ofAll || s.whose == ofSession && uint16(number) == s.of || s.whose == ofParticipant && sessions.All[number].Participant == s.of {
+			t.of[number] |= 1 << (s.pass - 1)
 		}
 	}
 }
 
-// means tells whether a sweep means an open order.
+// means reports whether a sweep means an open order.
 func (m *Market) means(s *sweep, slot uint32) bool {
 	o := m.order(slot)
 	if o.ID > s.last || s.instrument != 0 && o.Instrument != s.instrument || s.flags&OneSide != 0 && o.side() != s.side {
 		return false
 	}
-	if s.only == onlyAccount && !m.hasAccount(slot, &s.pattern) || s.only == onlyDayOrders && !m.endsWithDay(o) {
+	if s.only == onlyAccount && !m.details.hasAccount(&m.orders, slot, &s.pattern) || s.only == onlyDayOrders && !o.endsWithDay() {
 		return false
 	}
 	switch s.whose {
@@ -219,34 +220,34 @@ func (m *Market) means(s *sweep, slot uint32) bool {
 	case ofParticipant:
 		return m.sessions.All[o.Session].Participant == s.of
 	case ofDay:
-		return m.endsWithDay(o)
+		return o.endsWithDay()
 	case ofPostOnly:
 		return o.conditions()&(PostOnly|PostOnlySlide) != 0
 	case ofAuction:
-		return forAuction(o.tif()) && (o.tif() != OnClose || !m.held(slot))
+		return forAuction(o.tif()) && (o.tif() != OnClose || !m.orders.held(slot))
 	case ofClose:
 		return forAuction(o.tif())
 	}
 	return true
 }
 
-// pieceNow is how many steps a piece may take.
-func (m *Market) pieceNow() int {
-	if m.day.behaviour < piecesBehaviour {
+// pieceNow returns how many steps a piece may take.
+func (t *sweeps) pieceNow(rules rulesVersion) int {
+	if rules < piecesBehaviour {
 		return math.MaxInt
 	}
-	return m.sweeps.piece
+	return t.piece
 }
 
 // goOn does a piece of a pass, and answers if it was the last one.
 func (m *Market) goOn(k int) {
 	t := &m.sweeps
-	p, bit, left := &t.passes[k], uint8(1)<<k, m.pieceNow()
+	p, bit, left := &t.passes[k], uint8(1)<<k, m.sweeps.pieceNow(m.rules)
 	for left > 0 {
 		left -= t.look
 		m.work.looked++
 		if p.next == 0 {
-			if !m.nextLadder(p) {
+			if !m.orders.nextLadder(&m.ref, p) {
 				m.endPass(k)
 				return
 			}
@@ -255,7 +256,7 @@ func (m *Market) goOn(k int) {
 		slot := p.next
 		if o := m.order(slot); t.of[o.Session]&bit != 0 {
 			if s := m.sweepOf(slot, uint8(k+1)); s != nil {
-				if m.allocated(slot) {
+				if m.venue.allocated(&m.orders, slot) {
 					return // the pass goes on after the auction's fills
 				}
 				s.count++
@@ -269,10 +270,10 @@ func (m *Market) goOn(k int) {
 }
 
 // nextLadder takes a pass to the first order of the next ladder; false: there is none.
-func (m *Market) nextLadder(p *pass) bool {
+func (orders *openOrders) nextLadder(ref *catalog, p *pass) bool {
 	// Empty ladders of held orders take no step, so a piece ends where it did before they existed.
 	for p.ladder++; p.ladder >= levels.AtMarket && p.ladder < levels.Ladders; p.ladder++ {
-		if int(p.instrument) < len(m.ref.Instruments) && m.orders.Of(p.instrument)[p.ladder].Best != 0 {
+		if int(p.instrument) < len(ref.Instruments) && orders.Of(p.instrument)[p.ladder].Best != 0 {
 			break
 		}
 	}
@@ -282,14 +283,15 @@ func (m *Market) nextLadder(p *pass) bool {
 		}
 		p.instrument++
 	}
-	if int(p.instrument) >= len(m.ref.Instruments) || p.only != 0 && p.instrument > p.only {
+	if int(p.instrument) >= len(ref.Instruments) || p.only != 0 && p.instrument > p.only {
 		return false
 	}
-	p.next = m.orders.First(&m.orders.Of(p.instrument)[p.ladder])
+	p.next = orders.First(&orders.Of(p.instrument)[p.ladder])
 	return true
 }
 
-// sweepOf is the first sweep of a pass that means an order, nil if none does; of pass 0: of all.
+// sweepOf returns the first sweep of a pass that means an order, nil if none does; of pass 0: of
+// all.
 func (m *Market) sweepOf(slot uint32, pass uint8) *sweep {
 	for i := range m.sweeps.asked {
 		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.means(s, slot) {
@@ -318,12 +320,12 @@ func (m *Market) endPass(k int) {
 		}
 	}
 	if t.asked = left; waiting {
-		m.startPass(k)
+		m.sweeps.startPass(&m.sessions, k)
 	}
 }
 
 // answerSweep tells whoever asked for a sweep how many orders it has ended, or why it was refused.
-// It gives the report, nil if nobody gets one.
+// It returns the report, nil if nobody gets one.
 func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	if s.action != 0 {
 		m.acted(s.action, s.count)
@@ -343,14 +345,14 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 // refusesMassCancel reports whether a session has too many mass cancels under way. The end of a day
 // waits for all of them, so meanwhile a large market takes none: a firm could keep it from ending.
 func (m *Market) refusesMassCancel(session uint16) bool {
-	return m.sweepsOf(session) >= sweepsPerSession ||
-		m.bounded() && (m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) && m.Resting() > pieceSteps
+	return m.sweeps.countOf(session) >= sweepsPerSession ||
+		m.rules.bounded() && (m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) && m.Resting() > pieceSteps
 }
 
-// sweepsOf is how many sweeps that a session asked for are under way.
-func (m *Market) sweepsOf(session uint16) (n int) {
-	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; s.session == session || s.whose == ofSession && s.of == session {
+// countOf returns how many sweeps that a session asked for are under way.
+func (t *sweeps) countOf(session uint16) (n int) {
+	for i := range t.asked {
+		if s := &t.asked[i]; s.session == session || s.whose == ofSession && s.of == session {
 			n++
 		}
 	}
@@ -379,7 +381,7 @@ func (t *sweeps) moved(slot, behind uint32) {
 	}
 }
 
-// ending is why an open order has to end now, since more is asked of it than to trade: a sweep
+// ending returns why an open order has to end now, since more is asked of it than to trade: a sweep
 // means it, or its time has come. NoReason: it goes on.
 func (m *Market) ending(slot uint32) Reason {
 	o := m.order(slot)
@@ -404,27 +406,27 @@ func (m *Market) codeSweeps(c *state.Codec) {
 		s := state.Element(c, &t.asked, i-1)
 		c.Values(&s.whose, &s.why, &s.pass, &s.flags, &s.side, &s.code, &s.of, &s.instrument, &s.session,
 			&s.last, &s.count, &s.inSeq, &s.action, &s.pattern, &s.id)
-		if m.day.behaviour >= secondDayBehaviour {
+		if m.rules >= secondDayBehaviour {
 			c.Values(&s.only, &s.details)
 		}
 		if s.whose >= sweepScopes || s.pass > passes || int(s.instrument) >= len(m.ref.Instruments) || int(s.session) >= len(m.sessions.All) {
 			c.Fail("sweep %d", i)
 		} else if c.Reading && s.pass != 0 {
-			m.noteSweep(s)
+			m.sweeps.note(&m.sessions, s)
 		}
 	}
 	for k := range t.passes {
-		m.codePass(c, &t.passes[k])
+		m.orders.codePass(c, &t.passes[k])
 	}
 	codeFeedSession(c, &m.day.next)
 	c.Values(&m.day.reset, &m.opening.busy)
-	m.codePass(c, &m.opening.pass)
+	m.orders.codePass(c, &m.opening.pass)
 	c.Values(&m.opening.kept)
 }
 
 // codePass has the id of the order that the pass looks at next, 0: none. relink finds its slot.
-func (m *Market) codePass(c *state.Codec, p *pass) {
-	id := m.order(p.next).ID
+func (orders *openOrders) codePass(c *state.Codec, p *pass) {
+	id := orders.order(p.next).ID
 	if c.Values(&p.busy, &p.ladder, &p.instrument, &p.only, &id); p.ladder >= levels.Ladders {
 		c.Fail("a pass through ladder %d", p.ladder)
 	} else if c.Reading {

@@ -36,7 +36,7 @@ type Limits struct {
 	// MaxQty is the largest quantity of an order in lots; what the feed can carry (MaxShares)
 	// bounds it too.
 	MaxQty int64
-	// Earlier are lower Orders, ClientIDs and PriceNodes that hold under behaviours 1 and 2: those
+	// Earlier are lower Orders, ClientIDs and PriceNodes that hold under versions 1 and 2: those
 	// of a program that knows no more. 0: the same.
 	Earlier struct{ Orders, ClientIDs, PriceNodes int }
 	// EarlierInstruments and EarlierParticipants are lower limits that hold before
@@ -95,6 +95,6 @@ func (l Limits) clamp() Limits {
 	return l
 }
 
-// ids is the size of a table of ids: those of a day, and as many more as there may be orders, for
-// the orders that lived on from the day before and for numbers.
+// ids returns the size of a table of ids: those of a day, and as many more as there may be orders,
+// for the orders that lived on from the day before and for numbers.
 func (l Limits) ids() int { return l.ClientIDs + l.Orders }

@@ -16,7 +16,7 @@ type Bounds struct {
 // cannot reject the order, since other markets accept it.
 var ErrTables = table.ErrTooSmall
 
-// Bounds are the highest ones for which the tables have room.
+// Bounds returns the highest ones for which the tables have room.
 func (l Limits) Bounds() Bounds {
 	l = l.clamp()
 	return Bounds{l.Orders, l.ClientIDs, l.PriceNodes}
@@ -31,14 +31,14 @@ func (b Bounds) valid() bool {
 	return b == Limits{Orders: b.Orders, ClientIDs: b.ClientIDs, PriceNodes: b.PriceNodes}.Bounds()
 }
 
-// Bounds are those in force; decided: by a SetBounds, and not by this market's Limits.
+// Bounds returns those in force; decided: by a SetBounds, and not by this market's Limits.
 func (m *Market) Bounds() (b Bounds, decided bool) {
 	if m.day.bounds != (Bounds{}) {
 		return m.day.bounds, true
 	}
 	l := &m.limits
 	b = l.Bounds()
-	if e := l.Earlier; m.day.behaviour < shareBehaviour {
+	if e := l.Earlier; m.rules < shareBehaviour {
 		lower := func(bound, earlier int) int {
 			if earlier > 0 {
 				return min(bound, earlier)
@@ -52,7 +52,7 @@ func (m *Market) Bounds() (b Bounds, decided bool) {
 
 // setBounds ends no order: where more are open than may be now, new ones are rejected.
 func (m *Market) setBounds() {
-	if b := m.cmd.bounds(); m.day.behaviour >= BoundsBehaviour && b.valid() {
+	if b := m.cmd.bounds(); m.rules >= BoundsBehaviour && b.valid() {
 		m.day.bounds = b
 		m.bound()
 	}
@@ -63,7 +63,7 @@ func (m *Market) bound() {
 	b, decided := m.Bounds()
 	m.most, m.ids.Limit = b.Orders, b.ClientIDs
 	m.orders.KeepNodes(m.limits.PriceNodes - b.PriceNodes)
-	if m.details.limit = b.ClientIDs; m.day.behaviour >= shareBehaviour {
+	if m.details.limit = b.ClientIDs; m.rules >= shareBehaviour {
 		m.details.limit = min(b.ClientIDs, maxDetails)
 	}
 	if m.ids.Places = m.limits.ids(); decided {

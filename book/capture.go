@@ -63,80 +63,95 @@ const (
 // FirstPosition is that of a day's first trade.
 const FirstPosition = 2
 
-// Replaces tells whether a request takes the place of another one of its session.
+// Replaces reports whether a request takes the place of another one of its session.
 func (r *TradeRequest) Replaces(other *TradeRequest) bool {
 	return r.ID == other.ID || r.Options&other.Options&Subscribes != 0 && r.Options&RequestEnds == 0
 }
 
-// Done tells whether nothing is left to send.
+// Done reports whether nothing is left to send.
 func (r *TradeRequest) Done() bool {
 	return r.Options&RequestEnds != 0 || r.Options&Subscribes == 0 && r.Total >= 0 && r.Next >= r.End
 }
 
-// capture is the state of trade capture.
+// capture keeps the requests for trades that are under way.
 type capture struct {
 	after    uint64                    // see TradeLogAfter
 	requests map[uint16][]TradeRequest // by session; no list is empty
 }
 
-// noteTradeReport moves a request behind its report.
-func (m *Market) noteTradeReport(e *Event) {
-	c := m.cmd
-	if t, _, _ := e.TradeReport(); t.Details != 0 {
-		m.streams[c.Session].oldestDetails = min(m.streams[c.Session].oldestDetails, t.Details)
-	}
-	for _, r := range m.venue.capture.requests[c.Session] {
-		if r.ID != c.ClientID {
-			continue
-		}
-		if r.Next = c.reportPosition() + 1; r.Next <= r.End {
-			e.setSnapshotPlace(r.Total, r.Next == r.End)
-		}
-		m.keepRequest(c.Session, r)
-		return
-	}
+func newCapture() capture { return capture{requests: map[uint16][]TradeRequest{}} }
+
+// logExtent is the day of the trade log, and the OutSeq of its last TradeLogged. The day is named
+// by the count of trades before it. A day without a trade has the name of the next one, and no log.
+type logExtent struct{ day, last uint64 }
+
+// end returns the position after the log's last report.
+func (l logExtent) end() uint64 { return FirstPosition + 2*l.last }
+
+// begin sets a new request to the start of the log, and to the trades since the day began.
+func (r *TradeRequest) begin(log logExtent, dayBegan int64) {
+	r.Day, r.Next, r.End, r.Total = log.day, FirstPosition, log.end(), -1
+	r.From = max(r.From, dayBegan)
 }
 
-// keepRequest puts a request in the place of those that it replaces, unless it is done.
-func (m *Market) keepRequest(session uint16, r TradeRequest) {
-	k := &m.venue.capture
+// keep puts a request in the place of those that it replaces, unless it is done.
+func (k *capture) keep(session uint16, r TradeRequest) {
 	list := slices.DeleteFunc(k.requests[session], func(other TradeRequest) bool { return r.Replaces(&other) })
 	if !r.Done() && len(list) < MaxTradeRequests {
 		list = append(list, r)
 	}
 	if k.requests[session] = list; len(list) == 0 {
-		delete(k.requests, session)
+		k.forget(session)
 	}
 }
 
-// resumeCapture returns the requests of a session whose Logon is accepted. A Logon that resets the
+// advance moves a request past the report of a position. It returns the size of the snapshot, and
+// whether the report is its last one; 0: the report is an update.
+func (k *capture) advance(session uint16, id *ClientID, position uint64) (total int64, last bool) {
+	for _, r := range k.requests[session] {
+		if r.ID != *id {
+			continue
+		}
+		if r.Next = position + 1; r.Next <= r.End {
+			total, last = r.Total, r.Next == r.End
+		}
+		k.keep(session, r)
+		break
+	}
+	return total, last
+}
+
+// resume returns the requests of a session whose Logon is accepted. A Logon that resets the
 // sequence numbers ends them.
-func (m *Market) resumeCapture(session uint16, flags uint8) []TradeRequest {
-	k := &m.venue.capture
-	if flags&ResetNumbers != 0 {
-		delete(k.requests, session)
+func (k *capture) resume(session uint16, resets bool) []TradeRequest {
+	if resets {
+		k.forget(session)
 	}
 	return k.requests[session]
 }
 
-// endCaptureDay takes the subscriptions that have read the whole log into the next day.
-func (m *Market) endCaptureDay() {
-	for _, list := range m.venue.capture.requests { // in any order: each changes only itself
+func (k *capture) forget(session uint16) { delete(k.requests, session) }
+
+// endDay takes the subscriptions that have read the whole log into the next day.
+func (k *capture) endDay(log logExtent, nextDay uint64) {
+	for _, list := range k.requests { // in any order: each changes only itself
 		for i := range list {
-			if r := &list[i]; r.Total >= 0 && r.Day == m.tradeDay() && r.Next >= FirstPosition+2*m.loggedTrades() {
-				r.Day, r.Next, r.End = m.counters.trades, FirstPosition, 0
+			if r := &list[i]; r.Total >= 0 && r.Day == log.day && r.Next >= log.end() {
+				r.Day, r.Next, r.End = nextDay, FirstPosition, 0
 			}
 		}
 	}
 }
 
-func (k *capture) empty() bool { return k.after == 0 && len(k.requests) == 0 }
+// section returns the section of trade capture, which is also hashed.
+func (k *capture) section(sessions int) state.Section {
+	return state.Section{Name: "capture", Empty: k.after == 0 && len(k.requests) == 0,
+		Code: func(c *state.Codec) { k.code(c, sessions) }}
+}
 
-// codeCapture is the section of trade capture.
-func (m *Market) codeCapture(c *state.Codec) {
-	k := &m.venue.capture
+func (k *capture) code(c *state.Codec, sessions int) {
 	c.Values(&k.after)
-	for session := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "sessions with trade requests") {
+	for session := range state.Each[uint16](c, sessions, sessions, "sessions with trade requests") {
 		list := k.requests[uint16(session)]
 		for i := range state.Each[uint8](c, len(list), MaxTradeRequests, "trade requests") {
 			state.Value(c, state.Element(c, &list, i-1))

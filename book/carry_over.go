@@ -15,12 +15,12 @@ type opening struct {
 	kept uint32
 }
 
-// Opening tells whether a new day is beginning, so that only Ticks should come.
+// Opening reports whether a new day is beginning, so that only Ticks should come.
 func (m *Market) Opening() bool { return m.opening.busy }
 
 // openOn takes over the next orders. Behind the last one market hours begin.
 func (m *Market) openOn() {
-	t, p, left := &m.sweeps, &m.opening.pass, m.pieceNow()
+	t, p, left := &m.sweeps, &m.opening.pass, m.sweeps.pieceNow(m.rules)
 	for left > 0 {
 		left -= t.look
 		switch slot := p.next; {
@@ -30,8 +30,8 @@ func (m *Market) openOn() {
 			p.next = m.orders.After(slot)
 			left -= t.end - t.look
 			m.carryIntoDay(slot)
-		case m.nextLadder(p):
-		case !p.busy && m.hasMisfits():
+		case m.orders.nextLadder(&m.ref, p):
+		case !p.busy && m.orders.hasMisfits(&m.ref):
 			*p = pass{busy: true, ladder: beforeFirst}
 		default:
 			m.opened()
@@ -47,12 +47,12 @@ func (m *Market) carryIntoDay(slot uint32) {
 	case m.opening.pass.busy:
 		m.dropMisfit(slot)
 	case retired && m.refit(slot):
-	case retired || !m.visible(slot):
+	case retired || !m.orders.visible(slot):
 		m.takeOver(slot)
 	default:
 		m.takeOver(slot)
 		e := m.about(Rested, slot)
-		m.show(e, slot)
+		m.orders.show(e, slot)
 		m.onFeed(e, feedAdd)
 	}
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // target accepts a Cancel, Replace or Reduce, and finds the open order that it means, by any id
-// that leads to it. If there is none, or the request is refused, it answers and gives 0. The
+// that leads to it. If there is none, or the request is refused, it answers and returns 0. The
 // request's own id is remembered. The command may be another one afterwards (complete).
 func (m *Market) target() (slot uint32, request clientid.Place) {
 	if !m.accept() {
@@ -26,13 +26,13 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 	case c.ClientID[0] != 0 && !request.Numbered && c.Kind != Cancel && m.noMoreIDs() != NoReason:
 		// a Cancel needs no id: an order can always be taken out
 		reason = m.noMoreIDs()
-	case slot != 0 && m.differs(m.order(slot).Kind, m.order(slot).ID), over != nil && m.differs(levels.KindOf(over.Kind), over.ID):
+	case slot != 0 && m.cmd.differs(&m.ref, m.order(slot).Kind, m.order(slot).ID), over != nil && m.cmd.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
 		reason = OrderDiffers
 	case over != nil:
 		reason = TooLateToCancel
 	case slot == 0:
 		reason = m.unknown(&c.OrigID)
-	case m.allocated(slot):
+	case m.venue.allocated(&m.orders, slot):
 		reason = AuctionUnderWay
 	}
 	switch {
@@ -46,12 +46,12 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 	return 0, clientid.Place{}
 }
 
-// unknown is why nothing can be said of an id that leads to no order. Of orders that ended before
-// an older snapshot was taken it is only known that they were there. So it is of an order that is
-// named by its order id, and may have ended before those that the market searches.
+// unknown returns why nothing can be said of an id that leads to no order. Of orders that ended
+// before an older snapshot was taken it is only known that they were there. So it is of an order
+// that is named by its order id, and may have ended before those that the market searches.
 func (m *Market) unknown(id *ClientID) Reason {
 	c := m.cmd
-	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.day.behaviour >= secondDayBehaviour &&
+	if m.ids.WasOrderLongAgo(c.Session, id.raw()) || c.namesByOrderID() && m.rules >= secondDayBehaviour &&
 		c.OrderID() <= m.counters.order && !m.ids.SearchesAll() {
 		return TooLateToCancel
 	}
@@ -76,11 +76,11 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 		if m.mayRemember(request) {
 			m.ids.AddOver(request, over)
 		}
-		m.aboutEnded(e, over)
+		m.venue.aboutEnded(e, over)
 	default:
 		m.remember(request, 0)
 	}
-	m.because(e, why)
+	m.venue.because(e, why)
 	e.InSeq, e.Code = c.InSeq, RefusedCancel
 	e.ClientID = c.ClientID
 	e.OrigID = c.OrigID
@@ -91,7 +91,7 @@ func (m *Market) refuseRequest(request clientid.Place, slot uint32, over *client
 	m.send(e, c.Session)
 }
 
-// amendedFlag is the flag of an order that was replaced or reduced, by the order's number.
+// amendedFlag returns the flag of an order that was replaced or reduced, by the order's number.
 func amendedFlag(number uint32) uint8 {
 	if number&clientid.Amended != 0 {
 		return Amended
@@ -105,13 +105,13 @@ func (m *Market) cancel() {
 		return
 	}
 	m.remember(request, m.order(slot).Number)
-	if m.requestDetails() != 0 && m.detailsFault() == NoReason && !hasFields(m.fieldsAt(slot), m.said()) {
+	if m.requestDetails() != 0 && m.detailsReason() == NoReason && !hasFields(m.details.fieldsOfOrder(&m.orders, slot), m.said()) {
 		m.redescribe(slot)
 	}
 	m.end(slot, UserRequest, &m.cmd.ClientID)
 }
 
-// mayRemember tells whether the command's id is new, and there is room for it.
+// mayRemember reports whether the command's id is new, and there is room for it.
 func (m *Market) mayRemember(p clientid.Place) bool {
 	return m.cmd.ClientID[0] > NumberedID && p.State == clientid.NeverSeen && m.noMoreIDs() == NoReason
 }
@@ -144,7 +144,7 @@ func (m *Market) reduce() {
 	}
 }
 
-// rename makes the request's id the order's, if it has one, and gives the one before, which still
+// rename makes the request's id the order's, if it has one, and returns the one before, which still
 // leads to the order.
 func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 	o := m.order(slot)
@@ -172,11 +172,11 @@ func (m *Market) lower(slot, off uint32, before ClientID) {
 	e := m.shrink(slot, off)
 	e.InSeq, e.OrigID = m.cmd.InSeq, before
 	m.send(e, o.Session)
-	if off == 0 || o.conditions()&AllOrNone == 0 || m.waiting(slot) || m.queued(o) {
+	if off == 0 || o.conditions()&AllOrNone == 0 || m.orders.waiting(slot) || m.orders.queued(o) {
 		return
 	}
 	instrument, side := o.Instrument, o.side()
-	if m.bounded() {
+	if m.rules.bounded() {
 		m.retry(instrument, side)
 	} else if m.trades(instrument) {
 		m.tryAgain(slot)

@@ -16,14 +16,14 @@ import (
 // those of channel 0 have a zero as they always had.
 const ChannelAt = clientid.ChannelAt
 
-// ChannelID is the client id of a number of a channel, with nothing behind it.
+// ChannelID returns the client id of a number of a channel, with nothing behind it.
 func ChannelID(channel uint8, number uint32) ClientID {
 	id := NumberID(number)
 	id[ChannelAt] = channel
 	return id
 }
 
-// Channel is the channel of an id that is a number, 0 of any other.
+// Channel returns the channel of an id that is a number, 0 of any other.
 func (id *ClientID) Channel() uint8 {
 	if id[0] != NumberedID {
 		return 0
@@ -31,7 +31,7 @@ func (id *ClientID) Channel() uint8 {
 	return id[ChannelAt]
 }
 
-// NextNumber is the lowest number that a session of OUCH may use in a channel.
+// NextNumber returns the lowest number that a session of OUCH may use in a channel.
 func (m *Market) NextNumber(session uint16, channel uint8) uint64 {
 	s := &m.sessions.All[session]
 	if channel == 0 {
@@ -42,28 +42,28 @@ func (m *Market) NextNumber(session uint16, channel uint8) uint64 {
 	return 1
 }
 
-// next is where the number that the command's session is to use next is kept: of an OUCH request,
-// in its channel.
-func (m *Market) next(s *session.State) *uint64 {
-	if m.cmd.Protocol == OUCH {
-		if ch := s.Channel(m.cmd.ClientID.Channel()); ch != nil {
+// nextNumber returns where the number that the command's session is to use next is kept: of an OUCH
+// request, in its channel.
+func (c *Command) nextNumber(s *session.State) *uint64 {
+	if c.Protocol == OUCH {
+		if ch := s.Channel(c.ClientID.Channel()); ch != nil {
 			return &ch.Next
 		}
 	}
 	return &s.NextIn
 }
 
-// entryDisabled tells whether the command's session may enter no orders, or none in the command's
+// entryDisabled reports whether the command's session may enter no orders, or none in the command's
 // channel.
-func (m *Market) entryDisabled(s *session.State) bool {
-	ch := s.Channel(m.cmd.ClientID.Channel())
+func (c *Command) entryDisabled(s *session.State) bool {
+	ch := s.Channel(c.ClientID.Channel())
 	return s.Flags&EntryDisabled != 0 || ch != nil && ch.Disabled
 }
 
 // disableEntry refuses the orders of the command's channel from now on, or takes them again;
 // channel 0 stands for the whole session.
-func (m *Market) disableEntry(s *session.State, disabled bool) {
-	if ch := s.Channel(m.cmd.ClientID.Channel()); ch != nil {
+func (c *Command) disableEntry(s *session.State, disabled bool) {
+	if ch := s.Channel(c.ClientID.Channel()); ch != nil {
 		ch.Disabled = disabled
 	} else if s.Flags &^= EntryDisabled; disabled {
 		s.Flags |= EntryDisabled

@@ -60,7 +60,7 @@ func (m *Market) check() error {
 				better = li
 			}
 			for s := m.orders.First(l); s != 0; s = m.orders.After(s) {
-				if at := m.present(s).expire; at != 0 {
+				if at := m.orders.present(s).expire; at != 0 {
 					firstDue = min(firstDue, at)
 				}
 			}
@@ -108,7 +108,7 @@ func (m *Market) checkTrailing(number uint16) error {
 			if trailing.has(m.order(s).typ()) != listed[s] {
 				return fmt.Errorf("order %d is, or is not, among the trailing ones", m.order(s).ID)
 			}
-			if m.reached(s) && !m.lastWasCorrected() && m.work.saved >= savedSteps && !m.busy(number) {
+			if m.venue.reached(&m.ref, &m.orders, s) && !m.lastWasCorrected() && m.work.saved >= savedSteps && !m.busy(number) {
 				return fmt.Errorf("order %d waits at %d, the last trade was at %d", m.order(s).ID, m.orders.Terms(s).Stop, m.Statistics(number).Last)
 			}
 			delete(listed, s)
@@ -118,7 +118,7 @@ func (m *Market) checkTrailing(number uint16) error {
 		}
 	}
 	for _, o := range m.ordersIn(number, levels.Elected, m.ordersIn(number, levels.Arrived, nil)) {
-		if trailing.has(o.Type) && m.untriggered(m.slotOf(&o)) {
+		if trailing.has(o.Type) && m.matching.untriggered(&m.orders, m.slotOf(&o)) {
 			counted++
 		}
 	}

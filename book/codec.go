@@ -45,7 +45,7 @@ var (
 	ErrValue   = errors.New("book: impossible value")
 )
 
-// idWordsUsed is how many words of an id are not all zero at its end.
+// idWordsUsed returns how many words of an id are not all zero at its end.
 func idWordsUsed(id *ClientID) int {
 	n := ClientIDLen / 8
 	for n > 0 && binary.LittleEndian.Uint64(id[8*n-8:]) == 0 {
@@ -54,12 +54,12 @@ func idWordsUsed(id *ClientID) int {
 	return n
 }
 
-// plain tells that the command has no conditions.
+// plain reports whether the command has no conditions.
 func (c *Command) plain() bool {
 	return c.Conditions == 0 && c.SelfTrade == 0 && c.StopPrice|c.Trail|c.MinQty|c.Display|c.Expire == 0
 }
 
-// versionFor is the lowest version that holds a value.
+// versionFor returns the lowest version that holds a value.
 func versionFor(plain bool, added []uint64) byte {
 	switch {
 	case wordsSet(added) > 0:
@@ -130,7 +130,7 @@ func decodeFrame(src []byte, fields, terms int, id, origID *ClientID, added []ui
 	return n, nil
 }
 
-// plain tells that the event has nothing of conditions.
+// plain reports whether the event has nothing of conditions.
 func (e *Event) plain() bool { return e.Conditions == 0 && e.StopPrice|e.Shown == 0 }
 
 // AppendTo appends the event.

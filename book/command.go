@@ -197,7 +197,7 @@ const (
 	// CallTimer ends the call of an Instrument whose earliest end is Expire. With Expire 0 it
 	// publishes the indicative price. From VenueBehaviour on.
 	CallTimer
-	// CaptureTrades is a step of FIX trade capture. Code: see trade_capture.go. From VenueBehaviour
+	// CaptureTrades is a step of FIX trade capture. Code: see capture.go. From VenueBehaviour
 	// on.
 	CaptureTrades
 	commandKinds

@@ -28,9 +28,8 @@ const (
 
 func (s typeSet) has(t OrderType) bool { return s>>t&1 != 0 }
 
-// conditionsFault is why the command's conditions cannot be.
-func (m *Market) conditionsFault(b *refdata.Listed) Reason {
-	c := m.cmd
+// conditionsReason returns the reject reason if the command's conditions are invalid.
+func (c *Command) conditionsReason(now int64, b *refdata.Listed) Reason {
 	post := c.Conditions & (PostOnly | PostOnlySlide)
 	switch {
 	case c.plain() && !c.HasAddedFields() && !(stops | 1<<Budget).has(c.Type) && c.TIF != GoodTillDate:
@@ -49,22 +48,22 @@ func (m *Market) conditionsFault(b *refdata.Listed) Reason {
 		return UnsupportedOrder
 	case c.Display < 0 || c.Display > c.Qty || tooManyParts(c.Display, c.Qty) || c.MinQty < 0 || c.MinQty > c.Qty:
 		return QuantityOutOfRange
-	case c.TIF == GoodTillDate && c.Expire <= m.counters.time:
+	case c.TIF == GoodTillDate && c.Expire <= now:
 		return ExpireTimePast
 	case c.Type == Budget && (c.Price < 1 || c.Price > b.MaxPrice*c.Qty):
 		// which Limits keeps below 2^63
 		return BudgetOutOfRange
 	case stops.has(c.Type):
-		return stopFault(b, c)
+		return stopReason(b, c)
 	}
 	return NoReason
 }
 
-// tooManyParts tells whether an iceberg shows too little at a time; display 0: it is none.
+// tooManyParts reports whether an iceberg shows too little at a time; display 0: it is none.
 func tooManyParts(display, qty int64) bool { return display != 0 && display*MaxIcebergParts < qty }
 
-// stopFault is why a stop's prices cannot be.
-func stopFault(b *refdata.Listed, c *Command) Reason {
+// stopReason returns the reject reason if a stop's prices are invalid.
+func stopReason(b *refdata.Listed, c *Command) Reason {
 	switch {
 	case c.StopPrice < 0 || c.StopPrice > b.MaxPrice || c.StopPrice == 0 && !trailing.has(c.Type),
 		trailing.has(c.Type) && (c.Trail < 1 || c.Trail > b.MaxPrice):
@@ -75,24 +74,24 @@ func stopFault(b *refdata.Listed, c *Command) Reason {
 	return NoReason
 }
 
-// rests tells whether an order may come to lie in the book.
+// rests reports whether an order may come to lie in the book.
 func rests(typ OrderType, tif TimeInForce) bool {
 	return tif != ImmediateOrCancel && tif != FillOrKill && !unpriced.has(typ)
 }
 
-// waits tells whether an order may need room: in the book, or among the stops.
-func waits(typ OrderType, tif TimeInForce) bool { return rests(typ, tif) || stops.has(typ) }
+// mayWait reports whether an order may need room: in the book, or among the stops.
+func mayWait(typ OrderType, tif TimeInForce) bool { return rests(typ, tif) || stops.has(typ) }
 
-// entryPrice is the limit that an order gets on its way in: 0 if it has none; of a Budget its sum,
-// which limits all fills together.
+// entryPrice returns the limit that an order gets on its way in: 0 if it has none; of a Budget its
+// sum, which limits all fills together.
 func (m *Market) entryPrice(c *Command) (price int64, why Reason) {
 	switch {
-	case (unpriced &^ (1 << Budget)).has(c.Type), c.Type == MarketToLimit && m.collects(c.Instrument, c.TIF):
+	case (unpriced &^ (1 << Budget)).has(c.Type), c.Type == MarketToLimit && m.venue.collects(c.Instrument, c.TIF):
 		return 0, NoReason
 	case c.Type == MarketToLimit:
 		return m.bestKnown(c.Instrument, 1-c.Side), NoReason
 	case c.Conditions&(PostOnly|PostOnlySlide) != 0:
-		return m.postPrice(c.Instrument, c.Side, c.Price, c.Conditions)
+		return m.orders.postPrice(&m.ref, c.Instrument, c.Side, c.Price, c.Conditions)
 	}
 	return c.Price, NoReason
 }

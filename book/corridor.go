@@ -19,33 +19,33 @@ type Bands struct {
 	CollarLow, CollarHigh int64
 }
 
-// Bands gives an instrument's price ranges as they are now.
+// Bands returns an instrument's price ranges as they are now.
 func (m *Market) Bands(instrument uint16) Bands {
-	corridor, collar := m.corridor(instrument), m.collar(instrument)
-	return Bands{m.referencePrice(instrument), corridor.Low, corridor.High, collar.Low, collar.High}
+	corridor, collar := m.venue.corridor(&m.ref, instrument), m.venue.collar(&m.ref, instrument)
+	return Bands{m.ref.referencePrice(instrument), corridor.Low, corridor.High, collar.Low, collar.High}
 }
 
 // corridor has the prices that are inside both the dynamic and the static corridor.
-func (m *Market) corridor(number uint16) risk.Band {
-	v := m.venue.of[number]
-	band := risk.Around(m.referencePrice(number), v.DynamicCorridor, 0)
+func (ve *venue) corridor(ref *catalog, number uint16) risk.Band {
+	v := ve.of[number]
+	band := risk.Around(ref.referencePrice(number), v.DynamicCorridor, 0)
 	if v.StaticCorridor != 0 {
-		band = band.And(risk.Around(m.nearestTick(number, v.static), v.StaticCorridor, 0))
+		band = band.And(risk.Around(ref.nearestTick(number, v.static), v.StaticCorridor, 0))
 	}
 	return band
 }
 
-func (m *Market) collar(number uint16) risk.Band {
-	v := m.venue.of[number]
-	return risk.Around(m.referencePrice(number), v.Collar, v.CollarTicks)
+func (ve *venue) collar(ref *catalog, number uint16) risk.Band {
+	v := ve.of[number]
+	return risk.Around(ref.referencePrice(number), v.Collar, v.CollarTicks)
 }
 
 // collarOf has the prices that the collar allows a side.
-func (m *Market) collarOf(number uint16, side Side) risk.Band {
+func (ve *venue) collarOf(ref *catalog, number uint16, side Side) risk.Band {
 	if side == Buy {
-		return risk.Band{High: m.collar(number).High}
+		return risk.Band{High: ve.collar(ref, number).High}
 	}
-	return risk.Band{Low: m.collar(number).Low, High: risk.Any.High}
+	return risk.Band{Low: ve.collar(ref, number).Low, High: risk.Any.High}
 }
 
 // reach says at which prices an incoming order may trade. It is fixed before the order's first
@@ -57,13 +57,13 @@ type reach struct {
 
 func (r *reach) has(price int64) bool { return r.corridor.Has(price) && r.collar.Has(price) }
 
-// reachOf is that of an order. The collar of a limit order was checked at its entry.
-func (m *Market) reachOf(o *order) reach {
+// reachOf returns that of an order. The collar of a limit order was checked at its entry.
+func (ve *venue) reachOf(ref *catalog, o *order) reach {
 	r := reach{corridor: risk.Any, collar: risk.Any}
-	if m.venue.of[o.Instrument].limited && !(planted("sells pass the corridor") && o.side() == Sell) {
-		r.corridor, r.reference = m.corridor(o.Instrument), m.referencePrice(o.Instrument)
+	if ve.of[o.Instrument].limited && !(planted("sells pass the corridor") && o.side() == Sell) {
+		r.corridor, r.reference = ve.corridor(ref, o.Instrument), ref.referencePrice(o.Instrument)
 		if unpriced.has(o.typ()) {
-			r.collar = m.collarOf(o.Instrument, o.side())
+			r.collar = ve.collarOf(ref, o.Instrument, o.side())
 		}
 	}
 	return r
@@ -74,7 +74,7 @@ func (m *Market) reachOf(o *order) reach {
 func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 	o := m.order(slot)
 	number := o.Instrument
-	if m.conceals(met) && !rests(o.typ(), o.tif()) {
+	if m.orders.conceals(m.rules, met) && !rests(o.typ(), o.tif()) {
 		switch shown := m.bestKnown(number, 1-o.side()); {
 		case shown == 0 || !o.crosses(shown):
 			return NoReason
@@ -83,7 +83,7 @@ func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 		}
 	}
 	if !r.collar.Has(price) {
-		return m.outsideCollar(number, o.side(), r.collar)
+		return m.venue.outsideCollar(&m.ref, number, o.side(), r.collar)
 	}
 	m.beginCall(number, PhaseVolatilityCall, m.counters.time+m.venue.of[number].callLength())
 	if m.showCorridor(number, r.reference, r.corridor); rests(o.typ(), o.tif()) &&
@@ -93,8 +93,8 @@ func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 	return CallBegan
 }
 
-func (m *Market) outsideCollar(number uint16, side Side, collar risk.Band) Reason {
-	return m.breach(OutsideCollar, [...]int64{Buy: collar.High, Sell: collar.Low}[side]*m.ref.Instruments[number].Tick)
+func (ve *venue) outsideCollar(ref *catalog, number uint16, side Side, collar risk.Band) Reason {
+	return ve.breach(OutsideCollar, [...]int64{Buy: collar.High, Sell: collar.Low}[side]*ref.Instruments[number].Tick)
 }
 
 // extensions are the reasons for which a call was extended, as bits.
@@ -108,24 +108,24 @@ const (
 
 func (x extensions) count() int { return bits.OnesCount8(uint8(x)) }
 
-// extend extends a call that would end with a result, and tells whether it did.
+// extend extends a call that would end with a result, and reports whether it did.
 func (m *Market) extend(number uint16, r auction.Result) bool {
 	v := m.venue.of[number]
 	endsAt := m.counters.time + cmp.Or(v.ExtensionSeconds*second, v.callLength())
 	switch {
 	case v.extended&forOperator != 0:
 		return true
-	case v.extended&forPrice == 0 && r.Price != 0 && !m.corridor(number).Has(r.Price):
+	case v.extended&forPrice == 0 && r.Price != 0 && !m.venue.corridor(&m.ref, number).Has(r.Price):
 		v.extended |= forPrice
-	case v.extended&forMarketOrders == 0 && max(m.marketQty(number, Buy), m.marketQty(number, Sell)) > r.Volume:
+	case v.extended&forMarketOrders == 0 && max(m.orders.marketQty(number, Buy), m.orders.marketQty(number, Sell)) > r.Volume:
 		v.extended |= forMarketOrders
-	case r.Price != 0 && !risk.Around(m.referencePrice(number), v.WideCorridor, 0).Has(r.Price):
+	case r.Price != 0 && !risk.Around(m.ref.referencePrice(number), v.WideCorridor, 0).Has(r.Price):
 		v.extended, endsAt = v.extended|forOperator, 0
 	default:
 		return false
 	}
 	v.endsAt = endsAt
-	m.showCorridor(number, m.referencePrice(number), m.corridor(number))
+	m.showCorridor(number, m.ref.referencePrice(number), m.venue.corridor(&m.ref, number))
 	return true
 }
 

@@ -11,13 +11,13 @@ import (
 // IsolationBehaviour on the market checks that they still hold at the command's place in the log.
 // A command that fails this check changes nothing, and uses no sequence number.
 
-// fingerprint is a value of Command.Credentials. It is never 0.
+// fingerprint returns a value of Command.Credentials. It is never 0.
 func fingerprint(texts ...string) int64 { return int64(state.HashTexts(state.Seed, texts...) | 1) }
 
-// Credentials is the Command.Credentials of a request that this key has signed.
+// Credentials returns the Command.Credentials of a request that this key has signed.
 func (k APIKey) Credentials() int64 { return fingerprint(k.ID, k.Participant, k.Settings) }
 
-// Credentials is the Command.Credentials of a Logon that was checked against these settings.
+// Credentials returns the Command.Credentials of a Logon that was checked against these settings.
 func (s SessionSpec) Credentials() int64 { return fingerprint(s.Name, s.Participant, s.Settings) }
 
 // apiKeys are the API keys by id.
@@ -34,14 +34,14 @@ func (all *apiKeys) admit(k APIKey) {
 	all.holders[k.Credentials()] = clientid.ID(MakeClientID(k.Participant))
 }
 
-func (m *Market) checksCredentials() bool {
-	return m.cmd.Credentials != 0 && m.day.behaviour >= IsolationBehaviour
+func (c *Command) checksCredentials(rules rulesVersion) bool {
+	return c.Credentials != 0 && rules >= IsolationBehaviour
 }
 
 // refusesKey drops a command of a web session if its key is not one of the participant's.
 func (m *Market) refusesKey(participant uint16) bool {
 	c := m.cmd
-	if !m.checksCredentials() || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name {
+	if !m.cmd.checksCredentials(m.rules) || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name {
 		return false
 	}
 	e := m.event(CommandDropped)
@@ -53,7 +53,7 @@ func (m *Market) refusesKey(participant uint16) bool {
 // A connection that the session has at another gateway stays.
 func (m *Market) refusesOldLogon() bool {
 	c := m.cmd
-	if !m.checksCredentials() || m.sessionOf() == nil || m.SessionEntry(c.Session).Credentials() == c.Credentials {
+	if !m.cmd.checksCredentials(m.rules) || m.sessionOf() == nil || m.SessionEntry(c.Session).Credentials() == c.Credentials {
 		return false
 	}
 	e := m.event(CommandDropped)

@@ -1,7 +1,6 @@
 package book
 
 import (
-	"cmp"
 	"regexp"
 	"strings"
 )
@@ -14,8 +13,8 @@ var (
 		`PLN|TRY|BRL|MXN|INR|KRW|ZAR|BTC|ETH)$`)
 )
 
-// SplitPair gives the halves of a name like EUR/USD or DOGE-USDT; empty: it has none. A name with a
-// dash may also be that of a share, like BAC-PRA. certain: it has a slash, or a common quote.
+// SplitPair returns the halves of a name like EUR/USD or DOGE-USDT; empty: it has none. A name with
+// a dash may also be that of a share, like BAC-PRA. certain: it has a slash, or a common quote.
 func SplitPair(name string) (base, quote string, certain bool) {
 	if !strings.ContainsAny(name, "-/") {
 		return "", "", false
@@ -31,32 +30,5 @@ func SplitPair(name string) (base, quote string, certain bool) {
 // empty if that is the market's currency, and no participant has funds.
 func (m *Market) Currencies(instrument uint16) (base, quote string) {
 	s := m.InstrumentEntry(instrument).InstrumentSpec
-	return m.currenciesOf(&s)
-}
-
-// currenciesOf takes the listed currencies, or else the halves of the name, or else the name and
-// the market's currency. A base has no dash or slash where the product id on REST has none.
-func (m *Market) currenciesOf(s *InstrumentSpec) (base, quote string) {
-	base, quote, certain := SplitPair(s.Name)
-	likeShare := s.Decimals == 0 && s.Symbol == s.Name && s.Base == "" && s.Quote == ""
-	switch {
-	case likeShare && !certain:
-		base, quote = s.Name, ""
-	case base == "":
-		base = strings.ReplaceAll(strings.ReplaceAll(s.Name, "-", "_"), "/", "_")
-	}
-	return cmp.Or(s.Base, base), cmp.Or(s.Quote, quote, m.funds.marketCurrency)
-}
-
-// changesCurrencies tells whether a listing would give an instrument's number other currencies
-// while funds are held and booked in the present ones.
-func (m *Market) changesCurrencies(number uint16, to InstrumentSpec) bool {
-	if m.funds.participants == 0 {
-		return false
-	}
-	s := m.InstrumentEntry(number).InstrumentSpec
-	base, quote := m.currenciesOf(&s)
-	s.Base, s.Quote = to.Base, to.Quote
-	newBase, newQuote := m.currenciesOf(&s)
-	return newBase != base || newQuote != quote
+	return m.ledger.currenciesOf(&s)
 }

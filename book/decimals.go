@@ -19,22 +19,22 @@ func MakeDecimals(price, quantity int) Decimals {
 	return Decimals((price^sharePriceDecimals)<<8 | quantity)
 }
 
-// Price is the number of decimals of a price.
+// Price returns the number of decimals of a price.
 func (d Decimals) Price() int { return int(d>>8) ^ sharePriceDecimals }
 
-// Quantity is the number of decimals of a quantity.
+// Quantity returns the number of decimals of a quantity.
 func (d Decimals) Quantity() int { return int(d & 0xff) }
 
-// Value is the number of decimals of a price times a quantity.
+// Value returns the number of decimals of a price times a quantity.
 func (d Decimals) Value() int { return d.Price() + d.Quantity() }
 
-// Valid tells whether an instrument may have these decimals.
+// Valid reports whether an instrument may have these decimals.
 func (d Decimals) Valid() bool {
 	return d >= 0 && d.Price() <= MaxPriceDecimals && d.Quantity() <= MaxQuantityDecimals
 }
 
-// commonUnits gives one unit of price and of quantity under two decimals, as Tick and Lot. They are
-// counted in the smaller unit of the two.
+// commonUnits returns one unit of price and of quantity under two decimals, as Tick and Lot. They
+// are counted in the smaller unit of the two.
 func commonUnits(a, b Decimals) (ofA, ofB Instrument) {
 	scale := func(places, others int) int64 {
 		unit := int64(1)

@@ -1,18 +1,20 @@
 package book
 
 import (
+	"iter"
 	"math"
 
+	"exchange/book/internal/session"
 	"exchange/book/internal/state"
 )
 
 // A reset ends what a client can ask for again. So the market keeps each report that its client may
-// not have, and sends it once more in the next stream:
+// not have, and sends it once more in the next sequence period:
 //
-//  1. Each fill, cancel and expiry is kept, and each drop copy (keepReports).
-//  2. The gateway confirms what its client has received, and that is dropped (takeReceipt).
-//  3. The Logon that begins a stream (reset.go) is followed by all that is left, as CarriedOver.
-//     These reports are kept in turn, until they are confirmed.
+//  1. Each fill, cancel and expiry is kept, and each drop copy (keep).
+//  2. The gateway confirms what its client has received, and that is dropped (confirm).
+//  3. The Logon that begins a period is followed by all that is left (takeMissed).
+//     These CarriedOver reports are kept in turn, until they are confirmed.
 
 // Bounds of the undelivered reports, of which each takes 272 bytes. Beyond them the oldest go, of
 // the session that has most. One command carries over all of a session's.
@@ -21,9 +23,18 @@ const (
 	maxUndeliveredOfAll = 1 << 20
 )
 
+// delivery keeps each session's sequence period (delivery_period.go) and undelivered reports. The
+// market passes it reports, receipts and Logons (reset.go, session.go).
+type delivery struct {
+	periods []period // by session
+	reports reportPool
+}
+
+func newDelivery(sessions int) delivery { return delivery{periods: make([]period, sessions+1)} }
+
 // undelivered are the reports that a session's client may not have.
 type undelivered struct {
-	// missed are those that only the next stream can bring. They are older than the pending ones.
+	// missed are those that only the next period can bring. They are older than the pending ones.
 	missed, pending reportQueue
 	// offered is the Index of the last Logon: the client may have asked for the reports up to it.
 	offered uint64
@@ -31,18 +42,20 @@ type undelivered struct {
 	lost, lostUpTo uint64
 }
 
+func (u *undelivered) queues() [2]*reportQueue { return [...]*reportQueue{&u.missed, &u.pending} }
+
 func (u *undelivered) len() int { return u.missed.len + u.pending.len }
 
-// delivery says how far a report has come.
-type delivery uint8
+// madeWhen is the state of a report's session when the report was made.
+type madeWhen uint8
 
 const (
-	madeAway      delivery = iota // the session had no connection: the client has to ask for it
+	madeAway      madeWhen = iota // the session had no connection: the client has to ask for it
 	madeConnected                 // it may have been written
-	madeWaiting                   // the stream waited: no client knows its number
+	madeWaiting                   // the period waited: no client knows its number
 )
 
-// outlivesReset tells whether a message is carried over. Other answers to requests are not: the
+// outlivesReset reports whether a message is carried over. Other answers to requests are not: the
 // client knows that it waits for one, and asks for the order's status.
 func outlivesReset(e *Event) bool {
 	switch e.Kind {
@@ -52,108 +65,165 @@ func outlivesReset(e *Event) bool {
 	return copied(e.Kind) && (e.Flags&DropCopy != 0 || e.Kind == Reduced && e.Reason == SelfTradePrevented)
 }
 
-func (m *Market) keepReportFor(st *stream, e *Event) {
+// keep notes a report, and keeps it if it outlives a reset. sessions are those of the market.
+func (d *delivery) keep(e *Event, sessions []session.State) {
+	st := &d.periods[e.Session]
 	if e.OutSeq == 1 && st.len() == 0 {
 		st.oldestDetails = math.MaxUint32
 	}
-	st.noteDetails(e)
-	s := &m.sessions.All[e.Session]
-	if !outlivesReset(e) {
+	if st.noteDetails(e.Details()); !outlivesReset(e) {
 		return
 	}
 	if st.len() >= maxUndelivered {
-		m.loseOldest(st)
-	} else if m.reports.len >= maxUndeliveredOfAll {
-		m.loseOldest(m.fullestStream())
+		d.loseOldest(st)
+	} else if d.reports.len >= maxUndeliveredOfAll {
+		d.loseOldest(fullest(d.periods[:len(sessions)]))
 	}
-	r := m.reports.push(&st.pending)
-	switch r.Event, r.number, r.delivery = *e, e.OutSeq, madeAway; {
-	case st.waits:
-		r.delivery = madeWaiting
-	case s.Connected:
-		r.delivery = madeConnected
+	r := d.reports.push(&st.pending)
+	switch r.Event, r.number, r.made = *e, e.OutSeq, madeAway; {
+	case st.waiting:
+		r.made = madeWaiting
+	case sessions[e.Session].Connected:
+		r.made = madeConnected
 	}
 }
 
-// noteDetails keeps a report's details from being forgotten.
-func (st *stream) noteDetails(e *Event) {
-	if number := e.Details(); number != 0 {
+// noteDetails keeps the details of a report from being forgotten; number 0: it has none.
+func (st *period) noteDetails(number uint32) {
+	if number != 0 {
 		st.oldestDetails = min(st.oldestDetails, number)
 	}
 }
 
-func (m *Market) fullestStream() *stream {
-	fullest := &m.streams[0]
-	for number := range m.sessions.All {
-		if st := &m.streams[number]; st.len() > fullest.len() {
-			fullest = st
+// fullest returns the first period that has most undelivered reports.
+func fullest(periods []period) *period {
+	most := &periods[0]
+	for i := range periods {
+		if periods[i].len() > most.len() {
+			most = &periods[i]
 		}
 	}
-	return fullest
+	return most
 }
 
-// loseOldest drops several reports at a time, so that the fullest stream is seldom looked for.
-func (m *Market) loseOldest(st *stream) {
+// loseOldest drops several reports at a time, so that the fullest period is seldom looked for.
+func (d *delivery) loseOldest(st *period) {
 	for range min(reportsInChunk, st.len()) {
 		q := &st.pending
 		if st.missed.len > 0 {
 			q = &st.missed
 		}
 		upTo := q.first().number
-		if q == &st.missed || q.first().delivery == madeWaiting {
+		if q == &st.missed || q.first().made == madeWaiting {
 			upTo = math.MaxUint64
 		}
 		st.lost, st.lostUpTo = st.lost+1, max(st.lostUpTo, upTo)
-		m.reports.pop(q)
+		d.reports.pop(q)
 	}
 }
 
-// setAside makes the pending reports missed ones, at the beginning of a stream. If the connection
+// confirm drops the reports that a receipt covers. A report that was made before the connection and
+// has not been asked for is missed.
+func (d *delivery) confirm(session uint16, receipt Receipt) {
+	st := &d.periods[session]
+	for st.pending.len > 0 {
+		r := st.pending.first()
+		if r.made == madeWaiting || r.number > receipt.To {
+			break
+		}
+		if r.made == madeAway && r.number < receipt.From {
+			*d.reports.push(&st.missed) = *r
+		}
+		d.reports.pop(&st.pending)
+	}
+	if receipt.To >= st.lostUpTo {
+		st.lost, st.lostUpTo = 0, 0
+	}
+}
+
+// drop drops all reports of a session.
+func (d *delivery) drop(session uint16) {
+	for _, q := range d.periods[session].queues() {
+		for q.len > 0 {
+			d.reports.pop(q)
+		}
+	}
+}
+
+// setAside makes the pending reports missed ones, at the beginning of a period. If the connection
 // goes on, follows is the lowest number that it has written, else 0. Those reports arrive before
-// the new stream's first message, so a receipt for that covers them.
-func (m *Market) setAside(st *stream, follows uint64) {
+// the new period's first message, so a receipt for that covers them.
+func (d *delivery) setAside(st *period, follows uint64) {
 	for range st.pending.len {
 		if r := *st.pending.first(); follows != 0 && r.number >= follows {
-			r.number, r.delivery = 1, madeConnected
+			r.number, r.made = 1, madeConnected
 			if !planted("a reset inside a session drops details") {
-				st.noteDetails(&r.Event)
+				st.noteDetails(r.Details())
 			}
-			*m.reports.push(&st.pending) = r
+			*d.reports.push(&st.pending) = r
 		} else {
-			*m.reports.push(&st.missed) = r
+			*d.reports.push(&st.missed) = r
 		}
-		m.reports.pop(&st.pending)
+		d.reports.pop(&st.pending)
 	}
 	if follows != 0 && st.lostUpTo != math.MaxUint64 {
 		st.lost, st.lostUpTo = 0, 0
 	}
 }
 
-// noteOffer is called when a Logon has been accepted.
-func (m *Market) noteOffer(st *stream) {
-	if m.day.behaviour >= secondDayBehaviour {
-		st.offered = m.counters.index
+// noteOffer is called when the Logon with an index has been accepted.
+func (u *undelivered) noteOffer(rules rulesVersion, index uint64) {
+	if rules >= secondDayBehaviour {
+		u.offered = index
 	}
 }
 
-func (m *Market) offerAll() {
-	for number := 1; number < len(m.sessions.All); number++ {
-		m.noteOffer(&m.streams[number])
+func (d *delivery) offerAll(rules rulesVersion, index uint64, sessions int) {
+	for number := 1; number <= sessions; number++ {
+		d.periods[number].noteOffer(rules, index)
 	}
 }
 
-// codeUndelivered is the section of the undelivered reports.
-func (m *Market) codeUndelivered(c *state.Codec) {
-	for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "sessions with reports") {
-		m.reports.code(c, &m.streams[number].missed)
-		m.reports.code(c, &m.streams[number].pending)
+// takeLost returns how many reports went beyond the bounds, and forgets that.
+func (u *undelivered) takeLost() (lost uint64) {
+	if lost = u.lost; lost > 0 {
+		u.lost, u.lostUpTo = 0, 0
+	}
+	return lost
+}
+
+// takeMissed yields and drops a session's missed reports as they were first sent. Each comes with
+// whether the client may have it already.
+func (d *delivery) takeMissed(session uint16) iter.Seq2[Event, bool] {
+	return func(yield func(Event, bool) bool) {
+		for st := &d.periods[session]; st.missed.len > 0; d.reports.pop(&st.missed) {
+			r := st.missed.first()
+			if planted("reports made while away are forgotten") && r.made == madeAway {
+				continue
+			}
+			if !yield(r.Original(), r.made == madeConnected || r.Index <= st.offered || r.Flags&PossResend != 0) {
+				return
+			}
+		}
 	}
 }
 
-// hashUndelivered takes them into a rolling hash; ok is false if stop said so.
-func (m *Market) hashUndelivered(h uint64, stop func() bool) (_ uint64, ok bool) {
-	for number := 0; m.reports.len > 0 && number < len(m.sessions.All); number++ {
-		for _, q := range [...]*reportQueue{&m.streams[number].missed, &m.streams[number].pending} {
+// reportsSection returns the section of the undelivered reports. It is large, so hashReports takes
+// its place in the state's hash.
+func (d *delivery) reportsSection(sessions int) state.Section {
+	return state.Section{Name: "undelivered", Empty: d.reports.len == 0, Large: true, Code: func(c *state.Codec) {
+		for number := range state.Each[uint16](c, sessions, sessions, "sessions with reports") {
+			for _, q := range d.periods[number].queues() {
+				d.reports.code(c, q)
+			}
+		}
+	}}
+}
+
+// hashReports takes the reports into a hash; ok is false if stop said so.
+func (d *delivery) hashReports(h uint64, sessions int, stop func() bool) (_ uint64, ok bool) {
+	for number := 0; d.reports.len > 0 && number <= sessions; number++ {
+		for _, q := range d.periods[number].queues() {
 			if h, ok = q.hash(h, stop); !ok {
 				return 0, false
 			}

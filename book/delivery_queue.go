@@ -11,8 +11,8 @@ const (
 // keptReport is an undelivered report. A receipt up to its number covers it.
 type keptReport struct {
 	Event
-	number   uint64
-	delivery delivery
+	number uint64
+	made   madeWhen
 }
 
 type reportChunk struct {
@@ -88,14 +88,14 @@ func (q *reportQueue) all(yield func(int, *keptReport) bool) {
 // storedReportBytes is the most that a report takes in a snapshot.
 const storedReportBytes = MaxEventLen + 8 + 1
 
-// code has a queue's length, and each report's event, number and delivery.
+// code has a queue's length, and each report's event, number and madeWhen.
 func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 	if c.Reading {
 		for range state.Each[uint32](c, 0, maxUndelivered, "undelivered reports") {
 			r := p.push(q)
 			n, err := DecodeEvent(c.Bytes, &r.Event)
 			c.Bytes = c.Bytes[n:]
-			if c.Values(&r.number, &r.delivery); err != nil || r.delivery > madeWaiting {
+			if c.Values(&r.number, &r.made); err != nil || r.made > madeWaiting {
 				c.Fail("an undelivered report: %v", err)
 			}
 		}
@@ -108,7 +108,7 @@ func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 		}
 		c.Bytes = r.AppendTo(c.Bytes)
 		state.Value(c, &r.number)
-		state.Value(c, &r.delivery)
+		state.Value(c, &r.made)
 	}
 }
 
@@ -118,7 +118,7 @@ func (q *reportQueue) hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 			return 0, false
 		}
 		h = hashAdded(state.HashWords(h, r.words()[:fixedEventWords]...), 0, r.added())
-		h = state.HashWords(h, r.number, uint64(r.delivery))
+		h = state.HashWords(h, r.number, uint64(r.made))
 	}
 	return state.HashWords(h, uint64(q.len)), true
 }

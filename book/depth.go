@@ -5,7 +5,7 @@ import (
 	"exchange/book/internal/refdata"
 )
 
-// Best is the best price of a side that is shown, in ticks; false: nothing is.
+// Best returns the best price of a side that is shown, in ticks; false: nothing is.
 func (m *Market) Best(instrument uint16, side Side) (price int64, ok bool) {
 	var best [1]PriceLevel
 	ok = len(m.Depth(instrument, side, 1, best[:0])) > 0
@@ -16,18 +16,18 @@ func (m *Market) Best(instrument uint16, side Side) (price int64, ok bool) {
 // Volume, and the sum of price times quantity. Prices are in ticks, quantities in lots.
 type Statistics refdata.Statistics
 
-// StatisticsInUnits gives an instrument's trades of the day under all of its revisions. Prices and
-// quantities are in the units of its Decimals, not in ticks and lots.
+// StatisticsInUnits returns an instrument's trades of the day under all of its revisions. Prices
+// and quantities are in the units of its Decimals, not in ticks and lots.
 func (m *Market) StatisticsInUnits(instrument uint16) Statistics {
 	return Statistics(m.ref.InUnits(instrument))
 }
 
-// Statistics gives an instrument's trades of the day since its last revision.
+// Statistics returns an instrument's trades of the day since its last revision.
 func (m *Market) Statistics(instrument uint16) Statistics {
 	return Statistics(m.ref.Instruments[instrument].Day)
 }
 
-// EarlierTrade gives an instrument's last trade in units, if that was under an earlier revision.
+// EarlierTrade returns an instrument's last trade in units, if that was under an earlier revision.
 func (m *Market) EarlierTrade(instrument uint16) (price, qty int64) {
 	if before := &m.ref.Entries[instrument].Before; m.ref.Instruments[instrument].Day.LastQty == 0 {
 		return before.Last, before.LastQty
@@ -99,7 +99,7 @@ func (m *Market) WaitingOrders(instrument uint16, side Side, dst []RestingOrder)
 }
 
 // EachResting gives the orders of RestingOrders to a function, one after the other, until it
-// returns false; whole tells whether it never did.
+// returns false; whole reports whether it never did.
 func (m *Market) EachResting(instrument uint16, side Side, give func(RestingOrder) bool) (whole bool) {
 	for s := m.orders.First(&m.orders.Of(instrument)[levels.InBook+uint8(side)]); s != 0; s = m.orders.After(s) {
 		if !give(m.resting(s)) {
@@ -122,7 +122,7 @@ func (m *Market) resting(slot uint32) RestingOrder {
 		OrderID: o.ID, Ref: o.Ref, Session: o.Session, Side: o.side(), Type: o.typ(), TIF: o.tif(), Conditions: o.conditions(), SelfTrade: o.selfTrade(),
 		Price: o.Price, Qty: int64(o.Qty), Open: int64(o.Open), Shown: int64(m.orders.Slice(slot)), ClientID: o.Name,
 	}
-	if !m.visible(slot) || m.peakSpent(slot) {
+	if !m.orders.visible(slot) || m.venue.peakSpent(&m.orders, slot) {
 		r.Shown = 0
 	}
 	if o.Marks&levels.HasTerms != 0 {

@@ -8,20 +8,20 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// Details is the table of what owners said of their orders, for whoever writes their reports. It
+// Details returns the table of the orders' optional fields, for whoever writes their reports. It
 // stays the same as long as the market.
 func (m *Market) Details() *DetailsTable { return m.details }
 
-// detailsInUse is the lowest number of details that a report may have which can still be sent, or
-// an order that can be asked about.
+// detailsInUse returns the lowest number of details that a report may have which can still be sent,
+// or an order that can be asked about.
 func (m *Market) detailsInUse() uint32 {
 	lowest := m.opening.kept
-	if m.day.behaviour < secondDayBehaviour {
+	if m.rules < secondDayBehaviour {
 		return lowest
 	}
 	m.keepReports()
 	for number := range m.sessions.All {
-		if st := &m.streams[number]; m.sessions.All[number].NextOut > 1 || st.len() > 0 {
+		if st := &m.delivery.periods[number]; m.sessions.All[number].NextOut > 1 || st.len() > 0 {
 			lowest = min(lowest, st.oldestDetails)
 		}
 	}
@@ -43,8 +43,8 @@ const (
 // follows is refused.
 const noDetails = ^uint32(0)
 
-// describe keeps what the session says of its next order. Its commands come before that order's,
-// under the same connection; OneSide goes on with what the one before said.
+// describe keeps the optional fields of the session's next order. Its commands come before that
+// order's, under the same connection; OneSide goes on with what the one before said.
 func (m *Market) describe() {
 	c, s := m.cmd, m.connection()
 	if s == nil {
@@ -57,14 +57,14 @@ func (m *Market) describe() {
 	}
 	t.key = append(append(t.key, clientid.Bytes(c.ClientID.raw())...), clientid.Bytes(c.OrigID.raw())...)
 	switch {
-	case m.noMoreDetails(c.Session) || s.Details == noDetails && goesOn || len(t.key) > detailsFixed+MaxFields:
+	case m.details.isFullFor(m.rules, &m.sessions, c.Session) || s.Details == noDetails && goesOn || len(t.key) > detailsFixed+MaxFields:
 		s.Details = noDetails
 	case !t.has(s.Details, t.key): // most sessions say the same again
 		s.Details = t.numberOfKey(t.renewBelow())
 	}
 }
 
-// said is what the command's session described with it.
+// said returns the fields that the session has described with the command.
 func (m *Market) said() []byte {
 	if m.cmd.Conditions&Described == 0 {
 		return nil
@@ -72,10 +72,10 @@ func (m *Market) said() []byte {
 	return m.details.fields(m.sessions.All[m.cmd.Session].Details)
 }
 
-// detailsFault is why what is said with the command cannot be kept.
-func (m *Market) detailsFault() Reason {
+// detailsReason returns the reject reason if the command's optional fields cannot be kept.
+func (m *Market) detailsReason() Reason {
 	c := m.cmd
-	switch none := m.noMoreDetails(c.Session); {
+	switch none := m.details.isFullFor(m.rules, &m.sessions, c.Session); {
 	case c.Conditions&Described != 0 && m.sessions.All[c.Session].Details == noDetails, none && (c.Conditions&Described != 0 || detailed(c)):
 		if none && m.details.left() > 0 {
 			return ShareOfIDsFull
@@ -85,7 +85,7 @@ func (m *Market) detailsFault() Reason {
 	return NoReason
 }
 
-// detailed tells whether an Enter has anything that only details say.
+// detailed reports whether an Enter has anything that only details say.
 func detailed(c *Command) bool { return c.Conditions&Described != 0 || hasOwnDetails(c) }
 
 // hasOwnDetails leaves out what Describe commands have said.
@@ -93,7 +93,7 @@ func hasOwnDetails(c *Command) bool {
 	return c.Expire|c.Trail|c.MinQty|c.Display != 0 || c.SelfTrade != 0 || c.HasAddedFields()
 }
 
-// detailsOf is the number of what an Enter says of its order.
+// detailsOf returns the number of an Enter's optional fields.
 func (m *Market) detailsOf(c *Command) uint32 {
 	t := m.details
 	if !detailed(c) {
@@ -105,46 +105,46 @@ func (m *Market) detailsOf(c *Command) uint32 {
 	return t.number(&d, m.said())
 }
 
-// describeIncoming gives the event of an order that is refused what was said of it. To OUCH the
+// describeIncoming gives the event of a refused order its optional fields. To OUCH the
 // event has something else there.
 func (m *Market) describeIncoming(e *Event) {
-	if m.cmd.Protocol != OUCH && !m.noMoreDetails(m.cmd.Session) {
+	if m.cmd.Protocol != OUCH && !m.details.isFullFor(m.rules, &m.sessions, m.cmd.Session) {
 		e.SetDetails(m.detailsOf(m.cmd))
 	}
 }
 
-// detailsAt are those of an order, or none.
-func (m *Market) detailsAt(slot uint32) (d Details) {
-	if m.order(slot).Marks&levels.HasTerms != 0 {
-		d, _ = m.details.Get(m.orders.Terms(slot).Details)
+// ofOrder returns the details of an order, or none.
+func (t *DetailsTable) ofOrder(orders *openOrders, slot uint32) (d Details) {
+	if orders.order(slot).Marks&levels.HasTerms != 0 {
+		d, _ = t.Get(orders.Terms(slot).Details)
 	}
 	return d
 }
 
 // redescribe brings an order's details up to date after a Replace: expire, trail and display are
-// those that the order has, and what is said again takes the place of what was said.
+// those that the order has, and each field that is sent again takes the place of the old one.
 func (m *Market) redescribe(slot uint32) {
 	said := m.said()
 	if m.order(slot).Marks&levels.HasTerms == 0 && len(said) == 0 {
 		return
 	}
-	t := m.termsOf(slot)
+	t := m.orders.termsOf(slot)
 	same := Details{Expire: t.Expire, Trail: t.Trail, Display: int64(t.Display)}
 	if m.details.key = same.appendTo(m.details.key[:0], said); m.details.has(t.Details, m.details.key) {
-		return // all is said again as it was
+		return // no field changes
 	}
-	d := m.detailsAt(slot)
+	d := m.details.ofOrder(&m.orders, slot)
 	d.Expire, d.Trail, d.Display = t.Expire, t.Trail, int64(t.Display)
-	if m.cmd.Says(SaidSide) && m.day.behaviour >= secondDayBehaviour {
+	if m.cmd.Says(SaidSide) && m.rules >= secondDayBehaviour {
 		d.Fields = withoutField(d.Fields, SideField)
 	}
 	d.Fields = withFields(d.Fields, string(said))
 	t.Details = m.details.number(&d, nil)
 }
 
-// requestDetails is the number of the fields that a request was described with, 0: none.
+// requestDetails returns the number of the fields that a request was described with, 0: none.
 func (m *Market) requestDetails() uint32 {
-	if m.cmd.Conditions&Described == 0 || m.day.behaviour < secondDayBehaviour {
+	if m.cmd.Conditions&Described == 0 || m.rules < secondDayBehaviour {
 		return 0
 	}
 	if number := m.sessions.All[m.cmd.Session].Details; number != noDetails {
@@ -160,27 +160,27 @@ func (m *Market) describeAnswer(e *Event) {
 	}
 }
 
-// fieldsAt are the Fields of an open order, as they lie in the table.
-func (m *Market) fieldsAt(slot uint32) []byte {
-	if m.order(slot).Marks&levels.HasTerms == 0 {
+// fieldsOfOrder returns the Fields of an open order, as they lie in the table.
+func (t *DetailsTable) fieldsOfOrder(orders *openOrders, slot uint32) []byte {
+	if orders.order(slot).Marks&levels.HasTerms == 0 {
 		return nil
 	}
-	return m.details.fields(m.orders.Terms(slot).Details)
+	return t.fields(orders.Terms(slot).Details)
 }
 
-// selectsAccount tells whether a request for many orders has an account in OrigID.
-func (m *Market) selectsAccount() bool {
-	return m.cmd.OrigID[0] != 0 && m.day.behaviour >= secondDayBehaviour
+// selectsAccount reports whether a request for many orders has an account in OrigID.
+func (c *Command) selectsAccount(rules rulesVersion) bool {
+	return c.OrigID[0] != 0 && rules >= secondDayBehaviour
 }
 
-// hasAccount tells whether the AccountField of an open order has a value.
-func (m *Market) hasAccount(slot uint32, account *ClientID) bool {
+// hasAccount reports whether the AccountField of an open order has a value.
+func (t *DetailsTable) hasAccount(orders *openOrders, slot uint32, account *ClientID) bool {
 	var room [len(AccountField) + ClientIDLen + 1]byte
 	field := append(append(append(room[:0], AccountField...), clientid.Bytes(account.raw())...), FieldEnd)
-	return hasFields(m.fieldsAt(slot), field)
+	return hasFields(t.fieldsOfOrder(orders, slot), field)
 }
 
-// hasFields tells whether each of some fields is among all.
+// hasFields reports whether each of some fields is among all.
 func hasFields(all, some []byte) bool {
 	for rest := all; len(some) > 0; {
 		if len(rest) == 0 {
@@ -195,7 +195,7 @@ func hasFields(all, some []byte) bool {
 	return true
 }
 
-// withoutField gives the fields without the first one that has a beginning.
+// withoutField returns the fields without the first one that has a beginning.
 func withoutField(fields, beginning string) string {
 	at := 0
 	for field := range strings.SplitAfterSeq(fields, string(rune(FieldEnd))) {

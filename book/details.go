@@ -11,7 +11,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Details are what the owner said of an order and its events have no place for. An order names them
+// Details are an order's optional fields, for which its events have no place. An order names them
 // by a number, and so do its events (Event.Details): most orders have none, and many of one owner
 // have the same.
 type Details struct {
@@ -26,7 +26,7 @@ type Details struct {
 	// New fields go here (added_fields.go).
 }
 
-// details are what an Enter says of its order, but for the Fields.
+// details returns an Enter's optional fields, but for the Fields.
 func (c *Command) details() Details {
 	return Details{Expire: c.Expire, Trail: c.Trail, MinQty: c.MinQty, Display: c.Display, SelfTrade: c.SelfTrade}
 }
@@ -65,7 +65,7 @@ const Amended uint8 = 1 << 1
 type DetailsTable struct {
 	view atomic.Pointer[detailsView]
 
-	// The market's own. index finds equal details: numbers by hash, 0 vacant, at most half full.
+	// The market's own. index finds equal details: numbers by hash, 0 free, at most half full.
 	// today is the first number of this day; limit how many a day has.
 	index []uint32
 	next  uint32
@@ -96,7 +96,7 @@ func newDetailsTable(limit int) *DetailsTable {
 	return t
 }
 
-// Get gives the details of a number that an event has. false: there are none, or they are no
+// Get returns the details of a number that an event has. false: there are none, or they are no
 // longer kept (endDay).
 func (t *DetailsTable) Get(number uint32) (Details, bool) {
 	b := t.view.Load().at(number)
@@ -119,7 +119,7 @@ const detailsFixed = 4*8 + 1
 // noDetailsKey is how details are encoded that say nothing.
 var noDetailsKey [detailsFixed]byte
 
-// fields are the Fields of a number as they lie in the table, nothing if it has none.
+// fields returns the Fields of a number as they lie in the table, nothing if it has none.
 func (t *DetailsTable) fields(number uint32) []byte {
 	if b := t.view.Load().at(number); b != nil {
 		return b[detailsFixed:fieldsEnd(b)]
@@ -127,7 +127,7 @@ func (t *DetailsTable) fields(number uint32) []byte {
 	return nil
 }
 
-// fieldsEnd is where the Fields end in encoded details: at a NUL, if added fields follow.
+// fieldsEnd returns where the Fields end in encoded details: at a NUL, if added fields follow.
 func fieldsEnd(b []byte) int {
 	if detailsWords > fixedDetailsWords {
 		if n := bytes.IndexByte(b[detailsFixed:], 0); n >= 0 {
@@ -159,21 +159,21 @@ func decodeDetails(b []byte) Details {
 	return d
 }
 
-// left is how many other details may be added before the next day.
+// left returns how many other details may be added before the next day.
 func (t *DetailsTable) left() int { return t.limit - int(t.next-t.today) }
 
-// ofToday tells whether a number was given today. Equal details then get that number.
+// ofToday reports whether a number was given today. Equal details then get that number.
 func (t *DetailsTable) ofToday(number uint32) bool { return number >= t.today && number < t.next }
 
-// has tells whether encoded details would get a number, and saves the search for them.
+// has reports whether encoded details would get a number, and saves the search for them.
 func (t *DetailsTable) has(number uint32, key []byte) bool {
 	return t.ofToday(number) && bytes.Equal(t.view.Load().at(number), key)
 }
 
-// renewBelow is the lowest number that is given again to equal details.
+// renewBelow returns the lowest number that is given again to equal details.
 func (t *DetailsTable) renewBelow() uint32 { return t.today * uint32(state.Flag(t.renews)) }
 
-// number gives the number of details with more fields, which are added if nobody had them yet. 0:
+// number returns the number of details with more fields, which are added if nobody had them yet. 0:
 // there is nothing to say.
 func (t *DetailsTable) number(d *Details, more []byte) uint32 {
 	t.key = d.appendTo(t.key[:0], more)
@@ -201,7 +201,7 @@ func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
 // detailsSeed keeps a client from choosing details that share one place in the index.
 var detailsSeed = maphash.MakeSeed()
 
-// find is where the index has equal details, or would have them.
+// find returns where the index has equal details, or would have them.
 func (t *DetailsTable) find(key []byte) (at int, found bool) {
 	v, mask := t.view.Load(), len(t.index)-1
 	for at = int(maphash.Bytes(detailsSeed, key)) & mask; t.index[at] != 0; at = (at + 1) & mask {
@@ -244,9 +244,9 @@ func (t *DetailsTable) reindex() {
 	}
 }
 
-// beginDay begins a day. It gives the first number that is kept: what was said on the day that
-// ended stays readable, since its reports may be asked for again. Then takeOver gets the numbers
-// that are still in use, and endDay forgets what was said before.
+// beginDay begins a day. It returns the first number that is kept: the details of the day that
+// ended stay readable, since its reports may be asked for again. Then takeOver gets the numbers
+// that are still in use, and endDay forgets the older details.
 func (t *DetailsTable) beginDay() (kept uint32) {
 	kept, t.today = t.today, t.next
 	return kept
@@ -315,7 +315,7 @@ func (t *DetailsTable) hash(h uint64) uint64 {
 	return state.HashWords(h, uint64(t.next), uint64(t.today))
 }
 
-// withFields gives the fields with those of more in place of the ones that have the same names.
+// withFields returns the fields with those of more in place of the ones that have the same names.
 func withFields(fields, more string) string {
 	if fields == "" || more == "" {
 		return fields + more

@@ -28,10 +28,10 @@ func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Leve
 	}
 }
 
-// bestKnown is the best displayed price of a side; 0: there is none. Under older rules hidden
+// bestKnown returns the best displayed price of a side; 0: there is none. Under older rules hidden
 // orders count too.
 func (m *Market) bestKnown(instrument uint16, side Side) int64 {
-	if !m.bounded() || planted("hidden prices are known") {
+	if !m.rules.bounded() || planted("hidden prices are known") {
 		return m.orders.Level(m.orders.Of(instrument)[side].Best).Price
 	}
 	for l := range m.knownLevels(instrument, side) {
@@ -40,10 +40,10 @@ func (m *Market) bestKnown(instrument uint16, side Side) int64 {
 	return 0
 }
 
-// shownCost is the sum of price times quantity that an order without a limit would trade with the
-// displayed book.
+// shownCost returns the sum of price times quantity that an order without a limit would trade with
+// the displayed book.
 func (m *Market) shownCost(o *order) (sum int64) {
-	need, r := int64(o.Open), m.reachOf(o)
+	need, r := int64(o.Open), m.venue.reachOf(&m.ref, o)
 	for l := range m.knownLevels(o.Instrument, 1-o.side()) {
 		if need == 0 || !r.has(l.Price) {
 			break

@@ -106,7 +106,7 @@ func compareHiddenStates(saw map[string]int) error {
 			// A call begins if the order reaches a hidden one outside the corridor, and could rest
 			// or trade behind it.
 			shown, has := h.m.Best(1, side)
-			mayCall := rests(probe.Type, probe.TIF) || has && h.m.corridor(1).Has(shown)
+			mayCall := rests(probe.Type, probe.TIF) || has && h.m.venue.corridor(&h.m.ref, 1).Has(shown)
 			excepted = excepted || h.m.Trades() > 0 || mayCall && h.m.PhaseStatus(1).Phase.IsCall()
 		}
 		if excepted {

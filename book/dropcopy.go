@@ -16,14 +16,14 @@ func (m *Market) copyReports(first int) {
 			continue
 		}
 		for _, session := range m.sessions.DropCopies(report.Session) {
-			e := m.vacant()
+			e := m.nextEvent()
 			e.setCopyOf(report)
 			m.send(e, session)
 		}
 	}
 }
 
-// copied tells whether reports of a kind are copied: all that change an order.
+// copied reports whether reports of a kind are copied: all that change an order.
 func copied(k EventKind) bool {
 	switch k {
 	case Accepted, Rejected, Filled, Cancelled, Reduced, Replaced, Triggered, TradeCancelled:

@@ -12,11 +12,11 @@ import (
 // of its participant.
 
 func (m *Market) asksForParticipant(session uint16) bool {
-	return m.day.behaviour >= secondDayBehaviour && m.sessions.All[session].Flags&DropCopy != 0
+	return m.rules >= secondDayBehaviour && m.sessions.All[session].Flags&DropCopy != 0
 }
 
-// StatusCost tells what a session's Status of all orders has to go through: so many open orders, in
-// so many sessions.
+// StatusCost returns what a session's Status of all orders has to go through: so many open orders,
+// in so many sessions.
 func (m *Market) StatusCost(session uint16) (open, sessions int) {
 	if m.asksForParticipant(session) {
 		return m.sessions.OpenOrders(session), len(m.sessions.Siblings(session))
@@ -24,13 +24,13 @@ func (m *Market) StatusCost(session uint16) (open, sessions int) {
 	return m.sessions.All[session].OpenOrders, 1
 }
 
-// participantsOrder is the order that the Status of a drop-copy session names. Several sessions may
-// have used its client id: then an open order that fits the request comes before one that has
-// ended, and a newer order before an older one.
+// participantsOrder returns the order that the Status of a drop-copy session names. Several
+// sessions may have used its client id: then an open order that fits the request comes before one
+// that has ended, and a newer order before an older one.
 func (m *Market) participantsOrder() (slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	fits := func(k levels.Kind, id uint64) bool {
-		return !m.differs(k, id) && (!c.Says(AnyInstrument) || Side(k.Side) == c.Side)
+		return !m.cmd.differs(&m.ref, k, id) && (!c.Says(AnyInstrument) || Side(k.Side) == c.Side)
 	}
 	for _, session := range m.sessions.Siblings(c.Session) {
 		open, ended := m.orderOfSibling(session)
@@ -51,7 +51,7 @@ func (m *Market) participantsOrder() (slot uint32, over *clientid.Outcome) {
 	return 0, over
 }
 
-// orderOfSibling is what the command names in another session of its participant.
+// orderOfSibling returns what the command names in another session of its participant.
 func (m *Market) orderOfSibling(session uint16) (slot uint32, over *clientid.Outcome) {
 	c, id := m.cmd, m.cmd.OrigID
 	switch s := &m.sessions.All[session]; {
@@ -63,7 +63,7 @@ func (m *Market) orderOfSibling(session uint16) (slot uint32, over *clientid.Out
 		id = parseChannelID(id.Text())
 	}
 	if slot, over = m.knownIn(session, &id); slot == 0 && over == nil && id[0] > NumberedID {
-		over = m.ownOutcome(session, m.past.Outcome(session, id.raw()))
+		over = m.rules.ownOutcome(session, m.past.Outcome(session, id.raw()))
 	}
 	return slot, over
 }

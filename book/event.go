@@ -80,7 +80,7 @@ const (
 	RecordDone
 	RecordRefused
 	// CarriedOver is a report from before a reset of the session's numbers, under a number of the
-	// new stream (undelivered.go). It tells nothing new. Original gives the report. Flags
+	// new sequence period (delivery.go). It tells nothing new. Original gives the report. Flags
 	// PossResend: the client may have it already.
 	CarriedOver
 	// ReportsLost: Qty reports that the client may not have could not be carried over. It has a
@@ -309,6 +309,6 @@ type Event struct {
 	// New fields go here (added_fields.go).
 }
 
-// Rests tells whether an order came to lie in the book with the event, with Leaves open: behind its
-// fills, or at once.
+// Rests reports whether an order came to lie in the book with the event, with Leaves open: behind
+// its fills, or at once.
 func (e *Event) Rests() bool { return e.Kind == Rested || e.Kind == Accepted && e.Feed != 0 }

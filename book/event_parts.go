@@ -14,7 +14,7 @@ import (
 //
 //  1. While the command runs, its events are packed a part at a time, into some 15 bytes each.
 //  2. When it is done, the drop copies of all parts are made, and packed behind them.
-//  3. The parts are unpacked one after the other: for the stream's hash, and then for the caller.
+//  3. The parts are unpacked one after the other: for the rolling hash, and then for the caller.
 
 // partEvents is the size of a part, roughly.
 const partEvents = 1 << 14
@@ -37,7 +37,7 @@ type eventPart struct {
 // after the command meanwhile. The two fills of a trade are in one part. Only rules before
 // IsolationBehaviour have such commands.
 func (m *Market) ApplyInParts(commands []Command, out []Event, then func(*Command, []Event)) []Event {
-	if !m.bounded() {
+	if !m.rules.bounded() {
 		m.parts.from = partEvents
 		defer func() { m.parts = eventParts{from: math.MaxInt} }()
 	}
@@ -94,9 +94,8 @@ func (m *Market) finishParts(c *Command) {
 	m.counters.stream = hashAdded(l.fold(m.counters.stream, m.counters.time), 0, c.added())
 }
 
-// giveParts passes the parts on, and forgets them.
-func (m *Market) giveParts(c *Command, out []Event, then func(*Command, []Event)) []Event {
-	t := &m.parts
+// give passes the parts on, and forgets them.
+func (t *eventParts) give(c *Command, out []Event, then func(*Command, []Event)) []Event {
 	for _, part := range t.packed {
 		t.tradesAfter += part.trades
 	}

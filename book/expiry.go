@@ -13,23 +13,23 @@ const (
 func (m *Market) expire() {
 	left := expireByAny
 	switch {
-	case m.day.behaviour < piecesBehaviour:
+	case m.rules < piecesBehaviour:
 		left = math.MaxInt
 	case m.cmd.Kind == Tick:
 		left = expireByTick
 	}
-	for ; left > 0 && m.overdue(); left-- {
+	for ; left > 0 && m.orders.overdue(m.counters.time); left-- {
 		slot, _ := m.orders.NextDue()
-		if m.allocated(slot) {
+		if m.venue.allocated(&m.orders, slot) {
 			return
 		}
 		m.end(slot, Expired, nil)
 	}
 }
 
-// NextDue is when the clock next decides something: the end of the first order that expires, ns
-// since the Unix epoch; math.MaxInt64 if nothing is due ever. The leader proposes a Tick then, so
-// that the order ends in a market where nobody else sends a command.
+// NextDue returns when the clock next decides something: the end of the first order that expires,
+// ns since the Unix epoch; math.MaxInt64 if nothing is due ever. The leader proposes a Tick then,
+// so that the order ends in a market where nobody else sends a command.
 func (m *Market) NextDue() int64 {
 	_, at := m.orders.NextDue()
 	return at

@@ -46,7 +46,8 @@ func decimal(decimals int, factors ...int64) *big.Rat {
 	return r
 }
 
-// checkFunds checks the invariants of funds.go, and counts the holds again in other arithmetic.
+// checkFunds checks the invariants of ledger_funds.go, and counts the holds again in other
+// arithmetic.
 func (m *Market) checkFunds() error {
 	left := map[string]*big.Rat{} // must come to 0
 	add := func(key string, r *big.Rat) { left[key] = r.Add(r, cmp.Or(left[key], new(big.Rat))) }
@@ -68,7 +69,7 @@ func (m *Market) checkFunds() error {
 		if !m.HasFunds(n) {
 			continue
 		}
-		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.present(slot).stop)
+		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.orders.present(slot).stop)
 		if base, quote := m.Currencies(o.Instrument); o.side() == Sell {
 			add(fmt.Sprint(n, "'s hold of ", base), decimal(in.Decimals.Quantity(), -int64(o.Open), in.Lot))
 		} else if add(fmt.Sprint(n, "'s hold of ", quote), decimal(in.Decimals.Value(), -int64(o.Open), in.Lot, price, in.Tick)); price == 0 {
@@ -148,6 +149,6 @@ func TestOnlyTheNewestTransfersAreRemembered(t *testing.T) {
 	}
 	restored, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))
 	if err != nil || restored.Hash() != m.Hash() || restored.Booked("0") || m.Booked("0") || !restored.Booked("1") {
-		t.Errorf("%v; %d are remembered", err, len(m.funds.booked.terms))
+		t.Errorf("%v; %d are remembered", err, len(m.ledger.booked.terms))
 	}
 }

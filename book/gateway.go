@@ -6,8 +6,8 @@ import (
 )
 
 // A gateway is a replica that takes clients' connections and passes their commands to the leader,
-// in a stream. The market keeps how far the log has each stream, so that the next leader reads on
-// from there, and at which gateway each session is connected.
+// in a command stream. The market keeps how far the log has each stream, so that the next leader
+// reads on from there, and at which gateway each session is connected.
 //
 // A gateway decides between two connections of its own. Between two gateways the market decides.
 // In OUCH the later login wins. In FIX a living connection keeps its session:
@@ -81,7 +81,7 @@ type link struct {
 // GatewayStream returns the newest stream of a gateway.
 func (m *Market) GatewayStream(gateway int) GatewayStream { return m.gateways.streams[gateway] }
 
-// HasGateways tells whether any gateway is open.
+// HasGateways reports whether any gateway is open.
 func (m *Market) HasGateways() bool {
 	for _, s := range m.gateways.streams {
 		if s.Open {
@@ -97,7 +97,7 @@ func (m *Market) GatewayOf(session uint16) int { return int(m.gateways.links[ses
 // gateway applies a Gateway command.
 func (m *Market) gateway() {
 	c, id := m.cmd, m.cmd.Gateway()
-	if m.day.behaviour < GatewayBehaviour || id == 0 || id > MaxGateway {
+	if m.rules < GatewayBehaviour || id == 0 || id > MaxGateway {
 		return
 	}
 	switch stream := &m.gateways.streams[id]; c.Code {
@@ -153,8 +153,8 @@ func (m *Market) logon() {
 	}
 }
 
-// contest answers a FIX Logon for a session that is connected at another gateway. It tells whether
-// that connection keeps the session for now.
+// contest answers a FIX Logon for a session that is connected at another gateway. It reports
+// whether that connection keeps the session for now.
 func (m *Market) contest(s *session.State, l *link) (keeps bool) {
 	c, code := m.cmd, byte(SessionInUse)
 	// A loaded gateway is silent now and then, so only a client that continues the numbers is
@@ -189,18 +189,18 @@ func (g *gateways) unlink(session uint16) {
 	g.links[session] = link{firstEpoch: g.links[session].firstEpoch}
 }
 
-// hasMoved tells whether the command is of a connection whose session has gone to another gateway.
-// That connection needs no CommandDropped, and a flood of them would cut the new one.
-func (m *Market) hasMoved() bool { return m.cmd.Epoch < m.gateways.links[m.cmd.Session].firstEpoch }
+// hasMoved reports whether the command is of a connection whose session has gone to another
+// gateway. That connection needs no CommandDropped, and a flood of them would cut the new one.
+func (g *gateways) hasMoved(c *Command) bool { return c.Epoch < g.links[c.Session].firstEpoch }
 
-// codeGateways is the section of the gateways. It is empty until a gateway has opened.
-func (m *Market) codeGateways(c *state.Codec) {
+// code is the section of the gateways. It is empty until a gateway has opened.
+func (g *gateways) code(c *state.Codec, sessions int) {
 	for id := 1; id <= MaxGateway; id++ {
-		s := &m.gateways.streams[id]
+		s := &g.streams[id]
 		c.Values(&s.Number, &s.Offset, &s.Open)
 	}
-	for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "sessions at gateways") {
-		l := &m.gateways.links[number]
+	for number := range state.Each[uint16](c, sessions, sessions, "sessions at gateways") {
+		l := &g.links[number]
 		if c.Values(&l.gateway, &l.firstEpoch, &l.challengedAt, &l.nextIn); l.gateway > MaxGateway {
 			c.Fail("session %d is at gateway %d", number, l.gateway)
 		}

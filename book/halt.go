@@ -3,14 +3,14 @@ package book
 // An instrument is halted by itself, or with the whole market. When the market resumes, the
 // instruments that were halted by themselves stay halted.
 
-// Halted tells whether the whole market is halted.
+// Halted reports whether the whole market is halted.
 func (m *Market) Halted() bool { return m.reference.halted }
 
 func (m *Market) tradingAction() {
 	c := m.cmd
 	switch {
 	case c.Code != StateHalted && c.Code != StateTrading:
-	case c.Instrument == 0 && m.day.behaviour >= ReferenceBehaviour:
+	case c.Instrument == 0 && m.rules >= ReferenceBehaviour:
 		m.haltMarket(c.Code == StateHalted)
 	case !m.ref.Has(c.Instrument) || m.ref.Instruments[c.Instrument].Retired:
 	case m.reference.halted:

@@ -13,9 +13,9 @@ func (m *Market) refresh(slot uint32) {
 	o.Ref = m.counters.ref
 	e := m.about(Refreshed, slot)
 	e.OldRef = old
-	m.show(e, slot)
+	m.orders.show(e, slot)
 	m.onFeed(e, feedAdd)
-	if m.sessions.All[o.Session].IsOUCH() { // which tells its clients of it
+	if m.has(o.Session, reportsRefreshed) {
 		m.send(e, o.Session)
 	}
 }
@@ -27,7 +27,7 @@ func (m *Market) shrink(slot, off uint32) *Event {
 	m.order(slot).Qty -= off
 	e := m.about(Reduced, slot)
 	e.LastQty = int64(off)
-	if seen > 0 && m.visible(slot) {
+	if seen > 0 && m.orders.visible(slot) {
 		if seen != off {
 			e.Shown = int64(seen)
 		}

@@ -1,5 +1,7 @@
 package book
 
+import "exchange/book/internal/session"
+
 // The ids that a day has room for are shared: a session may use one as long as it has used no more
 // than are left. One session alone gets half of them, a second one that does the same a quarter,
 // and whoever comes then still finds some. A session that has used its share is refused orders and
@@ -8,24 +10,24 @@ package book
 // What counts is its requests: each of FIX consumes a number of its session and brings an id at
 // most. So nothing more is counted on the way of an order.
 
-// ClientIDs is how many client order ids of FIX count against the limit: those of today that were
-// not sealed.
+// ClientIDs returns how many client order ids of FIX count against the limit: those of today that
+// were not sealed.
 func (m *Market) ClientIDs() int { return m.ids.Limit - m.ids.Left() }
 
-// noMoreIDs is why the command's session may use no further id today, NoReason if it may.
+// noMoreIDs returns why the command's session may use no further id today, NoReason if it may.
 func (m *Market) noMoreIDs() Reason {
 	left := m.ids.Left()
 	if left <= 0 {
 		return ClientIDsFull
 	}
-	if s := &m.sessions.All[m.cmd.Session]; m.day.behaviour >= shareBehaviour && (s.IsFIX() || s.IsWeb()) && s.Requests() > uint64(left) {
+	if s := &m.sessions.All[m.cmd.Session]; m.rules >= shareBehaviour && (s.IsFIX() || s.IsWeb()) && s.Requests() > uint64(left) {
 		return ShareOfIDsFull
 	}
 	return NoReason
 }
 
-// noMoreDetails tells whether a session may add no further details today.
-func (m *Market) noMoreDetails(session uint16) bool {
-	left := m.details.left()
-	return left <= 0 || m.day.behaviour >= shareBehaviour && int(m.sessions.All[session].Said) > left
+// isFullFor reports whether a session may add no further details today.
+func (t *DetailsTable) isFullFor(rules rulesVersion, sessions *session.Table, session uint16) bool {
+	left := t.left()
+	return left <= 0 || rules >= shareBehaviour && int(sessions.All[session].Said) > left
 }

@@ -13,8 +13,8 @@ import (
 // or under which id that went on.
 type IDRecord [8]uint64
 
-// FindID gives the record to recall for an id; false: none of the sealed tables has it. find looks
-// into one of them; 0 is the day's first.
+// FindID returns the record to recall for an id; false: none of the sealed tables has it. find
+// looks into one of them; 0 is the day's first.
 func FindID(key IDKey, tables int, find func(table int, key IDKey) (IDRecord, bool)) (r IDRecord, found bool) {
 	for i, oldest := tables-1, 0; i >= oldest; i-- { // the newest is right
 		record, has := find(i, key)
@@ -36,7 +36,7 @@ func recordOf(o clientid.Outcome) IDRecord     { return IDRecord(state.Words(&o)
 
 func (m *Market) recall() {
 	r := m.cmd.recalled()
-	if day := m.past.Oldest(); m.cmd.Code != recallPast || m.day.behaviour < secondDayBehaviour {
+	if day := m.past.Oldest(); m.cmd.Code != recallPast || m.rules < secondDayBehaviour {
 		m.ids.Recall(m.cmd.Session, m.cmd.ClientID.raw(), *r.outcome())
 	} else if day != nil {
 		day.Recall(m.cmd.Session, m.cmd.ClientID.raw(), *r.outcome())
@@ -50,8 +50,8 @@ func (m *Market) endRecall() {
 	}
 }
 
-// PastIDToRecall gives the id that the market also looks up among those of earlier days; nil: none.
-// Such a command has only that one id to recall.
+// PastIDToRecall returns the id that the market also looks up among those of earlier days; nil:
+// none. Such a command has only that one id to recall.
 func (c *Command) PastIDToRecall() (id *ClientID) {
 	switch {
 	case c.Kind == Status && c.Code != StatusOfAll:
@@ -65,7 +65,7 @@ func (c *Command) PastIDToRecall() (id *ClientID) {
 	return id
 }
 
-// IDsToRecall gives the ids that the market looks up when it applies the command; nil: none.
+// IDsToRecall returns the ids that the market looks up when it applies the command; nil: none.
 func (c *Command) IDsToRecall() (ids [2]*ClientID) {
 	switch c.Kind {
 	case Enter, MassCancel:

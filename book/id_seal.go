@@ -23,13 +23,13 @@ import (
 // MaxForgotten is how many tables of ids a day can forget.
 const MaxForgotten = clientid.MaxForgotten
 
-// NewIDs is how many ids have come since the last SealIDs, or today.
+// NewIDs returns how many ids have come since the last SealIDs, or today.
 func (m *Market) NewIDs() int { return m.ids.New() }
 
-// MaySeal tells whether SealIDs would do anything.
-func (m *Market) MaySeal() bool { return m.day.behaviour >= SealBehaviour && m.ids.MaySeal() }
+// MaySeal reports whether SealIDs would do anything.
+func (m *Market) MaySeal() bool { return m.rules >= SealBehaviour && m.ids.MaySeal() }
 
-// Sealed is the table that ForgetIDs would drop; nil: there is none, or it still changes.
+// Sealed returns the table that ForgetIDs would drop; nil: there is none, or it still changes.
 func (m *Market) Sealed() *IDTable {
 	if m.ids.Uncarried() > 0 {
 		return nil
@@ -37,10 +37,11 @@ func (m *Market) Sealed() *IDTable {
 	return (*IDTable)(m.ids.Sealed())
 }
 
-// Forgotten are the marks of the tables that were dropped today, the oldest first.
+// Forgotten returns the marks of the tables that were dropped today, the oldest first.
 func (m *Market) Forgotten() []uint64 { return m.ids.Forgotten() }
 
-// ForgottenInPast are the same for the one earlier day of which the market may know such tables.
+// ForgottenInPast returns the same for the one earlier day of which the market may know such
+// tables.
 func (m *Market) ForgottenInPast() []uint64 {
 	if day := m.past.Oldest(); day != nil {
 		return day.Forgotten()
@@ -48,15 +49,15 @@ func (m *Market) ForgottenInPast() []uint64 {
 	return nil
 }
 
-// AllForgotten are the marks of all tables that a replica must have stored.
+// AllForgotten returns the marks of all tables that a replica must have stored.
 func (m *Market) AllForgotten() []uint64 { return slices.Concat(m.ForgottenInPast(), m.Forgotten()) }
 
-// NewDayNeedsSpare tells whether a NewDay may soon have to make a table.
+// NewDayNeedsSpare reports whether a NewDay may soon have to make a table.
 func (m *Market) NewDayNeedsSpare() bool {
-	return m.day.behaviour >= secondDayBehaviour && m.ids.EndNeedsSpare(&m.past)
+	return m.rules >= secondDayBehaviour && m.ids.EndNeedsSpare(&m.past)
 }
 
-// NeedsSpare tells whether SealIDs would have to make a table, which takes some milliseconds.
+// NeedsSpare reports whether SealIDs would have to make a table, which takes some milliseconds.
 func (m *Market) NeedsSpare() bool { return m.ids.NeedsSpare() }
 
 // Spare gives the market a table for that, made by NewIDTable for its limits.
@@ -86,7 +87,7 @@ func (m *Market) carryOn() {
 			if m.carry(slot) {
 				steps -= carrySteps - t.look
 			}
-		case !p.busy || !m.nextLadder(p):
+		case !p.busy || !m.orders.nextLadder(&m.ref, p):
 			*p = pass{busy: true, ladder: beforeFirst}
 		}
 	}
@@ -95,7 +96,7 @@ func (m *Market) carryOn() {
 // carrySteps is what an order takes of a piece (cancel_batches.go) when its id is noted again.
 const carrySteps = 4
 
-// carry carries an order over, if that is still to be done. It tells whether an id was noted.
+// carry carries an order over, if that is still to be done. It reports whether an id was noted.
 func (m *Market) carry(slot uint32) bool {
 	o := m.order(slot)
 	if !m.ids.InSealed(o.ID, &o.Entry) {

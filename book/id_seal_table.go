@@ -21,7 +21,7 @@ func (t *IDTable) Release() { t.table().Hold(-1) }
 // Mark tells the table from all others. It is the same on every replica.
 func (t *IDTable) Mark() uint64 { return t.table().Mark() }
 
-// Len is how many ids it has.
+// Len returns how many ids it has.
 func (t *IDTable) Len() int { return t.table().Len() }
 
 // IDFamily stands for up to 64 ids of a session that differ only at their end.
@@ -36,15 +36,15 @@ type IDKey struct {
 	Member uint8
 }
 
-// KeyOf gives the key of an id that is not empty.
+// KeyOf returns the key of an id that is not empty.
 func KeyOf(session uint16, id *ClientID) IDKey { return publicKey(clientid.MakeKey(session, id.raw())) }
 
 func publicKey(k clientid.Key) IDKey { return IDKey{IDFamily{k.Lo, k.Hi}, k.Member} }
 
-// Families is how many families the table has; they are numbered from 0.
+// Families returns how many families the table has; they are numbered from 0.
 func (t *IDTable) Families() int { return t.table().Families() }
 
-// Family gives one.
+// Family returns one.
 func (t *IDTable) Family(i int) (f IDFamily) {
 	f.Lo, f.Hi = t.table().Family(i)
 	return f
@@ -55,7 +55,7 @@ func (t *IDTable) EachOf(family int, f func(member uint8, r IDRecord)) {
 	t.table().EachOf(family, func(member uint8, o clientid.Outcome) { f(member, recordOf(o)) })
 }
 
-// Find gives what the table knows of an id, if the market has it no more.
+// Find returns what the table knows of an id, if the market has it no more.
 func (t *IDTable) Find(k IDKey) (r IDRecord, found bool) {
 	o, found := t.table().Record(clientid.Key{Lo: k.Family.Lo, Hi: k.Family.Hi, Member: k.Member})
 	return recordOf(o), found

@@ -40,19 +40,13 @@ type InstrumentEntry struct {
 	Complete bool
 }
 
-// InstrumentEntry gives the entry of a number from 1 to NumInstruments.
-func (m *Market) InstrumentEntry(number uint16) InstrumentEntry {
-	l, e := &m.ref.Instruments[number], &m.ref.Entries[number]
-	return InstrumentEntry{
-		InstrumentSpec{e.Name, l.Symbol, Decimals(e.Decimals), l.Tick, l.Lot, e.ReferencePrice, e.Base, e.Quote},
-		e.Locate, int(e.Revision), e.PendingTick, e.PendingLot, l.Retired, e.Complete,
-	}
-}
+// InstrumentEntry returns the entry of a number from 1 to NumInstruments.
+func (m *Market) InstrumentEntry(number uint16) InstrumentEntry { return m.ref.entry(number) }
 
-// Current is the number of an instrument's last revision.
+// Current returns the number of an instrument's last revision.
 func (m *Market) Current(instrument uint16) uint16 { return m.ref.Current(instrument) }
 
-// OpenOrders is how many orders an instrument has. It takes time in proportion to its prices.
+// OpenOrders returns how many orders an instrument has. It takes time in proportion to its prices.
 func (m *Market) OpenOrders(instrument uint16) (open int) {
 	for _, ladder := range m.orders.Of(instrument) {
 		for level := ladder.Best; level != 0; level = m.orders.Level(level).Worse {
@@ -70,7 +64,7 @@ type InstrumentChange struct {
 	Op Op `record:"op"`
 }
 
-// listed is the number of the record's instrument; 0: it is not listed.
+// listed returns the number of the record's instrument; 0: it is not listed.
 func (r *InstrumentChange) listed(m *Market) uint16 {
 	number, _ := m.ref.BySymbol(r.Name)
 	if r.Op != OpChange && r.Op != OpRemove && m.ref.Entries[number].Name != r.Name {
@@ -81,32 +75,32 @@ func (r *InstrumentChange) listed(m *Market) uint16 {
 
 func (r InstrumentChange) check(m *Market) (p Preview) {
 	number := r.listed(m)
-	if p.Reason = r.Op.fault(number != 0); p.Reason != NoReason {
+	if p.Reason = r.Op.rejectReason(number != 0); p.Reason != NoReason {
 		return p
 	} else if r.Op == OpRemove {
 		return Preview{Orders: m.OpenOrders(number)}
-	} else if p.Reason = r.fault(); p.Reason != NoReason {
+	} else if p.Reason = r.rejectReason(); p.Reason != NoReason {
 		return p
 	} else if number == 0 {
-		return Preview{Reason: m.listingFault(r.InstrumentSpec)}
+		return Preview{Reason: m.ref.listingReason(m.limits.Instruments, r.InstrumentSpec)}
 	}
 	is := m.InstrumentEntry(number)
 	revised := r.Tick != is.Tick || r.Lot != is.Lot
 	switch {
 	case r.Decimals != is.Decimals || cmp.Or(r.Symbol, is.Symbol) != is.Symbol:
 		p.Reason = FixedAtListing
-	case m.changesCurrencies(number, r.InstrumentSpec):
+	case m.ledger.changesCurrencies(m.ref.entry(number).InstrumentSpec, r.InstrumentSpec):
 		p.Reason = CurrenciesFixed
 	case revised && is.PendingTick == 0 && m.ref.NumbersLeft() == 0:
 		p.Reason = InstrumentNumbersUsed
 	default:
-		p.Pending = revised && m.hasOrders(number)
+		p.Pending = revised && m.orders.hasOrders(number)
 	}
 	return p
 }
 
-// fault is why no instrument can have these values.
-func (s *InstrumentSpec) fault() Reason {
+// rejectReason returns why no instrument can have these values.
+func (s *InstrumentSpec) rejectReason() Reason {
 	switch {
 	case !s.Decimals.Valid():
 		return DecimalsOutOfRange
@@ -135,7 +129,7 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	switch l := &m.ref.Instruments[number]; {
 	case r.Tick == l.Tick && r.Lot == l.Lot:
 		m.ref.SetPending(number, 0, 0)
-	case m.hasOrders(number):
+	case m.orders.hasOrders(number):
 		m.ref.SetPending(number, r.Tick, r.Lot)
 	default:
 		number = m.revise(number, r.Tick, r.Lot)
@@ -156,14 +150,14 @@ func (r InstrumentChange) apply(m *Market) Reason {
 func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	old := m.ref.LastNamed(s.Name)
 	if s.Symbol == "" {
-		s.Symbol = m.symbolFor(s.Name)
+		s.Symbol = m.ref.symbolFor(s.Name)
 	}
 	// The orders of a removed instrument must have left the feed before its symbol is listed again.
 	previous := m.ref.LastWithSymbol(s.Symbol)
-	for m.hasOrders(previous) && len(m.sweeps.asked) > 0 {
+	for m.orders.hasOrders(previous) && len(m.sweeps.asked) > 0 {
 		m.atOnce(m.sweepOn)
 	}
-	if old == 0 || old != previous || Decimals(m.ref.Entries[old].Decimals) != s.Decimals || m.changesCurrencies(old, s) {
+	if old == 0 || old != previous || m.ref.decimals(old) != s.Decimals || m.ledger.changesCurrencies(m.ref.entry(old).InstrumentSpec, s) {
 		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)
 	}
 	v := m.venue.of[old]
@@ -171,7 +165,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	m.finishStep(v)
 	v.callState, v.InstrumentLimits, v.calendar, v.limited = callState{}, InstrumentLimits{}, "", false
 	m.ref.Relist(old)
-	m.startTrading(old)
+	m.ref.startTrading(m.reference.halted, old)
 	return old
 }
 
@@ -181,7 +175,7 @@ func (m *Market) newInstrument(in refdata.Instrument, name string, decimals Deci
 	e.Decimals, e.Revision = int64(decimals), 1
 	number := m.ref.List(in, e)
 	m.addBook()
-	m.startTrading(number)
+	m.ref.startTrading(m.reference.halted, number)
 	return number
 }
 
@@ -196,7 +190,7 @@ func (m *Market) removeInstrument(number uint16) {
 	m.ref.Retire(number)
 	m.tradingState(number, StateHalted).Reason = InstrumentRemoved
 	m.changed(OfInstrument, number, m.ref.Entries[number].Name)
-	if m.hasOrders(number) {
+	if m.orders.hasOrders(number) {
 		m.sweep(sweep{whose: ofAll, instrument: number, why: InstrumentRemoved})
 	}
 }

@@ -1,6 +1,23 @@
 package book
 
-import "exchange/book/internal/risk"
+import (
+	"exchange/book/internal/risk"
+	"exchange/book/internal/state"
+)
+
+// ledger keeps the participants' accounts: their limits, their funds (ledger_funds.go), and the
+// transfers that were booked (ledger_transfers.go). It knows no order book and no session. The
+// market passes it participants' numbers and amounts (funds.go, risk.go, trade.go).
+type ledger struct {
+	accounts []account // by participant
+	// marketCurrency is that of instruments without a quote; empty: no participant has funds.
+	marketCurrency string
+	funded         int // participants that have funds; derived
+	supplies       []Supply
+	booked         bookedTransfers
+}
+
+func newLedger(participants int) ledger { return ledger{accounts: make([]account, participants+1)} }
 
 // ParticipantLimits are those of all of a participant's sessions together. A field that is 0 is not
 // set. Values are in the units of MoneyDecimals.
@@ -34,4 +51,70 @@ type accountState struct {
 
 func (a *account) limited() bool {
 	return a.MaxOpenOrders|a.MaxOpenValue|a.MaxDayValue|a.MaxPosition|a.MaxOrdersPerSecond != 0
+}
+
+// countOpen counts an order of a value that becomes open (sign 1), or ceases to be (sign -1).
+func (a *account) countOpen(value, sign int64) {
+	a.orders += sign
+	a.open.Add(sign * value)
+}
+
+// countTraded counts the value of a trade for both parties. That of a cancelled trade is negative.
+func (l *ledger) countTraded(parties [2]uint16, value int64) {
+	l.accounts[parties[Buy]].traded.Add(value)
+	l.accounts[parties[Sell]].traded.Add(value)
+}
+
+func (l *ledger) newDay() {
+	for i := range l.accounts {
+		l.accounts[i].traded = risk.Sum{}
+	}
+}
+
+// claim is the use that an order or a replacement would make of its participant's limits.
+type claim struct {
+	// value is that of the order's open quantity. moreValue and moreOrders are added to the open
+	// orders. Values are in the units of MoneyDecimals.
+	value, moreValue, moreOrders int64
+	// position is how long a buyer or how short a seller would be if the side's open orders were
+	// filled, in the units of decimals. raisesPosition: the order adds to it.
+	position       int64
+	raisesPosition bool
+	decimals       Decimals
+}
+
+// limitReason returns the first limit that a claim would breach, and the value of that limit.
+func (a *account) limitReason(c *claim) (why Reason, limit int64) {
+	switch {
+	case a.MaxOpenOrders != 0 && c.moreOrders > 0 && a.orders >= a.MaxOpenOrders:
+		return AboveMaxOpenOrders, a.MaxOpenOrders
+	case a.MaxOpenValue != 0 && c.moreValue > 0 && a.open.Plus(c.moreValue) > a.MaxOpenValue:
+		return AboveMaxOpenValue, a.MaxOpenValue
+	case a.MaxDayValue != 0 && a.traded.Plus(c.value) > a.MaxDayValue:
+		return AboveMaxDayValue, a.MaxDayValue
+	case a.MaxPosition != 0 && c.raisesPosition && c.position > risk.Shift(a.MaxPosition, c.decimals.Quantity()):
+		return AboveMaxPosition, a.MaxPosition
+	}
+	return NoReason, 0
+}
+
+// countRate counts an order or a replacement, unless it is beyond the rate. The results are those
+// of limitReason.
+func (a *account) countRate(now int64) (why Reason, limit int64) {
+	switch {
+	case a.second != now/second:
+		a.second, a.passed = now/second, 1
+	case a.passed >= a.MaxOrdersPerSecond:
+		return AboveMaxOrderRate, a.MaxOrdersPerSecond
+	default:
+		a.passed++
+	}
+	return NoReason, 0
+}
+
+// codeLimits writes or reads the ledger's part of the section "venue", which is also hashed.
+func (l *ledger) codeLimits(c *state.Codec, participants int) {
+	for number := 1; number <= participants; number++ {
+		state.Value(c, &l.accounts[number].accountState)
+	}
 }

@@ -22,9 +22,10 @@ func (l Listing) apply(m *Market) Reason {
 	return m.list(&symbol, l.Tick, l.Lot)
 }
 
-// limitNow is a limit, or the lower one of the rules before ReferenceBehaviour; 0: they have none.
-func (m *Market) limitNow(limit, earlier int) int {
-	if m.day.behaviour < ReferenceBehaviour && earlier > 0 {
+// limitNow returns a limit, or the lower one of the rules before ReferenceBehaviour; 0: they have
+// none.
+func (rules rulesVersion) limitNow(limit, earlier int) int {
+	if rules < ReferenceBehaviour && earlier > 0 {
 		return min(limit, earlier)
 	}
 	return limit
@@ -43,7 +44,7 @@ func (m *Market) list(id *ClientID, tick, lot int64) Reason {
 		return TickOutOfRange
 	case lot < 1 || lot > MaxShares:
 		return LotOutOfRange
-	case m.ref.NumListed() >= m.limitNow(m.limits.Instruments, m.limits.EarlierInstruments) || m.ref.NumbersLeft() == 0:
+	case m.ref.NumListed() >= m.rules.limitNow(m.limits.Instruments, m.limits.EarlierInstruments) || m.ref.NumbersLeft() == 0:
 		return InstrumentsFull
 	}
 	m.announce(m.newInstrument(refdata.Instrument{Symbol: symbol, Tick: tick, Lot: lot}, symbol, 0), *id)
@@ -65,7 +66,7 @@ func (m *Market) announce(number uint16, symbol ClientID) {
 // onOpenFeed is onFeed, unless the day's last message has been sent. The next day begins with all
 // instruments and their states.
 func (m *Market) onOpenFeed(e *Event, message byte) {
-	if m.phase != EndOfMessages || m.day.behaviour < ReferenceBehaviour {
+	if m.phase != EndOfMessages || m.rules < ReferenceBehaviour {
 		m.onFeed(e, message)
 	}
 }
@@ -74,7 +75,7 @@ func (m *Market) addParticipant() {
 	c, name := m.cmd, m.cmd.ClientID.Text()
 	member, joins := m.ref.ByName(c.OrigID.Text())
 	if name == "" || m.ref.LastParticipant(name) != 0 || !joins && c.OrigID != (ClientID{}) ||
-		m.NumParticipants() >= m.limitNow(m.limits.Participants, m.limits.EarlierParticipants) {
+		m.NumParticipants() >= m.rules.limitNow(m.limits.Participants, m.limits.EarlierParticipants) {
 		return
 	}
 	m.ref.AddParticipant(c.ClientID.raw(), member)
@@ -88,24 +89,24 @@ func (m *Market) addSession() {
 	if number := m.reference.named[name]; number != 0 {
 		s := &m.sessions.All[number]
 		flags := s.Flags&^SessionSettings | c.Flags&SessionSettings
-		if m.day.behaviour >= SettingsBehaviour && s.Protocol == uint8(c.Protocol) && !m.setByRecord(number) && flags != s.Flags {
+		if m.rules >= SettingsBehaviour && s.Protocol == uint8(c.Protocol) && !m.reference.setByRecord(number) && flags != s.Flags {
 			s.Flags = flags
-			m.countChange()
+			m.reference.countChange(m.rules)
 		}
 		return
 	}
 	if !ok || name == "" {
 		return
 	}
-	if number := m.newSession(name, participant, c.Protocol, c.Flags); number != 0 {
-		m.noteSession(number)
+	if number := m.reference.newSession(&m.sessions, name, participant, c.Protocol, c.Flags); number != 0 {
+		m.reference.noteSession(&m.sessions, number)
 		m.sessionAdded(number, c.ClientID)
 	}
 }
 
-// setByRecord tells whether a SessionChange has set or removed a session.
-func (m *Market) setByRecord(session uint16) bool {
-	return m.reference.sessions[session].settings != "" || m.reference.sessions[session].retired != NoReason
+// setByRecord reports whether a SessionChange has set or removed a session.
+func (r *reference) setByRecord(session uint16) bool {
+	return r.sessions[session].settings != "" || r.sessions[session].retired != NoReason
 }
 
 // pointOfDay returns the place of a system event in the day, from 1. 0 is before the first, and a
@@ -123,7 +124,7 @@ func (m *Market) systemEvent() {
 	now, next, end := pointOfDay(m.phase), pointOfDay(m.cmd.Code), pointOfDay(EndOfMarketHours)
 	newDay := now >= end && m.cmd.Code == StartOfMessages
 	// Under bounded rules the work goes on after M, and the leader waits for it with later points.
-	if !m.bounded() || newDay || next > max(now, end) {
+	if !m.rules.bounded() || newDay || next > max(now, end) {
 		for max(now, next) >= end && len(m.venue.working)+len(m.matching.busy) > 0 {
 			m.atOnce(m.sweepOn)
 		}
@@ -154,7 +155,7 @@ func (m *Market) systemEvent() {
 // forgets its trades. After a NewDay the outcomes of its orders stay known.
 func (m *Market) newDay() {
 	m.opening.kept = m.details.beginDay()
-	if m.opening.busy && m.day.behaviour >= secondDayBehaviour {
+	if m.opening.busy && m.rules >= secondDayBehaviour {
 		m.ids.EndDay(&m.past, m.opening.kept)
 	}
 	m.ids.NewDay()

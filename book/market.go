@@ -13,16 +13,19 @@ import (
 // Market is the whole state machine. Apply is its only way forward; everything else reads.
 type Market struct {
 	counters counters
-	ref      refdata.Data
+	ref      catalog
 	sessions session.Table
 	ids      clientid.Store
 	past     clientid.Past
-	orders   levels.Store
+	orders   openOrders
 	trails   []trails // by instrument
-	streams  []stream // by session
-	reports  reportPool
 	gateways gateways
+
+	// These parts have their own data and rules, and do not know the market.
+	ledger   ledger
 	blotters blotters
+	delivery delivery
+	capture  capture
 
 	// the command's first event whose copies have not been made
 	copied     int
@@ -35,13 +38,13 @@ type Market struct {
 	reference  reference
 	venue      venue
 	apiKeys    apiKeys
-	funds      funds
 	carrying   pass // id_seal.go
 	work       work
 	matching   matching
 	parts      eventParts
 	sizing     sizing
 
+	rules rulesVersion
 	phase byte
 	day   day
 
@@ -91,19 +94,20 @@ func (m *Market) Renewed() *Market { return makeMarket(m.limits, m) }
 // makeMarket makes a market with the tables of an old one, as far as they fit.
 func makeMarket(l Limits, old *Market) *Market {
 	m := &Market{
-		limits: l, ref: refdata.New(l.Participants, l.MaxQty),
+		limits: l, ref: catalog{refdata.New(l.Participants, l.MaxQty)},
 		sessions: session.NewTable(l.Sessions, l.Participants, l.Channels), ids: clientid.NewStore(l.ids(), &old.ids),
-		orders: levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders), trails: make([]trails, 1),
-		details: newDetailsTable(l.ClientIDs), sweeps: newSweeps(&l), day: day{behaviour: firstBehaviour},
+		orders: openOrders{levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders.Store)}, trails: make([]trails, 1),
+		details: newDetailsTable(l.ClientIDs), sweeps: newSweeps(&l), rules: firstBehaviour,
 		work:      work{workSizes: unbounded},
 		parts:     eventParts{from: math.MaxInt},
-		streams:   make([]stream, l.Sessions+1),
+		ledger:    newLedger(l.Participants),
+		delivery:  newDelivery(l.Sessions),
+		capture:   newCapture(),
 		reference: reference{sessions: make([]sessionEntry, 1), named: map[string]uint16{}, accounts: map[string]uint16{}},
 		gateways:  gateways{links: make([]link, l.Sessions+1)},
 	}
-	m.venue.of, m.venue.accounts = []*tradingDay{{}}, make([]account, l.Participants+1)
+	m.venue.of = []*tradingDay{{}}
 	m.venue.trades.Older = make([]trades.Prices, 1)
-	m.venue.capture.requests = map[uint16][]TradeRequest{}
 	m.bound()
 	m.Touch(min(l.Orders, touchedOrders), min(l.ClientIDs, touchedIDs))
 	return m
@@ -113,8 +117,7 @@ func makeMarket(l Limits, old *Market) *Market {
 func (m *Market) WithoutAssembly() {}
 
 // begin counts a command.
-func (m *Market) begin(c *Command) {
-	n := &m.counters
+func (n *counters) begin(c *Command) {
 	n.index++
 	if c.Time > n.time {
 		n.time = c.Time
@@ -128,13 +131,13 @@ func (m *Market) begin(c *Command) {
 // has to grow.
 func (m *Market) Apply(c *Command, out []Event) []Event {
 	first := len(out)
-	m.begin(c)
+	m.counters.begin(c)
 	m.work.earn()
 	m.cmd, m.out, m.keptUpTo, m.copied = c, out, first, first
 	if m.opening.busy && c.Kind != Tick {
 		m.atOnce(m.openOn)
 	}
-	if m.overdue() && !m.opening.busy {
+	if m.orders.overdue(m.counters.time) && !m.opening.busy {
 		m.expire()
 	}
 	if (c.Kind == SessionMessage || c.Kind == Disconnect) && c.receipt().To != 0 {
@@ -146,7 +149,7 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	said := m.details.next
 	if c.Protocol == OUCH {
 		m.answer(m.numbered())
-	} else if c.Protocol == Web && m.day.behaviour >= VenueBehaviour {
+	} else if c.Protocol == Web && m.rules >= VenueBehaviour {
 		m.webRequest()
 	} else {
 		m.answer(c.Kind)
@@ -182,7 +185,7 @@ func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, [
 			m.lookAhead(commands, i)
 		}
 		if out = m.Apply(&commands[i], out[:0]); len(m.parts.packed) != 0 {
-			out = m.giveParts(&commands[i], out, then)
+			out = m.parts.give(&commands[i], out, then)
 		} else {
 			then(&commands[i], out)
 		}
@@ -253,15 +256,15 @@ func (m *Market) answer(kind CommandKind) {
 		m.recall()
 	case Tick:
 		if m.cmd.Code == NewHistory {
-			m.offerAll()
+			m.delivery.offerAll(m.rules, m.counters.index, m.NumSessions())
 		}
 		m.sweepOn()
 		m.carryOn()
 	}
 }
 
-// vacant appends an event in which anything may be and gives it to be written.
-func (m *Market) vacant() *Event {
+// nextEvent appends an event in which anything may be and returns it to be written.
+func (m *Market) nextEvent() *Event {
 	n := len(m.out)
 	if n == cap(m.out) {
 		m.out = append(m.out, Event{})[:n]
@@ -270,9 +273,9 @@ func (m *Market) vacant() *Event {
 	return &m.out[n]
 }
 
-// event appends an empty event of a kind and gives it to be filled, until the next one.
+// event appends an empty event of a kind and returns it to be filled, until the next one.
 func (m *Market) event(kind EventKind) *Event {
-	e := m.vacant()
+	e := m.nextEvent()
 	*e = Event{}
 	e.Kind, e.Index, e.Time = kind, m.counters.index, m.counters.time
 	return e
@@ -284,16 +287,16 @@ func (m *Market) onFeed(e *Event, message byte) {
 	e.Feed, e.FeedSeq = message, m.counters.feed
 }
 
-// Index is how many commands were applied.
+// Index returns how many commands were applied.
 func (m *Market) Index() uint64 { return m.counters.index }
 
-// StreamHash is a rolling hash over every command applied and every event that followed.
+// StreamHash returns a rolling hash over every command applied and every event that followed.
 func (m *Market) StreamHash() uint64 { return m.counters.stream }
 
-// Phase is the code of the last SystemEvent, 0 before the first.
+// Phase returns the code of the last SystemEvent, 0 before the first.
 func (m *Market) Phase() byte { return m.phase }
 
-// Time is the time of the latest command, ns since the Unix epoch.
+// Time returns the time of the latest command, ns since the Unix epoch.
 func (m *Market) Time() int64 { return m.counters.time }
 
 // Orders, Trades, Volume count orders accepted, trades and lots traded; Resting is how many orders
@@ -303,14 +306,14 @@ func (m *Market) Trades() uint64 { return m.counters.trades }
 func (m *Market) Volume() uint64 { return m.counters.volume }
 func (m *Market) Resting() int   { return int(m.counters.resting) }
 
-// NextFeedSeq is the number that the next message of the feed will have.
+// NextFeedSeq returns the number that the next message of the feed will have.
 func (m *Market) NextFeedSeq() uint64 { return m.counters.feed + 1 }
 
-// NumInstruments is how many numbers instruments have, from 1. Some may be retired
+// NumInstruments returns how many numbers instruments have, from 1. Some may be retired
 // (InstrumentEntry).
-func (m *Market) NumInstruments() int { return len(m.ref.Instruments) - 1 }
+func (m *Market) NumInstruments() int { return m.ref.numInstruments() }
 
-// Instrument gives a listed instrument.
+// Instrument returns a listed instrument.
 func (m *Market) Instrument(number uint16) Instrument {
 	return Instrument(m.ref.Instruments[number].Instrument)
 }
@@ -321,10 +324,10 @@ func (m *Market) InstrumentBySymbol(symbol string) (uint16, bool) { return m.ref
 // ParticipantByName finds a participant's number.
 func (m *Market) ParticipantByName(name string) (uint16, bool) { return m.ref.ByName(name) }
 
-// NumParticipants is how many participants there are; they are numbered from 1.
+// NumParticipants returns how many participants there are; they are numbered from 1.
 func (m *Market) NumParticipants() int { return len(m.ref.Participants) - 1 }
 
-// Participant is a participant's name.
+// Participant returns a participant's name.
 func (m *Market) Participant(number uint16) string {
 	return string(clientid.Bytes(&m.ref.Participants[number].Name))
 }

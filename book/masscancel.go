@@ -32,7 +32,7 @@ func (m *Market) massCancel() {
 	kept := m.remember(request, 0)
 	s := sweep{whose: ofSession, of: c.Session, why: UserRequest, instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide,
 		session: c.Session, code: c.Code, inSeq: c.InSeq, id: c.ClientID, details: m.requestDetails()}
-	if m.selectsAccount() {
+	if m.cmd.selectsAccount(m.rules) {
 		s.only, s.pattern = onlyAccount, textOnly(&c.OrigID)
 	}
 	if why != NoReason {
@@ -67,22 +67,22 @@ func (m *Market) exchangeCancels() {
 // keepReport keeps the answer to a mass cancel, for when the request is sent again: among the
 // outcomes of orders, as one without a number.
 func (m *Market) keepReport(e *Event) {
-	if m.day.behaviour >= answersBehaviour {
+	if m.rules >= answersBehaviour {
 		m.ids.KeepReport(e.Session, e.ClientID.raw(), e.massCancelOutcome())
 	}
 }
 
 // reportAgain answers a mass cancel that was sent again as it was answered before; one that is
-// under way is answered when it is done. It tells whether the id is that of a mass cancel.
+// under way is answered when it is done. It reports whether the id is that of a mass cancel.
 func (m *Market) reportAgain() bool {
 	c := m.cmd
 	for i := range m.sweeps.asked {
 		if s := &m.sweeps.asked[i]; s.session == c.Session && s.id == c.ClientID {
-			return m.day.behaviour >= answersBehaviour
+			return m.rules >= answersBehaviour
 		}
 	}
 	_, r := m.ids.Lead(c.Session, c.ClientID.raw())
-	if r = m.ownOutcome(c.Session, r); r == nil || r.Number != 0 {
+	if r = m.rules.ownOutcome(c.Session, r); r == nil || r.Number != 0 {
 		return false
 	}
 	e := m.event(MassCancelled)

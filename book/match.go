@@ -52,7 +52,7 @@ func (m *Market) enter() {
 	own := m.ids.Look(c.Session, c.ClientID.raw())
 	reason, price := m.refusal(&own), int64(0)
 	if m.hasRate(c.Session) {
-		reason = cmp.Or(reason, m.rateFault(c.Session))
+		reason = cmp.Or(reason, m.venue.breach(m.accountOf(c.Session).countRate(m.counters.time)))
 	}
 	if reason == NoReason {
 		price, reason = m.entryPrice(c)
@@ -62,7 +62,7 @@ func (m *Market) enter() {
 	case m.sizing.active:
 		reason = m.sizeByFunds()
 	case m.hasLimits(c.Session, c.Instrument) && !(c.Flags&PossResend != 0 && m.repeatsPastOrder()):
-		reason = m.entryLimitFault(price)
+		reason = m.entryLimitReason(price)
 	}
 	if c.Flags&PossResend != 0 && (reason == DuplicateClientID || m.repeatsPastOrder()) {
 		m.tell(&c.ClientID)
@@ -70,10 +70,11 @@ func (m *Market) enter() {
 	}
 	if reason != NoReason {
 		e := m.incoming(Rejected)
-		if m.mayRemember(own) && c.Protocol != Web { // a web client sends a refused order again
-			m.keepRefused(own, reason, e.Details())
+		if m.mayRemember(own) && !c.has(m.rules, reusesRefusedID) {
+			refused := c.refusedOutcome(reason, e.Details())
+			m.ids.AddOver(own, &refused)
 		}
-		m.because(e, reason)
+		m.venue.because(e, reason)
 		m.send(e, c.Session)
 		return
 	}
@@ -89,7 +90,7 @@ func (m *Market) enter() {
 		m.enqueue(slot, levels.Arrived, uint32(c.MinQty), stops.has(c.Type))
 	case !stops.has(c.Type):
 		m.arrive(slot, uint32(c.MinQty))
-	case m.reached(slot):
+	case m.venue.reached(&m.ref, &m.orders, slot):
 		m.trigger(slot)
 	default:
 		m.wait(slot)
@@ -97,10 +98,10 @@ func (m *Market) enter() {
 	m.followUp()
 }
 
-// entryLimitFault is the first limit that the command's order would breach with a price.
-func (m *Market) entryLimitFault(price int64) Reason {
+// entryLimitReason returns the first limit that the command's order would breach with a price.
+func (m *Market) entryLimitReason(price int64) Reason {
 	c := m.cmd
-	return m.limitFault(&proposal{Kind: c.kind(), price: price, stop: m.firstStop(), total: c.Qty, open: c.Qty})
+	return m.limitReason(&proposal{Kind: c.kind(), price: price, stop: m.cmd.firstStop(&m.ref), total: c.Qty, open: c.Qty})
 }
 
 // admit gives the command's order a slot and its numbers.
@@ -124,23 +125,22 @@ func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 // giveTerms notes what only some orders have.
 func (m *Market) giveTerms(slot uint32) {
 	c := m.cmd
-	t := m.termsOf(slot)
-	t.Stop, t.Trail, t.Display, t.Details = m.firstStop(), c.Trail, uint32(c.Display), m.detailsOf(c)
+	t := m.orders.termsOf(slot)
+	t.Stop, t.Trail, t.Display, t.Details = m.cmd.firstStop(&m.ref), c.Trail, uint32(c.Display), m.detailsOf(c)
 	if c.TIF == GoodTillDate {
 		m.orders.SetExpire(slot, c.Expire)
 	}
 }
 
-// firstStop is the stop price of the command's order.
-func (m *Market) firstStop() int64 {
-	c := m.cmd
+// firstStop returns the stop price of the command's order.
+func (c *Command) firstStop(ref *catalog) int64 {
 	if c.StopPrice == 0 && c.Trail != 0 {
-		return trailFrom(c.Side, m.ref.Instruments[c.Instrument].Day.Last, c.Trail)
+		return trailFrom(c.Side, ref.Instruments[c.Instrument].Day.Last, c.Trail)
 	}
 	return c.StopPrice
 }
 
-// refusal is why an order cannot be taken, NoReason if it can.
+// refusal returns why an order cannot be taken, NoReason if it can.
 func (m *Market) refusal(own *clientid.Place) Reason {
 	c := m.cmd
 	switch {
@@ -150,13 +150,13 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return c.Reason
 	case !m.ref.Has(c.Instrument):
 		return UnknownInstrument
-	case c.ClientID[0] == 0 || own.Numbered && !m.numbers() || c.Side > Sell || c.Type >= orderTypes || !m.knowsTIF(c.TIF):
+	case c.ClientID[0] == 0 || own.Numbered && !m.numbers() || c.Side > Sell || c.Type >= orderTypes || !m.rules.knowsTIF(c.TIF):
 		return UnsupportedOrder
 	case !own.Numbered && m.noMoreIDs() != NoReason:
 		return m.noMoreIDs()
 	}
 	b := &m.ref.Instruments[c.Instrument]
-	needsRoom := waits(c.Type, c.TIF) || m.busy(c.Instrument)
+	needsRoom := mayWait(c.Type, c.TIF) || m.busy(c.Instrument)
 	if why := m.terms(b, c.Type, c.Price, c.Qty, needsRoom); why != NoReason {
 		return why
 	}
@@ -167,20 +167,20 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return ShareOfOrdersFull
 	case trailing.has(c.Type) && m.trailingUsed(c.Instrument, c.Session):
 		return ShareOfTrailingFull
-	case c.Conditions&AllOrNone != 0 && waits(c.Type, c.TIF) && m.allOrNoneUsed(c.Instrument, c.Session):
+	case c.Conditions&AllOrNone != 0 && mayWait(c.Type, c.TIF) && m.allOrNoneUsed(c.Instrument, c.Session):
 		return ShareOfAllOrNoneFull
 	}
-	if why := m.conditionsFault(b); why != NoReason {
+	if why := m.cmd.conditionsReason(m.counters.time, b); why != NoReason {
 		return why
 	}
-	if why := m.entryPhaseFault(); why != NoReason {
+	if why := m.entryPhaseReason(); why != NoReason {
 		return why
 	}
-	return m.detailsFault()
+	return m.detailsReason()
 }
 
 // terms checks what can change from moment to moment, price and quantity.
-func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, waits bool) Reason {
+func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, needsRoom bool) Reason {
 	switch {
 	case m.phase != StartOfMarketHours:
 		return MarketClosed
@@ -192,7 +192,7 @@ func (m *Market) terms(b *refdata.Listed, typ OrderType, price, qty int64, waits
 		return QuantityOutOfRange
 	case (price < 1 || price > b.MaxPrice) && !(unpriced | 1<<MarketToLimit).has(typ):
 		return PriceOutOfRange
-	case waits && (int(m.counters.resting) >= m.most || !m.orders.HasRoom()):
+	case needsRoom && (int(m.counters.resting) >= m.most || !m.orders.HasRoom()):
 		return BookFull
 	}
 	return NoReason
@@ -203,7 +203,7 @@ func (m *Market) arrive(slot, minimum uint32) {
 	o := m.order(slot)
 	why, atOnce := NoReason, minimum
 	switch {
-	case m.collects(o.Instrument, o.tif()):
+	case m.venue.collects(o.Instrument, o.tif()):
 		m.collect(slot)
 		return
 	case o.typ() == MarketToLimit && o.Price == 0:
@@ -216,7 +216,7 @@ func (m *Market) arrive(slot, minimum uint32) {
 	}
 	switch {
 	case why == NoReason:
-		r := m.reachOf(o)
+		r := m.venue.reachOf(&m.ref, o)
 		why = m.match(slot, &r, atOnce)
 	case why == paused:
 		why = m.pause(slot, minimum, nil)
@@ -227,14 +227,14 @@ func (m *Market) arrive(slot, minimum uint32) {
 }
 
 // match trades the order with the other side: best price first, at each price the order that has
-// been there longest, at the resting order's price. It gives the reason if the order must not go
+// been there longest, at the resting order's price. It returns the reason if the order must not go
 // on. The first atOnce lots trade whatever that costs. After them the order may pause.
 func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	o := m.order(slot)
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
 	whole := m.orders.First(&ladders[levels.AllOrNones+side]) // allornone.go
 	funds := m.fundsOf(o)
-	if funds != 0 {
+	if funds != 0 { // an all-or-none order could take a sale beyond its funds
 		whole = 0
 	}
 	for mayPause := o.Open - atOnce; o.Open > 0; {
@@ -280,7 +280,7 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	return NoReason
 }
 
-// firstAt is the order that trades first at a level.
+// firstAt returns the order that trades first at a level.
 func firstAt(l *levels.Level) uint32 {
 	if planted("map order in matching") {
 		for slot := range map[uint32]bool{l.Head: true, l.Tail: true} {
@@ -308,9 +308,7 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32) {
 	}
 	for _, slot := range [2]uint32{resting, incoming} {
 		e := m.about(Filled, slot)
-		e.LastPrice, e.LastQty, e.Match = price, int64(qty), m.counters.match
-		if slot == resting {
-			e.Resting = true
+		if m.addTrade(e, m.counters.match, price, qty, slot == resting); e.Resting {
 			if rest.Marks&levels.Unseen == 0 {
 				m.onFeed(e, feedExecuted)
 			} else {
@@ -359,17 +357,17 @@ func (m *Market) restAndShow(slot uint32) {
 	m.rest(slot)
 	e := m.justAccepted(o)
 	if e == nil {
-		if e = m.about(Rested, slot); m.sessions.All[o.Session].IsWeb() {
+		if e = m.about(Rested, slot); m.has(o.Session, reportsRested) {
 			m.send(e, o.Session)
 		}
 	}
 	if o.Marks&levels.Unseen == 0 {
-		m.show(e, slot)
+		m.orders.show(e, slot)
 		m.onFeed(e, feedAdd)
 	}
 }
 
-// justAccepted is the order's Accepted if nothing has happened since and it will be seen.
+// justAccepted returns the order's Accepted if nothing has happened since and it will be seen.
 func (m *Market) justAccepted(o *order) *Event {
 	if len(m.out) == 0 || o.Marks&levels.Unseen != 0 {
 		return nil
@@ -408,7 +406,7 @@ func (m *Market) place(slot uint32, ladder uint8, price int64) {
 // withdraw is place undone.
 func (m *Market) withdraw(slot uint32) {
 	o := m.order(slot)
-	if trailing.has(o.typ()) && m.waiting(slot) {
+	if trailing.has(o.typ()) && m.orders.waiting(slot) {
 		m.stopTrailing(slot)
 	}
 	if m.dequeue(slot); len(m.matching.arrivals) != 0 {
@@ -427,7 +425,7 @@ func (m *Market) dequeue(slot uint32) {
 	m.orders.Dequeue(slot, m.counters.index)
 }
 
-// trades tells whether an instrument's orders can trade now.
+// trades reports whether an instrument's orders can trade now.
 func (m *Market) trades(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.live(instrument) && v.phase == PhaseContinuous && !v.frozen()
@@ -437,7 +435,7 @@ func (m *Market) trades(instrument uint16) bool {
 func (m *Market) drop(slot uint32, why Reason) {
 	o := m.order(slot)
 	e := m.about(Cancelled, slot)
-	m.because(e, why)
+	m.venue.because(e, why)
 	e.Leaves = 0
 	m.send(e, o.Session)
 	if why == SelfTradePrevented && m.kept.price != 0 {
@@ -450,7 +448,7 @@ func (m *Market) drop(slot uint32, why Reason) {
 // had none), nil if nobody asked.
 func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	o := m.order(slot)
-	visible := m.visible(slot)
+	visible := m.orders.visible(slot)
 	m.withdraw(slot)
 	e := m.about(Cancelled, slot)
 	e.Reason, e.Leaves = why, 0

@@ -22,17 +22,17 @@ func (m *Market) Touch(orders, ids int) {
 	m.ids.Touch(ids)
 }
 
-// Large tells whether a market's tables are worth being used again.
+// Large reports whether a market's tables are worth being used again.
 func (m *Market) Large() bool { return Memory(m.limits.Orders, m.limits.ClientIDs) > 64<<20 }
 
-// Memory is what a market takes that has had so many orders open at one time and so many ids of a
-// day, in bytes. Ids without any order among them take most.
+// Memory returns what a market takes that has had so many orders open at one time and so many ids
+// of a day, in bytes. Ids without any order among them take most.
 func Memory(orders, ids int) int64 {
 	return int64(orders)*levels.OrderBytes + int64(ids)*clientid.IDBytes
 }
 
-// SnapshotBytes is how long the snapshot of such a market is at most, but for what owners say of
-// their orders.
+// SnapshotBytes returns how long the snapshot of such a market is at most, but for the orders'
+// optional fields.
 func SnapshotBytes(orders, ids int) int64 {
 	return int64(orders)*(levels.StoredBytes+levels.StoredTermsBytes) + int64(ids)*clientid.StoredBytes
 }

@@ -7,8 +7,7 @@ import (
 
 // day is what a market knows of its present day.
 type day struct {
-	behaviour uint8
-	bounds    Bounds // zero: none were set
+	bounds Bounds // zero: none were set
 	// began is when it began, ns since the Unix epoch; 0: not known.
 	began int64
 	// session is the id of the feed's session, streams that of the day on which the sessions'
@@ -23,15 +22,15 @@ type day struct {
 // maxFeedSession is the longest id of a feed's session: MoldUDP64 and SoupBinTCP have ten bytes.
 const maxFeedSession = 10
 
-// FeedSession is the id of the feed's session since the last NewDay, empty before the first.
+// FeedSession returns the id of the feed's session since the last NewDay, empty before the first.
 func (m *Market) FeedSession() string { return m.day.session.Text() }
 
-// Streams is the id of the feed's session on the day on which all sessions' numbers began at 1;
-// empty: no NewDay has reset them. The streams of OUCH sessions are named after it.
+// Streams returns the id of the feed's session on the day on which all sessions' numbers began at
+// 1; empty: no NewDay has reset them. The streams of OUCH sessions are named after it.
 func (m *Market) Streams() string { return m.day.streams.Text() }
 
-// DayBegan is when the day began, or when the behaviour was raised in it, ns since the Unix epoch;
-// 0: not known.
+// DayBegan returns when the day began, or when the rules version was raised in it, ns since the
+// Unix epoch; 0: not known.
 func (m *Market) DayBegan() int64 { return m.day.began }
 
 // nextDay ends the day as far as it has not ended, and opens the next one.
@@ -47,7 +46,7 @@ func (m *Market) DayBegan() int64 { return m.day.began }
 // Where many live on, 4 is (carry_over.go). A command that comes again after that changes nothing.
 func (m *Market) nextDay() {
 	from, d, session := len(m.out), &m.day, textOnly(&m.cmd.ClientID)
-	if n := len(session.Text()); d.behaviour < DayBehaviour || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
+	if n := len(session.Text()); m.rules < DayBehaviour || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
 		return
 	}
 	if d.next == (ClientID{}) {
@@ -57,8 +56,8 @@ func (m *Market) nextDay() {
 			m.pointOfNewDay(EndOfMarketHours)
 		}
 	}
-	if len(m.sweeps.asked) == 0 && (!m.bounded() || len(m.venue.working)+len(m.matching.busy) == 0) {
-		if d.behaviour >= secondDayBehaviour {
+	if len(m.sweeps.asked) == 0 && (!m.rules.bounded() || len(m.venue.working)+len(m.matching.busy) == 0) {
+		if m.rules >= secondDayBehaviour {
 			from = m.copied // orders may have expired at the start of this command
 		}
 		m.changeDay(from)
@@ -93,7 +92,7 @@ func (m *Market) changeDay(from int) {
 				continue
 			}
 			if m.noteReset(uint16(number)); m.asSpecified(uint16(number)) {
-				m.endStream(uint16(number), session)
+				m.endPeriod(uint16(number), session)
 			} else {
 				m.closeSession(uint16(number), "a new day begins: log on with MsgSeqNum 1", true)
 			}
@@ -107,7 +106,7 @@ func (m *Market) changeDay(from int) {
 	if m.out[first].ClientID = session; reset {
 		m.out[first].Flags = ResetNumbers
 	}
-	m.reference.days += state.Flag(m.day.behaviour >= ReferenceBehaviour)
+	m.reference.days += state.Flag(m.rules >= ReferenceBehaviour)
 	m.revisePending()
 	for number := 1; number < len(m.ref.Instruments); number++ {
 		if in := &m.ref.Instruments[number]; !in.Retired {
@@ -117,15 +116,15 @@ func (m *Market) changeDay(from int) {
 	m.openOn()
 }
 
-// NextDay is the id of the feed's session on the day that is to begin when the orders of this one
-// have ended; empty: none is.
+// NextDay returns the id of the feed's session on the day that is to begin when the orders of this
+// one have ended; empty: none is.
 func (m *Market) NextDay() string { return m.day.next.Text() }
 
 // codeDay is the day's section of a snapshot.
 func (m *Market) codeDay(c *state.Codec) {
 	d := &m.day
-	if c.Values(&d.behaviour, &d.began); d.behaviour > knownBehaviour {
-		c.Fail("it has behaviour %d, this program knows 1 to %d: run the newer program on this replica", d.behaviour, knownBehaviour)
+	if c.Values(&m.rules, &d.began); m.rules > knownBehaviour {
+		c.Fail("it has behaviour %d, this program knows 1 to %d: run the newer program on this replica", m.rules, knownBehaviour)
 	}
 	codeFeedSession(c, &d.session)
 	codeFeedSession(c, &d.streams)
@@ -133,10 +132,10 @@ func (m *Market) codeDay(c *state.Codec) {
 	if c.Format >= 8 {
 		b = Bounds{state.Count[uint32](c, b.Orders), state.Count[uint32](c, b.ClientIDs), state.Count[uint32](c, b.PriceNodes)}
 	}
-	if c.Format != m.format() || b != (Bounds{}) && !b.valid() {
+	if c.Format != m.rules.snapshotFormat() || b != (Bounds{}) && !b.valid() {
 		c.Fail("the day")
 	} else if c.Reading {
-		d.bounds, m.details.renews = b, d.behaviour >= piecesBehaviour
+		d.bounds, m.details.renews = b, m.rules >= piecesBehaviour
 		m.bound()
 	}
 }

@@ -35,7 +35,7 @@ type operations struct {
 	blocked []uint16 // rising
 }
 
-// Blocked tells whether the orders of a participant are refused.
+// Blocked reports whether the orders of a participant are refused.
 func (m *Market) Blocked(participant uint16) bool {
 	_, blocked := slices.BinarySearch(m.operations.blocked, participant)
 	return blocked
@@ -58,10 +58,10 @@ func (m *Market) operate() {
 	default:
 		known = false
 	}
-	if m.day.behaviour < OperateBehaviour || !known || int(c.Instrument) >= len(m.ref.Instruments) {
+	if m.rules < OperateBehaviour || !known || int(c.Instrument) >= len(m.ref.Instruments) {
 		return
 	}
-	m.newAction(Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})
+	m.operations.newAction(m.rules, m.counters.time, Action{Request: c.InSeq, Code: c.Code, Instrument: c.Instrument, Operator: c.ClientID, About: c.OrigID})
 	switch c.Code {
 	case OperateUnblock:
 		o.unblock(participant)

@@ -301,9 +301,9 @@ func compareBooks(m *Market, n *naive) error {
 		var wholes, stops []RestingOrder
 		for _, side := range []Side{Buy, Sell} {
 			for _, o := range m.WaitingOrders(uint16(i), side, nil) {
-				if m.queued(m.order(m.slotOf(&o))) {
+				if m.orders.queued(m.order(m.slotOf(&o))) {
 					continue
-				} else if o.Conditions&AllOrNone != 0 && !m.waiting(m.slotOf(&o)) {
+				} else if o.Conditions&AllOrNone != 0 && !m.orders.waiting(m.slotOf(&o)) {
 					wholes = append(wholes, o)
 				} else {
 					stops = append(stops, o)

@@ -20,13 +20,13 @@ const (
 	_              = -(levels.Unseen ^ levels.Marks(Hidden|AllOrNone))
 )
 
-// kind is that of the order that an Enter brings.
+// kind returns that of the order that an Enter brings.
 func (c *Command) kind() levels.Kind {
 	return levels.Kind{Session: c.Session, Instrument: c.Instrument, Side: uint8(c.Side), Type: uint8(c.Type), TIF: uint8(c.TIF),
 		Marks: levels.Marks(c.Conditions&conditions) | levels.Marks(c.SelfTrade)<<selfTradeShift}
 }
 
-// crosses tells whether an order may trade at a price of the other side.
+// crosses reports whether an order may trade at a price of the other side.
 func (o *order) crosses(price int64) bool {
 	switch {
 	case unpriced.has(o.typ()):

@@ -13,18 +13,20 @@ type sizing struct {
 	active bool
 	// most is the quantity that the client has named; 0: none.
 	most int64
+	// order is the id that the order gets.
+	order uint64
 }
 
 // sizeByFunds gives the command's order its quantity, or returns why the order is refused.
 func (m *Market) sizeByFunds() Reason {
 	c := m.cmd
-	fault := func() Reason {
+	breached := func() Reason {
 		if m.hasLimits(c.Session, c.Instrument) {
-			return m.entryLimitFault(0)
+			return m.entryLimitReason(0)
 		}
 		return NoReason
 	}
-	s := m.newPurse(m.sizing.most)
+	s := m.cmd.newPurse(&m.ref, m.sizing.most)
 	for l := range m.knownLevels(c.Instrument, 1-c.Side) {
 		if !s.take(l.Price, l.Shown) {
 			break
@@ -34,10 +36,10 @@ func (m *Market) sizeByFunds() Reason {
 	if c.Qty = shown; shown < 1 {
 		return QuantityOutOfRange
 	}
-	if why := fault(); why != NoReason || !m.tradesAtOnce() {
+	if why := breached(); why != NoReason || !m.tradesAtOnce() {
 		return why
 	}
-	if c.Qty = max(m.wholeSize(m.sizing.most, min(m.work.left, MaxFillsAtOnce)), 1); c.Qty > shown && fault() != NoReason {
+	if c.Qty = max(m.wholeSize(m.sizing.most, min(m.work.left, MaxFillsAtOnce)), 1); c.Qty > shown && breached() != NoReason {
 		c.Qty = shown
 	}
 	return NoReason
@@ -55,15 +57,15 @@ func (m *Market) tradesAtOnce() bool {
 	if first == 0 || m.own(&o, first) || m.busy(c.Instrument) {
 		return false
 	}
-	r, price := m.reachOf(&o), m.order(first).Price
+	r, price := m.venue.reachOf(&m.ref, &o), m.order(first).Price
 	return r.has(price) && m.payable(&o, max(int64(c.Funds())/l.Tick/l.Lot, 1), price, 1) == 1
 }
 
-// wholeSize is how many lots the command's funds pay for among all orders of the book, in so many
-// steps. All-or-none orders are left out, as in match: they could make a sale bring more than the
-// funds.
+// wholeSize returns how many lots the command's funds pay for among all orders of the book, in so
+// many steps. All-or-none orders are left out, as in match: they could make a sale bring more than
+// the funds.
 func (m *Market) wholeSize(most int64, steps int) int64 {
-	c, s := m.cmd, m.newPurse(most)
+	c, s := m.cmd, m.cmd.newPurse(&m.ref, most)
 	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
 		o := m.order(slot)
 		qty := int64(o.Open)
@@ -71,7 +73,7 @@ func (m *Market) wholeSize(most int64, steps int) int64 {
 		case c.SelfTrade == CancelOldest && m.sameGroup(c.Session, o.Session):
 			slot = m.orders.After(slot)
 			continue
-		case c.SelfTrade != CancelOldest && m.bounded():
+		case c.SelfTrade != CancelOldest && m.rules.bounded():
 			l := m.orders.Level(o.Level)
 			qty, slot = l.Qty, l.Tail
 		}
@@ -90,9 +92,9 @@ type purse struct {
 	most, largest int64
 }
 
-func (m *Market) newPurse(most int64) purse {
-	l := &m.ref.Instruments[m.cmd.Instrument]
-	return purse{left: int64(m.cmd.Funds()) / l.Tick / l.Lot, most: most, largest: l.MaxQty}
+func (c *Command) newPurse(ref *catalog, most int64) purse {
+	l := &ref.Instruments[c.Instrument]
+	return purse{left: int64(c.Funds()) / l.Tick / l.Lot, most: most, largest: l.MaxQty}
 }
 
 // take counts a quantity at a price, and reports whether more is needed.
@@ -104,7 +106,7 @@ func (p *purse) take(price, qty int64) bool {
 	return true
 }
 
-// size is the order's quantity. What the book lacks is counted at its worst price, so that the
+// size returns the order's quantity. What the book lacks is counted at its worst price, so that the
 // order then ends as cancelled.
 func (p *purse) size() int64 {
 	lots := int64(1)

@@ -5,11 +5,11 @@ package book
 // third each, and what is left is always as much as the one with the most orders has. Whoever has
 // few notices nothing of that before the book is nearly full. From placesBehaviour on.
 
-// placesUsed tells whether the participant of a session has its share of open orders.
+// placesUsed reports whether the participant of a session has its share of open orders.
 func (m *Market) placesUsed(session uint16) bool {
 	resting := int(m.counters.resting)
 	left := m.most - resting
-	return m.day.behaviour >= placesBehaviour && resting >= left && m.sessions.OpenOrders(session) >= left
+	return m.rules >= placesBehaviour && resting >= left && m.sessions.OpenOrders(session) >= left
 }
 
 // An auction's price takes time in proportion to the price levels that cross. So beyond mostLevels
@@ -28,6 +28,6 @@ func (m *Market) levelsUsed(o *order) bool {
 // addsLevel takes a hidden level for a new one, so that the answer does not reveal it.
 func (m *Market) addsLevel(o *order) bool {
 	own := m.venue.of[o.Instrument].positions.Get(m.sessions.All[o.Session].Participant).Orders
-	return m.bounded() && own >= fewOrders && restingLadder(o) == o.Side &&
+	return m.rules.bounded() && own >= fewOrders && restingLadder(o) == o.Side &&
 		m.orders.Level(m.orders.LevelAt(o.Instrument, o.Side, o.Price)).Seen == 0
 }

@@ -45,36 +45,37 @@ func (id *ClientID) SetOptions(o Options) {
 	}
 }
 
-// enteredOptions are those of the order's Enter, or its present ones if the id does not have them.
-func (m *Market) enteredOptions(slot uint32) Options {
-	o := m.order(slot)
+// enteredOptions returns those of the order's Enter, or its present ones if the id does not have
+// them.
+func (orders *openOrders) enteredOptions(ref *catalog, slot uint32) Options {
+	o := orders.order(slot)
 	if o.Name[marksAt]&hasOptions == 0 {
-		floor := m.present(slot).display * m.ref.Instruments[o.Instrument].Lot
+		floor := orders.present(slot).display * ref.Instruments[o.Instrument].Lot
 		return Options{MaxFloor: uint32(floor), PostOnly: o.conditions()&PostOnly != 0}
 	}
 	at := func(i int) uint32 { return uint32(o.Name[i])<<16 | uint32(o.Name[i+1])<<8 | uint32(o.Name[i+2]) }
 	return Options{at(optionsAt), at(optionsAt + 3), o.Name[marksAt]&enteredPostOnly != 0}
 }
 
-// replaceChain does a Replace about an open order, and tells why not otherwise. The command is a
+// replaceChain does a Replace about an open order, and returns why not otherwise. The command is a
 // copy, with the whole new id.
 func (m *Market) replaceChain(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
-	m.inheritOptions(slot)
-	if why := m.toLotsAndTicks(slot); why != NoReason {
+	m.cmd.inheritOptions(&m.ref, &m.orders, m.counters.time, slot)
+	if why := m.cmd.toLotsAndTicks(m.rules, &m.ref, &m.orders, slot); why != NoReason {
 		return why
 	}
-	total := c.Qty - m.preventedOf(slot)
+	total := c.Qty - m.orders.preventedOf(slot)
 	if total > int64(o.cum()) {
-		sameTerms := c.Price == o.Price && c.Display == m.present(slot).display && c.Conditions == o.conditions()
-		if why := m.changeRateFault(o, total, sameTerms); why != NoReason {
+		sameTerms := c.Price == o.Price && c.Display == m.orders.present(slot).display && c.Conditions == o.conditions()
+		if why := m.changeRateReason(o, total, sameTerms); why != NoReason {
 			return why
 		}
-		if why := m.chainFault(slot); why != NoReason {
+		if why := m.chainReason(slot); why != NoReason {
 			return why
 		}
 	}
-	*m.next(&m.sessions.All[c.Session]) = c.InSeq + 1
+	*m.cmd.nextNumber(&m.sessions.All[c.Session]) = c.InSeq + 1
 	c.Qty, c.ClientID[SideLetter] = total, cmp.Or(c.Code, c.ClientID[SideLetter])
 	if total <= int64(o.cum()) {
 		m.end(slot, UserRequest, &c.ClientID)
@@ -96,8 +97,8 @@ func (m *Market) replaceChain(slot uint32) Reason {
 }
 
 // inheritOptions fills in what the Replace leaves out. A lifetime counts from the Replace.
-func (m *Market) inheritOptions(slot uint32) {
-	c, entered := m.cmd, m.enteredOptions(slot)
+func (c *Command) inheritOptions(ref *catalog, orders *openOrders, now int64, slot uint32) {
+	entered := orders.enteredOptions(ref, slot)
 	if c.Display == 0 && !c.saysOverOUCH(SaidDisplay) && c.Conditions&Hidden == 0 {
 		c.Display = int64(entered.MaxFloor)
 	}
@@ -105,13 +106,13 @@ func (m *Market) inheritOptions(slot uint32) {
 		c.Conditions |= PostOnly
 	}
 	switch {
-	case forAuction(m.order(slot).tif()):
-		c.TIF, c.Expire = m.order(slot).tif(), 0
+	case forAuction(orders.order(slot).tif()):
+		c.TIF, c.Expire = orders.order(slot).tif(), 0
 	case c.TIF != GoodTillDate || c.Expire != 0:
 	case entered.Lifetime != 0:
-		c.Expire = m.counters.time + int64(entered.Lifetime)*second
+		c.Expire = now + int64(entered.Lifetime)*second
 	default:
-		c.Expire = m.present(slot).expire
+		c.Expire = orders.present(slot).expire
 	}
 }
 
@@ -119,15 +120,15 @@ func (m *Market) inheritOptions(slot uint32) {
 // a gateway cannot apply it to a Replace, which names no instrument.
 const maxOUCHShares = 999_999
 
-// toLotsAndTicks converts the Replace's terms, and tells why they are invalid in any market.
-func (m *Market) toLotsAndTicks(slot uint32) Reason {
-	c, o := m.cmd, m.order(slot)
-	in := &m.ref.Instruments[o.Instrument].Instrument
+// toLotsAndTicks converts the Replace's terms, and returns why they are invalid in any market.
+func (c *Command) toLotsAndTicks(rules rulesVersion, ref *catalog, orders *openOrders, slot uint32) Reason {
+	o := orders.order(slot)
+	in := &ref.Instruments[o.Instrument].Instrument
 	switch {
 	case c.Reason != NoReason:
 		return c.Reason
 	case c.Qty < 1 || c.Display < 0 || c.Display > MaxShares || c.MinQty < 0 || c.MinQty > c.Qty,
-		m.day.behaviour >= ReferenceBehaviour && max(c.Qty, c.Display) > maxOUCHShares && m.ref.Entries[o.Instrument].Decimals == 0:
+		rules >= ReferenceBehaviour && max(c.Qty, c.Display) > maxOUCHShares && ref.Entries[o.Instrument].Decimals == 0:
 		return QuantityOutOfRange
 	case c.Qty%in.Lot != 0 || c.Display%in.Lot != 0 || c.MinQty%in.Lot != 0:
 		return QuantityOffLot
@@ -145,12 +146,12 @@ func (m *Market) toLotsAndTicks(slot uint32) Reason {
 	return NoReason
 }
 
-// chainFault is why the order cannot come in again with the Replace's terms.
-func (m *Market) chainFault(slot uint32) Reason {
+// chainReason returns the reject reason if the order cannot come in again with the Replace's terms.
+func (m *Market) chainReason(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	why := m.terms(&m.ref.Instruments[o.Instrument], Limit, c.Price, c.Qty, false)
 	if why == NoReason {
-		why = m.phaseFault(o.Instrument, c.TIF, c.Conditions, c.MinQty)
+		why = m.venue.phaseReason(o.Instrument, c.TIF, c.Conditions, c.MinQty)
 	}
 	switch {
 	case why != NoReason:
@@ -162,23 +163,23 @@ func (m *Market) chainFault(slot uint32) Reason {
 	case c.TIF == GoodTillDate && c.Expire <= m.counters.time:
 		return ExpireTimePast
 	case c.Conditions&PostOnly != 0:
-		_, why = m.postPrice(o.Instrument, o.side(), c.Price, PostOnly)
+		_, why = m.orders.postPrice(&m.ref, o.Instrument, o.side(), c.Price, PostOnly)
 	}
-	if why = cmp.Or(why, m.detailsFault()); why != NoReason {
+	if why = cmp.Or(why, m.detailsReason()); why != NoReason {
 		return why
 	}
-	return m.changeFault(slot, c.Price, m.present(slot).stop, c.Qty-m.preventedOf(slot))
+	return m.changeReason(slot, c.Price, m.orders.present(slot).stop, c.Qty-m.orders.preventedOf(slot))
 }
 
 // setChainTerms gives the Replace's terms to an order that is in no ladder.
 func (m *Market) setChainTerms(slot uint32) {
 	c, o := m.cmd, m.order(slot)
 	o.Marks = o.Marks&^levels.Marks(Hidden|PostOnly) | levels.Marks(c.Conditions)
-	m.retime(slot, c.TIF, c.Expire)
+	m.orders.retime(slot, c.TIF, c.Expire)
 	if o.Marks&levels.HasTerms == 0 && c.Display|c.MinQty == 0 {
 		return
 	}
-	t, d := m.termsOf(slot), m.detailsAt(slot)
+	t, d := m.orders.termsOf(slot), m.details.ofOrder(&m.orders, slot)
 	if c.MinQty != 0 || c.saysOverOUCH(SaidMinQty) {
 		d.MinQty = c.MinQty
 	}
@@ -186,7 +187,7 @@ func (m *Market) setChainTerms(slot uint32) {
 	t.Details = m.details.number(&d, nil)
 }
 
-// isLetterOf tells whether OUCH has the letter for the side.
+// isLetterOf reports whether OUCH has the letter for the side.
 func isLetterOf(letter byte, side Side) bool {
 	if side == Buy {
 		return letter == 'B'

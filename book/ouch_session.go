@@ -58,14 +58,14 @@ const (
 // EntryDisabled in a session's Flags: it may enter no orders, in no channel.
 const EntryDisabled uint8 = 1 << 7
 
-// NumberID is the client id of a number of channel 0, with nothing behind it.
+// NumberID returns the client id of a number of channel 0, with nothing behind it.
 func NumberID(number uint32) (id ClientID) {
 	id[0] = NumberedID
 	binary.BigEndian.PutUint32(id[1:], number)
 	return id
 }
 
-// Number is the number that NumberID made the id of, 0 if the id is none.
+// Number returns the number that NumberID made the id of, 0 if the id is none.
 func (id *ClientID) Number() uint32 {
 	if id[0] != NumberedID {
 		return 0
@@ -73,8 +73,8 @@ func (id *ClientID) Number() uint32 {
 	return binary.BigEndian.Uint32(id[1:])
 }
 
-// numbered applies the rules above to a command of a session of OUCH. It gives what kind of command
-// is left to be done, Tick if nothing is.
+// numbered applies the rules above to a command of a session of OUCH. It returns the kind of
+// command is left to be done, Tick if nothing is.
 func (m *Market) numbered() CommandKind {
 	c, s := m.cmd, m.connection()
 	if s == nil && m.comesAfterClose() {
@@ -109,14 +109,14 @@ func (m *Market) numbered() CommandKind {
 	return Tick
 }
 
-// asSpecified tells whether a session is of OUCH, under rules that follow its specification.
+// asSpecified reports whether a session is of OUCH, under rules that follow its specification.
 func (m *Market) asSpecified(session uint16) bool {
-	return m.day.behaviour >= secondDayBehaviour && m.sessions.All[session].IsOUCH()
+	return m.rules >= secondDayBehaviour && m.sessions.All[session].IsOUCH()
 }
 
-// comesAfterClose tells whether the command is a request of a connection that has had its
+// comesAfterClose reports whether the command is a request of a connection that has had its
 // SessionClosed. It needs no CommandDropped, and a flood of those would cut a client that is still
-// reading the end of its stream.
+// reading the end of its sequence period.
 func (m *Market) comesAfterClose() bool {
 	c, s := m.cmd, m.sessionOf()
 	switch c.Kind {
@@ -126,7 +126,7 @@ func (m *Market) comesAfterClose() bool {
 	return false
 }
 
-// numbers tells whether the command's session numbers its requests, and the rules above have been
+// numbers reports whether the command's session numbers its requests, and the rules above have been
 // applied to it: only then an id that is a number has not been used before. No client of FIX can
 // send such an id; whoever has another say it would have two orders of one name.
 func (m *Market) numbers() bool {
@@ -141,8 +141,8 @@ func (m *Market) instead(kind CommandKind) *Command {
 	return m.cmd
 }
 
-// open is the slot of the open order that an id of the command's session leads to, 0 if there is
-// none.
+// open returns the slot of the open order that an id of the command's session leads to, 0 if there
+// is none.
 func (m *Market) open(id *ClientID) uint32 {
 	slot, _ := m.known(id)
 	return slot
@@ -154,11 +154,11 @@ func (m *Market) enterNumbered(s *session.State) CommandKind {
 	case c.Reason != NoReason:
 		m.refuseNumber(s, c.Reason)
 		return Tick
-	case m.entryDisabled(s):
+	case m.cmd.entryDisabled(s):
 		m.refuseNumber(s, NotAuthorized)
 		return Tick
 	}
-	*m.next(s) = c.InSeq
+	*m.cmd.nextNumber(s) = c.InSeq
 	return Enter
 }
 
@@ -171,8 +171,8 @@ func (m *Market) tellNext() {
 	e.setNextInbound(m.NextNumber(c.Session, c.ClientID.Channel()))
 }
 
-// toTrim is the open order that a Cancel or Modify means, 0 if there is none. A former number of
-// the order serves too, unless the request may be a repetition from before a Replace: that would
+// toTrim returns the open order that a Cancel or Modify means, 0 if there is none. A former number
+// of the order serves too, unless the request may be a repetition from before a Replace: that would
 // cut the replacement down to the old order's total.
 func (m *Market) toTrim() uint32 {
 	c := m.cmd
@@ -196,7 +196,7 @@ func (m *Market) cancelTo() CommandKind {
 		return Tick
 	}
 	o := m.order(slot)
-	left := m.lotsLeft(o, c.Qty)
+	left := m.ref.lotsLeft(o, c.Qty)
 	switch {
 	case left <= int64(o.cum()):
 		return Cancel
@@ -219,14 +219,14 @@ func (m *Market) modify() {
 	if slot == 0 {
 		return
 	}
-	if m.allocated(slot) {
+	if m.venue.allocated(&m.orders, slot) {
 		m.instead(Cancel)
 		m.cancel() // which is refused
 		return
 	}
 	o := m.order(slot)
-	left := m.lotsLeft(o, max(c.Qty, 0))
-	if !isLetterOf(letter, o.side()) || left > int64(o.Qty)+m.preventedOf(slot) {
+	left := m.ref.lotsLeft(o, max(c.Qty, 0))
+	if !isLetterOf(letter, o.side()) || left > int64(o.Qty)+m.orders.preventedOf(slot) {
 		return
 	}
 	o.Name[SideLetter] = letter
@@ -259,11 +259,11 @@ func (m *Market) replaceNumbered(s *session.State) {
 	c.Instrument, c.Side = o.Instrument, o.side() // replace must not refuse it below
 	c.SetOrderID(0)
 	c.Flags |= Requeue
-	if m.entryDisabled(s) {
+	if m.cmd.entryDisabled(s) {
 		m.refuseNumber(s, NotAuthorized)
 		return
 	}
-	if m.allocated(slot) {
+	if m.venue.allocated(&m.orders, slot) {
 		m.refuseNumber(s, AuctionUnderWay)
 		return
 	}
@@ -288,11 +288,11 @@ func (m *Market) replaceNumbered(s *session.State) {
 // replaceAsBefore is replaceChain under the rules before secondDayBehaviour.
 func (m *Market) replaceAsBefore(s *session.State, slot uint32) Reason {
 	c := m.cmd
-	if why := m.replacementFault(slot); why != NoReason {
+	if why := m.replacementReason(slot); why != NoReason {
 		return why
 	}
-	m.retime(slot, c.TIF, c.Expire)
-	*m.next(s) = c.InSeq
+	m.orders.retime(slot, c.TIF, c.Expire)
+	*m.cmd.nextNumber(s) = c.InSeq
 	m.replace()
 	// it met nothing, so it lies in the book untraded
 	if c.TIF == ImmediateOrCancel && m.open(&c.ClientID) == slot {
@@ -301,9 +301,9 @@ func (m *Market) replaceAsBefore(s *session.State, slot uint32) Reason {
 	return NoReason
 }
 
-// replacementFault turns the command's terms into ticks and lots, and gives why they cannot be the
-// order's. What was hidden stays hidden.
-func (m *Market) replacementFault(slot uint32) Reason {
+// replacementReason turns the command's terms into ticks and lots, and returns why they cannot be
+// the order's. What was hidden stays hidden.
+func (m *Market) replacementReason(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	in := &m.ref.Instruments[o.Instrument].Instrument
 	switch {
@@ -325,7 +325,7 @@ func (m *Market) replacementFault(slot uint32) Reason {
 	case c.TIF == GoodTillDate && c.Expire <= m.counters.time:
 		return ExpireTimePast
 	}
-	w, why := m.wanted(slot, m.present(slot))
+	w, why := m.wanted(slot, m.orders.present(slot))
 	if why == NoReason {
 		_, why = m.replaceable(slot, &w)
 	}
@@ -334,14 +334,14 @@ func (m *Market) replacementFault(slot uint32) Reason {
 
 // refuseNumber consumes the number of a request that is not done.
 func (m *Market) refuseNumber(s *session.State, why Reason) {
-	*m.next(s) = m.cmd.InSeq + 1
+	*m.cmd.nextNumber(s) = m.cmd.InSeq + 1
 	m.refuse(why)
 }
 
 // refuse answers a request that is not done.
 func (m *Market) refuse(why Reason) {
 	e := m.incoming(Rejected)
-	m.because(e, why)
+	m.venue.because(e, why)
 	e.repeatRejectCode(m.cmd)
 	m.send(e, m.cmd.Session)
 }
@@ -361,11 +361,11 @@ func (m *Market) entryControl(s *session.State) {
 		m.refuseNumber(s, TooManyMassCancels)
 		return
 	}
-	*m.next(s) = c.InSeq + 1
+	*m.cmd.nextNumber(s) = c.InSeq + 1
 	e := m.event(SessionMessageSent)
 	e.Code, e.InSeq, e.Instrument, e.ClientID = c.Code, c.InSeq, c.Instrument, c.ClientID
 	m.send(e, c.Session)
-	e.setNextInbound(*m.next(s))
+	e.setNextInbound(*m.cmd.nextNumber(s))
 	switch c.Code {
 	case OUCHMassCancel:
 		w := sweep{whose: ofSession, of: c.Session, why: UserRequest, instrument: c.Instrument, pattern: c.OrigID}
@@ -376,11 +376,11 @@ func (m *Market) entryControl(s *session.State) {
 			m.sweep(w)
 		}
 	case OUCHDisableEntry, OUCHEnableEntry:
-		m.disableEntry(s, c.Code == OUCHDisableEntry)
+		m.cmd.disableEntry(s, c.Code == OUCHDisableEntry)
 	}
 }
 
-// alike tells whether an id has what the pattern has, wherever that is not 0.
+// alike reports whether an id has what the pattern has, wherever that is not 0.
 func alike(id *clientid.ID, pattern *ClientID) bool {
 	for i, b := range pattern {
 		if b != 0 && id[i] != b {
@@ -392,8 +392,8 @@ func alike(id *clientid.ID, pattern *ClientID) bool {
 
 func groupOf(id *clientid.ID) uint16 { return binary.BigEndian.Uint16(id[GroupAt:]) }
 
-// endsWithDay tells whether an order does not live longer than the day.
-func (m *Market) endsWithDay(o *order) bool {
+// endsWithDay reports whether an order does not live longer than the day.
+func (o *order) endsWithDay() bool {
 	return o.tif() != GoodTillCancel && o.tif() != GoodTillDate || o.Name[0] == NumberedID
 }
 
@@ -411,7 +411,7 @@ func (m *Market) tellOfDay(before, after int) {
 	}
 }
 
-// tellDaySoFar repeats that in a stream which begins again during the day.
+// tellDaySoFar repeats that in a sequence period which begins again during the day.
 func (m *Market) tellDaySoFar(session uint16) {
 	for _, code := range [2]byte{StartOfSystemHours, EndOfSystemHours} {
 		if pointOfDay(code) <= pointOfDay(m.phase) {
@@ -424,6 +424,6 @@ func (m *Market) tellPoint(session uint16, code byte) {
 	e := m.event(SystemEventOccurred)
 	e.Code = code
 	if m.send(e, session); code == StartOfSystemHours && m.asSpecified(session) {
-		m.streams[session].dayStart = e.OutSeq
+		m.delivery.periods[session].dayStart = e.OutSeq
 	}
 }

@@ -1,25 +1,25 @@
 package book
 
-// SoupBinTCP calls the stream of a session of OUCH a session, and gives it a name. A stream ends
-// when a new day resets the session's sequence numbers. The next one is named after the feed's
+// SoupBinTCP calls the sequence period of an OUCH session a session, and gives it a name. A period
+// ends when a new day resets the session's sequence numbers. The next one is named after the feed's
 // session of that day.
 
-// Stream is the id of the feed's session on the day on which a session of OUCH began its present
-// stream; empty: no NewDay has reset its sequence numbers.
+// Stream returns the id of the feed's session on the day on which a session of OUCH began its
+// present sequence period; empty: no NewDay has reset its sequence numbers.
 func (m *Market) Stream(session uint16) string {
-	if st := &m.streams[session]; st.name != (ClientID{}) {
+	if st := &m.delivery.periods[session]; st.name != (ClientID{}) {
 		return st.name.Text()
 	}
 	return m.Streams()
 }
 
-// endStream resets the sequence numbers of a session of OUCH, and ends its connection. The
-// SessionClosed also comes if there is no connection: it names the next stream.
-func (m *Market) endStream(number uint16, next ClientID) {
+// endPeriod resets the sequence numbers of a session of OUCH, and ends its connection. The
+// SessionClosed also comes if there is no connection: it names the next sequence period.
+func (m *Market) endPeriod(number uint16, next ClientID) {
 	s := &m.sessions.All[number]
 	last := s.NextOut - 1
 	s.Expect(1)
-	s.NextOut, m.streams[number].name = 1, next
+	s.NextOut, m.delivery.periods[number].name = 1, next
 	m.sessionClosed(number, s.Epoch)
 	e := &m.out[len(m.out)-1]
 	e.Flags, e.ClientID = ResetNumbers, next
@@ -32,7 +32,7 @@ func (m *Market) endStream(number uint16, next ClientID) {
 // are as old.
 func (m *Market) refusesLogin() bool {
 	c := m.cmd
-	if c.LogonTerms().NextExpected <= 1 || !m.streams[c.Session].waits || planted("an OUCH login continues an ended stream") {
+	if c.LogonTerms().NextExpected <= 1 || !m.delivery.periods[c.Session].waiting || planted("an OUCH login continues an ended stream") {
 		return false
 	}
 	e := m.event(SessionMessageSent)

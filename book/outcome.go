@@ -26,20 +26,20 @@ func (m *Market) keepOutcome(slot uint32, why Reason) {
 	}
 }
 
-// keepRefused notes the id of the command's order, that it was refused, and its details.
-func (m *Market) keepRefused(own clientid.Place, why Reason, details uint32) {
-	c, kind := m.cmd, m.cmd.kind()
+// refusedOutcome returns the outcome of an Enter that is refused.
+func (c *Command) refusedOutcome(why Reason, details uint32) clientid.Outcome {
+	kind := c.kind()
 	kind.Marks |= levels.HasTerms
 	r := clientid.Outcome{Price: c.Price, Stop: c.StopPrice, Details: details, Why: uint64(why), Kind: kind.Word()}
 	if c.Qty > 0 && c.Qty <= MaxShares {
 		r.Qty, r.Open = uint32(c.Qty), uint32(c.Qty)
 	}
-	m.ids.AddOver(own, &r)
+	return r
 }
 
-// known is what an id of the command's session leads to: the slot of an open order; or else what
-// became of the order, nil if there is none. An order that is to end anyway ends now: what is asked
-// of it comes too late.
+// known returns what an id of the command's session leads to: the slot of an open order; or else
+// what became of the order, nil if there is none. An order that is to end anyway ends now: what is
+// asked of it comes too late.
 func (m *Market) known(id *ClientID) (slot uint32, over *clientid.Outcome) {
 	return m.knownIn(m.cmd.Session, id)
 }
@@ -58,7 +58,7 @@ func (m *Market) knownIn(session uint16, id *ClientID) (slot uint32, over *clien
 
 // endingNow is ending for an order in a ladder: one that may get an auction's fill ends later.
 func (m *Market) endingNow(slot uint32) Reason {
-	if m.allocated(slot) {
+	if m.venue.allocated(&m.orders, slot) {
 		return NoReason
 	}
 	return m.ending(slot)
@@ -72,16 +72,16 @@ func (m *Market) leadsTo(session uint16, id *ClientID) (slot uint32, over *clien
 	if slot, over = m.ids.Lead(session, id.raw()); over != nil && over.Number == 0 { // of a mass cancel
 		return 0, nil
 	}
-	if slot != 0 && m.order(slot).Session != session && m.bounded() {
+	if slot != 0 && m.order(slot).Session != session && m.rules.bounded() {
 		return 0, nil
 	}
-	return slot, m.ownOutcome(session, over)
+	return slot, m.rules.ownOutcome(session, over)
 }
 
 // ownOutcome returns an outcome only if it is the session's. Ids are known by a hash, and a client
 // can make up an id that has the hash of another session's.
-func (m *Market) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
-	if over != nil && levels.KindOf(over.Kind).Session != session && m.bounded() {
+func (rules rulesVersion) ownOutcome(session uint16, over *clientid.Outcome) *clientid.Outcome {
+	if over != nil && levels.KindOf(over.Kind).Session != session && rules.bounded() {
 		return nil
 	}
 	return over
@@ -101,10 +101,9 @@ func (e *Event) aboutOver(r *clientid.Outcome) {
 	e.SetDetails(r.Details)
 }
 
-// differs tells whether the command names another order by its side, instrument or number than by
+// differs reports whether the command names another order by its side, instrument or number than by
 // its id. Without an instrument it names no side either.
-func (m *Market) differs(k levels.Kind, id uint64) bool {
-	c := m.cmd
-	return c.Instrument != 0 && (!m.ref.Succeeds(c.Instrument, k.Instrument) || c.Side != Side(k.Side)) ||
+func (c *Command) differs(ref *catalog, k levels.Kind, id uint64) bool {
+	return c.Instrument != 0 && (!ref.Succeeds(c.Instrument, k.Instrument) || c.Side != Side(k.Side)) ||
 		c.OrderID() != 0 && c.OrderID() != id
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"exchange/book/internal/session"
 	"exchange/book/internal/state"
 )
 
@@ -32,7 +33,7 @@ type ParticipantEntry struct {
 	Retired bool
 }
 
-// ParticipantEntry gives the entry of a number from 1 to NumParticipants.
+// ParticipantEntry returns the entry of a number from 1 to NumParticipants.
 func (m *Market) ParticipantEntry(number uint16) ParticipantEntry {
 	p := &m.ref.Participants[number]
 	return ParticipantEntry{ParticipantSpec{m.Participant(number), p.Label}, p.Retired}
@@ -47,10 +48,10 @@ type ParticipantChange struct {
 
 func (r ParticipantChange) check(m *Market) (p Preview) {
 	number, exists := m.ref.ByName(r.Name)
-	switch p.Reason = r.Op.fault(exists); {
+	switch p.Reason = r.Op.rejectReason(exists); {
 	case p.Reason != NoReason:
 	case r.Op == OpRemove:
-		p.Orders = m.openOrdersOf(number)
+		p.Orders = m.sessions.OpenOrdersOf(number)
 	case !exists && !isName(r.Name) || !isWord(r.Group, MaxName):
 		p.Reason = NameInvalid
 	case m.ref.LastParticipant(r.Name) == 0 && m.NumParticipants() >= m.limits.Participants && m.unusedParticipant() == 0:
@@ -59,7 +60,7 @@ func (r ParticipantChange) check(m *Market) (p Preview) {
 	return p
 }
 
-// unusedParticipant is the number of a removed participant that nothing refers to; 0: none.
+// unusedParticipant returns the number of a removed participant that nothing refers to; 0: none.
 func (m *Market) unusedParticipant() uint16 {
 	inGroup := make([]bool, len(m.ref.Participants))
 	for number := len(m.ref.Participants) - 1; number > 0; number-- {
@@ -95,7 +96,7 @@ func (r ParticipantChange) apply(m *Market) Reason {
 	}
 	if p.Retired {
 		m.removeAPIKeys(r.Name)
-		m.venue.accounts[number].ParticipantLimits = ParticipantLimits{}
+		m.ledger.accounts[number].ParticipantLimits = ParticipantLimits{}
 		m.retire(sweep{whose: ofParticipant, of: number, why: ParticipantRemoved})
 	}
 	return NoReason
@@ -125,14 +126,14 @@ type SessionEntry struct {
 	Retired bool
 }
 
-// SessionEntry gives the entry of a number from 1 to NumSessions.
+// SessionEntry returns the entry of a number from 1 to NumSessions.
 func (m *Market) SessionEntry(number uint16) SessionEntry {
 	s, e := &m.sessions.All[number], &m.reference.sessions[number]
 	return SessionEntry{SessionSpec{s.Name, Protocol(s.Protocol), m.Participant(s.Participant), s.Flags & specFlags,
 		m.ResetRule(number), e.settings}, m.SessionRetired(number)}
 }
 
-// SessionRetired is the Retired of SessionEntry, for a caller that needs nothing else.
+// SessionRetired returns the Retired of SessionEntry, for a caller that needs nothing else.
 func (m *Market) SessionRetired(number uint16) bool {
 	return m.reference.sessions[number].retired != NoReason
 }
@@ -167,16 +168,16 @@ func (e *sessionEntry) hash(h uint64) uint64 {
 }
 
 // sessionNamed finds the number of a session that is not retired.
-func (m *Market) sessionNamed(name string) (uint16, bool) {
-	if number := m.reference.named[name]; number != 0 && m.reference.sessions[number].retired == NoReason {
+func (r *reference) sessionNamed(name string) (uint16, bool) {
+	if number := r.named[name]; number != 0 && r.sessions[number].retired == NoReason {
 		return number, true
 	}
 	return 0, false
 }
 
 // noteSession lets a session be found by its name.
-func (m *Market) noteSession(number uint16) {
-	r, s := &m.reference, &m.sessions.All[number]
+func (r *reference) noteSession(sessions *session.Table, number uint16) {
+	s := &sessions.All[number]
 	if s.IsWeb() {
 		return
 	}
@@ -191,7 +192,7 @@ func (m *Market) reindex() {
 	for number := 1; number < len(m.sessions.All); number++ {
 		e := &m.reference.sessions[number]
 		if !e.replaced {
-			m.noteSession(uint16(number))
+			m.reference.noteSession(&m.sessions, uint16(number))
 		}
 		if e.closed {
 			m.sessions.Copy(uint16(number), false)
@@ -205,7 +206,7 @@ type SessionChange struct {
 	Op Op `record:"op"`
 }
 
-// keeps tells whether the session can go on under a number.
+// keeps reports whether the session can go on under a number.
 func (r *SessionChange) keeps(m *Market, number uint16) bool {
 	s := &m.sessions.All[number]
 	return number != 0 && Protocol(s.Protocol) == r.Protocol && m.Participant(s.Participant) == r.Participant &&
@@ -213,9 +214,9 @@ func (r *SessionChange) keeps(m *Market, number uint16) bool {
 }
 
 func (r SessionChange) check(m *Market) Preview {
-	number, exists := m.sessionNamed(r.Name)
+	number, exists := m.reference.sessionNamed(r.Name)
 	_, hasParticipant := m.ref.ByName(r.Participant)
-	s, why := &m.sessions.All[number], r.Op.fault(exists)
+	s, why := &m.sessions.All[number], r.Op.rejectReason(exists)
 	switch {
 	case why != NoReason:
 	case r.Op == OpRemove:
@@ -231,7 +232,7 @@ func (r SessionChange) check(m *Market) Preview {
 	case !hasParticipant:
 		why = UnknownParticipant
 	case r.keeps(m, m.reference.named[r.Name]):
-	case m.NumSessions() >= m.limits.Sessions && m.unusedSession(r.Protocol) == 0:
+	case m.NumSessions() >= m.limits.Sessions && m.reference.unusedSession(&m.sessions, r.Protocol) == 0:
 		why = SessionsFull
 	default:
 		return Preview{Orders: s.OpenOrders}
@@ -243,12 +244,12 @@ func (r SessionChange) check(m *Market) Preview {
 // session (clientid.Past).
 const daysRetired = 8
 
-// unusedSession is the number that has been retired longest, if that is long enough; 0: none.
-func (m *Market) unusedSession(protocol Protocol) (oldest uint16) {
-	all := m.reference.sessions
+// unusedSession returns the number that has been retired longest, if that is long enough; 0: none.
+func (r *reference) unusedSession(sessions *session.Table, protocol Protocol) (oldest uint16) {
+	all := r.sessions
 	for number := range all {
-		if e := &all[number]; e.closed && m.reference.days-e.day >= daysRetired &&
-			m.sessions.All[number].MayBecome(uint8(protocol)) && (oldest == 0 || e.day < all[oldest].day) {
+		if e := &all[number]; e.closed && r.days-e.day >= daysRetired &&
+			sessions.All[number].MayBecome(uint8(protocol)) && (oldest == 0 || e.day < all[oldest].day) {
 			oldest = uint16(number)
 		}
 	}
@@ -266,7 +267,7 @@ func (r SessionChange) apply(m *Market) Reason {
 		number = m.renumber(&r.SessionSpec, number)
 	}
 	s, e := &m.sessions.All[number], &m.reference.sessions[number]
-	if e.retired != NoReason && m.day.behaviour >= IsolationBehaviour {
+	if e.retired != NoReason && m.rules >= IsolationBehaviour {
 		// The name is back before its orders have ended. The old client must not go on under it.
 		m.closeSession(number, e.retired.String(), false)
 	}
@@ -274,7 +275,7 @@ func (r SessionChange) apply(m *Market) Reason {
 	*e = sessionEntry{}
 	e.set(r.Settings, r.Reset)
 	m.sessions.Copy(number, true)
-	if m.noteSession(number); m.SessionEntry(number) != before {
+	if m.reference.noteSession(&m.sessions, number); m.SessionEntry(number) != before {
 		m.changed(OfSession, number, r.Name)
 	}
 	return NoReason
@@ -290,36 +291,36 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 		}
 	}
 	participant, _ := m.ref.ByName(spec.Participant)
-	was, wasStream, flags := m.sessions.All[old], m.streams[old], spec.Flags
+	was, wasPeriod, flags := m.sessions.All[old], m.delivery.periods[old], spec.Flags
 	if Protocol(was.Protocol) == spec.Protocol {
 		flags |= was.Flags & EntryDisabled
 	}
-	number = m.newSession(spec.Name, participant, spec.Protocol, flags)
+	number = m.reference.newSession(&m.sessions, spec.Name, participant, spec.Protocol, flags)
 	reused := number == 0
 	if reused {
-		number = m.unusedSession(spec.Protocol)
+		number = m.reference.unusedSession(&m.sessions, spec.Protocol)
 		if name := m.sessions.All[number].Name; m.reference.named[name] == number {
 			delete(m.reference.named, name)
 		}
 		m.dropUndelivered(number)
-		m.streams[number] = stream{}
-		delete(m.venue.capture.requests, number)
-		if m.day.behaviour >= IsolationBehaviour {
+		m.delivery.periods[number] = period{}
+		m.capture.forget(number)
+		if m.rules >= IsolationBehaviour {
 			m.blotters.clear(number)
 		}
 		m.sessions.Reuse(number, spec.Name, participant, uint8(spec.Protocol), flags)
 	}
 	m.sessionAdded(number, MakeClientID(spec.Name))
 	// To a client the new number is a reset: what it sent before must not be carried out again.
-	s, st := &m.sessions.All[number], &m.streams[number]
+	s, st := &m.sessions.All[number], &m.delivery.periods[number]
 	if s.IsFIX() && was.IsFIX() {
-		st.oldFirst, st.oldLast = wasStream.oldFirst, wasStream.oldLast
+		st.oldFirst, st.oldLast = wasPeriod.oldFirst, wasPeriod.oldLast
 		s.Expect(was.NextIn)
 	}
 	if old != 0 || reused {
 		m.noteReset(number)
 		if s.Expect(1); s.IsOUCH() {
-			m.endStream(number, MakeClientID("N"+strconv.FormatUint(m.reference.changes%1e9, 10)))
+			m.endPeriod(number, MakeClientID("N"+strconv.FormatUint(m.reference.changes%1e9, 10)))
 		}
 	}
 	if s.IsOUCH() {
@@ -332,10 +333,10 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 }
 
 // newSession adds a session under the next number; 0: there is none.
-func (m *Market) newSession(name string, participant uint16, protocol Protocol, flags uint8) uint16 {
-	number := m.sessions.Add(name, participant, uint8(protocol), flags)
+func (r *reference) newSession(sessions *session.Table, name string, participant uint16, protocol Protocol, flags uint8) uint16 {
+	number := sessions.Add(name, participant, uint8(protocol), flags)
 	if number != 0 {
-		m.reference.sessions = append(m.reference.sessions, sessionEntry{})
+		r.sessions = append(r.sessions, sessionEntry{})
 	}
 	return number
 }
@@ -401,7 +402,7 @@ func (m *Market) closeRetired(s *sweep) {
 	}
 }
 
-// barred is why a session may enter no orders.
+// barred returns why a session may enter no orders.
 func (m *Market) barred(session uint16) Reason {
 	why := m.reference.sessions[session].retired
 	if why == NoReason && len(m.operations.blocked) != 0 && m.Blocked(m.sessions.All[session].Participant) {

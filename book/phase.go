@@ -25,7 +25,7 @@ const (
 	tradingPhases
 )
 
-// IsCall tells whether orders are collected for an auction.
+// IsCall reports whether orders are collected for an auction.
 func (p TradingPhase) IsCall() bool { return p >= PhaseOpeningCall }
 
 func (p TradingPhase) String() string {
@@ -45,20 +45,21 @@ type PhaseStatus struct {
 	Uncrossing bool
 }
 
-// PhaseStatus gives the phase of an instrument. Instrument tells whether it is halted.
+// PhaseStatus returns the phase of an instrument. Instrument reports whether it is halted.
 func (m *Market) PhaseStatus(instrument uint16) PhaseStatus {
 	v := m.venue.of[instrument]
 	return PhaseStatus{v.phase, v.endsAt, v.extended.count(), v.extended&forOperator != 0, v.frozen()}
 }
 
-// live tells whether the market is open and an instrument is not halted.
+// live reports whether the market is open and an instrument is not halted.
 func (m *Market) live(instrument uint16) bool {
 	return m.phase == StartOfMarketHours && m.ref.Instruments[instrument].State == StateTrading
 }
 
-// phaseOfCommand is the tradingDay that a SetPhase or CallTimer is about; nil: it changes nothing.
+// phaseOfCommand returns the tradingDay that a SetPhase or CallTimer is about; nil: it changes
+// nothing.
 func (m *Market) phaseOfCommand() *tradingDay {
-	if n := m.cmd.Instrument; m.day.behaviour >= VenueBehaviour && m.ref.Has(n) && !m.ref.Instruments[n].Retired {
+	if n := m.cmd.Instrument; m.rules >= VenueBehaviour && m.ref.Has(n) && !m.ref.Instruments[n].Retired {
 		return m.venue.of[n]
 	}
 	return nil
@@ -91,7 +92,7 @@ type phaseChange struct {
 // defers reports whether a change of phase has to wait for the end of the instrument's step, and
 // keeps the change if so. Before IsolationBehaviour the step is finished at once.
 func (m *Market) defers(v *tradingDay, to TradingPhase, byOperator bool) bool {
-	if !m.bounded() {
+	if !m.rules.bounded() {
 		m.finishStep(v)
 	} else if v.step != noStep {
 		v.deferred = phaseChange{true, byOperator, to}
@@ -209,7 +210,7 @@ func (m *Market) resume(number uint16) {
 		m.beginCall(number, PhaseIntradayCall, m.counters.time+v.callLength())
 		return
 	}
-	if m.tradingState(number, StateTrading); m.bounded() { // a queued all-or-none order may have come to rest
+	if m.tradingState(number, StateTrading); m.rules.bounded() { // a queued all-or-none order may have come to rest
 		m.retry(number, Buy)
 		m.retry(number, Sell)
 		m.followUp()

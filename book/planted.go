@@ -13,8 +13,8 @@ var plantedBug string
 // meanwhile.
 func Plant(bug string) { plantedBug = bug }
 
-// planted tells whether a bug is in.
+// planted reports whether a bug is in.
 func planted(bug string) bool { return bug == plantedBug }
 
-// plantedClock is what the state machine must not know.
+// plantedClock returns what the state machine must not know.
 func plantedClock() int64 { return time.Now().UnixNano() }

@@ -25,7 +25,7 @@ type Record interface {
 }
 
 type recordKind struct {
-	since uint8 // the first version of the rules that has it
+	since rulesVersion // the first version of the rules that has it
 	typ   reflect.Type
 }
 
@@ -58,7 +58,7 @@ var recordFields = func() (all [len(recordKinds)][]reflect.StructField) {
 	return all
 }()
 
-// fieldBytes is the value of a field in the log: a text, or a number of 8 bytes.
+// fieldBytes returns the value of a field in the log: a text, or a number of 8 bytes.
 func fieldBytes(v reflect.Value) []byte {
 	switch {
 	case v.CanInt():
@@ -71,7 +71,7 @@ func fieldBytes(v reflect.Value) []byte {
 	return []byte(v.String())
 }
 
-// setField is the reverse; false: the field cannot have the value.
+// setField returns the reverse; false: the field cannot have the value.
 func setField(v reflect.Value, b []byte) bool {
 	switch {
 	case v.Kind() == reflect.String:
@@ -99,8 +99,8 @@ var ErrBehaviour = errors.New("book: the rules in force are too old")
 func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Command, error) {
 	v, c := reflect.Indirect(reflect.ValueOf(r)), state.Codec{}
 	kind := slices.IndexFunc(recordKinds[:], func(k recordKind) bool { return k.typ == v.Type() })
-	if kind < 0 || recordKinds[kind].since > m.day.behaviour {
-		return dst, fmt.Errorf("%w for a %T: behaviour %d", ErrBehaviour, r, m.day.behaviour)
+	if kind < 0 || recordKinds[kind].since > m.rules {
+		return dst, fmt.Errorf("%w for a %T: behaviour %d", ErrBehaviour, r, m.rules)
 	}
 	for _, field := range recordFields[kind] {
 		if value := v.FieldByIndex(field.Index); !value.IsZero() {
@@ -150,7 +150,7 @@ func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reaso
 
 // recordPart takes a part, and applies the record behind its last one.
 func (m *Market) recordPart() {
-	if m.day.behaviour < RecordBehaviour {
+	if m.rules < RecordBehaviour {
 		return
 	}
 	c, subject := m.cmd, ""
@@ -160,7 +160,7 @@ func (m *Market) recordPart() {
 	}
 	var r Record
 	if why == NoReason {
-		r, subject, why = decodeRecord(c.Code, fields, m.day.behaviour)
+		r, subject, why = decodeRecord(c.Code, fields, m.rules)
 	}
 	var p Preview
 	if r, is := r.(checkedRecord); is {
@@ -189,10 +189,10 @@ func (r *RecordReader) Read(c *Command) (record Record, last bool) {
 	return record, last
 }
 
-// decodeRecord gives a record, or why there is none. subject is its first field, if that is a
+// decodeRecord returns a record, or why there is none. subject is its first field, if that is a
 // string.
-func decodeRecord(kind byte, fields []byte, behaviour uint8) (r Record, subject string, why Reason) {
-	if kind == 0 || int(kind) >= len(recordKinds) || recordKinds[kind].since > behaviour {
+func decodeRecord(kind byte, fields []byte, rules rulesVersion) (r Record, subject string, why Reason) {
+	if kind == 0 || int(kind) >= len(recordKinds) || recordKinds[kind].since > rules {
 		return nil, "", UnknownRecord
 	}
 	v, c := reflect.New(recordKinds[kind].typ).Elem(), state.Codec{Reading: true, Bytes: fields}

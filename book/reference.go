@@ -25,8 +25,9 @@ const (
 	OpRemove Op = "remove"
 )
 
-// fault is why it cannot be done with an entry that exists, or does not.
-func (op Op) fault(exists bool) Reason {
+// rejectReason returns the reject reason if it cannot be done with an entry that exists, or does
+// not.
+func (op Op) rejectReason(exists bool) Reason {
 	switch {
 	case op != OpPut && op != OpAdd && op != OpChange && op != OpRemove:
 		return MalformedRecord
@@ -87,10 +88,10 @@ type checkedRecord interface {
 	check(m *Market) Preview
 }
 
-// Preview tells what a record that changes an instrument, participant, session or operator would do
-// now. It takes time in proportion to the orders of that entry.
+// Preview returns what a record that changes an instrument, participant, session or operator would
+// do now. It takes time in proportion to the orders of that entry.
 func (m *Market) Preview(r Record) (p Preview) {
-	if m.day.behaviour < ReferenceBehaviour {
+	if m.rules < ReferenceBehaviour {
 		return Preview{Reason: UnknownRecord}
 	}
 	if r, is := r.(checkedRecord); is {
@@ -108,23 +109,23 @@ func (m *Market) ReferenceRevision() uint64 {
 }
 
 // countChange counts a change. Older rules have no place for the count.
-func (m *Market) countChange() {
-	m.reference.changes += state.Flag(m.day.behaviour >= ReferenceBehaviour)
+func (r *reference) countChange(rules rulesVersion) {
+	r.changes += state.Flag(rules >= ReferenceBehaviour)
 }
 
 // changed counts a change, and tells the gateways.
 func (m *Market) changed(of byte, number uint16, name string) {
-	m.countChange()
+	m.reference.countChange(m.rules)
 	e := m.event(ReferenceChanged)
 	e.Code, e.Qty, e.ClientID = of, int64(number), MakeClientID(name)
 }
 
-// isWord tells whether a text has at most so many printable ASCII characters, and no blank.
+// isWord reports whether a text has at most so many printable ASCII characters, and no blank.
 func isWord(text string, most int) bool {
 	return len(text) <= most && !strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// isName tells whether a text can name a participant, a session or an operator.
+// isName reports whether a text can name a participant, a session or an operator.
 func isName(text string) bool {
 	return text != "" && len(text) <= ClientIDLen && !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' })
 }
@@ -143,7 +144,7 @@ type OperatorChange struct {
 
 func (r OperatorChange) check(m *Market) Preview {
 	_, exists := m.Operator(r.Name)
-	why := r.Op.fault(exists)
+	why := r.Op.rejectReason(exists)
 	switch {
 	case why != NoReason || r.Op == OpRemove:
 	case !isName(r.Name):
@@ -195,12 +196,12 @@ func (r Note) apply(m *Market) Reason {
 	case r.Text != "" && len(notes.All) >= MaxNotes && notes.Get(r.Name) == "":
 		return NotesFull
 	case notes.Set(r.Name, r.Text):
-		m.countChange()
+		m.reference.countChange(m.rules)
 	}
 	return NoReason
 }
 
-// Note is the text of a note; empty: there is none.
+// Note returns the text of a note; empty: there is none.
 func (m *Market) Note(name string) string { return m.reference.notes.Get(name) }
 
 // codeReference is the section of the reference data.

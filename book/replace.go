@@ -25,12 +25,12 @@ func (m *Market) replace() {
 		return
 	}
 	c, o := m.cmd, m.order(slot)
-	is := m.present(slot)
+	is := m.orders.present(slot)
 	w, why := m.wanted(slot, is)
 	filled := c.Qty >= 1 && c.Qty <= int64(o.cum()) // nothing is to be left open
 	if !filled {
 		sameTerms := w.price == is.price && w.stop == is.stop && w.trail == is.trail && w.display == is.display
-		why = cmp.Or(why, m.changeRateFault(o, c.Qty, sameTerms))
+		why = cmp.Or(why, m.changeRateReason(o, c.Qty, sameTerms))
 	}
 	if why == NoReason && !filled {
 		w.price, why = m.replaceable(slot, &w)
@@ -56,7 +56,7 @@ func (m *Market) replace() {
 	}
 }
 
-// wanted is what the command makes of an order that is so, or why it cannot.
+// wanted returns what the command makes of an order that is so, or why it cannot.
 func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 	c, o := m.cmd, m.order(slot)
 	if why := m.restated(slot, is); why != NoReason {
@@ -87,7 +87,7 @@ func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 		}
 	}
 	switch {
-	case (moves || w.trail != is.trail) && !m.untriggered(slot), w.trail != is.trail && !trailing.has(o.typ()), w.display != 0 && is.display == 0:
+	case (moves || w.trail != is.trail) && !m.matching.untriggered(&m.orders, slot), w.trail != is.trail && !trailing.has(o.typ()), w.display != 0 && is.display == 0:
 		return is, UnsupportedOrder
 	case moves && trailing.has(o.typ()) && nearer(o.side(), is.stop, w.stop) != w.stop:
 		return is, StopPriceOutOfRange // a trailing stop never moves away from the market
@@ -95,7 +95,7 @@ func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 	return w, NoReason
 }
 
-// nearer is the stop price that is reached first.
+// nearer returns the stop price that is reached first.
 func nearer(side Side, a, b int64) int64 {
 	if side == Buy {
 		return min(a, b)
@@ -109,14 +109,14 @@ func (m *Market) restated(slot uint32, is wanted) Reason {
 	has := o.conditions()
 	switch {
 	// a stop that was reached, and what was to trade first, are limit orders
-	case c.Says(SaidType) && c.Type != o.typ() && (c.Type != Limit || unpriced.has(o.typ()) || m.untriggered(slot)),
+	case c.Says(SaidType) && c.Type != o.typ() && (c.Type != Limit || unpriced.has(o.typ()) || m.matching.untriggered(&m.orders, slot)),
 		c.Says(SaidConditions) && c.Conditions.instructions() != has.instructions(),
 		c.Says(SaidDisplay) && c.Display == 0 && has&Hidden == 0, // to be hidden from now on
 		c.Says(SaidSelfTrade) && c.SelfTrade != o.selfTrade(),
-		c.Says(SaidMinQty) && c.MinQty != m.detailsAt(slot).MinQty,
-		c.Says(SaidTIF) && c.TIF != is.tif && !(livesOn(c.TIF) && livesOn(is.tif) && !m.bindsToAuction(c.TIF) && !m.bindsToAuction(is.tif)),
+		c.Says(SaidMinQty) && c.MinQty != m.details.ofOrder(&m.orders, slot).MinQty,
+		c.Says(SaidTIF) && c.TIF != is.tif && !(livesOn(c.TIF) && livesOn(is.tif) && !m.rules.bindsToAuction(c.TIF) && !m.rules.bindsToAuction(is.tif)),
 		c.Says(SaidTIF) && (c.TIF == GoodTillDate) != (c.Expire != 0),
-		c.Says(SaidSlide) && (c.Conditions^has)&PostOnlySlide != 0 && m.day.behaviour >= slideBehaviour:
+		c.Says(SaidSlide) && (c.Conditions^has)&PostOnlySlide != 0 && m.rules >= slideBehaviour:
 		return UnsupportedOrder
 	case c.Says(SaidTIF) && c.TIF == GoodTillDate && c.Expire <= m.counters.time:
 		return ExpireTimePast
@@ -124,8 +124,8 @@ func (m *Market) restated(slot uint32, is wanted) Reason {
 	return NoReason
 }
 
-// instructions are what a client says of an order by its conditions. How it is shown is said apart,
-// and that a post-only order slides it need not say again.
+// instructions returns what a client says of an order by its conditions. How it is shown is said
+// apart, and that a post-only order slides it need not say again.
 func (c Conditions) instructions() Conditions {
 	if c&PostOnlySlide != 0 {
 		c |= PostOnly
@@ -133,10 +133,10 @@ func (c Conditions) instructions() Conditions {
 	return c & (PostOnly | AllOrNone)
 }
 
-// livesOn tells whether an order may rest by its time in force.
+// livesOn reports whether an order may rest by its time in force.
 func livesOn(tif TimeInForce) bool { return tif != ImmediateOrCancel && tif != FillOrKill }
 
-// replaceable checks the new terms and gives the price that the order will have. The order's own
+// replaceable checks the new terms and returns the price that the order will have. The order's own
 // place in the book is counted as free.
 func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 	c, o := m.cmd, m.order(slot)
@@ -150,9 +150,9 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 		why = NoReason
 	}
 	if why == NoReason {
-		why = m.phaseFault(o.Instrument, Day, o.conditions(), 0)
+		why = m.venue.phaseReason(o.Instrument, Day, o.conditions(), 0)
 	}
-	is := m.present(slot)
+	is := m.orders.present(slot)
 	switch {
 	case why != NoReason:
 		return 0, why
@@ -163,12 +163,12 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 	case unpriced.has(o.typ()) && w.price != 0:
 		return 0, UnsupportedOrder
 	case !unpriced.has(o.typ()) && o.conditions()&(PostOnly|PostOnlySlide) != 0:
-		if w.price, why = m.postPrice(o.Instrument, o.side(), w.price, o.conditions()); why != NoReason {
+		if w.price, why = m.orders.postPrice(&m.ref, o.Instrument, o.side(), w.price, o.conditions()); why != NoReason {
 			return 0, why
 		}
 	}
-	if why = m.detailsFault(); why == NoReason {
-		why = m.changeFault(slot, w.price, w.stop, c.Qty)
+	if why = m.detailsReason(); why == NoReason {
+		why = m.changeReason(slot, w.price, w.stop, c.Qty)
 	}
 	return w.price, why
 }
@@ -176,8 +176,8 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 // setTerms gives an order what is wanted besides its price.
 func (m *Market) setTerms(slot uint32, w *wanted) {
 	o, t := m.order(slot), m.orders.Terms(slot)
-	if is := m.present(slot); w.tif != is.tif || w.expire != is.expire {
-		m.retime(slot, w.tif, w.expire)
+	if is := m.orders.present(slot); w.tif != is.tif || w.expire != is.expire {
+		m.orders.retime(slot, w.tif, w.expire)
 	}
 	if o.Marks&levels.HasTerms != 0 {
 		t.Stop, t.Trail, t.Display = w.stop, w.trail, uint32(w.display)
@@ -188,7 +188,7 @@ func (m *Market) setTerms(slot uint32, w *wanted) {
 // finish makes what was filled of an order its total: nothing is left open, and so it is filled.
 func (m *Market) finish(slot uint32, before ClientID) {
 	o := m.order(slot)
-	visible := m.visible(slot)
+	visible := m.orders.visible(slot)
 	m.withdraw(slot)
 	off := o.Open
 	o.Qty, o.Open = o.Qty-off, 0
@@ -211,8 +211,8 @@ type requeued struct {
 
 // leave takes an order out of its place, for comeAgain.
 func (m *Market) leave(slot uint32) requeued {
-	r := requeued{visible: m.visible(slot), waiting: m.untriggered(slot), asNew: m.held(slot),
-		minimum: m.arrivalOf(m.order(slot)).minimum}
+	r := requeued{visible: m.orders.visible(slot), waiting: m.matching.untriggered(&m.orders, slot), asNew: m.orders.held(slot),
+		minimum: m.matching.arrivalOf(m.order(slot)).minimum}
 	m.withdraw(slot)
 	return r
 }
@@ -230,26 +230,26 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	e := m.about(Replaced, slot)
 	e.OldRef, e.InSeq, e.OrigID = old, c.InSeq, before
 	busy := m.busy(o.Instrument)
-	arrives := r.asNew || busy || !r.waiting && (m.levelsUsed(o) || !m.collects(o.Instrument, o.tif()) && m.meets(o))
+	arrives := r.asNew || busy || !r.waiting && (m.levelsUsed(o) || !m.venue.collects(o.Instrument, o.tif()) && m.meets(o))
 	switch {
 	case r.visible && arrives:
 		m.onFeed(e, feedDelete)
 	case r.visible:
-		m.show(e, slot)
+		m.orders.show(e, slot)
 		m.onFeed(e, feedReplace)
 	}
 	m.send(e, o.Session)
 	switch {
 	case busy:
 		m.enqueue(slot, levels.Arrived, r.minimum, r.waiting)
-	case r.waiting && m.reached(slot):
+	case r.waiting && m.venue.reached(&m.ref, &m.orders, slot):
 		m.trigger(slot)
 	case r.waiting:
 		m.wait(slot)
 	case arrives:
 		m.arrive(slot, r.minimum)
 	default:
-		if m.rest(slot); m.bounded() {
+		if m.rest(slot); m.rules.bounded() {
 			m.retry(o.Instrument, 1-o.side())
 		}
 	}
@@ -258,10 +258,10 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 // meets reports whether an order would meet one of the other side. From IsolationBehaviour on, the
 // all-or-none orders that it passes over do not count: the feed would show that they are there.
 func (m *Market) meets(o *order) bool {
-	if !m.bounded() {
-		return m.crossesAny(o)
+	if !m.rules.bounded() {
+		return m.orders.crossesAny(o)
 	}
-	ladders, r := m.orders.Of(o.Instrument), m.reachOf(o)
+	ladders, r := m.orders.Of(o.Instrument), m.venue.reachOf(&m.ref, o)
 	if best := ladders[1-o.Side].Best; best != 0 && o.crosses(m.orders.Level(best).Price) {
 		return true
 	}

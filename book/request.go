@@ -28,13 +28,13 @@ const (
 	leftOut = KeepsQty | KeepsPrice | AnyInstrument
 )
 
-// Supports tells whether the rules in force know all that a request asks for. Older rules would
+// Supports reports whether the rules in force know all that a request asks for. Older rules would
 // misread such a request, so it must be refused before it is proposed (Restrict).
 func (m *Market) Supports(c *Command) bool {
 	if c.Kind == Replace && c.Protocol != OUCH && c.Decimals() != 0 {
-		return m.day.behaviour >= ReferenceBehaviour
+		return m.rules >= ReferenceBehaviour
 	}
-	if m.day.behaviour >= secondDayBehaviour || c.Protocol == OUCH || c.Session == 0 {
+	if m.rules >= secondDayBehaviour || c.Protocol == OUCH || c.Session == 0 {
 		return true
 	}
 	switch {
@@ -51,12 +51,12 @@ func (m *Market) Supports(c *Command) bool {
 	return true
 }
 
-// namesByOrderID tells whether a request has no client id of its order, but the order's id.
+// namesByOrderID reports whether a request has no client id of its order, but the order's id.
 func (c *Command) namesByOrderID() bool { return c.OrigID[0] == 0 && c.OrderID() != 0 }
 
-// named is the order that the command names: the slot of an open one, or what became of it.
+// named returns the order that the command names: the slot of an open one, or what became of it.
 func (m *Market) named() (slot uint32, over *clientid.Outcome) {
-	if c := m.cmd; c.namesByOrderID() && m.day.behaviour >= secondDayBehaviour {
+	if c := m.cmd; c.namesByOrderID() && m.rules >= secondDayBehaviour {
 		return m.knownByOrderID(c.Session, c.OrderID())
 	}
 	return m.known(&m.cmd.OrigID)
@@ -81,7 +81,7 @@ func (m *Market) knownByOrderID(session uint16, id uint64) (slot uint32, over *c
 func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	c := m.cmd
 	keepsExpiry := c.TIF == GoodTillDate && c.Expire == 0
-	if !c.Says(leftOut) && c.OrigID[0] != 0 && !keepsExpiry || m.day.behaviour < secondDayBehaviour ||
+	if !c.Says(leftOut) && c.OrigID[0] != 0 && !keepsExpiry || m.rules < secondDayBehaviour ||
 		c.Protocol == OUCH || slot == 0 && over == nil {
 		return
 	}
@@ -97,7 +97,7 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 	}
 	if c.Says(AnyInstrument) {
 		c.Instrument = o.Instrument
-		if to := Decimals(m.ref.Entries[o.Instrument].Decimals); m.day.behaviour >= ReferenceBehaviour {
+		if to := m.ref.decimals(o.Instrument); m.rules >= ReferenceBehaviour {
 			c.toDecimals(to)
 		}
 		c.toTicksAndLots(m.Instrument(o.Instrument))
@@ -111,7 +111,7 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 		}
 	}
 	if keepsExpiry {
-		c.Expire = m.present(slot).expire
+		c.Expire = m.orders.present(slot).expire
 	}
 }
 

@@ -50,7 +50,7 @@ func (m *Market) restore(src []byte) (*Market, error) {
 	c := &state.Codec{Reading: true, Format: int(src[head-1] - '0'), Bytes: src[head : len(src)-8]}
 	if m.code(c); c.Err == nil {
 		m.reindex()
-		m.shareRevisions()
+		m.venue.shareRevisions(&m.ref)
 		m.relink(c)
 	}
 	switch {
@@ -80,9 +80,9 @@ func (m *Market) relink(c *state.Codec) {
 	under = slices.DeleteFunc(under, func(p *pass) bool { return p.nextID == 0 })
 	relinkIDs := m.ids.Relinker(c)
 	for slot := range m.orders.All {
-		o, waits := m.order(slot), m.waiting(slot)
-		if o.Session == 0 || int(o.Session) > m.NumSessions() || o.typ() >= orderTypes || !m.knowsTIF(o.tif()) ||
-			waits && !stops.has(o.typ()) || !waits && !m.held(slot) && unpriced.has(o.typ()) || o.tif() == GoodTillDate && m.present(slot).expire == 0 {
+		o, isStop := m.order(slot), m.orders.waiting(slot)
+		if o.Session == 0 || int(o.Session) > m.NumSessions() || o.typ() >= orderTypes || !m.rules.knowsTIF(o.tif()) ||
+			isStop && !stops.has(o.typ()) || !isStop && !m.orders.held(slot) && unpriced.has(o.typ()) || o.tif() == GoodTillDate && m.orders.present(slot).expire == 0 {
 			c.Fail("order %d", o.ID)
 			return
 		}
@@ -91,7 +91,7 @@ func (m *Market) relink(c *state.Codec) {
 		changed := v.changed
 		m.expose(o, 1)
 		v.changed = changed
-		if relinkIDs(o.ID, o.Session, &o.Entry, slot); waits && trailing.has(o.typ()) {
+		if relinkIDs(o.ID, o.Session, &o.Entry, slot); isStop && trailing.has(o.typ()) {
 			m.startTrailing(slot)
 		}
 		for _, p := range under {

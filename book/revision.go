@@ -105,7 +105,7 @@ type refitted struct {
 func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) {
 	o := m.order(slot)
 	if r.Core = o.Core; o.Marks&levels.HasTerms != 0 {
-		r.terms, r.details = *m.orders.Terms(slot), m.detailsAt(slot)
+		r.terms, r.details = *m.orders.Terms(slot), m.details.ofOrder(&m.orders, slot)
 	}
 	v, t, d := conversion{from: m.Instrument(o.Instrument), to: Instrument{Tick: tick, Lot: lot}}, &r.terms, &r.details
 	qty, open, display, shown := int64(r.Qty), int64(r.Open), int64(t.Display), int64(t.Shown)
@@ -143,10 +143,10 @@ func (m *Market) refit(slot uint32) bool {
 	return true
 }
 
-// hasMisfits tells whether orders are left under a retired number.
-func (m *Market) hasMisfits() bool {
-	for number := 1; m.ref.Revised && number < len(m.ref.Instruments); number++ {
-		if m.ref.Instruments[number].Retired && m.hasOrders(uint16(number)) {
+// hasMisfits reports whether orders are left under a retired number.
+func (orders *openOrders) hasMisfits(ref *catalog) bool {
+	for number := 1; ref.Revised && number < len(ref.Instruments); number++ {
+		if ref.Instruments[number].Retired && orders.hasOrders(uint16(number)) {
 			return true
 		}
 	}
@@ -168,7 +168,7 @@ func (r InstrumentChange) misfits(m *Market) (count int) {
 	ladders := m.orders.Of(r.listed(m))
 	for k := range ladders {
 		for slot := m.orders.First(&ladders[k]); slot != 0; slot = m.orders.After(slot) {
-			if _, fits := m.refitted(slot, r.Tick, r.Lot); !fits && !m.endsWithDay(m.order(slot)) {
+			if _, fits := m.refitted(slot, r.Tick, r.Lot); !fits && !m.order(slot).endsWithDay() {
 				count++
 			}
 		}

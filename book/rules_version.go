@@ -10,7 +10,7 @@ import "fmt"
 //	1  the rules before versions were counted
 //	2  NewDay
 //	3  shares of a day's client ids; higher bounds (Limits.Earlier)
-//	4  many orders end in pieces; shares of the places for open orders; Operate; what is said of an order has a number of its day
+//	4  many orders end in pieces; shares of the places for open orders; Operate; an order's optional fields have a number of its day
 //	5  AddSession changes the settings of a session that is there; a Replace may say whether a post-only order slides
 //	6  a MassCancel that is sent again gets its report; a Status of all orders has the oldest first; Triggered and Reduced may be Amended; shares of the trailing stops
 //	7  SetBounds
@@ -58,34 +58,37 @@ const (
 	IsolationBehaviour = 14
 )
 
-// KnownBehaviour is the newest version that this program knows, as the Code of RaiseBehaviour.
+// rulesVersion is one of those versions.
+type rulesVersion uint8
+
+// KnownBehaviour returns the newest version that this program knows, as the Code of RaiseBehaviour.
 func KnownBehaviour() byte { return knownBehaviour }
 
-// Behaviour is the version of the rules in force.
-func (m *Market) Behaviour() int { return int(m.day.behaviour) }
+// Behaviour returns the version of the rules in force.
+func (m *Market) Behaviour() int { return int(m.rules) }
 
 // raiseBehaviour brings a newer version into force; an older one, or the same, changes nothing.
 func (m *Market) raiseBehaviour() {
-	switch to := m.cmd.Code; {
+	switch to := rulesVersion(m.cmd.Code); {
 	case to > knownBehaviour:
 		panic(fmt.Sprintf("book: behaviour %d comes into force, this program knows 1 to %d: run the newer program on this replica", to, knownBehaviour))
-	case to > m.day.behaviour:
-		if m.day.behaviour < shareBehaviour && to >= shareBehaviour {
+	case to > m.rules:
+		if m.rules < shareBehaviour && to >= shareBehaviour {
 			m.sessions.RenewShares(true)
 		}
-		if m.day.behaviour < DayBehaviour {
+		if m.rules < DayBehaviour {
 			m.day.began = m.counters.time
 		}
-		if m.day.behaviour < secondDayBehaviour && to >= secondDayBehaviour {
-			m.noteEarlierResets()
+		if m.rules < secondDayBehaviour && to >= secondDayBehaviour && m.day.streams != (ClientID{}) {
+			m.delivery.noteEarlierResets(m.sessions.All, m.day.began, m.counters.time)
 		}
-		if m.day.behaviour < VenueBehaviour && to >= VenueBehaviour {
+		if m.rules < VenueBehaviour && to >= VenueBehaviour {
 			m.beginVenue()
 		}
-		if m.day.behaviour < IsolationBehaviour && to >= IsolationBehaviour {
+		if m.rules < IsolationBehaviour && to >= IsolationBehaviour {
 			m.boundWork()
 		}
-		m.day.behaviour = to
+		m.rules = to
 		m.details.renews = to >= piecesBehaviour
 		m.bound()
 		if m.day.session == (ClientID{}) && len(m.cmd.ClientID.Text()) <= maxFeedSession {

@@ -80,7 +80,7 @@ func (s Schedule) apply(m *Market) Reason {
 		old.zones = append(old.zones[max(0, len(old.zones)+1-maxZones):], s.TimeZone)
 	}
 	if old.Schedule != s {
-		m.countChange()
+		m.reference.countChange(m.rules)
 	}
 	old.Schedule = s
 	return NoReason
@@ -92,11 +92,11 @@ func (r ResetRule) apply(m *Market) Reason {
 	if !known || rule < 0 || len(s.zones) == 0 {
 		return MalformedRecord
 	}
-	if m.setByRecord(number) {
+	if m.reference.setByRecord(number) {
 		return EntryExists
 	}
 	if m.ResetRule(number) != r.Reset {
-		m.countChange()
+		m.reference.countChange(m.rules)
 	}
 	for len(s.rules) <= int(number) {
 		s.rules = append(s.rules, 0)
@@ -117,7 +117,7 @@ func (m *Market) TimeZones() []string { return m.schedule.zones }
 
 // ResetRule returns a session's own rule; empty: it has none.
 func (m *Market) ResetRule(session uint16) string {
-	if int(session) < len(m.sessions.All) && m.setByRecord(session) {
+	if int(session) < len(m.sessions.All) && m.reference.setByRecord(session) {
 		return m.reference.sessions[session].reset
 	}
 	if int(session) < len(m.schedule.rules) {
@@ -126,7 +126,7 @@ func (m *Market) ResetRule(session uint16) string {
 	return ""
 }
 
-// resetsWithDay tells whether the day that is beginning resets a session's sequence numbers.
+// resetsWithDay reports whether the day that is beginning resets a session's sequence numbers.
 func (m *Market) resetsWithDay(session uint16) bool {
 	if m.sessions.All[session].IsWeb() {
 		return false

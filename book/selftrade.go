@@ -1,23 +1,14 @@
 package book
 
-import "exchange/book/internal/refdata"
-
-// own tells whether two orders belong to one group and the incoming one asks that they do not
+// own reports whether two orders belong to one group and the incoming one asks that they do not
 // trade.
 func (m *Market) own(in *order, resting uint32) bool {
-	if in.Marks < 1<<selfTradeShift {
-		return false
-	}
-	return m.sameGroup(in.Session, m.order(resting).Session)
+	return in.Marks >= 1<<selfTradeShift && m.sameGroup(in.Session, m.order(resting).Session)
 }
 
 func (m *Market) sameGroup(session, other uint16) bool {
-	a, b := m.participantOf(session), m.participantOf(other)
+	a, b := &m.ref.Participants[m.sessions.All[session].Participant], &m.ref.Participants[m.sessions.All[other].Participant]
 	return a.Group == b.Group || a.Label != "" && a.Label == b.Label
-}
-
-func (m *Market) participantOf(session uint16) *refdata.Participant {
-	return &m.ref.Participants[m.sessions.All[session].Participant]
 }
 
 // prevented is a trade that decrement had in its hands last: what its events, of which the incoming
@@ -28,14 +19,14 @@ type prevented struct {
 }
 
 // tellPrevented adds to an event, already sent, what would have traded, at which price, and whether
-// its order rested. OUCH tells its clients; FIX has no place for it.
+// its order rested.
 func (m *Market) tellPrevented(e *Event, resting bool) {
-	if m.sessions.All[e.Session].IsOUCH() {
+	if m.has(e.Session, reportsDecrement) {
 		e.LastQty, e.LastPrice, e.Resting = int64(m.kept.qty), m.kept.price, resting
 	}
 }
 
-// prevent does what the incoming order asks for in place of a trade. It gives the reason if the
+// prevent does what the incoming order asks for in place of a trade. It returns the reason if the
 // incoming order ends.
 func (m *Market) prevent(incoming, resting uint32, price int64) Reason {
 	in := m.order(incoming)
@@ -53,11 +44,10 @@ func (m *Market) prevent(incoming, resting uint32, price int64) Reason {
 	return m.decrement(incoming, resting, price)
 }
 
-// cancelOldest ends the resting order. OUCH also tells its owner what would have traded, with Code
-// cancelledOldest.
+// cancelOldest ends the resting order. The report may say what would have traded.
 func (m *Market) cancelOldest(incoming, resting uint32, price int64) {
 	rest := m.order(resting)
-	qty, told := min(m.order(incoming).Open, rest.Open), m.asSpecified(rest.Session)
+	qty, told := min(m.order(incoming).Open, rest.Open), m.has(rest.Session, reportsCancelOldest)
 	if m.end(resting, SelfTradePrevented, nil); told {
 		e := &m.out[len(m.out)-1]
 		e.LastQty, e.LastPrice, e.Resting, e.Code = int64(qty), price, true, cancelledOldest
@@ -70,8 +60,8 @@ func (m *Market) decrement(incoming, resting uint32, price int64) Reason {
 	off := min(in.Open, rest.Open)
 	m.kept = prevented{off, price}
 	for _, slot := range [2]uint32{incoming, resting} {
-		if m.asSpecified(m.order(slot).Session) {
-			m.termsOf(slot).Prevented += off
+		if m.has(m.order(slot).Session, countsPrevented) {
+			m.orders.termsOf(slot).Prevented += off
 		}
 	}
 	if off == rest.Open {
@@ -79,7 +69,7 @@ func (m *Market) decrement(incoming, resting uint32, price int64) Reason {
 	} else {
 		e := m.shrink(resting, off)
 		e.Reason = SelfTradePrevented
-		m.unasked(e, resting)
+		m.orders.unasked(m.rules, e, resting)
 		m.send(e, rest.Session)
 	}
 	m.tellPrevented(&m.out[len(m.out)-1], true)
@@ -90,7 +80,7 @@ func (m *Market) decrement(incoming, resting uint32, price int64) Reason {
 	in.Open -= off
 	e := m.about(Reduced, incoming)
 	e.LastQty, e.Reason = int64(off), SelfTradePrevented
-	m.unasked(e, incoming)
+	m.orders.unasked(m.rules, e, incoming)
 	m.send(e, in.Session)
 	m.tellPrevented(e, false)
 	return NoReason

@@ -24,10 +24,10 @@ type Session struct {
 	Heartbeat  uint16
 }
 
-// NumSessions is how many sessions there are; they are numbered from 1.
+// NumSessions returns how many sessions there are; they are numbered from 1.
 func (m *Market) NumSessions() int { return len(m.sessions.All) - 1 }
 
-// Session gives a session.
+// Session returns a session.
 func (m *Market) Session(number uint16) Session {
 	s := &m.sessions.All[number]
 	return Session{s.Name, s.Participant, Protocol(s.Protocol), s.Flags, s.Connected, s.Epoch, s.NextIn, s.NextOut, s.OpenOrders, s.Heartbeat}
@@ -44,12 +44,12 @@ const LoggedOut uint8 = 1 << 6
 // secondDayBehaviour cancel those too.
 const DayOrdersOnly = 'D'
 
-// Proof is what the last Logon of a session that was taken brought in ClientID: by it a new leader
-// knows a password that was checked before. It means nothing to the book.
+// Proof returns what the last Logon of a session that was taken brought in ClientID: by it a new
+// leader knows a password that was checked before. It means nothing to the book.
 func (m *Market) Proof(number uint16) ClientID { return m.sessions.All[number].Proof }
 
 // SessionByName finds a session's number.
-func (m *Market) SessionByName(name string) (uint16, bool) { return m.sessionNamed(name) }
+func (m *Market) SessionByName(name string) (uint16, bool) { return m.reference.sessionNamed(name) }
 
 // send gives the event its number in its session.
 func (m *Market) send(e *Event, session uint16) {
@@ -62,7 +62,7 @@ func (m *Market) send(e *Event, session uint16) {
 	}
 }
 
-// sessionOf is the command's session, nil if there is none.
+// sessionOf returns the command's session, nil if there is none.
 func (m *Market) sessionOf() *session.State {
 	if m.cmd.Session == 0 || int(m.cmd.Session) >= len(m.sessions.All) {
 		return nil
@@ -70,7 +70,7 @@ func (m *Market) sessionOf() *session.State {
 	return &m.sessions.All[m.cmd.Session]
 }
 
-// connection is the command's session, if the command comes from its present connection.
+// connection returns the command's session, if the command comes from its present connection.
 func (m *Market) connection() *session.State {
 	if s := m.sessionOf(); s != nil && s.Connected && s.Epoch == m.cmd.Epoch {
 		return s
@@ -89,9 +89,9 @@ func (m *Market) accept() bool {
 	if s.IsWeb() {
 		return c.Protocol == Web
 	}
-	next := m.next(s)
+	next := m.cmd.nextNumber(s)
 	if c.Epoch != s.Epoch || !s.Connected || c.InSeq != 0 && c.InSeq != *next {
-		if !m.hasMoved() {
+		if !m.gateways.hasMoved(m.cmd) {
 			e := m.event(CommandDropped)
 			e.Session, e.Epoch, e.InSeq = c.Session, c.Epoch, c.InSeq
 			e.setNextInbound(*next)
@@ -116,18 +116,18 @@ func (m *Market) resetNumbers(s *session.State) uint8 {
 	return ResetNumbers
 }
 
-// openStream answers the login of an OUCH session, whose inbound messages have no numbers and whose
-// outbound stream has reports only: the answer has no number either; it says InSeq again, by which
-// its connection knows it.
-func (m *Market) openStream(s *session.State) {
-	st, carried := &m.streams[m.cmd.Session], 0
-	if st.waits && st.len() > 0 {
-		m.beginStream(s, st)
+// openPeriod answers the login of an OUCH session, whose inbound messages have no numbers and whose
+// outbound messages are reports only: the answer has no number either; it says InSeq again, by
+// which its connection knows it.
+func (m *Market) openPeriod(s *session.State) {
+	st, carried := &m.delivery.periods[m.cmd.Session], 0
+	if st.waiting && st.len() > 0 {
+		m.delivery.beginPeriod(m.cmd, s, st)
 		carried = m.carryOver(m.cmd.Session)
 		m.tellDaySoFar(m.cmd.Session)
 	}
-	st.waits, s.Connected = false, true
-	m.noteOffer(st)
+	st.waiting, s.Connected = false, true
+	st.noteOffer(m.rules, m.counters.index)
 	e := m.event(SessionMessageSent)
 	e.setOUCHLogin(OUCHLogin{Carried: carried, DayStart: st.dayStart})
 	e.Code, e.InSeq, e.Session, e.Epoch = MsgLogon, m.cmd.InSeq, m.cmd.Session, s.Epoch
@@ -145,31 +145,31 @@ func (m *Market) takeLogon(s *session.State) {
 			return
 		}
 		s.Epoch = s.Logons
-		if m.day.behaviour >= ouchProofBehaviour {
+		if m.rules >= ouchProofBehaviour {
 			s.Proof = c.ClientID
 		}
-		m.openStream(s)
+		m.openPeriod(s)
 		return
 	}
-	flags, st := m.resetNumbers(s), &m.streams[c.Session]
-	if flags == 0 && m.continuesOldNumbers(st) {
+	flags, st := m.resetNumbers(s), &m.delivery.periods[c.Session]
+	if flags == 0 && st.continuesOldNumbers(m.cmd, m.counters.time) {
 		m.refuseLogon([]byte(NumbersWereReset))
 		return
 	}
-	begins := st.waits || m.mayPassReports(s, st)
+	begins := st.waiting || st.mayPassReports(m.cmd, s)
 	if begins {
-		m.beginStream(s, st)
+		m.delivery.beginPeriod(m.cmd, s, st)
 	}
 	if m.answerLogon(s, st, flags); begins {
 		m.carryOver(c.Session)
 	}
 	if s.Connected {
-		m.noteOffer(st)
+		st.noteOffer(m.rules, m.counters.index)
 	}
 }
 
 // answerLogon checks the numbers of a Logon of FIX, and accepts or refuses it.
-func (m *Market) answerLogon(s *session.State, st *stream, flags uint8) {
+func (m *Market) answerLogon(s *session.State, st *period, flags uint8) {
 	c, terms := m.cmd, m.cmd.LogonTerms()
 	if c.InSeq < s.NextIn && c.Flags&PossDup == 0 {
 		m.refuseNumbers("MsgSeqNum too low, expecting ", s.NextIn, c.InSeq)
@@ -184,18 +184,18 @@ func (m *Market) answerLogon(s *session.State, st *stream, flags uint8) {
 		return
 	}
 	s.Connected, s.Heartbeat, s.Epoch = true, terms.Heartbeat, s.Logons
-	if m.day.behaviour >= secondDayBehaviour {
+	if m.rules >= secondDayBehaviour {
 		s.Flags &^= LoggedOut
 	}
 	if c.ClientID[0] != 0 {
 		s.Proof = c.ClientID
 	}
 	if flags == 0 {
-		m.noteDoubt(s, st)
+		st.noteDoubt(m.cmd, s)
 	}
 	e := m.event(SessionMessageSent)
 	e.Code, e.InSeq, e.Flags = MsgLogon, c.InSeq, flags
-	requests := m.resumeCapture(c.Session, flags)
+	requests := m.capture.resume(c.Session, flags&ResetNumbers != 0)
 	e.setFIXLogon(FIXLogon{Heartbeat: terms.Heartbeat, ResetAt: st.began, TradeRequests: len(requests)})
 	m.send(e, c.Session)
 	for i := range requests {
@@ -218,19 +218,19 @@ func (m *Market) refuseNumbers(why string, expected, received uint64) {
 // refuseLogon answers with a Logout and leaves the session without a connection. Its epoch stays:
 // who was away still is, and its orders are cancelled in time.
 //
-// Refusals in a row share one number, and those before a stream begins use none. Such a Logout has
-// no OutSeq; LastOutbound is the number that it is sent under.
+// Refusals in a row share one number, and those before a sequence period begins use none. Such a
+// Logout has no OutSeq; LastOutbound is the number that it is sent under.
 func (m *Market) refuseLogon(why []byte) {
-	s, st := m.sessionOf(), &m.streams[m.cmd.Session]
+	s, st := m.sessionOf(), &m.delivery.periods[m.cmd.Session]
 	if planted("a refused Logon ends an absence") {
 		s.Epoch = s.Logons
 	}
 	e := m.logOut(m.cmd.Session, why)
-	if st.waits || st.refusal != 0 && st.refusal == e.OutSeq-1 {
+	if st.waiting || st.refusal != 0 && st.refusal == e.OutSeq-1 {
 		e.setLastOutbound(max(st.refusal, 1))
 		e.OutSeq = 0
 		s.NextOut--
-	} else if m.day.behaviour >= secondDayBehaviour {
+	} else if m.rules >= secondDayBehaviour {
 		st.refusal = e.OutSeq
 	}
 	e.InSeq, e.Epoch = m.cmd.InSeq, s.Logons
@@ -252,15 +252,15 @@ func (m *Market) sessionMessage() {
 	// a reset comes under the number 1, whatever was expected
 	if m.connection() != nil && c.InSeq <= 1 {
 		flags |= m.resetNumbers(s)
-		if st := &m.streams[c.Session]; st.waits {
-			m.beginStream(s, st)
+		if st := &m.delivery.periods[c.Session]; st.waiting {
+			m.delivery.beginPeriod(m.cmd, s, st)
 			defer m.carryOver(c.Session)
 		}
 	}
 	if !m.accept() {
 		return
 	}
-	if st := &m.streams[c.Session]; m.provesOldNumbers(s, st) {
+	if st := &m.delivery.periods[c.Session]; st.provesOldNumbers(m.cmd, s) {
 		m.waitAgain(c.Session, st)
 		return
 	}
@@ -268,7 +268,7 @@ func (m *Market) sessionMessage() {
 		s.NoRequest()
 	}
 	if c.Code == MsgLogout && c.InSeq != 0 && c.Reason == NoReason {
-		m.noteLogout(s)
+		m.rules.noteLogout(s)
 	}
 	if c.skipsTo() > s.NextIn {
 		s.Expect(c.skipsTo())
@@ -282,8 +282,8 @@ func (m *Market) sessionMessage() {
 	m.send(e, c.Session)
 }
 
-func (m *Market) noteLogout(s *session.State) {
-	if m.day.behaviour >= secondDayBehaviour && s.IsFIX() {
+func (rules rulesVersion) noteLogout(s *session.State) {
+	if rules >= secondDayBehaviour && s.IsFIX() {
 		s.Flags |= LoggedOut
 	}
 }
@@ -307,7 +307,7 @@ func (m *Market) cancelSession() {
 		}
 	}
 	w := sweep{whose: ofSession, of: m.cmd.Session, why: SessionDisconnected, inSeq: uint64(s.Epoch)}
-	if m.cmd.Code == DayOrdersOnly && m.day.behaviour >= secondDayBehaviour {
+	if m.cmd.Code == DayOrdersOnly && m.rules >= secondDayBehaviour {
 		w.only = onlyDayOrders
 	}
 	m.sweep(w)
@@ -326,9 +326,9 @@ func (m *Market) closeSession(number uint16, why string, reset bool) {
 	}
 	if s.Connected {
 		m.sessionClosed(number, s.Epoch)
-		if reset && m.day.behaviour >= secondDayBehaviour {
+		if reset && m.rules >= secondDayBehaviour {
 			m.out[len(m.out)-1].Flags = ResetNumbers
-			m.noteLogout(s)
+			m.rules.noteLogout(s)
 		}
 	}
 }

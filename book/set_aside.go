@@ -24,8 +24,8 @@ const SetAsideVerb = "set-aside"
 // the market nor its arguments. Rules before ReferenceBehaviour cannot keep the note.
 func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Command, error) {
 	c := commands[at]
-	instead := m.appendHalt(nil)
-	if note.Verb = SetAsideVerb; m.day.behaviour >= ReferenceBehaviour {
+	instead := m.ref.appendHalt(m.rules, nil)
+	if note.Verb = SetAsideVerb; m.rules >= ReferenceBehaviour {
 		var err error
 		if instead, err = m.AppendRecord(instead, note, 0); err != nil {
 			return nil, err
@@ -36,7 +36,7 @@ func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Comman
 	}
 	amended := slices.Concat(commands[:at], instead, commands[at+1:])
 	if slices.ContainsFunc(commands[at+1:], func(c Command) bool { return c.Kind == TradingAction }) {
-		amended = m.appendHalt(amended)
+		amended = m.ref.appendHalt(m.rules, amended)
 	}
 	for i := range amended {
 		if amended[i].Time == 0 {
@@ -47,11 +47,11 @@ func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Comman
 }
 
 // appendHalt appends the commands that halt every instrument.
-func (m *Market) appendHalt(dst []Command) []Command {
-	if m.day.behaviour >= ReferenceBehaviour {
+func (ref *catalog) appendHalt(rules rulesVersion, dst []Command) []Command {
+	if rules >= ReferenceBehaviour {
 		return append(dst, Command{Kind: TradingAction, Code: StateHalted})
 	}
-	for number := 1; number <= m.NumInstruments(); number++ {
+	for number := 1; number <= ref.numInstruments(); number++ {
 		dst = append(dst, Command{Kind: TradingAction, Code: StateHalted, Instrument: uint16(number)})
 	}
 	return dst
@@ -82,7 +82,7 @@ func refusalOf(c Command) (_ Command, is bool) {
 	return sessionReject(&c), c.Protocol != Web && c.InSeq != 0
 }
 
-// fromConnection tells whether commands of a kind are requests of a client that is logged on.
+// fromConnection reports whether commands of a kind are requests of a client that is logged on.
 func fromConnection(kind CommandKind) bool {
 	switch kind {
 	case Enter, Cancel, Replace, Reduce, MassCancel, Status, SessionMessage, CaptureTrades:
@@ -112,17 +112,17 @@ func (m *Market) Explain(c *Command) string {
 	case c.Session != 0 && int(c.Session) <= m.NumSessions() && c.Kind != Gateway:
 		s := m.Session(c.Session)
 		way := map[Protocol]string{FIX: "FIX session " + s.Name, OUCH: "OUCH account " + s.Name, Web: "REST"}
-		return fmt.Sprintf("%s of participant %s (%s)", m.explainRequest(c), m.Participant(s.Participant), way[s.Protocol])
+		return fmt.Sprintf("%s of participant %s (%s)", m.ref.explainRequest(c), m.Participant(s.Participant), way[s.Protocol])
 	case c.Kind == Operate:
 		return fmt.Sprintf("an action of operator %q on %q", c.ClientID.Text(), c.OrigID.Text())
 	case c.Kind == RecordPart && c.Code != 0 && int(c.Code) < len(recordKinds):
-		return fmt.Sprintf("a record %s %s", recordKinds[c.Code].typ.Name(), m.explainAuthor())
+		return fmt.Sprintf("a record %s %s", recordKinds[c.Code].typ.Name(), m.operations.explainAuthor())
 	case c.Kind == Tick && len(m.matching.busy) > 0:
 		return "the leader's own command tick, which goes on with " + m.explainBacklog(m.ref.Current(m.matching.busy[0]))
 	case c.Kind == Tick, c.Kind == CallTimer, c.Kind == Gateway, c.Kind == SetPhase && c.phasePoint().at != 0:
-		return fmt.Sprintf("the leader's own command %v%s", c.Kind, m.explainInstrument(c))
+		return fmt.Sprintf("the leader's own command %v%s", c.Kind, m.ref.explainInstrument(c))
 	}
-	return fmt.Sprintf("the command %v%s %s", c.Kind, m.explainInstrument(c), m.explainAuthor())
+	return fmt.Sprintf("the command %v%s %s", c.Kind, m.ref.explainInstrument(c), m.operations.explainAuthor())
 }
 
 // explainBacklog names the order whose turn it is in a busy instrument.
@@ -138,22 +138,22 @@ func (m *Market) explainBacklog(number uint16) string {
 }
 
 // explainAuthor names the operator whose action is under way.
-func (m *Market) explainAuthor() string {
-	if all := m.operations.actions; len(all) > 0 && !all[len(all)-1].Done && all[len(all)-1].Code == OperateNote {
+func (o *operations) explainAuthor() string {
+	if all := o.actions; len(all) > 0 && !all[len(all)-1].Done && all[len(all)-1].Code == OperateNote {
 		a := &all[len(all)-1]
 		return fmt.Sprintf("while operator %q asks for %s", a.Operator.Text(), a.Verb)
 	}
 	return "of an operator or the leader"
 }
 
-func (m *Market) explainInstrument(c *Command) string {
-	if !m.ref.Has(c.Instrument) {
+func (ref *catalog) explainInstrument(c *Command) string {
+	if !ref.Has(c.Instrument) {
 		return ""
 	}
-	return " in " + m.InstrumentEntry(c.Instrument).Name
+	return " in " + ref.entry(c.Instrument).Name
 }
 
-func (m *Market) explainRequest(c *Command) string {
+func (ref *catalog) explainRequest(c *Command) string {
 	id := func(id *ClientID) string {
 		if c.Protocol == OUCH {
 			return fmt.Sprint("with UserRefNum ", id.Number())
@@ -162,22 +162,22 @@ func (m *Market) explainRequest(c *Command) string {
 	}
 	switch c.Kind {
 	case Enter:
-		return fmt.Sprintf("the order %s to %v%s", id(&c.ClientID), c.Side, m.explainTerms(c))
+		return fmt.Sprintf("the order %s to %v%s", id(&c.ClientID), c.Side, ref.explainTerms(c))
 	case Cancel, Replace, Reduce:
 		if c.namesByOrderID() {
 			return fmt.Sprintf("a request to %v the order with the order id %d", c.Kind, c.OrderID())
 		}
 		return fmt.Sprintf("a request to %v the order %s", c.Kind, id(&c.OrigID))
 	}
-	return fmt.Sprintf("the command %v%s", c.Kind, m.explainInstrument(c))
+	return fmt.Sprintf("the command %v%s", c.Kind, ref.explainInstrument(c))
 }
 
 // explainTerms writes the quantity, the instrument and the limit of a new order.
-func (m *Market) explainTerms(c *Command) string {
-	if !m.ref.Has(c.Instrument) {
+func (ref *catalog) explainTerms(c *Command) string {
+	if !ref.Has(c.Instrument) {
 		return ""
 	}
-	in := m.InstrumentEntry(c.Instrument)
+	in := ref.entry(c.Instrument)
 	terms := fmt.Sprintf(" %s %s", fixedpoint.Format(c.Qty*in.Lot, in.Decimals.Quantity(), 0), in.Name)
 	if c.Price != 0 && c.Type != Budget {
 		terms += " at " + fixedpoint.Format(c.Price*in.Tick, in.Decimals.Price(), min(in.Decimals.Price(), 2))

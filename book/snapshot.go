@@ -16,19 +16,19 @@ import (
 
 // A snapshot is the whole state: magic with the format's number, the sections that Market.code
 // lists, and a hash of all that. It is written in the oldest format that has the state of the
-// behaviour in force, so that programs which know no newer one can read it. Formats 1 to 3 are only
-// read: 3 had no details, and of ids only whether they were an order's; 2 no channels but 0; 1 no
-// groups, no trades, only plain orders, and of ids that name none the hashes.
+// rules version in force, so that programs which know no newer one can read it. Formats 1 to 3 are
+// only read: 3 had no details, and of ids only whether they were an order's; 2 no channels but 0; 1
+// no groups, no trades, only plain orders, and of ids that name none the hashes.
 const (
 	snapshotMagic = "EXBOOK09"
 	snapshotFirst = "EXBOOK01"
 )
 
-// format is that of the market's snapshots.
-func (m *Market) format() int {
+// snapshotFormat returns the format of the snapshots under these rules.
+func (rules rulesVersion) snapshotFormat() int {
 	format := 4
-	for _, since := range [...]uint8{DayBehaviour, shareBehaviour, piecesBehaviour, BoundsBehaviour, SealBehaviour} {
-		format += int(state.Flag(m.day.behaviour >= since))
+	for _, since := range [...]rulesVersion{DayBehaviour, shareBehaviour, piecesBehaviour, BoundsBehaviour, SealBehaviour} {
+		format += int(state.Flag(rules >= since))
 	}
 	return format
 }
@@ -48,7 +48,7 @@ func (m *Market) code(c *state.Codec) {
 		m.ids.CodeOlder(c, m.codeCarrying)
 	}
 	instruments := m.limits.Instruments
-	if m.day.behaviour >= ReferenceBehaviour {
+	if m.rules >= ReferenceBehaviour {
 		instruments = refdata.MaxNumbers // retired ones count too
 	}
 	m.ref.Code(c, instruments)
@@ -64,36 +64,37 @@ func (m *Market) code(c *state.Codec) {
 	if m.orders.Code(c, &m.ids, int(min(n.resting, math.MaxInt32/2)), n.index); c.Format >= 7 {
 		m.codeWork(c)
 	}
-	if m.ids.Code(c); m.day.behaviour >= RecordBehaviour {
+	if m.ids.Code(c); m.rules >= RecordBehaviour {
 		m.codeNamed(c)
 	}
 }
 
 // codeNamed has the named sections. New state goes here, and needs no new format.
 func (m *Market) codeNamed(c *state.Codec) {
+	sessions := m.NumSessions()
 	c.Sections(
 		state.Section{Name: "record", Empty: len(m.record.fields) == 0, Code: m.record.code},
 		state.Section{Name: "schedule", Empty: len(m.schedule.zones) == 0, Code: m.schedule.code},
-		state.Section{Name: "streams", Empty: !m.hasStreams(), Code: m.codeStreams},
-		state.Section{Name: "gateways", Empty: m.gateways.empty(), Code: m.codeGateways},
-		state.Section{Name: "undelivered", Empty: m.reports.len == 0, Code: m.codeUndelivered, Large: true},
+		m.delivery.periodsSection(sessions),
+		state.Section{Name: "gateways", Empty: m.gateways.empty(), Code: func(c *state.Codec) { m.gateways.code(c, sessions) }},
+		m.delivery.reportsSection(sessions),
 		state.Section{Name: "past days", Empty: m.past.Len() == 0, Code: m.past.Code, Large: true},
-		state.Section{Name: "reference", Empty: m.day.behaviour < ReferenceBehaviour, Code: m.codeReference, Large: true},
-		state.Section{Name: "venue", Empty: m.day.behaviour < VenueBehaviour, Code: m.codeVenue},
-		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0, Code: m.codeTrades, Large: true},
-		state.Section{Name: "capture", Empty: m.venue.capture.empty(), Code: m.codeCapture},
-		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.codeAPIKeys},
-		state.Section{Name: "funds", Empty: len(m.funds.booked.all) == 0, Code: m.codeFunds},
-		state.Section{Name: "blotters", Empty: m.blotters.empty(), Code: m.codeBlotters, Large: true},
-		state.Section{Name: "matching", Empty: !m.bounded(), Code: m.codeMatching},
+		state.Section{Name: "reference", Empty: m.rules < ReferenceBehaviour, Code: m.codeReference, Large: true},
+		state.Section{Name: "venue", Empty: m.rules < VenueBehaviour, Code: m.codeVenue},
+		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0, Code: func(c *state.Codec) { m.venue.trades.Code(c, sessions) }, Large: true},
+		m.capture.section(sessions),
+		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.apiKeys.code},
+		m.ledger.fundsSection(m.NumParticipants()),
+		m.blotters.section(sessions, m.NumInstruments()),
+		state.Section{Name: "matching", Empty: !m.rules.bounded(), Code: m.codeMatching},
 	)
 }
 
-func (m *Market) codeCarrying(c *state.Codec) { m.codePass(c, &m.carrying) }
+func (m *Market) codeCarrying(c *state.Codec) { m.orders.codePass(c, &m.carrying) }
 
 func (m *Market) codeWork(c *state.Codec) {
 	m.codeSweeps(c)
-	m.operations.code(c, m.day.behaviour < ReferenceBehaviour)
+	m.operations.code(c, m.rules < ReferenceBehaviour)
 }
 
 // ErrSnapshot: the bytes are no snapshot of this version, or were damaged, or do not fit the
@@ -115,33 +116,33 @@ func (m *Market) HashUnless(stop func() bool) (whole, books uint64, ok bool) {
 	return whole, books, ok
 }
 
-// never is the stop of a reader that nobody waits for.
+// never returns the stop of a reader that nobody waits for.
 func never() bool { return false }
 
 func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	n := &m.counters
 	h := state.HashWords(state.Seed, n.index, n.feed, n.order, n.ref, n.match, n.order, n.trades, n.volume, n.resting, n.stream,
 		uint64(n.time), uint64(m.phase))
-	if d := &m.day; d.behaviour >= DayBehaviour {
-		h = clientid.Hash(clientid.Hash(state.HashWords(h, uint64(d.behaviour), uint64(d.began)), d.session.raw()), d.streams.raw())
+	if d := &m.day; m.rules >= DayBehaviour {
+		h = clientid.Hash(clientid.Hash(state.HashWords(h, uint64(m.rules), uint64(d.began)), d.session.raw()), d.streams.raw())
 	}
 	if b := m.day.bounds; b != (Bounds{}) {
 		h = state.HashWords(h, uint64(b.Orders), uint64(b.ClientIDs), uint64(b.PriceNodes))
 	}
-	h = m.details.hash(m.sessions.Hash(m.ref.Hash(h), m.day.behaviour >= shareBehaviour))
+	h = m.details.hash(m.sessions.Hash(m.ref.Hash(h), m.rules >= shareBehaviour))
 	if h, ok = m.orders.Hash(h, &m.ids, stop); !ok {
 		return 0, false
 	}
-	if m.day.behaviour >= RecordBehaviour {
+	if m.rules >= RecordBehaviour {
 		h = state.HashOf(h, m.codeNamed)
 	}
-	if h, ok = m.hashUndelivered(h, stop); !ok {
+	if h, ok = m.delivery.hashReports(h, m.NumSessions(), stop); !ok {
 		return 0, false
 	}
 	if h, ok = m.past.Hash(h, stop); !ok {
 		return 0, false
 	}
-	if m.day.behaviour >= ReferenceBehaviour {
+	if m.rules >= ReferenceBehaviour {
 		if h, ok = m.hashReference(h, stop); !ok {
 			return 0, false
 		}
@@ -153,10 +154,10 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 		return 0, false
 	}
 	var work, carrying func(*state.Codec)
-	if m.day.behaviour >= piecesBehaviour {
+	if m.rules >= piecesBehaviour {
 		work = m.codeWork
 	}
-	if m.day.behaviour >= SealBehaviour {
+	if m.rules >= SealBehaviour {
 		carrying = m.codeCarrying
 	}
 	return m.ids.Hash(h, work, carrying, stop)
@@ -191,7 +192,7 @@ func (m *Market) CopyUnless(stop func() bool) (c StateCopy, ok bool) {
 	return StateCopy{}, false
 }
 
-// Snapshot is what AppendSnapshot would have appended. It shares its memory with the copy.
+// Snapshot returns what AppendSnapshot would have appended. It shares its memory with the copy.
 func (c StateCopy) Snapshot() []byte { return appendChecksum(c.state, 0) }
 
 func appendChecksum(dst []byte, start int) []byte {
@@ -203,8 +204,8 @@ func (m *Market) appendState(dst []byte, stop func() bool) []byte {
 	// what it takes but for orders with terms and details: a copy that grows would cost as much as
 	// it does
 	dst = slices.Grow(dst, 1<<16+m.Resting()*int(levels.StoredBytes)+m.ids.SnapshotBytes()+
-		m.blotters.snapshotBytes()+m.past.SnapshotBytes()+m.reports.len*storedReportBytes+m.venue.trades.Len()*trades.StoredBytes)
-	c := state.Codec{Format: m.format(), Bytes: fmt.Appendf(dst, "EXBOOK%02d", m.format()), Stop: stop}
+		m.blotters.snapshotBytes()+m.past.SnapshotBytes()+m.delivery.reports.len*storedReportBytes+m.venue.trades.Len()*trades.StoredBytes)
+	c := state.Codec{Format: m.rules.snapshotFormat(), Bytes: fmt.Appendf(dst, "EXBOOK%02d", m.rules.snapshotFormat()), Stop: stop}
 	m.code(&c)
 	return c.Bytes
 }

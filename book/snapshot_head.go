@@ -26,7 +26,7 @@ func ReadSnapshotHead(src []byte) (SnapshotHead, error) {
 	}
 	m, c := new(Market), &state.Codec{Reading: true, Format: int(src[n-1] - '0'), Bytes: src[n:]}
 	if m.codeCounters(c); c.Format >= 5 {
-		c.Values(&m.day.behaviour, &m.day.began) // as codeDay begins
+		c.Values(&m.rules, &m.day.began) // as codeDay begins
 		codeFeedSession(c, &m.day.session)
 	}
 	if c.Err != nil {

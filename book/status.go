@@ -19,21 +19,21 @@ func (m *Market) status() {
 	}
 	switch m.statusSlots = m.statusSlots[:0]; {
 	case c.Reason != NoReason:
-	case m.day.behaviour < answersBehaviour: // book by book, each as it would have traded
+	case m.rules < answersBehaviour: // book by book, each as it would have traded
 		for slot := range m.orders.All {
 			if m.order(slot).Session == c.Session {
 				m.statusSlots = append(m.statusSlots, slot)
 			}
 		}
 	case m.asksForParticipant(c.Session):
-		m.statusSlots = m.participantsOrders(c.Session, m.statusSlots)
+		m.statusSlots = m.orders.ofParticipant(&m.sessions, c.Session, m.statusSlots)
 	default:
 		m.statusSlots = m.orders.OfSession(c.Session, m.sessions.All[c.Session].OpenOrders, m.statusSlots)
 	}
 	m.statusSlots = slices.DeleteFunc(m.statusSlots, func(slot uint32) bool {
 		o := m.order(slot)
 		return c.Instrument != 0 && o.Instrument != c.Instrument || c.Flags&OneSide != 0 && o.side() != c.Side ||
-			m.selectsAccount() && !m.hasAccount(slot, &c.OrigID)
+			m.cmd.selectsAccount(m.rules) && !m.details.hasAccount(&m.orders, slot, &c.OrigID)
 	})
 	if len(m.statusSlots) == 0 {
 		m.tellOfNone(max(c.Reason, UnknownOrder))
@@ -80,7 +80,7 @@ func (m *Market) tell(id *ClientID) {
 func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
 	checked := m.cmd.Kind == Status
 	switch {
-	case slot != 0 && checked && m.differs(m.order(slot).Kind, m.order(slot).ID), over != nil && checked && m.differs(levels.KindOf(over.Kind), over.ID):
+	case slot != 0 && checked && m.cmd.differs(&m.ref, m.order(slot).Kind, m.order(slot).ID), over != nil && checked && m.cmd.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
 		m.tellOfNone(OrderDiffers)
 	case slot != 0:
 		e := m.about(Told, slot)
@@ -90,7 +90,7 @@ func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
 		m.tellOf(e, StatusOfOrder)
 	case over != nil:
 		e := m.event(Told)
-		m.aboutEnded(e, over)
+		m.venue.aboutEnded(e, over)
 		e.ClientID = *id
 		m.tellOf(e, StatusOfOrder)
 	default:
@@ -98,16 +98,16 @@ func (m *Market) tellAbout(id *ClientID, slot uint32, over *clientid.Outcome) {
 	}
 }
 
-// pastOutcome is what became of the order that had an id on an earlier day, if the command asks
-// about those; nil: that is not known.
+// pastOutcome returns what became of the order that had an id on an earlier day, if the command
+// asks about those; nil: that is not known.
 func (m *Market) pastOutcome(id *ClientID) *clientid.Outcome {
 	if m.cmd.PastIDToRecall() == nil {
 		return nil
 	}
-	return m.ownOutcome(m.cmd.Session, m.past.Outcome(m.cmd.Session, id.raw()))
+	return m.rules.ownOutcome(m.cmd.Session, m.past.Outcome(m.cmd.Session, id.raw()))
 }
 
-// repeatsPastOrder tells whether an Enter with PossResend was accepted on an earlier day. Its id
+// repeatsPastOrder reports whether an Enter with PossResend was accepted on an earlier day. Its id
 // may have been used again since, so its terms must fit too.
 func (m *Market) repeatsPastOrder() bool {
 	c, r := m.cmd, m.pastOutcome(&m.cmd.ClientID)
@@ -119,7 +119,7 @@ func (m *Market) repeatsPastOrder() bool {
 		return false
 	}
 	was, is := m.Instrument(k.Instrument), m.Instrument(c.Instrument)
-	old, now := commonUnits(Decimals(m.ref.Entries[k.Instrument].Decimals), Decimals(m.ref.Entries[c.Instrument].Decimals))
+	old, now := commonUnits(m.ref.decimals(k.Instrument), m.ref.decimals(c.Instrument))
 	// The gateway gives 0 for a value that is off the present tick or lot, and a Reason.
 	same := func(past, present, unit int64) bool {
 		return past == present*unit || present == 0 && c.Reason != NoReason && past%unit != 0

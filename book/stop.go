@@ -10,16 +10,16 @@ import "exchange/book/internal/levels"
 // stop whose price was reached before it was entered comes in at once.
 
 // untriggered reports whether an order that lies in a ladder is a stop that has had no Triggered.
-func (m *Market) untriggered(slot uint32) bool {
-	return m.waiting(slot) || m.arrivalOf(m.order(slot)).untriggered
+func (t *matching) untriggered(orders *openOrders, slot uint32) bool {
+	return orders.waiting(slot) || t.arrivalOf(orders.order(slot)).untriggered
 }
 
-// reached tells whether the last trade was at the order's stop price or beyond.
-func (m *Market) reached(slot uint32) bool {
-	o := m.order(slot)
-	last, stop := m.ref.LastPrice(o.Instrument), m.orders.Terms(slot).Stop*m.ref.Instruments[o.Instrument].Tick
+// reached reports whether the last trade was at the order's stop price or beyond.
+func (ve *venue) reached(ref *catalog, orders *openOrders, slot uint32) bool {
+	o := orders.order(slot)
+	last, stop := ref.LastPrice(o.Instrument), orders.Terms(slot).Stop*ref.Instruments[o.Instrument].Tick
 	switch {
-	case last == 0 || m.venue.of[o.Instrument].phase != PhaseContinuous:
+	case last == 0 || ve.of[o.Instrument].phase != PhaseContinuous:
 		return false
 	case o.side() == Buy:
 		return last >= stop
@@ -51,7 +51,7 @@ func (m *Market) waitAnew(slot uint32) {
 func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b := &m.ref.Instruments[instrument]
 	last := b.Day.Last
-	if b.Traded(price, qty); m.bounded() {
+	if b.Traded(price, qty); m.rules.bounded() {
 		m.notePrice(instrument, price*b.Tick, price != last)
 		return
 	}
@@ -65,7 +65,7 @@ func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 // elect takes all stops that were reached out of their ladder, to come in when the order at hand is
 // done. From IsolationBehaviour on, followPrice does that in pieces.
 func (m *Market) elect(instrument uint16, ladder uint8, price int64) {
-	for slot := m.firstReached(instrument, ladder, price); slot != 0; slot = m.firstReached(instrument, ladder, price) {
+	for slot := m.orders.firstReached(instrument, ladder, price); slot != 0; slot = m.orders.firstReached(instrument, ladder, price) {
 		m.withdraw(slot)
 		m.holdElected(slot, 1)
 		m.order(slot).Next = 0
@@ -106,11 +106,11 @@ func (m *Market) trigger(slot uint32) {
 	m.counters.ref++
 	m.order(slot).Ref = m.counters.ref
 	e := m.about(Triggered, slot)
-	m.unasked(e, slot)
+	m.orders.unasked(m.rules, e, slot)
 	m.send(e, m.order(slot).Session)
 	if o := m.order(slot); o.Price != 0 && m.venue.of[o.Instrument].limited {
-		if collar := m.collarOf(o.Instrument, o.side()); !collar.Has(o.Price) {
-			m.drop(slot, m.outsideCollar(o.Instrument, o.side(), collar))
+		if collar := m.venue.collarOf(&m.ref, o.Instrument, o.side()); !collar.Has(o.Price) {
+			m.drop(slot, m.venue.outsideCollar(&m.ref, o.Instrument, o.side(), collar))
 			return
 		}
 	}

@@ -100,7 +100,7 @@ func (m *Market) checkExposure() error {
 		}
 	}
 	for participant, want := range accounts {
-		if a := &m.venue.accounts[participant]; want != (counts{a.open, a.orders}) {
+		if a := &m.ledger.accounts[participant]; want != (counts{a.open, a.orders}) {
 			return fmt.Errorf("participant %d has %+v, counted are %+v", participant, want, a)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// The stream's hash rolls over every command and the events that followed from it. Their fixed
+// The rolling hash rolls over every command and the events that followed from it. Their fixed
 // words (added_fields.go) are taken in by rounds of AES (as x86's AESENC makes them),
 // since processors do one of those on 16 bytes in a cycle: four lanes take 16 bytes each in turn,
 // what is left of a command goes to the first ones and its last word to the fourth. Behind a
@@ -21,7 +21,7 @@ import (
 // instructions, and says what is meant. It is a checksum among friends: who can choose commands can
 // make two of one hash.
 
-// roll takes a command and its events into the stream's hash.
+// roll takes a command and its events into the rolling hash.
 func roll(h uint64, time int64, c *Command, events []Event) uint64 {
 	if hasAES {
 		h = rollAES(h^uint64(time), c, unsafe.SliceData(events), len(events))
@@ -56,7 +56,7 @@ func rollSoft(h uint64, time int64, c *Command, events []Event) uint64 {
 	return l.fold(h, time)
 }
 
-// fold takes what the lanes have become into the stream's hash.
+// fold takes what the lanes have become into the rolling hash.
 func (l *fourLanes) fold(h uint64, time int64) uint64 {
 	x, y := aesRound(l[0], l[2]), aesRound(l[1], l[3])
 	x = aesRound(x, y)

@@ -90,7 +90,7 @@ var reasonTexts = [reasons]string{
 	ShareOfLevelsFull:    "participant has used its share of the instrument's price levels",
 }
 
-// String is the reason in words that a FIX Text (58) can carry.
+// String returns the reason in words that a FIX Text (58) can carry.
 func (r Reason) String() string {
 	if r < reasons {
 		return reasonTexts[r]
@@ -98,8 +98,8 @@ func (r Reason) String() string {
 	return "unknown reason"
 }
 
-// ReasonText is the event's Reason in words, with the value of the limit that it names. d are the
-// decimals of the event's instrument.
+// ReasonText returns the event's Reason in words, with the value of the limit that it names. d are
+// the decimals of the event's instrument.
 func (e *Event) ReasonText(d Decimals) string {
 	if !e.Reason.IsLimit() {
 		return e.Reason.String()

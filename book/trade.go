@@ -36,7 +36,7 @@ func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole b
 	return dst, !s.Dropped(max(from, s.Before+1))
 }
 
-// LastMatch is the newest match number.
+// LastMatch returns the newest match number.
 func (m *Market) LastMatch() uint64 { return m.counters.match }
 
 // countTrade gives a trade its match number and keeps it. The caller then updates the orders and
@@ -45,7 +45,7 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	m.counters.match++
 	m.counters.trades++
 	m.counters.volume += uint64(qty)
-	if m.day.behaviour < VenueBehaviour {
+	if m.rules < VenueBehaviour {
 		return
 	}
 	s := &m.venue.trades
@@ -65,17 +65,26 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	m.movePositions(t, 1)
 }
 
+// addTrade gives a Filled or a TradeCancelled the values of its trade. Continuous trading,
+// auctions, trade cancels and corrections all come here, so a new value of a trade's event is set
+// here.
+func (m *Market) addTrade(e *Event, match uint64, price int64, qty uint32, resting bool) {
+	e.Match, e.LastPrice, e.LastQty, e.Resting = match, price, int64(qty), resting
+}
+
+func (m *Market) settlementOf(t *trades.Trade) settlement {
+	parties := [2]uint16{m.sessions.All[t.Sessions[Buy]].Participant, m.sessions.All[t.Sessions[Sell]].Participant}
+	return settlement{match: t.Match, parties: parties, price: t.Price, lots: int64(t.Qty)}
+}
+
 // movePositions moves positions, traded values and funds by a trade (sign 1), or back (sign -1).
 func (m *Market) movePositions(t *trades.Trade, sign int64) {
-	if m.involvesFunds(t) {
-		m.moveFunds(t, sign)
+	s, u := m.settlementOf(t), m.ref.units(t.Instrument)
+	if m.ledger.involvesFunds(s.parties) {
+		m.ledger.settle(m.product(t.Instrument), s, sign)
 	}
-	l := &m.ref.Instruments[t.Instrument]
-	qty := int64(t.Qty) * l.Lot
-	value := m.money(t.Instrument, t.Price*l.Tick*qty)
-	for side, session := range t.Sessions {
-		participant := m.sessions.All[session].Participant
-		m.venue.accounts[participant].traded.Add(sign * value)
-		m.venue.of[t.Instrument].positions.Of(participant).Net += sign * qty * int64(1-2*side)
-	}
+	qty, positions := s.lots*u.lot, &m.venue.of[t.Instrument].positions
+	m.ledger.countTraded(s.parties, sign*u.decimals.money(s.price*u.tick*qty))
+	positions.Of(s.parties[Buy]).Net += sign * qty
+	positions.Of(s.parties[Sell]).Net -= sign * qty
 }

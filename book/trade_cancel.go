@@ -54,7 +54,7 @@ type StoredTrade struct {
 	LastQty int64  `record:"last_qty"`
 }
 
-// trade is the record's trade, or why it has none.
+// trade returns the record's trade, or why it has none.
 func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	s := &m.venue.trades
 	t := s.Find(r.Match)
@@ -78,7 +78,7 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 		ClientIDs: [2]clientid.ID{clientid.ID(MakeClientID(r.BuyClientID)), clientid.ID(MakeClientID(r.SellClientID))}}, NoReason
 }
 
-// fits tells whether the instrument can have had such a trade.
+// fits reports whether the instrument can have had such a trade.
 func (s *StoredTrade) fits(m *Market) bool {
 	l := &m.ref.Instruments[s.Instrument]
 	return s.Through <= m.counters.match && min(s.TradePrice, s.TradeQty) > 0 && min(s.Low, s.Last, s.LastQty) >= 0 &&
@@ -110,10 +110,11 @@ func (r TradeCancel) check(m *Market) Preview {
 		why = QuantityOutOfRange
 	case r.Qty%l.Lot != 0:
 		why = QuantityOffLot
+	case !m.ledger.involvesFunds(m.settlementOf(t).parties):
 	case r.Price|r.Qty == 0:
-		why = m.reversalFault(t, 0, 0)
+		why = m.ledger.reversalReason(m.product(t.Instrument), m.settlementOf(t), 0, 0)
 	default:
-		why = m.reversalFault(t, cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(r.Qty/l.Lot, int64(t.Qty)))
+		why = m.ledger.reversalReason(m.product(t.Instrument), m.settlementOf(t), cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(r.Qty/l.Lot, int64(t.Qty)))
 	}
 	return Preview{Reason: why}
 }
@@ -152,34 +153,35 @@ func (m *Market) uncount(t *trades.Trade) {
 	var borrow uint64
 	d.NotionalLo, borrow = bits.Sub64(d.NotionalLo, uint64(t.Price)*uint64(t.Qty), 0)
 	d.NotionalHi -= borrow
-	m.recountRevisions(t.Instrument)
+	m.venue.recountRevisions(&m.ref, t.Instrument)
 	if isCross(t.Code) {
-		m.venue.of[t.Instrument].static = m.staticPrice(t.Instrument)
+		m.venue.of[t.Instrument].static = m.venue.staticPrice(&m.ref, t.Instrument)
 	}
 }
 
 // recountRevisions passes an instrument's changed statistics on to its later revisions.
-func (m *Market) recountRevisions(old uint16) {
-	for next := m.ref.Entries[old].Next; next != 0; old, next = next, m.ref.Entries[next].Next {
-		last := m.ref.Inherit(old, next)
-		if older := &m.venue.trades.Older[next]; older.LastQty == 0 {
+func (ve *venue) recountRevisions(ref *catalog, old uint16) {
+	for next := ref.Entries[old].Next; next != 0; old, next = next, ref.Entries[next].Next {
+		last := ref.Inherit(old, next)
+		if older := &ve.trades.Older[next]; older.LastQty == 0 {
 			older.Last = last
 		}
 	}
 }
 
-// staticPrice is the price of the newest auction that has a trade left, in units. If no kept trade
-// is of such an auction, it is the last price before the kept trades: usually the previous close.
-func (m *Market) staticPrice(number uint16) int64 {
-	s := &m.venue.trades
+// staticPrice returns the price of the newest auction that has a trade left, in units. If no kept
+// trade is of such an auction, it is the last price before the kept trades: usually the previous
+// close.
+func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
+	s := &ve.trades
 	for i := s.Len() - 1; i >= 0; i-- {
-		if t := s.At(i); m.venue.of[t.Instrument] == m.venue.of[number] {
+		if t := s.At(i); ve.of[t.Instrument] == ve.of[number] {
 			if number = t.Instrument; t.Cancelled == 0 && isCross(t.Code) {
-				return t.Price * m.ref.Instruments[number].Tick
+				return t.Price * ref.Instruments[number].Tick
 			}
 		}
 	}
-	return cmp.Or(s.Older[number].Last*m.ref.Instruments[number].Tick, m.ref.Entries[number].Before.Last)
+	return cmp.Or(s.Older[number].Last*ref.Instruments[number].Tick, ref.Entries[number].Before.Last)
 }
 
 // retrade makes the new trade of a correction. It triggers no stop.
@@ -208,8 +210,8 @@ func (e *Event) KnowsOrder() bool {
 	return e.Price != 0 || e.Type != Limit || e.Kind != TradeCancelled && (e.Kind != Filled || e.Code != Correction)
 }
 
-// precedesCorrection tells whether an event is the first half of a correction. FIX has one message
-// for both halves, so its sessions get no number and no copy for this one.
+// precedesCorrection reports whether an event is the first half of a correction. FIX has one
+// message for both halves, so its sessions get no number and no copy for this one.
 func (e *Event) precedesCorrection() bool { return e.Kind == TradeCancelled && e.Code == Correction }
 
 // reportTrade changes both orders by a trade (sign 1) or its cancel (sign -1), and tells their
@@ -218,8 +220,8 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 	qty := sign * int64(t.Qty)
 	for _, side := range [2]uint8{t.Resting, 1 - t.Resting} {
 		e := m.amend(kind, t, side, qty)
-		e.Code, e.LastPrice, e.LastQty, e.Match = code, t.Price, int64(t.Qty), t.Match
-		if e.Resting = side == t.Resting; e.Resting {
+		e.Code = code
+		if m.addTrade(e, t.Match, t.Price, t.Qty, side == t.Resting); e.Resting {
 			m.onFeed(e, feed)
 		}
 		if e.Session = t.Sessions[side]; kind == TradeCancelled {
@@ -232,8 +234,8 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 }
 
 // aboutEnded is aboutOver with the day's cancels and corrections of the order's trades.
-func (m *Market) aboutEnded(e *Event, over *clientid.Outcome) {
-	a := m.venue.trades.AdjustmentOf(over.ID)
+func (ve *venue) aboutEnded(e *Event, over *clientid.Outcome) {
+	a := ve.trades.AdjustmentOf(over.ID)
 	e.aboutOver(over)
 	e.Qty, e.Cum, e.Notional = e.Qty+a.Qty, e.Cum+a.Qty, e.Notional+a.Notional
 }
@@ -250,7 +252,7 @@ func (m *Market) amend(kind EventKind, t *trades.Trade, side uint8, qty int64) *
 	e := m.event(kind)
 	if over := m.ids.OfOrder(id); over != nil && levels.KindOf(over.Kind).Session == session {
 		m.venue.trades.Adjust(id, qty, qty*t.Price)
-		m.aboutEnded(e, over)
+		m.venue.aboutEnded(e, over)
 		e.setEnded(NoReason)
 		e.Flags = 0
 	} else if qty > 0 {

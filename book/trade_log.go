@@ -26,31 +26,27 @@ type TradeReport struct {
 	Details         uint32
 }
 
-// TradeLogAfter is the last match number before the log began; false: the rules have no log.
+// TradeLogAfter returns the last match number before the log began; false: the rules have no log.
 func (m *Market) TradeLogAfter() (match uint64, logs bool) {
-	return m.venue.capture.after, m.day.behaviour >= VenueBehaviour
+	return m.capture.after, m.rules >= VenueBehaviour
 }
 
-// tradeDay names the day of the log by the count of trades before it. A day without a trade has
-// the name of the next one, and no log.
-func (m *Market) tradeDay() uint64 { return m.counters.trades - m.venue.trades.Count() }
-
-// loggedTrades is the OutSeq of the day's last TradeLogged.
-func (m *Market) loggedTrades() uint64 {
-	return m.venue.trades.Count() + uint64(len(m.venue.trades.Cancels))
+func (m *Market) tradeLog() logExtent {
+	s := &m.venue.trades
+	return logExtent{day: m.counters.trades - s.Count(), last: s.Count() + uint64(len(s.Cancels))}
 }
 
 // WithTradeLog takes the events of the command that was applied last, and appends a TradeLogged for
 // each trade and trade cancel among them.
 func (m *Market) WithTradeLog(events []Event) []Event {
-	own, day, last := len(events), m.tradeDay(), m.loggedTrades()
-	if last == 0 {
+	own, log := len(events), m.tradeLog()
+	if log.last == 0 {
 		return events
 	}
-	last -= m.parts.tradesAfter
+	last := log.last - m.parts.tradesAfter
 	for t := range TradesIn(events) {
 		events = append(events, Event{})
-		events[len(events)-1].setLogged(t, day)
+		events[len(events)-1].setLogged(t, log.day)
 	}
 	for i := len(events) - 1; i >= own; i, last = i-1, last-1 {
 		events[i].OutSeq = last

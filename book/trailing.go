@@ -34,17 +34,17 @@ func (t *trails) count(participant uint16, more int) {
 	t.all += more
 }
 
-// trailingUsed tells whether the participant of a session has its share of an instrument's trailing
-// stops: as many as there are places left.
+// trailingUsed reports whether the participant of a session has its share of an instrument's
+// trailing stops: as many as there are places left.
 func (m *Market) trailingUsed(instrument, session uint16) bool {
 	b, own, participant := &m.trails[instrument], 0, int(m.sessions.All[session].Participant)
 	if participant < len(b.of) {
 		own = int(b.of[participant])
 	}
-	return m.day.behaviour >= answersBehaviour && own >= mostTrailing-b.all
+	return m.rules >= answersBehaviour && own >= mostTrailing-b.all
 }
 
-// trailFrom is the stop price at a distance from a trade.
+// trailFrom returns the stop price at a distance from a trade.
 func trailFrom(side Side, last, distance int64) int64 {
 	if side == Buy {
 		return last + distance
@@ -58,8 +58,8 @@ func (m *Market) startTrailing(slot uint32) {
 	b := &m.trails[o.Instrument]
 	b.count(m.sessions.All[o.Session].Participant, 1)
 	b.noteStill(o.Side, m.orders.Terms(slot))
-	m.linkTrailing(o, b.newest[o.Side], slot)
-	m.linkTrailing(o, slot, 0)
+	b.link(&m.orders, o.Side, b.newest[o.Side], slot)
+	b.link(&m.orders, o.Side, slot, 0)
 }
 
 // noteStill lowers still to the furthest price that leaves a stop where it is.
@@ -84,17 +84,16 @@ func (t *trails) mayMove(side uint8, price int64) bool {
 func (m *Market) stopTrailing(slot uint32) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	m.trails[o.Instrument].count(m.sessions.All[o.Session].Participant, -1)
-	m.linkTrailing(o, t.Older, t.Newer)
+	m.trails[o.Instrument].link(&m.orders, o.Side, t.Older, t.Newer)
 }
 
-// linkTrailing makes two stops neighbours in the list of an order's side; 0 is the list's end.
-func (m *Market) linkTrailing(of *order, older, newer uint32) {
-	b := &m.trails[of.Instrument]
-	if m.orders.Terms(older).Newer = newer; older == 0 {
-		b.oldest[of.Side] = newer
+// link makes two stops neighbours in the list of a side; 0 is the list's end.
+func (t *trails) link(orders *openOrders, side uint8, older, newer uint32) {
+	if orders.Terms(older).Newer = newer; older == 0 {
+		t.oldest[side] = newer
 	}
-	if m.orders.Terms(newer).Older = older; newer == 0 {
-		b.newest[of.Side] = older
+	if orders.Terms(newer).Older = older; newer == 0 {
+		t.newest[side] = older
 	}
 }
 

@@ -34,14 +34,14 @@ const (
 
 func (v *tradingDay) frozen() bool { return v.step >= filling }
 
-// allocated tells whether an open order may get a fill of an auction whose price is fixed.
-func (m *Market) allocated(slot uint32) bool {
-	o := m.order(slot)
-	v := m.venue.of[o.Instrument]
+// allocated reports whether an open order may get a fill of an auction whose price is fixed.
+func (ve *venue) allocated(orders *openOrders, slot uint32) bool {
+	o := orders.order(slot)
+	v := ve.of[o.Instrument]
 	if v.step != filling {
 		return false
 	}
-	pair := m.orders.Level(o.Level).Ladder &^ 1
+	pair := orders.Level(o.Level).Ladder &^ 1
 	return pair == levels.AtMarket || pair == levels.InBook && o.crosses(v.fixed.Price)
 }
 
@@ -80,13 +80,13 @@ func (m *Market) finishStep(v *tradingDay) {
 	}
 }
 
-// stepOn does a piece, and tells whether it was the last one.
+// stepOn does a piece, and reports whether it was the last one.
 func (m *Market) stepOn(number uint16) (done bool) {
 	v := m.venue.of[number]
 	for left := m.sweeps.piece; left > 0 && v.step != noStep; {
 		switch v.step {
 		case joining:
-			if slot := m.firstHeld(number, levels.ForClose); slot == 0 {
+			if slot := m.orders.firstHeld(number, levels.ForClose); slot == 0 {
 				v.step = noStep
 			} else {
 				m.release(slot, m.order(slot).Price)
@@ -107,7 +107,7 @@ func (m *Market) stepOn(number uint16) (done bool) {
 			m.releaseNext(number)
 			left -= m.sweeps.end
 		case clearing:
-			if m.clears(number) {
+			if m.sweeps.clears(number) {
 				return false
 			}
 			m.beginNextPhase(number)
@@ -142,7 +142,7 @@ func (m *Market) fillInAuction(slot, qty uint32) {
 	o := m.order(slot)
 	v, shown := m.venue.of[o.Instrument], uint32(0)
 	spent := &v.spent[o.Side]
-	if m.visible(slot) && *spent == 0 {
+	if m.orders.visible(slot) && *spent == 0 {
 		if shown = min(qty, m.orders.Slice(slot)); shown == m.orders.Slice(slot) {
 			*spent = 1
 		}
@@ -154,7 +154,8 @@ func (m *Market) fillInAuction(slot, qty uint32) {
 		m.lowerOpen(slot, qty, *spent == 0)
 	}
 	e := m.about(Filled, slot)
-	e.Code, e.LastPrice, e.LastQty, e.Match, e.Resting = v.cross(), v.fixed.Price, int64(qty), m.counters.match, o.side() == Buy
+	e.Code = v.cross()
+	m.addTrade(e, m.counters.match, v.fixed.Price, qty, o.side() == Buy)
 	if shown != 0 {
 		if m.onFeed(e, feedExecutedAtPrice); shown != qty {
 			e.Shown = int64(shown)
@@ -165,10 +166,10 @@ func (m *Market) fillInAuction(slot, qty uint32) {
 	}
 }
 
-// peakSpent tells whether an order is an iceberg whose next peak the feed gets only in endFills.
-func (m *Market) peakSpent(slot uint32) bool {
-	o := m.order(slot)
-	return m.venue.of[o.Instrument].spent[o.Side] != 0 && slot == m.orders.First(&m.orders.Of(o.Instrument)[o.Side])
+// peakSpent reports whether an order is an iceberg whose next peak the feed gets only in endFills.
+func (ve *venue) peakSpent(orders *openOrders, slot uint32) bool {
+	o := orders.order(slot)
+	return ve.of[o.Instrument].spent[o.Side] != 0 && slot == orders.First(&orders.Of(o.Instrument)[o.Side])
 }
 
 // endFills publishes the auction's whole volume, and the new peak of an iceberg.
@@ -193,7 +194,7 @@ func (m *Market) endFills(number uint16) {
 
 // releaseNext ends the next market order of the call. Behind the last one, clearing begins.
 func (m *Market) releaseNext(number uint16) {
-	v, slot := m.venue.of[number], m.firstHeld(number, levels.AtMarket)
+	v, slot := m.venue.of[number], m.orders.firstHeld(number, levels.AtMarket)
 	switch o := m.order(slot); {
 	case slot != 0 && o.typ() == MarketToLimit && v.fixed.Price != 0 && !forAuction(o.tif()):
 		m.release(slot, v.fixed.Price)
@@ -210,10 +211,10 @@ func (m *Market) releaseNext(number uint16) {
 	}
 }
 
-// clears tells whether the sweep of an instrument's auction is still under way.
-func (m *Market) clears(number uint16) bool {
-	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; s.whose >= ofAuction && s.instrument == number {
+// clears reports whether the sweep of an instrument's auction is still under way.
+func (t *sweeps) clears(number uint16) bool {
+	for i := range t.asked {
+		if s := &t.asked[i]; s.whose >= ofAuction && s.instrument == number {
 			return true
 		}
 	}
@@ -229,14 +230,14 @@ func (m *Market) beginNextPhase(number uint16) {
 		return
 	}
 	if m.enterPhase(number, v.next); v.phase == PhaseClosed {
-		if m.hasOrders(number) {
+		if m.orders.hasOrders(number) {
 			m.sweep(sweep{whose: ofDay, instrument: number, why: DayEnded})
 		}
 		return
 	}
 	switch last, tick := m.ref.LastPrice(number), m.ref.Instruments[number].Tick; {
 	case last == 0:
-	case m.bounded():
+	case m.rules.bounded():
 		v.backlog.prices = 0 // those from before the call are out of date
 		m.notePrice(number, last, false)
 	default:

@@ -54,8 +54,8 @@ func TestReportsThatWereReceivedAreNotLost(t *testing.T) {
 	leave := s.command([]string{"A", "disconnect"})
 	leave.Confirm(Receipt{From: 1, To: maxUndelivered + 2})
 	s.apply(leave)
-	if events := play("new-day DAY2 reset; A logon"); len(events) != 1 || s.m.reports.len != 0 {
-		t.Errorf("%d events, %d reports kept", len(events), s.m.reports.len)
+	if events := play("new-day DAY2 reset; A logon"); len(events) != 1 || s.m.delivery.reports.len != 0 {
+		t.Errorf("%d events, %d reports kept", len(events), s.m.delivery.reports.len)
 	}
 }
 
@@ -67,8 +67,8 @@ func TestBeyondTheBoundOfAllTheFullestSessionLoses(t *testing.T) {
 		play("session " + string(rune('C'+i)) + " of=FIRM")
 		fillOften(s.m, uint16(3+i), maxUndelivered)
 	}
-	if few := &s.m.streams[1]; few.len() != 100 || few.lost != 0 || s.m.reports.len > maxUndeliveredOfAll {
-		t.Errorf("%d of 100 are kept, and %d of all", few.len(), s.m.reports.len)
+	if few := &s.m.delivery.periods[1]; few.len() != 100 || few.lost != 0 || s.m.delivery.reports.len > maxUndeliveredOfAll {
+		t.Errorf("%d of 100 are kept, and %d of all", few.len(), s.m.delivery.reports.len)
 	}
 }
 
@@ -77,8 +77,8 @@ func TestAReceiptOfAnEarlierConnectionDoesNotCount(t *testing.T) {
 	late := s.command([]string{"A", "disconnect"})
 	late.Confirm(Receipt{From: 1, To: 100})
 	play("A logon; A enter a buy 1@1000; B enter b sell 1@1000")
-	if s.apply(late); s.m.streams[1].len() != 1 {
-		t.Errorf("%d reports are kept", s.m.streams[1].len())
+	if s.apply(late); s.m.delivery.periods[1].len() != 1 {
+		t.Errorf("%d reports are kept", s.m.delivery.periods[1].len())
 	}
 }
 

@@ -14,12 +14,10 @@ import (
 type venue struct {
 	// of is by instrument. The revisions of an instrument share one element.
 	of        []*tradingDay
-	accounts  []account  // by participant
 	calendars []Calendar // by name
 	// working are the instruments whose step is not noStep. The first one gets the next piece.
 	working []uint16
 	trades  trades.Store
-	capture capture
 	// breached is the value of the limit that has refused the command.
 	breached int64
 	// curves is memory for the price of an auction.
@@ -35,11 +33,11 @@ type tradingDay struct {
 	backlog   backlog
 	// deferred is a change of phase that waits for the end of the step, or of the backlog.
 	deferred phaseChange
-	// limited tells whether InstrumentLimits has a value. postOnly, auctionOnly and allOrNone count
-	// the open orders of these kinds. All four are derived.
+	// limited reports whether InstrumentLimits has a value. postOnly, auctionOnly and allOrNone
+	// count the open orders of these kinds. All four are derived.
 	limited                          bool
 	postOnly, auctionOnly, allOrNone int
-	// paidWith keeps the results of Market.paidWith, by side.
+	// paidWith keeps the currencies of Market.product, by side.
 	paidWith [2]string
 }
 
@@ -68,7 +66,7 @@ type callState struct {
 
 // beginVenue starts to keep trades. Those before cannot be cancelled, and move no position.
 func (m *Market) beginVenue() {
-	m.venue.capture.after = m.counters.match
+	m.capture.after = m.counters.match
 	m.venue.trades.NewDay(m.counters.match)
 	for number := range m.ref.Instruments {
 		d := &m.ref.Instruments[number].Day
@@ -80,10 +78,10 @@ func (m *Market) beginVenue() {
 
 // renewVenue begins a day: positions and traded values are 0, and the last price is the close.
 func (m *Market) renewVenue() {
-	if m.day.behaviour < VenueBehaviour {
+	if m.rules < VenueBehaviour {
 		return
 	}
-	m.endCaptureDay()
+	m.capture.endDay(m.tradeLog(), m.counters.trades)
 	m.venue.trades.NewDay(m.counters.match)
 	for number := 1; number < len(m.venue.of); number++ {
 		v := m.venue.of[number]
@@ -95,16 +93,14 @@ func (m *Market) renewVenue() {
 			p.Net = 0
 		}
 	}
-	for i := range m.venue.accounts {
-		m.venue.accounts[i].traded = risk.Sum{}
-	}
+	m.ledger.newDay()
 }
 
 // shareRevisions gives the revisions of each restored instrument one tradingDay.
-func (m *Market) shareRevisions() {
-	for number := 1; number < len(m.venue.of); number++ {
-		if next := m.ref.Entries[number].Next; next != 0 {
-			m.venue.of[next] = m.venue.of[number]
+func (ve *venue) shareRevisions(ref *catalog) {
+	for number := 1; number < len(ve.of); number++ {
+		if next := ref.Entries[number].Next; next != 0 {
+			ve.of[next] = ve.of[number]
 		}
 	}
 }
@@ -120,9 +116,7 @@ func (m *Market) codeVenue(c *state.Codec) {
 			t.of[number].code(c, m.NumParticipants())
 		}
 	}
-	for number := 1; number <= m.NumParticipants(); number++ {
-		state.Value(c, &t.accounts[number].accountState)
-	}
+	m.ledger.codeLimits(c, m.NumParticipants())
 	for i := range state.Each[uint16](c, len(t.working), refdata.MaxNumbers, "auctions") {
 		number := state.Element(c, &t.working, i-1)
 		if state.Value(c, number); !m.ref.Has(*number) {
@@ -158,5 +152,3 @@ func (v *tradingDay) code(c *state.Codec, participants int) {
 		state.Value(c, &v.positions.Of(uint16(participant)).Net)
 	}
 }
-
-func (m *Market) codeTrades(c *state.Codec) { m.venue.trades.Code(c, m.NumSessions()) }

@@ -37,10 +37,10 @@ func largest[T any]() (view T) {
 	return view
 }
 
-func survives[T comparable](t *testing.T, packed, unpacked T) {
+func wantEqual[T comparable](t *testing.T, want, got T) {
 	t.Helper()
-	if packed != unpacked {
-		t.Errorf("%T: packed %+v, unpacked %+v", packed, packed, unpacked)
+	if got != want {
+		t.Errorf("%T: got %+v, want %+v", want, got, want)
 	}
 }
 
@@ -74,14 +74,14 @@ func TestViewsOfLogons(t *testing.T) {
 	logon.Confirm(receipt)
 	c := throughLog(t, logon)
 	sent, arrived := c.logonTimes()
-	survives(t, terms, c.LogonTerms())
-	survives(t, receipt, c.receipt())
-	survives(t, [...]int64{math.MaxInt64, math.MaxInt64 - 1, math.MaxUint16}, [...]int64{sent, arrived, int64(c.Gateway())})
-	survives(t, [...]bool{true, false}, [...]bool{c.findsSilent(math.MaxUint32), c.findsSilent(1)})
+	wantEqual(t, terms, c.LogonTerms())
+	wantEqual(t, receipt, c.receipt())
+	wantEqual(t, [...]int64{math.MaxInt64, math.MaxInt64 - 1, math.MaxUint16}, [...]int64{sent, arrived, int64(c.Gateway())})
+	wantEqual(t, [...]bool{true, false}, [...]bool{c.findsSilent(math.MaxUint32), c.findsSilent(1)})
 
 	c = throughLog(t, GatewayCommand(GatewayOpens, math.MaxUint16, stream))
-	survives(t, stream, c.gatewayStream())
-	survives(t, math.MaxUint16, c.Gateway())
+	wantEqual(t, stream, c.gatewayStream())
+	wantEqual(t, math.MaxUint16, c.Gateway())
 
 	overFIX, overOUCH := Event{Kind: SessionMessageSent}, Event{Kind: SessionMessageSent}
 	overFIX.setFIXLogon(largest[FIXLogon]())
@@ -90,11 +90,11 @@ func TestViewsOfLogons(t *testing.T) {
 		e.setGateway(MaxGateway)
 		e.setNextInbound(math.MaxUint64)
 		*e = *throughStore(t, *e)
-		survives(t, math.MaxUint64, e.NextInbound())
-		survives(t, [...]bool{false, true}, [...]bool{e.ForOtherGateway(MaxGateway), e.ForOtherGateway(1)})
+		wantEqual(t, math.MaxUint64, e.NextInbound())
+		wantEqual(t, [...]bool{false, true}, [...]bool{e.ForOtherGateway(MaxGateway), e.ForOtherGateway(1)})
 	}
-	survives(t, largest[FIXLogon](), overFIX.FIXLogon())
-	survives(t, largest[OUCHLogin](), overOUCH.OUCHLogin())
+	wantEqual(t, largest[FIXLogon](), overFIX.FIXLogon())
+	wantEqual(t, largest[OUCHLogin](), overOUCH.OUCHLogin())
 }
 
 func TestViewsOfSessionMessages(t *testing.T) {
@@ -104,15 +104,15 @@ func TestViewsOfSessionMessages(t *testing.T) {
 	message.setText(text[:])
 	message.Confirm(largest[Receipt]())
 	c := throughLog(t, message)
-	survives(t, math.MaxUint64, c.skipsTo())
-	survives(t, text, [MaxText]byte(c.appendText(nil)))
-	survives(t, largest[Receipt](), c.receipt())
+	wantEqual(t, math.MaxUint64, c.skipsTo())
+	wantEqual(t, text, [MaxText]byte(c.appendText(nil)))
+	wantEqual(t, largest[Receipt](), c.receipt())
 
 	e := Event{Kind: SessionMessageSent}
 	e.setText(text[:])
 	e.setLastOutbound(math.MaxUint64)
-	survives(t, [...]ClientID{c.ClientID, c.OrigID}, [...]ClientID{e.ClientID, e.OrigID})
-	survives(t, math.MaxUint64, throughStore(t, e).LastOutbound())
+	wantEqual(t, [...]ClientID{c.ClientID, c.OrigID}, [...]ClientID{e.ClientID, e.OrigID})
+	wantEqual(t, math.MaxUint64, throughStore(t, e).LastOutbound())
 }
 
 func TestViewsOfRequests(t *testing.T) {
@@ -124,13 +124,13 @@ func TestViewsOfRequests(t *testing.T) {
 		overOUCH.RefuseOverOUCH(UnsupportedOrder, math.MaxUint16)
 		c, o, rejected := throughLog(t, replace), throughLog(t, overOUCH), Event{Kind: Rejected}
 		rejected.repeatRejectCode(o)
-		survives(t, math.MaxUint64, c.OrderID())
-		survives(t, [...]bool{true, false, true, false}, [...]bool{c.Says(bit), c.Says(^bit), o.saysOverOUCH(bit), o.saysOverOUCH(^bit)})
-		survives(t, math.MaxUint16, throughStore(t, rejected).RejectCode())
+		wantEqual(t, math.MaxUint64, c.OrderID())
+		wantEqual(t, [...]bool{true, false, true, false}, [...]bool{c.Says(bit), c.Says(^bit), o.saysOverOUCH(bit), o.saysOverOUCH(^bit)})
+		wantEqual(t, math.MaxUint16, throughStore(t, rejected).RejectCode())
 	}
 	enter := Command{Kind: Enter, Protocol: Web}
 	enter.SetFunds(math.MaxUint64)
-	survives(t, math.MaxUint64, throughLog(t, enter).Funds())
+	wantEqual(t, math.MaxUint64, throughLog(t, enter).Funds())
 }
 
 func TestViewsOfReports(t *testing.T) {
@@ -139,19 +139,19 @@ func TestViewsOfReports(t *testing.T) {
 	told.setEnded(math.MaxUint8)
 	told.setStatusCount(largest[StatusCount]())
 	e := throughStore(t, told)
-	survives(t, math.MaxUint32-1, e.Details())
-	survives(t, math.MaxUint8, e.Ended())
-	survives(t, largest[StatusCount](), e.StatusCount())
+	wantEqual(t, math.MaxUint32-1, e.Details())
+	wantEqual(t, math.MaxUint8, e.Ended())
+	wantEqual(t, largest[StatusCount](), e.StatusCount())
 
 	rejected := Event{Kind: Rejected}
 	rejected.setReason(AboveMaxValue, math.MaxInt64)
-	survives(t, math.MaxInt64, throughStore(t, rejected).Limit())
+	wantEqual(t, math.MaxInt64, throughStore(t, rejected).Limit())
 
 	answer, cancelled := largest[massCancelAnswer](), Event{Kind: MassCancelled}
 	cancelled.setMassCancelAnswer(answer)
 	cancelled.Index = answer.firstIndex
 	outcome := throughStore(t, cancelled).massCancelOutcome()
-	survives(t, answer, repeatedMassCancel(&outcome))
+	wantEqual(t, answer, repeatedMassCancel(&outcome))
 }
 
 // A report keeps its views when it is copied, and when it or its copy is carried over.
@@ -168,10 +168,10 @@ func TestViewsOfRepeatedReports(t *testing.T) {
 		carried.setOriginal(&first)
 		for _, e := range []Event{*throughStore(t, first), throughStore(t, carried).Original()} {
 			session, outSeq := e.Source()
-			survives(t, [...]any{report.Kind, report.Index, report.Time, report.Session, report.OutSeq},
+			wantEqual(t, [...]any{report.Kind, report.Index, report.Time, report.Session, report.OutSeq},
 				[...]any{e.Kind, e.Index, e.Time, session, outSeq})
-			survives(t, report.Details(), e.Details())
-			survives(t, largest[AmendedFill](), e.Amends())
+			wantEqual(t, report.Details(), e.Details())
+			wantEqual(t, largest[AmendedFill](), e.Amends())
 		}
 	}
 }
@@ -181,29 +181,29 @@ func TestViewsOfInstruments(t *testing.T) {
 	for _, l.decimals = range []Decimals{MakeDecimals(MaxPriceDecimals, MaxQuantityDecimals), MakeDecimals(0, 0)} {
 		event.setListed(&l)
 		e := throughStore(t, event)
-		survives(t, l, listed{e.Instrument, e.Locate(), e.ClientID, e.OrigID, e.Price, e.Qty, e.Decimals()})
+		wantEqual(t, l, listed{e.Instrument, e.Locate(), e.ClientID, e.OrigID, e.Price, e.Qty, e.Decimals()})
 	}
 	for phase := range tradingPhases {
 		for _, halted := range []bool{false, true} {
 			event = Event{Kind: TradingStateChanged}
 			event.setTradingState(phase, halted)
-			survives(t, phase, throughStore(t, event).TradingPhase())
-			survives(t, halted, throughStore(t, event).Halted())
+			wantEqual(t, phase, throughStore(t, event).TradingPhase())
+			wantEqual(t, halted, throughStore(t, event).Halted())
 		}
 	}
 	event = Event{Kind: Indicated}
 	event.setIndication(largest[Indication]())
-	survives(t, largest[Indication](), throughStore(t, event).Indication())
+	wantEqual(t, largest[Indication](), throughStore(t, event).Indication())
 	event = Event{Kind: CallTimed}
 	event.setCallTiming(largest[CallTiming]())
-	survives(t, largest[CallTiming](), throughStore(t, event).CallTiming())
+	wantEqual(t, largest[CallTiming](), throughStore(t, event).CallTiming())
 }
 
 func TestViewsOfTrades(t *testing.T) {
 	request, command, event := largest[TradeRequest](), Command{Kind: CaptureTrades}, Event{Kind: SessionMessageSent}
 	command.SetTradeRequest(&request)
 	event.repeatCapture(throughLog(t, command))
-	survives(t, request, throughStore(t, event).TradeRequest())
+	wantEqual(t, request, throughStore(t, event).TradeRequest())
 
 	sides := largest[[2]TradeReport]()
 	buy := &sides[Buy]
@@ -212,8 +212,8 @@ func TestViewsOfTrades(t *testing.T) {
 	event.repeatCapture(throughLog(t, command))
 	event.setSnapshotPlace(math.MaxInt64, true)
 	report, total, last := throughStore(t, event).TradeReport()
-	survives(t, *buy, report)
-	survives(t, [...]any{request.ID, uint64(math.MaxUint64), int64(math.MaxInt64), true},
+	wantEqual(t, *buy, report)
+	wantEqual(t, [...]any{request.ID, uint64(math.MaxUint64), int64(math.MaxInt64), true},
 		[...]any{event.ClientID, command.reportPosition(), total, last})
 
 	own, sell := sides[Sell], *buy
@@ -229,21 +229,21 @@ func TestViewsOfTrades(t *testing.T) {
 	event = Event{}
 	event.setLogged(TradeEvents{First: &events[0], Second: &events[1]}, math.MaxUint64)
 	e := throughStore(t, event)
-	survives(t, [...]TradeReport{*buy, sell}, [...]TradeReport{e.LoggedSide(Buy), e.LoggedSide(Sell)})
-	survives(t, math.MaxUint64, e.TradeDay())
+	wantEqual(t, [...]TradeReport{*buy, sell}, [...]TradeReport{e.LoggedSide(Buy), e.LoggedSide(Sell)})
+	wantEqual(t, math.MaxUint64, e.TradeDay())
 }
 
 func TestViewsOfTheLeadersCommands(t *testing.T) {
-	survives(t, largest[Bounds](), throughLog(t, largest[Bounds]().Command()).bounds())
-	survives(t, largest[phasePoint](), throughLog(t, largest[phasePoint]().command(1)).phasePoint())
+	wantEqual(t, largest[Bounds](), throughLog(t, largest[Bounds]().Command()).bounds())
+	wantEqual(t, largest[phasePoint](), throughLog(t, largest[phasePoint]().command(1)).phasePoint())
 
 	record, id := largest[IDRecord](), largest[ClientID]()
-	survives(t, record, throughLog(t, record.Command(1, &id)).recalled())
+	wantEqual(t, record, throughLog(t, record.Command(1, &id)).recalled())
 
 	fields := largest[[MaxRecordLen]byte]()
 	c := throughLog(t, largest[recordHead]().part(fields[:], MaxRecordLen-MaxText))
 	head, offset := c.recordPart()
-	survives(t, largest[recordHead](), head)
+	wantEqual(t, largest[recordHead](), head)
 	if !bytes.Equal(c.appendText(nil), fields[offset:]) {
 		t.Errorf("the part at %d has %x", offset, c.appendText(nil))
 	}
@@ -275,6 +275,6 @@ func TestClientIDAsText(t *testing.T) {
 	long := string(bytes.Repeat([]byte{'x'}, clientid.Len))
 	for text, want := range map[string]string{"": "", "a": "a", "a\x00b": "a", long: long, long + "y": long} {
 		id := MakeClientID(text)
-		survives(t, want, id.Text())
+		wantEqual(t, want, id.Text())
 	}
 }

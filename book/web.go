@@ -24,19 +24,19 @@ import (
 // Web is the Protocol of a web session, from VenueBehaviour on.
 const Web Protocol = session.Web
 
-// webSessionOf is a participant's web session; 0: it has none.
-func (m *Market) webSessionOf(participant uint16) uint16 {
-	for _, number := range m.sessions.Of(participant) {
-		if m.sessions.All[number].IsWeb() && !m.SessionRetired(number) {
+// webSessionOf returns a participant's web session; 0: it has none.
+func (r *reference) webSessionOf(sessions *session.Table, participant uint16) uint16 {
+	for _, number := range sessions.Of(participant) {
+		if sessions.All[number].IsWeb() && r.sessions[number].retired == NoReason {
 			return number
 		}
 	}
 	return 0
 }
 
-// webSessionFault is why openWebSession cannot be called.
-func (m *Market) webSessionFault(participant uint16) Reason {
-	if m.webSessionOf(participant) == 0 && m.NumSessions() >= m.limits.Sessions && m.unusedSession(Web) == 0 {
+// webSessionReason returns the reject reason if openWebSession cannot be called.
+func (m *Market) webSessionReason(participant uint16) Reason {
+	if m.reference.webSessionOf(&m.sessions, participant) == 0 && m.NumSessions() >= m.limits.Sessions && m.reference.unusedSession(&m.sessions, Web) == 0 {
 		return SessionsFull
 	}
 	return NoReason
@@ -44,12 +44,12 @@ func (m *Market) webSessionFault(participant uint16) Reason {
 
 // openWebSession gives a participant a web session, unless it has one.
 func (m *Market) openWebSession(participant uint16) {
-	if m.webSessionOf(participant) != 0 {
+	if m.reference.webSessionOf(&m.sessions, participant) != 0 {
 		return
 	}
 	name := m.Participant(participant)
 	number := m.renumber(&SessionSpec{Name: "web:" + name, Protocol: Web, Participant: name}, 0)
-	m.reference.sessions[number], m.streams[number] = sessionEntry{}, stream{oldestDetails: math.MaxUint32}
+	m.reference.sessions[number], m.delivery.periods[number] = sessionEntry{}, period{oldestDetails: math.MaxUint32}
 	m.blotters.clear(number)
 }
 
@@ -67,7 +67,7 @@ func (m *Market) webRequest() {
 	}
 }
 
-// repeatsWebOrder answers an Enter whose client id has made an order before, and tells whether it
+// repeatsWebOrder answers an Enter whose client id has made an order before, and reports whether it
 // did. The id is known while the blotter has its order, and at least today and on the next day.
 func (m *Market) repeatsWebOrder() bool {
 	c := m.cmd
@@ -112,27 +112,27 @@ func (m *Market) enterWeb() {
 		switch c = m.instead(Enter); {
 		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
 			c.Reason = UnsupportedOrder
-		case m.bounded() && !planted("funds are sized before the checks"):
-			if m.sizing = (sizing{true, c.Qty}); c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
+		case m.rules.bounded() && !planted("funds are sized before the checks"):
+			if m.sizing = (sizing{active: true, most: c.Qty}); c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
 				c.Qty = 1
 			}
 		default:
 			c.Qty = m.wholeSize(c.Qty, math.MaxInt)
 		}
-		m.blotters.funded = m.counters.order + 1
+		m.sizing.order = m.counters.order + 1
 	}
 	m.enter()
-	m.blotters.funded, m.sizing = 0, sizing{}
+	m.sizing = sizing{}
 }
 
 // fundsOf returns the funds of an incoming order in ticks times lots, but at least 1; 0: it has
 // none.
 func (m *Market) fundsOf(o *order) int64 {
-	if o.typ() != MarketOrder || !m.sessions.All[o.Session].IsWeb() {
+	if o.typ() != MarketOrder || !m.has(o.Session, ordersByFunds) {
 		return 0
 	}
 	funds := int64(m.cmd.Funds())
-	if o.ID != m.blotters.funded {
+	if o.ID != m.sizing.order {
 		entered := m.WebOrder(o.Session, o.ID, nil)
 		if entered == nil || entered.Funds == 0 {
 			return 0
@@ -146,25 +146,17 @@ func (m *Market) fundsOf(o *order) int64 {
 // WebOrder finds an order of a web session by its id, or if that is 0 by its client id; nil: the
 // blotter has none. The result is valid until the next command, and must not be changed.
 func (m *Market) WebOrder(session uint16, id uint64, name *ClientID) *WebOrder {
-	b := m.blotters.read(session)
-	if id == 0 {
-		id = b.named[*name]
-	}
-	return b.find(id)
+	return m.blotters.order(session, id, name)
 }
 
 // WebOrders yields the open or the ended orders of a web session with their ids: those above an id,
 // rising, or else those below it, falling. Each is valid as that of WebOrder.
 func (m *Market) WebOrders(session uint16, ended, above bool, id uint64) iter.Seq2[uint64, *WebOrder] {
-	b := m.blotters.read(session)
-	if ended {
-		return from(&b.ended, above, id)
-	}
-	return from(&b.open, above, id)
+	return m.blotters.ordersFrom(session, ended, above, id)
 }
 
 // WebFills is WebOrders for fills. The position of a fill is twice its match number, and 1 more
 // unless it is Resting.
 func (m *Market) WebFills(session uint16, above bool, position uint64) iter.Seq2[uint64, *WebFill] {
-	return from(&m.blotters.read(session).fills, above, position)
+	return m.blotters.fillsFrom(session, above, position)
 }

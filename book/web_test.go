@@ -104,7 +104,7 @@ func TestAWebOrderIsMadeOnce(t *testing.T) {
 	if got := s.m.Session(webSession).NextOut; got != 8 {
 		t.Errorf("after 7 reports and many resets the next one is %d", got)
 	}
-	if s.m.streams[webSession].len() != 0 {
+	if s.m.delivery.periods[webSession].len() != 0 {
 		t.Error("reports wait for a connection that never comes")
 	}
 }
@@ -131,8 +131,8 @@ func TestOnlyItsOwnCommandsReachAWebSession(t *testing.T) {
 	s.expect(webLimit("b", Buy, 1, 1000), "rejected 0 participant was removed")
 	s.propose(ParticipantChange{ParticipantSpec: ParticipantSpec{Name: "FIRM"}})
 	s.propose(APIKeyChange{APIKey: APIKey{"k3", "FIRM", "{}"}})
-	if why := s.propose(APIKeyChange{APIKey: APIKey{"k4", "OTHER", "{}"}}); s.m.webSessionOf(1) != 5 || why != SessionsFull {
-		t.Errorf("the new web session is %d, and one too many gives %q", s.m.webSessionOf(1), why)
+	if why := s.propose(APIKeyChange{APIKey: APIKey{"k4", "OTHER", "{}"}}); s.m.reference.webSessionOf(&s.m.sessions, 1) != 5 || why != SessionsFull {
+		t.Errorf("the new web session is %d, and one too many gives %q", s.m.reference.webSessionOf(&s.m.sessions, 1), why)
 	}
 }
 

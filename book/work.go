@@ -47,7 +47,7 @@ type work struct {
 }
 
 // bounded reports whether the rules in force have the budget.
-func (m *Market) bounded() bool { return m.day.behaviour >= IsolationBehaviour }
+func (rules rulesVersion) bounded() bool { return rules >= IsolationBehaviour }
 
 // boundWork brings the budget into force.
 func (m *Market) boundWork() {

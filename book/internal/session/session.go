@@ -95,8 +95,11 @@ func (t *Table) DropCopies(of uint16) []uint16 { return t.firms[t.All[of].Partic
 func (t *Table) Siblings(of uint16) []uint16 { return t.firms[t.All[of].Participant].sessions }
 
 // OpenOrders is how many orders the participant of a session has open.
-func (t *Table) OpenOrders(of uint16) (open int) {
-	for _, number := range t.firms[t.All[of].Participant].sessions {
+func (t *Table) OpenOrders(of uint16) int { return t.OpenOrdersOf(t.All[of].Participant) }
+
+// OpenOrdersOf returns how many orders a participant has open.
+func (t *Table) OpenOrdersOf(participant uint16) (open int) {
+	for _, number := range t.firms[participant].sessions {
 		open += t.All[number].OpenOrders
 	}
 	return open

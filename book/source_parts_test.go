@@ -1,0 +1,98 @@
+package book
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The tests of this file read the package's source, and keep Market from taking its parts back.
+
+// partFiles has the files of each part that must not know Market.
+var partFiles = map[string][]string{
+	"ledger":   {"ledger.go", "ledger_funds.go", "ledger_transfers.go", "amount.go"},
+	"blotters": {"blotter.go"},
+	"delivery": {"delivery.go", "delivery_period.go", "delivery_queue.go"},
+	"capture":  {"capture.go"},
+}
+
+// matchingFiles decide which orders trade, rest or end.
+var matchingFiles = []string{
+	"allornone.go", "available.go", "backlog.go", "call.go", "change.go", "conditions.go", "corridor.go", "displayed.go",
+	"expiry.go", "iceberg.go", "match.go", "open_orders.go", "order.go", "order_funds.go", "phase.go", "replace.go",
+	"selftrade.go", "stop.go", "trade.go", "trailing.go", "uncross.go", "work.go",
+}
+
+// refuseNames fails for each of some names that the code of some files has.
+func refuseNames(p *project, files, names []string, advice string) {
+	seen := map[string]bool{}
+	p.inspect("book", func(n ast.Node) {
+		id, is := n.(*ast.Ident)
+		if !is {
+			return
+		}
+		file, line := p.fileOf(id)
+		if seen[path.Base(file)] = true; slices.Contains(files, path.Base(file)) && slices.Contains(names, id.Name) {
+			p.t.Errorf("%s:%d names %s: %s", file, line, id.Name, advice)
+		}
+	})
+	for _, file := range files {
+		if !seen[file] {
+			p.t.Errorf("there is no file %s", file)
+		}
+	}
+}
+
+// declarationsOf returns the file of each type's declaration, and the file of each of its methods.
+func declarationsOf(p *project) (declared map[string]string, methods map[string][]string) {
+	declared, methods = map[string]string{}, map[string][]string{}
+	for _, f := range p.parse("book") {
+		file, _ := p.fileOf(f.Name)
+		for _, decl := range f.Decls {
+			if d, is := decl.(*ast.FuncDecl); is && d.Recv != nil {
+				receiver := strings.TrimPrefix(types.ExprString(d.Recv.List[0].Type), "*")
+				methods[receiver] = append(methods[receiver], path.Base(file))
+			} else if d, is := decl.(*ast.GenDecl); is && d.Tok == token.TYPE {
+				for _, spec := range d.Specs {
+					declared[spec.(*ast.TypeSpec).Name.Name] = path.Base(file)
+				}
+			}
+		}
+	}
+	return declared, methods
+}
+
+func TestThePartsDoNotNameMarket(t *testing.T) {
+	p := newProject(t)
+	declared, methods := declarationsOf(p)
+	for part, files := range partFiles {
+		refuseNames(p, files, []string{"Market"}, "pass values to "+part+", and return results")
+		if !slices.Contains(files, declared[part]) {
+			t.Errorf("%s is declared in %q, not in one of %v", part, declared[part], files)
+		}
+		for name, file := range declared {
+			outside := func(file string) bool { return !slices.Contains(files, file) }
+			if !token.IsExported(name) && !outside(file) && slices.ContainsFunc(methods[name], outside) {
+				t.Errorf("%s belongs to %s, and has a method outside %v", name, part, files)
+			}
+		}
+	}
+}
+
+func TestMarketHasFewEnoughMethods(t *testing.T) {
+	const most = 470
+	_, methods := declarationsOf(newProject(t))
+	if n := len(methods["Market"]); n > most || n == 0 {
+		t.Errorf("Market has %d methods, at most %d are allowed: give a rule to the part whose data it uses", n, most)
+	}
+}
+
+func TestMatchingKnowsNoProtocol(t *testing.T) {
+	refuseNames(newProject(t), matchingFiles,
+		[]string{"Protocol", "FIX", "OUCH", "Web", "IsFIX", "IsOUCH", "IsWeb", "asSpecified", "blotters", "WebOrder"},
+		"add a trait in traits.go")
+}
