@@ -47,9 +47,9 @@ func newEngine(q *C.queue) *engine {
 	logon.SetLogonTerms(book.LogonTerms{Heartbeat: 30})
 	for _, c := range []book.Command{
 		{Kind: book.SystemEvent, Code: book.StartOfMessages},
-		{Kind: book.ListInstrument, ClientID: name("BENCH"), Price: 1, Qty: 1},
-		{Kind: book.AddParticipant, ClientID: name("TRADER")},
-		{Kind: book.AddSession, ClientID: name("TRADER>BENCH"), OrigID: name("TRADER"), Protocol: book.FIX},
+		{Kind: book.ListInstrument, ClientID: book.MakeClientID("BENCH"), Price: 1, Qty: 1},
+		{Kind: book.AddParticipant, ClientID: book.MakeClientID("TRADER")},
+		{Kind: book.AddSession, ClientID: book.MakeClientID("TRADER>BENCH"), OrigID: book.MakeClientID("TRADER"), Protocol: book.FIX},
 		{Kind: book.SystemEvent, Code: book.StartOfSystemHours}, {Kind: book.SystemEvent, Code: book.StartOfMarketHours},
 		logon,
 	} {
@@ -62,7 +62,7 @@ func newEngine(q *C.queue) *engine {
 // in their turn.
 const translatedAtMost = 1 << 21
 
-var requestPrefix = name("request ")
+var requestPrefix = book.MakeClientID("request ")
 
 // translate appends the command of a message, if there is room. It does not look at the market.
 func (e *engine) translate(kind uint8, r *C.request) {

@@ -64,11 +64,6 @@ func (n *names) of(id *book.ClientID) *entered {
 	return &n.entered[value(binary.LittleEndian.Uint64(id[:]))]
 }
 
-func name(s string) (id book.ClientID) {
-	copy(id[:], s)
-	return id
-}
-
 // putRequest writes the second half of a request's id.
 func putRequest(id *book.ClientID, sequence uint64) {
 	binary.LittleEndian.PutUint64(id[8:], digits(sequence%mostOrders))

@@ -36,20 +36,15 @@ func newVenue(version *fix.Version, ours, client string, resetOnLogon bool) *ven
 			MayReset: true,
 		},
 	}
-	participant := book.Command{Kind: book.AddParticipant, ClientID: clientID("echo")}
+	participant := book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("echo")}
 	session := book.Command{
-		Kind: book.AddSession, ClientID: clientID(client + ">" + ours), OrigID: clientID("echo"), Protocol: book.FIX,
+		Kind: book.AddSession, ClientID: book.MakeClientID(client + ">" + ours), OrigID: book.MakeClientID("echo"), Protocol: book.FIX,
 		Flags: book.MayReset,
 	}
 	for _, c := range []book.Command{participant, session} {
 		v.market.Apply(&c, nil)
 	}
 	return v
-}
-
-func clientID(s string) (id book.ClientID) {
-	copy(id[:], s)
-	return id
 }
 
 // apply decides a command at once.

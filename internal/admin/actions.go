@@ -44,7 +44,7 @@ type Actions struct {
 
 // Describe says what an action in the state means.
 func Describe(m *book.Market, a *book.Action) Action {
-	s := Action{Number: a.Number, Time: a.Time, Operator: nameOf(a.Operator), What: "cancel-orders", Orders: a.Orders,
+	s := Action{Number: a.Number, Time: a.Time, Operator: a.Operator.Text(), What: "cancel-orders", Orders: a.Orders,
 		Done: a.Done}
 	if a.Instrument != 0 {
 		s.Symbol = m.InstrumentEntry(a.Instrument).Name
@@ -59,9 +59,9 @@ func Describe(m *book.Market, a *book.Action) Action {
 	}
 	switch a.Code {
 	case book.OperateSession, book.OperateDisconnect:
-		s.Session = nameOf(a.About)
+		s.Session = a.About.Text()
 	case book.OperateParticipant, book.OperateBlock, book.OperateUnblock:
-		s.Participant = nameOf(a.About)
+		s.Participant = a.About.Text()
 	}
 	if s.Text = s.text(); a.Code == book.OperateNote {
 		s.What, s.Subject, s.Result, s.Refused = a.Verb, a.Subject, a.Result, a.Refused
@@ -153,7 +153,7 @@ func act(r Replica, verb string, request url.Values, command actionCommand) (don
 			return nil, fmt.Errorf("%s: operators' actions need behaviour %d on all replicas; try again when exchange status shows it", r.Outdated(), book.OperateBehaviour)
 		}
 		c, err := command(m, request)
-		c.Kind, c.ClientID, c.InSeq = book.Operate, idOf(operator), id
+		c.Kind, c.ClientID, c.InSeq = book.Operate, book.MakeClientID(operator), id
 		return []book.Command{c}, err
 	}); err != nil {
 		line, _ := newLine(r, request, verb, request.Get("participant")+request.Get("session"))
@@ -178,14 +178,14 @@ func act(r Replica, verb string, request url.Values, command actionCommand) (don
 func onParticipant(code byte) actionCommand {
 	return func(m *book.Market, request url.Values) (book.Command, error) {
 		name, err := knownParticipant(m, request.Get("participant"))
-		return book.Command{Code: code, OrigID: idOf(name)}, err
+		return book.Command{Code: code, OrigID: book.MakeClientID(name)}, err
 	}
 }
 
 func onSession(code byte) actionCommand {
 	return func(m *book.Market, request url.Values) (book.Command, error) {
 		name, err := knownSession(m, request.Get("session"))
-		return book.Command{Code: code, OrigID: idOf(name)}, err
+		return book.Command{Code: code, OrigID: book.MakeClientID(name)}, err
 	}
 }
 

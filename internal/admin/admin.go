@@ -176,14 +176,3 @@ func await(r Replica, finished func(m *book.Market, leads bool) bool) error {
 		}
 	}
 }
-
-// idOf carries a name in the place of a client id, and nameOf reads it back.
-func idOf(name string) (id book.ClientID) {
-	copy(id[:], name)
-	return id
-}
-
-func nameOf(id book.ClientID) string {
-	name, _, _ := strings.Cut(string(id[:]), "\x00")
-	return name
-}

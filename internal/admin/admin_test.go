@@ -24,7 +24,7 @@ func emptyMarket(behaviour byte) *oneMarket {
 	r := &oneMarket{cfg: config.Default()}
 	r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs = 100, 100
 	r.Market = book.NewMarket(r.cfg.BookLimits())
-	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: behaviour, ClientID: idOf("DAY1")},
+	r.apply(book.Command{Kind: book.RaiseBehaviour, Code: behaviour, ClientID: book.MakeClientID("DAY1")},
 		book.Command{Kind: book.SystemEvent, Code: 'O'})
 	return r
 }
@@ -32,9 +32,9 @@ func emptyMarket(behaviour byte) *oneMarket {
 func openMarket() *oneMarket {
 	r := emptyMarket(book.KnownBehaviour())
 	r.apply(
-		book.Command{Kind: book.ListInstrument, ClientID: idOf("ABC"), Price: 100, Qty: 1},
-		book.Command{Kind: book.AddParticipant, ClientID: idOf("FIRM")},
-		book.Command{Kind: book.AddSession, ClientID: idOf("ANN>EXCHANGE"), OrigID: idOf("FIRM"), Protocol: book.FIX},
+		book.Command{Kind: book.ListInstrument, ClientID: book.MakeClientID("ABC"), Price: 100, Qty: 1},
+		book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM")},
+		book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("ANN>EXCHANGE"), OrigID: book.MakeClientID("FIRM"), Protocol: book.FIX},
 		book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'},
 	)
 	return r

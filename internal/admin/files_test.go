@@ -37,9 +37,9 @@ func TestALargeVenueInOneCommand(t *testing.T) {
 
 func TestOlderRulesRefuseAndAreCompleted(t *testing.T) {
 	r := emptyMarket(9)
-	r.apply(book.Command{Kind: book.AddParticipant, ClientID: idOf("FIRM1")}, book.Command{Kind: book.AddParticipant, ClientID: idOf("FIRM2")},
-		book.Command{Kind: book.AddSession, ClientID: idOf("CLIENT2>EXCHANGE"), OrigID: idOf("FIRM2"), Protocol: book.FIX},
-		book.Command{Kind: book.AddSession, ClientID: idOf("GONE>EXCHANGE"), OrigID: idOf("FIRM2"), Protocol: book.FIX})
+	r.apply(book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM1")}, book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM2")},
+		book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("CLIENT2>EXCHANGE"), OrigID: book.MakeClientID("FIRM2"), Protocol: book.FIX},
+		book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("GONE>EXCHANGE"), OrigID: book.MakeClientID("FIRM2"), Protocol: book.FIX})
 	before := r.Index()
 	for _, request := range []string{"instrument/add?symbol=A&tick=1", "session/list", "export", "halt"} {
 		if err := serve(t, r, request); err == nil || !strings.Contains(err.Error(), "needs behaviour 12") || r.Index() != before {

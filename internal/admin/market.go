@@ -84,7 +84,7 @@ func awaitMarket(r Replica, symbol string, reached func(*book.Market) bool) (a *
 
 // NewDay is the command for the next day.
 func NewDay(session string, reset bool) book.Command {
-	c := book.Command{Kind: book.NewDay, ClientID: idOf(session)}
+	c := book.Command{Kind: book.NewDay, ClientID: book.MakeClientID(session)}
 	if reset {
 		c.Flags = book.ResetNumbers
 	}
@@ -93,7 +93,7 @@ func NewDay(session string, reset bool) book.Command {
 
 // ScheduledDay is the command for the next day, with resets by the schedule.
 func ScheduledDay(session string) book.Command {
-	return book.Command{Kind: book.NewDay, ClientID: idOf(session), Code: book.ScheduledDay}
+	return book.Command{Kind: book.NewDay, ClientID: book.MakeClientID(session), Code: book.ScheduledDay}
 }
 
 // prepareNewDay turns the word of --numbers into the parameter reset.
@@ -140,23 +140,23 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 func EndOfDay(m *book.Market, q []book.Command) []book.Command {
 	event := func(code byte) { q = append(q, book.Command{Kind: book.SystemEvent, Code: code}) }
 	switch phase := m.Phase(); {
-	case phase == 'Q':
-		event('M')
-	case phase != 'M' && phase != 'E' || m.Unfinished() != 0 || m.NextDay() != "":
+	case phase == book.StartOfMarketHours:
+		event(book.EndOfMarketHours)
+	case phase != book.EndOfMarketHours && phase != book.EndOfSystemHours || m.Unfinished() != 0 || m.NextDay() != "":
 	case m.Resting() > 0:
-		q = append(q, book.Command{Kind: book.MassCancel, Code: 'P'})
+		q = append(q, book.Command{Kind: book.MassCancel, Code: book.CancelOfParticipant})
 	default:
-		if phase == 'M' {
-			event('E')
+		if phase == book.EndOfMarketHours {
+			event(book.EndOfSystemHours)
 		}
-		event('C')
+		event(book.EndOfMessages)
 	}
 	return q
 }
 
 func serveEndDay(r Replica, _ url.Values) (any, error) {
 	return change(r, "", func(m *book.Market) ([]book.Command, error) { return EndOfDay(m, nil), nil },
-		func(m *book.Market) bool { return m.Phase() == 'C' })
+		func(m *book.Market) bool { return m.Phase() == book.EndOfMessages })
 }
 
 func dayEnded(a *MarketAnswer) string {
@@ -175,15 +175,15 @@ func setTradingState(state byte) func(Replica, url.Values) (any, error) {
 				return nil, tooOld(r, "a halt of the whole market")
 			case !whole && !listed:
 				return nil, fmt.Errorf("unknown instrument %q: there are %s", symbol, inOneLine(symbols(m)))
-			case m.Phase() != 'Q' && !(whole && state == 'T'):
+			case m.Phase() != book.StartOfMarketHours && !(whole && state == book.StateTrading):
 				return nil, errors.New("the market is not open; only an open market can be halted")
-			case !whole && state == 'T' && m.Halted():
+			case !whole && state == book.StateTrading && m.Halted():
 				return nil, errors.New("the whole market is halted; end that first, with exchange admin resume")
 			}
 			return []book.Command{{Kind: book.TradingAction, Instrument: number, Code: state}}, nil
 		}, func(m *book.Market) bool {
 			if whole {
-				return m.Halted() == (state == 'H')
+				return m.Halted() == (state == book.StateHalted)
 			}
 			number, listed := m.InstrumentBySymbol(symbol)
 			return !listed || m.Instrument(number).State == state

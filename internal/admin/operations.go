@@ -35,13 +35,13 @@ The next day begins with exchange admin new-day. It cannot be taken back; asked 
 	market(Operation{
 		Name: "halt", Short: "Trading stops in an instrument, or in the whole market; orders stay, and can be cancelled",
 		Example:    "  exchange admin halt ABC\n  exchange admin halt    # the whole market",
-		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState('H'),
+		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState(book.StateHalted),
 	}, tradingState),
 	market(Operation{
 		Name: "resume", Short: "Trading goes on in an instrument, or in the whole market",
 		Long:       "Without a symbol it ends a halt of the whole market. Instruments that were halted one by one stay halted.",
 		Example:    "  exchange admin resume ABC\n  exchange admin resume",
-		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState('T'),
+		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState(book.StateTrading),
 	}, tradingState),
 	recorded(Operation{
 		Name: "cancel-orders", Short: "Cancel the open orders of a participant, a session or an instrument",

@@ -108,7 +108,7 @@ func describePhase(m *book.Market, instrument uint16) string {
 	switch {
 	case s.NeedsOperator:
 		text += " until an operator ends it"
-	case s.EndsAt > m.Time() && m.Instrument(instrument).State != 'H':
+	case s.EndsAt > m.Time() && m.Instrument(instrument).State != book.StateHalted:
 		text += time.Unix(0, s.EndsAt).In(schedule.Zone(m)).Format(" until 15:04:05 MST")
 	}
 	if i, t := m.Indication(instrument), termsOf(m, instrument); s.Phase.IsCall() && i.Volume > 0 {

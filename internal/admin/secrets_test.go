@@ -52,7 +52,7 @@ func recordsIn(log []book.Command) string {
 	var reader book.RecordReader
 	for i := range log {
 		if c := &log[i]; c.Kind != book.RecordPart {
-			fmt.Fprintln(&text, nameOf(c.ClientID), nameOf(c.OrigID))
+			fmt.Fprintln(&text, c.ClientID.Text(), c.OrigID.Text())
 		} else if record, last := reader.Read(c); last {
 			fmt.Fprintln(&text, record)
 		}

@@ -106,8 +106,8 @@ func (s *story) step(verb string, args []string) string {
 	case "trade":
 		s.enter(args[0], args[1], book.Sell, s.number(args[2]), s.number(args[3]))
 	case "old":
-		s.r.apply(book.Command{Kind: book.AddParticipant, ClientID: idOf(args[1])},
-			book.Command{Kind: book.AddSession, ClientID: idOf(args[0]), OrigID: idOf(args[1]), Protocol: book.FIX})
+		s.r.apply(book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID(args[1])},
+			book.Command{Kind: book.AddSession, ClientID: book.MakeClientID(args[0]), OrigID: book.MakeClientID(args[1]), Protocol: book.FIX})
 	case "die":
 		s.r.recordsLeft = s.number(args[0])
 	default:
@@ -147,7 +147,7 @@ func (s *story) enter(name, symbol string, side book.Side, ticks, lots int) {
 	}
 	s.r.apply(book.Command{Kind: book.Enter, Session: session, Epoch: s.r.Session(session).Epoch,
 		InSeq: s.r.Session(session).NextIn, Instrument: instrument,
-		Side: side, Type: book.Limit, TIF: book.GoodTillCancel, Price: int64(ticks), Qty: int64(lots), ClientID: idOf(fmt.Sprint(s.r.Index()))})
+		Side: side, Type: book.Limit, TIF: book.GoodTillCancel, Price: int64(ticks), Qty: int64(lots), ClientID: book.MakeClientID(fmt.Sprint(s.r.Index()))})
 }
 
 // ask serves a request. The answer of an export is the file "export" too.

@@ -377,7 +377,7 @@ func (e *tradeEdit) repeat() error {
 	}
 	first := &actions[i]
 	if first.Subject != e.note.Subject {
-		return fmt.Errorf("%s has changed it already, and that is final: %s", nameOf(first.Operator),
+		return fmt.Errorf("%s has changed it already, and that is final: %s", first.Operator.Text(),
 			cmp.Or(first.Result, first.Verb+" "+first.Subject))
 	}
 	e.result.Repeated, e.result.Text = true, cmp.Or(first.Result, first.Verb+" "+first.Subject+" is done")
@@ -387,7 +387,7 @@ func (e *tradeEdit) repeat() error {
 		}
 	}
 	if !first.Done && !e.dryRun {
-		e.request, e.note.Operator = first.Request, nameOf(first.Operator)
+		e.request, e.note.Operator = first.Request, first.Operator.Text()
 		e.complete(e.result.Text, 0)
 	}
 	e.result.Text += "; an earlier request has done that"

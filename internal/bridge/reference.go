@@ -44,7 +44,7 @@ func (e *encoder) addMarketEvents() {
 				continue
 			}
 			e.addFields(dayTopic, e.feedSession, i, firstPart, field{"event", dayEvents[event.Code]}, feedSeq(event))
-			if event.Code == 'O' {
+			if event.Code == book.StartOfMessages {
 				e.addAllReference(i)
 			}
 		case book.TradingStateChanged:

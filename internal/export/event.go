@@ -153,7 +153,7 @@ func (s *step) openingEvents() int {
 		return len(s.Events)
 	}
 	for i := range s.Events {
-		if e := &s.Events[i]; e.Kind == book.SystemEventOccurred && e.Code == 'Q' {
+		if e := &s.Events[i]; e.Kind == book.SystemEventOccurred && e.Code == book.StartOfMarketHours {
 			return i
 		}
 	}
@@ -179,7 +179,7 @@ func kindOf(e *book.Event, c *book.Command, opening bool) string {
 		}
 		return cancelled
 	case book.CancelRejected:
-		if e.Code == 'G' {
+		if e.Code == book.RefusedReplace {
 			return replaceRejected
 		}
 		return cancelRejected

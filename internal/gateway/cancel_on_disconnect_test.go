@@ -45,7 +45,7 @@ func TestWhatCancelOnDisconnectSpares(t *testing.T) {
 	drop := func(*venue, *fixCaller) {}
 	newDay := func(v *venue, _ *fixCaller) {
 		v.do(func() {
-			v.apply(&book.Command{Kind: book.NewDay, ClientID: clientID("DAY2"), Flags: book.ResetNumbers})
+			v.apply(&book.Command{Kind: book.NewDay, ClientID: book.MakeClientID("DAY2"), Flags: book.ResetNumbers})
 		})
 	}
 	comeBackAndDrop := func(v *venue, c *fixCaller) {

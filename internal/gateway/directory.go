@@ -129,7 +129,7 @@ func (c *Config) MissingSessions(m *book.Market, q []book.Command) []book.Comman
 				return
 			}
 		}
-		q = append(q, book.Command{Kind: book.AddSession, ClientID: clientID(name), OrigID: clientID(participant),
+		q = append(q, book.Command{Kind: book.AddSession, ClientID: book.MakeClientID(name), OrigID: book.MakeClientID(participant),
 			Protocol: protocol, Flags: flags})
 	}
 	for _, s := range c.FIXSessions {
@@ -139,9 +139,4 @@ func (c *Config) MissingSessions(m *book.Market, q []book.Command) []book.Comman
 		add(a.Username, a.Participant, book.OUCH, a.Flags())
 	}
 	return q
-}
-
-func clientID(s string) (id book.ClientID) {
-	copy(id[:], s)
-	return id
 }

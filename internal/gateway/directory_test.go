@@ -16,7 +16,7 @@ func TestSettingsOfASessionChange(t *testing.T) {
 		}
 	}
 	apply([]book.Command{
-		{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, {Kind: book.AddParticipant, ClientID: clientID("FIRM1")}, {Kind: book.AddParticipant, ClientID: clientID("FIRM2")},
+		{Kind: book.RaiseBehaviour, Code: book.KnownBehaviour()}, {Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM1")}, {Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM2")},
 	})
 	apply(cfg.MissingSessions(m, nil))
 	if more := cfg.MissingSessions(m, nil); m.NumSessions() != 5 || len(more) != 0 {

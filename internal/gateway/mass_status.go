@@ -41,7 +41,7 @@ func (e *Entry) admitStatus(c *book.Command) {
 	case int(c.Session) > m.NumSessions():
 	case !m.Supports(c):
 		fix.RefuseMassStatus(c, notUpgraded)
-	case c.Code == 'A' && c.Reason == book.NoReason:
+	case c.Code == book.StatusOfAll && c.Reason == book.NoReason:
 		open, sessions := m.StatusCost(c.Session)
 		if !e.statuses.take(m.Session(c.Session).Participant, open, sessions*m.Resting(), e.on.Monotonic()) {
 			fix.RefuseMassStatus(c, beyondShare)

@@ -29,7 +29,7 @@ func (v *venue) beginDay(session string, flags uint8) {
 			if v.market.Unfinished() != 0 {
 				v.apply(&book.Command{Kind: book.Tick})
 			} else {
-				v.apply(&book.Command{Kind: book.NewDay, ClientID: clientID(session), Flags: flags})
+				v.apply(&book.Command{Kind: book.NewDay, ClientID: book.MakeClientID(session), Flags: flags})
 			}
 		}
 		v.e.Answer(v.changed)

@@ -120,9 +120,9 @@ func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
 		t.Fatal(err)
 	}
 	begin := []book.Command{
-		{Kind: book.SystemEvent, Code: 'O'}, {Kind: book.ListInstrument, ClientID: clientID("ABC"), Price: 100, Qty: 1},
-		{Kind: book.ListInstrument, ClientID: clientID("DEF"), Price: 100, Qty: 1},
-		{Kind: book.AddParticipant, ClientID: clientID("FIRM1")}, {Kind: book.AddParticipant, ClientID: clientID("FIRM2")},
+		{Kind: book.SystemEvent, Code: 'O'}, {Kind: book.ListInstrument, ClientID: book.MakeClientID("ABC"), Price: 100, Qty: 1},
+		{Kind: book.ListInstrument, ClientID: book.MakeClientID("DEF"), Price: 100, Qty: 1},
+		{Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM1")}, {Kind: book.AddParticipant, ClientID: book.MakeClientID("FIRM2")},
 	}
 	begin = append(cfg.MissingSessions(v.market, begin), book.Command{Kind: book.SystemEvent, Code: 'S'}, book.Command{Kind: book.SystemEvent, Code: 'Q'})
 	for i := range begin {

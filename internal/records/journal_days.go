@@ -1,7 +1,6 @@
 package records
 
 import (
-	"bytes"
 	"fmt"
 	"time"
 
@@ -102,12 +101,12 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 				day.Began = day.Until
 			}
 			if c.Kind == book.RaiseBehaviour && day.Session == "" {
-				day.Session = sessionOf(&c.ClientID)
+				day.Session = c.ClientID.Text()
 			}
 			if c.Kind != book.NewDay || day.Session == "" {
 				continue
 			}
-			if session := sessionOf(&c.ClientID); session != day.Session {
+			if session := c.ClientID.Text(); session != day.Session {
 				day.Ends = true
 				next := stretch{Session: session, Began: day.Until, First: index, Last: index, Until: day.Until, Begins: true}
 				days = append(days, journalDay{next, from})
@@ -118,9 +117,4 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 		}
 	}
 	return days, nil
-}
-
-func sessionOf(id *book.ClientID) string {
-	text, _, _ := bytes.Cut(id[:], []byte{0})
-	return string(text)
 }

@@ -74,7 +74,7 @@ func Read(look Look, currency string, other *Data) (*State, error) {
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
 		s.Behaviour, c.calendars = m.Behaviour(), m.Calendars()
-		s.Opened = m.Phase() != 0 && m.Phase() != 'O'
+		s.Opened = m.Phase() != 0 && m.Phase() != book.StartOfMessages
 		c.operators = append(c.operators, m.Operators()...)
 		if schedule, _, decided := m.Schedule(); decided {
 			c.schedule = append(c.schedule, schedule)

@@ -90,9 +90,9 @@ func long(c *book.Command) bool {
 	case book.MassCancel, book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:
 		return true
 	case book.Status:
-		return c.Code == 'A'
+		return c.Code == book.StatusOfAll
 	case book.SessionMessage:
-		return c.Protocol == book.OUCH && c.Code == 'C'
+		return c.Protocol == book.OUCH && c.Code == book.OUCHMassCancel
 	}
 	return false
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"exchange/book"
 	"exchange/internal/records"
 	"exchange/internal/server/publish"
 )
@@ -51,13 +50,4 @@ func (r *Replica) feedSession() string { return records.ServedAs(r.outbox.FeedSe
 func (r *Replica) servedFeed() publish.Session {
 	earlier, cancels := r.outbox.Figures()
 	return publish.Session{Name: r.feedSession(), Store: r.outbox.Feed, Earlier: earlier, Cancels: cancels}
-}
-
-// name returns the text that an event carries in place of a client id.
-func name(id book.ClientID) string {
-	n := 0
-	for n < len(id) && id[n] != 0 {
-		n++
-	}
-	return string(id[:n])
 }

@@ -143,7 +143,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.Replayed, on.SnapshotFailed, on.Damaged, on.Volatile = r.replayed, r.snapshotFailed, r.damaged, r.volatile
 	on.SetAside, on.Orders, on.InForce = r.setAside, ordersOf, r.inForce
 	on.MembersChanged, on.Amends = r.membersChanged, true
-	on.Over = func() bool { return r.market.Phase() == 'C' } // the next start begins the next day
+	on.Over = func() bool { return r.market.Phase() == book.EndOfMessages } // the next start begins the next day
 	r.assemble()
 	r.openArchive(func() *feed.Store { return r.feed.Store() })
 	r.openRecords(&on)

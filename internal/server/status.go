@@ -75,7 +75,7 @@ func (r *Replica) publishStatus(now int64) {
 	for _, id := range n.Confirmed {
 		s.Confirmed = append(s.Confirmed, int(id))
 	}
-	if m.Phase() == 'C' && r.outbox.Feed.Next() == m.NextFeedSeq() {
+	if m.Phase() == book.EndOfMessages && r.outbox.Feed.Next() == m.NextFeedSeq() {
 		r.feed.EndSession(r.outbox.Feed)
 	}
 	if h, err := r.outbox.Feed.HashAt(s.FeedNumber); err == nil {

@@ -24,7 +24,7 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 		number := uint16(i + 1)
 		switch in, s := m.Instrument(number), m.PhaseStatus(number); {
 		case m.InstrumentEntry(number).Retired:
-		case in.State == 'H':
+		case in.State == book.StateHalted:
 			counts[len(counts)-1]++
 		default:
 			if counts[s.Phase]++; !s.NeedsOperator {

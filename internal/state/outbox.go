@@ -120,7 +120,7 @@ func (o *Outbox) file(events []book.Event) {
 			o.Rejections.add(e)
 		case book.SessionClosed:
 			if e.Flags&book.ResetNumbers != 0 && e.ClientID != (book.ClientID{}) {
-				o.gateways.NamePeriod(e.Session, name(e.ClientID))
+				o.gateways.NamePeriod(e.Session, e.ClientID.Text())
 			}
 		case book.SystemEventOccurred:
 			if e.FeedSeq == 1 && e.ClientID != (book.ClientID{}) {
@@ -182,7 +182,7 @@ func (o *Outbox) Figures() (*ws.EarlierFigures, *ws.TradeCancels) {
 func (o *Outbox) nextSession(e *book.Event) {
 	o.Feed.Publish()
 	o.figures.nextSession(e)
-	o.follow(name(e.ClientID), feed.NewStore(o.cfg.Feed.MaxKeptBytes))
+	o.follow(e.ClientID.Text(), feed.NewStore(o.cfg.Feed.MaxKeptBytes))
 	if e.Flags&book.ResetNumbers != 0 {
 		o.gateways.NamePeriods(o.FeedSession())
 	}
@@ -252,13 +252,4 @@ func (o *Outbox) adopt(in *Outbox, m *book.Market) error {
 	in.held.released = o.held.released
 	o.held = in.held
 	return nil
-}
-
-// name returns the text that an event carries in place of a client id.
-func name(id book.ClientID) string {
-	n := 0
-	for n < len(id) && id[n] != 0 {
-		n++
-	}
-	return string(id[:n])
 }

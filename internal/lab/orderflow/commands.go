@@ -11,20 +11,15 @@ import (
 func Opening(symbols int) []book.Command {
 	commands := []book.Command{{Kind: book.SystemEvent, Code: book.StartOfMessages}}
 	for s := range symbols {
-		commands = append(commands, book.Command{Kind: book.ListInstrument, ClientID: clientID(Symbol(uint16(s))), Price: 100, Qty: 1})
+		commands = append(commands, book.Command{Kind: book.ListInstrument, ClientID: book.MakeClientID(Symbol(uint16(s))), Price: 100, Qty: 1})
 	}
 	logon := book.Command{Kind: book.Logon, Session: 1, InSeq: 1}
 	logon.SetLogonTerms(book.LogonTerms{Heartbeat: 30})
 	return append(commands,
-		book.Command{Kind: book.AddParticipant, ClientID: clientID("FLOW")},
-		book.Command{Kind: book.AddSession, ClientID: clientID("FLOW>EXCHANGE"), OrigID: clientID("FLOW"), Protocol: book.FIX},
+		book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID("FLOW")},
+		book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("FLOW>EXCHANGE"), OrigID: book.MakeClientID("FLOW"), Protocol: book.FIX},
 		book.Command{Kind: book.SystemEvent, Code: book.StartOfSystemHours}, book.Command{Kind: book.SystemEvent, Code: book.StartOfMarketHours},
 		logon)
-}
-
-func clientID(s string) (id book.ClientID) {
-	copy(id[:], s)
-	return id
 }
 
 // IDText is the ClOrdID of an order of a file; requests that enter no order have the record's

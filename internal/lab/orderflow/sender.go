@@ -57,8 +57,8 @@ type Sender struct {
 func (s *Sender) Opening(symbols int) []book.Command {
 	commands := Opening(symbols)
 	if s.Detailed {
-		commands = append(commands, book.Command{Kind: book.AddSession, ClientID: clientID("COPY>EXCHANGE"),
-			OrigID: clientID("FLOW"), Protocol: book.FIX, Flags: book.DropCopy})
+		commands = append(commands, book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("COPY>EXCHANGE"),
+			OrigID: book.MakeClientID("FLOW"), Protocol: book.FIX, Flags: book.DropCopy})
 	}
 	return commands
 }

@@ -93,7 +93,7 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 			a.answered(cancel, e)
 		} else if int(e.Session) > len(a.w.clients) || int(e.Instrument) > len(a.w.plan.symbols) {
 			a.take(e, reference)
-		} else if a.others = append(a.others, *e); e.Feed == 'S' && e.Code == 'O' {
+		} else if a.others = append(a.others, *e); e.Feed == 'S' && e.Code == book.StartOfMessages {
 			a.closed, a.trades = a.reference(), nil
 		}
 	}

@@ -78,7 +78,7 @@ func (w *world) newBacklogs(seed uint64) *backlogs {
 	for _, c := range []book.Command{
 		{Kind: book.ListInstrument, ClientID: id(backlogSymbol), Price: priceTick, Qty: 1},
 		{Kind: book.AddParticipant, ClientID: id("B")}, {Kind: book.AddSession, ClientID: id("B"), OrigID: id("B")},
-		{Kind: book.SystemEvent, Code: 'Q'}, {Kind: book.Logon, Session: 1, InSeq: 1},
+		{Kind: book.SystemEvent, Code: book.StartOfMarketHours}, {Kind: book.Logon, Session: 1, InSeq: 1},
 	} {
 		b.atOnce.Apply(&c, nil)
 	}

@@ -58,13 +58,13 @@ func (w *world) followDay(r *replica, c *book.Command, e *book.Event) {
 			}
 		}
 	case e.Kind != book.SystemEventOccurred || e.FeedSeq == 0:
-	case e.Code == 'M':
+	case e.Code == book.EndOfMarketHours:
 		w.dayEnds(c, e)
 		w.saw(dayEnds, r, nil)
-	case e.Code == 'O' && len(d.changes) > 0:
+	case e.Code == book.StartOfMessages && len(d.changes) > 0:
 		w.dayBegins(e)
 		w.saw(dayBegins, r, nil)
-	case e.Code == 'Q' && len(d.changes) > 0:
+	case e.Code == book.StartOfMarketHours && len(d.changes) > 0:
 		d.changes[d.begun].opens = e.Index
 		if d.begun++; d.leader != w.newestNumber {
 			w.came[changesTakenOver]++

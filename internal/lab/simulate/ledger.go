@@ -82,7 +82,7 @@ func (l *ledger) file(e *book.Event, day int) error {
 	if e.Kind != book.CarriedOver && e.OutSeq != 0 && e.NextInbound() > 1 {
 		l.mayBegin = false
 	}
-	if e.Kind == book.SessionMessageSent && e.Code == 'A' {
+	if e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon {
 		l.loggedOn = l.generation()
 	}
 	return nil

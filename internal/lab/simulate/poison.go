@@ -64,7 +64,7 @@ func (p *poison) follow(c *book.Command, events []book.Event) {
 			}
 		case e.Kind == book.Rejected && e.Reason == book.SetAsideByOperator:
 			p.index = e.Index
-		case e.Kind == book.TradingStateChanged && p.session != 0 && e.Code == 'H':
+		case e.Kind == book.TradingStateChanged && p.session != 0 && e.Code == book.StateHalted:
 			p.halts[e.Instrument] = [2]uint64{e.Index, never}
 		case e.Kind == book.TradingStateChanged && p.session != 0:
 			p.halts[e.Instrument] = [2]uint64{p.halts[e.Instrument][0], e.Index}
@@ -159,7 +159,7 @@ func (w *world) resumeMarket() {
 	if !w.wait(w.settlePatience(), func() bool {
 		if leader := w.leader(); leader != nil && leader.v.Serving() && leader.v.Waiting() == 0 && !resumed() {
 			for instrument := range uint16(len(w.plan.symbols) + 1) {
-				leader.v.Submit(&book.Command{Kind: book.TradingAction, Code: 'T', Instrument: instrument})
+				leader.v.Submit(&book.Command{Kind: book.TradingAction, Code: book.StateTrading, Instrument: instrument})
 			}
 		}
 		return resumed()

@@ -59,9 +59,9 @@ func (c *changes) follow(m *book.Market, cmd *book.Command, events []book.Event)
 		case ours && e.Kind == book.SessionClosed:
 			w.violated("command %d: a change of reference data disconnects %s", e.Index, m.Session(e.Session).Name)
 		default:
-			if c.others = append(c.others, *e); e.Feed == 'S' && e.Code == 'O' {
+			if c.others = append(c.others, *e); e.Feed == 'S' && e.Code == book.StartOfMessages {
 				c.nextDay()
-			} else if e.Feed == 'S' && e.Code == 'Q' {
+			} else if e.Feed == 'S' && e.Code == book.StartOfMarketHours {
 				c.checkEnded(w)
 			}
 		}

@@ -179,7 +179,7 @@ func (l *Leader) Tend(now int64) {
 		l.ready = true
 		l.r.Opened()
 	}
-	if phase := l.r.Market().Phase(); phase == 'M' || phase == 'E' {
+	if phase := l.r.Market().Phase(); phase == book.EndOfMarketHours || phase == book.EndOfSystemHours {
 		l.queue = admin.EndOfDay(l.r.Market(), l.queue)
 		l.asked = l.r.Market().Index() + uint64(len(l.queue))
 	}

@@ -19,7 +19,7 @@ func appendListing(q []book.Command, m *book.Market, i config.Instrument) []book
 	if q, err := m.AppendRecord(q, book.Listing{Symbol: i.Symbol, Tick: t.Tick, Lot: t.Lot}, 0); err == nil {
 		return q
 	}
-	return append(q, book.Command{Kind: book.ListInstrument, ClientID: clientID(i.Symbol), Price: t.Tick, Qty: t.Lot})
+	return append(q, book.Command{Kind: book.ListInstrument, ClientID: book.MakeClientID(i.Symbol), Price: t.Tick, Qty: t.Lot})
 }
 
 // listingRecord is the Code of the events about a book.Listing.
@@ -53,7 +53,7 @@ func (l *Leader) toAdd(cfg config.Config, m *book.Market) *config.Config {
 		cfg.Instruments, cfg.Participants, cfg.FIXSessions, cfg.OUCHAccounts = nil, nil, nil, nil
 	}
 	cfg.Instruments = slices.DeleteFunc(slices.Clone(cfg.Instruments), func(i config.Instrument) bool {
-		return slices.Contains(l.refused, clientID(i.Symbol))
+		return slices.Contains(l.refused, book.MakeClientID(i.Symbol))
 	})
 	return &cfg
 }

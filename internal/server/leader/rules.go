@@ -25,5 +25,5 @@ func (l *Leader) watchRules(now int64) {
 
 // raiseRules returns the command that brings a rules version into effect.
 func (l *Leader) raiseRules(version byte) book.Command {
-	return book.Command{Kind: book.RaiseBehaviour, Code: version, ClientID: clientID(l.r.MarketSession())}
+	return book.Command{Kind: book.RaiseBehaviour, Code: version, ClientID: book.MakeClientID(l.r.MarketSession())}
 }

@@ -15,7 +15,7 @@ import (
 func (l *Leader) starts(now int64) bool {
 	if l.r.Market().Phase() == 0 {
 		l.founding.due = true
-		l.queue = append(append(l.queue, l.foundingBounds()...), book.Command{Kind: book.SystemEvent, Code: 'O'})
+		l.queue = append(append(l.queue, l.foundingBounds()...), book.Command{Kind: book.SystemEvent, Code: book.StartOfMessages})
 	} else if l.awaitsFirstRules(now) || l.awaitsFile() {
 		return true
 	} else {
@@ -33,7 +33,7 @@ func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Co
 	phase := m.Phase()
 	event := func(code byte) { q = append(q, book.Command{Kind: book.SystemEvent, Code: code}) }
 	if phase == 0 {
-		event('O')
+		event(book.StartOfMessages)
 	}
 	for _, i := range cfg.Instruments {
 		if _, listed := m.InstrumentBySymbol(i.Symbol); !listed {
@@ -42,21 +42,21 @@ func AppendStart(cfg *config.Config, m *book.Market, q []book.Command) []book.Co
 	}
 	for _, p := range cfg.Participants {
 		if _, known := m.ParticipantByName(p); !known {
-			q = append(q, book.Command{Kind: book.AddParticipant, ClientID: clientID(p)})
+			q = append(q, book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID(p)})
 		}
 	}
 	entry := gateway.Config{FIXSessions: cfg.FIXSessions, OUCHAccounts: cfg.OUCHAccounts}
 	q = entry.MissingSessions(m, q)
-	if phase == 0 || phase == 'O' {
-		event('S')
+	if phase == 0 || phase == book.StartOfMessages {
+		event(book.StartOfSystemHours)
 	}
-	if phase == 0 || phase == 'O' || phase == 'S' {
-		event('Q')
+	if phase == 0 || phase == book.StartOfMessages || phase == book.StartOfSystemHours {
+		event(book.StartOfMarketHours)
 	}
-	if phase == 'M' || phase == 'E' {
+	if phase == book.EndOfMarketHours || phase == book.EndOfSystemHours {
 		q = admin.EndOfDay(m, q)
 	}
-	if phase == 'C' && m.FeedSession() != "" && config.FollowsSession(cfg.FeedSession, m.FeedSession()) {
+	if phase == book.EndOfMessages && m.FeedSession() != "" && config.FollowsSession(cfg.FeedSession, m.FeedSession()) {
 		// the replicas were stopped after the day, and configured for the next one
 		q = append(q, admin.ScheduledDay(cfg.FeedSession))
 	}
@@ -88,11 +88,6 @@ func (l *Leader) awaitsFile() bool {
 	l.proposedFile, l.asked = true, m.Index()+uint64(len(l.queue))
 	l.r.FileFollowed.Store(len(l.queue) == 0)
 	return len(l.queue) > 0
-}
-
-func clientID(s string) (id book.ClientID) {
-	copy(id[:], s)
-	return id
 }
 
 // name returns the text that a client id carries.
