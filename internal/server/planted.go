@@ -3,7 +3,10 @@
 package server
 
 import (
+	"exchange/internal/server/httpapi"
+	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
+	"exchange/internal/server/publish"
 	"exchange/internal/state"
 )
 
