@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strings"
 	"time"
 
 	"exchange/internal/config"
@@ -40,11 +41,16 @@ type Port struct {
 	TLS     *tls.Config // nil: it is plain
 }
 
-// Listen opens all of the ports that have an address, or none. A TLS handshake comes with the first
-// read, under that read's deadline.
+// Listen opens all of the ports that have an address, or none. A TLS port without a certificate is
+// left out. A handshake comes with the first read, under that read's deadline.
 func (p *Ports) Listen(ports ...Port) (all []net.Listener, err error) {
 	for _, port := range ports {
 		if port.Address == "" {
+			continue
+		}
+		if port.TLS == nil && strings.HasSuffix(port.Setting, "_tls") { // the list of members has added it
+			p.log.Error().Str("port", port.Setting).
+				Msg("the port stays closed, because this replica has no certificate; set gateway.tls_certificate")
 			continue
 		}
 		l, err := ListenTCP(port.Setting, port.Address)
