@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -47,10 +48,19 @@ type source struct {
 
 func newSource(o *Options, n *notices) *source {
 	s := &source{Options: o, notices: n, addresses: slices.Clone(o.Replicas), body: bufio.NewReaderSize(nil, 256<<10),
-		client: replicaapi.NewClient(replicaapi.Options{TLS: anyMember(o.TLS), Operator: o.Operator, Password: o.Password})}
+		client: replicaapi.NewClient(replicaapi.Options{TLS: anyMember(o.TLS), Operator: o.Operator, Password: o.Password,
+			Dial: dialPresent})}
 	s.clusterID.Store(&o.ClusterID)
 	return s
 }
+
+// dialPresent connects to the address that a name has now. A replica keeps a name's last address,
+// but a bridge would send the operator's password to whichever host has that address next.
+func dialPresent(address string) (net.Conn, error) {
+	return net.DialTimeout("tcp", address, dialTimeout)
+}
+
+const dialTimeout = 10 * time.Second
 
 // memberName is the name in a replica's certificate.
 var memberName = regexp.MustCompile(`^replica-\d+(\..+)$`)

@@ -84,7 +84,7 @@ func (h *Host) refresh() (wait func()) {
 // resolve makes one lookup. A name server that fails changes nothing: its outage must not part the
 // replicas.
 func (h *Host) resolve() {
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()
 	answer, err := h.lookup(ctx, h.Name)
 	var found []netip.Addr

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// checkTimeout bounds a lookup of Unresolved.
+// checkTimeout bounds a lookup of Unresolved or of a Host.
 const checkTimeout = 5 * time.Second
 
 // LookupFunc returns the addresses of a name.
