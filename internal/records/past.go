@@ -38,6 +38,8 @@ func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*
 	r, err := Open([]string{dir}, o)
 	if each == nil && isDamage(err) {
 		return nil, errors.Unwrap(err) // the journal's own error names the directory
+	} else if err != nil && each == nil {
+		return journalAlone(dir, o, to, err)
 	} else if err != nil {
 		return nil, err
 	}
@@ -69,6 +71,17 @@ func MarketAt(ctx context.Context, dir string, o Options, to Moment, each func(*
 		return nil, errors.Join(unread, fmt.Errorf("%s has no snapshot from before that moment", dir))
 	}
 	return past, nil
+}
+
+// journalAlone is MarketAt for a place whose day history cannot be read. It returns unread if the
+// journal does not have the moment.
+func journalAlone(dir string, o Options, to Moment, unread error) (*Past, error) {
+	if view, err := inspect(dir); err == nil {
+		if past, err := (&Reader{o: o, shelf: &shelf{journal: view}}).replayJournal(to); err == nil {
+			return past, nil
+		}
+	}
+	return nil, unread
 }
 
 func isDamage(err error) bool { return errors.As(err, new(*journal.Damage)) }

@@ -237,3 +237,18 @@ func TestNewDayNamesTheSessionThatBegan(t *testing.T) {
 	}
 	t.Fatal("there is no new-day")
 }
+
+// No majority has agreed with the leader's clock, but another voter's is past the day's time too.
+func TestADayBeginsByAMajorityOfClocks(t *testing.T) {
+	cfg := scheduledConfig("17:00")
+	s := newScheduled(t, cfg)
+	s.at("01 17:01")
+	s.clocksDiffer = true
+	s.expect("DAY0000001")
+	answer := answerOf(s.r, cfg)
+	answer.Wall = s.wall + int64(5*time.Second)
+	for !s.r.peers.Peers()[0].ClockKnown { // a busy machine may make the answer look slow
+		s.r.peers.Learn(2, answer, time.Now())
+	}
+	s.expect("DAY0000002")
+}
