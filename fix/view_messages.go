@@ -53,3 +53,32 @@ type listRange struct{ first, last uint16 }
 
 func (r listRange) pack(c *book.Command)   { c.RefTag, c.Seconds = r.first, r.last }
 func listRangeOf(ev *book.Event) listRange { return listRange{ev.RefTag, ev.Seconds} }
+
+// fillFragment names the first of the numbers in a command, and returns the rest.
+func fillFragment(c *book.Command, numbers []uint16) (rest []uint16) {
+	if len(numbers) == 0 {
+		return nil
+	}
+	r, rest := listRange{numbers[0], numbers[0]}, numbers[1:]
+	for n := 1; n < symbolsAtOnce && len(rest) > 0 && int(rest[0]-r.first) < 8*len(c.OrigID); n++ {
+		for gap := r.last + 1 - r.first; gap < rest[0]-r.first; gap++ {
+			c.OrigID[gap/8] |= 1 << (gap % 8)
+		}
+		r.last, rest = rest[0], rest[1:]
+	}
+	if r.pack(c); len(rest) > 0 {
+		c.Flags |= moreFollows
+	}
+	return rest
+}
+
+// fragmentOf returns the numbers that fillFragment has named.
+func fragmentOf(ev *book.Event) (numbers []uint16) {
+	r := listRangeOf(ev)
+	for i := 0; r.first != 0 && i <= int(r.last-r.first) && i < 8*len(ev.OrigID); i++ {
+		if ev.OrigID[i/8]>>(i%8)&1 == 0 {
+			numbers = append(numbers, r.first+uint16(i))
+		}
+	}
+	return numbers
+}
