@@ -39,7 +39,7 @@ type Config struct {
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`
 
 	Members      []Member      `toml:"members" comment:"All replicas."`
-	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. The flags of exchange admin instrument add are their further keys."`
+	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. Further keys: the flags of exchange admin instrument add, with _ for -, like reference_price."`
 	Participants []string      `toml:"participants" comment:"Trading firms."`
 	FIXSessions  []FIXSession  `toml:"fix_sessions" comment:"Who may log on over FIX."`
 	OUCHAccounts []OUCHAccount `toml:"ouch_accounts" comment:"Who may log in over OUCH."`
