@@ -72,7 +72,6 @@ var mayImport = map[string][]string{
 	"internal/gateway/web":       {"book", "internal/apikey", "internal/fixedpoint", "internal/gateway", "internal/logon", "internal/listing", "internal/rate", "internal/store/reports", "marketdata/bulk", "marketdata/web", "marketdata/ws"},
 	"internal/client/rest":       {"internal/apikey"},
 	"internal/gateway/idle":      {},
-	"internal/server/page":       {},
 	"internal/gateway":           {"internal/apikey", "book", "fix", "ouch", "internal/store/reports", "internal/gateway", "internal/logon", "internal/proxied", "internal/listing"},
 	"internal/config":            {"book", "internal/fixedpoint", "internal/listing", "internal/schedule", "consensus", "rdmaio", "marketdata/web", "internal/logon", "internal/store", "internal/cli", "internal/membership"},
 	"internal/reference":         {"book", "internal/config", "internal/logon", "internal/listing", "internal/cli/spelling", "internal/cli/textfile"},
