@@ -3,7 +3,6 @@ package book
 import (
 	"bytes"
 	"encoding/binary"
-	"hash/maphash"
 	"math"
 	"strings"
 	"sync/atomic"
@@ -65,15 +64,12 @@ const Amended uint8 = 1 << 1
 type DetailsTable struct {
 	view atomic.Pointer[detailsView]
 
-	// The market's own. index finds equal details: numbers by hash, 0 free, at most half full.
-	// today is the first number of this day; limit how many a day has.
-	index []uint32
+	// The market's own. today is the first number of this day; limit how many a day has.
+	index detailsIndex
 	next  uint32
 	today uint32
 	limit int
-	// indexed is the lowest number that the index needs. Older details are only read.
-	indexed uint32
-	key     []byte
+	key   []byte
 	// renews: an order's details have a number of its day, so its reports can be read until the
 	// next day ends.
 	renews bool
@@ -91,7 +87,7 @@ const detailsChunkLen = 256
 type detailsChunk [detailsChunkLen][]byte
 
 func newDetailsTable(limit int) *DetailsTable {
-	t := &DetailsTable{index: make([]uint32, 64), next: 1, today: 1, limit: limit}
+	t := &DetailsTable{next: 1, today: 1, limit: limit}
 	t.view.Store(&detailsView{})
 	return t
 }
@@ -180,38 +176,6 @@ func (t *DetailsTable) number(d *Details, more []byte) uint32 {
 	return t.numberOfKey(t.renewBelow())
 }
 
-// numberOfKey is number for the encoded details in key, and not below lowest. It allocates only for
-// what is new.
-func (t *DetailsTable) numberOfKey(lowest uint32) uint32 {
-	if string(t.key) == string(noDetailsKey[:]) {
-		return 0
-	}
-	at, found := t.find(t.key)
-	if found && t.index[at] >= lowest {
-		return t.index[at]
-	}
-	number := t.add(bytes.Clone(t.key))
-	t.index[at] = number
-	if 2*int(t.next-max(t.view.Load().first, t.indexed)) >= len(t.index) {
-		t.reindex()
-	}
-	return number
-}
-
-// detailsSeed keeps a client from choosing details that share one place in the index.
-var detailsSeed = maphash.MakeSeed()
-
-// find returns where the index has equal details, or would have them.
-func (t *DetailsTable) find(key []byte) (at int, found bool) {
-	v, mask := t.view.Load(), len(t.index)-1
-	for at = int(maphash.Bytes(detailsSeed, key)) & mask; t.index[at] != 0; at = (at + 1) & mask {
-		if bytes.Equal(v.at(t.index[at]), key) {
-			return at, true
-		}
-	}
-	return at, false
-}
-
 // add puts encoded details under the next number. No event has that before add is done, so nobody
 // reads what is being written.
 func (t *DetailsTable) add(b []byte) uint32 {
@@ -220,7 +184,7 @@ func (t *DetailsTable) add(b []byte) uint32 {
 		v = &detailsView{first: number, chunks: []*detailsChunk{{}}}
 		t.view.Store(v)
 	} else if int(number/detailsChunkLen-v.first/detailsChunkLen) == len(v.chunks) {
-		v = &detailsView{first: v.first, chunks: append(v.chunks[:len(v.chunks):len(v.chunks)], &detailsChunk{})}
+		v = &detailsView{first: v.first, chunks: append(v.chunks, &detailsChunk{})} // older views end before it
 		t.view.Store(v)
 	}
 	v.chunks[len(v.chunks)-1][number%detailsChunkLen] = b
@@ -228,27 +192,12 @@ func (t *DetailsTable) add(b []byte) uint32 {
 	return number
 }
 
-// reindex makes the index anew for what is kept, the later one of equal details.
-func (t *DetailsTable) reindex() {
-	v := t.view.Load()
-	first, size := max(v.first, t.indexed), 64
-	for size < 4*int(t.next-first) {
-		size *= 2
-	}
-	t.index = make([]uint32, size)
-	for number := first; number < t.next; number++ {
-		if b := v.at(number); b != nil {
-			at, _ := t.find(b)
-			t.index[at] = number
-		}
-	}
-}
-
 // beginDay begins a day. It returns the first number that is kept: the details of the day that
 // ended stay readable, since its reports may be asked for again. Then takeOver gets the numbers
 // that are still in use, and endDay forgets the older details.
 func (t *DetailsTable) beginDay() (kept uint32) {
 	kept, t.today = t.today, t.next
+	t.index.beginDay()
 	return kept
 }
 
@@ -270,7 +219,8 @@ const (
 // endDay also keeps older details from the number inUse on: the newest, as far as there is room.
 func (t *DetailsTable) endDay(kept, inUse uint32) {
 	v, size := t.view.Load(), 0
-	for t.indexed = kept; kept > max(inUse, v.first, 1) && t.indexed-kept < maxOlderDetails; kept-- {
+	t.index.endDay(kept)
+	for yesterday := kept; kept > max(inUse, v.first, 1) && yesterday-kept < maxOlderDetails; kept-- {
 		if size += len(v.at(kept - 1)); size > maxOlderDetailsBytes {
 			break
 		}
@@ -278,7 +228,6 @@ func (t *DetailsTable) endDay(kept, inUse uint32) {
 	if drop := int(kept/detailsChunkLen - v.first/detailsChunkLen); kept > v.first && len(v.chunks) > 0 {
 		t.view.Store(&detailsView{first: kept, chunks: append([]*detailsChunk(nil), v.chunks[min(drop, len(v.chunks)):]...)})
 	}
-	t.reindex()
 }
 
 // code is the table's section of a snapshot.

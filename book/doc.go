@@ -43,7 +43,7 @@
 //	work.go, backlog.go              the budget of a command; matching that goes on in later ones
 //	risk.go, funds.go                an order against limits; against funds
 //	order_quota.go, id_quota.go      a participant's share of open orders; a session's of client ids
-//	describe.go, details.go          an order's optional fields; their table
+//	describe.go, details*.go         an order's optional fields; their table and its index
 //	change.go, replace.go            cancel and reduce; replace
 //	request.go                       requests that leave out terms of their order
 //	status.go, outcome.go            status requests; the outcomes of orders that have ended

@@ -1,0 +1,38 @@
+package book
+
+import (
+	"runtime"
+	"testing"
+)
+
+// An index that is built anew shows in the bytes that one command allocates: 4 MiB at 262,144
+// details. Here neither a step of 256 orders nor a change of day allocates more than a few parts
+// of a map, however many details there are.
+func TestNoCommandRebuildsTheIndexOfDetails(t *testing.T) {
+	const details, step, mostBytes = 300_000, 256, 256 << 10
+	table := newDetailsTable(2 * details)
+	allocated := func(f func()) uint64 {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		f()
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	for first := 1; first <= details; first += step {
+		if n := allocated(func() {
+			for i := first; i < first+step; i++ {
+				table.number(&Details{Expire: int64(i)}, nil)
+			}
+		}); n > mostBytes {
+			t.Fatalf("the details from %d on allocate %d bytes", first, n)
+		}
+	}
+	if n := allocated(func() { table.endDay(table.beginDay(), table.next) }); n > mostBytes {
+		t.Errorf("the change of day allocates %d bytes", n)
+	}
+	for i := 1; i <= details; i++ { // some of them share a hash
+		if n := table.number(&Details{Expire: int64(i)}, nil); n != uint32(i) {
+			t.Fatalf("details %d have the number %d", i, n)
+		}
+	}
+}
