@@ -122,18 +122,6 @@ func (r *Replica) idsDue() int {
 	return r.cfg.IDsDue(r.market.Resting(), bounds.ClientIDs)
 }
 
-// prepareTable has the market's next table of ids made before it is needed.
-func (r *Replica) prepareTable() {
-	o := &r.ids
-	if t := o.spare.Swap(nil); t != nil {
-		r.market.Spare(t)
-		o.making = false
-	} else if due, m := r.idsDue(), r.market; !o.making &&
-		(due > 0 && m.NeedsSpare() && m.NewIDs() > due/2 || m.NewDayNeedsSpare()) {
-		o.making = true
-		o.store.Go(func() { o.spare.Store(book.NewIDTable(r.host.limits)) })
-	}
-}
 
 // takeRequest gives a client's next command, behind the Recalls that it needs; nothing: none waits.
 // The entry has room for so many bytes, and for one command at least.
@@ -150,6 +138,29 @@ func (r *Replica) takeRequest(room int) []book.Command {
 		}
 	}
 	return nil
+}
+
+// makeFirstSpare makes a second table of ids before the replica serves. It reserves gigabytes, which
+// starts several collections, and all replicas would need it at the same command.
+func (r *Replica) makeFirstSpare() {
+	r.ids.spare.Store(book.NewIDTable(r.host.limits))
+	r.ids.making = true
+}
+
+// prepareTable gives the market its next table of ids before that is needed. The replica keeps a
+// spare until then, since the market may be replaced.
+func (r *Replica) prepareTable() {
+	o, m, due := &r.ids, r.market, r.idsDue()
+	if soonSealed := due > 0 && m.NeedsSpare() && m.NewIDs() > due/2; !soonSealed && !m.NewDayNeedsSpare() {
+		return
+	}
+	if t := o.spare.Swap(nil); t != nil {
+		m.Spare(t)
+		o.making = false
+	} else if !o.making {
+		o.making = true
+		o.store.Go(func() { o.spare.Store(book.NewIDTable(r.host.limits)) })
+	}
 }
 
 // appendIDSteps appends the next step by which ids leave the memory (book/id_seal.go). Without room
