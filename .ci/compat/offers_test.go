@@ -1,7 +1,7 @@
 package main
 
 // .ci/compat/run compiles this file into the package of a program, in this tree or in that of a
-// release, together with a line that declares configuration as the program's Config.
+// release, together with a line that declares configuration as the program's default Config.
 
 import (
 	"encoding"
@@ -12,17 +12,22 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pelletier/go-toml/v2"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-// TestListOffers writes the program's commands, flags and configuration keys to the file that
-// OFFERS names, one on each line. A line of what --help does not show begins with "hidden ".
+// TestListOffers writes the program's commands, flags, configuration keys and default values to the
+// file that OFFERS names, one on each line. A line of what --help does not show begins with
+// "hidden ".
 func TestListOffers(t *testing.T) {
 	root := rootCommand()
 	root.InitDefaultVersionFlag()
 	lines := commandOffers(root, root.Name(), false)
 	lines = append(lines, keyOffers(reflect.TypeOf(configuration), root.Name()+" key ")...)
+	if !reflect.ValueOf(configuration).IsZero() { // replicate has no struct of defaults
+		lines = append(lines, keyDefaults(t, root.Name()+" key ")...)
+	}
 	slices.Sort(lines)
 	text := strings.Join(slices.Compact(lines), "\n") + "\n"
 	if err := os.WriteFile(os.Getenv("OFFERS"), []byte(text), 0o644); err != nil {
@@ -46,6 +51,7 @@ func commandOffers(c *cobra.Command, path string, hidden bool) (lines []string) 
 	}
 	addFlag := func(f *pflag.Flag) {
 		add(f.Hidden, fmt.Sprintf("%s --%s %s", path, f.Name, f.Value.Type()))
+		add(f.Hidden, fmt.Sprintf("%s --%s default %q", path, f.Name, f.DefValue))
 		if f.Shorthand != "" {
 			add(f.Hidden, fmt.Sprintf("%s -%s is --%s", path, f.Shorthand, f.Name))
 		}
@@ -95,4 +101,29 @@ func valueOffers(value reflect.Type, key string) []string {
 		return []string{key + " float"}
 	}
 	return []string{key + " " + value.Kind().String()}
+}
+
+// keyDefaults lists the default of each key, as a file has it. It leaves out the lists of tables,
+// which are samples: a file without instruments has none.
+func keyDefaults(t *testing.T, prefix string) (lines []string) {
+	var top map[string]any
+	text, err := toml.Marshal(configuration)
+	if err == nil {
+		err = toml.Unmarshal(text, &top)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var list func(prefix string, table map[string]any)
+	list = func(prefix string, table map[string]any) {
+		for key, value := range table {
+			if below, isTable := value.(map[string]any); isTable {
+				list(prefix+key+".", below)
+			} else if values, _ := value.([]any); len(values) == 0 || reflect.TypeOf(values[0]).Kind() != reflect.Map {
+				lines = append(lines, fmt.Sprintf("%s%s default %q", prefix, key, fmt.Sprint(value)))
+			}
+		}
+	}
+	list(prefix, top)
+	return lines
 }
