@@ -122,7 +122,6 @@ func (r *Replica) idsDue() int {
 	return r.cfg.IDsDue(r.market.Resting(), bounds.ClientIDs)
 }
 
-
 // takeRequest gives a client's next command, behind the Recalls that it needs; nothing: none waits.
 // The entry has room for so many bytes, and for one command at least.
 func (r *Replica) takeRequest(room int) []book.Command {
@@ -140,8 +139,8 @@ func (r *Replica) takeRequest(room int) []book.Command {
 	return nil
 }
 
-// makeFirstSpare makes a second table of ids before the replica serves. It reserves gigabytes, which
-// starts several collections, and all replicas would need it at the same command.
+// makeFirstSpare makes a second table of ids before the replica serves. It reserves gigabytes,
+// which starts several collections, and all replicas would need it at the same command.
 func (r *Replica) makeFirstSpare() {
 	r.ids.spare.Store(book.NewIDTable(r.host.limits))
 	r.ids.making = true
