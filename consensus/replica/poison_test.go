@@ -107,6 +107,9 @@ func newPoisoned(t *testing.T, durability string) *poisoned {
 	c.start(1, 2, 3)
 	c.propose("first")
 	c.haveText("first ", 1, 2, 3)
+	for _, r := range c.replicas[1:] { // a late replica has the state first, and would not replay it
+		c.wait("all journals count", r.storage.counts.Load)
+	}
 	return c
 }
 
