@@ -33,6 +33,7 @@ var rareCases = map[string]rareCase{
 	"a fetched journal is taken for a backup":   {3, 24, DurabilityDisk, (*operator).mountLateBesideALearner},
 	"a journal that was cut short counts":       {3, 3, DurabilityDisk, (*operator).setBackWithinARun},
 	"damage before a snapshot stops a recovery": {3, 12, DurabilityDisk, (*operator).continueFromADamagedJournal},
+	"a lost journal refuses an order":           {3, 3, DurabilityDisk, (*operator).loseRestoredJournals},
 }
 
 // run returns the first operator with a finding; nil: there is none.
@@ -218,6 +219,23 @@ func (o *operator) continueFromADamagedJournal(int) {
 	}
 	o.lose(o.hosts[0])
 	o.lose(o.hosts[1])
+}
+
+// loseRestoredJournals damages all snapshots of a cluster that was restored on two hosts. Only the
+// journal of the old cluster is left, on the third host.
+func (o *operator) loseRestoredJournals(int) {
+	o.takeBackup()
+	o.restore(o.hosts[:2])
+	o.settle()
+	o.end(stopped, o.hosts...)
+	for _, h := range o.hosts[:2] {
+		for name, content := range filesOf(h.disk) {
+			if strings.HasSuffix(name, ".snapshot") {
+				_ = h.disk.Flip(filepath.Join(journalDir, name), int64(len(content)-1), 2)
+			}
+		}
+		delete(o.holds, h.disk)
+	}
 }
 
 // The others cannot tell that a whole host was set back while the one that knows is away. When that

@@ -33,7 +33,9 @@ func (m *Member) HasJournal() bool { return m.record.Log > 0 && !m.lost }
 // gone over to that cluster.
 func (m *Member) meetCluster(in *Message) bool {
 	i := &in.Info
-	if m.strangers[in.From] = (peer{*i, m.tick}); m.record.Log == 0 {
+	// A journal that leads to no state may still be repaired, so only an operator gives it up.
+	givenUp := m.lost && in.Forced && !planted("a lost journal refuses an order")
+	if m.strangers[in.From] = (peer{*i, m.tick}); m.record.Log == 0 || givenUp {
 		// It has nothing to lose. Its own cluster may be the one that was given up.
 		goesOver := (i.Lives || in.Forced) && !m.runs && m.start == nil && m.record.Accepted == 0 && !m.ownClusterLives()
 		if goesOver {
