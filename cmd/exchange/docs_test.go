@@ -94,7 +94,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 	known["participant_groups"], known["participant_limits"] = true, true
 	var source strings.Builder
 	for _, pattern := range []string{"../../internal/server/*.go", "../../internal/server/*/*.go",
-		"../../marketdata/web/*.go", "../../internal/membership/*.go"} {
+		"../../internal/replicaapi/*.go", "../../marketdata/web/*.go", "../../internal/membership/*.go"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			text, err := os.ReadFile(file)

@@ -31,6 +31,9 @@ func TestPage(t *testing.T) {
 	}
 	said := bufio.NewReader(out)
 	first, _ := said.ReadString('\n')
+	for strings.HasPrefix(first, "* the replicas are still starting") { // on a busy machine
+		first, _ = said.ReadString('\n')
+	}
 	second, _ := said.ReadString('\n')
 	rest := make(chan string)
 	go func() { all, _ := io.ReadAll(said); rest <- string(all) }()

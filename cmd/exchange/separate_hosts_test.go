@@ -46,7 +46,19 @@ func TestOnlyTheVotersFilesLowerTheDurability(t *testing.T) {
 		s.write(id, lowered)
 		s.end(id)
 		s.start(id)
-		s.voting(4)
+		if id != 2 {
+			s.voting(4)
+			continue
+		}
+		// Half of the voters have no journal now, so orders pause until the next one is restarted.
+		s.until("4 replicas vote", func() bool {
+			all := map[int]string{}
+			for _, id := range []int{1, 2, 3, 5} {
+				all[id] = s.member(id).HTTP
+			}
+			survey := cluster.Look(all, false)
+			return survey.Voters() == 4
+		})
 	}
 	s.until("status and the metrics show it", func() bool {
 		out, _, _ := run(t, "", "status", "-c", s.file[1])
