@@ -224,6 +224,10 @@ func (o *operator) continueFromADamagedJournal(int) {
 // loseRestoredJournals damages all snapshots of a cluster that was restored on two hosts. Only the
 // journal of the old cluster is left, on the third host.
 func (o *operator) loseRestoredJournals(int) {
+	for range 10 { // so that the backup begins with a snapshot
+		o.enter(20)
+		o.settle()
+	}
 	o.takeBackup()
 	o.restore(o.hosts[:2])
 	o.settle()
