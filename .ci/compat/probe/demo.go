@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"time"
 )
 
@@ -80,11 +81,14 @@ func probeDemo(program string, seen *lineSet, complete func() bool) (failed []st
 	return d.runSteps(complete), nil
 }
 
-// awaitStart waits until the demo has printed how to end it, which it does when it is ready.
+// readyText is what a demo prints when it is ready: how to end it, or at 224094b what to try.
+var readyText = regexp.MustCompile(`Ctrl-C|and then: +kill -9`)
+
+// awaitStart waits until the demo is ready.
 func (d *demo) awaitStart(outputFile string, ended <-chan struct{}) error {
 	for deadline := time.After(timeout); ; {
 		output, _ := os.ReadFile(outputFile)
-		if bytes.Contains(output, []byte("Ctrl-C")) {
+		if readyText.Match(output) {
 			text, err := os.ReadFile(filepath.Join(d.values["dir"], "cluster.json"))
 			if err != nil {
 				return err
