@@ -148,7 +148,7 @@ func (d *Details) appendTo(dst, more []byte) []byte {
 func decodeDetails(b []byte) Details {
 	word, end := func(i int) int64 { return int64(binary.LittleEndian.Uint64(b[8*i:])) }, fieldsEnd(b)
 	d := Details{Expire: word(0), Trail: word(1), MinQty: word(2), Display: word(3), SelfTrade: SelfTrade(b[32]),
-		Fields: string(b[detailsFixed:end])}
+		Fields: textOf(b[detailsFixed:end])}
 	if end < len(b) {
 		_, _ = decodeAdded(b, end+1, d.added()) // appendTo wrote them, under rules that this program knows
 	}
