@@ -16,7 +16,7 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 	m.complete(slot, over)
 	c := m.cmd
 	request = m.ids.Look(c.Session, c.ClientID.raw())
-	reason := c.Reason
+	reason, o := c.Reason, m.order(slot)
 	switch {
 	case reason != NoReason:
 	case request.Numbered && !m.numbers():
@@ -26,7 +26,7 @@ func (m *Market) target() (slot uint32, request clientid.Place) {
 	case c.ClientID[0] != 0 && !request.Numbered && c.Kind != Cancel && m.noMoreIDs() != NoReason:
 		// a Cancel needs no id: an order can always be taken out
 		reason = m.noMoreIDs()
-	case slot != 0 && m.cmd.differs(&m.ref, m.order(slot).Kind, m.order(slot).ID), over != nil && m.cmd.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
+	case slot != 0 && c.differs(&m.ref, o.Kind, o.ID), over != nil && c.differs(&m.ref, levels.KindOf(over.Kind), over.ID):
 		reason = OrderDiffers
 	case over != nil:
 		reason = TooLateToCancel

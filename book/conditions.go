@@ -16,7 +16,7 @@ import "exchange/book/internal/refdata"
 // own.
 
 // typeSet is a set of order types, as bits.
-type typeSet uint
+type typeSet uint32
 
 const (
 	// unpriced types trade at any price and never rest.
@@ -26,7 +26,7 @@ const (
 	trailing typeSet = 1<<TrailingStop | 1<<TrailingStopLimit
 )
 
-func (s typeSet) has(t OrderType) bool { return s>>t&1 != 0 }
+func (s typeSet) has(t OrderType) bool { return t < 32 && s&(1<<(t&31)) != 0 }
 
 // conditionsReason returns the reject reason if the command's conditions are invalid.
 func (c *Command) conditionsReason(now int64, b *refdata.Listed) Reason {

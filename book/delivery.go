@@ -74,18 +74,20 @@ func (d *delivery) keep(e *Event, sessions []session.State) {
 	if st.noteDetails(e.Details()); !outlivesReset(e) {
 		return
 	}
+	made := madeAway
+	if st.waiting {
+		made = madeWaiting
+	} else if sessions[e.Session].Connected {
+		made = madeConnected
+	}
 	if st.len() >= maxUndelivered {
 		d.loseOldest(st)
 	} else if d.reports.len >= maxUndeliveredOfAll {
 		d.loseOldest(fullest(d.periods[:len(sessions)]))
 	}
 	r := d.reports.push(&st.pending)
-	switch r.Event, r.number, r.made = *e, e.OutSeq, madeAway; {
-	case st.waiting:
-		r.made = madeWaiting
-	case sessions[e.Session].Connected:
-		r.made = madeConnected
-	}
+	r.number, r.made = e.OutSeq, made
+	r.set(e)
 }
 
 // noteDetails keeps the details of a report from being forgotten; number 0: it has none.

@@ -20,7 +20,7 @@ func (m *Market) noMoreIDs() Reason {
 	if left <= 0 {
 		return ClientIDsFull
 	}
-	if s := &m.sessions.All[m.cmd.Session]; m.rules >= shareBehaviour && (s.IsFIX() || s.IsWeb()) && s.Requests() > uint64(left) {
+	if s := &m.sessions.All[m.cmd.Session]; s.Requests() > uint64(left) && m.rules >= shareBehaviour && (s.IsFIX() || s.IsWeb()) {
 		return ShareOfIDsFull
 	}
 	return NoReason

@@ -184,10 +184,11 @@ func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, [
 		if large {
 			m.lookAhead(commands, i)
 		}
-		if out = m.Apply(&commands[i], out[:0]); len(m.parts.packed) != 0 {
-			out = m.parts.give(&commands[i], out, then)
+		c := &commands[i]
+		if out = m.Apply(c, out[:0]); len(m.parts.packed) != 0 {
+			out = m.parts.give(c, out, then)
 		} else {
-			then(&commands[i], out)
+			then(c, out)
 		}
 	}
 	return out[:cap(out)]
@@ -276,7 +277,7 @@ func (m *Market) nextEvent() *Event {
 // event appends an empty event of a kind and returns it to be filled, until the next one.
 func (m *Market) event(kind EventKind) *Event {
 	e := m.nextEvent()
-	*e = Event{}
+	e.clear()
 	e.Kind, e.Index, e.Time = kind, m.counters.index, m.counters.time
 	return e
 }

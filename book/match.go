@@ -215,6 +215,7 @@ func (m *Market) arrive(slot, minimum uint32) {
 		why = m.fillable(o, minimum, MinimumNotMet)
 	}
 	switch {
+	case why == NoReason && !m.orders.crossesAny(o): // most orders have nothing to match
 	case why == NoReason:
 		r := m.venue.reachOf(&m.ref, o)
 		why = m.match(slot, &r, atOnce)
@@ -398,9 +399,10 @@ func (m *Market) rest(slot uint32) {
 // place puts an order into a ladder and counts it.
 func (m *Market) place(slot uint32, ladder uint8, price int64) {
 	m.orders.Enqueue(slot, ladder, price, m.counters.index)
-	m.expose(m.order(slot), 1)
+	o := m.order(slot)
 	m.counters.resting++
-	m.sessions.All[m.order(slot).Session].OpenOrders++
+	m.sessions.All[o.Session].OpenOrders++
+	m.expose(o, 1)
 }
 
 // withdraw is place undone.

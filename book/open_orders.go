@@ -132,12 +132,9 @@ func (orders *openOrders) marketQty(instrument uint16, side Side) int64 {
 // crossesAny reports whether there is anything on the other side at a price that the order reaches.
 func (orders *openOrders) crossesAny(o *order) bool {
 	ladders := orders.Of(o.Instrument)
-	for _, l := range [2]*levels.Ladder{&ladders[1-o.Side], &ladders[levels.AllOrNones+1-o.Side]} {
-		if l.Best != 0 && o.crosses(orders.Level(l.Best).Price) {
-			return true
-		}
-	}
-	return false
+	other := ^o.Side & 1
+	best, whole := ladders[other].Best, ladders[levels.AllOrNones+other].Best
+	return best != 0 && o.crosses(orders.Level(best).Price) || whole != 0 && o.crosses(orders.Level(whole).Price)
 }
 
 // postPrice returns the price of an order that is only to rest, or why it cannot have one. What

@@ -18,7 +18,8 @@ func (m *Market) keepOutcome(slot uint32, why Reason) {
 	r := m.ids.End(o.Number)
 	r.Price, r.ID, r.Notional, r.Qty, r.Open = o.Price, o.ID, o.Notional, o.Qty, o.Open
 	r.Number, r.Kind, r.Stop, r.Details, r.Why = o.Number, o.Word(), 0, 0, 0
-	if t := m.orders.Terms(slot); o.Marks&levels.HasTerms != 0 {
+	if o.Marks&levels.HasTerms != 0 {
+		t := m.orders.Terms(slot)
 		r.Stop, r.Details = t.Stop, t.Details
 	}
 	if o.Open != 0 && why != UserRequest {

@@ -166,14 +166,16 @@ func (m *Market) openValue(o *order) int64 {
 // expose counts an order that has come into a ladder (sign 1), or is about to leave it (sign -1).
 // Each change of an open order's price or quantity lies between two such calls.
 func (m *Market) expose(o *order, sign int64) {
-	participant, v := m.sessions.All[o.Session].Participant, m.venue.of[o.Instrument]
-	a := &m.ledger.accounts[participant]
-	if a.funded {
-		a.hold(m.product(o.Instrument), o, m.matching.heldAt(&m.orders, o), sign)
+	l := &m.ref.Instruments[o.Instrument]
+	participant, v, open := m.sessions.All[o.Session].Participant, m.venue.of[o.Instrument], int64(o.Open)*l.Lot
+	value := o.Price * l.Tick * open
+	if o.typ() != Limit || m.ref.decimals(o.Instrument) != 0 { // otherwise openValue gives the same
+		value = m.openValue(o)
 	}
-	a.countOpen(m.openValue(o), sign)
+	a := &m.ledger.accounts[participant]
+	a.countOpen(value, sign)
 	h := v.positions.Of(participant)
-	h.Open[o.Side&1] += sign * int64(o.Open) * m.ref.Instruments[o.Instrument].Lot
+	h.Open[o.Side&1] += sign * open
 	h.Orders += int32(sign)
 	if v.phase.IsCall() {
 		v.changed = 1
@@ -186,6 +188,9 @@ func (m *Market) expose(o *order, sign int64) {
 		v.postOnly += int(sign)
 	default:
 		v.allOrNone, h.AllOrNone = v.allOrNone+int(sign), h.AllOrNone+int32(sign)
+	}
+	if a.funded {
+		a.hold(m.product(o.Instrument), o, m.matching.heldAt(&m.orders, o), sign)
 	}
 }
 

@@ -70,7 +70,7 @@ func (e *Event) Source() (session uint16, outSeq uint64) {
 
 // setCopyOf makes the event a drop copy of a report. It is still to be sent.
 func (e *Event) setCopyOf(report *Event) {
-	*e = *report
+	e.set(report)
 	e.Feed, e.FeedSeq = 0, 0
 	e.Seconds, e.InSeq, e.Flags = report.Session, report.OutSeq, DropCopy|report.Flags&Amended
 }

@@ -37,7 +37,9 @@ func (s *Store) Rename(slot uint32, id *clientid.ID) {
 
 // name gives an id to an order that has none.
 func (s *Store) name(slot uint32, o *Order, session uint16, id *clientid.ID) {
-	o.Name, o.Session, o.hash, s.owners[slot] = *id, session, clientid.ChainHash(session, id), session
+	o.Name = *id
+	o.Session, s.owners[slot] = session, session
+	o.hash = clientid.ChainHash(session, id)
 	head := s.byName.Head(o.hash)
 	o.sameChain, *head = *head, slot
 	for s.byName.Short(chainsPerOrder * s.used) {
