@@ -143,15 +143,20 @@ func pack(dst *[maxFixed]byte, base, report *words) uint32 {
 	return uint32(n)
 }
 
+// unusedBits is by how many bits a packed word is shorter than a whole one, by its two bits.
+var unusedBits = [4]uint8{1: 48, 2: 32}
+
 // unpack reads the report that src begins with, and no byte behind it.
 func unpack(report, base *words, src []byte) {
 	*report = *base
-	end := uint64(8)
+	_ = src[packedLen(src)-1]
+	last := unsafe.Pointer(&src[0]) // the last eight bytes that were read
 	for sizes := binary.LittleEndian.Uint64(src); sizes != 0; {
 		at := bits.TrailingZeros64(sizes) & 62
-		size := uint64(1) << (sizes >> at & 3)
-		end, sizes = end+size, sizes&^(3<<at)
-		report[at/2] ^= binary.LittleEndian.Uint64(src[end-8:end]) >> ((64 - 8*size) & 63)
+		size := sizes >> at & 3
+		sizes ^= size << at
+		last = unsafe.Add(last, 1<<size)
+		report[at/2] ^= binary.LittleEndian.Uint64((*[8]byte)(last)[:]) >> (unusedBits[size] & 63)
 	}
 }
 
