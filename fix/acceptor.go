@@ -26,6 +26,8 @@ type AcceptorConfig struct {
 	Market MarketView
 	// Gateway is the id by which the book knows this acceptor's replica (book.Command.LogonAt).
 	Gateway int
+	// Originals makes drop copies cheaper, if the acceptors of a market share it; nil: none.
+	Originals *Originals
 }
 
 const (

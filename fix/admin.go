@@ -31,6 +31,7 @@ type EncodeContext struct {
 
 	second     secondText
 	details    *reportDetails // made at its first use; a pointer keeps the context comparable
+	originals  *Originals     // nil: reports are neither kept for drop copies nor taken from there
 	days       *[]TradingDay  // of the instruments of the next SecurityList; nil: it has no bands
 	possResend bool           // 97=Y goes into the next header
 }
@@ -48,6 +49,9 @@ func EncodeEvent(dst []byte, ev *book.Event, ctx *EncodeContext) []byte {
 		return encodeMassCancelReport(dst, ev, ctx)
 	case book.Accepted, book.Rejected, book.Filled, book.Cancelled, book.Reduced, book.Replaced, book.Triggered,
 		book.Told, book.TradeCancelled:
+		if ctx.originals != nil {
+			return encodeLiveReport(dst, ev, ctx)
+		}
 		return encodeExecutionReport(dst, ev, ev, ctx)
 	case book.CarriedOver:
 		return encodeCarriedOver(dst, ev, ctx)

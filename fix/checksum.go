@@ -2,13 +2,24 @@ package fix
 
 import "encoding/binary"
 
-// checkSum is the sum of all bytes modulo 256. It adds whole words, and their even bytes apart in
-// four lanes of 16 bits; the difference is the odd bytes, in four lanes too.
-func checkSum(b []byte) (sum uint8) {
+// vectorBytes is how many bytes a vector instruction reads at once (vector_amd64.go).
+const vectorBytes = 32
+
+// checkSum is the sum of all bytes modulo 256.
+func checkSum(b []byte) uint8 {
+	if hasAVX2 && len(b) >= vectorBytes {
+		return checkSumAVX2(&b[0], len(b))
+	}
+	return checkSumSoft(b)
+}
+
+// checkSumSoft adds whole words, and their even bytes apart in four lanes of 16 bits; the
+// difference is the odd bytes, in four lanes too.
+func checkSumSoft(b []byte) (sum uint8) {
 	const lanes = 0x00ff00ff00ff00ff
 	const atOnce = 1024 // bytes: so few that each lane stays below 2^16
 	for ; len(b) > atOnce; b = b[atOnce:] {
-		sum += checkSum(b[:atOnce])
+		sum += checkSumSoft(b[:atOnce])
 	}
 	if len(b) < 8 {
 		for _, c := range b {

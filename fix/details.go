@@ -219,6 +219,8 @@ type reportDetails struct {
 	// sent is how many of the fields the report has so far, and next the tag of the one that
 	// follows.
 	sent, next int
+	// Where the buffer has the report's body, and the place of CopyMsgIndicator (originals.go).
+	bodyAt, indicatorAt int
 	// short is the Side of a short sale, or 0. routing has the header's extras, echoed the last
 	// fields of the body, each behind an SOH.
 	short           byte
@@ -324,7 +326,7 @@ func (d *reportDetails) prepare(ev *book.Event, what *book.Details, instrument *
 	e := encoderOn(append(append(d.text[:0], soh), what.Fields[:strings.LastIndexByte(what.Fields, soh)+1]...))
 	e.detailTerms(ev, what, instrument, ctx)
 	end := len(e.buf) - 1
-	d.text = append(e.buf, make([]byte, 8)...) // so that whole words can be read
+	d.text = slices.Grow(e.buf, vectorBytes)[:len(e.buf)+vectorBytes] // for restoreField
 	routed := false
 	for start := 0; start < end; {
 		tag, _ := parseTag(d.text, start+1)
@@ -347,8 +349,16 @@ func (d *reportDetails) prepare(ev *book.Event, what *book.Details, instrument *
 	}
 }
 
-// restoreField returns where the field at pos ends. A group's separators become SOHs again.
+// restoreField returns where the field at pos ends. A group's separators become SOHs again. The
+// text must have an SOH from pos on, and vectorBytes behind that.
 func restoreField(text []byte, pos int) int {
+	if hasAVX2 {
+		return pos + restoreFieldAVX2(&text[pos])
+	}
+	return restoreFieldSoft(text, pos)
+}
+
+func restoreFieldSoft(text []byte, pos int) int {
 	const ones, low = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f
 	for ; ; pos += 8 {
 		eight := (*[8]byte)(text[pos : pos+8])

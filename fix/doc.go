@@ -27,14 +27,16 @@
 //	details.go      Account, parties and other fields that an order carries to its reports
 //	routing.go      the same for routing fields; listed_tags.go for tags that a session lists
 //	refused_field.go  the field for which an order is refused
-//	pattern.go      with pattern_request.go: the fast path, for a request like the one before
+//	pattern.go      with pattern_*.go: the fast path, for a request like the one before
 //	execution_reports.go  encodes ExecutionReport (8) and OrderCancelReject (9) from a book.Event
+//	originals.go    makes a drop copy from the bytes of its original
 //	order_state.go  their ExecType and OrdStatus; exec_id.go and report_ids.go their ids
 //	reasons.go      the codes and texts of rejects
 //	mass_cancel.go  encodes OrderMassCancelReport (r)
 //	admin.go        encodes session messages (A 0 1 2 3 4 5) and j
 //	view_messages.go  the values that such a message carries through the book
 //	encoder.go      header, BodyLength, CheckSum; number.go timestamp.go checksum.go
+//	vector_*.go     the checksum and the search for fields with vector instructions
 //
 // # Other files
 //

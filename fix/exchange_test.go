@@ -192,11 +192,11 @@ func startTrading(t *testing.T, set func(name string, s *SessionConfig)) *tradin
 	copy(drop.OrigID[:], "HOUSE")
 	h.apply(&drop, storyStart)
 	configs = append(configs, SessionConfig{Number: 3, Sender: "T3", Target: "ISLD", DropCopy: true})
-	tr := &trading{t: t, hall: h, now: storyStart}
+	tr, originals := &trading{t: t, hall: h, now: storyStart}, new(Originals)
 	for i, cfg := range configs {
 		c := &tradingClient{name: string(rune('A' + i)), floor: &floor{session: cfg}, seq: 1}
 		set(c.name, &c.floor.session)
-		c.acceptor = NewAcceptor(AcceptorConfig{Market: h}, tradingFloor{c.floor, h})
+		c.acceptor = NewAcceptor(AcceptorConfig{Market: h, Originals: originals}, tradingFloor{c.floor, h})
 		tr.clients = append(tr.clients, c)
 		logon := "98=0|108=30"
 		if v := c.floor.session.Version; v != nil && v.ApplVerID != "" {

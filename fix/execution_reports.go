@@ -16,6 +16,12 @@ const averageDecimals, averageUnit = 4, 10_000
 //
 // The header is that of the event sent: ev itself, or the one that carries it over.
 func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) []byte {
+	e := executionReport(dst, ev, sent, ctx)
+	return ctx.details.finish(&e)
+}
+
+// executionReport is encodeExecutionReport up to the echoed fields and the trailer.
+func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encoder {
 	e := encoderOn(dst)
 	in, known := ctx.Instruments.InstrumentByNumber(ev.Instrument)
 	if !known {
@@ -23,6 +29,7 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 	}
 	v, d, decimals, refused := ctx.Version, ctx.detailsOf(ev, &in), in.tickDecimals(), refusedField(ev)
 	header(&e, ctx, "8", sent.OutSeq, sent.Time, d.routing)
+	d.bodyAt = len(e.buf)
 	places := in.Decimals.Price()
 	price := func(b []byte, ticks int64) []byte { return fixedpoint.Append(b, ticks*in.Tick, places, decimals) }
 	shares := func(b []byte, lots int64) []byte { return in.appendQuantity(b, max(lots, 0)) }
@@ -114,7 +121,7 @@ func encodeExecutionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext)
 			in.Decimals.Value(), decimals)
 	}
 	e.end(appendReportTail(b, ev, execType, ctx))
-	return d.finish(&e)
+	return e
 }
 
 // averagePrice is AvgPx (6) in units of the price divided by averageUnit.
@@ -142,8 +149,9 @@ func appendReportTail(b []byte, ev *book.Event, execType byte, ctx *EncodeContex
 	case ev.Kind == book.Told && ev.OrigID[0] != 0:
 		b = append(append(d.before(b, tagOrdStatusReqID), "\x01790="...), trimNULs(ev.OrigID[:])...)
 	}
-	if ev.Flags&book.DropCopy != 0 && !v.old {
-		b = append(d.before(b, tagCopyMsgIndicator), "\x01797=Y"...)
+	b = d.before(b, tagCopyMsgIndicator)
+	if d.indicatorAt = len(b); ev.Flags&book.DropCopy != 0 && !v.old {
+		b = append(b, copyIndicator...)
 	}
 	if ev.Kind == book.Filled && !v.old {
 		b = appendLiquidity(b, ev, ctx)

@@ -8,14 +8,14 @@ import (
 )
 
 // A request that fits a pattern does not come here: a new check of a value that is one of
-// blankTags belongs in pattern_request.go too.
+// blankTags belongs in pattern_request.go too, and one of a carried text in carriesAnyText.
 
 // newOrder turns a NewOrderSingle (D) into Enter.
 func (a *Acceptor) newOrder(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID, tagSymbol) {
 		return
 	}
-	m, first := in.m, len(a.cmds)
+	m := in.m
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Enter, in)
 	instrument, known := a.instrument(c, m)
@@ -27,7 +27,7 @@ func (a *Acceptor) newOrder(in *inbound) {
 	if refused != 0 {
 		refuseField(c, m, refused)
 	}
-	a.notePattern(in, a.cmds[first:])
+	a.notePattern(in, c)
 }
 
 // cancelRequest turns an OrderCancelRequest (F) into Cancel.
@@ -35,12 +35,12 @@ func (a *Acceptor) cancelRequest(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID) || !a.namesOrder(in, tagOrigClOrdID) {
 		return
 	}
-	m, first := in.m, len(a.cmds)
+	m := in.m
 	described := a.submitFields(a.requestFields(m))
 	c := a.orderCommand(book.Cancel, in)
 	c.Conditions = described
 	a.meant(c, m, tagOrigClOrdID)
-	a.notePattern(in, a.cmds[first:])
+	a.notePattern(in, c)
 }
 
 // namesOrder checks that a request names its order: by a ClOrdID in the field with the tag, or by
@@ -86,7 +86,7 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	if !a.clientIDs(in, tagClOrdID) || !a.namesOrder(in, tagOrigClOrdID) {
 		return
 	}
-	m, first := in.m, len(a.cmds)
+	m := in.m
 	described, refused := a.describe(m)
 	c := a.orderCommand(book.Replace, in)
 	instrument := a.meant(c, m, tagOrigClOrdID)
@@ -100,7 +100,7 @@ func (a *Acceptor) replaceRequest(in *inbound) {
 	if refused != 0 {
 		refuseField(c, m, refused)
 	}
-	a.notePattern(in, a.cmds[first:])
+	a.notePattern(in, c)
 }
 
 // fineTerms tells whether the prices or the quantities of a replace have more decimals than shares.

@@ -14,8 +14,9 @@ import (
 // request. It takes only those that pass every check, and leaves the rest to the general path;
 // FuzzPattern keeps both equal.
 type pattern struct {
-	pieces     []piece        // none: no pattern is known
-	commands   []book.Command // the request's own is the last
+	pieces     []piece // none: no pattern is known
+	command    book.Command
+	carried    carriedPattern // what is submitted ahead of the command
 	instrument Instrument     // of the last request
 	revision   uint64         // of the Listings, when instrument was looked up
 	// currency and securityType are those of the pattern's text. They have to fit each instrument.
@@ -24,11 +25,12 @@ type pattern struct {
 	misses                 uint // requests in a row that did not fit
 }
 
-// piece is up to eight bytes of a pattern's text, and the blank that follows them.
+// piece is a part of a pattern's text, and the blank that follows it.
 type piece struct {
-	text, mask uint64
-	length     uint8
-	blank      uint8
+	text   [vectorBytes]byte
+	mask   uint32 // a bit for each byte of the text
+	length uint8
+	blank  uint8
 }
 
 // The fields that are blanks.
@@ -47,6 +49,9 @@ const (
 	blankTIF
 	blankTransact
 	blankSum
+	blankUnread  // any text of a cancel that makes no difference
+	blankCarried // the first of those in pattern_carried.go
+	blanks       = 32
 )
 
 var blankTags = [...]int32{
@@ -59,14 +64,12 @@ var blankTags = [...]int32{
 // patternBytes bounds the frames that patterns are for; a power of two.
 const patternBytes = 1 << 10
 
-// filled is a frame, and where it has the values of a pattern's blanks. The frame is a copy: with
-// room behind it, words can be read without checks of bounds, which took most of the time.
+// filled is a frame, and where it has the values of a pattern's blanks. The frame is a copy: with a
+// NUL and room behind it, vectors can be read without checks of bounds.
 type filled struct {
-	frame  [patternBytes + 8]byte
-	values [16]struct{ start, end uint16 }
+	frame  [patternBytes + vectorBytes]byte
+	values [blanks]struct{ start, end uint16 }
 }
-
-func (f *filled) word(at uint) uint64 { return binary.LittleEndian.Uint64(f.frame[at%patternBytes:]) }
 
 // value is empty if the pattern has no such blank.
 func (f *filled) value(blank int) []byte {
@@ -81,8 +84,8 @@ const (
 	mostMisses, retryEvery = 8, 64
 )
 
-// notePattern notes a request that went the general way and gave these commands, and may learn it.
-func (a *Acceptor) notePattern(in *inbound, commands []book.Command) {
+// notePattern notes a request that went the general way and gave a command, and may learn it.
+func (a *Acceptor) notePattern(in *inbound, c *book.Command) {
 	p := &a.patterns[in.m.msgType()[0]-'D']
 	p.misses++
 	switch {
@@ -90,8 +93,8 @@ func (a *Acceptor) notePattern(in *inbound, commands []book.Command) {
 	case in.m.has(tagExpireDate): // its meaning changes with the market's time zone
 	case p.misses > mostMisses && p.misses%retryEvery != 0:
 		p.pieces = p.pieces[:0]
-	case (p.misses > keptMisses || len(p.pieces) == 0) && repeatable(&commands[len(commands)-1]):
-		p.learn(in.m, commands)
+	case (p.misses > keptMisses || len(p.pieces) == 0) && repeatable(c):
+		p.learn(a.session.Version, in.m, c, a.carried)
 	}
 }
 
@@ -102,8 +105,9 @@ func repeatable(c *book.Command) bool {
 		c.StopPrice|c.Trail|c.MinQty|c.Display == 0 && !c.HasAddedFields() && c.Decimals() == 0
 }
 
-func (p *pattern) learn(m *Message, commands []book.Command) {
-	p.pieces, p.commands = p.pieces[:0], append(p.commands[:0], commands...)
+func (p *pattern) learn(v *Version, m *Message, c *book.Command, carried []byte) {
+	p.pieces, p.command = p.pieces[:0], *c
+	p.carried.learn(carried)
 	p.short = shortMark(m.get(tagSide))
 	p.currency = append(p.currency[:0], m.get(tagCurrency)...)
 	p.securityType = append(p.securityType[:0], m.get(tagSecurityType)...)
@@ -111,14 +115,21 @@ func (p *pattern) learn(m *Message, commands []book.Command) {
 	from := int32(0)
 	for i, f := range m.fields {
 		blank := slices.Index(blankTags[:], f.tag)
-		if blank <= noBlank || int(m.first[f.tag]) != i+1 {
+		switch {
+		case blank > noBlank && int(m.first[f.tag]) == i+1:
+		case !v.carriesAnyText(int(f.tag)):
 			continue
+		case c.Kind == book.Cancel:
+			blank = blankUnread
+		default:
+			if blank = p.carried.addBlank(int(f.tag), m.valueAt(i)); blank == noBlank {
+				continue
+			}
 		}
-		for text := range slices.Chunk(m.frame[from:f.start], 8) {
-			var word [8]byte
-			n := copy(word[:], text)
-			p.pieces = append(p.pieces,
-				piece{text: binary.LittleEndian.Uint64(word[:]), mask: 1<<(8*n) - 1, length: uint8(n)})
+		for text := range slices.Chunk(m.frame[from:f.start], vectorBytes) {
+			next := piece{mask: uint32(uint64(1)<<len(text) - 1), length: uint8(len(text))}
+			copy(next.text[:], text)
+			p.pieces = append(p.pieces, next)
 		}
 		p.pieces[len(p.pieces)-1].blank, from = uint8(blank), f.end
 	}
@@ -131,29 +142,48 @@ func shortMark(side []byte) byte {
 	return 0
 }
 
-// fill tells whether a frame is the pattern with a value in each blank. What it reads behind the
-// frame's end does not matter: the last value has to end with the frame.
+// fill tells whether a frame is the pattern with a value in each blank. No value has a NUL or a
+// groupSeparator: such a byte ends the value, and the next piece begins with an SOH. The pattern
+// must be known, and the frame at most patternBytes long.
 func (f *filled) fill(p *pattern, frame []byte) bool {
-	copy(f.frame[:], frame)
-	clear(f.values[:])
-	at, pieces := uint(0), p.pieces
+	if f.load(frame); frame[len(frame)-1] != soh {
+		return false
+	}
+	if hasAVX2 {
+		return matchAVX2(f, &p.pieces[0], len(p.pieces), len(frame))
+	}
+	return f.matchSoft(p.pieces, len(frame))
+}
+
+func (f *filled) load(frame []byte) {
+	f.frame[copy(f.frame[:patternBytes], frame)] = 0
+	clear(f.values[:blankUnread])
+}
+
+// matchSoft tells whether the pieces with their blanks are all of the frame but its last byte.
+func (f *filled) matchSoft(pieces []piece, length int) bool {
+	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	at := 0
 	for i := range pieces {
-		piece := &pieces[i]
-		if f.word(at)&piece.mask != piece.text {
+		p := &pieces[i]
+		start := at + int(p.length)
+		if start >= length || string(f.frame[at:start]) != string(p.text[:p.length]) {
 			return false
 		}
-		if at += uint(piece.length); piece.blank == noBlank {
+		if at = start; p.blank == noBlank {
 			continue
 		}
-		start := at
-		for firstSOH(f.word(at)) == 0 { // it ends, since the frame has an SOH
-			at += 8
+		for ; ; at += 8 {
+			word := binary.LittleEndian.Uint64(f.frame[at:])
+			if ends := (word - ones*(groupSeparator+1)) &^ word & tops; ends != 0 { // as in firstSOH
+				at += bits.TrailingZeros64(ends) / 8
+				break
+			}
 		}
-		if at += uint(bits.TrailingZeros64(firstSOH(f.word(at)))) / 8; at == start {
+		if at == start {
 			return false
 		}
-		value := &f.values[int(piece.blank)%len(f.values)]
-		value.start, value.end = uint16(start), uint16(at)
+		f.values[p.blank].start, f.values[p.blank].end = uint16(start), uint16(at)
 	}
-	return int(at) == len(frame)-1
+	return at == length-1
 }

@@ -15,17 +15,21 @@ func (a *Acceptor) takeByPattern(now int64, frame []byte) bool {
 		return false
 	}
 	before := len(a.cmds)
-	a.cmds = append(a.cmds, p.commands...)
+	if len(p.carried.text) > 0 {
+		text, kept := p.carried.appendFilled(a.carried[:0], f)
+		if !kept {
+			return false
+		}
+		a.submitFields(text)
+	}
+	a.cmds = append(a.cmds, p.command)
 	c, s, throttle := &a.cmds[len(a.cmds)-1], &a.session, a.throttle
 	if !a.fillOrder(c, p, f) || !fillTerms(c, &p.instrument, f) ||
 		!throttle.take(now, s.MessagesPerSecond, s.MessageBurst) {
 		a.cmds = a.cmds[:before]
 		return false
 	}
-	for i := before; i < len(a.cmds); i++ {
-		a.cmds[i].Epoch = a.epoch
-	}
-	c.InSeq = a.expected
+	c.Epoch, c.InSeq = a.epoch, a.expected
 	a.expected++
 	a.throttle, p.misses = throttle, 0
 	return true
@@ -82,7 +86,7 @@ func (a *Acceptor) fillOrder(c *book.Command, p *pattern, f *filled) (ok bool) {
 func setID(id *book.ClientID, text []byte) bool {
 	*id = book.ClientID{}
 	copy(id[:], text)
-	return fitsID(text, book.ClientIDLen)
+	return len(text) <= len(id) // a blank has no NUL
 }
 
 // fillTerms fills quantity, price and time in force.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"exchange/book"
 )
 
 // requestShapes are requests without the header. A field without a value gets one of usualValues.
@@ -14,6 +16,13 @@ var requestShapes = []string{
 	"35=D|55|54|60|11|40=1|38|21=1",
 	"35=D|1=mine|11|18=6|21=1|38|40=2|44|54|55|58=" + strings.Repeat("long ", 20) + "|60",
 	"35=D|11|453=1|448=me|447=D|452=3|38|40=2|44|54|55|60",
+	"35=D|1|11|453=3|448=firm|447=D|452=1|448|447=D|452=12|448|447=D|452=3|38|40=2|44|54|55|59|60",
+	"35=D|50=desk|11|526|453=2|448|802=1|523=a|803=1|448|38|40=2|44|48|54=5|55|58|60|1|5001=mine",
+	"35=D|11|453=20" + strings.Repeat("|448", 20) + "|38|40=2|44|54|55|60",
+	"35=D|1|11|38|40=2|44|54|55|58|60|109|440",
+	"35=D|1|11|38|40=2|44|54|55|58=" + strings.Repeat("x", book.MaxFields-12) + "|60",
+	"35=F|1|11|453=1|448|447=D|38|41|54|55|58|60",
+	"35=G|1|11|453=2|448|448|38|40=2|41|44|54|55|58|60",
 	"35=D|11|38|40=2|44|54|55|59=6|60|126=20240301-10:00:00",
 	"35=D|11|38|40=2|44|54|55|59|60|126=20240301-10:00:00",
 	"35=D|11|38|40=4|44|54|55|60|99=2.50",
@@ -40,8 +49,11 @@ var requestShapes = []string{
 	"35=G|11|37|38|40=2|41|44|54|55|59|60",
 }
 
+var someTexts = []string{"a", "a", "448=a", "CLIENT000617", strings.Repeat("\xff", 33)}
+
 var usualValues = map[string][]string{
 	"11": {"a", "order-000123", strings.Repeat("i", 40)},
+	"1":  someTexts, "48": someTexts, "58": someTexts, "109": someTexts, "440": someTexts, "448": someTexts, "526": someTexts,
 	"41": {"b", "order-000122"},
 	"37": {"1", "4711"},
 	"38": {"100", "2500", "300.0"},
@@ -55,7 +67,7 @@ var usualValues = map[string][]string{
 var unusualValues = []string{
 	"", "0", "00", "2", "5", "6", "7", "11", "-1", "1.001", "1.00001", "1.01", "1e2", ".", "150", "x", "a\x00", "XYZ", "1|58=a",
 	strings.Repeat("9", 19), strings.Repeat("i", 41), "20240230-23:59:58", "20240229-23:59:58.12x",
-	"20240229-23:59:58,123", "20240229-23:59:57", "20240229-20:00:00", "20240301-10:00:00",
+	"a\x02b", "\x02", "\x03", strings.Repeat("y", 790), "20240229-23:59:58,123", "20240229-23:59:57", "20240229-20:00:00", "20240301-10:00:00",
 }
 
 // requestOf fills a shape. Now and then one value is the odd one, or the frame is damaged by it.
@@ -160,17 +172,17 @@ func FuzzPattern(f *testing.F) {
 func TestPatternsFollowTheClient(t *testing.T) {
 	a := activeAcceptor(FIX44)
 	a.session.MessagesPerSecond = 0
-	send := func(account int) (taken, known bool) {
+	send := func(commission int) (taken, known bool) {
 		a.msg.frame = nil
 		a.readFrame(storyStart, seal(fmt.Sprintf("8=FIX.4.4|9=?|35=D|34=%d|49=TW|52=20240229-23:59:58|56=ISLD|"+
-			"1=%d|11=a|38=1|40=1|54=1|55=ABC|60=20240229-23:59:58|10=?|", a.expected, account)))
+			"12=%d|11=a|38=1|40=1|54=1|55=ABC|60=20240229-23:59:58|10=?|", a.expected, commission)))
 		return a.msg.frame == nil, len(a.patterns[0].pieces) > 0
 	}
 	for i, want := range []struct {
-		account int
-		taken   bool
+		commission int
+		taken      bool
 	}{{1, false}, {1, true}, {2, false}, {1, true}, {2, false}, {2, false}, {2, true}} {
-		if taken, _ := send(want.account); taken != want.taken {
+		if taken, _ := send(want.commission); taken != want.taken {
 			t.Errorf("request %d is taken by a pattern: %v", i, taken)
 		}
 	}
@@ -188,5 +200,20 @@ func TestPatternsFollowTheClient(t *testing.T) {
 	}
 	if taken, _ := send(1); !taken {
 		t.Error("the pattern is not found again")
+	}
+}
+
+func TestOrdersOfOtherClientsFitAPattern(t *testing.T) {
+	a := activeAcceptor(FIX44)
+	a.session.MessagesPerSecond = 0
+	for i := range 200 {
+		a.msg.frame = nil
+		a.readFrame(storyStart, seal(fmt.Sprintf("8=FIX.4.4|9=?|35=D|34=%d|49=TW|52=20240229-23:59:58|56=ISLD|1=A%d|11=a|"+
+			"453=2|448=T%d|452=12|448=C%d|452=3|526=%[2]d|38=1|40=1|54=1|55=ABC|60=20240229-23:59:58|10=?|", a.expected, i, i%3, 7*i)))
+		want := fmt.Sprintf("1=A%d\x01453=2\x02448=T%d\x02452=12\x02448=C%d\x02452=3\x01526=%[1]d\x01", i, i%3, 7*i)
+		c := a.Commands()
+		if got := string(trimNULs(append(c[0].ClientID[:], c[0].OrigID[:]...))); got != want || i > 0 && a.msg.frame != nil {
+			t.Fatalf("order %d carries %q, want %q; taken by a pattern: %v", i, got, want, a.msg.frame == nil)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/fix"
 	"exchange/internal/apikey"
 	"exchange/ouch/soupbin"
 
@@ -33,6 +34,7 @@ type Directory struct {
 	webSessions sync.Map // their numbers, by participant
 	log         *zerolog.Logger
 	instruments instruments
+	originals   fix.Originals // the latest FIX reports, for their drop copies
 	zones       atomic.Pointer[[]*time.Location]
 }
 
