@@ -82,11 +82,13 @@ type PeerStatus struct {
 	// decided bytes that its application has not taken.
 	Lag, Unread uint64
 	Version     uint64 // its Voters.Version
+	// Heard: a heartbeat of it was read. Until then Alive is only assumed.
+	Heard bool
 }
 
 func (n *Node) peerStatus(p *peer) PeerStatus {
 	s := PeerStatus{ID: p.id, Alive: p.alive, Score: p.score, Voter: p.fresh.flags&flagVoter != 0 && n.seated(p.id), Unread: p.fresh.fuo - min(p.fresh.head, p.fresh.fuo)}
-	s.Version = p.fresh.version()
+	s.Version, s.Heard = p.fresh.version(), p.fresh.counter != 0
 	s.State = [...]string{"unknown", "granted", "reading", "known", "confirmed", "needs a state"}[p.state]
 	s.Lag = n.fuo.Offset - min(p.fresh.fuo, n.fuo.Offset)
 	switch {

@@ -16,6 +16,7 @@ func TestRareSequencesOfClusters(t *testing.T) {
 		"a founder gives up its journal among strangers":                     (*cluster).loseJournalAmongStrangers,
 		"a member without a journal starts among earlier programs":           (*cluster).startUnjournaledAmongEarlier,
 		"the founder's file alone changes the policy":                        (*cluster).changeFoundersPolicy,
+		"a member without a journal returns among strangers":                 (*cluster).returnAmongStrangers,
 		"four voters give up their journals":                                 (*cluster).lowerFourVoters,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -55,6 +56,24 @@ func (c *cluster) loseJournalAmongStrangers() {
 		}
 	}
 	c.restartWith(h, DurabilityNone)
+}
+
+// While a founder is away, the other cluster gets all other addresses that it knows. Those refuse
+// its id while it still assumes that its own members are alive.
+func (c *cluster) returnAmongStrangers() {
+	c.trusting = true
+	c.haveVoters(3)
+	c.setPolicy(DurabilityNone)
+	away := c.voters()[1]
+	known := slices.DeleteFunc(c.voters(), func(h *host) bool { return h == away })
+	c.takeAway(away)
+	for _, gone := range known {
+		c.add(true)
+		c.remove(gone)
+	}
+	for _, gone := range known {
+		c.neighbour.succeed(gone)
+	}
 }
 
 func (c *cluster) returnWithoutJournal() {

@@ -58,4 +58,10 @@ func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {
 			t.Errorf("%s: %v", fault.bug, o.finding)
 		}
 	}
+	Plant("a member is connected before it is heard")
+	for seed := uint64(1); operateClustersBy(t, seed, (*cluster).returnAmongStrangers).finding == nil; seed++ {
+		if seed == 100 {
+			t.Fatal("a member that is connected before it is heard was not found")
+		}
+	}
 }

@@ -76,7 +76,8 @@ func (r *Replica) publish() {
 	}
 	var inStep consensus.Seats
 	for _, p := range n.Peers {
-		if p.Alive && p.Version == r.members.voting.Version {
+		heard := p.Heard || planted("a member is connected before it is heard")
+		if p.Alive && heard && p.Version == r.members.voting.Version {
 			inStep = inStep.With(int(p.ID))
 		}
 	}
