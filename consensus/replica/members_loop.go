@@ -92,8 +92,9 @@ func (r *Replica) connectMembers(decided bool) bool {
 		return true
 	}
 	if err := r.unlisted(*known); err != nil && !planted("a member that has left keeps running") {
-		// A host that was started before it is added has not joined yet, and waits.
-		if decided || was.Version > 0 || r.node.Role() != consensus.Learner {
+		// A host that was started before it is added has not joined yet, and waits. One that has
+		// run before ends, as it does if it hears the list a moment before its loop begins.
+		if decided || was.Version > 0 || r.start.before != 0 || r.node.Role() != consensus.Learner {
 			r.Fail(err)
 		}
 		return false

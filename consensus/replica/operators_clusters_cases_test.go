@@ -17,6 +17,7 @@ func TestRareSequencesOfClusters(t *testing.T) {
 		"a member without a journal starts among earlier programs":           (*cluster).startUnjournaledAmongEarlier,
 		"the founder's file alone changes the policy":                        (*cluster).changeFoundersPolicy,
 		"a member without a journal returns among strangers":                 (*cluster).returnAmongStrangers,
+		"a founder is removed while it starts again":                         (*cluster).removeWhileStarting,
 		"four voters give up their journals":                                 (*cluster).lowerFourVoters,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,6 +75,20 @@ func (c *cluster) returnAmongStrangers() {
 	for _, gone := range known {
 		c.neighbour.succeed(gone)
 	}
+}
+
+// The founder runs as a learner with the first list, like a host that waits to be added.
+func (c *cluster) removeWhileStarting() {
+	c.haveVoters(3)
+	h := c.first()
+	c.end(killed, h)
+	c.start(h)
+	c.run(5*time.Second, func() bool { return h.process.Load().replica.running.Load() })
+	c.rewired(func() { h.cutOff.Store(true) })
+	c.leaving[h] = true
+	c.changeMembers(RemoveMember, h.member())
+	c.rewired(func() { h.cutOff.Store(false) })
+	c.awaitLeaving(h)
 }
 
 func (c *cluster) returnWithoutJournal() {
