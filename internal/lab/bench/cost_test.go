@@ -41,8 +41,8 @@ type cost struct {
 	allocations        uint64
 }
 
-// The allocations that remain are the book's: it copies an order's details for each report whose
-// order has other details than the one before, and keeps those that it has not seen yet.
+// The allocations that remain are for memory that stays: new details, and stored reports. Each
+// workload has a line in testdata/budgets.txt.
 var workloads = []struct {
 	name string
 	run  func(t *testing.T) cost
@@ -56,8 +56,11 @@ var workloads = []struct {
 	{"fix_plain_limits_funds", fixWorkload(costClient{limits: true, funds: true}), 0.05},
 	{"fix_plain_streamed", fixWorkload(costClient{streamed: true}), 0.05},
 	{"fix_account", fixWorkload(costClient{account: true}), 0.05},
-	{"fix_account_parties", fixWorkload(costClient{account: true, parties: true}), 1.3},
-	{"fix_account_parties_copy", fixWorkload(costClient{account: true, parties: true, dropCopy: true}), 2.5},
+	{"fix_account_parties", fixWorkload(costClient{account: true, parties: true}), 0.1},
+	{"fix_account_parties_copy", fixWorkload(costClient{account: true, parties: true, dropCopy: true}), 0.1},
+	{"fix_streamed_account_parties_copy",
+		fixWorkload(costClient{streamed: true, account: true, parties: true, dropCopy: true}), 0.1},
+	{"ouch_plain_streamed", ouchWorkload(costClient{streamed: true, ouch: true}), 0.05},
 }
 
 func TestAllocationsPerRequest(t *testing.T) {
@@ -72,35 +75,53 @@ func TestAllocationsPerRequest(t *testing.T) {
 	}
 }
 
-// BenchmarkInstructions runs each workload under callgrind: make instructions. With CALLGRIND_DIR
-// set, the profiles stay in that directory for callgrind_annotate.
+// BenchmarkInstructions runs each workload under callgrind, and fails if one is above its budget:
+// make instructions. With CALLGRIND_DIR set, the profiles stay in that directory.
 func BenchmarkInstructions(b *testing.B) {
+	budgets := readBudgets(b)
 	for _, w := range workloads {
 		b.Run(w.name, func(b *testing.B) {
-			dir := os.Getenv("CALLGRIND_DIR")
-			if dir == "" {
-				dir = b.TempDir()
+			perRequest, perCommand := countInstructions(b, w.name)
+			if budgetsApply {
+				if err := checkBudget(budgets[w.name], perRequest, func() float64 {
+					perRequest, perCommand = countInstructions(b, w.name)
+					return perRequest
+				}); err != nil {
+					b.Error(err)
+				}
 			}
-			profile := filepath.Join(dir, w.name)
-			c := exec.Command("valgrind", "--tool=callgrind", "--zero-before=*/bench.startCount",
-				"--dump-before=*/bench.stopCount", "--callgrind-out-file="+profile,
-				os.Args[0], "-test.v", "-test.run=^TestAllocationsPerRequest$/^"+w.name+"$")
-			c.Env = append(os.Environ(), "GODEBUG=asyncpreemptoff=1", "GOMAXPROCS=1")
-			out, err := c.CombinedOutput()
-			dump, _ := os.ReadFile(profile + ".1")
-			var requests, commands, instructions float64
-			found := regexp.MustCompile(`(?s)(\d+) requests, (\d+) commands.*\ntotals: (\d+)`).FindSubmatch(slices.Concat(out, dump))
-			if err != nil || found == nil {
-				b.Fatalf("no count from valgrind (apt install valgrind): %v\n%s", err, out)
-			}
-			_, _ = fmt.Sscan(string(bytes.Join(found[1:], []byte(" "))), &requests, &commands, &instructions)
-			b.ReportMetric(instructions/requests, "instructions/request")
-			if commands > 0 {
-				b.ReportMetric(instructions/commands, "instructions/command")
+			b.ReportMetric(perRequest, "instructions/request")
+			if perCommand > 0 {
+				b.ReportMetric(perCommand, "instructions/command")
 			}
 			b.ReportMetric(0, "ns/op") // hides the time
 		})
 	}
+}
+
+// countInstructions runs a workload under callgrind. perCommand is 0 where commands are not seen.
+func countInstructions(b *testing.B, workload string) (perRequest, perCommand float64) {
+	dir := os.Getenv("CALLGRIND_DIR")
+	if dir == "" {
+		dir = b.TempDir()
+	}
+	profile := filepath.Join(dir, workload)
+	c := exec.Command("valgrind", "--tool=callgrind", "--zero-before=*/bench.startCount",
+		"--dump-before=*/bench.stopCount", "--callgrind-out-file="+profile,
+		os.Args[0], "-test.v", "-test.run=^TestAllocationsPerRequest$/^"+workload+"$")
+	c.Env = append(os.Environ(), "GODEBUG=asyncpreemptoff=1", "GOMAXPROCS=1")
+	out, err := c.CombinedOutput()
+	dump, _ := os.ReadFile(profile + ".1")
+	var requests, commands, instructions float64
+	found := regexp.MustCompile(`(?s)(\d+) requests, (\d+) commands.*\ntotals: (\d+)`).FindSubmatch(slices.Concat(out, dump))
+	if err != nil || found == nil {
+		b.Fatalf("no count from valgrind (apt install valgrind): %v\n%s", err, out)
+	}
+	_, _ = fmt.Sscan(string(bytes.Join(found[1:], []byte(" "))), &requests, &commands, &instructions)
+	if commands > 0 {
+		perCommand = instructions / commands
+	}
+	return instructions / requests, perCommand
 }
 
 // Callgrind counts from startCount to stopCount. Its --toggle-collect is not reliable here: it
@@ -173,8 +194,9 @@ func bookWorkload(client costClient) func(*testing.T) cost {
 }
 
 // costClient says what a client's orders have. streamed: the replica has gateway.serve = 'all'.
-// limits and funds: its orders are checked against all limits, and need cover.
-type costClient struct{ account, parties, dropCopy, streamed, limits, funds bool }
+// limits and funds: its orders are checked against all limits, and need cover. ouch: it also has an
+// OUCH account.
+type costClient struct{ account, parties, dropCopy, streamed, limits, funds, ouch bool }
 
 // records set the limits and funds, so high that no order is refused.
 func (client costClient) records() (all []book.Record) {
@@ -285,6 +307,9 @@ func openVirtualVenue(t *testing.T, client costClient) *virtualVenue {
 	if client.dropCopy {
 		c.FIXSessions = append(c.FIXSessions,
 			config.FIXSession{Sender: fixSender(2), Target: cluster.Target, Participant: "FIRM1", DropCopy: true})
+	}
+	if client.ouch {
+		c.OUCHAccounts = []config.OUCHAccount{{Username: ouchAccount(1), Password: costPassword, Participant: "FIRM1"}}
 	}
 	c.Limits.ReportsPerSession, c.Limits.LogBytes = 1<<12, 1<<20
 	v := &virtualVenue{t: t, network: sim.New(sim.Config{})}
