@@ -397,6 +397,9 @@ func (m *Market) ending(slot uint32) Reason {
 	return NoReason
 }
 
+// mayEnd reports whether Market.ending has anything to look at.
+func (t *sweeps) mayEnd(o *order) bool { return len(t.asked) > 0 || o.Marks&levels.HasTerms != 0 }
+
 // codeSweeps is the section of what is left to be done with many orders: the pieces done and the
 // pass that went on last, the sweeps, their passes, and the day that follows.
 func (m *Market) codeSweeps(c *state.Codec) {

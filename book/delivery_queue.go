@@ -36,7 +36,7 @@ func (q *reportQueue) first() *keptReport { return &q.head.reports[q.start] }
 
 // push adds a report in which anything may be, and returns it to be written.
 func (p *reportPool) push(q *reportQueue) *keptReport {
-	at := (q.start + q.len) % reportsInChunk
+	at := uint(q.start+q.len) % reportsInChunk
 	if at == 0 {
 		c := p.spare
 		if c == nil {

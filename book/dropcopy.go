@@ -25,9 +25,7 @@ func (m *Market) copyReports(first int) {
 
 // copied reports whether reports of a kind are copied: all that change an order.
 func copied(k EventKind) bool {
-	switch k {
-	case Accepted, Rejected, Filled, Cancelled, Reduced, Replaced, Triggered, TradeCancelled:
-		return true
-	}
-	return false
+	const kinds uint64 = 1<<Accepted | 1<<Rejected | 1<<Filled | 1<<Cancelled | 1<<Reduced | 1<<Replaced |
+		1<<Triggered | 1<<TradeCancelled
+	return k < 64 && kinds&(1<<(k&63)) != 0
 }

@@ -26,7 +26,7 @@ func (m *Market) about(kind EventKind, slot uint32) *Event {
 	e := m.event(kind)
 	e.Instrument, e.Side, e.Type, e.TIF, e.Price, e.Qty = o.Instrument, o.side(), o.typ(), o.tif(), o.Price, int64(o.Qty)
 	e.OrderID, e.Ref, e.Cum, e.Leaves = o.ID, o.Ref, int64(o.cum()), int64(o.Open)
-	e.ClientID = o.Name
+	clientid.Set(e.ClientID.raw(), &o.Name)
 	e.Notional = o.Notional
 	if kind == Told {
 		e.Flags = amendedFlag(o.Number)
@@ -456,9 +456,9 @@ func (m *Market) end(slot uint32, why Reason, request *ClientID) {
 	e.Reason, e.Leaves = why, 0
 	if request != nil {
 		e.InSeq = m.cmd.InSeq
-		e.OrigID = o.Name
+		clientid.Set(e.OrigID.raw(), &o.Name)
 		if request[0] != 0 {
-			e.ClientID = *request
+			clientid.Set(e.ClientID.raw(), request.raw())
 		}
 	}
 	if visible {

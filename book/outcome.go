@@ -52,14 +52,16 @@ func (m *Market) knownIn(session uint16, id *ClientID) (slot uint32, over *clien
 			m.end(slot, why, nil)
 			return m.leadsTo(session, id)
 		}
-		m.carry(slot)
+		if m.ids.Uncarried() > 0 {
+			m.carry(slot)
+		}
 	}
 	return slot, over
 }
 
 // endingNow is ending for an order in a ladder: one that may get an auction's fill ends later.
 func (m *Market) endingNow(slot uint32) Reason {
-	if m.venue.allocated(&m.orders, slot) {
+	if !m.sweeps.mayEnd(m.order(slot)) || m.venue.allocated(&m.orders, slot) {
 		return NoReason
 	}
 	return m.ending(slot)

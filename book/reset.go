@@ -23,8 +23,9 @@ func (m *Market) keepReports() {
 	if m.rules < secondDayBehaviour {
 		return
 	}
-	for ; m.keptUpTo < len(m.out); m.keptUpTo++ {
-		switch e := &m.out[m.keptUpTo]; {
+	for m.keptUpTo < len(m.out) {
+		e := &m.out[m.keptUpTo]
+		switch m.keptUpTo++; {
 		case e.OutSeq == 0:
 		case !m.sessions.All[e.Session].IsWeb():
 			m.delivery.keep(e, m.sessions.All)

@@ -167,11 +167,12 @@ func (m *Market) openValue(o *order) int64 {
 // Each change of an open order's price or quantity lies between two such calls.
 func (m *Market) expose(o *order, sign int64) {
 	l := &m.ref.Instruments[o.Instrument]
-	participant, v, open := m.sessions.All[o.Session].Participant, m.venue.of[o.Instrument], int64(o.Open)*l.Lot
+	open := int64(o.Open) * l.Lot
 	value := o.Price * l.Tick * open
 	if o.typ() != Limit || m.ref.decimals(o.Instrument) != 0 { // otherwise openValue gives the same
 		value = m.openValue(o)
 	}
+	participant, v := m.sessions.All[o.Session].Participant, m.venue.of[o.Instrument]
 	a := &m.ledger.accounts[participant]
 	a.countOpen(value, sign)
 	h := v.positions.Of(participant)

@@ -31,7 +31,7 @@ func packDetails(number uint32) (low uint16, high [2]byte) {
 }
 
 func unpackDetails(low uint16, high [2]byte) uint32 {
-	return uint32(low) | uint32(high[0])<<16 | uint32(high[1])<<24
+	return uint32(low) | uint32(uint16(high[0])|uint16(high[1])<<8)<<16
 }
 
 // Limit returns the value of the limit that the Reason of a Rejected, CancelRejected or Cancelled

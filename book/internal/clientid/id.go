@@ -4,7 +4,6 @@
 package clientid
 
 import (
-	"bytes"
 	"math/bits"
 	"math/rand/v2"
 	"unsafe"
@@ -25,8 +24,11 @@ type ID = [Len]byte
 
 // Bytes is the id up to its first NUL.
 func Bytes(id *ID) []byte {
-	if n := bytes.IndexByte(id[:], 0); n >= 0 {
-		return id[:n]
+	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	for i, w := range (*[Len / 8]uint64)(unsafe.Pointer(id)) {
+		if nuls := (w - ones) &^ w & tops; nuls != 0 { // the lowest bit is that of the first NUL
+			return id[:8*i+bits.TrailingZeros64(nuls)/8]
+		}
 	}
 	return id[:]
 }
@@ -34,6 +36,18 @@ func Bytes(id *ID) []byte {
 func words(id *ID) (a, b, c, d, e uint64) {
 	w := (*[Len / 8]uint64)(unsafe.Pointer(id))
 	return w[0], w[1], w[2], w[3], w[4]
+}
+
+// Set is *to = *from. The compiler would copy twice, since it cannot know that ids never overlap.
+func Set(to, from *ID) {
+	type parts struct {
+		front, middle [16]byte
+		back          [Len - 32]byte
+	}
+	t, f := (*parts)(unsafe.Pointer(to)), (*parts)(unsafe.Pointer(from))
+	t.front = f.front
+	t.middle = f.middle
+	t.back = f.back
 }
 
 // Same tells whether two ids name the same order. Of a number only the first word counts.

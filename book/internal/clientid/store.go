@@ -69,12 +69,22 @@ func (s *Store) Look(session uint16, id *ID) (p Place) {
 	if id[0] <= Numbered {
 		return Place{Numbered: id[0] == Numbered}
 	}
-	p.key = MakeKey(session, id)
-	p.block, p.State = s.now.find(p.key, session, id)
-	if p.State == NeverSeen && (s.sealed != nil || len(s.recalled) > 0) && s.knows(p.key) {
-		p.State = NotOrder
+	k := MakeKey(session, id)
+	t := s.now
+	if t.older != nil || s.sealed != nil || len(s.recalled) > 0 {
+		return s.lookEverywhere(k, session, id)
 	}
-	return p
+	at := t.along(*t.chains.Head(familyHash(k.Lo, k.Hi)), k) // t.block, without its two calls
+	return Place{key: k, block: at, State: t.blocks[at].state(k.Member)}
+}
+
+// lookEverywhere is Look while some ids are not in the present table's blocks.
+func (s *Store) lookEverywhere(k Key, session uint16, id *ID) Place {
+	at, known := s.now.find(k, session, id)
+	if known == NeverSeen && s.knows(k) {
+		known = NotOrder
+	}
+	return Place{key: k, block: at, State: known}
 }
 
 // Foresee prefetches what Look reads first.

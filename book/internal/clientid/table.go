@@ -110,13 +110,15 @@ func (t *Table) size() int { return len(t.leads) - 1 }
 // find is the block of an id's family, 0 if there is none, and what is known of the id.
 func (t *Table) find(k Key, session uint16, id *ID) (at uint32, known State) {
 	at = t.block(k)
-	switch b := &t.blocks[at]; {
-	case b.seen>>(k.Member&63)&1 != 0:
-		return at, NotOrder + State(b.orders>>(k.Member&63)&1)
-	case t.older != nil:
-		return at, t.findOlder(session, id)
+	if known = t.blocks[at].state(k.Member); known == NeverSeen && t.older != nil {
+		known = t.findOlder(session, id)
 	}
-	return at, NeverSeen
+	return at, known
+}
+
+// state is what is known of a family's member. It relies on the block's invariant.
+func (b *block) state(member uint8) State {
+	return State(b.seen>>(member&63)&1 + b.orders>>(member&63)&1)
 }
 
 // findOlder is needed until the day ends, and only in a market whose snapshot was that old.
@@ -141,8 +143,15 @@ func (t *Table) home(k Key) *uint32 { return t.chains.Head(familyHash(k.Lo, k.Hi
 
 // block is that of a key's family, 0 if there is none.
 func (t *Table) block(k Key) (at uint32) {
-	for at = *t.home(k); at != 0 && (t.blocks[at].lo != k.Lo || t.blocks[at].hi != k.Hi); {
-		at = t.behind[at]
+	return t.along(*t.home(k), k)
+}
+
+// along is block for the chain that begins at a block.
+func (t *Table) along(at uint32, k Key) uint32 {
+	for ; at != 0; at = t.behind[at] {
+		if b := &t.blocks[at]; b.lo == k.Lo && b.hi == k.Hi {
+			break
+		}
 	}
 	return at
 }

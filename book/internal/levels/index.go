@@ -37,7 +37,7 @@ func (s *Store) Rename(slot uint32, id *clientid.ID) {
 
 // name gives an id to an order that has none.
 func (s *Store) name(slot uint32, o *Order, session uint16, id *clientid.ID) {
-	o.Name = *id
+	clientid.Set(&o.Name, id)
 	o.Session, s.owners[slot] = session, session
 	o.hash = clientid.ChainHash(session, id)
 	head := s.byName.Head(o.hash)
