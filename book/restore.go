@@ -14,19 +14,23 @@ func RestoreMarket(l Limits, src []byte) (*Market, error) {
 	if err := checkSnapshot(src); err != nil {
 		return nil, err
 	}
-	return NewMarket(l).restore(src)
+	return NewMarket(l).restore(src, nil)
 }
 
 // RestoreInto is RestoreMarket for a market that has not been used, whose memory it takes: to make
 // another one's takes most of the time. After an error the market is not to be used.
-func RestoreInto(m *Market, src []byte) (*Market, error) {
+func RestoreInto(m *Market, src []byte) (*Market, error) { return RestoreUnless(m, src, nil) }
+
+// RestoreUnless is RestoreInto, and asks stop now and then whether to give up with an error. stop
+// may sleep, to leave the processor to others.
+func RestoreUnless(m *Market, src []byte, stop func() bool) (*Market, error) {
 	if m.counters.index != 0 {
 		panic("book: a market that was used cannot become another one")
 	}
 	if err := checkSnapshot(src); err != nil {
 		return nil, err
 	}
-	return m.restore(src)
+	return m.restore(src, stop)
 }
 
 // checkSnapshot looks at the beginning and the hash.
@@ -45,9 +49,9 @@ func checkSnapshot(src []byte) error {
 	return nil
 }
 
-func (m *Market) restore(src []byte) (*Market, error) {
+func (m *Market) restore(src []byte, stop func() bool) (*Market, error) {
 	head := len(snapshotMagic)
-	c := &state.Codec{Reading: true, Format: int(src[head-1] - '0'), Bytes: src[head : len(src)-8]}
+	c := &state.Codec{Reading: true, Format: int(src[head-1] - '0'), Bytes: src[head : len(src)-8], Stop: stop}
 	if m.code(c); c.Err == nil {
 		m.reindex()
 		m.venue.shareRevisions(&m.ref)
