@@ -25,6 +25,7 @@ func (m *Market) keepOutcome(slot uint32, why Reason) {
 	if o.Open != 0 && why != UserRequest {
 		r.Why = uint64(why)
 	}
+	m.ids.Ended()
 }
 
 // refusedOutcome returns the outcome of an Enter that is refused.

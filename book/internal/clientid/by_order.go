@@ -1,18 +1,60 @@
 package clientid
 
-import "math/bits"
+import (
+	"math/bits"
 
-// searchedOutcomes is among how many of a table's last outcomes an order is found by its id. It
-// bounds the time that one search takes to bring the index up to date. A power of two.
-const searchedOutcomes = 1 << 20
+	"exchange/book/internal/table"
+)
+
+const (
+	// searchedOutcomes is among how many of a table's last outcomes an order is found by its id. A
+	// power of two.
+	searchedOutcomes = 1 << 20
+	// A table with indexedFrom outcomes indexes them as they come, indexedAtOnce at a time. So no
+	// command indexes more than indexedFrom.
+	indexedFrom, indexedAtOnce = 1 << 15, 1 << 8
+)
 
 // outcomeIndex has chains of a table's outcomes by order id, each from the newest to the oldest. A
-// search brings it up to date, so it costs nothing where nobody searches. It is no part of the
-// state.
+// search brings it up to date. It is no part of the state.
 type outcomeIndex struct {
 	heads []uint32 // by the id's lowest bits
 	older []uint32 // a ring, by the outcome's position
 	next  int      // the position of the first outcome that is in no chain
+}
+
+// newOutcomeIndex makes an index for so many outcomes, in the memory of an old one if that fits.
+func newOutcomeIndex(outcomes int, old outcomeIndex) outcomeIndex {
+	size := min(searchedOutcomes, 1<<bits.Len(uint(outcomes)))
+	return outcomeIndex{heads: table.Make(size, old.heads), older: table.Make(size, old.older)}
+}
+
+func (x *outcomeIndex) clear() {
+	if x.next != 0 {
+		clear(x.heads)
+		x.next = 0
+	}
+}
+
+// keepIndexed is called when an outcome has been added and filled.
+func (t *Table) keepIndexed() {
+	if n := len(t.outcomes); n >= indexedFrom && n-t.byOrder.next >= indexedAtOnce {
+		t.index()
+	}
+}
+
+// index brings the index up to date, and returns the position of the oldest outcome that it has.
+func (t *Table) index() (oldest int) {
+	x, oldest := &t.byOrder, max(1, len(t.outcomes)-searchedOutcomes)
+	mask := len(x.heads) - 1
+	for at := max(x.next, oldest); at < len(t.outcomes); at++ {
+		if r := &t.outcomes[at]; r.ID != 0 && r.Number != 0 && r.Number != forwarded {
+			head := &x.heads[int(r.ID)&mask]
+			x.older[at&mask], *head = *head, uint32(at)
+		}
+	}
+	x.next = len(t.outcomes)
+	return oldest
 }
 
 // ofOrder is the outcome of the order with an id, nil if the table has none.
@@ -20,18 +62,8 @@ func (t *Table) ofOrder(id uint64) *Outcome {
 	if t == nil || len(t.outcomes) <= 1 {
 		return nil
 	}
-	x := &t.byOrder
-	if x.heads == nil {
-		size := min(searchedOutcomes, 1<<bits.Len(uint(cap(t.outcomes))))
-		x.heads, x.older = make([]uint32, size), make([]uint32, size)
-	}
-	mask, oldest := len(x.heads)-1, max(1, len(t.outcomes)-searchedOutcomes)
-	for x.next = max(x.next, oldest); x.next < len(t.outcomes); x.next++ {
-		if r := &t.outcomes[x.next]; r.ID != 0 && r.Number != 0 && r.Number != forwarded {
-			head := &x.heads[int(r.ID)&mask]
-			x.older[x.next&mask], *head = *head, uint32(x.next)
-		}
-	}
+	x, oldest := &t.byOrder, t.index()
+	mask := len(x.heads) - 1
 	for at := int(x.heads[int(id)&mask]); at >= oldest; at = int(x.older[at&mask]) {
 		if r := &t.outcomes[at]; r.ID == id {
 			return r

@@ -39,14 +39,19 @@ func (s *Store) EndDay(p *Past, details uint32) {
 	for later := day.weight(); kept < min(len(p.days), maxPastDays) && later <= smallDays; kept++ {
 		later += p.days[kept].weight()
 	}
+	var freed *Table
 	for _, dropped := range p.days[kept:] {
 		if dropped.now.size() == s.now.size() {
-			s.spare = dropped.now
+			freed = dropped.now
 		}
 	}
 	p.days = slices.Delete(p.days, kept, len(p.days))
+	if s.spare == nil {
+		s.spare, freed = freed, nil
+	}
 	if s.now.count > smallDays || s.sealed != nil {
 		s.now, s.sealed = s.takeSpare(), nil
+		s.spare = freed // otherwise each large day would need a new table for its first Seal
 		return
 	}
 	c := state.Codec{Format: pastFormat}

@@ -91,6 +91,7 @@ func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 		return false
 	}
 	*s.sealed.conclude(e.Number) = forwardTo(MakeKey(session, &e.Name))
+	s.sealed.keepIndexed()
 	amended := e.Number & Amended
 	s.TakeOver(session, e)
 	e.Number |= amended

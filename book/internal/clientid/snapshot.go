@@ -47,6 +47,9 @@ func (t *Table) code(c *state.Codec) {
 	for i := range state.Each[uint64](c, len(t.outcomes)-1, t.size(), "outcomes of "+tooMany) {
 		state.Value(c, state.Element(c, &t.outcomes, i))
 	}
+	if c.Reading {
+		t.keepIndexed()
+	}
 }
 
 func (t *Table) codeBlocks(c *state.Codec) {

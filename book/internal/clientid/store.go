@@ -112,6 +112,7 @@ func (s *Store) AddOver(p Place, over *Outcome) {
 	r := s.now.conclude(number)
 	*r = *over
 	r.Number = over.Number&Amended | number
+	s.now.keepIndexed()
 }
 
 // AddNumber notes the present id of an OUCH order that is being replaced, so that a request which
@@ -138,13 +139,21 @@ func (s *Store) Locate(e *Entry, slot uint32) {
 	}
 }
 
-// End returns the outcome of the order with a number, to be filled.
+// End returns the outcome of the order with a number, to be filled. Ended must follow.
 func (s *Store) End(number uint32) *Outcome { return s.now.conclude(number) }
+
+// Ended is called when that outcome is filled.
+func (s *Store) Ended() {
+	if len(s.now.outcomes) >= indexedFrom { // saves the call
+		s.now.keepIndexed()
+	}
+}
 
 // KeepReport lets a request's id lead to an outcome without a number, if the table has the id.
 func (s *Store) KeepReport(session uint16, id *ID, r Outcome) {
 	if number := s.now.number(MakeKey(session, id)); number != 0 {
 		*s.now.conclude(number) = r
+		s.now.keepIndexed()
 	}
 }
 

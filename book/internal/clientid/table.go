@@ -84,7 +84,8 @@ func NewTable(size int, old *Table) *Table {
 	}
 	n := size + 1
 	t := &Table{blocks: table.Make(n, old.blocks), behind: table.Make(n, old.behind), chains: table.NewChains(n, old.chains),
-		leads: table.Make(n, old.leads), outcomes: table.Make(n, old.outcomes[:cap(old.outcomes)])}
+		leads: table.Make(n, old.leads), outcomes: table.Make(n, old.outcomes[:cap(old.outcomes)]),
+		byOrder: newOutcomeIndex(n, old.byOrder)}
 	t.clear()
 	return t
 }
@@ -97,7 +98,7 @@ const firstChains = 1 << 18
 func (t *Table) clear() {
 	t.chains.Reset(firstChains)
 	t.used, t.count, t.numbered, t.outcomes, t.older = 0, 0, 0, t.outcomes[:1], nil
-	t.byOrder = outcomeIndex{}
+	t.byOrder.clear()
 }
 
 // Len is how many ids the table has, and Families in how many families.

@@ -3,19 +3,33 @@ package levels
 import (
 	"math"
 	"math/bits"
+
+	"exchange/book/internal/table"
 )
 
 // idIndex has chains of slots by their orders' ids. Few clients name orders that way, so it has a
-// session's orders only from the first search for one of them on. A slot stays in its chain until
-// it gets another order. The index is no part of the state: what a search finds does not depend on
-// when the index was made.
+// session's orders only from the first search for one of them on, or once indexedFrom orders were
+// open. A slot stays in its chain until it gets another order. The index is no part of the state:
+// what a search finds does not depend on when the index was made.
 type idIndex struct {
 	heads   []uint32                  // by the id's lowest bits: the first slot; 0 or endOfChain: none
 	behind  []uint32                  // by slot: the next one, or endOfChain; 0: the slot is in no chain
-	indexed *[math.MaxUint16 + 1]bool // by session; nil: there is no index
+	indexed *[math.MaxUint16 + 1]bool // by session; nil: none is
+	all     bool                      // all sessions are indexed
 }
 
-const endOfChain = math.MaxUint32
+const (
+	endOfChain = math.MaxUint32
+	// indexedFrom bounds how many orders one command indexes.
+	indexedFrom = 1 << 15
+)
+
+// newIDIndex makes an index for so many slots, in the memory of an old one if that fits.
+func newIDIndex(slots int, old idIndex) idIndex {
+	return idIndex{heads: table.Make(1<<bits.Len(uint(slots)), old.heads), behind: table.Make(slots, old.behind)}
+}
+
+func (x *idIndex) has(session uint16) bool { return x.all || x.indexed != nil && x.indexed[session] }
 
 func (x *idIndex) head(id uint64) *uint32 { return &x.heads[id&uint64(len(x.heads)-1)] }
 
@@ -47,25 +61,40 @@ func (s *Store) reindex(slot uint32, session uint16, id uint64) {
 	if s.byID.behind[slot] != 0 {
 		s.byID.unlink(slot, s.orders[slot].ID)
 	}
-	if s.byID.indexed[session] {
+	if s.byID.has(session) {
 		s.byID.link(slot, id)
+	}
+}
+
+// indexAllIfLarge is called when there are more orders than lately.
+func (s *Store) indexAllIfLarge() {
+	if !s.byID.all && s.used >= indexedFrom {
+		s.byID.all = true
+		s.index()
+	}
+}
+
+// index adds sessions to those that are indexed, and links all their slots that are in no chain.
+func (s *Store) index(sessions ...uint16) {
+	x := &s.byID
+	if x.indexed == nil {
+		x.indexed = new([math.MaxUint16 + 1]bool)
+	}
+	for _, session := range sessions {
+		x.indexed[session] = true
+	}
+	for slot, owner := range s.owners[:s.linked+1] {
+		if owner != 0 && x.has(owner) && x.behind[slot] == 0 {
+			x.link(uint32(slot), s.orders[slot].ID)
+		}
 	}
 }
 
 // FindID is the slot of a session's open order with an id, 0 if there is none.
 func (s *Store) FindID(session uint16, id uint64) uint32 {
 	x := &s.byID
-	if x.indexed == nil {
-		*x = idIndex{make([]uint32, 1<<bits.Len(uint(len(s.orders)))), make([]uint32, len(s.orders)),
-			new([math.MaxUint16 + 1]bool)}
-	}
-	if !x.indexed[session] {
-		x.indexed[session] = true
-		for slot, owner := range s.owners[:s.linked+1] {
-			if owner == session && x.behind[slot] == 0 {
-				x.link(uint32(slot), s.orders[slot].ID)
-			}
-		}
+	if !x.has(session) {
+		s.index(session)
 	}
 	for slot := *x.head(id); slot != 0 && slot != endOfChain; slot = x.behind[slot] {
 		if o := &s.orders[slot]; o.ID == id && s.Find(session, &o.Name) == slot {

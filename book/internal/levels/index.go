@@ -44,6 +44,7 @@ func (s *Store) name(slot uint32, o *Order, session uint16, id *clientid.ID) {
 	o.sameChain, *head = *head, slot
 	for s.byName.Short(chainsPerOrder * s.used) {
 		table.PrefetchOne(&s.orders[s.byName.Split(s.chainLink)].hash)
+		s.indexAllIfLarge()
 	}
 }
 

@@ -100,7 +100,9 @@ func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 			name()
 		}
 	}
-	name()
+	if name(); s.byID.all {
+		s.index() // restored orders do not pass SetID
+	}
 }
 
 // Hash takes the orders into a rolling hash; ok is false if stop said so. Without ids it leaves out

@@ -1,0 +1,82 @@
+package clientid
+
+import (
+	"fmt"
+	"testing"
+
+	"exchange/book/internal/state"
+)
+
+// endOrders notes so many orders that have ended, with ids from first on.
+func endOrders(s *Store, first, count int) {
+	for n := first; n < first+count; n++ {
+		id := idOf(fmt.Sprint(n))
+		number := s.AddOrder(s.Look(1, &id))
+		*s.End(number) = Outcome{ID: uint64(n), Number: number}
+		s.Ended()
+	}
+}
+
+func TestNoSearchIndexesALargeDay(t *testing.T) {
+	const orders = 3*indexedFrom + 100
+	check := func(when string, s *Store, first int) {
+		if behind := len(s.now.outcomes) - s.now.byOrder.next; behind > indexedAtOnce {
+			t.Errorf("%s: a search has to index %d outcomes", when, behind)
+		}
+		for n := 1; n <= 2*orders; n++ {
+			if r := s.OfOrder(uint64(n)); (r != nil) != (n >= first && n < first+orders) || r != nil && r.ID != uint64(n) {
+				t.Fatalf("%s: order %d has the outcome %+v", when, n, r)
+			}
+		}
+	}
+	s, restored := NewStore(orders, new(Store)), NewStore(orders, new(Store))
+	endOrders(&s, 1, orders)
+	check("on the first day", &s, 1)
+
+	c := state.Codec{Format: pastFormat}
+	s.now.code(&c)
+	c.Reading = true
+	restored.now.code(&c)
+	check("after a snapshot", &restored, 1)
+
+	s.NewDay()
+	endOrders(&s, orders+1, orders)
+	check("on the next day", &s, orders+1)
+}
+
+// A table reserves gigabytes. Today's, a spare and yesterday's serve for all days.
+func TestLargeDaysGoOnWithThreeTables(t *testing.T) {
+	const size = smallDays + 10
+	s, past, tables := NewStore(size, new(Store)), new(Past), map[*Table]bool{}
+	for day := range uint64(5) {
+		if s.NeedsSpare() {
+			s.Spare(NewTable(size, nil))
+		}
+		tables[s.now] = true
+		s.Seal(day+1, 0, 0)
+		s.Forget(day + 1)
+		tables[s.now] = true
+		endOrders(&s, 1, smallDays+1)
+		s.EndDay(past, 0)
+		s.NewDay()
+	}
+	if len(tables) != 3 {
+		t.Errorf("five days have used %d tables", len(tables))
+	}
+}
+
+func TestBytesEndAtTheFirstNUL(t *testing.T) {
+	for _, filler := range []byte{1, 'a', 0x80, 0xff} {
+		for length := range Len + 1 {
+			var id ID
+			for i := range id {
+				if i != length {
+					id[i] = filler
+				}
+			}
+			if got := len(Bytes(&id)); got != length {
+				t.Errorf("%q has %d bytes, want %d", id, got, length)
+			}
+		}
+	}
+}
