@@ -71,6 +71,15 @@ func (c *Config) movesIDs() bool {
 	return c.JournalDir() != "" && c.Journal.IDsInMemory > 0 && c.Journal.IDsInMemory < c.Limits.ClientIDs
 }
 
+// SpareIDTables is how many tables of ids a replica needs besides the present one: yesterday's, and
+// one that is sealed if ids move to the disk.
+func (c *Config) SpareIDTables() int {
+	if c.movesIDs() {
+		return 2
+	}
+	return 1
+}
+
 func (c *Config) idsOnDiskAtMost() int64 {
 	if !c.movesIDs() {
 		return 0
@@ -101,8 +110,8 @@ func (c *Config) MostNeeds() Needs {
 // size that says how much may gather. container is the limit of the memory; 0: there is none.
 func (c *Config) CollectorPercent(container int64) int {
 	l := c.BookLimits()
-	tables := book.Memory(l.Orders, l.ClientIDs+l.Orders)
-	percent := min(400, max(5, 100*collectorBytes/tables))
+	tables := book.Memory(l.Orders, (1+c.SpareIDTables())*(l.ClientIDs+l.Orders))
+	percent := min(400, max(2, 100*collectorBytes/tables))
 	if container > 0 {
 		percent = min(percent, max(1, 100*(container/garbageShare)/tables))
 	}

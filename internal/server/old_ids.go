@@ -32,9 +32,11 @@ type olderIDs struct {
 	queue, again *oldids.Queue
 	// free is the room on the disk a moment ago, bytes.
 	free atomic.Int64
-	// spare is a table for the market; making: one is being made, or waits there.
-	spare  atomic.Pointer[book.IDTable]
-	making bool
+	// spares are tables for the market; making: one more is being made.
+	spares chan *book.IDTable
+	making atomic.Bool
+	// before is how many replicas write a sealed table before this one does.
+	before atomic.Int32
 	// warned: the log says, in this leadership, that ids cannot go to the disk.
 	warned bool
 }
@@ -48,7 +50,8 @@ func (r *Replica) openOlderIDs() {
 	o.Warn = func(err error) {
 		r.log.Error().Err(err).Msg("older client ids cannot be read; check the disk")
 	}
-	r.ids.store = oldids.New(o)
+	o.Before = func() int { return int(r.ids.before.Load()) }
+	r.ids.store, r.ids.spares = oldids.New(o), make(chan *book.IDTable, r.cfg.SpareIDTables())
 	r.ids.queue = oldids.NewQueue(r.ids.store, oldids.QueueOptions{
 		Most: waitingInboxes * r.cfg.Limits.InboxCommands, Delay: delay, Wake: func() { r.loop.Wake() },
 	})
@@ -139,27 +142,51 @@ func (r *Replica) takeRequest(room int) []book.Command {
 	return nil
 }
 
-// makeFirstSpare makes a second table of ids before the replica serves. It reserves gigabytes,
+// makeSpares makes the further tables of ids before the replica serves. Each reserves gigabytes,
 // which starts several collections, and all replicas would need it at the same command.
-func (r *Replica) makeFirstSpare() {
-	r.ids.spare.Store(book.NewIDTable(r.host.limits))
-	r.ids.making = true
+func (r *Replica) makeSpares() {
+	for range cap(r.ids.spares) {
+		r.ids.spares <- book.NewIDTable(r.host.limits)
+	}
 }
 
-// prepareTable gives the market its next table of ids before that is needed. The replica keeps a
-// spare until then, since the market may be replaced.
+// prepareTable gives the market its next table of ids before that is needed. The replica keeps the
+// spares until then, since the market may be replaced.
 func (r *Replica) prepareTable() {
 	o, m, due := &r.ids, r.market, r.idsDue()
 	if soonSealed := due > 0 && m.NeedsSpare() && m.NewIDs() > due/2; !soonSealed && !m.NewDayNeedsSpare() {
 		return
 	}
-	if t := o.spare.Swap(nil); t != nil {
+	making := o.making.Load() // first: a table that is made arrives before this ends
+	select {
+	case t := <-o.spares:
 		m.Spare(t)
-		o.making = false
-	} else if !o.making {
-		o.making = true
-		o.store.Go(func() { o.spare.Store(book.NewIDTable(r.host.limits)) })
+	default:
+		if !making {
+			o.making.Store(true)
+			o.store.Go(func() {
+				o.spares <- book.NewIDTable(r.host.limits)
+				o.making.Store(false)
+			})
+		}
 	}
+}
+
+// takeTurnToSeal says when this replica writes a sealed table. The leader is first, since it has to
+// be done before it proposes ForgetIDs. Nobody waits once half of the next table is filled.
+func (r *Replica) takeTurnToSeal() {
+	if r.market.NewIDs() > r.idsDue()/2 {
+		r.ids.store.Hurry()
+	}
+	before := 0
+	if s := r.status.Load(); s != nil && !r.leader.Active() {
+		for _, m := range r.cfg.Members {
+			if m.ID != r.cfg.ID && (m.ID < r.cfg.ID || m.ID == s.Leader) {
+				before++
+			}
+		}
+	}
+	r.ids.before.Store(int32(before))
 }
 
 // appendIDSteps appends the next step by which ids leave the memory (book/id_seal.go). Without room

@@ -145,7 +145,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.MembersChanged, on.Amends = r.membersChanged, true
 	on.Over = func() bool { return r.market.Phase() == book.EndOfMessages } // the next start begins the next day
 	r.assemble()
-	r.makeFirstSpare()
+	r.makeSpares()
 	r.openArchive(func() *feed.Store { return r.feed.Store() })
 	r.openRecords(&on)
 	r.outbox.AwaitReleases() // the loop says what is
@@ -369,6 +369,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.leader.Tend(now)
 		r.tendGateway(now)
 		r.prepareTable()
+		r.takeTurnToSeal()
 	}
 	r.sendRequests()
 	r.leader.WatchClock(r.market, now, !r.outbox.FullOfEvents())

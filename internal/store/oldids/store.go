@@ -22,6 +22,8 @@ type Options struct {
 	Go func(work func())
 	// Stopping tells whether the replica ends; what waits for disks and peers gives up then.
 	Stopping func() bool
+	// Before is how many replicas write a table before this one does; nil: none.
+	Before func() int
 	// Warn reports damage, Fail a file that cannot be written: the replica has to end.
 	Warn, Fail func(error)
 }
@@ -34,6 +36,7 @@ type Store struct {
 	paced   bool
 	running sync.WaitGroup
 	closed  atomic.Bool
+	hurried atomic.Bool   // the tables that Keep has got so far wait for no turn
 	changes atomic.Uint64 // rises when a view would have other parts
 
 	mu      sync.Mutex
@@ -51,6 +54,8 @@ const (
 	writingAtOnce = 4
 	// Writing rests for restFor after each workFor, since orders need the processors.
 	workFor, restFor = 500 * time.Microsecond, 500 * time.Microsecond
+	// turnPerID is about how long a replica takes to write an id, with its rests.
+	turnPerID = 2 * time.Microsecond
 	// keptUnused is how long the files of an earlier day stay: a power cut may undo the day's end.
 	keptUnused = 10 * time.Minute
 	lookEvery  = 5 * time.Millisecond
@@ -92,6 +97,7 @@ func (s *Store) Keep(t *book.IDTable) {
 	s.mu.Lock()
 	known, behind := s.files[t.Mark()] != nil || s.writing[t.Mark()] != nil, len(s.writing)
 	if !known {
+		s.hurried.Store(len(s.writing) > 0)
 		t.Hold()
 		s.writing[t.Mark()] = t
 	}
@@ -109,6 +115,9 @@ func (s *Store) write(t *book.IDTable) {
 	mark := t.Mark()
 	x, err := s.load(mark) // from before a restart
 	if err != nil {
+		for began := time.Now(); s.waitsForTurn(t.Len(), time.Since(began)); {
+			time.Sleep(lookEvery)
+		}
 		err = s.folder.create(mark, func(w io.Writer) (err error) {
 			x, err = encode(w, t, s.pacer())
 			return err
@@ -126,6 +135,16 @@ func (s *Store) write(t *book.IDTable) {
 	s.mu.Unlock()
 	t.Release()
 }
+
+// waitsForTurn tells whether a table with so many ids is still left unwritten. All replicas seal it
+// at the same command, and write it in turn.
+func (s *Store) waitsForTurn(ids int, waited time.Duration) bool {
+	return s.paced && s.o.Before != nil && !s.hurried.Load() && s.stopped() == nil &&
+		waited < time.Duration(s.o.Before()*ids)*turnPerID
+}
+
+// Hurry ends the wait for this replica's turn. So do Await, and a further table.
+func (s *Store) Hurry() { s.hurried.Store(true) }
 
 // pacer gives what long work calls between its steps.
 func (s *Store) pacer() func() error {
@@ -169,6 +188,7 @@ func (s *Store) Has(mark uint64) bool {
 func (s *Store) Await(marks []uint64) error {
 	for _, mark := range marks {
 		for s.writes(mark) {
+			s.Hurry()
 			if err := s.stopped(); err != nil {
 				return err
 			}
