@@ -32,12 +32,20 @@ func (p *pacer) pause() (goOn bool) {
 	return goOn
 }
 
-// pacedState is a state that is written with pauses, except while that is urgent.
+// pacedState is a state that is written with pauses, except while that is urgent. Once it is late,
+// the pauses are only as long as the work.
 type pacedState struct {
 	pacer
-	state  io.WriterTo
-	urgent func() bool
-	w      io.Writer
+	state        io.WriterTo
+	urgent, late func() bool
+	w            io.Writer
+}
+
+func (p *pacedState) pause() (goOn bool) {
+	if p.late() {
+		p.ratio = 1
+	}
+	return p.pacer.pause()
 }
 
 func (p *pacedState) WriteTo(w io.Writer) (int64, error) {

@@ -36,10 +36,28 @@ func TestAStateIsWrittenWithPausesUntilItIsUrgent(t *testing.T) {
 			return pauses < c.endsAt
 		}
 		p := &pacedState{pacer: pacer{rest: rest, ratio: 3}, state: bytes.NewReader(state),
-			urgent: func() bool { return pauses >= c.urgentAfter }}
+			urgent: func() bool { return pauses >= c.urgentAfter }, late: func() bool { return false }}
 		_, err := p.WriteTo(w)
 		if !errors.Is(err, c.wantErr) || pauses != c.wantPauses || !bytes.Equal(w.Bytes(), state[:c.wantSize]) {
 			t.Errorf("%s: %d pauses, %d bytes, %v", c.about, pauses, w.Len(), err)
 		}
+	}
+}
+
+// Under load the journal grows faster than a large state is written. That still leaves the
+// processor to the loop for half of the time.
+func TestALateStateIsWrittenWithShorterPauses(t *testing.T) {
+	const pieces = 5
+	pauses := 0
+	rest := func(d time.Duration) bool {
+		if pauses++; d < paceSlice || d > paceCounted {
+			t.Errorf("a pause of %v", d)
+		}
+		return true
+	}
+	p := &pacedState{pacer: pacer{rest: rest, ratio: savingRest}, state: bytes.NewReader(make([]byte, pieces*pacePiece)),
+		urgent: func() bool { return false }, late: func() bool { return true }}
+	if _, err := p.WriteTo(&sliceWriter{}); err != nil || pauses != pieces {
+		t.Errorf("%d pauses, %v", pauses, err)
 	}
 }

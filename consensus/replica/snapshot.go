@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -61,6 +62,7 @@ func (s *storage) snapshots() {
 		last = all[0].At
 	}
 	var took time.Duration // to save the last one; 0: it was copied
+	from := last.Offset    // where the journal ended when the last one was begun
 	seen := map[int]memberSeen{}
 	for _, m := range s.r.others() { // what one that is away has is not known
 		seen[m.ID] = memberSeen{at: taken}
@@ -80,14 +82,16 @@ func (s *storage) snapshots() {
 		}
 		if s.gap.Load() {
 			if at, err := s.beginAnew(); err == nil {
-				last, taken = at, time.Now()
+				last, from, taken = at, at.Offset, time.Now()
 				s.keep(at.Index) // so that the Keeper notes its gap at once
 			} else if !errors.Is(err, errCopying) && !errors.Is(err, ErrStopping) {
 				s.failed(err)
 			}
 			continue
 		}
-		if !s.due.Load() && !s.r.cfg.snapshotDue(last, s.journal.Last(), time.Since(taken), took) {
+		end, since := s.journal.Last(), consensus.Position{Index: last.Index, Offset: max(from, last.Offset)}
+		if !s.due.Load() && !s.r.cfg.snapshotDue(since, end, time.Since(taken), took) &&
+			!s.r.cfg.turnHasCome(s.r.Members().Members, since, end, taken, time.Now(), took) {
 			continue
 		}
 		var at consensus.Position
@@ -108,7 +112,7 @@ func (s *storage) snapshots() {
 		taken = time.Now()
 		s.due.Store(false)
 		if err == nil {
-			last = at
+			last, from = at, end.Offset
 			s.rebuildFailed.Store(false) // the next copy begins here
 			if kept, prune := s.keep(at.Index); prune {
 				err = s.journal.Prune(s.r.cfg.SnapshotsKept, min(kept, needed(seen, last, s.r.cfg.AwayBytes)))
@@ -127,6 +131,22 @@ func (c *Config) snapshotDue(last, now consensus.Position, since, took time.Dura
 	}
 	return now.Index-last.Index >= c.SnapshotEntries || since >= c.SnapshotEvery ||
 		now.Offset-last.Offset >= c.SnapshotBytes && since >= min(snapshotRest*took, snapshotPause)
+}
+
+// turnHasCome tells whether a snapshot is taken early, so that the members take theirs at different
+// moments. Each member has its own phase in the periods of SnapshotBytes and of SnapshotEvery. All
+// count the same offsets and have about the same time, so they need not ask each other.
+func (c *Config) turnHasCome(members []Member, last, now consensus.Position, taken, clock time.Time, took time.Duration) bool {
+	place := slices.IndexFunc(members, func(m Member) bool { return m.ID == c.ID })
+	passed := func(from, to, period uint64) bool {
+		phase := period / uint64(len(members)) * uint64(place)
+		return to >= from && to-from >= period/2 && (from+phase)/period != (to+phase)/period
+	}
+	if len(members) < 2 || place < 0 || now.Index <= last.Index {
+		return false
+	}
+	return passed(uint64(taken.UnixNano()), uint64(clock.UnixNano()), uint64(c.SnapshotEvery)) ||
+		passed(last.Offset, now.Offset, c.SnapshotBytes) && clock.Sub(taken) >= min(snapshotRest*took, snapshotPause)
 }
 
 // failed passes on why there is no new snapshot. The replica continues: its journal has the
@@ -208,11 +228,11 @@ func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position,
 }
 
 // pacedFrom paces the saving of the state at a position. That ends when the journal needs the
-// snapshot, or has grown so much behind it that a restart would take longer for the pauses.
+// snapshot. It is late when the journal has grown so much that a restart would take longer.
 func (s *storage) pacedFrom(at consensus.Position, state io.WriterTo) io.WriterTo {
-	return &pacedState{pacer: pacer{rest: s.rest, ratio: savingRest}, state: state, urgent: func() bool {
-		return s.gap.Load() || s.due.Load() || s.r.leaving.Load() || s.journal.Last().Offset > at.Offset+s.r.cfg.SnapshotBytes/4
-	}}
+	return &pacedState{pacer: pacer{rest: s.rest, ratio: savingRest}, state: state,
+		urgent: func() bool { return s.gap.Load() || s.due.Load() || s.r.leaving.Load() },
+		late:   func() bool { return s.journal.Last().Offset > at.Offset+s.r.cfg.SnapshotBytes/4 }}
 }
 
 // firstSnapshot saves the state that the first entry follows: a later start may come with another

@@ -31,6 +31,39 @@ func TestWhenASnapshotIsDue(t *testing.T) {
 	}
 }
 
+// Three members begin with the same snapshot. Whether the bytes or the time ask for the next ones,
+// no two come close together, and none comes later than the settings say.
+func TestMembersTakeTheirSnapshotsInTurn(t *testing.T) {
+	const steps, period = 2000, 120 // a period of either setting has so many steps
+	members := []Member{{ID: 1}, {ID: 2}, {ID: 5}}
+	for about, step := range map[string]struct {
+		bytes uint64
+		time  time.Duration
+	}{"busy": {DefaultSnapshotBytes / period, time.Second}, "quiet": {100, DefaultSnapshotEvery / period}} {
+		at := func(n int) (consensus.Position, time.Time) {
+			return consensus.Position{Index: uint64(n), Offset: 12345 + uint64(n)*step.bytes},
+				time.Unix(1_700_000_000, 0).Add(time.Duration(n) * step.time)
+		}
+		lastOf, latest := map[int]int{}, 0
+		for n := 1; n <= steps; n++ {
+			for _, m := range members {
+				c := Config{ID: m.ID}
+				c.completeSnapshots()
+				last, taken := at(lastOf[m.ID])
+				now, clock := at(n)
+				if !c.snapshotDue(last, now, clock.Sub(taken), time.Second) &&
+					!c.turnHasCome(members, last, now, taken, clock, time.Second) {
+					continue
+				}
+				if own := n - lastOf[m.ID]; own < period/2 || own > period+1 || n > period && n-latest < period/6 {
+					t.Fatalf("%s: member %d at step %d, %d after its last and %d after any", about, m.ID, n, own, n-latest)
+				}
+				lastOf[m.ID], latest = n, n
+			}
+		}
+	}
+}
+
 // endlessCopy is an application whose copy of the state ends only when it is stopped.
 type endlessCopy struct {
 	*Service

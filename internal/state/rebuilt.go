@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"exchange/book"
 	"exchange/consensus/replica"
@@ -37,11 +38,27 @@ func (b *rebuiltMarket) Restore(snapshot io.Reader) (err error) {
 		return io.ErrUnexpectedEOF
 	}
 	section := make([]byte, size)
-	if _, err := io.ReadFull(market, section); err != nil {
-		return err
+	for piece := range slices.Chunk(section, pacedPiece) {
+		if _, err := io.ReadFull(market, piece); err != nil {
+			return err
+		}
+		b.pace()
 	}
-	b.market, err = restoreMarket(b.of.source.Memory.TakeSpare(), b.of.source.Limits, section)
+	empty := b.of.source.Memory.TakeSpare()
+	if empty == nil {
+		empty = book.NewMarket(b.of.source.Limits)
+	}
+	b.market, err = book.RestoreUnless(empty, section, b.pace)
 	return err
+}
+
+// pacedPiece is how many bytes of a snapshot are read without a pause.
+const pacedPiece = 128 << 10
+
+// pace leaves the processor to the loop from time to time. It never stops the work.
+func (b *rebuiltMarket) pace() (stop bool) {
+	b.work.Pace()
+	return false
 }
 
 // Apply executes an entry, and drops its events.
@@ -59,7 +76,7 @@ func (b *rebuiltMarket) Copy() error {
 		return fmt.Errorf("the journal leads to command %d with the hash %016x, the market was at command %d with %016x",
 			m.Index(), m.StreamHash(), b.index, b.hash)
 	}
-	b.of.market, _ = m.CopyUnless(func() bool { b.work.Pace(); return false })
+	b.of.market, _ = m.CopyUnless(b.pace)
 	b.market = nil
 	b.of.source.Memory.keep(m)
 	return nil
