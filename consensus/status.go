@@ -51,6 +51,9 @@ type Event struct {
 const maxEvents = 256
 
 func (n *Node) tell(e Event) {
+	if e.Kind != FalseAlarm {
+		n.watch.changedAt = n.now
+	}
 	if len(n.events) == maxEvents {
 		n.events = append(n.events[:0], n.events[1:]...)
 	}

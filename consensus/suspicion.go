@@ -35,6 +35,8 @@ const (
 	// stallWindows (ns).
 	stallFactor = 4
 	stallWindow = int64(time.Second)
+	// changeTakes is how long after an event of the node its work may still delay the members, ns.
+	changeTakes = int64(3 * time.Millisecond)
 	// backoffDecay also bounds the false alarms: in the long run there is at most one in that time.
 	backoffDecay = int64(10 * time.Second)
 	// stalledIntervals is for how many heartbeats a stalled leader is passed over even if it
@@ -48,11 +50,13 @@ type suspicion struct {
 	scanned  uint64 // where the entries in our log ended at the last Poll
 	signAt   int64  // when the leader's last sign of life was seen
 	silence  int64  // the time since then, without our own pauses
+	timeout  int64  // in force at the last Poll
 	polledAt int64
 	lookAt   int64 // when the next READ is due
 	suspect  *peer // shown in our record; nil: none
 
 	delays      delays
+	changedAt   int64 // when the node last had an event
 	doublings   int   // of SuspectAfter, by false alarms
 	halveAt     int64 // when one of them is taken back
 	falseAlarms uint64
@@ -69,13 +73,16 @@ func (n *Node) SetSuspectAfter(ns int64) {
 // LongestNap is how long the caller may wait until the next Poll. If it waits longer, a leader is
 // suspected without cause, and a follower takes the host for overloaded.
 func (n *Node) LongestNap() time.Duration {
+	nap := n.cfg.SuspectAfter / looksPerTimeout
 	switch w := &n.watch; {
 	case n.cfg.SuspectAfter <= 0:
 		return math.MaxInt64
 	case w.leader != nil && w.leader == w.suspect:
-		return time.Duration(min(suspiciousNap, n.cfg.SuspectAfter/looksPerTimeout))
+		nap = min(nap, suspiciousNap)
+	case w.leader != nil && w.silence < w.timeout:
+		nap = min(nap, w.timeout-w.silence) // no sleep lasts beyond the timeout
 	}
-	return time.Duration(n.cfg.SuspectAfter / looksPerTimeout)
+	return time.Duration(nap)
 }
 
 // watchLeader is steps 1 to 3.
@@ -91,10 +98,10 @@ func (n *Node) watchLeader() {
 		return
 	}
 	// The leader may have paused for the same reason as this node: the host stood still, or both
-	// applied a long command. So a pause counts like an ordinary sleep.
+	// applied a long command. So a pause counts like a sleep that ends a little late.
 	timeout := n.suspectTimeout()
-	if !planted("own pause counts as the leader's") {
-		gap = min(gap, max(timeout, n.cfg.SuspectAfter)/looksPerTimeout)
+	if w.timeout = timeout; !planted("own pause counts as the leader's") {
+		gap = min(gap, max(timeout, n.cfg.SuspectAfter)/(looksPerTimeout-1))
 	}
 	const watchable = flagEstablished | flagSuspectable
 	if w.silence += gap; w.leader != h || !n.votes() || h.fresh.flags&watchable != watchable {
@@ -136,8 +143,10 @@ func (n *Node) sinceLastPoll() (gap int64) {
 }
 
 // noteStall records a delay of this node or of the leader. A short sleep or a long stop is none.
+// Nor is the work of a change of leader, such as moving a permission: it says nothing of the host.
 func (n *Node) noteStall(delay int64) {
-	if delay > n.cfg.SuspectAfter/2 && delay < n.silentAfter() && !planted("suspicion not adapted to delays") {
+	if delay > n.cfg.SuspectAfter/2 && delay < n.silentAfter() && n.now-delay > n.watch.changedAt+changeTakes &&
+		!planted("suspicion not adapted to delays") {
 		n.watch.delays.add(delay, n.now, stallWindow)
 	}
 }

@@ -201,6 +201,34 @@ func TestSuspicionAdaptsToDelays(t *testing.T) {
 	}
 }
 
+// Moving a permission takes some hundred microseconds. Those are no delays of the host, so the next
+// stall is found as fast as this one.
+func TestTheWorkOfAnElectionDoesNotRaiseTheTimeout(t *testing.T) {
+	s := watchful(t, 3)
+	old, _ := s.stall()
+	for range 2 {
+		s.pause(testSuspectAfter*3/4, 1, 2, 3)
+		s.asleep[old] = true
+		s.run(testSuspectAfter / 10)
+	}
+	for id := 2; id <= 3; id++ {
+		if timeout := s.nodes[id].Status().SuspectAfter; timeout != testSuspectAfter {
+			t.Errorf("replica %d has a timeout of %v", id, timeout)
+		}
+	}
+}
+
+// However long a follower may sleep, it is awake when the leader's silence reaches the timeout.
+func TestNoSleepOutlastsTheTimeout(t *testing.T) {
+	s := watchful(t, 3)
+	s.asleep[1] = true
+	for n := s.nodes[2]; n.watch.suspect == nil; s.run(time.Duration(s.step)) {
+		if woken := time.Duration(n.watch.silence) + n.LongestNap(); woken > testSuspectAfter {
+			t.Fatalf("after a silence of %v it may sleep for %v", time.Duration(n.watch.silence), n.LongestNap())
+		}
+	}
+}
+
 // Pauses and cuts of about the timeout make alarms cross each other. The stage checks the
 // invariants, and afterwards the cluster must be whole.
 func TestRandomFalseAlarms(t *testing.T) {
