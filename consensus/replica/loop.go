@@ -22,6 +22,8 @@ const (
 	// Followers sleep that long for crowdedFor after a new leader's first entry, ns: without
 	// streams all clients come to it at once, and nobody waits for a follower.
 	crowdedFor = int64(15 * time.Millisecond)
+	// A follower for which no client waits sleeps 5/2 as long as FollowerNap, up to unattendedNap.
+	unattendedNap = time.Millisecond
 	// No WRITE of an election wakes a loop, so it sleeps only electionNap for electionFor ns. It
 	// must not poll instead: the Go scheduler interrupts a loop every 10 ms, and an ordinary thread
 	// has to resume it, which gets no processor from a real-time loop that polls.
@@ -108,8 +110,18 @@ func (r *Replica) longestNap() time.Duration {
 		return leaderNap
 	case r.now < r.crowdedUntil:
 		return max(r.cfg.FollowerNap, crowdedNap)
+	case r.unattended():
+		return max(r.cfg.FollowerNap, min(r.cfg.FollowerNap*5/2, unattendedNap))
 	}
 	return r.cfg.FollowerNap
+}
+
+// unattended tells whether nobody waits for this follower: no client of its own, no answer for its
+// disk, and no election.
+func (r *Replica) unattended() bool {
+	app, knows := r.app.(Occupied)
+	return knows && r.haveState && r.gate.policy <= policyMemory && !r.node.Standing() &&
+		r.now-r.streams.activeAt > streamNapsFor && r.now-r.electionUntil > streamNapsFor && !app.HasClients()
 }
 
 // The low bits of an entry's first byte say what it is. The others name a policy (policy.go).

@@ -118,7 +118,41 @@ func TestFollowersMakeRoomForANewLeader(t *testing.T) {
 	}
 }
 
-// That ends with the next election, which waits for the followers.
+// attended is an application that knows whether it has clients.
+type attended struct {
+	Application
+	clients bool
+}
+
+func (a attended) HasClients() bool { return a.clients }
+
+func TestAFollowerThatNobodyWaitsForSleepsLonger(t *testing.T) {
+	for _, c := range []struct {
+		policy    string
+		clients   bool
+		set, want time.Duration
+	}{
+		{DurabilityMemory, false, defaultFollowerNap, unattendedNap},
+		{DurabilityMemory, false, 20 * time.Microsecond, 50 * time.Microsecond},
+		{DurabilityMemory, false, crowdedNap, crowdedNap},
+		{DurabilityMemory, true, defaultFollowerNap, defaultFollowerNap},
+		{DurabilityDisk, false, defaultFollowerNap, defaultFollowerNap},
+	} {
+		w := newGated(t, Config{Durability: c.policy, FollowerNap: c.set})
+		w.begin()
+		w.run(100)
+		r := w.services[2].replica
+		r.app, r.now = attended{r.app, c.clients}, r.now+2*streamNapsFor
+		if got := r.longestNap(); got != c.want {
+			t.Errorf("%+v: it sleeps for %v", c, got)
+		}
+		if r.electionUntil = r.now; r.longestNap() != c.set {
+			t.Errorf("%+v: after an election it sleeps for %v", c, r.longestNap())
+		}
+	}
+}
+
+// The room for a new leader ends with the next election, which waits for the followers.
 func TestFollowersMakeNoRoomInAnElection(t *testing.T) {
 	w := newGated(t, Config{Durability: DurabilityMemory})
 	w.begin()

@@ -35,7 +35,7 @@ type Rebuilt interface {
 }
 
 // Occupied is implemented by an application that knows whether clients would notice a State.Copy.
-// Another replica is then asked for its state first.
+// Another replica is then asked for its state first. A follower without clients also sleeps longer.
 type Occupied interface {
 	// HasClients is called on the loop.
 	HasClients() bool
