@@ -20,7 +20,9 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"hash"
 	"strings"
+	"sync"
 
 	"exchange/book"
 )
@@ -58,9 +60,15 @@ const (
 
 // derive gives 64 bytes for a purpose. They tell nothing about the bytes for another purpose.
 func derive(key []byte, purpose, text string) []byte {
-	mac := hmac.New(sha512.New, key)
-	mac.Write([]byte(purpose + ":" + text))
-	return mac.Sum(nil)
+	return deriveWith(hmac.New(sha512.New, key), purpose, text)
+}
+
+// deriveWith is derive with an HMAC that has the key. It leaves that as it was.
+func deriveWith(mac hash.Hash, purpose, text string) []byte {
+	defer mac.Reset()
+	b := append(append(append(make([]byte, 0, sha512.Size), purpose...), ':'), text...)
+	mac.Write(b)
+	return mac.Sum(b[:0])
 }
 
 // Record is the record that adds the key.
@@ -93,6 +101,8 @@ type Key struct {
 	Credentials  int64
 	stored       book.APIKey
 	salt, digest []byte
+	// macs are HMACs that have taken the salt, which is half of their work.
+	macs sync.Pool
 }
 
 // Parse reads a key of the state.
@@ -102,20 +112,25 @@ func Parse(stored book.APIKey) (*Key, error) {
 		return nil, err
 	}
 	digits, known := strings.CutPrefix(k.Hash, hashFormat)
-	hash, err := hex.DecodeString(digits)
-	if !known || err != nil || len(hash) != 2*hashBytes {
+	both, err := hex.DecodeString(digits)
+	if !known || err != nil || len(both) != 2*hashBytes {
 		return nil, errors.New("the hash is not that of an API key")
 	}
-	k.salt, k.digest = hash[:hashBytes], hash[hashBytes:]
+	k.salt, k.digest = both[:hashBytes], both[hashBytes:]
 	return k, nil
 }
 
 // Secret gives the key's secret, if the passphrase is right.
 func (k *Key) Secret(passphrase string) (secret []byte, ok bool) {
-	if !hmac.Equal(derive(k.salt, "digest", passphrase)[:hashBytes], k.digest) {
+	mac, made := k.macs.Get().(hash.Hash)
+	if !made {
+		mac = hmac.New(sha512.New, k.salt)
+	}
+	defer k.macs.Put(mac)
+	if !hmac.Equal(deriveWith(mac, "digest", passphrase)[:hashBytes], k.digest) {
 		return nil, false
 	}
-	return derive(k.salt, "secret", passphrase), true
+	return deriveWith(mac, "secret", passphrase), true
 }
 
 // Sign gives the signature of a request, in base64. The target is the path with the query.
