@@ -1,5 +1,5 @@
 # One-line tasks. `make check` is what CI runs; `.ci/run --help` lists its stages.
-.PHONY: run test race drill simulate operators planted instructions compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
+.PHONY: run test race drill simulate operators planted instructions budgets compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
 
 run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
@@ -12,7 +12,8 @@ operators: ; go test ./consensus/replica -timeout 2h -run TestOperators -operato
 # Every package with such a test, so that a test that moves is still run.
 PLANTED = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestPlanted' .)))
 planted: ; go test -tags planted -timeout 30m -run Planted -v $(PLANTED)
-instructions: ; go test -ldflags='-s=false -w=false' ./internal/lab/bench -run '^$$' -bench Instructions -benchtime 1x
+instructions: ; go test -ldflags='-s=false -w=false' ./internal/lab/bench -run '^$$' -bench Instructions -benchtime 1x $(STORE)
+budgets: ; $(MAKE) instructions STORE=-store
 fmt:    ; gofmt -w .
 rdma-vm: ; bash rdmaio/verbs/guest/run.sh
 kv-verbs: ; bash internal/replicate/store/guest.sh

@@ -28,6 +28,7 @@ import (
 	"exchange/rdmaio"
 
 	"github.com/rs/zerolog"
+	"github.com/valyala/fasthttp"
 )
 
 // Virtual is a replica whose loop is called, for simulations: the same state machine, consensus,
@@ -243,6 +244,10 @@ type VirtualConnection = eventloop.Virtual
 func (v *Virtual) Connect(protocol book.Protocol, socket net.Conn) *VirtualConnection {
 	return v.r.entry.Connect(protocol, socket)
 }
+
+// Handle answers a private request over REST; false: its path is another one. Unlike the other
+// methods it needs a goroutine of its own, since it waits for Turn.
+func (v *Virtual) Handle(c *fasthttp.RequestCtx) bool { return v.r.web.Handle(c) }
 
 // Submit puts a command into the inbox, as a gateway does; false: it is full.
 func (v *Virtual) Submit(c *book.Command) bool { return v.r.entry.Submit(c) }

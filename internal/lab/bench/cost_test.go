@@ -4,10 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -32,7 +28,8 @@ const (
 	costResting  = 1_000 // orders in the book before the first counted request
 	costWarmUp   = 4_000 // records that are not counted: buffers grow, and most clients are seen once
 	costRecords  = 6_000
-	costTogether = 32 // requests that arrive in one read
+	costTogether = 32            // requests that arrive in one read
+	costEpoch    = 1_700_000_000 // the virtual clock's beginning, in seconds since 1970
 )
 
 // cost is what a workload has counted. commands is 0 where they are not seen.
@@ -42,7 +39,7 @@ type cost struct {
 }
 
 // The allocations that remain are for memory that stays: new details, and stored reports. Each
-// workload has a line in testdata/budgets.txt.
+// workload has a row in the table of budgets (budget_test.go).
 var workloads = []struct {
 	name string
 	run  func(t *testing.T) cost
@@ -61,6 +58,7 @@ var workloads = []struct {
 	{"fix_streamed_account_parties_copy",
 		fixWorkload(costClient{streamed: true, account: true, parties: true, dropCopy: true}), 0.1},
 	{"ouch_plain_streamed", ouchWorkload(costClient{streamed: true, ouch: true}), 0.05},
+	{"rest_streamed", restWorkload, 60},
 }
 
 func TestAllocationsPerRequest(t *testing.T) {
@@ -73,55 +71,6 @@ func TestAllocationsPerRequest(t *testing.T) {
 			}
 		})
 	}
-}
-
-// BenchmarkInstructions runs each workload under callgrind, and fails if one is above its budget:
-// make instructions. With CALLGRIND_DIR set, the profiles stay in that directory.
-func BenchmarkInstructions(b *testing.B) {
-	budgets := readBudgets(b)
-	for _, w := range workloads {
-		b.Run(w.name, func(b *testing.B) {
-			perRequest, perCommand := countInstructions(b, w.name)
-			if budgetsApply {
-				if err := checkBudget(budgets[w.name], perRequest, func() float64 {
-					perRequest, perCommand = countInstructions(b, w.name)
-					return perRequest
-				}); err != nil {
-					b.Error(err)
-				}
-			}
-			b.ReportMetric(perRequest, "instructions/request")
-			if perCommand > 0 {
-				b.ReportMetric(perCommand, "instructions/command")
-			}
-			b.ReportMetric(0, "ns/op") // hides the time
-		})
-	}
-}
-
-// countInstructions runs a workload under callgrind. perCommand is 0 where commands are not seen.
-func countInstructions(b *testing.B, workload string) (perRequest, perCommand float64) {
-	dir := os.Getenv("CALLGRIND_DIR")
-	if dir == "" {
-		dir = b.TempDir()
-	}
-	profile := filepath.Join(dir, workload)
-	c := exec.Command("valgrind", "--tool=callgrind", "--zero-before=*/bench.startCount",
-		"--dump-before=*/bench.stopCount", "--callgrind-out-file="+profile,
-		os.Args[0], "-test.v", "-test.run=^TestAllocationsPerRequest$/^"+workload+"$")
-	c.Env = append(os.Environ(), "GODEBUG=asyncpreemptoff=1", "GOMAXPROCS=1")
-	out, err := c.CombinedOutput()
-	dump, _ := os.ReadFile(profile + ".1")
-	var requests, commands, instructions float64
-	found := regexp.MustCompile(`(?s)(\d+) requests, (\d+) commands.*\ntotals: (\d+)`).FindSubmatch(slices.Concat(out, dump))
-	if err != nil || found == nil {
-		b.Fatalf("no count from valgrind (apt install valgrind): %v\n%s", err, out)
-	}
-	_, _ = fmt.Sscan(string(bytes.Join(found[1:], []byte(" "))), &requests, &commands, &instructions)
-	if commands > 0 {
-		perCommand = instructions / commands
-	}
-	return instructions / requests, perCommand
 }
 
 // Callgrind counts from startCount to stopCount. Its --toggle-collect is not reliable here: it
@@ -140,9 +89,11 @@ func allocationsOf(work func()) uint64 {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
+	instrument(true)
 	startCount()
 	work()
 	stopCount()
+	instrument(false)
 	runtime.ReadMemStats(&after)
 	return after.Mallocs - before.Mallocs
 }
@@ -195,8 +146,8 @@ func bookWorkload(client costClient) func(*testing.T) cost {
 
 // costClient says what a client's orders have. streamed: the replica has gateway.serve = 'all'.
 // limits and funds: its orders are checked against all limits, and need cover. ouch: it also has an
-// OUCH account.
-type costClient struct{ account, parties, dropCopy, streamed, limits, funds, ouch bool }
+// OUCH account. rest: the market also has the firms and the instrument of REST.
+type costClient struct{ account, parties, dropCopy, streamed, limits, funds, ouch, rest bool }
 
 // records set the limits and funds, so high that no order is refused.
 func (client costClient) records() (all []book.Record) {
@@ -213,6 +164,9 @@ func (client costClient) records() (all []book.Record) {
 			all = append(all, book.Transfer{ID: currency, Participant: "FIRM1", Currency: currency,
 				Amount: "1000000000000", MarketCurrency: "USD"})
 		}
+	}
+	if client.rest {
+		all = append(all, restRecords()...)
 	}
 	return all
 }
@@ -311,12 +265,16 @@ func openVirtualVenue(t *testing.T, client costClient) *virtualVenue {
 	if client.ouch {
 		c.OUCHAccounts = []config.OUCHAccount{{Username: ouchAccount(1), Password: costPassword, Participant: "FIRM1"}}
 	}
+	if client.rest {
+		c.Participants = append(c.Participants, restFirms[:]...)
+		c.Instruments = append(c.Instruments, config.NewInstrument(restSymbol, "0.01", 1))
+	}
 	c.Limits.ReportsPerSession, c.Limits.LogBytes = 1<<12, 1<<20
 	v := &virtualVenue{t: t, network: sim.New(sim.Config{})}
 	var err error
 	v.replica, err = server.OpenVirtual(server.VirtualConfig{
 		Config: &c, Provider: v.network.Provider(1, 1), Incarnation: 1, Limits: book.DefaultLimits(), Newest: true,
-		Monotonic: v.network.Now, Wall: func() int64 { return 1_700_000_000e9 + v.network.Now() }, Log: zerolog.Nop(),
+		Monotonic: v.network.Now, Wall: func() int64 { return costEpoch*1e9 + v.network.Now() }, Log: zerolog.Nop(),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -112,7 +112,7 @@ func dialREST(ctx context.Context, c *cluster.Cluster, connections int) (web cro
 		web, err = dialCrowd(connections, func(n int) (*pipeline, error) {
 			p, err := dialPipeline(file.Addresses(cluster.Replica.HTTPAddress)[0])
 			if err == nil {
-				p.request, p.answers = restOrders(keys[n%2], [2]string{"buy", "sell"}[n%2], n), countHTTP
+				p.request, p.answers = restOrders(keys[n%2], [2]string{"buy", "sell"}[n%2], n, time.Now), countHTTP
 			}
 			return p, err
 		})
@@ -123,7 +123,7 @@ func dialREST(ctx context.Context, c *cluster.Cluster, connections int) (web cro
 
 // restOrders returns a function that appends a connection's next order. It writes HTTP itself,
 // because net/http would take much of the processors that the replicas need.
-func restOrders(key apikey.Credentials, side string, connection int) func([]byte) []byte {
+func restOrders(key apikey.Credentials, side string, connection int, clock func() time.Time) func([]byte) []byte {
 	secret, _ := base64.StdEncoding.DecodeString(key.Secret) // apikey has encoded it
 	var body []byte
 	sent := 0
@@ -131,7 +131,7 @@ func restOrders(key apikey.Credentials, side string, connection int) func([]byte
 		sent++
 		body = fmt.Appendf(body[:0], `{"product_id":"%s-USD","side":"%s","price":"10.00","size":"1","client_oid":"%d-%d"}`,
 			restSymbol, side, connection, sent)
-		now := strconv.FormatInt(time.Now().Unix(), 10)
+		now := strconv.FormatInt(clock().Unix(), 10)
 		return fmt.Appendf(dst, "POST /orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"+
 			"CB-ACCESS-KEY: %s\r\nCB-ACCESS-PASSPHRASE: %s\r\nCB-ACCESS-TIMESTAMP: %s\r\nCB-ACCESS-SIGN: %s\r\n"+
 			"Content-Length: %d\r\n\r\n%s",

@@ -1,0 +1,7 @@
+//go:build !amd64
+
+package bench
+
+const startsCallgrindLate = false
+
+func instrument(bool) {}
