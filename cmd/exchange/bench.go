@@ -62,7 +62,11 @@ func asBenchmark[R benchResult](c *cobra.Command, setup *bench.Setup, check func
 		}
 		ctx, stop := cli.UntilInterrupted()
 		defer stop()
+		hostUse := bench.WatchHost()
 		result, err := run(ctx)
+		if report, is := any(result).(*bench.Report); is && report != nil {
+			report.Host = hostUse()
+		}
 		if none := *new(R); result != none && ctx.Err() == nil {
 			if err := printBench(c.OutOrStdout(), result, *asJSON); err != nil {
 				return err
@@ -129,10 +133,12 @@ and client order ids. The fixed calculation never touches memory: its slow cases
 				return err
 			}
 			o.Files = files
+			hostUse := bench.WatchHost()
 			report, err := bench.Book(o)
 			if err != nil {
 				return err
 			}
+			report.Host = hostUse()
 			return printBench(c.OutOrStdout(), report, asJSON)
 		},
 	}

@@ -85,9 +85,11 @@ func benchOrdersCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "orders", Short: "Many clients: the highest rate, and tail latency below it",
 		Long: `Starts a cluster of three replicas. FIX and OUCH clients of up to 32 firms enter and cancel orders, first as fast as the answers
-come. Then they send by the clock, at each of --loads, and a request's time counts from when it was due. Each FIX order has an
-Account and three parties, and each firm has a drop copy. The baseline gets the same loads: an echo server, which only reads and
-writes as many bytes as a request and its report have in the mean.`,
+come: with --in-flight requests under way on each connection, and with one. Then they send by the clock, at each of --loads, and a
+request's time counts from when it was due. Each FIX order has an Account and three parties, and each firm has a drop copy.
+
+The baseline gets the same loads: an echo server, which only reads the requests, and writes as many reports and drop copies of the
+same mean lengths. Then a single replica gets them, which shows what replication costs.`,
 		Example: "  exchange bench orders\n  exchange bench orders --fix 0 --ouch 8 --loads 25,75 --json",
 	}
 	f := c.Flags()
@@ -95,7 +97,7 @@ writes as many bytes as a request and its report have in the mean.`,
 	f.IntVar(&o.FIX, "fix", bench.MaxConnections, "FIX connections, 0 to 64")
 	f.IntVar(&o.OUCH, "ouch", bench.MaxConnections, "OUCH connections, 0 to 64")
 	f.IntVar(&o.InFlight, "in-flight", 16, "requests under way on each connection at the highest rate")
-	f.IntSliceVar(&o.Loads, "loads", []int{10, 50, 90}, "percent of the highest rate")
+	f.IntSliceVar(&o.Loads, "loads", []int{10, 50, 90}, "percent of the rate with one request under way on each connection")
 	f.DurationVar(&o.Time, "time", 3*time.Second, "for each load")
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.BoolVar(&o.Plain, "plain", false, plainUsage)

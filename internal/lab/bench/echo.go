@@ -3,14 +3,17 @@ package bench
 import (
 	"io"
 	"net"
+	"sync/atomic"
 	"time"
 )
 
 // echoSettings say what the echo server does: for each Request bytes it writes Answer bytes. It
-// works for Work before each write; all that has come by then is answered at once.
+// works for Work before each write; all that has come by then is answered at once. The first Copies
+// connections are drop copies. One of them gets Copy bytes for each request of another connection.
 type echoSettings struct {
 	Request, Answer int
 	Work            time.Duration
+	Copies, Copy    int
 }
 
 // echoServer is the baseline of a server: another process that only reads and writes bytes.
@@ -18,6 +21,7 @@ type echoServer struct {
 	*process
 	echoSettings
 	address string
+	copied  atomic.Int64 // bytes that the drop copies have read
 }
 
 func startEcho(s Setup, settings echoSettings) (e *echoServer, err error) {
@@ -29,7 +33,28 @@ func startEcho(s Setup, settings echoSettings) (e *echoServer, err error) {
 		e.end()
 		return nil, err
 	}
+	if err := e.dialCopies(); err != nil {
+		e.end()
+		return nil, err
+	}
 	return e, nil
+}
+
+// dialCopies connects the drop copies. They read until the server ends.
+func (e *echoServer) dialCopies() error {
+	copies, err := dialCrowd(e.Copies, func(int) (*pipeline, error) { return dialPipeline(e.address) })
+	for _, p := range copies {
+		_ = p.conn.SetDeadline(time.Time{})
+		go func() {
+			defer p.conn.Close()
+			for err := error(nil); err == nil; {
+				var n int
+				n, err = p.conn.Read(p.in)
+				e.copied.Add(int64(n))
+			}
+		}()
+	}
+	return err
 }
 
 func (e *echoServer) dial(connections int) (crowd, error) {
@@ -52,18 +77,29 @@ func runEcho(s echoSettings, in io.Reader, out io.Writer) error {
 	}
 	defer l.Close()
 	go func() {
-		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			go s.serve(conn)
+		var copies []net.Conn
+		for n := 0; ; n++ {
+			switch conn, err := l.Accept(); {
+			case err != nil:
+				return
+			case n < s.Copies:
+				defer conn.Close()
+				copies = append(copies, conn)
+			case s.Copies > 0:
+				go s.serve(conn, copies[n%s.Copies])
+			default:
+				go s.serve(conn, io.Discard)
+			}
 		}
 	}()
 	answer(in, out, func(_, _ string) (any, error) { return l.Addr().String(), nil }, nil)
 	return nil
 }
 
-func (s echoSettings) serve(conn net.Conn) {
+func (s echoSettings) serve(conn net.Conn, dropCopy io.Writer) {
 	defer conn.Close()
 	in := make([]byte, 64<<10)
-	out := make([]byte, (len(in)/s.Request+1)*s.Answer)
+	out := make([]byte, (len(in)/s.Request+1)*max(s.Answer, s.Copy))
 	for have := 0; ; have %= s.Request { // what the bytes are does not matter
 		n, err := conn.Read(in[have:])
 		if err != nil {
@@ -73,6 +109,9 @@ func (s echoSettings) serve(conn net.Conn) {
 		for began := time.Now(); s.Work > 0 && time.Since(began) < s.Work; {
 		}
 		if _, err := conn.Write(out[:have/s.Request*s.Answer]); err != nil {
+			return
+		}
+		if _, err := dropCopy.Write(out[:have/s.Request*s.Copy]); err != nil {
 			return
 		}
 	}

@@ -211,7 +211,7 @@ func (b *entryBench) throughVenue(ctx context.Context, v *venue, l load, replica
 func (b *entryBench) dialEcho(v *venue, work time.Duration) (crowd, error) {
 	if b.echoes[work] == nil {
 		request, answer := v.traders.lengths()
-		e, err := startEcho(b.o.Setup, echoSettings{request, answer, work})
+		e, err := startEcho(b.o.Setup, echoSettings{Request: request, Answer: answer, Work: work})
 		if err != nil {
 			return nil, err
 		}

@@ -15,9 +15,13 @@ func TestFloorTakesManyConnections(t *testing.T) {
 	in, questions := io.Pipe()
 	answers, out := io.Pipe()
 	defer questions.Close()
-	floor := echoServer{process: &process{in: questions, out: bufio.NewReader(answers)}, echoSettings: echoSettings{150, 200, 0}}
+	floor := echoServer{process: &process{in: questions, out: bufio.NewReader(answers)},
+		echoSettings: echoSettings{Request: 150, Answer: 200, Copies: 2, Copy: 300}}
 	go func() { _ = runEcho(floor.echoSettings, in, out) }()
 	if err := floor.get(&floor.address, "address"); err != nil {
+		t.Fatal(err)
+	}
+	if err := floor.dialCopies(); err != nil {
 		t.Fatal(err)
 	}
 	fleet, err := floor.dial(3)
@@ -35,6 +39,11 @@ func TestFloorTakesManyConnections(t *testing.T) {
 	if request, answer := fleet.lengths(); request != 150 || answer != 200 {
 		t.Errorf("mean lengths %d and %d", request, answer)
 	}
+	if err := poll(t.Context(), "a drop copy of each answer", func() (bool, error) {
+		return floor.copied.Load() == 3*3000*300, nil
+	}); err != nil {
+		t.Error(err)
+	}
 }
 
 // TestFloorWorksBeforeItAnswers: as long as it was told to, on the clock.
@@ -42,7 +51,7 @@ func TestFloorWorksBeforeItAnswers(t *testing.T) {
 	const work = 3 * time.Millisecond
 	client, server := net.Pipe()
 	defer client.Close()
-	go echoSettings{10, 20, work}.serve(server)
+	go echoSettings{Request: 10, Answer: 20, Work: work}.serve(server, io.Discard)
 	for range 3 {
 		began := time.Now()
 		if _, err := client.Write(make([]byte, 10)); err != nil {

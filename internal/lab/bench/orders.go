@@ -15,7 +15,7 @@ type OrdersOptions struct {
 	FIX, OUCH int   // connections, MaxConnections at most of each
 	Plain     bool  // orders have no Account and no parties, and there are no drop copies
 	InFlight  int   // requests under way on each while the highest rate is measured
-	Loads     []int // percent of that rate
+	Loads     []int // percent of the rate with one request under way on each
 	Time      time.Duration
 	Progress  func(what string)
 }
@@ -23,76 +23,139 @@ type OrdersOptions struct {
 // Orders measures from a request to its report while many clients enter and cancel orders.
 //
 //  1. Each client keeps some requests under way. That gives the highest rate.
-//  2. Then requests are sent by the clock, at parts of that rate. A request's time counts from when
-//     it was due, so a pause of the exchange is in the time of every request that it delays.
-//  3. After each step an echo server gets the same load, with messages of the same mean lengths.
+//  2. Each client keeps one request under way. Requests that come singly cost more, so a load above
+//     this rate would be an overload.
+//  3. Requests are sent by the clock, at parts of that rate. A request's time counts from when it
+//     was due, so a pause of the exchange is in the time of every request that it delays.
+//  4. After each step an echo server gets the same load, and sends as many messages.
+//  5. A single replica gets the same loads.
+//
+// After an error the report has what was measured, if that is anything.
 func Orders(ctx context.Context, o OrdersOptions) (*Report, error) {
-	r := newReport("orders", o.Setup, 3)
-	v := &venue{clients: clients{o.FIX, o.OUCH, o.Plain}}
-	r.Orders = fmt.Sprintf("%d FIX and %d OUCH sessions of %d firms enter and cancel orders. %s", o.FIX, o.OUCH,
-		v.firms(), v.describe())
-	var err error
-	if v.cluster, err = cluster.Start(o.clusterOptions(r.Replicas, func(c *config.Config) {
+	b := &ordersBench{o: o, clients: clients{o.FIX, o.OUCH, o.Plain}, report: newReport("orders", o.Setup, 3)}
+	b.report.Orders = fmt.Sprintf("%d FIX and %d OUCH sessions of %d firms enter and cancel orders. %s", o.FIX, o.OUCH,
+		b.firms(), b.describe())
+	b.plan()
+	err := b.measure(ctx, b.report.Replicas)
+	if err == nil {
+		err = b.measure(ctx, 1)
+	}
+	if len(b.report.Figures) == 0 {
+		return nil, err
+	}
+	for _, step := range b.steps {
+		step.compare(b.report)
+	}
+	return b.report, err
+}
+
+type ordersBench struct {
+	o OrdersOptions
+	clients
+	report *Report
+	steps  []*ordersStep
+}
+
+// ordersStep is one load, and its figures.
+type ordersStep struct {
+	what, param       string
+	value             int
+	load              func(crowd) (*samples, error)
+	three, one, floor Figure
+}
+
+func (b *ordersBench) plan() {
+	closed := func(what string, inFlight int) *ordersStep {
+		b.steps = append(b.steps, &ordersStep{what: what, param: "in_flight", value: inFlight,
+			load: func(c crowd) (*samples, error) { return c.closedLoop(inFlight, b.o.Time) }})
+		return b.steps[len(b.steps)-1]
+	}
+	if b.o.InFlight > 1 {
+		closed("the highest rate", b.o.InFlight)
+	}
+	single := closed("the rate with one request under way", 1)
+	for _, percent := range b.o.Loads {
+		b.steps = append(b.steps, &ordersStep{what: fmt.Sprintf("%d %% of the rate with one request under way", percent),
+			param: "load_percent", value: percent, load: func(c crowd) (*samples, error) {
+				return c.openLoop(single.three.Rate*float64(percent)/100, b.o.Time)
+			}})
+	}
+}
+
+// measure takes a cluster through all steps, and with the first cluster the baseline.
+func (b *ordersBench) measure(ctx context.Context, replicas int) (err error) {
+	o, r, v := b.o, b.report, &venue{clients: b.clients}
+	if v.cluster, err = cluster.Start(o.clusterOptions(replicas, func(c *config.Config) {
 		v.market(c)
 		c.Limits.ClientIDs = config.Default().Limits.ClientIDs
 	})); err != nil {
-		return nil, err
+		return err
 	}
 	defer v.cluster.Stop()
 	defer v.close()
 	if err := v.connect(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	defer context.AfterFunc(ctx, v.close)()
 	for _, p := range v.traders {
 		p.enterAndCancel()
 	}
-	o.Progress("measuring the highest rate")
-	if _, err := v.traders.closedLoop(o.InFlight, o.Time/4); err != nil { // touches tables and buffers
-		return nil, err
-	}
-	request, answer := v.traders.lengths()
-	echo, err := startEcho(o.Setup, echoSettings{Request: request, Answer: answer})
-	if err != nil {
-		return nil, err
-	}
-	defer echo.end()
-	baseline, err := echo.dial(len(v.traders))
-	if err != nil {
-		return nil, err
-	}
-	defer baseline.close()
-	defer context.AfterFunc(ctx, baseline.close)()
-
-	measure := func(what, param string, value int, load func(crowd) (*samples, error)) error {
-		ours, err := load(v.traders)
+	load := func(run func(crowd) (*samples, error)) (*samples, error) {
+		s, err := run(v.traders)
 		if err == nil {
 			err = v.awaitCopies(ctx)
 		}
 		if err != nil {
-			return fmt.Errorf("%w; if the leader has changed, give the machine less else to do", err)
+			return nil, fmt.Errorf("%w; if the leader has changed, give the machine less else to do", err)
 		}
-		raw, err := load(baseline)
+		return s, nil
+	}
+	// The warm-up touches tables and buffers.
+	if _, err := load(func(c crowd) (*samples, error) { return c.closedLoop(o.InFlight, o.Time/4) }); err != nil {
+		return err
+	}
+	var baseline crowd
+	if replicas == r.Replicas {
+		echo, err := startEcho(o.Setup, v.echoSettings())
+		if err != nil {
+			return err
+		}
+		defer echo.end()
+		if baseline, err = echo.dial(len(v.traders)); err != nil {
+			return err
+		}
+		defer baseline.close()
+		defer context.AfterFunc(ctx, baseline.close)()
+	}
+	for _, step := range b.steps {
+		o.Progress(fmt.Sprintf("replicas %d: measuring at %s", replicas, step.what))
+		ours, err := load(step.load)
+		if err != nil {
+			return err
+		}
+		f := ours.figure("request_to_report",
+			with{"fix": o.FIX, "ouch": o.OUCH, "drop_copies": b.dropCopies(), "replicas": replicas, step.param: step.value})
+		if r.Figures = append(r.Figures, f); baseline == nil {
+			step.one = f
+			continue
+		}
+		raw, err := step.load(baseline)
 		if err != nil {
 			return fmt.Errorf("baseline: %w", err)
 		}
-		a := ours.figure("request_to_report", with{"fix": o.FIX, "ouch": o.OUCH, "drop_copies": v.dropCopies(), param: value})
-		b := raw.figure("raw_tcp", with{"connections": len(baseline), param: value})
-		r.Figures, r.Floors = append(r.Figures, a), append(r.Floors, b)
-		what = fmt.Sprintf("At %s, %.0f requests a second", what, a.Rate)
-		r.ratio(fmt.Sprintf("over_raw_tcp_p50_%s_%d", param, value), a.P50, b.P50, what, "at p50 the exchange", "an echo server")
-		r.ratio(fmt.Sprintf("over_raw_tcp_p99_%s_%d", param, value), a.P99, b.P99, what, "at p99 the exchange", "an echo server")
-		return nil
+		step.three = f
+		step.floor = raw.figure("raw_tcp",
+			with{"connections": len(baseline), "drop_copies": b.dropCopies(), step.param: step.value})
+		r.Floors = append(r.Floors, step.floor)
 	}
-	err = measure("the highest rate", "in_flight", o.InFlight, func(c crowd) (*samples, error) {
-		return c.closedLoop(o.InFlight, o.Time)
-	})
-	for i := 0; i < len(o.Loads) && err == nil; i++ {
-		what := fmt.Sprintf("%d %% of the highest rate", o.Loads[i])
-		o.Progress("measuring at " + what)
-		err = measure(what, "load_percent", o.Loads[i], func(c crowd) (*samples, error) {
-			return c.openLoop(r.Figures[0].Rate*float64(o.Loads[i])/100, o.Time)
-		})
-	}
-	return r, err // with the loads that were measured
+	return nil
+}
+
+// compare adds the step's ratios, as far as it was measured.
+func (s *ordersStep) compare(r *Report) {
+	load := fmt.Sprintf("At %s, %.0f requests a second", s.what, s.three.Rate)
+	key := func(ratio string) string { return fmt.Sprintf("%s_%s_%d", ratio, s.param, s.value) }
+	r.ratio(key("over_raw_tcp_p50"), s.three.P50, s.floor.P50, load, "at p50 the exchange", "an echo server")
+	r.ratio(key("over_raw_tcp_p99"), s.three.P99, s.floor.P99, load, "at p99 the exchange", "an echo server")
+	r.ratio(key("over_one_replica_p50"), s.three.P50, s.one.P50, load, "at p50 the exchange", "one replica")
 }

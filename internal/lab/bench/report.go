@@ -37,6 +37,8 @@ type Report struct {
 	Ratios  map[string]float64 `json:"ratios"`
 	// Notes say what is compared with what.
 	Notes []string `json:"notes,omitempty"`
+	// Host says what else the host did; nil: the system does not tell.
+	Host *HostUse `json:"host,omitempty"`
 
 	comparisons []comparison // Ratios in words
 }

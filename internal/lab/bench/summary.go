@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -98,21 +99,24 @@ var parts = []part{
 		{"1,024 under way", "order_to_report", with{"in_flight": 1024, "replicas": 3}},
 		{"  one replica", "order_to_report", with{"in_flight": 1024, "replicas": 1}},
 	}},
-	{"orders", "", false, true, "order or cancel to report, 64 FIX and 64 OUCH connections", []row{
-		{"highest rate", "request_to_report", with{"in_flight": 16}},
-		{"10 % of it, open loop", "request_to_report", with{"load_percent": 10}},
-		{"  echo server", "raw_tcp", with{"load_percent": 10}},
-		{"50 %", "request_to_report", with{"load_percent": 50}},
-		{"  echo server", "raw_tcp", with{"load_percent": 50}},
-		{"90 %", "request_to_report", with{"load_percent": 90}},
-		{"  echo server", "raw_tcp", with{"load_percent": 90}},
-	}},
+	{"orders", "", false, true, "order or cancel to report, 64 FIX and 64 OUCH connections", slices.Concat(
+		ordersRows("highest rate", "in_flight", 16), ordersRows("one under way on each", "in_flight", 1),
+		ordersRows("10 % of that rate, open loop", "load_percent", 10), ordersRows("50 %", "load_percent", 50),
+		ordersRows("90 %", "load_percent", 90))},
 	{"book", "--passes 2", false, false, "one order or cancel", []row{
 		{"1 thousand resting orders", "apply", with{"file": "1 thousand resting", "kind": "all"}},
 		{"  a simple book", "baseline_book", with{"file": "1 thousand resting"}},
 		{"1 million resting orders", "apply", with{"file": "1 million resting", "kind": "all"}},
 		{"  a simple book", "baseline_book", with{"file": "1 million resting"}},
 	}},
+}
+
+func ordersRows(text, param string, value int) []row {
+	return []row{
+		{text, "request_to_report", with{param: value, "replicas": 3}},
+		{"  one replica", "request_to_report", with{param: value, "replicas": 1}},
+		{"  echo server", "raw_tcp", with{param: value}},
+	}
 }
 
 func durabilityRows(clients int) (rows []row) {
@@ -150,6 +154,7 @@ func (s *Summary) Print(w io.Writer) {
 		}
 		fmt.Fprintf(w, "%s: %s\n", part.command, part.title)
 		printSentences(w, report.Orders)
+		printSentences(w, report.Host.warning())
 		for _, row := range part.rows {
 			if f := row.in(report); f != nil {
 				if fmt.Fprintf(w, line, row.text, nice(f.P50), nice(f.P99), nice(f.P999)); f.Rate > 0 {

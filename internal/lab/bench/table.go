@@ -68,6 +68,10 @@ func (r *Report) Print(w io.Writer) {
 		fmt.Fprintln(w)
 		printSentences(w, note)
 	}
+	if warning := r.Host.warning(); warning != "" {
+		fmt.Fprintln(w)
+		printSentences(w, warning)
+	}
 }
 
 // printSentences writes a text and its full stop in lines of at most 100 columns.

@@ -118,6 +118,7 @@ type venue struct {
 	clients
 	traders, copies crowd
 	copied          *atomic.Int64 // new orders that the drop copies have reported
+	copiedBytes     atomic.Int64  // of all their reports
 	retries         int
 }
 
@@ -138,7 +139,9 @@ func (v *venue) connect(ctx context.Context) error {
 			_ = p.conn.SetDeadline(time.Time{})
 			go func() {
 				for n, err := 0, error(nil); err == nil; copied.Add(int64(n)) {
-					n, _, err = p.receive(countFIX(isNewOrder))
+					var used int
+					n, used, err = p.receive(countFIX(isNewOrder))
+					v.copiedBytes.Add(int64(used))
 				}
 			}()
 		}
@@ -189,6 +192,18 @@ func (v *venue) awaitCopies(ctx context.Context) error {
 		entered += p.entered
 	}
 	return poll(ctx, "the drop copies", func() (bool, error) { return v.plain || v.copied.Load() >= entered, nil })
+}
+
+// echoSettings are those of an echo server that sends as many messages as the exchange has so far,
+// of the same mean lengths. All requests must have been sent by pipeline.run.
+func (v *venue) echoSettings() echoSettings {
+	s, requests := echoSettings{Copies: v.dropCopies()}, 0
+	for _, p := range v.traders {
+		requests += p.requests
+	}
+	s.Request, s.Answer = v.traders.lengths()
+	s.Copy = int(v.copiedBytes.Load()) / max(requests, 1)
+	return s
 }
 
 // round measures orders that rest, and cancels them afterwards.
