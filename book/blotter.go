@@ -59,6 +59,7 @@ type blotter struct {
 	endings     []uint64              // the ids of ended, in the order in which they ended
 	fills       sorted.List[WebFill]
 	named       map[ClientID]uint64 // the ids of the orders; derived
+	horizon     WebHorizon
 }
 
 func (b *blotter) len() int { return b.open.Len() + b.ended.Len() + b.fills.Len() }
@@ -183,6 +184,7 @@ func (all *blotters) end(b *blotter, o WebOrder) {
 	for range min(droppedAtOnce, len(b.endings)) {
 		id := b.endings[0]
 		delete(b.named, b.ended.Find(id).ClientID)
+		b.horizon.dropOrder(b.ended.Find(id))
 		b.ended.Delete(id)
 		b.endings, all.ended = b.endings[1:], all.ended-1
 	}
@@ -196,6 +198,7 @@ func (all *blotters) addFill(b *blotter, f *WebFill) {
 	b = all.fullest(func(b *blotter) int { return b.fills.Len() })
 	for range droppedAtOnce {
 		for oldest := range b.fills.Above(0) {
+			b.horizon.dropFill(b.fills.Find(oldest))
 			b.fills.Delete(oldest)
 			all.fills--
 			break

@@ -58,6 +58,9 @@ const (
 	Subscribes
 	// RequestEnds: nothing more is sent for the ID.
 	RequestEnds
+	// BeforeLog: From was so early that trades of an earlier day may be asked for. It is now the
+	// beginning of the day.
+	BeforeLog
 )
 
 // FirstPosition is that of a day's first trade.
@@ -77,6 +80,7 @@ func (r *TradeRequest) Done() bool {
 type capture struct {
 	after    uint64                    // see TradeLogAfter
 	requests map[uint16][]TradeRequest // by session; no list is empty
+	horizon  logHorizon
 }
 
 func newCapture() capture { return capture{requests: map[uint16][]TradeRequest{}} }

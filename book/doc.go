@@ -75,7 +75,7 @@
 // results, and do not know Market.
 //
 //	ledger    ledger.go (limits), ledger_funds.go, ledger_transfers.go, amount.go
-//	blotters  blotter.go: the orders and fills of web sessions
+//	blotters  blotter.go: the orders and fills of web sessions; horizon.go: how far back they reach
 //	delivery  delivery.go, delivery_queue.go (undelivered reports), delivery_period.go (resets)
 //	capture   capture.go: the requests of trade capture
 //

@@ -87,6 +87,7 @@ func (m *Market) raiseBehaviour() {
 		}
 		if m.rules < IsolationBehaviour && to >= IsolationBehaviour {
 			m.boundWork()
+			beginHorizons(m)
 		}
 		m.rules = to
 		m.details.renews = to >= piecesBehaviour

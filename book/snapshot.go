@@ -83,6 +83,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		state.Section{Name: "venue", Empty: m.rules < VenueBehaviour, Code: m.codeVenue},
 		state.Section{Name: "trades", Empty: m.venue.trades.Len() == 0, Code: func(c *state.Codec) { m.venue.trades.Code(c, sessions) }, Large: true},
 		m.capture.section(sessions),
+		horizonsSection(m),
 		state.Section{Name: "api keys", Empty: len(m.apiKeys.All) == 0, Code: m.apiKeys.code},
 		m.ledger.fundsSection(m.NumParticipants()),
 		m.blotters.section(sessions, m.NumInstruments()),

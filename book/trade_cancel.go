@@ -130,6 +130,7 @@ func (r TradeCancel) apply(m *Market) Reason {
 	if older := &s.Older[t.Instrument]; t.Match <= older.Through || s.Find(t.Match) == nil {
 		*older = trades.Prices{Through: r.Through, Open: r.Open, High: r.High, Low: r.Low, Last: r.Last, LastQty: r.LastQty}
 	}
+	m.capture.horizon.cancel = m.counters.time
 	m.uncount(&t)
 	m.reportTrade(TradeCancelled, feedBrokenTrade, &t, code, -1)
 	if l := &m.ref.Instruments[t.Instrument]; code == Correction {

@@ -19,6 +19,9 @@ func (m *Market) captureTrades() {
 	if c.Code == CaptureAnswers {
 		m.send(e, c.Session)
 	} else if m.out = m.out[:len(m.out)-1]; c.Code == CaptureBegins {
+		if m.rules.bounded() && r.From > 0 && r.From <= m.capture.horizon.earlier {
+			r.Options |= BeforeLog
+		}
 		r.begin(m.tradeLog(), m.day.began)
 		m.giveBack(&r)
 	}

@@ -81,6 +81,7 @@ func (m *Market) renewVenue() {
 	if m.rules < VenueBehaviour {
 		return
 	}
+	endLogDay(m)
 	m.capture.endDay(m.tradeLog(), m.counters.trades)
 	m.venue.trades.NewDay(m.counters.match)
 	for number := 1; number < len(m.venue.of); number++ {

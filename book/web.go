@@ -15,7 +15,8 @@ import (
 //
 //	Enter       With PossResend the ClientID is the client's own, and a repetition is answered with
 //	            a Told about the first order. SetFunds bounds the value of a MarketOrder, in the
-//	            units of Decimals.Value; Qty may then be 0.
+//	            units of Decimals.Value; Qty may then be 0. From IsolationBehaviour on it also
+//	            bounds a Stop, which keeps its Qty.
 //	Cancel      OrigID or SetOrderID names the order.
 //	MassCancel  as ever.
 //
@@ -110,6 +111,7 @@ func (m *Market) cancelWeb() {
 func (m *Market) enterWeb() {
 	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
 		switch c = m.instead(Enter); {
+		case c.Type == Stop && m.rules.bounded() && c.TIF == ImmediateOrCancel && c.Funds() <= math.MaxInt64:
 		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
 			c.Reason = UnsupportedOrder
 		case m.rules.bounded() && !planted("funds are sized before the checks"):
@@ -128,7 +130,7 @@ func (m *Market) enterWeb() {
 // fundsOf returns the funds of an incoming order in ticks times lots, but at least 1; 0: it has
 // none.
 func (m *Market) fundsOf(o *order) int64 {
-	if o.typ() != MarketOrder || !m.has(o.Session, ordersByFunds) {
+	if t := o.typ(); t != MarketOrder && t != Stop || !m.has(o.Session, ordersByFunds) {
 		return 0
 	}
 	funds := int64(m.cmd.Funds())

@@ -1,0 +1,105 @@
+package book
+
+import "exchange/book/internal/state"
+
+// The blotters and the trade log reach back only so far. From IsolationBehaviour on the market
+// keeps where they end, so that no answer lacks its older part without saying so.
+
+// WebHorizon describes what a blotter has dropped. All zero: nothing.
+type WebHorizon struct {
+	// Order and Created are the highest id and the latest creation time of the dropped orders.
+	Order   uint64
+	Created int64
+	// Fill and FillTime are the position and the time of the newest dropped fill.
+	Fill     uint64
+	FillTime int64
+}
+
+// HorizonOf returns the horizon of a web session's blotter.
+func HorizonOf(m *Market, session uint16) WebHorizon {
+	b := m.blotters.read(session)
+	if !m.rules.bounded() {
+		return m.blotters.presumedHorizon(b)
+	}
+	return b.horizon
+}
+
+func (h *WebHorizon) dropOrder(o *WebOrder) {
+	h.Order, h.Created = max(h.Order, o.ID), max(h.Created, o.Created)
+}
+
+func (h *WebHorizon) dropFill(f *WebFill) { h.Fill, h.FillTime = f.key(), f.Time }
+
+// presumedHorizon is for older rules, which keep none. Only a blotter that is among the fullest at
+// the bound can have dropped something, and that has ended before all that it still has.
+func (all *blotters) presumedHorizon(b *blotter) (h WebHorizon) {
+	const near = 2 * droppedAtOnce
+	ended := func(b *blotter) int { return b.ended.Len() }
+	if all.ended > KeptWebOrders-near && ended(b) > max(ended(all.fullest(ended))-near, 0) {
+		first := b.ended.Find(b.endings[0])
+		h.Order, h.Created = first.ID, first.Ended
+		for id, o := range b.ended.Above(first.ID) { // a dropped id may lie among these
+			if h.Order = id; o.Created > first.Ended {
+				break
+			}
+		}
+	}
+	fills := func(b *blotter) int { return b.fills.Len() }
+	if all.fills > KeptWebFills-near && fills(b) > fills(all.fullest(fills))-near {
+		for position, f := range b.fills.Above(0) {
+			h.Fill, h.FillTime = position-1, f.Time
+			break
+		}
+	}
+	return h
+}
+
+// logHorizon has the times of the last entries of the trade log.
+type logHorizon struct {
+	// earlier is that of the last trade or trade cancel before this day; 0: there was none.
+	earlier int64
+	// cancel is that of the last trade cancel.
+	cancel int64
+}
+
+// endLogDay is called before the market forgets the day's trades.
+func endLogDay(m *Market) {
+	h, s := &m.capture.horizon, &m.venue.trades
+	if s.Len() > 0 {
+		h.earlier = max(s.At(s.Len()-1).Time, h.cancel)
+	}
+}
+
+// beginHorizons is called when the rules are raised. It overwrites what was noted before, which is
+// in no snapshot, with the latest times that are possible.
+func beginHorizons(m *Market) {
+	for _, b := range m.blotters.of {
+		if b != nil {
+			b.horizon = m.blotters.presumedHorizon(b)
+		}
+	}
+	m.capture.horizon = logHorizon{}
+	if m.tradeLog().day > 0 {
+		m.capture.horizon.earlier = m.day.began
+	}
+	if len(m.venue.trades.Cancels) > 0 {
+		m.capture.horizon.cancel = m.counters.time
+	}
+}
+
+// horizonsSection returns the section of both horizons, which is also hashed.
+func horizonsSection(m *Market) state.Section {
+	empty := m.capture.horizon == logHorizon{}
+	for _, b := range m.blotters.of {
+		empty = empty && (b == nil || b.horizon == WebHorizon{})
+	}
+	return state.Section{Name: "horizons", Empty: empty || !m.rules.bounded(), Code: func(c *state.Codec) {
+		state.Value(c, &m.capture.horizon)
+		for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "horizons") {
+			h := m.blotters.read(uint16(number)).horizon
+			if state.Value(c, &h); c.Reading && h != (WebHorizon{}) {
+				m.blotters.write(uint16(number)).horizon = h
+			}
+		}
+	}}
+}
