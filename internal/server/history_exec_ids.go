@@ -7,6 +7,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/gateway"
 	"exchange/internal/records"
+	"exchange/internal/state"
 )
 
 // An ExecID has the command's place in the log, and a new history uses places again. So ExecIDs
@@ -28,7 +29,7 @@ func (r *Replica) publishHistories() {
 	var marks []records.History
 	for _, mark := range r.outbox.HistoryMarks() {
 		began := time.Unix(0, int64(mark.InSeq)).UTC()
-		all = append(all, gateway.History{First: mark.Index, Suffix: records.ExecIDSuffix(began)})
+		all = append(all, gateway.History{First: mark.Index, FirstMatch: mark.Match, Began: began, Suffix: records.ExecIDSuffix(began)})
 		marks = append(marks, records.History{Command: mark.Index, Began: began})
 	}
 	r.records.histories.Store(&marks)
@@ -48,5 +49,5 @@ func (r *Replica) missingHistoryMark() []book.Command {
 	if marks := r.outbox.HistoryMarks(); len(marks) > 0 && marks[len(marks)-1].InSeq == at {
 		return nil
 	}
-	return []book.Command{{Kind: book.Tick, Code: book.NewHistory, InSeq: at}}
+	return []book.Command{state.HistoryMark(at)}
 }

@@ -81,7 +81,7 @@ func (o *Outbox) NoteCommand(m *book.Market, c *book.Command) {
 
 func (o *Outbox) noteCommand(m *book.Market, c *book.Command) {
 	if MarksHistory(c) {
-		o.noteHistory(c, m.Index())
+		o.noteHistory(c, m)
 	} else if c.Kind == book.RaiseBehaviour {
 		o.figures.followRules(m)
 	}
