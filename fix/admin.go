@@ -33,7 +33,8 @@ type EncodeContext struct {
 	details    *reportDetails // made at its first use; a pointer keeps the context comparable
 	originals  *Originals     // nil: reports are neither kept for drop copies nor taken from there
 	days       *[]TradingDay  // of the instruments of the next SecurityList; nil: it has no bands
-	possResend bool           // 97=Y goes into the next header
+	dictionary ClientDictionary
+	possResend bool // 97=Y goes into the next header
 }
 
 // EncodeEvent appends the FIX message of an event that has an outbound number. It is a pure

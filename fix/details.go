@@ -419,13 +419,14 @@ func (e *encoder) detailTerms(ev *book.Event, d *book.Details, instrument *Instr
 		e.price(tagPegOffsetValue, instrument, d.Trail)
 	}
 	instruction := selfMatchInstructions[d.SelfTrade]
-	if instruction != 0 {
+	if ctx.dictionary.hasSelfMatch(instruction) {
 		e.char(tagSelfMatchPreventionInstruction, instruction)
-	}
-	if ctx.Version.ApplVerID != "" || !tellsTerms(ev) {
 		return
 	}
-	switch slide := ev.Conditions&book.PostOnlySlide != 0; {
+	if !tellsTerms(ev) {
+		return
+	}
+	switch slide := ev.Conditions&book.PostOnlySlide != 0 && ctx.Version.ApplVerID == ""; {
 	case instruction != 0 && slide:
 		e.text(tagText, slides+", "+selfTrade+string(instruction))
 	case instruction != 0:

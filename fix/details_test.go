@@ -191,9 +191,9 @@ func (euroFloor) Currency() string { return "EUR" }
 
 // An order that was refused for its self-trade mode has that mode in its details.
 func TestReportOfAnUnknownSelfTradeMode(t *testing.T) {
-	for mode, want := range map[book.SelfTrade]string{book.DecrementAndCancel: "2964=4\x01", 5: "", 255: ""} {
+	for mode, want := range map[book.SelfTrade]string{book.CancelBoth: "2964=3\x01", book.DecrementAndCancel: "", 5: "", 255: ""} {
 		e, ctx := encoderOn(nil), sampleContext()
-		ctx.Version = FIX50SP2
+		ctx.Version, ctx.dictionary = FIX50SP2, ExtendedDictionary
 		e.detailTerms(&book.Event{Kind: book.Rejected}, &book.Details{SelfTrade: mode}, &Instrument{}, ctx)
 		if got := string(e.buf); got != want {
 			t.Errorf("mode %d: %q, want %q", mode, got, want)

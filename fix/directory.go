@@ -42,6 +42,8 @@ type SessionConfig struct {
 	// TradeCapture names the participants besides its own whose trades the session may ask for, or
 	// has AllParticipants.
 	TradeCapture []string
+	// Dictionary is that of the client's engine.
+	Dictionary ClientDictionary
 	// IgnoreTags and EchoTags are accepted in any message, and not checked. A request's fields with
 	// EchoTags come back in its reports. See Version.CheckTags.
 	IgnoreTags, EchoTags []int

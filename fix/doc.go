@@ -15,6 +15,7 @@
 //	message.go      a frame to a table of fields; malformed.go fields that are not tag=value
 //	validate.go     checks the table against the dictionary: session-level rejects
 //	dictionary.go   with table_*.go and tags.go: what each version defines, and what is supported
+//	                client_dictionary.go: where the engines' dictionaries differ
 //	acceptor.go     the states and timers of a connection; throttle.go its message rate
 //	logon.go        checks a Logon, and sends events to the client
 //	logon_duplicate.go  a Logon for a session that has a connection already

@@ -21,6 +21,7 @@ import (
 //
 //	open [a=FIX.4.2] [b=…] [c=…] [rate=N] [burst=N] [refused=N]   versions; FIX.4.4 where none is named
 //	     [silent=BC]                                             what that session is sent is checked, but not told
+//	     [dictionaries]                                          A has quickfixgo's, B the extended one, C QuickFIX's
 //	send                                                         messages
 //	tick DURATION                                                time passes
 //	number SESSION N                                             the session's client goes on with that number
@@ -175,6 +176,8 @@ func openTrading(t *testing.T, d *datadriven.TestData) *trading {
 			case "refused":
 				d.ScanArgs(t, "refused", &n)
 				s.MaxRefused = n
+			case "dictionaries":
+				s.Dictionary = []ClientDictionary{QuickFIXGoDictionary, ExtendedDictionary, QuickFIXDictionary}[name[0]-'A']
 			case "silent":
 			default:
 				d.Fatalf(t, "setting %s", arg.Key)
@@ -361,7 +364,9 @@ func (tr *trading) check(c *tradingClient, frame []byte) {
 		tr.t.Errorf("%s, tag %d, in %s: %s", sessionRejectText(f.reason), f.tag, v.Name, Readable(frame))
 	}
 	tr.note(c, frame, "out")
-	noteSent(v, frame)
+	if c.floor.session.Dictionary == AnyDictionary {
+		noteSent(v, frame)
+	}
 	if strings.Contains(tr.silent, c.name) {
 		return
 	}

@@ -71,7 +71,7 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 		b = shares(append(d.before(b, tagLastQty), "\x0132="...), ev.LastQty)
 	}
 	b = appendOrderID(append(d.before(b, tagOrderID), "\x0137="...), ev)
-	if ev.Qty != 0 || ev.Kind == book.TradeCancelled && isOrder { // nothing may be left of it
+	if ev.Qty != 0 || isOrder && (ev.Kind == book.TradeCancelled || ev.Kind == book.Told) { // nothing may be left of it
 		b = shares(append(d.before(b, tagOrderQty), "\x0138="...), ev.Qty)
 	}
 	b = append(append(d.before(b, tagOrdStatus), "\x0139="...), status)

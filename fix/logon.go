@@ -303,7 +303,8 @@ func (a *Acceptor) context(now int64, possDup bool) *EncodeContext {
 			NextExpected: a.session.SendNextExpected, Instruments: a.dir, Application: a.cfg.Application,
 		}
 		c.details = &reportDetails{echo: a.session.EchoTags, copies: a.session.DropCopy}
-		if len(a.session.EchoTags) == 0 { // they change which fields a body has
+		c.dictionary = a.session.Dictionary
+		if len(a.session.EchoTags) == 0 && c.dictionary != ExtendedDictionary { // they change a body's fields
 			c.originals = a.cfg.Originals
 		}
 		c.Histories, _ = a.dir.(HistoryTable)

@@ -19,7 +19,7 @@ func (a *Acceptor) encodeMarketData(ev *book.Event, s *subscription, state *mark
 		e.text(tagSymbol, instrument.Symbol)
 		e.text(tagMDReqID, s.id)
 		w.full(s, state)
-		if ctx.Version.has("W", tagLastUpdateTime) {
+		if ctx.dictionary == ExtendedDictionary {
 			e.time(tagLastUpdateTime, ev.Time, ctx.Precision, &ctx.second)
 		}
 	case codeMarketIncrement:
@@ -146,6 +146,7 @@ func (w *entryWriter) changes(s *subscription, state *marketState) {
 	eachCallChange(s.sent.call, state.call, func(action byte, c callEntry) {
 		w.e.char(tagMDUpdateAction, action)
 		w.e.char(tagMDEntryType, c.kind)
+		w.e.end(append(append(w.e.tag(tagMDEntryID), w.instrument.Symbol...), '-', c.kind))
 		w.e.text(tagSymbol, w.instrument.Symbol)
 		w.callEntry(c)
 	})

@@ -34,7 +34,10 @@ func encodeMassCancelReport(dst []byte, ev *book.Event, ctx *EncodeContext) []by
 	e.char(tagMassCancelRequestType, asked)
 	if ev.Reason != book.NoReason {
 		e.char(tagMassCancelResponse, '0')
-		e.uint(tagMassCancelRejectReason, massCancelRejectReason(ev.Reason))
+		// In FIX.4.4 the field is one character, so most dictionaries refuse its value 99.
+		if why := massCancelRejectReason(ev.Reason); why < 10 || ctx.Version.ApplVerID != "" {
+			e.uint(tagMassCancelRejectReason, why)
+		}
 	} else {
 		e.char(tagMassCancelResponse, asked)
 		e.uint(tagTotalAffectedOrders, uint64(max(ev.Qty, 0)))

@@ -103,24 +103,37 @@ func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay,
 	var text []byte
 	if hasTick {
 		e.price(tagMinPriceIncrement, &in, 1)
-	}
-	if !l.likeShare(&in) || l.Quote != currencyOf(ctx.Instruments) {
-		e.text(tagCurrency, l.Quote)
-	}
-	if !hasTick {
-		e.quantity(tagRoundLot, &in, 1)
+	} else {
 		text = appendSteps(nil, &in, false)
 	}
-	if text = appendListing(text, &in, &l); len(text) > 0 {
-		e.bytes(tagText, text)
+	currency := func() {
+		if !l.likeShare(&in) || l.Quote != currencyOf(ctx.Instruments) {
+			e.text(tagCurrency, l.Quote)
+		}
+	}
+	listing := func() {
+		if text = appendListing(text, &in, &l); len(text) > 0 {
+			e.bytes(tagText, text)
+		}
+	}
+	if !hasTick {
+		currency()
+		e.quantity(tagRoundLot, &in, 1)
+		listing()
+		return
+	}
+	if ctx.dictionary == QuickFIXGoDictionary {
+		currency()
+		listing()
 	}
 	if day.High != 0 {
 		e.price(tagLowLimitPrice, &in, day.Low)
 		e.price(tagHighLimitPrice, &in, day.High)
 		e.price(tagTradingReferencePrice, &in, day.Reference)
 	}
-	if hasTick {
-		e.quantity(tagRoundLot, &in, 1)
+	if e.quantity(tagRoundLot, &in, 1); ctx.dictionary.hasQuickFIXOrder() {
+		currency()
+		listing()
 	}
 }
 

@@ -181,12 +181,12 @@ const lastExpireDay = math.MaxInt64/nanosPerSecond/secondsPerDay - 1
 func (t *termsReader) expire() {
 	c, m := t.c, t.m
 	if m.has(tagExpireTime) {
-		c.Expire = t.expireOn(m.get(tagExpireTime)[:8], func(int64) int64 { ns, _ := m.time(tagExpireTime); return ns })
+		c.Expire = t.expireOn(tagExpireTime, func(int64) int64 { ns, _ := m.time(tagExpireTime); return ns })
 	}
 	if !m.has(tagExpireDate) {
 		return
 	}
-	end := t.expireOn(m.get(tagExpireDate), func(date int64) int64 {
+	end := t.expireOn(tagExpireDate, func(date int64) int64 {
 		zones := timeZones(t.market)
 		if same, found := dateEndingAt(c.Expire, zones); c.Expire != 0 && found && same == date {
 			return c.Expire
@@ -201,13 +201,15 @@ func (t *termsReader) expire() {
 
 // expireOn gives the time on a day, or NoEnd. A day between those that can be said and that one is
 // refused: no other would be what was asked for.
-func (t *termsReader) expireOn(date []byte, time func(day int64) int64) int64 {
+func (t *termsReader) expireOn(tag int, time func(day int64) int64) int64 {
+	date := t.m.get(tag)
+	date = date[:min(len(date), len(noEndDate))]
 	day, _ := parseDate(date)
 	switch {
 	case string(date) == noEndDate:
 		return book.NoEnd
 	case day > lastExpireDay:
-		t.refuseField(tagExpireDate)
+		t.refuseField(tag)
 		return book.NoEnd
 	}
 	return time(day)

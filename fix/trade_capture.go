@@ -153,6 +153,7 @@ func (a *Acceptor) tradeTimes(m *Message, at int, r *book.TradeRequest) bool {
 			return false
 		}
 	}
+	r.From = max(r.From, 1) // 0 asks for the present trading day
 	return true
 }
 
@@ -199,6 +200,10 @@ func (a *Acceptor) CaptureTrades(read TradeReader) (more bool) {
 
 // countTrades goes through a piece of the snapshot. Behind the last piece it answers the request.
 func (a *Acceptor) countTrades(c *capture, read TradeReader) (more bool) {
+	if c.Options&book.BeforeLog != 0 {
+		a.refuseCapture(c, captureBeforeLog)
+		return false
+	}
 	if c.From >= c.To {
 		a.refuseCapture(c, captureWrongTimes)
 		return false

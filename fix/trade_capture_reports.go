@@ -20,6 +20,7 @@ const (
 	captureWrongTimes
 	captureTooMany
 	captureNotKept
+	captureBeforeLog
 )
 
 // captureResults has TradeRequestResult (749) and Text (58) of each.
@@ -34,6 +35,7 @@ var captureResults = [...]struct {
 	captureWrongTimes:    {99, "the dates and times select nothing of the present trading day"},
 	captureTooMany:       {99, "too many requests are under way"},
 	captureNotKept:       {99, "some trades are no longer kept: ask again, or ask the exchange for its file of trades"},
+	captureBeforeLog:     {99, "trades of earlier trading days are only in the exchange's file of trades: the oldest time to ask for is "},
 }
 
 // captureAckBody writes the body of a TradeCaptureReportRequestAck (AQ).
@@ -43,9 +45,11 @@ func captureAckBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	if in, known := ctx.Instruments.InstrumentByNumber(r.Instrument); known {
 		e.text(tagSymbol, in.Symbol)
 	}
-	status, outcome := byte(accepted), captureResults[min(r.Result, captureNotKept)]
+	status, outcome := byte(accepted), captureResults[min(r.Result, captureBeforeLog)]
 	if r.Result == captureWrongField {
 		outcome.text += strconv.Itoa(int(r.ResultTag))
+	} else if r.Result == captureBeforeLog { // rounded up, so that the time can be asked for as it stands
+		outcome.text = string(ctx.second.append([]byte(outcome.text), r.From+int64(time.Millisecond), Milliseconds))
 	}
 	if outcome.text != "" {
 		status = rejected
@@ -95,9 +99,13 @@ func captureReportBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	e.uint(tagSecondaryExecID, t.Match)
 	e.bytes(tagTradeRequestID, trimNULs(ev.ClientID[:]))
 	e.char(tagPreviouslyReported, 'N')
-	e.end(appendTradeReportID(e.tag(tagTradeReportID), t.Match, t.Side, t.Cancel))
+	if id := appendTradeReportID(e.tag(tagTradeReportID), t.Match, t.Side, t.Cancel); t.Cancel {
+		e.end(append(id, cancelSuffix(t.Index, ctx)...))
+	} else {
+		e.end(append(id, tradeSuffix(t.Match, ctx)...))
+	}
 	if refersTo != 0 {
-		e.end(appendTradeReportID(e.tag(tagTradeReportRefID), refersTo, t.Side, false))
+		e.end(append(appendTradeReportID(e.tag(tagTradeReportRefID), refersTo, t.Side, false), tradeSuffix(refersTo, ctx)...))
 	}
 	if total > 0 {
 		e.uint(tagTotNumTradeReports, uint64(total))
@@ -119,6 +127,27 @@ func appendTradeReportID(b []byte, match uint64, side book.Side, cancel bool) []
 		b = append(b, 'C')
 	}
 	return b
+}
+
+// tradeHistories is what a HistoryTable has besides if it knows the history of each match number.
+// TradeReportIDs then end like the ExecIDs of that history, so none is used again after a restore.
+type tradeHistories interface {
+	MatchSuffix(match uint64) string
+}
+
+func tradeSuffix(match uint64, ctx *EncodeContext) string {
+	if table, is := ctx.Histories.(tradeHistories); is {
+		return table.MatchSuffix(match)
+	}
+	return ""
+}
+
+// cancelSuffix goes by the cancel's own command: its trade may be of an earlier history.
+func cancelSuffix(index uint64, ctx *EncodeContext) string {
+	if ctx.Histories == nil {
+		return ""
+	}
+	return ctx.Histories.ExecIDSuffix(index)
 }
 
 // tradeSide writes the group NoSides (552), in the order that the version gives the fields.
@@ -153,9 +182,16 @@ func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	if !newer {
 		return
 	}
-	order()
-	if how := liquidity(t.Code, t.Resting); how != 0 && !t.Cancel {
-		e.char(tagSideLiquidityInd, how)
+	indicator := func() {
+		if how := liquidity(t.Code, t.Resting); how != 0 && !t.Cancel {
+			e.char(tagSideLiquidityInd, how)
+		}
+	}
+	if ctx.dictionary.hasQuickFIXOrder() {
+		indicator()
+	}
+	if order(); ctx.dictionary == QuickFIXGoDictionary {
+		indicator()
 	}
 }
 

@@ -44,6 +44,10 @@ func (s *FIXSession) CheckSettings() error {
 	switch {
 	case !slices.Contains([]string{"", "ms", "us"}, s.TimePrecision):
 		return fmt.Errorf("time_precision %q; choose one of: ms, us", s.TimePrecision)
+	case !slices.Contains(dictionaries, s.Dictionary):
+		return fmt.Errorf("dictionary %q; choose one of: %s", s.Dictionary, strings.Join(dictionaries[1:], ", "))
+	case s.Dictionary != "" && version.ApplVerID == "":
+		return errors.New("dictionary is only for the version FIX.5.0SP2: the dictionaries of earlier versions agree")
 	case s.ResetOnLogon && !s.MayReset:
 		return errors.New("reset_on_logon needs may_reset")
 	case s.DropCopy && s.CancelOnDisconnect:
@@ -108,4 +112,13 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 		return netip.Prefix{}, fmt.Errorf("%q is neither an address nor a network; write it like \"192.0.2.1\" or \"192.0.2.0/24\"", text)
 	}
 	return netip.PrefixFrom(at, at.BitLen()), nil
+}
+
+// dictionaries has the values of the setting Dictionary.
+var dictionaries = []string{fix.AnyDictionary: "", fix.QuickFIXDictionary: "quickfix",
+	fix.ExtendedDictionary: "quickfix-ep", fix.QuickFIXGoDictionary: "quickfixgo"}
+
+// ClientDictionary returns the dictionary of a session that was checked.
+func (s *FIXSession) ClientDictionary() fix.ClientDictionary {
+	return fix.ClientDictionary(slices.Index(dictionaries, s.Dictionary))
 }

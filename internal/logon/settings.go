@@ -94,6 +94,8 @@ type FIXSession struct {
 
 	TradeCapture []string `toml:"trade_capture,omitempty" json:"-" comment:"For clearing: the participants besides its own whose trades the session may ask for (AD). * means all."`
 
+	Dictionary string `toml:"dictionary,omitempty" json:"-" comment:"For FIX.5.0SP2, the client's data dictionary: quickfix (also QuickFIX/J), quickfix-ep (with extension packs) or quickfixgo. Empty: fields in which they differ are left out."`
+
 	// Password is known to those who make a configuration for others to log on to; it is in no
 	// file.
 	Password string `toml:"-" json:"password"`

@@ -25,18 +25,6 @@ var must = map[string]string{
 	"FIX.5.0SP2": "0 1 2 3 4 5 8 9 A W X Y f j r y AE AQ BU",
 }
 
-// later are fields that came to FIX.5.0SP2 with extension packs that these dictionaries do not
-// have: current ones define both, and require 779.
-var later = []struct {
-	msgType string
-	tag     int
-	name    string
-	format  string
-}{
-	{"W", 779, "LastUpdateTime", "UTCTIMESTAMP"},
-	{"8", 2964, "SelfMatchPreventionInstruction", "INT"},
-}
-
 func main() {
 	spec := flag.String("spec", "", "directory of the dictionaries")
 	flag.Parse()
@@ -64,11 +52,6 @@ func load(spec, application, transport string) (*version, error) {
 	if transport != "" {
 		if v.transport, err = datadictionary.Parse(filepath.Join(spec, transport)); err != nil {
 			return nil, err
-		}
-		for _, f := range later {
-			v.application.FieldTypeByTag[f.tag] = datadictionary.NewFieldType(f.name, f.tag, f.format)
-			v.application.Messages[f.msgType].Fields[f.tag] = datadictionary.NewFieldDef(v.application.FieldTypeByTag[f.tag], false)
-			v.application.Messages[f.msgType].Tags.Add(f.tag)
 		}
 	}
 	v.openValues()

@@ -1,0 +1,69 @@
+package fix
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"exchange/book"
+)
+
+func TestACaptureNamesItsOldestTime(t *testing.T) {
+	tr := clearing(t)
+	stamp := func(ns int64) string { return time.Unix(0, ns).UTC().Format("20060102-15:04:05.000") }
+	ask := func(from string) string {
+		tr.out.Reset()
+		tr.send(tr.client("G"), "AD", "568=r|569=1|580=1|75="+from[:8]+"|60="+from)
+		return tr.out.String()
+	}
+	tr.trade(1)
+	traded := tr.now
+	if told := ask(stamp(traded - 1e9)); !strings.Contains(told, "748=2") {
+		t.Errorf("on the first day nothing is missing:\n%s", told)
+	}
+	tr.now += 10e9
+	tr.hall.apply(&book.Command{Kind: book.NewDay, ClientID: book.MakeClientID("DAY2")}, tr.now)
+	tr.settle()
+	tr.now += 1e9
+	tr.trade(1)
+	for _, from := range []string{stamp(traded), "19700101-00:00:00"} {
+		told := ask(from)
+		oldest := regexp.MustCompile(`the oldest time to ask for is (\S+) .*750=2`).FindStringSubmatch(told)
+		if oldest == nil {
+			t.Fatalf("from %s:\n%s", from, told)
+		}
+		if told := ask(oldest[1]); !strings.Contains(told, "748=2") {
+			t.Errorf("from the oldest time:\n%s", told)
+		}
+	}
+	if told := ask(stamp(traded + 1e9)); !strings.Contains(told, "748=2") {
+		t.Errorf("after the last trade of the day before nothing is missing:\n%s", told)
+	}
+}
+
+// restoredAt is a log whose second history begins with a command and a match number.
+type restoredAt struct{ index, match uint64 }
+
+func (r restoredAt) ExecIDSuffix(index uint64) string {
+	return map[bool]string{true: "-new"}[index >= r.index]
+}
+func (r restoredAt) MatchSuffix(match uint64) string {
+	return map[bool]string{true: "-new"}[match >= r.match]
+}
+
+func TestTradeReportIDsNameTheirHistory(t *testing.T) {
+	tr := clearing(t)
+	tr.trade(2)
+	f := tr.client("F")
+	f.acceptor.context(tr.now, false).Histories = restoredAt{tr.hall.market.Index() + 1, 3}
+	tr.trade(1)
+	tr.record(`cancel {"Match":1}`)
+	tr.record(`cancel {"Match":2,"Price":90000}`)
+	tr.record(`cancel {"Match":3}`)
+	tr.send(f, "AD", "568=r|569=0")
+	got := tr.captured("F", tagTradeReportID) + "; " + tr.captured("F", tagTradeReportRefID)
+	if want := "1S 2S 3S-new 1SC-new 4S-new 3SC-new; 1S 2S 3S-new"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
