@@ -21,6 +21,7 @@ import (
 //
 //	GET /ws                                    the WebSocket feed (so does any other path, asked with Upgrade)
 //	GET /products[/ID]                         what is traded
+//	GET /products/spark-lines                  the newest candles of all products
 //	GET /products/ID/book?level=1|2|3          best prices, all prices, all orders
 //	GET /products/ID/trades[?limit=&before=&after=]
 //	GET /products/ID/ticker, /products/ID/stats
@@ -66,7 +67,10 @@ func (s *Server) mayRead(c *fasthttp.RequestCtx) bool {
 
 // Handle answers a request.
 func (s *Server) Handle(c *fasthttp.RequestCtx) {
-	if !c.IsGet() && !c.IsHead() {
+	if !c.IsGet() && !c.IsHead() && !slices.Contains([]string{"", "ws", "time", "products", "currencies"}, segments(c)[0]) {
+		refuse(c, fasthttp.StatusNotFound, notOffered) // clients repeat a request after 405
+		return
+	} else if !c.IsGet() && !c.IsHead() {
 		RefuseMethod(c, "GET, HEAD", "only GET and HEAD are answered here")
 		return
 	}
@@ -101,9 +105,13 @@ func (s *Server) Handle(c *fasthttp.RequestCtx) {
 		defer s.feed.mu.Unlock()
 		s.market(c, parts)
 	default:
-		refuse(c, fasthttp.StatusNotFound, "not found: there are /products, /products/ID/book, trades, ticker, candles and stats, /currencies, /time and /ws; /v1/status of the replica")
+		refuse(c, fasthttp.StatusNotFound, notOffered)
 	}
 }
+
+// notOffered answers a request for a route that there is not.
+const notOffered = "not found: this route is not offered. There are /products, /products/ID/book, trades, ticker, " +
+	"candles and stats, /currencies, /time and /ws; /v1/status of the replica. /openapi.json lists all"
 
 // segments are the parts of a path. An escaped slash does not divide it: it is of a name.
 func segments(c *fasthttp.RequestCtx) []string {
@@ -179,6 +187,12 @@ func (s *Server) market(c *fasthttp.RequestCtx, parts []string) {
 		return
 	case len(parts) == 1:
 		give(c, m.AppendProducts(nil))
+		return
+	case len(parts) == 2 && parts[1] == "spark-lines" && named(m, parts[1]) == nil:
+		give(c, m.AppendSparkLines(nil))
+		return
+	case len(parts) == 2 && parts[1] == "volume-summary" && named(m, parts[1]) == nil:
+		refuse(c, fasthttp.StatusNotFound, notOffered)
 		return
 	}
 	p := named(m, parts[1])

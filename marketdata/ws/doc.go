@@ -19,6 +19,7 @@
 //	trade_log.go the session's trades, from which a candle is made again
 //	packed.go    histories as bytes
 //	answer.go    the answers of REST: book, trades, ticker, stats, candles
+//	spark_lines.go  the newest candles of all products
 //	request.go   the clients' messages
 //	frame.go     text frames of RFC 6455
 //	json.go      objects and arrays

@@ -47,6 +47,7 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	o.endText(fixedpoint.Append(o.textKey("min_market_funds"), p.leastFunds(increment, lot), p.book.Decimals.Value(),
 		p.format.priceDigits))
 	o.text("type", "spot")
+	o.text("max_slippage_percentage", "0") // typed libraries need the key
 	for _, never := range []string{"margin_enabled", "fx_stablecoin", "post_only", "limit_only"} {
 		o.flag(never, false)
 	}
@@ -122,6 +123,7 @@ func appendCurrency(dst []byte, c currency) []byte {
 	o.text("min_size", smallest)
 	o.text("status", "online")
 	o.text("message", "")
+	o.text("status_message", "")
 	o.text("max_precision", smallest)
 	o.raw("convertible_to", "[]")
 	o.raw("details", `{"type":"`+c.kind+`"}`)
