@@ -44,6 +44,6 @@ func (r *Replica) forMetrics() *metrics.Replica {
 		Poisoned:          func() (replica.Poison, bool) { return r.loop.Poisoned() },
 		MemberDifferences: operated{r}.MemberDifferences, Records: r.records.status,
 		Entry: r.entry, Ports: r.ports, Peers: r.peers, Feed: r.feed, Archive: r.archive,
-		Rejections: r.outbox.Rejections, OrderTimes: &r.orderTimes, Syncs: r.syncs,
+		Rejections: r.outbox.Rejections, OrderTimes: &r.orderTimes, Syncs: r.syncs, REST: r.web.EachCount,
 	}
 }

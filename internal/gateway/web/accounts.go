@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 
 	"exchange/book"
 )
@@ -31,11 +32,12 @@ func (g *Gateway) balances(c *call) (all []book.Balance, bad *refusal) {
 	return slices.SortedFunc(maps.Values(byName), func(a, b book.Balance) int { return cmp.Compare(a.Currency, b.Currency) }), bad
 }
 
-// appendAccount names the currency as the public routes do. That is the account's id too.
+// appendAccount names the currency as the public routes do.
 func appendAccount(dst []byte, b *book.Balance, c *call) []byte {
 	return fmt.Appendf(dst,
-		`{"id":"%s","currency":"%[1]s","balance":"%v","hold":"%v","available":"%v","profile_id":%s,"trading_enabled":%t}`,
-		url.PathEscape(b.Currency), b.Total, b.Hold, b.Available(), quoted(c.key.Participant), c.key.Trade)
+		`{"id":"%s","currency":"%s","balance":"%v","hold":"%v","available":"%v","profile_id":"%s","trading_enabled":%t}`,
+		accountID(c.key.Participant, b.Currency), url.PathEscape(b.Currency), b.Total, b.Hold, b.Available(),
+		profileID(c.key.Participant), c.key.Trade)
 }
 
 func (g *Gateway) listAccounts(dst []byte, c *call) ([]byte, *refusal) {
@@ -45,8 +47,10 @@ func (g *Gateway) listAccounts(dst []byte, c *call) ([]byte, *refusal) {
 
 func (g *Gateway) getAccount(dst []byte, c *call) ([]byte, *refusal) {
 	all, bad := g.balances(c)
-	at := slices.IndexFunc(all, func(b book.Balance) bool { return b.Currency == c.id })
-	if bad != nil || at < 0 {
+	at := slices.IndexFunc(all, func(b book.Balance) bool { return c.namesAccount(b.Currency) })
+	if bad == nil && at < 0 && strings.Contains(c.id, "/") {
+		return dst, refuse(errNotFound.status, "not found: this route is not offered; /openapi.json lists all")
+	} else if bad != nil || at < 0 {
 		return dst, cmp.Or(bad, errNotFound)
 	}
 	return appendAccount(dst, &all[at], c), nil

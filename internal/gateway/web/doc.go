@@ -16,5 +16,7 @@
 // orders.go has the routes that create and cancel, lists.go and accounts.go those that read, and
 // products.go the names of instruments. user.go is the WebSocket channel, and user_messages.go
 // makes its messages. A read first waits until the replica has applied all that was decided
-// (sequencing.go), and a list takes turns with other lists (list_turns.go).
+// (sequencing.go), and a list takes turns with other lists (list_turns.go). page_ends.go keeps
+// lists whole, ids.go has the ids of accounts and those in paths, ccxt.go what that library needs
+// beyond the format, and counts.go the figures for /metrics.
 package web

@@ -4,7 +4,6 @@ import (
 	_ "embed"
 	"maps"
 	"math/rand/v2"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -55,6 +54,7 @@ type Gateway struct {
 	barriers barriers
 	users    users
 	lists    listTurns
+	counts   counts
 
 	limiting sync.Mutex
 	rates    map[string]rate.Limiter // by key
@@ -94,11 +94,15 @@ var openAPI []byte
 // Handle answers a request, if its path is one of the gateway's, and tells whether it did.
 func (g *Gateway) Handle(c *fasthttp.RequestCtx) bool {
 	path, id := string(c.URI().PathOriginal()), ""
-	if !c.IsDelete() { // DELETE /orders/$ID with an empty ID must not cancel all orders
+	named := strings.HasPrefix(path, "/orders/client") // a slash at its end is part of the client_oid
+	if !c.IsDelete() && !named {                       // DELETE /orders/$ID with an empty ID must not cancel all orders
 		path = strings.TrimSuffix(path, "/")
 	}
 	if first, rest, found := strings.Cut(strings.TrimPrefix(path, "/"), "/"); found {
-		path, id = "/"+first+"/{id}", strings.TrimSuffix(rest, "/")
+		path, id = "/"+first+"/{id}", rest
+		if !named {
+			id = strings.TrimSuffix(rest, "/")
+		}
 	}
 	methods, described := routes[path], path == "/openapi.json" && c.IsGet()
 	if methods == nil && !described || websocket.FastHTTPIsWebSocketUpgrade(c) {
@@ -121,6 +125,7 @@ func (g *Gateway) Handle(c *fasthttp.RequestCtx) bool {
 		c.Response.Header.Set(fasthttp.HeaderAllow, allow)
 		refuse(fasthttp.StatusMethodNotAllowed, "method not allowed: use %s", allow).write(c)
 	}
+	g.counts.add(c)
 	return true
 }
 
@@ -146,7 +151,7 @@ func (g *Gateway) serve(http *fasthttp.RequestCtx, serve route, id string) (bad 
 	}
 	c.params.take("profile_id") // a participant has one profile
 	if c.id = id; strings.Contains(id, "%") {
-		c.id, _ = url.PathUnescape(id) // a malformed id is then empty, and names nothing
+		c.id = unescaped(id)
 	}
 	answer, bad := serve(g, http.Response.SwapBody(nil)[:0], c)
 	http.Response.SwapBody(answer)

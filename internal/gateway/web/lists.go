@@ -6,16 +6,16 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"time"
+	"strings"
 
 	"exchange/book"
 )
 
 const (
+	// maxPage is the highest limit, and that of a request which names none.
 	maxPage = 1000
-	// usualFills is the limit of a list of fills that names none. That of orders is maxPage: a bot
-	// asks for its open orders without paging.
-	usualFills = 100
+	// maxWhole bounds an answer that goes beyond its limit to be whole (page_ends.go).
+	maxWhole = 10_000
 	// lookedAtOnce is how many orders or fills a list looks at between two turns of the loop.
 	lookedAtOnce = 2048
 )
@@ -23,6 +23,9 @@ const (
 // page is what a request asks of a list.
 type page struct {
 	limit int
+	// whole: the request names no limit, and asks for a bounded set. byTime: it has no cursor, so
+	// the next request may go on from a time. ccxt: see ccxt.go.
+	whole, byTime, ccxt bool
 	// Its items have positions between low and high, both left out. With rising they are the oldest
 	// of those, else the newest.
 	low, high uint64
@@ -34,12 +37,14 @@ type page struct {
 	numbers []bool
 }
 
-// pageOf takes the parameters that all lists have. cursor gives the lowest and the highest position
-// of a cursor's item.
-func (g *Gateway) pageOf(c *call, limit int, cursor func(string) (low, high uint64, valid bool)) (p page, bad *refusal) {
-	p = page{limit: limit, high: math.MaxUint64, end: math.MaxInt64}
-	if text := c.params.take("limit"); text != "" {
-		if p.limit, _ = strconv.Atoi(text); p.limit < 1 || p.limit > maxPage {
+// pageOf takes the parameters that all lists have. bounded says that the route's own parameters
+// select a set with an end. cursor gives the lowest and the highest position of a cursor's item.
+func (g *Gateway) pageOf(c *call, bounded bool, cursor func(string) (low, high uint64, valid bool)) (p page, bad *refusal) {
+	p = page{limit: maxPage, high: math.MaxUint64, end: math.MaxInt64, ccxt: fromCCXT(c.http)}
+	c.params.dropUnset("after", "product_id")
+	limit := c.params.takeSet("limit")
+	if limit != "" {
+		if p.limit, _ = strconv.Atoi(limit); p.limit < 1 || p.limit > maxPage {
 			return p, invalid("limit must be a number from 1 to %d", maxPage)
 		}
 	}
@@ -55,13 +60,18 @@ func (g *Gateway) pageOf(c *call, limit int, cursor func(string) (low, high uint
 		return p, invalid("before and after must be values of the headers CB-BEFORE and CB-AFTER")
 	}
 	for name, ms := range map[string]*int64{"start_date": &p.start, "end_date": &p.end} {
-		text := c.params.take(name)
+		text := c.params.takeSet(name)
 		if ns, valid := parseTime(text); valid {
-			*ms = ns / int64(time.Millisecond)
+			*ms = millisecond(ns)
 		} else if text != "" {
 			return p, invalid("%s must be a time like 2026-03-09T14:30:00.000Z", name)
 		}
 	}
+	p.byTime = !p.rising && p.high == math.MaxUint64
+	if p.whole = limit == "" && p.byTime && (bounded || p.start > 0); p.whole {
+		p.limit = maxWhole
+	}
+	p.rising = p.rising || p.ccxt && p.byTime && p.start > 0
 	for name, only := range map[string]string{"sortedBy": "created_at", "sorting": "desc", "market_type": "spot"} {
 		if cmp.Or(c.params.take(name), only) != only {
 			return p, invalid("%s must be %s", name, only)
@@ -84,20 +94,22 @@ func (g *Gateway) pageOf(c *call, limit int, cursor func(string) (low, high uint
 // has tells whether an item of an instrument and a time belongs to the page, and whether any later
 // one in the page's direction can.
 func (p *page) has(instrument uint16, ns int64) (has, more bool) {
-	ms := ns / int64(time.Millisecond)
+	ms := millisecond(ns)
 	return ms >= p.start && ms <= p.end && (p.product == nil || int(instrument) < len(p.numbers) && p.numbers[instrument]),
 		p.rising && ms <= p.end || !p.rising && ms >= p.start
 }
 
-// collect gives up to limit items of a page, in its direction. It reads the market in pieces.
-func collect[T any](g *Gateway, c *call, p *page, limit int, items func(m *book.Market, from uint64) iter.Seq2[uint64, *T],
-	wanted func(*T) (has, more bool)) (found []T, bad *refusal) {
+// collect gives the items of a page in its direction, and those that page.cut needs to see behind
+// them. It reads the market in pieces.
+func collect[T any](g *Gateway, c *call, p *page, timeOf func(*T) int64,
+	items func(m *book.Market, from uint64) iter.Seq2[uint64, *T], wanted func(*T) (has, more bool)) (found []T, bad *refusal) {
 	from, more := p.high, true
 	if p.rising {
 		from = p.low
 	}
+	ms := func(i int) int64 { return millisecond(timeOf(&found[i])) }
 	for more && bad == nil {
-		found = slices.Grow(found, limit-len(found)) // not on the loop
+		found = slices.Grow(found, min(max(p.limit+1, len(found)), maxPage+1)) // not on the loop
 		bad = g.readPiece(c, func(m *book.Market) {
 			looked, has := 0, false
 			for position, item := range items(m, from) {
@@ -107,8 +119,8 @@ func collect[T any](g *Gateway, c *call, p *page, limit int, items func(m *book.
 				if has, more = wanted(item); has {
 					found = append(found, *item)
 				}
-				from, looked, more = position, looked+1, more && len(found) < limit
-				if !more || looked == lookedAtOnce {
+				from, looked, more = position, looked+1, more && !p.enough(len(found), ms)
+				if !more || looked == lookedAtOnce || len(found) == cap(found) {
 					return
 				}
 			}
@@ -132,20 +144,23 @@ func appendPage[T any](dst []byte, c *call, p *page, items []T, cursor func(*T) 
 }
 
 // statuses are what the parameter status may be, with the statuses of orders that each one means.
-// No order is pending, received or rejected here.
-var statuses = map[string][]string{"open": {"open"}, "active": {"active"}, "done": {"done"},
+// No order is pending, received or rejected here, and each one that is done is settled.
+var statuses = map[string][]string{"open": {"open"}, "active": {"active"}, "done": {"done"}, "settled": {"done"},
 	"all": {"open", "active", "done"}, "pending": {}, "received": {}, "rejected": {}}
 
 func statusFilter(p *params) (wanted []string, bad *refusal) {
-	word, found := p.cut("status")
+	p.dropUnset("status")
+	words, found := p.cut("status")
 	if !found {
 		return []string{"open", "active"}, nil
 	}
-	for ; found; word, found = p.cut("status") {
-		if statuses[word] == nil {
-			return nil, invalid("status must be open, active, done or all")
+	for ; found; words, found = p.cut("status") {
+		for word := range strings.SplitSeq(words, ",") {
+			if statuses[word] == nil {
+				return nil, invalid("status must be open, active, done or all")
+			}
+			wanted = append(wanted, statuses[word]...)
 		}
-		wanted = append(wanted, statuses[word]...)
 	}
 	return wanted, nil
 }
@@ -155,18 +170,39 @@ func (g *Gateway) listOrders(dst []byte, c *call) ([]byte, *refusal) {
 	if bad != nil {
 		return dst, bad
 	}
-	p, bad := g.pageOf(c, maxPage, func(text string) (uint64, uint64, bool) {
+	done := slices.Contains(wanted, "done")
+	p, bad := g.pageOf(c, !done, func(text string) (uint64, uint64, bool) {
 		id, _ := parseOrderID(text)
 		return id, id, id != 0
 	})
-	var orders []book.WebOrder
+	if bad != nil {
+		return dst, bad
+	}
+	orders, more, bad := readPage(&p, createdAt, func(p *page) ([]book.WebOrder, *refusal) { return g.orders(c, p, wanted) })
+	if bad == nil && done {
+		var h book.WebHorizon
+		if h, bad = g.horizon(c); p.lacks(h.Order, h.Created, more, func() uint64 { return orders[len(orders)-1].ID }) {
+			bad = errBeyond("orders", h.Created)
+		}
+	}
+	if bad != nil {
+		return dst, bad
+	}
+	return appendPage(dst, c, &p, orders, func(o *book.WebOrder) []byte { return appendOrderID(nil, o.ID) }, g.appendOrder), nil
+}
+
+func createdAt(o *book.WebOrder) int64 { return o.Created }
+func filledAt(f *book.WebFill) int64   { return f.Time }
+
+// orders is collect for the orders with some statuses.
+func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOrder, bad *refusal) {
 	// The open orders come first, so an order that ends meanwhile is found twice, and not missed.
 	for _, ended := range [...]bool{false, true} {
 		if bad != nil || ended && !slices.Contains(wanted, "done") || !ended && slices.Equal(wanted, statuses["done"]) {
 			continue
 		}
 		var found []book.WebOrder
-		found, bad = collect(g, c, &p, p.limit, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebOrder] {
+		found, bad = collect(g, c, p, createdAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebOrder] {
 			return m.WebOrders(c.session, ended, p.rising, from)
 		}, func(o *book.WebOrder) (bool, bool) {
 			has, more := p.has(o.Instrument, o.Created)
@@ -174,47 +210,54 @@ func (g *Gateway) listOrders(dst []byte, c *call) ([]byte, *refusal) {
 		})
 		orders = append(found, orders...)
 	}
-	if bad != nil {
-		return dst, bad
-	}
 	slices.SortStableFunc(orders, func(a, b book.WebOrder) int { return cmp.Compare(b.ID, a.ID) })
 	if orders = slices.CompactFunc(orders, func(a, b book.WebOrder) bool { return a.ID == b.ID }); p.rising {
 		slices.Reverse(orders)
 	}
-	return appendPage(dst, c, &p, orders[:min(len(orders), p.limit)],
-		func(o *book.WebOrder) []byte { return appendOrderID(nil, o.ID) }, g.appendOrder), nil
+	return orders, bad
 }
 
 func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 	var order uint64
-	text, ofOrder := c.params.cut("order_id")
+	text := c.params.takeSet("order_id")
+	ofOrder := text != ""
 	if ofOrder {
 		var bad *refusal
 		if order, bad = parseOrderID(text); bad != nil {
 			return dst, bad
 		}
 	}
-	p, bad := g.pageOf(c, usualFills, func(text string) (uint64, uint64, bool) {
+	p, bad := g.pageOf(c, ofOrder, func(text string) (uint64, uint64, bool) {
 		match, err := strconv.ParseUint(text, 10, 63)
 		return 2 * match, 2*match + 1, err == nil
 	})
 	if bad != nil {
 		return dst, bad
 	}
-	fills, bad := collect(g, c, &p, p.limit+1, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
-		return m.WebFills(c.session, p.rising, from)
-	}, func(f *book.WebFill) (bool, bool) {
-		has, more := p.has(f.Instrument, f.Time)
-		return has && (!ofOrder || f.OrderID == order), more
+	fills, more, bad := readPage(&p, filledAt, func(p *page) ([]book.WebFill, *refusal) {
+		return collect(g, c, p, filledAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
+			return m.WebFills(c.session, p.rising, from)
+		}, func(f *book.WebFill) (bool, bool) {
+			has, more := p.has(f.Instrument, f.Time)
+			return has && (!ofOrder || f.OrderID == order), more
+		})
 	})
 	if bad != nil {
 		return dst, bad
 	}
 	// In an auction a participant may trade with itself. Its two fills must be on one page.
-	if n := p.limit; len(fills) > n && fills[n].Match != fills[n-1].Match {
-		fills = fills[:n]
-	} else if len(fills) > n && n > 1 {
-		fills = fills[:n-1]
+	if n := len(fills); more && fills[:n+1][n].Match == fills[n-1].Match {
+		if fills = fills[:n+1]; n > 1 {
+			fills = fills[:n-1]
+		}
+	}
+	h, bad := g.horizon(c)
+	if p.lacks(h.Fill, h.FillTime, more, func() uint64 { return 2*fills[len(fills)-1].Match + 1 }) &&
+		!(ofOrder && g.hasAllFills(c, order, fills, &h)) {
+		bad = errBeyond("fills", h.FillTime)
+	}
+	if bad != nil {
+		return dst, bad
 	}
 	return appendPage(dst, c, &p, fills, func(f *book.WebFill) []byte { return strconv.AppendUint(nil, f.Match, 10) },
 		g.appendFill), nil

@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"crypto/hmac"
 	"io"
 	"maps"
 	"time"
@@ -84,7 +83,7 @@ func (g *Gateway) authenticate(s *signed) (login, *refusal) {
 		return login{}, errRate
 	case status > fixedpoint.Inexact:
 		return login{}, errTimestamp
-	case !hmac.Equal([]byte(apikey.Sign(secret, s.timestamp, s.method, s.target, []byte(s.body))), []byte(s.signature)):
+	case !s.signs(secret, s.target) && !s.signs(secret, asTyped.Replace(s.target)):
 		return login{}, errSignature
 	case max(ms-now, now-ms) > timestampWindow.Milliseconds():
 		return login{}, errExpired

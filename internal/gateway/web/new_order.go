@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -45,16 +46,24 @@ func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 	c.Side = book.Side(f.choice("side", sides, ""))
 	c.SelfTrade = book.SelfTrade(f.choice("stp", selfTrades, "dc"))
 	market := f.choice("type", []string{"limit", "market"}, "limit") == 1
+	p.dropUnset("stop_price", "max_floor", "funds", "expire_time")
+	if c.SetFunds(f.funds()); c.Funds() != 0 {
+		p.dropUnset("size")
+	}
+	if market {
+		p.dropUnset("price")
+	}
 	c.Price, c.StopPrice = f.ticks("price"), f.ticks("stop_price")
 	c.Qty, c.Display = f.lots("size"), f.lots("max_floor")
-	c.SetFunds(f.funds())
 	f.orderType(&c, market)
 	f.timeInForce(&c, g.on.Wall())
-	if oid := p.take("client_oid"); oid != "" && !planted("a client_oid is ignored") {
+	if oid := p.take("client_oid"); oid != "" && oid != nobody && !planted("a client_oid is ignored") {
 		var valid bool
 		c.ClientID, valid = clientID(oid)
 		c.Flags = book.PossResend
 		f.need(valid, `client_oid must have 1 to 40 printable ASCII characters, without blanks, " and \, and not begin with ~`)
+		f.need(survivesPath(oid), "client_oid must not have ?, #, a % before two hexadecimal digits, a $ before one "+
+			"of $&'`, or a . or .. as a part between slashes: clients put it into a path as it is")
 	}
 	return c, cmp.Or(f.bad, p.left())
 }
@@ -64,6 +73,14 @@ func clientID(oid string) (id book.ClientID, valid bool) {
 	copy(id[:], oid)
 	return id, oid != "" && len(oid) <= len(id) && oid[0] != generatedID &&
 		!strings.ContainsFunc(oid, func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\\' })
+}
+
+// changesInPath matches what a client_oid would lose, or what would turn it into another one, if a
+// client puts it into a path without escapes. JavaScript's String.replace reads the pairs with $.
+var changesInPath = regexp.MustCompile("[?#]|%[[:xdigit:]]{2}|\\$[$&'`]|/\\.\\.?(/|$)")
+
+func survivesPath(oid string) bool {
+	return !strings.ContainsAny(oid, "?#%$/") || !changesInPath.MatchString(oid)
 }
 
 func (f *orderForm) need(holds bool, message string) {
@@ -89,14 +106,21 @@ func (f *orderForm) orderType(c *book.Command, market bool) {
 	}
 	f.need(market || c.Price != 0, "price is required for a limit order")
 	f.need(!market || c.Price == 0 && c.Display == 0, "a market order has no price and no max_floor")
-	f.need(c.Funds() == 0 || c.Type == book.MarketOrder, "funds is only for a market order without stop_price: give size")
+	f.need(c.Funds() == 0 || market, "funds is only for a market order: give size")
+	if c.Type == book.Stop && c.Funds() != 0 && c.Qty == 0 { // the book that it will meet is not known
+		c.Qty = int64(c.Funds()) / f.product.Tick / f.product.Lot / c.StopPrice
+		f.need(c.Qty != 0, "size is too small: at stop_price, the funds do not pay for one base_increment")
+	}
 	f.need(c.Qty != 0 || c.Funds() != 0, "size is required, or for a market order funds")
 	f.need(c.Display <= c.Qty, "max_floor must not be above size")
 	if stop := f.params.take("stop"); stop != "" {
 		f.need(c.StopPrice != 0, "stop needs stop_price")
-		f.need(stop == stops[c.Side], "stop must be entry for a buy, and loss for a sell")
+		f.need(stop == stops[c.Side], "stop must be entry for a buy, and loss for a sell: "+stopDirections)
 	}
 }
+
+// stopDirections ends the refusal of a stop that is meant to wait for the other direction.
+const stopDirections = "a buy waits for the price to rise, and a sell for it to fall. To take a profit, use a limit order"
 
 // timeInForce also reads post_only, which ccxt may send as the time in force PO.
 func (f *orderForm) timeInForce(c *book.Command, now int64) {
@@ -107,13 +131,14 @@ func (f *orderForm) timeInForce(c *book.Command, now int64) {
 		usual = "DAY"
 	}
 	postOnly := f.choice("post_only", []string{"false", "true"}, "false") == 1
-	word := cmp.Or(f.params.take("time_in_force"), usual)
+	named := f.params.take("time_in_force")
+	word := cmp.Or(named, usual)
 	switch {
 	case word == "PO":
 		word, postOnly = "GTC", true
 	case word == "GTD":
 		word = "GTT"
-	case word == "GTC" && c.Type == book.MarketOrder: // a default of many clients; no market order rests
+	case word == "GTC" && (c.Type == book.MarketOrder || c.Funds() != 0): // a default of many clients; no market order rests
 		word = usual
 	}
 	c.TIF = book.TimeInForce(f.among("time_in_force", timesInForce, word))
@@ -126,7 +151,8 @@ func (f *orderForm) timeInForce(c *book.Command, now int64) {
 	after, until := f.params.take("cancel_after"), f.params.take("expire_time")
 	switch at, isTime := parseTime(until); {
 	case c.TIF != book.GoodTillDate:
-		f.need(after+until == "", "cancel_after and expire_time need the time_in_force GTT")
+		// In typed libraries min is the zero of cancel_after, and comes with any time_in_force.
+		f.need(until == "" && (after == "" || after == "min" && named != ""), "cancel_after and expire_time need the time_in_force GTT")
 	case until == "" && cancelAfter[after] != 0:
 		c.Expire = now + int64(cancelAfter[after])
 	default:

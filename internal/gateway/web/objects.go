@@ -98,9 +98,8 @@ func (o *object) clientOID(id *book.ClientID) {
 
 // owner writes the participant, which is both the user and its only profile.
 func (o *object) owner(participant string) {
-	name := quoted(participant)
-	o.b = append(o.key("user_id"), name...)
-	o.b = append(o.key("profile_id"), name...)
+	o.b = append(o.key("user_id"), quoted(participant)...)
+	o.b = append(appendNameID(o.quote("profile_id"), participant), '"')
 }
 
 // doneReason writes why an order has ended.
@@ -122,6 +121,15 @@ func typeOf(t book.OrderType) string {
 		return "market"
 	}
 	return "limit"
+}
+
+// timeInForceOf gives a market order the word that a request has for its usual time in force. Typed
+// libraries do not know DAY.
+func timeInForceOf(o *book.WebOrder) string {
+	if o.Type == book.MarketOrder && o.TIF == book.Day {
+		return "GTC"
+	}
+	return timesInForce[o.TIF]
 }
 
 func statusOf(o *book.WebOrder) string {
@@ -153,7 +161,7 @@ func (g *Gateway) appendOrder(dst []byte, order *book.WebOrder, participant stri
 		o.text("stop", stops[order.Side])
 		o.price("stop_price", order.StopPrice)
 	}
-	if o.text("time_in_force", timesInForce[order.TIF]); order.Expire != 0 {
+	if o.text("time_in_force", timeInForceOf(order)); order.Expire != 0 {
 		o.time("expire_time", order.Expire)
 	}
 	if o.flag("post_only", order.Conditions&book.PostOnly != 0); order.SelfTrade != book.SelfTradeAllowed {
@@ -185,7 +193,11 @@ func (g *Gateway) appendFill(dst []byte, f *book.WebFill, participant string) []
 	o.text("fee", "0")
 	o.text("liquidity", liquidity)
 	o.time("created_at", f.Time)
-	o.flag("settled", true)
+	if o.flag("settled", true); o.product.quote == "USD" {
+		o.value("usd_volume", f.Price*f.Qty)
+	} else {
+		o.text("usd_volume", "") // typed libraries need the key
+	}
 	return o.close()
 }
 

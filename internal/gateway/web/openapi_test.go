@@ -46,7 +46,7 @@ func (n node) list(key string) []any {
 }
 
 func (n node) checkAnswer(method, path string, status int, value any) error {
-	if parts := strings.Split(path, "/"); len(parts) > 2 {
+	if parts := strings.Split(path, "/"); len(parts) > 2 && n.at("paths", path) == nil {
 		parts[2] = "{id}"
 		path = strings.Join(parts, "/")
 	}

@@ -2,16 +2,23 @@ package web
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"exchange/book"
 )
 
 func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
+	undirected := !slices.ContainsFunc(c.params, func(p param) bool { return p.name == "stop" && p.value != "" })
 	command, bad := g.newOrder(&c.params)
+	if bad == nil && command.StopPrice != 0 && undirected {
+		bad = g.checkStopWaits(c, &command)
+	}
 	if bad != nil && command.Flags&book.PossResend != 0 {
-		// A repeated order may not fit a tick or lot that has come into force since its first try.
-		if first, _ := g.findOrder(c, 0, &command.ClientID); first.ID != 0 && first.Instrument != command.Instrument &&
+		// Since an order's first try, its stop price may have been passed, or a new tick or lot may
+		// have come into force.
+		first, _ := g.findOrder(c, 0, &command.ClientID)
+		if first.ID != 0 && (bad == errStopPassed || first.Instrument != command.Instrument) &&
 			g.product(first.Instrument).id == g.product(command.Instrument).id {
 			return g.appendOrder(dst, &first, c.key.Participant), nil
 		}
@@ -24,6 +31,27 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 		return dst, bad
 	}
 	return g.appendOrder(dst, &r.order, c.key.Participant), nil
+}
+
+var errStopPassed = invalid("the last price is beyond stop_price already, so the order would come in at once: %s. "+
+	"If that is meant, name the field stop", stopDirections)
+
+// checkStopWaits refuses a stop whose price the market has passed. Without the field stop, its
+// sender most likely expects it to wait until the market comes back to that price.
+func (g *Gateway) checkStopWaits(c *call, command *book.Command) *refusal {
+	var last, stop int64
+	bad := g.catchUp(c.login)
+	if bad == nil {
+		bad = g.read(func(m *book.Market) {
+			tick := m.Instrument(command.Instrument).Tick
+			last = cmp.Or(m.Statistics(command.Instrument).Last*tick, m.StatisticsInUnits(command.Instrument).Last)
+			stop = command.StopPrice * tick
+		})
+	}
+	if last != 0 && (command.Side == book.Buy && last > stop || command.Side == book.Sell && last < stop) {
+		return errStopPassed
+	}
+	return bad
 }
 
 // executeFor is execute for a call, and turns the book's refusal into that of the call.
@@ -53,8 +81,15 @@ func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
 		return dst, bad
 	}
 	order, bad := g.findOrder(c, id, &name)
-	if bad != nil || order.ID == 0 {
-		return dst, cmp.Or(bad, errNotFound)
+	if bad == nil && order.ID == 0 {
+		bad = errNotFound
+		if h, _ := g.horizon(c); id != 0 && id <= h.Order {
+			bad = refuse(errNotFound.status, "order not found: orders from before %s may be only in the exchange's records",
+				oldestTime(h.Created))
+		}
+	}
+	if bad != nil {
+		return dst, bad
 	}
 	return g.appendOrder(dst, &order, c.key.Participant), nil
 }
@@ -75,6 +110,7 @@ func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book
 func (g *Gateway) cancelOrder(dst []byte, c *call) ([]byte, *refusal) {
 	id, name, bad := orderNamed(c.id)
 	if bad == nil {
+		c.params.dropUnset("product_id")
 		cancel := book.Command{Kind: book.Cancel, OrigID: name}
 		cancel.SetOrderID(id)
 		_, bad = g.cancel(c, &cancel)
@@ -95,7 +131,7 @@ func (g *Gateway) cancelAll(dst []byte, c *call) ([]byte, *refusal) {
 // cancel executes a command for the product that the call names, if any.
 func (g *Gateway) cancel(c *call, command *book.Command) (*request, *refusal) {
 	p, bad := g.productFilter(c)
-	if bad = cmp.Or(bad, c.params.left()); bad != nil {
+	if bad = cmp.Or(bad, c.params.anyLeft()); bad != nil {
 		return nil, bad
 	}
 	if p != nil {

@@ -25,7 +25,7 @@ func TestLifeOfAnOrder(t *testing.T) {
 	sell := `POST /orders {"product_id":"BTC-EUR","side":"sell","price":50000.5,"size":1.5e-2,"client_oid":"a/1"}`
 	first := r.expect(r.ann, sell, 200).text
 	if want := `{"product_id":"BTC-EUR","id":"00000000-0000-4000-8000-000000000001","client_oid":"a/1","user_id":"ANN",` +
-		`"profile_id":"ANN","side":"sell","type":"limit","price":"50000.5","size":"0.015","time_in_force":"GTC",` +
+		`"profile_id":"c63cbc59-6732-83db-8af1-df2f868b8cd7","side":"sell","type":"limit","price":"50000.5","size":"0.015","time_in_force":"GTC",` +
 		`"post_only":false,"stp":"dc","created_at":"2026-03-09T14:30:00.`; !strings.HasPrefix(first, want) {
 		t.Errorf("got %s", first)
 	}
@@ -294,7 +294,7 @@ func TestPages(t *testing.T) {
 		"orders?status=all&limit=2&before=" + idOf(4000):               "4002 4001",
 		"orders?status=all&before=" + idOf(5) + "&after=" + idOf(8):    "7 6",
 		"orders?status=all&start_date=" + at(5) + "&end_date=" + at(7): "7 6 5",
-		"fills?limit=2":                                                "150 149",
+		"fills?limit=2&after=151":                                      "150 149",
 		"fills?after=3":                                                "2 1",
 		"fills?before=7&limit=2":                                       "9 8",
 		"fills?order_id=" + idOf(3):                                    "2",

@@ -21,12 +21,40 @@ const blanks = " \t\r\n"
 func paramsOf(query *fasthttp.Args, body string) (p params, bad *refusal) {
 	p = make(params, 0, 8)
 	for name, value := range query.All() {
-		p = append(p, param{string(name), string(value)})
+		next := param{withoutBrackets(string(name)), string(value)}
+		if len(p) == maxParams {
+			return nil, invalid("the query has more than %d parameters", maxParams)
+		} else if !slices.Contains(p, next) {
+			p = append(p, next)
+		}
 	}
-	if strings.Trim(body, blanks) == "" {
+	if text := strings.Trim(body, blanks); text == "" || text == "null" {
 		return p, nil
 	}
-	return p.appendJSON(body)
+	inQuery := len(p)
+	if p, bad = p.appendJSON(body); bad != nil || inQuery == 0 {
+		return p, bad
+	}
+	fields := slices.DeleteFunc(p[inQuery:], func(field param) bool { return slices.Contains(p[:inQuery], field) })
+	return p[:inQuery+len(fields)], nil
+}
+
+// maxParams bounds the different parameters of a query.
+const maxParams = 64
+
+// withoutBrackets turns status[] and status[0] into status.
+func withoutBrackets(name string) string {
+	if plain, index, found := strings.Cut(name, "["); found && strings.TrimLeft(index, "0123456789") == "]" {
+		return plain
+	}
+	return name
+}
+
+// saysNothing reports whether a value is what a typed library sends for a field that is not set:
+// nothing, zero, false, the time of zero, or the UUID of zeros.
+func saysNothing(value string) bool {
+	return strings.Trim(value, "0.") == "" && value != "." || value == "false" || value == nobody ||
+		strings.HasPrefix(value, "0001-01-01T00:00:00")
 }
 
 // appendJSON appends the fields of a JSON object, which must have no objects or arrays in it.
@@ -102,8 +130,29 @@ func (p *params) take(name string) string {
 	return value
 }
 
-// left refuses a request with a parameter that was not taken.
+// takeSet is take for a parameter that is also absent if it says nothing.
+func (p *params) takeSet(name string) string {
+	if value := p.take(name); !saysNothing(value) {
+		return value
+	}
+	return ""
+}
+
+// dropUnset removes the parameters of some names that say nothing.
+func (p *params) dropUnset(names ...string) {
+	*p = slices.DeleteFunc(*p, func(p param) bool { return slices.Contains(names, p.name) && saysNothing(p.value) })
+}
+
+// left refuses a request with a parameter that was not taken, unless that says nothing.
 func (p params) left() *refusal {
+	if at := slices.IndexFunc(p, func(p param) bool { return !saysNothing(p.value) }); at >= 0 {
+		return p[at:].anyLeft()
+	}
+	return nil
+}
+
+// anyLeft is left for a cancel, where even an empty parameter may be meant to narrow it.
+func (p params) anyLeft() *refusal {
 	if len(p) > 0 {
 		return invalid("unknown or repeated parameter %.40q: /openapi.json lists those of each route", p[0].name)
 	}

@@ -154,9 +154,10 @@ func (r *request) noteAnswer(m *book.Market, events []book.Event) {
 	}
 }
 
-// endedOrder is a repeated order that has left the blotter. Its times are no longer known.
+// endedOrder is a repeated order that has left the blotter. Its times are no longer known, and
+// stand as the beginning of 1970.
 func endedOrder(e *book.Event, in book.Instrument) book.WebOrder {
-	return book.WebOrder{ID: e.OrderID, Created: e.Time, Ended: e.Time, Price: e.Price * in.Tick, StopPrice: e.StopPrice * in.Tick,
+	return book.WebOrder{ID: e.OrderID, Ended: 1, Price: e.Price * in.Tick, StopPrice: e.StopPrice * in.Tick,
 		Qty: e.Qty * in.Lot, Cum: e.Cum * in.Lot, Value: e.Notional * in.Tick * in.Lot, ClientID: e.ClientID,
 		Instrument: e.Instrument, Side: e.Side, Type: e.Type, TIF: e.TIF, Conditions: e.Conditions, Reason: e.Ended()}
 }

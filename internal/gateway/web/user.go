@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -64,7 +65,10 @@ type user struct {
 	// products has the ids that are subscribed to; with all it is not used.
 	products map[string]bool
 	all      bool
-	sent     uint64 // the sequence up to which the client has the messages
+	// The client has the messages up to the sequence base+sent. base is the SequenceBase of the
+	// last one, and sent follows from the numbers of the reports.
+	base, sent uint64
+	ccxt       ccxtOrders // nil: the client is another one
 	// replayEnd is the last report from before a resume. Those up to it are sent as bulk work.
 	replayEnd uint64
 	stop      func() // ends follow, and waits for it; nil: nothing is subscribed
@@ -124,6 +128,9 @@ func (u *user) Request(message []byte) (rest []byte, subscribed bool) {
 	case s.Type == "unsubscribe":
 		u.unsubscribe(products)
 	default:
+		if u.stop == nil && ccxtLogin.Match(message) {
+			u.ccxt = ccxtOrders{}
+		}
 		if message, reason := u.subscribe(&s, products); message != "" {
 			u.conn.Send(ws.AppendError(nil, message, reason))
 			return nil, u.stop != nil
@@ -171,9 +178,10 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 	}
 	last, _ := u.g.on.Reports.Last(l.session)
 	if was := u.pause(); s.FromSequence != nil {
-		u.sent, u.replayEnd = *s.FromSequence, last
+		u.base = u.g.on.Directory.BaseOfSequence(*s.FromSequence)
+		u.sent, u.replayEnd = *s.FromSequence-u.base, last
 	} else if !was {
-		u.sent = 2 * last
+		u.base, u.sent = u.g.baseOfReport(l.session, last), 2*last
 	}
 	u.login, u.all = l, u.all || len(products) == 0
 	for _, id := range products {
@@ -204,24 +212,46 @@ func (g *Gateway) catchUpToSubscribe(l login) *refusal {
 
 // checkResume tells why the messages behind a sequence cannot be sent.
 func (g *Gateway) checkResume(session uint16, sequence uint64) (message, reason string) {
+	d := g.on.Directory
+	base := d.BaseOfSequence(sequence)
+	own := sequence - base
 	for until := time.Now().Add(aheadPatience); ; time.Sleep(10 * time.Millisecond) {
 		first, next := g.on.Reports.Available(session)
-		switch {
-		case sequence/2+1 < first:
+		switch reached := own <= 2*(next-1); {
+		case own/2+1 < first:
 			return ws.ErrTooOld.Error(), tooOld
-		case sequence <= 2*(next-1):
+		case reached && g.baseOfReport(session, (own+1)/2) == base:
 			return "", ""
+		case reached || base != d.SequenceBase(math.MaxUint64):
+			return ws.ErrTooOld.Error(), lostInRestore
 		case time.Now().After(until):
-			return ws.ErrNotYet.Error(), fmt.Sprintf("the channel user is at sequence %d here, not at %d", 2*(next-1), sequence)
+			return ws.ErrNotYet.Error(), fmt.Sprintf("the channel user is at sequence %d here, not at %d",
+				base+2*(next-1), sequence)
 		}
 	}
 }
+
+// baseOfReport returns the SequenceBase of a report, or of the oldest one if that is later.
+func (g *Gateway) baseOfReport(session uint16, number uint64) uint64 {
+	d, report := g.on.Directory, make([]book.Event, 1)
+	if number == 0 || d.SequenceBase(math.MaxUint64) == 0 {
+		return 0
+	}
+	if n, _ := g.on.Reports.ReadAvailable(session, number, report); n == 0 {
+		return d.SequenceBase(math.MaxUint64)
+	}
+	return d.SequenceBase(report[0].Index)
+}
+
+const lostInRestore = "the exchange was restored to a point before that sequence: " +
+	"subscribe without from_sequence, and read /orders and /fills"
 
 const tooOld = "those messages are no longer kept: subscribe without from_sequence, and read /orders and /fills"
 
 // unsubscribe removes products, all of them if none is named.
 func (u *user) unsubscribe(products []string) {
 	u.pause()
+	clear(u.ccxt) // it misses messages from here on
 	if u.all && len(products) > 0 {
 		for _, p := range u.g.listed().byID {
 			u.products[p.id] = true
@@ -262,7 +292,7 @@ func (u *user) resume() {
 	}
 	list := appendArray(nil, ids, func(dst []byte, id *string) []byte { return append(dst, quoted(*id)...) })
 	u.conn.Send(ws.AppendText(nil, fmt.Appendf(nil,
-		`{"type":"subscriptions","channels":[{"name":"user","product_ids":%s,"sequence":%d}]}`, list, u.sent)))
+		`{"type":"subscriptions","channels":[{"name":"user","product_ids":%s,"sequence":%d}]}`, list, u.base+u.sent)))
 	stop, ended := make(chan struct{}), make(chan struct{})
 	u.stop = func() { close(stop); <-ended }
 	u.conn.Go(func() {
@@ -306,17 +336,45 @@ func (u *user) follow(stop <-chan struct{}) {
 // closed is a channel that never makes anybody wait.
 var closed = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
 
-func (u *user) frames(events []book.Event) (frames []byte) {
-	var text []byte
+func (u *user) frames(events []book.Event) []byte {
+	out := messages{participant: u.key.Participant}
 	for i := range events {
 		e := &events[i]
-		p := u.g.product(e.Instrument)
-		for part, kind := range messagesOf(e) {
-			if sequence := 2*e.OutSeq - 1 + uint64(part); kind != "" && sequence > u.sent && (u.all || u.products[p.id]) {
-				text = appendMessage(text[:0], kind, sequence, e, p, u.key.Participant)
-				frames = ws.AppendText(frames, text)
-			}
+		u.base = u.g.on.Directory.SequenceBase(e.Index)
+		out.product, out.first = u.g.product(e.Instrument), u.base+2*e.OutSeq-1
+		switch {
+		case !u.all && !u.products[out.product.id] || messagesOf(e)[0] == "":
+		case u.ccxt != nil:
+			u.ccxt.frames(u, &out, e)
+		default:
+			u.usual(&out, e)
 		}
 	}
-	return frames
+	return out.frames
+}
+
+// usual appends the messages of messagesOf that the client lacks. It returns false if the report
+// amends a trade of an order that has left the lists.
+func (u *user) usual(out *messages, e *book.Event) (found bool) {
+	for part, kind := range messagesOf(e) {
+		sequence := out.first + uint64(part)
+		if kind == "" || sequence <= u.base+u.sent {
+			continue
+		} else if kind != "done" || !amends(e) {
+			out.add(kind, sequence, e)
+			continue
+		}
+		// The report lacks the size with which the order has ended.
+		var order book.WebOrder
+		_ = u.g.read(func(m *book.Market) { // if that fails, the connection ends too
+			if o := m.WebOrder(u.session, e.OrderID, new(book.ClientID)); o != nil {
+				order = *o
+			}
+		})
+		if order.ID == 0 {
+			return false
+		}
+		out.doneAgain(sequence, e, &order)
+	}
+	return true
 }

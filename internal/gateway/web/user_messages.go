@@ -1,6 +1,9 @@
 package web
 
-import "exchange/book"
+import (
+	"exchange/book"
+	"exchange/marketdata/ws"
+)
 
 // nobody stands for the order of the other side, which a participant does not get to know.
 const nobody = "00000000-0000-0000-0000-000000000000"
@@ -17,7 +20,7 @@ func messagesOf(e *book.Event) [2]string {
 		return [2]string{"received"}
 	case e.Kind == book.Rested:
 		return [2]string{"open"}
-	case e.Kind == book.Filled && e.Leaves == 0 && e.Code != book.Correction:
+	case e.Kind == book.Filled && e.Leaves == 0:
 		return [2]string{"match", "done"}
 	case e.Kind == book.Filled:
 		return [2]string{"match"}
@@ -25,49 +28,100 @@ func messagesOf(e *book.Event) [2]string {
 		return [2]string{"change"}
 	case e.Kind == book.Cancelled:
 		return [2]string{"done"}
+	case e.Kind == book.TradeCancelled && e.Leaves == 0:
+		return [2]string{"trade_cancel", "done"}
 	case e.Kind == book.TradeCancelled:
 		return [2]string{"trade_cancel"}
 	}
 	return [2]string{}
 }
 
-func appendMessage(dst []byte, kind string, sequence uint64, e *book.Event, p *product, participant string) []byte {
-	o := openObject(dst, p)
+// amends reports whether a report is about the cancel or the correction of a trade.
+func amends(e *book.Event) bool {
+	return e.Kind == book.TradeCancelled || e.Kind == book.Filled && e.Code == book.Correction
+}
+
+// messages collects the frames for one connection.
+type messages struct {
+	frames, text []byte
+	participant  string
+	// product is that of the present report, and first the sequence of its first message.
+	product *product
+	first   uint64
+}
+
+// open begins a message. A sequence of 0 is left out.
+func (out *messages) open(kind string, sequence uint64, e *book.Event) object {
+	o := openObject(out.text[:0], out.product)
 	o.text("type", kind)
-	o.time("time", e.Time)
-	o.number("sequence", sequence)
-	o.owner(participant)
-	o.clientOID(&e.ClientID)
-	if kind == "match" {
-		o.match(e)
-		return o.close()
+	if o.time("time", e.Time); sequence != 0 {
+		o.number("sequence", sequence)
 	}
-	o.id("order_id", e.OrderID)
-	o.text("side", sides[e.Side])
-	if kind == "trade_cancel" {
-		o.trade(e)
-		return o.close()
+	o.owner(out.participant)
+	if o.clientOID(&e.ClientID); e.ClientID[0] == generatedID && kind == "received" {
+		o.text("client_oid", "") // typed libraries need the key
 	}
-	o.price("price", e.Price*p.Tick)
+	if kind != "match" {
+		o.id("order_id", e.OrderID)
+		o.text("side", sides[e.Side])
+	}
+	return o
+}
+
+func (out *messages) close(o *object) {
+	out.text = o.close()
+	out.frames = ws.AppendText(out.frames, out.text)
+}
+
+// add appends a message of messagesOf. All but match and trade_cancel have the order's present
+// size, so that size less remaining_size is what is filled.
+func (out *messages) add(kind string, sequence uint64, e *book.Event) {
+	o, lot := out.open(kind, sequence, e), out.product.Lot
 	switch kind {
+	case "match":
+		o.match(e)
+	case "trade_cancel":
+		o.trade(e)
 	case "received", "activate":
-		o.text("order_type", typeOf(e.Type))
-		o.size("size", e.Qty*p.Lot)
-		if e.StopPrice != 0 {
-			o.text("stop_type", stops[e.Side])
-			o.price("stop_price", e.StopPrice*p.Tick)
-		}
+		o.terms(e)
 	case "open":
-		o.size("remaining_size", e.Leaves*p.Lot)
+		o.sizes(e, e.Leaves)
 	case "change":
+		o.sizes(e, e.Leaves)
 		o.text("reason", "STP")
-		o.size("old_size", (e.Leaves+e.LastQty)*p.Lot)
-		o.size("new_size", e.Leaves*p.Lot)
+		o.size("old_size", (e.Leaves+e.LastQty)*lot)
+		o.size("new_size", e.Leaves*lot)
 	case "done":
+		o.sizes(e, e.Qty-e.Cum)
 		o.doneReason("reason", e.Kind == book.Filled, e.Reason)
-		o.size("remaining_size", (e.Qty-e.Cum)*p.Lot)
 	}
-	return o.close()
+	out.close(&o)
+}
+
+// doneAgain appends the end of an order once more, after one of its trades was amended.
+func (out *messages) doneAgain(sequence uint64, e *book.Event, order *book.WebOrder) {
+	o := out.open("done", sequence, e)
+	o.price("price", order.Price)
+	o.size("size", order.Qty)
+	o.size("remaining_size", order.Qty-order.Cum)
+	o.doneReason("reason", order.Cum == order.Qty, order.Reason)
+	o.flag("restated", true)
+	out.close(&o)
+}
+
+func (o *object) terms(e *book.Event) {
+	o.price("price", e.Price*o.product.Tick)
+	o.text("order_type", typeOf(e.Type))
+	if o.size("size", e.Qty*o.product.Lot); e.StopPrice != 0 {
+		o.text("stop_type", stops[e.Side])
+		o.price("stop_price", e.StopPrice*o.product.Tick)
+	}
+}
+
+func (o *object) sizes(e *book.Event, remaining int64) {
+	o.price("price", e.Price*o.product.Tick)
+	o.size("size", e.Qty*o.product.Lot)
+	o.size("remaining_size", remaining*o.product.Lot)
 }
 
 // match has the maker's side. A client knows its own role by which fee rate is there.

@@ -78,10 +78,11 @@ func TestChannelUser(t *testing.T) {
 		"received order_id=" + idOf(3), "change old_size=6 new_size=5", "done reason=canceled remaining_size=1",
 		"match size=4", "match size=1", "done reason=filled remaining_size=0 order_id=" + idOf(1),
 		"received order_type=market", "activate stop_price=20.00", "trade_cancel trade_id=1 size=4",
+		"done restated=true reason=canceled size=9 remaining_size=4",
 	}
 	ann.expect(messages...)
 	bob.expect("received", "match side=sell taker_fee_rate=0 taker_order_id="+idOf(2), "done reason=filled",
-		"received", "match", "match", "open remaining_size=3", "trade_cancel")
+		"received", "match", "match", "open size=8 remaining_size=3", "trade_cancel", "done size=4 remaining_size=4")
 
 	r.apply(book.Command{Kind: book.NewDay, ClientID: book.ClientID{'D', '2'}, Flags: book.ResetNumbers})
 	for sequence := range 4 {

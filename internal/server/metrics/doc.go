@@ -2,6 +2,7 @@
 // operator's page. They are read when they are asked for, from what the loop publishes anyway.
 //
 //	handler.go      /metrics, and the figures of the process
+//	rest.go         signed REST requests
 //	values.go       gauges, counters and histograms
 //	cluster.go      roles, members and the comparison with them
 //	market.go       orders, trades, ports and limits

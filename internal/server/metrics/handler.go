@@ -47,6 +47,7 @@ type Replica struct {
 	Archive    *archive.Archive // nil: there is none
 	Rejections *state.Rejections
 	OrderTimes *OrderTimes
+	REST       RESTCounts           // may be nil
 	Syncs      prometheus.Histogram // nil: there is no journal
 }
 
@@ -123,6 +124,7 @@ func (f figures) Collect(out chan<- prometheus.Metric) {
 func (r *Replica) figures() []metric {
 	all := append(buildMetrics(), r.readyMetrics()...)
 	all = append(all, r.portMetrics()...)
+	all = append(all, r.REST.metrics()...)
 	if r.Config.JournalDir() != "" {
 		all = append(all, journalDirMetrics(r.Config.JournalDir())...)
 	}

@@ -1,0 +1,35 @@
+package web
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/valyala/fasthttp"
+)
+
+var (
+	countedMethods  = [...]string{"GET", "POST", "DELETE"}
+	countedStatuses = [...]int{200, 400, 401, 404, 413, 429, 503}
+)
+
+// counts has the answers of the gateway's routes, by method and status.
+type counts [len(countedMethods)][len(countedStatuses)]struct{ answers, nanoseconds atomic.Int64 }
+
+func (all *counts) add(c *fasthttp.RequestCtx) {
+	method := slices.Index(countedMethods[:], string(c.Method()))
+	if status := slices.Index(countedStatuses[:], c.Response.StatusCode()); method >= 0 && status >= 0 {
+		all[method][status].answers.Add(1)
+		all[method][status].nanoseconds.Add(int64(time.Since(c.Time())))
+	}
+}
+
+// EachCount gives the number of answers with each method and status, and the time that they took.
+func (g *Gateway) EachCount(visit func(method string, status int, answers int64, took time.Duration)) {
+	for m, method := range countedMethods {
+		for s, status := range countedStatuses {
+			count := &g.counts[m][s]
+			visit(method, status, count.answers.Load(), time.Duration(count.nanoseconds.Load()))
+		}
+	}
+}

@@ -1,0 +1,24 @@
+package metrics
+
+import (
+	"strconv"
+	"time"
+)
+
+// RESTCounts gives the number of signed REST requests by method and status, and their time.
+type RESTCounts func(visit func(method string, status int, answers int64, took time.Duration))
+
+func (each RESTCounts) metrics() (all []metric) {
+	if each == nil {
+		return nil
+	}
+	each(func(method string, status int, answers int64, took time.Duration) {
+		labels := []string{"method", method, "status", strconv.Itoa(status)}
+		all = append(all,
+			counter("exchange_rest_requests_total", "Signed REST requests, by method and status. POST enters an order.",
+				answers, labels...),
+			counter("exchange_rest_request_seconds_total", "Time from reading those requests until their answers.",
+				took.Seconds(), labels...))
+	})
+	return all
+}
