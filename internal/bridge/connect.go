@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -25,8 +26,15 @@ func connect(ctx context.Context, o *Options, k kinds, n *notices) (*stream, err
 	if err != nil {
 		return nil, UsageError{err}
 	}
-	for s.conn, err = nats.Connect(o.URL, options...); err != nil; s.conn, err = nats.Connect(o.URL, options...) {
-		if !unreachable(err) {
+	// A server with handshake_first says nothing before TLS, so both orders are tried in turn.
+	secure := strings.Contains(o.URL, "tls://") || o.Authority != "" || o.Certificate != ""
+	for first := false; ; first = secure && !first {
+		handshake := func(o *nats.Options) error { o.TLSHandshakeFirst = first; return nil }
+		if s.conn, err = nats.Connect(o.URL, append(options, handshake)...); err == nil {
+			break
+		} else if first && errors.As(err, new(tls.RecordHeaderError)) {
+			continue
+		} else if !unreachable(err) {
 			return nil, usagef("connect to NATS at %s: %w; check --nats, and the flags for credentials and TLS", hosts, err)
 		}
 		n.trouble("NATS at %s cannot be reached: %v; trying again", hosts, err)

@@ -39,6 +39,7 @@ func (b *bridge) firstDay(ctx context.Context) (start, error) {
 	var best *records.Day
 	var name string
 	var failure error
+	var kept records.Head // of the replica that has the day
 	for asked := 0; asked < len(b.source.addresses) && (best == nil || oldest && best.First > 1); asked++ {
 		if asked > 0 {
 			b.source.turn()
@@ -52,7 +53,7 @@ func (b *bridge) firstDay(ctx context.Context) (start, error) {
 				day, failure = chooseDay(h, b.FromDay, time.Now())
 			}
 			if day != nil && (best == nil || day.First < best.First) {
-				best, name = day, records.ServedAs(day.Session, h.History)
+				best, name, kept = day, records.ServedAs(day.Session, h.History), *h
 			}
 			return nil
 		})
@@ -63,9 +64,37 @@ func (b *bridge) firstDay(ctx context.Context) (start, error) {
 	if best == nil {
 		return start{}, failure
 	}
-	b.notices.note("stream %s has no message yet; the bridge begins with the day %s, at entry %d of the log", b.Stream, name, best.First)
+	if !b.stream.emptied {
+		b.notices.note("stream %s has no message yet; the bridge begins with the day %s, at entry %d of the log", b.Stream, name, best.First)
+	} else if err := b.checkRefill(best, name, &kept); err != nil {
+		return start{}, err
+	}
 	b.start = &start{best.First, best}
 	return *b.start, nil
+}
+
+// checkRefill is for a stream whose messages were purged or have expired. A supervisor may have
+// started the bridge with the flags of the first time, so a day that began after the stream's last
+// message is refused: the events between them would be missing, and no sequence number would tell.
+func (b *bridge) checkRefill(day *records.Day, name string, kept *records.Head) error {
+	reaches := func(d *records.Day) bool { return d.First == 1 || d.Began.Before(b.stream.storedAt) }
+	if reaches(day) {
+		b.notices.note("stream %s no longer has its messages up to %d; the bridge begins again with the day %s, at entry %d "+
+			"of the log. It publishes no earlier event, and events that the stream has had are repeated, with their old keys",
+			b.Stream, b.stream.sequence, name, day.First)
+		return nil
+	}
+	advice := "The replicas may no longer keep them: try --from-day all"
+	if b.FromDay == export.AllDays {
+		advice = "The replicas no longer keep them: put those days' folders back from a backup"
+	}
+	for i := range kept.Days {
+		if d := &kept.Days[i]; reaches(d) && len(d.Missing) == 0 {
+			advice = "To publish them, give --from-day " + records.ServedAs(d.Session, kept.History)
+		}
+	}
+	return fmt.Errorf("stream %s no longer has its last message, %d, and --from-day %s would leave out the events between that "+
+		"message and the day %s. %s. To go on without them, delete the stream", b.Stream, b.stream.sequence, b.FromDay, name, advice)
 }
 
 // dayChange is how long after midnight a day may end, and still not count for the new date.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,6 +23,9 @@ type publisher struct {
 	// has sent, which NATS may store long after the answer was due.
 	standby bool
 	sent    position
+	// remembered: NATS has dropped the last batch, whose keys may be in its duplicate window. The
+	// next one goes without the header for that.
+	remembered bool
 	// checked is when the stream's end was last known, reported when the progress was last told.
 	checked, reported time.Time
 }
@@ -54,7 +58,11 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 		if p.standby {
 			sleep(ctx, standbyPause)
 		} else if failure = p.send(ctx, pending); failure == nil {
-			p.checked = time.Now()
+			if p.remembered {
+				p.notices.trouble("NATS remembers the keys of messages that stream %s has lost, for its duplicate window; "+
+					"the bridge publishes them again without the header %s", p.Stream, jetstream.MsgIDHeader)
+			}
+			p.checked, p.remembered = time.Now(), false
 			p.reportProgress()
 			continue
 		}
@@ -64,6 +72,7 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 		}
 		switch {
 		case p.last != last:
+			p.remembered = false
 			if p.standby = true; p.last.compare(p.sent) > 0 {
 				p.notices.trouble("another bridge publishes to stream %s; this one stands by", p.Stream)
 			}
@@ -72,6 +81,12 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 		case p.sequence == sequence:
 			if err := p.refused(); err != nil {
 				return err
+			}
+			if !p.remembered && (errors.Is(failure, errPartly) || slices.Contains(codesOfOrder, codeOf(failure))) {
+				if p.remembered = p.window > duplicateWindow; p.remembered { // a short window is waited out
+					continue
+				}
+				failure = fmt.Errorf("%w; NATS may remember the keys for its duplicate window of %v", failure, p.window)
 			}
 			p.notices.trouble("stream %s takes no message: %v; trying again", p.Stream, failure)
 			sleep(ctx, retryPause)
@@ -136,6 +151,9 @@ func (p *publisher) send(ctx context.Context, pending []message) error {
 	var key, expected, position [1]string
 	out := nats.Msg{Header: nats.Header{jetstream.MsgIDHeader: key[:], jetstream.ExpectedLastSeqHeader: expected[:],
 		positionHeader: position[:]}}
+	if p.remembered { // the expected sequence number alone keeps each event single
+		delete(out.Header, jetstream.MsgIDHeader)
+	}
 	if id := p.cluster(); id != "" {
 		out.Header.Set(clusterHeader, id)
 	}
@@ -163,6 +181,12 @@ func (p *publisher) send(ctx context.Context, pending []message) error {
 	return nil
 }
 
+var errPartly = errors.New("NATS has stored only a part, or has seen the keys before")
+
+// codesOfOrder are JetStream's errors for a message that does not follow the stream's last one, as
+// when NATS has dropped the message before it as a duplicate.
+var codesOfOrder = []jetstream.ErrorCode{jetstream.JSErrCodeStreamWrongLastSequence, codeWrongLastSequence}
+
 // awaitAck reads the answers to a batch, and passes over those to earlier ones.
 func (p *publisher) awaitAck(ctx context.Context, id string, count uint64) error {
 	for ctx.Err() == nil {
@@ -189,7 +213,7 @@ func (p *publisher) awaitAck(ctx context.Context, id string, count uint64) error
 		case answer.Type == "ack":
 		case answer.Type != "" || answer.Duplicate || answer.Stream != p.Stream || max(answer.Count, 1) != count ||
 			answer.Sequence != p.sequence+count:
-			return errors.New("NATS has stored only a part, or has seen the keys before")
+			return errPartly
 		default:
 			return nil
 		}

@@ -29,12 +29,18 @@ type stream struct {
 	// a bridge has published; zero: there is none.
 	sequence uint64
 	last     position
+	// emptied: the stream has had messages, and none of a bridge is left. storedAt is when NATS
+	// stored the last one; zero: it no longer knows.
+	emptied  bool
+	storedAt time.Time
 	// lastCluster is the id in that message, if the stream was read for it. cluster gives that of
 	// the next messages.
 	lastCluster string
 	cluster     func() string
 	// exists: the stream was seen. batched: it takes many messages for one acknowledgement.
 	exists, batched bool
+	// window is the stream's duplicate window.
+	window time.Duration
 	// enabled is when the bridge last tried to enable batches.
 	enabled time.Time
 }
@@ -110,7 +116,7 @@ func (s *stream) lookOnce(ctx context.Context) error {
 	if !s.exists && s.Copies != 0 && s.Copies != info.Config.Replicas {
 		s.notices.note("--stream-replicas %d is not used, because stream %s exists with %d", s.Copies, s.Stream, info.Config.Replicas)
 	}
-	s.exists = true
+	s.exists, s.window = true, info.Config.Duplicates
 	if err := s.findLast(ctx, js); err != nil {
 		return err
 	}
@@ -130,6 +136,8 @@ const (
 	codeInvalidConfig  jetstream.ErrorCode = 10052
 	codeSubjectOverlap jetstream.ErrorCode = 10065
 	codeNotClustered   jetstream.ErrorCode = 10074
+	// codeWrongLastSequence is the form of that error in a NATS cluster.
+	codeWrongLastSequence jetstream.ErrorCode = 10164
 )
 
 func (s *stream) create(ctx context.Context) (jetstream.Stream, error) {
@@ -231,17 +239,22 @@ func (s *stream) findLast(ctx context.Context, js jetstream.Stream) error {
 		}
 	}
 	known, hasOlder := s.last != position{}, state.Msgs > 0 && at >= state.FirstSeq
+	unused := at == 0 || at+1 == js.CachedInfo().Config.FirstSeq
 	switch {
 	case known && at == s.sequence:
 		return found(s.last, at)
-	case !known && (at == 0 || s.FromDay != "" && !hasOlder):
+	case !known && (unused || s.FromDay != "" && !hasOlder):
+		if s.emptied, s.storedAt = !unused, state.LastTime; s.storedAt.Unix() <= 0 {
+			s.storedAt = time.Time{}
+		}
 		return found(position{}, at)
 	case known && at < s.sequence:
 		return unsettledError{fmt.Errorf("stream %s has lost its messages: it ended with sequence number %d, and now with %d; "+
 			"start the bridge again to fill it", s.Stream, s.sequence, state.LastSeq)}
 	}
 	return unsettledError{fmt.Errorf("stream %s no longer has its last message, %d, so the bridge cannot know where to continue: the "+
-		"message was purged or deleted, or has expired. To publish again from the beginning of a day, purge the stream and give --from-day",
+		"message was purged or deleted, or has expired. To publish again from the beginning of a day, purge the stream and give --from-day "+
+		"with the day of that message or an earlier one, or all",
 		s.Stream, at)}
 }
 
