@@ -1,5 +1,6 @@
 // Package admin has what operators can do to a running cluster. One table, Operations, gives each
-// operation its HTTP route /v1/NAME, its command `exchange admin NAME`, its help and its answer.
+// operation its HTTP route /v1/NAME, its command `exchange admin NAME`, its help, its answer,
+// its role (roles.go) and its part of the OpenAPI description (openapi.go).
 //
 // To add an operation:
 //

@@ -61,8 +61,8 @@ var groups = []group{
 		changeHelp: "Another participant cancels the account's orders and logs it out.",
 		removal:    "Its open orders are cancelled with reports, and it is logged out.",
 		columns:    []string{"name", "participant", "firm", "max_rate", "connected", "next_in", "next_out", "orders", "shut_out"}},
-	{kind: reference.Operator, short: "Admit and remove operators, and change their passwords", one: "an operator", name: "ann",
-		add: "ann\nbob --ask-password", change: "ann --generate-password", columns: []string{"name"}},
+	{kind: reference.Operator, short: "Admit and remove operators, and change their passwords and roles", one: "an operator", name: "ann",
+		add: "ann\nbob --role treasury --ask-password", change: "ann --generate-password\nann --role viewer", columns: []string{"name", "role"}},
 }
 
 // GroupHelp returns the help of the group that a word begins.

@@ -44,6 +44,12 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 	}
 	address, foreign := leaderOf(addresses, o)
 	if address == "" {
+		survey := Look(addresses, false)
+		for id, s := range survey.Answers() {
+			if _, asked := addresses[s.Leader]; s.Leader != 0 && !asked && foreign == "" {
+				return nil, fmt.Errorf("replica %d does not lead; the leader is replica %d: give its address, or -c FILE", id, s.Leader)
+			}
+		}
 		return nil, errors.New("there is no leader, so nothing can be decided; see exchange status" + foreign)
 	}
 	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {

@@ -56,7 +56,7 @@ func (c *Config) replicationTLS() (*tls.Config, error) {
 func (c *Config) AdminTLS() (*tls.Config, error) {
 	t, err := c.replicationTLS()
 	if t != nil {
-		t.ClientAuth = tls.VerifyClientCertIfGiven
+		t.ClientAuth, t.MinVersion = tls.VerifyClientCertIfGiven, tls.VersionTLS12 // for proxies such as nginx 1.22
 	}
 	return t, err
 }

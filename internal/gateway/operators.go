@@ -75,6 +75,13 @@ func (o *Operators) Credentials(name string) uint64 {
 	return OperatorCredentials((*o.texts.Load())[name])
 }
 
+// Role returns the role of a login; false: the operator's settings have changed since.
+func (o *Operators) Role(name string, credentials uint64) (logon.Role, bool) {
+	text := (*o.texts.Load())[name]
+	operator, err := logon.ParseOperator(name, text)
+	return operator.Role, err == nil && OperatorCredentials(text) == credentials
+}
+
 // Login checks a name and a password, and returns the OperatorCredentials that it went by. It may
 // take some seconds after failures.
 func (o *Operators) Login(name, password string, from netip.Addr) (credentials uint64, err error) {

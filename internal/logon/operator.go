@@ -2,6 +2,7 @@ package logon
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -9,6 +10,29 @@ import (
 type Operator struct {
 	Name         string `toml:"name"`
 	PasswordHash string `toml:"password_hash" comment:"argon2id hash of the password, from exchange config hash-password."`
+	Role         Role   `toml:"role,omitempty" comment:"viewer (reads), market (also halts, phases and trade cancels), treasury (also funds, participants and keys) or admin. Empty: admin."`
+}
+
+// Role says what an operator may do. The empty Role is Admin.
+type Role string
+
+// The roles. Market and Treasury include Viewer, and Admin includes all.
+const (
+	Viewer   Role = "viewer"
+	Market   Role = "market"
+	Treasury Role = "treasury"
+	Admin    Role = "admin"
+)
+
+// Includes reports whether an operator with the role may do what needs another one.
+func (r Role) Includes(needed Role) bool {
+	return r == "" || r == Admin || r == needed || needed == Viewer
+}
+
+// UnmarshalText lets a command set a role. Operator.Check validates it.
+func (r *Role) UnmarshalText(text []byte) error {
+	*r = Role(text)
+	return nil
 }
 
 // CheckOperators validates the operators of a configuration, and refuses a repeated name.
@@ -33,6 +57,9 @@ func (o *Operator) Check() error {
 	}
 	if err := checkHash(o.PasswordHash); err != nil {
 		return fmt.Errorf("password_hash: %w", err)
+	}
+	if !slices.Contains([]Role{"", Viewer, Market, Treasury, Admin}, o.Role) {
+		return fmt.Errorf("role %q; choose one of: viewer, market, treasury, admin", o.Role)
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ type Cluster struct {
 // Replica is where a browser finds a replica's market data.
 type Replica struct {
 	ID  int    `json:"id"`
-	URL string `json:"url"` // http://HOST:PORT
+	URL string `json:"url"` // http://HOST:PORT; empty: the page's own origin
 }
 
 // file is one of the assets.
@@ -165,7 +165,9 @@ func policy(replicas []Replica) string {
 	var b strings.Builder
 	b.WriteString("default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'")
 	for _, r := range replicas {
-		b.WriteString(" " + r.URL + " ws" + strings.TrimPrefix(r.URL, "http"))
+		if r.URL != "" {
+			b.WriteString(" " + r.URL + " ws" + strings.TrimPrefix(r.URL, "http"))
+		}
 	}
 	return b.String()
 }

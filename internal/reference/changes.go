@@ -145,6 +145,7 @@ func (s *State) Differences(d *Data) []Change {
 			if s.Behaviour < book.VenueBehaviour && c.Problem == nil && (c.Kind == Calendar || c.To.hasRules()) {
 				c.Problem = fmt.Errorf("%v: %w", c.Key, errRulesTooOld)
 			}
+			c.Problem = cmp.Or(c.Problem, s.checkStorable(c.To))
 			changes = append(changes, c)
 		}
 	}

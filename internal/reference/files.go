@@ -75,6 +75,9 @@ func (f *following) before(key Key) (e *Entry, signalled bool) {
 
 // possible tells whether the book can take an entry by then.
 func (f *following) possible(e *Entry) bool {
+	if f.checkStorable(e) != nil {
+		return false
+	}
 	exists := func(key Key) bool { return f.Entry(key) != nil || f.added[key] }
 	if name, isSession := e.Settings["participant"]; isSession {
 		return exists(Key{Participant, name}) && !e.tooLong()

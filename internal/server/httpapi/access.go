@@ -35,8 +35,9 @@ import (
 //  4. on http_public and http_tls: nobody.
 //
 // A request that a proxy has passed on has the proxy's address and certificate, so only a password
-// counts for it. The name in Host has to be one of this host, or a web page could have a browser
-// ask in its name, by a DNS entry that leads here.
+// counts for it. Without a password, the name in Host has to be one of this host, or a web page
+// could have a browser ask in its name, by a DNS entry that leads here. roles.go says what an
+// operator may do.
 
 // access decides it.
 type access struct {
@@ -139,16 +140,17 @@ func (a *access) member(from netip.Addr) bool {
 
 // adminHandler is the handler of the port admin.
 func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
-	if h.answerHealth(c) {
+	if h.answerHealth(c, true) {
 		return
 	}
+	defer errorAsJSON(c)
 	if h.access.scrapes(c) {
 		web.Identify(c, admission.AddressOf(c.RemoteAddr()).String())
 		h.own(c, web.MetricsPath)
 		return
 	}
 	who, err := h.operator(c)
-	if err == nil {
+	if err == nil && c.UserValue(loginKey) == nil { // no browser has a password for another site's name
 		err = h.access.host(c)
 	}
 	if err == nil {
@@ -162,9 +164,12 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 		refuseLogin(c, err)
 		return
 	}
+	if !h.admitRole(c) {
+		return
+	}
 	if !web.IsInner(c.Path()) {
 		if !h.answerOperatorPage(c, who) {
-			h.market(c)
+			h.market(c, true)
 		}
 		return
 	}
@@ -174,8 +179,8 @@ func (h *Server) adminHandler(c *fasthttp.RequestCtx) {
 		}
 		h.r.Log.Info().Str("operator", who).Str("request", forLog(c)).Msg("an operator asks")
 		if fromOperatorPage(c) {
-			h.actForPage(c)
-			return
+			c.Request.Header.Del(fasthttp.HeaderOrigin)
+			c.SetUserValue(pageKey, true)
 		}
 	}
 	h.own(c, string(c.Path()))

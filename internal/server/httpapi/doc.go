@@ -8,7 +8,9 @@
 //	access.go         who may use the replica's own routes
 //	identity.go       requests that are meant for another cluster
 //	logins.go         an operator's login must still hold at the leader
+//	roles.go          what an operator's role allows
 //	operate.go        operators' actions
+//	to_leader.go      actions at a replica that does not lead; errors as JSON
 //	status.go         the status, hashes and books
 //	queries.go        reading the whole state while orders come
 //	read_index.go     reads that see every write

@@ -24,8 +24,9 @@ const (
 // host it may wait long for a processor.
 const stuckAfter = 10 * time.Second
 
-// answerHealth answers questions about the process itself; false: it is none of them.
-func (h *Server) answerHealth(c *fasthttp.RequestCtx) bool {
+// answerHealth answers questions about the process itself; false: it is none of them. Without
+// roles, the text does not say who leads.
+func (h *Server) answerHealth(c *fasthttp.RequestCtx, roles bool) bool {
 	var problem, fine string
 	role, byRole := string(c.QueryArgs().Peek("role")), c.QueryArgs().Has("role")
 	switch string(c.Path()) {
@@ -34,6 +35,11 @@ func (h *Server) answerHealth(c *fasthttp.RequestCtx) bool {
 	case readyPath:
 		if problem, fine = h.r.ready(role == "leader"); role == "gateway" {
 			problem, fine = h.r.takesConnections(problem), "takes FIX and OUCH connections"
+		} else if !roles {
+			fine = "ready"
+		}
+		if !roles && problem != "" {
+			problem = "not ready"
 		}
 	default:
 		return false

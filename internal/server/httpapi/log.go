@@ -75,14 +75,19 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 
 // logMembers lists the members' addresses of the kind at which a request came in.
 func (h *Server) logMembers(c *fasthttp.RequestCtx) (addresses []string) {
-	of := func(m config.Member) string { return m.HTTP }
-	if web.TLSState(c) != nil {
-		of = h.r.Config.Inner
-	} else if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 && h.r.Config.Replication.TLSCertificate == "" {
-		of = func(m config.Member) string { return cmp.Or(m.Admin, m.HTTP) }
-	}
+	of := h.addressOf(c)
 	for _, m := range h.r.Config.Current() {
 		addresses = append(addresses, of(m))
 	}
 	return addresses
+}
+
+// addressOf returns the function that gives a member's address of that kind.
+func (h *Server) addressOf(c *fasthttp.RequestCtx) func(config.Member) string {
+	if web.TLSState(c) != nil {
+		return h.r.Config.Inner
+	} else if len(c.Request.Header.Peek(fasthttp.HeaderAuthorization)) > 0 && h.r.Config.Replication.TLSCertificate == "" {
+		return func(m config.Member) string { return cmp.Or(m.Admin, m.HTTP) }
+	}
+	return func(m config.Member) string { return m.HTTP }
 }

@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -18,13 +20,19 @@ import (
 // operate serves an operation of package admin.
 func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	var result any
-	request, err := requestOf(c, o)
+	request, isJSON, err := requestOf(c, o)
 	if err == nil && o == admin.FollowFile && !h.r.FileFollowed() {
 		err = leader.ErrNotLeader
 	}
 	if err == nil && !o.ReadOnly {
 		_, password, _ := basicLogin(c)
 		err = admin.CheckSecrets(request, h.r.Entry.Directory().Keys(), password)
+	}
+	if to, other := h.otherLeader(); err == nil && other && !o.ReadOnly && (isJSON || c.UserValue(pageKey) != nil) {
+		h.passOn(c, to, o, request)
+		return
+	} else if err == nil && other && o.ReadOnly && h.r.expectsLeader() {
+		h.CatchUp() // if that fails, the answer is this replica's state, as without a leader
 	}
 	if err == nil {
 		result, err = h.r.Operate(o, request, loginOf(c))
@@ -41,6 +49,10 @@ func (h *Server) operate(c *fasthttp.RequestCtx, o *admin.Operation) {
 	default:
 		c.Error(err.Error(), fasthttp.StatusConflict)
 	}
+	if status := c.Response.StatusCode(); !o.ReadOnly && o != admin.FollowFile &&
+		(status == fasthttp.StatusConflict || status == fasthttp.StatusServiceUnavailable) {
+		h.nameLeader(c)
+	}
 }
 
 // bodyTimeout bounds the reading of a request's body.
@@ -56,21 +68,29 @@ func bodyOf(c *fasthttp.RequestCtx) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(stream, admin.MaxBody+1))
 }
 
-// requestOf reads an operation's parameters. The body is a file, if the operation takes one, or a
-// form. It cannot name the operator if the query does: the port admin sets that name.
-func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, err error) {
+// requestOf reads an operation's parameters. The body is a JSON object, a file if the operation
+// takes one, or a form. It cannot name the operator if the query does: the port admin sets that
+// name.
+func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, isJSON bool, err error) {
 	body, err := bodyOf(c)
+	text, typed := bytes.TrimSpace(body), hasJSONType(c.Request.Header.ContentType())
+	// curl calls any body a form, and some clients call a form JSON.
+	isJSON = !o.ReadOnly && (typed && len(text) == 0 || bytes.HasPrefix(text, []byte("{")) && (typed || !o.Takes(admin.FileKey)))
 	switch {
 	case err != nil:
 	case len(body) > admin.MaxBody:
 		err = fmt.Errorf("it has more than the limit of %d MB", admin.MaxBody>>20)
+	case isJSON && len(text) > 0:
+		request, err = o.ReadJSON(text)
 	case o.Takes(admin.FileKey):
 		request = url.Values{admin.FileKey: {string(body)}}
+	case typed && len(text) > 0 && (json.Valid(text) || !bytes.Contains(text, []byte("="))):
+		err = errors.New("it is no JSON object")
 	default:
 		request, err = url.ParseQuery(string(body))
 	}
 	if err != nil {
-		return nil, admin.BadRequest{Err: fmt.Errorf("the request's body: %w", err)}
+		return nil, isJSON, admin.BadRequest{Err: fmt.Errorf("the request's body: %w", err)}
 	}
 	if c.QueryArgs().Has("operator") {
 		request.Del("operator")
@@ -78,7 +98,10 @@ func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, 
 	for key, value := range c.QueryArgs().All() {
 		request.Add(string(key), string(value))
 	}
-	return request, nil
+	if isJSON && len(text) > 0 {
+		err = o.CompleteJSON(request)
+	}
+	return request, isJSON, err
 }
 
 // forLog returns a request's route and the names of its parameters. It has no text that the client

@@ -1,9 +1,7 @@
 package httpapi
 
 import (
-	"fmt"
 	"net/url"
-	"strconv"
 	"sync"
 	"time"
 
@@ -23,10 +21,10 @@ const (
 	// pageHeader marks a request of the operator's page. A page of another origin cannot send it:
 	// the browser would first ask for permission, which no route gives.
 	pageHeader = "Exchange-Page"
-	// pageAskTimeout bounds the wait for another replica's figures, pageActionTimeout that for the
-	// leader's answer to an action.
-	pageAskTimeout    = time.Second
-	pageActionTimeout = 5 * time.Minute
+	// pageKey marks such a request among a request's values.
+	pageKey = "page"
+	// pageAskTimeout bounds the wait for another replica's figures.
+	pageAskTimeout = time.Second
 )
 
 // pageOverview is what the page shows of the replicas.
@@ -110,58 +108,4 @@ func (h *Server) ask(m config.Member, path string, into any) error {
 func fromOperatorPage(c *fasthttp.RequestCtx) bool {
 	origin, err := url.Parse(string(c.Request.Header.Peek(fasthttp.HeaderOrigin)))
 	return err == nil && origin.Host == string(c.Host()) && len(c.Request.Header.Peek(pageHeader)) > 0
-}
-
-// actForPage has the leader carry out an action of the page, in the name that the query has.
-func (h *Server) actForPage(c *fasthttp.RequestCtx) {
-	id := h.r.leaderID()
-	member, known := h.r.Config.Member(id)
-	if !known || id == h.r.Config.ID {
-		c.Request.Header.Del(fasthttp.HeaderOrigin)
-		h.own(c, string(c.Path()))
-		return
-	}
-	body, err := bodyOf(c)
-	if err != nil {
-		c.Error("the request's body: "+err.Error(), fasthttp.StatusBadRequest)
-		return
-	}
-	if !h.mayPassOn(c, body) {
-		return
-	}
-	q := fasthttp.AcquireRequest()
-	defer fasthttp.ReleaseRequest(q)
-	q.Header.SetMethod(fasthttp.MethodPost)
-	q.SetRequestURI(replicaapi.URL(h.r.Config.Inner(member)))
-	q.URI().SetPathBytes(c.Path())
-	q.URI().SetQueryStringBytes(c.QueryArgs().QueryString())
-	if login := loginOf(c); login.Name != "" {
-		q.Header.Set(credentialsHeader, strconv.FormatUint(login.Credentials, 10))
-	}
-	q.SetBodyRaw(body)
-	q.SetConnectionClose() // a kept connection may be one to a leader that has restarted
-	a, err := h.members.Send(q, pageActionTimeout)
-	if err != nil {
-		c.Error(fmt.Sprintf("the leader, replica %d, did not answer: %v. The action may have been carried out; "+
-			"look at the record of actions before you repeat it", id, err), fasthttp.StatusBadGateway)
-		return
-	}
-	c.SetStatusCode(a.StatusCode())
-	c.SetContentTypeBytes(a.Header.ContentType())
-	c.SetBody(a.Body())
-}
-
-// mayPassOn refuses a form that has the operator's own password, which the leader cannot recognise.
-func (h *Server) mayPassOn(c *fasthttp.RequestCtx, body []byte) bool {
-	o := admin.At(string(c.Path()))
-	if o == nil || o.Takes(admin.FileKey) {
-		return true
-	}
-	form, _ := url.ParseQuery(string(body) + "&" + c.QueryArgs().String()) // the leader refuses a malformed one
-	_, password, _ := basicLogin(c)
-	err := admin.CheckSecrets(form, h.r.Entry.Directory().Keys(), password)
-	if err != nil {
-		c.Error(err.Error(), fasthttp.StatusBadRequest)
-	}
-	return err == nil
 }

@@ -1,10 +1,14 @@
 package httpapi
 
 import (
+	"fmt"
+	"net/netip"
 	"slices"
+	"strings"
 
 	"exchange/internal/config"
 	"exchange/internal/page"
+	"exchange/internal/replicaapi"
 	"exchange/internal/server/ports"
 
 	"github.com/fasthttp/websocket"
@@ -37,8 +41,8 @@ func (h *Server) answerPublic(c *fasthttp.RequestCtx, port ports.Page) {
 		h.pageReplica(c, port)
 		return
 	}
-	if !page.Answer(c, func() page.Cluster { return pageCluster(h.r.Config, port) }) {
-		h.market(c)
+	if !page.Answer(c, func() page.Cluster { return pageCluster(h.r.Config, port, c) }) {
+		h.market(c, port.Roles)
 	}
 }
 
@@ -64,14 +68,29 @@ func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
 	answer(c, p)
 }
 
-// pageCluster returns what a page of this replica has to know: also where the others are, for it
-// goes on there when this one dies.
-func pageCluster(c *config.Config, port ports.Page) page.Cluster {
-	p := page.Cluster{Name: c.Cluster, Replica: c.ID, Replicas: []page.Replica{}}
-	for _, m := range c.Current() {
+// pageCluster returns what a page of this replica has to know. A visitor who has come by the
+// replica's own address learns where the others are, and goes on there when this one dies. Any
+// other visitor has come through a proxy, and stays with it: the proxy chooses the replica.
+func pageCluster(cfg *config.Config, port ports.Page, c *fasthttp.RequestCtx) page.Cluster {
+	p := page.Cluster{Name: cfg.Cluster, Replica: cfg.ID, Replicas: []page.Replica{}}
+	if own, _ := cfg.Member(cfg.ID); !isOrigin(string(c.Host()), port.Origin(own)) || replicaapi.CheckDirect(c) != nil {
+		p.Replicas = append(p.Replicas, page.Replica{ID: cfg.ID})
+		return p
+	}
+	for _, m := range cfg.Current() {
 		if url := port.Origin(m); url != "" {
 			p.Replicas = append(p.Replicas, page.Replica{ID: m.ID, URL: url})
 		}
 	}
 	return p
+}
+
+// isOrigin reports whether the header Host names the host and the port of an origin.
+func isOrigin(host, origin string) bool {
+	_, address, _ := strings.Cut(origin, "://")
+	if own, err := netip.ParseAddrPort(address); err == nil && own.Addr().IsLoopback() &&
+		strings.EqualFold(host, fmt.Sprint("localhost:", own.Port())) {
+		return true
+	}
+	return strings.EqualFold(host, address)
 }

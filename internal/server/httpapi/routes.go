@@ -14,8 +14,9 @@ import (
 )
 
 // market answers questions about the market, from the feed's present session, and takes orders.
-func (h *Server) market(c *fasthttp.RequestCtx) {
-	if !h.answerHealth(c) && !h.r.Orders.Handle(c) {
+// With roles, a health check may name the replica's role.
+func (h *Server) market(c *fasthttp.RequestCtx, roles bool) {
+	if !h.answerHealth(c, roles) && !h.r.Orders.Handle(c) {
 		h.r.Feed.Handle(c)
 	}
 }
@@ -27,6 +28,7 @@ func (h *Server) handle(c *fasthttp.RequestCtx) {
 		h.answerPublic(c, ports.PlainPage)
 		return
 	}
+	defer errorAsJSON(c)
 	if err := h.access.atPlainPort(c); err != nil {
 		c.Error(err.Error(), fasthttp.StatusForbidden)
 		return
@@ -71,11 +73,15 @@ func (h *Server) own(c *fasthttp.RequestCtx, path string) {
 		h.settings(c)
 	case replicaapi.BooksPath:
 		h.books(c)
+	case admin.OpenAPIPath:
+		c.SetContentType(jsonType)
+		c.Response.SetBodyRaw(admin.OpenAPI())
 	case web.MetricsPath:
 		h.r.Metrics(c)
 	default:
 		if operation == nil {
 			c.Error("not found; use /v1/status, /v1/hash?index=N, /v1/state, /v1/feed/hash?number=N, /v1/books, /metrics, "+
+				admin.OpenAPIPath+", "+
 				admin.Routes(), fasthttp.StatusNotFound)
 			return
 		}
@@ -84,7 +90,7 @@ func (h *Server) own(c *fasthttp.RequestCtx, path string) {
 }
 
 func answer(c *fasthttp.RequestCtx, v any) {
-	c.SetContentType("application/json")
+	c.SetContentType(jsonType)
 	if err := json.NewEncoder(c).Encode(v); err != nil {
 		c.Error(err.Error(), fasthttp.StatusInternalServerError)
 	}

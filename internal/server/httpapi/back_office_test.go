@@ -1,0 +1,139 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"net/url"
+	"strings"
+	"testing"
+
+	"exchange/internal/admin"
+	"exchange/internal/config"
+	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
+	"exchange/internal/server/leader"
+	"exchange/internal/server/ports"
+
+	"github.com/valyala/fasthttp"
+)
+
+// backOffice returns a server with an operator of each role, and the last request that got through.
+func backOffice() (*Server, *url.Values) {
+	h, served, hash := startingServer(), new(url.Values), logon.HashPassword("right", logon.PassingHashCost)
+	all := []config.Operator{{Name: "old", PasswordHash: hash}}
+	for _, role := range []logon.Role{logon.Viewer, logon.Market, logon.Treasury, logon.Admin} {
+		all = append(all, config.Operator{Name: string(role), PasswordHash: hash, Role: role})
+	}
+	h.r.Operators.Admit(nil, all)
+	h.r.Operate = func(_ *admin.Operation, request url.Values, _ leader.Login) (any, error) {
+		*served = request
+		return struct{}{}, nil
+	}
+	return h, served
+}
+
+func postJSON(h *Server, path, body, operator string) *fasthttp.Response {
+	c := asked("POST", path, "office.example", "127.0.0.1", operator+":right")
+	c.Request.Header.SetContentType("application/json; charset=utf-8")
+	c.Request.SetBodyString(body)
+	h.adminHandler(c)
+	return &c.Response
+}
+
+// Each described change is served with the described parameters, for the described role alone.
+func TestTheServerKeepsToItsDescription(t *testing.T) {
+	h, _ := backOffice()
+	c := asked("GET", admin.OpenAPIPath, "localhost", "127.0.0.1")
+	h.handle(c)
+	var d struct {
+		Paths map[string]map[string]struct {
+			Role        string `json:"x-role"`
+			RequestBody struct {
+				Content map[string]struct {
+					Schema struct{ Properties map[string]any }
+				}
+			}
+		}
+	}
+	if err := json.Unmarshal(c.Response.Body(), &d); err != nil || len(d.Paths) != len(admin.Operations) {
+		t.Fatalf("%d paths: %v", len(d.Paths), err)
+	}
+	for path, methods := range d.Paths {
+		post, changes := methods["post"]
+		if !changes {
+			c := asked("GET", path, "localhost", "127.0.0.1")
+			if h.handle(c); c.Response.StatusCode() != 200 || string(roleFor([]byte(path))) != methods["get"].Role {
+				t.Errorf("GET %s: %d", path, c.Response.StatusCode())
+			}
+			continue
+		}
+		for key := range post.RequestBody.Content[jsonType].Schema.Properties {
+			if _, err := admin.At(path).ReadJSON([]byte(`{"` + key + `":"1"}`)); err != nil {
+				t.Errorf("%s: %v", path, err)
+			}
+		}
+		for _, operator := range []string{"viewer", "market", "treasury", "admin", "old"} {
+			want := fasthttp.StatusForbidden
+			if operator == post.Role || operator == "admin" || operator == "old" {
+				want = fasthttp.StatusBadRequest
+			}
+			a := postJSON(h, path, `{"mistyped":1}`, operator)
+			if a.StatusCode() != want || !strings.HasPrefix(string(a.Body()), `{"message":`) {
+				t.Errorf("%s by %s: %d %s", path, operator, a.StatusCode(), a.Body())
+			}
+		}
+	}
+}
+
+func TestJSONRequests(t *testing.T) {
+	h, served := backOffice()
+	for request, want := range map[string]string{
+		`deposit {"participant":"A","currency":"USD","amount":123456789012.345678,"transfer_id":"t","operator":"eve"}`: "amount=123456789012.345678&currency=USD&operator=admin&participant=A&transfer_id=t",
+		`session/add {"name":"S","networks":["10.0.0.1","10.0.0.2"],"may_reset":true,"version":null}`:                  "may_reset=true&name=S&networks=10.0.0.1%2C10.0.0.2&operator=admin",
+		`apply {"file":"x","dry_run":true}`: "dry_run=true&file=x&operator=admin",
+		`new-day {"reset":"keep"}`:          "operator=admin&reset=false",
+		`halt {}`:                           "operator=admin",
+		`halt symbol=ABC`:                   "operator=admin&symbol=ABC",
+		// refused
+		`deposit {"participant":"A","currency":"USD","amount":"1"}`: "", `halt {"symbl":"ABC"}`: "", `halt ["ABC"]`: "",
+		`halt {"symbol":"ABC"`: "", `halt {"symbol":{}}`: "",
+	} {
+		*served = nil
+		path, body, _ := strings.Cut(request, " ")
+		if a := postJSON(h, "/v1/"+path, body, "admin"); served.Encode() != want || (a.StatusCode() == 400) != (want == "") {
+			t.Errorf("%s: %d %s, served with %s", request, a.StatusCode(), a.Body(), served.Encode())
+		}
+	}
+}
+
+func TestOnlyAnAdminReadsHashesOrRecovers(t *testing.T) {
+	for _, path := range []string{replicaapi.StatePath, replicaapi.StoresPath, replicaapi.EntriesPath, replicaapi.MembersPath,
+		replicaapi.RecordsPath, replicaapi.LogPath, "/v1/export", "/v1/settings", "/v1/follow-file", "/v1/later"} {
+		if role := roleFor([]byte(path)); role != logon.Admin {
+			t.Errorf("%s needs %s", path, role)
+		}
+	}
+}
+
+func TestAFollowerNamesTheLeader(t *testing.T) {
+	h, _ := backOffice()
+	h.r.Status = func() *replicaapi.Status { return &replicaapi.Status{Leader: 2} }
+	h.r.Operate = func(*admin.Operation, url.Values, leader.Login) (any, error) { return nil, leader.ErrNotLeader }
+	c := asked("POST", "/v1/halt?symbol=ABC", "localhost", "127.0.0.1")
+	c.Request.Header.Set("Accept", jsonType)
+	h.handle(c)
+	if want := `"leader":"http://` + h.r.Config.Members[1].HTTP; !strings.Contains(string(c.Response.Body()), want) {
+		t.Errorf("%d %s", c.Response.StatusCode(), c.Response.Body())
+	}
+}
+
+func TestThePageBehindAProxyLearnsNoAddress(t *testing.T) {
+	cfg := startingServer().r.Config
+	own := cfg.Members[0].HTTP
+	for host, want := range map[string]int{own: 3, strings.Replace(own, "127.0.0.1", "localhost", 1): 3,
+		"venue.example": 0, "localhost:8080": 0, strings.Replace(own, "127.0.0.1", "venue.example", 1): 0} {
+		text, _ := json.Marshal(pageCluster(cfg, ports.PlainPage, asked("GET", "/page/cluster", host, "127.0.0.1")))
+		if strings.Count(string(text), "http://") != want || !strings.Contains(string(text), `"id":1`) {
+			t.Errorf("%s: %s", host, text)
+		}
+	}
+}
