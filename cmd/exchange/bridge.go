@@ -87,6 +87,9 @@ func (t *target) forBridge(o *bridge.Options) (err error) {
 	if o.TLS, err = t.secure.Config(); err != nil {
 		return err
 	}
+	if err := t.checkTLS(o.TLS != nil); err != nil {
+		return err
+	}
 	switch o.Operator = t.operator; {
 	case t.http != "":
 		o.Replicas, err = addressesOf("--http", t.http)

@@ -10,6 +10,7 @@ import (
 
 	"exchange/internal/cli"
 	"exchange/internal/cli/textfile"
+	"exchange/internal/cli/usage"
 	"exchange/internal/cluster"
 
 	"github.com/spf13/cobra"
@@ -65,5 +66,6 @@ and when the leader is killed, another one takes over within milliseconds withou
 		root.AddCommand(command())
 	}
 	root.AddCommand(benchProcessCommands()...)
+	usage.RefuseIdleFlags(root, flagRules)
 	return cli.Program(root)
 }

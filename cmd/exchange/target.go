@@ -1,9 +1,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"exchange/internal/cli/login"
 	"exchange/internal/cluster"
@@ -34,12 +36,18 @@ func (t *target) flags(c *cobra.Command) {
 // replicas gives the HTTP addresses by replica id.
 func (t *target) replicas() (map[int]string, error) {
 	addresses := map[int]string{}
+	if t.passwordFile != "" && t.operator == "" {
+		return nil, errors.New("--password-file has no effect without --operator; add that, or leave it out")
+	}
 	password, err := login.Password("", t.passwordFile)
 	if err != nil {
 		return nil, err
 	}
 	secure, err := t.secure.Config()
 	if err != nil {
+		return nil, err
+	}
+	if err := t.checkTLS(secure != nil); err != nil {
 		return nil, err
 	}
 	cluster.LogIn(t.operator, password, secure)
@@ -122,4 +130,12 @@ func findCluster(dir string) (string, *cluster.File, error) {
 		}
 	}
 	return found, f, nil
+}
+
+// checkTLS refuses the flags of TLS beside a plain address: the password would be readable.
+func (t *target) checkTLS(given bool) error {
+	if given && t.http != "" && !strings.Contains(t.http, "https://") {
+		return fmt.Errorf("the flags of TLS have no effect with --http %s; write https://HOST:PORT, or leave them out", t.http)
+	}
+	return nil
 }

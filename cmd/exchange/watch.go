@@ -117,6 +117,9 @@ func (o *watchOptions) complete(symbol string) (_ string, err error) {
 		bad = fmt.Errorf("%s: the feed has names of up to %d characters; give the feed_symbol that /products lists",
 			symbol, book.MaxSymbol)
 	}
+	if !o.NeedsCluster() && o.dir+o.config != "" {
+		bad = errors.New("--dir and --config have no effect with --feed, which has the addresses; leave one of them out")
+	}
 	if err = errors.Join(bad, err); err != nil || !o.NeedsCluster() {
 		return symbol, err
 	}

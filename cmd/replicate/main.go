@@ -9,6 +9,7 @@ import (
 
 	"exchange/internal/cli"
 	"exchange/internal/cli/textfile"
+	"exchange/internal/cli/usage"
 
 	"github.com/spf13/cobra"
 )
@@ -41,5 +42,6 @@ majority of the replicas before its answer, and another replica continues when t
 		root.AddCommand(applicationCommand(a))
 	}
 	root.AddCommand(benchAllCommand())
+	usage.RefuseIdleFlags(root, []usage.FlagRule{{Flags: "cluster", Needs: "secret-file"}})
 	return cli.Program(root)
 }
