@@ -1,6 +1,7 @@
 #!/bin/sh
 # Starts a demo and lets ccxt, unmodified from npm, read its order book, trades and ticker from every replica over REST and WebSocket.
 # Then ccxt trades, and the bot of the manual does so while the leader is killed.
+# calls.js tries every method of ccxt, and watched.js compares what it watches with what it fetches; SEED chooses its flow.
 # Needs Go, node 20.19 or later with npm, and the npm registry.
 set -eu
 cd "$(dirname "$0")/../../.."
@@ -26,6 +27,7 @@ until [ -e "$out/demo/cluster.json" ] && grep -q '^directory' "$out/demo.log"; d
 done
 timeout 200 node "$out/read.js" "$out/demo/cluster.json" "$out/exchange" marketdata/testdata/auction-day.sh
 timeout 120 node "$out/trade.js" "$out/demo/cluster.json"
+timeout 120 node "$out/calls.js" "$out/demo/cluster.json"
 
 leader=$(node -p 'const c = require(process.argv[1]); c.replicas.find(r => r.id === c.leader).pid' "$out/demo/cluster.json")
 timeout 120 node "$out/bot.mjs" "$out/demo/cluster.json" 20 >"$out/bot.log" 2>&1 &
@@ -39,3 +41,7 @@ wait "$bot" || { cat "$out/bot.log" >&2; exit 1; }
 bot=
 grep 'going on at replica' "$out/bot.log"
 tail -1 "$out/bot.log"
+
+# This comes last, because it changes the leader. The demo has started the killed replica again by then.
+until "$out/exchange" status --dir "$out/demo" 2>/dev/null | grep -q 'state hashes of 3 replicas are equal'; do sleep 0.5; done
+timeout 200 node "$out/watched.js" "$out/demo/cluster.json" "${SEED:-1}"
