@@ -1,5 +1,5 @@
 # One-line tasks. `make check` is what CI runs; `.ci/run --help` lists its stages.
-.PHONY: run test race drill simulate operators planted instructions budgets compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
+.PHONY: run test race drill simulate operators planted instructions budgets compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
 
 run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
@@ -22,6 +22,7 @@ fix-peers: ; sh fix/peers/run.sh $(FIX_PEERS_KILLS)
 model:  ; sh consensus/model/run.sh
 peers:  ; go run ./cmd/exchange bench replicate --with-peers && go run ./cmd/exchange bench failover --with-peers
 ccxt:   ; sh marketdata/peers/ccxt/run.sh
+back-office: ; sh internal/admin/peers/run.sh
 feed-check: ; sh marketdata/testdata/feed-check.sh 1000000
 feed-tshark: ; sh marketdata/peers/tshark/run.sh
 fix-suites: ; sh fix/peers/suites.sh
