@@ -12,6 +12,7 @@
 // or more, it cancels the order. A request for an order that is no longer open is rejected.
 //
 //	format.go     the header and the records; Read, Encode
+//	stream.go     both formats record by record, for files of any size
 //	lobster.go    LOBSTER message files as order flow
 //	columns.go    tables as spreadsheets and editors save them
 //	commands.go   records as commands of the state machine

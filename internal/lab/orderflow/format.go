@@ -64,7 +64,7 @@ func Read(path string) (*File, error) {
 	var flow *File
 	if begin, _ := in.Peek(len(magic) + len(byteOrderMark)); string(begin[:min(len(begin), len(magic))]) == magic {
 		flow, err = Decode(in)
-	} else if err = mistaken(begin); err == nil {
+	} else if err = Mistaken(begin); err == nil {
 		var l *Lobster
 		if l, err = DecodeLobster(in); err == nil {
 			flow = l.File
@@ -80,9 +80,9 @@ func Read(path string) (*File, error) {
 
 const byteOrderMark = "\xEF\xBB\xBF"
 
-// mistaken names what a file is that begins in a way that neither format does; nil: it may be
+// Mistaken names what a file is that begins in a way that neither format does; nil: it may be
 // LOBSTER's.
-func mistaken(begin []byte) error {
+func Mistaken(begin []byte) error {
 	is := func(mark string) bool { return strings.HasPrefix(string(begin), mark) }
 	why := ""
 	switch {
@@ -104,29 +104,17 @@ func mistaken(begin []byte) error {
 
 // Decode reads a file from r.
 func Decode(r io.Reader) (*File, error) {
-	var b [recordSize]byte
-	if _, err := io.ReadFull(r, b[:]); err != nil || string(b[:8]) != magic {
-		return nil, fmt.Errorf("%w: it does not begin with %s", ErrFormat, magic)
+	s, err := NewStream(r)
+	if err != nil {
+		return nil, err
 	}
-	le := binary.LittleEndian
-	count, prefill := le.Uint64(b[8:]), le.Uint64(b[16:])
-	f := &File{Prefill: int(prefill), Symbols: int(le.Uint32(b[24:])), Span: int(le.Uint32(b[28:]))}
-	if count > MaxRecords || prefill > count || f.Symbols < 1 || f.Symbols > 1<<16 || f.Span < 1 {
-		return nil, fmt.Errorf("%w: %d records, %d of them prefill, %d symbols, span %d", ErrFormat, count, prefill, f.Symbols, f.Span)
-	}
-	f.Records = make([]Record, 0, min(count, 1<<20))
-	for i := range count {
-		if _, err := io.ReadFull(r, b[:]); err != nil {
-			return nil, fmt.Errorf("%w: it ends in record %d of %d", ErrFormat, i+1, count)
-		}
-		rec := Record{Op: Op(b[0]), Side: b[1], Symbol: le.Uint16(b[2:]), Qty: le.Uint32(b[4:]), ID: le.Uint64(b[8:]), Price: int64(le.Uint64(b[16:])), Aux: le.Uint64(b[24:])}
-		if rec.Op < Add || rec.Op > Replace || rec.Side > 1 || int(rec.Symbol) >= f.Symbols || rec.ID == 0 {
-			return nil, fmt.Errorf("%w: record %d: op %d, side %d, symbol %d, id %d", ErrFormat, i+1, rec.Op, rec.Side, rec.Symbol, rec.ID)
+	f := &s.Header
+	f.Records = make([]Record, 0, min(s.count, 1<<20))
+	for rec, err := range s.Records {
+		if err != nil {
+			return nil, err
 		}
 		f.Records = append(f.Records, rec)
-	}
-	if n, _ := io.ReadFull(r, b[:1]); n != 0 {
-		return nil, fmt.Errorf("%w: bytes after record %d, the last one by the header", ErrFormat, count)
 	}
 	return f, nil
 }

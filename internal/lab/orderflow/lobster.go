@@ -10,13 +10,13 @@ import (
 // LOBSTER's message files are lines of seconds since midnight, type, order id, size, price x
 // 10,000, and the direction of the resting order (1 buy, -1 sell).
 const (
-	lobsterAdd     = 1
-	lobsterReduce  = 2
-	lobsterDelete  = 3
-	lobsterVisible = 4 // execution of a visible order
-	lobsterHidden  = 5 // of a hidden one
-	lobsterCross   = 6
-	lobsterHalt    = 7
+	LobsterAdd     = 1
+	LobsterReduce  = 2
+	LobsterDelete  = 3
+	LobsterVisible = 4 // execution of a visible order
+	LobsterHidden  = 5 // of a hidden one
+	LobsterCross   = 6
+	LobsterHalt    = 7
 
 	lobsterTick = 100 // LOBSTER's price units in a cent
 )
@@ -37,11 +37,14 @@ type Lobster struct {
 	Offset int64
 }
 
-// lobsterLine is one line, read.
-type lobsterLine struct {
-	typ, direction int
-	id, size       uint64
-	price          int64
+// LobsterLine is one line of a message file.
+type LobsterLine struct {
+	Number          int // of the line
+	Seconds         float64
+	Type, Direction int
+	ID, Size        uint64
+	// Price is in cents. In a line about a halt it is 1 if trading resumes.
+	Price int64
 }
 
 // DecodeLobster makes flow of a message file: an order added is a limit order, what is taken off is
@@ -49,51 +52,44 @@ type lobsterLine struct {
 // order of the other side at its price. It ends at a halt. Ids are numbered anew, from 1.
 func DecodeLobster(r io.Reader) (*Lobster, error) {
 	l := &Lobster{File: &File{Symbols: 1}}
-	ids, last := map[uint64]uint64{}, 0.0
+	ids := map[uint64]uint64{}
 	next := uint64(0)
 	lowest, highest := int64(1<<62), int64(0)
-	in := newColumns(r)
-	for in.next() {
-		number := in.line
-		line, seconds, err := readLobsterLine(in.fields)
-		if err == nil && seconds < last {
-			err = errors.New("the time is earlier than in the line before")
-		}
+	for line, err := range LobsterLines(r) {
 		if err != nil {
-			return nil, fmt.Errorf("%w: line %d: %w", ErrLobster, number, err)
+			return nil, err
 		}
-		last = seconds
-		if line.typ == lobsterHalt {
+		if line.Type == LobsterHalt {
 			break
 		}
-		if line.typ == lobsterHidden || line.typ == lobsterCross {
+		if line.Type == LobsterHidden || line.Type == LobsterCross {
 			l.Unseen++
 			continue
 		}
 		side := uint8(0)
-		if line.direction < 0 {
+		if line.Direction < 0 {
 			side = 1
 		}
-		id, known := ids[line.id]
-		if known == (line.typ == lobsterAdd) {
+		id, known := ids[line.ID]
+		if known == (line.Type == LobsterAdd) {
 			if known {
-				return nil, fmt.Errorf("%w: line %d: order %d is added again", ErrLobster, number, line.id)
+				return nil, fmt.Errorf("%w: line %d: order %d is added again", ErrLobster, line.Number, line.ID)
 			}
 			l.Unknown++
 			continue
 		}
-		rec, reported := Record{Side: side, Qty: uint32(line.size), ID: id, Price: line.price}, uint64(0)
-		switch line.typ {
-		case lobsterAdd:
+		rec, reported := Record{Side: side, Qty: uint32(line.Size), ID: id, Price: line.Price}, uint64(0)
+		switch line.Type {
+		case LobsterAdd:
 			next++
-			ids[line.id] = next
+			ids[line.ID] = next
 			rec.Op, rec.ID = Add, next
-		case lobsterReduce:
+		case LobsterReduce:
 			rec.Op, rec.Price = Reduce, 0
-		case lobsterDelete:
-			delete(ids, line.id)
+		case LobsterDelete:
+			delete(ids, line.ID)
 			rec.Op, rec.Price, rec.Qty = Cancel, 0, 0
-		case lobsterVisible:
+		case LobsterVisible:
 			next++
 			rec.Op, rec.Side, rec.ID, reported = IOC, 1-side, next, id
 		}
@@ -101,9 +97,6 @@ func DecodeLobster(r io.Reader) (*Lobster, error) {
 			lowest, highest = min(lowest, rec.Price), max(highest, rec.Price)
 		}
 		l.Records, l.Reported = append(l.Records, rec), append(l.Reported, reported)
-	}
-	if err := in.in.Err(); err != nil {
-		return nil, fmt.Errorf("%w: line %d: %w", ErrLobster, in.line+1, err)
 	}
 	if len(l.Records) == 0 {
 		return nil, fmt.Errorf("%w: it has no orders", ErrLobster)
@@ -119,7 +112,7 @@ func DecodeLobster(r io.Reader) (*Lobster, error) {
 }
 
 // readLobsterLine reads a line; its price comes out in cents.
-func readLobsterLine(fields []string) (line lobsterLine, seconds float64, err error) {
+func readLobsterLine(fields []string) (line LobsterLine, seconds float64, err error) {
 	if len(fields) < 6 { // some files have a seventh, of attributions
 		return line, 0, fmt.Errorf("%d fields, there must be 6: time, type, order id, size, price, direction", len(fields))
 	}
@@ -132,19 +125,19 @@ func readLobsterLine(fields []string) (line lobsterLine, seconds float64, err er
 			return line, 0, fmt.Errorf("field %d, %q: not a whole number in digits alone", i+2, fields[i+1])
 		}
 	}
-	line = lobsterLine{typ: int(v[0]), id: uint64(v[1]), size: uint64(v[2]), price: v[3], direction: int(v[4])}
+	line = LobsterLine{Type: int(v[0]), ID: uint64(v[1]), Size: uint64(v[2]), Price: v[3], Direction: int(v[4])}
 	switch {
-	case line.typ < lobsterAdd || line.typ > lobsterHalt:
-		return line, 0, fmt.Errorf("type %d: types are 1 to %d", line.typ, lobsterHalt)
-	case line.typ >= lobsterHidden: // of these only the type counts
+	case line.Type < LobsterAdd || line.Type > LobsterHalt:
+		return line, 0, fmt.Errorf("type %d: types are 1 to %d", line.Type, LobsterHalt)
+	case line.Type >= LobsterHidden: // of these only the type counts
 		return line, seconds, nil
-	case line.direction != 1 && line.direction != -1:
-		return line, 0, fmt.Errorf("direction %d: it is 1 or -1", line.direction)
+	case line.Direction != 1 && line.Direction != -1:
+		return line, 0, fmt.Errorf("direction %d: it is 1 or -1", line.Direction)
 	case v[2] < 1 || v[2] > 1<<32-1:
 		return line, 0, fmt.Errorf("size %d: it is 1 to %d", v[2], uint32(1<<32-1))
-	case line.price < lobsterTick || line.price%lobsterTick != 0 || line.price/lobsterTick > 1<<31-1:
-		return line, 0, fmt.Errorf("price %d: it is a multiple of a cent, %d", line.price, lobsterTick)
+	case line.Price < lobsterTick || line.Price%lobsterTick != 0 || line.Price/lobsterTick > 1<<31-1:
+		return line, 0, fmt.Errorf("price %d: it is a multiple of a cent, %d", line.Price, lobsterTick)
 	}
-	line.price /= lobsterTick
+	line.Price /= lobsterTick
 	return line, seconds, nil
 }

@@ -28,13 +28,13 @@ func asLobster(f *File) (text string, want Result) {
 			id := ParseID(&e.ClientID)
 			switch {
 			case e.Rests():
-				tell(lobsterAdd, id, e.Leaves, e.Price, e.Side)
+				tell(LobsterAdd, id, e.Leaves, e.Price, e.Side)
 			case e.Kind == book.Filled && e.Resting:
-				tell(lobsterVisible, id, e.LastQty, e.Price, e.Side)
+				tell(LobsterVisible, id, e.LastQty, e.Price, e.Side)
 			case e.Kind == book.Reduced:
-				tell(lobsterReduce, id, e.LastQty, e.Price, e.Side)
+				tell(LobsterReduce, id, e.LastQty, e.Price, e.Side)
 			case e.Kind == book.Cancelled && e.FeedSeq != 0:
-				tell(lobsterDelete, ParseID(&e.OrigID), max(1, e.Qty-e.Cum), e.Price, e.Side)
+				tell(LobsterDelete, ParseID(&e.OrigID), max(1, e.Qty-e.Cum), e.Price, e.Side)
 			}
 		}
 	})

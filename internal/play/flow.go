@@ -1,0 +1,117 @@
+package play
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/fixedpoint"
+	"exchange/internal/lab/orderflow"
+)
+
+// Instrument is an instrument of the market that gets the flow. Tick and Lot are in the units of
+// its Decimals.
+type Instrument struct {
+	Symbol, FeedSymbol string
+	Decimals           book.Decimals
+	Tick, Lot          int64
+}
+
+// Flow is the input of a player. It is played once, unless it has a way to begin again.
+type Flow struct {
+	instruments []Instrument
+	// read passes each step to emit, in order. It returns emit's error unchanged.
+	read func(emit func(step) error) error
+	// rewind prepares another read; nil: there can be none.
+	rewind func() error
+	close  func()
+	// done returns the part that has been read, 0 to 1; nil: the size is unknown.
+	done func() float64
+}
+
+// Close releases the flow's file.
+func (f *Flow) Close() {
+	if f.close != nil {
+		f.close()
+	}
+}
+
+// step is one thing that a recorded trader did. The ops mean what they do in an order-flow file.
+type step struct {
+	op         orderflow.Op
+	side       book.Side
+	instrument int // index in Flow.instruments
+	time       time.Duration
+	id, newID  uint64
+	// price and qty are in the instrument's units, or unfit.
+	price, qty int64
+}
+
+// The further ops of steps.
+const (
+	// opSweep cancels what is left of an order that the record shows as executed. Usually nothing
+	// is left, so a sweep is not counted.
+	opSweep orderflow.Op = 100 + iota
+	// opUnknown stands for a message about an order that the file has not added, and opHidden for
+	// a trade that the displayed book did not take part in. Both are only counted.
+	opUnknown
+	opHidden
+	// opRewind ends one pass of a loop.
+	opRewind
+)
+
+// unfit is a price or quantity that the instrument's decimals cannot express.
+const unfit = -1
+
+// rescale converts units with some decimals into units with others.
+func rescale(units int64, from, to int) int64 {
+	if to >= from {
+		return times(units, fixedpoint.One(to-from))
+	}
+	if unit := fixedpoint.One(from - to); units >= 0 && units%unit == 0 {
+		return units / unit
+	}
+	return unfit
+}
+
+// times returns n steps of a size.
+func times(n, size int64) int64 {
+	if n < 0 || n > math.MaxInt64/size {
+		return unfit
+	}
+	return n * size
+}
+
+// Max is the speed without pauses.
+const Max = math.MaxFloat64
+
+// ParseSpeed reads a factor on the recorded pace, or "max".
+func ParseSpeed(text string) (float64, error) {
+	if text == "max" {
+		return Max, nil
+	}
+	speed, err := strconv.ParseFloat(text, 64)
+	if err != nil || !(speed >= 0.001 && speed <= 1e6) {
+		return 0, fmt.Errorf("speed %q: write a factor from 0.001 to 1000000, like 10, or max", text)
+	}
+	return speed, nil
+}
+
+var timeOfDay = regexp.MustCompile(`^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d(?:\.\d{1,9})?))?$`)
+
+// ParseTime reads a time of day as the time since midnight.
+func ParseTime(text string) (time.Duration, error) {
+	parts := timeOfDay.FindStringSubmatch(text)
+	if parts == nil {
+		return 0, fmt.Errorf("%q is no time of day; write it like 09:30 or 09:30:15.250", text)
+	}
+	return time.ParseDuration(parts[1] + "h" + parts[2] + "m0" + parts[3] + "s")
+}
+
+func formatTime(t time.Duration) string { return time.Time{}.Add(t).Format(time.TimeOnly) }
+
+var errNoOrders = errors.New("it has no orders")

@@ -1,0 +1,468 @@
+package play
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/client"
+	"exchange/internal/lab/orderflow"
+	"exchange/ouch"
+	"exchange/ouch/soupbin"
+)
+
+// Options of Run.
+type Options struct {
+	// Session has the OUCH account, the addresses and TLS. Run sets the rest.
+	Session client.Options
+	// Speed is a factor on the recorded pace, or Max.
+	Speed float64
+	// Loop cancels the flow's orders at its end, and begins again.
+	Loop bool
+	// Timeout bounds each wait for the exchange; 0: nothing does.
+	Timeout time.Duration
+	// Opened is called once, when the market has executed the steps that are due at the start. At
+	// speed Max without Loop that is all steps. The flow's time runs from its return. It may be nil.
+	Opened func()
+	// Progress is called every second; it may be nil.
+	Progress func(Progress)
+}
+
+// Progress is how far a player has come.
+type Progress struct {
+	Result
+	// Time is the recorded time of day of the last step.
+	Time string
+	// Lag is how far the steps are behind their times. It means nothing at speed Max.
+	Lag time.Duration
+	// Done is the part of the file that has been read, 0 to 1; negative: its size is unknown.
+	Done float64
+}
+
+const (
+	// window bounds the requests that are under way, so that other traders' orders do not queue
+	// behind many of the flow's.
+	window = 128
+	// readAhead bounds the steps that are read and not yet sent.
+	readAhead     = 1024
+	progressEvery = time.Second
+)
+
+type player struct {
+	Options
+	flow    *Flow
+	session *client.OUCHClient
+	fail    context.CancelCauseFunc
+	wake    chan struct{} // a report has come
+	// mark is the ClOrdID of all orders of this run.
+	mark    ouch.ClOrdID
+	refusal atomic.Pointer[error] // of the last connection that failed
+	// The step with the time origin is due at the time began. Only Run's goroutine uses them.
+	began  time.Time
+	origin time.Duration
+
+	// The session's lock guards the rest.
+	orders
+	// settled is the next UserRefNum by the last Account Query: the orders below it have all their
+	// reports. asking: a query is under way.
+	settled uint32
+	asking  bool
+	// cleared is the UserRefNum of this run's last Mass Cancel; 0: none was sent yet.
+	cleared uint32
+	alone   bool          // all reports from now on answer this run
+	last    time.Duration // the time of the last step
+	lag     time.Duration // how late it was sent
+	overdue time.Time     // when the waiting step was due; zero: none waits
+}
+
+// Run plays a flow until its end, or until the context ends, whose error it then returns. It first
+// cancels the account's orders in the flow's instruments. The flow's open orders stay at the end.
+func Run(ctx context.Context, flow *Flow, o Options) (result Result, err error) {
+	if o.Loop && flow.rewind == nil {
+		return result, errors.New("a loop needs a file: standard input and pipes cannot be read again")
+	}
+	ctx, fail := context.WithCancelCause(ctx)
+	p := &player{Options: o, flow: flow, fail: fail, wake: make(chan struct{}, 1), orders: newOrders(flow.instruments),
+		mark: ouch.MakeClOrdID("play " + rand.Text())}
+	o.Session.OnReport, o.Session.OnRefused, o.Session.OnSessionEnd = p.report, p.refused, p.sessionEnded
+	o.Session.OnUp = func(string) { p.notify() }
+	o.Session.OnDown = func(string) { p.result.Reconnected++ }
+	p.session = client.NewOUCH(o.Session)
+	var running sync.WaitGroup
+	running.Go(func() { p.session.Run(ctx) })
+	if o.Progress != nil {
+		running.Go(func() { p.showProgress(ctx) })
+	}
+	start := time.Now()
+	err = p.run(ctx)
+	p.session.Locked(func(int64) { result = p.snapshot() })
+	result.Seconds = time.Since(start).Seconds()
+	fail(nil)
+	running.Wait()
+	return result, err
+}
+
+func (p *player) run(ctx context.Context) error {
+	if err := p.await(ctx, func(i *ouch.Initiator, _ int64) bool { return i.Ready() }); err != nil {
+		return err
+	}
+	if err := p.clear(ctx); err != nil {
+		return err
+	}
+	p.session.Locked(func(int64) { p.alone = true })
+	steps, readErr := make(chan step, readAhead), error(nil)
+	go func() { // nobody waits for it, since it may be blocked on standard input
+		defer close(steps)
+		readErr = p.read(ctx, steps)
+	}()
+	if err := p.play(ctx, steps); err != nil {
+		return err
+	}
+	if err := cmp.Or(p.settle(ctx), readErr); err != nil {
+		return err
+	}
+	return p.open(ctx)
+}
+
+func (p *player) read(ctx context.Context, steps chan<- step) error {
+	emit := func(s step) error {
+		select {
+		case steps <- s:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	for {
+		if err := p.flow.read(emit); err != nil || !p.Loop {
+			return err
+		}
+		if err := cmp.Or(emit(step{op: opRewind}), p.flow.rewind()); err != nil {
+			return err
+		}
+	}
+}
+
+// shortestLoop keeps a file whose steps all have one time from being played without a pause.
+const shortestLoop = time.Second
+
+// play sends each step when it is due.
+func (p *player) play(ctx context.Context, steps <-chan step) error {
+	for {
+		var s step
+		var more bool
+		select {
+		case s, more = <-steps:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		if !more {
+			return nil
+		}
+		for next := true; next; {
+			var err error
+			if s.op == opRewind {
+				next, err = false, p.rewind(ctx)
+			} else if err = p.awaitTime(ctx, &s); err == nil {
+				next, err = p.sendBatch(ctx, &s, steps)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (p *player) rewind(ctx context.Context) error {
+	err := p.open(ctx)
+	if err == nil && p.Speed != Max {
+		err = sleepUntil(ctx, p.began.Add(shortestLoop))
+	}
+	err = cmp.Or(err, p.clear(ctx))
+	p.began = time.Time{}
+	p.session.Locked(func(int64) { p.result.Loops++ })
+	return err
+}
+
+// due returns when a step is to be sent.
+func (p *player) due(s *step) time.Time {
+	return p.began.Add(time.Duration(float64(s.time-p.origin) / p.Speed))
+}
+
+func (p *player) awaitTime(ctx context.Context, s *step) error {
+	if p.began.IsZero() {
+		p.began, p.origin = time.Now(), s.time
+	}
+	if p.opens(s) {
+		if err := p.open(ctx); err != nil {
+			return err
+		}
+	}
+	return sleepUntil(ctx, p.due(s))
+}
+
+// opens reports whether Opened has to be called before a step.
+func (p *player) opens(s *step) bool {
+	return p.Opened != nil && s.time > p.origin && (p.Speed != Max || p.Loop)
+}
+
+func (p *player) open(ctx context.Context) error {
+	if p.Opened == nil {
+		return nil
+	}
+	if err := p.settle(ctx); err != nil {
+		return err
+	}
+	p.Opened()
+	p.Opened, p.began = nil, time.Now()
+	return nil
+}
+
+func sleepUntil(ctx context.Context, t time.Time) error {
+	if wait := time.Until(t); wait > 0 {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// sendBatch sends a step, and those after it that are read and due. It returns true if it has left
+// a further step in s.
+func (p *player) sendBatch(ctx context.Context, s *step, steps <-chan step) (next bool, err error) {
+	err = p.await(ctx, func(i *ouch.Initiator, now int64) bool {
+		for clock, batch := time.Now(), 0; ; batch++ {
+			if i.Unanswered() >= window || !p.send(i, now, s) {
+				p.overdue = p.due(s)
+				return false
+			}
+			p.last, p.lag, p.overdue = s.time, clock.Sub(p.due(s)), time.Time{}
+			select {
+			case *s, next = <-steps:
+			default:
+				next = false
+			}
+			if !next || batch >= readAhead || s.op == opRewind || p.opens(s) || p.due(s).After(clock) {
+				return true
+			}
+		}
+	})
+	return next, err
+}
+
+// send makes a step's requests. It returns false if the step has to wait for reports.
+func (p *player) send(i *ouch.Initiator, now int64, s *step) bool {
+	switch s.op {
+	case opUnknown:
+		p.result.Unknown++
+		return true
+	case opHidden:
+		p.result.Hidden++
+		return true
+	case opSweep:
+		if o := p.live(s.id); o != nil {
+			p.lower(i, now, o, 0)
+		}
+		return true
+	case orderflow.Add, orderflow.IOC, orderflow.Market:
+		p.enter(i, now, s, s.id)
+		p.result.Orders++
+		return true
+	}
+	o := p.live(s.id)
+	switch {
+	case o == nil:
+		p.result.Gone++
+	case s.op == orderflow.Replace && p.inDoubt(o): // only a live order's replacement is entered
+		p.ask(i, now)
+		return false
+	case s.op == orderflow.Reduce && s.qty <= 0:
+		p.reject(unfitReason)
+	case s.op == orderflow.Reduce:
+		o.asked++
+		p.lower(i, now, o, max(o.total-s.qty, 0))
+	default:
+		o.asked++
+		if p.lower(i, now, o, 0); s.op == orderflow.Replace {
+			p.enter(i, now, s, s.newID)
+		}
+	}
+	p.result.Orders++
+	return true
+}
+
+const unfitReason = "the instrument's decimals cannot express the price or quantity"
+
+func (p *player) enter(i *ouch.Initiator, now int64, s *step, id uint64) {
+	o := &order{id: id, instrument: s.instrument, side: s.side, market: s.op == orderflow.Market, price: s.price,
+		total: s.qty, open: s.qty}
+	// OUCH takes higher prices for a market order.
+	if s.qty < 0 || s.qty > math.MaxUint32 || !o.market && (s.price < 0 || s.price > ouch.MaxPrice) {
+		p.reject(unfitReason)
+		return
+	}
+	q := client.OUCHOrder(ouch.EnterOrder, "", uint32(s.qty), uint64(s.price))
+	q.ClOrdID, q.Symbol, q.Side = p.mark, ouch.MakeSymbol(p.instruments[s.instrument].FeedSymbol), ouch.SideBuy
+	if s.side == book.Sell {
+		q.Side = ouch.SideSell
+	}
+	if o.market {
+		q.Price = ouch.MarketPrice
+	} else if s.op == orderflow.IOC {
+		q.TimeInForce = ouch.TIFImmediate
+	}
+	o.number = p.request(i, now, &q)
+	p.sent(o)
+}
+
+// lower gives an order a lower total. A total includes the executions, so it is right whatever
+// reports are on the way, and it is safe to send again.
+func (p *player) lower(i *ouch.Initiator, now int64, o *order, total int64) {
+	o.total = total
+	p.request(i, now, &ouch.Request{Type: ouch.CancelOrder, UserRefNum: o.number, Quantity: uint32(total)})
+}
+
+func (p *player) request(i *ouch.Initiator, now int64, q *ouch.Request) uint32 {
+	number, err := i.Send(now, q)
+	if err != nil {
+		p.fail(err)
+	}
+	return number
+}
+
+// clear cancels the account's orders in the flow's instruments.
+func (p *player) clear(ctx context.Context) error {
+	for _, in := range p.instruments {
+		p.session.Do(func(i *ouch.Initiator, now int64) {
+			p.cleared = p.request(i, now, &ouch.Request{Type: ouch.MassCancel, Firm: ouch.MakeFirm(""),
+				Symbol: ouch.MakeSymbol(in.FeedSymbol)})
+			clear(p.byID)
+		})
+		if err := p.settle(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ask sends an Account Query, whose answer comes after the reports of all earlier requests.
+func (p *player) ask(i *ouch.Initiator, now int64) {
+	if !p.asking {
+		p.asking = true
+		p.request(i, now, &ouch.Request{Type: ouch.AccountQuery})
+	}
+}
+
+// settle waits for all reports.
+func (p *player) settle(ctx context.Context) error {
+	return p.await(ctx, func(i *ouch.Initiator, now int64) bool {
+		if p.settled < i.NextUserRefNum() {
+			p.ask(i, now)
+			return false
+		}
+		return i.Unanswered() == 0
+	})
+}
+
+// await calls done under the session's lock, and again after each report, until it returns true.
+func (p *player) await(ctx context.Context, done func(*ouch.Initiator, int64) bool) error {
+	for finished := false; ; {
+		if p.session.Do(func(i *ouch.Initiator, now int64) { finished = done(i, now) }); finished {
+			return context.Cause(ctx)
+		}
+		var timeout <-chan time.Time
+		if p.Timeout > 0 {
+			timeout = time.After(p.Timeout)
+		}
+		select {
+		case <-p.wake:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-timeout:
+			return p.timedOut()
+		}
+	}
+}
+
+func (p *player) timedOut() error {
+	why := ""
+	if refusal := p.refusal.Load(); refusal != nil && !p.session.Up() {
+		why = fmt.Sprintf(" (%v)", *refusal)
+	}
+	return fmt.Errorf("no answer within %v from %s%s; `exchange status` shows whether there is a leader",
+		p.Timeout, strings.Join(p.Session.Addresses, ", "), why)
+}
+
+func (p *player) notify() {
+	select {
+	case p.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (p *player) report(i *ouch.Initiator, _ uint64, r *ouch.Report, _ int64) {
+	defer p.notify()
+	switch {
+	case r.Type == ouch.QueryAnswer:
+		p.asking = false
+		p.settleBelow(r.UserRefNum)
+	case r.Type == ouch.SystemEvent: // a new day's query would be answered with 1
+		p.settleBelow(i.NextUserRefNum())
+	case r.Type == ouch.Rejected && r.UserRefNum == p.cleared:
+		p.fail(fmt.Errorf("the market refuses the instrument: %v; see `exchange admin instrument list`", r.RejectReason))
+	case p.alone && (r.Type == ouch.Accepted && r.ClOrdID != p.mark ||
+		r.Type == ouch.MassCancelAnswer && r.UserRefNum != p.cleared):
+		p.fail(fmt.Errorf("another program trades with the account %s; end it, or choose another account",
+			p.Session.Username))
+	default:
+		p.take(r)
+	}
+}
+
+func (p *player) settleBelow(number uint32) {
+	p.settled = max(p.settled, number)
+	p.answered(&order{number: number})
+}
+
+// sessionEnded gives up the orders of a day that has ended. The flow goes on in the next day.
+func (p *player) sessionEnded(unanswered []ouch.Request) {
+	for _, q := range unanswered {
+		if o := p.byNumber[q.UserRefNum]; o != nil && q.Type == ouch.EnterOrder {
+			p.reject("the day has ended")
+			p.end(o)
+		}
+	}
+	p.settleBelow(p.session.Initiator.NextUserRefNum())
+	p.notify()
+}
+
+func (p *player) refused(address string, why error) {
+	p.refusal.Store(&why)
+	if refusal, is := errors.AsType[*ouch.LoginError](why); is && refusal.Reason == soupbin.NotAuthorized {
+		p.fail(fmt.Errorf("no login as %s at %s: %w; check the account and its password", p.Session.Username, address, why))
+	}
+}
+
+func (p *player) showProgress(ctx context.Context) {
+	for sleepUntil(ctx, time.Now().Add(progressEvery)) == nil {
+		now := Progress{Done: -1}
+		p.session.Locked(func(int64) {
+			if now.Result, now.Time, now.Lag = p.snapshot(), formatTime(p.last), p.lag; !p.overdue.IsZero() {
+				now.Lag = time.Since(p.overdue)
+			}
+		})
+		if p.flow.done != nil {
+			now.Done = p.flow.done()
+		}
+		p.Progress(now)
+	}
+}
