@@ -178,7 +178,7 @@ func (i *Initiator) Send(now int64, r *Request) (number uint32, err error) {
 		l.next++
 	}
 	if about := r.about(); about.number == 0 || i.pending.orders[about] != nil || i.awaited(about) {
-		i.pending.requests = append(i.pending.requests, *r)
+		i.pending.add(r)
 	} // else nothing would answer it: that order is over
 	i.write(now, r)
 	return r.UserRefNum, nil
@@ -274,7 +274,7 @@ func (i *Initiator) handle(now int64, e *soupbin.ClientEvent, packet []byte) err
 // leaveSession gives up the requests of a session that has ended.
 func (i *Initiator) leaveSession() {
 	unanswered := i.pending.requests
-	i.pending.requests, i.refused, i.wrote = nil, nil, false
+	i.pending.requests, i.pending.room, i.refused, i.wrote = nil, nil, nil, false
 	if i.cfg.OnSessionEnd != nil {
 		i.cfg.OnSessionEnd(unanswered)
 	}

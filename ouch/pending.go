@@ -23,8 +23,10 @@ func (o *ClientOrder) Open() uint32 { return o.Quantity - min(o.Quantity, o.Exec
 type pending struct {
 	requests []Request // at most max
 	max      int
-	orders   map[orderKey]*ClientOrder
-	queries  [channels]bool // asked for the next number of
+	// room is the array of requests, which move towards its end as the oldest are answered.
+	room    []Request
+	orders  map[orderKey]*ClientOrder
+	queries [channels]bool // asked for the next number of
 	// executions is a ring of those that left their orders open: a BrokenTrade tells no quantity.
 	executions []execution
 	executed   int
@@ -70,8 +72,21 @@ func (r *Request) about() orderKey {
 	return orderKey{}
 }
 
-// settle takes out what is answered.
+func (p *pending) add(r *Request) {
+	if len(p.requests) == cap(p.requests) {
+		if len(p.room) <= 2*len(p.requests) {
+			p.room = make([]Request, 4*len(p.requests)+4)
+		}
+		p.requests = p.room[:copy(p.room, p.requests)]
+	}
+	p.requests = append(p.requests, *r)
+}
+
+// settle takes out what is answered. That is usually the oldest request, and then none is moved.
 func (p *pending) settle(answered func(*Request) bool) {
+	for len(p.requests) > 0 && answered(&p.requests[0]) {
+		p.requests = p.requests[1:]
+	}
 	left := 0
 	for i := range p.requests { // in place: a copy for answered would be allocated
 		if !answered(&p.requests[i]) {
