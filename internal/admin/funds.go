@@ -34,9 +34,9 @@ It must have no open order at the first deposit. CURRENCY is what a listed instr
 		Name: "balances", Short: "List the balances of all participants with funds, or of one",
 		Long: `Without a participant, a second table accounts for each currency: all deposits less withdrawals, and how much of that the
 participants without funds have got by trading. The rest is the sum of the balances.`,
-		Example:    "  exchange admin balances\n  exchange admin balances FIRM1 --json",
-		Parameters: []Parameter{{Key: "participant", Optional: true}},
-		ReadOnly:   true, Schema: "exchange.balances/v1", NewAnswer: func() Answer { return new(Balances) }, Serve: serveBalances,
+		Example:    "  exchange admin balances\n  exchange admin balances FIRM1 --json\n  exchange admin balances --value-in USD",
+		Parameters: []Parameter{{Key: "participant", Optional: true}, valueIn},
+		ReadOnly:   true, Schema: "exchange.balances/v1", NewAnswer: func() Answer { return new(Balances) }, Serve: withRanking(serveBalances),
 	}),
 	strict(Operation{
 		Name: "end-funds", Short: "Let a participant trade without funds again",
@@ -219,6 +219,7 @@ type Supply struct {
 
 // Balances is the answer with the balances that are not 0.
 type Balances struct {
+	Ranking *Ranking `json:"ranking,omitempty"`
 	// Participants are those with funds.
 	Participants []string  `json:"participants"`
 	Balances     []Balance `json:"balances"`
@@ -227,6 +228,10 @@ type Balances struct {
 }
 
 func (a *Balances) Print(out io.Writer) {
+	if a.Ranking != nil && len(a.Participants) > 0 {
+		a.Ranking.Print(out)
+		return
+	}
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	if len(a.Participants) == 0 {
 		fmt.Fprintln(w, "there are no funds, so orders need no cover")
