@@ -38,7 +38,15 @@ type Options struct {
 	Market       func(*config.Config)
 	// APIKeys are participants that get a key in cluster.json. The caller adds each (AddKey), and
 	// then calls KeysAdded.
-	APIKeys  []string
+	APIKeys []string
+	// Seed fixes the API keys and the operator's password; "": they are random.
+	Seed string
+	// Fixed names the sessions and accounts whose passwords from Market also hold in a demo that
+	// continues. It is called after Market, and may be nil.
+	Fixed func() []string
+	// Listen is the host name or address at which a demo also serves other hosts, over TLS; "": it
+	// serves only this host.
+	Listen   string
 	KeepLogs bool // leave the replicas' logs behind
 	// SameSession leaves the replicas in the caller's session, where a benchmark's baselines and
 	// peers are. Across sessions a loop cannot yield to the client that it has woken on its own
@@ -91,6 +99,8 @@ type Cluster struct {
 	keys        []apikey.Credentials
 	keySeed     string
 	keysPending atomic.Bool
+	// replaced: Reset has begun, and the directory will be another Cluster's.
+	replaced atomic.Bool
 }
 
 // heartbeatsUnreachable is how many heartbeats a connection may stay without an answer, where the
@@ -109,6 +119,15 @@ func (e StartError) Unwrap() error { return e.Err }
 // Start writes the configuration and starts all replicas; it does not wait until they serve (see
 // WaitServing). Its errors are a StartError.
 func Start(o Options) (*Cluster, error) {
+	c := newCluster(o)
+	if err := c.prepare(); err != nil {
+		c.release()
+		return nil, StartError{err}
+	}
+	return c.startReplicas()
+}
+
+func newCluster(o Options) *Cluster {
 	c := &Cluster{options: o}
 	c.Supervisor = localcluster.NewSupervisor(localcluster.Options{
 		Launch: c.launch, Died: c.died, Restarted: c.restarted, RestartAfter: o.RestartAfter, StopTimeout: stopPatience,
@@ -116,10 +135,10 @@ func Start(o Options) (*Cluster, error) {
 	if c.options.Notice == nil {
 		c.options.Notice = func(string) {}
 	}
-	if err := c.prepare(); err != nil {
-		c.release()
-		return nil, StartError{err}
-	}
+	return c
+}
+
+func (c *Cluster) startReplicas() (*Cluster, error) {
 	for id := 1; id <= c.options.members(); id++ {
 		if err := c.Supervisor.Restart(id); err != nil {
 			c.Stop()
@@ -169,6 +188,9 @@ func (c *Cluster) launch(id int, _ *localcluster.Process) (p *localcluster.Proce
 const failoverTime = 15 * time.Millisecond
 
 func (c *Cluster) died(p *localcluster.Process, again bool) {
+	if c.replaced.Load() {
+		return
+	}
 	time.Sleep(failoverTime)
 	c.describe()
 	note := fmt.Sprintf("replica %d (pid %d) died: %v", p.ID, p.PID(), p.State())
@@ -262,6 +284,9 @@ func (c *Cluster) Describe() File {
 	if f.APIKeys = c.keys; c.keysPending.Load() {
 		f.Leader = 0
 	}
+	if c.options.Demo {
+		f.Page, f.Certificate = "http://"+c.reserved.Addr().String()+"/", c.base.Gateway.TLSCertificate
+	}
 	f.NATS, _ = c.nats.Load().(string)
 	for i := range f.Replicas {
 		if p := c.Process(f.Replicas[i].ID); p != nil {
@@ -283,6 +308,9 @@ var describing sync.Mutex
 func (c *Cluster) describe() error {
 	describing.Lock()
 	defer describing.Unlock()
+	if c.replaced.Load() {
+		return nil
+	}
 	return localcluster.Describe(c.dir, c.Describe())
 }
 

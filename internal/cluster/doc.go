@@ -17,6 +17,10 @@
 //	hosts.go       follows changes of members
 //	claim.go       which files in the directory belong to the cluster; lock.go, clean.go, trust.go
 //	persistent.go  a lasting demo: the next one continues its market
+//	reset.go       a demo's market begins anew
+//	network.go     a demo that other hosts reach: its ports and its certificate
+//	own_files.go   further files that a demo writes into its directory
+//	player.go      the account with which `exchange play` trades in a demo
 //	sample.go      the sample market of the demo; keys.go API keys and deposits
 //	faults.go      for drills: faults of disks and clocks, and the replicas' logs
 //	older.go       for drills: a replica runs another version of the program

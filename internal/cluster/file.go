@@ -35,6 +35,10 @@ type File struct {
 	OUCH        []Account            `json:"ouch_accounts"`
 	Operator    *Account             `json:"operator,omitempty"`
 	APIKeys     []apikey.Credentials `json:"api_keys,omitempty"`
+	// Page is the URL of a demo's own page, below which are its routes /demo/.
+	Page string `json:"page,omitempty"`
+	// Certificate is the file with the certificate of a demo that listens on a network.
+	Certificate string `json:"certificate,omitempty"`
 	// NATS is the URL of a demo's NATS server.
 	NATS string `json:"nats,omitempty"`
 }
@@ -43,7 +47,8 @@ type File struct {
 func FileOf(cfg *config.Config) File {
 	f := File{Cluster: cfg.Cluster, Provider: cfg.Provider, Durability: cfg.Durability, Instruments: cfg.Instruments, OUCH: []Account{}, FIXSessions: []Session{}}
 	for _, m := range cfg.Current() {
-		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, Admin: m.Admin, NonVoter: !m.Votes()})
+		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, Admin: m.Admin, NonVoter: !m.Votes(),
+			FIXTLS: m.FIXTLS, OUCHTLS: m.OUCHTLS, ITCHTLS: m.ITCHTLS, GlimpseTLS: m.GlimpseTLS, HTTPTLS: m.HTTPTLS})
 	}
 	for _, s := range cfg.FIXSessions {
 		f.FIXSessions = append(f.FIXSessions, Session{s.Sender, s.Target, s.Username, s.Password})
@@ -68,6 +73,11 @@ type Replica struct {
 	HTTP        string `json:"http"`
 	Admin       string `json:"admin,omitempty"`
 	NonVoter    bool   `json:"non_voter,omitempty"`
+	FIXTLS      string `json:"fix_tls,omitempty"`
+	OUCHTLS     string `json:"ouch_tls,omitempty"`
+	ITCHTLS     string `json:"itch_tls,omitempty"`
+	GlimpseTLS  string `json:"glimpse_tls,omitempty"`
+	HTTPTLS     string `json:"http_tls,omitempty"`
 }
 
 // FIXAddress and the like pick one address, for File.Addresses.
@@ -144,6 +154,16 @@ func ReadFile(dir string) (*File, error) {
 		return nil, fmt.Errorf("%s: it lists no replicas; does it belong to a cluster?", filepath.Join(dir, FileName))
 	}
 	return f, nil
+}
+
+// ReadRunning is ReadFile, but refuses what a killed cluster has left: another cluster may have its
+// ports by now.
+func ReadRunning(dir string) (*File, error) {
+	f, err := ReadFile(dir)
+	if err == nil && !locked(filepath.Join(dir, lockName)) {
+		return nil, fmt.Errorf("the cluster in %s has ended; start one with `exchange demo --dir %[1]s`", dir)
+	}
+	return f, err
 }
 
 // pattern is where clusters without a directory of their own are put, so that Find sees them.

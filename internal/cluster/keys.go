@@ -15,7 +15,7 @@ const keySeed = "api keys"
 
 // makeKeys makes the keys of Options.APIKeys. A demo that continues gets those that it had.
 func (c *Cluster) makeKeys(had string) {
-	c.keySeed = cmp.Or(had, rand.Text()+rand.Text())
+	c.keySeed = cmp.Or(c.options.Seed, had, rand.Text()+rand.Text())
 	for _, participant := range c.options.APIKeys {
 		c.keys = append(c.keys, c.KeyOf(participant))
 	}

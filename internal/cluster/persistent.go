@@ -77,6 +77,11 @@ func (c *Cluster) takeMarket() error {
 // keepPasswords gives the accounts the passwords that they had, and notes new ones.
 func (c *Cluster) keepPasswords() {
 	had, has := c.claim.Passwords, map[string]string{}
+	if c.options.Fixed != nil {
+		for _, name := range c.options.Fixed() {
+			delete(had, name)
+		}
+	}
 	for i := range c.base.FIXSessions {
 		s := &c.base.FIXSessions[i]
 		if s.Password = cmp.Or(had[s.Sender], s.Password); s.Password != "" {

@@ -33,6 +33,7 @@ func (c *Cluster) choosePorts() (err error) {
 				m.Admin = net.JoinHostPort("127.0.0.1", fmt.Sprint(base+adminDecade+id))
 				addresses = append(addresses, m.Admin)
 			}
+			addresses = append(addresses, c.openToNetwork(&m, base)...)
 			c.places = append(c.places, m)
 			addresses = append(addresses, m.FIX, m.OUCH, m.ITCH, m.Glimpse, m.HTTP, m.Replication)
 		}

@@ -44,16 +44,22 @@ func (c *Cluster) prepare() error {
 		c.base.Replication.Unreachable = max(c.base.Replication.Unreachable, config.Duration(heartbeatsUnreachable*c.options.Heartbeat))
 	}
 	c.options.Market(&c.base)
+	if err := checkListen(c.options.Listen); err != nil {
+		return err
+	}
 	if err := c.choosePorts(); err != nil {
 		return err
 	}
-	if err := c.base.Check(); err != nil {
+	if err := cmp.Or(c.certify(), c.base.Check()); err != nil {
 		return err
 	}
 	if c.hasMarket(c.claim) {
 		if err := c.takeMarket(); err != nil {
 			return err
 		}
+	}
+	if err := c.certify(); err != nil { // a fresh market has removed the certificate
+		return err
 	}
 	seed := c.claim.Passwords[keySeed]
 	if c.options.lasts() {

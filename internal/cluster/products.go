@@ -7,12 +7,15 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/fixedpoint"
 )
 
 // Listed is what a client of ITCH or OUCH has to know of an instrument.
 type Listed struct {
 	Symbol, FeedSymbol string
 	Decimals           book.Decimals
+	// Tick and Lot are in the units of the Decimals.
+	Tick, Lot int64
 }
 
 // product is an element of /products. Shares have no Symbol there: it is their Base, or their ID.
@@ -23,6 +26,14 @@ type product struct {
 	FeedSymbol       string `json:"feed_symbol"`
 	PriceDecimals    int    `json:"price_decimals"`
 	QuantityDecimals int    `json:"quantity_decimals"`
+	Tick             string `json:"quote_increment"`
+	Lot              string `json:"base_increment"`
+}
+
+func (q *product) listed(symbol, feedSymbol string, d book.Decimals) Listed {
+	tick, _ := fixedpoint.Parse([]byte(q.Tick), d.Price())
+	lot, _ := fixedpoint.Parse([]byte(q.Lot), d.Quantity())
+	return Listed{symbol, feedSymbol, d, max(tick, 1), max(lot, 1)}
 }
 
 // An answer is used for productsLast, and for unknownLasts if it lacks the instrument.
@@ -63,7 +74,7 @@ func (p *Products) Find(symbol string) (l Listed, found bool, err error) {
 	for _, i := range p.file.Instruments {
 		if i.Symbol == symbol || i.FeedSymbol == symbol {
 			t, err := i.Terms()
-			return Listed{t.Name, t.OnFeed(), t.Decimals}, err == nil, err
+			return Listed{t.Name, t.OnFeed(), t.Decimals, t.Tick, t.Lot}, err == nil, err
 		}
 	}
 	return l, false, p.err
@@ -74,9 +85,9 @@ func (p *Products) listed(symbol string) (l Listed, found bool) {
 	for _, q := range p.all {
 		switch d := book.MakeDecimals(q.PriceDecimals, q.QuantityDecimals); {
 		case q.Symbol == "" && (q.ID == escaped || q.Base == escaped):
-			l, found = Listed{symbol, symbol, 0}, true
+			l, found = q.listed(symbol, symbol, 0), true
 		case q.Symbol != "" && (q.Symbol == symbol || q.FeedSymbol == symbol) && d.Valid():
-			return Listed{q.Symbol, q.FeedSymbol, d}, true
+			return q.listed(q.Symbol, q.FeedSymbol, d), true
 		}
 	}
 	return l, found

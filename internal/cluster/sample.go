@@ -2,8 +2,12 @@ package cluster
 
 import (
 	"cmp"
+	"crypto/hmac"
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base32"
 	"fmt"
+	"slices"
 
 	"exchange/internal/config"
 	"exchange/internal/logon"
@@ -69,8 +73,20 @@ const demoOperator = "demo"
 
 func (c *Cluster) addOperator() {
 	c.operator = &Account{demoOperator, cmp.Or(c.claim.Passwords[demoOperator], password())}
-	c.base.Operators = []config.Operator{{Name: demoOperator,
-		PasswordHash: sampleHash(demoOperator, c.operator.Password)}}
+	if c.options.Seed != "" {
+		c.operator.Password = SeededPassword(c.options.Seed, "operator "+demoOperator)
+	}
+	others := slices.DeleteFunc(slices.Clone(c.base.Operators), func(o config.Operator) bool { return o.Name == demoOperator })
+	c.base.Operators = append(others, config.Operator{Name: demoOperator,
+		PasswordHash: sampleHash(demoOperator, c.operator.Password)})
+}
+
+// SeededPassword returns the password that follows from a seed and a name. It fits OUCH too, and it
+// tells nothing about the seed or about another name's password.
+func SeededPassword(seed, name string) string {
+	mac := hmac.New(sha256.New, []byte(seed))
+	mac.Write([]byte("password:" + name))
+	return base32.StdEncoding.EncodeToString(mac.Sum(nil))[:logon.OUCHPasswordLen]
 }
 
 // sampleHash is the same at each start. Another hash of a password would be an edit of the files.
