@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -34,9 +35,12 @@ type clientOptions struct {
 	secure   login.TLS
 	patience time.Duration
 
-	passwordFile string
-	decimals     []string
-	curl         curlOptions
+	passwordFile         string
+	decimals             []string
+	curl                 curlOptions
+	asJSON, failOnReject bool
+	// named: the flags have chosen the session or the account.
+	named bool
 }
 
 // demoAddresses, as the value of --ouch, stands for the addresses of the demo or of -c.
@@ -59,6 +63,7 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
   echo "buy XYZ1 100@10.00" | exchange client --dir /tmp/my-demo
   echo "sell xyz1 100 @ market stop=9.50" | exchange client
   exchange client < orders.txt
+  echo "buy XYZ1 100@10.00" | exchange client --json --fail-on-reject
   exchange client --fix 127.0.0.1:9101,127.0.0.1:9102 --sender CLIENT1 --target EXCHANGE
   exchange client -c replica.toml --sender CLIENT1 --password SECRET
   exchange client --curl
@@ -76,6 +81,7 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 			if o.session.Password, err = login.Password(o.session.Password, o.passwordFile); err != nil {
 				return err
 			}
+			o.named = c.Flags().Changed("sender") || c.Flags().Changed("target") || c.Flags().Changed("username")
 			return trade(c.InOrStdin(), c.OutOrStdout(), o)
 		},
 	}
@@ -84,7 +90,7 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 	f.StringVar(&o.ouch, "ouch", "", "speak OUCH, at these addresses, HOST:PORT[,HOST:PORT…]; demo: those of the demo that is running, or of -c")
 	f.StringVar(&o.dir, "dir", "", "directory of a demo's cluster")
 	configFlag(c, &o.config)
-	f.StringVar(&o.session.Sender, "sender", "CLIENT1", "our CompID")
+	f.StringVar(&o.session.Sender, "sender", "CLIENT1", "our CompID; a demo without CLIENT1 gives its first session")
 	f.StringVar(&o.session.Target, "target", cluster.Target, "the exchange's CompID")
 	f.StringVar(&o.session.Username, "username", "", "tag 553, or the OUCH account (default: the demo's)")
 	f.StringVar(&o.session.Password, "password", "", "tag 554, or the OUCH account's (default: the demo's); others on this host see it: better the environment's EXCHANGE_PASSWORD, or")
@@ -93,6 +99,8 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 	o.secure.Flags(c)
 	f.StringArrayVar(&o.decimals, "decimals", nil, "with --ouch, an instrument's decimals of prices and quantities, like BTC-USD=2,5; may be repeated (default: asked of the demo, or of the cluster of -c)")
 	f.DurationVar(&o.patience, "patience", 10*time.Second, "how long to wait for a logon, and at the end for answers")
+	f.BoolVar(&o.asJSON, "json", false, "print one JSON object for each line of output")
+	f.BoolVar(&o.failOnReject, "fail-on-reject", false, "end with status 1 if an order, a cancel or a replacement was rejected")
 	o.curl.flags(c)
 	return c
 }
@@ -100,7 +108,8 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 // deskOptions completes the flags from the demo's cluster.json or the configuration. Neither is
 // read if the flags have addresses and name no such file.
 func (o *clientOptions) deskOptions() (d desk.Options, err error) {
-	d = desk.Options{OUCH: o.ouch != "", Patience: o.patience, Session: client.Options{Credentials: o.session}}
+	d = desk.Options{OUCH: o.ouch != "", Patience: o.patience, FailOnReject: o.failOnReject,
+		Session: client.Options{Credentials: o.session}}
 	s := &d.Session
 	port := cluster.Replica.FIXAddress
 	if !d.OUCH {
@@ -129,6 +138,11 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	}
 	if d.OUCH {
 		at := slices.IndexFunc(f.OUCH, func(a cluster.Account) bool { return strings.EqualFold(a.Username, s.Username) })
+		if at < 0 && !o.named && f.Demo {
+			if at = slices.IndexFunc(f.OUCH, func(a cluster.Account) bool { return a.Password != "" }); at >= 0 {
+				s.Username = f.OUCH[at].Username
+			}
+		}
 		if at < 0 {
 			return d, fmt.Errorf("%s has no OUCH account %s: see its ouch_accounts, and choose with --username", source, s.Username)
 		}
@@ -136,6 +150,9 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 		return d, nil
 	}
 	at := slices.IndexFunc(f.FIXSessions, func(k cluster.Session) bool { return k.Sender == s.Sender && k.Target == s.Target })
+	if at < 0 && !o.named && f.Demo && len(f.FIXSessions) > 0 {
+		at, s.Sender, s.Target = 0, f.FIXSessions[0].Sender, f.FIXSessions[0].Target
+	}
 	if at < 0 {
 		return d, fmt.Errorf("%s has no FIX session %s>%s: see its fix_sessions, and choose with --sender and --target",
 			source, s.Sender, s.Target)
@@ -174,7 +191,7 @@ func trade(in io.Reader, out io.Writer, o clientOptions) error {
 	lines, unread := make(chan string, typeAhead), make(chan error, 1)
 	print, p := newPrinter(out), colours(out)
 	d.Typed = onTerminal(in)
-	if keyboard, isFile := in.(*os.File); isFile && d.Typed && drawsOn(out) {
+	if keyboard, isFile := in.(*os.File); isFile && d.Typed && drawsOn(out) && !o.asJSON {
 		editor, err := lineedit.Start(keyboard, out, "order> ", lines, stop)
 		if err != nil {
 			return err
@@ -191,17 +208,23 @@ func trade(in io.Reader, out io.Writer, o clientOptions) error {
 			unread <- s.Err()
 		}()
 	}
-	if d.Typed {
+	if d.Typed && !o.asJSON {
 		print.say(desk.Summary)
 	}
-	d.Show = func(tone desk.Tone, text string) {
-		switch tone {
-		case desk.Fill:
-			print.painted(p.green, text)
-		case desk.Refusal:
-			print.painted(p.red, text)
+	d.Show = func(e desk.Event) {
+		switch {
+		case o.asJSON:
+			var line strings.Builder
+			encoder := json.NewEncoder(&line)
+			encoder.SetEscapeHTML(false)
+			_ = encoder.Encode(e) // texts cannot fail
+			print.line(strings.TrimSuffix(line.String(), "\n"))
+		case e.Tone == desk.Fill:
+			print.painted(p.green, e.Text)
+		case e.Tone == desk.Refusal:
+			print.painted(p.red, e.Text)
 		default:
-			print.say(text)
+			print.say(e.Text)
 		}
 	}
 	if err := desk.Trade(ctx, d, lines); err != nil {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,7 +38,7 @@ func (o *curlOptions) flags(c *cobra.Command) {
 	f.StringVar(&o.request, "request", "", "with --curl: method and path, like 'GET /fills?limit=5' (with --data: POST /orders)")
 	f.StringVar(&o.data, "data", "", "with --curl: the request's JSON body")
 	for _, other := range []string{"fix", "ouch", "sender", "target", "username", "password", "password-file", "decimals",
-		"patience", "tls", "tls-certificate", "tls-key", "tls-name"} {
+		"patience", "json", "fail-on-reject", "tls", "tls-certificate", "tls-key", "tls-name"} {
 		c.MarkFlagsMutuallyExclusive("curl", other)
 	}
 	c.MarkFlagsMutuallyExclusive("http", "config")
@@ -70,7 +71,8 @@ func (o *curlOptions) print(c *cobra.Command, configFile, dir string) error {
 		key = rest.KeyOf(demo.APIKeys[0])
 	}
 	request, body := o.request, o.data
-	if request+body == "" && demo != nil && demo.Demo { // elsewhere a sample order could cost money
+	if request+body == "" && demo != nil && demo.Demo && // elsewhere a sample order could cost money
+		slices.Contains(demo.Symbols(), cluster.IdleSymbols[0]) {
 		body = fmt.Sprintf(`{"product_id":"%s-USD","side":"buy","price":"9.99","size":"10","client_oid":"%s"}`,
 			cluster.IdleSymbols[0], rand.Text())
 	}

@@ -5,7 +5,7 @@
 //	err := desk.Trade(ctx, desk.Options{Session: session, Patience: time.Second, Show: show}, lines)
 //
 // desk.go has what both protocols share, order.go the syntax, fix.go and ouch.go the messages,
-// and refusal.go the reason why there is no session.
+// event.go the output, and refusal.go the reason why there is no session.
 package desk
 
 import (
@@ -39,17 +39,10 @@ type Options struct {
 	// Typed says that a person types the commands, for whom a wrong line is no failure.
 	Typed bool
 	// Show gets each line of output, from several goroutines.
-	Show func(tone Tone, text string)
+	Show func(Event)
+	// FailOnReject makes Trade fail if the exchange has rejected a request.
+	FailOnReject bool
 }
-
-// Tone says which lines should stand out.
-type Tone int
-
-const (
-	Plain Tone = iota
-	Fill
-	Refusal
-)
 
 // protocol is the part of a desk that differs between FIX and OUCH. The methods that send a request
 // show it with its id, followed by words.
@@ -78,6 +71,7 @@ type desk struct {
 	loggedOn      func()
 	refusal       refusal
 	unknownSymbol atomic.Bool // set by a rejection for that reason
+	rejections    atomic.Int64
 }
 
 // answerPatience is how long a command about orders waits for the answers to the requests before
@@ -139,6 +133,9 @@ func (d *desk) serve(lines <-chan string) (err error) {
 	if err == nil && wrong > 0 && !d.Typed {
 		err = fmt.Errorf("lines that are no commands: %d; those with ! say why", wrong)
 	}
+	if n := d.rejections.Load(); err == nil && n > 0 && d.FailOnReject {
+		err = fmt.Errorf("requests that the exchange has rejected: %d", n)
+	}
 	return err
 }
 
@@ -155,8 +152,10 @@ func (d *desk) executeAll(lines <-chan string) (wrong int, quit bool) {
 				return wrong, true
 			}
 			if err != nil && d.ctx.Err() == nil {
-				d.Show(Refusal, "! "+err.Error())
-				if !errors.Is(err, errNotOpen) {
+				d.Show(Event{Kind: "error", Reason: err.Error(), Text: "! " + err.Error(), Tone: Refusal})
+				if errors.Is(err, errNotOpen) {
+					d.rejections.Add(1)
+				} else {
 					wrong++
 				}
 			}
@@ -209,7 +208,7 @@ func (d *desk) execute(line string) error {
 		return d.wait(words)
 	case "help", "?":
 		for line := range strings.SplitSeq(Help, "\n") {
-			d.Show(Plain, line)
+			d.say("%s", line)
 		}
 		return nil
 	case "quit", "exit":
@@ -240,6 +239,7 @@ func (d *desk) enter(words []string) error {
 		d.Symbols = append(d.Symbols, o.symbol)
 		return nil
 	}
+	d.rejections.Add(-1)
 	d.say("* trying %s in place of %s", upper, o.symbol)
 	d.Symbols, o.symbol, words[1] = append(d.Symbols, upper), upper, upper
 	return d.protocol.enter(o, words)
@@ -283,7 +283,7 @@ func (d *desk) showOpen() error {
 	d.await(answerPatience)
 	open, err := d.protocol.list()
 	for _, o := range open {
-		d.say("  %s %v, %s", o.id, o, o.progress())
+		d.show(eventOf("open", o), "  %s %v, %s", o.id, o, o.progress())
 	}
 	if err == nil && len(open) == 0 {
 		d.say("  no open orders")
@@ -313,34 +313,4 @@ func (d *desk) await(patience time.Duration) bool {
 			return false
 		}
 	}
-}
-
-func (d *desk) say(format string, args ...any) { d.Show(Plain, fmt.Sprintf(format, args...)) }
-
-// The lines that both protocols have. left describes what is done and open.
-
-func (d *desk) sent(id string, words []string) { d.say("> %s %s", id, strings.Join(words, " ")) }
-func (d *desk) accepted(o order)               { d.say("< %s accepted: %v", o.id, o) }
-
-func (d *desk) replaced(o order, old, left string) {
-	d.say("< %s replaces %s: %s, %s", o.id, old, o.terms(), left)
-}
-
-// filled shows a fill. how is empty in continuous trading.
-func (d *desk) filled(id, qty, price, how, left string) {
-	d.Show(Fill, fmt.Sprintf("< %s filled %s%s, %s", id, at(qty, price), how, left))
-}
-
-const (
-	inAuction    = " in an auction"
-	asCorrection = " as the correction of a trade"
-)
-
-func (d *desk) tradeCancelled(id, trade, left string) {
-	d.Show(Refusal, fmt.Sprintf("< %s: the exchange has cancelled trade %s, %s", id, trade, left))
-}
-
-func (d *desk) rejected(id, reason string, unknownSymbol bool) {
-	d.unknownSymbol.Store(unknownSymbol)
-	d.Show(Refusal, fmt.Sprintf("< %s rejected: %s", id, reason))
 }

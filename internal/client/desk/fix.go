@@ -239,9 +239,9 @@ func (f *fixDesk) take(_ *fix.Initiator, r *fix.Received, _ int64) {
 		f.takeReport(r)
 	case r.Is("9"):
 		if order := f.waiting[id].cancels; order != "" {
-			f.Show(Refusal, fmt.Sprintf("< %s cancel refused: %s", order, r.Text))
+			f.refused(order, "cancel refused", r.Text)
 		} else {
-			f.Show(Refusal, fmt.Sprintf("< %s refused: %s", id, r.Text))
+			f.refused(id, "refused", r.Text)
 		}
 		delete(f.waiting, id)
 	case r.Is("3"), r.Is("j"):
@@ -262,23 +262,24 @@ func (f *fixDesk) takeReport(r *fix.Received) {
 	case '0':
 		f.accepted(o)
 	case 'F':
-		f.filled(o.id, number(r, "32", 0), number(r, "31", priceDigits), "", o.progress())
+		f.filled(o, number(r, "32", 0), number(r, "31", priceDigits), "", o.progress())
 	case 'G', 'H':
 		qty, price := number(r, "32", 0), number(r, "31", priceDigits)
 		if answers = ""; r.ExecType == 'G' {
-			f.filled(o.id, qty, price, asCorrection, o.progress())
+			f.filled(o, qty, price, asCorrection, o.progress())
 		} else {
-			f.tradeCancelled(o.id, fmt.Sprintf("%d of %s", r.Match, at(qty, price)), o.progress())
+			f.tradeCancelled(o, fmt.Sprintf("%d of %s", r.Match, at(qty, price)), o.progress())
 		}
 	case '5':
 		f.replaced(o, client.Text(r.OrigClOrdID), o.progress())
 	case '4', 'C':
-		text := fmt.Sprintf("< %s cancelled, %s done: %s", cmp.Or(f.waiting[o.id].cancels, o.id), o.done, r.Text)
-		f.Show(Plain, strings.TrimSuffix(text, ": "))
+		e := eventOf("cancelled", o)
+		e.ID, e.Reason = cmp.Or(f.waiting[o.id].cancels, o.id), r.Text
+		f.show(e, "%s", strings.TrimSuffix(fmt.Sprintf("< %s cancelled, %s done: %s", e.ID, o.done, r.Text), ": "))
 	case '8':
 		f.rejected(o.id, r.Text, r.Reason == fixUnknownSymbol)
 	case 'D', 'L':
-		f.say("< %s changed: %s, %s", o.id, cmp.Or(r.Text, o.terms()), o.progress())
+		f.show(eventOf("changed", o), "< %s changed: %s, %s", o.id, cmp.Or(r.Text, o.terms()), o.progress())
 	case 'I':
 		answers = f.takeStatus(r, o)
 	}
@@ -298,11 +299,13 @@ func (f *fixDesk) takeStatus(r *fix.Received, o order) (answers string) {
 	switch {
 	case f.waiting[answers].quiet:
 	case r.OrderID == 0 && r.Reason == fixUnknownOrder:
-		f.say("< %s: %s", o.id, r.Text)
+		f.show(Event{Kind: "status", ID: o.id, State: "unknown", Reason: r.Text}, "< %s: %s", o.id, r.Text)
 	case r.OrderID == 0:
-		f.say("< %s was rejected: %s", o.id, r.Text)
+		f.show(Event{Kind: "status", ID: o.id, State: "rejected", Reason: r.Text}, "< %s was rejected: %s", o.id, r.Text)
 	default:
-		f.say("< %s is %s: %s, %s", o.id, cmp.Or(fixStates[r.OrdStatus], "in state "+string(r.OrdStatus)), o.terms(), o.progress())
+		e := eventOf("status", o)
+		e.State = cmp.Or(fixStates[r.OrdStatus], "in state "+string(r.OrdStatus))
+		f.show(e, "< %s is %s: %s, %s", o.id, e.State, o.terms(), o.progress())
 	}
 	return answers
 }

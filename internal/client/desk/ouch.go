@@ -200,6 +200,7 @@ func (u *ouchDesk) change(id string, terms *order, symbol string, words []string
 	}
 	u.session.Do(func(i *ouch.Initiator, now int64) {
 		if err = u.send(i, now, q, channel, words); err == nil && i.OrderIn(channel, number) == nil {
+			u.rejections.Add(1)
 			u.say("* order %s is not open under this number: it was replaced, or nothing will answer", id)
 		}
 	})
@@ -283,8 +284,10 @@ func (u *ouchDesk) take(i *ouch.Initiator, number uint64, r *ouch.Report, _ int6
 	if number <= u.earlier {
 		return
 	}
+	now := order{id: id, open: "0"} // OUCH tells no more of an order that has ended
 	if o := i.OrderIn(channel, r.UserRefNum); o != nil {
-		left = u.described(*o).progress()
+		now = u.described(*o)
+		left = now.progress()
 	}
 	o := u.described(ouch.ClientOrder{
 		UserRefIdx: channel, UserRefNum: r.UserRefNum, Side: r.Side, Symbol: r.Symbol, Quantity: r.Quantity, Price: r.Price,
@@ -298,24 +301,26 @@ func (u *ouchDesk) take(i *ouch.Initiator, number uint64, r *ouch.Report, _ int6
 		}
 		u.accepted(o)
 	case ouch.Executed:
-		u.filled(o.id, o.qty, o.price, ouchFills[r.Liquidity], left)
+		u.filled(now, o.qty, o.price, ouchFills[r.Liquidity], left)
 	case ouch.BrokenTrade:
-		u.tradeCancelled(o.id, fmt.Sprint(r.Match), left)
+		u.tradeCancelled(now, fmt.Sprint(r.Match), left)
 	case ouch.CancelReject:
-		u.Show(Refusal, fmt.Sprintf("< %s cancel refused: %s", o.id, book.AuctionUnderWay))
+		u.refused(o.id, "cancel refused", fmt.Sprint(book.AuctionUnderWay))
 	case ouch.Replaced:
 		if open := i.OrderIn(channel, r.UserRefNum); open != nil {
-			o.qty = u.described(*open).qty // the total, as the user has typed it
+			o.qty, o.done = u.described(*open).qty, now.done // the total, as the user has typed it
 		}
 		u.replaced(o, orderID(channel, r.OrigUserRefNum), left)
 	case ouch.Canceled, ouch.AIQCanceled:
-		u.say("< %s cancelled %s (%c), %s", o.id, o.qty, r.Reason, left)
+		e := eventOf("cancelled", now)
+		e.Reason = string(r.Reason)
+		u.show(e, "< %s cancelled %s (%c), %s", o.id, o.qty, r.Reason, left)
 	case ouch.Rejected:
 		u.rejected(o.id, r.RejectReason.String(), r.RejectReason == ouch.RejectSymbol)
 	case ouch.QueryAnswer:
 		if u.asked[channel] {
 			delete(u.asked, channel)
-			u.say("< next is %s", o.id)
+			u.show(Event{Kind: "next", ID: o.id}, "< next is %s", o.id)
 		}
 	case ouch.SystemEvent:
 		u.say("* the day %s", map[byte]string{ouch.DayStarts: "starts", ouch.DayEnds: "ends"}[r.Event])
