@@ -64,7 +64,12 @@ func keyInBrowser(t *testing.T, b *browser, dir string, f *cluster.File) {
 	b.has("#login-result", "Invalid Passphrase")
 	b.enter("#login-passphrase", key.Passphrase)
 	b.until("!document.querySelector('#ticket').hidden && document.querySelector('#login-secret').value === ''")
-	b.until("localStorage.length + sessionStorage.length + document.cookie.length === 0")
+	b.until("localStorage.length + document.cookie.length === 0")
+
+	// The login outlasts a reload.
+	b.eval("window.old = true; location.reload()")
+	b.until("!window.old && document.querySelector('#firm')?.textContent === 'Logged in as OUTSIDE1'")
+	b.has("#source", "^Live from replica 2")
 
 	// The first answer is lost, so the page sends the order to a second replica.
 	b.eval(`{ const real = fetch; window.posted = []; window.fetch = async (url, request) => {
@@ -97,6 +102,7 @@ func keyInBrowser(t *testing.T, b *browser, dir string, f *cluster.File) {
 	}
 	b.has("#login-result", "no longer accepted")
 	b.until("document.querySelector('#ticket').hidden && !document.querySelector('#order-rows tr')")
+	b.until("sessionStorage.length === 0 && document.querySelector('#firm').textContent === ''")
 	for _, fault := range b.faults {
 		t.Errorf("the page has a fault: %s", fault)
 	}

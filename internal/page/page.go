@@ -16,6 +16,7 @@
 //	assets/account.js    signed requests, repeated at the next replica
 //	assets/orders.js     order entry, and the participant's orders
 //	assets/demo.js       a demo's key, and its buttons that end the leader
+//	assets/market.js     a demo's ranking, and its resets
 //
 // The operator's page, on the port admin, shares the style sheet and the charts:
 //

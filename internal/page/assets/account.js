@@ -1,5 +1,5 @@
-// An API key, and the signed requests that it makes (docs/rest.md). The key is only in this object:
-// nothing stores it, and the browser does not give the secret back.
+// An API key, and the signed requests that it makes (docs/rest.md). login.js keeps the key for
+// the life of the tab.
 
 const timeout = 3500; // ms until a request is repeated at the next replica
 const patience = 30000; // ms until it is given up

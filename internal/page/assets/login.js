@@ -1,9 +1,25 @@
 // The dialog in which a user enters an API key.
 
-import { Account, obstacle } from './account.js';
+import { Account, Refusal, obstacle } from './account.js';
 
 const id = (name) => document.getElementById(name);
 const patience = 10000; // ms for the check of a key
+const stored = 'exchange key'; // in sessionStorage, which outlasts a reload and ends with the tab
+
+// storage may be forbidden by the browser's settings. The login then lasts until a reload.
+function storage(use) {
+  try {
+    return use(sessionStorage);
+  } catch {
+    return null;
+  }
+}
+
+// showFirm names the participant that is logged in.
+export function showFirm(name) {
+  id('firm').textContent = name ? `Logged in as ${name}` : '';
+  id('firm').dataset.name = name ?? '';
+}
 
 export class Login {
   // changed(account) is called with the account of a key that a replica has accepted, and with null
@@ -19,6 +35,27 @@ export class Login {
       event.preventDefault();
       this.check(Object.fromEntries([...new FormData(event.target)].map(([name, value]) => [name, value.trim()])));
     };
+    const key = storage((s) => JSON.parse(s.getItem(stored)));
+    if (key) this.resume(key);
+  }
+
+  // resume logs in again after a reload. It keeps the key for as long as no replica refuses it.
+  async resume(key) {
+    try {
+      const account = await this.open(key, Infinity);
+      if (!this.account && storage((s) => s.getItem(stored))) this.use(account);
+    } catch (error) {
+      if (this.account) return;
+      if (error instanceof Refusal) this.use(null);
+      this.ask(`The key is no longer accepted: ${error.message}`);
+    }
+  }
+
+  // open checks a key, and learns whose it is.
+  async open(key, until) {
+    const account = await Account.open(this.replicas, key);
+    const [first] = await account.request('GET', '/accounts', undefined, until);
+    return Object.assign(account, { firm: first?.profile_id });
   }
 
   // ask forgets the key, and opens the dialog with a message.
@@ -32,10 +69,10 @@ export class Login {
   async check(key) {
     id('login-result').textContent = 'Checking the key…';
     try {
-      const account = await Account.open(this.replicas, key);
-      await account.request('GET', '/fees', undefined, Date.now() + patience);
+      const account = await this.open(key, Date.now() + patience);
       if (!id('login').open) return; // the user has given up
       id('login').close();
+      storage((s) => s.setItem(stored, JSON.stringify(key)));
       this.use(account);
     } catch (error) {
       id('login-result').textContent = `The key was not accepted: ${error.message}`;
@@ -44,6 +81,8 @@ export class Login {
 
   use(account) {
     this.account = account;
+    if (!account) storage((s) => s.removeItem(stored));
+    showFirm(account?.firm);
     id('account').textContent = account ? 'Forget the key' : 'Trade with a key';
     this.changed(account);
   }

@@ -6,7 +6,8 @@ import { Book } from './book.js';
 import { Candles } from './candles.js';
 import { Demo } from './demo.js';
 import { Feed, ask } from './feed.js';
-import { Login } from './login.js';
+import { Login, showFirm } from './login.js';
+import { Market } from './market.js';
 import { Orders } from './orders.js';
 import { Replicas } from './replicas.js';
 import { Trades } from './trades.js';
@@ -89,7 +90,9 @@ const login = cluster.token ? null : new Login(cluster.replicas, trade);
 if (cluster.token) { // a demo's own page alone has it
   const key = await new Demo(cluster.token, feed).request('key');
   trade(await Account.open(cluster.replicas, key), { stp: 'none' }); // one visitor may play both sides
+  showFirm(key.participant);
 }
+if (!cluster.replica) new Market(() => id('firm').dataset.name); // a demo serves the page
 
 function say(text) {
   id('source').textContent = text;
