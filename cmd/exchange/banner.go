@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"exchange/internal/cluster"
@@ -32,17 +33,16 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 		where = " at the leader's port"
 	}
 	lines = append(lines, "", p.bold("log on with your own client")+where+" (API keys, more: "+cluster.FileName+")")
-	for _, s := range f.FIXSessions {
-		if strings.HasPrefix(s.Sender, "CLIENT") {
-			lines = append(lines, fmt.Sprintf("  FIX.4.4   49=%s 56=%s 553=%s 554=%s", s.Sender, s.Target, s.Username, s.Password))
-			break
-		}
+	// The sample market's first sessions and accounts are its traders'.
+	if len(f.FIXSessions) > 0 && f.Certificate == "" {
+		s := f.FIXSessions[max(slices.IndexFunc(f.FIXSessions,
+			func(s cluster.Session) bool { return strings.HasPrefix(s.Sender, "CLIENT") }), 0)]
+		lines = append(lines, fmt.Sprintf("  FIX.4.4   49=%s 56=%s 553=%s 554=%s", s.Sender, s.Target, s.Username, s.Password))
 	}
-	for _, a := range f.OUCH {
-		if strings.HasPrefix(a.Username, "OUCH") {
-			lines = append(lines, fmt.Sprintf("  OUCH 5.0  username %s, password %s", a.Username, a.Password))
-			break
-		}
+	if len(f.OUCH) > 0 && f.Certificate == "" {
+		a := f.OUCH[max(slices.IndexFunc(f.OUCH,
+			func(a cluster.Account) bool { return strings.HasPrefix(a.Username, "OUCH") }), 0)]
+		lines = append(lines, fmt.Sprintf("  OUCH 5.0  username %s, password %s", a.Username, a.Password))
 	}
 	self, in := self(), ""
 	if named {
@@ -55,10 +55,15 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 	return append(lines, p.explained("  kill -9 PID", "of the leader: another one takes over"))
 }
 
-// keyLines has a demo's API keys, as variables for a shell.
+// keyLines has a demo's first API keys, as variables for a shell. A demo on a network shows no
+// secrets, because a class may see its screen.
 func keyLines(f cluster.File, p paint) []string {
+	const shown = 2
+	if len(f.APIKeys) == 0 || f.Certificate != "" {
+		return nil
+	}
 	lines := []string{p.bold("trade over REST") + " at the HTTP ports, as a firm with funds"}
-	for _, k := range f.APIKeys {
+	for _, k := range f.APIKeys[:min(len(f.APIKeys), shown)] {
 		lines = append(lines, fmt.Sprintf("  %s  API_KEY=%s API_SECRET=%s API_PASSPHRASE=%s", k.Participant, k.Key, k.Secret, k.Passphrase))
 	}
 	return lines

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"exchange/internal/bridge"
 	"exchange/internal/cluster"
 	"exchange/internal/demo"
+	"exchange/internal/demo/market"
 	"exchange/internal/localcluster"
 
 	"github.com/spf13/cobra"
@@ -20,11 +20,10 @@ import (
 
 // demoOptions are the flags of demo.
 type demoOptions struct {
-	cluster.Options
-	traders int
-	length  time.Duration
-	quiet   bool
-	nats    bool
+	demo.Options
+	market string
+	length time.Duration
+	quiet  bool
 }
 
 func demoCommand() *cobra.Command {
@@ -41,21 +40,25 @@ XYZ4, which the sample traders do not use. The firms BOT1 and BOT2 have API keys
 has all addresses, passwords and keys. With --dir the directory may contain other files; they are not changed.
 
 With --dir and --durability disk or one-disk the market stays in the directory, and the next demo there continues it, with the
-same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
+same passwords. --fresh begins anew, and exchange clean --dir removes it.
+
+` + marketHelp,
 		Example: `  exchange demo
   exchange demo --traders 0 --dir /tmp/my-demo --base-port 9100
   exchange demo --dir my-market --durability disk
+  exchange demo --market sandbox --replicas 1
+  exchange demo --market class.toml --listen 192.0.2.10 --dir class
   exchange demo --gateways 2
   exchange demo --nats
   exchange demo --for 30s --quiet`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			err := cmp.Or(localcluster.CheckReplicas(o.Replicas), checkServe(o.Serve),
-				within("--traders", o.traders, 0, cluster.SampleTraders),
+				within("--traders", o.Traders, 0, cluster.SampleTraders),
 				within("--gateways", o.Gateways, 0, cluster.MostMembers-o.Replicas))
 			if err != nil {
 				return err
 			}
-			if o.nats && o.Durability == "none" {
+			if o.NATS && o.Durability == "none" {
 				return errors.New("--nats with --durability none: the bridge reads the replicas' journals, and there would be none; choose memory or more")
 			}
 			if !c.Flags().Changed("durability") { // a market that continues has its own
@@ -63,6 +66,11 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 			}
 			if !c.Flags().Changed("replicas") {
 				o.Replicas = 0
+			}
+			if c.Flags().Changed("market") {
+				if o.File, err = loadMarket(o.market); err != nil {
+					return err
+				}
 			}
 			return runDemo(c.OutOrStdout(), o)
 		},
@@ -74,14 +82,18 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.`,
 	serveFlag(f, &o.Serve)
 	f.StringVar(&o.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
 	f.DurationVar(&o.length, "for", 0, "end after this time (default: at Ctrl-C)")
-	f.IntVar(&o.traders, "traders", 4, fmt.Sprintf("sample traders, 0 to %d", cluster.SampleTraders))
+	f.IntVar(&o.Traders, "traders", 4, fmt.Sprintf("sample traders, 0 to %d", cluster.SampleTraders))
 	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: the first free hundred from 9100)")
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.DurationVar(&o.RestartAfter, "restart-after", 2*time.Second, "start a replica that died again after this time; 0: never")
 	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")
 	f.BoolVar(&o.Fresh, "fresh", false, "remove the market that an earlier demo left in --dir")
-	f.BoolVar(&o.nats, "nats", false, "also run a NATS server, and a bridge that publishes the trades and orders there")
+	f.BoolVar(&o.NATS, "nats", false, "also run a NATS server, and a bridge that publishes the trades and orders there")
 	f.BoolVar(&o.quiet, "quiet", false, "no tape")
+	f.StringVar(&o.market, "market", "", "a market file, or one of the samples "+strings.Join(market.Samples, ", "))
+	f.StringVar(&o.Listen, "listen", "", "also serve other hosts, over TLS, at this address or name of this host")
+	c.MarkFlagsMutuallyExclusive("market", "traders")
+	c.AddCommand(demoWaitCommand(), demoResetCommand(), demoSampleCommand())
 	return c
 }
 
@@ -96,6 +108,9 @@ func runDemo(out io.Writer, o demoOptions) error {
 	ctx, stop := untilInterrupted()
 	defer stop()
 	o.Notice = func(line string) { print.painted(p.yellow, "* "+line) }
+	if o.Say = print.say; !o.quiet {
+		o.Trade = print.goOn
+	}
 	d, err := demo.Start(ctx, o.Options)
 	if err != nil {
 		if ctx.Err() != nil {
@@ -104,21 +119,14 @@ func runDemo(out io.Writer, o demoOptions) error {
 		return err
 	}
 	defer d.Stop()
-	said := append([]string{"page       " + p.bold(d.URL()) + "  market, orders, a leader to kill",
-		"operator   " + d.OperatorURL() + "  daily tasks"},
-		banner(d.Dir(), o.Dir != "", d.Leader, o.Serve, d.Describe(), p)...)
-	if o.nats {
-		n, err := d.StartNATS(ctx, o.Notice)
-		if err != nil {
-			return err
-		}
-		defer n.Stop()
-		said = slices.Insert(said, 2, "nats       "+n.URL+"  stream "+bridge.DefaultStream+": "+bridge.DefaultSubject+".trades.ABC …")
+	c := d.Cluster()
+	f := c.Describe()
+	said := append(pageLines(d, f, p), banner(c.Dir(), o.Dir != "", d.Leader, o.Serve, f, p)...)
+	if o.Listen != "" && o.File != nil && o.File.Sample && o.File.Demo.Seed != "" {
+		o.Notice("everybody knows this sample's seed, and so its keys and passwords; `exchange demo sample` prints it to be edited")
 	}
-	trade, keys := print.goOn, keyLines(d.Describe(), p)
-	if o.quiet {
-		trade = nil
-	} else if drawsOn(out) {
+	keys := keyLines(f, p)
+	if !o.quiet && drawsOn(out) {
 		const fewestTrades = 3
 		columns, rows := terminalSize(out)
 		rows -= len(said) + 3 // a blank line, one for the first notice, and the cursor's
@@ -132,13 +140,31 @@ func runDemo(out io.Writer, o demoOptions) error {
 		ctx, stop = context.WithTimeout(ctx, o.length)
 		defer stop()
 	}
-	d.Run(ctx, o.traders, trade, print.say)
-	if o.traders > 0 {
-		print.line(fmt.Sprintf("* connections that the sample traders lost: %d", d.Closed()))
+	if err := d.Run(ctx); err != nil {
+		return failed(err)
+	}
+	if traders, closed := d.Traders(); traders > 0 {
+		print.line(fmt.Sprintf("* connections that the sample traders lost: %d", closed))
 	}
 	print.line("* stopping")
-	if d.Lasts() {
-		print.line("* the market stays in " + d.Dir() + "; the next demo with this --dir continues it")
+	if c.Lasts() {
+		print.line("* the market stays in " + c.Dir() + "; the next demo with this --dir continues it")
 	}
 	return nil
+}
+
+// pageLines are the first lines that a demo prints: where people and programs find it.
+func pageLines(d *demo.Demo, f cluster.File, p paint) []string {
+	lines := []string{"page       " + p.bold(d.URL()) + "  market, orders, a leader to kill",
+		"operator   " + d.OperatorURL() + "  daily tasks"}
+	if public := d.PublicURL(); public != "" {
+		lines = append(lines, "network    "+p.bold(public)+"  for other hosts; its ports have TLS")
+	}
+	if d.Handouts != "" {
+		lines = append(lines, fmt.Sprintf("handouts   %s  keys and addresses of %d firms", d.Handouts, len(f.APIKeys)))
+	}
+	if f.NATS != "" {
+		lines = append(lines, "nats       "+f.NATS+"  stream "+bridge.DefaultStream+": "+bridge.DefaultSubject+".trades.ABC …")
+	}
+	return lines
 }

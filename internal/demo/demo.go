@@ -1,65 +1,110 @@
-// Package demo runs a cluster on this host for people to try: with a sample market, sample traders,
-// and a web page that enters orders and ends the leader.
+// Package demo runs a cluster on this host for people to try and to test against: with a sample
+// market or that of a file, traders, and a web page that enters orders and ends the leader.
+//
+//	demo.go       start, run, reset, stop
+//	round.go      one market, from its opening to a reset: flows, traders and counterparties
+//	funds.go      the firms' deposits and keys
+//	actions.go    admin commands and faults at given times
+//	sample.go     the market without a file; short_day.go its instrument with auctions
+//	page.go       the page and the routes for this host; orders.go its routes for orders
+//	control.go    the routes for tests, and their client
+//	public.go     the page for other hosts, and the ranking
+//	handouts.go   what each firm needs to know
+//	nats.go       a NATS server and a bridge
 package demo
 
 import (
+	"cmp"
 	"context"
-	"slices"
+	"crypto/rand"
+	"errors"
+	"fmt"
 	"sync"
-	"time"
+	"sync/atomic"
 
-	"exchange/book"
-	"exchange/internal/client"
-	"exchange/internal/client/watch"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/demo/counterparty"
+	"exchange/internal/demo/market"
 )
 
-const (
-	// clusterStartPatience bounds the wait for a cluster to take orders, startNotice is when it is
-	// said that it takes long.
-	clusterStartPatience = time.Minute
-	startNotice          = 5 * time.Second
-)
-
-// bitcoin shows an instrument with decimals of its own: from 65,000.00, and from 0.00125 an order.
-var bitcoin = client.SampleInstrument{Symbol: "BTC-USD", Decimals: book.MakeDecimals(2, 5), Price: 65_000_00, Step: 250, Size: 125}
+// Options of a demo. Notice must be set.
+type Options struct {
+	cluster.Options
+	// File is the market; nil: the sample market, with so many Traders.
+	File    *market.File
+	Traders int
+	// NATS also runs a NATS server and a bridge.
+	NATS bool
+	// Trade, unless nil, gets a line for each trade that a person can follow, and Say gets the news
+	// of that feed.
+	Trade, Say func(string)
+}
 
 // Demo is a cluster that takes orders.
 type Demo struct {
-	*cluster.Cluster
 	Leader int // the first one
-	page   *demoPage
+	// Handouts is the folder with the firms' handouts; "": there are none.
+	Handouts string
+
+	options Options
+	market  *market.File
+	logons  market.Logons
+	ctx     context.Context // of Start
+	page    *demoPage
+	public  *publicPage
+	// current is replaced by a reset, and resets counts those.
+	current atomic.Pointer[cluster.Cluster]
+	resets  atomic.Int64
+	failed  chan error // gets the error of a reset
+
+	// life is held while the market is opened or stopped, and guards the rest.
+	life  sync.Mutex
+	round *round // nil: the demo has stopped
 }
 
-// Start starts the cluster with the sample market, and waits until it takes orders. o.Notice must
-// be set.
-func Start(ctx context.Context, o cluster.Options) (*Demo, error) {
-	var currency string
-	o.Demo, o.APIKeys, o.Market = true, bots, func(cfg *config.Config) {
-		cluster.SampleMarket(cfg)
-		cfg.Participants, currency = append(cfg.Participants, bots...), cfg.Web.Quote
-		cfg.Instruments = append(cfg.Instruments, config.NewInstrument(bitcoin.Symbol, "0.01", "0.00001"))
-		addShortDay(cfg)
-		cfg.Participants = append(cfg.Participants, pageFirm)
+// Start starts the cluster, and waits until the market is ready.
+func Start(ctx context.Context, o Options) (_ *Demo, err error) {
+	d := &Demo{options: o, market: o.File, ctx: ctx, failed: make(chan error, 1)}
+	var configure func(*config.Config) market.Logons
+	if o.File == nil {
+		d.market, configure = sampleMarket(o.Traders)
+	} else {
+		seed := cmp.Or(o.File.Demo.Seed, rand.Text())
+		configure = func(cfg *config.Config) market.Logons { return o.File.Configure(cfg, seed) }
 	}
-	c, err := cluster.Start(o)
+	for _, c := range d.market.Counterparties {
+		if err := counterparty.Check(c.Instrument); err != nil {
+			return nil, err
+		}
+	}
+	for _, firm := range d.market.Firms {
+		o.APIKeys = append(o.APIKeys, firm.Name)
+	}
+	o.Demo, o.Seed = true, d.market.Demo.Seed
+	o.Market = func(cfg *config.Config) { d.logons = configure(cfg) }
+	o.Fixed = func() []string { return d.logons.Fixed }
+	c, err := cluster.Start(o.Options)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, clusterStartPatience)
-	defer cancel()
-	defer time.AfterFunc(startNotice, func() { o.Notice("the replicas are still starting: this machine is busy") }).Stop()
-	survey, err := c.WaitServing(ctx)
+	d.current.Store(c)
+	d.page = newDemoPage(d)
+	if d.public, err = newPublicPage(d); err == nil {
+		err = d.writeHandouts()
+	}
+	if err == nil {
+		d.Leader, err = d.open()
+	}
 	if err != nil {
-		c.Stop()
+		d.Stop()
 		return nil, err
 	}
-	if err := equipBots(ctx, c, currency); err != nil && ctx.Err() == nil {
-		o.Notice("a firm with an API key lacks its key or some funds: " + err.Error())
-	}
-	return &Demo{Cluster: c, Leader: survey.Leader, page: newDemoPage(c, c.Describe())}, nil
+	return d, nil
 }
+
+// Cluster returns the replicas that run now.
+func (d *Demo) Cluster() *cluster.Cluster { return d.current.Load() }
 
 // URL is the address of the page.
 func (d *Demo) URL() string { return d.page.url() }
@@ -67,41 +112,72 @@ func (d *Demo) URL() string { return d.page.url() }
 // OperatorURL is the address of the operator's page, with the login. It is at the last replica,
 // which is the last to lead, and so to be killed.
 func (d *Demo) OperatorURL() string {
-	f := d.Describe()
+	f := d.Cluster().Describe()
 	return "http://" + f.Operator.Username + ":" + f.Operator.Password + "@" + f.Replicas[len(f.Replicas)-1].Admin + "/"
 }
 
-// Closed counts the connections that the sample traders have lost.
-func (d *Demo) Closed() int { return int(d.page.tradersClosed.Load()) }
+// Traders counts the sample traders, and the connections that they have lost.
+func (d *Demo) Traders() (count, closed int) {
+	return len(d.logons.Traders), int(d.page.tradersClosed.Load())
+}
 
-// Run serves the page and runs so many sample traders until the context ends. If trade is not nil,
-// it gets a line for each trade that a person can follow, and notice gets the news of that feed.
-func (d *Demo) Run(ctx context.Context, traders int, trade, notice func(string)) {
-	file := d.Describe()
-	traded := []client.SampleInstrument{bitcoin}
-	for _, symbol := range cluster.ActiveSymbols {
-		traded = append(traded, client.SampleShare(symbol))
+// Run serves the pages and lets the market's time run, until the context ends or a reset fails.
+func (d *Demo) Run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	defer cancel()
+	d.round.begin()
+	d.public.serve()
+	serving.Go(func() { d.page.serve(ctx) })
+	select {
+	case <-ctx.Done():
+		return nil
+	case err := <-d.failed:
+		return err
 	}
-	ports := file.Addresses(cluster.Replica.FIXAddress) // each trader begins with another one
-	var work sync.WaitGroup
-	d.page.traders.Store(int64(traders))
-	for i := range traders {
-		work.Go(func() {
-			client.RunSample(ctx, client.SampleOptions{
-				Number: i, Instruments: traded, WithAuctions: &auctioned, Session: client.Credentials(file.FIXSessions[i]),
-				Addresses: slices.Concat(ports[i%len(ports):], ports[:i%len(ports)]),
-				OnDown: func(string) {
-					if ctx.Err() == nil {
-						d.page.tradersClosed.Add(1)
-					}
-				},
-			})
-		})
+}
+
+var errStopped = errors.New("the demo has stopped")
+
+// reset begins the market anew, and returns when it is ready. The demo ends if that fails.
+func (d *Demo) reset() error {
+	d.life.Lock()
+	defer d.life.Unlock()
+	if d.round == nil {
+		return errStopped
 	}
-	if trade != nil {
-		work.Go(func() { watch.Trades(ctx, file.Addresses(cluster.Replica.ITCHAddress), trade, notice) })
+	d.closeRound()
+	next, err := d.Cluster().Reset()
+	if err == nil {
+		d.current.Store(next)
+		d.page.orders.forget()
+		_, err = d.open()
 	}
-	work.Go(func() { d.page.serve(ctx) })
-	<-ctx.Done()
-	work.Wait()
+	if err != nil {
+		if d.closeRound(); d.ctx.Err() == nil {
+			d.failed <- fmt.Errorf("reset: %w", err)
+		}
+		return err
+	}
+	d.round.begin()
+	d.resets.Add(1)
+	d.options.Notice("the market was reset")
+	return nil
+}
+
+func (d *Demo) closeRound() {
+	if d.round != nil {
+		d.round.stop()
+		d.round = nil
+	}
+}
+
+// Stop ends the traders and the cluster.
+func (d *Demo) Stop() {
+	d.life.Lock()
+	defer d.life.Unlock()
+	d.closeRound()
+	d.public.close()
+	d.Cluster().Stop()
 }

@@ -18,9 +18,6 @@ import (
 	"exchange/internal/fixedpoint"
 )
 
-// pageFirm is the participant of the demo's page. It has an API key, and no funds.
-const pageFirm = "PAGE"
-
 const (
 	ordersShown   = 100 // the newest ones, beside all that are open
 	ordersWaiting = 50  // requests that are not sent yet
@@ -76,6 +73,13 @@ func newOrderRoutes(key rest.Key, replicas []string, lasts bool) *orderRoutes {
 		r.prefix = fmt.Sprintf("%x-", time.Now().Unix())
 	}
 	return r
+}
+
+// forget drops the orders of a market that was reset.
+func (r *orderRoutes) forget() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.next, r.unlisted = 0, nil
 }
 
 // run sends the requests until the context ends.

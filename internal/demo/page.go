@@ -18,6 +18,7 @@ import (
 
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
+	"exchange/internal/demo/market"
 	"exchange/internal/page"
 	"exchange/internal/replicaapi"
 
@@ -34,16 +35,17 @@ import (
 //	POST /demo/kill, /demo/handover   the leader dies, or hands over: how long until the next answer
 //
 // Only the page itself may ask: not through a proxy, by the address in Host and Origin, and with
-// the token that it gets from here, which pages of other origins cannot read.
+// the token that it gets from here, which pages of other origins cannot read. control.go has the
+// routes for tests, which need no token.
 type demoPage struct {
-	cluster *cluster.Cluster
+	demo    *Demo
 	orders  *orderRoutes
 	address string
 	token   string
 	// one change of leader at a time
 	changing sync.Mutex
-	// how many sample traders there are, and how many connections they have lost
-	traders, tradersClosed atomic.Int64
+	// how many connections the sample traders have lost
+	tradersClosed atomic.Int64
 }
 
 const (
@@ -56,13 +58,14 @@ const (
 	changePatience = 30 * time.Second
 )
 
-func newDemoPage(c *cluster.Cluster, f cluster.File) *demoPage {
+func newDemoPage(d *Demo) *demoPage {
+	c := d.Cluster()
 	// The voter with the lowest id leads next, so the last member is least likely to be killed.
 	var urls []string
-	for _, r := range slices.Backward(f.Replicas) {
+	for _, r := range slices.Backward(c.Describe().Replicas) {
 		urls = append(urls, "http://"+r.HTTP)
 	}
-	return &demoPage{cluster: c, orders: newOrderRoutes(rest.KeyOf(c.KeyOf(pageFirm)), urls, c.Lasts()),
+	return &demoPage{demo: d, orders: newOrderRoutes(rest.KeyOf(c.KeyOf(market.PageFirm)), urls, c.Lasts()),
 		address: c.Reserved().Addr().String(), token: rand.Text()}
 }
 
@@ -75,7 +78,7 @@ func (p *demoPage) serve(ctx context.Context) {
 		IdleTimeout: time.Minute, MaxRequestBodySize: pageBody, Logger: noLog{},
 	}
 	// The cluster closes the listener.
-	go func() { _ = s.Serve(p.cluster.Reserved()) }()
+	go func() { _ = s.Serve(p.demo.Cluster().Reserved()) }()
 	p.orders.run(ctx)
 }
 
@@ -94,14 +97,19 @@ func (p *demoPage) handle(c *fasthttp.RequestCtx) {
 		c.Redirect(p.url(), fasthttp.StatusFound) // the replicas know the page by one origin
 		return
 	}
-	if string(c.Host()) != p.address {
+	request, ours := strings.CutPrefix(string(c.Path()), "/demo/")
+	forTests := ours && (request == readyRoute || request == resetRoute)
+	if string(c.Host()) != p.address && !(forTests && string(c.Host()) == "localhost:"+port) {
 		fail(c, fasthttp.StatusForbidden, fmt.Errorf("%q is not the name of this page: open %s", c.Host(), p.url()))
 		return
 	}
-	if page.Answer(c, p.describe) {
+	if forTests {
+		p.demo.control(c, request)
 		return
 	}
-	request, ours := strings.CutPrefix(string(c.Path()), "/demo/")
+	if p.demo.public.answerMarket(c) || page.Answer(c, p.describe) {
+		return
+	}
 	if !ours {
 		fail(c, fasthttp.StatusNotFound, errors.New("not found: the page is at /, market data at the replicas"))
 		return
@@ -120,7 +128,7 @@ func (p *demoPage) handle(c *fasthttp.RequestCtx) {
 	}
 	switch request {
 	case "key":
-		give(c, p.cluster.KeyOf(pageFirm), nil)
+		give(c, p.demo.Cluster().KeyOf(market.PageFirm), nil)
 	case "order":
 		var o order
 		err := read(c, &o)
@@ -145,7 +153,7 @@ func (p *demoPage) handle(c *fasthttp.RequestCtx) {
 
 func (p *demoPage) describe() page.Cluster {
 	d := page.Cluster{Name: "demo", Replicas: []page.Replica{}, Token: p.token}
-	f := p.cluster.Describe()
+	f := p.demo.Cluster().Describe()
 	for _, r := range f.Replicas {
 		d.Replicas = append(d.Replicas, page.Replica{ID: r.ID, URL: "http://" + r.HTTP})
 	}
@@ -182,11 +190,11 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 		return nil, errors.New("the leader is changing already")
 	}
 	defer p.changing.Unlock()
-	s := cluster.Look(p.cluster.HTTP(), false)
+	s := cluster.Look(p.demo.Cluster().HTTP(), false)
 	if s.Leader == 0 {
 		return nil, errors.New("there is no leader now; try again in a moment")
 	}
-	if left, all := s.Voters()-1, len(p.cluster.HTTP())-len(p.cluster.Gateways()); left <= all/2 {
+	if left, all := s.Voters()-1, len(p.demo.Cluster().HTTP())-len(p.demo.Cluster().Gateways()); left <= all/2 {
 		return nil, fmt.Errorf("only %d of %d replicas would be left, which is no majority; wait until all have a role again", max(left, 0), all)
 	}
 	if err := p.orders.probe(changePatience); err != nil { // it finds a replica that serves
@@ -196,35 +204,35 @@ func (p *demoPage) change(how string) (*leaderChange, error) {
 	tradersClosed, began := p.tradersClosed.Load(), time.Now()
 	var err error
 	if how == "kill" {
-		_, err = p.cluster.Kill(s.Leader, false)
+		_, err = p.demo.Cluster().Kill(s.Leader, false)
 	} else {
-		_, err = cluster.Switchover(p.cluster.HTTP()[s.Leader], successor(s, own))
+		_, err = cluster.Switchover(p.demo.Cluster().HTTP()[s.Leader], successor(s, own))
 	}
 	if err == nil {
 		err = p.orders.probe(changePatience)
 	}
 	took := time.Since(began)
 	if err == nil && how == "kill" {
-		err = p.cluster.Ended(s.Leader, changePatience)
+		err = p.demo.Cluster().Ended(s.Leader, changePatience)
 	}
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), changePatience)
 	defer cancel()
-	next, err := cluster.WaitFor(ctx, p.cluster.HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
+	next, err := cluster.WaitFor(ctx, p.demo.Cluster().HTTP(), func(s cluster.Survey) bool { return s.Leader != 0 })
 	own, closedNow := p.connection()
 	return &leaderChange{
 		From: s.Leader, To: next.Leader, Milliseconds: float64(took.Microseconds()) / 1000,
 		Replica: own, Reconnected: closedNow > closed,
-		Traders: p.traders.Load(), TradersClosed: p.tradersClosed.Load() - tradersClosed,
+		Traders: int64(len(p.demo.logons.Traders)), TradersClosed: p.tradersClosed.Load() - tradersClosed,
 	}, err
 }
 
 // connection returns the replica that the routes for orders use, and how often they have left one.
 func (p *demoPage) connection() (replica, closed int) {
 	url, closed := p.orders.client.At()
-	for _, r := range p.cluster.Describe().Replicas {
+	for _, r := range p.demo.Cluster().Describe().Replicas {
 		if "http://"+r.HTTP == url {
 			replica = r.ID
 		}

@@ -1,0 +1,254 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"exchange/internal/cli"
+	"exchange/internal/cli/login"
+	"exchange/internal/cli/textfile"
+	"exchange/internal/cluster"
+	"exchange/internal/play"
+
+	"github.com/spf13/cobra"
+)
+
+// playOptions are the flags of play.
+type playOptions struct {
+	play.Options
+	symbols, recorded       []string
+	speed, from             string
+	dir, config, ouch, http string
+	passwordFile            string
+	secure                  login.TLS
+	asJSON                  bool
+}
+
+func playCommand() *cobra.Command {
+	var o playOptions
+	c := &cobra.Command{
+		Use: "play FILE", Short: "Send recorded or generated order flow into a running market", Args: cobra.ExactArgs(1),
+		Long: `Sends the orders of a file as an ordinary OUCH client, and goes on over a change of leader. A recorded execution becomes an order
+that takes liquidity, so your own orders are filled in their turn. The recorded traders do not react to you.
+
+FILE may be packed with gzip, and - is standard input. Its format is found by its content:
+
+  LOBSTER      a message file
+  ITCH 5.0     as NASDAQ stores it, or as watch --capture and replay --feed-to do
+  order flow   from exchange generate; at speed 1, 100 records a second
+  CSV          a header time,action,id,side,quantity,price and optionally symbol;
+               the actions are add, ioc, market, execute, reduce and cancel
+
+In a demo it trades as the participant ` + cluster.PlayerFirm + `. Elsewhere it needs an OUCH account that nothing else uses. It first cancels that
+account's orders in the instruments. The flow's open orders stay when it ends.`,
+		Example: `  exchange play AAPL_message_10.csv --symbol XYZ1 --speed 10
+  exchange play 01302020.NASDAQ_ITCH50.gz --symbol XYZ1 --recorded MSFT --from 09:30
+  exchange play flow.bin --symbol XYZ1,XYZ2,XYZ3,XYZ4 --speed max --dir /tmp/my-demo
+  exchange play orders.csv --symbol ABC --loop -c replica.toml --username FLOW1 --password-file flow1.txt
+  exchange play - --symbol ABC --ouch venue.example:9111 --http venue.example:9151 --username FLOW1`,
+		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args[0]) },
+	}
+	f := c.Flags()
+	f.StringSliceVar(&o.symbols, "symbol", nil, "the instrument that gets the flow; several with commas")
+	f.StringSliceVar(&o.recorded, "recorded", nil, "the file's symbol for each instrument (default: the same; S0, S1 … of an order-flow file)")
+	f.StringVar(&o.speed, "speed", "1", "a factor on the recorded pace, or max")
+	f.StringVar(&o.from, "from", "", "begin at this time of day of the file, like 09:30, with the book that it has then")
+	f.BoolVar(&o.Loop, "loop", false, "at the end, cancel the flow's orders and begin again")
+	f.StringVar(&o.dir, "dir", "", "directory of a demo's cluster (default: the one that is running)")
+	configFlag(c, &o.config)
+	f.StringVar(&o.ouch, "ouch", "", "OUCH addresses, HOST:PORT[,HOST:PORT…] (default: those of the demo, or of -c)")
+	f.StringVar(&o.http, "http", "", "a web port that lists the instruments, HOST:PORT or https://HOST:PORT (default: that of the demo, or of -c)")
+	f.StringVar(&o.Session.Username, "username", "", "the OUCH account; its password comes from the environment's EXCHANGE_PASSWORD or")
+	f.StringVar(&o.passwordFile, "password-file", "", "file whose first line is the password")
+	o.secure.Flags(c)
+	f.DurationVar(&o.Timeout, "timeout", 30*time.Second, "give up when the exchange has not answered for this long; 0: never")
+	f.BoolVar(&o.asJSON, "json", false, "print the result as one JSON object")
+	return c
+}
+
+func (o *playOptions) run(c *cobra.Command, path string) (err error) {
+	file := play.File{Path: path, Input: c.InOrStdin(), Recorded: o.recorded, Notice: onStandardError}
+	if len(o.symbols) == 0 {
+		return errors.New("--symbol is missing: the instrument that gets the flow")
+	}
+	if o.Speed, err = play.ParseSpeed(o.speed); err != nil {
+		return fmt.Errorf("--%w", err)
+	}
+	if o.from != "" {
+		if file.From, err = play.ParseTime(o.from); err != nil {
+			return fmt.Errorf("--from: %w", err)
+		}
+	}
+	if o.Loop && path == "-" {
+		return errors.New("--loop needs a file: standard input cannot be read again")
+	}
+	market, err := o.market()
+	if err != nil {
+		return err
+	}
+	if file.Instruments, err = o.instruments(market); err != nil {
+		return err
+	}
+	flow, err := play.Open(file)
+	if err != nil {
+		return err
+	}
+	defer flow.Close()
+	if err := o.chooseAccount(market, file.Instruments[0].Symbol); err != nil {
+		return err
+	}
+	ctx, stop := untilInterrupted()
+	defer stop()
+	o.Progress = playProgress(o.Speed != play.Max)
+	result, err := play.Run(ctx, flow, o.Options)
+	if onTerminal(os.Stderr) {
+		fmt.Fprint(os.Stderr, "\r\x1b[K")
+	}
+	if err == nil && result.Accepted == 0 {
+		err = errors.New("the market has accepted no order; the result has the reasons")
+	}
+	if o.asJSON {
+		err = cmp.Or(err, printJSON(c.OutOrStdout(), cli.WithSchema("exchange.play/v1", result)))
+	} else if result.Orders > 0 {
+		printPlayed(c.OutOrStdout(), result)
+	}
+	if err != nil {
+		return failed(unlessStopped(ctx, err))
+	}
+	return nil
+}
+
+// market finds the cluster's addresses. Its description is read unless the flags have them all.
+func (o *playOptions) market() (f *cluster.File, err error) {
+	if o.Session.TLS, err = o.secure.Config(); err != nil {
+		return nil, err
+	}
+	if o.Session.Addresses, err = addressesOf("--ouch", o.ouch); err != nil {
+		return nil, err
+	}
+	web, err := addressesOf("--http", strings.TrimPrefix(o.http, "http://"))
+	switch named := o.dir+o.config != ""; {
+	case err != nil:
+		return nil, err
+	case !named && (o.ouch == "") != (o.http == ""):
+		return nil, errors.New("--ouch and --http belong together: OUCH does not tell an instrument's tick and decimals")
+	case named || o.ouch == "":
+		if _, f, err = describedBy(o.config, o.dir); err != nil {
+			return nil, err
+		}
+	default:
+		f = new(cluster.File)
+	}
+	if o.ouch == "" {
+		o.Session.Addresses = f.Addresses(func(r cluster.Replica) string {
+			if o.Session.TLS != nil {
+				return cmp.Or(r.OUCHTLS, r.OUCH)
+			}
+			return r.OUCH
+		})
+	}
+	if len(o.Session.Addresses) == 0 {
+		return nil, errors.New("no replica has a port ouch; set one in [[members]], or name it with --ouch")
+	}
+	if web != nil {
+		cluster.LogIn("", "", o.Session.TLS)
+		f.Replicas = nil
+		for i, address := range web {
+			f.Replicas = append(f.Replicas, cluster.Replica{ID: i + 1, HTTP: address})
+		}
+	}
+	return f, nil
+}
+
+func (o *playOptions) instruments(market *cluster.File) (all []play.Instrument, _ error) {
+	products := market.Products()
+	for _, symbol := range o.symbols {
+		listed, found, err := products.Find(symbol)
+		switch in := play.Instrument(listed); {
+		case err != nil:
+			return nil, failed(fmt.Errorf("the instrument %s: %w; is the cluster running?", symbol, err))
+		case !found:
+			return nil, fmt.Errorf("--symbol %s: the market has no such instrument; see `exchange admin instrument list`", symbol)
+		case slices.Contains(all, in):
+			return nil, fmt.Errorf("--symbol %s stands twice; name each instrument once", symbol)
+		default:
+			all = append(all, in)
+		}
+	}
+	return all, nil
+}
+
+func (o *playOptions) chooseAccount(market *cluster.File, symbol string) (err error) {
+	s := &o.Session
+	if s.Username == "" && market.Demo && o.passwordFile == "" {
+		account, err := market.AdmitPlayer(symbol)
+		if err != nil {
+			return failed(fmt.Errorf("the demo's account for the flow: %w", err))
+		}
+		s.Username, s.Password = account.Username, account.Password
+		return nil
+	} else if s.Username == "" {
+		return errors.New("--username is missing: the OUCH account for the flow; `exchange admin account add` makes one")
+	}
+	if s.Password, err = login.Password("", o.passwordFile); err != nil {
+		return err
+	}
+	for _, a := range market.OUCH {
+		if strings.EqualFold(a.Username, s.Username) {
+			s.Password = cmp.Or(s.Password, a.Password)
+		}
+	}
+	if s.Password == "" {
+		return fmt.Errorf("the password of %s is missing; give it with --password-file, or in EXCHANGE_PASSWORD", s.Username)
+	}
+	return nil
+}
+
+// playProgress shows one line in place on a terminal, and otherwise a line now and then.
+func playProgress(paced bool) func(play.Progress) {
+	last := time.Now()
+	return func(p play.Progress) {
+		line := fmt.Sprintf("%s  %d orders, %d trades, %d gone, %d rejected", p.Time, p.Orders, p.Trades, p.Gone, p.Rejected)
+		if paced {
+			line += fmt.Sprintf(", lag %v", p.Lag.Round(time.Millisecond))
+		}
+		if p.Done >= 0 {
+			line += fmt.Sprintf(", %.0f%% read", 100*p.Done)
+		}
+		if onTerminal(os.Stderr) {
+			columns, _ := terminalSize(os.Stderr)
+			fmt.Fprint(os.Stderr, "\r\x1b[K"+cut(line, columns-1))
+		} else if time.Since(last) >= progressEvery {
+			last = time.Now()
+			fmt.Fprintln(os.Stderr, line)
+		}
+	}
+}
+
+func printPlayed(w io.Writer, r play.Result) {
+	line := func(name, format string, args ...any) {
+		fmt.Fprintf(w, "%-12s%s\n", name, fmt.Sprintf(format, args...))
+	}
+	line("orders", "%d (%d accepted; %d cancels and changes of orders that were gone)", r.Orders, r.Accepted, r.Gone)
+	for _, reason := range slices.Sorted(maps.Keys(r.RejectedFor)) {
+		line("rejected", "%d: %s", r.RejectedFor[reason], textfile.Printable(reason))
+	}
+	if r.Unknown+r.Hidden > 0 {
+		line("left out", "%d messages about unknown orders, %d hidden trades and auctions", r.Unknown, r.Hidden)
+	}
+	line("trades", "%d (%d with other traders)", r.Trades, r.WithOthers)
+	line("volume", "%d", r.Volume)
+	line("resting", "%d", r.Resting)
+	line("trade hash", "%s", r.TradeHash)
+	if r.Loops+r.Reconnected > 0 {
+		line("on the way", "%d loops, %d lost connections", r.Loops, r.Reconnected)
+	}
+	line("seconds", "%.3f (%.0f orders per second)", r.Seconds, float64(r.Orders)/max(r.Seconds, 1e-9))
+}

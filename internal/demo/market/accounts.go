@@ -1,0 +1,176 @@
+package market
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"exchange/internal/client"
+	"exchange/internal/cluster"
+	"exchange/internal/config"
+	"exchange/internal/logon"
+)
+
+// PageFirm is the participant of the demo's page. It has an API key, and no funds.
+const PageFirm = "PAGE"
+
+// The participants of the counterparties and, with a number, of the sample traders.
+const (
+	counterpartyFirm = "COUNTERPARTY"
+	traderFirm       = "SAMPLE"
+)
+
+// ownFirm matches the participants that the demo adds for itself.
+var ownFirm = regexp.MustCompile(`^(` + PageFirm + `|` + cluster.PlayerFirm + `|` + counterpartyFirm + `|` +
+	traderFirm + `\d+)$`)
+
+// Logons are the credentials that Configure has given out. The lists are in the file's order.
+type Logons struct {
+	// FIX and OUCH have the names of each firm's sessions and accounts, by participant.
+	FIX, OUCH map[string][]string
+	// Flows and Counterparties have the names of OUCH accounts.
+	Flows, Counterparties []string
+	// Traders lack their addresses and passwords.
+	Traders []client.SampleOptions
+	// Fixed names the sessions and accounts whose passwords the file decides.
+	Fixed []string
+}
+
+// Configure puts the market into a demo's configuration. Passwords that the file does not give
+// follow from the seed.
+func (f *File) Configure(c *config.Config, seed string) Logons {
+	c.Instruments, c.Participants, c.FIXSessions, c.OUCHAccounts = nil, nil, nil, nil
+	from, to := reflect.ValueOf(f.reference).Elem(), reflect.ValueOf(c).Elem()
+	for field := range to.Type().Fields() {
+		if key, _, _ := strings.Cut(field.Tag.Get("toml"), ","); f.sections[key] {
+			to.FieldByIndex(field.Index).Set(from.FieldByIndex(field.Index))
+		}
+	}
+	c.FIXSessions, c.OUCHAccounts = slices.Clone(c.FIXSessions), slices.Clone(c.OUCHAccounts)
+	c.ParticipantLimits = maps.Collect(maps.All(c.ParticipantLimits))
+	a := accounts{Config: c, seed: seed, fixed: f.Demo.Seed != "",
+		Logons: Logons{FIX: map[string][]string{}, OUCH: map[string][]string{}}}
+	for i := range f.Firms {
+		a.addFirm(&f.Firms[i], i+1)
+	}
+	for i := range f.Flows {
+		a.Flows = append(a.Flows, a.ownAccount(fmt.Sprint("FLO", i+1), cluster.PlayerFirm))
+	}
+	for i := range f.Counterparties {
+		a.Counterparties = append(a.Counterparties, a.ownAccount(fmt.Sprint("CTP", i+1), counterpartyFirm))
+	}
+	for _, t := range f.Traders {
+		for number := range t.Count {
+			a.addTrader(number, t.instruments)
+		}
+	}
+	a.addParticipant(PageFirm)
+	return a.Logons
+}
+
+type accounts struct {
+	*config.Config
+	Logons
+	seed  string
+	fixed bool // the seed is the file's
+}
+
+func (a *accounts) addParticipant(name string) {
+	if !slices.Contains(a.Participants, name) {
+		a.Participants = append(a.Participants, name)
+	}
+}
+
+// password returns the password of a session or an account.
+func (a *accounts) password(name, given string) string {
+	if given != "" || a.fixed {
+		a.Fixed = append(a.Fixed, name)
+	}
+	if given != "" {
+		return given
+	}
+	return cluster.SeededPassword(a.seed, name)
+}
+
+// addFirm gives a firm a session and an account, unless the reference data has some. A hash there
+// stays, unless the firm has a password.
+func (a *accounts) addFirm(firm *Firm, number int) {
+	name := firm.Name
+	if a.addParticipant(name); !reflect.ValueOf(firm.ParticipantLimits).IsZero() {
+		a.ParticipantLimits[name] = firm.ParticipantLimits
+	}
+	if !slices.ContainsFunc(a.FIXSessions, func(s config.FIXSession) bool { return s.Participant == name }) {
+		a.FIXSessions = append(a.FIXSessions, newSession(name))
+	}
+	for i := range a.FIXSessions {
+		if s := &a.FIXSessions[i]; s.Participant == name {
+			if a.FIX[name] = append(a.FIX[name], s.Name()); s.PasswordHash == "" || firm.Password != "" {
+				a.setPassword(s, firm.Password)
+			}
+		}
+	}
+	if !slices.ContainsFunc(a.OUCHAccounts, func(o config.OUCHAccount) bool { return o.Participant == name }) {
+		account := config.OUCHAccount{Username: name, Password: "-", Participant: name}
+		if account.Check() != nil { // the name is too long for OUCH
+			account.Username = fmt.Sprint("F", number)
+		}
+		account.Password, account.Username = "", a.freeUsername(account.Username)
+		a.OUCHAccounts = append(a.OUCHAccounts, account)
+	}
+	for i := range a.OUCHAccounts {
+		if o := &a.OUCHAccounts[i]; o.Participant == name {
+			if a.OUCH[name] = append(a.OUCH[name], o.Username); o.Password+o.PasswordHash == "" || firm.Password != "" {
+				o.Password, o.PasswordHash = a.password(o.Username, firm.Password), ""
+			}
+		}
+	}
+}
+
+func newSession(name string) config.FIXSession {
+	return config.FIXSession{Sender: name, Target: cluster.Target, Participant: name, Username: name, MayReset: true}
+}
+
+func (a *accounts) setPassword(s *config.FIXSession, given string) {
+	s.Password = a.password(s.Sender, given)
+	s.PasswordHash = logon.RepeatableHash("market's "+s.Name(), s.Password)
+}
+
+// freeUsername returns the wanted name of an OUCH account, or another if that is taken.
+func (a *accounts) freeUsername(name string) string {
+	taken := func(o config.OUCHAccount) bool { return strings.EqualFold(o.Username, name) }
+	for n := 1; slices.ContainsFunc(a.OUCHAccounts, taken); n++ {
+		name = fmt.Sprint("U", n)
+	}
+	return name
+}
+
+// ownAccount adds an OUCH account for the demo itself. It replaces the one that the export of such
+// a demo has.
+func (a *accounts) ownAccount(name, participant string) string {
+	a.addParticipant(participant)
+	a.OUCHAccounts = slices.DeleteFunc(a.OUCHAccounts, func(o config.OUCHAccount) bool {
+		return o.Username == name && o.Participant == participant
+	})
+	name = a.freeUsername(name)
+	a.OUCHAccounts = append(a.OUCHAccounts,
+		config.OUCHAccount{Username: name, Password: a.password(name, ""), Participant: participant})
+	return name
+}
+
+func (a *accounts) addTrader(number int, instruments []instrument) {
+	s := newSession(fmt.Sprint(traderFirm, len(a.Traders)+1))
+	a.addParticipant(s.Participant)
+	a.setPassword(&s, "")
+	a.FIXSessions = append(slices.DeleteFunc(a.FIXSessions,
+		func(other config.FIXSession) bool { return other.Name() == s.Name() }), s)
+	trader := client.SampleOptions{Number: number, Session: client.Credentials{Sender: s.Sender, Target: s.Target}}
+	for _, in := range instruments {
+		const stepsInPrice = 10_000
+		trader.Instruments = append(trader.Instruments, client.SampleInstrument{Symbol: in.Symbol, Decimals: in.Decimals,
+			Price: in.price, Step: max(in.price/stepsInPrice/in.Tick, 1) * in.Tick, Size: 10 * in.Lot})
+	}
+	a.Traders = append(a.Traders, trader)
+}

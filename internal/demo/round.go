@@ -1,0 +1,177 @@
+package demo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"exchange/internal/client"
+	"exchange/internal/client/watch"
+	"exchange/internal/cluster"
+	"exchange/internal/demo/counterparty"
+	"exchange/internal/play"
+)
+
+const (
+	// clusterStartPatience bounds the wait for a cluster to take orders, startNotice is when it is
+	// said that it takes long.
+	clusterStartPatience = time.Minute
+	startNotice          = 5 * time.Second
+)
+
+// round is one market. It opens in steps, one at a time, so that every round has the same book
+// with the same ids when it is ready:
+//
+//  1. the firms get their funds and keys;
+//  2. each counterparty enters its resting orders;
+//  3. each flow plays what is due at its start;
+//  4. the actions at 0s are done.
+//
+// Then begin lets the time run: for the flows, the sample traders and the other actions.
+type round struct {
+	*Demo
+	cluster *cluster.Cluster
+	file    cluster.File
+	ctx     context.Context
+	cancel  context.CancelFunc
+	work    sync.WaitGroup
+	begun   chan struct{}
+}
+
+// open makes the round of the present cluster, and returns its first leader when it is ready.
+func (d *Demo) open() (leader int, err error) {
+	r := &round{Demo: d, cluster: d.Cluster(), begun: make(chan struct{})}
+	r.ctx, r.cancel = context.WithCancel(d.ctx)
+	d.round = r
+	if leader, err = r.awaitCluster(); err != nil {
+		return 0, err
+	}
+	r.file = r.cluster.Describe()
+	for _, step := range []func() error{r.equipFirms, r.checkRanking, r.openCounterparties, r.openFlows,
+		r.doOpeningActions, r.startNATS, r.cluster.KeysAdded} {
+		if err := cmp.Or(step(), r.ctx.Err()); err != nil {
+			return 0, err
+		}
+	}
+	return leader, nil
+}
+
+func (r *round) awaitCluster() (leader int, err error) {
+	ctx, cancel := context.WithTimeout(r.ctx, clusterStartPatience)
+	defer cancel()
+	defer time.AfterFunc(startNotice, func() {
+		r.options.Notice("the replicas are still starting: this machine is busy")
+	}).Stop()
+	survey, err := r.cluster.WaitServing(ctx)
+	return survey.Leader, err
+}
+
+// account returns the options of a session with one of the demo's own OUCH accounts.
+func (r *round) account(name string) client.Options {
+	at := slices.IndexFunc(r.file.OUCH, func(a cluster.Account) bool { return a.Username == name })
+	return client.Options{Credentials: client.Credentials{Username: name, Password: r.file.OUCH[at].Password},
+		Addresses: r.file.Addresses(cluster.Replica.OUCHAddress)}
+}
+
+func (r *round) openCounterparties() error {
+	for i, c := range r.market.Counterparties {
+		opened := make(chan struct{})
+		r.work.Go(func() {
+			counterparty.Run(r.ctx, counterparty.Options{Instrument: c.Instrument, Opened: func() { close(opened) },
+				Session: r.account(r.logons.Counterparties[i]), Feed: r.file.Addresses(cluster.Replica.ITCHAddress)})
+		})
+		select {
+		case <-opened:
+		case <-r.ctx.Done():
+		case <-time.After(clusterStartPatience):
+			return fmt.Errorf("the counterparty of %s cannot log in; see the replicas' logs in %s", c.Symbol, r.cluster.Dir())
+		}
+	}
+	return nil
+}
+
+func (r *round) openFlows() error {
+	for i := range r.market.Flows {
+		opened := make(chan error, 1)
+		r.work.Go(func() { r.play(i, opened) })
+		if err := <-opened; err != nil {
+			return fmt.Errorf("the flow of %s: %w", r.market.Flows[i].Symbol, err)
+		}
+	}
+	return nil
+}
+
+// play runs a flow. opened gets one value: nil, or the error that has come before the opening.
+func (r *round) play(index int, opened chan<- error) {
+	spec := &r.market.Flows[index]
+	notice := func(text string) { r.options.Notice("the flow of " + spec.Symbol + ": " + text) }
+	flow, err := spec.Open(uint64(index), notice)
+	if err != nil {
+		opened <- err
+		return
+	}
+	defer flow.Close()
+	isOpen := false
+	// A flow whose orders are refused would otherwise leave a market empty without a word.
+	var warned sync.Once
+	warn := func(result play.Result) {
+		if result.Rejected > 0 {
+			warned.Do(func() {
+				notice("orders are rejected: " + slices.Sorted(maps.Keys(result.RejectedFor))[0])
+			})
+		}
+	}
+	result, err := play.Run(r.ctx, flow, play.Options{Session: r.account(r.logons.Flows[index]), Speed: spec.Pace,
+		Loop: spec.Loop, Progress: func(p play.Progress) { warn(p.Result) },
+		Opened: func() {
+			opened <- nil
+			isOpen = true
+			select {
+			case <-r.begun:
+			case <-r.ctx.Done():
+			}
+		}})
+	switch warn(result); {
+	case !isOpen:
+		opened <- err
+	case err == nil:
+		notice(fmt.Sprintf("it has ended, after %d orders and %d trades", result.Orders, result.Trades))
+	case !errors.Is(err, context.Canceled):
+		notice("it has stopped: " + err.Error())
+	}
+}
+
+// begin lets the market's time run.
+func (r *round) begin() {
+	close(r.begun)
+	ports := r.file.Addresses(cluster.Replica.FIXAddress) // each trader begins with another one
+	for i, trader := range r.logons.Traders {
+		for _, s := range r.file.FIXSessions {
+			if s.Sender == trader.Session.Sender && s.Target == trader.Session.Target {
+				trader.Session = client.Credentials(s)
+			}
+		}
+		trader.Addresses = slices.Concat(ports[i%len(ports):], ports[:i%len(ports)])
+		trader.OnDown = func(string) {
+			if r.ctx.Err() == nil {
+				r.page.tradersClosed.Add(1)
+			}
+		}
+		r.work.Go(func() { client.RunSample(r.ctx, trader) })
+	}
+	if o := r.options; o.Trade != nil {
+		r.work.Go(func() { watch.Trades(r.ctx, r.file.Addresses(cluster.Replica.ITCHAddress), o.Trade, o.Say) })
+	}
+	began := time.Now()
+	r.work.Go(func() { r.doTimedActions(began) })
+}
+
+func (r *round) stop() {
+	r.cancel()
+	r.work.Wait()
+}

@@ -1,0 +1,172 @@
+package play
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/lab/orderflow"
+	"exchange/marketdata/itch"
+)
+
+var share = Instrument{Symbol: "ABC", FeedSymbol: "ABC", Tick: 100, Lot: 1}
+
+func (s step) String() string {
+	side := [...]string{"buy", "sell"}[s.side]
+	return map[orderflow.Op]string{
+		orderflow.Add:    fmt.Sprintf("add %d %s %d@%d", s.id, side, s.qty, s.price),
+		orderflow.IOC:    fmt.Sprintf("ioc %s %d@%d", side, s.qty, s.price),
+		orderflow.Market: fmt.Sprintf("market %s %d", side, s.qty),
+		orderflow.Reduce: fmt.Sprintf("reduce %d by %d", s.id, s.qty),
+		orderflow.Cancel: fmt.Sprint("cancel ", s.id), opSweep: fmt.Sprint("sweep ", s.id),
+		opUnknown: "unknown", opHidden: "hidden",
+	}[s.op]
+}
+
+// read returns a file's steps, and then its error.
+func read(f File, content string) string {
+	var lines []string
+	if f.Path, f.Input = "-", strings.NewReader(content); f.Instruments == nil {
+		f.Instruments = []Instrument{share}
+	}
+	flow, err := Open(f)
+	if err == nil {
+		err = flow.read(func(s step) error {
+			lines = append(lines, s.String())
+			return nil
+		})
+	}
+	if err != nil {
+		lines = append(lines, err.Error())
+	}
+	return strings.Join(lines, "; ")
+}
+
+const lobster = `34200.1,1,11,100,1000000,1
+34200.2,1,12,50,1001000,-1
+34200.3,3,7,10,990000,1
+34200.4,4,11,30,1000000,1
+34260.0,5,0,5,1000500,1
+34260.1,2,12,20,1001000,-1
+34260.2,7,0,0,-1,-1
+34260.3,1,13,5,990000,1
+34260.4,3,11,70,1000000,1
+34260.5,7,0,0,1,-1
+`
+
+func feed(messages ...itch.Message) string {
+	var b []byte
+	for _, m := range messages {
+		b = itch.Append(binary.BigEndian.AppendUint16(b, uint16(itch.Len(m.Type))), &m)
+	}
+	return string(b)
+}
+
+func packed(content string) string {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	w.Write([]byte(content))
+	w.Close()
+	return b.String()
+}
+
+func TestFilesBecomeSteps(t *testing.T) {
+	add := func(locate uint16, symbol string, ref uint64, side byte, price uint32) itch.Message {
+		return itch.Message{Type: itch.AddOrder, Locate: locate, Stock: itch.MakeSymbol(symbol), Ref: ref, Side: side,
+			Shares: 10, Price: price}
+	}
+	state := func(code byte) itch.Message {
+		return itch.Message{Type: itch.TradingAction, Locate: 2, Stock: itch.MakeSymbol("MSFT"), Code: code}
+	}
+	day := feed(itch.Message{Type: itch.SystemEvent, Code: 'O'}, add(1, "AAPL", 1, 'B', 500), add(2, "MSFT", 2, 'S', 700),
+		itch.Message{Type: itch.OrderDelete, Locate: 1, Ref: 1},
+		itch.Message{Type: itch.OrderReplace, Locate: 2, Ref: 2, NewRef: 3, Shares: 8, Price: 600},
+		itch.Message{Type: itch.OrderExecuted, Locate: 2, Ref: 3, Shares: 8}) + "\x00\x03V\x00\x00"
+	auction := feed(add(2, "MSFT", 1, 'S', 700), state('Q'), add(2, "MSFT", 2, 'B', 800), add(2, "MSFT", 3, 'B', 600),
+		itch.Message{Type: itch.ExecutedWithPrice, Locate: 2, Ref: 1, Shares: 10, Printable: 'N'},
+		itch.Message{Type: itch.ExecutedWithPrice, Locate: 2, Ref: 2, Shares: 10, Printable: 'N'}, state('T'))
+	msft := File{Recorded: []string{"MSFT"}}
+	coin := File{Instruments: []Instrument{{Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}}}
+	const header, ofDay = "time,action,id,side,quantity,price\n", "add 1 sell 10@700; cancel 1; add 2 sell 8@600; ioc buy 8@600; sweep 2"
+	for name, c := range map[string]struct {
+		File
+		content, want string
+	}{
+		"LOBSTER": {File{}, lobster, "add 1 buy 100@1000000; add 2 sell 50@1001000; unknown; ioc sell 30@1000000; hidden; " +
+			"reduce 2 by 20; cancel 1; add 4 buy 5@990000"},
+		"LOBSTER from a time": {File{From: 34260 * time.Second}, lobster,
+			"add 1 buy 70@1000000; add 2 sell 50@1001000; hidden; reduce 2 by 20; cancel 1; add 3 buy 5@990000"},
+		"other decimals":  {coin, lobster[:27], "add 1 buy 10000000@10000"},
+		"ITCH":            {msft, day, ofDay},
+		"ITCH with gzip":  {msft, packed(day), ofDay},
+		"ITCH with calls": {msft, auction, "add 1 sell 10@700; reduce 1 by 10; add 3 buy 10@600"},
+		"CSV": {File{}, header + "09:30,add,a,buy,10,1.5\n,execute,a,,4\n34201,reduce,a,,1\n,ioc,,sell,1,1\n" +
+			",market,,buy,2\n,cancel,a\n,cancel,a\n",
+			"add 1 buy 10@15000; ioc sell 4@15000; reduce 1 by 1; ioc sell 1@10000; market buy 2; cancel 1; unknown"},
+		"CSV of a spreadsheet": {File{}, "\xEF\xBB\xBFSymbol;Action;Side;Price;Quantity;ID\r\nDEF;add;buy;1;1;1\r\nABC;Add;Sell;2,5;3;1\r\n",
+			"add 1 sell 3@25000"},
+	} {
+		if got := read(c.File, c.content); got != c.want {
+			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
+		}
+	}
+	for says, got := range map[string]string{
+		"it is empty":      read(File{}, ""),
+		"it is no LOBSTER": read(File{}, "dear reader\n"),
+		"ends at 09:31:00, before the start at 10": read(File{From: 10 * time.Hour}, lobster),
+		"line 11: 2 fields":                        read(File{}, lobster+"1,2\n"),
+		"has one instrument":                       read(msft, lobster),
+		"no orders in ABC; name the recorded symbol, such as AAPL, MSFT": read(File{}, day),
+		"cut off in message 7":        read(msft, day[:len(day)-1]),
+		"cut off in message":          read(msft, packed(day)[:40]),
+		`column "prise"`:              read(File{}, "action,prise\n"),
+		"line 2: add needs the colu":  read(File{}, header+"1,add,a,buy,1\n"),
+		`line 2: price "1.00001"`:     read(File{}, header+"1,add,a,buy,1,1.00001\n"),
+		"line 3: time 1 is earlier":   read(File{}, header+"2,cancel,a\n1,cancel,a\n"),
+		"line 2: 7 fields":            read(File{}, header+"1,add,a,buy,1,1,5\n"),
+		"is a quotation mark missing": read(File{}, header+`"`+strings.Repeat("x\n", 200_000)),
+	} {
+		if !strings.Contains(got, says) {
+			t.Errorf("%.200s\nshould say: %s", got, says)
+		}
+	}
+}
+
+func TestGeneratedFlowRepeatsAndMoves(t *testing.T) {
+	enough := errors.New("enough")
+	prices := func(seed uint64) (taken []int64) {
+		open := 0
+		Generate(share, 100_0000, seed).read(func(s step) error {
+			switch s.op {
+			case orderflow.Add:
+				open++
+			case opSweep:
+				open--
+			default:
+				taken = append(taken, s.price)
+			}
+			if open > generatedResting+1 || s.price%share.Tick != 0 {
+				t.Fatalf("%d orders are open at: %v", open, s)
+			}
+			if s.time > 24*time.Hour {
+				return enough
+			}
+			return nil
+		})
+		return taken
+	}
+	first := prices(1)
+	if low, high := slices.Min(first), slices.Max(first); high-low < 5000 || low < 89_0000 || high > 111_0000 {
+		t.Errorf("a day's prices lie between %d and %d", low, high)
+	}
+	if !slices.Equal(first, prices(1)) || slices.Equal(first, prices(2)) {
+		t.Error("the seed alone should decide the flow")
+	}
+}
