@@ -22,6 +22,34 @@ func TestExamples(t *testing.T) {
 	}
 	t.Run("configuration is the printed one", func(t *testing.T) { checkConfiguration(t, bin) })
 	t.Run("clients trade and see the trade", func(t *testing.T) { checkClients(t, bin) })
+	t.Run("tests in CI", func(t *testing.T) { checkTestsInCI(t, bin) })
+}
+
+// checkTestsInCI runs the two examples of docs/ci.md, which shows them whole.
+func checkTestsInCI(t *testing.T, bin string) {
+	page, err := os.ReadFile("../ci.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	for file, args := range map[string][]string{
+		"ci/orders_test.go":     {"go", "test", "-count=1", "-tags=example", "./ci"},
+		"python/test_orders.py": {"python3", "-B", "python/test_orders.py"},
+	} {
+		t.Run(args[0], func(t *testing.T) {
+			if _, err := exec.LookPath(args[0]); err != nil && os.Getenv("CI") == "" {
+				t.Skip(err)
+			}
+			text, err := os.ReadFile(file)
+			if shown := strings.TrimPrefix(string(text), "//go:build example\n\n"); err != nil ||
+				!strings.Contains(string(page), shown) {
+				t.Errorf("ci.md must show %s: %v", file, err)
+			}
+			if out, err := command(t, args[0], args[1:]...).Output(); err != nil {
+				t.Errorf("%v: %v\n%s", args, err, out)
+			}
+		})
+	}
 }
 
 func checkConfiguration(t *testing.T, bin string) {
