@@ -16,7 +16,7 @@ finish() {
 }
 trap finish EXIT
 trap 'exit 2' INT TERM
-cp marketdata/peers/ccxt/package.json marketdata/peers/ccxt/package-lock.json marketdata/peers/ccxt/*.js docs/examples/ccxt/bot.mjs "$out"
+cp marketdata/peers/ccxt/package.json marketdata/peers/ccxt/package-lock.json marketdata/peers/ccxt/*.js docs/examples/ccxt/*.mjs "$out"
 (cd "$out" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error)
 go build -o "$out/exchange" ./cmd/exchange
 "$out/exchange" demo --quiet --dir "$out/demo" --heartbeat 200ms --for 10m >"$out/demo.log" 2>&1 &
@@ -45,3 +45,11 @@ tail -1 "$out/bot.log"
 # This comes last, because it changes the leader. The demo has started the killed replica again by then.
 until "$out/exchange" status --dir "$out/demo" 2>/dev/null | grep -q 'state hashes of 3 replicas are equal'; do sleep 0.5; done
 timeout 200 node "$out/watched.js" "$out/demo/cluster.json" "${SEED:-1}"
+
+# The bot of the README, in the sample sandbox.
+kill -INT "$demo"
+wait "$demo"
+"$out/exchange" demo --quiet --market sandbox --replicas 1 --dir "$out/demo" --for 10m >"$out/demo.log" 2>&1 &
+demo=$!
+page=$("$out/exchange" demo wait --dir "$out/demo" --json | node -p 'JSON.parse(fs.readFileSync(0)).page')
+timeout 120 node "$out/sandbox.mjs" "$page" 4
