@@ -1,5 +1,6 @@
 // Package fixedpoint reads and writes decimal numbers that are kept as whole units of 10^-places.
-// It never rounds, and allocates only where it returns a string.
+// With negative places a unit is above 1. It never rounds, and allocates only where it returns a
+// string.
 //
 //	units, status := fixedpoint.Parse([]byte("0.015"), 5) // 1500, Exact
 //	fixedpoint.Format(units, 5, 2)                        // "0.015"
@@ -16,7 +17,7 @@ const MaxPlaces = 18
 var powersOfTen = [MaxPlaces + 1]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14,
 	1e15, 1e16, 1e17, 1e18}
 
-// One is the number of units in 1: 10^places.
+// One is the number of units in 1: 10^places. places must not be negative.
 func One(places int) int64 { return int64(powersOfTen[places]) }
 
 // Needed is how many of the places a multiple of step needs.
@@ -43,6 +44,9 @@ const (
 
 // Parse reads a decimal into units of 10^-places. Only an Exact result may be used as a value.
 func Parse(b []byte, places int) (int64, Status) {
+	if places < 0 {
+		return parseLargeUnits(b, places)
+	}
 	negative := len(b) > 0 && b[0] == '-'
 	if negative {
 		b = b[1:]
@@ -93,6 +97,14 @@ func Parse(b []byte, places int) (int64, Status) {
 	return int64(n), status
 }
 
+func parseLargeUnits(b []byte, places int) (int64, Status) {
+	n, status := Parse(b, 0)
+	if n%One(-places) != 0 && status == Exact {
+		status = Inexact
+	}
+	return n / One(-places), status
+}
+
 // Format is Append as a string.
 func Format(units int64, places, least int) string { return string(Append(nil, units, places, least)) }
 
@@ -108,11 +120,11 @@ func Append(dst []byte, units int64, places, least int) []byte {
 
 // AppendUnsigned is Append for sums that need all 64 bits.
 func AppendUnsigned(dst []byte, units uint64, places, least int) []byte {
+	if uint(places) > 8 {
+		return appendUnusual(dst, units, places, least)
+	}
 	one := powersOfTen[places]
 	dst = AppendWhole(dst, units/one)
-	if places > 8 {
-		return appendLongFraction(dst, units%one, places, least)
-	}
 	fraction := EightDigits(units % one * powersOfTen[8-places])
 	keep := max(least, (bits.Len64(fraction)+7)/8)
 	if keep == 0 {
@@ -121,7 +133,15 @@ func AppendUnsigned(dst []byte, units uint64, places, least int) []byte {
 	return binary.LittleEndian.AppendUint64(append(dst, '.'), fraction|EightZeros)[:len(dst)+1+keep]
 }
 
-func appendLongFraction(dst []byte, fraction uint64, places, least int) []byte {
+// appendUnusual is AppendUnsigned for negative places, and for more than 8.
+func appendUnusual(dst []byte, units uint64, places, least int) []byte {
+	if places < 0 {
+		if dst = AppendWhole(dst, units); units == 0 {
+			return dst
+		}
+		return append(dst, "000000000000000000"[:-places]...)
+	}
+	dst, fraction := AppendWhole(dst, units/powersOfTen[places]), units%powersOfTen[places]
 	keep := max(least, Needed(int64(fraction), places))
 	if keep == 0 {
 		return dst

@@ -144,12 +144,13 @@ type Directory struct {
 
 // ITCH has no field for decimals. An instrument that is no ETP has no use for ETPLeverage, so one
 // with other decimals than shares has them there: 10205 says 2 for prices and 5 for quantities.
+// Negative decimals count back from 100: 10897 says 8 and -3.
 const decimalsMark = 10_000
 
 // Decimals gives the units of the instrument's prices and quantities.
 func (d *Directory) Decimals() book.Decimals {
 	digits := int(d.ETPLeverage % decimalsMark)
-	told := book.MakeDecimals(digits/100, digits%100)
+	told := book.MakeDecimals((digits/100+50)%100-50, (digits+50)%100-50)
 	if d.ETP != 'N' || d.ETPLeverage/decimalsMark != 1 || !told.Valid() {
 		return 0
 	}
@@ -159,7 +160,7 @@ func (d *Directory) Decimals() book.Decimals {
 // SetDecimals puts the units into the directory of an instrument that is no ETP.
 func (d *Directory) SetDecimals(decimals book.Decimals) {
 	if d.ETPLeverage = 0; decimals != 0 {
-		d.ETPLeverage = uint32(decimalsMark + 100*decimals.Price() + decimals.Quantity())
+		d.ETPLeverage = uint32(decimalsMark + 100*((decimals.Price()+100)%100) + (decimals.Quantity()+100)%100)
 	}
 }
 
