@@ -5,6 +5,7 @@ import (
 	"math/big"
 	"math/bits"
 	"regexp"
+	"sort"
 	"strings"
 
 	"exchange/book/internal/levels"
@@ -17,13 +18,24 @@ const AmountDecimals = MaxPriceDecimals + MaxQuantityDecimals
 // Amount is an exact amount of a currency, or of shares. The zero value is 0.
 //
 // It counts units of 10^-AmountDecimals in 192 bits, in two's complement. A trade or a transfer is
-// below 2^124 units, and there are fewer than 2^64 of each, so no sum of them overflows.
+// below 2^124 units, so 2^67 of them fit. Only with negative decimals may a trade be larger: up to
+// 2^164 units, of which 2^27 fit.
 type Amount struct{ lo, mid, hi uint64 }
 
 // amountOf converts units that have so many decimals.
 func amountOf(units uint64, decimals int) (a Amount) {
-	a.mid, a.lo = bits.Mul64(units, uint64(risk.Shift(1, AmountDecimals-decimals)))
+	if decimals < 0 {
+		return amountOf(units, 0).scaled(uint64(risk.Power(-decimals)))
+	}
+	a.mid, a.lo = bits.Mul64(units, uint64(risk.Power(AmountDecimals-decimals)))
 	return a
+}
+
+// scaled multiplies an amount that is below 2^128 units.
+func (a Amount) scaled(factor uint64) (b Amount) {
+	b.mid, b.lo = bits.Mul64(a.lo, factor)
+	hi, mid := bits.Mul64(a.mid, factor)
+	return b.Add(Amount{0, mid, hi})
 }
 
 // Add returns a + b.
@@ -36,11 +48,17 @@ func (a Amount) Add(b Amount) Amount {
 }
 
 // Sub returns a - b.
-func (a Amount) Sub(b Amount) Amount { return a.Add(b.negated()) }
+func (a Amount) Sub(b Amount) Amount {
+	var borrow uint64
+	a.lo, borrow = bits.Sub64(a.lo, b.lo, 0)
+	a.mid, borrow = bits.Sub64(a.mid, b.mid, borrow)
+	a.hi, _ = bits.Sub64(a.hi, b.hi, borrow)
+	return a
+}
 
-func (a Amount) negated() Amount { return Amount{^a.lo, ^a.mid, ^a.hi}.Add(Amount{lo: 1}) }
+func (a Amount) negated() Amount { return Amount{}.Sub(a) }
 
-// times multiplies by 1 or -1.
+// times multiplies by the sign of a number.
 func (a Amount) times(sign int64) Amount {
 	if sign < 0 {
 		return a.negated()
@@ -99,16 +117,23 @@ func (u units) quantity(lots int64) Amount {
 	return amountOf(uint64(lots*u.lot), u.decimals.Quantity())
 }
 
+// lotsIn returns how many whole lots an amount of the base is, but at most one more than any order
+// may have.
+func (u units) lotsIn(a Amount) int64 {
+	return int64(sort.Search(int(MaxShares/u.lot)+1,
+		func(n int) bool { return a.Sub(u.quantity(int64(n) + 1)).IsNegative() }))
+}
+
 // cover returns the amount that so many lots of an order need at a price, in the currency that the
-// order pays with.
-func (u units) cover(k levels.Kind, price, lots int64) Amount {
+// order pays with. A buy also needs its fee at a rate.
+func (u units) cover(k levels.Kind, price, lots int64, rate int32) Amount {
 	switch {
 	case Side(k.Side) == Sell:
 		return u.quantity(lots)
 	case OrderType(k.Type) == Budget:
-		return u.value(uint64(price))
+		return u.cost(uint64(price), rate)
 	}
-	return u.value(uint64(price) * uint64(lots))
+	return u.cost(uint64(price)*uint64(lots), rate)
 }
 
 // money converts a price times a quantity, both with these decimals, to MoneyDecimals.

@@ -13,8 +13,11 @@ import (
 )
 
 // venueStory is a market under VenueBehaviour with ABC, and the sessions A and B of two firms.
-func venueStory(t *testing.T, orders int) *story {
-	s := &story{t: t, limits: Limits{Orders: orders, ClientIDs: 1 << 14, PriceNodes: 4000, Instruments: 3, Participants: 2, Sessions: 4}}
+func venueStory(t *testing.T, orders int) *story { return venueStoryFor(t, orders, 2) }
+
+func venueStoryFor(t *testing.T, orders, participants int) *story {
+	s := &story{t: t, limits: Limits{Orders: orders, ClientIDs: 1 << 14, PriceNodes: 4000, Instruments: 3,
+		Participants: participants, Sessions: 4}}
 	s.m = NewMarket(s.limits)
 	s.say("behaviour 13", "list ABC tick=1 lot=1", "participant FIRM", "participant OTHER", "session A of=FIRM",
 		"session B of=OTHER", "system Q", "A logon", "B logon")

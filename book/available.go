@@ -13,7 +13,7 @@ func (m *Market) fillable(o *order, lots uint32, lacking Reason) Reason {
 		return lacking
 	case o.typ() == Budget && (o.side() == Buy && t.notional > o.Price || o.side() == Sell && t.notional < o.Price):
 		return BudgetNotMet
-	case m.rules.bounded() && m.buysWithoutCover(o) && !m.canPay(o, m.ref.units(o.Instrument).value(uint64(t.goalNotional))):
+	case m.rules.bounded() && m.buysWithoutCover(o) && !m.canPay(o, t.goalNotional, t.met):
 		return InsufficientFunds
 	case !m.work.affords(t.met * m.work.fill):
 		return paused

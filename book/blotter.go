@@ -23,7 +23,7 @@ const (
 
 // WebOrder is an order of a blotter. Prices, quantities and values are in the units of the
 // instrument's Decimals, so a new tick or lot does not change them. Times are ns since the Unix
-// epoch; 0: not yet, or never. Snapshots have a WebOrder as it lies in memory.
+// epoch; 0: not yet, or never. Snapshots have a WebOrder as it lies in memory, up to its Fee.
 type WebOrder struct {
 	ID                                uint64
 	Created, Triggered, Ended, Expire int64
@@ -39,6 +39,8 @@ type WebOrder struct {
 	SelfTrade         SelfTrade
 	// Reason is why the order was cancelled.
 	Reason Reason
+	// Fee is the sum of the fees of its fills, in the units of Decimals.Fee.
+	Fee int64
 }
 
 // WebFill is a fill of a blotter, in the units of a WebOrder. A cancelled trade leaves the blotter.
@@ -49,6 +51,7 @@ type WebFill struct {
 	Side             Side
 	Resting          bool
 	spare            uint32 // in the place of padding, which would have any bytes
+	Fee              int64
 }
 
 // key orders the fills. A participant may be on both sides of a trade.
@@ -152,16 +155,18 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 	switch e.Kind {
 	case Filled:
 		fill.Price, fill.Qty = e.LastPrice*u.tick, e.LastQty*u.lot
+		fill.Fee = e.Fee
 		all.addFill(b, &fill)
 	case TradeCancelled:
 		fill.Price, fill.Qty = e.LastPrice*u.tick, -e.LastQty*u.lot
+		fill.Fee = -e.Fee
 		all.removeFill(b, fill)
 	}
 	o := b.find(e.OrderID)
 	if o == nil {
 		return // a trade is cancelled whose order has left the blotter
 	}
-	if o.Cum, o.Value = o.Cum+fill.Qty, o.Value+fill.Price*fill.Qty; o.Ended != 0 {
+	if o.Cum, o.Value, o.Fee = o.Cum+fill.Qty, o.Value+fill.Price*fill.Qty, o.Fee+fill.Fee; o.Ended != 0 {
 		return
 	}
 	switch o.Qty = e.Qty * u.lot; {
@@ -265,6 +270,17 @@ func (all *blotters) code(c *state.Codec, sessions, instruments int) {
 		}
 		if c.Reading {
 			all.open, all.ended, all.fills = all.open+b.open.Len(), all.ended+b.ended.Len(), all.fills+b.fills.Len()
+		}
+	}
+}
+
+// codeFees writes or reads the Fee of each order and fill, after code.
+func (all *blotters) codeFees(c *state.Codec) {
+	for _, b := range all.of {
+		if b != nil {
+			b.open.CodeLastWords(c)
+			b.ended.CodeLastWords(c)
+			b.fills.CodeLastWords(c)
 		}
 	}
 }

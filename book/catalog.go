@@ -25,7 +25,8 @@ func (ref *catalog) units(instrument uint16) units {
 func (ref *catalog) entry(number uint16) InstrumentEntry {
 	l, e := &ref.Instruments[number], &ref.Entries[number]
 	return InstrumentEntry{
-		InstrumentSpec{e.Name, l.Symbol, Decimals(e.Decimals), l.Tick, l.Lot, e.ReferencePrice, e.Base, e.Quote},
+		InstrumentSpec{e.Name, l.Symbol, Decimals(e.Decimals), l.Tick, l.Lot, e.ReferencePrice, e.Base, e.Quote,
+			e.MinValue},
 		e.Locate, int(e.Revision), e.PendingTick, e.PendingLot, l.Retired, e.Complete,
 	}
 }

@@ -290,11 +290,13 @@ type Command struct {
 	// Credentials names the API key of a web session's command, or the settings against which a
 	// Logon was checked (credentials.go); 0: none.
 	Credentials int64
+	// Fee is that of the TradeReport in a CaptureTrades.
+	Fee int64
 	// New fields go here (added_fields.go), each with an entry in addedSince.
 }
 
 // addedSince has the first version of the rules for each added field of Command, in their order.
-var addedSince [commandWords - fixedCommandWords]uint8 = [...]uint8{IsolationBehaviour}
+var addedSince [commandWords - fixedCommandWords]uint8 = [...]uint8{IsolationBehaviour, IsolationBehaviour}
 
 // MaxText is the longest text of a session message, in bytes: it lies in ClientID and OrigID
 // together.

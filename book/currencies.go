@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 )
@@ -31,4 +32,19 @@ func SplitPair(name string) (base, quote string, certain bool) {
 func (m *Market) Currencies(instrument uint16) (base, quote string) {
 	s := m.InstrumentEntry(instrument).InstrumentSpec
 	return m.ledger.currenciesOf(&s)
+}
+
+// Moves names what the trades of an instrument move in a market with a currency: the listed
+// currencies, or else the halves of the name, or else the name and the market's currency. A base
+// has no dash or slash where the product id on REST has none.
+func (s *InstrumentSpec) Moves(marketCurrency string) (base, quote string) {
+	base, quote, certain := SplitPair(s.Name)
+	likeShare := s.Decimals == 0 && s.Symbol == s.Name && s.Base == "" && s.Quote == ""
+	switch {
+	case likeShare && !certain:
+		base, quote = s.Name, ""
+	case base == "":
+		base = strings.ReplaceAll(strings.ReplaceAll(s.Name, "-", "_"), "/", "_")
+	}
+	return cmp.Or(s.Base, base), cmp.Or(s.Quote, quote, marketCurrency)
 }

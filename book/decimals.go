@@ -2,7 +2,8 @@ package book
 
 // Decimals says where the decimal point stands in an instrument's prices and quantities. The book,
 // ITCH and OUCH count whole units: 10^-Price() of the currency, and 10^-Quantity() of a share. The
-// zero value is that of shares: prices with 4 decimals, and whole quantities.
+// zero value is that of shares: prices with 4 decimals, and whole quantities. From
+// IsolationBehaviour on decimals may be negative: with -3 a unit is 1,000.
 type Decimals int64
 
 // The most decimals that an instrument may have. Together they fit an int64, for sums of money.
@@ -11,26 +12,36 @@ const (
 	MaxQuantityDecimals = 8
 )
 
+// MinDecimals is the fewest decimals of prices and of quantities.
+const MinDecimals = -6
+
 // sharePriceDecimals is Price of the zero value.
 const sharePriceDecimals = 4
 
-// MakeDecimals takes numbers from 0 to MaxPriceDecimals and to MaxQuantityDecimals.
+// MakeDecimals takes numbers from MinDecimals to MaxPriceDecimals and to MaxQuantityDecimals.
 func MakeDecimals(price, quantity int) Decimals {
-	return Decimals((price^sharePriceDecimals)<<8 | quantity)
+	return Decimals(uint8(price^sharePriceDecimals))<<8 | Decimals(uint8(quantity))
 }
 
 // Price returns the number of decimals of a price.
-func (d Decimals) Price() int { return int(d>>8) ^ sharePriceDecimals }
+func (d Decimals) Price() int { return int(int8(d>>8)) ^ sharePriceDecimals }
 
 // Quantity returns the number of decimals of a quantity.
-func (d Decimals) Quantity() int { return int(d & 0xff) }
+func (d Decimals) Quantity() int { return int(int8(d)) }
 
 // Value returns the number of decimals of a price times a quantity.
 func (d Decimals) Value() int { return d.Price() + d.Quantity() }
 
+// Fee returns the number of decimals of a fee, and of an instrument's MinValue.
+func (d Decimals) Fee() int { return max(d.Value(), MoneyDecimals) }
+
+// Negative reports whether the unit of prices or that of quantities is above 1.
+func (d Decimals) Negative() bool { return min(d.Price(), d.Quantity()) < 0 }
+
 // Valid reports whether an instrument may have these decimals.
 func (d Decimals) Valid() bool {
-	return d >= 0 && d.Price() <= MaxPriceDecimals && d.Quantity() <= MaxQuantityDecimals
+	return d == Decimals(uint16(d)) && d.Price() <= MaxPriceDecimals && d.Quantity() <= MaxQuantityDecimals &&
+		min(d.Price(), d.Quantity()) >= MinDecimals
 }
 
 // commonUnits returns one unit of price and of quantity under two decimals, as Tick and Lot. They

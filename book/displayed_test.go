@@ -50,8 +50,8 @@ func newHiddenMarket(side Side, public, secret *rand.Rand) *hiddenMarket {
 	h.propose(InstrumentChange{InstrumentSpec: InstrumentSpec{Name: "ABC", Tick: 100, Lot: 1, ReferencePrice: perhaps(100 * 100)}})
 	h.propose(APIKeyChange{APIKey: APIKey{"k", "FIRM", "{}"}})
 	if public.IntN(2) == 0 {
-		h.propose(Transfer{"1", "FIRM", "USD", oneOf(public, "0.5", "1.04", "7", "1000"), false, "USD"})
-		h.propose(Transfer{"2", "FIRM", "ABC", oneOf(public, "3", "1000"), false, "USD"})
+		h.propose(Transfer{"1", "FIRM", "USD", oneOf(public, "0.5", "1.04", "7", "1000"), false, "USD", "", false})
+		h.propose(Transfer{"2", "FIRM", "ABC", oneOf(public, "3", "1000"), false, "USD", "", false})
 	}
 	h.apply(Command{Kind: Enter, Session: hiddenFIX, Side: 1 - side, Qty: 2, Price: 100 - 80*(2*int64(side)-1)}) // to be replaced
 	for range public.IntN(3) {

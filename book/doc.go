@@ -42,6 +42,7 @@
 //	displayed.go                     what answers may reveal of the book
 //	work.go, backlog.go              the budget of a command; matching that goes on in later ones
 //	risk.go, funds.go                an order against limits; against funds
+//	cover.go, fees.go                required cover and least values; the fees of orders and trades
 //	order_quota.go, id_quota.go      a participant's share of open orders; a session's of client ids
 //	describe.go, details*.go         an order's optional fields; their table and its index
 //	change.go, replace.go            cancel and reduce; replace
@@ -74,7 +75,8 @@
 // Four parts have their own data, rules, snapshot sections and hashes. They take values and return
 // results, and do not know Market.
 //
-//	ledger    ledger.go (limits), ledger_funds.go, ledger_transfers.go, amount.go
+//	ledger    ledger.go (limits), ledger_funds.go, ledger_transfers.go, amount.go,
+//	          ledger_fees.go, ledger_rows.go; accounts.go reads it
 //	blotters  blotter.go: the orders and fills of web sessions; horizon.go: how far back they reach
 //	delivery  delivery.go, delivery_queue.go (undelivered reports), delivery_period.go (resets)
 //	capture   capture.go: the requests of trade capture

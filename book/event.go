@@ -245,6 +245,11 @@ const (
 	// The participant has its share of an instrument's all-or-none orders, or of its price levels.
 	ShareOfAllOrNoneFull
 	ShareOfLevelsFull
+	// Why an order is too small (Reason.IsLimit), and why a withdrawal or a fee is refused.
+	BelowMinValue
+	NotDeposited
+	FeesInvalid
+	GetsFees
 	reasons
 )
 
@@ -306,6 +311,9 @@ type Event struct {
 	// ClientID is the order's id (after a Replace: the new one); OrigID the id it had before, or
 	// that was asked for.
 	ClientID, OrigID ClientID
+	// Fee is what the owner pays for a Filled, or gets back with a TradeCancelled, in the units of
+	// Decimals.Fee. A rebate is negative. A TradeLogged has the seller's in SellFee.
+	Fee, SellFee int64
 	// New fields go here (added_fields.go).
 }
 

@@ -44,38 +44,49 @@ func (m *Market) holdElected(slot uint32, sign int64) {
 	}
 }
 
-// fundsReason returns the reject reason if an order, or an order with new terms, has no cover.
+// fundsReason returns the reject reason if an order, or an order with new terms, is worth too
+// little or has no cover.
 func (m *Market) fundsReason(p *proposal) Reason {
 	w, side := m.accountOf(p.Session), Side(p.Side)
+	if m.ledger.checksAll {
+		if why := minValueReason(m, p); why != NoReason {
+			return why
+		} else if m.ledger.lacksFunds(w) {
+			return InsufficientFunds
+		}
+	}
 	if !w.funded || side == Sell && planted("a sell needs no cover") {
 		return NoReason
 	}
-	price := cmp.Or(p.price, p.stop)
-	need := m.ref.units(p.Instrument).cover(p.Kind, price, p.open)
+	price, product := cmp.Or(p.price, p.stop), m.product(p.Instrument)
+	var need Amount
 	switch o := m.order(p.replaces); {
 	case p.replaces != 0:
-		need = need.Sub(m.ref.units(o.Instrument).cover(o.Kind, cmp.Or(o.Price, m.orders.present(p.replaces).stop), int64(o.Open)))
+		held := m.ref.units(o.Instrument).cover(o.Kind, cmp.Or(o.Price, m.orders.present(p.replaces).stop),
+			int64(o.Open), o.FeeBound)
+		need = product.cover(p.Kind, price, p.open, feeBoundAfter(m, o, p.price, p.total)).Sub(held)
 	case side == Sell || price != 0:
+		need = product.cover(p.Kind, price, p.open, feeBoundOf(m, p.Session, p.Instrument))
 	case m.venue.collects(p.Instrument, TimeInForce(p.TIF)):
 		return FundsNeedLimit // the auction's price has no bound
 	default:
 		var entering order
 		entering.Kind, entering.Open = p.Kind, uint32(p.open)
-		need = m.costNow(&entering)
+		need = product.cost(uint64(m.costNow(&entering)), feeBoundOf(m, p.Session, p.Instrument))
 	}
-	if !w.covers(m.product(p.Instrument).paidWith[side], need) {
+	if !w.covers(product.paidWith[side], need) {
 		return InsufficientFunds
 	}
 	return NoReason
 }
 
-// costNow returns the cost of a buy if it came in now. From IsolationBehaviour on only displayed
-// orders count, so that a refusal tells nothing of the others.
-func (m *Market) costNow(o *order) Amount {
+// costNow returns the ticks times lots of a buy if it came in now. From IsolationBehaviour on only
+// displayed orders count, so that a refusal tells nothing of the others.
+func (m *Market) costNow(o *order) int64 {
 	if m.rules.bounded() {
-		return m.ref.units(o.Instrument).value(uint64(m.shownCost(o)))
+		return m.shownCost(o)
 	}
-	return m.ref.units(o.Instrument).value(uint64(m.dryRun(o, o.Open).notional))
+	return m.dryRun(o, o.Open).notional
 }
 
 // payable returns how many of qty lots an order without a limit can trade at a price: within its
@@ -89,14 +100,12 @@ func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
 		qty = uint32(min(int64(qty), lots))
 	}
 	switch {
-	case !m.buysWithoutCover(o) || m.canPay(o, m.ref.units(o.Instrument).cover(o.Kind, price, int64(qty))):
+	case !m.buysWithoutCover(o) || m.canPay(o, price*int64(qty), 1):
 		return qty
 	case !m.rules.bounded():
 		return 0
 	}
-	return uint32(sort.Search(int(qty), func(lots int) bool {
-		return !m.canPay(o, m.ref.units(o.Instrument).cover(o.Kind, price, int64(lots)+1))
-	}))
+	return uint32(sort.Search(int(qty), func(lots int) bool { return !m.canPay(o, price*int64(lots+1), 1) }))
 }
 
 // stopUnpaid stops an order that cannot pay for one lot of a resting order. It returns the reason
@@ -115,22 +124,32 @@ func (m *Market) buysWithoutCover(o *order) bool {
 	return o.Price == 0 && o.side() == Buy && m.accountOf(o.Session).funded
 }
 
-// canPay reports whether such an order's owner has an amount available.
-func (m *Market) canPay(o *order, amount Amount) bool {
-	return m.accountOf(o.Session).covers(m.product(o.Instrument).paidWith[Buy], amount)
+// canPay reports whether such an order's owner can pay for a sum of ticks times lots, with the fees
+// of so many fills. Each fill rounds its fee up.
+func (m *Market) canPay(o *order, sum int64, fills int) bool {
+	p := m.product(o.Instrument)
+	need := p.cost(uint64(sum), o.FeeBound)
+	if o.FeeBound != 0 && fills > 1 {
+		need = need.Add(p.feeAmount(int64(fills - 1)))
+	}
+	return m.accountOf(o.Session).covers(p.paidWith[Buy], need)
 }
 
 // Booked reports whether a transfer of an id was booked, among the last KeptTransfers.
 func (m *Market) Booked(id string) bool { return m.ledger.isBooked(id) }
 
 func (r Transfer) check(m *Market) Preview {
-	number := m.ref.LastParticipant(r.Participant)
-	h := holder{number: number, retired: m.ref.Participants[number].Retired, hasOrders: m.sessions.OpenOrdersOf(number) > 0}
-	return Preview{Reason: m.ledger.transferReason(&r, h)}
+	named := func(name string) holder {
+		number := m.ref.LastParticipant(name)
+		return holder{number: number, retired: m.ref.Participants[number].Retired,
+			hasOrders: m.sessions.OpenOrdersOf(number) > 0}
+	}
+	return Preview{Reason: m.ledger.transferReason(&r, named(r.Participant), named(r.To), m.rules)}
 }
 
 func (r Transfer) apply(m *Market) Reason {
-	m.ledger.transfer(&r, m.ref.LastParticipant(r.Participant), m.counters.match)
+	m.ledger.rows.begin(m.counters.index, m.counters.time)
+	m.ledger.transfer(&r, m.ref.LastParticipant(r.Participant), m.ref.LastParticipant(r.To), m.counters.match)
 	return NoReason
 }
 
@@ -144,6 +163,8 @@ func (r FundsEnd) check(m *Market) Preview {
 	switch number := m.ref.LastParticipant(r.Participant); {
 	case number == 0:
 		return Preview{Reason: UnknownParticipant}
+	case m.venue.paysFeesTo(number):
+		return Preview{Reason: GetsFees}
 	case len(m.Balances(number)) > 0:
 		return Preview{Reason: FundsLeft}
 	}

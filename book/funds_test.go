@@ -15,9 +15,13 @@ func (s *story) fundsRecord(words []string) Record {
 	case words[0] == "end-funds" && len(words) == 2:
 		return FundsEnd{words[1]}
 	case (words[0] == "deposit" || words[0] == "withdraw") && len(words) == 5:
-		return Transfer{words[1], words[2], words[4], words[3], words[0] == "withdraw", "USD"}
+		return Transfer{words[1], words[2], words[4], words[3], words[0] == "withdraw", "USD", "", false}
+	case words[0] == "insist" && len(words) == 5:
+		return Transfer{words[1], words[2], words[4], words[3], true, "USD", "", true}
+	case words[0] == "transfer" && len(words) == 6:
+		return Transfer{words[1], words[2], words[5], words[4], true, "USD", words[3], false}
 	}
-	return nil
+	return s.feesRecord(words)
 }
 
 func (s *story) balances() (out string) {
@@ -39,7 +43,7 @@ func exactly(a Amount) *big.Rat {
 
 // decimal is a product of numbers, with so many decimals.
 func decimal(decimals int, factors ...int64) *big.Rat {
-	r, _ := new(big.Rat).SetString(fmt.Sprint("1e-", decimals))
+	r, _ := new(big.Rat).SetString(fmt.Sprint("1e", -decimals))
 	for _, f := range factors {
 		r.Mul(r, big.NewRat(f, 1))
 	}
@@ -74,6 +78,10 @@ func (m *Market) checkFunds() error {
 			add(fmt.Sprint(n, "'s hold of ", base), decimal(in.Decimals.Quantity(), -int64(o.Open), in.Lot))
 		} else if add(fmt.Sprint(n, "'s hold of ", quote), decimal(in.Decimals.Value(), -int64(o.Open), in.Lot, price, in.Tick)); price == 0 {
 			return fmt.Errorf("order %d waits without cover", o.ID)
+		} else {
+			value := decimal(in.Decimals.Value(), int64(o.Open), in.Lot, price, in.Tick)
+			fee := roundedFee(value, o.FeeBound, in.Decimals)
+			add(fmt.Sprint(n, "'s hold of ", quote), fee.Neg(fee))
 		}
 	}
 	for key, r := range left {
@@ -145,7 +153,7 @@ func TestCurrenciesOfInstruments(t *testing.T) {
 func TestOnlyTheNewestTransfersAreRemembered(t *testing.T) {
 	m := venueStory(t, 16).m
 	for i := range KeptTransfers + 1 {
-		Transfer{fmt.Sprint(i), "FIRM", "USD", "1", false, "USD"}.apply(m)
+		Transfer{fmt.Sprint(i), "FIRM", "USD", "1", false, "USD", "", false}.apply(m)
 	}
 	restored, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))
 	if err != nil || restored.Hash() != m.Hash() || restored.Booked("0") || m.Booked("0") || !restored.Booked("1") {

@@ -23,6 +23,9 @@ type InstrumentSpec struct {
 	// Base and Quote are its currencies; they may be empty.
 	Base  string `record:"base"`
 	Quote string `record:"quote"`
+	// MinValue is the least value of an order, in the units of Decimals.Fee; 0: there is none. It
+	// needs IsolationBehaviour.
+	MinValue int64 `record:"min_value"`
 }
 
 // InstrumentEntry is all that the market knows of an instrument's number.
@@ -79,7 +82,7 @@ func (r InstrumentChange) check(m *Market) (p Preview) {
 		return p
 	} else if r.Op == OpRemove {
 		return Preview{Orders: m.OpenOrders(number)}
-	} else if p.Reason = r.rejectReason(); p.Reason != NoReason {
+	} else if p.Reason = r.rejectReason(m.rules); p.Reason != NoReason {
 		return p
 	} else if number == 0 {
 		return Preview{Reason: m.ref.listingReason(m.limits.Instruments, r.InstrumentSpec)}
@@ -100,9 +103,13 @@ func (r InstrumentChange) check(m *Market) (p Preview) {
 }
 
 // rejectReason returns why no instrument can have these values.
-func (s *InstrumentSpec) rejectReason() Reason {
+func (s *InstrumentSpec) rejectReason(rules rulesVersion) Reason {
 	switch {
-	case !s.Decimals.Valid():
+	case s.MinValue != 0 && rules < IsolationBehaviour:
+		return UnknownRecord
+	case s.MinValue < 0:
+		return LimitInvalid
+	case !s.Decimals.Valid() || s.Decimals.Negative() && rules < IsolationBehaviour:
 		return DecimalsOutOfRange
 	case s.Tick < 1 || s.Tick > MaxFeedPrice:
 		return TickOutOfRange
@@ -136,6 +143,7 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	}
 	e := &m.ref.Entries[number]
 	e.ReferencePrice, e.Base, e.Quote, e.Complete = r.ReferencePrice, r.Base, r.Quote, true
+	e.MinValue, m.ledger.checksAll = r.MinValue, m.ledger.checksAll || r.MinValue != 0
 	if number != announced {
 		m.announce(number, MakeClientID(m.ref.Instruments[number].Symbol))
 	}
@@ -188,6 +196,7 @@ func (m *Market) addBook() {
 
 func (m *Market) removeInstrument(number uint16) {
 	m.ref.Retire(number)
+	m.venue.of[number].fees = feeSchedule{}
 	m.tradingState(number, StateHalted).Reason = InstrumentRemoved
 	m.changed(OfInstrument, number, m.ref.Entries[number].Name)
 	if m.orders.hasOrders(number) {

@@ -3,11 +3,13 @@ package book
 import (
 	"exchange/book/internal/risk"
 	"exchange/book/internal/state"
+	"exchange/book/internal/trades"
 )
 
-// ledger keeps the participants' accounts: their limits, their funds (ledger_funds.go), and the
-// transfers that were booked (ledger_transfers.go). It knows no order book and no session. The
-// market passes it participants' numbers and amounts (funds.go, risk.go, trade.go).
+// ledger keeps the participants' accounts: their limits, their funds (ledger_funds.go), their fees
+// (ledger_fees.go), and the transfers that were booked (ledger_transfers.go). It notes each change
+// of a balance (ledger_rows.go). It knows no order book and no session. The market passes it
+// participants' numbers and amounts (funds.go, fees.go, risk.go, trade.go).
 type ledger struct {
 	accounts []account // by participant
 	// marketCurrency is that of instruments without a quote; empty: no participant has funds.
@@ -15,6 +17,13 @@ type ledger struct {
 	funded         int // participants that have funds; derived
 	supplies       []Supply
 	booked         bookedTransfers
+	rows           newestRows
+	coverRequired  bool
+	// charges: an instrument has had fees. checksAll: cover has been required, or an instrument has
+	// had a MinValue. Both stay set, and spare all other markets the work.
+	charges, checksAll bool
+	// charged are the fees of the trade that the command has settled or taken back last.
+	charged trades.Fees
 }
 
 func newLedger(participants int) ledger { return ledger{accounts: make([]account, participants+1)} }
@@ -37,6 +46,7 @@ type ParticipantLimits struct {
 type account struct {
 	accountState
 	wallet
+	terms  AccountTerms
 	open   risk.Sum
 	orders int64
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"exchange/book/internal/state"
+	"exchange/book/internal/trades"
 )
 
 // A participant has funds from its first deposit on (ledger_transfers.go). Then:
@@ -14,7 +15,7 @@ import (
 //  2. An open order holds its cover, also a stop between its trigger and its entry (hold).
 //  3. A buy without a limit holds nothing while it matches, so each fill is checked (payable).
 //  4. A trade, its cancel and its correction move the balances (settle). Where the other side
-//     has no funds, the currency's Unfunded takes its place.
+//     has no funds, the currency's Unfunded takes its place. Each change is a row (book).
 //
 // Invariants, between commands: 0 <= Hold <= Total in each balance, and in each currency the sum of
 // all Totals and Unfunded is Deposited.
@@ -63,34 +64,54 @@ type wallet struct {
 	balances []Balance // by currency; the Holds are derived
 }
 
+// fewCurrencies is up to how many balances a search from the start is the fastest.
+const fewCurrencies = 8
+
+// find returns the balance of a currency; nil: there is none.
+func (w *wallet) find(currency string) *Balance {
+	if len(w.balances) <= fewCurrencies {
+		for i := range w.balances {
+			if b := &w.balances[i]; b.Currency == currency {
+				return b
+			}
+		}
+	} else if at, found := findCurrency(w.balances, currency); found {
+		return &w.balances[at]
+	}
+	return nil
+}
+
 func (w *wallet) balance(currency string) *Balance {
+	if b := w.find(currency); b != nil {
+		return b
+	}
 	return entryOf(&w.balances, Balance{Currency: currency})
 }
 func (l *ledger) supply(currency string) *Supply {
 	return entryOf(&l.supplies, Supply{Currency: currency})
 }
 
-// covers reports whether an amount is available.
-func (w *wallet) covers(currency string, amount Amount) bool {
-	var b Balance
-	if at, found := findCurrency(w.balances, currency); found {
-		b = w.balances[at]
+func (w *wallet) available(currency string) Amount {
+	if b := w.find(currency); b != nil {
+		return b.Available()
 	}
-	return !b.Available().Sub(amount).IsNegative()
+	return Amount{}
 }
 
-// currenciesOf returns the listed currencies, or else the halves of the name, or else the name and
-// the market's currency. A base has no dash or slash where the product id on REST has none.
+// covers reports whether an amount is available.
+func (w *wallet) covers(currency string, amount Amount) bool {
+	return !w.available(currency).Sub(amount).IsNegative()
+}
+
+// lacksFunds reports whether a participant may not trade until its first deposit.
+func (l *ledger) lacksFunds(a *account) bool {
+	return l.coverRequired && !a.funded && !a.terms.WithoutCover
+}
+
+func (l *ledger) inUse() bool { return len(l.booked.all) > 0 || l.charges }
+
 func (l *ledger) currenciesOf(s *InstrumentSpec) (base, quote string) {
-	base, quote, certain := SplitPair(s.Name)
-	likeShare := s.Decimals == 0 && s.Symbol == s.Name && s.Base == "" && s.Quote == ""
-	switch {
-	case likeShare && !certain:
-		base, quote = s.Name, ""
-	case base == "":
-		base = strings.ReplaceAll(strings.ReplaceAll(s.Name, "-", "_"), "/", "_")
-	}
-	return cmp.Or(s.Base, base), cmp.Or(s.Quote, quote, l.marketCurrency)
+	return s.Moves(l.marketCurrency)
 }
 
 // changesCurrencies reports whether a listing would give an instrument other currencies while funds
@@ -124,55 +145,89 @@ type product struct {
 // limit is a stop, which holds at its stop price, or a sell: no other one may wait.
 func (w *wallet) hold(p product, o *order, stop, sign int64) {
 	b := w.balance(p.paidWith[o.Side])
-	b.Hold = b.Hold.Add(p.cover(o.Kind, cmp.Or(o.Price, stop), int64(o.Open)).times(sign))
+	b.Hold = b.Hold.Add(p.cover(o.Kind, cmp.Or(o.Price, stop), int64(o.Open), o.FeeBound).times(sign))
 }
 
-// settlement is a trade as the ledger sees it. parties has the participants by side.
+// settlement is a trade as the ledger sees it. Its arrays are by side.
 type settlement struct {
 	match       uint64
 	parties     [2]uint16
+	instrument  uint16
+	orderIDs    [2]uint64
 	price, lots int64
+	fees        trades.Fees
 }
 
-// leg is a change of one balance. Its wallet is nil if it goes to Unfunded.
+// leg is a change of one balance by a trade, or by one of its fees.
 type leg struct {
-	wallet   *wallet
-	currency string
-	amount   Amount
+	participant uint16
+	fee         bool
+	order       uint64
+	currency    string
+	amount      Amount
 }
 
-// legsOf returns the legs by which a trade's seller delivers a quantity, and its buyer pays a
-// value.
-func (l *ledger) legsOf(p *product, s *settlement, qty, value Amount) [4]leg {
-	var of [2]*wallet
-	for side, participant := range s.parties {
-		if w := &l.accounts[participant].wallet; w.funded && s.match > w.since {
-			of[side] = w
+// maxLegs are those of a trade with two fees.
+const maxLegs = 8
+
+// appendLegs appends the legs by which a trade's seller delivers, its buyer pays, and both pay
+// their fees. In this order no balance falls below 0: the payee pays a rebate last.
+func appendLegs(legs []leg, p *product, s *settlement) []leg {
+	qty, value := p.quantity(s.lots), p.value(uint64(s.price)*uint64(s.lots))
+	base, quote, buyer, seller := p.paidWith[Sell], p.paidWith[Buy], s.parties[Buy], s.parties[Sell]
+	legs = append(legs, leg{seller, false, s.orderIDs[Sell], base, qty.negated()},
+		leg{buyer, false, s.orderIDs[Buy], base, qty},
+		leg{buyer, false, s.orderIDs[Buy], quote, value.negated()}, leg{seller, false, s.orderIDs[Sell], quote, value})
+	first := Buy
+	if s.fees.Amounts[Buy] < 0 {
+		first = Sell
+	}
+	for _, side := range [...]Side{first, 1 - first} {
+		if s.fees.Amounts[side] != 0 {
+			fee := p.feeAmount(s.fees.Amounts[side])
+			legs = append(legs, leg{s.parties[side], true, s.orderIDs[side], quote, fee.negated()},
+				leg{uint16(s.fees.Payee), true, 0, quote, fee})
 		}
 	}
-	base, quote := p.paidWith[Sell], p.paidWith[Buy]
-	return [...]leg{
-		{of[Sell], base, qty.negated()}, {of[Buy], base, qty},
-		{of[Buy], quote, value.negated()}, {of[Sell], quote, value},
-	}
+	return legs
 }
 
-// involvesFunds reports whether a party has funds. Only then may settle and reversalReason be
-// called.
+// movedBy reports whether a trade moves the wallet's balances, and not the currencies' Unfunded.
+func (w *wallet) movedBy(match uint64) bool { return w.funded && match > w.since }
+
+// involvesFunds reports whether a party has funds, or the market has had fees. Only then may settle
+// and reversalReason be called.
 func (l *ledger) involvesFunds(parties [2]uint16) bool {
-	return l.funded != 0 && (l.accounts[parties[Buy]].funded || l.accounts[parties[Sell]].funded)
+	return l.funded != 0 && (l.accounts[parties[Buy]].funded || l.accounts[parties[Sell]].funded || l.charges)
 }
 
-// settle moves the balances by a trade (sign 1), or back (sign -1).
+// book changes a balance, and returns its row for the caller to complete.
+func (l *ledger) book(participant uint16, currency string, amount Amount, kind LedgerKind) *LedgerRow {
+	b, row := l.accounts[participant].balance(currency), l.rows.add()
+	b.Total = b.Total.Add(amount)
+	row.Kind, row.Participant, row.Currency, row.Amount, row.Balance = kind, participant, currency, amount, b.Total
+	return row
+}
+
+// settle moves the balances by a trade (sign 1), or back in the reverse order (sign -1).
 func (l *ledger) settle(p product, s settlement, sign int64) {
-	qty, value := p.quantity(s.lots), p.value(uint64(s.price)*uint64(s.lots))
-	for _, one := range l.legsOf(&p, &s, qty.times(sign), value.times(sign)) {
-		if one.wallet != nil {
-			b := one.wallet.balance(one.currency)
-			b.Total = b.Total.Add(one.amount)
-		} else if !planted("participants without funds pay nothing") {
+	legs, ofTrade := appendLegs(make([]leg, 0, maxLegs), &p, &s), LedgerTrade
+	if sign < 0 {
+		slices.Reverse(legs)
+		ofTrade = LedgerTradeCancel
+	}
+	for i := range legs {
+		one, kind := &legs[i], ofTrade
+		if one.fee {
+			kind = LedgerFee
+		}
+		switch {
+		case l.accounts[one.participant].movedBy(s.match):
+			row := l.book(one.participant, one.currency, one.amount.times(sign), kind)
+			row.Cancel, row.Instrument, row.Match, row.OrderID = sign < 0, s.instrument, s.match, one.order
+		case !planted("participants without funds pay nothing"):
 			supply := l.supply(one.currency)
-			supply.Unfunded = supply.Unfunded.Add(one.amount)
+			supply.Unfunded = supply.Unfunded.Add(one.amount.times(sign))
 		}
 	}
 }
@@ -185,16 +240,20 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 			return TradeBeforeFunds
 		}
 	}
-	legs := l.legsOf(&p, &s, p.quantity(lots).Sub(p.quantity(s.lots)),
-		p.value(uint64(price*lots)).Sub(p.value(uint64(s.price)*uint64(s.lots))))
+	legs := appendLegs(nil, &p, &s)
+	for i := range legs {
+		legs[i].amount = legs[i].amount.negated()
+	}
+	s.price, s.lots, s.fees = price, lots, p.feesAt(s.fees, price, lots)
+	legs = appendLegs(legs, &p, &s)
 	for _, one := range legs {
 		var need Amount
 		for _, same := range legs { // both sides may be one participant's
-			if same.wallet == one.wallet && same.currency == one.currency {
+			if same.participant == one.participant && same.currency == one.currency {
 				need = need.Sub(same.amount)
 			}
 		}
-		if one.wallet != nil && !one.wallet.covers(one.currency, need) {
+		if w := &l.accounts[one.participant].wallet; w.movedBy(s.match) && !w.covers(one.currency, need) {
 			return FundsGone
 		}
 	}
@@ -203,7 +262,7 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 
 // fundsSection returns the section of the funds, which is also hashed.
 func (l *ledger) fundsSection(participants int) state.Section {
-	return state.Section{Name: "funds", Empty: len(l.booked.all) == 0, Code: func(c *state.Codec) { l.codeFunds(c, participants) }}
+	return state.Section{Name: "funds", Empty: !l.inUse(), Code: func(c *state.Codec) { l.codeFunds(c, participants) }}
 }
 
 // codeFunds leaves out the supplies and balances that are 0.

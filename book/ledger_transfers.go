@@ -10,9 +10,9 @@ import (
 // KeptTransfers is of how many of the newest transfers the market knows the ids.
 const KeptTransfers = 1 << 16
 
-// Transfer is the change record of a deposit or a withdrawal. A participant's first deposit gives
-// it funds (ledger_funds.go). A participant that was removed keeps its balances, and can withdraw
-// them.
+// Transfer is the change record of a deposit, a withdrawal, or a transfer between two participants.
+// The first amount that a participant gets gives it funds (ledger_funds.go). A participant that was
+// removed keeps its balances, and can withdraw them.
 type Transfer struct {
 	// ID makes the record safe to repeat: with the id of a booked transfer it is done without a
 	// change if its terms are the same, and refused otherwise.
@@ -25,12 +25,16 @@ type Transfer struct {
 	// MarketCurrency is that of instruments that name none. It counts only while no participant has
 	// funds.
 	MarketCurrency string `record:"market_currency"`
+	// To is the participant that gets what is withdrawn; empty: the amount leaves the market.
+	// Insist lets more of a currency leave than was deposited. Both need IsolationBehaviour.
+	To     string `record:"to"`
+	Insist bool   `record:"insist"`
 }
 
 // digest returns the digests of a transfer's id and terms.
 func (r *Transfer) digest(amount Amount) (b bookedTransfer) {
 	id := sha256.Sum256([]byte(r.ID))
-	terms := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %t", r.Participant, r.Currency, amount, r.Withdraw))
+	terms := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %t%s", r.Participant, r.Currency, amount, r.Withdraw, r.To))
 	return bookedTransfer{transferID(id[:16]), [8]byte(terms[:8])}
 }
 
@@ -48,11 +52,19 @@ type holder struct {
 	retired, hasOrders bool
 }
 
-// transferReason returns the reject reason if a transfer cannot be booked.
-func (l *ledger) transferReason(r *Transfer, h holder) Reason {
+// transferReason returns the reject reason if a transfer of a participant cannot be booked. to is
+// the participant that To names.
+func (l *ledger) transferReason(r *Transfer, h, to holder, rules rulesVersion) Reason {
 	amount, err := ParseAmount(r.Amount)
 	digest, w := r.digest(amount), &l.accounts[h.number].wallet
+	gets := h
+	if r.Withdraw {
+		gets = to
+	}
+	hasFunds := l.accounts[gets.number].funded
 	switch terms, booked := l.booked.terms[digest.id]; {
+	case rules < IsolationBehaviour && (r.To != "" || r.Insist):
+		return UnknownRecord
 	case !isName(r.ID):
 		return NameInvalid
 	case err != nil || amount == Amount{}:
@@ -60,36 +72,64 @@ func (l *ledger) transferReason(r *Transfer, h holder) Reason {
 	case booked && terms != digest.terms:
 		return TransferIDUsed
 	case booked:
-	case h.number == 0 || !r.Withdraw && h.retired && !w.funded:
+	case r.To != "" && (!r.Withdraw || r.To == r.Participant):
+		return MalformedRecord
+	case h.number == 0 || r.To != "" && to.number == 0 || gets.retired && !hasFunds:
 		return UnknownParticipant
 	case !isCurrency(r.Currency) || l.funded == 0 && !r.Withdraw && !isCurrency(r.MarketCurrency):
 		return CurrencyInvalid
 	case r.Withdraw && !w.covers(r.Currency, amount):
 		return InsufficientFunds
-	case !w.funded && h.hasOrders:
+	case gets.hasOrders && !hasFunds:
 		return OrdersWithoutFunds
+	case r.Withdraw && r.To == "" && !r.Insist && rules >= IsolationBehaviour &&
+		l.deposited(r.Currency).Sub(amount).IsNegative():
+		return NotDeposited
 	}
 	return NoReason
 }
 
+// deposited returns all deposits of a currency less all withdrawals.
+func (l *ledger) deposited(currency string) Amount {
+	if at, found := findCurrency(l.supplies, currency); found {
+		return l.supplies[at].Deposited
+	}
+	return Amount{}
+}
+
 // transfer books a transfer that transferReason has passed, unless it is booked already.
-func (l *ledger) transfer(r *Transfer, participant uint16, lastMatch uint64) {
+func (l *ledger) transfer(r *Transfer, participant, to uint16, lastMatch uint64) {
 	if l.isBooked(r.ID) && !planted("a repeated transfer is booked again") {
 		return
 	}
 	amount, _ := ParseAmount(r.Amount)
-	if l.booked.add(r.digest(amount)); r.Withdraw {
-		amount = amount.negated()
+	l.booked.add(r.digest(amount))
+	move := func(participant, counterparty uint16, amount Amount, kind LedgerKind) {
+		l.giveFunds(participant, r.MarketCurrency, lastMatch)
+		row := l.book(participant, r.Currency, amount, kind)
+		row.TransferID, row.Counterparty = r.ID, counterparty
+		s := l.supply(r.Currency)
+		s.Deposited = s.Deposited.Add(amount)
 	}
-	w := &l.accounts[participant].wallet
-	if !w.funded {
+	switch {
+	case r.To != "":
+		move(participant, to, amount.negated(), LedgerTransfer)
+		move(to, participant, amount, LedgerTransfer)
+	case r.Withdraw:
+		move(participant, 0, amount.negated(), LedgerWithdrawal)
+	default:
+		move(participant, 0, amount, LedgerDeposit)
+	}
+}
+
+// giveFunds lets the trades after lastMatch move a participant's balances, unless it has funds.
+func (l *ledger) giveFunds(participant uint16, marketCurrency string, lastMatch uint64) {
+	if w := &l.accounts[participant].wallet; !w.funded {
 		if l.funded++; l.funded == 1 {
-			l.marketCurrency = r.MarketCurrency
+			l.marketCurrency = marketCurrency
 		}
 		w.funded, w.since = true, lastMatch
 	}
-	b, s := w.balance(r.Currency), l.supply(r.Currency)
-	b.Total, s.Deposited = b.Total.Add(amount), s.Deposited.Add(amount)
 }
 
 // endFunds ends the funds of a participant whose balances are 0. It reports whether those were the

@@ -116,6 +116,9 @@ func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 	m.orders.SetID(slot, o, c.Session, m.counters.order)
 	o.Ref, o.Price, o.Notional, o.Kind = m.counters.ref, price, 0, c.kind()
 	o.Qty, o.Open = uint32(c.Qty), uint32(c.Qty)
+	if m.ledger.charges {
+		o.FeeBound = feeBoundOf(m, c.Session, c.Instrument)
+	}
 	if stops.has(c.Type) || detailed(c) {
 		m.giveTerms(slot)
 	}

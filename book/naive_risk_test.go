@@ -276,6 +276,8 @@ func (n *naive) transfer(r *Transfer) Reason {
 	switch {
 	case r.Withdraw && (!f.funded || amount > n.availableTo(f, currency, nil)):
 		return InsufficientFunds
+	case r.Withdraw && n.work.on && amount > n.deposited[currency]:
+		return NotDeposited
 	case r.Withdraw:
 		amount = -amount
 	case f.funded:
@@ -285,6 +287,7 @@ func (n *naive) transfer(r *Transfer) Reason {
 		f.funded, f.since, f.balances = true, n.lastMatch, map[uint16]int64{}
 	}
 	f.balances[currency] += amount
+	n.deposited[currency] += amount
 	return NoReason
 }
 

@@ -36,6 +36,7 @@ type naive struct {
 	listings    [4]naiveListing // by instrument
 	closes      [4]naiveTrade   // the last trade before today
 	accounts    [4]naiveFirm
+	deposited   [10]int64 // by currency, as a firm's balances
 	hasCalendar bool
 	records     RecordReader
 	breached    int64 // the value of the limit that was checked last

@@ -62,7 +62,8 @@ func (f *flow) found(m *Market) {
 		f.propose(f.instrumentRules(i))
 	}
 	for _, currency := range []string{"USD", "I1", "I2"} {
-		f.propose(Transfer{"first " + currency, "SISTER", currency, map[bool]string{true: "20000", false: "300"}[currency == "USD"], false, "USD"})
+		f.propose(Transfer{"first " + currency, "SISTER", currency,
+			map[bool]string{true: "20000", false: "300"}[currency == "USD"], false, "USD", "", false})
 	}
 }
 
@@ -109,7 +110,8 @@ func (f *flow) venueCommand() (c Command, is bool) {
 		one := func(which int, limit int64) int64 { return map[int]int64{which: limit}[k%6] } // or none
 		f.propose(ParticipantRules{firm, ParticipantLimits{one(0, 10), one(1, 5e9), one(2, 3e10), one(3, 100), one(4, 20)}})
 	case k < 985:
-		t := Transfer{fmt.Sprint(n.index), oneOf(r, "SISTER", "SISTER", "SISTER", "STRANGER"), "USD", fmt.Sprint(1 + r.IntN(10_000)), r.IntN(3) == 0, "USD"}
+		t := Transfer{fmt.Sprint(n.index), oneOf(r, "SISTER", "SISTER", "SISTER", "STRANGER"), "USD",
+			fmt.Sprint(1 + r.IntN(10_000)), r.IntN(3) == 0, "USD", "", false}
 		if r.IntN(2) == 0 {
 			t.Currency, t.Amount = fmt.Sprint("I", i), fmt.Sprint(1+r.IntN(300))
 		}

@@ -1,11 +1,17 @@
 package book
 
+import (
+	"cmp"
+	"math"
+)
+
 // A market order over HTTP may have funds: a sum that bounds its fills. It gets the quantity that
 // the funds pay for. From IsolationBehaviour on:
 //
 //  1. The checks that need no quantity come first.
 //  2. The order is sized by the displayed book, and the limits are checked with that size.
 //  3. Only if its first fill is certain, it is sized again by the whole book.
+//     A sale is for no more than its owner has, and the funds of a buy include its fee.
 //  4. No fill takes it beyond its funds (payable), since the book may change before its turn.
 
 // sizing is about the order with funds that is being entered.
@@ -26,7 +32,13 @@ func (m *Market) sizeByFunds() Reason {
 		}
 		return NoReason
 	}
-	s := m.cmd.newPurse(&m.ref, m.sizing.most)
+	if w := m.accountOf(c.Session); c.Side == Sell && w.funded {
+		p := m.product(c.Instrument)
+		if has := p.lotsIn(w.available(p.paidWith[Sell])); has > 0 {
+			m.sizing.most = min(cmp.Or(m.sizing.most, has), has)
+		}
+	}
+	s := newPurse(m, m.sizing.most)
 	for l := range m.knownLevels(c.Instrument, 1-c.Side) {
 		if !s.take(l.Price, l.Shown) {
 			break
@@ -34,6 +46,9 @@ func (m *Market) sizeByFunds() Reason {
 	}
 	shown := s.size()
 	if c.Qty = shown; shown < 1 {
+		return QuantityOutOfRange
+	} else if s.largest = math.MaxInt64; s.size() > shown {
+		c.Qty = s.size()
 		return QuantityOutOfRange
 	}
 	if why := breached(); why != NoReason || !m.tradesAtOnce() {
@@ -47,9 +62,9 @@ func (m *Market) sizeByFunds() Reason {
 
 // tradesAtOnce reports whether the command's order with funds is certain to get a fill.
 func (m *Market) tradesAtOnce() bool {
-	c, l := m.cmd, &m.ref.Instruments[m.cmd.Instrument]
+	c := m.cmd
 	var o order
-	o.Kind, o.Open = c.kind(), 1
+	o.Kind, o.Open, o.FeeBound = c.kind(), 1, feeBoundOf(m, c.Session, c.Instrument)
 	first := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side])
 	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.own(&o, first) && n < maxKnownLevels; n++ {
 		first = m.orders.After(first)
@@ -58,14 +73,14 @@ func (m *Market) tradesAtOnce() bool {
 		return false
 	}
 	r, price := m.venue.reachOf(&m.ref, &o), m.order(first).Price
-	return r.has(price) && m.payable(&o, max(int64(c.Funds())/l.Tick/l.Lot, 1), price, 1) == 1
+	return r.has(price) && m.payable(&o, max(newPurse(m, 0).left, 1), price, 1) == 1
 }
 
 // wholeSize returns how many lots the command's funds pay for among all orders of the book, in so
 // many steps. All-or-none orders are left out, as in match: they could make a sale bring more than
 // the funds.
 func (m *Market) wholeSize(most int64, steps int) int64 {
-	c, s := m.cmd, m.cmd.newPurse(&m.ref, most)
+	c, s := m.cmd, newPurse(m, most)
 	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
 		o := m.order(slot)
 		qty := int64(o.Open)
@@ -92,9 +107,11 @@ type purse struct {
 	most, largest int64
 }
 
-func (c *Command) newPurse(ref *catalog, most int64) purse {
-	l := &ref.Instruments[c.Instrument]
-	return purse{left: int64(c.Funds()) / l.Tick / l.Lot, most: most, largest: l.MaxQty}
+// newPurse returns the purse of the command's order.
+func newPurse(m *Market, most int64) purse {
+	c := m.cmd
+	left := m.ref.units(c.Instrument).spendable(int64(c.Funds()), c.Side, feeBoundOf(m, c.Session, c.Instrument))
+	return purse{left: left, most: most, largest: m.ref.Instruments[c.Instrument].MaxQty}
 }
 
 // take counts a quantity at a price, and reports whether more is needed.

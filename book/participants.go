@@ -50,6 +50,8 @@ func (r ParticipantChange) check(m *Market) (p Preview) {
 	number, exists := m.ref.ByName(r.Name)
 	switch p.Reason = r.Op.rejectReason(exists); {
 	case p.Reason != NoReason:
+	case r.Op == OpRemove && m.venue.paysFeesTo(number):
+		p.Reason = GetsFees
 	case r.Op == OpRemove:
 		p.Orders = m.sessions.OpenOrdersOf(number)
 	case !exists && !isName(r.Name) || !isWord(r.Group, MaxName):
@@ -97,6 +99,7 @@ func (r ParticipantChange) apply(m *Market) Reason {
 	if p.Retired {
 		m.removeAPIKeys(r.Name)
 		m.ledger.accounts[number].ParticipantLimits = ParticipantLimits{}
+		m.ledger.accounts[number].terms = AccountTerms{}
 		m.retire(sweep{whose: ofParticipant, of: number, why: ParticipantRemoved})
 	}
 	return NoReason

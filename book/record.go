@@ -47,6 +47,9 @@ var recordKinds = [...]recordKind{
 	14: {VenueBehaviour, reflect.TypeFor[APIKeyChange]()},
 	15: {VenueBehaviour, reflect.TypeFor[Transfer]()},
 	16: {VenueBehaviour, reflect.TypeFor[FundsEnd]()},
+	17: {IsolationBehaviour, reflect.TypeFor[InstrumentFees]()},
+	18: {IsolationBehaviour, reflect.TypeFor[ParticipantTerms]()},
+	19: {IsolationBehaviour, reflect.TypeFor[CoverRule]()},
 }
 
 // recordFields has the fields of each kind.

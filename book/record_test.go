@@ -85,7 +85,8 @@ func TestRecordsNeedTheirRules(t *testing.T) {
 }
 
 func TestRecordsHaveNamedFields(t *testing.T) {
-	kinds := []reflect.Kind{reflect.String, reflect.Int64, reflect.Uint8, reflect.Uint16, reflect.Uint64, reflect.Bool}
+	kinds := []reflect.Kind{reflect.String, reflect.Int32, reflect.Int64, reflect.Uint8, reflect.Uint16,
+		reflect.Uint64, reflect.Bool}
 	for i, kind := range recordKinds[1:] {
 		names := map[string]bool{"": true}
 		for _, f := range recordFields[i+1] {

@@ -221,7 +221,9 @@ func (m *Market) leave(slot uint32) requeued {
 func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued) {
 	c, o := m.cmd, m.order(slot)
 	cum, old := o.cum(), o.Ref
-	m.counters.ref++
+	if m.counters.ref++; m.ledger.charges {
+		o.FeeBound = feeBoundAfter(m, o, price, c.Qty)
+	}
 	o.Ref, o.Price, o.Qty, o.Open = m.counters.ref, price, uint32(c.Qty), uint32(c.Qty)-cum
 	if o.Marks&levels.HasTerms != 0 {
 		t := m.orders.Terms(slot)

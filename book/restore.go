@@ -57,6 +57,7 @@ func (m *Market) restore(src []byte, stop func() bool) (*Market, error) {
 		m.venue.shareRevisions(&m.ref)
 		m.relink(c)
 	}
+	m.ledger.rows.restored = m.counters.index * state.Flag(m.ledger.inUse())
 	switch {
 	case len(c.Bytes) != 0:
 		c.Fail("%d bytes too many", len(c.Bytes))

@@ -116,6 +116,7 @@ func (r ParticipantRules) apply(m *Market) Reason {
 // renewAccount clears the account of a number that goes to another participant.
 func (m *Market) renewAccount(participant uint16) {
 	m.endFunds(participant)
+	m.ledger.rows.forget(participant)
 	m.ledger.accounts[participant].accountState = accountState{}
 	for _, v := range m.venue.of {
 		if v.positions.Get(participant).Net != 0 {
@@ -220,7 +221,7 @@ type proposal struct {
 // hasLimits reports whether limits or funds apply to a session's orders in an instrument.
 func (m *Market) hasLimits(session, instrument uint16) bool {
 	a := m.accountOf(session)
-	return m.venue.of[instrument].limited || a.limited() || a.funded
+	return m.venue.of[instrument].limited || a.limited() || a.funded || m.ledger.checksAll
 }
 
 // changeReason returns the first limit that an order would breach with new terms. A replacement
@@ -322,7 +323,9 @@ func (ve *venue) breach(why Reason, limit int64) Reason {
 }
 
 // IsLimit reports whether a reason is the breach of a limit, whose value Event.Limit gives.
-func (r Reason) IsLimit() bool { return r >= OutsideCollar && r <= AboveMaxOrderRate }
+func (r Reason) IsLimit() bool {
+	return r >= OutsideCollar && r <= AboveMaxOrderRate || r == BelowMinValue
+}
 
 // because gives an event its reason, with the value of the limit if one was breached.
 func (ve *venue) because(e *Event, why Reason) { e.setReason(why, ve.breached) }
@@ -336,6 +339,8 @@ func (r Reason) LimitDecimals(d Decimals) int {
 		return d.Quantity()
 	case AboveMaxValue, AboveMaxOpenValue, AboveMaxDayValue:
 		return MoneyDecimals
+	case BelowMinValue:
+		return d.Fee()
 	}
 	return 0
 }

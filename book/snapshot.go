@@ -88,6 +88,9 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.ledger.fundsSection(m.NumParticipants()),
 		m.blotters.section(sessions, m.NumInstruments()),
 		state.Section{Name: "matching", Empty: !m.rules.bounded(), Code: m.codeMatching},
+		termsSection(m),
+		feesSection(m),
+		m.ref.MinValuesSection(),
 	)
 }
 

@@ -14,7 +14,8 @@ import (
 
 // partFiles has the files of each part that must not know Market.
 var partFiles = map[string][]string{
-	"ledger":   {"ledger.go", "ledger_funds.go", "ledger_transfers.go", "amount.go"},
+	"ledger": {"ledger.go", "ledger_funds.go", "ledger_transfers.go", "ledger_fees.go", "ledger_rows.go",
+		"amount.go"},
 	"blotters": {"blotter.go"},
 	"delivery": {"delivery.go", "delivery_period.go", "delivery_queue.go"},
 	"capture":  {"capture.go"},

@@ -114,7 +114,7 @@ func (m *Market) trigger(slot uint32) {
 			return
 		}
 	}
-	if o := m.order(slot); m.buysWithoutCover(o) && !m.canPay(o, m.costNow(o)) {
+	if o := m.order(slot); m.buysWithoutCover(o) && !m.canPay(o, m.costNow(o), 1) {
 		m.drop(slot, InsufficientFunds)
 		return
 	}

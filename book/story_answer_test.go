@@ -45,6 +45,9 @@ func (s *story) event(e *Event) string {
 	}
 	if e.Match != 0 {
 		add("traded %d@%d match=%d", e.LastQty, e.LastPrice, e.Match)
+		if e.Fee != 0 {
+			add("fee=%d", e.Fee)
+		}
 		if e.Resting {
 			add("resting")
 		}

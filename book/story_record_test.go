@@ -42,7 +42,8 @@ func (s *story) record(words []string) Record {
 	switch name := words[2]; words[1] {
 	case "instrument":
 		r = InstrumentChange{InstrumentSpec{name, text("symbol", ""), MakeDecimals(int(number("decimals", "4")), int(number("quantity_decimals", "0"))), number("tick", "100"),
-			number("lot", "1"), number("reference", "0"), text("base", ""), text("quote", "")}, op}
+			number("lot", "1"), number("reference", "0"), text("base", ""), text("quote", ""),
+			number("min_value", "0")}, op}
 	case "participant":
 		r = ParticipantChange{ParticipantSpec{name, text("group", "")}, op}
 	case "session":
@@ -92,7 +93,9 @@ func (s *story) reference() string {
 	}
 	for n := range uint16(s.m.NumInstruments()) {
 		e := s.m.InstrumentEntry(n + 1)
-		line(e.Retired, "instrument %d %v %c locate=%d revision=%d pending=%d,%d complete=%v", n+1, e.InstrumentSpec, s.m.Instrument(n+1).State,
+		spec := strings.Replace(fmt.Sprint(e.InstrumentSpec), " 0}", "}", 1) // without a least value of 0
+		line(e.Retired, "instrument %d %v %c locate=%d revision=%d pending=%d,%d complete=%v", n+1, spec,
+			s.m.Instrument(n+1).State,
 			e.Locate, e.Revision, e.PendingTick, e.PendingLot, e.Complete)
 	}
 	for n := range uint16(s.m.NumParticipants()) {

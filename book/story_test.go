@@ -102,6 +102,8 @@ func (s *story) run(d *datadriven.TestData) string {
 			v.LastQty, v.Last, v.Open, v.High, v.Low, v.Trades, v.Volume, v.NotionalLo)
 	case "balances":
 		return s.balances()
+	case "ledger":
+		return s.ledgerRows()
 	case "exposure":
 		return s.exposure()
 	case "units":
@@ -136,6 +138,8 @@ func (s *story) open(d *datadriven.TestData) {
 			s.limits.PriceNodes = n
 		case "sessions":
 			s.limits.Sessions = n
+		case "participants":
+			s.limits.Participants = n
 		case "channels":
 			s.limits.Channels = n
 		case "qty":

@@ -29,8 +29,10 @@ func roll(h uint64, time int64, c *Command, events []Event) uint64 {
 		h = rollSoft(h, time, c, events)
 	}
 	h = hashAdded(h, 0, c.added())
-	for i := 0; eventWords > fixedEventWords && i < len(events); i++ {
-		h = hashAdded(h, i+1, events[i].added())
+	for i := range events {
+		if e := &events[i]; e.Fee|e.SellFee != 0 { // all added fields
+			h = hashAdded(h, i+1, e.added())
+		}
 	}
 	return h
 }

@@ -35,7 +35,7 @@ var reasonTexts = [reasons]string{
 	InstrumentNameInvalid:    "an instrument's name has 1 to 20 printable characters without blanks",
 	SymbolTaken:              "another instrument has that name or feed symbol",
 	CurrencyInvalid:          "a currency has up to 20 printable characters without blanks",
-	DecimalsOutOfRange:       "a price has 0 to 10 decimals, a quantity 0 to 8",
+	DecimalsOutOfRange:       "a price has -6 to 10 decimals, a quantity -6 to 8",
 	ReferencePriceOutOfRange: "reference price out of range",
 	FixedAtListing:           "decimals and feed symbol are fixed at listing: remove the instrument and add it again",
 	CredentialsChanged:       "the credentials were changed or removed",
@@ -88,6 +88,11 @@ var reasonTexts = [reasons]string{
 	TooManyFills:         "more than 4,096 fills would have to happen at once: split the order",
 	ShareOfAllOrNoneFull: "participant has used its share of the instrument's all-or-none orders",
 	ShareOfLevelsFull:    "participant has used its share of the instrument's price levels",
+
+	BelowMinValue: "value is below the instrument's min_value",
+	NotDeposited:  "more would be withdrawn of the currency than was ever deposited",
+	FeesInvalid:   "a fee is from -10 % to 10 %, and needs a participant that gets it",
+	GetsFees:      "the fees of an instrument go to the participant: change its fees_to first",
 }
 
 // String returns the reason in words that a FIX Text (58) can carry.
@@ -108,7 +113,7 @@ func (e *Event) ReasonText(d Decimals) string {
 	switch e.Reason {
 	case OutsideCollar:
 		before, least = ", which ends at ", min(places, 2)
-	case AboveMaxValue, AboveMaxOpenValue, AboveMaxDayValue:
+	case AboveMaxValue, AboveMaxOpenValue, AboveMaxDayValue, BelowMinValue:
 		least = 2
 	}
 	return e.Reason.String() + before + fixedpoint.Format(e.Limit(), places, least)

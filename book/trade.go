@@ -19,11 +19,13 @@ type Trade struct {
 	ClientIDs [2]ClientID
 	Sessions  [2]uint16
 	Cancelled bool
+	Fees      TradeFees
 }
 
 func exportedTrade(t *trades.Trade) Trade {
 	return Trade{t.Match, t.Time, t.Price, int64(t.Qty), t.Instrument, t.Code, Side(t.Resting), t.Orders,
-		[2]ClientID{ClientID(t.ClientIDs[Buy]), ClientID(t.ClientIDs[Sell])}, t.Sessions, t.Cancelled != 0}
+		[2]ClientID{ClientID(t.ClientIDs[Buy]), ClientID(t.ClientIDs[Sell])}, t.Sessions, t.Cancelled != 0,
+		exportedFees(&t.Fees)}
 }
 
 // TradesFrom appends up to n of the kept trades whose match numbers are at least from, oldest
@@ -62,6 +64,9 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	if t.Index = m.counters.index; other.Session == resting.Session {
 		t.Reports[other.Side&1]++
 	}
+	if m.ledger.charges {
+		chargeFees(m, t, resting, other)
+	}
 	m.movePositions(t, 1)
 }
 
@@ -70,21 +75,29 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 // here.
 func (m *Market) addTrade(e *Event, match uint64, price int64, qty uint32, resting bool) {
 	e.Match, e.LastPrice, e.LastQty, e.Resting = match, price, int64(qty), resting
+	e.Fee = m.ledger.charged.Amounts[e.Side&1]
+}
+
+func partiesOf(m *Market, t *trades.Trade) [2]uint16 {
+	return [2]uint16{m.sessions.All[t.Sessions[Buy]].Participant, m.sessions.All[t.Sessions[Sell]].Participant}
 }
 
 func (m *Market) settlementOf(t *trades.Trade) settlement {
-	parties := [2]uint16{m.sessions.All[t.Sessions[Buy]].Participant, m.sessions.All[t.Sessions[Sell]].Participant}
-	return settlement{match: t.Match, parties: parties, price: t.Price, lots: int64(t.Qty)}
+	return settlement{t.Match, partiesOf(m, t), t.Instrument, t.Orders, t.Price, int64(t.Qty), t.Fees}
 }
 
 // movePositions moves positions, traded values and funds by a trade (sign 1), or back (sign -1).
 func (m *Market) movePositions(t *trades.Trade, sign int64) {
-	s, u := m.settlementOf(t), m.ref.units(t.Instrument)
-	if m.ledger.involvesFunds(s.parties) {
-		m.ledger.settle(m.product(t.Instrument), s, sign)
+	parties, u := partiesOf(m, t), m.ref.units(t.Instrument)
+	if m.ledger.charges {
+		m.ledger.charged = t.Fees
 	}
-	qty, positions := s.lots*u.lot, &m.venue.of[t.Instrument].positions
-	m.ledger.countTraded(s.parties, sign*u.decimals.money(s.price*u.tick*qty))
-	positions.Of(s.parties[Buy]).Net += sign * qty
-	positions.Of(s.parties[Sell]).Net -= sign * qty
+	if m.ledger.involvesFunds(parties) {
+		m.ledger.rows.begin(m.counters.index, m.counters.time)
+		m.ledger.settle(m.product(t.Instrument), m.settlementOf(t), sign)
+	}
+	qty, positions := int64(t.Qty)*u.lot, &m.venue.of[t.Instrument].positions
+	m.ledger.countTraded(parties, sign*u.decimals.money(t.Price*u.tick*qty))
+	positions.Of(parties[Buy]).Net += sign * qty
+	positions.Of(parties[Sell]).Net -= sign * qty
 }

@@ -52,6 +52,7 @@ type StoredTrade struct {
 	Low     int64  `record:"low"`
 	Last    int64  `record:"last"`
 	LastQty int64  `record:"last_qty"`
+	TradeFees
 }
 
 // trade returns the record's trade, or why it has none.
@@ -74,14 +75,15 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	}
 	return &trades.Trade{Match: r.Match, Price: r.TradePrice, Qty: uint32(r.TradeQty), Instrument: r.Instrument,
 		Orders: [2]uint64{r.BuyOrder, r.SellOrder}, Sessions: [2]uint16{r.BuySession, r.SellSession},
-		Index: r.Index, Reports: [2]uint64{r.BuyReport, r.SellReport},
+		Index: r.Index, Fees: r.kept(), Reports: [2]uint64{r.BuyReport, r.SellReport},
 		ClientIDs: [2]clientid.ID{clientid.ID(MakeClientID(r.BuyClientID)), clientid.ID(MakeClientID(r.SellClientID))}}, NoReason
 }
 
 // fits reports whether the instrument can have had such a trade.
 func (s *StoredTrade) fits(m *Market) bool {
 	l := &m.ref.Instruments[s.Instrument]
-	return s.Through <= m.counters.match && min(s.TradePrice, s.TradeQty) > 0 && min(s.Low, s.Last, s.LastQty) >= 0 &&
+	return s.possible(m) && s.Through <= m.counters.match && min(s.TradePrice, s.TradeQty) > 0 &&
+		min(s.Low, s.Last, s.LastQty) >= 0 &&
 		max(s.TradePrice, s.High, s.Last) <= l.MaxPrice && s.Low <= s.Open && s.Open <= s.High &&
 		s.TradeQty <= l.MaxQty && uint64(s.TradeQty) <= l.Day.Volume && l.Day.Trades > 0 &&
 		(l.Day.NotionalHi > 0 || uint64(s.TradePrice*s.TradeQty) <= l.Day.NotionalLo) &&

@@ -24,6 +24,8 @@ type TradeReport struct {
 	OrderID         uint64
 	ClientID        ClientID
 	Details         uint32
+	// Fee is that of the owner's own report.
+	Fee int64
 }
 
 // TradeLogAfter returns the last match number before the log began; false: the rules have no log.

@@ -39,6 +39,7 @@ type tradingDay struct {
 	postOnly, auctionOnly, allOrNone int
 	// paidWith keeps the currencies of Market.product, by side.
 	paidWith [2]string
+	fees     feeSchedule
 }
 
 // callState is in snapshots as it lies in memory.

@@ -35,11 +35,15 @@ type venueFlow struct {
 	filled           [2]int64
 	reasons          [reasons]int
 	commands, events []byte
+	// applied sees the events of each command; it may be nil.
+	applied func([]Event)
 }
 
 func (f *venueFlow) do(c Command) {
 	events := f.apply(c)
-	c.Time = f.now
+	if c.Time = f.now; f.applied != nil {
+		f.applied(events)
+	}
 	f.commands = c.AppendTo(f.commands)
 	if !slices.Equal(events, f.twin.Apply(&c, nil)) {
 		f.t.Fatalf("%s: the restored market has other events", brief(c))
@@ -107,8 +111,20 @@ func (f *venueFlow) propose(record Record) {
 }
 
 func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces, withFunds bool) *venueFlow {
+	ofFunds := rand.New(rand.NewPCG(seed, 15))
+	return playVenueFlowWith(t, seed, steps, 2, inPieces, func(f *venueFlow, step int) {
+		if withFunds && (step < 4 || ofFunds.IntN(12) == 0) {
+			f.line(randomTransfer(ofFunds, step))
+		}
+	})
+}
+
+// playVenueFlowWith calls a function before each step.
+func playVenueFlowWith(t *testing.T, seed uint64, steps, firms int, inPieces bool,
+	before func(f *venueFlow, step int)) *venueFlow {
 	r := rand.New(rand.NewPCG(seed, 14))
-	f := &venueFlow{story: venueStory(t, 400), twin: venueStory(t, 400).m, feed: newFeedBook(), state: 'T'}
+	f := &venueFlow{story: venueStoryFor(t, 400, firms), twin: venueStoryFor(t, 400, firms).m, feed: newFeedBook(),
+		state: 'T'}
 	if inPieces {
 		f.m.sweeps.sizes = sizes{piece: 1 + r.IntN(3), end: 1}
 		f.twin.sweeps.sizes = f.m.sweeps.sizes
@@ -118,11 +134,8 @@ func playVenueFlow(t *testing.T, seed uint64, steps int, inPieces, withFunds boo
 	f.line("limits FIRM max_open_value=20000")
 	f.line("session O of=FIRM ouch")
 	f.line("O logon")
-	ofFunds := rand.New(rand.NewPCG(seed, 15))
 	for i := range steps {
-		if withFunds && (i < 4 || ofFunds.IntN(12) == 0) {
-			f.line(randomTransfer(ofFunds, i))
-		}
+		before(f, i)
 		session, old := oneOf(r, "A", "B"), max(i-r.IntN(40), 0)
 		switch k := r.IntN(200); {
 		case k < 6:

@@ -218,12 +218,12 @@ func TestViewsOfTrades(t *testing.T) {
 
 	own, sell := sides[Sell], *buy
 	sell.Side, sell.Resting, sell.Session, sell.OutSeq = Sell, false, own.Session, own.OutSeq
-	sell.OrderID, sell.ClientID, sell.Details = own.OrderID, own.ClientID, own.Details
+	sell.OrderID, sell.ClientID, sell.Details, sell.Fee = own.OrderID, own.ClientID, own.Details, own.Fee
 	var events []Event
 	for _, r := range []TradeReport{*buy, sell} {
 		events = append(events, Event{Kind: TradeCancelled, Match: r.Match, OldRef: r.Corrects, Index: r.Index, OutSeq: r.OutSeq,
 			Time: r.Time, Session: r.Session, Instrument: r.Instrument, LastPrice: r.Price, LastQty: r.Qty, Code: r.Code,
-			Resting: r.Resting, Side: r.Side, OrderID: r.OrderID, ClientID: r.ClientID})
+			Resting: r.Resting, Side: r.Side, OrderID: r.OrderID, ClientID: r.ClientID, Fee: r.Fee})
 		events[len(events)-1].SetDetails(r.Details)
 	}
 	event = Event{}

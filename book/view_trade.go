@@ -71,6 +71,7 @@ func (e *Event) setLogged(t TradeEvents, day uint64) {
 	e.Epoch = uint32(buy.Session)<<16 | uint32(sell.Session)
 	e.OrderID, e.ClientID, e.Price, e.Cum = buy.OrderID, buy.ClientID, int64(buy.OutSeq), int64(buy.Details())
 	e.Ref, e.OrigID, e.Qty, e.Leaves = sell.OrderID, sell.ClientID, int64(sell.OutSeq), int64(sell.Details())
+	e.Fee, e.SellFee = buy.Fee, sell.Fee
 }
 
 // TradeDay returns the day of a TradeLogged, as in TradeRequest.
@@ -81,7 +82,8 @@ func (e *Event) LoggedSide(side Side) TradeReport {
 	t := TradeReport{Match: e.Match, Corrects: e.OldRef, Index: e.Index, Time: e.Time, Instrument: e.Instrument,
 		Price: e.LastPrice, Qty: e.LastQty, Code: e.Code, Cancel: !e.Resting, Resting: side == e.Side, Side: side,
 		Session: uint16(e.Epoch >> 16), OrderID: e.OrderID, ClientID: e.ClientID, OutSeq: uint64(e.Price), Details: uint32(e.Cum)}
-	if side == Sell {
+	if t.Fee = e.Fee; side == Sell {
+		t.Fee = e.SellFee
 		t.Session, t.OrderID, t.ClientID, t.OutSeq, t.Details = uint16(e.Epoch), e.Ref, e.OrigID, uint64(e.Qty), uint32(e.Leaves)
 	}
 	return t
@@ -92,7 +94,7 @@ func (e *Event) repeatCapture(c *Command) {
 	e.Code, e.InSeq, e.Side, e.Type, e.TIF, e.Instrument = c.Code, c.InSeq, c.Side, c.Type, c.TIF, c.Instrument
 	e.Seconds, e.RefTag, e.RefMsgType, e.ClientID, e.OrigID = c.Seconds, c.RefTag, c.RefMsgType, c.ClientID, c.OrigID
 	e.Price, e.Qty, e.StopPrice, e.Cum, e.Leaves = c.Price, c.Qty, c.StopPrice, c.Trail, c.MinQty
-	e.Shown, e.Notional = c.Display, c.Expire
+	e.Shown, e.Notional, e.Fee = c.Display, c.Expire, c.Fee
 }
 
 // SetTradeRequest fills a CaptureTrades whose Code is not CaptureReports.
@@ -118,6 +120,7 @@ func (c *Command) SetTradeReport(request *ClientID, position uint64, t *TradeRep
 	c.Instrument, c.Seconds, c.Side, c.Type = t.Instrument, t.Session, t.Side, OrderType(t.Code)
 	c.TIF = TimeInForce(state.Flag(t.Cancel) | state.Flag(t.Resting)<<1)
 	c.RefTag, c.RefMsgType = packDetails(t.Details)
+	c.Fee = t.Fee
 }
 
 // reportPosition returns the position in the trade log that SetTradeReport has packed.
@@ -130,7 +133,8 @@ func (e *Event) setSnapshotPlace(total int64, last bool) { e.LastQty, e.Resting 
 // total is the size of the snapshot, and last marks its last report; 0: the report is an update.
 func (e *Event) TradeReport() (t TradeReport, total int64, last bool) {
 	return TradeReport{ClientID: e.OrigID, Price: e.Price >> 32, Qty: int64(uint32(e.Price)), OutSeq: uint64(e.Qty),
-		Match: uint64(e.StopPrice), Corrects: uint64(e.Cum), OrderID: uint64(e.Leaves), Index: uint64(e.Shown),
-		Time: e.Notional, Instrument: e.Instrument, Session: e.Seconds, Side: e.Side, Code: byte(e.Type),
-		Cancel: e.TIF&1 != 0, Resting: e.TIF&2 != 0, Details: unpackDetails(e.RefTag, e.RefMsgType)}, e.LastQty, e.Resting
+			Match: uint64(e.StopPrice), Corrects: uint64(e.Cum), OrderID: uint64(e.Leaves), Index: uint64(e.Shown),
+			Time: e.Notional, Instrument: e.Instrument, Session: e.Seconds, Side: e.Side, Code: byte(e.Type),
+			Fee: e.Fee, Cancel: e.TIF&1 != 0, Resting: e.TIF&2 != 0, Details: unpackDetails(e.RefTag, e.RefMsgType)},
+		e.LastQty, e.Resting
 }

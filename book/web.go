@@ -141,8 +141,7 @@ func (m *Market) fundsOf(o *order) int64 {
 		}
 		funds = entered.Funds
 	}
-	l := &m.ref.Instruments[o.Instrument]
-	return max(funds/l.Tick/l.Lot, 1)
+	return max(m.ref.units(o.Instrument).spendable(funds, o.side(), o.FeeBound), 1)
 }
 
 // WebOrder finds an order of a web session by its id, or if that is 0 by its client id; nil: the

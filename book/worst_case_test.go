@@ -88,7 +88,7 @@ func (a *attack) begin() {
 	}
 	a.propose(APIKeyChange{APIKey: APIKey{"w", "WORST", "{}"}})
 	a.propose(APIKeyChange{APIKey: APIKey{"f", "FUNDED", "{}"}})
-	a.propose(Transfer{"1", "FUNDED", "USD", "20000", false, "USD"})
+	a.propose(Transfer{"1", "FUNDED", "USD", "20000", false, "USD", "", false})
 }
 
 func (a *attack) propose(r Record) {

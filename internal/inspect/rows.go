@@ -119,7 +119,17 @@ func recordText(record book.Record) string {
 			return fmt.Sprintf("cancel trade %d", r.Match)
 		}
 		return fmt.Sprintf("correct trade %d: %s", r.Match, setFields(book.TradeCancel{Price: r.Price, Qty: r.Qty}))
+	case book.InstrumentFees:
+		return change("", "fees of instrument", r.Name, "to %q, in millionths: %s", r.FeesTo, setFields(r.FeeRates))
+	case book.ParticipantTerms:
+		return change("", "terms of participant", r.Name, "%+v", r.AccountTerms)
+	case book.CoverRule:
+		return fmt.Sprintf("cover is required: %t", r.Required)
 	case book.Transfer:
+		if r.To != "" {
+			return fmt.Sprintf("transfer %q from participant %q to %q: %q of %q", r.ID, r.Participant, r.To, r.Amount,
+				r.Currency)
+		}
 		verb := map[bool]string{false: "deposit", true: "withdrawal"}[r.Withdraw]
 		return fmt.Sprintf("%s %q of participant %q: %q of %q", verb, r.ID, r.Participant, r.Amount, r.Currency)
 	case book.FundsEnd:

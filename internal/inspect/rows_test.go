@@ -23,7 +23,7 @@ func TestARecordHasOneReadableRow(t *testing.T) {
 		if c, _ := readable(&parts[i], &records); c != nil {
 			row := Row{}.of(c)
 			var line strings.Builder
-			w, _ := table.NewWriter(table.CSV, &line, journalColumns[4:], table.Places{})
+			w, _ := table.NewWriter(table.CSV, &line, journalColumns[4:])
 			if err := errors.Join(w.Write(row.columns()[4:]), w.Close()); err != nil {
 				t.Fatal(err)
 			}

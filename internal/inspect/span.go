@@ -100,7 +100,7 @@ func rowsTo(f func(*Row) error) func(*journal.Record, []book.Command) error {
 
 // WriteCSV writes the names of the columns, and then the span's rows. It returns their number.
 func (s Span) WriteCSV(w io.Writer, dir string) (rows int, missing []records.Gap, err error) {
-	out, err := table.NewWriter(table.CSV, w, journalColumns, table.Places{})
+	out, err := table.NewWriter(table.CSV, w, journalColumns)
 	if err != nil {
 		return 0, nil, err
 	}

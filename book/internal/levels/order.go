@@ -44,6 +44,8 @@ type Order struct {
 	// slots, and orders whose stop was reached.
 	Next, Prev uint32
 	Level      uint32
+	// FeeBound is the highest rate that its fills are charged, in millionths.
+	FeeBound int32
 	clientid.Entry
 	// hash is that of the Name, sameChain the next order (slot, 0: none) in its chain.
 	hash, sameChain uint32

@@ -39,6 +39,16 @@ func (s *Store) Code(c *state.Codec, ids *clientid.Store, open int, stamp uint64
 	}
 }
 
+// CodeFeeBounds writes or reads each order's FeeBound, from 0 to most. Code has come before.
+func (s *Store) CodeFeeBounds(c *state.Codec, most int32) {
+	for slot := range s.All {
+		o := &s.orders[slot]
+		if state.Value(c, &o.FeeBound); o.FeeBound < 0 || o.FeeBound > most {
+			c.Fail("the fee of order %d", o.ID)
+		}
+	}
+}
+
 func codeOrder(c *state.Codec, o *Order, t *Terms, ladder *uint8, stamp *uint64, number *uint32) {
 	state.Value(c, &o.Core)
 	state.Value(c, &o.Name)
@@ -130,6 +140,9 @@ func (s *Store) Hash(h uint64, ids *clientid.Store, stop func() bool) (hash uint
 					if ids != nil && t.Prevented != 0 {
 						h = state.HashWords(h, uint64(t.Prevented))
 					}
+				}
+				if ids != nil && o.FeeBound != 0 {
+					h = state.HashWords(h, uint64(o.FeeBound))
 				}
 				if ids != nil {
 					h = state.HashWords(h, o.Ref, uint64(o.Session), uint64(o.Marks)<<16|uint64(o.Type)<<8|uint64(o.TIF),

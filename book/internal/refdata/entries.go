@@ -2,6 +2,7 @@ package refdata
 
 import (
 	"math"
+	"slices"
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/state"
@@ -19,6 +20,8 @@ type Entry struct {
 	Complete, HaltedWithMarket bool
 	// Before are the day's trades under earlier numbers, in units of price and quantity.
 	Before Statistics
+	// MinValue is from version 14 of the rules, and has a section of its own.
+	MinValue int64
 }
 
 // EntryNumbers are in snapshots as they lie in memory.
@@ -189,9 +192,24 @@ func (d *Data) HashEntries(h uint64, stop func() bool) (_ uint64, ok bool) {
 		if e.Revision > 1 {
 			h = state.HashWords(h, state.Words(&e.Before)...)
 		}
+		if e.MinValue != 0 {
+			h = state.HashWords(h, uint64(e.MinValue))
+		}
 	}
 	for i := 1; i < len(d.Participants); i++ {
 		h = state.HashWords(state.HashTexts(h, d.Participants[i].Label), state.Flag(d.Participants[i].Retired))
 	}
 	return h, true
+}
+
+// MinValuesSection is the section of the entries' MinValues. HashEntries has them.
+func (d *Data) MinValuesSection() state.Section {
+	empty := !slices.ContainsFunc(d.Entries, func(e Entry) bool { return e.MinValue != 0 })
+	return state.Section{Name: "min values", Empty: empty, Large: true, Code: func(c *state.Codec) {
+		for i := 1; i < len(d.Entries); i++ {
+			if state.Value(c, &d.Entries[i].MinValue); d.Entries[i].MinValue < 0 {
+				c.Fail("the least value of instrument %d", i)
+			}
+		}
+	}}
 }

@@ -49,6 +49,9 @@ func Shift(n int64, digits int) int64 {
 	return n * powers[digits]
 }
 
+// Power is 10 to the power of digits, from 0 to 18.
+func Power(digits int) int64 { return powers[digits] }
+
 var powers = [...]int64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
 
 // Sum is a sum of values in 128 bits. It is never negative.

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"unsafe"
 
 	"exchange/book/internal/state"
 )
@@ -117,20 +118,37 @@ func (l *List[T]) Below(key uint64) iter.Seq2[uint64, *T] {
 	}
 }
 
-// Code writes or reads the values, which are structs of whole words. what names them in errors.
-// key is called for each value that is read, and returns 0 for one that is impossible.
+// split divides a value, which is a struct of whole words. Its last word is younger than the format
+// of Code, so CodeLastWords has it, and Hash only if it is not 0.
+func split[T any](value *T) (stored []byte, last *uint64) {
+	words := state.Words(value)
+	return unsafe.Slice((*byte)(unsafe.Pointer(value)), 8*(len(words)-1)), &words[len(words)-1]
+}
+
+// CodeLastWords writes or reads the last word of each value, after Code.
+func (l *List[T]) CodeLastWords(c *state.Codec) {
+	for _, value := range l.Above(0) {
+		_, last := split(value)
+		state.Value(c, last)
+	}
+}
+
+// Code writes or reads the values. what names them in errors. key is called for each value that is
+// read, and returns 0 for one that is impossible.
 func (l *List[T]) Code(c *state.Codec, what string, key func(*T) uint64) {
 	var value T
 	chunk, at, last := 0, 0, uint64(0)
 	for range state.Each[uint32](c, l.len, math.MaxInt32, what) {
 		if !c.Reading {
-			state.Value(c, &l.chunks[chunk].values[at])
+			stored, _ := split(&l.chunks[chunk].values[at])
+			c.Raw(stored)
 			if at++; at == len(l.chunks[chunk].values) {
 				chunk, at = chunk+1, 0
 			}
 			continue
 		}
-		state.Value(c, &value)
+		stored, _ := split(&value)
+		c.Raw(stored)
 		next := key(&value)
 		if next <= last {
 			c.Fail("%s behind %d", what, last)
@@ -148,7 +166,11 @@ func (l *List[T]) Hash(h *uint64, stop func() bool) bool {
 			return false
 		}
 		for i := range k.values {
-			*h = state.HashWords(*h, state.Words(&k.values[i])...)
+			words := state.Words(&k.values[i])
+			if words[len(words)-1] == 0 {
+				words = words[:len(words)-1]
+			}
+			*h = state.HashWords(*h, words...)
 		}
 	}
 	return true

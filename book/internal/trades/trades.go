@@ -19,13 +19,13 @@ const (
 	Kept = 1 << 17
 	// MaxCancels is how many trades can be cancelled in a day.
 	MaxCancels = 1 << 14
-	// StoredBytes is what a trade takes in memory and in a snapshot.
-	StoredBytes = int(unsafe.Sizeof(Trade{}))
+	// StoredBytes is what a trade takes in a snapshot, without its fees.
+	StoredBytes = int(unsafe.Offsetof(Trade{}.Fees))
 	chunkLen    = 1 << 9
 )
 
 // Trade has its price in ticks and its quantity in lots. The arrays are by side. Snapshots have a
-// Trade as it lies in memory.
+// Trade as it lies in memory, up to its Fees.
 type Trade struct {
 	Match      uint64
 	Time       int64
@@ -41,6 +41,19 @@ type Trade struct {
 	// Index is that of the trade's command, and Reports are the OutSeqs of its fills.
 	Index   uint64
 	Reports [2]uint64
+	Fees    Fees
+}
+
+// Fees are what each side of a trade was charged, and at which rate. Payee is the participant that
+// got them; 0: the trade had none.
+type Fees struct {
+	Amounts [2]int64
+	Rates   [2]int32
+	Payee   uint64
+}
+
+func (t *Trade) stored() *[StoredBytes / 8]uint64 {
+	return (*[StoredBytes / 8]uint64)(unsafe.Pointer(t))
 }
 
 // Prices sum up an instrument's trades up to the match number Through, without the cancelled ones.
@@ -92,7 +105,8 @@ func (s *Store) At(i int) *Trade { return s.place(s.count - uint64(s.Len()-i)) }
 
 func (s *Store) place(n uint64) *Trade { return &s.chunks[n%Kept/chunkLen][n%chunkLen] }
 
-// Next gives the place of a new trade. The caller sets all of it.
+// Next gives the place of a new trade. The caller sets all of it, and its Fees if
+// the market has ever had any.
 func (s *Store) Next() *Trade {
 	if chunk := &s.chunks[s.count%Kept/chunkLen]; *chunk == nil {
 		*chunk = new([chunkLen]Trade)
@@ -178,7 +192,8 @@ func (s *Store) Code(c *state.Codec, sessions int) {
 			*chunk = new([chunkLen]Trade)
 		}
 		t := s.place(n)
-		if state.Value(c, t); int(t.Instrument) >= len(s.Older) || int(max(t.Sessions[0], t.Sessions[1])) > sessions ||
+		if state.Value(c, t.stored()); int(t.Instrument) >= len(s.Older) ||
+			int(max(t.Sessions[0], t.Sessions[1])) > sessions ||
 			t.Resting > 1 || t.Price < 1 || t.Price > math.MaxInt32 {
 			c.Fail("trade %d", t.Match)
 		}
@@ -189,13 +204,30 @@ func (s *Store) Code(c *state.Codec, sessions int) {
 	}
 }
 
+// CodeFees writes or reads the trades' Fees, after Code. participants is their highest number.
+func (s *Store) CodeFees(c *state.Codec, participants int) {
+	for i := 0; i < s.Len() && c.Err == nil; i++ {
+		if s.chunks[(s.count-uint64(s.Len()-i))%Kept/chunkLen] == nil {
+			c.Fail("fees without their trades")
+			return
+		}
+		t := s.At(i)
+		if state.Value(c, &t.Fees); t.Fees.Payee > uint64(participants) {
+			c.Fail("the fees of trade %d", t.Match)
+		}
+	}
+}
+
 // Hash takes the trades into a rolling hash; ok is false if stop said so.
 func (s *Store) Hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 	for i := range s.Len() {
 		if i%state.ReadAtOnce == 0 && stop() {
 			return 0, false
 		}
-		h = state.HashWords(h, state.Words(s.At(i))...)
+		t := s.At(i)
+		if h = state.HashWords(h, t.stored()[:]...); t.Fees.Payee != 0 {
+			h = state.HashWords(h, state.Words(&t.Fees)...)
+		}
 	}
 	return h, true
 }

@@ -1,0 +1,172 @@
+package book
+
+import (
+	"exchange/book/internal/state"
+	"exchange/book/internal/trades"
+)
+
+// This file connects orders, trades and change records with the ledger's fees (ledger_fees.go).
+
+// InstrumentFees is the Record that replaces an instrument's fees. Open orders keep their bounds.
+type InstrumentFees struct {
+	Name string `record:"name"`
+	FeeRates
+	// FeesTo is the participant that gets the fees and pays the rebates. It has funds from then on.
+	// Without it there are no fees, and the rates must be 0.
+	FeesTo string `record:"fees_to"`
+	// MarketCurrency is as in a Transfer.
+	MarketCurrency string `record:"market_currency"`
+}
+
+func (r InstrumentFees) check(m *Market) (p Preview) {
+	_, listed := m.ref.BySymbol(r.Name)
+	switch payee, known := m.ref.ByName(r.FeesTo); {
+	case !r.valid() || r.FeesTo == "" && r.FeeRates != FeeRates{}:
+		p.Reason = FeesInvalid
+	case !listed:
+		p.Reason = NoSuchEntry
+	case r.FeesTo == "":
+	case !known:
+		p.Reason = UnknownParticipant
+	case m.ledger.funded == 0 && !isCurrency(r.MarketCurrency):
+		p.Reason = CurrencyInvalid
+	case !m.HasFunds(payee) && m.sessions.OpenOrdersOf(payee) > 0:
+		p.Reason = OrdersWithoutFunds
+	}
+	return p
+}
+
+func (r InstrumentFees) apply(m *Market) Reason {
+	number, _ := m.ref.BySymbol(r.Name)
+	payee, _ := m.ref.ByName(r.FeesTo)
+	if payee != 0 {
+		m.ledger.charges = true
+		m.ledger.giveFunds(payee, r.MarketCurrency, m.counters.match)
+	}
+	if v, fees := m.venue.of[number], (feeSchedule{r.FeeRates, payee}); v.fees != fees {
+		v.fees = fees
+		m.changed(OfInstrument, number, m.ref.Entries[number].Name)
+	}
+	return NoReason
+}
+
+// ParticipantTerms is the Record that replaces a participant's AccountTerms. Open orders stay.
+type ParticipantTerms struct {
+	Name string `record:"name"`
+	AccountTerms
+}
+
+func (r ParticipantTerms) check(m *Market) Preview {
+	if _, known := m.ref.ByName(r.Name); !known {
+		return Preview{Reason: UnknownParticipant}
+	} else if !r.valid() {
+		return Preview{Reason: FeesInvalid}
+	}
+	return Preview{}
+}
+
+func (r ParticipantTerms) apply(m *Market) Reason {
+	number, _ := m.ref.ByName(r.Name)
+	if a := &m.ledger.accounts[number]; a.terms != r.AccountTerms {
+		a.terms = r.AccountTerms
+		m.changed(OfParticipant, number, r.Name)
+	}
+	return NoReason
+}
+
+// paysFeesTo reports whether the fees of an instrument go to a participant.
+func (ve *venue) paysFeesTo(participant uint16) bool {
+	for _, v := range ve.of {
+		if v.fees.payee == participant {
+			return participant != 0
+		}
+	}
+	return false
+}
+
+// feeBoundOf returns the bound of an order that a session enters now.
+func feeBoundOf(m *Market, session, instrument uint16) int32 {
+	if !m.ledger.charges {
+		return 0
+	}
+	return m.accountOf(session).feeBound(&m.venue.of[instrument].fees)
+}
+
+// feeBoundAfter returns the bound of an order after a replacement. An order with a new price or a
+// higher quantity is checked like a new one, and so gets the rates in force.
+func feeBoundAfter(m *Market, o *order, price, total int64) int32 {
+	if price == o.Price && total <= int64(o.Qty) {
+		return o.FeeBound
+	}
+	return feeBoundOf(m, o.Session, o.Instrument)
+}
+
+// chargeFees gives a new trade of two orders its fees. A correction has the rates of the trade that
+// was cancelled just before.
+func chargeFees(m *Market, t *trades.Trade, resting, other *order) {
+	switch s := &m.venue.of[t.Instrument].fees; {
+	case t.Code == Correction:
+		t.Fees = m.ref.units(t.Instrument).feesAt(m.ledger.charged, t.Price, int64(t.Qty))
+	case s.payee == 0:
+		t.Fees = trades.Fees{}
+	default:
+		p, f := m.product(t.Instrument), fill{settlement: m.settlementOf(t), resting: resting.side(),
+			auction: t.Code != 0}
+		f.orders[resting.Side&1], f.orders[other.Side&1] = resting, other
+		t.Fees = m.ledger.feesOf(&p, s, &f)
+	}
+}
+
+// TradeFees are what the two sides of a trade were charged, in the units of Decimals.Fee, at which
+// rates, and the number of the participant that got them; 0: the trade had no fees.
+type TradeFees struct {
+	BuyFee   int64  `record:"buy_fee"`
+	SellFee  int64  `record:"sell_fee"`
+	BuyRate  int32  `record:"buy_rate"`
+	SellRate int32  `record:"sell_rate"`
+	Payee    uint16 `record:"payee"`
+}
+
+func exportedFees(f *trades.Fees) TradeFees {
+	return TradeFees{f.Amounts[Buy], f.Amounts[Sell], f.Rates[Buy], f.Rates[Sell], uint16(f.Payee)}
+}
+
+func (f *TradeFees) kept() trades.Fees {
+	return trades.Fees{Amounts: [2]int64{f.BuyFee, f.SellFee}, Rates: [2]int32{f.BuyRate, f.SellRate},
+		Payee: uint64(f.Payee)}
+}
+
+// possible reports whether a trade of the market can have had these fees.
+func (f *TradeFees) possible(m *Market) bool {
+	return *f == TradeFees{} || m.ledger.charges && f.Payee != 0 && int(f.Payee) <= m.NumParticipants() &&
+		FeeRates{f.BuyRate, f.SellRate}.valid() && max(f.BuyFee, f.SellFee) <= maxFee+1 &&
+		min(f.BuyFee, f.SellFee) >= -maxFee
+}
+
+// termsSection returns the section of the fee rates and of the rule for cover, which is also
+// hashed.
+func termsSection(m *Market) state.Section {
+	return state.Section{Name: "terms", Empty: !m.ledger.hasTerms(m.NumParticipants()), Code: func(c *state.Codec) {
+		m.ledger.codeTerms(c, m.NumParticipants())
+		for number := 1; number < len(m.venue.of); number++ {
+			if m.ref.Entries[number].Revision != 1 {
+				continue
+			}
+			s := &m.venue.of[number].fees
+			state.Value(c, &s.FeeRates)
+			if state.Value(c, &s.payee); !s.valid() || int(s.payee) > m.NumParticipants() {
+				c.Fail("the fees of instrument %d", number)
+			}
+		}
+	}}
+}
+
+// feesSection returns the section of the fees of open orders, kept trades and blotters, whose own
+// sections are older than fees. Their hashes have the fees.
+func feesSection(m *Market) state.Section {
+	return state.Section{Name: "fees", Empty: !m.ledger.charges, Large: true, Code: func(c *state.Codec) {
+		m.orders.CodeFeeBounds(c, MaxFeeRate)
+		m.venue.trades.CodeFees(c, m.NumParticipants())
+		m.blotters.codeFees(c)
+	}}
+}
