@@ -22,8 +22,9 @@ type Spec struct {
 	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the symbol, or the first half of one like EUR/USD that is long or has its own decimals."`
 	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: web.quote_currency, or the second half of such a symbol."`
 	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: it follows from the symbol."`
-	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, 0 to 10. Not set: 4, or those of the tick."`
-	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, 0 to 8. Not set: those of the lot."`
+	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, -6 to 10; with -3 they count in thousands. Not set: 4, or those of the tick."`
+	QuantityDecimals *int   `toml:"quantity_decimals,omitempty" json:"quantity_decimals,omitempty" comment:"Decimals of quantities, -6 to 8; with -3 they count in thousands. Not set: those of the lot."`
+	MinValue         any    `toml:"min_value,omitempty" json:"min_value,omitempty" comment:"The least value of an order, in the currency of prices."`
 }
 
 // Field joins a field of Spec with its value in Terms.
@@ -96,5 +97,9 @@ var Fields = []Field{
 		Key: "reference_price", Number: true, Headers: []string{"refprice", "reference"},
 		parse: func(p *parser, text string) error { return p.optionalPrice(&p.ReferencePrice, text) },
 		print: func(t Terms) string { return t.optionalPrice(t.ReferencePrice) },
+	}, {
+		Key: "min_value", Number: true, Headers: []string{"minnotional", "minmarketfunds"},
+		parse: (*parser).minValue,
+		print: Terms.printMinValue,
 	},
 }

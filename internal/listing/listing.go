@@ -11,6 +11,7 @@
 //	spec.go     the fields of a Spec by their keys
 //	listing.go  Terms, and the Set that resolves a Spec
 //	names.go    symbols, currencies and product ids
+//	assets.go   what the trades of instruments move, and where that is ambiguous
 //	numbers.go  prices, quantities and their decimals
 package listing
 
@@ -71,6 +72,9 @@ func NewSet(currency string, listed []Terms) *Set {
 	}
 	return set
 }
+
+// Currency returns the market's currency.
+func (set *Set) Currency() string { return set.currency }
 
 func (set *Set) add(t Terms) {
 	set.byName[t.Name] = t

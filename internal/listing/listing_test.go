@@ -59,7 +59,7 @@ func TestErrorsNameTheKeyAndTheLimit(t *testing.T) {
 		{Spec{Symbol: "X", Tick: "1", Lot: "0"}, "lot", "above 0"},
 		{Spec{Symbol: "X", Tick: "1", Lot: "0.000000001"}, "lot", "the limit is 8"},
 		{Spec{Symbol: "X", Tick: "1", Lot: "4294967296"}, "lot", "the limit is 4294967295"},
-		{Spec{Symbol: "X", Tick: "1", PriceDecimals: new(11)}, "price_decimals", "0 to 10"},
+		{Spec{Symbol: "X", Tick: "1", PriceDecimals: new(11)}, "price_decimals", "-6 to 10"},
 		{Spec{Symbol: "X", Tick: "0.00001", ReferencePrice: "650000"}, "reference_price", "the limit is 20000;"},
 		{Spec{Symbol: "X", Tick: "0.05", ReferencePrice: "1.01"}, "reference_price", "tick 0.05"},
 		{Spec{Symbol: "X", Tick: "1", Quote: "U-S"}, "quote", "letters"},
@@ -114,22 +114,6 @@ func TestProductsHaveOneDash(t *testing.T) {
 		terms, err := NewSet("USD", nil).Resolve(spec)
 		if base, quote := terms.Product(); base+" "+quote != want || err != nil {
 			t.Errorf("%+v: %q and %q, %v; want %q", spec, base, quote, err, want)
-		}
-	}
-}
-
-func TestACommandListsAPairWithItsCurrencies(t *testing.T) {
-	for spec, want := range map[Spec]string{
-		{Symbol: "ETH-EUR"}:               "ETH EUR",
-		{Symbol: "EUR/GBP"}:               "EUR GBP",
-		{Symbol: "EUR/GBP", Lot: "0.1"}:   " ", // Currencies derives them
-		{Symbol: "EUR/GBP", Quote: "GBX"}: " GBX",
-		{Symbol: "BRK-B"}:                 " ",
-		{Symbol: "BAC-PRA"}:               " ",
-	} {
-		spec.Tick = "0.01"
-		if got := spec.AsPair(); got.Base+" "+got.Quote != want {
-			t.Errorf("%+v: %q and %q; want %q", spec, got.Base, got.Quote, want)
 		}
 	}
 }

@@ -39,19 +39,6 @@ func (t Terms) Currencies() (base, quote string) {
 	return cmp.Or(t.Base, base), cmp.Or(t.Quote, quote)
 }
 
-// AsPair sets the base and the quote of a new instrument that is named like a pair, but would be
-// listed like a share. It is for an operator's command: a file may be that of an earlier release.
-func (s Spec) AsPair() Spec {
-	base, quote, certain := book.SplitPair(s.Symbol)
-	if !certain {
-		return s
-	}
-	if t, err := NewSet("", nil).Resolve(s); err == nil && t.likeShare() {
-		s.Base, s.Quote = base, quote
-	}
-	return s
-}
-
 // likeShare reports whether the instrument has nothing but a short symbol, and the decimals of
 // shares.
 func (t Terms) likeShare() bool {
@@ -67,13 +54,23 @@ func (t Terms) Product() (base, quote string) {
 	return base, quote
 }
 
-func (set *Set) product(t Terms) string {
-	base, quote := t.Product()
+// Published returns the base and the quote that REST and WebSocket name, in a market with a
+// currency.
+func (t Terms) Published(currency string) (base, quote string) {
+	base, quote = t.Product()
 	if first, rest, _ := strings.Cut(t.Name, "-"); base == "" && first != "" && rest != "" {
-		return t.Name
+		return first, rest
 	}
-	return cmp.Or(base, t.Name) + "-" + cmp.Or(quote, set.currency)
+	return cmp.Or(base, t.Name), cmp.Or(quote, currency)
 }
+
+// ProductID returns the instrument's id on REST and WebSocket, in a market with a currency.
+func (t Terms) ProductID(currency string) string {
+	base, quote := t.Published(currency)
+	return base + "-" + quote
+}
+
+func (set *Set) product(t Terms) string { return t.ProductID(set.currency) }
 
 // validSymbol allows no byte that FIX or the padding of ITCH would misread. Only short symbols may
 // have bytes beyond ASCII.

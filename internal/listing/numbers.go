@@ -33,9 +33,10 @@ func (s *Spec) number(key, text string) (d decimal.Decimal, places int, err erro
 
 // decimals chooses the decimals of a new instrument. Quantities get those of the lot. Prices get 4,
 // or those of the tick if that is finer. They also get those of the tick, and so the widest range,
-// if quantities have decimals or the reference price is high.
+// if quantities have decimals or the reference price is high. They get fewer than 0 if the tick
+// allows it and the reference price needs it.
 func (s *Spec) decimals() (book.Decimals, error) {
-	_, tick, tickErr := s.number("tick", s.Tick)
+	step, tick, tickErr := s.number("tick", s.Tick)
 	_, lot, lotErr := s.number("lot", cmp.Or(s.text("lot"), "1"))
 	if err := cmp.Or(tickErr, lotErr); err != nil {
 		return 0, err
@@ -49,8 +50,77 @@ func (s *Spec) decimals() (book.Decimals, error) {
 	if tick > usual || quantity > 0 || reference.GreaterThan(decimal.New(book.MaxFeedPrice/headroom, int32(-usual))) {
 		usual = min(tick, book.MaxPriceDecimals)
 	}
+	for usual > tick-zerosOf(step) && reference.GreaterThan(decimal.New(book.MaxFeedPrice, int32(-usual))) {
+		usual--
+	}
 	price, err := s.places("price_decimals", usual, book.MaxPriceDecimals)
 	return book.MakeDecimals(price, quantity), err
+}
+
+// zerosOf counts the zeros at the end of a whole number, as far as a unit can have them.
+func zerosOf(d decimal.Decimal) (zeros int) {
+	for zeros < -book.MinDecimals && d.Shift(int32(-zeros-1)).IsInteger() {
+		zeros++
+	}
+	return zeros
+}
+
+// cheap is a price at which the largest order of whole units is worth about 40 million.
+var cheap = decimal.New(1, -2)
+
+// WithLargeUnits returns a new instrument with units above 1, where its tick and lot allow them and
+// its orders may need them. It is for an operator's command: a file may be that of an earlier
+// release, whose clients rely on the units.
+func (s Spec) WithLargeUnits() Spec {
+	d, err := s.decimals()
+	if err != nil {
+		return s
+	}
+	tick, _, _ := s.number("tick", s.Tick)
+	lot, _, _ := s.number("lot", cmp.Or(s.text("lot"), "1"))
+	reference, _, _ := s.number("reference_price", s.ReferencePrice)
+	isCheap := d.Price() > book.Decimals(0).Price() || reference.IsPositive() && reference.LessThan(cheap)
+	if zeros := zerosOf(lot); s.QuantityDecimals == nil && zeros > 0 && isCheap {
+		s.QuantityDecimals = new(-zeros)
+	}
+	if zeros := zerosOf(tick); s.PriceDecimals == nil && (zeros > 1 || zeros > 0 && d.Price() <= 0) {
+		s.PriceDecimals = new(-zeros)
+	}
+	return s
+}
+
+// LargestOrder returns the units of the largest quantity that an order can have. maxQty is the
+// instrument's limit; 0: it has none.
+func (t Terms) LargestOrder(maxQty int64) int64 {
+	return min(cmp.Or(maxQty, book.MaxShares), book.MaxShares) / t.Lot * t.Lot
+}
+
+// HighestPrice returns the units of the highest price that an order can have.
+func (t Terms) HighestPrice() int64 { return book.MaxFeedPrice / t.Tick * t.Tick }
+
+// minValue parses the least value of an order. An empty text removes it.
+func (p *parser) minValue(text string) error {
+	if p.MinValue = 0; text == "" {
+		return nil
+	}
+	d, places, err := p.spec.number(p.key, text)
+	switch most := p.Decimals.Fee(); {
+	case err != nil:
+		return err
+	case places > most:
+		return p.invalid(text, "it has %d decimals, and values have %d; choose a coarser one", places, most)
+	case d.Shift(int32(most)).GreaterThan(decimal.New(9, 18)):
+		return p.invalid(text, "no order can be worth that much; choose a smaller one")
+	}
+	p.MinValue = d.Shift(int32(p.Decimals.Fee())).IntPart()
+	return nil
+}
+
+func (t Terms) printMinValue() string {
+	if t.MinValue == 0 {
+		return ""
+	}
+	return fixedpoint.Format(t.MinValue, t.Decimals.Fee(), 0)
 }
 
 // unusualDecimals returns the price's or the quantity's decimals as a text, unless Spec.decimals
@@ -69,8 +139,8 @@ func (s *Spec) places(key string, usual, most int) (int, error) {
 		return usual, nil
 	}
 	n, err := strconv.Atoi(text)
-	if err != nil || n < 0 || n > most {
-		return 0, s.invalid(key, text, "use a whole number from 0 to %d", most)
+	if err != nil || n < book.MinDecimals || n > most {
+		return 0, s.invalid(key, text, "use a whole number from %d to %d", book.MinDecimals, most)
 	}
 	return n, nil
 }
@@ -125,10 +195,13 @@ func (p *parser) units(units *int64, text string, in scale) error {
 		return err
 	case places > in.atMost:
 		return p.invalid(text, "it has %d decimals, and the limit is %d; choose a coarser one", places, in.atMost)
-	case places > in.places:
+	case in.places < 0 && !d.Shift(int32(in.places)).IsInteger():
+		return p.invalid(text, "%s is %d, so it must be a multiple of %s; %s", in.key, in.places,
+			fixedpoint.Format(1, in.places, 0), more)
+	case places > max(in.places, 0):
 		return p.invalid(text, "it has %d decimals, and %s is %d; %s", places, in.key, in.places, more)
 	case d.GreaterThan(decimal.New(in.largest, int32(-in.places))):
-		if in.places == 0 {
+		if in.places == book.MinDecimals {
 			fewer = "choose a smaller one"
 		}
 		return p.invalid(text, "with %d decimals the limit is %s; %s", in.places,
