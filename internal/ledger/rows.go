@@ -1,0 +1,90 @@
+// Package ledger reads the changes of balances that a market makes (book.LedgerRow). There is no
+// store of them: the newest rows come from the live market, and all others from a replay of the
+// records (docs/decisions/0046-ledger-and-fees.md).
+//
+//	page, err := ledger.NewReader(open, stopping).List(look, ledger.Query{Participant: "FIRM1", Limit: 100})
+//
+//	rows.go    a row with its names and its id; the rows of a replay's step
+//	reader.go  a query, and its answer from the newest rows and the days before
+//	days.go    the replay of a day, and what is remembered of it
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"strconv"
+	"strings"
+
+	"exchange/book"
+)
+
+// ID names a row for good, at every replica. Later rows have higher ids. The zero ID is no row's.
+type ID struct {
+	Index uint64
+	Part  uint32
+}
+
+// IDOf returns the id of a row.
+func IDOf(r *book.LedgerRow) ID { return ID{r.Index, r.Part} }
+
+func (id ID) String() string { return fmt.Sprintf("%d-%d", id.Index, id.Part) }
+
+// ParseID is the inverse of String.
+func ParseID(text string) (_ ID, valid bool) {
+	first, second, _ := strings.Cut(text, "-")
+	index, wrongIndex := strconv.ParseUint(first, 10, 64)
+	part, wrongPart := strconv.ParseUint(second, 10, 32)
+	return ID{index, uint32(part)}, wrongIndex == nil && wrongPart == nil && index != 0
+}
+
+func (id ID) before(other ID) bool {
+	return cmp.Or(cmp.Compare(id.Index, other.Index), cmp.Compare(id.Part, other.Part)) < 0
+}
+
+// Row is a row that needs no market any more. Owner and Other are the names of its Participant and
+// of its Counterparty.
+type Row struct {
+	book.LedgerRow
+	Owner, Other string
+}
+
+// Named returns a copy of a market's row, with the names.
+func Named(m *book.Market, r *book.LedgerRow) Row {
+	return Row{*r, m.Participant(r.Participant), m.Participant(r.Counterparty)}
+}
+
+// RowsOf yields the rows that belong to some events of a market's last command, each with the index
+// of its event. A replay may give a command's events in several steps.
+func RowsOf(m *book.Market, events []book.Event) iter.Seq2[int, *book.LedgerRow] {
+	return func(yield func(int, *book.LedgerRow) bool) {
+		var at map[cause]int
+		for row := range book.AccountsOf(m).Rows() {
+			if at == nil {
+				at = causesIn(events)
+			}
+			if i, found := at[cause{row.Match, row.Cancel}]; found && !yield(i, row) {
+				return
+			}
+		}
+	}
+}
+
+// cause is a trade or its cancel. The zero cause is a change record.
+type cause struct {
+	match  uint64
+	cancel bool
+}
+
+func causesIn(events []book.Event) map[cause]int {
+	at := map[cause]int{}
+	for t := range book.TradesIn(events) {
+		at[cause{t.First.Match, t.First.Kind == book.TradeCancelled}] = t.At
+	}
+	for i := range events {
+		if events[i].Kind == book.RecordDone {
+			at[cause{}] = i
+		}
+	}
+	return at
+}
