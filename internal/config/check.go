@@ -45,6 +45,7 @@ func (c *Config) problems() []Problem {
 	k.numbers()
 	k.durations()
 	k.reference()
+	k.cover()
 	if len(k.Instruments) == 0 && k.HasReferenceData() {
 		k.wrong("instruments", "instruments: none; add an [[instruments]] table, or leave out the participants, sessions and accounts too")
 	}

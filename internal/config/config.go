@@ -58,6 +58,7 @@ type Config struct {
 	Access      Access      `toml:"access,omitempty"` // omitempty: see SharedSettings
 	Journal     Journal     `toml:"journal"`
 	Records     Records     `toml:"records,omitempty"`
+	Funds       Funds       `toml:"funds,omitempty"`
 	Day         Day         `toml:"day"`
 	Timing      Timing      `toml:"timing"`
 	Limits      Limits      `toml:"limits"`

@@ -66,6 +66,7 @@ func (k *checker) reference() {
 	k.participants()
 	k.groups()
 	k.participantLimits()
+	k.fees()
 	k.sessions()
 	k.accounts()
 	if err := logon.CheckOperators(k.Operators); err != nil {

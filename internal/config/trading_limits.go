@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -27,6 +28,9 @@ type InstrumentRules struct {
 	CallSeconds      any    `toml:"call_seconds,omitempty" json:"call_seconds,omitempty" comment:"The length of a volatility call, and of the call after a halt. Not set: 120."`
 	ExtensionSeconds any    `toml:"extension_seconds,omitempty" json:"extension_seconds,omitempty" comment:"The length of a call's extension. Not set: as call_seconds."`
 	RandomEndSeconds any    `toml:"random_end_seconds,omitempty" json:"random_end_seconds,omitempty" comment:"A call ends at a random time up to so many seconds late."`
+	MakerFee         string `toml:"maker_fee,omitempty" json:"maker_fee,omitempty" comment:"The fee of a resting order, like 0.1% of the value. A negative one is a rebate."`
+	TakerFee         string `toml:"taker_fee,omitempty" json:"taker_fee,omitempty" comment:"The fee of an incoming order, and of both sides in an auction, like 0.25%."`
+	FeesTo           string `toml:"fees_to,omitempty" json:"fees_to,omitempty" comment:"The participant that gets the fees and pays the rebates. Empty: there are no fees."`
 }
 
 // ParticipantLimits are the limits of all of a participant's sessions together.
@@ -36,6 +40,10 @@ type ParticipantLimits struct {
 	MaxDayValue        any `toml:"max_day_value,omitempty" comment:"The largest value of the day's buys and sells."`
 	MaxPosition        any `toml:"max_position,omitempty" comment:"The largest position of the day in one instrument, with the open orders of its side, in whole shares or coins."`
 	MaxOrdersPerSecond any `toml:"max_orders_per_second,omitempty" comment:"How many orders and replacements pass in a second."`
+	// The exceptions from the fees and from the rule for cover: see fees.go.
+	MakerFee     string `toml:"maker_fee,omitempty" comment:"Its own maker fee in all instruments that have fees, like 0.05%. A negative one is a rebate."`
+	TakerFee     string `toml:"taker_fee,omitempty" comment:"Its own taker fee in all instruments that have fees."`
+	WithoutCover bool   `toml:"without_cover,omitempty" comment:"It may trade before its first deposit, although the market requires cover."`
 }
 
 // limit joins a written limit with the integer that the book keeps.
@@ -90,7 +98,8 @@ func (p *ParticipantLimits) limits(l *book.ParticipantLimits) []limit {
 
 // Book returns the limits of an instrument with these decimals as the book keeps them.
 func (r InstrumentRules) Book(d book.Decimals) (l book.InstrumentLimits, err error) {
-	err = readLimits(r.limits(&l, d))
+	_, wrongFees := r.Fees()
+	err = cmp.Or(readLimits(r.limits(&l, d)), wrongFees)
 	return l, err
 }
 
@@ -103,7 +112,8 @@ func InstrumentRulesOf(calendar string, l book.InstrumentLimits, d book.Decimals
 
 // Book returns the limits as the book keeps them.
 func (p ParticipantLimits) Book() (l book.ParticipantLimits, err error) {
-	err = readLimits(p.limits(&l))
+	_, wrongTerms := p.Terms()
+	err = cmp.Or(readLimits(p.limits(&l)), wrongTerms)
 	return l, err
 }
 

@@ -40,7 +40,7 @@ func Diagnose(file string) ([]Check, error) {
 	all := append(hostChecks("/", cfg, false), diskChecks(cfg)...)
 	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	running, others := Cluster(cfg)
-	others = append(others, referenceChecks(cfg, file)...)
+	others = append(append(others, referenceChecks(cfg, file)...), assetChecks(cfg)...)
 	return append(append(all, portChecks(cfg, running)...), others...), nil
 }
 

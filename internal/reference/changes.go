@@ -116,6 +116,9 @@ func (c *Change) Records() (all []book.Record) {
 	if c.changesRules() {
 		all = append(all, c.To.rules())
 	}
+	if r := c.moneyRecord(); r != nil {
+		all = append(all, r)
+	}
 	return all
 }
 
@@ -146,6 +149,9 @@ func (s *State) Differences(d *Data) []Change {
 				c.Problem = fmt.Errorf("%v: %w", c.Key, errRulesTooOld)
 			}
 			c.Problem = cmp.Or(c.Problem, s.checkStorable(c.To))
+			if s.Behaviour < book.IsolationBehaviour && c.Problem == nil && c.To.needsMoneyRules() {
+				c.Problem = fmt.Errorf("%v: %w", c.Key, errMoneyTooOld)
+			}
 			changes = append(changes, c)
 		}
 	}
@@ -177,26 +183,19 @@ func resolve(listed *listing.Set, e *Entry) (*Entry, error) {
 	if err != nil {
 		return e, fmt.Errorf("%v: %w", e.Key, err)
 	}
-	return instrumentEntry(t, written.Calendar, limits), nil
-}
-
-// AsPair gives an instrument that a command lists the currencies that its symbol names. It returns
-// any other entry as it is.
-func (s *State) AsPair(e *Entry) *Entry {
-	written, is := e.value.(config.Instrument)
-	if !is || s.Entry(e.Key) != nil {
-		return e
-	}
-	written.Spec = written.AsPair()
-	return newEntry(written)
+	fees, _ := written.Fees() // Book has checked them
+	return instrumentEntry(t, written.Calendar, limits, fees, listed.Currency()), nil
 }
 
 // ordered sorts changes. Removals come first, since they free names and room. But a participant
 // goes only after its sessions have moved, a calendar after its instruments have, and an operator
-// only after the new ones can log in.
+// only after the new ones can log in. Participants come before instruments that have fees.
 func ordered(changes []Change) []Change {
+	hasFees := slices.ContainsFunc(changes, func(c Change) bool { return c.To != nil && c.To.payee().Name != "" })
 	rank := func(c Change) int {
 		switch {
+		case hasFees && c.Kind == Participant && c.Action() != "remove":
+			return 1
 		case c.Action() != "remove":
 			return 1 + int(c.Kind)
 		case c.Kind == Participant || c.Kind == Calendar || c.Kind == Operator:
@@ -216,6 +215,9 @@ func (s *State) Imported(rows []Row) ([]Change, error) {
 		key := Key{Instrument, settings["symbol"]}
 		delete(settings, "symbol")
 		e, err := cmp.Or(s.Entry(key), Blank(key)).With(settings)
+		if err == nil && key.Name != "" && lines[key] == 0 {
+			e, err = s.Understand(e)
+		}
 		switch {
 		case key.Name == "":
 			return nil, fmt.Errorf("line %d has no symbol", row.Line)
@@ -224,7 +226,7 @@ func (s *State) Imported(rows []Row) ([]Change, error) {
 		case err != nil:
 			return nil, fmt.Errorf("line %d: %w", row.Line, err)
 		}
-		d.put(s.AsPair(e))
+		d.put(e)
 		lines[key] = row.Line
 	}
 	changes := s.Differences(d)
@@ -251,7 +253,7 @@ func (s *State) Removal(key Key) (changes []Change) {
 func (s *State) Commanded(changes []Change) []Change {
 	for i := range changes {
 		if c := &changes[i]; c.Kind.followsFiles() || c.Kind == Schedule || c.To == nil ||
-			c.changesRules() && !c.To.hasRules() {
+			(c.changesRules() || c.moneyRecord() != nil) && !c.To.hasRules() {
 			c.history = new(s.histories[c.Key].after(byCommand, c.From, c.To))
 		}
 	}
@@ -301,7 +303,8 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 	accounts := map[string]string{}
 	for _, e := range left {
 		count[e.Kind]++
-		if err := cmp.Or(s.checkSession(e, after, accounts), s.checkCalendar(e, after)); err != nil {
+		if err := cmp.Or(s.checkSession(e, after, accounts), s.checkCalendar(e, after),
+			s.checkPayee(e, after)); err != nil {
 			problems = append(problems, err)
 		}
 	}

@@ -108,7 +108,8 @@ type Entry struct {
 	Settings map[string]string
 	value    any // the kind's struct of the configuration
 	// terms are set for an instrument that is in the state, or was resolved against it.
-	terms listing.Terms
+	terms    listing.Terms
+	currency string // the market's
 }
 
 // PasswordKey is the one setting whose value is shown by an export only.
@@ -126,7 +127,8 @@ func newEntry(value any) *Entry {
 		key = Key{Instrument, v.Symbol}
 	case participant:
 		limits, _ := v.ParticipantLimits.Book()
-		v.ParticipantLimits = config.ParticipantLimitsOf(limits)
+		terms, _ := v.Terms()
+		v.ParticipantLimits = config.ParticipantLimitsOf(limits).WithTerms(terms)
 		key, value = Key{Participant, participantName(v.Name)}, v
 	case config.FIXSession:
 		v.Participant = participantName(v.Participant)
@@ -148,9 +150,11 @@ func newEntry(value any) *Entry {
 	return e
 }
 
-func instrumentEntry(t listing.Terms, calendar string, limits book.InstrumentLimits) *Entry {
-	e := newEntry(config.Instrument{Spec: t.Spec(), InstrumentRules: config.InstrumentRulesOf(calendar, limits, t.Decimals)})
-	e.terms = t
+func instrumentEntry(t listing.Terms, calendar string, limits book.InstrumentLimits, fees book.InstrumentFees,
+	currency string) *Entry {
+	e := newEntry(config.Instrument{Spec: t.Spec(),
+		InstrumentRules: config.InstrumentRulesOf(calendar, limits, t.Decimals).WithFees(fees)})
+	e.terms, e.currency = t, currency
 	return e
 }
 

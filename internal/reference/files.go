@@ -79,6 +79,10 @@ func (f *following) possible(e *Entry) bool {
 		return false
 	}
 	exists := func(key Key) bool { return f.Entry(key) != nil || f.added[key] }
+	if payee := e.payee(); payee.Name != "" && (f.held.uncovered[payee.Name] ||
+		!exists(payee) && (f.file.Data.Entry(payee) == nil || f.WasRemoved(payee))) {
+		return false
+	}
 	if name, isSession := e.Settings["participant"]; isSession {
 		return exists(Key{Participant, name}) && !e.tooLong()
 	} else if name, follows := e.Settings["calendar"]; follows {
@@ -87,10 +91,15 @@ func (f *following) possible(e *Entry) bool {
 	return e.Kind != Calendar || f.Behaviour >= book.VenueBehaviour
 }
 
+// hasRulesFor tells whether the behaviour in force takes the rules of an entry.
+func (f *following) hasRulesFor(e *Entry) bool {
+	return f.Behaviour >= book.IsolationBehaviour || f.Behaviour >= book.VenueBehaviour && !e.hasMoney()
+}
+
 // addRules gives an entry its first rules. It may have been added under an older behaviour, or by
 // a leader that died between the two records. It has a history if a command has removed its rules.
 func (f *following) addRules(have, wanted *Entry, listed *listing.Set) {
-	if f.Behaviour < book.VenueBehaviour || !wanted.hasRules() || have.hasRules() ||
+	if !f.hasRulesFor(wanted) || !wanted.hasRules() || have.hasRules() ||
 		len(f.histories[have.Key].past) > 0 || !f.possible(wanted) {
 		return
 	}
@@ -100,7 +109,7 @@ func (f *following) addRules(have, wanted *Entry, listed *listing.Set) {
 }
 
 func (f *following) add(wanted *Entry, listed *listing.Set) {
-	if f.Behaviour < book.VenueBehaviour {
+	if !f.hasRulesFor(wanted) {
 		wanted = wanted.withoutRules() // they follow when the behaviour is raised
 	}
 	h, by := f.histories[wanted.Key], byStart
@@ -115,7 +124,7 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 		return
 	}
 	to, err := resolve(listed, wanted)
-	if err != nil {
+	if err != nil || f.Behaviour < book.IsolationBehaviour && to.needsMoneyRules() {
 		return
 	}
 	c := Change{Key: to.Key, To: to}

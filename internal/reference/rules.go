@@ -50,7 +50,7 @@ func (e *Entry) withRulesOf(other *Entry) *Entry {
 	case config.Instrument:
 		v.InstrumentRules = other.value.(config.Instrument).InstrumentRules
 		with := newEntry(v)
-		with.terms = e.terms
+		with.terms, with.currency = e.terms, e.currency
 		return with
 	case participant:
 		v.ParticipantLimits = other.value.(participant).ParticipantLimits

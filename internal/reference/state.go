@@ -27,6 +27,7 @@ type State struct {
 	orders    map[Key]int // open orders of each entry of ShutOut
 	histories map[Key]history
 	inForce   map[string]listing.Terms // of the instruments whose tick or lot waits
+	held      holdings
 	currency  string
 	look      Look
 }
@@ -56,7 +57,9 @@ type copied struct {
 	calendars    []book.Calendar
 	instruments  []book.InstrumentEntry
 	rules        []book.InstrumentRules // by index in instruments
+	fees         []book.InstrumentFees  // likewise
 	participants []book.ParticipantEntry
+	terms        []book.AccountTerms      // by index in participants
 	limits       []book.ParticipantLimits // by index in participants
 	sessions     []book.SessionEntry
 	orders       []int // by index in sessions
@@ -69,12 +72,15 @@ type copied struct {
 // of both revisions.
 func Read(look Look, currency string, other *Data) (*State, error) {
 	s := &State{Data: NewData(), orders: map[Key]int{}, histories: map[Key]history{},
-		inForce: map[string]listing.Terms{}, currency: currency, look: look}
+		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look}
 	var c copied
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
 		s.Behaviour, c.calendars = m.Behaviour(), m.Calendars()
 		s.Opened = m.Phase() != 0 && m.Phase() != book.StartOfMessages
+		for _, key := range m.APIKeys() {
+			s.held.keys[key.Participant] = true
+		}
 		c.operators = append(c.operators, m.Operators()...)
 		if schedule, _, decided := m.Schedule(); decided {
 			c.schedule = append(c.schedule, schedule)
@@ -87,9 +93,12 @@ func Read(look Look, currency string, other *Data) (*State, error) {
 	}
 	pieces((*book.Market).NumInstruments, func(m *book.Market, n uint16) {
 		c.instruments, c.rules = append(c.instruments, m.InstrumentEntry(n)), append(c.rules, m.InstrumentRules(n))
+		c.fees = append(c.fees, book.AccountsOf(m).Fees(n))
 	})
 	pieces((*book.Market).NumParticipants, func(m *book.Market, n uint16) {
 		c.participants, c.limits = append(c.participants, m.ParticipantEntry(n)), append(c.limits, m.Exposure(n).ParticipantLimits)
+		c.terms = append(c.terms, book.AccountsOf(m).Terms(n))
+		s.held.readParticipant(m, n)
 	})
 	pieces((*book.Market).NumSessions, func(m *book.Market, n uint16) {
 		c.sessions, c.orders = append(c.sessions, m.SessionEntry(n)), append(c.orders, int(m.Session(n).OpenOrders))
@@ -112,17 +121,18 @@ func (s *State) decode(c *copied) error {
 	}
 	for i, in := range c.instruments {
 		if in.Retired {
+			s.held.removed = append(s.held.removed, listing.Of(in.InstrumentSpec))
 			continue
 		}
 		t := listing.Of(in.InstrumentSpec)
 		if in.PendingTick != 0 { // what waits for the next day counts as set
 			s.inForce[in.Name], t.Tick, t.Lot = t, in.PendingTick, in.PendingLot
 		}
-		s.put(instrumentEntry(t, c.rules[i].Calendar, c.rules[i].InstrumentLimits))
+		s.put(instrumentEntry(t, c.rules[i].Calendar, c.rules[i].InstrumentLimits, c.fees[i], s.currency))
 	}
 	for i, p := range c.participants {
 		if !p.Retired {
-			s.put(newEntry(participant{p.Name, p.Group, config.ParticipantLimitsOf(c.limits[i])}))
+			s.put(newEntry(participant{p.Name, p.Group, config.ParticipantLimitsOf(c.limits[i]).WithTerms(c.terms[i])}))
 		}
 	}
 	for i, session := range c.sessions {

@@ -1,0 +1,129 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"exchange/book"
+	"exchange/internal/fixedpoint"
+	"exchange/internal/listing"
+
+	"github.com/pelletier/go-toml/v2"
+)
+
+// Funds holds the settings of balances and cover.
+type Funds struct {
+	RequireCover bool `toml:"require_cover" comment:"Every participant needs cover from its first order on, unless it has without_cover. To take it back, remove it from all files and run exchange admin require-cover off."`
+}
+
+// EncodeWithFunds is Encode with the table funds also if it is not set. Encode leaves it out then,
+// because other replicas read its text, and older programs do not know the table.
+func (c *Config) EncodeWithFunds() ([]byte, error) {
+	without := *c
+	without.Funds = Funds{}
+	text, err := without.Encode()
+	if err != nil {
+		return nil, err
+	}
+	funds, err := toml.Marshal(struct {
+		Funds Funds `toml:"funds"`
+	}{c.Funds})
+	return append(append(text, '\n'), funds...), err
+}
+
+// perCentPlaces are the decimals of a fee in per cent.
+const perCentPlaces = book.FeeRateDecimals - 2
+
+// readRate reads a fee like 0.25%. An empty text is 0.
+func readRate(key, text string) (int32, error) {
+	digits, perCent := strings.CutSuffix(cmp.Or(text, "0"), "%")
+	switch rate, status := fixedpoint.Parse([]byte(strings.TrimSpace(digits)), perCentPlaces); {
+	case status == fixedpoint.Malformed || !perCent && (rate != 0 || status != fixedpoint.Exact):
+		return 0, faultIn(key, text, "write it like '0.25%%'")
+	case status == fixedpoint.Inexact:
+		return 0, faultIn(key, text, "write at most %d decimals", perCentPlaces)
+	case status == fixedpoint.TooLarge || max(rate, -rate) > book.MaxFeeRate:
+		return 0, faultIn(key, text, "use %s to %s", writeRate(-book.MaxFeeRate, true),
+			writeRate(book.MaxFeeRate, true))
+	default:
+		return int32(rate), nil
+	}
+}
+
+func writeRate(rate int32, set bool) string {
+	if !set {
+		return ""
+	}
+	return fixedpoint.Format(int64(rate), perCentPlaces, 0) + "%"
+}
+
+func readRates(maker, taker string) (r book.FeeRates, _ error) {
+	var wrongMaker, wrongTaker error
+	r.Maker, wrongMaker = readRate("maker_fee", maker)
+	r.Taker, wrongTaker = readRate("taker_fee", taker)
+	return r, cmp.Or(wrongMaker, wrongTaker)
+}
+
+// Fees returns the instrument's fees as the book keeps them, without its name.
+func (r InstrumentRules) Fees() (book.InstrumentFees, error) {
+	rates, err := readRates(r.MakerFee, r.TakerFee)
+	if err == nil && r.FeesTo == "" && rates != (book.FeeRates{}) {
+		err = faultIn("fees_to", "", "name the participant that gets the fees, or remove maker_fee and taker_fee")
+	}
+	return book.InstrumentFees{FeeRates: rates, FeesTo: r.FeesTo}, err
+}
+
+// WithFees is the inverse of Fees.
+func (r InstrumentRules) WithFees(f book.InstrumentFees) InstrumentRules {
+	r.MakerFee, r.TakerFee, r.FeesTo = writeRate(f.Maker, f.Maker != 0), writeRate(f.Taker, f.Taker != 0), f.FeesTo
+	return r
+}
+
+// Terms returns the participant's exceptions as the book keeps them.
+func (p ParticipantLimits) Terms() (book.AccountTerms, error) {
+	rates, err := readRates(p.MakerFee, p.TakerFee)
+	return book.AccountTerms{FeeRates: rates, OwnMaker: p.MakerFee != "", OwnTaker: p.TakerFee != "",
+		WithoutCover: p.WithoutCover}, err
+}
+
+// WithTerms is the inverse of Terms.
+func (p ParticipantLimits) WithTerms(t book.AccountTerms) ParticipantLimits {
+	p.MakerFee, p.TakerFee, p.WithoutCover = writeRate(t.Maker, t.OwnMaker), writeRate(t.Taker, t.OwnTaker),
+		t.WithoutCover
+	return p
+}
+
+// Disagreements says of each instrument of the file what is wrong with its currencies or its
+// product id, in a market with a currency.
+func (c *Config) Disagreements(currency string) (all []string) {
+	assets := listing.NewAssets(currency)
+	for _, i := range c.Instruments {
+		if t, err := i.Terms(); err == nil {
+			if why := assets.Disagreement(t); why != "" {
+				all = append(all, why)
+			}
+		}
+	}
+	return all
+}
+
+func (k *checker) fees() {
+	for n, i := range k.Instruments {
+		if i.FeesTo != "" && len(k.Participants) > 0 && !slices.Contains(k.Participants, i.FeesTo) {
+			k.wrong(fmt.Sprintf("instruments[%d].fees_to", n), "instrument %s: fees_to %q is none of participants",
+				i.Symbol, i.FeesTo)
+		}
+	}
+}
+
+// cover refuses instruments that would move other balances than they publish. A file that requires
+// cover is none of an earlier release, so no client relies on them.
+func (k *checker) cover() {
+	if k.Funds.RequireCover {
+		for _, why := range k.Disagreements(k.Web.Quote) {
+			k.wrong("instruments", "instruments: %s", why)
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package reference
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"exchange/book"
+	"exchange/internal/cli/spelling"
+	"exchange/internal/config"
+	"exchange/internal/listing"
+)
+
+// An instrument's fees and a participant's exceptions are among the entry's rules (rules.go). The
+// book takes them in a further record, and only from book.IsolationBehaviour on.
+
+// errMoneyTooOld is the Problem of a change of them that the behaviour in force cannot make.
+var errMoneyTooOld = fmt.Errorf("fees, min_value, without_cover and negative decimals need behaviour %d on all replicas; "+
+	"try again when exchange status shows it", book.IsolationBehaviour)
+
+// money returns that record, without the market's currency; nil: the entry's kind has none.
+func (e *Entry) money() book.Record {
+	switch v := e.value.(type) {
+	case config.Instrument:
+		fees, _ := v.Fees() // checked by resolve
+		fees.Name = e.Name
+		return fees
+	case participant:
+		terms, _ := v.Terms() // checked with the file, or by With
+		return book.ParticipantTerms{Name: e.Name, AccountTerms: terms}
+	}
+	return nil
+}
+
+func (e *Entry) hasMoney() bool { return e.money() != Blank(e.Key).money() }
+
+// needsMoneyRules reports whether only book.IsolationBehaviour has all that the entry says.
+func (e *Entry) needsMoneyRules() bool {
+	return e.hasMoney() || e.terms.MinValue != 0 || e.terms.Decimals.Negative()
+}
+
+// moneyRecord returns the record that the change needs for fees or exceptions; nil: it needs none.
+func (c *Change) moneyRecord() book.Record {
+	if c.To == nil || c.To.money() == cmp.Or(c.From, Blank(c.Key)).money() {
+		return nil
+	}
+	if fees, is := c.To.money().(book.InstrumentFees); is {
+		fees.MarketCurrency = c.To.currency
+		return fees
+	}
+	return c.To.money()
+}
+
+// payee returns the participant that gets an instrument's fees; its name is empty if there is none.
+func (e *Entry) payee() Key { return Key{Participant, e.Settings["fees_to"]} }
+
+// holdings is what the funds and the API keys of a market mean for changes of its reference data.
+type holdings struct {
+	// By the name of a participant: it has balances; keys; open orders without cover.
+	balances, keys, uncovered map[string]bool
+	currencies                map[string]bool // of which anybody has a balance
+	removed                   []listing.Terms
+	// assets has the instruments so far, once a command has listed one.
+	assets *listing.Assets
+}
+
+func newHoldings() holdings {
+	return holdings{balances: map[string]bool{}, keys: map[string]bool{}, uncovered: map[string]bool{},
+		currencies: map[string]bool{}}
+}
+
+func (h *holdings) readParticipant(m *book.Market, number uint16) {
+	name := m.Participant(number)
+	for _, b := range m.Balances(number) {
+		h.balances[name], h.currencies[b.Currency] = true, true
+	}
+	if !m.HasFunds(number) && m.Exposure(number).OpenOrders > 0 {
+		h.uncovered[name] = true
+	}
+}
+
+// assets returns those of the instruments that stay, and of removed ones whose base is still held.
+func (s *State) assets(stays func(*Entry) bool) *listing.Assets {
+	assets, gone := listing.NewAssets(s.currency), slices.Clone(s.held.removed)
+	for _, e := range s.entries[Instrument] {
+		if stays(e) {
+			assets.Add(e.terms)
+		} else {
+			gone = append(gone, e.terms)
+		}
+	}
+	for _, t := range gone {
+		if base, _ := t.Moves(s.currency); s.held.currencies[base] {
+			assets.AddRemoved(t)
+		}
+	}
+	return assets
+}
+
+// Understand gives an instrument that a command lists its currencies and its units, or says why
+// they are ambiguous. It returns any other entry as it is.
+func (s *State) Understand(e *Entry) (_ *Entry, err error) {
+	written, is := e.value.(config.Instrument)
+	if !is || s.Entry(e.Key) != nil {
+		return e, nil
+	}
+	if s.held.assets == nil {
+		s.held.assets = s.assets(func(*Entry) bool { return true })
+	}
+	if s.Behaviour >= book.IsolationBehaviour {
+		written.Spec = written.WithLargeUnits()
+	}
+	written.Spec, err = s.held.assets.Understand(written.Spec)
+	return newEntry(written), err
+}
+
+// Understood says what an instrument that the change lists trades; empty: it lists none.
+func (c *Change) Understood() string {
+	if c.Action() != "add" || c.Kind != Instrument || c.Problem != nil {
+		return ""
+	}
+	return c.To.terms.Understood(c.To.currency, c.To.rules().(book.InstrumentRules).MaxQty)
+}
+
+// AtRisk says what the changes of a file would do to customers' money or keys; empty: nothing. A
+// file's instruments are listed as they stand, so their currencies may be wrong.
+func (s *State) AtRisk(changes []Change) string {
+	after := s.afterwards(changes)
+	assets := s.assets(func(e *Entry) bool { return after(e.Key) != nil })
+	var customers, risks []string
+	for _, c := range changes {
+		switch {
+		case c.Kind == Participant && c.Action() == "remove" && (s.held.balances[c.Name] || s.held.keys[c.Name]):
+			customers = append(customers, c.Name)
+		case c.Understood() != "":
+			if why := assets.Disagreement(c.To.terms); why != "" && len(risks) < problemsShown {
+				risks = append(risks, why)
+			}
+		}
+	}
+	if n := len(customers); n > problemsShown {
+		customers = append(customers[:problemsShown], fmt.Sprint(n-problemsShown, " more"))
+	}
+	if len(customers) > 0 {
+		risks = append(risks, "participants with balances or API keys would be removed ("+strings.Join(customers,
+			", ")+")")
+	}
+	return strings.Join(risks, ", and ")
+}
+
+// checkPayee checks that the participant that gets an instrument's fees is among all entries, and
+// can have funds.
+func (s *State) checkPayee(e *Entry, all map[Key]*Entry) error {
+	switch payee := e.payee(); {
+	case payee.Name == "":
+		return nil
+	case all[payee] == nil && s.Entry(payee) != nil:
+		return fmt.Errorf("%v would be removed, but the fees of %v go to it; change that instrument's fees_to first",
+			payee, e.Key)
+	case all[payee] == nil:
+		return fmt.Errorf("%v: fees_to: %v is not known%s", e.Key, payee,
+			cmp.Or(spelling.Hint(payee.Name, Names(s.entries[Participant])),
+				"; add it with exchange admin participant add"))
+	case s.held.uncovered[payee.Name]:
+		return fmt.Errorf("%v: fees_to: %v would get funds, but has open orders without cover; cancel them first",
+			e.Key, payee)
+	}
+	return nil
+}
+
+// FeeWarnings names the changes after which a trade's rebate may exceed its fee, or a participant's
+// rates have no effect.
+func (s *State) FeeWarnings(changes []Change) (all []string) {
+	after := s.afterwards(changes)
+	charges := slices.ContainsFunc(changes, func(c Change) bool { return c.To != nil && c.To.payee().Name != "" }) ||
+		slices.ContainsFunc(s.entries[Instrument],
+			func(e *Entry) bool { return after(e.Key) != nil && after(e.Key).payee().Name != "" })
+	for _, c := range changes {
+		switch r := c.moneyRecord().(type) {
+		case book.InstrumentFees:
+			if r.Maker+r.Taker < 0 {
+				all = append(all, fmt.Sprintf("%v: %s pays more rebates than it gets fees; a rebate is cut to what it has available", c.Key, r.FeesTo))
+			}
+		case book.ParticipantTerms:
+			if (r.OwnMaker || r.OwnTaker) && !charges {
+				all = append(all, fmt.Sprintf("%v: its fees hold only in instruments with fees_to, and there is none yet", c.Key))
+			}
+		}
+	}
+	return all
+}
