@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,7 +17,8 @@ func tradesCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "trades", Short: "Export the trades of a day as CSV, JSON Lines or Parquet", Args: cobra.NoArgs,
 		Long: `Writes a row for each trade: its time, symbol, price and quantity, and for the buyer and the seller the participant, session, account and
-order ids. The totals follow on standard error. With --participant a trade is written if either side is that participant's, and has both sides.
+order ids. The totals follow on standard error. With --participant a trade is written if either side is that participant's, and has both sides:
+exchange ledger writes a statement to hand to the firm.
 The cancel of a trade is a further row with a negative quantity and value, so that sums are the corrected ones.
 
 ` + exportHelp,
@@ -57,8 +59,21 @@ func printTradeTotals(out io.Writer, trades *export.Trades) {
 	for _, t := range trades.Symbols {
 		line(t.Symbol, t)
 	}
-	line("total", trades.Totals)
-	if w.Flush(); trades.Cancels > 0 {
+	if len(trades.Currencies) <= 1 {
+		line("total", trades.Totals)
+	} else {
+		for _, c := range trades.Currencies {
+			line("total in "+cmp.Or(c.Currency, "web.quote_currency"),
+				export.Totals{Trades: c.Trades, Quantity: "-", Value: c.Value})
+		}
+	}
+	w.Flush()
+	for _, c := range trades.Currencies {
+		if c.Fees != "0.00" {
+			fmt.Fprintf(out, "Fees less rebates: %s %s\n", c.Fees, c.Currency)
+		}
+	}
+	if trades.Cancels > 0 {
 		fmt.Fprintf(out, "Cancelled or corrected trades: %d. Each has a second row with a negative quantity, and is not in the totals.\n",
 			trades.Cancels)
 	}

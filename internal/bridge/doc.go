@@ -10,8 +10,8 @@
 //     with a kept day (first_day.go).
 //  2. source.go: a replica that does not lead sends a market from before that position, and then
 //     its entries. The bridge executes them (records.Follower).
-//  3. encoder.go, reference.go: the events become messages (message.go). A message depends only on
-//     the log, so every bridge makes the same ones.
+//  3. encoder.go, reference.go, ledger.go: the events become messages (message.go). A message
+//     depends only on the log, so every bridge makes the same ones.
 //  4. publisher.go: messages that the stream has are dropped. Each other message names the sequence
 //     number that the stream must have before it, so NATS refuses it if the stream has changed.
 //     After any failure the publisher reads the stream's last message again.

@@ -105,6 +105,11 @@ func (e *encoder) addStep(s *records.Step) error {
 			return err
 		}
 	}
+	if e.kinds&kindLedger != 0 {
+		if err := e.addLedger(); err != nil {
+			return err
+		}
+	}
 	e.addMarketEvents()
 	slices.SortStableFunc(e.messages[first:], func(a, b message) int { return a.compare(b.position) })
 	return nil

@@ -17,12 +17,13 @@ const (
 	kindPhases
 	kindDays
 	kindReference
+	kindLedger
 	// allKinds also has those of later versions.
 	allKinds kinds = 255
 )
 
 // KindNames are the words behind Options.Subject, in the order of the kinds.
-var KindNames = []string{"trades", "orders", "phases", "days", "reference"}
+var KindNames = []string{"trades", "orders", "phases", "days", "reference", "ledger"}
 
 func parseKinds(names []string) (set kinds, _ error) {
 	for _, name := range names {

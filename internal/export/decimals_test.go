@@ -57,7 +57,7 @@ filled 650000.50 1.5 0 975000.75`)
 	expect(t, lives.lives[0].outcome(v.now), "It is filled: 0.00003 of 0.00003 traded, for 19.5000003.")
 }
 
-func TestParquetColumnsHaveTheFinestDecimals(t *testing.T) {
+func TestAllParquetFilesHaveTheSameTypes(t *testing.T) {
 	v := withDecimals(t)
 	written := func(s Selection) (*parquet.File, []byte) {
 		var out bytes.Buffer
@@ -69,27 +69,21 @@ func TestParquetColumnsHaveTheFinestDecimals(t *testing.T) {
 	}
 	file, content := written(Selection{})
 	shares, _ := written(Selection{Symbol: "ABC"})
-	for f, columns := range map[*parquet.File][]string{
-		file:   {"price (DECIMAL(38,10))", "quantity (DECIMAL(38,5))", "value (DECIMAL(38,10))"},
-		shares: {"price (DECIMAL(18,4))", "int64 quantity", "value (DECIMAL(28,4))"},
-	} {
-		for _, want := range columns {
-			if !strings.Contains(f.Schema().String(), want) {
-				t.Errorf("%s is not in %s", want, f.Schema())
-			}
-		}
+	if got := shares.Schema().String(); got != file.Schema().String() ||
+		!strings.Contains(got, "quantity (DECIMAL(38,8))") {
+		t.Errorf("a file of shares has %s, and one of all symbols %s", got, file.Schema())
 	}
 	rows, got := make([]parquet.Row, 4), ""
 	n, _ := file.RowGroups()[0].Rows().ReadRows(rows)
 	for _, row := range rows[:n] {
 		got += fmt.Sprintln(new(big.Int).SetBytes(row[5].Bytes()), new(big.Int).SetBytes(row[6].Bytes()))
 	}
-	expect(t, got, "200500000000 300000\n6500000100000000 3\n6500005000000000 150000\n12345 400000000000000")
+	expect(t, got, "200500000000 300000000\n6500000100000000 3000\n6500005000000000 150000000\n12345 400000000000000000")
 	if duckdb := os.Getenv("EXCHANGE_DUCKDB"); duckdb != "" { // `.ci/run records` sets it
 		path := filepath.Join(t.TempDir(), "trades.parquet")
 		must(t, os.WriteFile(path, content, 0o600))
 		out, err := exec.Command(duckdb, "-noheader", "-list", "-c", "SELECT sum(quantity), sum(value) FROM '"+path+"'").Output()
 		must(t, err)
-		expect(t, string(out), "4000000004.50003|980018.4000003000")
+		expect(t, string(out), "4000000004.50003000|980018.400000300000000000")
 	}
 }

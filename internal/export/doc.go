@@ -1,6 +1,6 @@
-// Package export answers questions to the records: the trades or order events of a day as a table,
-// and the life of one order in words. It replays the commands that package records reads, so it
-// needs no running replica and changes nothing.
+// Package export answers questions to the records: the trades, order events or ledger of a day as a
+// table, and the life of one order in words. It replays the commands that package records reads, so
+// it needs no running replica and changes nothing.
 //
 //	all, err := export.Open(export.Source{Places: []string{journalDir}})
 //	query, err := all.Query(ctx, export.Selection{Day: "yesterday", Symbol: "ABC"})
@@ -12,6 +12,7 @@
 //	selection.go, query.go   what is asked for, and the replay that finds it
 //	party.go                 whose order an event is about, and its ids
 //	trade.go, event.go       the rows and their columns
+//	ledger.go                those of the ledger, with the opening balances
 //	rows.go                  the same rows as JSON, for a reader that has its own replay
 //	totals.go                the sums of what was written
 //	life.go, words.go        the orders that an id names, and their events as sentences

@@ -54,6 +54,8 @@ type event struct {
 	tradeID                 uint64
 	liquidity               string
 	feedSeq, feedRef        uint64
+	// fee is that of a fill, or with the other sign that which a trade cancel returns.
+	fee table.Value
 }
 
 func (e *event) units() book.Decimals { return e.decimals }
@@ -98,6 +100,7 @@ var eventColumns = slices.Concat([]column[event]{
 	{"expires", table.Time, func(e *event) table.Value { return table.NonZero(e.expires) }},
 	{"feed_seq", table.Integer, func(e *event) table.Value { return id(e.feedSeq) }},
 	{"feed_ref", table.Integer, func(e *event) table.Value { return id(e.feedRef) }},
+	{"fee", table.Amount, func(e *event) table.Value { return e.fee }},
 })
 
 // OrderTypeNames and TimeInForceNames are the names in all tables.
@@ -346,6 +349,9 @@ func (row *event) setState(e *book.Event, in instrument) {
 		row.lastQuantity = e.LastQty * in.Lot
 	case book.Filled, book.TradeCancelled:
 		row.lastPrice, row.lastQuantity, row.tradeID = e.LastPrice*in.Tick, e.LastQty*in.Lot, e.Match
+		if row.fee = fee(e.Fee, in.Decimals); e.Kind == book.TradeCancelled {
+			row.fee = fee(-e.Fee, in.Decimals)
+		}
 		if row.liquidity = liquidity(e); !e.KnowsOrder() {
 			row.orderType, row.timeInForce, row.quantity, row.filled, row.filledValue = "", "", 0, unknownValue, unknownValue
 		}

@@ -66,8 +66,6 @@ func TestMemoryDoesNotGrowWithTheTrades(t *testing.T) {
 		must(t, err)
 		q, err := all.Query(t.Context(), Selection{})
 		must(t, err)
-		_, err = q.places(t.Context(), format) // a replay of its own, which writes nothing
-		must(t, err)
 		live = nil
 		trades, err := q.WriteTrades(t.Context(), format, io.Discard)
 		if must(t, err); trades.Trades != int64(count) || len(live) < 6 {

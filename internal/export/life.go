@@ -278,13 +278,7 @@ func (s *search) missing(last *records.Day) (parts []string) {
 
 // WriteEvents writes the lives as rows of the table of orders, one order after the other.
 func (all *Lives) WriteEvents(format table.Format, out io.Writer) (*Events, error) {
-	var places table.Places
-	for _, l := range all.lives {
-		for i := range l.events {
-			widen(&places, l.events[i].decimals)
-		}
-	}
-	w, err := newRowWriter(format, out, eventColumns, places, (*event).units)
+	w, err := newRowWriter(format, out, eventColumns, (*event).units)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package export
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"runtime"
@@ -42,6 +41,9 @@ type Trades struct {
 	Symbols []Totals `json:"symbols"`
 	// Cancels counts the rows that cancel a trade, also for a correction.
 	Cancels int64 `json:"cancels"`
+	// Currencies has the value and the fees by quote currency. The Totals of all symbols add up
+	// different currencies.
+	Currencies []CurrencyTotals `json:"currencies"`
 	Coverage
 }
 
@@ -56,11 +58,7 @@ type Events struct {
 // After an error the output is of no use. A part that the records lack is no error, unless they
 // lack everything.
 func (q *Query) WriteTrades(ctx context.Context, format table.Format, out io.Writer) (*Trades, error) {
-	places, err := q.places(ctx, format)
-	if err != nil {
-		return nil, err
-	}
-	w, err := newRowWriter(format, out, tradeColumns, places, (*trade).units)
+	w, err := newRowWriter(format, out, tradeColumns, (*trade).units)
 	if err != nil {
 		return nil, err
 	}
@@ -77,16 +75,12 @@ func (q *Query) WriteTrades(ctx context.Context, format table.Format, out io.Wri
 		return nil, err
 	}
 	all, bySymbol := totals.sums()
-	return &Trades{all, bySymbol, cancels, covered}, w.close()
+	return &Trades{all, bySymbol, cancels, totals.byCurrency(), covered}, w.close()
 }
 
 // WriteEvents is WriteTrades for all that happened to orders.
 func (q *Query) WriteEvents(ctx context.Context, format table.Format, out io.Writer) (*Events, error) {
-	places, err := q.places(ctx, format)
-	if err != nil {
-		return nil, err
-	}
-	w, err := newRowWriter(format, out, eventColumns, places, (*event).units)
+	w, err := newRowWriter(format, out, eventColumns, (*event).units)
 	if err != nil {
 		return nil, err
 	}
@@ -100,33 +94,6 @@ func (q *Query) WriteEvents(ctx context.Context, format table.Format, out io.Wri
 		return nil, err
 	}
 	return &Events{kinds, covered}, w.close()
-}
-
-// places gives the most decimals that the selected instruments have, if the format has to know.
-func (q *Query) places(ctx context.Context, format table.Format) (places table.Places, _ error) {
-	if format != table.Parquet {
-		return places, nil
-	}
-	d, err := q.records.directory(ctx)
-	if _, missing := errors.AsType[*MissingError](err); missing { // the replay names what is missing
-		return places, nil
-	} else if err != nil {
-		return places, err
-	}
-	for i, symbol := range d.symbols {
-		if q.selection.Symbol == "" || q.selection.Symbol == symbol {
-			widen(&places, d.decimals[i])
-		}
-	}
-	return places, nil
-}
-
-// widen makes room for the numbers of an instrument.
-func widen(p *table.Places, d book.Decimals) {
-	if d != 0 {
-		*p = table.Places{Price: max(p.Price, d.Price(), table.Decimals), Amount: max(p.Amount, d.Value()),
-			Quantity: max(p.Quantity, d.Quantity())}
-	}
 }
 
 // step is a command of the replay, with what its rows need.
@@ -143,6 +110,9 @@ type step struct {
 	sessionsOfOrders map[uint64]uint16
 	// at is the index of the event that the present row is about.
 	at int
+	// quote is the last result of quoteOf.
+	quote    string
+	quoteKey quoteKey
 }
 
 // enter makes a command the present one, and tells whether feedSession has changed.
@@ -220,10 +190,10 @@ type rowWriter[T any] struct {
 	out     *syncingWriter
 }
 
-func newRowWriter[T any](format table.Format, out io.Writer, columns []column[T], places table.Places,
+func newRowWriter[T any](format table.Format, out io.Writer, columns []column[T],
 	units func(*T) book.Decimals) (w *rowWriter[T], err error) {
 	w = &rowWriter[T]{columns: columns, units: units, values: make([]table.Value, len(columns)), out: newSyncingWriter(out)}
-	w.table, err = table.NewWriter(format, w.out, headsOf(columns), places)
+	w.table, err = table.NewWriter(format, w.out, headsOf(columns))
 	return w, err
 }
 

@@ -6,7 +6,7 @@ import (
 	"exchange/internal/records"
 )
 
-// Rows gives the rows of both tables for one command at a time, as JSON Lines have them. It is for
+// Rows gives the rows of the tables for one command at a time, as JSON Lines have them. It is for
 // a reader that replays one market by itself.
 //
 //	rows.Enter(step)
@@ -17,8 +17,9 @@ type Rows struct {
 	event  event
 	trades *rowWriter[trade]
 	events *rowWriter[event]
-	// tradeFields and eventFields are the tables of those writers.
-	tradeFields, eventFields jsonFields
+	ledger *rowWriter[posting]
+	// These are the tables of those writers.
+	tradeFields, eventFields, ledgerFields jsonFields
 }
 
 // Row is valid only during the call that gets it.
@@ -36,6 +37,7 @@ func NewRows() *Rows {
 	r := &Rows{step: step{selection: new(Selection)}}
 	r.trades = fieldsWriter(&r.tradeFields, tradeColumns, (*trade).units)
 	r.events = fieldsWriter(&r.eventFields, eventColumns, (*event).units)
+	r.ledger = fieldsWriter(&r.ledgerFields, postingColumns, (*posting).units)
 	return r
 }
 
@@ -62,6 +64,15 @@ func (r *Rows) Orders(f func(Row)) error {
 	return r.step.events(&r.event, nil, func(e *event) error {
 		err := r.events.write(e)
 		f(Row{r.step.at, e.symbol, r.eventFields.text})
+		return err
+	})
+}
+
+// Ledger gives the step's rows of the table of the ledger to f. Symbol is the row's participant.
+func (r *Rows) Ledger(f func(Row)) error {
+	return r.step.postings(false, func(p *posting) error {
+		err := r.ledger.write(p)
+		f(Row{r.step.at, p.Owner, r.ledgerFields.text})
 		return err
 	})
 }

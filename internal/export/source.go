@@ -40,7 +40,6 @@ type Records struct {
 type directory struct {
 	zone                  *time.Location
 	symbols, participants []string
-	decimals              []book.Decimals // of the symbols
 }
 
 // A follower that runs is at most a moment behind: Open reads its journal so often, with pauses.
@@ -126,8 +125,7 @@ func (r *Records) directory(ctx context.Context) (*directory, error) {
 func directoryOf(m *book.Market) *directory {
 	d := &directory{zone: schedule.Zone(m)}
 	for i := range m.NumInstruments() {
-		in := m.InstrumentEntry(uint16(i + 1))
-		d.symbols, d.decimals = append(d.symbols, in.Name), append(d.decimals, in.Decimals)
+		d.symbols = append(d.symbols, m.InstrumentEntry(uint16(i+1)).Name)
 	}
 	for i := range m.NumParticipants() {
 		d.participants = append(d.participants, m.Participant(uint16(i+1)))

@@ -41,17 +41,17 @@ func (s sum) decimal(places int) decimal.Decimal {
 type tradeTotals map[symbolUnits]*unitTotals
 
 type symbolUnits struct {
-	symbol   string
-	decimals book.Decimals
+	symbol, currency string
+	decimals         book.Decimals
 }
 
 type unitTotals struct {
-	trades          int64
-	quantity, value sum
+	trades                int64
+	quantity, value, fees sum
 }
 
 func (t tradeTotals) add(of *trade) {
-	key := symbolUnits{of.symbol, of.decimals}
+	key := symbolUnits{of.symbol, of.currency, of.decimals}
 	u := t[key]
 	if u == nil {
 		u = new(unitTotals)
@@ -64,6 +64,7 @@ func (t tradeTotals) add(of *trade) {
 	}
 	u.quantity.add(of.quantity)
 	u.value.add(of.value())
+	u.fees.add(of.fees[book.Buy] + of.fees[book.Sell])
 }
 
 // sums gives the totals of all trades, and those of each symbol in their order.
@@ -87,9 +88,38 @@ func (t tradeTotals) of(symbol string, keys []symbolUnits) Totals {
 		quantity = quantity.Add(t[key].quantity.decimal(key.decimals.Quantity()))
 		value = value.Add(t[key].value.decimal(key.decimals.Value()))
 	}
-	amount := value.String()
-	if value.Equal(value.Truncate(2)) {
-		amount = value.StringFixed(2)
+	return Totals{symbol, trades, json.Number(quantity.String()), amountText(value)}
+}
+
+func amountText(d decimal.Decimal) string {
+	if d.Equal(d.Truncate(2)) {
+		return d.StringFixed(2)
 	}
-	return Totals{symbol, trades, json.Number(quantity.String()), amount}
+	return d.String()
+}
+
+// CurrencyTotals are the exact sums of the trades in one quote currency, less those that are
+// cancelled. An empty Currency is web.quote_currency, which the records have only with funds.
+type CurrencyTotals struct {
+	Currency string `json:"currency"`
+	Trades   int64  `json:"trades"`
+	Value    string `json:"value"`
+	Fees     string `json:"fees"`
+}
+
+func (t tradeTotals) byCurrency() []CurrencyTotals {
+	keys := map[string][]symbolUnits{}
+	for key := range t {
+		keys[key.currency] = append(keys[key.currency], key)
+	}
+	all := []CurrencyTotals{}
+	for _, currency := range slices.Sorted(maps.Keys(keys)) {
+		var fees decimal.Decimal
+		for _, key := range keys[currency] {
+			fees = fees.Add(t[key].fees.decimal(key.decimals.Fee()))
+		}
+		sums := t.of("", keys[currency])
+		all = append(all, CurrencyTotals{currency, sums.Trades, sums.Value, amountText(fees)})
+	}
+	return all
 }

@@ -32,6 +32,9 @@ type trade struct {
 	price, quantity int64
 	aggressor       string
 	sides           [2]party // by book.Side
+	// fees are by book.Side too, in the units of decimals.Fee. A cancel has the other sign.
+	fees     [2]int64
+	currency string // of the value and the fees; empty: the market's, which only funds fix
 }
 
 func (t *trade) units() book.Decimals { return t.decimals }
@@ -56,8 +59,29 @@ var tradeColumns = slices.Concat([]column[trade]{
 		{"event", table.Name, func(t *trade) table.Value { return table.String(t.kind) }},
 		{"auction", table.Name, func(t *trade) table.Value { return table.String(t.auction) }},
 		{"corrects", table.Integer, func(t *trade) table.Value { return id(t.corrects) }},
+		{"buy_fee", table.Amount, func(t *trade) table.Value { return fee(t.fees[book.Buy], t.decimals) }},
+		{"sell_fee", table.Amount, func(t *trade) table.Value { return fee(t.fees[book.Sell], t.decimals) }},
+		{"currency", table.Name, func(t *trade) table.Value { return table.String(t.currency) }},
 	},
 )
+
+func fee(units int64, d book.Decimals) table.Value { return table.Number(units).WithPlaces(d.Fee()) }
+
+// quoteOf returns the quote currency of an instrument. It remembers the last one, since a name with
+// a dash takes a search.
+func (s *step) quoteOf(instrument uint16) string {
+	if key := (quoteKey{s.Market.InstrumentEntry(instrument).InstrumentSpec,
+		s.Market.MarketCurrency()}); key != s.quoteKey {
+		s.quoteKey = key
+		_, s.quote = key.Moves(key.currency)
+	}
+	return s.quote
+}
+
+type quoteKey struct {
+	book.InstrumentSpec
+	currency string
+}
 
 // trades gives each selected trade and trade cancel of a command to f, which must not keep it.
 func (s *step) trades(t *trade, f func(*trade) error) error {
@@ -73,9 +97,10 @@ func (s *step) trades(t *trade, f func(*trade) error) error {
 		*t = trade{time: resting.Time, feedSession: s.feedSession, feedSeq: cmp.Or(resting.FeedSeq, incoming.FeedSeq), id: resting.Match,
 			symbol: in.Symbol, decimals: in.Decimals, price: resting.LastPrice * in.Tick, quantity: resting.LastQty * in.Lot,
 			kind: newTrade, auction: auctionNames[resting.Code]}
+		t.fees, t.currency = [2]int64{pair.Of(book.Buy).Fee, pair.Of(book.Sell).Fee}, s.quoteOf(resting.Instrument)
 		switch {
 		case resting.Kind == book.TradeCancelled:
-			t.kind, t.quantity = tradeCancel, -t.quantity
+			t.kind, t.quantity, t.fees = tradeCancel, -t.quantity, [2]int64{-t.fees[book.Buy], -t.fees[book.Sell]}
 		case resting.Code == book.Correction:
 			t.kind, t.corrects = tradeCorrection, resting.Amends().Match
 		case t.auction == "":

@@ -4,8 +4,10 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"math/big"
 	"math/bits"
 	"slices"
+	"strings"
 
 	"exchange/internal/fixedpoint"
 
@@ -21,29 +23,31 @@ const (
 	pageBytes = 64 << 10
 )
 
-// An Amount has up to 19 digits, one more than a decimal of 64 bits.
+// Readers take the types of the first file for all files that they read together. So each kind of
+// decimal has the most digits that any instrument may have, in every file.
 const (
-	priceDigits  = 18
-	amountDigits = 28
-	amountBytes  = 12
-	// A wide decimal holds 19 digits with up to 18 more behind them.
-	wideDigits = 38
+	decimalDigits = 38
+	decimalBytes  = 16
 )
+
+var decimalPlaces = [...]int{Price: 10, Amount: 18, Quantity: 8}
+
+// tooLarge is the first number that has more than decimalDigits.
+var tooLarge = new(big.Int).Exp(big.NewInt(10), big.NewInt(decimalDigits), nil)
 
 type parquetWriter struct {
 	file    *parquet.GenericWriter[any]
 	columns []Column
-	places  Places
 	batch   [][]parquet.Value // by column
 	bytes   []byte            // what the batch's values point to
 	// rows and text are the size of the group so far.
 	rows, text int
 }
 
-func newParquet(out io.Writer, columns []Column, places Places) *parquetWriter {
+func newParquet(out io.Writer, columns []Column) *parquetWriter {
 	group := orderedGroup{Group: parquet.Group{}}
 	for _, c := range columns {
-		group.Group[c.Name] = parquet.Optional(parquetType(c.Kind, places))
+		group.Group[c.Name] = parquet.Optional(parquetType(c.Kind))
 	}
 	byName := group.Group.Fields()
 	for _, c := range columns {
@@ -53,7 +57,7 @@ func newParquet(out io.Writer, columns []Column, places Places) *parquetWriter {
 	// Snappy, the first version of pages and the plain encodings are what every reader knows.
 	file := parquet.NewGenericWriter[any](out, parquet.NewSchema("row", group), parquet.Compression(&parquet.Snappy),
 		parquet.DataPageVersion(1), parquet.PageBufferSize(pageBytes))
-	return &parquetWriter{file: file, columns: columns, places: places, batch: make([][]parquet.Value, len(columns))}
+	return &parquetWriter{file: file, columns: columns, batch: make([][]parquet.Value, len(columns))}
 }
 
 // orderedGroup keeps the order of the columns: a Group sorts them by name.
@@ -64,24 +68,14 @@ type orderedGroup struct {
 
 func (g orderedGroup) Fields() []parquet.Field { return g.fields }
 
-// wide tells whether a kind of column needs decimals of 128 bits.
-func (p Places) wide(kind Kind) bool {
-	return p != Places{} && (kind == Price || kind == Amount) || kind == Quantity && p.Quantity > 0
-}
-
-func parquetType(kind Kind, places Places) parquet.Node {
-	if places.wide(kind) {
-		return parquet.Decimal(places.of(kind), wideDigits, parquet.FixedLenByteArrayType(16))
-	}
+func parquetType(kind Kind) parquet.Node {
 	switch kind {
 	case Text:
 		return parquet.Encoded(parquet.String(), &parquet.Plain)
 	case Name:
 		return parquet.Encoded(parquet.String(), &parquet.RLEDictionary)
-	case Price:
-		return parquet.Decimal(Decimals, priceDigits, parquet.Int64Type)
-	case Amount:
-		return parquet.Decimal(Decimals, amountDigits, parquet.FixedLenByteArrayType(amountBytes))
+	case Price, Amount, Quantity:
+		return parquet.Decimal(decimalPlaces[kind], decimalDigits, parquet.FixedLenByteArrayType(decimalBytes))
 	case Time:
 		return parquet.Timestamp(parquet.Nanosecond)
 	}
@@ -92,11 +86,12 @@ func (w *parquetWriter) Write(row []Value) error {
 	for i, c := range w.columns {
 		value := parquet.NullValue().Level(0, 0, i)
 		if row[i].set {
-			if has, room := int(row[i].places), w.places.of(c.Kind); row[i].scaled && has != room &&
-				(has > room || !w.places.wide(c.Kind)) {
-				return fmt.Errorf("a value of %s has %d decimals, and its column %d; use CSV or JSON Lines", c.Name, has, room)
+			set, fits := w.value(c.Kind, &row[i])
+			if !fits {
+				return fmt.Errorf("%s %s has more digits than a decimal of Parquet; use CSV or JSON Lines", c.Name,
+					appendNumber(nil, c.Kind, &row[i]))
 			}
-			value = w.value(c.Kind, &row[i]).Level(0, 1, i)
+			value = set.Level(0, 1, i)
 		}
 		w.batch[i] = append(w.batch[i], value)
 	}
@@ -110,25 +105,37 @@ func (w *parquetWriter) Write(row []Value) error {
 	return w.file.Flush()
 }
 
-func (w *parquetWriter) value(kind Kind, v *Value) parquet.Value {
+func (w *parquetWriter) value(kind Kind, v *Value) (_ parquet.Value, fits bool) {
 	from := len(w.bytes)
-	if w.places.wide(kind) { // two's complement, big-endian
-		factor := uint64(fixedpoint.One(w.places.of(kind) - v.placesIn(kind)))
-		high, low := bits.Mul64(uint64(v.number), factor)
-		high -= uint64(v.number>>63) & factor
-		w.bytes = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(w.bytes, high), low)
-		return parquet.FixedLenByteArrayValue(w.bytes[from:])
-	}
 	switch kind {
 	case Text, Name:
 		w.bytes = append(w.bytes, v.text...)
-		return parquet.ByteArrayValue(w.bytes[from:])
-	case Amount: // two's complement, big-endian
-		w.bytes = binary.BigEndian.AppendUint32(w.bytes, uint32(v.number>>63))
-		w.bytes = binary.BigEndian.AppendUint64(w.bytes, uint64(v.number))
-		return parquet.FixedLenByteArrayValue(w.bytes[from:])
+		return parquet.ByteArrayValue(w.bytes[from:]), true
+	case Price, Amount, Quantity:
+		w.bytes, fits = appendDecimalBytes(w.bytes, kind, v)
+		return parquet.FixedLenByteArrayValue(w.bytes[from:]), fits
 	}
-	return parquet.Int64Value(v.number)
+	return parquet.Int64Value(v.number), true
+}
+
+// appendDecimalBytes appends a decimal in the units of its column: two's complement, big-endian.
+func appendDecimalBytes(b []byte, kind Kind, v *Value) (_ []byte, fits bool) {
+	if more := decimalPlaces[kind] - v.placesIn(kind); v.text == "" && more >= 0 && more <= fixedpoint.MaxPlaces {
+		factor := uint64(fixedpoint.One(more))
+		high, low := bits.Mul64(uint64(v.number), factor)
+		high -= uint64(v.number>>63) & factor
+		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, high), low), true
+	}
+	whole, fraction, _ := strings.Cut(string(appendNumber(nil, kind, v)), ".")
+	zeros := decimalPlaces[kind] - len(fraction)
+	n, valid := new(big.Int).SetString(whole+fraction+strings.Repeat("0", max(zeros, 0)), 10)
+	if !valid || zeros < 0 || n.CmpAbs(tooLarge) >= 0 {
+		return b, false
+	}
+	if n.Sign() < 0 {
+		n.Add(n, new(big.Int).Lsh(big.NewInt(1), 8*decimalBytes))
+	}
+	return append(b, n.FillBytes(make([]byte, decimalBytes))...), true
 }
 
 func (w *parquetWriter) writeBatch() error {

@@ -1,7 +1,7 @@
 // Package table writes rows of typed values as CSV, JSON Lines or Parquet. It knows nothing of
 // orders. Every writer needs bounded memory, however many rows it gets.
 //
-//	w, err := table.NewWriter(table.CSV, file, []table.Column{{Name: "price", Kind: table.Price}}, table.Places{})
+//	w, err := table.NewWriter(table.CSV, file, []table.Column{{Name: "price", Kind: table.Price}})
 //	err = w.Write([]table.Value{table.Number(100500)})
 //	err = w.Close()
 //
@@ -38,7 +38,7 @@ const (
 	// is 1.0000 then.
 	Decimals = 4
 	One      = 10_000
-	// MaxPrice has the 18 digits that Parquet's decimals of 64 bits hold.
+	// MaxPrice has 18 digits.
 	MaxPrice = 999_999_999_999_999_999
 )
 
@@ -55,12 +55,15 @@ type Value struct {
 	set    bool
 	// places is how many digits of the number are behind the point, if scaled.
 	scaled bool
-	places uint8
+	places int8
 }
 
-// WithPlaces gives a Price, Amount or Quantity another number of digits behind the point.
+// WithPlaces gives a Price, Amount or Quantity another number of digits behind the point, unless it
+// has got one already. With a negative number a unit is above 1.
 func (v Value) WithPlaces(places int) Value {
-	v.scaled, v.places = true, uint8(places)
+	if !v.scaled {
+		v.scaled, v.places = true, int8(places)
+	}
 	return v
 }
 
@@ -68,21 +71,10 @@ func (v *Value) placesIn(kind Kind) int {
 	if v.scaled {
 		return int(v.places)
 	}
-	return Places{}.of(kind)
-}
-
-// Places are the most digits behind the point that the values of each kind of decimal have. Parquet
-// needs them in advance. The zero value has the defaults.
-type Places struct{ Price, Amount, Quantity int }
-
-func (p Places) of(kind Kind) int {
-	switch kind {
-	case Price:
-		return max(p.Price, Decimals)
-	case Amount:
-		return max(p.Amount, Decimals)
+	if kind == Quantity {
+		return 0
 	}
-	return p.Quantity
+	return Decimals
 }
 
 // Number is a value of a column that has no text.
@@ -90,6 +82,10 @@ func Number(n int64) Value { return Value{number: n, set: true} }
 
 // NonZero is Number, but null for 0.
 func NonZero(n int64) Value { return Value{number: n, set: n != 0} }
+
+// Decimal is an Amount that no int64 holds. The text is a decimal with up to 18 digits behind the
+// point, and no exponent.
+func Decimal(text string) Value { return Value{text: text, set: true} }
 
 // String is a value of a column of Text or Name. Empty text is null.
 func String(s string) Value { return Value{text: Printable(s), set: s != ""} }
@@ -136,14 +132,14 @@ func FormatOf(path string) (Format, bool) {
 }
 
 // NewWriter begins a table. It buffers what it writes to w.
-func NewWriter(format Format, w io.Writer, columns []Column, places Places) (Writer, error) {
+func NewWriter(format Format, w io.Writer, columns []Column) (Writer, error) {
 	switch format {
 	case CSV:
 		return newCSV(w, columns), nil
 	case JSONLines:
 		return &lineWriter{out: w, columns: columns, appendRow: appendJSONRow}, nil
 	case Parquet:
-		return newParquet(w, columns, places), nil
+		return newParquet(w, columns), nil
 	}
 	return nil, fmt.Errorf("there is no format %q", format)
 }

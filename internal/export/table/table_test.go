@@ -26,7 +26,7 @@ var twoRows = [][]Value{
 func written(t *testing.T, format Format, columns []Column, rows [][]Value) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	w, err := NewWriter(format, &out, columns, Places{})
+	w, err := NewWriter(format, &out, columns)
 	for i := 0; i < len(rows) && err == nil; i++ {
 		err = w.Write(rows[i])
 	}
@@ -156,7 +156,7 @@ func (fullDisk) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
 
 func TestAFullDiskIsAnError(t *testing.T) {
 	for _, format := range Formats {
-		w, _ := NewWriter(format, fullDisk{}, everyKind, Places{})
+		w, _ := NewWriter(format, fullDisk{}, everyKind)
 		if err := errors.Join(w.Write(twoRows[0]), w.Close()); !errors.Is(err, syscall.ENOSPC) {
 			t.Errorf("%s: %v", format, err)
 		}

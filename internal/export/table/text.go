@@ -40,7 +40,7 @@ func Printable(s string) string {
 // AppendDecimal appends a price or an amount exactly, with at least two digits behind the point.
 func AppendDecimal(b []byte, n int64, places int) []byte {
 	if b = fixedpoint.Append(b, n, places, min(places, 2)); places < 2 {
-		b = append(b, ".00"[2*places:]...)
+		b = append(b, ".00"[2*max(places, 0):]...)
 	}
 	return b
 }
@@ -61,6 +61,10 @@ func appendNumber(b []byte, kind Kind, v *Value) []byte {
 	n := v.number
 	switch kind {
 	case Price, Amount:
+		if v.text != "" {
+			_, fraction, _ := strings.Cut(v.text, ".")
+			return append(append(b, v.text...), ".00"[min(2*len(fraction), len(".00")):]...)
+		}
 		return AppendDecimal(b, n, v.placesIn(kind))
 	case Quantity:
 		return fixedpoint.Append(b, n, v.placesIn(kind), 0)

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"text/tabwriter"
+
+	"exchange/internal/cli/textfile"
+	"exchange/internal/export"
+
+	"github.com/spf13/cobra"
+)
+
+func ledgerCommand() *cobra.Command {
+	var flags exportFlags
+	c := &cobra.Command{
+		Use: "ledger", Short: "Export each change of a balance as CSV, JSON Lines or Parquet", Args: cobra.NoArgs,
+		Long: `Writes a row for each deposit, withdrawal, transfer, trade, fee and trade cancel that has changed a balance: its time, id,
+participant, currency and amount, the balance after it, and the id of the transfer or trade. Each day begins with the opening balances.
+With --participant it is that firm's statement, and names no other side of a trade. The sums follow on standard error.
+
+` + exportHelp,
+		Example: `  exchange ledger
+  exchange ledger -c replica-2.toml --day yesterday --participant FIRM1 -o statement.csv
+  exchange ledger --dir /backup/2027-01-31 --day all -o ledger.parquet`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return flags.run(c, func(ctx context.Context, q *export.Query) ([]string, error) {
+				var ledger *export.Ledger
+				if err := flags.write(func(w io.Writer) (err error) {
+					ledger, err = q.WriteLedger(ctx, flags.format, w)
+					return err
+				}); err != nil {
+					return nil, err
+				}
+				if flags.asJSON {
+					return ledger.Missing, printJSON(c.OutOrStdout(), struct {
+						exportSummary
+						*export.Ledger
+					}{flags.summary("exchange.ledger-export/v1", ledger.Rows(), &ledger.Coverage), ledger})
+				}
+				printLedgerSums(flags.beginTotals(c, ledger.Rows(), "row", &ledger.Coverage), ledger)
+				return ledger.Missing, nil
+			})
+		},
+	}
+	flags.add(c)
+	return c
+}
+
+func printLedgerSums(out io.Writer, ledger *export.Ledger) {
+	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(w, "CURRENCY\tCHANGE\t")
+	for _, currency := range slices.Sorted(maps.Keys(ledger.Currencies)) {
+		fmt.Fprintf(w, "%s\t%s\t\n", textfile.Printable(currency), ledger.Currencies[currency])
+	}
+	w.Flush()
+}

@@ -1,0 +1,92 @@
+package export
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/export/table"
+	"exchange/internal/ledger"
+	"exchange/internal/records"
+)
+
+// withFees has two days. FIRM1 has funds and FIRM2 has none; FIRM3 gets the fees.
+func withFees(t *testing.T) *venue {
+	v := newVenue(t, t.TempDir())
+	v.record(book.InstrumentFees{Name: "ABC", FeeRates: book.FeeRates{Maker: 1000, Taker: 2500}, FeesTo: "FIRM3",
+		MarketCurrency: "USD"})
+	v.record(book.Transfer{ID: "wire", Participant: "FIRM1", Currency: "USD", Amount: "1000", MarketCurrency: "USD"})
+	trade := func(id string) {
+		v.send(bob, order(name("b"+id), book.Sell, abc, 10, 2000, book.Day))
+		v.send(alice, order(name("a"+id), book.Buy, abc, 10, 2000, book.Day))
+	}
+	trade("1")
+	v.newDay("DAY2")
+	trade("2")
+	v.record(book.TradeCancel{Match: 2})
+	v.record(book.Transfer{ID: "move", Participant: "FIRM1", To: "FIRM3", Withdraw: true, Currency: "USD",
+		Amount: "9.5"})
+	v.close()
+	return v
+}
+
+func TestAStatementBeginsWithTheOpeningBalances(t *testing.T) {
+	v := withFees(t)
+	var out bytes.Buffer
+	sums, err := v.query(Selection{Day: "DAY2", Participant: "FIRM1"}).WriteLedger(t.Context(), table.CSV, &out)
+	must(t, err)
+	expect(t, pick(t, &out, "kind currency amount balance reference counterparty"), `
+opening ABC 0.00 10.00 - -
+opening USD 0.00 799.50 - -
+trade ABC 10.00 20.00 2 -
+trade USD -200.00 599.50 2 -
+fee USD -0.50 599.00 2 -
+fee USD 0.50 599.50 2 -
+trade cancel USD 200.00 799.50 2 -
+trade cancel ABC -10.00 10.00 2 -
+transfer USD -9.50 790.00 move FIRM3`)
+	expect(t, fmt.Sprint(sums.Currencies), "map[ABC:0 USD:-9.5]")
+	got, _ := v.trades(Selection{Day: "all"}, "event currency buy_fee sell_fee")
+	expect(t, got, "trade USD 0.50 0.20\ntrade USD 0.50 0.20\ncancel USD -0.50 -0.20")
+}
+
+// A market that was restored remembers no rows, so the reader finds them in the records.
+func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
+	v := withFees(t)
+	restored, err := book.RestoreMarket(testLimits, v.market.AppendSnapshot(nil))
+	must(t, err)
+	open := func() (*records.Reader, error) {
+		return records.Open([]string{v.dir},
+			records.Options{Limits: &testLimits})
+	}
+	for _, m := range []*book.Market{v.market, restored} {
+		reader, look := ledger.NewReader(open, func() bool { return false }),
+			func(f func(*book.Market)) error { f(m); return nil }
+		all := func(q ledger.Query) string {
+			var balances []string
+			for q.Participant, q.Currency, q.Limit = "FIRM1", "USD", 2; ; {
+				page, err := reader.List(look, q)
+				if errors.Is(err, ledger.ErrReading) {
+					continue
+				}
+				if must(t, err); len(page.Rows) == 0 {
+					return strings.Join(balances, " ") + page.Missing
+				}
+				for _, r := range page.Rows {
+					balances, q.High = append(balances, r.Balance.String()), ledger.IDOf(&r.LedgerRow)
+				}
+			}
+		}
+		expect(t, all(ledger.Query{}), "790 799.5 599.5 599 599.5 799.5 800 1000")
+		expect(t, all(ledger.Query{Transfers: true}), "790 1000")
+		expect(t, all(ledger.Query{Kind: book.LedgerFee, Sign: -1}), "599 799.5")
+	}
+	page, err := ledger.NewReader(nil, nil).List(func(f func(*book.Market)) error { f(restored); return nil },
+		ledger.Query{Limit: 1})
+	if must(t, err); page.Missing == "" {
+		t.Error("a reader without records does not say that rows are missing")
+	}
+}
