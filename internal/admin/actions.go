@@ -69,7 +69,10 @@ func Describe(m *book.Market, a *book.Action) Action {
 		if a.Refused {
 			s.Text += "refused: "
 		}
-		s.Text += cmp.Or(a.Result, "begun; the result is not on record")
+		if a.Result == "" && wasBooked(m, a.Verb, a.Subject) {
+			s.Result = "an amount with this id is booked"
+		}
+		s.Text += cmp.Or(s.Result, "begun; the result is not on record")
 	} else if !a.Done {
 		s.Text += ", and more"
 	}

@@ -21,6 +21,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
+	"exchange/internal/ledger"
 )
 
 // Operation is one thing that an operator can ask for.
@@ -96,6 +97,8 @@ type Replica interface {
 	// ReplayDay executes the stored commands of a session of the feed again, and gives visit the
 	// market and the events after each. It may take minutes.
 	ReplayDay(session string, visit func(*book.Market, []book.Event)) error
+	// Ledger returns the reader of the ledger's rows.
+	Ledger() *ledger.Reader
 	// NewRequest returns an id that no other request has. It is not 0.
 	NewRequest() uint64
 	// Outdated names the replicas that may not know the newest behaviour.

@@ -8,6 +8,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
+	"exchange/internal/ledger"
 )
 
 // oneMarket is a Replica that applies commands at once, unless it loses the lead with them.
@@ -51,6 +52,7 @@ func (r *oneMarket) Apply(c *book.Command, events []book.Event) []book.Event {
 	return r.Market.Apply(c, events)
 }
 
+func (r *oneMarket) Ledger() *ledger.Reader          { return ledger.NewReader(nil, nil) }
 func (r *oneMarket) Config() *config.Config          { return &r.cfg }
 func (r *oneMarket) Outdated() string                { return "" }
 func (r *oneMarket) ServedAs(session string) string  { return session }

@@ -53,6 +53,8 @@ type Change struct {
 	Orders  int    `json:"orders"`
 	NextDay bool   `json:"next_day,omitempty"`
 	Refused string `json:"refused,omitempty"`
+	// Understood says what a new instrument trades, and how large its orders can be.
+	Understood string `json:"understood,omitempty"`
 }
 
 func (c *Change) title() string { return strings.TrimSpace(c.Action + " " + c.Kind + " " + c.Name) }
@@ -88,6 +90,9 @@ func (a *Changes) PrintChanges(out io.Writer) {
 		}
 		if c.Action != "add" || additions <= additionsShown {
 			fmt.Fprintln(out, c.text(c.title()))
+		}
+		if c.Understood != "" && additions <= additionsShown {
+			fmt.Fprintln(out, " ", c.Understood)
 		}
 	}
 	if additions > additionsShown {
@@ -273,6 +278,7 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 	}
 	if err == nil {
 		e.answer.Warnings = append(e.answer.Warnings, e.Config().LogonWarnings(reference.Logons(planned))...)
+		e.answer.Warnings = append(e.answer.Warnings, state.FeeWarnings(planned)...)
 		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)), e.warnOfLeftPhases(planned))
 	}
 	if n := int64(e.answer.Orders); n > 0 {
@@ -288,7 +294,7 @@ func (e *edit) preview(planned []reference.Change) error {
 			continue
 		}
 		change := Change{Action: c.Action(), Kind: c.Kind.String(), Name: c.Name, Settings: c.Settings(),
-			Difference: c.Difference()}
+			Difference: c.Difference(), Understood: c.Understood()}
 		if c.From != nil && c.Kind != reference.Participant { // its sessions have its orders
 			record := c.Record()
 			err := e.editor.Look(func(m *book.Market) {
@@ -324,10 +330,11 @@ func (e *edit) decide(planned []reference.Change) error {
 		if err != nil {
 			return err
 		}
-		for _, i := range ofChanges {
-			c := &a.Changes[next]
-			if next++; events[i].Kind == book.RecordRefused {
-				c.Refused = events[i].Reason.String()
+		for n, i := range ofChanges {
+			c, own := &a.Changes[next], events[i:append(ofChanges, len(events))[n+1]] // with its rules and fees
+			next++
+			if at := slices.IndexFunc(own, func(e book.Event) bool { return e.Kind == book.RecordRefused }); at >= 0 {
+				c.Refused = own[at].Reason.String()
 				continue
 			}
 			if a.Done++; !c.NextDay {

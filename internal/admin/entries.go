@@ -37,19 +37,24 @@ var groups = []group{
 		removal:    "No instrument may follow it.",
 		columns:    []string{"name", "every", "opening_call", "continuous", "closing_call", "close", "weekdays", "holidays"}},
 	{kind: reference.Instrument, short: "Add, change and remove instruments", one: "an instrument", name: "XYZ",
-		add:    "XYZ --tick 0.01 --lot 1\nBTC-USD --tick 0.01 --lot 0.00001 --reference-price 65000",
-		change: "XYZ --tick 0.05 --lot 100\nXYZ --calendar MAIN --collar 10% --max-value 1000000 --dynamic-corridor 2%",
+		add: "XYZ --tick 0.01 --lot 1\nBTC-USD --tick 0.01 --lot 0.00001 --reference-price 65000\n" +
+			"ADA-BNB --tick 0.0001 --base ADA --quote BNB\nSHIB-USD --tick 0.00000001 --lot 1000 --min-value 5",
+		change: "XYZ --tick 0.05 --lot 100\nXYZ --calendar MAIN --collar 10% --max-value 1000000 --dynamic-corridor 2%\n" +
+			"XYZ --maker-fee 0.1% --taker-fee 0.25% --fees-to HOUSE",
 		changeHelp: "A new tick or lot holds at once if the book is empty, and otherwise from the next day. Orders that do not fit then are cancelled.\n" +
 			"A calendar and limits hold at once. New limits leave open orders alone.",
 		removal: "Its open orders are cancelled with reports.",
 		columns: []string{"symbol", "tick", "lot", "reference_price", "state", "phase", "orders", "pending",
-			"calendar", "max_qty", "max_value", "collar", "collar_ticks", "dynamic_corridor", "static_corridor", "wide_corridor"}},
+			"calendar", "max_qty", "max_value", "collar", "collar_ticks", "dynamic_corridor", "static_corridor",
+			"wide_corridor",
+			"min_value", "maker_fee", "taker_fee", "fees_to"}},
 	{kind: reference.Participant, short: "Admit and remove trading firms", one: "a participant", add: "FIRM3", name: "FIRM3",
-		change:     "FIRM3 --group BANK\nFIRM3 --max-open-value 5000000 --max-position 100000",
+		change:     "FIRM3 --group BANK\nFIRM3 --max-open-value 5000000 --max-position 100000\nFIRM3 --maker-fee -0.01% --taker-fee 0.1%",
 		changeHelp: "New limits hold at once, and leave open orders alone. To refuse a participant's orders, use exchange admin block.",
 		removal:    "Its sessions and accounts are removed too, and its open orders are cancelled with reports.",
 		columns: []string{"name", "group", "sessions", "blocked",
-			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second"}},
+			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second",
+			"maker_fee", "taker_fee", "without_cover"}},
 	{kind: reference.Session, short: "Admit, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",
 		add:        "CLIENT3 --participant FIRM1 --may-reset --generate-password\n'CLIENT4>EXCHANGE' --participant FIRM1 --drop-copy --ask-password",
 		change:     "CLIENT3 --generate-password\nCLIENT3 --networks 192.0.2.0/24,198.51.100.7 --cancel-on-disconnect=false",
@@ -283,7 +288,10 @@ func put(s *reference.State, key reference.Key, settings map[string]string, adds
 	if adds && key.Kind == reference.Instrument && to.Settings["tick"] == "" {
 		return nil, fmt.Errorf("%v needs a tick, like --tick 0.01", key)
 	}
-	changes := s.Differences(reference.NewData(s.AsPair(to)))
+	if to, err = s.Understand(to); err != nil {
+		return nil, err
+	}
+	changes := s.Differences(reference.NewData(to))
 	if adds && len(changes) > 0 && changes[0].From != nil && !changes[0].OnlyAddsRules() {
 		return nil, fmt.Errorf("%v exists already, with other settings or another password; use exchange admin %v change", key, key.Kind)
 	}

@@ -31,7 +31,8 @@ var Apply = changing(Operation{
 end, checks the result as a whole, and then makes the changes while the market runs. If it is interrupted, run it again.
 
 A section that the file lacks stays as it is; write ouch_accounts = [] to remove all accounts. --yes is needed if orders would end, or if the
-file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section.
+file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section. It is also
+needed to remove a participant with balances or API keys, and to list an instrument whose currencies or product id disagree.
 
 If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing, demoting or moving a member needs --yes. Once the
 members have been changed, a file may be old, so it may change either the members or the reference data.`,
@@ -71,6 +72,9 @@ func planApply(request url.Values) (plan, error) {
 		}
 		if a.NeedsYes = s.Sweeping(changes); a.NeedsYes == "" && removes && len(lacks) > 0 {
 			a.NeedsYes = "the file removes entries and has no " + strings.Join(lacks, " and no ") + ", as if it were cut short"
+		}
+		if risk := s.AtRisk(changes); risk != "" {
+			a.NeedsYes = strings.TrimPrefix(a.NeedsYes+", and "+risk, ", and ")
 		}
 		return changes, nil
 	}}, nil

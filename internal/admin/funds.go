@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 	"text/tabwriter"
 
 	"exchange/book"
@@ -23,13 +25,24 @@ var fundsOperations = []*Operation{
 		Name: "deposit", Short: "Add to a participant's balance in a currency, or in shares",
 		Long: `From its first deposit on, a participant has funds: all its orders need cover, over every protocol, and trades move its balances.
 It must have no open order at the first deposit. CURRENCY is what a listed instrument trades, like ABC or BTC, or is priced in, like USD.`,
-		Example: "  exchange admin deposit FIRM1 USD 1000000\n  exchange admin deposit FIRM1 ABC 500 --id wire-4711 --json",
-	}, false),
+		Example:    "  exchange admin deposit FIRM1 USD 1000000\n  exchange admin deposit FIRM1 ABC 500 --id wire-4711 --json",
+		Parameters: []Parameter{{Key: "participant"}},
+	}),
 	transferring(Operation{
 		Name: "withdraw", Short: "Take from a participant's available balance",
-		Long:    "What open orders hold cannot be withdrawn. The participant's orders still need cover afterwards: see exchange admin end-funds.",
+		Long: `What open orders hold cannot be withdrawn. The participant's orders still need cover afterwards: see exchange admin end-funds.
+All withdrawals of a currency together exceed its deposits only with --yes.`,
 		Example: "  exchange admin withdraw FIRM1 USD 2500.50\n  exchange admin withdraw FIRM1 ABC 100 --id wire-4712 --json",
-	}, true),
+		Parameters: []Parameter{{Key: "participant"},
+			{Key: "yes", Flag: "yes", Bool: true, Usage: "pay out money that nobody has deposited"}},
+	}),
+	transferring(Operation{
+		Name: "transfer", Short: "Move an amount from one participant to another",
+		Long:       "Both balances change at once, or neither does. FROM must have the amount available. For TO it counts like a deposit.",
+		Example:    "  exchange admin transfer FIRM1 FIRM2 USD 250 --id move-17\n  exchange admin transfer HOUSE FIRM1 USD 12.50 --json",
+		Parameters: []Parameter{{Key: "from"}, {Key: "to"}},
+	}),
+	listTransfers, requireCover,
 	strict(Operation{
 		Name: "balances", Short: "List the balances of all participants with funds, or of one",
 		Long: `Without a participant, a second table accounts for each currency: all deposits less withdrawals, and how much of that the
@@ -47,28 +60,30 @@ participants without funds have got by trading. The rest is the sum of the balan
 	}),
 }
 
-// transferring completes the operation for deposits, or that for withdrawals.
-func transferring(o Operation, withdraw bool) *Operation {
+// transferring completes the operation for deposits, withdrawals or transfers. It has the
+// parameters that name the participants.
+func transferring(o Operation) *Operation {
 	o.Long += `
 
 After a change of leader the command asks again by itself, and books the amount once. To repeat a command that was interrupted, give
 it the same --id. exchange admin actions shows the ids.`
-	o.Parameters = []Parameter{{Key: "participant"}, {Key: "currency"}, {Key: "amount"},
-		{Key: TransferIDKey, Flag: "id", Usage: "your reference; a command with the id of a booked one books nothing (default: a new id)"}}
+	o.Parameters = append(o.Parameters, Parameter{Key: "currency"}, Parameter{Key: "amount"},
+		Parameter{Key: TransferIDKey, Flag: "id",
+			Usage: "your reference; a command with the id of a booked one books nothing (default: a new id)"})
 	o.Prepare = func(request url.Values) error {
 		if !request.Has(TransferIDKey) {
 			request.Set(TransferIDKey, rand.Text())
 		}
-		_, err := requestedTransfer(request)
+		_, err := requestedTransfer(o.Name, request)
 		return err
 	}
 	o.Recorded, o.Repeatable, o.Schema, o.NewAnswer = true, true, "exchange.transfer/v1", func() Answer { return new(Transferred) }
 	o.Serve = func(r Replica, request url.Values) (any, error) {
-		t, err := requestedTransfer(request)
+		t, err := requestedTransfer(o.Name, request)
 		if err != nil {
 			return nil, BadRequest{err}
 		}
-		t.Withdraw, t.MarketCurrency = withdraw, r.Config().Web.Quote
+		t.MarketCurrency = r.Config().Web.Quote
 		return transfer(r, o.Name, request, t)
 	}
 	return strict(o)
@@ -76,13 +91,20 @@ it the same --id. exchange admin actions shows the ids.`
 
 var transferID = regexp.MustCompile(`^[A-Za-z0-9._:/-]{1,40}$`)
 
-func requestedTransfer(request url.Values) (t book.Transfer, err error) {
+func requestedTransfer(verb string, request url.Values) (t book.Transfer, err error) {
 	amount, err := book.ParseAmount(request.Get("amount"))
-	t = book.Transfer{ID: request.Get(TransferIDKey), Participant: request.Get("participant"),
-		Currency: request.Get("currency"), Amount: amount.String()}
+	insist, wrongYes := strconv.ParseBool(cmp.Or(request.Get("yes"), "false"))
+	t = book.Transfer{ID: request.Get(TransferIDKey),
+		Participant: cmp.Or(request.Get("participant"), request.Get("from")),
+		Currency:    request.Get("currency"), Amount: amount.String(), Withdraw: verb != "deposit", To: request.Get("to"),
+		Insist: insist}
 	switch {
 	case err != nil || amount == book.Amount{}:
 		return t, fmt.Errorf("amount %q: %v", request.Get("amount"), book.AmountInvalid)
+	case wrongYes != nil:
+		return t, fmt.Errorf("yes %q: use true or false", request.Get("yes"))
+	case verb == "transfer" && (t.To == "" || t.To == t.Participant):
+		return t, errors.New("a transfer needs two different participants")
 	case !transferID.MatchString(t.ID):
 		return t, fmt.Errorf("%s %q: give each transfer an id of 1 to 40 letters, digits and . _ : / -, so that it is safe to repeat",
 			TransferIDKey, t.ID)
@@ -91,31 +113,72 @@ func requestedTransfer(request url.Values) (t book.Transfer, err error) {
 }
 
 func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Transferred, error) {
-	a := &Transferred{ID: t.ID, Action: verb, Amount: t.Amount}
-	e := &enactment{subject: fmt.Sprintf("%s %s %s, id %s", t.Participant, t.Currency, t.Amount, t.ID), result: "done"}
+	a, gets := &Transferred{ID: t.ID, Action: verb, Amount: t.Amount}, cmp.Or(t.To, t.Participant)
+	who := t.Participant
+	if t.To != "" {
+		who += " to " + t.To
+	}
+	e := &enactment{subject: fmt.Sprintf("%s %s %s%s%s", who, t.Currency, t.Amount, beforeTransferID, t.ID),
+		result: "done"}
 	e.record = func(m *book.Market) (book.Record, error) {
+		if m.Behaviour() < book.IsolationBehaviour {
+			if t.Insist = false; t.To != "" { // older rules refuse no withdrawal that has cover
+				return nil, tooOldFor(r, "a transfer", book.IsolationBehaviour)
+			}
+		}
 		if a.Repeated = m.Booked(t.ID); a.Repeated {
 			e.result = "booked before"
 			return t, nil
 		}
-		number, err := holder(m, t.Participant)
-		if err != nil {
+		number, unknown := holder(m, t.Participant)
+		other, err := holder(m, gets)
+		if err = cmp.Or(unknown, err); err != nil {
 			return nil, err
 		}
-		a.First = !m.HasFunds(number)
+		a.First = !m.HasFunds(other)
 		return t, knownCurrency(m, t.Currency, t.MarketCurrency, number)
 	}
-	e.explain = func(m *book.Market, why book.Reason) string {
-		if why == book.InsufficientFunds {
-			b := balanceOf(m, t.Participant, t.Currency)
-			return fmt.Sprintf(": %s has %s %s available, and open orders hold %s", t.Participant, b.Available, b.Currency, b.Hold)
-		}
-		return ""
-	}
+	e.explain = func(m *book.Market, why book.Reason) string { return explainTransfer(m, &t, why) }
 	if err := enact(r, verb, request, e); err != nil {
 		return nil, err
 	}
-	return a, r.Read(func(m *book.Market, _ bool) { a.Balance = balanceOf(m, t.Participant, t.Currency) })
+	return a, r.Read(func(m *book.Market, _ bool) {
+		if a.Balance = balanceOf(m, t.Participant, t.Currency); t.To != "" {
+			a.To = new(balanceOf(m, t.To, t.Currency))
+		} else if !t.Withdraw {
+			a.WithoutCover = withoutCover(m)
+		}
+	})
+}
+
+// beforeTransferID stands before the id, with which the subject of a transfer's action ends.
+const beforeTransferID = ", id "
+
+// wasBooked reports whether an action without a result is a transfer that the market has booked.
+// Its leader has then ended before it could put the result on record.
+func wasBooked(m *book.Market, verb, subject string) bool {
+	at := strings.LastIndex(subject, beforeTransferID)
+	return at >= 0 && slices.Contains([]string{"deposit", "withdraw", "transfer"}, verb) &&
+		m.Booked(subject[at+len(beforeTransferID):])
+}
+
+func explainTransfer(m *book.Market, t *book.Transfer, why book.Reason) string {
+	switch why {
+	case book.InsufficientFunds:
+		b := balanceOf(m, t.Participant, t.Currency)
+		return fmt.Sprintf(": %s has %s %s available, and open orders hold %s", t.Participant, b.Available, b.Currency,
+			b.Hold)
+	case book.NotDeposited:
+		var left book.Amount
+		for _, s := range m.Supplies() {
+			if s.Currency == t.Currency {
+				left = s.Deposited
+			}
+		}
+		return fmt.Sprintf(": deposits less withdrawals are %v %s, and the rest of the balance came from participants without funds; "+
+			"if that is meant, repeat the command with --yes", left, t.Currency)
+	}
+	return ""
 }
 
 // holder finds a participant that is admitted, or was removed with funds.
@@ -183,19 +246,23 @@ func balanceOf(m *book.Market, participant, currency string) Balance {
 	return describeBalance(participant, book.Balance{Currency: currency})
 }
 
-// Transferred is the answer to a deposit or a withdrawal, with the balance after it.
+// Transferred is the answer to a deposit, a withdrawal or a transfer, with the balance after it.
 type Transferred struct {
 	ID     string `json:"transfer_id"`
 	Action string `json:"action"`
 	Amount string `json:"amount"`
-	// Repeated: an earlier request has booked it. First: it has given the participant funds.
+	// Repeated: an earlier request has booked it. First: it has given a participant funds.
 	Repeated bool `json:"repeated"`
 	First    bool `json:"first"`
 	Balance
+	// To is the balance of the participant that gets a transfer.
+	To *Balance `json:"to,omitempty"`
+	// WithoutCover names, after a deposit, the participants that still trade without cover.
+	WithoutCover []string `json:"without_cover,omitempty"`
 }
 
 func (a *Transferred) Print(out io.Writer) {
-	what, when := "deposit", ""
+	what, when := a.Action, ""
 	if a.Action == "withdraw" {
 		what = "withdrawal"
 	}
@@ -203,9 +270,18 @@ func (a *Transferred) Print(out io.Writer) {
 		when = " already, and not again"
 	}
 	fmt.Fprintf(out, "the %s of %s %s is booked%s (id %s)\n", what, a.Amount, a.Currency, when, a.ID)
-	fmt.Fprintf(out, "%s has %s %s, of which %s are available\n", a.Participant, a.Balance.Balance, a.Currency, a.Available)
+	for _, b := range []*Balance{&a.Balance, a.To} {
+		if b != nil {
+			fmt.Fprintf(out, "%s has %s %s, of which %s are available\n", b.Participant, b.Balance, b.Currency,
+				b.Available)
+		}
+	}
 	if a.First {
-		fmt.Fprintf(out, "from now on, all orders of %s need cover\n", a.Participant)
+		fmt.Fprintf(out, "from now on, all orders of %s need cover\n", cmp.Or(a.To, &a.Balance).Participant)
+	}
+	if len(a.WithoutCover) > 0 {
+		fmt.Fprintf(out, "warning: still trading without cover: %s; see exchange admin require-cover --help\n",
+			someOf(a.WithoutCover))
 	}
 }
 
@@ -225,6 +301,8 @@ type Balances struct {
 	Balances     []Balance `json:"balances"`
 	Currencies   []Supply  `json:"currencies,omitempty"`
 	Warnings     []string  `json:"warnings,omitempty"`
+	// CoverRequired: a participant without funds cannot trade, unless it is exempt.
+	CoverRequired bool `json:"cover_required,omitempty"`
 }
 
 func (a *Balances) Print(out io.Writer) {
@@ -233,7 +311,9 @@ func (a *Balances) Print(out io.Writer) {
 		return
 	}
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
-	if len(a.Participants) == 0 {
+	if len(a.Participants) == 0 && a.CoverRequired {
+		fmt.Fprintln(w, "there are no funds, and the market requires cover")
+	} else if len(a.Participants) == 0 {
 		fmt.Fprintln(w, "there are no funds, so orders need no cover")
 	} else {
 		fmt.Fprintln(w, "PARTICIPANT\tCURRENCY\tBALANCE\tHOLD\tAVAILABLE")
@@ -266,6 +346,7 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 	balances, marketCurrency := map[string][]book.Balance{}, ""
 	var supplies []book.Supply
 	err := r.Read(func(m *book.Market, _ bool) {
+		a.CoverRequired = book.AccountsOf(m).CoverRequired()
 		first, last := uint16(1), uint16(m.NumParticipants())
 		if marketCurrency = m.MarketCurrency(); request.Has("participant") {
 			first, refusal = holder(m, request.Get("participant"))
@@ -289,6 +370,12 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 	for _, s := range supplies {
 		a.Currencies = append(a.Currencies, Supply{s.Currency, s.Deposited.String(), sums[s.Currency].String(), s.Unfunded.String()})
 	}
+	for _, s := range supplies {
+		if s.Unfunded.IsNegative() {
+			a.Warnings = append(a.Warnings, fmt.Sprintf("%v %s of the balances are not backed by deposits",
+				book.Amount{}.Sub(s.Unfunded), s.Currency))
+		}
+	}
 	if configured := r.Config().Web.Quote; marketCurrency != "" && marketCurrency != configured {
 		a.Warnings = append(a.Warnings, fmt.Sprintf("web.quote_currency is %s, but instruments without a quote are paid in %s, "+
 			"as at the first deposit; set it back, or end the funds of all participants", configured, marketCurrency))
@@ -299,17 +386,25 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 // EndedFunds is the answer to end-funds.
 type EndedFunds struct {
 	Participant string `json:"participant"`
+	// Refused: the market requires cover, so the participant cannot trade.
+	Refused bool `json:"orders_refused,omitempty"`
 }
 
 func (a *EndedFunds) Print(out io.Writer) {
+	if a.Refused {
+		fmt.Fprintf(out, "%s has no funds: the market requires cover, so its orders are refused\n", a.Participant)
+		return
+	}
 	fmt.Fprintf(out, "%s has no funds: its orders need no cover\n", a.Participant)
 }
 
 func serveEndFunds(r Replica, request url.Values) (any, error) {
 	name := request.Get("participant")
-	return &EndedFunds{name}, enact(r, "end-funds", request, &enactment{subject: name, result: "done",
+	a := &EndedFunds{Participant: name}
+	return a, enact(r, "end-funds", request, &enactment{subject: name, result: "done",
 		record: func(m *book.Market) (book.Record, error) {
-			_, err := holder(m, name)
+			number, err := holder(m, name)
+			a.Refused = book.AccountsOf(m).CoverRequired() && !book.AccountsOf(m).Terms(number).WithoutCover
 			return book.FundsEnd{Participant: name}, err
 		}})
 }

@@ -56,6 +56,9 @@ func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 		if e.Match == s.trade.Match {
 			s.found(t.First)
 			s.found(t.Second)
+			if kept, _ := m.TradesFrom(nil, e.Match, 1); len(kept) == 1 {
+				s.stored.TradeFees = kept[0].Fees
+			}
 		}
 		sum := &s.sums[e.Instrument]
 		if sum.Through = e.Match; s.leftOut[e.Match] {

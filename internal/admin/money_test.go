@@ -1,0 +1,56 @@
+package admin
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+
+	"exchange/book"
+)
+
+// printed returns what a request prints, or its error.
+func printed(t *testing.T, r Replica, request string) string {
+	t.Helper()
+	name, query, _ := strings.Cut(request, "?")
+	values, err := url.ParseQuery(strings.ReplaceAll(query, "%", "%25"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer, err := At("/v1/"+name).Serve(r, values)
+	if err != nil {
+		return err.Error()
+	}
+	var out strings.Builder
+	answer.(Answer).Print(&out)
+	return strings.Join(strings.Fields(out.String()), " ")
+}
+
+func TestAnOperatorMovesMoneyAndSetsFees(t *testing.T) {
+	r := openMarket()
+	for _, step := range [][2]string{
+		{"participant/add?name=HOUSE", "HOUSE"},
+		{"deposit?participant=HOUSE&currency=USD&amount=100&transfer_id=a", "still trading without cover: FIRM"},
+		{"transfer?from=HOUSE&to=FIRM&currency=USD&amount=101&transfer_id=b", "HOUSE has 100 USD available"},
+		{"transfer?from=HOUSE&to=HOUSE&currency=USD&amount=1&transfer_id=b", "two different participants"},
+		{"transfer?from=HOUSE&to=FIRM&currency=USD&amount=30&transfer_id=b", "FIRM has 30 USD"},
+		{"transfer?from=HOUSE&to=FIRM&currency=USD&amount=30&transfer_id=b", "and not again (id b) HOUSE has 70 USD"},
+		{"transfers", "b transfer"},
+		{"instrument/change?symbol=ABC&taker_fee=0.25%", "name the participant that gets the fees"},
+		{"instrument/change?symbol=ABC&taker_fee=0.25&fees_to=HOUSE", "like '0.25%'"},
+		{"instrument/change?symbol=ABC&taker_fee=11%&fees_to=HOUSE", "-10% to 10%"},
+		{"instrument/change?symbol=ABC&maker_fee=0.1%&taker_fee=0.25%&fees_to=HOUSE", "0.25%"},
+		{"participant/change?name=FIRM&maker_fee=-0.02%", "-0.02%"},
+		{"participant/remove?name=HOUSE&yes=true", "fees"},
+		{"instrument/add?symbol=ADA-BNB&tick=0.0001", "needs both base and quote"},
+		{"instrument/add?symbol=SHIB-USD&tick=0.00000001&lot=1000", "largest order 4294967295000"},
+		{"instrument/add?symbol=BTC-IDR&base=BTC&quote=IDR&tick=1000&lot=0.0001", "highest price 2000000000000"},
+	} {
+		if got := printed(t, r, step[0]); !strings.Contains(got, step[1]) {
+			t.Errorf("%s: %s; want %q", step[0], got, step[1])
+		}
+	}
+	if got := fmt.Sprint(book.AccountsOf(r.Market).Rates(1, 1)); got != "{-200 2500}" {
+		t.Errorf("FIRM pays %s", got)
+	}
+}

@@ -1,0 +1,89 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net/url"
+	"strconv"
+	"text/tabwriter"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/ledger"
+)
+
+// mostTransfers bounds one answer of transfers.
+const mostTransfers = 1000
+
+var listTransfers = strict(Operation{
+	Name: "transfers", Short: "List the newest deposits, withdrawals and transfers",
+	Long:    "The newest come first. exchange ledger exports all of them, with the trades and the fees.",
+	Example: "  exchange admin transfers\n  exchange admin transfers FIRM1 --limit 1000 --json",
+	Parameters: []Parameter{{Key: "participant", Optional: true},
+		{Key: "limit", Flag: "limit", Number: true, Usage: "how many rows, up to 1000 (default: 100)"}},
+	ReadOnly: true, Schema: "exchange.transfers/v1", NewAnswer: func() Answer { return new(Transfers) },
+	Serve: serveTransfers,
+})
+
+// Transfers is the answer with the newest rows of the ledger that are no trades or fees.
+type Transfers struct {
+	Transfers []TransferRow `json:"transfers"`
+	// More: there are older ones. Missing says which older ones this replica cannot know.
+	More    bool   `json:"more"`
+	Missing string `json:"missing,omitempty"`
+}
+
+// TransferRow is one of those rows. The amounts are exact decimals.
+type TransferRow struct {
+	Time         time.Time `json:"time"`
+	ID           string    `json:"transfer_id"`
+	Kind         string    `json:"kind"`
+	Participant  string    `json:"participant"`
+	Counterparty string    `json:"counterparty,omitempty"`
+	Currency     string    `json:"currency"`
+	Amount       string    `json:"amount"`
+	Balance      string    `json:"balance"`
+}
+
+func (a *Transfers) Print(out io.Writer) {
+	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
+	if len(a.Transfers) == 0 {
+		fmt.Fprintln(w, "there are no transfers")
+	} else {
+		fmt.Fprintln(w, "TIME\tID\tKIND\tPARTICIPANT\tCURRENCY\tAMOUNT\tBALANCE")
+	}
+	for _, t := range a.Transfers {
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", t.Time.Format(time.RFC3339), t.ID, t.Kind, t.Participant,
+			t.Currency, t.Amount, t.Balance)
+	}
+	if w.Flush(); a.More {
+		fmt.Fprintln(out, "there are older ones: raise --limit, or use exchange ledger")
+	}
+	if a.Missing != "" {
+		fmt.Fprintln(out, "warning:", a.Missing)
+	}
+}
+
+func serveTransfers(r Replica, request url.Values) (any, error) {
+	limit, err := strconv.Atoi(cmp.Or(request.Get("limit"), "100"))
+	if err != nil || limit < 1 || limit > mostTransfers {
+		return nil, BadRequest{fmt.Errorf("limit %q: use 1 to %d", request.Get("limit"), mostTransfers)}
+	}
+	q := ledger.Query{Participant: request.Get("participant"), Transfers: true, Limit: limit + 1}
+	if request.Has("participant") {
+		var unknown error
+		err := r.Read(func(m *book.Market, _ bool) { _, unknown = holder(m, q.Participant) })
+		if err = cmp.Or(err, unknown); err != nil {
+			return nil, err
+		}
+	}
+	page, err := r.Ledger().List(reading(r), q)
+	a := &Transfers{Transfers: []TransferRow{}, More: len(page.Rows) > limit, Missing: page.Missing}
+	for _, row := range page.Rows[:min(len(page.Rows), limit)] {
+		a.Transfers = append(a.Transfers, TransferRow{time.Unix(0, row.Time).UTC(), row.TransferID, row.Kind.String(),
+			row.Owner, row.Other,
+			row.Currency, row.Amount.String(), row.Balance.String()})
+	}
+	return a, err
+}
