@@ -32,7 +32,7 @@
 //	execution_reports.go  encodes ExecutionReport (8) and OrderCancelReject (9) from a book.Event
 //	originals.go    makes a drop copy from the bytes of its original
 //	order_state.go  their ExecType and OrdStatus; exec_id.go and report_ids.go their ids
-//	reasons.go      the codes and texts of rejects
+//	reasons.go      the codes and texts of rejects; fees.go the fee of a fill
 //	mass_cancel.go  encodes OrderMassCancelReport (r)
 //	admin.go        encodes session messages (A 0 1 2 3 4 5) and j
 //	view_messages.go  the values that such a message carries through the book

@@ -55,6 +55,9 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	if ev.ClientID[0] != 0 || ev.Code != book.StatusOfOrder { // the ClOrdID of an order that has ended is not kept
 		b = appendID(append(d.before(b, tagClOrdID), "\x0111="...), &ev.ClientID)
 	}
+	if ev.Fee != 0 && v.old {
+		b = appendCommission(b, ev.Fee, &in, d)
+	}
 	b = shares(append(d.before(b, tagCumQty), "\x0114="...), ev.Cum)
 	b = appendExecID(append(d.before(b, tagExecID), "\x0117="...), ev, ctx)
 	if refused != nil || ev.Conditions != 0 || trails(ev) {
@@ -109,6 +112,9 @@ func executionReport(dst []byte, ev, sent *book.Event, ctx *EncodeContext) encod
 	}
 	if ev.Conditions&book.Hidden != 0 {
 		b = append(d.before(b, tagMaxFloor), "\x01111=0"...)
+	}
+	if ev.Fee != 0 && !v.old {
+		b = appendMiscFee(d.before(b, tagNoMiscFees), ev.Fee, &in, ctx)
 	}
 	b = append(append(d.before(b, tagExecType), "\x01150="...), execType)
 	leaves := ev.Leaves
@@ -372,6 +378,8 @@ func reportText(ev *book.Event, refused []byte, in *Instrument, v *Version) stri
 		return ev.Reason.String() + ": " + string(trimNULs(ev.OrigID[:]))
 	case ev.Kind == book.Told && ev.OrderID == 0 && ev.Ended() != book.NoReason:
 		return ev.Ended().String()
+	case ev.Kind == book.Rejected && ev.Reason == book.QuantityOutOfRange && ev.Qty > book.MaxShares/in.Lot:
+		return largestOrderText(in)
 	case ev.Kind == book.Rejected, ev.Kind == book.Cancelled && ev.Reason != book.UserRequest, ev.Kind == book.Told &&
 		ev.OrderID == 0:
 		return ev.ReasonText(in.Decimals)

@@ -179,6 +179,7 @@ func (e *encoder) tradeSide(t *book.TradeReport, ctx *EncodeContext) {
 	if account := carriedValue(said.Fields, book.AccountField); account != "" {
 		e.text(tagAccount, account)
 	}
+	e.tradeFee(t, ctx)
 	if !newer {
 		return
 	}

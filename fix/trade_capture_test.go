@@ -32,7 +32,9 @@ func (h *hall) readTrades(day, from uint64) ([]book.Event, bool) {
 
 // record applies a line like `cancel {"Match":1}`.
 func (tr *trading) record(line string) {
-	recordTypes := map[string]book.Record{"cancel": &book.TradeCancel{}, "rules": &book.InstrumentRules{}, "limits": &book.ParticipantRules{}}
+	recordTypes := map[string]book.Record{"cancel": &book.TradeCancel{}, "rules": &book.InstrumentRules{},
+		"limits": &book.ParticipantRules{},
+		"fees":   &book.InstrumentFees{}}
 	kind, fields, _ := strings.Cut(line, " ")
 	if err := json.Unmarshal([]byte(fields), recordTypes[kind]); err != nil {
 		tr.t.Fatalf("%s: %v", line, err)
