@@ -25,6 +25,7 @@ type instrument struct {
 	ouch    ouch.Instrument
 	listing fix.Listing
 	terms   listing.Terms
+	maxQty  int64
 }
 
 func nameOf(in *instrument) string       { return in.fix.Symbol }
@@ -72,14 +73,16 @@ func (t *instruments) index(x *nameIndex, in *instrument, of func(*instrument) s
 func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
 	t, entry, newest := &d.instruments, m.InstrumentEntry(number), m.Current(number) == number
 	terms, removed := listing.Of(entry.InstrumentSpec), entry.Retired && newest
-	if old := t.byNumber[number].Load(); old != nil && old.terms == terms && old.fix.Removed == removed {
+	maxQty := m.InstrumentRules(number).MaxQty
+	if old := t.byNumber[number].Load(); old != nil && old.terms == terms && old.maxQty == maxQty &&
+		old.fix.Removed == removed {
 		return
 	}
 	in := &instrument{
 		fix: fix.Instrument{Symbol: entry.Name, Number: number, Tick: entry.Tick, Lot: entry.Lot,
 			Decimals: entry.Decimals, Removed: removed},
 		ouch:    ouch.Instrument{Symbol: ouch.MakeSymbol(entry.Symbol), Number: number, Tick: entry.Tick, Lot: entry.Lot},
-		listing: fix.ListingOf(entry.InstrumentSpec), terms: terms,
+		listing: fix.ListingOf(entry.InstrumentSpec), terms: terms, maxQty: maxQty,
 	}
 	in.listing.Base, in.listing.Quote = terms.Currencies()
 	if entry.Decimals != 0 {
@@ -144,6 +147,14 @@ func (d *Directory) TermsOnFeed(symbol string) listing.Terms {
 		return in.terms
 	}
 	return listing.Terms{}
+}
+
+// MaxQtyOnFeed gives the max_qty of the instrument with a feed symbol; 0 if it has none.
+func (d *Directory) MaxQtyOnFeed(symbol string) int64 {
+	if in := d.onFeed([]byte(symbol)); in != nil {
+		return in.maxQty
+	}
+	return 0
 }
 
 // Instrument finds an instrument by its feed symbol, which may be padded with NULs too.

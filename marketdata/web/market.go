@@ -116,7 +116,8 @@ func (w *market) begin() error {
 		day = of.Day(last)
 	}
 	w.config = ws.Config{Session: w.Session, Day: day, Quote: w.cfg.Quote, Tick: w.Tick, Records: w.cfg.KeptEvents,
-		Names: w.Names, ReferencePrice: w.ReferencePrice, Instrument: w.Instrument, Earlier: w.Earlier, Cancels: w.Cancels}
+		Names: w.Names, ReferencePrice: w.ReferencePrice, Instrument: w.Instrument, MaxQty: w.MaxQty,
+		Earlier: w.Earlier, Cancels: w.Cancels}
 	w.market = ws.NewMarket(w.config)
 	return nil
 }

@@ -17,12 +17,13 @@ type Source struct {
 	Session string
 	// Earlier has the trades and candles of the sessions before; nil: there are none.
 	Earlier *ws.EarlierFigures
-	// Cancels, Tick, Names, ReferencePrice and Instrument are those of ws.Config.
+	// Cancels, Tick, Names, ReferencePrice, Instrument and MaxQty are those of ws.Config.
 	Cancels        *ws.TradeCancels
 	Tick           func(symbol string) int64
 	Names          func(symbol string) ws.Names
 	ReferencePrice func(symbol string) int64
 	Instrument     func(symbol string) book.InstrumentSpec
+	MaxQty         func(symbol string) int64
 	// Decided gives the number of a message of the feed, and how late it was in the log when that
 	// was the last one, ns since the Unix epoch; 0: there is none yet.
 	Decided func() (number uint64, time int64)

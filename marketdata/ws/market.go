@@ -43,6 +43,8 @@ type Config struct {
 	// Instrument returns all its present terms; the zero value if it is not known. If it is set,
 	// Tick and ReferencePrice are not called.
 	Instrument func(symbol string) book.InstrumentSpec
+	// MaxQty returns its limit on the quantity of an order, in units; 0 or nil: it has none.
+	MaxQty func(symbol string) int64
 	// Records bounds the ring of the last events. 0: DefaultRecords.
 	Records int
 	// Earlier has the trades and candles of the sessions before this one. Nil: there are none.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 
 	"exchange/book"
 	"exchange/internal/fixedpoint"
@@ -36,6 +37,14 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	}
 	lot := uint64(max(p.book.RoundLot, 1))
 	status, message, trades := m.state(p)
+	in, largest := m.cfg.instrument(p.book.Symbol), uint64(book.MaxShares)
+	if m.cfg.MaxQty != nil {
+		largest = min(largest, cmp.Or(uint64(m.cfg.MaxQty(p.book.Symbol)), largest))
+	}
+	funds, places := p.leastFunds(increment, lot), p.book.Decimals.Value()
+	if in.MinValue != 0 {
+		funds, places = in.MinValue, p.book.Decimals.Fee()
+	}
 	o := openObject(dst)
 	o.text("id", p.ID)
 	o.text("base_currency", p.Base)
@@ -43,9 +52,9 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	o.price("quote_increment", increment, p.format)
 	o.size("base_increment", lot, p.format)
 	o.size("base_min_size", lot, p.format)
+	o.size("base_max_size", largest/lot*lot, p.format)
 	o.text("display_name", p.Base+"/"+p.Quote)
-	o.endText(fixedpoint.Append(o.textKey("min_market_funds"), p.leastFunds(increment, lot), p.book.Decimals.Value(),
-		p.format.priceDigits))
+	o.endText(fixedpoint.Append(o.textKey("min_market_funds"), funds, places, min(p.format.priceDigits, places)))
 	o.text("type", "spot")
 	o.text("max_slippage_percentage", "0") // typed libraries need the key
 	for _, never := range []string{"margin_enabled", "fx_stablecoin", "post_only", "limit_only"} {
@@ -62,10 +71,9 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	if p.symbol != "" {
 		o.anyText("symbol", p.symbol)
 		o.anyText("feed_symbol", p.book.Symbol)
-		o.number("price_decimals", uint64(p.format.pricePlaces))
-		o.number("quantity_decimals", uint64(p.format.sizePlaces))
+		o.raw("price_decimals", strconv.Itoa(p.format.pricePlaces))
+		o.raw("quantity_decimals", strconv.Itoa(p.format.sizePlaces))
 	}
-	in := m.cfg.instrument(p.book.Symbol)
 	if in.ReferencePrice != 0 {
 		o.price("reference_price", uint32(in.ReferencePrice), p.format)
 	}

@@ -55,11 +55,3 @@ func (g *Gateway) getAccount(dst []byte, c *call) ([]byte, *refusal) {
 	}
 	return appendAccount(dst, &all[at], c), nil
 }
-
-// fees are 0: the exchange charges none.
-func (g *Gateway) fees(dst []byte, c *call) ([]byte, *refusal) {
-	if bad := c.params.left(); bad != nil {
-		return dst, bad
-	}
-	return append(dst, `{"maker_fee_rate":"0","taker_fee_rate":"0"}`...), g.catchUp(c.login)
-}

@@ -87,6 +87,9 @@ func (g *Gateway) refusalOf(e *book.Event) *refusal {
 		if e.Qty == 0 {
 			return invalid("size is too small: the funds do not pay for one base_increment")
 		}
+		if p := g.product(e.Instrument); e.Qty > book.MaxShares/p.Lot {
+			return p.largestOrder()
+		}
 	}
 	if e.Reason.IsLimit() {
 		places := e.Reason.LimitDecimals(g.product(e.Instrument).Decimals)

@@ -11,6 +11,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/gateway"
+	"exchange/internal/ledger"
 	"exchange/internal/rate"
 	"exchange/internal/store/reports"
 	public "exchange/marketdata/web"
@@ -24,6 +25,7 @@ import (
 type Exchange struct {
 	Directory *gateway.Directory
 	Reports   *reports.Store
+	Ledger    *ledger.Reader
 	// Serving tells whether orders are taken here, and WhyNot tells a client why not.
 	Serving func() bool
 	WhyNot  func() string
@@ -86,6 +88,10 @@ var routes = map[string]map[string]route{
 	"/accounts":      {"GET": (*Gateway).listAccounts},
 	"/accounts/{id}": {"GET": (*Gateway).getAccount},
 	"/fees":          {"GET": (*Gateway).fees},
+
+	"/transfers":               {"GET": (*Gateway).listTransfers},
+	"/accounts/{id}/transfers": {"GET": (*Gateway).listTransfers},
+	"/accounts/{id}/ledger":    {"GET": (*Gateway).listLedger},
 }
 
 //go:embed openapi.json
@@ -104,6 +110,7 @@ func (g *Gateway) Handle(c *fasthttp.RequestCtx) bool {
 			id = strings.TrimSuffix(rest, "/")
 		}
 	}
+	path, id = belowAccount(path, id)
 	methods, described := routes[path], path == "/openapi.json" && c.IsGet()
 	if methods == nil && !described || websocket.FastHTTPIsWebSocketUpgrade(c) {
 		return false

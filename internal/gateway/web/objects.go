@@ -170,11 +170,15 @@ func (g *Gateway) appendOrder(dst []byte, order *book.WebOrder, participant stri
 	o.time("created_at", order.Created)
 	o.size("filled_size", order.Cum)
 	o.value("executed_value", order.Value)
-	o.text("fill_fees", "0")
+	o.fee("fill_fees", order.Fee)
 	o.text("status", statusOf(order))
 	if o.flag("settled", order.Ended != 0); order.Ended != 0 {
 		o.time("done_at", order.Ended)
-		o.doneReason("done_reason", order.Cum == order.Qty, order.Reason)
+		if o.product.cutAtLargest(order) {
+			o.doneReason("done_reason", false, book.QuantityOutOfRange)
+		} else {
+			o.doneReason("done_reason", order.Cum == order.Qty, order.Reason)
+		}
 	}
 	return o.close()
 }
@@ -190,7 +194,7 @@ func (g *Gateway) appendFill(dst []byte, f *book.WebFill, participant string) []
 	o.text("side", sides[f.Side])
 	o.price("price", f.Price)
 	o.size("size", f.Qty)
-	o.text("fee", "0")
+	o.fee("fee", f.Fee)
 	o.text("liquidity", liquidity)
 	o.time("created_at", f.Time)
 	if o.flag("settled", true); o.product.quote == "USD" {

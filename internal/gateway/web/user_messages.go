@@ -130,13 +130,13 @@ func (o *object) match(e *book.Event) {
 		o.text("side", sides[e.Side])
 		o.id("maker_order_id", e.OrderID)
 		o.text("taker_order_id", nobody)
-		o.text("maker_fee_rate", "0")
+		o.feeRate("maker_fee_rate", e)
 		return
 	}
 	o.text("side", sides[1-e.Side])
 	o.text("maker_order_id", nobody)
 	o.id("taker_order_id", e.OrderID)
-	o.text("taker_fee_rate", "0")
+	o.feeRate("taker_fee_rate", e)
 }
 
 func (o *object) trade(e *book.Event) {

@@ -27,6 +27,7 @@ until [ -e "$out/demo/cluster.json" ] && grep -q '^directory' "$out/demo.log"; d
 done
 timeout 200 node "$out/read.js" "$out/demo/cluster.json" "$out/exchange" marketdata/testdata/auction-day.sh
 timeout 120 node "$out/trade.js" "$out/demo/cluster.json"
+timeout 120 node "$out/money.js" "$out/demo/cluster.json" "$out/exchange"
 timeout 120 node "$out/calls.js" "$out/demo/cluster.json"
 
 leader=$(node -p 'const c = require(process.argv[1]); c.replicas.find(r => r.id === c.leader).pid' "$out/demo/cluster.json")

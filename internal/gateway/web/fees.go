@@ -1,0 +1,63 @@
+package web
+
+import (
+	"fmt"
+	"math/big"
+	"strings"
+
+	"exchange/book"
+	"exchange/internal/fixedpoint"
+)
+
+// fees answers with the participant's rates in a product. Without one it has the highest rates of
+// all products, so that no order pays more than it says.
+func (g *Gateway) fees(dst []byte, c *call) ([]byte, *refusal) {
+	product, bad := g.productFilter(c)
+	if bad == nil {
+		bad = c.params.left()
+	}
+	if bad == nil {
+		bad = g.catchUp(c.login)
+	}
+	if bad != nil {
+		return dst, bad
+	}
+	var rates book.FeeRates
+	bad = g.readPiece(c, func(m *book.Market) {
+		if participant := m.Session(c.session).Participant; product != nil {
+			rates = book.AccountsOf(m).Rates(participant, product.number)
+		} else {
+			rates = book.AccountsOf(m).HighestRates(participant)
+		}
+	})
+	text := func(rate int32) string { return fixedpoint.Format(int64(rate), book.FeeRateDecimals, 0) }
+	return fmt.Appendf(dst, `{"maker_fee_rate":"%s","taker_fee_rate":"%s"}`, text(rates.Maker), text(rates.Taker)), bad
+}
+
+func (o *object) fee(name string, units int64) { o.decimal(name, units, o.product.Decimals.Fee(), 0) }
+
+// feeRate writes a fill's fee as a part of its value. Clients multiply the two, so the rate has the
+// fee's rounding in it.
+func (o *object) feeRate(name string, e *book.Event) {
+	if e.Fee == 0 {
+		o.text(name, "0")
+		return
+	}
+	p := o.product
+	value := big.NewInt(e.LastPrice * p.Tick * e.LastQty * p.Lot)
+	value.Mul(value, big.NewInt(fixedpoint.One(p.Decimals.Fee()-p.Decimals.Value())))
+	rate := new(big.Rat).SetFrac(big.NewInt(e.Fee), value).FloatString(fixedpoint.MaxPlaces)
+	o.text(name, strings.TrimSuffix(strings.TrimRight(rate, "0"), "."))
+}
+
+// largestOrder refuses an order that is above the product's largest quantity.
+func (p *product) largestOrder() *refusal {
+	return invalid("size is too large, or the funds pay for more than the largest order, which is %s",
+		p.Quantity(p.LargestOrder(0)))
+}
+
+// cutAtLargest reports whether an order with funds has got the largest quantity, and not what its
+// funds pay for. Hidden orders may have offered more than was displayed.
+func (p *product) cutAtLargest(o *book.WebOrder) bool {
+	return o.Funds != 0 && o.Cum == p.LargestOrder(0) && o.Funds-o.Value >= o.Value/o.Cum*p.Lot
+}
