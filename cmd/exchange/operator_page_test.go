@@ -96,6 +96,19 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.finish(`Done`)
 	b.until(`!document.querySelector('#list').innerText.includes('CLIENT1>')`)
 
+	b.open("balances")
+	b.click("#list-actions", "", "Deposit")
+	b.fill("participant", "FIRM1", "currency", "BTC", "amount", "1.5")
+	b.finish(`deposit of 1.5 BTC is booked`)
+	b.shows("#list", `FIRM1\s+BTC\s+1.5\s+0\s+1.5`)
+	b.open("transfers")
+	b.shows("#list", `page-\S+\s+deposit\s+FIRM1`)
+	b.open("keys")
+	b.click("#list-actions", "", "Add")
+	b.fill("participant", "FIRM1")
+	b.finish(`Secret: \S+`)
+	b.shows("#list", `FIRM1\s+trade`)
+
 	// The leader dies, and the page acts through the next one.
 	_ = s.process[leader].Process.Kill()
 	b.shows("#alarms", fmt.Sprintf("Replica %d does not answer", leader))

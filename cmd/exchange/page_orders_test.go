@@ -96,6 +96,10 @@ func keyInBrowser(t *testing.T, b *browser, dir string, f *cluster.File) {
 	}
 	b.enter("#price", "20.001")
 	b.has("#answer", "rejected, price too precise")
+	b.has("#fill-rows", "^Bought 30 XYZ2")
+	b.has("#estimate", "^Value 2,?000.1")
+	b.enter("#quantity", "0,5")
+	b.has("#answer", "^Not sent: write the quantity")
 
 	if _, errs, status := run(t, "", "admin", "key", "remove", key.Key, "--dir", dir); status != 0 {
 		t.Fatal(errs)

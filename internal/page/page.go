@@ -15,6 +15,7 @@
 //	assets/login.js      the dialog for an API key
 //	assets/account.js    signed requests, repeated at the next replica
 //	assets/orders.js     order entry, and the participant's orders
+//	assets/money.js      its balances and fills; an order's value and fee
 //	assets/demo.js       a demo's key, and its buttons that end the leader
 //	assets/market.js     a demo's ranking, and its resets
 //

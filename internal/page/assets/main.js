@@ -15,6 +15,7 @@ import { decimalsOf, number } from './numbers.js';
 
 const id = (name) => document.getElementById(name);
 const redrawEvery = 100; // ms
+const balancesEvery = 5000; // ms
 
 const cluster = await (await fetch('/page/cluster')).json();
 // The browser may know this replica by another name than the cluster does.
@@ -32,7 +33,8 @@ let lost = null; // the one before, if it was lost
 let listed = new Map(); // products by id
 let session = ''; // of the feed
 let changed = true;
-const orders = new Orders(() => (changed = true), (product) => (listed.has(product) ? symbolOf(listed.get(product)) : product ?? ''));
+const orders = new Orders(() => (changed = true), (product) => (listed.has(product) ? symbolOf(listed.get(product)) : product ?? ''),
+  (product) => listed.get(product));
 
 const feed = new Feed(cluster.replicas, {
   async begin(replica, now) {
@@ -172,6 +174,9 @@ function reloadCandles() {
   candles.clear();
   if (source) candles.load(source, feed.product, () => trades.all).catch(() => {}); // the next replica loads them
 }
+
+// A deposit or a new fee has no message in the channel user.
+setInterval(() => document.hidden || orders.read(), balancesEvery);
 
 setInterval(() => {
   if (!changed || document.hidden) return;

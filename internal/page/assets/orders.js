@@ -3,7 +3,8 @@
 // replica loses nothing.
 
 import { Refusal } from './account.js';
-import { number } from './numbers.js';
+import { Money } from './money.js';
+import { decimal, number } from './numbers.js';
 
 const id = (name) => document.getElementById(name);
 const shown = 100; // the newest orders, beside the open ones
@@ -13,13 +14,15 @@ const stateOf = (o) => (o.status === 'done' ? (o.done_reason === 'filled' ? 'fil
 const average = (o) => (o.executed_value / o.filled_size).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits: 8, useGrouping: false });
 
 export class Orders {
-  // changed() is called when an order has changed. symbolOf(id) names a product.
-  constructor(changed, symbolOf) {
+  // changed() is called when an order has changed. symbolOf(id) names a product, and productOf(id)
+  // gives it.
+  constructor(changed, symbolOf, productOf) {
+    this.money = new Money(productOf, symbolOf);
     this.changed = changed;
     this.symbolOf = symbolOf;
     this.use(null);
     const form = id('ticket-form');
-    form.onchange = () => this.label();
+    form.onchange = form.oninput = () => this.label();
     form.onsubmit = (event) => {
       event.preventDefault();
       this.enter(new FormData(form));
@@ -35,7 +38,8 @@ export class Orders {
     this.told = null; // by order: what was said of it last; null: the lists are not read yet
     this.sending = Promise.resolve();
     document.body.classList.toggle('trading', account !== null);
-    for (const name of ['ticket', 'orders']) id(name).hidden = !account;
+    for (const name of ['ticket', 'orders', 'balances', 'fills']) id(name).hidden = !account;
+    this.money.draw();
     id('answer').textContent = '';
     this.draw();
     this.read();
@@ -44,12 +48,14 @@ export class Orders {
   // show makes the ticket one of another product, whose quantities are multiples of the lot.
   show(product, lot) {
     const quantity = id('quantity');
-    if (Number(quantity.step) !== Number(lot)) quantity.value = Number((100 * lot).toFixed(8));
-    quantity.min = quantity.step = lot;
+    if (this.lot !== Number(lot)) quantity.value = number(100 * lot).replaceAll(',', '');
+    this.lot = Number(lot);
+    this.lastPrice = '';
     this.product = product;
     id('price').value = '';
     this.label();
     this.draw();
+    this.read();
   }
 
   // resting gives the open limit orders in the product that is shown, each with its open quantity.
@@ -62,9 +68,11 @@ export class Orders {
   // pick takes a price from the order book; suggest does it while there is none.
   pick(price) {
     id('price').value = price;
+    this.label();
   }
 
   suggest(price) {
+    this.lastPrice = price;
     if (!id('price').value && document.activeElement !== id('price')) this.pick(price);
   }
 
@@ -74,17 +82,23 @@ export class Orders {
     id('price').disabled = market;
     id('enter').textContent = `${order.get('side') === 'buy' ? 'Buy' : 'Sell'} ${this.symbolOf(this.product)}`;
     id('enter').className = order.get('side');
+    this.money.estimate(this.product, order.get('quantity'), market ? this.lastPrice : order.get('price'), market);
   }
 
   // enter sends an order when the earlier ones are answered, so that they keep their sequence.
   enter(form) {
     const { account } = this;
-    const size = form.get('quantity');
+    const size = form.get('quantity').trim();
+    const unread = ['quantity', 'price'].find((name) => form.has(name) && Number.isNaN(decimal(form.get(name))));
+    if (unread) {
+      id('answer').textContent = `Not sent: write the ${unread} with digits and a point, like 0.5 or 1500.`;
+      return;
+    }
     const order = {
       product_id: this.product,
       side: form.get('side'),
       type: form.get('type'),
-      size: /e/i.test(size) ? number(size).replaceAll(',', '') : size,
+      size,
       price: form.get('price')?.trim(),
       time_in_force: 'DAY',
       client_oid: crypto.randomUUID(),
@@ -130,7 +144,10 @@ export class Orders {
       try {
         const open = await account.request('GET', '/orders');
         const newest = await account.request('GET', `/orders?status=all&limit=${shown}`);
+        const money = await this.money.read(account, this.product);
         if (account !== this.account) continue;
+        this.money.draw(money);
+        this.label();
         this.listed = [...new Map([...open, ...newest].map((o) => [o.id, o])).values()].sort((a, b) => (a.id < b.id ? 1 : -1));
         const known = new Set(this.listed.map((o) => o.client_oid));
         this.unlisted = this.unlisted.filter((o) => !known.has(o.client_oid) && !answered.includes(o));

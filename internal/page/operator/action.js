@@ -40,9 +40,12 @@ export async function openAction(path, fixed = {}, present = {}) {
   const operation = operations[path];
   const parameters = operation.Parameters ?? [];
   current = { path, fixed, previews: parameters.some((p) => p.Key === 'dry_run') };
-  const asked = parameters.filter((p) => !unasked.includes(p.Key) && !(p.Key in fixed));
+  // Without a dry run, yes is the operator's own to give.
+  const asked = parameters.filter((p) => (!unasked.includes(p.Key) || (p.Key === 'yes' && !current.previews)) && !(p.Key in fixed));
+  // A second click after a lost answer repeats the id, and so books nothing twice.
+  if (parameters.some((p) => p.Key === 'transfer_id')) current.sent = { transfer_id: `page-${crypto.getRandomValues(new Uint32Array(3)).join('-')}` };
   const folded = asked.length > longForm ? asked.filter((p) => !main.includes(p.Key)) : [];
-  const fields = (some) => some.map((p) => field(p, present[p.Key]));
+  const fields = (some) => some.map((p) => field(p, current.sent?.[p.Key] ?? present[p.Key]));
   id('action-fields').replaceChildren(...fields(asked.filter((p) => !folded.includes(p))));
   if (folded.length) id('action-fields').appendChild(element('details')).append(element('summary', 'More settings'), ...fields(folded));
   id('action-title').textContent = [path.slice('/v1/'.length).replace('/', ' '), ...Object.values(fixed)].join(' ');
@@ -66,7 +69,7 @@ function show(text, next, failed = false) {
 
 // entered has the fields that the operator has changed.
 function entered() {
-  const values = { ...current.fixed };
+  const values = { ...current.sent, ...current.fixed };
   let file;
   for (const input of id('action-fields').querySelectorAll('input')) {
     if (input.type === 'file') [file] = input.files;
@@ -81,11 +84,21 @@ function describeChange(c) {
   const setting = (s) => (c.action === 'add' ? `${s.key} ${s.to}` : `${s.key} ${s.from || '(not set)'} → ${s.to || '(not set)'}`);
   return [
     `${c.action} ${c.kind} ${c.name}`, ...(c.settings ?? []).map(setting),
-    c.next_day && 'tick and lot from the next day', c.orders && `open orders that end: ${count(c.orders)}`, c.refused && `refused: ${c.refused}`,
+    c.understood, c.next_day && 'tick and lot from the next day', c.orders && `open orders that end: ${count(c.orders)}`, c.refused && `refused: ${c.refused}`,
   ].filter(Boolean).join('; ');
 }
 
+function describeTransfer(t) {
+  return [
+    `The ${t.action === 'withdraw' ? 'withdrawal' : t.action} of ${t.amount} ${t.currency} is booked${t.repeated ? ' already, and not again' : ''} (id ${t.transfer_id}).`,
+    ...[t, t.to].filter(Boolean).map((b) => `${b.participant} has ${b.balance} ${b.currency}, of which ${b.available} are available.`),
+    t.without_cover?.length && `Warning: still trading without cover: ${t.without_cover.join(', ')}`,
+  ].filter(Boolean).join('\n');
+}
+
 function describe(answer) {
+  if ('transfer_id' in answer) return describeTransfer(answer);
+  if (answer.secret) return `These are shown only now.\nKey: ${answer.key}\nSecret: ${answer.secret}\nPassphrase: ${answer.passphrase}`;
   if ('repeated' in answer) return answer.text; // of a trade
   if (!('changes' in answer)) return ['Done.', answer.trading_phase && `The phase is: ${answer.trading_phase}`, answer.orders !== undefined && `Cancelled orders: ${count(answer.orders)}`].filter(Boolean).join('\n');
   const changes = answer.changes ?? [];

@@ -1,5 +1,5 @@
-// The lists of reference data, trades and actions. One is shown at a time; the page's address says
-// which.
+// The lists of reference data, trades, money and actions. One is shown at a time; the page's address
+// says which.
 
 import { openAction } from './action.js';
 import { get } from './request.js';
@@ -11,7 +11,7 @@ const act = (label, path, fixed, present) => button(label, () => openAction(`/v1
 const edits = (kind, key, row) => [act('Change', `${kind}/change`, { [key]: row[key] }, row), act('Remove', `${kind}/remove`, { [key]: row[key] })];
 const setting = (title, key, className) => [title, (row) => row[key], className];
 const figure = (title, key) => [title, (row) => count(row[key]), 'number'];
-const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_)|_corridor$/.test(key))
+const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_|min_|fees_to|without_cover)|_(corridor|fee)$/.test(key))
   .map(([key, value]) => `${key.replaceAll('_', ' ')} ${value}`).join(', ');
 
 const sessions = (title, kind) => ({
@@ -66,6 +66,32 @@ const lists = {
     ],
     buttons: (t) => (t.cancelled ? [] : [act('Cancel', 'trade/cancel', { match: t.match }), act('Correct', 'trade/correct', { match: t.match }, t)]),
   },
+  balances: {
+    title: 'Balances', path: 'balances', rows: (answer) => answer.balances,
+    actions: [['Deposit', 'deposit'], ['Withdraw', 'withdraw'], ['Transfer', 'transfer'], ['Require cover', 'require-cover']],
+    columns: [
+      setting('Participant', 'participant'), setting('Currency', 'currency'), setting('Balance', 'balance', 'number'),
+      setting('Hold', 'hold', 'number'), setting('Available', 'available', 'number'),
+    ],
+    buttons: ({ participant, currency }) => [
+      act('Deposit', 'deposit', { participant, currency }), act('Withdraw', 'withdraw', { participant, currency }),
+      act('Transfer', 'transfer', { from: participant, currency }),
+    ],
+  },
+  transfers: {
+    title: 'Transfers', path: `transfers?limit=${shownRows}`, rows: (answer) => answer.transfers,
+    note: (answer) => answer.missing ?? (answer.more ? `The newest ${shownRows}. The command exchange ledger has all.` : undefined),
+    actions: [['Deposit', 'deposit'], ['Withdraw', 'withdraw'], ['Transfer', 'transfer']],
+    columns: [
+      ['Time (UTC)', (t) => time(Date.parse(t.time) * 1e6)], setting('Id', 'transfer_id'), setting('Kind', 'kind'), setting('Participant', 'participant'),
+      setting('Other participant', 'counterparty'), setting('Currency', 'currency'), setting('Amount', 'amount', 'number'), setting('Balance', 'balance', 'number'),
+    ],
+  },
+  keys: {
+    title: 'API keys', path: 'key/list', rows: (answer) => answer.keys, actions: [['Add', 'key/add']],
+    columns: [setting('Key', 'key'), setting('Participant', 'participant'), setting('Rights', 'rights'), figure('Requests a second', 'max_rate'), setting('Label', 'label', 'long')],
+    buttons: (k) => [act('Remove', 'key/remove', { key: k.key })],
+  },
   operators: {
     title: 'Operators', path: 'operator/list', rows: (answer) => answer.operators, actions: [['Add', 'operator/add']],
     columns: [setting('Name', 'name')], buttons: (o) => edits('operator', 'name', o),
@@ -96,7 +122,7 @@ function draw() {
 export async function loadList() {
   const list = lists[chosen()];
   const loaded = await get(`/v1/${list.path}`).then(
-    (answer) => ({ rows: list.rows(answer) ?? [] }),
+    (answer) => ({ rows: list.rows(answer) ?? [], note: list.note?.(answer) }),
     (error) => ({ rows: [], note: `The list cannot be read: ${error.message}` }),
   );
   if (list !== lists[chosen()]) return;

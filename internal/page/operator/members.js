@@ -56,7 +56,9 @@ export async function drawMembers() {
   id('source').textContent = `${overview.operator} at replica ${overview.replica}`;
   id('trading-day').textContent = leader ? `Feed session ${leader.feed_session}, ${count(leader.resting)} open orders, ${count(leader.connected)} sessions connected` : '';
   const stuck = leader?.phases?.need_operator && `Only an operator ends the call in ${leader.phases.first.join(', ')}: the price is beyond the wide corridor.`;
-  drawAlarms([!leader && 'No leader answers.', leader?.halted && 'The whole market is halted.', stuck, ...members.flatMap(alarms), fileAlarm(members)].filter(Boolean));
+  const unbacked = (leader?.unbacked ?? []).map((u) => `${u.amount} ${u.currency} of the balances are not backed by deposits.`);
+  drawAlarms([!leader && 'No leader answers.', leader?.halted && 'The whole market is halted.', stuck, ...unbacked,
+    ...members.flatMap(alarms), fileAlarm(members)].filter(Boolean));
   const mayLead = (s) => leader && s?.role === 'follower' && s.voter;
   drawTable(id('member-table'), columns, members, (m) => (mayLead(m.status) ? [button('Make leader', () => openAction('/v1/switchover', { to: m.id }))] : []));
 }

@@ -1,0 +1,58 @@
+// The participant's balances and fills, and the value and the fee of the order in the ticket.
+
+import { amount, decimal, number } from './numbers.js';
+
+const id = (name) => document.getElementById(name);
+const shownFills = 50;
+
+function drawRows(body, rows) {
+  body.replaceChildren();
+  for (const cells of rows) {
+    const row = body.insertRow();
+    for (const text of cells) row.insertCell().textContent = text;
+  }
+}
+
+export class Money {
+  // productOf(id) gives a listed product, and symbolOf(id) its name.
+  constructor(productOf, symbolOf) {
+    this.productOf = productOf;
+    this.symbolOf = symbolOf;
+  }
+
+  // read asks for what draw shows.
+  async read(account, product) {
+    const [accounts, fills, rates] = await Promise.all([
+      account.request('GET', '/accounts'),
+      account.request('GET', `/fills?limit=${shownFills}`),
+      product && account.request('GET', `/fees?product_id=${encodeURIComponent(product)}`),
+    ]);
+    return { accounts, fills, rates, product };
+  }
+
+  draw({ accounts = [], fills = [], rates, product } = {}) {
+    Object.assign(this, { rates, ratesOf: product });
+    const held = accounts.filter((a) => Number(a.balance) !== 0);
+    drawRows(id('balance-rows'), held.map((a) => [a.currency, amount(a.balance), amount(a.hold), amount(a.available)]));
+    id('no-balances').hidden = held.length > 0;
+    drawRows(id('fill-rows'), fills.map((f) => [
+      `${f.side === 'buy' ? 'Bought' : 'Sold'} ${number(f.size)} ${this.symbolOf(f.product_id)}`, f.price,
+      `${amount(f.fee)} ${this.productOf(f.product_id)?.quote_currency ?? ''}`, f.created_at.slice(11, 19),
+    ]));
+    id('no-fills').hidden = fills.length > 0;
+  }
+
+  // estimate shows what an order is worth, and its fee if it trades at once and if it rests. A
+  // market order has the last price.
+  estimate(product, quantity, price, market) {
+    const value = decimal(quantity) * decimal(price);
+    const quote = this.productOf(product)?.quote_currency;
+    const money = (n) => `${number(n)} ${quote}`;
+    let text = value > 0 && quote ? `Value${market ? ' about' : ''} ${money(value)}` : '';
+    if (text && this.ratesOf === product) {
+      const [maker, taker] = [this.rates.maker_fee_rate, this.rates.taker_fee_rate].map((rate) => value * rate);
+      text += `, fee ${money(taker)}${market || maker === taker ? '' : `, or ${money(maker)} if it rests`}`;
+    }
+    id('estimate').textContent = text;
+  }
+}
