@@ -51,6 +51,7 @@ var workloads = []struct {
 	{"fix_plain", fixWorkload(costClient{}), 0.05},
 	{"fix_plain_limits", fixWorkload(costClient{limits: true}), 0.05},
 	{"fix_plain_limits_funds", fixWorkload(costClient{limits: true, funds: true}), 0.05},
+	{"fix_plain_limits_funds_fees", fixWorkload(costClient{limits: true, funds: true, fees: true}), 0.05},
 	{"fix_plain_streamed", fixWorkload(costClient{streamed: true}), 0.05},
 	{"fix_account", fixWorkload(costClient{account: true}), 0.05},
 	{"fix_account_parties", fixWorkload(costClient{account: true, parties: true}), 0.1},
@@ -147,7 +148,7 @@ func bookWorkload(client costClient) func(*testing.T) cost {
 // costClient says what a client's orders have. streamed: the replica has gateway.serve = 'all'.
 // limits and funds: its orders are checked against all limits, and need cover. ouch: it also has an
 // OUCH account. rest: the market also has the firms and the instrument of REST.
-type costClient struct{ account, parties, dropCopy, streamed, limits, funds, ouch, rest bool }
+type costClient struct{ account, parties, dropCopy, streamed, limits, funds, fees, ouch, rest bool }
 
 // records set the limits and funds, so high that no order is refused.
 func (client costClient) records() (all []book.Record) {
@@ -164,6 +165,9 @@ func (client costClient) records() (all []book.Record) {
 			all = append(all, book.Transfer{ID: currency, Participant: "FIRM1", Currency: currency,
 				Amount: "1000000000000", MarketCurrency: "USD"})
 		}
+	}
+	if client.fees {
+		all = append(all, book.InstrumentFees{Name: "S0", FeeRates: book.FeeRates{Maker: 1000, Taker: 2500}, FeesTo: "FIRM1"})
 	}
 	if client.rest {
 		all = append(all, restRecords()...)

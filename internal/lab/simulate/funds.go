@@ -40,6 +40,10 @@ type funds struct {
 	orders   map[uint64]heldCover // all open orders of the newcomers
 	// deposited and unfunded are by currency, as in book.Supply.
 	deposited, unfunded map[string]int64
+	// rows has the sum of the ledger's rows of each balance.
+	rows map[holding]book.Amount
+	// moves: the cashier also moves money between the firms.
+	moves bool
 }
 
 type holding struct{ firm, currency string }
@@ -55,7 +59,9 @@ func (w *world) newFunds(seed uint64) *funds {
 		return nil
 	}
 	return &funds{w: w, rng: rand.New(rand.NewPCG(seed, 0x6675)), booked: map[string]bool{}, funded: map[string]bool{},
-		balances: map[holding]int64{}, orders: map[uint64]heldCover{}, deposited: map[string]int64{}, unfunded: map[string]int64{}}
+		balances: map[holding]int64{}, orders: map[uint64]heldCover{}, deposited: map[string]int64{},
+		unfunded: map[string]int64{},
+		rows:     map[holding]book.Amount{}, moves: seed%60 >= 50}
 }
 
 // currenciesOf gives what the two sides of a newcomers' instrument pay with.
@@ -77,6 +83,9 @@ func (f *funds) step(l *replica) {
 		return
 	}
 	t := f.transfers[len(f.transfers)-1]
+	if (t.To != "" || t.Insist) && l.v.Market().Behaviour() < book.IsolationBehaviour {
+		return
+	}
 	if parts, err := l.v.Market().AppendRecord(nil, t, transferRequest); err == nil && l.v.ProposeRecord(parts) {
 		w.say(l.id, "is asked for %+v", t)
 		f.askedUnder, f.nextAt = w.newestNumber, now+f.rng.Int64N(1+int64(len(f.transfers))*4*w.pace)
@@ -94,9 +103,14 @@ func (f *funds) draw() book.Transfer {
 	if side == book.Buy {
 		amount *= lowestPrice / whole
 	}
-	return book.Transfer{ID: fmt.Sprint("T", len(f.transfers)), Participant: addedFirms[rng.IntN(20)/19],
+	t := book.Transfer{ID: fmt.Sprint("T", len(f.transfers)), Participant: addedFirms[rng.IntN(20)/19],
 		Currency: currenciesOf(addedInstruments[rng.IntN(6)/5])[side], Amount: fmt.Sprint(amount), Withdraw: rng.IntN(4) == 0,
 		MarketCurrency: "USD"}
+	if f.moves && t.Withdraw && t.Participant == addedFirms[0] && amount%2 == 0 {
+		t.To = addedFirms[1]
+	}
+	t.Insist = f.moves && amount%3 == 0
+	return t
 }
 
 // follow takes a command's events, and then compares all balances. It gives the events that are not
@@ -135,16 +149,28 @@ func (f *funds) transfer(m *book.Market, t book.Transfer, answer book.Reason) {
 	f.open = f.open && t != f.transfers[len(f.transfers)-1]
 	amount, _ := strconv.ParseInt(t.Amount, 10, 64)
 	h, want := holding{t.Participant, t.Currency}, book.NoReason
-	admitted, known := f.w.changes.firms[h.firm]
+	_, known := f.w.changes.firms[h.firm]
+	gets := h.firm // the firm whose balance rises; empty: none
+	if t.Withdraw {
+		gets = t.To
+	}
+	hasOrders := slices.ContainsFunc(slices.Collect(maps.Values(f.orders)),
+		func(o heldCover) bool { return o.firm == gets })
 	switch amount *= whole; {
 	case f.booked[t.ID]:
 		f.w.came[repeatedTransfers]++
-	case !known || !admitted && !t.Withdraw && !f.funded[h.firm]:
+	case !known || gets != "" && !f.w.changes.firms[gets] && !f.funded[gets]:
 		want = book.UnknownParticipant
 	case t.Withdraw && (!f.funded[h.firm] || amount > f.available(h)):
 		want = book.InsufficientFunds
-	case !f.funded[h.firm] && slices.ContainsFunc(slices.Collect(maps.Values(f.orders)), func(o heldCover) bool { return o.firm == h.firm }):
+	case hasOrders && !f.funded[gets]:
 		want = book.OrdersWithoutFunds
+	case gets == "" && !t.Insist && m.Behaviour() >= book.IsolationBehaviour && amount > f.deposited[h.currency]:
+		want = book.NotDeposited
+	case t.To != "":
+		f.booked[t.ID], f.funded[gets] = true, true
+		f.balances[h] -= amount
+		f.balances[holding{gets, t.Currency}] += amount
 	default:
 		if t.Withdraw {
 			amount = -amount
@@ -184,7 +210,8 @@ func (f *funds) report(m *book.Market, e *book.Event) {
 	}
 }
 
-// compare checks that the market's funds are those of the rules, conserved and not negative.
+// compare checks that the market's funds are those of the rules and of the ledger's rows, and not
+// negative, and that each currency's sum is its deposits less its withdrawals.
 func (f *funds) compare(m *book.Market) {
 	units := func(a book.Amount) int64 {
 		integer, fraction, _ := strings.Cut(a.String(), ".")
@@ -194,13 +221,20 @@ func (f *funds) compare(m *book.Market) {
 	fail := func(format string, args ...any) {
 		f.w.violated("command %d: %s", m.Index(), fmt.Sprintf(format, args...))
 	}
+	for row := range book.AccountsOf(m).Rows() {
+		h := holding{m.Participant(row.Participant), row.Currency}
+		if f.rows[h] = f.rows[h].Add(row.Amount); f.rows[h] != row.Balance {
+			fail("the ledger has %+v, and the rows so far give %v", row, f.rows[h])
+		}
+	}
 	left := maps.Clone(f.deposited)
 	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
 		for _, b := range m.Balances(number) {
 			h := holding{m.Participant(number), b.Currency}
 			if left[b.Currency] -= units(b.Total); b.Available().IsNegative() || b.Hold.IsNegative() {
 				fail("the funds of %s are negative: %v", h.firm, b)
-			} else if units(b.Total) != f.balances[h] || units(b.Available()) != f.available(h) {
+			} else if units(b.Total) != f.balances[h] || b.Total != f.rows[h] ||
+				units(b.Available()) != f.available(h) {
 				fail("%s has %v; its transfers and reports give %d, and %d available", h.firm, b, f.balances[h], f.available(h))
 			}
 		}

@@ -2,6 +2,7 @@ package week
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/csv"
 	"encoding/json"
@@ -62,7 +63,10 @@ func (w *week) collect(ctx context.Context) (*facts, error) {
 		}
 	}
 	f.incidents = w.incidentsSoFar()
-	return f, ctx.Err()
+	f.withoutMistaken()
+	ofLedger, err := w.audit(ctx)
+	f.incidents = append(f.incidents, ofLedger...)
+	return f, cmp.Or(ctx.Err(), err)
 }
 
 // askFigures asks a replica what the web says of an instrument.

@@ -79,11 +79,15 @@ func (w *week) play(ctx context.Context, report *Report) error {
 		return err
 	}
 	w.days = []tradingDay{{leader.FeedSession, w.begins(1)}}
+	if err := w.fundFirms(ctx); err != nil {
+		return err
+	}
 	if err := w.everybody(ctx, (*trader).arrive); err != nil {
 		return err
 	}
 	for i, day := range plan {
-		for _, do := range []step{(*week).trade, day.evening, (*week).settle, day.night, (*week).beginMorning} {
+		for _, do := range []step{(*week).trade, (*week).moveMoney, day.evening, (*week).settle, day.night,
+			(*week).beginMorning} {
 			if do == nil {
 				continue
 			}

@@ -13,6 +13,7 @@
 //	fix_client.go   a FIX client over any engine: own_engine.go, or stock_engine.go for QuickFIX
 //	ouch_client.go  an OUCH client
 //	feed.go         a subscriber at each replica, over all sessions
+//	money.go        funds, fees, trade cancels and the restore; judge_money.go checks the ledger
 //	collect.go      what REST and `exchange trades` say
 //	facts.go        all that was seen, as plain data
 //	judge.go        the checks, trade by trade; judge_orders.go order by order

@@ -19,6 +19,7 @@ const (
 	checkREST     = "rest"
 	checkExport   = "export"
 	checkReplicas = "replicas"
+	checkLedger   = "ledger"
 )
 
 // checks are in the order of the report.
@@ -33,6 +34,7 @@ var checks = []Check{
 	{Name: checkREST, What: "REST has the week's volume, candles and trades on each replica"},
 	{Name: checkExport, What: "exchange trades has every trade and its parties on each replica"},
 	{Name: checkReplicas, What: "the replicas have the same state, and count the same trades"},
+	{Name: checkLedger, What: "after a restore, the ledger's rows give every balance on each replica"},
 }
 
 // recentTrades is how many trades REST lists of an instrument.

@@ -115,6 +115,7 @@ func (w *week) configure(c *config.Config) {
 	for _, in := range instruments() {
 		c.Instruments = append(c.Instruments, config.NewInstrument(in.symbol, price(in.tick), in.lot))
 	}
+	configureMoney(c)
 	c.Day.BeginsAt, c.Day.TimeZone = "00:00", w.first.Location().String()
 	w.currency = c.Web.Quote
 	for _, t := range w.traders {

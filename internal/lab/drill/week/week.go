@@ -46,6 +46,7 @@ type week struct {
 	today   int
 	morning time.Time // the market's time when the drill saw that today had begun
 	days    []tradingDay
+	moved   []movement
 	absent  int // the replica that is away; 0: none
 	// killedMidway: the next leader had to finish the change of day in which one was killed.
 	killedMidway bool
