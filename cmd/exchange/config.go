@@ -71,7 +71,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg := config.Default()
 			cfg.ID, cfg.Gateway.Serve = id, logon.ServeAll
-			encode := cfg.Encode
+			encode := cfg.EncodeWithFunds
 			if short {
 				if encode = cfg.EncodeShort; len(hosts) == 0 {
 					hosts = []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}

@@ -61,7 +61,7 @@ and when the leader is killed, another one takes over within milliseconds withou
 	for _, command := range []func() *cobra.Command{
 		demoCommand, serveCommand, configCommand, doctorCommand, clientCommand, watchCommand, topCommand, statusCommand, replayCommand, generateCommand, drillCommand, benchCommand, adminCommand, journalCommand, backupCommand, restoreCommand, recoverCommand, cleanCommand, simulateCommand,
 		playCommand,
-		tradesCommand, ordersCommand, recordsCommand, bridgeCommand,
+		tradesCommand, ordersCommand, ledgerCommand, recordsCommand, bridgeCommand,
 		badClientsPeerCommand, hashPeerCommand, versionCommand,
 	} {
 		root.AddCommand(command())

@@ -114,6 +114,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	printSettings(out, s)
 	printMembers(out, s)
 	printReference(out, s)
+	printUnbacked(out, s)
 	printDay(out, s)
 	printRecords(out, s)
 	printFeed(out, s)

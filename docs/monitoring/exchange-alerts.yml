@@ -134,6 +134,12 @@ groups:
         annotations:
           summary: "{{ $value }} instruments do not trade, because their auction price is beyond the wide corridor."
           action: "`exchange admin instrument list` shows the price. Cancel wrong orders, and end the call with `exchange admin phase SYMBOL continuous` or `closed`."
+      - alert: ExchangeCurrencyNotBacked
+        expr: max by (job, currency) (exchange_currency_unbacked) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The balances in {{ $labels.currency }} exceed its deposits less withdrawals."
+          action: "Participants without funds have paid with money that nobody deposited. `exchange admin balances` shows how much, and `exchange admin require-cover on` prevents more."
       - alert: ExchangeClockOff
         expr: abs(exchange_peer_clock_offset_seconds) > 0.1
         for: 1m

@@ -114,6 +114,7 @@ type Status struct {
 	Reference ReferenceStatus `json:"reference"`
 	Phases    PhasesStatus    `json:"phases,omitzero"`
 	Members   *MemberStatus   `json:"members,omitempty"`
+	Unbacked  []Unbacked      `json:"unbacked,omitempty"`
 
 	// StateEqualAt is the last command at which this replica and all that answered had the same
 	// state; StateDiffer lists the replicas that had another at the last comparison: an alarm.

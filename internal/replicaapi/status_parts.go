@@ -118,3 +118,9 @@ type MemberStatus struct {
 	Differences []string `json:"file_differences,omitempty"`
 	Pending     string   `json:"pending,omitempty"`
 }
+
+// Unbacked is by how much the balances of a currency exceed its deposits less its withdrawals.
+type Unbacked struct {
+	Currency string `json:"currency"`
+	Amount   string `json:"amount"`
+}

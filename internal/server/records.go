@@ -15,6 +15,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/disk"
+	"exchange/internal/ledger"
 	"exchange/internal/records"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/peers"
@@ -161,6 +162,19 @@ func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Even
 		err = fmt.Errorf("replica %d: %v. Let a replica with the whole day lead: exchange admin switchover", cfg.ID, result.Missing[0])
 	}
 	return err
+}
+
+// Ledger returns the reader that the operators share with REST.
+func (o operated) Ledger() *ledger.Reader { return o.r.ledger }
+
+// newLedgerReader returns a reader of the ledger in this replica's own records.
+func (r *Replica) newLedgerReader() *ledger.Reader {
+	if r.cfg.JournalDir() == "" {
+		return ledger.NewReader(nil, nil)
+	}
+	return ledger.NewReader(func() (*records.Reader, error) {
+		return records.Open([]string{r.cfg.JournalDir()}, records.Options{Limits: new(r.cfg.BookLimits())})
+	}, func() bool { return r.loop.Stopping() })
 }
 
 // allHistories lists the restores and recoveries that the cluster has continued from.

@@ -14,6 +14,7 @@ import (
 	"exchange/internal/gateway"
 	"exchange/internal/gateway/admission"
 	webgateway "exchange/internal/gateway/web"
+	"exchange/internal/ledger"
 	"exchange/internal/logon"
 	"exchange/internal/membership"
 	"exchange/internal/replicaapi"
@@ -71,6 +72,7 @@ type Replica struct {
 	plan   *peers.Plan // the schedule in this replica's file
 	entry  *gateway.Entry
 	web    *webgateway.Gateway
+	ledger *ledger.Reader
 	status atomic.Pointer[replicaapi.Status]
 	turned atomic.Int64 // when the loop last published its status, monotonic ns; 0: never
 	// statusWanted: somebody waits for the next status.

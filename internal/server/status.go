@@ -70,6 +70,10 @@ func (r *Replica) publishStatus(now int64) {
 			s.NonVoters = append(s.NonVoters, member.ID)
 		}
 	}
+	for _, u := range book.AccountsOf(m).Unbacked() {
+		s.Unbacked = append(s.Unbacked, replicaapi.Unbacked{Currency: u.Currency,
+			Amount: book.Amount{}.Sub(u.Unfunded).String()})
+	}
 	s.Reference = *r.file.status.Load()
 	s.Reference.Revision = m.ReferenceRevision()
 	for _, id := range n.Confirmed {

@@ -10,7 +10,9 @@ import (
 
 // forWebOrders is what the routes for orders over REST have of this replica.
 func (r *Replica) forWebOrders(messages *reports.Store) webgateway.Exchange {
+	r.ledger = r.newLedgerReader()
 	return webgateway.Exchange{
+		Ledger:    r.ledger,
 		Directory: r.entry.Directory(), Reports: messages, Serving: r.entry.Serving, WhyNot: r.whyNoWebOrders,
 		Submit: r.entry.Submit, Monotonic: r.host.monotonic, Wall: r.host.wall,
 		Read:       func(f func(*book.Market)) bool { return r.read(func() { f(r.market) }) },

@@ -181,8 +181,8 @@ func ParseDecimals(texts []string) (map[string]book.Decimals, error) {
 	for _, text := range texts {
 		symbol, numbers, _ := strings.Cut(text, "=")
 		first, second, _ := strings.Cut(numbers, ",")
-		price, err := strconv.ParseUint(first, 10, 8)
-		quantity, other := strconv.ParseUint(second, 10, 8)
+		price, err := strconv.ParseInt(first, 10, 8)
+		quantity, other := strconv.ParseInt(second, 10, 8)
 		if all[symbol] = book.MakeDecimals(int(price), int(quantity)); err != nil || other != nil || !all[symbol].Valid() {
 			return nil, fmt.Errorf("--decimals %q: write it like BTC-USD=2,5, with at most %d for prices and %d for quantities",
 				text, book.MaxPriceDecimals, book.MaxQuantityDecimals)

@@ -170,7 +170,7 @@ func (l *Leader) Tend(now int64) {
 			l.asked = l.r.Market().Index() + 1
 			return
 		}
-		if l.starts(now) {
+		if l.starts(now) || l.requiresCover() {
 			return
 		}
 		if !planted("gateways open before the day that is due") && l.beginDueDay(now) {
@@ -189,7 +189,7 @@ func (l *Leader) Tend(now int64) {
 		return
 	}
 	l.queue = l.r.AppendChores(now, l.queue)
-	if !l.beginDueDay(now) {
+	if !l.beginDueDay(now) && !l.requiresCover() {
 		l.watchRules(now)
 	}
 }

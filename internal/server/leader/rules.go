@@ -27,3 +27,15 @@ func (l *Leader) watchRules(now int64) {
 func (l *Leader) raiseRules(version byte) book.Command {
 	return book.Command{Kind: book.RaiseBehaviour, Code: version, ClientID: book.MakeClientID(l.r.MarketSession())}
 }
+
+// requiresCover proposes the rule for cover if the leader's file has it and the market does not,
+// and reports whether it did. The gateways of a new leader open only afterwards.
+func (l *Leader) requiresCover() bool {
+	m := l.r.Market()
+	if !l.r.Config.Funds.RequireCover || m.Behaviour() < book.IsolationBehaviour || book.AccountsOf(m).CoverRequired() {
+		return false
+	}
+	l.queue, _ = m.AppendRecord(l.queue, book.CoverRule{Required: true}, 0) // the rules have it
+	l.asked = m.Index() + uint64(len(l.queue))
+	return true
+}

@@ -9,7 +9,7 @@ import (
 
 // marketMetrics has what the state machine counts, the same on all replicas.
 func marketMetrics(s *replicaapi.Status) []metric {
-	return append(phaseMetrics(s.Phases),
+	return append(append(phaseMetrics(s.Phases), fundsMetrics(s)...),
 		counter("exchange_orders_total", "Orders accepted.", s.Orders),
 		counter("exchange_trades_total", "Trades.", s.Trades),
 		counter("exchange_traded_lots_total", "Lots traded.", s.Volume),
@@ -17,6 +17,17 @@ func marketMetrics(s *replicaapi.Status) []metric {
 		gauge("exchange_sessions", "FIX sessions and OUCH accounts known.", s.Sessions),
 		gauge("exchange_sessions_connected", "Those of them with a connection.", s.Connected),
 	)
+}
+
+// fundsMetrics has a line for each currency that is not backed, and one that counts them.
+func fundsMetrics(s *replicaapi.Status) []metric {
+	all := []metric{gauge("exchange_unbacked_currencies",
+		"Currencies whose balances exceed their deposits less withdrawals.", len(s.Unbacked))}
+	for _, u := range s.Unbacked {
+		all = append(all, gauge("exchange_currency_unbacked", "1 for each of those currencies.", 1, "currency",
+			u.Currency))
+	}
+	return all
 }
 
 // rejectionMetrics has a line for each reason that has occurred.

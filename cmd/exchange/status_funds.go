@@ -1,0 +1,18 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"exchange/internal/cluster"
+)
+
+// printUnbacked names the currencies whose balances exceed their deposits.
+func printUnbacked(out io.Writer, s cluster.Survey) {
+	if leader := s.Status(s.Leader); leader != nil {
+		for _, u := range leader.Unbacked {
+			fmt.Fprintln(out, folded(out, fmt.Sprintf("warning: %s %s of the balances are not backed by deposits: they came from "+
+				"participants without funds; see exchange admin balances", u.Amount, u.Currency)))
+		}
+	}
+}
