@@ -187,11 +187,11 @@ const fewestOrders = 1 << 18
 const otherAddresses = 2816 << 20
 
 // FitAddresses is FitMemory for a process that may reserve only so many bytes; it tells whether the
-// limits were lowered. A replica that takes another's state has its tables twice, and those of the
-// ids a third time.
+// limits were lowered. A replica that takes another's state has its tables twice, and the spare
+// tables of ids.
 func (c *Config) FitAddresses(bytes int64) bool {
 	before := c.Limits
-	c.FitMemory((bytes - otherAddresses) / 3)
+	c.FitMemory((bytes - otherAddresses) / int64(2+c.SpareIDTables()))
 	return c.Limits != before
 }
 

@@ -13,6 +13,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/disk"
 	"exchange/internal/replicaapi"
+	"exchange/internal/state"
 	"exchange/internal/store/oldids"
 
 	"github.com/valyala/fasthttp"
@@ -143,11 +144,15 @@ func (r *Replica) takeRequest(room int) []book.Command {
 }
 
 // makeSpares makes the further tables of ids before the replica serves. Each reserves gigabytes,
-// which starts several collections, and all replicas would need it at the same command.
-func (r *Replica) makeSpares() {
-	for range cap(r.ids.spares) {
-		r.ids.spares <- book.NewIDTable(r.host.limits)
-	}
+// which takes a collection, and all replicas would need it at the same command.
+func (r *Replica) makeSpares() { r.addSpares(cap(r.ids.spares)) }
+
+func (r *Replica) addSpares(count int) {
+	state.Reserve(r.host.limits, func() {
+		for range count {
+			r.ids.spares <- book.NewIDTable(r.host.limits)
+		}
+	})
 }
 
 // prepareTable gives the market its next table of ids before that is needed. The replica keeps the
@@ -165,7 +170,7 @@ func (r *Replica) prepareTable() {
 		if !making {
 			o.making.Store(true)
 			o.store.Go(func() {
-				o.spares <- book.NewIDTable(r.host.limits)
+				r.addSpares(1)
 				o.making.Store(false)
 			})
 		}

@@ -35,5 +35,6 @@
 //	early_orders.go   its check of orders from before the limits were in the log
 //	stored.go         a state that is loaded only to learn which files it needs
 //	memory.go         the reuse of a market's memory
+//	reserve.go        making large tables without holding up the loop
 //	planted.go, planted_not.go   bugs that tests must find
 package state

@@ -45,8 +45,8 @@ func (b *rebuiltMarket) Restore(snapshot io.Reader) (err error) {
 		b.pace()
 	}
 	empty := b.of.source.Memory.TakeSpare()
-	if empty == nil {
-		empty = book.NewMarket(b.of.source.Limits)
+	if limits := b.of.source.Limits; empty == nil {
+		Reserve(limits, func() { empty = book.NewMarket(limits) })
 	}
 	b.market, err = book.RestoreUnless(empty, section, b.pace)
 	return err
