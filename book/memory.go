@@ -22,6 +22,10 @@ func (m *Market) Touch(orders, ids int) {
 	m.ids.Touch(ids)
 }
 
+// Prefault returns work for another goroutine, which may run beside the market. It has the system
+// give the memory that the next some thousand orders take, so that no command waits for a page.
+func Prefault(m *Market) func() { return m.ids.Ahead(m.orders.Ahead(nil)).Fault }
+
 // Large reports whether a market's tables are worth being used again.
 func (m *Market) Large() bool { return Memory(m.limits.Orders, m.limits.ClientIDs) > 64<<20 }
 

@@ -91,7 +91,8 @@ type Replica struct {
 	ports     *ports.Ports
 	operators operatorLogins
 
-	gathered int // bytes in large pages
+	gathered   int // bytes in large pages
+	prefaulter prefaulter
 	// how long the journal's syncs take; nil: there is no journal
 	syncs   prometheus.Histogram
 	ended   sync.Once
@@ -226,6 +227,7 @@ func (r *Replica) Run() error {
 	r.file.watched = true
 	go r.watchFile(ended)
 	go pages.KeepAhead(ended, r.clientsMove)
+	r.prefaulter.start(ended)
 	return r.loop.Run()
 }
 
@@ -372,6 +374,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.tendGateway(now)
 		r.prepareTable()
 		r.takeTurnToSeal()
+		r.prefaulter.follow(r.market)
 	}
 	r.sendRequests()
 	r.leader.WatchClock(r.market, now, !r.outbox.FullOfEvents())

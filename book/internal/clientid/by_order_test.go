@@ -2,9 +2,12 @@ package clientid
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+	"unsafe"
 
 	"exchange/book/internal/state"
+	"exchange/book/internal/table"
 )
 
 // endOrders notes so many orders that have ended, with ids from first on.
@@ -76,6 +79,30 @@ func TestBytesEndAtTheFirstNUL(t *testing.T) {
 			}
 			if got := len(Bytes(&id)); got != length {
 				t.Errorf("%q has %d bytes, want %d", id, got, length)
+			}
+		}
+	}
+}
+
+func TestALargeDayWritesOnlyToMemoryThatWasNamedAhead(t *testing.T) {
+	const size, atOnce = 1 << 20, 5000
+	s := NewStore(size, new(Store))
+	s.Spare(NewTable(size, nil))
+	for first := 1; first < 30*atOnce; first += atOnce {
+		ahead := s.Ahead(nil)
+		if first == 1+20*atOnce {
+			s.Seal(1, 0, 0)
+		}
+		endOrders(&s, first, atOnce)
+		now := s.now
+		written := []unsafe.Pointer{unsafe.Pointer(&now.blocks[now.used]), unsafe.Pointer(&now.behind[now.used]),
+			unsafe.Pointer(&now.leads[now.count]), unsafe.Pointer(&now.outcomes[len(now.outcomes)-1])}
+		if x := &now.byOrder; x.next != 0 {
+			written = append(written, unsafe.Pointer(&x.heads[first]), unsafe.Pointer(&x.older[x.next-1]))
+		}
+		for i, at := range written {
+			if !slices.ContainsFunc(ahead, func(s table.Span) bool { return uintptr(at)-uintptr(s.At) < s.Bytes }) {
+				t.Fatalf("from id %d on, table %d is written where nobody was ahead", first, i)
 			}
 		}
 	}

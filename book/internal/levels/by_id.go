@@ -22,11 +22,14 @@ const (
 	endOfChain = math.MaxUint32
 	// indexedFrom bounds how many orders one command indexes.
 	indexedFrom = 1 << 15
+	// mostIDChains bounds the pages that it may be the first to write to.
+	mostIDChains = 1 << 21
 )
 
 // newIDIndex makes an index for so many slots, in the memory of an old one if that fits.
 func newIDIndex(slots int, old idIndex) idIndex {
-	return idIndex{heads: table.Make(1<<bits.Len(uint(slots)), old.heads), behind: table.Make(slots, old.behind)}
+	heads := min(mostIDChains, 1<<bits.Len(uint(slots)))
+	return idIndex{heads: table.Make(heads, old.heads), behind: table.Make(slots, old.behind)}
 }
 
 func (x *idIndex) has(session uint16) bool { return x.all || x.indexed != nil && x.indexed[session] }

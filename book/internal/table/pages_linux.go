@@ -1,6 +1,7 @@
 package table
 
 import (
+	"os"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -25,6 +26,15 @@ func giveBack(at unsafe.Pointer, size uintptr) bool {
 	clear(unsafe.Slice((*byte)(at), from))
 	clear(unsafe.Slice((*byte)(unsafe.Add(at, to)), size-to))
 	return true
+}
+
+// populate has the kernel give the pages of a range that it has not given yet. One before 5.14
+// refuses. Each call has one large page at most, since the process can change no mapping meanwhile.
+func populate(at unsafe.Pointer, size uintptr) {
+	end := uintptr(at) + size
+	for from := uintptr(at) &^ uintptr(os.Getpagesize()-1); from < end; from = from&^(largePage-1) + largePage {
+		_, _, _ = unix.Syscall(unix.SYS_MADVISE, from, min(end-from, largePage-from%largePage), unix.MADV_POPULATE_WRITE)
+	}
 }
 
 // inner is where the whole large pages of a table begin and end, in bytes from its start.

@@ -9,3 +9,5 @@ func inLargePages(unsafe.Pointer, uintptr) {}
 func giveBack(unsafe.Pointer, uintptr) bool { return false }
 
 func unload(unsafe.Pointer, uintptr) {}
+
+func populate(unsafe.Pointer, uintptr) {}
