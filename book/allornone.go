@@ -89,7 +89,10 @@ func (m *Market) retryFrom(slot uint32) {
 // tryAgain lets an all-or-none order that waits come in, if it can be filled. It returns why not.
 func (m *Market) tryAgain(slot uint32) Reason {
 	o := m.order(slot)
-	why := m.fillable(o, o.Open, NotFillable)
+	if mayHaveVoid(m) && isVoid(m, slot) {
+		return NotFillable
+	}
+	why := m.fillable(o, o.Open, NotFillable, true)
 	if why == NoReason {
 		r := m.venue.reachOf(&m.ref, o)
 		m.withdraw(slot)

@@ -4,9 +4,10 @@ import "exchange/book/internal/levels"
 
 // fillable returns NoReason if so many lots of an order would trade now, within its budget if it
 // has one. Otherwise it returns why not, which is lacking if the quantity is not there, or paused
-// if the order has to wait for a piece of its own.
-func (m *Market) fillable(o *order, lots uint32, lacking Reason) Reason {
-	switch t := m.dryRun(o, lots); {
+// if the order has to wait for a piece of its own. placed: the order is in a ladder.
+func (m *Market) fillable(o *order, lots uint32, lacking Reason, placed bool) Reason {
+	t := m.dryRun(o, lots)
+	switch limit := fillsReason(m, o, placed, t.qty, t.notional); {
 	case t.stopped == paused || t.stopped == TooManyFills:
 		return t.stopped
 	case t.qty < lots && !(lacking == NotFillable && planted("fill or kill fills in part")):
@@ -15,6 +16,8 @@ func (m *Market) fillable(o *order, lots uint32, lacking Reason) Reason {
 		return BudgetNotMet
 	case m.rules.bounded() && m.buysWithoutCover(o) && !m.canPay(o, t.goalNotional, t.met):
 		return InsufficientFunds
+	case limit != NoReason:
+		return limit
 	case !m.work.affords(t.met * m.work.fill):
 		return paused
 	}
@@ -27,7 +30,7 @@ type trial struct {
 	o                      *order
 	goal, qty              uint32
 	notional, goalNotional int64
-	// met counts the fills, and the orders that self-trade prevention would cancel.
+	// met counts the fills, and the orders that would end in place of a fill.
 	met int
 	// stopped is why the order would not go on; NoReason: it would.
 	stopped Reason
@@ -74,9 +77,10 @@ func (m *Market) dryRun(o *order, goal uint32) trial {
 
 // meet lets a trial meet so many lots of a resting order, and reports whether they would trade.
 func (m *Market) meet(t *trial, slot, qty uint32) bool {
-	own := m.own(t.o, slot)
+	void := mayHaveVoid(m) && isVoid(m, slot)
+	own := void || m.own(t.o, slot)
 	switch {
-	case own && t.o.selfTrade() != CancelOldest:
+	case own && !void && t.o.selfTrade() != CancelOldest:
 		t.stopped = SelfTradePrevented
 	case t.met >= m.work.atOnce:
 		t.stopped = TooManyFills

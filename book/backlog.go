@@ -311,8 +311,9 @@ func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	}
 	switch trades := m.trades(o.Instrument); {
 	case why != NoReason:
-		m.drop(slot, why)
-	case a.untriggered && trades && (queue == levels.Elected || m.venue.reached(&m.ref, &m.orders, slot)):
+		m.settle(slot, why)
+	case a.untriggered && trades && (queue == levels.Elected || m.venue.reached(&m.ref, &m.orders, slot)),
+		queue == levels.Elected && takesStop(m, o):
 		m.trigger(slot)
 	case a.untriggered:
 		m.waitAnew(slot)

@@ -69,18 +69,34 @@ func (k *Calendar) PhaseAt(now int64, zone *time.Location) (phase TradingPhase, 
 			k.Holidays != "" && strings.Contains(k.Holidays, date.Format(time.DateOnly)) {
 			continue
 		}
-		for i, at := range [...]int64{k.Close, k.ClosingCall, k.Continuous, k.OpeningCall} {
-			if k.Every != 0 {
-				since = ((now/second/k.Every-int64(back))*k.Every + at) * second
-			} else {
-				since = localtime.In(time.Date(year, month, day-back, 0, 0, int(at), 0, time.UTC), zone).UnixNano()
-			}
+		for i, since := range k.momentsOf(date, now/second/max(k.Every, 1)-int64(back), zone) {
 			if since <= now {
 				return phases[i], since
 			}
 		}
 	}
 	return PhaseClosed, 1
+}
+
+// momentsOf returns when the phases of a date begin, or those of the short day with a number, the
+// close first. A time that summer time skips comes an hour later. If that is not before the next
+// time of the calendar, it comes as long before that one as on other days.
+func (k *Calendar) momentsOf(date time.Time, shortDay int64, zone *time.Location) (moments [4]int64) {
+	moment := func(at int64) int64 {
+		if k.Every != 0 {
+			return (shortDay*k.Every + at) * second
+		}
+		return localtime.In(time.Date(date.Year(), date.Month(), date.Day(), 0, 0, int(at), 0, time.UTC), zone).UnixNano()
+	}
+	next := k.OpeningCall + secondsOfDay
+	nextMoment := moment(next)
+	for i, at := range [...]int64{k.Close, k.ClosingCall, k.Continuous, k.OpeningCall} {
+		if moments[i] = moment(at); moments[i] >= nextMoment {
+			moments[i] = nextMoment - (next-at)*second
+		}
+		next, nextMoment = at, moments[i]
+	}
+	return moments
 }
 
 // CalendarChange is the Record that adds, changes or removes a calendar. An instrument goes to the
@@ -162,6 +178,9 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 		}
 		at, has := m.venue.findCalendar(v.calendar)
 		switch {
+		case has && points[at].phase != PhaseClosed && points[at].closed == v.point && v.phase == PhaseClosingCall &&
+			v.next == PhaseClosed && m.rules.bounded(): // the close was extended until the next opening
+			dst = append(dst, FinishClose(number))
 		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
 			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))
 		case has && points[at].since != v.point && (!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):

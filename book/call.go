@@ -3,6 +3,7 @@ package book
 import (
 	"exchange/book/internal/auction"
 	"exchange/book/internal/levels"
+	"exchange/book/internal/risk"
 )
 
 // In a call, limit orders rest in the book, which may cross. Market orders are held in a ladder of
@@ -98,7 +99,13 @@ func (m *Market) release(slot uint32, price int64) {
 	m.withdraw(slot)
 	m.counters.ref++
 	o := m.order(slot)
-	o.Ref, o.Price = m.counters.ref, price
+	was := o.Price
+	if o.Ref, o.Price = m.counters.ref, price; price != was {
+		if why := newLimitReason(m, o); why != NoReason {
+			m.drop(slot, why)
+			return
+		}
+	}
 	m.collect(slot)
 }
 
@@ -124,7 +131,32 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 	if planted("an auction ignores the reference price") {
 		return auction.Price(sides[Buy], sides[Sell], 0)
 	}
-	return auction.Price(sides[Buy], sides[Sell], m.ref.referencePrice(instrument))
+	reference, collar := m.ref.referencePrice(instrument), m.venue.collarInAuction(m.rules, &m.ref, instrument)
+	r := auction.Price(sides[Buy], sides[Sell], reference)
+	if r.Volume > 0 && (sides[Buy].Market > 0 && r.Price > collar.High || sides[Sell].Market > 0 && r.Price < collar.Low) {
+		high, low := min(collar.High, m.ref.Instruments[instrument].MaxPrice), max(collar.Low, 1)
+		return auction.Price(sides[Buy].AtLimit(high, true), sides[Sell].AtLimit(low, false), reference)
+	}
+	return r
+}
+
+// collarInAuction returns the collar that bounds an auction's market orders.
+func (ve *venue) collarInAuction(rules rulesVersion, ref *catalog, number uint16) risk.Band {
+	if !rules.bounded() || planted("market orders pass the collar in an auction") {
+		return risk.Any
+	}
+	return ve.collar(ref, number)
+}
+
+// onlyFor returns the time in force of the orders that are only for the auction of a call.
+func onlyFor(call TradingPhase) TimeInForce {
+	switch call {
+	case PhaseOpeningCall:
+		return OnOpen
+	case PhaseClosingCall:
+		return OnClose
+	}
+	return OnReopen
 }
 
 // Indication is the result that an auction would have: the Price in ticks, the Volume in lots, and

@@ -22,9 +22,10 @@ import (
 // What is left to be done is part of the state, so a new leader, or a restored market, goes on with
 // the next order.
 //
-// An order that a sweep means can trade until its own Cancelled. But it can do nothing else: a
-// request about it ends it and comes too late, a stop does not come in, and does not trail. So none
-// ever moves to where the sweep has been. Orders that are entered later are not meant.
+// An order that a sweep means can trade until its own Cancelled, unless it is void (overdue.go).
+// But it can do nothing else: a request about it ends it and comes too late, a stop does not come
+// in, and does not trail. So none ever moves to where the sweep has been. Orders that are entered
+// later are not meant.
 //
 // Under the rules before piecesBehaviour the first piece is always all of it.
 
@@ -73,6 +74,7 @@ const (
 	ofPostOnly
 	ofAuction // the on-open orders, and the on-close orders that have joined a call
 	ofClose   // all on-open and on-close orders
+	ofTIF     // those whose time in force is the sweep's code
 	sweepScopes
 )
 
@@ -227,6 +229,8 @@ func (m *Market) means(s *sweep, slot uint32) bool {
 		return forAuction(o.tif()) && (o.tif() != OnClose || !m.orders.held(slot))
 	case ofClose:
 		return forAuction(o.tif())
+	case ofTIF:
+		return o.TIF == s.code
 	}
 	return true
 }

@@ -34,10 +34,10 @@ func (ref *catalog) entry(number uint16) InstrumentEntry {
 // referencePrice returns an instrument's last price, or else that of its listing, on the nearest
 // tick; 0: it has neither.
 func (ref *catalog) referencePrice(number uint16) int64 {
-	if last := ref.Instruments[number].Day.Last; last != 0 {
+	if last := ref.lastInTicks(number); last != 0 {
 		return last
 	}
-	return ref.nearestTick(number, ref.Entries[number].Before.Last)
+	return ref.nearestTick(number, ref.LastPrice(number))
 }
 
 // nearestTick converts a price in units, or the price of the listing in place of 0.

@@ -1,7 +1,5 @@
 package book
 
-import "exchange/book/internal/refdata"
-
 // What goes with what:
 //
 //	PostOnly, PostOnlySlide   one of them, on limit orders that rest
@@ -29,7 +27,7 @@ const (
 func (s typeSet) has(t OrderType) bool { return t < 32 && s&(1<<(t&31)) != 0 }
 
 // conditionsReason returns the reject reason if the command's conditions are invalid.
-func (c *Command) conditionsReason(now int64, b *refdata.Listed) Reason {
+func (c *Command) conditionsReason(now int64, ref *catalog) Reason {
 	post := c.Conditions & (PostOnly | PostOnlySlide)
 	switch {
 	case c.plain() && !c.HasAddedFields() && !(stops | 1<<Budget).has(c.Type) && c.TIF != GoodTillDate:
@@ -50,11 +48,11 @@ func (c *Command) conditionsReason(now int64, b *refdata.Listed) Reason {
 		return QuantityOutOfRange
 	case c.TIF == GoodTillDate && c.Expire <= now:
 		return ExpireTimePast
-	case c.Type == Budget && (c.Price < 1 || c.Price > b.MaxPrice*c.Qty):
+	case c.Type == Budget && (c.Price < 1 || c.Price > ref.Instruments[c.Instrument].MaxPrice*c.Qty):
 		// which Limits keeps below 2^63
 		return BudgetOutOfRange
 	case stops.has(c.Type):
-		return stopReason(b, c)
+		return stopReason(ref, c)
 	}
 	return NoReason
 }
@@ -63,12 +61,12 @@ func (c *Command) conditionsReason(now int64, b *refdata.Listed) Reason {
 func tooManyParts(display, qty int64) bool { return display != 0 && display*MaxIcebergParts < qty }
 
 // stopReason returns the reject reason if a stop's prices are invalid.
-func stopReason(b *refdata.Listed, c *Command) Reason {
-	switch {
+func stopReason(ref *catalog, c *Command) Reason {
+	switch b := &ref.Instruments[c.Instrument]; {
 	case c.StopPrice < 0 || c.StopPrice > b.MaxPrice || c.StopPrice == 0 && !trailing.has(c.Type),
 		trailing.has(c.Type) && (c.Trail < 1 || c.Trail > b.MaxPrice):
 		return StopPriceOutOfRange
-	case c.StopPrice == 0 && b.Day.Last == 0:
+	case c.StopPrice == 0 && ref.lastInTicks(c.Instrument) == 0:
 		return NoReferencePrice
 	}
 	return NoReason

@@ -104,6 +104,7 @@ const (
 	forPrice extensions = 1 << iota
 	forMarketOrders
 	forOperator
+	forOutage
 )
 
 func (x extensions) count() int { return bits.OnesCount8(uint8(x)) }
@@ -119,7 +120,7 @@ func (m *Market) extend(number uint16, r auction.Result) bool {
 		v.extended |= forPrice
 	case v.extended&forMarketOrders == 0 && max(m.orders.marketQty(number, Buy), m.orders.marketQty(number, Sell)) > r.Volume:
 		v.extended |= forMarketOrders
-	case r.Price != 0 && !risk.Around(m.ref.referencePrice(number), v.WideCorridor, 0).Has(r.Price):
+	case m.venue.needsOperator(&m.ref, number, r):
 		v.extended, endsAt = v.extended|forOperator, 0
 	default:
 		return false
@@ -127,6 +128,11 @@ func (m *Market) extend(number uint16, r auction.Result) bool {
 	v.endsAt = endsAt
 	m.showCorridor(number, m.ref.referencePrice(number), m.venue.corridor(&m.ref, number))
 	return true
+}
+
+// needsOperator reports whether an auction's price is outside the wide corridor.
+func (ve *venue) needsOperator(ref *catalog, number uint16, r auction.Result) bool {
+	return r.Price != 0 && !risk.Around(ref.referencePrice(number), ve.of[number].WideCorridor, 0).Has(r.Price)
 }
 
 // showCorridor publishes the corridor that has begun a volatility call, or that of an extension.

@@ -34,6 +34,7 @@
 //	traits.go                        how the protocols differ for matching, which knows none of them
 //
 //	match.go, conditions.go          a new order: checks, trades, rest or end; allowed conditions
+//	place.go                         an order comes to rest, leaves its ladder, or ends
 //	order.go, open_orders.go         an open order; queries about the open orders
 //	trade.go                         counts, keeps and settles a trade, and fills its events
 //	available.go, allornone.go       dry runs for fill-or-kill; all-or-none orders
@@ -43,6 +44,7 @@
 //	work.go, backlog.go              the budget of a command; matching that goes on in later ones
 //	risk.go, funds.go                an order against limits; against funds
 //	cover.go, fees.go                required cover and least values; the fees of orders and trades
+//	value_limits.go                  the limits on values, for each fill
 //	order_quota.go, id_quota.go      a participant's share of open orders; a session's of client ids
 //	describe.go, details*.go         an order's optional fields; their table and its index
 //	change.go, replace.go            cancel and reduce; replace
@@ -50,7 +52,9 @@
 //	status.go, outcome.go            status requests; the outcomes of orders that have ended
 //	masscancel.go, expiry.go         mass cancels; expiries
 //	cancel_batches.go                many orders end, in pieces
+//	overdue.go                       orders and calls whose end has passed; outages
 //	trade_cancel.go                  cancels and corrections of trades
+//	last_price.go, reprint.go        what those do to prices and stops; to an auction's print
 //	dropcopy.go, dropcopy_status.go  drop copies; their status requests
 //	reset.go                         passes reports, receipts and resets to delivery and blotters
 //	trade_log.go, trade_capture.go   the day's log of trades; the commands of trade capture

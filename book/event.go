@@ -102,6 +102,9 @@ const (
 	TradeCancelled
 	// TradeLogged is an entry of the day's log of trades. Only WithTradeLog makes it.
 	TradeLogged
+	// Reprinted follows the cancel or correction of an auction's trade, twice. Feed B breaks the
+	// auction's print Match. Feed Q has the Indication of what is left, under a new Match.
+	Reprinted
 	eventKinds
 )
 
@@ -250,6 +253,10 @@ const (
 	NotDeposited
 	FeesInvalid
 	GetsFees
+	// NoAuction: the order was only for an auction that does not take place.
+	NoAuction
+	// InstrumentBusy: a TradeCancel meets a backlog in an instrument with trailing stops.
+	InstrumentBusy
 	reasons
 )
 

@@ -16,7 +16,7 @@ type InstrumentSpec struct {
 	Symbol   string   `record:"symbol"`
 	Decimals Decimals `record:"decimals"`
 	// Tick, Lot and ReferencePrice are in the units of Decimals. ReferencePrice stands in for the
-	// last price in auctions, collars and corridors until there is a trade; 0: there is none.
+	// last price in auctions, collars and corridors until the next trade; 0: there is none.
 	Tick           int64 `record:"tick"`
 	Lot            int64 `record:"lot"`
 	ReferencePrice int64 `record:"reference_price"`
@@ -144,6 +144,9 @@ func (r InstrumentChange) apply(m *Market) Reason {
 	e := &m.ref.Entries[number]
 	e.ReferencePrice, e.Base, e.Quote, e.Complete = r.ReferencePrice, r.Base, r.Quote, true
 	e.MinValue, m.ledger.checksAll = r.MinValue, m.ledger.checksAll || r.MinValue != 0
+	if before.Complete && before.ReferencePrice != r.ReferencePrice && m.rules.bounded() {
+		m.venue.followReferencePrice(&m.ref, number, m.counters.match)
+	}
 	if number != announced {
 		m.announce(number, MakeClientID(m.ref.Instruments[number].Symbol))
 	}
@@ -154,7 +157,8 @@ func (r InstrumentChange) apply(m *Market) Reason {
 }
 
 // addInstrument lists an instrument. One that was removed gets its number back, with the tick and
-// lot that it had, if it has the same symbol and decimals, and for funds the same currencies.
+// lot that it had, if it has the same symbol and decimals, and for funds the same currencies. From
+// IsolationBehaviour on it must also never have traded.
 func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	old := m.ref.LastNamed(s.Name)
 	if s.Symbol == "" {
@@ -165,7 +169,7 @@ func (m *Market) addInstrument(s InstrumentSpec) uint16 {
 	for m.orders.hasOrders(previous) && len(m.sweeps.asked) > 0 {
 		m.atOnce(m.sweepOn)
 	}
-	if old == 0 || old != previous || m.ref.decimals(old) != s.Decimals || m.ledger.changesCurrencies(m.ref.entry(old).InstrumentSpec, s) {
+	if old == 0 || m.rules.bounded() && m.ref.hasPast(old) || old != previous || m.ref.decimals(old) != s.Decimals || m.ledger.changesCurrencies(m.ref.entry(old).InstrumentSpec, s) {
 		return m.newInstrument(refdata.Instrument{Symbol: s.Symbol, Tick: s.Tick, Lot: s.Lot}, s.Name, s.Decimals)
 	}
 	v := m.venue.of[old]

@@ -33,7 +33,7 @@ func newLedger(participants int) ledger { return ledger{accounts: make([]account
 type ParticipantLimits struct {
 	MaxOpenOrders int64 `record:"max_open_orders"`
 	MaxOpenValue  int64 `record:"max_open_value"`
-	// MaxDayValue bounds the value of the day's buys and sells, with that of the new order.
+	// MaxDayValue bounds the value of the day's buys and sells, with that of the open orders.
 	MaxDayValue int64 `record:"max_day_value"`
 	// MaxPosition bounds, in each instrument, the day's net position with the open orders of one
 	// side. It is in whole shares or coins.
@@ -83,8 +83,8 @@ func (l *ledger) newDay() {
 
 // claim is the use that an order or a replacement would make of its participant's limits.
 type claim struct {
-	// value is that of the order's open quantity. moreValue and moreOrders are added to the open
-	// orders. Values are in the units of MoneyDecimals.
+	// value may be added to the day's value. moreValue and moreOrders are added to the open orders.
+	// Values are in the units of MoneyDecimals.
 	value, moreValue, moreOrders int64
 	// position is how long a buyer or how short a seller would be if the side's open orders were
 	// filled, in the units of decimals. raisesPosition: the order adds to it.

@@ -138,6 +138,9 @@ func (m *Market) systemEvent() {
 	if newDay {
 		m.newDay()
 	}
+	if now < end && next >= end {
+		finishCloses(m)
+	}
 	m.phase = m.cmd.Code
 	e := m.event(SystemEventOccurred)
 	e.Code = m.cmd.Code
@@ -178,7 +181,10 @@ func (m *Market) takeOver(slot uint32) {
 	o := m.order(slot)
 	m.ids.TakeOver(o.Session, &o.Entry)
 	if o.Marks&levels.HasTerms != 0 {
-		m.details.takeOver(&m.orders.Terms(slot).Details, m.opening.kept)
+		t := m.orders.Terms(slot)
+		if m.details.takeOver(&t.Details, m.opening.kept); m.rules.bounded() {
+			m.anchors.set(o, t.Stop, m.counters.match) // the trades before are final
+		}
 	}
 }
 

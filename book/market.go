@@ -19,6 +19,7 @@ type Market struct {
 	past     clientid.Past
 	orders   openOrders
 	trails   []trails // by instrument
+	anchors  anchors
 	gateways gateways
 
 	// These parts have their own data and rules, and do not know the market.
@@ -37,6 +38,7 @@ type Market struct {
 	schedule   schedule
 	reference  reference
 	venue      venue
+	outage     outage
 	apiKeys    apiKeys
 	carrying   pass // id_seal.go
 	work       work
@@ -103,6 +105,7 @@ func makeMarket(l Limits, old *Market) *Market {
 		ledger:    newLedger(l.Participants),
 		delivery:  newDelivery(l.Sessions),
 		capture:   newCapture(),
+		anchors:   anchors{},
 		reference: reference{sessions: make([]sessionEntry, 1), named: map[string]uint16{}, accounts: map[string]uint16{}},
 		gateways:  gateways{links: make([]link, l.Sessions+1)},
 	}
@@ -258,6 +261,9 @@ func (m *Market) answer(kind CommandKind) {
 	case Tick:
 		if m.cmd.Code == NewHistory {
 			m.delivery.offerAll(m.rules, m.counters.index, m.NumSessions())
+		}
+		if m.cmd.Code == holdsCalls && m.rules.bounded() {
+			m.outage.heldUntil = m.cmd.Expire
 		}
 		m.sweepOn()
 		m.carryOn()

@@ -58,6 +58,9 @@ func (m *Market) exchangeCancels() {
 		return
 	}
 	s := sweep{whose: ofParticipant, of: participant, why: NotAuthorized, instrument: c.Instrument, side: c.Side, flags: c.Flags & OneSide}
+	if m.rules.bounded() {
+		s.why = CancelledByExchange
+	}
 	if everybody {
 		s.whose = ofAll
 	}

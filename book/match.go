@@ -57,12 +57,13 @@ func (m *Market) enter() {
 	if reason == NoReason {
 		price, reason = m.entryPrice(c)
 	}
+	limited := false
 	switch {
 	case reason != NoReason:
 	case m.sizing.active:
 		reason = m.sizeByFunds()
 	case m.hasLimits(c.Session, c.Instrument) && !(c.Flags&PossResend != 0 && m.repeatsPastOrder()):
-		reason = m.entryLimitReason(price)
+		reason, limited = m.entryLimitReason(price), true
 	}
 	if c.Flags&PossResend != 0 && (reason == DuplicateClientID || m.repeatsPastOrder()) {
 		m.tell(&c.ClientID)
@@ -79,6 +80,9 @@ func (m *Market) enter() {
 		return
 	}
 	slot := m.admit(own, price)
+	if limited {
+		keepValuation(m, slot, stops.has(c.Type))
+	}
 	e := m.about(Accepted, slot)
 	e.InSeq = c.InSeq
 	if own.Numbered {
@@ -133,12 +137,15 @@ func (m *Market) giveTerms(slot uint32) {
 	if c.TIF == GoodTillDate {
 		m.orders.SetExpire(slot, c.Expire)
 	}
+	if m.rules.bounded() {
+		m.anchors.set(m.order(slot), cmp.Or(c.StopPrice, noFloor), m.counters.match)
+	}
 }
 
 // firstStop returns the stop price of the command's order.
 func (c *Command) firstStop(ref *catalog) int64 {
 	if c.StopPrice == 0 && c.Trail != 0 {
-		return trailFrom(c.Side, ref.Instruments[c.Instrument].Day.Last, c.Trail)
+		return trailFrom(c.Side, ref.lastInTicks(c.Instrument), c.Trail)
 	}
 	return c.StopPrice
 }
@@ -173,7 +180,7 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 	case c.Conditions&AllOrNone != 0 && mayWait(c.Type, c.TIF) && m.allOrNoneUsed(c.Instrument, c.Session):
 		return ShareOfAllOrNoneFull
 	}
-	if why := m.cmd.conditionsReason(m.counters.time, b); why != NoReason {
+	if why := m.cmd.conditionsReason(m.counters.time, &m.ref); why != NoReason {
 		return why
 	}
 	if why := m.entryPhaseReason(); why != NoReason {
@@ -213,9 +220,9 @@ func (m *Market) arrive(slot, minimum uint32) {
 		m.drop(slot, NoLiquidity) // there is no best price to become its limit
 		return
 	case o.tif() == FillOrKill || o.conditions()&AllOrNone != 0:
-		why, atOnce = m.fillable(o, o.Open, NotFillable), o.Open
+		why, atOnce = m.fillable(o, o.Open, NotFillable, false), o.Open
 	case minimum > 0:
-		why = m.fillable(o, minimum, MinimumNotMet)
+		why = m.fillable(o, minimum, MinimumNotMet, false)
 	}
 	switch {
 	case why == NoReason && !m.orders.crossesAny(o): // most orders have nothing to match
@@ -241,6 +248,7 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	if funds != 0 { // an all-or-none order could take a sale beyond its funds
 		whole = 0
 	}
+	hasVoid, valued := mayHaveVoid(m), hasValueLimits(m, o)
 	for mayPause := o.Open - atOnce; o.Open > 0; {
 		if whole != 0 {
 			var decided bool
@@ -258,7 +266,8 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 		if met == 0 || !o.crosses(price) {
 			break
 		}
-		if !reach.has(price) {
+		void := hasVoid && isVoid(m, met)
+		if !reach.has(price) && !void {
 			return m.stopAt(slot, met, price, reach)
 		}
 		if o.Open <= mayPause && !m.work.affords(m.work.fill) && !planted("an order has any number of fills") {
@@ -266,6 +275,10 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 		}
 		if m.work.complete(m.work.fill); len(m.out) >= m.parts.from {
 			m.packEvents()
+		}
+		if void {
+			m.end(met, m.ending(met), nil)
+			continue
 		}
 		if m.own(o, met) {
 			if why := m.prevent(slot, met, price); why != NoReason {
@@ -278,6 +291,14 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 			if qty = m.payable(o, funds, price, qty); qty == 0 {
 				return m.stopUnpaid(slot, met, reach)
 			}
+		}
+		if valued {
+			h := headroomOf(m, o, false)
+			lots := h.lots(price, qty)
+			if lots == 0 || lots < qty && m.order(met).conditions()&AllOrNone != 0 {
+				return h.reason(m, o, (price-h.bound)*int64(lots+1))
+			}
+			qty = lots
 		}
 		m.trade(slot, met, price, qty)
 	}
@@ -339,6 +360,8 @@ func (m *Market) settle(slot uint32, why Reason) {
 	case o.Open == 0:
 		m.forget(slot, NoReason)
 	case why == paused:
+	case why == CallBegan && stops.has(o.typ()) && livesOn(o.tif()) && m.rules.bounded():
+		joinCall(m, slot)
 	case why != NoReason:
 		m.drop(slot, why)
 	case unpriced.has(o.typ()):
@@ -355,124 +378,8 @@ func (m *Market) settle(slot uint32, why Reason) {
 	}
 }
 
-// restAndShow puts an order into the book, and on the feed if it is seen.
-func (m *Market) restAndShow(slot uint32) {
-	o := m.order(slot)
-	m.rest(slot)
-	e := m.justAccepted(o)
-	if e == nil {
-		if e = m.about(Rested, slot); m.has(o.Session, reportsRested) {
-			m.send(e, o.Session)
-		}
-	}
-	if o.Marks&levels.Unseen == 0 {
-		m.orders.show(e, slot)
-		m.onFeed(e, feedAdd)
-	}
-}
-
-// justAccepted returns the order's Accepted if nothing has happened since and it will be seen.
-func (m *Market) justAccepted(o *order) *Event {
-	if len(m.out) == 0 || o.Marks&levels.Unseen != 0 {
-		return nil
-	}
-	if e := &m.out[len(m.out)-1]; e.Kind == Accepted && e.OrderID == o.ID && e.Index == m.counters.index {
-		return e
-	}
-	return nil
-}
-
-func restingLadder(o *order) uint8 {
-	if o.conditions()&AllOrNone != 0 {
-		return levels.AllOrNones + o.Side
-	}
-	return levels.InBook + o.Side
-}
-
-// rest puts an order into the book.
-func (m *Market) rest(slot uint32) {
-	o := m.order(slot)
-	if o.Marks&levels.HasTerms != 0 {
-		t := m.orders.Terms(slot)
-		t.Shown = min(t.Display, o.Open)
-	}
-	m.place(slot, restingLadder(o), o.Price)
-}
-
-// place puts an order into a ladder and counts it.
-func (m *Market) place(slot uint32, ladder uint8, price int64) {
-	m.orders.Enqueue(slot, ladder, price, m.counters.index)
-	o := m.order(slot)
-	m.counters.resting++
-	m.sessions.All[o.Session].OpenOrders++
-	m.expose(o, 1)
-}
-
-// withdraw is place undone.
-func (m *Market) withdraw(slot uint32) {
-	o := m.order(slot)
-	if trailing.has(o.typ()) && m.orders.waiting(slot) {
-		m.stopTrailing(slot)
-	}
-	if m.dequeue(slot); len(m.matching.arrivals) != 0 {
-		m.forgetArrival(o)
-	}
-	m.counters.resting--
-	m.sessions.All[o.Session].OpenOrders--
-}
-
-// dequeue takes an order out of its ladder, and out of the way of the passes.
-func (m *Market) dequeue(slot uint32) {
-	if len(m.sweeps.asked)|m.ids.Uncarried() != 0 {
-		m.passBy(slot)
-	}
-	m.expose(m.order(slot), -1)
-	m.orders.Dequeue(slot, m.counters.index)
-}
-
 // trades reports whether an instrument's orders can trade now.
 func (m *Market) trades(instrument uint16) bool {
 	v := m.venue.of[instrument]
 	return m.live(instrument) && v.phase == PhaseContinuous && !v.frozen()
-}
-
-// drop ends an order that is not in the book.
-func (m *Market) drop(slot uint32, why Reason) {
-	o := m.order(slot)
-	e := m.about(Cancelled, slot)
-	m.venue.because(e, why)
-	e.Leaves = 0
-	m.send(e, o.Session)
-	if why == SelfTradePrevented && m.kept.price != 0 {
-		m.tellPrevented(e, false)
-	}
-	m.forget(slot, why)
-}
-
-// end takes a resting order out of the book. request is the id of the request for it (empty if that
-// had none), nil if nobody asked.
-func (m *Market) end(slot uint32, why Reason, request *ClientID) {
-	o := m.order(slot)
-	visible := m.orders.visible(slot)
-	m.withdraw(slot)
-	e := m.about(Cancelled, slot)
-	e.Reason, e.Leaves = why, 0
-	if request != nil {
-		e.InSeq = m.cmd.InSeq
-		clientid.Set(e.OrigID.raw(), &o.Name)
-		if request[0] != 0 {
-			clientid.Set(e.ClientID.raw(), request.raw())
-		}
-	}
-	if visible {
-		m.onFeed(e, feedDelete)
-	}
-	m.send(e, o.Session)
-	m.forget(slot, why)
-}
-
-// forget gives the order's slot back; what became of it, and why, stays known.
-func (m *Market) forget(slot uint32, why Reason) {
-	m.keepOutcome(slot, why)
-	m.orders.Release(slot)
 }

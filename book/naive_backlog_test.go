@@ -181,6 +181,8 @@ func (n *naive) retryFirst(i uint16, side Side) Reason {
 	for _, o := range wholes {
 		if !n.continuous(i) {
 			break
+		} else if n.void(o) {
+			continue
 		}
 		if why := n.fillable(o, o.open(), NotFillable); why == paused {
 			return why
@@ -208,6 +210,8 @@ func (n *naive) fillable(o *naiveOrder, lots int64, lacking Reason) Reason {
 	case n.work.on && n.firmOf(o).funded && o.Side == Buy && o.Price == 0 &&
 		(filled.notional-o.notional-(filled.cum-o.cum-lots)*filled.lastPrice)*naiveTick > n.availableTo(n.firmOf(o), 0, nil):
 		return InsufficientFunds
+	case n.valueFault(o, filled.cum-o.cum, filled.notional-o.notional, false) != NoReason:
+		return n.valueFault(o, filled.cum-o.cum, filled.notional-o.notional, false)
 	case !n.work.affords(met):
 		n.flow.saw("an order waits for a piece of its own")
 		return paused
@@ -226,8 +230,10 @@ func (n *naive) takeTurn(o *naiveOrder) {
 	switch {
 	case why != NoReason:
 		n.flow.saw("ends at its turn: " + why.String())
-		n.gone(o, why)
-	case o.waits && n.continuous(i) && (queue == inElected || n.reached(o)):
+		n.settleOrder(o, why)
+	case o.waits && n.continuous(i) && (queue == inElected || n.reached(o)),
+		queue == inElected && n.live(i) && n.listings[i].phase.IsCall() && !o.whole() && o.TIF != ImmediateOrCancel &&
+			o.TIF != FillOrKill && !(o.Side == Buy && o.Price == 0 && n.firmOf(o).funded):
 		n.chained = true
 		n.trigger(o)
 	case o.waits:

@@ -47,7 +47,7 @@ func (n *naive) conditions(c *Command) Reason {
 		return BudgetOutOfRange
 	case o.isStop() && (c.StopPrice < 0 || c.StopPrice > n.maxPrice || c.StopPrice == 0 && !o.trails()), o.trails() && (c.Trail < 1 || c.Trail > n.maxPrice):
 		return StopPriceOutOfRange
-	case o.trails() && c.StopPrice == 0 && n.last[c.Instrument] == 0:
+	case o.trails() && c.StopPrice == 0 && n.lastPrice(c.Instrument) == 0:
 		return NoReferencePrice
 	}
 	return NoReason
@@ -151,6 +151,7 @@ func (n *naive) enter(c *Command) {
 	n.lastOrder++
 	n.lastRef++
 	o.id, o.ref = n.lastOrder, n.lastRef
+	n.keepValuation(o)
 	e := n.of(Accepted, o)
 	e.InSeq = c.InSeq
 	n.send(e, c.Session)
@@ -170,8 +171,9 @@ func (n *naive) enter(c *Command) {
 
 // entryLimitFault gives a trailing stop its first stop price, and checks the limits.
 func (n *naive) entryLimitFault(o *naiveOrder) Reason {
+	n.startsFrom(o)
 	if o.waits = o.isStop(); o.trails() && o.StopPrice == 0 {
-		o.StopPrice = n.last[o.Instrument] + o.sign()*o.Trail
+		o.StopPrice, o.fromLast = n.last[o.Instrument]+o.sign()*o.Trail, true
 	}
 	return n.limitFault(o, nil)
 }
@@ -217,6 +219,8 @@ func (n *naive) settleOrder(o *naiveOrder, why Reason) {
 	case o.open() == 0:
 		o.ends(NoReason)
 	case why == paused:
+	case why == CallBegan && n.work.on && o.isStop() && o.TIF != ImmediateOrCancel && o.TIF != FillOrKill:
+		n.joinCall(o)
 	case why != NoReason:
 		n.gone(o, why)
 	case o.anyPrice():

@@ -112,7 +112,7 @@ func (n *naive) tried(o *naiveOrder) *naiveOrder {
 // triedFor is tried until so many lots have traded. met is how many orders o would meet for them.
 func (n *naive) triedFor(o *naiveOrder, lots int64) (filled *naiveOrder, met int) {
 	try := &naive{dry: true, halted: n.halted, group: n.group, firm: n.firm, last: maps.Clone(n.last), nextIn: n.nextIn, epoch: n.epoch,
-		nextOut: slices.Clone(n.nextOut), places: n.places, listings: n.listings, work: naiveWork{on: n.work.on, goal: o.cum + lots}}
+		nextOut: slices.Clone(n.nextOut), places: n.places, time: n.time, pieces: n.pieces, listings: n.listings, work: naiveWork{on: n.work.on, goal: o.cum + lots}}
 	for _, r := range n.orders {
 		if r != o {
 			copied := *r
@@ -143,18 +143,26 @@ func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 	for atOnce += o.cum; o.open() > 0 && !(n.dry && o.cum >= n.work.goal); {
 		r := n.next(o, reach)
 		own := r != nil && o.SelfTrade != SelfTradeAllowed && n.group[o.Session] == n.group[r.Session]
+		void := r != nil && n.void(r)
 		switch {
 		case r == nil:
 			return NoReason
-		case !reach.has(r.Price):
+		case !reach.has(r.Price) && (n.dry || !void):
 			return n.stopAt(o, r, r.Price, reach)
-		case n.dry && own && o.SelfTrade != CancelOldest:
+		case n.dry && own && !void && o.SelfTrade != CancelOldest:
 			return SelfTradePrevented
 		case o.cum >= atOnce && !n.work.affords(1):
 			return n.pause(o, 0, reach)
 		}
 		n.work.met++
-		if n.work.spend(); own {
+		if n.work.spend(); void && n.dry {
+			n.remove(r)
+			continue
+		} else if void {
+			n.flow.saw("an order meets a void one")
+			n.takenOut(r, n.ending(r))
+			continue
+		} else if own {
 			n.flow.sawPrevented(o, r)
 			if why := n.prevent(o, r); why != NoReason {
 				return why
@@ -175,7 +183,11 @@ func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 				return InsufficientFunds
 			}
 		}
-		n.fill(o, r, qty)
+		lots, why := n.within(o, r.Price, qty, false)
+		if lots == 0 || lots < qty && r.whole() {
+			return why
+		}
+		n.fill(o, r, lots)
 	}
 	return NoReason
 }
@@ -329,7 +341,7 @@ func (n *naive) elect(instrument uint16) {
 }
 
 func (n *naive) reached(o *naiveOrder) bool {
-	last := n.last[o.Instrument]
+	last := n.lastPrice(o.Instrument)
 	return last != 0 && n.listings[o.Instrument].phase == PhaseContinuous &&
 		(o.Side == Buy && last >= o.StopPrice || o.Side == Sell && last <= o.StopPrice)
 }
@@ -366,6 +378,8 @@ func (n *naive) trigger(o *naiveOrder) {
 		n.gone(o, n.outsideCollar(o, n.collar(o)))
 	case n.firmOf(o).funded && !n.covered(o, nil):
 		n.gone(o, InsufficientFunds)
+	case n.valueFault(o, 0, 0, false) != NoReason:
+		n.gone(o, n.valueFault(o, 0, 0, false))
 	default:
 		n.arrive(o, 0)
 	}

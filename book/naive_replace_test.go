@@ -44,7 +44,7 @@ func (n *naive) renewed(o *naiveOrder, c *Command) (r naiveOrder, why Reason) {
 		return r, StopPriceOutOfRange
 	case newStop:
 		r.StopPrice = c.StopPrice
-	case newTrail && n.last[o.Instrument] != 0:
+	case newTrail && n.lastPrice(o.Instrument) != 0:
 		stop := n.last[o.Instrument] - c.Trail
 		if o.Side == Buy {
 			stop = n.last[o.Instrument] + c.Trail
@@ -142,7 +142,11 @@ func (n *naive) replace(c *Command) {
 	visible := o.visible()
 	n.remove(o)
 	n.lastRef++
+	restarts := r.StopPrice != o.StopPrice || r.Trail != o.Trail
 	o.ref, o.Price, o.Qty, o.Display, o.StopPrice, o.Trail = n.lastRef, price, c.Qty, r.Display, r.StopPrice, r.Trail
+	if n.keepValuation(o); restarts {
+		n.startsFrom(o)
+	}
 	o.shown = min(o.Display, o.open())
 	book, wholes := n.opposite(o)
 	meets := !o.waits && !n.collects(o) && len(book)+len(wholes) > 0

@@ -18,7 +18,9 @@ func (n *naive) takenOut(o *naiveOrder, why Reason) {
 	visible := o.visible()
 	n.remove(o)
 	e := n.of(Cancelled, o)
-	e.Leaves, e.Reason = 0, why
+	if e.Leaves, e.Reason = 0, why; why.IsLimit() {
+		n.because(e, why)
+	}
 	if visible {
 		n.feed(e, 'D')
 	}

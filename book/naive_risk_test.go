@@ -33,6 +33,9 @@ type naiveTrade struct {
 	reports      [2]uint64
 	cancelled    bool
 	inAuction    bool
+	// place is the match number of the first trade, if this one corrects it.
+	place uint64
+	print *naivePrint // of its auction
 }
 
 func (n *naive) firmOf(o *naiveOrder) *naiveFirm { return &n.accounts[n.firm[o.Session]] }
@@ -42,13 +45,14 @@ func plus(a, b int64) int64 { return a + min(b, math.MaxInt64-a) }
 // count notes a trade. Its reports follow at once.
 func (n *naive) count(first, second *naiveOrder, price, qty int64) *naiveTrade {
 	n.lastMatch++
-	t := &naiveTrade{price: price, qty: qty, match: n.lastMatch, index: n.index, orders: [2]*naiveOrder{first, second},
+	t := &naiveTrade{price: price, qty: qty, match: n.lastMatch, place: n.lastMatch, index: n.index, orders: [2]*naiveOrder{first, second},
 		ids: [2]ClientID{first.ClientID, second.ClientID}, reports: [2]uint64{n.nextOut[first.Session], n.nextOut[second.Session]}}
 	if first.Session == second.Session {
 		t.reports[1]++
 	}
 	if i := first.Instrument; !n.dry {
 		n.trades++
+		n.listings[i].setHolds = false
 		n.day[i], n.lastQty[i] = append(n.day[i], t), qty
 		n.settle(t, qty, price*qty)
 	}
@@ -78,12 +82,13 @@ func (n *naive) valueOf(o *naiveOrder, qty, otherwise int64) int64 {
 }
 
 func (n *naive) openValue(o *naiveOrder) int64 {
+	value := n.valueOf(o, o.open(), 0)
 	if o.queued() && !o.waits && o.Price == 0 {
-		return 0
-	} else if o.held == 0 || o.queued() {
-		return n.valueOf(o, o.open(), 0)
+		value = 0
+	} else if o.held != 0 && !o.queued() && o.Price == 0 {
+		value = n.listings[o.Instrument].valuation * naiveTick * o.open()
 	}
-	return n.valueOf(o, o.open(), n.listings[o.Instrument].valuation)
+	return max(value, o.valued*naiveTick*o.open())
 }
 
 // collar has the prices that an order's side may have.
@@ -124,7 +129,8 @@ func (n *naive) limitFault(o, old *naiveOrder) Reason {
 		return n.outsideCollar(o, n.collar(o))
 	case above(o.Qty, l.MaxQty):
 		return AboveMaxQty
-	case l.MaxValue != 0 && above(n.valueOf(o, o.Qty, n.likelyPrice(o)), l.MaxValue):
+	case above(n.entryValue(o, o.Qty), l.MaxValue),
+		n.work.on && old != nil && above(o.notional*naiveTick+n.entryValue(o, o.open()), l.MaxValue):
 		return AboveMaxValue
 	case f.funded && o.Side == Buy && o.Price == 0 && !o.isStop() && n.collects(o):
 		return FundsNeedLimit
@@ -133,14 +139,15 @@ func (n *naive) limitFault(o, old *naiveOrder) Reason {
 	case f.ParticipantLimits == ParticipantLimits{}:
 		return NoReason
 	}
-	value, used := n.valueOf(o, o.open(), n.likelyPrice(o)), n.usedBy(o, old)
+	value, used := n.entryValue(o, o.open()), n.usedBy(o, old)
 	stays := o.canRest() || o.isStop() || n.collects(o) || n.busy(o.Instrument)
 	switch {
 	case old == nil && stays && above(used.orders+1, f.MaxOpenOrders):
 		return AboveMaxOpenOrders
 	case stays && (old == nil && value > 0 || old != nil && value > n.openValue(old)) && above(plus(used.open, value), f.MaxOpenValue):
 		return AboveMaxOpenValue
-	case above(plus(used.traded, value), f.MaxDayValue):
+	case above(plus(used.traded, value), f.MaxDayValue),
+		n.work.on && above(plus(plus(used.traded, used.open), value), f.MaxDayValue):
 		return AboveMaxDayValue
 	case (old == nil || o.open() > old.open()) && above(used.position+o.open(), f.MaxPosition):
 		return AboveMaxPosition
@@ -229,7 +236,8 @@ func (n *naive) record(c *Command) {
 		subject, n.hasCalendar = r.Name, true
 		changed(OfCalendar, 0, r.Name)
 	case InstrumentChange:
-		subject, n.listings[number(r.Name)].listed = r.Name, r.ReferencePrice/naiveTick
+		subject = r.Name
+		n.changeReferencePrice(number(r.Name), r.ReferencePrice/naiveTick)
 		changed(OfInstrument, number(r.Name), r.Name)
 	case InstrumentRules:
 		l := &n.listings[number(r.Name)]
@@ -240,7 +248,7 @@ func (n *naive) record(c *Command) {
 				l.point = 0
 			}
 			if l.InstrumentLimits, l.calendar = r.InstrumentLimits, r.Calendar != ""; l.static == 0 && l.listed == 0 {
-				l.static = n.last[number(r.Name)]
+				l.static = n.lastPrice(number(r.Name))
 			}
 			changed(OfInstrument, number(r.Name), r.Name)
 		}
@@ -305,6 +313,8 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 		return TradeCancelledAlready
 	case n.listings[t.orders[0].Instrument].work == "filling":
 		return AuctionUnderWay
+	case n.busy(t.orders[0].Instrument) && len(n.in(t.orders[0].Instrument, func(o *naiveOrder) bool { return o.waits && o.trails() })) > 0:
+		return InstrumentBusy
 	case r.Price > MaxFeedPrice:
 		return PriceOutOfRange
 	case r.Qty > t.qty:
@@ -319,22 +329,17 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	}
 	t.cancelled = true
 	n.settle(t, -t.qty, -t.qty*t.price)
-	n.last[i], n.lastQty[i] = n.closes[i].price, n.closes[i].qty
-	if t.inAuction {
-		n.listings[i].static = n.closes[i].price
-	}
-	for _, other := range n.day[i] {
-		if !other.cancelled {
-			n.last[i], n.lastQty[i] = other.price, other.qty
-		}
-		if !other.cancelled && other.inAuction && t.inAuction {
-			n.listings[i].static = other.price
-		}
-	}
 	if n.amend(TradeCancelled, code, t, t, -t.qty); code == Correction {
 		again := n.count(t.orders[0], t.orders[1], price, qty)
-		again.ids, n.last[i] = t.ids, price
+		if again.ids = t.ids; n.work.on {
+			again.place, again.inAuction = t.place, t.inAuction
+			slices.SortStableFunc(n.day[i], func(a, b *naiveTrade) int { return cmp.Compare(a.place, b.place) })
+		}
 		n.amend(Filled, code, again, t, qty)
+	}
+	if n.recount(i, t.inAuction); n.work.on {
+		n.reprint(i, t)
+		n.retrail(i)
 	}
 	return NoReason
 }

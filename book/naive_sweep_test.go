@@ -30,6 +30,7 @@ type naiveSweep struct {
 	epoch  uint32
 	// instrument is set if a phase has asked for it.
 	instrument uint16
+	only       uint16 // the instrument that the exchange has named
 }
 
 func (p *naivePieces) expiring(kind CommandKind) int {

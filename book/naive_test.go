@@ -41,6 +41,7 @@ type naive struct {
 	records     RecordReader
 	breached    int64 // the value of the limit that was checked last
 	trades      uint64
+	heldUntil   int64
 	fault       error // what must not be
 
 	maxOrders, maxIDs int
@@ -82,6 +83,11 @@ type naiveOrder struct {
 	// What a queued order needs for its turn.
 	minimum int64
 	reach   *naiveReach
+	// A trailing stop has started from floor, or from the last price, after the match number since.
+	floor    int64
+	fromLast bool
+	since    uint64
+	valued   int64 // the least price at which it counts as open value
 }
 
 func (o *naiveOrder) open() int64  { return o.Qty - o.cum }
@@ -212,6 +218,9 @@ func (n *naive) apply(c *Command) []Event {
 		n.system(c.Code)
 		return n.events
 	case Tick:
+		if c.Code == holdsCalls && n.work.on {
+			n.heldUntil = c.Expire
+		}
 		n.sweepOn()
 		return n.events
 	case SetBounds:
@@ -291,7 +300,11 @@ func (n *naive) connection(c *Command) {
 
 func (n *naive) exchangeCancels(c *Command) {
 	firm, m := slices.Index(n.firms, c.OrigID), *c // the first has no name: everybody
-	n.sweep(&naiveSweep{why: NotAuthorized,
+	why := NotAuthorized
+	if n.work.on {
+		why = CancelledByExchange
+	}
+	n.sweep(&naiveSweep{why: why, only: c.Instrument,
 		means: func(o *naiveOrder) bool { return (firm == 0 || n.firm[o.Session] == firm) && o.listed(&m) },
 		saw: func(*naiveOrder) string {
 			return fmt.Sprintf("mass cancel by the exchange: one participant %v, one instrument %v, one side %v", firm != 0, m.Instrument != 0, m.Flags&OneSide != 0)
@@ -331,6 +344,9 @@ func (n *naive) system(code byte) {
 	if n.phase == code {
 		return
 	}
+	for i := uint16(1); n.phase == 'Q' && code == 'M' && int(i) < len(n.listings); i++ {
+		n.finishClose(i)
+	}
 	n.phase = code
 	n.closed = code != 'Q'
 	if code == 'O' {
@@ -339,11 +355,13 @@ func (n *naive) system(code byte) {
 		for _, o := range n.orders {
 			n.remember(&o.Command, o)
 			o.amended = false
+			n.startsFrom(o)
 		}
 		n.day = map[uint16][]*naiveTrade{}
 		for i := range uint16(len(n.listings)) {
 			n.closes[i] = naiveTrade{price: n.last[i], qty: n.lastQty[i]}
-			n.listings[i].static, n.listings[i].indicated = n.last[i], nil
+			l := &n.listings[i]
+			l.static, l.indicated, l.set = n.lastPrice(i), nil, l.setHolds
 		}
 	}
 	e := n.event(SystemEventOccurred)

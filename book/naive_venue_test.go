@@ -24,6 +24,13 @@ type naiveListing struct {
 	work   string
 	result Indication
 	left   int64
+	// An auction that is under way has a collar and a print.
+	collar band
+	print  *naivePrint
+	// set: an operator has set the price of the listing after the match number setAfter. setHolds:
+	// no later trade stands.
+	complete, set, setHolds bool
+	setAfter                uint64
 
 	backlog  naiveBacklog
 	deferred phaseChange
@@ -69,7 +76,7 @@ func (n *naive) in(i uint16, is func(*naiveOrder) bool) (list []*naiveOrder) {
 	return ranked(list)
 }
 
-func (n *naive) reference(i uint16) int64 { return cmp.Or(n.last[i], n.listings[i].listed) }
+func (n *naive) reference(i uint16) int64 { return cmp.Or(n.lastPrice(i), n.listings[i].listed) }
 
 // band is a range of prices, with its edges.
 type band struct{ low, high int64 }
@@ -183,7 +190,13 @@ func (n *naive) sweepOut(i uint16, why Reason, has, means func(*naiveOrder) bool
 func (n *naive) beginCall(i uint16, phase TradingPhase, endsAt int64) {
 	l := &n.listings[i]
 	l.endsAt, l.next, l.extended, l.indicated = endsAt, PhaseContinuous, nil, nil
-	n.enterPhase(i, phase)
+	only := func(call TradingPhase) TimeInForce {
+		return cmp.Or(map[TradingPhase]TimeInForce{PhaseOpeningCall: OnOpen, PhaseClosingCall: OnClose}[call], OnReopen)
+	}
+	was := l.phase
+	if n.enterPhase(i, phase); n.work.on && was.IsCall() && only(was) != only(phase) {
+		n.sweepOut(i, NoAuction, (*naiveOrder).auctionOnly, func(o *naiveOrder) bool { return o.TIF == only(was) })
+	}
 	n.sweepOut(i, CallBegan, (*naiveOrder).postOnly, (*naiveOrder).postOnly)
 	if phase == PhaseClosingCall {
 		n.begin(i, "joining")
@@ -214,7 +227,7 @@ func (n *naive) changePhase(i uint16, to TradingPhase, byOperator bool) {
 	case to.IsCall():
 		n.beginCall(i, to, 0)
 	case to == PhaseContinuous && !byOperator && l.endsAt != 0 && l.next == to:
-	case l.phase.IsCall():
+	case l.phase.IsCall(), n.work.on && to == PhaseClosed && len(n.in(i, func(o *naiveOrder) bool { return o.held == forClose })) > 0:
 		n.endCall(i, to, byOperator)
 	case to == PhaseContinuous && (!n.live(i) || n.auctionPrice(i).Volume > 0):
 		n.beginCall(i, PhaseOpeningCall, 0)
@@ -227,6 +240,8 @@ func (n *naive) changePhase(i uint16, to TradingPhase, byOperator bool) {
 // callTimer ends a call, or indicates its price. The flow lets a second pass before an indication.
 func (n *naive) callTimer(c *Command) {
 	switch i, l := c.Instrument, &n.listings[c.Instrument]; {
+	case c.Code == finishesClose:
+		n.finishClose(i)
 	case !l.phase.IsCall() || l.work != "" || !n.live(i):
 	case c.Expire == 0:
 		if r := n.auctionPrice(i); l.indicated == nil || *l.indicated != r {
@@ -247,6 +262,9 @@ func (n *naive) auctionEvent(kind EventKind, feed byte, i uint16, r Indication) 
 
 func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 	l := &n.listings[i]
+	if n.work.on && l.phase == PhaseClosingCall && l.next != PhaseClosed && next != PhaseClosed {
+		n.beginCall(i, PhaseIntradayCall, 0)
+	}
 	switch {
 	case !n.live(i) && next == PhaseClosed:
 		n.flow.saw("a close without an auction")
@@ -260,9 +278,19 @@ func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 			return
 		}
 	}
+	if !byOperator && n.time < n.heldUntil && !l.extended["operator"] {
+		l.next = next
+		n.extend(i, "an outage", n.heldUntil)
+		return
+	}
 	if n.busy(i) {
 		l.deferred = phaseChange{true, byOperator, next}
 		return
+	}
+	if n.work.on {
+		if n.begin(i, "purging"); !n.finishWork(i, next, byOperator) {
+			return
+		}
 	}
 	l.next = next
 	r, why := n.auctionPrice(i), ""
@@ -278,13 +306,19 @@ func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 		why = "operator"
 	}
 	if why == "" {
+		l.collar, l.print = n.auctionCollar(i), &naivePrint{code: l.cross()}
 		n.leave(i, next, "filling", r)
 		return
 	}
+	n.extend(i, why, n.time+cmp.Or(l.ExtensionSeconds*second, l.length()))
+}
+
+func (n *naive) extend(i uint16, why string, until int64) {
+	l := &n.listings[i]
 	if n.flow.saw("extended for " + why); l.extended == nil {
 		l.extended = map[string]bool{}
 	}
-	if l.extended[why], l.endsAt = true, n.time+cmp.Or(l.ExtensionSeconds*second, l.length()); why == "operator" {
+	if l.extended[why], l.endsAt = true, until; why == "operator" {
 		l.endsAt = 0
 	}
 	n.showCorridor(i, n.reference(i), n.corridor(i))
@@ -312,8 +346,8 @@ func (n *naive) demand(i uint16, side Side, price int64) (qty int64) {
 	return qty
 }
 
-// auctionPrice takes the four steps one after the other.
-func (n *naive) auctionPrice(i uint16) Indication {
+// unboundedPrice takes the four steps one after the other.
+func (n *naive) unboundedPrice(i uint16) Indication {
 	reference := n.reference(i)
 	prices := []int64{reference}
 	for _, o := range n.in(i, func(o *naiveOrder) bool { return o.held == 0 && o.takesPart(o.Price) }) {
@@ -376,12 +410,18 @@ func (n *naive) finishWork(i uint16, to TradingPhase, byOperator bool) bool {
 // workOn does a piece of an instrument's work. If some is left, the instrument waits for its turn.
 func (n *naive) workOn(i uint16) {
 	l := &n.listings[i]
-	clears := func(s *naiveSweep) bool { return s.instrument == i && s.why == AuctionEnded }
+	clears := func(s *naiveSweep) bool { return s.instrument == i && (s.why == AuctionEnded || s.why == NoAuction) }
 	for done := 0; l.work != "" && (n.pieces.most == 0 || done < n.pieces.most); {
 		if l.work == "clearing" && slices.ContainsFunc(n.pieces.sweeps, clears) {
 			break
 		}
-		done += n.workOnce(i)
+		if l.work != "purging" {
+			done += n.workOnce(i)
+		} else if steps, waits := n.purge(i); waits {
+			break
+		} else {
+			done += steps
+		}
 	}
 	if l.work != "" {
 		n.pieces.working = append(n.pieces.working, i)
@@ -424,7 +464,11 @@ func (n *naive) release(o *naiveOrder, price int64) {
 	}
 	n.remove(o)
 	n.lastRef++
-	o.ref, o.Price = n.lastRef, price
+	was := o.Price
+	if o.ref, o.Price = n.lastRef, price; was != price && n.valueFault(o, 0, 0, false) != NoReason {
+		n.gone(o, n.valueFault(o, 0, 0, false))
+		return
+	}
 	n.collect(o)
 }
 
@@ -432,12 +476,37 @@ func (n *naive) fillPair(i uint16) {
 	l := &n.listings[i]
 	var pair [2]*naiveOrder
 	for side := range pair {
-		queue := n.in(i, func(o *naiveOrder) bool { return o.Side == Side(side) && o.takesPart(l.result.Price) })
-		pair[side] = queue[max(slices.IndexFunc(queue, func(o *naiveOrder) bool { return o.held == atMarket }), 0)]
+		queue := n.in(i, func(o *naiveOrder) bool {
+			return o.Side == Side(side) && o.takesPart(l.result.Price) && (o.held == 0 || l.collar.allows(o.Side, l.result.Price))
+		})
+		if len(queue) == 0 {
+			n.flow.saw("an auction falls short")
+			if l.result.Volume, l.left = l.result.Volume-l.left, 0; l.result.Volume == 0 {
+				l.result = Indication{}
+			}
+			return
+		}
+		if pair[side] = queue[0]; l.collar.allows(Side(side), queue[0].Price) {
+			pair[side] = queue[max(slices.IndexFunc(queue, func(o *naiveOrder) bool { return o.held == atMarket }), 0)]
+		}
 	}
 	price, qty := l.result.Price, min(pair[Buy].open(), pair[Sell].open(), l.left)
+	for _, o := range pair {
+		var why Reason
+		if qty, why = n.within(o, price, qty, n.firmOf(pair[Buy]) == n.firmOf(pair[Sell])); qty > 0 {
+			continue
+		}
+		if n.flow.saw("a limit ends an order in an auction"); o.visible() && o.Display != 0 && o.shown == 0 {
+			n.remove(o)
+			n.gone(o, why)
+		} else {
+			n.takenOut(o, why)
+		}
+		return
+	}
 	l.left -= qty
-	n.count(pair[Buy], pair[Sell], price, qty).inAuction = true
+	t := n.count(pair[Buy], pair[Sell], price, qty)
+	t.inAuction, t.print = true, l.print
 	for _, o := range pair {
 		n.flow.saw(fmt.Sprintf("auction fill: %s, %s", o.name(), o.where()))
 		shown := int64(0)
@@ -465,7 +534,7 @@ func (n *naive) endFills(i uint16) {
 	l := &n.listings[i]
 	n.lastMatch++
 	n.auctionEvent(Uncrossed, 'Q', i, l.result).Match = n.lastMatch
-	l.work = "releasing"
+	l.work, l.print.match, l.print.volume = "releasing", n.lastMatch, l.result.Volume
 	for _, o := range n.in(i, func(o *naiveOrder) bool { return o.visible() && o.Display != 0 && o.shown == 0 }) {
 		n.flow.saw("an auction has spent a peak")
 		n.refresh(o)
@@ -478,7 +547,7 @@ func (n *naive) endFills(i uint16) {
 	n.trail(i, price)
 	for _, o := range n.in(i, func(o *naiveOrder) bool { return o.held == 0 && o.takesPart(price) && o.Price != price }) {
 		// Only market orders that are left may keep a better limit of their side from its fill.
-		if n.demand(i, o.Side, max(o.sign(), 0)*math.MaxInt64) == 0 {
+		if n.demand(i, o.Side, max(o.sign(), 0)*math.MaxInt64) == 0 && !n.limitsValues(i) {
 			n.fault = fmt.Errorf("order %d at %d is left by an auction at %d", o.id, o.Price, price)
 		}
 	}
@@ -486,24 +555,27 @@ func (n *naive) endFills(i uint16) {
 
 func (n *naive) releaseNext(i uint16) {
 	l := &n.listings[i]
-	left := n.in(i, func(o *naiveOrder) bool { return o.held == atMarket })
+	left, why := n.in(i, func(o *naiveOrder) bool { return o.held == atMarket }), AuctionEnded
+	if n.work.on && l.print == nil {
+		why = NoAuction
+	}
 	switch {
 	case len(left) == 0:
 		l.work = "clearing"
 		closes := l.next == PhaseClosed
-		n.sweepOut(i, AuctionEnded, (*naiveOrder).auctionOnly, func(o *naiveOrder) bool { return o.auctionOnly() && (closes || o.held == 0 || o.TIF != OnClose) })
-	case left[0].Type == MarketToLimit && !left[0].auctionOnly() && l.result.Price != 0:
+		n.sweepOut(i, why, (*naiveOrder).auctionOnly, func(o *naiveOrder) bool { return o.auctionOnly() && (closes || o.held == 0 || o.TIF != OnClose) })
+	case left[0].Type == MarketToLimit && !left[0].auctionOnly() && l.result.Price != 0 && l.collar.allows(left[0].Side, l.result.Price):
 		n.flow.saw("market-to-limit gets the auction price")
 		n.release(left[0], l.result.Price)
 	default:
-		n.takenOut(left[0], AuctionEnded)
+		n.takenOut(left[0], why)
 	}
 }
 
 func (n *naive) nextPhase(i uint16) {
 	l := &n.listings[i]
-	l.work, l.result, l.indicated = "", Indication{}, nil
-	if l.next == PhaseContinuous && !n.live(i) {
+	l.work, l.result, l.indicated, l.print = "", Indication{}, nil, nil
+	if l.next == PhaseContinuous && (!n.live(i) || n.work.on && n.auctionPrice(i).Volume > 0) {
 		n.beginCall(i, PhaseIntradayCall, n.time)
 		return
 	}
@@ -513,7 +585,7 @@ func (n *naive) nextPhase(i uint16) {
 	}
 	if !n.work.on {
 		n.elect(i)
-	} else if n.last[i] != 0 {
+	} else if n.lastPrice(i) != 0 {
 		l.backlog.prices = []naivePrice{{price: n.last[i]}}
 	}
 	n.retry(i, Buy)

@@ -52,6 +52,14 @@ func (orders *openOrders) termsOf(slot uint32) *levels.Terms {
 	return t
 }
 
+// valued returns the least price, in units, at which an order counts as open value.
+func (orders *openOrders) valued(o *order) int64 {
+	if o.Marks&levels.HasTerms == 0 {
+		return 0
+	}
+	return int64(orders.TermsOf((*levels.Order)(o)).Valued)
+}
+
 // preventedOf returns how many lots self-trade prevention has taken off an order's chain.
 func (orders *openOrders) preventedOf(slot uint32) int64 {
 	if orders.order(slot).Marks&levels.HasTerms == 0 {

@@ -36,6 +36,10 @@ func TestOracleWithPhases(t *testing.T) {
 		fmt.Sprintf("replace refused: {%v;%v;%v}", AuctionUnderWay, InstrumentClosed, NotInCall),
 		"queue {1,2,3}", "an order goes on", "an order waits for a piece of its own", "stops are elected in pieces",
 		"a change of phase was deferred",
+		"the reference price is changed", "an auction is printed again", "a trade cancel moves a trailing stop",
+		"an order meets a void one", "an auction waits for void orders", "a close is finished", "extended for an outage",
+		"a triggered stop joins a call", "market orders count at the collar", "a limit ends an order in an auction",
+		"an auction falls short", fmt.Sprintf("cancelled: {%v;%v}", AboveMaxValue, AboveMaxDayValue),
 		"a request meets an auction's fills", "a stop waits again", "replace: a held order",
 		fmt.Sprintf("amended by {%v,%v}: over %s", TradeCancelled, Filled, truth),
 		fmt.Sprintf("book.TradeCancel: {%v;%v;%v}", UnknownTrade, TradeCancelledAlready, FundsGone),
@@ -102,13 +106,36 @@ func (f *flow) venueCommand() (c Command, is bool) {
 	case k >= 60 && k < 75 && l.phase.IsCall():
 		f.now = max(f.now, n.time) + second
 		return Command{Kind: CallTimer, Instrument: i, Time: f.now}, true
-	case k < 960:
+	case k < 954:
 		return c, false
+	case k < 956: // an order comes while the exchange ends many
+		session := uint16(1 + r.IntN(4))
+		f.pending = append(f.pending, Command{Kind: MassCancel, Code: CancelOfParticipant, OrigID: name(firm), Instrument: i},
+			Command{Kind: Enter, Session: session, Epoch: n.epoch[session], InSeq: n.nextIn[session], Instrument: i,
+				ClientID: name(fmt.Sprint("void", n.index)), Side: Side(r.IntN(2)), Type: MarketOrder, TIF: oneOf(r, Day, FillOrKill),
+				Qty: 1 + r.Int64N(50)})
+	case k == 956:
+		c = HoldCalls(f.now + r.Int64N(second))
+		if r.IntN(2) == 0 || l.phase == PhaseClosingCall {
+			c = FinishClose(i)
+		}
+		c.Time = f.now
+		return c, true
+	case k < 960:
+		price := f.mid[i] + r.Int64N(9) - 4
+		if price == l.listed || price < 1 || price > n.maxPrice || k > 957 {
+			return c, false
+		}
+		f.propose(InstrumentChange{InstrumentSpec: InstrumentSpec{Name: fmt.Sprint("I", i), Tick: naiveTick, Lot: 1,
+			ReferencePrice: price * naiveTick}})
 	case k < 964:
 		f.propose(f.instrumentRules(i))
 	case k < 970:
 		one := func(which int, limit int64) int64 { return map[int]int64{which: limit}[k%6] } // or none
-		f.propose(ParticipantRules{firm, ParticipantLimits{one(0, 10), one(1, 5e9), one(2, 3e10), one(3, 100), one(4, 20)}})
+		number, _ := f.venue.ParticipantByName(firm)
+		used := f.venue.Exposure(number)
+		day := plus(plus(used.DayValue, used.OpenValue), f.mid[i]*naiveTick*(1+r.Int64N(200)))
+		f.propose(ParticipantRules{firm, ParticipantLimits{one(0, 10), one(1, 5e9), one(2, day), one(3, 100), one(4, 20)}})
 	case k < 985:
 		t := Transfer{fmt.Sprint(n.index), oneOf(r, "SISTER", "SISTER", "SISTER", "STRANGER"), "USD",
 			fmt.Sprint(1 + r.IntN(10_000)), r.IntN(3) == 0, "USD", "", false}

@@ -1,14 +1,19 @@
 package book
 
-import "cmp"
+import (
+	"cmp"
+
+	"exchange/book/internal/levels"
+)
 
 // An instrument is in one phase. A halt lies over the phase, and does not change it. A call ends
 // in these steps:
 //
 //  1. SetPhase or CallTimer says that its end is due.
-//  2. Unless an operator asked, the call may be extended (corridor.go).
-//  3. The price and the fills are fixed, and go out in pieces (uncross.go).
-//  4. The next phase begins.
+//  2. The queued orders join it, and the void ones end (overdue.go).
+//  3. Unless an operator asked, the call may be extended (corridor.go).
+//  4. The price and the fills are fixed, and go out in pieces (uncross.go).
+//  5. The next phase begins.
 
 // TradingPhase is the phase of an instrument. It is PhaseContinuous until a SetPhase.
 type TradingPhase uint8
@@ -121,7 +126,8 @@ func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 	case to.IsCall():
 		m.beginCall(number, to, 0)
 	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator: // the timer ends it
-	case v.phase.IsCall():
+	case v.phase.IsCall(),
+		to == PhaseClosed && m.rules.bounded() && m.orders.firstHeld(number, levels.ForClose) != 0:
 		m.endCall(number, to, byOperator)
 	case to == PhaseContinuous && (!m.live(number) || m.auctionPrice(number).Volume > 0):
 		m.beginCall(number, PhaseOpeningCall, 0) // a close during a halt may have left the book crossed
@@ -134,6 +140,8 @@ func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 // callTimer ends a call whose time is over, or indicates its price.
 func (m *Market) callTimer() {
 	switch v, c := m.phaseOfCommand(), m.cmd; {
+	case v != nil && c.Code == finishesClose:
+		finishClose(m, c.Instrument)
 	case v == nil || !v.phase.IsCall() || v.step != noStep || !m.live(c.Instrument):
 	case c.Expire == 0:
 		m.indicate(c.Instrument)
@@ -156,8 +164,12 @@ func (m *Market) enterPhase(number uint16, to TradingPhase) {
 // unless that is 0.
 func (m *Market) beginCall(number uint16, phase TradingPhase, endsAt int64) {
 	v := m.venue.of[number]
+	was := v.phase
 	v.endsAt, v.next, v.extended, v.changed, v.indicatedAt = endsAt, PhaseContinuous, 0, 1, 0
 	m.enterPhase(number, phase)
+	if was.IsCall() && onlyFor(was) != onlyFor(phase) && v.auctionOnly > 0 && m.rules.bounded() {
+		m.sweep(sweep{whose: ofTIF, code: byte(onlyFor(was)), instrument: number, why: NoAuction})
+	}
 	if v.postOnly > 0 {
 		m.sweep(sweep{whose: ofPostOnly, instrument: number, why: CallBegan})
 	}
@@ -169,6 +181,9 @@ func (m *Market) beginCall(number uint16, phase TradingPhase, endsAt int64) {
 // endCall ends a call whose end is due, if it can.
 func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	v := m.venue.of[number]
+	if v.phase == PhaseClosingCall && v.next != PhaseClosed && next != PhaseClosed && m.rules.bounded() {
+		m.beginCall(number, PhaseIntradayCall, 0) // this is no close, so the on-close orders end
+	}
 	switch live := m.live(number); {
 	case !live && next == PhaseClosed:
 		m.leaveWithoutAuction(number, next)
@@ -181,9 +196,17 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 			return
 		}
 	}
+	if !byOperator && holdCall(m, number, next) {
+		return
+	}
 	if m.busy(number) { // the queued orders take part
 		v.deferred = phaseChange{true, byOperator, next}
 		return
+	}
+	if mayHaveVoid(m) {
+		if m.beginStep(number, purging); m.defers(v, next, byOperator) {
+			return
+		}
 	}
 	v.next = next
 	if result := m.auctionPrice(number); byOperator || !m.extend(number, result) {

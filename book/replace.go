@@ -82,7 +82,7 @@ func (m *Market) wanted(slot uint32, is wanted) (w wanted, why Reason) {
 	}
 	if c.Trail != 0 && c.Trail != is.trail {
 		w.trail = c.Trail
-		if last := m.ref.Instruments[o.Instrument].Day.Last; last != 0 && !moves {
+		if last := m.ref.lastInTicks(o.Instrument); last != 0 && !moves {
 			w.stop = nearer(o.side(), is.stop, trailFrom(o.side(), last, c.Trail))
 		}
 	}
@@ -180,6 +180,9 @@ func (m *Market) setTerms(slot uint32, w *wanted) {
 		m.orders.retime(slot, w.tif, w.expire)
 	}
 	if o.Marks&levels.HasTerms != 0 {
+		if (w.stop != t.Stop || w.trail != t.Trail) && m.rules.bounded() {
+			m.anchors.set(o, w.stop, m.counters.match)
+		}
 		t.Stop, t.Trail, t.Display = w.stop, w.trail, uint32(w.display)
 	}
 	m.redescribe(slot)
@@ -229,6 +232,7 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 		t := m.orders.Terms(slot)
 		t.Shown = min(t.Display, o.Open)
 	}
+	keepValuation(m, slot, r.waiting)
 	e := m.about(Replaced, slot)
 	e.OldRef, e.InSeq, e.OrigID = old, c.InSeq, before
 	busy := m.busy(o.Instrument)

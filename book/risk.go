@@ -161,7 +161,7 @@ func (m *Market) openValue(o *order) int64 {
 	default:
 		price = min(max(m.matching.heldAt(&m.orders, o), 0), l.MaxPrice) * l.Tick // a trail may lead out of the range
 	}
-	return m.ref.decimals(o.Instrument).money(price * int64(o.Open) * l.Lot)
+	return m.ref.decimals(o.Instrument).money(max(price, m.orders.valued(o)) * int64(o.Open) * l.Lot)
 }
 
 // expose counts an order that has come into a ladder (sign 1), or is about to leave it (sign -1).
@@ -170,7 +170,8 @@ func (m *Market) expose(o *order, sign int64) {
 	l := &m.ref.Instruments[o.Instrument]
 	open := int64(o.Open) * l.Lot
 	value := o.Price * l.Tick * open
-	if o.typ() != Limit || m.ref.decimals(o.Instrument) != 0 { // otherwise openValue gives the same
+	// For other orders openValue gives the same.
+	if o.typ() != Limit || o.Marks&levels.HasTerms != 0 || m.ref.decimals(o.Instrument) != 0 {
 		value = m.openValue(o)
 	}
 	participant, v := m.sessions.All[o.Session].Participant, m.venue.of[o.Instrument]
@@ -218,6 +219,33 @@ type proposal struct {
 	replaces uint32
 }
 
+// ownPrice returns the order's limit, or else its stop price; 0: it has neither.
+func (p *proposal) ownPrice(ref *catalog) int64 {
+	return cmp.Or(p.price, min(max(p.stop, 0), ref.Instruments[p.Instrument].MaxPrice))
+}
+
+// values returns the value of the order's total and of its open quantity, in ticks times lots.
+func (p *proposal) values(m *Market) (whole, open int64) {
+	price, side := p.ownPrice(&m.ref), Side(p.Side)
+	if price == 0 {
+		price = m.likelyPrice(p.Instrument, side)
+	}
+	switch typ := OrderType(p.Type); {
+	case typ == Budget && side == Sell && m.rules.bounded():
+		price = max(price, m.likelyPrice(p.Instrument, side)*p.total)
+		return price, price
+	case typ == Budget:
+		return price, price
+	case !m.rules.bounded():
+		return price * p.total, price * p.open
+	case p.replaces == 0:
+		price = valuedAt(m, p, price, stops.has(typ))
+		return price * p.total, price * p.open
+	}
+	price = valuedAt(m, p, price, m.matching.untriggered(&m.orders, p.replaces))
+	return max(price*p.total, m.order(p.replaces).Notional+price*p.open), price * p.open
+}
+
 // hasLimits reports whether limits or funds apply to a session's orders in an instrument.
 func (m *Market) hasLimits(session, instrument uint16) bool {
 	a := m.accountOf(session)
@@ -245,14 +273,8 @@ func (m *Market) changeRateReason(o *order, total int64, sameTerms bool) Reason 
 // limitReason returns the first limit that an order would breach.
 func (m *Market) limitReason(p *proposal) Reason {
 	v, l, side := m.venue.of[p.Instrument], &m.ref.Instruments[p.Instrument], Side(p.Side)
-	price := cmp.Or(p.price, min(max(p.stop, 0), l.MaxPrice))
-	if price == 0 {
-		price = m.likelyPrice(p.Instrument, side)
-	}
-	whole, open := price*p.total, price*p.open
-	if OrderType(p.Type) == Budget {
-		whole, open = price, price
-	} else if v.Collar|v.CollarTicks != 0 && p.price != 0 {
+	whole, open := p.values(m)
+	if OrderType(p.Type) != Budget && v.Collar|v.CollarTicks != 0 && p.price != 0 {
 		if collar := m.venue.collarOf(&m.ref, p.Instrument, side); !collar.Has(p.price) {
 			return m.venue.outsideCollar(&m.ref, p.Instrument, side, collar)
 		}
@@ -277,10 +299,15 @@ func (m *Market) accountReason(p *proposal, value int64) Reason {
 		return NoReason
 	}
 	c, moreLots := claim{value: value, moreValue: value, moreOrders: 1, decimals: m.ref.decimals(p.Instrument)}, p.open
+	before := int64(0)
 	if o := m.order(p.replaces); p.replaces != 0 {
-		c.moreValue, c.moreOrders, moreLots = value-m.openValue(o), 0, p.open-int64(o.Open)
+		before = m.openValue(o)
+		c.moreValue, c.moreOrders, moreLots = value-before, 0, p.open-int64(o.Open)
 	} else if tif := TimeInForce(p.TIF); !mayWait(OrderType(p.Type), tif) && !m.venue.collects(p.Instrument, tif) && !m.busy(p.Instrument) {
 		c.moreValue, c.moreOrders = 0, 0 // it is never open
+	}
+	if m.rules.bounded() && !planted("open orders do not count for the day's value") {
+		c.value = a.open.Plus(value - before)
 	}
 	is := m.venue.of[p.Instrument].positions.Get(participant)
 	if Side(p.Side) == Sell {

@@ -20,7 +20,8 @@ import "fmt"
 //	11 the second day: the schedule is state; reports and outcomes outlive a reset; OUCH as revision 1.04 specifies it
 //	12 records change the reference data (reference.go); a halt of the whole market; ActionNote
 //	13 phases, auctions, corridors, limits and trade cancel (venue.go)
-//	14 one command does bounded work; hidden orders and rights are checked in the order of the log
+//	14 one command does bounded work; hidden orders and rights are checked in the order of the log;
+//	   one last price; void orders do not trade; limits and the collar bound every fill
 const (
 	firstBehaviour = 1
 	knownBehaviour = 14
@@ -88,6 +89,7 @@ func (m *Market) raiseBehaviour() {
 		if m.rules < IsolationBehaviour && to >= IsolationBehaviour {
 			m.boundWork()
 			beginHorizons(m)
+			anchorWaiting(m)
 		}
 		m.rules = to
 		m.details.renews = to >= piecesBehaviour

@@ -22,6 +22,9 @@ type Session struct {
 	// OpenOrders is how many of its orders rest.
 	OpenOrders int
 	Heartbeat  uint16
+	// LeftAt is when its last connection ended, ns since the Unix epoch; 0: not known. From
+	// IsolationBehaviour on.
+	LeftAt int64
 }
 
 // NumSessions returns how many sessions there are; they are numbered from 1.
@@ -30,7 +33,8 @@ func (m *Market) NumSessions() int { return len(m.sessions.All) - 1 }
 // Session returns a session.
 func (m *Market) Session(number uint16) Session {
 	s := &m.sessions.All[number]
-	return Session{s.Name, s.Participant, Protocol(s.Protocol), s.Flags, s.Connected, s.Epoch, s.NextIn, s.NextOut, s.OpenOrders, s.Heartbeat}
+	return Session{s.Name, s.Participant, Protocol(s.Protocol), s.Flags, s.Connected, s.Epoch, s.NextIn, s.NextOut, s.OpenOrders,
+		s.Heartbeat, m.outage.left(number)}
 }
 
 // SessionSettings are the Flags that AddSession changes where the session is there already.
@@ -240,6 +244,9 @@ func (m *Market) refuseLogon(why []byte) {
 func (m *Market) sessionClosed(session uint16, epoch uint32) {
 	m.keepReports()
 	s, e := &m.sessions.All[session], m.event(SessionClosed)
+	if s.Connected && m.rules.bounded() {
+		m.outage.noteLeft(session, m.counters.time)
+	}
 	s.Connected = false
 	m.gateways.unlink(session)
 	e.Session, e.Epoch = session, epoch

@@ -91,6 +91,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		termsSection(m),
 		feesSection(m),
 		m.ref.MinValuesSection(),
+		state.Section{Name: "prices", Empty: !m.rules.bounded(), Code: func(c *state.Codec) { codePrices(m, c) }},
 	)
 }
 

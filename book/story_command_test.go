@@ -159,6 +159,8 @@ func (s *story) options(c *Command, words []string) {
 			c.TIF = FillOrKill
 		case w == "on-open":
 			c.TIF = OnOpen
+		case w == "on-reopen":
+			c.TIF = OnReopen
 		case w == "on-close":
 			c.TIF = OnClose
 		case w == "gtc":

@@ -33,7 +33,7 @@ import (
 //	  of a session of OUCH: O enter NUMBER …, O replace NUMBER ORIG …, O cancel ORIG TOTAL, O modify ORIG QTY code=S|T|E,
 //	  O control NUMBER code=C|D|E [SYMBOL] [like=LETTER] [of=CHANNEL], O message code=Q; with back=TEXT behind the number, side=LETTER,
 //	  tag=N the gateway's reject code, raw=N a price in 1/10,000; a NUMBER of a channel is CHANNEL/NUMBER, and O message code=Q has channel=CHANNEL
-//	  phase SYMBOL continuous|closed|opening|closing|intraday | enter … on-open|on-close | leader SECOND (what is due then)
+//	  phase SYMBOL continuous|closed|opening|closing|intraday | enter … on-open|on-reopen|on-close | leader SECOND (what is due then)
 //	  calendar|rules|limits NAME [FIELD=VALUE …] | cancel-trade MATCH [FIELD=VALUE …], with the fields of the records
 //	  deposit|withdraw ID PARTICIPANT AMOUNT CURRENCY | end-funds PARTICIPANT     (the market's currency is USD)
 //	balances                                    all balances and supplies

@@ -89,10 +89,12 @@ var reasonTexts = [reasons]string{
 	ShareOfAllOrNoneFull: "participant has used its share of the instrument's all-or-none orders",
 	ShareOfLevelsFull:    "participant has used its share of the instrument's price levels",
 
-	BelowMinValue: "value is below the instrument's min_value",
-	NotDeposited:  "more would be withdrawn of the currency than was ever deposited",
-	FeesInvalid:   "a fee is from -10 % to 10 %, and needs a participant that gets it",
-	GetsFees:      "the fees of an instrument go to the participant: change its fees_to first",
+	BelowMinValue:  "value is below the instrument's min_value",
+	NotDeposited:   "more would be withdrawn of the currency than was ever deposited",
+	FeesInvalid:    "a fee is from -10 % to 10 %, and needs a participant that gets it",
+	GetsFees:       "the fees of an instrument go to the participant: change its fees_to first",
+	NoAuction:      "its auction does not take place",
+	InstrumentBusy: "a large order is being executed: try again, or halt the instrument",
 }
 
 // String returns the reason in words that a FIX Text (58) can carry.
@@ -127,7 +129,7 @@ var eventNames = [eventKinds]string{
 	Operated: "operated", RecordDone: "record-done", RecordRefused: "record-refused",
 	CarriedOver: "carried-over", ReportsLost: "reports-lost", ReferenceChanged: "reference-changed",
 	Indicated: "indicated", Uncrossed: "uncrossed", CallTimed: "call-timed", TradeCancelled: "trade-cancelled",
-	TradeLogged: "trade-logged",
+	TradeLogged: "trade-logged", Reprinted: "reprinted",
 }
 
 func (k EventKind) String() string {

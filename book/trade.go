@@ -52,7 +52,7 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 	}
 	s := &m.venue.trades
 	t := s.Next()
-	if day := &m.ref.Instruments[resting.Instrument].Day; day.Trades == 0 {
+	if day := &m.ref.Instruments[resting.Instrument].Day; day.Trades == 0 && (code != Correction || !m.rules.bounded()) {
 		s.Older[resting.Instrument] = trades.Prices{Last: day.Last, LastQty: day.LastQty}
 	}
 	t.Match, t.Time, t.Price, t.Qty = m.counters.match, m.counters.time, price, qty

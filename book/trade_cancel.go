@@ -43,9 +43,10 @@ type StoredTrade struct {
 	Index      uint64 `record:"index"`
 	BuyReport  uint64 `record:"buy_report"`
 	SellReport uint64 `record:"sell_report"`
-	// The rest sums up the instrument's other trades that are not cancelled, up to the match number
-	// Through, the newest that the sender has read. If there is none, Open, High and Low are 0, and
-	// Last is the previous close.
+	// The next fields sum up the instrument's other trades that are not cancelled, up to the match
+	// number Through, the newest that the sender has read. If there is none, Open, High and Low are
+	// 0, and Last is the previous close. From IsolationBehaviour on, corrections count in the place
+	// of their first trades, and so does the correction that this record makes.
 	Through uint64 `record:"through"`
 	Open    int64  `record:"open"`
 	High    int64  `record:"high"`
@@ -53,18 +54,22 @@ type StoredTrade struct {
 	Last    int64  `record:"last"`
 	LastQty int64  `record:"last_qty"`
 	TradeFees
+	// TradeTime is in ns since the Unix epoch. It must be 0 before IsolationBehaviour.
+	TradeTime int64 `record:"trade_time"`
 }
 
 // trade returns the record's trade, or why it has none.
 func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	s := &m.venue.trades
 	t := s.Find(r.Match)
-	switch {
+	switch original, _ := s.Origin(r.Match); {
+	case r.TradeTime != 0 && !m.rules.bounded():
+		return nil, UnknownRecord
 	case slices.Contains(s.Cancels, r.Match):
 		return nil, TradeCancelledAlready
 	case t == nil && !s.Dropped(r.Match):
 		return nil, UnknownTrade
-	case t != nil && t.Match > s.Older[t.Instrument].Through:
+	case t != nil && original > s.Older[t.Instrument].Through:
 		return t, NoReason
 	case !m.ref.Has(r.Instrument) || r.Through < max(r.Match, s.Older[r.Instrument].Through):
 		return nil, TradeNotKept
@@ -73,7 +78,7 @@ func (r *TradeCancel) trade(m *Market) (*trades.Trade, Reason) {
 	case t != nil:
 		return t, NoReason
 	}
-	return &trades.Trade{Match: r.Match, Price: r.TradePrice, Qty: uint32(r.TradeQty), Instrument: r.Instrument,
+	return &trades.Trade{Match: r.Match, Time: r.TradeTime, Price: r.TradePrice, Qty: uint32(r.TradeQty), Instrument: r.Instrument,
 		Orders: [2]uint64{r.BuyOrder, r.SellOrder}, Sessions: [2]uint16{r.BuySession, r.SellSession},
 		Index: r.Index, Fees: r.kept(), Reports: [2]uint64{r.BuyReport, r.SellReport},
 		ClientIDs: [2]clientid.ID{clientid.ID(MakeClientID(r.BuyClientID)), clientid.ID(MakeClientID(r.SellClientID))}}, NoReason
@@ -100,6 +105,8 @@ func (r TradeCancel) check(m *Market) Preview {
 		why = MarketClosed // the feed has ended
 	case m.venue.of[t.Instrument].step == filling:
 		why = AuctionUnderWay // the feed has not had the auction's volume yet
+	case m.busy(m.ref.Current(t.Instrument)) && m.trails[m.ref.Current(t.Instrument)].all > 0:
+		why = InstrumentBusy // its trailing stops may not have followed the last trades yet
 	case m.ref.Current(t.Instrument) != t.Instrument && r.Price|r.Qty != 0:
 		why = TradeOfOldRevision
 	case len(m.venue.trades.Cancels) >= trades.MaxCancels:
@@ -129,14 +136,34 @@ func (r TradeCancel) apply(m *Market) Reason {
 	if r.Price|r.Qty != 0 {
 		code = Correction
 	}
-	if older := &s.Older[t.Instrument]; t.Match <= older.Through || s.Find(t.Match) == nil {
+	original, at := s.Origin(t.Match)
+	first := s.Find(original)
+	inAuction := first != nil && isCross(first.Code)
+	if older := &s.Older[t.Instrument]; original <= older.Through || first == nil {
 		*older = trades.Prices{Through: r.Through, Open: r.Open, High: r.High, Low: r.Low, Last: r.Last, LastQty: r.LastQty}
 	}
 	m.capture.horizon.cancel = m.counters.time
-	m.uncount(&t)
-	m.reportTrade(TradeCancelled, feedBrokenTrade, &t, code, -1)
+	change, current := trades.Change{Original: original, Time: cmp.Or(at, t.Time)}, m.ref.Current(t.Instrument)
 	if l := &m.ref.Instruments[t.Instrument]; code == Correction {
-		m.retrade(&t, cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(uint32(r.Qty/l.Lot), t.Qty))
+		change.Match = m.counters.match + 1
+		change.Price, change.Qty = cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(r.Qty/l.Lot, int64(t.Qty))
+	} else if set := &m.ref.Entries[current].Set; original <= set.Match {
+		set.Trades--
+	}
+	inPlace := m.rules.bounded() && !planted("a correction becomes the last price")
+	if inPlace {
+		s.AddChange(change)
+	}
+	if m.uncount(&t); inAuction {
+		m.venue.of[t.Instrument].static = m.venue.staticPrice(&m.ref, t.Instrument)
+	}
+	if m.reportTrade(TradeCancelled, feedBrokenTrade, &t, code, -1); code == Correction {
+		m.retrade(&t, change.Price, uint32(change.Qty))
+	}
+	if inPlace {
+		m.venue.recountPrices(&m.ref, t.Instrument)
+		reprint(m, t.Instrument, t.Match, int64(t.Qty))
+		retrail(m, current)
 	}
 	if v := m.venue.of[t.Instrument]; v.phase.IsCall() {
 		v.changed = 1 // the reference price may be another one
@@ -150,16 +177,12 @@ func (m *Market) uncount(t *trades.Trade) {
 	if !planted("a cancelled trade stays in the position") {
 		m.movePositions(t, -1)
 	}
-	d, p := &m.ref.Instruments[t.Instrument].Day, m.venue.trades.PricesOf(t.Instrument)
-	d.Open, d.High, d.Low, d.Last, d.LastQty = p.Open, p.High, p.Low, p.Last, p.LastQty
+	d := &m.ref.Instruments[t.Instrument].Day
 	d.Trades, d.Volume = d.Trades-1, d.Volume-uint64(t.Qty)
 	var borrow uint64
 	d.NotionalLo, borrow = bits.Sub64(d.NotionalLo, uint64(t.Price)*uint64(t.Qty), 0)
 	d.NotionalHi -= borrow
-	m.venue.recountRevisions(&m.ref, t.Instrument)
-	if isCross(t.Code) {
-		m.venue.of[t.Instrument].static = m.venue.staticPrice(&m.ref, t.Instrument)
-	}
+	m.venue.recountPrices(&m.ref, t.Instrument)
 }
 
 // recountRevisions passes an instrument's changed statistics on to its later revisions.
@@ -174,15 +197,19 @@ func (ve *venue) recountRevisions(ref *catalog, old uint16) {
 
 // staticPrice returns the price of the newest auction that has a trade left, in units. If no kept
 // trade is of such an auction, it is the last price before the kept trades: usually the previous
-// close.
+// close. It is 0 if an operator has set the reference price since.
 func (ve *venue) staticPrice(ref *catalog, number uint16) int64 {
-	s := &ve.trades
-	for i := s.Len() - 1; i >= 0; i-- {
+	s, set := &ve.trades, ref.Entries[ref.Current(number)].Set
+	for i := s.Len() - 1; i >= 0 && s.At(i).Match > set.Match; i-- {
 		if t := s.At(i); ve.of[t.Instrument] == ve.of[number] {
-			if number = t.Instrument; t.Cancelled == 0 && isCross(t.Code) {
-				return t.Price * ref.Instruments[number].Tick
+			number = t.Instrument
+			if price, qty := s.Standing(t); qty != 0 && isCross(t.Code) {
+				return price * ref.Instruments[number].Tick
 			}
 		}
+	}
+	if set.Given {
+		return 0
 	}
 	return cmp.Or(s.Older[number].Last*ref.Instruments[number].Tick, ref.Entries[number].Before.Last)
 }

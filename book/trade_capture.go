@@ -11,6 +11,8 @@ func (m *Market) captureTrades() {
 	if c.Code == CaptureReports {
 		t, _, _ := e.TradeReport()
 		m.delivery.periods[c.Session].noteDetails(t.Details)
+		_, at := m.venue.trades.Origin(t.Match)
+		e.setTradeTime(at)
 		e.setSnapshotPlace(m.capture.advance(c.Session, &c.ClientID, c.reportPosition()))
 		m.send(e, c.Session)
 		return

@@ -129,7 +129,7 @@ func (m *Market) moveStop(slot uint32, price int64) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	stop := trailFrom(o.side(), price, t.Trail)
 	if m.dequeue(slot); o.typ() == TrailingStopLimit {
-		o.Price = min(max(o.Price+stop-t.Stop, 1), m.ref.Instruments[o.Instrument].MaxPrice)
+		o.Price = trailedLimit(&m.ref, o, stop-t.Stop)
 	}
 	t.Stop = stop
 	m.trails[o.Instrument].noteStill(o.Side, t)
@@ -137,4 +137,10 @@ func (m *Market) moveStop(slot uint32, price int64) {
 	if m.expose(o, 1); !m.orders.LastRoom() {
 		m.end(slot, BookFull, nil)
 	}
+}
+
+// trailedLimit returns the limit of a trailing stop-limit order whose stop price moves by so many
+// ticks.
+func trailedLimit(ref *catalog, o *order, ticks int64) int64 {
+	return min(max(o.Price+ticks, 1), ref.Instruments[o.Instrument].MaxPrice)
 }

@@ -5,6 +5,7 @@ import (
 
 	"exchange/book/internal/auction"
 	"exchange/book/internal/levels"
+	"exchange/book/internal/risk"
 )
 
 // One command fixes an auction's price and volume, and with them each fill. The rest is done in
@@ -29,10 +30,33 @@ const (
 	filling
 	releasing
 	clearing
+	// purging comes before the price is fixed: the void orders end (overdue.go).
+	purging
 	steps
 )
 
 func (v *tradingDay) frozen() bool { return v.step >= filling }
+
+// fixedTerms are fixed with an auction's price, from IsolationBehaviour on. They are 0 if no such
+// auction is under way. Snapshots have them as they lie in memory.
+type fixedTerms struct {
+	collar risk.Band
+	// lastMatch is the match number before the first fill.
+	lastMatch uint64
+}
+
+// allows reports whether the collar lets a market order of a side trade at a price.
+func (t *fixedTerms) allows(side Side, price int64) bool {
+	return *t == fixedTerms{} || side == Buy && price <= t.collar.High || side == Sell && price >= t.collar.Low
+}
+
+// endReason returns why orders end that were only for an instrument's auction.
+func (v *tradingDay) endReason(rules rulesVersion) Reason {
+	if rules.bounded() && v.fixedTerms == (fixedTerms{}) && v.fixed.Price == 0 {
+		return NoAuction
+	}
+	return AuctionEnded
+}
 
 // allocated reports whether an open order may get a fill of an auction whose price is fixed.
 func (ve *venue) allocated(orders *openOrders, slot uint32) bool {
@@ -49,6 +73,9 @@ func (ve *venue) allocated(orders *openOrders, slot uint32) bool {
 func (m *Market) uncross(number uint16, result auction.Result) {
 	v := m.venue.of[number]
 	v.fixed, v.left, v.endsAt, v.extended = result, result.Volume, 0, 0
+	if m.rules.bounded() {
+		v.fixedTerms = fixedTerms{m.venue.collarInAuction(m.rules, &m.ref, number), m.counters.match}
+	}
 	m.beginStep(number, filling)
 }
 
@@ -111,24 +138,51 @@ func (m *Market) stepOn(number uint16) (done bool) {
 				return false
 			}
 			m.beginNextPhase(number)
+		case purging:
+			if ended, waits := purge(m, number); waits {
+				return false
+			} else if ended {
+				left -= m.sweeps.end
+			} else {
+				v.step = noStep
+			}
 		}
 	}
 	return v.step == noStep
 }
 
-// fillPair trades the first order of each side: market orders, then the book in its order.
+// firstToFill returns the order of a side that gets the next fill; 0: none can. Market orders come
+// before the book, but after the limits that are beyond their collar.
+func (v *tradingDay) firstToFill(orders *openOrders, number uint16, side Side) uint32 {
+	ladders, t := orders.Of(number), &v.fixedTerms
+	market, limit := orders.First(&ladders[levels.AtMarket+side]), orders.First(&ladders[side])
+	if limit != 0 && !orders.order(limit).crosses(v.fixed.Price) {
+		limit = 0
+	}
+	if market == 0 || !t.allows(side, v.fixed.Price) || limit != 0 && !t.allows(side, orders.order(limit).Price) {
+		return limit
+	}
+	return market
+}
+
+// fillPair trades the first order of each side. The volume falls if orders end at their limits on
+// values, and no others can take their place.
 func (m *Market) fillPair(number uint16) {
-	v, ladders := m.venue.of[number], m.orders.Of(number)
-	var pair [2]uint32
-	for side := range pair {
-		if pair[side] = m.orders.First(&ladders[levels.AtMarket+side]); pair[side] == 0 {
-			pair[side] = m.orders.First(&ladders[side])
+	v := m.venue.of[number]
+	pair := [2]uint32{v.firstToFill(&m.orders, number, Buy), v.firstToFill(&m.orders, number, Sell)}
+	if pair[Buy] == 0 || pair[Sell] == 0 {
+		if !m.rules.bounded() {
+			panic("book: invariant violated: an auction has fewer orders than its volume needs")
 		}
+		if v.fixed.Volume, v.left = v.fixed.Volume-v.left, 0; v.fixed.Volume == 0 {
+			v.fixed = auction.Result{}
+		}
+		return
 	}
 	buy, sell := m.order(pair[Buy]), m.order(pair[Sell])
-	qty := uint32(min(int64(min(buy.Open, sell.Open)), v.left))
+	qty := lotsInAuction(m, pair, v.fixed.Price, uint32(min(int64(min(buy.Open, sell.Open)), v.left)))
 	if qty == 0 {
-		panic("book: invariant violated: an auction has fewer orders than its volume needs")
+		return
 	}
 	v.left -= int64(qty)
 	m.countTrade(buy, sell, v.fixed.Price, qty, v.cross())
@@ -177,7 +231,10 @@ func (m *Market) endFills(number uint16) {
 	v := m.venue.of[number]
 	m.counters.match++
 	m.auctionEvent(Uncrossed, feedCross, number, v.fixed).Match = m.counters.match
-	v.step = releasing
+	if v.step = releasing; v.fixed.Volume > 0 && v.fixedTerms != (fixedTerms{}) {
+		m.venue.keepPrint(crossPrint{after: v.fixedTerms.lastMatch, before: m.counters.match, match: m.counters.match,
+			price: v.fixed.Price, volume: v.fixed.Volume, instrument: number, code: v.cross()})
+	}
 	for side := range v.spent {
 		if v.spent[side] != 0 {
 			v.spent[side] = 0
@@ -196,12 +253,13 @@ func (m *Market) endFills(number uint16) {
 func (m *Market) releaseNext(number uint16) {
 	v, slot := m.venue.of[number], m.orders.firstHeld(number, levels.AtMarket)
 	switch o := m.order(slot); {
-	case slot != 0 && o.typ() == MarketToLimit && v.fixed.Price != 0 && !forAuction(o.tif()):
+	case slot != 0 && o.typ() == MarketToLimit && v.fixed.Price != 0 && !forAuction(o.tif()) &&
+		v.fixedTerms.allows(o.side(), v.fixed.Price):
 		m.release(slot, v.fixed.Price)
 	case slot != 0:
-		m.end(slot, AuctionEnded, nil)
+		m.end(slot, v.endReason(m.rules), nil)
 	default:
-		s := sweep{whose: ofAuction, instrument: number, why: AuctionEnded}
+		s := sweep{whose: ofAuction, instrument: number, why: v.endReason(m.rules)}
 		if v.step = clearing; v.next == PhaseClosed {
 			s.whose = ofClose
 		}
@@ -221,11 +279,13 @@ func (t *sweeps) clears(number uint16) bool {
 	return false
 }
 
-// beginNextPhase ends the freeze. After a halt during the fills, another call comes first.
+// beginNextPhase ends the freeze. Another call comes first after a halt during the fills, or if
+// orders that ended at their limits have left the book crossed.
 func (m *Market) beginNextPhase(number uint16) {
 	v := m.venue.of[number]
 	v.step, v.fixed, v.indicated, v.indicatedAt, v.changed = noStep, auction.Result{}, auction.Result{}, 0, 0
-	if v.next == PhaseContinuous && !m.live(number) {
+	v.fixedTerms = fixedTerms{}
+	if v.next == PhaseContinuous && (!m.live(number) || m.rules.bounded() && m.auctionPrice(number).Volume > 0) {
 		m.beginCall(number, PhaseIntradayCall, max(m.counters.time, 1))
 		return
 	}

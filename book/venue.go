@@ -18,6 +18,7 @@ type venue struct {
 	// working are the instruments whose step is not noStep. The first one gets the next piece.
 	working []uint16
 	trades  trades.Store
+	prints  []crossPrint // of the day's auctions, the oldest first
 	// breached is the value of the limit that has refused the command.
 	breached int64
 	// curves is memory for the price of an auction.
@@ -28,9 +29,10 @@ type venue struct {
 type tradingDay struct {
 	callState
 	InstrumentLimits
-	calendar  string
-	positions risk.Positions
-	backlog   backlog
+	calendar   string
+	positions  risk.Positions
+	backlog    backlog
+	fixedTerms fixedTerms
 	// deferred is a change of phase that waits for the end of the step, or of the backlog.
 	deferred phaseChange
 	// limited reports whether InstrumentLimits has a value. postOnly, auctionOnly and allOrNone
@@ -84,6 +86,7 @@ func (m *Market) renewVenue() {
 	}
 	endLogDay(m)
 	m.capture.endDay(m.tradeLog(), m.counters.trades)
+	m.venue.prints = nil
 	m.venue.trades.NewDay(m.counters.match)
 	for number := 1; number < len(m.venue.of); number++ {
 		v := m.venue.of[number]

@@ -78,3 +78,17 @@ func (p phasePoint) command(instrument uint16) Command {
 func (c *Command) phasePoint() phasePoint {
 	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose}
 }
+
+// holdsCalls is the Code of the Tick of HoldCalls, and finishesClose that of the CallTimer of
+// FinishClose.
+const holdsCalls, finishesClose = 'R', 'F'
+
+// HoldCalls returns the command after which no call ends by itself before a time, ns since the Unix
+// epoch. A leader proposes it after an outage, from IsolationBehaviour on.
+func HoldCalls(until int64) Command { return Command{Kind: Tick, Code: holdsCalls, Expire: until} }
+
+// FinishClose returns the command that ends an instrument's closing call without a further
+// extension. A leader proposes it before the next day, from IsolationBehaviour on.
+func FinishClose(instrument uint16) Command {
+	return Command{Kind: CallTimer, Code: finishesClose, Instrument: instrument}
+}

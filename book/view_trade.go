@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"encoding/binary"
 	"iter"
 
@@ -138,3 +139,9 @@ func (e *Event) TradeReport() (t TradeReport, total int64, last bool) {
 			Fee: e.Fee, Cancel: e.TIF&1 != 0, Resting: e.TIF&2 != 0, Details: unpackDetails(e.RefTag, e.RefMsgType)},
 		e.LastQty, e.Resting
 }
+
+func (e *Event) setTradeTime(at int64) { e.LastPrice = at }
+
+// TradeTime returns the time that gives an event with the Code CaptureReports its trade date. For a
+// cancel or a correction that is the time of the first trade.
+func (e *Event) TradeTime() int64 { return cmp.Or(e.LastPrice, e.Notional) }

@@ -55,7 +55,7 @@ func cancelReason(r book.Reason) CancelReason {
 	case book.NoReason, book.UserRequest:
 		return CanceledByUser
 	case book.ImmediateOrCancelRest, book.NotFillable, book.MinimumNotMet, book.NoLiquidity, book.BudgetNotMet,
-		book.AuctionEnded, book.TooManyFills:
+		book.AuctionEnded, book.NoAuction, book.TooManyFills:
 		return CanceledImmediate
 	case book.OutsideCollar:
 		return CanceledCollar

@@ -2,7 +2,10 @@
 // orders: prices are ticks and quantities are lots.
 package auction
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // Level is the quantity of all orders of one side at one limit.
 type Level struct{ Price, Qty int64 }
@@ -11,6 +14,22 @@ type Level struct{ Price, Qty int64 }
 type Side struct {
 	Market int64
 	Limits []Level
+}
+
+// AtLimit returns the side with its market orders as orders with a limit. It may change Limits.
+func (s Side) AtLimit(price int64, buys bool) Side {
+	at := 0
+	for at < len(s.Limits) && s.Limits[at].Price != price && s.Limits[at].Price > price == buys {
+		at++
+	}
+	switch {
+	case s.Market == 0:
+	case at < len(s.Limits) && s.Limits[at].Price == price:
+		s.Limits[at].Qty += s.Market
+	default:
+		s.Limits = slices.Insert(s.Limits, at, Level{price, s.Market})
+	}
+	return Side{Limits: s.Limits}
 }
 
 // Result is what would trade. Surplus is the buys less the sells at the Price. All is 0 if nothing

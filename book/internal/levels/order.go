@@ -67,6 +67,14 @@ type Terms struct {
 	Details      uint32 // number of what its owner said besides, 0: nothing
 	// Prevented is how many lots self-trade prevention has taken off an order of OUCH.
 	Prevented uint32
+	// Valued is the least price, in units, at which the order counts as open value. Snapshots and
+	// hashes have it only if it is not 0.
+	Valued uint32
+}
+
+// TermsOf is Terms for an order of the store that is known by its address.
+func (s *Store) TermsOf(o *Order) *Terms {
+	return &s.terms[(uintptr(unsafe.Pointer(o))-uintptr(unsafe.Pointer(&s.orders[0])))/unsafe.Sizeof(*o)]
 }
 
 // Take gives a slot for an order that comes in, and the order its id. Its other fields may have any

@@ -11,8 +11,11 @@ import (
 // What an order without terms takes in a snapshot, and what its terms take.
 const (
 	StoredBytes      = int64(unsafe.Sizeof(Core{})) + clientid.Len + 1 + 8 + 4
-	StoredTermsBytes = 7 * 8
+	StoredTermsBytes = 7*8 + 4
 )
+
+// withValued is a bit of an order's stored ladder: its terms end with Valued.
+const withValued = 1 << 7
 
 // namedAtOnce is how many restored orders join their chains together.
 const namedAtOnce = 64
@@ -52,6 +55,9 @@ func (s *Store) CodeFeeBounds(c *state.Codec, most int32) {
 func codeOrder(c *state.Codec, o *Order, t *Terms, ladder *uint8, stamp *uint64, number *uint32) {
 	state.Value(c, &o.Core)
 	state.Value(c, &o.Name)
+	if o.Marks&HasTerms != 0 && t.Valued != 0 {
+		*ladder |= withValued
+	}
 	if c.Format >= 2 {
 		state.Value(c, ladder)
 		state.Value(c, stamp)
@@ -77,6 +83,10 @@ func codeOrder(c *state.Codec, o *Order, t *Terms, ladder *uint8, stamp *uint64,
 	state.Value(c, &t.ToldPrice)
 	state.Value(c, &t.Details)
 	state.Value(c, &t.Prevented)
+	if *ladder&withValued != 0 {
+		*ladder &^= withValued
+		state.Value(c, &t.Valued)
+	}
 }
 
 func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
@@ -139,6 +149,9 @@ func (s *Store) Hash(h uint64, ids *clientid.Store, stop func() bool) (hash uint
 					}
 					if ids != nil && t.Prevented != 0 {
 						h = state.HashWords(h, uint64(t.Prevented))
+					}
+					if ids != nil && t.Valued != 0 {
+						h = state.HashWords(h, uint64(t.Valued)<<32)
 					}
 				}
 				if ids != nil && o.FeeBound != 0 {

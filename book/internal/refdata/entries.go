@@ -22,6 +22,8 @@ type Entry struct {
 	Before Statistics
 	// MinValue is from version 14 of the rules, and has a section of its own.
 	MinValue int64
+	// Set has a section of its own in snapshots.
+	Set SetPrice
 }
 
 // EntryNumbers are in snapshots as they lie in memory.

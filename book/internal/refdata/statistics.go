@@ -35,15 +35,36 @@ func (l *Listed) Traded(price int64, qty uint32) {
 // NewDay forgets all but the last trade of each instrument.
 func (d *Data) NewDay() {
 	for i := range d.Instruments {
+		if set := &d.Entries[i].Set; d.PriceIsSet(uint16(i)) {
+			set.Trades = 0
+		} else {
+			*set = SetPrice{}
+		}
 		for _, s := range [...]*Statistics{&d.Instruments[i].Day, &d.Entries[i].Before} {
 			*s = Statistics{Last: s.Last, LastQty: s.LastQty}
 		}
 	}
 }
 
-// LastPrice is the price of an instrument's last trade, in units and not in ticks; 0: none. That
-// trade may be of an earlier revision, and off the tick.
+// SetPrice says when an operator has set an instrument's reference price: after the match number
+// Match, and after so many of the day's Trades that stand.
+type SetPrice struct {
+	Given         bool
+	Match, Trades uint64
+}
+
+// PriceIsSet reports whether an operator has set the reference price, and no later trade stands.
+func (d *Data) PriceIsSet(number uint16) bool {
+	e := &d.Entries[number]
+	return e.Set.Given && e.Set.Trades == e.Before.Trades+d.Instruments[number].Day.Trades
+}
+
+// LastPrice is the price of an instrument's last trade, in units and not in ticks; 0: none, or
+// PriceIsSet. That trade may be of an earlier revision, and off the tick.
 func (d *Data) LastPrice(number uint16) int64 {
+	if d.PriceIsSet(number) {
+		return 0
+	}
 	return cmp.Or(d.Instruments[number].Day.Last*d.Instruments[number].Tick, d.Entries[number].Before.Last)
 }
 

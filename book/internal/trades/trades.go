@@ -63,14 +63,16 @@ type Prices struct {
 	Open, High, Low, Last, LastQty int64
 }
 
-func (p *Prices) add(t *Trade) {
-	if t.Cancelled != 0 || t.Match <= p.Through {
+// sum adds what stands in a trade's place.
+func (s *Store) sum(p *Prices, t *Trade) {
+	price, qty := s.Standing(t)
+	if qty == 0 || t.Match <= p.Through {
 		return
 	}
 	if p.Open == 0 {
-		p.Open, p.High, p.Low = t.Price, t.Price, t.Price
+		p.Open, p.High, p.Low = price, price, price
 	}
-	*p = Prices{t.Match, p.Open, max(p.High, t.Price), min(p.Low, t.Price), t.Price, int64(t.Qty)}
+	*p = Prices{t.Match, p.Open, max(p.High, price), min(p.Low, price), price, qty}
 }
 
 // Adjustment is what cancels and corrections have changed of the fills of an order that had ended.
@@ -89,11 +91,16 @@ type Store struct {
 	Adjustments []Adjustment
 	count       uint64 // of the day's trades
 	chunks      [Kept / chunkLen]*[chunkLen]Trade
+	changes     []Change
+	// changeOf has the index of a chain's newest change by its first match number, and of each
+	// correction by its own. It is derived.
+	changeOf map[uint64]int
 }
 
 // NewDay forgets all trades.
 func (s *Store) NewDay(lastMatch uint64) {
 	s.Before, s.count, s.Cancels, s.Adjustments = lastMatch, 0, nil, nil
+	s.changes, s.changeOf = nil, nil
 }
 
 // Count is how many trades the day has had.
@@ -113,7 +120,7 @@ func (s *Store) Next() *Trade {
 	}
 	t := s.place(s.count)
 	if s.count++; s.count > Kept {
-		s.Older[t.Instrument].add(t)
+		s.sum(&s.Older[t.Instrument], t)
 	}
 	return t
 }
@@ -141,7 +148,7 @@ func (s *Store) PricesOf(instrument uint16) Prices {
 	p := s.Older[instrument]
 	for i := range s.Len() {
 		if t := s.At(i); t.Instrument == instrument {
-			p.add(t)
+			s.sum(&p, t)
 		}
 	}
 	return p

@@ -1,0 +1,286 @@
+package book
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// The naive market's rules for where features meet, from docs/book.md: the last price, void orders,
+// the limits on values, and the end of a day's close. They hold while naiveWork.on.
+
+// lastPrice is 0 while a reference price stands in its place.
+func (n *naive) lastPrice(i uint16) int64 {
+	if n.listings[i].setHolds {
+		return 0
+	}
+	return n.last[i]
+}
+
+func (n *naive) changeReferencePrice(i uint16, price int64) {
+	l := &n.listings[i]
+	was, complete := l.listed, l.complete
+	if l.listed, l.complete = price, true; !complete || was == price || !n.work.on {
+		return
+	}
+	n.flow.saw("the reference price is changed")
+	if l.set, l.setHolds, l.setAfter = price != 0, price != 0, n.lastMatch; l.set {
+		l.static = 0
+	} else if l.static == 0 {
+		l.static = n.last[i]
+	}
+}
+
+// standing lists the day's trades that stand, by the time of their first trades.
+func (n *naive) standing(i uint16) []*naiveTrade {
+	return slices.DeleteFunc(slices.Clone(n.day[i]), func(t *naiveTrade) bool { return t.cancelled })
+}
+
+// recount works the last price and the static corridor out again.
+func (n *naive) recount(i uint16, static bool) {
+	l := &n.listings[i]
+	n.last[i], n.lastQty[i], l.setHolds = n.closes[i].price, n.closes[i].qty, l.set
+	if static {
+		if l.static = n.closes[i].price; l.set {
+			l.static = 0
+		}
+	}
+	for _, t := range n.standing(i) {
+		if n.last[i], n.lastQty[i] = t.price, t.qty; l.set && t.place <= l.setAfter {
+			continue
+		}
+		if l.setHolds = false; static && t.inAuction {
+			l.static = t.price
+		}
+	}
+}
+
+// reprint takes a cancelled trade off its auction's print.
+func (n *naive) reprint(i uint16, t *naiveTrade) {
+	if p := t.print; p != nil {
+		n.flow.saw("an auction is printed again")
+		e := n.auctionEvent(Reprinted, 'B', i, Indication{Price: t.price, Volume: p.volume})
+		e.Code, e.Match = p.code, p.match
+		n.lastMatch++
+		p.match, p.volume = n.lastMatch, p.volume-t.qty
+		e = n.auctionEvent(Reprinted, 'Q', i, Indication{Price: t.price, Volume: p.volume})
+		e.Code, e.Match = p.code, p.match
+	}
+}
+
+type naivePrint struct {
+	match  uint64
+	volume int64
+	code   byte
+}
+
+// startsFrom notes that a trailing stop starts from its present stop price.
+func (n *naive) startsFrom(o *naiveOrder) {
+	o.floor, o.fromLast, o.since = o.StopPrice, false, n.lastMatch
+}
+
+// retrail plays the trades that stand to each trailing stop again.
+func (n *naive) retrail(i uint16) {
+	l := &n.listings[i]
+	stops := n.in(i, func(o *naiveOrder) bool { return o.waits && o.trails() })
+	slices.SortFunc(stops, func(a, b *naiveOrder) int { return cmp.Compare(a.id, b.id) })
+	for _, o := range stops {
+		start, at, later := n.closes[i].price, uint64(0), []int64{}
+		for _, t := range n.standing(i) {
+			if t.place <= o.since {
+				start, at = t.price, t.place
+			} else {
+				later = append(later, t.price+o.sign()*o.Trail)
+			}
+		}
+		if l.set && at <= l.setAfter && l.setAfter <= o.since {
+			start = 0
+		}
+		if start = cmp.Or(start, l.listed); !o.fromLast {
+			later = append(later, o.floor)
+		} else if start != 0 {
+			later = append(later, start+o.sign()*o.Trail)
+		}
+		if len(later) == 0 {
+			continue
+		}
+		moved := *o
+		if moved.StopPrice = slices.Max(later); o.Side == Buy {
+			moved.StopPrice = slices.Min(later)
+		}
+		if o.Type == TrailingStopLimit {
+			moved.Price = min(max(o.Price+moved.StopPrice-o.StopPrice, 1), n.maxPrice)
+		}
+		switch {
+		case moved.StopPrice == o.StopPrice || n.sweepOf(o) != nil:
+		case o.Side == Buy && moved.StopPrice > o.StopPrice && n.firmOf(o).funded && !n.covered(&moved, o):
+			n.takenOut(o, InsufficientFunds)
+		default:
+			n.flow.saw("a trade cancel moves a trailing stop")
+			o.StopPrice, o.Price, o.place = moved.StopPrice, moved.Price, n.place()
+		}
+	}
+}
+
+// void tells whether an open order has expired, or the exchange is ending it.
+func (n *naive) void(o *naiveOrder) bool {
+	return n.work.on && (o.Expire != 0 && o.Expire <= n.time || slices.ContainsFunc(n.pieces.sweeps,
+		func(s *naiveSweep) bool { return s.why != UserRequest && o.id <= s.last && s.means(o) }))
+}
+
+// purge takes the next step before an auction, and tells whether it has to wait.
+func (n *naive) purge(i uint16) (steps int, waits bool) {
+	if open := len(n.orders); slices.ContainsFunc(n.orders, func(o *naiveOrder) bool { return o.Expire != 0 && o.Expire <= n.time }) {
+		n.expire(1)
+		return 1, len(n.orders) == open
+	}
+	waits = slices.ContainsFunc(n.pieces.sweeps, func(s *naiveSweep) bool {
+		return s.why != UserRequest && cmp.Or(s.instrument, s.only, i) == i
+	})
+	if waits {
+		n.flow.saw("an auction waits for void orders")
+	} else {
+		n.listings[i].work = ""
+	}
+	return 0, waits
+}
+
+// finishClose ends a closing call for good.
+func (n *naive) finishClose(i uint16) {
+	l := &n.listings[i]
+	if !n.work.on || l.phase != PhaseClosingCall || !n.finishWork(i, PhaseClosed, true) {
+		return
+	}
+	n.flow.saw("a close is finished")
+	l.deferred = phaseChange{}
+	if r := n.auctionPrice(i); n.time < n.heldUntil || r.Volume > 0 && !around(n.reference(i), l.WideCorridor, 0).has(r.Price) {
+		n.leave(i, PhaseClosed, "releasing", Indication{})
+	} else {
+		n.endCall(i, PhaseClosed, true)
+	}
+}
+
+// joinCall keeps a triggered stop that a call has interrupted.
+func (n *naive) joinCall(o *naiveOrder) {
+	n.flow.saw("a triggered stop joins a call")
+	if o.Side == Sell || !n.firmOf(o).funded {
+		n.collect(o)
+	} else if o.waits = true; n.covered(o, nil) {
+		n.wait(o)
+	} else {
+		n.gone(o, InsufficientFunds)
+	}
+}
+
+// valuedAt is the price at which an order counts when it is entered or replaced.
+func (n *naive) valuedAt(o *naiveOrder) int64 {
+	own, reference := cmp.Or(o.Price, min(max(o.StopPrice, 0), n.maxPrice)), n.reference(o.Instrument)
+	switch bid := n.bestKnown(o.Instrument, Buy); {
+	case !n.work.on:
+	case o.waits && o.Side == Sell:
+		return max(cmp.Or(own, n.likelyPrice(o)), min(o.StopPrice, n.maxPrice))
+	case o.waits && o.Price == 0:
+		return max(own, reference)
+	case o.Side == Sell && o.Price != 0 && n.collects(o):
+		return max(own, n.likelyPrice(o))
+	case o.Side == Sell && o.Price != 0 && bid >= own:
+		return max(bid, reference)
+	}
+	return cmp.Or(own, n.likelyPrice(o))
+}
+
+// entryValue is the value of so many shares of an order that is entered or replaced.
+func (n *naive) entryValue(o *naiveOrder, qty int64) int64 {
+	switch {
+	case o.Type == Budget && o.Side == Sell && n.work.on:
+		return max(o.Price, n.likelyPrice(o)*qty) * naiveTick
+	case o.Type == Budget:
+		return o.Price * naiveTick
+	}
+	return n.valuedAt(o) * qty * naiveTick
+}
+
+func (n *naive) keepValuation(o *naiveOrder) {
+	f, own := n.firmOf(o), cmp.Or(o.Price, min(max(o.StopPrice, 0), n.maxPrice))
+	if o.valued = 0; (f.MaxOpenValue != 0 || f.MaxDayValue != 0) && (o.waits || n.collects(o)) && own != 0 && n.valuedAt(o) > own {
+		o.valued = n.valuedAt(o)
+	}
+}
+
+// valueFault is the limit that an order would pass if so many of its shares traded for a sum of
+// ticks, and its remainder at its limit. shared: the other order of the trade is of the same firm.
+func (n *naive) valueFault(o *naiveOrder, qty, sum int64, shared bool) Reason {
+	limit, l, f := int64(0), &n.listings[o.Instrument], n.firmOf(o)
+	if o.canRest() {
+		limit = o.Price
+	}
+	excess := sum - qty*limit
+	if !n.work.on || n.dry || qty != 0 && excess <= 0 || qty == 0 && !o.canRest() {
+		return NoReason
+	}
+	used := n.usedBy(o, o)
+	day := max(f.MaxDayValue-plus(used.traded, used.open), 0)/naiveTick - o.open()*limit
+	if shared {
+		day /= 2
+	}
+	switch {
+	case l.MaxValue != 0 && excess > l.MaxValue/naiveTick-o.notional-o.open()*limit:
+		n.breached = l.MaxValue
+		return AboveMaxValue
+	case f.MaxDayValue != 0 && excess > day:
+		n.breached = f.MaxDayValue
+		return AboveMaxDayValue
+	}
+	return NoReason
+}
+
+// within returns how many of qty shares an order may trade at a price, and why not one more.
+func (n *naive) within(o *naiveOrder, price, qty int64, shared bool) (int64, Reason) {
+	if n.valueFault(o, qty, qty*price, shared) == NoReason {
+		return qty, NoReason
+	}
+	may, mayNot := int64(0), qty
+	for mayNot-may > 1 {
+		if half := (may + mayNot) / 2; n.valueFault(o, half, half*price, shared) == NoReason {
+			may = half
+		} else {
+			mayNot = half
+		}
+	}
+	return may, n.valueFault(o, mayNot, mayNot*price, shared)
+}
+
+// auctionCollar has the prices at which an auction's market orders may trade: a buy up to high, and
+// a sell down to low.
+func (n *naive) auctionCollar(i uint16) band {
+	if l := &n.listings[i]; n.work.on {
+		return around(n.reference(i), l.Collar, l.CollarTicks)
+	}
+	return band{0, math.MaxInt64}
+}
+
+func (b band) allows(side Side, price int64) bool {
+	return side == Buy && price <= b.high || side == Sell && price >= b.low
+}
+
+// auctionPrice counts the market orders at the edges of the collar, if they would pass it.
+func (n *naive) auctionPrice(i uint16) Indication {
+	r, collar := n.unboundedPrice(i), n.auctionCollar(i)
+	markets := n.in(i, func(o *naiveOrder) bool { return o.held == atMarket })
+	if r.Volume == 0 || !slices.ContainsFunc(markets, func(o *naiveOrder) bool { return !collar.allows(o.Side, r.Price) }) {
+		return r
+	}
+	n.flow.saw("market orders count at the collar")
+	for _, o := range markets {
+		was := *o
+		defer func() { *o = was }()
+		o.held, o.Type, o.Price = 0, Limit, [...]int64{Buy: min(collar.high, n.maxPrice), Sell: max(collar.low, 1)}[o.Side]
+	}
+	return n.unboundedPrice(i)
+}
+
+// limitsValues tells whether a limit on values may end an order in an instrument's auction.
+func (n *naive) limitsValues(i uint16) bool {
+	return n.work.on && (n.listings[i].MaxValue != 0 ||
+		slices.ContainsFunc(n.accounts[:], func(f naiveFirm) bool { return f.MaxDayValue != 0 }))
+}

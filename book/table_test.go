@@ -1,0 +1,293 @@
+package book
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// The tests of this file play every cell of the two tables in docs/book.md.
+
+// tableOrder is a row: a buy in the words of a story, with P for its limit and LIFE for its time in
+// force. It is open in a phase, or while its instrument is "busy".
+type tableOrder struct{ terms, openIn string }
+
+var tableOrders = map[string]tableOrder{
+	"limit":               {"P LIFE", "continuous"},
+	"day order":           {"P", "continuous"},
+	"iceberg":             {"P show=2 LIFE", "continuous"},
+	"hidden":              {"P hidden LIFE", "continuous"},
+	"market":              {"market LIFE", "intraday"},
+	"market-to-limit":     {"best LIFE", "intraday"},
+	"stop":                {"market stop=104 LIFE", "continuous"},
+	"stop-limit":          {"P stop=104 LIFE", "continuous"},
+	"trailing stop":       {"market trail=4 LIFE", "continuous"},
+	"trailing stop-limit": {"P trail=4 LIFE", "continuous"},
+	"post-only":           {"P post LIFE", "continuous"},
+	"all-or-none":         {"P aon LIFE", "continuous"},
+	"minimum quantity":    {"P min=2 LIFE", "continuous"},
+	"immediate-or-cancel": {"P ioc", "busy"},
+	"fill-or-kill":        {"P fok", "busy"},
+	"budget":              {"market budget=9000 fok", "busy"},
+	"on-open":             {"P on-open", "opening"},
+	"on-reopen":           {"P on-reopen", "intraday"},
+	"on-close":            {"P on-close", "continuous"},
+}
+
+// playTable calls play for each cell of the table with a first heading.
+func playTable(t *testing.T, first string, play func(t *testing.T, o tableOrder, column string) string) {
+	page, err := os.ReadFile("../docs/book.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(page), "\n| "+first+" | ")
+	table, _, _ = strings.Cut(table, "\n\n")
+	lines := strings.Split(table, "\n")
+	cells := func(line string) []string { return strings.Split(strings.Trim(line, "| "), " | ") }
+	if len(lines)-2 != len(tableOrders) {
+		t.Fatalf("the table %q has %d rows, and there are %d kinds of order", first, len(lines)-2, len(tableOrders))
+	}
+	for _, line := range lines[2:] {
+		row := cells(line)
+		for i, column := range cells(lines[0]) {
+			if got := play(t, tableOrders[row[0]], column); got != row[i+1] {
+				t.Errorf("%s, %s: the page says %q, and the book does %q", row[0], column, row[i+1], got)
+			}
+		}
+	}
+}
+
+// cell is a market with one trade at 100, in which A sends the order x, and B all others.
+type cell struct {
+	*story
+	ids    int
+	events []Event // about x
+}
+
+func newCell(t *testing.T) *cell {
+	c := &cell{story: venueStory(t, 64)}
+	c.do("behaviour 14")
+	c.trade(100)
+	return c
+}
+
+func (c *cell) do(lines ...string) (all []Event) {
+	all = c.say(lines...)
+	for _, e := range all {
+		if e.ClientID == name("x") {
+			c.events = append(c.events, e)
+		}
+	}
+	return all
+}
+
+func (c *cell) other(terms string) {
+	c.ids++
+	c.do(fmt.Sprintf("B enter o%d %s", c.ids, terms))
+}
+
+func (c *cell) trade(price int) {
+	c.other(fmt.Sprint("sell 2@", price))
+	c.other(fmt.Sprint("buy 2@", price))
+}
+
+func (c *cell) enter(o tableOrder, price int, life string) {
+	c.do("A enter x buy 10@" + strings.NewReplacer("P", fmt.Sprint(price), "LIFE", life).Replace(o.terms))
+}
+
+// finish does all that is left to do.
+func (c *cell) finish(lines ...string) {
+	for c.do(lines...); c.m.Unfinished() != 0; {
+		c.do("tick")
+	}
+}
+
+func (c *cell) had(kind EventKind) bool {
+	return slices.ContainsFunc(c.events, func(e Event) bool { return e.Kind == kind })
+}
+
+func (c *cell) order() (RestingOrder, bool) { return c.m.OrderByClientID(1, new(name("x"))) }
+
+func TestNewOrdersInEachPhase(t *testing.T) {
+	playTable(t, "new order", func(t *testing.T, o tableOrder, phase string) string {
+		c, price := newCell(t), 101
+		switch word, _, _ := strings.Cut(phase, " "); word {
+		case "volatility":
+			c.do("rules ABC dynamic_corridor=1000")
+			c.trade(120)
+			c.do("B mass-cancel all session")
+			if is := c.m.PhaseStatus(1).Phase; is != PhaseVolatilityCall {
+				t.Fatalf("the phase is %v", is)
+			}
+		case "halted":
+			c.do("halt ABC")
+		default:
+			c.do("phase ABC " + word)
+		}
+		if strings.Contains(o.terms, "post") {
+			price = 99
+		}
+		c.other("sell 10@101 gtc")
+		if c.enter(o, price, "gtc"); c.had(Rejected) {
+			return "no"
+		} else if c.had(Filled) {
+			return "trades"
+		}
+		if phase == "closing call" {
+			c.do("phase ABC closed")
+		} else {
+			c.do("phase ABC continuous")
+		}
+		if c.had(Filled) {
+			return "auction"
+		}
+		if _, open := c.order(); !open {
+			return "ends"
+		} else if c.do("phase ABC closing", "phase ABC closed"); c.had(Filled) {
+			return "close"
+		}
+		return "waits"
+	})
+}
+
+// opened returns a market in which the order is open.
+func opened(t *testing.T, o tableOrder, life string) *cell {
+	c, price := newCell(t), 96
+	switch {
+	case o.openIn == "busy":
+		c.other("sell 10@102")
+		c.other("sell 30@100 show=1")
+		c.m.work = work{workSizes: workSizes{command: 1, saved: 1, fill: 1, atOnce: 9, retry: endless}}
+		c.other("buy 30@100")
+		price = 102
+	case strings.Contains(o.terms, "min="):
+		c.other("sell 2@96")
+	default:
+		c.do("phase ABC " + o.openIn)
+	}
+	c.enter(o, price, life)
+	if _, open := c.order(); !open {
+		t.Fatalf("%s is not open: %v", o.terms, c.events)
+	}
+	return c
+}
+
+// fate does what is left to do, and says whether the order has been ended.
+func (c *cell) fate(lines ...string) string {
+	if c.finish(lines...); c.had(Cancelled) {
+		return "ends"
+	}
+	return "stays"
+}
+
+func (c *cell) newDay() string {
+	for c.m.FeedSession() != "DAY2" {
+		c.finish("new-day DAY2")
+	}
+	return c.fate()
+}
+
+func TestOpenOrdersInEachEvent(t *testing.T) {
+	playTable(t, "open order", func(t *testing.T, o tableOrder, event string) string {
+		c, call := opened(t, o, "gtc"), "phase ABC intraday"
+		inCall := c.m.PhaseStatus(1).Phase.IsCall()
+		switch event {
+		case "halt":
+			return c.fate("halt ABC")
+		case "call":
+			if inCall {
+				call = "phase ABC closing"
+			}
+			return c.fate(call)
+		case "auction":
+			if !inCall {
+				c.do(call)
+			}
+			c.trade(100)
+			return c.fate("phase ABC continuous")
+		case "close":
+			c.do("phase ABC closing")
+			c.trade(100)
+			return c.fate("phase ABC closed")
+		case "corridor":
+			return meetCorridor(t, o)
+		case "expiry":
+			return expire(t, o)
+		case "disconnect":
+			return c.fate("A disconnect", "A cancel-session")
+		case "new day":
+			return c.newDay()
+		case "new tick":
+			misfit := opened(t, o, "gtc")
+			c.do("put instrument ABC lot=1 tick=2")
+			misfit.do("put instrument ABC lot=1 tick=7")
+			if fits, other := c.newDay(), misfit.newDay(); fits == other {
+				return fits
+			} else if fits == "stays" {
+				return "if it fits"
+			}
+		case "trade cancel":
+			return c.cancelWrongTrade(!inCall && o.openIn != "busy")
+		}
+		return "nothing known"
+	})
+}
+
+func (c *cell) cancelWrongTrade(canTrade bool) string {
+	before, _ := c.order()
+	if canTrade {
+		c.trade(98)
+	}
+	moved, _ := c.order()
+	if events := c.do(fmt.Sprint("cancel-trade ", c.m.LastMatch())); events[len(events)-1].Kind != RecordDone {
+		return "is refused"
+	}
+	if after, _ := c.order(); after != before {
+		return "changes"
+	} else if moved != before {
+		return "goes back"
+	}
+	return c.fate()
+}
+
+func expire(t *testing.T, o tableOrder) string {
+	const at = 5 * second
+	if strings.Contains(o.terms, "LIFE") {
+		return opened(t, o, fmt.Sprint("gtd=", at)).fate(fmt.Sprint("at ", at))
+	}
+	c := newCell(t)
+	with := c.command(strings.Fields("A enter x buy 10@" + strings.Replace(o.terms, "P", "96", 1)))
+	if with.Expire = at; c.apply(with)[0].Reason == UnsupportedOrder {
+		return "-"
+	}
+	return "can expire"
+}
+
+func meetCorridor(t *testing.T, o tableOrder) string {
+	c := newCell(t)
+	c.do("rules ABC dynamic_corridor=1000")
+	if strings.Contains(o.terms, " on-") { // it never comes in, so other orders meet the corridor
+		c.do("phase ABC " + o.openIn)
+		c.enter(o, 96, "")
+		c.trade(130)
+		return c.fate()
+	}
+	c.other("sell 20@130")
+	if c.enter(o, 130, "gtc"); strings.Contains(o.terms, "stop") || strings.Contains(o.terms, "trail") {
+		c.trade(104)
+	}
+	switch fate, call := c.fate(), c.m.PhaseStatus(1).Phase == PhaseVolatilityCall; {
+	case c.had(Rejected):
+		return "no"
+	case fate == "ends" && !call:
+		return "ends, no call"
+	case fate == "ends" || !call:
+		return fate
+	}
+	if c.do("phase ABC continuous"); c.had(Filled) && c.events[len(c.events)-1].Code == IntradayCross {
+		return "joins"
+	}
+	return "takes no part"
+}
