@@ -132,6 +132,7 @@ func (b *Builder) list(m *itch.Message, c *Change) error {
 
 // change applies a message about the instrument c.Book.
 func (b *Builder) change(m *itch.Message, c *Change) error {
+	broken := c.Book.Trades.brokenBefore(m)
 	switch m.Type {
 	case itch.TradingAction:
 		c.Book.setState(m)
@@ -140,7 +141,13 @@ func (b *Builder) change(m *itch.Message, c *Change) error {
 	case itch.AuctionCollar:
 		c.Book.collar = *m
 	case itch.CrossTrade:
-		c.Book.cross(m, c)
+		if broken == 0 {
+			c.Book.cross(m, c)
+		} else {
+			c.Price, c.Shares = m.Price, m.Shares
+			c.Unprinted = m.Shares == 0
+			c.Book.Trades.reprint(broken, m.Match, m.Shares)
+		}
 	case itch.AddOrder, itch.AddOrderMPID:
 		return b.add(m, c)
 	case itch.OrderExecuted, itch.ExecutedWithPrice:
@@ -155,8 +162,12 @@ func (b *Builder) change(m *itch.Message, c *Change) error {
 	case itch.Trade:
 		c.Price, c.Shares, c.Side = m.Price, m.Shares, m.Side
 		c.Book.Trades.add(Trade{Match: m.Match, Price: m.Price, Shares: m.Shares, Timestamp: m.Timestamp})
+		if broken != 0 {
+			c.Book.Trades.corrects(broken)
+		}
 	case itch.BrokenTrade:
 		c.Book.Trades.bust(m.Match)
+		c.Book.Trades.broken = brokenTrade{m.Match, m.Timestamp, m.Tracking}
 	}
 	return nil
 }

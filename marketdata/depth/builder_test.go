@@ -304,3 +304,27 @@ func TestBrokenTradesCorrectTheTotals(t *testing.T) {
 		}
 	}
 }
+
+func TestCorrectionsAndReprintsKeepTheirPlace(t *testing.T) {
+	b := listed(t)
+	for i, step := range []struct {
+		messages     []itch.Message
+		volume, last int
+	}{
+		{[]itch.Message{{Type: 'Q', Match: 3, Shares: 100, Price: 10, Code: 'O'}}, 100, 10},
+		{[]itch.Message{{Type: 'P', Match: 4, Shares: 5, Price: 12, Side: 'B'}}, 105, 12},
+		{[]itch.Message{{Type: 'B', Match: 1}, {Type: 'P', Match: 5, Shares: 40, Price: 9, Side: 'B'},
+			{Type: 'B', Match: 3}, {Type: 'Q', Match: 6, Shares: 30, Price: 10, Code: 'O'}}, 75, 12},
+		{[]itch.Message{{Type: 'B', Match: 4}}, 70, 10},
+		{[]itch.Message{{Type: 'B', Match: 2}, {Type: 'B', Match: 6}, {Type: 'Q', Match: 7, Price: 10, Code: 'O'}}, 40, 9},
+	} {
+		var trades *Trades
+		for _, m := range step.messages {
+			m.Locate, m.Stock, m.Tracking = 1, abc, uint16(i)
+			trades = &apply(t, b, m).Book.Trades
+		}
+		if last, _ := trades.LastPrice(); int(trades.Volume) != step.volume || int(last) != step.last {
+			t.Errorf("step %d: a volume of %d, and the last price %d", i, trades.Volume, last)
+		}
+	}
+}

@@ -1,6 +1,10 @@
 package depth
 
-import "cmp"
+import (
+	"cmp"
+
+	"exchange/marketdata/itch"
+)
 
 // Trade is one execution, or a whole auction.
 type Trade struct {
@@ -22,8 +26,8 @@ type Trade struct {
 const TradesKept = 64
 
 // Trades holds a book's last trades and its totals of the day. A Broken Trade has only a match
-// number, so it corrects the totals only if that trade is still remembered. Of a fill of an auction
-// the feed tells only the shares that were shown.
+// number, so it corrects the totals only if that trade is still remembered. An auction that is
+// printed again keeps its place and its first match number.
 type Trades struct {
 	// Count of the trades that count in the volume, Volume in shares, and their highest and lowest
 	// price.
@@ -35,6 +39,67 @@ type Trades struct {
 	// olderHigh and olderLow are of the trades that are no longer remembered.
 	olderHigh, olderLow uint32
 	fills               [TradesKept]fill // by match number
+	// aliases has a second match number for some of last: for a correction that of the first trade,
+	// and for an auction that of its newest print.
+	aliases [TradesKept]uint64
+	broken  brokenTrade
+}
+
+// brokenTrade is the book's last message, if that was a Broken Trade.
+type brokenTrade struct {
+	match, timestamp uint64
+	tracking         uint16
+}
+
+// brokenBefore takes each message about the book. It returns the match number that the message
+// before has broken, if both are of one command; 0: none.
+func (t *Trades) brokenBefore(m *itch.Message) (match uint64) {
+	if t.broken.match == 0 {
+		return 0
+	}
+	if t.broken.timestamp == m.Timestamp && t.broken.tracking == m.Tracking {
+		match = t.broken.match
+	}
+	t.broken = brokenTrade{}
+	return match
+}
+
+// corrects notes that the latest trade corrects a broken one.
+func (t *Trades) corrects(match uint64) {
+	for i := range t.last {
+		if t.last[i].Match == match {
+			match = t.placeOf(i)
+		}
+	}
+	t.aliases[(t.seen-1)%TradesKept] = match
+}
+
+// placeOf returns the match number by which last[i] counts for the last price.
+func (t *Trades) placeOf(i int) uint64 {
+	if t.last[i].Auction {
+		return t.last[i].Match
+	}
+	return cmp.Or(t.aliases[i], t.last[i].Match)
+}
+
+// printOf returns the index of the auction whose print has a match number; -1: none is remembered.
+func (t *Trades) printOf(match uint64) int {
+	for i := range t.last {
+		if t.last[i].Auction && cmp.Or(t.aliases[i], t.last[i].Match) == match {
+			return i
+		}
+	}
+	return -1
+}
+
+// reprint gives the auction whose print was broken the shares that are left of it.
+func (t *Trades) reprint(broken, match, shares uint64) {
+	if i := t.printOf(broken); i >= 0 && shares > 0 {
+		a := &t.last[i]
+		a.Broken, a.Shares, t.aliases[i] = false, shares, match
+		t.Count, t.Volume = t.Count+1, t.Volume+shares
+		t.High, t.Low = widen(t.High, t.Low, a)
+	}
 }
 
 // fill is a trade within an auction, with the larger of the shares that its two orders showed.
@@ -48,19 +113,28 @@ func (t *Trades) Last(i int) (Trade, bool) {
 	return t.last[(t.seen-1-uint64(i))%TradesKept], true
 }
 
-// LastPrice gives the price of the latest trade that is not broken; false: none is remembered.
-func (t *Trades) LastPrice() (uint32, bool) {
-	for i := 0; ; i++ {
-		if trade, ok := t.Last(i); !trade.Broken {
-			return trade.Price, ok
+// LastPrice gives the price of the latest trade that is not broken; false: none is remembered. A
+// correction counts at the time of the trade that it corrects.
+func (t *Trades) LastPrice() (price uint32, ok bool) {
+	latest := uint64(0)
+	for back := range min(t.seen, TradesKept) {
+		i := int((t.seen - 1 - back) % TradesKept)
+		if trade, place := &t.last[i], t.placeOf(i); !trade.Broken {
+			if !ok || place > latest {
+				price, ok, latest = trade.Price, true, place
+			}
+			if place == trade.Match {
+				break
+			}
 		}
 	}
+	return price, ok
 }
 
 func (t *Trades) add(trade Trade) {
 	place := &t.last[t.seen%TradesKept]
 	t.olderHigh, t.olderLow = widen(t.olderHigh, t.olderLow, place)
-	*place = trade
+	*place, t.aliases[t.seen%TradesKept] = trade, 0
 	t.seen++
 	t.Count++
 	t.Volume += trade.Shares
@@ -88,6 +162,9 @@ func (t *Trades) bust(match uint64) {
 		if c := &t.last[i]; c.Match >= match && (b == nil || c.Match < b.Match) {
 			b = c
 		}
+	}
+	if i := t.printOf(match); i >= 0 {
+		b, match = &t.last[i], t.last[i].Match
 	}
 	if b == nil || b.Broken || b.Shares == 0 {
 		return

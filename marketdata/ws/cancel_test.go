@@ -33,7 +33,7 @@ func reloaded(t *testing.T, f *Figures) *Figures {
 // the engine's book, and trades and candles are those of the engine's trades that are left.
 func TestADayWithAuctionsAndCancelledTrades(t *testing.T) {
 	v, random := openVenue(), rand.New(rand.NewPCG(2, 13))
-	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.VenueBehaviour})
+	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.IsolationBehaviour})
 	v.figures.LogTrades()
 	m, f := v.newMarket(1<<12), flow{random: random}
 	v.pump(t, m)
@@ -90,6 +90,29 @@ func TestADayWithAuctionsAndCancelledTrades(t *testing.T) {
 	}
 	if !bytes.Equal(encoded(t, m.Figures()), encoded(t, &v.figures)) {
 		t.Error("the figures of the events and those of the feed differ")
+	}
+}
+
+func TestACorrectionKeepsThePlaceOfItsTrade(t *testing.T) {
+	v := openVenue()
+	v.apply(book.Command{Kind: book.RaiseBehaviour, Code: book.IsolationBehaviour})
+	m := v.newMarket(1 << 8)
+	for i, ticks := range []int64{1000, 1000, 1100, 1100, 1200, 1200} {
+		v.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: 1, InSeq: uint64(2 + i), Instrument: 1,
+			Side: book.Side(i % 2), Price: ticks, Qty: 5, ClientID: book.ClientID{byte('a' + i)}})
+	}
+	for _, step := range []struct {
+		book.TradeCancel
+		last uint32
+	}{{book.TradeCancel{Match: 1, Price: 90_000}, 120_000}, {book.TradeCancel{Match: 3, Price: 130_000}, 130_000},
+		{book.TradeCancel{Match: 4, Qty: 1}, 130_000}, {book.TradeCancel{Match: 5}, 110_000}, {book.TradeCancel{Match: 2}, 90_000}} {
+		v.record(t, step.TradeCancel)
+		v.pump(t, m)
+		p, stored := m.Products()[0], reloaded(t, func() *Figures { f := v.figures.Clone(); f.LogTrades(); return f }())
+		got := []uint32{p.trade.Price, p.Candles(nil, 60, 0, 1<<40)[0].Close, stored.own(1).lastTrade().Price}
+		if slices.Min(got) != step.last || slices.Max(got) != step.last {
+			t.Errorf("%+v: the ticker, the close and the stored price are %v", step, got)
+		}
 	}
 }
 

@@ -1,6 +1,9 @@
 package ws
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 const (
 	// CandleMinutes is how many minutes with trades of each product are kept, longCandles
@@ -28,7 +31,14 @@ type Trade struct {
 	Time     int64 // ns since the Unix epoch
 	// Auction: ID is the match number of the Cross Trade, and Maker is B.
 	Auction bool
+	// first is the id of the trade in whose place a correction counts for the last price; else 0.
+	first uint64
 }
+
+func (t *Trade) place() uint64 { return cmp.Or(t.first, t.ID) }
+
+// makerWord is Maker as it is stored. first follows it, which older programs do not read.
+func (t *Trade) makerWord() int64 { return int64(t.first<<8) | int64(t.Maker) }
 
 // minute is the start of the trade's minute, seconds since the Unix epoch.
 func (t *Trade) minute() int64 { return t.Time / nanosPerMinute * 60 }
@@ -66,10 +76,13 @@ func (p *Product) Candles(dst []Candle, granularity, start, end int64) []Candle 
 	if i < 0 {
 		return dst
 	}
-	full := len(dst) + CandlesGiven
+	full, last := len(dst)+CandlesGiven, p.history.lastTrade().Price
 	for c := range p.history.newestCandles(i, p.history.open) {
 		if c.Start < start || len(dst) == full {
 			break
+		}
+		if last != 0 { // the newest trade may be the correction of an older one
+			c.Close, c.Low, c.High, last = last, min(c.Low, last), max(c.High, last), 0
 		}
 		if c.Start <= end {
 			dst = append(dst, c)

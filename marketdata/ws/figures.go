@@ -64,7 +64,7 @@ func (f *Figures) Add(events []book.Event, i int, info itch.InstrumentInfo) {
 		t.Maker = publishedSide(events, i, f.own(locate))
 	case e.Kind == book.Filled && e.Code == book.Correction:
 		if all := f.cancels.all(); len(all) > 0 {
-			t.Maker = all[len(all)-1].trade.Maker
+			t.Maker, t.first = all[len(all)-1].trade.Maker, f.own(locate).placeOf(&all[len(all)-1])
 		}
 	case e.Kind == book.Uncrossed && e.Indication().Volume > 0:
 		auction := e.Indication()

@@ -110,14 +110,31 @@ func (h *history) oldestInRing() uint64 {
 	return 0
 }
 
-// lastTrade is the newest trade that is not cancelled, or zero.
-func (h *history) lastTrade() Trade {
+// lastTrade is the newest trade that is not cancelled, or zero. A correction counts at the time of
+// the trade that it corrects.
+func (h *history) lastTrade() (last Trade) {
 	for t := range h.newestTrades {
-		if t.Size != 0 {
-			return t
+		if t.Size != 0 && (last.ID == 0 || t.place() > last.place()) {
+			last = t
+		}
+		if t.Size != 0 && t.first == 0 {
+			break
 		}
 	}
-	return Trade{}
+	return last
+}
+
+// placeOf returns Trade.first for the correction that follows a cancel.
+func (h *history) placeOf(c *tradeCancel) uint64 {
+	if c.trade.Auction && c.match+1 == c.trade.ID { // its last fill gives an auction its last price
+		return c.trade.ID
+	}
+	for t := range h.ringTrades {
+		if t.ID == c.match {
+			return t.place()
+		}
+	}
+	return c.match
 }
 
 // newestTrades yields the last TradesKept trades, newest first, also the cancelled ones.

@@ -29,12 +29,12 @@ func candleOfRow(r row) Candle {
 }
 
 func (t *Trade) row() row {
-	return row{int64(t.ID), t.Time, int64(t.Price), int64(t.Size), int64(t.Maker), flag(t.Auction)}
+	return row{int64(t.ID), t.Time, int64(t.Price), int64(t.Size), t.makerWord(), flag(t.Auction)}
 }
 
 func tradeOfRow(r row) Trade {
 	return Trade{ID: uint64(r[0]), Time: r[1], Price: uint32(r[2]), Size: uint64(r[3]), Maker: byte(r[4]),
-		Auction: r[5] != 0}
+		Auction: r[5] != 0, first: uint64(r[4]) >> 8}
 }
 
 func flag(on bool) int64 {

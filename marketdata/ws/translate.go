@@ -25,6 +25,7 @@ type taker struct {
 //     ends.
 //  5. The fills of an auction change their orders, and the whole auction is one match.
 //  6. A Broken Trade is a trade_cancel. A Trade directly behind it is its correction.
+//     With a Cross Trade behind it, it only prints an auction again, and makes no event.
 func (m *Market) translate() {
 	var t taker
 	for i := range m.changes {
@@ -41,18 +42,20 @@ func (m *Market) translate() {
 		case itch.Imbalance, itch.AuctionCollar:
 			p.auction.changed = true
 		case itch.CrossTrade:
-			m.finish(&t)
-			m.crossed(p, c)
+			if m.finish(&t); !m.followsBroken(i, itch.CrossTrade) {
+				m.crossed(p, c)
+			}
 		case itch.BrokenTrade:
-			m.finish(&t)
-			m.broken(p, i)
+			if m.finish(&t); !m.followsBroken(i+1, itch.CrossTrade) {
+				m.broken(p, i)
+			}
 		case itch.AddOrder, itch.AddOrderMPID:
 			m.entered(&t, p, c.Ref, c)
 		case itch.OrderExecuted, itch.ExecutedWithPrice, itch.Trade:
 			if c.Unprinted {
 				m.finish(&t)
 				m.filledInAuction(p, c)
-			} else if !m.corrects(i) {
+			} else if !m.followsBroken(i, itch.Trade) {
 				m.executed(&t, p, i)
 			}
 		case itch.OrderCancel:
@@ -150,9 +153,9 @@ func (m *Market) crossed(p *Product, c *depth.Change) {
 	}
 }
 
-// corrects tells whether change i is the new trade of a correction.
-func (m *Market) corrects(i int) bool {
-	return i > 0 && i < len(m.changes) && m.changes[i].Type == itch.Trade &&
+// followsBroken reports whether change i has a type, and is directly behind a Broken Trade.
+func (m *Market) followsBroken(i int, typ byte) bool {
+	return i > 0 && i < len(m.changes) && m.changes[i].Type == typ &&
 		m.changes[i-1].Type == itch.BrokenTrade && m.changes[i-1].Book == m.changes[i].Book
 }
 
@@ -162,15 +165,19 @@ func (m *Market) broken(p *Product, i int) {
 	p.history.cancel(&c)
 	m.event(p, record{kind: tradeCancelled, order: c.match, trade: c.trade.ID, size: c.trade.Size,
 		before: c.trade.Size + c.size, price: c.trade.Price, side: c.trade.Maker, auction: c.trade.Auction})
+	if m.followsBroken(i+1, itch.Trade) {
+		t := &m.changes[i+1]
+		m.event(p, record{kind: matched, order: c.match, orderKind: noOrder, taker: t.Match, takerKind: noOrder,
+			trade: t.Match, size: t.Shares, price: t.Price, side: c.trade.Maker})
+		p.history.add(Trade{ID: t.Match, Price: t.Price, Size: t.Shares, Maker: c.trade.Maker, Time: m.time,
+			Sequence: p.sequence, first: p.history.placeOf(&c)})
+	}
 	p.traded, p.trade = true, p.history.lastTrade()
-	p.trade.Sequence = p.sequence
+	if p.trade.Sequence = p.sequence; p.trade.first != 0 {
+		p.lastMatch = p.last
+	}
 	for r := m.ring.at(p.lastMatch); r != nil && (r.kind != matched || r.trade > p.trade.ID); r = m.ring.at(p.lastMatch) {
 		p.lastMatch = r.prev
-	}
-	if m.corrects(i + 1) {
-		t := &m.changes[i+1]
-		m.match(p, record{kind: matched, order: c.match, orderKind: noOrder, taker: t.Match, takerKind: noOrder,
-			trade: t.Match, size: t.Shares, price: t.Price, side: c.trade.Maker})
 	}
 }
 
