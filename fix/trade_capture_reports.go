@@ -90,7 +90,7 @@ func captureReportBody(e *encoder, ev *book.Event, ctx *EncodeContext) {
 	e.quantity(tagLastQty, &in, t.Qty)
 	e.text(tagSymbol, in.Symbol)
 	e.time(tagTransactTime, t.Time, ctx.Precision, &ctx.second)
-	e.end(time.Unix(0, t.Time).In(zones[len(zones)-1]).AppendFormat(e.tag(tagTradeDate), "20060102"))
+	e.end(time.Unix(0, ev.TradeTime()).In(zones[len(zones)-1]).AppendFormat(e.tag(tagTradeDate), "20060102"))
 	e.char(tagExecType, execType)
 	if total == 0 {
 		e.char(tagUnsolicitedIndicator, 'Y')
