@@ -16,8 +16,8 @@ import (
 // from, empty: nowhere.
 func (c *Config) Warnings(file string) (all []string) {
 	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
-	for _, file := range append([]string{file}, c.included...) {
-		if mode, open := readableByOthers(file); open && c.hasSecrets() {
+	if file != "" && c.hasSecrets() {
+		if mode, open := readableByOthers(file); open {
 			warn("%s has passwords, and others on this host can read it (mode %04o); use: chmod 600 %s", file, mode,
 				file)
 		}
@@ -40,6 +40,9 @@ func (c *Config) Warnings(file string) (all []string) {
 	}
 	if c.JournalDir() == "" && c.Records.Days > 0 && c.Records != defaultRecords() {
 		warn("[records] has no effect with durability %s: there is no journal, so no orders and trades are kept", c.Durability)
+	}
+	if c.Day.TimeZone == "Local" {
+		warn("day.time_zone: Local becomes the zone of the first leader's host, for good; use a name like Europe/Berlin")
 	}
 	for _, calendar := range c.Calendars {
 		if warning := calendar.Warning(c.Day); warning != "" {

@@ -84,6 +84,16 @@ func (e *Entry) endOfGrace(q []book.Command, kind book.CommandKind, number uint1
 	return append(q, command)
 }
 
+// CancelOnDisconnect returns the command that ends the orders of a session which stays away, and
+// its grace. applies is false if the session's last connection has ended in a way that spares them.
+func (e *Entry) CancelOnDisconnect(session uint16) (c book.Command, grace time.Duration, applies bool) {
+	s := e.on.Market().Session(session)
+	if q := e.endOfGrace(nil, book.CancelSession, session, &s); len(q) > 0 {
+		c, applies = q[0], true
+	}
+	return c, e.grace(book.CancelSession, session), applies
+}
+
 // grace is how long a session may be absent before the kind of command follows; 0 for none.
 func (e *Entry) grace(kind book.CommandKind, session uint16) time.Duration {
 	switch kind {

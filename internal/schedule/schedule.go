@@ -67,3 +67,22 @@ func next(timeOfDay string, zone *time.Location, after int64, wanted func(time.W
 		}
 	}
 }
+
+// AfterSkippedCloses returns when a day begins that is scheduled for a time. That is later only if
+// summer time has skipped a close before it, and has so moved that close behind it.
+func AfterSkippedCloses(at int64, zone *time.Location, calendars func() []book.Calendar) (begins int64) {
+	_, offset := time.Unix(0, at).In(zone).Zone()
+	_, before := time.Unix(0, at).Add(-3 * time.Hour).In(zone).Zone()
+	skipped := int64(offset-before) * int64(time.Second)
+	if begins = at; skipped <= 0 {
+		return begins
+	}
+	for _, k := range calendars() {
+		is, _ := k.PhaseAt(at, zone)
+		byTheClock, since := k.PhaseAt(at, time.FixedZone("", offset))
+		if byTheClock == book.PhaseClosed && is != book.PhaseClosed {
+			begins = max(begins, since+skipped)
+		}
+	}
+	return begins
+}

@@ -35,3 +35,20 @@ func TestNextDayAndWeek(t *testing.T) {
 		}
 	}
 }
+
+func TestADayWaitsForACloseThatSummerTimeSkips(t *testing.T) {
+	zone, err := LoadZone("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const hour = 3600
+	night := func() []book.Calendar {
+		return []book.Calendar{{OpeningCall: 17 * hour, Continuous: 17 * hour, ClosingCall: 26 * hour, Close: 26*hour + hour/2}}
+	}
+	for day, late := range map[int]time.Duration{27: 0, 28: 30 * time.Minute, 29: 0} {
+		at := time.Date(2027, 3, day, 3, 0, 0, 0, zone).UnixNano()
+		if got := time.Duration(AfterSkippedCloses(at, zone, night) - at); got != late {
+			t.Errorf("March %d begins %v late, want %v", day, got, late)
+		}
+	}
+}

@@ -1,6 +1,10 @@
 package schedule
 
 import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -29,3 +33,26 @@ func Zone(m *book.Market) *time.Location {
 	zone, _ := LoadZone(s.TimeZone)
 	return zone
 }
+
+// LocalZone is the name that means each host's own time zone.
+const LocalZone = "Local"
+
+// LocalName returns the name by which other hosts know this host's time zone; empty: it has none.
+var LocalName = sync.OnceValue(func() string {
+	name, set := os.LookupEnv("TZ")
+	if !set {
+		link, _ := filepath.EvalSymlinks("/etc/localtime") // without the file, the zone is UTC
+		if name = link; link != "" && !strings.Contains(link, "zoneinfo/") {
+			text, _ := os.ReadFile("/etc/timezone")
+			name = cmp.Or(strings.TrimSpace(string(text)), LocalZone)
+		}
+	}
+	if _, rest, found := strings.Cut(name, "zoneinfo/"); found {
+		name = rest
+	}
+	name = cmp.Or(strings.TrimPrefix(name, ":"), "UTC")
+	if _, err := LoadZone(name); err != nil || name == LocalZone {
+		return ""
+	}
+	return name
+})

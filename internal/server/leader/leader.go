@@ -48,6 +48,8 @@ type Replica struct {
 	Opened func()
 	// AppendChores appends the commands that other parts of the replica have due.
 	AppendChores func(now int64, queue []book.Command) []book.Command
+	// CancelOnDisconnect returns the command that ends an absent session's orders, and its grace.
+	CancelOnDisconnect func(session uint16) (c book.Command, grace time.Duration, applies bool)
 	// SetTimeZones tells the gateways by which zones they read dates.
 	SetTimeZones func([]*time.Location)
 	// Fail ends the replica.
@@ -60,6 +62,8 @@ type Replica struct {
 type Leader struct {
 	r Replica
 	leadership
+	// started is when this process began, ns since the Unix epoch.
+	started int64
 	// shown is the calendar of ScheduleStatus.
 	shown calendar
 	// editing is held by who changes the reference data.
@@ -88,14 +92,16 @@ type leadership struct {
 	day      dayWatch
 	founding founding
 	phases   phaseWatch
+	outage   outageWatch
 }
 
 // New returns a Leader that is idle.
-func New(r Replica) *Leader { return &Leader{r: r} }
+func New(r Replica) *Leader { return &Leader{r: r, started: r.Wall()} }
 
 // Begin starts a leadership: nothing of an earlier one counts. The commands come before all others.
 func (l *Leader) Begin(first ...book.Command) {
 	l.leadership = leadership{active: true, queue: append(l.queue[:0], first...)}
+	l.outage.happened = l.followsOutage()
 	if len(first) > 0 {
 		l.asked = l.r.Market().Index() + uint64(len(first))
 	}
@@ -139,6 +145,9 @@ func (l *Leader) AwaitsClocks() bool { return l.phases.holdsOrders }
 
 // Take returns the leader's own next command, for an entry that will have a time of day.
 func (l *Leader) Take(wall int64, c *book.Command) bool {
+	if len(l.outage.cancels) != 0 {
+		l.queueDueCancels(wall)
+	}
 	if len(l.queue) == 0 && wall/phasesEvery != l.phases.looked {
 		l.watchPhases(wall)
 	}
@@ -170,7 +179,7 @@ func (l *Leader) Tend(now int64) {
 			l.asked = l.r.Market().Index() + 1
 			return
 		}
-		if l.starts(now) || l.requiresCover() {
+		if l.starts(now) || l.requiresCover() || l.returnFromOutage() {
 			return
 		}
 		if !planted("gateways open before the day that is due") && l.beginDueDay(now) {

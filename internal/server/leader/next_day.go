@@ -23,10 +23,11 @@ var errClocksDiffer = errors.New("no majority of the replicas' clocks agrees on 
 // dayWatch is what a leader needs to begin days by the schedule.
 type dayWatch struct {
 	calendar
-	looked int64  // when the rules and the schedule were compared, monotonic ns
-	plan   string // hash of the plan that was found to be in effect
-	due    int64  // since when the next day waits for clocks, monotonic ns; 0: it does not
-	stuck  bool   // the next day cannot begin, and the log says why
+	looked  int64  // when the rules and the schedule were compared, monotonic ns
+	plan    string // hash of the plan that was found to be in effect
+	due     int64  // since when the next day waits for clocks, monotonic ns; 0: it does not
+	stuck   bool   // the next day cannot begin, and the log says why
+	closing closing
 }
 
 // calendar has the next times of a schedule, ns since the Unix epoch.
@@ -35,6 +36,10 @@ type calendar struct {
 	nextDay, nextWeek int64 // nextDay 0: none
 	zone              *time.Location
 	unknownZone       error
+	// scheduled is nextDay by the schedule alone, and revision that of the calendars which it waits
+	// for.
+	scheduled int64
+	revision  uint64
 }
 
 type calendarSource struct {
@@ -54,6 +59,7 @@ func (c *calendar) update(l *Leader) (changed bool) {
 		of.since = 0
 	}
 	if of == c.of {
+		c.followCalendars(l.r.Market())
 		return false
 	}
 	zone, err := schedule.LoadZone(of.TimeZone)
@@ -62,9 +68,16 @@ func (c *calendar) update(l *Leader) (changed bool) {
 	}
 	*c = calendar{of: of, zone: zone, unknownZone: err, nextWeek: schedule.NextWeek(of.Schedule, zone, of.began)}
 	if of.began != 0 {
-		c.nextDay = schedule.NextDay(of.Schedule, zone, max(of.began, of.since))
+		c.scheduled = schedule.NextDay(of.Schedule, zone, max(of.began, of.since))
 	}
+	c.followCalendars(l.r.Market())
 	return true
+}
+
+func (c *calendar) followCalendars(m *book.Market) {
+	if revision := m.ReferenceRevision(); revision != c.revision && c.scheduled != 0 {
+		c.revision, c.nextDay = revision, schedule.AfterSkippedCloses(c.scheduled, c.zone, m.Calendars)
+	}
 }
 
 // holdsOrders reports whether clients' commands must wait, because they belong to the next day.
@@ -121,8 +134,9 @@ func (l *Leader) beginDueDay(now int64) (busy bool) {
 		d.stuck = true
 		return false
 	}
-	l.closeBeforeDay()
-	l.queue = append(l.queue, admin.ScheduledDay(session))
+	if l.closeBeforeDay() {
+		l.queue = append(l.queue, admin.ScheduledDay(session))
+	}
 	return true
 }
 

@@ -58,13 +58,55 @@ func (l *Leader) watchPhases(wall int64) {
 	}
 }
 
-// closeBeforeDay queues the closes that are due when the next day begins, without their random
-// ends. Otherwise the new day would end the orders of the closing auctions. After an outage it is
-// too late for those auctions.
-func (l *Leader) closeBeforeDay() {
-	if l.r.Market().Behaviour() < book.VenueBehaviour || l.r.Wall()-l.day.nextDay > lateClose {
-		return
+// closing is how far the closes before a day have come.
+type closing struct {
+	day  int64 // when that day begins, ns since the Unix epoch
+	done int   // steps
+}
+
+// closeBeforeDay takes the next step before a day that is due, and reports whether the day can
+// begin. Otherwise the new day would end the orders of the closing auctions.
+//
+//  1. The closes that are due are made, without their random ends.
+//  2. The closing calls that are left are finished, without a further extension.
+//
+// Each step waits for the auctions before it. After an outage it is too late for them.
+func (l *Leader) closeBeforeDay() (closed bool) {
+	m, c := l.r.Market(), &l.day.closing
+	late := l.r.Wall()-l.day.nextDay > lateClose
+	if m.Behaviour() < book.IsolationBehaviour {
+		if m.Behaviour() >= book.VenueBehaviour && !late {
+			l.queueCloses()
+		}
+		return true
 	}
+	if c.day != l.day.nextDay {
+		*c = closing{day: l.day.nextDay}
+	}
+	for queued := len(l.queue); len(l.queue) == queued; {
+		if m.Unfinished() != 0 && mayHaveCalls(m) {
+			return false
+		}
+		switch c.done++; {
+		case c.done == 1 && late:
+			l.holdCalls(shortestHold)
+		case c.done == 1:
+			l.queueCloses()
+		case c.done == 2:
+			for number := 1; number <= m.NumInstruments(); number++ {
+				if m.PhaseStatus(uint16(number)).Phase == book.PhaseClosingCall {
+					l.queue = append(l.queue, book.FinishClose(uint16(number)))
+				}
+			}
+		default:
+			return true
+		}
+	}
+	l.asked = m.Index() + uint64(len(l.queue))
+	return false
+}
+
+func (l *Leader) queueCloses() {
 	for _, c := range l.r.Market().AppendPhaseCommands(nil, max(l.day.nextDay, l.r.LastTime()), l.day.zone, 0) {
 		if c.Kind == book.SetPhase && book.TradingPhase(c.Code) == book.PhaseClosed {
 			l.queue = append(l.queue, c)

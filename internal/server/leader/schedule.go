@@ -4,6 +4,7 @@ import (
 	"exchange/book"
 	"exchange/internal/reference"
 	"exchange/internal/replicaapi"
+	"exchange/internal/schedule"
 	"exchange/internal/server/peers"
 )
 
@@ -15,7 +16,11 @@ func (l *Leader) watchPlan() {
 	switch {
 	case !agreed:
 	case l.r.Market().Behaviour() >= book.ReferenceBehaviour:
-		if record := reference.FollowSchedule(l.r.Market(), plan.Schedule); record != nil {
+		if record := scheduleChange(l.r.Market(), plan.Schedule); record != nil {
+			if note, is := record.(book.Note); is && note.Name == localZoneNote {
+				l.day.looked = 0 // the schedule follows at once
+				l.asked = l.r.Market().Index() + 1
+			}
 			changes, _ = l.r.Market().AppendRecord(nil, record, 0)
 			_, fresh = record.(book.Schedule)
 		}
@@ -30,6 +35,31 @@ func (l *Leader) watchPlan() {
 		l.r.Log.Info().Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
 			Msg("the schedule in the files of a majority comes into force")
 	}
+}
+
+// localZoneNote is the book.Note with the zone that the name Local stands for in this cluster: that
+// of the first leader which met the name.
+const localZoneNote = "local time zone"
+
+// scheduleChange returns the record that the files' schedule needs next; nil: none.
+func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
+	record := reference.FollowSchedule(m, ofFiles)
+	wanted, isNew := record.(book.Schedule)
+	if record == nil {
+		wanted, _, _ = m.Schedule()
+	}
+	if wanted.TimeZone != schedule.LocalZone {
+		return record
+	}
+	switch wanted.TimeZone = m.Note(localZoneNote); {
+	case wanted.TimeZone == "" && schedule.LocalName() == "":
+		return record
+	case wanted.TimeZone == "":
+		return book.Note{Name: localZoneNote, Text: schedule.LocalName()}
+	case isNew:
+		return reference.FollowSchedule(m, wanted)
+	}
+	return wanted
 }
 
 // planOfMajority returns the plan that the files of a majority have. If there is none, it returns
@@ -51,7 +81,11 @@ func (l *Leader) clocksReached(at int64) bool {
 func (l *Leader) ScheduleStatus() replicaapi.ScheduleStatus {
 	c, file := &l.shown, l.r.Plan()
 	c.update(l)
+	wanted := file.Schedule
+	if name := l.r.Market().Note(localZoneNote); wanted.TimeZone == schedule.LocalZone && name != "" {
+		wanted.TimeZone = name
+	}
 	return replicaapi.ScheduleStatus{BeginsAt: c.of.BeginsAt, TimeZone: c.of.TimeZone, NextDay: c.nextDay,
 		Waits:       !c.of.decided && (file.BeginsAt != "" || len(file.Rules) > 0),
-		FileDiffers: !file.Silent && file.Schedule != c.of.Schedule}
+		FileDiffers: !file.Silent && wanted != c.of.Schedule}
 }

@@ -1,0 +1,132 @@
+package leader
+
+import (
+	"testing"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/schedule"
+	"exchange/internal/server/peers"
+)
+
+func (a *alone) record(t *testing.T, records ...book.Record) {
+	t.Helper()
+	for _, r := range records {
+		parts, err := a.market.AppendRecord(nil, r, 0)
+		if why := a.market.Preview(r).Reason; err != nil || why != book.NoReason {
+			t.Fatal(err, why)
+		}
+		for _, c := range parts {
+			a.apply(c)
+		}
+	}
+}
+
+func (a *alone) enter(session uint16, c book.Command) {
+	if !a.market.Session(session).Connected {
+		a.apply(book.Command{Kind: book.Logon, Session: session, InSeq: 1, Seconds: 30, Protocol: book.FIX})
+	}
+	s := a.market.Session(session)
+	c.Kind, c.Session, c.Epoch, c.InSeq, c.Instrument = book.Enter, session, s.Epoch, s.NextIn, 1
+	c.ClientID = book.ClientID{byte('a' + s.NextIn)}
+	a.apply(c)
+}
+
+// runUntil lets the leader work until a second of the test.
+func (a *alone) runUntil(second int64) {
+	for a.now < second*int64(time.Second) {
+		a.turn()
+	}
+}
+
+const cancelGrace = 3 * time.Second
+
+// inCall has crossing orders of two sessions in a call whose auction is due at the second 20. The
+// first session has cancel on disconnect.
+func inCall(t *testing.T, k book.Calendar) *alone {
+	a := newAlone(func(*book.Limits) {})
+	a.r.CancelOnDisconnect = func(session uint16) (book.Command, time.Duration, bool) {
+		return book.Command{Kind: book.CancelSession, Session: session, Epoch: a.market.Session(session).Epoch}, cancelGrace, true
+	}
+	a.await(t, "the market opens", a.Ready)
+	first := a.market.SessionEntry(1).SessionSpec
+	first.Flags |= book.CancelOnDisconnect
+	k.Name = "K"
+	a.record(t, book.SessionChange{SessionSpec: first}, book.CalendarChange{Calendar: k},
+		book.InstrumentRules{Name: a.market.InstrumentEntry(1).Name, Calendar: k.Name})
+	a.runUntil(2)
+	a.enter(1, book.Command{Side: book.Buy, Price: 1000, Qty: 1})
+	a.enter(2, book.Command{Side: book.Sell, Price: 1000, Qty: 1})
+	if a.market.Resting() != 2 {
+		t.Fatalf("%d orders are open", a.market.Resting())
+	}
+	return a
+}
+
+var opensAt20 = book.Calendar{OpeningCall: 1, Continuous: 20, ClosingCall: 900, Close: 900}
+
+func TestAnOverdueAuctionWaitsForClients(t *testing.T) {
+	a := inCall(t, opensAt20)
+	a.now = int64(30 * time.Second)
+	a.Begin()
+	waits := int64((a.r.Config.Gateway.ReconnectGrace.D() + cancelGrace) / time.Second)
+	if a.runUntil(30 + waits); a.market.Trades() != 0 {
+		t.Error("the auction has not waited for both graces")
+	}
+	if a.runUntil(32 + waits); a.market.Trades() != 1 {
+		t.Errorf("there is no auction: %+v", a.market.PhaseStatus(1))
+	}
+}
+
+func TestAChangeOfLeaderDoesNotHoldAnAuction(t *testing.T) {
+	a := inCall(t, opensAt20)
+	a.runUntil(19)
+	a.Begin()
+	if a.runUntil(21); a.market.Trades() != 1 {
+		t.Errorf("there is no auction: %+v", a.market.PhaseStatus(1))
+	}
+}
+
+func TestAnOverdueCancelComesBeforeTheFirstOrder(t *testing.T) {
+	a := inCall(t, opensAt20)
+	a.apply(book.Command{Kind: book.Disconnect, Session: 1, Epoch: a.market.Session(1).Epoch})
+	a.now += int64(cancelGrace)
+	a.Begin()
+	if a.await(t, "the market opens", a.Ready); a.market.Session(1).OpenOrders != 0 {
+		t.Error("the absent session's order is open")
+	}
+}
+
+// withDay gives the leader's file a schedule.
+func (a *alone) withDay(d config.Day) {
+	a.r.Config.Day = d
+	plan := peers.PlanOf(a.r.Config)
+	a.r.Plan = func() *peers.Plan { return plan }
+}
+
+func TestAnExtendedCloseComesBeforeTheNextDay(t *testing.T) {
+	a := inCall(t, book.Calendar{ClosingCall: 1, Close: 60})
+	a.withDay(config.Day{BeginsAt: "00:01", TimeZone: "UTC"})
+	a.enter(2, book.Command{Side: book.Buy, Type: book.MarketOrder, TIF: book.OnClose, Qty: 2})
+	day := a.market.FeedSession()
+	a.runUntil(61)
+	if m := a.market; m.Trades() != 1 || m.FeedSession() == day || m.Resting() != 0 || m.PhaseStatus(1).Phase != book.PhaseClosed {
+		t.Errorf("%d trades, %d open orders, %+v on the day %s", m.Trades(), m.Resting(), m.PhaseStatus(1), m.FeedSession())
+	}
+}
+
+func TestTheLocalZoneIsResolvedOnce(t *testing.T) {
+	host := schedule.LocalName
+	defer func() { schedule.LocalName = host }()
+	a := newAlone(func(*book.Limits) {})
+	a.withDay(config.Day{TimeZone: schedule.LocalZone})
+	for i, zone := range []string{"Asia/Singapore", "Europe/Berlin"} {
+		schedule.LocalName = func() string { return zone }
+		a.Begin()
+		a.runUntil(int64(3 + 3*i))
+		if s := a.ScheduleStatus(); s.TimeZone != "Asia/Singapore" || s.FileDiffers {
+			t.Errorf("under a leader in %s: %+v", zone, s)
+		}
+	}
+}
