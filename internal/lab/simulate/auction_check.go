@@ -43,10 +43,11 @@ type bid struct {
 }
 
 type auctionTrade struct {
-	match      uint64
-	price, qty int64
-	sessions   [2]uint16 // by side
-	cancelled  bool
+	// place is the match number of the first trade, if this one corrects it.
+	match, place uint64
+	price, qty   int64
+	sessions     [2]uint16 // by side
+	cancelled    bool
 }
 
 // uncross is what an auction must do: its price and volume, and the quantity that each order has
@@ -62,14 +63,15 @@ func newAuctionRules() auctionRules {
 	return auctionRules{orders: map[uint64]*bid{}, owed: map[string]int64{}}
 }
 
-// reference is the last price that stands.
+// reference is the last price that stands, by the time of the first trade of each correction.
 func (r *auctionRules) reference() int64 {
-	for _, t := range slices.Backward(r.trades) {
-		if !t.cancelled {
-			return t.price
+	var last auctionTrade
+	for _, t := range r.trades {
+		if !t.cancelled && t.place > last.place {
+			last = t
 		}
 	}
-	return cmp.Or(r.closed, auctionPrice)
+	return cmp.Or(last.price, r.closed, auctionPrice)
 }
 
 // follow checks a command's events, as far as they concern the instrument and its bidders. It gives
@@ -210,7 +212,12 @@ func (a *auctions) changePhase(e *book.Event) {
 func (a *auctions) fill(e *book.Event, reference int64) {
 	w, o := a.w, a.orders[e.OrderID]
 	if e.Resting {
-		a.trades = append(a.trades, auctionTrade{match: e.Match, price: e.LastPrice, qty: e.LastQty})
+		a.trades = append(a.trades, auctionTrade{match: e.Match, place: e.Match, price: e.LastPrice, qty: e.LastQty})
+		for _, t := range a.trades {
+			if e.Code == book.Correction && t.match == e.Amends().Match {
+				a.trades[len(a.trades)-1].place = t.place
+			}
+		}
 	}
 	a.trades[len(a.trades)-1].sessions[e.Side], a.owed[execID(e)] = e.Session, e.LastPrice
 	switch distance := max(e.LastPrice-reference, reference-e.LastPrice); {

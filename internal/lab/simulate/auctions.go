@@ -52,7 +52,7 @@ func (w *world) newAuctions(seed uint64) *auctions {
 		return nil
 	}
 	a := &auctions{w: w, rng: rand.New(rand.NewPCG(seed, 0x6175)), auctionRules: newAuctionRules()}
-	a.bidders = newBidders(w, a.rng)
+	a.bidders = newBidders(w, a.rng, "B1", "B2")
 	return a
 }
 

@@ -70,7 +70,7 @@ func (w *world) newBacklogs(seed uint64) *backlogs {
 		return nil
 	}
 	b := &backlogs{w: w, rng: rand.New(rand.NewPCG(seed, 0x626c)), owed: map[string]bool{}, atOnce: book.NewMarket(marketLimits)}
-	b.bidders = newBidders(w, b.rng)
+	b.bidders = newBidders(w, b.rng, "B1", "B2")
 	id := func(text string) (id book.ClientID) {
 		copy(id[:], text)
 		return id

@@ -13,16 +13,17 @@ import (
 // numbers with each Logon, and does not wait for answers.
 type bidder struct {
 	*fix.Initiator
-	w               *world
-	rng             *rand.Rand
-	name            string
-	link            *link // nil: not connected
-	server, sent    int
-	retryAt, nextAt int64
+	w                   *world
+	rng                 *rand.Rand
+	name                string
+	link                *link // nil: not connected
+	server, sent        int
+	retryAt, nextAt     int64
+	cancelsOnDisconnect bool
 }
 
-func newBidders(w *world, rng *rand.Rand) (all []*bidder) {
-	for _, sender := range []string{"B1", "B2"} {
+func newBidders(w *world, rng *rand.Rand, senders ...string) (all []*bidder) {
+	for _, sender := range senders {
 		all = append(all, &bidder{w: w, rng: rng, name: sender, Initiator: fix.NewInitiator(fix.InitiatorConfig{
 			Sender: sender, Target: venue, HeartBtInt: 3, ResetOnLogon: true, Precision: fix.Microseconds,
 			LogonTimeout: int64(logonPatience), LogoutTimeout: int64(time.Second), SentMessages: 256, SentBytes: 64 << 10,
@@ -36,7 +37,7 @@ func newBidders(w *world, rng *rand.Rand) (all []*bidder) {
 func listBidders(l *replica, askedOf *uint64, bidders []*bidder, more ...book.Record) {
 	var records []book.Record
 	for _, b := range bidders {
-		s := logon.FIXSession{Sender: b.name, Target: venue, MayReset: true}
+		s := logon.FIXSession{Sender: b.name, Target: venue, MayReset: true, CancelOnDisconnect: b.cancelsOnDisconnect}
 		records = append(records, book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: b.name}},
 			book.SessionChange{SessionSpec: book.SessionSpec{Name: s.Name(), Protocol: book.FIX, Participant: b.name,
 				Flags: s.Flags(), Settings: s.Text()}})
@@ -77,3 +78,6 @@ func (b *bidder) step(listed, mayAsk bool, received func(*fix.Received), bid fun
 		b.link.clientClosed, b.link = true, nil
 	}
 }
+
+// connected reports whether what the bidder sends now can arrive.
+func (b *bidder) connected() bool { return b.link != nil && !b.link.broken && b.Active() }

@@ -84,6 +84,9 @@ const (
 	// Of the seeds with large orders.
 	backlogsTakenOver // one leader began an order's fills, and another went on with them
 	ordersQueued      // an order arrived while its instrument was busy
+	guardedTrades     // a trade was checked against expiries, the collar and limits
+	stoppedByLimits   // an order was cancelled at the collar or a limit
+	outages           // time passed in which nothing was decided
 	cameKinds
 )
 
@@ -103,7 +106,7 @@ var cameNames = [cameKinds]string{
 	"auctions", "auctions-taken-over", "volatility-calls", "calls-ended-by-clock", "calendar-points", "trades-cancelled",
 	"member-changes", "leaders-killed-in-changes", "members-left",
 	"commands-set-aside",
-	"backlogs-taken-over", "orders-queued",
+	"backlogs-taken-over", "orders-queued", "guarded-trades", "orders-stopped-by-limits", "outages",
 }
 
 // together counts how often a second one came to do what one did already.

@@ -37,7 +37,9 @@
 //	auctions.go          an instrument with a calendar and corridors; an operator who cancels trades
 //	auction_check.go     what its phases, auctions and trades must be
 //	backlogs.go          an instrument whose orders need several entries, and their expected fills
-//	bidder.go            a FIX client of those two instruments
+//	protections.go       an instrument with a collar and limits; orders that expire in outages
+//	protection_check.go  what must hold of each of its trades
+//	bidder.go            a FIX client of those three instruments
 //	funds.go             deposits and withdrawals of the newcomers' firms, and the expected balances
 //	members.go           an operator who adds, removes, promotes, demotes and moves members
 //	poison.go            an order at which all replicas die, and which an operator sets aside
@@ -83,6 +85,9 @@
 //
 // Where orders need several entries: each order gets the fills that it would get in one command,
 // whichever leaders propose the pieces.
+//
+// Where an instrument has limits, with outages and backlogs: at each trade both orders are alive by
+// their own terms, the price is inside the collar that held for them, and no limit is passed.
 //
 // With funds: after each command the balances and holds are those that transfers and reports give.
 // None is negative, and trading changes no currency's sum. A repeated transfer is booked once.

@@ -120,7 +120,7 @@ func (m *model) arrive(o modelOrder, tif book.TimeInForce, reports []clientRepor
 	if tif == book.FillOrKill {
 		available := int64(0)
 		for i := range m.resting {
-			if o.crosses(&m.resting[i]) {
+			if o.crosses(&m.resting[i]) && !m.resting[i].condemned {
 				available += m.resting[i].open()
 			}
 		}
@@ -132,6 +132,11 @@ func (m *model) arrive(o modelOrder, tif book.TimeInForce, reports []clientRepor
 		r := &m.resting[i]
 		if !o.crosses(r) {
 			i++
+			continue
+		}
+		if r.condemned {
+			reports = append(reports, r.cancelled())
+			m.resting = slices.Delete(m.resting, i, i+1)
 			continue
 		}
 		qty := min(o.open(), r.open())
@@ -192,7 +197,7 @@ func (o *modelOrder) cancelled() clientReport {
 	return clientReport{session: o.owner.session, id: o.owner.id, exec: '4', cum: o.cum}
 }
 
-// condemn begins to cancel all orders of a session: they trade until they are, and do nothing else.
+// condemn begins to cancel all orders of a session: an order that meets one ends it.
 func (m *model) condemn(session int) {
 	for i := range m.resting {
 		if r := &m.resting[i]; r.owner.session == session {

@@ -120,6 +120,9 @@ func (p *plan) protocol(client int) book.Protocol {
 // limits are the state machine's.
 func (p *plan) marketLimits() book.Limits {
 	l := marketLimits
+	if p.backlogs { // protections.go
+		l.Participants, l.PriceNodes, l.ClientIDs = l.Participants+2, 2*l.PriceNodes, 2*l.ClientIDs
+	}
 	if l.EndAtOnce = p.pieces; p.changes || p.auctions || p.backlogs {
 		return roomForChanges(l)
 	}

@@ -41,7 +41,11 @@ var plantedBugs = []string{
 	"an order keeps the ticks of an old revision", "orders that do not fit are kept", "a moved session keeps its orders",
 	// phases
 	"an auction ignores the reference price", "sells pass the corridor", "a cancelled trade stays in the position",
-	"phases are looked at once a second",
+	"phases are looked at once a second", "a correction becomes the last price",
+	// protections
+	"orders trade after their end", "an auction does not wait for expiries", "graces begin again after an outage",
+	"market orders pass the collar in an auction", "orders count at their own prices",
+	"open orders do not count for the day's value",
 	// funds
 	"participants without funds pay nothing", "a repeated transfer is booked again", "a sell needs no cover",
 	// days

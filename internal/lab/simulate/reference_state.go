@@ -51,7 +51,7 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 	t.commands = append(t.commands, hash)
 	r.w.mix(index, hash)
 	r.w.lastApplied = r.w.net.Now()
-	if c.Kind == book.CancelSession && stillAway(r, c) {
+	if c.Kind == book.CancelSession && int(c.Session) <= len(r.w.clients) && stillAway(r, c) {
 		t.canceled[index] = int(c.Session)
 		r.w.ordersCancelled(c.Session)
 	}
@@ -66,6 +66,7 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 	}
 	events = r.w.changes.follow(r.v.Market(), c, events)
 	events = r.w.auctions.follow(r.v.Market(), c, events)
+	events = r.w.protections.follow(r.v.Market(), c, events)
 	events = r.w.backlogs.follow(r.v.Market(), c, events)
 	t.account(r, events)
 	for i := range events {

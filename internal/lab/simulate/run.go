@@ -11,20 +11,21 @@ import (
 
 // world is one run.
 type world struct {
-	o        Options
-	plan     plan
-	habits   habits
-	rng      *rand.Rand
-	net      *sim.Network
-	replicas []*replica
-	clients  []*client
-	truth    truth
-	days     days
-	changes  *changes  // of reference data; nil: there are none
-	auctions *auctions // nil: no instrument has phases
-	backlogs *backlogs // nil: no instrument has large orders
-	poison   poison
-	roster   *roster // nil: the members never change
+	o           Options
+	plan        plan
+	habits      habits
+	rng         *rand.Rand
+	net         *sim.Network
+	replicas    []*replica
+	clients     []*client
+	truth       truth
+	days        days
+	changes     *changes     // of reference data; nil: there are none
+	auctions    *auctions    // nil: no instrument has phases
+	backlogs    *backlogs    // nil: no instrument has large orders
+	protections *protections // nil: no instrument has limits
+	poison      poison
+	roster      *roster // nil: the members never change
 	// began is the time of day at the start, skipped how much of it the nights have left out.
 	began, skipped int64
 
@@ -122,6 +123,7 @@ func Run(seed uint64, o Options) Result {
 	}
 	w.changes = w.newChanges(seed)
 	w.auctions, w.backlogs = w.newAuctions(seed), w.newBacklogs(seed)
+	w.protections = w.newProtections(seed)
 	w.suffer()
 	w.mend()
 	w.roster.finish()
@@ -140,6 +142,7 @@ func Run(seed uint64, o Options) Result {
 	w.setPoisonAside()
 	w.changes.finish()
 	w.auctions.finish()
+	w.protections.finish()
 	w.backlogs.finish()
 	if w.fail == nil {
 		w.checkEnd()
@@ -280,6 +283,7 @@ func (w *world) run(until int64) {
 			w.changes.step()
 			w.auctions.step()
 			w.backlogs.step()
+			w.protections.step()
 			w.roster.step()
 		case first != nil && first.v == nil:
 			w.say(first.id, "starts again, without its memory")
