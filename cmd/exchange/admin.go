@@ -13,7 +13,6 @@ import (
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/cluster"
-	"exchange/internal/config"
 	"exchange/internal/membership"
 
 	"github.com/spf13/cobra"
@@ -68,6 +67,9 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 			if o.Takes(admin.FileKey) {
 				return applyFile(c.OutOrStdout(), addresses, o, request, args[0], asJSON)
 			}
+			if err := askFirst(c, addresses, o, request); err != nil {
+				return failed(err)
+			}
 			answer, err := cluster.Perform(addresses, o, request)
 			if err != nil {
 				return failed(err)
@@ -83,6 +85,7 @@ func operationCommand(o *admin.Operation, word string) *cobra.Command {
 		},
 	}
 	parameterFlags(c, o)
+	inputFlags(c, o)
 	t.flags(c)
 	if o.Recorded {
 		c.Flags().Lookup("operator").Usage = "the name that goes on record (default: your user name); the password comes from the environment's EXCHANGE_PASSWORD or"
@@ -111,7 +114,7 @@ func parameterFlags(c *cobra.Command, o *admin.Operation) {
 		case p.Number:
 			c.Flags().Int(p.Flag, 0, p.Usage)
 		default:
-			c.Flags().String(p.Flag, "", p.Usage)
+			c.Flags().Var(new(singleFlag), p.Flag, p.Usage)
 		}
 	}
 	if c.Args = cobra.ExactArgs(needed); optional > 0 {
@@ -136,6 +139,9 @@ func requestOf(o *admin.Operation, c *cobra.Command, args []string, operator str
 		if err != nil {
 			return nil, err
 		}
+	}
+	if err := addHolidayFiles(c, request); err != nil {
+		return nil, err
 	}
 	if o.Prepare != nil {
 		if err := o.Prepare(request); err != nil {
@@ -163,7 +169,7 @@ func readNewPassword(c *cobra.Command, request url.Values) (err error) {
 	return err
 }
 
-// readFile puts a file into a request, with the files that it includes; - is standard input.
+// readFile puts a file into a request as it is; - is standard input.
 func readFile(c *cobra.Command, name string, request url.Values) error {
 	in := c.InOrStdin()
 	if name != "-" {
@@ -177,9 +183,6 @@ func readFile(c *cobra.Command, name string, request url.Values) error {
 	text, err := io.ReadAll(io.LimitReader(in, admin.MaxBody+1))
 	if len(text) > admin.MaxBody {
 		return fmt.Errorf("%s has more than the limit of %d MB; is it the right file?", name, admin.MaxBody>>20)
-	}
-	if err == nil && name != "-" {
-		text, err = config.WithIncludes(name, text)
 	}
 	request.Set(admin.FileKey, string(text))
 	return err

@@ -68,5 +68,6 @@ and when the leader is killed, another one takes over within milliseconds withou
 	}
 	root.AddCommand(benchProcessCommands()...)
 	usage.RefuseIdleFlags(root, flagRules)
+	addUpLists(root)
 	return cli.Program(root)
 }

@@ -35,6 +35,8 @@ type Operation struct {
 	// Hash replaces a password in a request by its hash, and returns the password if it has
 	// generated one. It is nil if the operation takes no password.
 	Hash func(url.Values) (generated string, err error)
+	// Question is asked first on a terminal. It may be nil.
+	Question Question
 	// ReadOnly operations are asked for with GET, all others with POST.
 	ReadOnly bool
 	// Recorded operations have the parameter operator, and the state keeps that name.
@@ -145,6 +147,8 @@ func (o *Operation) Method() string {
 func At(path string) *Operation {
 	if path == FollowFile.Path() {
 		return FollowFile
+	} else if path == countGoodTill.Path() {
+		return countGoodTill
 	}
 	for _, o := range Operations {
 		if o.Path() == path {

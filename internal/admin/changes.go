@@ -150,6 +150,8 @@ type plan struct {
 	subject string
 	// data has the entries that may be missing in the state.
 	data *reference.Data
+	// setsPrice: the subject is an instrument whose reference price is to hold at once.
+	setsPrice bool
 	// changes gives the changes. It may add warnings to the answer, and set NeedsYes.
 	changes func(*reference.State, *Changes) ([]reference.Change, error)
 }
@@ -233,6 +235,9 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 	defer e.editor.Close()
 	a := &e.answer
 	planned, err := e.prepare(p)
+	if err == nil && e.dryRun && p.setsPrice && len(a.Changes) == 0 {
+		err = e.setPrice(p.subject)
+	}
 	switch {
 	case e.dryRun || errors.Is(err, ErrUndecided) || errors.Is(err, ErrStopping):
 		a.DryRun = true
@@ -257,6 +262,11 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 	}
 	if err := a.refusal(); err != nil {
 		return nil, e.refused(err)
+	}
+	if p.setsPrice {
+		if err := e.setPrice(p.subject); err != nil {
+			return nil, err
+		}
 	}
 	result := a.Summary()
 	if a.Done == 1 && a.Left == 0 {

@@ -42,7 +42,8 @@ var groups = []group{
 		change: "XYZ --tick 0.05 --lot 100\nXYZ --calendar MAIN --collar 10% --max-value 1000000 --dynamic-corridor 2%\n" +
 			"XYZ --maker-fee 0.1% --taker-fee 0.25% --fees-to HOUSE",
 		changeHelp: "A new tick or lot holds at once if the book is empty, and otherwise from the next day. Orders that do not fit then are cancelled.\n" +
-			"A calendar and limits hold at once. New limits leave open orders alone.",
+			"A calendar and limits hold at once. New limits leave open orders alone.\n" +
+			"A reference price takes the place of the last price at once, until the next trade.",
 		removal: "Its open orders are cancelled with reports.",
 		columns: []string{"symbol", "tick", "lot", "reference_price", "state", "phase", "orders", "pending",
 			"calendar", "max_qty", "max_value", "collar", "collar_ticks", "dynamic_corridor", "static_corridor",
@@ -131,7 +132,7 @@ func settingParameters(k reference.Kind) (all []Parameter) {
 			Usage: cmp.Or(strings.ReplaceAll(s.Comment, "`", ""), fmt.Sprintf("As %s of %s in the configuration.", s.Key, k.Section()))}
 		p.Usage = strings.Replace(p.Usage, "The same, but", "As --ignore-tags, but", 1) // flags are in another order
 		if s.Type.Kind() == reflect.Slice {
-			p.Usage += " Put commas between several."
+			p.Usage += " Put commas between several, or repeat the flag."
 		}
 		if all = append(all, p); s.Key == reference.PasswordKey {
 			all = append(all, Parameter{Key: PasswordKey},
@@ -209,6 +210,7 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 		return plan{}, fmt.Errorf("nothing to change was given; see exchange admin %v change --help", g.kind)
 	}
 	p := plan{subject: typed, data: reference.NewData()}
+	p.setsPrice = verb == "change" && settings["reference_price"] != ""
 	p.changes = func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		key, err := keyOf(s, g.kind, typed, verb == "add")
 		if err == nil {
@@ -222,7 +224,7 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 		}
 		return put(s, key, settings, verb == "add")
 	}
-	return p, nil
+	return p, checkTyped(settings)
 }
 
 // keyOf completes a typed name: the target of a session, the case of an account.

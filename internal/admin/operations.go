@@ -28,9 +28,10 @@ The feed's session ends, and the next one begins with the instruments and the or
 		Name: "end-day", Short: "The day ends, and with it the session of the feed",
 		Long: `Market hours end (M): every order of the day ends, and no further one is taken. Orders that would outlive the day end too. Then system hours end (E), and
 messages (C), which is the last message of the feed: its readers receive End of Session. Clients stay connected and can read what they missed.
-The next day begins with exchange admin new-day. It cannot be taken back; asked again, it changes nothing.`,
+The next day begins with exchange admin new-day. It cannot be taken back; asked again, it changes nothing.
+On a terminal it asks first if good-till orders are open.`,
 		Example: "  exchange admin end-day\n  exchange admin end-day -c replica-1.toml --json",
-		Serve:   serveEndDay,
+		Serve:   serveEndDay, Question: askBeforeEndOfDay,
 	}, dayEnded),
 	market(Operation{
 		Name: "halt", Short: "Trading stops in an instrument, or in the whole market; orders stay, and can be cancelled",

@@ -21,12 +21,13 @@ var tradingDayOperations = []*Operation{Phase, listTrades, CancelTrade, CorrectT
 var Phase = market(Operation{
 	Name: "phase", Short: "Begin a call in an instrument, end it with an auction, or close the instrument",
 	Long: `PHASE is one of:
-  call        orders are collected for an auction until you set another phase, or until the calendar's next time
-  continuous  a call ends with its auction, whatever the corridors say, and continuous trading begins
-  closed      a call ends with the closing auction; day orders end, and good-till orders stay
+  call          orders are collected for an auction until you set another phase, or until the calendar's next time
+  continuous    a call ends with its auction, whatever the corridors say, and continuous trading begins
+  closing-call  like call, and the on-close orders join it; end it with closed
+  closed        a call ends with the closing auction; day orders end, and good-till orders stay
 The phase holds until the next time of the instrument's calendar. A halted instrument stays halted, and has no auction before it is resumed.`,
-	Example:    "  exchange admin phase ABC call\n  exchange admin phase ABC continuous\n  exchange admin phase ABC closed",
-	Parameters: []Parameter{{Key: "symbol"}, {Key: "phase", Usage: "call, continuous or closed"}},
+	Example:    "  exchange admin phase ABC call\n  exchange admin phase ABC continuous\n  exchange admin phase ABC closing-call\n  exchange admin phase ABC closed",
+	Parameters: []Parameter{{Key: "symbol"}, {Key: "phase", Usage: "call, continuous, closing-call or closed"}},
 	Prepare:    checkPhase, Repeatable: true, Serve: servePhase,
 }, func(a *MarketAnswer) string {
 	if a.State == "H" {
@@ -36,8 +37,8 @@ The phase holds until the next time of the instrument's calendar. A halted instr
 })
 
 func checkPhase(request url.Values) error {
-	if word := request.Get("phase"); !slices.Contains([]string{"call", "continuous", "closed"}, word) {
-		return fmt.Errorf("phase %q; choose call, continuous or closed", word)
+	if word := request.Get("phase"); !slices.Contains([]string{"call", "continuous", "closing-call", "closed"}, word) {
+		return fmt.Errorf("phase %q; choose call, continuous, closing-call or closed", word)
 	}
 	return nil
 }
@@ -50,6 +51,8 @@ func phaseFor(word string, now book.TradingPhase) book.TradingPhase {
 		return book.PhaseContinuous
 	case word == "closed":
 		return book.PhaseClosed
+	case word == "closing-call":
+		return book.PhaseClosingCall
 	case now == book.PhaseClosed:
 		return book.PhaseOpeningCall
 	case now == book.PhaseOpeningCall || now == book.PhaseClosingCall:

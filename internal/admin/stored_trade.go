@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -16,12 +17,45 @@ type tradeSearch struct {
 	leftOut map[uint64]bool
 	trade   book.Trade
 	stored  book.StoredTrade // without the sums
-	sums    []book.StoredTrade
+	sums    []tradeSum
+	// firstOf has, by the match number of a correction, that of its chain's first trade.
+	firstOf map[uint64]uint64
+}
+
+// tradeSum sums up an instrument's trades. openAt and lastAt are the places of Open and Last.
+type tradeSum struct {
+	book.StoredTrade
+	openAt, lastAt uint64
+}
+
+// add counts a trade in the place of a match number.
+func (s *tradeSum) add(place uint64, price, qty int64) {
+	if s.Open == 0 || place < s.openAt {
+		s.Open, s.openAt = price, place
+	}
+	if place > s.lastAt {
+		s.Last, s.LastQty, s.lastAt = price, qty, place
+	}
+	s.High, s.Low = max(s.High, price), min(cmp.Or(s.Low, price), price)
+}
+
+// record returns what the book needs to know for a request about the trade.
+func (s *tradeSearch) record(m *book.Market, r *book.TradeCancel) book.StoredTrade {
+	t, stored, sum := &s.trade, s.stored, s.sums[s.trade.Instrument]
+	if in := m.Instrument(t.Instrument); m.Behaviour() >= book.IsolationBehaviour {
+		if stored.TradeTime = t.Time; r.Price|r.Qty != 0 && r.Price <= book.MaxFeedPrice {
+			sum.add(cmp.Or(s.firstOf[t.Match], t.Match), cmp.Or(r.Price/in.Tick, t.Price), cmp.Or(r.Qty/in.Lot, t.Qty))
+		}
+	}
+	stored.Through, stored.Open, stored.High, stored.Low = sum.Through, sum.Open, sum.High, sum.Low
+	stored.Last, stored.LastQty = sum.Last, sum.LastQty
+	return stored
 }
 
 // readStored takes step 1 from the records. Nobody else cancels a trade meanwhile.
 func (e *tradeEdit) readStored() error {
 	s, session := tradeSearch{leftOut: map[uint64]bool{e.record.Match: true}, trade: book.Trade{Match: e.record.Match}}, ""
+	s.firstOf = map[uint64]uint64{}
 	if err := e.editor.Look(func(m *book.Market) {
 		session = m.FeedSession()
 		for _, match := range m.CancelledTrades() {
@@ -36,17 +70,14 @@ func (e *tradeEdit) readStored() error {
 	if s.trade.Instrument == 0 {
 		return refusal(book.UnknownTrade)
 	}
-	sum := &s.sums[s.trade.Instrument]
-	s.stored.Through, s.stored.Open, s.stored.High, s.stored.Low = sum.Through, sum.Open, sum.High, sum.Low
-	s.stored.Last, s.stored.LastQty = sum.Last, sum.LastQty
-	e.trade, e.record.StoredTrade = s.trade, s.stored
+	e.trade, e.stored = s.trade, &s
 	return nil
 }
 
 func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 	for number := len(s.sums); number <= m.NumInstruments(); number++ { // no trade of the day yet
 		closed := m.Statistics(uint16(number))
-		s.sums = append(s.sums, book.StoredTrade{Last: closed.Last, LastQty: closed.LastQty})
+		s.sums = append(s.sums, tradeSum{StoredTrade: book.StoredTrade{Last: closed.Last, LastQty: closed.LastQty}})
 	}
 	for t := range book.TradesIn(events) {
 		e := t.First
@@ -60,13 +91,13 @@ func (s *tradeSearch) visit(m *book.Market, events []book.Event) {
 				s.stored.TradeFees = kept[0].Fees
 			}
 		}
-		sum := &s.sums[e.Instrument]
-		if sum.Through = e.Match; s.leftOut[e.Match] {
-			continue
-		} else if sum.Open == 0 {
-			sum.Open, sum.Low = e.LastPrice, e.LastPrice
+		if e.Code == book.Correction && m.Behaviour() >= book.IsolationBehaviour {
+			s.firstOf[e.Match] = cmp.Or(s.firstOf[e.Amends().Match], e.Amends().Match)
 		}
-		sum.High, sum.Low, sum.Last, sum.LastQty = max(sum.High, e.LastPrice), min(sum.Low, e.LastPrice), e.LastPrice, e.LastQty
+		sum := &s.sums[e.Instrument]
+		if sum.Through = e.Match; !s.leftOut[e.Match] {
+			sum.add(cmp.Or(s.firstOf[e.Match], e.Match), e.LastPrice, e.LastQty)
+		}
 	}
 }
 

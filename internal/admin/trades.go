@@ -42,14 +42,14 @@ statistics and positions are corrected. Nothing returns to the book. The cancel 
 	})
 
 	// CorrectTrade gives a trade another price or a lower quantity.
-	CorrectTrade = tradeOperation(Operation{
+	CorrectTrade = askBeforeCorrection(tradeOperation(Operation{
 		Name: "trade correct", Short: "Give a trade of the day another price or a lower quantity",
 		Long: `The trade is cancelled, and a trade of the same two orders follows under a new match number. That one can be cancelled or corrected again. Asked again,
-the command changes nothing.`,
+the command changes nothing. On a terminal it asks first if the price is more than 10 % from the trade's.`,
 		Example: "  exchange admin trade correct 4711 --price 10.01\n  exchange admin trade correct 4711 --qty 50 --dry-run",
 		Parameters: append([]Parameter{{Key: "price", Flag: "price", Usage: "the right price"},
 			{Key: "qty", Flag: "qty", Usage: "the right quantity; it cannot rise"}}, tradeParameters...),
-	})
+	}))
 
 	listTrades = &Operation{
 		Name: "trade list", Short: "List the newest trades, with their match numbers",
@@ -152,6 +152,8 @@ type TradeChange struct {
 	// Repeated: an earlier request has done this.
 	Repeated bool   `json:"repeated"`
 	Text     string `json:"text"`
+	// Doubt says why the correction may be a typing error.
+	Doubt string `json:"doubt,omitempty"`
 }
 
 func (a *TradeChange) Print(out io.Writer) { fmt.Fprintln(out, a.Text) }
@@ -164,6 +166,8 @@ type tradeEdit struct {
 	record     book.TradeCancel
 	trade      book.Trade // Match 0: it has not been found
 	result     TradeChange
+	// stored is nil unless the trade was read from the day's records.
+	stored *tradeSearch
 }
 
 func tradeOperation(o Operation) *Operation {
@@ -274,10 +278,14 @@ func (e *tradeEdit) check() (err error) {
 		}
 		if e.trade.Match != 0 {
 			e.result.Trade = describeTrade(m, &e.trade)
-			err = e.readCorrection(m)
+			if err = e.readCorrection(m); err == nil && e.stored != nil {
+				e.record.StoredTrade = e.stored.record(m, &e.record)
+			}
 		}
 		if why := m.Preview(e.record).Reason; why != book.NoReason && err == nil {
 			err = refusal(why)
+		} else if err == nil {
+			e.result.Doubt = e.doubt(m.Instrument(e.trade.Instrument).Tick)
 		}
 	})
 	return cmp.Or(lost, err)

@@ -30,7 +30,7 @@ type Row struct {
 // columnKeys has the key of each column, by its headers as plainHeader returns them. numberColumns
 // has the keys of the numbers that a spreadsheet may write with its own decimal mark.
 var columnKeys, numberColumns = func() (keys map[string]string, numbers []string) {
-	keys = map[string]string{"maxquantity": "max_qty"}
+	keys = map[string]string{"maxquantity": "max_qty", "quoteincrement": "tick", "baseincrement": "lot"}
 	isNumber := map[string]bool{"max_qty": true, "max_value": true}
 	for _, f := range listing.Fields {
 		isNumber[f.Key] = f.Number
@@ -81,7 +81,8 @@ func ReadCSV(file []byte) (rows []Row, ignored []string, err error) {
 	if len(rows) == 0 {
 		return nil, nil, errors.New("there is no instrument below the header")
 	}
-	return rows, t.ignored, plainNumbers(rows)
+	plainPercentages(rows)
+	return rows, t.ignored, cmp.Or(t.checkIgnored(), plainNumbers(rows), checkTotals(rows))
 }
 
 // table reads the rows below a header.
@@ -126,8 +127,14 @@ func (t *table) takeHeader(headers []string) (found bool, err error) {
 		}
 		t.keys = append(t.keys, key)
 	}
+	// The route /products calls the symbol id.
+	if at := slices.IndexFunc(headers, isID); at >= 0 && !slices.Contains(t.keys, "symbol") && slices.Contains(t.keys, "base") {
+		t.keys[at], t.ignored = "symbol", slices.DeleteFunc(t.ignored, isID)
+	}
 	return known > 1 && slices.Contains(t.keys, "symbol"), err
 }
+
+func isID(header string) bool { return plainHeader(header) == "id" }
 
 func keyOfColumn(header string) string { return columnKeys[plainHeader(header)] }
 

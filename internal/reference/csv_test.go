@@ -39,22 +39,40 @@ func TestListsAsSpreadsheetsSaveThem(t *testing.T) {
 
 func TestListsThatAreNotGuessedAt(t *testing.T) {
 	for text, says := range map[string]string{
-		"":                                 "no header",
-		"ABC,0.01,1\n":                     "no header",
-		"symbol,tick\n":                    "no instrument",
-		"symbol,tick,Tick size\nA,1,1\n":   "both mean tick",
-		"symbol;tick;lot\nA;1;1.000\n":     "line 2: lot 1.000 may have decimals or thousands",
-		"title\nsymbol,tick\n\nA,0,01\n":   "line 4 has more cells",
-		"symbol,tick\nA,1 cent\n":          `line 2: tick "1 cent" is not a number`,
-		"symbol,tick\nA,1\n#N/A,1\n":       "line 3 begins with #N/A",
-		"symbol,tick\nA,1\n#REF!,1\n":      "line 3 begins with #REF!",
-		"symbol,tick\nA,-0.01\n":           "not a number",
-		"symbol;tick\nA;01.02.2027\n":      "not a number",
-		"symbol,tick\nA,1E+999999999\n":    "not a number",
-		"symbol;tick;lot\nA;0.5;1,5,000\n": "not a number",
+		"":                               "no header",
+		"ABC,0.01,1\n":                   "no header",
+		"symbol,tick\n":                  "no instrument",
+		"symbol,tick,Tick size\nA,1,1\n": "both mean tick",
+		"symbol;tick;lot\nA;1;1.000\n":   "line 2: lot 1.000 may have decimals or thousands",
+		"title\nsymbol,tick\n\nA,0,01\n": "line 4 has more cells",
+		"symbol,tick\nA,1 cent\n":        `line 2: tick "1 cent" is not a number`,
+		"symbol,tick,lot\nA,0.05,10\nTotal,0.05,10\n":   `line 3: "Total" is a row of totals`,
+		"symbol,tick\nA,1\nB,2\nTOTAL,3\n":              `line 4: "TOTAL" is a row of totals`,
+		"Symbol|Tick Size|Round Lot Size\nA|0.01|100\n": `"Round Lot Size" looks like lot`,
+		"symbol,tick,minOrderQty\nA,0.01,0.001\n":       `"minOrderQty" looks like lot`,
+		"symbol,tick,lot,Trading Currency\nA,1,1,EUR\n": `"Trading Currency" looks like quote`,
+		"symbol,tick\nA,1\n#N/A,1\n":                    "line 3 begins with #N/A",
+		"symbol,tick\nA,1\n#REF!,1\n":                   "line 3 begins with #REF!",
+		"symbol,tick\nA,-0.01\n":                        "not a number",
+		"symbol;tick\nA;01.02.2027\n":                   "not a number",
+		"symbol,tick\nA,1E+999999999\n":                 "not a number",
+		"symbol;tick;lot\nA;0.5;1,5,000\n":              "not a number",
 	} {
 		if _, _, err := ReadCSV([]byte(text)); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v, want %q", text, err, says)
+		}
+	}
+}
+
+func TestListsThatAreTakenWhole(t *testing.T) {
+	for text, want := range map[string]string{
+		"symbol;tick;collar;wide_corridor\nSAP;0,02;7,50%;20 %\n":                              "collar:7.5% symbol:SAP tick:0.02 wide_corridor:20%",
+		"symbol,tick,Tick Pilot\nA,1,\nB,1,\nSUM,1,no\n":                                       "symbol:SUM tick:1",
+		"symbol,tick,lot,Odd Lots\nA,1,100,yes\n":                                              "lot:100 symbol:A tick:1",
+		"id,base_currency,quote_currency,quote_increment,base_increment\nB-U,B,U,0.01,0.001\n": "base:B lot:0.001 quote:U symbol:B-U tick:0.01",
+	} {
+		if rows, _, err := ReadCSV([]byte(text)); err != nil || fmt.Sprint(rows[len(rows)-1].Settings) != "map["+want+"]" {
+			t.Errorf("%q: %v, error %v", text, rows, err)
 		}
 	}
 }

@@ -1,0 +1,81 @@
+package admin
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/internal/reference"
+)
+
+// traded is a story with one trade of ABC at 10.00, and one good-till order left.
+func traded(t *testing.T) *story {
+	s := &story{t: t, r: emptyMarket(book.KnownBehaviour())}
+	if _, err := Follow(s.r, reference.File{Replica: 1, Data: reference.OfConfig(new(config.Default()))}); err != nil {
+		t.Fatal(err)
+	}
+	s.step("open", nil)
+	s.order("CLIENT1>EXCHANGE", "ABC", book.Buy, 1000, 5)
+	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 1000, 1)
+	return s
+}
+
+func TestATypedReferencePriceHoldsAtOnce(t *testing.T) {
+	s := traded(t)
+	for _, step := range []struct {
+		more, says string
+		reference  int64
+	}{
+		{"", "1 change made", 500}, {"", "nothing to change", 500}, {"trade", "", 1000},
+		{"&dry_run=true", "reference_price 10.00 -> 5.00", 1000}, {"", "1 change made", 500},
+	} {
+		said := ""
+		if step.more == "trade" {
+			s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 1000, 1)
+		} else {
+			said = s.ask("instrument/change?symbol=ABC&reference_price=5"+step.more, nil)
+		}
+		if got := s.r.Bands(1).Reference; got != step.reference || !strings.Contains(said, step.says) {
+			t.Errorf("%+v: the reference is %d: %s", step, got, said)
+		}
+	}
+}
+
+func TestTypedSettingsThatMeanSomethingElse(t *testing.T) {
+	s := traded(t)
+	for request, says := range map[string]string{
+		"schedule/change?time_zone=Local":                 "another zone on each host",
+		"calendar/add?name=A&continuous=9:30&close=4:00":  "write 16:00 for the afternoon, or 04:00",
+		"calendar/add?name=B&continuous=9:30&close=04:00": "1 change made",
+		"calendar/add?name=C&continuous=18:00&close=3:00": "1 change made",
+		"phase?symbol=ABC&phase=closing-call":             "ABC: closing call",
+	} {
+		if said := s.ask(request, nil); !strings.Contains(said, says) {
+			t.Errorf("%s: %s", request, said)
+		}
+	}
+}
+
+func TestQuestions(t *testing.T) {
+	s := traded(t)
+	ask := func(route, query, want string) {
+		t.Helper()
+		request, _ := url.ParseQuery(query)
+		got, err := At("/v1/"+route).Question(request, func(o *Operation, request url.Values) (Answer, error) {
+			answer, err := At(o.Path()).Serve(s.r, request)
+			return answer.(Answer), err
+		})
+		if err != nil || !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s?%s asks %q, error %v", route, query, got, err)
+		}
+	}
+	ask("trade/correct", "match=1&price=1005", "was at 10.00, and 1005 is more than 10 %")
+	ask("trade/correct", "match=1&price=10.05", "")
+	ask("end-day", "", "1 order would be cancelled")
+	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 1000, 4)
+	if ask("end-day", "", ""); len(s.r.CancelledTrades()) != 0 {
+		t.Error("a question has changed a trade")
+	}
+}
