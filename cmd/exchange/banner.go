@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -33,16 +34,18 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 		where = " at the leader's port"
 	}
 	lines = append(lines, "", p.bold("log on with your own client")+where+" (API keys, more: "+cluster.FileName+")")
+	const hashedPassword = "(as in the market file)"
 	// The sample market's first sessions and accounts are its traders'.
 	if len(f.FIXSessions) > 0 && f.Certificate == "" {
 		s := f.FIXSessions[max(slices.IndexFunc(f.FIXSessions,
 			func(s cluster.Session) bool { return strings.HasPrefix(s.Sender, "CLIENT") }), 0)]
-		lines = append(lines, fmt.Sprintf("  FIX.4.4   49=%s 56=%s 553=%s 554=%s", s.Sender, s.Target, s.Username, s.Password))
+		lines = append(lines, fmt.Sprintf("  FIX.4.4   49=%s 56=%s 553=%s 554=%s", s.Sender, s.Target,
+			cmp.Or(s.Username, s.Sender), cmp.Or(s.Password, hashedPassword)))
 	}
 	if len(f.OUCH) > 0 && f.Certificate == "" {
 		a := f.OUCH[max(slices.IndexFunc(f.OUCH,
 			func(a cluster.Account) bool { return strings.HasPrefix(a.Username, "OUCH") }), 0)]
-		lines = append(lines, fmt.Sprintf("  OUCH 5.0  username %s, password %s", a.Username, a.Password))
+		lines = append(lines, fmt.Sprintf("  OUCH 5.0  username %s, password %s", a.Username, cmp.Or(a.Password, hashedPassword)))
 	}
 	self, in := self(), ""
 	if named {

@@ -60,6 +60,8 @@ func writeMarket(t *testing.T, more string) string {
 func TestResetGivesTheSameMarket(t *testing.T) {
 	market := writeMarket(t, `[demo]
 seed = 'test'
+[funds]
+require_cover = true
 [[firms]]
 name = 'BOT'
 funds = { USD = 1000 }
@@ -89,6 +91,7 @@ file = 'opening.csv'`)
 		}
 	}
 	id := buy().ID
+	succeeds(t, "action,id,side,quantity,price\nadd,1,buy,1,1\n", "play", "-", "--symbol", "ABC", "--dir", dir)
 	succeeds(t, "", "admin", "halt", "--dir", dir)
 	same(decoded[cluster.File](t, succeeds(t, "", "demo", "reset", "--dir", dir, "--json")))
 	if again := buy().ID; again != id {
@@ -249,6 +252,7 @@ func TestClass(t *testing.T) {
 	}
 
 	t.Run("browser", func(t *testing.T) {
+		succeeds(t, "", "admin", "halt", "--dir", dir) // on a busy host, drawing trades would delay the login
 		b := openPage(t, needChromium(t), "about:blank")
 		b.call("Security.setIgnoreCertificateErrors", map[string]any{"ignore": true}, nil) // as a student accepts it
 		b.call("Page.navigate", map[string]any{"url": page}, nil)

@@ -57,7 +57,7 @@ func (d *Demo) handout(f *cluster.File, index int, certificate []byte) []byte {
 	for _, currency := range slices.Sorted(maps.Keys(firm.Funds)) {
 		funds = append(funds, market.Text(firm.Funds[currency])+" "+currency)
 	}
-	line("funds", cmp.Or(strings.Join(funds, ", "), "none: orders need no cover"))
+	line("funds", cmp.Or(strings.Join(funds, ", "), "none"))
 
 	b.WriteString("\nIn a browser, with \"Trade with a key\", or from a program over REST\n")
 	// The page on this host trades as a firm of its own, so a firm uses a replica's page.

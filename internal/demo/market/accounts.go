@@ -67,7 +67,7 @@ func (f *File) Configure(c *config.Config, seed string) Logons {
 			a.addTrader(number, t.instruments)
 		}
 	}
-	a.addParticipant(PageFirm)
+	a.addOwnFirm(PageFirm)
 	return a.Logons
 }
 
@@ -82,6 +82,15 @@ func (a *accounts) addParticipant(name string) {
 	if !slices.Contains(a.Participants, name) {
 		a.Participants = append(a.Participants, name)
 	}
+}
+
+// addOwnFirm adds a participant of the demo. It has no funds, so it is exempt where cover is
+// required.
+func (a *accounts) addOwnFirm(name string) {
+	limits := a.ParticipantLimits[name]
+	limits.WithoutCover = true
+	a.ParticipantLimits[name] = limits
+	a.addParticipant(name)
 }
 
 // password returns the password of a session or an account.
@@ -150,7 +159,7 @@ func (a *accounts) freeUsername(name string) string {
 // ownAccount adds an OUCH account for the demo itself. It replaces the one that the export of such
 // a demo has.
 func (a *accounts) ownAccount(name, participant string) string {
-	a.addParticipant(participant)
+	a.addOwnFirm(participant)
 	a.OUCHAccounts = slices.DeleteFunc(a.OUCHAccounts, func(o config.OUCHAccount) bool {
 		return o.Username == name && o.Participant == participant
 	})
@@ -162,7 +171,7 @@ func (a *accounts) ownAccount(name, participant string) string {
 
 func (a *accounts) addTrader(number int, instruments []instrument) {
 	s := newSession(fmt.Sprint(traderFirm, len(a.Traders)+1))
-	a.addParticipant(s.Participant)
+	a.addOwnFirm(s.Participant)
 	a.setPassword(&s, "")
 	a.FIXSessions = append(slices.DeleteFunc(a.FIXSessions,
 		func(other config.FIXSession) bool { return other.Name() == s.Name() }), s)
