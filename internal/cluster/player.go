@@ -24,8 +24,8 @@ func (f *File) AdmitPlayer(symbol string) (Account, error) {
 	for _, r := range f.Replicas {
 		addresses[r.ID] = r.HTTP
 	}
-	// The participant may be there with limits that an operator has set. If it is missing after all,
-	// the next request says so.
+	// The participant may be there with limits that an operator has set. If it is missing after
+	// all, the next request says so.
 	_, _ = Perform(addresses, admin.At("/v1/participant/add"), url.Values{"operator": {demoOperator},
 		"name": {PlayerFirm}, "without_cover": {"true"}})
 	_, err := Perform(addresses, admin.At("/v1/account/add"), url.Values{"operator": {demoOperator},

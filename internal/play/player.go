@@ -30,7 +30,7 @@ type Options struct {
 	// Timeout bounds each wait for the exchange; 0: nothing does.
 	Timeout time.Duration
 	// Opened is called once, when the market has executed the steps that are due at the start. At
-	// speed Max without Loop that is all steps. The flow's time runs from its return. It may be nil.
+	// speed Max without Loop that is all steps. The flow's time runs from its return; may be nil.
 	Opened func()
 	// Progress is called every second; it may be nil.
 	Progress func(Progress)

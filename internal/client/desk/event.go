@@ -8,8 +8,8 @@ import (
 // Event is one line of output: its Text for people, and its fields for programs. Numbers are
 // decimals, and a field that the protocol does not tell is empty.
 type Event struct {
-	// Kind is sent, accepted, rejected, filled, cancelled, replaced, changed, trade_cancelled, open,
-	// status, next, notice or error.
+	// Kind is sent, accepted, rejected, filled, cancelled, replaced, changed, trade_cancelled,
+	// open, status, next, notice or error.
 	Kind string `json:"event"`
 	ID   string `json:"id,omitempty"`
 	// Replaces is the id that the order had before.
