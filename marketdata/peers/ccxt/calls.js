@@ -62,7 +62,7 @@ const calls = {
   fetchAccounts: async () => assert.match((await e.fetchAccounts()).find(a => a.code === 'USD').id, /^[0-9a-f-]{36}$/),
   fetchBalance: async () => like((await e.fetchBalance()).CALLS, { total: 1_000_003, used: 0 }),
   fetchTradingFees: async () => assert.equal(typeof (await e.fetchTradingFees())[symbol].taker, 'number'),
-  fetchLedger: async () => assert.equal((await e.fetchLedger('CALLS')).at(-1).after, 1_000_003),
+  fetchLedger: async () => assert.deepEqual((await e.fetchLedger('CALLS')).map(row => row.after - 1_000_000).sort(), [0, 1, 2, 3]),
   fetchDeposits: async () => like((await e.fetchDeposits('USD'))[0], transfer),
   fetchWithdrawals: async () => assert.deepEqual(await e.fetchWithdrawals('USD'), []),
   fetchDepositsWithdrawals: async () => assert.equal((await e.fetchDepositsWithdrawals()).length, 2),
