@@ -13,5 +13,6 @@
 //	recorded.go   the recorded book, which turns executions into orders that take liquidity
 //	generated.go  an endless flow from a seed
 //	player.go     the pace, the connection and the requests
+//	session.go    what the player does at a report, a new day or a refused login
 //	orders.go     the player's open orders and its Result, from reports
 package play

@@ -108,8 +108,8 @@ type finder func(table, symbol string) (instrument, error)
 func instrumentOf(t listing.Terms) instrument {
 	usual, _ := fixedpoint.Parse([]byte("100"), t.Decimals.Price())
 	price := cmp.Or(t.ReferencePrice, min(max(usual, 100*t.Tick), 1_000_000*t.Tick))
-	return instrument{play.Instrument{Symbol: t.Name, FeedSymbol: t.OnFeed(), Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot},
-		max(price/t.Tick, 1) * t.Tick}
+	in := play.Instrument{Symbol: t.Name, FeedSymbol: t.OnFeed(), Decimals: t.Decimals, Tick: t.Tick, Lot: t.Lot}
+	return instrument{in, max(price/t.Tick, 1) * t.Tick}
 }
 
 // firmName is also a CompID and the name of a handout's file.
