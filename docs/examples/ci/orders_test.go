@@ -12,7 +12,6 @@ import (
 
 var dir string
 
-// exchange runs a command against the demo.
 func exchange(input string, args ...string) (string, error) {
 	c := exec.Command("exchange", append(args, "--dir", dir)...)
 	c.Stdin = strings.NewReader(input)

@@ -35,9 +35,10 @@ func (g *Gateway) balances(c *call) (all []book.Balance, bad *refusal) {
 // appendAccount names the currency as the public routes do.
 func appendAccount(dst []byte, b *book.Balance, c *call) []byte {
 	return fmt.Appendf(dst,
-		`{"id":"%s","currency":"%s","balance":"%v","hold":"%v","available":"%v","profile_id":"%s","trading_enabled":%t}`,
+		`{"id":"%s","currency":"%s","balance":"%v","hold":"%v","available":"%v","profile_id":"%s","trading_enabled":%t,`+
+			`"user_id":%s}`,
 		accountID(c.key.Participant, b.Currency), url.PathEscape(b.Currency), b.Total, b.Hold, b.Available(),
-		profileID(c.key.Participant), c.key.Trade)
+		profileID(c.key.Participant), c.key.Trade, quoted(c.key.Participant))
 }
 
 func (g *Gateway) listAccounts(dst []byte, c *call) ([]byte, *refusal) {

@@ -55,7 +55,7 @@ export class Login {
   async open(key, until) {
     const account = await Account.open(this.replicas, key);
     const [first] = await account.request('GET', '/accounts', undefined, until);
-    return Object.assign(account, { firm: first?.profile_id });
+    return Object.assign(account, { firm: first?.user_id });
   }
 
   // ask forgets the key, and opens the dialog with a message.
