@@ -63,7 +63,7 @@ func (n *naive) reprint(i uint16, t *naiveTrade) {
 		e.Code, e.Match = p.code, p.match
 		n.lastMatch++
 		p.match, p.volume = n.lastMatch, p.volume-t.qty
-		e = n.auctionEvent(Reprinted, 'Q', i, Indication{Price: t.price, Volume: p.volume})
+		e = n.auctionEvent(Reprinted, 'Q', i, Indication{Price: t.price * min(p.volume, 1), Volume: p.volume})
 		e.Code, e.Match = p.code, p.match
 	}
 }

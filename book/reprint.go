@@ -51,6 +51,9 @@ func reprint(m *Market, instrument uint16, match uint64, lots int64) {
 	publish(feedBrokenTrade)
 	m.counters.match++
 	p.match, p.volume = m.counters.match, p.volume-lots
+	if p.volume == 0 {
+		p.price = 0 // as in the print of an auction without a trade
+	}
 	publish(feedCross)
 }
 

@@ -90,6 +90,7 @@ class Books:
         self.counts = {}
         self.matches = {}  # the shares of each match number, as far as the feed tells them; None: it is broken
         self.trades = self.volume = 0
+        self.breaking = None, 0  # the locate, tracking number and time of the last command with a B; its first B's shares
         self.day = None
 
     def apply(self, m):
@@ -243,6 +244,11 @@ class Books:
         self.named(locate, name)
         if kind not in CROSS_TYPES or (shares == 0) != (price == 0):
             raise Wrong(f"cross of type {kind!r}: {shares} shares at {price}")
+        if self.breaking[0] == m[1:11]:
+            # What is left of a cross whose fill was broken. The cross was broken as a whole, that fill with it.
+            self.matches[match] = shares
+            self.volume += shares + self.breaking[1]
+            return
         stock, shown = self.stocks[locate], {b"B": 0, b"S": 0}
         for (fill, side), (filled, at, _) in stock.fills.items():
             shown[side] += filled
@@ -264,6 +270,8 @@ class Books:
             raise Wrong(f"match {match} is broken twice")
         self.matches[match] = None
         self.volume -= shares
+        if self.breaking[0] != m[1:11]:
+            self.breaking = m[1:11], shares
 
     def imbalance(self, locate, m):
         paired, left, direction, name, far, near, reference, kind, _ = IMBALANCE.unpack_from(m, 11)
