@@ -44,8 +44,8 @@ trade 1 - opening - 20.00 150 3000.00 FIRM1 FIRM2
 trade 3 - - buy 20.00 100 2000.00 FIRM3 FIRM2
 cancel 1 - - - 20.00 -150 -3000.00 FIRM1 FIRM2
 cancel 3 - - - 20.00 -100 -2000.00 FIRM3 FIRM2
-correction 4 3 - - 19.90 80 1592.00 FIRM3 FIRM2
-trade 5 - closing - 20.10 50 1005.00 FIRM1 FIRM2`)
+correction 5 3 - - 19.90 80 1592.00 FIRM3 FIRM2
+trade 6 - closing - 20.10 50 1005.00 FIRM1 FIRM2`)
 	s := v.market.Statistics(abc)
 	expect(t, fmt.Sprint(trades.Totals, trades.Cancels, trades.Rows()),
 		fmt.Sprintf("{ %d %d %s} 2 6", s.Trades, s.Volume, new(event).valueText(int64(s.NotionalLo)*100)))
@@ -78,7 +78,7 @@ Order 4 of FIRM3, session OLGA
     2021-03-01 09:30:05.000000  accepted as 1: buy 100 ABC at 20.00, limit, for the day
     2021-03-01 09:30:05.000000  bought 100 at 20.00 in trade 3, as taker; 100 filled, 0 open
     2021-03-01 09:30:05.000000  trade 3 of 100 at 20.00 was cancelled by the exchange; 0 filled, 0 open
-    2021-03-01 09:30:05.000000  bought 80 at 19.90 in trade 4, as a correction; 80 filled, 0 open
+    2021-03-01 09:30:05.000000  bought 80 at 19.90 in trade 5, as a correction; 80 filled, 0 open
   It is filled: 80 of 80 traded, for 1592.00.
 
 Times are in America/New_York.`)

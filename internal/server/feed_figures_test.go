@@ -265,9 +265,9 @@ func TestACancelledTradeLeavesTheFigures(t *testing.T) {
 		t.Error("the ports of the replica that was away do not learn of the cancels")
 	}
 	for range 2 {
-		d.expect("stats", `{"open":"10.00","high":"10.01","low":"10.00","last":"10.01","volume":"1006","volume_30day":"1006"}`)
-		d.expect("candles", `[[1803915000,10.01,10.01,10.01,10.01,5],[1803911400,10.00,10.00,10.00,10.00,1001]]`)
-		d.expect("candles?granularity=86400", `[[1803859200,10.00,10.01,10.00,10.01,1006]]`)
+		d.expect("stats", `{"open":"10.00","high":"10.01","low":"10.00","last":"10.00","volume":"1006","volume_30day":"1006"}`)
+		d.expect("candles", `[[1803915000,10.00,10.01,10.01,10.00,5],[1803911400,10.00,10.00,10.00,10.00,1001]]`)
+		d.expect("candles?granularity=86400", `[[1803859200,10.00,10.01,10.00,10.00,1006]]`)
 		d.newDay(time.Hour)
 	}
 }

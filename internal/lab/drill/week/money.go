@@ -104,9 +104,9 @@ func (w *week) moveMoney(ctx context.Context) error {
 	if err = errors.Join(err, json.Unmarshal(said, &last)); err != nil || len(last.Trades) != 1 {
 		return fmt.Errorf("the day's trade in %s: %w; the list is %s", mistaken.symbol, err, said)
 	}
-	mend := []string{"trade", "cancel", fmt.Sprint(last.Trades[0].Match), "--yes"}
+	mend := []string{"trade", "cancel", fmt.Sprint(last.Trades[0].Match)}
 	if w.today%2 == 1 {
-		mend = append(mend, "--qty", "3")
+		mend = append(mend, "--qty", "3", "--yes")
 		mend[1] = "correct"
 	}
 	_, err = w.admin(ctx, mend...)
