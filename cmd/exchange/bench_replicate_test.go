@@ -14,10 +14,11 @@ type benchObject struct {
 	Figures, Floors, Peers                []struct {
 		Name    string
 		Params  map[string]any
-		P50     int64 `json:"p50_ns"`
-		P99     int64 `json:"p99_ns"`
-		P999    int64 `json:"p99_9_ns"`
-		Max     int64 `json:"max_ns"`
+		P50     int64   `json:"p50_ns"`
+		P99     int64   `json:"p99_ns"`
+		P999    int64   `json:"p99_9_ns"`
+		Max     int64   `json:"max_ns"`
+		Rate    float64 `json:"rate_per_s"`
 		Samples int
 	}
 	Ratios map[string]float64
@@ -77,6 +78,20 @@ func TestBenchRESTObject(t *testing.T) {
 	if o.Schema != "exchange.bench.rest/v1" || len(o.Figures) != 3 || o.Figures[1].Samples != 20 ||
 		o.Ratios["fix_with_rest_over_alone_p99"] <= 0 {
 		t.Errorf("%+v", o)
+	}
+}
+
+// Both clusters and the baseline get the same load: a part of the rate with one request under way.
+func TestBenchOrdersObject(t *testing.T) {
+	o := benched(t, "orders", "--fix", "1", "--ouch", "1", "--loads", "50", "--time", "100ms")
+	if len(o.Figures) != 6 || len(o.Floors) != 3 || o.Ratios["over_one_replica_p50_load_percent_50"] <= 0 {
+		t.Fatalf("%+v", o)
+	}
+	single, three, one, echo := o.Figures[1], o.Figures[2], o.Figures[5], o.Floors[2]
+	each := max(int(single.Rate/2*0.1)/2, 1)
+	if single.Params["in_flight"] != 1.0 || one.Params["replicas"] != 1.0 || echo.Params["drop_copies"] != 1.0 ||
+		three.Samples != 2*each || one.Samples != three.Samples || echo.Samples != three.Samples {
+		t.Errorf("want %d requests on each connection: %+v", each, o)
 	}
 }
 
