@@ -42,7 +42,7 @@ All withdrawals of a currency together exceed its deposits only with --yes.`,
 		Example:    "  exchange admin transfer FIRM1 FIRM2 USD 250 --id move-17\n  exchange admin transfer HOUSE FIRM1 USD 12.50 --json",
 		Parameters: []Parameter{{Key: "from"}, {Key: "to"}},
 	}),
-	listTransfers, requireCover,
+	listTransfers, listLedger, requireCover,
 	strict(Operation{
 		Name: "balances", Short: "List the balances of all participants with funds, or of one",
 		Long: `Without a participant, a second table accounts for each currency: all deposits less withdrawals, and how much of that the

@@ -110,6 +110,16 @@ func TestAnswersFitTheDescription(t *testing.T) {
 		}
 		fits(o, answer, "responses", "200")
 	}
+	request := url.Values{"participant": {"NEW"}, "limit": {"1"}}
+	for _, balance := range []string{"99.5", "100.5"} {
+		answer, err := listLedger.Serve(r, request)
+		page, _ := answer.(*LedgerPage)
+		if err != nil || len(page.Rows) != 1 || page.Rows[0].Balance != balance || page.More != (balance == "99.5") {
+			t.Fatalf("the ledger has %+v: %v", page, err)
+		}
+		fits(listLedger, page, "responses", "200")
+		request.Set("after", page.Rows[0].ID)
+	}
 	for _, o := range Operations {
 		if o.NewAnswer != nil {
 			fits(o, o.NewAnswer(), "responses", "200")

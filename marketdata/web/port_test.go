@@ -39,7 +39,11 @@ func TestHTTPMethods(t *testing.T) {
 			t.Errorf("%s: GET %d %v, HEAD %d %v", path, get.StatusCode, get.Header, head.StatusCode, head.Header)
 		}
 		for _, method := range []string{"POST", "PUT", "DELETE", "PATCH"} {
-			if a := ask(method, path); a.StatusCode != http.StatusMethodNotAllowed || a.Header.Get("Allow") != "GET, HEAD" {
+			if a := ask(method, path); path == "/nothing" { // clients would repeat it after 405
+				if a.StatusCode != http.StatusNotFound {
+					t.Errorf("%s %s: %d", method, path, a.StatusCode)
+				}
+			} else if a.StatusCode != http.StatusMethodNotAllowed || a.Header.Get("Allow") != "GET, HEAD" {
 				t.Errorf("%s %s: %d, Allow %q", method, path, a.StatusCode, a.Header.Get("Allow"))
 			}
 		}

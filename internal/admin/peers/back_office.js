@@ -37,7 +37,10 @@ assert.deepEqual((await other.balances({ participant: 'CUSTOMER' })).balances.ma
 assert.ok(JSON.stringify(await other.actions()).includes('tess'));
 console.log('ok   a deposit is booked once, in the name of the login');
 
-//LEDGER
+const { rows, more } = await other.ledger({ participant: 'CUSTOMER', currency: 'USD' });
+assert.deepEqual([more, rows.map(r => [r.kind, r.amount, r.balance, r.transfer_id])], [false, [['deposit', '2500.5', '2500.5', 'wire-1']]]);
+console.log('ok   the ledger has the deposit');
+
 await assert.rejects(office.halt({ symbol: 'ABC' }), e => e.status === 403 && /needs the role market/.test(e.error.message));
 await assert.rejects(office.withdraw({ ...deposit, amount: '9999', transfer_id: 'wire-2' }), e => e.status === 409 && /insufficient/.test(e.error.message));
 console.log('ok   refusals are JSON');

@@ -97,7 +97,7 @@ func (out *messages) restate(e *book.Event, sequence uint64) {
 // trades. ccxt adds a match without a sequence to no order.
 func (out *messages) void(e *book.Event) {
 	nothing := *e
-	nothing.LastQty = 0
+	nothing.LastQty, nothing.Fee = 0, 0
 	o := out.open("match", 0, e)
 	o.match(&nothing)
 	out.close(&o)

@@ -30,6 +30,14 @@ func accountID(participant, currency string) string {
 	return string(appendNameID(nil, participant+"\x00"+currency))
 }
 
+// transferUUID returns the operator's id of a transfer if that is a UUID, or else one made from it.
+func transferUUID(id string) string {
+	if _, bad := parseOrderID(id); bad == nil && len(id) == len(orderIDForm) {
+		return id
+	}
+	return string(appendNameID(nil, "\x00"+id))
+}
+
 // namesAccount reports whether the id in a path is that of an account, or its currency.
 func (c *call) namesAccount(currency string) bool {
 	plain := func(id string) string { return strings.ReplaceAll(id, "-", "") }

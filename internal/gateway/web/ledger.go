@@ -68,6 +68,7 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 	if bad := readRowQuery(&c.params, &q); bad != nil {
 		return dst, bad
 	}
+	q.Oldest = q.Oldest || q.From != 0 && q.High == ledger.ID{} && fromCCXT(c.http) // see ccxt.go
 	all, bad := g.balances(c) // it refuses further parameters, and catches up
 	if bad != nil {
 		return dst, bad
@@ -105,6 +106,7 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 
 // readRowQuery takes the parameters that all lists of the ledger have.
 func readRowQuery(p *params, q *ledger.Query) *refusal {
+	p.dropUnset("limit", "before", "after", "start_date", "end_date")
 	if q.Limit, _ = strconv.Atoi(cmp.Or(p.take("limit"), strconv.Itoa(usualRows))); q.Limit < 1 || q.Limit > maxPage {
 		return invalid("limit must be a number from 1 to %d", maxPage)
 	}
@@ -154,7 +156,8 @@ func (g *Gateway) appendLedgerEntry(dst []byte, r *ledger.Row) []byte {
 	switch {
 	case r.Match == 0:
 		o.text("type", "transfer")
-		o.details("transfer_id", r.TransferID)
+		o.details("transfer_id", transferUUID(r.TransferID))
+		o.text("reference", r.TransferID)
 		o.text("transfer_type", transferTypeOf(r))
 		return append(o.close(), '}')
 	case r.Kind != book.LedgerFee:
@@ -172,13 +175,15 @@ func (g *Gateway) appendLedgerEntry(dst []byte, r *ledger.Row) []byte {
 }
 
 func appendTransfer(dst []byte, r *ledger.Row) []byte {
-	o := openRow(dst, r.TransferID, r)
+	o := openRow(dst, transferUUID(r.TransferID), r)
+	o.b = append(o.key("user_id"), quoted(r.Owner)...)
 	o.text("type", transferTypeOf(r))
 	o.text("amount", strings.TrimPrefix(r.Amount.String(), "-"))
 	o.time("completed_at", r.Time)
 	o.time("processed_at", r.Time)
 	o.b = append(o.key("canceled_at"), "null"...)
-	if o.details("ledger_id", ledger.IDOf(&r.LedgerRow).String()); r.Other != "" {
+	o.details("ledger_id", ledger.IDOf(&r.LedgerRow).String())
+	if o.text("reference", r.TransferID); r.Other != "" {
 		o.b = append(o.key("counterparty"), quoted(r.Other)...)
 	}
 	return append(o.close(), '}')

@@ -360,21 +360,26 @@ func (u *user) usual(out *messages, e *book.Event) (found bool) {
 		sequence := out.first + uint64(part)
 		if kind == "" || sequence <= u.base+u.sent {
 			continue
-		} else if kind != "done" || !amends(e) {
+		}
+		mayBeCut := e.Kind == book.Filled && e.Price == 0 && e.Cum*out.product.Lot == out.product.LargestOrder(0)
+		if kind != "done" || !amends(e) && !mayBeCut {
 			out.add(kind, sequence, e)
 			continue
 		}
-		// The report lacks the size with which the order has ended.
+		// The report lacks the size with which the order has ended, and its funds.
 		var order book.WebOrder
 		_ = u.g.read(func(m *book.Market) { // if that fails, the connection ends too
 			if o := m.WebOrder(u.session, e.OrderID, new(book.ClientID)); o != nil {
 				order = *o
 			}
 		})
-		if order.ID == 0 {
+		if order.ID != 0 {
+			out.doneAsListed(sequence, e, &order)
+		} else if amends(e) {
 			return false
+		} else {
+			out.add(kind, sequence, e)
 		}
-		out.doneAgain(sequence, e, &order)
 	}
 	return true
 }

@@ -98,14 +98,21 @@ func (out *messages) add(kind string, sequence uint64, e *book.Event) {
 	out.close(&o)
 }
 
-// doneAgain appends the end of an order once more, after one of its trades was amended.
-func (out *messages) doneAgain(sequence uint64, e *book.Event, order *book.WebOrder) {
+// doneAsListed appends the end of an order as the lists have it. After one of its trades was
+// amended, that is a repetition.
+func (out *messages) doneAsListed(sequence uint64, e *book.Event, order *book.WebOrder) {
 	o := out.open("done", sequence, e)
 	o.price("price", order.Price)
 	o.size("size", order.Qty)
 	o.size("remaining_size", order.Qty-order.Cum)
-	o.doneReason("reason", order.Cum == order.Qty, order.Reason)
-	o.flag("restated", true)
+	if out.product.cutAtLargest(order) {
+		o.doneReason("reason", false, book.QuantityOutOfRange)
+	} else {
+		o.doneReason("reason", order.Cum == order.Qty, order.Reason)
+	}
+	if amends(e) {
+		o.flag("restated", true)
+	}
 	out.close(&o)
 }
 

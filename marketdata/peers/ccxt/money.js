@@ -54,7 +54,7 @@ await step('fetchLedger', async () => {
 
 await step('fetchDeposits and fetchWithdrawals', async () => {
   for (const code of ['EUR', undefined]) {
-    const brief = all => all.map(t => [t.id, t.type, t.currency, t.amount, t.status]);
+    const brief = all => all.map(t => [t.info.details.reference, t.type, t.currency, t.amount, t.status]);
     assert.deepEqual(brief(await ann.fetchDeposits(code)), [['wire-1', 'deposit', 'EUR', 1000, 'ok']]);
     assert.deepEqual(brief(await ann.fetchWithdrawals(code)), [['wire-2', 'withdrawal', 'EUR', 99.5, 'ok']]);
   }
