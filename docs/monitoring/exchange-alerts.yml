@@ -24,12 +24,28 @@ groups:
           summary: A replica does not answer ({{ $labels.instance }}{{ with $labels.peer }} misses replica {{ . }}{{ end }}).
           action: Start it with `exchange serve`. If it is a voter, the next one to fail may stop the exchange.
       - alert: ExchangeLastMajority
-        expr: exchange_non_voter == 0 and exchange_voters > 1 and on (job, instance) 1 + sum by (job, instance) (exchange_peer_answers * exchange_peer_votes) <= on (job, instance) ceil(exchange_voters / 2)
+        # A majority of n is floor(n / 2) + 1, so it has floor(n / 2) voters besides this replica.
+        expr: >-
+          exchange_non_voter == 0
+          and on (job, instance) sum by (job, instance) (exchange_peer_answers * exchange_peer_votes) <= on (job, instance) floor(exchange_voters / 2)
+          and on (job, instance) exchange_peer_votes > exchange_peer_answers
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: Replica {{ $labels.replica }} reaches no more voters than a majority needs.
           action: Start the voters that are away. Members without a vote do not replace them.
+      - alert: ExchangeCertificateExpires
+        expr: exchange_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: A certificate in {{ $labels.setting }} of replica {{ $labels.replica }} expires within 21 days.
+          action: Replace the file. Then reload the replica, or restart it for an authority. On Kubernetes, use `kubectl rollout restart`.
+      - alert: ExchangeCertificateExpiresNow
+        expr: exchange_certificate_expiry_timestamp_seconds - time() < 2 * 86400
+        labels: {severity: critical}
+        annotations:
+          summary: A certificate in {{ $labels.setting }} of replica {{ $labels.replica }} expires within 2 days, or has expired.
+          action: Renew it now. After it has expired, no client or replica can make a new connection with it.
       - alert: ExchangeNotReady
         expr: exchange_ready == 0
         for: 1m

@@ -22,6 +22,14 @@ func (c *Certificate) Replace(pair tls.Certificate) bool {
 	return old == nil || !slices.EqualFunc(old.Certificate, pair.Certificate, bytes.Equal)
 }
 
+// Chain returns the certificates that are presented, in DER; nil: there are none.
+func (c *Certificate) Chain() [][]byte {
+	if c == nil || c.now.Load() == nil {
+		return nil
+	}
+	return c.now.Load().Certificate
+}
+
 // Show makes a TLS configuration present the current certificate at each handshake. Before the
 // first Replace, that is the configuration's own.
 func (c *Certificate) Show(t *tls.Config) {

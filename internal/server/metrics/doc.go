@@ -8,6 +8,7 @@
 //	market.go       orders, trades, ports and limits
 //	feed.go         market data
 //	disk.go         the journal and the day history
+//	certificates.go when the certificates expire
 //	order_times.go  how long the leader takes for orders; the loop measures it
 //	sync_times.go   how long the journal's syncs take
 //	last_hour.go    rates and latencies in slots of ten seconds

@@ -92,7 +92,7 @@ func (f scrapeErrors) Println(what ...any) {
 func (r *Replica) metricsRegistry() *prometheus.Registry {
 	registry := prometheus.NewRegistry()
 	own := r.labelled(registry)
-	own.MustRegister(figures(r.figures), collectors.NewGoCollector(),
+	own.MustRegister(figures(r.figures), certificateFigures(r.Config), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if r.Syncs != nil {
 		own.MustRegister(r.Syncs)

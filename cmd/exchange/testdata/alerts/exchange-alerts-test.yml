@@ -81,6 +81,118 @@ tests:
             exp_annotations:
               summary: Replica 1 reaches no more voters than a majority needs.
               action: Start the voters that are away. Members without a vote do not replace them.
+  - name: the last majority of any number of voters; an instance is named RUNNING/VOTERS
+    interval: 1m
+    input_series:
+      - {series: 'exchange_non_voter{job="exchange",instance="1/1"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="1/1"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="2/2"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="2/2"}', values: '2x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="2/2",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="2/2",peer="2"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="1/2"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="1/2"}', values: '2x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="1/2",peer="2"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="1/2",peer="2"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="3/3"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="3/3"}', values: '3x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/3",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/3",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/3",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/3",peer="3"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="4/4"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="4/4"}', values: '4x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/4",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/4",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/4",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/4",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/4",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/4",peer="4"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="3/4"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="3/4"}', values: '4x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/4",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/4",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/4",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/4",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/4",peer="4"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/4",peer="4"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="2/4"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="2/4"}', values: '4x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="2/4",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="2/4",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="2/4",peer="3"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="2/4",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="2/4",peer="4"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="2/4",peer="4"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="4/5"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="4/5"}', values: '5x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/5",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/5",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/5",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/5",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/5",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/5",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/5",peer="5"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/5",peer="5"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="3/5"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="3/5"}', values: '5x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/5",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/5",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/5",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/5",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/5",peer="4"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/5",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="3/5",peer="5"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="3/5",peer="5"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="5/6"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="5/6"}', values: '6x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="5/6",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="5/6",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="5/6",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="5/6",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="5/6",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="5/6",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="5/6",peer="5"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="5/6",peer="5"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="5/6",peer="6"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="5/6",peer="6"}', values: '1x10'}
+      - {series: 'exchange_non_voter{job="exchange",instance="4/6"}', values: '0x10'}
+      - {series: 'exchange_voters{job="exchange",instance="4/6"}', values: '6x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/6",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/6",peer="2"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/6",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/6",peer="3"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/6",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/6",peer="4"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/6",peer="5"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/6",peer="5"}', values: '1x10'}
+      - {series: 'exchange_peer_answers{job="exchange",instance="4/6",peer="6"}', values: '0x10'}
+      - {series: 'exchange_peer_votes{job="exchange",instance="4/6",peer="6"}', values: '1x10'}
+    promql_expr_test:
+      - expr: 'count by (instance) (ALERTS{alertname="ExchangeLastMajority",alertstate="firing"})'
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{instance="1/2"}', value: 1}
+          - {labels: '{instance="3/4"}', value: 1}
+          - {labels: '{instance="2/4"}', value: 1}
+          - {labels: '{instance="3/5"}', value: 1}
+          - {labels: '{instance="4/6"}', value: 1}
+  - name: certificates that end in 22 days, in 20 days and in a day, and one that has ended
+    interval: 1m
+    input_series:
+      - {series: 'exchange_certificate_expiry_timestamp_seconds{job="exchange",instance="a"}', values: '1900800x10'}
+      - {series: 'exchange_certificate_expiry_timestamp_seconds{job="exchange",instance="b"}', values: '1728000x10'}
+      - {series: 'exchange_certificate_expiry_timestamp_seconds{job="exchange",instance="c"}', values: '86400x10'}
+      - {series: 'exchange_certificate_expiry_timestamp_seconds{job="exchange",instance="d"}', values: '1x10'}
+    promql_expr_test:
+      - expr: 'count by (instance, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{instance="b",severity="warning"}', value: 1}
+          - {labels: '{instance="c",severity="warning"}', value: 1}
+          - {labels: '{instance="c",severity="critical"}', value: 1}
+          - {labels: '{instance="d",severity="warning"}', value: 1}
+          - {labels: '{instance="d",severity="critical"}', value: 1}
   - name: replicas that wait for each other say nothing of serving
     interval: 5s
     input_series:
