@@ -13,6 +13,7 @@ import (
 	"exchange/internal/cli/login"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/cluster"
+	"exchange/internal/config"
 	"exchange/internal/membership"
 
 	"github.com/spf13/cobra"
@@ -169,7 +170,7 @@ func readNewPassword(c *cobra.Command, request url.Values) (err error) {
 	return err
 }
 
-// readFile puts a file into a request as it is; - is standard input.
+// readFile puts a file into a request, with the files that it includes; - is standard input.
 func readFile(c *cobra.Command, name string, request url.Values) error {
 	in := c.InOrStdin()
 	if name != "-" {
@@ -183,6 +184,9 @@ func readFile(c *cobra.Command, name string, request url.Values) error {
 	text, err := io.ReadAll(io.LimitReader(in, admin.MaxBody+1))
 	if len(text) > admin.MaxBody {
 		return fmt.Errorf("%s has more than the limit of %d MB; is it the right file?", name, admin.MaxBody>>20)
+	}
+	if err == nil && name != "-" {
+		text, err = config.WithIncludes(name, text)
 	}
 	request.Set(admin.FileKey, string(text))
 	return err

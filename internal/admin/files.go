@@ -136,7 +136,7 @@ var FollowFile = &Operation{Name: "follow-file", Serve: func(r Replica, request 
 	if request.Has("operator") {
 		return nil, BadRequest{errors.New("this route is for replicas; an operator uses /v1/apply")}
 	}
-	var f reference.File
+	f := reference.File{RolledOut: request.Has("rolled_out")}
 	f.Replica, _ = strconv.Atoi(request.Get("replica"))
 	if _, known := r.Config().Member(f.Replica); !known {
 		return nil, BadRequest{fmt.Errorf("replica: %q is no replica of this cluster", request.Get("replica"))}
@@ -153,6 +153,9 @@ var FollowFile = &Operation{Name: "follow-file", Serve: func(r Replica, request 
 // FileRequest makes the request of FollowFile.
 func FileRequest(f reference.File) url.Values {
 	request := url.Values{"replica": {strconv.Itoa(f.Replica)}, "now": {string(f.Data.Export())}}
+	if f.RolledOut {
+		request.Set("rolled_out", "true")
+	}
 	if f.Before != nil {
 		request.Set("before", string(f.Before.Export()))
 	}

@@ -184,7 +184,7 @@ func (s *story) read(replica int, name string, signal bool) string {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	file := &reference.File{Replica: replica, Data: reference.OfConfig(cfg)}
+	file := &reference.File{Replica: replica, Data: reference.OfConfig(cfg), RolledOut: cfg.RolledOut}
 	if signal {
 		file.Before = s.files[replica].Data
 	}

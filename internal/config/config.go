@@ -23,6 +23,7 @@ type Config struct {
 	ID          int                  `toml:"id" comment:"This replica, 1..16. It must be one of the members."`
 	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. The replicas of a cluster with shm share it; two clusters must not."`
 	Join        string               `toml:"join,omitempty" comment:"For a host that joins a running cluster, in place of members: one member's address http, or https:// and its address admin. The host gets the members and all settings that its file lacks from there."`
+	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and restarts them in turn. A start then follows a rollback, and takes its ports for clients from the file."`
 	Provider    string               `toml:"provider" comment:"How replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
 	Durability  string               `toml:"durability" comment:"Which copies of an order there are before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals on disk are a little behind. one-disk: one replica has synced it too. disk: a majority has synced it."`
 	Spin        string               `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps), adaptive (polls, then sleeps), park (sleeps at once)."`
@@ -63,7 +64,8 @@ type Config struct {
 	Timing      Timing      `toml:"timing"`
 	Limits      Limits      `toml:"limits"`
 
-	inForce *inForce // nil: Members are in force
+	inForce  *inForce // nil: Members are in force
+	included []string // the paths of the files that its file includes
 
 	// Of a host that has joined: its membership.SettingsFile, and whether its own file leaves the
 	// durability to the cluster.

@@ -61,13 +61,21 @@ func Load(path string) (*Config, error) {
 		}
 		return nil, fmt.Errorf("config: %w", err)
 	}
-	f := readConfigFile(text, nil)
+	s, err := expand(path, text)
+	if err != nil {
+		return nil, err
+	}
+	f := readConfigFile(s.text, nil)
 	if f.config.Join != "" {
-		if f, err = loadJoined(path, text, f); err != nil {
-			return nil, err
+		if f, err = loadJoined(path, s.text, f); err != nil {
+			return nil, s.locate(err)
 		}
 	}
-	return f.checked(path, func(c *Config) []Problem { return append(c.problems(), c.portsOfFile()...) })
+	for _, in := range s.includes {
+		f.config.included = append(f.config.included, in.path)
+	}
+	c, err := f.checked(path, func(c *Config) []Problem { return append(c.problems(), c.portsOfFile()...) })
+	return c, s.locate(err)
 }
 
 // checked returns the configuration, or all problems of the file with their lines.
@@ -267,6 +275,9 @@ func (f *configFile) unknownKeys(strict *toml.StrictMissingError) {
 
 // whichKey says what to do with a key that its table does not have.
 func whichKey(key string, table reflect.Type) string {
+	if key == includeKey {
+		return "; name the file instead of sending its text, so that the files that it includes can be read"
+	}
 	if hint := spelling.Hint(key, keysOf(table)); hint != "" {
 		return hint
 	}

@@ -37,7 +37,7 @@ func (c *Config) withoutHost() ([]byte, error) {
 		}
 	}
 	shared.Join, shared.Pprof, shared.PlainBook, shared.Journal.Dir, shared.Day = "", "", 0, "", Default().Day
-	shared.Replication.TLSCertificate, shared.Replication.TLSKey = "", ""
+	shared.Replication.TLSCertificate, shared.Replication.TLSKey, shared.RolledOut = "", "", false
 	var err error
 	if shared.Dir, err = filepath.Abs(c.Dir); err != nil {
 		return nil, err
@@ -70,6 +70,9 @@ func (f *configFile) joinProblems(c *Config) []Problem {
 	if len(c.Members) > 0 {
 		k.wrong("join", "join: a host that joins gets the members from the cluster; remove join or members")
 	}
+	if c.RolledOut {
+		k.wrong("rolled_out", "rolled_out: a host that joins follows the cluster, not a file; remove join or rolled_out")
+	}
 	return k.found
 }
 
@@ -95,13 +98,14 @@ var ErrNotJoined = errors.New("this host has not joined the cluster yet")
 // member. It does nothing for other files, and leaves their errors to Load.
 func Join(ctx context.Context, path string, waits func(why string)) error {
 	text, err := textfile.Read(path)
-	f := readConfigFile(text, nil)
-	if err != nil || f.config.Join == "" {
+	s, wrong := expand(path, text)
+	f := readConfigFile(s.text, nil)
+	if err != nil || wrong != nil || f.config.Join == "" {
 		return nil
 	}
 	own, err := f.checked(path, f.joinProblems)
 	if err != nil {
-		return err
+		return s.locate(err)
 	}
 	secure, err := own.replicationTLS()
 	if err != nil {
@@ -121,7 +125,7 @@ func Join(ctx context.Context, path string, waits func(why string)) error {
 	return own.Program().Join(ctx, membership.Joining{
 		Own: replica.Config{ID: own.ID, Dir: own.Dir, Join: own.Join, StateTLS: secure, Waits: waits},
 		Host: func(settings []byte) (replica.Config, error) {
-			c, err := overSettings(own, text, settings).checked(path, func(*Config) []Problem { return nil })
+			c, err := overSettings(own, s.text, settings).checked(path, func(*Config) []Problem { return nil })
 			if err != nil {
 				return replica.Config{}, err
 			}

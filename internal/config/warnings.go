@@ -16,8 +16,8 @@ import (
 // from, empty: nowhere.
 func (c *Config) Warnings(file string) (all []string) {
 	warn := func(format string, args ...any) { all = append(all, fmt.Sprintf(format, args...)) }
-	if file != "" && c.hasSecrets() {
-		if mode, open := readableByOthers(file); open {
+	for _, file := range append([]string{file}, c.included...) {
+		if mode, open := readableByOthers(file); open && c.hasSecrets() {
 			warn("%s has passwords, and others on this host can read it (mode %04o); use: chmod 600 %s", file, mode,
 				file)
 		}

@@ -8,6 +8,7 @@
 //	progress.go  the command repeats its request until all are made, also at a new leader
 //	join.go      a new host gets its settings from a member
 //	settings.go  the cluster's settings are those that most voters have
+//	founders.go  a restart with a file that has more members than the cluster
 //
 // A request says what the list should be, so it can be repeated after any failure.
 package membership

@@ -15,7 +15,8 @@ import (
 //     take effect at once.
 //  3. At a start, such an edit takes effect when no majority of the files has the entry as it was.
 //  4. A start never undoes a SIGHUP or a command, and a SIGHUP never undoes a command.
-//  5. A start never brings back a password that was replaced.
+//  5. A start never brings back an entry that was removed, or a password that was replaced.
+//  6. But a file that is rolled out takes back what it has changed at an earlier start.
 //
 // Every other difference stays until an operator resolves it.
 
@@ -25,6 +26,9 @@ type File struct {
 	Data    *Data
 	// Before is the file as it was before a SIGHUP; nil: there was none since it was followed.
 	Before *Data
+	// RolledOut: a tool writes the files. One that returns to an old entry is a rollback, and no
+	// forgotten copy.
+	RolledOut bool
 }
 
 // following is the work of Follow.
@@ -116,7 +120,7 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 	if old, signalled := f.before(wanted.Key); signalled && old == nil {
 		by = bySIGHUP
 	}
-	if h.removedBy() != 0 && (by == byStart || h.removedBy() > by || h.forbids(by, nil, wanted)) || !f.possible(wanted) {
+	if h.removedBy() != 0 && !f.bringsBack(by, h, wanted) || !f.possible(wanted) {
 		return
 	}
 	if _, shutOut := f.orders[wanted.Key]; shutOut && by == byStart && h.files != 0 && !f.tips(h.files) {
@@ -137,6 +141,20 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 	f.changes, f.added[to.Key] = append(f.changes, c), true
 }
 
+// bringsBack reports whether the file may add an entry that was removed. The start that has removed
+// it has left its replica's bit, so a replica that a rollout has not reached brings nothing back.
+func (f *following) bringsBack(by source, h history, wanted *Entry) bool {
+	if by == byStart && !(f.file.RolledOut && f.tips(h.files)) {
+		return false
+	}
+	return h.removedBy() <= by && !f.forbids(by, h, nil, wanted)
+}
+
+// forbids reports whether the file would undo too much if it replaced an entry.
+func (f *following) forbids(by source, h history, have, wanted *Entry) bool {
+	return h.outranks(by, have, wanted) || by == byStart && !f.file.RolledOut && h.hadPassword(have, wanted)
+}
+
 func (f *following) edit(have, wanted *Entry) {
 	h := f.histories[have.Key]
 	if equal(have, wanted) {
@@ -155,7 +173,7 @@ func (f *following) edit(have, wanted *Entry) {
 		}
 	}
 	edited, err := have.With(edits)
-	if err != nil || equal(edited, have) || h.forbids(bySIGHUP, have, wanted) || !f.replace(bySIGHUP, have, edited) {
+	if err != nil || equal(edited, have) || f.forbids(bySIGHUP, h, have, wanted) || !f.replace(bySIGHUP, have, edited) {
 		f.agree(have.Key, h.files&^f.bit)
 	}
 }
@@ -206,7 +224,7 @@ func (f *following) agree(key Key, files uint64) {
 // replace changes or removes an entry, unless its history forbids that.
 func (f *following) replace(by source, have, wanted *Entry) (done bool) {
 	h := f.histories[have.Key]
-	if h.forbids(by, have, wanted) || wanted != nil && !f.possible(wanted) {
+	if f.forbids(by, h, have, wanted) || wanted != nil && !f.possible(wanted) {
 		return false
 	}
 	h = h.after(by, have, wanted)

@@ -54,12 +54,15 @@ func (h history) replacedBy(version string) source {
 	return 0
 }
 
-// forbids tells whether a source would undo too much if it replaced an entry: the change of a
-// higher source, or at a start any change of a password. The password counts by itself, because an
-// old file may have been edited in another setting.
-func (h history) forbids(by source, have, wanted *Entry) bool {
-	password := h.replacedBy(wanted.passwordNotIn(have))
-	return max(h.replacedBy(wanted.version()), password) > by || by == byStart && password != 0
+// outranks reports whether a source would undo the change of a higher one if it replaced an entry.
+// The password counts by itself, because an old file may have been edited in another setting.
+func (h history) outranks(by source, have, wanted *Entry) bool {
+	return max(h.replacedBy(wanted.version()), h.replacedBy(wanted.passwordNotIn(have))) > by
+}
+
+// hadPassword reports whether an entry would bring back a password that was replaced.
+func (h history) hadPassword(have, wanted *Entry) bool {
+	return h.replacedBy(wanted.passwordNotIn(have)) != 0
 }
 
 // removedBy tells which source has removed an entry that does not exist; 0: it has never existed.

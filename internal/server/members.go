@@ -34,7 +34,8 @@ func (m *members) version() uint64 {
 	return 0
 }
 
-// prepareMembers gives the replica the ports that are in force for it. It comes before Config.Host.
+// prepareMembers gives the replica the members and the ports with which it starts. It comes before
+// Config.Host.
 func (r *Replica) prepareMembers() error {
 	cfg := r.cfg
 	cfg.Follow(nil)
@@ -43,6 +44,18 @@ func (r *Replica) prepareMembers() error {
 	}
 	r.members.file = config.Listed(cfg.Members)
 	on, err := cfg.Host()
+	if err == nil && cfg.RolledOut { // its ports are those of the file
+		founders, err := membership.Founders(&on, r.members.file)
+		cfg.Members = slices.DeleteFunc(slices.Clone(cfg.Members), func(m config.Member) bool {
+			_, is := membership.Find(founders, m.ID)
+			return !is
+		})
+		if len(founders) < len(r.members.file) {
+			r.log.Warn().Strs("file_differences", r.publishMembers()).
+				Msg("this replica starts with the cluster's members; add the others with admin member apply")
+		}
+		return err
+	}
 	if i := slices.IndexFunc(cfg.Members, func(m config.Member) bool { return m.ID == cfg.ID }); err == nil && i >= 0 {
 		cfg.Members = slices.Clone(cfg.Members)
 		cfg.Members[i] = config.MemberOf(cfg.Program().Listening(&on, r.members.file[i]))
@@ -79,7 +92,10 @@ func (r *Replica) publishMembers() (differences []string) {
 		s.Differences = membership.Differences(r.members.file, s.Members)
 	}
 	own, _ := r.cfg.Member(r.cfg.ID)
-	if s.Pending = membership.Pending(own.Listed(), s.Members); s.Version == 0 && len(s.Differences) == 0 {
+	if !r.cfg.RolledOut {
+		s.Pending = membership.Pending(own.Listed(), s.Members)
+	}
+	if s.Version == 0 && len(s.Differences) == 0 {
 		r.members.status.Store(nil)
 		return nil
 	}

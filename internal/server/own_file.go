@@ -60,7 +60,7 @@ type ownFile struct {
 }
 
 func (f *ownFile) read(cfg *config.Config) {
-	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg)})
+	f.file.Store(&reference.File{Replica: cfg.ID, Data: reference.OfConfig(cfg), RolledOut: cfg.RolledOut})
 	f.status.Store(new(replicaapi.ReferenceStatus))
 }
 
@@ -84,7 +84,7 @@ func (f *ownFile) reloaded(cfg *config.Config) {
 func (f *ownFile) done(file *reference.File) *reference.File {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	next := &reference.File{Replica: file.Replica, Data: file.Data}
+	next := &reference.File{Replica: file.Replica, Data: file.Data, RolledOut: file.RolledOut}
 	f.file.CompareAndSwap(file, next)
 	return next
 }

@@ -1,0 +1,102 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+
+	"exchange/internal/cli/textfile"
+
+	"github.com/pelletier/go-toml/v2"
+)
+
+// A line include = 'FILE' stands for the text of that file, so that the files of a cluster can
+// share one copy of their settings. The name counts from the directory of the file that has the
+// line. An included file includes no other.
+
+const includeKey = "include"
+
+var includeLine = regexp.MustCompile(`(?m)^[ \t]*` + includeKey + `[ \t]*=.*$`)
+
+// source is the text of a file, with the included files in place.
+type source struct {
+	text     []byte
+	includes []inclusion
+}
+
+// inclusion is where an included file stands in a source.
+type inclusion struct {
+	path         string
+	first, lines int
+}
+
+// WithIncludes returns the text of the file at path, with the files that it includes in place.
+func WithIncludes(path string, text []byte) ([]byte, error) {
+	decoded, err := textfile.Decode(text)
+	if err != nil || !includeLine.Match(decoded) {
+		return text, nil // whoever parses the text reports a wrong encoding
+	}
+	s, err := expand(path, decoded)
+	return s.text, err
+}
+
+func expand(path string, text []byte) (s source, err error) {
+	own, whole := 0, 0 // the lines so far, of the file and of the source
+	for line := range bytes.Lines(text) {
+		if own, whole = own+1, whole+1; !includeLine.Match(line) {
+			s.text = append(s.text, line...)
+			continue
+		}
+		name, more, err := readIncluded(path, line)
+		if err == nil && len(s.text)+len(more) > textfile.MaxSize {
+			err = fmt.Errorf("the files have more than %d MB together", textfile.MaxSize>>20)
+		}
+		if err != nil {
+			return source{}, &Error{File: path, Problems: []Problem{{Line: own, Text: "include: " + err.Error()}}}
+		}
+		in := inclusion{path: name, first: whole, lines: 1 + bytes.Count(more, []byte{'\n'})}
+		s.text, s.includes = append(append(s.text, more...), '\n'), append(s.includes, in)
+		whole += in.lines - 1
+	}
+	return s, nil
+}
+
+// readIncluded reads the file that a line of the file at path names.
+func readIncluded(path string, line []byte) (name string, text []byte, err error) {
+	var keys map[string]string
+	if toml.Unmarshal(line, &keys) != nil || keys[includeKey] == "" {
+		return "", nil, errors.New("the name of one file is needed; write it like include = 'settings.toml'")
+	}
+	if name = keys[includeKey]; !filepath.IsAbs(name) {
+		name = filepath.Join(filepath.Dir(path), name)
+	}
+	if text, err = textfile.Read(name); err == nil && includeLine.Match(text) {
+		err = fmt.Errorf("%s includes a file too; include both here", name)
+	}
+	return name, text, err
+}
+
+// locate changes the lines of an Error from those of the source to those of the files.
+func (s source) locate(err error) error {
+	if wrong, is := errors.AsType[*Error](err); is {
+		for i, p := range wrong.Problems {
+			wrong.Problems[i] = s.located(p)
+		}
+	}
+	return err
+}
+
+func (s source) located(p Problem) Problem {
+	inserted := 0
+	for _, in := range s.includes {
+		if p.Line >= in.first+in.lines {
+			inserted += in.lines - 1
+		} else if p.Line >= in.first {
+			return Problem{key: p.key, Text: fmt.Sprintf("%s, line %d: %s", in.path, p.Line-in.first+1, p.Text)}
+		}
+	}
+	p.Line -= inserted
+	return p
+}
