@@ -5,11 +5,14 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
+	"io"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,8 +28,10 @@ const namespace = "venue"
 
 // controlPlane is etcd, an API server and the controllers that make pods. It has no nodes.
 type controlPlane struct {
-	t        *testing.T
-	bin, dir string
+	t          *testing.T
+	bin, dir   string
+	client     http.Client
+	controller *exec.Cmd
 }
 
 // startControlPlane needs a network namespace that has nothing in it yet: the test takes fixed
@@ -47,22 +52,25 @@ func startControlPlane(t *testing.T) *controlPlane {
 	der, _ := x509.MarshalECPrivateKey(key)
 	accounts := k.write("accounts.key", string(pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der})))
 	t.Setenv("HOME", k.dir)
-	t.Setenv("KUBECONFIG", k.write("kubeconfig", `{"apiVersion": "v1", "kind": "Config", "current-context": "c",
+	t.Setenv("PATH", os.Getenv("PATH")+":"+k.bin)
+	k.client.Transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	kubeconfig := `{"apiVersion": "v1", "kind": "Config", "current-context": "c",
 		"clusters": [{"name": "c", "cluster": {"server": "https://127.0.0.1:6443", "insecure-skip-tls-verify": true}}],
 		"users": [{"name": "u", "user": {"token": "secret"}}],
-		"contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "`+namespace+`"}}]}`))
+		"contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "` + namespace + `"}}]}`
+	t.Setenv("KUBECONFIG", k.write("kubeconfig", kubeconfig))
 	k.start("etcd", k.command("etcd", "--data-dir", k.dir+"/etcd", "--unsafe-no-fsync"))
 	k.start("kube-apiserver", k.command("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379",
 		"--cert-dir="+k.dir, "--bind-address=127.0.0.1", "--advertise-address="+nodeAddress,
 		"--service-cluster-ip-range=10.96.0.0/24", "--service-account-issuer=https://127.0.0.1",
 		"--service-account-key-file="+accounts, "--service-account-signing-key-file="+accounts,
-		"--token-auth-file="+k.write("tokens", "secret,admin,1,system:masters\n")))
-	k.until("the API server is ready", func() error {
-		_, err := k.try("kubectl", "get", "--raw", "/readyz")
-		return err
-	})
-	k.start("kube-controller-manager", k.command("kube-controller-manager", "--kubeconfig="+k.dir+"/kubeconfig",
-		"--leader-elect=false", "--secure-port=0", "--controllers=statefulset,serviceaccount"))
+		"--token-auth-file="+k.write("tokens",
+			"secret,admin,1,system:masters\nother,system:kube-controller-manager,2,system:masters\n")))
+	k.until("the API server is ready", func() error { return k.call("GET", "/readyz", "", nil) })
+	k.controller = k.command("kube-controller-manager", "--leader-elect=false", "--secure-port=0",
+		"--kubeconfig="+k.write("controller", strings.Replace(kubeconfig, "secret", "other", 1)),
+		"--controllers=statefulset,serviceaccount")
+	k.start("kube-controller-manager", k.controller)
 	k.run("kubectl", "create", "namespace", namespace)
 	k.run("kubectl", "label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
 	return k
@@ -109,14 +117,32 @@ func (k *controlPlane) run(program string, args ...string) string {
 	return out
 }
 
-// get reads an object of the API.
-func (k *controlPlane) get(kind, name string, into any) error {
-	out, err := k.try("kubectl", "get", kind, name, "-o", "json")
+// The paths of the namespace's objects begin with these.
+const (
+	core = "/api/v1/namespaces/" + namespace + "/"
+	apps = "/apis/apps/v1/namespaces/" + namespace + "/"
+)
+
+// call makes a request of the API. A body is a merge patch, and into may be nil.
+func (k *controlPlane) call(method, path, body string, into any) error {
+	request, err := http.NewRequest(method, "https://127.0.0.1:6443"+path, strings.NewReader(body))
+	k.must(err)
+	request.Header = http.Header{"Authorization": {"Bearer secret"}, "Content-Type": {"application/merge-patch+json"}}
+	answer, err := k.client.Do(request)
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal([]byte(out), into)
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	if answer.StatusCode >= http.StatusMultipleChoices {
+		return fmt.Errorf("%s %s: %s", method, path, text)
+	} else if err != nil || into == nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
 }
+
+func (k *controlPlane) get(path string, into any) error { return k.call("GET", path, "", into) }
 
 // start runs a server until stop is called, or the test ends. A failed test shows its last lines.
 func (k *controlPlane) start(name string, c *exec.Cmd) (stop func(syscall.Signal)) {

@@ -3,7 +3,11 @@ package helm
 
 import (
 	"errors"
+	"fmt"
+	"maps"
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -13,7 +17,20 @@ func TestChart(t *testing.T) {
 	k := startControlPlane(t)
 	k.run("helm", "lint", "--strict", "exchange")
 	refusesWrongValues(k)
-	k.run("helm", "install", "market", "exchange", "--set", "gateways.count=1")
+	k.run("kubectl", "apply", "-f", k.write("class.yaml", `{apiVersion: storage.k8s.io/v1, kind: StorageClass,
+  metadata: {name: growing}, provisioner: example.com/none, allowVolumeExpansion: true}`))
+	k.run("helm", "install", "market", "exchange", "-f", k.write("market.yaml", `
+voters: {storage: {className: growing}}
+gateways: {count: 1}
+config: # the timers are for a busy machine
+  timing: {heartbeat_interval: 200ms, suspect_after: "off"}
+  replication: {unreachable: 10s}
+  limits: {orders: 100000, client_ids: 400000}
+  spin: park
+  follower_nap: 2ms
+  keep_awake: false
+  fix_sessions: [{sender: FILED, target: EXCHANGE, participant: FIRM2}]
+`))
 	n := startNode(k)
 
 	t.Log("the names appear late, and no replica is ready before the others")
@@ -54,62 +71,49 @@ func TestChart(t *testing.T) {
 	}
 	awaitBids(pods, "500")
 
-	t.Log("all pods end at once, and return with TLS for clients and the members' old certificate")
-	certificate := k.run("kubectl", "get", "secret", "market-members-tls", "-o", "jsonpath={.data}")
-	k.run("helm", "upgrade", "market", "exchange", "--set", "gateways.count=1,tls.clientsSecret=market-members-tls",
-		"--set", "services.orders.type=LoadBalancer,services.clientsAt=gateways,voters.separateNodes=required")
-	if k.run("kubectl", "get", "secret", "market-members-tls", "-o", "jsonpath={.data}") != certificate {
-		t.Error("an upgrade has replaced the members' certificate")
-	}
-	for _, p := range pods {
+	r := &release{node: n, password: password, bids: 500}
+	r.changesWithOneVoterDown()
+
+	t.Log("all pods end at once, and return with the members' old certificate")
+	for _, p := range n.pods {
 		p.end(syscall.SIGKILL)
 		p.names.Delete(p.dnsName())
 	}
+	clear(n.reported)
 	k.run("kubectl", "delete", "pods", "--all", "--wait=false")
-	for i, p := range pods {
-		pods[i] = n.startPod(p.name)
-		pods[i].publish()
-	}
-	awaitReady(pods)
-	secure := []string{"--tls-authority", "/etc/exchange-members/ca.crt", "--tls-name", "replica-1.exchange"}
-	buy(pods[3], password, secure...)
-	awaitBids(pods, "600")
+	r.awaitUpdate()
+	r.trades("market-gateway-0")
+	awaitBids(slices.Collect(maps.Values(n.pods)), fmt.Sprint(r.bids))
 
-	t.Log("the cluster grows and shrinks by the commands of docs/kubernetes.md, and no pod restarts")
-	template := func() string {
-		return k.run("kubectl", "get", "statefulset", "market-voter", "-o", "jsonpath={.spec.template}")
+	t.Log("a large market fits into the Secrets of the files and of the release")
+	k.run("helm", "uninstall", "market")
+	r.followUntil("the pods have ended", func() error { return unless(len(n.pods) == 0, "a pod runs") })
+	holdsThousandsOfInstruments(k)
+}
+
+func holdsThousandsOfInstruments(k *controlPlane) {
+	values := "voters: {count: 5}\ngateways: {count: 11}\nconfig:\n  instruments:\n"
+	for i := range 5000 {
+		values += fmt.Sprintf("  - {symbol: S%d, tick: '0.01', lot: 1, reference_price: '%d', collar: 10%%}\n", i, 10+i%977)
 	}
-	before := template()
-	k.run("helm", "upgrade", "market", "exchange", "--reuse-values", "--set", "voters.count=5")
-	if template() != before {
-		t.Error("more voters change the template of the pods")
+	file := k.write("large.yaml", values)
+	k.run("helm", "install", "large", "exchange", "-f", file)
+	k.run("helm", "upgrade", "large", "exchange", "-f", file, "--set", "config.log_level=warn")
+	for _, files := range k.configSecrets("large") {
+		for name, text := range files {
+			k.write("large/"+name, string(text))
+		}
 	}
-	all := append(pods, n.startPod("market-voter-3"), n.startPod("market-voter-4"))
-	all[4].publish()
-	all[5].publish()
-	k.until("a new pod answers", all[5].alive)
-	if all[5].ready() == nil {
-		t.Error("a pod is ready before it is a member")
-	}
-	_, err := all[5].exchange("admin", "member", "apply", all[5].file(), "--yes")
-	k.must(err)
-	awaitReady(all)
-	awaitBids(all, "600")
-	for _, id := range []string{"5", "4"} {
-		_, err = pods[0].exchange("admin", "member", "remove", id)
-		k.must(err)
-	}
-	all[4].end(syscall.SIGTERM)
-	all[5].end(syscall.SIGTERM)
-	pods[1].end(syscall.SIGTERM)
-	buy(pods[3], password, secure...)
-	awaitBids([]*pod{pods[0], pods[2]}, "700")
+	k.run(os.Getenv("EXCHANGE"), "config", "check", k.dir+"/large/large-gateway-10.toml")
 }
 
 func refusesWrongValues(k *controlPlane) {
 	for values, why := range map[string]string{
 		"voters.count=4":                    "must be odd",
 		"voters.count=5,gateways.count=12":  "at most 16",
+		"updates=never":                     "updates",
+		"config.dir=/data":                  "config.dir is set by the chart",
+		"voters.podAnnotations.port=9151":   "podAnnotations",
 		"voter.count=5":                     "voter",
 		"config.provider=shm":               "config.provider is set by the chart",
 		"config.gateway.serve=leader":       "config.gateway.serve is set by the chart",

@@ -25,6 +25,10 @@ type node struct {
 	program string
 	names   sync.Map // the published addresses, by name in the form of a DNS query
 	started int
+	pods    map[string]*pod // the newest of each name
+	down    string          // the pod whose host has failed
+	// reported has the pods that the API server takes for ready.
+	reported map[string]bool
 }
 
 type probe struct{ HTTPGet struct{ Path, Port string } }
@@ -53,16 +57,22 @@ type podSpec struct {
 	}
 }
 
+type podObject struct {
+	Metadata struct{ Name, UID string }
+	Spec     podSpec
+}
+
 type pod struct {
 	*node
 	spec          podSpec
 	name, address string
+	uid           string
 	netns         string
 	stop          func(syscall.Signal)
 }
 
 func startNode(k *controlPlane) *node {
-	n := &node{controlPlane: k, program: os.Getenv("EXCHANGE")}
+	n := &node{controlPlane: k, program: os.Getenv("EXCHANGE"), pods: map[string]*pod{}, reported: map[string]bool{}}
 	server, err := net.ListenPacket("udp", nodeAddress+":53")
 	k.must(err)
 	k.t.Cleanup(func() { server.Close() })
@@ -106,25 +116,32 @@ func (p *pod) publish() { p.names.Store(p.dnsName(), netip.MustParseAddr(p.addre
 func (p *pod) end(signal syscall.Signal) {
 	p.stop(signal)
 	p.run("ip", "link", "delete", p.netns)
+	delete(p.pods, p.name)
 }
 
 // startPod runs a pod once the controller has made it. Its name is not published yet.
 func (n *node) startPod(name string) *pod {
-	var object struct{ Spec podSpec }
-	n.until("there is a pod "+name, func() error { return n.get("pod", name, &object) })
+	var object podObject
+	n.until("there is a pod "+name, func() error { return n.get(core+"pods/"+name, &object) })
 	n.started++
-	p := &pod{node: n, spec: object.Spec, name: name, netns: fmt.Sprint("pod", n.started),
+	p := &pod{node: n, spec: object.Spec, name: name, uid: object.Metadata.UID, netns: fmt.Sprint("pod", n.started),
 		address: fmt.Sprint("10.244.0.", 1+n.started)}
 	n.run("sh", "-ec", `ip netns add $1; ip link add $1 type veth peer eth0 netns $1; ip link set $1 master pods up
 		ip -n $1 address add $2/24 dev eth0; ip -n $1 link set eth0 up; ip -n $1 link set lo up`, "-", p.netns, p.address)
 	n.write(p.netns+"/root/etc/resolv.conf", "nameserver "+nodeAddress+"\n")
+	p.startContainer()
+	n.pods[name] = p
+	return p
+}
+
+// startContainer runs the pod's program, with the Secrets as they are now.
+func (p *pod) startContainer() {
 	p.writeVolumes()
 	args := p.spec.Containers[0].Args
 	for i := range args {
-		args[i] = strings.ReplaceAll(args[i], "$(POD)", name)
+		args[i] = strings.ReplaceAll(args[i], "$(POD)", p.name)
 	}
-	p.stop = n.start(name, p.inside(args...))
-	return p
+	p.stop = p.start(p.name, p.inside(args...))
 }
 
 // volume is the directory of one of the pod's volumes. A claim outlives the pod.
@@ -150,7 +167,7 @@ func (p *pod) writeVolumes() {
 			continue
 		}
 		var secret struct{ Data map[string][]byte }
-		p.must(p.get("secret", v.Secret.SecretName, &secret))
+		p.must(p.get(core+"secrets/"+v.Secret.SecretName, &secret))
 		p.must(os.MkdirAll(dir+"/..data", 0o755))
 		for file, data := range secret.Data {
 			p.must(os.WriteFile(dir+"/..data/"+file, data, v.Secret.DefaultMode))

@@ -7,11 +7,17 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
+# Who replaces the pods after a change. automatic: Kubernetes does, and an admission policy holds it
+# back while a pod is not ready. That needs the right to make ValidatingAdmissionPolicies, and
+# Kubernetes 1.30. manual, and on older versions: you delete the pods, one at a time.
+updates: automatic
+
 # The members with a vote. They have the ids 1, 2, 3 and so on.
 voters:
   count: 3
   # required: each voter needs a node of its own. preferred: voters share nodes if they must.
   separateNodes: preferred
+  # After a change of the size, Helm prints the command that lets the volumes grow.
   storage:
     size: 50Gi
     className: ""
@@ -59,7 +65,7 @@ tls:
 clusterDomain: cluster.local
 
 # Settings of the configuration file (docs/configuration.md), as YAML. Write decimals in quotation
-# marks. The chart sets id, dir, provider, members and the files for TLS.
+# marks. The chart sets id, dir, provider, rolled_out, members and the files for TLS.
 config:
   durability: disk
   instruments:

@@ -4,13 +4,11 @@ would write a lot of 1 as 1.0. */}}
 {{- if kindIs "map" . -}}
   {{- $pairs := list -}}
   {{- range $key, $value := . -}}
-    {{- $pairs = append $pairs (printf "%s = %s" (toJson $key) (include "exchange.toml" $value)) -}}
+    {{- $pairs = append $pairs (printf "%s=%s" (toJson $key) (include "exchange.toml" $value)) -}}
   {{- end -}}
-  { {{- join ", " $pairs -}} }
+  { {{- join "," $pairs -}} }
 {{- else if kindIs "slice" . -}}
-  {{- $items := list -}}
-  {{- range . }}{{ $items = append $items (include "exchange.toml" .) }}{{ end -}}
-  [{{ join ", " $items }}]
+  [{{ range . }}{{ if kindIs "map" . }}{{ "\n" }}{{ end }}{{ include "exchange.toml" . }},{{ end }}]
 {{- else if and (kindIs "float64" .) (eq (float64 (int64 .)) (float64 .)) -}}
   {{ int64 . }}
 {{- else if kindIs "invalid" . -}}
@@ -20,9 +18,9 @@ would write a lot of 1 as 1.0. */}}
 {{- end -}}
 {{- end }}
 
-{{/* exchange.settings is the configuration file without id and members. */}}
+{{/* exchange.settings is the configuration file without id, dir and members. */}}
 {{- define "exchange.settings" -}}
-{{- $own := dict "dir" "/var/lib/exchange/data" "provider" "tcp" -}}
+{{- $own := dict "provider" "tcp" "rolled_out" true -}}
 {{- $_ := set $own "replication" (dict "tls_certificate" "/etc/exchange-members/tls.crt"
   "tls_key" "/etc/exchange-members/tls.key" "tls_authority" "/etc/exchange-members/ca.crt") -}}
 {{- /* All pods can reach the port http, so it serves only probes and public data. */ -}}
@@ -36,7 +34,7 @@ would write a lot of 1 as 1.0. */}}
 {{- end -}}
 {{- range $key, $value := .Values.config -}}
   {{- $ours := get $own $key -}}
-  {{- if or (has $key (list "id" "members")) (and $ours (not (kindIs "map" $ours))) -}}
+  {{- if or (has $key (list "id" "dir" "members" "join" "include")) (and $ours (not (kindIs "map" $ours))) -}}
     {{- fail (printf "config.%s is set by the chart; take it out" $key) -}}
   {{- else if $ours -}}
     {{- range $inner, $_ := $value -}}
@@ -49,6 +47,13 @@ would write a lot of 1 as 1.0. */}}
 {{- range $key, $value := mergeOverwrite (deepCopy .Values.config) $own }}
 {{ $key }} = {{ include "exchange.toml" $value }}
 {{- end }}
+{{- end }}
+
+{{/* exchange.configSecret names the Secret with the files. The name changes with all that is in
+them but the number of members, so that no pod restarts when the cluster grows. */}}
+{{- define "exchange.configSecret" -}}
+{{- $version := list (include "exchange.settings" .) (include "exchange.ports" .) .Values.clusterDomain -}}
+{{ .Release.Name }}-config-{{ join "\n" $version | sha256sum | trunc 10 }}
 {{- end }}
 
 {{/* exchange.members has the members by the names of their pods. The ids of gateways count down, so

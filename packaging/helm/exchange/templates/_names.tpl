@@ -31,3 +31,10 @@ http_public: 9181
 {{- define "exchange.membersSecret" -}}
 {{ .Values.tls.membersSecret | default (printf "%s-members-tls" .Release.Name) }}
 {{- end }}
+
+{{/* exchange.guarded is not empty if Kubernetes replaces the pods, as guard.yaml allows. */}}
+{{- define "exchange.guarded" -}}
+{{- if and (ne (toString .Values.updates) "manual") (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) -}}
+true
+{{- end -}}
+{{- end }}

@@ -10,18 +10,42 @@
   {{- fail "the release's name has more than 44 characters, too many for its pods' labels" }}
 {{- end }}
 {{- $members := include "exchange.members" . | fromYaml }}
-{{- $settings := include "exchange.settings" . }}
-# One file for each pod. It is a Secret, because it can have the hashes of passwords.
+{{- /* A removed member is not ready. Any other would count as down without its pod. */}}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
+  {{- $pod := .metadata.name }}
+  {{- if and (regexMatch (printf "^%s-voter-[0-9]+$" (regexQuoteMeta $.Release.Name)) $pod) (not (hasKey $members $pod)) }}
+    {{- range .status.conditions }}
+      {{- if and (eq .type "Ready") (eq .status "True") }}
+        {{- fail (printf "voters.count leaves out %s, which is still a voter; remove it with `exchange admin member remove`, and wait until its pod is not ready" $pod) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- $list := "" }}
+{{- range $members }}
+  {{- $list = printf "%s  %s,\n" $list (include "exchange.toml" .) }}
+{{- end }}
+{{- $files := dict "settings.toml" (include "exchange.settings" .) }}
+{{- range $pod, $member := $members }}
+  {{- $_ := set $files (print $pod ".toml") (printf
+    "id = %d\ndir = \"/var/lib/exchange/data\"\nmembers = [\n%s]\ninclude = \"settings.toml\"\n" (int $member.id) $list) }}
+{{- end }}
+{{- $bytes := values $files | join "" | len }}
+{{- if gt $bytes 1048576 }}
+  {{- fail (printf "config makes %d bytes of files, and a Secret holds 1 MiB; leave the reference data out of config, and load it with `exchange admin apply`" $bytes) }}
+{{- end }}
+# The settings, and a small file for each pod that includes them. It is a Secret, because it can
+# have the hashes of passwords. Each version of the settings has a Secret of its own, so a pod keeps
+# its files until it is replaced: neither an upgrade nor a rollback may delete them.
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ .Release.Name }}-config
+  name: {{ include "exchange.configSecret" . }}
   labels: {{- include "exchange.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: PruneLast=true
 data:
-  {{- range $pod, $member := $members }}
-  {{- $text := printf "id = %d%s\nmembers = [\n" (int $member.id) $settings }}
-  {{- range $name := keys $members | sortAlpha }}
-    {{- $text = printf "%s  %s,\n" $text (include "exchange.toml" (get $members $name)) }}
-  {{- end }}
-  {{ $pod }}.toml: {{ print $text "]\n" | b64enc }}
+  {{- range $name, $text := $files }}
+  {{ $name }}: {{ b64enc $text }}
   {{- end }}

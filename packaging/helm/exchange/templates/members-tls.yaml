@@ -19,8 +19,9 @@ data:
   {{- range untilStep 1 17 1 }}
     {{- $names = append $names (printf "replica-%d.%s" . ($.Values.config.cluster | default "exchange")) }}
   {{- end }}
-  {{- $authority := genCA "authority" 3650 }}
-  {{- $certificate := genSignedCert "replicas" nil $names 3650 $authority }}
+  {{- /* A replica that returns makes many handshakes at once, and those with RSA cost more. */}}
+  {{- $authority := genCAWithKey "authority" 3650 (genPrivateKey "ecdsa") }}
+  {{- $certificate := genSignedCertWithKey "replicas" nil $names 3650 $authority (genPrivateKey "ecdsa") }}
   ca.crt: {{ b64enc $authority.Cert }}
   tls.crt: {{ b64enc $certificate.Cert }}
   tls.key: {{ b64enc $certificate.Key }}

@@ -44,8 +44,9 @@ spec:
     {{- if $atGateways }}
     app.kubernetes.io/component: gateway
     {{- end }}
+  # By its name, a port leads only to the pods that have it: an update turns TLS on one at a time.
   ports:
     {{- range $keys }}
-    - {name: {{ replace "_" "-" . }}, port: {{ get $ports . }}}
+    - {name: {{ replace "_" "-" . }}, port: {{ get $ports . }}, targetPort: {{ replace "_" "-" . }}}
     {{- end }}
 {{- end }}

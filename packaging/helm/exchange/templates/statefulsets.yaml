@@ -1,7 +1,17 @@
+{{- $configSecret := include "exchange.configSecret" . }}
 {{- range $role := list "voter" "gateway" }}
 {{- $set := get $.Values (print $role "s") }}
 {{- $selector := printf "%s\napp.kubernetes.io/component: %s" (include "exchange.selector" $) $role }}
 {{- if gt (int $set.count) 0 }}
+{{- /* No template of claims can change. NOTES.txt says how the claims themselves grow. */}}
+{{- $size := $set.storage.size }}
+{{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace (printf "%s-%s" $.Release.Name $role) }}
+  {{- $claim := (first .spec.volumeClaimTemplates).spec }}
+  {{- $size = $claim.resources.requests.storage }}
+  {{- if ne ($claim.storageClassName | default "") $set.storage.className }}
+    {{- fail (printf "%ss.storage.className cannot change while the StatefulSet exists; set it back to %q, or see \"Change the volumes\" in docs/kubernetes.md" $role ($claim.storageClassName | default "")) }}
+  {{- end }}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -11,18 +21,22 @@ metadata:
 spec:
   replicas: {{ $set.count }}
   serviceName: {{ $.Release.Name }}-members
-  # No replica is ready without the others. An update still replaces one pod at a time.
+  # No replica is ready without the others.
   podManagementPolicy: Parallel
+  {{- if include "exchange.guarded" $ }}
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
+  {{- else }}
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  {{- end }}
   minReadySeconds: 5
   selector:
     matchLabels: {{- $selector | nindent 6 }}
   template:
     metadata:
       labels: {{- $selector | nindent 8 }}
-      annotations:
-        # Changed settings restart the pods in turn. Changed members do not.
-        checksum/settings: {{ include "exchange.settings" $ | sha256sum | quote }}
-        {{- with $set.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- with $set.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -100,7 +114,7 @@ spec:
         - name: tmp
           emptyDir: {}
         - name: config
-          secret: {secretName: {{ $.Release.Name }}-config, defaultMode: 288} # mode 0440
+          secret: {secretName: {{ $configSecret }}, defaultMode: 288} # mode 0440
         - name: members-tls
           secret: {secretName: {{ include "exchange.membersSecret" $ | quote }}, defaultMode: 288}
         {{- with $.Values.tls.clientsSecret }}
@@ -117,7 +131,7 @@ spec:
         {{- end }}
         resources:
           requests:
-            storage: {{ $set.storage.size }}
+            storage: {{ quote $size }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -1,0 +1,84 @@
+{{- if include "exchange.guarded" . }}
+{{- $name := printf "%s.%s.exchange" .Release.Name .Release.Namespace }}
+{{- /* Helm makes the policy after it has changed the StatefulSets. */}}
+{{- if not (lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicy" "" $name) }}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print .Release.Name "-voter") }}
+    {{- if lt (int .status.readyReplicas) (int .spec.replicas) }}
+      {{- fail "a voter is not ready, and this release has no admission policy yet that would hold the update back; repair that voter first, or set updates=manual" }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+# The StatefulSet controller replaces pods without regard to the disruption budget, and to the pods
+# with lower numbers. This policy refuses such a deletion, and the controller tries again later.
+#
+# The policy and its bindings outlive the release. An API server whose last binding for a kind of
+# parameter was deleted shows later bindings old objects, until it restarts.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels: {{- include "exchange.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  failurePolicy: Fail
+  paramKind: {apiVersion: apps/v1, kind: StatefulSet}
+  matchConstraints:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: {{ quote .Release.Namespace }}
+    objectSelector:
+      matchLabels: {{- include "exchange.selector" . | nindent 8 }}
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [DELETE]}
+  matchConditions:
+    - name: the-pod-serves
+      expression: >-
+        'statefulset.kubernetes.io/pod-name' in oldObject.metadata.labels &&
+        !has(oldObject.metadata.deletionTimestamp) &&
+        oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
+    - name: kubernetes-updates-the-set
+      expression: >-
+        params != null && params.spec.replicas > 0 && !has(params.metadata.deletionTimestamp) &&
+        params.spec.updateStrategy.type == 'RollingUpdate'
+  variables:
+    # The controller deletes the first pod before it writes the new revision into the status. Its
+    # usual names count too, because params comes from a cache that may be behind the controller's.
+    - name: outdated
+      expression: >-
+        request.userInfo.username in
+          ['system:serviceaccount:kube-system:statefulset-controller', 'system:kube-controller-manager'] ||
+        params.status.?observedGeneration.orValue(0) != params.metadata.generation ||
+        params.status.?updateRevision.orValue('') != oldObject.metadata.labels[?'controller-revision-hash'].orValue('')
+    - name: ordinal
+      expression: int(oldObject.metadata.name.substring(size(params.metadata.name) + 1))
+  validations:
+    - expression: variables.ordinal < params.spec.replicas
+      reason: Forbidden
+      message: this pod is still a member of the exchange; remove it with `exchange admin member remove`
+    - expression: >-
+        !variables.outdated || params.status.?readyReplicas.orValue(0) >= params.spec.replicas
+      reason: Forbidden
+      message: the update waits, because another pod of this StatefulSet is not ready; repair or delete that pod
+{{- range $role := list "voter" "gateway" }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $role }}.{{ $name }}
+  labels: {{- include "exchange.labels" $ | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  policyName: {{ $name }}
+  validationActions: [Deny]
+  paramRef:
+    name: {{ $.Release.Name }}-{{ $role }}
+    namespace: {{ quote $.Release.Namespace }}
+    parameterNotFoundAction: Allow
+  matchResources:
+    objectSelector:
+      matchLabels:
+        app.kubernetes.io/component: {{ $role }}
+{{- end }}
+{{- end }}
