@@ -139,7 +139,9 @@ func (r *release) survivesWrongValues() {
 // upgrade returns what Helm prints.
 func (r *release) upgrade(values string) string {
 	r.t.Helper()
-	return r.run("helm", "upgrade", "market", "exchange", "--reuse-values", "--set", values)
+	// The API server checks the objects anyway, and Helm's own check takes most of its time.
+	return r.run("helm", "upgrade", "market", "exchange", "--reuse-values", "--disable-openapi-validation",
+		"--set", values)
 }
 
 func (r *release) refuses(values, why string) {
@@ -184,7 +186,8 @@ func (r *release) restartContainer(name string) {
 
 // trades enters an order at a pod, with TLS if that pod has it.
 func (r *release) trades(name string) {
-	p, flags := r.pods[name], []string{"--tls-authority", "/etc/exchange-members/ca.crt", "--tls-name", "replica-1.exchange"}
+	p := r.pods[name]
+	flags := []string{"--tls-authority", "/etc/exchange-members/ca.crt", "--tls-name", "replica-1.exchange"}
 	if strings.HasPrefix(p.at("http-tls"), "no port") {
 		flags = nil
 	}
