@@ -65,7 +65,8 @@ func startControlPlane(t *testing.T) *controlPlane {
 		"--service-cluster-ip-range=10.96.0.0/24", "--service-account-issuer=https://127.0.0.1",
 		"--service-account-key-file="+accounts, "--service-account-signing-key-file="+accounts,
 		"--token-auth-file="+k.write("tokens",
-			"secret,admin,1,system:masters\nother,system:kube-controller-manager,2,system:masters\n")))
+			"secret,admin,1,system:masters\n"+
+				"other,system:serviceaccount:kube-system:statefulset-controller,2,system:masters\n")))
 	k.until("the API server is ready", func() error { return k.call("GET", "/readyz", "", nil) })
 	k.controller = k.command("kube-controller-manager", "--leader-elect=false", "--secure-port=0",
 		"--kubeconfig="+k.write("controller", strings.Replace(kubeconfig, "secret", "other", 1)),

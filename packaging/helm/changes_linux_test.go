@@ -178,8 +178,14 @@ func (r *release) bringVoterBack() {
 	r.trades("market-gateway-0")
 }
 
+// restartContainer takes the quorum away for a moment. No update may use that to replace a pod.
 func (r *release) restartContainer(name string) {
+	last := r.pods["market-voter-2"]
 	r.pods[name].stop(syscall.SIGTERM)
+	r.awaitSet("market-voter", "has no quorum", func(s statefulSet) bool { return s.Status.ReadyReplicas == 0 })
+	if r.follow(); r.pods[last.name] != last {
+		r.t.Fatalf("%s was replaced while it waited for the others", last.name)
+	}
 	r.pods[name].startContainer()
 	r.until(name+" is ready again", r.pods[name].ready)
 }

@@ -31,22 +31,24 @@ func (n *node) follow() {
 		if n.pods[name] == nil {
 			n.startPod(name).publish()
 		}
-		n.pods[name].report(name != n.down && n.pods[name].ready() == nil)
+		p := n.pods[name]
+		p.report(name != n.down && p.alive() == nil, name != n.down && p.ready() == nil)
 	}
 }
 
 func isVoter(pod string) bool { return strings.Contains(pod, "-voter-") }
 
-// report tells the API server whether the pod is ready. The controller may have deleted the pod.
-func (p *pod) report(ready bool) {
-	if ready == p.reported[p.name] {
+// report tells the API server whether the pod runs, and is ready. The pod may be deleted already.
+func (p *pod) report(runs, ready bool) {
+	if runs == p.runs && ready == p.reported[p.name] {
 		return
 	}
 	status := fmt.Sprintf(`{"metadata": {"uid": %q}, "status": {"phase": "Running",
+		"containerStatuses": [{"name": "exchange", "started": %t}],
 		"conditions": [{"type": "Ready", "status": %q, "lastTransitionTime": %q}]}}`,
-		p.uid, map[bool]string{true: "True", false: "False"}[ready], time.Now().UTC().Format(time.RFC3339))
+		p.uid, runs, map[bool]string{true: "True", false: "False"}[ready], time.Now().UTC().Format(time.RFC3339))
 	if p.call("PATCH", core+"pods/"+p.name+"/status", status, nil) == nil {
-		p.reported[p.name] = ready
+		p.runs, p.reported[p.name] = runs, ready
 	}
 }
 

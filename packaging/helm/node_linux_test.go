@@ -69,6 +69,7 @@ type pod struct {
 	uid           string
 	netns         string
 	stop          func(syscall.Signal)
+	runs          bool // as last reported
 }
 
 func startNode(k *controlPlane) *node {

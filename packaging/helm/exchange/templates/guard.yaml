@@ -32,34 +32,42 @@ spec:
     resourceRules:
       - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [DELETE]}
   matchConditions:
-    - name: the-pod-serves
+    - name: the-pod-is-of-a-set
       expression: >-
         'statefulset.kubernetes.io/pod-name' in oldObject.metadata.labels &&
-        !has(oldObject.metadata.deletionTimestamp) &&
-        oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
+        !has(oldObject.metadata.deletionTimestamp)
     - name: kubernetes-updates-the-set
       expression: >-
         params != null && params.spec.replicas > 0 && !has(params.metadata.deletionTimestamp) &&
         params.spec.updateStrategy.type == 'RollingUpdate'
   variables:
-    # The controller deletes the first pod before it writes the new revision into the status. Its
-    # usual names count too, because params comes from a cache that may be behind the controller's.
+    - name: controller
+      expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
+    - name: ready
+      expression: oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
+    - name: runs
+      expression: oldObject.status.?containerStatuses.orValue([]).exists(c, c.name == 'exchange' && c.?started.orValue(false))
+    - name: wanted
+      expression: int(oldObject.metadata.name.substring(size(params.metadata.name) + 1)) < params.spec.replicas
+    # The controller deletes the first pod before it writes the new revision into the status.
     - name: outdated
       expression: >-
-        request.userInfo.username in
-          ['system:serviceaccount:kube-system:statefulset-controller', 'system:kube-controller-manager'] ||
         params.status.?observedGeneration.orValue(0) != params.metadata.generation ||
         params.status.?updateRevision.orValue('') != oldObject.metadata.labels[?'controller-revision-hash'].orValue('')
-    - name: ordinal
-      expression: int(oldObject.metadata.name.substring(size(params.metadata.name) + 1))
+    # A replica that runs may be unready only because the others are away, and they need it to
+    # continue. So the controller leaves it alone too. An operator may delete it.
+    - name: needed
+      expression: >-
+        variables.controller ? variables.wanted && (variables.ready || variables.runs) :
+        variables.ready && variables.outdated
   validations:
-    - expression: variables.ordinal < params.spec.replicas
+    - expression: variables.wanted || !variables.ready
       reason: Forbidden
       message: this pod is still a member of the exchange; remove it with `exchange admin member remove`
     - expression: >-
-        !variables.outdated || params.status.?readyReplicas.orValue(0) >= params.spec.replicas
+        !variables.needed || params.status.?readyReplicas.orValue(0) >= params.spec.replicas
       reason: Forbidden
-      message: the update waits, because another pod of this StatefulSet is not ready; repair or delete that pod
+      message: the update waits, because a pod of this StatefulSet is not ready; repair or delete that pod
 {{- range $role := list "voter" "gateway" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
