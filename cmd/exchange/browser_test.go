@@ -138,6 +138,10 @@ func (b *browser) call(method string, params, into any) {
 			continue
 		}
 		if m.Error != nil {
+			if method == "Runtime.evaluate" && strings.Contains(m.Error.Message, "navigated") { // the page has reloaded
+				b.call(method, params, into)
+				return
+			}
 			b.t.Fatalf("%s: %s", method, m.Error.Message)
 		}
 		if into != nil {
