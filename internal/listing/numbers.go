@@ -68,6 +68,9 @@ func zerosOf(d decimal.Decimal) (zeros int) {
 // cheap is a price at which the largest order of whole units is worth about 40 million.
 var cheap = decimal.New(1, -2)
 
+// cheapDecimals are those of a tick that only a cheap coin needs.
+const cheapDecimals = 6
+
 // WithLargeUnits returns a new instrument with units above 1, where its tick and lot allow them and
 // its orders may need them. It is for an operator's command: a file may be that of an earlier
 // release, whose clients rely on the units.
@@ -79,7 +82,7 @@ func (s Spec) WithLargeUnits() Spec {
 	tick, _, _ := s.number("tick", s.Tick)
 	lot, _, _ := s.number("lot", cmp.Or(s.text("lot"), "1"))
 	reference, _, _ := s.number("reference_price", s.ReferencePrice)
-	isCheap := d.Price() > book.Decimals(0).Price() || reference.IsPositive() && reference.LessThan(cheap)
+	isCheap := d.Price() >= cheapDecimals || reference.IsPositive() && reference.LessThan(cheap)
 	if zeros := zerosOf(lot); s.QuantityDecimals == nil && zeros > 0 && isCheap {
 		s.QuantityDecimals = new(-zeros)
 	}
