@@ -105,17 +105,17 @@ func TestDuckDBReadsEachFormatWithTheSameTotals(t *testing.T) {
 				value := decimal.RequireFromString(s.Value).StringFixed(4)
 				want += fmt.Sprintln(s.Symbol, s.Trades, s.Quantity, value, value)
 			}
-			expect(t, ask(`SELECT symbol, count(DISTINCT trade_id), sum(quantity), sum(value::DECIMAL(28,4)),
-				sum(price::DECIMAL(18,4) * quantity) FROM FILE GROUP BY 1 ORDER BY 1`, files[0]), want)
+			expect(t, ask(`SELECT symbol, count(DISTINCT trade_id), sum(quantity::BIGINT), sum(value::DECIMAL(28,4)),
+				sum(price::DECIMAL(18,4) * quantity::BIGINT) FROM FILE GROUP BY 1 ORDER BY 1`, files[0]), want)
 			if format != table.Parquet {
 				continue
 			}
-			expect(t, ask("SELECT DISTINCT typeof(price), typeof(value), year(time) FROM FILE", files[0]), "DECIMAL(18,4) DECIMAL(28,4) 2021")
+			expect(t, ask("SELECT DISTINCT typeof(price), typeof(value), year(time) FROM FILE", files[0]), "DECIMAL(38,10) DECIMAL(38,18) 2021")
 			out, err = os.Create(files[1])
 			must(t, err)
 			_, err = q.WriteEvents(t.Context(), format, out)
 			must(t, errors.Join(err, out.Close()))
-			expect(t, ask("SELECT count(*), sum(last_quantity) FROM FILE WHERE event = 'filled'", files[1]),
+			expect(t, ask("SELECT count(*), sum(last_quantity::BIGINT) FROM FILE WHERE event = 'filled'", files[1]),
 				fmt.Sprint(2*trades.Trades, " ", decimal.RequireFromString(string(trades.Quantity)).Mul(decimal.New(2, 0))))
 		}
 	}

@@ -77,15 +77,16 @@ func TestParquetHasExactTypesInTheOrderOfTheColumns(t *testing.T) {
 	rows, schema := parquetRows(t, written(t, Parquet, everyKind, twoRows))
 	if want := "message row { optional int64 time (TIMESTAMP(isAdjustedToUTC=true,unit=NANOS)); " +
 		"optional binary symbol (STRING); optional binary id (STRING); optional int64 n (INT(64,true)); " +
-		"optional int64 price (DECIMAL(18,4)); optional fixed_len_byte_array(12) value (DECIMAL(28,4)); }"; schema != want {
+		"optional fixed_len_byte_array(16) price (DECIMAL(38,10)); " +
+		"optional fixed_len_byte_array(16) value (DECIMAL(38,18)); }"; schema != want {
 		t.Errorf("%s\nwant %s", schema, want)
 	}
 	var got string
 	for _, row := range rows {
-		got += fmt.Sprintf("%v %x\n", []parquet.Value(row[:5]), row[5].ByteArray())
+		got += fmt.Sprintf("%v %x %x\n", []parquet.Value(row[:4]), row[4].ByteArray(), row[5].ByteArray())
 	}
-	if want := "[1800000000000000050 ABC a,\"b\" 0 100500] 000000007fffffffffffffff\n" +
-		"[<null> <null> =1+1 <null> -1] ffffffffffffffffffffff88\n"; got != want {
+	if want := "[1800000000000000050 ABC a,\"b\" 0] 00000000000000000000001766444d00 00002d79883d1fffffffa50cef85c000\n" +
+		"[<null> <null> =1+1 <null>] fffffffffffffffffffffffffff0bdc0 ffffffffffffffffffd55e1046b20000\n"; got != want {
 		t.Errorf("%swant\n%s", got, want)
 	}
 	if rows, _ := parquetRows(t, written(t, Parquet, everyKind, nil)); len(rows) != 0 {
