@@ -52,7 +52,7 @@ func (o *object) feeRate(name string, e *book.Event) {
 
 // largestOrder refuses an order that is above the product's largest quantity.
 func (p *product) largestOrder() *refusal {
-	return invalid("size is too large, or the funds pay for more than the largest order, which is %s",
+	return invalid("quantity out of range: the size, or what the funds pay for, exceeds the largest order, which is %s",
 		p.Quantity(p.LargestOrder(0)))
 }
 
