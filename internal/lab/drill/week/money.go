@@ -175,7 +175,7 @@ func (w *week) restore(ctx context.Context) error {
 	return err
 }
 
-// audit restores the cluster, books one more withdrawal, and checks each replica's ledger.
+// audit restores the cluster, books one more withdrawal, and checks the ledger.
 func (w *week) audit(ctx context.Context) ([]Finding, error) {
 	if err := w.restore(ctx); err != nil {
 		return nil, err
@@ -192,24 +192,26 @@ func (w *week) audit(ctx context.Context) ([]Finding, error) {
 	for _, s := range shown.Balances {
 		b.shown[account{s.Participant, s.Currency}] = amount(s.Balance)
 	}
+	for command, rows := range map[string]*[]csvRow{"trades": &b.trades, "ledger": &b.ledger} {
+		if *rows, err = w.table(ctx, command); err != nil {
+			return nil, err
+		}
+	}
 	var findings []Finding
-	for _, m := range w.cluster.Members() {
-		for command, rows := range map[string]*[]csvRow{"trades": &b.trades, "ledger": &b.ledger} {
-			if *rows, err = w.table(ctx, command, m.ID); err != nil {
-				return nil, err
-			}
-		}
-		for _, text := range b.judge() {
-			findings = append(findings, Finding{checkLedger, fmt.Sprintf("replica %d: %s", m.ID, text)})
-		}
+	for _, text := range b.judge() {
+		findings = append(findings, Finding{checkLedger, text})
 	}
 	return findings, nil
 }
 
-// table has a command export all days of a replica's records.
-func (w *week) table(ctx context.Context, command string, replica int) (rows []csvRow, _ error) {
-	text, err := w.operate(ctx, command, "-c", w.cluster.Config(replica), "--day", "all", "--format", "csv",
-		"--full-speed")
+// table has a command export all days from the records of all replicas. One alone may have a gap:
+// if it starts last after the restore, it takes the state of another one.
+func (w *week) table(ctx context.Context, command string) (rows []csvRow, _ error) {
+	args := []string{command, "-c", w.cluster.Config(1), "--day", "all", "--format", "csv", "--full-speed"}
+	for id := 2; id <= w.o.Cluster.Replicas; id++ {
+		args = append(args, "--dir", w.cluster.Journal(id))
+	}
+	text, err := w.operate(ctx, args...)
 	if err != nil {
 		return nil, err
 	}
