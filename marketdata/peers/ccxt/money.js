@@ -14,7 +14,7 @@ function customer(name, replica) {
   admin(`participant add ${name}`);
   const { key: apiKey, secret, passphrase: password } = JSON.parse(admin(`key add ${name} --json`));
   const e = new ccxt.coinbaseexchange({ apiKey, secret, password, enableRateLimit: false });
-  const url = `http://${cluster.replicas[replica].http}`;
+  const url = `http://${cluster.replicas.at(replica).http}`;
   e.urls = { api: { public: url, private: url } };
   return e;
 }
@@ -26,7 +26,7 @@ async function step(name, run) {
 
 admin('participant add HOUSE');
 admin('instrument add SOL-EUR --tick 0.01 --lot 0.01 --maker-fee 0.1% --taker-fee 0.25% --fees-to HOUSE');
-const ann = customer('ANN', 0), bob = customer('BOB', 1);
+const ann = customer('ANN', 0), bob = customer('BOB', -1);
 admin('deposit ANN EUR 1000 --id wire-1');
 admin('deposit BOB SOL 5 --id chain-1');
 for (const e of [ann, bob]) while (!(await e.loadMarkets(true))[symbol]) await e.sleep(10); // run.sh bounds the time
