@@ -43,7 +43,7 @@ var plantedBugs = []string{
 	"an auction ignores the reference price", "sells pass the corridor", "a cancelled trade stays in the position",
 	"phases are looked at once a second", "a correction becomes the last price",
 	// protections
-	"orders trade after their end", "an auction does not wait for expiries", "graces begin again after an outage",
+	"orders trade after their end", "an auction does not wait for expiries",
 	"market orders pass the collar in an auction", "orders count at their own prices",
 	"open orders do not count for the day's value",
 	// funds

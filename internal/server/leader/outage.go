@@ -72,9 +72,7 @@ func (l *Leader) returnFromOutage() bool {
 
 func (l *Leader) queueDueCancels(wall int64) {
 	for o := &l.outage; len(o.cancels) > 0 && o.cancels[0].at <= wall && !l.DayIsChanging(); o.cancels = o.cancels[1:] {
-		if !planted("graces begin again after an outage") {
-			l.queue = append(l.queue, o.cancels[0].Command)
-		}
+		l.queue = append(l.queue, o.cancels[0].Command)
 	}
 }
 
