@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"math"
 	"net/url"
 	"slices"
@@ -15,9 +16,6 @@ import (
 
 	"github.com/valyala/fasthttp"
 )
-
-// usualRows is the limit of a list of the ledger that names none.
-const usualRows = 100
 
 // missingHeader says why a page of the ledger may lack older rows.
 const missingHeader = "Ledger-Missing"
@@ -62,25 +60,81 @@ func (g *Gateway) listTransfers(dst []byte, c *call) ([]byte, *refusal) {
 	return g.listRows(dst, c, ledger.Query{Transfers: true, Kind: t.kind, Sign: t.sign}, appendTransfer)
 }
 
-// listRows completes a query with the request's parameters and account, and answers it.
+// listRows completes a query with the request's parameters and account, and answers it. Transfers
+// count as a bounded set: ccxt sends no time for them, and filters by itself.
 func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([]byte, *ledger.Row) []byte) ([]byte,
 	*refusal) {
-	if bad := readRowQuery(&c.params, &q); bad != nil {
-		return dst, bad
+	c.params.dropUnset("before")
+	cursors := []ledger.ID{{}} // an id does not fit into a position, so the page has its place here
+	p, bad := g.pageOf(c, q.Transfers, func(text string) (low, high uint64, valid bool) {
+		id, valid := ledger.ParseID(text)
+		at := uint64(len(cursors))
+		cursors = append(cursors, id)
+		return at, at, valid
+	})
+	switch {
+	case bad != nil:
+	case p.product != nil:
+		bad = invalid("this list has no parameter product_id")
+	case c.id != "":
+		q.Currency, bad = g.currencyOfAccount(c)
 	}
-	q.Oldest = q.Oldest || q.From != 0 && q.High == ledger.ID{} && fromCCXT(c.http) // see ccxt.go
-	all, bad := g.balances(c) // it refuses further parameters, and catches up
 	if bad != nil {
 		return dst, bad
 	}
-	if q.Participant = c.key.Participant; c.id != "" {
-		at := slices.IndexFunc(all, func(b book.Balance) bool { return c.namesAccount(b.Currency) })
-		if at < 0 {
-			return dst, errNotFound
-		}
-		q.Currency = all[at].Currency
+	if q.Participant, q.Low = c.key.Participant, cursors[p.low]; p.high != math.MaxUint64 {
+		q.High = cursors[p.high]
 	}
-	page, err := g.on.Ledger.List(func(f func(*book.Market)) error {
+	rows, _, bad := readPage(&p, func(r *ledger.Row) int64 { return r.Time },
+		func(p *page) ([]ledger.Row, *refusal) { return g.collectRows(c, p, q) })
+	if bad != nil {
+		return dst, bad
+	}
+	return appendPage(dst, c, &p, rows, func(r *ledger.Row) []byte { return []byte(ledger.IDOf(&r.LedgerRow).String()) },
+		func(dst []byte, r *ledger.Row, _ string) []byte { return appendRow(dst, r) }), nil
+}
+
+// currencyOfAccount finds the account of a request. That of a removed instrument keeps its rows
+// when its balance is gone.
+func (g *Gateway) currencyOfAccount(c *call) (string, *refusal) {
+	var balances []book.Balance
+	if bad := g.read(func(m *book.Market) { balances = m.Balances(m.Session(c.session).Participant) }); bad != nil {
+		return "", bad
+	}
+	currencies := map[string]bool{}
+	for _, b := range balances {
+		currencies[b.Currency] = true
+	}
+	for _, p := range g.listed().byNumber[1:] {
+		currencies[p.base], currencies[p.quote] = true, true
+	}
+	for _, currency := range slices.Sorted(maps.Keys(currencies)) {
+		if c.namesAccount(currency) {
+			return currency, nil
+		}
+	}
+	return "", errNotFound
+}
+
+// collectRows is collect for the rows of a query.
+func (g *Gateway) collectRows(c *call, p *page, q ledger.Query) (rows []ledger.Row, bad *refusal) {
+	const ms = int64(time.Millisecond)
+	if q.From, q.Oldest = max(p.start, 0)*ms, p.rising; p.end < math.MaxInt64/ms {
+		q.To = max((p.end+1)*ms, 1)
+	}
+	for q.Limit = p.limit + 1; ; q.Limit = min(4*q.Limit, maxWhole+1) {
+		if rows, bad = g.readRows(c, q); p.rising {
+			slices.Reverse(rows)
+		}
+		if len(rows) < q.Limit || p.enough(len(rows), func(i int) int64 { return millisecond(rows[i].Time) }) {
+			return rows, bad
+		}
+	}
+}
+
+// readRows gives the rows of a query, the newest first.
+func (g *Gateway) readRows(c *call, q ledger.Query) (_ []ledger.Row, bad *refusal) {
+	found, err := g.on.Ledger.List(func(f func(*book.Market)) error {
 		if bad = g.readPiece(c, f); bad != nil {
 			return errors.New(bad.message)
 		}
@@ -88,50 +142,16 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 	}, q)
 	switch {
 	case errors.Is(err, ledger.ErrReading):
-		return dst, refuse(fasthttp.StatusServiceUnavailable, "%v", err)
+		return nil, refuse(fasthttp.StatusServiceUnavailable, "%v", err)
 	case err != nil: // its text may have paths of this host
-		return dst, cmp.Or(bad, refuse(fasthttp.StatusServiceUnavailable,
+		return nil, cmp.Or(bad, refuse(fasthttp.StatusServiceUnavailable,
 			"this replica cannot read its records: try another replica"))
-	case page.Missing != "" && (q.From != 0 || q.Oldest):
-		return dst, invalid("%s: ask for a later time, or ask the exchange for a statement", page.Missing)
-	case page.Missing != "":
-		c.http.Response.Header.Set(missingHeader, page.Missing)
+	case found.Missing != "" && (q.From != 0 || q.Oldest):
+		return nil, invalid("%s: ask for a later time, or ask the exchange for a statement", found.Missing)
+	case found.Missing != "":
+		c.http.Response.Header.Set(missingHeader, found.Missing)
 	}
-	if n := len(page.Rows); n > 0 {
-		c.http.Response.Header.Set("CB-BEFORE", ledger.IDOf(&page.Rows[0].LedgerRow).String())
-		c.http.Response.Header.Set("CB-AFTER", ledger.IDOf(&page.Rows[n-1].LedgerRow).String())
-	}
-	return appendArray(dst, page.Rows, appendRow), nil
-}
-
-// readRowQuery takes the parameters that all lists of the ledger have.
-func readRowQuery(p *params, q *ledger.Query) *refusal {
-	p.dropUnset("limit", "before", "after", "start_date", "end_date")
-	if q.Limit, _ = strconv.Atoi(cmp.Or(p.take("limit"), strconv.Itoa(usualRows))); q.Limit < 1 || q.Limit > maxPage {
-		return invalid("limit must be a number from 1 to %d", maxPage)
-	}
-	for name, id := range map[string]*ledger.ID{"before": &q.Low, "after": &q.High} {
-		if text := p.take(name); text != "" {
-			var valid bool
-			if *id, valid = ledger.ParseID(text); !valid {
-				return invalid("before and after must be values of the headers CB-BEFORE and CB-AFTER")
-			}
-		}
-	}
-	q.Oldest = q.Low != ledger.ID{}
-	const ms = int64(time.Millisecond)
-	for name, at := range map[string]*int64{"start_date": &q.From, "end_date": &q.To} {
-		text := p.take(name)
-		if ns, valid := parseTime(text); valid {
-			*at = max(min(ns, math.MaxInt64-ms), ms) / ms * ms
-		} else if text != "" {
-			return invalid("%s must be a time like 2026-03-09T14:30:00.000Z", name)
-		}
-	}
-	if q.To != 0 { // the millisecond of end_date is included
-		q.To += ms
-	}
-	return nil
+	return found.Rows, nil
 }
 
 // openRow begins an object with what ledger entries and transfers have alike.

@@ -44,7 +44,7 @@ func TestFeesAndTheLedger(t *testing.T) {
 	r.expect(r.bob, "GET /orders?status=done", 200, `"fill_fees":"1"`)
 	for _, c := range []struct{ request, key, want string }{
 		{"/accounts/USD/ledger", "amount", "-0.5 -1 -1 -400 1000 2.5 -2.5 -1000 1002.5"},
-		{"/accounts/USD/ledger?limit=4", "balance", "600 600.5 601.5 602.5"},
+		{"/accounts/USD/ledger?limit=2", "balance", "600 600.5"},
 		{"/accounts/ABC/ledger", "kind", "trade trade cancel trade"},
 		{"/transfers", "type", "internal_withdraw withdraw deposit"},
 		{"/accounts/USD/transfers?type=withdraw", "amount", "1"},
@@ -59,10 +59,10 @@ func TestFeesAndTheLedger(t *testing.T) {
 		200).column("type"); got != "transfer rebate match match rebate rebate match" {
 		t.Errorf("the seller's types are %s", got)
 	}
-	first := r.expect(r.bob, "GET /accounts/USD/ledger?limit=7", 200)
+	first := r.expect(r.bob, "GET /accounts/USD/ledger?limit=6", 200)
 	rest := r.expect(r.bob, "GET /accounts/USD/ledger?after="+first.header.Get("CB-AFTER"), 200)
 	back := r.expect(r.bob, "GET /accounts/USD/ledger?limit=2&before="+rest.header.Get("CB-BEFORE"), 200)
-	if rest.column("amount") != "-1000 1002.5" || back.column("amount") != "2.5 -2.5" {
+	if rest.column("amount") != "-2.5 -1000 1002.5" || back.column("amount") != "1000 2.5" {
 		t.Errorf("the pages have %s, and %s", rest.column("amount"), back.column("amount"))
 	}
 	r.expect(r.bob, "GET /accounts/NONE/ledger", 404)
@@ -98,4 +98,40 @@ func TestUnitsAboveOne(t *testing.T) {
 	r.expect(r.bob, order("SHIB-USD", `"side":"buy","price":"0.000012","size":"2000"`), 400, "min_value: 5")
 	r.expect(r.ann, order("BTC-IDR", `"side":"sell","price":"2500000000","size":"2"`), 200)
 	r.expect(r.bob, order("BTC-IDR", `"side":"buy","type":"market","size":"2"`), 200, `"executed_value":"5000000000"`)
+}
+
+func TestTheLedgerIsNotCutInSilence(t *testing.T) {
+	r := withFees(t)
+	for n := range maxPage {
+		r.propose(book.Transfer{ID: fmt.Sprint(n), Participant: "BOB", Currency: "USD", Amount: "1"})
+	}
+	for range 3 {
+		r.expect(r.ann, post(`"side":"sell","price":"10","size":"1"`), 200)
+	}
+	r.expect(r.bob, post(`"side":"buy","price":"10","size":"3"`), 200) // six rows in one millisecond
+	const since = "start_date=2026-03-09T00:00:00.000Z"
+	for request, want := range map[string]int{"/transfers?type=deposit": maxPage + 1,
+		"/accounts/USD/ledger?" + since: maxPage + 7, "/accounts/USD/ledger": maxPage} {
+		if got := len(r.send(r.bob, "GET "+request, asCCXT).value.([]any)); got != want {
+			t.Errorf("ccxt gets %d rows of %s, want %d", got, request, want)
+		}
+	}
+	first := r.send(r.bob, "GET /accounts/USD/ledger?limit=2&"+since, asCCXT)
+	if got := first.column("balance"); got != "1003.5 1002.5" {
+		t.Errorf("the first rows since a time have the balances %s", got)
+	}
+	last := r.expect(r.bob, "GET /accounts/USD/ledger?limit=1", 200)
+	if got := last.column("type"); got != "fee match fee match fee match" {
+		t.Errorf("a page ends inside a millisecond: %s", got)
+	}
+	r.expect(r.bob, "GET /transfers?product_id=ABC-USD", 400, "product_id")
+}
+
+func TestTheLedgerOfARemovedInstrumentStays(t *testing.T) {
+	r := withFees(t)
+	r.propose(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "ABC"}, Op: book.OpRemove})
+	r.propose(book.Transfer{ID: "out", Participant: "ANN", Currency: "ABC", Amount: "100", Withdraw: true})
+	if got := r.expect(r.ann, "GET /accounts/ABC/ledger", 200).column("amount"); got != "-100 100" {
+		t.Errorf("the amounts are %s", got)
+	}
 }
