@@ -2,6 +2,7 @@ package leader
 
 import (
 	"sync/atomic"
+	"time"
 
 	"exchange/book"
 )
@@ -14,24 +15,49 @@ import (
 type founding struct {
 	due      bool
 	answered *atomic.Bool // nil: nobody has been asked yet
+	// askedAt is when they were asked last, monotonic ns. warned: the log says why the leader waits.
+	askedAt int64
+	warned  bool
 }
+
+// askEvery is how often a leader asks again while required cover keeps a new market closed.
+const askEvery = int64(time.Second)
 
 // awaitsFirstRules reports whether the gateways of a new cluster must stay closed for now.
 func (l *Leader) awaitsFirstRules(now int64) bool {
-	f := &l.founding
+	f, m := &l.founding, l.r.Market()
+	// Older rules would take orders without cover. An earlier leader may have waited for this too.
+	lacksCover := l.r.Config.Funds.RequireCover && m.Behaviour() < book.IsolationBehaviour &&
+		m.Phase() == book.StartOfMessages && m.NumInstruments() == 0
 	switch {
-	case !f.due || l.r.Peers() == nil:
+	case !f.due && !lacksCover || l.r.Peers() == nil:
 		return false
 	case l.r.Peers().KnownByAll() == int(book.KnownBehaviour()): // all have answered
 	case f.answered == nil:
-		f.answered = new(atomic.Bool)
-		go l.r.Peers().AskAll(l.r.Market().Index(), f.answered)
+		f.answered, f.askedAt = new(atomic.Bool), now
+		go l.r.Peers().AskAll(m.Index(), f.answered)
 		return true
 	case !f.answered.Load():
 		return true
 	}
-	f.due = false
 	l.r.Peers().AssumeNewest()
+	if lacksCover && l.r.Peers().KnownByAll() < book.IsolationBehaviour {
+		if l.warnOfCover("the market stays closed"); now-f.askedAt >= askEvery {
+			f.answered = nil
+		}
+		return true
+	}
+	f.due = false
 	l.watchRules(now)
-	return len(l.queue) > 0
+	return len(l.queue) > 0 || lacksCover
+}
+
+// warnOfCover says once that the rules in force cannot require cover, and what follows from that.
+func (l *Leader) warnOfCover(until string) {
+	if l.founding.warned || l.r.Peers() == nil {
+		return
+	}
+	l.founding.warned = true
+	l.r.Log.Warn().Msgf("funds.require_cover needs behaviour %d on all replicas (%s). Until then %s",
+		book.IsolationBehaviour, l.r.Peers().Outdated(), until)
 }

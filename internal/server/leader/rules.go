@@ -32,7 +32,10 @@ func (l *Leader) raiseRules(version byte) book.Command {
 // and reports whether it did. The gateways of a new leader open only afterwards.
 func (l *Leader) requiresCover() bool {
 	m := l.r.Market()
-	if !l.r.Config.Funds.RequireCover || m.Behaviour() < book.IsolationBehaviour || book.AccountsOf(m).CoverRequired() {
+	if !l.r.Config.Funds.RequireCover || book.AccountsOf(m).CoverRequired() {
+		return false
+	} else if m.Behaviour() < book.IsolationBehaviour {
+		l.warnOfCover("participants without funds trade without cover")
 		return false
 	}
 	l.queue, _ = m.AppendRecord(l.queue, book.CoverRule{Required: true}, 0) // the rules have it
