@@ -54,3 +54,21 @@ func TestAnOperatorMovesMoneyAndSetsFees(t *testing.T) {
 		t.Errorf("FIRM pays %s", got)
 	}
 }
+
+func TestARefusedTradeCancelNamesWhoGotTheFees(t *testing.T) {
+	r := openMarket()
+	printed(t, r, "participant/add?name=HOUSE")
+	printed(t, r, "instrument/change?symbol=ABC&taker_fee=1%&fees_to=HOUSE")
+	printed(t, r, "deposit?participant=FIRM&currency=USD&amount=1000&transfer_id=a")
+	printed(t, r, "deposit?participant=FIRM&currency=ABC&amount=10&transfer_id=b")
+	r.apply(book.Command{Kind: book.Logon, Session: 1, InSeq: 1, Seconds: 30, Protocol: book.FIX})
+	for n, side := range []book.Side{book.Sell, book.Buy} {
+		r.apply(book.Command{Kind: book.Enter, Session: 1, Epoch: r.Session(1).Epoch, InSeq: uint64(n + 2),
+			Instrument: 1, Side: side, Type: book.Limit, Price: 1000, Qty: 10, ClientID: book.ClientID{byte('a' + n)}})
+	}
+	printed(t, r, "withdraw?participant=HOUSE&currency=USD&amount=0.75&transfer_id=c")
+	const want = "FIRM (buyer) 10 ABC and 999 USD, FIRM (seller) 999 USD, HOUSE (got the fees) 0.25 USD"
+	if got := printed(t, r, "trade/cancel?match=1"); !strings.Contains(got, want) {
+		t.Errorf("%s; want %q", got, want)
+	}
+}

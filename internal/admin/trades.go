@@ -282,7 +282,10 @@ func (e *tradeEdit) check() (err error) {
 				e.record.StoredTrade = e.stored.record(m, &e.record)
 			}
 		}
-		if why := m.Preview(e.record).Reason; why != book.NoReason && err == nil {
+		if why := m.Preview(e.record).Reason; why == book.FundsGone && err == nil {
+			payee := cmp.Or(e.trade.Fees.Payee, e.record.Payee)
+			err = fmt.Errorf("%w; %s", refusal(why), explainFundsGone(m, &e.trade, payee))
+		} else if why != book.NoReason && err == nil {
 			err = refusal(why)
 		} else if err == nil {
 			e.result.Doubt = e.doubt(m.Instrument(e.trade.Instrument).Tick)

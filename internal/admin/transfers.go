@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/url"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -86,4 +87,25 @@ func serveTransfers(r Replica, request url.Values) (any, error) {
 			row.Currency, row.Amount.String(), row.Balance.String()})
 	}
 	return a, err
+}
+
+// explainFundsGone names all who would give something back for a trade, with what they have. The
+// participant that got its fees is easily overlooked.
+func explainFundsGone(m *book.Market, t *book.Trade, payee uint16) string {
+	base, quote := m.Currencies(t.Instrument)
+	var all []string
+	add := func(role string, participant uint16, currencies ...string) {
+		if participant == 0 || !m.HasFunds(participant) {
+			return
+		}
+		name := m.Participant(participant)
+		for i, currency := range currencies {
+			currencies[i] = balanceOf(m, name, currency).Available + " " + currency
+		}
+		all = append(all, fmt.Sprintf("%s (%s) %s", name, role, strings.Join(currencies, " and ")))
+	}
+	add("buyer", m.Session(t.Sessions[book.Buy]).Participant, base, quote)
+	add("seller", m.Session(t.Sessions[book.Sell]).Participant, quote)
+	add("got the fees", payee, quote)
+	return "available: " + strings.Join(all, ", ")
 }
