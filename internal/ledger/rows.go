@@ -19,7 +19,8 @@ import (
 	"exchange/book"
 )
 
-// ID names a row for good, at every replica. Later rows have higher ids. The zero ID is no row's.
+// ID names a row at every replica. Later rows have higher ids, and a restore gives out those of
+// lost rows again. The zero ID is no row's.
 type ID struct {
 	Index uint64
 	Part  uint32
