@@ -15,7 +15,7 @@ import (
 type founding struct {
 	due      bool
 	answered *atomic.Bool // nil: nobody has been asked yet
-	// askedAt is when they were asked last, monotonic ns. warned: the log says why the leader waits.
+	// askedAt is when they were asked last, monotonic ns. warned: see warnOfCover.
 	askedAt int64
 	warned  bool
 }
