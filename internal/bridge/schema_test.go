@@ -1,6 +1,7 @@
 package bridge
 
 import (
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 
 	"exchange/book"
 	"exchange/internal/bridge/natstest"
+	"exchange/internal/export"
+	"exchange/internal/export/table"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write testdata/messages.txt anew")
@@ -37,10 +40,28 @@ func everything(t *testing.T) []natstest.Message {
 	s.record(book.TradeCancel{Match: 1, Qty: 1})
 	s.record(book.TradeCancel{Match: 2})
 	s.record(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "EUR/USD"}, Op: book.OpRemove})
+	s.record(book.ParticipantChange{ParticipantSpec: book.ParticipantSpec{Name: "VENUE"}})
+	s.record(book.InstrumentFees{Name: "ABC", FeeRates: book.FeeRates{Maker: 1000, Taker: 2500}, FeesTo: "VENUE",
+		MarketCurrency: "USD"})
+	s.record(book.Transfer{ID: "wire", Participant: "ALICE", Currency: "USD", Amount: "1000", MarketCurrency: "USD"})
 	s.newDay("DAY2")
+	s.record(book.Transfer{ID: "move", Participant: "ALICE", To: "VENUE", Withdraw: true, Currency: "USD", Amount: "5"})
 	s.trade(1)
 	s.start()
-	return s.equal("all")
+	all := s.equal("all")
+
+	days, err := export.Open(export.Source{Places: []string{s.dir}, Limits: &testLimits})
+	must(t, err)
+	q, err := days.Query(t.Context(), export.Selection{Day: "all"})
+	must(t, err)
+	var ledger strings.Builder
+	_, err = q.WriteLedger(t.Context(), table.JSONLines, &ledger)
+	must(t, err)
+	natstest.Await(t, "the ledger of the export", func() (err error) {
+		all, err = natstest.Read(s.js, DefaultStream)
+		return cmp.Or(err, natstest.SameRows(natstest.Rows(all, "exchange.ledger"), ledger.String()))
+	})
+	return all
 }
 
 // The stored messages show a change of subjects, keys or fields in review. Keys must never change.
