@@ -50,11 +50,28 @@ func (t *Table) index() (oldest int) {
 	for at := max(x.next, oldest); at < len(t.outcomes); at++ {
 		if r := &t.outcomes[at]; r.ID != 0 && r.Number != 0 && r.Number != forwarded {
 			head := &x.heads[int(r.ID)&mask]
+			if int(*head) >= oldest {
+				t.unchain(head, r.ID, oldest)
+			}
 			x.older[at&mask], *head = *head, uint32(at)
 		}
 	}
 	x.next = len(t.outcomes)
 	return oldest
+}
+
+// unchain takes an order's earlier outcome out of a chain, since no search gets beyond the newer
+// one. Each request about an order of an older table copies its outcome (Store.AddOver), so a
+// client could otherwise make a chain of any length.
+func (t *Table) unchain(link *uint32, id uint64, oldest int) {
+	for older := t.byOrder.older; int(*link) >= oldest; {
+		next := &older[int(*link)&(len(older)-1)]
+		if t.outcomes[*link].ID == id {
+			*link = *next
+			return
+		}
+		link = next
+	}
 }
 
 // ofOrder is the outcome of the order with an id, nil if the table has none.
