@@ -56,6 +56,9 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 		signal syscall.Signal
 	}{{"kill_to_first_decision", o.Kills, syscall.SIGKILL}, {"stop_to_first_decision", o.Stops, syscall.SIGSTOP}} {
 		phases := [5]*samples{newSamples(), newSamples(), newSamples(), newSamples(), newSamples()}
+		if way.runs > 0 && done > 0 && o.SuspectAfter > 0 {
+			time.Sleep(delaysForgotten)
+		}
 		for run := range way.runs {
 			err := b.run(ctx, way.signal, &phases)
 			for ; errors.Is(err, errMissed); err = b.run(ctx, way.signal, &phases) {
@@ -102,6 +105,8 @@ const (
 	// unshaken is how long the processes are left alone before a stop, so that all have full scores
 	// of each other again.
 	unshaken = 200 * time.Millisecond
+	// delaysForgotten is how long the starts of killed processes raise the time in force.
+	delaysForgotten = 2 * time.Second
 	// yieldEvery so many turns one that stands lets others run, as a replica's loop does.
 	yieldEvery = 32
 )
