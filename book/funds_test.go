@@ -74,12 +74,16 @@ func (m *Market) checkFunds() error {
 			continue
 		}
 		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.orders.present(slot).stop)
+		lots := int64(o.Open)
+		if o.typ() == Budget { // its price is that of all its lots
+			lots = 1
+		}
 		if base, quote := m.Currencies(o.Instrument); o.side() == Sell {
 			add(fmt.Sprint(n, "'s hold of ", base), decimal(in.Decimals.Quantity(), -int64(o.Open), in.Lot))
-		} else if add(fmt.Sprint(n, "'s hold of ", quote), decimal(in.Decimals.Value(), -int64(o.Open), in.Lot, price, in.Tick)); price == 0 {
+		} else if add(fmt.Sprint(n, "'s hold of ", quote), decimal(in.Decimals.Value(), -lots, in.Lot, price, in.Tick)); price == 0 {
 			return fmt.Errorf("order %d waits without cover", o.ID)
 		} else {
-			value := decimal(in.Decimals.Value(), int64(o.Open), in.Lot, price, in.Tick)
+			value := decimal(in.Decimals.Value(), lots, in.Lot, price, in.Tick)
 			fee := roundedFee(value, o.FeeBound, in.Decimals)
 			add(fmt.Sprint(n, "'s hold of ", quote), fee.Neg(fee))
 		}

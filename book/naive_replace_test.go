@@ -107,7 +107,7 @@ func (n *naive) replace(c *Command) {
 		return
 	}
 	lowers := c.Qty < o.Qty && r.Price == o.Price && r.StopPrice == o.StopPrice && r.Trail == o.Trail && r.Display == o.Display
-	if n.work.on && !lowers && (c.Qty < 1 || c.Qty > o.cum) {
+	if n.work.on && (!lowers || why != NoReason) && (c.Qty < 1 || c.Qty > o.cum) {
 		why = cmp.Or(why, n.rateFault(o))
 	}
 	price := int64(0)

@@ -30,7 +30,7 @@ func (m *Market) replace() {
 	filled := c.Qty >= 1 && c.Qty <= int64(o.cum()) // nothing is to be left open
 	if !filled {
 		sameTerms := w.price == is.price && w.stop == is.stop && w.trail == is.trail && w.display == is.display
-		why = cmp.Or(why, m.changeRateReason(o, c.Qty, sameTerms))
+		why = cmp.Or(why, m.changeRateReason(o, c.Qty, why == NoReason && sameTerms))
 	}
 	if why == NoReason && !filled {
 		w.price, why = m.replaceable(slot, &w)
