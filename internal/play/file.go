@@ -205,7 +205,7 @@ func (f *File) readLobster(in io.Reader, emit func(step) error) error {
 	b, units := newRecordedBook[uint64](f, emit, false), f.Instruments[0].Decimals
 	for line, err := range orderflow.LobsterLines(in) {
 		if err == nil {
-			err = b.advance(time.Duration(line.Seconds * float64(time.Second)))
+			err = b.advance(time.Duration(line.Time * float64(time.Second)))
 		}
 		if err != nil {
 			return err

@@ -40,7 +40,7 @@ type Lobster struct {
 // LobsterLine is one line of a message file.
 type LobsterLine struct {
 	Number          int // of the line
-	Seconds         float64
+	Time            float64
 	Type, Direction int
 	ID, Size        uint64
 	// Price is in cents. In a line about a halt it is 1 if trading resumes.

@@ -72,7 +72,7 @@ func LobsterLines(r io.Reader) iter.Seq2[LobsterLine, error] {
 				yield(line, fmt.Errorf("%w: line %d: %w", ErrLobster, in.line, err))
 				return
 			}
-			if line.Number, line.Seconds, last = in.line, seconds, seconds; !yield(line, nil) {
+			if line.Number, line.Time, last = in.line, seconds, seconds; !yield(line, nil) {
 				return
 			}
 		}
