@@ -39,8 +39,8 @@ type Lobster struct {
 
 // LobsterLine is one line of a message file.
 type LobsterLine struct {
-	Number          int // of the line
-	Time            float64
+	Number          int     // of the line
+	Time            float64 // in seconds after midnight
 	Type, Direction int
 	ID, Size        uint64
 	// Price is in cents. In a line about a halt it is 1 if trading resumes.
