@@ -65,11 +65,14 @@ func (g *Gateway) listTransfers(dst []byte, c *call) ([]byte, *refusal) {
 func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([]byte, *ledger.Row) []byte) ([]byte,
 	*refusal) {
 	c.params.dropUnset("before")
-	cursors := []ledger.ID{{}} // an id does not fit into a position, so the page has its place here
+	if q.Transfers && fromCCXT(c.http) { // it applies its limit after that filter
+		c.params.take("limit")
+	}
+	cursors := []rowCursor{{}} // an id does not fit into a position, so the page has its place here
 	p, bad := g.pageOf(c, q.Transfers, func(text string) (low, high uint64, valid bool) {
-		id, valid := ledger.ParseID(text)
+		cursor, valid := parseRowCursor(text)
 		at := uint64(len(cursors))
-		cursors = append(cursors, id)
+		cursors = append(cursors, cursor)
 		return at, at, valid
 	})
 	switch {
@@ -82,8 +85,9 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 	if bad != nil {
 		return dst, bad
 	}
-	if q.Participant, q.Low = c.key.Participant, cursors[p.low]; p.high != math.MaxUint64 {
-		q.High = cursors[p.high]
+	q.Participant, q.Low, q.From = c.key.Participant, cursors[p.low].id, cursors[p.low].end
+	if p.high != math.MaxUint64 {
+		q.High, q.To = cursors[p.high].id, cursors[p.high].start
 	}
 	rows, _, bad := readPage(&p, func(r *ledger.Row) int64 { return r.Time },
 		func(p *page) ([]ledger.Row, *refusal) { return g.collectRows(c, p, q) })
@@ -92,6 +96,23 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 	}
 	return appendPage(dst, c, &p, rows, func(r *ledger.Row) []byte { return []byte(ledger.IDOf(&r.LedgerRow).String()) },
 		func(dst []byte, r *ledger.Row, _ string) []byte { return appendRow(dst, r) }), nil
+}
+
+// rowCursor is a row's id, or a time, which some libraries send for transfers. That stands for its
+// whole microsecond, from start to before end, because created_at has no more digits.
+type rowCursor struct {
+	id         ledger.ID
+	start, end int64
+}
+
+func parseRowCursor(text string) (_ rowCursor, valid bool) {
+	const micro = int64(time.Microsecond)
+	if ns, isTime := parseTime(text); isTime {
+		start := max(min(ns, math.MaxInt64-micro), micro) / micro * micro
+		return rowCursor{start: start, end: start + micro}, true
+	}
+	id, valid := ledger.ParseID(text)
+	return rowCursor{id: id}, valid
 }
 
 // currencyOfAccount finds the account of a request. That of a removed instrument keeps its rows
@@ -119,8 +140,8 @@ func (g *Gateway) currencyOfAccount(c *call) (string, *refusal) {
 // collectRows is collect for the rows of a query.
 func (g *Gateway) collectRows(c *call, p *page, q ledger.Query) (rows []ledger.Row, bad *refusal) {
 	const ms = int64(time.Millisecond)
-	if q.From, q.Oldest = max(p.start, 0)*ms, p.rising; p.end < math.MaxInt64/ms {
-		q.To = max((p.end+1)*ms, 1)
+	if q.From, q.Oldest = max(max(p.start, 0)*ms, q.From), p.rising; p.end < math.MaxInt64/ms {
+		q.To = min(max((p.end+1)*ms, 1), cmp.Or(q.To, math.MaxInt64))
 	}
 	for q.Limit = p.limit + 1; ; q.Limit = min(4*q.Limit, maxWhole+1) {
 		if rows, bad = g.readRows(c, q); p.rising {
@@ -146,7 +167,7 @@ func (g *Gateway) readRows(c *call, q ledger.Query) (_ []ledger.Row, bad *refusa
 	case err != nil: // its text may have paths of this host
 		return nil, cmp.Or(bad, refuse(fasthttp.StatusServiceUnavailable,
 			"this replica cannot read its records: try another replica"))
-	case found.Missing != "" && (q.From != 0 || q.Oldest):
+	case found.Missing != "" && (q.From != 0 || q.Oldest || q.To != 0 && len(found.Rows) == 0):
 		return nil, invalid("%s: ask for a later time, or ask the exchange for a statement", found.Missing)
 	case found.Missing != "":
 		c.http.Response.Header.Set(missingHeader, found.Missing)
