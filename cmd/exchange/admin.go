@@ -134,7 +134,7 @@ func requestOf(o *admin.Operation, c *cobra.Command, args []string, operator str
 			err = readFile(c, args[0], request)
 		case p.Flag == "" && len(args) > 0:
 			request[p.Key], args = args[:1], args[1:]
-		case f != nil && (f.Value.String() != f.DefValue || f.Changed && o.Repeatable): // a setting can be removed
+		case f != nil && (f.Value.String() != f.DefValue || f.Changed && !hasPlainDefaults(o)):
 			request.Set(p.Key, f.Value.String())
 		}
 		if err != nil {
@@ -154,6 +154,10 @@ func requestOf(o *admin.Operation, c *cobra.Command, args []string, operator str
 	}
 	return request, nil
 }
+
+// hasPlainDefaults reports whether a flag that is typed empty or 0 asks for the default. Elsewhere
+// it removes a setting, or the operation refuses it, as it does an empty filter.
+func hasPlainDefaults(o *admin.Operation) bool { return o == admin.Switchover || o.Name == "new-day" }
 
 func readNewPassword(c *cobra.Command, request url.Values) (err error) {
 	password := ""

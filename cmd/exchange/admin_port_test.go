@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/tls"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -57,5 +58,16 @@ func TestOperationsOnThePortAdmin(t *testing.T) {
 		says(0, "the day has ended", "end-day", flags)
 		says(0, "the next day has begun", "new-day", flags)
 	}
+	secure, err := new(s.cfg[1]).InnerTLS()
+	if err != nil {
+		t.Fatal(err)
+	}
+	secure.MinVersion, secure.MaxVersion = tls.VersionTLS12, tls.VersionTLS12 // as nginx 1.22 asks
+	if conn, err := tls.Dial("tcp", s.cfg[1].Members[0].Admin, secure); err != nil {
+		t.Errorf("TLS 1.2: %v", err)
+	} else {
+		conn.Close()
+	}
+	says(exitCannotRun, "participant is empty", "cancel-orders --symbol ABC --participant=", port)
 	says(exitCannotRun, "a login is needed", "block "+session.Participant, port)
 }

@@ -142,7 +142,7 @@ type actionCommand func(*book.Market, url.Values) (book.Command, error)
 func recorded(o Operation, command actionCommand) *Operation {
 	o.Recorded, o.Schema, o.NewAnswer = true, "exchange.action/v1", func() Answer { return new(Action) }
 	o.Serve = func(r Replica, request url.Values) (any, error) { return act(r, o.Name, request, command) }
-	return &o
+	return strict(o)
 }
 
 // act proposes an action, and answers when all orders that it cancels have ended.
@@ -196,12 +196,23 @@ func prepareCancelOrders(request url.Values) error {
 	if len(request) == 0 {
 		return errors.New("whose orders? Give --participant, --session or --symbol")
 	}
+	return checkNoneEmpty(request)
+}
+
+// checkNoneEmpty refuses an empty filter, such as an unset variable: it must not widen a cancel.
+func checkNoneEmpty(request url.Values) error {
+	for _, key := range []string{"participant", "session", "symbol"} {
+		if request.Has(key) && request.Get(key) == "" {
+			return fmt.Errorf("%s is empty; give it a value, or leave it out", key)
+		}
+	}
 	return nil
 }
 
 func cancelOrders(m *book.Market, request url.Values) (c book.Command, err error) {
 	participant, session, symbol := request.Get("participant"), request.Get("session"), request.Get("symbol")
-	switch {
+	switch err = checkNoneEmpty(request); {
+	case err != nil:
 	case participant != "" && session != "":
 		err = errors.New("name a participant or a session, not both")
 	case participant != "":

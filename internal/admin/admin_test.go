@@ -115,8 +115,13 @@ func TestWrongRequestsChangeNothing(t *testing.T) {
 	r := openMarket()
 	before := r.NextFeedSeq()
 	for request, says := range map[string]string{
-		"halt?symbol=ABD":                                       `unknown instrument "ABD": there are ABC`,
-		"halt?symbol=":                                          `unknown instrument ""`,
+		"halt?symbol=ABD":      `unknown instrument "ABD": there are ABC`,
+		"halt?symbol=":         `unknown instrument ""`,
+		"halt?symbl=ABC":       "no such parameter",
+		"end-day?dry_run=true": "no such parameter",
+		"cancel-orders?operator=o&symbol=ABC&firm=FIRM":         "no such parameter",
+		"cancel-orders?operator=o&symbol=ABC&participant=":      "participant is empty",
+		"ledger?participant=FIRM&currency=UDS":                  `no listed instrument trades "UDS"`,
 		"block?participant=FIRM":                                "the operator's name is missing",
 		"block?operator=a%0Ab":                                  "control characters",
 		"unblock?operator=o":                                    `participant "" is not known`,

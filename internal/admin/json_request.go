@@ -24,6 +24,9 @@ func (o *Operation) ReadJSON(body []byte) (url.Values, error) {
 	if decoder.UseNumber(); !json.Valid(body) || decoder.Decode(&object) != nil {
 		return nil, errors.New("it is no JSON object")
 	}
+	if key, found := repeatedKey(body); found {
+		return nil, fmt.Errorf("%.40q is given twice", key)
+	}
 	request, keys := url.Values{}, []string{operatorKey}
 	for _, p := range o.Parameters {
 		keys = append(keys, p.Key)
@@ -40,6 +43,16 @@ func (o *Operation) ReadJSON(body []byte) (url.Values, error) {
 		}
 	}
 	return request, nil
+}
+
+// repeatedKey finds a key that a valid JSON object has twice. A map would keep the last value.
+func repeatedKey(object []byte) (key any, found bool) {
+	decoder, seen := json.NewDecoder(bytes.NewReader(object)), map[any]bool{}
+	for _, _ = decoder.Token(); decoder.More() && !found; _ = decoder.Decode(new(json.RawMessage)) {
+		key, _ = decoder.Token()
+		found, seen[key] = seen[key], true
+	}
+	return key, found
 }
 
 func textOfJSON(value any) (text string, plain bool) {

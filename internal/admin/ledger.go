@@ -91,6 +91,13 @@ func serveLedger(r Replica, request url.Values) (any, error) {
 		return nil, err
 	}
 	page, err := r.Ledger().List(reading(r), q)
+	if err == nil && len(page.Rows) == 0 && q.Currency != "" && q.High == (ledger.ID{}) { // it may be mistyped
+		err = r.Read(func(m *book.Market, _ bool) {
+			number, _ := holder(m, q.Participant)
+			unknown = knownCurrency(m, q.Currency, r.Config().Web.Quote, number)
+		})
+		err = cmp.Or(err, unknown)
+	}
 	a := &LedgerPage{Rows: []LedgerEntry{}, More: len(page.Rows) > limit, Missing: page.Missing}
 	for _, row := range page.Rows[:min(len(page.Rows), limit)] {
 		a.Rows = append(a.Rows, LedgerEntry{ledger.IDOf(&row.LedgerRow).String(), time.Unix(0, row.Time).UTC(),

@@ -49,7 +49,7 @@ func market(o Operation, text func(*MarketAnswer) string) *Operation {
 		line.complete(text(answer.(*MarketAnswer)), 0)
 		return answer, nil
 	}
-	return &o
+	return strict(o) // a mistyped symbol must not halt the whole market
 }
 
 // change has the leader propose commands, and waits until the market has reached the wanted state.

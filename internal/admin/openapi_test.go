@@ -157,3 +157,11 @@ func TestARoleWaitsForAllReplicas(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestWhatMakesASecretIsNotRepeatable(t *testing.T) {
+	for name, want := range map[string]bool{"deposit": true, "key/remove": true, "key/add": false, "operator/add": false} {
+		if got := At("/v1/" + name).describe(schemas{})["x-repeatable"]; got != want {
+			t.Errorf("%s: x-repeatable is %v", name, got)
+		}
+	}
+}

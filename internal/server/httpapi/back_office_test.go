@@ -2,10 +2,14 @@ package httpapi
 
 import (
 	"encoding/json"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
+	"exchange/consensus/replica"
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/logon"
@@ -95,7 +99,8 @@ func TestJSONRequests(t *testing.T) {
 		`halt symbol=ABC`:                   "operator=admin&symbol=ABC",
 		// refused
 		`deposit {"participant":"A","currency":"USD","amount":"1"}`: "", `halt {"symbl":"ABC"}`: "", `halt ["ABC"]`: "",
-		`halt {"symbol":"ABC"`: "", `halt {"symbol":{}}`: "",
+		`halt {"symbol":"ABC"`: "", `halt {"symbol":{}}`: "", `halt {"symbol":"ABC","symbol":null}`: "",
+		`cancel-orders {"participant":"","symbol":"ABC"}`: "", `cancel-orders {"session":[],"symbol":"ABC"}`: "",
 	} {
 		*served = nil
 		path, body, _ := strings.Cut(request, " ")
@@ -134,6 +139,30 @@ func TestThePageBehindAProxyLearnsNoAddress(t *testing.T) {
 		text, _ := json.Marshal(pageCluster(cfg, ports.PlainPage, asked("GET", "/page/cluster", host, "127.0.0.1")))
 		if strings.Count(string(text), "http://") != want || !strings.Contains(string(text), `"id":1`) {
 			t.Errorf("%s: %s", host, text)
+		}
+	}
+}
+
+// inMajority is the loop of a replica that expects a leader.
+type inMajority struct{ Loop }
+
+func (inMajority) Waits() string          { return "" }
+func (inMajority) Status() replica.Status { return replica.Status{Majority: true} }
+
+func TestALaggingReplicaGivesNoOldBalances(t *testing.T) {
+	h, _ := backOffice()
+	leading := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(replicaapi.ReadIndex{Cluster: h.r.Config.Cluster, Index: 7})
+	}))
+	defer leading.Close()
+	h.r.Config.Members[1].HTTP, h.r.loop = leading.Listener.Addr().String(), inMajority{}
+	h.r.Status = func() *replicaapi.Status { return &replicaapi.Status{Leader: 2} }
+	for applied, want := range map[uint64]int{6: 503, 7: 200} {
+		h.r.AwaitApplied = func(index uint64, _ time.Duration) bool { return applied >= index }
+		c := asked("GET", "/v1/balances", "localhost", "127.0.0.1")
+		h.handle(c)
+		if a := &c.Response; a.StatusCode() != want || want == 503 && string(a.Header.Peek(leaderHeader)) != leading.URL {
+			t.Errorf("at entry %d: %d %s", applied, a.StatusCode(), a.Body())
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica"
+	"exchange/internal/server/ports"
 )
 
 // A liveness probe would kill a replica that has left its epoch and waits for the others.
@@ -12,5 +13,16 @@ func TestAReplicaThatWaitsForOthersIsHealthy(t *testing.T) {
 	r := &Replica{loop: new(replica.Replica), Published: func() int64 { return 1 }}
 	if fault := r.stuck(int64(time.Hour)); fault != "" {
 		t.Error(fault)
+	}
+}
+
+func TestThePublicPortDoesNotSayWhyAReplicaIsNotReady(t *testing.T) {
+	h := startingServer()
+	h.r.loop = inMajority{}
+	for port, want := range map[*ports.Page]string{&ports.PlainPage: "starting\n", &ports.PublicPage: "not ready\n"} {
+		c := asked("GET", readyPath, "venue.example", "127.0.0.1")
+		if h.public(*port)(c); c.Response.StatusCode() != 503 || string(c.Response.Body()) != want {
+			t.Errorf("%d %q, want %q", c.Response.StatusCode(), c.Response.Body(), want)
+		}
 	}
 }

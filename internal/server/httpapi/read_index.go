@@ -85,3 +85,10 @@ func (h *Server) CatchUp() bool {
 	a, err := h.readIndex(leader.Login{}, readIndexTimeout)
 	return err == nil && h.r.AwaitApplied(a.Index, readIndexTimeout)
 }
+
+// lagsBehindLeader takes all three steps too, and reports whether the last one has failed. Without
+// an answer of the leader, the replica's own state is the newest that it knows of.
+func (h *Server) lagsBehindLeader() bool {
+	a, err := h.readIndex(leader.Login{}, readIndexTimeout)
+	return err == nil && !h.r.AwaitApplied(a.Index, readIndexTimeout)
+}

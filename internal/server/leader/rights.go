@@ -9,7 +9,7 @@ import (
 )
 
 // ErrRevoked says that an operator's login no longer holds.
-var ErrRevoked = errors.New("the operator was removed, or has another password now")
+var ErrRevoked = errors.New("the operator was removed, or has another password or role now")
 
 // Login is an operator whose password was right, and gateway.OperatorCredentials of the
 // settings that it was checked against. The zero value stands for a client that needs no password.
