@@ -319,6 +319,7 @@ func (m *Market) endPass(k int) {
 			left, waiting = append(left, s), waiting || s.pass == 0
 			continue
 		}
+		m.venue.noteSwept(m.rules, &s)
 		if e := m.answerSweep(&s, NoReason); e != nil {
 			m.keepReport(e)
 		}

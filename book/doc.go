@@ -52,7 +52,7 @@
 //	status.go, outcome.go            status requests; the outcomes of orders that have ended
 //	masscancel.go, expiry.go         mass cancels; expiries
 //	cancel_batches.go                many orders end, in pieces
-//	overdue.go                       orders and calls whose end has passed; outages
+//	overdue.go, purge.go             overdue orders and calls, and outages; what an auction waits for
 //	trade_cancel.go                  cancels and corrections of trades
 //	last_price.go, reprint.go        what those do to prices and stops; to an auction's print
 //	dropcopy.go, dropcopy_status.go  drop copies; their status requests

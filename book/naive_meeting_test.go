@@ -135,7 +135,8 @@ func (n *naive) purge(i uint16) (steps int, waits bool) {
 		return 1, len(n.orders) == open
 	}
 	waits = slices.ContainsFunc(n.pieces.sweeps, func(s *naiveSweep) bool {
-		return s.why != UserRequest && cmp.Or(s.instrument, s.only, i) == i
+		return s.why != UserRequest && cmp.Or(s.instrument, s.only, i) == i &&
+			(s.why != SessionDisconnected || n.pieces.swept[s.absent] < n.listings[i].frozenFrom)
 	})
 	if waits {
 		n.flow.saw("an auction waits for void orders")

@@ -16,6 +16,13 @@ type naivePieces struct {
 	turn   int
 	// working are the instruments with unfinished auctions, in the order of their turns.
 	working []uint16
+	// swept has the first order id behind the cancels on disconnect that have ended meanwhile.
+	swept map[naiveAbsence]uint64
+}
+
+type naiveAbsence struct {
+	session uint16
+	spares  bool
 }
 
 type naiveSweep struct {
@@ -28,6 +35,7 @@ type naiveSweep struct {
 	pass   int // from 1, 0: it waits for one
 	of     naiveID
 	epoch  uint32
+	absent naiveAbsence
 	// instrument is set if a phase has asked for it.
 	instrument uint16
 	only       uint16 // the instrument that the exchange has named
@@ -110,6 +118,12 @@ func (n *naive) endPass(k int) {
 	p.sweeps = slices.DeleteFunc(p.sweeps, func(s *naiveSweep) bool { return s.pass == k+1 })
 	p.busy[k] = false
 	for _, s := range done {
+		if s.why == SessionDisconnected && len(p.working) > 0 && n.work.on {
+			if p.swept == nil {
+				p.swept = map[naiveAbsence]uint64{}
+			}
+			p.swept[s.absent] = max(p.swept[s.absent], s.last+1)
+		}
 		if s.answer != nil {
 			s.answer(NoReason)
 		}
@@ -133,6 +147,12 @@ func (n *naive) sweepOn() {
 		n.pieces.working = working[1:]
 		n.workOn(working[0])
 		n.changeDeferred(working[0])
+		if l := &n.listings[working[0]]; l.work != "purging" {
+			l.frozenFrom = 0
+		}
+		if len(n.pieces.working) == 0 {
+			n.pieces.swept = nil
+		}
 	}
 	n.matchingOn()
 }

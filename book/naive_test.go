@@ -291,6 +291,7 @@ func (n *naive) connection(c *Command) {
 	case c.Kind == CancelSession:
 		spares := n.newest && c.Code == DayOrdersOnly
 		n.sweep(&naiveSweep{why: SessionDisconnected, of: naiveID{session: c.Session}, epoch: c.Epoch,
+			absent: naiveAbsence{c.Session, spares},
 			means: func(o *naiveOrder) bool {
 				return o.Session == c.Session && !(spares && o.lasting())
 			},

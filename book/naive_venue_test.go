@@ -34,6 +34,8 @@ type naiveListing struct {
 
 	backlog  naiveBacklog
 	deferred phaseChange
+	// frozenFrom is the first order id since the auction began to wait for void orders.
+	frozenFrom uint64
 }
 
 // Where an order waits for an auction outside the book.
@@ -226,7 +228,7 @@ func (n *naive) changePhase(i uint16, to TradingPhase, byOperator bool) {
 	case to == l.phase && l.endsAt == 0 && len(l.extended) == 0:
 	case to.IsCall():
 		n.beginCall(i, to, 0)
-	case to == PhaseContinuous && !byOperator && l.endsAt != 0 && l.next == to:
+	case to == PhaseContinuous && !byOperator && l.endsAt != 0 && l.next == to && l.frozenFrom == 0:
 	case l.phase.IsCall(), n.work.on && to == PhaseClosed && len(n.in(i, func(o *naiveOrder) bool { return o.held == forClose })) > 0:
 		n.endCall(i, to, byOperator)
 	case to == PhaseContinuous && (!n.live(i) || n.auctionPrice(i).Volume > 0):
@@ -288,11 +290,12 @@ func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 		return
 	}
 	if n.work.on {
+		l.frozenFrom = cmp.Or(l.frozenFrom, n.lastOrder+1)
 		if n.begin(i, "purging"); !n.finishWork(i, next, byOperator) {
 			return
 		}
 	}
-	l.next = next
+	l.next, l.frozenFrom = next, 0
 	r, why := n.auctionPrice(i), ""
 	switch {
 	case byOperator:

@@ -50,9 +50,7 @@ func purge(m *Market, number uint16) (ended, waits bool) {
 		m.end(slot, Expired, nil)
 		return true, false
 	}
-	return false, slices.ContainsFunc(m.sweeps.asked, func(s sweep) bool {
-		return s.why != UserRequest && (s.instrument == 0 || s.instrument == number)
-	})
+	return false, slices.ContainsFunc(m.sweeps.asked, func(s sweep) bool { return m.venue.waitsFor(number, &s) })
 }
 
 // outage is what a leader needs to go on after the whole cluster was away.

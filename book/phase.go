@@ -125,7 +125,8 @@ func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 	case v.isIn(to):
 	case to.IsCall():
 		m.beginCall(number, to, 0)
-	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator: // the timer ends it
+	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator && v.frozenFrom == 0:
+		// The timer ends it.
 	case v.phase.IsCall(),
 		to == PhaseClosed && m.rules.bounded() && m.orders.firstHeld(number, levels.ForClose) != 0:
 		m.endCall(number, to, byOperator)
@@ -204,11 +205,12 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 		return
 	}
 	if mayHaveVoid(m) {
+		v.frozenFrom = cmp.Or(v.frozenFrom, m.counters.order+1)
 		if m.beginStep(number, purging); m.defers(v, next, byOperator) {
 			return
 		}
 	}
-	v.next = next
+	v.next, v.frozenFrom = next, 0
 	if result := m.auctionPrice(number); byOperator || !m.extend(number, result) {
 		m.uncross(number, result)
 	}

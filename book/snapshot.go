@@ -92,6 +92,7 @@ func (m *Market) codeNamed(c *state.Codec) {
 		feesSection(m),
 		m.ref.MinValuesSection(),
 		state.Section{Name: "prices", Empty: !m.rules.bounded(), Code: func(c *state.Codec) { codePrices(m, c) }},
+		m.venue.purgesSection(),
 	)
 }
 

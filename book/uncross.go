@@ -97,6 +97,7 @@ func (m *Market) auctionsOn() {
 		t.working = append(t.working, number)
 	} else {
 		m.changeDeferred(number)
+		t.endPurge(t.of[number])
 	}
 }
 

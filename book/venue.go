@@ -17,6 +17,7 @@ type venue struct {
 	calendars []Calendar // by name
 	// working are the instruments whose step is not noStep. The first one gets the next piece.
 	working []uint16
+	swept   sweptSessions
 	trades  trades.Store
 	prints  []crossPrint // of the day's auctions, the oldest first
 	// breached is the value of the limit that has refused the command.
@@ -35,6 +36,9 @@ type tradingDay struct {
 	fixedTerms fixedTerms
 	// deferred is a change of phase that waits for the end of the step, or of the backlog.
 	deferred phaseChange
+	// frozenFrom is the first order id that came too late for the auction, while the instrument is
+	// purging; otherwise 0.
+	frozenFrom uint64
 	// limited reports whether InstrumentLimits has a value. postOnly, auctionOnly and allOrNone
 	// count the open orders of these kinds. All four are derived.
 	limited                          bool
