@@ -115,7 +115,7 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 			return nil, BadRequest{errors.New("reset: use true or false")}
 		}
 	}
-	return change(r, "", func(m *book.Market) (_ []book.Command, err error) {
+	return changeAfterCloses(r, func(m *book.Market) (_ []book.Command, err error) {
 		if m.Behaviour() < book.DayBehaviour {
 			return nil, fmt.Errorf("%s: a new day needs behaviour %d on all replicas; try again when exchange status shows it", r.Outdated(), book.DayBehaviour)
 		}
@@ -155,7 +155,7 @@ func EndOfDay(m *book.Market, q []book.Command) []book.Command {
 }
 
 func serveEndDay(r Replica, _ url.Values) (any, error) {
-	return change(r, "", func(m *book.Market) ([]book.Command, error) { return EndOfDay(m, nil), nil },
+	return changeAfterCloses(r, func(m *book.Market) ([]book.Command, error) { return EndOfDay(m, nil), nil },
 		func(m *book.Market) bool { return m.Phase() == book.EndOfMessages })
 }
 
