@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"time"
@@ -17,8 +16,8 @@ var oneDigitHour = regexp.MustCompile(`^\d:`)
 
 // checkTyped refuses settings that files may still have, and that most likely mean something else.
 func checkTyped(settings map[string]string) error {
-	if settings["time_zone"] == schedule.LocalZone {
-		return errors.New("time_zone: Local means another zone on each host; use a name like Europe/Berlin, or UTC")
+	if zone := settings["time_zone"]; schedule.IsLocal(zone) {
+		return fmt.Errorf("time_zone: %s means another zone on each host; use a name like Europe/Berlin, or UTC", zone)
 	}
 	var before time.Time
 	for _, key := range []string{"opening_call", "continuous", "closing_call", "close"} {

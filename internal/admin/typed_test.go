@@ -47,6 +47,7 @@ func TestTypedSettingsThatMeanSomethingElse(t *testing.T) {
 	s := traded(t)
 	for request, says := range map[string]string{
 		"schedule/change?time_zone=Local":                 "another zone on each host",
+		"schedule/change?time_zone=localtime":             "another zone on each host",
 		"calendar/add?name=A&continuous=9:30&close=4:00":  "write 16:00 for the afternoon, or 04:00",
 		"calendar/add?name=B&continuous=9:30&close=04:00": "1 change made",
 		"calendar/add?name=C&continuous=18:00&close=3:00": "1 change made",

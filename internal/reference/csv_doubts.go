@@ -17,10 +17,12 @@ var lookalikes = []struct {
 	key   string
 	words *regexp.Regexp
 }{
-	{"lot", regexp.MustCompile(`\b(round|board|min|odd)?lots?(size)?\b|` +
-		`\b(qty|quantity|size|amount|volume|base|order|trading|trade) (increment|step|precision|decimals|multiple|unit)|` +
+	{"lot", regexp.MustCompile(`\b(round|board|min|odd)?lots?(size|sz)?\b|\blosgr|^ *step *$|` +
+		`\b(qty|quantity|size|amount|volume|base|order|trading|trade) ` +
+		`(increment|step|tick|precision|scale|decimals|multiple|unit)|\bunit of trad|` +
 		`\bmin(imum)? (order |trade )?(qty|quantity|size|amount)\b`)},
-	{"quote", regexp.MustCompile(`currency|\b(ccy|curr?|crncy|w(ä|ae)hrung|devise|quote (coin|token|symbol|unit))\b`)},
+	{"quote", regexp.MustCompile(`currency|\b(ccy|curr?|crncy|w(ä|ae)hrung|devise|divisa|moneda|valuta)\b|` +
+		`\b(quote|counter|settle(ment)?) (asset|coin|token|symbol|unit)\b|\b(quoted|priced|denominated|settled) in\b`)},
 }
 
 var wordBreaks = regexp.MustCompile(`(\p{Ll})(\p{Lu})|[^\p{L}]+`)
@@ -39,25 +41,33 @@ func (t *table) checkIgnored() error {
 	return nil
 }
 
-var totalsWord = regexp.MustCompile(`^(grand|sub|zwischen|gesamt)?(totals?|totale|totaal|sums?|summe|somme|gesamt|ergebnis)$`)
+var totalsWord = regexp.MustCompile(`^(grand|sub|zwischen|gesamt|ins)?` +
+	`(totals?|totale|totaal|totaux|totalgeneral|sums?|summe|somme|suma|gesamt|ergebnis|average|mittelwert|count)$`)
 
 // checkTotals refuses a row of totals. A word like TOTAL in capitals may be a symbol, so such a row
-// must also have the sum of the ticks above it, or nothing else.
+// must also have the sum of the ticks or of the lots above it, or nothing else. A row with another
+// word, written like Overall, must have both sums.
 func checkTotals(rows []Row) error {
-	var sum decimal.Decimal
+	sums := map[string]decimal.Decimal{}
 	for i, row := range rows {
-		symbol := row.Settings["symbol"]
-		tick, err := decimal.NewFromString(row.Settings["tick"])
-		if totalsWord.MatchString(plainHeader(symbol)) &&
-			(symbol != strings.ToUpper(plainHeader(symbol)) || err != nil && len(row.Settings) == 1 || i > 1 && tick.Equal(sum)) {
+		symbol, summed := row.Settings["symbol"], 0
+		for _, key := range []string{"tick", "lot"} {
+			number, err := decimal.NewFromString(row.Settings[key])
+			if err == nil && number.Equal(sums[key]) && (i > 1 || symbol == "TOTAL") {
+				summed++
+			}
+			sums[key] = sums[key].Add(number)
+		}
+		word := plainHeader(symbol)
+		if totalsWord.MatchString(word) && (symbol != strings.ToUpper(word) || len(row.Settings) == 1 || summed > 0) ||
+			summed == 2 && symbol != strings.ToUpper(symbol) && symbol != strings.ToLower(symbol) {
 			return fmt.Errorf("line %d: %q is a row of totals, and no instrument; delete the row", row.Line, symbol)
 		}
-		sum = sum.Add(tick)
 	}
 	return nil
 }
 
-var percentage = regexp.MustCompile(`^(\d+)(?:[.,](\d+))?[ \x{a0}\x{202f}]*%$`)
+var percentage = regexp.MustCompile(`^(-?\d+)(?:[.,](\d+))?[ \x{a0}\x{202f}]*%$`)
 
 // plainPercentages rewrites cells like "7,50 %" with a decimal point and without a blank.
 func plainPercentages(rows []Row) {

@@ -37,6 +37,10 @@ func Zone(m *book.Market) *time.Location {
 // LocalZone is the name that means each host's own time zone.
 const LocalZone = "Local"
 
+// IsLocal reports whether a name means each host's own time zone. Many hosts have a link to theirs
+// in the time zone database, named localtime.
+func IsLocal(name string) bool { return name == LocalZone || name == "localtime" }
+
 // LocalName returns the name by which other hosts know this host's time zone; empty: it has none.
 var LocalName = sync.OnceValue(func() string {
 	name, set := os.LookupEnv("TZ")
@@ -51,7 +55,7 @@ var LocalName = sync.OnceValue(func() string {
 		name = rest
 	}
 	name = cmp.Or(strings.TrimPrefix(name, ":"), "UTC")
-	if _, err := LoadZone(name); err != nil || name == LocalZone {
+	if _, err := LoadZone(name); err != nil || IsLocal(name) {
 		return ""
 	}
 	return name

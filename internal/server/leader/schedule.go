@@ -48,7 +48,7 @@ func scheduleChange(m *book.Market, ofFiles book.Schedule) book.Record {
 	if record == nil {
 		wanted, _, _ = m.Schedule()
 	}
-	if wanted.TimeZone != schedule.LocalZone {
+	if !schedule.IsLocal(wanted.TimeZone) {
 		return record
 	}
 	switch wanted.TimeZone = m.Note(localZoneNote); {
@@ -82,7 +82,7 @@ func (l *Leader) ScheduleStatus() replicaapi.ScheduleStatus {
 	c, file := &l.shown, l.r.Plan()
 	c.update(l)
 	wanted := file.Schedule
-	if name := l.r.Market().Note(localZoneNote); wanted.TimeZone == schedule.LocalZone && name != "" {
+	if name := l.r.Market().Note(localZoneNote); schedule.IsLocal(wanted.TimeZone) && name != "" {
 		wanted.TimeZone = name
 	}
 	return replicaapi.ScheduleStatus{BeginsAt: c.of.BeginsAt, TimeZone: c.of.TimeZone, NextDay: c.nextDay,
