@@ -162,6 +162,8 @@ func TestAccessTable(t *testing.T) {
 		"@exchange-shm-*": func(*testing.T) {}, "replica-*": func(*testing.T) {},
 		// the demo's page: TestPage of cmd/exchange
 		"exchange demo": func(*testing.T) {},
+		// its routes for tests, and its page on a network: TestResetGivesTheSameMarket and TestClass
+		"/demo/ready": func(*testing.T) {}, "demo --listen": func(*testing.T) {},
 	}
 	var named []string
 	for _, row := range accessTable(t) {
