@@ -41,6 +41,9 @@ var actionColumns = map[string][]int{
 	"cancel":  {columnID},
 }
 
+// comment begins a line that is left out.
+const comment = '#'
+
 // maxLine bounds a line of a CSV file.
 const maxLine = 64 << 10
 
@@ -62,22 +65,29 @@ func (l *lineLimiter) Read(b []byte) (int, error) {
 func (f *File) csv(text io.Reader, header []byte) (reader, error) {
 	limited := &lineLimiter{Reader: text}
 	in := csv.NewReader(limited)
-	if in.FieldsPerRecord, in.ReuseRecord, in.Comment = -1, true, '#'; bytes.ContainsAny(header, ";\t") {
+	if in.FieldsPerRecord, in.ReuseRecord, in.Comment = -1, true, comment; bytes.ContainsAny(header, ";\t") {
 		in.Comma = rune(header[bytes.IndexAny(header, ";\t")])
 	}
 	names, err := in.Read()
 	if err != nil {
 		return nil, err
 	}
+	for len(names) > 1 && strings.TrimSpace(names[len(names)-1]) == "" {
+		names = names[:len(names)-1] // a spreadsheet's empty columns
+	}
 	var columns []int
 	for _, name := range names {
 		name = strings.ToLower(strings.TrimSpace(name))
 		column := slices.Index(columnNames[:], name)
 		if column < 0 || slices.Contains(columns, column) {
-			return nil, fmt.Errorf("line 1: column %q: the header may name each of %s once%s",
-				name, strings.Join(columnNames[:], ", "), spelling.Hint(name, columnNames[:]))
+			line, _ := in.FieldPos(0)
+			return nil, fmt.Errorf("line %d: column %q: the header may name each of %s once%s",
+				line, name, strings.Join(columnNames[:], ", "), spelling.Hint(name, columnNames[:]))
 		}
 		columns = append(columns, column)
+	}
+	if columns[0] == columnID || columns[0] == columnSymbol {
+		in.Comment = 0 // a line that begins with #1 is about that order
 	}
 	hasSymbols := slices.Contains(columns, columnSymbol)
 	if !hasSymbols && (f.Recorded != nil || len(f.Instruments) > 1) {
@@ -85,14 +95,17 @@ func (f *File) csv(text io.Reader, header []byte) (reader, error) {
 	}
 	symbols := f.recorded(func(i int) string { return f.Instruments[i].Symbol })
 	return func(emit func(step) error) error {
-		b := newRecordedBook[string](f, emit, true)
+		b, sign, seen := newRecordedBook[string](f, emit, true), signOf(in.Comma), make([]bool, len(symbols))
+		misspelt := func(symbol string) bool {
+			return slices.ContainsFunc(symbols, func(s string) bool { return strings.EqualFold(s, symbol) })
+		}
 		for {
 			fields, err := in.Read()
 			if limited.length = 0; err == io.EOF {
-				if err = b.finish(); err == errNoOrders && hasSymbols {
-					err = fmt.Errorf("%w in %s; name the recorded symbol", err, strings.Join(symbols, ", "))
+				if missing := slices.Index(seen, false); missing >= 0 && hasSymbols {
+					return fmt.Errorf("%w in %s; name the recorded symbol", errNoOrders, symbols[missing])
 				}
-				return err
+				return b.finish()
 			} else if err != nil {
 				return err
 			}
@@ -101,12 +114,21 @@ func (f *File) csv(text io.Reader, header []byte) (reader, error) {
 				r[columns[i]] = strings.TrimSpace(field)
 			}
 			switch instrument := slices.Index(symbols, r[columnSymbol]); {
-			case len(fields) > len(columns):
+			case len(fields) > len(columns) && strings.TrimSpace(strings.Join(fields[len(columns):], "")) != "":
 				err = fmt.Errorf("%d fields, and the header has %d", len(fields), len(columns))
 			case hasSymbols && r[columnSymbol] == "" && r != row{}:
 				err = errors.New("the symbol is missing")
-			case r != row{} && (instrument >= 0 || !hasSymbols):
-				err = f.takeRow(b, max(instrument, 0), &r, in.Comma != ',')
+			case r == row{}:
+			case instrument >= 0 || !hasSymbols:
+				if seen[max(instrument, 0)] = true; in.Comma != ',' {
+					err = sign.usePoints(&r)
+				}
+				if err == nil {
+					err = f.takeRow(b, max(instrument, 0), &r)
+				}
+			case misspelt(r[columnSymbol]):
+				err = fmt.Errorf("symbol %q: write %s in the same case in all lines, or name the recorded symbol",
+					r[columnSymbol], strings.Join(symbols, ", "))
 			}
 			if err != nil {
 				line, _ := in.FieldPos(0)
@@ -116,12 +138,7 @@ func (f *File) csv(text io.Reader, header []byte) (reader, error) {
 	}, nil
 }
 
-func (f *File) takeRow(b *recordedBook[string], instrument int, r *row, decimalComma bool) error {
-	if decimalComma {
-		for _, column := range []int{columnTime, columnQuantity, columnPrice} {
-			r[column] = strings.Replace(r[column], ",", ".", 1)
-		}
-	}
+func (f *File) takeRow(b *recordedBook[string], instrument int, r *row) error {
 	action := strings.ToLower(r[columnAction])
 	needed, known := actionColumns[action]
 	if !known {
@@ -151,6 +168,11 @@ func (f *File) takeRow(b *recordedBook[string], instrument int, r *row, decimalC
 	case "reduce":
 		return b.reduce(key, s.qty)
 	case "cancel":
+		if o := b.open[key]; o != nil && s.set(columnQuantity, r[columnQuantity], &f.Instruments[instrument]) == nil &&
+			s.qty < o.qty {
+			return fmt.Errorf("cancel has the quantity %s, and more is open; use reduce, or leave the quantity out",
+				r[columnQuantity])
+		}
 		return b.cancel(key)
 	case "ioc":
 		s.op = orderflow.IOC

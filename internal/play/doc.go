@@ -10,6 +10,7 @@
 //	file.go       opens a file and finds its format; LOBSTER and order-flow files
 //	itch.go       ITCH 5.0, as NASDAQ stores it or as SoupBinTCP packets
 //	csv.go        the CSV of docs/replaying.md
+//	decimals.go   tells its decimal signs from signs between thousands
 //	recorded.go   the recorded book, which turns executions into orders that take liquidity
 //	generated.go  an endless flow from a seed
 //	player.go     the pace, the connection and the requests

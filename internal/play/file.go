@@ -55,7 +55,6 @@ func Open(f File) (_ *Flow, err error) {
 		if read, err = f.detect(in); err != nil {
 			err = fmt.Errorf("%s: %w", name, err)
 		}
-		f.Notice = nil // once is enough
 		return err
 	}
 	if f.Path != "-" {
@@ -71,6 +70,7 @@ func Open(f File) (_ *Flow, err error) {
 					return err
 				}
 				in.count.Store(0)
+				f.Notice = nil // once is enough
 				return begin()
 			}
 		}
@@ -139,11 +139,17 @@ func (f *File) detect(r io.Reader) (reader, error) {
 	return func(emit func(step) error) error { return f.readLobster(text, emit) }, nil
 }
 
+// firstLine returns the first line that is neither empty nor a comment, and leaves it to be read.
 func firstLine(in *bufio.Reader) []byte {
-	for n := 1; ; n++ {
-		if line, err := in.Peek(n); err != nil || line[n-1] == '\n' && len(bytes.TrimSpace(line)) > 0 {
+	for start, n := 0, 1; ; n++ {
+		text, err := in.Peek(n)
+		if err == nil && text[n-1] != '\n' {
+			continue
+		}
+		if line := text[start:]; err != nil || len(bytes.TrimSpace(line)) > 0 && line[0] != comment {
 			return line
 		}
+		start = n
 	}
 }
 

@@ -95,6 +95,7 @@ func TestFilesBecomeSteps(t *testing.T) {
 	msft := File{Recorded: []string{"MSFT"}}
 	coin := File{Instruments: []Instrument{{Decimals: book.MakeDecimals(2, 5), Tick: 1, Lot: 1}}}
 	const header, ofDay = "time,action,id,side,quantity,price\n", "add 1 sell 10@700; cancel 1; add 2 sell 8@600; ioc buy 8@600; sweep 2"
+	const semicolons, symbols = "action;side;quantity;price\n", "symbol,action,side,quantity\nABC,market,buy,1\n"
 	for name, c := range map[string]struct {
 		File
 		content, want string
@@ -112,6 +113,11 @@ func TestFilesBecomeSteps(t *testing.T) {
 			"add 1 buy 10@15000; ioc sell 4@15000; reduce 1 by 1; ioc sell 1@10000; market buy 2; cancel 1; unknown"},
 		"CSV of a spreadsheet": {File{}, "\xEF\xBB\xBFSymbol;Action;Side;Price;Quantity;ID\r\nDEF;add;buy;1;1;1\r\nABC;Add;Sell;2,5;3;1\r\n",
 			"add 1 sell 3@25000"},
+		"CSV with comments": {File{}, "# first; try\n\n" + header + "#1,add,a,buy,1,1\n1,add,b,buy,2,1\n,cancel,b,,2\n",
+			"add 1 buy 2@10000; cancel 1"},
+		"CSV with ids like #1": {File{}, "id,action,side,quantity,price,\n#1,add,buy,5,1,\n", "add 1 buy 5@10000"},
+		"CSV with three decimals": {File{}, semicolons + "ioc;buy;1;1,5\nioc;buy;1;1,125\n",
+			"ioc buy 1@15000; ioc buy 1@11250"},
 	} {
 		if got := read(c.File, c.content); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
@@ -131,11 +137,42 @@ func TestFilesBecomeSteps(t *testing.T) {
 		`line 2: price "1.00001"`:     read(File{}, header+"1,add,a,buy,1,1.00001\n"),
 		"line 3: time 1 is earlier":   read(File{}, header+"2,cancel,a\n1,cancel,a\n"),
 		"line 2: 7 fields":            read(File{}, header+"1,add,a,buy,1,1,5\n"),
+		"write 2000 or 2.0000":        read(File{}, semicolons+"ioc;buy;2.000;10,00\n"),
+		"write 3000 or 3,0000":        read(File{}, strings.ReplaceAll(semicolons+"ioc;buy;3,000;10\n", ";", "\t")),
+		"write 1250 or 1,2500":        read(File{}, semicolons+"ioc;buy;1;1,250\n"),
+		"more is open; use reduce":    read(File{}, header+"1,add,a,buy,9,1\n1,cancel,a,,4\n"),
+		`line 3: symbol "abc"`:        read(File{}, symbols+"abc,market,buy,1\n"),
+		"no orders in DEF":            read(File{Instruments: []Instrument{share, {Symbol: "DEF"}}}, symbols),
 		"is a quotation mark missing": read(File{}, header+`"`+strings.Repeat("x\n", 200_000)),
 	} {
 		if !strings.Contains(got, says) {
 			t.Errorf("%.200s\nshould say: %s", got, says)
 		}
+	}
+}
+
+func TestWhatIsLeftOutBeforeTheStartIsTold(t *testing.T) {
+	told := ""
+	read(File{From: time.Hour, Notice: func(text string) { told += text }},
+		"time,action,side,quantity\n1,market,buy,1\n2,market,buy,1\n3600,market,buy,1\n")
+	if !strings.HasPrefix(told, "2 ioc and market orders before 01:00:00 are left out") {
+		t.Error(told)
+	}
+}
+
+func TestPackedOrderFlowWithAWrongChecksum(t *testing.T) {
+	var b bytes.Buffer
+	flow := orderflow.File{Symbols: 1, Span: 1, Records: []orderflow.Record{{Op: orderflow.Market, ID: 1, Qty: 1}}}
+	if err := flow.Encode(&b); err != nil {
+		t.Fatal(err)
+	}
+	content := []byte(packed(b.String()))
+	if got := read(File{}, string(content)); got != "market buy 1" {
+		t.Error(got)
+	}
+	content[len(content)-8]++
+	if got := read(File{}, string(content)); !strings.Contains(got, "it is damaged") {
+		t.Error(got)
 	}
 }
 

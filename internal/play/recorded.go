@@ -30,6 +30,9 @@ type recordedBook[K comparable] struct {
 	now, from time.Duration
 	begun     bool
 	paused    []bool // by instrument
+	// untaken counts the orders that do not rest and were held back. notice may be nil.
+	untaken int
+	notice  func(string)
 }
 
 type recordedOrder struct {
@@ -39,13 +42,16 @@ type recordedOrder struct {
 
 func newRecordedBook[K comparable](f *File, emit func(step) error, sweeps bool) *recordedBook[K] {
 	return &recordedBook[K]{emit: emit, sweeps: sweeps, open: map[K]*recordedOrder{}, from: f.From,
-		paused: make([]bool, len(f.Instruments))}
+		paused: make([]bool, len(f.Instruments)), notice: f.Notice}
 }
 
 // advance sets the time of the calls that follow. The time never goes back.
 func (b *recordedBook[K]) advance(t time.Duration) (err error) {
 	if !b.begun && t >= b.from {
-		b.begun, b.now = true, b.from
+		if b.begun, b.now = true, b.from; b.untaken > 0 && b.notice != nil {
+			b.notice(fmt.Sprintf("%d ioc and market orders before %s are left out; the orders that they would "+
+				"have filled are still in the book", b.untaken, formatTime(b.from)))
+		}
 		err = b.release()
 	}
 	b.now = max(b.now, t)
@@ -115,6 +121,7 @@ func (b *recordedBook[K]) add(key K, s step) error {
 // take enters an order that does not rest.
 func (b *recordedBook[K]) take(s step) error {
 	if b.lastID++; b.holds(s.instrument) {
+		b.untaken++
 		return nil
 	}
 	s.id = b.lastID

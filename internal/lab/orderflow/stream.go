@@ -54,8 +54,10 @@ func (s *Stream) Records(yield func(Record, error) bool) {
 			return
 		}
 	}
-	if n, _ := io.ReadFull(s.in, b[:1]); n != 0 {
+	if n, err := io.ReadFull(s.in, b[:1]); n != 0 {
 		yield(Record{}, fmt.Errorf("%w: bytes after record %d, the last one by the header", ErrFormat, s.count))
+	} else if err != io.EOF { // gzip compares its checksum only here
+		yield(Record{}, fmt.Errorf("%w: it is damaged: %w", ErrFormat, err))
 	}
 }
 
