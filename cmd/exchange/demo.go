@@ -21,7 +21,6 @@ import (
 // demoOptions are the flags of demo.
 type demoOptions struct {
 	demo.Options
-	market string
 	length time.Duration
 	quiet  bool
 }
@@ -68,7 +67,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.
 				o.Replicas = 0
 			}
 			if c.Flags().Changed("market") {
-				if o.File, err = loadMarket(o.market); err != nil {
+				if o.File, err = loadMarket(o.MarketFile); err != nil {
 					return err
 				}
 			}
@@ -90,7 +89,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.
 	f.BoolVar(&o.Fresh, "fresh", false, "remove the market that an earlier demo left in --dir")
 	f.BoolVar(&o.NATS, "nats", false, "also run a NATS server, and a bridge that publishes the trades and orders there")
 	f.BoolVar(&o.quiet, "quiet", false, "no tape")
-	f.StringVar(&o.market, "market", "", "a market file, or one of the samples "+strings.Join(market.Samples, ", "))
+	f.StringVar(&o.MarketFile, "market", "", "a market file, or one of the samples "+strings.Join(market.Samples, ", "))
 	f.StringVar(&o.Listen, "listen", "", "also serve other hosts, over TLS, at this address or name of this host")
 	c.MarkFlagsMutuallyExclusive("market", "traders")
 	c.AddCommand(demoWaitCommand(), demoResetCommand(), demoSampleCommand())
@@ -122,8 +121,10 @@ func runDemo(out io.Writer, o demoOptions) error {
 	c := d.Cluster()
 	f := c.Describe()
 	said := append(pageLines(d, f, p), banner(c.Dir(), o.Dir != "", d.Leader, o.Serve, f, p)...)
-	if o.Listen != "" && o.File != nil && o.File.Sample && o.File.Demo.Seed != "" {
-		o.Notice("everybody knows this sample's seed, and so its keys and passwords; `exchange demo sample` prints it to be edited")
+	if o.Listen != "" && o.File != nil {
+		for _, warning := range o.File.NetworkWarnings() {
+			o.Notice(warning)
+		}
 	}
 	keys := keyLines(f, p)
 	if !o.quiet && drawsOn(out) {

@@ -118,6 +118,20 @@ file = 'opening.csv'`)
 	}
 }
 
+func TestAFilesMarketContinuesOnlyWithAFile(t *testing.T) {
+	needShm(t)
+	const flow = "[[flows]]\nsymbol = 'ABC'\nfile = 'opening.csv'\n"
+	const firm = "[[firms]]\nname = 'TEAM'\n"
+	demo := []string{"demo", "--dir", filepath.Join(t.TempDir(), "class"), "--replicas", "1", "--durability", "disk",
+		"--quiet", "--heartbeat", "100ms", "--for", "1ms"}
+	with := func(text string) []string { return append(demo, "--market", writeMarket(t, text)) }
+	succeeds(t, "", with(firm+flow)...)
+	refused(t, exitCannotRun, demo, "continue it with --market")
+	refused(t, exitCannotRun, with(firm+"[demo]\nseed = 'new'"), "do not follow from this seed")
+	succeeds(t, "", with(firm)...)
+	succeeds(t, "", with(firm+flow)...) // the flow logs in again
+}
+
 func TestActionsComeInTheirOrder(t *testing.T) {
 	dir, _, said := startMarket(t, "--restart-after", "10ms", "--market", writeMarket(t, `[[actions]]
 at = '3ms'

@@ -36,6 +36,8 @@ type claim struct {
 	// Lasts is the durability of a demo whose files stay (persistent.go); empty: they do not.
 	Lasts     string            `json:"lasts,omitempty"`
 	Passwords map[string]string `json:"passwords,omitempty"` // of such a demo, by account
+	// MarketFile is that of such a demo's last start.
+	MarketFile string `json:"market_file,omitempty"`
 }
 
 // kinds of a replica's files. The replica makes those from incarnation to id, and a directory with

@@ -39,6 +39,8 @@ type Options struct {
 	// APIKeys are participants that get a key in cluster.json. The caller adds each (AddKey), and
 	// then calls KeysAdded.
 	APIKeys []string
+	// MarketFile names the file or the sample that Market follows; "": there is none.
+	MarketFile string
 	// Seed fixes the API keys and the operator's password; "": they are random.
 	Seed string
 	// Fixed names the sessions and accounts whose passwords from Market also hold in a demo that

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -31,6 +32,9 @@ func (c *Cluster) findMarket() error {
 	o, voters := &c.options, c.claim.Replicas-c.claim.Gateways
 	o.Durability, o.Replicas = cmp.Or(o.Durability, c.claim.Lasts), cmp.Or(o.Replicas, voters)
 	if !o.Fresh {
+		if err := c.checkSameMarket(); err != nil {
+			return fmt.Errorf("directory %s has %w; or begin anew with --fresh; nothing was changed", c.dir, err)
+		}
 		o.Gateways = cmp.Or(o.Gateways, c.claim.Gateways)
 	}
 	if !o.Fresh && o.Gateways != c.claim.Gateways {
@@ -47,6 +51,20 @@ func (c *Cluster) findMarket() error {
 				return fmt.Errorf("directory %s: %s is not as the demo left it; nothing was changed; move the file away", c.dir, fileName(id, kind))
 			}
 		}
+	}
+	return nil
+}
+
+// checkSameMarket keeps the sample market and that of a file apart: each would remove the other's
+// sessions, and add its own firms. Another seed would add keys and leave the old ones valid.
+func (c *Cluster) checkSameMarket() error {
+	switch o, had := &c.options, c.claim; {
+	case o.MarketFile == "" && had.MarketFile != "":
+		return fmt.Errorf("the market of a file; continue it with --market %s", had.MarketFile)
+	case o.MarketFile != "" && had.MarketFile == "":
+		return errors.New("the market of a demo without a file; continue it without --market")
+	case o.Seed != "" && o.Seed != had.Passwords[keySeed]:
+		return errors.New("a market whose keys do not follow from this seed; continue it without the seed")
 	}
 	return nil
 }

@@ -64,6 +64,9 @@ func (c *Cluster) prepare() error {
 	seed := c.claim.Passwords[keySeed]
 	if c.options.lasts() {
 		c.claim.Lasts, c.claim.Gateways = c.options.Durability, c.options.Gateways
+		// The demo writes all replicas' files, so a flow or a firm that returns to the market file
+		// may have its account back.
+		c.claim.MarketFile, c.base.RolledOut = c.options.MarketFile, c.options.MarketFile != ""
 		c.keepPasswords()
 	}
 	if c.makeKeys(seed); c.options.Demo {

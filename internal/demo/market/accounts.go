@@ -51,7 +51,7 @@ func (f *File) Configure(c *config.Config, seed string) Logons {
 	}
 	c.FIXSessions, c.OUCHAccounts = slices.Clone(c.FIXSessions), slices.Clone(c.OUCHAccounts)
 	c.ParticipantLimits = maps.Collect(maps.All(c.ParticipantLimits))
-	a := accounts{Config: c, seed: seed, fixed: f.Demo.Seed != "",
+	a := accounts{Config: c, firms: f.Firms, seed: seed, fixed: f.Demo.Seed != "",
 		Logons: Logons{FIX: map[string][]string{}, OUCH: map[string][]string{}}}
 	for i := range f.Firms {
 		a.addFirm(&f.Firms[i], i+1)
@@ -71,9 +71,28 @@ func (f *File) Configure(c *config.Config, seed string) Logons {
 	return a.Logons
 }
 
+// NetworkWarnings says who could trade as another firm, if the market is open to other hosts. The
+// seeds of the Samples are their names.
+func (f *File) NetworkWarnings() (warnings []string) {
+	if slices.Contains(Samples, f.Demo.Seed) {
+		warnings = append(warnings, "everybody knows this sample's seed, and so all keys and passwords; "+
+			"remove the seed from the file, which `exchange demo sample` prints")
+	}
+	owners := map[string]string{}
+	for _, firm := range f.Firms {
+		if other := owners[firm.Password]; other != "" && firm.Password != "" {
+			return append(warnings, fmt.Sprintf("%s and %s have the same password, so each can trade as the other; "+
+				"remove the password from [[firms]], and each firm gets its own", other, firm.Name))
+		}
+		owners[firm.Password] = firm.Name
+	}
+	return warnings
+}
+
 type accounts struct {
 	*config.Config
 	Logons
+	firms []Firm
 	seed  string
 	fixed bool // the seed is the file's
 }
@@ -126,7 +145,7 @@ func (a *accounts) addFirm(firm *Firm, number int) {
 		if account.Check() != nil { // the name is too long for OUCH
 			account.Username = fmt.Sprint("F", number)
 		}
-		account.Password, account.Username = "", a.freeUsername(account.Username)
+		account.Password, account.Username = "", a.freeUsername(account.Username, name)
 		a.OUCHAccounts = append(a.OUCHAccounts, account)
 	}
 	for i := range a.OUCHAccounts {
@@ -147,10 +166,12 @@ func (a *accounts) setPassword(s *config.FIXSession, given string) {
 	s.PasswordHash = logon.RepeatableHash("market's "+s.Name(), s.Password)
 }
 
-// freeUsername returns the wanted name of an OUCH account, or another if that is taken.
-func (a *accounts) freeUsername(name string) string {
+// freeUsername returns the wanted name of an OUCH account, or another if that is taken. Another
+// firm's name is taken too, because a password follows from a name.
+func (a *accounts) freeUsername(name, participant string) string {
+	another := func(f Firm) bool { return f.Name != participant && strings.EqualFold(f.Name, name) }
 	taken := func(o config.OUCHAccount) bool { return strings.EqualFold(o.Username, name) }
-	for n := 1; slices.ContainsFunc(a.OUCHAccounts, taken); n++ {
+	for n := 1; slices.ContainsFunc(a.OUCHAccounts, taken) || slices.ContainsFunc(a.firms, another); n++ {
 		name = fmt.Sprint("U", n)
 	}
 	return name
@@ -163,7 +184,7 @@ func (a *accounts) ownAccount(name, participant string) string {
 	a.OUCHAccounts = slices.DeleteFunc(a.OUCHAccounts, func(o config.OUCHAccount) bool {
 		return o.Username == name && o.Participant == participant
 	})
-	name = a.freeUsername(name)
+	name = a.freeUsername(name, participant)
 	a.OUCHAccounts = append(a.OUCHAccounts,
 		config.OUCHAccount{Username: name, Password: a.password(name, ""), Participant: participant})
 	return name

@@ -40,9 +40,8 @@ type File struct {
 	Counterparties []Counterparty `toml:"counterparties"`
 	Actions        []Action       `toml:"actions"`
 
-	// Dir is where the file's relative paths begin. Sample: it has come with the program.
-	Dir    string `toml:"-"`
-	Sample bool   `toml:"-"`
+	// Dir is where the file's relative paths begin.
+	Dir string `toml:"-"`
 
 	reference *config.Config
 	sections  map[string]bool // the keys of the reference data that the file has
@@ -140,15 +139,14 @@ func Sample(name string) ([]byte, error) {
 // Load reads a file, or one of the Samples by its name.
 func Load(name string) (*File, error) {
 	text, err := Sample(name)
-	sample := err == nil
-	if !sample {
+	if err != nil {
 		if text, err = textfile.Read(name); errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("--market: %w; name a file, or one of the samples %s", err, strings.Join(Samples, ", "))
 		} else if err != nil {
 			return nil, fmt.Errorf("--market: %w", err)
 		}
 	}
-	f := &File{Sample: sample}
+	f := new(File)
 	if f.Dir, err = filepath.Abs(filepath.Dir(name)); err != nil {
 		return nil, err
 	}

@@ -72,6 +72,27 @@ func TestManyFirmsInOneLine(t *testing.T) {
 	}
 }
 
+func TestNoFirmGetsAnothersPassword(t *testing.T) {
+	f, err := load(t, "firms = [{name = 'LONGNAME'}, {name = 'F1'}]\n"+listed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c := configured(t, f, "one"); c.OUCHAccounts[0].Password == c.FIXSessions[1].Password {
+		t.Errorf("%+v has the password of %+v", c.OUCHAccounts[0], c.FIXSessions[1])
+	}
+}
+
+func TestNetworkWarnings(t *testing.T) {
+	for name, want := range map[string]int{"sandbox": 2, "certification": 2, "class": 0} {
+		text, _ := Sample(name)
+		if f, err := load(t, string(text)); err != nil {
+			t.Error(err)
+		} else if got := f.NetworkWarnings(); len(got) != want {
+			t.Errorf("a copy of %s: %q", name, got)
+		}
+	}
+}
+
 func TestMistakesAreNamed(t *testing.T) {
 	for text, says := range map[string]string{
 		"[[firms]]\nname = 'A'\ncuont = 2":                          `line 7: unknown key "firms.cuont"`,
