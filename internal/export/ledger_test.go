@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/export/table"
@@ -84,9 +85,15 @@ func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 		expect(t, all(ledger.Query{Transfers: true}), "790 1000")
 		expect(t, all(ledger.Query{Kind: book.LedgerFee, Sign: -1}), "599 799.5")
 	}
-	page, err := ledger.NewReader(nil, nil).List(func(f func(*book.Market)) error { f(restored); return nil },
-		ledger.Query{Limit: 1})
-	if must(t, err); page.Missing == "" {
-		t.Error("a reader without records does not say that rows are missing")
+	without, look := ledger.NewReader(nil, nil), func(f func(*book.Market)) error { f(restored); return nil }
+	page, err := without.List(look, ledger.Query{Limit: 1})
+	must(t, err)
+	_, named, _ := strings.Cut(page.Missing, "the rows are whole from ")
+	from, err := time.Parse(time.RFC3339Nano, named)
+	if err != nil || from.UnixNano() <= restored.Time() {
+		t.Fatalf("a reader without records says %q", page.Missing)
 	}
+	page, err = without.List(look, ledger.Query{Limit: 1, From: from.UnixNano()})
+	must(t, err)
+	expect(t, page.Missing, "")
 }

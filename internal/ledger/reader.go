@@ -42,6 +42,8 @@ type Page struct {
 	Rows []Row // the newest first
 	// Missing says which rows the page may lack because the records do; empty: none.
 	Missing string
+
+	wholeAfter int64 // no row with a later time is missing, ns
 }
 
 // full reports whether no older row can belong to the page.
@@ -93,15 +95,20 @@ func (r *Reader) List(look func(func(*book.Market)) error, q Query) (p Page, err
 	if older := (ID{after + 1, 0}); q.High == (ID{}) || older.before(q.High) {
 		q.High = older
 	}
-	if after == 0 || p.full(&q) || after < q.Low.Index {
+	if after == 0 || p.full(&q) || after < q.Low.Index || q.From > p.wholeAfter {
 		return p, nil
 	}
-	return p, r.addOlder(&p, &q)
+	if err = r.addOlder(&p, &q); p.Missing != "" {
+		from := time.Unix(0, p.wholeAfter).Truncate(time.Millisecond).Add(time.Millisecond)
+		p.Missing += "; the rows are whole from " + from.UTC().Format(time.RFC3339Nano)
+	}
+	return p, err
 }
 
 // addNewest adds the rows that a market remembers. Those up to the index that it returns are older.
 func (p *Page) addNewest(m *book.Market, q *Query) (after uint64) {
 	number := uint16(0)
+	p.wholeAfter = m.Time()
 	for n := uint16(1); q.Participant != "" && number == 0; n++ {
 		if int(n) > m.NumParticipants() {
 			return m.Index() // its number has gone to another participant
@@ -112,7 +119,7 @@ func (p *Page) addNewest(m *book.Market, q *Query) (after uint64) {
 	rows, after := book.AccountsOf(m).NewestRows(number, q.Transfers)
 	var found []*book.LedgerRow
 	for row := range rows {
-		if !q.Oldest && len(found) == q.Limit {
+		if p.wholeAfter = row.Time; !q.Oldest && len(found) == q.Limit {
 			break
 		} else if q.has(row) {
 			found = append(found, row)
@@ -149,6 +156,8 @@ func (r *Reader) addOlder(p *Page, q *Query) error {
 		}
 		if d.missing != "" {
 			p.Missing = d.missing
+		} else if p.Missing == "" && !stored.Began.IsZero() {
+			p.wholeAfter = min(p.wholeAfter, stored.Began.UnixNano())
 		}
 		if p.full(q) || d.first != 0 && (!d.afterFunds || d.first < q.Low.Index) ||
 			stored.Began.UnixNano() <= q.From && q.From != 0 {
