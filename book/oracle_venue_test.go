@@ -110,6 +110,9 @@ func (f *flow) venueCommand() (c Command, is bool) {
 		return c, false
 	case k < 956: // an order comes while the exchange ends many
 		session := uint16(1 + r.IntN(4))
+		if l.phase == PhaseContinuous && n.work.on && n.pieces.most <= 2 {
+			firm = "" // everybody's, so that some are left for the order to meet
+		}
 		f.pending = append(f.pending, Command{Kind: MassCancel, Code: CancelOfParticipant, OrigID: name(firm), Instrument: i},
 			Command{Kind: Enter, Session: session, Epoch: n.epoch[session], InSeq: n.nextIn[session], Instrument: i,
 				ClientID: name(fmt.Sprint("void", n.index)), Side: Side(r.IntN(2)), Type: MarketOrder, TIF: oneOf(r, Day, FillOrKill),
