@@ -75,7 +75,9 @@ func (m *Market) checkFunds() error {
 		}
 		in, price := m.InstrumentEntry(o.Instrument), cmp.Or(o.Price, m.orders.present(slot).stop)
 		lots := int64(o.Open)
-		if o.typ() == Budget { // its price is that of all its lots
+		if o.Price == 0 && o.side() == Buy && m.orders.queued(o) && !m.matching.untriggered(&m.orders, slot) {
+			continue // it holds nothing, and pays for each fill or ends
+		} else if o.typ() == Budget { // its price is that of all its lots
 			lots = 1
 		}
 		if base, quote := m.Currencies(o.Instrument); o.side() == Sell {

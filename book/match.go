@@ -288,9 +288,11 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 		}
 		qty := min(o.Open, m.orders.Slice(met))
 		if o.Price == 0 {
-			if qty = m.payable(o, funds, price, qty); qty == 0 {
+			lots := m.payable(o, funds, price, qty)
+			if lots == 0 || lots < qty && m.order(met).conditions()&AllOrNone != 0 {
 				return m.stopUnpaid(slot, met, reach)
 			}
+			qty = lots
 		}
 		if valued {
 			h := headroomOf(m, o, false)

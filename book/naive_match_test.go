@@ -175,7 +175,7 @@ func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 			case lots >= qty:
 			case !n.work.on:
 				return InsufficientFunds
-			case lots > 0:
+			case lots > 0 && !r.whole():
 				qty = lots
 			case r.secret() && o.cum == 0 && (n.bestKnown(o.Instrument, Sell) == 0 || !reach.has(n.bestKnown(o.Instrument, Sell))):
 				return n.stopAt(o, r, n.bestKnown(o.Instrument, Sell), reach)

@@ -10,7 +10,7 @@ import (
 func TestOracleWithPhases(t *testing.T) {
 	commands, first := oracleSettings(t)
 	all := &happened{times: map[string]int{}}
-	for seed := first; seed < first+max(1, commands/perSeed); seed++ {
+	for seed := first; seed < first+max(1, 2*commands/perSeed); seed++ {
 		o := &oracle{limits: oracleLimits, feed: newFeedBook()}
 		o.market, o.naive = openMarket(t, o.limits, 3, 4)
 		o.endInPieces([]int{1, 1 << 20, 2, 5, 4, 3}[seed%6])
