@@ -21,7 +21,7 @@ func TestEachNumberedEventIsOneMessage(t *testing.T) {
 	unnumbered := []book.EventKind{book.InstrumentListed, book.TradingStateChanged, book.SystemEventOccurred,
 		book.ParticipantAdded, book.SessionAdded, book.Rested, book.SessionClosed, book.CommandDropped, book.Refreshed,
 		book.Operated, book.RecordDone, book.RecordRefused, book.ReferenceChanged, book.Indicated, book.Uncrossed,
-		book.CallTimed, book.TradeLogged}
+		book.CallTimed, book.TradeLogged, book.Reprinted}
 	for kind := book.EventKind(1); kind.String() != book.EventKind(0).String(); kind++ {
 		if slices.Contains(unnumbered, kind) {
 			continue

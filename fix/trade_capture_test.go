@@ -34,7 +34,7 @@ func (h *hall) readTrades(day, from uint64) ([]book.Event, bool) {
 func (tr *trading) record(line string) {
 	recordTypes := map[string]book.Record{"cancel": &book.TradeCancel{}, "rules": &book.InstrumentRules{},
 		"limits": &book.ParticipantRules{},
-		"fees":   &book.InstrumentFees{}}
+		"fees":   &book.InstrumentFees{}, "deposit": &book.Transfer{}}
 	kind, fields, _ := strings.Cut(line, " ")
 	if err := json.Unmarshal([]byte(fields), recordTypes[kind]); err != nil {
 		tr.t.Fatalf("%s: %v", line, err)
