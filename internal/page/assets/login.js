@@ -28,7 +28,7 @@ export class Login {
     this.replicas = replicas;
     this.changed = changed;
     id('account').hidden = false;
-    id('account').onclick = () => (this.account ? this.use(null) : this.ask(''));
+    id('account').onclick = () => (this.account ? this.forget() : this.ask(''));
     id('login-close').onclick = () => id('login').close();
     id('login').onclose = () => id('login-form').reset();
     id('login-form').onsubmit = (event) => {
@@ -46,7 +46,7 @@ export class Login {
       if (!this.account && storage((s) => s.getItem(stored))) this.use(account);
     } catch (error) {
       if (this.account) return;
-      if (error instanceof Refusal) this.use(null);
+      if (error instanceof Refusal) this.forget();
       this.ask(`The key is no longer accepted: ${error.message}`);
     }
   }
@@ -58,7 +58,13 @@ export class Login {
     return Object.assign(account, { firm: first?.user_id });
   }
 
-  // ask forgets the key, and opens the dialog with a message.
+  forget() {
+    storage((s) => s.removeItem(stored));
+    this.use(null);
+  }
+
+  // ask logs out, and opens the dialog with a message. The next reload tries the key once more:
+  // a demo that is being reset refuses it for a moment.
   ask(message) {
     if (this.account) this.use(null);
     id('login-result').textContent = obstacle() || message;
@@ -81,7 +87,6 @@ export class Login {
 
   use(account) {
     this.account = account;
-    if (!account) storage((s) => s.removeItem(stored));
     showFirm(account?.firm);
     id('account').textContent = account ? 'Forget the key' : 'Trade with a key';
     this.changed(account);
