@@ -12,7 +12,7 @@ import (
 // A rollout has put two more voters into the files, and no command has added them yet.
 func TestVotersRestartWhileTheFilesGrow(t *testing.T) {
 	t.Parallel()
-	s := newServed(t, func(c *config.Config) { c.RolledOut = true })
+	s := newServed(t, func(c *config.Config) { c.RolledOut, c.Durability = true, "disk" })
 	s.startAll()
 	s.whole()
 	base := freeBase(t, slices.Repeat([]string{"127.0.0.1"}, 5))
