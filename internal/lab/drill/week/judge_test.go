@@ -185,6 +185,9 @@ func TestTheJudgeFindsEachDisagreement(t *testing.T) {
 		{checkExport, "the seller of trade 1", func(f *facts) { f.exports[0].rows[0].seller.orderID++ }},
 		{checkExport, "the seller of trade 2", func(f *facts) { f.exports[0].rows[1].seller.firm = "BETA" }},
 
+		// judge_money_test.go has the cases of its own judge.
+		{checkLedger, "lacks", func(f *facts) { f.incidents = []Finding{{checkLedger, "lacks"}} }},
+
 		{checkReplicas, "the replicas count 3 trades", func(f *facts) { f.counted++ }},
 	}
 	planted := map[string]bool{}
