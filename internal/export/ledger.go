@@ -137,7 +137,7 @@ func (l *Ledger) Rows() (rows int64) {
 }
 
 // WriteLedger is WriteTrades for the changes of balances. The selection, each day, and what follows
-// a gap begin with the opening balances, unless one symbol is selected.
+// a gap or a restore begin with the opening balances, unless one symbol is selected.
 func (q *Query) WriteLedger(ctx context.Context, format table.Format, out io.Writer) (*Ledger, error) {
 	w, err := newRowWriter(format, out, postingColumns, (*posting).units)
 	if err != nil {
@@ -150,9 +150,10 @@ func (q *Query) WriteLedger(ctx context.Context, format table.Format, out io.Wri
 		return w.write(p)
 	}
 	var market *book.Market
+	var session string
 	l.Coverage, _, err = q.replay(ctx, func(s *step) error {
-		opens := s.Market != market
-		market = s.Market
+		opens := s.Market != market || s.feedSession != session
+		market, session = s.Market, s.feedSession
 		return s.postings(opens, write)
 	})
 	if err != nil {
