@@ -51,11 +51,11 @@ func (m *Market) describe() {
 		return
 	}
 	t, goesOn := m.details, c.Flags&OneSide != 0
-	t.key = append(t.key[:0], noDetailsKey[:]...)
+	key := append(t.key[:0], noDetailsKey[:]...)
 	if goesOn {
-		t.key = append(t.key, t.fields(s.Details)...)
+		key = append(key, t.fields(s.Details)...)
 	}
-	t.key = append(append(t.key, clientid.Bytes(c.ClientID.raw())...), clientid.Bytes(c.OrigID.raw())...)
+	t.key = clientid.Append(clientid.Append(key, c.ClientID.raw()), c.OrigID.raw())
 	switch {
 	case m.details.isFullFor(m.rules, &m.sessions, c.Session) || s.Details == noDetails && goesOn || len(t.key) > detailsFixed+MaxFields:
 		s.Details = noDetails

@@ -137,7 +137,7 @@ func (m *Market) giveTerms(slot uint32) {
 	if c.TIF == GoodTillDate {
 		m.orders.SetExpire(slot, c.Expire)
 	}
-	if m.rules.bounded() {
+	if trailing.has(c.Type) && m.rules.bounded() {
 		m.anchors.set(m.order(slot), cmp.Or(c.StopPrice, noFloor), m.counters.match)
 	}
 }

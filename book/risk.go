@@ -171,7 +171,7 @@ func (m *Market) expose(o *order, sign int64) {
 	open := int64(o.Open) * l.Lot
 	value := o.Price * l.Tick * open
 	// For other orders openValue gives the same.
-	if o.typ() != Limit || o.Marks&levels.HasTerms != 0 || m.ref.decimals(o.Instrument) != 0 {
+	if o.typ() != Limit || m.orders.valued(o) != 0 || m.ref.decimals(o.Instrument) != 0 {
 		value = m.openValue(o)
 	}
 	participant, v := m.sessions.All[o.Session].Participant, m.venue.of[o.Instrument]

@@ -6,6 +6,7 @@ package clientid
 import (
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"unsafe"
 
 	"exchange/book/internal/state"
@@ -24,13 +25,32 @@ type ID = [Len]byte
 
 // Bytes is the id up to its first NUL.
 func Bytes(id *ID) []byte {
-	const ones, tops = 0x0101010101010101, 0x8080808080808080
 	for i, w := range (*[Len / 8]uint64)(unsafe.Pointer(id)) {
-		if nuls := (w - ones) &^ w & tops; nuls != 0 { // the lowest bit is that of the first NUL
+		if nuls := nulsIn(w); nuls != 0 {
 			return id[:8*i+bits.TrailingZeros64(nuls)/8]
 		}
 	}
 	return id[:]
+}
+
+// Append is append(dst, Bytes(id)...). It copies the whole id, which needs no call, and may so
+// overwrite the Len bytes after dst.
+func Append(dst []byte, id *ID) []byte {
+	at := len(dst)
+	if cap(dst)-at < Len {
+		dst = slices.Grow(dst, Len)
+	}
+	Set((*ID)(dst[at:at+Len]), id)
+	if a, b, c, d, e := words(id); (nulsIn(a) | nulsIn(b) | nulsIn(c) | nulsIn(d) | nulsIn(e)) == 0 {
+		return dst[:at+Len]
+	}
+	return dst[:at+len(Bytes(id))]
+}
+
+// nulsIn is not 0 if a word has a NUL. Its lowest bit is that of the first one.
+func nulsIn(w uint64) uint64 {
+	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	return (w - ones) &^ w & tops
 }
 
 func words(id *ID) (a, b, c, d, e uint64) {
