@@ -284,6 +284,9 @@ func (r *Replica) join() (err error) {
 	if !r.start.learner {
 		list = r.takeMembers(r.members.state)
 	}
+	if _, is := list.Member(r.cfg.ID); !is {
+		return r.unlisted(list) // the news of its removal has come just now
+	}
 	listed := r.cfg
 	listed.Members = list.Members
 	on := listed.consensus(r.start)
