@@ -162,7 +162,7 @@ func TestAccessTable(t *testing.T) {
 		"@exchange-shm-*": func(*testing.T) {}, "replica-*": func(*testing.T) {},
 		// the demo's page: TestPage of cmd/exchange
 		"exchange demo": func(*testing.T) {},
-		// its routes for tests, and its page on a network: TestResetGivesTheSameMarket and TestClass
+		// its other routes and its public page: TestResetGivesTheSameMarket and TestClass
 		"/demo/ready": func(*testing.T) {}, "demo --listen": func(*testing.T) {},
 	}
 	var named []string
