@@ -31,7 +31,7 @@ var shown = map[string]feature{
 	}},
 	"price corridors":                        {"corridors", []string{`(?m)^trading-state P`, `(?m)^call-timed .*Extensions:1`}},
 	"limits of instruments and participants": {"limits", []string{`limit=\d+ because "price is outside the collar"`, `max_position"`}},
-	"funds":                                  {"funds funds_ouch funds_stops funds_trade_cancel", []string{`(?m)^rejected .* "insufficient funds"$`, `, held [1-9]`}},
+	"funds":                                  {"funds funds_ouch funds_stops funds_all_or_none funds_trade_cancel", []string{`(?m)^rejected .* "insufficient funds"$`, `, held [1-9]`}},
 	"fees": {"fees",
 		[]string{`(?m)^filled .* fee=[1-9]`, `(?m)^filled .* fee=-`, `(?m)^trade-cancelled .* fee=`}},
 	"required cover, transfers and least values": {"cover",
