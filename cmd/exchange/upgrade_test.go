@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -263,7 +264,8 @@ func TestRollingUpgrade(t *testing.T) {
 	if status := new(cluster.Look(s.addresses, false)).Status(s.leader(0)); status.Resting != orders || len(status.StateDiffer) > 0 {
 		t.Errorf("%d of %d orders rest; replicas with another state: %v", status.Resting, orders, status.StateDiffer)
 	}
-	if _, now := s.ask(1, "/products"); now != listed || !strings.Contains(now, "0.05") {
+	added := regexp.MustCompile(`"(base_max_size|max_slippage_percentage)":"\d+",`) // the older program lacks them
+	if _, now := s.ask(1, "/products"); added.ReplaceAllString(now, "") != listed || !strings.Contains(now, "0.05") {
 		t.Errorf("the instruments were\n%s\nand are\n%s", listed, now)
 	}
 	for _, who := range clients("2") { // they have never logged on, so no replica remembers their passwords
