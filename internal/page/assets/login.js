@@ -63,10 +63,18 @@ export class Login {
     this.use(null);
   }
 
-  // ask logs out, and opens the dialog with a message. The next reload tries the key once more:
-  // a demo that is being reset refuses it for a moment.
+  // afterReset stores the key again that a demo has refused while it was being reset.
+  afterReset() {
+    if (this.refused) storage((s) => s.setItem(stored, this.refused));
+  }
+
+  // ask forgets the key, and opens the dialog with a message.
   ask(message) {
-    if (this.account) this.use(null);
+    if (this.account) {
+      const key = storage((s) => s.getItem(stored));
+      this.forget();
+      this.refused = key;
+    }
     id('login-result').textContent = obstacle() || message;
     for (const field of id('login-form').querySelectorAll('input, [type=submit]')) field.disabled = obstacle() !== '';
     if (!id('login').open) id('login').showModal();
@@ -87,6 +95,7 @@ export class Login {
 
   use(account) {
     this.account = account;
+    this.refused = null;
     showFirm(account?.firm);
     id('account').textContent = account ? 'Forget the key' : 'Trade with a key';
     this.changed(account);

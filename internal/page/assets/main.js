@@ -94,7 +94,7 @@ if (cluster.token) { // a demo's own page alone has it
   trade(await Account.open(cluster.replicas, key), { stp: 'none' }); // one visitor may play both sides
   showFirm(key.participant);
 }
-if (!cluster.replica) new Market(() => id('firm').dataset.name); // a demo serves the page
+if (!cluster.replica) new Market(() => id('firm').dataset.name, () => login?.afterReset()); // a demo serves the page
 
 function say(text) {
   id('source').textContent = text;

@@ -3,9 +3,11 @@
 const every = 2000; // ms
 
 export class Market {
-  // firm() is the participant that is logged in, whose row stands out.
-  constructor(firm) {
+  // firm() is the participant that is logged in, whose row stands out. wasReset() is called before
+  // the page loads itself again.
+  constructor(firm, wasReset) {
     this.firm = firm;
+    this.wasReset = wasReset;
     this.look();
   }
 
@@ -13,7 +15,10 @@ export class Market {
     try {
       const state = await (await fetch('/page/market', { signal: AbortSignal.timeout(5 * every) })).json();
       // After a reset the feed's numbers and the orders' ids begin again.
-      if ((this.resets ??= state.resets) !== state.resets) location.reload();
+      if ((this.resets ??= state.resets) !== state.resets) {
+        this.wasReset();
+        location.reload();
+      }
       if (state.ranking) this.draw(state.ranking);
     } catch {
       // The last ranking stays.
