@@ -18,10 +18,10 @@ type feature struct {
 
 // shown are the features in docs/book.md.
 var shown = map[string]feature{
-	"limit orders, by price and time, at the resting price": {"matching", []string{
+	"limit orders with price-time priority": {"matching", []string{
 		`(?m)^filled .* resting `, `(?m)^sell \d+@\d+ a`,
 	}},
-	"reference data that changes while orders rest": {"reference_data reference_removal reference_moves reference_revisions", []string{
+	"changes of reference data while orders rest": {"reference_data reference_removal reference_moves reference_revisions", []string{
 		`(?m)^record-refused .* because`, `(?m)^cancelled .* because "instrument was removed"`, `(?m)^cancelled .* because "participant was removed"`,
 		`(?m)^cancelled .* because "session has another participant`, `(?m)^cancelled .* because "order does not fit`,
 	}},
@@ -29,12 +29,12 @@ var shown = map[string]feature{
 		`(?m)^indicated O`, `(?m)^uncrossed C`, `on-close .*because "not filled in the auction"`, `because "auction is being executed`,
 		`(?m)^> leader 110\ntrading-state Q`,
 	}},
-	"price corridors":                        {"corridors", []string{`(?m)^trading-state P`, `(?m)^call-timed .*Extensions:1`}},
+	"price bands":                            {"corridors", []string{`(?m)^trading-state P`, `(?m)^call-timed .*Extensions:1`}},
 	"limits of instruments and participants": {"limits", []string{`limit=\d+ because "price is outside the collar"`, `max_position"`}},
 	"funds":                                  {"funds funds_ouch funds_stops funds_all_or_none funds_trade_cancel", []string{`(?m)^rejected .* "insufficient funds"$`, `, held [1-9]`}},
 	"fees": {"fees",
 		[]string{`(?m)^filled .* fee=[1-9]`, `(?m)^filled .* fee=-`, `(?m)^trade-cancelled .* fee=`}},
-	"required cover, transfers and least values": {"cover",
+	"mandatory pre-funding, transfers and minimum order values": {"cover",
 		[]string{`than was ever deposited`, `: transfer t1`, `min_value"`}},
 	"trade cancel and correction": {"trade_cancel trade_cancel_prices",
 		[]string{`(?m)^trade-cancelled .* B\]$`, `(?m)^filled \S+ G .* P\]$`}},
@@ -49,11 +49,11 @@ var shown = map[string]feature{
 	"cancel": {"cancel", []string{
 		`because "cancelled on request" \[feed \d+ D\]`, `because "too late to cancel"`, `because "unknown order"`,
 	}},
-	"replace of price and quantity, priority kept by a lower quantity": {"replace said_again faults_elsewhere/replaced_after_a_fill_spoils_the_depth", []string{
+	"replace of price and quantity": {"replace said_again faults_elsewhere/replaced_after_a_fill_spoils_the_depth", []string{
 		`(?m)^reduced .* \(\w+\) .* off=\d+ .* X\]$`, `(?m)^replaced .* oldref=\d+`, `(?m)^replaced .* U\]$`,
 		`(?s)replaced [^\n]* D\]\nfilled`, `(?m)^reduced .* cum=[1-9]`, `(?m)^replaced .* cum=[1-9]`,
 	}},
-	"listeners for orders, trades and the book": {"matching cancel replace refusals", []string{
+	"events for orders, trades and the book": {"matching cancel replace refusals", []string{
 		`(?m)^accepted `, `(?m)^rejected .* because`, `(?m)^filled `, `(?m)^cancelled `, `(?m)^replaced `,
 		`(?m)^cancel-rejected `, `traded \d+@\d+ match=\d+ resting`, `traded \d+@\d+ match=\d+ order`,
 		`\[feed \d+ A\]`, `\[feed \d+ E\]`,
@@ -61,7 +61,7 @@ var shown = map[string]feature{
 	"best bid and offer": {"views", []string{
 		`(?m)^best\n----\nbuy \d+@\d+\nsell \d+@\d+$`, `(?m)^best\n----\nbuy nothing$`,
 	}},
-	"depth of any number of levels, with change stamps": {"views", []string{
+	"depth by price level": {"views", []string{
 		`(?m)^depth 2$`, `orders=\d+ stamp=\d+`,
 		`(?s)depth 2\n----\nbuy 10@1000 [^\n]*\nbuy 21@999 .*depth 2\n----\nbuy 21@999 [^\n]*\nbuy 30@998 `,
 	}},
@@ -76,26 +76,26 @@ var shown = map[string]feature{
 		`(?m)^triggered .*@market stop at`, `(?m)^waiting: .*@market stop at`, `@market stop at \d+ traded`,
 		`(?m)^triggered .*\d@\d+ stop at`, `(?m)^rested .* stop at`,
 	}},
-	"market with a bound on the price, as an immediate-or-cancel limit": {"time_in_force", []string{
+	"market orders with a price bound, as immediate-or-cancel limit orders": {"time_in_force", []string{
 		`(?s)filled .* ioc traded.*because "immediate or cancel"`,
 	}},
 	"trailing stop and stop-limit": {"trailing_stops", []string{
 		`(?m)^triggered .*@market trailing`, `(?m)^triggered .*\d@\d+ trailing`,
 		`(?s)trailing stop at 980.*trailing stop at 990`,
 	}},
-	"iceberg, refreshed at the back": {"iceberg", []string{
+	"iceberg": {"iceberg", []string{
 		`(?m)^refreshed .* oldref=\d+ .* shown=`, `shown=\d+ of \d+`,
 	}},
 	"hidden": {"hidden", []string{
 		`hidden traded .* P\]`, `(?m)^rested .* hidden .* open=\d+$`,
 	}},
-	"reduce where it stands": {"cancel", []string{
+	"reduce without losing priority": {"cancel", []string{
 		`(?m)^reduced .* X\]$`,
 	}},
-	"order by order": {"views", []string{
+	"depth by order": {"views", []string{
 		`(?m)^book\n----\nbuy .* of \w ref=\d+$`,
 	}},
-	"fill-or-kill by a budget of money": {"budget", []string{
+	"fill-or-kill with a budget": {"budget", []string{
 		`(?m)^filled .* buy .* budget \d+ fok traded`, `(?m)^filled .* sell .* budget \d+ fok traded`,
 		`(?m)^cancelled .* buy .* budget .*because "budget not met"`,
 		`(?m)^cancelled .* sell .* budget .*because "budget not met"`, `budget .*because "fill or kill"`,
@@ -139,19 +139,19 @@ var shown = map[string]feature{
 	"order status and possible resend": {"status outcomes", []string{
 		`(?m)^\w status `, `(?m)^\w status-all `, `possresend`, `(?m)^told `,
 	}},
-	"sessions with their numbers, and duplicate detection": {"sessions numbered ouch_streams", []string{
+	"sequence numbers and duplicate detection": {"sessions numbered ouch_streams", []string{
 		`(?m)^dropped `, `(?m) logon`, `\bouch\b`, `(?m)^sessions$`,
 	}},
 	"drop copies": {"dropcopy", []string{
 		`(?m) drop$`, `flags=1`,
 	}},
-	"halt, resume and points of the day": {"day", []string{
+	"halts of an instrument, and market hours": {"day", []string{
 		`(?m)^halt `, `(?m)^resume `, `(?m)^system-event M`, `(?m)^system-event O`,
 	}},
-	"operators who cancel, block and disconnect": {"operators", []string{
+	"cancels, blocks and disconnects by operators": {"operators", []string{
 		`(?m)^operated S `, `(?m)^operated B `, `(?m)^operated D `, `because "participant is blocked`,
 	}},
-	"the next day in one command, with the orders that outlive a day": {"new_day", []string{
+	"a new day that keeps good-till orders": {"new_day", []string{
 		`system-event O DAY2 \[feed 1 S\]`, `(?m)^rested a2 .*\[feed 6 A\]$`, `because "day ended"`,
 	}},
 }
@@ -163,7 +163,7 @@ func TestFeaturesHaveStories(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(doc), "\n| also in | feature |\n|---|---|\n")
+	_, table, _ := strings.Cut(string(doc), "\n| area | feature |\n|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	named, inDoc := map[string]bool{}, map[string]bool{}
 	for line := range strings.Lines(table) {

@@ -196,7 +196,7 @@ func TestOpenOrdersInEachEvent(t *testing.T) {
 		switch event {
 		case "halt":
 			return c.fate("halt ABC")
-		case "call":
+		case "call phase":
 			if inCall {
 				call = "phase ABC closing"
 			}
@@ -211,7 +211,7 @@ func TestOpenOrdersInEachEvent(t *testing.T) {
 			c.do("phase ABC closing")
 			c.trade(100)
 			return c.fate("phase ABC closed")
-		case "corridor":
+		case "price band":
 			return meetCorridor(t, o)
 		case "expiry":
 			return expire(t, o)
