@@ -11,15 +11,24 @@ const fieldsPage = "docs/fix-fields.md"
 
 const fieldsPageHead = `# FIX messages, field by field
 
-What the exchange reads and sends. **Bold** fields are required, *italic* ones in FIX.4.2 only. 5.0
-is FIX.5.0SP2. Fields without a note have FIX's own meaning, or are explained in [fix.md](fix.md).
-` + "`go generate ./fix` makes this page from `fix/dictionary/table.txt`" + `.
+This page lists the fields that the exchange reads and sends in each FIX message. A field without a
+note has its standard FIX meaning, or is explained in [fix.md](fix.md).
+
+| notation | meaning |
+|---|---|
+| **bold** | The field is required in every FIX version that has it |
+| *italic* | The field is required in FIX.4.2, and optional in the later versions |
+| in 4.4 5.0 | The field or message exists only in these versions. 5.0 stands for FIX.5.0SP2 |
+| required in 4.2 4.4 | The field is required in these versions, and optional in the others |
+
+` + "`go generate ./fix` generates this page from `fix/dictionary/table.txt`" + `.
 `
 
 const carriedHead = `
 ## Carried fields, in D, G and 8
-The exchange does not act on them. Each report on the order returns them as they were entered; those
-of a replacement (G) take the place of the order's.
+The exchange stores these fields with the order, but they do not affect how the order trades. Each
+ExecutionReport (8) of the order returns them unchanged. A field in a replace request (G) overwrites
+the order's value.
 `
 
 // ways are what the headings say, by direction.
