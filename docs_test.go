@@ -19,7 +19,8 @@ var (
 )
 
 // TestLinksAndFilesInTheDocs: each link in a page leads to a file of this tree and to a heading
-// there, and each file, folder or make target that it names between backquotes exists.
+// there, and each make target that it names between backquotes exists. So does each file or folder
+// that a page in docs/ names.
 func TestLinksAndFilesInTheDocs(t *testing.T) {
 	pages := map[string]string{}
 	var tree strings.Builder // all paths, each behind a slash and on a line
@@ -35,7 +36,7 @@ func TestLinksAndFilesInTheDocs(t *testing.T) {
 			tree.WriteString("/")
 		}
 		tree.WriteString("\n")
-		if file == "README.md" || strings.HasPrefix(file, "docs/") && strings.HasSuffix(file, ".md") {
+		if strings.HasSuffix(file, ".md") && !strings.Contains(file, "node_modules/") {
 			text, err := os.ReadFile(file)
 			if err != nil {
 				return err
