@@ -41,6 +41,8 @@ type Aside struct {
 	Orders    uint64 `json:"orders"`
 	Snapshots int    `json:"snapshots"` // in the folder
 	Bytes     int64  `json:"bytes"`     // of the folder
+	// TookOver is when other members took over without these entries; zero: that is not why.
+	TookOver time.Time `json:"took_over,omitzero"`
 }
 
 // SetAside keeps the journal as it is now, because the entries behind a position are about to be

@@ -59,6 +59,7 @@
 //	epoch_members.go      the agreement on where the cluster continues (package epoch)
 //	epoch_file.go         what a replica has promised in it
 //	history.go            whether journals have the same entries
+//	takeover*.go          other members replace voters that are lost
 //	set_aside.go          entries that the cluster continues without
 //	poison*.go            entries whose execution ends the process
 //	stored_mark.go        whether the journal was cut short

@@ -21,6 +21,9 @@ import (
 const (
 	epochFormat        = 1
 	membersEpochFormat = 2
+	// takeOverEpochFormat is for a file with a takeover: an earlier program would count the old
+	// voters.
+	takeOverEpochFormat = 3
 )
 
 // epochFile is the content of the file.
@@ -56,8 +59,8 @@ func readSealed(disk journal.Disk, path string) (f epochFile, err error) {
 	if string(bytes.TrimSpace(sum)) != fmt.Sprintf("%08x", crc32.Checksum(line, castagnoli)) {
 		return f, fmt.Errorf("%s is damaged: move the directory away, and this replica takes the state of the others", path)
 	}
-	if err = json.Unmarshal(line, &f); err == nil && f.Format != epochFormat && f.Format != membersEpochFormat {
-		err = fmt.Errorf("it has format %d, this build reads formats up to %d", f.Format, membersEpochFormat)
+	if err = json.Unmarshal(line, &f); err == nil && (f.Format < epochFormat || f.Format > takeOverEpochFormat) {
+		err = fmt.Errorf("it has format %d, this build reads formats up to %d", f.Format, takeOverEpochFormat)
 	}
 	if err != nil {
 		return f, fmt.Errorf("%s: %w", path, err)
@@ -73,6 +76,9 @@ func (f *epochFile) write(disk journal.Disk, dir string) error {
 func (f *epochFile) writeTo(disk journal.Disk, path string) error {
 	if f.Members != nil {
 		f.Format = membersEpochFormat
+	}
+	if f.Record.Begun.TakeOver.At != 0 || f.Record.TakeOver.At != 0 || f.Members != nil && f.Members.TookOver != 0 {
+		f.Format = takeOverEpochFormat
 	}
 	line, err := json.Marshal(f)
 	if err != nil {

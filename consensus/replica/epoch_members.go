@@ -81,6 +81,7 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	s.member.MayFound(s.founding())
 	f(s.member)
 	s.followNumber(s.member)
+	s.followTakeOver(s.member)
 	if record, changed := s.member.Save(); changed {
 		s.r.keepIdentity() // first, or a power cut leaves the directories with two ids
 		s.file.Record = record

@@ -37,6 +37,8 @@ type Membership struct {
 	Founded uint64 `json:"founded,omitempty"`
 	History uint64 `json:"history,omitempty"`
 	Epoch   uint64 `json:"epoch,omitempty"`
+	// TookOver is the time of the last takeover before this list, ns since the Unix epoch; 0: none.
+	TookOver uint64 `json:"took_over,omitempty"`
 }
 
 // Member returns the member with the id.
@@ -76,6 +78,9 @@ func (m Membership) newer(than Membership) bool {
 	if m.Founded != than.Founded && m.Founded != 0 && than.Founded != 0 {
 		return m.Founded > than.Founded && planted("a list of another cluster is taken")
 	}
+	if m.TookOver != than.TookOver {
+		return m.TookOver > than.TookOver
+	}
 	byEpoch := cmp.Or(cmp.Compare(m.History, than.History), cmp.Compare(m.Epoch, than.Epoch))
 	byVersion := cmp.Compare(m.Version, than.Version)
 	if m.Founded == 0 || than.Founded == 0 { // a member without a journal knows no epochs
@@ -86,14 +91,14 @@ func (m Membership) newer(than Membership) bool {
 
 // in returns the list as that of an epoch.
 func (m Membership) in(e epoch.Epoch) Membership {
-	if e.Number > 0 {
+	if m = m.after(e); e.Number > 0 {
 		m.Founded, m.History, m.Epoch = e.Founded, e.History, e.Number
 	}
 	return m
 }
 
 func (m Membership) ofEpoch() epoch.List {
-	return epoch.List{Version: m.Version, Seats: m.Seats(), Founded: m.Founded}
+	return epoch.List{Version: m.Version, Seats: m.Seats(), Founded: m.Founded, TookOver: m.TookOver}
 }
 
 // In entries, snapshots and state transfers a list is JSON, with the key "format".

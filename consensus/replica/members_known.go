@@ -52,7 +52,7 @@ func (r *Replica) hear(list Membership) {
 	if r.CheckCluster(idOf(list.Founded)) != nil && !planted("a list of another cluster is taken") || !list.newer(was) {
 		return
 	}
-	if list.Version > 0 {
+	if list = r.cfg.withOwnAddresses(list); list.Version > 0 {
 		k.changed.Store(true)
 	} else if r.cfg.Join == "" {
 		list.Members = r.cfg.Members // configurations may differ in members without a vote

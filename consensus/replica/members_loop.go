@@ -51,11 +51,11 @@ func (r *Replica) takeMembers(list Membership) Membership {
 	}
 	if r.members.state = list; list.Version == 0 {
 		if list.Members = r.cfg.Members; r.cfg.Join != "" {
-			return list // those are not the founders
+			return list.after(r.runsIn()) // those are not the founders
 		}
 	}
 	r.hear(list.in(r.members.epoch))
-	return list
+	return list.after(r.runsIn())
 }
 
 // followMembers connects to the members of a new known list, and puts a decided change in force.

@@ -95,6 +95,7 @@ func (r *Replica) openStorage() error {
 		return err
 	}
 	r.waits.Store(nil)
+	r.askForTakeOver()
 	s.serve()
 	return nil
 }
@@ -153,6 +154,7 @@ func (r *Replica) countStart(due startTime) error {
 func (s *storage) agree() (epoch.Start, error) {
 	r := s.r
 	why, explained := "", time.Now().Add(answerTime-explainEvery)
+	var yielded epoch.TakeOver
 	for said := (time.Time{}); ; {
 		if r.stopping.Load() {
 			return epoch.Start{}, ErrStopping
@@ -169,7 +171,15 @@ func (s *storage) agree() (epoch.Start, error) {
 			}
 		}
 		base, wants := s.member.Wants()
+		yields, takeOver := s.file.Record.Yields, s.file.Record.Begun.TakeOver
 		s.mu.Unlock()
+		if yields && takeOver != yielded {
+			if err := s.yield(takeOver); err != nil {
+				return epoch.Start{}, err
+			}
+			yielded = takeOver
+			continue
+		}
 		if astray {
 			return epoch.Start{}, s.beganAnew("the other replicas have another cluster, or another history of it, than")
 		}

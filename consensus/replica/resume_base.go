@@ -76,7 +76,7 @@ func (s *storage) fetchBase(base consensus.Position) error {
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
 	var failed error
-	for _, m := range s.r.others() {
+	for _, m := range s.answeringFirst() {
 		err := s.r.answers(m)
 		if err == nil && !s.memberHas(m, base) {
 			err = errors.New("its journal does not have that entry")
@@ -90,6 +90,19 @@ func (s *storage) fetchBase(base consensus.Position) error {
 		failed = errors.Join(failed, fmt.Errorf("replica %d: %w", m.ID, err))
 	}
 	return errors.Join(failed, errors.New("start a replica that has it"))
+}
+
+// answeringFirst lists the other members so that no silent one is waited for in vain.
+func (s *storage) answeringFirst() []Member {
+	var answering, silent []Member
+	for _, m := range s.r.others() {
+		if _, answers := s.peer(m.ID); answers {
+			answering = append(answering, m)
+		} else {
+			silent = append(silent, m)
+		}
+	}
+	return append(answering, silent...)
 }
 
 // fetchBaseFrom fetches entries of one member until the journal ends at the base. If this journal

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -51,6 +52,10 @@ type Standing struct {
 	Poison *Poison `json:"poison,omitempty"`
 	// ClusterID is the id of the cluster that the member belongs to; empty: not known.
 	ClusterID string `json:"cluster_id,omitempty"`
+	// Voters are those at the end of its journal; 0: its program does not know takeovers. TookOver
+	// is the History that the last takeover began; 0: there was none.
+	Voters   consensus.Seats `json:"voters,omitempty"`
+	TookOver uint64          `json:"took_over,omitempty"`
 }
 
 // HasJournal tells whether the cluster can continue from the member.
@@ -65,7 +70,7 @@ func (s Standing) ahead(of Standing) bool {
 func standingOf(id int, i epoch.Info) Standing {
 	s := Standing{
 		ID: id, Lives: i.Lives, Epoch: i.Log, Last: i.Last, Unbroken: !i.Broken, Policy: i.Policy.String(), Directory: i.Directory,
-		History: i.Begun.History, Stale: i.Stale, ClusterID: idOf(i.Begun.Founded),
+		History: i.Begun.History, Stale: i.Stale, ClusterID: idOf(i.Begun.Founded), TookOver: i.Begun.TakeOver.At,
 	}
 	if s.Epoch == 0 && i.Counts {
 		s.Epoch = i.Begun.Number
@@ -94,7 +99,7 @@ func (r *Replica) standing() (io.WriterTo, error) {
 		s = held.standing
 	} else if err := r.asOperator(func(m *epoch.Member) error {
 		s = standingOf(r.cfg.ID, m.Info())
-		s.Running, s.Waits, s.Ordered = true, r.Waits(), m.Ordered()
+		s.Running, s.Waits, s.Ordered, s.Voters = true, r.Waits(), m.Ordered(), m.Info().Seats
 		return nil
 	}); err != nil {
 		return nil, err
@@ -108,28 +113,31 @@ func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
 	for _, m := range CurrentMembers(ctx, cfg).voters() {
-		s := Standing{}
-		body, err := httpGet(ctx, client, m.State, "/v1/state/members?standing")
-		if err == nil {
-			err = json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&s)
-			body.Close()
-		}
-		if err == nil && s.ID != m.ID {
-			err = fmt.Errorf("replica %d answers at %s", s.ID, m.State)
-		}
-		var timeout interface{ Timeout() bool }
-		switch {
-		case errors.Is(err, syscall.ECONNREFUSED):
-			s = Standing{ID: m.ID, Error: "no process answers at " + m.State}
-		case errors.As(err, &timeout) && timeout.Timeout():
-			s = Standing{ID: m.ID, Error: "no answer in time from " + m.State}
-		case err != nil:
-			// Without a url.Error there was an answer, as of a member that loads its journal.
-			s = Standing{ID: m.ID, Error: err.Error(), Running: s.ID == 0 && !errors.As(err, new(*url.Error))}
-		}
-		all = append(all, s)
+		all = append(all, askStanding(ctx, client, m))
 	}
 	return all
+}
+
+func askStanding(ctx context.Context, client *http.Client, m Member) (s Standing) {
+	body, err := httpGet(ctx, client, m.State, "/v1/state/members?standing")
+	if err == nil {
+		err = json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&s)
+		body.Close()
+	}
+	if err == nil && s.ID != m.ID {
+		err = fmt.Errorf("replica %d answers at %s", s.ID, m.State)
+	}
+	var timeout interface{ Timeout() bool }
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		s = Standing{ID: m.ID, Error: "no process answers at " + m.State}
+	case errors.As(err, &timeout) && timeout.Timeout():
+		s = Standing{ID: m.ID, Error: "no answer in time from " + m.State}
+	case err != nil:
+		// Without a url.Error there was an answer, as of a member that loads its journal.
+		s = Standing{ID: m.ID, Error: err.Error(), Running: s.ID == 0 && !errors.As(err, new(*url.Error))}
+	}
+	return s
 }
 
 // Inspect returns what a stopped member has in the directory of its journal. It changes nothing.
@@ -234,7 +242,7 @@ func (r *Replica) takeOrder(given string) (io.WriterTo, error) {
 		case s.Lives:
 			return errors.New("the cluster runs: there is nothing to recover")
 		case !r.votes():
-			return errors.New("this replica has no vote: continue from a voter, or restore a backup of this journal on the voters")
+			return errors.New("this replica has no vote: continue from a voter, or let the members that are left take over")
 		case !s.HasJournal():
 			return errors.New("this replica has no journal to continue from")
 		case given != order(s):

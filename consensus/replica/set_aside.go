@@ -9,6 +9,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/consensus/replica/epoch"
 )
 
 // A replica never deletes entries or snapshots to follow the cluster. Every Truncate and Begin of
@@ -16,10 +17,18 @@ import (
 
 // setAside keeps the journal as it is, because the entries behind a position are about to go.
 func (s *storage) setAside(after consensus.Position, why string) error {
+	return s.setAsideFor(epoch.TakeOver{}, after, why)
+}
+
+// setAsideFor also notes the takeover that has given the entries up, unless that is the zero value.
+func (s *storage) setAsideFor(t epoch.TakeOver, after consensus.Position, why string) error {
 	if s.at.Index == 0 || planted("cut without setting aside") {
 		return nil
 	}
 	a, made, err := s.journal.SetAside(after, why, s.r.cfg.Orders)
+	if err == nil {
+		err = s.noteTakeOver(&a, t)
+	}
 	if made && s.r.cfg.SetAside != nil {
 		s.r.cfg.SetAside(a)
 	}
@@ -31,7 +40,11 @@ func (s *storage) cut(at consensus.Position) error {
 	if at == s.at {
 		return nil
 	}
-	if err := s.setAside(at, fmt.Sprintf("the cluster continued behind entry %d without these entries", at.Index)); err != nil {
+	t := s.record().Begun.TakeOver
+	if t.Base != at {
+		t = epoch.TakeOver{}
+	}
+	if err := s.setAsideFor(t, at, whyCut(at)); err != nil {
 		return err
 	}
 	if k := s.r.cfg.Keeper; k != nil {
@@ -46,14 +59,21 @@ func (s *storage) cut(at consensus.Position) error {
 	return nil
 }
 
+func whyCut(at consensus.Position) string {
+	return fmt.Sprintf("the cluster continued behind entry %d without these entries", at.Index)
+}
+
 // setAllAside is setAside for a journal that begins anew with the state of another replica. The
 // entries up to until stay part of the history.
 func (s *storage) setAllAside(until uint64) error {
 	err := s.setAside(s.journal.First(), "this replica took the whole state of another one, because its journal does not lead to the cluster's state")
-	if err != nil {
-		return err
+	if err == nil {
+		err = s.handOver(until, s.record())
 	}
-	return s.handOver(until, s.record())
+	if err == nil {
+		s.with((*epoch.Member).Yielded)
+	}
+	return err
 }
 
 // asideList answers SetAsideBy.

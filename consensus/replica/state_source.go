@@ -97,6 +97,8 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 			return r.decisions()
 		case q.Has("set_aside"):
 			return r.takeDecision(q)
+		case q.Has("take_over"):
+			return r.answerTakeOver(q)
 		case q.Has("continue"):
 			return r.takeOrder(q.Get("continue"))
 		}

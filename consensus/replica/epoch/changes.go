@@ -22,6 +22,8 @@ type List struct {
 	// Founded is that of the cluster that made the change; 0: not known. A cluster that was founded
 	// from a backup begins with the members of its configuration.
 	Founded uint64
+	// TookOver is the TakeOver.At of the epoch in which the change was made.
+	TookOver uint64
 }
 
 // Holds tells whether the list counts in an epoch.
@@ -47,8 +49,12 @@ func (m *Member) SetPeers(ids []int) {
 
 // ownVoters returns the voters at the end of this member's journal, and their List.Version.
 func (m *Member) ownVoters() (consensus.Seats, uint64) {
-	if m.list.Holds(m.record.Begun) && !m.lost {
+	t := m.record.Begun.TakeOver
+	if m.list.Holds(m.record.Begun) && !m.lost && m.list.TookOver >= t.At {
 		return m.list.Seats, m.list.Version
+	}
+	if t.At != 0 {
+		return t.Voters, t.List
 	}
 	return m.seats, 0
 }

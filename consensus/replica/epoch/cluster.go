@@ -15,8 +15,9 @@ func (m *Member) MayFound(number uint64) { m.founds, m.held = number, number == 
 // Begun returns the latest epoch that is known to have begun.
 func (m *Member) Begun() Epoch { return m.record.Begun }
 
-// barred tells whether the next epoch would be the first, and the host does not allow that.
-func (m *Member) barred() bool { return m.held && m.record.Begun.Number == 0 }
+// barred tells whether the next epoch would be the first, and the host does not allow that, or
+// would be one beside a takeover.
+func (m *Member) barred() bool { return m.held && m.record.Begun.Number == 0 || m.missedTakeOver() }
 
 // Identify gives its cluster's number to an epoch that began without one; 0: the host knows none.
 func (m *Member) Identify(number uint64) {

@@ -19,7 +19,11 @@ func (m *Member) Tick() {
 	if m.tick-m.noted >= noteEvery {
 		m.Note()
 	}
-	if m.checkOrder(); m.runs {
+	if m.checkOrder(); m.missedTakeOver() {
+		m.leave = m.runs
+		return
+	}
+	if m.runs {
 		m.leave = m.leave || m.alone() && m.Enough()
 		return
 	}
@@ -147,6 +151,8 @@ func (m *Member) enough(promises map[int]Message) bool {
 	switch {
 	case planted("base from a minority"):
 		return true
+	case m.takesOver():
+		return m.survived(promises)
 	case m.order != nil:
 		own, _ := m.ownVoters()
 		return majorityOf(voters, given) && majorityOf(own, given)
@@ -237,6 +243,9 @@ func (m *Member) ready() bool {
 		return false
 	}
 	promises := m.valid(m.promises)
+	if m.takesOver() {
+		return m.survived(promises)
+	}
 	return m.completes(promises) != nil ||
 		m.enough(promises) && (m.votersOf(promises)&^idsOf(promises) == 0 || m.tick-m.began >= grace)
 }
@@ -275,6 +284,9 @@ func counting(members map[int]Message) (ids consensus.Seats) {
 // the end of the journal that goes furthest. In the first epoch only a restored backup has entries.
 func (m *Member) choose() *Epoch {
 	next, promises := m.record.Begun, m.valid(m.promises)
+	if m.takesOver() {
+		return m.chooseTakeOver(promises)
+	}
 	founds := next.Number == 0
 	next.Number++
 	voters := m.votersOf(promises)

@@ -74,4 +74,7 @@
 // than all epochs of an earlier one. A member of the earlier history learns that, and joins as a
 // learner. If the earlier history has run after the later one began, both may have acknowledged
 // entries. Then the member that is not in a living cluster stops (Astray), and keeps its journal.
+//
+// A takeover is an order that also replaces the voters. Its history wins against all that do not
+// know of it, whether they live or not (takeover.go).
 package epoch

@@ -61,6 +61,7 @@ type Member struct {
 	cfg     Config          // until the members change, its Members are the voters only
 	seats   consensus.Seats // by the configuration
 	list    List            // at the end of the journal
+	heard   List            // see HeardOf
 	changed bool            // see SetPeers
 	record  Record
 	last    consensus.Position // end of the journal
@@ -74,6 +75,7 @@ type Member struct {
 	held        bool   // the same
 	runs, lives bool
 	leave       bool // another member prepares the next epoch, and this one sees no majority
+	overtaken   bool // it still runs in an epoch that a takeover has ended
 	start       *Start
 	released    uint64 // in the epoch Begun
 
@@ -202,7 +204,7 @@ func (m *Member) Serves(memory uint64, hasState bool) bool {
 
 // Lives says whether the running replica sees a leader and a majority.
 func (m *Member) Lives(lives bool) {
-	if m.lives && !lives {
+	if lives = lives && !m.overtaken; m.lives && !lives {
 		m.Note() // an outage may follow
 	}
 	if m.lives = lives; lives {
@@ -256,7 +258,7 @@ func (m *Member) Leave() bool { return m.runs && m.leave }
 
 // Left says that consensus has stopped, and where the complete journal ends.
 func (m *Member) Left(last consensus.Position) {
-	m.runs, m.lives, m.leave, m.last = false, false, false, last
+	m.runs, m.lives, m.leave, m.overtaken, m.last = false, false, false, false, last
 	if m.standAt = m.tick + patience; m.order != nil {
 		m.standAt = m.tick
 	}
@@ -324,6 +326,9 @@ func (m *Member) Has(at consensus.Position) {
 
 // Step takes a message of another member.
 func (m *Member) Step(in Message) {
+	if !m.meetTakeOver(&in) {
+		return
+	}
 	if slices.Contains(m.cfg.NonVoters, in.From) {
 		m.answerNonVoter(in)
 		return

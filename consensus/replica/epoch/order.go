@@ -1,11 +1,15 @@
 package epoch
 
+import "exchange/consensus"
+
 // order is an operator's order to continue from this member. It is for one outage, and for the
 // members as the operator saw them.
 type order struct {
 	until int // tick
 	// seen has the members that answered when the order was given, and have answered ever since.
 	seen map[int]bool
+	// Of a takeover: the new voters, and the members whose journals are compared.
+	voters, survivors consensus.Seats
 }
 
 // Continue makes this member the one that the cluster continues from, on the order of an operator:
@@ -30,12 +34,13 @@ func (m *Member) checkOrder() {
 	}
 	own := m.Info()
 	ends := own.Lives || m.tick >= m.order.until && m.chosen == nil
+	ends = ends || m.takesOver() && m.chosen == nil && m.oldVotersAnswer()
 	for id, p := range m.peers {
 		if m.tick-p.at > fresh {
 			m.order.seen[id] = false
 			continue
 		}
-		ends = ends || p.Lives || !m.order.seen[id] && m.chosen == nil && p.ahead(&own)
+		ends = ends || p.Lives || !m.order.seen[id] && !m.order.survivors.Has(id) && m.chosen == nil && p.ahead(&own)
 	}
 	if ends {
 		m.order, m.ballot, m.chosen = nil, 0, nil

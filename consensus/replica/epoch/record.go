@@ -28,6 +28,8 @@ type Origin struct {
 	// History is when the cluster last continued from a state that may lack what clients have seen:
 	// an operator chose it, or it is a backup. It is a time of Member.Now. 0: it never did.
 	History uint64 `json:"history,omitempty"`
+	// TakeOver is the last one in this history or before it.
+	TakeOver TakeOver `json:"take_over,omitzero"`
 }
 
 // another tells whether both are known and of different clusters.
@@ -56,6 +58,9 @@ type Record struct {
 	// Ends, if not nil, is the base of the epoch Log. The journal still has entries of an earlier
 	// epoch behind it, which the host has to set aside.
 	Ends *consensus.Position `json:"ends,omitempty"`
+	// Yields: the journal is from before Begun.TakeOver, and the host has to set aside what it has
+	// behind the takeover's base.
+	Yields bool `json:"yields,omitempty"`
 	// Entered is the latest epoch in which this member has run, and Since when it last started to.
 	Entered uint64 `json:"entered"`
 	Since   uint64 `json:"since,omitempty"`

@@ -13,6 +13,9 @@ func (m *Member) Why() string {
 	if m.runs || m.Enough() {
 		return ""
 	}
+	if m.missedTakeOver() {
+		return fmt.Sprintf("replicas %v have taken over, and this replica waits for an answer from one of them", m.heard.Seats)
+	}
 	if why := m.whySeats(); why != "" {
 		return why
 	}

@@ -1,0 +1,100 @@
+package epoch
+
+import "exchange/consensus"
+
+// When a majority of the voters is lost, an operator may name other members as the voters:
+//
+//  1. Each member that is left gets the order (TakeOver), and leaves its epoch.
+//  2. All of them promise. The base is the end of the longest journal.
+//  3. A majority of the new voters accepts, and a new history begins.
+//
+// No old voter has to take part, so the old voters may still run. Therefore a takeover comes before
+// every other order of epochs: a member that hears of a later one leaves its epoch, even a living
+// one, and gives up its entries behind the base (consensus/model/takeover.pml).
+
+// TakeOver says how an operator last replaced the voters. The zero value: none ever did.
+type TakeOver struct {
+	// At is the Origin.History that it began, and Base the base of its first epoch.
+	At   uint64             `json:"at"`
+	Base consensus.Position `json:"base"`
+	// Voters count until the next change of members, under the List.Version List.
+	Voters consensus.Seats `json:"voters"`
+	List   uint64          `json:"list"`
+}
+
+// TakeOver orders that the voters continue from the longest journal of the survivors. The host has
+// called SetPeers. The order ends when an epoch begins, when the cluster is seen to live, when a
+// majority of the old voters answers, and after two minutes.
+func (m *Member) TakeOver(voters, survivors consensus.Seats) {
+	m.Continue()
+	m.order.voters, m.order.survivors, m.chosen = voters, survivors|voters, nil
+}
+
+// takesOver tells whether an order of TakeOver is in force.
+func (m *Member) takesOver() bool { return m.order != nil && m.order.voters != 0 }
+
+// oldVotersAnswer tells whether the voters could continue without a takeover.
+func (m *Member) oldVotersAnswer() bool {
+	return majorityOf(m.presentVoters(), idsOf(m.answering())) && !planted("a takeover beside a majority")
+}
+
+// longest returns the member whose journal goes furthest. An old copy is better than nothing.
+func longest(members map[int]Message) (furthest Info) {
+	for _, m := range members {
+		if i := m.Info; i.Last.Index > 0 && (i.Counts && !furthest.Counts || i.Counts == furthest.Counts && i.ahead(&furthest)) {
+			furthest = i
+		}
+	}
+	return furthest
+}
+
+// survived tells whether the promises are enough for the takeover.
+func (m *Member) survived(promises map[int]Message) bool {
+	return m.order.survivors&^idsOf(promises) == 0 && longest(promises).Last.Index > 0
+}
+
+// chooseTakeOver is choose for a takeover. No accepted value binds: if its epoch has begun
+// somewhere, this one is the later takeover.
+func (m *Member) chooseTakeOver(promises map[int]Message) *Epoch {
+	next, from := m.record.Begun, longest(promises)
+	next.Number, next.Base, next.History = next.Number+1, from.Last, m.nextHistory(promises)
+	next.TakeOver = TakeOver{At: next.History, Base: next.Base, Voters: m.order.voters, List: from.List + 1}
+	m.acceptors = [2]consensus.Seats{m.order.voters, m.order.voters}
+	return &next
+}
+
+// meetTakeOver learns of the sender's takeover, if that is a later one. It returns false if the
+// sender has missed this member's, so that nothing else in its message counts.
+func (m *Member) meetTakeOver(in *Message) bool {
+	own, theirs := m.record.Begun, in.Info.Begun
+	switch {
+	case own.Number == 0 || theirs.Number == 0 || theirs.another(own.Origin):
+	case theirs.TakeOver.At > own.TakeOver.At && !(m.lives && planted("a living cluster ignores a takeover")):
+		m.learn(theirs)
+		m.lives, m.overtaken = false, m.runs
+	case theirs.TakeOver.At < own.TakeOver.At:
+		if in.Kind != Tell {
+			m.send(Message{Kind: Tell, To: in.From})
+		}
+		return false
+	}
+	return true
+}
+
+// HeardOf says which list is the newest that any member has shown. That may be the first news of a
+// takeover.
+func (m *Member) HeardOf(l List) { m.heard = l }
+
+// missedTakeOver tells whether a takeover has ended this member's epoch, and the member has yet to
+// learn the next one.
+func (m *Member) missedTakeOver() bool {
+	begun := m.record.Begun
+	return m.heard.Holds(begun) && m.heard.TookOver > begun.TakeOver.At && !m.takesOver()
+}
+
+// Yielded says that the journal has no entries of the old voters behind the takeover's base.
+func (m *Member) Yielded() {
+	if m.record.Yields {
+		m.record.Yields, m.save = false, true
+	}
+}

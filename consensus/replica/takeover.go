@@ -1,0 +1,152 @@
+package replica
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"exchange/consensus"
+	"exchange/consensus/journal"
+	"exchange/consensus/replica/epoch"
+)
+
+// A takeover replaces voters that are lost (epoch/takeover.go). It needs no entry of the log: the
+// epoch names the new voters, and they replace those of every list from before. takeover_order.go
+// has the operator's side.
+
+// TookOver is when an operator last replaced the voters; zero: none ever did. It is known when
+// Config.Joined is called.
+func (r *Replica) TookOver() (at time.Time) {
+	e := r.runsIn()
+	if r.storage != nil {
+		e = r.storage.record().Begun
+	}
+	if e.TakeOver.At != 0 {
+		at = time.Unix(0, int64(e.TakeOver.At))
+	}
+	return at
+}
+
+// after returns the list with the voters of the epoch's takeover, unless the list is later.
+func (m Membership) after(e epoch.Epoch) Membership {
+	t := e.TakeOver
+	if m.TookOver >= t.At {
+		return m
+	}
+	m.Version, m.Promoted, m.Founded, m.TookOver, m.History, m.Epoch = t.List, 0, e.Founded, t.At, t.At, 0
+	m.Members = slices.Clone(m.Members)
+	for i := range m.Members {
+		m.Members[i].NonVoter, m.Members[i].Joining = !t.Voters.Has(m.Members[i].ID), false
+	}
+	return m
+}
+
+// withOwnAddresses returns a list that a takeover has made of some replica's configuration with the
+// addresses of this one's. A replica's own address may be a wildcard there.
+func (c *Config) withOwnAddresses(list Membership) Membership {
+	if list.TookOver == 0 || list.Index != 0 || c.Join != "" {
+		return list
+	}
+	list.Members = slices.Clone(list.Members)
+	for i, m := range list.Members {
+		if own, is := c.member(m.ID); is {
+			own.NonVoter = m.NonVoter
+			list.Members[i] = own
+		}
+	}
+	return list
+}
+
+// followTakeOver brings the member and the known list in line: either may get the news first. The
+// caller has the lock.
+func (s *storage) followTakeOver(m *epoch.Member) {
+	if known := s.r.Members(); m.Begun().TakeOver.At > known.TookOver {
+		s.r.hear(known.after(m.Begun()))
+	}
+	m.HeardOf(s.r.Members().ofEpoch())
+}
+
+// askForTakeOver comes before a start talks about epochs. Old voters that start together would
+// otherwise open the market before a member of the new site has called them.
+func (r *Replica) askForTakeOver() {
+	if list := r.Members(); list.Seats().Count() < len(list.Members) && !planted("a start does not ask for a takeover") {
+		r.exchangeLists()
+	}
+}
+
+// errOvertaken ends a replica whose application has executed what the takeover gave up.
+var errOvertaken = fmt.Errorf("other members have taken over, and what only the old voters had is set aside: %w", errAstray)
+
+// yield sets aside what the journal has behind the base of a takeover. A journal that no longer
+// leads to the base keeps its entries until it begins anew with the state of another replica.
+func (s *storage) yield(t epoch.TakeOver) (err error) {
+	r := s.r
+	switch {
+	case s.at.Index <= t.Base.Index:
+		s.with((*epoch.Member).Yielded)
+		return nil
+	case s.leadsTo(t.Base):
+		if err = s.cut(t.Base); err == nil {
+			s.tellEnd()
+			s.with((*epoch.Member).Yielded)
+		}
+	default:
+		from := t.Base
+		if first := s.journal.First(); first.Index > from.Index {
+			from = first
+		}
+		if err = s.setAsideFor(t, from, whyCut(t.Base)); err == nil && r.cfg.Keeper != nil {
+			err = r.cfg.Keeper.Cut(t.Base.Index)
+		}
+	}
+	if err == nil && r.intact && r.applied.Index > t.Base.Index {
+		return errOvertaken
+	}
+	return err
+}
+
+// noteTakeOver writes into a folder's note that it has what a takeover gave up.
+func (s *storage) noteTakeOver(a *journal.Aside, t epoch.TakeOver) error {
+	if t.At == 0 || !a.TookOver.IsZero() {
+		return nil
+	}
+	a.TookOver, a.First = time.Unix(0, int64(t.At)).UTC(), t.Base.Index+1
+	return journal.WriteAside(s.options.Disk, a)
+}
+
+// answerTakeOver takes the operator's order.
+func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
+	voters, err1 := strconv.ParseUint(q.Get("take_over"), 10, 16)
+	survivors, err2 := strconv.ParseUint(q.Get("survivors"), 10, 16)
+	seen, err3 := strconv.ParseUint(q.Get("after"), 10, 64)
+	if errors.Join(err1, err2, err3) != nil || voters == 0 {
+		return nil, fmt.Errorf("%w: take_over, survivors and after must be numbers", ErrRequest)
+	}
+	return bytes.NewReader(nil), r.asOperator(func(m *epoch.Member) error {
+		list := r.known.list.Load()
+		unknown := consensus.Seats(voters | survivors)
+		for _, member := range list.Members {
+			unknown &^= consensus.Seats(0).With(member.ID)
+		}
+		switch {
+		case m.Begun().TakeOver.At > seen:
+			return nil // the others were faster
+		case m.Info().Lives:
+			return errors.New("it sees a leader and a majority of the voters")
+		case unknown != 0:
+			return fmt.Errorf("its file lacks replica %v. Give all members the same list, and start it again", unknown)
+		}
+		// Members without a vote talk to each other only when they have stored their list.
+		r.known.changed.Store(true)
+		if err := r.storage.storeMembers(m, list); err != nil {
+			return err
+		}
+		m.TakeOver(consensus.Seats(voters), consensus.Seats(survivors))
+		return nil
+	})
+}
