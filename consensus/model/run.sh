@@ -172,5 +172,15 @@ breaks 'base>=released\|first^counted' "NOT_SETTLED, the same" -DNOT_SETTLED
 breaks 'base>=released' "NEW_DISK_COUNTS, what was released" -DNEW_DISK_COUNTS -DONE_DISK
 breaks 'counted^7' "happens: two have joined and two have left" -DSEEN
 
+model=takeover
+holds "takeovers beside old voters that run on"
+breaks 'top>=length' "NO_PROMISE, what a survivor had" -DNO_PROMISE
+for rule in LIVING_WINS BY_TIME; do
+	breaks 'knows\[' "$rule, one market" -D$rule
+done
+breaks 'entry\[' "NO_CUT, equal journals" -DNO_CUT
+breaks 'kept' "NO_ASIDE, what was lost is listed" -DNO_ASIDE
+breaks 'aside' "happens: the old site sets entries aside for a second history" -DSEEN
+
 [ "$failed" = 0 ] || { echo "model: failed" >&2; exit 1; }
 echo "model: all as it should be"

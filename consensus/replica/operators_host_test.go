@@ -71,6 +71,8 @@ type host struct {
 	earlier bool
 	// stray: the operator has done something after which it may run in a cluster of its own.
 	stray bool
+	// fenced: no client reaches it, because another site has taken over.
+	fenced bool
 
 	process atomic.Pointer[process] // nil: none runs
 	ended   error                   // why the last one ended by itself

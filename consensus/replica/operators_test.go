@@ -182,7 +182,7 @@ func (o *operator) checkNumber(p *process, number int, order string) {
 // leader is the replica that takes orders; nil: there is none.
 func (o *operator) leader() (leader *process) {
 	for _, h := range o.hosts {
-		if p := h.process.Load(); lives(p) && p.ledger.leads && !h.stray && (leader == nil || p.replica.applied.Index > leader.replica.applied.Index) {
+		if p := h.process.Load(); lives(p) && p.ledger.leads && !h.stray && !h.fenced && (leader == nil || p.replica.applied.Index > leader.replica.applied.Index) {
 			leader = p
 		}
 	}

@@ -19,15 +19,11 @@ import (
 // epoch names the new voters, and they replace those of every list from before. takeover_order.go
 // has the operator's side.
 
-// TookOver is when an operator last replaced the voters; zero: none ever did. It is known when
-// Config.Joined is called.
+// TookOver is when an operator last replaced the voters; zero: none ever did. Only functions that
+// Do runs, and the application's methods, may call it.
 func (r *Replica) TookOver() (at time.Time) {
-	e := r.runsIn()
-	if r.storage != nil {
-		e = r.storage.record().Begun
-	}
-	if e.TakeOver.At != 0 {
-		at = time.Unix(0, int64(e.TakeOver.At))
+	if t := r.runsIn().TakeOver; t.At != 0 {
+		at = time.Unix(0, int64(t.At))
 	}
 	return at
 }

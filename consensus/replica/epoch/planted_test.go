@@ -32,6 +32,9 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	if plantedBug = "progress of absent members forgotten"; oldCopyIsKnownAfterALoneStart() {
 		t.Error("the progress of others is forgotten, and the test does not see it")
 	}
+	if plantedBug = "a takeover beside a majority"; orderEndsBesideAQuorum() {
+		t.Error("a takeover goes on beside a quorum, and the test does not see it")
+	}
 	plantedBug = "promise not synced"
 	if promiseIsStored() {
 		t.Error("a promise is not stored, and the test does not see it")

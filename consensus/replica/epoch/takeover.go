@@ -69,7 +69,7 @@ func (m *Member) meetTakeOver(in *Message) bool {
 	own, theirs := m.record.Begun, in.Info.Begun
 	switch {
 	case own.Number == 0 || theirs.Number == 0 || theirs.another(own.Origin):
-	case theirs.TakeOver.At > own.TakeOver.At && !(m.lives && planted("a living cluster ignores a takeover")):
+	case theirs.TakeOver.At > own.TakeOver.At && !m.ignoresTakeOver():
 		m.learn(theirs)
 		m.lives, m.overtaken = false, m.runs
 	case theirs.TakeOver.At < own.TakeOver.At:
@@ -89,7 +89,11 @@ func (m *Member) HeardOf(l List) { m.heard = l }
 // learn the next one.
 func (m *Member) missedTakeOver() bool {
 	begun := m.record.Begun
-	return m.heard.Holds(begun) && m.heard.TookOver > begun.TakeOver.At && !m.takesOver()
+	return m.heard.Holds(begun) && m.heard.TookOver > begun.TakeOver.At && !m.takesOver() && !m.ignoresTakeOver()
+}
+
+func (m *Member) ignoresTakeOver() bool {
+	return planted("a living cluster ignores a takeover") && m.lives
 }
 
 // Yielded says that the journal has no entries of the old voters behind the takeover's base.

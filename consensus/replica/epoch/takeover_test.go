@@ -1,0 +1,86 @@
+package epoch
+
+import (
+	"testing"
+
+	"exchange/consensus"
+)
+
+const oldVoters, newVoters consensus.Seats = 0b000111, 0b111000
+
+var firstEpoch = Epoch{Number: 1, Origin: Origin{Founded: 7}}
+
+func twoSites(id int, begun Epoch, last uint64) *Member {
+	all := []int{1, 2, 3, 4, 5, 6}
+	record := Record{Directory: 1, Begun: begun, Log: begun.Number, Entered: begun.Number}
+	m := New(Config{ID: id, Members: all, NonVoters: all[3:], Policy: Disk}, record, consensus.Position{Index: last})
+	m.SetPeers(all)
+	m.Now(1e9)
+	return m
+}
+
+// talk lets members exchange messages and entries for some ticks.
+func talk(ticks int, members ...*Member) {
+	for range ticks {
+		for _, m := range members {
+			if base, wants := m.Wants(); wants {
+				m.Stored(base)
+			}
+			m.Tick()
+			for _, out := range m.Messages() {
+				for _, to := range members {
+					if to.cfg.ID == out.To {
+						to.Step(out)
+					}
+				}
+			}
+		}
+	}
+}
+
+func takenOver() []*Member {
+	site := []*Member{twoSites(4, firstEpoch, 10), twoSites(5, firstEpoch, 12), twoSites(6, firstEpoch, 11)}
+	for _, m := range site {
+		m.TakeOver(newVoters, newVoters)
+	}
+	talk(50, site...)
+	return site
+}
+
+func TestATakeOverContinuesTheLongestJournal(t *testing.T) {
+	for _, m := range takenOver() {
+		if e := m.Begun(); e.Base.Index != 12 || e.History == 0 || e.TakeOver != (TakeOver{e.History, e.Base, newVoters, 1}) || m.Info().Seats != newVoters {
+			t.Errorf("replica %d is in %+v", m.cfg.ID, e)
+		}
+	}
+}
+
+// orderEndsBesideAQuorum: two old voters return before the last survivor has promised.
+func orderEndsBesideAQuorum() bool {
+	m := twoSites(4, firstEpoch, 10)
+	m.TakeOver(newVoters, newVoters)
+	talk(5, m, twoSites(1, firstEpoch, 10), twoSites(2, firstEpoch, 10))
+	return !m.Ordered()
+}
+
+func TestATakeOverEndsWhenAQuorumAnswers(t *testing.T) {
+	if !orderEndsBesideAQuorum() {
+		t.Error("the order is still in force")
+	}
+}
+
+// The old voters live, in a history that an operator began later by the clock.
+func TestATakeOverWinsAgainstALaterHistory(t *testing.T) {
+	later := Epoch{Number: 5, Base: consensus.Position{Index: 20}, Origin: Origin{Founded: 7, History: 9e9 + historyTag}}
+	site, old := takenOver(), twoSites(1, later, 30)
+	want := site[0].Begun()
+	old.Runs()
+	old.Lives(true)
+	talk(30, old, site[0])
+	if old.Lives(true); old.Begun() != want || !old.Leave() || old.Info().Lives || !old.Record().Yields || old.Info().Seats == oldVoters {
+		t.Errorf("the old voter has %+v", old.Record())
+	}
+	if site[0].Begun() != want || site[0].Astray() {
+		t.Errorf("the new voter has %+v", site[0].Record())
+	}
+}

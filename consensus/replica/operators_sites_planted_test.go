@@ -1,0 +1,27 @@
+//go:build planted
+
+package replica
+
+import (
+	"strings"
+	"testing"
+
+	"exchange/consensus/replica/epoch"
+)
+
+func TestPlantedFaultsOfTakeOversAreFound(t *testing.T) {
+	defer Plant("")
+	defer epoch.Plant("")
+	for _, bug := range []string{"a start does not ask for a takeover", "a living cluster ignores a takeover"} {
+		Plant(bug)
+		epoch.Plant(bug)
+		for seed := uint64(1); ; seed++ {
+			if o := operateSites(t, seed); o.finding != nil && strings.Contains(o.finding.Error(), "leads although") {
+				t.Logf("%s: seed %d", bug, seed)
+				break
+			} else if seed == 12 {
+				t.Fatalf("%s: not found", bug)
+			}
+		}
+	}
+}

@@ -1,0 +1,242 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"exchange/consensus"
+	"exchange/consensus/journal"
+)
+
+// The simulation of operators with two sites of three hosts. The site with the votes is cut off or
+// dies, and the other one takes over while its own hosts fail. Beside the checks of every seed:
+//
+//  1. The new history has every order that a survivor had.
+//  2. Once the sites reach each other, the old one acknowledges nothing more. It sets aside what only
+//     it had, and joins.
+//  3. A planned move loses nothing, and begins no history.
+
+var siteSeeds = flag.String("sites", "1-6", "seeds of TestOperatorsTakeOver, FIRST-LAST")
+
+func TestOperatorsTakeOver(t *testing.T) {
+	var first, last uint64
+	if _, err := fmt.Sscanf(*siteSeeds, "%d-%d", &first, &last); err != nil {
+		t.Fatalf("-sites %s: give FIRST-LAST", *siteSeeds)
+	}
+	done := map[string]int{}
+	for seed := first; seed <= last; seed++ {
+		o := operateSites(t, seed)
+		if o.finding != nil {
+			t.Errorf("seed %d: %v\n%s", seed, o.finding, strings.Join(o.log, "\n"))
+		}
+		for what, n := range o.done {
+			done[what] += n
+		}
+	}
+	t.Logf("%d seeds: %v", last-first+1, done)
+	for _, what := range []string{"takeover", "orders given up", "old site ran on", "old site started", "move"} {
+		if done[what] == 0 && last-first >= 5 {
+			t.Errorf("%q never happened: the simulation shows less than it should", what)
+		}
+	}
+}
+
+func operateSites(t *testing.T, seed uint64) *operator {
+	policy := []string{DurabilityDisk, DurabilityMemory, DurabilityOneDisk}[seed%3]
+	return operateBy(t, seed, 3, policy, func(o *operator) {
+		o.end(stopped, o.hosts...)
+		for id := 4; id <= 6; id++ {
+			m := o.newHost(id, fmt.Sprint(o.mark, id), policy).member()
+			m.NonVoter = true
+			o.members = append(o.members, m)
+		}
+		for _, h := range o.hosts {
+			h.members = o.members
+		}
+		o.bringBack()
+		active, standby := o.hosts[:3], o.hosts[3:]
+		for round := 0; round < 3 && o.finding == nil; round++ {
+			if o.settle(); o.random.IntN(3) == 0 {
+				o.moveSite(active, standby)
+			} else {
+				o.loseSite(active, standby)
+			}
+			active, standby = standby, active
+		}
+	})
+}
+
+func seatsOf(hosts []*host) (seats consensus.Seats) {
+	for _, h := range hosts {
+		seats = seats.With(h.id)
+	}
+	return seats
+}
+
+func (o *operator) moveSite(from, to []*host) {
+	o.note("-- the votes move to %v", ids(to))
+	for _, h := range to {
+		o.complete(PromoteMember, h.id)
+	}
+	for _, h := range from {
+		o.complete(DemoteMember, h.id)
+	}
+	o.bringBack()
+	o.done["move"]++
+}
+
+// takeOver is exchange recover --take-over --yes on a host.
+func (o *operator) takeOver(at *host, voters consensus.Seats, meanwhile func()) (err error) {
+	cfg := o.config(nil)
+	cfg.simulated.transport = link{o.site.network, at.process.Load()}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	done := make(chan error, 1)
+	go func() {
+		s, err := FindSurvivors(ctx, &cfg)
+		if err == nil {
+			_, err = s.TakeOver(ctx, &cfg, voters)
+		}
+		done <- err
+	}()
+	meanwhile()
+	o.run(time.Minute, func() bool { return len(done) > 0 })
+	err = <-done
+	o.note("recover --take-over %v at %d: %v", voters, at.id, err)
+	return err
+}
+
+func (o *operator) loseSite(old, standby []*host) {
+	o.note("-- the site %v is lost", ids(old))
+	if o.takeOver(standby[0], seatsOf(standby), func() {}) == nil {
+		o.find("a takeover is carried out while the cluster runs")
+	}
+	if o.random.IntN(2) == 0 { // so that it has less than the others
+		behind := pick(o.random, standby...)
+		o.cutOff(behind, true)
+		o.tradeMuch()
+		o.separate(old)
+		o.cutOff(behind, false)
+	}
+	o.separate(old)
+	for range 1 + o.random.IntN(3) {
+		o.tradeMuch()
+	}
+	var survived, had []string
+	for _, h := range o.hosts {
+		switch p := h.process.Load(); {
+		case p == nil:
+		case slices.Contains(standby, h) && len(p.ledger.orders) > len(survived):
+			survived = slices.Clone(p.ledger.orders)
+		case p == o.leader():
+			had = slices.Clone(p.ledger.orders)
+		}
+	}
+	oldLeader, runsOn := o.leader().host, o.random.IntN(2) == 0
+	if !runsOn {
+		o.end(pick(o.random, stopped, killed), old...)
+	}
+	for _, h := range old {
+		h.fenced = true
+	}
+	o.accepted[0] = listedLoss{unknown: true}
+	o.takeOverWithFaults(standby)
+	if o.finding != nil {
+		return
+	}
+	if orders := o.leader().ledger.orders; len(orders) < len(survived) || !slices.Equal(orders[:len(survived)], survived) {
+		o.find("the takeover lacks some of the %d orders that a survivor had", len(survived))
+	}
+	o.tradeMuch()
+	o.returnSite(old, runsOn)
+	if o.finding == nil && len(had) > len(survived) && !o.listsLost(oldLeader, had[len(had)-1]) {
+		o.find("replica %d has no folder of the takeover with order %s", oldLeader.id, had[len(had)-1])
+	}
+	if leader := o.leader(); o.finding == nil && leader.replica.Members().Seats() != seatsOf(standby) {
+		o.find("the voters are %v after the takeover", leader.replica.Members().Seats())
+	}
+}
+
+// takeOverWithFaults repeats the command until the site has a leader. A host may end during the
+// first one.
+func (o *operator) takeOverWithFaults(standby []*host) {
+	fault := func() {
+		if o.run(time.Duration(o.random.IntN(1200))*time.Millisecond, nil); o.random.IntN(2) == 0 {
+			o.end(pick(o.random, stopped, killed), standby[1+o.random.IntN(2)])
+		}
+	}
+	for try := 0; o.leader() == nil; try, fault = try+1, func() {} {
+		if try == 5 {
+			o.find("the site does not take over%s", o.describe())
+			return
+		}
+		o.start(standby...)
+		o.run(time.Second, nil)
+		if o.leader() == nil {
+			o.accepted[0] = listedLoss{unknown: true}
+			_ = o.takeOver(standby[0], seatsOf(standby), fault)
+		}
+		o.start(standby...)
+		o.run(4*time.Second, func() bool { return o.leader() != nil })
+	}
+	o.done["takeover"]++
+}
+
+// returnSite ends the separation. Replicas that start afterwards may never lead.
+func (o *operator) returnSite(old []*host, runsOn bool) {
+	o.separate(nil)
+	if runsOn {
+		o.done["old site ran on"]++
+		o.run(time.Second, nil)
+	} else {
+		o.done["old site started"]++
+		o.start(old...)
+	}
+	o.run(3*time.Second, func() bool {
+		for _, h := range old {
+			if p := h.process.Load(); lives(p) && p.ledger.leads {
+				o.find("replica %d leads although it reaches the new site", h.id)
+			}
+		}
+		return o.finding != nil
+	})
+	for _, h := range old {
+		if h.fenced = false; h.ended != nil && !errors.Is(h.ended, errAstray) {
+			o.find("replica %d has ended: %v", h.id, h.ended)
+		}
+	}
+	o.bringBack()
+}
+
+// listsLost tells whether a folder that the host has set aside for a takeover has the order.
+func (o *operator) listsLost(h *host, order string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	has := map[string]bool{}
+	for dir := range o.folders {
+		if a, err := journal.ReadAside(h.disk, dir); err == nil && !a.TookOver.IsZero() {
+			ordersIn(h.disk, dir, has)
+		}
+	}
+	return has[order]
+}
+
+// separate puts hosts behind a link that is cut; nil: there is none.
+func (o *operator) separate(hosts []*host) {
+	o.rewired(func() {
+		clear(o.cuts)
+		for _, a := range hosts {
+			for _, b := range o.hosts {
+				if !slices.Contains(hosts, b) {
+					o.cuts[[2]*host{a, b}], o.cuts[[2]*host{b, a}] = packetsCut, packetsCut
+				}
+			}
+		}
+	})
+}
