@@ -39,7 +39,8 @@
 // longer one arrives. So a write may take any time, and fails only when none of it arrives. An
 // acknowledgement by the peer's TCP stack is no sign of life, because a stopped process has those
 // too. Poll and PollAsync both check the time, and count only the time between their calls: a loop
-// that stood still asks its peer again before it gives it up.
+// that stood still asks its peer again before it gives it up. A peer that is 5 ms or more
+// away gets a second longer, and eight round trips.
 //
 // A new connection of a pair ends the older one under the same lock, before it is ready. So what
 // was posted before a Reset cannot take effect after it.

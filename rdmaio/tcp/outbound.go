@@ -20,6 +20,7 @@ type link struct {
 	serial                   uint64
 	stream                   stream
 	incarnation, size, epoch uint64
+	allowance                time.Duration // see lossAllowance
 }
 
 // soonTries bounds how often a peer whose end is not there yet is asked again without back-off. It
@@ -101,7 +102,7 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 	}
 	p.update(q.peer, a.incarnation, func(of *peer) { of.at = conn.RemoteAddr().String() })
 	_ = conn.SetDeadline(time.Time{})
-	l = &link{pair: q, incarnation: a.incarnation, size: a.size, epoch: a.epoch}
+	l = &link{pair: q, incarnation: a.incarnation, size: a.size, epoch: a.epoch, allowance: lossAllowance(roundTrip(conn))}
 	if secure != nil {
 		l.stream = newPump(secure)
 	} else if l.stream, err = newSocket(conn.(*net.TCPConn)); err != nil {
@@ -109,6 +110,21 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 	}
 	return l, false, nil
 }
+
+// lossAllowance is for how much longer than Config.Unreachable a peer may be silent. A link to
+// another site loses packets now and then, and TCP takes that long for three repetitions.
+func lossAllowance(roundTrip time.Duration) time.Duration {
+	if roundTrip < farFrom {
+		return 0
+	}
+	return min(time.Second+8*roundTrip, mostAllowance)
+}
+
+const (
+	// farFrom is a round trip that no network within one site has.
+	farFrom       = 5 * time.Millisecond
+	mostAllowance = 5 * time.Second
+)
 
 // addressOf is where the peer's present incarnation was met, or else where it should be.
 func (p *Provider) addressOf(peer id) string {

@@ -37,9 +37,10 @@ type queuePair struct {
 	sent    int    // bytes of out that it has taken
 	in      []byte // came and not taken apart yet
 
-	silent   int64 // ns that we have looked in vain for a sign of life: see watch
-	lookedAt int64
-	pinged   bool // and nothing has come since
+	silent    int64 // ns that we have looked in vain for a sign of life: see watch
+	lookedAt  int64
+	pinged    bool  // and nothing has come since
+	allowance int64 // ns: see lossAllowance
 }
 
 // pending is a request that was posted. An inline write's bytes are its own.
@@ -328,6 +329,7 @@ func (q *queuePair) abandon(first rdmaio.Status) {
 // linked makes the pair ready on a new connection.
 func (q *queuePair) linked(l *link) {
 	q.stream, q.incarnation, q.remoteSize, q.epoch = l.stream, l.incarnation, l.size, l.epoch
+	q.allowance = int64(l.allowance)
 	q.posted, q.encoded, q.cut, q.done, q.retired, q.reading, q.filled = 0, 0, 0, 0, 0, 0, 0
 	q.out, q.sent, q.in = q.out[:0], 0, q.in[:0]
 	q.heardFrom()
@@ -377,7 +379,7 @@ func (q *queuePair) watch(now int64) {
 	limit := int64(q.owner.cfg.Unreachable)
 	q.silent += min(now-q.lookedAt, limit/looksPerLimit)
 	q.lookedAt = now
-	if q.silent > limit && (q.outstanding() || q.pinged) {
+	if q.silent > limit+q.allowance && (q.outstanding() || q.pinged) {
 		q.broken(errSilent)
 	}
 }

@@ -1,0 +1,11 @@
+//go:build !linux
+
+package tcp
+
+import (
+	"net"
+	"time"
+)
+
+// roundTrip is not known on this system.
+func roundTrip(net.Conn) time.Duration { return 0 }

@@ -1,0 +1,15 @@
+package tcp
+
+import (
+	"testing"
+	"time"
+)
+
+func TestAFarPeerMayBeSilentForLonger(t *testing.T) {
+	const ms = time.Millisecond
+	for trip, want := range map[time.Duration]time.Duration{0: 0, ms: 0, 10 * ms: 1080 * ms, 100 * ms: 1800 * ms, time.Hour: 5 * time.Second} {
+		if got := lossAllowance(trip); got != want {
+			t.Errorf("with a round trip of %v: %v more, want %v", trip, got, want)
+		}
+	}
+}
