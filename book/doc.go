@@ -56,6 +56,7 @@
 //	trade_cancel.go                  cancels and corrections of trades
 //	last_price.go, reprint.go        what those do to prices and stops; to an auction's print
 //	dropcopy.go, dropcopy_status.go  drop copies; their status requests
+//	takeover.go                      new ids and sequence numbers after the loss of a site
 //	reset.go                         passes reports, receipts and resets to delivery and blotters
 //	trade_log.go, trade_capture.go   the day's log of trades; the commands of trade capture
 //

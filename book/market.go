@@ -80,6 +80,7 @@ type counters struct {
 	match, order, ref, volume uint64
 	stream                    uint64 // rolling hash
 	resting                   uint64
+	skipped                   uint64 // order ids that takeovers have left out
 }
 
 // Instrument is what is listed: Symbol, Tick in 1/10,000, Lot in shares, and ITCH's trading State.
@@ -260,7 +261,7 @@ func (m *Market) answer(kind CommandKind) {
 		m.recall()
 	case Tick:
 		if m.cmd.Code == NewHistory {
-			m.delivery.offerAll(m.rules, m.counters.index, m.NumSessions())
+			beginHistory(m)
 		}
 		if m.cmd.Code == holdsCalls && m.rules.bounded() {
 			m.outage.heldUntil = m.cmd.Expire
@@ -308,7 +309,7 @@ func (m *Market) Time() int64 { return m.counters.time }
 
 // Orders, Trades, Volume count orders accepted, trades and lots traded; Resting is how many orders
 // are open.
-func (m *Market) Orders() uint64 { return m.counters.order }
+func (m *Market) Orders() uint64 { return m.counters.order - m.counters.skipped }
 func (m *Market) Trades() uint64 { return m.counters.trades }
 func (m *Market) Volume() uint64 { return m.counters.volume }
 func (m *Market) Resting() int   { return int(m.counters.resting) }

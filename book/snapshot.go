@@ -34,8 +34,11 @@ func (rules rulesVersion) snapshotFormat() int {
 }
 
 func (m *Market) codeCounters(c *state.Codec) {
-	n, accepted := &m.counters, m.counters.order
+	n, accepted := &m.counters, m.Orders()
 	c.Values(&n.index, &n.feed, &n.order, &n.ref, &n.match, &accepted, &n.trades, &n.volume, &n.resting, &n.stream, &n.time, &m.phase)
+	if c.Reading {
+		n.skipped = n.order - accepted
+	}
 }
 
 // code writes or reads the sections.
@@ -127,7 +130,7 @@ func never() bool { return false }
 
 func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 	n := &m.counters
-	h := state.HashWords(state.Seed, n.index, n.feed, n.order, n.ref, n.match, n.order, n.trades, n.volume, n.resting, n.stream,
+	h := state.HashWords(state.Seed, n.index, n.feed, n.order, n.ref, n.match, m.Orders(), n.trades, n.volume, n.resting, n.stream,
 		uint64(n.time), uint64(m.phase))
 	if d := &m.day; m.rules >= DayBehaviour {
 		h = clientid.Hash(clientid.Hash(state.HashWords(h, uint64(m.rules), uint64(d.began)), d.session.raw()), d.streams.raw())

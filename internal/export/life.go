@@ -242,7 +242,7 @@ func (r *Records) dayOfOrder(ctx context.Context, order, last uint64) (uint64, e
 		_, err := r.reader.Replay(ctx, records.Span{First: day.First}, records.Visitor{
 			Progress: r.source.Progress,
 			Step: func(s *records.Step) error {
-				before = s.Market.Orders() < order
+				before = book.LastOrderID(s.Market) < order
 				return io.EOF
 			},
 		})

@@ -46,8 +46,18 @@ func (r *Replica) missingHistoryMark() []book.Command {
 		return nil // an older program has served this history, and may still be a member
 	}
 	at := uint64(history.UnixNano())
-	if marks := r.outbox.HistoryMarks(); len(marks) > 0 && marks[len(marks)-1].InSeq == at {
-		return nil
+	marked := uint64(0)
+	if marks := r.outbox.HistoryMarks(); len(marks) > 0 {
+		marked = marks[len(marks)-1].InSeq
 	}
-	return []book.Command{state.HistoryMark(at)}
+	switch tookOver := r.loop.TookOver(); {
+	case marked == at:
+		return nil
+	case tookOver.IsZero() || marked >= uint64(tookOver.UnixNano()):
+		return []book.Command{state.HistoryMark(at)}
+	case r.market.Behaviour() < book.IsolationBehaviour: // every program that knows takeovers has these rules
+		raise := book.Command{Kind: book.RaiseBehaviour, Code: book.IsolationBehaviour, ClientID: book.MakeClientID(r.outbox.FeedSession())}
+		return []book.Command{raise, book.AsTakeOver(state.HistoryMark(at))}
+	}
+	return []book.Command{book.AsTakeOver(state.HistoryMark(at))}
 }

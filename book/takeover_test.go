@@ -1,0 +1,69 @@
+package book
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+func takeOverAt(ns uint64) *Command {
+	return new(AsTakeOver(Command{Kind: Tick, Code: NewHistory, InSeq: ns}))
+}
+
+// tradeOnce lets an order of the OUCH session trade, and returns its events.
+func tradeOnce(m *Market, userRefNum uint32) []Event {
+	return m.Apply(&Command{Kind: Enter, Session: asideOUCH, Protocol: OUCH, Epoch: 1, InSeq: uint64(userRefNum),
+		ClientID: NumberID(userRefNum), Instrument: 1, Side: Sell, Price: 5, Qty: 1}, nil)
+}
+
+func TestATakeOverUsesNoIDAgain(t *testing.T) {
+	at := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+	orders, matches := map[uint64]bool{}, map[uint64]bool{}
+	// The lost site, two takeovers from the same state, and one whose clock is wrong.
+	for _, history := range []time.Time{{}, at, at.Add(time.Second), time.Unix(1, 0)} {
+		m := asideMarket(knownBehaviour)
+		if !history.IsZero() {
+			m.Apply(takeOverAt(uint64(history.UnixNano())), nil)
+			if events := tradeOnce(m, 3); !m.Halted() || events[0].Kind != Rejected {
+				t.Fatalf("%v: the market is not halted: %v", history, events)
+			}
+			m.Apply(&Command{Kind: TradingAction, Code: StateTrading}, nil)
+		}
+		for number := uint32(4); number < 9; number++ {
+			tradeOnce(m, number)
+			if orders[LastOrderID(m)] || matches[m.LastMatch()] || max(LastOrderID(m), m.LastMatch()) >= 1<<53 {
+				t.Errorf("%v: order %d or trade %d was used before, or is too high", history, LastOrderID(m), m.LastMatch())
+			}
+			orders[LastOrderID(m)], matches[m.LastMatch()] = true, true
+		}
+		loaded, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))
+		if err != nil || loaded.Hash() != m.Hash() {
+			t.Fatalf("%v: the snapshot has another state: %v", history, err)
+		}
+		if loaded.Orders() != 7 || loaded.Trades() != 5 {
+			t.Errorf("%v: %d orders and %d trades are counted, want 7 and 5", history, loaded.Orders(), loaded.Trades())
+		}
+	}
+}
+
+func TestATakeOverRefusesOldSequenceNumbers(t *testing.T) {
+	m := asideMarket(knownBehaviour)
+	m.Apply(takeOverAt(1), nil)
+	for _, logon := range []struct {
+		number uint64
+		answer byte
+	}{{3, MsgLogout}, {90_000, MsgLogout}, {1, MsgLogon}} {
+		events := m.Apply(&Command{Kind: Logon, Session: asideFIX, Protocol: FIX, InSeq: logon.number, Seconds: 30}, nil)
+		at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == SessionMessageSent })
+		if at < 0 || events[at].Code != logon.answer || logon.answer == MsgLogon && events[at].OutSeq != 1 {
+			t.Errorf("a Logon with the number %d gets %v", logon.number, events)
+		}
+	}
+}
+
+func TestATakeOverChangesNothingUnderOlderRules(t *testing.T) {
+	m := asideMarket(VenueBehaviour)
+	if m.Apply(takeOverAt(1), nil); m.Halted() || LastOrderID(m) != 2 {
+		t.Errorf("halted %v, last order %d", m.Halted(), LastOrderID(m))
+	}
+}
