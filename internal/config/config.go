@@ -77,6 +77,7 @@ type Config struct {
 type Member struct {
 	ID          int    `toml:"id"`
 	Voter       *bool  `toml:"voter,omitempty" comment:"false: the member serves clients and market data, but never leads and counts for no majority."`
+	Site        string `toml:"site,omitempty" comment:"The member's data centre. The leader shows what a takeover by each other site would lose."`
 	FIX         string `toml:"fix" comment:"FIX gateway, HOST:PORT. gateway.serve says when it takes connections."`
 	OUCH        string `toml:"ouch" comment:"OUCH gateway. Empty: none."`
 	FIXTLS      string `toml:"fix_tls" comment:"FIX gateway over TLS, on a port of its own. Empty: none; see gateway.tls_always."`

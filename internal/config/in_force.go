@@ -73,7 +73,7 @@ func (c *Config) FollowCluster() error {
 func (m *Member) addressFields(yield func(string, reflect.Value) bool) {
 	for field, value := range reflect.ValueOf(m).Elem().Fields() {
 		key, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
-		if value.Kind() == reflect.String && !yield(key, value) {
+		if value.Kind() == reflect.String && key != membership.SiteKey && !yield(key, value) {
 			return
 		}
 	}
@@ -81,7 +81,7 @@ func (m *Member) addressFields(yield func(string, reflect.Value) bool) {
 
 // Listed returns the member as package membership has it.
 func (m Member) Listed() membership.Member {
-	listed := membership.Member{ID: m.ID, Voter: m.Votes(), Addresses: map[string]string{}}
+	listed := membership.Member{ID: m.ID, Voter: m.Votes(), Site: m.Site, Addresses: map[string]string{}}
 	for key, value := range m.addressFields {
 		if value.String() != "" {
 			listed.Addresses[key] = value.String()
@@ -100,7 +100,7 @@ func Listed(members []Member) (all []membership.Member) {
 
 // MemberOf is the reverse of Member.Listed.
 func MemberOf(listed membership.Member) Member {
-	m := Member{ID: listed.ID}
+	m := Member{ID: listed.ID, Site: listed.Site}
 	for key, value := range m.addressFields {
 		value.SetString(listed.Addresses[key])
 	}

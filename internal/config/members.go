@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -54,6 +55,8 @@ func (c *Config) Addresses() (all []Address) {
 	return all
 }
 
+var siteName = regexp.MustCompile(`^[\w.-]{0,32}$`)
+
 const wrongID = "members: id %d: ids are 1..16, each once"
 
 func (k *checker) members() {
@@ -71,6 +74,9 @@ func (k *checker) memberList() {
 			k.wrong(key+".id", wrongID, m.ID)
 		}
 		seen[m.ID] = true
+		if !siteName.MatchString(m.Site) {
+			k.wrong(key+".site", "members: id %d: site = %q; write up to 32 letters, digits, dots, - and _", m.ID, m.Site)
+		}
 		if m.Mold != "" {
 			if _, err := MoldDestinations(m.Mold); err != nil {
 				k.wrong(key+".mold", "members: id %d: %v", m.ID, err)

@@ -47,8 +47,10 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 	if err != nil {
 		return p, err
 	}
-	if row := p.row(r.id); r.verb == "promote" && !row.Voter && row.Role == down {
-		return p, fmt.Errorf("member %d does not answer, and a vote for it would put the quorum at risk; start it first", r.id)
+	for _, row := range p.Members {
+		if (r.verb == "promote" && row.ID == r.id || r.voters.Has(row.ID)) && !row.Voter && row.Role == down {
+			return p, fmt.Errorf("member %d does not answer, and a vote for it would put the quorum at risk; start it first", row.ID)
+		}
 	}
 	for _, c := range changes {
 		p.Left = append(p.Left, describe(c))
@@ -120,7 +122,7 @@ func (h *Host) changes(r *Request, now List) ([]replica.Change, error) {
 	var to []replica.Member
 	for _, w := range wanted {
 		m, is := list.Member(w.ID)
-		if !is || len(changedKeys(memberOf(m), w)) > 0 {
+		if !is || len(changedKeys(memberOf(m), w)) > 0 || memberOf(m).Site != w.Site {
 			if err := h.Check(wanted, w); err != nil {
 				return nil, err
 			}
@@ -158,11 +160,11 @@ func (p *Progress) awaits(r *Request, c replica.Change) int {
 	if c.Kind == replica.PromoteMember && subject.Role == catchingUp {
 		return subject.ID
 	}
-	if r.verb != "apply" || !subject.Voter || subject.Role == down {
+	if r.verb != "apply" && r.voters == 0 || !subject.Voter || subject.Role == down {
 		return 0
 	}
 	for _, row := range p.Members {
-		if w, _ := Find(r.file.Members, row.ID); row.Joining && w.Voter {
+		if w, _ := Find(r.file.Members, row.ID); row.Joining && (w.Voter || r.voters.Has(row.ID)) {
 			return row.ID
 		}
 	}

@@ -4,6 +4,7 @@
 //	list.go      members, their addresses, and the differences between two lists
 //	program.go   what differs between the two programs
 //	request.go   the commands, and the list that each asks for
+//	voters.go    the list in which other members vote
 //	host.go      the leader makes the changes that lead to that list
 //	progress.go  the command repeats its request until all are made, also at a new leader
 //	join.go      a new host gets its settings from a member
@@ -32,6 +33,8 @@ type Member struct {
 	Voter bool `json:"voter"`
 	// Joining: the member has no vote yet, and the leader promotes it when it has caught up.
 	Joining bool `json:"joining,omitempty"`
+	// Site names its data centre; empty: none is named.
+	Site string `json:"site,omitempty"`
 	// Addresses has those that are set, by their keys in the configuration.
 	Addresses map[string]string `json:"addresses"`
 }
@@ -130,6 +133,8 @@ func Differences(file, inForce []Member) (all []string) {
 				text += fmt.Sprintf(" (%d addresses differ)", len(keys))
 			}
 			all = append(all, text)
+		case m.Site != written.Site:
+			all = append(all, fmt.Sprintf("member %d has the site %q, in the file %q", id, m.Site, written.Site))
 		case m.settled().Voter != written.Voter:
 			all = append(all, fmt.Sprintf("member %d has voter = %v, in the file %v", id, !written.Voter, written.Voter))
 		}

@@ -2,6 +2,7 @@ package membership
 
 import (
 	"encoding/json"
+	"maps"
 	"net"
 	"strings"
 
@@ -22,9 +23,15 @@ type Program struct {
 	Check func(all []Member, changed Member) error
 }
 
-// Replica returns a member as the replica host has it. All addresses are in its Details.
+// Replica returns a member as the replica host has it. Its Details have all addresses, and the
+// site.
 func (p *Program) Replica(m Member) replica.Member {
-	details, _ := json.Marshal(m.Addresses) // a map of texts has no errors, and its keys are sorted
+	all := m.Addresses
+	if m.Site != "" {
+		all = map[string]string{SiteKey: m.Site}
+		maps.Copy(all, m.Addresses)
+	}
+	details, _ := json.Marshal(all) // a map of texts has no errors, and its keys are sorted
 	return replica.Member{ID: m.ID, Replication: m.Addresses["replication"], State: p.State(m),
 		NonVoter: !m.Voter, Details: string(details)}
 }
@@ -48,7 +55,9 @@ func Of(members []replica.Member) (all []Member) {
 func memberOf(m replica.Member) Member {
 	addresses := map[string]string{}
 	_ = json.Unmarshal([]byte(m.Details), &addresses) // Replica has written them
-	return Member{ID: m.ID, Voter: !m.NonVoter, Joining: m.Joining, Addresses: addresses}
+	site := addresses[SiteKey]
+	delete(addresses, SiteKey)
+	return Member{ID: m.ID, Voter: !m.NonVoter, Joining: m.Joining, Site: site, Addresses: addresses}
 }
 
 // host is the name or the IP address of a member's host.

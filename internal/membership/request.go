@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"exchange/consensus"
 )
 
 // Verb is one command, like "admin member add".
@@ -35,6 +37,8 @@ func (f Flag) Key() string { return strings.ReplaceAll(f.Name, "-", "_") }
 const (
 	IDKey   = "id"
 	FileKey = "file"
+	// VotersKey has ids as ParseVoters reads them.
+	VotersKey = "voters"
 	// againKey marks a request that may have been carried out in part.
 	againKey = "again"
 	// votedKey says that the member had a vote when the command began. A move that a leader's
@@ -42,7 +46,11 @@ const (
 	votedKey = "voted"
 )
 
+// SiteKey is the key of a member's site in a configuration, and its flag.
+const SiteKey = "site"
+
 var (
+	siteFlag   = Flag{SiteKey, "the member's data centre; an empty value names none", false}
 	dryRunFlag = Flag{"dry-run", "show the steps, and change nothing", true}
 	waitFlag   = Flag{"wait", "how long to wait for a member that does not run yet or makes no progress, like 10m (default 5s for one that does not run)", false}
 	hostFlag   = Flag{"host", "the member's host, a name or an IP address", false}
@@ -56,7 +64,7 @@ var Verbs = []Verb{
 
 Start the new member with serve --id ID --join ADDRESS, before or after this command. It catches up without a vote, and the leader then promotes it. The command shows that. If the member does not run yet, the command ends, and the promotion follows by itself.`,
 		Examples: []string{"4 --host 10.0.0.4", "4 --host 10.0.0.4 --wait 10m", "6 --host 10.0.0.6 --voter=false"},
-		Flags:    []Flag{hostFlag, {"voter", "false: the member stays without a vote", false}, waitFlag, dryRunFlag},
+		Flags:    []Flag{hostFlag, siteFlag, {"voter", "false: the member stays without a vote", false}, waitFlag, dryRunFlag},
 	},
 	{
 		Name: "remove", Short: "Remove a member", Argument: IDKey,
@@ -78,9 +86,15 @@ Start the new member with serve --id ID --join ADDRESS, before or after this com
 		Name: "move", Short: "Give a member another host or other ports", Argument: IDKey, Addresses: true,
 		Long: `This replaces a host that is lost. A voter gives up its vote, and gets it back when it has caught up at the new address. A process at the old address ends by itself. After this command, start the member on its new host with serve --id ID --join ADDRESS.
 
-If only ports for clients change, the member keeps its vote, and opens them at its next start.`,
+If only its site or ports for clients change, the member keeps its vote, and opens the ports at its next start.`,
 		Examples: []string{"3 --host 10.0.0.7", "3 --host 10.0.0.7 --wait 10m"},
-		Flags:    []Flag{hostFlag, waitFlag, dryRunFlag},
+		Flags:    []Flag{hostFlag, siteFlag, waitFlag, dryRunFlag},
+	},
+	{
+		Name: "hand-over", Short: "Make other members the voters, as for a planned move to another site", Argument: VotersKey,
+		Long: `The named members get their votes, and then all others give theirs up and go on as members without a vote. Nothing is lost, ` +
+			`and no session ends. While both sites vote, orders may wait for the link between them. If the command is interrupted, run it again.`,
+		Examples: []string{"4,5,6 --dry-run", "4,5,6"}, Flags: []Flag{waitFlag, dryRunFlag},
 	},
 	{
 		Name: "list", Short: "List the members in force, and how far each one is",
@@ -123,7 +137,9 @@ type Request struct {
 	id                        int
 	host                      string
 	addresses                 map[string]string
+	site                      *string // nil: it stays
 	voter                     bool
+	voters                    consensus.Seats
 	file                      List // its Cluster is empty if the file names none
 	dryRun, yes, again, voted bool
 }
@@ -144,6 +160,8 @@ func (p *Program) ParseRequest(v *Verb, query url.Values) (r Request, err error)
 			if *flags[key], err = strconv.ParseBool(value); err != nil {
 				err = fmt.Errorf("%q; write true or false", value)
 			}
+		case key == SiteKey:
+			r.site = &value
 		case key == "host":
 			r.host = strings.Trim(value, "[]")
 			if _, _, withPort := net.SplitHostPort(value); withPort == nil || r.host == "" {
@@ -159,12 +177,14 @@ func (p *Program) ParseRequest(v *Verb, query url.Values) (r Request, err error)
 	switch v.Argument {
 	case FileKey:
 		r.file, err = p.ReadFile([]byte(query.Get(FileKey)))
+	case VotersKey:
+		r.voters, err = ParseVoters(query.Get(VotersKey))
 	case IDKey:
 		if r.id, err = strconv.Atoi(query.Get(IDKey)); err != nil || r.id < 1 || r.id > MaxID {
 			return r, fmt.Errorf("%q is no member's id; ids are 1 to %d", query.Get(IDKey), MaxID)
 		}
 	}
-	if v.Name == "move" && r.host == "" && len(r.addresses) == 0 {
+	if v.Name == "move" && r.host == "" && len(r.addresses) == 0 && r.site == nil {
 		err = errors.New("no new address is given; name the new host with --host")
 	}
 	return r, err
@@ -173,7 +193,7 @@ func (p *Program) ParseRequest(v *Verb, query url.Values) (r Request, err error)
 // Subject names what the request is about, for a record of actions.
 func (r *Request) Subject() string {
 	if r.id == 0 {
-		return ""
+		return r.voters.String()
 	}
 	return strconv.Itoa(r.id)
 }
@@ -189,6 +209,9 @@ func (p *Program) wanted(r *Request, now List) (all []Member, err error) {
 		}
 		return r.file.Members, nil
 	}
+	if r.voters != 0 {
+		return withVoters(now.Members, r.voters)
+	}
 	all = now.Members
 	old, exists := Find(all, r.id)
 	m := old.settled()
@@ -203,7 +226,7 @@ func (p *Program) wanted(r *Request, now List) (all []Member, err error) {
 	case !exists:
 		return nil, fmt.Errorf("there is no member %d; see admin member list", r.id)
 	case r.verb == "add":
-		if m.Addresses = p.movedAddresses(r, m); len(changedKeys(m, old)) > 0 || m.Voter != r.voter {
+		if m.Addresses = p.movedAddresses(r, m); len(changedKeys(m, old)) > 0 || m.Voter != r.voter || r.site != nil && *r.site != m.Site {
 			return nil, fmt.Errorf("member %d exists already, at %s; choose another id, or use admin member move, promote or demote",
 				r.id, p.State(old))
 		}
@@ -211,6 +234,9 @@ func (p *Program) wanted(r *Request, now List) (all []Member, err error) {
 		m.Addresses, m.Voter = p.movedAddresses(r, m), m.Voter || r.voted
 	default:
 		m.Voter = r.verb == "promote"
+	}
+	if r.site != nil {
+		m.Site = *r.site
 	}
 	return with(all, m), nil
 }

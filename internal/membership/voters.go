@@ -1,0 +1,37 @@
+package membership
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"exchange/consensus"
+)
+
+// ParseVoters reads the ids of members, like 4,5,6.
+func ParseVoters(text string) (voters consensus.Seats, _ error) {
+	for word := range strings.SplitSeq(text, ",") {
+		id, err := strconv.Atoi(strings.TrimSpace(word))
+		if err != nil || id < 1 || id > MaxID || voters.Has(id) {
+			return 0, fmt.Errorf("%q names no voters; write ids from 1 to %d, each once, like 4,5,6", text, MaxID)
+		}
+		voters = voters.With(id)
+	}
+	return voters, nil
+}
+
+// withVoters returns a copy of a list in which only these members vote.
+func withVoters(members []Member, voters consensus.Seats) ([]Member, error) {
+	members = slices.Clone(members)
+	for i := range members {
+		m := &members[i]
+		m.Voter, m.Joining = voters.Has(m.ID), false
+	}
+	for id := 1; id <= MaxID; id++ {
+		if _, is := Find(members, id); !is && voters.Has(id) {
+			return nil, fmt.Errorf("there is no member %d; see admin member list", id)
+		}
+	}
+	return members, nil
+}
