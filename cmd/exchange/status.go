@@ -113,6 +113,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	printIdentity(out, s)
 	printSettings(out, s)
 	printMembers(out, s)
+	printStandby(out, s)
 	printReference(out, s)
 	printUnbacked(out, s)
 	printDay(out, s)

@@ -12,6 +12,7 @@
 //	routes.go        paths and headers
 //	status.go        the answer to /v1/status
 //	status_parts.go  its sections
+//	standby.go       what a takeover by another site would lose
 //	build.go         which program runs
 //	answers.go       the answers by which replicas compare their states and confirm reads
 //	books.go         the books as text

@@ -115,6 +115,8 @@ type Status struct {
 	Phases    PhasesStatus    `json:"phases,omitzero"`
 	Members   *MemberStatus   `json:"members,omitempty"`
 	Unbacked  []Unbacked      `json:"unbacked,omitempty"`
+	// Standby has the other sites. Only the leader knows it.
+	Standby []Standby `json:"standby,omitempty"`
 
 	// StateEqualAt is the last command at which this replica and all that answered had the same
 	// state; StateDiffer lists the replicas that had another at the last comparison: an alarm.

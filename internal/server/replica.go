@@ -24,6 +24,7 @@ import (
 	"exchange/internal/server/peers"
 	"exchange/internal/server/ports"
 	"exchange/internal/server/publish"
+	"exchange/internal/server/standby"
 	"exchange/internal/state"
 	"exchange/internal/store/archive"
 	"exchange/internal/store/reports"
@@ -54,6 +55,7 @@ type Replica struct {
 	outbox      state.Outbox
 	// history is when the present history began; zero: it is the first. See records.ServedAs.
 	history    time.Time
+	standby    standby.Watch
 	leader     *leader.Leader
 	intake     takenRecords
 	serving    serving
@@ -113,6 +115,7 @@ type loop interface {
 	Fencing() string
 	Poisoned() (replica.Poison, bool)
 	History() time.Time
+	TookOver() time.Time
 }
 
 // choreTimes says when the loop last did what it does now and then, monotonic ns.

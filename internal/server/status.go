@@ -74,6 +74,9 @@ func (r *Replica) publishStatus(now int64) {
 		s.Unbacked = append(s.Unbacked, replicaapi.Unbacked{Currency: u.Currency,
 			Amount: book.Amount{}.Sub(u.Unfunded).String()})
 	}
+	if r.standby.Note(on.Applied.Index, now); kept.Current {
+		s.Standby = r.standby.Sites(r.cfg.Current(), r.cfg.ID, kept.Disks)
+	}
 	s.Reference = *r.file.status.Load()
 	s.Reference.Revision = m.ReferenceRevision()
 	for _, id := range n.Confirmed {

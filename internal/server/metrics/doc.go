@@ -5,6 +5,7 @@
 //	rest.go         signed REST requests
 //	values.go       gauges, counters and histograms
 //	cluster.go      roles, members and the comparison with them
+//	standby.go      what a takeover by another site would lose
 //	market.go       orders, trades, ports and limits
 //	feed.go         market data
 //	disk.go         the journal and the day history

@@ -138,6 +138,7 @@ func (r *Replica) figures() []metric {
 		return all
 	}
 	all = append(all, clusterMetrics(s)...)
+	all = append(all, standbyMetrics(s.Standby)...)
 	all = append(all, stateMetrics(r.Peers.States())...)
 	all = append(all, peerMetrics(r.Peers.Peers())...)
 	all = append(all, marketMetrics(s)...)

@@ -1,0 +1,24 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"exchange/internal/cluster"
+)
+
+// printStandby says what a takeover by each other site would lose.
+func printStandby(out io.Writer, s cluster.Survey) {
+	if s.Leader == 0 {
+		return
+	}
+	for _, site := range s.Status(s.Leader).Standby {
+		if site.Stored == 0 {
+			fmt.Fprintln(out, colours(out).red(fmt.Sprintf("site %s: none of the replicas %v has told the leader what it has", site.Site, site.Members)))
+			continue
+		}
+		fmt.Fprintf(out, "site %s: a takeover by the replicas %v would lose at most %d entries, of the last %d ms\n",
+			site.Site, site.Members, site.LagEntries, time.Duration(site.Lag+1e6-1).Milliseconds())
+	}
+}

@@ -1,0 +1,72 @@
+// Package standby works out what a takeover by another site would lose. The leader knows how far
+// each member's disk has the log, and a Watch knows when each entry was applied. The leader's
+// knowledge is a moment old, so a takeover loses no more than is shown.
+package standby
+
+import (
+	"slices"
+	"sort"
+
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+	"exchange/internal/replicaapi"
+)
+
+// mostSamples bounds a Watch. When it is reached, the older half gets half as exact.
+const mostSamples = 2048
+
+// Watch remembers when entries were applied. One goroutine uses it. The zero value is ready.
+type Watch struct{ samples []sample }
+
+// sample says that no entry behind index was applied at a time, monotonic ns.
+type sample struct {
+	index uint64
+	at    int64
+}
+
+// Note says which entry was the last one applied at a time.
+func (w *Watch) Note(applied uint64, now int64) {
+	if n := len(w.samples); n > 0 && w.samples[n-1].index >= applied {
+		w.samples = w.samples[:w.after(applied-min(applied, 1))]
+	}
+	if len(w.samples) == mostSamples {
+		for i := range mostSamples / 4 {
+			w.samples[i] = w.samples[2*i]
+		}
+		w.samples = slices.Delete(w.samples, mostSamples/4, mostSamples/2)
+	}
+	w.samples = append(w.samples, sample{applied, now})
+}
+
+// after returns the first sample that has an entry behind the index.
+func (w *Watch) after(index uint64) int {
+	return sort.Search(len(w.samples), func(i int) bool { return w.samples[i].index > index })
+}
+
+// Sites describes each site but that of the leader, as of the last Note.
+func (w *Watch) Sites(members []config.Member, leader int, disks []replica.Disk) (all []replicaapi.Standby) {
+	own := slices.IndexFunc(members, func(m config.Member) bool { return m.ID == leader })
+	if own < 0 || len(w.samples) == 0 {
+		return nil
+	}
+	for _, m := range members {
+		if m.Site == "" || m.Site == members[own].Site {
+			continue
+		}
+		at := slices.IndexFunc(all, func(s replicaapi.Standby) bool { return s.Site == m.Site })
+		if at < 0 {
+			at, all = len(all), append(all, replicaapi.Standby{Site: m.Site})
+		}
+		all[at].Members = append(all[at].Members, m.ID)
+		if i := slices.IndexFunc(disks, func(d replica.Disk) bool { return d.ID == m.ID }); i >= 0 {
+			all[at].Stored = max(all[at].Stored, disks[i].Stored)
+		}
+	}
+	last := w.samples[len(w.samples)-1]
+	for i := range all {
+		s := &all[i]
+		s.LagEntries = last.index - min(s.Stored, last.index)
+		s.Lag = last.at - w.samples[max(w.after(s.Stored)-1, 0)].at
+	}
+	return all
+}
