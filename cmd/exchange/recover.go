@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"text/tabwriter"
 
+	"exchange/consensus/replica"
 	"exchange/internal/cluster"
 
 	"github.com/spf13/cobra"
@@ -15,6 +17,7 @@ func recoverCommand() *cobra.Command {
 	var configFile, dir string
 	var from int
 	var aside setAsideFlags
+	var site takeOverFlags
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "recover", Short: "Show what each replica has on disk, and continue from one of them", Args: cobra.NoArgs,
@@ -28,9 +31,14 @@ effect if the cluster turns out to run, if a replica that was away returns with 
 
 A replica that has died twice at one entry runs without executing it, and this shows the command and whose it is. --set-aside
 takes that command out of the entry: its owner gets a reject, the other commands stay, and the market continues halted. It is
-refused if a replica may have answered for the entry.`,
+refused if a replica may have answered for the entry.
+
+After the loss of a site, --take-over shows what each survivor has. With --yes the named members become the voters of a new history
+from the longest journal, and the market continues halted. It is refused while a quorum of the old voters answers. When the old
+site returns, --lost writes the orders, trades and transfers that only it had.`,
 		Example: "  exchange recover -c replica-1.toml\n  exchange recover -c replica-1.toml --continue-from 2\n" +
-			"  exchange recover -c replica-1.toml --set-aside 81234",
+			"  exchange recover -c replica-1.toml --set-aside 81234\n  exchange recover -c replica-4.toml --take-over 4,5,6\n" +
+			"  exchange recover -c replica-4.toml --take-over 4,5,6 --yes\n  exchange recover -c replica-1.toml --lost /var/tmp/lost",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := aside.check(c); err != nil {
 				return err
@@ -41,6 +49,9 @@ refused if a replica may have answered for the entry.`,
 					return err
 				}
 				configFile = filepath.Join(found, "replica-1.toml")
+			}
+			if done, err := site.run(c, configFile, asJSON); done {
+				return err
 			}
 			cfg, err := cluster.Load(configFile)
 			if err != nil {
@@ -76,8 +87,9 @@ refused if a replica may have answered for the entry.`,
 	c.Flags().IntVar(&from, "continue-from", 0, "the replica whose state the cluster continues with; what only others have is lost")
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
 	aside.add(c)
+	site.add(c)
 	c.MarkFlagsMutuallyExclusive("dir", "config")
-	c.MarkFlagsMutuallyExclusive("continue-from", "set-aside")
+	c.MarkFlagsMutuallyExclusive("continue-from", "set-aside", "take-over", "lost")
 	return c
 }
 
@@ -87,28 +99,16 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) er
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "REPLICA\tRUNS\tEPOCH\tLAST ENTRY\tEND")
 	for _, m := range r.Members {
-		end := "complete"
-		switch {
-		case m.Poison != nil:
-			end = fmt.Sprintf("it does not execute entry %d", m.Poison.Entry)
-		case m.Epoch == 0:
-			end = "a backup, or a journal that was replaced"
-		case m.Stale:
-			end = "an old copy"
-		case !m.Unbroken:
-			end = "entries may be missing"
-		}
-		switch {
-		case m.Error != "":
-			fmt.Fprintf(w, "%d\t%s\t-\t-\t%s\n", m.ID, yes(m.Running), m.Error)
-		case !m.HasJournal():
-			fmt.Fprintf(w, "%d\t%s\t-\t-\tit has no state\n", m.ID, yes(m.Running))
-		default:
-			fmt.Fprintf(w, "%d\t%s\t%d\t%d\t%s\n", m.ID, yes(m.Running), m.Epoch, m.Last.Index, end)
-		}
+		fmt.Fprintf(w, "%d\t%s\n", m.ID, standingCells(m))
+	}
+	for _, m := range r.NonVoters {
+		fmt.Fprintf(w, "%d*\t%s\n", m.ID, standingCells(m))
 	}
 	if err := w.Flush(); err != nil {
 		return err
+	}
+	if len(r.NonVoters) > 0 {
+		fmt.Fprintln(out, "* a member without a vote. If most voters are lost for good, others can replace them: --take-over IDS")
 	}
 	switch {
 	case !r.Lives && printPoison(out, r):
@@ -124,10 +124,30 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) er
 		fmt.Fprintln(out, "the cluster runs: there is nothing to recover")
 	}
 	printCommandsSetAside(out, r)
-	for _, m := range r.Members {
+	for _, m := range slices.Concat(r.Members, r.NonVoters) {
 		printAside(out, fmt.Sprintf("SET ASIDE BY REPLICA %d, ON ITS HOST", m.ID), r.SetAside[m.ID])
 	}
 	return nil
+}
+
+// standingCells are the columns RUNS, EPOCH, LAST ENTRY and END.
+func standingCells(m replica.Standing) string {
+	end := "complete"
+	switch {
+	case m.Error != "":
+		return fmt.Sprintf("%s\t-\t-\t%s", yes(m.Running), m.Error)
+	case !m.HasJournal():
+		return fmt.Sprintf("%s\t-\t-\tit has no state", yes(m.Running))
+	case m.Poison != nil:
+		end = fmt.Sprintf("it does not execute entry %d", m.Poison.Entry)
+	case m.Epoch == 0:
+		end = "a backup, or a journal that was replaced"
+	case m.Stale:
+		end = "an old copy"
+	case !m.Unbroken:
+		end = "entries may be missing"
+	}
+	return fmt.Sprintf("%s\t%d\t%d\t%s", yes(m.Running), m.Epoch, m.Last.Index, end)
 }
 
 // printChoices says what each choice loses, and why the replicas wait.

@@ -29,6 +29,8 @@ type Recovery struct {
 	// a leader and a majority run: there is nothing to recover
 	Lives   bool               `json:"lives"`
 	Members []replica.Standing `json:"members"`
+	// NonVoters are the members without a vote. Only a takeover continues from them.
+	NonVoters []replica.Standing `json:"non_voters,omitempty"`
 	// Loss is what may be lost if the cluster continues from a member, by its id.
 	Loss map[int]Loss `json:"loss"`
 	// SetAside has the folders with entries and snapshots that a member gave up, by its id.
@@ -69,7 +71,28 @@ func SurveyDisks(ctx context.Context, cfg *config.Config) (*Recovery, error) {
 	if err != nil {
 		return nil, err
 	}
-	return surveyMembers(ctx, &on, cfg), nil
+	r := surveyMembers(ctx, &on, cfg)
+	if cfg.Seats().Count() < len(cfg.Current()) {
+		r.addNonVoters(ctx)
+	}
+	return r, nil
+}
+
+func (r *Recovery) addNonVoters(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, surveyPatience)
+	defer cancel()
+	all, _ := replica.FindSurvivors(ctx, r.on) // Load has reported an error
+	for _, m := range all.Standings {
+		if all.List.Seats().Has(m.ID) {
+			continue
+		}
+		if r.NonVoters = append(r.NonVoters, m); m.Error != "" {
+			continue
+		}
+		if aside, _ := replica.SetAsideBy(ctx, r.on, m.ID); len(aside) > 0 {
+			r.SetAside[m.ID] = aside
+		}
+	}
 }
 
 func surveyMembers(ctx context.Context, on *replica.Config, cfg *config.Config) *Recovery {
@@ -112,7 +135,7 @@ func (r *Recovery) ContinueFrom(ctx context.Context, from int) (*Recovery, error
 		return nil, errors.New("the cluster runs, and there is nothing to recover; see exchange status")
 	}
 	if m, is := r.cfg.Member(from); is && !r.cfg.Seats().Has(m.ID) {
-		return nil, fmt.Errorf("--continue-from %d: it has no vote; choose a voter, or restore a backup of its journal on the voters", from)
+		return nil, fmt.Errorf("--continue-from %d: it has no vote; choose a voter, or see --take-over", from)
 	}
 	for _, m := range r.Members {
 		switch {

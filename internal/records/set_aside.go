@@ -15,6 +15,9 @@ import (
 // Entries that the cluster has given up are no records. They are not deleted: their part goes into
 // a folder among those that the journal has set aside, where it can still be read.
 
+// AsidePrefix begins the names of those folders.
+const AsidePrefix = "records-"
+
 // cut makes the records end at an entry, or before.
 func (f *filing) cut(last uint64, why string) error {
 	parts, err := findParts(f.dir())
@@ -62,7 +65,7 @@ func (f *filing) aside(p *part, first uint64, why string, put func(dir string) e
 	if err := disk.MakeDir(parent); err != nil {
 		return err
 	}
-	folder, err := os.MkdirTemp(parent, fmt.Sprintf("records-%d-to-%d-", first, p.End.Index))
+	folder, err := os.MkdirTemp(parent, fmt.Sprintf("%s%d-to-%d-", AsidePrefix, first, p.End.Index))
 	if err == nil {
 		err = put(filepath.Join(folder, filepath.Base(p.dir)))
 	}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"exchange/internal/cluster"
+	"exchange/internal/config"
+)
+
+// The steps of docs/recovery.md, with one voter at the first site and two members at the second.
+func TestASecondSiteTakesOver(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, func(c *config.Config) {
+		c.Members[1], c.Members[2] = c.Members[1].WithoutVote(), c.Members[2].WithoutVote()
+		c.Members[0].Site, c.Members[1].Site, c.Members[2].Site = "east", "west", "west"
+	})
+	follow := func(leader int) {
+		t.Helper()
+		s.until("all follow, and the other site has everything", func() bool {
+			v := cluster.Look(s.addresses, false)
+			st := v.Status(v.Leader)
+			return v.Following() == 3 && st != nil && (v.Leader == 1) == (leader == 1) && len(st.Standby) == 1 && st.Standby[0].LagEntries == 0
+		})
+	}
+	takeOver := []string{"recover", "-c", s.file[2], "--take-over", "2,3"}
+	s.startAll()
+	follow(1)
+	s.buy(5)
+	follow(1)
+	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "site west: a takeover by the replicas [2 3] would lose at most")
+	expectOutput(t, 1, append(takeOver, "--yes"), "west")
+	refused(t, 2, []string{"recover", "-c", s.file[2], "--take-over", "2,2"}, "each once")
+	refused(t, 2, []string{"recover", "-c", s.file[2], "--yes"}, "belongs to --take-over")
+	refused(t, 1, []string{"recover", "-c", s.file[1], "--lost", t.TempDir()}, "knows of no takeover")
+
+	s.end(2, 3)
+	s.buy(3)
+	s.admin("", "deposit", "OUTSIDE2", "USD", "12.5", "--id", "wire-1")
+	if lag, _ := figure(s.scrape(1), "exchange_standby_lag_entries"); lag < 2 {
+		t.Errorf("the lag is %v entries", lag)
+	}
+	s.end(1)
+	s.start(2)
+	s.start(3)
+	s.until("the survivors show what they have", func() bool { _, _, status := run(t, "", takeOver...); return status == 0 })
+	expectOutput(t, 0, []string{"recover", "-c", s.file[2]}, "2*", "--take-over")
+	expectOutput(t, 0, takeOver, "the longest journal is that of replica", "nothing was changed")
+	expectOutput(t, 0, append(takeOver, "--yes"), "the replicas 2, 3 have taken over")
+	v := cluster.Look(s.addresses, false)
+	s.until("the market continues halted", func() bool {
+		v = cluster.Look(s.addresses, false)
+		return v.Leader != 0 && v.Status(v.Leader).Halted
+	})
+	if st := v.Status(v.Leader); st.Resting != 5 || st.Orders != 5 {
+		t.Errorf("%d orders rest and %d are counted, want 5", st.Resting, st.Orders)
+	}
+	expectOutput(t, 0, []string{"admin", "resume", "-c", s.file[2]})
+	if rejected := s.buy(2); rejected > 0 {
+		t.Errorf("%d orders are rejected", rejected)
+	}
+
+	s.start(1)
+	follow(2)
+	checkLost(t, s.file[1])
+	expectOutput(t, 0, []string{"admin", "member", "hand-over", "1", "-c", s.file[1]}, "promote member 1", "demote member 3")
+	follow(1)
+	if v := cluster.Look(s.addresses, false); !v.Agree || v.Status(1).Resting != 7 {
+		t.Errorf("agree: %v; %d orders rest, want 7", v.Agree, v.Status(1).Resting)
+	}
+	expectOutput(t, 0, []string{"admin", "member", "move", "3", "--site", "north", "-c", s.file[1]})
+	expectOutput(t, 0, []string{"admin", "member", "list", "--json", "-c", s.file[1]}, "north")
+}
+
+func checkLost(t *testing.T, file string) {
+	t.Helper()
+	command := []string{"recover", "-c", file, "--lost", t.TempDir()}
+	out, said, _ := run(t, "", append(command, "--json")...)
+	var answer struct {
+		Written []struct {
+			Folder                    string
+			Orders, Trades, Transfers int
+		}
+	}
+	if err := json.Unmarshal([]byte(out), &answer); err != nil || len(answer.Written) != 1 {
+		t.Fatalf("%v: %s%s", err, out, said)
+	}
+	lost := answer.Written[0]
+	transfers, _ := os.ReadFile(filepath.Join(lost.Folder, "transfers.csv"))
+	if lost.Orders != 3 || lost.Trades != 0 || lost.Transfers != 1 || !strings.Contains(string(transfers), ",wire-1,deposit,OUTSIDE2,USD,12.5") {
+		t.Errorf("%+v, with the transfers\n%s", lost, transfers)
+	}
+	expectOutput(t, 0, command, "was written before")
+}

@@ -1,0 +1,177 @@
+package export
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"exchange/book"
+	"exchange/consensus/journal"
+	"exchange/internal/export/table"
+	"exchange/internal/records"
+)
+
+// Lost describes the tables of what a replica had, and a takeover has given up.
+type Lost struct {
+	TookOver time.Time `json:"took_over"`
+	First    uint64    `json:"first_entry"`
+	Last     uint64    `json:"last_entry"`
+	// Folder has orders.csv, trades.csv and transfers.csv.
+	Folder string `json:"folder"`
+	// Orders counts the accepted ones. The table has every event of an order, also of older orders.
+	Orders    int64 `json:"orders"`
+	Trades    int64 `json:"trades"`
+	Transfers int64 `json:"transfers"`
+}
+
+// WriteLost writes a folder into dir for each takeover for which the journal has set entries aside.
+// It returns the new folders, and those that dir had already.
+func WriteLost(ctx context.Context, journalDir, dir string, limits *book.Limits) (written []Lost, had []string, err error) {
+	all, err := journal.ListAside(journalDir)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, a := range all {
+		if a.TookOver.IsZero() {
+			continue
+		}
+		l := Lost{TookOver: a.TookOver, First: a.First, Last: a.Last, Folder: filepath.Join(dir, a.TookOver.Format("20060102T150405.000Z"))}
+		if _, err := os.Stat(l.Folder); err == nil {
+			had = append(had, l.Folder)
+			continue
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return written, had, err
+		}
+		if err := l.write(ctx, placesOf(all[i:]), limits); err != nil {
+			return written, had, fmt.Errorf("list what %s has: %w", a.Folder, err)
+		}
+		written = append(written, l)
+	}
+	return written, had, nil
+}
+
+// placesOf returns the first folder, and the records that were set aside with it. They have the
+// entries that its journal had dropped.
+func placesOf(all []journal.Aside) []string {
+	places := []string{all[0].Folder}
+	for _, a := range all[1:] {
+		if !strings.HasPrefix(filepath.Base(a.Folder), records.AsidePrefix) {
+			break
+		}
+		places = append(places, a.Folder)
+	}
+	return places
+}
+
+// write makes the folder, which gets its name when it is complete.
+func (l *Lost) write(ctx context.Context, places []string, limits *book.Limits) error {
+	reader, err := records.Open(places, records.Options{Limits: limits})
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(l.Folder), 0o750); err != nil {
+		return err
+	}
+	unfinished, err := os.MkdirTemp(filepath.Dir(l.Folder), "unfinished-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(unfinished)
+	var files [3]*os.File
+	for i, name := range []string{"orders.csv", "trades.csv", "transfers.csv"} {
+		if files[i], err = os.Create(filepath.Join(unfinished, name)); err != nil {
+			return err
+		}
+		defer files[i].Close() // the writers sync
+	}
+	t := lostTables{Lost: l, step: step{selection: new(Selection)}}
+	var err1, err2 error
+	t.events, err = newRowWriter(table.CSV, files[0], eventColumns, table.Places{}, (*event).units)
+	t.trades, err1 = newRowWriter(table.CSV, files[1], tradeColumns, table.Places{}, (*trade).units)
+	t.transfers, err2 = newRowWriter(table.CSV, files[2], lostTransferColumns, table.Places{}, func(*lostTransfer) book.Decimals { return 0 })
+	if err = errors.Join(err, err1, err2); err != nil {
+		return err
+	}
+	result, err := reader.Replay(ctx, records.Span{First: l.First, Last: l.Last}, records.Visitor{
+		Loaded: func(m *book.Market) { t.step.parties, t.step.sessionsOfOrders = newParties(m), nil },
+		Before: func(s *records.Step) error { t.transferOf(s); return nil }, // a record may have begun
+		Step:   t.take,
+	})
+	if err == nil && len(result.Missing) > 0 {
+		err = &MissingError{Sentences(result.Missing)}
+	}
+	if err = errors.Join(err, t.events.close(), t.trades.close(), t.transfers.close()); err != nil {
+		return err
+	}
+	return os.Rename(unfinished, l.Folder)
+}
+
+// lostTables are the open tables of a Lost.
+type lostTables struct {
+	*Lost
+	step      step
+	parts     book.RecordReader
+	command   uint64 // the last one that parts has got
+	events    *rowWriter[event]
+	trades    *rowWriter[trade]
+	transfers *rowWriter[lostTransfer]
+}
+
+func (t *lostTables) take(s *records.Step) error {
+	t.step.enter(s)
+	err := t.step.events(new(event), nil, func(e *event) error {
+		if e.kind == accepted {
+			t.Orders++
+		}
+		return t.events.write(e)
+	})
+	if err == nil {
+		err = t.step.trades(new(trade), func(row *trade) error {
+			t.Trades++
+			return t.trades.write(row)
+		})
+	}
+	if transfer, done := t.transferOf(s); done && err == nil {
+		t.Transfers++
+		err = t.transfers.write(&lostTransfer{transfer, s.Market.Time()})
+	}
+	return err
+}
+
+// transferOf returns the transfer that a step has confirmed.
+func (t *lostTables) transferOf(s *records.Step) (transfer book.Transfer, done bool) {
+	if s.Command.Kind != book.RecordPart || s.Market.Index() == t.command {
+		return transfer, false
+	}
+	t.command = s.Market.Index()
+	record, _ := t.parts.Read(s.Command)
+	transfer, done = record.(book.Transfer)
+	for i := range s.Events {
+		done = done && s.Events[i].Kind != book.RecordRefused
+	}
+	return transfer, done
+}
+
+type lostTransfer struct {
+	book.Transfer
+	time int64
+}
+
+var lostTransferColumns = []column[lostTransfer]{
+	{"time", table.Time, func(t *lostTransfer) table.Value { return table.Number(t.time) }},
+	{"transfer_id", table.Text, func(t *lostTransfer) table.Value { return table.String(t.ID) }},
+	{"type", table.Name, func(t *lostTransfer) table.Value {
+		if t.Withdraw {
+			return table.String("withdrawal")
+		}
+		return table.String("deposit")
+	}},
+	{"participant", table.Name, func(t *lostTransfer) table.Value { return table.String(t.Participant) }},
+	{"currency", table.Name, func(t *lostTransfer) table.Value { return table.String(t.Currency) }},
+	{"amount", table.Text, func(t *lostTransfer) table.Value { return table.String(t.Amount) }},
+}
