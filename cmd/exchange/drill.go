@@ -61,6 +61,7 @@ func drillCommand() *cobra.Command {
 			}
 			fmt.Fprintf(c.OutOrStdout(), "%-18s %s\n", "bad-clients", drill.BadClientsShort)
 			fmt.Fprintf(c.OutOrStdout(), "%-18s %s\n", "week", week.Short)
+			fmt.Fprintf(c.OutOrStdout(), "%-18s %s (takes root)\n", "site-loss", drill.SiteLossShort)
 			return nil
 		},
 	})
@@ -68,7 +69,7 @@ func drillCommand() *cobra.Command {
 	for _, s := range drill.Scenarios {
 		c.AddCommand(scenarioCommand(s))
 	}
-	c.AddCommand(badClientsCommand(), weekCommand())
+	c.AddCommand(badClientsCommand(), weekCommand(), siteLossCommand())
 	return c
 }
 

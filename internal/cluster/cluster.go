@@ -70,6 +70,8 @@ type Options struct {
 	Hosts    []string
 	FeedHost string
 	Within   func(id int, start func() error) error
+	// Sites are those of the members with Hosts, by id from 1; nil: none is named.
+	Sites []string
 	// OwnAddresses gives each member a loopback address of its own, unless there are Hosts.
 	OwnAddresses bool
 	// Notice is told one line for each change a person would want to know of; may be nil.

@@ -68,6 +68,9 @@ func (c *Cluster) chooseHosts() {
 	for id := 1; id <= c.options.members(); id++ {
 		m := c.memberAt(c.options.Hosts[id-1], hostsBase, id)
 		m.Mold = config.MemberAt(c.options.FeedHost, hostsBase, id).Mold
+		if c.options.Sites != nil {
+			m.Site = c.options.Sites[id-1]
+		}
 		c.base.Members = append(c.base.Members, m)
 	}
 	c.places = c.base.Members

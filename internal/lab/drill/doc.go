@@ -52,5 +52,6 @@
 //
 //	bad*.go            what bad clients cost good ones; stolen.go leaves out a virtual host's pauses
 //	replay.go          plays an order-flow file through a cluster; replay_feed.go saves its feed
+//	sites*.go          a site is lost, and another one takes over
 //	week/              seven trading days
 package drill

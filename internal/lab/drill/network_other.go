@@ -4,6 +4,7 @@ package drill
 
 import (
 	"errors"
+	"time"
 
 	"exchange/internal/cluster"
 )
@@ -27,3 +28,10 @@ func (n *network) heal() error                      { return nil }
 func (n *network) lose(from, to, port int) error    { return errOnlyLinux }
 func (n *network) separate(some ...int) error       { return errOnlyLinux }
 func (n *network) cable(id int, state string) error { return errOnlyLinux }
+func (n *network) within(int, func() error) error   { return errOnlyLinux }
+
+type siteLink struct{}
+
+func (n *network) link([]int, time.Duration, float64) (*siteLink, error) { return nil, errOnlyLinux }
+func (l *siteLink) cut(bool)                                             {}
+func (l *siteLink) close()                                               {}
