@@ -103,6 +103,7 @@ var mayImport = map[string][]string{
 	"internal/play":              {"book", "internal/cli/spelling", "internal/cli/textfile", "internal/client", "internal/fixedpoint", "internal/lab/orderflow", "marketdata/itch", "ouch"},
 	"internal/demo/market":       {"book", "internal/cli/spelling", "internal/cli/textfile", "internal/client", "internal/cluster", "internal/config", "internal/fixedpoint", "internal/listing", "internal/logon", "internal/play", "internal/reference"},
 	"internal/demo/counterparty": {"internal/client", "internal/fixedpoint", "internal/play", "marketdata/client", "marketdata/depth", "ouch"},
+	"internal/server/standby":    {"consensus/replica", "internal/config", "internal/replicaapi"},
 	"internal/client":            {"fix", "ouch", "book"},
 	"internal/client/watch":      {"marketdata", "internal/cluster", "internal/cli/textfile"},
 	"internal/client/desk":       {"fix", "ouch", "book", "internal/client", "internal/cli/spelling", "internal/fixedpoint"},
