@@ -163,3 +163,10 @@ groups:
         annotations:
           summary: The clocks of replicas {{ $labels.replica }} and {{ $labels.peer }} differ by {{ $value | humanizeDuration }}.
           action: Synchronize both hosts (chrony, PTP). Orders are stamped with the leader's time.
+      - alert: ExchangeStandbyBehind
+        expr: max by (job, site) (exchange_standby_lag_seconds) > 5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A takeover by the site {{ $labels.site }} would lose the last {{ $value | humanizeDuration }} of trading.
+          action: "`exchange status` shows how many entries that is. Start the replicas of that site, or repair the link."

@@ -226,6 +226,13 @@ tests:
           - {labels: '{alertname="ExchangeLeaderChangesOften"}', value: 1}
           - {labels: '{alertname="ExchangeClockOff"}', value: 1}
           - {labels: '{alertname="ExchangeNotReady"}', value: 1}
+  - name: the second site is behind
+    interval: 1m
+    input_series:
+      - {series: 'exchange_standby_lag_seconds{job="exchange",instance="a",replica="1",site="west"}', values: '0.2x4 60+60x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ExchangeStandbyBehind"}) or vector(0)', eval_time: 4m, exp_samples: [{labels: '{}', value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ExchangeStandbyBehind",alertstate="firing"})', eval_time: 7m, exp_samples: [{labels: '{}', value: 1}]}
   - name: no snapshot for hours of trading
     interval: 1m
     input_series:
