@@ -40,9 +40,10 @@ func (s *storage) cut(at consensus.Position) error {
 	if at == s.at {
 		return nil
 	}
-	t := s.record().Begun.TakeOver
-	if t.Base != at {
-		t = epoch.TakeOver{}
+	var t epoch.TakeOver
+	// Any other cut at the takeover's base drops entries of the new history, which are not lost.
+	if r := s.record(); r.Begun.TakeOver.Base == at && (r.Yields || r.Ends != nil) {
+		t = r.Begun.TakeOver
 	}
 	if err := s.setAsideFor(t, at, whyCut(at)); err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 	"exchange/consensus/journal"
 )
 
-// An old voter wrote this file after it had learned of a takeover.
+// A new voter wrote this file after a takeover.
 func TestTheStoredEpochFileOfATakeOver(t *testing.T) {
 	f, err := readEpochFile(journal.SystemDisk(), "testdata/takeover")
 	if err != nil {
