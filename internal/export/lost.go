@@ -91,9 +91,9 @@ func (l *Lost) write(ctx context.Context, places []string, limits *book.Limits) 
 	}
 	t := lostTables{Lost: l, step: step{selection: new(Selection)}}
 	var err1, err2 error
-	t.events, err = newRowWriter(table.CSV, files[0], eventColumns, table.Places{}, (*event).units)
-	t.trades, err1 = newRowWriter(table.CSV, files[1], tradeColumns, table.Places{}, (*trade).units)
-	t.transfers, err2 = newRowWriter(table.CSV, files[2], lostTransferColumns, table.Places{}, func(*lostTransfer) book.Decimals { return 0 })
+	t.events, err = newRowWriter(table.CSV, files[0], eventColumns, (*event).units)
+	t.trades, err1 = newRowWriter(table.CSV, files[1], tradeColumns, (*trade).units)
+	t.transfers, err2 = newRowWriter(table.CSV, files[2], lostTransferColumns, func(*lostTransfer) book.Decimals { return 0 })
 	if err = errors.Join(err, err1, err2); err != nil {
 		return err
 	}
@@ -166,7 +166,10 @@ var lostTransferColumns = []column[lostTransfer]{
 	{"time", table.Time, func(t *lostTransfer) table.Value { return table.Number(t.time) }},
 	{"transfer_id", table.Text, func(t *lostTransfer) table.Value { return table.String(t.ID) }},
 	{"type", table.Name, func(t *lostTransfer) table.Value {
-		if t.Withdraw {
+		switch {
+		case t.To != "":
+			return table.String("transfer")
+		case t.Withdraw:
 			return table.String("withdrawal")
 		}
 		return table.String("deposit")
@@ -174,4 +177,5 @@ var lostTransferColumns = []column[lostTransfer]{
 	{"participant", table.Name, func(t *lostTransfer) table.Value { return table.String(t.Participant) }},
 	{"currency", table.Name, func(t *lostTransfer) table.Value { return table.String(t.Currency) }},
 	{"amount", table.Text, func(t *lostTransfer) table.Value { return table.String(t.Amount) }},
+	{"to", table.Name, func(t *lostTransfer) table.Value { return table.String(t.To) }},
 }
