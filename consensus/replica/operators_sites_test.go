@@ -18,8 +18,8 @@ import (
 // dies, and the other one takes over while its own hosts fail. Beside the checks of every seed:
 //
 //  1. The new history has every order that a survivor had.
-//  2. Once the sites reach each other, the old one acknowledges nothing more. It sets aside what only
-//     it had, and joins.
+//  2. Once the sites reach each other, the old one acknowledges nothing more. It sets aside what
+//     only it had, and joins.
 //  3. A planned move loses nothing, and begins no history.
 
 var siteSeeds = flag.String("sites", "1-6", "seeds of TestOperatorsTakeOver, FIRST-LAST")

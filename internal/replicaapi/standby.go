@@ -6,7 +6,7 @@ type Standby struct {
 	Members []int  `json:"members"`
 	// Stored is the last entry on a disk there. 0: no member there has told this leader.
 	Stored uint64 `json:"stored_index"`
-	// LagEntries counts the applied entries behind that one, and Lag is the age of the first of them.
+	// LagEntries counts the applied entries after that one, and Lag is the age of the first.
 	LagEntries uint64 `json:"lag_entries"`
 	Lag        int64  `json:"lag_ns"`
 }

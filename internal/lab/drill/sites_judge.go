@@ -28,8 +28,8 @@ type SiteLossReport struct {
 	Delay  int64     `json:"delay_ns"`
 	Loss   float64   `json:"packet_loss"`
 	Runs   []SiteRun `json:"runs"`
-	// Faults is empty if every loss was shown before and listed afterwards, no id was used twice, and
-	// the planned moves lost nothing.
+	// Faults is empty if every loss was shown before and listed afterwards, no id was used twice,
+	// and the planned moves lost nothing.
 	Faults []string `json:"faults"`
 }
 
@@ -37,13 +37,13 @@ type SiteLossReport struct {
 type SiteRun struct {
 	// Killed: the lost site's replicas ended. Otherwise they ran on until the link returned.
 	Killed bool `json:"killed"`
-	// UsualLag is what the leader showed while the link worked. ShownEntries and ShownLag are what it
-	// showed after its last acknowledgement.
+	// UsualLag is what the leader showed while the link worked. ShownEntries and ShownLag are what
+	// it showed after its last acknowledgement.
 	UsualLag     Distribution `json:"usual_lag_ns"`
 	ShownEntries uint64       `json:"shown_entries"`
 	ShownLag     int64        `json:"shown_lag_ns"`
-	// LostOrders has the ClOrdID of each acknowledged order that the takeover lost. OldestLost is how
-	// long before that the first of them was acknowledged.
+	// LostOrders has the ClOrdID of each acknowledged order that the takeover lost. OldestLost is
+	// how long before ShownLag the first of them was acknowledged.
 	LostOrders  []string `json:"lost_orders"`
 	LostEntries uint64   `json:"lost_entries"`
 	OldestLost  int64    `json:"oldest_lost_ns"`
@@ -53,8 +53,8 @@ type SiteRun struct {
 	ToFirstOrder int64 `json:"to_first_order_ns"`
 	ToStandby    int64 `json:"to_standby_ns"`
 	Move         int64 `json:"move_ns"`
-	// Moved counts the orders from the takeover to the end of the move, and LostInMove those of them
-	// that the journal lacks.
+	// Moved counts the orders from the takeover to the end of the move, and LostInMove those of
+	// them that the journal lacks.
 	Moved      int `json:"orders_around_move"`
 	LostInMove int `json:"lost_in_move"`
 }
