@@ -49,7 +49,7 @@
 //	state_source.go       the other one copies the state; state_rebuild.go does so from its journal
 //	state_entries.go      and keeps the entries that were decided meanwhile, for the receiver
 //	buffered_entries.go   entries that wait to be applied until the copy is made
-//	transfer_timeout.go   members that do not answer
+//	transfer_timeout.go   members that do not answer; request_timeout.go waits longer for far ones
 //
 // The journal:
 //

@@ -92,6 +92,6 @@ func (s *storage) positionOf(m Member, index uint64) (consensus.Position, bool) 
 	defer end()
 	client := s.r.cfg.httpClient(thereTimeout, 0)
 	defer client.CloseIdleConnections()
-	record, err := (&otherRecords{life: life, client: client, member: m, after: index - 1}).Next()
+	record, err := (&otherRecords{life: life, client: client, member: m, after: index - 1, one: true}).Next()
 	return record.After, err == nil && record.After.Index == index
 }

@@ -347,15 +347,23 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 	return bytes.NewReader(b), err
 }
 
+// connectedTimeout is how long a member that is known to run may take to answer. TCP needs 3 s to
+// repeat the first packet of a connection twice.
+const connectedTimeout = 4 * time.Second
+
 // MemberProgress asks all members how far they are. Any goroutine but the loop's may call it.
 func (r *Replica) MemberProgress() []MemberProgress {
-	list, client := r.Members(), r.cfg.httpClient(askTimeout, 0)
-	defer client.CloseIdleConnections()
+	list, connected := r.Members(), r.inStep()
 	all := make([]MemberProgress, len(list.Members))
 	var asking sync.WaitGroup
 	for i, m := range list.Members {
 		asking.Go(func() {
-			p := &all[i]
+			p, timeout := &all[i], askTimeout
+			if connected.Has(m.ID) {
+				timeout = connectedTimeout
+			}
+			client := r.cfg.httpClient(timeout, 0)
+			defer client.CloseIdleConnections()
 			if err := getJSON(context.Background(), client, m.State, "/v1/state/members?progress", p); err != nil || p.ID != m.ID {
 				*p = MemberProgress{Text: "does not answer"}
 			} else if !p.Reachable {

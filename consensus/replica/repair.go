@@ -194,6 +194,7 @@ type otherRecords struct {
 	client *http.Client
 	member Member
 	after  uint64
+	one    bool   // no further record is needed; an earlier program sends some MiB anyway
 	rest   []byte // of the last answer
 }
 
@@ -212,7 +213,11 @@ func (o *otherRecords) Next() (e journal.Record, err error) {
 }
 
 func (o *otherRecords) ask() error {
-	body, err := httpGet(o.life, o.client, o.member.State, fmt.Sprintf("%s%d&records=1", entriesRequest, o.after))
+	request := fmt.Sprintf("%s%d&records=1", entriesRequest, o.after)
+	if o.one {
+		request += "&one"
+	}
+	body, err := httpGet(o.life, o.client, o.member.State, request)
 	if err != nil {
 		return err
 	}

@@ -149,7 +149,7 @@ func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 	if index >= last.Index {
 		return bytes.NewReader(seal(out)), nil
 	}
-	answer, err := s.copyRecords(out, index, func(out []byte, e *journal.Record) []byte {
+	answer, err := s.copyRecords(out, index, tailPiece, func(out []byte, e *journal.Record) []byte {
 		out = e.After.AppendTo(out)
 		out = binary.LittleEndian.AppendUint32(out, uint32(len(e.Payload)))
 		return append(out, e.Payload...)
@@ -161,10 +161,11 @@ func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 }
 
 // records reads from the journal what another member needs to repair its own. This journal may be
-// damaged too, at other records.
-func (s *storage) records(after uint64) (io.WriterTo, error) {
+// damaged too, at other records. The answer ends with the record that reaches so many bytes.
+func (s *storage) records(after uint64, enough int) (io.WriterTo, error) {
 	if s.opened.Load() {
-		if answer, err := s.copyRecords([]byte(recordsMagic), after, appendRecord); !errors.As(err, new(*journal.Damage)) {
+		answer, err := s.copyRecords([]byte(recordsMagic), after, enough, appendRecord)
+		if !errors.As(err, new(*journal.Damage)) {
 			return answer, err
 		}
 	} else if planted("no records before the journal is open") {
@@ -176,13 +177,14 @@ func (s *storage) records(after uint64) (io.WriterTo, error) {
 			return false
 		}
 		out = appendRecord(out, &e)
-		return len(out) < tailPiece
+		return len(out)-len(recordsMagic) < enough
 	})
 	return bytes.NewReader(seal(out)), err
 }
 
-// copyRecords appends some MiB of records at most.
-func (s *storage) copyRecords(out []byte, after uint64, add func([]byte, *journal.Record) []byte) (io.WriterTo, error) {
+// copyRecords appends records until they have enough bytes.
+func (s *storage) copyRecords(out []byte, after uint64, enough int,
+	add func([]byte, *journal.Record) []byte) (io.WriterTo, error) {
 	records, err := s.journal.Read(after)
 	if errors.Is(err, journal.ErrPruned) {
 		return nil, ErrGone
@@ -191,7 +193,7 @@ func (s *storage) copyRecords(out []byte, after uint64, add func([]byte, *journa
 		return nil, err
 	}
 	defer records.Close()
-	for begun := len(out); len(out) < tailPiece; {
+	for begun := len(out); len(out)-begun < enough; {
 		e, err := records.Next()
 		if err == io.EOF || err != nil && len(out) > begun {
 			break

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/internal/distance"
 	"exchange/internal/names"
 )
 
@@ -405,7 +406,11 @@ func (c *Config) httpClient(whole, header time.Duration) *http.Client {
 	}
 	names.Recall(names.File(c.Dir, c.ID)) // for those who ask before the replica is open
 	transport := &http.Transport{ResponseHeaderTimeout: header, TLSClientConfig: c.StateTLS, DialContext: names.DialHTTP}
-	return &http.Client{Timeout: whole, Transport: withSecrets{transport, c, c.shownID()}}
+	client := &http.Client{Transport: withSecrets{transport, c, c.shownID()}}
+	if whole > 0 {
+		client.Transport = withTimeout{client.Transport, whole, distance.Allowance}
+	}
+	return client
 }
 
 func httpGet(ctx context.Context, client *http.Client, address, request string) (io.ReadCloser, error) {

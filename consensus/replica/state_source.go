@@ -117,7 +117,10 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 			return nil, fmt.Errorf("%w: after: the index of an entry is needed", ErrRequest)
 		}
 		if q.Has("records") && r.storage != nil {
-			return r.storage.records(after)
+			if q.Has("one") {
+				return r.storage.records(after, 1)
+			}
+			return r.storage.records(after, tailPiece)
 		}
 		answer, err := r.copyEntries(after, q.Get("chain"))
 		if r.known.changed.Load() && !q.Has("members") && !r.embedded { // last: a change may have come meanwhile

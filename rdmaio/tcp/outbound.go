@@ -2,7 +2,6 @@ package tcp
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"exchange/internal/distance"
 	"exchange/internal/names"
 )
 
@@ -20,7 +20,7 @@ type link struct {
 	serial                   uint64
 	stream                   stream
 	incarnation, size, epoch uint64
-	allowance                time.Duration // see lossAllowance
+	allowance                time.Duration // added to Config.Unreachable for a far peer
 }
 
 // soonTries bounds how often a peer whose end is not there yet is asked again without back-off. It
@@ -41,7 +41,7 @@ func (p *Provider) dial(q *queuePair, serial uint64) {
 			p.tell(news{kind: newsLinked, peer: q.peer, incarnation: l.incarnation, link: l})
 			return
 		}
-		if err != nil {
+		if err != nil && !p.closing.Load() {
 			p.notice(q.peer, err.Error())
 		}
 		if again && soon < soonTries {
@@ -102,7 +102,7 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 	}
 	p.update(q.peer, a.incarnation, func(of *peer) { of.at = conn.RemoteAddr().String() })
 	_ = conn.SetDeadline(time.Time{})
-	l = &link{pair: q, incarnation: a.incarnation, size: a.size, epoch: a.epoch, allowance: lossAllowance(roundTrip(conn))}
+	l = &link{pair: q, incarnation: a.incarnation, size: a.size, epoch: a.epoch, allowance: distance.Allowance(conn)}
 	if secure != nil {
 		l.stream = newPump(secure)
 	} else if l.stream, err = newSocket(conn.(*net.TCPConn)); err != nil {
@@ -110,21 +110,6 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 	}
 	return l, false, nil
 }
-
-// lossAllowance is for how much longer than Config.Unreachable a peer may be silent. A link to
-// another site loses packets now and then, and TCP takes that long for three repetitions.
-func lossAllowance(roundTrip time.Duration) time.Duration {
-	if roundTrip < farFrom {
-		return 0
-	}
-	return min(time.Second+8*roundTrip, mostAllowance)
-}
-
-const (
-	// farFrom is a round trip that no network within one site has.
-	farFrom       = 5 * time.Millisecond
-	mostAllowance = 5 * time.Second
-)
 
 // addressOf is where the peer's present incarnation was met, or else where it should be.
 func (p *Provider) addressOf(peer id) string {
@@ -138,7 +123,7 @@ func (p *Provider) reach(peer id, address string) (net.Conn, error) {
 	p.mu.Lock()
 	known := p.peers[peer].incarnation
 	p.mu.Unlock()
-	conn, err := names.Dial(context.Background(), &net.Dialer{Timeout: p.cfg.Unreachable}, address)
+	conn, err := names.Dial(p.dials, &net.Dialer{Timeout: p.cfg.Unreachable}, address)
 	if err != nil {
 		p.judgeRefusal(peer, known, err)
 	}

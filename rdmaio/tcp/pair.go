@@ -40,7 +40,7 @@ type queuePair struct {
 	silent    int64 // ns that we have looked in vain for a sign of life: see watch
 	lookedAt  int64
 	pinged    bool  // and nothing has come since
-	allowance int64 // ns: see lossAllowance
+	allowance int64 // link.allowance, ns
 }
 
 // pending is a request that was posted. An inline write's bytes are its own.

@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net"
@@ -43,6 +44,8 @@ type Provider struct {
 
 	closing    atomic.Bool
 	closed     chan struct{}
+	dials      context.Context // ends with Close, which then waits for no lost host
+	endDials   context.CancelFunc
 	background sync.WaitGroup
 }
 
@@ -63,6 +66,7 @@ func Open(cfg Config) (*Provider, error) {
 		return nil, fmt.Errorf("tcp: listen for the other replicas: %w; choose another address", err)
 	}
 	p := &Provider{cfg: cfg, started: time.Now(), listener: l, closed: make(chan struct{})}
+	p.dials, p.endDials = context.WithCancel(context.Background())
 	p.setup = contract.Setup{
 		Name: p.Name(), Local: cfg.Local, Peers: slices.Collect(maps.Keys(cfg.Peers)), MaxRegion: MaxRegion, Closed: p.closing.Load,
 	}
@@ -202,6 +206,7 @@ func (p *Provider) Close() error {
 	}
 	err := p.listener.Close()
 	close(p.closed)
+	p.endDials()
 	p.background.Wait()
 	for _, n := range p.queue { // what was connected while we closed, too
 		if n.link != nil {
