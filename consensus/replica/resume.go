@@ -55,7 +55,7 @@ func (r *Replica) resume() (err error) {
 		if err := r.enter(start); err != nil {
 			return err
 		}
-		if err := r.countStart(due); err != nil {
+		if err := r.countStart(due, start); err != nil {
 			return err
 		}
 		if r.unlisted(r.Members()) != nil {
@@ -135,9 +135,14 @@ func (s *storage) lose() {
 //
 // The count follows the clock. Config.Dir may have been replaced or set back, and a member that has
 // seen a later start may not answer now. That member would never admit a lower number.
-func (r *Replica) countStart(due startTime) error {
-	s := r.storage
-	if err := r.start.next(&r.cfg, 0, max(due.await()-1, r.seenBefore())); err != nil {
+func (r *Replica) countStart(due startTime, start epoch.Start) error {
+	s, seen := r.storage, uint64(0)
+	// A takeover does not wait for the lost site. All members begin its first epoch with new nodes,
+	// which have seen nobody.
+	if e := start.Epoch; !start.Voter || e.TakeOver.At == 0 || e.TakeOver.Base != e.Base {
+		seen = r.seenBefore()
+	}
+	if err := r.start.next(&r.cfg, 0, max(due.await()-1, seen)); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -299,10 +304,10 @@ func (r *Replica) leave() error {
 		return err
 	}
 	s.runs.Store(0)
-	r.leaving.Store(false)
 	r.status.Store(nil)
 	s.with(func(m *epoch.Member) {
 		m.Left(s.journal.Last())
+		r.leaving.Store(false) // under the lock: until Left, each step of the member sets it again
 		s.tellMembers(m)
 		s.tellPolicy(m)
 	})

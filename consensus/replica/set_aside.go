@@ -61,7 +61,7 @@ func (s *storage) cut(at consensus.Position) error {
 }
 
 func whyCut(at consensus.Position) string {
-	return fmt.Sprintf("the cluster continued behind entry %d without these entries", at.Index)
+	return fmt.Sprintf("the cluster continued after entry %d without these entries", at.Index)
 }
 
 // setAllAside is setAside for a journal that begins anew with the state of another replica. The

@@ -120,7 +120,7 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 		request := fmt.Sprintf("/v1/state/members?take_over=%d&survivors=%d&after=%d", voters, survivors, before)
 		body, err := httpGet(ctx, client, m.State, request)
 		if err != nil {
-			return Standing{}, fmt.Errorf("replica %d does not take the order: %w", m.ID, err)
+			return Standing{}, fmt.Errorf("replica %d refuses the takeover: %w", m.ID, err)
 		}
 		body.Close()
 	}
@@ -133,11 +133,12 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 			goesOn = goesOn || m.Ordered || m.TookOver > before || m.Error != ""
 		}
 		if !goesOn && ctx.Err() == nil {
-			return Standing{}, errors.New("the order has ended without effect: old voters have returned, or a member has stopped")
+			return Standing{}, errors.New("the takeover has ended without effect: old voters have returned, " +
+				"or a member has stopped. Run the command again without --yes")
 		}
 		select {
 		case <-ctx.Done():
-			return Standing{}, fmt.Errorf("the new voters have no leader yet, and the order lasts for two minutes: %w",
+			return Standing{}, fmt.Errorf("the new voters have no leader yet, and keep trying for two minutes in all: %w",
 				ctx.Err())
 		case <-time.After(takeOverLook):
 		}
