@@ -21,5 +21,6 @@ func (r *Replica) continueHistory(history time.Time) {
 	r.namePeriods()
 	if r.outbox.FeedBegun != nil {
 		r.outbox.FeedBegun()
+		r.feed.Await()
 	}
 }

@@ -54,8 +54,15 @@ func newComparison(cfg *config.Config, session string, store *feed.Store, log ze
 // start begins to compare, once this replica has a feed of its own.
 func (t *comparison) start() {
 	t.ticker.Start(compareEvery, func() {
+		var asking sync.WaitGroup
 		for _, m := range t.cfg.Others() {
-			t.compare(m)
+			asking.Go(func() { t.compare(m) })
+		}
+		asked := make(chan struct{})
+		go func() { asking.Wait(); close(asked) }()
+		select {
+		case <-asked:
+		case <-t.ticker.Stopping(): // the next session does not wait for a lost host
 		}
 	})
 }
@@ -69,8 +76,12 @@ func (t *comparison) compare(m config.Member) {
 		return
 	}
 	_, err := t.client.Get(t.cfg.Inner(m), fmt.Sprint(replicaapi.FeedHashPath, "?number=", last), compareTimeout, &theirs)
-	if err == nil && theirs.Number != 0 {
-		t.judge(m.ID, &theirs)
+	select {
+	case <-t.ticker.Stopping():
+	default:
+		if err == nil && theirs.Number != 0 {
+			t.judge(m.ID, &theirs)
+		}
 	}
 }
 

@@ -148,6 +148,14 @@ func (f *Feed) Begin(s Session) {
 	f.changes.Go(s.Earlier.Pack)
 }
 
+// Await returns when the session of the last Begin is the one that is served. A new history goes on
+// in the store of the session before, whose ports must not send any of its messages.
+func (f *Feed) Await() {
+	for range sessionsAtMost {
+		f.change()
+	}
+}
+
 // takeWaiting returns the oldest session that is not served yet.
 func (f *Feed) takeWaiting() (s Session, ok bool) {
 	f.queueing.Lock()

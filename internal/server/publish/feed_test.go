@@ -2,6 +2,7 @@ package publish
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -244,4 +245,18 @@ func openFeed(t testing.TB, cfg *config.Config) (*Feed, error) {
 		Config: cfg, Log: zerolog.Nop(), Ports: ports.New(cfg, zerolog.Nop()), Status: func() *replicaapi.Status { return nil },
 		UseArchive: func(*feed.Store) {}, Stopping: func() bool { return false }, Fail: func(err error) { t.Error(err) },
 	}, Session{Name: cfg.FeedSession, Store: feed.NewStore(cfg.Feed.MaxKeptBytes)})
+}
+
+// After a takeover the feed goes on in the same store, with other messages than the lost site sent.
+func TestANewHistoryIsNeverServedUnderTheOldName(t *testing.T) {
+	days := serveDays(t, time.Minute)
+	days.publish("O")
+	for day := 2; day < 20; day++ {
+		old := days.now()
+		days.Begin(Session{Name: dayID(day).String(), Store: days.store})
+		days.Await()
+		if _, err := old.listeners[0].Accept(); !errors.Is(err, net.ErrClosed) || days.now().id != dayID(day) {
+			t.Fatalf("session %s is served, and the port of the one before says %v", days.now().session, err)
+		}
+	}
 }
