@@ -125,16 +125,6 @@ func (b *base) load(limits book.Limits) (*book.Market, error) {
 	return book.RestoreMarket(limits, snapshot)
 }
 
-// history is when the history began in which the command with an index was decided.
-func (b *base) history(command uint64) (began time.Time) {
-	for _, h := range b.histories {
-		if h.Command <= command {
-			began = h.Began
-		}
-	}
-	return began
-}
-
 // timeOf converts a time of the market, in which 0 means none.
 func timeOf(ns int64) time.Time {
 	if ns == 0 {

@@ -63,6 +63,17 @@ type History struct {
 	Began   time.Time `json:"began"`
 }
 
+// HistoryAt returns when the history of a command began; zero: it is the first one. all is in the
+// order of the commands.
+func HistoryAt(all []History, command uint64) (began time.Time) {
+	for _, h := range all {
+		if h.Command <= command {
+			began = h.Began
+		}
+	}
+	return began
+}
+
 // part is a part on disk.
 type part struct {
 	note

@@ -261,7 +261,7 @@ func (p *replay) load(b *base) error {
 		return err
 	}
 	p.result.Market = m
-	p.step = Step{Market: m, History: b.history(m.Index())}
+	p.step = Step{Market: m, History: HistoryAt(b.histories, m.Index())}
 	if p.nameSession(); p.Loaded != nil {
 		p.Loaded(m)
 	}

@@ -26,6 +26,9 @@ type StateHash struct {
 	Schedule *schedule.Plan `json:"schedule,omitempty"`
 	// Secret is the replica's secret for proofs of logons; empty: an older program.
 	Secret string `json:"secret,omitempty"`
+	// History is when the history of the command began, ns since the Unix epoch. 0: it is the first
+	// one; nil: an older program.
+	History *int64 `json:"history_ns,omitempty"`
 }
 
 // FeedHash is the answer to /v1/feed/hash.

@@ -98,6 +98,13 @@ func (s *Monitor) followClocks() {
 	seats := s.cfg.Seats()
 	maps.DeleteFunc(s.ahead, func(id int, _ int64) bool { return !seats.Has(id) })
 	jumped := s.r.Clock.follow(own, seats.Has(s.cfg.ID), slices.Collect(maps.Values(s.ahead)), seats.Majority()) && s.r.Clock.agreed.Load()
+	known := len(s.ahead)
+	if seats.Has(s.cfg.ID) {
+		known++
+	}
+	if known < seats.Majority() {
+		return // the voters have changed, and are too far away or have not answered yet
+	}
 	if jumped && !s.jumped {
 		s.log.Error().Dur("ahead", time.Duration(own-s.r.Clock.ahead.Load())).
 			Msg("this host's clock differs from those of the other replicas; set it. Meanwhile this replica keeps the time without it")

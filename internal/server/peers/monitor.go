@@ -27,6 +27,9 @@ type Replica struct {
 	Tables book.Bounds
 	// MembersChanged reports whether the members are no longer those that founded the cluster.
 	MembersChanged func() bool
+	// HistoryAt returns when the history of a command began; zero: it is the first one. It may be
+	// nil if there is only one.
+	HistoryAt func(command uint64) time.Time
 	// UseSecret takes the key of the proofs of passwords.
 	UseSecret func(secret []byte)
 	// Fail ends the replica.
@@ -71,6 +74,8 @@ const (
 	// compareRetry is the pause between two questions.
 	compareTimeout = 200 * time.Millisecond
 	compareRetry   = 5 * time.Millisecond
+	// otherSiteTimeout is compareTimeout for a member that is some round trips behind.
+	otherSiteTimeout = 700 * time.Millisecond
 )
 
 // New returns a Monitor that has asked nobody yet.
@@ -104,11 +109,21 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 	}
 	answer := &replicaapi.StateHash{Cluster: s.cfg.Cluster, Index: command, Hash: replicaapi.HashText(hash),
 		Behaviour: int(book.KnownBehaviour()), Wall: HostTime(s.cfg).UnixNano(), Settings: s.shared(),
-		Tables: s.r.Tables, Secret: s.secret.get()}
+		Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command))}
 	if own := s.r.Plan; plan != "" && plan != own.Hash && !own.Silent {
 		answer.Schedule = &own.Plan
 	}
 	return answer, true
+}
+
+// historyAt is the History of a replicaapi.StateHash.
+func (s *Monitor) historyAt(command uint64) int64 {
+	if s.r.HistoryAt != nil {
+		if began := s.r.HistoryAt(command); !began.IsZero() {
+			return began.UnixNano()
+		}
+	}
+	return 0
 }
 
 // Learn takes all of another replica's answer but its hash. asked is when the question was sent.
@@ -129,9 +144,13 @@ func (s *Monitor) compare() {
 		return
 	}
 	command, hashes := own.Commands, map[int]string{s.cfg.ID: own.StateHash}
-	until := time.Now().Add(compareTimeout)
+	site := s.ownSite()
 	var asking sync.WaitGroup // at once: a member that stands still takes no time from the others
 	for _, m := range s.cfg.Others() {
+		until := time.Now().Add(compareTimeout)
+		if m.Site != site {
+			until = time.Now().Add(otherSiteTimeout)
+		}
 		asking.Go(func() {
 			h, ok := s.ask(m.ID, s.cfg.Inner(m), command, until)
 			if !ok {
@@ -151,6 +170,16 @@ func (s *Monitor) compare() {
 	}
 }
 
+// ownSite is this replica's site by the list in effect, which its file may lack.
+func (s *Monitor) ownSite() string {
+	for _, m := range s.cfg.Current() {
+		if m.ID == s.cfg.ID {
+			return m.Site
+		}
+	}
+	return ""
+}
+
 // ask returns a replica's hash after the command; a replica that has not applied it yet is asked
 // again until the time is over.
 func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (hash string, ok bool) {
@@ -160,6 +189,9 @@ func (s *Monitor) ask(id int, address string, command uint64, until time.Time) (
 		question := fmt.Sprintf("%s?index=%d&schedule=%s", replicaapi.HashPath, command, s.r.Plan.Hash)
 		status, err := s.client.Get(address, question, time.Until(until)+compareTimeout, &theirs)
 		if err == nil && theirs.Cluster == s.cfg.Cluster && theirs.Index == command {
+			if theirs.History != nil && *theirs.History != s.historyAt(command) {
+				return "", false // after a takeover, the old site has other commands until it yields
+			}
 			s.Learn(id, &theirs, asked)
 			return theirs.Hash, true
 		}

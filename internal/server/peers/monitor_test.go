@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"exchange/book"
 	"exchange/internal/config"
@@ -116,5 +117,40 @@ func TestRulesWaitForAReplicaThatDoesNotAnswer(t *testing.T) {
 	}
 	if s.compare(); s.KnownByAll() != 0 {
 		t.Errorf("version %d may come into effect", s.KnownByAll())
+	}
+}
+
+// Until the old site has yielded to a takeover, it has other commands under the same indexes.
+func TestStateOfAnotherHistoryIsNotCompared(t *testing.T) {
+	for history, want := range map[int64][]int{0: nil, 7: {2}} {
+		other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			fmt.Fprintf(w, `{"cluster":%q,"index":100,"hash":"b","history_ns":%d}`, config.Default().Cluster, history)
+		}))
+		defer other.Close()
+		cfg := config.Default()
+		cfg.ID, cfg.Members = 1, []config.Member{{ID: 1}, {ID: 2, Site: "far", HTTP: other.Listener.Addr().String()}}
+		s := monitorOf(&cfg, func(err error) { t.Error(err) })
+		s.r.HistoryAt = func(uint64) time.Time { return time.Unix(0, 7) }
+		s.compare()
+		if _, differ, _ := s.States(); !slices.Equal(differ, want) {
+			t.Errorf("with the history %d, %v differ", history, differ)
+		}
+	}
+}
+
+// After a move the voters are too far away to compare clocks with. That is no wrong clock.
+func TestUnknownClocksAreNoAlarm(t *testing.T) {
+	cfg := config.Default()
+	cfg.ID, cfg.Members = 1, []config.Member{config.Member{ID: 1}.WithoutVote(), {ID: 2}}
+	var log bytes.Buffer
+	s := monitorOf(&cfg, nil)
+	s.log, s.r.Clock = zerolog.New(&log), NewClock(&cfg)
+	s.r.Clock.agreed.Store(true)
+	if s.followClocks(); log.Len() > 0 {
+		t.Errorf("without a clock of a voter: %s", &log)
+	}
+	s.ahead[2] = clockAhead() + 10*clocksAgree
+	if s.followClocks(); !strings.Contains(log.String(), "clock differs") {
+		t.Errorf("with a voter's clock that is 10 s ahead: %s", &log)
 	}
 }
