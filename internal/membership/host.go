@@ -48,7 +48,9 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		return p, err
 	}
 	for _, row := range p.Members {
-		if (r.verb == "promote" && row.ID == r.id || r.voters.Has(row.ID)) && !row.Voter && row.Role == down {
+		// A hand-over that has begun waits for such a member instead.
+		gets := r.verb == "promote" && row.ID == r.id || r.voters.Has(row.ID) && !r.again
+		if gets && !row.Voter && row.Role == down {
 			return p, fmt.Errorf("member %d does not answer, and a vote for it would put the quorum at risk; start it first", row.ID)
 		}
 	}
@@ -136,6 +138,9 @@ func (h *Host) changes(r *Request, now List) ([]replica.Change, error) {
 		m, _ := Find(now.Members, c.Member.ID)
 		return c.Kind == replica.PromoteMember && m.Joining // the leader does that by itself
 	})
+	if r.voters != 0 {
+		all = leaderLast(all, h.Replica.Status().Leader)
+	}
 	if len(all) > 0 {
 		err = h.checkReachable(wanted)
 	}
@@ -157,7 +162,7 @@ func (h *Host) checkReachable(members []Member) error {
 // up its vote only when the request's new voters have theirs.
 func (p *Progress) awaits(r *Request, c replica.Change) int {
 	subject := p.row(c.Member.ID)
-	if c.Kind == replica.PromoteMember && subject.Role == catchingUp {
+	if c.Kind == replica.PromoteMember && (subject.Role == catchingUp || subject.Role == down && r.voters != 0) {
 		return subject.ID
 	}
 	if r.verb != "apply" && r.voters == 0 || !subject.Voter || subject.Role == down {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"exchange/consensus"
+	"exchange/consensus/replica"
 )
 
 // ParseVoters reads the ids of members, like 4,5,6.
@@ -34,4 +35,14 @@ func withVoters(members []Member, voters consensus.Seats) ([]Member, error) {
 		}
 	}
 	return members, nil
+}
+
+// leaderLast moves the change of the leader to the end. Its successor is then one of the new
+// voters, and the leader changes only once.
+func leaderLast(all []replica.Change, leader int) []replica.Change {
+	i := slices.IndexFunc(all, func(c replica.Change) bool { return c.Member.ID == leader })
+	if i < 0 {
+		return all
+	}
+	return slices.Concat(all[:i], all[i+1:], all[i:i+1])
 }

@@ -1,0 +1,32 @@
+package membership
+
+import (
+	"slices"
+	"testing"
+
+	"exchange/consensus/replica"
+)
+
+func TestAHandOverDemotesTheLeaderLast(t *testing.T) {
+	var all []replica.Change
+	for _, id := range []int{4, 1, 2, 3} {
+		all = append(all, replica.Change{Member: replica.Member{ID: id}})
+	}
+	for leader, want := range map[int][]int{1: {4, 2, 3, 1}, 3: {4, 1, 2, 3}, 5: {4, 1, 2, 3}} {
+		var got []int
+		for _, c := range leaderLast(all, leader) {
+			got = append(got, c.Member.ID)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("with the leader %d the members change in the order %v, want %v", leader, got, want)
+		}
+	}
+}
+
+func TestAHandOverThatHasBegunWaitsForASilentMember(t *testing.T) {
+	p := Progress{Members: []Row{{Member: Member{ID: 4}, Role: down}}}
+	promotion := replica.Change{Kind: replica.PromoteMember, Member: replica.Member{ID: 4}}
+	if awaited := p.awaits(&Request{verb: "hand-over", voters: 0b1000}, promotion); awaited != 4 {
+		t.Errorf("member %d is awaited, want 4", awaited)
+	}
+}
