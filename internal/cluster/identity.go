@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
@@ -20,14 +22,17 @@ var meant struct {
 	name, id string
 	// host is how a replica is asked whose status has no id; nil: it is not asked.
 	host *replica.Config
+	// voters are those of the newest list of members.
+	voters consensus.Seats
 }
 
 // Mean sets the cluster that is asked from now on. It is called before anything is asked.
-func Mean(name, id string) { meant.name, meant.id, meant.host = name, id, nil }
+func Mean(name, id string) { meant.name, meant.id, meant.host, meant.voters = name, id, nil, 0 }
 
 // MeanLoaded is Mean for a configuration that Load has returned.
 func MeanLoaded(cfg *config.Config) {
 	Mean(cfg.Cluster, cfg.ClusterID())
+	meant.voters = cfg.Seats()
 	if on, err := cfg.Host(); err == nil {
 		meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}
 	}
@@ -104,3 +109,16 @@ func (s *Survey) foreign() string {
 
 // otherCluster is the error for an address at which another cluster answers.
 type otherCluster struct{ error }
+
+// lookForLeader is Look for a command that needs only the leader. It asks the non-voters only if no
+// voter leads: they may be at a lost site, which is silent or still has a leader of its own.
+func lookForLeader(addresses map[int]string) Survey {
+	voters := maps.Clone(addresses)
+	maps.DeleteFunc(voters, func(id int, _ string) bool { return !meant.voters.Has(id) })
+	if len(voters) > 0 && len(voters) < len(addresses) {
+		if s := Look(voters, false); s.Leader != 0 {
+			return s
+		}
+	}
+	return Look(addresses, false)
+}

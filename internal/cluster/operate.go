@@ -76,7 +76,7 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 // leaderOf returns the address at which to ask; empty: there is none. A replica that was named
 // alone may be read although it does not lead. foreign is that of the survey.
 func leaderOf(addresses map[int]string, o *admin.Operation) (address, foreign string) {
-	s := Look(addresses, false)
+	s := lookForLeader(addresses)
 	for _, address := range addresses {
 		if len(addresses) == 1 && o.ReadOnly && s.foreign() == "" {
 			return address, ""

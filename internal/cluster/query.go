@@ -122,7 +122,7 @@ func Look(addresses map[int]string, full bool) Survey {
 	s.markNonVoters()
 	first := true
 	for id, st := range s.Answers() {
-		if st.Role == "leader" && st.Serving && (s.Leader == 0 || st.Epoch > s.Status(s.Leader).Epoch) {
+		if st.Role == "leader" && st.Serving && (s.Leader == 0 || leadsLater(st, s.Status(s.Leader))) {
 			s.Leader = id
 		}
 		if st.Role != "learner" && (first || st.Commands < s.CommonIndex) {
@@ -131,6 +131,11 @@ func Look(addresses map[int]string, full bool) Survey {
 	}
 	s.compare(addresses)
 	return s
+}
+
+// leadsLater compares two replicas that both say they lead. Terms begin anew in each history.
+func leadsLater(a, than *replicaapi.Status) bool {
+	return cmp.Or(cmp.Compare(a.ContinuedAt, than.ContinuedAt), cmp.Compare(a.Epoch, than.Epoch)) > 0
 }
 
 // markNonVoters also marks those that do not answer.
