@@ -22,13 +22,14 @@ func siteLossCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "site-loss", Short: drill.SiteLossShort, Args: cobra.NoArgs,
-		Long: `Starts three voters at one site and three members without a vote at another, each in a network of its own. The link between the
+		Long: `Starts three voters at one site and three non-voters at another, each in a network of its own. The link between the
 sites is slow, and loses packets. That takes root. While FIX clients trade, each run cuts the link, lets the second site take over,
 brings the first one back as the standby, and moves the votes back to it.
 
-It reports the time to the first order, and each acknowledged order that was lost. Exit status 3 if a loss is above the lag that the
+It reports the time to the first order, and each acknowledged order that was lost (all of them with --json). Exit status 3 if a loss is above the lag that the
 leader showed or is missing in recover --lost, if an id is used again, or if a planned move loses an order.`,
-		Example: "  exchange drill site-loss --runs 3\n  exchange drill site-loss --delay 10ms --loss 0 --rate 5000 --json",
+		Example: "  exchange drill site-loss --runs 3\n  exchange drill site-loss --delay 10ms --loss 0 --rate 5000 --json\n" +
+			"  exchange drill site-loss --runs 1 --orders 1000000",
 		RunE: func(c *cobra.Command, _ []string) error {
 			o.Loss = percent / 100
 			return runSiteLoss(c.OutOrStdout(), o, asJSON)
@@ -37,8 +38,9 @@ leader showed or is missing in recover --lost, if an id is used again, or if a p
 	f := c.Flags()
 	f.IntVar(&o.Runs, "runs", 20, "how often it is done")
 	f.IntVar(&o.Clients, "clients", 4, fmt.Sprintf("FIX clients, 1 to %d", cluster.SampleTraders))
-	f.IntVar(&o.Window, "window", 64, "requests that each client keeps under way")
+	f.IntVar(&o.Window, "window", 64, "requests that each client keeps in flight")
 	f.IntVar(&o.Rate, "rate", 500, "requests per second of each client at most; 0: as fast as the answers come")
+	f.IntVar(&o.Orders, "orders", 0, "orders that stay open all the time, beside those of the clients")
 	f.Uint64Var(&o.Seed, "seed", 0, "seed of the clients' orders and of the moments (default: a new one)")
 	f.DurationVar(&o.Delay, "delay", 50*time.Millisecond, "of the link, in each direction")
 	f.Float64Var(&percent, "loss", 1, "percent of the packets that the link loses")
@@ -54,7 +56,7 @@ leader showed or is missing in recover --lost, if an id is used again, or if a p
 func runSiteLoss(out io.Writer, o drill.SiteLossOptions, asJSON bool) error {
 	err := errors.Join(atLeast("--runs", o.Runs, 1), within("--clients", o.Clients, 1, cluster.SampleTraders),
 		within("--window", o.Window, 1, 4096), atLeast("--rate", o.Rate, 0), atLeast("--patience", o.Patience, 10*time.Second),
-		within("--delay", o.Delay, 0, 100*time.Millisecond))
+		within("--delay", o.Delay, 0, 100*time.Millisecond), within("--orders", o.Orders, 0, 2_000_000))
 	switch {
 	case err != nil:
 		return err

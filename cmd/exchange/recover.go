@@ -108,7 +108,7 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) er
 		return err
 	}
 	if len(r.NonVoters) > 0 {
-		fmt.Fprintln(out, "* a member without a vote. If most voters are lost for good, others can replace them: --take-over IDS")
+		fmt.Fprintln(out, "* a non-voter. If most voters are lost for good, others can replace them: --take-over IDS")
 	}
 	switch {
 	case !r.Lives && printPoison(out, r):

@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// takeOverPatience is how long an order of a takeover lasts.
+// takeOverPatience is how long the replicas try a takeover.
 const takeOverPatience = 2 * time.Minute
 
 // takeOverFlags are the flags of recover for the loss of a site.
@@ -89,7 +89,7 @@ func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters con
 	if err = s.Check(voters); err != nil {
 		a.Refused, err = err.Error(), fmt.Errorf("the takeover is refused: %w", err)
 	} else {
-		fmt.Fprintf(text, "the longest journal is that of replica %d; what the others had behind entry %d is lost\n", a.From, a.Entry)
+		fmt.Fprintf(text, "the longest journal is that of replica %d; what the others had after entry %d is lost\n", a.From, a.Entry)
 	}
 	if err == nil && !yes {
 		fmt.Fprintf(text, "nothing was changed. Keep clients away from the replicas %v, and then add --yes\n", s.List.Seats()&^voters)

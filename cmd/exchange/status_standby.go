@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"exchange/consensus"
 	"exchange/internal/cluster"
 )
 
@@ -14,11 +15,16 @@ func printStandby(out io.Writer, s cluster.Survey) {
 		return
 	}
 	for _, site := range s.Status(s.Leader).Standby {
+		var members consensus.Seats
+		for _, id := range site.Members {
+			members = members.With(id)
+		}
 		if site.Stored == 0 {
-			fmt.Fprintln(out, colours(out).red(fmt.Sprintf("site %s: none of the replicas %v has told the leader what it has", site.Site, site.Members)))
+			text := fmt.Sprintf("site %s: none of the replicas %v has told the leader what it has", site.Site, members)
+			fmt.Fprintln(out, colours(out).red(text))
 			continue
 		}
 		fmt.Fprintf(out, "site %s: a takeover by the replicas %v would lose at most %d entries, of the last %d ms\n",
-			site.Site, site.Members, site.LagEntries, time.Duration(site.Lag+1e6-1).Milliseconds())
+			site.Site, members, site.LagEntries, time.Duration(site.Lag+1e6-1).Milliseconds())
 	}
 }

@@ -32,7 +32,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	follow(1)
 	s.buy(5)
 	follow(1)
-	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "site west: a takeover by the replicas [2 3] would lose at most")
+	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "site west: a takeover by the replicas 2, 3 would lose at most")
 	expectOutput(t, 1, append(takeOver, "--yes"), "west")
 	refused(t, 2, []string{"recover", "-c", s.file[2], "--take-over", "2,2"}, "each once")
 	refused(t, 2, []string{"recover", "-c", s.file[2], "--yes"}, "belongs to --take-over")

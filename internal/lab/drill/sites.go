@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"exchange/consensus/replica"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
@@ -35,6 +36,8 @@ type SiteLossOptions struct {
 	// Delay is that of the link in each direction, and Loss the share of packets that it loses.
 	Delay time.Duration
 	Loss  float64
+	// Orders is how many orders stay open from the first run on, beside those of the clients.
+	Orders int
 }
 
 // The replicas of the two sites.
@@ -75,6 +78,9 @@ func RunSiteLoss(ctx context.Context, o SiteLossOptions, scratch string) (_ *Sit
 	if _, err := s.awaitWhole(ctx, firstSite); err != nil {
 		return nil, err
 	}
+	if err := s.fillBook(ctx); err != nil {
+		return nil, err
+	}
 	s.trade(ctx, firstSite)
 	defer func() { s.endLoads() }()
 	for number := 1; number <= o.Runs; number++ {
@@ -96,6 +102,8 @@ func (s *sites) clusterOptions() cluster.Options {
 	o.Market = func(c *config.Config) {
 		cluster.SampleMarket(c)
 		c.Limits.LogBytes = 32 << 20 // as the manual says for a standby
+		// Six replicas and the link share this host's processors.
+		c.Spin, c.FollowerNap, c.Timing.SuspectAfter = replica.SpinPark, config.Duration(2*time.Millisecond), "off"
 	}
 	o.Sites = slices.Concat(slices.Repeat([]string{"first"}, len(firstSite)), slices.Repeat([]string{"second"}, len(secondSite)))
 	s.network.settings(&o)
@@ -263,7 +271,7 @@ func (s *sites) takeOver(ctx context.Context, run *SiteRun) error {
 		s.fault("the market is not halted after the takeover")
 	}
 	s.trade(ctx, secondSite)
-	if _, err := s.operate(ctx, at, "admin", "resume", "--http", s.leaderAddress(ctx, secondSite)); err != nil {
+	if _, err := s.operate(ctx, at, "admin", "resume", "-c", s.cluster.Config(at)); err != nil {
 		return err
 	}
 	var first []taken
