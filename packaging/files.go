@@ -63,9 +63,7 @@ func (f files) addPrograms(to string, p *programs) error {
 func (f files) addDocumentation(to string, p *programs) error {
 	notices, err := licences(p.info)
 	f[path.Join(to, "LICENSES-OF-DEPENDENCIES")] = file{0o644, notices}
-	manual := []string{"*.md", "*.yml", "*.yaml", "*.json", "*.svg", "*.png", "*.cfg", "*.py", "main.go"}
-	return cmp.Or(f.add(to+"/README.md", 0o644, "README.md"), f.add(to+"/LICENSE", 0o644, "LICENSE"),
-		f.addAll(to+"/docs", "docs", manual...), err)
+	return cmp.Or(f.addPages(to), err)
 }
 
 // archive is a tar.gz that can be used where it is unpacked.
