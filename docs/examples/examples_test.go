@@ -1,5 +1,5 @@
-// Package examples_test checks what the manual gives its readers to copy. It runs the example
-// clients against a demo, as docs/connecting.md describes.
+// Package examples_test checks what the manual gives its readers to copy. It runs the commands
+// of each page, and the example clients, against a demo.
 package examples_test
 
 import (
@@ -21,6 +21,8 @@ func TestExamples(t *testing.T) {
 		t.Fatalf("build: %v\n%s", err, out)
 	}
 	t.Run("configuration is the printed one", func(t *testing.T) { checkConfiguration(t, bin) })
+	t.Run("sizes are the printed ones", func(t *testing.T) { checkSizing(t, bin) })
+	t.Run("pages", func(t *testing.T) { checkPages(t, bin) })
 	t.Run("clients trade and see the trade", func(t *testing.T) { checkClients(t, bin) })
 	t.Run("tests in CI", func(t *testing.T) { checkTestsInCI(t, bin) })
 }
@@ -52,8 +54,11 @@ func checkTestsInCI(t *testing.T, bin string) {
 	}
 }
 
+// shortConfiguration prints the file that the manual shows.
+const shortConfiguration = "config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --dir /var/lib/exchange"
+
 func checkConfiguration(t *testing.T, bin string) {
-	const args = "config print-defaults --short --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --dir /var/lib/exchange"
+	const args = shortConfiguration
 	printed, err := command(t, filepath.Join(bin, "exchange"), strings.Fields(args)...).Output()
 	if err != nil {
 		t.Fatal(err)
@@ -121,7 +126,7 @@ func checkClients(t *testing.T, bin string) {
 
 // command prepares a program that is interrupted when the test ends, or when it hangs.
 func command(t *testing.T, program string, args ...string) *exec.Cmd {
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
 	c := exec.CommandContext(ctx, program, args...)
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
