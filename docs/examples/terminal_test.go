@@ -106,6 +106,9 @@ var (
 		"CGPOHOLCAT":   regexp.MustCompile(`OUCH1, password (\w+)`),
 		"NEW-KEY":      regexp.MustCompile(`(?m)^key +(\w+)`),
 		"NEW-PASSWORD": regexp.MustCompile(`(?m)^password\b.*: (\S+)$`),
+		"$KEY":         regexp.MustCompile(`BOT1 .*API_KEY=(\S+)`),
+		"$SECRET":      regexp.MustCompile(`BOT1 .*API_SECRET=(\S+)`),
+		"$PASSPHRASE":  regexp.MustCompile(`BOT1 .*API_PASSPHRASE=(\S+)`),
 		"MATCH":        regexp.MustCompile(`(?m)^(\d+) +\d\d:\d\d`),
 	}
 )
