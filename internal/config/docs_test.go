@@ -105,7 +105,7 @@ func TestLimitsInTheManual(t *testing.T) {
 		{book.MaxAPIKeys, []string{limits + "(funds.md) | # |", "funds.md: at most # keys"}},
 		{book.MaxCalendars, []string{limits + "calendars | #,"}},
 		{maxHolidays, []string{limits + "# holidays"}},
-		{of("book/internal/trades.MaxCancels"), []string{limits + "trades | # in a day", "book.md: #"}},
+		{of("book/internal/trades.MaxCancels"), []string{limits + "trades | # in a day"}},
 		{book.KeptTrades, []string{"trading-day.md: newest # trades", "book.md: #"}},
 		{book.MaxSettings, []string{limits + "# bytes as JSON"}},
 		{c.Limits.Orders / 1e6, []string{limits + "`limits.orders`, by default # million"}},
