@@ -179,7 +179,7 @@ func Follow(r Replica, f reference.File) (_ *Changes, err error) {
 	if err != nil {
 		return nil, err
 	}
-	planned, a, onRecord := state.Follow(f, len(r.Config().Members)), &e.answer, false
+	planned, a, onRecord := state.Follow(f, r.Config()), &e.answer, false
 	if err := e.preview(planned); err != nil {
 		return nil, err
 	}

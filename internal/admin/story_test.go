@@ -27,13 +27,14 @@ var rewrite = flag.Bool("rewrite", false, "write the stories' answers anew")
 //	$ sell SESSION SYMBOL TICKS LOTS  the same, to sell
 //	$ trade SESSION SYMBOL TICKS LOTS  an order to sell that need not rest
 //	$ old SESSION PARTICIPANT      a FIX session as older rules have added it, without settings
+//	$ members N …                  the cluster has these members now
 //	$ die N                        the leader dies after N further records
 //	$ ROUTE?QUERY [NAME]           an operation, with a file
 type story struct {
 	t     *testing.T
 	r     *oneMarket
 	texts map[string]string
-	files [4]*reference.File // by replica
+	files [8]*reference.File // by replica
 }
 
 func TestStories(t *testing.T) {
@@ -108,12 +109,25 @@ func (s *story) step(verb string, args []string) string {
 	case "old":
 		s.r.apply(book.Command{Kind: book.AddParticipant, ClientID: book.MakeClientID(args[1])},
 			book.Command{Kind: book.AddSession, ClientID: book.MakeClientID(args[0]), OrigID: book.MakeClientID(args[1]), Protocol: book.FIX})
+	case "members":
+		s.members(args)
 	case "die":
 		s.r.recordsLeft = s.number(args[0])
 	default:
 		return s.ask(verb, args)
 	}
 	return ""
+}
+
+func (s *story) members(ids []string) {
+	var members []config.Member
+	var files [len(s.files)]*reference.File
+	for _, text := range ids {
+		id := s.number(text)
+		members, files[id] = append(members, config.Member{ID: id}), s.files[id]
+	}
+	s.r.cfg.Follow(config.Listed(members))
+	s.files = files
 }
 
 func (s *story) text(name string) string {

@@ -36,15 +36,22 @@ type following struct {
 	*State
 	file     File
 	replicas int
+	members  uint64 // a bit for each member of the cluster
 	bit      uint64
 	changes  []Change
 	added    map[Key]bool
 }
 
-// Follow returns the changes that a file makes, in a cluster of so many replicas. After they are
-// made, it returns none.
-func (s *State) Follow(file File, replicas int) []Change {
-	f := following{State: s, file: file, replicas: replicas, bit: 1 << file.Replica, added: map[Key]bool{}}
+// Follow returns the changes that a file makes in the cluster of cfg. After they are made, it
+// returns none.
+func (s *State) Follow(file File, cfg *config.Config) []Change {
+	f := following{State: s, file: file, bit: 1 << file.Replica, added: map[Key]bool{}}
+	members := cfg.Current()
+	f.replicas = min(len(members), len(cfg.Members)) // a host that has joined has no such file
+	for _, m := range members {
+		f.members |= 1 << m.ID
+	}
+	f.members |= f.bit // the list of a new member may be old
 	listed := s.listed(func(*Entry) bool { return true })
 	for k := range Schedule {
 		if k.followsFiles() && file.Data.has[k] {
@@ -66,6 +73,13 @@ func (s *State) Follow(file File, replicas int) []Change {
 		}
 	}
 	return ordered(f.changes)
+}
+
+// history leaves out the files of removed members. They never change, and would outvote the others.
+func (f *following) history(key Key) history {
+	h := f.histories[key]
+	h.files &= f.members
+	return h
 }
 
 // before returns an entry of the file before a SIGHUP. signalled is false if there was no SIGHUP,
@@ -104,7 +118,7 @@ func (f *following) hasRulesFor(e *Entry) bool {
 // a leader that died between the two records. It has a history if a command has removed its rules.
 func (f *following) addRules(have, wanted *Entry, listed *listing.Set) {
 	if !f.hasRulesFor(wanted) || !wanted.hasRules() || have.hasRules() ||
-		len(f.histories[have.Key].past) > 0 || !f.possible(wanted) {
+		len(f.history(have.Key).past) > 0 || !f.possible(wanted) {
 		return
 	}
 	if to, err := resolve(listed, have.withRulesOf(wanted)); err == nil && to.hasRules() {
@@ -116,7 +130,7 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 	if !f.hasRulesFor(wanted) {
 		wanted = wanted.withoutRules() // they follow when the behaviour is raised
 	}
-	h, by := f.histories[wanted.Key], byStart
+	h, by := f.history(wanted.Key), byStart
 	if old, signalled := f.before(wanted.Key); signalled && old == nil {
 		by = bySIGHUP
 	}
@@ -143,8 +157,9 @@ func (f *following) add(wanted *Entry, listed *listing.Set) {
 
 // bringsBack reports whether the file may add an entry that was removed. The start that has removed
 // it has left its replica's bit, so a replica that a rollout has not reached brings nothing back.
+// If that member is gone, any file may.
 func (f *following) bringsBack(by source, h history, wanted *Entry) bool {
-	if by == byStart && !(f.file.RolledOut && f.tips(h.files)) {
+	if by == byStart && !(f.file.RolledOut && (h.files == 0 || f.tips(h.files))) {
 		return false
 	}
 	return h.removedBy() <= by && !f.forbids(by, h, nil, wanted)
@@ -156,7 +171,7 @@ func (f *following) forbids(by source, h history, have, wanted *Entry) bool {
 }
 
 func (f *following) edit(have, wanted *Entry) {
-	h := f.histories[have.Key]
+	h := f.history(have.Key)
 	if equal(have, wanted) {
 		f.agree(have.Key, h.files|f.bit)
 		return
@@ -184,7 +199,7 @@ func (f *following) dropped(k Kind) {
 	var gone []*Entry
 	for _, have := range f.entries[k] {
 		if old, _ := f.before(have.Key); f.file.Data.Entry(have.Key) == nil &&
-			(old != nil || f.histories[have.Key].files&f.bit != 0) {
+			(old != nil || f.history(have.Key).files&f.bit != 0) {
 			gone = append(gone, have)
 		}
 	}
@@ -195,14 +210,14 @@ func (f *following) dropped(k Kind) {
 		if old, _ := f.before(have.Key); old == nil {
 			f.leave(have, nil)
 		} else if !f.replace(bySIGHUP, have, nil) {
-			f.agree(have.Key, f.histories[have.Key].files&^f.bit)
+			f.agree(have.Key, f.history(have.Key).files&^f.bit)
 		}
 	}
 }
 
 // leave follows a file that has another entry than the state, or none, without a SIGHUP.
 func (f *following) leave(have, wanted *Entry) {
-	files := f.histories[have.Key].files
+	files := f.history(have.Key).files
 	if !f.tips(files) || !f.replace(byStart, have, wanted) {
 		f.agree(have.Key, files&^f.bit)
 	}
@@ -216,14 +231,14 @@ func (f *following) tips(files uint64) bool {
 
 // agree notes whose files have an entry as it is.
 func (f *following) agree(key Key, files uint64) {
-	if h := f.histories[key]; h.files != files {
+	if h := f.history(key); h.files != files {
 		f.changes = append(f.changes, Change{Key: key, history: &history{files, h.past}})
 	}
 }
 
 // replace changes or removes an entry, unless its history forbids that.
 func (f *following) replace(by source, have, wanted *Entry) (done bool) {
-	h := f.histories[have.Key]
+	h := f.history(have.Key)
 	if f.forbids(by, h, have, wanted) || wanted != nil && !f.possible(wanted) {
 		return false
 	}

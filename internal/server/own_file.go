@@ -144,7 +144,7 @@ func (r *Replica) compareFile(file *reference.File, leader int) error {
 	var planned []reference.Change
 	answer := new(admin.Changes)
 	if state.Managed {
-		planned = state.Follow(*file, len(r.cfg.Members))
+		planned = state.Follow(*file, r.cfg)
 	}
 	if len(planned) > 0 {
 		if answer, err = r.offerFile(file, leader); err != nil {

@@ -79,7 +79,7 @@ func (l *Leader) awaitsFile() bool {
 		return true
 	}
 	if !l.proposedFile {
-		for _, c := range state.Follow(*file, len(l.r.Config.Members)) {
+		for _, c := range state.Follow(*file, l.r.Config) {
 			for _, record := range c.Records() {
 				l.queue, _ = m.AppendRecord(l.queue, record, 0) // the book would refuse one that is too long
 			}
