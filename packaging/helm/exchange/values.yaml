@@ -12,7 +12,7 @@ image:
 # Kubernetes 1.30. manual, and on older versions: you delete the pods, one at a time.
 updates: automatic
 
-# The members with a vote. They have the ids 1, 2, 3 and so on.
+# The voters have the ids 1, 2, 3 and so on.
 voters:
   count: 3
   # required: each voter needs a node of its own. preferred: voters share nodes if they must.
@@ -30,7 +30,7 @@ voters:
   podAnnotations: {}
   priorityClassName: ""
 
-# The members without a vote. They have the ids 16, 15, 14 and so on.
+# The gateways are non-voters that serve clients. They have the ids 16, 15, 14 and so on.
 gateways:
   count: 0
   separateNodes: preferred

@@ -12,6 +12,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 
 {{/* exchange.ports are the same in every pod. Their names are those of the configuration file. */}}
 {{- define "exchange.ports" -}}
+{{ include "exchange.portsWithTLS" .Values.tls.clientsSecret }}
+{{- end }}
+
+{{/* exchange.portsWithTLS takes whether the clients use TLS. */}}
+{{- define "exchange.portsWithTLS" -}}
 fix: 9101
 ouch: 9111
 itch: 9121
@@ -19,7 +24,7 @@ glimpse: 9141
 http: 9151
 replication: 9171
 admin: 9191
-{{- if .Values.tls.clientsSecret }}
+{{- if . }}
 itch_tls: 9221
 glimpse_tls: 9241
 http_tls: 9251
@@ -32,9 +37,22 @@ http_public: 9181
 {{ .Values.tls.membersSecret | default (printf "%s-members-tls" .Release.Name) }}
 {{- end }}
 
+{{/* exchange.ready takes a pod, and is not empty if that pod is ready. */}}
+{{- define "exchange.ready" -}}
+{{- range .status.conditions }}{{ if and (eq .type "Ready") (eq .status "True") }}true{{ end }}{{ end -}}
+{{- end }}
+
 {{/* exchange.guarded is not empty if Kubernetes replaces the pods, as guard.yaml allows. */}}
 {{- define "exchange.guarded" -}}
 {{- if and (ne (toString .Values.updates) "manual") (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) -}}
 true
 {{- end -}}
+{{- end }}
+
+{{/* exchange.bytes reads a size such as 50Gi. The API server rewrites sizes: 1024Gi becomes 1Ti. */}}
+{{- define "exchange.bytes" -}}
+{{- $number := regexFind "^[0-9.]+(e[0-9]+)?" . -}}
+{{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15
+  "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 -}}
+{{ mulf $number (get $units (trimPrefix $number .) | default 1) | ceil | int64 }}
 {{- end }}

@@ -14,10 +14,8 @@
 {{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
   {{- $pod := .metadata.name }}
   {{- if and (regexMatch (printf "^%s-voter-[0-9]+$" (regexQuoteMeta $.Release.Name)) $pod) (not (hasKey $members $pod)) }}
-    {{- range .status.conditions }}
-      {{- if and (eq .type "Ready") (eq .status "True") }}
-        {{- fail (printf "voters.count leaves out %s, which is still a voter; remove it with `exchange admin member remove`, and wait until its pod is not ready" $pod) }}
-      {{- end }}
+    {{- if include "exchange.ready" . }}
+      {{- fail (printf "voters.count leaves out %s, which is still a voter; remove it with `exchange admin member remove`, and wait until its pod is not ready" $pod) }}
     {{- end }}
   {{- end }}
 {{- end }}
@@ -44,7 +42,7 @@ metadata:
   labels: {{- include "exchange.labels" . | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
-    argocd.argoproj.io/sync-options: PruneLast=true
+    argocd.argoproj.io/sync-options: PruneLast=true,ServerSideApply=true
 data:
   {{- range $name, $text := $files }}
   {{ $name }}: {{ b64enc $text }}

@@ -1,5 +1,6 @@
 {{- if include "exchange.guarded" . }}
 {{- $name := printf "%s.%s.exchange" .Release.Name .Release.Namespace }}
+{{- $controller := "'system:serviceaccount:kube-system:statefulset-controller'" }}
 {{- /* Helm makes the policy after it has changed the StatefulSets. */}}
 {{- if not (lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicy" "" $name) }}
   {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print .Release.Name "-voter") }}
@@ -36,17 +37,22 @@ spec:
       expression: >-
         'statefulset.kubernetes.io/pod-name' in oldObject.metadata.labels &&
         !has(oldObject.metadata.deletionTimestamp)
+    - name: the-set-stays
+      expression: params != null && params.spec.replicas > 0 && !has(params.metadata.deletionTimestamp)
+    # The controller may see the end of `updates: manual` before this policy does.
     - name: kubernetes-updates-the-set
       expression: >-
-        params != null && params.spec.replicas > 0 && !has(params.metadata.deletionTimestamp) &&
-        params.spec.updateStrategy.type == 'RollingUpdate'
+        request.userInfo.username == {{ $controller }} ||
+        params != null && params.spec.updateStrategy.type == 'RollingUpdate'
   variables:
     - name: controller
-      expression: request.userInfo.username == 'system:serviceaccount:kube-system:statefulset-controller'
+      expression: request.userInfo.username == {{ $controller }}
     - name: ready
       expression: oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
     - name: runs
-      expression: oldObject.status.?containerStatuses.orValue([]).exists(c, c.name == 'exchange' && c.?started.orValue(false))
+      expression: >-
+        oldObject.status.?phase.orValue('') == 'Running' &&
+        oldObject.status.?containerStatuses.orValue([]).exists(c, c.name == 'exchange' && c.?started.orValue(false))
     - name: wanted
       expression: int(oldObject.metadata.name.substring(size(params.metadata.name) + 1)) < params.spec.replicas
     # The controller deletes the first pod before it writes the new revision into the status.

@@ -1,5 +1,7 @@
-{{- if not .Values.tls.membersSecret }}
-{{- $name := include "exchange.membersSecret" . }}
+{{- $name := print .Release.Name "-members-tls" }}
+{{- $made := lookup "v1" "Secret" .Release.Namespace $name }}
+{{- /* The Secret stays in the release when another one is used, or Helm 3 could not roll back. */}}
+{{- if or (not .Values.tls.membersSecret) (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $made) .Release.Name) }}
 # The certificate by which replicas and commands know each other. It has the names of all 16 ids:
 # the pods of a StatefulSet mount the same Secrets, so separate keys would not separate them.
 # Like the volumes, it outlives the release.
@@ -12,7 +14,7 @@ metadata:
   annotations:
     helm.sh/resource-policy: keep
 data:
-  {{- with lookup "v1" "Secret" .Release.Namespace $name }}
+  {{- with $made }}
   {{- toYaml .data | nindent 2 }}
   {{- else }}
   {{- $names := list }}

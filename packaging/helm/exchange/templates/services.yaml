@@ -17,13 +17,28 @@ spec:
     {{- range list "replication" "admin" "http" }}
     - {name: {{ . }}, port: {{ get $ports . }}}
     {{- end }}
-{{- $served := dict "orders" (list "fix" "ouch") "feed" (list "itch" "glimpse") "web" (list "http_public") }}
-{{- if .Values.tls.clientsSecret }}
-  {{- $served = dict "orders" (list "fix" "ouch") "feed" (list "itch_tls" "glimpse_tls") "web" (list "http_tls") }}
+{{- $tls := not (empty .Values.tls.clientsSecret) }}
+{{- $plain := dict "orders" (list "fix" "ouch") "feed" (list "itch" "glimpse") "web" (list "http_public") }}
+{{- $secure := dict "orders" (list "fix" "ouch") "feed" (list "itch_tls" "glimpse_tls") "web" (list "http_tls") }}
+{{- /* An update that turns TLS on or off waits while a pod is not ready. No pod may have the new
+ports for hours then, so the Services keep the earlier ones too. */}}
+{{- $waits := false }}
+{{- $switches := false }}
+{{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
+  {{- if regexMatch (printf "^%s-(voter|gateway)-[0-9]+$" (regexQuoteMeta $.Release.Name)) .metadata.name }}
+    {{- $waits = or $waits (not (include "exchange.ready" .)) }}
+    {{- $hasTLS := false }}
+    {{- range .spec.volumes }}{{ $hasTLS = or $hasTLS (eq .name "clients-tls") }}{{ end }}
+    {{- $switches = or $switches (ne $hasTLS $tls) }}
+  {{- end }}
 {{- end }}
-{{- range $name, $keys := $served }}
+{{- $ports = merge $ports (include "exchange.portsWithTLS" (not $tls) | fromYaml) }}
+{{- range $name, $keys := ternary $secure $plain $tls }}
 {{- $service := get $.Values.services $name }}
-{{- if and (ne $service.type "ClusterIP") (not $.Values.tls.clientsSecret) (not $.Values.tls.allowPlain) }}
+{{- $mayBePlain := or (eq $service.type "ClusterIP") $.Values.tls.allowPlain }}
+{{- if and $waits $switches $mayBePlain }}
+  {{- $keys = concat (get $plain $name) (get $secure $name) | uniq }}
+{{- else if not (or $tls $mayBePlain) }}
   {{- fail (printf "services.%s would be open to other networks without TLS; set tls.clientsSecret, or tls.allowPlain" $name) }}
 {{- end }}
 ---

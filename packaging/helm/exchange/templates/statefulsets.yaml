@@ -105,6 +105,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/exchange}
             - {name: tmp, mountPath: /tmp}
+            - {name: shm, mountPath: /dev/shm}
             - {name: config, mountPath: /etc/exchange, readOnly: true}
             - {name: members-tls, mountPath: /etc/exchange-members, readOnly: true}
             {{- if $.Values.tls.clientsSecret }}
@@ -113,6 +114,10 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
+        # The journal's entries that are not on disk yet survive a killed container here. They need
+        # more than the 64 MiB that a pod has by default.
+        - name: shm
+          emptyDir: {medium: Memory, sizeLimit: 256Mi}
         - name: config
           secret: {secretName: {{ $configSecret }}, defaultMode: 288} # mode 0440
         - name: members-tls
