@@ -26,12 +26,11 @@ import (
 // namespace enforces the strictest of the Pod Security Standards.
 const namespace = "venue"
 
-// controlPlane is etcd, an API server and the controllers that make pods. It has no nodes.
+// controlPlane is etcd, an API server and the controllers of pods and claims. It has no nodes.
 type controlPlane struct {
-	t          *testing.T
-	bin, dir   string
-	client     http.Client
-	controller *exec.Cmd
+	t        *testing.T
+	bin, dir string
+	client   http.Client
 }
 
 // startControlPlane needs a network namespace that has nothing in it yet: the test takes fixed
@@ -43,7 +42,7 @@ func startControlPlane(t *testing.T) *controlPlane {
 	}
 	links, _ := net.Interfaces()
 	if slices.ContainsFunc(links, func(l net.Interface) bool { return l.Flags&net.FlagUp != 0 }) {
-		t.Fatal("run this test below `unshare --net --mount`, as .ci/run does")
+		t.Fatal("run this test below `unshare`, as .ci/run does")
 	}
 	k.run("sh", "-ec", `ip link set lo up; mkdir -p /run/netns; mount -t tmpfs none /run/netns
 		ip link add pods address 02:00:00:00:00:01 type bridge
@@ -68,10 +67,9 @@ func startControlPlane(t *testing.T) *controlPlane {
 			"secret,admin,1,system:masters\n"+
 				"other,system:serviceaccount:kube-system:statefulset-controller,2,system:masters\n")))
 	k.until("the API server is ready", func() error { return k.call("GET", "/readyz", "", nil) })
-	k.controller = k.command("kube-controller-manager", "--leader-elect=false", "--secure-port=0",
+	k.start("kube-controller-manager", k.command("kube-controller-manager", "--leader-elect=false", "--secure-port=0",
 		"--kubeconfig="+k.write("controller", strings.Replace(kubeconfig, "secret", "other", 1)),
-		"--controllers=statefulset,serviceaccount")
-	k.start("kube-controller-manager", k.controller)
+		"--controllers=statefulset,serviceaccount,disruption,garbagecollector,pvc-protection"))
 	k.run("kubectl", "create", "namespace", namespace)
 	k.run("kubectl", "label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
 	return k
@@ -124,11 +122,14 @@ const (
 	apps = "/apis/apps/v1/namespaces/" + namespace + "/"
 )
 
-// call makes a request of the API. A body is a merge patch, and into may be nil.
+// call makes a request of the API. The body of a PATCH is a merge patch, and into may be nil.
 func (k *controlPlane) call(method, path, body string, into any) error {
 	request, err := http.NewRequest(method, "https://127.0.0.1:6443"+path, strings.NewReader(body))
 	k.must(err)
-	request.Header = http.Header{"Authorization": {"Bearer secret"}, "Content-Type": {"application/merge-patch+json"}}
+	request.Header = http.Header{"Authorization": {"Bearer secret"}, "Content-Type": {"application/json"}}
+	if method == "PATCH" {
+		request.Header.Set("Content-Type", "application/merge-patch+json")
+	}
 	answer, err := k.client.Do(request)
 	if err != nil {
 		return err

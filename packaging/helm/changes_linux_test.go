@@ -1,9 +1,11 @@
 package helm
 
 import (
+	"encoding/json"
 	"fmt"
 	"net"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -13,59 +15,86 @@ type release struct {
 	*node
 	password string // of the session CLIENT1
 	bids     int    // the size of all orders so far
+	changed  string // the values that were set while a voter was down, each after a comma
 }
 
 // The controller begins an update at the highest number, and does not look at the lower ones.
 const downVoter = "market-voter-0"
 
-// podChanges has a change of each value that replaces the voters' pods.
-var podChanges = []string{
+// plainChanges are the changes that need no command of the operator, and no check of their own.
+var plainChanges = []string{
+	"tls.allowPlain=true,services.orders.type=LoadBalancer,services.feed.type=NodePort,services.web.type=NodePort," +
+		"services.orders.annotations.a=b,services.feed.annotations.a=b,services.web.annotations.a=b",
+	"services.orders.type=ClusterIP,services.clientsAt=gateways",
+	"services.clientsAt=all,updates=manual,voters.podAnnotations.by=hand",
+	"updates=automatic",
 	"image.repository=example.com/exchange,image.tag=next,image.pullPolicy=Always,image.pullSecrets={registry}",
-	"voters.separateNodes=required",
-	"voters.resources.limits.memory=8Gi",
-	"voters.nodeSelector.disk=fast,voters.tolerations[0].operator=Exists",
-	"voters.podAnnotations.owner=venue,voters.priorityClassName=system-cluster-critical",
-	"gateways.separateNodes=required,gateways.resources.limits.memory=8Gi,gateways.podAnnotations.owner=venue",
-	"tls.membersSecret=market-members-tls,tls.clientsSecret=market-members-tls",
+	forBothRoles("separateNodes=required", "resources.limits.memory=8Gi", "resources.requests.cpu=2"),
+	forBothRoles("nodeSelector.disk=fast", "tolerations[0].operator=Exists", "podAnnotations.owner=venue",
+		"priorityClassName=system-cluster-critical"),
 	"config.log_level=warn",
+}
+
+func forBothRoles(values ...string) string {
+	return "voters." + strings.Join(values, ",voters.") + ",gateways." + strings.Join(values, ",gateways.")
 }
 
 // changesWithOneVoterDown makes each change that values.yaml offers while a voter is down. The
 // exchange trades throughout, and node.follow checks that no second voter is taken down.
 func (r *release) changesWithOneVoterDown() {
 	certificate := r.run("kubectl", "get", "secret", "market-members-tls", "-o", "jsonpath={.data}")
+	r.run("kubectl", "create", "-f", r.write("own.json",
+		`{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "own"}, "data": `+certificate+`}`))
 	r.awaitUpdate()
+	r.until("a drain may take a voter", r.evictionFault)
 	r.takeVoterDown()
+	r.until("no drain may take a second voter", func() error {
+		return unless(strings.Contains(fmt.Sprint(r.evictionFault()), "disruption budget"), "the eviction is allowed")
+	})
 	r.growsAndShrinks()
 	r.growsVolumes()
+	r.changesClass()
 	r.survivesWrongValues()
-	for _, values := range []string{
-		"tls.allowPlain=true,services.orders.type=LoadBalancer,services.feed.type=NodePort,services.web.annotations.a=b",
-		"services.orders.type=ClusterIP,services.clientsAt=gateways",
-		"updates=manual,voters.podAnnotations.by=hand", "updates=automatic",
-	} {
-		r.change(values)
+	var notes string
+	for _, values := range plainChanges {
+		notes = r.change(values)
 	}
-	for _, values := range podChanges {
-		r.change(values)
-	}
+	withoutTLS := regexp.MustCompile(`REVISION: (\d+)`).FindStringSubmatch(notes)[1]
+	r.change("tls.membersSecret=own,tls.clientsSecret=own")
 	r.change("config.fix_sessions[0].sender=OTHER,config.fix_sessions[0].target=EXCHANGE," +
 		"config.fix_sessions[0].participant=FIRM2")
+	r.eachServiceLeadsTo(r.pods["market-voter-1"])
+	r.hasChangedEachValue()
 
 	r.t.Log("the voter returns, and the update goes on")
 	r.bringVoterBack()
-	r.listensAtTheServices()
 	r.awaitSession("FILED", false)
+	r.upgrade("updates=automatic")
+	r.listensAtTheServices()
+
+	r.t.Log("a rollback waits for a voter too, leaves the pods their files, and brings a session back")
+	r.takeVoterDown()
+	r.change("config.log_level=error")
+	r.run("helm", "rollback", "market", withoutTLS)
+	r.keepsItsVoters()
+	r.restartContainer("market-voter-1")
+	r.bringVoterBackOnNewVolume()
+	r.awaitSession("FILED", true)
+	r.listensAtTheServices()
 	if r.run("kubectl", "get", "secret", "market-members-tls", "-o", "jsonpath={.data}") != certificate {
 		r.t.Error("an upgrade has replaced the members' certificate")
 	}
 
-	r.t.Log("a rollback waits for a voter too, and brings a session back")
-	r.takeVoterDown()
+	r.t.Log("with all voters ready, a typing error stops the update at the first pod")
+	r.upgrade("config.durabilty=disk")
+	r.awaitSet("market-voter", "has one pod that fails", func(s statefulSet) bool {
+		return s.Status.UpdatedReplicas == 1 && s.Status.ReadyReplicas == 2
+	})
+	r.follow()
+	r.restartContainer("market-voter-1")
+	r.trades("market-voter-0")
 	r.run("helm", "rollback", "market")
-	r.keepsItsVoters()
-	r.bringVoterBack()
-	r.awaitSession("FILED", true)
+	r.awaitUpdate()
 
 	r.t.Log("later upgrades delete the settings that no pod uses")
 	r.upgrade("updates=automatic")
@@ -75,56 +104,31 @@ func (r *release) changesWithOneVoterDown() {
 	}
 }
 
-func (r *release) growsAndShrinks() {
-	r.t.Log("the cluster grows, and a voter restarts before the command")
-	r.change("voters.count=5,gateways.count=2")
-	r.restartContainer("market-voter-1")
-	added := r.pods["market-voter-4"]
-	r.until("a new pod answers", added.alive)
-	if added.ready() == nil {
-		r.t.Error("a pod is ready before it is a member")
-	}
-	_, err := added.exchange("admin", "member", "apply", added.file(), "--yes")
-	r.must(err)
-	r.awaitSet("market-voter", "has grown", func(s statefulSet) bool { return s.Status.ReadyReplicas == 4 })
-	r.trades("market-voter-4")
-
-	r.t.Log("it shrinks only after the members are removed")
-	r.refuses("voters.count=3", "still a voter")
-	r.must(r.controller.Process.Signal(syscall.SIGSTOP)) // until the policy has seen the new count
-	r.run("kubectl", "scale", "statefulset/market-voter", "--replicas=3")
-	r.until("the policy holds a member's pod", func() error {
-		err := r.call("DELETE", core+"pods/market-voter-4?dryRun=All", "", nil)
-		return unless(strings.Contains(fmt.Sprint(err), "still a member"), fmt.Sprint(err))
-	})
-	r.must(r.controller.Process.Signal(syscall.SIGCONT))
-	r.awaitSet("market-voter", "keeps its pods", func(s statefulSet) bool { return s.Status.Replicas == 5 })
-	for _, id := range []string{"15", "5", "4"} {
-		_, err = r.pods["market-voter-1"].exchange("admin", "member", "remove", id)
-		r.must(err)
-	}
-	r.awaitSet("market-voter", "has shrunk", func(s statefulSet) bool { return s.Status.Replicas == 3 })
-	r.change("voters.count=3,gateways.count=1")
-}
-
-func (r *release) growsVolumes() {
-	r.t.Log("the volumes grow by the command that Helm prints")
-	claim := func(n int) string { return fmt.Sprint(core, "persistentvolumeclaims/data-market-voter-", n) }
-	for n := range 3 {
-		r.must(r.call("PATCH", claim(n)+"/status", `{"status": {"phase": "Bound"}}`, nil))
-	}
-	r.run("sh", "-ec", regexp.MustCompile(`kubectl patch .*\n.*`).FindString(r.change("voters.storage.size=80Gi")))
-	for n := range 3 {
-		var c struct {
-			Spec struct {
-				Resources struct{ Requests struct{ Storage string } }
+// hasChangedEachValue requires a change of each key in the first three levels of values.yaml. Of
+// config, one key stands for all.
+func (r *release) hasChangedEachValue() {
+	var values map[string]any
+	r.must(json.Unmarshal([]byte(r.run("helm", "get", "values", "market", "--all", "-o", "json")), &values))
+	var check func(key string, value any)
+	check = func(key string, value any) {
+		if !regexp.MustCompile("," + regexp.QuoteMeta(key) + `[=.\[]`).MatchString(r.changed) {
+			r.t.Errorf("%s was not changed while a voter was down", key)
+		}
+		if inner, is := value.(map[string]any); is && key != "config" && strings.Count(key, ".") < 2 {
+			for name, value := range inner {
+				check(key+"."+name, value)
 			}
 		}
-		if r.must(r.get(claim(n), &c)); c.Spec.Resources.Requests.Storage != "80Gi" {
-			r.t.Errorf("%s asks for %+v", claim(n), c)
-		}
 	}
-	r.refuses("voters.storage.className=other", "className cannot change")
+	for key, value := range values {
+		check(key, value)
+	}
+}
+
+// evictionFault says why `kubectl drain` could not take a voter now.
+func (r *release) evictionFault() error {
+	return r.call("POST", core+"pods/market-voter-2/eviction?dryRun=All",
+		`{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "market-voter-2"}}`, nil)
 }
 
 func (r *release) survivesWrongValues() {
@@ -154,6 +158,7 @@ func (r *release) refuses(values, why string) {
 // change is an upgrade while a voter is down.
 func (r *release) change(values string) string {
 	r.t.Log(values)
+	r.changed += "," + values
 	notes := r.upgrade(values)
 	r.keepsItsVoters()
 	return notes
@@ -203,18 +208,41 @@ func (r *release) trades(name string) {
 	awaitBids([]*pod{p}, fmt.Sprint(r.bids))
 }
 
-func (r *release) listensAtTheServices() {
+// servicePorts returns the names of the pods' ports to which each Service for clients leads.
+func (r *release) servicePorts() map[string][]string {
+	all := map[string][]string{}
 	for _, name := range []string{"market-orders", "market-feed", "market-web"} {
-		var service struct {
-			Spec struct{ Ports []struct{ TargetPort string } }
-		}
-		r.must(r.get(core+"services/"+name, &service))
+		all[name] = strings.Fields(r.run("kubectl", "get", "service", name, "-o", "jsonpath={.spec.ports[*].targetPort}"))
+	}
+	return all
+}
+
+func (p *pod) listens(port string) bool {
+	conn, err := net.Dial("tcp", p.at(port))
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// listensAtTheServices requires each port of each Service at each pod.
+func (r *release) listensAtTheServices() {
+	for name, ports := range r.servicePorts() {
 		for _, p := range r.pods {
-			for _, port := range service.Spec.Ports {
-				conn, err := net.Dial("tcp", p.at(port.TargetPort))
-				r.must(err)
-				conn.Close()
+			for _, port := range ports {
+				if !p.listens(port) {
+					r.t.Errorf("%s does not listen at the port %s of %s", p.name, port, name)
+				}
 			}
+		}
+	}
+}
+
+// eachServiceLeadsTo requires that clients still reach a pod that an update has not replaced.
+func (r *release) eachServiceLeadsTo(p *pod) {
+	for name, ports := range r.servicePorts() {
+		if !slices.ContainsFunc(ports, p.listens) {
+			r.t.Errorf("%s has only the ports %v, at which %s does not listen", name, ports, p.name)
 		}
 	}
 }

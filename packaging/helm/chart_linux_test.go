@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,7 +20,7 @@ func TestChart(t *testing.T) {
   metadata: {name: growing}, provisioner: example.com/none, allowVolumeExpansion: true}`))
 	k.run("helm", "install", "market", "exchange", "-f", k.write("market.yaml", `
 voters: {storage: {className: growing}}
-gateways: {count: 1}
+gateways: {count: 1, storage: {className: growing}}
 config: # the timers are for a busy machine
   timing: {heartbeat_interval: 200ms, suspect_after: "off"}
   replication: {unreachable: 10s}
@@ -52,8 +51,11 @@ config: # the timers are for a busy machine
 			t.Errorf("the port %s gives the status without a login", port)
 		}
 	}
+	if !pods[0].keepsJournalInMemory() {
+		t.Error("a pod's /dev/shm has no room for the journal")
+	}
 	var added string
-	k.until("the newest rules are in force", func() (err error) {
+	k.until("the newest cluster version is in effect", func() (err error) {
 		added, err = pods[0].exchange("admin", "session", "add", "CLIENT1", "--participant", "FIRM1", "--may-reset",
 			"--generate-password")
 		return err
@@ -85,26 +87,31 @@ config: # the timers are for a busy machine
 	r.trades("market-gateway-0")
 	awaitBids(slices.Collect(maps.Values(n.pods)), fmt.Sprint(r.bids))
 
-	t.Log("a large market fits into the Secrets of the files and of the release")
+	t.Log("a new release continues with the volumes, and adds thousands of instruments")
+	values, instruments := k.write("last.yaml", k.run("helm", "get", "values", "market", "-o", "yaml")), largeMarket(k)
 	k.run("helm", "uninstall", "market")
 	r.followUntil("the pods have ended", func() error { return unless(len(n.pods) == 0, "a pod runs") })
-	holdsThousandsOfInstruments(k)
+	k.run("helm", "install", "market", "exchange", "-f", values, "-f", instruments)
+	r.awaitUpdate()
+	r.until("all instruments are listed", func() error {
+		list, err := n.pods["market-voter-1"].exchange("admin", "instrument", "list")
+		return unless(strings.Contains(list, "S4999"), fmt.Sprint(strings.Count(list, "\n"), " lines: ", err))
+	})
+	r.trades("market-gateway-0")
+
+	t.Log("they fit into the Secrets with 16 members, and with several versions of the settings")
+	r.upgrade("config.log_level=error")
+	r.upgrade("voters.count=5,gateways.count=11,config.log_level=debug")
 }
 
-func holdsThousandsOfInstruments(k *controlPlane) {
-	values := "voters: {count: 5}\ngateways: {count: 11}\nconfig:\n  instruments:\n"
+// largeMarket writes values with 5,000 instruments.
+func largeMarket(k *controlPlane) (path string) {
+	var values strings.Builder
+	values.WriteString("config:\n  instruments:\n")
 	for i := range 5000 {
-		values += fmt.Sprintf("  - {symbol: S%d, tick: '0.01', lot: 1, reference_price: '%d', collar: 10%%}\n", i, 10+i%977)
+		fmt.Fprintf(&values, "  - {symbol: S%d, tick: '0.01', lot: 1, reference_price: '%d', collar: 10%%}\n", i, 10+i%977)
 	}
-	file := k.write("large.yaml", values)
-	k.run("helm", "install", "large", "exchange", "-f", file)
-	k.run("helm", "upgrade", "large", "exchange", "-f", file, "--set", "config.log_level=warn")
-	for _, files := range k.configSecrets("large") {
-		for name, text := range files {
-			k.write("large/"+name, string(text))
-		}
-	}
-	k.run(os.Getenv("EXCHANGE"), "config", "check", k.dir+"/large/large-gateway-10.toml")
+	return k.write("large.yaml", values.String())
 }
 
 func refusesWrongValues(k *controlPlane) {

@@ -13,7 +13,7 @@ import (
 // which are ready. It fails the test if a ready voter was deleted while another one was not ready.
 func (n *node) follow() {
 	var list struct{ Items []podObject }
-	n.must(n.get(core+"pods", &list))
+	n.until("the API server lists the pods", func() error { return n.get(core+"pods", &list) })
 	for name, p := range n.pods {
 		if slices.ContainsFunc(list.Items, func(o podObject) bool { return o.Metadata.UID == p.uid }) {
 			continue
@@ -79,7 +79,9 @@ func (n *node) awaitSet(name, what string, is func(statefulSet) bool) {
 	n.t.Helper()
 	n.followUntil(name+" "+what, func() error {
 		var s statefulSet
-		n.must(n.get(apps+"statefulsets/"+name, &s))
+		if err := n.get(apps+"statefulsets/"+name, &s); err != nil {
+			return err
+		}
 		return unless(s.Status.ObservedGeneration == s.Metadata.Generation && is(s), fmt.Sprintf("%+v", s))
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -53,6 +54,7 @@ type podSpec struct {
 			SecretName  string
 			DefaultMode os.FileMode
 		}
+		EmptyDir              struct{ Medium, SizeLimit string }
 		PersistentVolumeClaim struct{ ClaimName string }
 	}
 }
@@ -69,7 +71,8 @@ type pod struct {
 	uid           string
 	netns         string
 	stop          func(syscall.Signal)
-	runs          bool // as last reported
+	runs          bool     // as last reported
+	memory        []string // its mounted volumes in memory
 }
 
 func startNode(k *controlPlane) *node {
@@ -116,6 +119,7 @@ func (p *pod) publish() { p.names.Store(p.dnsName(), netip.MustParseAddr(p.addre
 // end removes the pod with its address. Its name is left to the caller.
 func (p *pod) end(signal syscall.Signal) {
 	p.stop(signal)
+	p.freeMemory()
 	p.run("ip", "link", "delete", p.netns)
 	delete(p.pods, p.name)
 }
@@ -130,9 +134,44 @@ func (n *node) startPod(name string) *pod {
 	n.run("sh", "-ec", `ip netns add $1; ip link add $1 type veth peer eth0 netns $1; ip link set $1 master pods up
 		ip -n $1 address add $2/24 dev eth0; ip -n $1 link set eth0 up; ip -n $1 link set lo up`, "-", p.netns, p.address)
 	n.write(p.netns+"/root/etc/resolv.conf", "nameserver "+nodeAddress+"\n")
+	p.mountMemory(defaultShm, "64Mi")
+	for _, v := range p.spec.Volumes {
+		if v.EmptyDir.Medium == "Memory" {
+			p.mountMemory(v.Name, v.EmptyDir.SizeLimit)
+		}
+	}
 	p.startContainer()
 	n.pods[name] = p
 	return p
+}
+
+// defaultShm is the /dev/shm that a container runtime gives each pod. The host's must stay out of
+// reach: `exchange clean` cannot tell whether a journal of another mount namespace is gone, so it
+// would keep what a killed pod has left there.
+const defaultShm = "default-shm"
+
+// mountMemory makes a volume in memory, which ends with the pod, or with the test's namespace.
+func (p *pod) mountMemory(name, size string) {
+	dir := p.volume(name)
+	p.must(os.MkdirAll(dir, 0o700))
+	p.must(syscall.Mount("none", dir, "tmpfs", 0, "size="+strings.TrimSuffix(size, "i")))
+	p.memory = append(p.memory, dir)
+	p.t.Cleanup(p.freeMemory)
+}
+
+func (p *pod) freeMemory() {
+	for _, dir := range p.memory {
+		p.must(syscall.Unmount(dir, syscall.MNT_DETACH))
+	}
+	p.memory = nil
+}
+
+// keepsJournalInMemory reports whether the entries that are not on disk survive the container.
+func (p *pod) keepsJournalInMemory() bool {
+	return slices.ContainsFunc(p.memory, func(dir string) bool {
+		rings, _ := filepath.Glob(dir + "/exchange-journal-*")
+		return len(rings) > 0
+	})
 }
 
 // startContainer runs the pod's program, with the Secrets as they are now.
@@ -184,6 +223,7 @@ func (p *pod) inside(args ...string) *exec.Cmd {
 		bind() { mkdir -p $root$2; mount --rbind $1 $root$2; }
 		mount --bind $root $root
 		for d in /lib /lib64 /proc /dev; do [ ! -e $d ] || bind $d $d; done
+		bind ` + p.volume(defaultShm) + ` /dev/shm
 		bind ` + filepath.Dir(p.program) + " /program\n"
 	for _, m := range c.VolumeMounts {
 		script += "bind " + p.volume(m.Name) + " " + m.MountPath + "\n"
