@@ -1,5 +1,5 @@
 # Alerts for a cluster of the exchange. Prometheus scrapes /metrics of every replica; the rules
-# expect one cluster in the job "exchange", and add up by job, so more clusters need a job each.
+# expect one cluster in the job "exchange". They aggregate by job, so give each cluster its own.
 #
 #   scrape_configs:
 #     - job_name: exchange
@@ -15,14 +15,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No replica takes orders.
-          action: Ask `exchange status` what each replica waits for, and start those that do not run.
+          action: Run `exchange status` to see what each replica waits for. Start the replicas that are down.
       - alert: ExchangeReplicaAway
         expr: up{job="exchange"} == 0 or exchange_peer_answers == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: A replica does not answer ({{ $labels.instance }}{{ with $labels.peer }} misses replica {{ . }}{{ end }}).
-          action: Start it with `exchange serve`. If it is a voter, the next one to fail may stop the exchange.
+          summary: A replica does not answer ({{ $labels.instance }}{{ with $labels.peer }} cannot reach replica {{ . }}{{ end }}).
+          action: Start it with `exchange serve`. If it is a voter, one more failure may stop the exchange.
       - alert: ExchangeLastMajority
         # A majority of n is floor(n / 2) + 1, so it has floor(n / 2) voters besides this replica.
         expr: >-
@@ -32,14 +32,14 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Replica {{ $labels.replica }} reaches no more voters than a majority needs.
-          action: Start the voters that are away. Members without a vote do not replace them.
+          summary: Replica {{ $labels.replica }} reaches so few voters that one more failure stops the exchange.
+          action: Start the voters that are down. Non-voters do not count toward the majority.
       - alert: ExchangeCertificateExpires
         expr: exchange_certificate_expiry_timestamp_seconds - time() < 21 * 86400
         labels: {severity: warning}
         annotations:
           summary: A certificate in {{ $labels.setting }} of replica {{ $labels.replica }} expires within 21 days.
-          action: Replace the file. Then reload the replica, or restart it for an authority. On Kubernetes, use `kubectl rollout restart`.
+          action: Replace the file. Then reload the replica, or restart it if the file is an authority. On Kubernetes, use `kubectl rollout restart`.
       - alert: ExchangeCertificateExpiresNow
         expr: exchange_certificate_expiry_timestamp_seconds - time() < 2 * 86400
         labels: {severity: critical}
@@ -51,13 +51,13 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: Replica {{ $labels.replica }} runs and cannot serve.
+          summary: Replica {{ $labels.replica }} runs, but cannot serve clients.
           action: Its /readyz says why.
       - alert: ExchangePoisonedEntry
         expr: exchange_poisoned_entry > 0
         labels: {severity: critical}
         annotations:
-          summary: Replica {{ $labels.replica }} has died twice at entry {{ $value | printf "%.0f" }}, at {{ $labels.command }}.
+          summary: Replica {{ $labels.replica }} has crashed twice at entry {{ $value | printf "%.0f" }}, which is {{ $labels.command }}.
           action: Run `exchange recover`. It says how to try again, or to set the command aside.
       - alert: ExchangeStatesDiffer
         expr: exchange_state_differing_replicas > 0 or exchange_feed_differing_replicas > 0 or exchange_feed_fault > 0 or increase(exchange_state_mismatches_total[10m]) > 0
@@ -71,20 +71,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Replica {{ $labels.replica }} acknowledges no orders, since the durability policy is not met.
-          action: Look at the disks of the journals; `exchange status` says whose are behind.
+          action: Check the disks of the journals. `exchange status` names the replicas whose disks lag.
       - alert: ExchangeDurabilityLowered
         expr: exchange_durability_lowered == 1
         labels: {severity: warning}
         annotations:
-          summary: Replica {{ $labels.replica }} has seen the durability lowered within the last 24 hours.
-          action: If nobody meant that, set `durability` back in the voters' files, and restart them in turn.
+          summary: Replica {{ $labels.replica }} reports that the durability was lowered within the last 24 hours.
+          action: If that was a mistake, set `durability` back in the voters' files, and do a rolling restart.
       - alert: ExchangeJournalBehind
         expr: exchange_journal_lag_entries > 50000
         for: 10s
         labels: {severity: warning}
         annotations:
-          summary: The disk of replica {{ $labels.replica }} is {{ $value }} entries behind.
-          action: See exchange_journal_sync_seconds, and what else uses the disk of journal.dir.
+          summary: The disk of replica {{ $labels.replica }} lags by {{ $value }} entries.
+          action: Check `exchange_journal_sync_seconds`, and what else uses the disk of `journal.dir`.
       - alert: ExchangeDiskNearlyFull
         expr: exchange_journal_disk_free_bytes / exchange_journal_disk_size_bytes < 0.1
         for: 1m
@@ -96,34 +96,34 @@ groups:
         expr: exchange_records_expiring == 1
         labels: {severity: info}
         annotations:
-          summary: Replica {{ $labels.replica }} removes a day of orders and trades within three days.
-          action: To keep the day, use exchange records move or take a backup. Or raise records.days.
+          summary: Replica {{ $labels.replica }} removes a day of its trade history within three days.
+          action: To keep the day, run `exchange records move`, take a backup, or raise `records.days`.
       - alert: ExchangeRecordsNearlyFull
         expr: exchange_records_nearly_full == 1
         labels: {severity: warning}
         annotations:
-          summary: The records of replica {{ $labels.replica }} nearly fill their room. Beyond it the oldest are removed.
-          action: Use exchange records move, free the journal's disk, or raise records.max_bytes.
+          summary: The trade history of replica {{ $labels.replica }} is near its size limit. At the limit, the oldest days are removed.
+          action: Run `exchange records move`, free space on the journal's disk, or raise `records.max_bytes`.
       - alert: ExchangeRecordsGap
         expr: exchange_records_gaps > 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The records of replica {{ $labels.replica }} have a gap that no other replica has filled.
-          action: exchange records names the gap. Read those days at another replica, or from a backup.
+          summary: The trade history of replica {{ $labels.replica }} has a gap that no other replica has filled.
+          action: Run `exchange records` to see the gap. Read those days at another replica, or from a backup.
       - alert: ExchangeRecordsFailing
         expr: exchange_records_failing == 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: Replica {{ $labels.replica }} cannot write its records, so its journal grows.
-          action: exchange status says why. Check the disk of journal.dir.
+          summary: Replica {{ $labels.replica }} cannot write its trade history, so its journal grows.
+          action: Run `exchange status` to see why. Check the disk of `journal.dir`.
       - alert: ExchangeSnapshotOld
         expr: time() - exchange_snapshot_timestamp_seconds > 7200 and on (job, instance) increase(exchange_commands_total[2h]) > 10000
         labels: {severity: warning}
         annotations:
           summary: The newest snapshot of replica {{ $labels.replica }} is {{ $value | humanizeDuration }} old.
-          action: Its log says why none was saved. A restart takes longer, and the journal grows.
+          action: The replica's log says why no snapshot was saved. A restart takes longer, and the journal grows.
       - alert: ExchangeLimitNearlyUsed
         expr: exchange_limit_used / exchange_limit > 0.8
         for: 1m
@@ -136,26 +136,26 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The leader changed {{ $value | humanize }} times in 15 minutes without being asked to.
-          action: The label reason says why. silent means a busy host or network; see `exchange doctor`.
+          action: The label `reason` of `exchange_leader_changes_total` says why. `silent` means a busy host or network. Run `exchange doctor`.
       - alert: ExchangeFileDiffers
         expr: exchange_file_differences > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: The file of replica {{ $labels.replica }} differs from the reference data in force in {{ $value }} entries.
+          summary: The file of replica {{ $labels.replica }} differs in {{ $value }} entries from the reference data in effect.
           action: "`exchange status` names them. If the file is right, run `exchange admin apply FILE`. Otherwise put the output of `exchange admin export` into the file, or delete its reference data, and reload."
       - alert: ExchangeCallNeedsOperator
         expr: exchange_calls_needing_operator > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} instruments do not trade, because their auction price is beyond the wide corridor."
-          action: "`exchange admin instrument list` shows the price. Cancel wrong orders, and end the call with `exchange admin phase SYMBOL continuous` or `closed`."
+          summary: "{{ $value }} instruments do not trade, because their auction price is outside the wide price band."
+          action: "`exchange admin instrument list` shows the price. Cancel wrong orders, and end the auction with `exchange admin phase SYMBOL continuous` or `closed`."
       - alert: ExchangeCurrencyNotBacked
         expr: max by (job, currency) (exchange_currency_unbacked) > 0
         labels: {severity: warning}
         annotations:
           summary: "The balances in {{ $labels.currency }} exceed its deposits less withdrawals."
-          action: "Participants without funds have paid with money that nobody deposited. `exchange admin balances` shows how much, and `exchange admin require-cover on` prevents more."
+          action: "Participants without funds have paid with money that nobody deposited. `exchange admin balances` shows how much, and `exchange admin require-cover on` makes all orders need buying power."
       - alert: ExchangeClockOff
         expr: abs(exchange_peer_clock_offset_seconds) > 0.1
         for: 1m

@@ -29,7 +29,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: exchange, instance: a, replica: "1", command: an order of FIRM1}
             exp_annotations:
-              summary: Replica 1 has died twice at entry 81234567, at an order of FIRM1.
+              summary: Replica 1 has crashed twice at entry 81234567, which is an order of FIRM1.
               action: Run `exchange recover`. It says how to try again, or to set the command aside.
   - name: nobody leads, and one replica is away
     interval: 5s
@@ -46,15 +46,15 @@ tests:
           - exp_labels: {severity: critical, job: exchange}
             exp_annotations:
               summary: No replica takes orders.
-              action: Ask `exchange status` what each replica waits for, and start those that do not run.
+              action: Run `exchange status` to see what each replica waits for. Start the replicas that are down.
       - eval_time: 2m
         alertname: ExchangeReplicaAway
         exp_alerts:
           - exp_labels: {severity: warning, job: exchange, instance: b}
             exp_annotations:
               summary: A replica does not answer (b).
-              action: Start it with `exchange serve`. If it is a voter, the next one to fail may stop the exchange.
-  - name: a voter is away from a, and a member without a vote from b
+              action: Start it with `exchange serve`. If it is a voter, one more failure may stop the exchange.
+  - name: a voter is away from a, and a non-voter from b
     interval: 1m
     input_series:
       - {series: 'exchange_non_voter{job="exchange",instance="a",replica="1"}', values: '0x10'}
@@ -79,8 +79,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: exchange, instance: a, replica: "1"}
             exp_annotations:
-              summary: Replica 1 reaches no more voters than a majority needs.
-              action: Start the voters that are away. Members without a vote do not replace them.
+              summary: Replica 1 reaches so few voters that one more failure stops the exchange.
+              action: Start the voters that are down. Non-voters do not count toward the majority.
   - name: the last majority of any number of voters; an instance is named RUNNING/VOTERS
     interval: 1m
     input_series:
