@@ -147,10 +147,11 @@ func (k *controlPlane) call(method, path, body string, into any) error {
 func (k *controlPlane) get(path string, into any) error { return k.call("GET", path, "", into) }
 
 // start runs a server until stop is called, or the test ends. A failed test shows its last lines.
+// Linux shares the processors by session, so each server gets its own, like a container.
 func (k *controlPlane) start(name string, c *exec.Cmd) (stop func(syscall.Signal)) {
 	log, err := os.CreateTemp(k.dir, "log")
 	k.must(err)
-	c.Stdout, c.Stderr, c.SysProcAttr = log, log, &syscall.SysProcAttr{Setpgid: true}
+	c.Stdout, c.Stderr, c.SysProcAttr = log, log, &syscall.SysProcAttr{Setsid: true}
 	k.must(c.Start())
 	stop = func(signal syscall.Signal) {
 		if c.ProcessState == nil {
