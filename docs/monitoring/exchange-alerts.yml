@@ -10,7 +10,8 @@ groups:
   - name: exchange
     rules:
       - alert: ExchangeNoLeader
-        expr: max by (job) (exchange_serving) != 1 or (count by (job) (up{job="exchange"}) unless on (job) max by (job) (exchange_serving))
+        # With service discovery, a replica that is gone has no `up` either.
+        expr: max by (job) (exchange_serving) != 1 or (count by (job) (max_over_time(up{job="exchange"}[1d])) unless on (job) max by (job) (exchange_serving))
         for: 10s
         labels: {severity: critical}
         annotations:

@@ -55,6 +55,7 @@ func (r *release) changesWithOneVoterDown() {
 	r.growsVolumes()
 	r.changesClass()
 	r.survivesWrongValues()
+	r.replacesPodOfDeletedNode()
 	var notes string
 	for _, values := range plainChanges {
 		notes = r.change(values)
@@ -134,10 +135,24 @@ func (r *release) evictionFault() error {
 func (r *release) survivesWrongValues() {
 	for _, values := range []string{"config.durabilty=disk", "clusterDomain=example.com"} {
 		r.change(values)
-		r.restartContainer("market-voter-1")
+		r.restartContainer("market-voter-2") // the pod that the controller wants to replace
 		r.run("helm", "rollback", "market")
 		r.keepsItsVoters()
 	}
+}
+
+// replacesPodOfDeletedNode fails a pod as Kubernetes does when its node is gone: the condition
+// Ready stays. The pod must be replaced although an update waits.
+func (r *release) replacesPodOfDeletedNode() {
+	r.change("voters.podAnnotations.node=deleted")
+	lost := r.pods["market-voter-1"]
+	lost.stop(syscall.SIGKILL)
+	lost.runs, r.reported[lost.name] = false, false // no kubelet is left to report that
+	r.must(r.call("PATCH", core+"pods/"+lost.name+"/status", `{"status": {"phase": "Failed"}}`, nil))
+	r.followUntil("the pod is replaced", func() error {
+		return unless(r.pods[lost.name] != nil && r.pods[lost.name] != lost, "it is still there")
+	})
+	r.awaitSet("market-voter", "has a quorum", func(s statefulSet) bool { return s.Status.ReadyReplicas == 2 })
 }
 
 // upgrade returns what Helm prints.

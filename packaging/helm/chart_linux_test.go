@@ -118,6 +118,7 @@ func refusesWrongValues(k *controlPlane) {
 	for values, why := range map[string]string{
 		"voters.count=4":                    "must be odd",
 		"voters.count=5,gateways.count=12":  "at most 16",
+		"voters.storage.size=100GB":         "size",
 		"updates=never":                     "updates",
 		"config.dir=/data":                  "config.dir is set by the chart",
 		"voters.podAnnotations.port=9151":   "podAnnotations",

@@ -199,6 +199,13 @@ tests:
       - {series: 'up{job="exchange",instance="a"}', values: '1x60'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="ExchangeNoLeader",alertstate="firing"})', eval_time: 1m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: service discovery has lost all replicas
+    interval: 1m
+    input_series:
+      - {series: 'up{job="exchange",instance="a"}', values: '1x2 stale'}
+      - {series: 'exchange_serving{job="exchange",instance="a",replica="1"}', values: '1x2 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ExchangeNoLeader",alertstate="firing"})', eval_time: 15m, exp_samples: [{labels: '{}', value: 1}]}
   - name: all that one replica can complain of
     interval: 5s
     input_series:

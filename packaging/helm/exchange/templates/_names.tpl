@@ -39,7 +39,7 @@ http_public: 9181
 
 {{/* exchange.ready takes a pod, and is not empty if that pod is ready. */}}
 {{- define "exchange.ready" -}}
-{{- range .status.conditions }}{{ if and (eq .type "Ready") (eq .status "True") }}true{{ end }}{{ end -}}
+{{- range .status.conditions }}{{ if and (eq $.status.phase "Running") (eq .type "Ready") (eq .status "True") }}true{{ end }}{{ end -}}
 {{- end }}
 
 {{/* exchange.guarded is not empty if Kubernetes replaces the pods, as guard.yaml allows. */}}

@@ -47,11 +47,14 @@ spec:
   variables:
     - name: controller
       expression: request.userInfo.username == {{ $controller }}
+    # A pod whose node was deleted has failed, and still has the condition Ready.
+    - name: live
+      expression: oldObject.status.?phase.orValue('') == 'Running'
     - name: ready
-      expression: oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
+      expression: variables.live && oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
     - name: runs
       expression: >-
-        oldObject.status.?phase.orValue('') == 'Running' &&
+        variables.live &&
         oldObject.status.?containerStatuses.orValue([]).exists(c, c.name == 'exchange' && c.?started.orValue(false))
     - name: wanted
       expression: int(oldObject.metadata.name.substring(size(params.metadata.name) + 1)) < params.spec.replicas
@@ -60,11 +63,16 @@ spec:
       expression: >-
         params.status.?observedGeneration.orValue(0) != params.metadata.generation ||
         params.status.?updateRevision.orValue('') != oldObject.metadata.labels[?'controller-revision-hash'].orValue('')
+    # Such a pod has the values of the last complete update, so its container may only be restarting.
+    - name: proven
+      expression: >-
+        variables.live && variables.wanted &&
+        params.status.?currentRevision.orValue('') == oldObject.metadata.labels[?'controller-revision-hash'].orValue('')
     # A replica that runs may be unready only because the others are away, and they need it to
     # continue. So the controller leaves it alone too. An operator may delete it.
     - name: needed
       expression: >-
-        variables.controller ? variables.wanted && (variables.ready || variables.runs) :
+        variables.controller ? variables.ready || variables.runs || variables.proven :
         variables.ready && variables.outdated
   validations:
     - expression: variables.wanted || !variables.ready

@@ -20,13 +20,11 @@ spec:
 {{- $tls := not (empty .Values.tls.clientsSecret) }}
 {{- $plain := dict "orders" (list "fix" "ouch") "feed" (list "itch" "glimpse") "web" (list "http_public") }}
 {{- $secure := dict "orders" (list "fix" "ouch") "feed" (list "itch_tls" "glimpse_tls") "web" (list "http_tls") }}
-{{- /* An update that turns TLS on or off waits while a pod is not ready. No pod may have the new
-ports for hours then, so the Services keep the earlier ones too. */}}
-{{- $waits := false }}
+{{- /* An update that turns TLS on or off may wait for a voter, or stop at a wrong Secret. No pod
+has the new ports then, so the Services keep the earlier ports too. */}}
 {{- $switches := false }}
 {{- range (lookup "v1" "Pod" .Release.Namespace "").items }}
   {{- if regexMatch (printf "^%s-(voter|gateway)-[0-9]+$" (regexQuoteMeta $.Release.Name)) .metadata.name }}
-    {{- $waits = or $waits (not (include "exchange.ready" .)) }}
     {{- $hasTLS := false }}
     {{- range .spec.volumes }}{{ $hasTLS = or $hasTLS (eq .name "clients-tls") }}{{ end }}
     {{- $switches = or $switches (ne $hasTLS $tls) }}
@@ -36,7 +34,7 @@ ports for hours then, so the Services keep the earlier ones too. */}}
 {{- range $name, $keys := ternary $secure $plain $tls }}
 {{- $service := get $.Values.services $name }}
 {{- $mayBePlain := or (eq $service.type "ClusterIP") $.Values.tls.allowPlain }}
-{{- if and $waits $switches $mayBePlain }}
+{{- if and $switches $mayBePlain }}
   {{- $keys = concat (get $plain $name) (get $secure $name) | uniq }}
 {{- else if not (or $tls $mayBePlain) }}
   {{- fail (printf "services.%s would be open to other networks without TLS; set tls.clientsSecret, or tls.allowPlain" $name) }}
