@@ -53,7 +53,7 @@ func TestVersionNamesTheCommit(t *testing.T) {
 	_, revision, _ := strings.Cut(want, `"revision": "`)
 	out, _, _ := run(t, "", "--version")
 	if len(revision) < 12 || revision[0] == '"' { // the tests do not run in a checkout
-		if out != "exchange "+replicaapi.Version+"\n" {
+		if out != "exchange "+replicaapi.Version+" (commit unknown)\n" {
 			t.Errorf("%q", out)
 		}
 		return

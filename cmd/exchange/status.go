@@ -110,6 +110,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 			fmt.Fprintln(out, p.red(fmt.Sprintf("ALARM: replica %d has state hash %s at command %d", r.ID, s.Hashes[r.ID], s.CommonIndex)))
 		}
 	}
+	printVersions(out, s)
 	printIdentity(out, s)
 	printSettings(out, s)
 	printMembers(out, s)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"exchange/internal/cli/release"
 	"exchange/internal/replicate/cluster"
 
 	"github.com/spf13/cobra"
@@ -68,6 +69,15 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 	}
 	if err := w.Flush(); err != nil {
 		return err
+	}
+	programs := map[int]string{}
+	for _, r := range s.Replicas {
+		if a := r.Application; r.Error == "" {
+			programs[r.ID] = release.Describe(cmp.Or(a.Version, "unknown"), a.Revision, a.Modified)
+		}
+	}
+	for _, line := range release.Members(programs) {
+		fmt.Fprintln(out, line)
 	}
 	if i := slices.IndexFunc(s.Replicas, func(r cluster.Report) bool { return r.Replica != nil && r.Replica.ClusterID != "" }); i >= 0 {
 		fmt.Fprintln(out, "cluster id:", s.Replicas[i].Replica.ClusterID)

@@ -114,9 +114,9 @@ func clockCheck(name string, wall int64, asked, answered time.Time) Check {
 
 func versionCheck(name string, s *replicaapi.Status, this replicaapi.Build) Check {
 	name += " program"
-	text := strings.TrimSpace(s.Build.Version + " " + s.Build.Revision)
+	text := s.Build.String()
 	if s.Build.Version != this.Version || s.Build.Revision != this.Revision {
-		return Check{name, Warning, fmt.Sprintf("%s, and this is %s", text, strings.TrimSpace(this.Version+" "+this.Revision)), "run the same version on all hosts"}
+		return Check{name, Warning, fmt.Sprintf("%s, and this is %s", text, this), "run the same version on all hosts"}
 	}
 	return Check{name, OK, text, ""}
 }

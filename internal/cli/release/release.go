@@ -2,17 +2,19 @@
 package release
 
 import (
+	"cmp"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 )
 
 // Version is that of all programs of the module.
-const Version = "0.1.0"
+const Version = "1.0.0"
 
-// Commit is what the go command noted of the checkout that it built from.
+// Commit is the source of a program: a git checkout, or an archive that git has written.
 type Commit struct {
-	Revision string    // empty: not built from a checkout, as by `go run`
+	Revision string    // empty: unknown, as with `go run`
 	Time     time.Time // of the commit, UTC
 	Changed  bool      // the checkout had changes that were not committed
 }
@@ -25,7 +27,7 @@ var Built = sync.OnceValue(func() (c Commit) {
 	return c
 })
 
-// CommitOf finds the commit of a program.
+// CommitOf finds the commit of a program that was built from this source.
 func CommitOf(info *debug.BuildInfo) (c Commit) {
 	for _, s := range info.Settings {
 		switch s.Key {
@@ -37,17 +39,26 @@ func CommitOf(info *debug.BuildInfo) (c Commit) {
 			c.Changed = s.Value == "true"
 		}
 	}
+	if c.Revision == "" {
+		return archivedCommit(archived)
+	}
 	return c
 }
 
 // String is the version with the commit and its date.
 func (c Commit) String() string {
-	if c.Revision == "" {
-		return Version
+	text := Describe(Version, c.Revision, c.Changed)
+	if c.Time.IsZero() {
+		return text
 	}
-	text := Version + " (commit " + c.Revision[:min(len(c.Revision), 12)]
-	if c.Changed {
-		text += " with changes"
+	return strings.TrimSuffix(text, ")") + ", " + c.Time.Format(time.DateOnly) + ")"
+}
+
+// Describe names a program by its version and commit, like "1.0.0 (commit 0123456789ab)".
+func Describe(version, revision string, changed bool) string {
+	commit := cmp.Or(revision[:min(len(revision), 12)], "unknown")
+	if changed {
+		commit += " with changes"
 	}
-	return text + ", " + c.Time.Format(time.DateOnly) + ")"
+	return version + " (commit " + commit + ")"
 }

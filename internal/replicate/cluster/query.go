@@ -24,6 +24,11 @@ type Report struct {
 
 // Application is the status of a replica's application.
 type Application struct {
+	// of the program replicate: its version, its commit, and whether the source had other changes
+	Version  string `json:"version,omitempty"`
+	Revision string `json:"revision,omitempty"`
+	Modified bool   `json:"modified,omitempty"`
+
 	Serving   bool  `json:"serving"`              // it serves clients
 	Clients   int64 `json:"clients"`              // connected at present
 	ServerPID int   `json:"server_pid,omitempty"` // of the unmodified server

@@ -19,6 +19,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/consensus/replica/ending"
 	"exchange/internal/cli"
+	"exchange/internal/cli/release"
 	"exchange/internal/membership"
 	"exchange/internal/names"
 	"exchange/internal/replicate/behind"
@@ -174,6 +175,7 @@ func applicationStatus(app server, cfg *cluster.Config) http.Handler {
 			return
 		}
 		s.FileDifferences = cfg.Differences()
+		s.Version, s.Revision, s.Modified = release.Version, release.Built().Revision, release.Built().Changed
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(s)
 	})

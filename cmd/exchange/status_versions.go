@@ -1,0 +1,28 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"exchange/internal/cli/release"
+	"exchange/internal/cluster"
+)
+
+// printVersions names the version and commit of each replica's program, and the cluster version.
+func printVersions(out io.Writer, s cluster.Survey) {
+	programs, inEffect, newest := map[int]string{}, 0, 0
+	for id, st := range s.Answers() {
+		programs[id] = st.Build.String()
+		inEffect, newest = max(inEffect, st.Behaviour), max(newest, st.Build.Behaviour)
+	}
+	for _, line := range release.Members(programs) {
+		fmt.Fprintln(out, folded(out, line))
+	}
+	switch {
+	case inEffect == 0: // no replica has a state yet
+	case inEffect < newest:
+		fmt.Fprintf(out, "cluster version: %d; %d takes effect when all members support it\n", inEffect, newest)
+	default:
+		fmt.Fprintf(out, "cluster version: %d\n", inEffect)
+	}
+}

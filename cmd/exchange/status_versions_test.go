@@ -1,0 +1,28 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"exchange/internal/cluster"
+	"exchange/internal/replicaapi"
+)
+
+func TestStatusNamesTheProgramOfEachMember(t *testing.T) {
+	newer := replicaapi.Build{Version: "1.1.0", Revision: "0123456789abcdef", Modified: true, Behaviour: 15}
+	older := replicaapi.Build{Version: "1.0.0", Revision: "fedcba9876543210", Behaviour: 14}
+	var out strings.Builder
+	printVersions(&out, cluster.Survey{Replicas: []cluster.ReplicaStatus{
+		{ID: 1, Status: &replicaapi.Status{Build: newer, Behaviour: 14}},
+		{ID: 2, Status: &replicaapi.Status{Build: older, Behaviour: 14}},
+		{ID: 3, Status: &replicaapi.Status{Build: newer, Behaviour: 14}},
+		{ID: 4},
+	}})
+	const want = `version 1.1.0 (commit 0123456789ab with changes): replicas 1, 3
+version 1.0.0 (commit fedcba987654): replica 2
+cluster version: 14; 15 takes effect when all members support it
+`
+	if out.String() != want {
+		t.Errorf("got:\n%swant:\n%s", out.String(), want)
+	}
+}
