@@ -220,6 +220,9 @@ func (s *Server) market(c *fasthttp.RequestCtx, parts []string) {
 
 // trades pages as Coinbase does: cb-before names the newest trade of the answer, cb-after the
 // oldest; after=ID asks for older ones, before=ID for newer ones.
+//
+// No answer is silently partial. The last page before the dropped trades has the header
+// Trades-Missing, and a page that could only have dropped trades is an error.
 func (s *Server) trades(c *fasthttp.RequestCtx, p *ws.Product) {
 	limit, ok := number(c, "limit", ws.TradesKept, 1, ws.TradesKept)
 	older, okOlder := number(c, "after", 0, 0, math.MaxInt64)
@@ -228,6 +231,17 @@ func (s *Server) trades(c *fasthttp.RequestCtx, p *ws.Product) {
 		return
 	}
 	text, first, last := s.feed.market.AppendTrades(nil, p, int(limit), uint64(older), uint64(newer))
+	if from := p.TradesKeptFrom(); from > uint64(newer)+1 && (older == 0 || older > newer+1) {
+		why := fmt.Sprintf("only the last %d trades of a product are kept here, from trade_id %d on: "+
+			"ask the exchange for older ones", ws.TradesKept, from)
+		if first == 0 && older != 0 {
+			refuse(c, fasthttp.StatusBadRequest, why)
+			return
+		}
+		if _, next, _ := s.feed.market.AppendTrades(nil, p, 1, last, uint64(newer)); next == 0 {
+			c.Response.Header.Set("Trades-Missing", why)
+		}
+	}
 	if first != 0 {
 		c.Response.Header.Set("cb-before", strconv.FormatUint(first, 10))
 		c.Response.Header.Set("cb-after", strconv.FormatUint(last, 10))

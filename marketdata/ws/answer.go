@@ -92,6 +92,19 @@ func (m *Market) AppendTrades(dst []byte, p *Product, limit int, older, newer ui
 	return append(dst, ']'), first, last
 }
 
+// TradesKeptFrom returns the id of the product's oldest kept trade if older trades may have been
+// dropped, and 0 if all its trades are kept.
+func (p *Product) TradesKeptFrom() uint64 {
+	kept, oldest := 0, uint64(0)
+	for t := range p.history.newestTrades {
+		kept, oldest = kept+1, t.ID
+	}
+	if kept < TradesKept || oldest == 1 {
+		return 0
+	}
+	return oldest
+}
+
 // AppendTickerAnswer appends the JSON object that /products/ID/ticker gives. Before the first trade
 // it has no price.
 func (m *Market) AppendTickerAnswer(dst []byte, p *Product) []byte {
