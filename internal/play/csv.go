@@ -1,11 +1,13 @@
 package play
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -59,6 +61,35 @@ func (l *lineLimiter) Read(b []byte) (int, error) {
 		return 0, fmt.Errorf("a line has more than %d bytes; is a quotation mark missing?", maxLine)
 	}
 	return n, err
+}
+
+var (
+	actionCell  = regexp.MustCompile(`(?i)(^|[,;\t])[ "]*action[ "]*([,;\t\r\n]|$)`)
+	lobsterLine = regexp.MustCompile(`^[\d.]+([,;\t] *-?\d+){5}`)
+)
+
+// isHeader reports whether a line has a cell "action" and is no comment.
+func isHeader(line []byte) bool { return actionCell.Match(line) && line[0] != comment }
+
+// headerBelow returns the number of the line with the header, in a file that has a title or other
+// lines above it; 0: there is none. It reads nothing away, and waits for no line after a message of
+// LOBSTER.
+func headerBelow(in *bufio.Reader) int {
+	const mostLines = 20
+	for number, start, n := 1, 0, 1; number <= mostLines; n++ {
+		text, err := in.Peek(n)
+		if err == nil && text[n-1] != '\n' {
+			continue
+		}
+		switch line := text[start:]; {
+		case isHeader(line):
+			return number
+		case err != nil || lobsterLine.Match(line):
+			return 0
+		}
+		number, start = number+1, n
+	}
+	return 0
 }
 
 // csv reads the header, whose line also shows the separator.

@@ -127,6 +127,12 @@ func (f *File) detect(r io.Reader) (reader, error) {
 	}
 	text := bufio.NewReaderSize(textfile.NewReader(in), readBuffer)
 	line := firstLine(text)
+	if !isHeader(line) {
+		if number := headerBelow(text); number > 0 {
+			return nil, fmt.Errorf("the CSV header is in line %d, but it must come first; "+
+				"delete the lines above it, or begin each with %c", number, comment)
+		}
+	}
 	switch {
 	case bytes.Contains(bytes.ToLower(line), []byte("action")):
 		return f.csv(text, line)
