@@ -27,7 +27,7 @@ func TestMembersWithoutAVote(t *testing.T) {
 	if own := survey.Status(2); !survey.Agree || own.Voter || len(own.Records.Warnings) > 0 {
 		t.Errorf("agree: %v; %+v; %+v", survey.Agree, own, own.Records)
 	}
-	expectOutput(t, 0, []string{"status", "-c", s.file[2]}, "follower*", "down*", "* a member without a vote")
+	expectOutput(t, 0, []string{"status", "-c", s.file[2]}, "  non-voter  ", "  down  ", "non-voters: 2, 3 (")
 	expectOutput(t, 0, []string{"config", "check", s.file[2]}, "voters: 1;")
 	refused(t, 1, []string{"admin", "switchover", "--to", "2", "-c", s.file[1]}, "replica 2 has no vote")
 	if is, _ := figure(s.scrape(2), "exchange_non_voter"); is != 1 {

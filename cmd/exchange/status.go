@@ -27,16 +27,22 @@ func statusCommand() *cobra.Command {
 		Long: `Asks every replica, and compares their states at the last command that all have executed. Their feeds they compare
 themselves, message by message. Exit status 3 if states or feeds differ, 1 if there is no leader.
 
-  PID         the process: kill -9 the leader's, and another one takes over
-  EPOCH       the proposal number of the last leader: 256 times a round, plus that replica's id. It does not count leaders.
-              Each new leader takes a higher one. After a majority of the replicas has restarted, it begins low again.
-              The EPOCH of exchange recover and exchange journal is another number: it counts those restarts
-  COMMIT      log entries that a majority has
-  APPLIED     log entries that the replica has executed; LAG: how many it is behind
-  COMMANDS    orders, logons and everything else that was executed
-  FEED        the number of its last market data message
-  SNAPSHOT    a snapshot of the books continues from this message or a later one
-  SESSIONS    connected clients / all that there are`,
+  PID         the replica's process id
+  ROLE        leader, follower, candidate, non-voter, or catching up;
+              without a status: starting, waiting or down
+  TERM        the last leader's proposal number. It rises with each new
+              leader, in steps of any size, and begins low again after a
+              majority of the replicas has restarted. In JSON: epoch
+  COMMIT      committed log entries: a majority has them
+  APPLIED     log entries that the replica has executed
+  LAG         committed entries that it has not executed yet
+  COMMANDS    orders, logons and other commands in the executed entries
+  FEED        the sequence number of its last market data message
+  SNAPSHOT    a book snapshot continues from this message or a later one
+  SESSIONS    connected sessions / all sessions
+
+Below the table follow the version and commit of each replica's program, and the cluster version: the set of features
+that is in effect. It rises when all members support a newer one.`,
 		Example: "  exchange status\n  exchange status --dir /tmp/my-demo --json\n  exchange status -c replica-1.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			addresses, err := t.replicas()
@@ -97,7 +103,6 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	if err := printTable(out, s, !onTerminal(out) || columns >= wideStatus); err != nil {
 		return err
 	}
-	fmt.Fprintln(out, folded(out, "EPOCH is the leader's proposal number, not a count of leaders. COMMIT counts the log entries of a majority, COMMANDS what was in them. More: exchange status --help"))
 	if s.Leader != 0 {
 		fmt.Fprintln(out, "\nleader: "+p.green(fmt.Sprintf("replica %d", s.Leader)))
 	} else {
@@ -161,10 +166,10 @@ func top(s cluster.Survey) (top uint64) {
 // absent says what a replica without a status does.
 func absent(r *cluster.ReplicaStatus) string {
 	if r.Waits != "" {
-		return "waits"
+		return "waiting"
 	}
 	if r.Starting {
-		return "starts"
+		return "starting"
 	}
 	return "down"
 }
@@ -175,7 +180,7 @@ var statusColumns = []struct {
 	title string
 	wide  bool
 }{
-	{"PID", false}, {"ROLE", false}, {"EPOCH", false}, {"COMMIT", false}, {"APPLIED", true}, {"LAG", false}, {"COMMANDS", false},
+	{"PID", false}, {"ROLE", false}, {"TERM", false}, {"COMMIT", false}, {"APPLIED", true}, {"LAG", false}, {"COMMANDS", false},
 	{"STATE HASH", true}, {"FEED", false}, {"SNAPSHOT", true}, {"SESSIONS", false}, {"DURABILITY", true},
 }
 
@@ -191,23 +196,25 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 		fmt.Fprintln(w)
 	}
 	row("REPLICA", func(i int) any { return statusColumns[i].title })
+	var nonVoters []string
 	for _, r := range s.Replicas {
 		cells := slices.Repeat([]any{"-"}, len(statusColumns))
 		cells[1] = absent(&r)
 		if st := r.Status; st != nil {
-			cells = []any{st.PID, st.Role, st.Epoch, st.CommitIndex, st.AppliedIndex, top(s) - st.AppliedIndex, st.Commands,
+			cells = []any{st.PID, membership.RoleText(st.Role, r.NonVoter), st.Epoch, st.CommitIndex, st.AppliedIndex, top(s) - st.AppliedIndex, st.Commands,
 				cmp.Or(s.Hashes[r.ID], "-"), st.FeedNumber, st.Feed.SnapshotNext, fmt.Sprintf("%d/%d", st.Connected, st.Sessions), st.Durability}
 		}
 		if r.NonVoter {
-			cells[1] = fmt.Sprint(cells[1], "*")
+			nonVoters = append(nonVoters, fmt.Sprint(r.ID))
 		}
 		row(r.ID, func(i int) any { return cells[i] })
 	}
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(s.Replicas, func(r cluster.ReplicaStatus) bool { return r.NonVoter }) {
-		fmt.Fprintln(out, "* a member without a vote: it never leads, and counts for no majority")
+	if len(nonVoters) > 0 {
+		fmt.Fprintf(out, "non-voters: %s (they never lead, and do not count towards a majority)\n",
+			strings.Join(nonVoters, ", "))
 	}
 	return nil
 }

@@ -9,8 +9,8 @@ import (
 	"exchange/internal/config"
 )
 
-// What the help of status says of EPOCH is true, and a handover is counted as one.
-func TestEpochIsAsStatusExplainsIt(t *testing.T) {
+// What the help of status says of TERM is true, and a handover is counted as one.
+func TestTermIsAsStatusExplainsIt(t *testing.T) {
 	s := newServed(t, func(c *config.Config) { // a busy host must not change the leader
 		c.Timing.HeartbeatInterval, c.Replication.Unreachable = config.Duration(100*time.Millisecond), config.Duration(5*time.Second)
 	})
@@ -43,7 +43,7 @@ func TestEpochIsAsStatusExplainsIt(t *testing.T) {
 		}
 		last = next
 	}
-	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "EPOCH is the leader's proposal number", "handed over")
+	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "  TERM  ", "handed over")
 	for _, p := range s.process {
 		_ = p.Process.Signal(syscall.SIGINT)
 		_ = p.Wait()

@@ -10,6 +10,7 @@ import (
 	"exchange/internal/cli/textfile"
 	"exchange/internal/client/watch"
 	"exchange/internal/cluster"
+	"exchange/internal/membership"
 
 	"github.com/spf13/cobra"
 )
@@ -86,7 +87,7 @@ type painted struct {
 // replicaLines is a table of the replicas, and what is wrong with the cluster. Rates are those
 // since the survey before.
 func replicaLines(before, s cluster.Survey, between time.Duration, p paint) []painted {
-	lines := []painted{{fmt.Sprintf("%-9s%-10s%8s%10s%10s%9s%9s", "REPLICA", "ROLE", "LAG", "ORDERS/S", "TRADES/S", "CLIENTS", "PID"), p.bold}}
+	lines := []painted{{fmt.Sprintf("%-9s%-12s%6s%10s%10s%9s%9s", "REPLICA", "ROLE", "LAG", "ORDERS/S", "TRADES/S", "CLIENTS", "PID"), p.bold}}
 	for _, r := range s.Replicas {
 		now, then := r.Status, before.Status(r.ID)
 		if now == nil {
@@ -98,7 +99,8 @@ func replicaLines(before, s cluster.Survey, between time.Duration, p paint) []pa
 			orders = fmt.Sprintf("%.0f", float64(now.Orders-then.Orders)/between.Seconds())
 			trades = fmt.Sprintf("%.0f", float64(now.Trades-then.Trades)/between.Seconds())
 		}
-		line := painted{text: fmt.Sprintf("%-9d%-10s%8d%10s%10s%9d%9d", now.ID, now.Role, top(s)-now.AppliedIndex, orders, trades, now.Connected, now.PID)}
+		role := membership.RoleText(now.Role, r.NonVoter)
+		line := painted{text: fmt.Sprintf("%-9d%-12s%6d%10s%10s%9d%9d", now.ID, role, top(s)-now.AppliedIndex, orders, trades, now.Connected, now.PID)}
 		if now.ID == s.Leader {
 			line.colour = p.green
 		}

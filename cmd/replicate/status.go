@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 
 	"exchange/internal/cli/release"
+	"exchange/internal/membership"
 	"exchange/internal/replicate/cluster"
 
 	"github.com/spf13/cobra"
@@ -61,11 +62,9 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 			fmt.Fprintf(w, "%d\t%s\tdown\t-\t-\t-\t-\t-\n", r.ID, r.Clients)
 			continue
 		}
-		if !r.Votes() {
-			r.Replica.Role += " (no vote)"
-		}
+		role := membership.RoleText(r.Replica.Role, !r.Votes())
 		digest := cmp.Or(r.Application.Digest, "-")
-		fmt.Fprintf(w, "%d\t%s\t%s\t%d\t%d\t%d\t%s\t%.12s\n", r.ID, r.Clients, r.Replica.Role, r.Replica.Applied, r.Application.Offset, r.Application.Clients, r.Replica.Durability, digest)
+		fmt.Fprintf(w, "%d\t%s\t%s\t%d\t%d\t%d\t%s\t%.12s\n", r.ID, r.Clients, role, r.Replica.Applied, r.Application.Offset, r.Application.Clients, r.Replica.Durability, digest)
 	}
 	if err := w.Flush(); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -40,6 +41,9 @@ func (l *List) UnmarshalJSON(text []byte) error {
 	return err
 }
 
+// stateWords has the table's word for an instrument's state. JSON has ITCH's letter.
+var stateWords = map[string]string{string(book.StateTrading): "trading", string(book.StateHalted): "halted"}
+
 // Print writes a table, without the columns that no row has.
 func (l *List) Print(out io.Writer) {
 	if len(l.Rows) == 0 {
@@ -56,6 +60,9 @@ func (l *List) Print(out io.Writer) {
 		for i, key := range columns {
 			if cells[i] = "-"; r[key] != nil {
 				cells[i] = fmt.Sprint(r[key])
+			}
+			if key == "state" {
+				cells[i] = cmp.Or(stateWords[cells[i]], cells[i])
 			}
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,11 +28,16 @@ func (c *Config) EncodeWithFunds() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	text = plainBookLines.ReplaceAll(text, nil)
 	funds, err := toml.Marshal(struct {
 		Funds Funds `toml:"funds"`
 	}{c.Funds})
 	return append(append(text, '\n'), funds...), err
 }
+
+// plainBookLines matches the key plain_book with its help. It has no effect, so a new file leaves
+// it out. Encode keeps it, because replicas hash that text.
+var plainBookLines = regexp.MustCompile(`(?m)^#.*\nplain_book = 0\n`)
 
 // perCentPlaces are the decimals of a fee in per cent.
 const perCentPlaces = book.FeeRateDecimals - 2

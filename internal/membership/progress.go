@@ -60,6 +60,17 @@ func (p *Progress) List() List {
 	return l
 }
 
+// RoleText is a replica's role as tables show it. JSON and metrics have the role itself.
+func RoleText(role string, nonVoter bool) string {
+	switch {
+	case role == catchingUp:
+		return "catching up"
+	case role == "follower" && nonVoter:
+		return "non-voter"
+	}
+	return role
+}
+
 // Print writes the members as a table.
 func (p *Progress) Print(out io.Writer) {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
@@ -74,7 +85,7 @@ func (p *Progress) Print(out io.Writer) {
 		if row.Role == down {
 			progress = "-\t-"
 		}
-		fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\n", row.ID, row.Address, vote, row.Role, progress)
+		fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\n", row.ID, row.Address, vote, RoleText(row.Role, !row.Voter), progress)
 	}
 	w.Flush()
 	n := 0

@@ -99,6 +99,8 @@ func (r *Replica) ready(asLeader bool) (problem, fine string) {
 		return "becomes the leader, and takes no orders yet", ""
 	case on.Held != "":
 		return "waits for disks, as the durability policy says", ""
+	case on.Role == "learner":
+		return "joins the cluster, and is catching up", ""
 	case on.Role != "leader" && on.Role != "follower":
 		return "joins the cluster as a " + on.Role, ""
 	case s.Serve == logon.ServeAll && s.Behaviour >= book.GatewayBehaviour && (!s.Serving || !r.Entry.Serving()):
