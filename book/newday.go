@@ -124,7 +124,7 @@ func (m *Market) NextDay() string { return m.day.next.Text() }
 func (m *Market) codeDay(c *state.Codec) {
 	d := &m.day
 	if c.Values(&m.rules, &d.began); m.rules > knownBehaviour {
-		c.Fail("it has behaviour %d, this program knows 1 to %d: run the newer program on this replica", m.rules, knownBehaviour)
+		c.Fail("it has cluster version %d, this program knows 1 to %d: run the newer program on this replica", m.rules, knownBehaviour)
 	}
 	codeFeedSession(c, &d.session)
 	codeFeedSession(c, &d.streams)

@@ -95,7 +95,7 @@ func setField(v reflect.Value, b []byte) bool {
 const MaxRecordLen = 4096
 
 // ErrBehaviour says that the rules in force do not have what is asked for.
-var ErrBehaviour = errors.New("book: the rules in force are too old")
+var ErrBehaviour = errors.New("book: the cluster version in effect is too old")
 
 // AppendRecord appends the commands that bring a record into the log. They must be proposed in
 // their order. The record's event will have request as its InSeq.
@@ -103,7 +103,7 @@ func (m *Market) AppendRecord(dst []Command, r Record, request uint64) ([]Comman
 	v, c := reflect.Indirect(reflect.ValueOf(r)), state.Codec{}
 	kind := slices.IndexFunc(recordKinds[:], func(k recordKind) bool { return k.typ == v.Type() })
 	if kind < 0 || recordKinds[kind].since > m.rules {
-		return dst, fmt.Errorf("%w for a %T: behaviour %d", ErrBehaviour, r, m.rules)
+		return dst, fmt.Errorf("%w for a %T: cluster version %d (`behaviour`)", ErrBehaviour, r, m.rules)
 	}
 	for _, field := range recordFields[kind] {
 		if value := v.FieldByIndex(field.Index); !value.IsZero() {

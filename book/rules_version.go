@@ -72,7 +72,8 @@ func (m *Market) Behaviour() int { return int(m.rules) }
 func (m *Market) raiseBehaviour() {
 	switch to := rulesVersion(m.cmd.Code); {
 	case to > knownBehaviour:
-		panic(fmt.Sprintf("book: behaviour %d comes into force, this program knows 1 to %d: run the newer program on this replica", to, knownBehaviour))
+		panic(fmt.Sprintf("book: cluster version %d takes effect, this program knows 1 to %d: run the newer program "+
+			"on this replica", to, knownBehaviour))
 	case to > m.rules:
 		if m.rules < shareBehaviour && to >= shareBehaviour {
 			m.sessions.RenewShares(true)

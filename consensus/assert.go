@@ -9,7 +9,7 @@ func (n *Node) halt(format string, args ...any) {
 	if n.err != nil {
 		return
 	}
-	n.err = fmt.Errorf("consensus: replica %d stopped: "+format+"; start it again, it will join as a learner", append([]any{n.cfg.Local}, args...)...)
+	n.err = fmt.Errorf("consensus: replica %d stopped: "+format+"; start it again, it will rejoin and catch up", append([]any{n.cfg.Local}, args...)...)
 	n.stepDown("stopped")
 	for _, p := range n.peers {
 		_ = p.log.ModifyAccess(0)
@@ -34,7 +34,7 @@ func (n *Node) inspect() {
 	m := load(n.log.region, wordMinProposal)
 	switch {
 	case n.applied.Offset > n.handed.Offset || n.handed.Offset > n.fuo.Offset || n.fuo.Offset > end:
-		n.halt("invariant violated: applied %d <= handed %d <= decided %d <= end %d", n.applied.Offset, n.handed.Offset, n.fuo.Offset, end)
+		n.halt("invariant violated: applied %d <= handed %d <= committed %d <= end %d", n.applied.Offset, n.handed.Offset, n.fuo.Offset, end)
 	case m < n.promised:
 		n.halt("the proposal number in this log's header fell from %d to %d", n.promised, m)
 	case n.role == Leader && n.lead.unplaced && n.lead.end.Offset > n.fuo.Offset:

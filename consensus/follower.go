@@ -168,7 +168,7 @@ func (n *Node) decideTo(offset uint64) {
 	for n.fuo.Offset < offset {
 		after, _, _, ok := n.log.past(n.fuo)
 		if !ok || after.Offset > offset {
-			n.halt("no entry ends at the decided offset %d: the entry after %+v ends at %d", offset, n.fuo, after.Offset)
+			n.halt("no entry ends at the committed offset %d: the entry after %+v ends at %d", offset, n.fuo, after.Offset)
 			return
 		}
 		n.pass(after)
@@ -187,7 +187,7 @@ func (n *Node) seeAdmission() {
 		return
 	}
 	n.role = Follower
-	n.reason = "caught up with the decided state"
+	n.reason = "caught up with the committed state"
 	n.tell(Event{Kind: RoleChanged, Role: n.role, Reason: n.reason})
 }
 

@@ -33,12 +33,13 @@ func (n *Node) CheckDecided() error {
 	for at.Offset < n.fuo.Offset {
 		h, _, ok := n.log.parse(at)
 		if !ok {
-			return fmt.Errorf("consensus: replica %d: decided entry %d at offset %d is not complete in its log", n.cfg.Local, at.Index+1, at.Offset)
+			return fmt.Errorf("consensus: replica %d: committed entry %d at offset %d is not "+
+				"complete in its log", n.cfg.Local, at.Index+1, at.Offset)
 		}
 		at = h.after()
 	}
 	if n.err == nil && at != n.fuo {
-		return fmt.Errorf("consensus: replica %d: its decided entries end at %+v, its FUO is %+v", n.cfg.Local, at, n.fuo)
+		return fmt.Errorf("consensus: replica %d: its committed entries end at %+v, its FUO is %+v", n.cfg.Local, at, n.fuo)
 	}
 	return nil
 }

@@ -192,7 +192,7 @@ func (n *Node) SetVoters(v Voters) {
 		}
 	}
 	if n.role == Leader && !n.seated(n.cfg.Local) {
-		n.stepDown("this replica has no vote any more")
+		n.stepDown("this replica is now a non-voter")
 	}
 	n.standAgain()
 	n.decide()

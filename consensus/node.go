@@ -303,7 +303,7 @@ func (n *Node) Next() (Entry, bool) {
 	for n.err == nil && n.handed.Offset < n.fuo.Offset {
 		after, payload, skip, ok := n.log.past(n.handed)
 		if !ok {
-			n.halt("decided entry %d at offset %d is not in the log", n.handed.Index+1, n.handed.Offset)
+			n.halt("committed entry %d at offset %d is not in the log", n.handed.Index+1, n.handed.Offset)
 			return Entry{}, false
 		}
 		n.handed = after

@@ -94,7 +94,7 @@ func (n *Node) refuseSeats(p *peer) {
 	if n.changed {
 		why = "its program does not know changes of members, and this cluster has had one: upgrade it"
 	} else if p.fresh.seats() == 0 {
-		why = "its program does not know members without a vote: upgrade all replicas before you add one"
+		why = "its program does not support non-voters: upgrade all replicas before you add one"
 	}
 	n.tell(Event{Kind: LayoutRefused, Peer: p.id, Reason: why})
 }
@@ -162,7 +162,7 @@ func (n *Node) continues(p *peer) bool {
 func (n *Node) shed() {
 	for _, p := range n.peers {
 		if p.state == confirmed && !n.seated(p.id) && n.fillsLog(p) && !planted("non-voter pins the log") {
-			n.drop(p, "has no vote, and is too far behind")
+			n.drop(p, "is a non-voter, and lags too far")
 		}
 	}
 }

@@ -250,7 +250,7 @@ func (a *Acceptor) Next() uint64 {
 // Full tells that so much waits for the client that nothing more is to be delivered now.
 func (a *Acceptor) Full() bool { return len(a.out) >= FullOutput }
 
-const underAnotherLogin = "requests were decided under another login: the client has to repeat them"
+const underAnotherLogin = "requests were committed under another login: the client has to repeat them"
 
 // Deliver takes an event of the session: under a number the one that Next tells (earlier ones are
 // passed over), and those without. A number beyond ends the connection, for the stream must have no

@@ -141,7 +141,7 @@ var rejectTexts = map[RejectReason]string{
 	RejectClosed: "market is closed", RejectDisplay: "display not supported",
 	RejectMaxFloor: "displayed quantity cannot be", RejectHalted: "instrument is halted",
 	RejectSweep: "intermarket sweep not allowed", RejectSide: "unknown side",
-	RejectProcessing: "capacity reached or auction under way, try again later", RejectNotAuthorized: "order entry is disabled",
+	RejectProcessing: "capacity reached or auction in progress, try again later", RejectNotAuthorized: "order entry is disabled",
 	RejectMinQuantity: "minimum quantity cannot be", RejectOther: "not supported",
 	RejectPegging: "pegging not supported", RejectCrossed: "post only, but would trade",
 	RejectQuantity: "quantity cannot be", RejectCross: "not accepted in this phase or cross",

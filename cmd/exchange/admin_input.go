@@ -30,7 +30,7 @@ func (f *singleFlag) Type() string   { return "string" }
 
 func (f *singleFlag) Set(text string) error {
 	if f.given && text != f.text {
-		return fmt.Errorf("it is given as %q too; keep one", f.text)
+		return fmt.Errorf("it is also given as %q; keep only one", f.text)
 	}
 	f.text, f.given = text, true
 	return nil
@@ -87,7 +87,7 @@ func readHolidays(text string) (dates []string, err error) {
 		}
 		for _, date := range found {
 			if _, err := time.Parse(time.DateOnly, date); err != nil {
-				return nil, fmt.Errorf("line %d: %q is no date; write it like 2027-01-01", i+1, date)
+				return nil, fmt.Errorf("line %d: %q is not a date; write it like 2027-01-01", i+1, date)
 			}
 		}
 		rest := strings.Trim(looksLikeDate.ReplaceAllString(line, ""), " \t\r,;\"")
@@ -114,10 +114,10 @@ func askFirst(c *cobra.Command, addresses map[int]string, o *admin.Operation, re
 	if err != nil || question == "" {
 		return err
 	}
-	fmt.Fprintf(c.ErrOrStderr(), "%s. This cannot be taken back. Go on? [y/N] ", question)
+	fmt.Fprintf(c.ErrOrStderr(), "%s. This cannot be undone. Continue? [y/N] ", question)
 	answer, _ := bufio.NewReader(c.InOrStdin()).ReadString('\n') // the end of input is no yes
 	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
-		return errors.New("nothing was changed; if it is meant, answer yes or use --yes")
+		return errors.New("nothing was changed; to confirm, answer yes or use --yes")
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func applyMembers(out io.Writer, addresses map[int]string, request url.Values, a
 		case now.Version > 0 && len(c.Changes) > 0: // one --yes must not cover both
 			return nil, more, fmt.Errorf("nothing was changed, because the file changes the reference data, and its members "+
 				"may be old: %s. Correct them by admin member list, or apply a copy without members. "+
-				"If they are meant, run admin member apply first", differences)
+				"If the file's members are right, run admin member apply first", differences)
 		case c.NeedsYes != "" && !request.Has("yes") && !request.Has("dry_run"):
 			c.NeedsYes += ", and the members would change too (" + differences + ")"
 			return nil, more, c.Unconfirmed()

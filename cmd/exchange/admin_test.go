@@ -79,7 +79,7 @@ func TestOperators(t *testing.T) {
 	client("buy XYZ1 100@10.00\nbuy XYZ1 200@9.99\nbuy XYZ2 100@9.98\n", "9.98")
 	admin(0, "2 orders of CLIENT1>EXCHANGE in XYZ1 cancelled", "cancel-orders", "--session", "CLIENT1", "--symbol", "XYZ1")
 	admin(0, "1 order in XYZ2 cancelled", "cancel-orders", "--symbol", "XYZ2", "--operator", "ann")
-	admin(2, "whose orders", "cancel-orders")
+	admin(2, "no orders are selected", "cancel-orders")
 	admin(1, "did you mean XYZ1", "cancel-orders", "--symbol", "XYZI")
 	admin(1, "did you mean CLIENT1", "disconnect", "CLIENTI")
 	_, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 })

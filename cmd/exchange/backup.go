@@ -29,16 +29,17 @@ type copied struct {
 	Days     int      `json:"record_days"` // in the folder records
 }
 
-const allowGapsHelp = "go on although older reports, feed messages or records are missing or damaged"
+const allowGapsHelp = "continue even if older reports, feed messages or daily records are missing or damaged"
 
 func backupCommand() *cobra.Command {
 	var dir, config, to, days string
 	var asJSON bool
 	var o backup.Options
 	c := &cobra.Command{
-		Use: "backup -o DIR", Short: "Copy what a replica has on disk, while it runs or when it has stopped", Args: cobra.NoArgs,
-		Long: `Writes a journal of its own: the newest snapshot, all entries behind it that are on disk at this moment, the archive, the older ids, the
-records of all kept days, and a manifest with their checksums. If anything that a start needs is missing or damaged, it names that and writes nothing (exit status 1). exchange
+		Use: "backup -o DIR", Short: "Back up the data of a running or stopped replica", Args: cobra.NoArgs,
+		Long: `Writes a self-contained journal: the newest snapshot, all later entries that are on disk now, the
+archive, the older client order ids, the daily records, and a manifest with their checksums. If anything that a
+replica needs to start is missing or damaged, the command reports it and writes nothing (exit status 1). exchange
 journal verify checks a backup, exchange replay --journal shows what is in it, and exchange restore puts it back.`,
 		Example: "  exchange backup -c replica-2.toml -o /backup/2027-01-31\n  exchange backup -c replica-2.toml -o /backup/noon --records 2",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -86,9 +87,10 @@ func restoreCommand() *cobra.Command {
 	var asJSON bool
 	var o backup.Options
 	c := &cobra.Command{
-		Use: "restore DIR -c FILE", Short: "Put a backup in the place of a replica's journal", Args: cobra.ExactArgs(1),
-		Long: `Writes the journal of a replica that is not running and has none. To bring a whole cluster back, stop all replicas, restore the same
-backup on each, and start them. What was decided after the backup is lost. A backup that is not whole is refused (exit status 1).`,
+		Use: "restore DIR -c FILE", Short: "Restore a replica's journal from a backup", Args: cobra.ExactArgs(1),
+		Long: `Writes the journal of a stopped replica that has no journal. To restore a whole cluster, stop all
+replicas, restore the same backup on each, and start them. What was committed after the backup is lost. An incomplete
+or damaged backup is refused (exit status 1).`,
 		Example: "  exchange restore /backup/2027-01-31 -c replica-1.toml",
 		RunE: func(c *cobra.Command, args []string) error {
 			to, err := journalOf("", config)
@@ -111,7 +113,8 @@ backup on each, and start them. What was decided after the backup is lost. A bac
 		},
 	}
 	c.Flags().StringVarP(&config, "config", "c", "", "the replica's configuration file, which names the journal")
-	c.Flags().StringVar(&o.FromCluster, "from-cluster", "", "name or id of the cluster that the backup is of, if this replica has another one")
+	c.Flags().StringVar(&o.FromCluster, "from-cluster", "", "name or id of the backup's cluster, if this replica "+
+		"belongs to a different cluster")
 	c.Flags().BoolVar(&o.AllowGaps, "allow-gaps", false, allowGapsHelp)
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
 	return c

@@ -20,7 +20,7 @@ func TestCommandsRefuseABackupThatIsNotWhole(t *testing.T) {
 	segment := filepath.Join(backup, "0000000002.segment")
 	d.must(os.Truncate(segment, 9000))
 	refused(t, exitFailed, []string{"restore", backup, "-c", d.file[1]}, segment+": the file has 9000 bytes instead of 11087")
-	refused(t, exitFailed, []string{"backup", "--journal", backup, "-o", filepath.Join(t.TempDir(), "copy")}, "is not whole")
+	refused(t, exitFailed, []string{"backup", "--journal", backup, "-o", filepath.Join(t.TempDir(), "copy")}, "is incomplete or damaged")
 	out, _, status := run(t, "", "journal", "verify", "--dir", backup, "--json")
 	var found journalFindings
 	d.must(json.Unmarshal([]byte(out), &found))

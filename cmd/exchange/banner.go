@@ -25,7 +25,7 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 		if r.ID == leader {
 			note = p.green(" leads")
 		} else if r.NonVoter {
-			note = " no vote"
+			note = " non-voter"
 		}
 		lines = append(lines, fmt.Sprintf("%-8d %-8d %-6s %-6s %-6s %-6s", r.ID, r.PID, portPart(r.FIX), portPart(r.OUCH), portPart(r.ITCH), portPart(r.HTTP))+note)
 	}
@@ -52,7 +52,7 @@ func banner(dir string, named bool, leader int, serve string, f cluster.File, p 
 		in = " --dir " + quoted(dir)
 	}
 	lines = append(lines, p.bold("in another terminal"))
-	for _, c := range [][2]string{{"status", "who leads, and do the replicas agree"}, {"top", "replicas, price levels and trades"}, {"client", "orders by hand"}} {
+	for _, c := range [][2]string{{"status", "the leader, and whether the replicas agree"}, {"top", "replicas, price levels and trades"}, {"client", "orders by hand"}} {
 		lines = append(lines, p.explained("  "+self+" "+c[0]+in, c[1]))
 	}
 	return append(lines, p.explained("  kill -9 PID", "of the leader: another one takes over"))

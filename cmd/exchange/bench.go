@@ -105,8 +105,9 @@ func benchAllCommand() *cobra.Command {
 	var s bench.Setup
 	c := &cobra.Command{
 		Use: "all", Short: "The main figures on one page, with baselines and peers",
-		Long: `Runs the benchmarks replicate, failover, durability, fix, ouch, orders and book, one after the other. That takes some minutes,
-in which the machine should do nothing else. The help of each says what its baseline is. --json has all their figures.`,
+		Long: `Runs the benchmarks replicate, failover, durability, fix, ouch, orders and book, one after the other.
+That takes several minutes; keep the machine otherwise idle. The help of each benchmark describes its baseline. --json
+has all their figures.`,
 		Example: "  exchange bench all\n  exchange bench all --with-peers --json > figures.json",
 	}
 	providerFlag(c.Flags(), &s.Provider)
@@ -120,13 +121,14 @@ func benchBookCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "book [FILE…]", Short: "The order book with order-flow files, compared with a simple one",
-		Long: `Plays order-flow files through the order book, with all its reports, numbers and checks, and through a simple book of maps and
-sorted slices, in turn and in one process. Both must make the same trades. Without a FILE it generates flows with 1 thousand,
-10 thousand and 1 million resting orders, and with 100 instruments. Each order has an Account and three parties, and the firm has
-a drop copy.
+		Long: `Plays order-flow files through the order book, with all its reports, numbers and checks, and through a
+simple book of maps and sorted slices, alternately and in one process. Both must make the same trades. Without a FILE
+it generates flows with 1 thousand, 10 thousand and 1 million resting orders, and with 100 instruments. Each order has
+an Account and three parties, and the firm has a drop copy.
 
-The times of the exchange's book are also given by kind of record. The memory is what its tables take, with room for so many orders
-and client order ids. The fixed calculation never touches memory: its slow cases show how much the machine itself disturbs.`,
+The times of the exchange's book are also given by kind of record. The memory is what its tables take, with room for
+the flow's orders and client order ids. The fixed calculation never touches memory: its slow cases show how much the
+machine itself disturbs.`,
 		Example: "  exchange generate -o flow.bin --records 1000000 --prefill 5000\n  exchange bench book flow.bin\n  exchange bench book --single --json",
 		RunE: func(c *cobra.Command, files []string) error {
 			if err := atLeast("--passes", o.Passes, 1); err != nil {

@@ -24,8 +24,9 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 	providerFlag(f, &o.Provider)
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.IntVar(&o.Orders, "orders", 400_000,
-		"orders for each --in-flight, shared evenly by the connections; a twentieth for one at a time on one connection")
-	f.IntSliceVar(&o.InFlight, "in-flight", inFlight, "orders under way at a time on each connection")
+		"orders for each --in-flight, shared evenly by the connections; a twentieth as many with one order in "+
+			"flight on one connection")
+	f.IntSliceVar(&o.InFlight, "in-flight", inFlight, "orders in flight on each connection")
 	f.BoolVar(&o.Plain, "plain", false, plainUsage)
 	serveFlag(f, &o.Serve)
 	f.BoolVar(&o.AtFollower, "follower", false, "connect to a follower, not to the leader")
@@ -43,9 +44,9 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 	})
 }
 
-const entryHelp = `The baseline runs in turn with it: an echo server, which answers the same number of bytes over the same
-number of plain sockets. With one order at a time there are two more measurements: an echo server that works 5 µs before it answers,
-and the cluster with a receiver of its MoldUDP64 lines, which send no packets otherwise.`
+const entryHelp = `The baseline runs alternately with it: an echo server, which answers the same number of bytes over
+the same number of plain sockets. With one order at a time there are two more measurements: an echo server that works
+5 µs before it answers, and the cluster with a receiver of its MoldUDP64 lines, which send no packets otherwise.`
 
 func benchFIXCommand() *cobra.Command {
 	o := bench.EntryOptions{Protocol: bench.FIX}
@@ -84,9 +85,10 @@ func benchOrdersCommand() *cobra.Command {
 	o := bench.OrdersOptions{Progress: onStandardError}
 	c := &cobra.Command{
 		Use: "orders", Short: "Many clients: the highest rate, and tail latency below it",
-		Long: `Starts a cluster of three replicas. FIX and OUCH clients of up to 32 firms enter and cancel orders, first as fast as the answers
-come: with --in-flight requests under way on each connection, and with one. Then they send by the clock, at each of --loads, and a
-request's time counts from when it was due. Each FIX order has an Account and three parties, and each firm has a drop copy.
+		Long: `Starts a cluster of three replicas. FIX and OUCH clients of up to 32 firms enter and cancel orders,
+first as fast as the answers come: with --in-flight requests in flight on each connection, and with one. Then they
+send at a fixed rate, for each of --loads, and a request's latency counts from the time when it was due. Each FIX
+order has an Account and three parties, and each firm has a drop copy.
 
 The baseline gets the same loads: an echo server, which only reads the requests, and writes as many reports and drop copies of the
 same mean lengths. Then a single replica gets them, which shows what replication costs.`,
@@ -96,9 +98,9 @@ same mean lengths. Then a single replica gets them, which shows what replication
 	providerFlag(f, &o.Provider)
 	f.IntVar(&o.FIX, "fix", bench.MaxConnections, "FIX connections, 0 to 64")
 	f.IntVar(&o.OUCH, "ouch", bench.MaxConnections, "OUCH connections, 0 to 64")
-	f.IntVar(&o.InFlight, "in-flight", 16, "requests under way on each connection at the highest rate")
-	f.IntSliceVar(&o.Loads, "loads", []int{10, 50, 90}, "percent of the rate with one request under way on each connection")
-	f.DurationVar(&o.Time, "time", 3*time.Second, "for each load")
+	f.IntVar(&o.InFlight, "in-flight", 16, "requests in flight on each connection at the highest rate")
+	f.IntSliceVar(&o.Loads, "loads", []int{10, 50, 90}, "percent of the rate with one request in flight on each connection")
+	f.DurationVar(&o.Time, "time", 3*time.Second, "duration of each load")
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.BoolVar(&o.Plain, "plain", false, plainUsage)
 	return asBenchmark(c, &o.Setup, func() error {
@@ -115,18 +117,18 @@ func benchRESTCommand() *cobra.Command {
 	o := bench.RESTOptions{Progress: onStandardError}
 	c := &cobra.Command{
 		Use: "rest", Short: "Orders a second over REST, and what they cost FIX clients",
-		Long: `Starts a cluster of three replicas. Two firms with funds send signed orders to the leader, one at a time on each connection.
-That gives the highest rate. Then FIX clients enter and cancel orders by the clock: first alone, which is the baseline, and then
-while the REST clients send --rate orders a second.`,
+		Long: `Starts a cluster of three replicas. Two firms with funds send signed orders to the leader, one at a
+time on each connection. That gives the highest rate. Then FIX clients enter and cancel orders at a fixed rate: first
+alone, which is the baseline, and then while the REST clients send --rate orders a second.`,
 		Example: "  exchange bench rest\n  exchange bench rest --connections 16 --rate 5000 --json",
 	}
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
 	f.IntVar(&o.REST, "connections", 32, "REST connections, an even number up to 64")
-	f.IntVar(&o.Rate, "rate", 10_000, "REST orders a second beside the FIX clients")
+	f.IntVar(&o.Rate, "rate", 10_000, "REST orders per second while the FIX clients trade")
 	f.IntVar(&o.FIX, "fix", 4, "FIX connections, 1 to 64")
 	f.IntVar(&o.FIXRate, "fix-rate", 2000, "requests a second of all FIX clients")
-	f.DurationVar(&o.Time, "time", 3*time.Second, "for each measurement")
+	f.DurationVar(&o.Time, "time", 3*time.Second, "duration of each measurement")
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	return asBenchmark(c, &o.Setup, func() error {
 		if o.REST%2 != 0 {
@@ -140,11 +142,11 @@ while the REST clients send --rate orders a second.`,
 func benchDayCommand() *cobra.Command {
 	o := bench.DayOptions{Progress: onStandardError}
 	c := &cobra.Command{
-		Use: "day", Short: "A day's orders: speed, memory, and the return of killed replicas",
-		Long: `Starts a cluster of three replicas with the default limits and enters --orders, of which --open stay open. Then it compares the
-replicas' memory with what exchange config check calculates, and kills and starts a follower, the leader, and all replicas. With --fix
-it then uses ids of the whole day again, which must be refused. 100 million orders need 10 GiB of memory, 40 GiB of disk and some
-minutes to half an hour.`,
+		Use: "day", Short: "A day's orders: speed, memory, and the recovery of killed replicas",
+		Long: `Starts a cluster of three replicas with the default limits and enters --orders, of which --open stay
+open. Then it compares the replicas' memory with what exchange config check calculates, and kills and starts a
+follower, the leader, and all replicas. With --fix it then repeats client order ids from all of the day, which must be
+rejected as duplicates. 100 million orders need 10 GiB of memory, 40 GiB of disk and some minutes to half an hour.`,
 		Example: "  exchange bench day\n  exchange bench day --orders 100000000 --open 5000000\n  exchange bench day --fix --orders 20000000",
 	}
 	f := c.Flags()
@@ -169,16 +171,17 @@ func benchFeedCommand() *cobra.Command {
 	o := bench.FeedOptions{Progress: onStandardError}
 	c := &cobra.Command{
 		Use: "feed", Short: "Latency from an order to its message on the feed, and the delay between the lines",
-		Long: `Starts a cluster of three replicas and enters orders over OUCH. A reader on the same host waits for their messages: over
-SoupBinTCP from the leader and from a follower, and on the leader's MoldUDP64 line. The baseline runs in turn with it: an echo server,
-which answers the same number of bytes over a plain socket. Then it measures the cost of a message with WebSocket clients, like
-exchange bench ws.`,
+		Long: `Starts a cluster of three replicas and enters orders over OUCH. A reader on the same host waits for
+their messages: over SoupBinTCP from the leader and from a follower, and on the leader's MoldUDP64 line. The baseline
+runs alternately with it: an echo server, which answers the same number of bytes over a plain socket. Then it measures
+the cost of a message with WebSocket clients, like exchange bench ws.`,
 		Example: "  exchange bench feed\n  exchange bench feed --orders 100000 --in-flight 1,256 --json",
 	}
 	f := c.Flags()
 	providerFlag(f, &o.Provider)
-	f.IntVar(&o.Orders, "orders", 400_000, "orders of each number in flight; a twentieth with one at a time, and for the skew between lines")
-	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 64, 1024}, "orders under way at a time")
+	f.IntVar(&o.Orders, "orders", 400_000, "orders for each --in-flight; a twentieth as many with one order in "+
+		"flight, and for the skew between lines")
+	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 64, 1024}, "orders in flight")
 	f.IntSliceVar(&o.Clients, "clients", []int{1, 100, 1000}, "WebSocket clients at a time")
 	return asBenchmark(c, &o.Setup, func() error {
 		return cmp.Or(allWithin("--in-flight", o.InFlight, 1, mostInFlight), atLeast("--orders", o.Orders, 1),
@@ -190,9 +193,10 @@ func benchWSCommand() *cobra.Command {
 	var s bench.Setup
 	c := &cobra.Command{
 		Use: "ws", Short: "Cost of a level2 message with many WebSocket clients",
-		Long: `Serves a feed over WebSocket to clients in another process. It measures the time from the publication of a message on the feed until
-a client has read it, over all clients, and the server's processor time for each message and client. The baseline runs in turn with
-it: the same number of bytes, with one write for each client, to the same number of plain sockets.`,
+		Long: `Serves a feed over WebSocket to clients in another process. It measures the time from the publication
+of a message on the feed until a client has read it, over all clients, and the server's processor time for each
+message and client. The baseline runs alternately with it: the same number of bytes, with one write for each client,
+to the same number of plain sockets.`,
 		Example: "  exchange bench ws\n  exchange bench ws --clients 1,5000 --json",
 	}
 	clients := c.Flags().IntSlice("clients", []int{1, 100, 1000}, "numbers of clients")

@@ -20,9 +20,10 @@ func benchRDMACommand() *cobra.Command {
 	var o bench.RDMAOptions
 	c := &cobra.Command{
 		Use: "rdma", Short: "One-sided writes to two peers, and changes of the write permission",
-		Long: `Starts three more processes. It writes to the memory of two of them and waits for both writes, and it moves the write permission
-from a running and from a stopped writer. The baseline runs in turn with it: for shm two memory copies and a fence, for tcp the
-same bytes over plain sockets and an answer from each, for verbs the same writes with the library's calls alone.`,
+		Long: `Starts three more processes. It writes to the memory of two of them and waits for both writes, and it
+moves the write permission from a running and from a stopped writer. The baseline runs alternately with it: for shm
+two memory copies and a fence, for tcp the same bytes over plain sockets and an answer from each, for verbs the same
+writes with the library's calls alone.`,
 		Example: "  exchange bench rdma\n  exchange bench rdma --provider tcp --json",
 	}
 	f := c.Flags()
@@ -55,15 +56,16 @@ func asRaftBenchmark(c *cobra.Command, setup *bench.Setup, check func() error,
 func benchReplicateCommand() *cobra.Command {
 	var o bench.ReplicateOptions
 	c := &cobra.Command{
-		Use: "replicate", Short: "Latency from a proposal to its decision, with three processes",
-		Long: `This process is the leader of two others, which read their logs every 50 µs and apply decided entries. The baseline runs in turn
-with it: for shm two memory copies and a fence, otherwise the same bytes over plain sockets and an answer from each.`,
+		Use: "replicate", Short: "Latency from a proposal to its commit, with three processes",
+		Long: `This process is the leader of two others, which read their logs every 50 µs and apply committed
+entries. The baseline runs alternately with it: for shm two memory copies and a fence, otherwise the same bytes over
+plain sockets and an answer from each.`,
 		Example: "  exchange bench replicate\n  exchange bench replicate --sizes 64 --in-flight 1,256 --json\n  exchange bench replicate --with-peers --svg replicate.svg",
 	}
 	f := c.Flags()
 	f.IntSliceVar(&o.Sizes, "sizes", []int{64, 256, 1024}, "bytes of a proposal")
-	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 8, 64, 256}, "proposals under way at a time")
-	f.IntVar(&o.Ops, "ops", 200_000, "samples of each")
+	f.IntSliceVar(&o.InFlight, "in-flight", []int{1, 8, 64, 256}, "proposals in flight")
+	f.IntVar(&o.Ops, "ops", 200_000, "samples of each measurement")
 	return asRaftBenchmark(c, &o.Setup, func() error {
 		return cmp.Or(allWithin("--sizes", o.Sizes, 8, 4096), allWithin("--in-flight", o.InFlight, 1, 1024), atLeast("--ops", o.Ops, 1))
 	}, func(ctx context.Context) (*bench.Report, error) {
@@ -75,9 +77,10 @@ with it: for shm two memory copies and a fence, otherwise the same bytes over pl
 func benchFailoverCommand() *cobra.Command {
 	var o bench.FailoverOptions
 	c := &cobra.Command{
-		Use: "failover", Short: "Time from the leader's death or stall to the next leader's first decision, by phase",
-		Long: `Starts three processes that only replicate, kills their leader (SIGKILL) or stops it (SIGSTOP) at random moments, and measures the
-phases of the change of leader: detection, permission, catch-up, first decision. A stopped leader is the experiment of the Mu paper.`,
+		Use: "failover", Short: "Time from the leader's death or stall to the next leader's first commit, by phase",
+		Long: `Starts three processes that only replicate, kills their leader (SIGKILL) or stops it (SIGSTOP) at
+random moments, and measures the phases of the change of leader: detection, permission, catch-up, first commit. A
+stopped leader is the experiment of the Mu paper.`,
 		Example: "  exchange bench failover\n  exchange bench failover --kills 1000 --stops 0 --json\n  exchange bench failover --kills 0 --suspect-after 500us\n  exchange bench failover --with-peers --svg failover.svg",
 	}
 	c.Flags().IntVar(&o.Kills, "kills", 200, "how often the leader is killed")
@@ -103,17 +106,17 @@ phases of the change of leader: detection, permission, catch-up, first decision.
 func benchDurabilityCommand() *cobra.Command {
 	var o bench.DurabilityOptions
 	c := &cobra.Command{
-		Use: "durability", Short: "Latency from a command to its answer, by the copies that an answer waits for",
-		Long: `Starts three replicas of a small program with each durability in turn, and lets clients in the leader execute commands. Journals are
-written below --dir: choose a directory on the disk that you want to measure.`,
+		Use: "durability", Short: "Latency from a command to its answer, for each durability",
+		Long: `Starts three replicas of a small program with each durability, and lets clients in the leader execute
+commands. Journals are written below --dir: choose a directory on the disk that you want to measure.`,
 		Example: "  exchange bench durability\n  exchange bench durability --dir /var/lib/exchange --clients 1,64,256\n  exchange bench durability --with-peers",
 	}
 	f, policies := c.Flags(), []string{"none", "memory", "one-disk", "disk"}
 	providerFlag(f, &o.Provider)
 	f.StringSliceVar(&o.Policies, "policies", policies, "values of durability")
-	f.IntSliceVar(&o.Clients, "clients", []int{1, 256}, "clients at a time, each with one command under way")
-	f.IntVar(&o.Rounds, "rounds", 3, "how often each has its turn")
-	f.DurationVar(&o.Time, "time", time.Second, "for each durability and number of clients in a round")
+	f.IntSliceVar(&o.Clients, "clients", []int{1, 256}, "clients at a time, each with one command in flight")
+	f.IntVar(&o.Rounds, "rounds", 3, "how often each measurement is repeated")
+	f.DurationVar(&o.Time, "time", time.Second, "duration of one measurement: one durability and one number of clients")
 	f.StringVar(&o.Dir, "dir", "", "directory for the journals (default: that for temporary files)")
 	f.BoolVar(&o.WithPeers, "with-peers", false, "also measure hashicorp/raft with its log on disk"+peersBuilt)
 	return asBenchmark(c, &o.Setup, func() error {

@@ -29,11 +29,13 @@ func bridgeNATSCommand() *cobra.Command {
 	var o bridge.Options
 	c := &cobra.Command{
 		Use: "nats", Short: "Publish trades, order events and reference data to NATS JetStream", Args: cobra.NoArgs,
-		Long: `Publishes the cluster's events as JSON to a stream of NATS JetStream, on subjects like exchange.trades.ABC: each event once, and in the order
-of the log. It creates the stream if there is none, and continues behind the stream's last message. Several bridges may run at once, on any hosts.
+		Long: `Publishes the cluster's events as JSON to a stream of NATS JetStream, on subjects like
+exchange.trades.ABC: each event once, and in the order of the log. It creates the stream if there is none, and
+continues after the stream's last message. Several bridges may run at once, on any hosts.
 
-The bridge reads a replica that does not lead, and waits for replicas and NATS servers that are away. It ends with status 1 if no replica has
-the entries that it needs, or if the stream is of another cluster. Ctrl-C and SIGTERM end it with status 0.`,
+The bridge reads from a follower, and waits for replicas and NATS servers that are down. It ends with status 1 if no
+replica has the entries that it needs, or if the stream belongs to another cluster. Ctrl-C and SIGTERM end it with
+status 0.`,
 		Example: `  exchange bridge nats
   exchange bridge nats -c replica-2.toml --nats nats://10.0.0.7:4222,nats://10.0.0.8:4222
   exchange bridge nats --http https://10.0.0.2:9182 --tls-authority ca.pem --operator bridge --nats-creds bridge.creds
@@ -71,7 +73,7 @@ the entries that it needs, or if the stream is of another cluster. Ctrl-C and SI
 	f.StringVar(&o.Certificate, "nats-tls-certificate", "", "PEM file with our certificate, if NATS asks for one")
 	f.StringVar(&o.Key, "nats-tls-key", "", "PEM file with its key")
 	f.StringVar(&o.Stream, "stream", bridge.DefaultStream, "name of the stream")
-	f.StringVar(&o.Subject, "subject", bridge.DefaultSubject, "beginning of all subjects")
+	f.StringVar(&o.Subject, "subject", bridge.DefaultSubject, "prefix of all subjects")
 	f.IntVar(&o.Copies, "stream-replicas", 0, "NATS replicas of a new stream (default: 3 in a NATS cluster, otherwise 1)")
 	f.StringSliceVar(&o.Only, "only", nil, "publish only these kinds, of: "+strings.Join(bridge.KindNames, ", "))
 	f.StringVar(&o.FromDay, "from-day", "", "where an empty stream begins: a feed session, a date, today, yesterday or all (default: all)")

@@ -50,8 +50,8 @@ func clientCommand() *cobra.Command {
 	var o clientOptions
 	c := &cobra.Command{
 		Use: "client", Short: "Enter orders over FIX or OUCH, or print a REST request", Args: cobra.NoArgs,
-		Long: `Reads one command per line from standard input and shows the exchange's answers. It connects to the leader,
-and continues its session at the next one when the leader dies.
+		Long: `Reads one command per line from standard input and shows the exchange's answers. It connects to any replica that
+takes orders. If that replica fails, the client continues its session at another one.
 
 ` + desk.Help + `
 
@@ -93,7 +93,8 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 	f.StringVar(&o.session.Sender, "sender", "CLIENT1", "our CompID; a demo without CLIENT1 gives its first session")
 	f.StringVar(&o.session.Target, "target", cluster.Target, "the exchange's CompID")
 	f.StringVar(&o.session.Username, "username", "", "tag 553, or the OUCH account (default: the demo's)")
-	f.StringVar(&o.session.Password, "password", "", "tag 554, or the OUCH account's (default: the demo's); others on this host see it: better the environment's EXCHANGE_PASSWORD, or")
+	f.StringVar(&o.session.Password, "password", "", "tag 554, or the OUCH account's (default: the demo's); other "+
+		"users of this host can see it, so prefer the environment's EXCHANGE_PASSWORD, or")
 	f.StringVar(&o.passwordFile, "password-file", "", "file whose first line is the password")
 	c.MarkFlagsMutuallyExclusive("password", "password-file")
 	o.secure.Flags(c)
@@ -119,7 +120,7 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	}
 	told, bad := desk.ParseDecimals(o.decimals)
 	if len(told) > 0 && !d.OUCH {
-		bad = errors.New("--decimals is for --ouch: FIX has true decimals")
+		bad = errors.New("--decimals is for --ouch: FIX messages carry their own decimals")
 	}
 	if err = cmp.Or(err, bad); err != nil || s.Addresses != nil && o.dir == "" && o.config == "" {
 		d.Find = finder(told, nil)
@@ -168,7 +169,7 @@ func finder(told map[string]book.Decimals, listed *cluster.Products) func(string
 			return symbol, d, nil
 		}
 		if listed == nil {
-			return symbol, 0, errors.New("OUCH does not tell them")
+			return symbol, 0, errors.New("OUCH does not send them")
 		}
 		l, _, err := listed.Find(symbol)
 		return l.FeedSymbol, l.Decimals, err

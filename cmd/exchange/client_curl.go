@@ -104,7 +104,8 @@ func (o *curlOptions) key() (key rest.Key, err error) {
 	} else if text, err := textfile.Read(o.keyFile); err != nil {
 		return key, fmt.Errorf("--key-file: %w", err)
 	} else if source = "--key-file " + o.keyFile; json.Unmarshal(text, &key) != nil {
-		return key, fmt.Errorf("%s is no JSON object; write the output of `exchange admin key add --json` there", source)
+		return key, fmt.Errorf("%s is not a JSON object; write the output of `exchange admin key "+
+			"add --json` there", source)
 	}
 	if secret, err := base64.StdEncoding.DecodeString(key.Secret); err != nil || len(secret) == 0 || key.Key == "" || key.Passphrase == "" {
 		return key, fmt.Errorf("%s: a key, a secret in base64 and a passphrase are needed, as `exchange admin key add` shows them", source)

@@ -31,7 +31,7 @@ func TestClientsByHand(t *testing.T) {
 			"buy XYZ1 1@9.00 budget=10", "buy XYZ1 1@market budget=much", "buy XYZ1 1@market gtx", "buy XYZ1 1@market budget=0.001",
 			"buy", "buy xyz1", "buy XYZ1 1@9.00 gtc 5",
 		}, "\n")+"\n", "client", "--dir", dir, "--sender", "CLIENT1")
-		if status != exitFailed || !strings.Contains(errs, "lines that are no commands: 6;") {
+		if status != exitFailed || !strings.Contains(errs, "lines that are not commands: 6;") {
 			t.Errorf("status %d: %s", status, errs)
 		}
 		saysInOrder(t, out, "accepted: buy XYZ1 15@market, budget 154.99", "cancelled, 0 done: budget not met",

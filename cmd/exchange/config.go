@@ -33,7 +33,7 @@ func configCommand() *cobra.Command {
 			fmt.Fprintf(c.OutOrStdout(), "%s: valid: replica %d of %d, %d instruments, %d FIX sessions, %d OUCH accounts\n",
 				args[0], cfg.ID, len(cfg.Members), len(cfg.Instruments), len(cfg.FIXSessions), len(cfg.OUCHAccounts))
 			if seats := cfg.Seats(); seats.Count() < len(cfg.Members) {
-				fmt.Fprintf(c.OutOrStdout(), "voters: %v; the other members have no vote\n", seats)
+				fmt.Fprintf(c.OutOrStdout(), "voters: %v; the other members are non-voters\n", seats)
 			}
 			if !cfg.HasReferenceData() {
 				fmt.Fprintln(c.OutOrStdout(), "no reference data: exchange admin manages the instruments, participants, sessions and accounts")
@@ -58,9 +58,9 @@ func printDefaultsCommand() *cobra.Command {
 	id := 1
 	c := &cobra.Command{
 		Use: "print-defaults", Short: "Print a configuration with comments", Args: cobra.NoArgs,
-		Long: `Prints the configuration of a replica with every setting and its meaning: for three replicas on this host, or with --hosts for one
-on each host. With --hosts the replicas and ports use no TLS, which is right only on a separate network. Otherwise see the comment
-of gateway.allow_plain.
+		Long: `Prints the configuration of a replica with its settings and their meanings: for three replicas on this
+host, or with --hosts for one on each host. With --hosts the replicas and ports use no TLS, which is right only on a
+separate network. Otherwise see the comment of gateway.allow_plain.
 
 --short prints only what a first cluster needs, in 25 lines: three hosts, a journal on disk, two instruments and two FIX sessions.
 Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you can try it on one Linux machine.`,
@@ -89,7 +89,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 			if cfg.Dir = cmp.Or(dir, cfg.Dir); !strings.ContainsAny(cfg.Dir[:1], "~$") {
 				var err error
 				if cfg.Dir, err = filepath.Abs(cfg.Dir); err != nil {
-					return fmt.Errorf("%w; give --dir a whole path", err)
+					return fmt.Errorf("%w; give --dir an absolute path", err)
 				}
 			}
 			if len(hosts) > 0 {
@@ -114,7 +114,7 @@ Without --hosts the hosts are 127.0.0.1, 127.0.0.2 and 127.0.0.3, so that you ca
 		},
 	}
 	c.Flags().StringSliceVar(&hosts, "hosts", nil, "the replicas' hosts, ADDRESS[,ADDRESS…]")
-	c.Flags().StringSliceVar(&gateways, "gateways", nil, "hosts of further members without a vote, ADDRESS[,ADDRESS…]")
+	c.Flags().StringSliceVar(&gateways, "gateways", nil, "hosts of non-voters that serve clients, ADDRESS[,ADDRESS…]")
 	c.Flags().BoolVar(&short, "short", false, "print only the settings that a first cluster needs")
 	c.Flags().IntVar(&id, "id", id, "the replica that the configuration is for, from 1")
 	c.Flags().StringVar(&dir, "dir", "", "directory for the replica's files (default: exchange-data in the working directory)")
@@ -136,7 +136,8 @@ func hashPasswordCommand() *cobra.Command {
 	var ouch bool
 	c := &cobra.Command{
 		Use: "hash-password", Short: "Read a password and print its argon2id hash for password_hash", Args: cobra.NoArgs,
-		Long:    "Reads a password from the terminal without showing it, or from one line of standard input, and prints the hash for the setting password_hash of a FIX session, or with --ouch of an OUCH account, whose passwords have no case.",
+		Long: "Reads a password from the terminal without showing it, or from one line of standard input, and " +
+			"prints the hash for the setting password_hash of a FIX session, or with --ouch of an OUCH account, whose passwords are not case-sensitive.",
 		Example: "  exchange config hash-password\n  printf '%s\\n' \"$PASSWORD\" | exchange config hash-password",
 		RunE: func(c *cobra.Command, _ []string) error {
 			password, err := login.ReadPassword(c)

@@ -38,8 +38,8 @@ For your own orders there are the FIX sessions CLIENT1 to CLIENT8, the OUCH acco
 XYZ4, which the sample traders do not use. The firms BOT1 and BOT2 have API keys and funds. cluster.json in the cluster's directory
 has all addresses, passwords and keys. With --dir the directory may contain other files; they are not changed.
 
-With --dir and --durability disk or one-disk the market stays in the directory, and the next demo there continues it, with the
-same passwords. --fresh begins anew, and exchange clean --dir removes it.
+With --dir and --durability disk or one-disk the market stays in the directory, and the next demo there continues it,
+with the same passwords. --fresh starts with an empty market, and exchange clean --dir removes it.
 
 ` + marketHelp,
 		Example: `  exchange demo
@@ -76,7 +76,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.
 	}
 	f := c.Flags()
 	f.IntVar(&o.Replicas, "replicas", 3, "replica processes: 3 survive one crash, 5 survive two")
-	f.IntVar(&o.Gateways, "gateways", 0, "further members without a vote: they serve clients, and never lead")
+	f.IntVar(&o.Gateways, "gateways", 0, "additional non-voters: they serve clients, and never lead")
 	providerFlag(f, &o.Provider)
 	serveFlag(f, &o.Serve)
 	f.StringVar(&o.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
@@ -84,11 +84,12 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.
 	f.IntVar(&o.Traders, "traders", 4, fmt.Sprintf("sample traders, 0 to %d", cluster.SampleTraders))
 	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: the first free hundred from 9100)")
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
-	f.DurationVar(&o.RestartAfter, "restart-after", 2*time.Second, "start a replica that died again after this time; 0: never")
-	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "how often a replica reads each other's counter; longer on slow machines (default 7ms)")
+	f.DurationVar(&o.RestartAfter, "restart-after", 2*time.Second, "restart a dead replica after this time; 0: never")
+	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "interval at which replicas read each other's heartbeat; raise it "+
+		"on slow machines (default 7ms)")
 	f.BoolVar(&o.Fresh, "fresh", false, "remove the market that an earlier demo left in --dir")
 	f.BoolVar(&o.NATS, "nats", false, "also run a NATS server, and a bridge that publishes the trades and orders there")
-	f.BoolVar(&o.quiet, "quiet", false, "no tape")
+	f.BoolVar(&o.quiet, "quiet", false, "do not print the trades")
 	f.StringVar(&o.MarketFile, "market", "", "a market file, or one of the samples "+strings.Join(market.Samples, ", "))
 	f.StringVar(&o.Listen, "listen", "", "also serve other hosts, over TLS, at this address or name of this host")
 	c.MarkFlagsMutuallyExclusive("market", "traders")
@@ -97,7 +98,7 @@ same passwords. --fresh begins anew, and exchange clean --dir removes it.
 }
 
 // durabilityText describes the option of demo and drill.
-const durabilityText = "which copies of an order there are before it is acknowledged: none, memory, one-disk or disk"
+const durabilityText = "where an order is stored before it is acknowledged: none, memory, one-disk or disk"
 
 func runDemo(out io.Writer, o demoOptions) error {
 	print, p := newPrinter(out), colours(out)

@@ -72,7 +72,7 @@ The demo need not have started yet. GET /demo/ready at the demo's page does the 
 
 func demoResetCommand() *cobra.Command {
 	return demoControl(&cobra.Command{
-		Use: "reset", Short: "Begin a demo's market anew",
+		Use: "reset", Short: "Reset a demo's market to its initial state",
 		Long: `Removes all orders, trades and changes, and ends when the market is ready again: at the same ports, with the same keys,
 passwords and ids. Connections are closed, and sequence numbers begin at 1. POST /demo/reset at the demo's page does the same.`,
 		Example: "  exchange demo reset\n  exchange demo reset --dir /tmp/my-demo --json",

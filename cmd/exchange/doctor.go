@@ -16,7 +16,7 @@ func doctorCommand() *cobra.Command {
 	var file string
 	var asJSON bool
 	c := &cobra.Command{
-		Use: "doctor [-c FILE]", Short: "Check whether this host is fit for a replica, and say what to do", Args: cobra.NoArgs,
+		Use: "doctor [-c FILE]", Short: "Check whether this host can run a replica, and suggest fixes", Args: cobra.NoArgs,
 		Long: `Checks this host for the replica of a configuration: its settings, disk and ports, and whether the other replicas that answer have
 the same time, program and configuration. It compares the file's reference data with the cluster's. Without a file it checks the host for a demo. It changes nothing; to measure the journal's
 disk it writes a small file there for a moment. Exit status 1 if there is a problem.`,

@@ -19,21 +19,23 @@ func badClientsCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "bad-clients", Short: drill.BadClientsShort, Args: cobra.NoArgs,
-		Long: `Starts a test cluster with good FIX clients and measures the time from order to answer, with and without each kind of bad clients
-in turn. These leave REST books, the ITCH feed and OUCH reports unread, ask for /v1/ and GLIMPSE snapshots again and again, guess passwords, and
-at all ports connect again and again, say nothing, or send garbage. They stand for other hosts: their process has the lowest priority.
+		Long: `Starts a test cluster with good FIX clients and measures the time from order to answer, with and
+without each kind of bad client. These leave REST books, the ITCH feed and OUCH reports unread, ask for /v1/ and
+GLIMPSE snapshots again and again, guess passwords, and at all ports connect again and again, say nothing, or send
+garbage. They simulate other hosts, so their process has the lowest priority.
 
-It passes if the good clients' p99 is at most 3 times as long with bad clients (or below 2 ms), the leader stays the same, and no replica's
-memory grows beyond the limit in the report. Exit status 1 if not. With fewer or shorter turns, a single delay can decide a p99.
+It passes if the good clients' p99 is at most 3 times as long with bad clients (or below 2 ms), the leader stays the
+same, and no replica's memory grows beyond the limit in the report. Exit status 1 if not. With fewer or shorter runs,
+a single delay can determine the p99.
 
-The host of a virtual machine may take its processors (steal time). Orders of such a tenth of a second are not judged, unless they waited longer
-than that explains. The columns "of all" include them.`,
+The host of a virtual machine may take its processors (steal time). Orders sent in a 100 ms interval with steal time
+are left out, unless they waited longer than the steal time explains. The columns "of all" include them.`,
 		Example: "  exchange drill bad-clients\n  exchange drill bad-clients --runs 5 --json",
 		RunE:    func(c *cobra.Command, _ []string) error { return runBadClients(c.OutOrStdout(), o, asJSON) },
 	}
 	f := c.Flags()
-	f.IntVar(&o.Runs, "runs", 3, "how often each kind has its turn")
-	f.DurationVar(&o.For, "for", 2*time.Second, "how long each turn takes, with and without bad clients")
+	f.IntVar(&o.Runs, "runs", 3, "number of runs for each kind of bad client")
+	f.DurationVar(&o.For, "for", 2*time.Second, "duration of each run, with and without bad clients")
 	f.IntVar(&o.Clients, "clients", 4, fmt.Sprintf("good FIX clients, 1 to %d", cluster.SampleTraders))
 	f.IntVar(&o.Rate, "rate", 200, "requests per second of each of them")
 	f.IntVar(&o.Orders, "orders", 100_000, "orders that rest in the book")
@@ -67,7 +69,7 @@ func runBadClients(out io.Writer, o drill.BadClientsOptions, asJSON bool) error 
 		report.Print(out)
 	}
 	if err == nil && !report.Passed() {
-		return failed(errors.New("drill bad-clients: good clients notice bad ones; see the report"))
+		return failed(errors.New("drill bad-clients: bad clients affected the good ones; see the report"))
 	}
 	return err
 }

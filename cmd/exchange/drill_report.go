@@ -16,8 +16,8 @@ func drillReportCommand() *cobra.Command {
 	var d drillFlags
 	c := &cobra.Command{
 		Use: "report FILE", Short: "Show a saved report again", Args: cobra.ExactArgs(1),
-		Long: `Shows the report that --out or --json of a drill has saved, as text or with --html as a page. The exit status is 0 whatever the
-report says.`,
+		Long: `Shows the report that --out or --json of a drill has saved, as text or with --html as a page. The exit
+status is 0 even if the drill failed.`,
 		Example: `  exchange drill report results/report.json
   exchange drill report results/report.json --html report.html
   exchange drill report results/report.json --against yesterday/report.json --html report.html`,
@@ -46,8 +46,9 @@ func compareCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "compare A B", Short: "Compare two saved reports", Args: cobra.ExactArgs(2),
-		Long: `Shows the figures of the scenarios that both reports have side by side, and which are better or worse in B. Times that differ by
-less than a tenth count as equal. Exit status 1 if B lost something, broke an objective that A kept, or failed a drill that A passed.`,
+		Long: `Shows the figures of the scenarios that both reports have side by side, and which are better or worse
+in B. Times that differ by less than a tenth count as equal. Exit status 1 if B lost something, missed an objective
+that A met, or failed a drill that A passed.`,
 		Example: "  exchange drill compare yesterday/report.json today/report.json",
 		RunE: func(c *cobra.Command, args []string) error {
 			a, err := drill.Load(args[0])
@@ -68,7 +69,7 @@ less than a tenth count as equal. Exit status 1 if B lost something, broke an ob
 				compared.Print(c.OutOrStdout())
 			}
 			if err == nil && compared.Verdict != "pass" {
-				return failed(fmt.Errorf("%s is worse than %s: the lines marked ! say in what", args[1], args[0]))
+				return failed(fmt.Errorf("%s is worse than %s: see the lines marked !", args[1], args[0]))
 			}
 			return err
 		},

@@ -43,7 +43,7 @@ func TestDrillRun(t *testing.T) {
 	out := filepath.Join(t.TempDir(), "results")
 	saved := filepath.Join(out, "report.json")
 	text, errs, status := run(t, "", "drill", "run", "leader-kill", "handover", "--runs", "1", "--rate", "300", "--slo", "lost=0,decision-max=1ns", "--out", out, "--junit", filepath.Join(out, "junit.xml"))
-	if status != exitFailed || strings.Count(errs, "objective decision-max=1ns not kept") != 2 || !strings.HasSuffix(text, "\nfail\n") {
+	if status != exitFailed || strings.Count(errs, "objective decision-max=1ns missed") != 2 || !strings.HasSuffix(text, "\nfail\n") {
 		t.Fatalf("status %d:\n%s%s", status, text, errs)
 	}
 	for _, name := range []string{"report.json", "report.html", "report.txt", "junit.xml", "handover-replica-3.log"} {

@@ -25,7 +25,7 @@ func weekCommand() *cobra.Command {
 		Long: `Starts a test cluster with a daily schedule, and plays Wednesday to Tuesday in about a minute. To end a
 day, it sets the clocks of its replicas and clients forward. The host's clock stays as it is.
 
-The leader is killed during a change of day, a replica is away for Saturday, and all replicas are stopped
+The leader is killed during a change of day, a replica is down on Saturday, and all replicas are stopped
 over Sunday night. FIX clients keep their sequence numbers, reset them daily or weekly, come back with old
 numbers and stored orders, or are away for the weekend while their orders fill. OUCH clients, drop copies
 and subscribers of the feed take part too.

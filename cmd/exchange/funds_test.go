@@ -30,8 +30,8 @@ func TestKeysAndFundsInADemo(t *testing.T) {
 	if err := json.Unmarshal([]byte(say("", "admin key add OUTSIDE1 --json", `"rights": ?"trade"`)), &made); err != nil {
 		t.Fatal(err)
 	}
-	say("", "admin deposit OUTSIDE1 USD 1000 --id wire-1", "need cover")
-	say("", "admin deposit OFOUCH1 XYZ1 10", "need cover")
+	say("", "admin deposit OUTSIDE1 USD 1000 --id wire-1", "need buying power")
+	say("", "admin deposit OFOUCH1 XYZ1 10", "need buying power")
 	say("buy XYZ1 101@10.00\nbuy XYZ1 60@10.00\n", "client --sender CLIENT1", "(?s)insufficient funds.*60")
 	say("sell XYZ1 11@10.00\nsell XYZ1 10@9.00\n", "client --ouch demo --username OUCH1", "(?is)reject.*10")
 

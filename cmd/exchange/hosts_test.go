@@ -103,7 +103,7 @@ func TestThreeConfigurationsOnThreeAddresses(t *testing.T) {
 	leader := serving(0)
 	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		out, _, _ := run(t, "", "status", "-c", file)
-		if strings.Contains(out, "the file of replica 3 differs from the reference data in force:\n  account OUCH1 is in the cluster only") {
+		if strings.Contains(out, "the file of replica 3 differs from the reference data in effect:\n  account OUCH1 is in the cluster only") {
 			break
 		}
 		if time.Now().After(end) {

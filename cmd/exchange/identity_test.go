@@ -89,7 +89,7 @@ func TestMembersThatMissedChangesOverTLS(t *testing.T) {
 	s.leader(3)
 	for id := 4; id <= 5; id++ {
 		s.join(id, t.TempDir(), admin(1), "--tls-certificate", key(id, "pem"), "--tls-key", key(id, "key"), "--tls-authority", authority)
-		s.says(0, fmt.Sprintf("admin member add %d --host 127.0.0.1 --wait 1m", id), "the members are as asked")
+		s.says(0, fmt.Sprintf("admin member add %d --host 127.0.0.1 --wait 1m", id), "the members are as requested")
 		s.addresses[id] = s.member(id).HTTP
 	}
 	s.end(1, 2)

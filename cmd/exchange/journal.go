@@ -15,9 +15,10 @@ import (
 
 func journalCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "journal", Short: "Look into what a replica has on disk",
-		Long: `Reads the journal of a replica: the decided entries and the snapshots in one directory. The replica may run or have stopped; nothing is
-changed. A folder that the replica has set aside is a journal too: name it with --dir. To see the books and events that follow from a journal: exchange replay --journal DIR.`,
+		Use: "journal", Short: "Inspect a replica's journal on disk",
+		Long: `Reads the journal of a replica: the committed entries and the snapshots in one directory. The replica
+may run or have stopped; nothing is changed. A folder that the replica has set aside is a journal too: name it with
+--dir. To see the books and events that result from a journal, use exchange replay --journal DIR.`,
 		Example: "  exchange journal ls --dir exchange-data/replica-1.journal\n  exchange journal verify -c replica-1.toml",
 	}
 	c.AddCommand(journalListCommand(), journalVerifyCommand(), journalDumpCommand(), journalExportCommand())
@@ -142,9 +143,9 @@ func (s *journalSummary) print(out io.Writer) error {
 	if err := w.Flush(); err != nil || len(s.Snapshots) == 0 {
 		return err
 	}
-	fmt.Fprintln(w.Init(out, 0, 0, 2, ' ', 0), "\nSNAPSHOT\tEPOCH\tRULES\tBYTES")
+	fmt.Fprintln(w.Init(out, 0, 0, 2, ' ', 0), "\nSNAPSHOT\tEPOCH\tCLUSTER VERSION\tBYTES")
 	for _, n := range s.Snapshots {
-		fmt.Fprintf(w, "behind entry %d\t%d\t%d\t%d\n", n.Entry, n.Epoch, n.Rules, n.Bytes)
+		fmt.Fprintf(w, "after entry %d\t%d\t%d\t%d\n", n.Entry, n.Epoch, n.Rules, n.Bytes)
 	}
 	return w.Flush()
 }

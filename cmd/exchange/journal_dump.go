@@ -35,9 +35,9 @@ func journalDumpCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "dump", Short: "Print the commands in a journal", Args: cobra.NoArgs,
-		Long: `Prints a line for each command: its entry, the epoch (the cluster's start) and the version of the rules under which it was decided, and
-what it asked for. Quantities are in lots and prices in ticks of the instrument. What followed from the commands: exchange replay
---journal DIR --events.`,
+		Long: `Prints a line for each command: its entry, the epoch (see exchange recover) and the cluster version in
+which it was committed, and its content. Quantities are in lots and prices in ticks of the instrument. For the results
+of the commands, use exchange replay --journal DIR --events.`,
 		Example: "  exchange journal dump --dir exchange-data/replica-1.journal --from 1000 --to 1010",
 		RunE: func(c *cobra.Command, _ []string) error {
 			dir, err := journalOf(place.dir, place.config)
@@ -57,7 +57,7 @@ what it asked for. Quantities are in lots and prices in ticks of the instrument.
 		},
 	}
 	place.flags(c)
-	spanFlags(c, &span, "the first one in the journal; an earlier one is read from the records")
+	spanFlags(c, &span, "the first one in the journal; an earlier one is read from the daily records")
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object a line")
 	return c
 }
@@ -69,9 +69,10 @@ func journalExportCommand() *cobra.Command {
 	var asJSON, force bool
 	c := &cobra.Command{
 		Use: "export -o FILE", Short: "Write the commands in a journal to a CSV file", Args: cobra.NoArgs,
-		Long: `Writes a row for each command, for a spreadsheet or a database. The first row has the names of the columns. Quantities are in lots and
-prices in ticks of the instrument. If entries are missing, they are named and the exit status is 1. For symbols, decimal prices and
-what followed from the commands: exchange trades and exchange orders.`,
+		Long: `Writes a row for each command, for a spreadsheet or a database. The first row has the names of the
+columns. Quantities are in lots and prices in ticks of the instrument. If entries are missing, they are named and the
+exit status is 1. For symbols, decimal prices and the results of the commands, use exchange trades and exchange
+orders.`,
 		Example: "  exchange journal export --dir exchange-data/replica-1.journal -o day.csv",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if to == "" {
@@ -105,7 +106,7 @@ what followed from the commands: exchange trades and exchange orders.`,
 		},
 	}
 	place.flags(c)
-	spanFlags(c, &span, "the first one of the oldest day in the records")
+	spanFlags(c, &span, "the first one of the oldest day in the daily records")
 	c.Flags().StringVarP(&to, "output", "o", "", "the file")
 	outfile.ForceFlag(c.Flags(), &force)
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object about the file")

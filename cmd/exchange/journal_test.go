@@ -62,10 +62,10 @@ func expectOutput(t *testing.T, status int, args []string, says ...string) {
 
 func TestJournalCommands(t *testing.T) {
 	dir := writeJournal(t, 30)
-	expectOutput(t, 0, []string{"journal", "ls", "--dir", dir}, "entries 1 to 31\nclosed: it has everything", "0000000001.segment  entries 1 to 31", "behind entry 31")
+	expectOutput(t, 0, []string{"journal", "ls", "--dir", dir}, "entries 1 to 31\nclosed: it has everything", "0000000001.segment  entries 1 to 31", "after entry 31")
 	expectOutput(t, 0, []string{"journal", "verify", "--dir", dir}, "entries 1 to 31, 1 snapshots", "no damage")
-	expectOutput(t, 0, []string{"journal", "dump", "--dir", dir, "--to", "2"}, "entry 1  epoch 1  rules 2  new-leader\n",
-		`entry 2  epoch 1  rules 2  2027-01-31T09:30:00Z  enter  session 3  instrument 1  sell limit gtc  100 lots  1001 ticks  "order, 1"`+"\n")
+	expectOutput(t, 0, []string{"journal", "dump", "--dir", dir, "--to", "2"}, "entry 1  epoch 1  cluster version 2  new-leader\n",
+		`entry 2  epoch 1  cluster version 2  2027-01-31T09:30:00Z  enter  session 3  instrument 1  sell limit gtc  100 lots  1001 ticks  "order, 1"`+"\n")
 	out, _, _ := run(t, "", "journal", "dump", "--dir", dir, "--from", "31", "--json")
 	var row inspect.Row
 	if err := json.Unmarshal([]byte(out), &row); err != nil || row.Entry != 31 || row.Qty != 129 {

@@ -37,9 +37,10 @@ func journalVerifyCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "verify", Short: "Check every byte of a journal or a backup", Args: cobra.NoArgs,
-		Long: `Reads all segments and snapshots, the archive and the older ids, and compares their checksums. It loads the state to see whether a file
-that it needs is missing. A backup is compared with its manifest. Each damaged place is printed with the entries that it had. A replica repairs its
-journal from the other replicas when it starts. Exit status 1 if anything is damaged or missing.`,
+		Long: `Reads all segments and snapshots, the archive and the older client order ids, and verifies their
+checksums. It loads the state to see whether a file that it needs is missing. A backup is compared with its manifest.
+Each damaged place is printed with the entries that are affected. A replica repairs its journal from the other
+replicas when it starts. Exit status 1 if anything is damaged or missing.`,
 		Example: "  exchange journal verify -c replica-1.toml\n  exchange journal verify --dir /backup/2027-01-31",
 		RunE: func(c *cobra.Command, _ []string) error {
 			dir, err := journalOf(place.dir, place.config)
@@ -73,7 +74,7 @@ journal from the other replicas when it starts. Exit status 1 if anything is dam
 // notSound says what to do about the faults of a report.
 func notSound(dir string, r *backup.Report) error {
 	if r.Kind != backup.Replica {
-		return fmt.Errorf("the backup in %s is damaged in %d places; copy it again from where it came, or use another one", dir, len(r.Faults))
+		return fmt.Errorf("the backup in %s is damaged in %d places; copy it again from its source, or use another backup", dir, len(r.Faults))
 	}
 	advice := "start its replica while the others run: it takes the entries from them"
 	if slices.ContainsFunc(r.Faults, func(f backup.Fault) bool { return !f.InSegment }) {

@@ -54,7 +54,7 @@ func rootCommand() *cobra.Command {
 		Long: `A replicated order-matching exchange: every order is replicated to a majority before it is matched,
 and when the leader is killed, another one takes over within milliseconds without losing an order.`,
 		Example: `  exchange demo                       a cluster with sample traders on this host
-  exchange status                     who leads, and do all replicas agree
+  exchange status                     the leader, and whether the replicas agree
   exchange watch ABC                  price levels and trades
   exchange client                     orders by hand`,
 	}

@@ -82,7 +82,7 @@ func TestMistypedCommands(t *testing.T) {
 		{"demo --replicas three", "a whole number is needed"}, {"demo now", `"now" is one argument too many`}, {"watch", "SYMBOL is missing; write it like: exchange watch SYMBOL"},
 		{"config check", "FILE is missing"}, {"config check a b", `"b" is one argument too many`}, {"serve", "--config is missing"}, {"simulate", "--seed or --seeds is missing"},
 		{"status --dir a --http b", "--dir and --http: use only one of them"}, {"demo --replicas 4", "choose 3 or 5"}, {"demo --traders 99", "choose 0 to"},
-		{"demo --provider pigeon", `provider "pigeon": choose shm`}, {"demo --durability paper", "durability"},
+		{"demo --provider pigeon", `provider = "pigeon": choose shm`}, {"demo --durability paper", "durability"},
 		{"stauts --help", "did you mean `exchange status`?"}, {"drill leader-kil --help", "did you mean `exchange drill leader-kill`?"},
 		{"demo --for -3s", "--for -3s: a time cannot be negative"}, {"drill leader-kill --patience -1s", "a time cannot be negative"},
 		{"demo --base-port 70000", "--base-port 70000: choose 1 to"}, {"drill leader-kill --base-port -1", "choose 1 to"},

@@ -29,7 +29,7 @@ func TestMembersWithoutAVote(t *testing.T) {
 	}
 	expectOutput(t, 0, []string{"status", "-c", s.file[2]}, "  non-voter  ", "  down  ", "non-voters: 2, 3 (")
 	expectOutput(t, 0, []string{"config", "check", s.file[2]}, "voters: 1;")
-	refused(t, 1, []string{"admin", "switchover", "--to", "2", "-c", s.file[1]}, "replica 2 has no vote")
+	refused(t, 1, []string{"admin", "switchover", "--to", "2", "-c", s.file[1]}, "replica 2 is a non-voter")
 	if is, _ := figure(s.scrape(2), "exchange_non_voter"); is != 1 {
 		t.Errorf("exchange_non_voter is %v", is)
 	}

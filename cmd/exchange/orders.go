@@ -18,13 +18,14 @@ func ordersCommand() *cobra.Command {
 	var id string
 	var orderID uint64
 	c := &cobra.Command{
-		Use: "orders", Short: "Export what happened to orders, or tell the life of one order", Args: cobra.NoArgs,
+		Use: "orders", Short: "Export order events, or show the history of one order", Args: cobra.NoArgs,
 		Long: `Writes a row for each event of an order: accepted, rejected, filled, replaced, cancelled and all others, with the order's state after it.
 The totals follow on standard error.
 
-With --id it tells an order's life in words, across replacements and days; with -o or --format as rows. The id is the exchange's order id, a
-ClOrdID of FIX or OUCH, or a UserRefNum. A client's id may name several orders: all are told. The id is looked for in all days, which takes
-longer than with --day. --order-id takes only the exchange's id, and goes to that order's days at once.
+With --id it describes an order's history in words, across replacements and days; with -o or --format as rows. The id
+is the exchange's order id, a ClOrdID of FIX or OUCH, or a UserRefNum. A client's id may match several orders, and all
+of them are shown. The id is looked for in all days, which takes longer than with --day. --order-id takes only the
+exchange's id, and goes to that order's days at once.
 
 ` + exportHelp,
 		Example: `  exchange orders --id 4711
@@ -62,8 +63,9 @@ longer than with --day. --order-id takes only the exchange's id, and goes to tha
 		},
 	}
 	flags.add(c)
-	c.Flags().StringVar(&id, "id", "", "tell the life of the orders with this id, the exchange's or a client's")
-	c.Flags().Uint64Var(&orderID, "order-id", 0, "tell the life of the order with this id of the exchange (FIX OrderID)")
+	c.Flags().StringVar(&id, "id", "", "show the history of the orders with this order id or client order id")
+	c.Flags().Uint64Var(&orderID, "order-id", 0, "show the history of the order with this exchange order "+
+		"id (FIX OrderID)")
 	for _, other := range []string{"id", "day", "from", "to", "symbol", "participant"} {
 		c.MarkFlagsMutuallyExclusive("order-id", other)
 	}

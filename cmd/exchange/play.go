@@ -35,10 +35,11 @@ func playCommand() *cobra.Command {
 	var o playOptions
 	c := &cobra.Command{
 		Use: "play FILE", Short: "Send recorded or generated order flow into a running market", Args: cobra.ExactArgs(1),
-		Long: `Sends the orders of a file as an ordinary OUCH client, and goes on over a change of leader. A recorded execution becomes an order
-that takes liquidity, so your own orders are filled in their turn. The recorded traders do not react to you.
+		Long: `Sends the orders of a file as an ordinary OUCH client, and continues after a change of leader. A
+recorded execution becomes an order that takes liquidity, so your own orders are filled in price-time priority. The
+recorded traders do not react to you.
 
-FILE may be packed with gzip, and - is standard input. Its format is found by its content:
+FILE may be compressed with gzip, and - is standard input. Its format is detected from its content:
 
   LOBSTER      a message file
   ITCH 5.0     as NASDAQ stores it, or as watch --capture and replay --feed-to do
@@ -138,7 +139,7 @@ func (o *playOptions) market() (f *cluster.File, err error) {
 	case err != nil:
 		return nil, err
 	case !named && (o.ouch == "") != (o.http == ""):
-		return nil, errors.New("--ouch and --http belong together: OUCH does not tell an instrument's tick and decimals")
+		return nil, errors.New("--ouch and --http belong together: OUCH does not send an instrument's tick and decimals")
 	case named || o.ouch == "":
 		if _, f, err = describedBy(o.config, o.dir); err != nil {
 			return nil, err
@@ -177,7 +178,7 @@ func (o *playOptions) instruments(market *cluster.File) (all []play.Instrument, 
 		case !found:
 			return nil, fmt.Errorf("--symbol %s: the market has no such instrument; see `exchange admin instrument list`", symbol)
 		case slices.Contains(all, in):
-			return nil, fmt.Errorf("--symbol %s stands twice; name each instrument once", symbol)
+			return nil, fmt.Errorf("--symbol %s is given twice; name each instrument once", symbol)
 		default:
 			all = append(all, in)
 		}

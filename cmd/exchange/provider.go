@@ -11,7 +11,7 @@ import (
 
 // providerFlag adds --provider to a command that starts a cluster.
 func providerFlag(f *pflag.FlagSet, provider *string) {
-	f.StringVar(provider, "provider", "", "how replicas reach each other's memory: shm, tcp or verbs (default: shm, or tcp where shm cannot run)")
+	f.StringVar(provider, "provider", "", "transport between the replicas: shm, tcp or verbs (default: shm, or tcp where shm cannot run)")
 }
 
 // chooseProvider fills in the default and says so when it is not shm; a provider asked for by name
@@ -23,7 +23,7 @@ func chooseProvider(provider *string, say func(string)) error {
 	var why error
 	if *provider, why = replica.BestProvider(); why != nil {
 		say(fmt.Sprintf("* %v", why))
-		say("* going on with tcp between the replicas; --provider shm asks for shared memory and nothing else")
+		say("* using the transport tcp between the replicas; --provider shm allows only shared memory")
 	}
 	return nil
 }

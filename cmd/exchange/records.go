@@ -40,8 +40,9 @@ func recordsCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "records", Short: "List the days whose orders and trades are kept", Args: cobra.NoArgs,
-		Long: `Lists the days in the records, and what is missing of them (exit status 1). Without --dir and -c it reads the running demo. The replicas may
-run or have stopped; nothing is changed. The settings in [records] say how long days are kept. exchange trades and exchange orders read them.`,
+		Long: `Lists the days in the daily records, and any missing parts (exit status 1). Without --dir and -c it
+reads the running demo. The replicas may run or have stopped; nothing is changed. The settings in [records] say how
+long days are kept. exchange trades and exchange orders read them.`,
 		Example: `  exchange records -c replica-1.toml
   exchange records --dir /archive/exchange --dir /backup/2027-01-31
   exchange records move -c replica-1.toml --to /archive/exchange`,
@@ -77,12 +78,12 @@ func notWhole[T any](faults []T) error {
 	for _, fault := range faults {
 		fmt.Fprintf(&b, "\n  %v", fault)
 	}
-	return failed(errors.New("the records are not whole:" + b.String()))
+	return failed(errors.New("the daily records are incomplete:" + b.String()))
 }
 
 func printDays(out io.Writer, days []records.Day) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "FEED SESSION\tBEGAN (UTC)\tENDED\tENTRIES\tSIZE\tWHOLE\tFOLDER")
+	fmt.Fprintln(w, "FEED SESSION\tBEGAN (UTC)\tENDED\tENTRIES\tSIZE\tCOMPLETE\tFOLDER")
 	when := func(t time.Time) string {
 		if t.IsZero() {
 			return "-"
@@ -136,7 +137,7 @@ only in its journal, which exchange journal verify checks.`,
 					Faults []string `json:"faults"`
 				}{"exchange.records-verify/v1", len(r.Days()), faults})
 			} else if len(faults) == 0 {
-				fmt.Fprintf(c.OutOrStdout(), "the records are whole; days: %d\n", len(r.Days()))
+				fmt.Fprintf(c.OutOrStdout(), "the daily records are complete; days: %d\n", len(r.Days()))
 			}
 			if err != nil || len(faults) == 0 {
 				return err

@@ -50,7 +50,7 @@ snapshot after its end (journal.snapshot_every).`,
 	place.flags(c)
 	c.Flags().StringVar(&into, "to", "", "the directory that gets a folder for each day")
 	c.Flags().StringVar(&session, "day", "", "only the day with this feed session (default: all closed days)")
-	c.Flags().IntVar(&leave, "leave", 0, "so many of the newest closed days stay")
+	c.Flags().IntVar(&leave, "leave", 0, "keep this many of the newest closed days in place")
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
 	c.MarkFlagsMutuallyExclusive("day", "leave")
 	return c

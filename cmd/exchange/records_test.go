@@ -79,7 +79,7 @@ func TestRecordsOfARealCluster(t *testing.T) {
 	hasAll(1, 2)
 	d.start(3)
 	hasAll(3)
-	if log := d.log[3].String(); !strings.Contains(log, "this replica was away") || !strings.Contains(log, "gap in the records was filled") {
+	if log := d.log[3].String(); !strings.Contains(log, "this replica was down") || !strings.Contains(log, "gap in the daily records was filled") {
 		t.Errorf("the log of replica 3:\n%s", log)
 	}
 	d.status()
@@ -140,7 +140,7 @@ func TestOperatorsAreWarnedOfARemoval(t *testing.T) {
 	d.startAll()
 	d.status()
 	expectOutput(t, 0, []string{"admin", "new-day", "-c", d.file[1]})
-	const warning = "the records of day DAY1 will be removed"
+	const warning = "the daily records of DAY1 will be removed"
 	d.until("replica 1 warns", func() bool {
 		expiring, _ := figure(d.scrape(1), "exchange_records_expiring")
 		return expiring == 1 && strings.Contains(d.log[1].String(), warning)

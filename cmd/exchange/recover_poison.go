@@ -23,8 +23,9 @@ type setAsideFlags struct {
 }
 
 func (f *setAsideFlags) add(c *cobra.Command) {
-	c.Flags().Uint64Var(&f.entry, "set-aside", 0, "the entry that replicas have died at twice; its guilty command is rejected")
-	c.Flags().StringVar(&f.operator, "operator", "", "with --set-aside: the name that goes on record (default: the user's)")
+	c.Flags().Uint64Var(&f.entry, "set-aside", 0, "the entry on which replicas have crashed twice; the command that "+
+		"caused the crash is rejected")
+	c.Flags().StringVar(&f.operator, "operator", "", "with --set-aside: the name for the audit log (default: the user's)")
 	c.Flags().IntSliceVar(&f.without, "without", nil, "with --set-aside: voters that cannot be started, and may have answered for the entry")
 }
 
@@ -61,7 +62,7 @@ func printPoison(out io.Writer, r *cluster.Recovery) bool {
 		}
 	}
 	if entry != 0 {
-		fmt.Fprintln(out, "to try again, with more memory or a mended program: stop and start these replicas")
+		fmt.Fprintln(out, "to try again, with more memory or a fixed program: stop and start these replicas")
 	}
 	if entry != 0 && !executed {
 		fmt.Fprintf(out, "to reject the command and continue with the market halted: add --set-aside %d\n", entry)

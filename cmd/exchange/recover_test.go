@@ -84,7 +84,7 @@ func (s *stopped) continued(before string) {
 			s.t.Errorf("the feed of replica %d goes on in session %s", r.ID, before)
 		}
 	}
-	expectOutput(s.t, 0, []string{"status", "--dir", s.Dir()}, "orders and numbers that were lost")
+	expectOutput(s.t, 0, []string{"status", "--dir", s.Dir()}, "orders and sequence numbers that were lost")
 }
 
 // Two replicas lose their disks. The cluster waits and says what to do, and continues from the

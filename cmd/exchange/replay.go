@@ -24,8 +24,9 @@ func replayCommand() *cobra.Command {
 	var past journalReplay
 	c := &cobra.Command{
 		Use: "replay FILE", Short: "Play an order-flow file, or a replica's journal", Args: cobra.MaximumNArgs(1),
-		Long: `Plays an order-flow file, or a LOBSTER message file, and prints the result. With --cluster it sends the orders over FIX to a test
-cluster, and takes the result from the execution reports and the replicas' state. Both ways must print the same result.
+		Long: `Plays an order-flow file or a LOBSTER message file, and prints the result. With --cluster it sends the
+orders over FIX to a test cluster, and takes the result from the execution reports and the replicas' state. Both ways
+must print the same result.
 
 With --journal it executes what a replica has on disk: up to a moment with --to, with all events (--events) or those of one order
 (--order). The state hash is the one that exchange status showed after that command. The replica may be running.
@@ -92,12 +93,13 @@ The feed and the engine's books can be saved. marketdata/testdata/decode.py comp
 	providerFlag(f, &o.Provider)
 	f.StringVar(&o.Dir, "dir", "", "directory of the cluster (default: a temporary one)")
 	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: a free range)")
-	f.IntVar(&window, "window", 256, "requests under way at one time")
+	f.IntVar(&window, "window", 256, "requests in flight")
 	f.StringVar(&keep.Feed, "feed-to", "", "file for the feed, as a client gets it over SoupBinTCP")
 	f.StringVar(&keep.Lines, "lines-to", "", "file for the datagrams of the replicas' MoldUDP64 lines, with --cluster")
 	f.StringVar(&keep.Books, "books-to", "", "file for the engine's books at the end, order by order")
 	outfile.ForceFlag(f, &force)
-	f.IntVar(&every, "books-every", 10_000, "without --cluster, note the books' checksum in that file every so many orders; 0: at the end only")
+	f.IntVar(&every, "books-every", 10_000, "without --cluster, write the books' checksum to that file each time "+
+		"after this many orders; 0: at the end only")
 	f.BoolVar(&asJSON, "json", false, "one JSON object")
 	return c
 }

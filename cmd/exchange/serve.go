@@ -20,10 +20,10 @@ func serveCommand() *cobra.Command {
 	var drillDisk, drillClock string
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica, from a configuration file or as a new member", Args: cobra.NoArgs,
-		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. With SIGTERM a leader hands over before it stops. SIGHUP reads the
-configuration again. The log level and certificates change at once. So do, for the whole cluster, the sessions, accounts and
-operators that you have changed, added or taken out, and new instruments and participants. The log names the changes that need a
-restart or exchange admin apply.
+		Long: `Runs one replica of a cluster until SIGINT or SIGTERM. On SIGTERM a leader hands over to another
+replica before it stops. SIGHUP reads the configuration again. The log level and certificates change at once. Added,
+changed or removed sessions, accounts and operators, and new instruments and participants, take effect at once in the
+whole cluster. The log names the changes that need a restart or exchange admin apply.
 
 A replica with an empty directory asks the other members whether the cluster exists. If it does, the replica joins it. If all
 members answer and none has any state, a new cluster begins. --found begins one without the missing members. Use it only if the
@@ -43,7 +43,7 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 		},
 	}
 	c.Flags().StringVarP(&o.File, "config", "c", "", "the replica's TOML file")
-	c.Flags().BoolVar(&o.Found, "found", false, "begin a new cluster although not all members answer")
+	c.Flags().BoolVar(&o.Found, "found", false, "start a new cluster even if not all members answer")
 	c.Flags().StringVar(&o.LogFormat, "log-format", "auto", "json, text, or auto: text on a terminal, otherwise JSON")
 	c.Flags().BoolVar(&o.Leashed, "leashed", false, "end when standard input is closed")
 	c.Flags().StringVar(&drillDisk, "drill-disk", "", "file with requests for a disk that loses what was not synced")
@@ -53,7 +53,7 @@ cluster's settings from that member, and keeps them in --dir. The same command s
 	_ = c.Flags().MarkHidden("leashed")
 	_ = c.Flags().MarkHidden("drill-clock")
 	_ = c.Flags().MarkHidden("drill-disk")
-	c.Flags().StringVar(&o.Join.Address, "join", "", "in place of -c: a running member's address http, or https:// and its address admin")
+	c.Flags().StringVar(&o.Join.Address, "join", "", "in place of -c: a running member's http address, or https:// and its admin address")
 	c.Flags().IntVar(&o.Join.ID, "id", 0, "with --join: this member's id")
 	c.Flags().StringVar(&o.Join.Dir, "dir", config.Default().Dir, "with --join: the directory for this member's settings and journal")
 	c.Flags().StringVar(&o.Join.Certificate, "tls-certificate", "", "with --join: PEM file with this member's certificate, for the name replica-ID.CLUSTER")

@@ -61,7 +61,7 @@ func TestSignalsOfAReplica(t *testing.T) {
 	c.LogLevel = "loud"
 	s.write(leader, c)
 	_ = s.process[leader].Process.Signal(syscall.SIGHUP)
-	s.log[leader].wait(t, "the old settings stay in force", 1)
+	s.log[leader].wait(t, "the old settings stay in effect", 1)
 	if status, said := s.ask(leader, "/readyz"); status != 200 || !strings.HasPrefix(said, "leader") {
 		t.Errorf("after a wrong file: %d %s", status, said)
 	}

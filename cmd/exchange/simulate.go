@@ -22,12 +22,13 @@ func simulateCommand() *cobra.Command {
 	o := simulate.Options{}
 	c := &cobra.Command{
 		Use: "simulate", Short: "Simulate the whole exchange in virtual time, with faults", Args: cobra.NoArgs,
-		Long: `Simulates whole exchanges in virtual time: the server code of three or five replicas, FIX and OUCH clients and feeds, with crashes, pauses,
-cut links, torn writes and other faults. A quarter of the seeds runs over several days.
-A seed determines the whole run: the same seed gives the same run and the same hash.
-Everything is checked at every step. A violation is reported with its seed. Run that seed alone with --trace to get a line for each
-event, with a column for each replica (L leader, C candidate, f follower, l learner, z paused, x dead). The last line has the
-seed, its steps, its faults by kind, their effects, and the hash. Exit status 3: a check failed; 1: the exchange stopped making progress.`,
+		Long: `Simulates whole exchanges in virtual time: the server code of three or five replicas, FIX and OUCH
+clients and feeds, with crashes, pauses, cut links, torn writes and other faults. A quarter of the seeds runs over
+several days. A seed determines the whole run: the same seed gives the same run and the same hash. Everything is
+checked at every step. A violation is reported with its seed. Run that seed alone with --trace to get a line for each
+event, with a column for each replica (L leader, C candidate, f follower, l catching up, z paused, x dead). The last
+line has the seed, its steps, its faults by kind, their effects, and the hash. Exit status 3: a check failed; 1: the
+exchange stopped making progress.`,
 		Example: `  exchange simulate --seed 17 --trace
   exchange simulate --seeds 1-2000
   exchange simulate --seeds 1-500 --replicas 5`,
@@ -50,7 +51,7 @@ seed, its steps, its faults by kind, their effects, and the hash. Exit status 3:
 			if asJSON {
 				err = printJSON(out, cli.WithSchema("exchange.simulate/v1", s))
 			} else if first != last {
-				fmt.Fprintf(out, "seeds %d-%d: %d steps, %v of virtual time, %d commands, %d leaders, faults: %s; came about: %s; hash %s; %.1f seeds/s\n",
+				fmt.Fprintf(out, "seeds %d-%d: %d steps, %v of virtual time, %d commands, %d leaders, faults: %s; effects: %s; hash %s; %.1f seeds/s\n",
 					first, last, s.Steps, s.Virtual.Round(time.Millisecond), s.Commands, s.Leaders,
 					simulate.Counts(s.Faults), simulate.Counts(s.CameAbout), s.Hash, s.PerSecond)
 			}
@@ -65,11 +66,11 @@ seed, its steps, its faults by kind, their effects, and the hash. Exit status 3:
 		},
 	}
 	f := c.Flags()
-	f.Uint64Var(&seed, "seed", 0, "the one seed to play")
-	f.StringVar(&seeds, "seeds", "", "the seeds to play, FIRST-LAST")
+	f.Uint64Var(&seed, "seed", 0, "the seed to run")
+	f.StringVar(&seeds, "seeds", "", "the seeds to run, FIRST-LAST")
 	f.IntVar(&o.Replicas, "replicas", 0, "3 or 5 (default: each seed decides)")
-	f.BoolVar(&trace, "trace", false, "write a line for each thing that happens")
-	f.IntVar(&parallel, "parallel", runtime.GOMAXPROCS(0), "seeds played at a time")
+	f.BoolVar(&trace, "trace", false, "write a line for each event")
+	f.IntVar(&parallel, "parallel", runtime.GOMAXPROCS(0), "seeds run in parallel")
 	f.BoolVar(&asJSON, "json", false, "print the result as one JSON object")
 	c.MarkFlagsMutuallyExclusive("seed", "seeds")
 	c.MarkFlagsOneRequired("seed", "seeds")

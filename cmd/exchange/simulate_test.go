@@ -33,7 +33,7 @@ func TestSimulateTellsWhatHappened(t *testing.T) {
 		}
 	}
 	last := lines[len(lines)-1]
-	if !regexp.MustCompile(`^seed 17: 3 replicas, \d+ steps, .*, faults: [a-z-]+ \d+, .*; came about: .*; hash [0-9a-f]{16}$`).MatchString(last) {
+	if !regexp.MustCompile(`^seed 17: 3 replicas, \d+ steps, .*, faults: [a-z-]+ \d+, .*; effects: .*; hash [0-9a-f]{16}$`).MatchString(last) {
 		t.Errorf("the last line: %q", last)
 	}
 	if again := simulated(t, "--seed", "17", "--replicas", "3"); len(again) != 1 || again[0] != last {

@@ -20,7 +20,7 @@ func TestStatusNamesTheDurabilityInForce(t *testing.T) {
 		leader, other     int
 		inForce, otherHas string
 	}{{1, 3, "memory", "disk"}, {3, 1, "disk", "memory"}} {
-		says := fmt.Sprintf("durability %s is in force, as the leader has it; replica %d is configured with %s", c.inForce, c.other, c.otherHas)
+		says := fmt.Sprintf("durability %s is in effect, as configured at the leader; replica %d is configured with %s", c.inForce, c.other, c.otherHas)
 		s.until(says, func() bool {
 			if leader := s.leader(0); leader != c.leader {
 				_, _ = cluster.Switchover(s.addresses[leader], c.leader) // one that fails is asked for again

@@ -154,7 +154,7 @@ func TestNoQuorumIsSaid(t *testing.T) {
 	for _, pid := range two {
 		syscall.Kill(pid, syscall.SIGSTOP)
 	}
-	said.wait(t, fmt.Sprintf("no quorum: 1 of 3 replicas can decide, and 2 are needed; no order is taken. No answer from replica 2 and 3. A process that was stopped goes on with: kill -CONT %d %d", two[0], two[1]), 1)
+	said.wait(t, fmt.Sprintf("no quorum: 1 of 3 replicas can vote, and 2 are needed; no orders are accepted. No answer from replica 2 and 3. To continue a stopped process, run: kill -CONT %d %d", two[0], two[1]), 1)
 	for _, pid := range two {
 		syscall.Kill(pid, syscall.SIGCONT)
 	}
@@ -162,7 +162,7 @@ func TestNoQuorumIsSaid(t *testing.T) {
 	for _, r := range f.Replicas[1:] {
 		syscall.Kill(r.PID, syscall.SIGKILL)
 	}
-	said.wait(t, "This cluster cannot go on: press Ctrl-C, and start it again", 1)
+	said.wait(t, "This cluster cannot continue: press Ctrl-C, and start it again", 1)
 	// It knows why when the two are back, without their memory.
 	for until := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		out, errs, status := run(t, "", "status", "--dir", dir)

@@ -22,9 +22,9 @@ func topCommand() *cobra.Command {
 	var t target
 	o := watchOptions{Source: watch.Source{FromSnapshot: true}}
 	c := &cobra.Command{
-		Use: "top [SYMBOL]", Short: "Show replicas, price levels and trades, as they change", Args: cobra.MaximumNArgs(1),
-		Long: `Shows the replicas above one instrument's price levels and trades, until Ctrl-C. It goes on when replicas die. In a pipe
-it prints the replicas once, as status does.
+		Use: "top [SYMBOL]", Short: "Show replicas, price levels and trades, live", Args: cobra.MaximumNArgs(1),
+		Long: `Shows the replicas above one instrument's price levels and trades, until Ctrl-C. It continues when
+replicas fail. In a pipe it prints the replicas once, as status does.
 
   LAG        log entries that the replica has not executed yet
   ORDERS/S   orders accepted in the last second; TRADES/S: trades
@@ -115,7 +115,7 @@ func replicaLines(before, s cluster.Survey, between time.Duration, p paint) []pa
 			lines = append(lines, painted{line, p.red})
 		}
 	case s.Leader == 0:
-		lines = append(lines, painted{"nobody leads: the replicas are choosing", p.yellow})
+		lines = append(lines, painted{"no leader: an election is in progress", p.yellow})
 	default:
 		lines = append(lines, painted{fmt.Sprintf("replica %d leads; the states of %d replicas are equal", s.Leader, len(s.Hashes)), p.dim})
 	}

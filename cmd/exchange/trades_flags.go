@@ -22,11 +22,13 @@ import (
 )
 
 // exportHelp is what the help of trades and orders says alike.
-const exportHelp = `Without --dir and -c it reads the running demo. The replicas may run or have stopped; nothing is changed. A trading day lasts from one
-change of day to the next, and has one feed session: today is the trading day that goes on, yesterday the one before it. A date is the time from
-midnight to midnight in the market's zone. exchange records lists the days.
+const exportHelp = `Without --dir and -c it reads the running demo. The replicas may run or have stopped; nothing is
+changed. A trading day lasts from one change of day to the next, and has one feed session: today is the current
+trading day, yesterday the one before it. A date is the time from midnight to midnight in the market's zone. exchange
+records lists the days.
 
-If the records lack a part of what was asked for, the rest is written, the part is named, and the exit status is 1.`
+If the daily records lack a part of the selection, the command writes the rest and reports the missing part, and the
+exit status is 1.`
 
 // exportFlags are the flags of trades and orders.
 type exportFlags struct {
@@ -49,7 +51,8 @@ func (e *exportFlags) add(c *cobra.Command) {
 	f.StringVar(&s.To, "to", "", "before this time; a date alone includes that date")
 	f.StringVar(&s.Symbol, "symbol", "", "only this instrument")
 	f.StringVar(&s.Participant, "participant", "", "only this participant")
-	f.StringVarP(&e.output, "output", "o", "", "the file, which appears whole or not at all (default: standard output)")
+	f.StringVarP(&e.output, "output", "o", "", "the output file, which is written completely or not at all "+
+		"(default: standard output)")
 	f.StringVar(&e.formatName, "format", "", "csv, jsonl or parquet (default: as the file's name ends; csv on standard output)")
 	outfile.ForceFlag(f, &e.force)
 	f.BoolVar(&e.asJSON, "json", false, "with -o: print the totals as one JSON object")
@@ -79,7 +82,8 @@ func (e *exportFlags) check(c *cobra.Command) error {
 	case named:
 		e.format = byName
 	case e.format == "" && filepath.Ext(e.output) != "":
-		return fmt.Errorf("-o %s: the name says no format; end it with .csv, .jsonl or .parquet, or add --format", e.output)
+		return fmt.Errorf("-o %s: the name has no known extension; end it with .csv, .jsonl or .parquet, "+
+			"or add --format", e.output)
 	case e.format == "":
 		e.format = table.CSV
 	}

@@ -36,8 +36,9 @@ func watchCommand() *cobra.Command {
 	var o watchOptions
 	c := &cobra.Command{
 		Use: "watch SYMBOL", Short: "Show price levels and trades from the feed", Args: cobra.ExactArgs(1),
-		Long: `Builds a book from the feed, from its first message or from a snapshot, and shows it. When its replica dies it continues at another
-one with the next message. On a terminal it draws the price levels; otherwise, or with --plain, it prints a line for each event.
+		Long: `Builds a book from the feed, from its first message or from a snapshot, and shows it. If its replica
+fails, it continues at another replica with the next message. On a terminal it draws the price levels; otherwise, or
+with --plain, it prints a line for each event.
 
 --lines receives the MoldUDP64 lines of all replicas instead of SoupBinTCP, merges them, and requests messages that were lost on all
 of them. --capture saves the received data unchanged: the packets of SoupBinTCP, or with --lines each datagram after its length in
@@ -50,14 +51,15 @@ two bytes (marketdata/testdata/decode.py reads both).`,
 	f.StringVar(&o.feed, "feed", "", "SoupBinTCP addresses of the feed, HOST:PORT[,…] (default: those of the demo that is running)")
 	f.StringVar(&o.dir, "dir", "", "directory of a demo's cluster")
 	configFlag(c, &o.config)
-	f.BoolVar(&o.FromSnapshot, "from-snapshot", false, "begin with the books as they are, not with the day's first message")
+	f.BoolVar(&o.FromSnapshot, "from-snapshot", false, "begin with a snapshot of the books, not with the day's "+
+		"first message")
 	f.StringVar(&o.glimpse, "glimpse", "", "addresses of the snapshot ports, HOST:PORT[,…] (default: those of the demo that is running); implies --from-snapshot")
 	f.BoolVar(&o.Lines, "lines", false, "receive the MoldUDP64 lines of the running demo")
 	f.StringVar(&o.Interface, "interface", "", "network interface to join multicast groups on, with --lines (default: the system's choice)")
-	f.StringVar(&o.capture, "capture", "", "file to keep what came in, as it came")
+	f.StringVar(&o.capture, "capture", "", "save the received data unchanged in this file")
 	outfile.ForceFlag(f, &o.force)
 	o.secure.Flags(c)
-	f.BoolVar(&o.plain, "plain", false, "a line an event")
+	f.BoolVar(&o.plain, "plain", false, "print one line for each event")
 	f.IntVar(&o.levels, "levels", 10, "price levels of each side in the ladder, as many as fit")
 	f.DurationVar(&o.For, "for", 0, "end after this time (default: at Ctrl-C)")
 	return c

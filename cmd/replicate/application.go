@@ -20,7 +20,7 @@ type application struct {
 var applications = []application{
 	{
 		name: "redis", short: "Replicate an unmodified redis-server",
-		long: `Runs an unmodified redis-server behind each replica. Clients of Redis connect to any replica, without changes. The leader's
+		long: `Runs an unmodified redis-server at each replica. Clients of Redis connect to any replica, without changes. The leader's
 redis-server executes their commands; the effects are replicated before the answers leave.`,
 		try: func(host, port string) []string {
 			return []string{
@@ -32,7 +32,7 @@ redis-server executes their commands; the effects are replicated before the answ
 	},
 	{
 		name: "memcached", short: "Replicate an unmodified memcached",
-		long: `Runs an unmodified memcached behind each replica. Clients with the text or the meta protocol connect to any replica.`,
+		long: `Runs an unmodified memcached at each replica. Clients with the text or the meta protocol connect to any replica.`,
 		try: func(host, port string) []string {
 			return []string{fmt.Sprintf(`printf 'set greeting 0 0 5\r\nhello\r\nget greeting\r\nquit\r\n' | nc %s %s`, host, port)}
 		},

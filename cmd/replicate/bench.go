@@ -25,8 +25,9 @@ type benchOptions struct {
 func (o *benchOptions) command(called string, run func(context.Context, io.Writer) error) *cobra.Command {
 	c := &cobra.Command{
 		Use: "bench", Short: "Compare replicated servers with plain ones", Args: cobra.NoArgs,
-		Long: `Starts the servers and measures them in turns, so that all have the same machine: the latency of writes with one client, and
-the rate of writes that several clients send many at a time. --json also has the latency of reads.`,
+		Long: `Starts the servers and measures them alternately, so that all have the same conditions: the latency of
+writes with one client, and the rate of writes that several clients send many at a time. --json also has the latency
+of reads.`,
 		Example: fmt.Sprintf("  %[1]s\n  %[1]s --rounds 10 --json", called),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if o.Rounds < 1 || o.Phase < time.Millisecond {
@@ -37,8 +38,8 @@ the rate of writes that several clients send many at a time. --json also has the
 			return run(ctx, c.OutOrStdout())
 		},
 	}
-	c.Flags().IntVar(&o.Rounds, "rounds", 5, "how often each server has its turn")
-	c.Flags().DurationVar(&o.Phase, "phase", 300*time.Millisecond, "length of each measurement in a turn")
+	c.Flags().IntVar(&o.Rounds, "rounds", 5, "how often each server is measured")
+	c.Flags().DurationVar(&o.Phase, "phase", 300*time.Millisecond, "duration of each measurement")
 	c.Flags().IntVar(&o.BasePort, "base-port", 0, "first port of the clusters (default: a free range from 6400)")
 	c.Flags().BoolVar(&o.asJSON, "json", false, "print one JSON object")
 	return c
@@ -100,7 +101,8 @@ func benchCommand(a application) *cobra.Command {
 		return printFailovers(out, r.Failovers)
 	})
 	if a.name == "redis" {
-		c.Flags().IntVar(&failovers, "failovers", 0, "kill the leader so many times too, and the master of plain servers with Redis Sentinel")
+		c.Flags().IntVar(&failovers, "failovers", 0, "also kill the leader this many times, and the master of plain "+
+			"servers with Redis Sentinel")
 	}
 	return c
 }
@@ -121,7 +123,7 @@ func printBench(out io.Writer, r *bench.Report) error {
 	}
 	fmt.Fprintf(w, "LATENCY and RATE are multiples of those of the last row (%s), in the same run.\n", last.Name)
 	if r.Decide != 0 {
-		fmt.Fprintf(w, "Replicated, one client: p50 %.1f µs from the proposal to the decision, %.1f µs from the execution.\n",
+		fmt.Fprintf(w, "Replicated, one client: p50 %.1f µs from the proposal to the commit, %.1f µs from the execution.\n",
 			float64(r.Replicate)/1e3, float64(r.Decide)/1e3)
 	}
 	return w.Flush()

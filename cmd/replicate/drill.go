@@ -30,8 +30,8 @@ func scenarioCommand(a application, s drill.Scenario) *cobra.Command {
 		Use: s.Name, Short: s.Short, Args: cobra.NoArgs,
 		Long: `Starts a test cluster with clients that write and read, and does this again and again:
 ` + s.Short + `.
-Then it looks for an order of all requests that explains every answer, and compares the data of the replicas.
-Exit status 3 if there is none or if replicas differ.`,
+Then it checks that the history of requests is linearizable, and compares the data of the replicas.
+Exit status 3 if it is not, or if replicas differ.`,
 		Example: fmt.Sprintf("  replicate %s drill %s --runs 20", a.name, s.Name),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := checkCluster(a, &o.Cluster); err != nil {

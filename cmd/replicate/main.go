@@ -35,7 +35,7 @@ func rootCommand() *cobra.Command {
 		Long: `Runs an unmodified server as a replicated one. Clients connect to any replica. Each write is in the memory of a
 majority of the replicas before its answer, and another replica continues when the leader dies.`,
 		Example: `  replicate redis demo                three replicas on this host; Ctrl-C ends them
-  replicate redis status              the leader, and how far each replica is
+  replicate redis status              the leader, and the progress of each replica
   replicate redis drill leader-kill   kill leaders under load, and check that nothing was lost`,
 	}
 	for _, a := range applications {

@@ -24,8 +24,8 @@ func serveCommand(a application) *cobra.Command {
 	var leashed, found bool
 	c := &cobra.Command{
 		Use: "serve -c FILE", Short: "Run one replica from a configuration file", Args: cobra.NoArgs,
-		Long: `Runs one replica until SIGINT or SIGTERM. A new cluster begins when all members of the configuration run. One that returns
-takes the state of another replica, while the others continue.
+		Long: `Runs one replica until SIGINT or SIGTERM. A new cluster begins when all members of the configuration
+run. A replica that restarts gets the state of another replica, while the others continue.
 
 A new host of a running cluster needs no file: give it --id and --join, and add it with admin member add. It gets the cluster's
 settings from that member, and keeps them in --dir. The same command starts it again, also when that member is gone.`,
@@ -63,10 +63,10 @@ settings from that member, and keeps them in --dir. The same command starts it a
 		},
 	}
 	c.Flags().StringVarP(&file, "config", "c", "", "the replica's TOML file")
-	c.Flags().BoolVar(&found, "found", false, "begin a new cluster although not all members answer: acknowledged writes are lost if there was one")
+	c.Flags().BoolVar(&found, "found", false, "start a new cluster even if not all members answer: acknowledged writes are lost if there was one")
 	c.Flags().BoolVar(&leashed, "leashed", false, "end when standard input is closed")
 	_ = c.Flags().MarkHidden("leashed")
-	c.Flags().StringVar(&join, "join", "", "in place of -c: a running member's address state")
+	c.Flags().StringVar(&join, "join", "", "in place of -c: a running member's state address")
 	c.Flags().IntVar(&id, "id", 0, "with --join: this member's id")
 	c.Flags().StringVar(&dir, "dir", "replicate-data", "with --join: the directory for this member's settings and journal")
 	c.Flags().StringVar(&secretFile, "secret-file", "", "with --join: file whose first line is the cluster's secret, or without one the password of Redis")

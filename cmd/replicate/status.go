@@ -20,7 +20,7 @@ func statusCommand(a application) *cobra.Command {
 	var dir, file string
 	var asJSON, digest bool
 	c := &cobra.Command{
-		Use: "status", Short: "Show the leader, and how far each replica is", Args: cobra.NoArgs,
+		Use: "status", Short: "Show the leader, and the progress of each replica", Args: cobra.NoArgs,
 		Long:    "Asks every replica. Exit status 1 if none serves clients, 3 if two have different data at the same offset.",
 		Example: fmt.Sprintf("  replicate %[1]s status\n  replicate %[1]s status -c replica.toml --digest --json", a.name),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -87,7 +87,7 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 			reasons = append(reasons, r.Replica.Reason, r.Replica.Held, r.Application.Trouble)
 			reasons = append(reasons, r.Replica.Foreign...)
 			if all := r.Application.FileDifferences; len(all) > 0 {
-				reasons = append(reasons, "its file differs from the members in force, which count: "+strings.Join(all, "; "))
+				reasons = append(reasons, "its file differs from the members in effect, which override it: "+strings.Join(all, "; "))
 			}
 		}
 		for _, why := range reasons {

@@ -28,7 +28,7 @@ func (d *Damage) Error() string {
 	case d.Last == d.First:
 		which = fmt.Sprintf("record %d", d.First)
 	case d.Last < d.First:
-		which, repair = fmt.Sprintf("what stands before record %d", d.First), "; no record is missing: repair it without another replica"
+		which, repair = fmt.Sprintf("the data before record %d", d.First), "; no record is missing: repair it without another replica"
 	}
 	return fmt.Sprintf("the journal is damaged: %s in %s at byte %d: %v%s", which, d.File, d.Offset, d.Err, repair)
 }
@@ -49,9 +49,9 @@ var (
 	errPayload  = errors.New("the payload does not match its checksum")
 	errOrder    = errors.New("the record does not follow the one before it")
 	errMissing  = errors.New("the file is missing")
-	errBehind   = errors.New("something stands behind the last record")
+	errBehind   = errors.New("there is data after the last record")
 	errCopy     = errors.New("one copy of the header is damaged")
-	errHeader   = errors.New("neither copy of its header is whole")
+	errHeader   = errors.New("both copies of its header are damaged")
 )
 
 // isHeader tells whether a segment has no header to read.

@@ -13,7 +13,8 @@ import (
 const unfinishedName = "unfinished"
 
 // ErrUnfinished says that only a part of a journal was copied to a directory.
-var ErrUnfinished = errors.New("a copy of a journal was interrupted here, and it is not whole: repeat the backup or the restore")
+var ErrUnfinished = errors.New("a copy of a journal was interrupted here, and it is incomplete: repeat the backup " +
+	"or the restore")
 
 // Fill makes a journal in an empty directory, or in one where an earlier call was interrupted.
 // Until it is whole, nobody can open or read it. After an error, nothing is left of it.

@@ -53,7 +53,7 @@ func init() { journal.Plant(os.Getenv(plantedFor)) }
 func TestPlantedBugsFailTheirTests(t *testing.T) {
 	for _, c := range []struct{ bug, test, says string }{
 		{"check reads more than it has zeros", "TestZerosBehindTheRecordsAtDefaultSizes", "slice bounds out of range"},
-		{"cut forgotten with an empty segment", "TestACutOutlastsAnEmptySegment", "something stands behind"},
+		{"cut forgotten with an empty segment", "TestACutOutlastsAnEmptySegment", "there is data after"},
 	} {
 		run := exec.Command(os.Args[0], "-test.run", "^"+c.test+"$")
 		run.Env = append(os.Environ(), plantedFor+"="+c.bug)

@@ -41,7 +41,7 @@ func (f *files) read(after uint64) (*Reader, error) {
 	}
 	f.mu.Unlock()
 	if after < first {
-		return nil, fmt.Errorf("read the records behind %d: it begins behind %d: %w", after, first, ErrPruned)
+		return nil, fmt.Errorf("read the records after %d: the journal begins after %d: %w", after, first, ErrPruned)
 	}
 	r := &Reader{f: f, cuts: cuts}
 	if err := r.open(s); err != nil {
@@ -54,7 +54,7 @@ func (f *files) read(after uint64) (*Reader, error) {
 		if _, err := r.Next(); err != nil {
 			r.Close()
 			if err == io.EOF {
-				err = fmt.Errorf("read the records behind %d: the last one stored is %d", after, f.Last().Index)
+				err = fmt.Errorf("read the records after %d: the last one stored is %d", after, f.Last().Index)
 			}
 			return nil, err
 		}

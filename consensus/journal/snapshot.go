@@ -323,7 +323,7 @@ func newSnapshotReader(f File) (*snapshotReader, error) {
 	r := &snapshotReader{file: f, in: bufio.NewReader(io.NewSectionReader(f, 0, 1<<62))}
 	b := make([]byte, snapshotHeader)
 	if _, err := io.ReadFull(r.in, b); err != nil {
-		return nil, damagedSnapshot(fmt.Sprintf("the snapshot has no whole header: %v", err))
+		return nil, damagedSnapshot(fmt.Sprintf("the snapshot's header is incomplete: %v", err))
 	}
 	check := binary.LittleEndian.Uint32(b[12:])
 	binary.LittleEndian.PutUint32(b[12:], 0)

@@ -300,7 +300,7 @@ func (r *Replica) showForeign() {
 				"If this lasts, correct the addresses, or add this replica there", a.id)
 		default:
 			text = fmt.Sprintf("the cluster with the id %s, and this replica to %s. Correct the address, or stop what runs there. "+
-				"If the cluster has begun anew there, stop this replica and move its directory away", a.id, own)
+				"If a new cluster was started there, stop this replica and move its directory away", a.id, own)
 		}
 		text = fmt.Sprintf("The address %s of replica %d belongs to %s", m.State, m.ID, text)
 		if all = append(all, text); own != "" && !slices.Contains(r.foreign(), text) {

@@ -67,7 +67,7 @@ func (r *Replica) mayFound() (may bool, why string) {
 	case planted("founds without listening") || planted("founds beside other voters"):
 		return true, ""
 	case time.Since(history) < rememberFor:
-		return false, fmt.Sprintf("this replica founds no cluster, because the member at %s has the history of one. "+
+		return false, fmt.Sprintf("this replica starts no new cluster, because the member at %s has the history of an existing one. "+
 			"Start the other members, and this replica joins them. To give that history up, stop the members that have it", historian)
 	case r.storage == nil || r.cfg.Found || r.restored.Load():
 	case number != 0 && r.Members().Version > 0:

@@ -119,7 +119,7 @@ func (r *Replica) explainRefusal(c Change, err error) error {
 	defer client.CloseIdleConnections()
 	m, _ := r.Members().Member(c.Member.ID)
 	if inForce := r.Status().InForce; inForce != DurabilityNone && r.askDurability(client, m).Configured == DurabilityNone {
-		return fmt.Errorf("%w: replica %d has no journal, so it can get no vote while durability %s is in force. "+
+		return fmt.Errorf("%w: replica %d has no journal, so it cannot become a voter while durability %s is in effect. "+
 			"Start it again with that durability, and repeat the change", ErrRefused, m.ID, inForce)
 	}
 	return err
@@ -202,7 +202,7 @@ func (m Membership) step(c Change) (Membership, error) {
 	case c.Kind == PromoteMember && !is.NonVoter:
 		return fails(ErrUnchanged, "votes already")
 	case c.Kind == DemoteMember && !is.toVote():
-		return fails(ErrUnchanged, "has no vote")
+		return fails(ErrUnchanged, "is a non-voter")
 	case c.Kind == MoveMember && !moves && is.Details == wanted.Details:
 		return fails(ErrUnchanged, "is at these addresses already")
 	}

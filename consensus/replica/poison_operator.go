@@ -60,7 +60,7 @@ func maySetAside(all []Standing, entry uint64, without []int) (held Standing, er
 		case waits && !s.Poison.Executed:
 		case waits, !held.ahead(s) && s.HasJournal():
 			return held, fmt.Errorf("replica %d has executed entry %d, and may have answered for it. "+
-				"Give the replicas that die more memory or a mended program, and start them again. "+
+				"Give the replicas that die more memory or a fixed program, and start them again. "+
 				"If replica %d still executes the entry, kill it and start it again", s.ID, entry, s.ID)
 		}
 	}
@@ -109,7 +109,7 @@ const maxOperator = 64
 func CommandsSetAsideBy(ctx context.Context, cfg *Config, id int) ([]Poison, error) {
 	m, is := CurrentMembers(ctx, cfg).Member(id)
 	if !is {
-		return nil, fmt.Errorf("replica %d is no member", id)
+		return nil, fmt.Errorf("replica %d is not a member", id)
 	}
 	return cfg.askDecisions(ctx, m)
 }

@@ -233,7 +233,7 @@ func TestAMemberWithoutAJournalIsToldWhyItGetsNoVote(t *testing.T) {
 	g.equal()
 	checked := g.services[g.leader()].Replica().CheckChange(Change{PromoteMember, m})
 	for _, err := range []error{checked, g.try(PromoteMember, m)} {
-		if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "no journal, so it can get no vote while durability disk") {
+		if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "no journal, so it cannot become a voter while durability disk") {
 			t.Error(err)
 		}
 	}

@@ -20,15 +20,16 @@ func CanRun(provider string) error {
 	switch provider {
 	case "shm":
 		if err := shm.Probe(); err != nil {
-			return fmt.Errorf("provider shm cannot fence a stale writer on this system: %w", err)
+			return fmt.Errorf("the transport shm cannot fence a stale writer on this system: %w", err)
 		}
 	case "tcp":
 	case "verbs":
 		if err := verbs.Probe(); err != nil {
-			return fmt.Errorf("provider verbs: %w", err)
+			return fmt.Errorf("transport verbs: %w", err)
 		}
 	default:
-		return fmt.Errorf("provider %q: choose shm (replica processes of one host), tcp (any hosts) or verbs (RDMA cards)", provider)
+		return fmt.Errorf("provider = %q: choose shm (replica processes of one host), tcp (any hosts) or verbs "+
+			"(RDMA cards)", provider)
 	}
 	return nil
 }
@@ -77,13 +78,13 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 		if cfg.epoch > 1 {
 			dir = filepath.Join(dir, EpochPrefix+strconv.FormatUint(cfg.epoch, 10))
 			if err := os.MkdirAll(dir, 0o700); err != nil {
-				return nil, fmt.Errorf("provider %s: %w", name, err)
+				return nil, fmt.Errorf("transport %s: %w", name, err)
 			}
 		}
 		p, err = shm.Open(shm.Config{Dir: dir, Local: local, Peers: peers, Incarnation: incarnation, Window: cfg.Provider.Window, Watch: watch, Notice: cfg.Connection})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("provider %s: %w", name, err)
+		return nil, fmt.Errorf("transport %s: %w", name, err)
 	}
 	return p, nil
 }
@@ -122,7 +123,7 @@ func (r *Replica) reservePort() error {
 	}
 	l, err := names.Listen(self.Replication)
 	if err != nil {
-		return fmt.Errorf("provider %s: %w; stop what uses this port, or choose another one for replication", r.cfg.Provider.Name, err)
+		return fmt.Errorf("transport %s: %w; stop what uses this port, or choose another one for replication", r.cfg.Provider.Name, err)
 	}
 	r.reserved = l
 	go func() { // other members try again, as after a refusal

@@ -297,7 +297,7 @@ func (r *Replica) held() string {
 		return ""
 	}
 	if g.relies {
-		return fmt.Sprintf("this replica has no vote, and the leader has not released entry %d", g.released+1)
+		return fmt.Sprintf("this replica is a non-voter, and the leader has not released entry %d", g.released+1)
 	}
 	durable := r.node.Durable()
 	if g.policy <= policyMemory {

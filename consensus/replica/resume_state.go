@@ -129,7 +129,7 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 		l.staged = s.r.app.Stage()
 	}
 	if first := s.files().First().Index; first > 0 {
-		return errors.Join(damaged, fmt.Errorf("%w: it begins behind entry %d", errNoBeginning, first))
+		return errors.Join(damaged, fmt.Errorf("%w: it begins after entry %d", errNoBeginning, first))
 	}
 	// Without a snapshot, the first entry follows the state that the application has at its start.
 	own, err := s.r.app.State("")
@@ -219,7 +219,7 @@ func (s *storage) replay(at consensus.Position, until uint64, apply func(journal
 			err = apply(e)
 		}
 		if err != nil {
-			return fmt.Errorf("replay the journal behind entry %d: %w", at.Index, err)
+			return fmt.Errorf("replay the journal after entry %d: %w", at.Index, err)
 		}
 		at = e.After
 	}

@@ -308,7 +308,7 @@ func beginAnewMeanwhile(t *testing.T, restarts int) {
 		err := <-c.ended[1]
 		_ = c.servers[1].Close()
 		c.services[1] = nil
-		if err == nil || !strings.Contains(err.Error(), "the cluster began anew without this replica") {
+		if err == nil || !strings.Contains(err.Error(), "a new cluster was started without this replica") {
 			t.Fatalf("after %d entries: %v", more, err)
 		}
 	}

@@ -157,8 +157,8 @@ func TestAJournalKeepsItsVoters(t *testing.T) {
 		members []Member
 		says    string
 	}{
-		{1, onlyVoter(c.members, 1), "replica 2 votes in this cluster, and the configuration makes it a member without a vote"},
-		{4, append(all, Member{ID: 5}), "replica 4 has no vote in this cluster, and the configuration makes it a voter"},
+		{1, onlyVoter(c.members, 1), "replica 2 votes in this cluster, and the configuration makes it a non-voter"},
+		{4, append(all, Member{ID: 5}), "replica 4 is a non-voter in this cluster, and the configuration makes it a voter"},
 	} {
 		_, err := OpenMachine(Config{Cluster: "trio", ID: slip.id, Members: slip.members, Dir: t.TempDir(), Journal: c.journal(slip.id),
 			Provider: Provider{Name: "tcp"}}, new(history))

@@ -117,7 +117,7 @@ func (f *fetch) reached() error {
 	}
 	switch {
 	case f.at.Index < base.Index:
-		return fmt.Errorf("it does not have the entries behind %d yet", f.at.Index)
+		return fmt.Errorf("it does not have the entries after %d yet", f.at.Index)
 	case f.at.Index == base.Index && f.at != base:
 		return fmt.Errorf("%w: the cluster has another entry %d", ErrStaged, base.Index)
 	}

@@ -184,9 +184,9 @@ func (c *Config) hasAll(r *epoch.Record) error {
 
 // errOtherSeat says that a member has gained or lost its vote since the journal was written.
 func (c *Config) errOtherSeat(id int) error {
-	was, is := "votes", "a member without a vote"
+	was, is := "votes", "a non-voter"
 	if c.Seats().Has(id) {
-		was, is = "has no vote", "a voter"
+		was, is = "is a non-voter", "a voter"
 	}
 	return fmt.Errorf("replica %d %s in this cluster, and the configuration makes it %s: the new voters may lack orders that the old ones have. "+
 		"Set it back, and change the voters while the cluster runs (member promote, member demote); or take a backup (exchange backup), and restore it on each replica of the new cluster (exchange restore)",
@@ -238,7 +238,8 @@ func (s *storage) findBeginning() error {
 		if snapshot.At.Index <= s.at.Index || snapshot.Verify() != nil {
 			continue
 		}
-		if err := s.setAside(s.journal.First(), "the journal ends before its newest snapshot, and begins anew there"); err != nil {
+		if err := s.setAside(s.journal.First(), "the journal ends before its newest snapshot, and restarts from "+
+			"that snapshot"); err != nil {
 			return err
 		}
 		if err := s.handOver(s.at.Index, s.file.Record); err != nil {

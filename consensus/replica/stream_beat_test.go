@@ -63,7 +63,7 @@ func TestAMemberWhoseRecordsAreNotDecided(t *testing.T) {
 	w.run(w.cfg.Leaderless * 3 / 4)
 	wantReasons(t, w.apps[3].closed)
 	w.run(w.cfg.Leaderless / 2)
-	wantReasons(t, w.apps[3].closed, "has decided no command of this replica for 6ms")
+	wantReasons(t, w.apps[3].closed, "has committed no command of this replica for 6ms")
 }
 
 // lostWrites is a pair that takes no request.

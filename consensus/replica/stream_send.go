@@ -131,7 +131,7 @@ func (s *Streams) watchOwn(passed int64) {
 	case stuck:
 		s.close(fmt.Sprintf("this replica has had no room in its journal for %v", time.Duration(limit)))
 	case led && !behind:
-		s.close(fmt.Sprintf("the leader has decided no command of this replica for %v", time.Duration(limit)))
+		s.close(fmt.Sprintf("the leader has committed no command of this replica for %v", time.Duration(limit)))
 	default:
 		s.close(fmt.Sprintf("this replica has had no leader for %v", time.Duration(limit)))
 	}

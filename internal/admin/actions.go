@@ -153,7 +153,8 @@ func act(r Replica, verb string, request url.Values, command actionCommand) (don
 	}
 	if err := r.Propose(func(m *book.Market) ([]book.Command, error) {
 		if m.Behaviour() < book.OperateBehaviour {
-			return nil, fmt.Errorf("%s: operators' actions need behaviour %d on all replicas; try again when exchange status shows it", r.Outdated(), book.OperateBehaviour)
+			return nil, fmt.Errorf("%s: operators' actions need cluster version %d (`behaviour`) on all replicas; "+
+				"try again when exchange status shows it", r.Outdated(), book.OperateBehaviour)
 		}
 		c, err := command(m, request)
 		c.Kind, c.ClientID, c.InSeq = book.Operate, book.MakeClientID(operator), id
@@ -194,7 +195,7 @@ func onSession(code byte) actionCommand {
 
 func prepareCancelOrders(request url.Values) error {
 	if len(request) == 0 {
-		return errors.New("whose orders? Give --participant, --session or --symbol")
+		return errors.New("no orders are selected; give --participant, --session or --symbol")
 	}
 	return checkNoneEmpty(request)
 }

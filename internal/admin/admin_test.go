@@ -126,9 +126,9 @@ func TestWrongRequestsChangeNothing(t *testing.T) {
 		"block?operator=a%0Ab":                                  "control characters",
 		"unblock?operator=o":                                    `participant "" is not known`,
 		"cancel-orders?operator=o":                              "name a participant, a session or a symbol",
-		"new-day?session=DAY1":                                  "present session",
+		"new-day?session=DAY1":                                  "current session",
 		"new-day?reset=perhaps":                                 "use true or false",
-		"switchover?to=9":                                       "no replica of this cluster",
+		"switchover?to=9":                                       "not a replica of this cluster",
 		"block?operator=o&participant=ANN":                      "its participant is FIRM",
 		"disconnect?operator=o&session=ANM":                     "did you mean ANN",
 		"cancel-orders?operator=o&session=ANN&symbol=ABD":       "did you mean ABC",
@@ -149,7 +149,7 @@ func TestWrongRequestsChangeNothing(t *testing.T) {
 // An operation that a deposed leader proposed is not reported as done.
 func TestLostLeadIsNoSuccess(t *testing.T) {
 	for request, says := range map[string]string{
-		"halt?symbol=ABC": "not decided yet", "block?operator=o&participant=FIRM": "not known whether this was done",
+		"halt?symbol=ABC": "not committed yet", "block?operator=o&participant=FIRM": "not known whether this was done",
 	} {
 		r := openMarket()
 		r.losesLead = true

@@ -126,7 +126,7 @@ func (a *Changes) Summary() string {
 	case a.DryRun && len(a.Changes) > 0:
 		return fmt.Sprintf("dry run: %s to make", changes(len(a.Changes)))
 	case a.Done == 0:
-		return "nothing to change: the cluster is as asked already"
+		return "nothing to change: the cluster already has these settings"
 	case a.Left > 0:
 		return fmt.Sprintf("%s made, %d to follow", changes(a.Done), a.Left)
 	}
@@ -142,7 +142,7 @@ func changes(n int) string {
 
 // Unconfirmed is the refusal of changes that need a yes.
 func (a *Changes) Unconfirmed() error {
-	return fmt.Errorf("nothing was changed, because %s; if that is meant, repeat the command with --yes", a.NeedsYes)
+	return fmt.Errorf("nothing was changed, because %s; to confirm, repeat the command with --yes", a.NeedsYes)
 }
 
 // plan is what an operation wants changed.
@@ -159,7 +159,7 @@ type plan struct {
 // changeOptions are the parameters of every change.
 var changeOptions = []Parameter{
 	{Key: "dry_run", Flag: "dry-run", Bool: true, Usage: "show what would change, and change nothing"},
-	{Key: "yes", Flag: "yes", Bool: true, Usage: "confirm a change that ends open orders or removes much"},
+	{Key: "yes", Flag: "yes", Bool: true, Usage: "confirm a change that cancels open orders or removes many entries"},
 }
 
 // LimitKey bounds the changes of one request, so that a client can show progress.

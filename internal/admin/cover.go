@@ -12,10 +12,11 @@ import (
 )
 
 var requireCover = strict(Operation{
-	Name: "require-cover", Short: "Refuse the orders of participants that have paid nothing in",
-	Long: `STATE is on or off. With on, every participant needs cover from its first order on, over every protocol. Exempt one with
-exchange admin participant change NAME --without-cover. Open orders stay: cancel those without cover with exchange admin cancel-orders.
-require_cover below [funds] in the configuration does the same from the start.`,
+	Name: "require-cover", Short: "Require buying power for the orders of all participants",
+	Long: `STATE is on or off. With on, every order is checked against its participant's buying power, over every
+protocol, even before the first deposit. Exempt one with exchange admin participant change NAME --without-cover. Open
+orders stay: cancel the unchecked ones with exchange admin cancel-orders. require_cover below [funds] in the
+configuration does the same from the start.`,
 	Example:    "  exchange admin require-cover on\n  exchange admin require-cover off --json",
 	Parameters: []Parameter{{Key: "state", Usage: "on or off"}}, Prepare: checkCoverState, Recorded: true,
 	Repeatable: true,
@@ -31,12 +32,12 @@ type Cover struct {
 
 func (a *Cover) Print(out io.Writer) {
 	if !a.Required {
-		fmt.Fprintln(out, "cover is not required: a participant trades without it until its first deposit")
+		fmt.Fprintln(out, "buying power is not required: a participant trades without a check until its first deposit")
 		return
 	}
-	fmt.Fprintln(out, "cover is required: the orders of a participant without funds are refused")
+	fmt.Fprintln(out, "buying power is required: the orders of a participant without funds are refused")
 	if len(a.WithoutCover) > 0 {
-		fmt.Fprintf(out, "warning: exempt, or with open orders without cover: %s\n", someOf(a.WithoutCover))
+		fmt.Fprintf(out, "warning: exempt, or with open orders that were not checked for buying power: %s\n", someOf(a.WithoutCover))
 	}
 }
 

@@ -34,7 +34,8 @@ func enact(r Replica, verb string, request url.Values, a *enactment) error {
 	var refusal error
 	if err := editor.Look(func(m *book.Market) {
 		if m.Behaviour() < book.VenueBehaviour {
-			refusal = fmt.Errorf("this command needs behaviour %d on all replicas (%s); try again when exchange status shows it",
+			refusal = fmt.Errorf("this command needs cluster version %d (`behaviour`) on all replicas (%s); try "+
+				"again when exchange status shows it",
 				book.VenueBehaviour, r.Outdated())
 		} else {
 			record, refusal = a.record(m)

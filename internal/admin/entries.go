@@ -32,42 +32,45 @@ var groups = []group{
 	{kind: reference.Calendar, short: "Set the times of trading days", one: "a calendar", name: "MAIN",
 		add: "MAIN --opening-call 08:50 --continuous 09:00 --closing-call 17:30 --close 17:35 --weekdays Mon-Fri\n" +
 			"SHORT --every 5m --opening-call 0s --continuous 30s --closing-call 4m --close 4m30s",
-		change:     "MAIN --holidays 2027-01-01,2027-03-26",
-		changeHelp: "The change holds at once: the calendar's instruments go to the phase that is due by it. --holidays replaces the whole list.",
-		removal:    "No instrument may follow it.",
-		columns:    []string{"name", "every", "opening_call", "continuous", "closing_call", "close", "weekdays", "holidays"}},
+		change: "MAIN --holidays 2027-01-01,2027-03-26",
+		changeHelp: "The change applies at once: the calendar's instruments move to the phase that is now due. " +
+			"--holidays replaces the whole list.",
+		removal: "A calendar cannot be removed while an instrument uses it.",
+		columns: []string{"name", "every", "opening_call", "continuous", "closing_call", "close", "weekdays", "holidays"}},
 	{kind: reference.Instrument, short: "Add, change and remove instruments", one: "an instrument", name: "XYZ",
 		add: "XYZ --tick 0.01 --lot 1\nBTC-USD --tick 0.01 --lot 0.00001 --reference-price 65000\n" +
 			"ADA-BNB --tick 0.0001 --base ADA --quote BNB\nSHIB-USD --tick 0.00000001 --lot 1000 --min-value 5",
 		change: "XYZ --tick 0.05 --lot 100\nXYZ --calendar MAIN --collar 10% --max-value 1000000 --dynamic-corridor 2%\n" +
 			"XYZ --maker-fee 0.1% --taker-fee 0.25% --fees-to HOUSE",
-		changeHelp: "A new tick or lot holds at once if the book is empty, and otherwise from the next day. Orders that do not fit then are cancelled.\n" +
-			"A calendar and limits hold at once. New limits leave open orders alone.\n" +
-			"A reference price takes the place of the last price at once, until the next trade.",
+		changeHelp: "A new tick or lot applies at once if the book is empty, and otherwise from the next day. Orders that do not fit then are cancelled.\n" +
+			"A calendar and limits apply at once. New limits do not affect open orders.\n" +
+			"A reference price replaces the last price at once, until the next trade.",
 		removal: "Its open orders are cancelled with reports.",
 		columns: []string{"symbol", "tick", "lot", "reference_price", "state", "phase", "orders", "pending",
 			"calendar", "max_qty", "max_value", "collar", "collar_ticks", "dynamic_corridor", "static_corridor",
 			"wide_corridor",
 			"min_value", "maker_fee", "taker_fee", "fees_to"}},
-	{kind: reference.Participant, short: "Admit and remove trading firms", one: "a participant", add: "FIRM3", name: "FIRM3",
-		change:     "FIRM3 --group BANK\nFIRM3 --max-open-value 5000000 --max-position 100000\nFIRM3 --maker-fee -0.01% --taker-fee 0.1%",
-		changeHelp: "New limits hold at once, and leave open orders alone. To refuse a participant's orders, use exchange admin block.",
-		removal:    "Its sessions and accounts are removed too, and its open orders are cancelled with reports.",
+	{kind: reference.Participant, short: "Add, change and remove participants (trading firms)", one: "a participant", add: "FIRM3", name: "FIRM3",
+		change: "FIRM3 --group BANK\nFIRM3 --max-open-value 5000000 --max-position 100000\nFIRM3 --maker-fee -0.01% --taker-fee 0.1%",
+		changeHelp: "New limits apply at once, and do not affect open orders. To refuse a participant's orders, use " +
+			"exchange admin block.",
+		removal: "Its sessions and accounts are removed too, and its open orders are cancelled with reports.",
 		columns: []string{"name", "group", "sessions", "blocked",
 			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second",
 			"maker_fee", "taker_fee", "without_cover"}},
-	{kind: reference.Session, short: "Admit, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",
-		add:        "CLIENT3 --participant FIRM1 --may-reset --generate-password\n'CLIENT4>EXCHANGE' --participant FIRM1 --drop-copy --ask-password",
-		change:     "CLIENT3 --generate-password\nCLIENT3 --networks 192.0.2.0/24,198.51.100.7 --cancel-on-disconnect=false",
-		changeHelp: "Another participant or --drop-copy cancels the session's orders and logs it out, and its sequence numbers begin at 1.",
-		removal:    "Its open orders are cancelled with reports, and it is logged out.",
-		columns:    []string{"name", "participant", "version", "drop_copy", "has_password", "connected", "next_in", "next_out", "orders", "shut_out"}},
-	{kind: reference.Account, short: "Admit, change and remove OUCH accounts", one: "an OUCH account", name: "OUCH3",
+	{kind: reference.Session, short: "Add, change and remove FIX sessions", one: "a FIX session", name: "CLIENT3",
+		add:    "CLIENT3 --participant FIRM1 --may-reset --generate-password\n'CLIENT4>EXCHANGE' --participant FIRM1 --drop-copy --ask-password",
+		change: "CLIENT3 --generate-password\nCLIENT3 --networks 192.0.2.0/24,198.51.100.7 --cancel-on-disconnect=false",
+		changeHelp: "Changing the participant or --drop-copy cancels the session's orders and logs it out, and its " +
+			"sequence numbers begin at 1.",
+		removal: "Its open orders are cancelled with reports, and it is logged out.",
+		columns: []string{"name", "participant", "version", "drop_copy", "has_password", "connected", "next_in", "next_out", "orders", "shut_out"}},
+	{kind: reference.Account, short: "Add, change and remove OUCH accounts", one: "an OUCH account", name: "OUCH3",
 		add: "OUCH3 --participant FIRM1", change: "OUCH3 --max-rate 1000\nOUCH3 --new-password-file secret.txt",
-		changeHelp: "Another participant cancels the account's orders and logs it out.",
+		changeHelp: "Changing the participant cancels the account's orders and logs it out.",
 		removal:    "Its open orders are cancelled with reports, and it is logged out.",
 		columns:    []string{"name", "participant", "firm", "max_rate", "connected", "next_in", "next_out", "orders", "shut_out"}},
-	{kind: reference.Operator, short: "Admit and remove operators, and change their passwords and roles", one: "an operator", name: "ann",
+	{kind: reference.Operator, short: "Add and remove operators, and change their passwords and roles", one: "an operator", name: "ann",
 		add: "ann\nbob --role treasury --ask-password", change: "ann --generate-password\nann --role viewer", columns: []string{"name", "role"}},
 }
 
@@ -103,7 +106,7 @@ func referenceOperations() (all []*Operation) {
 			g.listing("list", "List the "+g.one[strings.Index(g.one, " ")+1:]+"s"))
 	}
 	day := group{kind: reference.Schedule, columns: []string{"begins_at", "time_zone", "reset_numbers", "week_begins"}}
-	return append(all, importInstruments, day.listing("show", "Show the schedule in force"),
+	return append(all, importInstruments, day.listing("show", "Show the schedule in effect"),
 		day.operation("change", "Change the schedule", "The flags are the keys of [day]. With --begins-at '' days begin by exchange admin new-day only.",
 			"--begins-at 22:00 --time-zone Europe/Berlin", settingParameters(day.kind)),
 		Apply, export)
@@ -130,7 +133,6 @@ func settingParameters(k reference.Kind) (all []Parameter) {
 	for _, s := range k.Settings() {
 		p := Parameter{Key: s.Key, Flag: strings.ReplaceAll(s.Key, "_", "-"), Bool: s.Type.Kind() == reflect.Bool,
 			Usage: cmp.Or(strings.ReplaceAll(s.Comment, "`", ""), fmt.Sprintf("As %s of %s in the configuration.", s.Key, k.Section()))}
-		p.Usage = strings.Replace(p.Usage, "The same, but", "As --ignore-tags, but", 1) // flags are in another order
 		if s.Type.Kind() == reflect.Slice {
 			p.Usage += " Put commas between several, or repeat the flag."
 		}
@@ -207,7 +209,7 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 	case typed == "" && g.kind != reference.Schedule:
 		return plan{}, fmt.Errorf("the %s is empty", g.nameKey())
 	case verb == "change" && len(settings) == 0:
-		return plan{}, fmt.Errorf("nothing to change was given; see exchange admin %v change --help", g.kind)
+		return plan{}, fmt.Errorf("no change was given; see exchange admin %v change --help", g.kind)
 	}
 	p := plan{subject: typed, data: reference.NewData()}
 	p.setsPrice = verb == "change" && settings["reference_price"] != ""

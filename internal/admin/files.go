@@ -26,7 +26,7 @@ const (
 
 // Apply makes the state equal to a file.
 var Apply = changing(Operation{
-	Name: "apply", Short: "Make the reference data and the members equal to a file",
+	Name: "apply", Short: "Change the reference data and the members to match a file",
 	Long: `FILE is a replica's configuration or the output of exchange admin export; - is standard input. The command shows the differences and the orders that would
 end, checks the result as a whole, and then makes the changes while the market runs. If it is interrupted, run it again.
 
@@ -34,8 +34,9 @@ A section that the file lacks stays as it is; write ouch_accounts = [] to remove
 file looks cut short: it removes more than 10 entries of a section or most of them, or it removes entries and lacks a section. It is also
 needed to remove a participant with balances or API keys, and to list an instrument whose currencies or product id disagree.
 
-If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing, demoting or moving a member needs --yes. Once the
-members have been changed, a file may be old, so it may change either the members or the reference data.`,
+If the file has other members than the cluster, they are changed first, as by exchange admin member apply. Removing,
+demoting or moving a member needs --yes. After any change of members, a file may be out of date, so one run may change
+the members or the reference data, but not both.`,
 	Example:    "  exchange admin apply venue.toml --dry-run\n  exchange admin apply replica-1.toml -c replica-1.toml --yes",
 	Parameters: []Parameter{{Key: FileKey}},
 }, planApply)
@@ -84,7 +85,7 @@ var importInstruments = changing(Operation{
 	Name: "instrument import", Short: "Add and change instruments from a CSV file",
 	Long: `The file has a header with symbol and tick, and may have ` + optionalColumns() + ` and the limits. It may
 be saved by any spreadsheet: with commas, semicolons or tabs, decimal commas, and UTF-8 or UTF-16. An empty cell keeps the value of a listed
-instrument. Nothing is removed, and one wrong row refuses the whole file.`,
+instrument. Nothing is removed, and if one row is wrong, the whole file is refused.`,
 	Example:    "  exchange admin instrument import instruments.csv --dry-run\n  exchange admin instrument import instruments.csv",
 	Parameters: []Parameter{{Key: FileKey}},
 }, planImport)
@@ -102,7 +103,8 @@ func planImport(request url.Values) (plan, error) {
 	rows, ignored, err := reference.ReadCSV([]byte(request.Get(FileKey)))
 	return plan{data: reference.NewData(), changes: func(s *reference.State, a *Changes) ([]reference.Change, error) {
 		if len(ignored) > 0 {
-			a.Warnings = append(a.Warnings, fmt.Sprintf("the columns %q are no settings of an instrument, and were not read", ignored))
+			a.Warnings = append(a.Warnings, fmt.Sprintf("the columns %q are not settings of an instrument, "+
+				"and were not read", ignored))
 		}
 		return s.Imported(rows)
 	}}, err
@@ -139,7 +141,7 @@ var FollowFile = &Operation{Name: "follow-file", Serve: func(r Replica, request 
 	f := reference.File{RolledOut: request.Has("rolled_out")}
 	f.Replica, _ = strconv.Atoi(request.Get("replica"))
 	if _, known := r.Config().Member(f.Replica); !known {
-		return nil, BadRequest{fmt.Errorf("replica: %q is no replica of this cluster", request.Get("replica"))}
+		return nil, BadRequest{fmt.Errorf("replica: %q is not a replica of this cluster", request.Get("replica"))}
 	}
 	if f.Data, err = reference.Parse("now", []byte(request.Get("now"))); err == nil && request.Has("before") {
 		f.Before, err = reference.Parse("before", []byte(request.Get("before")))

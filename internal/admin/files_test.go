@@ -42,7 +42,7 @@ func TestOlderRulesRefuseAndAreCompleted(t *testing.T) {
 		book.Command{Kind: book.AddSession, ClientID: book.MakeClientID("GONE>EXCHANGE"), OrigID: book.MakeClientID("FIRM2"), Protocol: book.FIX})
 	before := r.Index()
 	for _, request := range []string{"instrument/add?symbol=A&tick=1", "session/list", "export", "halt"} {
-		if err := serve(t, r, request); err == nil || !strings.Contains(err.Error(), "needs behaviour 12") || r.Index() != before {
+		if err := serve(t, r, request); err == nil || !strings.Contains(err.Error(), "needs cluster version 12") || r.Index() != before {
 			t.Errorf("%s: %v; %d commands were applied", request, err, r.Index()-before)
 		}
 	}

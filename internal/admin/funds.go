@@ -23,18 +23,21 @@ const TransferIDKey = "transfer_id"
 var fundsOperations = []*Operation{
 	transferring(Operation{
 		Name: "deposit", Short: "Add to a participant's balance in a currency, or in shares",
-		Long: `From its first deposit on, a participant has funds: all its orders need cover, over every protocol, and trades move its balances.
-It must have no open order at the first deposit. CURRENCY is what a listed instrument trades, like ABC or BTC, or is priced in, like USD.`,
+		Long: `From its first deposit on, a participant is pre-funded: its orders are checked against its buying
+power, over every protocol, and trades change its balances. It must have no open order at the first deposit. CURRENCY
+is what a listed instrument trades, like ABC or BTC, or is priced in, like USD.`,
 		Example:    "  exchange admin deposit FIRM1 USD 1000000\n  exchange admin deposit FIRM1 ABC 500 --id wire-4711 --json",
 		Parameters: []Parameter{{Key: "participant"}},
 	}),
 	transferring(Operation{
-		Name: "withdraw", Short: "Take from a participant's available balance",
-		Long: `What open orders hold cannot be withdrawn. The participant's orders still need cover afterwards: see exchange admin end-funds.
-All withdrawals of a currency together exceed its deposits only with --yes.`,
+		Name: "withdraw", Short: "Withdraw from a participant's available balance",
+		Long: `Funds on hold for open orders cannot be withdrawn. The participant's orders still need buying power
+afterwards: see exchange admin end-funds. You need --yes if the total withdrawals of a currency would exceed its total
+deposits.`,
 		Example: "  exchange admin withdraw FIRM1 USD 2500.50\n  exchange admin withdraw FIRM1 ABC 100 --id wire-4712 --json",
 		Parameters: []Parameter{{Key: "participant"},
-			{Key: "yes", Flag: "yes", Bool: true, Usage: "pay out money that nobody has deposited"}},
+			{Key: "yes", Flag: "yes", Bool: true, Usage: "allow withdrawals beyond the total deposits " +
+				"of the currency"}},
 	}),
 	transferring(Operation{
 		Name: "transfer", Short: "Move an amount from one participant to another",
@@ -53,7 +56,8 @@ participants without funds have got by trading. The rest is the sum of the balan
 	}),
 	strict(Operation{
 		Name: "end-funds", Short: "Let a participant trade without funds again",
-		Long:       "Its orders then need no cover, until its next deposit. Withdraw all its balances first.",
+		Long: "Its orders are then not checked for buying power, until its next deposit. Withdraw all its " +
+			"balances first.",
 		Example:    "  exchange admin end-funds FIRM1",
 		Parameters: []Parameter{{Key: "participant"}}, Recorded: true, Repeatable: true,
 		Schema: "exchange.funds-end/v1", NewAnswer: func() Answer { return new(EndedFunds) }, Serve: serveEndFunds,
@@ -69,7 +73,7 @@ After a change of leader the command asks again by itself, and books the amount 
 it the same --id. exchange admin actions shows the ids.`
 	o.Parameters = append(o.Parameters, Parameter{Key: "currency"}, Parameter{Key: "amount"},
 		Parameter{Key: TransferIDKey, Flag: "id",
-			Usage: "your reference; a command with the id of a booked one books nothing (default: a new id)"})
+			Usage: "your reference; a repeated command with the same id is booked only once (default: a new id)"})
 	o.Prepare = func(request url.Values) error {
 		if !request.Has(TransferIDKey) {
 			request.Set(TransferIDKey, rand.Text())
@@ -176,7 +180,7 @@ func explainTransfer(m *book.Market, t *book.Transfer, why book.Reason) string {
 			}
 		}
 		return fmt.Sprintf(": deposits less withdrawals are %v %s, and the rest of the balance came from participants without funds; "+
-			"if that is meant, repeat the command with --yes", left, t.Currency)
+			"to confirm, repeat the command with --yes", left, t.Currency)
 	}
 	return ""
 }
@@ -277,10 +281,11 @@ func (a *Transferred) Print(out io.Writer) {
 		}
 	}
 	if a.First {
-		fmt.Fprintf(out, "from now on, all orders of %s need cover\n", cmp.Or(a.To, &a.Balance).Participant)
+		fmt.Fprintf(out, "from now on, all orders of %s need buying power\n", cmp.Or(a.To, &a.Balance).Participant)
 	}
 	if len(a.WithoutCover) > 0 {
-		fmt.Fprintf(out, "warning: still trading without cover: %s; see exchange admin require-cover --help\n",
+		fmt.Fprintf(out, "warning: still trading without a check of buying power: %s; see exchange admin "+
+			"require-cover --help\n",
 			someOf(a.WithoutCover))
 	}
 }
@@ -312,9 +317,9 @@ func (a *Balances) Print(out io.Writer) {
 	}
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	if len(a.Participants) == 0 && a.CoverRequired {
-		fmt.Fprintln(w, "there are no funds, and the market requires cover")
+		fmt.Fprintln(w, "there are no funds, and the market requires buying power")
 	} else if len(a.Participants) == 0 {
-		fmt.Fprintln(w, "there are no funds, so orders need no cover")
+		fmt.Fprintln(w, "there are no funds, so orders are not checked for buying power")
 	} else {
 		fmt.Fprintln(w, "PARTICIPANT\tCURRENCY\tBALANCE\tHOLD\tAVAILABLE")
 	}
@@ -392,10 +397,10 @@ type EndedFunds struct {
 
 func (a *EndedFunds) Print(out io.Writer) {
 	if a.Refused {
-		fmt.Fprintf(out, "%s has no funds: the market requires cover, so its orders are refused\n", a.Participant)
+		fmt.Fprintf(out, "%s has no funds: the market requires buying power, so its orders are refused\n", a.Participant)
 		return
 	}
-	fmt.Fprintf(out, "%s has no funds: its orders need no cover\n", a.Participant)
+	fmt.Fprintf(out, "%s has no funds: its orders are not checked for buying power\n", a.Participant)
 }
 
 func serveEndFunds(r Replica, request url.Values) (any, error) {

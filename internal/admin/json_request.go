@@ -22,7 +22,7 @@ func (o *Operation) ReadJSON(body []byte) (url.Values, error) {
 	var object map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	if decoder.UseNumber(); !json.Valid(body) || decoder.Decode(&object) != nil {
-		return nil, errors.New("it is no JSON object")
+		return nil, errors.New("it is not a JSON object")
 	}
 	if key, found := repeatedKey(body); found {
 		return nil, fmt.Errorf("%.40q is given twice", key)

@@ -28,8 +28,9 @@ const (
 var keyOperations = []*Operation{
 	strict(Operation{
 		Name: "key add", Short: "Give a participant an API key",
-		Long: `The key, its secret and its passphrase are shown once. The cluster does not keep the secret or the passphrase, so a lost one
-needs a new key. The key holds at once, at every replica. All keys of a participant see the same orders, fills and balances.`,
+		Long: `The key, its secret and its passphrase are shown once. The cluster does not keep the secret or the
+passphrase, so a lost one needs a new key. The key is valid at once, at every replica. All keys of a participant see
+the same orders, fills and balances.`,
 		Example: "  exchange admin key add FIRM1\n  exchange admin key add FIRM1 --rights read --max-rate 10 --label dashboard --json",
 		Parameters: []Parameter{
 			{Key: "participant"},

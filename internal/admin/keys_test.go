@@ -71,7 +71,7 @@ func TestWrongKeysAreRefused(t *testing.T) {
 		}
 	}
 	err := serve(t, emptyMarket(book.ReferenceBehaviour), "key/add?participant=FIRM")
-	if err == nil || !strings.Contains(err.Error(), "needs behaviour 13") {
+	if err == nil || !strings.Contains(err.Error(), "needs cluster version 13") {
 		t.Errorf("under older rules: %v", err)
 	}
 }

@@ -77,7 +77,8 @@ func awaitMarket(r Replica, symbol string, reached func(*book.Market) bool) (a *
 		return true
 	})
 	if err == nil && a == nil {
-		err = errors.New("not decided yet, and it may still be: look at exchange status and exchange admin actions before you ask again")
+		err = errors.New("not committed yet, but it may still take effect: check exchange status and exchange admin " +
+			"actions before you ask again")
 	}
 	return a, err
 }
@@ -117,13 +118,14 @@ func serveNewDay(r Replica, request url.Values) (_ any, err error) {
 	}
 	return changeAfterCloses(r, func(m *book.Market) (_ []book.Command, err error) {
 		if m.Behaviour() < book.DayBehaviour {
-			return nil, fmt.Errorf("%s: a new day needs behaviour %d on all replicas; try again when exchange status shows it", r.Outdated(), book.DayBehaviour)
+			return nil, fmt.Errorf("%s: a new day needs cluster version %d (`behaviour`) on all replicas; try again "+
+				"when exchange status shows it", r.Outdated(), book.DayBehaviour)
 		}
 		if session, err = config.SessionAfter(m.FeedSession(), session); err != nil {
 			return nil, err
 		}
 		if served := r.FeedSession(); r.ServedAs(session) == served {
-			return nil, fmt.Errorf("session %s would be served as %s, like the present one; name one with other last characters", session, served)
+			return nil, fmt.Errorf("session %s would be served as %s, like the current one; name one that ends differently", session, served)
 		}
 		if !request.Has("reset") {
 			return []book.Command{ScheduledDay(session)}, nil
@@ -194,7 +196,7 @@ func setTradingState(state byte) func(Replica, url.Values) (any, error) {
 func tradingState(a *MarketAnswer) string {
 	what := cmp.Or(a.Symbol, "the market")
 	if a.State == "H" || a.Halted {
-		return what + " is halted: orders can be cancelled, and no others are taken"
+		return what + " is halted: orders can be cancelled, and no new ones are accepted"
 	}
 	if a.TradingPhase != "" && a.TradingPhase != book.PhaseContinuous.String() {
 		return what + ": " + a.TradingPhase

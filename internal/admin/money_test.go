@@ -30,7 +30,7 @@ func TestAnOperatorMovesMoneyAndSetsFees(t *testing.T) {
 	r := openMarket()
 	for _, step := range [][2]string{
 		{"participant/add?name=HOUSE", "HOUSE"},
-		{"deposit?participant=HOUSE&currency=USD&amount=100&transfer_id=a", "still trading without cover: FIRM"},
+		{"deposit?participant=HOUSE&currency=USD&amount=100&transfer_id=a", "still trading without a check of buying power: FIRM"},
 		{"transfer?from=HOUSE&to=FIRM&currency=USD&amount=101&transfer_id=b", "HOUSE has 100 USD available"},
 		{"transfer?from=HOUSE&to=HOUSE&currency=USD&amount=1&transfer_id=b", "two different participants"},
 		{"transfer?from=HOUSE&to=FIRM&currency=USD&amount=30&transfer_id=b", "FIRM has 30 USD"},

@@ -70,7 +70,7 @@ func (o *Operation) describe(types schemas) node {
 		described["parameters"] = parameters
 		return described
 	}
-	properties := node{operatorKey: node{"type": "string", "description": "The name that goes on record, if there is no login."}}
+	properties := node{operatorKey: node{"type": "string", "description": "The name for the audit log, if there is no login."}}
 	var required []string
 	for _, p := range o.Parameters {
 		if properties[p.Key] = p.schema(); p.required() {

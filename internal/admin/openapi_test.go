@@ -153,7 +153,7 @@ func TestRolesOfOperations(t *testing.T) {
 // An older program cannot read an operator with a role, and would lock it out.
 func TestARoleWaitsForAllReplicas(t *testing.T) {
 	err := serve(t, emptyMarket(13), "operator/add?name=ann&role=viewer&password=secret12")
-	if err == nil || !strings.Contains(err.Error(), "role needs behaviour 14") {
+	if err == nil || !strings.Contains(err.Error(), "role needs cluster version 14") {
 		t.Error(err)
 	}
 }

@@ -13,72 +13,78 @@ var Operations = slices.Concat(marketOperations, tradingDayOperations, keyOperat
 var marketOperations = []*Operation{
 	Switchover,
 	market(Operation{
-		Name: "new-day", Short: "The next day begins, in the running cluster",
-		Long: `The day's orders end with reports; good-till-cancelled and good-till-date orders stay. Client order ids can be used again.
-The feed's session ends, and the next one begins with the instruments and the orders that stay. It is one command: all of it is done, or nothing.
-[day] in the configuration begins days by the clock.`,
+		Name: "new-day", Short: "Begin the next trading day in the running cluster",
+		Long: `The day's orders end with reports; good-till-cancelled and good-till-date orders stay. Client order ids
+can be used again. The feed's session ends, and the next one begins with the instruments and the orders that stay. It
+is one command: all of it is done, or nothing. To begin days on a schedule, use [day] in the configuration.`,
 		Example: "  exchange admin new-day\n  exchange admin new-day --feed-session DAY0000007 --numbers reset",
 		Parameters: []Parameter{
-			{Key: "session", Flag: "feed-session", Usage: "id of the feed's next session, 1 to 10 letters and digits (default: the number at the end of the present one, plus 1)"},
-			{Key: "reset", Flag: "numbers", Usage: "reset: clients are logged out, and the numbers of all sessions begin at 1; keep: sessions go on (default: each session's reset_numbers, or day.reset_numbers)"},
+			{Key: "session", Flag: "feed-session", Usage: "id of the feed's next session, 1 to 10 letters and digits (default: the number at the end of the current one, plus 1)"},
+			{Key: "reset", Flag: "numbers", Usage: "reset: clients are logged out, and the sequence numbers of all " +
+				"sessions begin at 1; keep: sessions continue (default: each session's reset_numbers, or day.reset_numbers)"},
 		},
 		Prepare: prepareNewDay, Serve: serveNewDay,
 	}, func(a *MarketAnswer) string { return "the next day has begun; the feed's session is " + a.FeedSession }),
 	market(Operation{
-		Name: "end-day", Short: "The day ends, and with it the session of the feed",
-		Long: `Market hours end (M): every order of the day ends, and no further one is taken. Orders that would outlive the day end too. Then system hours end (E), and
-messages (C), which is the last message of the feed: its readers receive End of Session. Clients stay connected and can read what they missed.
-The next day begins with exchange admin new-day. It cannot be taken back; asked again, it changes nothing.
-On a terminal it asks first if good-till orders are open.`,
+		Name: "end-day", Short: "End the trading day and the feed's session",
+		Long: `Market hours end (M): all open orders are cancelled, including good-till orders, and no new ones are
+accepted. Then system hours end (E), and messages (C), which is the last message of the feed: its readers receive End
+of Session. Clients stay connected and can read what they missed. The next day begins with exchange admin new-day.
+end-day cannot be undone; repeating it changes nothing. On a terminal it asks first if good-till orders are open.`,
 		Example: "  exchange admin end-day\n  exchange admin end-day -c replica-1.toml --json",
 		Serve:   serveEndDay, Question: askBeforeEndOfDay,
 	}, dayEnded),
 	market(Operation{
-		Name: "halt", Short: "Trading stops in an instrument, or in the whole market; orders stay, and can be cancelled",
+		Name: "halt", Short: "Halt an instrument or the whole market; open orders stay, and can be cancelled",
 		Example:    "  exchange admin halt ABC\n  exchange admin halt    # the whole market",
 		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState(book.StateHalted),
 	}, tradingState),
 	market(Operation{
-		Name: "resume", Short: "Trading goes on in an instrument, or in the whole market",
+		Name: "resume", Short: "Resume trading in an instrument or in the whole market",
 		Long:       "Without a symbol it ends a halt of the whole market. Instruments that were halted one by one stay halted.",
 		Example:    "  exchange admin resume ABC\n  exchange admin resume",
 		Parameters: []Parameter{{Key: "symbol", Optional: true}}, Serve: setTradingState(book.StateTrading),
 	}, tradingState),
 	recorded(Operation{
 		Name: "cancel-orders", Short: "Cancel the open orders of a participant, a session or an instrument",
-		Long: `All orders that are meant end with reports to their owners, also while trading is halted. Orders that are entered later are not meant: to refuse them, use
-exchange admin block, or halt for an instrument. The command ends when the last order has ended, and tells how many there were.`,
+		Long: `Cancels the selected orders with reports to their owners, also while trading is halted. Later orders
+are not affected: to refuse them, use exchange admin block, or halt for an instrument. The command returns when the
+last order is cancelled, and prints their number.`,
 		Example: `  exchange admin cancel-orders --participant FIRM1
   exchange admin cancel-orders --session CLIENT1 --symbol ABC
   exchange admin cancel-orders --symbol ABC --operator ann --json`,
 		Parameters: []Parameter{
-			{Key: "participant", Flag: "participant", Usage: "whose orders: a trading firm"},
-			{Key: "session", Flag: "session", Usage: "whose orders: a FIX session, SENDER or SENDER>TARGET, or an OUCH account"},
-			{Key: "symbol", Flag: "symbol", Usage: "only orders in this instrument; alone: everybody's"},
+			{Key: "participant", Flag: "participant", Usage: "only the orders of this participant"},
+			{Key: "session", Flag: "session", Usage: "only the orders of this FIX session (SENDER or SENDER>TARGET) " +
+				"or OUCH account"},
+			{Key: "symbol", Flag: "symbol", Usage: "only orders in this instrument; without other flags, those of " +
+				"all participants"},
 		},
 		Prepare: prepareCancelOrders,
 	}, cancelOrders),
 	recorded(Operation{
 		Name: "block", Short: "Refuse a participant's orders, and cancel those that are open",
-		Long: `New orders of the participant are refused in all its sessions, and its open orders end. Its sessions stay connected, and get the reports.
-It holds until exchange admin unblock, also after a restart of the cluster.`,
+		Long: `New orders of the participant are refused in all its sessions, and its open orders are cancelled. Its
+sessions stay connected, and get the reports. The block lasts until exchange admin unblock, also after a restart of
+the cluster.`,
 		Example:    "  exchange admin block FIRM1 --operator ann\n  exchange admin block OUTSIDE1    # in the demo: the participant of CLIENT1",
 		Parameters: []Parameter{{Key: "participant"}},
 	}, onParticipant(book.OperateBlock)),
 	recorded(Operation{
-		Name: "unblock", Short: "Take a participant's orders again",
+		Name: "unblock", Short: "Accept a blocked participant's orders again",
 		Example:    "  exchange admin unblock FIRM1 --operator bob",
 		Parameters: []Parameter{{Key: "participant"}},
 	}, onParticipant(book.OperateUnblock)),
 	recorded(Operation{
 		Name: "disconnect", Short: "End the connection of a session",
-		Long: `A FIX client gets a Logout. The client may log on again at once; exchange admin block refuses the orders of its participant. What becomes of open orders is as after any
-lost connection: see cancel_on_disconnect in the configuration.`,
+		Long: `A FIX client gets a Logout. The client may log on again at once; exchange admin block refuses the
+orders of its participant. Open orders are treated as after any lost connection: see cancel_on_disconnect in the
+configuration.`,
 		Example:    "  exchange admin disconnect CLIENT1\n  exchange admin disconnect OUCH1 --json",
 		Parameters: []Parameter{{Key: "session"}},
 	}, onSession(book.OperateDisconnect)),
 	{
-		Name: "actions", Short: "What operators did last, and which participants are blocked",
+		Name: "actions", Short: "Show the audit log of operators' actions, and the blocked participants",
 		Example:  "  exchange admin actions\n  exchange admin actions --json",
 		ReadOnly: true, Schema: "exchange.actions/v1", NewAnswer: func() Answer { return new(Actions) }, Serve: serveActions,
 	},
@@ -87,10 +93,10 @@ lost connection: see cancel_on_disconnect in the configuration.`,
 // Switchover has no NewAnswer: the leader answers with a Handover, and the command then waits for
 // the next leader (cluster.Perform).
 var Switchover = &Operation{
-	Name: "switchover", Short: "The leader hands over to another replica",
-	Long: `The leader waits until everything proposed is decided, and then hands over to the other replica. No order is refused: orders
-that arrive meanwhile wait, or their clients send them again to the new leader, as after any change of leader.
-Exit status 1 if the leader stays the same, for example because the other replica is not up to date.`,
+	Name: "switchover", Short: "Make another replica the leader",
+	Long: `The leader waits until everything proposed is committed, and then hands over to the other replica. No order
+is refused: orders that arrive meanwhile wait, or their clients send them again to the new leader, as after any change
+of leader. Exit status 1 if the leader stays the same, for example because the other replica is not up to date.`,
 	Example: "  exchange admin switchover\n  exchange admin switchover --to 2 -c replica-1.toml --json",
 	Parameters: []Parameter{
 		{Key: "to", Flag: "to", Number: true, Usage: "the replica that should lead (default: the most up-to-date one)"},

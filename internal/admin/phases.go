@@ -19,13 +19,13 @@ var tradingDayOperations = []*Operation{Phase, listTrades, CancelTrade, CorrectT
 
 // Phase sets the phase of an instrument.
 var Phase = market(Operation{
-	Name: "phase", Short: "Begin a call in an instrument, end it with an auction, or close the instrument",
+	Name: "phase", Short: "Set an instrument's trading phase: call phase, continuous or closed",
 	Long: `PHASE is one of:
   call          orders are collected for an auction until you set another phase, or until the calendar's next time
-  continuous    a call ends with its auction, whatever the corridors say, and continuous trading begins
-  closing-call  like call, and the on-close orders join it; end it with closed
-  closed        a call ends with the closing auction; day orders end, and good-till orders stay
-The phase holds until the next time of the instrument's calendar. A halted instrument stays halted, and has no auction before it is resumed.`,
+  continuous    a call phase ends with its auction, regardless of the price bands, and continuous trading begins
+  closing-call  the same, with the on-close orders; end it with closed
+  closed        a call phase ends with the closing auction; day orders end, and good-till orders stay
+The phase lasts until the next time of the instrument's calendar. A halted instrument stays halted, and has no auction before it is resumed.`,
 	Example:    "  exchange admin phase ABC call\n  exchange admin phase ABC continuous\n  exchange admin phase ABC closing-call\n  exchange admin phase ABC closed",
 	Parameters: []Parameter{{Key: "symbol"}, {Key: "phase", Usage: "call, continuous, closing-call or closed"}},
 	Prepare:    checkPhase, Repeatable: true, Serve: servePhase,

@@ -108,6 +108,7 @@ func tooOld(r Replica, what string) error { return tooOldFor(r, what, book.Refer
 
 // tooOldFor is the refusal of something that needs a behaviour.
 func tooOldFor(r Replica, what string, behaviour int) error {
-	return fmt.Errorf("%s needs behaviour %d on all replicas (%s); try again when exchange status shows it",
+	return fmt.Errorf("%s needs cluster version %d (`behaviour`) on all replicas (%s); try again when exchange "+
+		"status shows it",
 		what, behaviour, r.Outdated())
 }

@@ -32,7 +32,7 @@ var (
 
 // errSecret does not repeat the value.
 var errSecret = errors.New("a parameter has what looks like a password, or the secret or passphrase of an API key; " +
-	"nothing was done or put on record. Give the name or the key instead")
+	"nothing was done, and the audit log has no entry for it. Give the name or the key instead")
 
 const (
 	// shortestSecret is the length from which a value can be a secret.

@@ -28,16 +28,16 @@ type LeaderChange struct {
 }
 
 func (c *LeaderChange) Print(out io.Writer) {
-	fmt.Fprintf(out, "replica %d leads instead of %d, after %.2f ms without a decision\n", c.To, c.From, float64(c.Gap)/1e6)
+	fmt.Fprintf(out, "replica %d leads instead of %d, after %.2f ms without a commit\n", c.To, c.From, float64(c.Gap)/1e6)
 }
 
 func serveSwitchover(r Replica, request url.Values) (any, error) {
 	to, err := strconv.Atoi(cmp.Or(request.Get("to"), "0"))
 	if _, known := r.Config().Member(to); err != nil || !known && to != 0 {
-		return nil, BadRequest{fmt.Errorf("to: %q is no replica of this cluster", request.Get("to"))}
+		return nil, BadRequest{fmt.Errorf("to: %q is not a replica of this cluster", request.Get("to"))}
 	}
 	if to != 0 && !r.Config().Seats().Has(to) {
-		return nil, BadRequest{fmt.Errorf("to: replica %d has no vote, and never leads; choose one of %v", to, r.Config().Seats())}
+		return nil, BadRequest{fmt.Errorf("to: replica %d is a non-voter, and never leads; choose one of %v", to, r.Config().Seats())}
 	}
 	line, err := newLine(r, request, "switchover", "")
 	if err != nil {

@@ -35,8 +35,9 @@ var (
 	// CancelTrade cancels a trade of the day.
 	CancelTrade = tradeOperation(Operation{
 		Name: "trade cancel", Short: "Cancel a trade of the day",
-		Long: `MATCH is the trade's match number, as in exchange admin trade list, or trade_id in exchange trades. Both owners and their drop copies get a report, and
-statistics and positions are corrected. Nothing returns to the book. The cancel cannot be taken back; asked again, it changes nothing.`,
+		Long: `Cancels (busts) a trade. MATCH is the trade's match number, as in exchange admin trade list, or
+trade_id in exchange trades. Both owners and their drop copies get a report, and statistics and positions are
+corrected. Nothing returns to the book. The cancel cannot be undone; repeating it changes nothing.`,
 		Example:    "  exchange admin trade cancel 4711 --dry-run\n  exchange admin trade cancel 4711",
 		Parameters: tradeParameters,
 	})
@@ -44,11 +45,12 @@ statistics and positions are corrected. Nothing returns to the book. The cancel 
 	// CorrectTrade gives a trade another price or a lower quantity.
 	CorrectTrade = askBeforeCorrection(tradeOperation(Operation{
 		Name: "trade correct", Short: "Give a trade of the day another price or a lower quantity",
-		Long: `The trade is cancelled, and a trade of the same two orders follows under a new match number. That one can be cancelled or corrected again. Asked again,
-the command changes nothing. On a terminal it asks first if the price is more than 10 % from the trade's.`,
+		Long: `The trade is cancelled, and a trade of the same two orders follows under a new match number. That one
+can be cancelled or corrected again. Repeating the command changes nothing. On a terminal it asks first if the price
+is more than 10 % from the trade's.`,
 		Example: "  exchange admin trade correct 4711 --price 10.01\n  exchange admin trade correct 4711 --qty 50 --dry-run",
-		Parameters: append([]Parameter{{Key: "price", Flag: "price", Usage: "the right price"},
-			{Key: "qty", Flag: "qty", Usage: "the right quantity; it cannot rise"}}, tradeParameters...),
+		Parameters: append([]Parameter{{Key: "price", Flag: "price", Usage: "the corrected price"},
+			{Key: "qty", Flag: "qty", Usage: "the corrected quantity, at most the original one"}}, tradeParameters...),
 	}))
 
 	listTrades = &Operation{
@@ -204,10 +206,10 @@ func readTradeEdit(o *Operation, request url.Values) (_ *tradeEdit, err error) {
 		return nil, err
 	}
 	if e.record.Match, err = strconv.ParseUint(request.Get("match"), 10, 64); err != nil {
-		return nil, fmt.Errorf("%q is no match number; exchange admin trade list shows them", request.Get("match"))
+		return nil, fmt.Errorf("%q is not a match number; exchange admin trade list shows them", request.Get("match"))
 	}
 	if o.Takes("price") && e.price+e.qty == "" {
-		return nil, errors.New("nothing to correct was given; use --price, --qty or both")
+		return nil, errors.New("no correction was given; use --price, --qty or both")
 	}
 	for key, text := range map[string]*string{"price": &e.price, "qty": &e.qty} {
 		if _, status := fixedpoint.Parse([]byte(*text), 0); request.Has(key) &&

@@ -76,7 +76,7 @@ func TestLimitsWaitForTheirBehaviour(t *testing.T) {
 		participant_limits.F.max_position = 7
 		calendars = [{name = 'K', continuous = '09:00', close = '17:00'}]
 		instruments = [{symbol = 'ABC', tick = '0.01', calendar = 'K', collar = '5%'}]`}}
-	if said := s.read(1, "file", false); strings.Count(said, "need behaviour 13") != 3 || s.r.NumInstruments() != 1 {
+	if said := s.read(1, "file", false); strings.Count(said, "need cluster version 13") != 3 || s.r.NumInstruments() != 1 {
 		t.Errorf("%d instruments:\n%s", s.r.NumInstruments(), said)
 	}
 	for _, request := range []string{"phase?symbol=ABC&phase=call", "trade/cancel?match=1", "trade/list", "exposure?participant=F",

@@ -80,7 +80,7 @@ func (s *source) admit(ctx context.Context, as Kind) error {
 	case s.kind == Replica && s.view.Damage() != nil:
 		return s.view.Damage()
 	case s.kind == Replica && !s.view.Unbroken():
-		s.warn("the journal in %s was not closed, as after a power cut: entries behind entry %d may be missing", s.dir, s.view.Last().Index)
+		s.warn("the journal in %s was not closed, as after a power cut: entries after entry %d may be missing", s.dir, s.view.Last().Index)
 	}
 	if err := s.notWhole(); err != nil || as == Backup || s.Config == nil {
 		return err

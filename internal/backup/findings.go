@@ -60,7 +60,7 @@ const faultsShown = 10
 
 func (e *NotWhole) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s is not whole:\n", e.Dir)
+	fmt.Fprintf(&b, "%s is incomplete or damaged:\n", e.Dir)
 	onlyArchive := true
 	for i, f := range e.Faults {
 		if onlyArchive = onlyArchive && f.InArchive; i < faultsShown {
@@ -73,10 +73,10 @@ func (e *NotWhole) Error() string {
 	if e.Kind == Replica {
 		b.WriteString("Take the backup at another replica, and check this one's disk.")
 	} else {
-		b.WriteString("Copy the backup again from where it came, or use another one.")
+		b.WriteString("Copy the backup again from its source, or use another one.")
 	}
 	if onlyArchive {
-		b.WriteString(" To go on without these older reports, feed messages or records, add --allow-gaps.")
+		b.WriteString(" To continue without these older reports, feed messages or records, add --allow-gaps.")
 	}
 	return b.String()
 }

@@ -51,7 +51,7 @@ func describeMembers(members []membership.Member) string {
 	for _, m := range members {
 		text := fmt.Sprintf("%d at %s", m.ID, m.Addresses["http"])
 		if !m.Voter && !m.Joining {
-			text += " without a vote"
+			text += " as a non-voter"
 		}
 		all = append(all, text)
 	}

@@ -44,7 +44,7 @@ func (s *source) beginning(j readable) (*journal.Snapshot, error) {
 		return &snapshot, err
 	}
 	if first := j.First().Index; first != 0 {
-		s.fault(s.dir, "the entries begin behind entry %d, and the snapshot that leads there is missing", first)
+		s.fault(s.dir, "the entries begin after entry %d, and the snapshot that leads there is missing", first)
 	}
 	return nil, nil
 }

@@ -27,7 +27,7 @@ func (s *source) copyRecords(ctx context.Context, to string, snapshot uint64) (d
 		s.noteInRecords(strings.ReplaceAll(fault.Error(), filepath.Join(to, records.Dir), filepath.Join(s.dir, records.Dir)))
 	}
 	for _, gap := range copied.Gaps {
-		s.warnOnce("the records have a gap: " + gap.String())
+		s.warnOnce("the daily records have a gap: " + gap.String())
 	}
 	return copied.Days, err
 }

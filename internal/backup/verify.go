@@ -119,7 +119,7 @@ func (s *source) checkOldBackup(last journal.SegmentInfo) {
 	s.warn("%s has no manifest, like the backups of older programs. Only the checksums in its files and the needs of its state are checked, "+
 		"and not which cluster it belongs to", s.dir)
 	if s.view.Ended() != journal.EndClosed {
-		s.fault(filepath.Join(s.dir, last.File), "the end is missing behind entry %d: the file is cut, or the next segment is missing", last.Last)
+		s.fault(filepath.Join(s.dir, last.File), "the end is missing after entry %d: the file is cut, or the next segment is missing", last.Last)
 	}
 	for _, snapshot := range s.view.Snapshots() {
 		if !within(s.view, snapshot) {

@@ -168,14 +168,14 @@ func TestRefusesTheStreamOfAnotherLog(t *testing.T) {
 	restored.trade(10)
 	restored.sync()
 	s.replica.venue.Store(restored)
-	b.fails("is not of this log")
+	b.fails("does not match this log")
 
 	// Another cluster, with more entries and an earlier clock.
 	other := newVenue(t, firstMorning.Add(-time.Hour))
 	other.trade(400)
 	other.sync()
 	s.replica.venue.Store(other)
-	s.start().fails("is not of this log")
+	s.start().fails("does not match this log")
 	if n := s.stream().CachedInfo().State.Msgs; n != uint64(len(before)) {
 		t.Errorf("the stream has %d messages, and had %d", n, len(before))
 	}
@@ -326,7 +326,7 @@ func TestUnfitStreamsAndOptions(t *testing.T) {
 		"choose from trades":    func(o *Options) { o.Only = []string{"quotes"} },
 		"subjects overlap":      func(o *Options) { o.Stream = "SECOND" },
 		"use words of letters":  func(o *Options) { o.Subject = "a.*" },
-		"is no address of NATS": func(o *Options) { o.URL = "http://" + s.server.Address },
+		"is not a NATS address": func(o *Options) { o.URL = "http://" + s.server.Address },
 		"no such file":          func(o *Options) { o.CredentialsFile = "missing.creds" },
 	} {
 		s.options = good

@@ -61,7 +61,7 @@ func hostsOf(urls string) (string, error) {
 		}
 		u, err := url.Parse(one)
 		if err != nil || u.Hostname() == "" || !slices.Contains([]string{"nats", "tls", "ws", "wss"}, u.Scheme) {
-			return "", usagef("--nats: server %d is no address of NATS; write it like %s", len(hosts)+1, DefaultURL)
+			return "", usagef("--nats: server %d is not a NATS address; write it like %s", len(hosts)+1, DefaultURL)
 		}
 		hosts = append(hosts, u.Host)
 	}
@@ -117,7 +117,7 @@ func (s *stream) refused() error {
 		return usagef("NATS refuses the bridge: %w; give its user the permissions that docs/bridge.md lists", *err)
 	}
 	if s.conn.IsClosed() {
-		return usagef("NATS has closed the connection for good: %v; check the credentials", s.conn.LastError())
+		return usagef("NATS has closed the connection permanently: %v; check the credentials", s.conn.LastError())
 	}
 	return nil
 }

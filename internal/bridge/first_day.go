@@ -94,7 +94,7 @@ func (b *bridge) checkRefill(day *records.Day, name string, kept *records.Head) 
 		}
 	}
 	return fmt.Errorf("stream %s no longer has its last message, %d, and --from-day %s would leave out the events between that "+
-		"message and the day %s. %s. To go on without them, delete the stream", b.Stream, b.stream.sequence, b.FromDay, name, advice)
+		"message and the day %s. %s. To continue without them, delete the stream", b.Stream, b.stream.sequence, b.FromDay, name, advice)
 }
 
 // dayChange is how long after midnight a day may end, and still not count for the new date.

@@ -108,8 +108,8 @@ func (p *publisher) lookAgain(ctx context.Context, next position) error {
 }
 
 func (p *publisher) otherLog() error {
-	return fmt.Errorf("stream %s is not of this log: its last message is of entry %d, of %s, and the cluster has no such entry. "+
-		"The stream is of another cluster, or has events that a restore or a recovery gave up; nothing was added. "+
+	return fmt.Errorf("stream %s does not match this log: its last message is from entry %d, of %s, and the cluster has no such entry. "+
+		"The stream belongs to another cluster, or has events that a restore or a recovery gave up; nothing was added. "+
 		"Begin a new stream with --stream and --subject, or delete this one",
 		p.Stream, p.last.entry, time.Unix(0, p.last.time).UTC().Format(time.RFC3339))
 }

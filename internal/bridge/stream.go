@@ -206,7 +206,7 @@ func (s *stream) findLast(ctx context.Context, js jetstream.Stream) error {
 	state := js.CachedInfo().State
 	found := func(last position, at uint64) error {
 		if at < state.LastSeq && state.LastSeq != s.sequence && state.Msgs > 0 {
-			s.notices.trouble("stream %s has messages of another publisher; the bridge passes over them", s.Stream)
+			s.notices.trouble("stream %s has messages of another publisher; the bridge skips them", s.Stream)
 		}
 		s.sequence, s.last = state.LastSeq, last
 		return nil

@@ -76,7 +76,8 @@ func newClaim(dir string, replicas int, directories []string) (*claim, error) {
 		}
 	}
 	if len(taken) > 0 {
-		return nil, fmt.Errorf("directory %s: %s: this command needs the name, but did not make the file; nothing was changed; choose another directory with --dir", dir, sample(taken))
+		return nil, fmt.Errorf("directory %s: %s: this command needs the name, but did not create the file; nothing "+
+			"was changed; choose another directory with --dir", dir, sample(taken))
 	}
 	return c, nil
 }

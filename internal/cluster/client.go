@@ -47,7 +47,7 @@ func send(method, address, path, body string, timeout time.Duration, read func(*
 	answer, err := current.Load().Do(method, address, path, body, timeout)
 	if err != nil {
 		if strings.Contains(err.Error(), "response headers") { // it is followed by what came
-			err = errors.New("what answers there does not speak HTTP; the port is http of a member")
+			err = errors.New("the server there does not speak HTTP; use a member's http port")
 		}
 		return fmt.Errorf("ask %s: %w", address, err)
 	}

@@ -27,7 +27,8 @@ func Journals(dir string) (journals []string, cfg *config.Config, err error) {
 	case err != nil:
 		return journals, nil, nil
 	case len(journals) == 0:
-		return nil, nil, fmt.Errorf("the cluster in %s keeps no records: its durability is %s; start it with --durability memory",
+		return nil, nil, fmt.Errorf("the cluster in %s keeps no daily records: its durability is %s; start it with "+
+			"--durability memory",
 			dir, f.Durability)
 	}
 	cfg, err = config.Load(filepath.Join(dir, fileName(f.Replicas[0].ID, "toml")))

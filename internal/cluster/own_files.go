@@ -21,7 +21,7 @@ func (c *Cluster) WriteFiles(texts map[string][]byte) error {
 		c.removeOwn(name)
 		path := filepath.Join(c.dir, name)
 		if _, err := os.Lstat(path); err == nil {
-			return fmt.Errorf("directory %s: the demo needs the name %s, but did not make the file; move it away",
+			return fmt.Errorf("directory %s: the demo needs the name %s, but did not create the file; move it away",
 				c.dir, name)
 		}
 		err := os.Mkdir(filepath.Dir(path), 0o700)

@@ -33,7 +33,7 @@ func (c *Cluster) findMarket() error {
 	o.Durability, o.Replicas = cmp.Or(o.Durability, c.claim.Lasts), cmp.Or(o.Replicas, voters)
 	if !o.Fresh {
 		if err := c.checkSameMarket(); err != nil {
-			return fmt.Errorf("directory %s has %w; or begin anew with --fresh; nothing was changed", c.dir, err)
+			return fmt.Errorf("directory %s has %w; or start an empty market with --fresh; nothing was changed", c.dir, err)
 		}
 		o.Gateways = cmp.Or(o.Gateways, c.claim.Gateways)
 	}

@@ -16,7 +16,7 @@ const PlayerFirm = "PLAY"
 // Each instrument has its own account, because an account has one connection at a time.
 func (f *File) AdmitPlayer(symbol string) (Account, error) {
 	if f.Operator == nil {
-		return Account{}, errors.New("this cluster is no demo; name an OUCH account with --username")
+		return Account{}, errors.New("this cluster is not a demo; name an OUCH account with --username")
 	}
 	account := config.OUCHAccount{Username: "P" + SeededPassword("", symbol)[:5],
 		Password: SeededPassword(f.Operator.Password, "player of "+symbol)}

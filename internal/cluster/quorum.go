@@ -34,7 +34,7 @@ func (s *Survey) NoQuorum() (why string, lost bool) {
 	if have >= need || len(voters) == 0 {
 		return "", false
 	}
-	why = fmt.Sprintf("no quorum: %d of %d replicas can decide, and %d are needed; no order is taken", have, len(voters), need)
+	why = fmt.Sprintf("no quorum: %d of %d replicas can vote, and %d are needed; no orders are accepted", have, len(voters), need)
 	switch over := have+hung < need; {
 	case waits != "":
 		return why + ". A replica waits: " + waits, false
@@ -43,7 +43,7 @@ func (s *Survey) NoQuorum() (why string, lost bool) {
 	case over && journals:
 		return why + ". Start the others: they have their state on disk. `exchange recover -c FILE` shows what each one has", false
 	case over && noJournals:
-		return why + ". The others ended, and their memory with them", true
+		return why + ". The others have stopped and lost their state", true
 	case over:
 		return why + ". Start those that are down", false
 	}

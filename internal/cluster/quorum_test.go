@@ -17,7 +17,7 @@ func TestOrdersAreLostOnlyWithoutJournals(t *testing.T) {
 		{ReplicaStatus{Starting: true}, "Start those that are down", false},
 		{ReplicaStatus{Error: "timeout"}, "Start those that are down", false},
 		{ReplicaStatus{Status: &replicaapi.Status{Voter: true, Durability: "memory"}}, "they have their state on disk", false},
-		{ReplicaStatus{Status: &replicaapi.Status{Voter: true, Durability: "none"}}, "their memory with them", true},
+		{ReplicaStatus{Status: &replicaapi.Status{Voter: true, Durability: "none"}}, "lost their state", true},
 	} {
 		s := Survey{Replicas: []ReplicaStatus{c.left, {ID: 2, Down: true}, {ID: 3, Down: true}}}
 		if why, lost := s.NoQuorum(); lost != c.lost || !strings.Contains(why, c.says) {

@@ -10,10 +10,10 @@ import (
 
 // Access holds the settings that say who may use what is not public (access.go).
 type Access struct {
-	HTTPAdministration string   `toml:"http_administration" comment:"Who gets status, metrics, state and administration on the port http. members: clients on the members' hosts, which includes a proxy there that adds no header. none: nobody; replicas and commands use the port admin, which needs replication.tls_*."`
+	HTTPAdministration string   `toml:"http_administration" comment:"Who may use status, metrics, state transfer and administration on the http port. members: clients on the members' hosts, including a proxy there that adds no header. none: nobody; replicas and commands then use the admin port, which needs replication.tls_*."`
 	MetricsNetworks    []string `toml:"metrics_networks" comment:"Addresses or CIDR networks that may also read /metrics, and nothing else, on the ports http and admin without a login: the hosts of Prometheus."`
-	ProxyNetworks      []string `toml:"proxy_networks" comment:"Addresses or CIDR networks of load balancers. Their connections must begin with the PROXY protocol (version 1 or 2), whose client address then counts. This holds on all TCP ports for clients, except http and admin."`
-	MaxConnections     int      `toml:"max_connections,omitempty" comment:"Connections at a time for /v1/ and /metrics, on each port. A further one closes an idle one, first of a client without a login. No value: 256."`
+	ProxyNetworks      []string `toml:"proxy_networks" comment:"Addresses or CIDR networks of load balancers. Their connections must begin with the PROXY protocol (version 1 or 2), and the client address in its header is used. This applies to all TCP ports for clients, except http and admin."`
+	MaxConnections     int      `toml:"max_connections,omitempty" comment:"Connections at a time for /v1/ and /metrics, on each port. At the limit, a new connection closes an idle one, preferably one without a login. Default: 256."`
 }
 
 // Values of access.http_administration.

@@ -12,10 +12,10 @@ import (
 
 // Calendar has the times of a trading day. Instruments name the calendar that they follow.
 type Calendar struct {
-	Name        string   `toml:"name"`
-	OpeningCall string   `toml:"opening_call,omitempty" comment:"When the opening call begins, like 08:50, in day.time_zone. Empty: there is none."`
+	Name        string   `toml:"name" comment:"The name by which instruments refer to the calendar."`
+	OpeningCall string   `toml:"opening_call,omitempty" comment:"When the call phase of the opening auction begins, like 08:50, in day.time_zone. Empty: there is none."`
 	Continuous  string   `toml:"continuous" comment:"When continuous trading begins, like 09:00."`
-	ClosingCall string   `toml:"closing_call,omitempty" comment:"When the closing call begins. Empty: there is none."`
+	ClosingCall string   `toml:"closing_call,omitempty" comment:"When the call phase of the closing auction begins. Empty: there is none."`
 	Close       string   `toml:"close" comment:"When trading ends. A time that is earlier than the one before it is on the next date."`
 	Weekdays    []string `toml:"weekdays,omitempty" comment:"The trading days, like Mon-Fri or Sunday. Empty: all seven."`
 	Holidays    []string `toml:"holidays,omitempty" comment:"Dates without trading, like 2027-01-01."`
@@ -183,7 +183,7 @@ func (k *checker) calendars() {
 		if _, err := c.Book(); err != nil {
 			k.wrongKey(table, "calendar "+c.Name, err)
 		} else if names[c.Name] {
-			k.wrong(table+".name", "calendars: name %q stands twice; list each once", c.Name)
+			k.wrong(table+".name", "calendars: name %q appears twice; list each once", c.Name)
 		}
 		names[c.Name] = true
 	}

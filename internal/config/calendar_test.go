@@ -22,7 +22,7 @@ collar = 0.05
 max_quty = 5
 `))
 	for _, want := range []string{
-		`line 2: participant_limits: "G" is none of participants`, `line 3: participant_limits.F: max_open_value "0.00001": write at most 4 decimals`,
+		`line 2: participant_limits: "G" is not among the participants`, `line 3: participant_limits.F: max_open_value "0.00001": write at most 4 decimals`,
 		"did you mean max_position", `line 7: calendar K: continuous "9 am"`, `line 12: instrument ABC: there is no calendar "L"`,
 		`line 13: instrument ABC: collar "0.05": write it like '2.5%'`, "did you mean max_qty",
 	} {

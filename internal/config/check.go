@@ -72,7 +72,7 @@ func (k *checker) names() {
 	}
 	for _, path := range []struct{ key, dir string }{{"dir", k.Dir}, {"journal.dir", k.Journal.Dir}} {
 		if strings.HasPrefix(path.dir, "~") || strings.HasPrefix(path.dir, "$") {
-			k.wrong(path.key, "%s: %q: only a shell replaces ~ and $NAME; write the whole path", path.key, path.dir)
+			k.wrong(path.key, "%s: %q: only a shell expands ~ and $NAME; write an absolute path", path.key, path.dir)
 		}
 	}
 	if !ValidSession(k.FeedSession) {
@@ -167,7 +167,7 @@ func (k *checker) numbers() {
 		}
 	}
 	if n := k.Journal.ArchiveBytes; n > 0 && n < 1<<20 {
-		k.wrong("journal.archive_bytes", "journal.archive_bytes: %d bytes hold nothing; write at least 1048576, or 0 for no archive", n)
+		k.wrong("journal.archive_bytes", "journal.archive_bytes: %d bytes are too few; write at least 1048576, or 0 for no archive", n)
 	}
 	if k.Feed.MaxKeptBytes < 0 {
 		k.wrong("feed.max_kept_bytes", "feed.max_kept_bytes: %d; the day's feed needs memory, some 40 bytes for each message", k.Feed.MaxKeptBytes)
@@ -362,7 +362,7 @@ func portOn(network, address string) (int, error) {
 	}
 	n, err := net.LookupPort(network, port) // a service's name will do
 	if err != nil {
-		return 0, errors.New("has no port from 1 to 65535 behind the colon")
+		return 0, errors.New("has no port from 1 to 65535 after the colon")
 	}
 	return n, nil
 }

@@ -16,8 +16,8 @@ import (
 // Day holds the settings of the day's change.
 type Day struct {
 	BeginsAt     string `toml:"begins_at" comment:"When the next day begins in the running cluster, like '22:00'. Empty: only by exchange admin new-day."`
-	TimeZone     string `toml:"time_zone" comment:"Of begins_at: a name like Europe/Berlin, or UTC."`
-	ResetNumbers bool   `toml:"reset_numbers" comment:"With a new day all clients are logged out, and the sequence numbers of their sessions begin at 1. false: sessions go on."`
+	TimeZone     string `toml:"time_zone" comment:"The time zone of begins_at and the calendars: a name like Europe/Berlin, or UTC."`
+	ResetNumbers bool   `toml:"reset_numbers" comment:"true: at a new day all clients are logged out, and the sequence numbers of their sessions begin at 1. false: sessions continue."`
 	WeekBegins   string `toml:"week_begins,omitempty" comment:"The weekday on which sessions with reset_numbers = 'weekly' are reset."`
 }
 
@@ -128,9 +128,9 @@ func SessionAfter(present, asked string) (string, error) {
 	case !ValidSession(asked):
 		return "", fmt.Errorf("session %q: use 1 to 10 letters and digits", asked)
 	case asked == present:
-		return "", fmt.Errorf("%s is the feed's present session; name another one", asked)
+		return "", fmt.Errorf("%s is the feed's current session; name another one", asked)
 	case strings.TrimRight(asked, digits) == strings.TrimRight(present, digits) && !FollowsSession(asked, present):
-		return "", fmt.Errorf("session %s came before the present one, %s; name a later one", asked, present)
+		return "", fmt.Errorf("session %s came before the current one, %s; name a later one", asked, present)
 	}
 	return asked, nil
 }

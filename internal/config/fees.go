@@ -16,7 +16,7 @@ import (
 
 // Funds holds the settings of balances and cover.
 type Funds struct {
-	RequireCover bool `toml:"require_cover" comment:"Every participant needs cover from its first order on, unless it has without_cover. To take it back, remove it from all files and run exchange admin require-cover off."`
+	RequireCover bool `toml:"require_cover" comment:"Check the buying power of every participant, even before its first deposit, unless it has without_cover. To turn this off, remove it from all files and run exchange admin require-cover off."`
 }
 
 // EncodeWithFunds is Encode with the table funds also if it is not set. Encode leaves it out then,
@@ -118,7 +118,8 @@ func (c *Config) Disagreements(currency string) (all []string) {
 func (k *checker) fees() {
 	for n, i := range k.Instruments {
 		if i.FeesTo != "" && len(k.Participants) > 0 && !slices.Contains(k.Participants, i.FeesTo) {
-			k.wrong(fmt.Sprintf("instruments[%d].fees_to", n), "instrument %s: fees_to %q is none of participants",
+			k.wrong(fmt.Sprintf("instruments[%d].fees_to", n), "instrument %s: fees_to %q is not among the "+
+				"participants",
 				i.Symbol, i.FeesTo)
 		}
 	}

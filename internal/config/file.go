@@ -152,7 +152,7 @@ func (f *configFile) parse() bool {
 		switch name := strings.Trim(string(said), "[] \t"); {
 		case bytes.HasPrefix(said, []byte("[")) && slices.Contains(keysOf(reflect.TypeFor[Config]()), name):
 			header := headerOf(name)
-			f.add(line, "", fmt.Sprintf("%s is no table's header; write %s", said, header))
+			f.add(line, "", fmt.Sprintf("%s is not a table header; write %s", said, header))
 			f.lines[line] = []byte(header)
 			continue
 		case !isValue && out == line-1 && out > 0:
@@ -231,7 +231,7 @@ func (f *configFile) decode() {
 			line, _ := wrong.Position()
 			begin, key := f.places.at(line)
 			if first := f.places.line[key]; first < begin {
-				f.add(begin, "", fmt.Sprintf("%s is there already, in line %d; %s", key, first, orRepeat(key, f.lines[line])))
+				f.add(begin, "", fmt.Sprintf("%s is already set in line %d; %s", key, first, orRepeat(key, f.lines[line])))
 				f.leaveOut(line)
 				continue
 			}
@@ -314,13 +314,14 @@ func explainSyntax(whole string, line []byte, what string) string {
 	key, value = strings.TrimSpace(key), strings.TrimSpace(value)
 	switch {
 	case strings.ContainsFunc(string(line), func(r rune) bool { return r > '~' && unicode.IsSpace(r) }):
-		return "a blank in the line is none for TOML, as copied from a web page or a word processor; type it anew"
+		return "the line has a special space character that TOML does not accept, perhaps copied from a web page or " +
+			"a word processor; retype the line"
 	case strings.ContainsAny(string(line), "“”„‘’‚«»"):
 		return fmt.Sprintf("%s: typographic quotation marks; write %s = '…' with plain ones", key, key)
 	case isValue && value == "":
-		return key + ": no value behind ="
+		return key + ": no value after ="
 	case isValue && strings.HasPrefix(value, `"`) && strings.Contains(value, `\`):
-		return fmt.Sprintf("%s: %s: a backslash has a meaning between double quotation marks; write single ones", key,
+		return fmt.Sprintf("%s: %s: a backslash is an escape character in double quotation marks; use single ones", key,
 			what)
 	case isValue && !strings.ContainsAny(value[:1], `"'[{`) && wanted != nil &&
 		wanted != reflect.TypeFor[Duration]() &&
@@ -328,7 +329,7 @@ func explainSyntax(whole string, line []byte, what string) string {
 		return explainValue(whole, line, what)
 	case isValue && !strings.ContainsAny(value[:1], `"'[{`):
 		value = shownValue(key, value)
-		return fmt.Sprintf("%s = %s: text stands in quotation marks; write %s = '%s'", key, value, key, value)
+		return fmt.Sprintf("%s = %s: text needs quotation marks; write %s = '%s'", key, value, key, value)
 	case !isValue && !strings.HasPrefix(key, "["):
 		return fmt.Sprintf("%q is neither KEY = VALUE nor [TABLE]", shownLine(key))
 	}

@@ -62,7 +62,7 @@ func overSettings(own *Config, text, settings []byte) *configFile {
 func (f *configFile) joinProblems(c *Config) []Problem {
 	k := &checker{Config: c}
 	if _, err := portOf(strings.TrimPrefix(c.Join, "https://")); err != nil {
-		k.wrong("join", "join: %q %v; write a member's address http, or https:// and its address admin", c.Join, err)
+		k.wrong("join", "join: %q %v; write a member's http address, or https:// and its admin address", c.Join, err)
 	}
 	if f.places.line["id"] == 0 || c.ID < 1 || c.ID > membership.MaxID {
 		k.wrong("id", "id: a host that joins needs its id, 1..%d", membership.MaxID)

@@ -9,17 +9,17 @@ import (
 
 // Journal holds the settings of what a replica keeps on disk.
 type Journal struct {
-	Dir              string   `toml:"dir" comment:"Directory of this replica's journal and snapshots, best on a disk of its own. Empty: replica-ID.journal in dir."`
-	MaxBehindEntries int      `toml:"max_behind_entries" comment:"With durability memory: how many entries the disks may be behind. So many may be lost if all replicas lose their power."`
-	MaxBehind        Duration `toml:"max_behind" comment:"With durability memory: for how long the disks may be behind."`
-	SnapshotEntries  int      `toml:"snapshot_entries" comment:"A snapshot of the state is saved after so many entries; 0: only by time."`
-	SnapshotBytes    int      `toml:"snapshot_bytes" comment:"And after so many bytes of entries, after a pause of five times as long as the last one took, a minute at most. A start executes the entries behind the last snapshot."`
-	SnapshotEvery    Duration `toml:"snapshot_every" comment:"A snapshot is saved at least so often, if anything has changed."`
+	Dir              string   `toml:"dir" comment:"Directory of this replica's journal and snapshots, preferably on a separate disk. Empty: replica-ID.journal in dir."`
+	MaxBehindEntries int      `toml:"max_behind_entries" comment:"With durability memory: how many entries the disks may lag. This many can be lost if all replicas lose power."`
+	MaxBehind        Duration `toml:"max_behind" comment:"With durability memory: how long the disks may lag."`
+	SnapshotEntries  int      `toml:"snapshot_entries" comment:"A snapshot of the state is saved after this many entries; 0: only by time."`
+	SnapshotBytes    int      `toml:"snapshot_bytes" comment:"A snapshot is also saved after this many bytes of entries. It first waits five times as long as the last snapshot took, at most a minute. A starting replica replays the entries after the last snapshot."`
+	SnapshotEvery    Duration `toml:"snapshot_every" comment:"A snapshot is saved at least this often, if anything has changed."`
 	Snapshots        int      `toml:"snapshots" comment:"How many snapshots are kept. Entries before the oldest are removed."`
-	AwayBytes        int      `toml:"away_bytes" comment:"So many bytes of older entries are kept at most for replicas that are away. One that needs more takes the whole state."`
-	ArchiveBytes     int      `toml:"archive_bytes" comment:"Disk space for reports and feed messages that memory has dropped, some 30 bytes each. When they take more, or more than is left free on the disk, all those of the largest stream (the feed, or a session) are removed. 0: none are kept."`
-	IDsInMemory      int      `toml:"ids_in_memory" comment:"After so many new client order ids, or as many as orders are open, the leader has all replicas move those in memory to the disk. Requests that name one then wait for the disk. 0: never."`
-	IDsOnDisk        int      `toml:"ids_on_disk" comment:"How many client order ids of a day the disk takes, some 40 bytes each. Later ones stay in memory, up to limits.client_ids."`
+	AwayBytes        int      `toml:"away_bytes" comment:"At most this many bytes of older entries are kept for replicas that are down. A replica that needs more gets a copy of the whole state."`
+	ArchiveBytes     int      `toml:"archive_bytes" comment:"Disk space for reports and feed messages that no longer fit in memory, about 30 bytes each. When they take more, or more than is left free on the disk, all those of the largest stream (the feed, or a session) are removed. 0: none are kept."`
+	IDsInMemory      int      `toml:"ids_in_memory" comment:"After this many new client order ids (at least as many as there are open orders), all replicas move the ids from memory to disk. A request that refers to such an id then waits for the disk. 0: never."`
+	IDsOnDisk        int      `toml:"ids_on_disk" comment:"How many client order ids of a day are kept on disk, about 40 bytes each. Later ones stay in memory, up to limits.client_ids."`
 }
 
 // durabilities are the values of durability, the weakest first.

@@ -79,7 +79,7 @@ func (k *checker) instruments() {
 	for n, i := range k.Instruments {
 		key := fmt.Sprintf("instruments[%d].", n)
 		if symbols[i.Symbol] {
-			k.wrong(key+"symbol", "instruments: symbol %q stands twice; list each once", i.Symbol)
+			k.wrong(key+"symbol", "instruments: symbol %q appears twice; list each once", i.Symbol)
 			continue
 		}
 		symbols[i.Symbol] = true
@@ -123,7 +123,7 @@ func isWord(name string) bool {
 func (k *checker) groups() {
 	for _, name := range slices.Sorted(maps.Keys(k.ParticipantGroups)) {
 		if key := "participant_groups." + name; !slices.Contains(k.Participants, name) {
-			k.wrong(key, "participant_groups: %q is none of participants%s", name, k.instead())
+			k.wrong(key, "participant_groups: %q is not among the participants%s", name, k.instead())
 		} else if err := CheckGroup(k.ParticipantGroups[name]); err != nil {
 			k.wrong(key, "participant_groups: %s: %v", name, err)
 		}

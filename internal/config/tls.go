@@ -128,7 +128,7 @@ func (c *Config) checkListening() error {
 	if c.Provider == "tcp" && m.Replication != "" && !loopback(m.Replication) && r.TLSCertificate == "" &&
 		!r.AllowPlain {
 		return fmt.Errorf("members: replication = %q of member %d can be reached from other hosts, and without TLS whoever reaches it can take a replica's place and stop the exchange; "+
-			"set replication.tls_certificate, tls_key and tls_authority, or replication.allow_plain on a network of its own", m.Replication, c.ID)
+			"set replication.tls_certificate, tls_key and tls_authority, or replication.allow_plain on a private network", m.Replication, c.ID)
 	}
 	if m.Admin != "" && !loopback(m.Admin) && r.TLSCertificate == "" && !r.AllowPlain {
 		return fmt.Errorf("members: admin = %q of member %d can be reached from other hosts, and without TLS it shows passwords to the network; set replication.tls_certificate, tls_key and tls_authority", m.Admin, c.ID)
@@ -149,7 +149,7 @@ func (c *Config) checkListening() error {
 		{"http_public", m.HTTPPublic, c.Web.AllowPlain, "market data",
 			"listen on 127.0.0.1 behind a proxy, use http_tls, or set web.allow_plain"},
 		{"http", m.HTTP, c.Web.AllowPlain, "market data, and to other members' hosts the replica's whole state",
-			"listen on 127.0.0.1 and use http_tls and admin, or set web.allow_plain if other replicas are to reach it over a network of their own"},
+			"listen on 127.0.0.1 and use http_tls and admin, or set web.allow_plain if other replicas are to reach it over a private network"},
 	} {
 		if port.address != "" && !port.allowed && !loopback(port.address) {
 			return fmt.Errorf("members: %s = %q of member %d can be reached from other hosts, and without TLS it shows %s to the network; %s",

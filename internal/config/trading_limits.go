@@ -17,17 +17,17 @@ import (
 
 // InstrumentRules are an instrument's calendar, limits and corridors.
 type InstrumentRules struct {
-	Calendar         string `toml:"calendar,omitempty" json:"calendar,omitempty" comment:"The calendar that it follows. Empty: it stays in its phase until an operator sets another."`
-	MaxQty           any    `toml:"max_qty,omitempty" json:"max_qty,omitempty" comment:"The largest quantity of an order."`
-	MaxValue         any    `toml:"max_value,omitempty" json:"max_value,omitempty" comment:"The largest value of an order, in the currency of prices."`
-	Collar           any    `toml:"collar,omitempty" json:"collar,omitempty" comment:"How far above the last price an order may buy, and how far below it sell, like 10%."`
-	CollarTicks      any    `toml:"collar_ticks,omitempty" json:"collar_ticks,omitempty" comment:"The least width of the collar, in ticks."`
-	DynamicCorridor  any    `toml:"dynamic_corridor,omitempty" json:"dynamic_corridor,omitempty" comment:"A trade further from the last price, like 2%, begins a volatility call."`
-	StaticCorridor   any    `toml:"static_corridor,omitempty" json:"static_corridor,omitempty" comment:"A trade further from the last auction price or close, like 5%, begins a volatility call."`
-	WideCorridor     any    `toml:"wide_corridor,omitempty" json:"wide_corridor,omitempty" comment:"Only an operator ends a call whose price is further from the last price, like 20%."`
-	CallSeconds      any    `toml:"call_seconds,omitempty" json:"call_seconds,omitempty" comment:"The length of a volatility call, and of the call after a halt. Not set: 120."`
-	ExtensionSeconds any    `toml:"extension_seconds,omitempty" json:"extension_seconds,omitempty" comment:"The length of a call's extension. Not set: as call_seconds."`
-	RandomEndSeconds any    `toml:"random_end_seconds,omitempty" json:"random_end_seconds,omitempty" comment:"A call ends at a random time up to so many seconds late."`
+	Calendar         string `toml:"calendar,omitempty" json:"calendar,omitempty" comment:"The instrument's calendar. Empty: the instrument stays in its phase until an operator changes it."`
+	MaxQty           any    `toml:"max_qty,omitempty" json:"max_qty,omitempty" comment:"The maximum quantity of an order."`
+	MaxValue         any    `toml:"max_value,omitempty" json:"max_value,omitempty" comment:"The maximum value of an order, in the currency of prices."`
+	Collar           any    `toml:"collar,omitempty" json:"collar,omitempty" comment:"How far a buy may be priced above the last price, and a sell below it, like 10%."`
+	CollarTicks      any    `toml:"collar_ticks,omitempty" json:"collar_ticks,omitempty" comment:"The minimum width of the collar, in ticks."`
+	DynamicCorridor  any    `toml:"dynamic_corridor,omitempty" json:"dynamic_corridor,omitempty" comment:"Dynamic price band around the last price, like 2%. A price outside it starts a volatility auction."`
+	StaticCorridor   any    `toml:"static_corridor,omitempty" json:"static_corridor,omitempty" comment:"Static price band around the last auction price or close, like 5%. A price outside it starts a volatility auction."`
+	WideCorridor     any    `toml:"wide_corridor,omitempty" json:"wide_corridor,omitempty" comment:"Wide price band around the last price, like 20%. If the auction price is outside it, only an operator can end the call phase."`
+	CallSeconds      any    `toml:"call_seconds,omitempty" json:"call_seconds,omitempty" comment:"The length of the call phase of a volatility auction, and after a halt. Not set: 120."`
+	ExtensionSeconds any    `toml:"extension_seconds,omitempty" json:"extension_seconds,omitempty" comment:"The length of an extension of the call phase. Not set: as call_seconds."`
+	RandomEndSeconds any    `toml:"random_end_seconds,omitempty" json:"random_end_seconds,omitempty" comment:"A call phase ends after a random delay of up to this many seconds."`
 	MakerFee         string `toml:"maker_fee,omitempty" json:"maker_fee,omitempty" comment:"The fee of a resting order, like 0.1% of the value. A negative one is a rebate."`
 	TakerFee         string `toml:"taker_fee,omitempty" json:"taker_fee,omitempty" comment:"The fee of an incoming order, and of both sides in an auction, like 0.25%."`
 	FeesTo           string `toml:"fees_to,omitempty" json:"fees_to,omitempty" comment:"The participant that gets the fees and pays the rebates. Empty: there are no fees."`
@@ -36,14 +36,14 @@ type InstrumentRules struct {
 // ParticipantLimits are the limits of all of a participant's sessions together.
 type ParticipantLimits struct {
 	MaxOpenOrders      any `toml:"max_open_orders,omitempty" comment:"How many orders may be open."`
-	MaxOpenValue       any `toml:"max_open_value,omitempty" comment:"The largest value of all open orders. Currencies are not converted."`
-	MaxDayValue        any `toml:"max_day_value,omitempty" comment:"The largest value of the day's buys and sells."`
-	MaxPosition        any `toml:"max_position,omitempty" comment:"The largest position of the day in one instrument, with the open orders of its side, in whole shares or coins."`
-	MaxOrdersPerSecond any `toml:"max_orders_per_second,omitempty" comment:"How many orders and replacements pass in a second."`
+	MaxOpenValue       any `toml:"max_open_value,omitempty" comment:"The maximum value of all open orders. Currencies are not converted."`
+	MaxDayValue        any `toml:"max_day_value,omitempty" comment:"The maximum value of the day's buys and sells."`
+	MaxPosition        any `toml:"max_position,omitempty" comment:"The maximum position of the day in one instrument, with the open orders of its side, in whole shares or coins."`
+	MaxOrdersPerSecond any `toml:"max_orders_per_second,omitempty" comment:"The maximum number of orders and replacements per second."`
 	// The exceptions from the fees and from the rule for cover: see fees.go.
-	MakerFee     string `toml:"maker_fee,omitempty" comment:"Its own maker fee in all instruments that have fees, like 0.05%. A negative one is a rebate."`
-	TakerFee     string `toml:"taker_fee,omitempty" comment:"Its own taker fee in all instruments that have fees."`
-	WithoutCover bool   `toml:"without_cover,omitempty" comment:"It may trade before its first deposit, although the market requires cover."`
+	MakerFee     string `toml:"maker_fee,omitempty" comment:"The participant's own maker fee in all instruments that have fees, like 0.05%. A negative one is a rebate."`
+	TakerFee     string `toml:"taker_fee,omitempty" comment:"The participant's own taker fee in all instruments that have fees."`
+	WithoutCover bool   `toml:"without_cover,omitempty" comment:"The participant may trade before its first deposit, even if the market requires buying power."`
 }
 
 // limit joins a written limit with the integer that the book keeps.
@@ -166,7 +166,7 @@ func writeLimits(all []limit) {
 func (k *checker) participantLimits() {
 	for _, name := range slices.Sorted(maps.Keys(k.ParticipantLimits)) {
 		if table := "participant_limits." + name; !slices.Contains(k.Participants, name) {
-			k.wrong(table, "participant_limits: %q is none of participants%s", name, k.instead())
+			k.wrong(table, "participant_limits: %q is not among the participants%s", name, k.instead())
 		} else if _, err := k.ParticipantLimits[name].Book(); err != nil {
 			k.wrongKey(table, table, err)
 		}

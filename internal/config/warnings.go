@@ -42,7 +42,8 @@ func (c *Config) Warnings(file string) (all []string) {
 		warn("[records] has no effect with durability %s: there is no journal, so no orders and trades are kept", c.Durability)
 	}
 	if c.Day.TimeZone == "Local" {
-		warn("day.time_zone: Local becomes the zone of the first leader's host, for good; use a name like Europe/Berlin")
+		warn("day.time_zone: Local becomes the zone of the first leader's host, permanently; use a name like " +
+			"Europe/Berlin")
 	}
 	for _, calendar := range c.Calendars {
 		if warning := calendar.Warning(c.Day); warning != "" {
@@ -147,7 +148,7 @@ func (c *Config) warnOfTLS(warn func(string, ...any), now time.Time) {
 		warn("gateway.tls_certificate: no port uses it; set tls_always, or a port like fix_tls in [[members]]")
 	}
 	if r.TLSCertificate != "" && c.Provider != "tcp" && m.Admin == "" {
-		warn("replication.tls_certificate: provider %s does not use it", c.Provider)
+		warn("replication.tls_certificate: the transport %s does not use it", c.Provider)
 	}
 	if r.AllowPlain && r.TLSCertificate == "" && c.Provider == "tcp" && !loopback(m.Replication) {
 		warn("replication.allow_plain: whoever reaches %s can take a replica's place; set replication.tls_*",

@@ -78,7 +78,8 @@ func Run(o Options) (err error) {
 	own := log.With().Int("replica", cfg.ID).Logger() // the server adds the id itself
 	logStart(own, cfg)
 	if err := ending.CloseFirst(); err != nil {
-		own.Warn().Err(err).Msg("if this replica is killed, its clients learn of that later")
+		own.Warn().Err(err).Msg("the watchdog process did not start: if this replica is killed, its clients " +
+			"notice it later")
 	}
 	defer ending.Release()
 	if cfg.Found = o.Found; o.Drill != nil {
@@ -99,7 +100,7 @@ func Run(o Options) (err error) {
 	}
 	if addresses := machine.AddressLimit(); cfg.FitAddresses(addresses) {
 		own.Warn().Int64("bytes", addresses).Int("orders", cfg.Limits.Orders).Int("client_ids", cfg.Limits.ClientIDs).
-			Msg("ulimit -v is too low for limits.orders and limits.client_ids; lower ones hold for the whole cluster")
+			Msg("ulimit -v is too low for limits.orders and limits.client_ids; lower limits apply to the whole cluster")
 	}
 	obeyMemoryLimit(cfg, machine.MemoryLimit("/"), own)
 	signals := make(chan os.Signal, 4)

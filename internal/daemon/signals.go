@@ -42,7 +42,7 @@ func followSignals(signals <-chan os.Signal, replica *server.Replica, file strin
 // reload takes over what has changed in the configuration file. With a wrong one the old settings
 // stay in force.
 func reload(replica *server.Replica, file string, log zerolog.Logger) {
-	const kept = "the configuration was not reloaded; the old settings stay in force"
+	const kept = "the configuration was not reloaded; the old settings stay in effect"
 	fresh, err := config.Load(file)
 	if err != nil {
 		log.Error().Err(err).Msg(kept)

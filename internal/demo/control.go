@@ -99,7 +99,7 @@ func Wait(ctx context.Context, dir string) (*cluster.File, error) {
 // Reset begins the market of the demo in a directory anew, and returns when it is ready.
 func Reset(ctx context.Context, dir string) (*cluster.File, error) { return ask(ctx, dir, resetRoute) }
 
-var errNoDemo = errors.New("it is no demo of this version of the program, but a drill, a benchmark or an older demo")
+var errNoDemo = errors.New("it is not a demo of this version of the program, but a drill, a benchmark or an older demo")
 
 func ask(ctx context.Context, dir, route string) (*cluster.File, error) {
 	f, err := cluster.ReadRunning(dir)

@@ -41,7 +41,8 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 			all = append(all, Check{name, OK, "this one does not run: " + brief(err), ""})
 			continue
 		case err != nil && !m.Votes():
-			all = append(all, Check{name, Warning, "no answer: " + brief(err), "start it for its clients; it has no vote, so the others run without it"})
+			all = append(all, Check{name, Warning, "no answer: " + brief(err), "start it for its clients; it is a " +
+				"non-voter, so the others run without it"})
 			continue
 		case err != nil:
 			all = append(all, Check{name, Warning, "no answer: " + brief(err), "start it, or look at the network between the hosts"})
@@ -65,7 +66,7 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		}
 		if cfg.Provider == "shm" && startedIn(cfg.Dir, cfg.ID) && !startedIn(cfg.Dir, m.ID) {
 			all = append(all, Check{name + " dir", Problem, "it runs, but not in " + cfg.Dir,
-				"give all the same dir: with provider shm they find each other there"})
+				"give all the same dir: with the transport shm they find each other there"})
 		}
 	}
 	return running, all
@@ -77,7 +78,7 @@ func membersCheck(cfg *config.Config) Check {
 	if len(differences) == 0 || cfg.Join != "" {
 		return Check{"members", OK, fmt.Sprintf("%d, of which %d vote", len(cfg.Current()), cfg.Seats().Count()), ""}
 	}
-	return Check{"members", Warning, "the file differs from the members in force: " + strings.Join(differences, "; "), membership.Advice}
+	return Check{"members", Warning, "the file differs from the members in effect: " + strings.Join(differences, "; "), membership.Advice}
 }
 
 // startedIn tells whether a replica has ever run with this dir.
@@ -97,7 +98,7 @@ func brief(err error) string {
 func clockCheck(name string, wall int64, asked, answered time.Time) Check {
 	name += " clock"
 	if wall == 0 {
-		return Check{name, Warning, "it does not say its time", "run the same version on all hosts"}
+		return Check{name, Warning, "it does not report its time", "run the same version on all hosts"}
 	}
 	offset := replicaapi.ClockOffset(wall, asked, answered)
 	doubt := answered.Sub(asked) / 2
@@ -125,10 +126,10 @@ func versionCheck(name string, s *replicaapi.Status, this replicaapi.Build) Chec
 func settingsCheck(name string, s *replicaapi.Status) Check {
 	name += " settings"
 	for id, settings := range s.SettingsDiffer {
-		return Check{name, Problem, fmt.Sprintf("replica %d has other %s", id, strings.Join(settings, ", ")), "give all replicas the same file, with another id"}
+		return Check{name, Problem, fmt.Sprintf("replica %d has other %s", id, strings.Join(settings, ", ")), "give all replicas the same file, except for id"}
 	}
 	if s.Schedule.FileDiffers {
-		return Check{name, Problem, "its [day] settings are not in force",
+		return Check{name, Problem, "its [day] settings are not in effect",
 			"run a majority of the replicas with the same settings, or use exchange admin schedule change"}
 	}
 	return Check{name, OK, "the same as those of the others, as far as they answer", ""}
@@ -168,7 +169,7 @@ func Names(cfg *config.Config) Check {
 		return Check{"names", OK, "all hosts in [[members]] have an address", ""}
 	}
 	return Check{"names", Warning, "members: no address now for " + strings.Join(unresolved, ", "),
-		"such a host counts as away until its name resolves; if it runs, correct the name"}
+		"such a host counts as down until its name resolves; if it runs, correct the name"}
 }
 
 // portChecks tries the ports of a replica that does not run.

@@ -41,9 +41,9 @@ func (h hostFiles) fencing(cfg *config.Config, demo bool) Check {
 	case demo:
 		return found("userfaultfd", "replicas of this host can share memory", err, Warning, "a demo connects its replicas over TCP instead")
 	case cfg.Provider == "shm":
-		return found("userfaultfd", "replicas of this host can share memory", err, Problem, "choose provider tcp, or a kernel from Linux 6.4 on")
+		return found("userfaultfd", "replicas of this host can share memory", err, Problem, "set provider = 'tcp', or use a kernel from Linux 6.4 on")
 	}
-	return found("provider", cfg.Provider+" can run here", replica.CanRun(cfg.Provider), Problem, "choose another provider")
+	return found("provider", cfg.Provider+" can run here", replica.CanRun(cfg.Provider), Problem, "set `provider` to another transport")
 }
 
 func (h hostFiles) overcommit() Check {
@@ -93,7 +93,7 @@ func lockedMemory(cfg *config.Config) Check {
 	case cfg.Provider == "verbs" && limit.Cur < uint64(2*cfg.Limits.LogBytes):
 		return Check{"locked memory", Problem, may + ", and an RDMA card needs the log in it", "use: ulimit -l unlimited (LimitMEMLOCK=infinity in systemd)"}
 	}
-	return Check{"locked memory", OK, may + "; provider " + cfg.Provider + " needs no more", ""}
+	return Check{"locked memory", OK, may + "; transport " + cfg.Provider + " needs no more", ""}
 }
 
 func (h hostFiles) largePages() Check {

@@ -31,7 +31,8 @@ func referenceChecks(cfg *config.Config, file string) []Check {
 	answer, err := cluster.Perform(addresses, admin.Apply,
 		url.Values{admin.FileKey: {string(reference.OfConfig(cfg).Export())}, "dry_run": {"true"}})
 	if err != nil {
-		return []Check{{name, Warning, "the file could not be applied: " + brief(err), "correct it; exchange admin export prints what is in force"}}
+		return []Check{{name, Warning, "the file could not be applied: " + brief(err), "correct it; exchange admin " +
+			"export prints what is in effect"}}
 	}
 	var differences []string
 	for _, c := range answer.(*admin.Changes).Changes {
@@ -40,7 +41,7 @@ func referenceChecks(cfg *config.Config, file string) []Check {
 	if len(differences) == 0 {
 		return []Check{{name, OK, "the file agrees with the cluster", ""}}
 	}
-	return []Check{{name, Warning, "the file differs from what is in force: " + named(differences, len(differences)),
+	return []Check{{name, Warning, "the file differs from what is in effect: " + named(differences, len(differences)),
 		replicaapi.ReferenceAdvice(file)}}
 }
 

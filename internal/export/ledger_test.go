@@ -88,7 +88,7 @@ func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 	without, look := ledger.NewReader(nil, nil), func(f func(*book.Market)) error { f(restored); return nil }
 	page, err := without.List(look, ledger.Query{Limit: 1})
 	must(t, err)
-	_, named, _ := strings.Cut(page.Missing, "the rows are whole from ")
+	_, named, _ := strings.Cut(page.Missing, "the rows are complete from ")
 	from, err := time.Parse(time.RFC3339Nano, named)
 	if err != nil || from.UnixNano() <= restored.Time() {
 		t.Fatalf("a reader without records says %q", page.Missing)

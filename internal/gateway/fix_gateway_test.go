@@ -134,7 +134,7 @@ func TestFIXConnectionsOfOneAddress(t *testing.T) {
 	first.expect("35=A")
 	other := v.call("CLIENT2", nil)
 	other.send("A", fixLogon)
-	other.expect("35=5", "58=gateway.max_connections_per_address: your address has 1, the most; close some first")
+	other.expect("35=5", "58=gateway.max_connections_per_address: your address has 1, the maximum; close some first")
 	other.refused()
 }
 

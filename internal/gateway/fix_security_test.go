@@ -103,7 +103,7 @@ func TestFIXMaxConnections(t *testing.T) {
 	}
 	third := v.call("DROP", nil)
 	third.send("A", fixLogon)
-	third.expect("35=5", "58=gateway.max_connections: there are 2, the most; try again in a moment")
+	third.expect("35=5", "58=gateway.max_connections: there are 2, the maximum; try again in a moment")
 	third.refused()
 	first.conn.Close()
 	session, _ := v.market.SessionByName("CLIENT1>EXCHANGE")

@@ -30,7 +30,8 @@ var errNeedsCertificate = errors.New("gateway.tls_client_authority: clients need
 func (g *gateway) enter(socket net.Conn, p *orderPort) error {
 	settings := &g.e.cfg.Gateway
 	if most := settings.MaxConnections; g.door.Connections() >= most {
-		return admission.Full{Reason: fmt.Sprintf("gateway.max_connections: there are %d, the most; try again in a moment", most)}
+		return admission.Full{Reason: fmt.Sprintf("gateway.max_connections: there are %d, the maximum; try "+
+			"again in a moment", most)}
 	}
 	if p.secure == nil && settings.TLSClientAuthority != "" {
 		return errNeedsCertificate

@@ -98,10 +98,10 @@ func describeEvent(m *book.Market, entry uint64, e *book.Event) string {
 		}
 	case book.Indicated, book.Uncrossed:
 		i := e.Indication()
-		part("%s", fmt.Sprintf("%s@%s, surplus %s", quantity(i.Volume), price(i.Price), quantity(i.Surplus)))
+		part("%s", fmt.Sprintf("%s@%s, imbalance %s", quantity(i.Volume), price(i.Price), quantity(i.Surplus)))
 	case book.CallTimed:
 		t := e.CallTiming()
-		part("%s", fmt.Sprintf("corridor %s to %s, %d extensions", price(t.Low), price(t.High), t.Extensions))
+		part("%s", fmt.Sprintf("price band %s to %s, %d extensions", price(t.Low), price(t.High), t.Extensions))
 	}
 	if e.Reason != 0 && e.Kind != book.SessionMessageSent {
 		part("%s", e.ReasonText(in.Decimals))

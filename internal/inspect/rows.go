@@ -111,7 +111,7 @@ func recordText(record book.Record) string {
 	case book.CalendarChange:
 		return change(r.Op, "calendar", r.Name, "%s", setFields(r.Calendar))
 	case book.InstrumentRules:
-		return change("", "rules of instrument", r.Name, "calendar %q, %s", r.Calendar, setFields(r.InstrumentLimits))
+		return change("", "calendar and limits of instrument", r.Name, "calendar %q, %s", r.Calendar, setFields(r.InstrumentLimits))
 	case book.ParticipantRules:
 		return change("", "limits of participant", r.Name, "%s", setFields(r.ParticipantLimits))
 	case book.TradeCancel:
@@ -124,7 +124,7 @@ func recordText(record book.Record) string {
 	case book.ParticipantTerms:
 		return change("", "terms of participant", r.Name, "%+v", r.AccountTerms)
 	case book.CoverRule:
-		return fmt.Sprintf("cover is required: %t", r.Required)
+		return fmt.Sprintf("buying power is required: %t", r.Required)
 	case book.Transfer:
 		if r.To != "" {
 			return fmt.Sprintf("transfer %q from participant %q to %q: %q of %q", r.ID, r.Participant, r.To, r.Amount,
@@ -156,7 +156,7 @@ func setFields(record any) string {
 // String is the row in a line for people.
 func (row *Row) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "entry %d  epoch %d  rules %d", row.Entry, row.Epoch, row.Rules)
+	fmt.Fprintf(&b, "entry %d  epoch %d  cluster version %d", row.Entry, row.Epoch, row.Rules)
 	part := func(format string, value any, there bool) {
 		if there {
 			fmt.Fprintf(&b, "  "+format, value)

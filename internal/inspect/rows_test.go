@@ -44,7 +44,7 @@ func TestRecordsAreShownWithoutSecrets(t *testing.T) {
 		book.SessionChange{SessionSpec: book.SessionSpec{Name: "A>B", Participant: "F", Settings: secret}}: `put session "A>B": participant "F"`,
 		book.OperatorChange{OperatorSpec: book.OperatorSpec{Name: "ann", Settings: secret}}:                `put operator "ann"`,
 		book.CalendarChange{Calendar: book.Calendar{Name: "day", Continuous: 60, Close: 90}}:               `put calendar "day": continuous 60, close 90`,
-		book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{Collar: 500}}:            `put rules of instrument "ABC": calendar "", collar 500`,
+		book.InstrumentRules{Name: "ABC", InstrumentLimits: book.InstrumentLimits{Collar: 500}}:            `put calendar and limits of instrument "ABC": calendar "", collar 500`,
 		book.ParticipantRules{Name: "F"}:             `put limits of participant "F": no limits`,
 		book.TradeCancel{Match: 7}:                   `cancel trade 7`,
 		book.TradeCancel{Match: 7, Qty: 5}:           `correct trade 7: qty 5`,

@@ -100,7 +100,7 @@ func (r *Reader) List(look func(func(*book.Market)) error, q Query) (p Page, err
 	}
 	if err = r.addOlder(&p, &q); p.Missing != "" {
 		from := time.Unix(0, p.wholeAfter).Truncate(time.Millisecond).Add(time.Millisecond)
-		p.Missing += "; the rows are whole from " + from.UTC().Format(time.RFC3339Nano)
+		p.Missing += "; the rows are complete from " + from.UTC().Format(time.RFC3339Nano)
 	}
 	return p, err
 }

@@ -88,7 +88,7 @@ func (a *Assets) withCurrencies(s Spec) (Spec, error) {
 	case halves != nil && s.Base == "" && s.Quote == halves[2] && currencyCode.MatchString(halves[1]):
 		s.Base = halves[1]
 	case halves != nil:
-		return s, &Error{"base", fmt.Sprintf("%s may be a pair or a single thing, so it needs both base and quote: "+
+		return s, &Error{"base", fmt.Sprintf("%s may be a currency pair or a single asset, so it needs both base and quote: "+
 			"--base %s --quote %s to trade %[2]s for %[3]s, or --base %s --quote %s to trade %[1]s itself",
 			s.Symbol, halves[1], halves[2], separators.Replace(s.Symbol), a.currency)}
 	case t.likeShare() && strings.ContainsAny(s.Symbol, "-/") && currencyCode.MatchString(separators.Replace(s.Symbol)):
@@ -108,7 +108,7 @@ func (a *Assets) clash(t Terms, baseNamed, quoteNamed bool) (key, why string) {
 		return of[name]
 	}
 	shared := func(currency, with, flag string) string {
-		return fmt.Sprintf("%s would share the balance %s with %s; if they are different things, set another %s, and otherwise give --%[4]s %[2]s",
+		return fmt.Sprintf("%s would share the balance %s with %s; if they are different assets, set another %s, and otherwise give --%[4]s %[2]s",
 			t.Name, currency, with, flag)
 	}
 	id := t.ProductID(a.currency)

@@ -51,12 +51,13 @@ func (s *FIXSession) CheckSettings() error {
 	case s.ResetOnLogon && !s.MayReset:
 		return errors.New("reset_on_logon needs may_reset")
 	case s.DropCopy && s.CancelOnDisconnect:
-		return errors.New("a drop-copy session has no orders: take cancel_on_disconnect away")
+		return errors.New("a drop-copy session has no orders: remove cancel_on_disconnect")
 	case (s.CancelSparesGTC || s.CancelSparesLogout) && !s.CancelOnDisconnect:
 		return errors.New("cancel_spares_gtc and cancel_spares_logout need cancel_on_disconnect")
 	case s.HeartbeatMin < 0 || s.HeartbeatMax < 0 || s.HeartbeatMax != 0 && s.HeartbeatMax < s.HeartbeatMin ||
 		s.HeartbeatMax.D() > 65535*time.Second:
-		return fmt.Errorf("heartbeat_min %v and heartbeat_max %v: the first must not be above the second, nor that above 65535s", s.HeartbeatMin.D(), s.HeartbeatMax.D())
+		return fmt.Errorf("heartbeat_min %v and heartbeat_max %v: heartbeat_min must not exceed heartbeat_max, "+
+			"which must not exceed 65535s", s.HeartbeatMin.D(), s.HeartbeatMax.D())
 	case s.TimeTolerance < 0 || s.CancelGrace < 0:
 		return errors.New("sending_time_tolerance and cancel_grace must not be negative")
 	case s.MessagesPerSecond < -1 || s.MessagesPerSecond > 1_000_000_000:

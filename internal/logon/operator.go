@@ -8,7 +8,7 @@ import (
 
 // Operator may use the administrative port.
 type Operator struct {
-	Name         string `toml:"name"`
+	Name         string `toml:"name" comment:"The operator's name, for the login and the audit log."`
 	PasswordHash string `toml:"password_hash" comment:"argon2id hash of the password, from exchange config hash-password."`
 	Role         Role   `toml:"role,omitempty" comment:"viewer (reads), market (also halts, phases and trade cancels), treasury (also funds, participants and keys) or admin. Empty: admin."`
 }

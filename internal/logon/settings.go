@@ -11,27 +11,27 @@ type Duration = textfile.Duration
 
 // Settings are the keys of the table [gateway].
 type Settings struct {
-	Serve string `toml:"serve,omitempty" comment:"Which replicas take FIX and OUCH connections. all: this one always does, and a change of leader closes none. leader, or no value: only while it leads."`
+	Serve string `toml:"serve,omitempty" comment:"When this replica takes orders over FIX, OUCH and REST. all: in every role, and a change of leader closes no connection. leader, or no value: only while it leads."`
 
-	HeartbeatMin         Duration `toml:"heartbeat_min" comment:"Bounds of a client's HeartBtInt."`
-	HeartbeatMax         Duration `toml:"heartbeat_max"`
+	HeartbeatMin         Duration `toml:"heartbeat_min" comment:"The lowest HeartBtInt that a client may choose."`
+	HeartbeatMax         Duration `toml:"heartbeat_max" comment:"The highest HeartBtInt that a client may choose."`
 	LogonTimeout         Duration `toml:"logon_timeout" comment:"A connection without a Logon is closed after this."`
 	SendingTimeTolerance Duration `toml:"sending_time_tolerance" comment:"How much SendingTime (52) may differ from the exchange's clock."`
-	TimePrecision        string   `toml:"time_precision" comment:"ms or us."`
+	TimePrecision        string   `toml:"time_precision" comment:"The precision of timestamps in FIX messages: ms or us."`
 	ReconnectGrace       Duration `toml:"reconnect_grace" comment:"After a change of leader, how long a session counts as connected without a connection."`
 	CancelGrace          Duration `toml:"cancel_grace" comment:"How long a disconnected session's orders stay open, if it uses cancel on disconnect."`
 	WriteTimeout         Duration `toml:"write_timeout" comment:"A client that reads nothing for this long is disconnected; it can request the missed messages again."`
 	MaxConnections       int      `toml:"max_connections" comment:"Connections at a time, for FIX and for OUCH."`
 
 	LogoutTimeout      Duration `toml:"logout_timeout" comment:"A client that does not answer the exchange's Logout is disconnected after this."`
-	MaxPerAddress      int      `toml:"max_connections_per_address" comment:"Connections of one address at a time, for FIX and for OUCH; 0: any number."`
-	NewPerAddress      int      `toml:"new_connections_per_second" comment:"New connections of one address in a second, in bursts of as many; 0: any number."`
-	MessagesPerSecond  int      `toml:"messages_per_second" comment:"FIX application messages accepted per session and second; more are refused. 0: any number."`
-	MessageBurst       int      `toml:"message_burst" comment:"How many of them may arrive at once."`
+	MaxPerAddress      int      `toml:"max_connections_per_address" comment:"Connections of one address at a time, for FIX and for OUCH; 0: no limit."`
+	NewPerAddress      int      `toml:"new_connections_per_second" comment:"New connections of one address in a second, also as a burst; 0: no limit."`
+	MessagesPerSecond  int      `toml:"messages_per_second" comment:"FIX application messages accepted per session and second; more are refused. 0: no limit."`
+	MessageBurst       int      `toml:"message_burst" comment:"How many messages may arrive in a burst."`
 	MaxRefused         int      `toml:"max_refused" comment:"After more refusals than this in a row the session is logged out; 0: never."`
 	MarketDataInterval Duration `toml:"market_data_interval" comment:"How often FIX market data and status subscriptions (V, e) are updated."`
 	TLSCertificate     string   `toml:"tls_certificate" comment:"PEM file with the certificate for all ports with TLS. Empty: no TLS."`
-	TLSKey             string   `toml:"tls_key" comment:"PEM file with its key."`
+	TLSKey             string   `toml:"tls_key" comment:"PEM file with the key of tls_certificate."`
 	TLSClientAuthority string   `toml:"tls_client_authority" comment:"PEM file with the authority of clients' certificates, which FIX and OUCH clients then need: ports without TLS are closed. Empty: no certificate needed."`
 	TLSAlways          bool     `toml:"tls_always" comment:"The addresses fix and ouch use TLS too."`
 	AllowNoCredentials bool     `toml:"allow_no_credentials" comment:"FIX sessions without password_hash and certificate may be used from other hosts too. Otherwise they are for clients on this host."`
@@ -67,10 +67,10 @@ func seconds(n int) Duration { return Duration(time.Duration(n) * time.Second) }
 type FIXSession struct {
 	Sender             string `toml:"sender" json:"sender" comment:"The client's SenderCompID."`
 	Target             string `toml:"target" json:"target" comment:"Our CompID, the client's TargetCompID."`
-	Participant        string `toml:"participant" json:"participant"`
+	Participant        string `toml:"participant" json:"participant" comment:"The participant that the session belongs to."`
 	Username           string `toml:"username" json:"username" comment:"Checked against tag 553 when not empty."`
-	PasswordHash       string `toml:"password_hash" json:"-" comment:"argon2id hash of the password (tag 554), from exchange config hash-password. Empty: none is asked for, and without a certificate clients have to be on this host."`
-	CancelOnDisconnect bool   `toml:"cancel_on_disconnect" json:"cancel_on_disconnect"`
+	PasswordHash       string `toml:"password_hash" json:"-" comment:"argon2id hash of the password (tag 554), from exchange config hash-password. Empty: no password is required, and without a certificate clients have to be on this host."`
+	CancelOnDisconnect bool   `toml:"cancel_on_disconnect" json:"cancel_on_disconnect" comment:"Cancels the session's open orders if it stays disconnected for cancel_grace."`
 	MayReset           bool   `toml:"may_reset" json:"may_reset" comment:"The client may reset sequence numbers (141=Y)."`
 
 	Version           string   `toml:"version" json:"version,omitempty" comment:"FIX.4.2, FIX.4.4 or FIX.5.0SP2 (over FIXT.1.1). Empty: FIX.4.4."`
@@ -79,18 +79,18 @@ type FIXSession struct {
 	ResetOnLogon      bool     `toml:"reset_on_logon" json:"-" comment:"Both sequence numbers restart at 1 with each Logon. Earlier messages cannot be resent."`
 	NextExpected      bool     `toml:"next_expected" json:"-" comment:"The exchange's Logon has NextExpectedMsgSeqNum (789)."`
 	DropCopy          bool     `toml:"drop_copy" json:"drop_copy,omitempty" comment:"The session gets copies of its participant's reports, and may not enter orders."`
-	TimePrecision     string   `toml:"time_precision" json:"-" comment:"ms or us; empty: the gateway's."`
-	TimeTolerance     Duration `toml:"sending_time_tolerance" json:"-" comment:"0: the gateway's."`
-	HeartbeatMin      Duration `toml:"heartbeat_min" json:"-" comment:"Bounds of HeartBtInt; 0: the gateway's."`
-	HeartbeatMax      Duration `toml:"heartbeat_max" json:"-"`
-	CancelGrace       Duration `toml:"cancel_grace" json:"-" comment:"With cancel_on_disconnect; 0: the gateway's."`
-	MessagesPerSecond int      `toml:"messages_per_second" json:"-" comment:"Application messages accepted per second; more are refused (BusinessMessageReject). 0: the gateway's, -1: any number."`
-	ResetNumbers      string   `toml:"reset_numbers,omitempty" json:"reset_numbers,omitempty" comment:"When a new day resets the sequence numbers: daily, weekly or never. Empty: as day.reset_numbers says."`
+	TimePrecision     string   `toml:"time_precision" json:"-" comment:"The precision of timestamps, ms or us; empty: gateway.time_precision."`
+	TimeTolerance     Duration `toml:"sending_time_tolerance" json:"-" comment:"How much SendingTime (52) may differ from the exchange's clock; 0: gateway.sending_time_tolerance."`
+	HeartbeatMin      Duration `toml:"heartbeat_min" json:"-" comment:"The lowest HeartBtInt of this session; 0: gateway.heartbeat_min."`
+	HeartbeatMax      Duration `toml:"heartbeat_max" json:"-" comment:"The highest HeartBtInt of this session; 0: gateway.heartbeat_max."`
+	CancelGrace       Duration `toml:"cancel_grace" json:"-" comment:"With cancel_on_disconnect, how long orders stay open after a disconnect; 0: gateway.cancel_grace."`
+	MessagesPerSecond int      `toml:"messages_per_second" json:"-" comment:"Application messages accepted per second; more are refused (BusinessMessageReject). 0: gateway.messages_per_second, -1: no limit."`
+	ResetNumbers      string   `toml:"reset_numbers,omitempty" json:"reset_numbers,omitempty" comment:"When a new day resets the sequence numbers: daily, weekly or never. Empty: follow day.reset_numbers."`
 
-	CancelSparesGTC    bool  `toml:"cancel_spares_gtc,omitempty" json:"-" comment:"Cancel on disconnect spares orders that are good till cancel or good till a date."`
+	CancelSparesGTC    bool  `toml:"cancel_spares_gtc,omitempty" json:"-" comment:"Cancel on disconnect keeps orders that are good till cancel or good till a date."`
 	CancelSparesLogout bool  `toml:"cancel_spares_logout,omitempty" json:"-" comment:"Cancel on disconnect cancels nothing after the client's Logout, or that of a new day."`
 	IgnoreTags         []int `toml:"ignore_tags,omitempty" json:"-" comment:"Further tags that the client may send, custom ones too. They are ignored."`
-	EchoTags           []int `toml:"echo_tags,omitempty" json:"-" comment:"The same, but the fields come back in the order's reports."`
+	EchoTags           []int `toml:"echo_tags,omitempty" json:"-" comment:"Further tags that the client may send, and that come back in the order's reports."`
 
 	TradeCapture []string `toml:"trade_capture,omitempty" json:"-" comment:"For clearing: the participants besides its own whose trades the session may ask for (AD). * means all."`
 
@@ -108,14 +108,14 @@ func (s FIXSession) Name() string { return s.Sender + ">" + s.Target }
 // replicated state.
 type OUCHAccount struct {
 	Username           string   `toml:"username" json:"username" comment:"At most 6 letters and digits; upper and lower case are the same."`
-	Password           string   `toml:"password" json:"password" comment:"1 to 10 characters; upper and lower case are the same. Better empty, with password_hash."`
+	Password           string   `toml:"password" json:"password" comment:"1 to 10 characters; upper and lower case are the same. Prefer password_hash, and leave this empty."`
 	PasswordHash       string   `toml:"password_hash" json:"-" comment:"argon2id hash of the password, from exchange config hash-password --ouch."`
-	Participant        string   `toml:"participant" json:"participant"`
-	Firm               string   `toml:"firm" json:"firm" comment:"Firm of orders that name none: at most 4 letters. Empty: none."`
+	Participant        string   `toml:"participant" json:"participant" comment:"The participant that the account belongs to."`
+	Firm               string   `toml:"firm" json:"firm" comment:"Default firm, for orders without one: at most 4 letters. Empty: none."`
 	Firms              []string `toml:"firms" json:"-" comment:"Other firms that its orders may name."`
-	CancelOnDisconnect bool     `toml:"cancel_on_disconnect" json:"cancel_on_disconnect"`
-	MaxRate            int      `toml:"max_rate" json:"max_rate" comment:"Orders and replacements taken in a second, in bursts of as many; 0: any number. Cancels always pass."`
-	Certificate        string   `toml:"certificate" json:"-" comment:"Name that the client's TLS certificate has to be for. Empty: any."`
-	SelfTrade          string   `toml:"self_trade" json:"self_trade" comment:"When an order meets one of its own participant's: allowed, cancel-newest, cancel-oldest, cancel-both or decrement. Empty: allowed."`
-	ResetNumbers       string   `toml:"reset_numbers,omitempty" json:"reset_numbers,omitempty" comment:"When a new day resets the sequence numbers: daily, weekly or never. Empty: as day.reset_numbers says."`
+	CancelOnDisconnect bool     `toml:"cancel_on_disconnect" json:"cancel_on_disconnect" comment:"Cancels the account's open orders if it stays disconnected for gateway.cancel_grace."`
+	MaxRate            int      `toml:"max_rate" json:"max_rate" comment:"Orders and replacements taken in a second, also as a burst; 0: no limit. Cancels always pass."`
+	Certificate        string   `toml:"certificate" json:"-" comment:"The name that the client's TLS certificate must contain. Empty: any."`
+	SelfTrade          string   `toml:"self_trade" json:"self_trade" comment:"Self-trade prevention, when two orders of one participant would match: allowed, cancel-newest, cancel-oldest, cancel-both or decrement. Empty: allowed."`
+	ResetNumbers       string   `toml:"reset_numbers,omitempty" json:"reset_numbers,omitempty" comment:"When a new day resets the sequence numbers: daily, weekly or never. Empty: follow day.reset_numbers."`
 }

@@ -106,7 +106,7 @@ func (p *Progress) Print(out io.Writer) {
 }
 
 // ErrAgain marks a failure after which the request should be repeated, at the leader.
-var ErrAgain = errors.New("the change is not decided")
+var ErrAgain = errors.New("the change is not committed")
 
 // Again returns an error with the same text that is an ErrAgain.
 func Again(err error) error { return again{err} }
@@ -179,7 +179,7 @@ func Drive(ctx context.Context, query url.Values, round func(url.Values) (*Progr
 			}
 			if limit := cmp.Or(wait, longWait); time.Since(heard) > limit && row.Role != down {
 				return nil, fmt.Errorf("member %d has made no progress for %v: it %s; see its log, and run the command again",
-					row.ID, limit, cmp.Or(row.Note, "has caught up, and gets no vote"))
+					row.ID, limit, cmp.Or(row.Note, "has caught up, but is not promoted"))
 			} else if time.Since(heard) > limit {
 				return nil, fmt.Errorf("member %d has not answered for %v; start it, and run the command again", row.ID, limit)
 			}
@@ -251,7 +251,7 @@ func (p *Progress) summary() string {
 	case p.Awaited != 0:
 		return fmt.Sprintf("member %d does not run yet", p.Awaited)
 	case len(p.Done) == 0:
-		return "nothing to change: the members are as asked already"
+		return "nothing to change: the members are already as requested"
 	}
-	return "the members are as asked"
+	return "the members are as requested"
 }

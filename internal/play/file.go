@@ -46,7 +46,7 @@ func Open(f File) (_ *Flow, err error) {
 	}
 	for i, symbol := range f.Recorded {
 		if slices.Index(f.Recorded, symbol) != i {
-			return nil, fmt.Errorf("the recorded symbol %s stands twice; name each once", symbol)
+			return nil, fmt.Errorf("the recorded symbol %s appears twice; name each once", symbol)
 		}
 	}
 	flow, name, in := &Flow{instruments: f.Instruments}, "standard input", &countingReader{Reader: f.Input}
@@ -137,7 +137,7 @@ func (f *File) detect(r io.Reader) (reader, error) {
 	case bytes.Contains(bytes.ToLower(line), []byte("action")):
 		return f.csv(text, line)
 	case bytes.IndexByte(line, 0) >= 0 || !bytes.ContainsAny(line, ",;\t"):
-		return nil, errors.New("it is no LOBSTER message file, ITCH 5.0 file, order-flow file or CSV with a column " +
+		return nil, errors.New("it is not a LOBSTER message file, ITCH 5.0 file, order-flow file or CSV with a column " +
 			"action; see `exchange play --help` for the formats")
 	case f.Recorded != nil || len(f.Instruments) > 1:
 		return nil, errors.New("a LOBSTER file has one instrument and no symbol; name one symbol, and no recorded one")

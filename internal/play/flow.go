@@ -107,7 +107,7 @@ var timeOfDay = regexp.MustCompile(`^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d(?:\.
 func ParseTime(text string) (time.Duration, error) {
 	parts := timeOfDay.FindStringSubmatch(text)
 	if parts == nil {
-		return 0, fmt.Errorf("%q is no time of day; write it like 09:30 or 09:30:15.250", text)
+		return 0, fmt.Errorf("%q is not a time of day; write it like 09:30 or 09:30:15.250", text)
 	}
 	return time.ParseDuration(parts[1] + "h" + parts[2] + "m0" + parts[3] + "s")
 }

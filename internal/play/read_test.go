@@ -124,8 +124,8 @@ func TestFilesBecomeSteps(t *testing.T) {
 		}
 	}
 	for says, got := range map[string]string{
-		"it is empty":      read(File{}, ""),
-		"it is no LOBSTER": read(File{}, "dear reader\n"),
+		"it is empty":         read(File{}, ""),
+		"it is not a LOBSTER": read(File{}, "dear reader\n"),
 		"ends at 09:31:00, before the start at 10": read(File{From: 10 * time.Hour}, lobster),
 		"line 11: 2 fields":                        read(File{}, lobster+"1,2\n"),
 		"header is in line 2, but":                 read(File{}, "Orders of March\n"+header+"1,add,a,buy,1,1\n"),

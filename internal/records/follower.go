@@ -87,7 +87,7 @@ func NewFollower(h *Head, from io.Reader, step func(*Step) error) (*Follower, er
 		f.replay.days = []Day{{Session: h.FirstSession, First: 1}}
 	}
 	if err := f.replay.load(b); err != nil { // another replica's file may be whole
-		return nil, GapError(fmt.Sprintf("the market behind entry %d cannot be loaded: %v; if the replicas are newer, %s",
+		return nil, GapError(fmt.Sprintf("the market after entry %d cannot be loaded: %v; if the replicas are newer, %s",
 			h.Base.Index, err, useItsProgram))
 	}
 	return f, nil

@@ -44,8 +44,8 @@ func (g Gap) String() string {
 const (
 	readTogether = "read another replica's directory with this one: exchange records --dir DIR --dir OTHER"
 
-	whyAway     = "this replica was away, and took the state of another one; " + readTogether
-	whyNew      = "this replica began behind them, with another replica's state or a backup; " + readTogether
+	whyAway     = "this replica was down, and got the state of another one; " + readTogether
+	whyNew      = "this replica began after them, with another replica's state or a backup; " + readTogether
 	whyNotKept  = "the journal dropped them while no records were kept; " + readTogether
 	whyNotFound = "they are not in the directories that were named; also name the folder that they were moved to, " +
 		"a backup, or another replica's directory"

@@ -88,7 +88,7 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 			commands, err = state.AppendCommands(commands[:0], state.Payload(entry.Payload))
 		}
 		if err != nil {
-			return days, fmt.Errorf("behind entry %d: %w", r.Position().Index, err)
+			return days, fmt.Errorf("after entry %d: %w", r.Position().Index, err)
 		}
 		index := entry.After.Index
 		days[len(days)-1].Last = index

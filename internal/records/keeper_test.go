@@ -129,7 +129,7 @@ func TestNothingIsPrunedWhileTheRecordsCannotBeWritten(t *testing.T) {
 	obstacle := filepath.Join(r.dir, Dir, "2027-03-02-DAY2")
 	must(t, os.WriteFile(obstacle, nil, 0o600))
 	v.days(2, 100)
-	if !r.keeper.Status().Failing || len(r.logged("cannot be kept")) == 0 {
+	if !r.keeper.Status().Failing || len(r.logged("cannot be updated")) == 0 {
 		t.Errorf("%+v, %v", r.keeper.Status(), r.log)
 	}
 	r.diskSize = 1 << 30

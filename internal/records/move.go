@@ -104,7 +104,7 @@ func (p *part) copyChecked(dir string, m *meter) error {
 	copied, err := p.copyTo(dir+newSuffix, true, m)
 	if err == nil {
 		if err = copied.verify(m); err != nil && m.ctx.Err() == nil {
-			err = fmt.Errorf("its copy is not whole: %w; exchange records verify checks the original", err)
+			err = fmt.Errorf("its copy is incomplete: %w; exchange records verify checks the original", err)
 		}
 	}
 	if err != nil {

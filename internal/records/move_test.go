@@ -102,7 +102,7 @@ func TestAMoveThatFailsLeavesTheDay(t *testing.T) {
 		into, says string
 	}{
 		{t.Context(), 0, archive, "has other entries"},
-		{t.Context(), 1, archive, "its copy is not whole"},
+		{t.Context(), 1, archive, "its copy is incomplete"},
 		{t.Context(), 2, filepath.Join(r.dir, "old"), "inside the journal's directory"},
 		{ended, 2, archive, "canceled"},
 	} {

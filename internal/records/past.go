@@ -146,7 +146,7 @@ func (s *shelf) journalBase(to Moment) (*base, error) {
 		}
 	}
 	if first > 0 {
-		return nil, fmt.Errorf("the journal begins behind entry %d, and has no snapshot from before that moment", first)
+		return nil, fmt.Errorf("the journal begins after entry %d, and has no snapshot from before that moment", first)
 	}
 	return &base{limits: limits}, nil
 }

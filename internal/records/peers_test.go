@@ -48,12 +48,12 @@ func TestAGapIsNamedAndThenFilled(t *testing.T) {
 			missed, back := len(v.trades), v.at.Index
 			v.trade(20)
 
-			got, gap := v.expectGap(v.open(two.dir), Span{}, "this replica was away")
+			got, gap := v.expectGap(v.open(two.dir), Span{}, "this replica was down")
 			if !slices.Equal(got, append(before, v.trades[missed:]...)) || gap.First != last+1 || gap.Last != back {
 				t.Errorf("%d trades; %+v", len(got), gap)
 			}
-			v.expectGap(v.open(two.dir), Span{Session: "DAY3"}, "this replica was away")
-			v.expectGap(v.open(two.dir), Span{Session: session(v.day)}, "this replica was away")
+			v.expectGap(v.open(two.dir), Span{Session: "DAY3"}, "this replica was down")
+			v.expectGap(v.open(two.dir), Span{Session: session(v.day)}, "this replica was down")
 			v.expectWhole(v.open(two.dir), Span{Session: "DAY2"}, v.tradesOf(2, 2))
 			v.expectWhole(v.open(two.dir, one.dir), Span{}, v.trades)
 			if two.keeper.Status().Gaps != 1 || len(two.logged("have a gap")) != 1 {
@@ -97,7 +97,7 @@ func TestAReplicaWithANewDiskGetsTheKeptDays(t *testing.T) {
 	v.days(4, 30)
 	v.trade(5)
 	two.takeState()
-	if v.trade(5); len(two.logged("began behind them")) != 1 {
+	if v.trade(5); len(two.logged("began after them")) != 1 {
 		t.Errorf("%v", two.log)
 	}
 	v.snapshot()

@@ -190,13 +190,14 @@ func (r *review) publish(failed error) {
 		warn("space", "the journal's disk has less free than records.keep_free_bytes (%s), so the records get only %s; beyond that the oldest "+
 			"are removed, first those of day %s: free the disk, or lower that setting", Size(r.o.KeepFree), Size(r.room), r.parts[0].name())
 	} else if s.NearlyFull {
-		warn("space", "the records take %s of the %s that %s allows; beyond that the oldest are removed, first those of day %s: "+
+		warn("space", "the daily records take %s of the %s that %s allows; beyond that the oldest are removed, first those of day %s: "+
 			"move days elsewhere (exchange records move), or give them more room", Size(s.Bytes), Size(r.room), r.limit, r.parts[0].name())
 	}
 	r.mu.Lock()
 	if err := errors.Join(r.failure, failed); err != nil {
 		s.Failing = true
-		warn("failure", "the records cannot be kept up: %v; check the journal's disk. Its entries stay in the journal while the disk has room", err)
+		warn("failure", "the daily records cannot be updated: %v; check the journal's disk. Its entries stay in the "+
+			"journal while the disk has room", err)
 	}
 	s.Removed, r.removed = r.status.Removed+r.removed, 0
 	r.status = s
@@ -247,16 +248,17 @@ func (r *review) describeParts(s *Status, warn func(topic, format string, values
 				unnamed = p
 			} else if r.expiring(p) && !planted("records are removed without a warning") {
 				s.Expiring = true
-				warn(p.day(), "the records of day %s will be removed at %s (records.days = %d); to keep them, move them elsewhere: exchange records move",
+				warn(p.day(), "the daily records of %s will be removed at %s (records.days = %d); to keep them, "+
+					"move them elsewhere: exchange records move",
 					p.name(), r.removalOf(p).UTC().Format(time.RFC3339), r.o.Days)
 			}
 		}
 		// Records begin somewhere: before the oldest part, only a fresh gap gets a warning.
 		if p.unreadable != nil || p.Lacks != nil && (i > 0 || p.Lacks.Why == whyNew && r.now.Sub(p.Lacks.To) < oneDay) {
 			if s.Gaps++; s.Gaps <= maxNamed && p.unreadable != nil {
-				warn(p.dir, "a part of the records cannot be read: %v; %s", p.unreadable, readTogether)
+				warn(p.dir, "a part of the daily records cannot be read: %v; %s", p.unreadable, readTogether)
 			} else if s.Gaps <= maxNamed {
-				warn(p.dir, "the records have a gap: %s", p.Lacks)
+				warn(p.dir, "the daily records have a gap: %s", p.Lacks)
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func (p *part) verify(m *meter) error {
 	if c.at.Index != p.End.Index {
 		return fmt.Errorf("%s: the file with entries %d to %d is missing", p.dir, c.at.Index+1, p.End.Index)
 	} else if c.at != p.End {
-		return fmt.Errorf("%s: entry %d is of another history than the note", p.dir, c.at.Index)
+		return fmt.Errorf("%s: entry %d does not match the folder's description", p.dir, c.at.Index)
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func (p *part) verifyMarket(m *meter) error {
 	defer f.Close()
 	sum := crc32.NewIEEE()
 	if _, err = io.Copy(sum, io.TeeReader(f, m)); err == nil && sum.Sum32() != p.MarketCRC {
-		err = fmt.Errorf("%s is damaged: its checksum is not that of the note", name)
+		err = fmt.Errorf("%s is damaged: its checksum does not match the folder's description", name)
 	}
 	return err
 }

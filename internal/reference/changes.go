@@ -222,7 +222,7 @@ func (s *State) Imported(rows []Row) ([]Change, error) {
 		case key.Name == "":
 			return nil, fmt.Errorf("line %d has no symbol", row.Line)
 		case lines[key] != 0:
-			return nil, fmt.Errorf("line %d: %v stands in line %d too; keep one", row.Line, key, lines[key])
+			return nil, fmt.Errorf("line %d: %v is also in line %d; keep one", row.Line, key, lines[key])
 		case err != nil:
 			return nil, fmt.Errorf("line %d: %w", row.Line, err)
 		}
@@ -334,7 +334,7 @@ func (s *State) checkSession(e *Entry, all map[Key]*Entry, accounts map[string]s
 	}
 	if e.Kind == Account {
 		if other, taken := accounts[strings.ToUpper(e.Name)]; taken {
-			return fmt.Errorf("%v: there is an account %s, and the case of a name does not count", e.Key, other)
+			return fmt.Errorf("%v: there is an account %s, and names are not case-sensitive", e.Key, other)
 		}
 		accounts[strings.ToUpper(e.Name)] = e.Name
 	}

@@ -61,7 +61,7 @@ func checkTotals(rows []Row) error {
 		word := plainHeader(symbol)
 		if totalsWord.MatchString(word) && (symbol != strings.ToUpper(word) || len(row.Settings) == 1 || summed > 0) ||
 			summed == 2 && symbol != strings.ToUpper(symbol) && symbol != strings.ToLower(symbol) {
-			return fmt.Errorf("line %d: %q is a row of totals, and no instrument; delete the row", row.Line, symbol)
+			return fmt.Errorf("line %d: %q is a row of totals, not an instrument; delete the row", row.Line, symbol)
 		}
 	}
 	return nil

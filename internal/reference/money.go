@@ -16,7 +16,7 @@ import (
 // book takes them in a further record, and only from book.IsolationBehaviour on.
 
 // errMoneyTooOld is the Problem of a change of them that the behaviour in force cannot make.
-var errMoneyTooOld = fmt.Errorf("fees, min_value, without_cover and negative decimals need behaviour %d on all replicas; "+
+var errMoneyTooOld = fmt.Errorf("fees, min_value, without_cover and negative decimals need cluster version %d (`behaviour`) on all replicas; "+
 	"try again when exchange status shows it", book.IsolationBehaviour)
 
 // money returns that record, without the market's currency; nil: the entry's kind has none.
@@ -163,7 +163,8 @@ func (s *State) checkPayee(e *Entry, all map[Key]*Entry) error {
 			cmp.Or(spelling.Hint(payee.Name, Names(s.entries[Participant])),
 				"; add it with exchange admin participant add"))
 	case s.held.uncovered[payee.Name]:
-		return fmt.Errorf("%v: fees_to: %v would get funds, but has open orders without cover; cancel them first",
+		return fmt.Errorf("%v: fees_to: %v would get funds, but has open orders that were not checked for buying "+
+			"power; cancel them first",
 			e.Key, payee)
 	}
 	return nil
@@ -184,7 +185,8 @@ func (s *State) FeeWarnings(changes []Change) (all []string) {
 			}
 		case book.ParticipantTerms:
 			if (r.OwnMaker || r.OwnTaker) && !charges {
-				all = append(all, fmt.Sprintf("%v: its fees hold only in instruments with fees_to, and there is none yet", c.Key))
+				all = append(all, fmt.Sprintf("%v: its fees apply only in instruments with fees_to, and "+
+					"there is none yet", c.Key))
 			}
 		}
 	}

@@ -13,7 +13,8 @@ func (s *State) checkStorable(e *Entry) error {
 		return nil
 	}
 	if key := map[Kind]string{Operator: "role", Session: "dictionary"}[e.Kind]; e.Settings[key] != "" {
-		return fmt.Errorf("%v: %s needs behaviour %d on all replicas; try again when exchange status shows it",
+		return fmt.Errorf("%v: %s needs cluster version %d (`behaviour`) on all replicas; try again when exchange "+
+			"status shows it",
 			e.Key, key, book.IsolationBehaviour)
 	}
 	return nil

@@ -14,7 +14,8 @@ import (
 // book.VenueBehaviour on.
 
 // errRulesTooOld is the Problem of a change that the behaviour in force cannot make.
-var errRulesTooOld = fmt.Errorf("calendars and limits need behaviour %d on all replicas; try again when exchange status shows it",
+var errRulesTooOld = fmt.Errorf("calendars and limits need cluster version %d (`behaviour`) on all replicas; try "+
+	"again when exchange status shows it",
 	book.VenueBehaviour)
 
 // rules returns the record with the entry's rules; nil: its kind has none. An instrument must have

@@ -98,7 +98,7 @@ func (p PhasesStatus) String() string {
 
 // Alarm names the calls that only an operator ends.
 func (p PhasesStatus) Alarm() string {
-	text := "the auction price is beyond the wide corridor in " + strings.Join(p.First, ", ")
+	text := "the auction price is outside the wide price band in " + strings.Join(p.First, ", ")
 	if more := p.NeedOperator - len(p.First); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
@@ -107,7 +107,7 @@ func (p PhasesStatus) Alarm() string {
 
 // StuckCallAdvice says what to do about a call that only an operator ends.
 const StuckCallAdvice = "look at the price with exchange admin instrument list, cancel wrong orders, " +
-	"and end the call with exchange admin phase SYMBOL continuous or closed"
+	"and end the call phase with exchange admin phase SYMBOL continuous or closed"
 
 // MemberStatus is a replica's list of members. It is left out of the status until the members are
 // changed, or the file's are.

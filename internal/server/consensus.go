@@ -100,7 +100,7 @@ func (r *Replica) inForce(durability string) {
 		line = r.log.Warn()
 	}
 	line.Str("in_force", durability).Str("configured", r.cfg.Durability).
-		Msg("the durability in force has changed")
+		Msg("the durability in effect has changed")
 }
 
 // BehaviourVersion is the version of the rules under which the next entry is applied.

@@ -23,7 +23,7 @@ func (r *Replica) warnOfStuckCall(events []book.Event) {
 	for i := range events {
 		if e := &events[i]; e.Kind == book.CallTimed && e.CallTiming().EndsAt == 0 {
 			r.log.Warn().Str("symbol", r.market.InstrumentEntry(e.Instrument).Name).
-				Msg("an auction price is beyond the wide corridor; " + replicaapi.StuckCallAdvice)
+				Msg("an auction price is outside the wide price band; " + replicaapi.StuckCallAdvice)
 		}
 	}
 }

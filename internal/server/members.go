@@ -79,7 +79,7 @@ func (r *Replica) membersChanged(list replica.Membership) {
 	differences := r.publishMembers()
 	r.log.Info().Uint64("version", list.Version).Int("members", len(list.Members)).
 		Stringer("voters", list.Seats()).Strs("file_differences", differences).
-		Msg("a list of members is in force")
+		Msg("a list of members is in effect")
 }
 
 // publishMembers compares the file with the list. Under members.mu.

@@ -122,7 +122,8 @@ func (r *Replica) watchFile(ended <-chan struct{}) {
 			continue
 		}
 		if !said {
-			r.log.Warn().Err(err).Msg("the changes in this replica's file are not in force yet; it goes on trying")
+			r.log.Warn().Err(err).Msg("the changes in this replica's file are not in effect yet; the " +
+				"replica keeps trying")
 		}
 		if said = true; s.Leader == r.cfg.ID {
 			f.followed.Store(true) // the market opens without these changes
@@ -234,7 +235,7 @@ func (r *Replica) publishDifferences(all []string) {
 		r.log.Info().Msg("this replica's file agrees with the cluster's reference data again")
 	default:
 		r.log.Warn().Int("differences", s.Differences).Strs("first", s.First).
-			Msg("this replica's file differs from the cluster's reference data, which is in force; " + s.Advice)
+			Msg("this replica's file differs from the cluster's reference data, which is in effect; " + s.Advice)
 	}
 }
 

@@ -56,7 +56,7 @@ func (r *Replica) openRecords(on *replica.Config) {
 		Warn: func(warning string) { r.log.Warn().Msg(warning) },
 		Removed: func(p records.Removal) {
 			r.log.Warn().Str("session", p.Session).Str("folder", p.Folder).Uint64("first_entry", p.First).
-				Uint64("last_entry", p.Last).Int64("bytes", p.Bytes).Str("by", p.Why).Msg("records are removed")
+				Uint64("last_entry", p.Last).Int64("bytes", p.Bytes).Str("by", p.Why).Msg("daily records are removed")
 		},
 	})
 	on.Keeper = r.records.keeper
@@ -91,7 +91,7 @@ func (r *Replica) watchRecords() (stop func()) {
 		if pause = min(2*pause, fillAtLatest); err == nil {
 			pause = trimEvery
 		} else {
-			r.log.Debug().Err(err).Msg("a gap in the records is not filled yet")
+			r.log.Debug().Err(err).Msg("a gap in the daily records is not filled yet")
 		}
 		return pause
 	})
@@ -100,7 +100,7 @@ func (r *Replica) watchRecords() (stop func()) {
 
 func (r *Replica) recordsFilled(session string, first, last uint64) {
 	r.log.Info().Str("session", session).Uint64("first_entry", first).Uint64("last_entry", last).
-		Msg("a gap in the records was filled from another replica")
+		Msg("a gap in the daily records was filled from another replica")
 }
 
 func recordsPeers(c *config.Config) (all []records.Peer) {
@@ -120,7 +120,7 @@ func recordsPeers(c *config.Config) (all []records.Peer) {
 // recordsPart answers what recordsPeers ask.
 func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 	if r.records.keeper == nil {
-		return nil, fmt.Errorf("%w: this replica keeps no records", replica.ErrGone)
+		return nil, fmt.Errorf("%w: this replica keeps no daily records", replica.ErrGone)
 	}
 	query, err := url.ParseQuery(q.String())
 	if err != nil {

@@ -171,7 +171,7 @@ func (r *Replica) whyNotServing() string {
 	case r.wantsStream():
 		return cmp.Or(r.serving.why, "it waits for the leader")
 	}
-	why := fmt.Sprintf("only the leader serves until version %d of the rules is in force", book.GatewayBehaviour)
+	why := fmt.Sprintf("only the leader serves until cluster version %d is in effect", book.GatewayBehaviour)
 	if r.peers != nil && r.peers.KnownByAll() < book.GatewayBehaviour {
 		why += "; " + r.peers.Outdated()
 	}

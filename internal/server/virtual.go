@@ -266,7 +266,7 @@ func (v *Virtual) Operate(o *admin.Operation, request url.Values) error {
 // calledReplica is an admin.Replica whose loop stands still during the operation.
 type calledReplica struct{ operated }
 
-var errNotAwaited = fmt.Errorf("the decision is not awaited: %w", admin.ErrUndecided)
+var errNotAwaited = fmt.Errorf("the commit is not awaited: %w", admin.ErrUndecided)
 
 func (o calledReplica) Read(func(*book.Market, bool)) error { return errNotAwaited }
 

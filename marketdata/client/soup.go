@@ -134,7 +134,7 @@ func (r *stream) run(ctx context.Context) error {
 		}
 		if refused := r.answers.refused(); refused > 0 {
 			if r.inAnotherSession(ctx, address) {
-				return fmt.Errorf("feed client: %w; session %s is over", ErrNewSession, r.core.Session())
+				return fmt.Errorf("feed client: %w; session %s has ended", ErrNewSession, r.core.Session())
 			}
 			if limit := r.soup.NotServedAfter; limit > 0 && refused > limit {
 				return fmt.Errorf("feed client: %w, %d; the last one tried was %s", ErrNotServed, r.core.NextNumber(),

@@ -50,7 +50,7 @@ const (
 // Why there is no image.
 var (
 	ErrNoBooks = errors.New("no books yet: this replica publishes nothing yet, or it no longer has the feed's first messages and no other replica sent a snapshot")
-	ErrClosed  = errors.New("the keeper is closed")
+	ErrClosed  = errors.New("the source of snapshots is closed")
 )
 
 // Keeper keeps books beside the feed. While nobody asks and the feed is busy it lets it run ahead,

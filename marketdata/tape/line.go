@@ -122,14 +122,14 @@ func (u units) indication(b *depth.Book) string {
 	case in.Imbalance == 0:
 		return "indicative " + u.quantityAt(in.Paired, in.Price)
 	}
-	return fmt.Sprintf("indicative %s, %s surplus %s", u.quantityAt(in.Paired, in.Price), sideName(in.Side),
+	return fmt.Sprintf("indicative %s, %s imbalance %s", u.quantityAt(in.Paired, in.Price), sideName(in.Side),
 		u.quantity(in.Imbalance))
 }
 
 func (u units) corridor(b *depth.Book) string {
 	c, _ := b.Corridor()
 	price := func(p uint32) string { return u.price(p, u.places(p)) }
-	return fmt.Sprintf("corridor %s to %s around %s, extension %d", price(c.Low), price(c.High), price(c.Reference),
+	return fmt.Sprintf("price band %s to %s around %s, extension %d", price(c.Low), price(c.High), price(c.Reference),
 		c.Extensions)
 }
 

@@ -53,7 +53,7 @@ const lines = `12:00:00.000000000 #1 start of messages
 12:00:00.000000009 #14 ABC volatility call
 12:00:00.000000009 #15 ABC corridor 99.00 to 101.00 around 100.00, extension 0
 12:00:00.000000009 #16 ABC no indicative price
-12:00:00.000000009 #17 ABC indicative 10@101.00, sell surplus 5
+12:00:00.000000009 #17 ABC indicative 10@101.00, sell imbalance 5
 12:00:00.000000009 #18 ABC auction fill sell 10@101.00 order 8, 5 left, match 6
 12:00:00.000000009 #19 ABC cross 10@101.00, match 7
 12:00:00.000000009 #20 ABC closed
@@ -114,7 +114,7 @@ func TestTheFrameOfABook(t *testing.T) {
 	}
 	b, _ = played(t, 17)
 	if got := string(l.AppendFrame(nil, 17, b.Book("ABC"))); !strings.HasPrefix(got, "ABC  volatility call") ||
-		!strings.Contains(got, "\nindicative 10@101.00, sell surplus 5") {
+		!strings.Contains(got, "\nindicative 10@101.00, sell imbalance 5") {
 		t.Errorf("a call:\n%s", got)
 	}
 	b, _ = played(t, 3)

@@ -234,7 +234,7 @@ func (c *client) send(frames []byte) {
 		return
 	}
 	if c.queued > c.given && c.queued-c.given+len(frames) > c.feed.cfg.MaxQueueBytes {
-		c.lastWords("slow consumer", "more was waiting than is kept for one connection: read faster or subscribe to less; from_sequence goes on where this ended", ws.ClosePolicy)
+		c.lastWords("slow consumer", "the connection's queue is full: read faster or subscribe to less; use from_sequence to resume", ws.ClosePolicy)
 		return
 	}
 	c.queue = append(c.queue, frames)

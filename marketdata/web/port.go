@@ -170,7 +170,7 @@ func guarded(handle fasthttp.RequestHandler, log zerolog.Logger) fasthttp.Reques
 // logPanic writes down what went wrong where, for whoever mends it.
 func logPanic(log zerolog.Logger, where string, p any) {
 	log.Error().Str("where", where).Str("panic", fmt.Sprint(p)).Bytes("stack",
-		debug.Stack()).Msg("a fault in the program: this request ends, the replica goes on")
+		debug.Stack()).Msg("internal error: this request has failed, and the replica continues")
 }
 
 // RefuseMethod answers a method that a path does not have.

@@ -11,18 +11,18 @@ import (
 
 // Settings holds the settings of market data over WebSocket and REST, which share the port http.
 type Settings struct {
-	Quote            string   `toml:"quote_currency" comment:"Currency of all prices: product ABC is called ABC-USD."`
+	Quote            string   `toml:"quote_currency" comment:"Default currency of prices, for instruments without their own quote currency: ABC is then the product ABC-USD."`
 	MaxConnections   int      `toml:"max_connections" comment:"WebSocket connections at a time. 0: WebSocket is not served."`
-	MaxPerAddress    int      `toml:"max_connections_per_address" comment:"How many of them one address may have; 0: any number."`
-	MaxQueueBytes    int      `toml:"max_queue_bytes" comment:"What may wait for one WebSocket client. One that is slower gets an error and is disconnected."`
+	MaxPerAddress    int      `toml:"max_connections_per_address" comment:"Connections from one address at a time; 0: no limit."`
+	MaxQueueBytes    int      `toml:"max_queue_bytes" comment:"Bytes that may be queued for one WebSocket client. A slower client gets an error and is disconnected."`
 	MaxSubscriptions int      `toml:"max_subscriptions" comment:"Subscriptions of one connection: channels times products."`
-	Messages         int      `toml:"messages_per_second" comment:"Messages taken of one WebSocket client in a second; more end the connection."`
-	MessageBurst     int      `toml:"message_burst" comment:"How many of them may come at once."`
-	KeptEvents       int      `toml:"kept_events" comment:"Events kept for clients that go on behind a sequence number, all products together, some 100 bytes each. Older ones are made again from the feed, which takes longer."`
-	AllowPlain       bool     `toml:"allow_plain" comment:"http without TLS on an address that other hosts reach, as replicas on several hosts need it. It gives the replica's whole state too."`
+	Messages         int      `toml:"messages_per_second" comment:"Messages accepted from one WebSocket client per second; more end the connection."`
+	MessageBurst     int      `toml:"message_burst" comment:"How many messages may arrive in a burst."`
+	KeptEvents       int      `toml:"kept_events" comment:"Events kept for clients that resume after a sequence number, all products together, about 100 bytes each. Older ones are rebuilt from the feed, which takes longer."`
+	AllowPlain       bool     `toml:"allow_plain" comment:"Allows the http port without TLS on an address that other hosts can reach, which replicas on several hosts need. That port also serves the replica's whole state."`
 	Origins          []string `toml:"origins" comment:"Origins of web pages that may read this data from a browser, like \"https://example.com\"; \"*\": any. Pages of the same host and programs always may."`
 
-	MaxHTTPConnections int `toml:"max_http_connections,omitempty" comment:"HTTP connections at a time on each web port, for market data and orders. A further one closes an idle one, first of a client without a key. No value: 1024."`
+	MaxHTTPConnections int `toml:"max_http_connections,omitempty" comment:"HTTP connections at a time on each web port, for market data and orders. At the limit, a new connection closes an idle one, preferably one without an API key. Default: 1024."`
 }
 
 // DefaultSettings is what Config has without a file.

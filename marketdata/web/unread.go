@@ -42,10 +42,11 @@ func (u *unread) add(to netip.Addr, size int64) error {
 	defer u.mu.Unlock()
 	switch {
 	case u.of[to] > 0 && u.of[to]+size > u.most/unreadShare:
-		return fmt.Errorf("%d bytes of answers wait to be read at your address, and %d are the most: read them first",
+		return fmt.Errorf("%d bytes of answers wait to be read at your address, and %d are the maximum: "+
+			"read them first",
 			u.of[to], u.most/unreadShare)
 	case u.bytes > 0 && u.bytes+size > u.most:
-		return fmt.Errorf("%d bytes of answers wait for their readers, and %d are the most: try again in a moment",
+		return fmt.Errorf("%d bytes of answers wait for their readers, and %d are the maximum: try again in a moment",
 			u.bytes, u.most)
 	}
 	u.bytes += size

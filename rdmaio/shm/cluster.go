@@ -81,13 +81,14 @@ func (c *cluster) leave() {
 var (
 	errNobody    = errors.New("it is not running")
 	errElsewhere = errors.New("it runs in another network namespace, where it cannot be reached: " +
-		"run all processes of the cluster in one (containers: with --network host or container:NAME), or use a provider that needs none, such as tcp")
+		"run all processes of the cluster in one (containers: with --network host or container:NAME), or use a transport that needs none, such as tcp")
 )
 
 // errPIDNamespace: the kernel can show a process of another PID namespace by its socket since Linux
 // 6.5.
 var errPIDNamespace = errors.New("it runs in another PID namespace, which this kernel cannot watch from here (" + kernel() + "): " +
-	"take Linux 6.5 or later, run all processes of the cluster in one (containers: with --pid host or container:NAME), or use another provider, such as tcp")
+	"take Linux 6.5 or later, run all processes of the cluster in one (containers: with --pid host or " +
+	"container:NAME), or use another transport, such as tcp")
 
 // watchPeer gives a descriptor that tells of the death of the process that listens at the other
 // end: of that very process, whatever its number is here, or whoever has it next.

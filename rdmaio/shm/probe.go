@@ -20,7 +20,7 @@ func Probe() error {
 		return nil
 	}
 	if err := catchFaults(); err != nil {
-		return fmt.Errorf("shm: no write fence: %w: use a provider that does not need it, such as tcp", err)
+		return fmt.Errorf("shm: no write fence: %w: use a transport that does not need it, such as tcp", err)
 	}
 	fd, mem, err := newMemory("exchange-probe", pageSize, 0)
 	if err != nil {
@@ -42,7 +42,8 @@ func Probe() error {
 		mark := byte(step + 1)
 		status := a.store(0, []byte{mark})
 		if passed := status == rdmaio.Success; passed != allowed || (mem[0] == mark) != allowed {
-			return fmt.Errorf("shm: no write fence: this kernel (%s) does not fence: in step %d of the test a write was accepted: %v, expected: %v: use another provider", kernel(), step+1, passed, allowed)
+			return fmt.Errorf("shm: no write fence: this kernel (%s) does not fence: in step %d of the test a write "+
+				"was accepted: %v, expected: %v: use another transport", kernel(), step+1, passed, allowed)
 		}
 	}
 	canFence.Store(true)
@@ -53,7 +54,7 @@ var canFence atomic.Bool
 
 // remedy says what to do about a system that refuses userfaultfd.
 func remedy(err error) string {
-	const other = ", or use a provider that does not need it, such as tcp"
+	const other = ", or use a transport that does not need it, such as tcp"
 	switch {
 	case errors.Is(err, unix.EPERM):
 		return "a container's default seccomp profile forbids userfaultfd: allow that system call in the profile" + other

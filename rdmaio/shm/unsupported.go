@@ -13,7 +13,8 @@ import (
 type Provider struct{ rdmaio.Provider }
 
 func unsupported() error {
-	return fmt.Errorf("shm: %s/%s: fencing a stale writer needs userfaultfd, which only Linux on amd64 or arm64 has: use another provider", runtime.GOOS, runtime.GOARCH)
+	return fmt.Errorf("shm: %s/%s: fencing a stale writer needs userfaultfd, which only Linux on amd64 or arm64 "+
+		"has: use another transport", runtime.GOOS, runtime.GOARCH)
 }
 
 // Open returns an error that says what the provider needs.

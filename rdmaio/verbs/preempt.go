@@ -50,7 +50,8 @@ func (k *kernelState) preemption() string {
 // runsToItsEnd is nil if a piece of this kernel that copies a packet is over before anything else
 // runs on its CPU: see quiesce.
 func (k *kernelState) runsToItsEnd() error {
-	const remedy = "Soft-RoCE could go on writing after a right was taken: boot with preempt=voluntary, or use the provider tcp"
+	const remedy = "Soft-RoCE could go on writing after a right was taken: boot with preempt=voluntary, or use the " +
+		"transport tcp"
 	switch mode := k.preemption(); mode {
 	case "none", "voluntary":
 		return nil

@@ -12,7 +12,7 @@ import (
 type Provider struct{ rdmaio.Provider }
 
 var errUnsupported = errors.New("verbs: built without tag verbs: libibverbs is not linked in: " +
-	"build on Linux with `go build -tags verbs` and cgo, with libibverbs-dev (rdma-core) installed, or use another provider")
+	"build on Linux with `go build -tags verbs` and cgo, with libibverbs-dev (rdma-core) installed, or use another transport")
 
 // Open returns an error that says what the build needs.
 func Open(Config) (*Provider, error) { return nil, errUnsupported }

@@ -55,13 +55,14 @@ func (m *Member) whySeats() string {
 		switch theirs, differ := m.otherSeats[id]; {
 		case !differ || m.tick-m.apart[id] > fresh:
 		case theirs == 0:
-			return fmt.Sprintf("the program of replica %d does not know members without a vote. Upgrade all replicas before you add one", id)
+			return fmt.Sprintf("the program of replica %d does not support non-voters. Upgrade all replicas before you add one", id)
 		default:
 			return fmt.Sprintf("the voters of replica %d are %v, and this replica's are %v. Give all members the same voters", id, theirs, m.seats)
 		}
 	}
 	if seats := m.presentVoters(); !seats.Has(m.cfg.ID) {
-		return fmt.Sprintf("this replica has no vote, and waits until the voters (%v) have a leader and this replica among their members", seats)
+		return fmt.Sprintf("this replica is a non-voter, and waits until the voters (%v) have a leader and this "+
+			"replica among their members", seats)
 	}
 	return ""
 }

@@ -37,7 +37,7 @@ func (p Paths) Resolve() error {
 	}
 	here, err := os.Getwd()
 	if err != nil {
-		return fmt.Errorf("%s is relative, and the working directory is not known: %w; write the whole path", *p.relative()[0], err)
+		return fmt.Errorf("%s is relative, and the working directory is not known: %w; write the absolute path", *p.relative()[0], err)
 	}
 	base, err := p.base(here)
 	if err == nil && !same(base, here) {
@@ -54,7 +54,7 @@ func (p Paths) base(here string) (string, error) {
 	switch {
 	case noted != "" && p.hasData(noted) && p.hasData(here) && !same(noted, here):
 		return "", fmt.Errorf("%s is relative, and replica %d has data below %s, where it ran last, and below %s; "+
-			"write the whole path of the right one", *p.relative()[0], p.ID, noted, here)
+			"write the absolute path of the right one", *p.relative()[0], p.ID, noted, here)
 	case p.hasData(here):
 		return here, nil
 	case noted != "" && p.hasData(noted):
@@ -87,7 +87,7 @@ func (p Paths) Note() error {
 	if err := p.refuseNewDir(here, p.hasData); err != nil || same(here, filepath.Dir(p.file())) {
 		return err
 	}
-	return fmt.Errorf("%w: %s is relative, and %w; write the whole path into %s", ErrNotNoted, *p.relative()[0], unwritten, p.File)
+	return fmt.Errorf("%w: %s is relative, and %w; write the absolute path into %s", ErrNotNoted, *p.relative()[0], unwritten, p.File)
 }
 
 // relative lists the paths that count from a base. The configuration's check refuses ~ and $NAME.

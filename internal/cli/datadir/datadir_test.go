@@ -101,7 +101,7 @@ func TestDataThatWasMovedOrCopied(t *testing.T) {
 		t.Errorf("moved: %s, %v", got, err)
 	}
 	h.create("home/data/replica-1.incarnation")
-	if _, err := h.from("home", false); err == nil || !strings.Contains(err.Error(), "write the whole path") {
+	if _, err := h.from("home", false); err == nil || !strings.Contains(err.Error(), "write the absolute path") {
 		t.Errorf("data in two places: %v", err)
 	}
 }

@@ -24,7 +24,7 @@ func (p Paths) refuseNewDir(here string, found func(base string) bool) error {
 		ownsFile := exists(filepath.Join(base, filepath.Base(p.File))) // then it is another installation
 		if found(base) && !ownsFile {
 			return fmt.Errorf("dir %s is relative and does not exist in %s, but replica %d has data in %s; "+
-				"write the whole path into %s, or make the directory here for a new replica",
+				"write the absolute path into %s, or make the directory here for a new replica",
 				*p.Dir, here, p.ID, filepath.Join(base, *p.Dir), p.File)
 		}
 	}

@@ -131,7 +131,7 @@ func (d *desk) serve(lines <-chan string) (err error) {
 		d.say("* open orders: %d. They stay open, unless the session has cancel_on_disconnect", open)
 	}
 	if err == nil && wrong > 0 && !d.Typed {
-		err = fmt.Errorf("lines that are no commands: %d; those with ! say why", wrong)
+		err = fmt.Errorf("lines that are not commands: %d; those with ! say why", wrong)
 	}
 	if n := d.rejections.Load(); err == nil && n > 0 && d.FailOnReject {
 		err = fmt.Errorf("requests that the exchange has rejected: %d", n)
@@ -173,7 +173,7 @@ const Help = `  buy ABC 100@10.00                  a limit order; also: buy abc 
   buy BTC-USD 0.005@65000            decimals, as far as the instrument has them
   buy ABC 100@10.00 ioc              time in force: day, ioc, fok or (FIX) gtc
   buy ABC 100@10.00 on-open          only in the opening auction; also on-close,
-                                     and (OUCH) on-reopen for an intraday call
+                                     and (OUCH) on-reopen for an intraday auction
   sell ABC 100@market stop=9.50      (FIX) a stop order
   sell ABC 100@9.40 stop=9.50        (FIX) a stop-limit order
   buy ABC 100@market budget=1000.00  (FIX) all at once for at most this amount
@@ -186,7 +186,7 @@ const Help = `  buy ABC 100@10.00                  a limit order; also: buy abc 
                                      symbol for a closed one of an earlier run
   next [channel=7]                   (OUCH) the number of the next order
   wait 500ms                         for scripts
-  # text                             a comment, also behind a command
+  # text                             a comment, also after a command
   quit`
 
 func (d *desk) execute(line string) error {
@@ -215,7 +215,7 @@ func (d *desk) execute(line string) error {
 		return errQuit
 	}
 	known := []string{"buy", "sell", "replace", "cancel", "orders", d.queryCommand, "wait", "help", "quit"}
-	return fmt.Errorf("%q is no command: %s%s", words[0], strings.Join(known, ", "), spelling.Hint(words[0], known))
+	return fmt.Errorf("%q is not a command: %s%s", words[0], strings.Join(known, ", "), spelling.Hint(words[0], known))
 }
 
 // enter sends a new order. A market may list "abc" as well as "ABC", so a symbol that is not known

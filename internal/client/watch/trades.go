@@ -21,7 +21,7 @@ func Trades(ctx context.Context, addresses []string, show, notice func(line stri
 	shown := 0
 	soup := client.Soup{Addresses: addresses, Notice: func(n client.Notice) {
 		if n.Kind == client.Disconnected && n.Err != nil && ctx.Err() == nil {
-			notice("* feed: " + n.Address + " is gone; going on at another replica")
+			notice("* feed: " + n.Address + " is gone; continuing at another replica")
 		}
 	}}
 	err := soup.Run(ctx, func(number uint64, message []byte) error {

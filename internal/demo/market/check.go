@@ -53,7 +53,7 @@ func (f *File) check() error {
 	find := func(table, symbol string) (instrument, error) {
 		terms, known := all[symbol]
 		if !known {
-			return instrument{}, fmt.Errorf("symbol %q is none of the [[instruments]]%s",
+			return instrument{}, fmt.Errorf("symbol %q is not among the [[instruments]]%s",
 				symbol, spelling.Hint(symbol, slices.Sorted(maps.Keys(all))))
 		}
 		if other := used[symbol]; other != "" && table == "counterparties" {
@@ -155,7 +155,7 @@ func (f *File) expandFirms() error {
 			case ownFirm.MatchString(firm.Name):
 				return fmt.Errorf("[[firms]]: the demo uses the name %s itself; choose another", firm.Name)
 			case slices.ContainsFunc(all, func(other Firm) bool { return strings.EqualFold(other.Name, firm.Name) }):
-				return fmt.Errorf("[[firms]]: %s stands twice; name each once", firm.Name)
+				return fmt.Errorf("[[firms]]: %s appears twice; name each once", firm.Name)
 			}
 			all = append(all, firm)
 		}

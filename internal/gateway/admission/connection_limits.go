@@ -75,12 +75,12 @@ func (d *Door) enter(at netip.Addr, now time.Time) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if all := d.limits.All; all > 0 && d.open >= all {
-		return Full{Reason: fmt.Sprintf("%s: there are %d, the most; try again in a moment", d.limits.AllSetting, all)}
+		return Full{Reason: fmt.Sprintf("%s: there are %d, the maximum; try again in a moment", d.limits.AllSetting, all)}
 	}
 	g := d.guest[at]
 	if g == nil {
 		if len(d.guest) >= maxGuests && !d.forget(now) {
-			return fmt.Errorf("clients come from %d addresses, the most that are counted; try again in a second",
+			return fmt.Errorf("clients come from %d addresses, the maximum that is tracked; try again in a second",
 				maxGuests)
 		}
 		g = new(guest)
@@ -92,7 +92,7 @@ func (d *Door) enter(at netip.Addr, now time.Time) error {
 			d.limits.PerSecondSetting, perSecond)
 	}
 	if most > 0 && g.open >= most {
-		return Full{fmt.Sprintf("%s: your address has %d, the most; close some first", d.limits.ConnectionsSetting,
+		return Full{fmt.Sprintf("%s: your address has %d, the maximum; close some first", d.limits.ConnectionsSetting,
 			most), true}
 	}
 	g.arrivals = arrivals

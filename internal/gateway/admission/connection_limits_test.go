@@ -21,13 +21,13 @@ func TestDoor(t *testing.T) {
 	}
 	enter("192.0.2.1", "")
 	enter("192.0.2.1", "")
-	enter("192.0.2.1", "feed.share: your address has 2, the most")
+	enter("192.0.2.1", "feed.share: your address has 2, the maximum")
 	enter("192.0.2.2", "")
 	d.Leave(at("192.0.2.1"))
 	enter("::ffff:192.0.2.1", "") // the same address
 	enter("192.0.2.1", "feed.share")
 	enter("192.0.2.2", "")
-	enter("192.0.2.3", "feed.all: there are 4, the most")
+	enter("192.0.2.3", "feed.all: there are 4, the maximum")
 	if n := d.Refused(); n != 3 {
 		t.Errorf("%d refused", n)
 	}

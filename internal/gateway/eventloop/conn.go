@@ -84,7 +84,7 @@ const (
 	cut
 )
 
-var errWriteTimeout = errors.New("the client reads nothing for gateway.write_timeout")
+var errWriteTimeout = errors.New("the client has read nothing for gateway.write_timeout")
 
 // Conn is one client's connection. Abandon, Abandoned, Reset, Cut and Visit may be called by any
 // goroutine. Its other methods and fields are for the adapter.

@@ -18,7 +18,7 @@ const (
 	// at most.
 	busyAfter = time.Millisecond
 	busyEvery = int64(time.Second)
-	busyText  = "busy: more orders come than the exchange decides; yours wait, nothing is lost"
+	busyText  = "busy: orders arrive faster than the exchange commits them; yours are queued, and nothing is lost"
 	// lingerFor is how long the socket stays open behind the end of session, ns. The system may
 	// still hold megabytes for a slow reader, and drops them if input reaches a closed socket.
 	lingerFor = int64(time.Minute)

@@ -34,7 +34,7 @@ func (g *Gateway) createOrder(dst []byte, c *call) ([]byte, *refusal) {
 }
 
 var errStopPassed = invalid("the last price is beyond stop_price already, so the order would come in at once: %s. "+
-	"If that is meant, name the field stop", stopDirections)
+	"If you intend that, set the field stop", stopDirections)
 
 // checkStopWaits refuses a stop whose price the market has passed. Without the field stop, its
 // sender most likely expects it to wait until the market comes back to that price.

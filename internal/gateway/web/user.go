@@ -153,7 +153,7 @@ func (u *user) subscribe(s *subscription, products []string) (message, reason st
 	case bad == errRate:
 		return bad.message, "subscribe again in a second"
 	case bad == errKey && u.g.on.Directory.ListingRevision() == 0, bad != nil && bad.status != errKey.status:
-		return "no subscription is possible now", "this replica lacks the present state: try another one"
+		return "no subscription is possible now", "this replica is not up to date: try another one"
 	case bad != nil:
 		return "Authentication Failed", bad.message
 	case u.stop != nil && l.session != u.session:

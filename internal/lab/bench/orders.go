@@ -73,9 +73,9 @@ func (b *ordersBench) plan() {
 	if b.o.InFlight > 1 {
 		closed("the highest rate", b.o.InFlight)
 	}
-	single := closed("the rate with one request under way", 1)
+	single := closed("the rate with one request in flight", 1)
 	for _, percent := range b.o.Loads {
-		b.steps = append(b.steps, &ordersStep{what: fmt.Sprintf("%d %% of the rate with one request under way", percent),
+		b.steps = append(b.steps, &ordersStep{what: fmt.Sprintf("%d %% of the rate with one request in flight", percent),
 			param: "load_percent", value: percent, load: func(c crowd) (*samples, error) {
 				return c.openLoop(single.three.Rate*float64(percent)/100, b.o.Time)
 			}})

@@ -88,7 +88,7 @@ func (r *raftPeers) failedOver(to *Report, runs int, killed, stopped Figure) err
 		}
 		to.Peers = append(to.Peers, f)
 		if killed.Samples > 0 {
-			to.ratio(name+"_over_ours_p50", f.P50, killed.P50, "Medians until the next leader's first decision", name, "the exchange")
+			to.ratio(name+"_over_ours_p50", f.P50, killed.P50, "Medians until the next leader's first commit", name, "the exchange")
 		}
 		if stopped.Samples > 0 {
 			to.ratio(name+"_over_ours_stopped_p50", f.P50, stopped.P50, "The same with a stopped leader", name, "the exchange")

@@ -99,7 +99,7 @@ func Replicate(ctx context.Context, o ReplicateOptions) (*Report, error) {
 				}
 				g, key := floors.figure("floor_two_peers", with{"bytes": size}), fmt.Sprint("propose_over_floor_p50_", size)
 				b.report.Floors = append(b.report.Floors, g)
-				b.report.ratio(key, f.P50, g.P50, load, "a decision", "the baseline")
+				b.report.ratio(key, f.P50, g.P50, load, "a commit", "the baseline")
 				b.report.alias(key, "propose_over_floor_p50")
 			}
 			if b.raft != nil {

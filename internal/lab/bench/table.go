@@ -26,6 +26,7 @@ var figureWords = map[string]string{
 	"memory":                     "memory of the book's tables",
 	"order_to_report_line_heard": "order to report, with a MoldUDP64 receiver",
 	"parse":                      "parsing an order, alone",
+	"propose_to_decided":         "proposal to commit",
 	"raw_tcp":                    "baseline: an echo server",
 	"raw_tcp_working":            "baseline: an echo server that works first",
 	"websocket_cpu":              "processor time per message and client",
@@ -35,7 +36,7 @@ var figureWords = map[string]string{
 // nameWords turns other names into words. Those of Failover end with a phase.
 var nameWords = strings.NewReplacer("_to_first_decision_notice", ", phase 1: detection",
 	"_to_first_decision_permission", ", phase 2: write permission", "_to_first_decision_catchup", ", phase 3: catch-up",
-	"_to_first_decision_decision", ", phase 4: first decision", "_", " ")
+	"_to_first_decision_decision", ", phase 4: first commit", "_to_first_decision", " to first commit", "_", " ")
 
 // inWords returns a figure's name for people.
 func inWords(name string) string {
@@ -46,9 +47,9 @@ func inWords(name string) string {
 func (r *Report) Print(w io.Writer) {
 	fmt.Fprintf(w, "%s; %s\n", r.Machine, r.Date)
 	if r.Durability != "" {
-		fmt.Fprintf(w, "%d replicas, provider %s, durability %s\n", r.Replicas, r.Provider, r.Durability)
+		fmt.Fprintf(w, "%d replicas, transport %s, durability %s\n", r.Replicas, r.Provider, r.Durability)
 	} else if r.Provider != "" {
-		fmt.Fprintf(w, "%d replicas, provider %s\n", r.Replicas, r.Provider)
+		fmt.Fprintf(w, "%d replicas, transport %s\n", r.Replicas, r.Provider)
 	}
 	printSentences(w, r.Orders)
 	fmt.Fprintf(w, "p50 is the median; 99 %% of the times are at most p99. A time includes %d ns for reading the clock.\n",

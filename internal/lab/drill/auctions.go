@@ -27,7 +27,8 @@ import (
 //     The replicas that lived through it must have the same state.
 
 var auctionScenarios = []Scenario{{
-	Name: auctionScenario, Short: "kill -9 of the leader during a call, at its end, and between the fills of its auction",
+	Name: auctionScenario, Short: "kill -9 of the leader during a call phase, at its end, and between the " +
+		"fills of its auction",
 	patient: true, variants: len(auctionKills), market: auctionMarket,
 	strike: (*scene).killInAuction, mend: (*scene).finishAuction,
 	within: func(r *Report) *Distribution { return &r.KillToFirstDecision },
@@ -184,7 +185,7 @@ func (r *auctionRun) awaitBidder(complaint string, holds func() bool) error {
 }
 
 func (r *auctionRun) awaitBids(n int) error {
-	return r.awaitBidder("the orders of the call are not acknowledged", func() bool { return r.blotter.Acknowledged >= n })
+	return r.awaitBidder("the orders of the call phase are not acknowledged", func() bool { return r.blotter.Acknowledged >= n })
 }
 
 // finishAuction does steps 3 and 4, and brings the killed replica back.
@@ -194,7 +195,7 @@ func (s *scene) finishAuction(killed int) error {
 	if err := inOrder(
 		func() error { return <-r.ended },
 		func() error {
-			return r.wait(r.ctx, func() bool { return s.feed.auctionsEnded() > 0 }, "the call does not end")
+			return r.wait(r.ctx, func() bool { return s.feed.auctionsEnded() > 0 }, "the call phase does not end")
 		},
 		r.step("phase", "closed"),
 		func() error {

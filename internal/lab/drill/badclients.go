@@ -243,7 +243,7 @@ func (s *badScene) judge(leader int) {
 		fault("the leader changed: replica %d led, and now replica %d", leader, now.Leader)
 	}
 	if r.MoreMemory > r.MemoryBound {
-		fault("a replica took %d MB more than before, and %d are the most", r.MoreMemory>>20, r.MemoryBound>>20)
+		fault("a replica took %d MB more than before, and the limit is %d", r.MoreMemory>>20, r.MemoryBound>>20)
 	}
 	if r.Verdict = "pass"; len(r.Faults) > 0 {
 		r.Verdict = "fail"

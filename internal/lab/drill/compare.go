@@ -95,9 +95,9 @@ func compareDrill(a, b *Report) ComparedDrill {
 		}
 		switch v := m.of(b); {
 		case !m.measured(b):
-			d.Worse = append(d.Worse, fmt.Sprintf("objective %s=%s was kept, and is not measured now", o.Name, o.LimitText()))
+			d.Worse = append(d.Worse, fmt.Sprintf("objective %s=%s was met, and is not measured now", o.Name, o.LimitText()))
 		case v > o.Limit:
-			d.Worse = append(d.Worse, fmt.Sprintf("objective %s=%s was kept, and is not now: %s", o.Name, o.LimitText(), m.text(v)))
+			d.Worse = append(d.Worse, fmt.Sprintf("objective %s=%s was met, and is missed now: %s", o.Name, o.LimitText(), m.text(v)))
 		}
 	}
 	// An objective that only B had says nothing about A.

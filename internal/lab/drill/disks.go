@@ -32,7 +32,7 @@ var diskScenarios = []Scenario{
 		within: func(r *Report) *Distribution { return &r.StartToFirstDecision },
 	},
 	{
-		Name: "rolling-restart", Short: "one replica after the other is stopped and started, the leader last, as for a new version of the program",
+		Name: "rolling-restart", Short: "a rolling restart, the leader last, as for an upgrade",
 		steady: true, inTurn: true,
 		strike: (*scene).restartInTurn,
 	},

@@ -48,7 +48,7 @@ func runLosses(ctx context.Context, scenario Scenario, o Options) (*Report, erro
 		return nil, cluster.StartError{Err: errors.New("with durability none a power cut ends the cluster: there is nothing on disk")}
 	}
 	if o.Receivers {
-		return nil, cluster.StartError{Err: fmt.Errorf("with durability %s the feed begins anew after each power cut: leave --receivers out", o.Cluster.Durability)}
+		return nil, cluster.StartError{Err: fmt.Errorf("with durability %s the feed restarts after each power cut: leave --receivers out", o.Cluster.Durability)}
 	}
 	total := newReport(scenario, o)
 	began := time.Now()

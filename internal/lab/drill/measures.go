@@ -23,27 +23,27 @@ var Measures = []Measure{
 	{Name: "outage-p50", What: "time without an answer, as each client saw it", Time: true, of: func(r *Report) int64 { return r.ClientOutage.P50 }},
 	{Name: "outage-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.ClientOutage.P99 }},
 	{Name: "outage-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.ClientOutage.Max }},
-	{Name: "others-p50", What: "time without an answer, at replicas that were not struck", Time: true, of: func(r *Report) int64 { return r.OthersOutage.P50 }},
+	{Name: "others-p50", What: "time without an answer, at replicas that did not fail", Time: true, of: func(r *Report) int64 { return r.OthersOutage.P50 }},
 	{Name: "others-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.OthersOutage.P99 }},
 	{Name: "planned-p50", What: "longest wait in a step of an upgrade or a change of members", Time: true, of: func(r *Report) int64 { return r.PlannedWait.P50 }},
 	{Name: "planned-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.PlannedWait.Max }},
-	{Name: "decision-p50", What: "from the fault or handover to the first new decision", Time: true, of: func(r *Report) int64 { return r.decision().P50 }},
+	{Name: "decision-p50", What: "from the fault or handover to the first new commit", Time: true, of: func(r *Report) int64 { return r.decision().P50 }},
 	{Name: "decision-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.decision().P99 }},
 	{Name: "decision-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.decision().Max }},
 	{Name: "recovery-p50", What: "from the fault or handover to full redundancy", Time: true, of: func(r *Report) int64 { return r.recovery().P50 }},
 	{Name: "recovery-max", What: "the same, the longest", Time: true, of: func(r *Report) int64 { return r.recovery().Max }},
-	{Name: "latency-p50", What: "from an order to its answer, all replicas at work", Time: true, of: func(r *Report) int64 { return r.OrderLatency.P50 }},
+	{Name: "latency-p50", What: "order latency, all replicas running", Time: true, of: func(r *Report) int64 { return r.OrderLatency.P50 }},
 	{Name: "latency-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.OrderLatency.P99 }},
-	{Name: "disturbed-p50", What: "from an order to its answer, during a fault or handover", Time: true, of: func(r *Report) int64 { return r.OrderLatencyDisturbed.P50 }},
+	{Name: "disturbed-p50", What: "order latency, during a fault or handover", Time: true, of: func(r *Report) int64 { return r.OrderLatencyDisturbed.P50 }},
 	{Name: "disturbed-p99", What: "the same, 99th percentile", Time: true, of: func(r *Report) int64 { return r.OrderLatencyDisturbed.P99 }},
 	{Name: "lost", What: "acknowledged orders lost", Safety: true, of: (*Report).lost},
-	{Name: "answers-lost", What: "orders passed over, or their answers lost", Safety: true, of: func(r *Report) int64 { return int64(r.AnswersLost) }},
+	{Name: "answers-lost", What: "orders skipped, or their answers lost", Safety: true, of: func(r *Report) int64 { return int64(r.AnswersLost) }},
 	{Name: "doubled", What: "orders answered or executed twice", Safety: true, of: func(r *Report) int64 { return int64(r.Doubled) }},
 	{Name: "misordered", What: "orders processed out of order", Safety: true, of: func(r *Report) int64 { return int64(r.Misordered) }},
 	{Name: "rule-faults", What: "matches against the market's rules", Safety: true, of: func(r *Report) int64 { return int64(r.RuleFaults) }},
 	{Name: "number-faults", What: "session numbers missing or used twice", Safety: true, of: func(r *Report) int64 { return int64(r.NumberFaults) }},
 	{Name: "feed-faults", What: "gaps and contradictions in the feed", Safety: true, of: func(r *Report) int64 { return int64(r.FeedGaps + r.FeedContradictions) }},
-	{Name: "diverged", What: "replicas with another state", Safety: true, of: func(r *Report) int64 { return int64(r.Diverged) }},
+	{Name: "diverged", What: "replicas with a different state", Safety: true, of: func(r *Report) int64 { return int64(r.Diverged) }},
 	{Name: "unanswered", What: "requests without an answer", of: func(r *Report) int64 { return int64(r.Unanswered) }},
 	{Name: "closed", What: "connections closed", of: func(r *Report) int64 { return int64(r.Closed) }},
 	{Name: "rejected", What: "orders rejected", of: func(r *Report) int64 { return int64(r.Rejected) }},
@@ -172,7 +172,7 @@ func (o Objective) String() string {
 	if o.Kept {
 		return fmt.Sprintf("%s=%s kept: %s", o.Name, o.LimitText(), o.ValueText())
 	}
-	return fmt.Sprintf("%s=%s not kept: %s", o.Name, o.LimitText(), o.ValueText())
+	return fmt.Sprintf("%s=%s missed: %s", o.Name, o.LimitText(), o.ValueText())
 }
 
 // LimitText is the limit as --slo has it.

@@ -30,9 +30,9 @@ var mistakes = []mistake{
 	{"limit-too-low", "all start with too low a limits.orders", operator.startWithLowLimit},
 	{"directories-swapped", "two start with each other's journal", operator.swapDirectories},
 	{"old-copy", "an old copy starts with a replica that is behind", operator.startOldCopy},
-	{"needless-recover", "a recover comes to nothing; then an outage", operator.recoverNeedlessly},
-	{"durability-raised", "memory to disk in turn; then a power cut", operator.raiseDurability},
-	{"durability-lowered", "disk to one-disk in turn; then a power cut", operator.lowerDurability},
+	{"needless-recover", "a recover is withdrawn; then an outage", operator.recoverNeedlessly},
+	{"durability-raised", "rolling restart from memory to disk; then a power cut", operator.raiseDurability},
+	{"durability-lowered", "rolling restart from disk to one-disk; then a power cut", operator.lowerDurability},
 }
 
 // Mistake says how often a mistake was made and corrected.
@@ -88,7 +88,7 @@ func (o operator) continues(before lineage) error {
 	case now.feedSession != before.feedSession:
 		return fmt.Errorf("the feed's session has changed from %s to %s", before.feedSession, now.feedSession)
 	case now != before:
-		return errors.New("the cluster has continued from one replica, although no order of an operator was in force")
+		return errors.New("the cluster has continued from one replica, although no --continue-from was in effect")
 	}
 	return o.trade()
 }

@@ -43,8 +43,8 @@ func (o operator) orderRecovery(from int, meanwhile func() error) error {
 		ended()
 		return fmt.Errorf("%w; recover says: %s", err, <-output)
 	}
-	if said := <-output; !strings.Contains(said, "the order has ended") {
-		return fmt.Errorf("the order to continue from replica %d has to end when the others go on, but recover says: %s", from, said)
+	if said := <-output; !strings.Contains(said, "was withdrawn") {
+		return fmt.Errorf("--continue-from %d must be withdrawn when the others continue, but recover says: %s", from, said)
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func (o operator) awaitOrder(ctx context.Context, id int) error {
 	on.Members = slices.DeleteFunc(on.Members, func(m replica.Member) bool { return m.ID != id })
 	for !replica.Survey(ctx, &on)[0].Ordered {
 		if pause(ctx, orderLook); ctx.Err() != nil {
-			return fmt.Errorf("replica %d did not get the order to continue", id)
+			return fmt.Errorf("replica %d did not receive --continue-from", id)
 		}
 	}
 	return nil

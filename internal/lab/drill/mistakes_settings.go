@@ -75,7 +75,7 @@ func (o operator) inForce(durability string) func() error {
 	return func() error {
 		_, err := o.until(func(v cluster.Survey) bool { return !slices.ContainsFunc(v.Replicas, differs) }, o.all()...)
 		if err != nil {
-			return fmt.Errorf("all replicas have durability %s, but it is not in force: %w", durability, err)
+			return fmt.Errorf("all replicas have durability %s, but it is not in effect: %w", durability, err)
 		}
 		return inOrder(o.whole, o.trade)
 	}

@@ -48,7 +48,7 @@ type network struct {
 // CanSeparate tells why there can be no networks for replicas here; nil: there can.
 func CanSeparate() error {
 	if os.Geteuid() != 0 {
-		return errors.New("scenarios about the network make networks of their own, which takes root")
+		return errors.New("scenarios about the network make networks of their own, which needs root")
 	}
 	if _, err := exec.LookPath("ip"); err != nil {
 		return errors.New("scenarios about the network need the program ip: install iproute2")
@@ -78,7 +78,7 @@ func InOwnNetwork() (inside bool, status int, err error) {
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer signal.Stop(signals)
 	if err := c.Start(); err != nil {
-		return false, 0, fmt.Errorf("start in a network of its own: %w; it takes root and namespaces", err)
+		return false, 0, fmt.Errorf("start in a network of its own: %w; it needs root and namespaces", err)
 	}
 	ended := make(chan struct{})
 	defer close(ended)

@@ -84,7 +84,7 @@ func (r *Report) checks() []check {
 	}
 	return append(all, []check{
 		{"requests without an answer", r.Unanswered, false},
-		{"orders passed over, or their answers lost", r.AnswersLost, false},
+		{"orders skipped, or their answers lost", r.AnswersLost, false},
 		{"session numbers missing or used twice", r.NumberFaults, false},
 		{"gaps or contradictions in the feed", r.FeedGaps + r.FeedContradictions, false},
 		{"replicas with different states", r.Diverged, false},
@@ -99,12 +99,12 @@ type timed struct {
 
 func (r *Report) times() (all []timed) {
 	for _, t := range []timed{
-		{"from kill -9 to the next leader's first decision", r.KillToFirstDecision}, {"from the stop to the next leader's first decision", r.StopToFirstDecision},
-		{"from the request to hand over to the next leader's first decision", r.HandoverToFirstDecision}, {"from the end of all replicas to the first decision", r.StartToFirstDecision},
-		{"from the fault to the next first decision", r.StrikeToFirstDecision},
+		{"from kill -9 to the next leader's first commit", r.KillToFirstDecision}, {"from the stop to the next leader's first commit", r.StopToFirstDecision},
+		{"from the request to hand over to the next leader's first commit", r.HandoverToFirstDecision}, {"from the end of all replicas to the first commit", r.StartToFirstDecision},
+		{"from the fault to the next first commit", r.StrikeToFirstDecision},
 		{"until all replicas voted again", r.StrikeToWhole}, {"without an answer, as each client saw it", r.ClientOutage},
 		{"the same, clients of the failed replica", r.StruckOutage}, {"the same, clients of the other replicas", r.OthersOutage},
-		{"from an order to its answer, all replicas there", r.OrderLatency}, {"the same with a replica down", r.OrderLatencyDisturbed},
+		{"order latency, all replicas running", r.OrderLatency}, {"the same with a replica down", r.OrderLatencyDisturbed},
 	} {
 		if t.Max > 0 {
 			all = append(all, timed{r.worded(t.What), t.Distribution})

@@ -253,7 +253,7 @@ func (r *poisonRun) checkRecords() error {
 		return err
 	}
 	if actions, _ := json.Marshal(answer); !strings.Contains(string(actions), fmt.Sprintf("entry %d,", r.entry)) {
-		return fmt.Errorf("the operators' actions lack entry %d: %s", r.entry, actions)
+		return fmt.Errorf("the audit log lacks entry %d: %s", r.entry, actions)
 	}
 	said, err := r.exchange("orders", "--participant", r.participant, "--full-speed")
 	if want := (r.report.Runs + 1) / 2; err != nil || strings.Count(said, book.SetAsideByOperator.String()) != want {

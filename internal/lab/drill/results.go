@@ -57,7 +57,7 @@ func (r *Results) Add(d *Report) {
 func ReadResults(text []byte) (*Results, error) {
 	var kind struct{ Schema, Scenario string }
 	if err := json.Unmarshal(text, &kind); err != nil {
-		return nil, fmt.Errorf("it is no JSON of a drill: %w", err)
+		return nil, fmt.Errorf("it is not a drill's JSON report: %w", err)
 	}
 	r := new(Results)
 	switch kind.Schema {
@@ -82,7 +82,8 @@ func ReadResults(text []byte) (*Results, error) {
 	}
 	for _, d := range r.Drills {
 		if d == nil || d.Scenario == "" || d.Verdict != "pass" && d.Verdict != "fail" || len(d.Turns) > mostTurns || len(d.Outages) > mostTurns || len(d.Around) > mostTurns {
-			return nil, fmt.Errorf("one of its drills is not whole; save the report of this drill again with `exchange drill … --json`")
+			return nil, fmt.Errorf("one of its drills is incomplete; save the report of this drill again with " +
+				"`exchange drill … --json`")
 		}
 		if strings.Contains(d.Scenario, "bad-clients") {
 			return nil, fmt.Errorf("it is a report of bad-clients, which has other figures and cannot be shown again or compared")

@@ -30,7 +30,7 @@ func TestObjectives(t *testing.T) {
 		t.Errorf("%s %+v", r.Verdict, r.Objectives)
 	}
 	r.Hold([]Objective{{Name: "outage-max", Limit: 39 * ms}})
-	if broken := r.Broken(); r.Verdict != "fail" || !r.Safe() || len(broken) != 1 || broken[0].String() != "outage-max=39ms not kept: 40 ms" {
+	if broken := r.Broken(); r.Verdict != "fail" || !r.Safe() || len(broken) != 1 || broken[0].String() != "outage-max=39ms missed: 40 ms" {
 		t.Errorf("%s %v", r.Verdict, broken)
 	}
 	for _, bad := range [][2]string{{"outage", "1ms"}, {"outage-p99", "1"}, {"outage-p99", "-1ms"}, {"lost", "1ms"}, {"lost", "-1"}} {
@@ -79,7 +79,7 @@ func TestCompare(t *testing.T) {
 	c := Compare(a, b)
 	var text strings.Builder
 	c.Print(&text)
-	for _, want := range []string{"-50 %  better", "+50 %  worse", "! objective outage-p99=50ms was kept, and is not now: 60 ms", "! acknowledged orders lost: 1", "power-cut is only in A", "\nfail\n"} {
+	for _, want := range []string{"-50 %  better", "+50 %  worse", "! objective outage-p99=50ms was met, and is missed now: 60 ms", "! acknowledged orders lost: 1", "power-cut is only in A", "\nfail\n"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("no %q in\n%s", want, text.String())
 		}

@@ -106,7 +106,8 @@ var leaderScenarios = []Scenario{
 		within: func(r *Report) *Distribution { return &r.KillToFirstDecision },
 	},
 	{
-		Name: "leader-stop", Short: "SIGSTOP of the leader; SIGCONT when another leads: the old one wakes up in the belief that it leads",
+		Name: "leader-stop", Short: "SIGSTOP of the leader; SIGCONT when another leads: the old one wakes up and " +
+			"still acts as the leader",
 		patient: true,
 		strike:  func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Pause(leader) },
 		resume: func(s *scene, leader int) error {

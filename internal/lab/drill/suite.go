@@ -61,7 +61,7 @@ func (o *Options) Fits(s Scenario) error {
 	case s.leaderServes && (o.Serve == ServeAll || o.Cluster.Gateways > 0):
 		return errors.New("it is about a cluster in which only the leader serves; leave out --serve and --gateways")
 	case o.Cluster.Gateways > 0 && (s.whole || s.onlyDisk):
-		return errors.New("it ends a majority of the voters, which gateway members cannot hide; leave out --gateways")
+		return errors.New("it ends a majority of the voters, which non-voters cannot hide; leave out --gateways")
 	case !s.network:
 		return nil
 	case p != "" && p != "tcp":

@@ -91,7 +91,7 @@ func (r *Report) RESTText() string {
 func (r *Report) Connections() string {
 	where := "the leader"
 	if r.Gateways > 0 {
-		where = "gateway members"
+		where = "non-voters"
 	} else if r.Serve == ServeAll {
 		where = "every replica"
 	}
@@ -186,7 +186,7 @@ func (t *textReport) objectives(all []Objective) {
 		}
 	}
 	if kept > 0 {
-		t.line("ok    %d of %d objectives kept", kept, len(all))
+		t.line("ok    %d of %d objectives met", kept, len(all))
 	}
 	for _, o := range all {
 		if !o.Kept {
@@ -235,7 +235,7 @@ func (r *Report) violations() (all []string) {
 		all = append(all, "objective "+o.String())
 	}
 	if len(all) == 0 && r.Verdict != "pass" {
-		all = append(all, "the drill did not come to its end")
+		all = append(all, "the drill did not finish")
 	}
 	return all
 }

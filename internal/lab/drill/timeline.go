@@ -58,7 +58,7 @@ var steps = []struct {
 	{"next leader begins to take over", func(t *Turn) int64 { return t.Detected }},
 	{"next leader may write the logs", func(t *Turn) int64 { return t.Granted }},
 	{"next leader caught up", func(t *Turn) int64 { return t.CaughtUp }},
-	{"first new decision", func(t *Turn) int64 { return t.Decision }},
+	{"first new commit", func(t *Turn) int64 { return t.Decision }},
 	{"first answer to a client", func(t *Turn) int64 { return t.FirstAnswer }},
 	{"first fill on the feed", func(t *Turn) int64 { return t.FirstFill }},
 	{"all clients have answers", func(t *Turn) int64 { return t.AllAnswered }},

@@ -68,11 +68,11 @@ func (s *scene) upgrade(ctx context.Context, leader int) (int64, error) {
 	var steps []func() error
 	for _, id := range order {
 		steps = append(steps,
-			o.allShow("the rules of the older program", func(s *replicaapi.Status) bool { return s.Behaviour == older.Behaviour }),
+			o.allShow("the older program's cluster version", func(s *replicaapi.Status) bool { return s.Behaviour == older.Behaviour }),
 			o.planned(o.affects(id), o.stop(id), o.install(id, ""), o.start(id)),
 			o.disturbed(o.killLeader), o.planned(o.makeLeader(id)))
 	}
-	steps = append(steps, o.allShow("the newest rules", func(s *replicaapi.Status) bool { return s.Behaviour == newest }))
+	steps = append(steps, o.allShow("the newest cluster version", func(s *replicaapi.Status) bool { return s.Behaviour == newest }))
 	if id := order[0]; older.Behaviour < newest {
 		steps = append(steps, o.planned(o.affects(id), o.stop(id), o.install(id, s.o.Older), o.start(id),
 			o.refusesOlder(id), o.install(id, ""), o.start(id)))
@@ -117,7 +117,8 @@ func (o operator) install(id int, program string) func() error {
 func (o operator) refusesOlder(id int) func() error {
 	return func() error {
 		if status, err := o.own.ExitStatus(o.ctx, id); status != 2 || o.own.Said("run the newer program") == 0 {
-			return fmt.Errorf("the older program has to refuse the new rules with status 2, but replica %d has status %d (%v): %s",
+			return fmt.Errorf("the older program has to refuse the new cluster version with status 2, but replica "+
+				"%d has status %d (%v): %s",
 				id, status, err, o.own.LastWords(id))
 		}
 		return nil

@@ -129,7 +129,7 @@ func (a *auctions) followTimers(c *book.Command) {
 		return
 	}
 	if c.Expire > c.Time {
-		a.w.violated("a call or a phase ends %v early", time.Duration(c.Expire-c.Time))
+		a.w.violated("a call phase or another phase ends %v early", time.Duration(c.Expire-c.Time))
 	}
 	if a.phase.IsCall() && !book.TradingPhase(c.Code).IsCall() {
 		a.w.came[timedCalls]++
@@ -232,7 +232,7 @@ func (a *auctions) fill(e *book.Event, reference int64) {
 	case a.phase != book.PhaseContinuous || a.halted:
 		w.violated("command %d: order %d trades in the phase %v; halted: %v", e.Index, e.OrderID, a.phase, a.halted)
 	case distance*10_000 > reference*dynamicCorridor:
-		w.violated("command %d: order %d trades at %d, outside the corridor around %d", e.Index, e.OrderID, e.LastPrice, reference)
+		w.violated("command %d: order %d trades at %d, outside the price band around %d", e.Index, e.OrderID, e.LastPrice, reference)
 	}
 	if o.open -= e.LastQty; o.open == 0 {
 		delete(a.orders, e.OrderID)

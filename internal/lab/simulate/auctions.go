@@ -134,7 +134,7 @@ func (a *auctions) finish() {
 	a.resting = true
 	point := a.point
 	await("it does not follow its calendar", func() bool { return a.point > point })
-	await("a call does not end", func() bool { return a.endsAt == 0 || a.halted })
+	await("a call phase does not end", func() bool { return a.endsAt == 0 || a.halted })
 	await("the bidders do not get all fills and trade cancels", func() bool { return len(a.owed) == 0 })
 	w.settle("the bidders have traded")
 }

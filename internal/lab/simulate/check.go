@@ -50,7 +50,8 @@ func (r *replica) checkWriter(n *consensus.Node, writers []rdmaio.NodeID) {
 		return
 	}
 	if end, ok := l.v.Node().Writes(rdmaio.NodeID(r.id)); ok && end < n.Decided().Offset {
-		r.w.violated("replica %d leads up to offset %d and writes the log of replica %d, where all before offset %d is decided", l.id, end, r.id, n.Decided().Offset)
+		r.w.violated("replica %d leads up to offset %d and writes the log of replica %d, where all before offset %d "+
+			"is committed", l.id, end, r.id, n.Decided().Offset)
 	}
 }
 
@@ -61,14 +62,14 @@ func (r *replica) checkDecided(n *consensus.Node) {
 		return
 	}
 	if d.Offset < r.decided.Offset {
-		r.w.violated("replica %d: decided up to %+v, before up to %+v", r.id, d, r.decided)
+		r.w.violated("replica %d: committed up to %+v, before up to %+v", r.id, d, r.decided)
 	}
 	r.w.came[laps] += int(d.Offset/uint64(r.w.plan.limits.LogBytes) - r.decided.Offset/uint64(r.w.plan.limits.LogBytes))
 	r.keep(n, d)
 	r.decided = d
 	r.w.decidedBelow = max(r.w.decidedBelow, d.Offset)
 	if was, known := r.w.truth.decided[d.Index]; known && was != d.Chain {
-		r.w.violated("replica %d takes another entry %d for decided than others", r.id, d.Index)
+		r.w.violated("replica %d takes another entry %d for committed than others", r.id, d.Index)
 	}
 	r.w.truth.decided[d.Index] = d.Chain
 	if err := n.CheckDecided(); err != nil {
@@ -82,7 +83,7 @@ func (r *replica) keep(n *consensus.Node, upTo consensus.Position) {
 	for at.Offset < upTo.Offset {
 		after, ok := n.Holds(at)
 		if !ok {
-			r.w.violated("replica %d: decided entry %d at offset %d is not complete in its log", r.id, at.Index+1, at.Offset)
+			r.w.violated("replica %d: committed entry %d at offset %d is not complete in its log", r.id, at.Index+1, at.Offset)
 			return
 		}
 		at = after
@@ -114,7 +115,7 @@ func (r *replica) checkKept(n *consensus.Node) {
 		r.again = (r.again + 1) % (len(r.kept) - 1)
 		if at := r.kept[r.again]; at.Offset >= from {
 			if after, ok := n.Holds(at); !ok || after != r.kept[r.again+1] {
-				r.w.violated("replica %d: entry %d at offset %d was decided and has changed in its log", r.id, at.Index+1, at.Offset)
+				r.w.violated("replica %d: entry %d at offset %d was committed and has changed in its log", r.id, at.Index+1, at.Offset)
 			}
 		}
 	}
@@ -149,7 +150,8 @@ func (r *replica) checkServes(n *consensus.Node) {
 		r.servesFrom = r.w.net.Now()
 	}
 	if serves && !r.serves && !r.w.plan.servesAll(r.id) && r.v.Applied().Offset < r.ledAbove {
-		r.w.violated("replica %d takes orders with its state at offset %d; before it led, all before offset %d was decided", r.id, r.v.Applied().Offset, r.ledAbove)
+		r.w.violated("replica %d takes orders with its state at offset %d; before it led, all before offset "+
+			"%d was committed", r.id, r.v.Applied().Offset, r.ledAbove)
 	}
 	r.serves = serves
 }
@@ -172,7 +174,8 @@ func (r *replica) checkBooks() {
 				before := &r.orders[max(k-1, 0)]
 				queued := r.w.plan.queuesOrdersOf(int(i)) && before.Price == o.Price
 				if k > 0 && !queued && !goesBefore(side, before.Price, o.Price, before.Ref, o.Ref) {
-					r.w.violated("replica %d: instrument %d side %d: order %d at %d stands behind order %d at %d", r.id, i, side, o.Ref, o.Price, before.Ref, before.Price)
+					r.w.violated("replica %d: instrument %d side %d: order %d at %d is queued "+
+						"after order %d at %d", r.id, i, side, o.Ref, o.Price, before.Ref, before.Price)
 				}
 				if int(i) <= len(r.w.plan.symbols) { // reference_check.go follows the other orders
 					open += o.Open

@@ -142,7 +142,7 @@ func (w *world) settled() bool { return w.unsettled() == "" }
 // unsettled says what is still to come.
 func (w *world) unsettled() string {
 	if at := w.decided(); at < w.wrapped {
-		return fmt.Sprintf("the log is decided up to offset %d of %d", at, w.wrapped)
+		return fmt.Sprintf("the log is committed up to offset %d of %d", at, w.wrapped)
 	}
 	if w.dayPending() {
 		return "the next day has not begun"

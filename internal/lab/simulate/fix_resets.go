@@ -74,7 +74,7 @@ func (s *fixSession) Connect(wall int64) {
 	case s.resetsOnLogon():
 		s.forget()
 	case s.fresh && s.told:
-		s.restart("as it is told to")
+		s.restart("as it is instructed")
 	case s.fresh || !s.c.missedReset():
 	case s.patience > 0:
 		for ; s.failedAttempts > 0; s.failedAttempts-- {

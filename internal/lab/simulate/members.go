@@ -200,7 +200,7 @@ func (o *roster) follow(r *replica) {
 	if known.Version == uint64(len(o.lists)) {
 		o.decided(known)
 	} else if v := known.Version; v > uint64(len(o.lists)) || v > 0 && !slices.Equal(known.Members, o.lists[v].Members) {
-		w.violated("replica %d has the members %+v, which were not decided", r.id, known)
+		w.violated("replica %d has the members %+v, which were not committed", r.id, known)
 	}
 	o.checkVoters(r)
 	if _, listed := known.Member(r.id); !listed && r.stored == nil && r.v.Node().Role() == consensus.Learner {

@@ -40,7 +40,7 @@ func (w *world) blockGateway() bool {
 	}
 	switch {
 	case !w.wait(closes, func() bool { return reaches() || r.v == nil || !r.v.Serving() }):
-		w.violated("replica %d gets no command decided, and still serves after %v", r.id, time.Duration(closes))
+		w.violated("replica %d gets no command committed, and still serves after %v", r.id, time.Duration(closes))
 	case w.plan.cancels != 0 && !w.wait(cancels, func() bool {
 		l := w.leader()
 		return reaches() || l != nil && l.v.Market().Session(uint16(c.number)).OpenOrders == 0

@@ -292,7 +292,7 @@ func (s *ouchSession) checkReplaced(order *ouchOrder, r *ouch.Report) {
 // replacement down to what was filled is answered by a Canceled.
 func (s *ouchSession) answer(order *ouchOrder, m *fix.Received) {
 	if order.change == 0 {
-		s.c.w.violated("%s: order %s is changed on request, and no request is under way", s.c.name, trader.Text(order.id))
+		s.c.w.violated("%s: order %s is changed on request, and no request is in flight", s.c.name, trader.Text(order.id))
 		return
 	}
 	o := &s.c.operations[order.change]

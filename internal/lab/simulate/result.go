@@ -52,7 +52,7 @@ type Result struct {
 
 // String is the last line of a run.
 func (r *Result) String() string {
-	return fmt.Sprintf("seed %d: %d replicas, %d steps, %v, %d commands, %d answers, %d leaders, faults: %s; came about: %s; hash %016x", r.Seed, r.Replicas, r.Steps,
+	return fmt.Sprintf("seed %d: %d replicas, %d steps, %v, %d commands, %d answers, %d leaders, faults: %s; effects: %s; hash %016x", r.Seed, r.Replicas, r.Steps,
 		r.Virtual.Round(time.Microsecond), r.Commands, r.Answered, r.Leaders, Counts(r.FaultsByKind()), Counts(r.CameAbout()), r.Hash)
 }
 

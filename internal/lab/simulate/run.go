@@ -189,7 +189,7 @@ func (w *world) suffer() {
 	if w.plan.days != nil {
 		nights = w.plan.days.nights
 		if w.trade(0, 0); !w.awaitSchedule(w.settlePatience()) {
-			w.violated("the schedule does not come into force")
+			w.violated("the schedule does not take effect")
 		}
 	}
 	w.run(w.net.Now() + w.plan.heartbeat*int64(20+w.rng.IntN(60)))

@@ -28,16 +28,16 @@ import (
 type Config struct {
 	Cluster        string   `toml:"cluster" comment:"the same name at all members"`
 	ID             int      `toml:"id" comment:"this replica, one of the members below"`
-	Dir            string   `toml:"dir" comment:"kept as long as the cluster; with provider shm, replicas of one host share it"`
-	Join           string   `toml:"join,omitempty" comment:"for a host that joins a running cluster, in place of members: one member's address state"`
-	Provider       string   `toml:"provider" comment:"how replicas reach each other's memory: shm (one host), tcp or verbs; empty: shm, or tcp where shm cannot run"`
+	Dir            string   `toml:"dir" comment:"kept as long as the cluster; with the transport shm, replicas of one host share it"`
+	Join           string   `toml:"join,omitempty" comment:"for a host that joins a running cluster, in place of members: one member's state address"`
+	Provider       string   `toml:"provider" comment:"transport between the replicas: shm (one host), tcp or verbs; empty: shm, or tcp where shm cannot run"`
 	Journal        string   `toml:"journal" comment:"directory of this replica's journal; empty: everything is only in memory"`
-	Durability     string   `toml:"durability" comment:"with a journal: memory, one-disk or disk must have a write before its answer"`
-	Heartbeat      string   `toml:"heartbeat" comment:"how often a replica reads each other's counter; longer on slow machines; empty: 7ms"`
+	Durability     string   `toml:"durability" comment:"with a journal, where a write is stored before its answer: memory, one-disk or disk"`
+	Heartbeat      string   `toml:"heartbeat" comment:"interval at which replicas read each other's heartbeat; raise it on slow machines; empty: 7ms"`
 	MaxClients     int      `toml:"max_clients" comment:"connections of clients at one replica; 0: 9000, with kv 256; fewer if ulimit -n is too low"`
 	Secret         string   `toml:"secret" comment:"replicas and status need it at the port state, which gives all data; empty: the password of Redis, if there is one"`
-	PreviousSecret string   `toml:"previous_secret" comment:"also valid, while one replica after another gets a new secret or password"`
-	ServerTimeout  string   `toml:"server_timeout,omitempty" comment:"a leader hands over when its Redis or Memcached does not answer for so long; empty: 30s"`
+	PreviousSecret string   `toml:"previous_secret" comment:"also accepted, during a rolling restart that changes the secret or password"`
+	ServerTimeout  string   `toml:"server_timeout,omitempty" comment:"a leader hands over when its Redis or Memcached does not answer for this long; empty: 30s"`
 	Members        []Member `toml:"members"`
 	Redis          Redis    `toml:"redis"`
 	Memcached      Cache    `toml:"memcached"`
@@ -60,7 +60,7 @@ type Cache struct {
 // Member is one replica's addresses.
 type Member struct {
 	ID          int    `toml:"id" json:"id"`
-	Voter       *bool  `toml:"voter,omitempty" json:"voter,omitempty" comment:"false: the member has the data and forwards clients, but never leads"`
+	Voter       *bool  `toml:"voter,omitempty" json:"voter,omitempty" comment:"false: a non-voter, which has the data and forwards clients, but never leads"`
 	Clients     string `toml:"clients" json:"clients" comment:"clients connect here"`
 	State       string `toml:"state" json:"state" comment:"other replicas ask here for its state, by HTTP"`
 	Replication string `toml:"replication" json:"replication" comment:"where its memory is reached (tcp, verbs)"`

@@ -67,7 +67,7 @@ func passwordsIn(settings string, depth int) (all []string) {
 
 func (c *Config) checkSecrets() error {
 	if c.PreviousSecret != "" && len(c.secrets()) == 0 {
-		return errors.New("previous_secret: there is no present one; set secret, or remove previous_secret")
+		return errors.New("previous_secret: there is no current secret; set secret, or remove previous_secret")
 	}
 	return nil
 }

@@ -35,7 +35,8 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	zerolog.TimeFieldFormat = time.RFC3339Nano
 	log := zerolog.New(os.Stderr).With().Timestamp().Int("replica", cfg.ID).Logger()
 	if err := ending.CloseFirst(); err != nil {
-		log.Warn().Err(err).Msg("if this replica is killed, its clients learn of that later")
+		log.Warn().Err(err).Msg("the watchdog process did not start: if this replica is killed, its clients " +
+			"notice it later")
 	}
 	defer ending.Release()
 	on, err := cfg.Replica()
@@ -50,7 +51,7 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 	on.MembersChanged = func(list replica.Membership) {
 		cfg.Follow(membership.Of(list.Members))
 		log.Info().Uint64("version", list.Version).Int("members", len(list.Members)).Stringer("voters", list.Seats()).
-			Strs("file_differences", cfg.Differences()).Msg("a list of members is in force")
+			Strs("file_differences", cfg.Differences()).Msg("a list of members is in effect")
 	}
 	if warning := cfg.OpenState(); warning != "" {
 		log.Warn().Msg(warning)
@@ -64,7 +65,7 @@ func (a *Application) Serve(name string, cfg *cluster.Config, found, leashed boo
 		log.Warn().Str("folder", a.Folder).Uint64("first_entry", a.First).Uint64("last_entry", a.Last).Str("why", a.Why).Msg("entries were set aside")
 	}
 	on.InForce = func(durability string) {
-		log.Info().Str("in_force", durability).Msg("the durability in force has changed")
+		log.Info().Str("in_force", durability).Msg("the durability in effect has changed")
 	}
 	on.Notice = func(e consensus.Event) {
 		log.Info().Str("event", fmt.Sprint(e.Kind)).Str("role", fmt.Sprint(e.Role)).Int("peer", int(e.Peer)).Msg(e.Reason)

@@ -153,7 +153,7 @@ func (f *feed) position() (decided uint64, alone bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.alone && (!f.known || f.stale || f.from > f.decided) {
-		return 0, false, errors.New("redis-server may have something that is not decided yet")
+		return 0, false, errors.New("redis-server may have something that is not committed yet")
 	}
 	return f.decided, f.alone, nil
 }

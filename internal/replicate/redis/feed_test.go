@@ -35,7 +35,7 @@ func TestAfterALead(t *testing.T) {
 		{name: "decided later, early", has: 130, own: 30, next: 50, early: true, waiting: 50},
 		{name: "decided in part", has: 130, own: 20, next: 50, stale: true},
 		{name: "decided in part, early", has: 130, own: 20, next: 50, early: true, stale: true, waiting: 40},
-		{name: "never decided", has: 101, next: 0, stale: true},
+		{name: "never committed", has: 101, next: 0, stale: true},
 		{name: "not known yet", has: 130, own: 20, next: -1, early: true},
 	} {
 		f := ready(begin)

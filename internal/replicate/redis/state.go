@@ -113,7 +113,7 @@ func (s *state) executed() error {
 			return s.from.checkApplied()
 		}
 	}
-	return fmt.Errorf("redis-server has not executed the decided stream within %v", copyPatience)
+	return fmt.Errorf("redis-server has not executed the committed stream within %v", copyPatience)
 }
 
 func (s *state) close() {
@@ -174,7 +174,7 @@ func (s *state) confirm() error {
 			return nil
 		}
 		if s.lead.Err() != nil || time.Now().After(until) {
-			return errors.New("the state has something that may never be decided")
+			return errors.New("the state has something that may never be committed")
 		}
 	}
 	return nil
@@ -319,7 +319,7 @@ func (s staged) Apply(payload []byte) error {
 	}
 	s.a.Apply(payload)
 	if s.a.feed.becameStale() {
-		return fmt.Errorf("%w: it has something that was never decided", replica.ErrStaged)
+		return fmt.Errorf("%w: it has something that was never committed", replica.ErrStaged)
 	}
 	return nil
 }

@@ -166,7 +166,7 @@ func until(ctx context.Context, missing func() error) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("redis with sentinels is not whole: %w", why)
+			return fmt.Errorf("redis with sentinels is not ready: %w", why)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}

@@ -121,7 +121,7 @@ func (a *access) host(c *fasthttp.RequestCtx) error {
 			}
 		}
 	}
-	return fmt.Errorf("%q is no name of this host in [[members]]; use its address", name)
+	return fmt.Errorf("%q is not a name of this host in [[members]]; use its address", name)
 }
 
 // member reports whether an address is one that a member's host has now.

@@ -64,7 +64,7 @@ func (h *Server) answerHealth(c *fasthttp.RequestCtx, roles bool) bool {
 // stuck says that the loop stands still; empty: it turns, or the replica waits for others.
 func (r *Replica) stuck(now int64) string {
 	if last := r.Published(); last != 0 && now-last > int64(stuckAfter) && r.loop.Running() {
-		return fmt.Sprintf("the replica's loop has stood still for %v", time.Duration(now-last).Round(time.Second))
+		return fmt.Sprintf("the replica's loop has been stalled for %v", time.Duration(now-last).Round(time.Second))
 	}
 	return ""
 }

@@ -37,7 +37,7 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 		c.Error("this replica has not caught up yet", fasthttp.StatusServiceUnavailable)
 		return
 	case !take(h.queries.logs):
-		c.Error(fmt.Sprintf("this replica serves %d readers of its log, the most", logsAtOnce), fasthttp.StatusServiceUnavailable)
+		c.Error(fmt.Sprintf("this replica serves %d readers of its log, the maximum", logsAtOnce), fasthttp.StatusServiceUnavailable)
 		return
 	}
 	version := r.MembersVersion()

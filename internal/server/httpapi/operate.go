@@ -87,7 +87,7 @@ func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, 
 	case o.Takes(admin.FileKey):
 		request = url.Values{admin.FileKey: {string(body)}}
 	case typed && len(text) > 0 && (json.Valid(text) || !bytes.Contains(text, []byte("="))):
-		err = errors.New("it is no JSON object")
+		err = errors.New("it is not a JSON object")
 	default:
 		request, err = url.ParseQuery(string(body))
 	}

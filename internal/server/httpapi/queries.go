@@ -53,7 +53,7 @@ const (
 )
 
 // errBusy: orders came all the time.
-var errBusy = errors.New("this replica has no time for it while orders come")
+var errBusy = errors.New("this replica is busy with orders")
 
 func newQueries(r *Replica) *queries {
 	q := &queries{r: r, states: make(chan struct{}, statesAtOnce), pieces: make(chan struct{}, piecesAtOnce)}

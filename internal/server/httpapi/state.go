@@ -24,7 +24,7 @@ func (h *Server) state(c *fasthttp.RequestCtx) {
 	}
 	places := h.queries.places(string(c.Path()))
 	if !take(places) {
-		c.Error(fmt.Sprintf("%d replicas are being given as much already, the most at a time; try again", cap(places)),
+		c.Error(fmt.Sprintf("%d transfers to other replicas are in progress, the maximum; try again", cap(places)),
 			fasthttp.StatusServiceUnavailable)
 		return
 	}

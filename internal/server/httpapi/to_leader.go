@@ -55,7 +55,7 @@ func (h *Server) passOn(c *fasthttp.RequestCtx, to config.Member, o *admin.Opera
 	a, err := h.members.Send(q, actionTimeout)
 	if err != nil {
 		c.Error(fmt.Sprintf("the leader, replica %d, did not answer: %v. The action may have been carried out; "+
-			"look at the record of actions before you repeat it", to.ID, err), fasthttp.StatusBadGateway)
+			"check the audit log before you repeat it", to.ID, err), fasthttp.StatusBadGateway)
 		return
 	}
 	c.SetStatusCode(a.StatusCode())

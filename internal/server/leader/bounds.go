@@ -18,7 +18,7 @@ func (l *Leader) watchBounds(version int) {
 		return
 	}
 	l.r.Log.Info().Int("orders", b.Orders).Int("client_ids", b.ClientIDs).
-		Msg("the lowest limits among the replicas come into force")
+		Msg("the lowest limits among the replicas take effect")
 	l.queue = append(l.queue, b.Command())
 }
 

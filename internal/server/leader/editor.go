@@ -91,7 +91,7 @@ func (e *Editor) Decide(records []book.Record) (events []book.Event, err error) 
 			return nil, err
 		}
 		if time.Now().After(until) {
-			return nil, fmt.Errorf("no decision within %v; see exchange status and exchange admin actions", decisionTimeout)
+			return nil, fmt.Errorf("not committed within %v; see exchange status and exchange admin actions", decisionTimeout)
 		}
 	}
 	return events, nil

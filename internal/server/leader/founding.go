@@ -58,6 +58,7 @@ func (l *Leader) warnOfCover(until string) {
 		return
 	}
 	l.founding.warned = true
-	l.r.Log.Warn().Msgf("funds.require_cover needs behaviour %d on all replicas (%s). Until then %s",
+	l.r.Log.Warn().Msgf("funds.require_cover needs cluster version %d (`behaviour`) on all replicas "+
+		"(%s). Until then %s",
 		book.IsolationBehaviour, l.r.Peers().Outdated(), until)
 }

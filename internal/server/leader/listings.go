@@ -31,7 +31,7 @@ func (l *Leader) followListing(c *book.Command, events []book.Event) {
 	if l.editor != nil {
 		l.editor.follow(events)
 	}
-	symbol, why := c.ClientID, "the rules in force give no reason"
+	symbol, why := c.ClientID, "the cluster version in effect gives no reason"
 	if c.Kind == book.RecordPart {
 		i := slices.IndexFunc(events, func(e book.Event) bool { return e.Kind == book.RecordRefused && e.Code == listingRecord })
 		if i < 0 {

@@ -13,7 +13,7 @@ func (l *Leader) watchRules(now int64) {
 		l.watchPlan()
 	} else if known := l.r.Peers().KnownByAll(); known > l.r.Market().Behaviour() {
 		l.r.Log.Info().Int("behaviour",
-			known).Msg("all replicas know a newer behaviour; it comes into force")
+			known).Msg("all replicas support a newer cluster version; it takes effect")
 		l.queue = append(l.queue, l.raiseRules(byte(known)))
 		l.watchBounds(known)
 		l.asked, l.day.looked = l.r.Market().Index()+uint64(len(l.queue)), 0 // the schedule follows at once
@@ -35,7 +35,7 @@ func (l *Leader) requiresCover() bool {
 	if !l.r.Config.Funds.RequireCover || book.AccountsOf(m).CoverRequired() {
 		return false
 	} else if m.Behaviour() < book.IsolationBehaviour {
-		l.warnOfCover("participants without funds trade without cover")
+		l.warnOfCover("participants without funds trade without a check of buying power")
 		return false
 	}
 	l.queue, _ = m.AppendRecord(l.queue, book.CoverRule{Required: true}, 0) // the rules have it

@@ -33,7 +33,7 @@ func (l *Leader) watchPlan() {
 	}
 	if l.queue = append(l.queue, changes...); fresh {
 		l.r.Log.Info().Str("begins_at", plan.BeginsAt).Str("time_zone", plan.TimeZone).
-			Msg("the schedule in the files of a majority comes into force")
+			Msg("the schedule in the files of a majority takes effect")
 	}
 }
 

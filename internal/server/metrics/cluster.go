@@ -19,36 +19,38 @@ func (r *Replica) readyMetrics() []metric {
 		r.poisonMetric(),
 		flag("exchange_ready", "1: the replica can serve, as /readyz says.", r.Ready()),
 		gauge("exchange_members", "Replicas of the cluster.", len(r.Config.Current())),
-		gauge("exchange_member_file_differences", "Members in which this replica's file differs from the list in force.",
+		gauge("exchange_member_file_differences", "Members in which this replica's file differs from the "+
+			"list in effect.",
 			len(r.MemberDifferences())),
-		gauge("exchange_voters", "Those of the replicas that vote.", r.Config.Seats().Count()),
-		flag("exchange_non_voter", "1: this replica is a member without a vote.", !r.Config.Seats().Has(r.Config.ID)),
+		gauge("exchange_voters", "Voters of the cluster.", r.Config.Seats().Count()),
+		flag("exchange_non_voter", "1: this replica is a non-voter.", !r.Config.Seats().Has(r.Config.ID)),
 	}
 }
 
 // clusterMetrics has the replica's part in the cluster, and how far it is.
 func clusterMetrics(s *replicaapi.Status) (all []metric) {
 	for _, role := range roles {
-		all = append(all, flag("exchange_role", "1 for the replica's present role.", s.Role == role, "role", role))
+		all = append(all, flag("exchange_role", "1 for the replica's current role.", s.Role == role, "role", role))
 	}
 	for _, reason := range slices.Sorted(maps.Keys(s.LeaderChanges)) {
 		all = append(all, counter("exchange_leader_changes_total",
-			"Changes of leader that this replica saw, by what ended the leadership before.", s.LeaderChanges[reason],
+			"Changes of leader that this replica saw, by the reason why the previous leadership ended.", s.LeaderChanges[reason],
 			"reason", reason))
 	}
 	return append(all,
 		flag("exchange_serving", "1: this replica takes FIX and OUCH connections.", s.Serving),
-		flag("exchange_serves_all", "1: it has gateway.serve = 'all', and should always take them.",
+		flag("exchange_serves_all", "1: this replica has gateway.serve = 'all', and should always accept connections.",
 			s.Serve == logon.ServeAll),
-		gauge("exchange_suspect_after_seconds", "How long the leader may stand still before this replica wants another one.",
+		gauge("exchange_suspect_after_seconds", "How long the leader may stall before this replica suspects it.",
 			float64(s.SuspectAfter)/1e9),
-		counter("exchange_false_alarms_total", "Leaders that this replica suspected, and that continued soon.", s.FalseAlarms),
+		counter("exchange_false_alarms_total", "False alarms: suspected leaders that soon continued.", s.FalseAlarms),
 		gauge("exchange_leader", "Id of the replica that leads, as far as this one knows; 0: none.", s.Leader),
-		gauge("exchange_epoch", "Proposal number of the last leader. It rises with each leader until a majority restarts.", s.Epoch),
+		gauge("exchange_epoch", "Term (proposal number) of the last leader. It rises with each leader until a "+
+			"majority restarts.", s.Epoch),
 		flag("exchange_quorum", "1: a majority of the voters is reachable.", s.Majority),
-		gauge("exchange_commit_index", "Entries decided.", s.CommitIndex),
+		gauge("exchange_commit_index", "Entries committed.", s.CommitIndex),
 		gauge("exchange_applied_index", "Last entry applied.", s.AppliedIndex),
-		gauge("exchange_lag_entries", "Entries decided and not yet applied.", s.LagEntries),
+		gauge("exchange_lag_entries", "Entries committed and not yet applied.", s.LagEntries),
 		gauge("exchange_file_differences", "Entries of reference data in which this replica's file differs from the state.",
 			s.Reference.Differences),
 		counter("exchange_commands_total", "Commands applied.", s.Commands),
@@ -58,7 +60,7 @@ func clusterMetrics(s *replicaapi.Status) (all []metric) {
 func stateMetrics(equalAt uint64, differ []int, mismatches uint64) []metric {
 	return []metric{
 		gauge("exchange_state_differing_replicas",
-			"Replicas whose state was another after the same command: an alarm from 1.", len(differ)),
+			"Replicas whose state differed after the same command: an alarm from 1.", len(differ)),
 		gauge("exchange_state_equal_at", "Last command at which all replicas that answered had the same state.",
 			equalAt),
 		counter("exchange_state_mismatches_total", "Comparisons that found a difference.", mismatches),
@@ -73,7 +75,7 @@ func peerMetrics(others []peers.Peer) (all []metric) {
 			flag("exchange_peer_answers", "1: the other replica answered the last comparison of states.",
 				p.Answers, "peer", peer),
 			flag("exchange_peer_votes", "1: the other replica is a voter.", p.Votes, "peer", peer),
-			gauge("exchange_peer_settings_differing", "Settings in which the other replica differs and must not.",
+			gauge("exchange_peer_settings_differing", "Settings that must be equal, but differ at the other replica.",
 				p.SettingsDiffer, "peer", peer))
 		if p.ClockKnown {
 			all = append(all, gauge("exchange_peer_clock_offset_seconds",
@@ -86,6 +88,7 @@ func peerMetrics(others []peers.Peer) (all []metric) {
 // poisonMetric names the command that the replica waits before.
 func (r *Replica) poisonMetric() metric {
 	p, _ := r.Poisoned()
-	return gauge("exchange_poisoned_entry", "The entry that this replica has died at twice, and does not execute; 0: none.",
+	return gauge("exchange_poisoned_entry", "The entry on which this replica has crashed twice, and does not "+
+		"execute; 0: none.",
 		p.Entry, "command", p.Text)
 }

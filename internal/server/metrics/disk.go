@@ -17,7 +17,7 @@ func diskMetrics(s *replicaapi.Status) []metric {
 			s.ReleasedIndex),
 		flag("exchange_output_held", "1: the durability policy is not met, and no order is acknowledged: an alarm.",
 			s.Held != ""),
-		flag("exchange_durability_lowered", "1: a stronger durability was in force within the last 24 hours.",
+		flag("exchange_durability_lowered", "1: a stronger durability was in effect within the last 24 hours.",
 			s.LoweredFrom != ""),
 	}
 	if s.Durability != "none" {
@@ -55,17 +55,19 @@ func recordsMetrics(s *records.Status) []metric {
 	}
 	all := []metric{
 		gauge("exchange_records_folders", "Days of orders and trades on this replica's disk.", s.Days),
-		gauge("exchange_records_bytes", "Disk space of the records.", s.Bytes),
-		gauge("exchange_records_room_bytes", "Disk space beyond which the oldest records are removed.", s.RoomBytes),
-		flag("exchange_records_expiring", "1: a day of records is removed for its age within three days.", s.Expiring),
-		flag("exchange_records_nearly_full", "1: the oldest records are soon removed for lack of space.", s.NearlyFull),
-		gauge("exchange_records_gaps", "Places at which this replica's records lack entries.", s.Gaps),
-		flag("exchange_records_failing", "1: entries cannot be added to the records, or old days not be removed.", s.Failing),
+		gauge("exchange_records_bytes", "Disk space used by the daily records.", s.Bytes),
+		gauge("exchange_records_room_bytes", "Disk space beyond which the oldest daily records are removed.", s.RoomBytes),
+		flag("exchange_records_expiring", "1: the oldest day of the daily records expires within three days.", s.Expiring),
+		flag("exchange_records_nearly_full", "1: the oldest daily records will soon be removed "+
+			"for lack of space.", s.NearlyFull),
+		gauge("exchange_records_gaps", "Gaps in this replica's daily records.", s.Gaps),
+		flag("exchange_records_failing", "1: entries cannot be added to the daily records, or old days "+
+			"cannot be removed.", s.Failing),
 		counter("exchange_records_removed_total", "Days of records, or parts of large days, that were removed.", s.Removed),
 	}
 	if !s.NextRemoval.IsZero() {
 		all = append(all, gauge("exchange_records_next_removal_timestamp_seconds",
-			"When the oldest day of records is removed for its age, since the Unix epoch.", s.NextRemoval.Unix()))
+			"When the oldest day of the daily records expires, since the Unix epoch.", s.NextRemoval.Unix()))
 	}
 	return all
 }

@@ -13,16 +13,17 @@ func feedMetrics(s *replicaapi.Status, f replicaapi.FeedStatus) []metric {
 		flag("exchange_feed_fault", "1: books cannot be built from the feed: an alarm.", f.SnapshotFault != ""),
 		gauge("exchange_feed_connections", "Clients of the feed over SoupBinTCP.", f.Connections),
 		counter("exchange_feed_line_packets_total", "MoldUDP64 packets of this replica's line.", f.LinePackets),
-		counter("exchange_feed_line_errors_total", "Packets that the socket did not take.", f.LineErrors),
-		counter("exchange_feed_line_skipped_total", "Messages that were no longer kept when the line came to them.",
+		counter("exchange_feed_line_errors_total", "Packets that could not be sent.", f.LineErrors),
+		counter("exchange_feed_line_skipped_total", "Messages that the line skipped because they were no longer kept.",
 			f.LineSkipped),
-		counter("exchange_feed_line_unheard_total", "Messages for which nobody had the line's port open.",
+		counter("exchange_feed_line_unheard_total", "Messages that were not sent because no receiver was listening.",
 			f.LineUnheard),
 		counter("exchange_feed_requests_total", "Requests for lost messages.", f.RequestsReceived),
-		counter("exchange_feed_requests_answered_total", "Those of them that were answered.", f.RequestsAnswered),
-		gauge("exchange_feed_snapshot_next", "Number from which a snapshot goes on at least; 0: none is given.",
+		counter("exchange_feed_requests_answered_total", "Requests for lost messages that were answered.", f.RequestsAnswered),
+		gauge("exchange_feed_snapshot_next", "Lowest feed number at which a snapshot continues; 0: no "+
+			"snapshot is available.",
 			f.SnapshotNext),
-		counter("exchange_feed_snapshots_total", "Snapshots sent whole.", f.SnapshotsSent),
+		counter("exchange_feed_snapshots_total", "Snapshots sent completely.", f.SnapshotsSent),
 		counter("exchange_feed_snapshots_refused_total", "Snapshots refused.", f.SnapshotsRefused),
 	}
 }

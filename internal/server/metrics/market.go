@@ -15,7 +15,7 @@ func marketMetrics(s *replicaapi.Status) []metric {
 		counter("exchange_traded_lots_total", "Lots traded.", s.Volume),
 		gauge("exchange_open_orders", "Orders that are open.", s.Resting),
 		gauge("exchange_sessions", "FIX sessions and OUCH accounts known.", s.Sessions),
-		gauge("exchange_sessions_connected", "Those of them with a connection.", s.Connected),
+		gauge("exchange_sessions_connected", "FIX sessions and OUCH accounts that are connected.", s.Connected),
 	)
 }
 
@@ -24,7 +24,8 @@ func fundsMetrics(s *replicaapi.Status) []metric {
 	all := []metric{gauge("exchange_unbacked_currencies",
 		"Currencies whose balances exceed their deposits less withdrawals.", len(s.Unbacked))}
 	for _, u := range s.Unbacked {
-		all = append(all, gauge("exchange_currency_unbacked", "1 for each of those currencies.", 1, "currency",
+		all = append(all, gauge("exchange_currency_unbacked", "1 for each currency whose balances exceed its "+
+			"deposits less withdrawals.", 1, "currency",
 			u.Currency))
 	}
 	return all
@@ -108,7 +109,8 @@ func (r *Replica) limitMetrics(s *replicaapi.Status) (all []metric) {
 
 func phaseMetrics(p replicaapi.PhasesStatus) []metric {
 	all := []metric{gauge("exchange_calls_needing_operator",
-		"Instruments whose auction price is beyond the wide corridor: only an operator ends their calls.", p.NeedOperator)}
+		"Instruments whose auction price is outside the wide price band: only an operator can end "+
+			"their call phase.", p.NeedOperator)}
 	for _, name := range replicaapi.PhaseNames {
 		all = append(all, gauge("exchange_instruments", "Listed instruments, by phase.", p.Instruments[name], "phase", name))
 	}

@@ -63,5 +63,5 @@ func (t *OrderTimes) metric() metric {
 	for class := range counts {
 		counts[class] = t.counts[class].Load()
 	}
-	return histogram("exchange_order_seconds", "From taking orders out of the leader's inbox until their answers were handed out, by entry of the log.", orderBounds[:], counts[:], t.sum.Load())
+	return histogram("exchange_order_seconds", "Latency from the leader's inbox to the release of the answers, per log entry.", orderBounds[:], counts[:], t.sum.Load())
 }

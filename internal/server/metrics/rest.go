@@ -17,7 +17,7 @@ func (each RESTCounts) metrics() (all []metric) {
 		all = append(all,
 			counter("exchange_rest_requests_total", "Signed REST requests, by method and status. POST enters an order.",
 				answers, labels...),
-			counter("exchange_rest_request_seconds_total", "Time from reading those requests until their answers.",
+			counter("exchange_rest_request_seconds_total", "Latency of signed REST requests.",
 				took.Seconds(), labels...))
 	})
 	return all

@@ -51,7 +51,7 @@ func (f timedFile) Sync() error {
 // TimeSyncs returns a disk that measures the syncs of another one, in classes from 50 µs to 3 s.
 func TimeSyncs(disk journal.Disk) (journal.Disk, prometheus.Histogram) {
 	syncs := prometheus.NewHistogram(prometheus.HistogramOpts{
-		Name: "exchange_journal_sync_seconds", Help: "How long the disk took to make journal entries lasting.",
+		Name: "exchange_journal_sync_seconds", Help: "Latency of the journal's syncs to disk.",
 		Buckets: prometheus.ExponentialBuckets(50e-6, 3, 11),
 	})
 	return timedDisk{disk, syncs}, syncs

@@ -26,7 +26,7 @@ func (s *Monitor) compareSettings(id int, theirs map[string]string) {
 	s.mu.Unlock()
 	if fresh {
 		s.log.Warn().Int("other", id).Strs("settings", differ).
-			Msg("another replica has other settings; give all the same file, with another id")
+			Msg("another replica has other settings; give all the same file, except for id")
 	}
 }
 

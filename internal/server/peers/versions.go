@@ -49,7 +49,7 @@ func (s *Monitor) Outdated() string {
 		}
 	}
 	if len(all) == 0 {
-		return "all replicas have just said which behaviour they know"
+		return "all replicas have just reported their cluster version"
 	}
 	return strings.Join(all, ", ") + ": does not answer, or runs an older program"
 }

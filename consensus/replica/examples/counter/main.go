@@ -35,7 +35,7 @@ func (c *counter) Restore(r io.Reader) error  { return binary.Read(r, binary.Lit
 func main() {
 	id := flag.Int("id", 1, "this replica, 1 to 3")
 	dir := flag.String("dir", filepath.Join(os.TempDir(), "counter"), "directory of the cluster")
-	port := flag.Int("port", 28000, "clients connect to port+1 to port+3; the six ports behind those are the replicas' own")
+	port := flag.Int("port", 28000, "clients connect to port+1 to port+3; the six ports after those are the replicas' own")
 	journal := flag.String("journal", "", "directory for the journals; without one, everything is only in memory")
 	durability := flag.String("durability", "", "with a journal: memory, one-disk or disk (replica.Config)")
 	flag.Parse()

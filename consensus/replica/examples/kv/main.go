@@ -51,7 +51,7 @@ func (s *store) Restore(r io.Reader) error {
 func main() {
 	id := flag.Int("id", 1, "this replica, 1 to 3")
 	dir := flag.String("dir", filepath.Join(os.TempDir(), "kv"), "directory of the cluster")
-	port := flag.Int("port", 28100, "clients connect to port+1 to port+3; the six ports behind those are the replicas' own")
+	port := flag.Int("port", 28100, "clients connect to port+1 to port+3; the six ports after those are the replicas' own")
 	journal := flag.String("journal", "", "directory for the journals; without one, everything is only in memory")
 	durability := flag.String("durability", "", "with a journal: memory, one-disk or disk (replica.Config)")
 	flag.Parse()

@@ -71,11 +71,11 @@ func run() (err error) {
 	port := flag.Int("base-port", 9600, "of the cluster")
 	traders := flag.Int("traders", 4, "our own clients besides")
 	haproxy := flag.String("haproxy", "", "the manual's haproxy.cfg: the clients go through HAProxy")
-	gateways := flag.Int("gateways", 0, "members without a vote: the clients use only those, and must log on only once; "+
+	gateways := flag.Int("gateways", 0, "non-voters: the clients use only those, and must log on only once; "+
 		"before each kill the leader hands over, and the next one is stopped")
 	flag.Parse()
 	if *gateways > 0 && *haproxy != "" {
-		return errors.New("the manual's HAProxy knows no gateway members: leave out --gateways or --haproxy")
+		return errors.New("the manual's HAProxy knows no non-voters: leave out --gateways or --haproxy")
 	}
 	var dir string
 	if dir, err = os.MkdirTemp("", "fix-peers"); err != nil {

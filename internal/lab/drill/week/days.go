@@ -25,7 +25,7 @@ var plan = []struct {
 	{"the day changes by the schedule", nil, (*week).midnight},
 	{"the leader is killed as the day changes", (*week).fillBook, (*week).midnightWithKill},
 	{"clients leave, and a replica is stopped", (*week).beginWeekend, (*week).midnight},
-	{"a replica is away; the weekly reset", (*week).fillWeekendOrders, (*week).midnight},
+	{"a replica is down; the weekly reset", (*week).fillWeekendOrders, (*week).midnight},
 	{"all replicas are stopped over midnight", (*week).replicaReturns, (*week).nightWithoutReplicas},
 	{"the clients are back", nil, (*week).midnight},
 	{"an operator begins the next day", nil, (*week).operatorsNewDay},
@@ -72,7 +72,7 @@ func (w *week) setClocks(to time.Time) error {
 
 // play plays the plan.
 func (w *week) play(ctx context.Context, report *Report) error {
-	leader, err := w.awaitLeader(ctx, "the newest rules", func(s *replicaapi.Status, v cluster.Survey) bool {
+	leader, err := w.awaitLeader(ctx, "the newest cluster version", func(s *replicaapi.Status, v cluster.Survey) bool {
 		return s.Behaviour == int(book.KnownBehaviour()) && v.Voters() == w.o.Cluster.Replicas
 	})
 	if err != nil {

@@ -57,7 +57,7 @@ type part struct {
 
 // fixParts are played on each engine.
 var fixParts = []part{
-	{"STEADY", never, staysOn, "its numbers go on; it trades through each midnight"},
+	{"STEADY", never, staysOn, "its sequence numbers continue; it trades through each midnight"},
 	{"DAILY", daily, staysOn, "its numbers are reset each day"},
 	{"WEEKLY", weekly, staysOn, "its numbers are reset on Sunday"},
 	{"STALE", daily, insists, "returns with yesterday's numbers and stored orders"},
@@ -69,14 +69,14 @@ var fixParts = []part{
 var replayPart = part{"REPLAY", daily, replays, "resends yesterday's orders after the reset"}
 
 var ouchParts = []part{
-	{"OUCH", never, staysOn, "its stream goes on; it trades through each midnight"},
-	{"ODAILY", daily, staysOn, "its stream begins anew each day"},
+	{"OUCH", never, staysOn, "its stream continues; it trades through each midnight"},
+	{"ODAILY", daily, staysOn, "its stream restarts each day"},
 	{"OAWAY", never, leaves, "away for the weekend, while its orders fill"},
 }
 
 // copyParts are the drop copies, one for each firm.
 var copyParts = []part{
-	{"COPY", never, staysOn, "drop copy; its numbers go on"},
+	{"COPY", never, staysOn, "drop copy; its sequence numbers continue"},
 	{"COPY-DAILY", daily, staysOn, "drop copy; its numbers are reset each day"},
 	{"COPY-AWAY", weekly, leaves, "drop copy; away while its numbers are reset"},
 }
