@@ -51,9 +51,9 @@ func drillCommand() *cobra.Command {
 			for _, s := range drill.Scenarios {
 				needs := ""
 				if s.NeedsNetwork() {
-					needs = " (takes root)"
+					needs = " (needs root)"
 				} else if s.NeedsOlder() {
-					needs = " (takes --from)"
+					needs = " (needs --from)"
 				} else if s.SuitsRunning() {
 					needs = " (also with --cluster)"
 				}
@@ -73,9 +73,9 @@ func drillCommand() *cobra.Command {
 }
 
 // whatIsChecked ends the help of each drill.
-const whatIsChecked = `Then it checks every order, every sequence number of FIX and OUCH, the feed of every replica, and the replicas' states.
-Exit status 3 if anything was lost, duplicated or numbered wrongly, or if replicas differ; 1 if a request got no answer,
-a replica that did not fail closed a connection, or an objective of --slo was not kept.`
+const whatIsChecked = `Then it checks every order, every sequence number of FIX and OUCH, the feed of every replica,
+and the replicas' states. Exit status 3 if anything was lost, duplicated or numbered wrongly, or if replicas differ; 1
+if a request got no answer, a replica that did not fail closed a connection, or an objective of --slo was missed.`
 
 func scenarioCommand(s drill.Scenario) *cobra.Command {
 	var d drillFlags
@@ -106,7 +106,7 @@ func runCommand() *cobra.Command {
 	var d drillFlags
 	c := &cobra.Command{
 		Use: "run SCENARIO…", Short: "Several scenarios, one after the other, with one report", Args: cobra.MinimumNArgs(1),
-		Long: `Does each scenario of ` + "`exchange drill list`" + ` that is named, with a test cluster of its own and busy FIX and OUCH clients.
+		Long: `Runs each scenario of ` + "`exchange drill list`" + ` that you name, with its own test cluster and busy FIX and OUCH clients.
 ` + whatIsChecked + objectivesText(),
 		Example: `  exchange drill run leader-kill power-cut
   exchange drill run leader-kill --runs 50 --slo outage-p99=100ms,lost=0 --out results
@@ -129,10 +129,10 @@ func suiteCommand() *cobra.Command {
 	var d drillFlags
 	c := &cobra.Command{
 		Use: "suite quick|full", Short: "All scenarios, one after the other, with one report", Args: cobra.ExactArgs(1), ValidArgs: []string{"quick", "full"},
-		Long: `Does each scenario of drill list, with a cluster of its own and its own default of --durability: quick twice, which takes
-some minutes, full 20 times, which takes about half an hour. Without --runs, operator-mistakes makes each of its mistakes.
+		Long: `Runs each scenario of drill list, with its own cluster and its own default of --durability. quick runs each twice, in a
+few minutes; full runs each 20 times, in about half an hour. Without --runs, operator-mistakes makes each of its mistakes.
 ` + whatIsChecked + `
-The worst scenario counts. After Ctrl-C the report has the scenarios that were finished, and the exit status is 2 at least.` +
+The worst scenario sets the exit status. After Ctrl-C the report has the scenarios that were finished, and the exit status is 2 at least.` +
 			objectivesText(),
 		Example: "  exchange drill suite quick\n  exchange drill suite full --runs 50 --html report.html",
 	}
@@ -147,30 +147,30 @@ The worst scenario counts. After Ctrl-C the report has the scenarios that were f
 		return d.drill(c, nil, false)
 	}
 	d.flags(c, 0)
-	c.Flags().Lookup("runs").Usage = "how often each is done (default: 2 for quick, 20 for full)"
+	c.Flags().Lookup("runs").Usage = "number of runs of each scenario (default: 2 for quick, 20 for full)"
 	return c
 }
 
 // flags are those of every drill.
 func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	f := c.Flags()
-	f.IntVar(&d.o.Runs, "runs", runs, "how often it is done")
+	f.IntVar(&d.o.Runs, "runs", runs, "number of runs")
 	f.DurationVar(&d.o.For, "for", 0, "in place of --runs: repeat each scenario for this time, like 10m")
 	c.MarkFlagsMutuallyExclusive("runs", "for")
 	f.IntVar(&d.o.Clients, "clients", 4, fmt.Sprintf("FIX clients, 1 to %d", cluster.SampleTraders))
 	f.IntVar(&d.o.OUCH, "ouch", 2, fmt.Sprintf("OUCH clients, 0 to %d", cluster.OUCHTraders))
 	f.IntVar(&d.o.REST, "rest", 2, fmt.Sprintf("REST clients with funds in leader-kill, 0 to %d; each sends a tenth of --rate", drill.MostRESTClients))
-	f.BoolVar(&d.o.Receivers, "receivers", false, "four receivers more, on lines that lose packets and joining late through snapshots, whose books have to be the engine's")
-	f.IntVar(&d.o.Window, "window", 16, "requests that each client keeps under way")
+	f.BoolVar(&d.o.Receivers, "receivers", false, "add four feed receivers that lose packets or join late from snapshots; their books must equal the engine's")
+	f.IntVar(&d.o.Window, "window", 16, "requests that each client keeps in flight")
 	f.IntVar(&d.o.Rate, "rate", 2000, "requests per second of each client at most; 0: as fast as the answers come")
-	f.Uint64Var(&d.o.Seed, "seed", 0, "seed of the clients' orders and of the moments (default: a new one)")
+	f.Uint64Var(&d.o.Seed, "seed", 0, "seed for the clients' orders and the timing of faults (default: a new one)")
 	testClusterFlags(f, &d.o.Cluster)
 	f.StringVar(&d.o.Serve, "serve", "", "which replicas have clients, as gateway.serve: all or leader (default: all)")
 	f.StringVar(&d.o.Older, "from", "", "the older exchange program that the scenario upgrade begins with")
-	f.IntVar(&d.o.Cluster.Gateways, "gateways", 0, "further members without a vote; only they have clients")
+	f.IntVar(&d.o.Cluster.Gateways, "gateways", 0, "additional non-voters; the clients connect only to them")
 	f.StringVar(&d.o.SuspectAfter, "suspect-after", "", "the shortest stall after which a leader is replaced, as timing.suspect_after: like 2ms, or off")
 	f.DurationVar(&d.o.Cluster.Heartbeat, "heartbeat", 0, heartbeatText)
-	f.DurationVar(&d.o.Patience, "patience", time.Minute, "how long the cluster may take to be whole again")
+	f.DurationVar(&d.o.Patience, "patience", time.Minute, "how long the cluster may take to recover fully")
 	f.StringVar(&d.slo, "slo", "", "objectives, NAME=LIMIT[,NAME=LIMIT…], like outage-p99=50ms,lost=0; the names are above")
 	f.BoolVar(&d.asJSON, "json", false, "one JSON object")
 	f.StringVar(&d.files.Page, "html", "", "write the report to this file too, with pictures, for a browser")
@@ -181,7 +181,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	d.running.flags(c)
 }
 
-const heartbeatText = "how often a replica reads each other's counter; longer on slow machines (default 7ms)"
+const heartbeatText = "interval at which replicas read each other's heartbeat; raise it on slow machines (default 7ms)"
 
 // testClusterFlags describe the cluster that a drill starts.
 func testClusterFlags(f *pflag.FlagSet, o *cluster.Options) {

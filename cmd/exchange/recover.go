@@ -18,17 +18,19 @@ func recoverCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "recover", Short: "Show what each replica has on disk, and continue from one of them", Args: cobra.NoArgs,
-		Long: `A cluster whose replicas all stopped continues by itself where nothing can be lost. Otherwise its replicas run and wait. This shows
-what each one has, and what may be lost if the cluster continues from it. --continue-from does that. Start as many replicas as
-possible first: one that does not run cannot show what it has. EPOCH counts how often the cluster has begun: the first time, and
-each time after a majority of the replicas had stopped. It is not the EPOCH of exchange status.
+		Long: `After all replicas have stopped, the cluster continues by itself if nothing can be lost. Otherwise its
+replicas start and wait. This command shows what each replica has on disk, and what may be lost if the cluster
+continues from it. --continue-from chooses that replica. Start as many replicas as possible first: one that does not
+run cannot show what it has. EPOCH counts the cluster's starts: the first one, and each one after a majority of the
+replicas had stopped.
 
-Replicas set aside the entries that the cluster continues without, and this lists them. An order of --continue-from ends without
-effect if the cluster turns out to run, if a replica that was away returns with more entries, and after two minutes.
+Replicas set aside the entries that the cluster continues without, and this lists them. --continue-from applies once.
+It is withdrawn if the cluster turns out to be running, if another replica returns with more entries, or after two
+minutes.
 
-A replica that has died twice at one entry runs without executing it, and this shows the command and whose it is. --set-aside
-takes that command out of the entry: its owner gets a reject, the other commands stay, and the market continues halted. It is
-refused if a replica may have answered for the entry.`,
+A replica that has crashed twice on one entry stops before that entry, and recover shows the command and its sender.
+--set-aside takes that command out of the entry: its owner gets a reject, the other commands stay, and the market
+continues halted. It is refused if a replica may have answered for the entry.`,
 		Example: "  exchange recover -c replica-1.toml\n  exchange recover -c replica-1.toml --continue-from 2\n" +
 			"  exchange recover -c replica-1.toml --set-aside 81234",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -119,7 +121,7 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) er
 	case r.Accepted != nil:
 		fmt.Fprintln(out, "the cluster runs again, with new sessions of the feed and of OUCH; FIX clients have to reset their sequence numbers")
 	case ordered:
-		fmt.Fprintln(out, "the cluster runs, and the order has ended")
+		fmt.Fprintln(out, "the cluster runs, and --continue-from was withdrawn")
 	default:
 		fmt.Fprintln(out, "the cluster runs: there is nothing to recover")
 	}

@@ -24,8 +24,9 @@ func statusCommand() *cobra.Command {
 	var asJSON, full bool
 	c := &cobra.Command{
 		Use: "status", Short: "Show the leader, the progress of each replica, and whether their states are equal", Args: cobra.NoArgs,
-		Long: `Asks every replica, and compares their states at the last command that all have executed. Their feeds they compare
-themselves, message by message. Exit status 3 if states or feeds differ, 1 if there is no leader.
+		Long: `Asks every replica, and compares their states at the last command that all have executed. The replicas
+compare their feeds among themselves, message by message. Exit status 3 if states or feeds differ, 1 if there is no
+leader.
 
   PID         the replica's process id
   ROLE        leader, follower, candidate, non-voter, or catching up;
@@ -87,8 +88,10 @@ func (t *target) leaderless(s cluster.Survey) string {
 	case lost && t.config == "" && t.http == "":
 		return why + ". Stop the demo with Ctrl-C and start it again"
 	case lost:
-		return why + ". Start those that are not running. If they ran with journals before, set durability back to continue from these. " +
-			"Otherwise, if they had ended, the day's orders are lost: stop all replicas, run `exchange clean --dir` for the directory of each, and start them again"
+		return why + ". Start the replicas that are not running. If they had journals before, restore the earlier " +
+			"durability setting to continue from those journals. " +
+			"If they had no journals and have stopped, the day's orders are lost: stop all replicas, run `exchange " +
+			"clean --dir` for the directory of each, and start them again"
 	}
 	return why
 }
@@ -223,16 +226,17 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 // another one.
 func printInForce(out io.Writer, s cluster.Survey, leader *replicaapi.Status) {
 	if leader.LoweredFrom != "" {
-		fmt.Fprintf(out, "durability was lowered from %s to %s within the last 24 hours, as the voters' files ask\n",
+		fmt.Fprintf(out, "durability was lowered from %s to %s within the last 24 hours, as configured in the "+
+			"voters' files\n",
 			leader.LoweredFrom, leader.InForce)
 	}
-	why := "as the leader has it"
+	why := "as configured at the leader"
 	if leader.Durability != leader.InForce {
-		why = "until most voters have another one"
+		why = "until a majority of the voters is configured otherwise"
 	}
 	for id, st := range s.Answers() {
 		if st.Durability != leader.InForce {
-			fmt.Fprintf(out, "durability %s is in force, %s; replica %d is configured with %s\n",
+			fmt.Fprintf(out, "durability %s is in effect, %s; replica %d is configured with %s\n",
 				leader.InForce, why, id, st.Durability)
 		}
 	}
@@ -282,7 +286,7 @@ func printSettings(out io.Writer, s cluster.Survey) {
 	for id, st := range s.Answers() {
 		for _, other := range slices.Sorted(maps.Keys(st.SettingsDiffer)) {
 			if other > id {
-				fmt.Fprintln(out, p.red(fmt.Sprintf("replicas %d and %d have different settings: %s. A change of leader may change which are in force: give both the same file, with another id",
+				fmt.Fprintln(out, p.red(fmt.Sprintf("replicas %d and %d have different settings: %s. A change of leader may change which settings apply: give both the same file, except for id",
 					id, other, strings.Join(st.SettingsDiffer[other], ", "))))
 			}
 		}
@@ -297,7 +301,7 @@ func printMembers(out io.Writer, s cluster.Survey) {
 		if m.Pending != "" {
 			fmt.Fprintln(out, colours(out).yellow(m.Pending))
 		}
-		head := fmt.Sprintf("the file of replica %d differs from the members in force", id)
+		head := fmt.Sprintf("the file of replica %d differs from the members in effect", id)
 		if len(m.Differences) > 0 && slices.Equal(m.Differences, last) {
 			fmt.Fprintln(out, colours(out).yellow(head+" in the same way"))
 		} else if len(m.Differences) > 0 {
@@ -319,7 +323,7 @@ func printReference(out io.Writer, s cluster.Survey) {
 			continue
 		}
 		advice = r.Advice
-		head := fmt.Sprintf("the file of replica %d differs from the reference data in force", id)
+		head := fmt.Sprintf("the file of replica %d differs from the reference data in effect", id)
 		if slices.Equal(r.First, last) {
 			fmt.Fprintln(out, colours(out).yellow(head+" in the same way"))
 			continue
@@ -343,7 +347,8 @@ func printDay(out io.Writer, s cluster.Survey) {
 			printSchedule(out, st.Schedule, s)
 			printPhases(out, st.Phases)
 			if at := st.ContinuedAt; at != 0 && st.Wall-at < int64(24*time.Hour) {
-				fmt.Fprintln(out, folded(out, fmt.Sprintf("on %s the cluster continued from a backup, or from a replica that an operator chose: clients may have seen orders and numbers that were lost",
+				fmt.Fprintln(out, folded(out, fmt.Sprintf("on %s the cluster continued from a backup, or from a "+
+					"replica that an operator chose: clients may have seen orders and sequence numbers that were lost",
 					time.Unix(0, at).UTC().Format(time.DateTime+" MST"))))
 			}
 			return
@@ -389,11 +394,11 @@ func printSchedule(out io.Writer, inForce replicaapi.ScheduleStatus, s cluster.S
 	}
 	if inForce.Waits {
 		fmt.Fprintln(out, folded(out, "the schedule is not replicated yet, and the sessions' own reset_numbers have no effect: "+
-			"every replica must run this release"))
+			"upgrade all replicas"))
 	}
 	for id, st := range s.Answers() {
 		if st.Schedule.FileDiffers {
-			fmt.Fprintln(out, colours(out).red(folded(out, fmt.Sprintf("the [day] settings of replica %d are not in force: "+
+			fmt.Fprintln(out, colours(out).red(folded(out, fmt.Sprintf("the [day] settings of replica %d are not in effect: "+
 				"the schedule changes when a majority of the replicas run with the same settings, or by exchange admin schedule change", id))))
 		}
 	}

@@ -114,7 +114,8 @@ func (r *Replica) changeLeftJournal(change func(*epochFile) (changed bool)) erro
 		err = f.write(r.cfg.Disk(), dir)
 	}
 	if err != nil {
-		return fmt.Errorf("journal %s: the cluster goes on without it, and that cannot be noted there: %w; move it away", dir, advised(err))
+		return fmt.Errorf("journal %s: the cluster continues without it, and that cannot be recorded in it: %w; "+
+			"move it away", dir, advised(err))
 	}
 	return nil
 }

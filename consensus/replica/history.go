@@ -70,7 +70,7 @@ func (s *storage) memberHas(m Member, at consensus.Position) bool {
 }
 
 func (s *storage) beganAnew(why string) error {
-	return fmt.Errorf("%s the journal %s: the cluster began anew without this replica. "+
+	return fmt.Errorf("%s the journal %s: a new cluster was started without this replica. "+
 		"To join it, move this journal away. To go back to the orders in it, move those of the others away instead, while all are stopped, and see exchange recover", why, s.dir)
 }
 

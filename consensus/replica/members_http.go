@@ -195,7 +195,7 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 		a, err := cfg.askAnyMember(ctx, client, known, number)
 		if err != nil {
 			if why = fmt.Sprintf("this replica asks %s for the members: %v", cfg.Join, err); refusedBy(err) != "" {
-				why += ". Correct the address. If the cluster has begun anew, give this replica empty directories"
+				why += ". Correct the address. If a new cluster was started, give this replica empty directories"
 			}
 		} else if _, is := a.List.Member(cfg.ID); was && stored && !is {
 			return list, nil // the replica learns of its removal, stores that, and ends
@@ -337,7 +337,8 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 	case s.Role == consensus.Learner.String():
 		p.Text = "applies the entries that it lacks"
 	case s.NonVoter && r.storage == nil && s.InForce != DurabilityNone:
-		p.Text, p.CaughtUp = fmt.Sprintf("has no journal, so it can get no vote while durability %s is in force", s.InForce), true
+		p.Text, p.CaughtUp = fmt.Sprintf("has no journal, so it cannot become a voter while durability "+
+			"%s is in effect", s.InForce), true
 	case s.Current:
 		p.Text, p.CaughtUp = "leads", true
 	default:

@@ -182,7 +182,7 @@ func (s *storage) agree() (epoch.Start, error) {
 			if err == nil {
 				continue
 			}
-			why = fmt.Sprintf("the cluster continues behind entry %d: %v", base.Index, err)
+			why = fmt.Sprintf("the cluster continues after entry %d: %v", base.Index, err)
 			time.Sleep(fetchPause) // the attempt itself has caused an event
 		}
 		r.waits.Store(new(why))

@@ -165,7 +165,7 @@ func (s *storage) extend(life context.Context, client *http.Client, m Member, ba
 			return err
 		}
 		if len(b) == 0 {
-			return fmt.Errorf("its journal ends behind entry %d", s.at.Index)
+			return fmt.Errorf("its journal ends after entry %d", s.at.Index)
 		}
 		for len(b) > 0 && s.at.Index < base.Index {
 			after, payload, rest, err := nextEntry(b, s.at)

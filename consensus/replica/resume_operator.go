@@ -219,7 +219,7 @@ func ContinueFrom(ctx context.Context, cfg *Config, s Standing) error {
 		}
 		return body.Close()
 	}
-	return fmt.Errorf("continue from replica %d: it is no member", s.ID)
+	return fmt.Errorf("continue from replica %d: it is not a member", s.ID)
 }
 
 // order names the standing that an order is for.
@@ -234,11 +234,12 @@ func (r *Replica) takeOrder(given string) (io.WriterTo, error) {
 		case s.Lives:
 			return errors.New("the cluster runs: there is nothing to recover")
 		case !r.votes():
-			return errors.New("this replica has no vote: continue from a voter, or restore a backup of this journal on the voters")
+			return errors.New("this replica is a non-voter: continue from a voter, or restore a backup of this " +
+				"journal on the voters")
 		case !s.HasJournal():
 			return errors.New("this replica has no journal to continue from")
 		case given != order(s):
-			return errors.New("this replica has changed since it was looked at: look again")
+			return errors.New("this replica has changed since it was inspected: run exchange recover again")
 		}
 		m.Continue()
 		return nil

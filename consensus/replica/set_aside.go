@@ -31,7 +31,7 @@ func (s *storage) cut(at consensus.Position) error {
 	if at == s.at {
 		return nil
 	}
-	if err := s.setAside(at, fmt.Sprintf("the cluster continued behind entry %d without these entries", at.Index)); err != nil {
+	if err := s.setAside(at, fmt.Sprintf("the cluster continued after entry %d without these entries", at.Index)); err != nil {
 		return err
 	}
 	if k := s.r.cfg.Keeper; k != nil {
@@ -76,7 +76,7 @@ const maxAsideList = 4 << 20
 func SetAsideBy(ctx context.Context, cfg *Config, id int) (all []journal.Aside, err error) {
 	m, is := CurrentMembers(ctx, cfg).Member(id)
 	if !is {
-		return nil, fmt.Errorf("replica %d is no member", id)
+		return nil, fmt.Errorf("replica %d is not a member", id)
 	}
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()

@@ -260,7 +260,7 @@ func (c *Cluster) follow() {
 // remedy is what to do without a quorum.
 func (c *Cluster) remedy(s Survey, lost bool) string {
 	if lost {
-		return "This cluster cannot go on: press Ctrl-C, and start it again"
+		return "This cluster cannot continue: press Ctrl-C, and start it again"
 	}
 	var pids []string
 	for _, r := range s.Replicas {
@@ -274,7 +274,7 @@ func (c *Cluster) remedy(s Survey, lost bool) string {
 	if len(pids) == 0 {
 		return "The cluster continues when they run"
 	}
-	return "A process that was stopped goes on with: kill -CONT " + strings.Join(pids, " ")
+	return "To continue a stopped process, run: kill -CONT " + strings.Join(pids, " ")
 }
 
 // Describe is what cluster.json says now.
@@ -432,7 +432,7 @@ func (c *Cluster) release() {
 		return
 	}
 	if kept := c.claim.remove(c.dir, c.options.KeepLogs); len(kept) > 0 {
-		c.options.Notice(fmt.Sprintf("%s: changed by somebody since they were made; left in %s", sample(kept), c.dir))
+		c.options.Notice(fmt.Sprintf("%s: modified since they were created; left in %s", sample(kept), c.dir))
 	}
 	// With logs that are kept in a directory of the user's choice, the next cluster there has to
 	// know that it may replace them.

@@ -50,7 +50,7 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 				return nil, fmt.Errorf("replica %d does not lead; the leader is replica %d: give its address, or -c FILE", id, s.Leader)
 			}
 		}
-		return nil, errors.New("there is no leader, so nothing can be decided; see exchange status" + foreign)
+		return nil, errors.New("there is no leader, so nothing can be committed; see exchange status" + foreign)
 	}
 	for until := time.Now().Add(repeatTimeout); ; time.Sleep(repeatPause) {
 		answer, answered, err := requestOnce(address, o, request)

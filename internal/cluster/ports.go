@@ -14,7 +14,7 @@ var ports = localcluster.Ports{From: 9100, To: 30000, Highest: 65400}
 // choosePorts gives every member its addresses, where config.MemberAt puts them.
 func (c *Cluster) choosePorts() (err error) {
 	if o := &c.options; o.Gateways < 0 || o.members() > MostMembers {
-		return fmt.Errorf("--gateways %d: beside %d replicas there is room for 0 to %d", o.Gateways, o.Replicas, MostMembers-o.Replicas)
+		return fmt.Errorf("--gateways %d: with %d replicas there is room for 0 to %d", o.Gateways, o.Replicas, MostMembers-o.Replicas)
 	}
 	if c.options.Hosts != nil {
 		c.chooseHosts()

@@ -112,7 +112,8 @@ func (r *Recovery) ContinueFrom(ctx context.Context, from int) (*Recovery, error
 		return nil, errors.New("the cluster runs, and there is nothing to recover; see exchange status")
 	}
 	if m, is := r.cfg.Member(from); is && !r.cfg.Seats().Has(m.ID) {
-		return nil, fmt.Errorf("--continue-from %d: it has no vote; choose a voter, or restore a backup of its journal on the voters", from)
+		return nil, fmt.Errorf("--continue-from %d: it is a non-voter; choose a voter, or restore a backup of its "+
+			"journal on the voters", from)
 	}
 	for _, m := range r.Members {
 		switch {
@@ -148,11 +149,11 @@ func awaitRecovery(ctx context.Context, on *replica.Config, cfg *config.Config, 
 		case r.Lives:
 			return r, nil
 		case ended >= endedLooks && !r.continuedSince(from):
-			return r, errors.New("the order has ended without effect: a replica has returned with more entries, or this one was restarted. Look again: exchange recover")
+			return r, errors.New("--continue-from was withdrawn: a replica has returned with more entries, or this one was restarted. Run exchange recover again")
 		}
 		select {
 		case <-ctx.Done():
-			return r, fmt.Errorf("the cluster does not run yet: a majority of the replicas has to run. The order ends two minutes after it was given: %w", ctx.Err())
+			return r, fmt.Errorf("the cluster does not run yet: a majority of the replicas has to run. --continue-from expires after two minutes: %w", ctx.Err())
 		case <-time.After(recoverLook):
 		}
 	}

@@ -19,19 +19,19 @@ import (
 // Config is everything that one replica is told: one struct, one TOML file. An unknown key is an
 // error.
 type Config struct {
-	Cluster     string               `toml:"cluster" comment:"Name of the cluster; all its replicas have the same."`
+	Cluster     string               `toml:"cluster" comment:"Name of the cluster. It must be the same at all replicas."`
 	ID          int                  `toml:"id" comment:"This replica, 1..16. It must be one of the members."`
-	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. The replicas of a cluster with shm share it; two clusters must not."`
-	Join        string               `toml:"join,omitempty" comment:"For a host that joins a running cluster, in place of members: one member's address http, or https:// and its address admin. The host gets the members and all settings that its file lacks from there."`
-	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and restarts them in turn. A start then follows a rollback, and takes its ports for clients from the file."`
-	Provider    string               `toml:"provider" comment:"How replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
-	Durability  string               `toml:"durability" comment:"Which copies of an order there are before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals on disk are a little behind. one-disk: one replica has synced it too. disk: a majority has synced it."`
+	Dir         string               `toml:"dir" comment:"Directory of the cluster on this host. With shm, all replicas of a cluster share it. Two clusters must not share one."`
+	Join        string               `toml:"join,omitempty" comment:"For a host that joins a running cluster, in place of members: one member's http address, or https:// and its admin address. The host gets the members and all settings that its file lacks from there."`
+	RolledOut   bool                 `toml:"rolled_out,omitempty" comment:"true: a tool such as Helm writes the files of all replicas, and applies them with a rolling restart. A starting replica then follows a rollback of its file, and takes its client ports from the file."`
+	Provider    string               `toml:"provider" comment:"The transport by which replicas access each other's memory: shm (processes of one host), tcp (any hosts), verbs (RDMA cards; the program must be built with -tags verbs)."`
+	Durability  string               `toml:"durability" comment:"Where an order is stored before it is acknowledged. none: in the memory of a majority; no journal. memory: the same, and the journals are written to disk shortly after. one-disk: one replica has synced it too. disk: a majority has synced it."`
 	Spin        string               `toml:"spin" comment:"How the replica's loop waits: busy (never sleeps), adaptive (polls, then sleeps), park (sleeps at once)."`
-	FollowerNap Duration             `toml:"follower_nap" comment:"How long a follower without work sleeps before it reads its memory again, unless spin is busy. With a shorter time it lags less, but takes processor time from a leader on the same machine. Without FIX or OUCH clients it sleeps 5/2 as long, up to 1 ms. For 15 ms after a change of leader it is 2 ms at least."`
+	FollowerNap Duration             `toml:"follower_nap" comment:"How long a follower without work sleeps before it reads its memory again, unless spin is busy. With a shorter time it lags less, but takes processor time from a leader on the same machine. Without FIX or OUCH clients it sleeps 2.5 times as long, up to 1 ms. For 15 ms after a change of leader it is 2 ms at least."`
 	KeepAwake   bool                 `toml:"keep_awake" comment:"Keeps the processors of this host awake while clients wait for each answer before the next order, and 10 to 20 ms longer. It needs root, or write permission for /dev/cpu_dma_latency."`
 	Realtime    bool                 `toml:"realtime" comment:"When another replica dies, the loop has real-time priority (SCHED_RR) for 2 ms. It needs root, CAP_SYS_NICE, or ulimit -r 2."`
-	PlainBook   int                  `toml:"plain_book" comment:"Has no effect: all replicas run the same book. It is accepted for older files."`
-	LogLevel    string               `toml:"log_level" comment:"debug, info, warn or error."`
+	PlainBook   int                  `toml:"plain_book" comment:"Deprecated: has no effect."`
+	LogLevel    string               `toml:"log_level" comment:"The lowest level that is logged: debug, info, warn or error."`
 	Pprof       string               `toml:"pprof" comment:"Address on this host for Go's profiler, like 127.0.0.1:6060. Empty: none."`
 	JournalDisk journal.Disk         `toml:"-"`          // nil: the operating system's
 	ClockError  func() time.Duration `toml:"-" json:"-"` // a drill adds it to the host's clock; may be nil
@@ -40,7 +40,7 @@ type Config struct {
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`
 
 	Members      []Member      `toml:"members" comment:"All replicas."`
-	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. Further keys: the flags of exchange admin instrument add, with _ for -, like reference_price."`
+	Instruments  []Instrument  `toml:"instruments" comment:"The instruments. Symbols of at most 20 characters. Other keys: the flags of exchange admin instrument add, with _ for -, like reference_price."`
 	Participants []string      `toml:"participants" comment:"Trading firms."`
 	FIXSessions  []FIXSession  `toml:"fix_sessions" comment:"Who may log on over FIX."`
 	OUCHAccounts []OUCHAccount `toml:"ouch_accounts" comment:"Who may log in over OUCH."`
@@ -75,12 +75,12 @@ type Config struct {
 
 // Member is one replica's addresses.
 type Member struct {
-	ID          int    `toml:"id"`
-	Voter       *bool  `toml:"voter,omitempty" comment:"false: the member serves clients and market data, but never leads and counts for no majority."`
-	FIX         string `toml:"fix" comment:"FIX gateway, HOST:PORT. gateway.serve says when it takes connections."`
-	OUCH        string `toml:"ouch" comment:"OUCH gateway. Empty: none."`
-	FIXTLS      string `toml:"fix_tls" comment:"FIX gateway over TLS, on a port of its own. Empty: none; see gateway.tls_always."`
-	OUCHTLS     string `toml:"ouch_tls" comment:"OUCH gateway over TLS. Empty: none."`
+	ID          int    `toml:"id" comment:"The member's id, 1..16."`
+	Voter       *bool  `toml:"voter,omitempty" comment:"false: a non-voter. It serves clients and market data, but never leads and does not count towards a majority."`
+	FIX         string `toml:"fix" comment:"FIX order entry, HOST:PORT. gateway.serve says when it accepts connections."`
+	OUCH        string `toml:"ouch" comment:"OUCH order entry. Empty: none."`
+	FIXTLS      string `toml:"fix_tls" comment:"FIX order entry over TLS, on a separate port. Empty: none; see gateway.tls_always."`
+	OUCHTLS     string `toml:"ouch_tls" comment:"OUCH order entry over TLS. Empty: none."`
 	ITCHTLS     string `toml:"itch_tls" comment:"Market data over SoupBinTCP over TLS. Empty: none."`
 	GlimpseTLS  string `toml:"glimpse_tls" comment:"Snapshots over TLS. Empty: none."`
 	HTTPTLS     string `toml:"http_tls" comment:"Market data over WebSocket and REST over TLS. Empty: none."`
@@ -98,9 +98,9 @@ type Member struct {
 type Replication struct {
 	Unreachable    Duration `toml:"unreachable" comment:"tcp, verbs: a replica that does not answer for this long counts as unreachable, and writes to it fail."`
 	TLSCertificate string   `toml:"tls_certificate" comment:"tcp: PEM file with this replica's certificate, for the DNS name replica-ID.CLUSTER. Empty: no TLS."`
-	TLSKey         string   `toml:"tls_key" comment:"tcp: PEM file with its key."`
+	TLSKey         string   `toml:"tls_key" comment:"tcp: PEM file with the key of tls_certificate."`
 	TLSAuthority   string   `toml:"tls_authority" comment:"tcp: PEM file with the authority that signed the replicas' certificates; others are refused."`
-	AllowPlain     bool     `toml:"allow_plain" comment:"tcp: allows replication without TLS on addresses that other hosts can reach. Whoever reaches it can then take a replica's place: only on a network of its own."`
+	AllowPlain     bool     `toml:"allow_plain" comment:"tcp: allows replication without TLS on addresses that other hosts can reach. Anyone who reaches the port can then impersonate a replica, so use this only on a private network."`
 	Device         string   `toml:"device" comment:"verbs: name of the RDMA device; empty: the first with an active port."`
 	Port           int      `toml:"port" comment:"verbs: port of the device; 0: the first active one."`
 	GIDIndex       int      `toml:"gid_index" comment:"verbs: entry of the port's address table; 0: the first RoCEv2 one with an IPv4 address, where there is one."`
@@ -110,25 +110,25 @@ type Replication struct {
 
 // Feed holds the market data settings.
 type Feed struct {
-	MaxPacket              int      `toml:"max_packet_bytes" comment:"MoldUDP64 packets are filled up to this."`
+	MaxPacket              int      `toml:"max_packet_bytes" comment:"Maximum size of a MoldUDP64 packet."`
 	Interface              string   `toml:"interface" comment:"Network interface for multicast; empty: the system's choice."`
-	MulticastTTL           int      `toml:"multicast_ttl"`
-	Heartbeat              Duration `toml:"heartbeat"`
+	MulticastTTL           int      `toml:"multicast_ttl" comment:"The TTL of multicast packets; 1 keeps them in the local network."`
+	Heartbeat              Duration `toml:"heartbeat" comment:"How often an idle MoldUDP64 line sends a heartbeat."`
 	MaxKeptBytes           int64    `toml:"max_kept_bytes" comment:"Memory for the day's feed, from which subscribers can request any message again. Older ones are read from disk: see journal.archive_bytes."`
 	MaxConnection          int      `toml:"max_connections" comment:"Clients of the feed over SoupBinTCP at a time."`
 	MaxSnapshots           int      `toml:"max_snapshots" comment:"How many snapshots of the books may be sent at the same time."`
-	MaxPerAddress          int      `toml:"max_connections_per_address" comment:"How many of them one address may have; 0: any number."`
-	MaxSnapshotsPerAddress int      `toml:"max_snapshots_per_address" comment:"How many snapshots may be sent to one address at the same time; 0: any number."`
-	NewPerAddress          int      `toml:"new_connections_per_second" comment:"New connections of one address in a second, in bursts of as many; 0: any number."`
+	MaxPerAddress          int      `toml:"max_connections_per_address" comment:"Connections from one address at a time; 0: no limit."`
+	MaxSnapshotsPerAddress int      `toml:"max_snapshots_per_address" comment:"How many snapshots may be sent to one address at the same time; 0: no limit."`
+	NewPerAddress          int      `toml:"new_connections_per_second" comment:"New connections of one address in a second, also as a burst; 0: no limit."`
 	AllowPlain             bool     `toml:"allow_plain" comment:"Allows itch and glimpse without TLS on addresses that other hosts can reach. (Datagrams have no TLS: use mold and mold_request only on a separate network.)"`
 }
 
 // Timing holds the replication timers.
 type Timing struct {
-	HeartbeatInterval Duration `toml:"heartbeat_interval" comment:"How often a replica reads the counter of each other one. A replica that hangs is detected after some 14 reads without a change."`
-	CommitPush        Duration `toml:"commit_push" comment:"How long followers may not know that the last entry is decided when no other entry follows. With durability disk they know it at once."`
+	HeartbeatInterval Duration `toml:"heartbeat_interval" comment:"How often a replica reads the heartbeat counter of each other replica. A hung replica is detected after about 14 reads without a change."`
+	CommitPush        Duration `toml:"commit_push" comment:"How long the leader may wait before it notifies the followers that the last entry is committed, if no other entry follows. With durability disk it notifies them at once."`
 	MaxLogPin         Duration `toml:"max_log_pin" comment:"How long a slow follower may keep the log from being recycled before it is dropped."`
-	SuspectAfter      string   `toml:"suspect_after,omitempty" comment:"The shortest stall of a leader after which a majority replaces it, or 'off'. The default is '5ms' with gateway.serve = 'all', and otherwise 'off'. The time in force grows on a busy host and after a false alarm."`
+	SuspectAfter      string   `toml:"suspect_after,omitempty" comment:"The shortest stall of a leader after which a majority replaces it, or 'off'. The default is '5ms' with gateway.serve = 'all', and otherwise 'off'. The effective time grows on a busy host and after a false alarm."`
 }
 
 // Limits bounds memory and queues. A full one refuses with a reason.
@@ -136,8 +136,8 @@ type Limits struct {
 	LogBytes          int `toml:"log_bytes" comment:"Size of the replicated log in memory; a power of two."`
 	InboxCommands     int `toml:"inbox_commands" comment:"Commands waiting to be sequenced; gateways stop reading when it is full."`
 	BatchCommands     int `toml:"batch_commands" comment:"Commands in one log entry."`
-	Orders            int `toml:"orders" comment:"Orders open at one time, all instruments together. The lowest setting among the replicas is in force, also of client_ids."`
-	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX in memory, for duplicate detection and questions about closed orders: all of a day, or those that have not gone to the disk (journal.ids_in_memory). A session may use as many as are left for all."`
+	Orders            int `toml:"orders" comment:"Orders open at one time, all instruments together. The lowest setting among the replicas applies, here and for client_ids."`
+	ClientIDs         int `toml:"client_ids" comment:"Client order ids of FIX in memory, for duplicate detection and questions about closed orders: all of a day, or those not yet moved to disk (journal.ids_in_memory). A session's order is refused once the session has used as many ids as are still free."`
 	ReportsPerSession int `toml:"reports_per_session" comment:"Messages kept in memory per session for resend requests. Older ones are read from disk: see journal.archive_bytes."`
 }
 

@@ -184,7 +184,7 @@ func (c *Config) portsOfFile() (found []Problem) {
 		for _, a := range m.addresses() {
 			if port, err := portOf(a.address); err == nil && port == 0 && strings.Contains(a.address, ":") {
 				found = append(found, Problem{key: fmt.Sprintf("members[%d].%s", n, a.key),
-					Text: fmt.Sprintf("members: id %d: %s = %q has no port from 1 to 65535 behind the colon; others have to know it", m.ID, a.key, a.address)})
+					Text: fmt.Sprintf("members: id %d: %s = %q has no port from 1 to 65535 after the colon; others have to know it", m.ID, a.key, a.address)})
 			}
 		}
 	}

@@ -261,7 +261,7 @@ func (s *search) missing(last *records.Day) (parts []string) {
 				"lack; also name the folder of moved days, or an older backup, with --dir", l.orderID))
 		}
 		if !l.ended() && !last.Ended.IsZero() {
-			parts = append(parts, fmt.Sprintf("the end of order %d is missing: it lived on after the day %s, with which these "+
+			parts = append(parts, fmt.Sprintf("the end of order %d is missing: it was still open after the day %s, with which these "+
 				"records end; also name the later days with --dir", l.orderID, last.Session))
 		}
 	}

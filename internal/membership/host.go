@@ -48,7 +48,7 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		return p, err
 	}
 	if row := p.row(r.id); r.verb == "promote" && !row.Voter && row.Role == down {
-		return p, fmt.Errorf("member %d does not answer, and a vote for it would put the quorum at risk; start it first", r.id)
+		return p, fmt.Errorf("member %d does not answer, and promoting it would put the quorum at risk; start it first", r.id)
 	}
 	for _, c := range changes {
 		p.Left = append(p.Left, describe(c))
@@ -62,7 +62,7 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 	case r.dryRun:
 		return p, nil
 	case p.NeedsYes != "":
-		return p, fmt.Errorf("nothing was changed, because %s; if that is meant, repeat the command with --yes. "+
+		return p, fmt.Errorf("nothing was changed, because %s; to confirm, repeat the command with --yes. "+
 			"If the cluster's members are right, correct the file by admin member list, or apply a copy without members", p.NeedsYes)
 	}
 	for _, c := range changes {
@@ -210,7 +210,7 @@ func (h *Host) progress() *Progress {
 		case !m.Reachable:
 			row.Role, row.Note = down, "does not answer"
 		case !m.CaughtUp:
-			row.Role, row.Note = catchingUp, "catches up: "+m.Text
+			row.Role, row.Note = catchingUp, "is catching up: "+m.Text
 		case m.Joining:
 			row.Note = m.Text // it may say why the member gets no vote
 		}

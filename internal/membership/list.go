@@ -100,8 +100,8 @@ func changedKeys(a, b Member) []string {
 }
 
 // Advice says how to resolve the Differences of a file.
-const Advice = "the members in force count, so an old list in a file does no harm. To end the difference, correct the file " +
-	"by admin member list --json, or make the file's list the cluster's with admin member apply FILE"
+const Advice = "the cluster's members override the file, so an old list in a file does no harm. To remove the difference, " +
+	"correct the file from admin member list --json, or apply the file's list with admin member apply FILE"
 
 // Pending says which ports of a running member wait for its next start; empty: none.
 func Pending(started Member, inForce []Member) string {

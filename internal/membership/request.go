@@ -51,12 +51,14 @@ var (
 // Verbs are all commands.
 var Verbs = []Verb{
 	{
-		Name: "add", Short: "Add a member; it gets a vote when it has caught up", Argument: IDKey, Addresses: true,
+		Name: "add", Short: "Add a member; it becomes a voter when it has caught up", Argument: IDKey, Addresses: true,
 		Long: `The member gets the ports of the other members, on the host of --host. Other flags set single addresses; an empty value leaves one out.
 
-Start the new member with serve --id ID --join ADDRESS, before or after this command. It catches up without a vote, and the leader then promotes it. The command shows that. If the member does not run yet, the command ends, and the promotion follows by itself.`,
+Start the new member with serve --id ID --join ADDRESS, before or after this command. It catches up as a non-voter,
+and the leader then promotes it. The command shows the progress. If the member does not run yet, the command ends, and
+the promotion follows by itself.`,
 		Examples: []string{"4 --host 10.0.0.4", "4 --host 10.0.0.4 --wait 10m", "6 --host 10.0.0.6 --voter=false"},
-		Flags:    []Flag{hostFlag, {"voter", "false: the member stays without a vote", false}, waitFlag, dryRunFlag},
+		Flags:    []Flag{hostFlag, {"voter", "false: the member stays a non-voter", false}, waitFlag, dryRunFlag},
 	},
 	{
 		Name: "remove", Short: "Remove a member", Argument: IDKey,
@@ -65,12 +67,12 @@ Start the new member with serve --id ID --join ADDRESS, before or after this com
 		Examples: []string{"4 --dry-run", "4"}, Flags: []Flag{dryRunFlag},
 	},
 	{
-		Name: "promote", Short: "Give a member a vote", Argument: IDKey,
+		Name: "promote", Short: "Make a non-voter a voter", Argument: IDKey,
 		Long:     "The member has to run. The command waits until it has caught up.",
 		Examples: []string{"4"}, Flags: []Flag{dryRunFlag},
 	},
 	{
-		Name: "demote", Short: "Take a member's vote; it goes on serving clients", Argument: IDKey,
+		Name: "demote", Short: "Make a voter a non-voter; it continues to serve clients", Argument: IDKey,
 		Long:     "A leader hands over first. The command is refused if the remaining voters would have no quorum.",
 		Examples: []string{"3"}, Flags: []Flag{dryRunFlag},
 	},
@@ -83,17 +85,17 @@ If only ports for clients change, the member keeps its vote, and opens them at i
 		Flags:    []Flag{hostFlag, waitFlag, dryRunFlag},
 	},
 	{
-		Name: "list", Short: "List the members in force, and how far each one is",
+		Name: "list", Short: "List the members, and the progress of each",
 		Long:     "It also shows how the file of the replica that answers differs. --json has all addresses.",
 		Examples: []string{"", "--json"},
 	},
 	{
-		Name: "apply", Short: "Make the members equal to those of a file", Argument: FileKey,
-		Long: `FILE is a replica's configuration, or only its members. The changes are made one at a time. New members get their votes before running members give theirs up. ` +
-			`--yes is needed to remove, demote or move a member. Once that has happened, a file may be old, and every change needs --yes. ` +
+		Name: "apply", Short: "Change the members to match a file", Argument: FileKey,
+		Long: `FILE is a replica's configuration, or only its members. The changes are made one at a time. New members are promoted before running members are demoted. ` +
+			`--yes is needed to remove, demote or move a member. Once that has happened, a file may be out of date, and every change needs --yes. ` +
 			`If the command is interrupted, run it again.`,
 		Examples: []string{"members.toml --dry-run", "members.toml --yes"},
-		Flags:    []Flag{{"yes", "confirm changes that an old file could ask for, too", true}, waitFlag, dryRunFlag},
+		Flags:    []Flag{{"yes", "confirm changes that could also come from an outdated file", true}, waitFlag, dryRunFlag},
 	},
 }
 
@@ -161,7 +163,7 @@ func (p *Program) ParseRequest(v *Verb, query url.Values) (r Request, err error)
 		r.file, err = p.ReadFile([]byte(query.Get(FileKey)))
 	case IDKey:
 		if r.id, err = strconv.Atoi(query.Get(IDKey)); err != nil || r.id < 1 || r.id > MaxID {
-			return r, fmt.Errorf("%q is no member's id; ids are 1 to %d", query.Get(IDKey), MaxID)
+			return r, fmt.Errorf("%q is not a member id; ids are 1 to %d", query.Get(IDKey), MaxID)
 		}
 	}
 	if v.Name == "move" && r.host == "" && len(r.addresses) == 0 {

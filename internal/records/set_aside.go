@@ -33,7 +33,7 @@ func (f *filing) cut(last uint64, why string) error {
 			err = shorter.writeNote()
 		}
 		if err != nil {
-			return fmt.Errorf("set the records behind entry %d aside: %w", last, err)
+			return fmt.Errorf("set the records after entry %d aside: %w", last, err)
 		}
 	}
 	return nil

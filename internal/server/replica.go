@@ -319,7 +319,7 @@ func (r *Replica) Apply(payload []byte) {
 	r.orderTimes.Apply()
 	r.outbox.Reports.BeginBatch()
 	if err := r.executor.Execute(r.market, payload, r.then); err != nil {
-		panic(fmt.Sprintf("a decided entry does not decode at byte %d of %d: %v", err.(*state.DecodeError).Offset,
+		panic(fmt.Sprintf("a committed entry does not decode at byte %d of %d: %v", err.(*state.DecodeError).Offset,
 			len(payload), err))
 	}
 	r.outbox.Reports.EndBatch()

@@ -162,10 +162,12 @@ func buildMetrics() []metric {
 // turnMetrics has the times of the loop's turns, and the longest.
 func turnMetrics(t *replica.TurnTimes) []metric {
 	return []metric{
-		histogram("exchange_loop_turn_seconds", "Turns of the replica's loop that had something to do: others wait meanwhile.", replica.TurnBounds[:], t.Counts[:], t.Sum),
-		gauge("exchange_loop_longest_turn_seconds", "The longest turn in the last 10 to 20 seconds.", float64(t.Longest)/1e9),
+		histogram("exchange_loop_turn_seconds", "Duration of the busy iterations of the replica's loop. Other work "+
+			"waits during an iteration.", replica.TurnBounds[:], t.Counts[:], t.Sum),
+		gauge("exchange_loop_longest_turn_seconds", "The longest iteration of the loop in the last "+
+			"10 to 20 seconds.", float64(t.Longest)/1e9),
 		gauge("exchange_loop_longest_turn_alone_seconds",
-			"The same of turns in which the loop did not wait for a processor.", float64(t.LongestAlone)/1e9),
+			"The longest such iteration in which the loop did not wait for a processor.", float64(t.LongestAlone)/1e9),
 	}
 }
 
