@@ -4,10 +4,13 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -81,6 +84,120 @@ func TestRetiredWordsStayOut(t *testing.T) {
 	}
 	if checked < 50 {
 		t.Errorf("only %d files were checked", checked)
+	}
+}
+
+// retiredWords says what to write in place of a word in text that users see. The glossary maps the
+// names of flags, settings and keys that still have such a word.
+var retiredWords = map[string]string{
+	`(un)?decided|(first|new|to) decision`:    "committed, commit",
+	`restart\w*( \w+){0,3} in turn`:           "rolling restart",
+	`without a vote|no vote|gateway members?`: "non-voter",
+	`learners?`: "catching up",
+	`behaviour (%d|\d+)|version of the rules`: "cluster version",
+	`this release`:                        "the version's number, or nothing",
+	`corridors?`:                          "price band",
+	`surplus`:                             "imbalance",
+	`indications?`:                        "indicative price",
+	`providers?`:                          "transport",
+	`in(to)? force`:                       "in effect",
+	`holds? (at once|only|until)`:         "applies",
+	`under way`:                           "in flight, in progress",
+	`behind (the )?(entry|command|colon)`: "after",
+	`(needs?|without|requires?|no) cover`: "buying power",
+	`(record|list) of actions|(goes|put) on record`: "audit log",
+	`the order (has ended|lasts|to continue)`:       "request: an order buys or sells",
+}
+
+// keptTexts are the texts that keep a retired word, each with its reason.
+var keptTexts = map[string]string{
+	"too many mass cancels under way":                  resentReport,
+	"no request with this TradeRequestID is under way": resentReport,
+	"too many requests are under way":                  resentReport,
+	"the order has ended, and its quantities":          "it is an order to buy or sell",
+	"learner admitted":                                 "programs match the names of events in the log",
+	"rdmaio: provider closed":                          "it names the Go type rdmaio.Provider",
+	"queue belongs to another provider":                "it names the Go type rdmaio.Provider",
+	"replicas provider dir":                            "it is a list of flags",
+}
+
+const resentReport = "replicas of all releases must resend a FIX report with the same bytes"
+
+// nameInText matches what is a name and no prose: code in backticks, flags, keys, and FIX's term.
+var nameInText = regexp.MustCompile("`[^`]*`" + `|--?[a-z]+-[\w-]+|--\w+|\w*_\w+|(toml|json):"[^"]*"|` +
+	`\bprovider( =|:)|(?i:time in force)`)
+
+// wordChecker returns a function that reports the retired words in a text.
+func wordChecker(t *testing.T) func(where, text string) {
+	all := regexp.MustCompile(`(?i)\b(` + strings.Join(slices.Collect(maps.Keys(retiredWords)), "|") + `)\b`)
+	return func(where, text string) {
+		text = nameInText.ReplaceAllString(strings.Join(strings.Fields(text), " "), "NAME")
+		for _, word := range all.FindAllString(text, -1) {
+			for pattern, instead := range retiredWords {
+				if regexp.MustCompile(`(?i)^(` + pattern + `)$`).MatchString(word) {
+					t.Errorf("%s has %q: write %q", where, word, instead)
+				}
+			}
+		}
+	}
+}
+
+// joinedLiteral returns the value of a string literal, or of a sum of such literals.
+func joinedLiteral(n ast.Node) (text string, is bool) {
+	switch n := n.(type) {
+	case *ast.BasicLit:
+		text, err := strconv.Unquote(n.Value)
+		return text, n.Kind == token.STRING && err == nil
+	case *ast.BinaryExpr:
+		if right, is := joinedLiteral(n.Y); is && n.Op == token.ADD {
+			left, is := joinedLiteral(n.X)
+			return left + right, is
+		}
+	}
+	return "", false
+}
+
+// Help, errors, logs and reports use the field's words. A literal of one word is a name.
+func TestThePrintedTextHasNoRetiredWords(t *testing.T) {
+	check, texts, unused := wordChecker(t), 0, maps.Clone(keptTexts)
+	for _, file := range sourceFiles(t) {
+		if strings.HasPrefix(file, "rdmaio/rdmaiotest/") { // tests of the Go type Provider
+			continue
+		}
+		positions := token.NewFileSet()
+		parsed, err := parser.ParseFile(positions, file, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ast.Inspect(parsed, func(n ast.Node) bool {
+			if call, is := n.(*ast.CallExpr); is {
+				name, is := call.Fun.(*ast.Ident)
+				return !is || !strings.HasPrefix(name.Name, "planted") // the name of a mutation
+			}
+			text, is := joinedLiteral(n)
+			if is && strings.ContainsAny(text, " \t") {
+				for kept := range keptTexts {
+					if strings.Contains(text, kept) {
+						text = strings.ReplaceAll(text, kept, "")
+						delete(unused, kept)
+					}
+				}
+				check(positions.Position(n.Pos()).String(), text)
+				texts++
+			}
+			return !is
+		})
+	}
+	samples, _ := filepath.Glob("internal/demo/market/samples/*.toml")
+	for _, file := range append(samples, "internal/gateway/web/openapi.json", "internal/lab/drill/page.html") {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		check(file, string(text))
+	}
+	if texts < 5000 || len(unused) > 0 {
+		t.Errorf("%d texts were checked; exceptions that are not needed: %q", texts, slices.Sorted(maps.Keys(unused)))
 	}
 }
 
