@@ -20,7 +20,7 @@ func TestRepeatedFlagsAddUpOrAreRefused(t *testing.T) {
 	}
 	for flags, want := range map[string]string{
 		"--holidays 2037-01-01 --holidays 2037-04-03,2037-04-06": "2037-01-01,2037-04-03,2037-04-06",
-		"--close 17:00 --close 18:00":                            `given as "17:00" too`,
+		"--close 17:00 --close 18:00":                            `also given as "17:00"`,
 		"--holidays 2037-01-01" + file("good", "date,name\r\n2037-04-03,Good Friday\r\n\r\n# 2037-05-01\r\n"): "2037-01-01,2037-04-03",
 		file("dots", "2037-01-01\n03.04.2037\n"):         `line 2: "03.04.2037" is not a date`,
 		file("name", "2037-01-01\nEaster\n"):             `line 2: "Easter" is not a date`,

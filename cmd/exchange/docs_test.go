@@ -72,6 +72,7 @@ func TestSettingsInTheDocs(t *testing.T) {
 	}
 	// The line of journal.dir is a comment, and gateway.serve has none without a value.
 	known, tables := map[string]bool{"journal.dir": true, "gateway.serve": true}, map[string]bool{}
+	known["plain_book"] = true // still accepted, and no longer printed
 	for key, value := range settings {
 		known[key] = true
 		if list, ok := value.([]any); ok && len(list) > 0 {

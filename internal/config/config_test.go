@@ -46,6 +46,18 @@ func TestDefaultsAreAGoodConfiguration(t *testing.T) {
 	}
 }
 
+// A new file offers no key without an effect, and an older file with that key is still read.
+func TestANewFileLeavesOutPlainBook(t *testing.T) {
+	cfg := Default()
+	text, err := cfg.EncodeWithFunds()
+	if err != nil || strings.Contains(string(text), "plain_book") || strings.Contains(string(text), "Deprecated") {
+		t.Errorf("%v:\n%s", err, text)
+	}
+	if _, err := Load(write(t, "plain_book = 2\n"+string(text))); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestReplacedDirIsTheClusters: a script that replaces the line of dir gives the replicas of a host
 // one directory, and each a journal of its own.
 func TestReplacedDirIsTheClusters(t *testing.T) {

@@ -51,7 +51,7 @@ const lines = `12:00:00.000000000 #1 start of messages
 12:00:00.000000009 #12 ABC trade of a hidden order 1@100.00, match 5
 12:00:00.000000009 #13 ABC trade broken, match 4
 12:00:00.000000009 #14 ABC volatility call
-12:00:00.000000009 #15 ABC corridor 99.00 to 101.00 around 100.00, extension 0
+12:00:00.000000009 #15 ABC price band 99.00 to 101.00 around 100.00, extension 0
 12:00:00.000000009 #16 ABC no indicative price
 12:00:00.000000009 #17 ABC indicative 10@101.00, sell imbalance 5
 12:00:00.000000009 #18 ABC auction fill sell 10@101.00 order 8, 5 left, match 6

@@ -81,7 +81,7 @@ func Failover(ctx context.Context, o FailoverOptions) (*Report, error) {
 		b.report.Notes = append(b.report.Notes, fmt.Sprintf("%d signals hit a process that had just lost the lead by itself; those runs were repeated", b.missed))
 	}
 	if o.Stops > 0 && o.SuspectAfter > 0 {
-		b.report.Notes = append(b.report.Notes, fmt.Sprintf("A leader is suspected after %v at the earliest. The median effective "+
+		b.report.Notes = append(b.report.Notes, fmt.Sprintf("A leader is suspected after %v at the earliest. The median suspicion "+
 			"timeout was %v; false alarms: %d", o.SuspectAfter, time.Duration(b.inForce.figure("", nil).P50).Round(10*time.Microsecond),
 			b.falseAlarms))
 	}
