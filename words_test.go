@@ -125,7 +125,7 @@ const resentReport = "replicas of all releases must resend a FIX report with the
 
 // nameInText matches what is a name and no prose: code in backticks, flags, keys, and FIX's term.
 var nameInText = regexp.MustCompile("`[^`]*`" + `|--?[a-z]+-[\w-]+|--\w+|\w*_\w+|(toml|json):"[^"]*"|` +
-	`\bprovider( =|:)|(?i:time in force)`)
+	`\bprovider( =|:)|(?i:times? in force)`)
 
 // wordChecker returns a function that reports the retired words in a text.
 func wordChecker(t *testing.T) func(where, text string) {
