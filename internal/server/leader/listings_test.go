@@ -13,7 +13,7 @@ import (
 
 func TestALeaderReportsARefusedListingAndGoesOn(t *testing.T) {
 	for behaviour, reason := range map[byte]string{
-		foundingRules: "give no reason", book.RecordBehaviour: book.LotOutOfRange.String(),
+		foundingRules: "gives no reason", book.RecordBehaviour: book.LotOutOfRange.String(),
 	} {
 		var log bytes.Buffer
 		r := newAlone(func(*book.Limits) {})
