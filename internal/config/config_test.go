@@ -31,6 +31,9 @@ func defaults(t *testing.T) string {
 	return string(text)
 }
 
+// memberID is the text between the header of a member's table and its id.
+const memberID = "\n# The member's id, 1..16.\nid = "
+
 // What print-defaults writes can be read again, and means the same.
 func TestDefaultsAreAGoodConfiguration(t *testing.T) {
 	c, err := Load(write(t, defaults(t)))
@@ -87,7 +90,7 @@ func TestBadConfigurationIsExplained(t *testing.T) {
 		{"provider", "provider = 'shm'", "provider = 'pigeon'", "choose one of"},
 		{"tick", "tick = '0.01'", "tick = '0.00000000001'", "the limit is 10"},
 		{"lot", "lot = 1", "lot = 0", `lot "0"`},
-		{"even number of members", "[[members]]\nid = 3", "[[participants_]]\nid = 3", "unknown key"},
+		{"even number of members", "[[members]]" + memberID + "3", "[[participants_]]\nid = 3", "unknown key"},
 		{"not a member", "\nid = 1\n", "\nid = 9\n", "not among the members"},
 		{"two on a port", "127.0.0.1:9102", "127.0.0.1:9101", "is used by"},
 		{"no port", "'127.0.0.1:9151'", "'127.0.0.1'", "HOST:PORT"},
@@ -144,8 +147,8 @@ func TestEachMistakeHasItsLine(t *testing.T) {
 		{"a mistyped key of a table", "log_bytes =", "logbytes =", `unknown key "limits.logbytes"; did you mean log_bytes?`},
 		{"a key in another table", "log_bytes =", "durability = 'disk'\nlog_bytes =", "it belongs above the first table"},
 		{"a key without its table", "spin = 'adaptive'", "log_bytes = 1", "it belongs below [limits]"},
-		{"one bracket", "[[members]]\nid = 2", "[members]\nid = 2", "write [[members]]"},
-		{"one bracket less behind", "[[members]]\nid = 2", "[[members]\nid = 2", "write [[members]]"},
+		{"one bracket", "[[members]]" + memberID + "2", "[members]\nid = 2", "write [[members]]"},
+		{"one bracket less behind", "[[members]]" + memberID + "2", "[[members]\nid = 2", "write [[members]]"},
 		{"a blank in the cluster's name", "cluster = 'exchange'", "cluster = 'my exchange'", "without blanks"},
 		{"an unknown participant", "participant = 'FIRM1'", "participant = 'FIRM'", "choose one of: FIRM1, FIRM2"},
 		{"a session's own setting", "time_precision = ''", "time_precision = 'ns'", "choose one of: ms, us"},
