@@ -22,9 +22,9 @@ func siteLossCommand() *cobra.Command {
 	var asJSON bool
 	c := &cobra.Command{
 		Use: "site-loss", Short: drill.SiteLossShort, Args: cobra.NoArgs,
-		Long: `Starts three voters at one site and three non-voters at another, each in a network of its own. The link between the
-sites is slow, and loses packets. That takes root. While FIX clients trade, each run cuts the link, lets the second site take over,
-brings the first one back as the standby, and moves the votes back to it.
+		Long: `Starts three voters at one site and three non-voters at another, each in a network of its own. The link
+between the sites is slow, and loses packets. That needs root. While FIX clients trade, each run cuts the link, lets
+the second site take over, brings the first one back as the standby, and moves the votes back to it.
 
 It reports the time to the first order, and each acknowledged order that was lost (all of them with --json). Exit status 3 if a loss is above the lag that the
 leader showed or is missing in recover --lost, if an id is used again, or if a planned move loses an order.`,
@@ -36,13 +36,13 @@ leader showed or is missing in recover --lost, if an id is used again, or if a p
 		},
 	}
 	f := c.Flags()
-	f.IntVar(&o.Runs, "runs", 20, "how often it is done")
+	f.IntVar(&o.Runs, "runs", 20, "number of runs")
 	f.IntVar(&o.Clients, "clients", 4, fmt.Sprintf("FIX clients, 1 to %d", cluster.SampleTraders))
 	f.IntVar(&o.Window, "window", 64, "requests that each client keeps in flight")
 	f.IntVar(&o.Rate, "rate", 500, "requests per second of each client at most; 0: as fast as the answers come")
 	f.IntVar(&o.Orders, "orders", 0, "orders that stay open all the time, beside those of the clients")
-	f.Uint64Var(&o.Seed, "seed", 0, "seed of the clients' orders and of the moments (default: a new one)")
-	f.DurationVar(&o.Delay, "delay", 50*time.Millisecond, "of the link, in each direction")
+	f.Uint64Var(&o.Seed, "seed", 0, "seed for the clients' orders and the timing of faults (default: a new one)")
+	f.DurationVar(&o.Delay, "delay", 50*time.Millisecond, "delay of the link, in each direction")
 	f.Float64Var(&percent, "loss", 1, "percent of the packets that the link loses")
 	f.StringVar(&o.Cluster.Durability, "durability", replica.DurabilityMemory, "memory, one-disk or disk")
 	f.StringVar(&o.Cluster.Dir, "dir", "", "directory of the cluster (default: a temporary one)")

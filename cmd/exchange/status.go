@@ -24,19 +24,26 @@ func statusCommand() *cobra.Command {
 	var asJSON, full bool
 	c := &cobra.Command{
 		Use: "status", Short: "Show the leader, the progress of each replica, and whether their states are equal", Args: cobra.NoArgs,
-		Long: `Asks every replica, and compares their states at the last command that all have executed. Their feeds they compare
-themselves, message by message. Exit status 3 if states or feeds differ, 1 if there is no leader.
+		Long: `Asks every replica, and compares their states at the last command that all have executed. The replicas
+compare their feeds among themselves, message by message. Exit status 3 if states or feeds differ, 1 if there is no
+leader.
 
-  PID         the process: kill -9 the leader's, and another one takes over
-  EPOCH       the proposal number of the last leader: 256 times a round, plus that replica's id. It does not count leaders.
-              Each new leader takes a higher one. After a majority of the replicas has restarted, it begins low again.
-              The EPOCH of exchange recover and exchange journal is another number: it counts those restarts
-  COMMIT      log entries that a majority has
-  APPLIED     log entries that the replica has executed; LAG: how many it is behind
-  COMMANDS    orders, logons and everything else that was executed
-  FEED        the number of its last market data message
-  SNAPSHOT    a snapshot of the books continues from this message or a later one
-  SESSIONS    connected clients / all that there are`,
+  PID         the replica's process id
+  ROLE        leader, follower, candidate, non-voter, or catching up;
+              without a status: starting, waiting or down
+  TERM        the last leader's proposal number. It rises with each new
+              leader, in steps of any size, and begins low again after a
+              majority of the replicas has restarted. In JSON: epoch
+  COMMIT      committed log entries: a majority has them
+  APPLIED     log entries that the replica has executed
+  LAG         committed entries that it has not executed yet
+  COMMANDS    orders, logons and other commands in the executed entries
+  FEED        the sequence number of its last market data message
+  SNAPSHOT    a book snapshot continues from this message or a later one
+  SESSIONS    connected sessions / all sessions
+
+Below the table follow the version and commit of each replica's program, and the cluster version: the set of features
+that is in effect. It rises when all members support a newer one.`,
 		Example: "  exchange status\n  exchange status --dir /tmp/my-demo --json\n  exchange status -c replica-1.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			addresses, err := t.replicas()
@@ -81,8 +88,10 @@ func (t *target) leaderless(s cluster.Survey) string {
 	case lost && t.config == "" && t.http == "":
 		return why + ". Stop the demo with Ctrl-C and start it again"
 	case lost:
-		return why + ". Start those that are not running. If they ran with journals before, set durability back to continue from these. " +
-			"Otherwise, if they had ended, the day's orders are lost: stop all replicas, run `exchange clean --dir` for the directory of each, and start them again"
+		return why + ". Start the replicas that are not running. If they had journals before, restore the earlier " +
+			"durability setting to continue from those journals. " +
+			"If they had no journals and have stopped, the day's orders are lost: stop all replicas, run `exchange " +
+			"clean --dir` for the directory of each, and start them again"
 	}
 	return why
 }
@@ -97,7 +106,6 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	if err := printTable(out, s, !onTerminal(out) || columns >= wideStatus); err != nil {
 		return err
 	}
-	fmt.Fprintln(out, folded(out, "EPOCH is the leader's proposal number, not a count of leaders. COMMIT counts the log entries of a majority, COMMANDS what was in them. More: exchange status --help"))
 	if s.Leader != 0 {
 		fmt.Fprintln(out, "\nleader: "+p.green(fmt.Sprintf("replica %d", s.Leader)))
 	} else {
@@ -110,6 +118,7 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 			fmt.Fprintln(out, p.red(fmt.Sprintf("ALARM: replica %d has state hash %s at command %d", r.ID, s.Hashes[r.ID], s.CommonIndex)))
 		}
 	}
+	printVersions(out, s)
 	printIdentity(out, s)
 	printSettings(out, s)
 	printMembers(out, s)
@@ -161,10 +170,10 @@ func top(s cluster.Survey) (top uint64) {
 // absent says what a replica without a status does.
 func absent(r *cluster.ReplicaStatus) string {
 	if r.Waits != "" {
-		return "waits"
+		return "waiting"
 	}
 	if r.Starting {
-		return "starts"
+		return "starting"
 	}
 	return "down"
 }
@@ -175,7 +184,7 @@ var statusColumns = []struct {
 	title string
 	wide  bool
 }{
-	{"PID", false}, {"ROLE", false}, {"EPOCH", false}, {"COMMIT", false}, {"APPLIED", true}, {"LAG", false}, {"COMMANDS", false},
+	{"PID", false}, {"ROLE", false}, {"TERM", false}, {"COMMIT", false}, {"APPLIED", true}, {"LAG", false}, {"COMMANDS", false},
 	{"STATE HASH", true}, {"FEED", false}, {"SNAPSHOT", true}, {"SESSIONS", false}, {"DURABILITY", true},
 }
 
@@ -191,23 +200,25 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 		fmt.Fprintln(w)
 	}
 	row("REPLICA", func(i int) any { return statusColumns[i].title })
+	var nonVoters []string
 	for _, r := range s.Replicas {
 		cells := slices.Repeat([]any{"-"}, len(statusColumns))
 		cells[1] = absent(&r)
 		if st := r.Status; st != nil {
-			cells = []any{st.PID, st.Role, st.Epoch, st.CommitIndex, st.AppliedIndex, top(s) - st.AppliedIndex, st.Commands,
+			cells = []any{st.PID, membership.RoleText(st.Role, r.NonVoter), st.Epoch, st.CommitIndex, st.AppliedIndex, top(s) - st.AppliedIndex, st.Commands,
 				cmp.Or(s.Hashes[r.ID], "-"), st.FeedNumber, st.Feed.SnapshotNext, fmt.Sprintf("%d/%d", st.Connected, st.Sessions), st.Durability}
 		}
 		if r.NonVoter {
-			cells[1] = fmt.Sprint(cells[1], "*")
+			nonVoters = append(nonVoters, fmt.Sprint(r.ID))
 		}
 		row(r.ID, func(i int) any { return cells[i] })
 	}
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(s.Replicas, func(r cluster.ReplicaStatus) bool { return r.NonVoter }) {
-		fmt.Fprintln(out, "* a member without a vote: it never leads, and counts for no majority")
+	if len(nonVoters) > 0 {
+		fmt.Fprintf(out, "non-voters: %s (they never lead, and do not count towards a majority)\n",
+			strings.Join(nonVoters, ", "))
 	}
 	return nil
 }
@@ -216,16 +227,17 @@ func printTable(out io.Writer, s cluster.Survey, wide bool) error {
 // another one.
 func printInForce(out io.Writer, s cluster.Survey, leader *replicaapi.Status) {
 	if leader.LoweredFrom != "" {
-		fmt.Fprintf(out, "durability was lowered from %s to %s within the last 24 hours, as the voters' files ask\n",
+		fmt.Fprintf(out, "durability was lowered from %s to %s within the last 24 hours, as configured in the "+
+			"voters' files\n",
 			leader.LoweredFrom, leader.InForce)
 	}
-	why := "as the leader has it"
+	why := "as configured at the leader"
 	if leader.Durability != leader.InForce {
-		why = "until most voters have another one"
+		why = "until a majority of the voters is configured otherwise"
 	}
 	for id, st := range s.Answers() {
 		if st.Durability != leader.InForce {
-			fmt.Fprintf(out, "durability %s is in force, %s; replica %d is configured with %s\n",
+			fmt.Fprintf(out, "durability %s is in effect, %s; replica %d is configured with %s\n",
 				leader.InForce, why, id, st.Durability)
 		}
 	}
@@ -275,7 +287,7 @@ func printSettings(out io.Writer, s cluster.Survey) {
 	for id, st := range s.Answers() {
 		for _, other := range slices.Sorted(maps.Keys(st.SettingsDiffer)) {
 			if other > id {
-				fmt.Fprintln(out, p.red(fmt.Sprintf("replicas %d and %d have different settings: %s. A change of leader may change which are in force: give both the same file, with another id",
+				fmt.Fprintln(out, p.red(fmt.Sprintf("replicas %d and %d have different settings: %s. A change of leader may change which settings apply: give both the same file, except for id",
 					id, other, strings.Join(st.SettingsDiffer[other], ", "))))
 			}
 		}
@@ -290,7 +302,7 @@ func printMembers(out io.Writer, s cluster.Survey) {
 		if m.Pending != "" {
 			fmt.Fprintln(out, colours(out).yellow(m.Pending))
 		}
-		head := fmt.Sprintf("the file of replica %d differs from the members in force", id)
+		head := fmt.Sprintf("the file of replica %d differs from the members in effect", id)
 		if len(m.Differences) > 0 && slices.Equal(m.Differences, last) {
 			fmt.Fprintln(out, colours(out).yellow(head+" in the same way"))
 		} else if len(m.Differences) > 0 {
@@ -312,7 +324,7 @@ func printReference(out io.Writer, s cluster.Survey) {
 			continue
 		}
 		advice = r.Advice
-		head := fmt.Sprintf("the file of replica %d differs from the reference data in force", id)
+		head := fmt.Sprintf("the file of replica %d differs from the reference data in effect", id)
 		if slices.Equal(r.First, last) {
 			fmt.Fprintln(out, colours(out).yellow(head+" in the same way"))
 			continue
@@ -336,7 +348,8 @@ func printDay(out io.Writer, s cluster.Survey) {
 			printSchedule(out, st.Schedule, s)
 			printPhases(out, st.Phases)
 			if at := st.ContinuedAt; at != 0 && st.Wall-at < int64(24*time.Hour) {
-				fmt.Fprintln(out, folded(out, fmt.Sprintf("on %s the cluster continued from a backup, or from a replica that an operator chose: clients may have seen orders and numbers that were lost",
+				fmt.Fprintln(out, folded(out, fmt.Sprintf("on %s the cluster continued from a backup, or from a "+
+					"replica that an operator chose: clients may have seen orders and sequence numbers that were lost",
 					time.Unix(0, at).UTC().Format(time.DateTime+" MST"))))
 			}
 			return
@@ -382,11 +395,11 @@ func printSchedule(out io.Writer, inForce replicaapi.ScheduleStatus, s cluster.S
 	}
 	if inForce.Waits {
 		fmt.Fprintln(out, folded(out, "the schedule is not replicated yet, and the sessions' own reset_numbers have no effect: "+
-			"every replica must run this release"))
+			"upgrade all replicas"))
 	}
 	for id, st := range s.Answers() {
 		if st.Schedule.FileDiffers {
-			fmt.Fprintln(out, colours(out).red(folded(out, fmt.Sprintf("the [day] settings of replica %d are not in force: "+
+			fmt.Fprintln(out, colours(out).red(folded(out, fmt.Sprintf("the [day] settings of replica %d are not in effect: "+
 				"the schedule changes when a majority of the replicas run with the same settings, or by exchange admin schedule change", id))))
 		}
 	}

@@ -20,7 +20,7 @@ func printStandby(out io.Writer, s cluster.Survey) {
 			members = members.With(id)
 		}
 		if site.Stored == 0 {
-			text := fmt.Sprintf("site %s: none of the replicas %v has told the leader what it has", site.Site, members)
+			text := fmt.Sprintf("site %s: none of the replicas %v has reported its last entry to the leader", site.Site, members)
 			fmt.Fprintln(out, colours(out).red(text))
 			continue
 		}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"exchange/internal/cli/release"
+	"exchange/internal/membership"
 	"exchange/internal/replicate/cluster"
 
 	"github.com/spf13/cobra"
@@ -18,7 +20,7 @@ func statusCommand(a application) *cobra.Command {
 	var dir, file string
 	var asJSON, digest bool
 	c := &cobra.Command{
-		Use: "status", Short: "Show the leader, and how far each replica is", Args: cobra.NoArgs,
+		Use: "status", Short: "Show the leader, and the progress of each replica", Args: cobra.NoArgs,
 		Long:    "Asks every replica. Exit status 1 if none serves clients, 3 if two have different data at the same offset.",
 		Example: fmt.Sprintf("  replicate %[1]s status\n  replicate %[1]s status -c replica.toml --digest --json", a.name),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -60,14 +62,21 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 			fmt.Fprintf(w, "%d\t%s\tdown\t-\t-\t-\t-\t-\n", r.ID, r.Clients)
 			continue
 		}
-		if !r.Votes() {
-			r.Replica.Role += " (no vote)"
-		}
+		role := membership.RoleText(r.Replica.Role, !r.Votes())
 		digest := cmp.Or(r.Application.Digest, "-")
-		fmt.Fprintf(w, "%d\t%s\t%s\t%d\t%d\t%d\t%s\t%.12s\n", r.ID, r.Clients, r.Replica.Role, r.Replica.Applied, r.Application.Offset, r.Application.Clients, r.Replica.Durability, digest)
+		fmt.Fprintf(w, "%d\t%s\t%s\t%d\t%d\t%d\t%s\t%.12s\n", r.ID, r.Clients, role, r.Replica.Applied, r.Application.Offset, r.Application.Clients, r.Replica.Durability, digest)
 	}
 	if err := w.Flush(); err != nil {
 		return err
+	}
+	programs := map[int]string{}
+	for _, r := range s.Replicas {
+		if a := r.Application; r.Error == "" {
+			programs[r.ID] = release.Describe(cmp.Or(a.Version, "unknown"), a.Revision, a.Modified)
+		}
+	}
+	for _, line := range release.Members(programs) {
+		fmt.Fprintln(out, line)
 	}
 	if i := slices.IndexFunc(s.Replicas, func(r cluster.Report) bool { return r.Replica != nil && r.Replica.ClusterID != "" }); i >= 0 {
 		fmt.Fprintln(out, "cluster id:", s.Replicas[i].Replica.ClusterID)
@@ -78,7 +87,7 @@ func printStatus(out io.Writer, s cluster.Survey) error {
 			reasons = append(reasons, r.Replica.Reason, r.Replica.Held, r.Application.Trouble)
 			reasons = append(reasons, r.Replica.Foreign...)
 			if all := r.Application.FileDifferences; len(all) > 0 {
-				reasons = append(reasons, "its file differs from the members in force, which count: "+strings.Join(all, "; "))
+				reasons = append(reasons, "its file differs from the members in effect, which override it: "+strings.Join(all, "; "))
 			}
 		}
 		for _, why := range reasons {

@@ -97,7 +97,7 @@ const maxAsideList = 4 << 20
 func SetAsideBy(ctx context.Context, cfg *Config, id int) (all []journal.Aside, err error) {
 	m, is := CurrentMembers(ctx, cfg).Member(id)
 	if !is {
-		return nil, fmt.Errorf("replica %d is no member", id)
+		return nil, fmt.Errorf("replica %d is not a member", id)
 	}
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()

@@ -81,7 +81,7 @@ func (s Survivors) Check(voters consensus.Seats) error {
 		switch at := slices.IndexFunc(s.Standings, func(m Standing) bool { return m.ID == id }); {
 		case !voters.Has(id):
 		case at < 0:
-			return fmt.Errorf("replica %d is no member", id)
+			return fmt.Errorf("replica %d is not a member", id)
 		case s.Standings[at].Error != "":
 			return fmt.Errorf("replica %d cannot vote: %s. Start it, or leave it out", id, s.Standings[at].Error)
 		case s.Standings[at].Poison != nil:

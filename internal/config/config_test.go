@@ -31,6 +31,9 @@ func defaults(t *testing.T) string {
 	return string(text)
 }
 
+// memberID is the text between the header of a member's table and its id.
+const memberID = "\n# The member's id, 1..16.\nid = "
+
 // What print-defaults writes can be read again, and means the same.
 func TestDefaultsAreAGoodConfiguration(t *testing.T) {
 	c, err := Load(write(t, defaults(t)))
@@ -43,6 +46,18 @@ func TestDefaultsAreAGoodConfiguration(t *testing.T) {
 	}
 	if string(again) != defaults(t) {
 		t.Errorf("read and written again it is\n%s", again)
+	}
+}
+
+// A new file offers no key without an effect, and an older file with that key is still read.
+func TestANewFileLeavesOutPlainBook(t *testing.T) {
+	cfg := Default()
+	text, err := cfg.EncodeWithFunds()
+	if err != nil || strings.Contains(string(text), "plain_book") || strings.Contains(string(text), "Deprecated") {
+		t.Errorf("%v:\n%s", err, text)
+	}
+	if _, err := Load(write(t, "plain_book = 2\n"+string(text))); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -75,7 +90,7 @@ func TestBadConfigurationIsExplained(t *testing.T) {
 		{"provider", "provider = 'shm'", "provider = 'pigeon'", "choose one of"},
 		{"tick", "tick = '0.01'", "tick = '0.00000000001'", "the limit is 10"},
 		{"lot", "lot = 1", "lot = 0", `lot "0"`},
-		{"even number of members", "[[members]]\nid = 3", "[[participants_]]\nid = 3", "unknown key"},
+		{"even number of members", "[[members]]" + memberID + "3", "[[participants_]]\nid = 3", "unknown key"},
 		{"not a member", "\nid = 1\n", "\nid = 9\n", "not among the members"},
 		{"two on a port", "127.0.0.1:9102", "127.0.0.1:9101", "is used by"},
 		{"no port", "'127.0.0.1:9151'", "'127.0.0.1'", "HOST:PORT"},
@@ -119,11 +134,11 @@ func TestEachMistakeHasItsLine(t *testing.T) {
 		{"a port by name", "'127.0.0.1:9152'", "'127.0.0.1:no-such-service'", "has no port from 1 to 65535"},
 		{"a URL", "'127.0.0.1:9152'", "'http://127.0.0.1:9152'", "is not HOST:PORT"},
 		{"every address has the port", "ouch = '127.0.0.1:9112'", "ouch = '127.0.0.1:9102'", "is used by fix of member 2"},
-		{"text without quotation marks", "spin = 'adaptive'", "spin = adaptive", "text stands in quotation marks; write spin = 'adaptive'"},
+		{"text without quotation marks", "spin = 'adaptive'", "spin = adaptive", "text needs quotation marks; write spin = 'adaptive'"},
 		{"typographic quotation marks", "spin = 'adaptive'", "spin = ‘adaptive’", "typographic quotation marks"},
-		{"a no-break space", "spin = 'adaptive'", "spin =\u00A0'adaptive'", "as copied from a web page"},
-		{"a path of Windows", "dir = 'exchange-data'", `dir = "C:\exchange\day"`, "write single ones"},
-		{"no value", "spin = 'adaptive'", "spin =", "no value behind ="},
+		{"a no-break space", "spin = 'adaptive'", "spin =\u00A0'adaptive'", "copied from a web page"},
+		{"a path of Windows", "dir = 'exchange-data'", `dir = "C:\exchange\day"`, "use single ones"},
+		{"no value", "spin = 'adaptive'", "spin =", "no value after ="},
 		{"no equals sign", "spin = 'adaptive'", "spin 'adaptive'", "is neither KEY = VALUE nor [TABLE]"},
 		{"a number as text", "orders = 8000000", "orders = '8000000'", "a whole number is needed, without quotation marks"},
 		{"a text as number", "feed_session = 'DAY0000001'", "feed_session = 20261218", "a text is needed"},
@@ -132,17 +147,17 @@ func TestEachMistakeHasItsLine(t *testing.T) {
 		{"a mistyped key of a table", "log_bytes =", "logbytes =", `unknown key "limits.logbytes"; did you mean log_bytes?`},
 		{"a key in another table", "log_bytes =", "durability = 'disk'\nlog_bytes =", "it belongs above the first table"},
 		{"a key without its table", "spin = 'adaptive'", "log_bytes = 1", "it belongs below [limits]"},
-		{"one bracket", "[[members]]\nid = 2", "[members]\nid = 2", "write [[members]]"},
-		{"one bracket less behind", "[[members]]\nid = 2", "[[members]\nid = 2", "write [[members]]"},
+		{"one bracket", "[[members]]" + memberID + "2", "[members]\nid = 2", "write [[members]]"},
+		{"one bracket less behind", "[[members]]" + memberID + "2", "[[members]\nid = 2", "write [[members]]"},
 		{"a blank in the cluster's name", "cluster = 'exchange'", "cluster = 'my exchange'", "without blanks"},
 		{"an unknown participant", "participant = 'FIRM1'", "participant = 'FIRM'", "choose one of: FIRM1, FIRM2"},
 		{"a session's own setting", "time_precision = ''", "time_precision = 'ns'", "choose one of: ms, us"},
 		{"who serves", "time_precision = 'ms'", "serve = 'followers'", "choose one of: all, leader"},
-		{"the same key twice", "provider = 'shm'", "dir = 'other'", "dir is there already, in line "},
-		{"a table twice", "[timing]", "[feed]", "feed is there already, in line "},
+		{"the same key twice", "provider = 'shm'", "dir = 'other'", "dir is already set in line "},
+		{"a table twice", "[timing]", "[feed]", "feed is already set in line "},
 		{"yes", "realtime = true", "realtime = yes", "true or false is needed"},
 		{"a number with a unit", "orders = 8000000", "orders = 8M", "a whole number is needed"},
-		{"a home directory", "dir = 'exchange-data'", "dir = '~/exchange'", "only a shell replaces ~"},
+		{"a home directory", "dir = 'exchange-data'", "dir = '~/exchange'", "only a shell expands ~"},
 		{"an address with a letter missing", "'127.0.0.1:9152'", "'127.0.0:9152'", "has no IP address before the colon"},
 		{"a port alone", "http = '127.0.0.1:9151'", "http = '9151'", "is not HOST:PORT"},
 		{"an account", "username = 'OUCH1'", "username = 'OUCH-ONE'", "1 to 6 letters and digits"},

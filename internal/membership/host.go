@@ -51,7 +51,7 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		// A hand-over that has begun waits for such a member instead.
 		gets := r.verb == "promote" && row.ID == r.id || r.voters.Has(row.ID) && !r.again
 		if gets && !row.Voter && row.Role == down {
-			return p, fmt.Errorf("member %d does not answer, and a vote for it would put the quorum at risk; start it first", row.ID)
+			return p, fmt.Errorf("member %d does not answer, and promoting it would put the quorum at risk; start it first", row.ID)
 		}
 	}
 	for _, c := range changes {
@@ -66,7 +66,7 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 	case r.dryRun:
 		return p, nil
 	case p.NeedsYes != "":
-		return p, fmt.Errorf("nothing was changed, because %s; if that is meant, repeat the command with --yes. "+
+		return p, fmt.Errorf("nothing was changed, because %s; to confirm, repeat the command with --yes. "+
 			"If the cluster's members are right, correct the file by admin member list, or apply a copy without members", p.NeedsYes)
 	}
 	for _, c := range changes {
@@ -217,7 +217,7 @@ func (h *Host) progress() *Progress {
 		case !m.Reachable:
 			row.Role, row.Note = down, "does not answer"
 		case !m.CaughtUp:
-			row.Role, row.Note = catchingUp, "catches up: "+m.Text
+			row.Role, row.Note = catchingUp, "is catching up: "+m.Text
 		case m.Joining:
 			row.Note = m.Text // it may say why the member gets no vote
 		}

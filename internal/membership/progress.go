@@ -60,6 +60,17 @@ func (p *Progress) List() List {
 	return l
 }
 
+// RoleText is a replica's role as tables show it. JSON and metrics have the role itself.
+func RoleText(role string, nonVoter bool) string {
+	switch {
+	case role == catchingUp:
+		return "catching up"
+	case role == "follower" && nonVoter:
+		return "non-voter"
+	}
+	return role
+}
+
 // Print writes the members as a table.
 func (p *Progress) Print(out io.Writer) {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
@@ -74,7 +85,7 @@ func (p *Progress) Print(out io.Writer) {
 		if row.Role == down {
 			progress = "-\t-"
 		}
-		fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\n", row.ID, row.Address, vote, row.Role, progress)
+		fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\n", row.ID, row.Address, vote, RoleText(row.Role, !row.Voter), progress)
 	}
 	w.Flush()
 	n := 0
@@ -95,7 +106,7 @@ func (p *Progress) Print(out io.Writer) {
 }
 
 // ErrAgain marks a failure after which the request should be repeated, at the leader.
-var ErrAgain = errors.New("the change is not decided")
+var ErrAgain = errors.New("the change is not committed")
 
 // Again returns an error with the same text that is an ErrAgain.
 func Again(err error) error { return again{err} }
@@ -168,7 +179,7 @@ func Drive(ctx context.Context, query url.Values, round func(url.Values) (*Progr
 			}
 			if limit := cmp.Or(wait, longWait); time.Since(heard) > limit && row.Role != down {
 				return nil, fmt.Errorf("member %d has made no progress for %v: it %s; see its log, and run the command again",
-					row.ID, limit, cmp.Or(row.Note, "has caught up, and gets no vote"))
+					row.ID, limit, cmp.Or(row.Note, "has caught up, but is not promoted"))
 			} else if time.Since(heard) > limit {
 				return nil, fmt.Errorf("member %d has not answered for %v; start it, and run the command again", row.ID, limit)
 			}
@@ -240,7 +251,7 @@ func (p *Progress) summary() string {
 	case p.Awaited != 0:
 		return fmt.Sprintf("member %d does not run yet", p.Awaited)
 	case len(p.Done) == 0:
-		return "nothing to change: the members are as asked already"
+		return "nothing to change: the members are already as requested"
 	}
-	return "the members are as asked"
+	return "the members are as requested"
 }
