@@ -194,3 +194,56 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 	}
 	return dst
 }
+
+// daysAhead is how far the next time of a calendar is searched.
+const daysAhead = 31
+
+// nextPoint returns the calendar's first change of phase after a time; at is 0 if none is found.
+func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPhase, at int64) {
+	year, month, day := time.Unix(0, after).In(zone).Date()
+	for ahead := -1; ahead <= daysAhead; ahead++ { // yesterday's close may be after midnight
+		date := time.Date(year, month, day+ahead, 12, 0, 0, 0, time.UTC)
+		moments := k.momentsOf(date, after/second/max(k.Every, 1)+int64(ahead), zone)
+		for _, moment := range slices.Backward(moments[:]) {
+			if moment <= after {
+				continue
+			}
+			if phase, at = k.PhaseAt(moment, zone); at == moment { // not on a holiday
+				return phase, at
+			}
+		}
+	}
+	return PhaseClosed, 0
+}
+
+// CallEnd returns between which times an instrument's call phase is due to end, by its timer or by
+// its calendar, in ns since the Unix epoch. The times differ by the instrument's random end. An
+// extension or a halt can move them. Both are 0 outside a call phase, and if only an operator
+// ends it.
+func CallEnd(m *Market, instrument uint16, zone *time.Location) (earliest, latest int64) {
+	v := m.venue.of[instrument]
+	if !v.phase.IsCall() || v.extended&forOperator != 0 {
+		return 0, 0
+	}
+	earliest = v.endsAt
+	if i, has := m.venue.findCalendar(v.calendar); has {
+		k := &m.venue.calendars[i]
+		phase, at := k.PhaseAt(m.counters.time, zone)
+		if at == v.point {
+			phase, at = k.nextPoint(at, zone)
+		}
+		// Two calls can follow each other, but the close always comes after them.
+		for ; at != 0 && (earliest == 0 || at < earliest); phase, at = k.nextPoint(at, zone) {
+			switch closes := earliest != 0 && v.next == PhaseClosed; {
+			case phase == PhaseClosed, closes, phase == PhaseContinuous && earliest == 0:
+				earliest = at
+			case phase.IsCall(): // the call phase goes on as the calendar's, without its timer
+				earliest = 0
+			}
+		}
+	}
+	if earliest == 0 {
+		return 0, 0
+	}
+	return earliest, earliest + v.RandomEndSeconds*second
+}
