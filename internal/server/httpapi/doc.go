@@ -18,6 +18,8 @@
 //	log.go            the log for a bridge
 //	health.go         /healthz and /readyz
 //	page.go           the public page
+//	page_call.go      when a call phase ends, for that page
 //	operator_page.go  the operator's page
+//	no_answer.go      why another member does not answer, in an operator's words
 //	profiler.go       Go's profiler, on a port of its own
 package httpapi

@@ -2,11 +2,13 @@ package httpapi
 
 import (
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/membership"
 	"exchange/internal/page"
 	"exchange/internal/replicaapi"
 	"exchange/internal/server/metrics"
@@ -37,9 +39,13 @@ type pageOverview struct {
 
 // pageMember has a member's status, or why there is none.
 type pageMember struct {
-	ID     int                `json:"id"`
-	Status *replicaapi.Status `json:"status,omitempty"`
-	Error  string             `json:"error,omitempty"`
+	membership.Member
+	// Address is where this replica asks the member.
+	Address string             `json:"address"`
+	Status  *replicaapi.Status `json:"status,omitempty"`
+	Error   string             `json:"error,omitempty"`
+	// Refuses: the member has answered, and Error has its own words. It may be starting.
+	Refuses bool `json:"refuses,omitempty"`
 }
 
 // pageOperation is a row of admin.Operations, from which the page makes a form.
@@ -61,7 +67,8 @@ func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 		answer(c, h.overview(who))
 	case page.OperatorPath + "last-hour":
 		answer(c, metrics.JoinSamples(time.Now(), askAll(h, func(m config.Member) (samples []metrics.Sample) {
-			_ = h.ask(m, replicaapi.LastHourPath, &samples) // the overview says who does not answer
+			// The overview says who does not answer.
+			_, _ = h.members.Get(h.r.Config.Inner(m), replicaapi.LastHourPath, pageAskTimeout, &samples)
 			return samples
 		})...))
 	case page.OperatorPath + "operations":
@@ -79,12 +86,24 @@ func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 
 func (h *Server) overview(who string) pageOverview {
 	return pageOverview{h.r.Config.Cluster, who, h.r.Config.ID, askAll(h, func(m config.Member) pageMember {
-		var s replicaapi.Status
-		if err := h.ask(m, replicaapi.StatusPath, &s); err != nil {
-			return pageMember{ID: m.ID, Error: err.Error()}
-		}
-		return pageMember{ID: m.ID, Status: &s}
+		return h.describe(m, pageAskTimeout)
 	})}
+}
+
+// describe asks a member for its status.
+func (h *Server) describe(m config.Member, timeout time.Duration) pageMember {
+	p, s := pageMember{Member: m.Listed(), Address: h.r.Config.Inner(m)}, new(replicaapi.Status)
+	switch code, err := h.members.Get(p.Address, replicaapi.StatusPath, timeout, s); {
+	case err == nil:
+		p.Status = s
+	case code == 0:
+		p.Error = whyNoAnswer(err, p.Address)
+	case code == fasthttp.StatusOK, strings.HasPrefix(err.Error(), "<"): // no JSON, or another server's page
+		p.Error = noReplicaAt(p.Address)
+	default:
+		p.Error, p.Refuses = err.Error(), true
+	}
+	return p
 }
 
 // askAll calls ask for all members at once, and returns the results in the members' order.
@@ -97,11 +116,6 @@ func askAll[T any](h *Server, ask func(config.Member) T) []T {
 	}
 	asking.Wait()
 	return results
-}
-
-func (h *Server) ask(m config.Member, path string, into any) error {
-	_, err := h.members.Get(h.r.Config.Inner(m), path, pageAskTimeout, into)
-	return err
 }
 
 // fromOperatorPage reports whether the operator's page of this port has sent a request.

@@ -36,19 +36,19 @@ func (h *Server) public(port ports.Page) fasthttp.RequestHandler {
 
 // answerPublic answers everybody's questions: for the page, and about the market.
 func (h *Server) answerPublic(c *fasthttp.RequestCtx, port ports.Page) {
-	if string(c.Path()) == page.Path+"replica" && (c.IsGet() || c.IsHead()) &&
-		!websocket.FastHTTPIsWebSocketUpgrade(c) {
+	switch reads := (c.IsGet() || c.IsHead()) && !websocket.FastHTTPIsWebSocketUpgrade(c); {
+	case reads && string(c.Path()) == page.Path+"replica":
 		h.pageReplica(c, port)
-		return
-	}
-	if !page.Answer(c, func() page.Cluster { return pageCluster(h.r.Config, port, c) }) {
+	case reads && string(c.Path()) == page.Path+"call":
+		h.pageCall(c)
+	case !page.Answer(c, func() page.Cluster { return pageCluster(h.r.Config, port, c) }):
 		h.market(c, port.Roles)
 	}
 }
 
-// pageReplica answers to pages of this cluster's replicas, and to those in web.origins.
-func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
-	p := PageReplica{ID: h.r.Config.ID}
+// allowPages lets the pages of this cluster's replicas read an answer, and those in web.origins.
+// It reports whether the request is from one of them, or from a program.
+func (h *Server) allowPages(c *fasthttp.RequestCtx) bool {
 	origin := string(c.Request.Header.Peek("Origin"))
 	known := origin == "" || slices.Contains(ports.PageOrigins(h.r.Config), origin)
 	if known && origin != "" {
@@ -56,7 +56,12 @@ func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
 	}
 	c.Response.Header.Set("Vary", "Origin")
 	c.Response.Header.Set("Cache-Control", "no-store")
-	if known && port.Roles && h.access.atPlainPort(c) == nil {
+	return known
+}
+
+func (h *Server) pageReplica(c *fasthttp.RequestCtx, port ports.Page) {
+	p := PageReplica{ID: h.r.Config.ID}
+	if h.allowPages(c) && port.Roles && h.access.atPlainPort(c) == nil {
 		if s := h.r.Status(); s == nil || h.r.loop.Waits() != "" {
 			p.Role = "waiting"
 		} else {

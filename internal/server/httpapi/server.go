@@ -98,6 +98,8 @@ type Server struct {
 	access  access
 	// members asks the other replicas.
 	members *replicaapi.Client
+	// calls paces the questions about call phases.
+	calls pacer
 }
 
 func newServer(r *Replica, lookup names.LookupFunc) *Server {

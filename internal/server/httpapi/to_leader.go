@@ -54,8 +54,10 @@ func (h *Server) passOn(c *fasthttp.RequestCtx, to config.Member, o *admin.Opera
 	q.SetConnectionClose() // a kept connection may be one to a leader that has restarted
 	a, err := h.members.Send(q, actionTimeout)
 	if err != nil {
-		c.Error(fmt.Sprintf("the leader, replica %d, did not answer: %v. The action may have been carried out; "+
-			"check the audit log before you repeat it", to.ID, err), fasthttp.StatusBadGateway)
+		h.r.Log.Warn().Err(err).Int("leader", to.ID).Msg("the leader did not answer an operator's action")
+		c.Error(fmt.Sprintf("the leader, replica %d, did not answer: %s. The action may have been carried out; "+
+			"look at the audit log before you repeat it", to.ID, whyNoAnswer(err, h.r.Config.Inner(to))),
+			fasthttp.StatusBadGateway)
 		return
 	}
 	c.SetStatusCode(a.StatusCode())

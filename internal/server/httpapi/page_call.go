@@ -1,0 +1,71 @@
+package httpapi
+
+import (
+	"strings"
+	"sync"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/schedule"
+
+	"github.com/valyala/fasthttp"
+)
+
+// The feed does not say when a call phase ends, so the page asks for that at /page/call. It names
+// the instrument by symbol, or by product if the product has no key symbol.
+
+// callPause lies between two such questions to the loop. Anybody may ask, and orders come first.
+const callPause = 2 * time.Millisecond
+
+// pageCall says between which times a call phase is due to end. They are left out if there is no
+// call phase, or if only an operator ends it. Times are ms since the Unix epoch.
+type pageCall struct {
+	InCall   bool  `json:"in_call"`
+	Earliest int64 `json:"earliest_end_ms,omitempty"`
+	Latest   int64 `json:"latest_end_ms,omitempty"`
+	// Now lets a browser with a wrong clock count down.
+	Now int64 `json:"now_ms"`
+}
+
+// pacer lets callers through one at a time, with callPause between them.
+type pacer struct {
+	mu   sync.Mutex
+	next time.Time
+}
+
+func (p *pacer) wait() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	time.Sleep(time.Until(p.next))
+	p.next = time.Now().Add(callPause)
+}
+
+func (h *Server) pageCall(c *fasthttp.RequestCtx) {
+	h.allowPages(c)
+	product := string(c.QueryArgs().Peek("product"))
+	symbols := []string{string(c.QueryArgs().Peek("symbol")), strings.TrimSuffix(product, "-"+h.r.Config.Web.Quote), product}
+	var call pageCall
+	listed := false
+	h.calls.wait()
+	ran := h.r.Status() != nil && h.r.loop.Do(func() { call, listed = callOf(h.r.Market(), symbols) })
+	switch {
+	case !ran:
+		c.Error("this replica has no market now; ask another one", fasthttp.StatusServiceUnavailable)
+	case !listed:
+		c.Error("no such instrument; give symbol or product, as /products lists them", fasthttp.StatusNotFound)
+	default:
+		call.Now = time.Now().UnixMilli()
+		answer(c, call)
+	}
+}
+
+// callOf describes the call phase of the first of the symbols that is listed.
+func callOf(m *book.Market, symbols []string) (call pageCall, listed bool) {
+	for _, symbol := range symbols {
+		if number, listed := m.InstrumentBySymbol(symbol); listed {
+			earliest, latest := book.CallEnd(m, number, schedule.Zone(m))
+			return pageCall{InCall: m.PhaseStatus(number).Phase.IsCall(), Earliest: earliest / 1e6, Latest: latest / 1e6}, true
+		}
+	}
+	return pageCall{}, false
+}
