@@ -12,6 +12,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/logon"
+	"exchange/internal/replicaapi"
 )
 
 // markup is a valid name of a participant, and would make an element if a page took it for HTML.
@@ -75,7 +76,10 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 			t.Fatalf("%s: want %q:\n%s%s", lines, want, out, errs)
 		}
 	}
-	b.shows("#member-table", fmt.Sprintf(`%d\s+leader\s+yes.*GiB of`, leader))
+	b.resize(desktop)
+	b.shows("#member-table", fmt.Sprintf(`%d\s+127.0.0.1:\d+\s+leader\s+%s.*yes.*GiB of`, leader, replicaapi.Version))
+	b.shows("#member-notes", fmt.Sprintf(`^Cluster version %d is in effect.\s+To add`, book.KnownBehaviour()))
+	mixedMembers(b)
 	b.shows("#list", `CLIENT1>EXCHANGE\s+FIRM1\s+not connected\s+1\s+1\s+0`)
 
 	b.open("instruments")
@@ -91,7 +95,10 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 
 	b.open("sessions")
 	b.shows("#list", `CLIENT1>EXCHANGE\s+FIRM1\s+not connected\s+\d+\s+\d+\s+1\s`)
+	b.until(`[...document.querySelectorAll('#list tbody tr:first-child button')].map(b => b.innerText + ':' + b.className).join() ===
+		'Change:,Disconnect:danger,Cancel orders:danger,Remove:danger'`)
 	b.click("#list", "CLIENT1>", "Remove")
+	b.shows("#action-warning", "is removed")
 	b.submit(`open orders that end: 1`)
 	b.finish(`Done`)
 	b.until(`!document.querySelector('#list').innerText.includes('CLIENT1>')`)
@@ -111,8 +118,8 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 
 	// The leader dies, and the page acts through the next one.
 	_ = s.process[leader].Process.Kill()
-	b.shows("#alarms", fmt.Sprintf("Replica %d does not answer", leader))
-	b.shows("#member-table", `leader\s+yes`)
+	b.shows("#alarms", fmt.Sprintf(`Replica %d does not answer: no process listens at 127.0.0.1:\d+. Start the replica`, leader))
+	b.shows("#member-table", `leader\s.*\syes`)
 	b.open("accounts")
 	b.click("#list-actions", "", "Add")
 	b.fill("name", "NEW1", "participant", markup)
@@ -124,7 +131,7 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.click("#list", markup, "Block")
 	b.finish(`Done`)
 	b.shows("#list", markup+`\s+blocked`)
-	b.click("#market-actions", "", "Halt")
+	b.click("#danger", "", "Halt trading")
 	b.finish(`Done`)
 	b.shows("#alarms", "The whole market is halted")
 
@@ -144,9 +151,49 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.open("actions")
 	b.shows("#list", `(?s)ann\s+instrument import.*ann\s+halt.*ann\s+`+markup+` is blocked.*ann\s+account add NEW1.*ann\s+session remove CLIENT1`)
 	b.until(`/orders \d/.test(document.querySelector('#rates').ariaLabel)`)
+	operatorOnPhone(b, s.cfg[1].Cluster)
 	if images := b.eval(`document.querySelectorAll('img').length`); images != "0" || len(b.faults) > 0 {
 		t.Errorf("%s images; faults in the page: %v", images, b.faults)
 	}
+}
+
+// mixedMembers has the page show a cluster with two sites, in the middle of an upgrade.
+func mixedMembers(b operatorBrowser) {
+	b.eval(`window.realFetch = fetch; window.fetch = async (url, options) => {
+		const answer = await realFetch(url, options);
+		if (!url.endsWith('/overview') || !answer.ok) return answer;
+		const overview = await answer.json();
+		for (const m of overview.members.filter(m => m.status)) {
+			m.status.standby = [{site: 'north', stored_index: 9, lag_entries: 1234, lag_ns: 56e6}];
+			if (m.id !== 3) continue;
+			Object.assign(m, {site: 'north', voter: false});
+			m.status.build = {version: '9.8.7', revision: '0123456789abcdef', behaviour: 99};
+		}
+		return Response.json(overview) }; 0`)
+	b.shows("#member-table", `3\s+north\s.*, non-voter\s+9.8.7 \(0123456789ab\)`)
+	b.shows("#member-notes", `(?s)Version 99 takes effect when.*different programs.*north would lose at most 1,234 entries, of the last 56 ms`)
+	b.eval(`window.fetch = realFetch; 0`)
+}
+
+// operatorOnPhone ends the day on a phone, and then loses its network.
+func operatorOnPhone(b operatorBrowser, cluster string) {
+	b.resize(phone)
+	b.open("participants")
+	b.shows("#list", "FIRM1")
+	b.fits("#member-table td:not(:empty), #danger button, #list button")
+	b.until(`document.querySelector('header .danger') === null`)
+	b.click("#danger", "", "End the day")
+	b.shows("#action-warning", "cannot be undone")
+	b.submit("^Nothing was done: type the name of the cluster")
+	b.fits("#action, #action-cluster, #action-submit")
+	b.set("#action-cluster", cluster)
+	b.finish("^Done")
+
+	b.eval(`window.fetch = () => Promise.reject(new TypeError('Failed to fetch')); 0`)
+	b.shows("#source", `^These figures are out of date: the replica cannot be reached. If that lasts, open`)
+	b.click("#market-actions", "", "Resume trading")
+	b.finish(`^No answer: the replica cannot be reached. The action may have been carried out.*audit log`)
+	b.until(`!/Failed to fetch|dial tcp/.test(document.body.innerText)`)
 }
 
 // operatorBrowser has the steps that a person takes on the operator's page.

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"os/exec"
@@ -59,6 +60,9 @@ func TestPage(t *testing.T) {
 	}
 	t.Run("browser", func(t *testing.T) {
 		b := openPage(t, needChromium(t), url)
+		marketsInBrowser(t, b, dir)
+		orderFormInBrowser(b)
+		callPhaseInBrowser(t, b, dir)
 		auctionInBrowser(t, b, dir)
 		inBrowser(t, b, func(id string) { killWhenWhole(t, dir, id) })
 		keyInBrowser(t, b, dir, f)
@@ -178,8 +182,10 @@ func request(t *testing.T, method, url string, header map[string]string, content
 // choose shows an instrument.
 func (b *browser) choose(product string) {
 	b.t.Helper()
-	b.until("[...document.querySelectorAll('#instrument option')].some(o => o.value === '" + product + "') && location.hash !== ''")
-	b.eval("(list => { list.value = '" + product + "'; list.dispatchEvent(new Event('change')) })(document.querySelector('#instrument'))")
+	link := fmt.Sprintf(`document.querySelector('#market-rows [href="#%s"]')`, product)
+	b.until(link + " !== null && location.hash !== ''")
+	b.eval(link + ".click()")
+	b.until(link + ".ariaCurrent === 'true'")
 }
 
 // has waits until an element's text matches a regular expression.
@@ -207,13 +213,13 @@ func auctionInBrowser(t *testing.T, b *browser, dir string) {
 	b.choose("XYZ1-USD")
 	b.has("#phase", "Continuous")
 	admin("phase", "XYZ1", "call")
-	b.has("#phase", "Intraday call")
+	b.has("#phase", "Intraday auction")
 	order("sell", "10", "10.00")
 	order("sell", "20", "10.01")
 	order("buy", "50", "10.03")
-	b.has("#auction-result", "^30 would trade at 10.03, 20 more to buy$")
+	b.has("#auction-result", "^Indicative price 10.03, volume 30, imbalance 20 to buy$")
 	b.until("['demand', 'supply', 'indicative'].every(path => document.getElementById(path).getBBox().height > 0)")
-	b.until("[...document.querySelectorAll('#ladder [data-own]')].map(cell => cell.dataset.own).join() === '20,10,50'")
+	b.until("[...document.querySelectorAll('#ladder [data-own]')].map(cell => cell.dataset.own).join() === '50,20,10'")
 
 	admin("phase", "XYZ1", "continuous")
 	b.has("#trade-rows", "^Auction 10.03\\s+30\\s")
@@ -232,7 +238,7 @@ func auctionInBrowser(t *testing.T, b *browser, dir string) {
 	// The sample traders' orders cross in a call of the demo's own instrument. Its calendar may end
 	// the call at any moment.
 	b.choose("AUC-USD")
-	for end := time.Now().Add(3 * time.Minute); b.eval("/would trade/.test(document.querySelector('#auction-result').innerText)") != "true" ||
+	for end := time.Now().Add(3 * time.Minute); b.eval("/^Indicative price/.test(document.querySelector('#auction-result').innerText)") != "true" ||
 		b.eval("document.querySelector('#auction').hidden") == "true"; time.Sleep(200 * time.Millisecond) {
 		if admin("phase", "AUC", "call"); time.Now().After(end) {
 			t.Fatalf("the sample traders make no auction:\n%s", b.eval("document.body.innerText"))
@@ -309,8 +315,8 @@ func inBrowser(t *testing.T, b *browser, kill func(id string)) {
 	b.enter("#price", "650000.01")
 	b.until("/Buy 0\\.00007 BTC-USD.*650000\\.01.*0\\.00007 at \\d{5}\\..*filled/s.test(" + newest + ")")
 
-	b.call("Emulation.setDeviceMetricsOverride", map[string]any{"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": true}, nil)
-	b.until("innerWidth === 360 && document.documentElement.scrollWidth <= 360")
+	b.resize(phone)
+	b.fits("main > section:not([hidden], #markets)")
 	for _, fault := range b.faults {
 		t.Errorf("the page has a fault: %s", fault)
 	}

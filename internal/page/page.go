@@ -6,27 +6,32 @@
 //	assets/index.html    the page
 //	assets/main.js       wires the parts together
 //	assets/feed.js       market data of one instrument, from whichever replica answers
-//	assets/book.js       price levels and their depth
-//	assets/auction.js    the phase, and the demand and supply of a call
+//	assets/answer.js     requests, with errors in plain words
+//	assets/markets.js    the list of markets
+//	assets/book.js       price levels and their depth; the levels near the indicative price
+//	assets/auction.js    the phase, and the demand and supply of an auction
+//	assets/call_end.js   when the call phase ends
 //	assets/trades.js     trades
 //	assets/candles.js    candles and volume bars, drawn by TradingView's lightweight-charts
 //	assets/numbers.js    quantities and prices as text
 //	assets/replicas.js   the replicas' roles and progress
 //	assets/login.js      the dialog for an API key
 //	assets/account.js    signed requests, repeated at the next replica
+//	assets/ticket.js     the order form's types and times in force
 //	assets/orders.js     order entry, and the participant's orders
 //	assets/money.js      its balances and fills; an order's value and fee
 //	assets/demo.js       a demo's key, and its buttons that end the leader
 //	assets/market.js     a demo's ranking, and its resets
 //
-// The operator's page, on the port admin, shares the style sheet and the charts:
+// The operator's page, on the port admin, shares the style sheet, the charts and answer.js:
 //
 //	operator/index.html  the page
 //	operator/main.js     wires the parts together
-//	operator/members.js  replicas and alarms
+//	operator/members.js  members, versions and alarms
 //	operator/hour.js     rates and latencies
-//	operator/lists.js    reference data, and the record of actions
+//	operator/lists.js    reference data, and the audit log
 //	operator/action.js   the dialog for an action
+//	operator/danger.js   which actions are dangerous, and why
 //	operator/request.js  requests to the replica
 //	operator/table.js    elements and tables
 package page

@@ -1,6 +1,8 @@
 // An API key, and the signed requests that it makes (docs/rest.md). login.js keeps the key for
 // the life of the tab.
 
+import { parse, send } from './answer.js';
+
 const timeout = 3500; // ms until a request is repeated at the next replica
 const patience = 30000; // ms until it is given up
 const pause = 300; // ms between two rounds through all replicas
@@ -11,7 +13,7 @@ export class Refusal extends Error {}
 // obstacle says why this page cannot sign requests; '': it can.
 export function obstacle() {
   if (crypto.subtle) return '';
-  return 'This page cannot sign requests here: browsers offer crypto.subtle only on https and on localhost. ' +
+  return 'This page cannot sign requests here: browsers sign only on https and on localhost. ' +
     'Open the page at the port http_tls, or through a tunnel to localhost.';
 }
 
@@ -52,7 +54,8 @@ export class Account {
       const at = this.at;
       try {
         const signed = await this.sign(method, target, body);
-        const answer = await fetch(this.replicas[at].url + target, {
+        const who = `replica ${this.replicas[at].id}`;
+        const answer = await send(who, this.replicas[at].url + target, {
           method,
           body,
           signal: AbortSignal.timeout(timeout),
@@ -63,7 +66,7 @@ export class Account {
             'CB-ACCESS-SIGN': signed.signature,
           },
         });
-        const result = await answer.json();
+        const result = parse(who, answer);
         if (answer.ok) return result;
         throw answer.status === 429 || answer.status >= 500 ? new Error(result.message) : new Refusal(result.message);
       } catch (error) {

@@ -1,8 +1,11 @@
-// An instrument's phase, and in a call the curves of demand and supply with the indicative price.
+// An instrument's phase. In a call phase: the curves of demand and supply, and the indicative price.
 
 import { decimalsOf, number } from './numbers.js';
 
 const id = (name) => document.getElementById(name);
+
+// phaseName is a phase as the page calls it: opening_call is "Opening auction".
+export const phaseName = (phase) => phase[0].toUpperCase() + phase.slice(1).replace('_call', ' auction');
 
 export class Auction {
   constructor() {
@@ -19,7 +22,7 @@ export class Auction {
     this.state = m;
     const phase = id('phase');
     phase.hidden = false;
-    phase.textContent = m.phase[0].toUpperCase() + m.phase.slice(1).replace('_', ' ');
+    phase.textContent = phaseName(m.phase);
     phase.className = this.inCall ? 'call' : m.phase;
   }
 
@@ -36,8 +39,8 @@ export class Auction {
   words() {
     const m = this.state;
     if (!this.price) return 'No indicative price yet';
-    const surplus = Number(m.imbalance_size) ? `, ${number(m.imbalance_size)} more to ${m.imbalance_side}` : '';
-    return `${number(m.open_size)} would trade at ${m.open_price}${surplus}`;
+    const imbalance = Number(m.imbalance_size) ? `imbalance ${number(m.imbalance_size)} to ${m.imbalance_side}` : 'no imbalance';
+    return `Indicative price ${m.open_price}, volume ${number(m.open_size)}, ${imbalance}`;
   }
 
   // unseen is how much a side has at the indicative price beyond its levels: market orders and hidden
@@ -50,12 +53,14 @@ export class Auction {
     return Math.max(0, all - (levels.findLast(trades)?.total ?? 0));
   }
 
-  // draw shows the curves of a call. Each side's levels come best first, with the shares up to there.
+  // draw shows the curves of a call phase. Each side's levels come best first, with the shares up to there.
   draw(bids, asks) {
     id('auction').hidden = !this.inCall;
     id('depth').hidden = this.inCall;
     if (!this.inCall) return;
     id('auction-result').textContent = this.words();
+    const { corridor_low: low, corridor_high: high } = this.state;
+    id('price-band').textContent = Number(low) ? `Price band ${low} to ${high}` : '';
     id('auction-picture').setAttribute('aria-label', `Demand and supply by price. ${this.words()}`);
     const prices = [...bids, ...asks].map((level) => level.price).sort((a, b) => a - b);
     const middle = this.price ? Number(this.price) : prices[prices.length >> 1];

@@ -1,4 +1,5 @@
 // The order book of one instrument: the best price levels as a table, and the depth as a picture.
+// In a call phase the two sides may overlap, so one table has the levels near the indicative price.
 
 import { decimalsOf, number } from './numbers.js';
 
@@ -7,22 +8,48 @@ const reach = 20; // levels of each side that the picture is made for
 
 const id = (name) => document.getElementById(name);
 
+// nearPrice returns up to count prices around the indicative one, which is always among them. The
+// highest comes first, and each has its level of either side.
+function nearPrice(indicative, bids, asks, count) {
+  const prices = new Map([[Number(indicative), { text: indicative, indicative: true }]]);
+  for (const [side, levels] of [['buy', bids], ['sell', asks]]) {
+    for (const level of levels) prices.set(level.price, { text: level.text, ...prices.get(level.price), [side]: level });
+  }
+  const all = [...prices.values()].sort((a, b) => b.text - a.text);
+  const first = Math.max(0, Math.min(all.findIndex((p) => p.indicative) - (count >> 1), all.length - count));
+  return all.slice(first, first + count);
+}
+
+// markOwn shows in a cell how much of a level is the user's, and returns that.
+function markOwn(cell, side, level, own) {
+  const mine = own.reduce((sum, o) => (o.side === side && o.price === level?.price ? sum + o.size : sum), 0);
+  if (mine) {
+    cell.dataset.own = number(mine);
+    cell.title = `${number(mine)} of these are yours`;
+  } else {
+    delete cell.dataset.own;
+    cell.removeAttribute('title');
+  }
+  return mine;
+}
+
 export class Book {
   // pick(price) is called when a price is clicked.
   constructor(pick) {
     this.clear();
     this.lines = { buy: this.table(id('bids'), pick), sell: this.table(id('asks'), pick) };
+    this.near = this.table(id('near'), pick, 2 * rows + 1, 1);
   }
 
   clear() {
     this.levels = { buy: new Map(), sell: new Map() }; // price as it came, to shares
   }
 
-  table(body, pick) {
-    return Array.from({ length: rows }, () => {
+  table(body, pick, length = rows, priceColumn = 0) {
+    return Array.from({ length }, () => {
       const row = body.insertRow();
       const cells = [row.insertCell(), row.insertCell(), row.insertCell()];
-      row.onclick = () => cells[0].textContent && pick(cells[0].textContent);
+      row.onclick = () => cells[priceColumn].textContent && pick(cells[priceColumn].textContent);
       return { row, cells };
     });
   }
@@ -50,17 +77,21 @@ export class Book {
       .map((level) => ({ ...level, total: (total += level.size) }));
   }
 
-  // draw shows the book, or in a call the auction. own are one's open orders: {side, price, size}.
+  // draw shows the book, or in a call phase the auction. own are one's open orders: {side, price, size}.
   draw(auction, own) {
     const bids = this.sorted('buy');
     const asks = this.sorted('sell');
     const most = Math.max(Number.MIN_VALUE, bids[Math.min(bids.length, rows) - 1]?.total ?? 0, asks[Math.min(asks.length, rows) - 1]?.total ?? 0);
-    this.drawSide('buy', bids, most, own);
-    this.drawSide('sell', asks, most, own);
+    const overlap = auction.price !== null;
+    id('sides').hidden = overlap;
+    id('crossed').hidden = !overlap;
+    id('ladder-title').textContent = overlap ? 'Near the indicative price' : 'Order book';
+    this.drawSide('buy', overlap ? [] : bids, most, own);
+    this.drawSide('sell', overlap ? [] : asks, most, own);
+    this.drawNear(overlap ? nearPrice(auction.price, bids, asks, this.near.length) : [], own);
     const decimals = decimalsOf((bids[0] ?? asks[0])?.text ?? '');
     const spread = asks[0]?.price - bids[0]?.price; // NaN if a side is empty
-    if (auction.price) id('spread').textContent = `Indicative ${auction.price}`;
-    else id('spread').textContent = spread > 0 ? `Spread ${spread.toFixed(decimals)}` : spread <= 0 ? 'Crossed' : 'No spread';
+    id('spread').textContent = spread > 0 ? `Spread ${spread.toFixed(decimals)}` : spread <= 0 ? 'Crossed' : 'No spread';
     auction.draw(bids, asks);
     this.drawDepth(bids, asks, decimals);
   }
@@ -73,13 +104,23 @@ export class Book {
       cells[1].textContent = level ? number(level.size) : '';
       cells[2].textContent = level ? number(level.total) : '';
       row.style.setProperty('--part', `${level ? (100 * level.total) / most : 0}%`);
-      const mine = own.reduce((sum, o) => (o.side === side && o.price === level?.price ? sum + o.size : sum), 0);
-      if (mine) {
-        cells[1].dataset.own = number(mine);
-        row.title = `${number(mine)} of these are yours`;
-      } else {
-        delete cells[1].dataset.own;
-        row.removeAttribute('title');
+      row.classList.toggle('own', markOwn(cells[1], side, level, own) > 0);
+    });
+  }
+
+  // drawNear fills the table of a call phase. A bar shows all that would trade at its price.
+  drawNear(prices, own) {
+    const most = Math.max(Number.MIN_VALUE, ...prices.flatMap((p) => [p.buy?.total ?? 0, p.sell?.total ?? 0]));
+    this.near.forEach(({ row, cells }, i) => {
+      const p = prices[i];
+      row.className = p?.indicative ? 'indicative' : '';
+      row.ariaCurrent = p?.indicative ? 'true' : null;
+      cells[1].textContent = p?.text ?? '';
+      const reached = { buy: prices.findLast((q, k) => k <= i && q.buy), sell: prices.find((q, k) => k >= i && q.sell) };
+      for (const [side, cell] of [['buy', cells[0]], ['sell', cells[2]]]) {
+        cell.textContent = p?.[side] ? number(p[side].size) : '';
+        cell.style.setProperty('--part', `${p ? (100 * (reached[side]?.[side].total ?? 0)) / most : 0}%`);
+        markOwn(cell, side, p?.[side], own);
       }
     });
   }

@@ -1,5 +1,7 @@
 // What only a demo's own page has: a key that it gets by itself, and a leader to kill.
 
+import { parse, send } from './answer.js';
+
 const id = (name) => document.getElementById(name);
 
 export class Demo {
@@ -12,8 +14,8 @@ export class Demo {
   }
 
   async request(path) {
-    const answer = await fetch(`/demo/${path}`, { method: 'POST', headers: { 'Demo-Token': this.token } });
-    const result = await answer.json();
+    const answer = await send('the demo', `/demo/${path}`, { method: 'POST', headers: { 'Demo-Token': this.token } });
+    const result = parse('the demo', answer);
     if (!answer.ok) throw new Error(result.message);
     return result;
   }

@@ -1,8 +1,10 @@
 // Market data of one instrument over WebSocket, from whichever replica answers. When it dies, is
 // silent or has no market data, the next replica is asked. docs/ws.md describes the messages.
+// The same connection has the tickers of the list of markets.
 // With an account, the same connection also has the channel user.
 
 import { confidential } from './account.js';
+import { parse, send } from './answer.js';
 
 const silence = 3500; // ms without a message until a replica counts as lost; heartbeats: 1 s
 const pause = 300; // ms between two rounds through all replicas
@@ -10,7 +12,7 @@ const channels = ['level2_batch', 'matches', 'ticker', 'heartbeat', 'status', 'a
 
 export class Feed {
   // on.begin(replica, session) is called when a replica has taken the subscription, on.message(message) for
-  // each message behind that, and on.lost(replica, why) when it is over. on.user() is called when the
+  // each message after that, and on.lost(replica, why) when it has ended. on.user() is called when the
   // account's orders may have changed, and on.refused(why) when its key is not accepted.
   constructor(replicas, on) {
     this.replicas = replicas;
@@ -18,6 +20,7 @@ export class Feed {
     this.at = 0; // index of the replica that is asked
     this.failed = 0; // replicas asked in vain, one after the other
     this.losses = 0; // connections that were lost
+    this.followed = []; // ids of the products whose tickers are wanted
     this.products = 0; // how many are listed: their status is one message, and may take a ms for each
   }
 
@@ -37,7 +40,16 @@ export class Feed {
     this.connect();
   }
 
+  // follow asks for the tickers of these products, in place of the earlier ones.
+  follow(ids) {
+    this.followed = ids;
+    if (!this.begun) return;
+    this.socket.send(JSON.stringify({ type: 'unsubscribe', channels: ['ticker_batch'] }));
+    if (ids.length) this.socket.send(JSON.stringify({ type: 'subscribe', product_ids: ids, channels: ['ticker_batch'] }));
+  }
+
   connect() {
+    this.begun = false;
     clearTimeout(this.timer);
     this.socket?.close();
     const { replica, account } = this;
@@ -51,7 +63,7 @@ export class Feed {
     };
     socket.onclose = () => this.lost(socket, 'does not answer');
     socket.onmessage = (event) => {
-      if (socket !== this.socket) return; // an earlier connection's last words
+      if (socket !== this.socket) return; // a late message of an earlier connection
       this.watch(socket);
       const message = JSON.parse(event.data);
       if (message.type === 'error' && message.reason.includes('"auction"')) {
@@ -61,10 +73,15 @@ export class Feed {
         this.on.refused(message.reason);
       } else if (message.user_id || message.channels?.[0]?.name === 'user') {
         this.on.user();
+      } else if (message.type === 'error' && this.begun && ['unknown product', 'too many subscriptions'].includes(message.message)) {
+        // The list of markets goes without prices, until it changes.
       } else if (message.type === 'error') {
         this.lost(socket, `has no market data: ${message.message}`);
       } else if (message.type === 'subscriptions') {
+        if (this.begun) return; // the answer to follow
+        this.begun = true;
         this.failed = 0;
+        this.follow(this.followed);
         this.on.begin(replica, message.session);
       } else {
         this.on.message(message);
@@ -83,6 +100,7 @@ export class Feed {
     if (socket !== this.socket) return;
     clearTimeout(this.timer);
     this.socket = null;
+    this.begun = false;
     socket.close();
     this.losses++;
     this.on.lost(this.replica, why);
@@ -93,9 +111,10 @@ export class Feed {
 }
 
 // ask gives the answer of a replica to a REST request.
-export async function ask(replica, path, patience = silence) {
-  const answer = await fetch(replica.url + path, { signal: AbortSignal.timeout(patience) });
-  const body = await answer.json();
+export async function ask(replica, path, timeout = silence) {
+  const who = `replica ${replica.id}`;
+  const answer = await send(who, replica.url + path, { signal: AbortSignal.timeout(timeout) });
+  const body = parse(who, answer);
   if (!answer.ok) throw new Error(body.message);
   return body;
 }

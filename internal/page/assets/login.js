@@ -89,7 +89,7 @@ export class Login {
       storage((s) => s.setItem(stored, JSON.stringify(key)));
       this.use(account);
     } catch (error) {
-      id('login-result').textContent = `The key was not accepted: ${error.message}`;
+      id('login-result').textContent = `The key ${error instanceof Refusal ? 'was not accepted' : 'could not be checked'}: ${error.message}`;
     }
   }
 

@@ -3,11 +3,13 @@
 import { Account } from './account.js';
 import { Auction } from './auction.js';
 import { Book } from './book.js';
+import { CallEnd } from './call_end.js';
 import { Candles } from './candles.js';
 import { Demo } from './demo.js';
 import { Feed, ask } from './feed.js';
 import { Login, showFirm } from './login.js';
 import { Market } from './market.js';
+import { Markets, symbolOf } from './markets.js';
 import { Orders } from './orders.js';
 import { Replicas } from './replicas.js';
 import { Trades } from './trades.js';
@@ -25,6 +27,8 @@ id('cluster').textContent = `Exchange ${cluster.cluster}`;
 
 const book = new Book((price) => orders.pick(price));
 const auction = new Auction();
+const callEnd = new CallEnd();
+const markets = new Markets((ids) => feed.follow(ids));
 const trades = new Trades(id('trade-rows'));
 const candles = new Candles(id('candles'));
 new Replicas([...cluster.replicas].sort((a, b) => a.id - b.id));
@@ -57,11 +61,13 @@ const feed = new Feed(cluster.replicas, {
     }
   },
   message(m) {
+    if (m.type === 'ticker') markets.quote(m);
+    if (m.product_id && m.product_id !== feed.product) return;
     if (m.type === 'snapshot') book.snapshot(m);
     else if (m.type === 'l2update') book.update(m);
     else if (m.type === 'ticker') quote(m);
     else if (m.type === 'status') list(m.products);
-    else if (m.type === 'auction') auction.take(m);
+    else if (m.type === 'auction') showPhase(m);
     else if (m.type === 'trade_cancel') {
       trades.cancel(m);
       reloadCandles();
@@ -114,6 +120,11 @@ async function notice(text, gone, replica) {
   }
 }
 
+function showPhase(m) {
+  auction.take(m);
+  callEnd.follow(source, listed.get(feed.product), auction.inCall ? m : undefined);
+}
+
 // quote shows the last trade and the day.
 function quote(m) {
   if (m.price === null) return clearQuote(); // all trades were cancelled
@@ -121,7 +132,8 @@ function quote(m) {
   id('last').textContent = m.price;
   orders.suggest(m.price);
   const size = Math.abs(change);
-  id('change').textContent = `${change < 0 ? '−' : change > 0 ? '+' : ''}${size.toFixed(decimalsOf(m.price))} (${((100 * size) / m.open_24h).toFixed(2)} %)`;
+  const text = `${change < 0 ? '−' : change > 0 ? '+' : ''}${size.toFixed(decimalsOf(m.price))} (${((100 * size) / m.open_24h).toFixed(2)} %)`;
+  id('change').textContent = Number(m.open_24h) ? text : ''; // 0: no trade in 24 hours
   id('change').className = change < 0 ? 'down' : change > 0 ? 'up' : '';
   id('high').textContent = m.high_24h;
   id('low').textContent = m.low_24h;
@@ -133,30 +145,20 @@ function clearQuote() {
   id('change').textContent = '';
 }
 
-// list offers the instruments; one that is not traded now says so.
 function list(products) {
-  const select = id('instrument');
   listed = new Map(products.map((p) => [p.id, p]));
   feed.products = products.length;
-  const options = [...select.options];
-  products.forEach((p, i) => {
-    const option = options[i] ?? select.appendChild(document.createElement('option'));
-    const text = p.status === 'online' ? symbolOf(p) : `${symbolOf(p)} (${p.status_message || p.status})`;
-    if (option.value !== p.id) option.value = p.id;
-    if (option.textContent !== text) option.textContent = text;
-  });
-  for (const option of options.slice(products.length)) option.remove();
+  markets.list(products);
   if (feed.product && !listed.has(feed.product) && products.length) show(products[0].id); // it was removed
-  if (feed.product && select.value !== feed.product) select.value = feed.product;
 }
-
-const symbolOf = (product) => product.symbol ?? product.base_currency;
 
 function show(product) {
   book.clear();
   trades.clear();
   candles.clear();
   auction.clear();
+  callEnd.follow();
+  markets.choose(listed.get(product));
   clearQuote();
   history.replaceState(null, '', `#${encodeURIComponent(product)}`);
   lost = null;
@@ -164,7 +166,16 @@ function show(product) {
   feed.show(product);
 }
 
-id('instrument').onchange = (event) => show(event.target.value);
+// wanted is the product in the page's address. The links of the list of markets set it.
+function wanted() {
+  try {
+    return decodeURIComponent(location.hash.slice(1));
+  } catch {
+    return '';
+  }
+}
+
+addEventListener('hashchange', () => listed.has(wanted()) && wanted() !== feed.product && show(wanted()));
 id('interval').onchange = (event) => {
   candles.seconds = Number(event.target.value);
   reloadCandles();
@@ -189,9 +200,9 @@ setInterval(() => {
 for (let at = 0; !feed.product; at++) {
   try {
     const products = await ask(cluster.replicas[at % cluster.replicas.length], '/products', 3500 * (at + 1)); // the list may be long
-    const wanted = decodeURIComponent(location.hash.slice(1));
+    if (!products.length) throw new Error('no instrument is listed');
     list(products);
-    show((products.find((p) => p.id === wanted) ?? products[0]).id);
+    show(listed.has(wanted()) ? wanted() : products[0].id);
   } catch (error) {
     say(`No market data yet: ${error.message}`);
     await new Promise((wait) => setTimeout(wait, 500));

@@ -43,7 +43,7 @@ export class Money {
   }
 
   // estimate shows what an order is worth, and its fee if it trades at once and if it rests. A
-  // market order has the last price.
+  // market order has the last price, or its stop price.
   estimate(product, quantity, price, market) {
     const value = decimal(quantity) * decimal(price);
     const quote = this.productOf(product)?.quote_currency;

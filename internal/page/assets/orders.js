@@ -4,13 +4,14 @@
 
 import { Refusal } from './account.js';
 import { Money } from './money.js';
-import { decimal, number } from './numbers.js';
+import { number } from './numbers.js';
+import { arrange, inFormWords, orderOf, termsOf } from './ticket.js';
 
 const id = (name) => document.getElementById(name);
 const shown = 100; // the newest orders, beside the open ones
 const readEvery = 200; // ms between two readings of the lists, at least
 
-const stateOf = (o) => (o.status === 'done' ? (o.done_reason === 'filled' ? 'filled' : 'cancelled') : o.status);
+const stateOf = (o) => ({ done: o.done_reason === 'filled' ? 'filled' : 'cancelled', active: 'waits for its stop' })[o.status] ?? o.status;
 const average = (o) => (o.executed_value / o.filled_size).toLocaleString('en', { minimumFractionDigits: 2, maximumFractionDigits: 8, useGrouping: false });
 
 export class Orders {
@@ -52,7 +53,7 @@ export class Orders {
     this.lot = Number(lot);
     this.lastPrice = '';
     this.product = product;
-    id('price').value = '';
+    id('price').value = id('stop-price').value = '';
     this.label();
     this.draw();
     this.read();
@@ -77,33 +78,24 @@ export class Orders {
   }
 
   label() {
+    arrange();
     const order = new FormData(id('ticket-form'));
-    const market = order.get('type') === 'market';
-    id('price').disabled = market;
+    const market = !order.has('price');
     id('enter').textContent = `${order.get('side') === 'buy' ? 'Buy' : 'Sell'} ${this.symbolOf(this.product)}`;
     id('enter').className = order.get('side');
-    this.money.estimate(this.product, order.get('quantity'), market ? this.lastPrice : order.get('price'), market);
+    this.money.estimate(this.product, order.get('quantity'), order.get('price') ?? order.get('stop_price') ?? this.lastPrice, market);
   }
 
   // enter sends an order when the earlier ones are answered, so that they keep their sequence.
   enter(form) {
     const { account } = this;
-    const size = form.get('quantity').trim();
-    const unread = ['quantity', 'price'].find((name) => form.has(name) && Number.isNaN(decimal(form.get(name))));
-    if (unread) {
-      id('answer').textContent = `Not sent: write the ${unread} with digits and a point, like 0.5 or 1500.`;
+    let order;
+    try {
+      order = { product_id: this.product, ...orderOf(form), client_oid: crypto.randomUUID(), ...this.fields };
+    } catch (error) {
+      id('answer').textContent = `Not sent: ${error.message}`;
       return;
     }
-    const order = {
-      product_id: this.product,
-      side: form.get('side'),
-      type: form.get('type'),
-      size,
-      price: form.get('price')?.trim(),
-      time_in_force: 'DAY',
-      client_oid: crypto.randomUUID(),
-      ...this.fields,
-    };
     const entered = Date.now();
     const own = { ...order, status: 'sent', filled_size: '0', created_at: new Date(entered).toISOString() };
     this.unlisted = [own, ...this.unlisted].slice(0, shown);
@@ -114,7 +106,7 @@ export class Orders {
         if (account !== this.account || Date.now() - entered > 30000) throw new Refusal('not sent: an earlier order had no answer');
         Object.assign(own, await account.request('POST', '/orders', order));
       } catch (error) {
-        if (error instanceof Refusal) Object.assign(own, { status: 'rejected', cancel_reason: error.message });
+        if (error instanceof Refusal) Object.assign(own, { status: 'rejected', cancel_reason: inFormWords(error.message) });
         else Object.assign(own, { status: 'unknown', cancel_reason: 'no replica has answered; it may still be executed' });
       }
       this.draw();
@@ -188,7 +180,7 @@ export class Orders {
       return c;
     };
     cell(this.what(o), o.side === 'buy' ? 'up' : 'down');
-    cell(o.price || 'market');
+    cell(o.price || 'market').appendChild(document.createElement('small')).textContent = termsOf(o);
     cell(o.filled_size > 0 ? `${number(o.filled_size)} at ${average(o)}` : '–');
     cell(o.cancel_reason ? `${stateOf(o)}: ${o.cancel_reason}` : stateOf(o), 'state');
     const last = cell('');

@@ -1,10 +1,11 @@
 // The replicas of the cluster: each one is asked for its role and progress once a second.
 
 const every = 1000; // ms
+const timeout = 3500; // ms; a busy browser must not report all replicas as lost
 
 const id = (name) => document.getElementById(name);
 const number = (n) => n.toLocaleString('en');
-const roles = { learner: 'catching up', waiting: 'waiting' }; // others as they are called
+const roles = { learner: 'catching up' }; // others as they are called
 
 export class Replicas {
   constructor(replicas) {
@@ -28,7 +29,7 @@ export class Replicas {
 
   async ask(replica) {
     try {
-      const answer = await fetch(`${replica.url}/page/replica`, { signal: AbortSignal.timeout(every) });
+      const answer = await fetch(`${replica.url}/page/replica`, { signal: AbortSignal.timeout(timeout) });
       return answer.ok ? await answer.json() : null;
     } catch {
       return null;
@@ -49,7 +50,7 @@ export class Replicas {
     const differ = [...new Set(answers.flatMap((a) => a?.differ ?? []))].sort();
     id('agreement').className = differ.length ? 'alarm' : '';
     if (differ.length) id('agreement').textContent = `ALARM: the state or the feed of replica ${differ.join(', ')} differs`;
-    else if (known.length) id('agreement').textContent = `States are equal at command ${number(Math.max(...known.map((a) => a.equal_at)))}`;
+    else if (known.length) id('agreement').textContent = `Same state at command ${number(Math.max(...known.map((a) => a.equal_at)))}`;
     else id('agreement').textContent = '';
   }
 }

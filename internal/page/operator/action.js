@@ -1,8 +1,9 @@
 // The dialog for one action. Its fields are the operation's parameters, as the replica lists them.
 // An action that has a dry run shows its changes first, and is carried out by a second click.
 
+import { dangerOf } from './danger.js';
 import { get, post } from './request.js';
-import { count, element, id } from './table.js';
+import { button, count, element, id } from './table.js';
 
 const shownChanges = 200;
 // unasked are set by the page or the replica. All but the main fields of a long form are folded.
@@ -16,6 +17,14 @@ let current; // the action that the dialog shows
 let afterwards = () => {};
 
 export function onAction(f) { afterwards = f; }
+
+// actionButton makes the button that opens the dialog of an action like "key/remove".
+export function actionButton(label, name, fixed, present) {
+  return Object.assign(button(label, () => openAction(name, fixed, present)), { className: dangerOf(name) ? 'danger' : '' });
+}
+
+// apart puts the dangerous buttons after the others.
+export const apart = (buttons) => buttons.toSorted((a, b) => a.classList.contains('danger') - b.classList.contains('danger'));
 
 function field(parameter, value) {
   const { Key: key, Usage: usage } = parameter;
@@ -31,15 +40,18 @@ function field(parameter, value) {
 
 // openAction shows the dialog. fixed has the parameters that say what the action is about, and
 // present the values that it may change.
-export async function openAction(path, fixed = {}, present = {}) {
+async function openAction(name, fixed = {}, present = {}) {
+  const path = `/v1/${name}`;
   try {
     operations ??= await get('/operator/operations');
-  } catch {
-    return; // the header says that the replica does not answer
+  } catch (error) {
+    alert(`The form cannot be opened: ${error.message}. Try again, or open the page of another replica.`);
+    return;
   }
   const operation = operations[path];
   const parameters = operation.Parameters ?? [];
-  current = { path, fixed, previews: parameters.some((p) => p.Key === 'dry_run') };
+  const danger = dangerOf(name);
+  current = { path, fixed, danger, previews: parameters.some((p) => p.Key === 'dry_run') };
   // Without a dry run, yes is the operator's own to give.
   const asked = parameters.filter((p) => (!unasked.includes(p.Key) || (p.Key === 'yes' && !current.previews)) && !(p.Key in fixed));
   // A second click after a lost answer repeats the id, and so books nothing twice.
@@ -48,8 +60,15 @@ export async function openAction(path, fixed = {}, present = {}) {
   const fields = (some) => some.map((p) => field(p, current.sent?.[p.Key] ?? present[p.Key]));
   id('action-fields').replaceChildren(...fields(asked.filter((p) => !folded.includes(p))));
   if (folded.length) id('action-fields').appendChild(element('details')).append(element('summary', 'More settings'), ...fields(folded));
-  id('action-title').textContent = [path.slice('/v1/'.length).replace('/', ' '), ...Object.values(fixed)].join(' ');
-  id('action-help').textContent = `${operation.Short}. ${operation.Long}`;
+  id('action-title').textContent = [name[0].toUpperCase() + name.slice(1).replace(/[/-]/g, ' '), ...Object.values(fixed)].join(' ');
+  id('action-warning').textContent = danger?.warning ?? '';
+  id('action-submit').className = danger ? 'danger' : '';
+  id('action-confirm').hidden = !danger?.final;
+  id('action-question').textContent = `To confirm, type the name of the cluster: ${id('cluster').textContent}`;
+  id('action-cluster').value = '';
+  id('action-help').textContent = `${operation.Short}.`;
+  id('action-long').textContent = operation.Long;
+  Object.assign(id('action-more'), { hidden: !operation.Long, open: false });
   edited();
   id('action').showModal();
   if (!asked.length) id('action-close').focus(); // a second Enter must not end the day
@@ -92,7 +111,7 @@ function describeTransfer(t) {
   return [
     `The ${t.action === 'withdraw' ? 'withdrawal' : t.action} of ${t.amount} ${t.currency} is booked${t.repeated ? ' already, and not again' : ''} (id ${t.transfer_id}).`,
     ...[t, t.to].filter(Boolean).map((b) => `${b.participant} has ${b.balance} ${b.currency}, of which ${b.available} are available.`),
-    t.without_cover?.length && `Warning: still trading without cover: ${t.without_cover.join(', ')}`,
+    t.without_cover?.length && `Warning: still trading without a check of buying power: ${t.without_cover.join(', ')}`,
   ].filter(Boolean).join('\n');
 }
 
@@ -107,7 +126,7 @@ function describe(answer) {
     !changes.length ? 'Nothing changes.' : answer.dry_run ? 'This would change:' : 'Done:',
     ...changes.slice(0, shownChanges).map(describeChange),
     more > 0 && `and ${count(more)} more changes`,
-    answer.dry_run && answer.needs_yes && `Mind: ${answer.needs_yes}.`,
+    answer.dry_run && answer.needs_yes && `Warning: ${answer.needs_yes}.`,
     ...(answer.warnings ?? []).map((warning) => `Warning: ${warning}`),
     answer.password && `The password is shown only now: ${answer.password}`,
   ].filter(Boolean).join('\n');
@@ -117,6 +136,11 @@ async function submit(event) {
   event.preventDefault();
   const action = current;
   if (id('action-submit').hidden || id('action-submit').disabled) return;
+  if (action.danger?.final && id('action-cluster').value.trim() !== id('cluster').textContent) {
+    show('Nothing was done: type the name of the cluster first.', id('action-submit').textContent, true);
+    id('action-cluster').focus();
+    return;
+  }
   const { values, file } = entered();
   const preview = action.previews && !action.previewed;
   if (preview) values.dry_run = true;
@@ -133,6 +157,7 @@ async function submit(event) {
   } catch (error) {
     if (action !== current) return;
     edited();
+    id('action-cluster').value = ''; // the action may have been carried out
     show(error.message, id('action-submit').textContent, true);
   } finally {
     id('action-fields').inert = false;

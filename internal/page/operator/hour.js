@@ -56,7 +56,7 @@ class Chart {
 const micro = (seconds) => seconds && seconds * 1e6;
 const charts = [
   new Chart(id('rates'), rate, [['orders', (p) => p.orders_per_second], ['trades', (p) => p.trades_per_second]]),
-  new Chart(id('latencies'), duration, [['median', (p) => micro(p.p50_seconds)], ['99 %', (p) => micro(p.p99_seconds)]]),
+  new Chart(id('latencies'), duration, [['p50', (p) => micro(p.p50_seconds)], ['p99', (p) => micro(p.p99_seconds)]]),
 ];
 
 export async function drawHour() {

@@ -1,18 +1,18 @@
-// The lists of reference data, trades, money and actions. One is shown at a time; the page's address
+// The lists of reference data, trades, money, and the audit log. One is shown at a time; the page's address
 // says which.
 
-import { openAction } from './action.js';
+import { actionButton as act, apart } from './action.js';
 import { get } from './request.js';
-import { button, count, drawTable, element, id, time } from './table.js';
+import { count, drawTable, element, id, time } from './table.js';
 
 const shownRows = 200;
 
-const act = (label, path, fixed, present) => button(label, () => openAction(`/v1/${path}`, fixed, present));
 const edits = (kind, key, row) => [act('Change', `${kind}/change`, { [key]: row[key] }, row), act('Remove', `${kind}/remove`, { [key]: row[key] })];
 const setting = (title, key, className) => [title, (row) => row[key], className];
 const figure = (title, key) => [title, (row) => count(row[key]), 'number'];
+const limitName = (key) => key.replace('corridor', 'price band').replace('without_cover', 'without a check of buying power').replaceAll('_', ' ');
 const limits = (row) => Object.entries(row).filter(([key]) => /^(calendar|collar|max_|min_|fees_to|without_cover)|_(corridor|fee)$/.test(key))
-  .map(([key, value]) => `${key.replaceAll('_', ' ')} ${value}`).join(', ');
+  .map(([key, value]) => `${limitName(key)} ${value}`).join(', ');
 
 const sessions = (title, kind) => ({
   title, path: `${kind}/list`, rows: (answer) => answer[`${kind}s`], actions: [['Add', `${kind}/add`]],
@@ -52,7 +52,7 @@ const lists = {
   calendars: {
     title: 'Calendars', path: 'calendar/list', rows: (answer) => answer.calendars, actions: [['Add', 'calendar/add']],
     columns: [
-      setting('Name', 'name'), setting('Opening call', 'opening_call'), setting('Continuous', 'continuous'), setting('Closing call', 'closing_call'),
+      setting('Name', 'name'), setting('Opening auction', 'opening_call'), setting('Continuous', 'continuous'), setting('Closing auction', 'closing_call'),
       setting('Close', 'close'), ['Days', (c) => (c.every ? `every ${c.every}` : c.weekdays ?? 'all')], ['Holidays', (c) => c.holidays?.replaceAll(',', ', '), 'long'],
     ],
     buttons: (c) => edits('calendar', 'name', c),
@@ -68,7 +68,7 @@ const lists = {
   },
   balances: {
     title: 'Balances', path: 'balances', rows: (answer) => answer.balances,
-    actions: [['Deposit', 'deposit'], ['Withdraw', 'withdraw'], ['Transfer', 'transfer'], ['Require cover', 'require-cover']],
+    actions: [['Deposit', 'deposit'], ['Withdraw', 'withdraw'], ['Transfer', 'transfer'], ['Require buying power', 'require-cover']],
     columns: [
       setting('Participant', 'participant'), setting('Currency', 'currency'), setting('Balance', 'balance', 'number'),
       setting('Hold', 'hold', 'number'), setting('Available', 'available', 'number'),
@@ -102,7 +102,7 @@ const lists = {
     buttons: (day) => [act('Change', 'schedule/change', {}, day)],
   },
   actions: {
-    title: 'Record of actions', path: 'actions', rows: (answer) => answer.actions?.toReversed(),
+    title: 'Audit log', path: 'actions', rows: (answer) => answer.actions?.toReversed(),
     columns: [['Time (UTC)', (a) => time(a.time_ns)], setting('Operator', 'operator'), setting('Action and result', 'text', 'long')],
   },
 };
@@ -114,7 +114,7 @@ function draw() {
   const list = lists[chosen()];
   const wanted = id('filter').value.trim().toLowerCase();
   const rows = shown.rows.filter((row) => !wanted || list.columns.some(([, value]) => String(value(row) ?? '').toLowerCase().includes(wanted)));
-  drawTable(id('list'), list.columns, rows.slice(0, shownRows), list.buttons);
+  drawTable(id('list'), list.columns, rows.slice(0, shownRows), (row) => apart(list.buttons?.(row) ?? []));
   const cut = `The first ${shownRows} of ${count(rows.length)}. Use the filter to find others.`;
   id('list-note').textContent = shown.note ?? (rows.length > shownRows ? cut : rows.length ? '' : 'None');
 }
@@ -132,7 +132,7 @@ export async function loadList() {
 
 function choose() {
   for (const tab of id('tabs').children) tab.ariaCurrent = tab.hash === `#${chosen()}` ? 'page' : null;
-  id('list-actions').replaceChildren(...(lists[chosen()].actions ?? []).map(([label, path]) => act(label, path)));
+  id('list-actions').replaceChildren(...apart((lists[chosen()].actions ?? []).map(([label, path]) => act(label, path))));
   id('filter').value = '';
   shown = { rows: [], note: 'Loading…' };
   draw();

@@ -1,6 +1,7 @@
 // The operator's page: wires the parts together.
 
-import { onAction, openAction } from './action.js';
+import { actionButton, onAction } from './action.js';
+import { dangerOf } from './danger.js';
 import { drawHour } from './hour.js';
 import { loadList } from './lists.js';
 import { drawMembers } from './members.js';
@@ -17,11 +18,11 @@ async function saveExport() {
   }
 }
 
-const actions = { 'Halt': 'halt', 'Resume': 'resume', 'New day': 'new-day', 'End day': 'end-day', 'Apply a file': 'apply' };
-id('market-actions').append(
-  ...Object.entries(actions).map(([label, name]) => button(label, () => openAction(`/v1/${name}`))),
-  button('Export', saveExport),
-);
+id('market-actions').append(actionButton('Resume trading', 'resume'), button('Export reference data', saveExport));
+const dangerous = { 'Halt trading': 'halt', 'Begin a new day': 'new-day', 'End the day': 'end-day', 'Apply a file': 'apply' };
+for (const [label, name] of Object.entries(dangerous)) {
+  id('danger-actions').appendChild(element('p')).append(actionButton(label, name), element('small', dangerOf(name).warning));
+}
 
 const refreshes = [poll(2000, drawMembers), poll(2000, loadList)];
 poll(10_000, drawHour);

@@ -1,17 +1,20 @@
-// The replicas with their progress and disks, and what needs an operator's attention.
+// The members with their versions, progress and disks, and what needs an operator's attention.
 
-import { openAction } from './action.js';
+import { actionButton } from './action.js';
 import { get } from './request.js';
-import { button, count, drawTable, element, id } from './table.js';
+import { count, drawTable, element, id } from './table.js';
 
 const lowDisk = 0.1; // of its size
 const gibibytes = (bytes) => `${(bytes / 2 ** 30).toFixed(1)} GiB`;
 const ofStatus = (value) => (member) => (member.status ? value(member.status, member) : '');
-const role = (s) => (s.role === 'learner' ? 'catching up' : s.role) + (s.non_voters?.includes(s.id) ? ', no vote' : '');
+const role = (s) => (s.role === 'learner' ? 'catching up' : s.role);
+const program = ({ build }) => (build.revision ? `${build.version} (${build.revision.slice(0, 12)}${build.modified ? ' with changes' : ''})` : build.version);
 
 const columns = [
   ['Replica', (m) => m.id],
-  ['Role', (m) => (m.status ? role(m.status) : 'no answer')],
+  ['Address', (m) => m.address],
+  ['Role', (m) => (m.status ? role(m.status) : m.refuses ? 'not ready' : 'no answer') + (m.voter ? '' : ', non-voter')],
+  ['Version', ofStatus(program)],
   ['Takes orders', ofStatus((s) => (s.serving ? 'yes' : 'no'))],
   ['Applied entries', ofStatus((s) => count(s.applied_index)), 'number'],
   ['Lag', ofStatus((s) => count(s.lag_entries)), 'number'],
@@ -19,13 +22,14 @@ const columns = [
   ['Free disk space', ofStatus((s) => (s.disk_size_bytes ? `${gibibytes(s.disk_free_bytes ?? 0)} of ${gibibytes(s.disk_size_bytes)}` : '')), 'number'],
   ['Durability', ofStatus((s) => s.durability_in_force)],
 ];
+const withSites = columns.toSpliced(1, 0, ['Site', (m) => m.site]);
 
-function alarms({ id: n, status: s, error }) {
-  if (!s) return [`Replica ${n} does not answer: ${error}`];
+function alarms({ id: n, status: s, error, refuses }) {
+  if (!s) return [`Replica ${n} ${refuses ? 'is not ready' : 'does not answer'}: ${error.trim().replace(/\.$/, '')}.`];
   return [
     s.held && `Replica ${n} acknowledges no orders: ${s.held}`,
-    s.state_differ?.length && `The state of replica ${n} differs from that of replica ${s.state_differ.join(', ')}.`,
-    (s.disk_free_bytes ?? 0) < lowDisk * s.disk_size_bytes && `The disk of replica ${n} is nearly full.`,
+    s.state_differ?.length && `The state of replica ${n} differs from that of replica ${s.state_differ.join(', ')}. Keep their directories and logs.`,
+    (s.disk_free_bytes ?? 0) < lowDisk * s.disk_size_bytes && `The disk of replica ${n} is nearly full. Make room on it.`,
   ].filter(Boolean);
 }
 
@@ -38,27 +42,47 @@ function fileAlarm(members) {
   return `The file of replica ${differing.map((m) => m.id).join(', ')} differs from the cluster: ${first[0]}${more}; ${advice}.`;
 }
 
-function drawAlarms(texts) {
-  if (texts.join('') !== id('alarms').textContent) id('alarms').replaceChildren(...texts.map((text) => element('li', text)));
+// notes describes the versions, and what a takeover by each other site would lose.
+function notes(members, leader) {
+  const answering = members.filter((m) => m.status);
+  const programs = new Set(answering.map((m) => program(m.status)));
+  const newest = Math.max(...answering.map((m) => m.status.build.behaviour));
+  const standby = ({ site, stored_index: stored, lag_entries: entries, lag_ns: lag }) => (stored
+    ? `A takeover by the site ${site} would lose at most ${count(entries)} entries, of the last ${count(Math.ceil(lag / 1e6))} ms.`
+    : `No member at the site ${site} has told the leader what it has stored.`);
+  return [
+    leader && `Cluster version ${leader.behaviour} is in effect.` +
+      (newest > leader.behaviour ? ` Version ${newest} takes effect when all members support it.` : ''),
+    programs.size > 1 && 'The members run different programs. Finish the upgrade with a rolling restart.',
+    ...(leader?.standby ?? []).map(standby),
+    'To add, move or remove a member, use the command exchange admin member.',
+  ].filter(Boolean);
+}
+
+function drawLines(list, texts) {
+  if (texts.join('') !== list.textContent) list.replaceChildren(...texts.map((text) => element('li', text)));
 }
 
 export async function drawMembers() {
   const overview = await get('/operator/overview').catch((error) => ({ error }));
   document.body.classList.toggle('stale', Boolean(overview.error));
   if (overview.error) {
-    id('source').textContent = `This replica does not answer (${overview.error.message}). Open the page of another replica.`;
+    id('source').textContent = `These figures are out of date: ${overview.error.message}. If that lasts, open the page of another replica.`;
     return;
   }
   const { members } = overview;
   const leader = members.find((m) => m.status?.role === 'leader')?.status;
   document.title = `${overview.cluster}: operator`;
   id('cluster').textContent = overview.cluster;
-  id('source').textContent = `${overview.operator} at replica ${overview.replica}`;
+  id('source').textContent = `Logged in as ${overview.operator} at replica ${overview.replica}`;
   id('trading-day').textContent = leader ? `Feed session ${leader.feed_session}, ${count(leader.resting)} open orders, ${count(leader.connected)} sessions connected` : '';
-  const stuck = leader?.phases?.need_operator && `Only an operator ends the call in ${leader.phases.first.join(', ')}: the price is beyond the wide corridor.`;
+  const stuck = leader?.phases?.need_operator && `The auction in ${leader.phases.first.join(', ')} waits for an operator: its price is outside the wide price band. ` +
+    'Check the indicative price under Instruments, and end the call phase with "Phase".';
   const unbacked = (leader?.unbacked ?? []).map((u) => `${u.amount} ${u.currency} of the balances are not backed by deposits.`);
-  drawAlarms([!leader && 'No leader answers.', leader?.halted && 'The whole market is halted.', stuck, ...unbacked,
+  drawLines(id('alarms'), [!leader && 'No leader answers, so no order is taken. The command exchange status says why.',
+    leader?.halted && 'The whole market is halted. "Resume trading" ends the halt.', stuck, ...unbacked,
     ...members.flatMap(alarms), fileAlarm(members)].filter(Boolean));
   const mayLead = (s) => leader && s?.role === 'follower' && s.voter;
-  drawTable(id('member-table'), columns, members, (m) => (mayLead(m.status) ? [button('Make leader', () => openAction('/v1/switchover', { to: m.id }))] : []));
+  drawLines(id('member-notes'), notes(members, leader));
+  drawTable(id('member-table'), members.some((m) => m.site) ? withSites : columns, members, (m) => (mayLead(m.status) ? [actionButton('Make leader', 'switchover', { to: m.id })] : []));
 }

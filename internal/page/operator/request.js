@@ -1,16 +1,21 @@
 // Requests to the replica that serves the page. The browser adds the operator's login.
 
+import { parse, send } from '../page/answer.js';
+
+const who = 'the replica';
 const readTimeout = 10_000; // ms
 // A page whose own address has a name and password in it may not fetch relative addresses.
 const address = (path) => location.origin + path;
 
-async function decode(answer) {
-  if (!answer.ok) throw new Error((await answer.text()).trim() || `status ${answer.status}`);
-  return answer.json();
+// decode passes on the replica's own words of a refusal, and not the error page of a proxy.
+function decode(answer) {
+  const text = answer.text.trim();
+  if (!answer.ok && text && !text.startsWith('<')) throw new Error(text);
+  return parse(who, answer);
 }
 
 export async function get(path) {
-  return decode(await fetch(address(path), { cache: 'no-store', signal: AbortSignal.timeout(readTimeout) }));
+  return decode(await send(who, address(path), { cache: 'no-store', signal: AbortSignal.timeout(readTimeout) }));
 }
 
 // post sends the values in the body, so that no log has a password. A file takes their place there.
@@ -20,7 +25,10 @@ export async function post(path, values, file) {
   // Without a referrer policy of its own, the request would not name the page's origin.
   const options = { method: 'POST', headers, referrerPolicy: 'same-origin', body: file ?? form };
   if (file) headers['Content-Type'] = 'application/octet-stream';
-  return decode(await fetch(address(file ? `${path}?${form}` : path), options));
+  const answer = await send(who, address(file ? `${path}?${form}` : path), options).catch((error) => {
+    throw new Error(`No answer: ${error.message}. The action may have been carried out. Before you repeat it, look at the audit log, on the page of another replica if need be.`);
+  });
+  return decode(answer);
 }
 
 // poll calls look again and again while the page is visible. A slow answer lengthens the pause, so

@@ -28,6 +28,7 @@ export function drawTable(table, columns, rows, buttons = () => []) {
       const cell = line.cells[k] ?? Object.assign(line.insertCell(), { className });
       const text = String(value(row) ?? '');
       if (cell.textContent !== text) cell.textContent = text;
+      cell.dataset.title = columns[k][0]; // a narrow screen shows it beside the value
     });
     const cell = line.cells[columns.length] ?? Object.assign(line.insertCell(), { className: 'row-actions' });
     const group = element('span', '', { className: 'buttons' });
