@@ -22,6 +22,7 @@ type browser struct {
 	session string // of the page
 	said    string // file with what the browser wrote to standard error
 	next    int
+	width   int         // of the screen, after resize
 	tooLong *time.Timer // ends a browser that does not answer
 	faults  []string    // exceptions in the page, and what its Content-Security-Policy refused
 }

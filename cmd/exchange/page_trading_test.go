@@ -7,21 +7,22 @@ import (
 )
 
 // The screens on which the pages are tested, by their widths.
-const desktop, phone = 1280, 360
+const desktop, tablet, phone = 1280, 800, 360
 
 func (b *browser) resize(width int) {
 	b.t.Helper()
 	b.call("Emulation.setDeviceMetricsOverride",
-		map[string]any{"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": width == phone}, nil)
+		map[string]any{"width": width, "height": 600, "deviceScaleFactor": 1, "mobile": width == phone}, nil)
 	b.until(fmt.Sprintf("innerWidth === %d", width))
+	b.width = width
 }
 
 // fits waits until there are such elements, and all are shown within the screen's width.
 func (b *browser) fits(elements string) {
 	b.t.Helper()
-	b.until(fmt.Sprintf(`(boxes => boxes.length > 0 && boxes.every(r => r.width > 0 && r.left >= 0 && r.right <= screen.width))
-		([...document.querySelectorAll(%q)].map(e => e.getBoundingClientRect())) &&
-		document.documentElement.scrollWidth <= innerWidth`, elements))
+	b.until(fmt.Sprintf(`(boxes => boxes.length > 0 && boxes.every(r => r.width > 0 && r.left >= 0 && r.right <= %[1]d))
+		([...document.querySelectorAll(%[2]q)].map(e => e.getBoundingClientRect())) &&
+		document.documentElement.scrollWidth <= %[1]d`, b.width, elements))
 }
 
 // set gives fields their values: selector, value, selector, value.
@@ -129,4 +130,5 @@ func callPhaseInBrowser(t *testing.T, b *browser, dir string) {
 	succeeds(t, "", "admin", "phase", "XYZ4", "continuous", "--dir", dir)
 	b.has("#bids", `^20.19\s+10\s`)
 	b.until("document.querySelector('#call-end').textContent === '' && document.querySelector('#crossed').hidden")
+	b.resize(tablet)
 }
