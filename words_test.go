@@ -123,9 +123,9 @@ var keptTexts = map[string]string{
 
 const resentReport = "replicas of all releases must resend a FIX report with the same bytes"
 
-// nameInText matches what is a name and no prose: code in backticks, flags, keys, and FIX's term.
+// nameInText matches what is a name and no prose: code, templates, flags, keys, and FIX's term.
 var nameInText = regexp.MustCompile("`[^`]*`" + `|--?[a-z]+-[\w-]+|--\w+|\w*_\w+|(toml|json):"[^"]*"|` +
-	`\bprovider( =|:)|(?i:times? in force)`)
+	`\{\{.*?}}|\bprovider( =|:)|(?i:times? in force)`)
 
 // wordChecker returns a function that reports the retired words in a text.
 func wordChecker(t *testing.T) func(where, text string) {
