@@ -248,3 +248,23 @@ func matches(pattern, file string) bool {
 	is, _ := path.Match(pattern, file)
 	return is
 }
+
+// The manual uses the field's words too. The glossary names the others in order to map them.
+func TestTheManualHasNoRetiredWords(t *testing.T) {
+	pages, _ := filepath.Glob("docs/*.md")
+	blocksAndLinks := regexp.MustCompile("(?ms)^ *```.*?^ *```|\\]\\([^)]*\\)")
+	check := wordChecker(t)
+	for _, page := range append(pages, "README.md") {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		prose := blocksAndLinks.ReplaceAllString(string(text), "")
+		for kept := range keptTexts {
+			prose = strings.ReplaceAll(prose, kept, "")
+		}
+		if page != "docs/glossary.md" {
+			check(page, prose)
+		}
+	}
+}
