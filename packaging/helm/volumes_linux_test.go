@@ -26,7 +26,7 @@ func (r *release) growsVolumes() {
 			r.t.Errorf("the claim of %s asks for %s", name, size)
 		}
 	}
-	// The gateway's volume has its size now, under another name. A voter's cannot get a smaller one.
+	// The gateway's 1Ti is its 1024Gi. A voter's volume cannot get a smaller size.
 	notes := r.change("voters.storage.size=900G")
 	if patch.MatchString(notes) || strings.Count(notes, "never shrinks") != 1 {
 		r.t.Errorf("after a smaller size, Helm prints:\n%s", notes)
