@@ -40,19 +40,21 @@ func beginHistory(m *Market) {
 		if !s.IsFIX() || m.SessionRetired(number) {
 			continue
 		}
-		if m.noteReset(number); s.NextIn > 1 {
-			m.delivery.periods[number].expectOld(leastSkipped) // the client may have got far
-		}
+		m.noteReset(number)
+		period := &m.delivery.periods[number]
+		period.oldFirst = 2 // the client may have logged on, or reset, only at the lost site
+		period.expectOld(leastSkipped)
 		m.closeSession(number, NumbersWereReset, true)
 	}
 	m.haltMarket(true)
 }
 
-// skipIDs makes all further ids higher than least.
+// skipIDs makes all further ids higher than least. Soon after another takeover they are so already,
+// and the clock must still make a difference.
 func (n *counters) skipIDs(least uint64) {
 	accepted := n.order - n.skipped
 	for _, id := range [...]*uint64{&n.order, &n.ref, &n.match} {
-		*id = max(*id+leastSkipped, least)
+		*id = max(*id+leastSkipped+least%leastSkipped, least)
 	}
 	n.skipped = n.order - accepted
 }

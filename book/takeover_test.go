@@ -52,7 +52,7 @@ func TestATakeOverRefusesOldSequenceNumbers(t *testing.T) {
 	for _, logon := range []struct {
 		number uint64
 		answer byte
-	}{{3, MsgLogout}, {90_000, MsgLogout}, {1, MsgLogon}} {
+	}{{2, MsgLogout}, {3, MsgLogout}, {90_000, MsgLogout}, {1, MsgLogon}} {
 		events := m.Apply(&Command{Kind: Logon, Session: asideFIX, Protocol: FIX, InSeq: logon.number, Seconds: 30}, nil)
 		at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == SessionMessageSent })
 		if at < 0 || events[at].Code != logon.answer || logon.answer == MsgLogon && events[at].OutSeq != 1 {
@@ -65,5 +65,18 @@ func TestATakeOverChangesNothingUnderOlderRules(t *testing.T) {
 	m := asideMarket(VenueBehaviour)
 	if m.Apply(takeOverAt(1), nil); m.Halted() || LastOrderID(m) != 2 {
 		t.Errorf("halted %v, last order %d", m.Halted(), LastOrderID(m))
+	}
+}
+
+func TestTakeOversSoonAfterAnotherOneUseOtherIDs(t *testing.T) {
+	var last [2]uint64
+	for i := range last {
+		m, at := asideMarket(knownBehaviour), time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+		m.Apply(takeOverAt(uint64(at.UnixNano())), nil)
+		m.Apply(takeOverAt(uint64(at.Add(time.Duration(i+1)*time.Minute).UnixNano())), nil)
+		last[i] = LastOrderID(m)
+	}
+	if apart := max(last[0], last[1]) - min(last[0], last[1]); apart < 60e6 {
+		t.Errorf("two takeovers from one state, a minute apart, begin %d ids apart", apart)
 	}
 }
