@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/url"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -111,7 +112,7 @@ func newestTrades(look reference.Look, give func(*book.Market, *book.Trade) bool
 	var piece []book.Trade
 	for before, more := ^uint64(0), true; more && err == nil; {
 		err = look(func(m *book.Market) {
-			before = min(before, m.LastMatch()+1)
+			before = afterLastTrade(m, min(before, m.LastMatch()+1))
 			from := before - min(before, tradesPerLook)
 			piece, _ = m.TradesFrom(piece[:0], from, tradesPerLook)
 			for i := len(piece) - 1; i >= 0 && more; i-- {
@@ -122,6 +123,15 @@ func newestTrades(look reference.Look, give func(*book.Market, *book.Trade) bool
 		})
 	}
 	return err
+}
+
+// afterLastTrade passes over unused match numbers below one, of which a takeover leaves billions.
+func afterLastTrade(m *book.Market, before uint64) uint64 {
+	var next []book.Trade
+	return uint64(sort.Search(int(before), func(from int) bool {
+		next, _ = m.TradesFrom(next[:0], uint64(from), 1)
+		return len(next) == 0 || next[0].Match >= before
+	}))
 }
 
 func serveTrades(r Replica, request url.Values) (any, error) {
