@@ -31,6 +31,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	s.startAll()
 	follow(1)
 	s.buy(5)
+	s.admin("", "deposit", "OUTSIDE2", "USD", "1", "--id", "wire-0")
 	follow(1)
 	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "site west: a takeover by the replicas 2, 3 would lose at most")
 	expectOutput(t, 1, append(takeOver, "--yes"), "west")
@@ -40,6 +41,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 
 	s.end(2, 3)
 	s.buy(3)
+	s.admin("", "deposit", "OUTSIDE2", "USD", "1", "--id", "wire-0") // a repetition is no loss
 	s.admin("", "deposit", "OUTSIDE2", "USD", "12.5", "--id", "wire-1")
 	if lag, _ := figure(s.scrape(1), "exchange_standby_lag_entries"); lag < 2 {
 		t.Errorf("the lag is %v entries", lag)
@@ -63,6 +65,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	if rejected := s.buy(2); rejected > 0 {
 		t.Errorf("%d orders are rejected", rejected)
 	}
+	expectOutput(t, 0, []string{"admin", "trade", "list", "-c", s.file[2]})
 
 	s.start(1)
 	follow(2)

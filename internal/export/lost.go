@@ -143,7 +143,8 @@ func (t *lostTables) take(s *records.Step) error {
 	return err
 }
 
-// transferOf returns the transfer that a step has confirmed.
+// transferOf returns the transfer that a step has booked. One that is refused or repeated has no
+// row in the ledger.
 func (t *lostTables) transferOf(s *records.Step) (transfer book.Transfer, done bool) {
 	if s.Command.Kind != book.RecordPart || s.Market.Index() == t.command {
 		return transfer, false
@@ -151,10 +152,12 @@ func (t *lostTables) transferOf(s *records.Step) (transfer book.Transfer, done b
 	t.command = s.Market.Index()
 	record, _ := t.parts.Read(s.Command)
 	transfer, done = record.(book.Transfer)
-	for i := range s.Events {
-		done = done && s.Events[i].Kind != book.RecordRefused
+	for row := range book.AccountsOf(s.Market).Rows() {
+		if done && row.TransferID == transfer.ID {
+			return transfer, true
+		}
 	}
-	return transfer, done
+	return transfer, false
 }
 
 type lostTransfer struct {
