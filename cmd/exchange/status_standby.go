@@ -24,7 +24,11 @@ func printStandby(out io.Writer, s cluster.Survey) {
 			fmt.Fprintln(out, colours(out).red(text))
 			continue
 		}
-		fmt.Fprintf(out, "site %s: a takeover by the replicas %v would lose at most %d entries, of the last %d ms\n",
-			site.Site, members, site.LagEntries, time.Duration(site.Lag+1e6-1).Milliseconds())
+		age := "of the last"
+		if site.Older {
+			age = "of more than the last"
+		}
+		fmt.Fprintf(out, "site %s: a takeover by the replicas %v would lose at most %d entries, %s %d ms\n",
+			site.Site, members, site.LagEntries, age, time.Duration(site.Lag+1e6-1).Milliseconds())
 	}
 }

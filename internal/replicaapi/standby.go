@@ -9,4 +9,6 @@ type Standby struct {
 	// LagEntries counts the applied entries after that one, and Lag is the age of the first.
 	LagEntries uint64 `json:"lag_entries"`
 	Lag        int64  `json:"lag_ns"`
+	// Older: the first of those entries is from before the leader's start, so Lag is too short.
+	Older bool `json:"older,omitempty"`
 }

@@ -1,13 +1,22 @@
 package metrics
 
-import "exchange/internal/replicaapi"
+import (
+	"math"
+
+	"exchange/internal/replicaapi"
+)
 
 // standbyMetrics has what a takeover by each other site would lose. Only the leader knows that.
 func standbyMetrics(sites []replicaapi.Standby) (all []metric) {
 	for _, s := range sites {
+		age := float64(s.Lag) / 1e9
+		if s.Older {
+			age = math.Inf(1)
+		}
 		all = append(all,
 			gauge("exchange_standby_lag_entries", "Entries that a takeover by the site would lose now.", s.LagEntries, "site", s.Site),
-			gauge("exchange_standby_lag_seconds", "Age of the oldest of those entries.", float64(s.Lag)/1e9, "site", s.Site))
+			gauge("exchange_standby_lag_seconds", "Age of the oldest of those entries; +Inf: older than the leader's process.", age,
+				"site", s.Site))
 	}
 	return all
 }

@@ -67,6 +67,7 @@ func (w *Watch) Sites(members []config.Member, leader int, disks []replica.Disk)
 		s := &all[i]
 		s.LagEntries = last.index - min(s.Stored, last.index)
 		s.Lag = last.at - w.samples[max(w.after(s.Stored)-1, 0)].at
+		s.Older = s.Stored < w.samples[0].index
 	}
 	return all
 }

@@ -18,7 +18,8 @@ func TestTheLongestJournalOfASiteCounts(t *testing.T) {
 	}
 	for stored, want := range map[uint64][2]int64{30: {0, 0}, 31: {0, 0}, 25: {5, 200}, 20: {10, 200}, 10: {20, 300}, 0: {30, 300}} {
 		got := w.Sites(members, 1, []replica.Disk{{ID: 2, Stored: 30}, {ID: 4, Stored: stored / 2}, {ID: 5, Stored: stored}})
-		site := replicaapi.Standby{Site: "b", Members: []int{4, 5}, Stored: stored, LagEntries: uint64(want[0]), Lag: want[1]}
+		site := replicaapi.Standby{Site: "b", Members: []int{4, 5}, Stored: stored, LagEntries: uint64(want[0]), Lag: want[1],
+			Older: stored < 10}
 		if !reflect.DeepEqual(got, []replicaapi.Standby{site}) {
 			t.Errorf("got %+v, want %+v", got, site)
 		}
