@@ -49,5 +49,6 @@ func (r *Replica) feedSession() string { return records.ServedAs(r.outbox.FeedSe
 // servedFeed returns the feed's session for its ports.
 func (r *Replica) servedFeed() publish.Session {
 	earlier, cancels := r.outbox.Figures()
-	return publish.Session{Name: r.feedSession(), Store: r.outbox.Feed, Earlier: earlier, Cancels: cancels}
+	return publish.Session{Name: r.feedSession(), Store: r.outbox.Feed, Earlier: earlier, Cancels: cancels,
+		TakenOver: !r.tookOver.IsZero() && r.tookOver.UnixNano() > r.market.DayBegan()}
 }

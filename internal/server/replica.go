@@ -55,6 +55,7 @@ type Replica struct {
 	outbox      state.Outbox
 	// history is when the present history began; zero: it is the first. See records.ServedAs.
 	history    time.Time
+	tookOver   time.Time // the same for the last takeover
 	standby    standby.Watch
 	leader     *leader.Leader
 	intake     takenRecords
@@ -245,6 +246,7 @@ func (r *Replica) joined() {
 	r.log.Info().Uint64("incarnation", number).Bool("learner", learner).
 		Str("provider", r.cfg.Provider).Str("fencing", r.loop.Fencing()).Int("large_pages_bytes",
 		r.gathered).Msg("replica started")
+	r.tookOver = r.loop.TookOver()
 	r.continueHistory(r.loop.History())
 	if r.archive != nil {
 		r.archive.Start()

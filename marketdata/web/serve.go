@@ -15,6 +15,9 @@ type Source struct {
 	// Feed is the replica's copy of the feed, Session its name.
 	Feed    *feed.Store
 	Session string
+	// NeedsSession refuses a resume that names no session, because a lost site has used the same
+	// sequence numbers for other events.
+	NeedsSession bool
 	// Earlier has the trades and candles of the sessions before; nil: there are none.
 	Earlier *ws.EarlierFigures
 	// Cancels, Tick, Names, ReferencePrice, Instrument and MaxQty are those of ws.Config.

@@ -79,6 +79,10 @@ func (w *market) subscribe(c *client, q *ws.Request) *refusal {
 		return &refusal{"other_session", fmt.Sprintf("this is session %s, not %s: take a snapshot", w.Session,
 			q.Session)}
 	}
+	if q.Resume && q.Session == "" && q.After > 0 && w.NeedsSession {
+		return &refusal{"other_session", fmt.Sprintf("another site has taken over, and this is session %s: "+
+			"name the session of from_sequence, or take a snapshot", w.Session)}
+	}
 	waits := make([]bool, len(entries))
 	for i := range entries {
 		if entries[i].resume, entries[i].after = q.Resume, q.After; q.Resume {

@@ -76,6 +76,8 @@ type Session struct {
 	Store   *feed.Store
 	Earlier *ws.EarlierFigures
 	Cancels *ws.TradeCancels
+	// TakenOver: another site has served the beginning of the store under another name.
+	TakenOver bool
 }
 
 // endedSession is a session that lingers until its time is over, or cut is closed.
