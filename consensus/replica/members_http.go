@@ -140,8 +140,8 @@ func (r *Replica) missed() []Member {
 
 // exchangeLists calls all other members once. After a removal or a move they answer no other
 // request of this host.
-func (r *Replica) exchangeLists() {
-	client := r.cfg.httpClient(askTimeout, 0)
+func (r *Replica) exchangeLists(timeout time.Duration) {
+	client := r.cfg.httpClient(timeout, 0)
 	defer client.CloseIdleConnections()
 	var all sync.WaitGroup
 	for _, m := range r.others() {

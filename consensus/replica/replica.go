@@ -194,7 +194,7 @@ func (r *Replica) findPlace() (err error) {
 			return err
 		}
 		if r.start.used {
-			r.exchangeLists()
+			r.exchangeLists(askTimeout)
 			seen = r.seenBefore()
 		} else if joins, err = r.findCluster(); err != nil {
 			return err

@@ -71,7 +71,7 @@ func (s *storage) followTakeOver(m *epoch.Member) {
 // otherwise open the market before a member of the new site has called them.
 func (r *Replica) askForTakeOver() {
 	if list := r.Members(); list.Seats().Count() < len(list.Members) && !planted("a start does not ask for a takeover") {
-		r.exchangeLists()
+		r.exchangeLists(thereTimeout) // long enough for a lost packet
 	}
 }
 

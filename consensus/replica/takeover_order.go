@@ -120,7 +120,8 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 		request := fmt.Sprintf("/v1/state/members?take_over=%d&survivors=%d&after=%d", voters, survivors, before)
 		body, err := httpGet(ctx, client, m.State, request)
 		if err != nil {
-			return Standing{}, fmt.Errorf("replica %d refuses the takeover: %w", m.ID, err)
+			return Standing{}, fmt.Errorf("replica %d refuses the takeover: %w. The members before it keep trying "+
+				"for two minutes, so keep the old site fenced, or restart them", m.ID, err)
 		}
 		body.Close()
 	}

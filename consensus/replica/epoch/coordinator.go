@@ -263,7 +263,8 @@ func (m *Member) completes(promises map[int]Message) (highest *Message) {
 		return nil
 	}
 	for _, p := range promises {
-		if p.Took != 0 && (highest == nil || p.Took > highest.Took) {
+		// Only an operator completes a takeover. If it has begun somewhere, it wins anyway.
+		if p.Took != 0 && p.TakeOver.At <= m.record.Begun.TakeOver.At && (highest == nil || p.Took > highest.Took) {
 			highest = &p
 		}
 	}

@@ -84,3 +84,14 @@ func TestATakeOverWinsAgainstALaterHistory(t *testing.T) {
 		t.Errorf("the new voter has %+v", site[0].Record())
 	}
 }
+
+func TestOldVotersDoNotCompleteATakeOver(t *testing.T) {
+	promises := map[int]Message{}
+	for id := 1; id <= 4; id++ {
+		promises[id] = Message{Info: twoSites(id, firstEpoch, 10).Info()}
+	}
+	promises[4] = Message{Info: promises[4].Info, Took: 1, Origin: Origin{Founded: 7, TakeOver: TakeOver{At: 5}}}
+	if value := twoSites(1, firstEpoch, 10).completes(promises); value != nil {
+		t.Errorf("the voters propose %+v", value.Origin)
+	}
+}
