@@ -57,11 +57,13 @@ type sites struct {
 	endLoads func()
 	judged   uint64 // the entry up to which the journal was read
 	ids      usedIDs
+	traded   map[uint64]bool // the match numbers in the journal
 }
 
 // RunSiteLoss does the drill. It needs InOwnNetwork. After an error the report has the runs before.
 func RunSiteLoss(ctx context.Context, o SiteLossOptions, scratch string) (_ *SiteLossReport, err error) {
-	s := &sites{o: o, random: rand.New(rand.NewPCG(o.Seed, 67)), scratch: scratch, ids: usedIDs{}}
+	s := &sites{o: o, random: rand.New(rand.NewPCG(o.Seed, 67)), scratch: scratch, ids: usedIDs{},
+		traded: map[uint64]bool{}}
 	s.report = &SiteLossReport{Schema: "exchange.site-loss/v1", Delay: int64(o.Delay), Loss: o.Loss, Runs: []SiteRun{}, Faults: []string{}}
 	if s.network, err = newNetwork(len(firstSite) + len(secondSite)); err != nil {
 		return nil, err
@@ -221,6 +223,7 @@ func (s *sites) loseSite(ctx context.Context, run *SiteRun) (lost lostSite, err 
 	}
 	pause(ctx, time.Duration(s.random.IntN(200))*time.Millisecond)
 	s.endLoads()
+	lost.matches = s.matches()
 	lost.acknowledged, lost.asked = s.acknowledged(), cluster.Monotonic()
 	if lost.leader, err = s.leaderOf(ctx, firstSite); err != nil {
 		return lost, err
@@ -249,6 +252,18 @@ func (s *sites) acknowledged() (all []taken) {
 	return all
 }
 
+// matches returns the match numbers of the present clients' fills.
+func (s *sites) matches() (all []uint64) {
+	for _, l := range s.loads {
+		l.protocol.Locked(func(int64) {
+			for _, f := range l.fills.all() {
+				all = append(all, f.match)
+			}
+		})
+	}
+	return all
+}
+
 // takeOver is step 3.
 func (s *sites) takeOver(ctx context.Context, run *SiteRun) error {
 	at := secondSite[s.random.IntN(len(secondSite))]
@@ -269,6 +284,8 @@ func (s *sites) takeOver(ctx context.Context, run *SiteRun) error {
 		return err
 	} else if !leader.Halted {
 		s.fault("the market is not halted after the takeover")
+	} else if leader.Resting < s.o.Orders {
+		s.fault("%d of the %d orders of --orders are open after the takeover", leader.Resting, s.o.Orders)
 	}
 	s.trade(ctx, secondSite)
 	if _, err := s.operate(ctx, at, "admin", "resume", "-c", s.cluster.Config(at)); err != nil {

@@ -64,7 +64,8 @@ type lostSite struct {
 	leader       *replicaapi.Status
 	asked        int64 // when the question for that status was about to be sent
 	acknowledged []taken
-	transfer     string // the id of one that only that site has
+	matches      []uint64 // of the fills that clients got
+	transfer     string   // the id of one that only that site has
 }
 
 // usedIDs has the ids of lost orders and trades, by the name of their column and as text.
@@ -98,6 +99,11 @@ func (s *sites) judge(ctx context.Context, run *SiteRun, lost lostSite) error {
 	if run.LostEntries > run.ShownEntries || run.OldestLost > run.ShownLag {
 		s.fault("%d entries of the last %v are lost, and the leader showed %d of the last %v",
 			run.LostEntries, time.Duration(run.OldestLost), run.ShownEntries, time.Duration(run.ShownLag))
+	}
+	for _, match := range append(lost.matches, s.matches()...) {
+		if !s.traded[match] && !s.ids[[2]string{"trade", strconv.FormatUint(match, 10)}] {
+			s.fault("trade %d is lost, and the old site does not list it", match)
+		}
 	}
 	moved := s.acknowledged()
 	for _, t := range moved {
@@ -199,6 +205,7 @@ func (s *sites) readJournal(ctx context.Context) (map[book.ClientID]int, error) 
 				kept[e.ClientID]++
 				used("order", e.OrderID)
 			} else if e.Kind == book.Filled {
+				s.traded[e.Match] = true
 				used("trade", e.Match)
 			}
 		}
