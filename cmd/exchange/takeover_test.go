@@ -31,7 +31,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	s.startAll()
 	follow(1)
 	s.buy(5)
-	s.admin("", "deposit", "OUTSIDE2", "USD", "1", "--id", "wire-0")
+	s.admin("", "deposit", "FIRM2", "USD", "1", "--id", "wire-0")
 	follow(1)
 	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "site west: a takeover by the replicas 2, 3 would lose at most")
 	expectOutput(t, 1, append(takeOver, "--yes"), "west")
@@ -41,8 +41,8 @@ func TestASecondSiteTakesOver(t *testing.T) {
 
 	s.end(2, 3)
 	s.buy(3)
-	s.admin("", "deposit", "OUTSIDE2", "USD", "1", "--id", "wire-0") // a repetition is no loss
-	s.admin("", "deposit", "OUTSIDE2", "USD", "12.5", "--id", "wire-1")
+	s.admin("", "deposit", "FIRM2", "USD", "1", "--id", "wire-0") // a repetition is no loss
+	s.admin("", "deposit", "FIRM2", "USD", "12.5", "--id", "wire-1")
 	if lag, _ := figure(s.scrape(1), "exchange_standby_lag_entries"); lag < 2 {
 		t.Errorf("the lag is %v entries", lag)
 	}
@@ -94,7 +94,7 @@ func checkLost(t *testing.T, file string) {
 	}
 	lost := answer.Written[0]
 	transfers, _ := os.ReadFile(filepath.Join(lost.Folder, "transfers.csv"))
-	if lost.Orders != 3 || lost.Trades != 0 || lost.Transfers != 1 || !strings.Contains(string(transfers), ",wire-1,deposit,OUTSIDE2,USD,12.5") {
+	if lost.Orders != 3 || lost.Trades != 0 || lost.Transfers != 1 || !strings.Contains(string(transfers), ",wire-1,deposit,FIRM2,USD,12.5") {
 		t.Errorf("%+v, with the transfers\n%s", lost, transfers)
 	}
 	expectOutput(t, 0, command, "was written before")
