@@ -42,8 +42,10 @@ func beginHistory(m *Market) {
 		}
 		m.noteReset(number)
 		period := &m.delivery.periods[number]
-		period.oldFirst = 2 // the client may have logged on, or reset, only at the lost site
-		period.expectOld(leastSkipped)
+		if s.NextIn <= 1 {
+			period.oldFirst = 2 // the client may have logged on only at the lost site
+		}
+		period.expectOld(leastSkipped) // it may have got far
 		m.closeSession(number, NumbersWereReset, true)
 	}
 	m.haltMarket(true)

@@ -52,7 +52,7 @@ func TestATakeOverRefusesOldSequenceNumbers(t *testing.T) {
 	for _, logon := range []struct {
 		number uint64
 		answer byte
-	}{{2, MsgLogout}, {3, MsgLogout}, {90_000, MsgLogout}, {1, MsgLogon}} {
+	}{{3, MsgLogout}, {90_000, MsgLogout}, {1, MsgLogon}} {
 		events := m.Apply(&Command{Kind: Logon, Session: asideFIX, Protocol: FIX, InSeq: logon.number, Seconds: 30}, nil)
 		at := slices.IndexFunc(events, func(e Event) bool { return e.Kind == SessionMessageSent })
 		if at < 0 || events[at].Code != logon.answer || logon.answer == MsgLogon && events[at].OutSeq != 1 {
