@@ -114,7 +114,7 @@ type OUCHAccount struct {
 	Firm               string   `toml:"firm" json:"firm" comment:"Default firm, for orders without one: at most 4 letters. Empty: none."`
 	Firms              []string `toml:"firms" json:"-" comment:"Other firms that its orders may name."`
 	CancelOnDisconnect bool     `toml:"cancel_on_disconnect" json:"cancel_on_disconnect" comment:"Cancels the account's open orders if it stays disconnected for gateway.cancel_grace."`
-	MaxRate            int      `toml:"max_rate" json:"max_rate" comment:"Orders and replacements taken in a second, also as a burst; 0: no limit. Cancels always pass."`
+	MaxRate            int      `toml:"max_rate" json:"max_rate" comment:"Orders and replacements taken in a second, also as a burst; 0: no limit. Cancels have an extra allowance."`
 	Certificate        string   `toml:"certificate" json:"-" comment:"The name that the client's TLS certificate must contain. Empty: any."`
 	SelfTrade          string   `toml:"self_trade" json:"self_trade" comment:"Self-trade prevention, when two orders of one participant would match: allowed, cancel-newest, cancel-oldest, cancel-both or decrement. Empty: allowed."`
 	ResetNumbers       string   `toml:"reset_numbers,omitempty" json:"reset_numbers,omitempty" comment:"When a new day resets the sequence numbers: daily, weekly or never. Empty: follow day.reset_numbers."`
