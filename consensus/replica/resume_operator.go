@@ -56,6 +56,8 @@ type Standing struct {
 	// is the History that the last takeover began; 0: there was none.
 	Voters   consensus.Seats `json:"voters,omitempty"`
 	TookOver uint64          `json:"took_over,omitempty"`
+	// Members are those at the end of its journal, with and without a vote.
+	Members consensus.Seats `json:"members,omitempty"`
 }
 
 // HasJournal tells whether the cluster can continue from the member.
@@ -100,6 +102,7 @@ func (r *Replica) standing() (io.WriterTo, error) {
 	} else if err := r.asOperator(func(m *epoch.Member) error {
 		s = standingOf(r.cfg.ID, m.Info())
 		s.Running, s.Waits, s.Ordered, s.Voters = true, r.Waits(), m.Ordered(), m.Info().Seats
+		s.Members = r.storage.journalMembers(m.Begun())
 		return nil
 	}); err != nil {
 		return nil, err

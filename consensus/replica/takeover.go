@@ -42,6 +42,25 @@ func (m Membership) after(e epoch.Epoch) Membership {
 	return m
 }
 
+// journalMembers returns the members at the end of the journal: a takeover from it has no others.
+func (s *storage) journalMembers(in epoch.Epoch) (ids consensus.Seats) {
+	cfg := &s.r.cfg
+	if list := s.members.Load(); list != nil && list.ofEpoch().Holds(in) {
+		return idsOfMembers(list.Members)
+	}
+	if ids = idsOfMembers(cfg.Members); cfg.Join != "" {
+		ids &^= consensus.Seats(0).With(cfg.ID) // the entry that has added it is still to come
+	}
+	return ids
+}
+
+func idsOfMembers(members []Member) (ids consensus.Seats) {
+	for _, m := range members {
+		ids = ids.With(m.ID)
+	}
+	return ids
+}
+
 // withOwnAddresses returns a list that a takeover has made of some replica's configuration with the
 // addresses of this one's. A replica's own address may be a wildcard there.
 func (c *Config) withOwnAddresses(list Membership) Membership {
@@ -125,10 +144,7 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 	}
 	return bytes.NewReader(nil), r.asOperator(func(m *epoch.Member) error {
 		list := r.known.list.Load()
-		unknown := consensus.Seats(voters | survivors)
-		for _, member := range list.Members {
-			unknown &^= consensus.Seats(0).With(member.ID)
-		}
+		unknown := consensus.Seats(voters|survivors) &^ idsOfMembers(list.Members)
 		switch {
 		case m.Begun().TakeOver.At > seen:
 			return nil // the others were faster

@@ -93,6 +93,10 @@ func (s Survivors) Check(voters consensus.Seats) error {
 	if voters == 0 || s.Longest().ID == 0 {
 		return errors.New("no member that answers has a journal. Start one that has, or restore a backup")
 	}
+	if from := s.Longest(); voters&^from.Members != 0 {
+		return fmt.Errorf("the longest journal, that of replica %d, ends before replica %v was added, so the new "+
+			"history will not have that member. Leave it out, and add it again afterwards", from.ID, voters&^from.Members)
+	}
 	return nil
 }
 

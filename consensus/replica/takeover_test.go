@@ -1,10 +1,12 @@
 package replica
 
 import (
+	"strings"
 	"testing"
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/consensus/replica/epoch"
 )
 
 // A new voter wrote this file after a takeover.
@@ -32,5 +34,30 @@ func TestATakeOverReplacesOnlyEarlierLists(t *testing.T) {
 	next, err := now.step(Change{PromoteMember, Member{ID: 1}})
 	if err != nil || !next.in(e).votes(1) || !next.newer(now) {
 		t.Errorf("after a later change: %+v, %v", next.in(e), err)
+	}
+}
+
+// Replica 3 was added by an entry that no survivor has.
+func TestANewVoterMustBeInTheLongestJournal(t *testing.T) {
+	founders := []Member{{ID: 1}, {ID: 2, NonVoter: true}}
+	list := Membership{Version: 1, Members: append(founders[:2:2], Member{ID: 3, NonVoter: true})}
+	standby := &storage{r: &Replica{cfg: Config{ID: 2, Members: founders}}}
+	check := func(voters consensus.Seats) error {
+		members := standby.journalMembers(epoch.Epoch{Number: 1})
+		return Survivors{List: list, Standings: []Standing{
+			{ID: 1, Error: "no process answers"},
+			{ID: 2, Running: true, Voters: 0b1, Members: members, Epoch: 1, Last: consensus.Position{Index: 9}},
+			{ID: 3, Running: true, Voters: 0b1, Members: 0b111},
+		}}.Check(voters)
+	}
+	if err := check(0b110); err == nil || !strings.Contains(err.Error(), "before replica 3 was added") {
+		t.Errorf("with replica 3: %v", err)
+	}
+	if err := check(0b010); err != nil {
+		t.Errorf("without replica 3: %v", err)
+	}
+	standby.members.Store(&list)
+	if err := check(0b110); err != nil {
+		t.Errorf("the journal has the entry: %v", err)
 	}
 }
