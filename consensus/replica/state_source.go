@@ -99,6 +99,8 @@ func (r *Replica) Answer(request string) (io.WriterTo, error) {
 			return r.takeDecision(q)
 		case q.Has("take_over"):
 			return r.answerTakeOver(q)
+		case q.Has("withdraw"):
+			return r.answerWithdrawal()
 		case q.Has("continue"):
 			return r.takeOrder(q.Get("continue"))
 		}

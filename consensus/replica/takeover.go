@@ -162,3 +162,11 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 		return nil
 	})
 }
+
+// answerWithdrawal ends the operator's order. The answer shows whether that was too late.
+func (r *Replica) answerWithdrawal() (io.WriterTo, error) {
+	if err := r.asOperator(func(m *epoch.Member) error { m.Withdraw(); return nil }); err != nil {
+		return nil, err
+	}
+	return r.standing()
+}

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/url"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"exchange/consensus"
@@ -105,7 +108,8 @@ const takeOverLook = 20 * time.Millisecond
 
 // TakeOver makes the voters those of a new history, which continues the longest journal among the
 // members that answer. It returns the standing of a new voter that has a leader. What only other
-// members have is given up, and they set it aside when they return.
+// members have is given up, and they set it aside when they return. If it fails, or ctx ends, it
+// withdraws the request, and the error says what remains.
 func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.Seats) (Standing, error) {
 	if err := s.Check(voters); err != nil {
 		return Standing{}, err
@@ -120,32 +124,97 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 	}
 	client := cfg.httpClient(thereTimeout, 0)
 	defer client.CloseIdleConnections()
-	for _, m := range members {
-		request := fmt.Sprintf("/v1/state/members?take_over=%d&survivors=%d&after=%d", voters, survivors, before)
-		body, err := httpGet(ctx, client, m.State, request)
-		if err != nil {
-			return Standing{}, fmt.Errorf("replica %d refuses the takeover: %w. The members before it keep trying "+
-				"for two minutes, so keep the old site fenced, or restart them", m.ID, err)
+	request := fmt.Sprintf("/v1/state/members?take_over=%d&survivors=%d&after=%d", voters, survivors, before)
+	ordered, unanswered, err := orderTakeOver(ctx, client, members, request)
+	if err == nil {
+		var now Standing
+		if now, err = cfg.awaitTakeOver(ctx, members, voters, before); err == nil {
+			return now, nil
 		}
-		body.Close()
 	}
+	return Standing{}, fmt.Errorf("%w. %s", err, withdrawTakeOver(ctx, client, ordered, unanswered, before))
+}
+
+// orderTakeOver sends the request to one member after another, until one fails. It returns those
+// that may have got it. At an unanswered one it may still be on its way.
+func orderTakeOver(ctx context.Context, client *http.Client, members []Member, request string) (ordered []Member,
+	unanswered consensus.Seats, _ error) {
+	for i, m := range members {
+		if err := ctx.Err(); err != nil {
+			return members[:i], 0, fmt.Errorf("the takeover was interrupted: %w", err)
+		}
+		// A request that is cut short could arrive after its withdrawal.
+		err := askWithin(ctx, func(ctx context.Context) error {
+			body, err := httpGet(ctx, client, m.State, request)
+			if err == nil {
+				body.Close()
+			}
+			return err
+		})
+		switch {
+		case err == nil:
+		case errors.As(err, new(*url.Error)) && !errors.Is(err, syscall.ECONNREFUSED):
+			return members[:i+1], unanswered.With(m.ID), fmt.Errorf("replica %d does not answer: %w", m.ID, err)
+		default:
+			return members[:i], 0, fmt.Errorf("replica %d refuses the takeover: %w", m.ID, err)
+		}
+	}
+	return members, 0, nil
+}
+
+// askWithin gives a request its time, also when ctx has ended.
+func askWithin(ctx context.Context, ask func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*thereTimeout)
+	defer cancel()
+	return ask(ctx)
+}
+
+// awaitTakeOver returns the standing of a new voter that has a leader.
+func (c *Config) awaitTakeOver(ctx context.Context, members []Member, voters consensus.Seats, before uint64) (Standing, error) {
 	for {
 		goesOn := false
-		for _, m := range cfg.askStandings(ctx, members) {
+		for _, m := range c.askStandings(ctx, members) {
 			if m.TookOver > before && m.Lives && voters.Has(m.ID) {
 				return m, nil
 			}
 			goesOn = goesOn || m.Ordered || m.TookOver > before || m.Error != ""
 		}
 		if !goesOn && ctx.Err() == nil {
-			return Standing{}, errors.New("the takeover has ended without effect: old voters have returned, " +
-				"or a member has stopped. Run the command again without --yes")
+			return Standing{}, errors.New("the takeover has ended: old voters have returned, or a member has stopped")
 		}
 		select {
 		case <-ctx.Done():
-			return Standing{}, fmt.Errorf("the new voters have no leader yet, and keep trying for two minutes in all: %w",
-				ctx.Err())
+			return Standing{}, fmt.Errorf("the new voters have no leader yet: %w", ctx.Err())
 		case <-time.After(takeOverLook):
 		}
 	}
+}
+
+// withdrawTakeOver takes the request back from the members, and tells the operator what remains.
+// The unsure members may carry it out whatever they answer.
+func withdrawTakeOver(ctx context.Context, client *http.Client, members []Member, unsure consensus.Seats, before uint64) string {
+	answers, errs := make([]Standing, len(members)), make([]error, len(members))
+	var asking sync.WaitGroup
+	for i, m := range members {
+		asking.Go(func() {
+			errs[i] = askWithin(ctx, func(ctx context.Context) error {
+				return getJSON(ctx, client, m.State, "/v1/state/members?withdraw", &answers[i])
+			})
+		})
+	}
+	asking.Wait()
+	for i, m := range members {
+		if errs[i] != nil || answers[i].ID != m.ID {
+			unsure = unsure.With(m.ID)
+		} else if answers[i].TookOver > before {
+			return fmt.Sprintf("The takeover has begun at replica %d, and cannot be withdrawn. Keep the old site "+
+				"fenced, start all new voters, and look at exchange status", m.ID)
+		}
+	}
+	if unsure != 0 {
+		return fmt.Sprintf("The request could not be withdrawn for certain from replica %v, where the takeover may "+
+			"have begun, or may still begin. Keep the old site fenced, restart the replica, and run the command "+
+			"again without --yes", unsure)
+	}
+	return "The request is withdrawn, and no takeover has begun. Run the command again without --yes"
 }

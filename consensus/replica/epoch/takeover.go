@@ -30,6 +30,14 @@ func (m *Member) TakeOver(voters, survivors consensus.Seats) {
 	m.order.voters, m.order.survivors, m.chosen = voters, survivors|voters, nil
 }
 
+// Withdraw ends an order of TakeOver. Only a member with the order completes a takeover, so one
+// that has not begun when all orders have ended never does, whatever the members have accepted.
+func (m *Member) Withdraw() {
+	if m.takesOver() {
+		m.order, m.ballot, m.chosen = nil, 0, nil
+	}
+}
+
 // takesOver tells whether an order of TakeOver is in force.
 func (m *Member) takesOver() bool { return m.order != nil && m.order.voters != 0 }
 

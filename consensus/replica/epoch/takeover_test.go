@@ -95,3 +95,33 @@ func TestOldVotersDoNotCompleteATakeOver(t *testing.T) {
 		t.Errorf("the voters propose %+v", value.Origin)
 	}
 }
+
+// Replica 6 comes late, and has no order. The orders end at any moment before the epoch begins.
+func TestAWithdrawnTakeOverNeverBegins(t *testing.T) {
+	accepted := false
+	for ticks := 0; ; ticks++ {
+		site := []*Member{twoSites(4, firstEpoch, 12), twoSites(5, firstEpoch, 10), twoSites(6, firstEpoch, 11)}
+		site[0].TakeOver(newVoters, newVoters)
+		site[1].TakeOver(newVoters, newVoters)
+		talk(3, site[:2]...)
+		if talk(ticks, site...); site[0].Begun() != firstEpoch || site[1].Begun() != firstEpoch {
+			break
+		} else if ticks == 500 {
+			t.Fatal("the takeover does not begin")
+		}
+		for _, m := range site {
+			accepted = accepted || m.Record().Accepted != 0
+			m.Withdraw()
+		}
+		talk(200, site...)
+		talk(200, append(site, twoSites(1, firstEpoch, 20), twoSites(2, firstEpoch, 20), twoSites(3, firstEpoch, 20))...)
+		for _, m := range site {
+			if e := m.Begun(); e.TakeOver.At != 0 || e.Base.Index != 20 {
+				t.Fatalf("withdrawn after %d ticks: replica %d is in %+v", ticks, m.cfg.ID, e)
+			}
+		}
+	}
+	if !accepted {
+		t.Error("no member had accepted")
+	}
+}
