@@ -45,8 +45,8 @@ func (s *storage) handOver(until uint64, r epoch.Record) error {
 	if r.Log != r.Begun.Number || r.Ends != nil {
 		last = min(last, r.Begun.Base.Index)
 	}
-	if r.Yields {
-		last = min(last, r.Begun.TakeOver.Base.Index)
+	if r.Yields != nil {
+		last = min(last, r.Yields.Base.Index)
 	}
 	return s.r.cfg.Keeper.Leave(s.journal, last)
 }

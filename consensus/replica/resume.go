@@ -159,7 +159,7 @@ func (r *Replica) countStart(due startTime, start epoch.Start) error {
 func (s *storage) agree() (epoch.Start, error) {
 	r := s.r
 	why, explained := "", time.Now().Add(answerTime-explainEvery)
-	var yielded epoch.TakeOver
+	var yielded epoch.Fork
 	for said := (time.Time{}); ; {
 		if r.stopping.Load() {
 			return epoch.Start{}, ErrStopping
@@ -176,13 +176,13 @@ func (s *storage) agree() (epoch.Start, error) {
 			}
 		}
 		base, wants := s.member.Wants()
-		yields, takeOver := s.file.Record.Yields, s.file.Record.Begun.TakeOver
+		yields := s.file.Record.Yields
 		s.mu.Unlock()
-		if yields && takeOver != yielded {
-			if err := s.yield(takeOver); err != nil {
+		if yields != nil && *yields != yielded {
+			if err := s.yield(*yields); err != nil {
 				return epoch.Start{}, err
 			}
-			yielded = takeOver
+			yielded = *yields
 			continue
 		}
 		if astray {

@@ -17,11 +17,11 @@ import (
 
 // setAside keeps the journal as it is, because the entries behind a position are about to go.
 func (s *storage) setAside(after consensus.Position, why string) error {
-	return s.setAsideFor(epoch.TakeOver{}, after, why)
+	return s.setAsideFor(epoch.Fork{}, after, why)
 }
 
 // setAsideFor also notes the takeover that has given the entries up, unless that is the zero value.
-func (s *storage) setAsideFor(t epoch.TakeOver, after consensus.Position, why string) error {
+func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string) error {
 	if s.at.Index == 0 || planted("cut without setting aside") {
 		return nil
 	}
@@ -40,10 +40,12 @@ func (s *storage) cut(at consensus.Position) error {
 	if at == s.at {
 		return nil
 	}
-	var t epoch.TakeOver
+	var t epoch.Fork
 	// Any other cut at the takeover's base drops entries of the new history, which are not lost.
-	if r := s.record(); r.Begun.TakeOver.Base == at && (r.Yields || r.Ends != nil) {
-		t = r.Begun.TakeOver
+	if r := s.record(); r.Yields != nil && r.Yields.Base == at {
+		t = *r.Yields
+	} else if r.Ends != nil && r.Begun.TakeOver.Base == at {
+		t = epoch.Fork{At: r.Begun.TakeOver.At, Base: at}
 	}
 	if err := s.setAsideFor(t, at, whyCut(at)); err != nil {
 		return err

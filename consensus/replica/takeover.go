@@ -99,7 +99,7 @@ var errOvertaken = fmt.Errorf("other members have taken over, and what only the 
 
 // yield sets aside what the journal has behind the base of a takeover. A journal that no longer
 // leads to the base keeps its entries until it begins anew with the state of another replica.
-func (s *storage) yield(t epoch.TakeOver) (err error) {
+func (s *storage) yield(t epoch.Fork) (err error) {
 	r := s.r
 	switch {
 	case s.at.Index <= t.Base.Index:
@@ -126,7 +126,7 @@ func (s *storage) yield(t epoch.TakeOver) (err error) {
 }
 
 // noteTakeOver writes into a folder's note that it has what a takeover gave up.
-func (s *storage) noteTakeOver(a *journal.Aside, t epoch.TakeOver) error {
+func (s *storage) noteTakeOver(a *journal.Aside, t epoch.Fork) error {
 	if t.At == 0 || !a.TookOver.IsZero() {
 		return nil
 	}

@@ -122,8 +122,10 @@ func (m *Member) learn(e Epoch) {
 		r.Log, r.Entered, r.Since = min(r.Log, 1), 0, 0
 		clear(r.Logs)
 	}
-	if e.TakeOver.At > r.Begun.TakeOver.At || accepted {
-		r.Yields = !accepted && r.Begun.Number > 0
+	if accepted {
+		r.Yields = nil
+	} else if e.TakeOver.At > r.Begun.TakeOver.At && r.Begun.Number > 0 {
+		r.yieldTo(e.TakeOver)
 	}
 	if accepted {
 		r.Log, r.Broken, r.Policy, r.Logged = e.Number, false, 0, false

@@ -58,9 +58,9 @@ type Record struct {
 	// Ends, if not nil, is the base of the epoch Log. The journal still has entries of an earlier
 	// epoch behind it, which the host has to set aside.
 	Ends *consensus.Position `json:"ends,omitempty"`
-	// Yields: the journal is from before Begun.TakeOver, and the host has to set aside what it has
-	// behind the takeover's base.
-	Yields bool `json:"yields,omitempty"`
+	// Yields, if not nil, is where the takeovers that this member has missed left its history. The
+	// host has to set aside what the journal has after that base.
+	Yields *Fork `json:"yields,omitempty"`
 	// Entered is the latest epoch in which this member has run, and Since when it last started to.
 	Entered uint64 `json:"entered"`
 	Since   uint64 `json:"since,omitempty"`

@@ -1,6 +1,10 @@
 package epoch
 
-import "exchange/consensus"
+import (
+	"slices"
+
+	"exchange/consensus"
+)
 
 // When a majority of the voters is lost, an operator may name other members as the voters:
 //
@@ -20,6 +24,45 @@ type TakeOver struct {
 	// Voters count until the next change of members, under the List.Version List.
 	Voters consensus.Seats `json:"voters"`
 	List   uint64          `json:"list"`
+	// Earlier has the takeovers before this one, the newest first, for members that missed them.
+	Earlier [keptTakeOvers - 1]Fork `json:"earlier,omitzero"`
+}
+
+// keptTakeOvers is how many takeovers an epoch names. Every message has them.
+const keptTakeOvers = 8
+
+// Fork is where a takeover has left the history before it. The zero value: there is none.
+type Fork struct {
+	At   uint64             `json:"at,omitempty"`
+	Base consensus.Position `json:"base,omitzero"`
+}
+
+// forks returns this takeover and the earlier ones, the newest first.
+func (t TakeOver) forks() (all [keptTakeOvers]Fork) {
+	all[0] = Fork{t.At, t.Base}
+	copy(all[1:], t.Earlier[:])
+	return all
+}
+
+// leaves returns where t's history leaves that of an earlier takeover: at the lowest base of the
+// takeovers that only one of them has. At is that of the first takeover that only t has.
+func (t TakeOver) leaves(earlier TakeOver) Fork {
+	theirs, own := t.forks(), earlier.forks()
+	known := max(theirs[keptTakeOvers-1].At, own[keptTakeOvers-1].At, 1) // both lists go back so far
+	first := theirs[0]
+	for _, f := range slices.Concat(theirs[:], own[:]) {
+		missed := !slices.Contains(own[:], f)
+		if f.At < known || !missed && slices.Contains(theirs[:], f) {
+			continue
+		}
+		if missed {
+			first.At = min(first.At, f.At)
+		}
+		if f.Base.Index < first.Base.Index {
+			first.Base = f.Base
+		}
+	}
+	return first
 }
 
 // TakeOver orders that the voters continue from the longest journal of the survivors. The host has
@@ -67,6 +110,8 @@ func (m *Member) chooseTakeOver(promises map[int]Message) *Epoch {
 	next, from := m.record.Begun, longest(promises)
 	next.Number, next.Base, next.History = next.Number+1, from.Last, m.nextHistory(promises)
 	next.TakeOver = TakeOver{At: next.History, Base: next.Base, Voters: m.order.voters, List: from.List + 1}
+	before := m.record.Begun.TakeOver.forks()
+	copy(next.TakeOver.Earlier[:], before[:])
 	m.acceptors = [2]consensus.Seats{m.order.voters, m.order.voters}
 	return &next
 }
@@ -104,9 +149,16 @@ func (m *Member) ignoresTakeOver() bool {
 	return planted("a living cluster ignores a takeover") && m.lives
 }
 
-// Yielded says that the journal has no entries of the old voters behind the takeover's base.
+// Yielded says that the journal has no entries of the old voters after the base of Record.Yields.
 func (m *Member) Yielded() {
-	if m.record.Yields {
-		m.record.Yields, m.save = false, true
+	if m.record.Yields != nil {
+		m.record.Yields, m.save = nil, true
+	}
+}
+
+// yieldTo notes what the journal loses by a later takeover. It may still have to yield to another.
+func (r *Record) yieldTo(t TakeOver) {
+	if fork := t.leaves(r.Begun.TakeOver); r.Yields == nil || fork.Base.Index < r.Yields.Base.Index {
+		r.Yields = &fork
 	}
 }

@@ -49,7 +49,7 @@ func takenOver() []*Member {
 
 func TestATakeOverContinuesTheLongestJournal(t *testing.T) {
 	for _, m := range takenOver() {
-		if e := m.Begun(); e.Base.Index != 12 || e.History == 0 || e.TakeOver != (TakeOver{e.History, e.Base, newVoters, 1}) || m.Info().Seats != newVoters {
+		if e := m.Begun(); e.Base.Index != 12 || e.History == 0 || e.TakeOver != (TakeOver{At: e.History, Base: e.Base, Voters: newVoters, List: 1}) || m.Info().Seats != newVoters {
 			t.Errorf("replica %d is in %+v", m.cfg.ID, e)
 		}
 	}
@@ -77,7 +77,7 @@ func TestATakeOverWinsAgainstALaterHistory(t *testing.T) {
 	old.Runs()
 	old.Lives(true)
 	talk(30, old, site[0])
-	if old.Lives(true); old.Begun() != want || !old.Leave() || old.Info().Lives || !old.Record().Yields || old.Info().Seats == oldVoters {
+	if old.Lives(true); old.Begun() != want || !old.Leave() || old.Info().Lives || old.Record().Yields == nil || old.Info().Seats == oldVoters {
 		t.Errorf("the old voter has %+v", old.Record())
 	}
 	if site[0].Begun() != want || site[0].Astray() {
@@ -123,5 +123,45 @@ func TestAWithdrawnTakeOverNeverBegins(t *testing.T) {
 	}
 	if !accepted {
 		t.Error("no member had accepted")
+	}
+}
+
+// takeOverAgain lets a non-voter take over alone, some entries and seconds after an epoch began.
+func takeOverAgain(after Epoch, entries, seconds uint64) Epoch {
+	id := 4 + int(after.Number%2)
+	m, alone := twoSites(id, after, after.Base.Index+entries), consensus.Seats(0).With(id)
+	m.Now(after.History + seconds*1e9)
+	m.TakeOver(alone, alone)
+	talk(5, m)
+	return m.Begun()
+}
+
+func TestAMemberYieldsToTheFirstTakeOverThatItMissed(t *testing.T) {
+	first := takenOver()[0].Begun()
+	second, rival := takeOverAgain(first, 100, 2), takeOverAgain(first, 50, 1)
+	many := []Epoch{second}
+	for i := range 2 * keptTakeOvers {
+		many = append(many, takeOverAgain(many[i], 1, 1))
+	}
+	last := len(many) - 1
+	for name, c := range map[string]struct {
+		had    Epoch
+		learns []Epoch
+		want   Fork
+	}{
+		"one":                  {first, []Epoch{second}, Fork{second.History, second.Base}},
+		"two":                  {firstEpoch, []Epoch{second}, Fork{first.History, first.Base}},
+		"one after the other":  {firstEpoch, []Epoch{first, second}, Fork{first.History, first.Base}},
+		"its own one has lost": {rival, []Epoch{second}, Fork{second.History, rival.Base}},
+		"all that are kept":    {firstEpoch, many[keptTakeOvers-2:][:1], Fork{first.History, first.Base}},
+		"the last of many":     {many[last-1], many[last:], Fork{many[last].History, many[last].Base}},
+	} {
+		old := twoSites(1, c.had, 500)
+		for _, e := range c.learns {
+			old.Step(Message{Kind: Tell, From: 4, To: 1, Info: twoSites(4, e, e.Base.Index).Info()})
+		}
+		if got := old.Record().Yields; got == nil || *got != c.want {
+			t.Errorf("%s: it yields to %+v, want %+v", name, got, c.want)
+		}
 	}
 }
