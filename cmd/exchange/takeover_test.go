@@ -7,9 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"exchange/internal/admin"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/lab/drill"
+	"exchange/internal/ledger"
 )
 
 // The steps of docs/recovery.md, with one voter at the first site and two members at the second.
@@ -77,6 +79,78 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	}
 	expectOutput(t, 0, []string{"admin", "member", "move", "3", "--site", "north", "-c", s.file[1]})
 	expectOutput(t, 0, []string{"admin", "member", "list", "--json", "-c", s.file[1]}, "north")
+}
+
+// Replica 1 is away while 2 and 3 take over, and then 2 alone.
+func TestAReplicaMissesTwoTakeOvers(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, func(c *config.Config) {
+		c.Members[1], c.Members[2] = c.Members[1].WithoutVote(), c.Members[2].WithoutVote()
+		c.Members[0].Site, c.Members[1].Site, c.Members[2].Site = "east", "west", "west"
+	})
+	follow := func(n int) {
+		t.Helper()
+		s.until("the replicas follow", func() bool {
+			v := cluster.Look(s.addresses, false)
+			return v.Leader != 0 && v.Following() == n
+		})
+	}
+	takeOver := func(voters string) {
+		t.Helper()
+		command := []string{"recover", "-c", s.file[2], "--take-over", voters}
+		s.until("the survivors can take over", func() bool { _, _, status := run(t, "", command...); return status == 0 })
+		expectOutput(t, 0, append(command, "--yes"), "have taken over")
+	}
+	// newestRow returns the id and the transfer of FIRM2's newest ledger row.
+	newestRow := func(flags ...string) (id ledger.ID, transfer string) {
+		t.Helper()
+		var page admin.LedgerPage
+		s.until("the ledger is read", func() bool {
+			out, _, status := run(t, "", append([]string{"admin", "ledger", "FIRM2", "--json", "-c", s.file[2]}, flags...)...)
+			return status == 0 && json.Unmarshal([]byte(out), &page) == nil && len(page.Rows) > 0
+		})
+		id, _ = ledger.ParseID(page.Rows[0].ID)
+		return id, page.Rows[0].TransferID
+	}
+	s.startAll()
+	follow(3)
+	s.admin("", "deposit", "FIRM2", "USD", "1", "--id", "wire-0")
+	s.until("the other site has everything", func() bool {
+		v := cluster.Look(s.addresses, false)
+		st := v.Status(1)
+		return st != nil && len(st.Standby) == 1 && st.Standby[0].LagEntries == 0
+	})
+	s.end(2, 3)
+	s.buy(3)
+	s.admin("", "deposit", "FIRM2", "USD", "12.5", "--id", "wire-1")
+	lost, _ := newestRow()
+	s.end(1)
+	s.start(2)
+	s.start(3)
+	takeOver("2,3")
+	follow(2)
+	s.admin("", "deposit", "FIRM2", "USD", "2", "--id", "wire-2")
+	s.end(3)
+	takeOver("2")
+	follow(1)
+	if id, transfer := newestRow(); transfer != "wire-2" || id.Index < 1<<36 {
+		t.Errorf("the newest row is %v of %s, and a lost one was %v", id, transfer, lost)
+	}
+	if _, transfer := newestRow("--after", lost.String()); transfer != "wire-0" {
+		t.Errorf("the row before the lost one is that of %s", transfer)
+	}
+	s.start(1)
+	follow(2)
+	checkLost(t, s.file[1])
+	var out string
+	id, _ := newestRow()
+	s.until("replica 1 exports the new row", func() bool {
+		out, _, _ = run(t, "", "ledger", "-c", s.file[1])
+		return strings.Contains(out, ","+id.String()+",")
+	})
+	if strings.Contains(out, "wire-1") {
+		t.Errorf("replica 1 exports the lost row:\n%s", out)
+	}
 }
 
 func checkLost(t *testing.T, file string) {

@@ -100,7 +100,7 @@ func serveLedger(r Replica, request url.Values) (any, error) {
 	}
 	a := &LedgerPage{Rows: []LedgerEntry{}, More: len(page.Rows) > limit, Missing: page.Missing}
 	for _, row := range page.Rows[:min(len(page.Rows), limit)] {
-		a.Rows = append(a.Rows, LedgerEntry{ledger.IDOf(&row.LedgerRow).String(), time.Unix(0, row.Time).UTC(),
+		a.Rows = append(a.Rows, LedgerEntry{row.ID().String(), time.Unix(0, row.Time).UTC(),
 			row.Kind.String(), row.Cancel, row.Currency, row.Amount.String(), row.Balance.String(), row.TransferID, row.Match})
 	}
 	return a, err

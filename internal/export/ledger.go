@@ -35,7 +35,7 @@ func (p *posting) id() string {
 	if p.Kind == 0 {
 		return ""
 	}
-	return ledger.IDOf(&p.LedgerRow).String()
+	return p.ID().String()
 }
 
 // reference returns the id of the transfer, or that of the trade.

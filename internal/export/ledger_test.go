@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,7 +78,7 @@ func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 					return strings.Join(balances, " ") + page.Missing
 				}
 				for _, r := range page.Rows {
-					balances, q.High = append(balances, r.Balance.String()), ledger.IDOf(&r.LedgerRow)
+					balances, q.High = append(balances, r.Balance.String()), r.ID()
 				}
 			}
 		}
@@ -96,4 +97,58 @@ func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 	page, err = without.List(look, ledger.Query{Limit: 1, From: from.UnixNano()})
 	must(t, err)
 	expect(t, page.Missing, "")
+}
+
+// Two takeovers lie between three deposits, and the lost sites have gone on from the first two.
+func TestLedgerIDsJumpAtATakeOver(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	var jumps []ledger.Jump
+	var lost []ledger.ID
+	for i, amount := range []string{"1", "2", "3"} {
+		if i > 0 {
+			lost = append(lost, ledger.ID{Index: v.market.Index() + ledger.Skipped(v.market) + 1000, Part: 1})
+			v.decide(book.AsTakeOver(book.Command{Kind: book.Tick, Code: book.NewHistory, InSeq: uint64(v.now.UnixNano())}))
+			jumps = append(jumps, ledger.Jump{First: v.market.Index(), Skipped: ledger.Skipped(v.market)})
+		}
+		v.record(book.Transfer{ID: amount, Participant: "FIRM1", Currency: "USD", Amount: amount, MarketCurrency: "USD"})
+	}
+	v.close()
+	var out bytes.Buffer
+	_, err := v.query(Selection{Day: "all", Participant: "FIRM1"}).WriteLedger(t.Context(), table.CSV, &out)
+	must(t, err)
+	exported := slices.DeleteFunc(strings.Fields(pick(t, &out, "id")), func(id string) bool { return id == "-" })
+	restored, err := book.RestoreMarket(testLimits, v.market.AppendSnapshot(nil))
+	must(t, err)
+	for _, m := range []*book.Market{v.market, restored} {
+		reader := ledger.NewReader(func() (*records.Reader, error) {
+			return records.Open([]string{v.dir}, records.Options{Limits: &testLimits})
+		}, func() bool { return false })
+		reader.Jumps = func() []ledger.Jump { return jumps }
+		between := func(low, high ledger.ID) (amounts string, ids []ledger.ID) {
+			page, err := ledger.Page{}, ledger.ErrReading
+			for errors.Is(err, ledger.ErrReading) {
+				page, err = reader.List(func(f func(*book.Market)) error { f(m); return nil },
+					ledger.Query{Participant: "FIRM1", Low: low, High: high, Limit: 9})
+			}
+			must(t, err)
+			for _, r := range slices.Backward(page.Rows) {
+				amounts, ids = amounts+r.Amount.String(), append(ids, r.ID())
+			}
+			return amounts, ids
+		}
+		var none ledger.ID
+		_, ids := between(none, none)
+		expect(t, fmt.Sprint(ids), fmt.Sprint(exported))
+		if len(ids) != 3 || ids[0].Index >= jumps[0].First || ids[1].Index <= lost[0].Index || ids[2].Index <= lost[1].Index {
+			t.Fatalf("the rows have the ids %v, and the lost ones %v", ids, lost)
+		}
+		for _, c := range []struct {
+			cursor       ledger.ID
+			older, newer string
+		}{{ids[0], "", "23"}, {lost[0], "1", "23"}, {ids[1], "1", "3"}, {lost[1], "12", "3"}, {ids[2], "12", ""}} {
+			older, _ := between(none, c.cursor)
+			newer, _ := between(c.cursor, none)
+			expect(t, older+"|"+newer, c.older+"|"+c.newer)
+		}
+	}
 }

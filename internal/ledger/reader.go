@@ -29,7 +29,7 @@ type Query struct {
 func (q *Query) has(r *book.LedgerRow) bool {
 	return (q.Currency == "" || r.Currency == q.Currency) && (!q.Transfers || r.TransferID != "") &&
 		(q.Kind == 0 || r.Kind == q.Kind) && (q.Sign == 0 || r.Amount.IsNegative() == (q.Sign < 0)) &&
-		q.Low.before(IDOf(r)) && (q.High == ID{} || IDOf(r).before(q.High)) && r.Time >= q.From &&
+		q.Low.before(placeOf(r)) && (q.High == ID{} || placeOf(r).before(q.High)) && r.Time >= q.From &&
 		(q.To == 0 || r.Time < q.To)
 }
 
@@ -66,6 +66,10 @@ const replayWait = 6 * time.Second
 
 // Reader answers queries at one replica. Any goroutine may call it.
 type Reader struct {
+	// Jumps returns those of the live market, the oldest first; nil: there are none. It is set
+	// before the first query, and called within look.
+	Jumps func() []Jump
+
 	open     func() (*records.Reader, error)
 	stopping func() bool
 
@@ -89,8 +93,18 @@ func NewReader(open func() (*records.Reader, error), stopping func() bool) *Read
 func (r *Reader) List(look func(func(*book.Market)) error, q Query) (p Page, err error) {
 	var after uint64
 	p.Rows = make([]Row, 0, q.Limit)
-	if err := look(func(m *book.Market) { after = p.addNewest(m, &q) }); err != nil {
+	var all jumps
+	if err := look(func(m *book.Market) {
+		if r.Jumps != nil {
+			all = r.Jumps()
+		}
+		q.Low, q.High = all.place(q.Low), all.place(q.High)
+		after = p.addNewest(m, &q)
+	}); err != nil {
 		return Page{}, err
+	}
+	for i := range p.Rows { // they may be from before a takeover
+		p.Rows[i].skipped = all.at(p.Rows[i].Index)
 	}
 	if older := (ID{after + 1, 0}); q.High == (ID{}) || older.before(q.High) {
 		q.High = older

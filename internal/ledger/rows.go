@@ -4,9 +4,10 @@
 //
 //	page, err := ledger.NewReader(open, stopping).List(look, ledger.Query{Participant: "FIRM1", Limit: 100})
 //
-//	rows.go    a row with its names and its id; the rows of a replay's step
-//	reader.go  a query, and its answer from the newest rows and the days before
-//	days.go    the replay of a day, and what is remembered of it
+//	rows.go       a row with its names and its id; the rows of a replay's step
+//	reader.go     a query, and its answer from the newest rows and the days before
+//	days.go       the replay of a day, and what is remembered of it
+//	takeovers.go  how ids jump at a takeover
 package ledger
 
 import (
@@ -19,15 +20,18 @@ import (
 	"exchange/book"
 )
 
-// ID names a row at every replica. Later rows have higher ids, and a restore gives out those of
-// lost rows again. The zero ID is no row's.
+// ID names a row at every replica. Later rows have higher ids. A restore gives out those of lost
+// rows again, and a takeover does not. The zero ID is no row's.
 type ID struct {
 	Index uint64
 	Part  uint32
 }
 
-// IDOf returns the id of a row.
-func IDOf(r *book.LedgerRow) ID { return ID{r.Index, r.Part} }
+// ID returns the id of the row.
+func (r *Row) ID() ID { return ID{r.Index + r.skipped, r.Part} }
+
+// placeOf returns a row's place in the log.
+func placeOf(r *book.LedgerRow) ID { return ID{r.Index, r.Part} }
 
 func (id ID) String() string { return fmt.Sprintf("%d-%d", id.Index, id.Part) }
 
@@ -48,11 +52,12 @@ func (id ID) before(other ID) bool {
 type Row struct {
 	book.LedgerRow
 	Owner, Other string
+	skipped      uint64 // see takeovers.go
 }
 
-// Named returns a copy of a market's row, with the names.
+// Named returns a copy of a row of a market's last command, with the names.
 func Named(m *book.Market, r *book.LedgerRow) Row {
-	return Row{*r, m.Participant(r.Participant), m.Participant(r.Counterparty)}
+	return Row{*r, m.Participant(r.Participant), m.Participant(r.Counterparty), Skipped(m)}
 }
 
 // RowsOf yields the rows that belong to some events of a market's last command, each with the index

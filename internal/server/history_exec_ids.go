@@ -6,6 +6,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/internal/gateway"
+	"exchange/internal/ledger"
 	"exchange/internal/records"
 	"exchange/internal/state"
 )
@@ -23,15 +24,18 @@ import (
 // Under older rules the mark changes nothing in the market, and no format: an older program applies
 // it as a Tick, and loads the reports of that session like any others.
 
-// publishHistories gives the marks to the gateways and the records.
+// publishHistories gives the marks to the gateways, the records and the ledger.
 func (r *Replica) publishHistories() {
 	var all []gateway.History
 	var marks []records.History
+	var jumps []ledger.Jump
 	for _, mark := range r.outbox.HistoryMarks() {
 		began := time.Unix(0, int64(mark.InSeq)).UTC()
 		all = append(all, gateway.History{First: mark.Index, FirstMatch: mark.Match, Began: began, Suffix: records.ExecIDSuffix(began)})
 		marks = append(marks, records.History{Command: mark.Index, Began: began})
+		jumps = append(jumps, ledger.Jump{First: mark.Index, Skipped: mark.OrderID})
 	}
+	r.records.jumps.Store(&jumps)
 	r.records.histories.Store(&marks)
 	r.entry.Directory().SetHistories(all)
 }

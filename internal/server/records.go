@@ -34,6 +34,7 @@ const (
 type keptRecords struct {
 	keeper    *records.Keeper // nil: none are kept
 	histories atomic.Pointer[[]records.History]
+	jumps     atomic.Pointer[[]ledger.Jump]
 }
 
 // openRecords lets the journal pass its entries on to the records.
@@ -175,6 +176,14 @@ func (r *Replica) newLedgerReader() *ledger.Reader {
 	return ledger.NewReader(func() (*records.Reader, error) {
 		return records.Open([]string{r.cfg.JournalDir()}, records.Options{Limits: new(r.cfg.BookLimits())})
 	}, func() bool { return r.loop.Stopping() })
+}
+
+// ledgerJumps lists where the ids of ledger rows jump.
+func (k *keptRecords) ledgerJumps() []ledger.Jump {
+	if jumps := k.jumps.Load(); jumps != nil {
+		return *jumps
+	}
+	return nil
 }
 
 // allHistories lists the restores and recoveries that the cluster has continued from.

@@ -11,6 +11,7 @@ import (
 // forWebOrders is what the routes for orders over REST have of this replica.
 func (r *Replica) forWebOrders(messages *reports.Store) webgateway.Exchange {
 	r.ledger = r.newLedgerReader()
+	r.ledger.Jumps = r.records.ledgerJumps
 	return webgateway.Exchange{
 		Ledger:    r.ledger,
 		Directory: r.entry.Directory(), Reports: messages, Serving: r.entry.Serving, WhyNot: r.whyNoWebOrders,

@@ -21,13 +21,14 @@ func HistoryMark(began uint64) book.Command {
 func (o *Outbox) noteHistory(c *book.Command, m *book.Market) {
 	_, next := o.Reports.Kept(historySession)
 	o.Reports.Append(&book.Event{Kind: book.Operated, Code: book.NewHistory, Session: historySession, OutSeq: next,
-		Index: m.Index(), Time: c.Time, InSeq: c.InSeq, Match: uint64(c.Qty) * (m.LastMatch() + 1)})
+		Index: m.Index(), Time: c.Time, InSeq: c.InSeq, Match: uint64(c.Qty) * (m.LastMatch() + 1),
+		OrderID: book.LastOrderID(m) - m.Orders()})
 	o.Reports.Publish()
 }
 
 // HistoryMarks returns the marks, the oldest first. Index is that of the command, and InSeq the
 // time at which the history began. Match is the history's first match number; 0: an older program
-// has made the mark.
+// has made the mark. OrderID is how many order ids the takeovers up to this mark have skipped.
 func (o *Outbox) HistoryMarks() []book.Event {
 	first, next := o.Reports.Kept(historySession)
 	marks := make([]book.Event, next-first)

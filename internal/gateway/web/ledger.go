@@ -94,7 +94,7 @@ func (g *Gateway) listRows(dst []byte, c *call, q ledger.Query, appendRow func([
 	if bad != nil {
 		return dst, bad
 	}
-	return appendPage(dst, c, &p, rows, func(r *ledger.Row) []byte { return []byte(ledger.IDOf(&r.LedgerRow).String()) },
+	return appendPage(dst, c, &p, rows, func(r *ledger.Row) []byte { return []byte(r.ID().String()) },
 		func(dst []byte, r *ledger.Row, _ string) []byte { return appendRow(dst, r) }), nil
 }
 
@@ -190,7 +190,7 @@ func (o *object) details(firstKey, value string) {
 }
 
 func (g *Gateway) appendLedgerEntry(dst []byte, r *ledger.Row) []byte {
-	o := openRow(dst, ledger.IDOf(&r.LedgerRow).String(), r)
+	o := openRow(dst, r.ID().String(), r)
 	o.text("amount", r.Amount.String())
 	o.text("balance", r.Balance.String())
 	o.text("kind", r.Kind.String())
@@ -223,7 +223,7 @@ func appendTransfer(dst []byte, r *ledger.Row) []byte {
 	o.time("completed_at", r.Time)
 	o.time("processed_at", r.Time)
 	o.b = append(o.key("canceled_at"), "null"...)
-	o.details("ledger_id", ledger.IDOf(&r.LedgerRow).String())
+	o.details("ledger_id", r.ID().String())
 	if o.text("reference", r.TransferID); r.Other != "" {
 		o.b = append(o.key("counterparty"), quoted(r.Other)...)
 	}
