@@ -150,7 +150,7 @@ admin = 'block NOBODY'`))
 	if !regexp.MustCompile(`(?s)at 1ms: admin halt ABC.*at 2ms: .*is stalled.*at 3ms: .*was killed`).MatchString(said.String()) {
 		t.Error("the actions are not in their order")
 	}
-	if list := succeeds(t, "", "admin", "instrument", "list", "--dir", dir); !regexp.MustCompile(`ABC .* H `).MatchString(list) {
+	if list := succeeds(t, "", "admin", "instrument", "list", "--dir", dir); !regexp.MustCompile(`ABC .* halted `).MatchString(list) {
 		t.Error(list)
 	}
 	for line, says := range map[string]string{"hlat": "no such command", "halt --now": "unknown flag", "block": "1 arg"} {

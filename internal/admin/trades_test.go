@@ -81,7 +81,7 @@ func TestLimitsWaitForTheirBehaviour(t *testing.T) {
 	}
 	for _, request := range []string{"phase?symbol=ABC&phase=call", "trade/cancel?match=1", "trade/list", "exposure?participant=F",
 		"instrument/change?symbol=ABC&max_qty=1", "calendar/add?name=N&continuous=09:00&close=17:00"} {
-		if said := s.ask(request, nil); !strings.Contains(said, "behaviour 13") {
+		if said := s.ask(request, nil); !strings.Contains(said, "cluster version 13") {
 			t.Errorf("%s: %s", request, said)
 		}
 	}
