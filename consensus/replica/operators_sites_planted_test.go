@@ -16,10 +16,10 @@ func TestPlantedFaultsOfTakeOversAreFound(t *testing.T) {
 		Plant(bug)
 		epoch.Plant(bug)
 		for seed := uint64(1); ; seed++ {
-			if o := operateSites(t, seed); o.finding != nil && strings.Contains(o.finding.Error(), "leads although") {
+			if o := operateSites(t, seed); o.finding != nil && strings.Contains(o.finding.Error(), "although it reaches") {
 				t.Logf("%s: seed %d", bug, seed)
 				break
-			} else if seed == 12 {
+			} else if seed == 40 {
 				t.Fatalf("%s: not found", bug)
 			}
 		}

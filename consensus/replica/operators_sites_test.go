@@ -12,6 +12,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/consensus/replica/epoch"
 )
 
 // The simulation of operators with two sites of three hosts. The site with the votes is cut off or
@@ -190,22 +191,44 @@ func (o *operator) takeOverWithFaults(standby []*host) {
 
 // returnSite ends the separation. Replicas that start afterwards may never lead.
 func (o *operator) returnSite(old []*host, runsOn bool) {
+	stored := func(h *host) epoch.Epoch {
+		f, _ := readEpochFile(h.disk, journalDir)
+		return f.Record.Begun
+	}
+	var before epoch.Epoch
+	for _, h := range old {
+		if e := stored(h); e.Number > before.Number {
+			before = e
+		}
+	}
 	o.separate(nil)
 	if runsOn {
 		o.done["old site ran on"]++
 		o.run(time.Second, nil)
 	} else {
 		o.done["old site started"]++
+		o.rewired(func() { // the new site's calls must not be what stops them
+			for _, a := range o.hosts {
+				for _, b := range old {
+					if !slices.Contains(old, a) {
+						o.cuts[[2]*host{a, b}] = dialsCut
+					}
+				}
+			}
+		})
 		o.start(old...)
 	}
 	o.run(3*time.Second, func() bool {
 		for _, h := range old {
 			if p := h.process.Load(); lives(p) && p.ledger.leads {
 				o.find("replica %d leads although it reaches the new site", h.id)
+			} else if e := stored(h); !runsOn && e.TakeOver == before.TakeOver && e.Number > before.Number {
+				o.find("replica %d begins an epoch although it reaches the new site", h.id)
 			}
 		}
 		return o.finding != nil
 	})
+	o.separate(nil)
 	for _, h := range old {
 		if h.fenced = false; h.ended != nil && !errors.Is(h.ended, errAstray) {
 			o.find("replica %d has ended: %v", h.id, h.ended)
