@@ -222,7 +222,11 @@ func (r *Replica) changeNumber(old, number uint64) {
 	}
 	r.identity.id.Store(new(idOf(number)))
 	if list := r.Members(); list.Founded != 0 && list.Founded != number {
-		k.list.Store(&Membership{Members: r.cfg.Members})
+		// A founder may have taken that list from a member that started later.
+		k.list.Store(cmp.Or(k.founding, &Membership{Members: r.cfg.Members}))
+	}
+	if number != 0 {
+		k.founding = nil
 	}
 	r.keepSoon()
 }

@@ -33,8 +33,19 @@ type knownMembers struct {
 	compare chan struct{}          // the hint is new
 	turn    chan struct{}          // taken by the ChangeMembers that runs
 
+	// founding is the list that this replica has founded a cluster with, until that has its number.
+	founding *Membership
+
 	end     context.CancelFunc
 	running sync.WaitGroup
+}
+
+// foundWith makes the known list that of a new cluster, which has no number yet.
+func (k *knownMembers) foundWith(list Membership) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.founding = &list
+	k.list.Store(&list)
 }
 
 // Members returns the newest list that this replica knows. Any goroutine may call it.

@@ -219,7 +219,7 @@ func (r *Replica) findPlace() (err error) {
 	if err == nil && !r.start.learner {
 		last := r.Members() // the members of the last cluster found the next one
 		r.members.state = Membership{Version: last.Version, Members: last.Members}
-		r.known.list.Store(new(r.members.state))
+		r.known.foundWith(r.members.state)
 		r.changeNumber(r.identity.number.Load(), 0)
 		err = r.leaveJournal()
 	}

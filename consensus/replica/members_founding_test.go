@@ -1,0 +1,21 @@
+package replica
+
+import "testing"
+
+// A member that starts late still shows the list of the cluster that has ended. The founders take
+// it, since theirs has no number yet, and must not fall back to their files when they drop it.
+func TestFoundersKeepTheirListBesideALateMember(t *testing.T) {
+	const ended, begun = 7, 8
+	r := newReplica(Config{ID: 1, Members: []Member{{ID: 1}, {ID: 2}, {ID: 3}}}, nil)
+	r.showStart()
+	founding := Membership{Version: 3, Members: []Member{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 5}}}
+	r.known.foundWith(founding)
+	late := founding
+	late.Founded = ended
+	if r.hear(late); r.Members().Founded != ended {
+		t.Fatalf("the late member's list was not taken: %+v", r.Members())
+	}
+	if r.takeNumber(begun); !r.Members().same(founding) || r.Members().Founded != 0 {
+		t.Errorf("the new cluster has the list %+v", r.Members())
+	}
+}
