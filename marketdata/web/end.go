@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	sessionOver   = "the feed's session has ended"
+	sessionOver   = "the session of the feed is over"
 	subscribeAnew = "subscribe again for the next one, without from_sequence"
 	// resumePrivate is for subscribers of the private channel, whose sequence has no sessions.
 	resumePrivate = "; but resume the channel user with from_sequence, or you miss messages"
