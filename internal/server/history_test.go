@@ -15,9 +15,14 @@ var (
 	taggedHistory   = time.Date(2026, 12, 28, 9, 31, 12, 345_000_001, time.UTC)
 )
 
+// restoredLoop is that of a cluster whose histories no takeover began.
+type restoredLoop struct{ loop }
+
+func (restoredLoop) TookOver() time.Time { return time.Time{} }
+
 // beginHistory lets a replica lead in a history, and gives the entry that it proposes first.
 func beginHistory(r *Replica, history time.Time) []byte {
-	r.history = history
+	r.history, r.loop = history, restoredLoop{}
 	r.Lead()
 	return r.Propose(0, nil, 1<<16)
 }

@@ -174,8 +174,8 @@ func TestAccessTable(t *testing.T) {
 			t.Run(row[0], try)
 		}
 	}
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[config.Member]()) {
-		if key := f.Tag.Get("toml"); f.Type.Kind() == reflect.String && !slices.Contains(named, key) {
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[config.Member]()) { // all but Site are addresses
+		if key := f.Tag.Get("toml"); f.Type.Kind() == reflect.String && f.Name != "Site" && !slices.Contains(named, key) {
 			t.Errorf("the table does not say who reaches %s", key)
 		}
 	}
