@@ -180,6 +180,7 @@ func TestDrillSiteLoss(t *testing.T) {
 	if err := drill.CanSeparate(); err != nil {
 		t.Skip(err)
 	}
-	expectOutput(t, 0, strings.Fields("drill site-loss --runs 1 --clients 2 --rate 100 --delay 10ms --heartbeat 30ms --patience 3m"),
+	expectOutput(t, 0, strings.Fields("drill site-loss --runs 1 --clients 2 --rate 100 --orders 100 --delay 10ms "+
+		"--heartbeat 30ms --patience 3m"),
 		"cut off", "every loss was within the lag that was shown")
 }

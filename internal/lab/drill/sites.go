@@ -104,6 +104,8 @@ func (s *sites) clusterOptions() cluster.Options {
 	o.Market = func(c *config.Config) {
 		cluster.SampleMarket(c)
 		c.Limits.LogBytes = 32 << 20 // as the manual says for a standby
+		// One participant enters the orders of Orders, and may fill only half of the market.
+		c.Limits.Orders += 2 * s.o.Orders
 		// Six replicas and the link share this host's processors.
 		c.Spin, c.FollowerNap, c.Timing.SuspectAfter = replica.SpinPark, config.Duration(2*time.Millisecond), "off"
 	}
