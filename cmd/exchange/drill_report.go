@@ -69,7 +69,7 @@ that A met, or failed a drill that A passed.`,
 				compared.Print(c.OutOrStdout())
 			}
 			if err == nil && compared.Verdict != "pass" {
-				return failed(fmt.Errorf("%s is worse than %s: see the lines marked !", args[1], args[0]))
+				return failed(fmt.Errorf("%s is worse than %s: the lines marked ! show the differences", args[1], args[0]))
 			}
 			return err
 		},
