@@ -49,14 +49,15 @@ func marketsInBrowser(t *testing.T, b *browser, dir string) {
 
 	b.resize(phone)
 	b.until("!document.querySelector('#markets').checkVisibility()")
-	b.eval("document.querySelector('#instrument').click()")
+	b.eval("document.querySelector('#open-markets').click()")
 	b.fits("#market-rows a, #market-filter")
 	b.set("#market-filter", "nothing")
 	b.has("#market-note", "^No market has this name")
 	b.set("#market-filter", "xyz")
 	b.until(rows + " === 'XYZ1-USD,XYZ2-USD,XYZ3-USD,XYZ4-USD'")
 	b.enter("#market-filter", "xyz4")
-	b.has("#instrument", "^XYZ4-USD$")
+	b.has("#open-markets", "^XYZ4-USD$")
+	b.until("document.querySelector('#instrument').value === 'XYZ4-USD'") // the menu of wide screens
 	b.until("!document.querySelector('#markets').checkVisibility()")
 	b.set("#market-filter", "")
 }

@@ -24,25 +24,41 @@ export class Markets {
     this.rows = new Map(); // by product id
     id('market-filter').oninput = () => this.draw();
     id('market-filter').onkeydown = (event) => event.key === 'Enter' && id('market-rows').querySelector('a')?.click();
-    id('instrument').onclick = () => this.open(!document.body.classList.contains('choosing'));
+    id('instrument').onchange = (event) => (location.hash = encodeURIComponent(event.target.value));
+    id('open-markets').onclick = () => this.open(!document.body.classList.contains('choosing'));
     id('market-rows').onclick = () => this.open(false);
   }
 
   // open unfolds the list on a narrow screen. A wide one always shows it.
   open(open) {
     document.body.classList.toggle('choosing', open);
-    id('instrument').ariaExpanded = open;
+    id('open-markets').ariaExpanded = open;
   }
 
   list(products) {
     this.products = products;
+    this.offer();
     this.draw();
+  }
+
+  // offer fills the header's menu, which has all markets. An open menu must keep its options.
+  offer() {
+    const menu = id('instrument');
+    const options = [...menu.options];
+    this.products.forEach((p, i) => {
+      const option = options[i] ?? menu.appendChild(new Option());
+      if (option.value !== p.id) option.value = p.id;
+      if (option.text !== nameOf(p)) option.text = nameOf(p);
+    });
+    for (const option of options.slice(this.products.length)) option.remove();
+    if (this.chosen && menu.value !== this.chosen) menu.value = this.chosen;
   }
 
   // choose marks the market that the page shows.
   choose(product) {
     this.chosen = product.id;
-    id('instrument').textContent = id('market-name').textContent = nameOf(product);
+    id('instrument').value = product.id;
+    id('open-markets').textContent = nameOf(product);
     this.draw();
   }
 
