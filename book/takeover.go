@@ -45,7 +45,7 @@ func beginHistory(m *Market) {
 		if s.NextIn <= 1 {
 			period.oldFirst = 2 // the client may have logged on only at the lost site
 		}
-		period.expectOld(leastSkipped) // it may have got far
+		period.expectOld(leastSkipped) // the client may have sent many messages to the lost site
 		m.closeSession(number, NumbersWereReset, true)
 	}
 	m.haltMarket(true)

@@ -83,7 +83,7 @@ func (s *storage) followTakeOver(m *epoch.Member) {
 	if known := s.r.Members(); m.Begun().TakeOver.At > known.TookOver {
 		s.r.hear(known.after(m.Begun()))
 	}
-	m.HeardOf(s.r.Members().ofEpoch())
+	m.SetNewestList(s.r.Members().ofEpoch())
 }
 
 // askForTakeOver comes before a start talks about epochs. Old voters that start together would

@@ -61,7 +61,7 @@ type Member struct {
 	cfg     Config          // until the members change, its Members are the voters only
 	seats   consensus.Seats // by the configuration
 	list    List            // at the end of the journal
-	heard   List            // see HeardOf
+	newest  List            // see SetNewestList
 	changed bool            // see SetPeers
 	record  Record
 	last    consensus.Position // end of the journal

@@ -13,7 +13,7 @@ import (
 //  3. A majority of the new voters accepts, and a new history begins.
 //
 // No old voter has to take part, so the old voters may still run. Therefore a takeover comes before
-// every other order of epochs: a member that hears of a later one leaves its epoch, even a living
+// every other order of epochs: a member that learns of a later one leaves its epoch, even a running
 // one, and gives up its entries behind the base (consensus/model/takeover.pml).
 
 // TakeOver says how an operator last replaced the voters. The zero value: none ever did.
@@ -134,15 +134,15 @@ func (m *Member) meetTakeOver(in *Message) bool {
 	return true
 }
 
-// HeardOf says which list is the newest that any member has shown. That may be the first news of a
-// takeover.
-func (m *Member) HeardOf(l List) { m.heard = l }
+// SetNewestList notes the newest list that any member has shown. A replica may learn of a takeover
+// from that list first.
+func (m *Member) SetNewestList(l List) { m.newest = l }
 
 // missedTakeOver tells whether a takeover has ended this member's epoch, and the member has yet to
 // learn the next one.
 func (m *Member) missedTakeOver() bool {
 	begun := m.record.Begun
-	return m.heard.Holds(begun) && m.heard.TookOver > begun.TakeOver.At && !m.takesOver() && !m.ignoresTakeOver()
+	return m.newest.Holds(begun) && m.newest.TookOver > begun.TakeOver.At && !m.takesOver() && !m.ignoresTakeOver()
 }
 
 func (m *Member) ignoresTakeOver() bool {

@@ -14,7 +14,7 @@ func (m *Member) Why() string {
 		return ""
 	}
 	if m.missedTakeOver() {
-		return fmt.Sprintf("replicas %v have taken over, and this replica waits for an answer from one of them", m.heard.Seats)
+		return fmt.Sprintf("replicas %v have taken over, and this replica waits for an answer from one of them", m.newest.Seats)
 	}
 	if why := m.whySeats(); why != "" {
 		return why
