@@ -31,6 +31,9 @@ func (n *Node) heartbeat() {
 func (n *Node) learn(p *peer) {
 	old, oldFlags := p.fresh.counter, p.fresh.flags
 	p.seenAt = p.readAt
+	if trip := max(n.now-p.readAt, 1); p.roundTrip == 0 || trip < p.roundTrip {
+		p.roundTrip = trip
+	}
 	p.fresh = record{
 		counter: load(p.record, wordCounter), incarnation: load(p.record, wordIncarnation), flags: load(p.record, wordFlags),
 		head: load(p.record, wordHead), fuo: load(p.record, wordFUO), holder: load(p.record, wordHolder), layout: load(p.record, wordLayout),
@@ -58,7 +61,7 @@ func (n *Node) learn(p *peer) {
 		n.succeeded()
 	}
 	if p.id == n.holder && p.fresh.flags&^oldFlags&flagHandedOver != 0 {
-		n.awaited = awaited{from: p.id, until: n.now + n.silentAfter()}
+		n.awaited = awaited{from: p.id, until: n.now + n.handOverTime()}
 	}
 	n.watchHolder(p)
 	if p.id == n.holder && p.fresh.flags&flagEstablished == 0 {

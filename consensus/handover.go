@@ -20,8 +20,8 @@ import (
 //
 // If 2 does not come about in time the leader goes on as before. If the successor dies after 2, or
 // does not stand in time, an ordinary election follows. So a hand-over that fails costs time, and
-// nothing else: the summons gives no rights. Each step gets as long as a replica may be silent
-// (timeout.go), so that a loaded host or a slow network only delays it.
+// nothing else: the summons gives no rights. Each step gets handOverTime, so that a loaded host or
+// a slow network only delays it.
 
 // ErrNoSuccessor: the member, or every member, is not a confirmed follower that votes. Nothing was
 // done.
@@ -29,10 +29,13 @@ var ErrNoSuccessor = errors.New("consensus: no successor: choose a confirmed fol
 
 // HandOver begins to hand the leadership over to the member; 0: to the follower that has most of
 // the log. It is complete when this node is no longer the leader. HandOverGivenUp reports a
-// failure.
+// failure. A repeated call does not prolong a hand-over to the same member.
 func (n *Node) HandOver(to rdmaio.NodeID) error {
 	if n.role != Leader {
 		return ErrNotLeader
+	}
+	if p := n.lead.successor; p != nil && (to == 0 || to == p.id) {
+		return nil
 	}
 	var best *peer
 	for _, p := range n.peers {
@@ -43,8 +46,20 @@ func (n *Node) HandOver(to rdmaio.NodeID) error {
 	if best == nil {
 		return ErrNoSuccessor
 	}
-	n.lead.successor, n.lead.successorUntil = best, n.now+n.silentAfter()
+	n.lead.successor, n.lead.successorUntil = best, n.now+n.handOverTime()
 	return nil
+}
+
+// handOverTime is as long as a replica may be silent (timeout.go), and some round trips to the
+// farthest voter: in a move to another site, one round trip is longer than that silence.
+func (n *Node) handOverTime() int64 {
+	var longest int64
+	for _, p := range n.peers {
+		if p.alive && n.seated(p.id) {
+			longest = max(longest, p.roundTrip)
+		}
+	}
+	return n.silentAfter() + 2*admissionTrips*longest
 }
 
 // handOver is step 2, a leader's part of a Poll.
@@ -59,7 +74,7 @@ func (n *Node) handOver() {
 		number := l.proposal
 		n.stats.HandedOver++
 		n.handedOver = true
-		n.awaited = awaited{from: n.cfg.Local, successor: p, until: n.now + n.silentAfter()}
+		n.awaited = awaited{from: n.cfg.Local, successor: p, until: n.now + n.handOverTime()}
 		n.stepDown(fmt.Sprintf("handed over to replica %d", p.id))
 		n.publish()
 		n.writeBackgroundWord(p, wordSummons, number, op{kind: opSmall})
@@ -88,7 +103,7 @@ func (n *Node) answerSummons() {
 	h.yieldedAt = n.now
 	h.fresh.flags &^= flagLeading | flagEstablished
 	n.standFor(causeHandedOver, fmt.Sprintf("replica %d handed over", h.id))
-	n.lead.summonedUntil = n.now + n.silentAfter()
+	n.lead.summonedUntil = n.now + n.handOverTime()
 }
 
 // summoned tells whether this attempt is one that the old leader asked for.

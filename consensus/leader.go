@@ -176,5 +176,5 @@ func (p *peer) recall() {
 func (p *peer) forget() {
 	p.state, p.voter, p.counts, p.admitting, p.parts, p.waiting = unknown, false, false, false, 0, 0
 	p.sent, p.acked, p.pushed, p.pinnedSince, p.under, p.given, p.number = 0, 0, 0, 0, 0, 0, 0
-	p.roundSent, p.roundAcked = 0, 0
+	p.roundSent, p.roundAcked, p.lap = 0, 0, lap{}
 }

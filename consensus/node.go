@@ -147,6 +147,8 @@ type peer struct {
 	// not before that: a peer that was told to take a state has to be seen doing it
 	tellAgain    int64
 	admitting    bool
+	roundTrip    int64 // the shortest READ of this incarnation's record; 0: none yet
+	lap          lap
 	telling      bool   // a word about disks is on its way to it
 	toldStored   uint64 // what it was told of our disk,
 	toldDurable  uint64 // and of enough disks

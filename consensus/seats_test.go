@@ -147,6 +147,73 @@ func TestANonVoterDelaysNothing(t *testing.T) {
 	}
 }
 
+// At another site, a member of a busy cluster always lacks more than admissionLag.
+func TestAFarMemberOfABusyClusterCatchesUpAndGetsASeat(t *testing.T) {
+	const delay = 400_000
+	s := newStage(t, 4, calmFabric(), func(int) Config {
+		c := smallConfig()
+		c.NonVoters, c.LogBytes, c.WindowBytes, c.HeartbeatInterval = []rdmaio.NodeID{4}, 1<<22, 1<<16, 4*delay
+		return c
+	})
+	s.silent = true
+	for id := rdmaio.NodeID(1); id <= 3; id++ {
+		s.net.SetDelay(id, 4, delay)
+		s.net.SetDelay(4, id, delay)
+		s.start(int(id))
+	}
+	s.must("1 leads", time.Second, func() bool { return s.leads(1, 2) })
+	s.run(delay)
+	leader, far := s.nodes[1], s.nodes[1].byID[4]
+	refused := 0
+	busyUntil := func(what string, so func() bool) {
+		t.Helper()
+		s.must(what, 100*delay, func() bool {
+			if _, err := leader.Propose(make([]byte, 400)); err != nil {
+				refused++
+			}
+			return so()
+		})
+	}
+	s.starts[4]++ // it returns as a learner
+	s.start(4)
+	if err := s.nodes[4].InstallSnapshot(leader.applied); err != nil {
+		t.Fatal(err)
+	}
+	busyUntil("4 follows", func() bool { return s.nodes[4].role == Follower })
+	if lacks := leader.lead.end.Offset - far.acked; lacks <= admissionLag || refused > 0 {
+		t.Fatalf("4 lacks only %d bytes, or %d entries had to wait for it", lacks, refused)
+	}
+	busyUntil("4 may get a seat", func() bool {
+		_, err := leader.ProposeChange([]byte("4 votes"), leader.seats.With(4))
+		return err == nil
+	})
+	if waited := int64(refused) * s.step; waited > (admissionTrips+1)*2*delay {
+		t.Errorf("entries waited for %d ns", waited)
+	}
+}
+
+// A round trip to another site takes longer than a voter may be silent.
+func TestAHandOverReachesAnotherSite(t *testing.T) {
+	const delay = 600_000
+	s := newStage(t, 3, calmFabric(), func(int) Config { return smallConfig() })
+	for id := rdmaio.NodeID(2); id <= 3; id++ {
+		s.net.SetDelay(1, id, delay)
+		s.net.SetDelay(id, 1, delay)
+	}
+	s.startAll()
+	s.must("1 leads", time.Second, func() bool { return s.leads(1, 2) })
+	s.run(10 * delay)
+	at := s.propose(1, "in flight")
+	elections := s.nodes[1].stats.Elections + s.nodes[2].stats.Elections
+	if err := s.nodes[1].HandOver(3); err != nil {
+		t.Fatal(err)
+	}
+	s.must("3 leads", 20*delay, func() bool { return s.leads(3, 2) && s.states[3].Index >= at.Index })
+	if now := s.nodes[1].stats.Elections + s.nodes[2].stats.Elections; now != elections {
+		t.Errorf("other replicas began %d elections\n%s", now-elections, s.told())
+	}
+}
+
 // A member without a seat follows the voters to a new leader, although the old one seems to lead.
 func TestANonVoterFollowsTheVoters(t *testing.T) {
 	s := newStage(t, 4, calmFabric(), func(id int) Config {

@@ -189,7 +189,9 @@ func (j *Journal) Close() error {
 	}
 	err := j.Err()
 	if err == nil {
+		j.writing.Lock() // with Options.Manual, another goroutine may have called Mark
 		err = j.finish()
+		j.writing.Unlock()
 	}
 	j.fail(ErrClosed)
 	return errors.Join(err, j.release(err == nil))

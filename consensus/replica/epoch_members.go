@@ -84,7 +84,9 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	s.followTakeOver(s.member)
 	if record, changed := s.member.Save(); changed {
 		s.r.keepIdentity() // first, or a power cut leaves the directories with two ids
-		s.file.Record = record
+		if s.file.Record = record; record.Begun.Number == 0 && record.Promised != 0 {
+			s.founder.Store(true)
+		}
 		if err := s.file.write(s.options.Disk, s.dir); err != nil {
 			s.agrees.Store(false)
 			s.r.Fail(fmt.Errorf("replica %d stops, because it cannot store what it promises: %w", s.r.cfg.ID, err))

@@ -37,7 +37,7 @@ func HistoryIsTagged(history time.Time) bool {
 func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
 	for _, m := range s.r.others() {
 		i, answers := s.peer(m.ID)
-		if !answers || i.Begun != in || i.Log != in.Number || !i.Counts || i.Last.Index == 0 || s.at.Index == 0 {
+		if !answers || !hasEntriesOf(i, in) || s.at.Index == 0 {
 			continue
 		}
 		index := min(i.Last.Index, s.at.Index)
@@ -55,6 +55,11 @@ func (s *storage) compareJournals(in epoch.Epoch) (shared bool, err error) {
 		return other == s.at, nil
 	}
 	return false, nil
+}
+
+// hasEntriesOf tells whether a member's journal counts in an epoch, and is not empty.
+func hasEntriesOf(i epoch.Info, in epoch.Epoch) bool {
+	return i.Begun == in && i.Log == in.Number && i.Counts && i.Last.Index > 0
 }
 
 // memberHas tells whether a position is one of another member's journal.

@@ -71,6 +71,9 @@ type followersRefusal struct{ error }
 
 func (e followersRefusal) Unwrap() error { return e.error }
 
+// Temporary says that the same change may be possible later.
+func (followersRefusal) Temporary() bool { return true }
+
 // ChangeMembers makes a change, and returns the list when a majority has stored it. After
 // ErrNotLeader, repeat it at the leader: a part of it may be done. A leader that is to lose its
 // vote hands over, and returns ErrNotLeader. Any goroutine but the loop's may call it.

@@ -290,6 +290,7 @@ func (s *site) run(atMost time.Duration, until func() bool) bool {
 
 // advance is one step of the clock. Loops turn until they have no work; then the disks sync.
 func (n *network) advance() {
+	n.steps.Add(1)
 	time.Sleep(n.step)
 	synctest.Wait()
 	for len(n.connects) > 0 {

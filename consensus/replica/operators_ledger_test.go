@@ -37,6 +37,10 @@ type ledger struct {
 // A record of a stream is in the list like an order, with Record.After behind it.
 const recordFormat = "%d:%d:%d:%t"
 
+// afterChecks shows the race detector that a goroutine which a timer has woken runs after the
+// checks of the step before. Each method that a replica calls outside its loop begins with it.
+func (l *ledger) afterChecks() { l.site.steps.Load() }
+
 func (l *ledger) noteRecord(order string) {
 	data, after, is := strings.Cut(order, "@")
 	if !is {
@@ -56,6 +60,7 @@ func (l *ledger) Streaming() (inForce, own bool) { return l.site.streams, true }
 func (l *ledger) Stream(member int) Stream       { return l.streams[member] }
 func (l *ledger) StreamOpened()                  { l.opened = l.streams[l.process.host.id].Number }
 func (l *ledger) StreamClosed(reason string) {
+	l.afterChecks()
 	l.sent, l.closed, l.closedAt = "", l.opened, time.Now()
 	l.site.note("replica %d closes its stream: %s", l.process.host.id, reason)
 }
@@ -68,6 +73,7 @@ func (l *ledger) send(order string) {
 }
 
 func (l *ledger) Apply(payload []byte) {
+	l.afterChecks()
 	if len(payload) > 0 {
 		l.orders = append(l.orders, string(payload))
 		l.noteRecord(string(payload))
@@ -77,6 +83,7 @@ func (l *ledger) Apply(payload []byte) {
 }
 
 func (l *ledger) Released(index uint64) {
+	l.afterChecks()
 	r := l.process.replica
 	for l.upTo = index; len(l.entries) > 0 && l.entries[0] <= index; l.entries = l.entries[1:] {
 		if number := len(l.orders) - len(l.entries) + 1; r.running.Load() && !l.process.dead.Load() {
@@ -88,6 +95,7 @@ func (l *ledger) Released(index uint64) {
 func (l *ledger) Lead() { l.leads = true }
 
 func (l *ledger) Follow(string) bool {
+	l.afterChecks()
 	l.leads, l.waiting = false, nil
 	return true
 }
@@ -107,6 +115,7 @@ func (l *ledger) Turn(int64) bool { return false }
 func (l *ledger) Rest() bool      { return true }
 
 func (l *ledger) State(string) (State, error) {
+	l.afterChecks()
 	return ledgerState{bytes.NewReader([]byte(strings.Join(l.orders, " ")))}, nil
 }
 
@@ -147,6 +156,7 @@ func (s *stagedLedger) fits() error {
 }
 
 func (s *stagedLedger) Install() error {
+	s.of.afterChecks()
 	s.of.orders, s.of.entries = slices.Clip(s.orders), nil
 	clear(s.of.streams[:])
 	for _, order := range s.orders {

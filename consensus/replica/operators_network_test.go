@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -23,6 +24,9 @@ type network struct {
 	sites []*site
 	step  time.Duration // of the clock
 	began time.Time
+	// steps counts those of the clock. A goroutine that a timer wakes reads it, so that the race
+	// detector knows that the checks of the last step came before.
+	steps atomic.Int64
 	// trusting: members answer any host, as they do on one machine.
 	trusting bool
 	// connects are run by the goroutine that moves the clock: only that one may use a fabric.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"exchange/consensus"
 )
 
 // sliceWriter takes a slice of time for each write.
@@ -59,5 +61,18 @@ func TestALateStateIsWrittenWithShorterPauses(t *testing.T) {
 		urgent: func() bool { return false }, late: func() bool { return true }}
 	if _, err := p.WriteTo(&sliceWriter{}); err != nil || pauses != pieces {
 		t.Errorf("%d pauses, %v", pauses, err)
+	}
+}
+
+func TestAReplicaThatLeavesSavesOnlyASnapshotThatItsJournalNeeds(t *testing.T) {
+	for gap, want := range map[bool]error{false: ErrStopping, true: nil} {
+		s := &storage{r: &Replica{}}
+		s.r.leaving.Store(true)
+		s.gap.Store(gap)
+		state := s.pacedFrom(consensus.Position{}, bytes.NewReader(make([]byte, 3*pacePiece))).(*pacedState)
+		state.late = func() bool { return false }
+		if _, err := state.WriteTo(&sliceWriter{}); !errors.Is(err, want) {
+			t.Errorf("with a gap in the journal %v: %v, want %v", gap, err, want)
+		}
 	}
 }

@@ -226,10 +226,8 @@ func (r *Replica) enter(start epoch.Start) error {
 		return s.firstSnapshot(base)
 	}
 	r.base = consensus.Position{}
-	if !r.votes() && !r.intact && s.at.Index == 0 && s.fetchBeginning(start.Epoch) {
-		if err := r.load(math.MaxUint64); err != nil {
-			return err
-		}
+	if (!r.votes() || s.founder.Load()) && !r.intact && s.at.Index == 0 && s.fetchBeginning(start.Epoch) {
+		return r.load(math.MaxUint64) // these entries are the epoch's, and need no comparison
 	}
 	shared, err := s.compareJournals(start.Epoch)
 	if err != nil {

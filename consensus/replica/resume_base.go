@@ -117,50 +117,63 @@ func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Mem
 			oldest = s.at.Index + 1
 		}
 	}
-	if err := s.takeSnapshot(life, client, m, oldest, base); err != nil {
+	err := s.takeSnapshot(life, client, m, oldest, base)
+	if errors.Is(err, ErrGone) && oldest == 0 {
+		// A member that has all entries from the first one on needs to have no snapshot.
+		if _, hasFirst := s.positionOf(m, 1); hasFirst {
+			err = s.replace(journal.Snapshot{}, nil)
+		}
+	}
+	if err != nil {
 		return err
 	}
 	return s.extend(life, client, m, base)
 }
 
-// fetchBeginning fills an empty journal with that of a voter, if that still begins with the first
-// entry. A member without a vote joins a new cluster a moment after the voters, and with their
-// state its records would lack that moment for ever.
+// fetchBeginning fills an empty journal with that of a voter of the epoch, if one still begins with
+// the first entry. A member without a vote joins a new cluster a moment after the voters, and so
+// does a founder that the majority did not wait for. With their state, its records would lack that
+// moment. The voters are starting too, so each one is asked until it says that it lacks the
+// beginning.
 func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 	life, end := s.untilStopped()
 	defer end()
-	from, last := s.longestJournal(in)
-	for until := time.Now().Add(firstEntryTime); last.Index == 0; from, last = s.longestJournal(in) {
-		if life.Err() != nil || time.Now().After(until) {
-			return false
-		}
-		time.Sleep(tickEvery)
-	}
 	client := s.r.cfg.httpClient(0, headerTimeout)
 	defer client.CloseIdleConnections()
-	if s.takeSnapshot(life, client, from, 0, consensus.Position{}) != nil {
-		return false
-	}
-	_ = s.extend(life, client, from, last) // the rest is fetched as after a restart
-	if s.awaitSync() != nil {
-		return false
-	}
-	s.tellEnd()
-	return s.at.Index > 0
-}
-
-// firstEntryTime bounds the wait of fetchBeginning for a new cluster's first entry to reach a disk.
-const firstEntryTime = 3 * time.Second
-
-// longestJournal finds the voter whose journal goes furthest in an epoch.
-func (s *storage) longestJournal(in epoch.Epoch) (of Member, last consensus.Position) {
-	for _, m := range s.r.Members().voters() {
-		if i, answers := s.peer(m.ID); answers && i.Begun == in && i.Log == in.Number && i.Last.Index > last.Index {
-			of, last = m, i.Last
+	voters, begun := s.r.sources(), false
+	var lacking consensus.Seats
+	for until := time.Now().Add(firstEntryTime); ; time.Sleep(tickEvery) {
+		for _, m := range voters {
+			i, answers := s.peer(m.ID)
+			if !answers || !hasEntriesOf(i, in) || lacking.Has(m.ID) || s.r.answers(m) != nil {
+				continue
+			}
+			var err error
+			if !begun { // this replica's own first state may come from another configuration
+				err = s.takeSnapshot(life, client, m, 0, consensus.Position{})
+			}
+			if begun = err == nil; begun {
+				err = s.extend(life, client, m, i.Last)
+			}
+			if s.at.Index > 0 { // the rest is fetched as after a restart
+				if s.awaitSync() != nil {
+					return false
+				}
+				s.tellEnd()
+				return true
+			}
+			if errors.Is(err, ErrGone) {
+				lacking = lacking.With(m.ID)
+			}
+		}
+		if life.Err() != nil || lacking.Count() == len(voters) || time.Now().After(until) {
+			return false
 		}
 	}
-	return of, last
 }
+
+// firstEntryTime bounds the wait of fetchBeginning for a voter that sends a first entry.
+const firstEntryTime = 3 * time.Second
 
 func (s *storage) extend(life context.Context, client *http.Client, m Member, base consensus.Position) error {
 	for s.at.Index < base.Index {
@@ -221,14 +234,9 @@ func (s *storage) append(after consensus.Position, payload []byte) error {
 }
 
 // takeSnapshot begins the journal anew with a snapshot of another member, between the entry oldest
-// and the base. A member that has all entries from the first one on needs to have no snapshot.
+// and the base.
 func (s *storage) takeSnapshot(life context.Context, client *http.Client, m Member, oldest uint64, base consensus.Position) error {
 	body, err := httpGet(life, client, m.State, fmt.Sprintf("/v1/state?saved=%d", base.Index))
-	if errors.Is(err, ErrGone) && oldest == 0 {
-		if _, hasFirst := s.positionOf(m, 1); hasFirst {
-			return s.replace(journal.Snapshot{}, nil)
-		}
-	}
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,17 @@
 package replica
 
 import (
+	"encoding/json"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
+	"exchange/consensus/replica/epoch"
 	"exchange/testnet"
 )
 
@@ -84,14 +89,130 @@ func TestVotersRunWithoutANonVoter(t *testing.T) {
 }
 
 // A member without a vote that starts with the voters may see their leader before any disk has an
-// entry.
+// entry. A voter may also fail to answer once, or lack the beginning because it joined late itself.
 func TestANonVoterOfANewClusterHasAllEntries(t *testing.T) {
+	for _, tc := range []struct {
+		name, request string // the first request with this text is refused
+		status        int
+	}{
+		{name: "all answer"},
+		{"no snapshot yet", "saved=0", http.StatusServiceUnavailable},
+		{"no entries yet", "entries?after=0&chain", http.StatusServiceUnavailable},
+		{"one voter begins later", "entries?after=0&chain", http.StatusGone},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := withNonVoter(t, DurabilityMemory)
+			var armed atomic.Bool
+			c.refuses = func(w http.ResponseWriter, q *http.Request) bool {
+				if !strings.Contains(q.URL.String(), tc.request) || !armed.Swap(false) {
+					return false
+				}
+				http.Error(w, tc.name, tc.status)
+				return true
+			}
+			if tc.status != 0 {
+				c.start(1, 2, 3)
+				c.execute(3)
+				c.equal()
+				armed.Store(true)
+				c.start(4)
+			} else {
+				c.start(1, 2, 3, 4)
+			}
+			c.execute(3)
+			c.equal()
+			c.haveAllEntries(1, 2, 3, 4)
+			if armed.Load() {
+				t.Errorf("no request had %q", tc.request)
+			}
+		})
+	}
+}
+
+// The voters go on while a member without a vote fetches their first entries. It keeps these, also
+// if no voter confirms them afterwards.
+func TestANonVoterKeepsTheFirstEntries(t *testing.T) {
 	c := withNonVoter(t, DurabilityMemory)
-	c.start(1, 2, 3, 4)
+	goOn := make(chan struct{})
+	var armed, held atomic.Bool
+	c.refuses = func(w http.ResponseWriter, q *http.Request) bool {
+		if strings.Contains(q.URL.String(), "entries?after=0&chain") && armed.Swap(false) {
+			held.Store(true)
+			<-goOn
+		}
+		if !held.Load() || !q.URL.Query().Has("one") {
+			return false
+		}
+		http.Error(w, "busy", http.StatusServiceUnavailable)
+		return true
+	}
+	c.start(1, 2, 3)
 	c.execute(3)
 	c.equal()
-	if first := c.services[4].Replica().storage.journal.First(); first.Index != 0 {
-		t.Errorf("its journal begins behind entry %d", first.Index)
+	leader := c.services[c.leader()]
+	armed.Store(true)
+	c.start(4)
+	c.wait("it asks for the first entries", held.Load)
+	_, _ = leader.Execute(nil, []byte("command"))
+	time.Sleep(20 * tickEvery) // for the news of the longer journals
+	close(goOn)
+	c.equal()
+	c.haveAllEntries(4)
+}
+
+// The voters may have all entries, but no longer the state that the first one follows. A new member
+// does not apply them to its own first state, which a changed configuration may have made.
+func TestANonVoterNeedsTheVotersFirstState(t *testing.T) {
+	c := withNonVoter(t, DurabilityMemory)
+	c.refuses = func(w http.ResponseWriter, q *http.Request) bool {
+		if q.URL.Query().Get("saved") != "0" {
+			return false
+		}
+		http.Error(w, "pruned", http.StatusGone)
+		return true
+	}
+	c.start(1, 2, 3)
+	c.execute(3)
+	c.start(4)
+	c.execute(3)
+	c.equal()
+	if c.services[4].Replica().storage.journal.First().Index == 0 {
+		t.Error("its journal begins with the first entry")
+	}
+}
+
+// A majority begins a new cluster as soon as it has accepted the base. The third voter may learn of
+// that only when the cluster has entries.
+func TestALateFounderHasAllEntries(t *testing.T) {
+	c := newTrio(t, nil)
+	var late atomic.Int64 // the first one that is asked to accept
+	c.refuses = func(w http.ResponseWriter, q *http.Request) bool {
+		var m epoch.Message
+		if json.Unmarshal([]byte(q.URL.Query().Get("message")), &m) != nil || m.Kind != epoch.Accept {
+			return false
+		}
+		if late.CompareAndSwap(0, int64(m.To)); late.Load() != int64(m.To) {
+			return false
+		}
+		http.Error(w, "lost", http.StatusServiceUnavailable)
+		return true
+	}
+	c.start(1, 2, 3)
+	c.execute(3)
+	c.equal()
+	c.haveAllEntries(1, 2, 3)
+	if late.Load() == 0 {
+		t.Error("no request to accept was lost")
+	}
+}
+
+func (c *trio) haveAllEntries(ids ...int) {
+	c.t.Helper()
+	c.leader() // a journal that begins anew has done so when it counts
+	for _, id := range ids {
+		if first := c.services[id].Replica().storage.journal.First(); first.Index != 0 {
+			c.t.Errorf("the journal of replica %d begins after entry %d", id, first.Index)
+		}
 	}
 }
 

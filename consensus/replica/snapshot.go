@@ -178,13 +178,39 @@ type memberSeen struct {
 func (s *storage) look(seen map[int]memberSeen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	lent, awaited := s.lent.Load(), false
 	for id := range s.queues {
 		if _, is := s.r.Members().Member(id); !is {
 			delete(seen, id)
-		} else if i, answers := s.member.Peer(id); answers && i.Counts {
+			continue
+		}
+		i, answers := s.member.Peer(id)
+		if answers && i.Counts {
 			seen[id] = memberSeen{i.Last, time.Now()}
 		}
+		awaited = awaited || lent != nil && id != s.r.cfg.ID && (!i.Counts || i.Last.Index < lent.last.Index)
 	}
+	if delete(seen, borrower); awaited {
+		seen[borrower] = *lent
+	} else {
+		s.lent.CompareAndSwap(lent, nil)
+	}
+}
+
+// borrower stands for the members that take a state from here. No member has this id.
+const borrower = 0
+
+// lend has the journal keep what follows a state that another member takes, as it does for a member
+// that is away: over a far link, the transfer may outlast several snapshots.
+func (s *storage) lend(state consensus.Position) {
+	if old := s.lent.Load(); old == nil || !old.awaited(state, s.r.cfg.AwayBytes) {
+		s.lent.Store(&memberSeen{state, time.Now()})
+	}
+}
+
+// awaited tells whether a journal that reaches last keeps its entries for the member.
+func (m memberSeen) awaited(last consensus.Position, atMost uint64) bool {
+	return time.Since(m.at) < awayFor && last.Offset-min(m.last.Offset, last.Offset) <= atMost
 }
 
 // needed is the last entry that no other member needs from this journal. One that has been away for
@@ -192,7 +218,7 @@ func (s *storage) look(seen map[int]memberSeen) {
 func needed(seen map[int]memberSeen, last consensus.Position, atMost uint64) uint64 {
 	index := last.Index
 	for _, m := range seen {
-		if time.Since(m.at) < awayFor && last.Offset-min(m.last.Offset, last.Offset) <= atMost {
+		if m.awaited(last, atMost) {
 			index = min(index, m.last.Index)
 		}
 	}
@@ -228,10 +254,12 @@ func (s *storage) snapshot(asFollower bool, then func()) (at consensus.Position,
 }
 
 // pacedFrom paces the saving of the state at a position. That ends when the journal needs the
-// snapshot. It is late when the journal has grown so much that a restart would take longer.
+// snapshot. It is late when the journal has grown so much that a restart would take longer. A
+// replica that leaves its epoch gives up any other snapshot, because a takeover would wait for it.
 func (s *storage) pacedFrom(at consensus.Position, state io.WriterTo) io.WriterTo {
-	return &pacedState{pacer: pacer{rest: s.rest, ratio: savingRest}, state: state,
-		urgent: func() bool { return s.gap.Load() || s.due.Load() || s.r.leaving.Load() },
+	rest := func(d time.Duration) bool { return !s.r.leaving.Load() && s.rest(d) }
+	return &pacedState{pacer: pacer{rest: rest, ratio: savingRest}, state: state,
+		urgent: func() bool { return s.gap.Load() || s.due.Load() },
 		late:   func() bool { return s.journal.Last().Offset > at.Offset+s.r.cfg.SnapshotBytes/4 }}
 }
 

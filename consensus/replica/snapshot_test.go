@@ -133,3 +133,29 @@ func TestWhatOtherMembersNeed(t *testing.T) {
 		}
 	}
 }
+
+// The entries after a state stay until every member's journal has that state.
+func TestTheJournalKeepsWhatFollowsAStateThatWasSent(t *testing.T) {
+	c := newTrio(t, nil)
+	c.start(1, 2, 3)
+	c.execute(10)
+	away := c.leader()%3 + 1
+	c.stop(away)
+	c.execute(10)
+	r := c.services[c.leader()].Replica()
+	if _, err := r.Answer("/v1/state?urgent=1"); err != nil {
+		t.Fatal(err)
+	}
+	sent := r.storage.lent.Load().last
+	c.execute(10)
+	seen := map[int]memberSeen{}
+	r.storage.look(seen)
+	for id := 1; id <= 3; id++ {
+		delete(seen, id) // the members' own needs end after an hour
+	}
+	if got := needed(seen, r.storage.journal.Last(), DefaultAwayBytes); got != sent.Index {
+		t.Errorf("the journal keeps the entries after %d, want those after %d", got, sent.Index)
+	}
+	c.start(away)
+	c.wait("they are released", func() bool { return r.storage.lent.Load() == nil })
+}

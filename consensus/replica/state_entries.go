@@ -40,11 +40,20 @@ const (
 	tailChunks = 128
 	// tailPatience: the entries are dropped when nobody has asked for them for so long.
 	tailPatience = 30 * time.Second
-	// tailPiece bounds one answer, except that it has at least one entry.
-	tailPiece  = 4 << 20
-	tailHeader = 20 + 4
-	tailMagic  = "RPENTRY1"
+	// tailPiece and longestPiece are the least and the most that pieceBytes gives.
+	tailPiece    = 4 << 20
+	longestPiece = 32 << 20
+	tailHeader   = 20 + 4
+	tailMagic    = "RPENTRY1"
 )
+
+// pieceBytes bounds one answer with entries, except that it has at least one entry. Each answer
+// costs a round trip, so a cluster with a long log, as a far standby needs it, sends longer ones.
+func (c *Config) pieceBytes() int { return min(max(c.LogBytes/2, tailPiece), longestPiece) }
+
+// nearBytes is the longest answer after which a replica continues from the log. Such an answer was
+// not cut off, and the log holds what is committed during the next one for long enough.
+func (c *Config) nearBytes() int { return min(c.LogBytes/4, c.pieceBytes()/2) }
 
 // begin keeps what follows the entry with the index, if it is not being kept already.
 func (t *entryTail) begin(index uint64, now int64) {
@@ -114,12 +123,13 @@ func (r *Replica) keptEntries(index uint64) (io.WriterTo, error) {
 	for _, c := range chunks {
 		room += len(c.data)
 	}
-	out := append(make([]byte, 0, min(room, tailPiece+tailChunkBytes)), tailMagic...)
+	piece := r.cfg.pieceBytes()
+	out := append(make([]byte, 0, min(room, piece+tailChunkBytes)), tailMagic...)
 	for _, c := range chunks {
 		for at := 0; at < len(c.data); {
 			end := at + tailHeader + int(binary.LittleEndian.Uint32(c.data[at+tailHeader-4:]))
 			if binary.LittleEndian.Uint64(c.data[at:]) > index {
-				if len(out)+end-at > tailPiece && len(out) > len(tailMagic) {
+				if len(out)+end-at > piece && len(out) > len(tailMagic) {
 					return bytes.NewReader(seal(out)), nil
 				}
 				out = append(out, c.data[at:end]...)
@@ -149,7 +159,7 @@ func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 	if index >= last.Index {
 		return bytes.NewReader(seal(out)), nil
 	}
-	answer, err := s.copyRecords(out, index, tailPiece, func(out []byte, e *journal.Record) []byte {
+	answer, err := s.copyRecords(out, index, s.r.cfg.pieceBytes(), func(out []byte, e *journal.Record) []byte {
 		out = e.After.AppendTo(out)
 		out = binary.LittleEndian.AppendUint32(out, uint32(len(e.Payload)))
 		return append(out, e.Payload...)

@@ -27,9 +27,6 @@ const (
 	headerTimeout = time.Minute
 	// maxPieces bounds the pieces taken of one source: more than the largest stores have.
 	maxPieces = 1 << 14
-	// entriesNear is which part of the log may be missing when the state is installed: the log
-	// holds that for long enough.
-	entriesNear = 8
 	// urgentAfter is how long the followers are asked for their state before the leader has to copy
 	// its own.
 	urgentAfter = 3 * time.Second
@@ -37,7 +34,7 @@ const (
 	// there are.
 	installTries   = 8
 	entriesRequest = "/v1/state/entries?after="
-	maxEntries     = tailPiece + 2*tailChunkBytes + 64<<20
+	maxEntries     = longestPiece + 2*tailChunkBytes + 64<<20
 )
 
 // ErrStaged: the data received does not continue the staged state, which is therefore useless. A
@@ -272,7 +269,7 @@ func (f *fetch) follow() error {
 		if err != nil {
 			return fmt.Errorf("entries: %w", err)
 		}
-		if size > f.r.cfg.LogBytes/entriesNear {
+		if size > f.r.cfg.nearBytes() {
 			continue
 		}
 		if err := complete(f.staged); err != nil {

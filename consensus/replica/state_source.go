@@ -165,7 +165,9 @@ func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error)
 		if captured, refusal = r.capture(has); refusal != nil {
 			return
 		}
-		r.tail.begin(r.applied.Index, r.now)
+		if r.tail.begin(r.applied.Index, r.now); r.storage != nil {
+			r.storage.lend(captured.at)
+		}
 	})
 	if refusal != nil {
 		return nil, refusal

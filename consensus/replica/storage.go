@@ -42,6 +42,8 @@ type storage struct {
 	// counts: what is synced counts for the cluster, since the journal belongs to the epoch.
 	counts atomic.Bool
 	runs   atomic.Uint64 // the epoch that the replica runs in
+	// founder: this process has promised to take part in a cluster's first epoch.
+	founder atomic.Bool
 	// gap: the application has a state that does not follow from the journal. The journal begins
 	// anew with the next snapshot, and until then takes no entries (snapshot_begin.go).
 	gap    atomic.Bool
@@ -54,6 +56,7 @@ type storage struct {
 	admitted                  atomic.Uint64 // as many entries were decided when the replica became a voter
 	named                     namedPolicy
 	members                   atomic.Pointer[Membership] // at the end of the journal; nil: not known
+	lent                      atomic.Pointer[memberSeen] // see lend; nil: nothing
 	marked                    string                     // see mark
 	history                   uint64                     // of the epoch that the replica ran in last; of the goroutine that runs it
 

@@ -17,12 +17,14 @@ import (
 
 // trio is three replicas with journals in one process, connected over TCP.
 type trio struct {
-	t        *testing.T
-	dir      string
-	members  []Member
-	change   func(*Config)
-	late     time.Duration // what other members wait for an answer
-	unknown  int           // commands that were repeated, and may have been executed twice
+	t       *testing.T
+	dir     string
+	members []Member
+	change  func(*Config)
+	late    time.Duration // what other members wait for an answer
+	// refuses answers a request in the place of a replica, or returns false.
+	refuses  func(http.ResponseWriter, *http.Request) bool
+	unknown  int // commands that were repeated, and may have been executed twice
 	services [8]*Service
 	machines [8]*history
 	servers  [8]*http.Server
@@ -85,7 +87,9 @@ func (c *trio) start(ids ...int) {
 		answer := s.Handler(func(net.Conn) {})
 		server, ended := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
 			time.Sleep(c.late)
-			answer.ServeHTTP(w, q)
+			if c.refuses == nil || !c.refuses(w, q) {
+				answer.ServeHTTP(w, q)
+			}
 		})}, make(chan error, 1)
 		go func() { _ = server.Serve(l) }()
 		go func() { ended <- s.Run() }()
@@ -158,9 +162,14 @@ func (c *trio) execute(commands int) {
 	}
 }
 
-// text is the state of a replica that runs.
+// text is the state of a replica that runs; empty: it has none, and may be restoring one.
 func (c *trio) text(id int) (text string) {
-	c.services[id].Replica().Do(func() { text = c.machines[id].text })
+	r := c.services[id].Replica()
+	r.Do(func() {
+		if r.haveState {
+			text = c.machines[id].text
+		}
+	})
 	return text
 }
 

@@ -1,6 +1,6 @@
-// Package distance says how much longer a peer at another site may take to answer. The timeouts
-// between replicas are short, so that a failure within one site is noticed soon. A link to another
-// site has a long round trip and loses packets, and TCP needs more time than that to repeat them.
+// Package distance fits timeouts and buffers to a peer at another site. The timeouts between
+// replicas are short, so that a failure within one site is noticed soon. A link to another site has
+// a long round trip and loses packets, and TCP needs more time than that to repeat them.
 package distance
 
 import (
@@ -30,4 +30,12 @@ func allowance(roundTrip time.Duration) time.Duration {
 		return 0
 	}
 	return min(time.Second+8*roundTrip, mostAllowance)
+}
+
+// BoundUnsent limits what the system keeps for a peer that does not read. A send buffer of a fixed
+// size would also limit a far peer that does read, to one buffer in each round trip.
+func BoundUnsent(conn *net.TCPConn, bytes int) {
+	if roundTrip(conn) < farFrom || !boundOnlyUnsent(conn, bytes) {
+		_ = conn.SetWriteBuffer(bytes)
+	}
 }

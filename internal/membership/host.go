@@ -73,7 +73,7 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		if p.Awaited = p.awaits(r, c); p.Awaited != 0 {
 			return p, nil
 		}
-		if err := h.change(c); err != nil {
+		if err := h.change(r, c); err != nil {
 			return p, err
 		}
 		done, left := append(p.Done, p.Left[0]), p.Left[1:]
@@ -92,10 +92,15 @@ func (h *Host) mayUndo(c replica.Change) bool {
 	return c.Kind != replica.AddMember && c.Kind != replica.PromoteMember || !h.Replica.Members().OnlyGrown()
 }
 
-func (h *Host) change(c replica.Change) error {
+func (h *Host) change(r *Request, c replica.Change) error {
 	ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 	defer cancel()
 	_, err := h.Replica.ChangeMembers(ctx, c)
+	// A hand-over crosses a far link, over which a member's progress is known late at times.
+	var passing interface{ Temporary() bool }
+	if r.voters != 0 && errors.As(err, &passing) && passing.Temporary() {
+		return Again(err)
+	}
 	return classify(err)
 }
 

@@ -1,6 +1,8 @@
 package membership
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"testing"
 
@@ -28,5 +30,24 @@ func TestAHandOverThatHasBegunWaitsForASilentMember(t *testing.T) {
 	promotion := replica.Change{Kind: replica.PromoteMember, Member: replica.Member{ID: 4}}
 	if awaited := p.awaits(&Request{verb: "hand-over", voters: 0b1000}, promotion); awaited != 4 {
 		t.Errorf("member %d is awaited, want 4", awaited)
+	}
+}
+
+// lagging refuses each change as a leader does while a member has not caught up.
+type lagging struct{ Replica }
+
+func (l lagging) ChangeMembers(context.Context, replica.Change) (replica.Membership, error) {
+	return replica.Membership{}, l
+}
+func (lagging) Error() string   { return "replica 4 has not stored its journal yet" }
+func (lagging) Unwrap() error   { return replica.ErrRefused }
+func (lagging) Temporary() bool { return true }
+
+func TestOnlyAHandOverOutlastsAMemberThatLags(t *testing.T) {
+	h := Host{Replica: lagging{}}
+	for r, want := range map[*Request]bool{{verb: "hand-over", voters: 0b1000}: true, {verb: "promote", id: 4}: false} {
+		if err := h.change(r, replica.Change{Kind: replica.PromoteMember}); errors.Is(err, ErrAgain) != want {
+			t.Errorf("%s ends with %v; repeated: want %v", r.verb, err, want)
+		}
 	}
 }

@@ -2,9 +2,11 @@ package server
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"iter"
+	"net/http"
 	"path/filepath"
 	"time"
 
@@ -20,7 +22,7 @@ import (
 )
 
 const (
-	// archiveTimeout bounds the wait for another replica's blocks, archiveAnswer their bytes.
+	// archiveTimeout bounds the wait for the first block of a replica, archiveAnswer all bytes.
 	archiveTimeout = 2 * time.Second
 	archiveAnswer  = 64 << 20
 )
@@ -57,20 +59,19 @@ func (r *Replica) openArchive(servedFeed func() *feed.Store) {
 
 // archivePeers asks the other members' archives.
 func archivePeers(cfg *config.Config) iter.Seq[archive.Peer] {
-	options := replicaapi.MemberOptions(cfg)
-	options.MaxAnswerBytes = archiveAnswer
-	client := replicaapi.NewClient(options)
+	client := replicaapi.NewClient(replicaapi.MemberOptions(cfg))
 	return eachOther(cfg, func(m config.Member) archive.Peer {
 		return func(series string, before, count uint64) ([]byte, error) {
 			path := fmt.Sprintf("%s?stream=%s&before=%d&count=%d", replicaapi.ArchivePath, series, before, count)
-			answer, err := client.Do(fasthttp.MethodGet, cfg.Inner(m), path, "", archiveTimeout)
-			if err != nil {
-				return nil, err
+			ctx, cancel := context.WithCancel(context.Background())
+			defer cancel()
+			late := time.AfterFunc(archiveTimeout, cancel)
+			body, err := client.Download(ctx, cfg.Inner(m), path)
+			if late.Stop(); err != nil {
+				return nil, fmt.Errorf("replica %d: %w", m.ID, err)
 			}
-			if answer.StatusCode() != fasthttp.StatusOK {
-				return nil, fmt.Errorf("replica %d: %s", m.ID, answer.Body())
-			}
-			return answer.Body(), nil
+			defer body.Close()
+			return io.ReadAll(http.MaxBytesReader(nil, body, archiveAnswer))
 		}
 	})
 }

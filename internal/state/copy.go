@@ -13,8 +13,9 @@ import (
 
 const (
 	// storesPiece bounds a piece, roughly: so many bytes of the feed, and so many of all reports.
-	storesPiece = 4 << 20
-	// storesFull is less than the size of a piece that was cut off. A smaller piece is the last.
+	storesPiece = 16 << 20
+	// storesFull is less than the size of a piece that was cut off. A smaller piece is the last, so
+	// the stores must grow by less while a replica at another site fetches one.
 	storesFull = storesPiece / 4
 )
 

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"exchange/internal/distance"
 	"exchange/internal/proxied"
 )
 
@@ -45,7 +46,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 		}
 		l.pause = l.pace()
 		if tcp := proxied.Socket(conn); tcp != nil {
-			_ = tcp.SetWriteBuffer(sendBuffer)
+			distance.BoundUnsent(tcp, sendBuffer)
 			return &guestConn{TCPConn: tcp, remote: conn.RemoteAddr(), door: l.door}, nil
 		}
 		return &otherConn{Conn: conn, door: l.door}, nil

@@ -23,3 +23,14 @@ func roundTrip(conn net.Conn) (shortest time.Duration) {
 	}
 	return shortest
 }
+
+// boundOnlyUnsent makes writes wait while so many bytes are not sent yet. Bytes in flight do not
+// count, and the kernel sizes their buffer. It tells whether the kernel agreed.
+func boundOnlyUnsent(conn *net.TCPConn, bytes int) (done bool) {
+	if raw, err := conn.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) {
+			done = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) == nil
+		})
+	}
+	return done
+}
