@@ -208,6 +208,17 @@ func TestNewClusterWaitsForAll(t *testing.T) {
 	c.want(1, "7", "7")
 }
 
+// The library's messages tell the user to give --found, so each example must have that flag.
+func TestFoundBeginsWithoutAMember(t *testing.T) {
+	for name, line := range map[string][2]string{"counter": {"7", "7"}, "kv": {"SET color blue", "OK"}} {
+		c := begin(t, name)
+		c.settings = []string{"--found"}
+		c.start(1)
+		c.start(2)
+		c.want(1, line[0], line[1])
+	}
+}
+
 func TestMapSurvivesItsLeader(t *testing.T) {
 	c := start(t, "kv")
 	c.want(2, "SET color blue", "OK")

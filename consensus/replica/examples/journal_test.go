@@ -104,6 +104,19 @@ func TestNothingIsLostWhenAllAreKilled(t *testing.T) {
 	}
 }
 
+// A signal ends a replica in good order, so that it frees its shared memory.
+func TestASignalStopsAReplica(t *testing.T) {
+	for _, name := range []string{"counter", "kv"} {
+		c := durable(t, name, replica.DurabilityDisk)
+		for id := 1; id <= 3; id++ {
+			_ = c.processes[id].Process.Signal(os.Interrupt)
+			if err := c.processes[id].Wait(); err != nil {
+				t.Errorf("replica %d of %s: %v", id, name, err)
+			}
+		}
+	}
+}
+
 // Two die one after the other, and the third alone cannot continue. When they are back, all
 // continue.
 func TestTwoAreKilled(t *testing.T) {

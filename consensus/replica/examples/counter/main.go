@@ -7,6 +7,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"flag"
 	"fmt"
@@ -15,8 +16,10 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strconv"
+	"syscall"
 
 	"exchange/consensus/replica"
 )
@@ -38,8 +41,9 @@ func main() {
 	port := flag.Int("port", 28000, "clients connect to port+1 to port+3; the six ports after those are the replicas' own")
 	journal := flag.String("journal", "", "directory for the journals; without one, everything is only in memory")
 	durability := flag.String("durability", "", "with a journal: memory, one-disk or disk (replica.Config)")
+	found := flag.Bool("found", false, "begin a new cluster; only if it has never run, or its data is lost")
 	flag.Parse()
-	cfg := replica.Config{Cluster: "counter", ID: *id, Dir: *dir, Durability: *durability}
+	cfg := replica.Config{Cluster: "counter", ID: *id, Dir: *dir, Durability: *durability, Found: *found}
 	if *journal != "" {
 		cfg.Journal = filepath.Join(*journal, strconv.Itoa(*id))
 	}
@@ -55,7 +59,7 @@ func main() {
 		for lines := bufio.NewScanner(client); lines.Scan(); {
 			number, err := strconv.ParseInt(lines.Text(), 10, 64)
 			if err != nil {
-				fmt.Fprintln(client, err)
+				fmt.Fprintln(client, "send a whole number, like 5")
 				continue
 			}
 			sum, err := service.Execute(nil, binary.LittleEndian.AppendUint64(nil, uint64(number)))
@@ -71,7 +75,12 @@ func main() {
 		log.Fatal(err)
 	}
 	go func() { log.Fatal(service.ServeClients(clients, replica.Forward, serve)) }()
-	log.Fatal(service.Run())
+	signalled, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(signalled, service.Replica().Stop) // Run then frees the shared memory
+	if err := service.Run(); err != nil {
+		log.Fatal(err)
+	}
 }
 
 func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
