@@ -23,8 +23,9 @@ func giveBack(at unsafe.Pointer, size uintptr) bool {
 		return false
 	}
 	from, to := inner(at, size)
-	clear(unsafe.Slice((*byte)(at), from))
-	clear(unsafe.Slice((*byte)(unsafe.Add(at, to)), size-to))
+	all := unsafe.Slice((*byte)(at), size) // slicing it makes no pointer past the table's end
+	clear(all[:from])
+	clear(all[to:])
 	return true
 }
 
