@@ -35,6 +35,10 @@ type Listing struct {
 	Base, Quote string
 	// ReferencePrice is a usual price, in units of the price; 0: none.
 	ReferencePrice int64
+
+	// bare: it was listed with a short symbol, the decimals of shares and no currencies. Orders for
+	// such a pair have always been accepted with the market's currency, and clients rely on that.
+	bare bool
 }
 
 // ListingOf returns the Listing of an instrument of the book. Base and Quote are as it was listed.
@@ -43,6 +47,7 @@ func ListingOf(in book.InstrumentSpec) Listing {
 	if in.Symbol != in.Name {
 		l.FeedSymbol = in.Symbol
 	}
+	l.bare = in.Decimals == 0 && l.FeedSymbol == "" && in.Base == "" && in.Quote == ""
 	return l
 }
 
@@ -127,5 +132,6 @@ func (a *Acceptor) describes(in *Instrument, tag int, value []byte) bool {
 		return string(value) == "CS" || string(value) == "NONE" ||
 			l.Base != "" && (string(value) == "FOR" || string(value) == "FXSPOT")
 	}
-	return string(value) == l.Quote || l.Base != "" && string(value) == l.Base // currency traders name the base
+	return string(value) == l.Quote || l.bare && string(value) == currencyOf(a.dir) ||
+		l.Base != "" && string(value) == l.Base // currency traders name the base
 }

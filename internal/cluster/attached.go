@@ -137,15 +137,12 @@ func listens(pid int, address string) bool {
 // HasOrders tells whether an instrument's book shows any orders.
 func (a *Attached) HasOrders(symbol string) (bool, error) {
 	at, name := a.File.Replicas[0].HTTP, url.PathEscape(symbol)
-	var products []struct {
-		ID   string `json:"id"`
-		Base string `json:"base_currency"`
-	}
+	var products []product
 	if err := get(at, "/products", longTimeout, &products); err != nil {
 		return false, err
 	}
 	for _, p := range products {
-		if p.ID == name || p.Base == name {
+		if p.Symbol == symbol || p.ID == name || p.Base == name {
 			var book struct{ Bids, Asks []any }
 			err := get(at, "/products/"+p.ID+"/book?level=1", longTimeout, &book)
 			return len(book.Bids)+len(book.Asks) > 0, err

@@ -112,12 +112,12 @@ func (a *Assets) clash(t Terms, baseNamed, quoteNamed bool) (key, why string) {
 			t.Name, currency, with, flag)
 	}
 	id := t.ProductID(a.currency)
-	switch publishedBase, publishedQuote := t.Published(a.currency); {
+	switch idBase, idQuote := t.IDHalves(a.currency); {
 	case base == quote:
 		return "base", fmt.Sprintf("%s would trade %s for %[2]s; set another base or quote", t.Name, base)
-	case publishedBase != base || publishedQuote != quote:
-		return "base", fmt.Sprintf("%s is published as %s for %s, but its trades move %s for %s; list it with base and quote",
-			t.Name, publishedBase, publishedQuote, base, quote)
+	case idBase != base || idQuote != quote:
+		return "base", fmt.Sprintf("%s trades %s for %s, but libraries like ccxt read its product id %s as %s for %s; "+
+			"list it with base and quote", t.Name, base, quote, id, idBase, idQuote)
 	case other(a.products, id) != "":
 		return "base", fmt.Sprintf("%s and %s have the product id %s; set another base", a.products[id], t.Name, id)
 	case !baseNamed && t.isShare(a.currency) && other(a.currencies, base) != "":
@@ -130,7 +130,7 @@ func (a *Assets) clash(t Terms, baseNamed, quoteNamed bool) (key, why string) {
 	return "", ""
 }
 
-// Disagreement adds an instrument that is listed as it stands. It says how what is published of it
+// Disagreement adds an instrument that is listed as it stands. It says how its product id
 // differs from what its trades move, or what it shares with an earlier one; empty: all is well.
 func (a *Assets) Disagreement(t Terms) string {
 	_, why := a.clash(t, t.Base != "", t.Quote != "")

@@ -1,6 +1,7 @@
 package listing
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -43,10 +44,23 @@ func TestANewInstrumentIsUnderstoodOrRefused(t *testing.T) {
 		if got := terms.Understood("USD", 0); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %s; want %q", c.spec.Symbol, got, c.want)
 		}
-		publishedBase, publishedQuote := terms.Published("USD")
+		publishedBase, publishedQuote := terms.IDHalves("USD")
 		if base, quote := terms.moves("USD"); base != publishedBase || quote != publishedQuote {
 			t.Errorf("%s is published as %s for %s, and moves %s for %s", c.spec.Symbol, publishedBase, publishedQuote,
 				base, quote)
+		}
+	}
+}
+
+// FIX and the bridge name these currencies. A file lists its instruments as they stand.
+func TestAnInstrumentOfAFileNamesWhatItsTradesMove(t *testing.T) {
+	for symbol, want := range map[string]string{"ABC": "ABC USD", "BRK-B": "BRK-B USD", "ADA-BNB": "ADA-BNB USD",
+		"ETH-BTC": "ETH BTC", "EUR/CHF": "EUR CHF", "DOGE-USDT": "DOGE USDT"} {
+		terms, err := NewSet("USD", nil).Resolve(Spec{Symbol: symbol, Tick: "0.01"})
+		base, quote := terms.Currencies()
+		named := cmp.Or(base, symbol) + " " + cmp.Or(quote, "USD")
+		if base, quote = terms.moves("USD"); err != nil || named != want || base+" "+quote != want {
+			t.Errorf("%s names %s, and moves %s %s, %v; want %s", symbol, named, base, quote, err, want)
 		}
 	}
 }

@@ -19,7 +19,7 @@ type Spec struct {
 	// Lot is a number or a text, as the file has it.
 	Lot              any    `toml:"lot" json:"lot" comment:"Smallest quantity step: a whole number, or a decimal like '0.001'."`
 	ReferencePrice   string `toml:"reference_price,omitempty" json:"reference_price,omitempty" comment:"A typical price. It is published. With a high one, prices get fewer decimals and a larger range."`
-	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the symbol, or the first half of one like EUR/USD that is long or has its own decimals."`
+	Base             string `toml:"base,omitempty" json:"base,omitempty" comment:"What is traded. Empty: the symbol, or the first half of a pair like EUR/USD."`
 	Quote            string `toml:"quote,omitempty" json:"quote,omitempty" comment:"The currency of prices. Empty: web.quote_currency, or the second half of such a symbol."`
 	FeedSymbol       string `toml:"feed_symbol,omitempty" json:"feed_symbol,omitempty" comment:"The symbol on ITCH and OUCH, at most 8 characters. Empty: it follows from the symbol."`
 	PriceDecimals    *int   `toml:"price_decimals,omitempty" json:"price_decimals,omitempty" comment:"Decimals of prices, -6 to 10; with -3 they count in thousands. Not set: 4, or those of the tick."`
@@ -64,7 +64,7 @@ var Fields = []Field{
 		parse: func(p *parser, text string) error { return p.currency(&p.Base, text) },
 		print: func(t Terms) string { return t.Base },
 		fixed: func(t Terms, _ string) string {
-			base, _ := t.Currencies()
+			base, _ := t.idCurrencies()
 			return cmp.Or(base, t.Name)
 		},
 	}, {
@@ -72,7 +72,7 @@ var Fields = []Field{
 		parse: func(p *parser, text string) error { return p.currency(&p.Quote, text) },
 		print: func(t Terms) string { return t.Quote },
 		fixed: func(t Terms, marketCurrency string) string {
-			_, quote := t.Currencies()
+			_, quote := t.idCurrencies()
 			return cmp.Or(quote, marketCurrency)
 		},
 	}, {

@@ -29,9 +29,17 @@ func (t Terms) ownFeedSymbol() string {
 
 // Currencies returns the traded currency and that of prices: as listed, or else the halves of a
 // symbol like EUR/USD or DOGE-USDT. An empty base is the instrument itself, an empty quote the
-// market's currency. An instrument like a share has neither: earlier releases could list it, and
-// its clients rely on its currency and its product id.
+// market's currency. Both agree with what the instrument's trades move.
 func (t Terms) Currencies() (base, quote string) {
+	if base, quote, certain := book.SplitPair(t.Name); certain && t.likeShare() {
+		return base, quote
+	}
+	return t.idCurrencies()
+}
+
+// idCurrencies returns the currencies that the product id is made of. An instrument like a share
+// has none: earlier releases could list it, and its clients rely on its product id.
+func (t Terms) idCurrencies() (base, quote string) {
 	if t.likeShare() {
 		return "", ""
 	}
@@ -48,15 +56,15 @@ func (t Terms) likeShare() bool {
 // Product returns the halves of the instrument's id on REST and WebSocket. Trading libraries
 // divide the id at a dash, so the base has none. An empty base leaves the id to the feed symbol.
 func (t Terms) Product() (base, quote string) {
-	if base, quote = t.Currencies(); base == "" && !t.likeShare() {
+	if base, quote = t.idCurrencies(); base == "" && !t.likeShare() {
 		base = strings.NewReplacer("-", "_", "/", "_").Replace(t.Name)
 	}
 	return base, quote
 }
 
-// Published returns the base and the quote that REST and WebSocket name, in a market with a
-// currency.
-func (t Terms) Published(currency string) (base, quote string) {
+// IDHalves returns the two halves of the product id, in a market with a currency. For an instrument
+// like a share, they may differ from the currencies that its trades move.
+func (t Terms) IDHalves(currency string) (base, quote string) {
 	base, quote = t.Product()
 	if first, rest, _ := strings.Cut(t.Name, "-"); base == "" && first != "" && rest != "" {
 		return first, rest
@@ -66,7 +74,7 @@ func (t Terms) Published(currency string) (base, quote string) {
 
 // ProductID returns the instrument's id on REST and WebSocket, in a market with a currency.
 func (t Terms) ProductID(currency string) string {
-	base, quote := t.Published(currency)
+	base, quote := t.IDHalves(currency)
 	return base + "-" + quote
 }
 

@@ -175,3 +175,18 @@ func TestStatusOfTenThousandProducts(t *testing.T) {
 		}
 	}
 }
+
+// A file can list these symbols without a base and a quote. Clients rely on their product ids.
+func TestProductsNameTheCurrenciesThatTradesMove(t *testing.T) {
+	v := openWebVenue(t)
+	for _, symbol := range []string{"BRK-B", "ADA-BNB", "EUR/CHF", "ETH-BTC"} {
+		v.list(symbol, 0, 100, 1)
+	}
+	v.specOf = func(feedSymbol string) book.InstrumentSpec { return v.terms(feedSymbol).InstrumentSpec }
+	r := v.replica(nil)
+	r.has("/products/BRK-B", `"id":"BRK-B","base_currency":"BRK-B","quote_currency":"USD"`, `"symbol":"BRK-B"`)
+	r.has("/products/ADA-BNB", `"base_currency":"ADA-BNB","quote_currency":"USD"`, `"display_name":"ADA-BNB/USD"`)
+	r.has("/products/EUR%2FCHF-USD", `"base_currency":"EUR","quote_currency":"CHF"`, `"symbol":"EUR/CHF"`)
+	r.has("/products/ETH-BTC", `"base_currency":"ETH","quote_currency":"BTC"`, "!symbol")
+	r.has("/currencies", `"id":"BRK-B"`, `"id":"CHF"`, `!"id":"BNB"`, `!"id":"B"`, `!"id":"BRK"`)
+}

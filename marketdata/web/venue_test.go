@@ -20,6 +20,9 @@ import (
 
 // venue is a state machine whose feed any number of replicas have.
 type venue struct {
+	// specOf is the Source's Instrument; nil: replicas know only ticks, names and reference prices.
+	specOf func(feedSymbol string) book.InstrumentSpec
+
 	t        testing.TB
 	market   *book.Market
 	messages [][]byte
@@ -94,7 +97,7 @@ func (v *venue) replica(change func(*Settings)) *replica {
 	r.catchUp(len(v.messages))
 	decided := func() (uint64, int64) { return r.store.Next() - 1, r.time.Load() }
 	r.feed = newMarket(Source{Feed: r.store, Session: "DAY0000001", Tick: v.tick, Names: v.namesOf,
-		ReferencePrice: v.referencePrice, Decided: decided, Log: zerolog.Nop()}, cfg)
+		ReferencePrice: v.referencePrice, Instrument: v.specOf, Decided: decided, Log: zerolog.Nop()}, cfg)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		v.t.Fatal(err)

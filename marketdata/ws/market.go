@@ -236,8 +236,8 @@ func (m *Market) list(b *depth.Book) {
 	}
 }
 
-// name gives a product its id. If a listed product has that id already, the feed symbol with
-// escaped dashes is the base.
+// name gives a product its id and its currencies. If a listed product has that id already, the id
+// begins with the feed symbol, with escaped dashes.
 func (m *Market) name(p *Product) {
 	if m.byID[p.ID] == p {
 		delete(m.byID, p.ID)
@@ -257,7 +257,13 @@ func (m *Market) name(p *Product) {
 	}
 	p.ID = p.Base + "-" + p.Quote
 	m.byID[p.ID] = p
-	if p.symbol = cmp.Or(names.Symbol, symbol); p.symbol == symbol && p.ID == plainID && p.book.Decimals == 0 {
+	p.delivered, p.paid = p.Base, p.Quote
+	if in := m.cfg.instrument(symbol); in.Name != "" {
+		base, quote := in.Moves(m.cfg.Quote)
+		p.delivered, p.paid = url.PathEscape(base), url.PathEscape(quote)
+	}
+	plain := p.ID == plainID && p.delivered == p.Base && p.paid == p.Quote && p.book.Decimals == 0
+	if p.symbol = cmp.Or(names.Symbol, symbol); p.symbol == symbol && plain {
 		p.symbol = ""
 	}
 }

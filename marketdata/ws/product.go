@@ -74,6 +74,10 @@ type Product struct {
 	// ID is BASE-QUOTE. Base is the instrument's symbol, unless the instrument is a pair.
 	ID, Base, Quote string
 
+	// delivered and paid are the currencies that its trades move. They differ from Base and Quote
+	// where the ID only looks like a pair, as BRK-B does.
+	delivered, paid string
+
 	symbol string // on FIX; empty: a share, whose id tells it
 	book   *depth.Book
 	tick   int64 // in units of the price; 0 if nobody knows

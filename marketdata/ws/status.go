@@ -47,13 +47,13 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	}
 	o := openObject(dst)
 	o.text("id", p.ID)
-	o.text("base_currency", p.Base)
-	o.text("quote_currency", p.Quote)
+	o.text("base_currency", p.delivered)
+	o.text("quote_currency", p.paid)
 	o.price("quote_increment", increment, p.format)
 	o.size("base_increment", lot, p.format)
 	o.size("base_min_size", lot, p.format)
 	o.size("base_max_size", largest/lot*lot, p.format)
-	o.text("display_name", p.Base+"/"+p.Quote)
+	o.text("display_name", p.delivered+"/"+p.paid)
 	o.endText(fixedpoint.Append(o.textKey("min_market_funds"), funds, places, min(p.format.priceDigits, places)))
 	o.text("type", "spot")
 	o.text("max_slippage_percentage", "0") // typed libraries need the key
@@ -116,10 +116,10 @@ func (m *Market) currencies() []currency {
 		byID[id] = currency{id, cmp.Or(byID[id].kind, kind), max(byID[id].places, places)}
 	}
 	for _, p := range listed {
-		add(p.Quote, "fiat", max(moneyPlaces, p.book.Decimals.Value()))
+		add(p.paid, "fiat", max(moneyPlaces, p.book.Decimals.Value()))
 	}
 	for _, p := range listed {
-		add(p.Base, "instrument", p.format.sizePlaces)
+		add(p.delivered, "instrument", p.format.sizePlaces)
 	}
 	return slices.SortedFunc(maps.Values(byID), func(a, b currency) int { return cmp.Compare(a.id, b.id) })
 }

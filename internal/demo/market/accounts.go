@@ -71,6 +71,9 @@ func (f *File) Configure(c *config.Config, seed string) Logons {
 	return a.Logons
 }
 
+// CurrencyWarnings names the instruments whose currencies are not what their names suggest.
+func (f *File) CurrencyWarnings() []string { return f.reference.Disagreements(f.reference.Web.Quote) }
+
 // NetworkWarnings says who could trade as another firm, if the market is open to other hosts. The
 // seeds of the Samples are their names.
 func (f *File) NetworkWarnings() (warnings []string) {

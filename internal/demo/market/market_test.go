@@ -135,3 +135,13 @@ leader = 'kill'`)
 		t.Errorf("%+v", a)
 	}
 }
+
+func TestAnInstrumentThatLooksLikeAPairIsNamed(t *testing.T) {
+	f, err := load(t, "[[instruments]]\nsymbol = 'ADA-BNB'\ntick = '0.01'\nlot = 1\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := f.CurrencyWarnings(); len(got) != 1 || !strings.HasPrefix(got[0], "ADA-BNB trades ADA-BNB for USD") {
+		t.Errorf("%q", got)
+	}
+}

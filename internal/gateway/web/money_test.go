@@ -135,3 +135,15 @@ func TestTheLedgerOfARemovedInstrumentStays(t *testing.T) {
 		t.Errorf("the amounts are %s", got)
 	}
 }
+
+func TestAccountsAreThoseThatTradesMove(t *testing.T) {
+	r := newReplica(t)
+	r.propose(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "ADA-BNB", Tick: 100, Lot: 1}})
+	r.propose(book.InstrumentChange{InstrumentSpec: book.InstrumentSpec{Name: "GBP/CHF", Tick: 100, Lot: 1}})
+	if got := r.expect(r.ann, "GET /accounts", 200).column("currency"); got != "ABC ADA-BNB BTC CHF EUR GBP USD" {
+		t.Errorf("the accounts are %s", got)
+	}
+	r.propose(book.Transfer{ID: "1", Participant: "ANN", Currency: "USD", Amount: "100", MarketCurrency: "USD"})
+	r.expect(r.ann, `POST /orders {"product_id":"ADA-BNB","side":"buy","price":"2","size":"10"}`, 200)
+	r.expect(r.ann, "GET /accounts/USD", 200, `"hold":"20"`)
+}

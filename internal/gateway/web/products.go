@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"net/url"
 	"strings"
 
@@ -37,13 +36,9 @@ func (g *Gateway) listed() *products {
 			break
 		}
 		p := &product{Terms: terms, number: number, removed: removed}
-		if p.base, p.quote = terms.Product(); p.base == "" {
-			if p.base, p.quote, _ = strings.Cut(terms.Name, "-"); p.base == "" || p.quote == "" {
-				p.base, p.quote = terms.Name, ""
-			}
-		}
-		p.quote = cmp.Or(p.quote, d.Currency())
-		p.id = url.PathEscape(p.base) + "-" + url.PathEscape(p.quote)
+		first, second := terms.IDHalves(d.Currency())
+		p.id = url.PathEscape(first) + "-" + url.PathEscape(second)
+		p.base, p.quote = terms.Moves(d.Currency())
 		all.byNumber = append(all.byNumber, p)
 		if newest, _ := d.Instrument([]byte(terms.Name)); newest.Number != number {
 			continue
