@@ -136,7 +136,8 @@ const (
 	Reduce
 	// Logon opens a session's connection. InSeq: MsgSeqNum of the Logon. Flags: ResetNumbers.
 	// view_logon.go has the rest. The answer is a MsgLogon with the session's new Epoch, or the
-	// messages that follow from sequence numbers that are too high or too low.
+	// messages that follow from sequence numbers that are too high or too low. With the Reason
+	// LogonOutdated it is dropped.
 	Logon
 	// SessionMessage consumes an inbound number (InSeq, 0: none) and, if Code is not 0, sends the
 	// session message Code (FIX MsgType: '0' '1' '2' '3' '5' 'j'). SkipTo makes it a gap fill

@@ -49,15 +49,24 @@ func (m *Market) refusesKey(participant uint16) bool {
 	return true
 }
 
-// refusesOldLogon drops a Logon that was checked against settings which the session no longer has.
-// A connection that the session has at another gateway stays.
+// refusesOldLogon drops a Logon that was checked against settings which the session no longer has,
+// or that the leader has found outdated. A connection that the session has at another gateway
+// stays.
 func (m *Market) refusesOldLogon() bool {
 	c := m.cmd
-	if !m.cmd.checksCredentials(m.rules) || m.sessionOf() == nil || m.SessionEntry(c.Session).Credentials() == c.Credentials {
+	var why Reason
+	switch {
+	case m.rules < IsolationBehaviour || m.sessionOf() == nil:
+		return false
+	case c.Reason == LogonOutdated:
+		why = LogonOutdated
+	case c.checksCredentials(m.rules) && m.SessionEntry(c.Session).Credentials() != c.Credentials:
+		why = CredentialsChanged
+	default:
 		return false
 	}
 	e := m.event(CommandDropped)
-	e.Session, e.InSeq, e.Reason = c.Session, c.InSeq, CredentialsChanged
+	e.Session, e.InSeq, e.Reason = c.Session, c.InSeq, why
 	e.setGateway(c.Gateway())
 	return true
 }

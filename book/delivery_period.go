@@ -124,7 +124,7 @@ func (d *delivery) beginPeriod(c *Command, s *session.State, st *period) {
 	// period began as long before the Logon's SendingTime as the reset was before its arrival. That
 	// is too early by the Logon's delay, and the two times may be of different leaders' clocks. So
 	// it is not for a client that may still have the old period's requests.
-	sent, arrived := c.logonTimes()
+	sent, arrived := c.SentAndArrived()
 	if st.began = sent; c.InSeq > 1 && sent > 0 && (!st.mayBeOld(c.InSeq) || planted("a late Logon dates the reset back")) {
 		roundedOff := second * int64(state.Flag(sent%second == 0))
 		st.began = min(sent, sent+roundedOff-(arrived-st.resetAt))

@@ -257,6 +257,8 @@ const (
 	NoAuction
 	// InstrumentBusy: a TradeCancel meets a backlog in an instrument with trailing stops.
 	InstrumentBusy
+	// LogonOutdated: a later Logon of the session was accepted while this one waited.
+	LogonOutdated
 	reasons
 )
 

@@ -38,6 +38,7 @@ var reasonTexts = [reasons]string{
 	DecimalsOutOfRange:       "a price has -6 to 10 decimals, a quantity -6 to 8",
 	ReferencePriceOutOfRange: "reference price out of range",
 	FixedAtListing:           "decimals and feed symbol are fixed at listing: remove the instrument and add it again",
+	LogonOutdated:            "a later Logon of the session was accepted while this one waited",
 	CredentialsChanged:       "the credentials were changed or removed",
 	InstrumentNumbersUsed:    "all 65,535 instrument numbers are used: each listing and each new tick or lot takes one",
 	UnknownParticipant:       "unknown participant: add it first",

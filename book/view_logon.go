@@ -19,7 +19,8 @@ func (c *Command) LogonTerms() LogonTerms { return LogonTerms{c.Seconds, c.NextI
 // LogonTimes gives a Logon its SendingTime, and the time of its arrival by the gateway's clock.
 func (c *Command) LogonTimes(sent, arrived int64) { c.Expire, c.Trail = sent, arrived }
 
-func (c *Command) logonTimes() (sent, arrived int64) { return c.Expire, c.Trail }
+// SentAndArrived returns what LogonTimes has set.
+func (c *Command) SentAndArrived() (sent, arrived int64) { return c.Expire, c.Trail }
 
 // LogonAt gives a Logon its gateway. silent is the Epoch of the session's present connection if the
 // gateway of that connection does not respond, else 0.

@@ -73,7 +73,7 @@ func TestViewsOfLogons(t *testing.T) {
 	logon.LogonAt(math.MaxUint16, math.MaxUint32)
 	logon.Confirm(receipt)
 	c := throughLog(t, logon)
-	sent, arrived := c.logonTimes()
+	sent, arrived := c.SentAndArrived()
 	wantEqual(t, terms, c.LogonTerms())
 	wantEqual(t, receipt, c.receipt())
 	wantEqual(t, [...]int64{math.MaxInt64, math.MaxInt64 - 1, math.MaxUint16}, [...]int64{sent, arrived, int64(c.Gateway())})

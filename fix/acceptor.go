@@ -86,8 +86,9 @@ type Acceptor struct {
 	gap     gap
 	resend  resendRange
 	// began is when the numbers were last reset, by the client's clock; 0: not known.
-	began    int64
-	receipts receipts
+	began       int64
+	receipts    receipts
+	clientClock clientClock
 	// asking is the number of a mass status whose last report has not come, 0: none. Input waits
 	// for it: the state machine looks at everybody's orders for each. So it does for a list of
 	// instruments, which is the answer.

@@ -200,11 +200,13 @@ func (a *Acceptor) identityAndTime(now int64, in *inbound) bool {
 
 func (a *Acceptor) inWindow(now int64, m *Message) bool {
 	sent, ok := m.time(tagSendingTime)
-	return ok && a.session.inWindow(now, sent)
+	return ok && a.sentInWindow(now, sent)
 }
 
-func (c *SessionConfig) inWindow(now, sent int64) bool {
-	window := c.SendingTimeWindow
+// sentInWindow checks a SendingTime, and notes it for the next receipt.
+func (a *Acceptor) sentInWindow(now, sent int64) bool {
+	a.clientClock.note(now, sent)
+	window := a.session.SendingTimeWindow
 	return window < 0 || now-sent <= window && sent-now <= window
 }
 

@@ -184,7 +184,7 @@ func (a *Acceptor) onCommandDropped(ev *book.Event) {
 	switch {
 	case a.logon.inSeq != 0 && ev.InSeq == a.logon.inSeq:
 		a.logon.inSeq = 0
-		if ev.Reason == book.CredentialsChanged {
+		if ev.Reason == book.CredentialsChanged || ev.Reason == book.LogonOutdated {
 			a.close(ev.Reason.String())
 		} else {
 			a.close("Logon dropped by the book")

@@ -51,7 +51,7 @@ func (a *Acceptor) isNext(now int64, frame []byte, f *filled) bool {
 	if text := f.value(blankTransact); ok && len(text) > 0 {
 		_, ok = parseTimestamp(text, &a.msg.seconds)
 	}
-	return ok && a.session.inWindow(now, sent)
+	return ok && a.sentInWindow(now, sent)
 }
 
 // fillOrder fills what says which order a request is about.

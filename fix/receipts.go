@@ -31,6 +31,21 @@ type receipts struct {
 	loggedOut, final bool
 }
 
+// clientClock tells when the client's last message was sent. The message may have waited in the
+// socket, and its client may be gone since.
+type clientClock struct {
+	// sent is the last SendingTime, 0: none. behind is how far the client's clock is behind ours,
+	// by the message that has waited least.
+	sent, behind int64
+}
+
+func (c *clientClock) note(now, sent int64) {
+	if c.sent == 0 || now-sent < c.behind {
+		c.behind = now - sent
+	}
+	c.sent = sent
+}
+
 // written notes that reports up to a number have been written.
 func (r *receipts) written(now int64, number uint64) {
 	if r.lastAt, r.more = now, r.next.To != 0; !r.more {
@@ -51,11 +66,14 @@ func (a *Acceptor) confirm(now int64) {
 	if patience == 0 {
 		patience = unpacedPatience
 	}
-	if r.next.To == 0 || a.state != stateActive || a.resend.active ||
-		now-r.nextAt < patience && a.lastOut-r.next.To < receiptWindow {
+	if r.next.To == 0 || a.state != stateActive || a.resend.active {
 		return
 	}
-	if r.more && now-r.lastAt >= patience {
+	sent := a.clientClock.sent + a.clientClock.behind
+	if sent-r.nextAt < patience && a.lastOut-r.next.To < receiptWindow {
+		return
+	}
+	if r.more && sent-r.lastAt >= patience {
 		r.next.To, r.more = a.lastOut, false
 	}
 	a.sessionMessage(0, 0).Confirm(r.next)

@@ -493,6 +493,25 @@ func TestABusyClientLeavesFewReportsInDoubt(t *testing.T) {
 	}
 }
 
+// The exchange reads a message a minute after a fill, whatever the client's clock shows.
+func TestAMessageThatHasWaitedIsNoReceipt(t *testing.T) {
+	for _, ahead := range []time.Duration{0, -30 * time.Second, 30 * time.Second} {
+		for waited, want := range map[time.Duration][]string{0: {"35=A"}, 61 * time.Second: {"35=A", "150=F|97=Y"}} {
+			d := newDays(t)
+			v := d.connect(owner, 1)
+			v.ahead = ahead - waited // the Logon has waited too
+			v.logon().ahead = ahead
+			v.bid("a")
+			d.wait(2 * time.Second)
+			d.sell(10)
+			d.wait(time.Minute)
+			v.ahead -= waited
+			v.send("0").drop()
+			d.logon(owner, 1, "141=Y").gets(want...)
+		}
+	}
+}
+
 func TestAClientIsToldOfLostReports(t *testing.T) {
 	d := newDays(t)
 	v := d.logon(owner, 1)

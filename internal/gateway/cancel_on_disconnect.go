@@ -94,6 +94,21 @@ func (e *Entry) CancelOnDisconnect(session uint16) (c book.Command, grace time.D
 	return c, e.grace(book.CancelSession, session), applies
 }
 
+// TakeOverCancel takes over a command of CancelOnDisconnect that is due since an instant, monotonic
+// ns, if a logon from before that instant is under way. It tells whether it did. The orders then
+// end as soon as that logon fails.
+func (e *Entry) TakeOverCancel(c *book.Command, due int64) bool {
+	if int(c.Session) >= len(e.absent) {
+		return false
+	}
+	a := &e.absent[c.Session]
+	if a.kind != book.CancelSession || a.epoch != c.Epoch || !e.logons.cameBefore(c.Session, due) {
+		return false
+	}
+	a.until = min(a.until, due)
+	return true
+}
+
 // grace is how long a session may be absent before the kind of command follows; 0 for none.
 func (e *Entry) grace(kind book.CommandKind, session uint16) time.Duration {
 	switch kind {

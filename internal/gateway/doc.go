@@ -17,7 +17,8 @@
 //
 // # Files by subject
 //
-//	FIX Logon     fix_logon.go (who, from where), fix_session.go (settings of a session)
+//	FIX Logon     fix_logon.go (who, from where), fix_session.go (settings of a session),
+//	              outdated_logons.go (those that their clients have given up)
 //	OUCH login    ouch_login.go, barrier.go (a replica that lags)
 //	both          logons.go (sessions and accounts), tls.go, refused_logons.go (their log lines)
 //	look-ups      directory.go (what connections know of the state), instruments.go,

@@ -66,6 +66,7 @@ type Entry struct {
 	// Of the loop alone.
 	absent      absences
 	checks      logonChecks
+	accepted    acceptedLogons
 	logonCounts [4096]atomic.Uint32 // see decidedLogons
 	proven      bool                // a Logon has changed its session's proof since the directory took the proofs
 	statuses    statusShares
@@ -190,12 +191,13 @@ func (e *Entry) Refresh(earliest int64) {
 }
 
 // Applied takes each Logon and Gateway command after the market has applied it.
-func (e *Entry) Applied(c *book.Command) {
+func (e *Entry) Applied(c *book.Command, events []book.Event) {
 	switch m := e.on.Market(); {
 	case c.Kind == book.Gateway:
 		e.checks.follow(c, e.cfg.ID)
 	case c.Kind == book.Logon && int(c.Session) <= m.NumSessions():
 		e.decidedLogons(c.Session).Add(1)
+		e.accepted.note(c, events, e.on.Wall())
 		e.proven = e.proven || m.Proof(c.Session) != e.directory.lastProof(c.Session)
 	}
 }
@@ -245,11 +247,15 @@ func (e *Entry) Waiting() int { return e.loops.Inbox.Waiting() }
 // Take gives the oldest command of the inbox; false: there is none.
 func (e *Entry) Take(c *book.Command) bool { return e.loops.Inbox.Take(c) }
 
-// Admit has a command of any gateway refused if it exceeds a limit of the whole cluster. The leader
-// calls it before it proposes the command.
+// Admit has a command of any gateway refused if it exceeds a limit of the whole cluster, or is an
+// outdated Logon. The leader calls it before it proposes the command.
 func (e *Entry) Admit(c *book.Command) {
-	if c.Kind == book.Status {
+	switch {
+	case c.Kind == book.Status:
 		e.admitStatus(c)
+	case c.Kind == book.Logon && e.on.Market().Behaviour() >= book.IsolationBehaviour &&
+		e.accepted.outdate(c, e.on.Wall()):
+		c.Reason = book.LogonOutdated
 	}
 }
 

@@ -17,7 +17,7 @@ func (r *Replica) forLeader() leader.Replica {
 		NewestRules: r.host.newest, Secret: r.host.secret,
 		FileFollowed: &r.file.followed, UnwatchedFile: r.file.unwatched,
 		Opened: r.serveAsLeader, AppendChores: r.appendChores, SetTimeZones: r.entry.Directory().SetTimeZones,
-		CancelOnDisconnect: r.entry.CancelOnDisconnect, Fail: r.fail,
+		CancelOnDisconnect: r.entry.CancelOnDisconnect, TakeOverCancel: r.entry.TakeOverCancel, Fail: r.fail,
 	}
 }
 

@@ -355,7 +355,7 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	r.lastTime = max(r.lastTime, c.Time)
 	r.leader.Applied(c, events)
 	r.logEvents(c, events)
-	r.followGateways(c)
+	r.followGateways(c, events)
 	if r.host.applied != nil {
 		r.host.applied(c, events)
 	}

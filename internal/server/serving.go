@@ -150,11 +150,11 @@ func (r *Replica) tendGateway(now int64) {
 }
 
 // followGateways takes the applied commands that concern this replica's gateway.
-func (r *Replica) followGateways(c *book.Command) {
+func (r *Replica) followGateways(c *book.Command, events []book.Event) {
 	if c.Kind != book.Logon && c.Kind != book.Gateway && c.Kind != book.Tick {
 		return
 	}
-	r.entry.Applied(c)
+	r.entry.Applied(c, events)
 	if barrier := r.entry.Barrier(c); barrier != 0 && r.entry.Serving() {
 		r.awaitRelease(barrier)
 	}

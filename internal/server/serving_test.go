@@ -513,3 +513,71 @@ func TestASlowSecondLogonDoesNotEndALivingSession(t *testing.T) {
 		t.Errorf("the first connection is closed: %v; the second got %s", a.closed, rival)
 	}
 }
+
+// The link breaks while the password is checked, so the replica does not know that the client has
+// given up. The client resets its numbers elsewhere, and comes to the number of its older Logon.
+func TestALogonFromBeforeAResetTakesNoNewNumber(t *testing.T) {
+	c := newVirtualCluster(t, allServe)
+	logOut := func(p *fixPeer) {
+		p.await("35=A", 1)
+		p.send("5", "58=bye")
+		p.await("35=5", 1)
+		p.venue.Hangup()
+		c.run(50 * time.Millisecond)
+	}
+	logOut(c.dialFIX(3, "A", 1))
+	older := c.dialFIX(2, "A", 3)
+	c.check = func() {
+		c.check = func() {}
+		logOut(c.dialFIX(3, "A", 1, "553=user", "141=Y"))
+	}
+	c.run(time.Second)
+	if !older.closed || len(older.got) != 0 {
+		t.Fatalf("the older connection got %s; closed: %v", older, older.closed)
+	}
+	next := c.logOn(3, "A", 3)
+	next.order("1")
+	next.await("150=0", 1)
+}
+
+// The older of two Logons that reset the numbers is decided first, though its client has given up.
+func TestAResetThatWasGivenUpDoesNotEndTheNextLogon(t *testing.T) {
+	c := newVirtualCluster(t, allServe)
+	older := c.dialFIX(2, "A", 1, "553=user", "141=Y")
+	delayed := older.sent
+	older.sent = nil
+	c.run(10 * time.Millisecond)
+	newer := c.dialFIX(3, "A", 1, "553=user", "141=Y")
+	c.check = func() {
+		c.check, older.sent = func() {}, delayed
+		older.await("35=A", 1)
+		older.venue.Hangup()
+		c.run(50 * time.Millisecond)
+	}
+	newer.await("35=A", 1)
+	newer.order("1")
+	newer.await("150=0", 1)
+}
+
+// A Logon is repeated while the session has another connection. Its link breaks unnoticed, and the
+// client resets its numbers.
+func TestALogonIsNotRepeatedAfterAReset(t *testing.T) {
+	c := newVirtualCluster(t, allServe)
+	first := c.logOn(3, "A", 1)
+	older := c.dialFIX(2, "A", 3)
+	first.await("35=1", 1)
+	c.stopped[2] = true
+	first.venue.Hangup()
+	reset := c.dialFIX(3, "A", 1, "553=user", "141=Y")
+	reset.await("35=A", 1)
+	reset.send("5", "58=bye")
+	reset.await("35=5", 1)
+	reset.venue.Hangup()
+	c.run(5 * time.Millisecond)
+	c.stopped[2] = false
+	c.run(200 * time.Millisecond)
+	if !older.closed || older.count("35=A") != 0 {
+		t.Fatalf("the older connection got %s; closed: %v", older, older.closed)
+	}
+	c.logOn(3, "A", 3)
+}

@@ -70,8 +70,8 @@ const (
 	heldUpAfter = int64(100 * time.Millisecond)
 	// overTimeout bounds the wait for the state machine's answer to the end of a connection, ns.
 	overTimeout = int64(5 * time.Second)
-	// logonOverTimeout is that bound for a client that left before its logon was answered. A stream
-	// keeps the logon while leaders fail, and the session's next connection would take the answer.
+	// logonOverTimeout is that bound for a client that left before its logon or reset was answered.
+	// A stream keeps that while leaders fail, and the next connection would take the answer.
 	logonOverTimeout = int64(time.Minute)
 )
 
@@ -118,6 +118,7 @@ type Conn struct {
 	mustWait  bool   // the step is to be repeated there
 	tickDue   bool
 	loggedOn  bool
+	resets    bool // a Logon inside its session has not been accepted
 	over      bool
 	handshake error
 	input     []byte         // read, and not taken by the adapter
@@ -208,6 +209,7 @@ func (c *Conn) submit() {
 			if commands[i].ClientID = c.Proof; !c.loggedOn {
 				commands[i].Credentials = c.Credentials
 			}
+			c.resets = c.loggedOn
 		}
 	}
 	if len(c.commands) > 0 {
@@ -352,6 +354,7 @@ func (c *Conn) finish() {
 		c.loggedOn = true
 		c.owner.LoggedOn()
 	}
+	c.resets = c.resets && !c.adapter.Active()
 	closed, reason := c.adapter.Closed()
 	if !closed || len(c.commands)+len(c.socket.unsent) > 0 {
 		return
@@ -364,7 +367,11 @@ func (c *Conn) finish() {
 		c.socket.shutdown()
 		c.owner.Closed(reason, c.handshake)
 	}
-	if waited := c.now - c.closedAt; c.adapter.Over() || c.loggedOn && waited > overTimeout || waited > logonOverTimeout {
+	patience := overTimeout
+	if !c.loggedOn || c.resets {
+		patience = logonOverTimeout
+	}
+	if c.adapter.Over() || c.now-c.closedAt > patience {
 		c.end()
 	}
 }

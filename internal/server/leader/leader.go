@@ -50,6 +50,9 @@ type Replica struct {
 	AppendChores func(now int64, queue []book.Command) []book.Command
 	// CancelOnDisconnect returns the command that ends an absent session's orders, and its grace.
 	CancelOnDisconnect func(session uint16) (c book.Command, grace time.Duration, applies bool)
+	// TakeOverCancel reports whether the gateway sees to such a command, which is due since a
+	// monotonic time, because a logon came before that.
+	TakeOverCancel func(c *book.Command, due int64) bool
 	// SetTimeZones tells the gateways by which zones they read dates.
 	SetTimeZones func([]*time.Location)
 	// Fail ends the replica.

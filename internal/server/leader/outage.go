@@ -70,9 +70,12 @@ func (l *Leader) returnFromOutage() bool {
 	return len(l.queue) > 0
 }
 
+// queueDueCancels leaves a session to the gateway if its logon came in time and is being checked.
 func (l *Leader) queueDueCancels(wall int64) {
 	for o := &l.outage; len(o.cancels) > 0 && o.cancels[0].at <= wall && !l.DayIsChanging(); o.cancels = o.cancels[1:] {
-		l.queue = append(l.queue, o.cancels[0].Command)
+		if c := &o.cancels[0]; !l.r.TakeOverCancel(&c.Command, l.r.Monotonic()-(wall-c.at)) {
+			l.queue = append(l.queue, c.Command)
+		}
 	}
 }
 

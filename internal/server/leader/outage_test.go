@@ -49,6 +49,7 @@ func inCall(t *testing.T, k book.Calendar) *alone {
 	a.r.CancelOnDisconnect = func(session uint16) (book.Command, time.Duration, bool) {
 		return book.Command{Kind: book.CancelSession, Session: session, Epoch: a.market.Session(session).Epoch}, cancelGrace, true
 	}
+	a.r.TakeOverCancel = func(*book.Command, int64) bool { return false }
 	a.await(t, "the market opens", a.Ready)
 	first := a.market.SessionEntry(1).SessionSpec
 	first.Flags |= book.CancelOnDisconnect
@@ -95,6 +96,21 @@ func TestAnOverdueCancelComesBeforeTheFirstOrder(t *testing.T) {
 	a.Begin()
 	if a.await(t, "the market opens", a.Ready); a.market.Session(1).OpenOrders != 0 {
 		t.Error("the absent session's order is open")
+	}
+}
+
+func TestALogonInTimeKeepsItsOrdersAfterAnOutage(t *testing.T) {
+	for _, checked := range []bool{false, true} {
+		a := inCall(t, opensAt20)
+		a.apply(book.Command{Kind: book.Disconnect, Session: 1, Epoch: a.market.Session(1).Epoch})
+		due, askedFor := a.now+int64(cancelGrace), int64(0)
+		a.r.TakeOverCancel = func(_ *book.Command, at int64) bool { askedFor = at; return checked }
+		a.started = a.now + 1 // all replicas have started again
+		a.Begin()
+		a.runUntil(10)
+		if open := a.market.Session(1).OpenOrders != 0; open != checked || askedFor != due {
+			t.Errorf("a logon is checked: %v; the order is open: %v; due at %d, want %d", checked, open, askedFor, due)
+		}
 	}
 }
 

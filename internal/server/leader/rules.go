@@ -35,7 +35,7 @@ func (l *Leader) requiresCover() bool {
 	if !l.r.Config.Funds.RequireCover || book.AccountsOf(m).CoverRequired() {
 		return false
 	} else if m.Behaviour() < book.IsolationBehaviour {
-		l.warnOfCover("participants without funds trade without a check of buying power")
+		l.warnOfCover("participants that are not pre-funded trade without a check of buying power")
 		return false
 	}
 	l.queue, _ = m.AppendRecord(l.queue, book.CoverRule{Required: true}, 0) // the rules have it
