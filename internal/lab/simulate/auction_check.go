@@ -20,8 +20,10 @@ type auctionRules struct {
 	halted          bool
 	endsAt          int64 // of a volatility call or an extension; 0: none runs
 	// point is the calendar's last point in the log. callAt is the market's time of the last
-	// command that met a call, and busyAt the virtual time of the last one with unfinished work.
+	// command that met a call, and busyAt the virtual time until which work was last unfinished.
 	point, callAt, busyAt int64
+	busy                  bool  // the last command left unfinished work
+	setAt                 int64 // when the operator last set a phase
 
 	places  uint64
 	orders  map[uint64]*bid // those that are open
@@ -102,9 +104,10 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 	if a.phase.IsCall() {
 		a.callAt = m.Time()
 	}
-	if m.Unfinished() != 0 {
+	if a.busy || m.Unfinished() != 0 {
 		a.busyAt = a.w.net.Now()
 	}
+	a.busy = m.Unfinished() != 0
 	if a.listed && len(events) > 0 && !m.Opening() {
 		a.checkState(m)
 	}
@@ -124,6 +127,9 @@ func pointAt(at int64) (int64, book.TradingPhase) {
 func (a *auctions) followTimers(c *book.Command) {
 	if a.phase.IsCall() {
 		a.callAt = max(a.callAt, c.Time)
+	}
+	if c.Kind == book.SetPhase && c.Expire == 0 {
+		a.setAt = c.Time
 	}
 	if c.Kind != book.SetPhase && c.Kind != book.CallTimer || c.Expire == 0 {
 		return
@@ -150,7 +156,10 @@ func (a *auctions) checkInTime(e *book.Event) {
 	const look = int64(100 * time.Millisecond)
 	point, phase := pointAt(e.Time)
 	inCall := a.callAt >= point-look && e.Time <= point+randomEndSeconds*int64(time.Second)+look
-	if a.point < point && !inCall && a.w.net.Now()-a.busyAt > 2*look {
+	// The operator has set the phase that is due, or has set one just now.
+	before, _ := pointAt(point - 1)
+	operated := a.point == before && a.phase == phase || a.setAt >= max(point, e.Time-look)
+	if a.point < point && !inCall && !operated && a.w.net.Now()-a.busyAt > 2*look {
 		a.w.violated("command %d: order %d is accepted in the phase %v, %v after %v was due", e.Index, e.OrderID, a.phase,
 			time.Duration(e.Time-point), phase)
 	}

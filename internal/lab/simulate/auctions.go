@@ -126,7 +126,8 @@ func (a *auctions) finish() {
 	}
 	w := a.w
 	await := func(what string, until func() bool) {
-		if !w.wait(w.settlePatience(), until) {
+		// The market's time stands still until the leader's clock has reached it.
+		if !w.wait(w.settlePatience()+2*maxClockError, until) {
 			w.violated("%s: %s; it is in the phase %v", auctionSymbol, what, a.phase)
 		}
 	}

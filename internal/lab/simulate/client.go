@@ -47,6 +47,8 @@ type client struct {
 	visits int     // of the double
 	away   bool    // it does not connect
 	goneAt int64   // when its session's last connection ended, as far as the state machine knows
+	// connected: the state machine counts its session as connected.
+	connected bool
 }
 
 // session is the part of a client that depends on its protocol: fixSession or ouchSession. It

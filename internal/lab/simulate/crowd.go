@@ -87,6 +87,12 @@ func (w *world) ordersCancelled(session uint16) {
 			return
 		}
 	}
+	// The grace does not begin anew after an outage, or if it has run out by the leaders' clocks.
+	left, ahead := r.v.Market().Session(session).LeftAt, r.wall()-w.net.Now()
+	outage, end := left < r.startedAt || r.wall()-left > int64(leaderless), left+int64(w.plan.grace/2)
+	if left != 0 && (outage || r.servesFrom+ahead >= end) && since+ahead >= end {
+		return
+	}
 	if since < began+int64(w.plan.grace/2) {
 		w.violated("the orders of %s are cancelled, though it has returned: its password has been waiting to be checked for %v", c.name, time.Duration(w.net.Now()-since))
 	}

@@ -107,7 +107,8 @@ func (d *double) step(now, wall int64) {
 // refused: by now the absence may have lasted for so long that the client's orders are cancelled.
 func (d *double) refused(r *replica, now int64) {
 	c := d.c
-	stays := r.v.Market().GatewayOf(uint16(c.number)) != 0 || r.servesFrom > d.since // its absence begins later
+	// Its absence begins later. A connection that is open at one end may have ended just now.
+	stays := r.v.Market().GatewayOf(uint16(c.number)) != 0 || max(r.servesFrom, c.goneAt) > d.since
 	if number := r.v.Node().Epoch(); number != d.leader || stays && c.w.plan.gateways != nil {
 		d.leader, d.since, d.late = number, now, 0
 		return

@@ -185,7 +185,7 @@ func (w *world) inflict(kind fault) bool {
 		}
 	case clockJump:
 		r.clock += w.rng.Int64N(int64(40*time.Second)) - int64(20*time.Second)
-		r.clock = min(max(r.clock, -int64(time.Minute)), int64(time.Minute))
+		r.clock = min(max(r.clock, -maxClockError), maxClockError)
 		r.trouble.excuse(now) // the timers of sessions go by the time of day
 		w.say(r.id, "has a clock that is %v ahead", time.Duration(r.clock))
 	case slowClient:

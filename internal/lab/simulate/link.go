@@ -223,7 +223,7 @@ func (l *link) read(now int64) {
 		l.up.drop(n)
 		return
 	}
-	if n == 0 && l.clientClosed && l.up.empty() {
+	if n == 0 && l.clientClosed && !l.broken && l.up.empty() { // a broken link carries no close
 		l.hungUp = true
 		l.venue.Hangup()
 	}

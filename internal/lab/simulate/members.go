@@ -224,6 +224,9 @@ func (o *roster) decided(list host.Membership) {
 	for _, r := range w.replicas {
 		m, listed := list.Member(r.id)
 		r.votes, r.outside = listed && !m.NonVoter, !listed
+		if r.votes && r.v != nil { // what it has applied without a vote counts now
+			w.votersApplied = max(w.votersApplied, r.commands)
+		}
 		if m.Since == list.Version {
 			r.nextPlace, r.joins, r.restarted = m.State, true, false
 			if r.v == nil {

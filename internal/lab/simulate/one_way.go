@@ -38,8 +38,11 @@ func (w *world) blockGateway() bool {
 		l := w.leader()
 		return l != nil && !w.net.Cut(rdmaio.NodeID(r.id), rdmaio.NodeID(l.id))
 	}
+	ends := func() bool { return reaches() || r.v == nil || !r.v.Serving() }
+	number := w.newestNumber
 	switch {
-	case !w.wait(closes, func() bool { return reaches() || r.v == nil || !r.v.Serving() }):
+	// A leader in between may have committed a command of the follower, whose wait then began anew.
+	case !w.wait(closes, ends) && (w.newestNumber == number || !w.wait(closes, ends)):
 		w.violated("replica %d gets no command committed, and still serves after %v", r.id, time.Duration(closes))
 	case w.plan.cancels != 0 && !w.wait(cancels, func() bool {
 		l := w.leader()

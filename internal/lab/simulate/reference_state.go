@@ -83,8 +83,13 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 			}
 		}
 		// A refused Logon closes a connection too, but changes nothing for a session that was away.
-		if e.Kind == book.SessionClosed && int(e.Session) <= len(r.w.clients) && e.Epoch == r.v.Market().Session(e.Session).Epoch {
-			r.w.clients[e.Session-1].goneAt = r.w.net.Now()
+		closes := e.Kind == book.SessionClosed
+		if (closes || e.Kind == book.SessionMessageSent && e.Code == book.MsgLogon) && int(e.Session) <= len(r.w.clients) {
+			of := r.w.clients[e.Session-1]
+			if closes && of.connected {
+				of.goneAt = r.w.net.Now()
+			}
+			of.connected = r.v.Market().Session(e.Session).Connected
 		}
 		if r.w.plan.days != nil {
 			r.w.followDay(r, c, e)

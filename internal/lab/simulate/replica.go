@@ -3,6 +3,7 @@ package simulate
 import (
 	"errors"
 	"math"
+	"time"
 
 	"exchange/book"
 	"exchange/consensus"
@@ -52,6 +53,7 @@ type replica struct {
 	serves   bool
 	// servesFrom is when it began to take orders the last time.
 	servesFrom  int64
+	startedAt   int64 // by its wall clock
 	published   feed.Reader
 	feedSession string // that published reads
 
@@ -62,6 +64,9 @@ type replica struct {
 	ledFrom  uint64 // offset behind what it wrote again when it took the lead
 	ledAbove uint64 // offset below which something was decided anywhere when it took the lead
 }
+
+// maxClockError bounds how far a replica's wall clock is ahead or behind.
+const maxClockError = int64(time.Minute)
 
 const never = math.MaxInt64
 
@@ -98,7 +103,7 @@ func (r *replica) open(learner bool) {
 	r.kept = append(r.kept[:0], consensus.Position{})
 	r.decided, r.entry, r.commands, r.leads, r.serves = consensus.Position{}, consensus.Position{}, 0, false, false
 	r.held, r.writer, r.number, r.admitted = false, 0, 0, v.Node().Votes()
-	r.servesFrom = 0
+	r.servesFrom, r.startedAt = 0, r.wall()
 	r.links, r.transfer = r.links[:0], transfer{}
 	r.followFeed(1)
 }
