@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"time"
 
@@ -23,17 +24,23 @@ const (
 // learn of a host only after the host has started. waits is called once if they do not at first.
 // If the name servers fail, the addresses of the replica's last start count.
 func AwaitOwnNames(c *config.Config, waits func(missing []string)) error {
-	names.Recall(names.File(c.Dir, c.ID))
+	file := names.File(c.Dir, c.ID)
+	names.Recall(file)
+	_, noFile := os.Stat(file)
 	var addresses []string
 	for _, a := range c.Addresses() {
 		addresses = append(addresses, a.Address)
 	}
-	return awaitNames(names.Hosts(addresses...), ownLookup, ownNamesTimeout, waits)
+	lookup := func(ctx context.Context, name string) ([]netip.Addr, error) {
+		return ownLookup(ctx, name, noFile == nil)
+	}
+	return awaitNames(names.Hosts(addresses...), lookup, ownNamesTimeout, waits)
 }
 
 // ownLookup returns the addresses of a replica's own name, if it can listen at one of them. The
-// last address of a container that has moved is useless.
-func ownLookup(ctx context.Context, name string) ([]netip.Addr, error) {
+// last address of a container that has moved is useless, and the name servers may still give it to
+// a replica that has run before.
+func ownLookup(ctx context.Context, name string, ranBefore bool) ([]netip.Addr, error) {
 	found, err := names.Lookup(ctx, name)
 	if _, isAddress := netip.ParseAddr(name); err != nil || isAddress == nil {
 		return found, err
@@ -41,7 +48,7 @@ func ownLookup(ctx context.Context, name string) ([]netip.Addr, error) {
 	if l, err := names.Listen(net.JoinHostPort(name, "0")); err == nil {
 		return found, l.Close()
 	}
-	if now, err := names.SystemLookup(ctx, name); err != nil || !slices.Contains(found, now[0].Unmap()) {
+	if now, err := names.SystemLookup(ctx, name); ranBefore || err != nil || !slices.Contains(found, now[0].Unmap()) {
 		return nil, fmt.Errorf("the last address of %s is not one of this host", name)
 	}
 	return found, nil // the name leads to another host, which the port reports
@@ -54,7 +61,8 @@ func awaitNames(hosts []string, lookup names.LookupFunc, timeout time.Duration, 
 	}
 	for end := time.Now().Add(timeout); len(missing) > 0; missing = names.Unresolved(missing, lookup) {
 		if time.Now().After(end) {
-			return fmt.Errorf("this replica cannot listen at %s: the name does not resolve; correct it in [[members]], or add it to the name service", missing[0])
+			return fmt.Errorf("this replica cannot listen at %s: the name does not resolve to an address of this host; "+
+				"correct it in [[members]] or in the name service", missing[0])
 		}
 		time.Sleep(ownNamesRetry)
 	}
