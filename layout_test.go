@@ -66,7 +66,7 @@ var mayImport = map[string][]string{
 	"internal/store/archive":     {"internal/disk"},
 	"internal/store/oldids":      {"book", "internal/disk"},
 	"internal/store/reports":     {"book", "internal/store/archive"},
-	"internal/gateway/admission": {"internal/connlimit", "internal/rate", "internal/proxied"},
+	"internal/gateway/admission": {"internal/connlimit", "internal/distance", "internal/rate", "internal/proxied"},
 	"internal/gateway/eventloop": {"book", "consensus/replica/thread", "internal/store/reports"},
 	"internal/gateway/fix":       {"book", "fix", "internal/gateway/eventloop", "internal/store/reports"},
 	"internal/gateway/ouch":      {"book", "ouch", "internal/gateway/eventloop", "internal/store/reports"},

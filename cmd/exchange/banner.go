@@ -65,7 +65,7 @@ func keyLines(f cluster.File, p paint) []string {
 	if len(f.APIKeys) == 0 || f.Certificate != "" {
 		return nil
 	}
-	lines := []string{p.bold("trade over REST") + " at the HTTP ports, as a firm with funds"}
+	lines := []string{p.bold("trade over REST") + " at the HTTP ports, as a pre-funded firm"}
 	for _, k := range f.APIKeys[:min(len(f.APIKeys), shown)] {
 		lines = append(lines, fmt.Sprintf("  %s  API_KEY=%s API_SECRET=%s API_PASSPHRASE=%s", k.Participant, k.Key, k.Secret, k.Passphrase))
 	}

@@ -117,7 +117,7 @@ func benchRESTCommand() *cobra.Command {
 	o := bench.RESTOptions{Progress: onStandardError}
 	c := &cobra.Command{
 		Use: "rest", Short: "Orders a second over REST, and what they cost FIX clients",
-		Long: `Starts a cluster of three replicas. Two firms with funds send signed orders to the leader, one at a
+		Long: `Starts a cluster of three replicas. Two pre-funded firms send signed orders to the leader, one at a
 time on each connection. That gives the highest rate. Then FIX clients enter and cancel orders at a fixed rate: first
 alone, which is the baseline, and then while the REST clients send --rate orders a second.`,
 		Example: "  exchange bench rest\n  exchange bench rest --connections 16 --rate 5000 --json",

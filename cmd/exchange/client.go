@@ -137,6 +137,9 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	if len(f.FIXSessions) == 0 && len(f.OUCH) == 0 {
 		return d, nil // only the cluster has the reference data, as on a host that has joined
 	}
+	// The files lack sessions and accounts that `exchange admin` has added, so the exchange judges
+	// a name that the user has given. For a demo, a name without a password is most likely a typo.
+	tryUnlisted := o.named && (!f.Demo || s.Password != "")
 	if d.OUCH {
 		at := slices.IndexFunc(f.OUCH, func(a cluster.Account) bool { return strings.EqualFold(a.Username, s.Username) })
 		if at < 0 && !o.named && f.Demo {
@@ -144,8 +147,12 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 				s.Username = f.OUCH[at].Username
 			}
 		}
+		if at < 0 && tryUnlisted {
+			return d, nil
+		}
 		if at < 0 {
-			return d, fmt.Errorf("%s has no OUCH account %s: see its ouch_accounts, and choose with --username", source, s.Username)
+			return d, fmt.Errorf("%s has no OUCH account %s: see its ouch_accounts, and choose with --username. "+
+				"For an account that an operator has added, also give its password", source, s.Username)
 		}
 		s.Password = cmp.Or(s.Password, f.OUCH[at].Password)
 		return d, nil
@@ -154,9 +161,13 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	if at < 0 && !o.named && f.Demo && len(f.FIXSessions) > 0 {
 		at, s.Sender, s.Target = 0, f.FIXSessions[0].Sender, f.FIXSessions[0].Target
 	}
+	if at < 0 && tryUnlisted {
+		return d, nil
+	}
 	if at < 0 {
-		return d, fmt.Errorf("%s has no FIX session %s>%s: see its fix_sessions, and choose with --sender and --target",
-			source, s.Sender, s.Target)
+		return d, fmt.Errorf("%s has no FIX session %s>%s: see its fix_sessions, and choose with --sender and --target. "+
+			"For a session that an operator has added, also give its password, or give the address with --fix "+
+			"instead of --dir or -c", source, s.Sender, s.Target)
 	}
 	s.Username, s.Password = cmp.Or(s.Username, f.FIXSessions[at].Username), cmp.Or(s.Password, f.FIXSessions[at].Password)
 	return d, nil

@@ -122,8 +122,12 @@ func runDemo(out io.Writer, o demoOptions) error {
 	c := d.Cluster()
 	f := c.Describe()
 	said := append(pageLines(d, f, p), banner(c.Dir(), o.Dir != "", d.Leader, o.Serve, f, p)...)
-	if o.Listen != "" && o.File != nil {
-		for _, warning := range o.File.NetworkWarnings() {
+	if o.File != nil {
+		warnings := o.File.CurrencyWarnings()
+		if o.Listen != "" {
+			warnings = append(warnings, o.File.NetworkWarnings()...)
+		}
+		for _, warning := range warnings {
 			o.Notice(warning)
 		}
 	}

@@ -202,6 +202,24 @@ func TestCounterpartyFollowsItsTable(t *testing.T) {
 	}
 }
 
+func TestAHandoutNamesTheFIXVersionOfItsSession(t *testing.T) {
+	dir, _, _ := startMarket(t, "--replicas", "1", "--market", writeMarket(t, `[[firms]]
+name = 'NEW'
+[[firms]]
+name = 'OLD'
+[[fix_sessions]]
+sender = 'OLD'
+target = 'EXCHANGE'
+participant = 'OLD'
+version = 'FIX.4.2'`))
+	for firm, version := range map[string]string{"NEW": "FIX.4.4", "OLD": "FIX.4.2"} {
+		handout, err := os.ReadFile(filepath.Join(dir, "handouts", firm+".txt"))
+		if !strings.Contains(string(handout), "\n"+version+"\n") {
+			t.Errorf("want %s: %v\n%s", version, err, handout)
+		}
+	}
+}
+
 // The second loopback address stands for a network.
 func TestClass(t *testing.T) {
 	const host = "127.0.0.2"
@@ -241,6 +259,11 @@ func TestClass(t *testing.T) {
 		defer answer.Body.Close()
 		body, _ := io.ReadAll(answer.Body)
 		return answer.StatusCode, string(body)
+	}
+	for name, want := range map[string]string{"products": `"ABC-USD"`, "reference": "CB-ACCESS-SIGN"} {
+		if _, body := ask("GET", field(name)); !strings.Contains(body, want) {
+			t.Errorf("the handout's address for %s has no %s: %s", name, want, body)
+		}
 	}
 	page, replica := field("page"), field("REST")
 	if _, body := ask("GET", page+"page/market"); strings.Count(body, `"rank"`) != 60 {

@@ -160,7 +160,7 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	c.MarkFlagsMutuallyExclusive("runs", "for")
 	f.IntVar(&d.o.Clients, "clients", 4, fmt.Sprintf("FIX clients, 1 to %d", cluster.SampleTraders))
 	f.IntVar(&d.o.OUCH, "ouch", 2, fmt.Sprintf("OUCH clients, 0 to %d", cluster.OUCHTraders))
-	f.IntVar(&d.o.REST, "rest", 2, fmt.Sprintf("REST clients with funds in leader-kill, 0 to %d; each sends a tenth of --rate", drill.MostRESTClients))
+	f.IntVar(&d.o.REST, "rest", 2, fmt.Sprintf("pre-funded REST clients in leader-kill, 0 to %d; each sends a tenth of --rate", drill.MostRESTClients))
 	f.BoolVar(&d.o.Receivers, "receivers", false, "add four feed receivers that lose packets or join late from snapshots; their books must equal the engine's")
 	f.IntVar(&d.o.Window, "window", 16, "requests that each client keeps in flight")
 	f.IntVar(&d.o.Rate, "rate", 2000, "requests per second of each client at most; 0: as fast as the answers come")

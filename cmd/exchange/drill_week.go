@@ -32,7 +32,7 @@ and subscribers of the feed take part too.
 
 At the end, each client's reports, the drop copies, the feed, the figures of REST and the output of
 ` + "`exchange trades`" + ` must agree trade by trade. No order may have been executed twice, or have outlived its day.
-All firms have funds and pay fees, and each day a trade is cancelled. After a restore from a backup, the rows of
+All firms are pre-funded and pay fees, and each day a trade is cancelled. After a restore from a backup, the rows of
 ` + "`exchange ledger`" + ` must give every balance. Exit status 3 if they disagree; 1 if the week could not be played to its end.
 
 Stock QuickFIX clients play the FIX parts too, if ` + strings.Join(week.StockPrograms, " or ") + ` is in PATH.

@@ -12,7 +12,7 @@ func printUnbacked(out io.Writer, s cluster.Survey) {
 	if leader := s.Status(s.Leader); leader != nil {
 		for _, u := range leader.Unbacked {
 			fmt.Fprintln(out, folded(out, fmt.Sprintf("warning: %s %s of the balances are not backed by deposits: they came from "+
-				"participants without funds; see exchange admin balances", u.Amount, u.Currency)))
+				"participants that are not pre-funded; see exchange admin balances", u.Amount, u.Currency)))
 		}
 	}
 }

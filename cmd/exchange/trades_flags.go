@@ -248,7 +248,7 @@ func (e *exportFlags) beginTotals(c *cobra.Command, rows int64, row string, cove
 		notes = append(notes, "earlier days are not in these records")
 	}
 	if covered.Open {
-		notes = append(notes, "the day had not ended")
+		notes = append(notes, "the next day had not begun")
 	}
 	if len(covered.Missing) > 0 {
 		notes = append(notes, "NOT COMPLETE")

@@ -42,7 +42,7 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 
 	follower := f.Replicas[survey.Leader%3]
 	config, files := filepath.Join(dir, "replica-"+string(rune('0'+follower.ID))+".toml"), t.TempDir()
-	has(must("", "trades", "--dir", dir), ",ABC,20.05,50,1002.50,sell,", "1 trade of the day ", "the day had not ended")
+	has(must("", "trades", "--dir", dir), ",ABC,20.05,50,1002.50,sell,", "1 trade of the day ", "the next day had not begun")
 	has(must("", "trades", "--full-speed", "-c", config, "--day", "yesterday", "--format", "jsonl"),
 		`"quantity":100,"value":"2005.00"`, `"sell_session":"`+f.OUCH[0].Username+`"`, `"sell_client_order_id":"1"`)
 	has(must("", "orders", "--full-speed", "--dir", dir, "--id", "1"), "bought 100 at 20.05", "carried over", "with 350: 150 of 500 traded")

@@ -84,6 +84,10 @@ func (a *Action) Print(out io.Writer) { fmt.Fprintln(out, a.text()) }
 // text says what an action did.
 func (a *Action) text() string {
 	who := a.Participant + a.Session // one of them
+	if a.Session != "" && !strings.ContainsAny(a.Session, ">:") {
+		// The operator may have meant a FIX session whose sender has the same name.
+		who = "the OUCH account " + who
+	}
 	switch a.What {
 	case "block":
 		return fmt.Sprintf("%s is blocked; %s cancelled", who, orders(a.Orders))

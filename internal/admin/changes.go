@@ -204,11 +204,13 @@ func readOptions(o *Operation, request url.Values) (e *edit, err error) {
 		case len(values) > 1:
 			err = errors.New("it is given twice")
 		case key == "dry_run":
-			e.dryRun, err = strconv.ParseBool(value)
+			e.dryRun, err = trueOrFalse(value)
 		case key == "yes":
-			e.yes, err = strconv.ParseBool(value)
+			e.yes, err = trueOrFalse(value)
 		case key == LimitKey:
-			e.limit, err = strconv.Atoi(value)
+			if e.limit, err = strconv.Atoi(value); err != nil {
+				err = fmt.Errorf("%q is not a whole number", value)
+			}
 		case key != "operator" && !o.Takes(key):
 			err = fmt.Errorf("there is no such parameter; see exchange admin %s --help", o.Name)
 		}
@@ -217,6 +219,14 @@ func readOptions(o *Operation, request url.Values) (e *edit, err error) {
 		}
 	}
 	return e, nil
+}
+
+func trueOrFalse(value string) (bool, error) {
+	set, err := strconv.ParseBool(value)
+	if err != nil {
+		return false, fmt.Errorf("%q is not allowed; use true or false", value)
+	}
+	return set, nil
 }
 
 // readState reads the reference data, if the rules in force have it.

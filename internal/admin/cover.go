@@ -35,7 +35,7 @@ func (a *Cover) Print(out io.Writer) {
 		fmt.Fprintln(out, "buying power is not required: a participant trades without a check until its first deposit")
 		return
 	}
-	fmt.Fprintln(out, "buying power is required: the orders of a participant without funds are refused")
+	fmt.Fprintln(out, "buying power is required: the orders of a participant that is not pre-funded are refused")
 	if len(a.WithoutCover) > 0 {
 		fmt.Fprintf(out, "warning: exempt, or with open orders that were not checked for buying power: %s\n", someOf(a.WithoutCover))
 	}

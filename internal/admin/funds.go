@@ -47,15 +47,15 @@ deposits.`,
 	}),
 	listTransfers, listLedger, requireCover,
 	strict(Operation{
-		Name: "balances", Short: "List the balances of all participants with funds, or of one",
-		Long: `Without a participant, a second table accounts for each currency: all deposits less withdrawals, and how much of that the
-participants without funds have got by trading. The rest is the sum of the balances.`,
+		Name: "balances", Short: "List the balances of all pre-funded participants, or of one",
+		Long: `Without a participant, a second table accounts for each currency: all deposits less withdrawals, and how much of that
+participants that are not pre-funded have got by trading. The rest is the sum of the balances.`,
 		Example:    "  exchange admin balances\n  exchange admin balances FIRM1 --json\n  exchange admin balances --value-in USD",
 		Parameters: []Parameter{{Key: "participant", Optional: true}, valueIn},
 		ReadOnly:   true, Schema: "exchange.balances/v1", NewAnswer: func() Answer { return new(Balances) }, Serve: withRanking(serveBalances),
 	}),
 	strict(Operation{
-		Name: "end-funds", Short: "Let a participant trade without funds again",
+		Name: "end-funds", Short: "Let a pre-funded participant trade unchecked again",
 		Long: "Its orders are then not checked for buying power, until its next deposit. Withdraw all its " +
 			"balances first.",
 		Example:    "  exchange admin end-funds FIRM1",
@@ -179,8 +179,8 @@ func explainTransfer(m *book.Market, t *book.Transfer, why book.Reason) string {
 				left = s.Deposited
 			}
 		}
-		return fmt.Sprintf(": deposits less withdrawals are %v %s, and the rest of the balance came from participants without funds; "+
-			"to confirm, repeat the command with --yes", left, t.Currency)
+		return fmt.Sprintf(": deposits less withdrawals are %v %s, and the rest of the balance came from "+
+			"participants that are not pre-funded; to confirm, repeat the command with --yes", left, t.Currency)
 	}
 	return ""
 }
@@ -317,9 +317,9 @@ func (a *Balances) Print(out io.Writer) {
 	}
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
 	if len(a.Participants) == 0 && a.CoverRequired {
-		fmt.Fprintln(w, "there are no funds, and the market requires buying power")
+		fmt.Fprintln(w, "no participant is pre-funded, and the market requires buying power")
 	} else if len(a.Participants) == 0 {
-		fmt.Fprintln(w, "there are no funds, so orders are not checked for buying power")
+		fmt.Fprintln(w, "no participant is pre-funded, so orders are not checked for buying power")
 	} else {
 		fmt.Fprintln(w, "PARTICIPANT\tCURRENCY\tBALANCE\tHOLD\tAVAILABLE")
 	}
@@ -397,10 +397,10 @@ type EndedFunds struct {
 
 func (a *EndedFunds) Print(out io.Writer) {
 	if a.Refused {
-		fmt.Fprintf(out, "%s has no funds: the market requires buying power, so its orders are refused\n", a.Participant)
+		fmt.Fprintf(out, "%s is not pre-funded: the market requires buying power, so its orders are refused\n", a.Participant)
 		return
 	}
-	fmt.Fprintf(out, "%s has no funds: its orders are not checked for buying power\n", a.Participant)
+	fmt.Fprintf(out, "%s is not pre-funded: its orders are not checked for buying power\n", a.Participant)
 }
 
 func serveEndFunds(r Replica, request url.Values) (any, error) {

@@ -86,4 +86,9 @@ func TestTheSessionOfRESTOrdersIsExplained(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "name the participant FIRM") {
 		t.Errorf("got %v", err)
 	}
+	// A participant cannot be disconnected, so that advice alone would lead nowhere.
+	err = serve(t, r, "disconnect?operator=o&session=web:FIRM")
+	if err == nil || !strings.Contains(err.Error(), "To disconnect a client, remove its key") {
+		t.Errorf("got %v", err)
+	}
 }

@@ -72,3 +72,16 @@ func TestARefusedTradeCancelNamesWhoGotTheFees(t *testing.T) {
 		t.Errorf("%s; want %q", got, want)
 	}
 }
+
+func TestAWrongOptionSaysWhatToWrite(t *testing.T) {
+	r := openMarket()
+	for request, want := range map[string]string{
+		"participant/remove?name=FIRM&yes=sure": `"yes": "sure" is not allowed; use true or false`,
+		"participant/add?name=NEW&dry_run=":     `"dry_run": "" is not allowed; use true or false`,
+		"apply?" + LimitKey + "=all":            `"all" is not a whole number`,
+	} {
+		if got := printed(t, r, request); !strings.HasSuffix(got, want) {
+			t.Errorf("%s: %s; want %s", request, got, want)
+		}
+	}
+}

@@ -24,7 +24,8 @@ func knownParticipant(m *book.Market, typed string) (string, error) {
 func knownSession(m *book.Market, typed string) (string, error) {
 	for number := uint16(1); int(number) <= m.NumSessions(); number++ {
 		if s := m.SessionEntry(number); s.Protocol == book.Web && !s.Retired && s.Name == typed {
-			return "", fmt.Errorf("%s stands for orders over REST, and is no session: name the participant %s, or remove its keys",
+			return "", fmt.Errorf("%s stands for orders over REST, and is no session. To cancel these orders, "+
+				"name the participant %s. To disconnect a client, remove its key with exchange admin key remove",
 				typed, m.Participant(m.Session(number).Participant))
 		}
 	}

@@ -79,8 +79,12 @@ the cluster.`,
 		Name: "disconnect", Short: "End the connection of a session",
 		Long: `A FIX client gets a Logout. The client may log on again at once; exchange admin block refuses the
 orders of its participant. Open orders are treated as after any lost connection: see cancel_on_disconnect in the
-configuration.`,
-		Example:    "  exchange admin disconnect CLIENT1\n  exchange admin disconnect OUCH1 --json",
+configuration.
+
+SESSION is an OUCH account, or a FIX session's SenderCompID. If an account has the same name as the SenderCompID, write
+the FIX session as 'SENDER>TARGET'.`,
+		Example: "  exchange admin disconnect CLIENT1\n  exchange admin disconnect OUCH1 --json\n" +
+			"  exchange admin disconnect 'BOT1>EXCHANGE'",
 		Parameters: []Parameter{{Key: "session"}},
 	}, onSession(book.OperateDisconnect)),
 	{

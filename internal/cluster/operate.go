@@ -35,7 +35,7 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 	if o == admin.Switchover {
 		to, err := strconv.Atoi(cmp.Or(request.Get("to"), "0"))
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("to: %q is not a replica of this cluster", request.Get("to"))
 		}
 		return changeLeader(addresses, to, request.Get("operator"))
 	}

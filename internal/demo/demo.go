@@ -47,12 +47,13 @@ type Demo struct {
 	// Handouts is the folder with the firms' handouts; "": there are none.
 	Handouts string
 
-	options Options
-	market  *market.File
-	logons  market.Logons
-	ctx     context.Context // of Start
-	page    *demoPage
-	public  *publicPage
+	options     Options
+	market      *market.File
+	logons      market.Logons
+	fixSessions []config.FIXSession
+	ctx         context.Context // of Start
+	page        *demoPage
+	public      *publicPage
 	// current is replaced by a reset, and resets counts those.
 	current atomic.Pointer[cluster.Cluster]
 	resets  atomic.Int64
@@ -82,7 +83,10 @@ func Start(ctx context.Context, o Options) (_ *Demo, err error) {
 		o.APIKeys = append(o.APIKeys, firm.Name)
 	}
 	o.Demo, o.Seed = true, d.market.Demo.Seed
-	o.Market = func(cfg *config.Config) { d.logons = configure(cfg) }
+	o.Market = func(cfg *config.Config) {
+		d.logons = configure(cfg)
+		d.fixSessions = cfg.FIXSessions
+	}
 	o.Fixed = func() []string { return d.logons.Fixed }
 	c, err := cluster.Start(o.Options)
 	if err != nil {

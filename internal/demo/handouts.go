@@ -15,6 +15,13 @@ import (
 
 const handoutsFolder = "handouts"
 
+// signingHelp is in the handout because a student may have no other documentation.
+const signingHelp = `
+The REST API has the format of the Coinbase Exchange API. Sign each request with four headers:
+CB-ACCESS-KEY, CB-ACCESS-PASSPHRASE, CB-ACCESS-TIMESTAMP (seconds since 1970) and CB-ACCESS-SIGN,
+which is base64(HMAC-SHA256(base64-decoded secret, timestamp + method + path with query + body)).
+`
+
 // writeHandouts writes a file for each firm, if the demo has a market file or serves other hosts.
 func (d *Demo) writeHandouts() (err error) {
 	c := d.Cluster()
@@ -62,15 +69,19 @@ func (d *Demo) handout(f *cluster.File, index int, certificate []byte) []byte {
 	b.WriteString("\nIn a browser, with \"Trade with a key\", or from a program over REST\n")
 	// The page on this host trades as a firm of its own, so a firm uses a replica's page.
 	line("page", cmp.Or(d.PublicURL(), scheme+f.Replicas[len(f.Replicas)-1].HTTP+"/"))
-	line("REST", all(scheme, func(r cluster.Replica) string { return cmp.Or(r.HTTPTLS, r.HTTP) }))
+	web := func(r cluster.Replica) string { return cmp.Or(r.HTTPTLS, r.HTTP) }
+	line("REST", all(scheme, web))
 	line("key", key.Key)
 	line("secret", key.Secret)
 	line("passphrase", key.Passphrase)
+	line("products", scheme+web(f.Replicas[0])+"/products lists the ids that REST uses for the instruments")
+	line("reference", scheme+web(f.Replicas[0])+"/openapi.json describes all requests")
+	b.WriteString(signingHelp)
 
 	const unknown = "(that of the market file's password_hash)"
 	for _, s := range f.FIXSessions {
 		if slices.Contains(d.logons.FIX[firm.Name], s.Sender+">"+s.Target) {
-			fmt.Fprintf(&b, "\nFIX%s\n", secure)
+			fmt.Fprintf(&b, "\n%s%s\n", d.fixVersion(s), secure)
 			line("addresses", all("", func(r cluster.Replica) string { return cmp.Or(r.FIXTLS, r.FIX) }))
 			line("logon", fmt.Sprintf("49=%s 56=%s 553=%s 554=%s", s.Sender, s.Target, cmp.Or(s.Username, s.Sender),
 				cmp.Or(s.Password, unknown)))
@@ -95,4 +106,14 @@ curl --cacert FILE, NODE_EXTRA_CA_CERTS=FILE, SSL_CERT_FILE=FILE, or exchange --
 		b.Write(certificate)
 	}
 	return []byte(b.String())
+}
+
+// fixVersion returns the FIX version that the session's client must speak.
+func (d *Demo) fixVersion(session cluster.Session) string {
+	for _, s := range d.fixSessions {
+		if s.Sender == session.Sender && s.Target == session.Target && s.Version != "" {
+			return s.Version
+		}
+	}
+	return "FIX.4.4"
 }

@@ -254,10 +254,17 @@ func successor(s cluster.Survey, own int) int {
 func read(c *fasthttp.RequestCtx, into any) error {
 	d := json.NewDecoder(bytes.NewReader(c.PostBody()))
 	d.DisallowUnknownFields()
-	if err := d.Decode(into); err != nil {
-		return fmt.Errorf("request not understood: %w", err)
+	var wrong *json.UnmarshalTypeError
+	switch err := d.Decode(into); {
+	case err == nil:
+		return nil
+	case errors.As(err, &wrong) && wrong.Field != "":
+		return fmt.Errorf("request not understood: %s cannot be this %s", wrong.Field, wrong.Value)
+	case wrong != nil || !json.Valid(c.PostBody()):
+		return errors.New("request not understood: send a JSON object")
+	default:
+		return fmt.Errorf("request not understood: %s", strings.TrimPrefix(err.Error(), "json: "))
 	}
-	return nil
 }
 
 func give(c *fasthttp.RequestCtx, answer any, err error) {

@@ -163,8 +163,8 @@ func (s *State) checkPayee(e *Entry, all map[Key]*Entry) error {
 			cmp.Or(spelling.Hint(payee.Name, Names(s.entries[Participant])),
 				"; add it with exchange admin participant add"))
 	case s.held.uncovered[payee.Name]:
-		return fmt.Errorf("%v: fees_to: %v would get funds, but has open orders that were not checked for buying "+
-			"power; cancel them first",
+		return fmt.Errorf("%v: fees_to: %v would become pre-funded, but has open orders that were not checked "+
+			"for buying power; cancel them first",
 			e.Key, payee)
 	}
 	return nil

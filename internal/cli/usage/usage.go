@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"exchange/internal/cli/spelling"
@@ -156,8 +157,17 @@ func explainFlag(c *cobra.Command, err error) error {
 		switch kind := value.GetFlag().Value.Type(); {
 		case kind == "duration":
 			why = "a number with its unit is needed, like 500ms, 10s or 2m"
-		case strings.Contains(why, "invalid syntax") && (strings.HasPrefix(kind, "int") || strings.HasPrefix(kind, "uint")):
+		case errors.Is(err, strconv.ErrRange):
+			why = "the number is out of range"
+		case !errors.Is(err, strconv.ErrSyntax):
+		case strings.HasPrefix(kind, "int"):
 			why = "a whole number is needed"
+		case strings.HasPrefix(kind, "uint"):
+			why = "a whole number is needed, without a sign"
+		case strings.HasPrefix(kind, "float"):
+			why = "a number is needed, like 0.5"
+		case kind == "bool":
+			why = "use true or false, or give the flag without a value"
 		}
 		return fmt.Errorf("%s--%s %s: %s", prefix(c), value.GetFlag().Name, value.GetValue(), why)
 	}

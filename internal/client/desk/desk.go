@@ -106,7 +106,7 @@ func Trade(ctx context.Context, o Options, lines <-chan string) error {
 		return err
 	case <-time.After(o.Patience):
 		return fmt.Errorf("no log%s as %s within %v at any of %s%s: is a cluster running there, are name and password "+
-			"right, and is no other client using them? The leader's log says why it refuses a log%[1]s",
+			"right, and is no other client using them? A replica's server log says why it refuses a log%[1]s",
 			d.on, d.name, o.Patience, strings.Join(o.Session.Addresses, ", "), d.refusal.inBrackets())
 	}
 }

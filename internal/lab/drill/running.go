@@ -134,7 +134,7 @@ func runAt(ctx context.Context, r *Running, scenario Scenario, o Options) (*Repo
 		err := s.wait(logon, l.Up, "no Logon")
 		if cancel(); err != nil {
 			return nil, fmt.Errorf("session %s cannot log on: its password is wrong, or it is in use; "+
-				"the leader's log has the reason", session.Sender)
+				"a replica's server log has the reason", session.Sender)
 		}
 	}
 	for _, l := range s.loads {

@@ -89,7 +89,9 @@ func requestOf(c *fasthttp.RequestCtx, o *admin.Operation) (request url.Values, 
 	case typed && len(text) > 0 && (json.Valid(text) || !bytes.Contains(text, []byte("="))):
 		err = errors.New("it is not a JSON object")
 	default:
-		request, err = url.ParseQuery(string(body))
+		if request, err = url.ParseQuery(string(body)); err != nil {
+			err = errors.New("it is not a valid form; join name=value with &, and write % as %25 and ; as %3B")
+		}
 	}
 	if err != nil {
 		return nil, isJSON, admin.BadRequest{Err: fmt.Errorf("the request's body: %w", err)}
