@@ -72,7 +72,8 @@ func TestMemoryDoesNotGrowWithTheTrades(t *testing.T) {
 			t.Fatalf("%s: %d trades, %d reports of progress", format, trades.Trades, len(live))
 		}
 		// After three reports the market's tables are full, and a group of rows is written.
-		if early, most := slices.Max(live[:3]), slices.Max(live); most > early+3<<20 {
+		// Pools of buffers make a single report vary by some megabytes.
+		if early, late := slices.Max(live[:3]), slices.Min(live[len(live)-2:]); late > early+3<<20 {
 			t.Errorf("%s: bytes in use: %d", format, live)
 		}
 	}

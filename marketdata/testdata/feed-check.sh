@@ -32,6 +32,7 @@ sys.stdout.buffer.write(urllib.request.urlopen("http://" + replica["http"] + "/v
 for capture in auctions.soup '--mold auctions.mold'; do
 	decode $capture --expect auctions.books 2>&1 | tee said
 	# 110 and 25 in auctions, 15 in the last one, and 200 corrected. The cancel has taken off 190.
-	grep -q ' B 2 C .* I .* J .* P 1 Q .* volume 350; 2 orders rest; equal' said
+	# Broken are the cancelled fill, its auction, which is printed again, and the corrected trade.
+	grep -q ' B 3 C .* I .* J .* P 1 Q 4 .* volume 350; 2 orders rest; equal' said
 done
 echo "the feed of a day with auctions and cancelled trades builds the engine's books"

@@ -31,6 +31,9 @@ func restRecords() (all []book.Record) {
 	return all
 }
 
+// restLooks is more than a whole workload needs on one processor.
+const restLooks = 10_000
+
 // restConnection is the server's end of a connection whose requests are all there.
 type restConnection struct {
 	ctx    fasthttp.RequestCtx
@@ -85,8 +88,12 @@ func restWorkload(t *testing.T) cost {
 			})
 		}
 		all.Go(func() {
-			for ; open.Load() > 0; runtime.Gosched() {
-				for turn := 0; turn < 3 && (turn > 0 || v.replica.Waiting() >= int(open.Load())); turn++ {
+			// A later turn may take a connection's next order and leave it unanswered. That order
+			// has left the inbox, so the loop also turns now and then without a reason.
+			for looks := 1; open.Load() > 0; looks++ {
+				runtime.Gosched()
+				due := looks%restLooks == 0 || v.replica.Waiting() >= int(open.Load())
+				for turn := 0; turn < 3 && due; turn++ {
 					if err := v.replica.Turn(v.network.Now()); err != nil {
 						t.Error(err)
 					}

@@ -17,7 +17,7 @@ capturing= demo=
 go build -o "$out/exchange" ./cmd/exchange
 cd "$out"
 
-watch() { ./exchange watch ABC --plain --dir demo "$@" >/dev/null; }
+watch() { ./exchange watch ABC --plain "$@" >/dev/null; }
 
 # phase NAME TRADERS: a cluster from its start to its end, captured. Readers: the lines from the first message, of which what was sent before is asked for; one that
 # joins late; one over TCP. And some orders over OUCH.
@@ -31,15 +31,15 @@ phase() {
 	for i in $(seq 100); do ./exchange status --dir demo >/dev/null 2>&1 && break; sleep 0.2; done
 	sleep 1
 	[ "$1" = quiet ] || sh "$here/marketdata/testdata/auction-day.sh" ./exchange demo >day.log
-	watch --lines --for "${seconds}s" &
+	watch --dir demo --lines --for "${seconds}s" &
 	lines=$!
-	watch --from-snapshot --for 2s &
+	watch --dir demo --from-snapshot --for 2s &
 	snapshot=$!
 	watch --feed "127.0.0.1:$((base + 22))" --for "${seconds}s" &
 	tcp=$!
 	printf 'buy XYZ1 100@10.00\nsell XYZ1 40@10.00\nbuy XYZ2 5@1.00\nquit\n' |
 		./exchange client --dir demo --ouch "127.0.0.1:$((base + 11)),127.0.0.1:$((base + 12)),127.0.0.1:$((base + 13))" >client.log 2>&1 || { cat client.log >&2; exit 1; }
-	wait $lines $snapshot $tcp
+	for reader in $lines $snapshot $tcp; do wait "$reader"; done
 	kill -INT $demo; wait $demo || true; demo=
 	sleep 0.5
 	kill -INT $capturing; wait $capturing || true; capturing=

@@ -33,14 +33,22 @@ type balancer struct {
 	base int // of the cluster's ports
 }
 
+// port is the cluster's port for one of the manual's.
+func (b *balancer) port(manual int) int {
+	if manual == webPort {
+		manual += 10 // the demo has its ports admin there
+	}
+	return manual - manualBase + b.base
+}
+
 // address is where HAProxy serves one of the manual's ports.
 func (b *balancer) address(port int) string {
-	return fmt.Sprint(proxyHost, ":", port-manualBase+b.base)
+	return fmt.Sprint(proxyHost, ":", b.port(port))
 }
 
 // replica is where a replica serves it.
 func (b *balancer) replica(id, port int) string {
-	return fmt.Sprint(clientHost, ":", port-manualBase+b.base+id-1)
+	return fmt.Sprint(clientHost, ":", b.port(port)+id-1)
 }
 
 // startBalancer prepares the demo whose cluster.json is file, and starts HAProxy before it.
