@@ -43,7 +43,7 @@ var partitionScenarios = []Scenario{
 	},
 	{
 		Name: "flapping-link", Short: "the leader's cable is out and in again ten times, for up to 100 ms each time",
-		network: true, steady: true,
+		network: true, steady: true, patient: true,
 		strike: (*scene).flap,
 	},
 }
