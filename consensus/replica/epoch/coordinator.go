@@ -27,7 +27,7 @@ func (m *Member) Tick() {
 		m.leave = m.leave || m.alone() && m.Enough()
 		return
 	}
-	if m.start != nil || m.record.Ends != nil || m.enter() {
+	if m.start != nil || m.record.Ends != nil || m.orderWaits() || m.enter() {
 		return
 	}
 	if m.answered() {

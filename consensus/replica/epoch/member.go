@@ -347,6 +347,9 @@ func (m *Member) Step(in Message) {
 		return
 	}
 	m.peers[in.From] = peer{in.Info, m.tick}
+	if m.order != nil {
+		delete(m.order.earlier, in.From)
+	}
 	if in.Info.Log > m.record.Logs[in.From] {
 		m.Note()
 	}
@@ -382,7 +385,7 @@ func (m *Member) Step(in Message) {
 // admits tells whether the member can take part in the attempt.
 func (m *Member) admits(in Message) bool {
 	r := &m.record
-	if !m.takesPart() || m.barred() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
+	if !m.takesPart() || m.barred() || m.orderWaits() || in.Epoch != r.Begun.Number+1 || in.Ballot < r.Promised {
 		return false
 	}
 	if m.runs {

@@ -10,6 +10,9 @@ type order struct {
 	seen map[int]bool
 	// Of a takeover: the new voters, and the members whose journals are compared.
 	voters, survivors consensus.Seats
+	// earlier has the members whose last answer is from before the takeover was ordered. They may
+	// have stopped since, so that answer does not end the order. They may also run, so it waits.
+	earlier map[int]bool
 }
 
 // Continue makes this member the one that the cluster continues from, on the order of an operator:
@@ -34,10 +37,13 @@ func (m *Member) checkOrder() {
 	}
 	own := m.Info()
 	ends := own.Lives || m.tick >= m.order.until && m.chosen == nil
-	ends = ends || m.takesOver() && m.chosen == nil && m.oldVotersAnswer()
+	ends = ends || m.takesOver() && m.chosen == nil && !m.orderWaits() && m.oldVotersAnswer()
 	for id, p := range m.peers {
 		if m.tick-p.at > fresh {
 			m.order.seen[id] = false
+			continue
+		}
+		if m.order.earlier[id] {
 			continue
 		}
 		ends = ends || p.Lives || !m.order.seen[id] && !m.order.survivors.Has(id) && m.chosen == nil && p.ahead(&own)

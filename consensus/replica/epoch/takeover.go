@@ -71,6 +71,22 @@ func (t TakeOver) leaves(earlier TakeOver) Fork {
 func (m *Member) TakeOver(voters, survivors consensus.Seats) {
 	m.Continue()
 	m.order.voters, m.order.survivors, m.chosen = voters, survivors|voters, nil
+	m.order.earlier = map[int]bool{}
+	for id, p := range m.peers {
+		m.order.earlier[id] = true
+		m.order.seen[id] = m.order.seen[id] && !p.Lives // the operator has not seen it live
+	}
+}
+
+// orderWaits tells whether a member that answered just before the order of a takeover has neither
+// answered again nor fallen silent. Until then this member takes no part in any attempt.
+func (m *Member) orderWaits() bool {
+	for id, p := range m.peers {
+		if m.order != nil && m.order.earlier[id] && m.tick-p.at <= fresh {
+			return true
+		}
+	}
+	return false
 }
 
 // Withdraw ends an order of TakeOver. Only a member with the order completes a takeover, so one

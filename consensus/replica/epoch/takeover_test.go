@@ -165,3 +165,73 @@ func TestAMemberYieldsToTheFirstTakeOverThatItMissed(t *testing.T) {
 		}
 	}
 }
+
+// orderedAtOnce returns the voters 1 and 2 of three that ran. Replica 1 has just lost its majority,
+// and has got the order while the last answer of replica 2 still counts.
+func orderedAtOnce(sawALeader bool) (m, other *Member) {
+	m, other = twoSites(1, firstEpoch, 10), twoSites(2, firstEpoch, 10)
+	m.Runs()
+	other.Runs()
+	other.Lives(sawALeader)
+	talk(3, m, other)
+	alone := consensus.Seats(0).With(1)
+	m.TakeOver(alone, alone)
+	m.Left(consensus.Position{Index: 10})
+	return m, other
+}
+
+func TestATakeOverOutlastsTheLastAnswerOfALostVoter(t *testing.T) {
+	for _, sawALeader := range []bool{false, true} {
+		m, _ := orderedAtOnce(sawALeader)
+		talk(2*fresh, m)
+		if start := m.Start(); start == nil || !start.Voter || start.Epoch.TakeOver.At == 0 {
+			t.Errorf("the lost voter saw a leader: %v; the survivor starts with %+v", sawALeader, start)
+		}
+	}
+}
+
+// The operator could not reach replica 2, but it runs, and its next answer is slow.
+func TestATakeOverEndsWhenAVoterWasNotLost(t *testing.T) {
+	for _, sawALeader := range []bool{false, true} {
+		m, other := orderedAtOnce(sawALeader)
+		talk(fresh/2, m)
+		talk(2*askEvery, m, other)
+		if m.Ordered() || m.Begun() != firstEpoch {
+			t.Errorf("the voter saw a leader: %v; ordered: %v, in %+v", sawALeader, m.Ordered(), m.Begun())
+		}
+	}
+}
+
+// Only replica 4 has heard the living voters. Replica 5 must not get its promise meanwhile.
+func TestASurvivorThatHeardALeaderDoesNotPromise(t *testing.T) {
+	site := []*Member{twoSites(4, firstEpoch, 10), twoSites(5, firstEpoch, 10)}
+	old := []*Member{twoSites(1, firstEpoch, 20), twoSites(2, firstEpoch, 20)}
+	for _, m := range old {
+		m.Runs()
+		m.Lives(true)
+		site[0].Step(Message{Kind: Tell, From: m.cfg.ID, To: 4, Info: m.Info()})
+	}
+	for _, m := range site {
+		m.TakeOver(0b11000, 0b11000)
+	}
+	talk(fresh/2, site...)
+	talk(2*fresh, append(old, site...)...)
+	for _, m := range site {
+		if m.Begun() != firstEpoch || m.Ordered() {
+			t.Errorf("replica %d is in %+v; ordered: %v", m.cfg.ID, m.Begun(), m.Ordered())
+		}
+	}
+}
+
+func TestATakeOverEndsWhenALostVoterIsSoonBackWithMore(t *testing.T) {
+	m, lost := twoSites(4, firstEpoch, 10), twoSites(1, firstEpoch, 20)
+	lost.Runs()
+	lost.Lives(true)
+	m.Step(Message{Kind: Tell, From: 1, To: 4, Info: lost.Info()})
+	m.TakeOver(0b1000, 0b1000)
+	talk(fresh/2, m)
+	talk(fresh, twoSites(1, firstEpoch, 20), m)
+	if m.Begun() != firstEpoch || m.Ordered() {
+		t.Errorf("the survivor is in %+v; ordered: %v", m.Begun(), m.Ordered())
+	}
+}
