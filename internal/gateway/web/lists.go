@@ -196,9 +196,13 @@ func filledAt(f *book.WebFill) int64   { return f.Time }
 
 // orders is collect for the orders with some statuses.
 func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOrder, bad *refusal) {
+	withOpen, withEnded := !slices.Equal(wanted, statuses["done"]), slices.Contains(wanted, "done")
+	if withOpen && withEnded {
+		p, bad = g.upToNewestOrder(c, *p)
+	}
 	// The open orders come first, so an order that ends meanwhile is found twice, and not missed.
 	for _, ended := range [...]bool{false, true} {
-		if bad != nil || ended && !slices.Contains(wanted, "done") || !ended && slices.Equal(wanted, statuses["done"]) {
+		if bad != nil || ended && !withEnded || !ended && !withOpen {
 			continue
 		}
 		var found []book.WebOrder
@@ -215,6 +219,23 @@ func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOr
 		slices.Reverse(orders)
 	}
 	return orders, bad
+}
+
+// upToNewestOrder returns the page without the orders that are still to come. Otherwise it could
+// have a new order that has ended and lack an older one that is open, and a client that goes on
+// from the page's newest order would never get that one.
+func (g *Gateway) upToNewestOrder(c *call, p page) (*page, *refusal) {
+	var newest uint64
+	bad := g.read(func(m *book.Market) {
+		for _, ended := range [...]bool{false, true} {
+			for id := range m.WebOrders(c.session, ended, false, math.MaxUint64) {
+				newest = max(newest, id)
+				break
+			}
+		}
+	})
+	p.high = min(p.high, newest+1)
+	return &p, bad
 }
 
 func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {

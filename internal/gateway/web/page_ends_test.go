@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -129,4 +130,37 @@ func TestAResumeNoticesARestore(t *testing.T) {
 	r.subscribe(r.ann, map[string]any{"from_sequence": 2}).expect("subscriptions channels=sequence:2", "received sequence=5003")
 	r.subscribe(r.ann, map[string]any{"from_sequence": 5003}).expect("subscriptions", "open sequence=5004")
 	r.subscribe(r.ann, nil).expect("subscriptions channels=sequence:5008")
+}
+
+// While a list is read, one order arrives that rests, and then one that ends. A client that goes on
+// from the newest order of the page must get both.
+func TestAListSkipsNoOrderThatArrivesMeanwhile(t *testing.T) {
+	for _, list := range []string{"GET /orders?status=all", "GET /orders?status=all&before=" + idOf(1)} {
+		for at := int32(1); ; at++ {
+			r := newReplica(t)
+			var left atomic.Int32 // reads until the orders arrive
+			read := r.g.on.Read
+			r.g.on.Read = func(f func(*book.Market)) bool {
+				if left.Add(-1) == 0 {
+					r.expect(r.ann, post(`"side":"buy","price":"10","size":"1"`), 200, `"status":"open"`)
+					r.expect(r.ann, post(`"side":"buy","price":"10","size":"1","time_in_force":"IOC"`), 200)
+				}
+				return read(f)
+			}
+			r.expect(r.bob, post(`"side":"buy","price":"9","size":"1"`), 200)
+			r.expect(r.ann, post(`"side":"buy","price":"9","size":"1"`), 200)
+			left.Store(at)
+			page := r.expect(r.ann, list, 200)
+			if left.Swap(0) > 0 {
+				if at < 3 {
+					t.Errorf("%s takes only %d reads", list, at-1)
+				}
+				break
+			}
+			next := r.expect(r.ann, "GET /orders?status=all&before="+page.header.Get("CB-BEFORE"), 200)
+			if n := len(page.value.([]any)) + len(next.value.([]any)); n != 3 {
+				t.Errorf("%s, orders before read %d: both pages have %d orders, want 3", list, at, n)
+			}
+		}
+	}
 }
