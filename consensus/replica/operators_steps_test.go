@@ -176,6 +176,9 @@ func (o *operator) mount(h *host) {
 		if h.disk = s.unmounted; s.unmountedDir != "" {
 			h.dir = s.unmountedDir
 		}
+	} else {
+		o.note("the disk of %d is never mounted", h.id)
+		o.risk = "a disk was lost"
 	}
 	s.unmounted, s.unmountedDir = nil, ""
 }
