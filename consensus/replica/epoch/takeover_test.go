@@ -202,8 +202,8 @@ func TestATakeOverEndsWhenAVoterWasNotLost(t *testing.T) {
 	}
 }
 
-// Only replica 4 has heard the living voters. Replica 5 must not get its promise meanwhile.
-func TestASurvivorThatHeardALeaderDoesNotPromise(t *testing.T) {
+// Only replica 4 has answers from the running voters. It must not promise to replica 5 meanwhile.
+func TestNoSurvivorPromisesWhileOldVotersMayRun(t *testing.T) {
 	site := []*Member{twoSites(4, firstEpoch, 10), twoSites(5, firstEpoch, 10)}
 	old := []*Member{twoSites(1, firstEpoch, 20), twoSites(2, firstEpoch, 20)}
 	for _, m := range old {
