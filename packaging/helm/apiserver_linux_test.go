@@ -146,28 +146,54 @@ func (k *controlPlane) call(method, path, body string, into any) error {
 
 func (k *controlPlane) get(path string, into any) error { return k.call("GET", path, "", into) }
 
-// start runs a server until stop is called, or the test ends. A failed test shows its last lines.
+// server is a process that start has started.
+type server struct {
+	command *exec.Cmd
+	done    chan struct{} // closed when it has ended
+	stopped bool
+}
+
+func (s *server) stop(signal syscall.Signal) {
+	if !s.stopped && s.exit() == nil {
+		_ = syscall.Kill(-s.command.Process.Pid, signal)
+	}
+	s.stopped = true
+	<-s.done
+}
+
+// exit says how the server has ended by itself; nil: it runs, or the test has stopped it.
+func (s *server) exit() *os.ProcessState {
+	select {
+	case <-s.done:
+		if !s.stopped {
+			return s.command.ProcessState
+		}
+	default:
+	}
+	return nil
+}
+
+// start runs a server until it is stopped, or the test ends. A failed test shows its last lines.
 // Linux shares the processors by session, so each server gets its own, like a container.
-func (k *controlPlane) start(name string, c *exec.Cmd) (stop func(syscall.Signal)) {
+func (k *controlPlane) start(name string, c *exec.Cmd) *server {
 	log, err := os.CreateTemp(k.dir, "log")
 	k.must(err)
 	c.Stdout, c.Stderr, c.SysProcAttr = log, log, &syscall.SysProcAttr{Setsid: true}
 	k.must(c.Start())
-	stop = func(signal syscall.Signal) {
-		if c.ProcessState == nil {
-			_ = syscall.Kill(-c.Process.Pid, signal)
-			_ = c.Wait()
-		}
-	}
+	s := &server{command: c, done: make(chan struct{})}
+	go func() {
+		_ = c.Wait()
+		close(s.done)
+	}()
 	k.t.Cleanup(func() {
-		stop(syscall.SIGKILL)
+		s.stop(syscall.SIGKILL)
 		log.Close()
 		if text, _ := os.ReadFile(log.Name()); k.t.Failed() {
 			lines := strings.Split(string(text), "\n")
 			k.t.Logf("%s:\n%s", name, strings.Join(lines[max(0, len(lines)-12):], "\n"))
 		}
 	})
-	return stop
+	return s
 }
 
 func (k *controlPlane) until(what string, fault func() error) {

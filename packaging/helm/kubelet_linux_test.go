@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// follow does a kubelet's work once: it ends the pods that were deleted, runs new ones, and reports
-// which are ready. It fails the test if a ready voter was deleted while another one was not ready.
+// follow does a kubelet's work once: it ends the pods that were deleted, runs new ones, restarts
+// the containers of removed members, and reports which pods are ready. It fails the test if a ready
+// voter was deleted while another one was not ready.
 func (n *node) follow() {
 	var list struct{ Items []podObject }
 	n.until("the API server lists the pods", func() error { return n.get(core+"pods", &list) })
@@ -32,6 +33,14 @@ func (n *node) follow() {
 			n.startPod(name).publish()
 		}
 		p := n.pods[name]
+		// A container that has failed, as with wrong values, stays down: it would only fail again.
+		if exit := p.exit(); exit != nil && exit.Success() {
+			if !n.removed[name] {
+				n.t.Fatalf("%s has left the cluster, and was not removed", name)
+			}
+			delete(n.removed, name)
+			p.startContainer()
+		}
 		p.report(name != n.down && p.alive() == nil, name != n.down && p.ready() == nil)
 	}
 }

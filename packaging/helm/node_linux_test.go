@@ -30,6 +30,7 @@ type node struct {
 	down    string          // the pod whose host has failed
 	// reported has the pods that the API server takes for ready.
 	reported map[string]bool
+	removed  map[string]bool // the pods of removed members that have not exited for that yet
 }
 
 type probe struct{ HTTPGet struct{ Path, Port string } }
@@ -66,17 +67,18 @@ type podObject struct {
 
 type pod struct {
 	*node
+	*server       // its container
 	spec          podSpec
 	name, address string
 	uid           string
 	netns         string
-	stop          func(syscall.Signal)
 	runs          bool     // as last reported
 	memory        []string // its mounted volumes in memory
 }
 
 func startNode(k *controlPlane) *node {
-	n := &node{controlPlane: k, program: os.Getenv("EXCHANGE"), pods: map[string]*pod{}, reported: map[string]bool{}}
+	n := &node{controlPlane: k, program: os.Getenv("EXCHANGE"), pods: map[string]*pod{},
+		reported: map[string]bool{}, removed: map[string]bool{}}
 	server, err := net.ListenPacket("udp", nodeAddress+":53")
 	k.must(err)
 	k.t.Cleanup(func() { server.Close() })
@@ -181,7 +183,7 @@ func (p *pod) startContainer() {
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "$(POD)", p.name)
 	}
-	p.stop = p.start(p.name, p.inside(args...))
+	p.server = p.start(p.name, p.inside(args...))
 }
 
 // volume is the directory of one of the pod's volumes. A claim outlives the pod.
