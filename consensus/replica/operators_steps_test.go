@@ -176,9 +176,8 @@ func (o *operator) mount(h *host) {
 		if h.disk = s.unmounted; s.unmountedDir != "" {
 			h.dir = s.unmountedDir
 		}
-	} else {
-		o.note("the disk of %d is never mounted", h.id)
-		o.risk = "a disk was lost"
+	} else if o.note("the disk of %d is never mounted", h.id); o.weak {
+		o.risk = "a disk was lost, and the policy may be below disk"
 	}
 	s.unmounted, s.unmountedDir = nil, ""
 }
