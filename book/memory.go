@@ -5,11 +5,11 @@ import (
 	"exchange/book/internal/levels"
 )
 
-// Markets begin with memory for so many open orders and ids of a day: their first orders do not
-// wait for it.
+// A new market has memory for so many open orders and ids of a day. Prefault gets the memory for
+// later ones shortly before they need it, so a start pays for no more than its first orders.
 const (
-	touchedOrders = 1 << 18
-	touchedIDs    = 3 << 19
+	touchedOrders = 1 << 12
+	touchedIDs    = 1 << 14
 )
 
 // Touch writes once to memory for so many open orders and ids, all that there may be if they are as
@@ -24,7 +24,14 @@ func (m *Market) Touch(orders, ids int) {
 
 // Prefault returns work for another goroutine, which may run beside the market. It has the system
 // give the memory that the next some thousand orders take, so that no command waits for a page.
-func Prefault(m *Market) func() { return m.ids.Ahead(m.orders.Ahead(nil)).Fault }
+// Each page is in the work of one call only.
+func Prefault(m *Market) func() {
+	pages := m.ids.Ahead(m.orders.Ahead(nil))
+	if len(pages) == 0 {
+		return func() {} // most calls, which so allocate nothing
+	}
+	return pages.Fault
+}
 
 // Large reports whether a market's tables are worth being used again.
 func (m *Market) Large() bool { return Memory(m.limits.Orders, m.limits.ClientIDs) > 64<<20 }

@@ -153,6 +153,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.Over = func() bool { return r.market.Phase() == book.EndOfMessages } // the next start begins the next day
 	r.assemble()
 	r.makeSpares()
+	book.Prefault(r.market)() // the first orders may come faster than the prefaulter looks
 	r.openArchive(func() *feed.Store { return r.feed.Store() })
 	r.openRecords(&on)
 	r.outbox.AwaitReleases() // the loop says what is

@@ -33,6 +33,7 @@ type Table struct {
 	outcomes []Outcome // in the order in which the orders ended, from 1
 	older    []olderID
 	byOrder  outcomeIndex
+	asked    askedTables
 
 	mark    uint64
 	holders atomic.Int32

@@ -2,14 +2,24 @@ package levels
 
 import "exchange/book/internal/table"
 
-// Ahead adds the memory that more open orders take.
+// askedTables says how much of each table Ahead has added.
+type askedTables struct {
+	orders, terms, levels, owners, byName, due, nodes, idHeads, idLinks table.Asked
+}
+
+// Ahead adds the memory that more open orders take, unless an earlier call has added it.
 func (s *Store) Ahead(a table.Ahead) table.Ahead {
-	a = table.Next(table.Next(a, s.orders, s.used), s.terms, s.used)
-	a = table.Next(table.Next(a, s.levels, s.used), s.owners, s.used)
-	a = table.Next(table.Next(a, s.byName.Heads, int(s.byName.Count)), s.due, len(s.due))
-	a = table.Next(a, s.nodes.nodes, len(s.nodes.nodes)-len(s.nodes.free))
+	asked := &s.asked
+	a = table.Next(a, s.orders, s.used, &asked.orders)
+	a = table.Next(a, s.terms, s.used, &asked.terms)
+	a = table.Next(a, s.levels, s.used, &asked.levels)
+	a = table.Next(a, s.owners, s.used, &asked.owners)
+	a = table.Next(a, s.byName.Heads, int(s.byName.Count), &asked.byName)
+	a = table.Next(a, s.due, len(s.due), &asked.due)
+	a = table.Next(a, s.nodes.nodes, len(s.nodes.nodes)-len(s.nodes.free), &asked.nodes)
 	if s.byID.indexed != nil || s.used >= indexedFrom/4 {
-		a = table.Next(table.Whole(a, s.byID.heads), s.byID.behind, s.used)
+		a = table.Whole(a, s.byID.heads, &asked.idHeads)
+		a = table.Next(a, s.byID.behind, s.used, &asked.idLinks)
 	}
 	return a
 }

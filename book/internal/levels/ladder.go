@@ -39,7 +39,7 @@ const (
 )
 
 // touchedNodes are written to at the start, so that the first orders do not wait for their memory.
-const touchedNodes = 1 << 16
+const touchedNodes = 1 << 10
 
 // node has a bit for each child there is, and for each one that has only hidden levels. A leaf's
 // children are levels, another node's are nodes.

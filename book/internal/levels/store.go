@@ -28,6 +28,7 @@ type Store struct {
 	owners []uint16
 	due    []uint32 // expiry.go
 	byID   idIndex
+	asked  askedTables
 }
 
 // OrderBytes is the memory of an order: with its level, its chains, its place among those that
@@ -56,8 +57,9 @@ func (s *Store) Touch(orders int) {
 	clear(s.byName.Heads[:min(chainsPerOrder*orders, len(s.byName.Heads))])
 }
 
-// linkedAtOnce is how many slots become free at a time. One command takes one.
-const linkedAtOnce = 1 << 10
+// linkedAtOnce is how many slots become free at a time. It is small, because the order that finds
+// no free slot waits for that.
+const linkedAtOnce = 16
 
 // link frees so many slots and levels that were never used, as far as there are any.
 func (s *Store) link(n int) {

@@ -2,8 +2,8 @@ package table
 
 import "unsafe"
 
-// Ahead is memory of large tables that is soon written to for the first time. Whoever does that
-// waits for a whole large page, which takes milliseconds in a virtual machine.
+// Ahead lists memory of tables that will soon be written to for the first time. The first writer
+// of a page waits for the system to supply it, which can take milliseconds in a virtual machine.
 type Ahead []Span
 
 // Span is a part of a table.
@@ -12,20 +12,30 @@ type Span struct {
 	Bytes uintptr
 }
 
-// Next adds a large page's worth of a table, from an element on.
-func Next[T any](a Ahead, t []T, front int) Ahead {
-	return part(a, t, front, front+int(largePage/unsafe.Sizeof(*new(T))))
+// Asked is how many bytes from the start of one table have been added to an Ahead. With it, each
+// page is asked for once. It must begin at 0 again whenever Make returns the table.
+type Asked uintptr
+
+// Next adds at least a large page's worth of a table, from the element front on.
+func Next[T any](a Ahead, t []T, front int, asked *Asked) Ahead {
+	return upTo(a, t, uintptr(front)*unsafe.Sizeof(*new(T))+largePage, asked)
 }
 
 // Whole adds all of a table.
-func Whole[T any](a Ahead, t []T) Ahead { return part(a, t, 0, cap(t)) }
+func Whole[T any](a Ahead, t []T, asked *Asked) Ahead {
+	return upTo(a, t, uintptr(cap(t))*unsafe.Sizeof(*new(T)), asked)
+}
 
-func part[T any](a Ahead, t []T, from, to int) Ahead {
-	size := unsafe.Sizeof(*new(T))
-	if t = t[:cap(t)]; uintptr(len(t))*size < 2*largePage || from >= len(t) { // as in Make
+// upTo adds the first bytes of a table, and the rest of the large page in which they end.
+func upTo[T any](a Ahead, t []T, bytes uintptr, asked *Asked) Ahead {
+	start, from := unsafe.Pointer(unsafe.SliceData(t)), uintptr(*asked)
+	toPageEnd := -(uintptr(start) + bytes) & (largePage - 1)
+	to := min(bytes+toPageEnd, uintptr(cap(t))*unsafe.Sizeof(*new(T)))
+	if to <= from {
 		return a
 	}
-	return append(a, Span{unsafe.Pointer(&t[from]), uintptr(min(to, len(t))-from) * size})
+	*asked = Asked(to)
+	return append(a, Span{unsafe.Add(start, from), to - from})
 }
 
 // Fault has the system give the pages. It neither reads nor writes them, so any goroutine may call

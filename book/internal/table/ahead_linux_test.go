@@ -20,7 +20,7 @@ func TestPagesAreThereBeforeTheyAreWritten(t *testing.T) {
 		t.Skip("the kernel is older than 5.14")
 	}
 	all[front] = 7
-	Next(Next(nil, all, front), all, words).Fault()
+	Next(nil, all, front, new(Asked)).Fault()
 	if next := front + largePage/8 - 1; !present(next) || present(next+2*largePage/8) || all[front] != 7 {
 		t.Errorf("the next page is there: %v, a later one: %v; a word is %d", present(next), present(next+2*largePage/8), all[front])
 	}
