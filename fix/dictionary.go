@@ -24,6 +24,7 @@ const (
 	formatData
 	formatCount    // NumInGroup
 	formatMultiple // values with blanks between them
+	formats
 )
 
 // place is the part of a message that a field belongs to.
@@ -217,19 +218,26 @@ func newVersion(name string, s *versionSpec) *Version {
 	if v.ApplVerID != "" {
 		v.bound("012345A")
 	}
-	goodBytes := map[fieldRule]*[256]bool{}
+	goodBytes := make([][formats]*[256]bool, len(v.values)) // fields of one kind share theirs
 	for tag := range v.fields {
 		f := &v.fields[tag]
-		kind := fieldRule{format: f.format, values: f.values}
-		if goodBytes[kind] == nil {
-			goodBytes[kind] = new([256]bool)
-			for c := range 256 {
-				goodBytes[kind][c] = v.badValue(f, []byte{byte(c)}, nil) == 0
-			}
+		shared := &goodBytes[f.values][f.format]
+		if *shared == nil {
+			*shared = v.goodBytes(f)
 		}
-		f.unread, f.reported, f.goodBytes = f.place == inBody && !understood.has(tag), v.has("8", tag), goodBytes[kind]
+		f.unread, f.reported, f.goodBytes = f.place == inBody && !understood.has(tag), v.has("8", tag), *shared
 	}
 	return v
+}
+
+// goodBytes tells which values of one byte a field may have.
+func (v *Version) goodBytes(f *fieldRule) *[256]bool {
+	good, value := new([256]bool), make([]byte, 1)
+	for c := range good {
+		value[0] = byte(c)
+		good[c] = v.badValue(f, value, nil) == 0
+	}
+	return good
 }
 
 // bound lets the messages know no fields but their own and those of header and trailer.
@@ -256,14 +264,18 @@ func (v *Version) bound(msgTypes string) {
 
 func tagsIn(list string) []int {
 	var tags []int
-	for _, w := range strings.Fields(list) {
-		tag, err := strconv.Atoi(w)
-		if err != nil || tag <= 0 || tag >= indexedTags {
-			panic(fmt.Sprintf("fix: tag %q of a table", w))
-		}
-		tags = append(tags, tag)
+	for w := range strings.FieldsSeq(list) {
+		tags = append(tags, tagIn(w))
 	}
 	return tags
+}
+
+func tagIn(word string) int {
+	tag, err := strconv.Atoi(word)
+	if err != nil || tag <= 0 || tag >= indexedTags {
+		panic(fmt.Sprintf("fix: tag %q of a table", word))
+	}
+	return tag
 }
 
 func newValueSet(list string) (s valueSet) {
@@ -308,7 +320,9 @@ func (b *bodyReader) envelope(s *versionSpec) {
 // read reads elements up to the end, telling of each.
 func (b *bodyReader) read(tell func(tag int, required bool), groups *[]groupAt) {
 	for {
-		b.words = strings.TrimLeft(b.words, " \t\n")
+		for b.words != "" && b.words[0] <= ' ' {
+			b.words = b.words[1:]
+		}
 		if b.words == "" || b.words[0] == ')' {
 			return
 		}
@@ -316,7 +330,7 @@ func (b *bodyReader) read(tell func(tag int, required bool), groups *[]groupAt) 
 		for n < len(b.words) && b.words[n]-'0' <= 9 {
 			n++
 		}
-		tag := tagsIn(b.words[:n])[0]
+		tag := tagIn(b.words[:n])
 		b.words = b.words[n:]
 		required := strings.HasPrefix(b.words, "!")
 		if required {

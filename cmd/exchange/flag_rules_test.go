@@ -49,3 +49,17 @@ func TestFlagRulesNameFlagsThatExist(t *testing.T) {
 		}
 	}
 }
+
+// A command that is named first is made alone, and has the same help as among all others.
+func TestACommandIsTheSameAlone(t *testing.T) {
+	for _, c := range rootCommand().Commands() {
+		if c.Hidden {
+			continue
+		}
+		root := rootFor([]string{c.Name()})
+		alone, _, err := root.Find([]string{c.Name()})
+		if err != nil || alone.UsageString() != c.UsageString() || len(root.Commands()) > 2 {
+			t.Errorf("%s is one of %d commands, or has another help: %v", c.Name(), len(root.Commands()), err)
+		}
+	}
+}

@@ -40,14 +40,43 @@ func failed(err error) error {
 }
 
 func main() {
-	if err := cli.Execute(rootCommand()); err != nil {
+	if err := cli.Execute(rootFor(os.Args[1:])); err != nil {
 		text := folded(os.Stderr, "exchange: "+textfile.Printable(err.Error()))
 		fmt.Fprintln(os.Stderr, colours(os.Stderr).red("exchange:")+strings.TrimPrefix(text, "exchange:"))
 		os.Exit(cli.StatusOf(err))
 	}
 }
 
+// commands make the commands that the help lists, by their names.
+var commands = map[string]func() *cobra.Command{
+	"admin": adminCommand, "backup": backupCommand, "bench": benchCommand, "bridge": bridgeCommand,
+	"clean": cleanCommand, "client": clientCommand, "config": configCommand, "demo": demoCommand,
+	"doctor": doctorCommand, "drill": drillCommand, "generate": generateCommand, "journal": journalCommand,
+	"ledger": ledgerCommand, "orders": ordersCommand, "play": playCommand, "records": recordsCommand,
+	"recover": recoverCommand, "replay": replayCommand, "restore": restoreCommand, "serve": serveCommand,
+	"simulate": simulateCommand, "status": statusCommand, "top": topCommand, "trades": tradesCommand,
+	"version": versionCommand, "watch": watchCommand,
+}
+
+// rootFor returns the program for its arguments. If they begin with a command, the program has only
+// that command: making all of them takes longer than many a command runs.
+func rootFor(args []string) *cobra.Command {
+	if len(args) > 0 && commands[args[0]] != nil {
+		return rootWith(commands[args[0]]())
+	}
+	return rootCommand()
+}
+
+// rootCommand returns the program with all its commands, also the hidden ones.
 func rootCommand() *cobra.Command {
+	all := append(benchProcessCommands(), badClientsPeerCommand(), hashPeerCommand())
+	for _, command := range commands {
+		all = append(all, command())
+	}
+	return rootWith(all...)
+}
+
+func rootWith(commands ...*cobra.Command) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "exchange",
 		Short: "A replicated order-matching exchange",
@@ -58,15 +87,7 @@ and when the leader is killed, another one takes over within milliseconds withou
   exchange watch ABC                  price levels and trades
   exchange client                     orders by hand`,
 	}
-	for _, command := range []func() *cobra.Command{
-		demoCommand, serveCommand, configCommand, doctorCommand, clientCommand, watchCommand, topCommand, statusCommand, replayCommand, generateCommand, drillCommand, benchCommand, adminCommand, journalCommand, backupCommand, restoreCommand, recoverCommand, cleanCommand, simulateCommand,
-		playCommand,
-		tradesCommand, ordersCommand, ledgerCommand, recordsCommand, bridgeCommand,
-		badClientsPeerCommand, hashPeerCommand, versionCommand,
-	} {
-		root.AddCommand(command())
-	}
-	root.AddCommand(benchProcessCommands()...)
+	root.AddCommand(commands...)
 	usage.RefuseIdleFlags(root, flagRules)
 	addUpLists(root)
 	return cli.Program(root)

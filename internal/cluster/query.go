@@ -262,7 +262,7 @@ func waitFor(ctx context.Context, addresses func() map[int]string, ok func(Surve
 		select {
 		case <-ctx.Done():
 			return s, fmt.Errorf("the cluster did not reach the expected state: %w; %s; see the replicas' logs", ctx.Err(), s.stands())
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(10 * time.Millisecond):
 		}
 	}
 }

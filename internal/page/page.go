@@ -43,6 +43,7 @@ import (
 	"fmt"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/fasthttp/websocket"
 	"github.com/valyala/fasthttp"
@@ -79,7 +80,11 @@ type file struct {
 	body      []byte
 }
 
-var files, operatorFiles = readFiles("assets", Path), readFiles("operator", OperatorPath)
+// The files are read at the first request, because most runs of the program serve no page.
+var (
+	files         = sync.OnceValue(func() map[string]file { return readFiles("assets", Path) })
+	operatorFiles = sync.OnceValue(func() map[string]file { return readFiles("operator", OperatorPath) })
+)
 
 // readFiles returns the files of a directory by their paths in requests.
 func readFiles(dir, prefix string) map[string]file {
@@ -114,7 +119,7 @@ func Answer(c *fasthttp.RequestCtx, cluster func() Cluster) bool {
 		return false
 	}
 	if string(c.Path()) != Path+"cluster" {
-		return answerFile(c, files, func() []Replica { return cluster().Replicas })
+		return answerFile(c, files(), func() []Replica { return cluster().Replicas })
 	}
 	body, err := json.Marshal(cluster())
 	if err != nil {
@@ -130,7 +135,7 @@ func Answer(c *fasthttp.RequestCtx, cluster func() Cluster) bool {
 // else. That page connects to its own port only.
 func AnswerOperator(c *fasthttp.RequestCtx) bool {
 	none := func() []Replica { return nil }
-	return asksForFile(c) && (answerFile(c, operatorFiles, none) || answerFile(c, files, none))
+	return asksForFile(c) && (answerFile(c, operatorFiles(), none) || answerFile(c, files(), none))
 }
 
 func asksForFile(c *fasthttp.RequestCtx) bool {
