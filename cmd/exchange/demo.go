@@ -85,8 +85,7 @@ with the same passwords. --fresh starts with an empty market, and exchange clean
 	f.IntVar(&o.BasePort, "base-port", 0, "first port (default: the first free hundred from 9100)")
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.DurationVar(&o.RestartAfter, "restart-after", 2*time.Second, "restart a dead replica after this time; 0: never")
-	f.DurationVar(&o.Heartbeat, "heartbeat", 0, "interval at which replicas read each other's heartbeat; raise it "+
-		"on slow machines (default 7ms)")
+	f.DurationVar(&o.Heartbeat, "heartbeat", 0, heartbeatText)
 	f.BoolVar(&o.Fresh, "fresh", false, "remove the market that an earlier demo left in --dir")
 	f.BoolVar(&o.NATS, "nats", false, "also run a NATS server, and a bridge that publishes the trades and orders there")
 	f.BoolVar(&o.quiet, "quiet", false, "do not print the trades")

@@ -182,7 +182,8 @@ func (d *drillFlags) flags(c *cobra.Command, runs int) {
 	d.running.flags(c)
 }
 
-const heartbeatText = "interval at which replicas read each other's heartbeat; raise it on slow machines (default 7ms)"
+const heartbeatText = "interval at which replicas read each other's heartbeat; on a slow machine, raise it so that " +
+	"a shorter stall does not replace the leader (default 7ms)"
 
 // testClusterFlags describe the cluster that a drill starts.
 func testClusterFlags(f *pflag.FlagSet, o *cluster.Options) {

@@ -167,7 +167,7 @@ func (c *Cluster) serve(id int, log string) localcluster.Command {
 	}
 }
 
-func (c *Cluster) launch(id int, _ *localcluster.Process) (p *localcluster.Process, err error) {
+func (c *Cluster) launch(id int, _ *localcluster.Process) (*localcluster.Process, error) {
 	command := c.serve(id, c.Log(id))
 	if c.options.DrillDisks {
 		command.Args = append(command.Args, "--drill-disk", c.file(id, "disk"))
@@ -178,14 +178,10 @@ func (c *Cluster) launch(id int, _ *localcluster.Process) (p *localcluster.Proce
 	if c.options.ClocksAhead != 0 {
 		command.Args = append(command.Args, "--drill-clock", filepath.Join(c.dir, clockName))
 	}
-	if c.options.Within == nil {
-		return command.Start(id)
+	if within := c.options.Within; within != nil {
+		command.Within = func(start func() error) error { return within(id, start) }
 	}
-	err = c.options.Within(id, func() (err error) {
-		p, err = command.Start(id)
-		return err
-	})
-	return p, err
+	return command.Start(id)
 }
 
 // failoverTime is how long the processors are left to the replicas and their clients after a death.

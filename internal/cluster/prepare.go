@@ -39,11 +39,16 @@ func (c *Cluster) prepare() error {
 	}
 	c.base.Provider, c.base.Durability = c.options.Provider, c.options.Durability
 	c.base.Gateway.Serve = c.options.Serve
+	usualHeartbeat := c.base.Timing.HeartbeatInterval.D()
 	if c.options.Heartbeat > 0 {
 		c.base.Timing.HeartbeatInterval = config.Duration(c.options.Heartbeat)
 		c.base.Replication.Unreachable = max(c.base.Replication.Unreachable, config.Duration(heartbeatsUnreachable*c.options.Heartbeat))
 	}
 	c.options.Market(&c.base)
+	if c.options.Heartbeat > usualHeartbeat && c.base.Gateway.ServesAll() {
+		// Whoever raises the heartbeat has a slow host, whose stalls must not replace the leader.
+		c.base.Timing.SuspectAfter = cmp.Or(c.base.Timing.SuspectAfter, c.options.Heartbeat.String())
+	}
 	if err := checkListen(c.options.Listen); err != nil {
 		return err
 	}

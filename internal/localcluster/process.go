@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"syscall"
 	"time"
 
@@ -21,6 +22,9 @@ type Command struct {
 	// sessions first, so a replica with its own session has as much as a service has, whatever else
 	// was started from the same terminal.
 	SameSession bool
+	// Within, unless nil, is given the function that starts the process, and calls it in the
+	// replica's own network.
+	Within func(start func() error) error
 }
 
 // Process is one start of one replica.
@@ -47,18 +51,36 @@ func (c Command) Start(id int) (_ *Process, err error) {
 	p.cmd.Stdout, p.cmd.Stderr, p.cmd.Env = out, out, append(os.Environ(), c.Env...)
 	// A Ctrl-C at the terminal goes to the parent alone, which then stops the replicas in order.
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: !c.SameSession, Setpgid: c.SameSession}
+	continueAtParentsDeath(p.cmd.SysProcAttr)
 	if p.leash, err = p.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
-	if err := p.cmd.Start(); err != nil {
+	started := make(chan error)
+	go p.run(c.Within, started)
+	if err := <-started; err != nil {
 		return nil, fmt.Errorf("start replica %d: %w", id, err)
 	}
-	go func() {
-		_ = p.cmd.Wait() // State has the outcome
-		close(p.exited)
-	}()
 	return p, nil
 }
+
+// run starts the process and waits for its end. It keeps its thread meanwhile, because the kernel
+// takes the end of that thread for the death of the parent.
+func (p *Process) run(within func(start func() error) error, started chan<- error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	if within == nil {
+		within = func(start func() error) error { return start() }
+	}
+	err := within(p.cmd.Start)
+	started <- err
+	if err == nil {
+		_ = p.cmd.Wait() // State has the outcome
+		close(p.exited)
+	}
+}
+
+// Signal sends a signal to the process.
+func (p *Process) Signal(s syscall.Signal) error { return p.cmd.Process.Signal(s) }
 
 // PID is the id of the process.
 func (p *Process) PID() int { return p.cmd.Process.Pid }

@@ -146,7 +146,7 @@ func (s *Supervisor) signal(id int, signal syscall.Signal, hold bool) (int64, er
 		return 0, fmt.Errorf("replica %d is not running", id)
 	}
 	at := replica.Now()
-	return at, p.cmd.Process.Signal(signal)
+	return at, p.Signal(signal)
 }
 
 // ExitStatus waits until a replica's process has ended, and returns its status; -1: a signal.
