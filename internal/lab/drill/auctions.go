@@ -29,7 +29,7 @@ import (
 var auctionScenarios = []Scenario{{
 	Name: auctionScenario, Short: "kill -9 of the leader during a call phase, at its end, and between the " +
 		"fills of its auction",
-	patient: true, variants: len(auctionKills), market: auctionMarket,
+	variants: len(auctionKills), market: auctionMarket,
 	strike: (*scene).killInAuction, mend: (*scene).finishAuction,
 	within: func(r *Report) *Distribution { return &r.KillToFirstDecision },
 }}

@@ -23,11 +23,11 @@ import (
 var memberScenarios = []Scenario{
 	{
 		Name: "grow-and-shrink", Short: "two members are added, then any two are removed, and leaders are killed during the changes",
-		steady: true, inTurn: true, stepwise: true, patient: true, spare: 2, strike: (*scene).growAndShrink,
+		steady: true, inTurn: true, stepwise: true, spare: 2, strike: (*scene).growAndShrink,
 	},
 	{
 		Name: "replace-host", Short: "a new member takes another's place while the leader is killed; then a host is lost, and its member moves",
-		steady: true, inTurn: true, stepwise: true, patient: true, spare: 2, strike: (*scene).replaceHost,
+		steady: true, inTurn: true, stepwise: true, spare: 2, strike: (*scene).replaceHost,
 	},
 }
 

@@ -14,7 +14,7 @@ import (
 var partitionScenarios = []Scenario{
 	{
 		Name: "leader-isolated", Short: "the leader and the other replicas do not reach each other; clients reach all of them",
-		network: true,
+		network: true, timesOut: true,
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) {
 			return struckNow(s.network.separate(leader))
 		},
@@ -22,7 +22,7 @@ var partitionScenarios = []Scenario{
 	},
 	{
 		Name: "one-way-partition", Short: "packets from the leader to the other replicas are lost, those to it arrive",
-		network: true,
+		network: true, timesOut: true,
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) {
 			return struckNow(s.loseFrom(leader, false))
 		},
@@ -30,7 +30,7 @@ var partitionScenarios = []Scenario{
 	},
 	{
 		Name: "leader-hang", Short: "the leader's writes reach nobody, while the others still see it alive",
-		network: true,
+		network: true, timesOut: true,
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) {
 			return struckNow(s.loseFrom(leader, true))
 		},
@@ -38,12 +38,12 @@ var partitionScenarios = []Scenario{
 	},
 	{
 		Name: "minority-partition", Short: "a minority of followers reaches none of the others until clients had answers without it",
-		network: true, steady: true,
+		network: true, steady: true, timesOut: true,
 		strike: (*scene).separateMinority,
 	},
 	{
 		Name: "flapping-link", Short: "the leader's cable is out and in again ten times, for up to 100 ms each time",
-		network: true, steady: true, patient: true,
+		network: true, steady: true,
 		strike: (*scene).flap,
 	},
 }

@@ -36,9 +36,9 @@ type Scenario struct {
 	// harmless: no replica fails, so where all serve no connection may close. leaderServes: the
 	// scenario is about a cluster in which only the leader serves.
 	harmless, leaderServes bool
-	// patient: no client has to leave a silent replica, because the struck one closes its
-	// connections or continues. See clientSilence.
-	patient bool
+	// timesOut: the scenario is about clients that leave a silent replica by their own timeout. See
+	// clientSilence.
+	timesOut bool
 	// rest: there are REST clients too.
 	rest bool
 	// poison, unless empty, is in the client order ids that the replicas panic at.
@@ -71,10 +71,10 @@ func (s *Scenario) times(r *Report) *Distribution {
 // default. Where no client needs that timeout, it would only end connections at healthy replicas
 // on a busy host, and fail the drill.
 func (s *Scenario) clientSilence() time.Duration {
-	if s.patient || s.harmless {
-		return soupbin.DeadAfter // the longest that OUCH allows
+	if s.timesOut {
+		return 0
 	}
-	return 0
+	return soupbin.DeadAfter // the longest that OUCH allows
 }
 
 // Durability is the policy of a drill without another choice. With a weaker one than disk a power
@@ -100,7 +100,7 @@ func (s Scenario) HasREST() bool { return s.rest }
 var leaderScenarios = []Scenario{
 	{
 		Name: "leader-kill", Short: "kill -9 of the leader's process at a random moment, again and again",
-		patient: true, rest: true,
+		rest:   true,
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Kill(leader, true) },
 		mend:   func(s *scene, leader int) error { return s.cluster.Restart(leader) },
 		within: func(r *Report) *Distribution { return &r.KillToFirstDecision },
@@ -108,8 +108,7 @@ var leaderScenarios = []Scenario{
 	{
 		Name: "leader-stop", Short: "SIGSTOP of the leader; SIGCONT when another leads: the old one wakes up and " +
 			"still acts as the leader",
-		patient: true,
-		strike:  func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Pause(leader) },
+		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Pause(leader) },
 		resume: func(s *scene, leader int) error {
 			s.awaitSilence(leader)
 			time.Sleep(s.upTo(sleepWithin))

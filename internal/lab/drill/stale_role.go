@@ -17,7 +17,7 @@ var mistakenScenarios = []Scenario{
 	{
 		Name: "stale-leader", Short: "the leader is stopped until all clients trade at the next one; it wakes up to a login, which it must not accept",
 		strike: func(s *scene, _ context.Context, leader int) (int64, error) { return s.cluster.Pause(leader) },
-		mend:   (*scene).wakeToLogin, leaderServes: true,
+		mend:   (*scene).wakeToLogin, leaderServes: true, timesOut: true,
 		within: func(r *Report) *Distribution { return &r.StopToFirstDecision },
 	},
 	{

@@ -28,7 +28,7 @@ const upgradeScenario = "upgrade"
 var upgradeScenarios = []Scenario{{
 	Name:   upgradeScenario,
 	Short:  "the program of --from is replaced by this one, replica by replica, and leaders are killed meanwhile",
-	steady: true, inTurn: true, stepwise: true, patient: true, strike: (*scene).upgrade,
+	steady: true, inTurn: true, stepwise: true, strike: (*scene).upgrade,
 }}
 
 // NeedsOlder tells whether the drill begins with Options.Older.
