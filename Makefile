@@ -5,13 +5,13 @@ run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
 # The cores and their tests have one goroutine, so the race detector has nothing to find in them.
 CORES = exchange/(consensus|consensus/replica/epoch|internal/lab/orderflow)
-race:   ; go test -race -timeout 90m $$(go list ./consensus/... ./fix/... ./marketdata/... ./ouch/... ./rdmaio/sim ./rdmaio/tcp ./internal/... ./cmd/... | grep -Evx '$(CORES)')
+race:   ; go test -race -tags long -timeout 90m $$(go list ./consensus/... ./fix/... ./marketdata/... ./ouch/... ./rdmaio/sim ./rdmaio/tcp ./internal/... ./cmd/... | grep -Evx '$(CORES)')
 drill:  ; go run ./cmd/exchange drill leader-kill --runs 20
 simulate: ; go run ./cmd/exchange simulate --seeds 1-2000
 operators: ; go test ./consensus/replica -timeout 2h -run TestOperators -operators 1-800
 # Every package with such a test, so that a test that moves is still run.
 PLANTED = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestPlanted' .)))
-planted: ; go test -tags planted -timeout 30m -run Planted -v $(PLANTED)
+planted: ; go test -tags planted,long -timeout 30m -run Planted -v $(PLANTED)
 instructions: ; go test -ldflags='-s=false -w=false' ./internal/lab/bench -run '^$$' -bench Instructions -benchtime 1x $(STORE)
 budgets: ; $(MAKE) instructions STORE=-store
 fmt:    ; gofmt -w .

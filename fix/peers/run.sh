@@ -11,7 +11,11 @@ if ! [ -e /usr/include/quickfix/Application.h ]; then
 fi
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
-go build -o "$out/exchange" ./cmd/exchange
+if [ -n "${EXCHANGE_PROGRAMS:-}" ]; then # CI has built it
+	ln -s "$EXCHANGE_PROGRAMS/exchange" "$out/exchange"
+else
+	go build -o "$out/exchange" ./cmd/exchange
+fi
 (cd fix/peers/quickfixgo && go build -o "$out/quickfixgo" ./client && go build -o "$out/drill" ./drill)
 g++ -std=c++14 -O1 -w -o "$out/quickfix" fix/peers/quickfix/client.cc -lquickfix -lpthread
 "$out/drill" --exchange "$out/exchange" --clients "$(printf "$out/quickfixgo,$out/quickfix,%.0s" 1 2 3)$out/quickfixgo,$out/quickfix" --kills "$kills" "$@"

@@ -18,7 +18,11 @@ trap finish EXIT
 trap 'exit 2' INT TERM
 cp marketdata/peers/ccxt/package.json marketdata/peers/ccxt/package-lock.json marketdata/peers/ccxt/*.js docs/examples/ccxt/*.mjs "$out"
 (cd "$out" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error)
-go build -o "$out/exchange" ./cmd/exchange
+if [ -n "${EXCHANGE_PROGRAMS:-}" ]; then # CI has built it
+	ln -s "$EXCHANGE_PROGRAMS/exchange" "$out/exchange"
+else
+	go build -o "$out/exchange" ./cmd/exchange
+fi
 "$out/exchange" demo --quiet --dir "$out/demo" --heartbeat 200ms --for 10m >"$out/demo.log" 2>&1 &
 demo=$!
 until [ -e "$out/demo/cluster.json" ] && grep -q '^directory' "$out/demo.log"; do

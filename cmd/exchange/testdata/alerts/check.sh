@@ -10,4 +10,4 @@ command -v promtool >/dev/null || {
 }
 promtool check rules ../../../../docs/monitoring/exchange-alerts.yml
 promtool test rules exchange-alerts-test.yml
-cd ../.. && EXCHANGE_ALERTS=1 go test -count=1 -run AlertsOfARealCluster .
+cd ../.. && EXCHANGE_ALERTS=1 go test -tags long -count=1 -run AlertsOfARealCluster .
