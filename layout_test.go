@@ -129,6 +129,7 @@ var mayImport = map[string][]string{
 	"internal/proxied":           {},
 	"internal/names":             {},
 	"internal/logon":             {"book", "fix", "internal/cli/textfile", "internal/store/reports"},
+	"internal/testprogram":       {"internal/localcluster"},
 	"testnet":                    {},
 	"docs/examples":              {"book", "fix", "ouch", "marketdata"},
 }
@@ -228,7 +229,7 @@ func TestWhoMayImportWhom(t *testing.T) {
 		}
 		allowed := append([]string{pkg}, mayImport[governing]...)
 		if strings.HasSuffix(file, "_test.go") {
-			allowed = append(allowed, "testnet")
+			allowed = append(allowed, "testnet", "internal/testprogram")
 			if r, ok := row(testsMayImport, pkg); ok {
 				allowed = append(allowed, testsMayImport[r]...)
 			}

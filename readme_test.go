@@ -10,17 +10,10 @@ import (
 
 // The README repeats a few figures. Each must be in docs/performance.md, with the same digits.
 func TestFiguresOfTheReadme(t *testing.T) {
-	read := func(file string) string {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
-	}
 	number := regexp.MustCompile(`\d+(\.\d+)?`)
 	numbers := func(text string) []string { return number.FindAllString(strings.ReplaceAll(text, ",", ""), -1) }
-	measured := numbers(read("docs/performance.md"))
-	_, section, _ := strings.Cut(read("README.md"), "\n## Figures\n")
+	measured := numbers(readFile(t, "docs/performance.md"))
+	_, section, _ := strings.Cut(readFile(t, "README.md"), "\n## Figures\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	checked := 0
 	for line := range strings.Lines(section) {
@@ -38,4 +31,23 @@ func TestFiguresOfTheReadme(t *testing.T) {
 	if checked < 4 {
 		t.Errorf("%d figures were found: the reading of the README is broken", checked)
 	}
+}
+
+// CI runs the README's test command as a user does: a flag or a variable of CI's own would hide
+// that the command fails.
+func TestCIRunsTheTestCommandOfTheReadme(t *testing.T) {
+	command := regexp.MustCompile(`(?m)^go test [^#\n]*[^#\s]`).FindString(readFile(t, "README.md"))
+	_, stage, _ := strings.Cut(readFile(t, ".ci/run"), "\nstage_test() {\n")
+	stage, _, _ = strings.Cut(stage, "\n}\n")
+	if command == "" || !strings.HasSuffix(stage, "\n  "+command) || strings.Contains(stage, "export") {
+		t.Errorf("the README has %q, and the stage test is:\n%s", command, stage)
+	}
+}
+
+func readFile(t *testing.T, file string) string {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }

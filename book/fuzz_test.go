@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"exchange/testnet"
 )
 
 // FuzzApply plays commands made of arbitrary bytes, good and bad ones mixed. Give -fuzzminimizetime
@@ -35,7 +37,7 @@ func underNewestRules(commands []byte) []byte {
 // some flow, a byte that no gateway writes.
 func TestCommandsWithAnyByte(t *testing.T) {
 	r := rand.New(rand.NewPCG(26, 1))
-	for seed := range uint64(8) {
+	for seed := range testnet.Share(uint64(8)) {
 		_, commands := recorded(t, seed, 58, 10)
 		for at := 4; at < commandFields+commandTerms; at++ {
 			var b []byte

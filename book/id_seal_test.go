@@ -146,6 +146,9 @@ func TestForgottenIDsGetTheSameAnswers(t *testing.T) {
 			f.play(c)
 		}
 	}
+	if !playedEnough(commands) {
+		return
+	}
 	mustHaveSeen(t, saw, "enter recalled", "cancel recalled", "replace recalled", "reduce recalled", "status recalled",
 		"mass-cancel recalled", "recalled from 2 tables", "restored while orders are carried over")
 }

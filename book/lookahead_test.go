@@ -5,12 +5,14 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"exchange/testnet"
 )
 
 // Commands that are looked ahead at give the same events as commands that come one by one, in any
 // portions, and be the market changed under what was found.
 func TestLookingAheadChangesNothing(t *testing.T) {
-	for seed := range uint64(24) {
+	for seed := range testnet.Share(uint64(24)) {
 		single, commands := recorded(t, seed, 4000, []int{60, 400}[seed%2])
 		ahead, _ := recorded(t, seed, 0, 0)
 		compareAhead(t, seed, single, ahead, commands)

@@ -5,12 +5,14 @@ import (
 	"slices"
 	"testing"
 	"unsafe"
+
+	"exchange/testnet"
 )
 
 // TestEventsAreWrittenWhole: an event may be put where another one was, and nothing of that one
 // may be left in it.
 func TestEventsAreWrittenWhole(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range testnet.Share(uint64(8)) {
 		clean, commands := recorded(t, seed, 3000, 60)
 		used, _ := recorded(t, seed, 0, 0)
 		var dirty []Event

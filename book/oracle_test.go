@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"exchange/book/internal/levels"
+	"exchange/testnet"
 )
 
 // openingCommands list instruments, add three participants and so many sessions, of which 1 and 2
@@ -60,8 +61,10 @@ func openMarket(tb testing.TB, l Limits, instruments, sessions int) (*Market, *n
 
 var oracleLimits = Limits{Orders: 10_000, ClientIDs: 200_000, PriceNodes: 20_000, Instruments: 8, Participants: 4, Sessions: 8}
 
-// oracleCommands makes TestOracle play so many commands in place of 160,000, from another seed on
-// if ORACLE_SEED says so.
+// playedEnough tells whether a random flow was long enough that every case must have occurred.
+func playedEnough(commands int) bool { return commands >= 160_000 }
+
+// oracleSettings returns how many commands the oracles play, and their first seed.
 func oracleSettings(t *testing.T) (commands, first int) {
 	setting := func(name string, otherwise int) int {
 		text := os.Getenv(name)
@@ -74,7 +77,7 @@ func oracleSettings(t *testing.T) (commands, first int) {
 		}
 		return n
 	}
-	return setting("ORACLE_COMMANDS", 160_000), setting("ORACLE_SEED", 0)
+	return setting("ORACLE_COMMANDS", testnet.Share(160_000)), setting("ORACLE_SEED", 0)
 }
 
 // perSeed is how many commands TestOracle plays by one seed.
@@ -105,7 +108,7 @@ func TestOracle(t *testing.T) {
 			}
 		})
 	}
-	if t.Failed() {
+	if t.Failed() || !playedEnough(commands) {
 		return
 	}
 	for k := Accepted; k < Told; k++ { // Told changes nothing; stories tell of it

@@ -23,6 +23,9 @@ func TestOracleWithPhases(t *testing.T) {
 			}
 		}
 	}
+	if !playedEnough(commands) {
+		return
+	}
 	limits := fmt.Sprintf("{%v;%v;%v;%v;%v;%v;%v;%v}", OutsideCollar, AboveMaxQty, AboveMaxValue, AboveMaxOpenValue, AboveMaxDayValue,
 		AboveMaxPosition, AboveMaxOrderRate, InsufficientFunds)
 	for _, pattern := range []string{

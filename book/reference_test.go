@@ -218,6 +218,9 @@ func TestReferenceDataFollowsTheNaiveRules(t *testing.T) {
 			reused = reused || f.m.NumSessions() == referenceLimits.Sessions
 		})
 	}
+	if !playedEnough(commands) {
+		return
+	}
 	for _, why := range []Reason{InstrumentRemoved, ParticipantRemoved, SessionRemoved, SessionMoved, NoLongerFits, EntryExists, NoSuchEntry,
 		UnknownParticipant, PriceOffTick, QuantityOffLot, InstrumentHalted} {
 		if reasons[why] == 0 || !reused {

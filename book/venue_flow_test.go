@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
@@ -180,7 +182,7 @@ func playVenueFlowWith(t *testing.T, seed uint64, steps, firms int, inPieces boo
 }
 
 func TestAnythingComesBetweenThePiecesOfAnAuction(t *testing.T) {
-	for seed := range uint64(15) {
+	for seed := range testnet.Share(uint64(15)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { playVenueFlow(t, seed, 1000, true, false) })
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/rdmaio"
+	"exchange/testnet"
 )
 
 // sync brings the disk of a replica up to date, now and then, and checks what is said to be
@@ -29,7 +30,7 @@ func (w *world) sync(id int) {
 // What a replica takes for durable is on that many disks, whatever happens to the leaders, and in
 // the end everything is.
 func TestRandomDisks(t *testing.T) {
-	for seed := uint64(1); seed <= randomSeeds/5; seed++ {
+	for seed := uint64(1); seed <= testnet.Share(uint64(8)); seed++ {
 		w := emptyWorld(t, 1000+seed, 3+2*int(seed%2), 0)
 		w.copies = 1 + int(seed%3)
 		w.startAll()

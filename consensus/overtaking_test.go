@@ -3,12 +3,14 @@ package consensus
 import (
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 // Over a fabric that does not keep separate WRITEs in order nothing is lost, doubled or made up
 // either.
 func TestRandomWithOvertaking(t *testing.T) {
-	for seed := uint64(1); seed <= randomSeeds/4; seed++ {
+	for seed := uint64(1); seed <= testnet.Share(uint64(10)); seed++ {
 		runSeed(t, seed, 3+2*int(seed%2), 0.5, false)
 	}
 }

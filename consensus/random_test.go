@@ -7,6 +7,7 @@ import (
 
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
+	"exchange/testnet"
 )
 
 type world struct {
@@ -234,14 +235,14 @@ func (w *world) live() int {
 }
 
 func TestRandom(t *testing.T) {
-	handed := 0
-	for seed := uint64(1); seed <= randomSeeds; seed++ {
+	handed, seeds := 0, testnet.Share(40)
+	for seed := uint64(1); seed <= uint64(seeds); seed++ {
 		handed += runSeed(t, seed, 3, 0, false)
 		if seed%4 == 0 {
 			handed += runSeed(t, seed, 5, 0, false)
 		}
 	}
-	if handed < randomSeeds {
-		t.Errorf("%d hand-overs in %d seeds: they are hardly tested", handed, randomSeeds)
+	if testnet.Long && handed < seeds {
+		t.Errorf("%d hand-overs in %d seeds: they are hardly tested", handed, seeds)
 	}
 }

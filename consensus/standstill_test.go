@@ -6,6 +6,7 @@ import (
 
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
+	"exchange/testnet"
 )
 
 type rig struct {
@@ -140,8 +141,8 @@ func standstill(t *testing.T) (decided, found uint64) {
 // Of five, 1 decides an entry at 1, 2 and 3 and dies. 2 leads, writes it again under its own
 // number, and dies while that is half placed at 3.
 func TestAnEntryWrittenAgainIsNeverTorn(t *testing.T) {
-	lost, tried := 0, 0
-	for seed := uint64(1); seed <= standstillSeeds; seed++ {
+	lost, tried, seeds := 0, 0, testnet.Share(400)
+	for seed := uint64(1); seed <= uint64(seeds); seed++ {
 		sc := calm
 		sc.Seed, sc.TornWrite = seed, 1
 		r := newRig(t, 5, sc, func(c *Config) { c.LogBytes, c.MaxPayload, c.WindowBytes = 1<<14, 512, 4096; c.CommitPush = 1 << 40 })
@@ -195,7 +196,7 @@ func TestAnEntryWrittenAgainIsNeverTorn(t *testing.T) {
 			}
 		}
 	}
-	if tried < standstillSeeds/4 {
+	if testnet.Long && tried < seeds/4 {
 		t.Fatalf("the situation came about only %d times", tried)
 	}
 }

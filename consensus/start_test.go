@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 // begun is where the logs of these tests begin: not at the start of a circle.
@@ -46,7 +48,7 @@ func TestALogBeginsAtAState(t *testing.T) {
 
 // Whatever happens to the leaders, a log that begins at a state is like any other.
 func TestRandomFromAState(t *testing.T) {
-	for seed := uint64(1); seed <= randomSeeds/5; seed++ {
+	for seed := uint64(1); seed <= testnet.Share(uint64(8)); seed++ {
 		w := emptyWorld(t, 2000+seed, 3+2*int(seed%2), 0)
 		w.begins, w.copies = begun, int(seed%3)
 		w.startAll()

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 // busy is a machine with too few processors: everyone waits for one, again and again, mostly for
@@ -37,7 +39,7 @@ func (b *busy) run(d time.Duration) {
 // is stopped is found all the same, only later; and once the machine is quiet again, as soon as
 // ever.
 func TestABusyMachineDeposesNoLeader(t *testing.T) {
-	for seed := uint64(1); seed <= 3; seed++ {
+	for seed := uint64(1); seed <= testnet.Share(uint64(3)); seed++ {
 		s, _ := metered(t, 3, calmFabric(), nil)
 		s.silent = true
 		b := &busy{stage: s, rng: rand.New(rand.NewPCG(seed, 3)), wake: make([]int64, 4)}

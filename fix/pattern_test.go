@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"exchange/book"
+	"exchange/testnet"
 )
 
 // requestShapes are requests without the header. A field without a value gets one of usualValues.
@@ -155,7 +156,7 @@ func sessionState(a *Acceptor) string {
 
 func TestPatternsGiveWhatTheGeneralPathDoes(t *testing.T) {
 	const requests = 40_000
-	for seed := range uint64(3) {
+	for seed := range testnet.Share(uint64(3)) {
 		if taken := comparePatterns(t, seed, unusualValues, requests); taken < requests/8 {
 			t.Errorf("only %d of %d requests were taken by a pattern", taken, requests)
 		}

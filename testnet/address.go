@@ -1,8 +1,5 @@
-// Package testnet gives tests addresses that stay theirs.
-//
-// A test that closes a port, to open it again or to let another process do so, may find it taken:
-// the system gives free ports to every connection that begins, and keeps them from others for a
-// minute behind its end.
+// Package testnet has what the tests of all packages share: addresses that stay theirs, a way to
+// wait, and the choice between quick and long tests.
 package testnet
 
 import (
@@ -16,6 +13,10 @@ import (
 // Address gives a TCP address of the host, an IPv4 address of this machine. Nobody listens there.
 // Until the end of the test the system chooses its port for nobody else; who names it, as the
 // processes of the test do, may listen there as often as they like.
+//
+// A test that closes a port, to open it again or to let another process do so, may otherwise find
+// it taken: the system gives free ports to every connection that begins, and keeps them from others
+// for a minute behind its end.
 func Address(t testing.TB, host string) string {
 	t.Helper()
 	syscall.ForkLock.RLock()

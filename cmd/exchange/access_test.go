@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -45,8 +47,8 @@ func TestAdministrationClosedOnHTTP(t *testing.T) {
 		})
 	}
 	stop := func(id int) {
-		_ = s.process[id].Process.Signal(syscall.SIGINT)
-		_ = s.process[id].Wait()
+		s.signal(id, syscall.SIGINT)
+		_ = s.wait(id)
 	}
 	s.startAll()
 	allHave(0)

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -7,8 +9,7 @@ import (
 )
 
 func TestEndDayAsksOnATerminal(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	if out, errs, _ := run(t, "buy ABC 1@10.00 gtc\nquit\n", "client", "--dir", dir, "--sender", "CLIENT1"); !strings.Contains(out, "accepted") {
 		t.Fatal(out, errs)
 	}

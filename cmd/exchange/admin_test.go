@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -14,8 +16,7 @@ import (
 
 // A leader that is asked to hands over, to whom it is told to; to one that cannot, it does not.
 func TestSwitchover(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	whole := func(s cluster.Survey) bool { return s.Leader != 0 && len(s.Status(s.Leader).Confirmed) == 2 }
 	var result struct {
 		From, To int
@@ -53,8 +54,7 @@ func TestSwitchover(t *testing.T) {
 
 // Operators cancel, block and disconnect. Each action has a name, and every replica knows it.
 func TestOperators(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	waitFor(t, dir, func(s cluster.Survey) bool { // the replicas find out what they all know
 		for _, r := range s.Replicas {
 			if r.Status == nil || r.Status.Behaviour < book.OperateBehaviour {

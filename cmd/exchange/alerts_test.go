@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -47,8 +49,8 @@ func TestAlertsOfARealCluster(t *testing.T) {
 	s.record(series, 0)
 	for id := 1; id <= 3; id++ {
 		if id != leader {
-			_ = s.process[id].Process.Signal(syscall.SIGKILL)
-			_ = s.process[id].Wait()
+			s.signal(id, syscall.SIGKILL)
+			_ = s.wait(id)
 		}
 	}
 	s.until("the last one takes no orders any more", func() bool {

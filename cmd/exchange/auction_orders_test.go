@@ -1,8 +1,9 @@
+//go:build long
+
 package main
 
 import (
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
 )
@@ -10,8 +11,7 @@ import (
 // A FIX client and an OUCH client trade in both auctions. After a change of leader the operator
 // corrects one trade and cancels it. Both clients are told, and the export has the corrected sums.
 func TestFromAnOrderToACancelledTrade(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	do := func(command string) string {
 		t.Helper()
 		out, errs, status := run(t, "", append(strings.Fields(command), "--dir", dir)...)
@@ -22,7 +22,7 @@ func TestFromAnOrderToACancelledTrade(t *testing.T) {
 	}
 	// A client is a function that types a line, if there is one, and waits for a text.
 	start := func(args ...string) func(line, answer string) {
-		c, said := exec.Command(program, append(args, "--dir", dir)...), new(lockedBuffer)
+		c, said := programCommand(append(args, "--dir", dir)...), new(lockedBuffer)
 		c.Stdout, c.Stderr = said, said
 		typed, err := c.StdinPipe()
 		if err != nil || c.Start() != nil {

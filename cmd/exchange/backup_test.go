@@ -1,10 +1,11 @@
+//go:build long
+
 package main
 
 import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -118,7 +119,7 @@ func TestBackupsUnderLoad(t *testing.T) {
 		for n := range backups {
 			to := filepath.Join(dir, fmt.Sprint(n))
 			for _, words := range [][]string{{"backup", "-o", to}, {"journal", "verify"}} {
-				if out, err := exec.Command(program, append(words, "-c", d.file[1+n%3])...).CombinedOutput(); err != nil {
+				if out, err := programCommand(append(words, "-c", d.file[1+n%3])...).CombinedOutput(); err != nil {
 					ended <- fmt.Errorf("%s: %w\n%s", words, err, out)
 					return
 				}

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -27,7 +29,7 @@ var bridgeKills = flag.Int("bridge-kills", 1, "how often the leader, a bridge an
 
 // startBridge runs a bridge until the test ends.
 func startBridge(t *testing.T, said io.Writer, args ...string) *exec.Cmd {
-	c := exec.Command(program, append([]string{"bridge", "nats"}, args...)...)
+	c := programCommand(append([]string{"bridge", "nats"}, args...)...)
 	c.Stderr = said
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
@@ -40,8 +42,7 @@ func startBridge(t *testing.T, said io.Writer, args ...string) *exec.Cmd {
 // each round the leader, a bridge and the stream's leader are killed, in a random order.
 func TestBridgeWhileEverythingIsKilled(t *testing.T) {
 	servers, url := natstest.Cluster(t)
-	dir, stop := startDemo(t, "--quiet")
-	defer stop()
+	dir := startDemo(t, "--quiet", usualHeartbeat)
 	js, said := natstest.Connect(t, url), new(lockedBuffer)
 	defer func() { t.Logf("the bridges said:\n%s", said.String()) }()
 	bridges := []*exec.Cmd{startBridge(t, said, "--dir", dir, "--nats", url), startBridge(t, said, "--dir", dir, "--nats", url)}
@@ -136,7 +137,7 @@ func crossOrders(t *testing.T, dir string) (stop func()) {
 	var trading sync.WaitGroup
 	trading.Go(func() {
 		for {
-			c := exec.Command(program, "client", "--dir", dir, "--sender", "CLIENT1")
+			c := programCommand("client", "--dir", dir, "--sender", "CLIENT1")
 			orders, err := c.StdinPipe()
 			if err = cmp.Or(err, c.Start()); err != nil {
 				t.Error(err)

@@ -2,10 +2,13 @@ package main
 
 import (
 	"bytes"
+	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"testing"
-	"time"
+
+	"exchange/testnet"
 )
 
 // lockedBuffer collects a process's output while a test reads it.
@@ -29,10 +32,25 @@ func (l *lockedBuffer) String() string {
 // wait waits until the text has come so many times.
 func (l *lockedBuffer) wait(t *testing.T, text string, times int) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
-		if strings.Count(l.String(), text) >= times {
-			return
-		}
-	}
-	t.Fatalf("%q did not come %d times:\n%s", text, times, l.String())
+	waitForText(t, l, text, times)
+}
+
+// logFile is the path of a file that a process writes while a test reads it.
+type logFile string
+
+func (l logFile) String() string {
+	text, _ := os.ReadFile(string(l))
+	return string(text)
+}
+
+// wait waits until the text has come so many times.
+func (l logFile) wait(t *testing.T, text string, times int) {
+	t.Helper()
+	waitForText(t, l, text, times)
+}
+
+func waitForText(t *testing.T, output fmt.Stringer, text string, times int) {
+	t.Helper()
+	testnet.Until(t, func() bool { return strings.Count(output.String(), text) >= times },
+		"%q did not come %d times:\n%s", text, times, output)
 }

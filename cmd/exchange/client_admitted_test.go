@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -8,8 +10,7 @@ import (
 
 // Neither cluster.json nor a configuration lists the sessions and accounts that an operator adds.
 func TestClientLogsOnToWhatAnOperatorHasAdded(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	must := func(stdin, args string, more ...string) string {
 		t.Helper()
 		out, errs, status := run(t, stdin, append(strings.Fields(args), more...)...)

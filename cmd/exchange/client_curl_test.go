@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -21,8 +23,7 @@ func TestClientCurl(t *testing.T) {
 	}
 	t.Setenv("API_SECRET", "")
 	t.Setenv("API_PASSPHRASE", "")
-	dir, stop := startDemo(t, "--heartbeat", "200ms")
-	defer stop()
+	dir := startDemo(t)
 	_, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.AllServe() })
 	printed := func(flags ...string) string {
 		t.Helper()

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -15,8 +17,7 @@ import (
 )
 
 func TestClientOrdersAndEditing(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	script := func(t *testing.T, wanted int, lines string, args ...string) string {
 		t.Helper()
 		out, errs, status := run(t, lines, append([]string{"client"}, args...)...)

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -7,24 +9,10 @@ import (
 	"testing"
 )
 
-// saysInOrder fails unless the texts stand in what was said, one behind the other.
-func saysInOrder(t *testing.T, said string, texts ...string) {
-	t.Helper()
-	rest := said
-	for _, text := range texts {
-		_, after, found := strings.Cut(rest, text)
-		if !found {
-			t.Fatalf("%q is not said, or not there:\n%s", text, said)
-		}
-		rest = after
-	}
-}
-
 // What the two clients have words for that no other test types: a budget over FIX, channels over
 // OUCH.
 func TestClientsByHand(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	t.Run("a budget", func(t *testing.T) {
 		out, errs, status := run(t, strings.Join([]string{
 			"sell XYZ1 10@10.00", "sell XYZ1 10@11.00", "buy XYZ1 15@market budget=154.99", "buy XYZ1 15@market budget=155", "sell XYZ1 5@market budget=1",
@@ -75,8 +63,7 @@ func TestClientsByHand(t *testing.T) {
 // Open orders are what the exchange has, also of an earlier run, over FIX as over OUCH; they can be
 // cancelled by their names.
 func TestOrdersOfAnEarlierRun(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	trade := func(says []string, lines string, args ...string) string {
 		t.Helper()
 		out, errs, status := run(t, lines, append([]string{"client", "--dir", dir}, args...)...)

@@ -1,9 +1,10 @@
+//go:build long
+
 package main
 
 import (
 	"context"
 	"encoding/json"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -18,8 +19,7 @@ import (
 // its last message and that the session is over, in every way there is; who comes later gets all of
 // it, and the same end. Clients can still read what they missed.
 func TestTheDayEnds(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	_, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 })
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -51,7 +51,7 @@ func TestTheDayEnds(t *testing.T) {
 		t.Fatalf("client: %s%s", out, errs)
 	}
 	capture := filepath.Join(t.TempDir(), "day")
-	whole := exec.Command(program, "watch", "XYZ1", "--dir", dir, "--plain", "--capture", capture)
+	whole := programCommand("watch", "XYZ1", "--dir", dir, "--plain", "--capture", capture)
 	var seen lockedBuffer
 	whole.Stdout = &seen
 	if err := whole.Start(); err != nil {
@@ -101,8 +101,7 @@ func TestTheDayEnds(t *testing.T) {
 // follows the feed gets the end of one session and the whole of the next. It goes on from there
 // when a replica has died, and ids of the day before can be used again.
 func TestTheNextDayBegins(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	// the replicas find out what they all know
 	survey, f := waitFor(t, dir, func(s cluster.Survey) bool {
 		for _, r := range s.Replicas {

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -10,8 +12,7 @@ import (
 // Instruments with their own decimals and long names have the same numbers in every tool, also
 // after a change of the tick and of the leader.
 func TestDecimalsAndLongNames(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	do := func(input, command string, says ...string) {
 		t.Helper()
 		out, errs, _ := run(t, input, append(strings.Fields(command), "--dir", dir)...)

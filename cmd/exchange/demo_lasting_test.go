@@ -1,8 +1,9 @@
+//go:build long
+
 package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -18,7 +19,7 @@ func TestADemoOnDiskContinues(t *testing.T) {
 	// demo finds so many resting orders, adds one, and ends by the signal.
 	demo := func(resting int, end syscall.Signal, args ...string) (password string) {
 		t.Helper()
-		c := exec.Command(program, append([]string{"demo", "--dir", dir, "--traders", "0", "--quiet"}, args...)...)
+		c := programCommand(append([]string{"demo", "--dir", dir, "--traders", "0", "--quiet"}, args...)...)
 		if c.Stderr = os.Stderr; c.Start() != nil {
 			t.Fatal("the demo does not start")
 		}

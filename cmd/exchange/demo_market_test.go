@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -9,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -21,26 +22,11 @@ import (
 	"exchange/internal/cluster"
 )
 
-// startMarket runs a demo until the test ends, and returns when its market is ready.
+// startMarket runs the demo of a market file until the test ends.
 func startMarket(t *testing.T, args ...string) (dir string, f cluster.File, said *lockedBuffer) {
 	t.Helper()
-	needShm(t)
-	dir, said = filepath.Join(t.TempDir(), "cluster"), new(lockedBuffer)
-	c := exec.Command(program, append([]string{"demo", "--dir", dir, "--quiet", "--heartbeat", "100ms"}, args...)...)
-	c.Stdout, c.Stderr = said, said
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		c.Process.Signal(os.Interrupt)
-		if err := c.Wait(); err != nil || t.Failed() {
-			t.Errorf("the demo has ended with %v:\n%s", err, said)
-		}
-		if _, err := os.Stat(dir); !os.IsNotExist(err) {
-			t.Errorf("%s is left behind", dir)
-		}
-	})
-	return dir, decoded[cluster.File](t, succeeds(t, "", "demo", "wait", "--dir", dir, "--json", "--timeout", "3m")), said
+	d := launchDemo(t, append([]string{"--quiet"}, args...)...)
+	return d.dir, d.file, d.said
 }
 
 // writeMarket writes a market with the instrument ABC and more, beside a file opening.csv.
@@ -160,7 +146,7 @@ admin = 'block NOBODY'`))
 
 func TestCounterpartyFollowsItsTable(t *testing.T) {
 	dir, _, _ := startMarket(t, "--market", "certification", "--replicas", "1")
-	c := exec.Command(program, "client", "--dir", dir, "--json")
+	c := programCommand("client", "--dir", dir, "--json")
 	var said lockedBuffer
 	c.Stdout = &said
 	in, _ := c.StdinPipe()

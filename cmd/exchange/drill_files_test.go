@@ -1,6 +1,9 @@
+//go:build long
+
 package main
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,5 +22,28 @@ func TestADrillSaysWhereItsReportIs(t *testing.T) {
 	}
 	for _, name := range []string{"report.json", "report.html", "report.txt"} {
 		saysInOrder(t, errs, "wrote the report to "+filepath.Join(out, name)+"\n")
+	}
+}
+
+// The report of a drill, as JSON and as a page, says how the drill was run. The stage drills of CI
+// checks the report of each scenario.
+func TestDrill(t *testing.T) {
+	needShm(t)
+	page := filepath.Join(t.TempDir(), "report.html")
+	out := succeeds(t, "", "drill", "leader-kill", "--runs", "3", "--rate", "500", "--json", "--receivers", "--html", page)
+	report := decoded[map[string]any](t, out)
+	if report["schema"] != "exchange.drill/v1" || report["scenario"] != "leader-kill" || report["verdict"] != "pass" ||
+		report["runs"] != 3.0 || report["acknowledged"].(float64) < 100 {
+		t.Errorf("report: %s", out)
+	}
+	for _, zero := range []string{"lost", "doubled", "diverged", "feed_gaps", "feed_contradictions", "number_faults", "rejected"} {
+		if report[zero] != 0.0 {
+			t.Errorf("%s: %v", zero, report[zero])
+		}
+	}
+	text, err := os.ReadFile(page)
+	if err != nil || strings.Count(string(text), "<svg") != 3 ||
+		!strings.Contains(string(text), "exchange drill leader-kill --rate=500 --receivers=true --runs=3 --seed=") {
+		t.Errorf("the page: %v\n%s", err, text)
 	}
 }

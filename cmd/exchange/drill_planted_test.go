@@ -1,4 +1,4 @@
-//go:build planted
+//go:build long && planted
 
 package main
 

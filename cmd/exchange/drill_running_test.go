@@ -1,10 +1,11 @@
+//go:build long
+
 package main
 
 import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,8 +18,7 @@ import (
 )
 
 func TestDrillsInARunningCluster(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t, usualHeartbeat)
 	config := filepath.Join(dir, "replica-1.toml")
 	at := func(where, typed string) []string {
 		return append(strings.Fields("drill "+typed), "--rate", "200", "--cluster", where, "--allow-production")
@@ -53,7 +53,7 @@ func TestDrillsInARunningCluster(t *testing.T) {
 	}
 
 	// Ctrl-C while a replica is stopped leaves it running, and only the other client's order.
-	c := exec.Command(program, at(dir, "follower-slow --runs 1000")...)
+	c := programCommand(at(dir, "follower-slow --runs 1000")...)
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}

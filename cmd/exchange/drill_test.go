@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -14,27 +16,6 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/lab/drill"
 )
-
-func TestMistakesInDrills(t *testing.T) {
-	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{"report.json": "{}", "taken.html": "mine"})
-	for _, c := range []struct{ typed, says string }{
-		{"drill run", "SCENARIO… is missing"}, {"drill run leader-kil", "did you mean leader-kill?"}, {"drill run handover handover", "named twice"},
-		{"drill run handover --slo outage-p98=1ms", "did you mean outage-p99?"}, {"drill handover --slo outage-p99", "write each objective as NAME=LIMIT"},
-		{"drill handover --slo outage-p99=50", "a time with its unit is needed"}, {"drill handover --slo lost=few", "a whole number is needed"},
-		{"drill handover --out DIR", "the file exists"}, {"drill report DIR/none.json", "no such file"}, {"drill report DIR/report.json", "its schema is"},
-		{"drill handover --rate -1", "--rate -1: choose at least 0"}, {"drill bad-clients --clients 99", "--clients 99: choose 1 to 16"},
-		{"drill handover --rest 1", "--rest is for the scenario leader-kill"}, {"drill leader-kill --rest 9", "--rest 9: choose 0 to 8"},
-		{"drill operator-mistakes --durability one-disk", "choose disk"},
-		{"drill week --durability none", "needs journals"}, {"drill week --requests 0", "--requests 0: choose 5 to"},
-		{"drill week --stock DIR/none", "is no stock client"},
-		{"drill compare DIR/report.json", "B is missing"}, {"drill handover --against DIR/none.json", "--against"}, {"drill handover --html DIR/taken.html", "the file exists"},
-	} {
-		t.Run(c.typed, func(t *testing.T) {
-			refused(t, exitCannotRun, strings.Fields(strings.ReplaceAll(c.typed, "DIR", dir)), c.says)
-		})
-	}
-}
 
 // Several scenarios have one report, which can be shown and compared again. One that fails leaves
 // the replicas' logs.
@@ -96,7 +77,7 @@ func TestInterruptedDrills(t *testing.T) {
 				return string(out)
 			}
 			before, dir := network(), t.TempDir()
-			c := exec.Command(program, "drill", scenario, "--runs", "1000", "--rate", "100", "--dir", dir, "--keep")
+			c := programCommand("drill", scenario, "--runs", "1000", "--rate", "100", "--dir", dir, "--keep")
 			var errs strings.Builder
 			c.Stderr = &errs
 			if err := c.Start(); err != nil {
@@ -141,7 +122,7 @@ func TestInterruptedDrills(t *testing.T) {
 func TestInterruptedSuite(t *testing.T) {
 	needShm(t)
 	out := filepath.Join(t.TempDir(), "results")
-	c := exec.Command(program, "drill", "run", "handover", "majority-loss", "leader-kill", "--runs", "3", "--rate", "100", "--out", out)
+	c := programCommand("drill", "run", "handover", "majority-loss", "leader-kill", "--runs", "3", "--rate", "100", "--out", out)
 	temporary := t.TempDir()
 	var text strings.Builder
 	c.Env, c.Stdout, c.Stderr = append(os.Environ(), "TMPDIR="+temporary), &text, &text
@@ -168,15 +149,4 @@ func TestInterruptedSuite(t *testing.T) {
 	if !strings.Contains(strings.Join(strings.Fields(saved), " "), "majority-loss not finished fail") {
 		t.Errorf("figures of a scenario that has none:\n%s", saved)
 	}
-}
-
-// logsIn is what the replicas of a directory have logged.
-func logsIn(dir string) string {
-	var all strings.Builder
-	names, _ := filepath.Glob(filepath.Join(dir, "replica-*.log"))
-	for _, name := range names {
-		text, _ := os.ReadFile(name)
-		all.Write(text)
-	}
-	return all.String()
 }

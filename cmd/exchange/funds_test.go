@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -16,8 +18,7 @@ import (
 
 // Keys and balances outlive the leader, FIX and OUCH orders need cover, and no file has a secret.
 func TestKeysAndFundsInADemo(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	say := func(stdin, command, want string) string {
 		t.Helper()
 		out, errs, _ := run(t, stdin, append(strings.Fields(command), "--dir", dir)...)

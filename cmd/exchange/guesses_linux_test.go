@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -7,10 +9,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"exchange/internal/cluster"
 	"exchange/internal/daemon"
+	"exchange/testnet"
 )
 
 // hashPeersOf are the processes that hash for a replica.
@@ -34,8 +36,7 @@ func hashes(pid string) bool {
 // After a wrong password a process of its own hashes. It tells right from wrong, holds none of the
 // replica's sockets, and does not outlive it, not even while it is stopped.
 func TestGuessesAreHashedInAChildProcess(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	logOn := func(sender string) {
 		t.Helper()
 		if out, errs, status := run(t, "quit\n", "client", "--dir", dir, "--sender", sender); status != 0 {
@@ -64,10 +65,10 @@ func TestGuessesAreHashedInAChildProcess(t *testing.T) {
 	peer, _ := strconv.Atoi(peers[0])
 	_ = syscall.Kill(peer, syscall.SIGSTOP)
 	_ = syscall.Kill(leader, syscall.SIGKILL)
-	for end := time.Now().Add(time.Minute); hashes(peers[0]); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
+	defer func() {
+		if hashes(peers[0]) {
 			_ = syscall.Kill(peer, syscall.SIGKILL)
-			t.Fatal("it outlives its replica")
 		}
-	}
+	}()
+	testnet.Until(t, func() bool { return !hashes(peers[0]) }, "it outlives its replica")
 }

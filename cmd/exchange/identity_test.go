@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -103,7 +105,7 @@ func TestMembersThatMissedChangesOverTLS(t *testing.T) {
 	s.says(0, "admin member remove 1", "remove member 1")
 	s.start(1)
 	s.log[1].wait(t, "is not a member", 1)
-	if err := s.process[1].Wait(); err != nil {
+	if err := s.wait(1); err != nil {
 		t.Errorf("the removed replica ends with %v", err)
 	}
 }

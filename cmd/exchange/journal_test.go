@@ -47,19 +47,6 @@ func writeJournal(t *testing.T, orders int) (dir string) {
 	return dir
 }
 
-func expectOutput(t *testing.T, status int, args []string, says ...string) {
-	t.Helper()
-	out, errs, got := run(t, "", args...)
-	if got != status {
-		t.Errorf("exchange %s: status %d, want %d\n%s", strings.Join(args, " "), got, status, errs)
-	}
-	for _, text := range says {
-		if !strings.Contains(out, text) {
-			t.Errorf("exchange %s: %q is missing in\n%s", strings.Join(args, " "), text, out)
-		}
-	}
-}
-
 func TestJournalCommands(t *testing.T) {
 	dir := writeJournal(t, 30)
 	expectOutput(t, 0, []string{"journal", "ls", "--dir", dir}, "entries 1 to 31\nclosed: it has everything", "0000000001.segment  entries 1 to 31", "after entry 31")

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -55,8 +57,8 @@ func TestLargeMarketIsAppliedInOneCommand(t *testing.T) {
 	bystander := s.streamOrders(client.Credentials{Sender: "CLIENT1", Target: "EXCHANGE"}, "ABC")
 	defer bystander.end()
 	s.trades(bystander)
-	_ = s.process[away].Process.Signal(syscall.SIGTERM)
-	_ = s.process[away].Wait()
+	s.signal(away, syscall.SIGTERM)
+	_ = s.wait(away)
 
 	apply := func(file string) []string { return []string{"admin", "apply", file, "--yes", "-c", s.file[1]} }
 	expectOutput(t, 0, apply(largeMarket(t, 10_000, 2_000)))

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -14,10 +16,10 @@ import (
 func (s *served) withOrders(orders int, ids ...int) {
 	s.t.Helper()
 	for _, id := range ids {
-		_ = s.process[id].Process.Signal(syscall.SIGINT)
+		s.signal(id, syscall.SIGINT)
 	}
 	for _, id := range ids {
-		_ = s.process[id].Wait()
+		_ = s.wait(id)
 		c := s.cfg[id]
 		c.Limits.Orders = orders
 		s.write(id, c)

@@ -1,13 +1,15 @@
+//go:build long
+
 package main
 
 import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"exchange/internal/bridge/natstest"
@@ -33,8 +35,7 @@ func (s *served) says(status int, command string, texts ...string) {
 // join starts a new host by flags alone. The same call starts it again.
 func (s *served) join(id int, dir, address string, flags ...string) {
 	s.t.Helper()
-	p := exec.Command(program, append([]string{"serve", "--id", fmt.Sprint(id), "--join", address, "--dir", dir}, flags...)...)
-	s.launch(id, p)
+	s.launch(id, program, append([]string{"serve", "--id", fmt.Sprint(id), "--join", address, "--dir", dir}, flags...)...)
 }
 
 // voting waits until so many replicas vote, as a tool with the file of replica 1 finds them.
@@ -98,7 +99,7 @@ func TestChangesOfMembers(t *testing.T) {
 	edited = s.cfg[1]
 	edited.Members = append(slices.Clone(edited.Members), s.member(4))
 	s.says(1, "admin apply "+fileWith(t, edited), "nothing was changed", "would add member 3", "--yes")
-	if err := s.process[3].Wait(); err != nil {
+	if err := s.wait(3); err != nil {
 		t.Errorf("the removed replica ends with %v", err)
 	}
 	s.end(4)
@@ -108,8 +109,8 @@ func TestChangesOfMembers(t *testing.T) {
 	s.says(0, "admin member demote 2", "demote member 2")
 	s.says(0, "admin member promote 2", "promote member 2")
 
-	_ = s.process[2].Process.Kill() // the host is lost
-	_ = s.process[2].Wait()
+	s.signal(2, syscall.SIGKILL) // the host is lost
+	_ = s.wait(2)
 	s.says(0, "admin member move 2 --host 127.0.0.7", "serve --id 2 --join", "the leader promotes it")
 	s.says(1, "admin member promote 2", "does not answer", "quorum")
 	two := t.TempDir()

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -33,8 +35,8 @@ func TestMembersWithoutAVote(t *testing.T) {
 	if is, _ := figure(s.scrape(2), "exchange_non_voter"); is != 1 {
 		t.Errorf("exchange_non_voter is %v", is)
 	}
-	_ = s.process[1].Process.Signal(syscall.SIGKILL)
-	_ = s.process[1].Wait()
+	s.signal(1, syscall.SIGKILL)
+	_ = s.wait(1)
 	expectOutput(t, 1, []string{"status", "-c", s.file[2]}, "no quorum: 0 of 1 voters")
 	s.start(1)
 	s.until("1 continues, and 2 follows it", func() bool {

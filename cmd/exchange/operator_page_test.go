@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -7,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"exchange/book"
@@ -117,7 +120,7 @@ func operatorTasks(t *testing.T, s *served, b operatorBrowser, leader int) {
 	b.shows("#list", `FIRM1\s+trade`)
 
 	// The leader dies, and the page acts through the next one.
-	_ = s.process[leader].Process.Kill()
+	s.signal(leader, syscall.SIGKILL)
 	b.shows("#alarms", fmt.Sprintf(`Replica %d does not answer: no process listens at 127.0.0.1:\d+. Start the replica`, leader))
 	b.shows("#member-table", `leader\s.*\syes`)
 	b.open("accounts")

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -53,7 +55,7 @@ func TestOperatorsOfTheState(t *testing.T) {
 	cfg := s.cfg[1]
 	cfg.Operators = append(cfg.Operators, operator("rescue"))
 	s.write(1, cfg)
-	_ = s.process[1].Process.Signal(syscall.SIGHUP)
+	s.signal(1, syscall.SIGHUP)
 	for id := 1; id <= 3; id++ {
 		awaitLogin(id, "rescue", true)
 	}

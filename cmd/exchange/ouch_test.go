@@ -1,10 +1,11 @@
+//go:build long
+
 package main
 
 import (
 	"fmt"
 	"io"
 	"net"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,9 +20,8 @@ import (
 // back: orders live through it, numbers go on, and what is told at the end to another login, from
 // the stream's first message, is what was told all along.
 func TestOUCHAccountOutlivesLeaders(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
-	in := exec.Command(program, "client", "--ouch", "demo", "--dir", dir)
+	dir := startDemo(t, usualHeartbeat)
+	in := programCommand("client", "--ouch", "demo", "--dir", dir)
 	var said lockedBuffer
 	in.Stdout, in.Stderr = &said, &said
 	typed, err := in.StdinPipe()
@@ -129,8 +129,7 @@ func ouchLogin(t *testing.T, f *cluster.File, user string) net.Conn {
 // Whatever comes in on the OUCH port is answered or cut, and the exchange goes on; followers let
 // nobody in.
 func TestOUCHPortBearsAnything(t *testing.T) {
-	dir, stop := startDemo(t, "--serve", "leader")
-	defer stop()
+	dir := startDemo(t, "--serve", "leader")
 	_, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 && s.Voters() == 3 })
 	client := soupbin.MakeClient(soupbin.Session{}, 1)
 	login := string(client.Login(nil, "OUCH2", ouchPassword(f, "OUCH2"), 0))

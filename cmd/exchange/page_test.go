@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -6,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -22,7 +23,7 @@ import (
 func TestPage(t *testing.T) {
 	needShm(t)
 	dir := filepath.Join(t.TempDir(), "cluster")
-	c := exec.Command(program, "demo", "--quiet", "--dir", dir)
+	c := programCommand("demo", "--quiet", "--dir", dir)
 	out, err := c.StdoutPipe()
 	if err == nil {
 		err = c.Start()

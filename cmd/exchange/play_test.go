@@ -1,7 +1,8 @@
+//go:build long
+
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -15,24 +16,6 @@ import (
 	"exchange/internal/lab/orderflow"
 	"exchange/internal/play"
 )
-
-// succeeds runs a command that must end with status 0.
-func succeeds(t *testing.T, stdin string, args ...string) string {
-	t.Helper()
-	out, errs, status := run(t, stdin, args...)
-	if status != 0 {
-		t.Fatalf("%v: status %d:\n%s%s", args, status, out, errs)
-	}
-	return out
-}
-
-func decoded[T any](t *testing.T, text string) (v T) {
-	t.Helper()
-	if err := json.Unmarshal([]byte(text), &v); err != nil {
-		t.Fatalf("%v:\n%s", err, text)
-	}
-	return v
-}
 
 // booksOf returns the leader's books, order by order.
 func booksOf(t *testing.T, dir string) string {
@@ -51,8 +34,7 @@ func displayed(books string) string {
 }
 
 func TestPlay(t *testing.T) {
-	dir, stop := startDemo(t, "--heartbeat", "100ms")
-	defer stop()
+	dir := startDemo(t)
 	files := t.TempDir()
 	flow, feed, books := filepath.Join(files, "flow"), filepath.Join(files, "feed"), filepath.Join(files, "books")
 	succeeds(t, "", "generate", "-o", flow, "--records", "20000", "--prefill", "300", "--depth", "20")
@@ -69,7 +51,7 @@ func TestPlay(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := exec.Command(program, append([]string{"play", "-"}, all...)...)
+		c := programCommand(append([]string{"play", "-"}, all...)...)
 		var out, errs strings.Builder
 		c.Stdout, c.Stderr = &out, &errs
 		in, _ := c.StdinPipe()
@@ -113,8 +95,8 @@ func TestPlay(t *testing.T) {
 		if err := os.WriteFile(file, []byte("time,action,id,side,quantity,price\n1,add,a,buy,9,10\n2,execute,a,,1\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		loop, watch := exec.Command(program, "play", file, "--symbol", "DEF", "--loop", "--speed", "100", "--dir", dir),
-			exec.Command(program, "watch", "DEF", "--plain", "--dir", dir)
+		loop, watch := programCommand("play", file, "--symbol", "DEF", "--loop", "--speed", "100", "--dir", dir),
+			programCommand("watch", "DEF", "--plain", "--dir", dir)
 		var said, seen lockedBuffer
 		loop.Stdout, loop.Stderr, watch.Stdout = io.Discard, &said, &seen
 		for _, c := range []*exec.Cmd{loop, watch} {

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -66,14 +68,14 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	edited.OUCHAccounts = slices.Clone(old.OUCHAccounts)
 	edited.OUCHAccounts[0].Password = "reloaded"
 	s.write(follower, edited)
-	_ = s.process[follower].Process.Signal(syscall.SIGHUP)
+	s.signal(follower, syscall.SIGHUP)
 	s.until("the SIGHUP is on record", func() bool {
 		return strings.Contains(s.admin("", "actions"), "SIGHUP (change account OUCH1): 1 change")
 	})
 
 	s.write(follower, old)
-	_ = s.process[follower].Process.Signal(syscall.SIGINT)
-	_ = s.process[follower].Wait()
+	s.signal(follower, syscall.SIGINT)
+	_ = s.wait(follower)
 	s.start(follower)
 	s.whole()
 	s.differences(follower, 4)
@@ -82,8 +84,8 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	if leader == follower {
 		leader = follower%3 + 1 // any other replica may stop
 	}
-	_ = s.process[leader].Process.Signal(syscall.SIGINT)
-	_ = s.process[leader].Wait()
+	s.signal(leader, syscall.SIGINT)
+	_ = s.wait(leader)
 	s.leader(leader)
 	for name, password := range map[string]string{"NEW": added.Password, "OUCH1": "reloaded", "OUCH2": "typed"} {
 		if !s.logsIn(name, password) {
@@ -105,7 +107,7 @@ func TestReferenceDataOfACluster(t *testing.T) {
 	bare := old
 	bare.Instruments, bare.Participants, bare.FIXSessions, bare.OUCHAccounts = nil, nil, nil, nil
 	s.write(follower, bare)
-	_ = s.process[follower].Process.Signal(syscall.SIGHUP)
+	s.signal(follower, syscall.SIGHUP)
 	s.differences(follower, 0)
 	if out := s.admin(s.admin("", "export"), "apply", "-"); !strings.Contains(out, "nothing to change") || !s.logsIn("NEW", added.Password) {
 		t.Errorf("after a file without reference data, applying an export says: %s", out)
@@ -129,7 +131,7 @@ func TestAnAccountStaysShutOutWhenTheRulesRise(t *testing.T) {
 		edited.OUCHAccounts = edited.OUCHAccounts[1:]
 		s.write(id, edited)
 		s.until("the replica is ready", func() bool { status, _ := s.ask(id, "/readyz"); return status == 200 })
-		_ = s.process[id].Process.Signal(syscall.SIGHUP)
+		s.signal(id, syscall.SIGHUP)
 		s.log[id].wait(t, "configuration reloaded", 1)
 	}
 	if !s.logsIn(stays.Username, stays.Password) || s.logsIn(gone.Username, gone.Password) {
@@ -171,7 +173,7 @@ func TestApplyAcrossAChangeOfLeader(t *testing.T) {
 	s.until("the first changes are on record", func() bool {
 		return strings.Contains(s.admin("", "actions"), "apply (add instrument S0") || len(ended) > 0
 	})
-	_ = s.process[leader].Process.Signal(syscall.SIGKILL)
+	s.signal(leader, syscall.SIGKILL)
 	if said := <-ended; !strings.Contains(said, "4500 changes made") || !strings.HasSuffix(said, "status 0") {
 		t.Fatal(said)
 	}

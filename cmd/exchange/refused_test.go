@@ -1,41 +1,26 @@
+//go:build long
+
 package main
 
 import (
-	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"exchange/internal/cluster"
+	"exchange/testnet"
 )
 
 // The operator finds in the leader's log who could not log on, from where, and why.
 func TestRefusedLogonsAreLogged(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	logged := func(says ...string) {
 		t.Helper()
-		for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-			logs, _ := filepath.Glob(filepath.Join(dir, "replica-*.log"))
-			text := ""
-			for _, log := range logs {
-				lines, _ := os.ReadFile(log)
-				text += string(lines)
-			}
-			for _, line := range strings.Split(text, "\n") {
-				found := true
-				for _, s := range says {
-					found = found && strings.Contains(line, s)
-				}
-				if found {
-					return
-				}
-			}
-			if time.Now().After(end) {
-				t.Fatalf("no line with %q in\n%s", says, text)
-			}
+		hasAll := func(line string) bool {
+			return !slices.ContainsFunc(says, func(s string) bool { return !strings.Contains(line, s) })
 		}
+		testnet.Until(t, func() bool { return slices.ContainsFunc(strings.Split(logsIn(dir), "\n"), hasAll) },
+			"no line of the logs has %q", says)
 	}
 	f, err := cluster.ReadFile(dir)
 	if err != nil {

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -11,8 +13,7 @@ import (
 // A fill of a cluster's first moments reaches its owner after two resets and a change of leader,
 // once.
 func TestAFillOutlivesResets(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	must := func(input string, args ...string) string {
 		t.Helper()
 		out, errs, status := run(t, input, append(args, "--dir", dir)...)

@@ -1,8 +1,9 @@
+//go:build long
+
 package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,23 +20,6 @@ import (
 
 	"github.com/fasthttp/websocket"
 )
-
-func addKey(t *testing.T, dir, participant string) (key rest.Key) {
-	t.Helper()
-	out, errs, status := run(t, "", "admin", "key", "add", participant, "--max-rate", "0", "--json", "--dir", dir)
-	if err := json.Unmarshal([]byte(out), &key); err != nil || status != 0 {
-		t.Fatalf("key add: status %d, %v: %s", status, err, errs)
-	}
-	return key
-}
-
-// webURLs begins with a replica, and goes round.
-func webURLs(f *cluster.File, first int) (urls []string) {
-	for i := range f.Replicas {
-		urls = append(urls, "http://"+f.Replicas[(first+i)%len(f.Replicas)].HTTP)
-	}
-	return urls
-}
 
 // userMessages resumes the channel user behind a sequence, and reads so many messages.
 func userMessages(t *testing.T, key rest.Key, address string, sequence uint64, count int) (all []string) {
@@ -61,8 +45,7 @@ func userMessages(t *testing.T, key rest.Key, address string, sequence uint64, c
 // and all replicas, also the one that came back, have the same lists and messages on the next day.
 func TestRESTOrdersSurviveTheLeader(t *testing.T) {
 	const orders = 120
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t, usualHeartbeat)
 	s, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.AllServe() })
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
@@ -126,8 +109,7 @@ func TestRESTOrdersSurviveTheLeader(t *testing.T) {
 }
 
 func TestRESTOrdersWhenOnlyTheLeaderServes(t *testing.T) {
-	dir, stop := startDemo(t, "--serve", "leader", "--heartbeat", "200ms")
-	defer stop()
+	dir := startDemo(t, "--serve", "leader")
 	key := addKey(t, dir, "OUTSIDE1")
 	s, f := waitFor(t, dir, func(s cluster.Survey) bool { return s.Leader != 0 })
 	urls := webURLs(f, s.Leader) // a follower first

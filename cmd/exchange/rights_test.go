@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -100,7 +102,7 @@ func TestRightsAndReadsAtAFollower(t *testing.T) {
 	if code, text := sendOnly(t, asAnn("POST", "/v1/unblock", "participant="+firm))(); code != http.StatusOK {
 		t.Fatalf("the operator cannot act: %d %s", code, text)
 	}
-	_ = s.process[slow].Process.Signal(syscall.SIGSTOP)
+	s.signal(slow, syscall.SIGSTOP)
 	for _, target := range []string{"/v1/key/remove?key=" + key.Key, "/v1/operator/remove?yes=true&name=ann"} {
 		if code, text := sendOnly(t, request("POST", members[leader-1].HTTP, target, ""))(); code != http.StatusOK {
 			t.Errorf("%s: %d %s", target, code, text)
@@ -112,7 +114,7 @@ func TestRightsAndReadsAtAFollower(t *testing.T) {
 		asAnn("POST", "/v1/block", "participant="+firm), asAnn("GET", "/v1/actions", "")} {
 		answers = append(answers, sendOnly(t, q))
 	}
-	_ = s.process[slow].Process.Signal(syscall.SIGCONT)
+	s.signal(slow, syscall.SIGCONT)
 	for i, answer := range answers {
 		if code, text := answer(); code != http.StatusUnauthorized && code != http.StatusServiceUnavailable {
 			t.Errorf("request %d after the removals: %d %s", i, code, text)

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -7,6 +9,7 @@ import (
 	"testing"
 
 	"exchange/internal/config"
+	"exchange/internal/testprogram"
 )
 
 // A rollout has put two more voters into the files, and no command has added them yet.
@@ -15,7 +18,7 @@ func TestVotersRestartWhileTheFilesGrow(t *testing.T) {
 	s := newServed(t, func(c *config.Config) { c.RolledOut, c.Durability = true, "disk" })
 	s.startAll()
 	s.whole()
-	base := freeBase(t, slices.Repeat([]string{"127.0.0.1"}, 5))
+	base := testprogram.BasePort(t, "127.0.0.1")
 	for id := 1; id <= 3; id++ {
 		c := s.cfg[id]
 		c.Members = append(c.Members[:3:3], config.MemberAt("127.0.0.1", base, 4), config.MemberAt("127.0.0.1", base, 5))
@@ -48,7 +51,7 @@ func TestARolloutChangesPortsAfterAChangeOfMembers(t *testing.T) {
 	c := s.cfg[3]
 	c.Members = slices.Clone(c.Members)
 	closed := c.Members[2].Glimpse
-	c.Members[2].Glimpse, c.Members[2].HTTPPublic = "", config.MemberAt("127.0.0.1", freeBase(t, []string{"127.0.0.1"}), 1).HTTP
+	c.Members[2].Glimpse, c.Members[2].HTTPPublic = "", config.MemberAt("127.0.0.1", testprogram.BasePort(t, "127.0.0.1"), 1).HTTP
 	s.write(3, c)
 	s.end(3)
 	s.start(3)

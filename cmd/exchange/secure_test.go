@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -11,7 +13,6 @@ import (
 	"math/big"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -21,6 +22,8 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/testprogram"
+	"exchange/testnet"
 )
 
 // certificates writes an authority's certificate, and one with its key for each name, signed by it,
@@ -66,7 +69,7 @@ func TestCommandsOverTLS(t *testing.T) {
 	certificates(t, dir, "authority", "venue", "own")
 	certificates(t, dir, "stranger")
 	pem := func(name string) string { return filepath.Join(dir, name) }
-	base := freeBase(t, []string{"127.0.0.1"})
+	base := testprogram.BasePort(t, "127.0.0.1")
 	at := func(offset int) string { return fmt.Sprintf("127.0.0.1:%d", base+offset) }
 	c := config.Default()
 	m := config.MemberAt("127.0.0.1", base, 1)
@@ -80,18 +83,14 @@ func TestCommandsOverTLS(t *testing.T) {
 	if err := os.WriteFile(pem("replica.toml"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	replica := exec.Command(program, "serve", "-c", pem("replica.toml"))
+	replica := programCommand("serve", "-c", pem("replica.toml"))
 	var said lockedBuffer
 	replica.Stderr = &said
 	if err := replica.Start(); err != nil {
 		t.Fatal(err)
 	}
 	defer func() { replica.Process.Signal(syscall.SIGTERM); replica.Wait() }()
-	for end := time.Now().Add(time.Minute); cluster.Look(map[int]string{1: m.HTTP}, false).Leader == 0; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("nobody leads\n%s", said.String())
-		}
-	}
+	testnet.Until(t, func() bool { return cluster.Look(map[int]string{1: m.HTTP}, false).Leader != 0 }, "nobody leads\n%s", &said)
 	trusting := []string{"--tls-authority", pem("authority.pem")}
 	own := append([]string{"--tls-certificate", pem("own.pem"), "--tls-key", pem("own.key")}, trusting...)
 	overFIX, overOUCH := []string{"client", "--fix", m.FIXTLS, "--sender", "CLIENT1"}, []string{"client", "--ouch", m.OUCHTLS, "--username", "OUCH1", "--password", "change-me1"}

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -91,12 +93,12 @@ func TestARelativeDirIsFoundFromElsewhere(t *testing.T) {
 	s.write(1, relative)
 	home, other := t.TempDir(), t.TempDir()
 	in := func(dir string, args ...string) *exec.Cmd {
-		p := exec.Command(program, args...)
+		p := programCommand(args...)
 		p.Dir = dir
 		return p
 	}
 	for _, dir := range []string{home, other} {
-		s.launch(1, in(dir, "serve", "-c", s.file[1]))
+		s.launch(1, "sh", "-c", `cd "$0" && exec "$@"`, dir, program, "serve", "-c", s.file[1])
 		s.voting(1)
 		s.end(1)
 	}

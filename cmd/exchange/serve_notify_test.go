@@ -1,16 +1,15 @@
+//go:build long
+
 package main
 
 import (
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
 	"exchange/internal/config"
-	"exchange/internal/replicaapi"
 )
 
 // systemd learns when a replica runs, and before that of what keeps it from starting.
@@ -22,7 +21,7 @@ func TestServeNotifiesSystemd(t *testing.T) {
 	}
 	defer systemd.Close()
 	file, _ := replicaConfig(t, func(*config.Config) {})
-	replica := exec.Command(program, "serve", "-c", file)
+	replica := programCommand("serve", "-c", file)
 	replica.Env = append(os.Environ(), "NOTIFY_SOCKET="+name)
 	var said lockedBuffer
 	replica.Stderr = &said
@@ -42,23 +41,5 @@ func TestServeNotifiesSystemd(t *testing.T) {
 	_ = replica.Process.Signal(os.Interrupt)
 	if err := <-ended; err != nil {
 		t.Errorf("it ends with %v:\n%s", err, said.String())
-	}
-}
-
-func TestVersionNamesTheCommit(t *testing.T) {
-	want, errs, status := run(t, "", "version", "--json")
-	if status != 0 {
-		t.Fatal(errs)
-	}
-	_, revision, _ := strings.Cut(want, `"revision": "`)
-	out, _, _ := run(t, "", "--version")
-	if len(revision) < 12 || revision[0] == '"' { // the tests do not run in a checkout
-		if out != "exchange "+replicaapi.Version+" (commit unknown)\n" {
-			t.Errorf("%q", out)
-		}
-		return
-	}
-	if !strings.HasPrefix(out, "exchange "+replicaapi.Version+" (commit "+revision[:12]) {
-		t.Errorf("%q, with revision %q", out, revision[:12])
 	}
 }

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -7,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"exchange/consensus/journal"
@@ -97,19 +98,6 @@ func (s *served) rest(more, total int, ids ...int) {
 		v := cluster.Look(s.addresses, false)
 		return !slices.ContainsFunc(ids, func(id int) bool { return v.Status(id) == nil || v.Status(id).Resting != total })
 	})
-}
-
-// end stops replicas in good order.
-func (s *served) end(ids ...int) {
-	s.t.Helper()
-	for _, id := range ids {
-		_ = s.process[id].Process.Signal(syscall.SIGINT)
-	}
-	for _, id := range ids {
-		if err := s.process[id].Wait(); err != nil {
-			s.t.Fatalf("replica %d ends with %v", id, err)
-		}
-	}
 }
 
 // decodeOutput runs a command that prints JSON.

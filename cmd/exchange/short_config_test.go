@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -6,13 +8,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"exchange/internal/testprogram"
 )
 
 // The short configuration passes the check, and three replicas with it take an order and keep it
 // in their journals.
 func TestShortConfigurationStarts(t *testing.T) {
 	s := newServed(t, nil)
-	base := freeBase(t, []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"})
+	base := testprogram.BasePort(t, "127.0.0.1", "127.0.0.2", "127.0.0.3")
 	dir := t.TempDir()
 	for id := 1; id <= 3; id++ {
 		text, errs, status := run(t, "", "config", "print-defaults", "--short", "--id", fmt.Sprint(id), "--dir", dir)

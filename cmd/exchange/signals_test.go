@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -44,7 +46,7 @@ func TestSignalsOfAReplica(t *testing.T) {
 	c.OUCHAccounts = append([]config.OUCHAccount(nil), c.OUCHAccounts...)
 	c.OUCHAccounts[0].Password = "another1"
 	s.write(leader, c)
-	_ = s.process[leader].Process.Signal(syscall.SIGHUP)
+	s.signal(leader, syscall.SIGHUP)
 	s.log[leader].wait(t, "configuration reloaded", 1)
 	for _, want := range []string{`"changed":["gateway.tls_certificate","gateway.tls_key","log_level","ouch_accounts"]`, `"need_restart":["limits.inbox_commands"]`} {
 		if !strings.Contains(s.log[leader].String(), want) {
@@ -60,14 +62,14 @@ func TestSignalsOfAReplica(t *testing.T) {
 
 	c.LogLevel = "loud"
 	s.write(leader, c)
-	_ = s.process[leader].Process.Signal(syscall.SIGHUP)
+	s.signal(leader, syscall.SIGHUP)
 	s.log[leader].wait(t, "the old settings stay in effect", 1)
 	if status, said := s.ask(leader, "/readyz"); status != 200 || !strings.HasPrefix(said, "leader") {
 		t.Errorf("after a wrong file: %d %s", status, said)
 	}
 
-	_ = s.process[leader].Process.Signal(syscall.SIGTERM)
-	if err := s.process[leader].Wait(); err != nil {
+	s.signal(leader, syscall.SIGTERM)
+	if err := s.wait(leader); err != nil {
 		t.Errorf("it ends with %v", err)
 	}
 	next := s.leader(leader)

@@ -1,19 +1,16 @@
+//go:build long
+
 package main
 
 import (
-	"syscall"
 	"testing"
-	"time"
 
 	"exchange/internal/cluster"
-	"exchange/internal/config"
 )
 
 // What the help of status says of TERM is true, and a handover is counted as one.
 func TestTermIsAsStatusExplainsIt(t *testing.T) {
-	s := newServed(t, func(c *config.Config) { // a busy host must not change the leader
-		c.Timing.HeartbeatInterval, c.Replication.Unreachable = config.Duration(100*time.Millisecond), config.Duration(5*time.Second)
-	})
+	s := newServed(t, nil)
 	epoch := func() (leader int, number uint64) {
 		t.Helper()
 		s.whole()
@@ -44,9 +41,8 @@ func TestTermIsAsStatusExplainsIt(t *testing.T) {
 		last = next
 	}
 	expectOutput(t, 0, []string{"status", "-c", s.file[1]}, "  TERM  ", "handed over")
-	for _, p := range s.process {
-		_ = p.Process.Signal(syscall.SIGINT)
-		_ = p.Wait()
+	for id := range s.process {
+		s.end(id)
 	}
 	s.startAll()
 	if _, again := epoch(); again >= last {

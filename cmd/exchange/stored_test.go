@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -63,11 +65,11 @@ func (d *durable) journal(id int) string {
 }
 
 func (d *durable) stopAll() {
-	for _, p := range d.process {
-		_ = p.Process.Signal(syscall.SIGINT)
+	for id := range d.process {
+		d.signal(id, syscall.SIGINT)
 	}
-	for _, p := range d.process {
-		_ = p.Wait()
+	for id := range d.process {
+		_ = d.wait(id)
 	}
 }
 

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -10,7 +12,6 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/lab/drill"
 	"exchange/internal/ledger"
 )
 
@@ -172,15 +173,4 @@ func checkLost(t *testing.T, file string) {
 		t.Errorf("%+v, with the transfers\n%s", lost, transfers)
 	}
 	expectOutput(t, 0, command, "was written before")
-}
-
-// One run has a site that goes on behind the cut link, and a planned move.
-func TestDrillSiteLoss(t *testing.T) {
-	t.Parallel()
-	if err := drill.CanSeparate(); err != nil {
-		t.Skip(err)
-	}
-	expectOutput(t, 0, strings.Fields("drill site-loss --runs 1 --clients 2 --rate 100 --orders 100 --delay 10ms "+
-		"--heartbeat 30ms --patience 3m"),
-		"cut off", "every loss was within the lag that was shown")
 }

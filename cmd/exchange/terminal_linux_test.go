@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -38,10 +40,10 @@ func terminal(t *testing.T, columns, rows uint16, environment []string, args ...
 		t.Fatal(err)
 	}
 	defer slave.Close()
-	c = exec.Command(program, args...)
+	c = programCommand(args...)
 	c.Env = append(append(os.Environ(), "TERM=xterm", "NO_COLOR="), environment...)
 	c.Stdin, c.Stdout, c.Stderr = slave, slave, slave
-	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
+	c.SysProcAttr.Setsid, c.SysProcAttr.Setctty = true, true
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -95,8 +97,7 @@ func TestDemoOnATerminal(t *testing.T) {
 // The ladder uses the terminal's other screen and gives the first one back, however it ends; status
 // has colours on a terminal that wants them.
 func TestWatchAndStatusOnATerminal(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	if out, errs, status := run(t, "buy XYZ1 100@10.00\n", "client", "--dir", dir); status != 0 {
 		t.Fatalf("client: %s%s", out, errs)
 	}
@@ -141,7 +142,7 @@ func TestNoQuorumIsSaid(t *testing.T) {
 	t.Parallel()
 	needShm(t)
 	dir := t.TempDir()
-	c := exec.Command(program, "demo", "--dir", dir, "--traders", "0", "--restart-after", "200ms", "--durability", "none")
+	c := programCommand("demo", "--dir", dir, "--traders", "0", "--restart-after", "200ms", "--durability", "none")
 	var said lockedBuffer
 	c.Stdout, c.Stderr = &said, &said
 	if err := c.Start(); err != nil {

@@ -1,9 +1,10 @@
+//go:build long
+
 package main
 
 import (
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -14,8 +15,7 @@ import (
 
 // Orders come over FIX and OUCH on two days, and are read from the running cluster in each way.
 func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
-	dir, stop := startDemo(t, "--restart-after", "1h")
-	defer stop()
+	dir := startDemo(t, "--restart-after", "1h")
 	survey, f := waitFor(t, dir, func(s cluster.Survey) bool {
 		return s.Leader != 0 && s.Replicas[s.Leader-1].Status.Behaviour > 9
 	})
@@ -82,7 +82,7 @@ func TestTradesAndOrdersOfARunningCluster(t *testing.T) {
 	}
 	reader.Close()
 	defer closed.Close()
-	c := exec.Command(program, "trades", "--full-speed", "--dir", dir)
+	c := programCommand("trades", "--full-speed", "--dir", dir)
 	var said lockedBuffer
 	c.Stdout, c.Stderr = closed, &said
 	if _ = c.Run(); c.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(said.String(), "broken pipe") {

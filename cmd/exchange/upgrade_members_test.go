@@ -1,9 +1,10 @@
+//go:build long
+
 package main
 
 import (
 	"flag"
 	"fmt"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -104,7 +105,7 @@ func (u *upgrading) upgrade(id, voters int) {
 // add lets a host join through a member.
 func (u *upgrading) add(id int, program, dir string, via int) {
 	u.t.Helper()
-	u.launch(id, exec.Command(program, "serve", "--id", fmt.Sprint(id), "--join", u.addresses[via], "--dir", dir))
+	u.launch(id, program, "serve", "--id", fmt.Sprint(id), "--join", u.addresses[via], "--dir", dir)
 	u.says(0, fmt.Sprintf("admin member add %d --host 127.0.0.1 --wait 1m", id), fmt.Sprint("add member ", id))
 	u.addresses[id] = u.member(id).HTTP
 }
@@ -140,8 +141,8 @@ func TestAHostJoinsDuringAnUpgrade(t *testing.T) {
 	u := startOlder(t, *olderProgram)
 	u.upgrade(2, 3)
 	u.upgrade(1, 3)
-	_ = u.process[3].Process.Signal(syscall.SIGKILL)
-	_ = u.process[3].Wait()
+	u.signal(3, syscall.SIGKILL)
+	_ = u.wait(3)
 	delete(u.addresses, 3)
 	u.leader(3)
 	u.add(4, program, t.TempDir(), 1)

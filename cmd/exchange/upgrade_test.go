@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -225,8 +227,8 @@ func TestRollingUpgrade(t *testing.T) {
 		}
 	}
 	restart := func(id int) {
-		_ = s.process[id].Process.Signal(syscall.SIGTERM)
-		_ = s.process[id].Wait()
+		s.signal(id, syscall.SIGTERM)
+		_ = s.wait(id)
 		s.start(id)
 		s.whole()
 		trade()

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -14,7 +16,7 @@ import (
 // watchUntil runs watch until it has said something, and then interrupts it.
 func watchUntil(t *testing.T, says string, args ...string) string {
 	t.Helper()
-	c := exec.Command(program, append([]string{"watch", "--plain"}, args...)...)
+	c := programCommand(append([]string{"watch", "--plain"}, args...)...)
 	var said lockedBuffer
 	c.Stdout, c.Stderr = &said, &said
 	if err := c.Start(); err != nil {
@@ -33,8 +35,7 @@ func watchUntil(t *testing.T, says string, args ...string) string {
 // first message; every replica gives the same snapshot, and the replicas find each other's feeds
 // equal.
 func TestWatchJoinsLate(t *testing.T) {
-	dir, stop := startDemo(t)
-	defer stop()
+	dir := startDemo(t)
 	out, errs, status := run(t, "buy XYZ1 100@10.00\nbuy XYZ1 50@10.00\nsell XYZ1 30@10.00\nsell XYZ1 70@11.00\nquit\n", "client", "--dir", dir, "--sender", "CLIENT1")
 	if status != 0 {
 		t.Fatalf("client: %s%s", out, errs)
@@ -60,8 +61,8 @@ func TestWatchJoinsLate(t *testing.T) {
 	}
 
 	capture := filepath.Join(t.TempDir(), "lines")
-	lines := exec.Command(program, "watch", "XYZ1", "--dir", dir, "--plain", "--lines", "--from-snapshot")
-	whole := exec.Command(program, "watch", "XYZ1", "--dir", dir, "--plain", "--capture", capture)
+	lines := programCommand("watch", "XYZ1", "--dir", dir, "--plain", "--lines", "--from-snapshot")
+	whole := programCommand("watch", "XYZ1", "--dir", dir, "--plain", "--capture", capture)
 	var seen [2]lockedBuffer
 	for i, c := range []*exec.Cmd{lines, whole} {
 		c.Stdout = &seen[i]

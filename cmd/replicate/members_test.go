@@ -1,14 +1,15 @@
+//go:build long
+
 package main
 
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
+	"exchange/internal/localcluster"
 	"exchange/internal/replicate/cluster"
 )
 
@@ -23,16 +24,16 @@ func TestAMemberIsReplaced(t *testing.T) {
 		}
 	}
 	says("put color blue", "")
-	host := exec.Command(program, "kv", "serve", "--id", "4", "--join", c.Members[1].State, "--dir", t.TempDir())
-	var log strings.Builder
-	host.Stderr = &log
-	if err := host.Start(); err != nil {
+	log := filepath.Join(t.TempDir(), "log")
+	host, err := localcluster.Command{Program: program, Log: log,
+		Args: []string{"kv", "serve", "--id", "4", "--join", c.Members[1].State, "--dir", t.TempDir(), "--leashed"}}.Start(4)
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() {
-		_ = host.Process.Signal(syscall.SIGINT)
-		if _ = host.Wait(); t.Failed() {
-			t.Log(&log)
+		host.Stop(patience)
+		if text, _ := os.ReadFile(log); t.Failed() {
+			t.Logf("%s", text)
 		}
 	}()
 	says("admin member add 4 --wait 1m", "done: add member 4")

@@ -1,10 +1,12 @@
+//go:build long
+
 package main
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -13,6 +15,7 @@ import (
 
 	"exchange/internal/replicate/cluster"
 	"exchange/internal/replicate/memcached"
+	"exchange/internal/testprogram"
 )
 
 // startCacheProxy runs the recipe of docs/applications.md, with nothing but the addresses changed.
@@ -43,7 +46,7 @@ func startCacheProxy(t *testing.T, c *cluster.Cluster) (address string) {
 		t.Fatal(err)
 	}
 	var log strings.Builder
-	proxy := exec.Command("haproxy", "-f", file)
+	proxy := testprogram.Command(context.Background(), "haproxy", "-f", file)
 	proxy.Stdout, proxy.Stderr = &log, &log
 	if err := proxy.Start(); err != nil {
 		t.Fatal(err)

@@ -66,16 +66,3 @@ func TestConfigurationOfWindows(t *testing.T) {
 		t.Error(err)
 	}
 }
-
-// A cluster removes its own files from its directory, and no others.
-func TestFilesOfOthersStay(t *testing.T) {
-	dir := t.TempDir()
-	c, _ := start(t, cluster.Options{Application: "kv", Dir: dir, Provider: "tcp"})
-	if err := os.WriteFile(filepath.Join(dir, "notes"), []byte("somebody's"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c.Stop()
-	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 || left[0].Name() != "notes" {
-		t.Errorf("%v, %v", left, err)
-	}
-}

@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -13,6 +15,7 @@ import (
 
 	"exchange/internal/replicate/cluster"
 	resp "exchange/internal/replicate/redis"
+	"exchange/testnet"
 )
 
 // respConn is a client that hides nothing: it neither connects again nor skips pushes.
@@ -82,22 +85,13 @@ func (c *respConn) want(text string, words ...string) {
 	}
 }
 
-func redisEventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for until := time.Now().Add(patience); !holds(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(until) {
-			t.Fatal("not in time: ", what)
-		}
-	}
-}
-
 // redisLeader waits for a leader other than the given replica.
 func redisLeader(t *testing.T, c *cluster.Cluster, not int) (leader int) {
 	t.Helper()
-	redisEventually(t, "another replica leads", func() bool {
+	testnet.Until(t, func() bool {
 		leader = c.Ask(false).Leader
 		return leader != 0 && leader != not
-	})
+	}, "not in time: another replica leads")
 	return leader
 }
 
@@ -129,7 +123,7 @@ func TestRedisScriptsAnswerAfterTheDecision(t *testing.T) {
 	for _, m := range c.Members {
 		if m.ID != s.Leader {
 			probe := cluster.Config{Members: []cluster.Member{m}}
-			redisEventually(t, "the follower stops", func() bool { return probe.Ask(false).Replicas[0].Error != "" })
+			testnet.Until(t, func() bool { return probe.Ask(false).Replicas[0].Error != "" }, "not in time: the follower stops")
 		}
 	}
 	for i, client := range clients {

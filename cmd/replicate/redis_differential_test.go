@@ -1,8 +1,11 @@
+//go:build long
+
 package main
 
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/sha1"
 	"flag"
 	"fmt"
@@ -10,7 +13,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -19,6 +21,8 @@ import (
 	"time"
 
 	"exchange/internal/replicate/cluster"
+	"exchange/internal/testprogram"
+	"exchange/testnet"
 )
 
 var (
@@ -63,16 +67,16 @@ func startPlainRedis(t *testing.T) string {
 		t.Fatal(err)
 	}
 	socket := filepath.Join(dir, "socket")
-	server := exec.Command(cmp.Or(*redisProgram, "redis-server"), "--port", "0", "--unixsocket", socket, "--dir", dir,
+	server := testprogram.Command(context.Background(), cmp.Or(*redisProgram, "redis-server"), "--port", "0", "--unixsocket", socket, "--dir", dir,
 		"--save", "", "--enable-debug-command", "local")
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = server.Process.Kill(); _ = server.Wait(); os.RemoveAll(dir) })
-	redisEventually(t, "the plain server listens", func() bool {
+	testnet.Until(t, func() bool {
 		conn, err := net.Dial("unix", socket)
 		return err == nil && conn.Close() == nil
-	})
+	}, "not in time: the plain server listens")
 	return socket
 }
 

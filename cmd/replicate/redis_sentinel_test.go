@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -5,6 +7,7 @@ import (
 	"testing"
 
 	"exchange/internal/replicate/cluster"
+	"exchange/testnet"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -62,10 +65,10 @@ func TestRedisSentinelClient(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.Kill(s.Leader)
-		redisEventually(t, "go-redis finds the next leader", func() bool {
+		testnet.Until(t, func() bool {
 			got, err := db.Get(t.Context(), "key").Int()
 			return got == protocol && err == nil
-		})
+		}, "not in time: go-redis finds the next leader")
 		if err := c.Restart(s.Leader); err != nil {
 			t.Fatal(err)
 		}

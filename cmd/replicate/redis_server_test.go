@@ -1,3 +1,5 @@
+//go:build long
+
 package main
 
 import (
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"exchange/internal/replicate/cluster"
+	"exchange/testnet"
 )
 
 // redisPIDs returns the processes of the replicas, to find out that none has ended.
@@ -99,9 +102,9 @@ func TestRedisFollowerCannotApply(t *testing.T) {
 		if err := c.Restart(s.Leader); err != nil {
 			t.Fatal(err)
 		}
-		redisEventually(t, "the server is replaced", func() bool {
+		testnet.Until(t, func() bool {
 			return ready(t, c).Replicas[odd-1].Application.ServerPID != server
-		})
+		}, "not in time: the server is replaced")
 		ready(t, c)
 		equal(t, c)
 		return
@@ -147,10 +150,10 @@ func TestRedisRollingUpgrade(t *testing.T) {
 			respDial(t, c, s.Leader).want("1", "SADD", "set", "a")
 			writeAndKill := func(upgraded int) {
 				s := ready(t, c)
-				redisEventually(t, "the oldest server leads", func() bool {
+				testnet.Until(t, func() bool {
 					s = ready(t, c)
 					return (s.Replicas[s.Leader-1].Application.Server == old) == (upgraded < 3)
-				})
+				}, "not in time: the oldest server leads")
 				db := respDial(t, c, s.Leader)
 				db.want(fmt.Sprint(1+copies), "DBSIZE")
 				copies++

@@ -12,10 +12,11 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/testnet"
 )
 
 // Sequences that random steps find once in some thousand seeds. Each depends on a moment, such as
-// the operation on a disk at which the power fails, and is run for all moments.
+// the operation on a disk at which the power fails, and the long tests run it for all moments.
 
 type rareCase struct {
 	members, moments int
@@ -38,7 +39,8 @@ var rareCases = map[string]rareCase{
 
 // run returns the first operator with a finding; nil: there is none.
 func (c rareCase) run(t *testing.T) *operator {
-	for moment := range c.moments {
+	for i := range testnet.Share(c.moments) {
+		moment := i * c.moments / testnet.Share(c.moments) // a quick run spreads its few moments
 		o := operateBy(t, uint64(moment), c.members, c.policy, func(o *operator) {
 			o.settle()
 			c.script(o, moment)

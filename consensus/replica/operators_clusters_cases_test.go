@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 // Sequences with two clusters that random steps seldom reach.
@@ -21,7 +23,7 @@ func TestRareSequencesOfClusters(t *testing.T) {
 		"four voters give up their journals":                                 (*cluster).lowerFourVoters,
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := uint64(1); seed <= 3; seed++ {
+			for seed := uint64(1); seed <= testnet.Share(uint64(3)); seed++ {
 				if o := operateClustersBy(t, seed, script); o.finding != nil {
 					t.Errorf("seed %d: %v\n%s", seed, o.finding, strings.Join(o.log, "\n"))
 				}

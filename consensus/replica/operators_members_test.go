@@ -9,13 +9,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 // The simulation of operators, with changes of members: hosts are killed, lose their power and
 // their network at any step of a change. No disk is lost, so the cluster must always continue by
 // itself, and with every acknowledged order.
 
-var memberSeeds = flag.String("members", "1-4", "seeds of TestOperatorsChangeMembers, FIRST-LAST")
+var memberSeeds = flag.String("members", fmt.Sprint("1-", testnet.Share(4)), "seeds of TestOperatorsChangeMembers, FIRST-LAST")
 
 func TestOperatorsChangeMembers(t *testing.T) {
 	var first, last uint64

@@ -13,6 +13,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/testnet"
 )
 
 // The simulation of operators with two sites of three hosts. The site with the votes is cut off or
@@ -23,7 +24,7 @@ import (
 //     only it had, and joins.
 //  3. A planned move loses nothing, and begins no history.
 
-var siteSeeds = flag.String("sites", "1-6", "seeds of TestOperatorsTakeOver, FIRST-LAST")
+var siteSeeds = flag.String("sites", fmt.Sprint("1-", testnet.Share(6)), "seeds of TestOperatorsTakeOver, FIRST-LAST")
 
 func TestOperatorsTakeOver(t *testing.T) {
 	var first, last uint64

@@ -17,6 +17,7 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/rdmaio"
+	"exchange/testnet"
 )
 
 // The simulation of operators. A seed chooses a cluster, and what its operator does to it
@@ -35,7 +36,7 @@ import (
 // another order, so a finding may need some runs to show again.
 
 var (
-	operatorSeeds = flag.String("operators", "1-80", "seeds of TestOperators, FIRST-LAST")
+	operatorSeeds = flag.String("operators", fmt.Sprint("1-", testnet.Share(80)), "seeds of TestOperators, FIRST-LAST")
 	operatorStep  = flag.String("operators-step", "", "the only step of each seed, one of clusterSteps")
 	operatorLog   = flag.Bool("operators-log", false, "print what happens in each seed")
 )

@@ -13,6 +13,7 @@ import (
 
 	"exchange/rdmaio"
 	"exchange/rdmaio/sim"
+	"exchange/testnet"
 )
 
 // relays are replicas of a relay on simulated memory, in virtual time. A step is 2 µs.
@@ -450,7 +451,7 @@ func TestTheDecisionIsPushedToTheSender(t *testing.T) {
 	}
 }
 
-var streamSeeds = flag.Uint64("stream-seeds", 40, "seeds of TestStreamsUnderFaults")
+var streamSeeds = flag.Uint64("stream-seeds", testnet.Share(uint64(40)), "seeds of TestStreamsUnderFaults")
 
 // WRITEs are torn and overtake each other, while members crash, pause, lag and are cut off.
 func TestStreamsUnderFaults(t *testing.T) {

@@ -1,5 +1,5 @@
-// Package examples_test checks what the manual gives its readers to copy. It runs the commands
-// of each page, and the example clients, against a demo.
+//go:build long
+
 package examples_test
 
 import (
@@ -13,12 +13,20 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/testprogram"
 )
+
+var program string
+
+func TestMain(m *testing.M) { testprogram.Main(m, "exchange", &program) }
 
 func TestExamples(t *testing.T) {
 	bin := t.TempDir()
-	if out, err := exec.Command("go", "build", "-o", bin, "exchange/cmd/exchange", "./go/...").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-o", bin, "./go/...").CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
+	}
+	if err := os.Symlink(program, filepath.Join(bin, "exchange")); err != nil {
+		t.Fatal(err)
 	}
 	t.Run("configuration is the printed one", func(t *testing.T) { checkConfiguration(t, bin) })
 	t.Run("sizes are the printed ones", func(t *testing.T) { checkSizing(t, bin) })
@@ -128,9 +136,8 @@ func checkClients(t *testing.T, bin string) {
 func command(t *testing.T, program string, args ...string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
-	c := exec.CommandContext(ctx, program, args...)
-	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) }
-	c.WaitDelay, c.Stderr = time.Minute, os.Stderr
+	c := testprogram.Command(ctx, program, args...)
+	c.Stderr = os.Stderr
 	return c
 }
 

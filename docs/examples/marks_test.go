@@ -1,3 +1,5 @@
+// Package examples_test checks what the manual gives its readers to copy. With the build tag long,
+// it runs the commands of each page, and the example clients, against a demo.
 package examples_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build long
+
 package examples_test
 
 import (
@@ -13,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"exchange/internal/testprogram"
 )
 
 // terminal does what the reader of a page does. It enters commands into one shell, leaves a demo
@@ -35,7 +39,7 @@ func newTerminal(t *testing.T, bin string) *terminal {
 	}
 	t.Cleanup(func() { os.RemoveAll(root) })
 	// With a TMPDIR of its own, a command finds this page's demo and no other.
-	term := &terminal{t: t, root: root, base: freeBase(t), env: append(os.Environ(), "TMPDIR="+root,
+	term := &terminal{t: t, root: root, base: testprogram.BasePort(t, "127.0.0.1"), env: append(os.Environ(), "TMPDIR="+root,
 		"CURL_HOME="+root, "PYTHONDONTWRITEBYTECODE=1", "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))}
 	docs, err := filepath.Abs("..")
 	if err := errors.Join(err, os.Mkdir(term.path(""), 0o700), os.Symlink(docs, term.path("docs"))); err != nil {
@@ -52,30 +56,6 @@ func newTerminal(t *testing.T, bin string) *terminal {
 	t.Cleanup(func() { input.Close(); shell.Wait() })
 	term.shell, term.answers = input, bufio.NewScanner(output)
 	return term
-}
-
-// freeBase finds a hundred free ports. The last one stays open, so that no other page takes them.
-func freeBase(t *testing.T) int {
-	listen := func(port int) (net.Listener, error) { return net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)) }
-search:
-	for base := 25000; base < 28000; base += 100 {
-		reserved, err := listen(base + 99)
-		if err != nil {
-			continue
-		}
-		for port := base; port < base+99; port++ {
-			l, err := listen(port)
-			if err != nil {
-				reserved.Close()
-				continue search
-			}
-			l.Close()
-		}
-		t.Cleanup(func() { reserved.Close() })
-		return base
-	}
-	t.Fatal("no free ports")
-	return 0
 }
 
 func (term *terminal) path(name string) string { return filepath.Join(term.root, "work", name) }

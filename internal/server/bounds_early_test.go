@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"strconv"
 	"testing"
 
 	"exchange/book"
@@ -36,4 +37,9 @@ func TestReplayOfOrdersBeforeTheBounds(t *testing.T) {
 			t.Errorf("limits.orders = %d: %v", orders, err)
 		}
 	}
+}
+
+func numberedOrder(n int) book.Command {
+	return book.Command{Kind: book.Enter, Instrument: 1, Side: book.Side(n % 2), Type: book.Limit, TIF: book.Day,
+		Price: 1000, Qty: 1, ClientID: clientID(strconv.Itoa(n))}
 }

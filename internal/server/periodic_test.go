@@ -1,10 +1,11 @@
+//go:build long
+
 package server
 
 import (
 	"math"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -124,11 +125,6 @@ func (d *defaultDay) submit(c book.Command) {
 	if d.inSeq++; !d.r.entry.Submit(&c) {
 		d.Fatal("the inbox is full")
 	}
-}
-
-func numberedOrder(n int) book.Command {
-	return book.Command{Kind: book.Enter, Instrument: 1, Side: book.Side(n % 2), Type: book.Limit, TIF: book.Day,
-		Price: 1000, Qty: 1, ClientID: clientID(strconv.Itoa(n))}
 }
 
 // trade enters orders that fill each other, half a million in a second.

@@ -14,10 +14,6 @@ import (
 // what one maps of another is fenced as between processes.
 func TestContract(t *testing.T) { runContract(t, 0, 1) }
 
-// TestContractThroughAWindow is the same for regions twice as long as the window on them, which is
-// moved page by page.
-func TestContractThroughAWindow(t *testing.T) { runContract(t, windowParts*pageSize, 2) }
-
 func runContract(t *testing.T, window, slowness int) {
 	rdmaiotest.Run(t, func(t testing.TB) *rdmaiotest.Fabric {
 		dir := t.TempDir()

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"exchange/consensus"
+	"exchange/testnet"
 )
 
 // replacedIsIgnored: of two promises, one is of a directory whose member has a newer one since.
@@ -75,10 +76,10 @@ func TestAnEpochIsNotLeftBeforeItsStart(t *testing.T) {
 	}
 }
 
-const seeds = 20
+var seeds = testnet.Share(20)
 
 func TestSameSeedSameRun(t *testing.T) {
-	for seed := range uint64(5) {
+	for seed := range testnet.Share(uint64(5)) {
 		a, b := run(seed, Disk, 5), run(seed, Disk, 5)
 		if a.describe() != b.describe() || a.number != b.number {
 			t.Errorf("seed %d:\n%s\nand\n%s", seed, a.describe(), b.describe())
@@ -91,7 +92,7 @@ func TestClustersContinue(t *testing.T) {
 		for policy, name := range map[Policy]string{Memory: "memory", OneDisk: "one-disk", Disk: "disk"} {
 			t.Run(fmt.Sprintf("%s, %d members", name, members), func(t *testing.T) {
 				epochs, operated := 0, 0
-				for seed := uint64(1); seed <= seeds; seed++ {
+				for seed := uint64(1); seed <= uint64(seeds); seed++ {
 					w := run(seed, policy, members)
 					if w.err != nil {
 						t.Fatalf("seed %d: %v", seed, w.err)
@@ -99,7 +100,8 @@ func TestClustersContinue(t *testing.T) {
 					epochs += len(w.lives)
 					operated += w.operated
 				}
-				if t.Logf("%d epochs in %d clusters; an operator was needed for %d", epochs, seeds, operated); epochs < 3*seeds || operated > epochs/2 {
+				t.Logf("%d epochs in %d clusters; an operator was needed for %d", epochs, seeds, operated)
+				if testnet.Long && (epochs < 3*seeds || operated > epochs/2) {
 					t.Error("too few epochs, or too few that began without an operator: the test shows little")
 				}
 			})

@@ -86,7 +86,7 @@ func history(r *Result, cut int64) (all []porcupine.Operation, unknown int) {
 // TestHistoriesAreExplained searches an order for each of many small histories.
 func TestHistoriesAreExplained(t *testing.T) {
 	var unknown, longest, concurrent atomic.Int64
-	n := howMany(historiesInTest, historiesInLongTest)
+	n := howMany(400, 1000)
 	inParallel(n, func(seed uint64) {
 		r := Run(seed, Options{Small: true})
 		if r.Violation != "" {

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	"exchange/testnet"
 )
 
 var (
-	memberSeeds = flag.String("members", "1-10", "seeds of TestMembersChange, FIRST-LAST")
+	memberSeeds = flag.String("members", fmt.Sprint("1-", testnet.Share(10)), "seeds of TestMembersChange, FIRST-LAST")
 	memberTrace = flag.Bool("members-trace", false, "print what happens in these seeds")
 )
 

@@ -8,14 +8,19 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"exchange/testnet"
 )
 
-// howMany chooses how much is played.
-func howMany(usually, long int) int {
-	if os.Getenv("SIMULATE_LONG") != "" {
-		return long
+// howMany chooses how many seeds are played. The race detector makes each ten times as slow.
+func howMany(usually, withSimulateLong int) int {
+	switch {
+	case raceDetector:
+		return 20
+	case os.Getenv("SIMULATE_LONG") != "":
+		return withSimulateLong
 	}
-	return usually
+	return testnet.Share(usually)
 }
 
 // inParallel calls f with 1 to last.
@@ -35,7 +40,7 @@ func inParallel(last int, f func(seed uint64)) {
 func TestSeeds(t *testing.T) {
 	var mu sync.Mutex
 	faults, came, sizes, leaders := map[string]int{}, map[string]int{}, map[int]int{}, 0
-	seeds := howMany(seedsInTest, seedsInLongTest)
+	seeds := howMany(250, 2000)
 	inParallel(seeds, func(seed uint64) {
 		r := Run(seed, Options{})
 		if r.Violation != "" {
@@ -71,7 +76,7 @@ func TestSeeds(t *testing.T) {
 // TestSameSeedSameRun: a seed is played twice, the second time with a trace, which must change
 // nothing.
 func TestSameSeedSameRun(t *testing.T) {
-	for seed := uint64(1); seed <= 10; seed++ {
+	for seed := uint64(1); seed <= testnet.Share(uint64(10)); seed++ {
 		var trace bytes.Buffer
 		a, b := Run(seed, Options{}), Run(seed, Options{Trace: &trace})
 		if a.String() != b.String() {
@@ -89,7 +94,7 @@ func TestSameSeedSameRun(t *testing.T) {
 // TestReplicasAsAsked: a seed is played with as many replicas as one asks for.
 func TestReplicasAsAsked(t *testing.T) {
 	for _, size := range []int{3, 5} {
-		for seed := uint64(1); seed <= 5; seed++ {
+		for seed := uint64(1); seed <= testnet.Share(uint64(5)); seed++ {
 			if r := Run(seed, Options{Replicas: size}); r.Replicas != size || r.Violation != "" {
 				t.Errorf("%s: %s", r.String(), r.Violation)
 			}
