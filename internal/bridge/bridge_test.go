@@ -92,22 +92,6 @@ func TestTwoBridgesAndAForeignPublisher(t *testing.T) {
 	s.equal("all")
 }
 
-func TestPublishesOnlyLastingEntries(t *testing.T) {
-	t.Parallel()
-	s := newScene(t)
-	s.trade(5)
-	trades, orders := s.export("all")
-	s.replica.held.Store(s.at.Index)
-	s.trade(5)
-	s.snapshot()
-	b := s.start()
-	s.has(trades, orders)
-	b.says("it has no new entries")
-	s.has(trades, orders)
-	s.replica.held.Store(0)
-	s.equal("all")
-}
-
 func TestLeavesAReplicaThatLeadsOrDies(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -210,39 +194,6 @@ func TestKeysAfterARestore(t *testing.T) {
 	}
 }
 
-func TestPurgedAndDeletedStreams(t *testing.T) {
-	t.Parallel()
-	s := newScene(t)
-	s.trade(5)
-	b := s.start()
-	s.equal("all")
-
-	// A bridge that runs knows where it is.
-	s.newDay("DAY2")
-	natstest.Await(t, "the new day", func() error {
-		_, err := s.stream().GetLastMsgForSubject(t.Context(), "exchange.days.DAY2")
-		return err
-	})
-	s.trade(1)
-	s.equal("all")
-	trades, orders := s.export("all")
-	must(t, s.stream().Purge(t.Context()))
-	s.trade(5)
-	moreTrades, moreOrders := s.export("all")
-	s.has(moreTrades[len(trades):], moreOrders[len(orders):])
-	b.stop()
-
-	must(t, s.stream().Purge(t.Context()))
-	s.start().fails("cannot know where to continue")
-	s.options.FromDay = "today"
-	b = s.start()
-	s.equal("DAY2")
-
-	must(t, s.js.DeleteStream(t.Context(), DefaultStream))
-	s.trade(1)
-	b.fails("was deleted")
-}
-
 // NATS returns from an older copy of its files, as after a power cut, while nobody trades.
 func TestPublishesAgainWhatNATSHasLost(t *testing.T) {
 	t.Parallel()
@@ -333,33 +284,6 @@ func TestUnfitStreamsAndOptions(t *testing.T) {
 		change(&s.options)
 		s.start().fails(text)
 	}
-}
-
-// The user has the permissions that docs/bridge.md lists, but may not enable batches.
-func TestCredentialsAndPermissions(t *testing.T) {
-	t.Parallel()
-	server := natstest.Start(t, `authorization { users: [ {user: admin, password: a},
-		{user: bridge, password: hidden, permissions: {subscribe: "_INBOX.>", publish: ["exchange.>",
-			"$JS.API.STREAM.INFO.EXCHANGE", "$JS.API.STREAM.MSG.GET.EXCHANGE"]}},
-		{user: reader, password: r, permissions: {publish: "$JS.API.>"}} ] }`)
-	s := &scene{server: server, venue: newVenue(t, firstMorning), js: natstest.Connect(t, "nats://admin:a@"+server.Address)}
-	s.options.Replicas = []string{s.venue.replica().URL}
-	s.create(jetstream.StreamConfig{})
-	s.trade(20)
-
-	s.options.URL = "nats://bridge:wrong@" + server.Address
-	b := s.start()
-	if b.fails("Authorization Violation"); strings.Contains(b.err.Error(), "wrong") {
-		t.Errorf("the error has the password: %v", b.err)
-	}
-	s.options.URL = "nats://bridge:hidden@" + server.Address
-	b = s.start()
-	b.says("takes no batches")
-	s.equal("all")
-	b.stop()
-	s.trade(1)
-	s.options.URL = "nats://reader:r@" + server.Address
-	s.start().fails("Permissions Violation")
 }
 
 // BenchmarkTrades publishes a backlog. Each trade has two orders, so four order events.

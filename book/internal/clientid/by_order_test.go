@@ -88,8 +88,9 @@ func TestALargeDayWritesOnlyToMemoryThatWasNamedAhead(t *testing.T) {
 	const size, atOnce = 1 << 20, 5000
 	s := NewStore(size, new(Store))
 	s.Spare(NewTable(size, nil))
+	var ahead table.Ahead // each span is named only once
 	for first := 1; first < 30*atOnce; first += atOnce {
-		ahead := s.Ahead(nil)
+		ahead = s.Ahead(ahead)
 		if first == 1+20*atOnce {
 			s.Seal(1, 0, 0)
 		}

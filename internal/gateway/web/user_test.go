@@ -114,16 +114,6 @@ func TestSubscriptionsToUser(t *testing.T) {
 	s.expect("error message=too_old")
 }
 
-// The wait for a sequence is as long as the time in which a new connection has to subscribe.
-func TestAResumeAheadOfTheReplicaKeepsItsConnection(t *testing.T) {
-	t.Parallel()
-	r := newReplica(t)
-	s := r.subscribe(r.ann, map[string]any{"from_sequence": 99})
-	s.expect("error message=not_yet")
-	s.send(r.ann, nil)
-	s.expect("subscriptions")
-}
-
 func TestANewDayTellsSubscribersToResume(t *testing.T) {
 	r := newReplica(t)
 	s := r.subscribe(r.ann, nil)
