@@ -1,0 +1,173 @@
+package ringlink
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math/bits"
+	"net"
+	"os"
+	"syscall"
+	"time"
+)
+
+// The handshake:
+//
+//  1. The replica sends a greeting, with the descriptor of memory whose size is sealed.
+//  2. The client maps the memory, has its pages made, and sends a byte. So the pages count for the
+//     client, which may keep them for longer than its connection.
+//  3. The replica forbids to remove pages, checks that all are there, and sends a byte. Its loop
+//     then never waits for a page.
+//
+// The greeting is the magic, and in little endian: u16 version, u16 the replica's id, u32 the size
+// of a ring. A refusal is a greeting with size 0 and no descriptor, and then the reason as text.
+const (
+	magic         = "EXCHRING"
+	version       = 1
+	greetingBytes = len(magic) + 8
+	maxReason     = 1024
+	maxRingBytes  = 1 << 30
+)
+
+func greeting(replica, ringSize int) []byte {
+	b := binary.LittleEndian.AppendUint16([]byte(magic), version)
+	b = binary.LittleEndian.AppendUint16(b, uint16(replica))
+	return binary.LittleEndian.AppendUint32(b, uint32(ringSize))
+}
+
+// Refuse says why the client gets no memory, and closes the socket. It does not wait, since a new
+// socket has room for the reason.
+func (s *Socket) Refuse(reason string) {
+	_, _ = s.Write(append(greeting(s.replica, 0), reason[:min(len(reason), maxReason)]...))
+	s.Close()
+}
+
+// Handshake gives the client its memory. It waits for the client, until the socket is closed.
+func (s *Socket) Handshake(leader int) (*Link, error) {
+	file, memory, err := newMemory(memoryBytes(ringBytes))
+	if err != nil {
+		s.Refuse("the replica has no memory for a ring: " + err.Error())
+		return nil, err
+	}
+	defer file.Close()
+	l := newLink(memory, s.UnixConn, true)
+	if err := s.offer(file, l, leader); err != nil {
+		l.Unmap()
+		return nil, err
+	}
+	return l, nil
+}
+
+func (s *Socket) offer(file *os.File, l *Link, leader int) error {
+	_, _, err := s.WriteMsgUnix(greeting(s.replica, ringBytes), syscall.UnixRights(int(file.Fd())), nil)
+	if err != nil {
+		return err
+	}
+	var mapped [1]byte
+	if _, err := s.Read(mapped[:]); err != nil {
+		return err
+	}
+	if err := keepPages(file, l.memory); err != nil {
+		return err
+	}
+	l.SetLeader(leader)
+	_, err = s.Write([]byte{1})
+	return err
+}
+
+// Client is a client's side after the handshake.
+type Client struct {
+	*Link
+	Socket  *net.UnixConn
+	Replica int
+}
+
+// Memory is all that the client shares with the replica, for drills and tests that misuse it.
+func (c *Client) Memory() []byte { return c.memory }
+
+// Dial connects to a replica's socket, and makes the handshake.
+func Dial(ctx context.Context, path string) (*Client, error) {
+	socket, err := dialSocket(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Unix(1, 0)) })
+	c := &Client{Socket: socket}
+	err = c.handshake()
+	if !stop() {
+		err = ctx.Err()
+	}
+	if err == nil {
+		return c, nil
+	}
+	if c.Link != nil {
+		c.Unmap()
+	}
+	socket.Close()
+	if errors.Is(err, io.EOF) {
+		err = errors.New("the replica has closed the socket during the handshake")
+	}
+	return nil, err
+}
+
+func (c *Client) handshake() error {
+	b, rights := make([]byte, greetingBytes), make([]byte, syscall.CmsgSpace(4))
+	n, rightsLen, _, _, err := c.Socket.ReadMsgUnix(b, rights)
+	if err != nil {
+		return err
+	}
+	file := receivedFile(rights[:rightsLen])
+	defer file.Close()
+	size, err := c.readGreeting(b[:n])
+	if err != nil {
+		return err
+	}
+	if file == nil {
+		return errors.New("the memory's descriptor has not arrived: this process may have too many open files")
+	}
+	memory, err := mapMemory(file, memoryBytes(size))
+	if err != nil {
+		return err
+	}
+	c.Link = newLink(memory, c.Socket, false)
+	if _, err := c.Socket.Write([]byte{1}); err != nil {
+		return err
+	}
+	_, err = c.Socket.Read(b[:1])
+	return err
+}
+
+// readGreeting returns the size of a ring, or the reason of a refusal.
+func (c *Client) readGreeting(b []byte) (ringSize int, err error) {
+	if len(b) < greetingBytes || string(b[:len(magic)]) != magic {
+		return 0, errors.New("this is not the socket of a replica's rings")
+	}
+	b = b[len(magic):]
+	c.Replica = int(binary.LittleEndian.Uint16(b[2:]))
+	size := binary.LittleEndian.Uint32(b[4:])
+	switch theirs := binary.LittleEndian.Uint16(b); {
+	case size == 0:
+		reason, _ := io.ReadAll(io.LimitReader(c.Socket, maxReason)) // a part of the reason helps too
+		return 0, fmt.Errorf("replica %d refuses the connection: %s", c.Replica, reason)
+	case theirs != version:
+		return 0, fmt.Errorf("the replica's rings have version %d, and this program knows version %d", theirs, version)
+	case size < maxFrame || size > maxRingBytes || bits.OnesCount32(size) != 1:
+		return 0, fmt.Errorf("the replica offers rings of %d bytes, which no ring can have", size)
+	}
+	return int(size), nil
+}
+
+// receivedFile returns the descriptor that came with a message, or nil.
+func receivedFile(rights []byte) *os.File {
+	messages, _ := syscall.ParseSocketControlMessage(rights)
+	if len(messages) == 0 {
+		return nil
+	}
+	fds, _ := syscall.ParseUnixRights(&messages[0])
+	if len(fds) == 0 {
+		return nil
+	}
+	return os.NewFile(uintptr(fds[0]), "rings")
+}

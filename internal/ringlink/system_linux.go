@@ -1,0 +1,118 @@
+package ringlink
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// Check says why this system cannot offer rings; nil: it can.
+var Check = sync.OnceValue(func() error {
+	file, memory, err := newMemory(controlBytes)
+	if err == nil {
+		defer file.Close()
+		defer syscall.Munmap(memory)
+		memory[0] = 0
+		err = keepPages(file, memory)
+	}
+	if err != nil {
+		return fmt.Errorf("rings need sealed memory, as Linux 5.1 or later has it: %w", err)
+	}
+	return nil
+})
+
+// newMemory makes memory that has no name and no pages yet, and whose size nobody can change.
+func newMemory(size int) (*os.File, []byte, error) {
+	fd, err := unix.MemfdCreate(MemoryName, unix.MFD_CLOEXEC|unix.MFD_ALLOW_SEALING)
+	if err != nil {
+		return nil, nil, os.NewSyscallError("memfd_create", err)
+	}
+	file := os.NewFile(uintptr(fd), "rings")
+	err = file.Truncate(int64(size))
+	if err == nil {
+		err = seal(file, unix.F_SEAL_SHRINK|unix.F_SEAL_GROW)
+	}
+	var memory []byte
+	if err == nil {
+		memory, err = mapShared(file, size, 0)
+	}
+	if err != nil {
+		file.Close()
+		return nil, nil, err
+	}
+	return file, memory, nil
+}
+
+func seal(file *os.File, seals int) error {
+	_, err := unix.FcntlInt(file.Fd(), unix.F_ADD_SEALS, seals)
+	return os.NewSyscallError("seal the memory", err)
+}
+
+func mapShared(file *os.File, size, flags int) ([]byte, error) {
+	memory, err := syscall.Mmap(int(file.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|flags)
+	return memory, os.NewSyscallError("mmap", err)
+}
+
+// mapMemory is step 2 of the handshake. A file that is too short would kill the client with SIGBUS.
+func mapMemory(file *os.File, size int) ([]byte, error) {
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() != int64(size) {
+		return nil, fmt.Errorf("the memory has %d bytes, and the greeting promises %d", info.Size(), size)
+	}
+	return mapShared(file, size, unix.MAP_POPULATE)
+}
+
+// keepPages is step 3 of the handshake. F_SEAL_FUTURE_WRITE leaves the present mappings writable,
+// and forbids to punch holes.
+func keepPages(file *os.File, memory []byte) error {
+	if err := seal(file, unix.F_SEAL_FUTURE_WRITE|unix.F_SEAL_SEAL); err != nil {
+		return err
+	}
+	var stat unix.Stat_t
+	if err := unix.Fstat(int(file.Fd()), &stat); err != nil {
+		return os.NewSyscallError("fstat", err)
+	}
+	if stat.Blocks*512 < int64(len(memory)) {
+		return errors.New("the client has not made the pages of its memory: it must map them with MAP_POPULATE")
+	}
+	for at := 0; at < len(memory); at += os.Getpagesize() {
+		(*atomic.Uint32)(unsafe.Pointer(&memory[at])).Add(0) // the page's first write is slow
+	}
+	return nil
+}
+
+func peerUser(socket *net.UnixConn) (user User, err error) {
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return 0, err
+	}
+	var peer *unix.Ucred
+	closed := raw.Control(func(fd uintptr) { peer, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) })
+	if err := errors.Join(closed, err); err != nil {
+		return 0, fmt.Errorf("ask for the client's user: %w", err)
+	}
+	return User(peer.Uid), nil
+}
+
+// sendBell bypasses the Go scheduler, which might give a loop's processor away. It may fail: a full
+// socket has bells enough, and a closed one needs none.
+func sendBell(fd uintptr) {
+	bell := byte(1)
+	_, _, _ = unix.RawSyscall6(unix.SYS_SENDTO, fd, uintptr(unsafe.Pointer(&bell)), 1,
+		unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL, 0, 0)
+}
+
+func peerClosed(fd uintptr) bool {
+	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
+	return err == nil && n > 0
+}

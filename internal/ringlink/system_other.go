@@ -1,0 +1,21 @@
+//go:build !linux
+
+package ringlink
+
+import (
+	"errors"
+	"net"
+	"os"
+)
+
+var errSystem = errors.New("rings need Linux")
+
+// Check says why this system cannot offer rings.
+func Check() error { return errSystem }
+
+func newMemory(int) (*os.File, []byte, error) { return nil, nil, errSystem }
+func mapMemory(*os.File, int) ([]byte, error) { return nil, errSystem }
+func keepPages(*os.File, []byte) error        { return errSystem }
+func peerUser(*net.UnixConn) (User, error)    { return 0, errSystem }
+func sendBell(uintptr)                        {}
+func peerClosed(uintptr) bool                 { return false }
