@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"fmt"
 
 	"exchange/rdmaio"
@@ -46,7 +47,7 @@ func (n *Node) CheckDecided() error {
 
 // Written is the offset behind everything that the node has proposed or written again in its
 // present or latest leadership.
-func (n *Node) Written() uint64 { return n.lead.end.Offset }
+func (n *Node) Written() uint64 { return cmp.Or(n.lead.end.Offset, n.ledTo) }
 
 // Holds reads the entry behind the position from the log's memory, and tells whether every byte of
 // it is in place, and where it ends.

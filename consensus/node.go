@@ -53,6 +53,7 @@ type Node struct {
 	fuo     Position // first undecided offset: everything before it is decided and lies in our log
 	scan    Position // follower: complete entries end here
 	floor   uint64   // lowest offset that our log ever held
+	ledTo   uint64   // see Written; a new attempt to lead forgets lead.end
 	commit  uint64   // everything before it is decided, and lies in our log
 	ahead   Position // so far our log was compared with what is said to be decided (confirm)
 
