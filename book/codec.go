@@ -84,6 +84,19 @@ func (c *Command) AppendTo(dst []byte) []byte {
 	return appendAdded(append(append(dst, c.ClientID[:8*a]...), c.OrigID[:8*b]...), c.added())
 }
 
+// EncodedCommand is what Command.AppendTo has appended. It spares a leader to decode and encode its
+// own commands once more.
+type EncodedCommand []byte
+
+// Kind is the command's Kind.
+func (c EncodedCommand) Kind() CommandKind { return CommandKind(c[1]) }
+
+// SetTime changes the command's Time.
+func (c EncodedCommand) SetTime(time int64) {
+	const at = 12 + unsafe.Offsetof(Command{}.Time) - unsafe.Offsetof(Command{}.Instrument)
+	binary.LittleEndian.PutUint64(c[at:], uint64(time))
+}
+
 // DecodeCommand reads a command from the front of src and returns how many bytes it took.
 func DecodeCommand(src []byte, c *Command) (n int, err error) {
 	*c = Command{}

@@ -73,6 +73,19 @@ func TestCodecKeepsEveryField(t *testing.T) {
 	}
 }
 
+func TestAnEncodedCommandGetsItsTimeAsIfItWereEncodedAgain(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 100 {
+		c := randomCommand(r)
+		encoded := EncodedCommand(c.AppendTo(nil))
+		c.Time = r.Int64()
+		encoded.SetTime(c.Time)
+		if encoded.Kind() != c.Kind || !bytes.Equal(encoded, c.AppendTo(nil)) {
+			t.Fatalf("%+v is % x", c, encoded)
+		}
+	}
+}
+
 func TestCodecRefusesWhatIsCutOrWrong(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	c, e := randomCommand(r), randomEvent(r)

@@ -125,7 +125,7 @@ func (a *Acceptor) readKept(now int64) {
 // readPackets takes whole packets off for as long as the state allows, and gives how many bytes are
 // done with.
 func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
-	for a.state == stateConnected || a.state == stateActive {
+	for done < len(b) && (a.state == stateConnected || a.state == stateActive) {
 		e, n, err := a.soup.Receive(b[done:], now)
 		if err != nil {
 			a.refuse(now, err)

@@ -13,8 +13,9 @@ import (
 // since it uses up the number.
 func (a *Acceptor) commandOf(now int64, r *Request) *book.Command {
 	a.requested = true
-	a.cmds = append(a.cmds, book.Command{Protocol: book.OUCH, Session: a.account.Session, Epoch: a.epoch})
+	a.cmds = slices.Grow(a.cmds, 1)[:len(a.cmds)+1] // append would make the command, and then copy it
 	c := &a.cmds[len(a.cmds)-1]
+	*c = book.Command{Protocol: book.OUCH, Session: a.account.Session, Epoch: a.epoch}
 	switch r.Type {
 	case EnterOrder:
 		c.Kind, c.InSeq, c.ClientID = book.Enter, uint64(r.UserRefNum), carry(r, a.account.Firm)

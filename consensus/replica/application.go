@@ -46,6 +46,16 @@ type Paced interface {
 	Room() bool
 }
 
+// Prompt is implemented by an application whose clients wait for single answers. Its leader begins
+// each turn with Receive, Propose, Apply and Answer. The rest of the turn, with Application.Turn,
+// follows the answer, and is left out for up to 50 µs while such commands follow each other.
+type Prompt interface {
+	// Receive reads what clients have sent, and tells whether commands wait for Propose.
+	Receive(now int64) (waiting bool)
+	// Answer sends what has followed from the payloads that are applied and released.
+	Answer(now int64)
+}
+
 // State is an application's state at one moment, on its way to another replica. Both methods run
 // outside the loop.
 type State interface {

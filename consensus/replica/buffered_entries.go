@@ -29,14 +29,16 @@ func (g *gate) setAside(n *consensus.Node) {
 	}
 }
 
-// next gives the next decided entry, if there is one.
-func (a *aside) next(n *consensus.Node) (e consensus.Entry, ok bool) {
+// next puts the next decided entry into e; false: there is none.
+func (a *aside) next(n *consensus.Node, e *consensus.Entry) (ok bool) {
 	if len(a.entries) == 0 {
-		return n.Next()
+		*e, ok = n.Next()
+		return ok
 	}
-	e, a.entries = a.entries[0], a.entries[1:]
-	if a.bytes -= len(e.Payload); len(a.entries) == 0 {
+	*e, a.entries = a.entries[0], a.entries[1:]
+	a.bytes -= len(e.Payload)
+	if len(a.entries) == 0 {
 		a.entries = nil
 	}
-	return e, true
+	return true
 }

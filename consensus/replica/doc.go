@@ -16,6 +16,7 @@
 //	replica.go            Open, Run, Stop, Do
 //	config.go             Config; directories.go checks its two directories
 //	loop.go               the loop: its work, and where it waits
+//	prompt.go             a leader's turn begins with the clients' commands
 //	machine.go            Machine and Service
 //	application.go        Application and its state
 //	freeze.go             other goroutines read the state while the loop applies nothing

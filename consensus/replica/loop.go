@@ -57,6 +57,7 @@ func (r *Replica) loop() {
 		before, busy = now, r.Turn(now)
 		if busy {
 			worked = now
+			r.awaitNextCommand()
 			continue
 		}
 		switch {
@@ -144,26 +145,34 @@ type lead struct {
 	own      consensus.Position // after that entry; zero: not proposed yet
 	applied  bool               // the first entry is applied
 	change   policyChange
-	lowers   bool  // that entry is released; own is the second one, which lowers the policy
-	since    int64 // when the node became leader
-	first    int64 // when it became current
-	handover int64 // when it last began to hand over because its state is missing
+	lowers   bool   // that entry is released; own is the second one, which lowers the policy
+	proposed uint64 // the index of its last entry with a payload
+	since    int64  // when the node became leader
+	first    int64  // when it became current
+	handover int64  // when it last began to hand over because its state is missing
 }
 
 // Turn is one turn of the loop; worked: there was something to do.
 //
-//  1. Consensus: completions, elections, what others wrote into this replica's log.
-//  2. Decided entries go to the journal and to the application. What is on enough disks is
+//  1. The leader of a Prompt application serves the commands that have come (prompt.go). The other
+//     steps are the chores, which may then wait for a later turn.
+//  2. Consensus: completions, elections, what others wrote into this replica's log.
+//  3. Decided entries go to the journal and to the application. What is on enough disks is
 //     released.
-//  3. A leader asks the application for the next payload and proposes it.
-//  4. It runs a function of Do, then the application's own Turn.
-//  5. What the application has sent to its stream is written to the leader.
+//  4. A leader asks the application for the next payload and proposes it.
+//  5. It runs a function of Do, then the application's own Turn.
+//  6. What the application has sent to its stream is written to the leader.
 func (r *Replica) Turn(now int64) (worked bool) {
 	r.now = now
+	served := r.serveFirst(now)
+	if served && r.putChoresOff(now) {
+		return true
+	}
+	r.choresWait = false
 	r.streams.beginTurn()
 	r.poll(now)
-	worked = r.apply(now)
-	if r.lead.active && r.propose(now) {
+	worked = r.apply(now) || served
+	if r.lead.active && !served && r.propose(now) {
 		r.apply(now) // over shared memory it is decided already
 		r.poll(now)
 		r.apply(now)
@@ -256,8 +265,8 @@ func (r *Replica) apply(now int64) (worked bool) {
 		if r.paced != nil && !r.paced.Room() || n%clockEntries == clockEntries-1 && !r.embedded && Now()-now > applyFor {
 			break
 		}
-		e, ok := r.take()
-		if !ok {
+		e := r.take()
+		if e == nil {
 			break
 		}
 		if g, first := &r.gate, e.Payload[0]; first != g.first {
@@ -315,6 +324,7 @@ func (r *Replica) propose(now int64) bool {
 		return false // the log is full of undecided or unread entries
 	}
 	if err == nil {
+		r.lead.proposed = after.Index
 		r.streams.proposed(after.Index)
 		r.lead.change.proposed(kind, after.Index)
 	}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -69,8 +70,8 @@ type gate struct {
 	first byte   // of the last entry applied; 0: none since the policy was set otherwise
 
 	aside    aside
-	full     bool            // the journal had no room for
-	next     consensus.Entry // this entry, which was taken from the node
+	next     consensus.Entry // the last one that was taken from the node
+	full     bool            // the journal had no room for it
 	fullAt   int64           // when that began; 0: there is room
 	limit    uint64          // what the policy allows at present
 	released uint64          // the application was notified up to here
@@ -132,30 +133,27 @@ func (r *Replica) chooseReliance() {
 	}
 }
 
-// take returns the next entry to apply.
-func (r *Replica) take() (e consensus.Entry, ok bool) {
-	g := &r.gate
-	if e = g.next; !g.full || e.Index <= r.applied.Index {
+// take returns the next entry to apply, or nil. It is valid until the next call.
+func (r *Replica) take() *consensus.Entry {
+	g, e := &r.gate, &r.gate.next
+	for !g.full || e.Index <= r.applied.Index {
 		g.full = false
-		for {
-			if e, ok = g.aside.next(r.node); !ok {
-				return e, false
-			}
-			if e.Index > r.applied.Index {
-				break // otherwise the installed state has it
-			}
+		if !g.aside.next(r.node, e) {
+			return nil
+		}
+		if e.Index > r.applied.Index {
+			break // otherwise the installed state has it
 		}
 	}
 	if g.journal != nil {
-		if g.full = !g.keep(e); g.full && !planted("applied without room in the journal") {
-			if g.next = e; g.fullAt == 0 {
-				g.fullAt = r.now
-			}
-			return e, false
+		g.full = !g.keep(e)
+		if g.full && !planted("applied without room in the journal") {
+			g.fullAt = cmp.Or(g.fullAt, r.now)
+			return nil
 		}
 		g.fullAt = 0
 	}
-	return e, true
+	return e
 }
 
 // stuck tells whether the disk has taken nothing for so long that this replica should not lead: it
@@ -163,7 +161,7 @@ func (r *Replica) take() (e consensus.Entry, ok bool) {
 func (g *gate) stuck(now int64) bool { return g.fullAt != 0 && now-g.fullAt > stuckAfter }
 
 // keep gives an entry to the journal; false: there is no room.
-func (g *gate) keep(e consensus.Entry) bool {
+func (g *gate) keep(e *consensus.Entry) bool {
 	record := journal.Record{After: e.After(), Epoch: g.epoch, Payload: e.Payload}
 	if g.rules != nil {
 		record.Version = g.rules.BehaviourVersion()

@@ -22,7 +22,8 @@ import (
 type Replica struct {
 	cfg      Config
 	app      Application
-	paced    Paced // nil: the application always has room
+	paced    Paced  // nil: the application always has room
+	prompt   Prompt // nil: each turn begins with consensus
 	start    incarnation
 	shown    atomic.Pointer[incarnation] // what other goroutines see of it
 	provider rdmaio.Provider
@@ -54,6 +55,9 @@ type Replica struct {
 	times     TurnTimes // of the loop
 	now       int64     // of the present turn
 	published int64
+	// choresWait: the turns since choresSince have ended with their answers (prompt.go).
+	choresWait  bool
+	choresSince int64
 	// numberedIn is the lead.since of the leadership that has proposed the cluster's number.
 	numberedIn int64
 	// crowdedUntil is until when clients are on their way to a new leader.
@@ -272,6 +276,7 @@ func newReplica(cfg Config, app Application) *Replica {
 	r.identity.answers, r.identity.claims = map[int]sighting{}, map[string]time.Time{}
 	r.known.list.Store(cmp.Or(cfg.Stored, &Membership{Members: cfg.Members}))
 	r.paced, _ = app.(Paced)
+	r.prompt, _ = app.(Prompt)
 	r.streams.r, r.askVotersNow = r, make(chan struct{}, 1)
 	r.streams.app, _ = app.(Streamer)
 	r.shownPolicy = policyNamed(cfg.Durability)

@@ -135,6 +135,9 @@ func (s *Streams) look(m *source) bool {
 	if !own {
 		w, end = wish(g.control(m.id, wordWish)), g.control(m.id, wordEnd)
 	}
+	if own && m.at.Open && w == wishOpen(m.at.Number) && end <= m.at.Offset {
+		return false // the usual case, in each turn
+	}
 	if w.open() && w.number() > m.at.Number && s.gone(m, w.number()) == "" {
 		t.record = Record{Kind: RecordBegin, Member: int(m.id), After: Stream{Number: w.number(), Open: true}}
 		return true

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -41,6 +42,7 @@ func (c *Config) problems() []Problem {
 	k.names()
 	k.members()
 	k.access()
+	k.rings()
 	k.choices()
 	k.numbers()
 	k.durations()
@@ -96,6 +98,17 @@ func (k *checker) day() {
 	}
 	if _, err := NextSession(k.FeedSession); err != nil && ValidSession(k.FeedSession) {
 		k.wrong("feed_session", "feed_session: %q; with day.begins_at it needs a number at its end, which is raised each day, like DAY0000001", k.FeedSession)
+	}
+}
+
+func (k *checker) rings() {
+	switch g := &k.Gateway; {
+	case g.Rings == "":
+	case !filepath.IsAbs(g.Rings):
+		k.wrong("gateway.rings", "gateway.rings: %q; write the directory's absolute path, like '/run/exchange'", g.Rings)
+	case g.TLSClientAuthority != "":
+		k.wrong("gateway.rings", "gateway.rings: with gateway.tls_client_authority clients need a certificate, "+
+			"which a ring cannot show; remove one of the two")
 	}
 }
 

@@ -38,6 +38,7 @@ func (c *Config) withoutHost() ([]byte, error) {
 	}
 	shared.Join, shared.Pprof, shared.PlainBook, shared.Journal.Dir, shared.Day = "", "", 0, "", Default().Day
 	shared.Replication.TLSCertificate, shared.Replication.TLSKey, shared.RolledOut = "", "", false
+	shared.Gateway.Rings = ""
 	var err error
 	if shared.Dir, err = filepath.Abs(c.Dir); err != nil {
 		return nil, err

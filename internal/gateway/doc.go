@@ -6,7 +6,8 @@
 // # The way of one order
 //
 //  1. port*.go: the ports accept connections while the replica serves, and refuse them otherwise.
-//     refused_connections.go limits the connections of one address (package admission).
+//     refused_connections.go limits the connections of one address (package admission). rings.go
+//     adds the clients that come through shared memory.
 //  2. gateway.go: a connection that is let in goes to an event loop (package eventloop), with the
 //     adapter of its protocol (packages fix and ouch below this one).
 //  3. The adapter's acceptor checks the session's messages and turns an order into a book.Command,

@@ -13,6 +13,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/gateway/eventloop"
+	"exchange/internal/ringlink"
 	"exchange/internal/store/reports"
 
 	"github.com/rs/zerolog"
@@ -111,6 +112,9 @@ func (e *Entry) Listen() error {
 		return err
 	}
 	e.refuse()
+	if err := cmp.Or(e.fix.listenForRings(ringlink.FIX), e.ouch.listenForRings(ringlink.OUCH)); err != nil {
+		return err
+	}
 	if e.feed, err = eventloop.NewRelay(e.on.WakeFeed); err != nil {
 		return err
 	}
@@ -122,6 +126,9 @@ func (e *Entry) Serve() {
 	for _, g := range []*gateway{e.fix, e.ouch} {
 		for _, p := range g.ports {
 			go g.accept(p)
+		}
+		if g.rings != nil {
+			go g.acceptFrom(g.rings, new(orderPort))
 		}
 	}
 }
@@ -270,12 +277,21 @@ func (e *Entry) Drop() { e.loops.Inbox.Drain() }
 // read from the report store; see Answer.
 func (e *Entry) Deliver(event *book.Event) { e.loops.Deliver(event) }
 
-// Answer has the new reports of sessions sent, by the next Poll or by another thread.
+// Answer has the new reports of sessions sent, by the next Send or Poll, or by another thread.
 func (e *Entry) Answer(sessions []uint16) { e.loops.Answer(sessions) }
 
 // Poll serves the connections, unless other threads do. The loop calls it in each turn, also when
-// it takes no commands. It tells whether commands have come since the last call.
-func (e *Entry) Poll() (received bool) { return e.loops.Poll() }
+// it takes no commands. now is when that turn began.
+func (e *Entry) Poll(now int64) { e.loops.Poll(now) }
+
+// Send is Poll for the connections that Answer has named. It does not look for input.
+func (e *Entry) Send(now int64) { e.loops.Send(now) }
+
+// Received tells whether commands have come since the last call.
+func (e *Entry) Received() bool { return e.loops.Received() }
+
+// SetLeader tells the clients with rings which replica leads; 0: none.
+func (e *Entry) SetLeader(id int) { e.loops.SetLeader(id) }
 
 // Rest tells whether the loop may sleep. Exchange.Wake is called when there is work again.
 func (e *Entry) Rest() bool { return e.loops.Rest() }

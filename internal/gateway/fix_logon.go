@@ -45,7 +45,7 @@ func (c *fixClient) Session(sender, target []byte) (fix.SessionConfig, bool) {
 	switch {
 	case s == nil:
 		c.why = errors.New("unknown SenderCompID or TargetCompID")
-	case !within(c.from, s.networks):
+	case !c.comesFrom(s.networks):
 		c.why = errors.New("the address is not in the session's networks")
 	case s.check == nil && s.certificate == "" && !c.cfg.Gateway.AllowNoCredentials && !c.fromThisHost():
 		c.why = errors.New(
@@ -91,9 +91,10 @@ const compIDShown = 64
 func shortened(id []byte) string { return string(id[:min(len(id), compIDShown)]) }
 
 // Closed logs a Logon that was refused, unless somebody has only looked whether the port is open.
-func (c *fixClient) Closed(reason string, handshake error) {
-	if c.closed(reason); handshake != nil {
-		c.why = handshake
+func (c *fixClient) Closed(reason string, fault error) {
+	c.closed(reason, fault)
+	if fault != nil {
+		c.why = fault
 	}
 	if !c.loggedOn && !c.Abandoned() && (c.spoke.Load() || c.why != nil || reason != fix.ClosedByClient) {
 		if line := c.refusedLogon(reason); line != nil {

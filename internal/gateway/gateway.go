@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"net"
 	"net/netip"
 	"sync"
@@ -31,6 +32,7 @@ type gateway struct {
 	protocol
 	e        *Entry
 	ports    []*orderPort // the plain one, then the one with TLS; this member may have none
+	rings    net.Listener // nil: gateway.rings is not set
 	door     *admission.Door
 	failures guesses
 
@@ -50,10 +52,15 @@ func (g *gateway) accept(p *orderPort) {
 		g.e.logRefusal(proxy, why.Error()).Msg(g.name + " " + ProxyRefused)
 	})
 	defer l.Close()
+	g.acceptFrom(l, p)
+}
+
+// acceptFrom admits a listener's connections until the replica stops.
+func (g *gateway) acceptFrom(l net.Listener, p *orderPort) {
 	for {
 		socket, err := l.Accept()
 		if err != nil {
-			if g.e.on.Stopping() {
+			if g.e.on.Stopping() || errors.Is(err, net.ErrClosed) {
 				return
 			}
 			g.e.on.Log.Warn().Err(err).Msg(g.name + " port: accept")
@@ -73,7 +80,9 @@ func (g *gateway) admit(socket net.Conn, p *orderPort) *client {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.e.directory.serving.Load() {
-		socket.Close()
+		if !refuseRing(socket, errNotServing) {
+			socket.Close()
+		}
 		return nil
 	}
 	why := g.enter(socket, p)
@@ -117,6 +126,9 @@ func (g *gateway) each(f func(*client)) int {
 func (g *gateway) close() {
 	for _, p := range g.ports {
 		p.Close()
+	}
+	if g.rings != nil {
+		g.rings.Close()
 	}
 	g.endAll("the replica stops", (*client).giveWay)
 }
@@ -171,8 +183,9 @@ func (c *client) LoggedOn() {
 }
 
 // closed is the part of eventloop.Owner.Closed that both protocols have.
-func (c *client) closed(reason string) {
+func (c *client) closed(reason string, fault error) {
 	c.g.e.logons.end(c)
+	c.logRingFault(fault)
 	c.g.e.on.Log.Debug().Uint16("session", c.session).Str("reason", reason).Msg(c.g.name + " connection closed")
 }
 

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"exchange/internal/logon"
+	"exchange/internal/ringlink"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
+	"exchange/ring"
 )
 
 // reader is a client that reads when it is told to.
@@ -20,9 +22,14 @@ type reader struct {
 	text []string
 }
 
-func (v *venue) dial() net.Conn {
+func (v *venue) dial() (conn net.Conn) {
 	v.t.Helper()
-	conn, err := net.Dial("tcp", v.e.ouch.ports[0].Addr().String())
+	var err error
+	if dir := v.e.cfg.Gateway.Rings; dir != "" {
+		conn, err = ring.Dial(v.t.Context(), ringlink.Path(dir, v.e.cfg.ID, ringlink.OUCH))
+	} else {
+		conn, err = net.Dial("tcp", v.e.ouch.ports[0].Addr().String())
+	}
 	if err != nil {
 		v.t.Fatal(err)
 	}

@@ -93,11 +93,12 @@ func (c *ouchClient) Account(l *soupbin.Login) (account ouch.Account, ok bool) {
 func (c *ouchClient) StreamName(session uint16) soupbin.Session { return c.d.logons.stream(session) }
 
 // Closed logs a login that was refused.
-func (c *ouchClient) Closed(reason string, _ error) {
+func (c *ouchClient) Closed(reason string, fault error) {
 	if c.username != "" && c.session == 0 {
 		reason = "no such user name" // the acceptor's reason repeats the name
 	}
-	if c.closed(reason); c.Claimed() || c.username == "" {
+	c.closed(reason, fault)
+	if c.Claimed() || c.username == "" {
 		return
 	}
 	if line := c.refusedLogon(reason); line != nil {

@@ -180,7 +180,11 @@ func TestAbsentOUCHAccountGetsItsReportsInTheNextSession(t *testing.T) {
 		l.expect("A 0/1", "A 0/2", "A 7/1")
 		v.sell(1, 100)
 		l.expect("E 0/1")
-		_ = l.Conn.(*net.TCPConn).CloseWrite()
+		if tcp, is := l.Conn.(*net.TCPConn); is {
+			_ = tcp.CloseWrite() // Close would reset it if a heartbeat has come
+		} else {
+			l.Close()
+		}
 		await(t, "the account is away", func() bool { return !v.e.connected(session) })
 		v.sell(2, 150)
 		v.beginDay("DAY2", book.ResetNumbers)

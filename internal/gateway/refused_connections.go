@@ -80,6 +80,9 @@ func makeRoom[C newcomer](conns map[C]struct{}, address net.Addr, why error) boo
 // refuse writes a line about a connection that is not let in, and tells the client why.
 func (g *gateway) refuse(socket net.Conn, p *orderPort, why error) {
 	g.e.logRefusal(admission.AddressOf(socket.RemoteAddr()), why.Error()).Msg(g.name + " connection refused")
+	if refuseRing(socket, why) {
+		return
+	}
 	if p.secure != nil { // a handshake costs more than a refusal is worth
 		socket.Close()
 		return

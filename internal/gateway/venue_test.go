@@ -77,6 +77,9 @@ var clockSlower = time.Duration(1)
 // processors is what a venue is told that it has, which decides who runs its event loops.
 var processors = 2
 
+// overRings gives venues rings, which their OUCH clients then use.
+var overRings bool
+
 func init() {
 	flag.IntVar(&processors, "processors", processors, "8 or more: venues have event loops on threads")
 }
@@ -93,6 +96,9 @@ func onBothMachines(t *testing.T, test func(*testing.T)) {
 func openVenue(t testing.TB, log *notes, change func(*Config)) *venue {
 	t.Helper()
 	cfg := testConfig()
+	if overRings {
+		cfg.Gateway.Rings = t.TempDir()
+	}
 	change(&cfg)
 	for i := range cfg.FIXSessions {
 		if err := cfg.FIXSessions[i].Check(); err != nil {
@@ -151,7 +157,7 @@ func (v *venue) loop() {
 		default:
 		}
 		v.queue = v.e.Absences(v.e.on.Monotonic(), v.queue)
-		v.e.Poll()
+		v.e.Poll(v.e.on.Monotonic())
 		if v.paused.Load() || !v.take(&c) {
 			if v.paused.Load() || v.e.Rest() {
 				select {

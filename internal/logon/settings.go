@@ -12,6 +12,7 @@ type Duration = textfile.Duration
 // Settings are the keys of the table [gateway].
 type Settings struct {
 	Serve string `toml:"serve,omitempty" comment:"When this replica takes orders over FIX, OUCH and REST. all: in every role, and a change of leader closes no connection. leader, or no value: only while it leads."`
+	Rings string `toml:"rings,omitempty" comment:"The directory with the sockets at which programs on this host get FIX and OUCH connections through shared memory, as an absolute path. It needs Linux. Empty: there are none."`
 
 	HeartbeatMin         Duration `toml:"heartbeat_min" comment:"The lowest HeartBtInt that a client may choose."`
 	HeartbeatMax         Duration `toml:"heartbeat_max" comment:"The highest HeartBtInt that a client may choose."`

@@ -18,8 +18,8 @@
 //     Replica.followed passes them to each part.
 //  6. state.Outbox: every replica stores the events, once the durability policy allows it: messages
 //     to clients in the report store (store/reports), feed messages in the feed store.
-//  7. replica.go, Turn: on the client's replica, the event loop reads the report store and sends
-//     each session's new messages. gateway/web answers the request that waits.
+//  7. replica.go, Answer or Turn: on the client's replica, the event loop reads the report store
+//     and sends each session's new messages. gateway/web answers the request that waits.
 //  8. publish: every replica serves the feed from its store.
 //
 // # Parts

@@ -52,26 +52,18 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	before, end, wall := len(dst), len(dst)+room, r.host.wall()
 	closed := r.leader.AwaitsDay(r.market)
 	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen+book.MaxAddedLen() <= end; n++ {
-		commands := r.taken[:]
-		if !r.leader.Take(wall, &commands[0]) {
-			if closed && !planted("records are taken while the day changes") || r.leader.AwaitsClocks() ||
-				r.outbox.Full() {
-				break
-			}
-			if commands = r.takeClients(end - len(dst) - r.intake.reserved()); len(commands) == 0 {
-				break
-			}
+		var q request
+		if r.leader.Take(wall, &r.taken[0]) {
+			q.commands = r.taken[:]
+		} else if closed && !planted("records are taken while the day changes") || r.leader.AwaitsClocks() ||
+			r.outbox.Full() || !r.takeClients(end-len(dst)-r.intake.reserved(), &q) {
+			break
 		}
 		if n == 0 { // an entry's commands are sequenced at one moment
 			r.lastTime = max(r.lastTime, wall)
 		}
-		for i := range commands {
-			commands[i].Time = r.lastTime
-			r.entry.Admit(&commands[i])
-			r.market.Restrict(&commands[i])
-			dst = commands[i].AppendTo(dst)
-		}
-		if long(&commands[len(commands)-1]) {
+		dst = r.appendRequest(dst, &q)
+		if len(q.commands) > 0 && long(&q.commands[len(q.commands)-1]) {
 			break
 		}
 	}
@@ -79,6 +71,22 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	r.ids.queue.Look()
 	if len(dst) > before {
 		r.orderTimes.Propose(now)
+	}
+	return dst
+}
+
+// appendRequest appends a request's commands with the entry's time.
+func (r *Replica) appendRequest(dst []byte, q *request) []byte {
+	if len(q.encoded) > 0 {
+		dst = append(dst, q.encoded...)
+		book.EncodedCommand(dst[len(dst)-len(q.encoded):]).SetTime(r.lastTime)
+	}
+	for i := range q.commands {
+		c := &q.commands[i]
+		c.Time = r.lastTime
+		r.entry.Admit(c)
+		r.market.Restrict(c)
+		dst = c.AppendTo(dst)
 	}
 	return dst
 }

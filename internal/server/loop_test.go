@@ -77,7 +77,7 @@ func serveOUCH(t *testing.T, cfg *config.Config) (*Replica, net.Conn) {
 				r.Apply(payload)
 			}
 			r.outbox.Flush(r.entry.Answer)
-			r.entry.Poll()
+			r.entry.Poll(monotonic())
 			r.leader.Tend(monotonic())
 			time.Sleep(50 * time.Microsecond)
 		}

@@ -362,15 +362,31 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	}
 }
 
+// Receive is that of replica.Prompt.
+func (r *Replica) Receive(now int64) (waiting bool) {
+	r.orderTimes.Turn(now)
+	r.entry.Poll(now)
+	return r.entry.Waiting() > 0
+}
+
+// Answer is that of replica.Prompt.
+func (r *Replica) Answer(now int64) {
+	r.outbox.Answer(func(sessions []uint16) { r.answer(sessions, now) })
+}
+
 // Turn lets out what followed from the turn's commands, and does the chores whose time has come.
 func (r *Replica) Turn(now int64) (worked bool) {
-	r.orderTimes.Turn(now)
 	if !r.leader.Active() && !r.entry.Serving() {
 		r.entry.Drop()
 	}
 	r.followReleases()
-	r.outbox.Flush(r.answer)
-	if worked = r.entry.Poll(); worked {
+	r.outbox.Flush(func(sessions []uint16) { r.answer(sessions, now) })
+	if !r.leader.Active() { // a leader does both when its turn begins, in Receive and Propose
+		r.entry.Poll(now)
+		r.sendRequests()
+	}
+	worked = r.entry.Received()
+	if worked {
 		r.keepAwake.Received(now)
 	}
 	r.hashes.Publish() // if a reader was in Apply's way
@@ -382,7 +398,6 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.takeTurnToSeal()
 		r.prefaulter.follow(r.market)
 	}
-	r.sendRequests()
 	r.leader.WatchClock(r.market, now, !r.outbox.FullOfEvents())
 	if now-r.chores.status >= statusEvery || r.statusWanted.Load() {
 		r.chores.status = now

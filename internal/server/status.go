@@ -88,6 +88,7 @@ func (r *Replica) publishStatus(now int64) {
 	if h, err := r.outbox.Feed.HashAt(s.FeedNumber); err == nil {
 		s.FeedHash = replicaapi.HashText(h)
 	}
+	r.entry.SetLeader(s.Leader)
 	r.status.Store(s)
 	r.turned.Store(now)
 }

@@ -15,7 +15,8 @@ import (
 //  1. sendRequests: the gateway looks for the command's old client ids on its own disk, so that
 //     only that session waits. It sends the command and its Recalls as one record.
 //  2. takeRecord: the leader takes the records of all gateways in turn. If the tables of old ids
-//     have changed since step 1, it looks again, and that stream waits meanwhile.
+//     have changed since step 1, it looks again, and that stream waits meanwhile. An order of its
+//     own gateway is not decoded: it goes into the entry as step 1 has encoded it.
 //  3. appendOffsets: the entry ends with how far it takes each stream.
 //
 // A record is its version, the oldids.Queue.Mark of step 1 (little endian), and the commands.
@@ -51,7 +52,7 @@ func (r *Replica) sendRequests() {
 	if !s.streamed || !r.entry.Serving() {
 		return
 	}
-	for r.streams.Room() >= recordHead+longestRequest() {
+	for r.requestsWait() && r.streams.Room() >= recordHead+longestRequest() {
 		var commands []book.Command
 		if len(s.queue) > 0 {
 			commands, s.queue = s.queue[:1], s.queue[1:]
@@ -68,37 +69,49 @@ func (r *Replica) sendRequests() {
 	r.ids.queue.Look()
 }
 
-// takeClients gives the leader the next commands of a client, which have to be proposed together;
-// nothing: none wait, or the entry has no room for them.
-func (r *Replica) takeClients(room int) []book.Command {
+// requestsWait tells whether sendRequests may find a command.
+func (r *Replica) requestsWait() bool {
+	return r.entry.Waiting() > 0 || len(r.serving.queue) > 0 || r.ids.queue.Holds()
+}
+
+// request is what a client has sent, for an entry: commands that have to be proposed together, or
+// one command that needs only its time.
+type request struct {
+	commands []book.Command
+	encoded  []byte
+}
+
+// takeClients puts a client's next request into q, which is empty; false: none waits, or the entry
+// has no room for it.
+func (r *Replica) takeClients(room int, q *request) bool {
 	inForce, own := r.Streaming()
-	if inForce && r.leader.Ready() && r.streams != nil {
-		if commands := r.takeRecord(room); len(commands) > 0 {
-			return commands
-		}
+	if inForce && r.leader.Ready() && r.streams != nil && r.takeRecord(room, q) {
+		return true
 	}
-	if own {
-		return nil
+	if !own {
+		q.commands = r.takeRequest(room)
 	}
-	return r.takeRequest(room)
+	return len(q.commands) > 0
 }
 
 // takeRecord is takeClients for the streams.
-func (r *Replica) takeRecord(room int) []book.Command {
+func (r *Replica) takeRecord(room int, q *request) bool {
 	for room >= longestRequest()+advanceLen {
 		record, ok := r.streams.Peek()
-		if !ok {
-			break
+		switch {
+		case !ok:
+			return false
+		case record.Kind != replica.RecordData:
+			q.commands = r.boundaryOf(&record)
+		case r.isOwnOrder(&record):
+			q.encoded = record.Data[recordHead:]
+			r.intake.advance(&record)
+		default:
+			q.commands = r.requestOf(&record)
 		}
-		var commands []book.Command
-		if record.Kind == replica.RecordData {
-			commands = r.requestOf(&record)
-		} else {
-			commands = r.boundaryOf(&record)
-		}
-		if len(commands) > 0 {
+		if len(q.commands)+len(q.encoded) > 0 {
 			r.streams.Take()
-			return commands
+			return true
 		}
 		if planted("a record that waits for old ids is passed") {
 			r.streams.Take()
@@ -106,7 +119,27 @@ func (r *Replica) takeRecord(room int) []book.Command {
 		}
 		r.streams.Pass()
 	}
-	return nil
+	return false
+}
+
+// isOwnOrder tells whether a record of this replica has one command, to which a leader adds nothing
+// but the time. A record with Recalls begins with those.
+func (r *Replica) isOwnOrder(record *replica.Record) bool {
+	if record.Member != r.cfg.ID || r.intake.gateway == record.Member ||
+		binary.LittleEndian.Uint64(record.Data[1:]) != r.ids.queue.Mark() {
+		return false
+	}
+	switch book.EncodedCommand(record.Data[recordHead:]).Kind() {
+	case book.Enter, book.Cancel, book.Replace, book.Reduce, book.Describe:
+		return true
+	}
+	return false
+}
+
+// advance notes that the present entry has a record.
+func (t *takenRecords) advance(record *replica.Record) {
+	t.advanced |= 1 << record.Member
+	t.after[record.Member] = record.After
 }
 
 // boundaryOf makes the command for the beginning or the end of a stream.
@@ -143,7 +176,7 @@ func (r *Replica) requestOf(record *replica.Record) []book.Command {
 	if c := &commands[len(commands)-1]; c.Kind == book.Logon {
 		c.LogonAt(record.Member, r.silentEpoch(c.Session))
 	}
-	t.advanced, t.after[record.Member] = t.advanced|1<<record.Member, record.After
+	t.advance(record)
 	return commands
 }
 

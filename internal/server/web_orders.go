@@ -41,8 +41,9 @@ func (r *Replica) whyNoWebOrders() string {
 
 // answer has the new reports of sessions sent, and the web requests answered whose entries are
 // released.
-func (r *Replica) answer(sessions []uint16) {
+func (r *Replica) answer(sessions []uint16, now int64) {
 	r.entry.Answer(sessions)
+	r.entry.Send(now)
 	r.web.Answer(sessions)
 	r.web.Release(r.outbox.FiledUpTo())
 }

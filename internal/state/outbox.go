@@ -41,6 +41,7 @@ type Outbox struct {
 	specs    []itch.InstrumentInfo // by instrument number; 0 is none
 	touched  []uint16              // sessions with new reports since the last Flush
 	fed      bool                  // the feed has new messages since the last Flush
+	traded   bool                  // one of them does more than add, change or remove an order
 }
 
 // Gateways learn of changes when their events are filed, so never before clients may see them.
@@ -142,7 +143,7 @@ func (o *Outbox) file(events []book.Event) {
 			}
 			o.Feed.AppendAt(e.FeedSeq, e.Time, o.message)
 			o.figures.count(events, i, o.specs[e.Instrument])
-			o.fed = true
+			o.fed, o.traded = true, o.traded || !onlyChangesOrder(e.Feed)
 		}
 		if o.Deliver != nil && e.Session != 0 && e.OutSeq == 0 {
 			o.Reports.Publish() // the session's earlier reports come first
@@ -220,16 +221,36 @@ func (o *Outbox) relist(m *book.Market) {
 	}
 }
 
-// Flush notifies the feed's subscribers, and then the writers of sessions with new reports. So no
-// firm learns of its own trade before all can. A goroutine that is woken on the loop's processor
-// runs at once, and would delay the feed.
-func (o *Outbox) Flush(wake func(sessions []uint16)) {
-	if o.fed {
-		o.fed = false
-		o.Feed.Publish()
+func onlyChangesOrder(message byte) bool {
+	return message == itch.AddOrder || message == itch.OrderDelete || message == itch.OrderCancel ||
+		message == itch.OrderReplace
+}
+
+// Answer notifies the writers of sessions with new reports. Whoever reads the feed's store sees all
+// that those reports speak of. Its subscribers are notified first only of a trade, so that no firm
+// learns of its own trade before all can. Otherwise they wait for Flush: a packet takes longer than
+// an order.
+func (o *Outbox) Answer(wake func(sessions []uint16)) {
+	if o.traded {
+		o.publishFeed()
+	} else if o.fed {
+		o.Feed.PublishQuietly()
 	}
 	wake(o.touched)
 	o.touched = o.touched[:0]
+}
+
+// Flush is Answer, and then notifies the feed's subscribers of the rest.
+func (o *Outbox) Flush(wake func(sessions []uint16)) {
+	o.Answer(wake)
+	if o.fed {
+		o.publishFeed()
+	}
+}
+
+func (o *Outbox) publishFeed() {
+	o.fed, o.traded = false, false
+	o.Feed.Publish()
 }
 
 // adopt takes over the outbox of a staged state. The stores keep their identity: others read them.

@@ -7,6 +7,7 @@ import (
 	"exchange/book"
 	"exchange/internal/config"
 	"exchange/internal/store/reports"
+	"exchange/marketdata/itch"
 )
 
 // A command with very many events does not make the replica look dead to the others: it beats while
@@ -32,24 +33,31 @@ func TestFilingManyEventsBeats(t *testing.T) {
 	}
 }
 
-// No firm learns of its own order before the feed's subscribers can.
+// No firm learns of its own trade before the feed's subscribers can. Other answers leave first, but
+// not before the feed's store has their messages.
 func TestFeedIsToldBeforeTheOwner(t *testing.T) {
-	o := emptyOutbox()
-	var told []string
-	f, err := o.Feed.FollowExpress(func() bool { told = append(told, "feed"); return true }, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	f.Arm()
-	o.file([]book.Event{{Kind: book.SystemEventOccurred, Session: 3, OutSeq: 1, Feed: 'S', FeedSeq: 1, Code: 'O'}})
-	o.Flush(func(sessions []uint16) {
-		if slices.Equal(sessions, []uint16{3}) {
-			told = append(told, "owner")
+	for message, want := range map[byte][]string{
+		'S': {"feed", "owner"}, itch.OrderExecuted: {"feed", "owner"}, itch.Trade: {"feed", "owner"},
+		itch.AddOrder: {"owner", "feed"}, itch.OrderDelete: {"owner", "feed"},
+	} {
+		o := emptyOutbox()
+		o.listed(1, itch.InstrumentInfo{Symbol: itch.MakeSymbol("ABC"), Tick: 100, Lot: 1})
+		var told []string
+		f, err := o.Feed.FollowExpress(func() bool { told = append(told, "feed"); return true }, nil)
+		if err != nil {
+			t.Fatal(err)
 		}
-	})
-	if !slices.Equal(told, []string{"feed", "owner"}) {
-		t.Errorf("told: %v", told)
+		f.Arm()
+		o.file([]book.Event{{Kind: book.Accepted, Instrument: 1, Session: 3, OutSeq: 1, Feed: message, FeedSeq: 1, Code: 'O'}})
+		o.Flush(func(sessions []uint16) {
+			if slices.Equal(sessions, []uint16{3}) && o.Feed.Whole() == 2 {
+				told = append(told, "owner")
+			}
+		})
+		if !slices.Equal(told, want) {
+			t.Errorf("message %c: told %v, want %v", message, told, want)
+		}
+		f.Close()
 	}
 }
 

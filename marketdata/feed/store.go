@@ -84,6 +84,8 @@ type Store struct {
 	// whole is next at the last call of Publish by the writer: a chunk that was filled in the
 	// middle of a batch raises next alone.
 	whole atomic.Uint64
+	// owesWake: whole has risen since the followers were woken. It is the writer's.
+	owesWake bool
 
 	archive   atomic.Pointer[Archive]
 	followers atomic.Pointer[[]*Follower]
@@ -161,10 +163,20 @@ func (s *Store) extend() {
 // Publish makes what was appended visible and wakes the followers that wait for it. Once per batch
 // is enough.
 func (s *Store) Publish() {
+	s.PublishQuietly()
+	if s.owesWake {
+		s.owesWake = false
+		s.wake()
+	}
+}
+
+// PublishQuietly makes what was appended visible, and leaves it to the next Publish to wake the
+// followers. It makes no system call.
+func (s *Store) PublishQuietly() {
 	s.show()
 	if next := s.next.Load(); s.whole.Load() != next {
 		s.whole.Store(next)
-		s.wake()
+		s.owesWake = true
 	}
 }
 

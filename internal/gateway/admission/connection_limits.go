@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/internal/rate"
+	"exchange/internal/ringlink"
 )
 
 // Limits of a port; 0: any number.
@@ -59,8 +60,8 @@ func New(limits Limits) *Door {
 // called when the connection has ended, unless it was refused.
 func (d *Door) Enter(address net.Addr, now time.Time) error {
 	why := d.enter(AddressOf(address), now)
-	if _, socket := address.(*net.TCPAddr); socket && why == nil {
-		if why = descriptors.take(d.limits.Operators); why != nil {
+	if n := descriptorsOf(address); n > 0 && why == nil {
+		if why = descriptors.take(n, d.limits.Operators); why != nil {
 			d.leave(AddressOf(address))
 		}
 	}
@@ -103,9 +104,7 @@ func (d *Door) enter(at netip.Addr, now time.Time) error {
 
 // Leave counts a connection out.
 func (d *Door) Leave(address net.Addr) {
-	if _, socket := address.(*net.TCPAddr); socket {
-		descriptors.give()
-	}
+	descriptors.give(descriptorsOf(address))
 	d.leave(AddressOf(address))
 }
 
@@ -139,11 +138,15 @@ func (d *Door) forget(now time.Time) bool {
 	return len(d.guest) < maxGuests
 }
 
-// AddressOf is the connection's address without its port; IPv4 in IPv6 is IPv4.
+// AddressOf is the connection's address without its port; IPv4 in IPv6 is IPv4. A client with a
+// ring has the loopback address with its user as the zone, such as ::1%uid1000.
 func AddressOf(a net.Addr) netip.Addr {
-	if tcp, ok := a.(*net.TCPAddr); ok {
-		at, _ := netip.AddrFromSlice(tcp.IP)
+	switch a := a.(type) {
+	case *net.TCPAddr:
+		at, _ := netip.AddrFromSlice(a.IP)
 		return at.Unmap()
+	case ringlink.User:
+		return netip.IPv6Loopback().WithZone(a.String())
 	}
 	return netip.Addr{}
 }

@@ -2,11 +2,13 @@ package admission
 
 import (
 	"fmt"
+	"net"
 	"sync/atomic"
 	"syscall"
 
 	"exchange/internal/connlimit"
 	"exchange/internal/proxied"
+	"exchange/internal/ringlink"
 
 	"golang.org/x/sys/unix"
 )
@@ -31,21 +33,32 @@ type openFiles struct {
 	open atomic.Int64
 }
 
-func (o *openFiles) take(operators bool) error {
+// descriptorsOf is how many descriptors a client's connection takes at most.
+func descriptorsOf(address net.Addr) int64 {
+	switch address.(type) {
+	case *net.TCPAddr:
+		return 1
+	case ringlink.User:
+		return 2 // the second is that of its memory, during the handshake
+	}
+	return 0
+}
+
+func (o *openFiles) take(n int64, operators bool) error {
 	most := o.most
 	if !operators {
 		most -= OperatorDescriptors
 	}
 	// Web clients without a right give way. Closing one may take a moment, which keptDescriptors
 	// allows for.
-	lacking := o.open.Add(1) - max(most, 1)
+	lacking := o.open.Add(n) - max(most, 1)
 	for lacking > 0 && connlimit.CloseAnonymous() {
 		lacking--
 	}
 	if lacking <= 0 {
 		return nil
 	}
-	o.open.Add(-1)
+	o.give(n)
 	return Full{Reason: fmt.Sprintf("this replica may have %d open files, and clients have all that it can spare; raise its limit (ulimit -n)", o.most+keptDescriptors)}
 }
 
@@ -57,7 +70,7 @@ func GrowTable() {
 	}
 }
 
-func (o *openFiles) give() { o.open.Add(-1) }
+func (o *openFiles) give(n int64) { o.open.Add(-n) }
 
 func descriptorLimit() int64 {
 	var limit syscall.Rlimit

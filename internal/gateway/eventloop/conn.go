@@ -12,6 +12,7 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/replica/thread"
+	"exchange/internal/ringlink"
 )
 
 // Adapter is the protocol of one connection. Its methods are called by one goroutine at a time. A
@@ -48,8 +49,9 @@ type Adapter interface {
 type Owner interface {
 	// LoggedOn says that the logon was accepted. It must not wait.
 	LoggedOn()
-	// Closed says why the socket was closed. handshake is the error of a failed TLS handshake.
-	Closed(reason string, handshake error)
+	// Closed says why the socket was closed. fault is the error of a failed handshake or of a
+	// broken ring, or nil.
+	Closed(reason string, fault error)
 	// Ended says that the connection is over and its session is free.
 	Ended()
 }
@@ -109,6 +111,8 @@ type Conn struct {
 	// Of the event loop alone.
 	id               int32 // 0: the loop has not seen it yet
 	watched, stalled bool  // it is in the poller; in the list of those that wait for the inbox
+	polled           int   // its place in loop.rings, from 1; 0: it is not there
+	belled           bool  // its client was asked to ring the bell
 
 	mu        sync.Mutex // held during a step
 	adapter   Adapter
@@ -120,7 +124,7 @@ type Conn struct {
 	loggedOn  bool
 	resets    bool // a Logon inside its session has not been accepted
 	over      bool
-	handshake error
+	fault     error
 	input     []byte         // read, and not taken by the adapter
 	commands  []book.Command // not taken by the inbox
 	submitted uint64         // see Inbox.putAfter
@@ -130,25 +134,42 @@ type Conn struct {
 	buffer                                      [readAtOnce]byte
 }
 
-// Start serves the connection. Call it in a new goroutine: it makes the TLS handshake and the first
-// step, which often finds the logon. The adapter's time limit for the logon bounds the handshake.
+// Start serves the connection. Call it in a new goroutine: it makes the handshake of TLS or of a
+// ring, and the first step, which often finds the logon. The adapter's time limit for the logon
+// bounds the handshake.
 func (c *Conn) Start() {
 	var err error
+	if accepted, isRing := c.socket.Conn.(*ringlink.Socket); isRing {
+		err = c.startRing(accepted)
+	} else {
+		err = c.startSocket()
+	}
+	c.lent.Store(true)
+	if err != nil {
+		c.hangup(err)
+	}
+	c.stepAside()
+}
+
+// startSocket returns with the connection locked.
+func (c *Conn) startSocket() (err error) {
 	if secure := c.socket.tls; secure != nil {
 		c.wake()
 		err = secure.Handshake()
 	}
 	c.mu.Lock()
-	c.lent.Store(true)
-	if err == nil {
-		err = c.socket.detach()
-	} else if !errors.Is(err, io.EOF) {
-		c.handshake = err
-	}
 	if err != nil {
-		c.hangup(err)
+		c.noteFault(err)
+		return err
 	}
-	c.stepAside()
+	return c.socket.detach()
+}
+
+// noteFault keeps an error for Owner.Closed, unless the client has only left.
+func (c *Conn) noteFault(err error) {
+	if !errors.Is(err, io.EOF) {
+		c.fault = err
+	}
 }
 
 // MayWait tells whether the caller may wait for a disk, a hash or the replica's loop. If not, the
@@ -189,7 +210,10 @@ func (c *Conn) step(now int64) (more bool) {
 	c.now = now
 	signals := c.signals.Swap(0)
 	c.socket.note(signals)
-	c.tickDue = c.tickDue || signals&tick != 0
+	if signals&tick != 0 {
+		c.tickDue = true
+		c.socket.showLeader(int(c.group.leader.Load()))
+	}
 	if signals&cut != 0 {
 		c.socket.drop()
 		c.hangup(net.ErrClosed)
@@ -284,9 +308,10 @@ func (c *Conn) receive() {
 // ReadToEnd reads the input that has arrived without waiting for the poller, so that the adapter
 // learns whether the client has closed the socket. Only a function given to Visit may call it.
 func (c *Conn) ReadToEnd() {
-	if c.socket.fd < 0 {
+	if c.socket.waits() {
 		return
 	}
+	c.socket.hungUp() // a ring learns of its end by this question
 	c.socket.note(readable | untilEmpty)
 	for n := 0; n < batchesAtOnce && c.canReceive(); n++ {
 		c.receive()
@@ -339,6 +364,9 @@ func (c *Conn) fail(why error) {
 }
 
 func (c *Conn) hangup(why error) {
+	if errors.Is(why, ringlink.ErrBroken) {
+		c.fault = why
+	}
 	c.adapter.Hangup(why)
 	c.submit()
 }
@@ -365,7 +393,7 @@ func (c *Conn) finish() {
 		}
 		c.closedAt = c.now
 		c.socket.shutdown()
-		c.owner.Closed(reason, c.handshake)
+		c.owner.Closed(reason, c.fault)
 	}
 	patience := overTimeout
 	if !c.loggedOn || c.resets {
@@ -383,6 +411,9 @@ func (c *Conn) end() {
 	}
 	c.over, c.commands, c.socket.hasInput = true, nil, false
 	c.socket.close()
+	if c.socket.link != nil {
+		c.socket.link.Unmap()
+	}
 	c.group.release(c)
 	c.owner.Ended()
 }

@@ -15,7 +15,8 @@
 //
 // An event loop (loop.go) finds the ready connections (poller_*.go), and gives each one step in
 // turn. On a small machine the replica's loop runs the only event loop, through Group.Poll. On a
-// large one a few goroutines run one each (group.go). A simulation calls the steps itself
+// large one a few goroutines run one each for the sockets (group.go), and the replica's loop keeps
+// the connections through shared memory (rings.go). A simulation calls the steps itself
 // (virtual.go).
 //
 // Some work has to wait: for a password's hash, the archive, or a look at the market. An adapter

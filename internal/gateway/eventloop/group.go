@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/ringlink"
 	"exchange/internal/store/reports"
 )
 
@@ -26,8 +27,9 @@ type Config struct {
 	Wake func()
 }
 
-// threads is how many event loops have a goroutine of their own. With none, the replica's loop runs
-// the only one: on few processors threads would wait for each other longer than they work.
+// threads is how many event loops have a goroutine of their own, and serve the sockets. With none,
+// the replica's loop does: on few processors threads would wait for each other longer than they
+// work.
 func threads(processors int) int {
 	if processors < 8 {
 		return 0
@@ -35,16 +37,17 @@ func threads(processors int) int {
 	return min(processors/4, 4)
 }
 
-// Group is the event loops of one replica, their inbox, and the connection of each session. Poll
-// and Rest are for the replica's loop alone.
+// Group is the event loops of one replica, their inbox, and the connection of each session. Poll,
+// Send and Rest are for the replica's loop alone.
 type Group struct {
 	Inbox *Inbox
 
 	cfg      Config
-	loops    []*loop
-	embedded *loop // the one that the replica's loop runs; nil: each has a goroutine
+	embedded *loop   // the one that the replica's loop runs; nil: the group is not open
+	loops    []*loop // those with a goroutine
+	leader   atomic.Int32
 	accepted atomic.Uint32
-	polled   uint64 // the inbox's tail at the last Poll
+	polled   uint64 // the inbox's tail at the last call of Received
 	stop     chan struct{}
 	running  sync.WaitGroup
 
@@ -64,24 +67,28 @@ func NewGroup(cfg Config) *Group {
 }
 
 // Open makes the event loops.
-func (g *Group) Open() error {
-	n := threads(g.cfg.Processors)
-	for range max(n, 1) {
-		l := &loop{group: g, wake: g.cfg.Wake, conns: map[int32]*Conn{}}
-		var err error
-		if l.poller, err = newPoller(l.alert); err != nil {
+func (g *Group) Open() (err error) {
+	if g.embedded, err = g.newLoop(g.cfg.Wake); err != nil {
+		return err
+	}
+	for range threads(g.cfg.Processors) {
+		awake := make(chan struct{}, 1)
+		l, err := g.newLoop(wakeThrough(awake))
+		if err != nil {
 			return err
 		}
 		g.loops = append(g.loops, l)
-		if n == 0 {
-			g.embedded = l
-			break
-		}
-		awake := make(chan struct{}, 1)
-		l.wake = wakeThrough(awake)
 		g.running.Go(func() { l.run(awake, g.stop) })
 	}
 	return nil
+}
+
+func (g *Group) newLoop(wake func()) (l *loop, err error) {
+	l = &loop{group: g, wake: wake, conns: map[int32]*Conn{}}
+	if l.poller, err = newPoller(l.alert); err != nil {
+		return nil, err
+	}
+	return l, nil
 }
 
 // Close ends the event loops. The replica's loop has ended, and all connections are abandoned.
@@ -90,6 +97,9 @@ func (g *Group) Close() {
 	g.running.Wait()
 	for _, l := range g.loops {
 		l.poller.close()
+	}
+	if g.embedded != nil {
+		g.embedded.poller.close()
 	}
 }
 
@@ -101,24 +111,36 @@ func (g *Group) Connect(accepted net.Conn, secure *tls.Config, adapt func(*Conn)
 	if secure != nil {
 		c.socket.tls = tls.Server(&c.socket, secure)
 	}
-	if len(g.loops) > 0 {
+	c.loop = g.embedded
+	if _, isRing := accepted.(*ringlink.Socket); isRing {
+		// Close waits for the goroutine that reads the bells, and the loop must not.
+		c.socket.closer = func() error { go accepted.Close(); return nil }
+	} else if len(g.loops) > 0 {
 		c.loop = g.loops[g.accepted.Add(1)%uint32(len(g.loops))]
 	}
 	c.adapter, c.owner = adapt(c)
 }
 
-// Poll runs one turn of the event loop, if that is the task of the replica's loop. It tells whether
-// commands have come since the last call.
-func (g *Group) Poll() (received bool) {
-	if len(g.loops) == 0 {
-		return false
-	}
+// Poll runs one turn of the event loop that belongs to the replica's loop. now is when the turn of
+// that loop began.
+func (g *Group) Poll(now int64) {
 	if g.embedded != nil {
-		g.embedded.turn(g.cfg.Monotonic())
+		g.embedded.turn(now)
 	}
+}
+
+// Send is Poll for the connections that Answer has named. It does not look for input.
+func (g *Group) Send(now int64) {
+	if g.embedded != nil {
+		g.embedded.serveReady(now)
+	}
+}
+
+// Received tells whether commands have come since the last call.
+func (g *Group) Received() bool {
 	before := g.polled
 	g.polled = g.Inbox.tail.Load()
-	return g.polled != before
+	return g.embedded != nil && g.polled != before
 }
 
 // Rest tells whether the replica's loop may sleep. Config.Wake is called when there is work again.

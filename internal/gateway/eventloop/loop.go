@@ -12,6 +12,10 @@ const (
 	// turnFor is how long a turn starts new steps, ns. The replica's loop must show soon that it
 	// lives, and commands that were read should be proposed.
 	turnFor = int64(200 * time.Microsecond)
+	// For ringsBusyFor after a ring's frame, the sockets are polled only every socketsEvery, ns.
+	// The system call takes a good part of the time that an order over a ring needs.
+	ringsBusyFor = int64(100 * time.Microsecond)
+	socketsEvery = int64(10 * time.Microsecond)
 	// retryEvery is how often connections try a full inbox again while it does not move.
 	retryEvery = time.Millisecond
 	// spinFor is how long a loop with its own goroutine polls without work before it sleeps, ns:
@@ -36,6 +40,12 @@ type loop struct {
 	lastID  int32
 	ready   []*Conn
 	stalled []*Conn // they wait for room in the inbox
+	rings   []polledRing
+	sockets int // how many of conns the poller watches
+	// When the sockets were last polled, and when a polled ring last had a frame.
+	polledAt, framedAt int64
+	// turnAt is when the present turn began, and spent how much of turnFor it has used.
+	turnAt, spent int64
 	// When the stalled ones last tried, how far the inbox was free then, and when timers last ran.
 	retriedAt int64
 	freed     uint64
@@ -57,32 +67,56 @@ func (l *loop) alert() {
 }
 
 // turn finds out which connections are ready and serves them; it tells whether there were any. A
-// loop without connections makes no system call.
+// loop without sockets makes no system call.
 func (l *loop) turn(now int64) (worked bool) {
-	if l.alerted.Load() {
-		l.alerted.Store(false)
-	}
+	alerted := l.alerted.Load() && l.alerted.Swap(false)
 	if len(l.conns) > 0 {
-		l.poller.poll(l.conns)
+		l.pollRings(now)
+		if l.sockets > 0 && (alerted || l.socketsDue(now)) {
+			l.polledAt = now
+			l.poller.poll(l.conns)
+		}
 		l.retry(now)
 		l.tick(now)
 	}
+	return l.serveReady(now)
+}
+
+func (l *loop) socketsDue(now int64) bool {
+	if now-l.framedAt < ringsBusyFor {
+		return now-l.polledAt >= socketsEvery
+	}
+	return now != l.polledAt
+}
+
+// serveReady gives a step to the connections that are known to be ready. All calls with the same
+// time are one turn of the replica's loop, and share turnFor. Each serves at least one connection.
+func (l *loop) serveReady(now int64) (worked bool) {
 	l.mu.Lock()
 	l.ready = append(l.ready, l.woken...)
 	clear(l.woken)
 	l.woken = l.woken[:0]
 	l.mu.Unlock()
-	served := 0
-	for end := now + turnFor; served < len(l.ready) && now < end; served++ {
-		if served > 0 {
-			now = l.group.cfg.Monotonic()
+	if len(l.ready) == 0 {
+		return false
+	}
+	if now != l.turnAt {
+		l.turnAt, l.spent = now, 0
+	}
+	l.serve(l.ready[0], now)
+	served := 1
+	for before := int64(0); served < len(l.ready) && l.spent < turnFor; served++ {
+		now = l.group.cfg.Monotonic()
+		if served > 1 {
+			l.spent += now - before
 		}
+		before = now
 		l.serve(l.ready[served], now)
 	}
 	left := copy(l.ready, l.ready[served:])
 	clear(l.ready[left:])
 	l.ready = l.ready[:left]
-	return served > 0
+	return true
 }
 
 // retry wakes the connections that wait for room in the inbox, if there may be some.
@@ -125,7 +159,7 @@ func (l *loop) serve(c *Conn, now int64) {
 		return
 	}
 	if c.over {
-		delete(l.conns, c.id)
+		l.forget(c)
 		c.mu.Unlock()
 		return
 	}
@@ -135,12 +169,16 @@ func (l *loop) serve(c *Conn, now int64) {
 	// A client that reads all it gets and still falls behind, such as the drop copy of many busy
 	// sessions, needs more than an equal share.
 	case c.mustWait, more && c.adapter.Behind():
+		l.stopPolling(c)
 		c.lend()
 		return
 	case more, c.canReceive():
 		c.wake()
 	case len(c.commands) > 0 && !c.stalled:
 		c.stalled, l.stalled = true, append(l.stalled, c)
+	}
+	if c.socket.link != nil {
+		l.awaitFrame(c)
 	}
 	c.mu.Unlock()
 }
@@ -156,9 +194,19 @@ func (l *loop) adopt(c *Conn) {
 		return
 	}
 	c.watched = true
+	l.sockets++
 	if _, err := c.socket.call(func(int, []byte) (int, error) { return 0, l.poller.watch(c) }, nil); err != nil {
 		c.socket.drop()
 		c.hangup(err)
+	}
+}
+
+// forget removes a connection that is over. It may be woken once more.
+func (l *loop) forget(c *Conn) {
+	delete(l.conns, c.id)
+	if c.watched {
+		c.watched = false
+		l.sockets--
 	}
 }
 
@@ -168,6 +216,7 @@ func (l *loop) rest() bool {
 	if !l.idle() {
 		return false
 	}
+	l.restRings()
 	if l.poller.arm(true) { // the alarm may miss what came before it was armed
 		l.poller.poll(l.conns)
 	}

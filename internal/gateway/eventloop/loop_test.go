@@ -39,38 +39,52 @@ func (nobody) Ended()               {}
 func TestNoWakeUpIsLost(t *testing.T) {
 	for name, processors := range map[string]int{"replica's loop": 2, "threads": 8} {
 		t.Run(name, func(t *testing.T) {
-			start, awake, stop, stopped := time.Now(), make(chan struct{}, 1), make(chan struct{}), make(chan struct{})
-			g := NewGroup(Config{
-				Processors: processors, InboxCommands: 8, TickEvery: 1000 * time.Hour, Wake: wakeThrough(awake),
-				Monotonic: func() int64 { return int64(time.Since(start)) * 100 }, // threads hardly spin
-			})
-			if err := g.Open(); err != nil {
-				t.Fatal(err)
-			}
-			go func() {
-				defer close(stopped)
-				for {
-					for g.Poll(); !g.Rest(); g.Poll() {
-					}
-					select {
-					case <-awake:
-					case <-stop:
-						return
-					}
-				}
-			}()
-			defer func() { close(stop); <-stopped; g.Close() }()
-			client := connectEcho(t, g)
-			for n, b := 0, make([]byte, 1); n < 1000; n++ {
-				_ = client.SetDeadline(time.Now().Add(time.Minute))
-				if _, err := client.Write([]byte{byte(n)}); err != nil {
-					t.Fatal(err)
-				}
-				if _, err := io.ReadFull(client, b); err != nil || b[0] != byte(n) {
-					t.Fatalf("byte %d came back as %d: %v", n, b[0], err)
-				}
-			}
+			echoBytes(t, connectEcho(t, runGroup(t, processors, true)), 1000)
 		})
+	}
+}
+
+// runGroup opens a group whose timers never run, and turns the replica's loop until the test ends.
+func runGroup(t *testing.T, processors int, sleeps bool) *Group {
+	start, awake, stop, stopped := time.Now(), make(chan struct{}, 1), make(chan struct{}), make(chan struct{})
+	g := NewGroup(Config{
+		Processors: processors, InboxCommands: 8, TickEvery: 1000 * time.Hour, WriteTimeout: 1000 * time.Hour,
+		Wake:      wakeThrough(awake),
+		Monotonic: func() int64 { return int64(time.Since(start)) * 100 }, // threads hardly spin
+	})
+	if err := g.Open(); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		defer close(stopped)
+		for {
+			g.Poll(g.cfg.Monotonic())
+			if !sleeps || !g.Rest() {
+				runtime.Gosched()
+				g.cfg.Wake()
+			}
+			select {
+			case <-awake:
+			case <-stop:
+				return
+			}
+		}
+	}()
+	t.Cleanup(func() { close(stop); <-stopped; g.Close() })
+	return g
+}
+
+// echoBytes sends bytes one at a time, and waits for each to come back.
+func echoBytes(t *testing.T, client net.Conn, count int) {
+	t.Helper()
+	for n, b := 0, make([]byte, 1); n < count; n++ {
+		_ = client.SetDeadline(time.Now().Add(time.Minute))
+		if _, err := client.Write([]byte{byte(n)}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := io.ReadFull(client, b); err != nil || b[0] != byte(n) {
+			t.Fatalf("byte %d came back as %d: %v", n, b[0], err)
+		}
 	}
 }
 

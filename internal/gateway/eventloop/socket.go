@@ -7,13 +7,16 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+
+	"exchange/internal/ringlink"
 )
 
 const (
 	// maxUnsent is how much output may be unsent before no more input is read. Reports never get
 	// there, but TLS answers some records by itself.
 	maxUnsent = 1 << 20
-	// recordsAtOnce bounds the TLS records that one step decrypts: a client may make them tiny.
+	// recordsAtOnce bounds the TLS records or the frames of a ring that one step reads: a client
+	// may make them tiny.
 	recordsAtOnce = 64
 )
 
@@ -22,11 +25,14 @@ const (
 // Read returns EAGAIN, after which a tls.Conn can go on, and Write keeps what the system does not
 // take, because a tls.Conn cannot go on after a failed write.
 //
+// With a link the bytes go through shared memory instead (rings.go), and there is no detach.
+//
 // The poller reports changes only, so the socket remembers whether a read or write may succeed.
 type socket struct {
 	net.Conn
-	tls    *tls.Conn     // on top of Read and Write; nil: there is none
-	stream io.ReadWriter // tls, or else the socket; nil: there is no handshake yet, or output failed
+	tls    *tls.Conn      // on top of Read and Write; nil: there is none
+	stream io.ReadWriter  // tls, or else the socket; nil: there is no handshake yet, or output failed
+	link   *ringlink.Link // nil: the bytes go through the socket itself
 	unsent []byte
 	// hasInput: the socket or its TLS layer may have input.
 	hasInput, readable, writable, untilEmpty bool
@@ -57,6 +63,9 @@ func (s *socket) detach() error {
 	return nil
 }
 
+// waits tells whether reads and writes are still those of the accepted net.Conn.
+func (s *socket) waits() bool { return s.fd < 0 && s.link == nil }
+
 // descriptor returns the number of a connection's descriptor.
 func descriptor(conn net.Conn) (fd int, err error) {
 	raw, err := conn.(syscall.Conn).SyscallConn()
@@ -71,6 +80,9 @@ func descriptor(conn net.Conn) (fd int, err error) {
 func (s *socket) hungUp() bool {
 	if virtual, is := s.Conn.(interface{ HungUp() bool }); is {
 		return virtual.HungUp()
+	}
+	if s.link != nil {
+		return s.link.HungUp()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,10 +112,12 @@ func (s *socket) receive(b []byte) (n int, err error) {
 }
 
 func (s *socket) Read(b []byte) (int, error) {
-	if s.fd < 0 {
+	switch {
+	case s.link != nil:
+		return s.readRing(b)
+	case s.waits():
 		return s.Conn.Read(b)
-	}
-	if !s.readable {
+	case !s.readable:
 		return 0, syscall.EAGAIN
 	}
 	n, err := s.call(recv, b)
@@ -126,7 +140,7 @@ func (s *socket) send(b []byte) error {
 }
 
 func (s *socket) Write(b []byte) (n int, err error) {
-	if s.fd < 0 {
+	if s.waits() {
 		return s.Conn.Write(b)
 	}
 	if len(s.unsent) == 0 {
@@ -149,9 +163,14 @@ func (s *socket) flush() error {
 }
 
 // offer writes as much of b as the system takes.
-func (s *socket) offer(b []byte) (int, error) {
-	n, err := s.call(send, b)
-	if s.writable = n == len(b); err == syscall.EAGAIN {
+func (s *socket) offer(b []byte) (n int, err error) {
+	if s.link != nil {
+		n, err = s.link.Write(b, true)
+	} else {
+		n, err = s.call(send, b)
+	}
+	s.writable = n == len(b)
+	if err == syscall.EAGAIN {
 		return 0, nil
 	}
 	return n, err
@@ -174,9 +193,12 @@ func (s *socket) drop() { s.unsent, s.stream = nil, nil }
 
 // closeOutput tells the client that no more output follows; false: this socket cannot.
 func (s *socket) closeOutput() bool {
-	if s.fd < 0 || s.stream == nil {
+	switch {
+	case s.waits() || s.stream == nil:
 		return false
-	} else if s.tls != nil {
+	case s.link != nil:
+		return s.link.CloseWrite() == nil
+	case s.tls != nil:
 		return s.tls.CloseWrite() == nil
 	}
 	_, err := s.call(func(fd int, _ []byte) (int, error) { return 0, syscall.Shutdown(fd, syscall.SHUT_WR) }, nil)

@@ -100,7 +100,7 @@ func (a *Adapter) Follow() (more bool) {
 	for i := range n {
 		a.deliver(now, &a.reports[i]) // if the next one is no longer kept, this closes the session
 	}
-	return true
+	return n == len(a.reports) || first > next
 }
 
 // deliver gives the acceptor an event, and then the input that has waited for the event.

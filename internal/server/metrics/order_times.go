@@ -11,8 +11,8 @@ import "sync/atomic"
 type OrderTimes struct {
 	// begun has when each proposed entry's turn began, monotonic ns, in a ring; the loop's own.
 	begun [orderTimesKept]int64
-	// how many entries were proposed, applied, applied before the present turn, and counted
-	proposed, applied, before, settled uint64
+	// how many entries were proposed, applied, and counted
+	proposed, applied, settled uint64
 
 	counts [len(orderBounds) + 1]atomic.Uint64
 	sum    atomic.Int64
@@ -26,7 +26,7 @@ var orderBounds = [...]int64{5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 50
 	100_000_000, 1_000_000_000}
 
 // Begin starts anew with a leadership.
-func (t *OrderTimes) Begin() { t.proposed, t.applied, t.before, t.settled = 0, 0, 0, 0 }
+func (t *OrderTimes) Begin() { t.proposed, t.applied, t.settled = 0, 0, 0 }
 
 // Propose notes an entry in a turn that began at now.
 func (t *OrderTimes) Propose(now int64) {
@@ -41,9 +41,9 @@ func (t *OrderTimes) Apply() {
 	}
 }
 
-// Turn counts what was applied before this turn, which began at now.
+// Turn counts what was applied so far. The leader calls it when a turn begins.
 func (t *OrderTimes) Turn(now int64) {
-	for ; t.settled < t.before; t.settled++ {
+	for ; t.settled < t.applied; t.settled++ {
 		if t.proposed-t.settled > orderTimesKept {
 			continue // another entry has its place
 		}
@@ -55,7 +55,6 @@ func (t *OrderTimes) Turn(now int64) {
 		t.counts[class].Add(1)
 		t.sum.Add(took)
 	}
-	t.before = t.applied
 }
 
 func (t *OrderTimes) metric() metric {

@@ -104,6 +104,9 @@ func (q *Queue) Mark() uint64 { return q.mark }
 // OnDisk is how many of today's ids the market's files have.
 func (q *Queue) OnDisk() int { return q.view.ids() }
 
+// Holds tells whether commands wait here.
+func (q *Queue) Holds() bool { return len(q.lines) > 0 }
+
 // Full tells that no command should be given to Delays now.
 func (q *Queue) Full() bool { return q.waiting >= q.o.Most }
 
@@ -167,6 +170,12 @@ func (q *Queue) again(l *line) {
 
 // Look begins lookups for the commands that wait.
 func (q *Queue) Look() {
+	if q.Holds() {
+		q.look()
+	}
+}
+
+func (q *Queue) look() {
 	for _, l := range q.lines {
 		if q.reading.Load() >= readingAtOnce {
 			return
