@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -97,6 +98,9 @@ func checkRun(t *testing.T, scenario string, one run) {
 	faults := r.Lost + r.Doubled + r.Diverged + r.FeedGaps + r.FeedContradictions + r.NumberFaults + r.Rejected
 	if rejectsNothing[scenario] && faults != 0 {
 		t.Errorf("the report counts faults or rejects:\n%s", out)
+	}
+	if rejectsNothing[scenario] && r.RingClients != 2 && runtime.GOOS == "linux" {
+		t.Errorf("%d clients have traded over rings, want one of each protocol", r.RingClients)
 	}
 	if left, err := os.ReadDir(dir); !os.IsNotExist(err) {
 		t.Errorf("left behind: %v, %v", left, err)

@@ -1,21 +1,54 @@
 package main
 
 import (
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
+
+	"exchange/internal/cluster"
+	"exchange/internal/ringlink"
 )
 
 // addressesOf reads the value of a flag that takes HOST:PORT[,HOST:PORT…]; nil: it is empty.
+// The flags for order entry also take the paths of rings.
 func addressesOf(flag, value string) ([]string, error) {
 	if value == "" {
 		return nil, nil
 	}
 	all := strings.Split(value, ",")
 	for _, address := range all {
+		if ringlink.IsPath(address) && (flag == "--fix" || flag == "--ouch") {
+			continue
+		}
 		if _, port, err := net.SplitHostPort(strings.TrimPrefix(address, "https://")); err != nil || port == "" || strings.Contains(port, "/") {
 			return nil, fmt.Errorf("%s %s: %q is not HOST:PORT; write it like 127.0.0.1:9101", flag, value, address)
 		}
 	}
 	return all, nil
+}
+
+// ringAddresses, as the value of --fix or --ouch, stands for the rings of the demo or of -c.
+const ringAddresses = "ring"
+
+// ringsUsage continues the help of those flags.
+const ringsUsage = ", or sockets for shared memory; ring: the sockets of the demo, or of -c"
+
+// ringsOf returns the sockets of a cluster's rings, the leader's first.
+func ringsOf(f *cluster.File, kind func(cluster.Replica) string) ([]string, error) {
+	all := f.Addresses(kind)
+	if len(all) == 0 {
+		return nil, errors.New("the replicas offer no rings; they need Linux, and the setting gateway.rings")
+	}
+	return all, nil
+}
+
+// checkNoTLSOnRings refuses flags that would be without effect.
+func checkNoTLSOnRings(addresses []string, secure *tls.Config) error {
+	if secure != nil && slices.ContainsFunc(addresses, ringlink.IsPath) {
+		return errors.New("a ring has no TLS, since it does not leave this host; leave out the flags for TLS")
+	}
+	return nil
 }

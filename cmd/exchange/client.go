@@ -69,6 +69,8 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
   exchange client --curl
   exchange client --curl --request 'GET /accounts' --http https://venue.example:9251 --key-file key.json
   exchange client --ouch demo
+  exchange client --ouch ring
+  exchange client --fix /run/exchange/replica-1.fix.sock --sender CLIENT1
   exchange client --ouch 127.0.0.1:9111,127.0.0.1:9112 --username OUCH2 --password-file ouch2.txt
   exchange client --fix venue.example:9131 --sender CLIENT1 --tls-authority venue.pem --tls-certificate own.pem --tls-key own.key`,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
@@ -86,8 +88,9 @@ On a terminal the arrow keys edit the line and bring back earlier lines. Ctrl-D 
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.fix, "fix", "", "FIX addresses, HOST:PORT[,HOST:PORT…] (default: those of the demo that is running)")
-	f.StringVar(&o.ouch, "ouch", "", "speak OUCH, at these addresses, HOST:PORT[,HOST:PORT…]; demo: those of the demo that is running, or of -c")
+	f.StringVar(&o.fix, "fix", "", "FIX addresses, HOST:PORT[,HOST:PORT…]"+ringsUsage+" (default: those of the demo that is running)")
+	f.StringVar(&o.ouch, "ouch", "", "speak OUCH, at these addresses, HOST:PORT[,HOST:PORT…]"+ringsUsage+
+		"; demo: the ports of the demo that is running, or of -c")
 	f.StringVar(&o.dir, "dir", "", "directory of a demo's cluster")
 	configFlag(c, &o.config)
 	f.StringVar(&o.session.Sender, "sender", "CLIENT1", "our CompID; a demo without CLIENT1 gives its first session")
@@ -112,11 +115,13 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	d = desk.Options{OUCH: o.ouch != "", Patience: o.patience, FailOnReject: o.failOnReject,
 		Session: client.Options{Credentials: o.session}}
 	s := &d.Session
-	port := cluster.Replica.FIXAddress
-	if !d.OUCH {
-		s.Addresses, err = addressesOf("--fix", o.fix)
-	} else if port, s.Username = cluster.Replica.OUCHAddress, cmp.Or(s.Username, "OUCH1"); o.ouch != demoAddresses {
-		s.Addresses, err = addressesOf("--ouch", o.ouch)
+	flag, given, port, rings := "--fix", o.fix, cluster.Replica.FIXAddress, cluster.Replica.FIXRingAddress
+	if d.OUCH {
+		flag, given, port, rings = "--ouch", o.ouch, cluster.Replica.OUCHAddress, cluster.Replica.OUCHRingAddress
+		s.Username = cmp.Or(s.Username, "OUCH1")
+	}
+	if given != ringAddresses && o.ouch != demoAddresses {
+		s.Addresses, err = addressesOf(flag, given)
 	}
 	told, bad := desk.ParseDecimals(o.decimals)
 	if len(told) > 0 && !d.OUCH {
@@ -130,7 +135,12 @@ func (o *clientOptions) deskOptions() (d desk.Options, err error) {
 	if err != nil {
 		return d, err
 	}
-	if d.Find = finder(told, f.Products()); s.Addresses == nil {
+	d.Find = finder(told, f.Products())
+	if given == ringAddresses {
+		if s.Addresses, err = ringsOf(f, rings); err != nil {
+			return d, fmt.Errorf("%s: %w", source, err)
+		}
+	} else if s.Addresses == nil {
 		s.Addresses = f.Addresses(port)
 	}
 	d.Symbols = f.Symbols()
@@ -196,6 +206,9 @@ func trade(in io.Reader, out io.Writer, o clientOptions) error {
 		return err
 	}
 	if d.Session.TLS, err = o.secure.Config(); err != nil {
+		return err
+	}
+	if err := checkNoTLSOnRings(d.Session.Addresses, d.Session.TLS); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)

@@ -52,6 +52,7 @@ account's orders in the instruments. The flow's open orders stay when it ends.`,
 		Example: `  exchange play AAPL_message_10.csv --symbol XYZ1 --speed 10
   exchange play 01302020.NASDAQ_ITCH50.gz --symbol XYZ1 --recorded MSFT --from 09:30
   exchange play flow.bin --symbol XYZ1,XYZ2,XYZ3,XYZ4 --speed max --dir /tmp/my-demo
+  exchange play flow.bin --symbol XYZ1 --speed max --ouch ring
   exchange play orders.csv --symbol ABC --loop -c replica.toml --username FLOW1 --password-file flow1.txt
   exchange play - --symbol ABC --ouch venue.example:9111 --http venue.example:9151 --username FLOW1`,
 		RunE: func(c *cobra.Command, args []string) error { return o.run(c, args[0]) },
@@ -64,7 +65,7 @@ account's orders in the instruments. The flow's open orders stay when it ends.`,
 	f.BoolVar(&o.Loop, "loop", false, "at the end, cancel the flow's orders and begin again")
 	f.StringVar(&o.dir, "dir", "", "directory of a demo's cluster (default: the one that is running)")
 	configFlag(c, &o.config)
-	f.StringVar(&o.ouch, "ouch", "", "OUCH addresses, HOST:PORT[,HOST:PORT…] (default: those of the demo, or of -c)")
+	f.StringVar(&o.ouch, "ouch", "", "OUCH addresses, HOST:PORT[,HOST:PORT…]"+ringsUsage+" (default: those of the demo, or of -c)")
 	f.StringVar(&o.http, "http", "", "a web port that lists the instruments, HOST:PORT or https://HOST:PORT (default: that of the demo, or of -c)")
 	f.StringVar(&o.Session.Username, "username", "", "the OUCH account; its password comes from the environment's EXCHANGE_PASSWORD or")
 	f.StringVar(&o.passwordFile, "password-file", "", "file whose first line is the password")
@@ -131,11 +132,14 @@ func (o *playOptions) market() (f *cluster.File, err error) {
 	if o.Session.TLS, err = o.secure.Config(); err != nil {
 		return nil, err
 	}
-	if o.Session.Addresses, err = addressesOf("--ouch", o.ouch); err != nil {
-		return nil, err
+	overRings := o.ouch == ringAddresses
+	if !overRings {
+		if o.Session.Addresses, err = addressesOf("--ouch", o.ouch); err != nil {
+			return nil, err
+		}
 	}
 	web, err := addressesOf("--http", strings.TrimPrefix(o.http, "http://"))
-	switch named := o.dir+o.config != ""; {
+	switch named := o.dir+o.config != "" || overRings; {
 	case err != nil:
 		return nil, err
 	case !named && (o.ouch == "") != (o.http == ""):
@@ -147,7 +151,11 @@ func (o *playOptions) market() (f *cluster.File, err error) {
 	default:
 		f = new(cluster.File)
 	}
-	if o.ouch == "" {
+	if overRings {
+		if o.Session.Addresses, err = ringsOf(f, cluster.Replica.OUCHRingAddress); err != nil {
+			return nil, err
+		}
+	} else if o.ouch == "" {
 		o.Session.Addresses = f.Addresses(func(r cluster.Replica) string {
 			if o.Session.TLS != nil {
 				return cmp.Or(r.OUCHTLS, r.OUCH)
@@ -158,7 +166,11 @@ func (o *playOptions) market() (f *cluster.File, err error) {
 	if len(o.Session.Addresses) == 0 {
 		return nil, errors.New("no replica has a port ouch; set one in [[members]], or name it with --ouch")
 	}
-	if web != nil {
+	if web == nil { // otherwise TLS may be meant for that port
+		if err := checkNoTLSOnRings(o.Session.Addresses, o.Session.TLS); err != nil {
+			return nil, err
+		}
+	} else {
 		cluster.LogIn("", "", o.Session.TLS)
 		f.Replicas = nil
 		for i, address := range web {

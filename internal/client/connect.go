@@ -6,6 +6,9 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"exchange/internal/ringlink"
+	"exchange/ring"
 )
 
 // keepConnected holds one conversation after the other until the context ends. converse tells
@@ -57,8 +60,18 @@ func keepConnected(ctx context.Context, addresses []string, secure *tls.Config, 
 	}
 }
 
-// dial connects to a replica's port, with TLS if there is a configuration.
+// dial connects to a replica's port, with TLS if there is a configuration. An address that is a
+// path gives a connection through shared memory, which has no TLS.
 func dial(address string, secure *tls.Config) (net.Conn, error) {
+	if ringlink.IsPath(address) {
+		ctx, cancel := context.WithTimeout(context.Background(), dialTimeout)
+		defer cancel()
+		conn, err := ring.Dial(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		return conn, nil
+	}
 	dialer := &net.Dialer{Timeout: dialTimeout, KeepAlive: -1} // both protocols have heartbeats
 	if secure == nil {
 		return dialer.Dial("tcp", address)

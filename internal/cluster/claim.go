@@ -17,6 +17,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/cli/outfile"
+	"exchange/internal/ringlink"
 )
 
 // claim is what a cluster has made in its directory. It stands in the lock file while the cluster
@@ -172,6 +173,8 @@ func (c *claim) remove(dir string, keepLogs bool) (kept []string) {
 	}
 	for id := 1; id <= c.Replicas; id++ {
 		_ = os.RemoveAll(filepath.Join(dir, fileName(id, hostKind))) // the directory stays then
+		removeSocket(ringlink.Path(dir, id, ringlink.FIX))
+		removeSocket(ringlink.Path(dir, id, ringlink.OUCH))
 		for _, name := range []string{fileName(id, journalKind), fileName(id, spareKind)} {
 			if err := removeJournal(filepath.Join(dir, name)); err != nil {
 				kept = append(kept, name)
@@ -185,6 +188,13 @@ func (c *claim) remove(dir string, keepLogs bool) (kept []string) {
 	}
 	slices.Sort(kept)
 	return kept
+}
+
+// removeSocket removes the socket of a replica that was killed, and no other kind of file.
+func removeSocket(path string) {
+	if info, err := os.Lstat(path); err == nil && info.Mode().Type() == fs.ModeSocket {
+		_ = os.Remove(path)
+	}
 }
 
 // removeDirectories removes those that the cluster made, as far as they are empty.

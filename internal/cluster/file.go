@@ -16,6 +16,7 @@ import (
 	"exchange/internal/cli/textfile"
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
+	"exchange/internal/ringlink"
 )
 
 // FileName is where a cluster on this host is described, in its directory.
@@ -49,6 +50,9 @@ func FileOf(cfg *config.Config) File {
 	for _, m := range cfg.Current() {
 		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, Admin: m.Admin, NonVoter: !m.Votes(),
 			FIXTLS: m.FIXTLS, OUCHTLS: m.OUCHTLS, ITCHTLS: m.ITCHTLS, GlimpseTLS: m.GlimpseTLS, HTTPTLS: m.HTTPTLS})
+		if r, dir := &f.Replicas[len(f.Replicas)-1], cfg.Gateway.Rings; dir != "" {
+			r.FIXRing, r.OUCHRing = ringlink.Path(dir, m.ID, ringlink.FIX), ringlink.Path(dir, m.ID, ringlink.OUCH)
+		}
 	}
 	for _, s := range cfg.FIXSessions {
 		f.FIXSessions = append(f.FIXSessions, Session{s.Sender, s.Target, s.Username, s.Password})
@@ -78,6 +82,8 @@ type Replica struct {
 	ITCHTLS     string `json:"itch_tls,omitempty"`
 	GlimpseTLS  string `json:"glimpse_tls,omitempty"`
 	HTTPTLS     string `json:"http_tls,omitempty"`
+	FIXRing     string `json:"fix_ring,omitempty"`
+	OUCHRing    string `json:"ouch_ring,omitempty"`
 }
 
 // FIXAddress and the like pick one address, for File.Addresses.
@@ -85,6 +91,12 @@ func (r Replica) FIXAddress() string { return r.FIX }
 
 // OUCHAddress is where orders are taken over OUCH.
 func (r Replica) OUCHAddress() string { return r.OUCH }
+
+// FIXRingAddress is the socket for FIX through shared memory, on the replica's host.
+func (r Replica) FIXRingAddress() string { return r.FIXRing }
+
+// OUCHRingAddress is the same for OUCH.
+func (r Replica) OUCHRingAddress() string { return r.OUCHRing }
 
 // ITCHAddress is where the feed is served over SoupBinTCP.
 func (r Replica) ITCHAddress() string { return r.ITCH }

@@ -13,6 +13,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/localcluster"
 	"exchange/internal/machine"
+	"exchange/internal/ringlink"
 )
 
 // tablesAtMost bounds the tables of each replica. The default limits are for machines of their own:
@@ -39,6 +40,9 @@ func (c *Cluster) prepare() error {
 	}
 	c.base.Provider, c.base.Durability = c.options.Provider, c.options.Durability
 	c.base.Gateway.Serve = c.options.Serve
+	if ringlink.Check() == nil && c.options.Older == "" {
+		c.base.Gateway.Rings = c.dir
+	}
 	usualHeartbeat := c.base.Timing.HeartbeatInterval.D()
 	if c.options.Heartbeat > 0 {
 		c.base.Timing.HeartbeatInterval = config.Duration(c.options.Heartbeat)

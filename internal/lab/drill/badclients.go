@@ -64,11 +64,13 @@ type BadClientsReport struct {
 	WithoutAll Distribution `json:"without_all_ns"`
 	// LeaderChanges that there were, and the most memory that a replica took more than before, in
 	// bytes.
-	LeaderChanges int      `json:"leader_changes"`
-	MoreMemory    int64    `json:"more_memory_bytes"`
-	MemoryBound   int64    `json:"memory_bound_bytes"`
-	Faults        []string `json:"faults"`
-	Verdict       string   `json:"verdict"`
+	LeaderChanges int   `json:"leader_changes"`
+	MoreMemory    int64 `json:"more_memory_bytes"`
+	MemoryBound   int64 `json:"memory_bound_bytes"`
+	// RingsKept is how many rings of bad clients the replicas still had in their memory at the end.
+	RingsKept int      `json:"rings_kept"`
+	Faults    []string `json:"faults"`
+	Verdict   string   `json:"verdict"`
 }
 
 // BadKind is what one kind of bad clients did to the good ones.
@@ -128,6 +130,7 @@ func RunBadClients(ctx context.Context, o BadClientsOptions) (*BadClientsReport,
 	if err := s.measure(ctx); err != nil {
 		return nil, err
 	}
+	s.report.RingsKept = s.ringsKept(ctx)
 	s.judge(survey.Leader)
 	return &s.report, nil
 }
@@ -244,6 +247,9 @@ func (s *badScene) judge(leader int) {
 	}
 	if r.MoreMemory > r.MemoryBound {
 		fault("a replica took %d MB more than before, and the limit is %d", r.MoreMemory>>20, r.MemoryBound>>20)
+	}
+	if r.RingsKept > 0 {
+		fault("the replicas keep the memory of %d rings whose clients have gone", r.RingsKept)
 	}
 	if r.Verdict = "pass"; len(r.Faults) > 0 {
 		r.Verdict = "fail"

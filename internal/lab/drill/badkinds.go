@@ -14,7 +14,9 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/logon"
+	"exchange/internal/ringlink"
 	"exchange/ouch/soupbin"
+	"exchange/ring"
 )
 
 // badKinds are the kinds of bad clients. Each acts until its time is over; all of them come from
@@ -33,6 +35,9 @@ var badKinds = []struct {
 	{"snapshots again and again", snapshots},
 	{"an account that reads no reports", unreadReports},
 	{"a firm with the costliest orders", costlyOrders},
+	{"rings full of rubbish", rubbishInRings},
+	unreadRingsKind: {"rings that are not read", unreadRings},
+	{"ring clients that die", dyingRings},
 }
 
 // BadKinds is how many kinds there are.
@@ -74,8 +79,15 @@ func pause(ctx context.Context, d time.Duration) {
 
 // dial gives a connection that ends with the context, nil: there is none.
 func dial(ctx context.Context, address string) net.Conn {
-	d := net.Dialer{Timeout: badPatience}
-	conn, err := d.DialContext(ctx, "tcp", address)
+	dialing, cancel := context.WithTimeout(ctx, badPatience)
+	defer cancel()
+	var conn net.Conn
+	var err error
+	if ringlink.IsPath(address) {
+		conn, err = ring.Dial(dialing, address)
+	} else {
+		conn, err = new(net.Dialer).DialContext(dialing, "tcp", address)
+	}
 	if err != nil {
 		return nil
 	}
@@ -136,7 +148,8 @@ func wholeState(ctx context.Context, s *badScene) {
 // ofLeader is the one open port of a kind for orders. Tries at the others would reach no replica,
 // and only keep this host's kernel busy.
 func (s *badScene) ofLeader(kind func(cluster.Replica) string) []string {
-	return s.file.Addresses(kind)[:1]
+	all := s.file.Addresses(kind)
+	return all[:min(len(all), 1)]
 }
 
 // ports are all that clients can connect to.
@@ -144,6 +157,7 @@ func (s *badScene) ports() []string {
 	return slices.Concat(
 		s.ofLeader(cluster.Replica.FIXAddress), s.ofLeader(cluster.Replica.OUCHAddress), s.file.Addresses(cluster.Replica.ITCHAddress),
 		s.file.Addresses(cluster.Replica.GlimpseAddress), s.file.Addresses(cluster.Replica.HTTPAddress),
+		s.ofLeader(cluster.Replica.FIXRingAddress), s.ofLeader(cluster.Replica.OUCHRingAddress),
 	)
 }
 

@@ -26,6 +26,17 @@ func (s *scene) addressesFor(i int, port func(cluster.Replica) string) []string 
 	return slices.Concat(all[i%len(all):], all[:i%len(all)])
 }
 
+// wayIn is addressesFor for one of so many clients of a protocol. The last of several trades
+// through shared memory, unless the replicas stand for other hosts or offer no rings.
+func (s *scene) wayIn(i, clients int, port, ring func(cluster.Replica) string) []string {
+	otherHosts := s.scenario.network || s.scenario.spare > 0
+	if i == 0 || i < clients-1 || otherHosts || ring(s.places().Replicas[0]) == "" {
+		return s.addressesFor(i, port)
+	}
+	s.report.RingClients++
+	return s.addressesFor(i, ring)
+}
+
 func (s *scene) allServe() bool { return s.report.Serve == ServeAll && !s.leaderOnly }
 
 // replicaAt returns the id of the replica that had a FIX or OUCH address last; 0: there was none.
@@ -34,7 +45,9 @@ func (s *scene) replicaAt(address string) int {
 		s.replicasAt = map[string]int{}
 	}
 	for _, r := range s.cluster.Describe().Replicas {
-		s.replicasAt[r.FIXAddress()], s.replicasAt[r.OUCHAddress()] = r.ID, r.ID
+		for _, address := range []string{r.FIX, r.OUCH, r.FIXRing, r.OUCHRing} {
+			s.replicasAt[address] = r.ID
+		}
 	}
 	delete(s.replicasAt, "")
 	return s.replicasAt[address]

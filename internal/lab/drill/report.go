@@ -22,6 +22,8 @@ type Report struct {
 	// OUCHClients are beside the FIX clients; OUCHMessages is how many numbered messages they had.
 	OUCHClients  int `json:"ouch_clients"`
 	OUCHMessages int `json:"ouch_messages"`
+	// RingClients are those of the FIX and OUCH clients that trade through shared memory.
+	RingClients int `json:"ring_clients"`
 	// RESTClients had so many orders acknowledged, and so many fills. RESTRetries counts the
 	// requests that they repeated for lack of an answer, RESTResent the orders that they sent again
 	// after the answer. BalanceFaults counts accounts that differ from the fills and open orders.

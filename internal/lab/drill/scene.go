@@ -328,11 +328,11 @@ func (s *scene) populate(ctx context.Context) error {
 		s.follow(early)
 	}
 	for i := range s.o.Clients {
-		ports := s.addressesFor(i, cluster.Replica.FIXAddress)
+		ports := s.wayIn(i, s.o.Clients, cluster.Replica.FIXAddress, cluster.Replica.FIXRingAddress)
 		s.loads = append(s.loads, newFIXLoad(file.FIXSessions[i], ports, cluster.ActiveSymbols, s.o, i).load)
 	}
 	for i := range s.o.OUCH {
-		ports := s.addressesFor(i, cluster.Replica.OUCHAddress)
+		ports := s.wayIn(i, s.o.OUCH, cluster.Replica.OUCHAddress, cluster.Replica.OUCHRingAddress)
 		s.loads = append(s.loads, newOUCHLoad(file.OUCH[i], ports, cluster.ActiveSymbols, s.o, i).load)
 	}
 	for _, l := range s.loads {

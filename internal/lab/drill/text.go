@@ -76,10 +76,14 @@ func (r *Report) Print(w io.Writer) {
 
 // ClientsText counts the clients.
 func (r *Report) ClientsText() string {
-	if r.RESTClients == 0 {
-		return fmt.Sprintf("%d FIX and %d OUCH clients", r.Clients, r.OUCHClients)
+	text := fmt.Sprintf("%d FIX and %d OUCH clients", r.Clients, r.OUCHClients)
+	if r.RESTClients > 0 {
+		text = fmt.Sprintf("%d FIX, %d OUCH and %d REST clients", r.Clients, r.OUCHClients, r.RESTClients)
 	}
-	return fmt.Sprintf("%d FIX, %d OUCH and %d REST clients", r.Clients, r.OUCHClients, r.RESTClients)
+	if r.RingClients > 0 {
+		text += fmt.Sprintf(" (%d over rings)", r.RingClients)
+	}
+	return text
 }
 
 // RESTText says what the REST clients did.
