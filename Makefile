@@ -1,11 +1,11 @@
 # One-line tasks. `make check` is what CI runs; `.ci/run --help` lists its stages.
-.PHONY: run test race drill simulate operators planted instructions budgets compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
+.PHONY: run test race drill simulate operators planted instructions budgets profile compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
 
 run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
 # The cores and their tests have one goroutine, so the race detector has nothing to find in them.
 CORES = exchange/(consensus|consensus/replica/epoch|internal/lab/orderflow)
-race:   ; go test -race -tags long -timeout 90m $$(go list ./consensus/... ./fix/... ./marketdata/... ./ouch/... ./rdmaio/sim ./rdmaio/tcp ./internal/... ./cmd/... | grep -Evx '$(CORES)')
+race:   ; go test -race -tags long -timeout 90m $$(go list ./consensus/... ./fix/... ./marketdata/... ./ouch/... ./ring ./rdmaio/sim ./rdmaio/tcp ./internal/... ./cmd/... | grep -Evx '$(CORES)')
 drill:  ; go run ./cmd/exchange drill leader-kill --runs 20
 simulate: ; go run ./cmd/exchange simulate --seeds 1-2000
 operators: ; go test ./consensus/replica -timeout 2h -run TestOperators -operators 1-800
@@ -14,6 +14,9 @@ PLANTED = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestPlanted
 planted: ; go test -tags planted,long -timeout 30m -run Planted -v $(PLANTED)
 instructions: ; go test -ldflags='-s=false -w=false' ./internal/lab/bench -run '^$$' -bench Instructions -benchtime 1x $(STORE)
 budgets: ; $(MAKE) instructions STORE=-store
+profile:
+	dir=$$(mktemp -d) && trap 'rm -r $$dir' EXIT && go build -trimpath -o $$dir ./cmd/exchange && \
+	go test -tags long ./internal/lab/bench -run '^$$' -bench Profile -benchtime 1x -profiled $$dir/exchange
 fmt:    ; gofmt -w .
 rdma-vm: ; bash rdmaio/verbs/guest/run.sh
 kv-verbs: ; bash internal/replicate/store/guest.sh

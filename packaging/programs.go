@@ -12,6 +12,10 @@ import (
 
 var programNames = []string{"exchange", "replicate"}
 
+// profile guides the compiler's optimisation; `make profile` records it. A plain `go build` does
+// not use it, since that would compile the standard library again.
+const profile = "packaging/exchange.pgo"
+
 // programs are those of one platform.
 type programs struct {
 	system, arch string
@@ -32,7 +36,7 @@ func build(work, platform string) (*programs, error) {
 	}
 	args := []string{
 		"build", "-trimpath", "-buildvcs=" + strconv.FormatBool(inCheckout()), "-tags=timetzdata", "-ldflags=-s -w",
-		"-o", p.dir + string(filepath.Separator),
+		"-pgo=" + profile, "-o", p.dir + string(filepath.Separator),
 	}
 	for _, name := range programNames {
 		args = append(args, "./cmd/"+name)

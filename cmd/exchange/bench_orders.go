@@ -34,18 +34,24 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 		if o.AtFollower && o.Serve == logon.ServeLeader {
 			return errors.New("--follower: with --serve leader a follower takes no connections")
 		}
+		if o.Ring && o.Connections[0] != 1 {
+			return errors.New("--ring measures one client, which polls on a core of its own; leave out --connections")
+		}
 		return cmp.Or(checkServe(o.Serve), allWithin("--in-flight", o.InFlight, 1, mostInFlight), atLeast("--orders", o.Orders, 1),
 			allWithin("--connections", o.Connections, 1, bench.MaxConnections))
 	}, func(ctx context.Context) (*bench.Report, error) {
 		if asked, most := slices.Max(o.InFlight), o.MostInFlight(); asked > most {
 			onStandardError(fmt.Sprintf("--in-flight %d is not reached: a connection's share of a round of orders is %d", asked, most))
 		}
+		if o.Ring {
+			return bench.Ring(ctx, *o)
+		}
 		return bench.Entry(ctx, *o)
 	})
 }
 
 const entryHelp = `The baseline runs alternately with it: an echo server, which answers the same number of bytes over
-the same number of plain sockets. With one order at a time there are two more measurements: an echo server that works
+the same number of plain sockets, drop copies included. With one order at a time there are two more measurements: an echo server that works
 5 µs before it answers, and the cluster with a receiver of its MoldUDP64 lines, which send no packets otherwise.`
 
 func benchFIXCommand() *cobra.Command {
@@ -74,10 +80,14 @@ func benchOUCHCommand() *cobra.Command {
 		Long: `Starts a cluster of three replicas, then one of a single replica, and keeps --in-flight orders unanswered on each connection. Each
 firm has a FIX drop copy.
 
-` + entryHelp,
-		Example: "  exchange bench ouch\n  exchange bench ouch --follower\n  exchange bench ouch --in-flight 1,64 --json\n  exchange bench ouch --connections 64 --in-flight 16",
+` + entryHelp + `
+
+--ring repeats the experiment of the Mu paper instead. One client polls a ring in shared memory, and enters, cancels
+and trades plain orders, all of --orders for each --in-flight. The baseline is an echo server over the same rings.`,
+		Example: "  exchange bench ouch\n  exchange bench ouch --ring\n  exchange bench ouch --follower\n  exchange bench ouch --in-flight 1,64 --json\n  exchange bench ouch --connections 64 --in-flight 16",
 	}
 	c.Flags().IntVar(&o.Connections[0], "connections", 1, "accounts at a time, 1 to 64")
+	c.Flags().BoolVar(&o.Ring, "ring", false, "send the orders through shared memory, not over TCP")
 	return asEntryBenchmark(c, &o, 1, 64, 1024)
 }
 

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"bytes"
 	"testing"
 
 	"exchange/book"
@@ -16,29 +17,36 @@ func ouchWorkload(client costClient) func(*testing.T) cost {
 		_, warmUp, requests := costFlow(t)
 		v, s := openVirtualVenue(t, client), new(virtualSession)
 		s.connection = v.replica.Connect(book.OUCH, &s.socket)
-		v.sessions = []*virtualSession{s}
+		v.sessions[0] = s
 		c := &ouchClient{soupClient: &soupClient{soup: soupbin.MakeClient(soupbin.Session{}, 0)}}
 		v.receive(s, c.soup.Login(nil, ouchAccount(1), costPassword, 0))
 		numbers := map[book.ClientID]uint32{}
-		reads, _ := encodeOUCH(warmUp, numbers)
+		reads, _ := client.encodeOUCH(warmUp, numbers)
 		v.receive(s, reads...)
 		if _, _, err := c.reports(ouch.Accepted, 0)(s.socket.written); err != nil {
 			t.Fatal(err)
 		}
-		reads, count := encodeOUCH(requests, numbers)
-		s.socket.written = make([]byte, 0, 1000*count)
+		reads, count := client.encodeOUCH(requests, numbers)
+		for _, each := range v.sessions {
+			each.socket.written = make([]byte, 0, 1000*count)
+		}
 		allocations := allocationsOf(func() { v.receive(s, reads...) })
 
 		answers, _, err := c.reports(ouch.Accepted, ouch.Canceled)(s.socket.written)
 		if err != nil || answers < count*3/4 || v.replica.Market().Trades() == 0 {
 			t.Errorf("%d answers to %d requests, %d trades: %v", answers, count, v.replica.Market().Trades(), err)
 		}
+		for _, dropCopy := range v.sessions[1:] {
+			if copies := bytes.Count(dropCopy.socket.written, []byte(soh+"35=8"+soh)); copies < answers {
+				t.Errorf("the drop copy has %d reports, and the client %d answers", copies, answers)
+			}
+		}
 		return cost{requests: count, allocations: allocations}
 	}
 }
 
 // encodeOUCH is costClient.encode for OUCH. numbers has the UserRefNums of the orders so far.
-func encodeOUCH(requests []book.Command, numbers map[book.ClientID]uint32) (reads [][]byte, count int) {
+func (client costClient) encodeOUCH(requests []book.Command, numbers map[book.ClientID]uint32) (reads [][]byte, count int) {
 	for _, c := range requests {
 		var q ouch.Request
 		switch {
@@ -57,7 +65,7 @@ func encodeOUCH(requests []book.Command, numbers map[book.ClientID]uint32) (read
 		default:
 			continue
 		}
-		if count%costTogether == 0 {
+		if count%client.together() == 0 {
 			reads = append(reads, nil)
 		}
 		count++

@@ -59,7 +59,11 @@ var workloads = []struct {
 	{"fix_streamed_account_parties_copy",
 		fixWorkload(costClient{streamed: true, account: true, parties: true, dropCopy: true}), 0.1},
 	{"ouch_plain_streamed", ouchWorkload(costClient{streamed: true, ouch: true}), 0.05},
+	{"ouch_streamed_copy", ouchWorkload(costClient{streamed: true, ouch: true, dropCopy: true}), 0.05},
 	{"rest_streamed", restWorkload, 60},
+	{"ouch_alone", ouchWorkload(costClient{alone: true, streamed: true, ouch: true}), 0.05},
+	{"fix_alone",
+		fixWorkload(costClient{alone: true, streamed: true, account: true, parties: true, dropCopy: true}), 0.1},
 }
 
 func TestAllocationsPerRequest(t *testing.T) {
@@ -147,8 +151,17 @@ func bookWorkload(client costClient) func(*testing.T) cost {
 
 // costClient says what a client's orders have. streamed: the replica has gateway.serve = 'all'.
 // limits and funds: its orders are checked against all limits, and need cover. ouch: it also has an
-// OUCH account. rest: the market also has the firms and the instrument of REST.
-type costClient struct{ account, parties, dropCopy, streamed, limits, funds, fees, ouch, rest bool }
+// OUCH account. rest: the market also has the firms and the instrument of REST. alone: it sends a
+// request when the one before is answered.
+type costClient struct{ account, parties, dropCopy, streamed, limits, funds, fees, ouch, rest, alone bool }
+
+// together is how many requests arrive in one read.
+func (client costClient) together() int {
+	if client.alone {
+		return 1
+	}
+	return costTogether
+}
 
 // records set the limits and funds, so high that no order is refused.
 func (client costClient) records() (all []book.Record) {
@@ -206,7 +219,7 @@ func fixWorkload(client costClient) func(*testing.T) cost {
 	}
 }
 
-// encode turns limit orders and cancels into FIX messages, costTogether in each read.
+// encode turns limit orders and cancels into FIX messages, and divides them into reads.
 func (client costClient) encode(p *fixClient, requests []book.Command, sides map[book.ClientID]book.Side) (reads [][]byte, count int) {
 	text := func(id book.ClientID) []byte { return bytes.TrimRight(id[:], "\x00") }
 	for _, c := range requests {
@@ -230,7 +243,7 @@ func (client costClient) encode(p *fixClient, requests []book.Command, sides map
 		default:
 			continue
 		}
-		if count%costTogether == 0 {
+		if count%client.together() == 0 {
 			reads = append(reads, nil)
 		}
 		count++

@@ -10,10 +10,12 @@ import (
 // echoSettings say what the echo server does: for each Request bytes it writes Answer bytes. It
 // works for Work before each write; all that has come by then is answered at once. The first Copies
 // connections are drop copies. One of them gets Copy bytes for each request of another connection.
+// With Rings, a directory, the server has one client at a time, through shared memory.
 type echoSettings struct {
 	Request, Answer int
 	Work            time.Duration
 	Copies, Copy    int
+	Rings           string
 }
 
 // echoServer is the baseline of a server: another process that only reads and writes bytes.
@@ -71,6 +73,9 @@ func (e *echoServer) dial(connections int) (crowd, error) {
 
 // runEcho is the echo server's process. It answers every line with its address.
 func runEcho(s echoSettings, in io.Reader, out io.Writer) error {
+	if s.Rings != "" {
+		return runRingEcho(s, in, out)
+	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err

@@ -20,6 +20,8 @@ type EntryOptions struct {
 	Connections []int // sessions at a time
 	Replicas    []int // sizes of clusters; the first is compared with the baselines
 	Plain       bool  // orders have no Account and no parties, and there are no drop copies
+	// Ring chooses the benchmark of that name, which has one connection and plain orders.
+	Ring bool
 }
 
 // Protocol is FIX or OUCH.
@@ -51,6 +53,9 @@ const (
 
 // MostInFlight is how many orders a connection gets in a round, at the most connections.
 func (o EntryOptions) MostInFlight() int {
+	if o.Ring {
+		return max(min(o.Orders/ringPasses, ringRound), 1)
+	}
 	return max(min(o.Orders/o.Protocol.passes, o.Protocol.round)/slices.Max(o.Connections), 1)
 }
 
@@ -75,11 +80,7 @@ func (o EntryOptions) clients(connections int) clients {
 //  5. All of that again for each pass. At the end the codec by itself.
 func Entry(ctx context.Context, o EntryOptions) (*Report, error) {
 	b := entryBench{o: o, took: series[measurement]{}, echoes: map[time.Duration]*echoServer{}}
-	defer func() {
-		for _, e := range b.echoes {
-			e.end()
-		}
-	}()
+	defer b.endEchoes()
 	var turns []func() error
 	for _, replicas := range o.Replicas {
 		turns = append(turns, func() error { return b.throughCluster(ctx, replicas) })
@@ -127,6 +128,14 @@ type entryBench struct {
 	o      EntryOptions
 	took   series[measurement]
 	echoes map[time.Duration]*echoServer // by how long they work
+	echoed echoSettings                  // of the last one
+}
+
+func (b *entryBench) endEchoes() {
+	for _, e := range b.echoes {
+		e.end()
+	}
+	clear(b.echoes)
 }
 
 // share is how many orders of a load one pass has, and how many of them a round has.
@@ -153,6 +162,7 @@ func (b *entryBench) throughCluster(ctx context.Context, replicas int) error {
 		if err := v.connect(ctx); err != nil {
 			return err
 		}
+		b.endEchoes() // they have the drop copies of other firms
 		for _, inFlight := range b.o.InFlight {
 			if err := b.throughVenue(ctx, v, load{connections, inFlight}, replicas); err != nil {
 				return fmt.Errorf("%d replicas, %d in flight: %w", replicas, inFlight, err)
@@ -207,15 +217,16 @@ func (b *entryBench) throughVenue(ctx context.Context, v *venue, l load, replica
 }
 
 // dialEcho connects as many clients as the venue has to an echo server, which it starts if need be.
-// The server's messages are as long as the venue's.
+// The server sends as many messages as the venue, drop copies too, and they are as long.
 func (b *entryBench) dialEcho(v *venue, work time.Duration) (crowd, error) {
 	if b.echoes[work] == nil {
-		request, answer := v.traders.lengths()
-		e, err := startEcho(b.o.Setup, echoSettings{Request: request, Answer: answer, Work: work})
+		settings := v.echoSettings()
+		settings.Work = work
+		e, err := startEcho(b.o.Setup, settings)
 		if err != nil {
 			return nil, err
 		}
-		b.echoes[work] = e
+		b.echoes[work], b.echoed = e, settings
 	}
 	return b.echoes[work].dial(len(v.traders))
 }
@@ -244,6 +255,8 @@ func (v *venue) roundWithReceivers(ctx context.Context, count, inFlight int) (*s
 	return v.round(ctx, count, inFlight)
 }
 
+const atFollowerNote = "The clients are connected to a follower, if the cluster has one"
+
 // report gives all that was measured.
 func (b *entryBench) report() *Report {
 	r := newReport(b.o.Protocol.name, b.o.Setup, b.o.Replicas[0])
@@ -258,13 +271,11 @@ func (b *entryBench) report() *Report {
 	}
 	r.Figures = append(r.Figures, b.o.Protocol.codec(b.o.clients(1))...)
 	if b.o.AtFollower {
-		r.Notes = append(r.Notes, "The clients are connected to a follower, if the cluster has one")
-	}
-	if !b.o.Plain {
-		r.Notes = append(r.Notes, "Only the exchange sends drop copies: the servers that it is compared with send one answer")
+		r.Notes = append(r.Notes, atFollowerNote)
 	}
 	if !b.o.Plain && len(r.Peers) > 0 {
-		r.Notes = append(r.Notes, "The other engines get the same orders, but their reports have no Account and no parties")
+		r.Notes = append(r.Notes, "The other engines get the same orders, but their reports have no Account and no parties, "+
+			"and they send no drop copies")
 	}
 	return r
 }
@@ -277,8 +288,8 @@ func (b *entryBench) reportLoad(r *Report, l load) {
 		}
 		if replicas != 0 {
 			params["replicas"] = replicas
-		} else if e := b.echoes[0]; e != nil && name == "raw_tcp" {
-			params["order_bytes"], params["report_bytes"] = e.Request, e.Answer
+		} else if name == "raw_tcp" {
+			params["order_bytes"], params["report_bytes"] = b.echoed.Request, b.echoed.Answer
 		} else if name == "raw_tcp_working" {
 			params["work_ns"] = int64(echoWork)
 		}

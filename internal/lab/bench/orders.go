@@ -32,7 +32,7 @@ type OrdersOptions struct {
 //
 // After an error the report has what was measured, if that is anything.
 func Orders(ctx context.Context, o OrdersOptions) (*Report, error) {
-	b := &ordersBench{o: o, clients: clients{o.FIX, o.OUCH, o.Plain}, report: newReport("orders", o.Setup, 3)}
+	b := &ordersBench{o: o, clients: clients{fix: o.FIX, ouch: o.OUCH, plain: o.Plain}, report: newReport("orders", o.Setup, 3)}
 	b.report.Orders = fmt.Sprintf("%d FIX and %d OUCH sessions of %d firms enter and cancel orders. %s", o.FIX, o.OUCH,
 		b.firms(), b.describe())
 	b.plan()

@@ -60,18 +60,22 @@ func (c *soupClient) count(isAnswer func(message []byte) (bool, error)) counter 
 // ouchClient is an OUCH account.
 type ouchClient struct {
 	*soupClient
-	resting int // orders that were accepted on this connection, less those that were cancelled
+	resting int // orders that were accepted on this connection, less those that have ended
 }
 
 // dialOUCH logs an account in at the leader, and learns the number of its next order.
 func dialOUCH(f *cluster.File, account string) (*ouchClient, error) {
+	return dialOUCHAt(f.Addresses(cluster.Replica.OUCHAddress), f, account)
+}
+
+func dialOUCHAt(addresses []string, f *cluster.File, account string) (*ouchClient, error) {
 	password := ""
 	for _, a := range f.OUCH {
 		if a.Username == account {
 			password = a.Password
 		}
 	}
-	return dialAny(f.Addresses(cluster.Replica.OUCHAddress), func(address string) (*ouchClient, error) {
+	return dialAny(addresses, func(address string) (*ouchClient, error) {
 		soup, err := dialSoup(address, account, password)
 		if err != nil {
 			return nil, err
@@ -96,7 +100,7 @@ func (c *ouchClient) reports(one, other ouch.ReportType) counter {
 		switch report {
 		case ouch.Accepted:
 			c.resting++
-		case ouch.Canceled:
+		case ouch.Canceled, ouch.Executed: // no client has an order filled in part
 			c.resting = max(c.resting-1, 0)
 		case ouch.QueryAnswer:
 			c.next = uint64(binary.BigEndian.Uint32(m[9:]))

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"exchange/internal/ringlink"
 )
 
 // counter counts the answers among the bytes that have come, and says how many bytes it has used.
@@ -46,6 +48,9 @@ func newPipeline(conn net.Conn) *pipeline {
 }
 
 func dialPipeline(address string) (*pipeline, error) {
+	if ringlink.IsPath(address) {
+		return dialRing(address)
+	}
 	conn, err := net.DialTimeout("tcp", address, time.Second)
 	if err != nil {
 		return nil, err

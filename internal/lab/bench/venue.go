@@ -38,6 +38,7 @@ func firmOf(session int) int   { return (session-1)%mostFirms + 1 }
 type clients struct {
 	fix, ouch int  // sessions
 	plain     bool // orders have no Account and no parties, and there are no drop copies
+	ring      bool // the OUCH clients come through shared memory, and also cancel and trade
 }
 
 func (c clients) firms() int { return min(max(c.fix, c.ouch), mostFirms) }
@@ -130,6 +131,7 @@ func (v *venue) connect(ctx context.Context) error {
 		}
 		addresses, copied := file.Addresses(cluster.Replica.FIXAddress), new(atomic.Int64)
 		v.copied = copied
+		v.copiedBytes.Store(0)
 		if v.copies, err = dialCrowd(v.dropCopies(), func(n int) (*pipeline, error) {
 			return newFIXClient(copySender(n), 0).dial(addresses)
 		}); err != nil {
@@ -149,7 +151,11 @@ func (v *venue) connect(ctx context.Context) error {
 			if n <= v.fix {
 				return v.fixClient(n).dial(addresses)
 			}
-			c, err := dialOUCH(file, ouchAccount(n-v.fix))
+			dial := dialOUCH
+			if v.ring {
+				dial = dialOUCHRing
+			}
+			c, err := dial(file, ouchAccount(n-v.fix))
 			if err != nil {
 				return nil, err
 			}
