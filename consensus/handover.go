@@ -100,6 +100,9 @@ func (n *Node) answerSummons() {
 	if h == nil || n.role != Follower || !n.votes() || n.empty || number != load(n.log.region, wordMinProposal) {
 		return
 	}
+	if n.cause != causeNone { // only a leader summons, though no read has shown yet that it leads
+		n.succeeded()
+	}
 	h.yieldedAt = n.now
 	h.fresh.flags &^= flagLeading | flagEstablished
 	n.standFor(causeHandedOver, fmt.Sprintf("replica %d handed over", h.id))

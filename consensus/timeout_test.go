@@ -104,6 +104,19 @@ func TestAStopIsNoDelay(t *testing.T) {
 	}
 }
 
+// The successor may be summoned before any of its reads has shown that the old leader was
+// established.
+func TestAHandOverSoonAfterAnElectionIsCountedAsOne(t *testing.T) {
+	s, _ := metered(t, 3, calmFabric(), func(c *Config) { c.HeartbeatInterval = int64(5 * time.Millisecond) })
+	if err := s.nodes[1].HandOver(2); err != nil {
+		t.Fatal(err)
+	}
+	s.must("2 leads", 20*time.Millisecond, func() bool { return s.leads(2, 2) })
+	if c := s.nodes[2].Status().Changes; c != (Changes{First: 1, HandedOver: 1}) {
+		t.Errorf("the successor counts %+v", c)
+	}
+}
+
 // Each change of leader is counted once by everyone who sees it, under what ended the leadership
 // before.
 func TestChangesAreCounted(t *testing.T) {
