@@ -222,6 +222,7 @@ func (b *entryBench) dialEcho(v *venue, work time.Duration) (crowd, error) {
 	if b.echoes[work] == nil {
 		settings := v.echoSettings()
 		settings.Work = work
+		settings.Copy = int(v.copyLength.Load()) // the mass cancels between rounds are not measured
 		e, err := startEcho(b.o.Setup, settings)
 		if err != nil {
 			return nil, err

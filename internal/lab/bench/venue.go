@@ -120,6 +120,7 @@ type venue struct {
 	traders, copies crowd
 	copied          *atomic.Int64 // new orders that the drop copies have reported
 	copiedBytes     atomic.Int64  // of all their reports
+	copyLength      atomic.Int64  // of the last report of a new order
 	retries         int
 }
 
@@ -142,7 +143,7 @@ func (v *venue) connect(ctx context.Context) error {
 			go func() {
 				for n, err := 0, error(nil); err == nil; copied.Add(int64(n)) {
 					var used int
-					n, used, err = p.receive(countFIX(isNewOrder))
+					n, used, err = p.receive(countFIX(v.isCopiedOrder))
 					v.copiedBytes.Add(int64(used))
 				}
 			}()
@@ -165,6 +166,14 @@ func (v *venue) connect(ctx context.Context) error {
 		}
 		return v.cancelAll()
 	})
+}
+
+func (v *venue) isCopiedOrder(m fixMessage) bool {
+	if !isNewOrder(m) {
+		return false
+	}
+	v.copyLength.Store(int64(len("8=FIX.4.4\x019=000\x0135=") + len(m)))
+	return true
 }
 
 // fixClient returns the client of the FIX session with a number.
