@@ -38,7 +38,9 @@ type runningDemo struct {
 // launchDemo starts a demo, and returns when its market is ready.
 func launchDemo(t *testing.T, args ...string) runningDemo {
 	t.Helper()
-	needShm(t)
+	if testnet.Long { // the tests of the main job also run where a demo falls back to TCP
+		needShm(t)
+	}
 	d := runningDemo{dir: filepath.Join(t.TempDir(), "cluster"), said: new(lockedBuffer)}
 	ctx, interrupt := context.WithCancel(context.Background())
 	args = append([]string{"demo", "--dir", d.dir, "--heartbeat", steadyHeartbeat.String()}, args...)

@@ -32,6 +32,7 @@ func startOlder(t *testing.T, program string) *upgrading {
 		t.Skip("it needs -older-exchange and -last-exchange; .ci/run upgrade builds them")
 	}
 	u := &upgrading{served: newServed(t, func(c *config.Config) {
+		roomForStreams(c)
 		c.Durability = "disk"
 		c.OUCHAccounts = []config.OUCHAccount{{Username: "OUCH1", Password: "SECRET", Participant: "FIRM1"}}
 	})}

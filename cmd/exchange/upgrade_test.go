@@ -69,6 +69,11 @@ func (o *orderStream) count() (accepted int) {
 	return accepted
 }
 
+// roomForStreams gives tables to a test whose clients enter orders for as long as it runs.
+func roomForStreams(c *config.Config) {
+	c.Limits.Orders, c.Limits.ClientIDs, c.Journal.IDsInMemory = 1<<18, 1<<20, 1<<18
+}
+
 // streamOrders logs a client on, over OUCH if it has no Sender. Its orders rest.
 func (s *served) streamOrders(who client.Credentials, symbol string) *orderStream {
 	o := new(orderStream)
@@ -195,6 +200,7 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	hash := func(password string) string { return logon.HashPassword(password, logon.PassingHashCost) }
 	s := newServed(t, func(c *config.Config) {
+		roomForStreams(c)
 		c.Durability, c.FIXSessions, c.OUCHAccounts = "disk", nil, nil
 		c.Instruments[1].Tick = "0.05"
 		for _, n := range []string{"1", "2"} {
@@ -266,8 +272,12 @@ func TestRollingUpgrade(t *testing.T) {
 	if status := new(cluster.Look(s.addresses, false)).Status(s.leader(0)); status.Resting != orders || len(status.StateDiffer) > 0 {
 		t.Errorf("%d of %d orders rest; replicas with another state: %v", status.Resting, orders, status.StateDiffer)
 	}
-	added := regexp.MustCompile(`"(base_max_size|max_slippage_percentage)":"\d+",`) // the older program lacks them
-	if _, now := s.ask(1, "/products"); added.ReplaceAllString(now, "") != listed || !strings.Contains(now, "0.05") {
+	added := regexp.MustCompile(`"(base_max_size|max_slippage_percentage)":"\d+",`) // the oldest programs lack them
+	_, now := s.ask(1, "/products")
+	if !added.MatchString(listed) {
+		now = added.ReplaceAllString(now, "")
+	}
+	if now != listed || !strings.Contains(now, "0.05") {
 		t.Errorf("the instruments were\n%s\nand are\n%s", listed, now)
 	}
 	for _, who := range clients("2") { // they have never logged on, so no replica remembers their passwords

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
@@ -78,9 +79,12 @@ func freePorts(t *testing.T) int {
 	return 0
 }
 
+// endsWithParent has a replica killed when the test's process dies, where the system can do that.
+var endsWithParent *syscall.SysProcAttr
+
 func (c *cluster) start(id int) {
 	p := exec.Command(c.program, append([]string{"-id", strconv.Itoa(id), "-dir", c.dir, "-port", strconv.Itoa(c.port)}, c.settings...)...)
-	p.Stderr = os.Stderr
+	p.Stderr, p.SysProcAttr = os.Stderr, endsWithParent
 	if err := p.Start(); err != nil {
 		c.t.Fatal(err)
 	}

@@ -1,0 +1,5 @@
+package replicated
+
+import "syscall"
+
+func init() { endsWithParent = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
