@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -37,6 +38,7 @@ func Dial(ctx context.Context, path string) (*Conn, error) {
 	c := &Conn{client: client, remote: remote}
 	c.reading.woken, c.writing.woken = make(chan struct{}, 1), make(chan struct{}, 1)
 	go client.AwaitEnd(c.wake)
+	runtime.AddCleanup(c, (*ringlink.Client).Unmap, client) // for a connection that has ended, and is not closed
 	return c, nil
 }
 
@@ -59,7 +61,9 @@ func (c *Conn) Leader() int {
 // TryRead is Read that does not wait: it returns 0 and no error if nothing has arrived. It makes no
 // allocation, and no system call unless the replica waits for room. It ignores the deadline.
 func (c *Conn) TryRead(b []byte) (int, error) {
-	c.reading.Lock()
+	if !c.reading.TryLock() { // another call gets what comes
+		return 0, nil
+	}
 	defer c.reading.Unlock()
 	return c.read(b)
 }
@@ -81,7 +85,7 @@ func (c *Conn) read(b []byte) (int, error) {
 func (c *Conn) Read(b []byte) (int, error) {
 	c.reading.Lock()
 	defer c.reading.Unlock()
-	for began := time.Now(); !c.reading.expired(); {
+	for began := time.Now(); c.closed.Load() || !c.reading.expired(); {
 		if n, err := c.read(b); n > 0 || err != nil || len(b) == 0 {
 			return n, err
 		}
@@ -96,7 +100,9 @@ func (c *Conn) Read(b []byte) (int, error) {
 // offers the rest again. It makes no allocation, and no system call unless the replica sleeps. It
 // ignores the deadline.
 func (c *Conn) TryWrite(b []byte) (int, error) {
-	c.writing.Lock()
+	if !c.writing.TryLock() { // another call has the room
+		return 0, nil
+	}
 	defer c.writing.Unlock()
 	return c.write(b, false)
 }
@@ -117,7 +123,7 @@ func (c *Conn) write(b []byte, bell bool) (int, error) {
 func (c *Conn) Write(b []byte) (written int, err error) {
 	c.writing.Lock()
 	defer c.writing.Unlock()
-	for !c.writing.expired() {
+	for c.closed.Load() || !c.writing.expired() {
 		n, err := c.write(b[written:], true)
 		written += n
 		if written == len(b) || err != nil {

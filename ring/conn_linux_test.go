@@ -144,6 +144,9 @@ func TestADeadlineAndCloseEndCallsThatWait(t *testing.T) {
 		for !r.Watch().Ready() {
 			runtime.Gosched()
 		}
+		if n, err := c.TryWrite(nil); n != 0 || err != nil {
+			t.Errorf("TryWrite beside a Write that waits gives %d, %v", n, err)
+		}
 		end(c)
 		for range 2 {
 			err := <-results
@@ -151,6 +154,10 @@ func TestADeadlineAndCloseEndCallsThatWait(t *testing.T) {
 			if !errors.Is(err, want) || !is || failure.Timeout() != (want == os.ErrDeadlineExceeded) {
 				t.Errorf("got %v, want %v", err, want)
 			}
+		}
+		c.Close()
+		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("a read after Close gives %v", err)
 		}
 	}
 }

@@ -13,6 +13,7 @@
 //	frames.go      the writer and the reader of one ring
 //	link.go        both rings, the control page and the bells
 //	handshake.go   how a client gets its memory
+//	greetings.go   the bound on handshakes that one user leaves unfinished
 //	listener.go    the socket's file, and the addresses of clients
 //	system_*.go    the system calls, which only Linux has
 package ringlink

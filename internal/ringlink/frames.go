@@ -36,6 +36,7 @@ type ring struct {
 	// clears the word, and rings the bell.
 	wantsFrame, wantsRoom *atomic.Uint32
 	bell                  func()
+	asked                 *atomic.Int64 // how often this side has set one of the two words
 
 	at    uint64 // the position of this side's next frame
 	freed uint64 // taken, as this side last stored or loaded it
@@ -49,11 +50,17 @@ func (r *ring) offset() uint64 { return r.at & (r.size() - 1) }
 func (r *ring) next() Watch {
 	// The highest bit is set, so that new memory has no mark.
 	lap := uint16(r.at>>bits.TrailingZeros64(r.size())) | 1<<15
-	return Watch{header: (*atomic.Uint64)(unsafe.Pointer(&r.bytes[r.offset()])), wanted: r.wantsFrame, lap: lap}
+	return Watch{header: (*atomic.Uint64)(unsafe.Pointer(&r.bytes[r.offset()])), ring: r, lap: lap}
 }
 
 func (r *ring) checksum(data []byte) uint32 {
 	return crc32.Update(uint32(r.at/lineBytes), castagnoli, data)
+}
+
+// ask sets a word for which the other side is to ring.
+func (r *ring) ask(word *atomic.Uint32) {
+	r.asked.Add(1)
+	word.Store(1)
 }
 
 // ringIfAsked wakes the other side if it has set the word.
@@ -71,7 +78,7 @@ func frameBytes(length uint64) uint64 {
 // or is unmapped.
 type Watch struct {
 	header *atomic.Uint64
-	wanted *atomic.Uint32
+	ring   *ring
 	lap    uint16
 }
 
@@ -80,12 +87,12 @@ func (w Watch) Ready() bool { return uint16(w.header.Load()>>16) == w.lap }
 
 // AskForBell asks the writer to ring with the frame; false: the frame is there already.
 func (w Watch) AskForBell() bool {
-	w.wanted.Store(1)
+	w.ring.ask(w.ring.wantsFrame)
 	return !w.Ready()
 }
 
 // CancelBell takes AskForBell back.
-func (w Watch) CancelBell() { w.wanted.Store(0) }
+func (w Watch) CancelBell() { w.ring.wantsFrame.Store(0) }
 
 // writer puts a stream into frames.
 //

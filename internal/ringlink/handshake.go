@@ -18,8 +18,8 @@ import (
 //  1. The replica sends a greeting, with the descriptor of memory whose size is sealed.
 //  2. The client maps the memory, has its pages made, and sends a byte. So the pages count for the
 //     client, which may keep them for longer than its connection.
-//  3. The replica forbids to remove pages, checks that all are there, and sends a byte. Its loop
-//     then never waits for a page.
+//  3. The replica forbids to remove pages, checks that all are there, and sends the byte 1. Its
+//     loop then never waits for a page. Otherwise it sends 0, and the reason as text.
 //
 // The greeting is the magic, and in little endian: u16 version, u16 the replica's id, u32 the size
 // of a ring. A refusal is a greeting with size 0 and no descriptor, and then the reason as text.
@@ -37,32 +37,49 @@ func greeting(replica, ringSize int) []byte {
 	return binary.LittleEndian.AppendUint32(b, uint32(ringSize))
 }
 
-// Refuse says why the client gets no memory, and closes the socket. It does not wait, since a new
-// socket has room for the reason.
+// Refuse says why the client gets no memory, and closes the socket. It does not wait: a new socket
+// has room for the reason, and only the close can take long (see refuseDescriptors).
 func (s *Socket) Refuse(reason string) {
-	_, _ = s.Write(append(greeting(s.replica, 0), reason[:min(len(reason), maxReason)]...))
-	s.Close()
+	s.say(greeting(s.replica, 0), reason)
+	go s.Close()
 }
 
-// Handshake gives the client its memory. It waits for the client, until the socket is closed.
+func (s *Socket) say(head []byte, reason string) {
+	_, _ = s.Write(append(head, reason[:min(len(reason), maxReason)]...)) // the client may have left
+}
+
+// Handshake gives the client its memory. It waits for the client, until the socket is closed. The
+// error is io.EOF if the client has only left.
 func (s *Socket) Handshake(leader int) (*Link, error) {
+	done, err := s.takeTurn()
+	if err != nil {
+		s.Refuse(err.Error())
+		return nil, err
+	}
 	file, memory, err := newMemory(memoryBytes(ringBytes))
 	if err != nil {
 		s.Refuse("the replica has no memory for a ring: " + err.Error())
+		done(false)
 		return nil, err
 	}
 	defer file.Close()
 	l := newLink(memory, s.UnixConn, true)
-	if err := s.offer(file, l, leader); err != nil {
-		l.Unmap()
-		return nil, err
+	err = s.offer(file, l, leader)
+	done(err == nil)
+	if err == nil {
+		return l, nil
 	}
-	return l, nil
+	l.Unmap()
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
+		return nil, io.EOF
+	}
+	return nil, err
 }
 
 func (s *Socket) offer(file *os.File, l *Link, leader int) error {
 	_, _, err := s.WriteMsgUnix(greeting(s.replica, ringBytes), syscall.UnixRights(int(file.Fd())), nil)
 	if err != nil {
+		s.say(greeting(s.replica, 0), "the replica cannot send the memory: "+err.Error())
 		return err
 	}
 	var mapped [1]byte
@@ -70,6 +87,7 @@ func (s *Socket) offer(file *os.File, l *Link, leader int) error {
 		return err
 	}
 	if err := keepPages(file, l.memory); err != nil {
+		s.say([]byte{0}, err.Error())
 		return err
 	}
 	l.SetLeader(leader)
@@ -135,8 +153,15 @@ func (c *Client) handshake() error {
 	if _, err := c.Socket.Write([]byte{1}); err != nil {
 		return err
 	}
-	_, err = c.Socket.Read(b[:1])
-	return err
+	if _, err := c.Socket.Read(b[:1]); err != nil || b[0] != 0 {
+		return err
+	}
+	return c.refusal()
+}
+
+func (c *Client) refusal() error {
+	reason, _ := io.ReadAll(io.LimitReader(c.Socket, maxReason)) // a part of the reason helps too
+	return fmt.Errorf("replica %d refuses the connection: %s", c.Replica, reason)
 }
 
 // readGreeting returns the size of a ring, or the reason of a refusal.
@@ -149,8 +174,7 @@ func (c *Client) readGreeting(b []byte) (ringSize int, err error) {
 	size := binary.LittleEndian.Uint32(b[4:])
 	switch theirs := binary.LittleEndian.Uint16(b); {
 	case size == 0:
-		reason, _ := io.ReadAll(io.LimitReader(c.Socket, maxReason)) // a part of the reason helps too
-		return 0, fmt.Errorf("replica %d refuses the connection: %s", c.Replica, reason)
+		return 0, c.refusal()
 	case theirs != version:
 		return 0, fmt.Errorf("the replica's rings have version %d, and this program knows version %d", theirs, version)
 	case size < maxFrame || size > maxRingBytes || bits.OnesCount32(size) != 1:

@@ -3,12 +3,15 @@ package ringlink
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+
+	"exchange/testnet"
 
 	"golang.org/x/sys/unix"
 )
@@ -100,6 +103,77 @@ func TestAClientThatMakesNoPagesGetsNoLink(t *testing.T) {
 	if err := <-result; err == nil || !strings.Contains(err.Error(), "MAP_POPULATE") {
 		t.Errorf("the handshake gives %v", err)
 	}
+	if said, _ := io.ReadAll(socket); !strings.HasPrefix(string(said), "\x00the client has not made") {
+		t.Errorf("the client reads %q", said)
+	}
+}
+
+func TestAClientThatLeavesAtOnceIsNoFault(t *testing.T) {
+	path, result := listenOnce(t, t.TempDir(), shakeHands)
+	socket, err := dialSocket(t.Context(), path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	socket.Close()
+	if err := <-result; err != io.EOF {
+		t.Errorf("the handshake gives %v", err)
+	}
+}
+
+// The replica closes each of these connections at once, and their descriptors stay under way.
+func TestAUserCanLeaveOnlyAFewGreetingsUnread(t *testing.T) {
+	path := Path(t.TempDir(), 1, OUCH)
+	l, err := Listen(path, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	serve := func() error {
+		conn, err := l.Accept()
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		return shakeHands(conn.(*Socket))
+	}
+	var unread []*net.UnixConn
+	for n := range greetingsAtOnce + 1 {
+		socket, err := dialSocket(t.Context(), path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer socket.Close()
+		_ = socket.CloseWrite()
+		unread = append(unread, socket)
+		if err := serve(); (err == errNoTurn) != (n == greetingsAtOnce) {
+			t.Fatalf("handshake %d gives %v", n, err)
+		}
+	}
+	unread[0].Close()
+	testnet.Until(t, func() bool {
+		go serve()
+		_, err := Dial(t.Context(), path)
+		return err == nil
+	}, "a closed socket keeps its turn")
+}
+
+func TestABellThatWasNotAskedForBreaksTheLink(t *testing.T) {
+	var replica *Link
+	path, result := listenOnce(t, t.TempDir(), func(s *Socket) (err error) { replica, err = s.Handshake(0); return err })
+	c, err := Dial(t.Context(), path)
+	if err = errors.Join(err, <-result); err != nil {
+		t.Fatal(err)
+	}
+	replica.Watch().AskForBell()
+	_, _ = c.Socket.Write([]byte{1})
+	wakes := 0
+	replica.AwaitEnd(func() {
+		wakes++
+		_, _ = c.Socket.Write([]byte{1})
+	})
+	if _, err := replica.Read(make([]byte, 1)); wakes != 2 || !errors.Is(err, ErrBroken) {
+		t.Errorf("after %d bells: %v", wakes, err)
+	}
 }
 
 func TestARefusedClientLearnsWhy(t *testing.T) {
@@ -133,7 +207,16 @@ func TestOnlyTheSocketOfADeadReplicaIsReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	_ = os.Remove(path)
+	third, err := Listen(path, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
 	second.Close()
+	if listens, err := Listens(path); !listens {
+		t.Errorf("a listener has removed the socket of another one: %v", err)
+	}
+	third.Close()
 	if left, _ := os.ReadDir(dir); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}

@@ -1,6 +1,7 @@
 package ringlink
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"sync/atomic"
@@ -36,7 +37,10 @@ type Link struct {
 	out    writer
 	socket *net.UnixConn
 	raw    syscall.RawConn
-	ended  atomic.Bool // the other side writes no more frames and no more bells
+	asked  atomic.Int64 // for so many bells
+	ended  atomic.Bool  // no more frames and no more bells are taken
+	// flooded: the link has ended because the other side rang more often than it was asked to.
+	flooded atomic.Bool
 }
 
 // newLink makes the replica's or the client's end. Without a socket it rings no bell.
@@ -50,7 +54,7 @@ func newLink(memory []byte, socket *net.UnixConn, replica bool) *Link {
 	size := (len(memory) - controlBytes) / 2
 	ringAt := func(words, start int) ring {
 		return ring{
-			bytes: memory[start : start+size : start+size], bell: bell,
+			bytes: memory[start : start+size : start+size], bell: bell, asked: &l.asked,
 			taken:      (*atomic.Uint64)(unsafe.Pointer(&memory[words+wordTaken])),
 			wantsFrame: l.word(words + wordWantsFrame), wantsRoom: l.word(words + wordWantsRoom),
 		}
@@ -70,6 +74,9 @@ func (l *Link) Read(b []byte) (int, error) {
 		return 0, net.ErrClosed
 	}
 	ended := l.ended.Load() // first, so that no frame before the end is missed
+	if ended && l.flooded.Load() {
+		return 0, errFlooded
+	}
 	n, err := l.in.read(b)
 	if ended && n == 0 && err == nil && len(b) > 0 {
 		return 0, io.EOF
@@ -96,7 +103,7 @@ func (l *Link) Write(b []byte, bell bool) (int, error) {
 	if !bell {
 		return n, nil
 	}
-	l.out.wantsRoom.Store(1)
+	l.out.ask(l.out.wantsRoom)
 	more, err := l.out.write(b[n:]) // the reader may have made room before it saw the word
 	return n + more, err
 }
@@ -127,14 +134,21 @@ func (l *Link) Leader() int {
 	return int(l.word(wordLeader).Load())
 }
 
-// AwaitEnd calls wake after each bell, and once more when the socket has ended or was closed.
+var errFlooded = fmt.Errorf("%w: the other side has rung a bell that was not asked for", ErrBroken)
+
+// AwaitEnd calls wake after each bell, and once more when the socket has ended or was closed. It
+// takes one bell for each that was asked for, so a flood of them cannot keep a processor busy.
 func (l *Link) AwaitEnd(wake func()) {
 	var bells [256]byte
-	for !l.ended.Load() {
-		if _, err := l.socket.Read(bells[:]); err != nil {
+	for rung := int64(0); ; wake() {
+		n, err := l.socket.Read(bells[:])
+		rung += int64(n)
+		l.flooded.Store(rung > l.asked.Load())
+		if err != nil || l.flooded.Load() {
 			l.ended.Store(true)
+			wake()
+			return
 		}
-		wake()
 	}
 }
 

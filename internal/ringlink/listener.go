@@ -41,16 +41,19 @@ type Socket struct {
 	*net.UnixConn
 	replica int
 	user    User
+	turns   chan struct{} // of its user; see takeTurn
 }
 
 // RemoteAddr returns the client's User.
 func (s *Socket) RemoteAddr() net.Addr { return s.user }
 
-// listener accepts Sockets.
+// listener accepts Sockets. One goroutine calls Accept.
 type listener struct {
 	*net.UnixListener
 	path    string
+	file    fs.FileInfo // which it has made there
 	replica int
+	turns   map[User]chan struct{}
 }
 
 // Listen makes a replica's socket, and its directory if there is none. All users may connect who
@@ -65,7 +68,7 @@ func Listen(path string, replica int) (net.Listener, error) {
 	if err := removeStale(path); err != nil {
 		return nil, err
 	}
-	l := &listener{path: path, replica: replica}
+	l := &listener{path: path, replica: replica, turns: map[User]chan struct{}{}}
 	err := withShortPath(path, func(short string) (err error) {
 		l.UnixListener, err = net.ListenUnix("unix", &net.UnixAddr{Name: short, Net: "unix"})
 		return err
@@ -74,7 +77,12 @@ func Listen(path string, replica int) (net.Listener, error) {
 		return nil, fmt.Errorf("listen at %s: %w", path, err)
 	}
 	l.SetUnlinkOnClose(false) // the short path is no longer valid
-	if err := os.Chmod(path, 0o666); err != nil {
+	refuseDescriptors(l.UnixListener)
+	l.file, err = os.Lstat(path)
+	if err == nil {
+		err = os.Chmod(path, 0o666)
+	}
+	if err != nil {
 		l.Close()
 		return nil, err
 	}
@@ -83,23 +91,35 @@ func Listen(path string, replica int) (net.Listener, error) {
 
 // removeStale removes the socket that a killed replica has left.
 func removeStale(path string) error {
+	listens, err := Listens(path)
+	if listens {
+		return fmt.Errorf("another process listens at %s: give each cluster a directory of its own", path)
+	}
+	if err == nil {
+		err = os.Remove(path)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// Listens tells whether a process listens at the path. The error says why none could.
+func Listens(path string) (bool, error) {
 	info, err := os.Lstat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil
+		return false, nil
 	case err != nil:
-		return err
+		return false, err
 	case info.Mode().Type() != fs.ModeSocket:
-		return fmt.Errorf("%s exists and is no socket: move it away, or choose another directory", path)
+		return false, fmt.Errorf("%s exists and is no socket: move it away, or choose another directory", path)
 	}
 	socket, err := dialSocket(context.Background(), path)
-	if errors.Is(err, syscall.ECONNREFUSED) {
-		return os.Remove(path)
-	}
 	if err == nil {
 		socket.Close()
 	}
-	return fmt.Errorf("another process listens at %s: give each cluster a directory of its own", path)
+	return !errors.Is(err, syscall.ECONNREFUSED), nil
 }
 
 func (l *listener) Accept() (net.Conn, error) {
@@ -112,12 +132,17 @@ func (l *listener) Accept() (net.Conn, error) {
 		socket.Close()
 		return nil, err
 	}
-	return &Socket{UnixConn: socket, replica: l.replica, user: user}, nil
+	if l.turns[user] == nil {
+		l.turns[user] = make(chan struct{}, greetingsAtOnce)
+	}
+	return &Socket{UnixConn: socket, replica: l.replica, user: user, turns: l.turns[user]}, nil
 }
 
 // Close removes the file first. Later it might be that of the replica's next process.
 func (l *listener) Close() error {
-	_ = os.Remove(l.path) // the next start removes it otherwise
+	if now, err := os.Lstat(l.path); err == nil && os.SameFile(now, l.file) {
+		_ = os.Remove(l.path) // the next start removes it otherwise
+	}
 	return l.UnixListener.Close()
 }
 

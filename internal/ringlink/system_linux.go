@@ -91,17 +91,45 @@ func keepPages(file *os.File, memory []byte) error {
 	return nil
 }
 
-func peerUser(socket *net.UnixConn) (user User, err error) {
+// control calls f with a socket's descriptor.
+func control(socket syscall.Conn, f func(fd int) error) error {
 	raw, err := socket.SyscallConn()
 	if err != nil {
-		return 0, err
+		return err
 	}
-	var peer *unix.Ucred
-	closed := raw.Control(func(fd uintptr) { peer, err = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) })
-	if err := errors.Join(closed, err); err != nil {
-		return 0, fmt.Errorf("ask for the client's user: %w", err)
-	}
-	return User(peer.Uid), nil
+	closed := raw.Control(func(fd uintptr) { err = f(int(fd)) })
+	return errors.Join(closed, err)
+}
+
+func peerUser(socket *net.UnixConn) (user User, err error) {
+	err = control(socket, func(fd int) error {
+		peer, err := unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED)
+		if err == nil {
+			user = User(peer.Uid)
+		}
+		return os.NewSyscallError("ask for the client's user", err)
+	})
+	return user, err
+}
+
+// refuseDescriptors keeps clients from sending descriptors, on Linux 6.16 and later. The system
+// closes such a descriptor on the thread that reads or closes the socket, which can take long.
+func refuseDescriptors(l *net.UnixListener) {
+	_ = control(l, func(fd int) error { return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_PASSRIGHTS, 0) })
+}
+
+func duplicate(socket *net.UnixConn) (other int, err error) {
+	err = control(socket, func(fd int) (err error) {
+		other, err = unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
+		return err
+	})
+	return other, err
+}
+
+// hasUnread tells whether the other side's socket holds something that was sent through this one.
+func hasUnread(fd int) bool {
+	bytes, err := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
+	return err == nil && bytes > 0
 }
 
 // sendBell bypasses the Go scheduler, which might give a loop's processor away. It may fail: a full

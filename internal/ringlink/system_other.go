@@ -17,5 +17,8 @@ func newMemory(int) (*os.File, []byte, error) { return nil, nil, errSystem }
 func mapMemory(*os.File, int) ([]byte, error) { return nil, errSystem }
 func keepPages(*os.File, []byte) error        { return errSystem }
 func peerUser(*net.UnixConn) (User, error)    { return 0, errSystem }
+func duplicate(*net.UnixConn) (int, error)    { return 0, errSystem }
+func refuseDescriptors(*net.UnixListener)     {}
+func hasUnread(int) bool                      { return false }
 func sendBell(uintptr)                        {}
 func peerClosed(uintptr) bool                 { return false }

@@ -34,6 +34,12 @@ static void fail(const char *what) {
     exit(1);
 }
 
+static void fail_with_reason(void) {
+    char reason[1025] = "";
+    recv(sock, reason, sizeof reason - 1, MSG_WAITALL);
+    fail(reason);
+}
+
 // crc32c continues a checksum. A fast client uses the processor's instruction instead.
 static uint32_t crc32c(uint32_t crc, const uint8_t *data, size_t length) {
     crc = ~crc;
@@ -80,11 +86,7 @@ static void connect_rings(const char *path) {
     struct iovec part = {&greeting, sizeof greeting};
     struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
     if (recvmsg(sock, &message, 0) != sizeof greeting || memcmp(greeting.magic, "EXCHRING", 8) != 0) fail("no greeting");
-    if (greeting.size == 0) {
-        char reason[1025] = "";
-        recv(sock, reason, sizeof reason - 1, MSG_WAITALL);
-        fail(reason);
-    }
+    if (greeting.size == 0) fail_with_reason();
     if (greeting.version != 1 || CMSG_FIRSTHDR(&message) == NULL) fail("unknown version, or no memory");
 
     int file;
@@ -94,6 +96,7 @@ static void connect_rings(const char *path) {
     close(file);
     char ready;
     if (memory == MAP_FAILED || send(sock, "", 1, MSG_NOSIGNAL) != 1 || recv(sock, &ready, 1, 0) != 1) fail("no handshake");
+    if (!ready) fail_with_reason();
     requests = ring_at(memory + 512, memory + CONTROL);
     answers = ring_at(memory + 1024, memory + CONTROL + size);
     printf("replica %u, leader %u\n", greeting.replica, *(_Atomic uint32_t *)memory);

@@ -60,8 +60,8 @@ func New(limits Limits) *Door {
 // called when the connection has ended, unless it was refused.
 func (d *Door) Enter(address net.Addr, now time.Time) error {
 	why := d.enter(AddressOf(address), now)
-	if n := descriptorsOf(address); n > 0 && why == nil {
-		if why = descriptors.take(n, d.limits.Operators); why != nil {
+	if takesDescriptor(address) && why == nil {
+		if why = descriptors.take(d.limits.Operators); why != nil {
 			d.leave(AddressOf(address))
 		}
 	}
@@ -104,7 +104,9 @@ func (d *Door) enter(at netip.Addr, now time.Time) error {
 
 // Leave counts a connection out.
 func (d *Door) Leave(address net.Addr) {
-	descriptors.give(descriptorsOf(address))
+	if takesDescriptor(address) {
+		descriptors.give()
+	}
 	d.leave(AddressOf(address))
 }
 

@@ -33,32 +33,30 @@ type openFiles struct {
 	open atomic.Int64
 }
 
-// descriptorsOf is how many descriptors a client's connection takes at most.
-func descriptorsOf(address net.Addr) int64 {
+// takesDescriptor tells whether a connection from the address is real, and not a simulation's.
+func takesDescriptor(address net.Addr) bool {
 	switch address.(type) {
-	case *net.TCPAddr:
-		return 1
-	case ringlink.User:
-		return 2 // the second is that of its memory, during the handshake
+	case *net.TCPAddr, ringlink.User:
+		return true
 	}
-	return 0
+	return false
 }
 
-func (o *openFiles) take(n int64, operators bool) error {
+func (o *openFiles) take(operators bool) error {
 	most := o.most
 	if !operators {
 		most -= OperatorDescriptors
 	}
 	// Web clients without a right give way. Closing one may take a moment, which keptDescriptors
 	// allows for.
-	lacking := o.open.Add(n) - max(most, 1)
+	lacking := o.open.Add(1) - max(most, 1)
 	for lacking > 0 && connlimit.CloseAnonymous() {
 		lacking--
 	}
 	if lacking <= 0 {
 		return nil
 	}
-	o.give(n)
+	o.open.Add(-1)
 	return Full{Reason: fmt.Sprintf("this replica may have %d open files, and clients have all that it can spare; raise its limit (ulimit -n)", o.most+keptDescriptors)}
 }
 
@@ -70,7 +68,7 @@ func GrowTable() {
 	}
 }
 
-func (o *openFiles) give(n int64) { o.open.Add(-n) }
+func (o *openFiles) give() { o.open.Add(-1) }
 
 func descriptorLimit() int64 {
 	var limit syscall.Rlimit

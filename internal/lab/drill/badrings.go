@@ -57,9 +57,10 @@ func scribble(ctx context.Context, c *ringlink.Client) {
 				word[2], word[3] = 0, 0x80
 			}
 		}
-		_, _ = c.Socket.Write(make([]byte, 100)) // bells that nobody has asked for
 		pause(ctx, time.Millisecond)
 	}
+	_ = c.Socket.SetWriteDeadline(time.Now().Add(badPause))
+	_, _ = c.Socket.Write(make([]byte, 100<<10)) // bells that nobody has asked for
 }
 
 // linkWriter drops what the ring has no room for.
