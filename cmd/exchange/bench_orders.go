@@ -25,7 +25,7 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 	f.StringVar(&o.Durability, "durability", "memory", durabilityText)
 	f.IntVar(&o.Orders, "orders", 400_000,
 		"orders for each --in-flight, shared evenly by the connections; a twentieth as many with one order in "+
-			"flight on one connection")
+			"flight on one TCP connection")
 	f.IntSliceVar(&o.InFlight, "in-flight", inFlight, "orders in flight on each connection")
 	f.BoolVar(&o.Plain, "plain", false, plainUsage)
 	serveFlag(f, &o.Serve)
@@ -34,8 +34,8 @@ func asEntryBenchmark(c *cobra.Command, o *bench.EntryOptions, inFlight ...int) 
 		if o.AtFollower && o.Serve == logon.ServeLeader {
 			return errors.New("--follower: with --serve leader a follower takes no connections")
 		}
-		if o.Ring && o.Connections[0] != 1 {
-			return errors.New("--ring measures one client, which polls on a core of its own; leave out --connections")
+		if o.Ring && (o.Connections[0] != 1 || f.Changed("plain") && !o.Plain) {
+			return errors.New("--ring measures one client with plain orders; leave out --connections and --plain")
 		}
 		return cmp.Or(checkServe(o.Serve), allWithin("--in-flight", o.InFlight, 1, mostInFlight), atLeast("--orders", o.Orders, 1),
 			allWithin("--connections", o.Connections, 1, bench.MaxConnections))

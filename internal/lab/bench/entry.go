@@ -54,7 +54,7 @@ const (
 // MostInFlight is how many orders a connection gets in a round, at the most connections.
 func (o EntryOptions) MostInFlight() int {
 	if o.Ring {
-		return max(min(o.Orders/ringPasses, ringRound), 1)
+		return min((o.Orders+ringPasses-1)/ringPasses, ringRound)
 	}
 	return max(min(o.Orders/o.Protocol.passes, o.Protocol.round)/slices.Max(o.Connections), 1)
 }

@@ -73,7 +73,7 @@ func (b *ringBench) throughCluster(ctx context.Context, replicas int) error {
 		return err
 	}
 	for _, inFlight := range b.o.InFlight {
-		err := inRounds(ctx, max(b.o.Orders/ringPasses, 1), ringRound, func(count int, counted bool) error {
+		err := inRounds(ctx, (b.o.Orders+ringPasses-1)/ringPasses, ringRound, func(count int, counted bool) error {
 			return b.round(ctx, v, measurement{load: load{1, inFlight}, replicas: replicas}, count, counted)
 		})
 		if err != nil {
@@ -155,6 +155,12 @@ func (b *ringBench) report() *Report {
 	r.ratio("three_over_one_p50", three, median(overRing, 1), single, "a cluster of three replicas", "one replica")
 	r.ratio("line_heard_over_ring_p50", median(overRingHeard, 3), three, single,
 		"the exchange with a MoldUDP64 receiver", "without one")
+	if three == 0 {
+		r.Notes = append(r.Notes, "The ratios are those of one order in flight, which was not measured")
+	}
+	if most := b.o.MostInFlight(); slices.Max(b.o.InFlight) > most {
+		r.Notes = append(r.Notes, fmt.Sprintf("A round has %d requests, so no more were in flight", most))
+	}
 	if b.o.AtFollower {
 		r.Notes = append(r.Notes, atFollowerNote)
 	}

@@ -90,11 +90,18 @@ func dialOUCHRing(f *cluster.File, account string) (*ouchClient, error) {
 	}
 	mix := &orderMix{ouchClient: c}
 	c.request = mix.request
-	c.cancelAll = func() error {
-		*mix = orderMix{ouchClient: c}
-		return c.massCancel()
-	}
+	c.cancelAll = mix.begin
 	return c, nil
+}
+
+// begin cancels all orders, and fills the book again.
+func (m *orderMix) begin() error {
+	*m = orderMix{ouchClient: m.ouchClient}
+	err := m.massCancel()
+	for m.newest < restingDeep && err == nil {
+		err = m.ask(m.enterDeep(nil), m.answers)
+	}
+	return err
 }
 
 var mixedOrder = ouchOrder(symbols[0], 1000)
@@ -102,17 +109,23 @@ var mixedOrder = ouchOrder(symbols[0], 1000)
 func (m *orderMix) request(dst []byte) []byte {
 	q, step := mixedOrder, m.made%4
 	m.made++
-	switch {
-	case step == 1 && m.newest-m.oldest > restingDeep:
+	switch step {
+	case 0:
+		return m.enterDeep(dst)
+	case 1:
 		number := m.deep[m.oldest%len(m.deep)]
 		m.oldest++
 		return m.cancel(dst, uint64(number))
-	case step <= 1 && m.newest-m.oldest <= restingDeep:
-		m.deep[m.newest%len(m.deep)] = uint32(m.next)
-		m.newest++
-		q.Price = 100 * (500 + m.next*37%256)
-	case step == 3:
+	case 3:
 		q.Side = ouch.SideSell
 	}
+	return m.enter(dst, q)
+}
+
+func (m *orderMix) enterDeep(dst []byte) []byte {
+	q := mixedOrder
+	q.Price = 100 * (500 + m.next*37%256)
+	m.deep[m.newest%len(m.deep)] = uint32(m.next)
+	m.newest++
 	return m.enter(dst, q)
 }
