@@ -82,7 +82,7 @@ var mayImport = map[string][]string{
 	"internal/page":              {},
 	"internal/machine":           {},
 	"internal/daemon":            {"consensus", "internal/cli", "internal/config", "internal/gateway", "internal/machine", "internal/server", "internal/membership", "internal/replicaapi"},
-	"internal/doctor":            {"book", "internal/admin", "internal/reference", "consensus/replica", "internal/cluster", "internal/config", "internal/machine", "internal/records", "internal/membership", "internal/replicaapi", "internal/disk", "internal/names"},
+	"internal/doctor":            {"internal/ringlink", "book", "internal/admin", "internal/reference", "consensus/replica", "internal/cluster", "internal/config", "internal/machine", "internal/records", "internal/membership", "internal/replicaapi", "internal/disk", "internal/names"},
 	"internal/cli/login":         {"internal/cli/textfile", "internal/config"},
 	"internal/bridge":            {"book", "consensus", "internal/bridge", "internal/export", "internal/listing", "internal/records", "internal/replicaapi"},
 	"internal/bridge/natstest":   {"testnet"},

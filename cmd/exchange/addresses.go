@@ -20,27 +20,36 @@ func addressesOf(flag, value string) ([]string, error) {
 	}
 	all := strings.Split(value, ",")
 	for _, address := range all {
-		if ringlink.IsPath(address) && (flag == "--fix" || flag == "--ouch") {
+		other, takesRings := map[string]string{"--fix": ringlink.OUCH, "--ouch": ringlink.FIX}[flag]
+		example := "127.0.0.1:9101"
+		switch {
+		case !takesRings:
+		case strings.HasSuffix(address, "."+other+".sock"):
+			return nil, fmt.Errorf("%s %s: this socket is for %s", flag, address, strings.ToUpper(other))
+		case ringlink.IsPath(address):
 			continue
+		default:
+			example += ", or as a socket's path, or as the word " + ringAddresses
 		}
 		if _, port, err := net.SplitHostPort(strings.TrimPrefix(address, "https://")); err != nil || port == "" || strings.Contains(port, "/") {
-			return nil, fmt.Errorf("%s %s: %q is not HOST:PORT; write it like 127.0.0.1:9101", flag, value, address)
+			return nil, fmt.Errorf("%s %s: %q is not HOST:PORT; write it like %s", flag, value, address, example)
 		}
 	}
 	return all, nil
 }
 
-// ringAddresses, as the value of --fix or --ouch, stands for the rings of the demo or of -c.
+// ringAddresses, as the value of --fix or --ouch, stands for the rings of the demo, or of the
+// replica of -c.
 const ringAddresses = "ring"
 
 // ringsUsage continues the help of those flags.
-const ringsUsage = ", or sockets for shared memory; ring: the sockets of the demo, or of -c"
+const ringsUsage = ", or sockets for shared memory; ring: the sockets of the demo, or of the replica of -c"
 
-// ringsOf returns the sockets of a cluster's rings, the leader's first.
+// ringsOf returns the sockets that a description has. A demo's begin with the leader's.
 func ringsOf(f *cluster.File, kind func(cluster.Replica) string) ([]string, error) {
 	all := f.Addresses(kind)
 	if len(all) == 0 {
-		return nil, errors.New("the replicas offer no rings; they need Linux, and the setting gateway.rings")
+		return nil, errors.New("no rings are offered; they need Linux, and the setting gateway.rings")
 	}
 	return all, nil
 }

@@ -35,6 +35,11 @@ func TestCommandsTradeOverRings(t *testing.T) {
 	saysInOrder(t, succeeds(t, "buy XYZ1 100@10.00\n", "client", "--dir", d.dir, "--ouch", follower.OUCHRing),
 		follower.OUCHRing, "filled")
 
+	// A replica's file says nothing of the others' directories, where another cluster may listen.
+	file := filepath.Join(d.dir, fmt.Sprintf("replica-%d.toml", follower.ID))
+	saysInOrder(t, succeeds(t, "quit\n", "client", "-c", file, "--ouch", "ring"), follower.OUCHRing)
+	refused(t, 2, []string{"client", "--fix", follower.OUCHRing}, "this socket is for OUCH")
+
 	flow := filepath.Join(t.TempDir(), "flow.csv")
 	writeFiles(t, filepath.Dir(flow), map[string]string{
 		"flow.csv": "time,action,id,side,quantity,price\n09:30:00,add,1,buy,10,9.00\n09:30:00,ioc,2,sell,10,9.00\n",

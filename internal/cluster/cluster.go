@@ -289,6 +289,7 @@ func (c *Cluster) Describe() File {
 	}
 	f.NATS, _ = c.nats.Load().(string)
 	for i := range f.Replicas {
+		f.Replicas[i].setRings(c.base.Gateway.Rings)
 		if p := c.Process(f.Replicas[i].ID); p != nil {
 			f.Replicas[i].PID, f.Replicas[i].Alive = p.PID(), p.Alive()
 		}

@@ -50,8 +50,8 @@ func FileOf(cfg *config.Config) File {
 	for _, m := range cfg.Current() {
 		f.Replicas = append(f.Replicas, Replica{ID: m.ID, FIX: m.FIX, OUCH: m.OUCH, ITCH: m.ITCH, Mold: m.Mold, MoldRequest: m.MoldRequest, Glimpse: m.Glimpse, HTTP: m.HTTP, Admin: m.Admin, NonVoter: !m.Votes(),
 			FIXTLS: m.FIXTLS, OUCHTLS: m.OUCHTLS, ITCHTLS: m.ITCHTLS, GlimpseTLS: m.GlimpseTLS, HTTPTLS: m.HTTPTLS})
-		if r, dir := &f.Replicas[len(f.Replicas)-1], cfg.Gateway.Rings; dir != "" {
-			r.FIXRing, r.OUCHRing = ringlink.Path(dir, m.ID, ringlink.FIX), ringlink.Path(dir, m.ID, ringlink.OUCH)
+		if m.ID == cfg.ID { // the others may have other directories, or be on other hosts
+			f.Replicas[len(f.Replicas)-1].setRings(cfg.Gateway.Rings)
 		}
 	}
 	for _, s := range cfg.FIXSessions {
@@ -84,6 +84,13 @@ type Replica struct {
 	HTTPTLS     string `json:"http_tls,omitempty"`
 	FIXRing     string `json:"fix_ring,omitempty"`
 	OUCHRing    string `json:"ouch_ring,omitempty"`
+}
+
+// setRings gives the replica the sockets of a setting gateway.rings.
+func (r *Replica) setRings(dir string) {
+	if dir != "" {
+		r.FIXRing, r.OUCHRing = ringlink.Path(dir, r.ID, ringlink.FIX), ringlink.Path(dir, r.ID, ringlink.OUCH)
+	}
 }
 
 // FIXAddress and the like pick one address, for File.Addresses.

@@ -4,6 +4,7 @@ package doctor
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"exchange/internal/cluster"
@@ -41,7 +42,7 @@ func Diagnose(file string) ([]Check, error) {
 	all = append(all, accessCheck(cfg), Names(cfg), membersCheck(cfg))
 	running, others := Cluster(cfg)
 	others = append(append(others, referenceChecks(cfg, file)...), assetChecks(cfg)...)
-	return append(append(all, portChecks(cfg, running)...), others...), nil
+	return slices.Concat(all, portChecks(cfg, running), ringChecks(cfg, running), others), nil
 }
 
 // found makes a check that is fine if there is no error.
