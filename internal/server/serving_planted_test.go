@@ -24,7 +24,7 @@ func init() {
 
 func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
 	for bug, test := range map[string]string{
-		"a deposed leader drops its inbox":          "TestChangesOfLeaderCloseNoConnection",
+		"a deposed leader drops its inbox":          "TestADeposedLeaderKeepsWhatItsStreamHadNoRoomFor",
 		"a record that waits for old ids is passed": "TestAnOldIDIsRefusedAtAFollower",
 		"old ids are not looked for again":          "TestAnOldIDIsRefusedAtAFollower",
 		"records are taken while the day changes":   "TestOrdersThatMeetTheNewDayAreLookedUpInIt",

@@ -50,6 +50,24 @@ func TestChangesOfLeaderCloseNoConnection(t *testing.T) {
 	o.undisturbed(orders)
 }
 
+// A leader moves its inbox into its stream before it looks at anything else. Only what the stream
+// has no room for is still in the inbox when the leader learns of its successor.
+func TestADeposedLeaderKeepsWhatItsStreamHadNoRoomFor(t *testing.T) {
+	const orders = 2000
+	c := newVirtualCluster(t, allServe, func(c *VirtualConfig) {
+		c.Config.Limits.InboxCommands, c.Limits.Orders = 1<<14, 1<<13
+	})
+	o := c.logIn(1, 1)
+	for n := 1; n <= orders; n++ {
+		o.order(n)
+	}
+	c.step()
+	c.stopped[1] = true
+	c.await("another replica leads", func() bool { return c.leader() != 0 })
+	c.stopped[1] = false
+	o.undisturbed(orders)
+}
+
 func TestOnlyTheClientsOfADeadLeaderMove(t *testing.T) {
 	c := newVirtualCluster(t, allServe)
 	a, b := c.logOn(1, "A", 1), c.logOn(2, "B", 1)
