@@ -52,8 +52,9 @@ type Paced interface {
 type Prompt interface {
 	// Receive reads what clients have sent, and tells whether commands wait for Propose.
 	Receive(now int64) (waiting bool)
-	// Answer sends what has followed from the payloads that are applied and released.
-	Answer(now int64)
+	// Answer sends what has followed from the payloads that are applied and released. soon: a
+	// client may have its next command within microseconds, so the rest of the turn waits for that.
+	Answer(now int64) (soon bool)
 }
 
 // State is an application's state at one moment, on its way to another replica. Both methods run

@@ -23,7 +23,7 @@ func (r *Replica) serveFirst(now int64) bool {
 		return false
 	}
 	r.apply(now) // over shared memory the entry is decided already
-	r.prompt.Answer(now)
+	r.nextSoon = r.prompt.Answer(now)
 	return true
 }
 
@@ -39,7 +39,7 @@ func (r *Replica) putChoresOff(now int64) bool {
 
 // awaitNextCommand polls for a moment after a turn that has put the chores off.
 func (r *Replica) awaitNextCommand() {
-	if !r.choresWait {
+	if !r.choresWait || !r.nextSoon {
 		return
 	}
 	began := Now()

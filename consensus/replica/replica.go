@@ -58,6 +58,7 @@ type Replica struct {
 	// choresWait: the turns since choresSince have ended with their answers (prompt.go).
 	choresWait  bool
 	choresSince int64
+	nextSoon    bool // what the last Prompt.Answer has said
 	// numberedIn is the lead.since of the leadership that has proposed the cluster's number.
 	numberedIn int64
 	// crowdedUntil is until when clients are on their way to a new leader.

@@ -290,6 +290,9 @@ func (e *Entry) Send(now int64) { e.loops.Send(now) }
 // Received tells whether commands have come since the last call.
 func (e *Entry) Received() bool { return e.loops.Received() }
 
+// RingsBusy tells whether a client has just sent something through shared memory.
+func (e *Entry) RingsBusy(now int64) bool { return e.loops.RingsBusy(now) }
+
 // SetLeader tells the clients with rings which replica leads; 0: none.
 func (e *Entry) SetLeader(id int) { e.loops.SetLeader(id) }
 

@@ -370,8 +370,9 @@ func (r *Replica) Receive(now int64) (waiting bool) {
 }
 
 // Answer is that of replica.Prompt.
-func (r *Replica) Answer(now int64) {
+func (r *Replica) Answer(now int64) (soon bool) {
 	r.outbox.Answer(func(sessions []uint16) { r.answer(sessions, now) })
+	return r.entry.RingsBusy(now)
 }
 
 // Turn lets out what followed from the turn's commands, and does the chores whose time has come.

@@ -83,7 +83,7 @@ func (l *loop) turn(now int64) (worked bool) {
 }
 
 func (l *loop) socketsDue(now int64) bool {
-	if now-l.framedAt < ringsBusyFor {
+	if l.ringsBusy(now) {
 		return now-l.polledAt >= socketsEvery
 	}
 	return now != l.polledAt

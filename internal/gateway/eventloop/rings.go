@@ -141,6 +141,11 @@ func (s *socket) showLeader(id int) {
 	}
 }
 
+// RingsBusy tells whether a polled ring has just had a frame. Only the replica's loop calls it.
+func (g *Group) RingsBusy(now int64) bool { return g.embedded != nil && g.embedded.ringsBusy(now) }
+
+func (l *loop) ringsBusy(now int64) bool { return now-l.framedAt < ringsBusyFor }
+
 // SetLeader tells the clients with rings which replica leads; 0: none. Only the replica's loop
 // calls it.
 func (g *Group) SetLeader(id int) {
