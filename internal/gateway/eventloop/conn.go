@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -132,44 +131,6 @@ type Conn struct {
 	// command, output has been unsent, and the socket has been closed; 0: that is not so.
 	now, readAt, stalledAt, blockedAt, closedAt int64
 	buffer                                      [readAtOnce]byte
-}
-
-// Start serves the connection. Call it in a new goroutine: it makes the handshake of TLS or of a
-// ring, and the first step, which often finds the logon. The adapter's time limit for the logon
-// bounds the handshake.
-func (c *Conn) Start() {
-	var err error
-	if accepted, isRing := c.socket.Conn.(*ringlink.Socket); isRing {
-		err = c.startRing(accepted)
-	} else {
-		err = c.startSocket()
-	}
-	c.lent.Store(true)
-	if err != nil {
-		c.hangup(err)
-	}
-	c.stepAside()
-}
-
-// startSocket returns with the connection locked.
-func (c *Conn) startSocket() (err error) {
-	if secure := c.socket.tls; secure != nil {
-		c.wake()
-		err = secure.Handshake()
-	}
-	c.mu.Lock()
-	if err != nil {
-		c.noteFault(err)
-		return err
-	}
-	return c.socket.detach()
-}
-
-// noteFault keeps an error for Owner.Closed, unless the client has only left.
-func (c *Conn) noteFault(err error) {
-	if !errors.Is(err, io.EOF) {
-		c.fault = err
-	}
 }
 
 // MayWait tells whether the caller may wait for a disk, a hash or the replica's loop. If not, the

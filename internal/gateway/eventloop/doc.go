@@ -1,6 +1,8 @@
 // Package eventloop serves the connections of order entry. One event loop serves many sockets, and
 // never waits for one of them. It knows no protocol: each connection has an Adapter.
 //
+// A connection begins with its handshake, in a goroutine of its own (start.go).
+//
 // # One step of a connection (conn.go)
 //
 //  1. Commands that found no room in the inbox are submitted again.

@@ -100,27 +100,6 @@ func (l *loop) stopPolling(c *Conn) {
 	l.rings, c.polled = l.rings[:last], 0
 }
 
-// startRing gives the client its memory. It returns with the connection locked, like
-// Conn.startSocket.
-func (c *Conn) startRing(accepted *ringlink.Socket) error {
-	c.wake()
-	link, err := accepted.Handshake(int(c.group.leader.Load()))
-	c.mu.Lock()
-	if err != nil {
-		c.noteFault(err)
-		return err
-	}
-	if c.over {
-		link.Unmap()
-		return nil
-	}
-	s := &c.socket
-	s.link, s.stream = link, s
-	s.hasInput, s.writable = true, true
-	go link.AwaitEnd(func() { c.signal(readable | writable) })
-	return nil
-}
-
 // readRing is socket.Read for a ring. As over TCP, the input ends in order only if the client has
 // read all output.
 func (s *socket) readRing(b []byte) (int, error) {
