@@ -90,6 +90,17 @@ func TestAccessTable(t *testing.T) {
 				t.Error("without TLS on the network")
 			}
 		},
+		"gateway.rings": func(t *testing.T) {
+			// a client's memory: the tests of internal/ringlink, and TestSessionsOverRings
+			if !plain(func(c *config.Config) { c.Gateway.Rings = "/run/exchange" }) {
+				t.Error("rings are refused")
+			}
+			c := config.Default()
+			c.Gateway.Rings, c.Gateway.TLSClientAuthority = "/run/exchange", "clients.pem"
+			if err := c.Check(); err == nil || !strings.Contains(err.Error(), "a ring cannot show") {
+				t.Errorf("where clients need a certificate: %v", err)
+			}
+		},
 		"itch": func(t *testing.T) {
 			if plain(func(c *config.Config) { c.Members[0].ITCH = away }) {
 				t.Error("without TLS on the network")
