@@ -89,7 +89,7 @@ func (m *Market) retryFrom(slot uint32) {
 // tryAgain lets an all-or-none order that waits come in, if it can be filled. It returns why not.
 func (m *Market) tryAgain(slot uint32) Reason {
 	o := m.order(slot)
-	if mayHaveVoid(m) && isVoid(m, slot) {
+	if mayHaveVoid(m) && isVoid(m, slot) || m.waiting.len != 0 && m.mustGiveWay(o) {
 		return NotFillable
 	}
 	why := m.fillable(o, o.Open, NotFillable, true)

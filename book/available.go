@@ -6,7 +6,11 @@ import "exchange/book/internal/levels"
 // has one. Otherwise it returns why not, which is lacking if the quantity is not there, or paused
 // if the order has to wait for a piece of its own. placed: the order is in a ladder.
 func (m *Market) fillable(o *order, lots uint32, lacking Reason, placed bool) Reason {
+	before := m.work.looked
 	t := m.dryRun(o, lots)
+	if t.stopped != paused {
+		m.charge(o, int(m.work.looked-before)*m.work.look)
+	}
 	switch limit := fillsReason(m, o, placed, t.qty, t.notional); {
 	case t.stopped == paused || t.stopped == TooManyFills:
 		return t.stopped

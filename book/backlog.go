@@ -2,6 +2,7 @@ package book
 
 import (
 	"math"
+	"slices"
 
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
@@ -16,12 +17,15 @@ import (
 //  2. The order whose matching has paused goes on.
 //  3. The all-or-none orders are tried.
 //  4. The elected stops come in, one after the other.
-//  5. The orders and replacements come in that have arrived meanwhile. They were accepted at once.
+//  5. The requests that have come meanwhile get their turns (turn.go).
 //
-// The orders of 2, 4 and 5 lie in queues. They are open orders: they hold funds, count against
-// limits, expire, and can be cancelled. A cancel, a halt and the beginning of a call never wait for
-// the backlog, so an order finds the book and the phase as they are at its turn. The end of a call
-// does wait, and the instrument takes no order meanwhile.
+// The orders of 2 and 4 lie in queues. They are open orders: they hold funds, count against limits,
+// expire, and can be cancelled. A cancel, a halt and the beginning of a call never wait for the
+// backlog, so an order finds the book and the phase as they are at its turn. The end of a call does
+// wait, and the instrument takes no order meanwhile.
+//
+// The third queue, Arrived, has the orders that have given way (work_shares.go), and those that a
+// sweep is about to end. Before TurnsBehaviour it has the orders of 5, which were accepted at once.
 
 // paused is returned in place of a Reason: the order goes on in a later piece.
 const paused Reason = math.MaxUint8
@@ -68,6 +72,15 @@ type backlog struct {
 	// begun: the paused order is past its dry run, and keeps this reach.
 	begun bool
 	reach reach
+
+	// line has the requests that wait for their turn.
+	line line
+	// parts counts the parts of other firms' icebergs that the present request has met.
+	parts uint32
+	// charges are by rising participant. The requests up to the index wayUntil come before the
+	// queue Arrived; 0: no order has given way.
+	charges  []charge
+	wayUntil uint64
 }
 
 // tradedPrice is in the instrument's units. trails: it is still to move the trailing stops.
@@ -190,19 +203,21 @@ func (m *Market) beginBacklog() {
 
 // matchingOn does a piece for the instrument whose turn it is. All instruments of the same owner
 // then go to the back, so a firm gets no more turns by keeping many of them busy. What the piece
-// leaves of its steps is saved.
-func (m *Market) matchingOn() {
-	t := &m.matching
-	if len(t.busy) == 0 {
+// leaves of its steps is saved. Unless mayTrade, the instruments in continuous trading get no piece.
+func (m *Market) matchingOn(mayTrade bool) {
+	t, at := &m.matching, m.nextBusy(mayTrade)
+	if at < 0 {
 		return
 	}
-	number, saved := m.ref.Current(t.busy[0]), m.work.left
+	number, saved := m.ref.Current(t.busy[at]), m.work.left
 	m.work.left, m.work.first = m.work.saved, true
 	v, others, behind := m.venue.of[number], t.busy[:0], t.behind[:0]
-	for _, n := range t.busy[1:] {
-		if m.venue.of[n].backlog.owner == v.backlog.owner {
+	for i, n := range t.busy {
+		switch {
+		case i == at:
+		case m.venue.of[n].backlog.owner == v.backlog.owner:
 			behind = append(behind, n)
-		} else {
+		default:
 			others = append(others, n)
 		}
 	}
@@ -211,6 +226,20 @@ func (m *Market) matchingOn() {
 	if m.work.left, m.work.first = max(saved, m.work.left), false; !done {
 		t.busy = append(t.busy, number)
 	} else if v.step == noStep {
+		m.changeDeferred(number)
+	}
+}
+
+// nextBusy returns where in matching.busy the instrument is that gets the next piece; -1: none does.
+func (m *Market) nextBusy(mayTrade bool) int {
+	return slices.IndexFunc(m.matching.busy, func(n uint16) bool { return mayTrade || !m.trades(m.ref.Current(n)) })
+}
+
+// endBacklog is called when a backlog was finished outside its piece.
+func (m *Market) endBacklog(number uint16) {
+	v := m.venue.of[number]
+	m.matching.busy = slices.DeleteFunc(m.matching.busy, func(n uint16) bool { return m.venue.of[n] == v })
+	if v.step == noStep {
 		m.changeDeferred(number)
 	}
 }
@@ -230,6 +259,8 @@ func (m *Market) workOff(number uint16) (done bool) {
 			goesOn = m.retrySide(number, Sell)
 		case ladders[levels.Elected].Best != 0:
 			goesOn = m.nextTurn(number, levels.Elected)
+		case b.nextRequest(ladders[levels.Arrived].Best != 0) != nil:
+			goesOn = m.serve(number, b.line.first)
 		case ladders[levels.Arrived].Best != 0:
 			goesOn = m.nextTurn(number, levels.Arrived)
 		default:

@@ -28,10 +28,10 @@ func (ve *venue) collects(instrument uint16, tif TimeInForce) bool {
 }
 
 // phaseReason returns the reject reason if an instrument's phase takes no such order, or no such
-// replacement.
-func (ve *venue) phaseReason(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
-	switch v := ve.of[instrument]; {
-	case v.frozen() || v.deferred.due:
+// replacement. A deferred change of phase waits for the requests in the line.
+func (m *Market) phaseReason(instrument uint16, tif TimeInForce, conditions Conditions, minimum int64) Reason {
+	switch v := m.venue.of[instrument]; {
+	case v.frozen() || v.deferred.due && m.turn.request == nil:
 		return AuctionUnderWay
 	case v.phase == PhaseClosed:
 		return InstrumentClosed
@@ -51,7 +51,7 @@ func (m *Market) entryPhaseReason() Reason {
 	if !m.venue.collects(c.Instrument, c.TIF) && !forAuction(c.TIF) && !m.venue.of[c.Instrument].frozen() {
 		return NoReason
 	}
-	switch why := m.venue.phaseReason(c.Instrument, c.TIF, c.Conditions, c.MinQty); {
+	switch why := m.phaseReason(c.Instrument, c.TIF, c.Conditions, c.MinQty); {
 	case forAuction(c.TIF) && (stops.has(c.Type) || c.MinQty != 0 || c.Conditions&(AllOrNone|PostOnly|PostOnlySlide) != 0):
 		return UnsupportedOrder
 	case why != NoReason:

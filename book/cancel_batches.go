@@ -2,6 +2,7 @@ package book
 
 import (
 	"math"
+	"slices"
 
 	"exchange/book/internal/levels"
 	"exchange/book/internal/session"
@@ -22,10 +23,9 @@ import (
 // What is left to be done is part of the state, so a new leader, or a restored market, goes on with
 // the next order.
 //
-// An order that a sweep means can trade until its own Cancelled, unless it is void (overdue.go).
-// But it can do nothing else: a request about it ends it and comes too late, a stop does not come
-// in, and does not trail. So none ever moves to where the sweep has been. Orders that are entered
-// later are not meant.
+// An order that a sweep means is void, and does not trade (overdue.go). A request about it ends it
+// and comes too late. A stop does not come in, and does not trail. So none ever moves to where the
+// sweep has been. Orders that are entered later are not meant.
 //
 // Under the rules before piecesBehaviour the first piece is always all of it.
 
@@ -101,6 +101,7 @@ type sweeps struct {
 	turn   uint8
 	pieces uint64
 	sizes
+	firms []uint16 // memory for startPass
 }
 
 // sizes are the steps that a piece may take, and that an order takes which is looked at or ended.
@@ -136,19 +137,27 @@ func (m *Market) Unfinished() (piece uint64) {
 
 // sweep notes a request and does the first piece of it.
 func (m *Market) sweep(s sweep) {
+	if m.waiting.len != 0 {
+		m.acceptSwept(&s)
+	}
 	s.last = m.counters.order
+	if m.rules.takesTurns() && !m.mayFind(&s, s.instrument) {
+		m.finishSweep(&s)
+		return
+	}
 	m.sweeps.asked = append(m.sweeps.asked, s)
-	for k := range m.sweeps.passes {
-		if !m.sweeps.passes[k].busy {
-			m.sweeps.startPass(&m.sessions, k)
-			m.goOn(k)
-			return
-		}
+	k := slices.IndexFunc(m.sweeps.passes[:], func(p pass) bool { return !p.busy })
+	if k >= 0 && m.startPass(k) {
+		m.goOn(k)
 	}
 }
 
-// sweepOn does the next piece of the pass whose turn it is.
-func (m *Market) sweepOn() {
+// sweepOn does the next piece of all unfinished work.
+func (m *Market) sweepOn() { m.pieceOfAll(true) }
+
+// pieceOfAll does the next piece of the pass whose turn it is, of an auction, and of a backlog.
+// Unless mayTrade, continuous matching is left out.
+func (m *Market) pieceOfAll(mayTrade bool) {
 	t := &m.sweeps
 	if m.Unfinished() == 0 {
 		return
@@ -165,7 +174,7 @@ func (m *Market) sweepOn() {
 		}
 	}
 	m.auctionsOn()
-	m.matchingOn()
+	m.matchingOn(mayTrade)
 }
 
 // atOnce lets a piece do all that is left: for a point of the day that nothing may come behind.
@@ -176,14 +185,26 @@ func (m *Market) atOnce(piece func()) {
 	m.sweeps.piece, m.cmd = steps, c
 }
 
-// startPass begins a pass for all sweeps that wait.
-func (t *sweeps) startPass(sessions *session.Table, k int) {
+// startPass begins a pass for the sweeps that wait, and reports whether there were any. A firm's
+// mass cancels use one pass at a time, so that the others are free for other firms.
+func (m *Market) startPass(k int) bool {
+	t := &m.sweeps
 	p, first := &t.passes[k], true
 	*p = pass{busy: true, ladder: beforeFirst}
+	t.firms = t.firms[:0]
+	for i := range t.asked {
+		if s := &t.asked[i]; s.pass != 0 && s.why == UserRequest && m.rules.takesTurns() {
+			t.firms = append(t.firms, m.firmOf(s))
+		}
+	}
+	slices.Sort(t.firms)
 	for i := range t.asked {
 		if s := &t.asked[i]; s.pass == 0 {
+			if _, hasPass := slices.BinarySearch(t.firms, m.firmOf(s)); hasPass && s.why == UserRequest {
+				continue
+			}
 			s.pass = uint8(k + 1)
-			t.note(sessions, s)
+			t.note(&m.sessions, s)
 			if first {
 				p.only = s.instrument
 			} else if s.instrument != p.only {
@@ -195,6 +216,10 @@ func (t *sweeps) startPass(sessions *session.Table, k int) {
 	if p.only != 0 {
 		p.instrument = p.only - 1 // whose last ladder is behind it
 	}
+	if first {
+		*p = pass{}
+	}
+	return !first
 }
 
 // note marks the sessions whose orders a sweep may mean.
@@ -204,35 +229,6 @@ func (t *sweeps) note(sessions *session.Table, s *sweep) {
 			t.of[number] |= 1 << (s.pass - 1)
 		}
 	}
-}
-
-// means reports whether a sweep means an open order.
-func (m *Market) means(s *sweep, slot uint32) bool {
-	o := m.order(slot)
-	if o.ID > s.last || s.instrument != 0 && o.Instrument != s.instrument || s.flags&OneSide != 0 && o.side() != s.side {
-		return false
-	}
-	if s.only == onlyAccount && !m.details.hasAccount(&m.orders, slot, &s.pattern) || s.only == onlyDayOrders && !o.endsWithDay() {
-		return false
-	}
-	switch s.whose {
-	case ofSession:
-		return o.Session == s.of && (s.pattern == ClientID{} || s.only == onlyAccount || alike(&o.Name, &s.pattern)) &&
-			(s.flags&oneGroup == 0 || groupOf(&o.Name) == groupOf(s.pattern.raw()))
-	case ofParticipant:
-		return m.sessions.All[o.Session].Participant == s.of
-	case ofDay:
-		return o.endsWithDay()
-	case ofPostOnly:
-		return o.conditions()&(PostOnly|PostOnlySlide) != 0
-	case ofAuction:
-		return forAuction(o.tif()) && (o.tif() != OnClose || !m.orders.held(slot))
-	case ofClose:
-		return forAuction(o.tif())
-	case ofTIF:
-		return o.TIF == s.code
-	}
-	return true
 }
 
 // pieceNow returns how many steps a piece may take.
@@ -246,15 +242,21 @@ func (t *sweeps) pieceNow(rules rulesVersion) int {
 // goOn does a piece of a pass, and answers if it was the last one.
 func (m *Market) goOn(k int) {
 	t := &m.sweeps
-	p, bit, left := &t.passes[k], uint8(1)<<k, m.sweeps.pieceNow(m.rules)
-	for left > 0 {
+	p, bit, mayBeDone := &t.passes[k], uint8(1)<<k, true
+	for left := t.pieceNow(m.rules); left > 0; {
 		left -= t.look
 		m.work.looked++
+		if mayBeDone && m.rules.takesTurns() && !m.skipOthers(k) {
+			m.endPass(k)
+			return
+		}
+		mayBeDone = false
 		if p.next == 0 {
 			if !m.orders.nextLadder(&m.ref, p) {
 				m.endPass(k)
 				return
 			}
+			mayBeDone = p.next != 0
 			continue
 		}
 		slot := p.next
@@ -266,6 +268,7 @@ func (m *Market) goOn(k int) {
 				s.count++
 				left -= t.end - t.look
 				m.end(slot, s.why, nil) // which takes the pass to the next order
+				mayBeDone = true
 				continue
 			}
 		}
@@ -319,13 +322,19 @@ func (m *Market) endPass(k int) {
 			left, waiting = append(left, s), waiting || s.pass == 0
 			continue
 		}
-		m.venue.noteSwept(m.rules, &s)
-		if e := m.answerSweep(&s, NoReason); e != nil {
-			m.keepReport(e)
-		}
+		m.finishSweep(&s)
 	}
-	if t.asked = left; waiting {
-		m.sweeps.startPass(&m.sessions, k)
+	t.asked = left
+	if waiting {
+		m.startPass(k)
+	}
+}
+
+// finishSweep answers a sweep that has no order left to end.
+func (m *Market) finishSweep(s *sweep) {
+	m.venue.noteSwept(m.rules, s)
+	if e := m.answerSweep(s, NoReason); e != nil {
+		m.keepReport(e)
 	}
 }
 
@@ -341,7 +350,7 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	}
 	e := m.event(MassCancelled)
 	e.InSeq, e.ClientID = s.inSeq, s.id
-	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags, why: why, orders: s.count})
+	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags &^ awaited, why: why, orders: s.count})
 	e.SetDetails(s.details)
 	m.send(e, s.session)
 	return e

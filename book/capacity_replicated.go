@@ -61,7 +61,7 @@ func (m *Market) setBounds() {
 // bound gives the tables the bounds in force.
 func (m *Market) bound() {
 	b, decided := m.Bounds()
-	m.most, m.ids.Limit = b.Orders, b.ClientIDs
+	m.most, m.ids.Limit, m.fewNodes = b.Orders, b.ClientIDs, b.PriceNodes/2
 	m.orders.KeepNodes(m.limits.PriceNodes - b.PriceNodes)
 	if m.details.limit = b.ClientIDs; m.rules >= shareBehaviour {
 		m.details.limit = min(b.ClientIDs, maxDetails)

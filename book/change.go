@@ -152,7 +152,9 @@ func (m *Market) rename(slot uint32, p clientid.Place) (before ClientID) {
 		before = o.Name
 		if p.Numbered {
 			clear(before[NumberedLen:])
-			m.ids.AddNumber(o.Session, &o.Entry, slot, m.most)
+			if m.keepsNumber(o.Session) {
+				m.ids.AddNumber(o.Session, &o.Entry, slot, m.most)
+			}
 		} else {
 			m.ids.AddName(p, o.Number)
 			m.ids.Locate(&o.Entry, slot)

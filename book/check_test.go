@@ -65,7 +65,7 @@ func (m *Market) check() error {
 				}
 			}
 		}
-		if waiting := ladders[levels.Paused].Best | ladders[levels.Elected].Best | ladders[levels.Arrived].Best; waiting != 0 && !m.busy(uint16(number)) {
+		if waiting := ladders[levels.Paused].Best | ladders[levels.Elected].Best | ladders[levels.Arrived].Best; (waiting != 0 || m.venue.of[number].backlog.line.len != 0) && !m.busy(uint16(number)) {
 			return fmt.Errorf("instrument %d has queued orders, and is not busy", number)
 		}
 		if err := m.checkTrailing(uint16(number)); err != nil {
@@ -83,7 +83,7 @@ func (m *Market) check() error {
 			return fmt.Errorf("session %d has %d open orders, counted are %d", n, open[n], m.sessions.All[n].OpenOrders)
 		}
 	}
-	return errors.Join(m.checkExposure(), m.checkFunds())
+	return errors.Join(m.checkExposure(), m.checkFunds(), m.checkWaiting())
 }
 
 // lastWasCorrected tells whether a last price may have changed without a trade that triggers stops.

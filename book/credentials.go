@@ -38,10 +38,15 @@ func (c *Command) checksCredentials(rules rulesVersion) bool {
 	return c.Credentials != 0 && rules >= IsolationBehaviour
 }
 
+func (m *Market) hasValidKey(participant uint16) bool {
+	c := m.cmd
+	return !c.checksCredentials(m.rules) || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name
+}
+
 // refusesKey drops a command of a web session if its key is not one of the participant's.
 func (m *Market) refusesKey(participant uint16) bool {
 	c := m.cmd
-	if !m.cmd.checksCredentials(m.rules) || m.apiKeys.holders[c.Credentials] == m.ref.Participants[participant].Name {
+	if m.hasValidKey(participant) {
 		return false
 	}
 	e := m.event(CommandDropped)

@@ -173,11 +173,11 @@ func (c *Command) selectsAccount(rules rulesVersion) bool {
 	return c.OrigID[0] != 0 && rules >= secondDayBehaviour
 }
 
-// hasAccount reports whether the AccountField of an open order has a value.
-func (t *DetailsTable) hasAccount(orders *openOrders, slot uint32, account *ClientID) bool {
+// hasAccount reports whether the AccountField among some fields has a value.
+func hasAccount(fields []byte, account *ClientID) bool {
 	var room [len(AccountField) + ClientIDLen + 1]byte
 	field := append(append(append(room[:0], AccountField...), clientid.Bytes(account.raw())...), FieldEnd)
-	return hasFields(t.fieldsOfOrder(orders, slot), field)
+	return hasFields(fields, field)
 }
 
 // hasFields reports whether each of some fields is among all.

@@ -19,6 +19,7 @@
 //	view_request.go, view_report.go  views of requests about orders; of their reports
 //	view_trade.go                    the trades among events; the trade log and trade capture
 //	view_instrument.go               views of listings, trading states and auctions
+//	view_backlog.go                  the busy instruments, for the leader and for operators
 //	view_leader.go                   views of the leader's own commands
 //	codec.go, added_fields.go        commands and events as bytes; fields that were added later
 //
@@ -42,6 +43,8 @@
 //	stop.go, trailing.go             stops; trailing stops
 //	displayed.go                     what answers may reveal of the book
 //	work.go, backlog.go              the budget of a command; matching that goes on in later ones
+//	turn.go, waiting.go              requests that meet a busy instrument; where they wait
+//	work_shares.go                   how much work one firm may put in front of them
 //	risk.go, funds.go                an order against limits; against funds
 //	cover.go, fees.go                required cover and least values; the fees of orders and trades
 //	value_limits.go                  the limits on values, for each fill
@@ -52,6 +55,7 @@
 //	status.go, outcome.go            status requests; the outcomes of orders that have ended
 //	masscancel.go, expiry.go         mass cancels; expiries
 //	cancel_batches.go                many orders end, in pieces
+//	sweep_scope.go                   which orders those are
 //	overdue.go, purge.go             overdue orders and calls, and outages; what an auction waits for
 //	trade_cancel.go                  cancels and corrections of trades
 //	last_price.go, reprint.go        what those do to prices and stops; to an auction's print

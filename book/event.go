@@ -259,6 +259,10 @@ const (
 	InstrumentBusy
 	// LogonOutdated: a later Logon of the session was accepted while this one waited.
 	LogonOutdated
+	// The participant has its share of the requests that wait for their turn, or of an instrument's
+	// stops.
+	ShareOfWaitingFull
+	ShareOfStopsFull
 	reasons
 )
 

@@ -43,8 +43,8 @@ func TestOneSessionLeavesIDsForOthers(t *testing.T) {
 	for range 40 { // what is no request takes nothing
 		ask(1, Command{Kind: SessionMessage})
 	}
-	for session, want := range []int{1: 499, 250, 125, 63} {
-		if want == 0 {
+	for session, want := range []int{1: 499, 0, 250, 125} { // the first two are of one participant
+		if session == 0 {
 			continue
 		}
 		if got := uses(uint16(session)); got != want {

@@ -43,6 +43,9 @@ type Market struct {
 	carrying   pass // id_seal.go
 	work       work
 	matching   matching
+	waiting    waitingRequests
+	turn       turn
+	shares     shareSizes
 	parts      eventParts
 	sizing     sizing
 
@@ -55,6 +58,8 @@ type Market struct {
 	out []Event
 	// keptUpTo is how many events of out keepReports has seen.
 	keptUpTo int
+	// saidUpTo is the number of details up to which they are counted for their sessions.
+	saidUpTo uint32
 	// electedFirst to electedLast (slots, 0: none) are the stops that were reached and come in
 	// before the command is done. Before IsolationBehaviour.
 	electedFirst, electedLast uint32
@@ -67,6 +72,8 @@ type Market struct {
 	limits  Limits
 	// most is how many orders may rest under the rules in force.
 	most int
+	// fewNodes is half of the price nodes that may be used.
+	fewNodes int
 	// ahead is what is known of the commands behind the one that is applied.
 	ahead       [aheadRing]levels.Ahead
 	statusSlots []uint32 // the orders in the answer to a mass status
@@ -102,6 +109,8 @@ func makeMarket(l Limits, old *Market) *Market {
 		orders: openOrders{levels.NewStore(l.Orders, l.PriceNodes, l.Instruments, &old.orders.Store)}, trails: make([]trails, 1),
 		details: newDetailsTable(l.ClientIDs), sweeps: newSweeps(&l), rules: firstBehaviour,
 		work:      work{workSizes: unbounded},
+		waiting:   newWaitingRequests(&l),
+		shares:    usualShares,
 		parts:     eventParts{from: math.MaxInt},
 		ledger:    newLedger(l.Participants),
 		delivery:  newDelivery(l.Sessions),
@@ -150,17 +159,11 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	if m.ref.Revised && c.Kind != CaptureTrades {
 		m.followRevision()
 	}
-	said := m.details.next
-	if c.Protocol == OUCH {
-		m.answer(m.numbered())
-	} else if c.Protocol == Web && m.rules >= VenueBehaviour {
-		m.webRequest()
-	} else {
-		m.answer(c.Kind)
+	m.saidUpTo = m.details.next
+	if len(m.matching.busy) == 0 || !m.waitsForTurn() {
+		m.dispatch()
 	}
-	if m.details.next != said && int(c.Session) < len(m.sessions.All) {
-		m.sessions.All[c.Session].Said += m.details.next - said
-	}
+	m.chargeDetails()
 	if c.Kind != Recall {
 		m.endRecall()
 	}
@@ -174,6 +177,26 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 	m.keepReports()
 	m.counters.stream = roll(m.counters.stream, m.counters.time, c, m.out[first:])
 	return m.out
+}
+
+// dispatch passes the command to the code of its protocol.
+func (m *Market) dispatch() {
+	switch c := m.cmd; {
+	case c.Protocol == OUCH:
+		m.answer(m.numbered())
+	case c.Protocol == Web && m.rules >= VenueBehaviour:
+		m.webRequest()
+	default:
+		m.answer(c.Kind)
+	}
+}
+
+// chargeDetails counts the details that the command has added for its session.
+func (m *Market) chargeDetails() {
+	if added := m.details.next - m.saidUpTo; added != 0 && int(m.cmd.Session) < len(m.sessions.All) {
+		m.sessions.All[m.cmd.Session].Said += added
+	}
+	m.saidUpTo = m.details.next
 }
 
 // ApplyAll applies the commands in order, as Apply does. After each one it calls then with the
@@ -266,7 +289,8 @@ func (m *Market) answer(kind CommandKind) {
 		if m.cmd.Code == holdsCalls && m.rules.bounded() {
 			m.outage.heldUntil = m.cmd.Expire
 		}
-		m.sweepOn()
+		// A Tick with a Code has another purpose, and may come before what is due.
+		m.pieceOfAll(m.cmd.Code == 0 || !m.rules.takesTurns())
 		m.carryOn()
 	}
 }

@@ -52,7 +52,7 @@ func (m *Market) enter() {
 	own := m.ids.Look(c.Session, c.ClientID.raw())
 	reason, price := m.refusal(&own), int64(0)
 	if m.hasRate(c.Session) {
-		reason = cmp.Or(reason, m.venue.breach(m.accountOf(c.Session).countRate(m.counters.time)))
+		reason = cmp.Or(reason, m.countRate(c.Session))
 	}
 	if reason == NoReason {
 		price, reason = m.entryPrice(c)
@@ -90,16 +90,29 @@ func (m *Market) enter() {
 	}
 	m.send(e, c.Session)
 	switch {
-	case m.busy(c.Instrument) && !planted("a new order passes the backlog"):
-		m.enqueue(slot, levels.Arrived, uint32(c.MinQty), stops.has(c.Type))
+	case m.queues(c.Instrument) && !planted("a new order passes the backlog"):
+		m.queue(slot, uint32(c.MinQty), stops.has(c.Type))
 	case !stops.has(c.Type):
 		m.arrive(slot, uint32(c.MinQty))
+	default:
+		m.comeIn(slot, 0, true)
+	}
+	m.followUp()
+}
+
+// comeIn matches an order that is in no ladder. An untriggered stop waits, unless its price is
+// reached.
+func (m *Market) comeIn(slot, minimum uint32, untriggered bool) {
+	switch o := m.order(slot); {
+	case !untriggered:
+		m.arrive(slot, min(minimum, o.Open))
 	case m.venue.reached(&m.ref, &m.orders, slot):
 		m.trigger(slot)
+	case m.nodesUsed(o.Session):
+		m.drop(slot, ShareOfLevelsFull)
 	default:
 		m.wait(slot)
 	}
-	m.followUp()
 }
 
 // entryLimitReason returns the first limit that the command's order would breach with a price.
@@ -166,7 +179,7 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return m.noMoreIDs()
 	}
 	b := &m.ref.Instruments[c.Instrument]
-	needsRoom := mayWait(c.Type, c.TIF) || m.busy(c.Instrument)
+	needsRoom := mayWait(c.Type, c.TIF) || m.queues(c.Instrument)
 	if why := m.terms(b, c.Type, c.Price, c.Qty, needsRoom); why != NoReason {
 		return why
 	}
@@ -177,6 +190,8 @@ func (m *Market) refusal(own *clientid.Place) Reason {
 		return ShareOfOrdersFull
 	case trailing.has(c.Type) && m.trailingUsed(c.Instrument, c.Session):
 		return ShareOfTrailingFull
+	case stops.has(c.Type) && m.stopsUsed(c.Instrument, c.Session):
+		return ShareOfStopsFull
 	case c.Conditions&AllOrNone != 0 && mayWait(c.Type, c.TIF) && m.allOrNoneUsed(c.Instrument, c.Session):
 		return ShareOfAllOrNoneFull
 	}
@@ -218,6 +233,9 @@ func (m *Market) arrive(slot, minimum uint32) {
 		return
 	case o.typ() == MarketToLimit && o.Price == 0:
 		m.drop(slot, NoLiquidity) // there is no best price to become its limit
+		return
+	case m.waiting.len != 0 && m.mustGiveWay(o):
+		m.settle(slot, m.giveWay(slot, minimum))
 		return
 	case o.tif() == FillOrKill || o.conditions()&AllOrNone != 0:
 		why, atOnce = m.fillable(o, o.Open, NotFillable, false), o.Open
@@ -273,6 +291,12 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 		if o.Open <= mayPause && !m.work.affords(m.work.fill) && !planted("an order has any number of fills") {
 			return m.pause(slot, 0, reach)
 		}
+		if m.waiting.len != 0 && m.sameFirm(o, m.order(met)) {
+			if o.Open <= mayPause && m.mustGiveWay(o) {
+				return m.giveWay(slot, 0)
+			}
+			m.charge(o, m.work.fill)
+		}
 		if m.work.complete(m.work.fill); len(m.out) >= m.parts.from {
 			m.packEvents()
 		}
@@ -286,7 +310,11 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 			}
 			continue
 		}
-		qty := min(o.Open, m.orders.Slice(met))
+		shown := m.orders.Slice(met)
+		qty := min(o.Open, shown)
+		if shown < o.Open && shown < m.order(met).Open && o.Open <= mayPause {
+			qty += m.furtherLots(o, met)
+		}
 		if o.Price == 0 {
 			lots := m.payable(o, funds, price, qty)
 			if lots == 0 || lots < qty && m.order(met).conditions()&AllOrNone != 0 {
@@ -302,7 +330,10 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 			}
 			qty = lots
 		}
-		m.trade(slot, met, price, qty)
+		if qty > shown {
+			m.trade(slot, met, price, qty-shown, false)
+		}
+		m.trade(slot, met, price, min(qty, shown), true)
 	}
 	return NoReason
 }
@@ -320,8 +351,9 @@ func firstAt(l *levels.Level) uint32 {
 	return l.Head
 }
 
-// trade fills both orders. The resting one's event comes first, and is the feed's.
-func (m *Market) trade(incoming, resting uint32, price int64, qty uint32) {
+// trade fills both orders. The resting one's event comes first, and is the feed's. Of an iceberg
+// it takes the part that is shown if ofPart, and otherwise the reserve.
+func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart bool) {
 	in, rest := m.order(incoming), m.order(resting)
 	m.countTrade(rest, in, price, qty, 0)
 	in.Notional += price * int64(qty)
@@ -331,12 +363,12 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32) {
 		m.dequeue(resting) // with its open quantity still in place
 		rest.Open = 0
 	} else {
-		m.lowerOpen(resting, qty, true)
+		m.lowerOpen(resting, qty, ofPart)
 	}
 	for _, slot := range [2]uint32{resting, incoming} {
 		e := m.about(Filled, slot)
 		if m.addTrade(e, m.counters.match, price, qty, slot == resting); e.Resting {
-			if rest.Marks&levels.Unseen == 0 {
+			if rest.Marks&levels.Unseen == 0 && ofPart {
 				m.onFeed(e, feedExecuted)
 			} else {
 				m.onFeed(e, feedTrade)

@@ -123,6 +123,16 @@ func (orders *openOrders) firstHeld(instrument uint16, pair uint8) uint32 {
 	return orders.First(&ladders[pair+1])
 }
 
+// firstQueued returns the first order in an instrument's queues; 0: they are empty.
+func (orders *openOrders) firstQueued(instrument uint16) uint32 {
+	for queue := levels.Paused; queue < levels.Ladders; queue++ {
+		if slot := orders.First(&orders.Of(instrument)[queue]); slot != 0 {
+			return slot
+		}
+	}
+	return 0
+}
+
 // firstReached returns the first stop of a ladder that a price reaches, 0 if there is none.
 func (orders *openOrders) firstReached(instrument uint16, ladder uint8, price int64) uint32 {
 	l := &orders.Of(instrument)[ladder]

@@ -165,8 +165,9 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 }
 
 // endInPieces has so many orders end at a time where a command means many; 0: all, as before there
-// were pieces. With 3 and 5 the rules are those of VenueBehaviour. With the others they are the
-// newest, and the budget is so small that many orders go on in later commands.
+// were pieces. With 3 and 5 the rules are those of VenueBehaviour. With 1, 2 and 4 they are
+// those of IsolationBehaviour, and the budget is so small that many orders go on in later commands.
+// With more they are the newest, and no request has to wait; turn_test.go compares that with waiting.
 func (o *oracle) endInPieces(most int) {
 	if most == 0 {
 		return
@@ -174,7 +175,11 @@ func (o *oracle) endInPieces(most int) {
 	if most == 3 || most == 5 {
 		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: VenueBehaviour}, nil)
 	} else {
-		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: knownBehaviour}, nil)
+		rules := byte(IsolationBehaviour)
+		if most > 5 {
+			rules = knownBehaviour
+		}
+		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: rules}, nil)
 		w := naiveWork{on: true, left: most, earned: 1, saved: most, atOnce: 3 + most}
 		o.market.work = work{left: w.left, workSizes: workSizes{command: w.earned, saved: w.saved, fill: 1, atOnce: w.atOnce, retry: endless}}
 		o.naive.work = w
@@ -271,6 +276,7 @@ func comeBack(l Limits, m *Market) (*Market, error) {
 	again, err := RestoreMarket(l, snapshot)
 	if err == nil {
 		again.details.limit, again.sweeps.sizes, again.work.workSizes = m.details.limit, m.sweeps.sizes, m.work.workSizes
+		again.shares = m.shares
 	}
 	switch {
 	case err != nil:

@@ -54,7 +54,12 @@ func (m *Market) sizeByFunds() Reason {
 	if why := breached(); why != NoReason || !m.tradesAtOnce() {
 		return why
 	}
-	if c.Qty = max(m.wholeSize(m.sizing.most, min(m.work.left, MaxFillsAtOnce)), 1); c.Qty > shown && breached() != NoReason {
+	steps := commandSteps // every command has these, so the size does not depend on other work
+	if !m.rules.takesTurns() {
+		steps = min(m.work.left, MaxFillsAtOnce)
+	}
+	c.Qty = max(m.wholeSize(m.sizing.most, steps), 1)
+	if c.Qty > shown && breached() != NoReason {
 		c.Qty = shown
 	}
 	return NoReason
@@ -69,7 +74,7 @@ func (m *Market) tradesAtOnce() bool {
 	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.own(&o, first) && n < maxKnownLevels; n++ {
 		first = m.orders.After(first)
 	}
-	if first == 0 || m.own(&o, first) || m.busy(c.Instrument) {
+	if first == 0 || m.own(&o, first) || m.busy(c.Instrument) && !m.rules.takesTurns() {
 		return false
 	}
 	r, price := m.venue.reachOf(&m.ref, &o), m.order(first).Price

@@ -22,7 +22,26 @@ const (
 // levelsUsed reports whether an order that is to rest needs a level that its participant may not
 // add.
 func (m *Market) levelsUsed(o *order) bool {
-	return m.orders.Of(o.Instrument)[o.Side&1].Levels >= mostLevels && m.addsLevel(o)
+	return m.orders.Of(o.Instrument)[o.Side&1].Levels >= mostLevels && m.addsLevel(o) ||
+		m.orders.NodesLeft() < m.fewNodes && m.addsNode(o)
+}
+
+// The price nodes of all ladders are one table. An order far from all others takes up to six nodes,
+// and most orders take none. Once half of the table is used, a participant may add no node while
+// it has as many open orders as there are nodes left. So one firm leaves a seventh of the table.
+
+// nodesUsed reports whether the participant of a session has its share of the price nodes.
+func (m *Market) nodesUsed(session uint16) bool {
+	left := m.orders.NodesLeft()
+	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.takesTurns() &&
+		!planted("price nodes have no shares")
+}
+
+// addsNode reports whether an order that is to rest may need a node that its participant may not
+// add. Only displayed prices count as neighbours, so that the answer does not reveal the others.
+func (m *Market) addsNode(o *order) bool {
+	return m.nodesUsed(o.Session) &&
+		(restingLadder(o) != o.Side || !m.orders.ShowsNear(o.Instrument, o.Side, o.Price))
 }
 
 // addsLevel takes a hidden level for a new one, so that the answer does not reveal it.

@@ -151,7 +151,7 @@ func (m *Market) chainReason(slot uint32) Reason {
 	c, o := m.cmd, m.order(slot)
 	why := m.terms(&m.ref.Instruments[o.Instrument], Limit, c.Price, c.Qty, false)
 	if why == NoReason {
-		why = m.venue.phaseReason(o.Instrument, c.TIF, c.Conditions, c.MinQty)
+		why = m.phaseReason(o.Instrument, c.TIF, c.Conditions, c.MinQty)
 	}
 	switch {
 	case why != NoReason:

@@ -372,7 +372,7 @@ func (m *Market) entryControl(s *session.State) {
 		if c.saysOverOUCH(SaidGroup) && m.asSpecified(c.Session) {
 			w.flags = oneGroup
 		}
-		if s.OpenOrders > 0 {
+		if m.hasOrdersOrRequests(c.Session) {
 			m.sweep(w)
 		}
 	case OUCHDisableEntry, OUCHEnableEntry:

@@ -12,14 +12,14 @@ import (
 //  1. An incoming order that meets it ends it, and goes on.
 //  2. An auction fixes its price only when all void orders have ended (the step purging).
 //
-// An order that only its owner's mass cancel means is not void: the owner has no answer yet.
+// Before TurnsBehaviour an order that only its owner's mass cancel means is not void.
 
 // mayHaveVoid is false if no open order is void. It takes constant time.
 func mayHaveVoid(m *Market) bool {
 	return (len(m.sweeps.asked) != 0 || m.orders.overdue(m.counters.time)) && m.rules.bounded()
 }
 
-// isVoid reports whether an open order has expired, or the exchange is ending it.
+// isVoid reports whether an open order has expired, or a sweep means it.
 func isVoid(m *Market, slot uint32) bool {
 	if planted("orders trade after their end") {
 		return false
@@ -30,7 +30,9 @@ func isVoid(m *Market, slot uint32) bool {
 		}
 	}
 	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; s.why != UserRequest && m.means(s, slot) {
+		s := &m.sweeps.asked[i]
+		voids := s.why != UserRequest || m.rules.takesTurns() && !planted("orders trade after their mass cancel")
+		if voids && m.means(s, slot) {
 			return true
 		}
 	}

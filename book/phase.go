@@ -128,7 +128,8 @@ func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 	case to == PhaseContinuous && v.endsAt != 0 && v.next == to && !byOperator && v.frozenFrom == 0:
 		// The timer ends it.
 	case v.phase.IsCall(),
-		to == PhaseClosed && m.rules.bounded() && m.orders.firstHeld(number, levels.ForClose) != 0:
+		to == PhaseClosed && m.rules.bounded() && m.orders.firstHeld(number, levels.ForClose) != 0,
+		to == PhaseClosed && m.waitsForClose(number):
 		m.endCall(number, to, byOperator)
 	case to == PhaseContinuous && (!m.live(number) || m.auctionPrice(number).Volume > 0):
 		m.beginCall(number, PhaseOpeningCall, 0) // a close during a halt may have left the book crossed
@@ -205,7 +206,7 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 		return
 	}
 	if mayHaveVoid(m) {
-		v.frozenFrom = cmp.Or(v.frozenFrom, m.counters.order+1)
+		m.freeze(v)
 		if m.beginStep(number, purging); m.defers(v, next, byOperator) {
 			return
 		}

@@ -30,9 +30,26 @@ func (ve *venue) noteSwept(rules rulesVersion, s *sweep) {
 	ve.swept[sweptKey(s)] = max(ve.swept[sweptKey(s)], s.last+1)
 }
 
+// awaited in the flags of a client's mass cancel: it came before an instrument froze, so the auction
+// waits for it. It does not wait for later ones, which a firm could send without end.
+const awaited uint8 = 1 << 0
+
+// freeze notes when an instrument's auction has begun to wait for the void orders to end.
+func (m *Market) freeze(v *tradingDay) {
+	if v.frozenFrom != 0 {
+		return
+	}
+	v.frozenFrom = m.counters.order + 1
+	for i := range m.sweeps.asked {
+		if s := &m.sweeps.asked[i]; s.why == UserRequest && m.rules.takesTurns() {
+			s.flags |= awaited
+		}
+	}
+}
+
 // waitsFor reports whether the auction of a frozen instrument has to wait for a sweep.
 func (ve *venue) waitsFor(number uint16, s *sweep) bool {
-	return s.why != UserRequest && (s.instrument == 0 || s.instrument == number) &&
+	return (s.why != UserRequest || s.flags&awaited != 0) && (s.instrument == 0 || s.instrument == number) &&
 		(s.why != SessionDisconnected || ve.swept[sweptKey(s)] < ve.of[number].frozenFrom)
 }
 

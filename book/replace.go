@@ -150,7 +150,7 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 		why = NoReason
 	}
 	if why == NoReason {
-		why = m.venue.phaseReason(o.Instrument, Day, o.conditions(), 0)
+		why = m.phaseReason(o.Instrument, Day, o.conditions(), 0)
 	}
 	is := m.orders.present(slot)
 	switch {
@@ -235,7 +235,7 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	keepValuation(m, slot, r.waiting)
 	e := m.about(Replaced, slot)
 	e.OldRef, e.InSeq, e.OrigID = old, c.InSeq, before
-	busy := m.busy(o.Instrument)
+	busy := m.queues(o.Instrument)
 	arrives := r.asNew || busy || !r.waiting && (m.levelsUsed(o) || !m.venue.collects(o.Instrument, o.tif()) && m.meets(o))
 	switch {
 	case r.visible && arrives:
@@ -247,11 +247,9 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	m.send(e, o.Session)
 	switch {
 	case busy:
-		m.enqueue(slot, levels.Arrived, r.minimum, r.waiting)
-	case r.waiting && m.venue.reached(&m.ref, &m.orders, slot):
-		m.trigger(slot)
+		m.queue(slot, r.minimum, r.waiting)
 	case r.waiting:
-		m.wait(slot)
+		m.comeIn(slot, 0, true)
 	case arrives:
 		m.arrive(slot, r.minimum)
 	default:

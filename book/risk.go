@@ -180,6 +180,9 @@ func (m *Market) expose(o *order, sign int64) {
 	h := v.positions.Of(participant)
 	h.Open[o.Side&1] += sign * open
 	h.Orders += int32(sign)
+	if stops.has(o.typ()) {
+		h.Stops += int32(sign)
+	}
 	if v.phase.IsCall() {
 		v.changed = 1
 	}
@@ -267,7 +270,19 @@ func (m *Market) changeRateReason(o *order, total int64, sameTerms bool) Reason 
 	if !m.hasRate(o.Session) || sameTerms && total < int64(o.Qty) {
 		return NoReason
 	}
-	return m.venue.breach(m.accountOf(o.Session).countRate(m.counters.time))
+	return m.countRate(o.Session)
+}
+
+// countRate counts the command against its participant's rate. A request that has waited for its
+// turn was counted when it came.
+func (m *Market) countRate(session uint16) Reason {
+	switch a, r := m.accountOf(session), m.turn.request; {
+	case r == nil:
+		return m.venue.breach(a.countRate(m.counters.time))
+	case r.overRate:
+		return m.venue.breach(AboveMaxOrderRate, a.MaxOrdersPerSecond)
+	}
+	return NoReason
 }
 
 // limitReason returns the first limit that an order would breach.
@@ -303,7 +318,8 @@ func (m *Market) accountReason(p *proposal, value int64) Reason {
 	if o := m.order(p.replaces); p.replaces != 0 {
 		before = m.openValue(o)
 		c.moreValue, c.moreOrders, moreLots = value-before, 0, p.open-int64(o.Open)
-	} else if tif := TimeInForce(p.TIF); !mayWait(OrderType(p.Type), tif) && !m.venue.collects(p.Instrument, tif) && !m.busy(p.Instrument) {
+	} else if tif := TimeInForce(p.TIF); !mayWait(OrderType(p.Type), tif) && !m.venue.collects(p.Instrument, tif) &&
+		(!m.busy(p.Instrument) || m.rules.takesTurns()) {
 		c.moreValue, c.moreOrders = 0, 0 // it is never open
 	}
 	if m.rules.bounded() && !planted("open orders do not count for the day's value") {

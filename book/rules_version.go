@@ -22,9 +22,11 @@ import "fmt"
 //	13 phases, auctions, corridors, limits and trade cancel (venue.go)
 //	14 one command does bounded work; hidden orders and rights are checked in the order of the log;
 //	   one last price; void orders do not trade; limits and the collar bound every fill
+//	15 a request waits for its turn in a busy instrument (turn.go); work is charged to firms
+//	   (work_shares.go); no order trades after its own mass cancel; shares of the price nodes
 const (
 	firstBehaviour = 1
-	knownBehaviour = 14
+	knownBehaviour = 15
 	// NewestBehaviour is version 9. An exported constant keeps its value.
 	//
 	// Deprecated: KnownBehaviour gives the newest version.
@@ -57,10 +59,15 @@ const (
 	VenueBehaviour = 13
 	// IsolationBehaviour is the first one in which no firm can delay or observe the others.
 	IsolationBehaviour = 14
+	// TurnsBehaviour is the first one in which a request waits for its turn in a busy instrument.
+	TurnsBehaviour = 15
 )
 
 // rulesVersion is one of those versions.
 type rulesVersion uint8
+
+// takesTurns reports whether requests wait for their turn, and firms have shares of the work.
+func (rules rulesVersion) takesTurns() bool { return rules >= TurnsBehaviour }
 
 // KnownBehaviour returns the newest version that this program knows, as the Code of RaiseBehaviour.
 func KnownBehaviour() byte { return knownBehaviour }

@@ -25,6 +25,8 @@ type Session struct {
 	// LeftAt is when its last connection ended, ns since the Unix epoch; 0: not known. From
 	// IsolationBehaviour on.
 	LeftAt int64
+	// Waiting is how many of its requests wait for their turn in a busy instrument.
+	Waiting int
 }
 
 // NumSessions returns how many sessions there are; they are numbered from 1.
@@ -34,7 +36,7 @@ func (m *Market) NumSessions() int { return len(m.sessions.All) - 1 }
 func (m *Market) Session(number uint16) Session {
 	s := &m.sessions.All[number]
 	return Session{s.Name, s.Participant, Protocol(s.Protocol), s.Flags, s.Connected, s.Epoch, s.NextIn, s.NextOut, s.OpenOrders,
-		s.Heartbeat, m.outage.left(number)}
+		s.Heartbeat, m.outage.left(number), m.waiting.ofSession[number]}
 }
 
 // SessionSettings are the Flags that AddSession changes where the session is there already.
@@ -74,9 +76,10 @@ func (m *Market) sessionOf() *session.State {
 	return &m.sessions.All[m.cmd.Session]
 }
 
-// connection returns the command's session, if the command comes from its present connection.
+// connection returns the command's session, if the command comes from its present connection. A
+// request that has waited for its turn came from the connection of that time.
 func (m *Market) connection() *session.State {
-	if s := m.sessionOf(); s != nil && s.Connected && s.Epoch == m.cmd.Epoch {
+	if s := m.sessionOf(); s != nil && (s.Connected && s.Epoch == m.cmd.Epoch || m.turn.request != nil) {
 		return s
 	}
 	return nil
@@ -92,6 +95,9 @@ func (m *Market) accept() bool {
 	}
 	if s.IsWeb() {
 		return c.Protocol == Web
+	}
+	if m.turn.request != nil {
+		return true // its number was consumed when it came
 	}
 	next := m.cmd.nextNumber(s)
 	if c.Epoch != s.Epoch || !s.Connected || c.InSeq != 0 && c.InSeq != *next {
@@ -305,7 +311,7 @@ func (m *Market) disconnect() {
 // asked again, by the next leader, changes nothing.
 func (m *Market) cancelSession() {
 	s := m.sessionOf()
-	if s == nil || s.Epoch != m.cmd.Epoch || s.Connected || s.OpenOrders == 0 {
+	if s == nil || s.Epoch != m.cmd.Epoch || s.Connected || !m.hasOrdersOrRequests(m.cmd.Session) {
 		return
 	}
 	for i := range m.sweeps.asked {
@@ -318,6 +324,11 @@ func (m *Market) cancelSession() {
 		w.only = onlyDayOrders
 	}
 	m.sweep(w)
+}
+
+// hasOrdersOrRequests reports whether a sweep of a session's orders could find any.
+func (m *Market) hasOrdersOrRequests(session uint16) bool {
+	return m.sessions.All[session].OpenOrders+m.waiting.ofSession[session] > 0
 }
 
 // closeSession ends the connection of a session from our side, if it has one. With reset the

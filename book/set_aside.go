@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 
-	"exchange/book/internal/levels"
 	"exchange/internal/fixedpoint"
 )
 
@@ -128,11 +127,12 @@ func (m *Market) Explain(c *Command) string {
 // explainBacklog names the order whose turn it is in a busy instrument.
 func (m *Market) explainBacklog(number uint16) string {
 	name := m.InstrumentEntry(number).Name
-	for queue := levels.Paused; queue < levels.Ladders; queue++ {
-		if slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0 {
-			o := m.order(slot)
-			return fmt.Sprintf("order %d of participant %s in %s", o.ID, m.Participant(m.Session(o.Session).Participant), name)
-		}
+	if slot := m.orders.firstQueued(number); slot != 0 {
+		o := m.order(slot)
+		return fmt.Sprintf("order %d of participant %s in %s", o.ID, m.Participant(m.Session(o.Session).Participant), name)
+	}
+	if r := m.venue.of[number].backlog.line.first; r != nil {
+		return m.Explain(&r.Command)
 	}
 	return "the stops and all-or-none orders of " + name
 }

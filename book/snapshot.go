@@ -96,6 +96,8 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.ref.MinValuesSection(),
 		state.Section{Name: "prices", Empty: !m.rules.bounded(), Code: func(c *state.Codec) { codePrices(m, c) }},
 		m.venue.purgesSection(),
+		m.waitingSection(),
+		m.sharesSection(),
 	)
 }
 

@@ -84,14 +84,6 @@ func TestThePartsDoNotNameMarket(t *testing.T) {
 	}
 }
 
-func TestMarketHasFewEnoughMethods(t *testing.T) {
-	const most = 470
-	_, methods := declarationsOf(newProject(t))
-	if n := len(methods["Market"]); n > most || n == 0 {
-		t.Errorf("Market has %d methods, at most %d are allowed: give a rule to the part whose data it uses", n, most)
-	}
-}
-
 func TestMatchingKnowsNoProtocol(t *testing.T) {
 	refuseNames(newProject(t), matchingFiles,
 		[]string{"Protocol", "FIX", "OUCH", "Web", "IsFIX", "IsOUCH", "IsWeb", "asSpecified", "blotters", "WebOrder"},

@@ -33,7 +33,7 @@ func (m *Market) status() {
 	m.statusSlots = slices.DeleteFunc(m.statusSlots, func(slot uint32) bool {
 		o := m.order(slot)
 		return c.Instrument != 0 && o.Instrument != c.Instrument || c.Flags&OneSide != 0 && o.side() != c.Side ||
-			m.cmd.selectsAccount(m.rules) && !m.details.hasAccount(&m.orders, slot, &c.OrigID)
+			m.cmd.selectsAccount(m.rules) && !hasAccount(m.details.fieldsOfOrder(&m.orders, slot), &c.OrigID)
 	})
 	if len(m.statusSlots) == 0 {
 		m.tellOfNone(max(c.Reason, UnknownOrder))

@@ -89,6 +89,8 @@ var reasonTexts = [reasons]string{
 	SetAsideByOperator:   "the exchange could not execute the request, and an operator set it aside",
 	TooManyFills:         "more than 4,096 fills would have to happen at once: split the order",
 	ShareOfAllOrNoneFull: "participant has used its share of the instrument's all-or-none orders",
+	ShareOfWaitingFull:   "too many of the participant's requests wait for a busy instrument, try again",
+	ShareOfStopsFull:     "participant has used its share of the instrument's stop orders",
 	ShareOfLevelsFull:    "participant has used its share of the instrument's price levels",
 
 	BelowMinValue:  "value is below the instrument's min_value",

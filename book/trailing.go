@@ -128,6 +128,7 @@ func (m *Market) trail(instrument uint16, price int64) {
 func (m *Market) moveStop(slot uint32, price int64) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	stop := trailFrom(o.side(), price, t.Trail)
+	m.charge(o, moveSteps*m.work.look)
 	if m.dequeue(slot); o.typ() == TrailingStopLimit {
 		o.Price = trailedLimit(&m.ref, o, stop-t.Stop)
 	}

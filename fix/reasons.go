@@ -90,7 +90,8 @@ func ordRejReason(r book.Reason) uint64 {
 		book.IntradayCallOnly, book.AuctionUnderWay:
 		return 2
 	case book.BookFull, book.ClientIDsFull, book.ShareOfIDsFull, book.ShareOfOrdersFull,
-		book.ShareOfTrailingFull, book.ShareOfAllOrNoneFull, book.InsufficientFunds, book.FundsNeedLimit:
+		book.ShareOfTrailingFull, book.ShareOfAllOrNoneFull, book.ShareOfStopsFull, book.ShareOfWaitingFull,
+		book.InsufficientFunds, book.FundsNeedLimit:
 		return 3
 	case book.DuplicateClientID:
 		return 6

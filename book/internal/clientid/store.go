@@ -132,6 +132,9 @@ func (s *Store) AddNumber(session uint16, e *Entry, slot uint32, most int) {
 	}
 }
 
+// Numbers returns how many ids AddNumber has noted.
+func (s *Store) Numbers() int { return s.now.numbered + s.numbersToCarry() }
+
 // Locate lets an open order be found by ids that are not its present one.
 func (s *Store) Locate(e *Entry, slot uint32) {
 	if number := e.Number & lastNumber; number != 0 {

@@ -25,7 +25,7 @@ type Level struct {
 // price 0.
 //
 // Three more ladders are queues of incoming orders of both sides: the order whose matching has
-// paused, the stops that were reached, and the orders that have arrived since. A queue is one
+// paused, the stops that were reached, and other orders that are not matched yet. A queue is one
 // level of the price 0. It takes no node, so there is always room for it.
 const (
 	InBook     = 0

@@ -59,3 +59,10 @@ func (p *nodePool) shownFrom(n, shift uint32, key uint64) uint32 {
 	}
 	return 0
 }
+
+// ShowsNear reports whether a ladder shows a level in the node that a price belongs to. A level at
+// that price then needs no new node.
+func (s *Store) ShowsNear(instrument uint16, ladder uint8, price int64) bool {
+	leaf := &s.nodes.nodes[s.nodes.leaf(&s.ladders[instrument][ladder], KeyOf(ladder, price))]
+	return !leaf.allHidden()
+}

@@ -83,10 +83,11 @@ type Position struct {
 // participants that use the instrument.
 type Positions struct{ pages []*[pageLen]Holding }
 
-// Holding is a Position with the number of the open orders, and of the all-or-none ones among them.
+// Holding is a Position with the number of the open orders, and of the all-or-none orders and the
+// stops among them.
 type Holding struct {
 	Position
-	Orders, AllOrNone int32
+	Orders, AllOrNone, Stops int32
 }
 
 const pageLen = 16

@@ -26,6 +26,9 @@ type State struct {
 	// Details is the number of what it said last of its next order, Said how many details it has
 	// added today.
 	Details, Said uint32
+	// Numbers counts the former numbers of its OUCH orders that were noted since its share was
+	// renewed.
+	Numbers uint32
 	// before is what NextIn would be if it had made no request today.
 	before   uint64
 	channels *[maxChannels]Channel // nil: it has used only channel 0
@@ -108,10 +111,29 @@ func (t *Table) OpenOrdersOf(participant uint16) (open int) {
 // RenewShares gives all sessions their whole shares of the client ids, and perhaps of the details.
 func (t *Table) RenewShares(details bool) {
 	for i := range t.All {
-		if t.All[i].before = t.All[i].NextIn; details {
-			t.All[i].Said = 0
+		s := &t.All[i]
+		s.before, s.Numbers = s.NextIn, 0
+		if details {
+			s.Said = 0
 		}
 	}
+}
+
+// Use is what a participant's sessions have used of the tables of client ids, details and former
+// OUCH numbers.
+type Use struct{ IDs, Details, Numbers uint64 }
+
+// Used returns the Use of a session's participant.
+func (t *Table) Used(of uint16) (u Use) {
+	for _, number := range t.Siblings(of) {
+		s := &t.All[number]
+		if !s.IsOUCH() {
+			u.IDs += s.Requests()
+		}
+		u.Details += uint64(s.Said)
+		u.Numbers += uint64(s.Numbers)
+	}
+	return u
 }
 
 // Code is the section of the sessions. There are so many participants.
