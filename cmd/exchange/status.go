@@ -347,6 +347,9 @@ func printDay(out io.Writer, s cluster.Survey) {
 			fmt.Fprintf(out, "day: feed session %s\n", st.FeedSession)
 			printSchedule(out, st.Schedule, s)
 			printPhases(out, st.Phases)
+			for _, line := range st.Busy.Lines() {
+				fmt.Fprintln(out, line)
+			}
 			if at := st.ContinuedAt; at != 0 && st.Wall-at < int64(24*time.Hour) {
 				fmt.Fprintln(out, folded(out, fmt.Sprintf("on %s the cluster continued from a backup, or from a "+
 					"replica that an operator chose: clients may have seen orders and sequence numbers that were lost",

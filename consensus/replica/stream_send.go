@@ -38,6 +38,18 @@ func (s *Streams) Room() int {
 	return max(min(free, MaxRecord, s.r.node.MaxPayload()/2), 0)
 }
 
+// Untaken is how many bytes of this replica's stream the leader has not taken, as far as this replica
+// knows. A follower learns of a record only when it is applied.
+func (s *Streams) Untaken() int {
+	o, taken := &s.own, s.own.kept
+	for i := 0; s.all.proposing && i < len(s.all.sources); i++ {
+		if m := &s.all.sources[i]; m.id == s.local() && m.at.Number == o.wish.number() {
+			taken = max(taken, m.at.Offset)
+		}
+	}
+	return int(o.end - min(taken, o.end))
+}
+
 // Send appends a copy of the record to this replica's stream. false: the record is empty, or longer
 // than Room.
 func (s *Streams) Send(record []byte) bool {

@@ -151,6 +151,13 @@ groups:
         annotations:
           summary: "{{ $value }} instruments do not trade, because their auction price is outside the wide price band."
           action: "`exchange admin instrument list` shows the price. Cancel wrong orders, and end the auction with `exchange admin phase SYMBOL continuous` or `closed`."
+      - alert: ExchangeInstrumentBusy
+        expr: max by (job, symbol, participant) (exchange_busy_instrument_queue) >= 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.symbol }} has been busy with orders of {{ $labels.participant }} for a minute."
+          action: "`exchange status` shows the queue. Ask the firm, or end its orders with `exchange admin block`."
       - alert: ExchangeCurrencyNotBacked
         expr: max by (job, currency) (exchange_currency_unbacked) > 0
         labels: {severity: warning}

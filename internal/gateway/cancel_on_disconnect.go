@@ -48,7 +48,7 @@ func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command 
 		case gateway != 0 && !here && !planted("sessions of other replicas are absent"):
 		case s.Connected && !(here && e.connected(number)):
 			kind = book.Disconnect
-		case !s.Connected && s.Flags&book.CancelOnDisconnect != 0 && s.OpenOrders > 0:
+		case !s.Connected && s.Flags&book.CancelOnDisconnect != 0 && s.OpenOrders+s.Waiting > 0:
 			kind = book.CancelSession
 		}
 		if a.kind != kind {

@@ -8,6 +8,7 @@ import (
 	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/apikey"
+	"exchange/internal/gateway/eventloop"
 	"exchange/ouch/soupbin"
 
 	"github.com/rs/zerolog"
@@ -16,6 +17,8 @@ import (
 // Directory is what the gateways may know of the replicated state: who may log on, and what is
 // traded. The loop publishes each change as a new entry; entries are never changed.
 type Directory struct {
+	// inbox learns the participant of each session; nil: there is none.
+	inbox   *eventloop.Inbox
 	cfg     *Config
 	checker *logonChecker
 	serving atomic.Bool                       // this replica leads and takes orders

@@ -75,7 +75,7 @@ type Entry struct {
 }
 
 const (
-	// InboxShare is which part of the inbox one connection can fill.
+	// InboxShare is which part of the inbox one firm can fill.
 	InboxShare = eventloop.InboxShare
 	// tickEvery is how often connections run their timers, unless market data is due more often.
 	tickEvery = 100 * time.Millisecond
@@ -90,6 +90,7 @@ func New(cfg Config, on Exchange) *Entry {
 		Monotonic: on.Monotonic, Wall: on.Wall, Wake: on.Wake,
 	})
 	e.directory = newDirectory(&e.cfg, &e.on.Log)
+	e.directory.inbox = e.loops.Inbox
 	e.fix, e.ouch = newGateway(e, fixProtocol), newGateway(e, ouchProtocol)
 	return e
 }
@@ -251,7 +252,7 @@ func (e *Entry) Submit(c *book.Command) bool { return len(e.loops.Inbox.Put(*c))
 // Waiting is how many commands are in the inbox, roughly. Any goroutine may call it.
 func (e *Entry) Waiting() int { return e.loops.Inbox.Waiting() }
 
-// Take gives the oldest command of the inbox; false: there is none.
+// Take gives the next command of the inbox, in which firms take turns; false: there is none.
 func (e *Entry) Take(c *book.Command) bool { return e.loops.Inbox.Take(c) }
 
 // Admit has a command of any gateway refused if it exceeds a limit of the whole cluster, or is an

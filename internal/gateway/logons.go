@@ -72,6 +72,9 @@ func (l *logons) named(protocol book.Protocol, name string) *logonEntry {
 // FollowLogon takes over a session or account of a market, if it is new or has changed. The loop's.
 func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 	e := m.SessionEntry(number)
+	if d.inbox != nil {
+		d.inbox.SetFirm(number, m.Session(number).Participant)
+	}
 	if e.Protocol == book.Web && e.Retired {
 		d.webSessions.CompareAndDelete(e.Participant, number)
 	} else if e.Protocol == book.Web {

@@ -113,6 +113,7 @@ type Status struct {
 	Schedule  ScheduleStatus  `json:"schedule"`
 	Reference ReferenceStatus `json:"reference"`
 	Phases    PhasesStatus    `json:"phases,omitzero"`
+	Busy      BusyStatus      `json:"busy"`
 	Members   *MemberStatus   `json:"members,omitempty"`
 	Unbacked  []Unbacked      `json:"unbacked,omitempty"`
 	// Standby has the other sites. Only the leader knows it.

@@ -109,6 +109,36 @@ func (p PhasesStatus) Alarm() string {
 const StuckCallAdvice = "look at the price with exchange admin instrument list, cancel wrong orders, " +
 	"and end the call phase with exchange admin phase SYMBOL continuous or closed"
 
+// BusyStatus counts the busy instruments: those whose matching goes on in pieces.
+type BusyStatus struct {
+	Instruments int `json:"instruments"`
+	// Longest has some of them, the longest queue first.
+	Longest []BusyInstrument `json:"longest,omitempty"`
+}
+
+// BusyInstrument is one of those. Participant owns the work at the front of its queue; empty: an
+// operator or the calendar has caused it.
+type BusyInstrument struct {
+	Symbol      string `json:"symbol"`
+	Participant string `json:"participant,omitempty"`
+	Queued      int    `json:"queued"` // triggered stops, orders and requests that wait
+}
+
+// Lines describes the instruments of Longest, and counts the others.
+func (b BusyStatus) Lines() (lines []string) {
+	for _, in := range b.Longest {
+		line := in.Symbol + " is busy"
+		if in.Participant != "" {
+			line += " with orders of " + in.Participant
+		}
+		lines = append(lines, fmt.Sprintf("%s; %d in its queue", line, in.Queued))
+	}
+	if more := b.Instruments - len(b.Longest); more > 0 {
+		lines = append(lines, fmt.Sprintf("%d more instruments are busy", more))
+	}
+	return lines
+}
+
 // MemberStatus is a replica's list of members. It is left out of the status until the members are
 // changed, or the file's are.
 type MemberStatus struct {

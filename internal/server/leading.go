@@ -63,9 +63,13 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			r.lastTime = max(r.lastTime, wall)
 		}
 		dst = r.appendRequest(dst, &q)
-		if len(q.commands) > 0 && long(&q.commands[len(q.commands)-1]) {
+		if len(q.commands) > 0 && r.isLong(&q.commands[len(q.commands)-1]) {
 			break
 		}
+	}
+	if r.leader.OfferPiece(len(dst) == before, &r.taken[0]) {
+		r.lastTime = max(r.lastTime, wall)
+		dst = r.appendRequest(dst, &request{commands: r.taken[:]})
 	}
 	dst = r.appendOffsets(dst)
 	r.ids.queue.Look()
@@ -91,16 +95,33 @@ func (r *Replica) appendRequest(dst []byte, q *request) []byte {
 	return dst
 }
 
-// long reports whether a command looks at many orders: an entry has one of those, so that a turn is
-// not longer than it has to be.
-func long(c *book.Command) bool {
+// isLong reports whether a command looks at many orders: an entry has one of those, so that a turn
+// is not longer than it has to be. A request that has no work is not long.
+func (r *Replica) isLong(c *book.Command) bool {
 	switch c.Kind {
-	case book.MassCancel, book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:
+	case book.CancelSession, book.Tick, book.NewDay, book.SystemEvent, book.SealIDs, book.SetPhase, book.CallTimer:
 		return true
+	case book.MassCancel:
+		return c.Reason == book.NoReason && r.mayFindOrders(c)
 	case book.Status:
-		return c.Code == book.StatusOfAll
+		return c.Code == book.StatusOfAll && c.Reason == book.NoReason && r.mayFindOrders(c)
 	case book.SessionMessage:
-		return c.Protocol == book.OUCH && c.Code == book.OUCHMassCancel
+		return c.Protocol == book.OUCH && c.Code == book.OUCHMassCancel && r.mayFindOrders(c)
 	}
 	return false
+}
+
+// mayFindOrders is false if the firm that asks for many orders has none. The market may not have
+// applied the firm's newest orders yet, but those are few.
+func (r *Replica) mayFindOrders(c *book.Command) bool {
+	m := r.market
+	if c.Session == 0 || int(c.Session) > m.NumSessions() || m.Behaviour() < book.TurnsBehaviour ||
+		planted("every mass cancel ends its entry") {
+		return true
+	}
+	s := m.Session(c.Session)
+	if c.Kind == book.Status || c.Instrument == 0 || int(c.Instrument) > m.NumInstruments() {
+		return m.Exposure(s.Participant).OpenOrders > 0 || s.Waiting > 0
+	}
+	return m.Position(s.Participant, c.Instrument).Open != [2]int64{} || s.Waiting > 0
 }

@@ -64,6 +64,7 @@ func (r *Replica) publishStatus(now int64) {
 		FeedSession: r.feedSession(), Time: m.Time(),
 		LeaderSince: on.Since, FirstDecision: on.First, DecidedAt: on.AppliedAt, InboxWaiting: r.entry.Waiting(),
 		ContinuedAt: r.continuedAt(), Schedule: r.leader.ScheduleStatus(), Phases: r.phases.PhasesStatus,
+		Busy: busyStatus(m),
 	}
 	for _, member := range r.cfg.Current() {
 		if !member.Votes() {

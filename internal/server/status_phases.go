@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"time"
 
 	"exchange/book"
@@ -40,4 +41,19 @@ func (c *countedPhases) update(m *book.Market, now int64, wanted bool) {
 			c.Instruments[replicaapi.PhaseNames[i]] = n
 		}
 	}
+}
+
+// busyStatus names the busy instruments with the longest queues.
+func busyStatus(m *book.Market) replicaapi.BusyStatus {
+	all := m.Backlogs(nil)
+	status := replicaapi.BusyStatus{Instruments: len(all)}
+	slices.SortStableFunc(all, func(a, b book.Backlog) int { return b.Queued - a.Queued })
+	for _, b := range all[:min(len(all), differencesNamed)] {
+		in := replicaapi.BusyInstrument{Symbol: m.InstrumentEntry(b.Instrument).Name, Queued: b.Queued}
+		if b.Participant != 0 {
+			in.Participant = m.Participant(b.Participant)
+		}
+		status.Longest = append(status.Longest, in)
+	}
+	return status
 }

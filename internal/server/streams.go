@@ -46,13 +46,37 @@ func (t *takenRecords) reserved() int { return advanceLen * bits.OnesCount32(t.a
 // longestRequest is the room that a command needs together with its Recalls.
 func longestRequest() int { return book.MaxRecalledLen + 2*book.MaxAddedLen() }
 
-// sendRequests moves commands from the inbox into the stream, as far as that has room.
+// A stream is first in, first out. So commands stay in the inbox, where firms take turns, until the
+// leader is about to need them.
+const (
+	// usualRecordLen is above the length of an ordinary order's record, bytes.
+	usualRecordLen = 128
+	// followerWindow is how many bytes a follower has on their way, to cover the round trip.
+	followerWindow = 64 << 10
+)
+
+// streamWindow returns how many more bytes may go into the stream. A long command is an entry of
+// its own, so behind one of those a follower keeps as few on their way as a leader does.
+func (r *Replica) streamWindow() int {
+	untaken, window := r.streams.Untaken(), r.cfg.Limits.BatchCommands*usualRecordLen
+	r.serving.sentLong = r.serving.sentLong && untaken > 0
+	if !r.leader.Active() && !r.serving.sentLong || planted("the stream takes the whole inbox") {
+		window = max(window, followerWindow)
+	}
+	return window - untaken
+}
+
+// sendRequests moves commands from the inbox into the stream, as far as its window allows.
 func (r *Replica) sendRequests() {
 	s := &r.serving
 	if !s.streamed || !r.entry.Serving() {
 		return
 	}
-	for r.requestsWait() && r.streams.Room() >= recordHead+longestRequest() {
+	window := 0
+	if r.requestsWait() {
+		window = r.streamWindow()
+	}
+	for window > 0 && r.streams.Room() >= recordHead+longestRequest() {
 		var commands []book.Command
 		if len(s.queue) > 0 {
 			commands, s.queue = s.queue[:1], s.queue[1:]
@@ -65,6 +89,14 @@ func (r *Replica) sendRequests() {
 			s.record = commands[i].AppendTo(s.record)
 		}
 		r.streams.Send(s.record)
+		window -= len(s.record)
+		if !r.requestsWait() {
+			break
+		}
+		if !s.sentLong && r.isLong(&commands[len(commands)-1]) {
+			s.sentLong = true
+			window = r.streamWindow()
+		}
 	}
 	r.ids.queue.Look()
 }

@@ -11,19 +11,55 @@ import (
 // Inbox carries commands from many connections to the replica's loop, in a bounded ring. A
 // connection takes a lock once for all commands that it has read together. Take takes none.
 //
+// Firms take turns, command by command, so a burst of one firm does not stand before the order of
+// another. The commands of one firm keep their order. While only one firm has commands in the
+// ring, Take follows the ring. Otherwise it links the cells into one list for each firm.
+//
 // Invariant: freed <= head <= tail <= freed + len(cells).
 type Inbox struct {
 	cells []book.Command
+	links []link // by cell
 	mask  uint64
 	wake  func()
+	// firmOf has the participant of each session.
+	firmOf [reports.MaxSessions]atomic.Uint32
 	// delayed sessions may put nothing in: earlier commands of theirs wait behind the inbox.
 	delayed [reports.MaxSessions]atomic.Bool
 
-	filling sync.Mutex
-	tail    atomic.Uint64 // next position to fill
-	_       [64]byte      // tail and head change on different cores
-	head    uint64        // next position to take; the loop's own
-	freed   atomic.Uint64 // head, as far as the connections know
+	filling  sync.Mutex
+	put      [maxFirms]uint32 // counts by firm, under filling
+	lastFirm uint16           // under filling
+	// All cells from the position oneFirmFrom on are of one firm.
+	oneFirmFrom atomic.Uint64
+	tail        atomic.Uint64 // next position to fill
+
+	_ [64]byte // what follows changes on another core
+
+	// Of the loop alone. head is the oldest position that is not taken, and linked the first one
+	// that is in no list. firstTurn to lastTurn are the firms with a list.
+	head, linked        uint64
+	firstTurn, lastTurn *firmList
+	firms               [maxFirms]firmList
+	freed               atomic.Uint64 // head, as far as the connections know
+}
+
+// maxFirms is above the highest number of a participant. Commands without a session are of firm 0.
+const maxFirms = 1 << 13
+
+// link is what the inbox knows of a cell besides its command.
+type link struct {
+	next  uint32 // the firm's next cell
+	firm  uint16
+	taken bool // before head has reached it
+}
+
+// firmList has the linked cells of a firm.
+type firmList struct {
+	first, last, len uint32
+	// taken counts the firm's commands, and shown is that count as far as the connections know.
+	taken    uint32
+	shown    atomic.Uint32
+	nextTurn *firmList
 }
 
 // freedAtOnce is how many cells the loop gives back together while more commands wait.
@@ -31,14 +67,20 @@ const freedAtOnce = 32
 
 // newInbox makes room for size commands, a power of two. wake is called after some were put in.
 func newInbox(size int, wake func()) *Inbox {
-	return &Inbox{cells: make([]book.Command, size), mask: uint64(size - 1), wake: wake}
+	return &Inbox{cells: make([]book.Command, size), links: make([]link, size), mask: uint64(size - 1), wake: wake}
 }
 
-// InboxShare is which part of the inbox one connection can fill. Beyond it a connection waits until
-// its earlier commands are taken, so the others' commands do not queue behind a flood.
+// InboxShare is which part of the inbox one firm can fill. Beyond it the firm's connections wait
+// until its earlier commands are taken.
 const InboxShare = 8
 
-// Put copies as many of the commands in as there is room for, and gives the others back.
+// SetFirm says to which participant a session belongs, before the session has commands.
+func (q *Inbox) SetFirm(session, participant uint16) {
+	q.firmOf[session%reports.MaxSessions].Store(uint32(participant % maxFirms))
+}
+
+// Put copies as many of the commands in as there is room for, and gives the others back. They are
+// all of one session.
 func (q *Inbox) Put(commands ...book.Command) (rest []book.Command) {
 	return q.putAfter(new(uint64), commands)
 }
@@ -46,40 +88,115 @@ func (q *Inbox) Put(commands ...book.Command) (rest []book.Command) {
 // putAfter is Put for a connection. end is the position behind its last command; only the inbox
 // uses it.
 func (q *Inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Command) {
-	if len(commands) > 0 && q.delayed[commands[0].Session%reports.MaxSessions].Load() {
+	if len(commands) == 0 || q.delayed[commands[0].Session%reports.MaxSessions].Load() {
 		return commands
 	}
+	firm := uint16(q.firmOf[commands[0].Session%reports.MaxSessions].Load() % maxFirms)
 	q.filling.Lock()
-	tail, freed, share := q.tail.Load(), q.freed.Load(), max(len(q.cells)/InboxShare, 1)
-	most := len(q.cells)
-	if *end > freed {
-		most = share
-	}
-	n := min(len(commands), share, most-int(tail-freed))
+	tail := q.tail.Load()
+	n := min(len(commands), q.room(firm, tail, *end))
 	if n <= 0 {
 		q.filling.Unlock()
 		return commands
 	}
+	if firm != q.lastFirm {
+		q.lastFirm = firm
+		q.oneFirmFrom.Store(tail)
+	}
 	*end = tail + uint64(n)
+	for at := tail; at < *end; at++ {
+		q.links[at&q.mask] = link{firm: firm}
+	}
 	atEnd := copy(q.cells[tail&q.mask:], commands[:n])
 	copy(q.cells, commands[atEnd:n])
+	q.put[firm] += uint32(n)
 	q.tail.Store(*end)
 	q.filling.Unlock()
 	q.wake()
 	return commands[n:]
 }
 
-// Take copies the oldest command out; only the loop calls it.
+// room returns how many commands a connection of a firm may put in. A firm has its share at most,
+// and never more cells than stay free. Past that, a connection none of whose commands wait may
+// still put one in, so that a firm's flood does not shut out its other sessions.
+func (q *Inbox) room(firm uint16, tail, end uint64) int {
+	freed, share := q.freed.Load(), max(len(q.cells)/InboxShare, 1)
+	free, waiting := len(q.cells)-int(tail-freed), int(q.put[firm]-q.firms[firm].shown.Load())
+	room := min(share-waiting, (free-waiting+1)/2)
+	if room <= 0 && end <= freed && free > len(q.cells)/2 {
+		return 1
+	}
+	return room
+}
+
+// Take copies out the oldest command of the firm whose turn it is. Only the loop calls it.
 func (q *Inbox) Take(c *book.Command) bool {
 	tail := q.tail.Load()
 	if q.head == tail {
 		return false
 	}
-	*c = q.cells[q.head&q.mask]
-	if q.head++; q.head == tail || q.head%freedAtOnce == 0 {
+	if q.firstTurn != nil || q.oneFirmFrom.Load() > q.head {
+		q.takeInTurn(c, tail)
+		return true
+	}
+	cell := q.head & q.mask
+	*c = q.cells[cell]
+	q.head++
+	f := &q.firms[q.links[cell].firm%maxFirms]
+	f.taken++
+	if q.head == tail || q.head%freedAtOnce == 0 {
+		f.shown.Store(f.taken)
 		q.freed.Store(q.head)
 	}
 	return true
+}
+
+func (q *Inbox) takeInTurn(c *book.Command, tail uint64) {
+	for q.linked = max(q.linked, q.head); q.linked < tail; q.linked++ {
+		q.link(uint32(q.linked & q.mask))
+	}
+	f := q.firstTurn
+	q.firstTurn = f.nextTurn
+	*c = q.cells[f.first]
+	q.links[f.first].taken = true
+	f.first = q.links[f.first].next
+	f.len--
+	f.taken++
+	if f.len > 0 {
+		q.awaitTurn(f)
+	}
+	if f.len == 0 || f.taken%freedAtOnce == 0 {
+		f.shown.Store(f.taken)
+	}
+	for q.head < tail && q.links[q.head&q.mask].taken {
+		q.head++
+	}
+	if q.head == tail || q.head-q.freed.Load() >= freedAtOnce {
+		q.freed.Store(q.head)
+	}
+}
+
+// link puts a cell at the end of its firm's list.
+func (q *Inbox) link(cell uint32) {
+	f := &q.firms[q.links[cell].firm]
+	if f.len == 0 {
+		f.first = cell
+		q.awaitTurn(f)
+	} else {
+		q.links[f.last].next = cell
+	}
+	f.last = cell
+	f.len++
+}
+
+// awaitTurn puts a firm behind all that wait for a turn.
+func (q *Inbox) awaitTurn(f *firmList) {
+	if q.firstTurn == nil {
+		q.firstTurn = f
+	} else {
+		q.lastTurn.nextTurn = f
+	}
+	q.lastTurn, f.nextTurn = f, nil
 }
 
 // Delay says that commands of a session begin or cease to wait after they were taken. Meanwhile its

@@ -1,6 +1,8 @@
 package eventloop
 
 import (
+	"runtime"
+	"slices"
 	"sync"
 	"testing"
 
@@ -14,12 +16,15 @@ func TestInboxKeepsEachProducersOrder(t *testing.T) {
 	q := newInbox(64, func() {})
 	var all sync.WaitGroup
 	for p := range producers {
+		q.SetFirm(uint16(p), uint16(p/2))
 		all.Add(1)
 		go func() {
 			defer all.Done()
 			for i := 1; i <= each; {
 				if len(q.Put(book.Command{Session: uint16(p), InSeq: uint64(i)})) == 0 {
 					i++
+				} else {
+					runtime.Gosched()
 				}
 			}
 		}()
@@ -28,6 +33,7 @@ func TestInboxKeepsEachProducersOrder(t *testing.T) {
 	var c book.Command
 	for got := 0; got < producers*each; {
 		if !q.Take(&c) {
+			runtime.Gosched()
 			continue
 		}
 		got++
@@ -46,7 +52,8 @@ func TestInboxFullSaysSo(t *testing.T) {
 	woken := 0
 	q := newInbox(16, func() { woken++ })
 	for i := range 16 {
-		if len(q.Put(book.Command{InSeq: uint64(i)})) > 0 {
+		q.SetFirm(uint16(i), uint16(i))
+		if len(q.Put(book.Command{Session: uint16(i)})) > 0 {
 			t.Fatalf("no room for command %d of 16", i)
 		}
 	}
@@ -64,16 +71,37 @@ func TestInboxFullSaysSo(t *testing.T) {
 	}
 }
 
-func TestAFloodFillsOnlyItsShareOfTheInbox(t *testing.T) {
+func commandsOf(session uint16, n int) []book.Command {
+	return slices.Repeat([]book.Command{{Session: session}}, n)
+}
+
+// A firm floods over 20 connections. Another firm's commands find room, and every second turn is theirs.
+func TestAFloodFillsOnlyItsFirmsShareOfTheInbox(t *testing.T) {
+	const other = 21
 	q := newInbox(1024, func() {})
-	var flood, other uint64
-	for range 20 {
-		q.putAfter(&flood, make([]book.Command, 100))
+	q.SetFirm(other, 2)
+	var ends [other + 1]uint64
+	for session := uint16(1); session < other; session++ {
+		q.SetFirm(session, 1)
+		q.putAfter(&ends[session], commandsOf(session, 100))
+		q.putAfter(&ends[session], commandsOf(session, 100))
 	}
-	if rest := q.putAfter(&other, make([]book.Command, 5)); len(rest) > 0 || q.Drain() != 128+5 {
-		t.Errorf("%d commands of another connection wait, and the others end at %d", len(rest), other)
+	if got := q.Waiting(); got != 128+19 {
+		t.Errorf("the firm has %d commands in the inbox: its share is 128, and one of each further connection", got)
 	}
-	if rest := q.putAfter(&flood, make([]book.Command, 100)); len(rest) > 0 {
-		t.Errorf("%d commands find no room in the empty inbox", len(rest))
+	if rest := q.putAfter(&ends[other], commandsOf(other, 3)); len(rest) > 0 {
+		t.Errorf("%d commands of another firm find no room", len(rest))
+	}
+	var sessions []uint16
+	for range 8 {
+		var c book.Command
+		q.Take(&c)
+		sessions = append(sessions, c.Session)
+	}
+	if want := []uint16{1, other, 1, other, 1, other, 1, 1}; !slices.Equal(sessions, want) {
+		t.Errorf("the turns go to the sessions %v, and should go to %v", sessions, want)
+	}
+	if q.Drain(); len(q.putAfter(&ends[1], commandsOf(1, 128))) > 0 {
+		t.Error("the firm has not its whole share of the empty inbox")
 	}
 }

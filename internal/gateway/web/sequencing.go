@@ -14,6 +14,7 @@ import (
 //
 //  1. execute gives its command a token as InSeq, submits it, and waits.
 //  2. Applied knows the command by the token, and notes the result from the events and the market.
+//     An order that waits for its turn in a busy instrument has its result in a later command.
 //  3. Release ends the wait when the entry may leave the replica.
 //
 // Tokens count from a random number, so those of other replicas and of earlier runs are not taken
@@ -50,8 +51,9 @@ type requests struct {
 	waiting [maxRequests]atomic.Pointer[request] // by token
 
 	// Of the loop alone.
-	sweeping []*request // mass cancels under way
-	applied  []*request // in the order of their entries
+	sweeping []*request          // mass cancels under way
+	inLine   map[uint64]*request // orders that wait for their turn, by token
+	applied  []*request          // in the order of their entries
 }
 
 // execute has a command of a web session applied, and returns when the result is released.
@@ -103,7 +105,7 @@ func (all *requests) add(r *request) *atomic.Pointer[request] {
 
 // Applied takes each command with its events, right after the market has applied it.
 func (g *Gateway) Applied(m *book.Market, c *book.Command, events []book.Event) {
-	if c.Protocol == book.Web || len(g.requests.sweeping) > 0 {
+	if c.Protocol == book.Web || len(g.requests.sweeping)+len(g.requests.inLine) > 0 {
 		g.applied(m, c, events)
 	}
 }
@@ -117,7 +119,18 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 	case r.answer.Kind != 0: // a further part of the command's events
 	default:
 		r.noteAnswer(m, events)
-		g.await(r)
+		if r.answer.Kind == 0 && c.Session != 0 && int(c.Session) <= m.NumSessions() && m.Session(c.Session).Waiting > 0 {
+			all.awaitTurn(r)
+		} else {
+			g.await(r)
+		}
+	}
+	for i := 0; i < len(events) && len(all.inLine) > 0; i++ {
+		if r := all.inLine[events[i].InSeq]; r != nil && r.session == events[i].Session {
+			delete(all.inLine, r.token)
+			r.noteAnswer(m, events[i:])
+			g.await(r)
+		}
 	}
 	all.sweeping = slices.DeleteFunc(all.sweeping, func(r *request) bool {
 		if r.noteCancels(m, events); r.answer.Kind != 0 {
@@ -125,6 +138,13 @@ func (g *Gateway) applied(m *book.Market, c *book.Command, events []book.Event) 
 		}
 		return r.answer.Kind != 0
 	})
+}
+
+func (all *requests) awaitTurn(r *request) {
+	if all.inLine == nil {
+		all.inLine = map[uint64]*request{}
+	}
+	all.inLine[r.token] = r
 }
 
 func (g *Gateway) await(r *request) {
@@ -189,7 +209,7 @@ func (g *Gateway) Release(index uint64) {
 // Refuse ends all waits. The replica has stopped serving, and may never see their commands.
 func (g *Gateway) Refuse() {
 	all := &g.requests
-	all.sweeping, all.applied = nil, nil
+	all.sweeping, all.inLine, all.applied = nil, nil, nil
 	for i := range all.waiting {
 		if r := all.waiting[i].Load(); r != nil {
 			r.finish(false)

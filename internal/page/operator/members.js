@@ -63,6 +63,17 @@ function drawLines(list, texts) {
   if (texts.join('') !== list.textContent) list.replaceChildren(...texts.map((text) => element('li', text)));
 }
 
+// busyLines names the busy instruments, their queues, and whose orders are being matched.
+function busyLines(busy) {
+  const named = busy?.longest ?? [];
+  const more = (busy?.instruments ?? 0) - named.length;
+  const lines = named.map((b) => {
+    const owner = b.participant ? ` with orders of ${b.participant}` : '';
+    return `${b.symbol} is busy${owner}; ${count(b.queued)} in its queue.`;
+  });
+  return more > 0 ? [...lines, `${count(more)} more instruments are busy.`] : lines;
+}
+
 export async function drawMembers() {
   const overview = await get('/operator/overview').catch((error) => ({ error }));
   document.body.classList.toggle('stale', Boolean(overview.error));
@@ -80,7 +91,7 @@ export async function drawMembers() {
     'Check the indicative price under Instruments, and end the call phase with "Phase".';
   const unbacked = (leader?.unbacked ?? []).map((u) => `${u.amount} ${u.currency} of the balances are not backed by deposits.`);
   drawLines(id('alarms'), [!leader && 'No leader answers, so no order is taken. The command exchange status says why.',
-    leader?.halted && 'The whole market is halted. "Resume trading" ends the halt.', stuck, ...unbacked,
+    leader?.halted && 'The whole market is halted. "Resume trading" ends the halt.', stuck, ...busyLines(leader?.busy), ...unbacked,
     ...members.flatMap(alarms), fileAlarm(members)].filter(Boolean));
   const mayLead = (s) => leader && s?.role === 'follower' && s.voter;
   drawLines(id('member-notes'), notes(members, leader));

@@ -12,7 +12,8 @@
 //	next_day.go  beginning days by that schedule
 //	phases.go    calendars, and the ends of calls
 //	outage.go    what comes first after the whole cluster was away
-//	ticks.go     time without orders, and the pieces of large work
+//	ticks.go     time without orders
+//	pieces.go    the pieces of large work, and what comes before them
 //	editor.go    an operator's changes of reference data
 //	rights.go    whether an operator's login holds in the order of the log
 package leader

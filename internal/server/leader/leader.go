@@ -92,6 +92,7 @@ type leadership struct {
 	changesDay bool
 
 	clock    clockWatch
+	pieces   pieceWatch
 	day      dayWatch
 	founding founding
 	phases   phaseWatch
@@ -155,8 +156,7 @@ func (l *Leader) Take(wall int64, c *book.Command) bool {
 		l.watchPhases(wall)
 	}
 	if len(l.queue) == 0 {
-		l.clock.clientsNext = false
-		return false
+		return l.takePiece(c)
 	}
 	*c = l.queue[0]
 	if c.Kind == book.NewDay {
@@ -210,9 +210,7 @@ func (l *Leader) Tend(now int64) {
 func (l *Leader) Applied(c *book.Command, events []book.Event) {
 	switch c.Kind {
 	case book.Tick:
-		// Another command may have done the piece that this Tick was for. The next unfinished work
-		// then has the same number, and needs a Tick of its own.
-		l.clock.piece = 0
+		l.pieces.tickApplied()
 	case book.NewDay:
 		if l.changesDay = false; l.active {
 			l.FollowSchedule()

@@ -15,6 +15,7 @@ import (
 
 // alone is a leader without peers, whose commands are decided at once.
 type alone struct {
+	clientsWait bool // every entry without a command of the leader has one of a client
 	*Leader
 	market *book.Market
 	now    int64
@@ -51,7 +52,11 @@ func (a *alone) turn() (c book.Command, proposed bool) {
 	a.now += int64(time.Millisecond)
 	a.Tend(a.now)
 	a.WatchClock(a.market, a.now, true)
-	if proposed = a.Take(a.now, &c); proposed {
+	proposed = a.Take(a.now, &c)
+	if !proposed {
+		proposed = a.OfferPiece(!a.clientsWait, &c)
+	}
+	if proposed {
 		a.apply(c)
 	}
 	return c, proposed

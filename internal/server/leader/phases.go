@@ -84,7 +84,7 @@ func (l *Leader) closeBeforeDay() (closed bool) {
 		*c = closing{day: l.day.nextDay}
 	}
 	for queued := len(l.queue); len(l.queue) == queued; {
-		if m.Unfinished() != 0 && mayHaveCalls(m) {
+		if awaitsAuctions(m) {
 			return false
 		}
 		switch c.done++; {
@@ -104,6 +104,15 @@ func (l *Leader) closeBeforeDay() (closed bool) {
 	}
 	l.asked = m.Index() + uint64(len(l.queue))
 	return false
+}
+
+// awaitsAuctions reports whether the market has work left that a close has to wait for. A large
+// order in continuous trading is none: the end of the day stops it.
+func awaitsAuctions(m *book.Market) bool {
+	if m.Behaviour() < book.TurnsBehaviour {
+		return m.Unfinished() != 0 && mayHaveCalls(m)
+	}
+	return m.HasAuctionWork()
 }
 
 func (l *Leader) queueCloses() {

@@ -8,23 +8,15 @@ import "exchange/book"
 // time of day (statistics over 24 hours, candles) are the same on all replicas that way. The loop's
 // own.
 type clockWatch struct {
-	// clientsNext: no entry has had room for clients since the last piece. A piece may take longer
-	// than pieceEvery, and ends its entry, so the pause alone would let pieces shut them out.
-	clientsNext bool
-
-	looked int64  // monotonic ns
-	asked  int64  // the time that the last Tick was proposed for, ns since the Unix epoch
-	piece  uint64 // of the market's unfinished work that a Tick is under way for; 0: none
-	marked int64  // monotonic ns: the last Tick that only shows that something is decided
+	looked int64 // monotonic ns
+	asked  int64 // the time that the last Tick was proposed for, ns since the Unix epoch
+	marked int64 // monotonic ns: the last Tick that only shows that something is decided
 }
 
 const (
 	// clockEvery is how often it is looked, ns: what is due is proposed at most that and a nap
 	// late.
 	clockEvery = int64(1_000_000)
-	// pieceEvery is how long after a piece of what concerns many orders the next one follows, ns:
-	// others have about half of the time.
-	pieceEvery = int64(250_000)
 	// timeMarkEvery is how old the replicated time may get, ns.
 	timeMarkEvery = int64(1_000_000_000)
 )
@@ -52,20 +44,17 @@ func (c *clockWatch) silent(appliedAt, now int64) bool {
 	return true
 }
 
-// WatchClock proposes a Tick when the clock has something to do. A piece of large work waits
-// unless mayAddOutput.
+// WatchClock proposes a Tick when the clock has something to do. It also paces the pieces of large
+// work, which wait unless mayAddOutput.
 func (l *Leader) WatchClock(m *book.Market, now int64, mayAddOutput bool) {
 	if !l.active {
 		return
 	}
-	if piece := m.Unfinished(); piece != 0 {
-		paused := now-l.clock.looked >= pieceEvery && !l.clock.clientsNext
-		if piece != l.clock.piece && (paused || m.Opening()) && mayAddOutput {
-			l.clock.piece, l.clock.looked, l.clock.clientsNext = piece, now, true
-			l.queue = append(l.queue, book.Command{Kind: book.Tick})
-		}
+	if m.Unfinished() != 0 {
+		l.pieces.watch(now, mayAddOutput, m.Opening())
 		return
 	}
+	l.pieces.rest()
 	if now-l.clock.looked < clockEvery {
 		return
 	}

@@ -58,7 +58,7 @@ func TestALeaderShowsThatAMajorityDecides(t *testing.T) {
 // its Ticks.
 func TestADayChangesAfterATickThatFoundNothingToDo(t *testing.T) {
 	a := withOrders(t)
-	a.clock.piece = 1
+	a.pieces.stage = proposed
 	a.apply(book.Command{Kind: book.Tick})
 	a.queue = append(a.queue, admin.NewDay("NEXT", false))
 	a.await(t, "the next day begins", func() bool { return a.market.FeedSession() == "NEXT" && a.market.Phase() == 'Q' })
@@ -70,6 +70,7 @@ func TestClientsGetAnEntryBetweenTwoPieces(t *testing.T) {
 	a.apply(book.Command{Kind: book.MassCancel, Session: 1, Epoch: a.market.Session(1).Epoch, InSeq: a.inSeq + 1, Code: 'S',
 		ClientID: book.ClientID{'m'}})
 	entries := ""
+	a.clientsWait = true
 	for a.market.Unfinished() != 0 && len(entries) < 100 {
 		if c, proposed := a.turn(); !proposed {
 			entries += "c"
@@ -79,5 +80,20 @@ func TestClientsGetAnEntryBetweenTwoPieces(t *testing.T) {
 	}
 	if a.market.Resting() != 0 || strings.Count(entries, "P") < 4 || strings.Contains(entries, "PP") {
 		t.Errorf("%d orders are left after these entries for pieces and clients: %s", a.market.Resting(), entries)
+	}
+}
+
+// Clients have the loop for at least as long as the piece before has had it.
+func TestThePauseIsAsLongAsThePiece(t *testing.T) {
+	for took, pause := range map[int64]int64{10: shortestPause, 3_000_000: 3_000_000, 9e9: longestPause} {
+		p := pieceWatch{stage: proposed, began: 1000}
+		p.tickApplied()
+		p.watch(1000+took, true, false)
+		if p.watch(1000+took+pause-1, true, false); p.stage != pausing {
+			t.Errorf("after a piece of %d ns the next one comes before %d ns", took, pause)
+		}
+		if p.watch(1000+took+pause, true, false); p.stage != due {
+			t.Errorf("after a piece of %d ns the next one is not due after %d ns", took, pause)
+		}
 	}
 }

@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"slices"
+
 	"exchange/book"
 	"exchange/internal/gateway/admission"
 	"exchange/internal/replicaapi"
@@ -9,7 +11,7 @@ import (
 
 // marketMetrics has what the state machine counts, the same on all replicas.
 func marketMetrics(s *replicaapi.Status) []metric {
-	return append(append(phaseMetrics(s.Phases), fundsMetrics(s)...),
+	return append(slices.Concat(phaseMetrics(s.Phases), fundsMetrics(s), busyMetrics(s.Busy)),
 		counter("exchange_orders_total", "Orders accepted.", s.Orders),
 		counter("exchange_trades_total", "Trades.", s.Trades),
 		counter("exchange_traded_lots_total", "Lots traded.", s.Volume),
@@ -27,6 +29,18 @@ func fundsMetrics(s *replicaapi.Status) []metric {
 		all = append(all, gauge("exchange_currency_unbacked", "1 for each currency whose balances exceed its "+
 			"deposits less withdrawals.", 1, "currency",
 			u.Currency))
+	}
+	return all
+}
+
+// busyMetrics has a line that counts the busy instruments, and one for each of those with the
+// longest queues.
+func busyMetrics(b replicaapi.BusyStatus) []metric {
+	all := []metric{gauge("exchange_busy_instruments", "Instruments whose matching goes on in pieces.", b.Instruments)}
+	for _, in := range b.Longest {
+		all = append(all, gauge("exchange_busy_instrument_queue",
+			"Stops, orders and requests that wait in a busy instrument, and whose orders are being matched.",
+			in.Queued, "symbol", in.Symbol, "participant", in.Participant))
 	}
 	return all
 }
