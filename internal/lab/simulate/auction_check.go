@@ -20,9 +20,9 @@ type auctionRules struct {
 	halted          bool
 	endsAt          int64 // of a volatility call or an extension; 0: none runs
 	// point is the calendar's last point in the log. callAt is the market's time of the last
-	// command that met a call, and busyAt the virtual time until which work was last unfinished.
+	// command that met a call, and busyAt the virtual time until which an auction last had work left.
 	point, callAt, busyAt int64
-	busy                  bool  // the last command left unfinished work
+	busy                  bool  // the last command left an auction unfinished
 	setAt                 int64 // when the operator last set a phase
 
 	places  uint64
@@ -104,10 +104,10 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 	if a.phase.IsCall() {
 		a.callAt = m.Time()
 	}
-	if a.busy || m.Unfinished() != 0 {
+	if a.busy || m.HasAuctionWork() {
 		a.busyAt = a.w.net.Now()
 	}
-	a.busy = m.Unfinished() != 0
+	a.busy = m.HasAuctionWork()
 	if a.listed && len(events) > 0 && !m.Opening() {
 		a.checkState(m)
 	}
@@ -151,7 +151,7 @@ func (a *auctions) followTimers(c *book.Command) {
 }
 
 // checkInTime: no order is accepted after a point of the calendar that the leader has not proposed.
-// A call ends at random, and an instrument with unfinished work waits for the leader's next look.
+// A call ends at random, and an instrument whose auction is under way waits for the leader's next look.
 func (a *auctions) checkInTime(e *book.Event) {
 	const look = int64(100 * time.Millisecond)
 	point, phase := pointAt(e.Time)

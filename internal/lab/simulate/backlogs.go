@@ -61,10 +61,6 @@ func (p *plan) drawBacklogs(seed uint64, o *Options) {
 	}
 }
 
-// queuesOrdersOf reports whether an instrument's orders may be queued. Such an order keeps its
-// reference, so references do not show its priority. The second market checks that.
-func (p *plan) queuesOrdersOf(instrument int) bool { return p.backlogs && instrument > len(p.symbols) }
-
 func (w *world) newBacklogs(seed uint64) *backlogs {
 	if !w.plan.backlogs {
 		return nil
@@ -107,14 +103,15 @@ func (b *backlogs) step() {
 }
 
 // bid sends a stop or a small order. Every second time it sends icebergs, an order that takes them,
-// and a small order behind that.
+// and a trailing stop and a small order behind that. Half of the small orders are raised at once.
 func (b *backlogs) bid(from *bidder) {
 	rng, wall, n := b.rng, b.w.wall(), 0
+	msgType := "D"
 	send := func(format string, args ...any) {
 		n++
 		text := fmt.Sprintf("11=%s-%d-%d|55=%s|60=%s|%s|", from.name, from.sent, n, backlogSymbol,
 			time.Unix(0, wall).UTC().Format("20060102-15:04:05"), fmt.Sprintf(format, args...))
-		from.Send(wall, "D", []byte(strings.ReplaceAll(text, "|", "\x01")))
+		from.Send(wall, msgType, []byte(strings.ReplaceAll(text, "|", "\x01")))
 	}
 	side := 1 + rng.IntN(2)
 	switch {
@@ -122,10 +119,16 @@ func (b *backlogs) bid(from *bidder) {
 		send("54=%d|38=%d|111=1|40=2|44=10.01", side, 130+rng.IntN(40))
 		send("54=%d|38=%d|111=1|40=2|44=10.0%d", side, 140+rng.IntN(40), 2*rng.IntN(2))
 		send("54=%d|38=%d|40=2|44=%s|59=%d", 3-side, 265+rng.IntN(60), [...]string{1: "9.99", 2: "10.03"}[side], pick(rng, []int{0, 0, 3, 4}))
+		send("54=%d|38=2|40=P|18=a|211=0.01", 1+rng.IntN(2))
 	case rng.IntN(2) == 0:
 		send("54=%d|38=%d|40=3|99=10.0%d", side, 1+rng.IntN(3), rng.IntN(3))
 	}
-	send("54=%d|38=%d|40=2|44=10.0%d", 1+rng.IntN(2), 1+rng.IntN(3), rng.IntN(3))
+	side = 1 + rng.IntN(2)
+	send("54=%d|38=%d|40=2|44=10.0%d", side, 1+rng.IntN(3), rng.IntN(3))
+	if rng.IntN(2) == 0 {
+		msgType = "G"
+		send("41=%s-%d-%d|54=%d|38=5|40=2|44=10.0%d", from.name, from.sent, n, side, rng.IntN(3))
+	}
 }
 
 func (b *backlogs) received(m *fix.Received) {
@@ -143,9 +146,12 @@ func (b *backlogs) follow(m *book.Market, c *book.Command, events []book.Event) 
 	w := b.w
 	_, b.listed = m.InstrumentBySymbol(backlogSymbol)
 	b.others = b.others[:0]
+	if int(c.Session) > len(w.clients) && (c.Kind == book.Enter || c.Kind == book.Replace) {
+		b.sequence(m, c, events)
+	}
 	for i := range events {
 		if e := &events[i]; int(e.Session) > len(w.clients) || int(e.Instrument) > len(w.plan.symbols) {
-			b.take(c, e)
+			b.take(e)
 		} else {
 			b.others = append(b.others, *e)
 		}
@@ -158,20 +164,26 @@ func (b *backlogs) follow(m *book.Market, c *book.Command, events []book.Event) 
 	return b.others
 }
 
-func (b *backlogs) take(c *book.Command, e *book.Event) {
-	w := b.w
-	if e.Kind == book.Accepted {
-		if len(b.due) > 0 {
-			w.came[ordersQueued]++
-		}
-		same := *c
-		same.Instrument, same.Session, same.Epoch, same.InSeq, same.Conditions = 1, 1, 1, 0, c.Conditions&^book.Described
-		for _, e := range b.atOnce.Apply(&same, nil) {
-			if o, is := tradingStepOf(&e); is {
-				b.due = append(b.due, o)
-			}
+// sequence gives the second market a bidder's request at its place in the log.
+func (b *backlogs) sequence(m *book.Market, c *book.Command, events []book.Event) {
+	number, _ := m.InstrumentBySymbol(backlogSymbol)
+	if c.Instrument != number || c.Reason != book.NoReason || !wasTaken(m, c, events) {
+		return
+	}
+	if len(b.due) > 0 {
+		b.w.came[ordersQueued]++
+	}
+	same := *c
+	same.Instrument, same.Session, same.Epoch, same.InSeq, same.Conditions = 1, 1, 1, 0, c.Conditions&^book.Described
+	for _, e := range b.atOnce.Apply(&same, nil) {
+		if o, is := tradingStepOf(&e); is {
+			b.due = append(b.due, o)
 		}
 	}
+}
+
+func (b *backlogs) take(e *book.Event) {
+	w := b.w
 	got, is := tradingStepOf(e)
 	if !is {
 		return

@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"exchange/book"
@@ -81,3 +82,11 @@ func (b *bidder) step(listed, mayAsk bool, received func(*fix.Received), bid fun
 
 // connected reports whether what the bidder sends now can arrive.
 func (b *bidder) connected() bool { return b.link != nil && !b.link.broken && b.Active() }
+
+// wasTaken reports whether the market has consumed the sequence number of a bidder's request. The
+// answer may come later.
+func wasTaken(m *book.Market, c *book.Command, events []book.Event) bool {
+	s := m.Session(c.Session)
+	return s.Connected && s.Epoch == c.Epoch &&
+		!slices.ContainsFunc(events, func(e book.Event) bool { return e.Kind == book.CommandDropped })
+}

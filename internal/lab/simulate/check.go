@@ -172,8 +172,7 @@ func (r *replica) checkBooks() {
 			for k := range r.orders {
 				o := &r.orders[k]
 				before := &r.orders[max(k-1, 0)]
-				queued := r.w.plan.queuesOrdersOf(int(i)) && before.Price == o.Price
-				if k > 0 && !queued && !goesBefore(side, before.Price, o.Price, before.Ref, o.Ref) {
+				if k > 0 && !goesBefore(side, before.Price, o.Price, before.Ref, o.Ref) {
 					r.w.violated("replica %d: instrument %d side %d: order %d at %d is queued "+
 						"after order %d at %d", r.id, i, side, o.Ref, o.Price, before.Ref, before.Price)
 				}

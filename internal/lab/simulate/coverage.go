@@ -87,6 +87,14 @@ const (
 	guardedTrades     // a trade was checked against expiries, the collar and limits
 	stoppedByLimits   // an order was cancelled at the collar or a limit
 	outages           // time passed in which nothing was decided
+
+	// Of the seeds with rushes: what has met a large order between two of its pieces.
+	rushesCancelled
+	rushesMassCancelled
+	rushesExpired
+	rushesDisconnected
+	rushesClosed
+	rushesAtNight
 	cameKinds
 )
 
@@ -107,6 +115,8 @@ var cameNames = [cameKinds]string{
 	"member-changes", "leaders-killed-in-changes", "members-left",
 	"commands-set-aside",
 	"backlogs-taken-over", "orders-queued", "guarded-trades", "orders-stopped-by-limits", "outages",
+	"rushes-cancelled", "rushes-mass-cancelled", "rushes-expired", "rushes-disconnected", "rushes-closed",
+	"rushes-at-night",
 }
 
 // together counts how often a second one came to do what one did already.

@@ -39,7 +39,9 @@
 //	backlogs.go          an instrument whose orders need several entries, and their expected fills
 //	protections.go       an instrument with a collar and limits; orders that expire in outages
 //	protection_check.go  what must hold of each of its trades
-//	bidder.go            a FIX client of those three instruments
+//	rushes.go            large orders that meet a cancel, an expiry, a close or the end of the day
+//	rush_check.go        what must not trade after that
+//	bidder.go            a FIX client of those instruments
 //	funds.go             deposits and withdrawals of the newcomers' firms, and the expected balances
 //	members.go           an operator who adds, removes, promotes, demotes and moves members
 //	poison.go            an order at which all replicas die, and which an operator sets aside
@@ -84,7 +86,7 @@
 // and positions are those of the trades that are not cancelled. Calls end.
 //
 // Where orders need several entries: each order gets the fills that it would get in one command,
-// whichever leaders propose the pieces.
+// whichever leaders propose the pieces. No piece trades an order whose end was due before it.
 //
 // Where an instrument has limits, with outages and backlogs: at each trade both orders are alive by
 // their own terms, the price is inside the collar that held for them, and no limit is passed.

@@ -177,7 +177,8 @@ func (w *world) checkEnd() {
 	first := w.replicas[0].v
 	hash := first.Market().Hash()
 	w.mix(hash, hash)
-	if listed := first.Market().NumInstruments(); listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !w.plan.changes && !w.plan.auctions && !w.plan.backlogs {
+	listed, listsMore := first.Market().NumInstruments(), w.plan.changes || w.plan.auctions || w.plan.backlogs || w.plan.rushes
+	if listed < len(w.plan.symbols) || listed > len(w.plan.symbols) && !listsMore {
 		w.violated("%d of %d instruments are listed", listed, len(w.plan.symbols))
 	}
 	for _, r := range w.replicas {
@@ -241,7 +242,7 @@ func (c *client) checkOpen(m *book.Market) {
 				if side == book.Buy {
 					d = -d
 				}
-				if d == 0 && !c.w.plan.queuesOrdersOf(i) {
+				if d == 0 {
 					d = int64(a.Ref) - int64(b.Ref)
 				}
 				return int(d)

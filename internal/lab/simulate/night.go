@@ -59,6 +59,7 @@ func (w *world) night(n int) {
 		c.prepareNight(rng)
 	}
 	w.trade(3*n+2, 40*h)
+	w.rushes.beforeNight()
 	begun := w.days.begun
 	allStop := w.aimAtChange(rng)
 	if allStop || rng.IntN(3) > 0 {

@@ -37,6 +37,7 @@ type plan struct {
 	days     *calendar // nil: the run has one day
 	changes  bool      // an operator changes reference data
 	auctions bool      // one more instrument has phases
+	rushes   bool      // two more instruments have large orders that meet what is due
 	backlogs bool      // one more instrument has orders whose fills take several entries
 	habits   *habits   // of the clients; nil: none
 	// pieces is how many orders of an absent client end at a time, under the newest rules; 0: all,
@@ -123,7 +124,7 @@ func (p *plan) marketLimits() book.Limits {
 	if p.backlogs { // protections.go
 		l.Participants, l.PriceNodes, l.ClientIDs = l.Participants+2, 2*l.PriceNodes, 2*l.ClientIDs
 	}
-	if l.EndAtOnce = p.pieces; p.changes || p.auctions || p.backlogs {
+	if l.EndAtOnce = p.pieces; p.changes || p.auctions || p.backlogs || p.rushes {
 		return roomForChanges(l)
 	}
 	return l

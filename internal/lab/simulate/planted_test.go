@@ -46,6 +46,9 @@ var plantedBugs = []string{
 	"orders trade after their end", "an auction does not wait for expiries",
 	"market orders pass the collar in an auction", "orders count at their own prices",
 	"open orders do not count for the day's value",
+	// large orders
+	"orders trade after their mass cancel", "a waiting order outlives its mass cancel",
+	"pieces trade before what is overdue", "pieces trade while a day is due",
 	// funds
 	"participants without funds pay nothing", "a repeated transfer is booked again", "a sell needs no cover",
 	// days

@@ -14,8 +14,10 @@ type protectionRules struct {
 	listed bool
 	sent   int // orders of both bidders
 	orders map[uint64]*guardedOrder
-	firms  [2]guardedFirm
-	last   int64 // price in ticks; 0: there was no trade
+	// expires is by client id: an order that waits for its turn is accepted in a later command.
+	expires map[book.ClientID]int64
+	firms   [2]guardedFirm
+	last    int64 // price in ticks; 0: there was no trade
 	// auction is when the auction under way began, and the reference price then; 0: none is.
 	auction struct{ at, reference int64 }
 	// leftAt is when the first bidder's connection ended; 0: it has one. overdue: its grace has
@@ -70,10 +72,13 @@ func (p *protections) follow(m *book.Market, c *book.Command, events []book.Even
 	if p.listed { // the operator only raises it
 		p.firms[1].MaxDayValue = m.Exposure(m.Session(sessions[1]).Participant).MaxDayValue
 	}
+	if c.Kind == book.Enter && c.Expire != 0 {
+		p.expires[c.ClientID] = c.Expire
+	}
 	for i := range events {
 		e := &events[i]
 		if firm := slices.Index(sessions[:], e.Session); e.Session != 0 && firm >= 0 || listed && e.Instrument == number {
-			p.take(c, e, firm, i > 0 && events[i-1].Kind == book.Filled)
+			p.take(e, firm, i > 0 && events[i-1].Kind == book.Filled)
 		} else {
 			p.others = append(p.others, *e)
 		}
@@ -98,11 +103,11 @@ func (p *protections) followSession(c *book.Command, number uint16, s book.Sessi
 	}
 }
 
-func (p *protections) take(c *book.Command, e *book.Event, firm int, afterFill bool) {
+func (p *protections) take(e *book.Event, firm int, afterFill bool) {
 	reference := cmp.Or(p.last, guardedPrice)
 	switch e.Kind {
 	case book.Accepted:
-		o := &guardedOrder{firm: firm, side: e.Side, expire: c.Expire, open: e.Leaves, immediate: e.TIF == book.ImmediateOrCancel}
+		o := &guardedOrder{firm: firm, side: e.Side, expire: p.expires[e.ClientID], open: e.Leaves, immediate: e.TIF == book.ImmediateOrCancel}
 		if p.orders[e.OrderID] = o; e.Type == book.Limit {
 			o.limit, o.reference = e.Price, reference
 		}

@@ -51,7 +51,7 @@ func (w *world) newProtections(seed uint64) *protections {
 	p := &protections{w: w, rng: rand.New(rand.NewPCG(seed, 0x6c69))}
 	p.bidders = newBidders(w, p.rng, "G1", "G2")
 	p.bidders[0].cancelsOnDisconnect = true
-	p.orders = map[uint64]*guardedOrder{}
+	p.orders, p.expires = map[uint64]*guardedOrder{}, map[book.ClientID]int64{}
 	p.firms[0].ParticipantLimits = book.ParticipantLimits{MaxOpenValue: 400 * lotValue, MaxPosition: 350}
 	p.firms[1].MaxDayValue = 20 * lotValue
 	return p

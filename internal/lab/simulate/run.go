@@ -22,6 +22,7 @@ type world struct {
 	days        days
 	changes     *changes     // of reference data; nil: there are none
 	auctions    *auctions    // nil: no instrument has phases
+	rushes      *rushes      // nil: no large order meets what is due
 	backlogs    *backlogs    // nil: no instrument has large orders
 	protections *protections // nil: no instrument has limits
 	poison      poison
@@ -106,6 +107,7 @@ func Run(seed uint64, o Options) Result {
 		w.plan.cancels = max(w.plan.cancels, 1)
 	}
 	w.plan.drawBacklogs(seed, &w.o)
+	w.plan.drawRushes()
 	w.plan.habits, w.poison = &w.habits, newPoison(&w.plan, &w.o)
 	w.net = sim.New(w.plan.fabric)
 	w.pace, w.think, w.quota = w.plan.heartbeat/10, 10*w.plan.heartbeat, w.plan.requests-w.plan.later
@@ -123,7 +125,7 @@ func Run(seed uint64, o Options) Result {
 	}
 	w.changes = w.newChanges(seed)
 	w.auctions, w.backlogs = w.newAuctions(seed), w.newBacklogs(seed)
-	w.protections = w.newProtections(seed)
+	w.protections, w.rushes = w.newProtections(seed), w.newRushes(seed)
 	w.suffer()
 	w.mend()
 	w.roster.finish()
@@ -144,6 +146,7 @@ func Run(seed uint64, o Options) Result {
 	w.auctions.finish()
 	w.protections.finish()
 	w.backlogs.finish()
+	w.rushes.finish()
 	if w.fail == nil {
 		w.checkEnd()
 	}
@@ -284,6 +287,7 @@ func (w *world) run(until int64) {
 			w.auctions.step()
 			w.backlogs.step()
 			w.protections.step()
+			w.rushes.step()
 			w.roster.step()
 		case first != nil && first.v == nil:
 			w.say(first.id, "starts again, without its memory")
