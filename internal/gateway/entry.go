@@ -255,6 +255,9 @@ func (e *Entry) Waiting() int { return e.loops.Inbox.Waiting() }
 // Take gives the next command of the inbox, in which firms take turns; false: there is none.
 func (e *Entry) Take(c *book.Command) bool { return e.loops.Inbox.Take(c) }
 
+// SitOut has the firm of a session miss so many turns in the inbox, as long as other firms wait.
+func (e *Entry) SitOut(session uint16, turns int) { e.loops.Inbox.SitOut(session, turns) }
+
 // Admit has a command of any gateway refused if it exceeds a limit of the whole cluster, or is an
 // outdated Logon. The leader calls it before it proposes the command.
 func (e *Entry) Admit(c *book.Command) {

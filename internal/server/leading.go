@@ -63,7 +63,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			r.lastTime = max(r.lastTime, wall)
 		}
 		dst = r.appendRequest(dst, &q)
-		if len(q.commands) > 0 && r.isLong(&q.commands[len(q.commands)-1]) {
+		if len(q.commands) > 0 && r.endsTurn(&q.commands[len(q.commands)-1]) {
 			break
 		}
 	}
@@ -93,6 +93,18 @@ func (r *Replica) appendRequest(dst []byte, q *request) []byte {
 		dst = c.AppendTo(dst)
 	}
 	return dst
+}
+
+// endsTurn reports whether a command is long. It takes a whole entry then, so its firm lets the
+// other firms in the inbox have as many turns as an entry has commands.
+func (r *Replica) endsTurn(c *book.Command) bool {
+	if !r.isLong(c) {
+		return false
+	}
+	if c.Session != 0 && c.Kind != book.CancelSession {
+		r.entry.SitOut(c.Session, r.cfg.Limits.BatchCommands)
+	}
+	return true
 }
 
 // isLong reports whether a command looks at many orders: an entry has one of those, so that a turn

@@ -27,7 +27,7 @@ type serving struct {
 	awaited    []awaited      // in the order of their entries
 	conditions []condition    // see awaitOnLoop
 	record     []byte         // the one that is being sent
-	sentLong   bool           // the stream may have a command that is an entry of its own
+	longSent   int            // long commands since the stream was last empty
 	why        string         // the last stream was closed
 }
 

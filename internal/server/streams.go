@@ -3,6 +3,7 @@ package server
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"math/bits"
 
 	"exchange/book"
@@ -53,14 +54,22 @@ const (
 	usualRecordLen = 128
 	// followerWindow is how many bytes a follower has on their way, to cover the round trip.
 	followerWindow = 64 << 10
+	// longAtOnce is how many long commands may be on their way, since each is an entry of its own.
+	longAtOnce = 4
 )
 
-// streamWindow returns how many more bytes may go into the stream. A long command is an entry of
-// its own, so behind one of those a follower keeps as few on their way as a leader does.
+// streamWindow returns how many more bytes may go into the stream.
 func (r *Replica) streamWindow() int {
 	untaken, window := r.streams.Untaken(), r.cfg.Limits.BatchCommands*usualRecordLen
-	r.serving.sentLong = r.serving.sentLong && untaken > 0
-	if !r.leader.Active() && !r.serving.sentLong || planted("the stream takes the whole inbox") {
+	if untaken == 0 {
+		r.serving.longSent = 0
+	}
+	switch {
+	case planted("the stream takes the whole inbox"):
+		return math.MaxInt
+	case r.serving.longSent >= longAtOnce:
+		return 0
+	case !r.leader.Active():
 		window = max(window, followerWindow)
 	}
 	return window - untaken
@@ -93,9 +102,9 @@ func (r *Replica) sendRequests() {
 		if !r.requestsWait() {
 			break
 		}
-		if !s.sentLong && r.isLong(&commands[len(commands)-1]) {
-			s.sentLong = true
-			window = r.streamWindow()
+		if r.endsTurn(&commands[len(commands)-1]) {
+			s.longSent++
+			window = min(window, r.streamWindow())
 		}
 	}
 	r.ids.queue.Look()

@@ -56,6 +56,8 @@ type link struct {
 // firmList has the linked cells of a firm.
 type firmList struct {
 	first, last, len uint32
+	// misses is how many turns it is still to leave to other firms.
+	misses uint32
 	// taken counts the firm's commands, and shown is that count as far as the connections know.
 	taken    uint32
 	shown    atomic.Uint32
@@ -156,7 +158,12 @@ func (q *Inbox) takeInTurn(c *book.Command, tail uint64) {
 		q.link(uint32(q.linked & q.mask))
 	}
 	f := q.firstTurn
-	q.firstTurn = f.nextTurn
+	for ; f.misses > 0 && f.nextTurn != nil; f = q.firstTurn {
+		f.misses--
+		q.firstTurn = f.nextTurn
+		q.awaitTurn(f)
+	}
+	q.firstTurn, f.misses = f.nextTurn, 0
 	*c = q.cells[f.first]
 	q.links[f.first].taken = true
 	f.first = q.links[f.first].next
@@ -173,6 +180,14 @@ func (q *Inbox) takeInTurn(c *book.Command, tail uint64) {
 	}
 	if q.head == tail || q.head-q.freed.Load() >= freedAtOnce {
 		q.freed.Store(q.head)
+	}
+}
+
+// SitOut has the firm of a session miss so many turns, as long as other firms wait. It concerns only
+// commands that are waiting now. Only the loop calls it.
+func (q *Inbox) SitOut(session uint16, turns int) {
+	if f := &q.firms[q.firmOf[session%reports.MaxSessions].Load()%maxFirms]; f.len > 0 {
+		f.misses = uint32(turns)
 	}
 }
 

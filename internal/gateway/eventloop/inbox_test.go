@@ -105,3 +105,21 @@ func TestAFloodFillsOnlyItsFirmsShareOfTheInbox(t *testing.T) {
 		t.Error("the firm has not its whole share of the empty inbox")
 	}
 }
+
+func TestAFirmSitsOutAfterALongCommand(t *testing.T) {
+	q := newInbox(1024, func() {})
+	for session := range uint16(3) {
+		q.SetFirm(session, session)
+	}
+	q.Put(commandsOf(1, 3)...)
+	q.Put(commandsOf(2, 7)...)
+	var sessions []uint16
+	for c := new(book.Command); q.Take(c); sessions = append(sessions, c.Session) {
+		if c.Session == 1 {
+			q.SitOut(1, 4)
+		}
+	}
+	if want := []uint16{1, 2, 2, 2, 2, 2, 1, 2, 2, 1}; !slices.Equal(sessions, want) {
+		t.Errorf("the turns go to the sessions %v, and should go to %v", sessions, want)
+	}
+}

@@ -66,6 +66,7 @@ var firstSeeds = map[string]uint64{
 	"number not at a majority": 98, "request served twice": 60, "joining number ignored": 932, "kept entries have a gap": 241,
 	"reports before a reset are dropped": 145, "sent again before it was sent": 88,
 	"participants without funds pay nothing": 47, "a repeated transfer is booked again": 32, "a sell needs no cover": 44,
+	"pieces trade before what is overdue": 409,
 	// These were real faults.
 	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
 }

@@ -1,0 +1,31 @@
+//go:build planted
+
+package server
+
+import (
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/gateway"
+)
+
+// The search must find each fault by itself, without the plans that are known.
+func TestPlantedFaultsOfTheWorstFirmAreFound(t *testing.T) {
+	plant := func(bug string) {
+		Plant(bug)
+		book.Plant(bug)
+		gateway.Plant(bug)
+	}
+	defer plant("")
+	for _, bug := range []string{
+		"price nodes have no shares", "a firm has any number of stops", "no firm gives way",
+		"icebergs always trade part by part", "the inbox is first in, first out", "the stream takes the whole inbox",
+	} {
+		plant(bug)
+		if err := searchWorstFirm(t, nil, 200); err == nil {
+			t.Errorf("%s: not found", bug)
+		} else {
+			t.Logf("%s: %v", bug, err)
+		}
+	}
+}

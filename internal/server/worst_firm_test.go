@@ -1,0 +1,241 @@
+package server
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/config"
+	"exchange/testnet"
+)
+
+// The search for the worst firm, through FIX, the inbox, the stream and the book. A plan is a few
+// bursts of the firm WORST in ABC. Meanwhile the firm OTHER sends one order after the other, in ABC
+// and in DEF. The search counts what is applied between each of those orders and its answer, and
+// compares that with the bounds of docs/limits.md. book/worst_case_test.go searches within one entry.
+
+// burst is so many requests of one of burstKinds.
+type burst struct{ kind, times int }
+
+// burstKinds make the request i of a burst. Those of the firm LARGE stand for an honest large order.
+var burstKinds = []struct {
+	name, sender, msgType string
+	most                  int
+	fields                func(i int) string
+}{
+	{"icebergs", "W1", "D", 200, same("55=ABC|54=2|38=1000|111=1|40=2|44=10")},
+	{"offers", "W1", "D", 8000, same("55=ABC|54=2|38=1|40=2|44=10")},
+	{"large buys", "W1", "D", 50, same("55=ABC|54=1|38=900000|40=2|44=10|59=3")},
+	{"fill-or-kill buys", "W1", "D", 4000, same("55=ABC|54=1|38=5000|40=2|44=10|59=4")},
+	{"fill-or-kill stops", "W1", "D", 60_000, same("55=ABC|54=1|38=5000|40=4|44=10|99=10|59=4")},
+	{"scattered stops", "W1", "D", 8000, func(i int) string { return fmt.Sprintf("55=ABC|54=1|38=1|40=3|99=%d", 20+i) }},
+	{"scattered offers", "W1", "D", 8000, func(i int) string { return fmt.Sprintf("55=ABC|54=2|38=1|40=2|44=%d", 20+i) }},
+	{"trailing stops", "W1", "D", 2000, same("55=ABC|54=2|38=1|40=P|18=a|211=5|99=1")},
+	{"mass cancels of nothing", "W2", "q", 3000, same("530=1|55=DEF")},
+	{"mass cancels of one side", "W2", "q", 3000, same("530=7|54=1|1=none")},
+	{"another firm's large buy", "L", "D", 1, same("55=ABC|54=1|38=900000|40=2|44=10|59=3")},
+}
+
+func same(fields string) func(int) string { return func(int) string { return fields } }
+
+// firmsPlan has the bursts, and the replica at which all clients are connected.
+type firmsPlan struct {
+	gateway int
+	bursts  []burst
+}
+
+func (p firmsPlan) String() string {
+	text := fmt.Sprint("at replica ", p.gateway)
+	for _, b := range p.bursts {
+		text += fmt.Sprintf(", %d %s", b.times, burstKinds[b.kind].name)
+	}
+	return text
+}
+
+// delay is what is applied before an answer. A piece has at most 32,768 steps, and a command earns
+// 1,024.
+type delay struct{ pieces, commands int }
+
+// delayBounds are by the instrument of OTHER's order, and by whether its replica leads.
+var delayBounds = map[string][2]delay{
+	"DEF": {{24, 1400}, {6, 4 * 64}},
+	"ABC": {{256, 256 * 64}, {256, 256 * 64}},
+}
+
+// contest plays one plan.
+type contest struct {
+	*virtualCluster
+	plan    firmsPlan
+	clients map[string]*fixPeer
+	sent    int
+	// applied counts since the start, and asked is its value when OTHER's present order left.
+	applied, asked delay
+	symbol         string
+	// most is the longest delay by instrument. fault says which bound was passed; empty: none was.
+	most  map[string]delay
+	fault string
+}
+
+func newContest(t *testing.T, plan firmsPlan) *contest {
+	s := &contest{plan: plan, clients: map[string]*fixPeer{}, most: map[string]delay{}}
+	firms := map[string]string{"W1": "WORST", "W2": "WORST", "X": "OTHER", "L": "LARGE"}
+	senders := []string{"W1", "W2", "X", "L"}
+	s.virtualCluster = newVirtualCluster(t, allServe, func(c *VirtualConfig) {
+		cfg := c.Config
+		cfg.Participants, cfg.FIXSessions, cfg.OUCHAccounts = []string{"WORST", "OTHER", "LARGE"}, nil, nil
+		cfg.Instruments = append(slices.Clone(cfg.Instruments), cfg.Instruments[0])
+		cfg.Instruments[1].Symbol = "DEF"
+		for _, sender := range senders {
+			cfg.FIXSessions = append(cfg.FIXSessions,
+				config.FIXSession{Sender: sender, Target: "EX", Username: "user", Participant: firms[sender]})
+		}
+		usual := config.Default().Limits
+		cfg.Limits.InboxCommands, cfg.Limits.BatchCommands = usual.InboxCommands, usual.BatchCommands
+		cfg.Limits.LogBytes, cfg.Limits.ClientIDs, cfg.Limits.ReportsPerSession = 1<<22, 1<<19, 1<<16
+		c.Limits.Orders, c.Limits.ClientIDs, c.Limits.PriceNodes = 1<<18, 1<<19, 1<<12
+		if cfg.ID == plan.gateway {
+			c.Applied = s.count
+		}
+	})
+	for _, sender := range senders {
+		s.clients[sender] = s.logOn(plan.gateway, sender, 1)
+	}
+	return s
+}
+
+func (s *contest) count(c *book.Command, _ []book.Event) {
+	if c.Kind == book.Tick {
+		s.applied.pieces++
+	} else if c.Kind != book.Gateway {
+		s.applied.commands++
+	}
+}
+
+// turn lets the cluster take a step, and OTHER send its next order if the last one is answered.
+func (s *contest) turn() {
+	s.step()
+	other := s.clients["X"]
+	if s.symbol != "" {
+		s.judge(other.got)
+	}
+	if s.symbol == "" || bytes.Contains(other.got, []byte("\x01150=4\x01")) {
+		s.sent++
+		s.asked, s.symbol, other.got = s.applied, [...]string{"ABC", "DEF"}[s.sent%2], nil
+		s.ask(other)
+	}
+	for _, sender := range []string{"W1", "W2", "L"} {
+		s.clients[sender].got = nil
+	}
+}
+
+// ask sends an order that ends as cancelled. The one in DEF needs a place and a price node. The one
+// in ABC ends by itself, since a cancel would take it out of the line.
+func (s *contest) ask(other *fixPeer) {
+	if s.symbol == "ABC" {
+		other.send("D", fmt.Sprintf("11=x%d|55=ABC|54=1|38=1|40=2|44=1|59=3|60=%s", s.sent, other.now()))
+		return
+	}
+	other.send("D", fmt.Sprintf("11=x%d|55=DEF|54=1|38=1|40=2|44=1|60=%s", s.sent, other.now()))
+	other.send("F", fmt.Sprintf("11=y%d|41=x%[1]d|55=DEF|54=1|60=%s", s.sent, other.now()))
+}
+
+// judge compares what OTHER's present order has waited for with its bound.
+func (s *contest) judge(answers []byte) {
+	if _, text, refused := bytes.Cut(answers, []byte("\x01150=8\x01")); refused || bytes.Contains(answers, []byte("share")) {
+		s.fault = fmt.Sprintf("an order in %s is refused: %q", s.symbol, text)
+		return
+	}
+	waited := delay{s.applied.pieces - s.asked.pieces, s.applied.commands - s.asked.commands}
+	bound := delayBounds[s.symbol][0]
+	if s.plan.gateway == s.leader() {
+		bound = delayBounds[s.symbol][1]
+	}
+	most := s.most[s.symbol]
+	s.most[s.symbol] = delay{max(most.pieces, waited.pieces), max(most.commands, waited.commands)}
+	if waited.pieces > bound.pieces || waited.commands > bound.commands {
+		s.fault = fmt.Sprintf("an order in %s waits for %+v, and the bound is %+v", s.symbol, waited, bound)
+	}
+}
+
+// play sends each burst when the one before is sequenced. The stops are triggered at the end.
+func (s *contest) play() {
+	trigger := burst{kind: -1}
+	for _, b := range append(slices.Clone(s.plan.bursts), trigger) {
+		from := s.clients["W1"]
+		if b == trigger {
+			from.send("D", "11=s|55=ABC|54=2|38=1|40=2|44=10|60="+from.now())
+			from.send("D", "11=b|55=ABC|54=1|38=1|40=2|44=10|60="+from.now())
+		} else {
+			kind := burstKinds[b.kind]
+			from = s.clients[kind.sender]
+			for i, now := 0, from.now(); i < b.times; i++ {
+				from.send(kind.msgType, fmt.Sprintf("11=w%d|%s|60=%s", from.next, kind.fields(i), now))
+			}
+		}
+		session, _ := s.market().SessionByName(from.name + ">EX")
+		for s.market().Session(session).NextIn < uint64(from.next) && s.fault == "" {
+			if s.turn(); from.closed {
+				s.t.Fatalf("%v: %s is disconnected", s.plan, from.name)
+			}
+		}
+	}
+	for until, turns := s.applied.pieces+300, 0; s.fault == "" && s.applied.pieces < until; turns++ {
+		if s.turn(); turns > 20 && s.market().Unfinished() == 0 {
+			return
+		}
+	}
+}
+
+// searchWorstFirm mutates the plans that have delayed OTHER most. It begins with the plans first,
+// and returns an error for a plan that passes a bound.
+func searchWorstFirm(t *testing.T, first []firmsPlan, plans int) error {
+	r := rand.New(rand.NewPCG(1, 78))
+	randomBurst := func() burst {
+		kind := r.IntN(len(burstKinds))
+		return burst{kind, max(burstKinds[kind].most>>(3*(r.IntN(4)/3)), 1)}
+	}
+	// The champions have caused the longest delay in ABC, in pieces; and in DEF, in commands.
+	var champions [2]firmsPlan
+	var records [2]int
+	for n := range plans {
+		plan := firmsPlan{1 + r.IntN(2), slices.Clone(champions[r.IntN(4)/3].bursts)}
+		switch {
+		case n < len(first):
+			plan = first[n]
+		case len(plan.bursts) == 0 || r.IntN(2) == 0:
+			plan.bursts = []burst{randomBurst(), randomBurst(), randomBurst()}
+		default:
+			plan.bursts[r.IntN(len(plan.bursts))] = randomBurst()
+		}
+		s := newContest(t, plan)
+		if s.play(); s.fault != "" {
+			return fmt.Errorf("plan %d, %v: %s", n, plan, s.fault)
+		}
+		for i, figure := range [2]int{s.most["ABC"].pieces, s.most["DEF"].commands} {
+			if figure > records[i] {
+				champions[i], records[i] = plan, figure
+			}
+		}
+		t.Logf("plan %d, %v: %+v", n, plan, s.most)
+	}
+	return nil
+}
+
+// knownWorstFirms have been faults.
+var knownWorstFirms = []firmsPlan{
+	{1, []burst{{0, 100}, {2, 1}, {8, 1500}, {9, 1500}}}, // mass cancels beside a large order
+	{2, []burst{{0, 100}, {2, 1}, {9, 1500}}},
+	{1, []burst{{5, 8000}}},           // stops that fill the price nodes
+	{1, []burst{{0, 200}, {10, 1}}},   // icebergs in the way of an honest order
+	{1, []burst{{0, 5}, {4, 40_000}}}, // stops that can never fill
+	{2, []burst{{0, 200}, {3, 4000}}},
+}
+
+func TestTheWorstFirmDelaysOthersWithinTheBounds(t *testing.T) {
+	if err := searchWorstFirm(t, knownWorstFirms, max(testnet.Share(30), len(knownWorstFirms)-2)); err != nil {
+		t.Error(err)
+	}
+}
