@@ -203,7 +203,8 @@ func (m *Market) beginBacklog() {
 
 // matchingOn does a piece for the instrument whose turn it is. All instruments of the same owner
 // then go to the back, so a firm gets no more turns by keeping many of them busy. What the piece
-// leaves of its steps is saved. Unless mayTrade, the instruments in continuous trading get no piece.
+// leaves of its steps is saved. Unless mayTrade, the instruments in continuous trading get no
+// piece.
 func (m *Market) matchingOn(mayTrade bool) {
 	t, at := &m.matching, m.nextBusy(mayTrade)
 	if at < 0 {
@@ -230,7 +231,8 @@ func (m *Market) matchingOn(mayTrade bool) {
 	}
 }
 
-// nextBusy returns where in matching.busy the instrument is that gets the next piece; -1: none does.
+// nextBusy returns where in matching.busy the instrument is that gets the next piece; -1: none
+// does.
 func (m *Market) nextBusy(mayTrade bool) int {
 	return slices.IndexFunc(m.matching.busy, func(n uint16) bool { return mayTrade || !m.trades(m.ref.Current(n)) })
 }

@@ -30,8 +30,8 @@ func (ve *venue) noteSwept(rules rulesVersion, s *sweep) {
 	ve.swept[sweptKey(s)] = max(ve.swept[sweptKey(s)], s.last+1)
 }
 
-// awaited in the flags of a client's mass cancel: it came before an instrument froze, so the auction
-// waits for it. It does not wait for later ones, which a firm could send without end.
+// awaited in the flags of a client's mass cancel: it came before an instrument froze, so the
+// auction waits for it. It does not wait for later ones, which a firm could send without end.
 const awaited uint8 = 1 << 0
 
 // freeze notes when an instrument's auction has begun to wait for the void orders to end.

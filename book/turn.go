@@ -327,8 +327,8 @@ func (m *Market) endRequest() {
 	m.chargeDetails()
 }
 
-// executeNumbered executes an OUCH request that has a UserRefNum. A Replace that fails may leave its
-// number free, as long as the client has used no higher one.
+// executeNumbered executes an OUCH request that has a UserRefNum. A Replace that fails may leave
+// its number free, as long as the client has used no higher one.
 func (m *Market) executeNumbered(r *waitingRequest) {
 	next := r.nextNumber(&m.sessions.All[r.Session])
 	reached := *next

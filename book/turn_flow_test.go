@@ -353,8 +353,8 @@ func (p *promises) follow(events []Event) error {
 	return nil
 }
 
-// playWithdrawals lets cancels, reductions, halts, phases and days meet busy instruments, with small
-// shares. A twin is restored now and then.
+// playWithdrawals lets cancels, reductions, halts, phases and days meet busy instruments, with
+// small shares. A twin is restored now and then.
 func playWithdrawals(t *testing.T, seed uint64) error {
 	f := newTurnFlow(t, seed)
 	f.m.shares = shareSizes{stops: 20, charged: 6, parts: 3, waiting: 40, waitingPerFirm: 15}

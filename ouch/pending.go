@@ -99,10 +99,20 @@ func (p *pending) settle(answered func(*Request) bool) {
 	p.requests = p.requests[:left]
 }
 
-// over ends an order, and with it all that was asked about it.
+// over ends an order, and with it all that was asked about it: also under the number that an
+// unanswered Replace was to give it.
 func (p *pending) over(order orderKey) {
 	delete(p.orders, order)
-	p.settle(func(r *Request) bool { return r.about() == order })
+	var renamed []orderKey
+	p.settle(func(r *Request) bool {
+		if r.Type == ReplaceOrder && r.about() == order && p.orders[r.key()] == nil {
+			renamed = append(renamed, r.key())
+		}
+		return r.about() == order
+	})
+	for _, number := range renamed {
+		p.over(number)
+	}
 }
 
 // take follows one report.

@@ -187,7 +187,8 @@ func TestAClusterMovesToAnotherHost(t *testing.T) {
 	member := s.member(2)
 	s.says(0, "admin member remove 1", "remove member 1")
 	s.until("the bridge follows", func() bool { return strings.Contains(said.String(), "reading replica 2") })
-	// A restore needs all replicas stopped. Replica 1 ends by itself once replica 2 has shown it the list.
+	// A restore needs all replicas stopped. Replica 1 ends by itself once replica 2 has shown it
+	// the list.
 	s.until("replica 1 ends", func() bool {
 		select {
 		case <-s.process[1].Exited():

@@ -168,6 +168,7 @@ func mixedMembers(b operatorBrowser) {
 		const overview = await answer.json();
 		for (const m of overview.members.filter(m => m.status)) {
 			m.status.standby = [{site: 'north', stored_index: 9, lag_entries: 1234, lag_ns: 56e6}];
+			m.status.busy = {instruments: 3, longest: [{symbol: 'ABC', participant: 'FIRM1', queued: 4321}]};
 			if (m.id !== 3) continue;
 			Object.assign(m, {site: 'north', voter: false});
 			m.status.build = {version: '9.8.7', revision: '0123456789abcdef', behaviour: 99};
@@ -175,6 +176,7 @@ func mixedMembers(b operatorBrowser) {
 		return Response.json(overview) }; 0`)
 	b.shows("#member-table", `3\s+north\s.*, non-voter\s+9.8.7 \(0123456789ab\)`)
 	b.shows("#member-notes", `(?s)Version 99 takes effect when.*different programs.*north would lose at most 1,234 entries, of the last 56 ms`)
+	b.shows("#alarms", `(?s)ABC is busy with orders of FIRM1; 4,321 in its queue.*2 more instruments are busy`)
 	b.eval(`window.fetch = realFetch; 0`)
 }
 

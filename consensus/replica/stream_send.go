@@ -38,8 +38,8 @@ func (s *Streams) Room() int {
 	return max(min(free, MaxRecord, s.r.node.MaxPayload()/2), 0)
 }
 
-// Untaken is how many bytes of this replica's stream the leader has not taken, as far as this replica
-// knows. A follower learns of a record only when it is applied.
+// Untaken is how many bytes of this replica's stream the leader has not taken, as far as this
+// replica knows. A follower learns of a record only when it is applied.
 func (s *Streams) Untaken() int {
 	o, taken := &s.own, s.own.kept
 	for i := 0; s.all.proposing && i < len(s.all.sources); i++ {

@@ -187,7 +187,7 @@ func kindOf(e *book.Event, c *book.Command, opening bool) string {
 		}
 		return cancelRejected
 	case book.Rejected: // OUCH has one answer for all requests
-		switch c.Kind {
+		switch refusedKind(e, c) {
 		case book.Enter:
 			return rejected
 		case book.Replace:
@@ -204,6 +204,24 @@ func kindOf(e *book.Event, c *book.Command, opening bool) string {
 		return massCancelled
 	}
 	return ""
+}
+
+// answers reports whether a reject is that of the command. Otherwise its request came earlier, and
+// has waited for its turn in a busy instrument.
+func answers(e *book.Event, c *book.Command) bool {
+	return e.Session == c.Session && e.InSeq == c.InSeq
+}
+
+// refusedKind returns what a Rejected has refused. Of a request that has waited, only the event is
+// left: it is an order, unless it names an older OUCH order.
+func refusedKind(e *book.Event, c *book.Command) book.CommandKind {
+	switch older := e.OrigID.Number(); {
+	case answers(e, c):
+		return c.Kind
+	case older != 0 && older < e.ClientID.Number():
+		return book.Replace
+	}
+	return book.Enter
 }
 
 // sessionOf is the session whose order an event is about. An event without a report names none.
@@ -272,7 +290,7 @@ func (s *step) instrument(number uint16) instrument {
 // gateways, and the symbol that a FIX client sent.
 func (s *step) instrumentOf(e *book.Event, kind string) instrument {
 	number := e.Instrument
-	if e.Kind == book.CancelRejected && number == 0 {
+	if e.Kind == book.CancelRejected && number == 0 && answers(e, s.Command) {
 		number = s.Command.Instrument
 	}
 	if number != 0 && int(number) <= s.Market.NumInstruments() {

@@ -117,3 +117,26 @@ func TestEachRowHasItsOwnerAndNoFactIsWrittenTwice(t *testing.T) {
 		t.Errorf("%v; the market had %d orders and %d trades", k, v.market.Orders(), trades)
 	}
 }
+
+// A request that has waited for its turn is answered in the command of a piece.
+func TestRejectsAtTheirTurnKeepTheirKind(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	iceberg := order(name("ice"), book.Sell, abc, 1000, 1000, book.Day)
+	iceberg.Display = 1
+	v.send(alice, iceberg)
+	v.send(olga, order(ouchID(1, 'B', "", ""), book.Buy, abc, 1, 900, book.Day))
+	v.send(alice, order(name("large"), book.Buy, abc, 1000, 1000, book.Day))
+	v.send(bob, order(name("b"), book.Buy, abc, 1, 900, book.Day))
+	v.send(olga, order(ouchID(2, 'B', "", ""), book.Buy, abc, 1, 900, book.Day))
+	v.send(olga, book.Command{Kind: book.Replace, ClientID: book.NumberID(3), OrigID: book.NumberID(1), Qty: 2, Price: 90000})
+	v.decide(book.Command{Kind: book.TradingAction, Instrument: abc, Code: 'H'}, book.Command{Kind: book.Tick})
+	v.newDay("DAY2")
+	got, _ := v.orders(Selection{Day: "DAY1"}, "event symbol session client_order_id reason")
+	if want := `
+rejected ABC BOB b instrument is halted
+rejected ABC OLGA 2 instrument is halted
+replace-rejected ABC OLGA 3 instrument is halted
+`; !strings.Contains(got, want) {
+		t.Errorf("the last rows are\n%s", got[max(len(got)-500, 0):])
+	}
+}

@@ -15,12 +15,14 @@ import (
 // The search for the worst firm, through FIX, the inbox, the stream and the book. A plan is a few
 // bursts of the firm WORST in ABC. Meanwhile the firm OTHER sends one order after the other, in ABC
 // and in DEF. The search counts what is applied between each of those orders and its answer, and
-// compares that with the bounds of docs/limits.md. book/worst_case_test.go searches within one entry.
+// compares that with the bounds of docs/limits.md. book/worst_case_test.go searches within one
+// entry.
 
 // burst is so many requests of one of burstKinds.
 type burst struct{ kind, times int }
 
-// burstKinds make the request i of a burst. Those of the firm LARGE stand for an honest large order.
+// burstKinds make the request i of a burst. Those of the firm LARGE stand for an honest large
+// order.
 var burstKinds = []struct {
 	name, sender, msgType string
 	most                  int
@@ -237,5 +239,19 @@ var knownWorstFirms = []firmsPlan{
 func TestTheWorstFirmDelaysOthersWithinTheBounds(t *testing.T) {
 	if err := searchWorstFirm(t, knownWorstFirms, max(testnet.Share(30), len(knownWorstFirms)-2)); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestTheStatusNamesABusyInstrument(t *testing.T) {
+	s := newContest(t, firmsPlan{gateway: 1})
+	worst, other := s.clients["W1"], s.clients["X"]
+	for _, kind := range []int{0, 0, 0, 0, 0, 2} {
+		worst.send("D", fmt.Sprintf("11=w%d|%s|60=%s", worst.next, burstKinds[kind].fields(0), worst.now()))
+	}
+	s.await("ABC is busy", func() bool { return busyStatus(s.market()).Instruments == 1 })
+	other.order("1")
+	s.await("the order waits", func() bool { return s.market().Session(3).Waiting == 1 })
+	if got := busyStatus(s.market()).Lines(); !slices.Equal(got, []string{"ABC is busy with orders of WORST; 1 in its queue"}) {
+		t.Errorf("the status says %q", got)
 	}
 }

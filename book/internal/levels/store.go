@@ -116,5 +116,6 @@ func (s *Store) KeepNodes(n int) { s.nodes.kept = n }
 func (s *Store) HasRoom() bool  { return s.nodes.room() }
 func (s *Store) LastRoom() bool { return s.nodes.last(s.nodes.kept) }
 
-// NodesLeft returns how many price nodes are free within the bounds, besides those that HasRoom keeps.
+// NodesLeft returns how many price nodes are free within the bounds, besides those that HasRoom
+// keeps.
 func (s *Store) NodesLeft() int { return len(s.nodes.free) - s.nodes.kept - 4*LadderHeight }

@@ -24,7 +24,9 @@ type Inbox struct {
 	// firmOf has the participant of each session.
 	firmOf [reports.MaxSessions]atomic.Uint32
 	// delayed sessions may put nothing in: earlier commands of theirs wait behind the inbox.
-	delayed [reports.MaxSessions]atomic.Bool
+	// delayedOf counts them by firm.
+	delayed   [reports.MaxSessions]atomic.Bool
+	delayedOf [maxFirms]atomic.Int32
 
 	filling  sync.Mutex
 	put      [maxFirms]uint32 // counts by firm, under filling
@@ -94,6 +96,9 @@ func (q *Inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Comm
 		return commands
 	}
 	firm := uint16(q.firmOf[commands[0].Session%reports.MaxSessions].Load() % maxFirms)
+	if q.delayedOf[firm].Load() >= delayedAtOnce {
+		return commands
+	}
 	q.filling.Lock()
 	tail := q.tail.Load()
 	n := min(len(commands), q.room(firm, tail, *end))
@@ -183,8 +188,8 @@ func (q *Inbox) takeInTurn(c *book.Command, tail uint64) {
 	}
 }
 
-// SitOut has the firm of a session miss so many turns, as long as other firms wait. It concerns only
-// commands that are waiting now. Only the loop calls it.
+// SitOut has the firm of a session miss so many turns, as long as other firms wait. It concerns
+// only commands that are waiting now. Only the loop calls it.
 func (q *Inbox) SitOut(session uint16, turns int) {
 	if f := &q.firms[q.firmOf[session%reports.MaxSessions].Load()%maxFirms]; f.len > 0 {
 		f.misses = uint32(turns)
@@ -217,8 +222,20 @@ func (q *Inbox) awaitTurn(f *firmList) {
 // Delay says that commands of a session begin or cease to wait after they were taken. Meanwhile its
 // connection waits as for a full inbox.
 func (q *Inbox) Delay(session uint16, waits bool) {
-	q.delayed[session%reports.MaxSessions].Store(waits)
+	if q.delayed[session%reports.MaxSessions].Swap(waits) == waits {
+		return
+	}
+	count := &q.delayedOf[q.firmOf[session%reports.MaxSessions].Load()%maxFirms]
+	if waits {
+		count.Add(1)
+	} else {
+		count.Add(-1)
+	}
 }
+
+// delayedAtOnce is how many delayed sessions make their whole firm wait. Each has brought a share
+// of the inbox at most, so one firm fills only a part of the queue behind the inbox.
+const delayedAtOnce = 16
 
 // Waiting is how many commands are in the queue, roughly; 0 only if there is none.
 func (q *Inbox) Waiting() int {

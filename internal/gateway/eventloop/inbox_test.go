@@ -75,7 +75,8 @@ func commandsOf(session uint16, n int) []book.Command {
 	return slices.Repeat([]book.Command{{Session: session}}, n)
 }
 
-// A firm floods over 20 connections. Another firm's commands find room, and every second turn is theirs.
+// A firm floods over 20 connections. Another firm's commands find room, and every second turn is
+// theirs.
 func TestAFloodFillsOnlyItsFirmsShareOfTheInbox(t *testing.T) {
 	const other = 21
 	q := newInbox(1024, func() {})
@@ -121,5 +122,25 @@ func TestAFirmSitsOutAfterALongCommand(t *testing.T) {
 	}
 	if want := []uint16{1, 2, 2, 2, 2, 2, 1, 2, 2, 1}; !slices.Equal(sessions, want) {
 		t.Errorf("the turns go to the sessions %v, and should go to %v", sessions, want)
+	}
+}
+
+func TestAFirmWithManyDelayedSessionsWaitsAlone(t *testing.T) {
+	const own, other = delayedAtOnce + 1, delayedAtOnce + 2
+	q := newInbox(1024, func() {})
+	q.SetFirm(own, 1)
+	q.SetFirm(other, 2)
+	for session := uint16(1); session <= delayedAtOnce; session++ {
+		if len(q.Put(commandsOf(own, 1)...)) > 0 {
+			t.Fatalf("the firm waits with %d delayed sessions", session-1)
+		}
+		q.SetFirm(session, 1)
+		q.Delay(session, true)
+	}
+	if len(q.Put(commandsOf(own, 1)...)) == 0 || len(q.Put(commandsOf(other, 1)...)) > 0 {
+		t.Error("the firm does not wait, or the other one does")
+	}
+	if q.Delay(1, false); len(q.Put(commandsOf(own, 1)...)) > 0 {
+		t.Error("the firm goes on waiting")
 	}
 }

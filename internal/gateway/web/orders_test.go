@@ -356,3 +356,20 @@ func TestOrderIDs(t *testing.T) {
 		}
 	}
 }
+
+// An order that meets a busy instrument is answered at its turn, with the size that it gets then.
+func TestAnOrderForAnAmountIsAnsweredAtItsTurn(t *testing.T) {
+	r := newReplica(t)
+	r.expect(r.ann, post(`"side":"sell","price":"10","size":"5000"`), 200)
+	session := r.directory.WebSession("ANN")
+	for _, c := range []book.Command{
+		{ClientID: book.MakeClientID("iceberg"), Side: book.Sell, Display: 1}, {ClientID: book.MakeClientID("large")},
+	} {
+		c.Kind, c.Protocol, c.Session, c.Instrument, c.Price, c.Qty = book.Enter, book.Web, session, 1, 100, 1000
+		r.applyUnreleased(c)
+	}
+	if len(r.m.Backlogs(nil)) != 1 {
+		t.Fatal("the instrument is not busy")
+	}
+	r.expect(r.bob, post(`"side":"buy","type":"market","funds":"10000"`), 200, `"filled_size":"1000"`, `"done_reason":"filled"`)
+}

@@ -20,7 +20,8 @@ type auctionRules struct {
 	halted          bool
 	endsAt          int64 // of a volatility call or an extension; 0: none runs
 	// point is the calendar's last point in the log. callAt is the market's time of the last
-	// command that met a call, and busyAt the virtual time until which an auction last had work left.
+	// command that met a call, and busyAt the virtual time until which an auction last had work
+	// left.
 	point, callAt, busyAt int64
 	busy                  bool  // the last command left an auction unfinished
 	setAt                 int64 // when the operator last set a phase
@@ -151,7 +152,8 @@ func (a *auctions) followTimers(c *book.Command) {
 }
 
 // checkInTime: no order is accepted after a point of the calendar that the leader has not proposed.
-// A call ends at random, and an instrument whose auction is under way waits for the leader's next look.
+// A call ends at random, and an instrument whose auction is under way waits for the leader's next
+// look.
 func (a *auctions) checkInTime(e *book.Event) {
 	const look = int64(100 * time.Millisecond)
 	point, phase := pointAt(e.Time)

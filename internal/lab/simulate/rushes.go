@@ -12,8 +12,8 @@ import (
 
 // In some seeds with several days, a large order meets something that is due. A seller stores up
 // icebergs, and a buyer sweeps them in several pieces. That is a rush. Between two of its pieces
-// comes a cancel, a mass cancel, an expiry, a cancel on disconnect, the close or the end of the day,
-// often with an outage or a new leader. rush_check.go checks that nothing trades after that.
+// comes a cancel, a mass cancel, an expiry, a cancel on disconnect, the close or the end of the
+// day, often with an outage or a new leader. rush_check.go checks that nothing trades after that.
 
 const (
 	// One instrument trades around the clock, and the other one has hourlyDay.

@@ -1,0 +1,166 @@
+package book
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+)
+
+// lineStory has FIRM's buy in the middle of 1,000 fills at 100, behind which it takes an offer of
+// OTHER at 120. OTHER also has the OUCH account O.
+func lineStory(t *testing.T) webStory {
+	s := backlogStory(t, TurnsBehaviour)
+	s.play("session O of=OTHER ouch; O logon; A enter s sell 1000@100 ABC show=1; B enter high sell 1@120 ABC")
+	s.play("A enter large buy 1001@120 ABC")
+	return s
+}
+
+// reportsOfOther plays lines and then all pieces, each in a restored market. It returns what OTHER
+// gets for each line, and then for the pieces.
+func (s webStory) reportsOfOther(lines string) string {
+	var parts []string
+	note := func(events []Event) {
+		for _, e := range events {
+			if e.OutSeq == 0 || s.m.Session(e.Session).Participant != 2 {
+				continue
+			}
+			id := e.ClientID.Text()
+			if e.ClientID[0] == NumberedID {
+				id = fmt.Sprint(e.ClientID.Number())
+			}
+			parts = append(parts, strings.TrimSpace(fmt.Sprintf("%s %v %d/%d %v", id, e.Kind, e.Leaves, e.Qty, e.Reason)))
+		}
+	}
+	for line := range strings.SplitSeq(lines, ";") {
+		note(s.apply(s.command(strings.Fields(line))))
+	}
+	parts = append(parts, "then")
+	for s.m.Unfinished() != 0 {
+		s.m = restored(s.t, s.limits, s.m)
+		note(s.apply(Command{Kind: Tick}))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func TestWhatMeetsABusyInstrument(t *testing.T) {
+	const high = "high filled 0/1"
+	for lines, want := range map[string]string{
+		// It waits.
+		"B enter b buy 5@110 ABC post":                              "then, " + high + ", b accepted 5/5",
+		"B replace more high 2@120":                                 "then, " + high + ", more cancel-rejected 0/1 too late to cancel",
+		"B enter b buy 5@90 ABC; B status q b":                      "then, " + high + ", b accepted 5/5, b told 5/5",
+		"B enter b buy 5@90 ABC; B enter b buy 5@90 ABC possresend": "then, " + high + ", b accepted 5/5, b told 5/5",
+		"B enter b buy 5@90 ABC; B enter x buy 1@90 XYZ":            "x accepted 1/1, then, " + high + ", b accepted 5/5",
+		// It acts at once.
+		"B cancel c high": "c cancelled 0/1 cancelled on request, then",
+		"B replace more high 2@120; B cancel c more":              "c cancelled 0/1 cancelled on request, then, more cancel-rejected 0/1 too late to cancel",
+		"B enter b sell 5@1 ABC; B cancel c b":                    "b accepted 5/5, c cancelled 0/5 cancelled on request, then, " + high,
+		"O enter 1 sell 5@1 ABC; O replace 2 1 6@1; O cancel 2 0": "1 accepted 5/5, 1 cancelled 0/5 cancelled on request, then, " + high,
+		"B enter b buy 5@200 ABC; B mass-cancel m session buy":    "b accepted 5/5, b cancelled 0/5 cancelled on request, m mass-cancelled 0/1, then, " + high,
+		"O enter 1 buy 5@200 ABC; O disconnect; O cancel-session": "1 accepted 5/5, 1 cancelled 0/5 session disconnected, then, " + high,
+		// A cancel that is refused must not take its order to the front.
+		"B enter b buy 5@100 ABC; B cancel c b is=sell": "then, " + high + ", b accepted 5/5, c cancel-rejected 5/5 " + OrderDiffers.String(),
+		// A reduction comes before the order's trades.
+		"A enter o sell 9@130 ABC; B enter b buy 5@130 ABC; B replace less b 2@130": "then, " + high + ", b accepted 5/5, less reduced 2/2, less filled 0/2",
+		"A enter o sell 9@130 ABC; O enter 1 buy 5@130 ABC; O cancel 1 2":           "then, " + high + ", 1 accepted 5/5, 1 reduced 2/2, 1 filled 0/2",
+		// Requests about one order keep their order.
+		"B enter b buy 5@90 ABC; B replace c b 7@91; B replace d b 3@90": "then, " + high + ", b accepted 5/5, c replaced 7/7, d replaced 3/3",
+		// The close comes first, and waits for the orders that take part in its auction.
+		"B enter b buy 5@130 ABC on-close; phase ABC closed": "then, b accepted 5/5, b filled 0/5, " + high,
+	} {
+		if got := lineStory(t).reportsOfOther(lines); got != want {
+			t.Errorf("%s:\n%s\nshould be\n%s", lines, got, want)
+		}
+	}
+}
+
+func TestATrailingStopBeginsAtThePriceOfItsTurn(t *testing.T) {
+	s := lineStory(t)
+	s.reportsOfOther("B enter t sell 1@market ABC trail=5")
+	if stops := s.m.WaitingOrders(1, Sell, nil); len(stops) != 1 || stops[0].StopPrice != 115 {
+		t.Errorf("the stops are %+v", stops)
+	}
+}
+
+// Orders that come within the rate are not refused because their turns fall into one second.
+func TestTheRateCountsARequestWhenItComes(t *testing.T) {
+	s := lineStory(t)
+	s.now = 5 * second
+	s.propose(ParticipantRules{"OTHER", ParticipantLimits{MaxOrdersPerSecond: 1}})
+	s.play("B enter a buy 1@1 ABC; B enter b buy 1@1 ABC")
+	s.now += second
+	got := s.reportsOfOther("B enter c buy 1@1 ABC")
+	if want := "then, high filled 0/1, a accepted 1/1, b rejected 0/1 " + AboveMaxOrderRate.String() + ", c accepted 1/1"; got != want {
+		t.Errorf("%s\nshould be\n%s", got, want)
+	}
+}
+
+func TestAFirmThatTradesWithItselfGivesWay(t *testing.T) {
+	s := backlogStory(t, TurnsBehaviour)
+	s.many(9, "A enter s# sell 1000@100 ABC show=1")
+	s.play("A enter large buy 9000@100 ABC; B enter b buy 1@1 ABC")
+	if got := s.m.Backlogs(nil); len(got) != 1 || got[0] != (Backlog{Instrument: 1, Participant: 1, Queued: 1}) {
+		t.Errorf("the backlogs are %+v", got)
+	}
+	pieces := 0
+	for ; s.m.Session(2).Waiting > 0; pieces++ {
+		s.m = restored(t, s.limits, s.m)
+		s.many(1, "tick")
+	}
+	if s.drain(); pieces != chargedSteps/savedSteps+1 || s.m.Volume() != 9000 {
+		t.Errorf("the other firm has waited for %d pieces, and %d have traded", pieces, s.m.Volume())
+	}
+}
+
+func TestIcebergsOfAnotherFirmTradeInFewFills(t *testing.T) {
+	s := backlogStory(t, TurnsBehaviour)
+	s.many(100, "A enter s# sell 1000@100 ABC show=1")
+	feed := newFeedBook()
+	for _, o := range s.m.RestingOrders(1, Sell, nil) {
+		feed.orders[o.Ref] = feedOrder{feedPrice{1, Sell, 100}, 1}
+	}
+	events := s.m.Apply(new(s.command(strings.Fields("B enter large buy 99000@101 ABC"))), nil)
+	for s.m.Unfinished() != 0 {
+		events = s.m.Apply(&Command{Kind: Tick}, events)
+	}
+	for i := range events {
+		if err := feed.take(&events[i]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := feed.compare(s.m); err != nil || s.m.Volume() != 99000 || s.m.Trades() > 3*singleParts+2*100 {
+		t.Errorf("%d have traded in %d fills; the feed: %v", s.m.Volume(), s.m.Trades(), err)
+	}
+}
+
+func TestAnAuctionWaitsForAMassCancelThatCameBeforeIt(t *testing.T) {
+	s := backlogStory(t, TurnsBehaviour)
+	s.play("phase ABC intraday; A enter s sell 500@100 ABC")
+	s.many(500, "B enter b# buy 1@100 ABC")
+	s.play("B mass-cancel m session; phase ABC continuous")
+	if s.drain(); s.m.Volume() != 0 || s.m.PhaseStatus(1).Phase != PhaseContinuous {
+		t.Errorf("%d have traded, and the phase is %v", s.m.Volume(), s.m.PhaseStatus(1).Phase)
+	}
+}
+
+// Requests of FIX, OUCH and REST wait behind an order that has used a part of its firm's share.
+// KEEP_VERSION=testdata/v15 writes the file anew.
+func TestReadsWhatTheFifteenthVersionWrote(t *testing.T) {
+	s := lineStory(t)
+	if dir := os.Getenv("KEEP_VERSION"); dir != "" {
+		s.play("B enter b buy 5@90 ABC; B replace c b 7@91; O enter 1 sell 3@91 ABC; tick")
+		s.apply(Command{Kind: Enter, Protocol: Web, Session: webSession, ClientID: name("w"), Instrument: 1, Price: 80, Qty: 1})
+		if err := os.WriteFile(dir+"/snapshot.bin", s.m.AppendSnapshot(nil), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var err error
+	if s.m, err = RestoreMarket(s.limits, kept(t, "v15/snapshot")); err != nil {
+		t.Fatal(err)
+	}
+	const want = "q told 0/0 unknown order, then, high filled 0/1, b accepted 5/5, c replaced 7/7, 1 accepted 3/3, c filled 4/7, 1 filled 0/3"
+	if got := s.reportsOfOther("B status q q"); got != want || s.m.Resting() != 2 {
+		t.Errorf("%d orders rest after\n%s", s.m.Resting(), got)
+	}
+}

@@ -1,0 +1,15 @@
+package ouch
+
+import "testing"
+
+// In a busy instrument a Cancel passes the Replace before it, so the order ends under its old
+// number.
+func TestACancelOfAReplacementThatNeverCameIsSettled(t *testing.T) {
+	p := newPending(8)
+	p.take(&Report{Type: Accepted, UserRefNum: 5, State: StateLive, Quantity: 10})
+	p.add(&Request{Type: ReplaceOrder, UserRefNum: 6, OrigUserRefNum: 5, Quantity: 20})
+	p.add(&Request{Type: CancelOrder, UserRefNum: 6})
+	if p.take(&Report{Type: Canceled, UserRefNum: 5, Quantity: 10}); len(p.requests)+len(p.orders) != 0 {
+		t.Errorf("%d requests and %d orders are left", len(p.requests), len(p.orders))
+	}
+}
