@@ -80,7 +80,7 @@ func newTurnFlow(t *testing.T, seed uint64) *turnFlow {
 	default:
 		f.symbols = append(f.symbols, "XYZ")
 	}
-	f.m.work = work{left: 1, workSizes: workSizes{command: int(seed % 2), saved: 2, fill: 2, look: 1, atOnce: 12, retry: endless}}
+	f.m.work = work{left: 1, workSizes: workSizes{command: int(seed % 2), saved: 2, fill: 2, look: 1, atOnce: 6, retry: endless}}
 	f.m.shares.parts, f.m.shares.charged = 3, endless
 	return f
 }
