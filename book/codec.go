@@ -81,7 +81,16 @@ func (c *Command) AppendTo(dst []byte) []byte {
 	if version > plainVersion {
 		dst = append(dst, (*stopToExpire)(unsafe.Pointer(&c.StopPrice))[:]...)
 	}
-	return appendAdded(append(append(dst, c.ClientID[:8*a]...), c.OrigID[:8*b]...), c.added())
+	if a > 0 {
+		dst = append(dst, c.ClientID[:8*a]...)
+	}
+	if b > 0 {
+		dst = append(dst, c.OrigID[:8*b]...)
+	}
+	if version == addedVersion {
+		dst = appendAdded(dst, c.added())
+	}
+	return dst
 }
 
 // EncodedCommand is what Command.AppendTo has appended. It spares a leader to decode and encode its

@@ -75,11 +75,13 @@ func (m *Market) said() []byte {
 // detailsReason returns the reject reason if the command's optional fields cannot be kept.
 func (m *Market) detailsReason() Reason {
 	c := m.cmd
-	switch none := m.details.isFullFor(m.rules, &m.sessions, c.Session); {
-	case c.Conditions&Described != 0 && m.sessions.All[c.Session].Details == noDetails, none && (c.Conditions&Described != 0 || detailed(c)):
-		if none && m.details.left() > 0 {
-			return ShareOfIDsFull
-		}
+	if !detailed(c) {
+		return NoReason
+	}
+	switch full := m.details.isFullFor(m.rules, &m.sessions, c.Session); {
+	case full && m.details.left() > 0:
+		return ShareOfIDsFull
+	case full, c.Conditions&Described != 0 && m.sessions.All[c.Session].Details == noDetails:
 		return ClientIDsFull
 	}
 	return NoReason

@@ -193,10 +193,14 @@ func (m *Market) dispatch() {
 
 // chargeDetails counts the details that the command has added for its session.
 func (m *Market) chargeDetails() {
-	if added := m.details.next - m.saidUpTo; added != 0 && int(m.cmd.Session) < len(m.sessions.All) {
-		m.sessions.All[m.cmd.Session].Said += added
+	added := m.details.next - m.saidUpTo
+	if added == 0 {
+		return
 	}
-	m.saidUpTo = m.details.next
+	m.saidUpTo += added
+	if s := int(m.cmd.Session); s < len(m.sessions.All) {
+		m.sessions.All[s].Said += added
+	}
 }
 
 // ApplyAll applies the commands in order, as Apply does. After each one it calls then with the

@@ -42,7 +42,7 @@ func (s *Streams) Room() int {
 // replica knows. A follower learns of a record only when it is applied.
 func (s *Streams) Untaken() int {
 	o, taken := &s.own, s.own.kept
-	for i := 0; s.all.proposing && i < len(s.all.sources); i++ {
+	for i := 0; taken < o.end && s.all.proposing && i < len(s.all.sources); i++ {
 		if m := &s.all.sources[i]; m.id == s.local() && m.at.Number == o.wish.number() {
 			taken = max(taken, m.at.Offset)
 		}

@@ -51,7 +51,8 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 	r.sendRequests()
 	before, end, wall := len(dst), len(dst)+room, r.host.wall()
 	closed := r.leader.AwaitsDay(r.market)
-	for n := 0; n < r.cfg.Limits.BatchCommands && len(dst)+book.MaxCommandLen+book.MaxAddedLen() <= end; n++ {
+	most, lastStart := r.cfg.Limits.BatchCommands, end-book.MaxCommandLen-book.MaxAddedLen()
+	for n := 0; n < most && len(dst) <= lastStart; n++ {
 		var q request
 		if r.leader.Take(wall, &r.taken[0]) {
 			q.commands = r.taken[:]

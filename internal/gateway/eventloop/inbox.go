@@ -111,11 +111,12 @@ func (q *Inbox) putAfter(end *uint64, commands []book.Command) (rest []book.Comm
 		q.oneFirmFrom.Store(tail)
 	}
 	*end = tail + uint64(n)
-	for at := tail; at < *end; at++ {
-		q.links[at&q.mask] = link{firm: firm}
+	for at := range uint64(n) {
+		q.links[(tail+at)&q.mask] = link{firm: firm}
 	}
-	atEnd := copy(q.cells[tail&q.mask:], commands[:n])
-	copy(q.cells, commands[atEnd:n])
+	if atEnd := copy(q.cells[tail&q.mask:], commands[:n]); atEnd < n {
+		copy(q.cells, commands[atEnd:n])
+	}
 	q.put[firm] += uint32(n)
 	q.tail.Store(*end)
 	q.filling.Unlock()

@@ -156,7 +156,11 @@ func (l *Leader) Take(wall int64, c *book.Command) bool {
 		l.watchPhases(wall)
 	}
 	if len(l.queue) == 0 {
-		return l.takePiece(c)
+		if l.pieces.stage != overdue {
+			return false
+		}
+		l.takePiece(c)
+		return true
 	}
 	*c = l.queue[0]
 	if c.Kind == book.NewDay {

@@ -69,14 +69,14 @@ func (l *Leader) OfferPiece(emptyEntry bool, c *book.Command) bool {
 		return false
 	}
 	l.pieces.stage = overdue
-	return emptyEntry && l.takePiece(c)
+	if emptyEntry {
+		l.takePiece(c)
+	}
+	return emptyEntry
 }
 
-// takePiece puts the piece into c if it is overdue.
-func (l *Leader) takePiece(c *book.Command) bool {
-	if l.pieces.stage != overdue {
-		return false
-	}
+// takePiece puts the piece into c.
+func (l *Leader) takePiece(c *book.Command) {
 	l.pieces.stage, l.pieces.began = proposed, l.r.Monotonic()
 	m := l.r.Market()
 	holdsClients := !l.ready && !planted("pieces trade before what is overdue") ||
@@ -85,5 +85,4 @@ func (l *Leader) takePiece(c *book.Command) bool {
 	if holdsClients && m.Behaviour() >= book.TurnsBehaviour {
 		*c = book.PieceWithoutTrades()
 	}
-	return true
 }
