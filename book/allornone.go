@@ -53,6 +53,9 @@ func (m *Market) passOver(whole uint32, o *order, lots uint32, r *reach, mayPaus
 			return 0, false
 		}
 		m.work.step()
+		if m.sameFirm(o, m.order(whole)) && !m.matching.retrying {
+			m.charge(o, m.work.look)
+		}
 	}
 	return 0, true
 }
@@ -61,6 +64,14 @@ func (m *Market) passOver(whole uint32, o *order, lots uint32, r *reach, mayPaus
 func (m *Market) retry(instrument uint16, side Side) {
 	if l := &m.orders.Of(instrument)[levels.AllOrNones+side]; l.Best != 0 && m.trades(instrument) {
 		m.retryFrom(m.orders.First(l))
+	}
+}
+
+// retryAfter is retry for the side that an order faces which has come to rest.
+func (m *Market) retryAfter(o *order) {
+	if m.orders.Of(o.Instrument)[levels.AllOrNones+1-o.Side].Best != 0 {
+		m.retry(o.Instrument, 1-o.side())
+		m.chargeRetry(o)
 	}
 }
 
@@ -89,10 +100,12 @@ func (m *Market) retryFrom(slot uint32) {
 // tryAgain lets an all-or-none order that waits come in, if it can be filled. It returns why not.
 func (m *Market) tryAgain(slot uint32) Reason {
 	o := m.order(slot)
-	if mayHaveVoid(m) && isVoid(m, slot) || m.waiting.len != 0 && m.mustGiveWay(o) {
+	if mayHaveVoid(m) && isVoid(m, slot) || m.mustGiveWay(o) {
 		return NotFillable
 	}
+	m.matching.retrying = true
 	why := m.fillable(o, o.Open, NotFillable, true)
+	m.matching.retrying = false
 	if why == NoReason {
 		r := m.venue.reachOf(&m.ref, o)
 		m.withdraw(slot)

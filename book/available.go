@@ -6,11 +6,34 @@ import "exchange/book/internal/levels"
 // has one. Otherwise it returns why not, which is lacking if the quantity is not there, or paused
 // if the order has to wait for a piece of its own. placed: the order is in a ladder.
 func (m *Market) fillable(o *order, lots uint32, lacking Reason, placed bool) Reason {
-	before := m.work.looked
 	t := m.dryRun(o, lots)
-	if t.stopped != paused {
-		m.charge(o, int(m.work.looked-before)*m.work.look)
+	if t.stopped == TooManyFills && len(m.matching.voids) != 0 && !placed && m.rules.takesTurns() {
+		m.endVoids()
+		return paused
 	}
+	why := m.trialReason(&t, lots, lacking, placed)
+	if why != NoReason && why != paused && !placed {
+		m.charge(o, t.met*m.work.look)
+	}
+	return why
+}
+
+// endVoids ends the void orders that the last dry run has met, if the budget covers that. They must
+// not count against the fills of an order that has to trade at once.
+func (m *Market) endVoids() {
+	steps := len(m.matching.voids) * m.work.fill
+	if !m.work.affords(steps) {
+		return
+	}
+	for _, slot := range m.matching.voids {
+		m.end(slot, m.ending(slot), nil)
+	}
+	m.work.complete(steps)
+}
+
+// trialReason is fillable for an order whose dry run is done.
+func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool) Reason {
+	o := t.o
 	switch limit := fillsReason(m, o, placed, t.qty, t.notional); {
 	case t.stopped == paused || t.stopped == TooManyFills:
 		return t.stopped
@@ -52,6 +75,7 @@ func (t *trial) fill(price, qty int64) {
 // the order would be stopped.
 func (m *Market) dryRun(o *order, goal uint32) trial {
 	t := trial{o: o, goal: min(goal, o.Open)}
+	m.matching.voids = m.matching.voids[:0]
 	ladders, side, reach := m.orders.Of(o.Instrument), 1-o.Side, m.venue.reachOf(&m.ref, o)
 	index, whole := ladders[side].Best, m.orders.First(&ladders[levels.AllOrNones+side])
 	for t.goesOn() {
@@ -92,7 +116,10 @@ func (m *Market) meet(t *trial, slot, qty uint32) bool {
 		t.stopped = paused
 	default:
 		m.work.step()
-		if t.met++; !own {
+		t.met++
+		if void {
+			m.matching.voids = append(m.matching.voids, slot)
+		} else if !own {
 			t.fill(m.order(slot).Price, int64(qty))
 		}
 	}

@@ -43,7 +43,12 @@ type matching struct {
 	arrivals map[uint64]arrival
 	costly   []costlyFirm // the oldest first
 
+	// retrying: an all-or-none order is tried because of another order, so its owner is not
+	// charged.
+	retrying bool
+
 	// Memory that is used again.
+	voids    []uint32
 	moving   []uint32
 	reserves []reserve
 	tried    []int
@@ -75,8 +80,8 @@ type backlog struct {
 
 	// line has the requests that wait for their turn.
 	line line
-	// parts counts the parts of other firms' icebergs that the present request has met.
-	parts uint32
+	// rounds are those of the last order that has met other firms' icebergs.
+	rounds rounds
 	// charges are by rising participant. The requests up to the index wayUntil come before the
 	// queue Arrived; 0: no order has given way.
 	charges  []charge
@@ -261,7 +266,7 @@ func (m *Market) workOff(number uint16) (done bool) {
 			goesOn = m.retrySide(number, Sell)
 		case ladders[levels.Elected].Best != 0:
 			goesOn = m.nextTurn(number, levels.Elected)
-		case b.nextRequest(ladders[levels.Arrived].Best != 0) != nil:
+		case m.nextRequest(number) != nil:
 			goesOn = m.serve(number, b.line.first)
 		case ladders[levels.Arrived].Best != 0:
 			goesOn = m.nextTurn(number, levels.Arrived)

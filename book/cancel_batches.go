@@ -332,7 +332,7 @@ func (m *Market) endPass(k int) {
 
 // finishSweep answers a sweep that has no order left to end.
 func (m *Market) finishSweep(s *sweep) {
-	m.venue.noteSwept(m.rules, s)
+	m.noteSwept(s)
 	if e := m.answerSweep(s, NoReason); e != nil {
 		m.keepReport(e)
 	}
@@ -350,7 +350,7 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 	}
 	e := m.event(MassCancelled)
 	e.InSeq, e.ClientID = s.inSeq, s.id
-	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags &^ awaited, why: why, orders: s.count})
+	e.setMassCancelAnswer(massCancelAnswer{scope: s.code, instrument: s.instrument, side: s.side, flags: s.flags, why: why, orders: s.count})
 	e.SetDetails(s.details)
 	m.send(e, s.session)
 	return e
@@ -359,7 +359,7 @@ func (m *Market) answerSweep(s *sweep, why Reason) *Event {
 // refusesMassCancel reports whether a session has too many mass cancels under way. The end of a day
 // waits for all of them, so meanwhile a large market takes none: a firm could keep it from ending.
 func (m *Market) refusesMassCancel(session uint16) bool {
-	return m.sweeps.countOf(session) >= sweepsPerSession ||
+	return m.sweeps.countOf(session) >= sweepsPerSession || m.delaysAuction(m.sessions.All[session].Participant) ||
 		m.rules.bounded() && (m.phase == EndOfMarketHours || m.phase == EndOfSystemHours || m.day.next != ClientID{}) && m.Resting() > pieceSteps
 }
 

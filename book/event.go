@@ -263,6 +263,8 @@ const (
 	// stops.
 	ShareOfWaitingFull
 	ShareOfStopsFull
+	// ResetBeforeTurn: the session's numbers were reset while the request waited for its turn.
+	ResetBeforeTurn
 	reasons
 )
 

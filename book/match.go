@@ -234,7 +234,7 @@ func (m *Market) arrive(slot, minimum uint32) {
 	case o.typ() == MarketToLimit && o.Price == 0:
 		m.drop(slot, NoLiquidity) // there is no best price to become its limit
 		return
-	case m.waiting.len != 0 && m.mustGiveWay(o):
+	case m.isCharged(o) && m.mustGiveWay(o):
 		m.settle(slot, m.giveWay(slot, minimum))
 		return
 	case o.tif() == FillOrKill || o.conditions()&AllOrNone != 0:
@@ -266,7 +266,7 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	if funds != 0 { // an all-or-none order could take a sale beyond its funds
 		whole = 0
 	}
-	hasVoid, valued := mayHaveVoid(m), hasValueLimits(m, o)
+	hasVoid, valued, busy := mayHaveVoid(m), hasValueLimits(m, o), m.venue.of[o.Instrument].backlog.busy
 	for mayPause := o.Open - atOnce; o.Open > 0; {
 		if whole != 0 {
 			var decided bool
@@ -291,11 +291,11 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 		if o.Open <= mayPause && !m.work.affords(m.work.fill) && !planted("an order has any number of fills") {
 			return m.pause(slot, 0, reach)
 		}
-		if m.waiting.len != 0 && m.sameFirm(o, m.order(met)) {
+		if busy && m.sameFirm(o, m.order(met)) {
 			if o.Open <= mayPause && m.mustGiveWay(o) {
 				return m.giveWay(slot, 0)
 			}
-			m.charge(o, m.work.fill)
+			m.chargeOwnFill(o, price)
 		}
 		if m.work.complete(m.work.fill); len(m.out) >= m.parts.from {
 			m.packEvents()
@@ -408,7 +408,7 @@ func (m *Market) settle(slot uint32, why Reason) {
 		m.drop(slot, ShareOfLevelsFull)
 	default:
 		m.restAndShow(slot)
-		m.retry(o.Instrument, 1-o.side())
+		m.retryAfter(o)
 	}
 }
 

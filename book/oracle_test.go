@@ -183,7 +183,7 @@ func (o *oracle) endInPieces(most int) {
 		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: rules}, nil)
 		w := naiveWork{on: true, left: most, earned: 1, saved: most, atOnce: 3 + most}
 		o.market.work = work{left: w.left, workSizes: workSizes{command: w.earned, saved: w.saved, fill: 1, atOnce: w.atOnce, retry: endless}}
-		o.naive.work = w
+		o.naive.work, o.market.shares.parts = w, endless
 	}
 	o.market.sweeps.sizes = sizes{piece: most, end: 1}
 	o.naive.pieces.most, o.naive.shared, o.naive.newest = most, true, true

@@ -277,7 +277,7 @@ func (m *Market) replaceNumbered(s *session.State) {
 	case why == NoReason:
 	case why == MarketClosed || why == InstrumentHalted || why == NotAuthorized,
 		why == InstrumentClosed || why == NotInCall || why == OpeningCallOnly || why == IntradayCallOnly,
-		why == AuctionUnderWay || why.IsLimit() || why == InsufficientFunds,
+		why == AuctionUnderWay || why == ShareOfWaitingFull || why.IsLimit() || why == InsufficientFunds,
 		specified && (why == BookFull || why == ClientIDsFull || why == ShareOfIDsFull):
 		m.refuseNumber(s, why)
 	default:

@@ -52,7 +52,7 @@ func purge(m *Market, number uint16) (ended, waits bool) {
 		m.end(slot, Expired, nil)
 		return true, false
 	}
-	return false, slices.ContainsFunc(m.sweeps.asked, func(s sweep) bool { return m.venue.waitsFor(number, &s) })
+	return false, slices.ContainsFunc(m.sweeps.asked, func(s sweep) bool { return m.waitsFor(number, &s) })
 }
 
 // outage is what a leader needs to go on after the whole cluster was away.

@@ -206,7 +206,7 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 		return
 	}
 	if mayHaveVoid(m) {
-		m.freeze(v)
+		v.frozenFrom = cmp.Or(v.frozenFrom, m.counters.order+1)
 		if m.beginStep(number, purging); m.defers(v, next, byOperator) {
 			return
 		}

@@ -10,47 +10,53 @@ import (
 // An auction waits for the sweeps that may end orders of its instrument (overdue.go). A firm that
 // logs on and leaves all the time could always have one under way. But the instrument is frozen
 // while it waits, so a session has no order left in it once a cancel on disconnect has ended that
-// began after the freeze. The auction does not wait for that session's later ones.
+// began after the freeze. The auction does not wait for that session's later ones. A client's mass
+// cancel may leave orders, so the auction waits for each, and refuses them past a share.
 
 // sweptSessions has the first order id that a session's last finished cancel on disconnect did not
-// mean. It is kept only while an auction is under way.
+// mean, and each participant's count of mass cancels. It is kept only while an auction is under
+// way.
 type sweptSessions map[uint32]uint64
 
 // sweptKey tells apart a session's sweeps that spare good-till orders from those that do not.
 func sweptKey(s *sweep) uint32 { return uint32(s.of)<<8 | uint32(s.only) }
 
+// cancelsKey is that under which a participant's finished mass cancels are counted.
+func cancelsKey(participant uint16) uint32 { return 1<<24 | uint32(participant) }
+
 // noteSwept is called for each sweep that has finished.
-func (ve *venue) noteSwept(rules rulesVersion, s *sweep) {
-	if s.why != SessionDisconnected || len(ve.working) == 0 || !rules.bounded() {
+func (m *Market) noteSwept(s *sweep) {
+	ve, isClients := &m.venue, s.why == UserRequest && m.rules.takesTurns()
+	if s.why != SessionDisconnected && !isClients || len(ve.working) == 0 || !m.rules.bounded() {
 		return
 	}
 	if ve.swept == nil {
 		ve.swept = sweptSessions{}
 	}
-	ve.swept[sweptKey(s)] = max(ve.swept[sweptKey(s)], s.last+1)
-}
-
-// awaited in the flags of a client's mass cancel: it came before an instrument froze, so the
-// auction waits for it. It does not wait for later ones, which a firm could send without end.
-const awaited uint8 = 1 << 0
-
-// freeze notes when an instrument's auction has begun to wait for the void orders to end.
-func (m *Market) freeze(v *tradingDay) {
-	if v.frozenFrom != 0 {
-		return
-	}
-	v.frozenFrom = m.counters.order + 1
-	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; s.why == UserRequest && m.rules.takesTurns() {
-			s.flags |= awaited
-		}
+	if isClients {
+		ve.swept[cancelsKey(m.firmOf(s))]++
+	} else {
+		ve.swept[sweptKey(s)] = max(ve.swept[sweptKey(s)], s.last+1)
 	}
 }
 
 // waitsFor reports whether the auction of a frozen instrument has to wait for a sweep.
-func (ve *venue) waitsFor(number uint16, s *sweep) bool {
-	return (s.why != UserRequest || s.flags&awaited != 0) && (s.instrument == 0 || s.instrument == number) &&
+func (m *Market) waitsFor(number uint16, s *sweep) bool {
+	if m.rules.takesTurns() && !m.mayFind(s, number) || !m.rules.takesTurns() && s.why == UserRequest {
+		return false
+	}
+	ve := &m.venue
+	return (s.instrument == 0 || s.instrument == number) &&
 		(s.why != SessionDisconnected || ve.swept[sweptKey(s)] < ve.of[number].frozenFrom)
+}
+
+// delaysAuction reports whether a participant has had its share of mass cancels while auctions are
+// under way, and a further one would keep an auction waiting.
+func (m *Market) delaysAuction(participant uint16) bool {
+	ve := &m.venue
+	return ve.swept[cancelsKey(participant)] >= sweepsPerSession && slices.ContainsFunc(ve.working, func(n uint16) bool {
+		return ve.of[n].step == purging && ve.of[n].positions.Get(participant).Orders != 0
+	})
 }
 
 // endPurge is called when an instrument's step has ended, and its deferred change has been made.

@@ -254,7 +254,7 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 		m.arrive(slot, r.minimum)
 	default:
 		if m.rest(slot); m.rules.bounded() {
-			m.retry(o.Instrument, 1-o.side())
+			m.retryAfter(o)
 		}
 	}
 }

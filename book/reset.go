@@ -4,6 +4,9 @@ package book
 
 // noteReset is called before a session's sequence numbers are reset.
 func (m *Market) noteReset(number uint16) {
+	if m.waiting.ofSession[number] != 0 {
+		m.refuseSession(number)
+	}
 	if m.rules >= secondDayBehaviour {
 		m.keepReports()
 		m.delivery.periods[number].reset(m.sessions.All[number].NextIn, m.counters.time)

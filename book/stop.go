@@ -40,10 +40,13 @@ func (m *Market) wait(slot uint32) {
 
 // waitAnew is wait for a stop that has had no place at its stop price for a while.
 func (m *Market) waitAnew(slot uint32) {
-	if m.orders.LastRoom() {
-		m.wait(slot)
-	} else {
+	switch {
+	case !m.orders.LastRoom():
 		m.drop(slot, BookFull)
+	case m.nodesUsed(m.order(slot).Session):
+		m.drop(slot, ShareOfLevelsFull)
+	default:
+		m.wait(slot)
 	}
 }
 

@@ -90,6 +90,7 @@ var reasonTexts = [reasons]string{
 	TooManyFills:         "more than 4,096 fills would have to happen at once: split the order",
 	ShareOfAllOrNoneFull: "participant has used its share of the instrument's all-or-none orders",
 	ShareOfWaitingFull:   "too many of the participant's requests wait for a busy instrument, try again",
+	ResetBeforeTurn:      "sequence numbers were reset while the request waited for its turn",
 	ShareOfStopsFull:     "participant has used its share of the instrument's stop orders",
 	ShareOfLevelsFull:    "participant has used its share of the instrument's price levels",
 

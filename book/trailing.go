@@ -128,15 +128,19 @@ func (m *Market) trail(instrument uint16, price int64) {
 func (m *Market) moveStop(slot uint32, price int64) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	stop := trailFrom(o.side(), price, t.Trail)
-	m.charge(o, moveSteps*m.work.look)
+	nodes := m.orders.NodesLeft()
 	if m.dequeue(slot); o.typ() == TrailingStopLimit {
 		o.Price = trailedLimit(&m.ref, o, stop-t.Stop)
 	}
 	t.Stop = stop
 	m.trails[o.Instrument].noteStill(o.Side, t)
 	m.orders.Enqueue(slot, levels.Stopped+o.Side, stop, m.counters.index)
-	if m.expose(o, 1); !m.orders.LastRoom() {
+	m.expose(o, 1)
+	switch {
+	case !m.orders.LastRoom():
 		m.end(slot, BookFull, nil)
+	case m.orders.NodesLeft() < nodes && m.nodesUsed(o.Session):
+		m.end(slot, ShareOfLevelsFull, nil)
 	}
 }
 

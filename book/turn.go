@@ -1,6 +1,8 @@
 package book
 
 import (
+	"slices"
+
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 )
@@ -51,19 +53,26 @@ func mayWaitInLine(kind CommandKind) bool {
 // with it now. It may put a changed copy in the command's place.
 func (m *Market) waitsForTurn() bool {
 	c := m.cmd
-	if !m.rules.takesTurns() || !mayWaitInLine(c.Kind) || c.Reason != NoReason && c.Protocol != OUCH ||
-		!m.isNextRequest() || planted("a new order passes the backlog") {
+	if !m.rules.takesTurns() || !mayWaitInLine(c.Kind) || planted("a new order passes the backlog") {
+		return false
+	}
+	m.freeNumber()
+	if !m.isNextRequest() {
 		return false
 	}
 	r := waitingRequest{Command: *c, index: m.counters.index, details: m.sessionOf().Details}
-	if c.Kind == Enter && !m.orderWaits(&r) || c.Kind != Enter && !m.requestWaits(&r) {
+	if named := m.waiting.named(c.Session, &c.OrigID); named != nil && m.mayCancel(named) {
+		m.cancelAtOnce(named)
+		return true
+	}
+	if !m.findPlace(&r) {
 		return false
 	}
 	if m.waiting.hasShare(m.sessionOf().Participant, &m.shares) {
-		return m.refuseToWait()
+		return m.refuseToWait(&r)
 	}
 	m.consumeNumber()
-	if m.hasRate(c.Session) && r.givesID() {
+	if m.hasRate(c.Session) && (c.Kind == Enter || c.Kind == Replace) {
 		why, _ := m.accountOf(c.Session).countRate(m.counters.time)
 		r.overRate = why != NoReason
 	}
@@ -71,6 +80,19 @@ func (m *Market) waitsForTurn() bool {
 	m.addWaiting(&kept)
 	m.shortenLine(r.instrument)
 	return true
+}
+
+// freeNumber lets an OUCH request use the number of a waiting Replace whose order has ended. Such a
+// Replace does nothing, and the client may know that from the order's last report.
+func (m *Market) freeNumber() {
+	c := m.cmd
+	if c.Protocol != OUCH || c.InSeq == 0 || m.connection() == nil {
+		return
+	}
+	r := m.waiting.named(c.Session, &c.ClientID)
+	if r != nil && r.Kind == Replace && r == firstOf(m.waiting.byChain[r.chain]) && m.open(&r.OrigID) == 0 {
+		m.execute(r, false)
+	}
 }
 
 // isNextRequest reports whether the command's session takes it: it comes from the present
@@ -102,8 +124,41 @@ func (m *Market) consumeNumber() {
 	}
 }
 
-// orderWaits reports whether an Enter waits, and gives it its place if so. An order does not wait
-// if its answer is certain, or depends on ids that were recalled for this command alone.
+// findPlace reports whether the command has to wait, and gives it its line and its chain if so.
+// Whatever names the id of a waiting request waits behind it, even if its answer is certain to be a
+// reject: the book does not know that id yet, so an answer now would deny the order.
+func (m *Market) findPlace(r *waitingRequest) bool {
+	c := m.cmd
+	before := m.requestBefore()
+	if before == nil {
+		return c.Kind == Enter && m.orderWaits(r) || c.Kind != Enter && m.requestWaits(r)
+	}
+	r.instrument, r.chain = before.instrument, before.chain
+	if c.Kind == Status {
+		r.chain = 0
+	} else if !m.hasNewID() {
+		r.chain, r.Reason = 0, DuplicateClientID
+	}
+	return true
+}
+
+// requestBefore returns the waiting request whose id the command names, or uses again; nil: there
+// is none.
+func (m *Market) requestBefore() *waitingRequest {
+	c := m.cmd
+	if c.Kind != Enter && (c.Kind != Status || c.Code != StatusOfAll) {
+		if named := m.waiting.named(c.Session, &c.OrigID); named != nil || c.Kind == Status {
+			return named
+		}
+	}
+	if c.Kind == Status || c.ClientID[0] == NumberedID {
+		return nil
+	}
+	return m.waiting.named(c.Session, &c.ClientID)
+}
+
+// orderWaits is findPlace for an Enter. An order does not wait if its answer is certain, or depends
+// on ids that were recalled for this command alone.
 func (m *Market) orderWaits(r *waitingRequest) bool {
 	c := m.cmd
 	if c.Reason != NoReason || !m.ref.Has(c.Instrument) || !m.hasLine(c.Instrument) {
@@ -120,8 +175,11 @@ func (m *Market) hasLine(instrument uint16) bool {
 	return m.busy(instrument) && !v.frozen() && !v.deferred.due
 }
 
+// hasNewID reports whether neither the book nor a waiting request has the command's own id.
 func (m *Market) hasNewID() bool {
-	return m.ids.Look(m.cmd.Session, m.cmd.ClientID.raw()).State == clientid.NeverSeen
+	c := m.cmd
+	return m.ids.Look(c.Session, c.ClientID.raw()).State == clientid.NeverSeen &&
+		(c.ClientID[0] == NumberedID || m.waiting.named(c.Session, &c.ClientID) == nil)
 }
 
 // repeatsEarlierDay reports whether an Enter is sent again, and was accepted on an earlier day.
@@ -132,22 +190,12 @@ func (m *Market) repeatsEarlierDay() bool {
 	return m.cmd.Flags&PossResend != 0 && m.repeatsPastOrder()
 }
 
-// requestWaits reports whether a request about an order waits, and gives it its place if so. The
-// requests about one order keep their order, except for a cancel.
+// requestWaits is findPlace for a request about an open order. The requests about one order keep
+// their order, except for a cancel.
 func (m *Market) requestWaits(r *waitingRequest) bool {
 	c := m.cmd
-	if !m.hasNewID() && c.Kind != Status {
-		return false
-	}
-	if before := m.waiting.named(c.Session, &c.OrigID); before != nil {
-		r.instrument, r.chain = before.instrument, before.chain
-		if c.Kind == Status {
-			r.chain = 0
-			return c.Code != StatusOfAll
-		}
-		return !c.cancelsWhole() || !m.cancelAtOnce(before)
-	}
-	if c.Kind == Status || c.cancelsWhole() {
+	if c.cancelsWhole() || c.Kind == Status && c.Code == StatusOfAll || c.Kind != Status && !m.hasNewID() ||
+		c.Reason != NoReason && c.Protocol != OUCH {
 		return false
 	}
 	slot, _ := m.named()
@@ -155,11 +203,16 @@ func (m *Market) requestWaits(r *waitingRequest) bool {
 		return false
 	}
 	o := m.order(slot)
-	r.instrument, r.chain = o.Instrument, o.ID
+	r.instrument = o.Instrument
+	follows := len(m.waiting.byChain[o.ID]) != 0
+	if c.Kind == Status {
+		return follows && len(m.Forgotten()) == 0
+	}
+	r.chain = o.ID
 	if c.Kind == Replace && len(m.Forgotten()) != 0 {
 		r.OrigID = o.Name // an older id may have been recalled for this command alone
 	}
-	return len(m.waiting.byChain[o.ID]) != 0 || m.hasLine(o.Instrument) && !m.reduces(c, slot)
+	return follows || m.hasLine(o.Instrument) && !m.reduces(c, slot)
 }
 
 // cancelsWhole reports whether a request is a Cancel that leaves nothing of its order.
@@ -184,54 +237,89 @@ func (m *Market) reduces(c *Command, slot uint32) bool {
 	return total >= 1 && (total <= int64(o.cum()) || total < int64(o.Qty) && keepsPlace)
 }
 
-// cancelAtOnce prepares a Cancel that names its order by the id of a waiting request, so that the
-// Cancel finds the order. It returns false for a Cancel that would be refused: that one has to
-// wait, or it would take the order to the front of the line.
-func (m *Market) cancelAtOnce(named *waitingRequest) bool {
+// mayCancel reports whether the command is a Cancel that is sure to end the order of a waiting
+// request. A Cancel that would be refused has to wait, or it would take the order out of its line.
+func (m *Market) mayCancel(named *waitingRequest) bool {
 	c, first := m.cmd, firstOf(m.waiting.byChain[named.chain])
-	if first.Kind != Enter { // the order is open, and the oldest request about it knows it
-		c = m.instead(Cancel)
-		c.OrigID = first.OrigID
-		if first.namesByOrderID() {
-			c.SetOrderID(first.OrderID())
-		}
-		return true
+	if !c.cancelsWhole() || c.Reason != NoReason || !m.hasNewID() || c.ClientID[0] == NumberedID && !m.numbers() {
+		return false
 	}
-	ids, kind := m.ids.Look(c.Session, c.ClientID.raw()), first.kind()
+	kind := first.kind()
 	if c.Protocol == Web {
 		kind.Side = uint8(c.Side) // a cancel over REST names no side
 	}
-	if c.Reason != NoReason || ids.Numbered && !m.numbers() || c.differs(&m.ref, kind, 0) {
-		return false
-	}
-	key := keyOf(first.Session, &first.ClientID)
-	for _, r := range append([]*waitingRequest(nil), m.waiting.byID[key]...) {
-		if r.Kind == Enter {
-			m.execute(r, true)
-		}
-	}
-	m.instead(Cancel).OrigID = first.ClientID
-	return true
+	return first.Kind != Enter || !c.differs(&m.ref, kind, 0)
 }
 
-// refuseToWait refuses a request that is past its participant's share of the waiting requests. It
-// reports whether the request is answered. OUCH cannot refuse a reduction, so that cancels the
-// order.
-func (m *Market) refuseToWait() (answered bool) {
-	switch c := m.cmd; {
-	case c.Protocol != OUCH:
-		m.instead(c.Kind).Reason = ShareOfWaitingFull
-		return false
-	case c.Kind == Enter || c.Kind == Replace:
-		m.refuseNumber(m.sessionOf(), ShareOfWaitingFull)
-		return true
+// cancelAtOnce executes such a Cancel. The oldest waiting request about the order has an id that
+// leads to it.
+func (m *Market) cancelAtOnce(named *waitingRequest) {
+	first := firstOf(m.waiting.byChain[named.chain])
+	if first.Kind == Enter {
+		m.execute(first, true)
 	}
 	c := m.instead(Cancel)
-	c.Qty, c.Code, c.Reason = 0, 0, NoReason
-	if named := m.waiting.named(c.Session, &c.OrigID); named != nil {
-		m.cancelAtOnce(named)
+	switch {
+	case first.Kind == Enter:
+		c.OrigID = first.ClientID
+	case first.namesByOrderID():
+		c.OrigID = ClientID{}
+		c.SetOrderID(first.OrderID())
+	default:
+		c.OrigID = first.OrigID
+	}
+	m.dispatch()
+}
+
+// refuseToWait deals with a request that is past its participant's share of the waiting requests,
+// and reports whether it is answered. If it would wait for other requests about its order, those
+// are refused, so that its own answer is true.
+func (m *Market) refuseToWait(r *waitingRequest) (answered bool) {
+	chain := r.chain
+	if before := m.requestBefore(); before != nil {
+		chain = before.chain
+	}
+	switch c := m.cmd; {
+	case len(m.waiting.byChain[chain]) != 0:
+		m.refuseChain(chain, ShareOfWaitingFull)
+		return m.waitsForTurn()
+	case c.Kind == Status:
+	case c.Protocol == OUCH:
+		m.refuseNumber(m.sessionOf(), ShareOfWaitingFull)
+		return true
+	default:
+		m.instead(c.Kind).Reason = ShareOfWaitingFull
 	}
 	return false
+}
+
+// refuseChain answers all waiting requests about an order now.
+func (m *Market) refuseChain(chain uint64, why Reason) {
+	for _, r := range slices.Clone(m.waiting.byChain[chain]) {
+		m.refuseWaiting(r, why)
+	}
+}
+
+// refuseWaiting answers a waiting request now. What can only lower an order is executed.
+func (m *Market) refuseWaiting(r *waitingRequest, why Reason) {
+	if r.givesID() {
+		r.Reason = why
+	}
+	m.execute(r, false)
+}
+
+// refuseSession answers all waiting requests of a session now, because none may be executed after
+// the session's numbers are reset.
+func (m *Market) refuseSession(session uint16) {
+	var requests []*waitingRequest
+	for r := m.waiting.ofFirm[m.sessions.All[session].Participant].first; r != nil; r = r.links[ofFirm].behind {
+		if r.Session == session {
+			requests = append(requests, r)
+		}
+	}
+	for _, r := range requests {
+		m.refuseWaiting(r, ResetBeforeTurn)
+	}
 }
 
 // shortenLine spends the steps that the command has earned on the line, if only that is left of a
@@ -260,7 +348,6 @@ func (m *Market) serve(number uint16, r *waitingRequest) bool {
 		m.removeWaiting(r)
 		return true
 	}
-	m.venue.of[number].backlog.parts = 0
 	chain := m.waiting.byChain[r.chain]
 	mayBeReduced := r.givesID() && len(chain) > 1 && (chain[1].Kind != Replace || r.Protocol != OUCH)
 	if slot := m.execute(r, mayBeReduced); slot != 0 {
@@ -275,9 +362,9 @@ func (m *Market) serve(number uint16, r *waitingRequest) bool {
 func (m *Market) reduceAndMatch(slot uint32) {
 	o := m.order(slot)
 	id, session := o.ID, o.Session
-	for range reductionsAtOnce {
+	for {
 		next := firstOf(m.waiting.byChain[id])
-		if next == nil || !m.reduces(&next.Command, slot) {
+		if next == nil || next.Reason == NoReason && !m.reduces(&next.Command, slot) {
 			break
 		}
 		name := o.Name
@@ -291,9 +378,6 @@ func (m *Market) reduceAndMatch(slot uint32) {
 	m.withdraw(slot)
 	m.comeIn(slot, a.minimum, a.untriggered)
 }
-
-// reductionsAtOnce bounds the work of reduceAndMatch. Further reductions have turns of their own.
-const reductionsAtOnce = 4
 
 // execute takes a request out of its line, and executes it in the place of the command. If the
 // request's order is to stay unmatched and was accepted, execute returns its slot.
@@ -348,23 +432,33 @@ func (m *Market) acceptSwept(s *sweep) {
 	} else if s.whose != ofAll {
 		firms = firms[m.firmOf(s):][:1]
 	}
+	var meant []*waitingRequest
 	for i := range firms {
-		for r, behind := firms[i].first, (*waitingRequest)(nil); r != nil; r = behind {
-			behind = r.links[ofFirm].behind
+		for r := firms[i].first; r != nil; r = r.links[ofFirm].behind {
 			m.work.looked++
-			if r.Kind == Enter && m.meansWaiting(s, r) {
-				m.execute(r, true)
+			if r.givesID() && m.meansWaiting(s, r) {
+				meant = append(meant, r)
 			}
+		}
+	}
+	for _, r := range meant {
+		switch {
+		case m.waiting.named(r.Session, &r.ClientID) != r: // it was refused with its chain
+		case r.Kind == Enter:
+			m.execute(r, true)
+		default:
+			m.refuseChain(r.chain, s.why)
 		}
 	}
 }
 
-// meansWaiting is means for an order that waits for its turn.
+// meansWaiting is means for an order that waits for its turn. It is also true for a Replace that
+// would move an order into the account that the sweep empties.
 func (m *Market) meansWaiting(s *sweep, r *waitingRequest) bool {
 	var o order
 	o.Kind, o.Name = r.kind(), *r.ClientID.raw()
 	o.Instrument = m.ref.Current(r.instrument)
-	if !m.selects(s, &o) {
+	if r.Kind == Replace && s.only != onlyAccount || !m.selects(s, &o) {
 		return false
 	}
 	return s.only != onlyAccount || r.Conditions&Described != 0 && hasAccount(m.details.fields(r.details), &s.pattern)

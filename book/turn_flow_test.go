@@ -18,7 +18,7 @@ func (m *Market) checkWaiting() error {
 	for _, b := range m.Backlogs(nil) {
 		for r := m.venue.of[b.Instrument].backlog.line.first; r != nil; r = r.links[ofInstrument].behind {
 			inLines++
-			if r.givesID() && slices.Contains(all.byID[keyOf(r.Session, &r.ClientID)], r) {
+			if r.givesID() && all.named(r.Session, &r.ClientID) == r {
 				named++
 			}
 			if slices.Contains(all.byChain[r.chain], r) {
@@ -29,9 +29,7 @@ func (m *Market) checkWaiting() error {
 	for _, firm := range all.ofFirm {
 		ofFirms += firm.len
 	}
-	for _, requests := range all.byID {
-		named -= len(requests)
-	}
+	named -= len(all.byID)
 	for _, requests := range all.byChain {
 		chained -= len(requests)
 	}

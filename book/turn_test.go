@@ -2,7 +2,9 @@ package book
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -61,6 +63,15 @@ func TestWhatMeetsABusyInstrument(t *testing.T) {
 		"O enter 1 buy 5@200 ABC; O disconnect; O cancel-session": "1 accepted 5/5, 1 cancelled 0/5 session disconnected, then, " + high,
 		// A cancel that is refused must not take its order to the front.
 		"B enter b buy 5@100 ABC; B cancel c b is=sell": "then, " + high + ", b accepted 5/5, c cancel-rejected 5/5 " + OrderDiffers.String(),
+		"B enter b buy 5@100 ABC; B cancel b b":         "then, " + high + ", b accepted 5/5, b cancel-rejected 5/5 duplicate ClOrdID",
+		// A waiting request holds its id, and no answer denies its order.
+		"B enter b buy 5@90 ABC; B enter b buy 1@90 XYZ": "then, " + high + ", b accepted 5/5, b rejected 0/1 duplicate ClOrdID",
+		"B enter b buy 5@90 ABC; B replace c b 5@91 reason=2; B cancel d c": "b accepted 5/5, d cancelled 0/5 cancelled on request, then, " +
+			high + ", c cancel-rejected 0/5 " + PriceOffTick.String(),
+		"B replace more high 2@120; B status q high": "then, " + high + ", more cancel-rejected 0/1 too late to cancel, high told 0/1",
+		// The number of a Replace whose order has ended is free.
+		"O enter 1 buy 1@1 ABC; O replace 2 1 2@1; O cancel 1 0; O enter 2 buy 1@1 XYZ": "1 accepted 1/1, 1 cancelled 0/1 cancelled on request, " +
+			"2 accepted 1/1, then, " + high,
 		// A reduction comes before the order's trades.
 		"A enter o sell 9@130 ABC; B enter b buy 5@130 ABC; B replace less b 2@130": "then, " + high + ", b accepted 5/5, less reduced 2/2, less filled 0/2",
 		"A enter o sell 9@130 ABC; O enter 1 buy 5@130 ABC; O cancel 1 2":           "then, " + high + ", 1 accepted 5/5, 1 reduced 2/2, 1 filled 0/2",
@@ -113,34 +124,127 @@ func TestAFirmThatTradesWithItselfGivesWay(t *testing.T) {
 	}
 }
 
+// Each resting order gets what it would get part by part.
 func TestIcebergsOfAnotherFirmTradeInFewFills(t *testing.T) {
-	s := backlogStory(t, TurnsBehaviour)
-	s.many(100, "A enter s# sell 1000@100 ABC show=1")
-	feed := newFeedBook()
-	for _, o := range s.m.RestingOrders(1, Sell, nil) {
-		feed.orders[o.Ref] = feedOrder{feedPrice{1, Sell, 100}, 1}
-	}
-	events := s.m.Apply(new(s.command(strings.Fields("B enter large buy 99000@101 ABC"))), nil)
-	for s.m.Unfinished() != 0 {
-		events = s.m.Apply(&Command{Kind: Tick}, events)
-	}
-	for i := range events {
-		if err := feed.take(&events[i]); err != nil {
-			t.Fatal(err)
+	for seed := range uint64(20) {
+		r := rand.New(rand.NewPCG(seed, 78))
+		s := backlogStory(t, TurnsBehaviour)
+		feed, total := newFeedBook(), 0
+		for i := range 40 {
+			show := 1 + r.IntN(3)
+			qty := show + r.IntN(999*show)
+			total += qty
+			line := fmt.Sprintf("A enter s%d sell %d@%d ABC %s", i, qty, 100+r.IntN(3),
+				oneOf(r, "", "hidden", fmt.Sprint("show=", show), fmt.Sprint("show=", show), fmt.Sprint("show=", show)))
+			for _, e := range s.apply(s.command(strings.Fields(line))) {
+				_ = feed.take(&e)
+			}
 		}
-	}
-	if err := feed.compare(s.m); err != nil || s.m.Volume() != 99000 || s.m.Trades() > 3*singleParts+2*100 {
-		t.Errorf("%d have traded in %d fills; the feed: %v", s.m.Volume(), s.m.Trades(), err)
+		single := restored(t, s.limits, s.m)
+		s.m.shares.parts, single.shares.parts = 10, endless
+		large := s.command(strings.Fields(fmt.Sprintf("B enter large buy %d@102 ABC", 1+r.IntN(total))))
+		var events [2][]Event
+		for i, m := range []*Market{s.m, single} {
+			for events[i] = m.Apply(&large, nil); m.Unfinished() != 0; {
+				events[i] = m.Apply(&Command{Kind: Tick}, events[i])
+			}
+		}
+		for i := range events[0] {
+			if err := feed.take(&events[0][i]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		same := func(a, b RestingOrder) bool { return a.OrderID == b.OrderID && a.Open == b.Open && a.Shown == b.Shown }
+		if !slices.EqualFunc(s.m.RestingOrders(1, Sell, nil), single.RestingOrders(1, Sell, nil), same) {
+			t.Errorf("seed %d: other orders are left, or stand in another order", seed)
+		}
+		if err := feed.compare(s.m); err != nil || s.m.Trades() > 10+5*40 {
+			t.Errorf("seed %d: %d fills in place of %d; the feed: %v", seed, s.m.Trades(), single.Trades(), err)
+		}
 	}
 }
 
-func TestAnAuctionWaitsForAMassCancelThatCameBeforeIt(t *testing.T) {
+// Past the share, a request about a waiting order refuses that order, so that its own answer is
+// true.
+func TestARequestPastTheShareDeniesNoOrder(t *testing.T) {
+	s := lineStory(t)
+	s.m.shares.waitingPerFirm = 2
+	full := ShareOfWaitingFull.String()
+	got := s.reportsOfOther("B enter a buy 5@90 ABC; B enter b buy 5@90 ABC; B enter c buy 5@90 ABC; B status q a")
+	if want := "c rejected 0/5 " + full + ", a rejected 0/5 " + full + ", a told 0/5, then, high filled 0/1, b accepted 5/5"; got != want {
+		t.Errorf("%s\nshould be\n%s", got, want)
+	}
+}
+
+func TestNoRequestWaitsAcrossAReset(t *testing.T) {
+	s := lineStory(t)
+	s.play("session B of=OTHER mayreset")
+	got := s.reportsOfOther("B enter b buy 5@90 ABC; B disconnect; B logon seq=1 reset")
+	if !strings.HasPrefix(got, "b rejected 0/5 "+ResetBeforeTurn.String()) || strings.Contains(got, "accepted") {
+		t.Error(got)
+	}
+}
+
+// FIRM's orders have OTHER's all-or-none order tried again and again. That is not OTHER's work.
+func TestNoFirmMakesAnotherGiveWay(t *testing.T) {
 	s := backlogStory(t, TurnsBehaviour)
-	s.play("phase ABC intraday; A enter s sell 500@100 ABC")
-	s.many(500, "B enter b# buy 1@100 ABC")
-	s.play("B mass-cancel m session; phase ABC continuous")
-	if s.drain(); s.m.Volume() != 0 || s.m.PhaseStatus(1).Phase != PhaseContinuous {
-		t.Errorf("%d have traded, and the phase is %v", s.m.Volume(), s.m.PhaseStatus(1).Phase)
+	s.many(900, "A enter s# sell 1@100 ABC")
+	s.play("B enter whole buy 5000@100 ABC aon; A enter i buy 1000@50 ABC show=1; A enter large sell 999@50 ABC ioc")
+	s.many(700, "A enter far# sell 1@900 ABC")
+	s.play("B enter first sell 1@50 ABC ioc; A enter second sell 1@50 ABC ioc")
+	if cancels := s.drain(); !slices.Equal(cancels, []string{"second: " + ImmediateOrCancelRest.String()}) {
+		t.Errorf("the cancels are %q", cancels)
+	}
+}
+
+func TestATriggeredStopWaitsOnlyForAFirmsShare(t *testing.T) {
+	s := backlogStory(t, TurnsBehaviour)
+	s.many(9, "A enter s# sell 1000@100 ABC show=1")
+	s.play("B enter stop buy 1@market ABC stop=100; A enter large buy 9000@100 ABC")
+	if s.many(chargedSteps/savedSteps+1, "tick"); s.m.Position(2, 1).Net != 1 {
+		t.Errorf("the stop has not traded after %d fills", s.m.Trades())
+	}
+}
+
+func TestCancelledOrdersDoNotCountAgainstAFillOrKillOrder(t *testing.T) {
+	s := backlogStory(t, TurnsBehaviour)
+	s.many(6000, "A enter s# sell 1@100 ABC")
+	s.many(1, "B enter behind sell 1@101 ABC; A mass-cancel m session; B enter b buy 1@101 ABC fok")
+	if s.drain(); s.m.Volume() != 1 {
+		t.Errorf("%d have traded", s.m.Volume())
+	}
+}
+
+func TestMovingTrailingStopsLeavePriceNodesForOthers(t *testing.T) {
+	s := sharesStory(t)
+	s.many(2000, "A enter t# sell 1@market ABC stop=1 trail=1#00")
+	s.play("A enter s sell 1@2000000 ABC; A enter b buy 1@2000000 ABC")
+	if s.drain(); s.refusal("B enter b buy 1@7 XYZ") != NoReason {
+		t.Errorf("another firm is refused; %d nodes are left", s.m.orders.NodesLeft())
+	}
+}
+
+// An auction waits for each mass cancel that may mean its orders, for no other, and not for ever.
+func TestAnAuctionAndMassCancels(t *testing.T) {
+	s := backlogStory(t, TurnsBehaviour)
+	s.many(3000, "A enter a# buy 1@1 ABC; B enter b# buy 1@1 ABC")
+	s.play("phase XYZ intraday; A mass-cancel m session; phase XYZ continuous; phase XYZ intraday")
+	if s.m.PhaseStatus(2).Uncrossing {
+		t.Fatal("the auction waits for a firm that has no order in it")
+	}
+	s.play("A enter s sell 1@100 XYZ; A enter stays buy 1@1 XYZ; B enter b buy 1@100 XYZ; A mass-cancel n session sell")
+	s.play("A enter again sell 1@100 XYZ; phase XYZ continuous; B mass-cancel m session")
+	s.many(2000, "A enter far# buy 1@1 ABC")
+	for i := 0; s.m.PhaseStatus(2).Phase != PhaseContinuous; i++ {
+		c := s.command(strings.Fields(fmt.Sprintf("A mass-cancel x%d session", i)))
+		c.OrigID = name("no such account")
+		s.m.Apply(&c, nil)
+		if s.many(1, "tick"); i == 1000 {
+			t.Fatal("the mass cancels keep the auction waiting")
+		}
+	}
+	if s.m.Volume() != 0 {
+		t.Error("an order has traded after its mass cancel")
 	}
 }
 

@@ -23,7 +23,7 @@ type waitingRequest struct {
 	// index is that of the command, so it gives the order of arrival.
 	index uint64
 	// chain is equal for all requests about one order: the order's id, or chainOfWaiting while the
-	// order itself waits. A Status changes nothing, and has the chain 0.
+	// order itself waits. A request that can change nothing has the chain 0.
 	chain uint64
 	// details is what the session had described when the request came.
 	details    uint32
@@ -97,15 +97,15 @@ type waitingRequests struct {
 	// ofFirm is by participant, and ofSession counts by session.
 	ofFirm    []line
 	ofSession []int
-	// byID has the Enters and Replaces by their own ids. A client may have sent an id twice.
-	byID    map[requestKey][]*waitingRequest
+	// byID has the requests that give their order a new id.
+	byID    map[requestKey]*waitingRequest
 	byChain map[uint64][]*waitingRequest
 }
 
 func newWaitingRequests(l *Limits) waitingRequests {
 	return waitingRequests{
 		ofFirm: make([]line, l.Participants+1), ofSession: make([]int, l.Sessions+1),
-		byID: map[requestKey][]*waitingRequest{}, byChain: map[uint64][]*waitingRequest{},
+		byID: map[requestKey]*waitingRequest{}, byChain: map[uint64][]*waitingRequest{},
 	}
 }
 
@@ -114,12 +114,12 @@ func (all *waitingRequests) hasShare(participant uint16, shares *shareSizes) boo
 	return all.ofFirm[participant].len >= min(shares.waitingPerFirm, shares.waiting-all.len)
 }
 
-// named returns the oldest waiting request that has an id of a session as its own; nil: none has.
+// named returns the waiting request that has an id of a session as its own; nil: none has.
 func (all *waitingRequests) named(session uint16, id *ClientID) *waitingRequest {
 	if all.ofSession[session] == 0 || id[0] == 0 {
 		return nil
 	}
-	return firstOf(all.byID[keyOf(session, id)])
+	return all.byID[keyOf(session, id)]
 }
 
 func firstOf(requests []*waitingRequest) *waitingRequest {
@@ -130,7 +130,9 @@ func firstOf(requests []*waitingRequest) *waitingRequest {
 }
 
 // givesID reports whether later requests can name the order by this request's id.
-func (r *waitingRequest) givesID() bool { return r.Kind == Enter || r.Kind == Replace }
+func (r *waitingRequest) givesID() bool {
+	return (r.Kind == Enter || r.Kind == Replace) && r.ClientID[0] != 0 && r.Reason != DuplicateClientID
+}
 
 // addWaiting puts a request at the end of its lines.
 func (m *Market) addWaiting(r *waitingRequest) {
@@ -141,8 +143,7 @@ func (m *Market) addWaiting(r *waitingRequest) {
 	all.len++
 	all.ofSession[r.Session]++
 	if r.givesID() {
-		key := keyOf(r.Session, &r.ClientID)
-		all.byID[key] = append(all.byID[key], r)
+		all.byID[keyOf(r.Session, &r.ClientID)] = r
 	}
 	if r.chain != 0 {
 		all.byChain[r.chain] = append(all.byChain[r.chain], r)
@@ -157,21 +158,15 @@ func (m *Market) removeWaiting(r *waitingRequest) {
 	all.len--
 	all.ofSession[r.Session]--
 	if r.givesID() {
-		removeFrom(all.byID, keyOf(r.Session, &r.ClientID), r)
+		delete(all.byID, keyOf(r.Session, &r.ClientID))
 	}
-	if r.chain != 0 {
-		removeFrom(all.byChain, r.chain, r)
-	}
-}
-
-func removeFrom[K comparable](lists map[K][]*waitingRequest, key K, r *waitingRequest) {
-	switch list := lists[key]; {
-	case len(list) == 1:
-		delete(lists, key)
-	case list[0] == r:
-		lists[key] = list[1:]
+	switch chain := all.byChain[r.chain]; {
+	case len(chain) <= 1:
+		delete(all.byChain, r.chain)
+	case chain[0] == r:
+		all.byChain[r.chain] = chain[1:]
 	default:
-		lists[key] = slices.DeleteFunc(list, func(other *waitingRequest) bool { return other == r })
+		all.byChain[r.chain] = slices.DeleteFunc(chain, func(other *waitingRequest) bool { return other == r })
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 //
 // Firms take turns, command by command, so a burst of one firm does not stand before the order of
 // another. The commands of one firm keep their order. While only one firm has commands in the
-// ring, Take follows the ring. Otherwise it links the cells into one list for each firm.
+// ring, Take follows the ring. Otherwise it links the cells into one list for each firm. The ring
+// frees cells in order, so commands that hold it up for long are moved out of it.
 //
 // Invariant: freed <= head <= tail <= freed + len(cells).
 type Inbox struct {
@@ -42,6 +43,8 @@ type Inbox struct {
 	head, linked        uint64
 	firstTurn, lastTurn *firmList
 	firms               [maxFirms]firmList
+	inLists             int           // cells
+	moved               atomic.Int64  // commands that wait outside the ring
 	freed               atomic.Uint64 // head, as far as the connections know
 }
 
@@ -58,6 +61,8 @@ type link struct {
 // firmList has the linked cells of a firm.
 type firmList struct {
 	first, last, len uint32
+	// moved are the firm's oldest commands, which come before the cells.
+	moved []book.Command
 	// misses is how many turns it is still to leave to other firms.
 	misses uint32
 	// taken counts the firm's commands, and shown is that count as far as the connections know.
@@ -140,7 +145,7 @@ func (q *Inbox) room(firm uint16, tail, end uint64) int {
 // Take copies out the oldest command of the firm whose turn it is. Only the loop calls it.
 func (q *Inbox) Take(c *book.Command) bool {
 	tail := q.tail.Load()
-	if q.head == tail {
+	if q.head == tail && q.firstTurn == nil {
 		return false
 	}
 	if q.firstTurn != nil || q.oneFirmFrom.Load() > q.head {
@@ -170,17 +175,50 @@ func (q *Inbox) takeInTurn(c *book.Command, tail uint64) {
 		q.awaitTurn(f)
 	}
 	q.firstTurn, f.misses = f.nextTurn, 0
-	*c = q.cells[f.first]
-	q.links[f.first].taken = true
-	f.first = q.links[f.first].next
-	f.len--
-	f.taken++
-	if f.len > 0 {
-		q.awaitTurn(f)
+	if len(f.moved) > 0 {
+		*c, f.moved = f.moved[0], f.moved[1:]
+		q.moved.Add(-1)
+	} else {
+		*c = *q.unlink(f)
 	}
-	if f.len == 0 || f.taken%freedAtOnce == 0 {
+	f.taken++
+	if f.waits() {
+		q.awaitTurn(f)
+	} else {
+		f.moved = nil
+	}
+	if !f.waits() || f.taken%freedAtOnce == 0 {
 		f.shown.Store(f.taken)
 	}
+	q.free(tail)
+	if size := len(q.cells); int(tail-q.head) > max(size/2, 2*q.inLists) && q.moved.Load() < int64(size) {
+		q.moveOut(&q.firms[q.links[q.head&q.mask].firm])
+		q.free(tail)
+	}
+}
+
+func (f *firmList) waits() bool { return f.len > 0 || len(f.moved) > 0 }
+
+// unlink takes the first cell out of a firm's list. The command is valid until the next free.
+func (q *Inbox) unlink(f *firmList) *book.Command {
+	cell := f.first
+	q.links[cell].taken = true
+	f.first = q.links[cell].next
+	f.len--
+	q.inLists--
+	return &q.cells[cell]
+}
+
+// moveOut copies a firm's commands out of the ring. They still count against its share.
+func (q *Inbox) moveOut(f *firmList) {
+	q.moved.Add(int64(f.len))
+	for f.len > 0 {
+		f.moved = append(f.moved, *q.unlink(f))
+	}
+}
+
+// free gives back the cells before the oldest one that is not taken.
+func (q *Inbox) free(tail uint64) {
 	for q.head < tail && q.links[q.head&q.mask].taken {
 		q.head++
 	}
@@ -192,7 +230,7 @@ func (q *Inbox) takeInTurn(c *book.Command, tail uint64) {
 // SitOut has the firm of a session miss so many turns, as long as other firms wait. It concerns
 // only commands that are waiting now. Only the loop calls it.
 func (q *Inbox) SitOut(session uint16, turns int) {
-	if f := &q.firms[q.firmOf[session%reports.MaxSessions].Load()%maxFirms]; f.len > 0 {
+	if f := &q.firms[q.firmOf[session%reports.MaxSessions].Load()%maxFirms]; f.waits() {
 		f.misses = uint32(turns)
 	}
 }
@@ -200,14 +238,17 @@ func (q *Inbox) SitOut(session uint16, turns int) {
 // link puts a cell at the end of its firm's list.
 func (q *Inbox) link(cell uint32) {
 	f := &q.firms[q.links[cell].firm]
+	if !f.waits() {
+		q.awaitTurn(f)
+	}
 	if f.len == 0 {
 		f.first = cell
-		q.awaitTurn(f)
 	} else {
 		q.links[f.last].next = cell
 	}
 	f.last = cell
 	f.len++
+	q.inLists++
 }
 
 // awaitTurn puts a firm behind all that wait for a turn.
@@ -241,7 +282,7 @@ const delayedAtOnce = 16
 // Waiting is how many commands are in the queue, roughly; 0 only if there is none.
 func (q *Inbox) Waiting() int {
 	freed := q.freed.Load()
-	return int(q.tail.Load() - freed)
+	return int(q.tail.Load()-freed) + int(q.moved.Load())
 }
 
 // Drain drops everything that waits: a replica that does not serve has no use for it.

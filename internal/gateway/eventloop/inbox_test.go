@@ -144,3 +144,33 @@ func TestAFirmWithManyDelayedSessionsWaitsAlone(t *testing.T) {
 		t.Error("the firm goes on waiting")
 	}
 }
+
+// The burst of a firm that sits out stays for long. The cells behind it must be used again
+// meanwhile.
+func TestABurstThatSitsOutDoesNotFillTheRing(t *testing.T) {
+	q := newInbox(1024, func() {})
+	q.SetFirm(1, 1)
+	q.SetFirm(2, 2)
+	for number := range uint64(32) {
+		q.Put(book.Command{Session: 1, InSeq: number})
+	}
+	long := uint64(0)
+	for c, others := new(book.Command), 0; long < 32; {
+		for more := 2 - int(q.firms[2].len); more > 0; more-- {
+			others++
+			if len(q.Put(commandsOf(2, 1)...)) > 0 {
+				t.Fatalf("command %d of the other firm finds no room", others)
+			}
+		}
+		if q.Take(c); c.Session != 1 {
+			continue
+		} else if c.InSeq != long {
+			t.Fatalf("command %d of the burst comes in the place of %d", c.InSeq, long)
+		}
+		long++
+		q.SitOut(1, 64)
+	}
+	if q.Drain(); q.Waiting() != 0 {
+		t.Errorf("%d commands are counted in the empty inbox", q.Waiting())
+	}
+}

@@ -99,11 +99,17 @@ func (g *Gateway) findOrder(c *call, id uint64, name *book.ClientID) (order book
 	if bad = g.catchUp(c.login); bad != nil {
 		return order, bad
 	}
+	mayWait := false
 	bad = g.read(func(m *book.Market) {
 		if o := m.WebOrder(c.session, id, name); o != nil {
 			order = *o
 		}
+		// The book learns an order's client_oid only at the order's turn.
+		mayWait = order.ID == 0 && id == 0 && m.Session(c.session).Waiting > 0
 	})
+	if mayWait {
+		return order, errMayWait
+	}
 	return order, bad
 }
 

@@ -373,3 +373,20 @@ func TestAnOrderForAnAmountIsAnsweredAtItsTurn(t *testing.T) {
 	}
 	r.expect(r.bob, post(`"side":"buy","type":"market","funds":"10000"`), 200, `"filled_size":"1000"`, `"done_reason":"filled"`)
 }
+
+// A client that gets 404 for its client_oid would take the order for lost.
+func TestAnOrderThatWaitsIsNotDenied(t *testing.T) {
+	r := newReplica(t)
+	r.expect(r.ann, post(`"side":"sell","price":"10","size":"5000"`), 200)
+	r.expect(r.bob, post(`"side":"buy","price":"0.50","size":"1"`), 200)
+	ann, bob := r.directory.WebSession("ANN"), r.directory.WebSession("BOB")
+	for _, c := range []book.Command{
+		{Session: ann, ClientID: book.MakeClientID("iceberg"), Side: book.Sell, Display: 1},
+		{Session: ann, ClientID: book.MakeClientID("large")},
+		{Session: bob, ClientID: book.MakeClientID("waits")},
+	} {
+		c.Kind, c.Protocol, c.Instrument, c.Price, c.Qty = book.Enter, book.Web, 1, 100, 1000
+		r.applyUnreleased(c)
+	}
+	r.expect(r.bob, "GET /orders/client:waits", 503, "wait for a busy instrument")
+}
