@@ -297,17 +297,6 @@ func (orders *openOrders) nextLadder(ref *catalog, p *pass) bool {
 	return true
 }
 
-// sweepOf returns the first sweep of a pass that means an order, nil if none does; of pass 0: of
-// all.
-func (m *Market) sweepOf(slot uint32, pass uint8) *sweep {
-	for i := range m.sweeps.asked {
-		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.means(s, slot) {
-			return s
-		}
-	}
-	return nil
-}
-
 // endPass answers those whose orders the pass has looked for. Those that wait get it next.
 func (m *Market) endPass(k int) {
 	t := &m.sweeps

@@ -89,3 +89,14 @@ func (m *Market) skipOthers(k int) (goesOn bool) {
 	p.next = 0
 	return goesOn
 }
+
+// sweepOf returns the first sweep of a pass that means an order, nil if none does; of pass 0: of
+// all.
+func (m *Market) sweepOf(slot uint32, pass uint8) *sweep {
+	for i := range m.sweeps.asked {
+		if s := &m.sweeps.asked[i]; (pass == 0 || s.pass == pass) && m.means(s, slot) {
+			return s
+		}
+	}
+	return nil
+}

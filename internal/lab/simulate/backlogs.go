@@ -3,6 +3,7 @@ package simulate
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,9 +30,12 @@ type backlogs struct {
 	// listed: the instrument is there. resting: nobody asks for anything new.
 	listed, resting bool
 
-	atOnce *book.Market
-	// due are the reports of atOnce that the exchange has not made yet.
-	due []tradingStep
+	// atOnce has executed the requests. The exchange has made the first of its reports, and the
+	// others are due.
+	atOnce   *book.Market
+	requests []book.Command
+	made     int
+	due      []tradingStep
 	// leader is the proposal number of the last piece. aimedAt: a leader was killed.
 	leader  uint64
 	aimedAt bool
@@ -65,8 +69,14 @@ func (w *world) newBacklogs(seed uint64) *backlogs {
 	if !w.plan.backlogs {
 		return nil
 	}
-	b := &backlogs{w: w, rng: rand.New(rand.NewPCG(seed, 0x626c)), owed: map[string]bool{}, atOnce: book.NewMarket(marketLimits)}
+	b := &backlogs{w: w, rng: rand.New(rand.NewPCG(seed, 0x626c)), owed: map[string]bool{}, atOnce: newMarketAtOnce()}
 	b.bidders = newBidders(w, b.rng, "B1", "B2")
+	return b
+}
+
+// newMarketAtOnce returns a market under the first rules, with one instrument and one session.
+func newMarketAtOnce() *book.Market {
+	m := book.NewMarket(marketLimits)
 	id := func(text string) (id book.ClientID) {
 		copy(id[:], text)
 		return id
@@ -76,9 +86,9 @@ func (w *world) newBacklogs(seed uint64) *backlogs {
 		{Kind: book.AddParticipant, ClientID: id("B")}, {Kind: book.AddSession, ClientID: id("B"), OrigID: id("B")},
 		{Kind: book.SystemEvent, Code: book.StartOfMarketHours}, {Kind: book.Logon, Session: 1, InSeq: 1},
 	} {
-		b.atOnce.Apply(&c, nil)
+		m.Apply(&c, nil)
 	}
-	return b
+	return m
 }
 
 // step lets the bidders run. Now and then the leader dies between two pieces.
@@ -175,15 +185,38 @@ func (b *backlogs) sequence(m *book.Market, c *book.Command, events []book.Event
 	}
 	same := *c
 	same.Instrument, same.Session, same.Epoch, same.InSeq, same.Conditions = 1, 1, 1, 0, c.Conditions&^book.Described
-	for _, e := range b.atOnce.Apply(&same, nil) {
+	b.requests = append(b.requests, same)
+	b.executeAtOnce(same)
+}
+
+func (b *backlogs) executeAtOnce(c book.Command) {
+	for _, e := range b.atOnce.Apply(&c, nil) {
 		if o, is := tradingStepOf(&e); is {
 			b.due = append(b.due, o)
 		}
 	}
 }
 
+// forget makes the second market again without a request, which a reset of the sequence numbers has
+// ended before its turn.
+func (b *backlogs) forget(id book.ClientID) {
+	b.requests = slices.DeleteFunc(b.requests, func(c book.Command) bool { return c.ClientID == id })
+	b.atOnce, b.due = newMarketAtOnce(), nil
+	for _, c := range b.requests {
+		b.executeAtOnce(c)
+	}
+	if len(b.due) < b.made {
+		b.w.violated("a request that has traded is rejected as not executed")
+		return
+	}
+	b.due = b.due[b.made:]
+}
+
 func (b *backlogs) take(e *book.Event) {
 	w := b.w
+	if e.Reason == book.ResetBeforeTurn {
+		b.forget(e.ClientID)
+	}
 	got, is := tradingStepOf(e)
 	if !is {
 		return
@@ -191,7 +224,9 @@ func (b *backlogs) take(e *book.Event) {
 		w.violated("command %d: order %d is %v with %d at %d; in one command it would not be", e.Index, e.OrderID, e.Kind, e.LastQty, e.LastPrice)
 		return
 	}
-	if b.due = b.due[1:]; b.leader != 0 && b.leader != w.newestNumber {
+	b.made++
+	b.due = b.due[1:]
+	if b.leader != 0 && b.leader != w.newestNumber {
 		w.came[backlogsTakenOver]++
 	}
 	if b.leader = w.newestNumber; e.Kind == book.Filled {

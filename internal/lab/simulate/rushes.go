@@ -40,6 +40,11 @@ const (
 	endOfDay
 )
 
+// obstaclesByDay has the cancel of a buy twice, because a cancel often comes too late.
+var obstaclesByDay = []obstacle{
+	cancelOfBuy, cancelOfBuy, cancelOfIceberg, massCancel, expiry, disconnect, closeOfInstrument,
+}
+
 // rushes runs the seller and the buyer. All methods do nothing on nil.
 type rushes struct {
 	w             *world
@@ -92,7 +97,7 @@ func (r *rushes) step() {
 		r.list(l)
 	case r.obstacle == noObstacle:
 		if !r.resting && !w.settling && r.begun < maxRushes*(w.round+1)/(w.plan.faults+1) {
-			r.begin(cancelOfBuy + obstacle(r.rng.IntN(int(endOfDay-cancelOfBuy))))
+			r.begin(pick(r.rng, obstaclesByDay))
 		}
 	case w.net.Now() > r.givenUpAt || w.settling:
 		r.obstacle = noObstacle
