@@ -87,7 +87,7 @@ type counters struct {
 	match, order, ref, volume uint64
 	stream                    uint64 // rolling hash
 	resting                   uint64
-	skipped                   uint64 // order ids that takeovers have left out
+	skipped                   uint64 // order ids that new histories have left out
 }
 
 // Instrument is what is listed: Symbol, Tick in 1/10,000, Lot in shares, and ITCH's trading State.
@@ -289,6 +289,9 @@ func (m *Market) answer(kind CommandKind) {
 	case Tick:
 		if m.cmd.Code == NewHistory {
 			beginHistory(m)
+		}
+		if m.cmd.Code == setsTime {
+			m.setTime()
 		}
 		if m.cmd.Code == holdsCalls && m.rules.bounded() {
 			m.outage.heldUntil = m.cmd.Expire

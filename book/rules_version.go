@@ -69,6 +69,16 @@ type rulesVersion uint8
 // takesTurns reports whether requests wait for their turn, and firms have shares of the work.
 func (rules rulesVersion) takesTurns() bool { return rules >= TurnsBehaviour }
 
+// setsTimeBack reports whether an operator can take the market's time back.
+func (rules rulesVersion) setsTimeBack() bool { return rules >= TurnsBehaviour }
+
+// operatorPassesPoint reports whether an operator's phase replaces a calendar's point that is due.
+func (rules rulesVersion) operatorPassesPoint() bool { return rules >= TurnsBehaviour }
+
+// treatsHistoriesAlike reports whether every new history skips ids, ends the connections as lost,
+// and has a line in the audit log. Before, only a takeover skips ids.
+func (rules rulesVersion) treatsHistoriesAlike() bool { return rules >= TurnsBehaviour }
+
 // KnownBehaviour returns the newest version that this program knows, as the Code of RaiseBehaviour.
 func KnownBehaviour() byte { return knownBehaviour }
 

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"time"
 	"unsafe"
 
 	"exchange/book/internal/state"
@@ -66,6 +67,8 @@ type phasePoint struct {
 	// missed: the next trading day has begun already. The day orders end, but it is too late for a
 	// closing auction.
 	missed bool
+	// due is the calendar's last point at the time of an operator's command; 0: not known.
+	due int64
 }
 
 const missedClose = 1
@@ -76,7 +79,19 @@ func (p phasePoint) command(instrument uint16) Command {
 }
 
 func (c *Command) phasePoint() phasePoint {
-	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose}
+	return phasePoint{TradingPhase(c.Code), c.Expire, c.Flags == missedClose, c.Price}
+}
+
+// NoteDuePoint completes an operator's SetPhase, at the time at which a leader proposes it. The
+// phase then also replaces a point of the calendar that is due and has not been applied, as during
+// the random end of a call.
+func (m *Market) NoteDuePoint(c *Command, now int64, zone *time.Location) {
+	if c.phasePoint().at != 0 || !m.ref.Has(c.Instrument) || !m.rules.operatorPassesPoint() {
+		return
+	}
+	if at, has := m.venue.findCalendar(m.venue.of[c.Instrument].calendar); has {
+		_, c.Price = m.venue.calendars[at].PhaseAt(now, zone)
+	}
 }
 
 // holdsCalls is the Code of the Tick of HoldCalls, and finishesClose that of the CallTimer of

@@ -16,6 +16,7 @@ func (n *Node) heartbeat() {
 		n.delays.note(n.now-n.heartbeatAt, n.now, n.cfg.HeartbeatInterval)
 	}
 	n.heartbeatAt = n.now + n.cfg.HeartbeatInterval
+	n.watchLink()
 	n.repeatDisks()
 	for _, p := range n.peers {
 		// as soon as a READ ends: one that is slow says nothing, a slow network does not look like

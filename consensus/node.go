@@ -86,6 +86,7 @@ type Node struct {
 	awaited    awaited
 	delays     delays
 	watch      suspicion
+	link       linkWatch
 
 	lead  leadership
 	round uint64 // the last one of Reconfirm

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
 	"text/tabwriter"
+	"time"
 
 	"exchange/consensus/replica"
 	"exchange/internal/cluster"
@@ -22,8 +24,8 @@ func recoverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "recover", Short: "Show what each replica has on disk, and continue from one of them", Args: cobra.NoArgs,
 		Long: `After all replicas have stopped, the cluster continues by itself if nothing can be lost. Otherwise its
-replicas start and wait. This command shows what each replica has on disk, and what may be lost if the cluster
-continues from it. --continue-from chooses that replica. Start as many replicas as possible first: one that does not
+replicas start and wait. This command shows what each member has on disk, what each choice loses, and which
+one loses least. --continue-from chooses a voter's journal. Start as many replicas as possible first: one that does not
 run cannot show what it has. EPOCH counts the cluster's starts: the first one, and each one after a majority of the
 replicas had stopped.
 
@@ -36,8 +38,9 @@ A replica that has crashed twice on one entry stops before that entry, and recov
 continues halted. It is refused if a replica may have answered for the entry.
 
 After the loss of a site, --take-over shows what each survivor has. With --yes the named members become the voters of a new history
-from the longest journal, and the market continues halted. It is refused while a quorum of the old voters answers. When the old
-site returns, --lost writes the orders, trades and transfers that only it had.`,
+from the longest journal, and the market continues halted. It is refused while a quorum of the old voters answers, unless a
+non-voter has more than they have. When the old site returns, --lost writes the orders, trades, transfers and operators'
+actions that only it had.`,
 		Example: "  exchange recover -c replica-1.toml\n  exchange recover -c replica-1.toml --continue-from 2\n" +
 			"  exchange recover -c replica-1.toml --set-aside 81234\n  exchange recover -c replica-4.toml --take-over 4,5,6\n" +
 			"  exchange recover -c replica-4.toml --take-over 4,5,6 --yes\n  exchange recover -c replica-1.toml --lost /var/tmp/lost",
@@ -66,8 +69,8 @@ site returns, --lost writes the orders, trades and transfers that only it had.`,
 				return err
 			}
 			if from != 0 {
-				if l, is := r.Loss[from]; is && !asJSON {
-					fmt.Fprintln(c.OutOrStdout(), l.Text(from))
+				if l, is := r.Loss[from]; is && !asJSON && !r.Member(from).NonVoter {
+					fmt.Fprintln(c.OutOrStdout(), l.Text(replica.Choice{From: from}))
 				}
 				if r, err = r.ContinueFrom(ctx, from); err != nil {
 					return failed(err)
@@ -78,6 +81,7 @@ site returns, --lost writes the orders, trades and transfers that only it had.`,
 					return failed(err)
 				}
 			}
+			r.AskForHistory(ctx)
 			if asJSON {
 				return printJSON(c.OutOrStdout(), r)
 			}
@@ -99,7 +103,7 @@ site returns, --lost writes the orders, trades and transfers that only it had.`,
 // --set-aside.
 func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) error {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "REPLICA\tRUNS\tEPOCH\tLAST ENTRY\tEND")
+	fmt.Fprintln(w, "REPLICA\tRUNS\tEPOCH\tLAST ENTRY\tITS TIME\tEND")
 	for _, m := range r.Members {
 		fmt.Fprintf(w, "%d\t%s\n", m.ID, standingCells(m))
 	}
@@ -126,20 +130,20 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) er
 		fmt.Fprintln(out, "the cluster runs: there is nothing to recover")
 	}
 	printCommandsSetAside(out, r)
-	for _, m := range slices.Concat(r.Members, r.NonVoters) {
+	for _, m := range r.All() {
 		printAside(out, fmt.Sprintf("SET ASIDE BY REPLICA %d, ON ITS HOST", m.ID), r.SetAside[m.ID])
 	}
 	return nil
 }
 
-// standingCells are the columns RUNS, EPOCH, LAST ENTRY and END.
+// standingCells are the columns RUNS, EPOCH, LAST ENTRY, ITS TIME and END.
 func standingCells(m replica.Standing) string {
 	end := "complete"
 	switch {
 	case m.Error != "":
-		return fmt.Sprintf("%s\t-\t-\t%s", yes(m.Running), m.Error)
+		return fmt.Sprintf("%s\t-\t-\t-\t%s", yes(m.Running), m.Error)
 	case !m.HasJournal():
-		return fmt.Sprintf("%s\t-\t-\tit has no state", yes(m.Running))
+		return fmt.Sprintf("%s\t-\t-\t-\tit has no state", yes(m.Running))
 	case m.Poison != nil:
 		end = fmt.Sprintf("it does not execute entry %d", m.Poison.Entry)
 	case m.Epoch == 0:
@@ -149,7 +153,11 @@ func standingCells(m replica.Standing) string {
 	case !m.Unbroken:
 		end = "entries may be missing"
 	}
-	return fmt.Sprintf("%s\t%d\t%d\t%s", yes(m.Running), m.Epoch, m.Last.Index, end)
+	at := "-"
+	if m.Time != 0 {
+		at = cluster.Moment(time.Unix(0, m.Time))
+	}
+	return fmt.Sprintf("%s\t%d\t%d\t%s\t%s", yes(m.Running), m.Epoch, m.Last.Index, at, end)
 }
 
 // printChoices says what each choice loses, and why the replicas wait.
@@ -160,12 +168,37 @@ func printChoices(out io.Writer, r *cluster.Recovery) {
 			waits = m.Waits
 		}
 		if l, is := r.Loss[m.ID]; is {
-			fmt.Fprintln(out, l.Text(m.ID))
+			fmt.Fprintln(out, l.Text(replica.Choice{From: m.ID}))
 		}
+	}
+	if best := r.Best; best != nil && best.TakeOver != 0 {
+		fmt.Fprintln(out, r.Loss[best.From].Text(*best))
+	}
+	for _, m := range r.NonVoters {
+		waits = cmp.Or(waits, m.Waits)
 	}
 	if waits != "" {
 		fmt.Fprintln(out, "the replicas wait:", waits)
 	}
+	printBest(out, r)
+}
+
+// printBest recommends the choice that loses least.
+func printBest(out io.Writer, r *cluster.Recovery) {
+	if r.Best == nil {
+		fmt.Fprintln(out, "there is no choice yet: start the replicas that have a journal, or restore a backup")
+		return
+	}
+	loss := r.Loss[r.Best.From]
+	if holder := r.Member(loss.Holder); loss.Holder != 0 && !holder.Running {
+		fmt.Fprintf(out, "recommended: start replica %d, which has most, and run this command again\n", holder.ID)
+		return
+	}
+	text := "recommended: " + cluster.Flags(*r.Best) + ", which loses least"
+	if slices.ContainsFunc(r.Members, func(m replica.Standing) bool { return !m.Running }) {
+		text += ", unless you can start the voters that do not run"
+	}
+	fmt.Fprintln(out, text)
 }
 
 func yes(is bool) string {

@@ -9,6 +9,7 @@ import (
 	"os/user"
 	"time"
 
+	"exchange/consensus"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/cluster"
 
@@ -52,7 +53,7 @@ func operatorName(given string) string {
 func printPoison(out io.Writer, r *cluster.Recovery) bool {
 	var entry uint64
 	executed := false
-	for _, m := range r.Members {
+	for _, m := range r.All() {
 		if p := m.Poison; p != nil {
 			fmt.Fprintf(out, "replica %d has died twice at %s\n", m.ID, textfile.Printable(p.String()))
 			if entry = p.Entry; p.Executed {
@@ -66,8 +67,21 @@ func printPoison(out io.Writer, r *cluster.Recovery) bool {
 	}
 	if entry != 0 && !executed {
 		fmt.Fprintf(out, "to reject the command and continue with the market halted: add --set-aside %d\n", entry)
+		printSilentVoters(out, r)
 	}
 	return entry != 0
+}
+
+func printSilentVoters(out io.Writer, r *cluster.Recovery) {
+	var silent consensus.Seats
+	for _, m := range r.Survivors.Standings {
+		if !m.NonVoter && !m.Running {
+			silent = silent.With(m.ID)
+		}
+	}
+	if silent != 0 {
+		fmt.Fprintf(out, "if the voters that do not run cannot come back, also add --without %s\n", cluster.IDs(silent))
+	}
 }
 
 func printCommandsSetAside(out io.Writer, r *cluster.Recovery) {

@@ -10,8 +10,8 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica"
+	"exchange/internal/cluster"
 	"exchange/internal/config"
-	"exchange/internal/export"
 	"exchange/internal/membership"
 
 	"github.com/spf13/cobra"
@@ -64,6 +64,8 @@ type takeOverAnswer struct {
 	// From is the member with the longest journal, and Entry the last one of that.
 	From  int    `json:"from"`
 	Entry uint64 `json:"last_entry"`
+	// Loss is what the takeover gives up.
+	Loss cluster.Loss `json:"loss"`
 	// Refused says why there can be no takeover. TookOver is the time of the new history.
 	Refused  string    `json:"refused,omitempty"`
 	TookOver time.Time `json:"took_over,omitzero"`
@@ -76,23 +78,26 @@ func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters con
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeOverPatience)
 	defer cancel()
-	s, err := replica.FindSurvivors(ctx, &on)
+	r, err := cluster.SurveyDisks(ctx, cfg)
 	if err != nil {
 		return err
 	}
+	s := r.Survivors
 	a := takeOverAnswer{Schema: "exchange.takeover/v1", Members: s.Standings, From: s.Longest().ID, Entry: s.Longest().Last.Index}
+	a.Loss = r.Loss[a.From]
 	text := out
 	if asJSON {
 		text = io.Discard
 	}
-	printSurvivors(text, s, voters)
+	printSurvivors(text, r, voters)
 	if err = s.Check(voters); err != nil {
 		a.Refused, err = err.Error(), fmt.Errorf("the takeover is refused: %w", err)
 	} else {
 		fmt.Fprintf(text, "the longest journal is that of replica %d; what the others had after entry %d is lost\n", a.From, a.Entry)
+		fmt.Fprintln(text, a.Loss.Text(replica.Choice{From: a.From, TakeOver: voters}))
 	}
 	if err == nil && !yes {
-		fmt.Fprintf(text, "nothing was changed. Keep clients away from the replicas %v, and then add --yes\n", s.List.Seats()&^voters)
+		fmt.Fprintln(text, "nothing was changed.", fenceAdvice(s.List.Seats()&^voters))
 	} else if err == nil {
 		var now replica.Standing
 		if now, err = s.TakeOver(ctx, &on, voters); err == nil {
@@ -110,52 +115,21 @@ func takeOver(ctx context.Context, out io.Writer, cfg *config.Config, voters con
 	return nil
 }
 
-func printSurvivors(out io.Writer, s replica.Survivors, voters consensus.Seats) {
+func fenceAdvice(replaced consensus.Seats) string {
+	if replaced == 0 {
+		return "To take over, add --yes"
+	}
+	return fmt.Sprintf("Keep clients away from the replicas %v, and then add --yes", replaced)
+}
+
+func printSurvivors(out io.Writer, r *cluster.Recovery, voters consensus.Seats) {
 	w := tabwriter.NewWriter(out, 2, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "REPLICA\tSITE\tVOTES\tWILL VOTE\tRUNS\tEPOCH\tLAST ENTRY\tEND")
-	for i, m := range membership.Of(s.List.Members) {
+	fmt.Fprintln(w, "REPLICA\tSITE\tVOTES\tWILL VOTE\tRUNS\tEPOCH\tLAST ENTRY\tITS TIME\tEND")
+	for _, m := range membership.Of(r.Survivors.List.Members) {
 		if m.Site == "" {
 			m.Site = "-"
 		}
-		fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\n", m.ID, m.Site, yes(m.Voter), yes(voters.Has(m.ID)), standingCells(s.Standings[i]))
+		fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\n", m.ID, m.Site, yes(m.Voter), yes(voters.Has(m.ID)), standingCells(r.Member(m.ID)))
 	}
 	w.Flush()
-}
-
-// listLost writes the tables of what this replica has set aside for takeovers.
-func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir string, asJSON bool) error {
-	switch {
-	case dir == "":
-		return errors.New("--lost: name a directory for the tables")
-	case cfg.JournalDir() == "":
-		return fmt.Errorf("--lost: with durability %s the replica has no journal", cfg.Durability)
-	}
-	own, err := replica.Inspect(cfg.JournalDir())
-	if err != nil {
-		return fmt.Errorf("--lost reads the journal of the file's replica, so run it on that host: %w", err)
-	}
-	if own.TookOver == 0 {
-		return failed(fmt.Errorf("replica %d knows of no takeover. Start it, and let it reach a member of the new site", cfg.ID))
-	}
-	written, had, err := export.WriteLost(ctx, cfg.JournalDir(), dir, new(cfg.BookLimits()))
-	if err = unlessStopped(ctx, err); err != nil {
-		return failed(err)
-	}
-	if asJSON {
-		return printJSON(out, struct {
-			Schema  string        `json:"schema"`
-			Written []export.Lost `json:"written"`
-			Had     []string      `json:"written_before"`
-		}{"exchange.lost/v1", append([]export.Lost{}, written...), append([]string{}, had...)})
-	}
-	for _, folder := range had {
-		fmt.Fprintf(out, "%s was written before\n", folder)
-	}
-	for _, l := range written {
-		fmt.Fprintf(out, "%s: entries %d to %d, with %d orders, %d trades and %d transfers\n", l.Folder, l.First, l.Last, l.Orders, l.Trades, l.Transfers)
-	}
-	if len(written)+len(had) == 0 {
-		fmt.Fprintf(out, "replica %d has set nothing aside for a takeover; exchange recover shows which replicas have\n", cfg.ID)
-	}
-	return nil
 }

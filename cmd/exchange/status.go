@@ -69,6 +69,8 @@ that is in effect. It rises when all members support a newer one.`,
 				return unsafe(errors.New("the feed is wrong: see above; keep the replicas' directories and logs"))
 			case s.Leader == 0:
 				return failed(errors.New(t.leaderless(s)))
+			case s.Status(s.Leader).Clock.Closed:
+				return failed(errors.New("the market is closed because of its time: see above"))
 			}
 			return nil
 		},
@@ -123,6 +125,8 @@ func printSurvey(out io.Writer, of string, s cluster.Survey, full bool) error {
 	printSettings(out, s)
 	printMembers(out, s)
 	printStandby(out, s)
+	printTime(out, s)
+	printFullDisks(out, s)
 	printReference(out, s)
 	printUnbacked(out, s)
 	printDay(out, s)

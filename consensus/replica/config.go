@@ -102,6 +102,9 @@ type Config struct {
 	// Orders, if not nil, counts the orders of such an entry. The first byte is not the
 	// application's.
 	Orders func(entry []byte) int
+	// EntryTime, if not nil, returns the time of such an entry, ns since the Unix epoch; 0: it has
+	// none. An operator then sees up to when each journal goes.
+	EntryTime func(entry []byte) int64
 	// Amends says that the application's Staged is an Amender. A replica with a journal that has
 	// died twice at one entry then waits before it, until its command is set aside (poison.go).
 	Amends bool

@@ -36,6 +36,8 @@ type epochFile struct {
 	Incarnation uint64 `json:"incarnation,omitempty"`
 	// NonVoter: the journal is that of a member without a vote. The voters have not counted on it.
 	NonVoter bool `json:"non_voter,omitempty"`
+	// FirstState is the sum of the state that the first entry follows; 0: not known.
+	FirstState uint64 `json:"first_state,omitempty"`
 	// Members is the known list; nil: the members are those of the configuration.
 	Members *Membership `json:"members,omitempty"`
 }

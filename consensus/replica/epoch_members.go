@@ -40,6 +40,9 @@ func (s *storage) tick() {
 			if s.r.running.Load() {
 				status := s.r.Status()
 				m.Lives(status.Majority && status.Leader != 0 && (status.Current || status.Leader != s.r.cfg.ID))
+				if status.Majority && status.Leader != 0 {
+					s.r.noteRunning(s.r.Members().TookOver)
+				}
 				m.Learns(!status.Voter)
 				m.Stored(s.journal.Last())
 				s.tellMembers(m)
@@ -49,7 +52,8 @@ func (s *storage) tick() {
 					m.Released(status.Released)
 				}
 			}
-			if s.r.unlisted(s.r.Members()) == nil { // otherwise another process may have its id
+			// Another process may have the id of a replica that is not listed.
+			if s.r.unlisted(s.r.Members()) == nil && !s.r.awaitsOlderHistory() {
 				m.Tick()
 			}
 		})
@@ -109,6 +113,16 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	return s.member.Messages()
 }
 
+// take gives a message to the member, as far as takeover_rivals.go allows.
+func (s *storage) take(m *epoch.Member, in *epoch.Message) {
+	r := s.r
+	sameCluster := r.CheckCluster(idOf(in.Info.Begun.Founded)) == nil
+	if sameCluster && !r.heeds(newsOfMessage(in)) || in.Kind == epoch.Prepare && r.awaitsOlderHistory() {
+		return
+	}
+	m.Step(*in)
+}
+
 // exchange sends a message, and returns the answers.
 func (s *storage) exchange(client *http.Client, to Member, out epoch.Message) []epoch.Message {
 	if simulated := s.r.cfg.simulated; simulated != nil {
@@ -132,7 +146,7 @@ func (s *storage) send(id int) {
 			}
 			for _, in := range s.exchange(client, to, out) {
 				if in.From == to.ID && s.listensTo(to, &in.Info) {
-					s.with(func(m *epoch.Member) { m.Step(in) })
+					s.with(func(m *epoch.Member) { s.take(m, &in) })
 				}
 			}
 		}
@@ -172,7 +186,7 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 		if !s.agrees.Load() {
 			return nil, s.errLoading()
 		}
-		out = s.stepLocked(func(m *epoch.Member) { m.Step(in) })
+		out = s.stepLocked(func(m *epoch.Member) { s.take(m, &in) })
 	} else if err := r.CheckCluster(idOf(in.Info.Begun.Founded)); err != nil {
 		return nil, err
 	} else {

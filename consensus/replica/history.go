@@ -25,6 +25,17 @@ func (r *Replica) History() (began time.Time) {
 	return began
 }
 
+// StoredHistory returns when the latest history began that a replica's directories know, ns since the
+// Unix epoch; 0: it is the first one, or they cannot be read. cfg is used as by StoredMembers.
+func StoredHistory(cfg *Config) int64 {
+	f, err := cfg.membersFile()
+	if err != nil || f.Cluster != cfg.Cluster || f.ID != cfg.ID {
+		return 0
+	}
+	list, _ := StoredMembers(cfg)
+	return int64(max(f.Record.Begun.History, list.TookOver))
+}
+
 // HistoryIsTagged tells whether a history began without a member of an earlier program. Otherwise
 // an application has to make its ids from History as that program does.
 func HistoryIsTagged(history time.Time) bool {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"crypto/subtle"
 	"encoding/json"
 	"errors"
@@ -178,8 +179,8 @@ func (r *Replica) takeAnswer(from int, address string, asked time.Time, a listAn
 		r.noteProgram(from, !a.Numbers)
 		r.noteCalling(from, &a)
 	}
-	if err == nil && r.isOwnCluster(from, address, &a) && (a.List.Version > 0 || r.known.changed.Load()) {
-		r.hear(*a.List)
+	if err == nil && r.isOwnCluster(from, address, &a) {
+		r.hearAnswer(cmp.Or(from, a.List.idAt(address)), &a)
 	}
 	r.showForeign()
 	r.leaveEndedCluster(from, seen.id)
@@ -285,6 +286,12 @@ func (r *Replica) showForeign() {
 	i, own, inStep := &r.identity, r.ClusterID(), r.inStep()
 	var all []string
 	news := map[int]string{}
+	if text := r.describeIgnored(); text != "" {
+		all = append(all, text)
+		if !slices.Contains(r.foreign(), text) {
+			news[0] = text
+		}
+	}
 	i.mu.Lock()
 	for _, m := range r.others() {
 		a, text := i.answers[m.ID], ""

@@ -3,6 +3,7 @@ package replica
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -18,6 +19,8 @@ const (
 	// it waits for longer than a call to its silent host and the pause before the next one take.
 	listenTime     = 2 * compareEvery
 	loneListenTime = askTimeout + 2*compareEvery + 100*time.Millisecond
+	// farListenTime is enough for a call with TLS from a far site.
+	farListenTime = thereTimeout + 2*compareEvery
 	// rememberFor is how long a call or an answer counts.
 	rememberFor = 2 * time.Second
 )
@@ -28,12 +31,22 @@ func (r *Replica) listen() {
 	switch {
 	case r.cfg.Provider.Name == "shm" && !r.cfg.strangersRanHere() || planted("founds without listening"):
 		wait = 0
+	case !r.cfg.isOnOneHost():
+		wait = farListenTime
 	case r.Members().Seats().Count() == 1:
 		wait = loneListenTime
 	}
 	r.identity.mu.Lock()
 	defer r.identity.mu.Unlock()
 	r.identity.listens = time.Now().Add(wait)
+}
+
+// isOnOneHost reports whether all members have loopback addresses, so that no call comes from far.
+func (c *Config) isOnOneHost() bool {
+	return c.simulated != nil || !slices.ContainsFunc(c.Members, func(m Member) bool {
+		host, _, _ := net.SplitHostPort(strings.TrimPrefix(m.State, "https://"))
+		return host != "localhost" && !net.ParseIP(host).IsLoopback()
+	})
 }
 
 // strangersRanHere tells whether Dir has counted starts of a replica that is not in Members. With

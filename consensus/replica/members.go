@@ -44,6 +44,16 @@ type Membership struct {
 // Member returns the member with the id.
 func (m Membership) Member(id int) (Member, bool) { return (&Config{Members: m.Members}).member(id) }
 
+// idAt returns the member with a State; 0: there is none.
+func (m Membership) idAt(address string) int {
+	for _, member := range m.Members {
+		if member.State == address {
+			return member.ID
+		}
+	}
+	return 0
+}
+
 // Seats returns the members that vote.
 func (m Membership) Seats() consensus.Seats { return (&Config{Members: m.Members}).Seats() }
 

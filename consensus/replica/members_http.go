@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/consensus/replica/epoch"
 	"exchange/rdmaio"
 )
 
@@ -40,6 +41,10 @@ type listAnswer struct {
 	History bool   `json:"history,omitempty"` // see hasHistory
 	Votes   bool   `json:"votes,omitempty"`
 	Lives   bool   `json:"lives,omitempty"` // it has a leader and a majority
+	// Begun is its epoch, if there has been a takeover.
+	Begun *epoch.Epoch `json:"begun,omitempty"`
+	// FirstState is its Replica.firstState, while it has no history.
+	FirstState uint64 `json:"first_state,omitempty"`
 }
 
 var errEarlierProgram = errors.New("its program does not know changes of members: upgrade it")
@@ -47,10 +52,17 @@ var errEarlierProgram = errors.New("its program does not know changes of members
 func (r *Replica) answerList(q url.Values) (io.WriterTo, error) {
 	r.noteCall(r.parseCall(q))
 	number, list, status := r.identity.number.Load(), r.Members(), r.Status()
-	b, err := json.Marshal(listAnswer{
+	a := listAnswer{
 		Cluster: r.cfg.Cluster, List: &list, Numbers: true, Number: number,
 		History: r.hasHistory(), Votes: r.votes(), Lives: status.Majority && status.Leader != 0,
-	})
+	}
+	if s := r.storage; s != nil && s.agrees.Load() && list.TookOver != 0 {
+		a.Begun = new(s.record().Begun)
+	}
+	if !a.History {
+		a.FirstState = r.firstState
+	}
+	b, err := json.Marshal(a)
 	return bytes.NewReader(b), err
 }
 

@@ -71,7 +71,8 @@ func (r *Replica) hear(list Membership) {
 	k.list.Store(&list)
 	r.keepSoon()
 	r.park.Wake()
-	if err := r.unlisted(list); err != nil && r.shown.Load().used && r.unlisted(was) == nil && !r.running.Load() {
+	yields := r.storage != nil && list.TookOver > was.TookOver // it ends when it has done that
+	if err := r.unlisted(list); err != nil && r.shown.Load().used && r.unlisted(was) == nil && !r.running.Load() && !yields {
 		r.Fail(err) // it was removed while it was away. A replica that runs ends in its loop
 	}
 }

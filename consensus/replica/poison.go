@@ -179,6 +179,7 @@ func (s *storage) hold(entry journal.Record) *heldEntry {
 	p.Executed = s.at.Index > p.Entry || note.executed(p.Entry, &record)
 	standing := stoppedStanding(s.file, s.view)
 	standing.Running, standing.Poison = true, p
+	standing.Time = s.r.cfg.lastTime(s.view, standing.Last.Index)
 	standing.Waits = fmt.Sprintf("this replica has died twice at %v. It does not execute that entry. ", p) +
 		"Stop and start it to try again, or see exchange recover"
 	return &heldEntry{standing: standing, amend: func(decision Poison) ([]byte, error) {

@@ -17,14 +17,19 @@ import (
 // returns the decision. It refuses if a voter may have answered for the entry. without lists the
 // voters that do not answer, and for which the operator accepts that risk.
 //
-// Members without a vote need not be asked: they send only what a leader has executed.
+// Members without a vote count only if no voter waits before the entry, as at a standby whose voters
+// are lost. They send only what a leader has executed.
 func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator string, without []int) (Poison, error) {
-	all := Survey(ctx, cfg)
+	s, _ := FindSurvivors(ctx, cfg) // after an error these are the members of cfg
+	voterWaits := slices.ContainsFunc(s.Standings, func(m Standing) bool {
+		return !m.NonVoter && m.Poison != nil && m.Poison.Entry == entry
+	})
+	all := slices.DeleteFunc(s.Standings, func(m Standing) bool { return m.NonVoter && (voterWaits || !m.Running) })
 	held, err := maySetAside(all, entry, without)
 	if err != nil {
 		return Poison{}, err
 	}
-	m, _ := CurrentMembers(ctx, cfg).Member(held.ID)
+	m, _ := s.List.Member(held.ID)
 	order := url.Values{"entry": {fmt.Sprint(entry)}, "chain": {fmt.Sprint(held.Poison.Chain)}, "operator": {operator}}
 	var decision Poison
 	if err := cfg.askJSON(ctx, m, "set_aside&"+order.Encode(), &decision); err != nil {
@@ -37,7 +42,7 @@ func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator st
 func maySetAside(all []Standing, entry uint64, without []int) (held Standing, err error) {
 	first := slices.IndexFunc(all, func(s Standing) bool { return s.Poison != nil && s.Poison.Entry == entry })
 	if first < 0 {
-		return held, fmt.Errorf("no voter waits before entry %d; exchange recover shows what they wait for", entry)
+		return held, fmt.Errorf("no replica waits before entry %d; exchange recover shows what they wait for", entry)
 	}
 	held = all[first]
 	for _, id := range without {

@@ -30,7 +30,10 @@ type Replica struct {
 	opened   time.Time
 	known    knownMembers
 	identity identity
-	reserved net.Listener // holds the provider's port until the provider is opened
+	rivals   rivals
+	// firstState is the sum of a Machine's state before its first entry; 0: it is not compared.
+	firstState uint64
+	reserved   net.Listener // holds the provider's port until the provider is opened
 
 	// Of the loop alone.
 	node      *consensus.Node
@@ -276,6 +279,10 @@ func newReplica(cfg Config, app Application) *Replica {
 	r.identity.makesNoCall = map[int]bool{}
 	r.identity.answers, r.identity.claims = map[int]sighting{}, map[string]time.Time{}
 	r.known.list.Store(cmp.Or(cfg.Stored, &Membership{Members: cfg.Members}))
+	if _, isMachine := app.(*Service); isMachine {
+		first, _ := r.ownFirstState() // an error shows again when a snapshot is needed
+		r.firstState, _ = sumOf(first)
+	}
 	r.paced, _ = app.(Paced)
 	r.prompt, _ = app.(Prompt)
 	r.streams.r, r.askVotersNow = r, make(chan struct{}, 1)
@@ -323,7 +330,13 @@ func (r *Replica) Run() error {
 	r.watchMembers()
 	go r.followVoters()
 	if r.storage == nil {
+		r.rivals.mu.Lock()
+		r.rivals.asked = true // it has nothing to set aside, and starts no history
+		r.rivals.mu.Unlock()
 		go r.stopIfOutlived()
+	}
+	if err := r.compareFirstStates(); err != nil {
+		return StartError{err}
 	}
 	for again := false; ; again = true {
 		switch err := r.begin(); {

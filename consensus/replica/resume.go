@@ -95,6 +95,9 @@ func (r *Replica) openStorage() error {
 		return err
 	}
 	r.waits.Store(nil)
+	if err := s.noteFirstState(); err != nil {
+		return err
+	}
 	r.askForTakeOver()
 	s.serve()
 	return nil
@@ -171,6 +174,9 @@ func (s *storage) agree() (epoch.Start, error) {
 		start, astray := s.member.Start(), s.member.Astray()
 		if time.Since(explained) >= explainEvery {
 			why, explained = r.explain(s.member.Why()), time.Now()
+			if r.awaitsOlderHistory() {
+				why = whyOlderHistory
+			}
 			if err := r.unlisted(r.Members()); err != nil {
 				why = err.Error()
 			}
@@ -180,6 +186,9 @@ func (s *storage) agree() (epoch.Start, error) {
 		s.mu.Unlock()
 		if yields != nil && *yields != yielded {
 			if err := s.yield(*yields); err != nil {
+				return epoch.Start{}, err
+			}
+			if err := r.unlisted(r.Members()); err != nil {
 				return epoch.Start{}, err
 			}
 			yielded = *yields
@@ -223,7 +232,7 @@ func (r *Replica) enter(start epoch.Start) error {
 			return err
 		}
 		r.base = base
-		return s.firstSnapshot(base)
+		return errors.Join(s.firstSnapshot(base), s.noteFirstState())
 	}
 	r.base = consensus.Position{}
 	if (!r.votes() || s.founder.Load()) && !r.intact && s.at.Index == 0 && s.fetchBeginning(start.Epoch) {

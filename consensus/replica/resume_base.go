@@ -109,7 +109,11 @@ func (s *storage) answeringFirst() []Member {
 // does not lead there, it begins anew with a snapshot of the other one.
 func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Member, base consensus.Position) error {
 	oldest := uint64(0)
-	if !s.lost && s.at.Index < base.Index {
+	continues := !s.lost && s.at.Index < base.Index
+	if continues && s.at.Index == 0 { // the entries need the member's first state
+		continues = s.takeSnapshot(life, client, m, 0, consensus.Position{}) == nil || s.sharesFirstState(life, m) == nil
+	}
+	if continues {
 		if err := s.extend(life, client, m, base); !errors.Is(err, ErrGone) {
 			return err
 		}
@@ -121,7 +125,10 @@ func (s *storage) fetchBaseFrom(life context.Context, client *http.Client, m Mem
 	if errors.Is(err, ErrGone) && oldest == 0 {
 		// A member that has all entries from the first one on needs to have no snapshot.
 		if _, hasFirst := s.positionOf(m, 1); hasFirst {
-			err = s.replace(journal.Snapshot{}, nil)
+			err = s.sharesFirstState(life, m)
+			if err == nil {
+				err = s.replace(journal.Snapshot{}, nil)
+			}
 		}
 	}
 	if err != nil {
@@ -269,7 +276,7 @@ func (s *storage) replace(about journal.Snapshot, state io.WriterTo) error {
 	s.at, s.lost = at, false
 	s.members.Store(nil)
 	s.r.unload()
-	return nil
+	return s.noteFirstState()
 }
 
 // stream is a reader as a source of bytes.

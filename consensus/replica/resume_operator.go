@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"syscall"
@@ -58,6 +57,12 @@ type Standing struct {
 	TookOver uint64          `json:"took_over,omitempty"`
 	// Members are those at the end of its journal, with and without a vote.
 	Members consensus.Seats `json:"members,omitempty"`
+	// NonVoter: it has no vote by the newest list.
+	NonVoter bool `json:"non_voter,omitempty"`
+	// Time is that of its last entry by Config.EntryTime, ns since the Unix epoch; 0: not known.
+	Time int64 `json:"time_ns,omitempty"`
+	// FirstState is a sum of the state that the first entry follows; 0: not known.
+	FirstState uint64 `json:"first_state,omitempty"`
 }
 
 // HasJournal tells whether the cluster can continue from the member.
@@ -102,13 +107,34 @@ func (r *Replica) standing() (io.WriterTo, error) {
 	} else if err := r.asOperator(func(m *epoch.Member) error {
 		s = standingOf(r.cfg.ID, m.Info())
 		s.Running, s.Waits, s.Ordered, s.Voters = true, r.Waits(), m.Ordered(), m.Info().Seats
-		s.Members = r.storage.journalMembers(m.Begun())
+		s.Members, s.FirstState = r.storage.journalMembers(m.Begun()), r.storage.file.FirstState
 		return nil
 	}); err != nil {
 		return nil, err
+	} else if !s.Lives {
+		s.Time = r.cfg.lastTime(r.storage.journal, s.Last.Index)
 	}
 	b, err := json.Marshal(s)
 	return bytes.NewReader(b), err
+}
+
+// timedWithin is how many entries at the end of a journal are read for a time.
+const timedWithin = 8
+
+// lastTime returns the time of a journal's last entry that has one; 0: none is found.
+func (c *Config) lastTime(j journalFiles, last uint64) (at int64) {
+	if c.EntryTime == nil {
+		return 0
+	}
+	records, err := j.Read(max(last-min(last, timedWithin), j.First().Index))
+	if err != nil {
+		return 0
+	}
+	defer records.Close()
+	for e, err := records.Next(); err == nil && e.After.Index <= last; e, err = records.Next() {
+		at = cmp.Or(c.EntryTime(e.Payload), at)
+	}
+	return at
 }
 
 // Survey asks all voters what they have. cfg is used as by CurrentMembers.
@@ -137,10 +163,18 @@ func askStanding(ctx context.Context, client *http.Client, m Member) (s Standing
 	case errors.As(err, &timeout) && timeout.Timeout():
 		s = Standing{ID: m.ID, Error: "no answer in time from " + m.State}
 	case err != nil:
-		// Without a url.Error there was an answer, as of a member that loads its journal.
-		s = Standing{ID: m.ID, Error: err.Error(), Running: s.ID == 0 && !errors.As(err, new(*url.Error))}
+		s = Standing{ID: m.ID, Error: err.Error(), Running: isMembersRefusal(err)}
 	}
+	s.NonVoter = m.NonVoter
 	return s
+}
+
+// isMembersRefusal reports whether an error is the answer of a member, such as one that loads its
+// journal. What belongs to another cluster, or is no replica, has nothing of this cluster.
+func isMembersRefusal(err error) bool {
+	answer, answered := errors.AsType[statusError](err)
+	foreign := refusedBy(err) != "" || strings.Contains(err.Error(), ErrOtherCluster.Error()+" answers")
+	return answered && answer.status != http.StatusNotFound && (!foreign || planted("another cluster counts as a voter"))
 }
 
 // Inspect returns what a stopped member has in the directory of its journal. It changes nothing.
@@ -162,56 +196,6 @@ func stoppedStanding(f epochFile, view *journal.View) Standing {
 	s := standingOf(f.ID, m.Info())
 	s.Unbroken = s.Unbroken && view.Unbroken()
 	return s
-}
-
-// MayBeLost says what is lost if the cluster continues from the member: at least so many entries,
-// which another member has. why says what nobody can know; empty: nothing else can be lost.
-func MayBeLost(all []Standing, from int) (entries uint64, why string) {
-	var own Standing
-	for _, s := range all {
-		if s.ID == from {
-			own = s
-		}
-	}
-	var unknown []string
-	for _, s := range all {
-		switch {
-		case s.Error != "":
-			unknown = append(unknown, fmt.Sprintf("what replica %d has is not known: %s", s.ID, s.Error))
-		case s.Epoch == 0 && s.HasJournal():
-			// Which history it is of is not known, so its length is all that can be compared.
-			entries = max(entries, s.Last.Index-min(own.Last.Index, s.Last.Index))
-			unknown = append(unknown, fmt.Sprintf("replica %d has a backup up to entry %d in place of its journal", s.ID, s.Last.Index))
-		case s.Epoch == 0:
-			unknown = append(unknown, fmt.Sprintf("replica %d has lost its journal", s.ID))
-		case s.ClusterID != own.ClusterID && s.ClusterID != "" && own.ClusterID != "":
-			unknown = append(unknown, fmt.Sprintf("replica %d has the journal of another cluster, with the id %s", s.ID, s.ClusterID))
-		case s.Stale:
-			unknown = append(unknown, fmt.Sprintf("replica %d has an old copy of its journal", s.ID))
-		}
-		if s.ahead(own) {
-			entries = max(entries, s.Last.Index-min(own.Last.Index, s.Last.Index))
-			if s.Epoch != own.Epoch || s.History != own.History {
-				unknown = append(unknown, fmt.Sprintf("replica %d has a later epoch, whose entries replica %d lacks whatever their numbers are", s.ID, from))
-			}
-		}
-		if s.Error == "" && s.Epoch > 0 && !s.Unbroken && s.Policy == epoch.Memory.String() {
-			unknown = append(unknown, fmt.Sprintf("the last entries of replica %d may be missing, because its host lost power, or it ran with durability none since", s.ID))
-		}
-	}
-	return entries, strings.Join(unknown, "; ")
-}
-
-// MostComplete returns the member to continue from: that whose journal goes furthest; 0: no member
-// that runs has one.
-func MostComplete(all []Standing) (id int) {
-	var best Standing
-	for _, s := range all {
-		if s.Running && s.ahead(best) {
-			best = s
-		}
-	}
-	return best.ID
 }
 
 // ContinueFrom orders the cluster to continue from the member. Entries that only others have are

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -132,18 +131,14 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 		return errors.Join(damaged, fmt.Errorf("%w: it begins after entry %d", errNoBeginning, first))
 	}
 	// Without a snapshot, the first entry follows the state that the application has at its start.
-	own, err := s.r.app.State("")
-	if err == nil {
-		err = own.Copy()
+	own, err := s.r.firstStateLike(s.firstStateSum())
+	if errors.Is(err, errOtherFirstState) {
+		return errors.Join(damaged, fmt.Errorf("%w: %w", errNoBeginning, err))
 	}
-	var b bytes.Buffer
-	if err == nil {
-		_, err = own.WriteTo(&b)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = l.staged.Restore(&b)
-	}
-	return err
+	return l.staged.Restore(own)
 }
 
 // errNoBeginning: all snapshots before the journal's entries are lost or damaged.

@@ -37,15 +37,20 @@ func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string
 
 // cut makes the journal end at one of its positions.
 func (s *storage) cut(at consensus.Position) error {
-	if at == s.at {
-		return nil
-	}
 	var t epoch.Fork
 	// Any other cut at the takeover's base drops entries of the new history, which are not lost.
 	if r := s.record(); r.Yields != nil && r.Yields.Base == at {
 		t = *r.Yields
 	} else if r.Ends != nil && r.Begun.TakeOver.Base == at {
 		t = epoch.Fork{At: r.Begun.TakeOver.At, Base: at}
+	}
+	return s.cutFor(t, at)
+}
+
+// cutFor is cut for a takeover, unless that is the zero value.
+func (s *storage) cutFor(t epoch.Fork, at consensus.Position) error {
+	if at == s.at {
+		return nil
 	}
 	if err := s.setAsideFor(t, at, whyCut(at)); err != nil {
 		return err
@@ -101,7 +106,11 @@ func SetAsideBy(ctx context.Context, cfg *Config, id int) (all []journal.Aside, 
 	if !is {
 		return nil, fmt.Errorf("replica %d is not a member", id)
 	}
-	client := cfg.httpClient(askTimeout, 0)
+	return cfg.askAside(ctx, m)
+}
+
+func (c *Config) askAside(ctx context.Context, m Member) (all []journal.Aside, err error) {
+	client := c.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
 	body, err := httpGet(ctx, client, m.State, "/v1/state/members?aside")
 	if err != nil {

@@ -433,8 +433,16 @@ func httpGet(ctx context.Context, client *http.Client, address, request string) 
 	if resp.StatusCode == http.StatusGone {
 		return nil, refusal{string(bytes.TrimSpace(text))}
 	}
-	return nil, fmt.Errorf("%s", bytes.TrimSpace(text))
+	return nil, statusError{resp.StatusCode, string(bytes.TrimSpace(text))}
 }
+
+// statusError is an answer that refuses a request.
+type statusError struct {
+	status int
+	text   string
+}
+
+func (e statusError) Error() string { return e.text }
 
 // refusal is ErrGone from another replica, with its text.
 type refusal struct{ text string }

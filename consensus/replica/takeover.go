@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/url"
 	"slices"
+	"sort"
 	"strconv"
 	"time"
 
@@ -26,6 +27,15 @@ func (r *Replica) TookOver() (at time.Time) {
 		at = time.Unix(0, int64(t.At))
 	}
 	return at
+}
+
+// Overtaken reports whether the replica of a journal's directory knows of a takeover, and has yet to
+// set aside what that gave up. Its last entries may be no part of the cluster's history then.
+func Overtaken(dir string) bool {
+	f, _ := readEpochFile(journal.SystemDisk(), dir)
+	begun := f.Record.Begun
+	missed := f.Members != nil && f.Members.ofEpoch().Holds(begun) && f.Members.TookOver > begun.TakeOver.At
+	return missed || f.Record.Yields != nil
 }
 
 // after returns the list with the voters of the epoch's takeover, unless the list is later.
@@ -86,14 +96,6 @@ func (s *storage) followTakeOver(m *epoch.Member) {
 	m.SetNewestList(s.r.Members().ofEpoch())
 }
 
-// askForTakeOver comes before a start talks about epochs. Old voters that start together would
-// otherwise open the market before a member of the new site has called them.
-func (r *Replica) askForTakeOver() {
-	if list := r.Members(); list.Seats().Count() < len(list.Members) && !planted("a start does not ask for a takeover") {
-		r.exchangeLists(thereTimeout) // long enough for a lost packet
-	}
-}
-
 // errOvertaken ends a replica whose application has executed what the takeover gave up.
 var errOvertaken = fmt.Errorf("other members have taken over, and what only the old voters had is set aside: %w", errAstray)
 
@@ -101,12 +103,13 @@ var errOvertaken = fmt.Errorf("other members have taken over, and what only the 
 // leads to the base keeps its entries until it begins anew with the state of another replica.
 func (s *storage) yield(t epoch.Fork) (err error) {
 	r := s.r
+	t.Base = s.lastCommon(t.Base)
 	switch {
 	case s.at.Index <= t.Base.Index:
 		s.with((*epoch.Member).Yielded)
 		return nil
 	case s.leadsTo(t.Base):
-		if err = s.cut(t.Base); err == nil {
+		if err = s.cutFor(t, t.Base); err == nil {
 			s.tellEnd()
 			s.with((*epoch.Member).Yielded)
 		}
@@ -123,6 +126,36 @@ func (s *storage) yield(t epoch.Fork) (err error) {
 		return errOvertaken
 	}
 	return err
+}
+
+// lastCommon returns where this journal leaves the history of a takeover. That is before the
+// takeover's base if the voters had lost entries in a power cut that the other site kept, and gave
+// their numbers to others. What no member can compare any more counts as common.
+func (s *storage) lastCommon(base consensus.Position) consensus.Position {
+	if s.lost || s.has(base) || planted("a takeover gives up only what follows its base") {
+		return base
+	}
+	for _, m := range s.answeringFirst() {
+		i, answers := s.peer(m.ID)
+		if !answers || i.Begun.TakeOver.At != s.record().Begun.TakeOver.At || i.Log != i.Begun.Number {
+			continue
+		}
+		first := s.journal.First()
+		compared := max(min(s.at.Index, base.Index), first.Index) - first.Index
+		common := sort.Search(int(compared), func(n int) bool {
+			own, known := s.positionAt(first.Index + uint64(n) + 1)
+			theirs, told := s.positionOf(m, first.Index+uint64(n)+1)
+			return known && told && own != theirs
+		})
+		if uint64(common) == compared {
+			break
+		}
+		if at, known := s.positionAt(first.Index + uint64(common)); known {
+			return at
+		}
+		return first
+	}
+	return base
 }
 
 // noteTakeOver writes into a folder's note that it has what a takeover gave up.
@@ -158,6 +191,7 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 		if err := r.storage.storeMembers(m, list); err != nil {
 			return err
 		}
+		r.forgetRunning()
 		m.TakeOver(consensus.Seats(voters), consensus.Seats(survivors))
 		return nil
 	})

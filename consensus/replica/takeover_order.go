@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/consensus/journal"
 	"exchange/rdmaio"
 )
 
@@ -49,6 +50,15 @@ func (c *Config) askStandings(ctx context.Context, members []Member) []Standing 
 	return all
 }
 
+// SetAside asks a member which folders and which commands it has set aside. What it does not answer
+// is empty.
+func (s Survivors) SetAside(ctx context.Context, cfg *Config, id int) ([]journal.Aside, []Poison) {
+	m, _ := s.List.Member(id)
+	folders, _ := cfg.askAside(ctx, m)
+	commands, _ := cfg.askDecisions(ctx, m)
+	return folders, commands
+}
+
 // takesPart tells whether the member can carry out a takeover.
 func (s Standing) takesPart() bool {
 	return s.Running && s.Error == "" && s.Poison == nil && s.Voters != 0
@@ -76,7 +86,7 @@ func (s Survivors) Check(voters consensus.Seats) error {
 			answer = answer.With(m.ID)
 		}
 	}
-	if (answer & old).Count() >= old.Majority() {
+	if majorityOf(old, answer) && !s.nonVoterIsAhead() {
 		return fmt.Errorf("a quorum of the voters answers (%v of %v), and may have later entries. Continue with them, or stop them",
 			answer&old, old)
 	}
@@ -88,7 +98,8 @@ func (s Survivors) Check(voters consensus.Seats) error {
 		case s.Standings[at].Error != "":
 			return fmt.Errorf("replica %d cannot vote: %s. Start it, or leave it out", id, s.Standings[at].Error)
 		case s.Standings[at].Poison != nil:
-			return fmt.Errorf("replica %d does not execute entry %d. Leave it out", id, s.Standings[at].Poison.Entry)
+			return fmt.Errorf("replica %d does not execute entry %d. Set its command aside first "+
+				"(--set-aside), or leave the replica out", id, s.Standings[at].Poison.Entry)
 		case !s.Standings[at].takesPart():
 			return fmt.Errorf("the program of replica %d does not know takeovers. Upgrade it, or leave it out", id)
 		}
@@ -132,8 +143,13 @@ func (s Survivors) TakeOver(ctx context.Context, cfg *Config, voters consensus.S
 			return now, nil
 		}
 	}
+	if errors.Is(err, errOtherTakeOver) {
+		return Standing{}, err
+	}
 	return Standing{}, fmt.Errorf("%w. %s", err, withdrawTakeOver(ctx, client, ordered, unanswered, before))
 }
+
+var errOtherTakeOver = errors.New("another operator's takeover was carried out in place of this one")
 
 // orderTakeOver sends the request to one member after another, until one fails. It returns those
 // that may have got it. At an unanswered one it may still be on its way.
@@ -174,6 +190,9 @@ func (c *Config) awaitTakeOver(ctx context.Context, members []Member, voters con
 	for {
 		goesOn := false
 		for _, m := range c.askStandings(ctx, members) {
+			if m.TookOver > before && m.Lives && m.Voters != voters {
+				return Standing{}, fmt.Errorf("%w, with the voters %v", errOtherTakeOver, m.Voters)
+			}
 			if m.TookOver > before && m.Lives && voters.Has(m.ID) {
 				return m, nil
 			}

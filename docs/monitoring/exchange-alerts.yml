@@ -170,7 +170,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The clocks of replicas {{ $labels.replica }} and {{ $labels.peer }} differ by {{ $value | humanizeDuration }}.
-          action: Synchronize both hosts (chrony, PTP). Orders are stamped with the leader's time.
+          action: Synchronize both hosts (chrony, PTP). The market's time follows a majority of the clocks.
+      - alert: ExchangeMarketTimeOff
+        expr: abs(exchange_market_time_offset_seconds) > 5
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: The market's time at replica {{ $labels.replica }} differs from the clocks by {{ $value | humanizeDuration }}.
+          action: "If the clocks are wrong, set them. If they are right, run `exchange admin set-time`."
       - alert: ExchangeStandbyBehind
         expr: max by (job, site) (exchange_standby_lag_seconds) > 5
         for: 1m

@@ -12,6 +12,7 @@ var Operations = slices.Concat(marketOperations, tradingDayOperations, keyOperat
 
 var marketOperations = []*Operation{
 	Switchover,
+	setTime,
 	market(Operation{
 		Name: "new-day", Short: "Begin the next trading day in the running cluster",
 		Long: `The day's orders end with reports; good-till-cancelled and good-till-date orders stay. Client order ids

@@ -12,7 +12,7 @@ import (
 // table that has the row. A change in no such part needs an admin.
 func (o *Operation) Role() logon.Role {
 	switch {
-	case o == export, o == Switchover: // the export has the hashes of passwords
+	case o == export, o == Switchover, o == setTime: // the export has the hashes of passwords
 		return logon.Admin
 	case o.ReadOnly:
 		return logon.Viewer

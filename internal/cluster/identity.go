@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"exchange/consensus"
 	"exchange/consensus/replica"
@@ -24,10 +25,14 @@ var meant struct {
 	host *replica.Config
 	// voters are those of the newest list of members.
 	voters consensus.Seats
+	// history is the latest one that the directories of the configuration know.
+	history int64
 }
 
 // Mean sets the cluster that is asked from now on. It is called before anything is asked.
-func Mean(name, id string) { meant.name, meant.id, meant.host, meant.voters = name, id, nil, 0 }
+func Mean(name, id string) {
+	meant.name, meant.id, meant.host, meant.voters, meant.history = name, id, nil, 0, 0
+}
 
 // MeanLoaded is Mean for a configuration that Load has returned.
 func MeanLoaded(cfg *config.Config) {
@@ -35,6 +40,7 @@ func MeanLoaded(cfg *config.Config) {
 	meant.voters = cfg.Seats()
 	if on, err := cfg.Host(); err == nil {
 		meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}
+		meant.history = replica.StoredHistory(&on)
 	}
 }
 
@@ -68,6 +74,10 @@ func checkMeant(address string, s *replicaapi.Status) error {
 	}
 	if id != "" && meant.id != "" && id != meant.id {
 		return fmt.Errorf("%s belongs to the cluster with the id %s, not to %s", address, id, meant.id)
+	}
+	if s.Durability != "none" && s.ContinuedAt < meant.history {
+		return fmt.Errorf("%s still has a history that the cluster gave up at %s; stop that replica, or let it reach "+
+			"the others", address, Moment(time.Unix(0, meant.history)))
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ func Look(addresses map[int]string, full bool) Survey {
 	s.markNonVoters()
 	first := true
 	for id, st := range s.Answers() {
-		if st.Role == "leader" && st.Serving && (s.Leader == 0 || leadsLater(st, s.Status(s.Leader))) {
+		if st.Role == "leader" && (st.Serving || st.Clock.Closed) && (s.Leader == 0 || leadsLater(st, s.Status(s.Leader))) {
 			s.Leader = id
 		}
 		if st.Role != "learner" && (first || st.Commands < s.CommonIndex) {

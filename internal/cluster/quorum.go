@@ -35,17 +35,21 @@ func (s *Survey) NoQuorum() (why string, lost bool) {
 		return "", false
 	}
 	why = fmt.Sprintf("no quorum: %d of %d replicas can vote, and %d are needed; no orders are accepted", have, len(voters), need)
+	takeOver := ""
+	if journals {
+		takeOver = ". If they are lost for good, the others can take over: exchange recover -c FILE"
+	}
 	switch over := have+hung < need; {
 	case waits != "":
 		return why + ". A replica waits: " + waits, false
 	case len(silent) == len(s.Replicas) && hung == 0:
 		return why + ". No replica answers: they are starting, or have ended", false
 	case over && journals:
-		return why + ". Start the others: they have their state on disk. `exchange recover -c FILE` shows what each one has", false
+		return why + ". Start the others: they have their state on disk. `exchange recover -c FILE` shows what each one has" + takeOver, false
 	case over && noJournals:
 		return why + ". The others have stopped and lost their state", true
 	case over:
 		return why + ". Start those that are down", false
 	}
-	return why + ". No answer from replica " + strings.Join(silent, " and "), false
+	return why + ". No answer from replica " + strings.Join(silent, " and ") + takeOver, false
 }

@@ -11,8 +11,7 @@ import (
 )
 
 // addDecisions adds the commands that a member has set aside.
-func (r *Recovery) addDecisions(ctx context.Context, id int) {
-	decisions, _ := replica.CommandsSetAsideBy(ctx, r.on, id) // an earlier program has none
+func (r *Recovery) addDecisions(decisions []replica.Poison) {
 	for _, p := range decisions {
 		if !slices.Contains(r.CommandsSetAside, p) {
 			r.CommandsSetAside = append(r.CommandsSetAside, p)
@@ -31,7 +30,8 @@ func (r *Recovery) SetCommandAside(ctx context.Context, entry uint64, operator s
 		return nil, fmt.Errorf("nothing was set aside: %w", err)
 	}
 	for waited := 0; ; {
-		if r = surveyMembers(ctx, r.on, r.cfg); r.Lives {
+		r, _ = surveyMembers(ctx, r.on, r.cfg) // the first look has reported an error
+		if r.Lives || r.votersAreLost() && r.Best != nil && r.Member(r.Best.From).Last.Index >= entry {
 			return r, nil
 		}
 		why := r.waitsAfter(decision)
@@ -49,14 +49,19 @@ func (r *Recovery) SetCommandAside(ctx context.Context, entry uint64, operator s
 	}
 }
 
+// votersAreLost reports whether the cluster can only continue by a takeover.
+func (r *Recovery) votersAreLost() bool {
+	return !slices.ContainsFunc(r.Members, func(m replica.Standing) bool { return m.Running })
+}
+
 // waitsAfter says what keeps the members from continuing after a decision; empty: nothing lasting.
 func (r *Recovery) waitsAfter(decision replica.Poison) (why string) {
-	for _, m := range r.Members {
+	for _, m := range r.All() {
 		if m.Poison != nil && m.Poison.Chain != decision.Chain {
 			return m.Waits
 		}
 	}
-	for _, m := range r.Members {
+	for _, m := range r.All() {
 		switch {
 		case m.Poison != nil, m.Running && m.Waits == "":
 			return ""

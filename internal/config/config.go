@@ -35,6 +35,9 @@ type Config struct {
 	Pprof       string               `toml:"pprof" comment:"Address on this host for Go's profiler, like 127.0.0.1:6060. Empty: none."`
 	JournalDisk journal.Disk         `toml:"-"`          // nil: the operating system's
 	ClockError  func() time.Duration `toml:"-" json:"-"` // a drill adds it to the host's clock; may be nil
+	// FollowsJumps lets the market's time follow any jump of the clocks. Demos and drills have it:
+	// their host may sleep for days, and has nobody to confirm that.
+	FollowsJumps bool `toml:"-" json:"-"`
 	// begin a new cluster although not all members answer: only by the command line, for one start
 	Found       bool   `toml:"-"`
 	FeedSession string `toml:"feed_session" comment:"Session id of the market data feed: at most 10 letters and digits, the same on every replica."`

@@ -61,6 +61,9 @@ func Cluster(cfg *config.Config) (running bool, all []Check) {
 		if r := s.Reference; r.Differences > 0 {
 			all = append(all, Check{name + " reference data", Warning, "its file differs: " + named(r.First, r.Differences), r.Advice})
 		}
+		if s.ID == s.Leader {
+			all = append(all, marketTimeCheck(s.Clock))
+		}
 		if s.ID == s.Leader && s.Phases.NeedOperator > 0 {
 			all = append(all, Check{"calls", Warning, s.Phases.Alarm(), replicaapi.StuckCallAdvice})
 		}
@@ -111,6 +114,13 @@ func clockCheck(name string, wall int64, asked, answered time.Time) Check {
 		return Check{name, Problem, text, "synchronize both hosts (chrony or PTP)"}
 	}
 	return Check{name, OK, text, ""}
+}
+
+func marketTimeCheck(c replicaapi.ClockStatus) Check {
+	if problem := c.Problem(); problem != "" {
+		return Check{"market time", Problem, problem, c.Advice()}
+	}
+	return Check{"market time", OK, "it follows the clocks", ""}
 }
 
 func versionCheck(name string, s *replicaapi.Status, this replicaapi.Build) Check {

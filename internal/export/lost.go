@@ -2,16 +2,20 @@ package export
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"exchange/book"
 	"exchange/consensus/journal"
+	"exchange/internal/admin"
+	"exchange/internal/disk"
 	"exchange/internal/export/table"
 	"exchange/internal/records"
 )
@@ -21,17 +25,23 @@ type Lost struct {
 	TookOver time.Time `json:"took_over"`
 	First    uint64    `json:"first_entry"`
 	Last     uint64    `json:"last_entry"`
-	// Folder has orders.csv, trades.csv and transfers.csv.
+	// Folder has orders.csv, trades.csv, transfers.csv and actions.csv, and this description.
 	Folder string `json:"folder"`
 	// Orders counts the accepted ones. The table has every event of an order, also of older orders.
 	Orders    int64 `json:"orders"`
 	Trades    int64 `json:"trades"`
 	Transfers int64 `json:"transfers"`
+	Actions   int64 `json:"actions"`
 }
 
+// lostFiles are those of a Lost's folder. The description is last, so it is replaced last.
+var lostFiles = [...]string{"orders.csv", "trades.csv", "transfers.csv", "actions.csv", descriptionName}
+
+const descriptionName = "lost.json"
+
 // WriteLost writes a folder into dir for each takeover for which the journal has set entries aside.
-// It returns the new folders, and those that dir had already.
-func WriteLost(ctx context.Context, journalDir, dir string, limits *book.Limits) (written []Lost, had []string, err error) {
+// It returns the folders that it has written, and those that dir had with at least these entries.
+func WriteLost(ctx context.Context, journalDir, dir string, limits *book.Limits) (written, had []Lost, err error) {
 	all, err := journal.ListAside(journalDir)
 	if err != nil {
 		return nil, nil, err
@@ -41,11 +51,9 @@ func WriteLost(ctx context.Context, journalDir, dir string, limits *book.Limits)
 			continue
 		}
 		l := Lost{TookOver: a.TookOver, First: a.First, Last: a.Last, Folder: filepath.Join(dir, a.TookOver.Format("20060102T150405.000Z"))}
-		if _, err := os.Stat(l.Folder); err == nil {
-			had = append(had, l.Folder)
+		if before := readLost(l.Folder); before.Last >= l.Last {
+			had = append(had, before)
 			continue
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			return written, had, err
 		}
 		if err := l.write(ctx, placesOf(all[i:]), limits); err != nil {
 			return written, had, fmt.Errorf("list what %s has: %w", a.Folder, err)
@@ -53,6 +61,16 @@ func WriteLost(ctx context.Context, journalDir, dir string, limits *book.Limits)
 		written = append(written, l)
 	}
 	return written, had, nil
+}
+
+// readLost returns the description in a folder; the zero value: it has none.
+func readLost(folder string) (l Lost) {
+	text, err := os.ReadFile(filepath.Join(folder, descriptionName))
+	if err != nil || json.Unmarshal(text, &l) != nil {
+		return Lost{}
+	}
+	l.Folder = folder
+	return l
 }
 
 // placesOf returns the first folder, and the records that were set aside with it. They have the
@@ -82,14 +100,14 @@ func (l *Lost) write(ctx context.Context, places []string, limits *book.Limits) 
 		return err
 	}
 	defer os.RemoveAll(unfinished)
-	var files [3]*os.File
-	for i, name := range []string{"orders.csv", "trades.csv", "transfers.csv"} {
+	var files [len(lostFiles)]*os.File
+	for i, name := range lostFiles {
 		if files[i], err = os.Create(filepath.Join(unfinished, name)); err != nil {
 			return err
 		}
 		defer files[i].Close() // the writers sync
 	}
-	t := lostTables{Lost: l, step: step{selection: new(Selection)}}
+	t := lostTables{Lost: l, step: step{selection: new(Selection)}, actions: map[uint64]admin.Action{}}
 	var err1, err2 error
 	t.events, err = newRowWriter(table.CSV, files[0], eventColumns, (*event).units)
 	t.trades, err1 = newRowWriter(table.CSV, files[1], tradeColumns, (*trade).units)
@@ -105,10 +123,24 @@ func (l *Lost) write(ctx context.Context, places []string, limits *book.Limits) 
 	if err == nil && len(result.Missing) > 0 {
 		err = &MissingError{Sentences(result.Missing)}
 	}
-	if err = errors.Join(err, t.events.close(), t.trades.close(), t.transfers.close()); err != nil {
+	err = errors.Join(err, t.events.close(), t.trades.close(), t.transfers.close(), t.writeActions(files[3]))
+	if err = errors.Join(err, json.NewEncoder(files[4]).Encode(l), files[4].Sync()); err != nil {
 		return err
 	}
-	return os.Rename(unfinished, l.Folder)
+	return moveLost(unfinished, l.Folder)
+}
+
+// moveLost gives a complete folder its name. If another replica's shorter list has that name, only
+// its files are replaced: the back office may have added others.
+func moveLost(unfinished, folder string) error {
+	if os.Rename(unfinished, folder) != nil {
+		for _, name := range lostFiles {
+			if err := os.Rename(filepath.Join(unfinished, name), filepath.Join(folder, name)); err != nil {
+				return err
+			}
+		}
+	}
+	return errors.Join(disk.SyncDir(folder), disk.SyncDir(filepath.Dir(folder)))
 }
 
 // lostTables are the open tables of a Lost.
@@ -120,6 +152,8 @@ type lostTables struct {
 	events    *rowWriter[event]
 	trades    *rowWriter[trade]
 	transfers *rowWriter[lostTransfer]
+	// actions are by their numbers in the audit log. A later command may complete one.
+	actions map[uint64]admin.Action
 }
 
 func (t *lostTables) take(s *records.Step) error {
@@ -136,11 +170,51 @@ func (t *lostTables) take(s *records.Step) error {
 			return t.trades.write(row)
 		})
 	}
+	t.noteActions(s)
 	if transfer, done := t.transferOf(s); done && err == nil {
 		t.Transfers++
 		err = t.transfers.write(&lostTransfer{transfer, s.Market.Time()})
 	}
 	return err
+}
+
+// noteActions notes the lines of the audit log that a step has written or completed.
+func (t *lostTables) noteActions(s *records.Step) {
+	note := func(request uint64) {
+		if a, found := s.Market.ActionByRequest(request); found {
+			t.actions[a.Number] = admin.Describe(s.Market, &a)
+		}
+	}
+	if s.Command.Kind == book.Operate || s.Command.Kind == book.RecordPart {
+		note(s.Command.InSeq)
+	}
+	for i := range s.Events {
+		if s.Events[i].Kind == book.Operated {
+			note(s.Events[i].InSeq)
+		}
+	}
+}
+
+// writeActions leaves out what was refused.
+func (t *lostTables) writeActions(file *os.File) error {
+	rows, err := newRowWriter(table.CSV, file, lostActionColumns, func(*admin.Action) book.Decimals { return 0 })
+	if err != nil {
+		return err
+	}
+	for _, number := range slices.Sorted(maps.Keys(t.actions)) {
+		if a := t.actions[number]; !a.Refused && err == nil {
+			t.Actions++
+			err = rows.write(&a)
+		}
+	}
+	return errors.Join(err, rows.close())
+}
+
+var lostActionColumns = []column[admin.Action]{
+	{"time", table.Time, func(a *admin.Action) table.Value { return table.Number(a.Time) }},
+	{"operator", table.Text, func(a *admin.Action) table.Value { return table.String(a.Operator) }},
+	{"action", table.Name, func(a *admin.Action) table.Value { return table.String(a.What) }},
+	{"text", table.Text, func(a *admin.Action) table.Value { return table.String(a.Text) }},
 }
 
 // transferOf returns the transfer that a step has booked. One that is refused or repeated has no

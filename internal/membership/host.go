@@ -27,6 +27,8 @@ type Host struct {
 	*Program
 	Cluster string
 	Replica Replica
+	// MayLeave, unless nil, says why a member that runs cannot be removed or replaced yet.
+	MayLeave func(id int) error
 }
 
 // changeTimeout bounds the wait for the decision of one change.
@@ -73,6 +75,9 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		if p.Awaited = p.awaits(r, c); p.Awaited != 0 {
 			return p, nil
 		}
+		if err := h.checkLeaving(p, c); err != nil {
+			return p, err
+		}
 		if err := h.change(r, c); err != nil {
 			return p, err
 		}
@@ -84,6 +89,16 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		p.Awaited = p.Members[i].ID
 	}
 	return p, nil
+}
+
+// checkLeaving asks MayLeave if a change ends the process of a member that runs.
+func (h *Host) checkLeaving(p *Progress, c replica.Change) error {
+	row := p.row(c.Member.ID)
+	leaves := c.Kind == replica.RemoveMember || c.Kind == replica.MoveMember && row.Address != c.Member.State
+	if h.MayLeave == nil || !leaves || row.Role == down {
+		return nil
+	}
+	return h.MayLeave(row.ID)
 }
 
 // mayUndo tells whether an old file could ask for a change. Such a file adds or promotes a member

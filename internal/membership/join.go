@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 	"exchange/internal/names"
 
@@ -83,7 +84,10 @@ func writeTOML(path, comment string, keys map[string]any) error {
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), path)
+	if err := os.Rename(f.Name(), path); err != nil {
+		return err
+	}
+	return journal.SystemDisk().SyncDir(filepath.Dir(path))
 }
 
 // Joining is a host that starts with the key join.

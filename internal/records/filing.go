@@ -256,6 +256,10 @@ func (f *filing) extend(p *part, s stretch, all bool) error {
 	if s.Last >= p.Last {
 		p.Session, p.Last, p.Until, p.Ends = cmp.Or(p.Session, s.Session), s.Last, cmp.Or(s.Until, p.Until), s.Ends || p.Ends && s.Last == p.Last
 	}
+	p.SetBack.add(s.SetBack)
+	if s.SetBack.Entry != 0 && p.Began.After(s.SetBack.To) {
+		p.Began = s.SetBack.To
+	}
 	f.noteVenue(p)
 	if err := disk.SyncDir(p.dir); err != nil {
 		return err

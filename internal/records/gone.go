@@ -1,6 +1,7 @@
 package records
 
 import (
+	"math"
 	"path/filepath"
 	"slices"
 	"time"
@@ -18,6 +19,8 @@ type gone struct {
 	When    time.Time `json:"when"`
 	Why     string    `json:"why,omitempty"`      // it was removed
 	MovedTo string    `json:"moved_to,omitempty"` // the day's folder
+	// GivenUp says that the moved part has entries behind Last, which the cluster has given up.
+	GivenUp bool `json:"given_up,omitempty"`
 }
 
 type goneList struct {
@@ -37,8 +40,29 @@ func readGone(dir string) []gone {
 
 // noteGone adds to the list. The caller holds the directory's lock.
 func noteGone(dir string, parts ...gone) error {
-	all := append(readGone(dir), parts...)
+	return writeGone(dir, append(readGone(dir), parts...))
+}
+
+func writeGone(dir string, all []gone) error {
 	return writeChecked(filepath.Join(dir, goneName), goneList{noteFormat, all[max(len(all)-maxGone, 0):]})
+}
+
+// movedParts returns what a moved day has of the present history.
+func (s *shelf) movedParts(folder string) []*part {
+	last := uint64(math.MaxUint64)
+	for _, g := range s.gone {
+		if g.MovedTo == folder && g.GivenUp {
+			last = min(last, g.Last)
+		}
+	}
+	parts, _ := findParts(folder) // if the day is needed, the gap says where it was
+	return slices.DeleteFunc(parts, func(p *part) bool {
+		if p.unreadable != nil {
+			return false
+		}
+		// An earlier program has not noted what was given up.
+		return p.First > last || p.endAt(last) != nil || sameHistory(s.runs, p.runs()) != nil
+	})
 }
 
 // unreachable returns the parts that a replica has moved to the directory of its last move, if that
@@ -52,7 +76,7 @@ func (s *shelf) unreachable() (parts []gone) {
 	if slices.ContainsFunc(s.parts, func(p *part) bool { return filepath.Dir(p.day()) == dir }) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(s.gone), func(g gone) bool { return filepath.Dir(g.MovedTo) != dir })
+	return slices.DeleteFunc(slices.Clone(s.gone), func(g gone) bool { return filepath.Dir(g.MovedTo) != dir || g.Last < g.First })
 }
 
 func (g *gone) String() string {

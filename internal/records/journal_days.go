@@ -28,8 +28,28 @@ type stretch struct {
 	Last    uint64    `json:"last_entry"`
 	Until   time.Time `json:"until,omitzero"` // time of the entry Last
 	// Begins says that the day begins at First, Ends that it ends at Last.
-	Begins bool `json:"begins,omitempty"`
-	Ends   bool `json:"ends,omitempty"`
+	Begins  bool    `json:"begins,omitempty"`
+	Ends    bool    `json:"ends,omitempty"`
+	SetBack setBack `json:"set_back,omitzero"`
+}
+
+// setBack sums up how an operator has taken the market's time back. The zero value: none has.
+type setBack struct {
+	// Entry is the last one that did, and To the earliest time that was set. From is the latest time
+	// that was left.
+	Entry uint64    `json:"entry"`
+	From  time.Time `json:"from"`
+	To    time.Time `json:"to"`
+}
+
+func (s *setBack) add(other setBack) {
+	if other.From.After(s.From) {
+		s.From = other.From
+	}
+	if s.Entry == 0 || other.Entry != 0 && other.To.Before(s.To) {
+		s.To = other.To
+	}
+	s.Entry = max(s.Entry, other.Entry)
 }
 
 // journalDay is a stretch of a journal, with the newest base before it.
@@ -94,10 +114,14 @@ func scanDays(j Journal, days []journalDay, from *base, last uint64) ([]journalD
 		days[len(days)-1].Last = index
 		for i := range commands {
 			c, day := &commands[i], &days[len(days)-1]
-			if at := timeOf(c.Time); at.After(day.Until) {
+			switch at := timeOf(c.Time); {
+			case at.After(day.Until):
+				day.Until = at
+			case book.SetsTime(c):
+				day.SetBack.add(setBack{Entry: index, From: day.Until, To: at})
 				day.Until = at
 			}
-			if day.Began.IsZero() {
+			if day.Began.IsZero() || day.Began.After(day.Until) {
 				day.Began = day.Until
 			}
 			if c.Kind == book.RaiseBehaviour && day.Session == "" {

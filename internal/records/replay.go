@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"time"
 
@@ -144,6 +145,8 @@ type replay struct {
 	day        *Day   // of the span's session
 	opening    string // if the span begins with a day: its session
 	to         int64  // span.To, ns
+	// returns is the last entry that has set the time back to before span.To; 0: none has.
+	returns uint64
 
 	floor  uint64          // bases before this entry lead to a gap
 	failed map[string]bool // bases that cannot be loaded
@@ -180,11 +183,12 @@ func (p *replay) bound() bool {
 	if p.day != nil {
 		expected = min(expected, p.day.Last)
 	}
+	skippable := p.noteSetBacks()
 	for _, b := range p.shelf.bases {
-		if b.time.Before(span.From) {
+		if b.time.Before(span.From) && b.at.Index < skippable {
 			p.next = max(p.next, b.at.Index+1)
 		}
-		if !span.To.IsZero() && !b.time.Before(span.To) {
+		if !span.To.IsZero() && !b.time.Before(span.To) && b.at.Index >= p.returns {
 			expected = min(expected, b.at.Index)
 		}
 	}
@@ -195,6 +199,22 @@ func (p *replay) bound() bool {
 		p.total = int64(expected - b.at.Index)
 	}
 	return true
+}
+
+// noteSetBacks looks where the market's time has gone back across an end of the span. From the
+// entry that it returns on, a base before the span's beginning may follow entries of the span.
+func (p *replay) noteSetBacks() (skippable uint64) {
+	skippable = math.MaxUint64
+	for _, s := range p.shelf.stretches {
+		back := s.SetBack
+		if back.Entry != 0 && back.To.Before(p.span.To) {
+			p.returns = max(p.returns, back.Entry)
+		}
+		if back.Entry != 0 && back.To.Before(p.span.From) && !back.From.Before(p.span.From) {
+			skippable = min(skippable, s.First)
+		}
+	}
+	return skippable
 }
 
 func (s *shelf) missingDay(session string) Gap {
@@ -300,7 +320,7 @@ func (p *replay) beforeCommand(c *book.Command) error {
 	if p.stopped != nil {
 		return p.stopped
 	}
-	if max(c.Time, p.step.Market.Time()) >= p.to {
+	if max(c.Time, p.step.Market.Time()) >= p.to && p.step.Entry > p.returns {
 		return io.EOF
 	}
 	p.applying = true
@@ -339,7 +359,8 @@ func (p *replay) give(events []book.Event) error {
 		p.opening = ""
 	}
 	now := s.Market.Time()
-	if s.Entry >= p.next && p.opening == "" && (p.day == nil || s.Session == p.day.Session) && !time.Unix(0, now).Before(p.span.From) {
+	inTime := !time.Unix(0, now).Before(p.span.From) && now < p.to
+	if s.Entry >= p.next && p.opening == "" && (p.day == nil || s.Session == p.day.Session) && inTime {
 		p.result.note(s.Entry, now)
 		visit = p.Step
 	}

@@ -2,6 +2,7 @@ package records
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -25,21 +26,56 @@ func (f *filing) cut(last uint64, why string) error {
 		return err
 	}
 	for _, p := range slices.Backward(parts) {
-		if p.unreadable != nil || max(p.Last, p.End.Index) <= last {
-			continue
-		}
-		shorter := *p
-		shorter.files = slices.Clone(p.files)
-		if p.First > last || shorter.endAt(last) != nil {
-			err = f.setPartAside(p, why)
-		} else if err = f.linkAside(p, last, why); err == nil {
-			err = shorter.writeNote()
-		}
-		if err != nil {
+		if err := f.cutPart(p, last, why, f.setPartAside); err != nil {
 			return fmt.Errorf("set the records after entry %d aside: %w", last, err)
 		}
 	}
-	return nil
+	return f.cutMoved(last, why)
+}
+
+// cutPart makes a part end at an entry. It calls remove if nothing of the part is left.
+func (f *filing) cutPart(p *part, last uint64, why string, remove func(*part, string) error) error {
+	if p.unreadable != nil || max(p.Last, p.End.Index) <= last {
+		return nil
+	}
+	shorter := *p
+	shorter.files = slices.Clone(p.files)
+	if p.First > last || shorter.endAt(last) != nil {
+		return remove(p, why)
+	}
+	if err := f.linkAside(p, last, why); err != nil {
+		return err
+	}
+	return shorter.writeNote()
+}
+
+// givenUpSuffix ends the name of a moved part that is given up as a whole. Readers pass over it.
+const givenUpSuffix = ".given-up"
+
+// cutMoved does the same to the days that were moved. Their disk may be away or read-only, so the
+// list of moved days notes the cut in any case.
+func (f *filing) cutMoved(last uint64, why string) error {
+	all, changed := readGone(f.dir()), false
+	for i := range all {
+		g := &all[i]
+		if g.Last <= last {
+			continue
+		}
+		g.Last, g.Ends, g.GivenUp, changed = last, false, true, true
+		if g.MovedTo == "" {
+			continue
+		}
+		parts, _ := findParts(g.MovedTo)
+		for _, p := range parts {
+			_ = f.cutPart(p, last, why, func(p *part, why string) error {
+				return errors.Join(f.linkAside(p, p.Base.Index, why), rename(p.dir, p.dir+givenUpSuffix))
+			})
+		}
+	}
+	if !changed {
+		return nil
+	}
+	return writeGone(f.dir(), all)
 }
 
 // linkAside keeps a part as it is, if it has entries behind last.

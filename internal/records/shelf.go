@@ -41,6 +41,13 @@ func (p *part) run(f segmentFile) run {
 	return run{f.after, f.last, filepath.Join(p.dir, f.name), func(after uint64) (*journal.Reader, error) { return p.read(f, after) }}
 }
 
+func (p *part) runs() (all []run) {
+	for _, f := range p.files {
+		all = append(all, p.run(f))
+	}
+	return all
+}
+
 // storedStretch is a stretch with the folder that has it.
 type storedStretch struct {
 	stretch
@@ -65,8 +72,7 @@ func loadShelf(places []string) (*shelf, error) {
 	}
 	for _, g := range s.gone {
 		if g.MovedTo != "" {
-			parts, _ := findParts(g.MovedTo) // if the day is needed, the gap says where it was
-			s.addParts(parts)
+			s.addParts(s.movedParts(g.MovedTo))
 		}
 	}
 	slices.SortStableFunc(s.bases, func(a, b *base) int { return cmp.Compare(a.at.Index, b.at.Index) })
@@ -76,10 +82,16 @@ func loadShelf(places []string) (*shelf, error) {
 	return s, nil
 }
 
+var errOvertaken = errors.New("other members have taken over, and this replica has not set aside yet what they " +
+	"gave up; start it, and let it reach one of them")
+
 // addPlace reads the journal before the parts: what it drops meanwhile is then in the parts.
 func (s *shelf) addPlace(dir string) error {
 	if _, err := os.Stat(dir); err != nil {
 		return fmt.Errorf("%w: %w", journal.ErrNone, err)
+	}
+	if replica.Overtaken(dir) {
+		return errOvertaken
 	}
 	view, unread := inspect(dir)
 	if errors.Is(unread, journal.ErrUnfinished) {
@@ -132,9 +144,7 @@ func (s *shelf) addParts(parts []*part) {
 		}
 		s.bases = append(s.bases, p.base())
 		s.stretches = append(s.stretches, storedStretch{p.stretch, p.day(), p.bytes})
-		for _, f := range p.files {
-			s.runs = append(s.runs, p.run(f))
-		}
+		s.runs = append(s.runs, p.runs()...)
 	}
 }
 

@@ -18,6 +18,8 @@ type StateHash struct {
 	Behaviour int `json:"behaviour"`
 	// Wall is the replica's time of day, ns since the Unix epoch; 0: an older program.
 	Wall int64 `json:"wall_ns"`
+	// Kept is that of ClockStatus.
+	Kept int64 `json:"kept_ns,omitempty"`
 	// Settings are hashes of those that must be equal, by name.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Tables are the sizes of the replica's tables; zero: an older program.

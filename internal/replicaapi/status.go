@@ -114,6 +114,7 @@ type Status struct {
 	Reference ReferenceStatus `json:"reference"`
 	Phases    PhasesStatus    `json:"phases,omitzero"`
 	Busy      BusyStatus      `json:"busy"`
+	Clock     ClockStatus     `json:"clock"`
 	Members   *MemberStatus   `json:"members,omitempty"`
 	Unbacked  []Unbacked      `json:"unbacked,omitempty"`
 	// Standby has the other sites. Only the leader knows it.

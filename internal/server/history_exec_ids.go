@@ -1,6 +1,7 @@
 package server
 
 import (
+	"sync/atomic"
 	"time"
 
 	"exchange/book"
@@ -40,28 +41,66 @@ func (r *Replica) publishHistories() {
 	r.entry.Directory().SetHistories(all)
 }
 
-// missingHistoryMark returns the mark if the log lacks it. It is called when a leadership begins.
-func (r *Replica) missingHistoryMark() []book.Command {
+// lacksHistoryMark reports whether the log lacks the mark of the present history.
+func (r *Replica) lacksHistoryMark() bool {
 	history := r.history
 	if history.IsZero() {
-		return nil
+		return false
 	}
 	if !replica.HistoryIsTagged(history) && r.market.Time() >= history.UnixNano() {
-		return nil // an older program has served this history, and may still be a member
+		return false // an older program has served this history, and may still be a member
 	}
-	at := uint64(history.UnixNano())
-	marked := uint64(0)
-	if marks := r.outbox.HistoryMarks(); len(marks) > 0 {
-		marked = marks[len(marks)-1].InSeq
+	return r.lastHistoryMark() != uint64(history.UnixNano())
+}
+
+func (r *Replica) lastHistoryMark() uint64 {
+	marks := r.outbox.HistoryMarks()
+	if len(marks) == 0 {
+		return 0
 	}
-	switch tookOver := r.loop.TookOver(); {
-	case marked == at:
+	return marks[len(marks)-1].InSeq
+}
+
+// followsTakeOver reports whether a takeover has happened since the last mark.
+func (r *Replica) followsTakeOver() bool {
+	tookOver := r.loop.TookOver()
+	return !tookOver.IsZero() && r.lastHistoryMark() < uint64(tookOver.UnixNano())
+}
+
+// awaitsRulesOfMark reports whether the other replicas are being asked which rules they know. Only
+// the newest rules skip ids at every mark, so a backup of an older program gets them first.
+func (r *Replica) awaitsRulesOfMark() bool {
+	if !r.mayRaiseForMark() || !r.lacksHistoryMark() || r.followsTakeOver() {
+		return false
+	}
+	if r.lead.rulesKnown == nil {
+		r.lead.rulesKnown = new(atomic.Bool)
+		go r.peers.AskAll(r.market.Index(), r.lead.rulesKnown)
+	}
+	return !r.lead.rulesKnown.Load()
+}
+
+// mayRaiseForMark is false for a market without commands: its founding settles the rules.
+func (r *Replica) mayRaiseForMark() bool {
+	return r.peers != nil && r.market.Index() > 0 && r.market.Behaviour() < book.TurnsBehaviour
+}
+
+// missingHistoryMark returns the mark if the log lacks it, behind the rules that it needs. It is
+// called when a leadership begins.
+func (r *Replica) missingHistoryMark() []book.Command {
+	if !r.lacksHistoryMark() {
 		return nil
-	case tookOver.IsZero() || marked >= uint64(tookOver.UnixNano()):
-		return []book.Command{state.HistoryMark(at)}
-	case r.market.Behaviour() < book.IsolationBehaviour: // every program that knows takeovers has these rules
-		raise := book.Command{Kind: book.RaiseBehaviour, Code: book.IsolationBehaviour, ClientID: book.MakeClientID(r.outbox.FeedSession())}
-		return []book.Command{raise, book.AsTakeOver(state.HistoryMark(at))}
 	}
-	return []book.Command{book.AsTakeOver(state.HistoryMark(at))}
+	mark, rules := state.HistoryMark(uint64(r.history.UnixNano())), 0
+	if r.followsTakeOver() {
+		mark, rules = book.AsTakeOver(mark), book.IsolationBehaviour // every program that takes over has them
+	}
+	if r.mayRaiseForMark() && r.peers.KnownByAll() >= book.TurnsBehaviour {
+		rules = book.TurnsBehaviour
+	}
+	if r.market.Behaviour() >= rules {
+		return []book.Command{mark}
+	}
+	session := book.MakeClientID(r.outbox.FeedSession())
+	return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(rules), ClientID: session}, mark}
 }

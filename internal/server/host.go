@@ -14,8 +14,8 @@ import (
 type host struct {
 	// monotonic never falls, wall is the time of day in ns since the Unix epoch and may jump.
 	monotonic, wall func() int64
-	// agreed tells whether a majority of the replicas' clocks agrees with wall.
-	agreed func() bool
+	// steady is the time from which the replica's peers.Clock counts: wall is their sum.
+	steady func() int64
 	// pause is how a gateway waits for room.
 	pause func(time.Duration)
 	// check, if not nil, lets the time pass that a check of credentials takes.
@@ -36,7 +36,10 @@ type host struct {
 
 // system is the host of a served replica.
 func (r *Replica) system() host {
-	r.clock = peers.NewClock(r.cfg)
-	return host{monotonic: monotonic, wall: r.clock.Now, agreed: r.clock.Agreed, pause: time.Sleep,
+	clock := peers.NewClock(peers.OwnClock(r.cfg))
+	clock.FollowsJumps = r.cfg.FollowsJumps
+	r.clock = clock
+	wall := func() int64 { return monotonic() + clock.Ahead() }
+	return host{monotonic: monotonic, wall: wall, steady: monotonic, pause: time.Sleep,
 		limits: r.cfg.BookLimits(), ids: idsOnDisk(r.cfg), secret: rand.Uint64() | 1}
 }

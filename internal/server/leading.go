@@ -1,6 +1,9 @@
 package server
 
 import (
+	"sync/atomic"
+	"time"
+
 	"exchange/book"
 	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
@@ -11,8 +14,8 @@ func (r *Replica) forLeader() leader.Replica {
 	return leader.Replica{
 		Config: r.cfg, Log: r.log, Market: func() *book.Market { return r.market },
 		MarketSession: func() string { return r.outbox.FeedSession() },
-		Monotonic:     r.host.monotonic, Wall: r.host.wall, ClocksAgree: r.host.agreed,
-		LastTime: func() int64 { return r.lastTime }, AppliedAt: func() int64 { return r.loop.Progress().AppliedAt },
+		Monotonic:     r.host.monotonic, Wall: r.host.wall, ClocksAgree: func() bool { return r.clock.Agreed() },
+		LastTime: r.timeOfLog, AppliedAt: func() int64 { return r.loop.Progress().AppliedAt },
 		Peers: func() *peers.Monitor { return r.peers }, Plan: func() *peers.Plan { return r.plan },
 		NewestRules: r.host.newest, Secret: r.host.secret,
 		FileFollowed: &r.file.followed, UnwatchedFile: r.file.unwatched,
@@ -34,12 +37,56 @@ func (r *Replica) Lead() {
 	r.keepAwake.Expects(r.host.monotonic())
 	r.orderTimes.Begin()
 	r.intake, r.ids.warned = takenRecords{}, false
+	r.lead = awaitedLead{due: true, since: r.host.monotonic()}
+	r.beginToLead()
+}
+
+// awaitedLead is a leadership that has not begun to propose.
+type awaitedLead struct {
+	due   bool
+	since int64 // monotonic ns
+	// rulesKnown is set when the other replicas have said which rules they know; nil: they were not
+	// asked.
+	rulesKnown *atomic.Bool
+}
+
+// readingsTimeout is how long a leader waits for the clocks of the other voters, ns.
+const readingsTimeout = int64(10 * time.Second)
+
+// beginToLead starts the leader's duties, unless something has to be known first. The first command
+// must have the time of a majority, because the market's time does not go back by itself.
+func (r *Replica) beginToLead() {
+	if r.clock != nil {
+		r.clock.Review(r.marketTime(), r.host.monotonic()-r.lead.since > readingsTimeout)
+		if !r.clock.Known() {
+			return
+		}
+	}
+	if r.awaitsRulesOfMark() {
+		return
+	}
+	r.lead = awaitedLead{}
+	r.lastTime = r.market.Time()
 	r.leader.Begin(r.missingHistoryMark()...)
+}
+
+func (r *Replica) marketTime() peers.MarketTime {
+	return peers.TimeOf(r.market.Time(), r.market.Behaviour(), r.host.steady())
+}
+
+// timeOfLog returns the time of the last command that this replica has proposed or applied, ns
+// since the Unix epoch.
+func (r *Replica) timeOfLog() int64 {
+	if r.leader.Active() {
+		return r.lastTime
+	}
+	return r.market.Time()
 }
 
 // Follow ends a leadership.
 func (r *Replica) Follow(string) (keep bool) {
 	r.leader.End()
+	r.lead = awaitedLead{}
 	r.intake = takenRecords{}
 	r.ids.again.Drop()
 	r.stopServingAsLeader()
@@ -48,6 +95,9 @@ func (r *Replica) Follow(string) (keep bool) {
 
 // Propose encodes what waits, stamped with the leader's time: from here on, time is data.
 func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
+	if r.lead.due {
+		return dst
+	}
 	r.sendRequests()
 	before, end, wall := len(dst), len(dst)+room, r.host.wall()
 	closed := r.leader.AwaitsDay(r.market)
@@ -56,6 +106,9 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 		var q request
 		if r.leader.Take(wall, &r.taken[0]) {
 			q.commands = r.taken[:]
+			if book.SetsTime(&r.taken[0]) {
+				r.lastTime = wall
+			}
 		} else if closed && !planted("records are taken while the day changes") || r.leader.AwaitsClocks() ||
 			r.outbox.Full() || !r.takeClients(end-len(dst)-r.intake.reserved(), &q) {
 			break

@@ -68,6 +68,13 @@ func (m *mandate) Edit() (admin.Editor, error) {
 	return editor, nil
 }
 
+func (m *mandate) ConfirmClocks() (int64, error) {
+	if err := m.begin(); err != nil {
+		return 0, err
+	}
+	return m.operated.ConfirmClocks()
+}
+
 func (m *mandate) HandOver(to int) (*admin.Handover, error) {
 	if err := m.begin(); err != nil {
 		return nil, err

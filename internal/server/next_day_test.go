@@ -59,7 +59,7 @@ func (s *scheduled) at(when string) {
 // lead starts a replica with a file and the state of the one before, and makes it the leader.
 func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 	r := bareReplica(own, func(h *host) {
-		h.wall, h.agreed, h.secret = func() int64 { return s.wall }, func() bool { return !s.clocksDiffer }, 1
+		h.wall, h.secret = func() int64 { return s.wall }, 1
 	})
 	r.loop = awakeLoop{}
 	if s.r != nil {

@@ -11,6 +11,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/records"
+	"exchange/internal/server/leader"
 	"exchange/rdmaio"
 )
 
@@ -72,3 +73,21 @@ func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 }
 
 func (o operated) Edit() (admin.Editor, error) { return o.r.leader.Edit(o.r.do, o.NewRequest) }
+
+// ConfirmClocks makes the leader's time that of a majority of the clocks, as they are now.
+func (o operated) ConfirmClocks() (now int64, err error) {
+	r := o.r
+	if r.peers != nil {
+		r.peers.ReadClocks()
+	}
+	err = leader.ErrNotLeader
+	running := r.do(func() {
+		if r.leader.Active() || r.lead.due {
+			err = r.clock.Confirm()
+		}
+	})
+	if !running {
+		return 0, admin.ErrStopping
+	}
+	return r.host.wall(), err
+}

@@ -35,6 +35,8 @@ type keptRecords struct {
 	keeper    *records.Keeper // nil: none are kept
 	histories atomic.Pointer[[]records.History]
 	jumps     atomic.Pointer[[]ledger.Jump]
+	// wanted ends the pause before the next try to fill the gaps.
+	wanted chan struct{}
 }
 
 // openRecords lets the journal pass its entries on to the records.
@@ -44,6 +46,7 @@ func (r *Replica) openRecords(on *replica.Config) {
 	}
 	dir, settings, venue := r.cfg.JournalDir(), r.cfg.Records, records.VenueOf(r.cfg)
 	venue.Histories = r.records.allHistories
+	r.records.wanted = make(chan struct{}, 1)
 	r.records.keeper = records.NewKeeper(records.KeeperOptions{
 		JournalDir: dir, Venue: venue, SetAside: r.setAside,
 		Policy: records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes), KeepFree: int64(settings.KeepFreeBytes)},
@@ -72,22 +75,23 @@ func (r *Replica) watchRecords() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	trimmed, filled := make(chan struct{}), make(chan struct{})
 	// every calls do as soon as the replica has a state, and then after the pause that it returns.
-	every := func(ended chan struct{}, do func() time.Duration) {
+	every := func(ended, wanted chan struct{}, do func() time.Duration) {
 		defer close(ended)
 		for pause := time.Second; ; {
 			select {
 			case <-ctx.Done():
 				return
 			case <-time.After(pause):
+			case <-wanted:
 			}
 			if r.loop.Status().State && !r.loop.Stopping() {
 				pause = do()
 			}
 		}
 	}
-	go every(trimmed, func() time.Duration { k.Trim(); return trimEvery })
+	go every(trimmed, nil, func() time.Duration { k.Trim(); return trimEvery })
 	pause := trimEvery
-	go every(filled, func() time.Duration {
+	go every(filled, r.records.wanted, func() time.Duration {
 		err := k.Fill(ctx, recordsPeers(r.cfg), r.recordsFilled)
 		if pause = min(2*pause, fillAtLatest); err == nil {
 			pause = trimEvery
@@ -126,6 +130,9 @@ func (r *Replica) recordsPart(q *fasthttp.Args) (io.WriterTo, error) {
 	query, err := url.ParseQuery(q.String())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", replica.ErrRequest, err)
+	}
+	if query.Has(holdingsKey) {
+		return r.answerHoldings()
 	}
 	part, err := r.records.keeper.Answer(context.Background(), query)
 	if errors.Is(err, records.ErrNoPart) {

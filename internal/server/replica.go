@@ -60,7 +60,8 @@ type Replica struct {
 	leader     *leader.Leader
 	intake     takenRecords
 	serving    serving
-	lastTime   int64 // leader's time of the last command, ns since the Unix epoch; never falls
+	lead       awaitedLead
+	lastTime   int64 // of the last command that this replica has proposed; see timeOfLog
 	taken      [1]book.Command
 	executor   state.Executor
 	then       func(*book.Command, []book.Event) // followed
@@ -71,8 +72,8 @@ type Replica struct {
 	phases     countedPhases
 
 	// Shared.
-	clock  *peers.Clock
-	plan   *peers.Plan // the schedule in this replica's file
+	clock  *peers.Clock // nil: host.wall is given from outside
+	plan   *peers.Plan  // the schedule in this replica's file
 	entry  *gateway.Entry
 	web    *webgateway.Gateway
 	ledger *ledger.Reader
@@ -149,7 +150,7 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	on.Ready, on.Ended, on.Joined, on.Waits, on.Found = r.openPorts, r.close, r.joined, r.logWaiting, cfg.Found
 	on.Replayed, on.SnapshotFailed, on.Damaged, on.Volatile = r.replayed, r.snapshotFailed, r.damaged, r.volatile
 	on.SetAside, on.Orders, on.InForce = r.setAside, ordersOf, r.inForce
-	on.MembersChanged, on.Amends = r.membersChanged, true
+	on.MembersChanged, on.Amends, on.EntryTime = r.membersChanged, true, state.EntryTime
 	on.Over = func() bool { return r.market.Phase() == book.EndOfMessages } // the next start begins the next day
 	r.assemble()
 	r.makeSpares()
@@ -163,7 +164,8 @@ func Open(cfg *config.Config, log zerolog.Logger) (*Replica, error) {
 	}
 	r.loop, r.streams = opened, opened.Streams()
 	cfg.Identify(opened.ClusterID)
-	r.members.host.Store(&membership.Host{Program: cfg.Program(), Cluster: cfg.Cluster, Replica: opened})
+	r.members.host.Store(&membership.Host{Program: cfg.Program(), Cluster: cfg.Cluster, Replica: opened,
+		MayLeave: r.mayLeave})
 	if r.cfg.KeepAwake {
 		if why := r.keepAwake.Open(); why != nil {
 			r.log.Info().Str("why", why.Error()).Msg("cannot keep the processors awake: single orders may take some 20 µs longer")
@@ -353,7 +355,6 @@ func (r *Replica) followed(c *book.Command, events []book.Event) {
 	r.web.Applied(r.market, c, events)
 	r.outbox.Take(r.market.WithTradeLog(events))
 	r.hashes.Store(r.market.Index(), r.market.StreamHash())
-	r.lastTime = max(r.lastTime, c.Time)
 	r.leader.Applied(c, events)
 	r.logEvents(c, events)
 	r.followGateways(c, events)
@@ -377,6 +378,9 @@ func (r *Replica) Answer(now int64) (soon bool) {
 
 // Turn lets out what followed from the turn's commands, and does the chores whose time has come.
 func (r *Replica) Turn(now int64) (worked bool) {
+	if r.lead.due {
+		r.beginToLead()
+	}
 	if !r.leader.Active() && !r.entry.Serving() {
 		r.entry.Drop()
 	}

@@ -96,7 +96,7 @@ func (r *Replica) stopServingAsLeader() {
 func (r *Replica) startServing() {
 	r.leader.FollowSchedule()
 	r.outbox.Deliver = r.entry.Deliver
-	if err := r.entry.Open(r.lastTime); err != nil {
+	if err := r.entry.Open(r.timeOfLog()); err != nil {
 		r.fail(err)
 	}
 	thread.PassOn()
@@ -143,7 +143,7 @@ func (r *Replica) followReleases() {
 func (r *Replica) tendGateway(now int64) {
 	if s := &r.serving; s.streamed && r.entry.Serving() {
 		r.leader.FollowSchedule()
-		r.entry.Refresh(r.lastTime)
+		r.entry.Refresh(r.timeOfLog())
 		if len(s.queue) == 0 {
 			s.queue = r.entry.Absences(now, s.queue)
 		}
@@ -156,6 +156,9 @@ func (r *Replica) followGateways(c *book.Command, events []book.Event) {
 		return
 	}
 	r.entry.Applied(c, events)
+	if book.SetsTime(c) {
+		r.entry.Refresh(r.market.Time())
+	}
 	if barrier := r.entry.Barrier(c); barrier != 0 && r.entry.Serving() {
 		r.awaitRelease(barrier)
 	}

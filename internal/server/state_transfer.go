@@ -88,7 +88,6 @@ func (s *staged) Install() error {
 	r.namePeriods()
 	r.followLogons()
 	r.publishHistories()
-	r.lastTime = max(r.lastTime, r.market.Time())
 	r.hashes.Store(r.market.Index(), r.market.StreamHash())
 	r.hashes.Publish()
 	return nil

@@ -105,5 +105,6 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	if r.cfg.Durability != "none" {
 		s.DiskFree, s.DiskSize, _ = disk.Space(r.cfg.JournalDir()) // 0: not known
 	}
+	s.Clock = r.peers.ClockStatus(s.Time)
 	s.MonoNow, s.Wall, s.Build = monotonic(), peers.HostTime(r.cfg).UnixNano(), replicaapi.ThisBuild()
 }

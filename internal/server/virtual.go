@@ -39,6 +39,8 @@ type Virtual struct {
 	r     *Replica
 	loop  *replica.Replica
 	wants bool // the state of another replica
+	// clocks is VirtualConfig.Clocks.
+	clocks func() peers.Readings
 }
 
 // VirtualConfig is what a Virtual is told.
@@ -60,6 +62,9 @@ type VirtualConfig struct {
 	EntriesPerTurn int
 	// Monotonic never falls, Wall is the time of day in ns and may jump.
 	Monotonic, Wall func() int64
+	// Clocks, if not nil, returns how far the hosts' clocks are ahead of Wall, which must not jump
+	// back then. The replica keeps its time from them as a served one does (ReadClocks).
+	Clocks func() peers.Readings
 	// Check, if not nil, is called before a client's credentials are checked, within
 	// VirtualConnection.Receive. It may let virtual time pass before it returns; nothing else is to
 	// be called on that connection meanwhile. false: the replica has ended.
@@ -87,6 +92,11 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 		pause:  func(time.Duration) { panic("server: invariant violated: a gateway blocks on a full queue") },
 		ids:    oldids.Options{Peers: slices.Values([]oldids.Peer{c.IDFile}), Go: func(work func()) { work() }},
 	}
+	if c.Clocks != nil {
+		r.clock = peers.NewClock(c.Clocks().Own)
+		r.host.steady = c.Wall
+		r.host.wall = func() int64 { return c.Wall() + r.clock.Ahead() }
+	}
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it
 	r.assemble()
 	r.ids.free.Store(math.MaxInt64)
@@ -96,7 +106,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 		return nil, err
 	}
 	on.Notice, on.EntriesPerTurn, on.Stored = r.notice, c.EntriesPerTurn, c.Stored
-	v := &Virtual{r: r, wants: c.Learner}
+	v := &Virtual{r: r, wants: c.Learner, clocks: c.Clocks}
 	var app replica.Application = r
 	if c.Executes != nil {
 		app = journaled{r, c.Executes}
@@ -120,6 +130,18 @@ func (v *Virtual) Turn(now int64) (err error) {
 	v.loop.Turn(now)
 	return v.loop.Err()
 }
+
+// ReadClocks has the replica read the hosts' clocks.
+func (v *Virtual) ReadClocks() {
+	var market peers.MarketTime
+	if v.HaveState() {
+		market = v.r.marketTime()
+	}
+	v.r.clock.Follow(v.clocks(), market)
+}
+
+// Clock returns the time that the replica keeps.
+func (v *Virtual) Clock() *peers.Clock { return v.r.clock }
 
 // Node is the replica's consensus.
 func (v *Virtual) Node() *consensus.Node { return v.loop.Node() }

@@ -1,11 +1,13 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 
 	"exchange/book"
+	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 )
 
@@ -49,6 +51,35 @@ func AppendCommands(dst []book.Command, payload []byte) ([]book.Command, error) 
 func Payload(entry []byte) []byte {
 	payload, _ := replica.ApplicationPayload(entry)
 	return payload
+}
+
+// EntryTime returns the time of an entry as a journal has it, ns since the Unix epoch; 0: it has no
+// command.
+func EntryTime(entry []byte) int64 {
+	first, _, _ := decode(nil, Payload(entry), 0, 1)
+	if len(first) == 0 {
+		return 0
+	}
+	return first[0].Time
+}
+
+// LastTimeIn returns the EntryTime at the end of the journal in a directory; 0: none is found.
+func LastTimeIn(dir string) (at int64) {
+	const entriesRead = 8
+	view, err := journal.Inspect(dir, journal.Options{Disk: journal.ReadOnlyDisk()})
+	if err != nil {
+		return 0
+	}
+	last := view.Last().Index
+	records, err := view.Read(max(last-min(last, entriesRead), view.First().Index))
+	if err != nil {
+		return 0
+	}
+	defer records.Close()
+	for e, err := records.Next(); err == nil; e, err = records.Next() {
+		at = cmp.Or(EntryTime(e.Payload), at)
+	}
+	return at
 }
 
 // Executor executes entries. It keeps its buffers from one entry to the next, so it allocates

@@ -28,7 +28,7 @@ func (o *Outbox) noteHistory(c *book.Command, m *book.Market) {
 
 // HistoryMarks returns the marks, the oldest first. Index is that of the command, and InSeq the
 // time at which the history began. Match is the history's first match number; 0: an older program
-// has made the mark. OrderID is how many order ids the takeovers up to this mark have skipped.
+// has made the mark. OrderID is how many order ids the histories up to this mark have skipped.
 func (o *Outbox) HistoryMarks() []book.Event {
 	first, next := o.Reports.Kept(historySession)
 	marks := make([]book.Event, next-first)

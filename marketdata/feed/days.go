@@ -22,8 +22,8 @@ type day struct {
 
 const nanosPerDay = int64(24 * time.Hour)
 
-// AppendAt is Append for a message whose time is known, in ns since the Unix epoch. Times never
-// fall.
+// AppendAt is Append for a message whose time is known, in ns since the Unix epoch. Times fall only
+// if an operator sets the market's time back.
 func (s *Store) AppendAt(number uint64, at int64, message []byte) {
 	if uint64(at-s.today) >= uint64(nanosPerDay) {
 		s.beginDay(number, at-at%nanosPerDay)

@@ -97,7 +97,9 @@ type Market struct {
 	messages [][]byte
 	tracking uint16
 	readTime int64
-	day      int64
+	// dated: SetDay has told the day of the next message, so an earlier time is not the next day's.
+	dated bool
+	day   int64
 	// The command that is whole: what its messages did, and to whom.
 	changes  []depth.Change
 	involved []*Product
@@ -129,7 +131,7 @@ func (m *Market) Time() int64 { return m.time }
 
 // SetDay tells on which day the messages from the next one on were sent: midnight UTC, ns since the
 // Unix epoch.
-func (m *Market) SetDay(midnight int64) { m.day = midnight }
+func (m *Market) SetDay(midnight int64) { m.day, m.dated = midnight, true }
 
 // Pass tells that the log has come to a time, after all that was applied: an hour without an order
 // passes too. Statistics, heartbeats and answers are of that time.
@@ -176,9 +178,10 @@ func (m *Market) Apply(message []byte) error {
 // timeOf gives a message's time since the Unix epoch, and notices midnight.
 func (m *Market) timeOf(message []byte) int64 {
 	since := sinceMidnight(message)
-	if m.day+since < m.readTime {
+	if m.day+since < m.readTime && !m.dated {
 		m.day += nanosPerDay
 	}
+	m.dated = false
 	return m.day + since
 }
 

@@ -100,9 +100,13 @@ func (m *Member) Withdraw() {
 // takesOver tells whether an order of TakeOver is in force.
 func (m *Member) takesOver() bool { return m.order != nil && m.order.voters != 0 }
 
-// oldVotersAnswer tells whether the voters could continue without a takeover.
+// oldVotersAnswer tells whether the voters could continue without a takeover. A majority that needs
+// an operator anyway does not end the order if all its journals are among those that are compared.
 func (m *Member) oldVotersAnswer() bool {
-	return majorityOf(m.presentVoters(), idsOf(m.answering())) && !planted("a takeover beside a majority")
+	voters, answering := m.presentVoters(), m.answering()
+	compared := voters&idsOf(answering)&^m.order.survivors == 0
+	return majorityOf(voters, idsOf(answering)) && (!compared || m.lossless(m.valid(answering))) &&
+		!planted("a takeover beside a majority")
 }
 
 // longest returns the member whose journal goes furthest. An old copy is better than nothing.

@@ -66,6 +66,10 @@ func (m *Member) Why() string {
 		OneDisk: "the journals of all replicas (durability one-disk)",
 		Disk:    "the journals of a majority (durability disk)",
 	}
+	choice := "choose the replica to continue from (exchange recover)"
+	if !majorityOf(voters, idsOf(told)) {
+		choice = "if they are lost for good, let the others take over (exchange recover)"
+	}
 	return fmt.Sprintf("no majority runs. To continue without losing anything, the cluster needs %s, but %s. "+
-		"Start or repair these replicas, or choose the replica to continue from (exchange recover)", need[policy], text)
+		"Start or repair these replicas, or %s", need[policy], text, choice)
 }

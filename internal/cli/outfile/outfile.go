@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"exchange/internal/disk"
+
 	"github.com/spf13/pflag"
 	"golang.org/x/sys/unix"
 )
@@ -117,7 +119,10 @@ func Write(flag, path string, force bool, write func(io.Writer) error) error {
 	if err := os.Chmod(f.Name(), mode); err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), path)
+	if err := os.Rename(f.Name(), path); err != nil {
+		return err
+	}
+	return disk.SyncDir(filepath.Dir(path))
 }
 
 func sameContents(a, b string) (bool, error) {

@@ -46,7 +46,10 @@ func (h *Server) log(c *fasthttp.RequestCtx) {
 		Head: records.Head{Cluster: r.Config.Cluster, ClusterID: r.loop.ClusterID(), Replica: r.Config.ID, Members: members, Limits: r.Config.BookLimits(),
 			Applied: status.AppliedIndex, Time: status.Time, Zone: status.Schedule.TimeZone},
 		JournalDir: r.Config.JournalDir(), Journal: r.loop.ReadJournal,
-		Leads: func() bool { return len(members) > 1 && r.loop.Status().Role == "leader" },
+		// A leader is spared only while another member follows it, and so can be read instead.
+		Leads: func() bool {
+			return len(members) > 1 && r.loop.Status().Role == "leader" && len(r.Status().Confirmed) > 0
+		},
 		Lasting: func() uint64 {
 			// A reader learns the members from the head, so it has to ask again after each change.
 			if r.loop.Stopping() || r.MembersVersion() != version {

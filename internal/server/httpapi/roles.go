@@ -39,6 +39,9 @@ func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
 	switch needed := roleFor(c.Path()); {
 	case !holds:
 		refuseLogin(c, leader.ErrRevoked)
+	case needed != logon.Viewer && admin.At(string(c.Path())) == nil && !h.r.loop.Status().State:
+		// Its file may still have operators that were removed. The leader checks those of an operation.
+		c.Error("this replica has no state yet, so it cannot check an operator's rights", fasthttp.StatusServiceUnavailable)
 	case !role.Includes(needed):
 		h.r.Log.Warn().Str("operator", login.Name).Str("request", forLog(c)).Msg("an operator's role does not allow a request")
 		c.Error(fmt.Sprintf("this needs the role %s, and %s has the role %s; an admin can change that with "+

@@ -3,14 +3,17 @@ package leader
 import "exchange/book"
 
 // limits.orders and limits.client_ids say how large a replica's tables are. What they allow is
-// decided through the log: the lowest settings among the replicas. So replicas with different files
+// decided through the log: the lowest settings among the voters. So replicas with different files
 // reject the same orders, and a journal is replayed as it was executed after they were changed.
 
-// watchBounds proposes the bounds that all replicas have room for. It raises none before each has
+// watchBounds proposes the bounds that all voters have room for. It raises none before each has
 // answered. version is the one in effect after what is queued.
 func (l *Leader) watchBounds(version int) {
 	inForce, decided := l.r.Market().Bounds()
-	b, all := l.r.Peers().RoomOfAll()
+	if !decided {
+		inForce = book.Bounds{}
+	}
+	b, all := l.r.Peers().RoomOfAll(inForce)
 	if decided && !all {
 		b = b.Min(inForce)
 	}
@@ -18,7 +21,7 @@ func (l *Leader) watchBounds(version int) {
 		return
 	}
 	l.r.Log.Info().Int("orders", b.Orders).Int("client_ids", b.ClientIDs).
-		Msg("the lowest limits among the replicas take effect")
+		Msg("the lowest limits among the voters take effect")
 	l.queue = append(l.queue, b.Command())
 }
 
@@ -32,6 +35,6 @@ func (l *Leader) foundingBounds() []book.Command {
 		return nil
 	}
 	raise := l.raiseRules(foundingRules)
-	room, _ := l.r.Peers().RoomOfAll()
+	room, _ := l.r.Peers().RoomOfAll(book.Bounds{})
 	return []book.Command{raise, room.Command()}
 }

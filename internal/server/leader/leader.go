@@ -65,7 +65,7 @@ type Replica struct {
 type Leader struct {
 	r Replica
 	leadership
-	// started is when this process began, ns since the Unix epoch.
+	// started is when this process began, monotonic ns.
 	started int64
 	// shown is the calendar of ScheduleStatus.
 	shown calendar
@@ -100,7 +100,7 @@ type leadership struct {
 }
 
 // New returns a Leader that is idle.
-func New(r Replica) *Leader { return &Leader{r: r, started: r.Wall()} }
+func New(r Replica) *Leader { return &Leader{r: r, started: r.Monotonic()} }
 
 // Begin starts a leadership: nothing of an earlier one counts. The commands come before all others.
 func (l *Leader) Begin(first ...book.Command) {
@@ -167,6 +167,10 @@ func (l *Leader) Take(wall int64, c *book.Command) bool {
 		l.changesDay = true
 		l.chooseResets(c)
 	}
+	if c.Kind == book.SetPhase {
+		l.FollowSchedule()
+		l.r.Market().NoteDuePoint(c, max(wall, l.r.LastTime()), l.day.zone)
+	}
 	if len(l.queue) > 1 {
 		l.queue = l.queue[1:] // not copied: it may have thousands of listings
 	} else {
@@ -215,6 +219,10 @@ func (l *Leader) Applied(c *book.Command, events []book.Event) {
 	switch c.Kind {
 	case book.Tick:
 		l.pieces.tickApplied()
+		if book.SetsTime(c) && l.active {
+			l.FollowSchedule()
+			l.outage.cancels = nil // the gateways time the graces
+		}
 	case book.NewDay:
 		if l.changesDay = false; l.active {
 			l.FollowSchedule()

@@ -1,13 +1,13 @@
 package leader
 
 import (
-	"errors"
 	"time"
 
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
 	"exchange/internal/schedule"
+	"exchange/internal/server/peers"
 )
 
 const (
@@ -16,9 +16,6 @@ const (
 	// clocksTimeout is how long a day that is due waits for the clocks of the other replicas.
 	clocksTimeout = int64(10 * time.Second)
 )
-
-// errClocksDiffer: one clock alone does not begin a day.
-var errClocksDiffer = errors.New("no majority of the replicas' clocks agrees on the time: set the hosts' clocks")
 
 // dayWatch is what a leader needs to begin days by the schedule.
 type dayWatch struct {
@@ -125,7 +122,7 @@ func (l *Leader) beginDueDay(now int64) (busy bool) {
 		if now-d.due < clocksTimeout {
 			return true // the other replicas have not been asked yet
 		}
-		err = errClocksDiffer
+		err = peers.ErrClocksDiffer
 	}
 	if err != nil {
 		if !d.stuck {

@@ -37,7 +37,8 @@ type dueCommand struct {
 // followsOutage reports whether a leadership that begins now ends an outage.
 func (l *Leader) followsOutage() bool {
 	last := l.r.Market().Time()
-	return last != 0 && (last < l.started || l.r.Wall()-last > outageAfter)
+	silence := l.r.Wall() - last
+	return last != 0 && silence > min(l.r.Monotonic()-l.started, outageAfter)
 }
 
 // returnFromOutage queues what a new leader has overdue, and reports whether there is any.

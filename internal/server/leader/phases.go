@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/server/peers"
 )
 
 // The book keeps calendars and the ends of calls, but has no clock. The leader looks at them ten
@@ -54,7 +55,7 @@ func (l *Leader) watchPhases(wall int64) {
 		p.unconfirmed, p.holdsOrders = l.r.Monotonic(), true
 	case p.holdsOrders && l.r.Monotonic()-p.unconfirmed >= clocksTimeout:
 		p.holdsOrders = false
-		l.r.Log.Error().Err(errClocksDiffer).Msg("instruments cannot follow their calendars; use exchange admin phase")
+		l.r.Log.Error().Err(peers.ErrClocksDiffer).Msg("instruments cannot follow their calendars; use exchange admin phase")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"exchange/internal/logon"
 	"exchange/internal/replicaapi"
@@ -83,6 +84,11 @@ func peerMetrics(others []peers.Peer) (all []metric) {
 		}
 	}
 	return all
+}
+
+func clockMetric(c replicaapi.ClockStatus) metric {
+	return gauge("exchange_market_time_offset_seconds",
+		"How far the market's time is ahead of a majority of the voters' clocks.", time.Duration(c.MarketAhead).Seconds())
 }
 
 // poisonMetric names the command that the replica waits before.

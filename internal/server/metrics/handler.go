@@ -141,6 +141,7 @@ func (r *Replica) figures() []metric {
 	all = append(all, standbyMetrics(s.Standby)...)
 	all = append(all, stateMetrics(r.Peers.States())...)
 	all = append(all, peerMetrics(r.Peers.Peers())...)
+	all = append(all, clockMetric(r.Peers.ClockStatus(s.Time)))
 	all = append(all, marketMetrics(s)...)
 	all = append(all, rejectionMetrics(r.Rejections)...)
 	all = append(all, diskMetrics(s)...)

@@ -1,143 +1,209 @@
 package peers
 
 import (
-	"maps"
-	"slices"
+	"errors"
+	"math"
+	"sync"
 	"sync/atomic"
 	"time"
-
-	"exchange/consensus/replica"
-	"exchange/internal/config"
-	"exchange/internal/replicaapi"
 )
 
-// Clock is the time that a leader stamps its commands with, and that decides when a day begins
-// and when an order ends. It is that of this host's clock while a majority of the replicas' clocks
-// agree with it. When that clock alone jumps, time goes on by the monotonic clock.
+// Clock is the time that a leader stamps its commands with, and that decides when a day begins and
+// when an order ends. It is kept as an offset from the monotonic clock, so no host's clock moves it
+// by itself:
+//
+//   - At a start it takes the time that a running voter keeps. If there is none, it takes the time
+//     on which a majority of the clocks agrees, unless that is too long after the market's time.
+//   - If no majority agrees at a start, it takes the earliest clock that can be right.
+//   - Afterwards it follows a majority of the clocks, except through a large jump.
+//
+// An operator can make it follow where it does not by itself (Confirm). Any goroutine may call the
+// methods. All times in this file are offsets from the monotonic clock, in ns.
 type Clock struct {
-	ahead  atomic.Int64 // of the monotonic clock, ns
-	agreed atomic.Bool  // a majority's clocks have agreed with it since the start
+	// FollowsJumps switches both limits off. It is set before the first Follow.
+	FollowsJumps bool
+
+	ahead atomic.Int64
+	trust atomic.Int32 // a trust
+
+	mu       sync.Mutex
+	readings Readings
 }
 
-// clocksAgree is how far clocks that agree may be apart.
-const clocksAgree = int64(time.Second)
+// trust is how far the time of a Clock can be relied on.
+type trust int32
 
-// NewClock returns a clock that begins at this host's time.
-func NewClock(c *config.Config) *Clock {
-	t := &Clock{}
-	t.ahead.Store(clockAhead() + int64(clockError(c)))
-	return t
+const (
+	unknown  trust = iota // too few clocks have been read
+	tooFar                // every clock that can be right is too long after the market's time
+	possible              // no majority has agreed yet, and it is the earliest clock that can be right
+	agreed
+)
+
+const (
+	// clocksAgree is how far clocks that agree may be apart.
+	clocksAgree = int64(time.Second)
+	// largestJump is the largest jump of the clocks that a running market follows.
+	largestJump = int64(10 * time.Minute)
+	// longestStop is how far the clocks may be ahead of the market's time at a start.
+	longestStop = int64(100 * 24 * time.Hour)
+)
+
+// Readings are the clocks as they were last read.
+type Readings struct {
+	// Own is this host's clock. Voters has the clocks of all voters, also that one if it votes.
+	Own    int64
+	Voters []int64
+	// Kept has the times of the other voters whose Clock is Agreed.
+	Kept     []int64
+	Majority int
 }
 
-// Now returns the time in ns since the Unix epoch.
-func (t *Clock) Now() int64 { return replica.Now() + t.ahead.Load() }
+// MarketTime is what a replica's state says about the time. The zero value: it has no state yet.
+type MarketTime struct {
+	HasState bool
+	// Last is the time of the last command, if Begun.
+	Begun bool
+	Last  int64
+	// LimitsStop reports whether longestStop applies. A market under older rules opens after any
+	// stop, as it did with its own program.
+	LimitsStop bool
+}
 
-// clockAhead is how far this host's clock is ahead of the monotonic one. The shortest of some looks
-// counts: others were interrupted.
-func clockAhead() (ahead int64) {
-	for look, shortest := 0, int64(1<<62); look < 5; look++ {
-		before := replica.Now()
-		wall := time.Now().UnixNano()
-		if took := replica.Now() - before; took < shortest {
-			shortest, ahead = took, wall-before-took/2
+// NewClock returns a Clock that begins at this host's clock, and is not Known yet.
+func NewClock(own int64) *Clock {
+	c := &Clock{readings: Readings{Own: own, Majority: 1}}
+	c.ahead.Store(own)
+	return c
+}
+
+// Ahead returns the time.
+func (c *Clock) Ahead() int64 { return c.ahead.Load() }
+
+// Known reports whether a leader may stamp commands with the time.
+func (c *Clock) Known() bool { return trust(c.trust.Load()) >= possible }
+
+// Agreed reports whether a majority of the clocks has agreed with the time since the start.
+func (c *Clock) Agreed() bool { return trust(c.trust.Load()) == agreed }
+
+// AwaitsOperator reports whether the market stays closed until the clocks are set or confirmed.
+func (c *Clock) AwaitsOperator() bool { return trust(c.trust.Load()) == tooFar }
+
+func (c *Clock) set(ahead int64, t trust) {
+	c.ahead.Store(ahead)
+	c.trust.Store(int32(t))
+}
+
+// Follow takes new readings.
+func (c *Clock) Follow(r Readings, m MarketTime) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.readings = r
+	c.decide(m, false)
+}
+
+// Review decides again with the last readings, because the replica is about to lead. If impatient,
+// it does not wait for the clocks that are still to be read.
+func (c *Clock) Review(m MarketTime, impatient bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.decide(m, impatient)
+}
+
+func (c *Clock) decide(m MarketTime, impatient bool) {
+	r := &c.readings
+	if planted("a leader goes by its own clock at a start") && !c.Known() {
+		c.set(r.Own, agreed)
+		return
+	}
+	if !c.Agreed() && len(r.Kept) > 0 {
+		c.set(r.Kept[0], agreed)
+	}
+	majority, found := r.agreement(c.Ahead())
+	switch {
+	case found && (c.FollowsJumps || c.mayFollow(majority, m)):
+		c.set(majority, agreed)
+	case c.Agreed() || !m.HasState || c.Known() && !m.isFarBefore(c.Ahead()):
+	case len(r.Voters) >= r.Majority || impatient:
+		c.takeEarliest(m)
+	}
+}
+
+// mayFollow reports whether the time may become that of a majority without an operator.
+func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
+	if !c.Agreed() {
+		return m.HasState && !m.isFarBefore(majority)
+	}
+	// The market's time shows a jump that an operator has confirmed at another replica.
+	return distance(majority, c.Ahead()) <= largestJump || m.Begun && distance(majority, m.Last) <= largestJump ||
+		planted("the market follows any jump of the clocks")
+}
+
+// takeEarliest takes the earliest clock that is not long before the market's time. A time that is
+// too early ends no order.
+func (c *Clock) takeEarliest(m MarketTime) {
+	earliest := int64(math.MaxInt64)
+	for _, clock := range append([]int64{c.readings.Own}, c.readings.Voters...) {
+		if !m.Begun || clock >= m.Last-largestJump {
+			earliest = min(earliest, clock)
 		}
 	}
-	return ahead
+	switch {
+	case earliest == math.MaxInt64:
+		c.set(m.Last, possible)
+	case m.isFarBefore(earliest) && !c.FollowsJumps:
+		c.set(m.Last, tooFar)
+	default:
+		c.set(earliest, possible)
+	}
 }
 
-// follow takes the time from the clocks: how far this host's is ahead of its monotonic one, and how
-// far the other voters' are. With no majority for any, time goes on as before. jumped: another time
-// than that of this host's clock is in use, or none is agreed on.
-func (t *Clock) follow(own int64, votes bool, others []int64, majority int) (jumped bool) {
-	clocks := others
-	if votes {
-		clocks = append([]int64{own}, others...)
-	}
-	for _, c := range append([]int64{own, t.ahead.Load()}, others...) {
+// isFarBefore reports whether no stop explains the time between the market's and a clock's.
+func (m MarketTime) isFarBefore(clock int64) bool {
+	return m.Begun && m.LimitsStop && clock-m.Last > longestStop
+}
+
+// agreement returns a time on which a majority agrees. It prefers this host's clock, and then the
+// time that is kept, so that the time moves as little as possible.
+func (r *Readings) agreement(kept int64) (majority int64, found bool) {
+	for _, candidate := range append([]int64{r.Own, kept}, r.Voters...) {
 		agree := 0
-		for _, other := range clocks {
-			if max(c-other, other-c) <= clocksAgree {
+		for _, other := range r.Voters {
+			if distance(candidate, other) <= clocksAgree {
 				agree++
 			}
 		}
-		if agree >= majority {
-			t.ahead.Store(c)
-			t.agreed.Store(true)
-			return c != own
+		if agree >= r.Majority {
+			return candidate, true
 		}
 	}
-	return true
+	return 0, false
 }
 
-// clockDoubt is how long an answer may take that the clocks are compared by.
-const clockDoubt = 50 * time.Millisecond
+func distance(a, b int64) int64 { return max(a-b, b-a) }
 
-// compareClocks notes how far another replica's time of day is ahead of ours: its answer is from
-// the middle between the question and the answer, give or take half of that time. One that took
-// long says too little.
-func (s *Monitor) compareClocks(id int, wall int64, asked, answered time.Time) {
-	if wall == 0 || answered.Sub(asked) > clockDoubt {
-		return
+// Majority returns the time on which a majority of the clocks agrees, or else this host's clock.
+func (c *Clock) Majority() (ahead int64, agrees bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	majority, found := c.readings.agreement(c.Ahead())
+	if !found {
+		return c.readings.Own, false
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.clocks[id] = replicaapi.ClockOffset(wall, asked, answered)
-	if s.cfg.Seats().Has(id) {
-		s.ahead[id] = wall - (replica.Now() - int64(time.Since(asked)/2))
-	}
+	return majority, true
 }
 
-// followClocks takes the time of day from the clocks of a majority.
-func (s *Monitor) followClocks() {
-	if s.r.Clock == nil {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	own := clockAhead() + int64(clockError(s.cfg))
-	seats := s.cfg.Seats()
-	maps.DeleteFunc(s.ahead, func(id int, _ int64) bool { return !seats.Has(id) })
-	jumped := s.r.Clock.follow(own, seats.Has(s.cfg.ID), slices.Collect(maps.Values(s.ahead)), seats.Majority()) && s.r.Clock.agreed.Load()
-	known := len(s.ahead)
-	if seats.Has(s.cfg.ID) {
-		known++
-	}
-	if known < seats.Majority() {
-		return // the voters have changed, and are too far away or have not answered yet
-	}
-	if jumped && !s.jumped {
-		s.log.Error().Dur("ahead", time.Duration(own-s.r.Clock.ahead.Load())).
-			Msg("this host's clock differs from those of the other replicas; set it. Meanwhile this replica keeps the time without it")
-	} else if !jumped && s.jumped {
-		s.log.Info().Msg("this host's clock agrees with those of the other replicas again")
-	}
-	s.jumped = jumped
-}
+// ErrClocksDiffer says that there is no time of a majority.
+var ErrClocksDiffer = errors.New("no majority of the replicas' clocks agrees on the time: set the hosts' clocks")
 
-// ClocksReached reports whether the clocks of a majority have reached a time that this replica's
-// time of day has reached, ns since the Unix epoch.
-func (s *Monitor) ClocksReached(at int64) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	reached := 1
-	for _, ahead := range s.ahead {
-		if replica.Now()+ahead >= at {
-			reached++
-		}
+// Confirm takes the time of a majority, however far away it is.
+func (c *Clock) Confirm() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	majority, found := c.readings.agreement(c.Ahead())
+	if !found {
+		return ErrClocksDiffer
 	}
-	return reached >= s.cfg.Seats().Majority()
-}
-
-// Agreed reports whether the clocks of a majority have agreed with this one since the start.
-func (t *Clock) Agreed() bool { return t.agreed.Load() }
-
-// HostTime returns the time of this host's clock, whatever the other replicas' clocks say.
-func HostTime(c *config.Config) time.Time { return time.Now().Add(clockError(c)) }
-
-// clockError returns how far a drill has set this host's clock ahead.
-func clockError(c *config.Config) time.Duration {
-	if c.ClockError == nil {
-		return 0
-	}
-	return c.ClockError()
+	c.set(majority, agreed)
+	return nil
 }

@@ -8,73 +8,108 @@ import (
 	"exchange/internal/config"
 )
 
-// The time of day follows a jump of clocks only if a majority of them jumps.
-func TestTimeOfDayFollowsAMajorityOfClocks(t *testing.T) {
-	const hour = int64(time.Hour)
-	const near = clocksAgree / 2
-	cases := []struct {
-		name   string
-		own    int64
-		others []int64 // those that have answered
-		of     int     // replicas
-		want   int64   // 0: the time goes on as it was
-		agreed bool
+const (
+	hour = int64(time.Hour)
+	day  = 24 * hour
+	year = 365 * day
+)
+
+// readingsOf has the clocks of a voter, and of the others that have answered.
+func readingsOf(voters int, own int64, others ...int64) Readings {
+	return Readings{Own: own, Voters: append(others, own), Majority: voters/2 + 1}
+}
+
+// stoppedAt is a market whose last command has a time.
+func stoppedAt(last int64) MarketTime {
+	return MarketTime{HasState: true, Begun: true, Last: last, LimitsStop: true}
+}
+
+func TestARunningMarketFollowsAMajorityOfClocks(t *testing.T) {
+	const near, step = clocksAgree / 2, int64(5 * time.Minute)
+	for name, c := range map[string]struct {
+		clocks Readings
+		market int64
+		want   int64 // 0: the time goes on as it was
 	}{
-		{"all agree", near, []int64{0, 1}, 3, near, true},
-		{"this clock jumps ahead", 24 * hour, []int64{0, 1}, 3, 0, true},
-		{"this clock jumps back", -24 * hour, []int64{0, 1}, 3, 0, true},
-		{"another one jumps", near, []int64{24 * hour, 1}, 3, near, true},
-		{"all jump: the hosts were suspended", 24 * hour, []int64{24*hour + 1, 24*hour + 2}, 3, 24 * hour, true},
-		{"the others jump: this clock is wrong", 0, []int64{hour, hour + 1}, 3, hour, true},
-		{"one against one", 24 * hour, []int64{0}, 3, 0, false},
-		{"nobody has answered", 24 * hour, nil, 3, 0, false},
-		{"two of five against two", 24 * hour, []int64{24 * hour, 0, 0}, 5, 0, false},
-		{"a single replica", 24 * hour, nil, 1, 24 * hour, true},
-	}
-	for _, c := range cases {
-		t.Run(c.name, func(t *testing.T) {
-			var clock Clock
-			jumped := clock.follow(c.own, true, c.others, c.of/2+1)
-			if got := clock.ahead.Load(); got != c.want {
-				t.Errorf("the time is %v off", time.Duration(got-c.want))
-			}
-			if clock.agreed.Load() != c.agreed {
-				t.Errorf("agreed: %v", !c.agreed)
-			}
-			if jumped != (c.want != c.own || !c.agreed) {
-				t.Errorf("jumped: %v", jumped)
-			}
-		})
+		"all agree":                            {readingsOf(3, near, 0, 1), 0, near},
+		"this clock jumps ahead":               {readingsOf(3, day, 0, 1), 0, 0},
+		"this clock jumps back":                {readingsOf(3, -day, 0, 1), 0, 0},
+		"another one jumps":                    {readingsOf(3, near, day, 1), 0, near},
+		"all take a small step":                {readingsOf(3, step, step+1, step+2), 0, step},
+		"the others step: this clock is wrong": {readingsOf(3, 0, step, step+1), 0, step},
+		"all jump ahead":                       {readingsOf(3, hour, hour+1, hour+2), 0, 0},
+		"all jump back":                        {readingsOf(3, -hour, -hour+1, -hour+2), 0, 0},
+		"the leader has confirmed the jump":    {readingsOf(3, day, day, day), day - clocksAgree, day},
+		"one against one":                      {readingsOf(3, step, 0), 0, 0},
+		"nobody has answered":                  {readingsOf(3, step), 0, 0},
+		"two of five against two":              {readingsOf(5, step, step, 0, 0), 0, 0},
+		"a single replica jumps":               {readingsOf(1, day), 0, 0},
+	} {
+		clock := NewClock(0)
+		clock.Follow(readingsOf(1, 0), stoppedAt(0))
+		clock.Follow(c.clocks, stoppedAt(c.market))
+		if got := clock.Ahead(); got != c.want || !clock.Agreed() {
+			t.Errorf("%s: the time is %v off", name, time.Duration(got-c.want))
+		}
 	}
 }
 
-// A day begins when the time of day has reached its time, and a majority of the clocks has too.
-func TestATimeIsReachedByAMajorityOfClocks(t *testing.T) {
-	const hour = int64(time.Hour)
-	cfg := config.Default()
-	s, clock := monitorOf(&cfg, nil), new(Clock)
-	noon := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC).UnixNano()
-	reached := func(own int64, others ...int64) bool {
-		for i := range others {
-			others[i] -= replica.Now()
+// The right time is 0 in every case.
+func TestTheTimeAtAStart(t *testing.T) {
+	withKept := readingsOf(3, day, day, day)
+	withKept.Kept = []int64{0}
+	old := stoppedAt(-year)
+	old.LimitsStop = false
+	for name, c := range map[string]struct {
+		clocks Readings
+		market MarketTime
+		want   int64
+		trust  trust
+	}{
+		"after a holiday":               {readingsOf(3, 0, 0), stoppedAt(-60 * day), 0, agreed},
+		"this clock is a year ahead":    {readingsOf(3, year, 0, 0), stoppedAt(-hour), 0, agreed},
+		"nobody has answered":           {readingsOf(3, year), stoppedAt(-hour), year, unknown},
+		"one against one, ahead":        {readingsOf(3, day, 0), stoppedAt(-hour), 0, possible},
+		"one against one, behind":       {readingsOf(3, -year, 0), stoppedAt(-hour), 0, possible},
+		"two against one, a year ahead": {readingsOf(3, year, year, 0), stoppedAt(-hour), 0, possible},
+		"all are a year ahead":          {readingsOf(3, year, year, year), stoppedAt(-hour), -hour, tooFar},
+		"a running voter keeps another": {withKept, stoppedAt(0), 0, agreed},
+		"a replica without a state":     {readingsOf(3, year, year), MarketTime{}, year, unknown},
+		"a new market":                  {readingsOf(3, year, 0), MarketTime{HasState: true}, 0, possible},
+		"old rules, after a year":       {readingsOf(1, 0), old, 0, agreed},
+		"the market is a year ahead":    {readingsOf(1, 0), stoppedAt(year), 0, agreed},
+	} {
+		clock := NewClock(c.clocks.Own)
+		clock.Follow(c.clocks, c.market)
+		if got := trust(clock.trust.Load()); clock.Ahead() != c.want || got != c.trust {
+			t.Errorf("%s: the time is %v off, with the trust %d", name, time.Duration(clock.Ahead()-c.want), got)
 		}
-		clock.follow(own-replica.Now(), true, others, 2)
-		return clock.Now() >= noon+10*hour && (clock.Agreed() || s.ClocksReached(noon+10*hour))
 	}
-	if clock.ahead.Store(noon + 11*hour - replica.Now()); reached(noon+11*hour, noon) {
-		t.Error("a day begins although two clocks differ and no majority agreed before")
+}
+
+func TestAnOperatorConfirmsOnlyAMajority(t *testing.T) {
+	clock := NewClock(year)
+	clock.Follow(readingsOf(3, year, 2*year), stoppedAt(0))
+	if err := clock.Confirm(); err == nil || clock.Known() {
+		t.Error("one clock is confirmed")
 	}
-	s.ahead[2] = noon + 11*hour + 5*clocksAgree - replica.Now()
-	if !reached(noon+11*hour, noon+11*hour+5*clocksAgree) {
+	clock.Follow(readingsOf(3, year, year), stoppedAt(0))
+	if err := clock.Confirm(); err != nil || !clock.Agreed() || clock.Ahead() != year {
+		t.Errorf("after the confirmation the time is %v: %v", time.Duration(clock.Ahead()), err)
+	}
+}
+
+// Without a majority that agrees, a day begins only when a majority of the clocks has reached it.
+func TestATimeIsReachedByAMajorityOfClocks(t *testing.T) {
+	cfg := config.Default()
+	s := monitorOf(&cfg, nil)
+	evening := time.Date(2026, 12, 1, 22, 0, 0, 0, time.UTC).UnixNano()
+	s.ahead[2] = evening - 10*hour - replica.Now()
+	if s.ClocksReached(evening) {
+		t.Error("a day begins by the leader's clock alone")
+	}
+	s.ahead[2] = evening + 5*clocksAgree - replica.Now()
+	if !s.ClocksReached(evening) {
 		t.Error("no day begins although two clocks, some seconds apart, are past its time")
-	}
-	if clear(s.ahead); reached(noon+11*hour, noon, noon) {
-		t.Error("a day begins because the leader's clock has jumped")
-	}
-	if !reached(noon-11*hour, noon+11*hour, noon+11*hour) {
-		t.Error("no day begins because the leader's clock is behind")
-	}
-	if !reached(noon+70*hour, noon+70*hour, noon+70*hour) {
-		t.Error("no day begins after a weekend")
 	}
 }

@@ -51,15 +51,19 @@ type Monitor struct {
 	ticker ticker.Ticker
 	secret proofSecret
 
+	clockTicker   ticker.Ticker
+	firstReadings firstReadings
+
 	mu         sync.Mutex
-	equalAt    uint64                // last command at which all that answered were equal
-	known      [17]int               // by id: the newest rules version that its program knows
-	jumped     bool                  // the time is not that of this host's clock
-	differ     []int                 // replicas whose state was another at the last comparison
-	mismatches uint64                // comparisons with a difference
-	answers    [17]bool              // by id: the replica answered the last comparison
-	clocks     map[int]time.Duration // by replica: how far its time of day is ahead of ours
-	ahead      map[int]int64         // by voter: and ahead of our monotonic clock, ns
+	equalAt    uint64   // last command at which all that answered were equal
+	known      [17]int  // by id: the newest rules version that its program knows
+	differ     []int    // replicas whose state was another at the last comparison
+	mismatches uint64   // comparisons with a difference
+	answers    [17]bool // by id: the replica answered the last comparison
+
+	clocks       map[int]time.Duration // by replica: how far its clock is ahead of ours
+	ahead, kept  map[int]int64         // by voter: see Readings
+	clockProblem string                // as it was last logged
 
 	settings      map[string]string   // hashes of ours
 	otherSettings map[int][]string    // by replica: in which it differs
@@ -82,17 +86,27 @@ const (
 func New(r Replica) *Monitor {
 	s := &Monitor{r: r, cfg: r.Config, log: r.Log, client: replicaapi.NewClient(replicaapi.MemberOptions(r.Config)),
 		settings: r.Config.SharedSettings(), otherSettings: map[int][]string{},
-		tables: map[int]book.Bounds{r.Config.ID: r.Tables}, clocks: map[int]time.Duration{}, ahead: map[int]int64{}}
+		tables: map[int]book.Bounds{r.Config.ID: r.Tables}, clocks: map[int]time.Duration{},
+		ahead: map[int]int64{}, kept: map[int]int64{}}
 	s.plans[r.Config.ID] = r.Plan
 	s.secret.path, s.secret.use = r.Config.Path("secret"), r.UseSecret
 	return s
 }
 
 // Start begins to compare.
-func (s *Monitor) Start() { s.ticker.Start(compareEvery, s.compare) }
+func (s *Monitor) Start() {
+	s.ticker.Start(compareEvery, s.compare)
+	if s.r.Clock != nil {
+		s.followClocks()
+		s.clockTicker.StartWhile(firstReadingsEvery, s.readFirstClocks)
+	}
+}
 
 // Stop ends the comparisons. It is called once.
-func (s *Monitor) Stop() { s.ticker.Stop() }
+func (s *Monitor) Stop() {
+	s.ticker.Stop()
+	s.clockTicker.Stop()
+}
 
 // managed reports whether the rules in effect keep the reference data in the state.
 func (s *Monitor) managed() bool {
@@ -108,8 +122,8 @@ func (s *Monitor) Answer(command uint64, plan string) (*replicaapi.StateHash, bo
 		return nil, false
 	}
 	answer := &replicaapi.StateHash{Cluster: s.cfg.Cluster, Index: command, Hash: replicaapi.HashText(hash),
-		Behaviour: int(book.KnownBehaviour()), Wall: HostTime(s.cfg).UnixNano(), Settings: s.shared(),
-		Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command))}
+		Behaviour: int(book.KnownBehaviour()), Wall: HostTime(s.cfg).UnixNano(), Kept: s.keptTime(),
+		Settings: s.shared(), Tables: s.r.Tables, Secret: s.secret.get(), History: new(s.historyAt(command))}
 	if own := s.r.Plan; plan != "" && plan != own.Hash && !own.Silent {
 		answer.Schedule = &own.Plan
 	}
@@ -132,7 +146,7 @@ func (s *Monitor) Learn(id int, answer *replicaapi.StateHash, asked time.Time) {
 	s.hasPlan(id, answer)
 	s.warnOfSecret(s.secret.offer(answer.Secret))
 	s.knows(id, answer.Behaviour)
-	s.compareClocks(id, answer.Wall, asked, time.Now())
+	s.noteClock(id, answer.Wall, answer.Kept, asked)
 	s.compareSettings(id, answer.Settings)
 }
 
@@ -269,6 +283,7 @@ func (s *Monitor) Forget(id int) {
 	delete(s.clocks, id)
 	delete(s.otherSettings, id)
 	delete(s.ahead, id)
+	delete(s.kept, id)
 }
 
 // Peer is what a Monitor knows of another member.

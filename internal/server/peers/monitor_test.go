@@ -144,12 +144,12 @@ func TestUnknownClocksAreNoAlarm(t *testing.T) {
 	cfg.ID, cfg.Members = 1, []config.Member{config.Member{ID: 1}.WithoutVote(), {ID: 2}}
 	var log bytes.Buffer
 	s := monitorOf(&cfg, nil)
-	s.log, s.r.Clock = zerolog.New(&log), NewClock(&cfg)
-	s.r.Clock.agreed.Store(true)
+	s.log, s.r.Clock = zerolog.New(&log), NewClock(0)
+	s.r.Clock.set(OwnClock(&cfg), agreed)
 	if s.followClocks(); log.Len() > 0 {
 		t.Errorf("without a clock of a voter: %s", &log)
 	}
-	s.ahead[2] = clockAhead() + 10*clocksAgree
+	s.ahead[2] = OwnClock(&cfg) + 10*clocksAgree
 	if s.followClocks(); !strings.Contains(log.String(), "clock differs") {
 		t.Errorf("with a voter's clock that is 10 s ahead: %s", &log)
 	}

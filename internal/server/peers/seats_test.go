@@ -28,8 +28,9 @@ func TestOnlyVotersMakeAMajority(t *testing.T) {
 		t.Errorf("the schedule is %q, agreed: %v", plan.Hash, agreed)
 	}
 
-	var clock Clock
-	if clock.follow(9*clocksAgree, false, []int64{9 * clocksAgree, 0}, 2); clock.agreed.Load() {
+	clock := NewClock(0)
+	clock.Follow(Readings{Own: 9 * clocksAgree, Voters: []int64{9 * clocksAgree, 0}, Majority: 2}, stoppedAt(0))
+	if clock.Agreed() {
 		t.Error("the clocks of one voter and of a member without a vote are a majority")
 	}
 

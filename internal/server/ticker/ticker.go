@@ -16,13 +16,23 @@ type Ticker struct {
 
 // Start begins to call f.
 func (t *Ticker) Start(every time.Duration, f func()) {
+	t.StartWhile(every, func() bool {
+		f()
+		return true
+	})
+}
+
+// StartWhile begins to call f, until f returns false.
+func (t *Ticker) StartWhile(every time.Duration, f func() bool) {
 	t.begun.Do(func() {
 		t.done = make(chan struct{})
 		t.running.Go(func() {
 			for tick := time.Tick(every); ; {
 				select {
 				case <-tick:
-					f()
+					if !f() {
+						return
+					}
 				case <-t.done:
 					return
 				}

@@ -1,0 +1,135 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"exchange/consensus"
+	"exchange/consensus/replica/epoch"
+)
+
+// Whichever way an operator chooses, the cluster continues from one member's journal. So one account
+// serves all of them: what each member has (Survivors), and what the others have beyond the chosen
+// one (MayBeLost).
+
+// Choice is a way to continue a cluster that does not continue by itself.
+type Choice struct {
+	// From is the member whose journal is continued.
+	From int `json:"from"`
+	// TakeOver has the voters of a takeover; 0: it is ContinueFrom.
+	TakeOver consensus.Seats `json:"take_over,omitempty"`
+}
+
+// Best returns the choice that loses least among the members that run; false: there is none at
+// present. It is not refused, unless the members change meanwhile.
+func (s Survivors) Best() (c Choice, found bool) {
+	var running consensus.Seats
+	var voters []Standing
+	for _, m := range s.Standings {
+		if m.Lives {
+			return c, false
+		}
+		if m.Running && m.Error == "" && m.Poison == nil {
+			running = running.With(m.ID)
+			if !m.NonVoter {
+				voters = append(voters, m)
+			}
+		}
+	}
+	old := s.List.Seats()
+	hasQuorum := majorityOf(old, running)
+	if hasQuorum && !s.nonVoterIsAhead() {
+		c.From = MostComplete(voters)
+		return c, c.From != 0
+	}
+	from := s.Longest()
+	c = Choice{From: from.ID, TakeOver: running & from.Members}
+	if hasQuorum && c.TakeOver&old != 0 {
+		c.TakeOver &= old // the voters stay, and fetch the non-voter's entries
+	}
+	return c, s.Check(c.TakeOver) == nil
+}
+
+func majorityOf(voters, some consensus.Seats) bool {
+	return (voters & some).Count() >= voters.Majority()
+}
+
+// nonVoterIsAhead reports whether only a takeover keeps all that the members which run have.
+func (s Survivors) nonVoterIsAhead() bool {
+	longest := s.Longest()
+	return longest.NonVoter && !planted("only the voters are looked at") &&
+		!slices.ContainsFunc(s.Standings, func(m Standing) bool { return !m.NonVoter && m.takesPart() && !longest.ahead(m) })
+}
+
+// MayBeLost says what is lost if the cluster continues from the member: at least so many entries,
+// which another member has. why says what nobody can know; empty: nothing else can be lost.
+func MayBeLost(all []Standing, from int) (entries uint64, why string) {
+	var own Standing
+	for _, s := range all {
+		if s.ID == from {
+			own = s
+		}
+	}
+	var unknown, ofNonVoters []string
+	for _, s := range all {
+		if s.NonVoter && planted("only the voters are looked at") {
+			continue
+		}
+		foreign := s.ClusterID != own.ClusterID && s.ClusterID != "" && own.ClusterID != ""
+		isBackup := s.Error == "" && s.Epoch == 0 && s.HasJournal()
+		// Which history a backup is of is not known, so its length is all that can be compared.
+		if isBackup || s.ahead(own) && !foreign {
+			entries = max(entries, s.Last.Index-min(own.Last.Index, s.Last.Index))
+		}
+		switch {
+		case !s.NonVoter:
+			unknown = append(unknown, s.doubts(foreign)...)
+		case s.Error != "":
+			ofNonVoters = append(ofNonVoters, s.doubts(foreign)...)
+		}
+		if s.ahead(own) && !foreign && (s.Epoch != own.Epoch || s.History != own.History) {
+			unknown = append(unknown, fmt.Sprintf(
+				"replica %d has a later epoch, whose entries replica %d lacks whatever their numbers are", s.ID, from))
+		}
+	}
+	if len(unknown) > 0 { // a non-voter has only what the voters had
+		unknown = append(unknown, ofNonVoters...)
+	}
+	return entries, strings.Join(unknown, "; ")
+}
+
+// doubts says why the member may have had more entries than it shows.
+func (s Standing) doubts(foreign bool) (all []string) {
+	say := func(format string, values ...any) {
+		all = append(all, fmt.Sprintf(format, append([]any{s.ID}, values...)...))
+	}
+	switch {
+	case s.Error != "":
+		say("what replica %d has is not known: %s", s.Error)
+	case s.Epoch == 0 && s.HasJournal():
+		say("replica %d has a backup up to entry %d in place of its journal", s.Last.Index)
+	case s.Epoch == 0:
+		say("replica %d has lost its journal")
+	case foreign:
+		say("replica %d has the journal of another cluster, with the id %s", s.ClusterID)
+	case s.Stale:
+		say("replica %d has an old copy of its journal")
+	}
+	if s.Error == "" && s.Epoch > 0 && !s.Unbroken && s.Policy == epoch.Memory.String() {
+		say("the last entries of replica %d may be missing, because its host lost power, " +
+			"or it ran with durability none since")
+	}
+	return all
+}
+
+// MostComplete returns the member whose journal goes furthest; 0: no member that runs has one.
+func MostComplete(all []Standing) (id int) {
+	var best Standing
+	for _, s := range all {
+		if s.Running && s.ahead(best) {
+			best = s
+		}
+	}
+	return best.ID
+}

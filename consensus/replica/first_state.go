@@ -1,0 +1,142 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+)
+
+// The first entry follows the state that the application has at its start, and that state may depend
+// on its configuration. So no replica replays the entries on a first state of its own unless that
+// is the cluster's:
+//
+//   - The founders of a Machine compare their first states.
+//   - A journal begins with a snapshot of the first state, which later members fetch.
+//   - The epoch file keeps a sum of that state, for the time when the snapshot is gone.
+
+// stateSum sums up the bytes of a state whatever their order is, because an application may write
+// a map in any order. It is never 0.
+type stateSum uint64
+
+func (s *stateSum) Write(b []byte) (int, error) {
+	for _, c := range b {
+		mixed := (uint64(c) + 1) * 0x9e3779b97f4a7c15
+		*s += stateSum((mixed ^ mixed>>29) * 0xbf58476d1ce4e5b9)
+	}
+	return len(b), nil
+}
+
+func sumOf(state io.WriterTo) (uint64, error) {
+	var sum stateSum
+	_, err := state.WriteTo(&sum)
+	return uint64(sum) | 1, err
+}
+
+// ownFirstState returns the application's state. No entry may have been applied.
+func (r *Replica) ownFirstState() (*bytes.Buffer, error) {
+	own, err := r.app.State("")
+	if err == nil {
+		err = own.Copy()
+	}
+	b := new(bytes.Buffer)
+	if err == nil {
+		_, err = own.WriteTo(b)
+	}
+	return b, err
+}
+
+// errOtherFirstState says that the configuration gives another first state than the cluster had.
+var errOtherFirstState = errors.New("this replica's first state is not the one that the cluster began with")
+
+// firstStateLike returns the application's state if it has a sum, or if that is 0: not known.
+func (r *Replica) firstStateLike(sum uint64) (*bytes.Buffer, error) {
+	own, err := r.ownFirstState()
+	if err != nil {
+		return nil, err
+	}
+	ownSum, _ := sumOf(bytes.NewReader(own.Bytes()))
+	if sum != 0 && ownSum != sum && !planted("any first state is taken") {
+		return nil, errOtherFirstState
+	}
+	return own, nil
+}
+
+// noteFirstState stores the sum of the journal's first snapshot, if it has one that can be read.
+func (s *storage) noteFirstState() error {
+	for _, snapshot := range s.journal.Snapshots() {
+		if snapshot.At.Index > 0 {
+			continue
+		}
+		state, err := snapshot.Open()
+		if err != nil {
+			return nil // the start has reported it
+		}
+		sum, err := sumOf(stream{state})
+		state.Close()
+		if err == nil {
+			return s.keepFirstState(sum)
+		}
+	}
+	return nil
+}
+
+func (s *storage) keepFirstState(sum uint64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.file.FirstState == sum {
+		return nil
+	}
+	s.file.FirstState = sum
+	return s.file.write(s.options.Disk, s.dir)
+}
+
+func (s *storage) firstStateSum() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.file.FirstState
+}
+
+// sharesFirstState reports whether this replica may replay a member's entries on its own first
+// state, and notes the member's sum if so.
+func (s *storage) sharesFirstState(life context.Context, m Member) error {
+	var theirs Standing
+	err := s.r.cfg.askJSON(life, m, "standing", &theirs)
+	if err == nil && theirs.FirstState != 0 && !s.r.intact {
+		_, err = s.r.firstStateLike(theirs.FirstState)
+	}
+	if err != nil {
+		return err
+	}
+	return s.keepFirstState(theirs.FirstState)
+}
+
+// compareFirstStates keeps a Machine from founding a cluster with a member that has another first
+// state. Of two members, at least the one that starts later finds the other.
+func (r *Replica) compareFirstStates() error {
+	if r.firstState == 0 || r.start.used || r.hasHistory() || !r.votes() {
+		return nil
+	}
+	client := r.cfg.httpClient(askTimeout, 0)
+	defer client.CloseIdleConnections()
+	others := r.others()
+	answers := make([]listAnswer, len(others))
+	var asking sync.WaitGroup
+	for i, m := range others {
+		asking.Go(func() { answers[i], _ = r.cfg.askList(context.Background(), client, m.State, "") })
+	}
+	asking.Wait()
+	var err error
+	for i, a := range answers {
+		if a.History {
+			return nil // this replica gets the state of the cluster
+		}
+		if a.Votes && a.FirstState != 0 && a.FirstState != r.firstState {
+			err = fmt.Errorf("replica %d begins with another state than this replica, so they would diverge; "+
+				"give the founders of a cluster the same configuration", others[i].ID)
+		}
+	}
+	return err
+}

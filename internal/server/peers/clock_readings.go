@@ -1,0 +1,222 @@
+package peers
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"exchange/book"
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+	"exchange/internal/replicaapi"
+)
+
+// The Monitor reads the clocks for the Clock. They come with each comparison of states. A replica
+// that has just started cannot compare yet, so it asks for the status of the voters.
+
+const (
+	// clockDoubt is how long an answer may take that a clock's offset is shown by, and roughDoubt
+	// how long one may take that the Clock goes by.
+	clockDoubt, roughDoubt = 50 * time.Millisecond, 800 * time.Millisecond
+	// firstReadingsEvery is how often the clocks are read until the time is known.
+	firstReadingsEvery = 10 * time.Millisecond
+)
+
+// OwnClock returns how far this host's clock is ahead of the monotonic one, ns. The shortest of
+// some looks counts: others were interrupted.
+func OwnClock(c *config.Config) (ahead int64) {
+	for look, shortest := 0, int64(1<<62); look < 5; look++ {
+		before := replica.Now()
+		wall := time.Now().UnixNano()
+		took := replica.Now() - before
+		if took < shortest {
+			shortest, ahead = took, wall-before-took/2
+		}
+	}
+	return ahead + int64(clockError(c))
+}
+
+// TimeOf returns what a market says about the time. now is the monotonic time.
+func TimeOf(last int64, behaviour int, now int64) MarketTime {
+	return MarketTime{HasState: true, Begun: last != 0, Last: last - now, LimitsStop: behaviour >= book.TurnsBehaviour}
+}
+
+// noteClock notes another replica's clock, and the time that it keeps; 0: it has told none. Its
+// answer is from the middle between the question and the answer, give or take half of that time.
+func (s *Monitor) noteClock(id int, wall, kept int64, asked time.Time) {
+	took := time.Since(asked)
+	middle := replica.Now() - int64(took/2)
+	if wall == 0 || took > roughDoubt {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if took <= clockDoubt {
+		s.clocks[id] = replicaapi.ClockOffset(wall, asked, asked.Add(took))
+	}
+	if !s.cfg.Seats().Has(id) {
+		return
+	}
+	s.ahead[id] = wall - middle
+	delete(s.kept, id)
+	if kept != 0 {
+		s.kept[id] = kept - middle
+	}
+}
+
+// keptTime returns the time that this replica tells others to take, ns since the Unix epoch; 0:
+// none.
+func (s *Monitor) keptTime() int64 {
+	if s.r.Clock == nil || !s.r.Clock.Agreed() {
+		return 0
+	}
+	return replica.Now() + s.r.Clock.Ahead()
+}
+
+// firstReadings is what readFirstClocks remembers.
+type firstReadings struct {
+	at     time.Time
+	asking [17]atomic.Bool // by id
+}
+
+// readFirstClocks is called every firstReadingsEvery, as long as it returns true. A voter that does
+// not answer delays no question to another one.
+func (s *Monitor) readFirstClocks() (again bool) {
+	clock := s.r.Clock
+	settled := clock.Known() || clock.AwaitsOperator()
+	if clock.Agreed() || s.r.Status() == nil || settled && time.Since(s.firstReadings.at) < compareEvery {
+		return !clock.Agreed()
+	}
+	s.firstReadings.at = time.Now()
+	s.followClocks()
+	for _, m := range s.cfg.Others() {
+		asking := &s.firstReadings.asking[m.ID]
+		if m.Votes() && !asking.Swap(true) {
+			go func() {
+				defer asking.Store(false)
+				s.readClock(m)
+			}()
+		}
+	}
+	return true
+}
+
+// ReadClocks reads the clocks of all voters now.
+func (s *Monitor) ReadClocks() {
+	var asking sync.WaitGroup
+	for _, m := range s.cfg.Others() {
+		if m.Votes() {
+			asking.Go(func() { s.readClock(m) })
+		}
+	}
+	asking.Wait()
+	s.followClocks()
+}
+
+func (s *Monitor) readClock(m config.Member) {
+	var status replicaapi.Status
+	asked := time.Now()
+	_, err := s.client.Get(s.cfg.Inner(m), replicaapi.StatusPath, roughDoubt, &status)
+	if err == nil && status.Cluster == s.cfg.Cluster && status.ID == m.ID {
+		s.noteClock(m.ID, status.Wall, status.Clock.Kept, asked)
+		s.followClocks()
+	}
+}
+
+// followClocks gives the readings to the Clock, and logs what they show.
+func (s *Monitor) followClocks() {
+	clock := s.r.Clock
+	if clock == nil {
+		return
+	}
+	var market MarketTime
+	if status := s.r.Status(); status != nil && status.Commands > 0 {
+		market = TimeOf(status.Time, status.Behaviour, replica.Now())
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.readings()
+	clock.Follow(r, market)
+	if len(r.Voters) >= r.Majority { // otherwise the voters have not answered yet
+		s.logClocks(r.Own)
+	}
+}
+
+// readings is called with the lock.
+func (s *Monitor) readings() Readings {
+	seats := s.cfg.Seats()
+	hasNoVote := func(id int, _ int64) bool { return !seats.Has(id) }
+	maps.DeleteFunc(s.ahead, hasNoVote)
+	maps.DeleteFunc(s.kept, hasNoVote)
+	r := Readings{Own: OwnClock(s.cfg), Majority: seats.Majority()}
+	r.Voters = slices.Sorted(maps.Values(s.ahead))
+	r.Kept = slices.Sorted(maps.Values(s.kept))
+	if seats.Has(s.cfg.ID) {
+		r.Voters = append(r.Voters, r.Own)
+	}
+	return r
+}
+
+// logClocks writes a line when what is wrong with the clocks changes.
+func (s *Monitor) logClocks(own int64) {
+	clock, problem := s.r.Clock, ""
+	majority, agrees := clock.Majority()
+	switch {
+	case clock.AwaitsOperator():
+		problem = "the clocks are far ahead of the market's time, so the market stays closed. " + replicaapi.TimeAdvice
+	case !clock.Known():
+	case agrees && distance(majority, clock.Ahead()) > clocksAgree:
+		problem = "the clocks have jumped, and the market's time does not follow. " + replicaapi.TimeAdvice
+	case !agrees || majority != own:
+		problem = "this host's clock differs from those of the other replicas; set it. " +
+			"Meanwhile this replica keeps the time without it"
+	}
+	switch problem {
+	case s.clockProblem:
+	case "":
+		s.log.Info().Msg("this host's clock agrees with those of the other replicas again")
+	default:
+		s.log.Error().Dur("ahead", time.Duration(own-clock.Ahead())).Msg(problem)
+	}
+	s.clockProblem = problem
+}
+
+// ClockStatus compares the market's time with the clocks. last is the time of its last command.
+func (s *Monitor) ClockStatus(last int64) replicaapi.ClockStatus {
+	clock, now := s.r.Clock, replica.Now()
+	status := replicaapi.ClockStatus{Kept: s.keptTime()}
+	if clock == nil || last == 0 || !clock.Known() && !clock.AwaitsOperator() {
+		return status
+	}
+	majority, agrees := clock.Majority()
+	status.MarketAhead = max(last-now, clock.Ahead()) - majority
+	status.NoMajority, status.Closed = !agrees, clock.AwaitsOperator()
+	return status
+}
+
+// ClocksReached reports whether the clocks of a majority have reached a time that this replica's
+// time of day has reached, ns since the Unix epoch.
+func (s *Monitor) ClocksReached(at int64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	reached := 1
+	for _, ahead := range s.ahead {
+		if replica.Now()+ahead >= at {
+			reached++
+		}
+	}
+	return reached >= s.cfg.Seats().Majority()
+}
+
+// HostTime returns the time of this host's clock, whatever the other replicas' clocks say.
+func HostTime(c *config.Config) time.Time { return time.Now().Add(clockError(c)) }
+
+// clockError returns how far a drill has set this host's clock ahead.
+func clockError(c *config.Config) time.Duration {
+	if c.ClockError == nil {
+		return 0
+	}
+	return c.ClockError()
+}
