@@ -150,8 +150,10 @@ func (c *completionQueue) settle(done *C.struct_x_done) {
 			c.reserved--
 		}
 	case done.status == C.IBV_WC_SUCCESS:
+		q.forgetFailure()
 		q.succeeded(place)
 	default:
+		q.reportFailure(done)
 		q.failed(place, uint32(done.status))
 	}
 }

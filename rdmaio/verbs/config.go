@@ -30,13 +30,23 @@ type Config struct {
 	// Peers are the Listen addresses of the others; Local may be among them.
 	Peers map[rdmaio.NodeID]string
 
-	// Device is the RDMA device, as ibv_devices names it. Empty: the first one with an active port.
+	// Device is the RDMA device, as ibv_devices names it. Empty: the one that has the address of
+	// Listen, else the first one with an active port. See the package comment.
 	Device string
-	// Port is the device's port, counted from 1. 0: the first active one.
+	// Port is the device's port, counted from 1. 0: the one that has the address of Listen, else
+	// the first active one.
 	Port int
-	// GIDIndex is the entry of the port's GID table to speak from. 0: the first RoCEv2 entry with
-	// an IPv4 address, else the first RoCEv2 entry, else entry 0.
+	// GIDIndex is the entry of the port's GID table to speak from. 0: the RoCEv2 entry with the
+	// address of Listen, else the first with an IPv4 address, else the first, else entry 0.
 	GIDIndex int
+	// TrafficClass, 0 to 255, is the traffic class of all packets. On RoCEv2 it is 4 × DSCP.
+	TrafficClass int
+	// ServiceLevel, 0 to 15, is the service level of all packets. On RoCE it sets the VLAN
+	// priority.
+	ServiceLevel int
+	// PartitionKey is the InfiniBand partition, with or without its membership bit. The port must
+	// be a full member. 0: the first entry of the port's partition table.
+	PartitionKey int
 
 	// UnreachableAfter is about how long a request waits for a peer that does not answer until it
 	// completes as RetryExceeded. 0: DefaultUnreachableAfter. Cards wait for 4.096 µs times a power
@@ -50,7 +60,8 @@ type Config struct {
 	// fast path would do.
 	AlwaysCycle bool
 	// Notice, if not nil, is told why a peer that runs cannot be reached or served, once for each
-	// reason in a row. It is called by goroutines of the provider and by the owner loop.
+	// reason in a row. It is called by goroutines of the provider and by the owner loop. With the
+	// process's own id it is told which card Open chose, and when that card or its port fails.
 	Notice func(peer rdmaio.NodeID, what string)
 }
 
@@ -111,6 +122,15 @@ func checkConfig(cfg *Config) error {
 	cfg.Peers = peers
 	if cfg.Port < 0 || cfg.Port > 255 || cfg.GIDIndex < 0 || cfg.GIDIndex > 0xffff {
 		return fmt.Errorf("verbs: port %d, GID index %d: ports are 1 to 255 and indices up to 65535, 0 chooses", cfg.Port, cfg.GIDIndex)
+	}
+	switch {
+	case cfg.TrafficClass < 0 || cfg.TrafficClass > 255:
+		return fmt.Errorf("verbs: traffic class %d: choose between 0 and 255", cfg.TrafficClass)
+	case cfg.ServiceLevel < 0 || cfg.ServiceLevel > 15:
+		return fmt.Errorf("verbs: service level %d: choose between 0 and 15", cfg.ServiceLevel)
+	case cfg.PartitionKey < 0 || cfg.PartitionKey > 0xffff || cfg.PartitionKey == 0x8000:
+		return fmt.Errorf("verbs: partition key %#x: choose between 0x1 and 0x7fff, or 0x8001 and 0xffff",
+			cfg.PartitionKey)
 	}
 	cfg.UnreachableAfter = cmp.Or(cfg.UnreachableAfter, DefaultUnreachableAfter)
 	if cfg.UnreachableAfter < time.Millisecond || cfg.UnreachableAfter > time.Minute {

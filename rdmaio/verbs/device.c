@@ -2,6 +2,7 @@
 
 #include "device.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -17,40 +18,29 @@ static int fail(struct x_port *p, const char *what, int error)
 	return -1;
 }
 
-// choose_gid prefers RoCEv2 over IPv4, then RoCEv2, then entry 0.
-static int choose_gid(struct ibv_context *context, int port, int count)
+int x_query_port(struct ibv_context *context, int port, struct ibv_port_attr *attr)
 {
-	int any = -1;
-	for (int i = 0; i < count; i++) {
-		struct ibv_gid_entry e;
-		static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-		if (ibv_query_gid_ex(context, port, i, &e, 0) || e.gid_type != IBV_GID_TYPE_ROCE_V2)
-			continue;
-		if (!memcmp(e.gid.raw, mapped, sizeof mapped))
-			return i;
-		if (any < 0)
-			any = i;
-	}
-	return any < 0 ? 0 : any;
+	return ibv_query_port(context, port, attr);
+}
+
+int x_query_gid(struct ibv_context *context, int port, int index, struct ibv_gid_entry *entry)
+{
+	return ibv_query_gid_ex(context, port, index, entry, 0);
 }
 
 static int open_port(struct x_port *p, int port, int gid_index)
 {
 	struct ibv_device_attr device;
 	struct ibv_port_attr attr;
-	int first = port ? port : 1, last, error;
+	int error;
 
 	if ((error = ibv_query_device(p->context, &device)))
 		return fail(p, "query the device", error);
-	last = port ? port : device.phys_port_cnt;
-	for (port = first; port <= last; port++) {
-		if ((error = ibv_query_port(p->context, port, &attr)))
-			return fail(p, "query the port", error);
-		if (attr.state == IBV_PORT_ACTIVE)
-			break;
-	}
-	if (port > last)
-		return fail(p, "find an active port", ENETDOWN);
+	if ((error = ibv_query_port(p->context, port, &attr)))
+		return fail(p, "query the port", error);
+	// The port may have gone down since it was chosen, and this context has no event for that.
+	if (attr.state != IBV_PORT_ACTIVE)
+		return fail(p, "use the port", ENETDOWN);
 	p->port = port;
 	p->infiniband = attr.link_layer == IBV_LINK_LAYER_INFINIBAND;
 	p->lid = attr.lid;
@@ -61,8 +51,7 @@ static int open_port(struct x_port *p, int port, int gid_index)
 	p->longest = attr.max_msg_sz;
 	p->max_cqe = device.max_cqe;
 	p->max_wr = device.max_qp_wr;
-	if (!gid_index && !p->infiniband)
-		gid_index = choose_gid(p->context, port, attr.gid_tbl_len);
+	p->needs_grh = !!(attr.flags & IBV_QPF_GRH_REQUIRED);
 	if (gid_index >= attr.gid_tbl_len)
 		return fail(p, "find the GID index in the port's table", ERANGE);
 	p->gid_index = gid_index;
@@ -86,14 +75,18 @@ int x_open(struct x_port *p, const char *name, int port, int gid_index)
 		return fail(p, "list the devices", errno);
 	fail(p, "find an RDMA device of that name", ENODEV);
 	for (int i = 0; i < count && result < 0; i++) {
-		if (*name && strcmp(name, ibv_get_device_name(list[i])))
+		if (strcmp(name, ibv_get_device_name(list[i])))
 			continue;
-		strncpy(p->device, ibv_get_device_name(list[i]), sizeof p->device - 1);
 		p->context = ibv_open_device(list[i]);
 		result = p->context ? open_port(p, port, gid_index) : fail(p, "open the device", errno);
 	}
 	ibv_free_device_list(list);
 	return result;
+}
+
+int x_find_partition(const struct x_port *p, uint16_t key)
+{
+	return ibv_get_pkey_index(p->context, p->port, htobe16(key));
 }
 
 int x_devices(void)
@@ -119,7 +112,9 @@ struct ibv_qp *x_create(struct ibv_pd *pd, struct ibv_cq *cq, int slots, int *er
 
 int x_to_init(struct ibv_qp *qp, const struct x_port *p, int access)
 {
-	struct ibv_qp_attr attr = {.qp_state = IBV_QPS_INIT, .port_num = p->port, .qp_access_flags = access};
+	struct ibv_qp_attr attr = {
+		.qp_state = IBV_QPS_INIT, .port_num = p->port, .pkey_index = p->pkey_index, .qp_access_flags = access,
+	};
 	return ibv_modify_qp(qp, &attr, IBV_QP_STATE | IBV_QP_PKEY_INDEX | IBV_QP_PORT | IBV_QP_ACCESS_FLAGS);
 }
 
@@ -133,13 +128,14 @@ int x_to_ready(struct ibv_qp *qp, const struct x_port *p, const struct x_end *re
 		.max_dest_rd_atomic = p->reads,
 		.min_rnr_timer = 12,
 		.qp_access_flags = access,
-		.ah_attr = {.dlid = remote->lid, .port_num = p->port},
+		.ah_attr = {.dlid = remote->lid, .sl = p->service_level, .port_num = p->port},
 	};
-	if (!p->infiniband || p->gid_index) {
+	if (!p->infiniband || p->gid_index || p->needs_grh || remote->needs_grh) {
 		attr.ah_attr.is_global = 1;
 		memcpy(attr.ah_attr.grh.dgid.raw, remote->gid, 16);
 		attr.ah_attr.grh.sgid_index = p->gid_index;
 		attr.ah_attr.grh.hop_limit = 64;
+		attr.ah_attr.grh.traffic_class = p->traffic_class;
 	}
 	int error = ibv_modify_qp(qp, &attr, IBV_QP_STATE | IBV_QP_AV | IBV_QP_PATH_MTU | IBV_QP_DEST_QPN | IBV_QP_RQ_PSN |
 			IBV_QP_MAX_DEST_RD_ATOMIC | IBV_QP_MIN_RNR_TIMER | IBV_QP_ACCESS_FLAGS);
@@ -257,12 +253,13 @@ struct ibv_mr *x_register(struct ibv_pd *pd, uint64_t address, uint64_t size, in
 	return ibv_reg_mr(pd, (void *)(uintptr_t)address, size, access);
 }
 
-int x_event(struct ibv_context *context)
+int x_event(struct ibv_context *context, int *port)
 {
 	struct ibv_async_event event;
 	if (ibv_get_async_event(context, &event))
-		return -1;
+		return errno ? -errno : -EIO;
 	int type = event.event_type;
+	*port = type == IBV_EVENT_PORT_ERR || type == IBV_EVENT_PORT_ACTIVE ? event.element.port_num : 0;
 	ibv_ack_async_event(&event);
 	return type;
 }

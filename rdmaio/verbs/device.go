@@ -12,6 +12,7 @@ import "C"
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"syscall"
 	"unsafe"
 
@@ -26,21 +27,54 @@ const softVendor = 0xffffff
 
 // port is an opened device and the port of it that we speak from.
 type port struct {
-	c    *C.struct_x_port
-	soft bool // the kernel's Soft-RoCE: see quiesce
+	c      *C.struct_x_port
+	name   string // such as "mlx5_0 port 1"
+	reason string // why this port was chosen
+	soft   bool   // the kernel's Soft-RoCE: see quiesce
 	// longest is the longest message of the port, in bytes, and whole words.
 	longest int
 }
 
-func openPort(cfg *Config) (*port, error) {
-	name := C.CString(cfg.Device)
-	defer C.free(unsafe.Pointer(name))
-	p := &port{c: (*C.struct_x_port)(C.calloc(1, C.sizeof_struct_x_port))}
-	if C.x_open(p.c, name, C.int(cfg.Port), C.int(cfg.GIDIndex)) != 0 {
-		err := fmt.Errorf("verbs: device %q port %d: %s: %w: ibv_devinfo -v lists devices, ports and GIDs",
-			cfg.Device, cfg.Port, C.GoString(p.c.failed), syscall.Errno(p.c.error))
+// openPort opens the port that the configuration and the process's own address choose.
+func openPort(cfg *Config, own ownAddress) (*port, error) {
+	p, err := openChosenPort(cfg, own)
+	if err != nil {
+		return nil, fmt.Errorf("verbs: device %q port %d: %w: ibv_devinfo -v lists devices, ports and GIDs",
+			cfg.Device, cfg.Port, err)
+	}
+	return p, nil
+}
+
+func openChosenPort(cfg *Config, own ownAddress) (*port, error) {
+	all, skipped := surveyPorts(cfg)
+	if len(all) == 0 {
+		return nil, skipped
+	}
+	chosen, err := choosePort(all, own, cfg.GIDIndex)
+	if err != nil {
+		return nil, err
+	}
+	p := &port{name: fmt.Sprintf("%s port %d", chosen.device, chosen.port), reason: chosen.reason}
+	switch {
+	case cfg.Device != "":
+		p.reason = "the configuration names the device"
+	case chosen.has(own):
+	case cfg.Port != 0:
+		p.reason = "the configuration names the port, and this is the first device on which it is active"
+	case skipped != nil:
+		p.reason += fmt.Sprintf(" (not examined: %v)", skipped)
+	}
+	device := C.CString(chosen.device)
+	defer C.free(unsafe.Pointer(device))
+	p.c = (*C.struct_x_port)(C.calloc(1, C.sizeof_struct_x_port))
+	if C.x_open(p.c, device, C.int(chosen.port), C.int(chosen.gidIndex)) != 0 {
+		err := fmt.Errorf("%s: %s: %w", p.name, C.GoString(p.c.failed), syscall.Errno(p.c.error))
 		C.free(unsafe.Pointer(p.c))
 		return nil, err
+	}
+	if err := p.configure(cfg); err != nil {
+		p.close()
+		return nil, fmt.Errorf("%s: %w", p.name, err)
 	}
 	p.soft = p.c.vendor == softVendor
 	const most = 1 << 30 // lengths of a request have 32 bits
@@ -48,6 +82,25 @@ func openPort(cfg *Config) (*port, error) {
 		p.longest = most
 	}
 	return p, nil
+}
+
+// configure checks a GID index that the configuration gives, and sets the partition and priorities.
+func (p *port) configure(cfg *Config) error {
+	if cfg.GIDIndex != 0 && p.gid() == (gid{}) {
+		return fmt.Errorf("the GID index %d names an empty entry", cfg.GIDIndex)
+	}
+	p.c.traffic_class, p.c.service_level = C.int(cfg.TrafficClass), C.int(cfg.ServiceLevel)
+	if cfg.PartitionKey == 0 {
+		return nil
+	}
+	// Limited members of a partition cannot reach each other, so only a full membership will do.
+	const fullMember = 0x8000
+	key := cfg.PartitionKey | fullMember
+	p.c.pkey_index = C.x_find_partition(p.c, C.uint16_t(key))
+	if p.c.pkey_index < 0 {
+		return fmt.Errorf("the port lacks the partition key %#x: make it a full member in the subnet manager", key)
+	}
+	return nil
 }
 
 // Probe tells whether the system has a device that a provider could open by default.
@@ -58,7 +111,7 @@ func Probe() error {
 	case n == 0:
 		return errors.New("verbs: no RDMA device: install a card, or add Soft-RoCE with `rdma link add rxe0 type rxe netdev DEVICE`")
 	}
-	p, err := openPort(&Config{})
+	p, err := openPort(&Config{}, ownAddress{})
 	if err == nil {
 		p.close()
 	}
@@ -78,15 +131,23 @@ func (p *port) describe() string {
 	if p.c.infiniband != 0 {
 		layer = "InfiniBand"
 	}
-	return fmt.Sprintf("%s port %d GID %d (%s)", C.GoString(&p.c.device[0]), int(p.c.port), int(p.c.gid_index), layer)
+	return fmt.Sprintf("%s GID %d (%s, %s)", p.name, int(p.c.gid_index), layer, gidText(p.gid()))
+}
+
+// gidText shows a GID as an IP address, which on RoCE it is.
+func gidText(g gid) string { return netip.AddrFrom16(g).Unmap().String() }
+
+func (p *port) gid() (g gid) {
+	for i := range g {
+		g[i] = byte(p.c.gid[i])
+	}
+	return g
 }
 
 // end is our address, for a queue pair of ours.
 func (p *port) end(qpn, psn uint32) endpoint {
 	e := endpoint{qpn: qpn, psn: psn, lid: uint16(p.c.lid), mtu: uint8(p.c.mtu), reads: uint8(p.c.reads)}
-	for i := range e.gid {
-		e.gid[i] = byte(p.c.gid[i])
-	}
+	e.gid, e.needsGRH = p.gid(), p.c.needs_grh != 0
 	return e
 }
 
@@ -167,8 +228,15 @@ func (q *rcPair) toReady(remote endpoint, psn uint32, a rdmaio.Access, timeout u
 	for i, b := range remote.gid {
 		r.gid[i] = C.uint8_t(b)
 	}
-	return result("queue pair to RTR and RTS",
-		C.x_to_ready(q.c, q.port.c, &r, C.uint32_t(psn), accessFlags(a), C.int(timeout), retryCount, rnrRetries))
+	if remote.needsGRH {
+		r.needs_grh = 1
+	}
+	errno := C.x_to_ready(q.c, q.port.c, &r, C.uint32_t(psn), accessFlags(a), C.int(timeout), retryCount, rnrRetries)
+	if errno != 0 {
+		return fmt.Errorf("%s cannot connect GID %s to GID %s: queue pair to RTR and RTS: %w",
+			q.port.name, gidText(q.port.gid()), gidText(remote.gid), syscall.Errno(errno))
+	}
+	return nil
 }
 
 func (q *rcPair) toError() error { return result("queue pair to ERROR", C.x_to_error(q.c)) }

@@ -11,9 +11,10 @@ enum { X_STAGE = 96, X_INLINE = 64, X_DONE = 64 };
 // x_port is an opened device with the port and the address to speak from.
 struct x_port {
 	struct ibv_context *context;
-	char device[64];
 	uint32_t vendor;
 	int port, gid_index, infiniband;
+	int needs_grh; // every packet to or from the port needs a global route header, which carries the GIDs
+	int pkey_index, traffic_class, service_level; // Go sets these after x_open
 	int mtu, max_cqe, max_wr;
 	int reads; // READs of a peer that a queue pair answers at a time
 	int initiates; // and those that it asks for
@@ -24,15 +25,21 @@ struct x_port {
 	const char *failed; // and which it was
 };
 
-// x_open opens the named device (or, name empty, the first with an active port). port and gid_index 0 choose.
+// These wrap macros and inline functions of libibverbs. Each returns 0 or an errno.
+int x_query_port(struct ibv_context *context, int port, struct ibv_port_attr *attr);
+int x_query_gid(struct ibv_context *context, int port, int index, struct ibv_gid_entry *entry);
+
+// x_open opens the named device for one port and one entry of its GID table.
 int x_open(struct x_port *p, const char *name, int port, int gid_index);
+// x_find_partition returns the index of the key in the port's partition table, or -1.
+int x_find_partition(const struct x_port *p, uint16_t key);
 int x_devices(void); // how many devices there are, or -errno
 
 struct x_end {
 	uint32_t qpn, psn;
 	uint16_t lid;
 	uint8_t gid[16];
-	int mtu, reads;
+	int mtu, reads, needs_grh;
 };
 
 // The steps of a queue pair's life. Each returns 0 or an errno.
@@ -87,7 +94,8 @@ int x_write_both(struct ibv_cq *cq, const struct x_plain *plain);
 // x_register makes memory known to the card, or returns NULL and sets errno.
 struct ibv_mr *x_register(struct ibv_pd *pd, uint64_t address, uint64_t size, int access);
 
-// x_event takes one asynchronous event of the device; returns its type, or -1 if there is none.
-int x_event(struct ibv_context *context);
+// x_event takes one asynchronous event of the device; returns its type, or -errno: -EAGAIN if there is none.
+// It sets port to the port that went down or became active, and to 0 for all other events.
+int x_event(struct ibv_context *context, int *port);
 
 #endif

@@ -2,6 +2,16 @@
 // kernel's Soft-RoCE where there is no card. It is built with the tag verbs, on Linux, with cgo. In
 // other builds Open returns an error that says so.
 //
+// # The choice of the card
+//
+// Open takes the port that has the IP address of Config.Listen: on RoCE the port with that address
+// in its GID table, and on InfiniBand the port below the IPoIB interface with that address. Open
+// fails if that port is down. If no port has the address, or it is a loopback or wildcard address,
+// Open takes the first active port. Config.Device and Config.Port limit the ports that Open looks
+// at, and Config.GIDIndex replaces its choice of the GID. Config.Notice receives the result.
+//
+// The package has been tested on Soft-RoCE and on a fake card, and never on a real card.
+//
 // # Two connections for each pair
 //
 // A refused request stops both ends of a reliable connection. So each pair has two connections: our

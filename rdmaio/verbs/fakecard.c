@@ -1,6 +1,6 @@
 //go:build verbs && fakecard
 
-// A card for tests: with the tags verbs and fakecard these functions take the place of libibverbs, and its only device is this process. It keeps what the
+// A card for tests: with the tags verbs and fakecard these functions take the place of libibverbs, and its devices are this process. It keeps what the
 // documentation of libibverbs and the InfiniBand specification promise, and where they leave a choice it takes the one that is worse for the caller: an
 // unfenced WRITE overtakes the READ before it, messages are short, and a queue pair asks for fewer READs than it answers. What no caller may do ends the test.
 #include <errno.h>
@@ -13,9 +13,9 @@
 #include <time.h>
 #include <unistd.h>
 #undef ibv_reg_mr
-#undef ibv_query_port
+#include "fakecard.h"
 
-enum { LONGEST = 16 << 10, READS_ANSWERED = 16, READS_ASKED = 4, INLINE = 64 };
+enum { INLINE = 64 };
 
 struct work {
 	struct ibv_send_wr wr;
@@ -31,6 +31,7 @@ struct pair {
 	int access, room, waiting;
 	uint32_t peer, sends_from, takes_from;
 	double patience;
+	struct fakecard_path path;
 	struct work *first, **last;
 	struct pair *next;
 };
@@ -61,6 +62,14 @@ void fakecard_stick(int on) { pthread_mutex_lock(&lock); stuck = on; pthread_mut
 void fakecard_hold(int on) { pthread_mutex_lock(&lock); held = on; pthread_mutex_unlock(&lock); }
 void fakecard_refuse(int number) { pthread_mutex_lock(&lock); refused = number; pthread_mutex_unlock(&lock); }
 
+struct fakecard_path fakecard_path_of(struct ibv_qp *qp)
+{
+	pthread_mutex_lock(&lock);
+	struct fakecard_path path = ((struct pair *)qp)->path;
+	pthread_mutex_unlock(&lock);
+	return path;
+}
+
 static double now(void)
 {
 	struct timespec t;
@@ -82,6 +91,7 @@ static void complete(struct pair *p, const struct work *w, enum ibv_wc_status st
 	if (q->count == q->cq.cqe)
 		misuse("a completion queue overflows");
 	q->done[q->count++] = (struct ibv_wc){.wr_id = w->wr.wr_id, .status = status, .qp_num = p->qp.qp_num};
+	q->done[q->count - 1].vendor_err = status ? VENDOR_ERROR : 0;
 }
 
 static struct work *take(struct pair *p)
@@ -131,6 +141,8 @@ static int carry_out(struct pair *p, struct work *w)
 	while (peer && peer->qp.qp_num != p->peer)
 		peer = peer->next;
 	if (!peer || peer->peer != p->qp.qp_num || peer->takes_from != p->sends_from || (peer->qp.state != IBV_QPS_RTR && peer->qp.state != IBV_QPS_RTS))
+		return UNANSWERED;
+	if (!fakecard_connects(p->qp.context, &p->path, peer->qp.context, &peer->path))
 		return UNANSWERED;
 	if (!n)
 		return IBV_WC_SUCCESS;
@@ -247,61 +259,13 @@ static int poll_cq(struct ibv_cq *cq, int room, struct ibv_wc *wc)
 	return n;
 }
 
-static struct ibv_device device = {.name = "fakecard0"};
-
-struct ibv_device **ibv_get_device_list(int *count)
+// The devices and their ports are in fakecard_ports.c, which calls this function for each context.
+void fakecard_attach(struct ibv_context *c)
 {
-	struct ibv_device **list = calloc(2, sizeof *list);
-	list[0] = &device;
-	if (count)
-		*count = 1;
-	return list;
-}
-void ibv_free_device_list(struct ibv_device **list) { free(list); }
-const char *ibv_get_device_name(struct ibv_device *d) { return d->name; }
-
-struct ibv_context *ibv_open_device(struct ibv_device *d)
-{
-	struct ibv_context *c = calloc(1, sizeof *c);
 	pthread_once(&once, start);
-	c->device = d;
-	c->async_fd = eventfd(0, EFD_CLOEXEC);
 	c->ops.post_send = post_send;
 	c->ops.poll_cq = poll_cq;
-	return c;
 }
-int ibv_close_device(struct ibv_context *c) { close(c->async_fd); free(c); return 0; }
-int ibv_get_async_event(struct ibv_context *c, struct ibv_async_event *e) { (void)c; (void)e; errno = EAGAIN; return -1; }
-void ibv_ack_async_event(struct ibv_async_event *e) { (void)e; }
-
-int ibv_query_device(struct ibv_context *c, struct ibv_device_attr *a)
-{
-	(void)c;
-	*a = (struct ibv_device_attr){.phys_port_cnt = 1, .max_qp_rd_atom = READS_ANSWERED, .max_qp_init_rd_atom = READS_ASKED, .max_cqe = 1 << 16, .max_qp_wr = 1 << 14};
-	return 0;
-}
-
-int ibv_query_port(struct ibv_context *c, uint8_t port, struct _compat_ibv_port_attr *attr)
-{
-	struct ibv_port_attr *a = (void *)attr;
-	(void)c; (void)port;
-	a->state = IBV_PORT_ACTIVE;
-	a->active_mtu = IBV_MTU_4096;
-	a->link_layer = IBV_LINK_LAYER_ETHERNET;
-	a->gid_tbl_len = 1;
-	a->max_msg_sz = LONGEST;
-	return 0;
-}
-
-int _ibv_query_gid_ex(struct ibv_context *c, uint32_t port, uint32_t index, struct ibv_gid_entry *e, uint32_t flags, size_t size)
-{
-	(void)c; (void)port; (void)flags;
-	memset(e, 0, size);
-	e->gid_type = IBV_GID_TYPE_ROCE_V2;
-	e->gid_index = index;
-	return 0;
-}
-int ibv_query_gid(struct ibv_context *c, uint8_t port, int index, union ibv_gid *g) { (void)c; (void)port; (void)index; memset(g, 0, sizeof *g); return 0; }
 
 struct ibv_pd *ibv_alloc_pd(struct ibv_context *c)
 {
@@ -411,6 +375,8 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 	struct pair *p = (struct pair *)qp;
 	pthread_mutex_lock(&lock);
 	int error = mask & IBV_QP_STATE && !allowed(qp->state, a, mask) ? EINVAL : mask & IBV_QP_STATE && a->qp_state == IBV_QPS_RESET && stuck ? EIO : 0;
+	if (!error)
+		error = fakecard_set_path(qp->context, &p->path, a, mask);
 	if (error) {
 		pthread_mutex_unlock(&lock);
 		return error;

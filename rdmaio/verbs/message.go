@@ -26,6 +26,7 @@ import (
 //	    12     4  queue pair number
 //	    16     4  packet sequence number to start from
 //	    20     2  local identifier of the port (InfiniBand)
+//	    22     1  1 if the port needs a global route header; older programs send 0 and ignore it
 //	    24     4  remote key of the region
 //	    32     8  address of the region
 //	    40     8  size of the region
@@ -69,6 +70,7 @@ type endpoint struct {
 	gid      gid
 	mtu      uint8
 	reads    uint8
+	needsGRH bool
 }
 
 // message is what any frame carries; which fields count depends on the kind.
@@ -106,6 +108,9 @@ func (m *message) encode() (f frame) {
 	le.PutUint32(f[12:], m.end.qpn)
 	le.PutUint32(f[16:], m.end.psn)
 	le.PutUint16(f[20:], m.end.lid)
+	if m.end.needsGRH {
+		f[22] = 1
+	}
 	le.PutUint32(f[24:], m.rkey)
 	le.PutUint64(f[32:], m.address)
 	le.PutUint64(f[40:], m.size)
@@ -120,6 +125,7 @@ func (f *frame) message() (m message, err error) {
 		end:  endpoint{qpn: le.Uint32(f[12:]), psn: le.Uint32(f[16:]), lid: le.Uint16(f[20:]), gid: gid(f[48:64]), mtu: f[2], reads: f[3]},
 		rkey: le.Uint32(f[24:]), address: le.Uint64(f[32:]), size: le.Uint64(f[40:]),
 	}
+	m.end.needsGRH = f[22] != 0
 	switch {
 	case m.kind < kindConnect || m.kind > kindGate:
 		return m, fmt.Errorf("message of unknown kind %d", m.kind)

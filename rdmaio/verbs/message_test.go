@@ -17,7 +17,8 @@ func TestMessagesSurviveTheWire(t *testing.T) {
 		m := message{
 			kind: kindConnect + kind(rnd.IntN(int(kindGate-kindConnect)+1)), pd: rdmaio.PD(rnd.IntN(rdmaio.MaxPDs)),
 			attempt: rnd.Uint32(), generation: rnd.Uint32(), rkey: rnd.Uint32(), address: rnd.Uint64() >> 1, size: 1 + rnd.Uint64N(MaxRegion),
-			end: endpoint{qpn: rnd.Uint32() >> 8, psn: rnd.Uint32() >> 8, lid: uint16(rnd.Uint32()), mtu: uint8(1 + rnd.IntN(5)), reads: uint8(rnd.Uint32())},
+			end: endpoint{qpn: rnd.Uint32() >> 8, psn: rnd.Uint32() >> 8, lid: uint16(rnd.Uint32()),
+				mtu: uint8(1 + rnd.IntN(5)), reads: uint8(rnd.Uint32()), needsGRH: rnd.IntN(2) == 1},
 		}
 		for i := range m.end.gid {
 			m.end.gid[i] = byte(rnd.Uint32())

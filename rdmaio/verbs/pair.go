@@ -417,7 +417,7 @@ func (q *queuePair) renew() error {
 // join connects the way to the gate that the peer has opened.
 func (q *queuePair) join(answer *message, incarnation uint64) {
 	if err := q.rc.toReady(answer.end, q.psn, 0, q.owner.timeout); err != nil {
-		q.peer.setProblem(err)
+		q.peer.connectFailed(err)
 		_ = q.seek(maxPause)
 		return
 	}

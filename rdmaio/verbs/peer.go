@@ -19,6 +19,10 @@ type peer struct {
 	address atomic.Pointer[string] // see listed
 	hangUp  func()                 // ends its caller; the owner loop's
 	wake    chan struct{}          // of the caller: there is something to ask
+	// fault is the card's last error with this peer, until a request to the peer succeeds.
+	fault atomic.Pointer[error]
+	// reported is the status of the failure that each pair has logged last. The owner loop owns it.
+	reported [rdmaio.MaxPDs]uint32
 
 	mu          sync.Mutex
 	incarnation uint64 // the newest one met; 0: none
@@ -123,6 +127,12 @@ func (r *peer) bury() {
 
 // admit answers the peer's question for a gate. No answer: the question is out of date.
 func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, err error) {
+	var refused error
+	defer func() { // This runs after the unlock, because the report takes the lock.
+		if refused != nil {
+			r.connectFailed(refused)
+		}
+	}()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.incarnation != incarnation || r.dead {
@@ -136,9 +146,8 @@ func (r *peer) admit(incarnation uint64, m *message) (answer message, ok bool, e
 	if m.attempt < g.attempt {
 		return answer, false, nil
 	}
-	answer, err = g.admit(m, r.owner.timeout)
-	if err != nil {
-		r.problem = fmt.Errorf("verbs: connect process %d: %w", r.id, err)
+	answer, refused = g.admit(m, r.owner.timeout)
+	if refused != nil {
 		return notYet, true, nil
 	}
 	return answer, true, nil

@@ -541,6 +541,9 @@ func TestLossOfPower(t *testing.T) {
 	if noticed > 4*set { // what a card may take of it
 		t.Errorf("noticed after %v, set are %v", noticed, set)
 	}
+	if !p.owner.ownProblemHas("transport retry counter exceeded (status 12, vendor error") {
+		t.Errorf("the card's error is not shown: %v", p.owner.Problem(1))
+	}
 	if p.owner.pairs[0].State() != rdmaio.StateError {
 		t.Errorf("state %d", p.owner.pairs[0].State())
 	}

@@ -21,7 +21,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"exchange/internal/blocking"
 	"exchange/internal/names"
 	"exchange/rdmaio"
 	"exchange/rdmaio/internal/acceptor"
@@ -46,8 +45,9 @@ type Provider struct {
 	watching  sync.WaitGroup
 	closing   atomic.Bool
 	closeOnce sync.Once
-	news      atomic.Bool // hosts and callers have left something for the owner loop
-	problem   atomic.Pointer[error]
+	news      atomic.Bool           // hosts and callers have left something for the owner loop
+	problem   atomic.Pointer[error] // a failure of the card that lasts
+	portDown  atomic.Bool
 
 	// The owner loop's own.
 	setup   contract.Setup
@@ -61,8 +61,8 @@ type Provider struct {
 	untold  bool
 }
 
-// Open joins the cluster. It fails if there is no device with an active port, or if the address
-// cannot be listened on.
+// Open joins the cluster. It fails if there is no device with an active port, if the port that has
+// the address is down, or if the address cannot be listened on.
 func Open(cfg Config) (*Provider, error) {
 	if err := checkConfig(&cfg); err != nil {
 		return nil, err
@@ -74,9 +74,13 @@ func Open(cfg Config) (*Provider, error) {
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	if err := p.open(); err != nil {
 		p.cancel()
+		if p.listener != nil {
+			p.listener.Close()
+		}
 		p.free()
 		return nil, err
 	}
+	p.notice(cfg.Local, fmt.Sprintf("verbs: using %s, because %s", p.Device(), p.port.reason))
 	p.watching.Go(p.watchDevice)
 	for id, address := range cfg.Peers {
 		p.readdress(p.peers[id], address)
@@ -86,7 +90,11 @@ func Open(cfg Config) (*Provider, error) {
 }
 
 func (p *Provider) open() (err error) {
-	if p.port, err = openPort(&p.cfg); err != nil {
+	own, err := p.listen()
+	if err != nil {
+		return err
+	}
+	if p.port, err = openPort(&p.cfg, own); err != nil {
 		return err
 	}
 	if err := errors.Join(p.port.checkKernel(), p.port.quiesce()); err != nil {
@@ -100,7 +108,18 @@ func (p *Provider) open() (err error) {
 		p.stopped = -1
 		return fmt.Errorf("verbs: eventfd: %w", err)
 	}
-	alive := net.KeepAliveConfig{Enable: true, Idle: max(time.Second, p.cfg.UnreachableAfter), Interval: time.Second, Count: 3}
+	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
+		if id != p.cfg.Local {
+			p.peers[id] = &peer{owner: p, id: id, wake: make(chan struct{}, 1)}
+		}
+	}
+	return nil
+}
+
+// listen opens the TCP port, and returns the address that Config.Listen has resolved to.
+func (p *Provider) listen() (ownAddress, error) {
+	idle := max(time.Second, p.cfg.UnreachableAfter)
+	alive := net.KeepAliveConfig{Enable: true, Idle: idle, Interval: time.Second, Count: 3}
 	p.dialer = net.Dialer{Timeout: dialTimeout, KeepAliveConfig: alive, Control: boundSilence}
 	listen := net.ListenConfig{KeepAliveConfig: alive, Control: boundSilence}
 	address, err := names.Numeric(p.cfg.Listen)
@@ -108,14 +127,9 @@ func (p *Provider) open() (err error) {
 		p.listener, err = listen.Listen(p.ctx, "tcp", address)
 	}
 	if err != nil {
-		return fmt.Errorf("verbs: listen on %s: %w: is this process already running?", p.cfg.Listen, err)
+		return ownAddress{}, fmt.Errorf("verbs: listen on %s: %w: is this process already running?", p.cfg.Listen, err)
 	}
-	for id := rdmaio.NodeID(1); id <= rdmaio.MaxNodes; id++ {
-		if id != p.cfg.Local {
-			p.peers[id] = &peer{owner: p, id: id, wake: make(chan struct{}, 1)}
-		}
-	}
-	return nil
+	return findOwnAddress(p.listener.Addr().(*net.TCPAddr).AddrPort()), nil
 }
 
 // boundSilence breaks a connection on which what was sent is not acknowledged, which keep-alive
@@ -138,14 +152,18 @@ func (p *Provider) Local() rdmaio.NodeID { return p.cfg.Local }
 // Device tells by which device, port and GID this process speaks.
 func (p *Provider) Device() string { return p.port.describe() }
 
-// Problem is why the peer could not be reached or served when it was tried last, or nil. Any
-// goroutine may ask.
+// Problem is why the peer could not be reached or served when it was tried last, or nil. For the
+// process's own id it is the trouble of the card: a port that is down, a failed device, or a line
+// for each peer whose last request the card has failed. Any goroutine may ask.
 func (p *Provider) Problem(id rdmaio.NodeID) error {
+	if id == p.cfg.Local {
+		return p.ownProblem()
+	}
 	if id > rdmaio.MaxNodes || p.peers[id] == nil || p.peers[id].listed() == "" {
 		return nil
 	}
-	if err := p.problem.Load(); err != nil {
-		return *err
+	if err := p.cardProblem(); err != nil {
+		return err
 	}
 	r := p.peers[id]
 	r.mu.Lock()
@@ -264,39 +282,10 @@ func (p *Provider) Connect(id rdmaio.NodeID, pd rdmaio.PD, cq rdmaio.CompletionQ
 
 // pollFailed: the card's completion queue is broken, and with it every pair that uses it.
 func (p *Provider) pollFailed(c *completionQueue, result int) {
-	p.setProblem(fmt.Errorf("verbs: ibv_poll_cq returned %d: the completion queue has failed: restart the process", result))
+	p.setProblem(fmt.Sprintf("ibv_poll_cq returned %d: the completion queue has failed: restart the process", result))
 	for _, q := range p.byIndex {
 		if q != nil && q.cq == c {
 			q.cut(rdmaio.RetryExceeded)
-		}
-	}
-}
-
-func (p *Provider) setProblem(err error) { p.problem.Store(&err) }
-
-// watchDevice takes the device's events, which would pile up in the kernel, and keeps those that
-// say that it is out of order.
-func (p *Provider) watchDevice() {
-	fds := []unix.PollFd{{Fd: int32(p.port.c.context.async_fd), Events: unix.POLLIN}, {Fd: int32(p.stopped), Events: unix.POLLIN}}
-	for {
-		if _, err := blocking.Poll(fds, -1); err != nil && !errors.Is(err, syscall.EINTR) || fds[1].Revents != 0 {
-			return
-		}
-		for {
-			event := C.x_event(p.port.c.context)
-			if event < 0 {
-				break
-			}
-			switch event {
-			case C.IBV_EVENT_CQ_ERR:
-				p.setProblem(errors.New("verbs: the device reports a completion queue that has failed: restart the process"))
-			case C.IBV_EVENT_DEVICE_FATAL:
-				p.setProblem(errors.New("verbs: the device has failed: start the process again when it is back"))
-			case C.IBV_EVENT_PORT_ERR:
-				p.setProblem(errors.New("verbs: the device's port is down: check the link"))
-			case C.IBV_EVENT_PORT_ACTIVE:
-				p.problem.Store(nil)
-			}
 		}
 	}
 }

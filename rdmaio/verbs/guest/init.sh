@@ -11,6 +11,7 @@ mount -t tmpfs tmp /tmp
 for m in /lib/modules/*.ko; do insmod "$m" || echo "guest: not loaded: $m"; done
 for word in $(cat /proc/cmdline); do case $word in guest=*) export GUEST=${word#guest=} ;; guests=*) export GUESTS=${word#guests=} ;; esac; done
 ip=@IP@ rdma=@RDMA@
+export IP=$ip RDMA=$rdma
 $ip link set lo up
 if [ "$GUESTS" -gt 1 ]; then
 	net=eth0

@@ -14,6 +14,7 @@
 # Without -f and COMMAND the provider's tests are built from this tree and run: first in one guest, then across two.
 #
 # In the guest: root, /bin/sh of busybox, an RDMA device rxe0 with address 10.0.0.GUEST, a loopback interface, an empty /tmp.
+# $IP and $RDMA are the programs ip and rdma of iproute2.
 #
 # Status: that of the failed command, 0 if none failed; 4 SKIPPED: what is needed to boot cannot be had here; 5: the guest did
 # not come to an end.

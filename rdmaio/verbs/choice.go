@@ -1,0 +1,134 @@
+package verbs
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+)
+
+// candidate is a port of an RDMA device that Config.Device and Config.Port allow.
+type candidate struct {
+	device     string
+	port       int
+	active     bool
+	infiniband bool
+	gids       []gidEntry // the entries of its GID table that are in use
+}
+
+// gidEntry is an entry of a port's GID table. On RoCE the kernel makes entries for each IP address
+// of the port's network interfaces, those of VLANs and bonds included.
+type gidEntry struct {
+	index  int
+	gid    gid
+	roceV2 bool
+	netdev int // the index of the network interface, or 0
+}
+
+// ownAddress is the IP address on which this process listens.
+type ownAddress struct {
+	ip netip.Addr
+	// netdev is the index of the interface that a link-local address names, and otherwise 0. The
+	// VLANs of one card all have the same link-local address.
+	netdev int
+	// hardware is the link-layer address of the interface that has ip, if there is one.
+	hardware net.HardwareAddr
+}
+
+// choice is the port and the GID that the provider uses. The reason is for the log.
+type choice struct {
+	candidate
+	gidIndex int
+	reason   string
+}
+
+// choosePort picks the port that has the process's own address:
+//
+//  1. It takes an active port that has the address.
+//  2. It fails if only ports that are down have the address. Another card is probably on another
+//     network, where every request would time out.
+//  3. It takes the first active port if no port has the address. The address carries no data, so
+//     it may well belong to a management network.
+//
+// A gidIndex other than 0 replaces the index that would be chosen on the port.
+func choosePort(all []candidate, own ownAddress, gidIndex int) (choice, error) {
+	owners := slices.DeleteFunc(slices.Clone(all), func(c candidate) bool { return !c.has(own) })
+	reason := fmt.Sprintf("it has the address %s", own.ip)
+	if len(owners) == 0 {
+		owners = all
+		reason = fmt.Sprintf("it is the first active port, and no port has the address %s", own.ip)
+	}
+	at := slices.IndexFunc(owners, func(c candidate) bool { return c.active })
+	if at < 0 {
+		return choice{}, fmt.Errorf("%s port %d is down: check the link", owners[0].device, owners[0].port)
+	}
+	chosen := choice{candidate: owners[at], gidIndex: gidIndex, reason: reason}
+	if gidIndex == 0 {
+		chosen.gidIndex = chosen.bestGID(own)
+	}
+	return chosen, nil
+}
+
+// has reports whether the address belongs to the port. A loopback address belongs to none, so that
+// processes at 127.0.0.1 and 127.0.0.2 use the same port.
+func (c *candidate) has(own ownAddress) bool {
+	if !own.ip.IsValid() || own.ip.IsLoopback() || own.ip.IsUnspecified() {
+		return false
+	}
+	if c.infiniband {
+		return slices.ContainsFunc(c.gids, own.isOverIPoIB)
+	}
+	return slices.ContainsFunc(c.gids, own.is)
+}
+
+// is reports whether the RoCE entry was made for the address.
+func (own ownAddress) is(e gidEntry) bool {
+	return e.gid == own.ip.As16() && (own.netdev == 0 || own.netdev == e.netdev)
+}
+
+// isOverIPoIB reports whether the address is on an IPoIB interface of the entry's port. InfiniBand
+// has no IP addresses in its GIDs, but the link-layer address of such an interface and the GID both
+// end with the port's GUID.
+func (own ownAddress) isOverIPoIB(e gidEntry) bool {
+	const ipoibLength, guidLength = 20, 8
+	return len(own.hardware) == ipoibLength && bytes.HasSuffix(own.hardware, e.gid[len(e.gid)-guidLength:])
+}
+
+// bestGID prefers the RoCEv2 entry of the address, then one with an IPv4 address, then any RoCEv2
+// entry. Otherwise, and so on InfiniBand, it returns 0.
+func (c *candidate) bestGID(own ownAddress) int {
+	owned := c.has(own)
+	for _, suits := range []func(gidEntry) bool{
+		func(e gidEntry) bool { return owned && own.is(e) },
+		func(e gidEntry) bool { return netip.AddrFrom16(e.gid).Is4In6() },
+		func(gidEntry) bool { return true },
+	} {
+		for _, e := range c.gids {
+			if e.roceV2 && suits(e) {
+				return e.index
+			}
+		}
+	}
+	return 0
+}
+
+// findOwnAddress looks up the network interface of a listener's address. An interface that cannot
+// be read counts as absent: the choice then falls back, and its reason says so.
+func findOwnAddress(listening netip.AddrPort) ownAddress {
+	own := ownAddress{ip: listening.Addr().Unmap()}
+	interfaces, _ := net.Interfaces()
+	for _, netdev := range interfaces {
+		if zone := own.ip.Zone(); zone == netdev.Name || zone == fmt.Sprint(netdev.Index) {
+			own.netdev, own.hardware = netdev.Index, netdev.HardwareAddr
+			return own
+		}
+		addresses, _ := netdev.Addrs()
+		for _, a := range addresses {
+			if network, ok := a.(*net.IPNet); ok && network.IP.Equal(own.ip.AsSlice()) {
+				own.hardware = netdev.HardwareAddr
+			}
+		}
+	}
+	return own
+}

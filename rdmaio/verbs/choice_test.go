@@ -1,0 +1,78 @@
+package verbs
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+)
+
+func entry(index int, address string, roceV2 bool, netdev int) gidEntry {
+	return gidEntry{index: index, gid: netip.MustParseAddr(address).As16(), roceV2: roceV2, netdev: netdev}
+}
+
+func TestFindOwnAddress(t *testing.T) {
+	interfaces, err := net.Interfaces()
+	if err != nil || len(interfaces) == 0 {
+		t.Fatalf("no network interface: %v", err)
+	}
+	netdev := interfaces[len(interfaces)-1]
+	linkLocal := netip.MustParseAddr("fe80::1").WithZone(netdev.Name)
+	if own := findOwnAddress(netip.AddrPortFrom(linkLocal, 1)); own.netdev != netdev.Index {
+		t.Errorf("%s is on interface %d, want %d", linkLocal, own.netdev, netdev.Index)
+	}
+	if own := findOwnAddress(netip.MustParseAddrPort("[::ffff:127.0.0.1]:1")); !own.ip.Is4() || own.netdev != 0 {
+		t.Errorf("a mapped IPv4 address gives %+v", own)
+	}
+}
+
+func TestChoosePort(t *testing.T) {
+	all := []candidate{
+		{device: "dark", port: 1, gids: []gidEntry{entry(0, "10.3.0.1", true, 1), entry(1, "10.4.0.1", true, 9)}},
+		{device: "first", port: 1, active: true, gids: []gidEntry{
+			entry(0, "fe80::1", true, 2), entry(2, "10.9.0.1", false, 2), entry(3, "10.9.0.1", true, 2),
+		}},
+		{device: "second", port: 2, active: true, gids: []gidEntry{
+			entry(1, "fe80::2", true, 3), entry(2, "10.0.0.1", false, 3), entry(3, "10.0.0.1", true, 3),
+			entry(5, "fd00::1", true, 3), entry(7, "fe80::2", true, 4), entry(9, "10.1.0.1", true, 4),
+			entry(10, "10.4.0.1", true, 9), entry(11, "127.0.0.1", true, 5),
+		}},
+		{device: "ib", port: 1, active: true, infiniband: true, gids: []gidEntry{
+			entry(0, "fe80::2:c903:0:1", false, 0),
+		}},
+	}
+	ipoib, err := net.ParseMAC("80:00:02:08:fe:80:00:00:00:00:00:00:00:02:c9:03:00:00:00:01")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const owner, fallback = ": it has the address", "first 1 GID 3: it is the first active port"
+	for _, c := range []struct {
+		name, ip string
+		own      ownAddress
+		gidIndex int
+		want     string
+	}{
+		{name: "IPv4", ip: "10.0.0.1", want: "second 2 GID 3" + owner},
+		{name: "IPv6", ip: "fd00::1", want: "second 2 GID 5" + owner},
+		{name: "VLAN", ip: "10.1.0.1", want: "second 2 GID 9" + owner},
+		{name: "link-local", ip: "fe80::2%vlan", own: ownAddress{netdev: 4}, want: "second 2 GID 7" + owner},
+		{name: "bond with one port down", ip: "10.4.0.1", want: "second 2 GID 10" + owner},
+		{name: "IPoIB", ip: "10.5.0.1", own: ownAddress{hardware: ipoib}, want: "ib 1 GID 0" + owner},
+		{name: "given index", ip: "10.0.0.1", gidIndex: 2, want: "second 2 GID 2" + owner},
+		{name: "port is down", ip: "10.3.0.1", want: "dark port 1 is down"},
+		{name: "management network", ip: "192.168.0.1", want: fallback},
+		{name: "loopback", ip: "127.0.0.1", want: fallback},
+		{name: "wildcard", ip: "::", want: fallback},
+	} {
+		c.own.ip = netip.MustParseAddr(c.ip)
+		chosen, err := choosePort(all, c.own, c.gidIndex)
+		got := fmt.Sprintf("%s %d GID %d: %s", chosen.device, chosen.port, chosen.gidIndex, chosen.reason)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}

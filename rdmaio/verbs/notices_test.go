@@ -1,0 +1,36 @@
+//go:build verbs && linux && cgo
+
+package verbs
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+
+	"exchange/rdmaio"
+)
+
+// notices collects what a provider gives to Config.Notice.
+type notices struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (n *notices) add(id rdmaio.NodeID, what string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	fmt.Fprintf(&n.text, "%d %s\n", id, what)
+}
+
+func (n *notices) String() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.text.String()
+}
+
+func (n *notices) count(part string) int { return strings.Count(n.String(), part) }
+
+// ownProblemHas reports whether the trouble of the provider's own card contains the text.
+func (e *end) ownProblemHas(part string) bool {
+	return strings.Contains(fmt.Sprint(e.Problem(e.Local())), part)
+}
