@@ -3,17 +3,22 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"exchange/internal/cluster"
 )
 
-// printIdentity shows the cluster's id, and where its replicas meet another cluster.
+// printIdentity shows the cluster's id, where its replicas meet another cluster, and their RDMA
+// cards with their problems.
 func printIdentity(out io.Writer, s cluster.Survey) {
 	if id := s.ClusterID(); id != "" {
 		fmt.Fprintln(out, "cluster id:", id)
 	}
 	for id, st := range s.Answers() {
-		for _, text := range st.Foreign {
+		if st.Card != "" {
+			fmt.Fprintf(out, "replica %d: RDMA card %s\n", id, st.Card)
+		}
+		for _, text := range slices.Concat(st.Foreign, st.CardProblems) {
 			fmt.Fprintln(out, colours(out).red(folded(out, fmt.Sprintf("replica %d: %s", id, text))))
 		}
 	}

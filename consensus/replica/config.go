@@ -193,6 +193,8 @@ type Provider struct {
 	Port        int           // verbs
 	GIDIndex    int           // verbs
 	Window      int           // shm: as in shm.Config
+
+	TrafficClass, ServiceLevel, PartitionKey int // verbs: as in verbs.Config
 }
 
 // How a leader waits for work.

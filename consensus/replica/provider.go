@@ -72,6 +72,8 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 		p, err = verbs.Open(verbs.Config{
 			Cluster: cfg.memoryName(), ClusterID: cfg.clusterID, Local: local, Incarnation: incarnation, Listen: self, Peers: addresses,
 			Device: cfg.Provider.Device, Port: cfg.Provider.Port, GIDIndex: cfg.Provider.GIDIndex, UnreachableAfter: cfg.Provider.Unreachable, Batch: true, Notice: cfg.Connection,
+			TrafficClass: cfg.Provider.TrafficClass, ServiceLevel: cfg.Provider.ServiceLevel,
+			PartitionKey: cfg.Provider.PartitionKey,
 		})
 	default:
 		dir := cfg.Dir
@@ -87,6 +89,22 @@ func OpenProvider(cfg *Config, incarnation uint64, watch shm.Watch) (p rdmaio.Pr
 		return nil, fmt.Errorf("transport %s: %w", name, err)
 	}
 	return p, nil
+}
+
+// Card returns the RDMA device, port and GID that the provider verbs uses, and a sentence for each
+// of the card's present problems. Other providers have no card. Only the loop may call it.
+func (r *Replica) Card() (device string, problems []string) {
+	card, ok := r.provider.(interface {
+		Device() string
+		Problem(rdmaio.NodeID) error
+	})
+	if !ok {
+		return "", nil
+	}
+	if err := card.Problem(rdmaio.NodeID(r.cfg.ID)); err != nil {
+		problems = strings.Split(err.Error(), "\n")
+	}
+	return card.Device(), problems
 }
 
 // memoryName names the cluster's memory in its present epoch: that of another epoch is never

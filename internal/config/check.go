@@ -166,10 +166,17 @@ func (k *checker) numbers() {
 		{"records.max_bytes", k.Records.MaxBytes, 256 << 20, 1 << 50},
 		{"records.keep_free_bytes", k.Records.KeepFreeBytes, 256 << 20, 1 << 50},
 		{"replication.port", k.Replication.Port, 0, 255}, {"replication.gid_index", k.Replication.GIDIndex, 0, 255},
+		{"replication.traffic_class", k.Replication.TrafficClass, 0, 255},
+		{"replication.service_level", k.Replication.ServiceLevel, 0, 15},
+		{"replication.partition_key", k.Replication.PartitionKey, 0, 0xffff},
 	} {
 		if b.v < b.lo || b.v > b.hi {
 			k.wrong(b.key, "%s: %d; it must lie in %d..%d", b.key, b.v, b.lo, b.hi)
 		}
+	}
+	if k.Replication.PartitionKey == 0x8000 {
+		k.wrong("replication.partition_key", "replication.partition_key: 0x8000 is only the membership bit; "+
+			"add the partition's number, as in 0x8005")
 	}
 	for _, b := range []struct {
 		key   string

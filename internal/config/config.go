@@ -105,9 +105,12 @@ type Replication struct {
 	TLSKey         string   `toml:"tls_key" comment:"tcp: PEM file with the key of tls_certificate."`
 	TLSAuthority   string   `toml:"tls_authority" comment:"tcp: PEM file with the authority that signed the replicas' certificates; others are refused."`
 	AllowPlain     bool     `toml:"allow_plain" comment:"tcp: allows replication without TLS on addresses that other hosts can reach. Anyone who reaches the port can then impersonate a replica, so use this only on a private network."`
-	Device         string   `toml:"device" comment:"verbs: name of the RDMA device; empty: the first with an active port."`
-	Port           int      `toml:"port" comment:"verbs: port of the device; 0: the first active one."`
-	GIDIndex       int      `toml:"gid_index" comment:"verbs: entry of the port's address table; 0: the first RoCEv2 one with an IPv4 address, where there is one."`
+	Device         string   `toml:"device" comment:"verbs: name of the RDMA device; empty: the one that has this member's replication address, or else the first with an active port."`
+	Port           int      `toml:"port" comment:"verbs: port of the device; 0: the one that has this member's replication address, or else the first active one."`
+	GIDIndex       int      `toml:"gid_index" comment:"verbs: entry of the port's address table; 0: the RoCEv2 one with this member's replication address, or else the first with an IPv4 address."`
+	TrafficClass   int      `toml:"traffic_class,omitempty" comment:"verbs: traffic class of all packets, 0 to 255. On RoCEv2 it is the DSCP times 4."`
+	ServiceLevel   int      `toml:"service_level,omitempty" comment:"verbs: service level of all packets, 0 to 15. On RoCE it sets the VLAN priority, 0 to 7."`
+	PartitionKey   int      `toml:"partition_key,omitempty" comment:"verbs: key of the InfiniBand partition, such as 0x8005; 0: the first in the port's table."`
 	// Shown is the certificate of a running replica; nil: it stays as it is.
 	Shown *logon.Certificate `toml:"-"`
 }

@@ -18,6 +18,8 @@ func (c *Config) Host() (replica.Config, error) {
 		Provider: replica.Provider{
 			Name: c.Provider, Unreachable: c.Replication.Unreachable.D(),
 			Device: c.Replication.Device, Port: c.Replication.Port, GIDIndex: c.Replication.GIDIndex,
+			TrafficClass: c.Replication.TrafficClass, ServiceLevel: c.Replication.ServiceLevel,
+			PartitionKey: c.Replication.PartitionKey,
 		},
 	}
 	if c.JournalDir() != "" {

@@ -22,6 +22,10 @@ type Status struct {
 	Wall       int64  `json:"wall_ns"`
 	Durability string `json:"durability"`
 	Fencing    string `json:"fencing"`
+	// Card is the RDMA device, port and GID of the transport verbs. CardProblems has a sentence for
+	// a port that is down, a failed device, or each member whose last request the card has failed.
+	Card         string   `json:"card,omitempty"`
+	CardProblems []string `json:"card_problems,omitempty"`
 
 	Role        string `json:"role"` // leader, candidate, follower, learner
 	Leader      int    `json:"leader"`

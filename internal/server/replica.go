@@ -115,6 +115,7 @@ type loop interface {
 	Node() *consensus.Node
 	Incarnation() (number uint64, learner bool)
 	Fencing() string
+	Card() (device string, problems []string)
 	Poisoned() (replica.Poison, bool)
 	History() time.Time
 	TookOver() time.Time

@@ -78,6 +78,7 @@ func (r *Replica) publishStatus(now int64) {
 	if r.standby.Note(on.Applied.Index, now); kept.Current {
 		s.Standby = r.standby.Sites(r.cfg.Current(), r.cfg.ID, kept.Disks)
 	}
+	s.Card, s.CardProblems = r.loop.Card()
 	s.Reference = *r.file.status.Load()
 	s.Reference.Revision = m.ReferenceRevision()
 	for _, id := range n.Confirmed {
