@@ -1,5 +1,5 @@
 # One-line tasks. `make check` is what CI runs; `.ci/run --help` lists its stages.
-.PHONY: run test race drill simulate operators planted instructions budgets profile compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-check
+.PHONY: run test race drill simulate operators planted instructions budgets profile compat check check-all fmt rdma-vm kv-verbs fix-peers model peers ccxt back-office feed-check feed-tshark fix-suites fix-42 fix-dictionaries redis-suite alerts dist dist-verbs dist-check
 
 run:    ; go run ./cmd/exchange demo
 test:   ; go test ./...
@@ -34,6 +34,7 @@ fix-dictionaries: ; sh fix/peers/dictionaries.sh
 redis-suite: ; sh internal/replicate/redis/suite/run.sh
 alerts: ; sh cmd/exchange/testdata/alerts/check.sh
 dist:   ; go run ./packaging
+dist-verbs: ; go run ./packaging -verbs -o dist/verbs
 dist-check: dist ; packaging/check.sh
 compat: ; bash .ci/run compat
 check:  ; bash .ci/run

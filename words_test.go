@@ -118,6 +118,7 @@ var keptTexts = map[string]string{
 	"learner admitted":                                 "programs match the names of events in the log",
 	"rdmaio: provider closed":                          "it names the Go type rdmaio.Provider",
 	"queue belongs to another provider":                "it names the Go type rdmaio.Provider",
+	"ibverbs-providers":                                "it is the name of a Debian package",
 	"replicas provider dir":                            "it is a list of flags",
 }
 

@@ -87,12 +87,16 @@ func (t *tree) control(p *programs, f files) []byte {
 	for _, file := range f {
 		kib += (len(file.data) + 1023) / 1024
 	}
+	depends := "passwd"
+	if p.verbs {
+		depends += ", libc6, libibverbs1, ibverbs-providers" // the last has the drivers of the cards
+	}
 	return fmt.Appendf(nil, `Package: exchange
 Version: %s
 Architecture: %s
 Maintainer: exchange maintainers <maintainers@exchange.example>
 Installed-Size: %d
-Depends: passwd
+Depends: %s
 Suggests: redis-server, memcached
 Section: net
 Priority: optional
@@ -102,7 +106,7 @@ Description: replicated order-matching exchange
  within milliseconds.
  .
  The program replicate does the same for Redis, Memcached and a key-value store.
-`, t.version, p.arch, kib)
+`, t.version, p.arch, kib, depends)
 }
 
 // changelog has one entry, for this version: the commits are the project's history.

@@ -23,8 +23,12 @@ import (
 func main() {
 	out := flag.String("o", "dist", "directory for the packages; older ones in it are removed")
 	platforms := flag.String("platforms", "linux/amd64,linux/arm64,darwin/arm64", "for which systems")
+	verbs := flag.Bool("verbs", false, "build with the transport verbs, for this host's platform only")
 	flag.Parse()
-	if err := run(*out, strings.Split(*platforms, ",")); err != nil {
+	if *verbs {
+		*platforms = runtime.GOOS + "/" + runtime.GOARCH // cgo links against this host's libraries
+	}
+	if err := run(*out, strings.Split(*platforms, ","), *verbs); err != nil {
 		fmt.Fprintln(os.Stderr, "packaging:", err)
 		os.Exit(1)
 	}
@@ -36,7 +40,7 @@ func main() {
 //  2. man pages and completion, by the programs of this host;
 //  3. an archive for each platform, and a Debian package for each of Linux;
 //  4. their checksums.
-func run(out string, platforms []string) error {
+func run(out string, platforms []string, verbs bool) error {
 	work, err := os.MkdirTemp("", "exchange-packaging-")
 	if err != nil {
 		return err
@@ -46,7 +50,7 @@ func run(out string, platforms []string) error {
 	var host *programs
 	var all []*programs
 	for _, platform := range platforms {
-		p, err := build(work, platform)
+		p, err := build(work, platform, verbs)
 		if err != nil {
 			return err
 		}
@@ -55,7 +59,7 @@ func run(out string, platforms []string) error {
 		}
 	}
 	if host == nil {
-		if host, err = build(work, here); err != nil {
+		if host, err = build(work, here, verbs); err != nil {
 			return err
 		}
 	}
@@ -110,6 +114,9 @@ func describe(p *programs) (*tree, error) {
 	if c.Changed {
 		t.version += ".changed"
 		fmt.Fprintln(os.Stderr, "packaging: not everything is committed; the packages say so in their version")
+	}
+	if p.verbs {
+		t.version += ".verbs"
 	}
 	if epoch := os.Getenv("SOURCE_DATE_EPOCH"); epoch != "" {
 		seconds, err := strconv.ParseInt(epoch, 10, 64)

@@ -20,29 +20,35 @@ const profile = "packaging/exchange.pgo"
 type programs struct {
 	system, arch string
 	dir          string
+	verbs        bool                   // they have the transport verbs, and need libc and libibverbs
 	info         []*buildinfo.BuildInfo // of each
 }
 
 // build makes the programs without C, so that they run on any Linux of their processor, and with
 // the time zones that [day] may name. The oldest processors of the architecture can run them.
-func build(work, platform string) (*programs, error) {
+// With verbs the programs are linked against the C libraries of this host.
+func build(work, platform string, verbs bool) (*programs, error) {
 	system, arch, both := strings.Cut(platform, "/")
 	if !both {
 		return nil, fmt.Errorf("platform %q: write it like linux/amd64", platform)
 	}
-	p := &programs{system: system, arch: arch, dir: filepath.Join(work, system+"-"+arch)}
+	p := &programs{system: system, arch: arch, verbs: verbs, dir: filepath.Join(work, system+"-"+arch)}
 	if err := os.MkdirAll(p.dir, 0o755); err != nil {
 		return nil, err
 	}
+	tags, cgo := "timetzdata", "0"
+	if verbs {
+		tags, cgo = "timetzdata,verbs", "1"
+	}
 	args := []string{
-		"build", "-trimpath", "-buildvcs=" + strconv.FormatBool(inCheckout()), "-tags=timetzdata", "-ldflags=-s -w",
+		"build", "-trimpath", "-buildvcs=" + strconv.FormatBool(inCheckout()), "-tags=" + tags, "-ldflags=-s -w",
 		"-pgo=" + profile, "-o", p.dir + string(filepath.Separator),
 	}
 	for _, name := range programNames {
 		args = append(args, "./cmd/"+name)
 	}
 	c := exec.Command("go", args...)
-	c.Env = append(os.Environ(), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0",
+	c.Env = append(os.Environ(), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED="+cgo,
 		"GOAMD64=v1", "GOARM64=v8.0", "GOFLAGS=", "GOEXPERIMENT=")
 	c.Stdout, c.Stderr = os.Stdout, os.Stderr
 	if err := c.Run(); err != nil {
