@@ -44,6 +44,7 @@
 //	displayed.go                     what answers may reveal of the book
 //	work.go, backlog.go              the budget of a command; matching that goes on in later ones
 //	turn.go, waiting.go              requests that meet a busy instrument; where they wait
+//	turn_refusal.go                  waiting requests that are answered before their turn
 //	work_shares.go                   how much work one firm may put in front of them
 //	risk.go, funds.go                an order against limits; against funds
 //	cover.go, fees.go                required cover and least values; the fees of orders and trades
@@ -69,6 +70,7 @@
 //	listing.go, halt.go              the first listings and the points of a day; halts
 //	newday.go, carry_over.go         the next day; the orders that live on
 //	schedule.go, calendar.go         when a day begins; when the phases of an instrument do
+//	set_time.go                      an operator sets the market's time
 //	venue.go, phase.go               the state of each instrument's day; changes of phase
 //	call.go, uncross.go, corridor.go calls; their auctions; price corridors and collars
 //	record.go, reference.go          change records; those of reference data

@@ -77,6 +77,9 @@ func (m *Market) setPhase() {
 	if v == nil || to >= PhaseVolatilityCall || !byOperator && (point == v.point || v.calendar == "" || v.step != noStep) {
 		return
 	}
+	if !byOperator && p.missed && point < v.point && m.rules.operatorPassesPoint() {
+		return // it was proposed before an operator's phase was applied
+	}
 	if byOperator && m.rules.operatorPassesPoint() && !planted("a point that is due undoes an operator's phase") {
 		v.point = cmp.Or(p.due, v.point)
 	}

@@ -23,3 +23,11 @@ func TestPlantedLeakOfHiddenPrices(t *testing.T) {
 		t.Error("not found")
 	}
 }
+
+func TestPlantedReuseOfIDs(t *testing.T) {
+	defer Plant("")
+	Plant("a restore gives ids again")
+	if playHistories() == nil {
+		t.Error("not found")
+	}
+}

@@ -29,8 +29,8 @@ func (m *Market) setTime() {
 	}
 	limit := func(past *int64) { *past = min(*past, now) }
 
-	// The day's beginning always changes. So a reader of the journal knows that the time was not set
-	// back between two snapshots that have the same one.
+	// The day's beginning always changes. So a reader of the journal knows that the time was not
+	// set back between two snapshots that have the same one.
 	m.day.began = min(m.day.began+1, now)
 	limit(&m.schedule.since)
 	limit(&m.capture.horizon.earlier)

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A restore, a chosen replica and a takeover each begin a new history. The history that was given up
-// may have gone on from the same state, and clients hold its ids. So the mark of the new history,
-// before any other command:
+// A restore, a chosen replica and a takeover each begin a new history. The history that was given
+// up may have gone on from the same state, and clients hold its ids. So the mark of the new
+// history, before any other command:
 //
 //  1. lets order ids, order references and match numbers go on above all that it can have used;
 //  2. is noted in the audit log.
@@ -84,8 +84,8 @@ func (m *Market) resetAndHalt() {
 	m.haltMarket(true)
 }
 
-// skipIDs makes all further ids higher than least. Soon after another new history they are so already,
-// and the clock must still make a difference.
+// skipIDs makes all further ids higher than least. Soon after another new history they are so
+// already, and the clock must still make a difference.
 func (n *counters) skipIDs(least uint64) {
 	accepted := n.order - n.skipped
 	for _, id := range [...]*uint64{&n.order, &n.ref, &n.match} {

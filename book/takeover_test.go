@@ -1,9 +1,13 @@
 package book
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
+
+	"exchange/testnet"
 )
 
 func takeOverAt(ns uint64) *Command {
@@ -78,5 +82,49 @@ func TestTakeOversSoonAfterAnotherOneUseOtherIDs(t *testing.T) {
 	}
 	if apart := max(last[0], last[1]) - min(last[0], last[1]); apart < 60e6 {
 		t.Errorf("two takeovers from one state, a minute apart, begin %d ids apart", apart)
+	}
+}
+
+// Histories begin from any earlier state, by a restore or by a takeover, while the clock goes on.
+func TestNoHistoryUsesAnIDAgain(t *testing.T) {
+	if err := playHistories(); err != nil {
+		t.Error(err)
+	}
+}
+
+func playHistories() error {
+	for seed := range uint64(testnet.Share(2000)) {
+		r := rand.New(rand.NewPCG(seed, 79))
+		m, now := asideMarket(knownBehaviour), time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
+		orders, matches, states := map[uint64]bool{}, map[uint64]bool{}, [][]byte{m.AppendSnapshot(nil)}
+		for number := uint32(3); number < 15; number++ {
+			if r.IntN(2) == 0 {
+				m, _ = RestoreMarket(m.limits, states[r.IntN(len(states))])
+				now = now.Add(time.Duration(1+r.Int64N(1<<r.IntN(24))) * time.Second)
+				mark := Command{Kind: Tick, Code: NewHistory, InSeq: uint64(now.UnixNano())}
+				m.Apply(oneOf(r, &mark, new(AsTakeOver(mark))), nil)
+				m.Apply(&Command{Kind: TradingAction, Code: StateTrading}, nil)
+				if all := m.Actions(nil); len(all) == 0 || all[len(all)-1].Verb != "new-history" {
+					return fmt.Errorf("seed %d: the audit log has %v", seed, all)
+				}
+			}
+			tradeOnce(m, number)
+			if orders[LastOrderID(m)] || matches[m.LastMatch()] || m.LastMatch() >= 1<<53 {
+				return fmt.Errorf("seed %d: order %d or its trade was used before, or is too high", seed, LastOrderID(m))
+			}
+			orders[LastOrderID(m)], matches[m.LastMatch()] = true, true
+			states = append(states, m.AppendSnapshot(nil))
+		}
+	}
+	return nil
+}
+
+func TestATakeOverIsNoLogout(t *testing.T) {
+	for rules, want := range map[byte]uint8{IsolationBehaviour: LoggedOut, TurnsBehaviour: 0} {
+		m := asideMarket(rules)
+		m.Apply(takeOverAt(1), nil)
+		if s := m.Session(asideFIX); s.Connected || s.Flags&LoggedOut != want {
+			t.Errorf("under rules %d the session is %+v", rules, s)
+		}
 	}
 }

@@ -74,7 +74,7 @@ type phasePoint struct {
 const missedClose = 1
 
 func (p phasePoint) command(instrument uint16) Command {
-	return Command{Kind: SetPhase, Instrument: instrument, Code: byte(p.to), Expire: p.at,
+	return Command{Kind: SetPhase, Instrument: instrument, Code: byte(p.to), Expire: p.at, Price: p.due,
 		Flags: missedClose * uint8(state.Flag(p.missed))}
 }
 

@@ -13,9 +13,10 @@ import (
 //
 //   - Stops. A participant has a share of them in each instrument, and more are rejected.
 //   - Work that concerns nobody else: a firm's trades with itself, its orders' looks at its own
-//     all-or-none orders, and the dry runs of its orders that then do not trade. It is charged to the
-//     firm while requests or triggered stops wait. Past its share the firm's orders give way: they go
-//     behind those. Only the firm's own orders cause a charge, so no firm can make another give way.
+//     all-or-none orders, and the dry runs of its orders that then do not trade. It is charged to
+//     the firm while requests or triggered stops wait. Past its share the firm's orders give way:
+//     they go behind those. Only the firm's own orders cause a charge, so no firm can make another
+//     give way.
 //   - Icebergs that another firm's order meets. After many parts they trade several parts at a
 //     time. Every order gets the quantity that it would get part by part, in fewer fills.
 

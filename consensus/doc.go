@@ -72,6 +72,7 @@
 //	reconfirm.go       a leader checks that it still leads, without an entry in the log
 //	status.go          events, counters and the status
 //	leader_changes.go  counts changes of leader by their reason
+//	flapping.go        a leader whose links come and go gives up
 //	assert.go          the invariants below
 //	inspect.go         what a simulation or a test may read of a node
 //

@@ -44,7 +44,7 @@ func (n *Node) watchLink() {
 	}
 	w.broken = broken
 	switch {
-	case n.now >= w.flapsUntil || planted("a leader stays whose link flaps"):
+	case n.now >= w.flapsUntil:
 	case n.role == Leader && !broken && n.lead.successor == nil:
 		_ = n.HandOver(0) // without a successor it is tried again
 	case n.role != Leader && n.handedOver:

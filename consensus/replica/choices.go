@@ -9,9 +9,9 @@ import (
 	"exchange/consensus/replica/epoch"
 )
 
-// Whichever way an operator chooses, the cluster continues from one member's journal. So one account
-// serves all of them: what each member has (Survivors), and what the others have beyond the chosen
-// one (MayBeLost).
+// Whichever way an operator chooses, the cluster continues from one member's journal. So one
+// account serves all of them: what each member has (Survivors), and what the others have beyond the
+// chosen one (MayBeLost).
 
 // Choice is a way to continue a cluster that does not continue by itself.
 type Choice struct {

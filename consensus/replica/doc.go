@@ -61,6 +61,8 @@
 //	epoch_file.go         what a replica has promised in it
 //	history.go            whether journals have the same entries
 //	takeover*.go          other members replace voters that are lost
+//	choices.go            what each of an operator's ways on would lose
+//	first_state.go        whether the founders began with the same state
 //	set_aside.go          entries that the cluster continues without
 //	poison*.go            entries whose execution ends the process
 //	stored_mark.go        whether the journal was cut short

@@ -9,9 +9,9 @@ import (
 	"sync"
 )
 
-// The first entry follows the state that the application has at its start, and that state may depend
-// on its configuration. So no replica replays the entries on a first state of its own unless that
-// is the cluster's:
+// The first entry follows the state that the application has at its start, and that state may
+// depend on its configuration. So no replica replays the entries on a first state of its own unless
+// that is the cluster's:
 //
 //   - The founders of a Machine compare their first states.
 //   - A journal begins with a snapshot of the first state, which later members fetch.
@@ -58,7 +58,7 @@ func (r *Replica) firstStateLike(sum uint64) (*bytes.Buffer, error) {
 		return nil, err
 	}
 	ownSum, _ := sumOf(bytes.NewReader(own.Bytes()))
-	if sum != 0 && ownSum != sum && !planted("any first state is taken") {
+	if sum != 0 && ownSum != sum {
 		return nil, errOtherFirstState
 	}
 	return own, nil

@@ -25,8 +25,8 @@ func (r *Replica) History() (began time.Time) {
 	return began
 }
 
-// StoredHistory returns when the latest history began that a replica's directories know, ns since the
-// Unix epoch; 0: it is the first one, or they cannot be read. cfg is used as by StoredMembers.
+// StoredHistory returns when the latest history began that a replica's directories know, ns since
+// the Unix epoch; 0: it is the first one, or they cannot be read. cfg is used as by StoredMembers.
 func StoredHistory(cfg *Config) int64 {
 	f, err := cfg.membersFile()
 	if err != nil || f.Cluster != cfg.Cluster || f.ID != cfg.ID {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -23,8 +24,10 @@ import (
 //  2. Once the sites reach each other, the old one acknowledges nothing more. It sets aside what
 //     only it had, and joins.
 //  3. A planned move loses nothing, and begins no history.
+//
+// Every second seed has one of the siteCases instead (operators_sites_cases_test.go).
 
-var siteSeeds = flag.String("sites", fmt.Sprint("1-", testnet.Share(6)), "seeds of TestOperatorsTakeOver, FIRST-LAST")
+var siteSeeds = flag.String("sites", fmt.Sprint("1-", testnet.Share(20)), "seeds of TestOperatorsTakeOver, FIRST-LAST")
 
 func TestOperatorsTakeOver(t *testing.T) {
 	var first, last uint64
@@ -42,15 +45,34 @@ func TestOperatorsTakeOver(t *testing.T) {
 		}
 	}
 	t.Logf("%d seeds: %v", last-first+1, done)
-	for _, what := range []string{"takeover", "orders given up", "old site ran on", "old site started", "move"} {
-		if done[what] == 0 && last-first >= 5 {
+	outcomes := []string{"takeover", "orders given up", "old site ran on", "old site started", "move"}
+	for _, what := range slices.AppendSeq(outcomes, maps.Keys(siteCases)) {
+		if done[what] == 0 && last-first >= 19 {
 			t.Errorf("%q never happened: the simulation shows less than it should", what)
 		}
 	}
 }
 
 func operateSites(t *testing.T, seed uint64) *operator {
+	if seed%2 == 0 {
+		names := slices.Sorted(maps.Keys(siteCases))
+		return operateSiteCase(t, seed, names[int(seed/2)%len(names)])
+	}
 	policy := []string{DurabilityDisk, DurabilityMemory, DurabilityOneDisk}[seed%3]
+	return withTwoSites(t, seed, policy, func(o *operator, active, standby []*host) {
+		for round := 0; round < 3 && o.finding == nil; round++ {
+			if o.settle(); o.random.IntN(3) == 0 {
+				o.moveSite(active, standby)
+			} else {
+				o.loseSite(active, standby)
+			}
+			active, standby = standby, active
+		}
+	})
+}
+
+// withTwoSites runs a script on three voters and a standby of three.
+func withTwoSites(t *testing.T, seed uint64, policy string, script func(o *operator, voters, standby []*host)) *operator {
 	return operateBy(t, seed, 3, policy, func(o *operator) {
 		o.end(stopped, o.hosts...)
 		for id := 4; id <= 6; id++ {
@@ -62,15 +84,7 @@ func operateSites(t *testing.T, seed uint64) *operator {
 			h.members = o.members
 		}
 		o.bringBack()
-		active, standby := o.hosts[:3], o.hosts[3:]
-		for round := 0; round < 3 && o.finding == nil; round++ {
-			if o.settle(); o.random.IntN(3) == 0 {
-				o.moveSite(active, standby)
-			} else {
-				o.loseSite(active, standby)
-			}
-			active, standby = standby, active
-		}
+		script(o, o.hosts[:3], o.hosts[3:])
 	})
 }
 

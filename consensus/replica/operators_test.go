@@ -421,9 +421,12 @@ func (o *operator) decide() {
 		o.find("the cluster waits for the operator, although nothing can be lost%s", o.describe())
 	}
 	cfg := o.config(nil)
-	switch best := MostComplete(Survey(context.Background(), &cfg)); {
-	case best != 0:
-		o.continueFrom(best)
+	survivors, _ := FindSurvivors(context.Background(), &cfg)
+	switch best, found := survivors.Best(); {
+	case found && best.TakeOver != 0:
+		o.find("all voters run, and recover recommends a takeover by %v%s", best.TakeOver, o.describe())
+	case found:
+		o.continueFrom(best.From)
 	case o.backup != nil:
 		o.restore(o.hosts)
 	default:
@@ -442,7 +445,8 @@ func (o *operator) decide() {
 // continueFrom is exchange recover --continue-from.
 func (o *operator) continueFrom(id int) {
 	cfg := o.config(nil)
-	all := Survey(context.Background(), &cfg)
+	survivors, _ := FindSurvivors(context.Background(), &cfg)
+	all := survivors.Standings
 	if slices.ContainsFunc(all, func(s Standing) bool { return s.Lives }) || !all[id-1].Running {
 		return
 	}

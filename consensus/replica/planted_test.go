@@ -98,6 +98,27 @@ func TestPlantedBugsOfRareSequencesAreFound(t *testing.T) {
 	}
 }
 
+func TestPlantedFaultsOfRivalHistoriesAreFound(t *testing.T) {
+	defer Plant("")
+	for bug, name := range map[string]string{
+		"a removed member has a say":                     "takeover given up",
+		"a host that boots ends a running cluster":       "takeover comes to nothing",
+		"a takeover starts beside a running cluster":     "takeover comes to nothing",
+		"only the voters are looked at":                  "standby has most",
+		"a takeover gives up only what follows its base": "voters lost entries",
+	} {
+		Plant(bug)
+		var finding error
+		for seed := uint64(1); seed <= 50 && finding == nil; seed++ {
+			finding = operateSiteCase(t, seed, name).finding
+		}
+		if finding == nil {
+			t.Errorf("%s: not found", bug)
+		}
+		t.Logf("%s: %.100v", bug, finding)
+	}
+}
+
 func TestPlantedBugsOfMembersAreFound(t *testing.T) {
 	defer Plant("")
 	defer epoch.Plant("")

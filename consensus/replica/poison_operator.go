@@ -17,8 +17,8 @@ import (
 // returns the decision. It refuses if a voter may have answered for the entry. without lists the
 // voters that do not answer, and for which the operator accepts that risk.
 //
-// Members without a vote count only if no voter waits before the entry, as at a standby whose voters
-// are lost. They send only what a leader has executed.
+// Members without a vote count only if no voter waits before the entry, as at a standby whose
+// voters are lost. They send only what a leader has executed.
 func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator string, without []int) (Poison, error) {
 	s, _ := FindSurvivors(ctx, cfg) // after an error these are the members of cfg
 	voterWaits := slices.ContainsFunc(s.Standings, func(m Standing) bool {

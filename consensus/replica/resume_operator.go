@@ -174,7 +174,7 @@ func askStanding(ctx context.Context, client *http.Client, m Member) (s Standing
 func isMembersRefusal(err error) bool {
 	answer, answered := errors.AsType[statusError](err)
 	foreign := refusedBy(err) != "" || strings.Contains(err.Error(), ErrOtherCluster.Error()+" answers")
-	return answered && answer.status != http.StatusNotFound && (!foreign || planted("another cluster counts as a voter"))
+	return answered && answer.status != http.StatusNotFound && !foreign
 }
 
 // Inspect returns what a stopped member has in the directory of its journal. It changes nothing.

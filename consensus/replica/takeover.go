@@ -29,8 +29,8 @@ func (r *Replica) TookOver() (at time.Time) {
 	return at
 }
 
-// Overtaken reports whether the replica of a journal's directory knows of a takeover, and has yet to
-// set aside what that gave up. Its last entries may be no part of the cluster's history then.
+// Overtaken reports whether the replica of a journal's directory knows of a takeover, and has yet
+// to set aside what that gave up. Its last entries may be no part of the cluster's history then.
 func Overtaken(dir string) bool {
 	f, _ := readEpochFile(journal.SystemDisk(), dir)
 	begun := f.Record.Begun

@@ -26,8 +26,8 @@ const stillRuns = 5 * time.Second
 // rivals is what a replica has seen of its own history, and of the other one.
 type rivals struct {
 	mu sync.Mutex
-	// ownRan is when this replica's history was last seen to run, and olderRan the same for a history
-	// from before its takeover.
+	// ownRan is when this replica's history was last seen to run, and olderRan the same for a
+	// history from before its takeover.
 	ownRan, olderRan time.Time
 	// asked: the members have been asked once since the start. Until then, the newest list of a
 	// takeover that does not run waits in pending.

@@ -27,6 +27,7 @@ type trio struct {
 	unknown  int // commands that were repeated, and may have been executed twice
 	services [8]*Service
 	machines [8]*history
+	first    [8]string // the state that a replica's configuration gives
 	servers  [8]*http.Server
 	ended    [8]chan error
 
@@ -74,7 +75,7 @@ func (c *trio) start(ids ...int) {
 		if c.change != nil {
 			c.change(&cfg)
 		}
-		c.machines[id] = new(history)
+		c.machines[id] = &history{text: c.first[id]}
 		s, err := OpenMachine(cfg, c.machines[id])
 		if err != nil {
 			c.t.Fatal(err)

@@ -100,7 +100,7 @@ func Run(o Options) (err error) {
 	}
 	if addresses := machine.AddressLimit(); cfg.FitAddresses(addresses) {
 		own.Warn().Int64("bytes", addresses).Int("orders", cfg.Limits.Orders).Int("client_ids", cfg.Limits.ClientIDs).
-			Msg("ulimit -v is too low for limits.orders and limits.client_ids; lower limits apply to the whole cluster")
+			Msg("ulimit -v is too low for limits.orders and limits.client_ids; lower limits apply")
 	}
 	obeyMemoryLimit(cfg, machine.MemoryLimit("/"), own)
 	signals := make(chan os.Signal, 4)
@@ -141,8 +141,8 @@ func Run(o Options) (err error) {
 		own.Info().Msg(err.Error())
 		return nil
 	}
-	if err == nil || errors.As(err, new(replica.StartError)) {
-		return err // a StartError: it could not be run
+	if err == nil || errors.As(err, new(replica.StartError)) || errors.Is(err, server.ErrStaysOut) {
+		return err // it cannot be run with this configuration
 	}
 	return cli.Failed(err)
 }

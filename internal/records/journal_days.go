@@ -35,8 +35,8 @@ type stretch struct {
 
 // setBack sums up how an operator has taken the market's time back. The zero value: none has.
 type setBack struct {
-	// Entry is the last one that did, and To the earliest time that was set. From is the latest time
-	// that was left.
+	// Entry is the last one that did, and To the earliest time that was set. From is the latest
+	// time that was left.
 	Entry uint64    `json:"entry"`
 	From  time.Time `json:"from"`
 	To    time.Time `json:"to"`

@@ -181,3 +181,39 @@ func TestACopyHasEverythingUpToItsLastEntry(t *testing.T) {
 		t.Errorf("%+v", copied)
 	}
 }
+
+func TestEntriesThatWereGivenUpLeaveAMovedDay(t *testing.T) {
+	t.Parallel()
+	for _, mounted := range []bool{true, false} {
+		v := newVenue(t, 1, smallSegments)
+		r, archive := v.replicas[0], filepath.Join(t.TempDir(), "archive")
+		v.trade(20)
+		v.snapshot()
+		v.trade(20)
+		rewind := v.checkpoint()
+		v.trade(20)
+		v.newDay()
+		v.snapshot()
+		closed, _ := Closed(r.dir)
+		_, err := Move(t.Context(), closed[0], archive, nil)
+		must(t, err)
+		rewind()
+		if !mounted {
+			must(t, os.Rename(archive, archive+"-away"))
+		}
+		must(t, r.keeper.Cut(v.at.Index))
+		must(t, r.journal.Truncate(v.at))
+		if mounted {
+			v.expectWhole(v.open(archive), Span{Last: v.at.Index}, v.trades)
+			if days := v.open(archive).Days(); days[0].Last != v.at.Index {
+				t.Errorf("the archive ends at entry %d, and the history at %d", days[0].Last, v.at.Index)
+			}
+		} else {
+			must(t, os.Rename(archive+"-away", archive))
+		}
+		v.trade(30)
+		v.expectWhole(v.open(r.dir), Span{}, v.trades)
+		v.days(2, 10)
+		v.expectWhole(v.open(r.dir), Span{}, v.trades)
+	}
+}

@@ -131,3 +131,31 @@ func TestFillingSetsAsideWhatTheClusterGaveUp(t *testing.T) {
 		t.Errorf("%v", two.log)
 	}
 }
+
+func TestWhatOnlyOneReplicaHas(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 2, smallSegments)
+	old, added := v.replicas[0], v.replicas[1]
+	added.away = true
+	v.days(2, 20)
+	added.takeState()
+	v.trade(10)
+	onlyAt := func(here, other *member) (Entries, bool) {
+		own, err := here.keeper.Holdings()
+		must(t, err)
+		theirs, err := other.keeper.Holdings()
+		must(t, err)
+		return own.OnlyHere([]Holdings{theirs})
+	}
+	if only, found := onlyAt(old, added); !found || only.Session != "DAY1" {
+		t.Errorf("only the old member has %+v", only)
+	}
+	if only, found := onlyAt(added, old); found {
+		t.Errorf("only the new member has %+v", only)
+	}
+	v.snapshot()
+	must(t, added.fillFrom(old.peer(nil)))
+	if only, found := onlyAt(old, added); found {
+		t.Errorf("after the gap is filled, only the old member has %+v", only)
+	}
+}

@@ -249,3 +249,29 @@ func TestAStepKnowsItsHistoryBehindASnapshot(t *testing.T) {
 		must(t, err)
 	}
 }
+
+// A span has the trades with its times, also where the time has gone back between them.
+func TestSpansAroundATimeThatWasSetBack(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 1, smallSegments)
+	v.trade(10)
+	right := v.now
+	v.now = right.Add(time.Hour)
+	v.snapshot()
+	v.trade(10)
+	v.snapshot()
+	v.now = right.Add(time.Minute)
+	v.decide(book.SetTime())
+	v.trade(10)
+	check := func() {
+		t.Helper()
+		r, between := v.open(v.replicas[0].dir), right.Add(30*time.Minute)
+		v.expectWhole(r, Span{To: between}, slices.Concat(v.trades[:10], v.trades[20:30]))
+		v.expectWhole(r, Span{From: between, To: right.Add(2 * time.Hour)}, v.trades[10:20])
+	}
+	check()
+	v.snapshot()
+	v.newDay()
+	v.days(2, 10)
+	check()
+}

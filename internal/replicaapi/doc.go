@@ -13,6 +13,7 @@
 //	status.go        the answer to /v1/status
 //	status_parts.go  its sections
 //	standby.go       what a takeover by another site would lose
+//	clock.go         the market's time against the clocks
 //	build.go         which program runs
 //	answers.go       the answers by which replicas compare their states and confirm reads
 //	books.go         the books as text

@@ -40,7 +40,7 @@
 //	wiring of the parts   leading.go publishing.go peers.go http.go outbox.go
 //	order entry           order_entry.go web_orders.go logons.go
 //	who takes clients     serving.go, and streams.go for their commands
-//	beside the journal    archived.go old_ids.go records.go not_a_backup.go
+//	beside the journal    archived.go old_ids.go records.go records_removal.go not_a_backup.go
 //	beside the loop       prefault.go
 //	after a restore       history.go history_exec_ids.go
 //	operators             operate.go mandate.go event_log.go resign.go

@@ -2,11 +2,14 @@ package server
 
 import (
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"exchange/book"
+	"exchange/consensus"
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/membership"
@@ -140,4 +143,22 @@ func (o operated) MemberDifferences() []string {
 		return s.Differences
 	}
 	return nil
+}
+
+// ErrStaysOut ends a replica that another start would not help.
+var ErrStaysOut = errors.New("this non-voter stays out")
+
+// checkRoom ends a non-voter whose tables are smaller than the limits in effect, because the leader
+// does not lower the limits for it. A new market settles its limits before it opens.
+func (r *Replica) checkRoom() {
+	inEffect, decided := r.market.Bounds()
+	own := r.host.limits.Bounds()
+	if !decided || own.Min(inEffect) == inEffect || r.market.Phase() == 0 || r.market.Phase() == book.StartOfMessages {
+		return
+	}
+	if status := r.loop.Status(); status.NonVoter && status.Role == consensus.Follower.String() {
+		r.fail(fmt.Errorf("%w: the market has room for %d orders and %d client order ids, and replica %d only for %d "+
+			"and %d. Raise its limits.orders and limits.client_ids, and give it the memory for that", ErrStaysOut,
+			inEffect.Orders, inEffect.ClientIDs, r.cfg.ID, own.Orders, own.ClientIDs))
+	}
 }

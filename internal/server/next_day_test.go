@@ -78,11 +78,21 @@ func (s *scheduled) lead(own *config.Config, others ...*config.Config) {
 // turn does the leader's chores once, and applies what it proposes.
 func (s *scheduled) turn() {
 	s.mono += int64(time.Second)
+	s.readClocks()
 	s.r.leader.Tend(s.mono)
 	s.propose()
 }
 
+// readClocks gives the replica a clock that a majority has agreed with, unless the clocks differ.
+func (s *scheduled) readClocks() {
+	s.r.clock = peers.NewClock(0)
+	if !s.clocksDiffer {
+		s.r.clock.Follow(peers.Readings{Voters: []int64{0}, Majority: 1}, peers.MarketTime{HasState: true})
+	}
+}
+
 func (s *scheduled) propose() {
+	s.readClocks()
 	if payload := s.r.Propose(s.mono, nil, 1<<16); len(payload) > 0 {
 		s.r.Apply(payload)
 	}

@@ -400,6 +400,7 @@ func (r *Replica) Turn(now int64) (worked bool) {
 		r.chores.leadership = now
 		r.leader.Tend(now)
 		r.tendGateway(now)
+		r.checkRoom()
 		r.prepareTable()
 		r.takeTurnToSeal()
 		r.prefaulter.follow(r.market)

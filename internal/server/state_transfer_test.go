@@ -78,6 +78,7 @@ func transferConfig() *config.Config {
 func bareReplica(cfg *config.Config, changes ...func(*host)) *Replica {
 	r := &Replica{cfg: cfg, log: zerolog.Nop(), hashes: peers.NewHashes(peers.HashesKept)}
 	r.host = r.system()
+	r.clock = nil // it has no other replicas' clocks to wait for
 	for _, change := range changes {
 		change(&r.host)
 	}

@@ -24,7 +24,7 @@ type auctionRules struct {
 	// left.
 	point, callAt, busyAt int64
 	busy                  bool  // the last command left an auction unfinished
-	setAt                 int64 // when the operator last set a phase
+	passed                int64 // the point that was due when the operator last set a phase
 
 	places  uint64
 	orders  map[uint64]*bid // those that are open
@@ -90,7 +90,7 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 	_, isRules := record.(book.InstrumentRules)
 	a.listed = a.listed || isRules
 	a.followTimers(c)
-	reference := a.reference()
+	reference, was := a.reference(), a.phase
 	a.others = a.others[:0]
 	for i := range events {
 		e := &events[i]
@@ -101,6 +101,9 @@ func (a *auctions) follow(m *book.Market, c *book.Command, events []book.Event) 
 		} else if a.others = append(a.others, *e); e.Feed == 'S' && e.Code == book.StartOfMessages {
 			a.closed, a.trades = a.reference(), nil
 		}
+	}
+	if c.Kind == book.SetPhase && c.Expire != 0 && c.Expire <= a.passed && a.phase != was {
+		a.w.violated("command %d: a point of the calendar undoes the phase that the operator has set after it", m.Index())
 	}
 	if a.phase.IsCall() {
 		a.callAt = m.Time()
@@ -130,7 +133,8 @@ func (a *auctions) followTimers(c *book.Command) {
 		a.callAt = max(a.callAt, c.Time)
 	}
 	if c.Kind == book.SetPhase && c.Expire == 0 {
-		a.setAt = c.Time
+		a.passed, _ = pointAt(c.Time)
+		a.point = max(a.point, a.passed)
 	}
 	if c.Kind != book.SetPhase && c.Kind != book.CallTimer || c.Expire == 0 {
 		return
@@ -146,7 +150,8 @@ func (a *auctions) followTimers(c *book.Command) {
 	}
 	a.w.came[calendarPoints]++
 	point, phase := pointAt(c.Expire)
-	if a.point = c.Expire; point != c.Expire || byte(phase) != c.Code {
+	a.point = max(a.point, c.Expire)
+	if point != c.Expire || byte(phase) != c.Code {
 		a.w.violated("the phase %v is proposed for %v, which is no such point of the calendar", book.TradingPhase(c.Code), time.Unix(0, c.Expire).UTC())
 	}
 }
@@ -158,10 +163,7 @@ func (a *auctions) checkInTime(e *book.Event) {
 	const look = int64(100 * time.Millisecond)
 	point, phase := pointAt(e.Time)
 	inCall := a.callAt >= point-look && e.Time <= point+randomEndSeconds*int64(time.Second)+look
-	// The operator has set the phase that is due, or has set one just now.
-	before, _ := pointAt(point - 1)
-	operated := a.point == before && a.phase == phase || a.setAt >= max(point, e.Time-look)
-	if a.point < point && !inCall && !operated && a.w.net.Now()-a.busyAt > 2*look {
+	if a.point < point && !inCall && a.w.net.Now()-a.busyAt > 2*look {
 		a.w.violated("command %d: order %d is accepted in the phase %v, %v after %v was due", e.Index, e.OrderID, a.phase,
 			time.Duration(e.Time-point), phase)
 	}

@@ -95,6 +95,8 @@ const (
 	rushesDisconnected
 	rushesClosed
 	rushesAtNight
+	wrongClocksAtStart
+	jumpsOfAllClocks
 	cameKinds
 )
 
@@ -116,7 +118,7 @@ var cameNames = [cameKinds]string{
 	"commands-set-aside",
 	"backlogs-taken-over", "orders-queued", "guarded-trades", "orders-stopped-by-limits", "outages",
 	"rushes-cancelled", "rushes-mass-cancelled", "rushes-expired", "rushes-disconnected", "rushes-closed",
-	"rushes-at-night",
+	"rushes-at-night", "wrong-clocks-at-start", "jumps-of-all-clocks",
 }
 
 // together counts how often a second one came to do what one did already.

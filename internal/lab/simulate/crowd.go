@@ -87,10 +87,11 @@ func (w *world) ordersCancelled(session uint16) {
 			return
 		}
 	}
-	// The grace does not begin anew after an outage, or if it has run out by the leaders' clocks.
-	left, ahead := r.v.Market().Session(session).LeftAt, r.wall()-w.net.Now()
-	outage, end := left < r.startedAt || r.wall()-left > int64(leaderless), left+int64(w.plan.grace/2)
-	if left != 0 && (outage || r.servesFrom+ahead >= end) && since+ahead >= end {
+	// A grace that has run out before a leader served does not begin anew, nor does any after an
+	// outage. Both go by the true time.
+	left, ahead := r.v.Market().Session(session).LeftAt, w.wall()-w.net.Now()
+	end := left + int64(w.plan.grace/2)
+	if left != 0 && (w.outageEnded >= left || r.servesFrom+ahead >= end) && since+ahead >= end {
 		return
 	}
 	if since < began+int64(w.plan.grace/2) {

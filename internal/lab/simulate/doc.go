@@ -28,6 +28,7 @@
 //	model.go             the model: the rules for plain orders, written separately from package book
 //	ledger.go            the reports made for a session, and which of them its client has received
 //	calendar.go          the schedule of a seed with several days, and the times that it expects
+//	clocks.go            hosts whose clocks are wrong, and what the market's time must be
 //	night.go             a change of day: who is away, which fault is aimed at it, how time skips
 //	fix_resets.go        how FIX clients meet a reset: in time, early, late or never
 //	check_days.go        what must hold of the changes of day

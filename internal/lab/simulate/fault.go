@@ -184,10 +184,10 @@ func (w *world) inflict(kind fault) bool {
 			}
 		}
 	case clockJump:
-		r.clock += w.rng.Int64N(int64(40*time.Second)) - int64(20*time.Second)
-		r.clock = min(max(r.clock, -maxClockError), maxClockError)
-		r.trouble.excuse(now) // the timers of sessions go by the time of day
-		w.say(r.id, "has a clock that is %v ahead", time.Duration(r.clock))
+		w.jumpClock(r, w.rng.Int64N(int64(40*time.Second))-int64(20*time.Second))
+		for _, other := range w.replicas {
+			other.trouble.excuse(now) // the timers of sessions go by the time of a majority
+		}
 	case slowClient:
 		c := w.clients[w.rng.IntN(len(w.clients))]
 		c.stalled = now + w.outage()/4

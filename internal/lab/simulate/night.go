@@ -167,7 +167,7 @@ func (w *world) skipToNight(rng *rand.Rand, overdue bool) {
 	if overdue {
 		skip += int64(time.Hour) * (1 + rng.Int64N(72))
 	} else if l := w.leader(); l != nil {
-		skip -= l.clock
+		skip -= l.timeAhead()
 	}
 	w.skip(skip)
 }

@@ -49,6 +49,9 @@ var plantedBugs = []string{
 	// large orders
 	"orders trade after their mass cancel", "a waiting order outlives its mass cancel",
 	"pieces trade before what is overdue", "pieces trade while a day is due",
+	// clocks
+	"a leader goes by its own clock at a start", "the market follows any jump of the clocks",
+	"a point that is due undoes an operator's phase",
 	// funds
 	"participants without funds pay nothing", "a repeated transfer is booked again", "a sell needs no cover",
 	// days

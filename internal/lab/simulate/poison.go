@@ -121,6 +121,7 @@ func (w *world) poisoned(first *replica) {
 		r.restartAt = w.net.Now()
 	}
 	w.forgetLog()
+	w.clocks.allBy = 0 // these replicas get the market's time only after their start
 	var amended []byte
 	for _, r := range w.replicas {
 		if !r.votes {

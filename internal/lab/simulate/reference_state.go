@@ -50,7 +50,11 @@ func (t *truth) command(r *replica, index, hash uint64, c *book.Command, events 
 	}
 	t.commands = append(t.commands, hash)
 	r.w.mix(index, hash)
-	r.w.lastApplied = r.w.net.Now()
+	r.w.checkTime(c)
+	if r.w.wall()-r.w.lastAppliedWall > int64(leaderless) {
+		r.w.outageEnded = r.w.wall()
+	}
+	r.w.lastApplied, r.w.lastAppliedWall = r.w.net.Now(), r.w.wall()
 	if c.Kind == book.CancelSession && int(c.Session) <= len(r.w.clients) && stillAway(r, c) {
 		t.canceled[index] = int(c.Session)
 		r.w.ordersCancelled(c.Session)

@@ -3,7 +3,6 @@ package simulate
 import (
 	"errors"
 	"math"
-	"time"
 
 	"exchange/book"
 	"exchange/consensus"
@@ -35,7 +34,8 @@ type replica struct {
 	held        bool  // in its latest turn
 	lost        bool  // until all is mended
 	restartAt   int64 // of a dead one; never: math.MaxInt64
-	clock       int64 // its wall clock is this much ahead
+	clock       int64 // its host's clock is this much ahead; see clocks.go
+	clocksRead  int   // clocks.changes when it last read them
 	links       []*link
 	transfer    transfer
 	trouble     trouble
@@ -53,7 +53,6 @@ type replica struct {
 	serves   bool
 	// servesFrom is when it began to take orders the last time.
 	servesFrom  int64
-	startedAt   int64 // by its wall clock
 	published   feed.Reader
 	feedSession string // that published reads
 
@@ -64,9 +63,6 @@ type replica struct {
 	ledFrom  uint64 // offset behind what it wrote again when it took the lead
 	ledAbove uint64 // offset below which something was decided anywhere when it took the lead
 }
-
-// maxClockError bounds how far a replica's wall clock is ahead or behind.
-const maxClockError = int64(time.Minute)
 
 const never = math.MaxInt64
 
@@ -87,9 +83,11 @@ func (r *replica) open(learner bool) {
 	w := r.w
 	r.incarnation++
 	id := rdmaio.NodeID(r.id)
+	r.bootClock()
 	v, err := server.OpenVirtual(server.VirtualConfig{
 		Config: w.config(r.id, r.place), Provider: w.net.Provider(id, r.incarnation), Incarnation: r.incarnation, Learner: learner,
-		Limits: w.plan.marketLimits(), Newest: w.plan.pieces > 0, EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: r.wall, Check: w.checks(), Log: r.logger(), Applied: r.applied,
+		Limits: w.plan.marketLimits(), Newest: w.plan.pieces > 0, EntriesPerTurn: w.plan.entries, Monotonic: w.net.Now, Wall: w.wall, Clocks: r.readings,
+		Check: w.checks(), Log: r.logger(), Applied: r.applied,
 		IDFile: r.idFile, Stored: r.stored, Executes: w.poison.executes,
 	})
 	if errors.Is(err, host.ErrRemoved) {
@@ -103,7 +101,8 @@ func (r *replica) open(learner bool) {
 	r.kept = append(r.kept[:0], consensus.Position{})
 	r.decided, r.entry, r.commands, r.leads, r.serves = consensus.Position{}, consensus.Position{}, 0, false, false
 	r.held, r.writer, r.number, r.admitted = false, 0, 0, v.Node().Votes()
-	r.servesFrom, r.startedAt = 0, r.wall()
+	r.servesFrom = 0
+	r.readClocks()
 	r.links, r.transfer = r.links[:0], transfer{}
 	r.followFeed(1)
 }
@@ -113,7 +112,7 @@ const epoch = int64(1_700_000_000_000_000_000)
 
 // wall is the true time of day, which all clients have. A replica's clock may differ from it.
 func (w *world) wall() int64   { return w.began + w.skipped + w.net.Now() }
-func (r *replica) wall() int64 { return r.w.wall() + r.clock }
+func (r *replica) wall() int64 { return r.w.wall() + r.timeAhead() }
 
 // crash ends the process; unnoticed: nobody is told.
 func (r *replica) crash(unnoticed bool) {
@@ -145,6 +144,7 @@ func (r *replica) running() bool { return r.v != nil && r.pausedUntil <= r.w.net
 // turn is one turn of the loop, and of the gateway around it.
 func (r *replica) turn() {
 	w, now := r.w, r.w.net.Now()
+	r.readClocks()
 	if r.takeTransfer(now); w.fail != nil {
 		return
 	}

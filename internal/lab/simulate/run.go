@@ -26,6 +26,7 @@ type world struct {
 	backlogs    *backlogs    // nil: no instrument has large orders
 	protections *protections // nil: no instrument has limits
 	poison      poison
+	clocks      clocks
 	roster      *roster // nil: the members never change
 	// began is the time of day at the start, skipped how much of it the nights have left out.
 	began, skipped int64
@@ -40,9 +41,12 @@ type world struct {
 	candidates  together
 	leaderships int
 	lastApplied int64
-	settling    bool
-	round       int // how many of the plan's faults have begun
-	quota       int // how many requests each client may have made by now
+	// lastAppliedWall is the same as a true time of day, and outageEnded that of the first command
+	// after the last outage.
+	lastAppliedWall, outageEnded int64
+	settling                     bool
+	round                        int // how many of the plan's faults have begun
+	quota                        int // how many requests each client may have made by now
 	// ballast is what a leader is given to write until ballastUntil, commands a turn; ambush is
 	// what happens as soon as a leader has something undecided.
 	ballast      int
@@ -90,6 +94,7 @@ func (w *world) violated(format string, args ...any) {
 // Run plays a seed.
 func Run(seed uint64, o Options) Result {
 	w := &world{o: o, rng: rand.New(rand.NewPCG(seed, 0x6d75)), truth: newTruth(), began: epoch}
+	w.clocks.rng = rand.New(rand.NewPCG(seed, 0x636c))
 	w.plan = drawPlan(w.rng, &w.o)
 	w.plan.drawPieces(seed)
 	w.plan.drawAccounts(seed, &w.o)

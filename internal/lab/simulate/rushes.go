@@ -40,9 +40,9 @@ const (
 	endOfDay
 )
 
-// obstaclesByDay has the cancel of a buy twice, because a cancel often comes too late.
+// obstaclesByDay has those twice that often come too late.
 var obstaclesByDay = []obstacle{
-	cancelOfBuy, cancelOfBuy, cancelOfIceberg, massCancel, expiry, disconnect, closeOfInstrument,
+	cancelOfBuy, cancelOfBuy, cancelOfIceberg, massCancel, expiry, disconnect, disconnect, closeOfInstrument,
 }
 
 // rushes runs the seller and the buyer. All methods do nothing on nil.

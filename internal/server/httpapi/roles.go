@@ -36,11 +36,14 @@ func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
 		return true
 	}
 	role, holds := h.r.Operators.Role(login.Name, login.Credentials)
-	switch needed := roleFor(c.Path()); {
+	needed := roleFor(c.Path())
+	readsState := needed != logon.Viewer && !c.IsPost() && admin.At(string(c.Path())) == nil
+	switch {
 	case !holds:
 		refuseLogin(c, leader.ErrRevoked)
-	case needed != logon.Viewer && admin.At(string(c.Path())) == nil && !h.r.loop.Status().State:
-		// Its file may still have operators that were removed. The leader checks those of an operation.
+	case readsState && !h.r.loop.Status().State:
+		// Its file may still have operators that were removed. The leader checks those of an
+		// operation.
 		c.Error("this replica has no state yet, so it cannot check an operator's rights", fasthttp.StatusServiceUnavailable)
 	case !role.Includes(needed):
 		h.r.Log.Warn().Str("operator", login.Name).Str("request", forLog(c)).Msg("an operator's role does not allow a request")

@@ -3,8 +3,8 @@ package peers
 import "exchange/book"
 
 // limits.orders and limits.client_ids say how large a replica's tables are. The leader brings the
-// lowest settings among the voters into effect. A non-voter never lowers them: if it has no room for
-// what is in effect, it stays out.
+// lowest settings among the voters into effect. A non-voter never lowers them: if it has no room
+// for what is in effect, it stays out.
 
 // hasTables notes what another replica has room for.
 func (s *Monitor) hasTables(id int, tables book.Bounds) {

@@ -16,6 +16,7 @@ tests:
       - {series: 'exchange_limit{job="exchange",instance="a",replica="1",limit="limits.orders"}', values: '1000x60'}
       - {series: 'exchange_limit_used{job="exchange",instance="a",replica="1",limit="limits.orders"}', values: '700x60'}
       - {series: 'exchange_peer_clock_offset_seconds{job="exchange",instance="a",replica="1",peer="2"}', values: '0.001x60'}
+      - {series: 'exchange_market_time_offset_seconds{job="exchange",instance="a",replica="1"}', values: '0.5x60'}
     promql_expr_test:
       - {expr: 'count(ALERTS) or vector(0)', eval_time: 4m, exp_samples: [{labels: '{}', value: 0}]}
   - name: a replica waits before a poisoned entry
@@ -219,6 +220,7 @@ tests:
       - {series: 'exchange_limit_used{job="exchange",instance="a",replica="1",limit="limits.orders"}', values: '900x60'}
       - {series: 'exchange_leader_changes_total{job="exchange",instance="a",replica="1",reason="silent"}', values: '0+1x60'}
       - {series: 'exchange_peer_clock_offset_seconds{job="exchange",instance="a",replica="1",peer="2"}', values: '-0.5x60'}
+      - {series: 'exchange_market_time_offset_seconds{job="exchange",instance="a",replica="1"}', values: '-3600x60'}
       - {series: 'exchange_ready{job="exchange",instance="a",replica="1"}', values: '0x60'}
     promql_expr_test:
       - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
@@ -232,6 +234,7 @@ tests:
           - {labels: '{alertname="ExchangeLimitNearlyUsed"}', value: 1}
           - {labels: '{alertname="ExchangeLeaderChangesOften"}', value: 1}
           - {labels: '{alertname="ExchangeClockOff"}', value: 1}
+          - {labels: '{alertname="ExchangeMarketTimeOff"}', value: 1}
           - {labels: '{alertname="ExchangeNotReady"}', value: 1}
   - name: the second site is behind
     interval: 1m

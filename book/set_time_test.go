@@ -1,0 +1,33 @@
+package book
+
+import (
+	"testing"
+	"time"
+)
+
+func TestTheTimeGoesBackOnlyByItsCommand(t *testing.T) {
+	right := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC).UnixNano()
+	wrong := right + 365*24*3600*second
+	setTime := SetTime()
+	setTime.Time = right
+	for rules, want := range map[byte]int64{IsolationBehaviour: wrong, TurnsBehaviour: right} {
+		m := asideMarket(rules)
+		m.Apply(&Command{Kind: NewDay, Time: wrong, ClientID: MakeClientID("DAY2")}, nil)
+		m.Apply(&Command{Kind: Enter, Session: asideFIX, Protocol: FIX, Epoch: 1, InSeq: 3, ClientID: MakeClientID("new"),
+			Instrument: 1, Price: 5, Qty: 10}, nil)
+		m.beginCall(1, PhaseVolatilityCall, wrong+30*second)
+		m.Apply(&Command{Kind: Disconnect, Session: asideFIX, Epoch: 1, Time: right}, nil)
+		if m.Time() != wrong {
+			t.Fatal("an ordinary command takes the time back")
+		}
+		m.Apply(&setTime, nil)
+		if m.Time() != want || m.DayBegan() != want || m.Session(asideFIX).LeftAt != want ||
+			m.PhaseStatus(1).EndsAt != want+30*second || m.Resting() != 1 {
+			t.Errorf("rules %d: the time is %d, the day began at %d, the call is %+v, and %d orders rest", rules,
+				m.Time(), m.DayBegan(), m.PhaseStatus(1), m.Resting())
+		}
+		if loaded, err := RestoreMarket(m.limits, m.AppendSnapshot(nil)); err != nil || loaded.Hash() != m.Hash() {
+			t.Errorf("rules %d: the snapshot has another state: %v", rules, err)
+		}
+	}
+}
