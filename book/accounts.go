@@ -60,15 +60,19 @@ func (a Accounts) Unbacked() (all []Supply) {
 	return all
 }
 
-// HighestRates returns the highest of a participant's rates in all instruments that have fees.
+// HighestRates returns the highest of a participant's rates in all listed instruments. Those
+// without fees count with 0.
 func (a Accounts) HighestRates(participant uint16) (highest FeeRates) {
 	found := false
-	for _, v := range a.m.venue.of {
-		if r := a.m.ledger.accounts[participant].rates(&v.fees); found && v.fees.payee != 0 {
-			highest = FeeRates{max(highest.Maker, r.Maker), max(highest.Taker, r.Taker)}
-		} else if v.fees.payee != 0 {
-			highest, found = r, true
+	for number := 1; number < len(a.m.venue.of); number++ {
+		if a.m.ref.Instruments[number].Retired {
+			continue
 		}
+		r := a.Rates(participant, uint16(number))
+		if found {
+			r = FeeRates{max(highest.Maker, r.Maker), max(highest.Taker, r.Taker)}
+		}
+		highest, found = r, true
 	}
 	return highest
 }

@@ -41,7 +41,7 @@ func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool)
 		return lacking
 	case o.typ() == Budget && (o.side() == Buy && t.notional > o.Price || o.side() == Sell && t.notional < o.Price):
 		return BudgetNotMet
-	case m.rules.bounded() && m.buysWithoutCover(o) && !m.canPay(o, t.goalNotional, t.met):
+	case m.rules.bounded() && m.buysWithoutCover(o) && !m.canPayAtOnce(t):
 		return InsufficientFunds
 	case limit != NoReason:
 		return limit

@@ -16,7 +16,8 @@ func (r CoverRule) apply(m *Market) Reason {
 }
 
 // minValueReason returns the reject reason if an order is worth less than its instrument's
-// MinValue. An order with funds is worth those. A market order without any price to go by passes.
+// MinValue. An order with funds or a budget is worth that sum, or its size if that is worth less.
+// A market order without any price to go by passes.
 func minValueReason(m *Market, p *proposal) Reason {
 	least, u := m.ref.Entries[p.Instrument].MinValue, m.ref.units(p.Instrument)
 	if least == 0 {
@@ -38,8 +39,25 @@ func minValueReason(m *Market, p *proposal) Reason {
 	case price == 0:
 		return NoReason
 	}
-	if value.Sub(u.feeAmount(least)).IsNegative() {
+	if u.isBelow(value, least) || m.rules.valuesBySizeAndFunds() && secondBoundBelow(m, p, least) {
 		return m.venue.breach(BelowMinValue, least)
 	}
 	return NoReason
+}
+
+// secondBoundBelow checks an order that has both a size and a sum. It reports whether the one of
+// them that minValueReason has not looked at is below a MinValue.
+func secondBoundBelow(m *Market, p *proposal, least int64) bool {
+	u := m.ref.units(p.Instrument)
+	var size int64
+	switch {
+	case m.sizing.active:
+		size = min(m.sizing.most, m.ref.Instruments[p.Instrument].MaxQty)
+	case OrderType(p.Type) == Budget && Side(p.Side) == Buy:
+		size = p.total
+	case m.sizing.order != 0: // It is a stop with funds.
+		return u.isBelow(amountOf(m.cmd.Funds(), u.decimals.Value()), least)
+	}
+	sum := uint64(m.likelyPrice(p.Instrument, Side(p.Side))) * uint64(size)
+	return sum != 0 && u.isBelow(u.value(sum), least)
 }

@@ -39,7 +39,7 @@ func (m *Market) Currencies(instrument uint16) (base, quote string) {
 // has no dash or slash where the product id on REST has none.
 func (s *InstrumentSpec) Moves(marketCurrency string) (base, quote string) {
 	base, quote, certain := SplitPair(s.Name)
-	likeShare := s.Decimals == 0 && s.Symbol == s.Name && s.Base == "" && s.Quote == ""
+	likeShare := s.Decimals.WithFee(0) == 0 && s.Symbol == s.Name && s.Base == "" && s.Quote == ""
 	switch {
 	case likeShare && !certain:
 		base, quote = s.Name, ""

@@ -33,14 +33,32 @@ func (d Decimals) Quantity() int { return int(int8(d)) }
 func (d Decimals) Value() int { return d.Price() + d.Quantity() }
 
 // Fee returns the number of decimals of a fee, and of an instrument's MinValue.
-func (d Decimals) Fee() int { return max(d.Value(), MoneyDecimals) }
+func (d Decimals) Fee() int { return max(d.Value(), MoneyDecimals, int(d>>feeShift)) }
+
+// The bits from feeShift on have the argument of WithFee, which is at most maxFeeDecimals.
+const (
+	feeShift       = 16
+	maxFeeDecimals = 8
+)
+
+// WithFee returns the same decimals of prices and quantities, with fees that have at least so many
+// decimals, up to 8. With 0 it returns a result of MakeDecimals. Any other result needs
+// TurnsBehaviour. The feed and Event.Decimals have only the decimals of prices and quantities.
+func (d Decimals) WithFee(places int) Decimals {
+	d = Decimals(uint16(d))
+	if places <= d.Fee() {
+		return d
+	}
+	return d | Decimals(places)<<feeShift
+}
 
 // Negative reports whether the unit of prices or that of quantities is above 1.
 func (d Decimals) Negative() bool { return min(d.Price(), d.Quantity()) < 0 }
 
 // Valid reports whether an instrument may have these decimals.
 func (d Decimals) Valid() bool {
-	return d == Decimals(uint16(d)) && d.Price() <= MaxPriceDecimals && d.Quantity() <= MaxQuantityDecimals &&
+	return d >= 0 && d>>feeShift <= maxFeeDecimals && d == d.WithFee(d.Fee()) &&
+		d.Price() <= MaxPriceDecimals && d.Quantity() <= MaxQuantityDecimals &&
 		min(d.Price(), d.Quantity()) >= MinDecimals
 }
 

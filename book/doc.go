@@ -59,6 +59,7 @@
 //	sweep_scope.go                   which orders those are
 //	overdue.go, purge.go             overdue orders and calls, and outages; what an auction waits for
 //	trade_cancel.go                  cancels and corrections of trades
+//	trade_cancel_bounds.go           the cover, least value and limits that hold for them
 //	last_price.go, reprint.go        what those do to prices and stops; to an auction's print
 //	dropcopy.go, dropcopy_status.go  drop copies; their status requests
 //	takeover.go                      new ids and sequence numbers after the loss of a site

@@ -265,6 +265,9 @@ const (
 	ShareOfStopsFull
 	// ResetBeforeTurn: the session's numbers were reset while the request waited for its turn.
 	ResetBeforeTurn
+	// Why a TradeCancel is refused (trade_cancel_bounds.go).
+	BeyondOrderLimit
+	NotCovered
 	reasons
 )
 

@@ -111,9 +111,9 @@ func chargeFees(m *Market, t *trades.Trade, resting, other *order) {
 		t.Fees = trades.Fees{}
 	default:
 		p, f := m.product(t.Instrument), fill{settlement: m.settlementOf(t), resting: resting.side(),
-			auction: t.Code != 0}
+			auction: t.Code != 0, index: t.Index}
 		f.orders[resting.Side&1], f.orders[other.Side&1] = resting, other
-		t.Fees = m.ledger.feesOf(&p, s, &f)
+		t.Fees = m.ledger.feesOf(&p, s, &f, m.rules)
 	}
 }
 

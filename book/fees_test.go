@@ -57,6 +57,7 @@ func TestFeesAreRoundedOnceInTheVenuesFavour(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 5000 {
 		u := units{1 + r.Int64N(50), 1 + r.Int64N(50), MakeDecimals(r.IntN(17)+MinDecimals, r.IntN(15)+MinDecimals)}
+		u.decimals = u.decimals.WithFee(oneOf(r, 0, maxFeeDecimals))
 		sum, rate := r.Int64N(1<<(1+r.IntN(50))), r.Int32N(2*MaxFeeRate+1)-MaxFeeRate
 		value := decimal(u.decimals.Value(), sum, u.tick, u.lot)
 		got, want := u.fee(uint64(sum), rate), roundedFee(value, rate, u.decimals)
@@ -125,8 +126,8 @@ func TestRowsExplainEveryBalanceWhileFeesChange(t *testing.T) {
 			switch k := r.IntN(100); {
 			case step == 0:
 				a.venueFlow, f.applied = f, a.follow
-				for _, line := range []string{"behaviour 14", "participant HOUSE", "deposit a FIRM 0.3 USD",
-					"deposit b FIRM 30 ABC"} {
+				for _, line := range []string{fmt.Sprint("behaviour ", 14+seed/4), "participant HOUSE",
+					"deposit a FIRM 0.3 USD", "deposit b FIRM 30 ABC"} {
 					f.line(line)
 				}
 			case k < 3 || step == 1:

@@ -135,6 +135,12 @@ func (m *Market) canPay(o *order, sum int64, fills int) bool {
 	return m.accountOf(o.Session).covers(p.paidWith[Buy], need)
 }
 
+// canPayAtOnce is canPay for the goal of a dry run. It remembers the purchase for the rebates.
+func (m *Market) canPayAtOnce(t *trial) bool {
+	m.ledger.atOnce = purchase{m.counters.index, t.o.ID, t.o.Notional + t.goalNotional}
+	return m.canPay(t.o, t.goalNotional, t.met)
+}
+
 // Booked reports whether a transfer of an id was booked, among the last KeptTransfers.
 func (m *Market) Booked(id string) bool { return m.ledger.isBooked(id) }
 

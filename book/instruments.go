@@ -111,6 +111,8 @@ func (s *InstrumentSpec) rejectReason(rules rulesVersion) Reason {
 		return LimitInvalid
 	case !s.Decimals.Valid() || s.Decimals.Negative() && rules < IsolationBehaviour:
 		return DecimalsOutOfRange
+	case s.Decimals != s.Decimals.WithFee(0) && !rules.hasFeeDecimals():
+		return DecimalsOutOfRange
 	case s.Tick < 1 || s.Tick > MaxFeedPrice:
 		return TickOutOfRange
 	case s.Lot < 1 || s.Lot > MaxShares:

@@ -24,6 +24,8 @@ type ledger struct {
 	charges, checksAll bool
 	// charged are the fees of the trade that the command has settled or taken back last.
 	charged trades.Fees
+	// atOnce is the newest purchase. It counts only within its command, so no snapshot has it.
+	atOnce purchase
 }
 
 func newLedger(participants int) ledger { return ledger{accounts: make([]account, participants+1)} }

@@ -14,7 +14,7 @@ import (
 //  1. An order gets a bound when it is entered: the higher of its two rates (feeBound). A buy holds
 //     its fee at that rate, and no fill of the order pays a higher one.
 //  2. Each fill is rounded once, in the venue's favour (units.fee).
-//  3. Rounding never takes more than a buyer has, and a rebate never more than the payee has.
+//  3. Rounding never takes more than a buyer has, and a rebate never more than the payee can spare.
 //  4. The trade keeps what was charged, so that its cancel returns just that.
 
 const (
@@ -98,6 +98,11 @@ func (u units) feeAmount(fee int64) Amount {
 	return amountOf(uint64(max(fee, -fee)), u.decimals.Fee()).times(fee)
 }
 
+// isBelow reports whether a value is below a MinValue.
+func (u units) isBelow(value Amount, least int64) bool {
+	return value.Sub(u.feeAmount(least)).IsNegative()
+}
+
 // cost returns what a buyer pays for a sum of ticks times lots, with the fee at a rate.
 func (u units) cost(sum uint64, rate int32) Amount {
 	if rate == 0 {
@@ -137,10 +142,12 @@ type fill struct {
 	// resting is the side of the order that was in the book. In an auction both were.
 	resting Side
 	auction bool
+	// index is that of the command.
+	index uint64
 }
 
 // feesOf returns the fees of a fill in an instrument that has a payee.
-func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill) trades.Fees {
+func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion) trades.Fees {
 	fees := trades.Fees{Payee: uint64(s.payee)}
 	for side, o := range f.orders {
 		r := l.accounts[f.parties[side]].rates(s)
@@ -153,7 +160,11 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill) trades.Fees {
 	if w := &l.accounts[f.parties[Buy]].wallet; w.funded && fees.Amounts[Buy] > 0 {
 		fees.Amounts[Buy] = p.within(fees.Amounts[Buy], w.roomForFee(p, f))
 	}
-	if min(fees.Amounts[Buy], fees.Amounts[Sell]) < 0 {
+	switch {
+	case min(fees.Amounts[Buy], fees.Amounts[Sell]) >= 0:
+	case rules.paysRebatesAsParty() && (s.payee == f.parties[Buy] || s.payee == f.parties[Sell]):
+		l.limitRebateOfParty(p, f, &fees)
+	default:
 		l.limitRebates(p, f.parties, &fees)
 	}
 	return fees
@@ -175,7 +186,7 @@ func (w *wallet) roomForFee(p *product, f *fill) Amount {
 }
 
 // limitRebates lowers rebates to what the trade's own fee and the payee's available balance pay
-// for. That balance does not count if the payee is a party: its incoming order may need it.
+// for. The payee is a party only before paysRebatesAsParty, and its balance does not count then.
 func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) {
 	pot := p.feeAmount(max(fees.Amounts[Buy], fees.Amounts[Sell], 0))
 	if payee := uint16(fees.Payee); payee != parties[Buy] && payee != parties[Sell] {
@@ -187,6 +198,34 @@ func (l *ledger) limitRebates(p *product, parties [2]uint16, fees *trades.Fees) 
 			pot = pot.Add(p.feeAmount(fees.Amounts[side]))
 		}
 	}
+}
+
+// limitRebateOfParty lowers the other side's rebate in a trade of the payee, to what the payee has
+// left after the fill and does not need for the rest of its order. The payee's own fee or rebate
+// goes to itself, and so changes nothing.
+func (l *ledger) limitRebateOfParty(p *product, f *fill, fees *trades.Fees) {
+	payee := uint16(fees.Payee)
+	if payee == f.parties[Sell] || fees.Amounts[Sell] >= 0 {
+		return // The proceeds of a sale exceed any rebate.
+	}
+	spare := l.accounts[payee].roomForFee(p, f).Sub(l.atOnce.costAfter(p, f))
+	fees.Amounts[Sell] = -p.within(-fees.Amounts[Sell], spare)
+}
+
+// purchase is a buy without a limit that has to trade a quantity at once, for so many ticks times
+// lots. Such an order holds nothing, so a rebate must leave that sum to it. index is its command.
+type purchase struct {
+	index, order uint64
+	notional     int64
+}
+
+// costAfter returns what the purchase still needs after a fill; 0: the fill is of another order.
+func (b purchase) costAfter(p *product, f *fill) Amount {
+	o := f.orders[Buy]
+	if o.ID != b.order || f.index != b.index {
+		return Amount{}
+	}
+	return p.cost(uint64(max(b.notional-o.Notional-f.price*f.lots, 0)), o.FeeBound)
 }
 
 // hasTerms reports whether codeTerms has anything to write.

@@ -232,6 +232,16 @@ func (l *ledger) settle(p product, s settlement, sign int64) {
 	}
 }
 
+// reversalLegs returns the legs that take a trade back, and those of the trade in its place.
+func reversalLegs(p product, s settlement, price, lots int64) []leg {
+	legs := appendLegs(nil, &p, &s)
+	for i := range legs {
+		legs[i].amount = legs[i].amount.negated()
+	}
+	s.price, s.lots, s.fees = price, lots, p.feesAt(s.fees, price, lots)
+	return appendLegs(legs, &p, &s)
+}
+
 // reversalReason returns the reject reason if a trade cannot give way to one of so many lots at a
 // price; 0 lots: to none.
 func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reason {
@@ -240,12 +250,7 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 			return TradeBeforeFunds
 		}
 	}
-	legs := appendLegs(nil, &p, &s)
-	for i := range legs {
-		legs[i].amount = legs[i].amount.negated()
-	}
-	s.price, s.lots, s.fees = price, lots, p.feesAt(s.fees, price, lots)
-	legs = appendLegs(legs, &p, &s)
+	legs := reversalLegs(p, s, price, lots)
 	for _, one := range legs {
 		var need Amount
 		for _, same := range legs { // both sides may be one participant's
@@ -255,6 +260,29 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 		}
 		if w := &l.accounts[one.participant].wallet; w.movedBy(s.match) && !w.covers(one.currency, need) {
 			return FundsGone
+		}
+	}
+	return NoReason
+}
+
+// coverReason returns the reject reason if the legs of a cancel or a correction move a currency's
+// Unfunded away from 0 for participants that need cover. Unfunded may come closer to 0, as it does
+// when a trade from before the rule is cancelled.
+func (l *ledger) coverReason(legs []leg, match uint64) Reason {
+	for _, one := range legs {
+		var change, before Amount
+		for _, same := range legs {
+			a := &l.accounts[same.participant]
+			if same.currency == one.currency && !a.movedBy(match) && !a.terms.WithoutCover {
+				change = change.Add(same.amount)
+			}
+		}
+		if at, found := findCurrency(l.supplies, one.currency); found {
+			before = l.supplies[at].Unfunded
+		}
+		after := before.Add(change)
+		if change != (Amount{}) && after != (Amount{}) && after.IsNegative() == change.IsNegative() {
+			return NotCovered
 		}
 	}
 	return NoReason

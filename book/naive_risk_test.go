@@ -327,6 +327,9 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	if why := n.reversalFault(t, price, qty); why != NoReason {
 		return why
 	}
+	if n.boundsChanges && code == Correction && !n.allowsPrice(t, price, qty) {
+		return BeyondOrderLimit
+	}
 	t.cancelled = true
 	n.settle(t, -t.qty, -t.qty*t.price)
 	if n.amend(TradeCancelled, code, t, t, -t.qty); code == Correction {
@@ -342,6 +345,27 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 		n.retrail(i)
 	}
 	return NoReason
+}
+
+// allowsPrice asks the order against which a correction moves the price.
+func (n *naive) allowsPrice(t *naiveTrade, price, qty int64) bool {
+	day := n.day[t.orders[0].Instrument]
+	first := day[slices.IndexFunc(day, func(other *naiveTrade) bool { return other.match == t.place })]
+	near := 10*price >= 9*first.price && 10*price <= 11*first.price
+	for _, o := range t.orders {
+		switch {
+		case o.sign()*(price-t.price) <= 0:
+		case o.Side == Sell:
+			return near || !o.anyPrice() && o.Price != 0 && price >= o.Price
+		case o.Type == Budget:
+			return o.notional-t.price*t.qty+price*qty <= o.Price
+		case o.Price != 0:
+			return price <= o.Price
+		default:
+			return near
+		}
+	}
+	return true
 }
 
 // reversalFault tries the change on the funds, and takes it back.

@@ -46,6 +46,7 @@ type naive struct {
 
 	maxOrders, maxIDs int
 	shared            bool              // the ids of a day are
+	boundsChanges     bool              // the orders' limits hold for corrections
 	newest            bool              // the rules in force are
 	reports           map[naiveID]Event // the answers to mass cancels of the day
 	requests          []int             // of a day, by session

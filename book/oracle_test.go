@@ -179,6 +179,7 @@ func (o *oracle) endInPieces(most int) {
 		rules := byte(IsolationBehaviour)
 		if most > 5 {
 			rules = knownBehaviour
+			o.naive.boundsChanges = true
 		}
 		o.market.Apply(&Command{Kind: RaiseBehaviour, Code: rules}, nil)
 		w := naiveWork{on: true, left: most, earned: 1, saved: most, atOnce: 3 + most}

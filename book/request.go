@@ -117,7 +117,7 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 
 // toDecimals converts the prices and quantities of a command, or gives it the reason why not.
 func (c *Command) toDecimals(to Decimals) {
-	if c.Decimals() == to {
+	if c.Decimals() == to.WithFee(0) {
 		return
 	}
 	var v conversion

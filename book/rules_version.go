@@ -79,6 +79,19 @@ func (rules rulesVersion) operatorPassesPoint() bool { return rules >= TurnsBeha
 // and has a line in the audit log. Before, only a takeover skips ids.
 func (rules rulesVersion) treatsHistoriesAlike() bool { return rules >= TurnsBehaviour }
 
+// hasFeeDecimals reports whether a listing may give its fees more decimals (Decimals.WithFee).
+func (rules rulesVersion) hasFeeDecimals() bool { return rules >= TurnsBehaviour }
+
+// paysRebatesAsParty reports whether the payee's balance also pays the rebates of its own trades.
+func (rules rulesVersion) paysRebatesAsParty() bool { return rules >= TurnsBehaviour }
+
+// boundsTradeChanges reports whether required cover, the minimum value and the orders' limits hold
+// for trade cancels and corrections.
+func (rules rulesVersion) boundsTradeChanges() bool { return rules >= TurnsBehaviour }
+
+// valuesBySizeAndFunds reports whether an order with a size and funds is worth the lower of them.
+func (rules rulesVersion) valuesBySizeAndFunds() bool { return rules >= TurnsBehaviour }
+
 // KnownBehaviour returns the newest version that this program knows, as the Code of RaiseBehaviour.
 func KnownBehaviour() byte { return knownBehaviour }
 

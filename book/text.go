@@ -100,6 +100,9 @@ var reasonTexts = [reasons]string{
 	GetsFees:       "the fees of an instrument go to the participant: change its fees_to first",
 	NoAuction:      "its auction does not take place",
 	InstrumentBusy: "a large order is being executed: try again, or halt the instrument",
+
+	BeyondOrderLimit: "the price is beyond what an order of the trade allows",
+	NotCovered:       "cover is required, and the trade no longer moves the balances of a participant",
 }
 
 // String returns the reason in words that a FIX Text (58) can carry.

@@ -125,6 +125,9 @@ func (r TradeCancel) check(m *Market) Preview {
 	default:
 		why = m.ledger.reversalReason(m.product(t.Instrument), m.settlementOf(t), cmp.Or(r.Price/l.Tick, t.Price), cmp.Or(r.Qty/l.Lot, int64(t.Qty)))
 	}
+	if why == NoReason && m.rules.boundsTradeChanges() {
+		why = r.boundsReason(m, t)
+	}
 	return Preview{Reason: why}
 }
 

@@ -47,7 +47,7 @@ func ListingOf(in book.InstrumentSpec) Listing {
 	if in.Symbol != in.Name {
 		l.FeedSymbol = in.Symbol
 	}
-	l.bare = in.Decimals == 0 && l.FeedSymbol == "" && in.Base == "" && in.Quote == ""
+	l.bare = in.Decimals.WithFee(0) == 0 && l.FeedSymbol == "" && in.Base == "" && in.Quote == ""
 	return l
 }
 

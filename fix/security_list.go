@@ -138,7 +138,9 @@ func securityListEntry(e *encoder, number uint16, removed bool, day *TradingDay,
 }
 
 // likeShare tells whether ITCH and OUCH have the instrument's own name and the units of shares.
-func (l *Listing) likeShare(in *Instrument) bool { return in.Decimals == 0 && l.FeedSymbol == "" }
+func (l *Listing) likeShare(in *Instrument) bool {
+	return in.Decimals.WithFee(0) == 0 && l.FeedSymbol == ""
+}
 
 // appendSteps appends the tick, and perhaps the lot, for a Text (58).
 func appendSteps(text []byte, in *Instrument, lot bool) []byte {

@@ -85,7 +85,7 @@ func (d *Directory) FollowInstrument(m *book.Market, number uint16) {
 		listing: fix.ListingOf(entry.InstrumentSpec), terms: terms, maxQty: maxQty,
 	}
 	in.listing.Base, in.listing.Quote = terms.Currencies()
-	if entry.Decimals != 0 {
+	if entry.Decimals.WithFee(0) != 0 {
 		t.hasDecimals.Store(true)
 	}
 	if t.byNumber[number].Store(in); newest {
@@ -176,7 +176,7 @@ func (c *ouchClient) InstrumentByNumber(number uint16) (ouch.Instrument, bool) {
 // HasDecimals tells whether an instrument, or for 0 any, has other decimals than shares.
 func (c *ouchClient) HasDecimals(number uint16) bool {
 	if in := c.d.instruments.byNumber[number].Load(); in != nil {
-		return in.fix.Decimals != 0
+		return in.fix.Decimals.WithFee(0) != 0
 	}
 	return c.d.instruments.hasDecimals.Load()
 }

@@ -50,7 +50,7 @@ func (t Terms) idCurrencies() (base, quote string) {
 // likeShare reports whether the instrument has nothing but a short symbol, and the decimals of
 // shares.
 func (t Terms) likeShare() bool {
-	return t.Decimals == 0 && t.ownFeedSymbol() == "" && t.Base == "" && t.Quote == ""
+	return t.Decimals.WithFee(0) == 0 && t.ownFeedSymbol() == "" && t.Base == "" && t.Quote == ""
 }
 
 // Product returns the halves of the instrument's id on REST and WebSocket. Trading libraries

@@ -217,7 +217,7 @@ func (o *Outbox) relist(m *book.Market) {
 	for i := 1; i <= m.NumInstruments(); i++ {
 		in := m.InstrumentEntry(uint16(i))
 		o.listed(uint16(i), itch.InstrumentInfo{Symbol: itch.MakeSymbol(in.Symbol), Tick: in.Tick, Lot: in.Lot,
-			Decimals: in.Decimals, Locate: in.Locate})
+			Decimals: in.Decimals.WithFee(0), Locate: in.Locate})
 	}
 }
 

@@ -159,7 +159,8 @@ func (d *Directory) Decimals() book.Decimals {
 
 // SetDecimals puts the units into the directory of an instrument that is no ETP.
 func (d *Directory) SetDecimals(decimals book.Decimals) {
-	if d.ETPLeverage = 0; decimals != 0 {
+	d.ETPLeverage = 0
+	if decimals.WithFee(0) != 0 {
 		d.ETPLeverage = uint32(decimalsMark + 100*((decimals.Price()+100)%100) + (decimals.Quantity()+100)%100)
 	}
 }

@@ -45,7 +45,8 @@ func (o *object) feeRate(name string, e *book.Event) {
 	}
 	p := o.product
 	value := big.NewInt(e.LastPrice * p.Tick * e.LastQty * p.Lot)
-	value.Mul(value, big.NewInt(fixedpoint.One(p.Decimals.Fee()-p.Decimals.Value())))
+	digits := big.NewInt(int64(p.Decimals.Fee() - p.Decimals.Value()))
+	value.Mul(value, new(big.Int).Exp(big.NewInt(10), digits, nil))
 	rate := new(big.Rat).SetFrac(big.NewInt(e.Fee), value).FloatString(fixedpoint.MaxPlaces)
 	o.text(name, strings.TrimSuffix(strings.TrimRight(rate, "0"), "."))
 }

@@ -32,7 +32,8 @@ func TestFeesAndTheLedger(t *testing.T) {
 	r := withFees(t)
 	r.propose(book.ParticipantTerms{Name: "ANN",
 		AccountTerms: book.AccountTerms{FeeRates: book.FeeRates{Maker: -200}, OwnMaker: true}})
-	r.expect(r.ann, "GET /fees", 200, `{"maker_fee_rate":"-0.0002","taker_fee_rate":"0.0025"}`)
+	r.expect(r.ann, "GET /fees", 200, `{"maker_fee_rate":"0","taker_fee_rate":"0.0025"}`)
+	r.expect(r.ann, "GET /fees?product_id=ABC-USD", 200, `{"maker_fee_rate":"-0.0002","taker_fee_rate":"0.0025"}`)
 	r.expect(r.bob, "GET /fees?product_id=BTC-EUR", 200, `{"maker_fee_rate":"0","taker_fee_rate":"0"}`)
 	r.expect(r.ann, post(`"side":"sell","price":"10","size":"100"`), 200)
 	r.expect(r.bob, post(`"side":"buy","type":"market","funds":"1002.5"`), 200, `"filled_size":"100"`,

@@ -106,7 +106,7 @@ func (a *auctions) operate(l *replica) {
 		route, request = "trade/cancel", url.Values{"match": {fmt.Sprint(t.match)}}
 		if k < 3 {
 			route = "trade/correct"
-			request.Set("price", fix.FormatPrice((t.price+1)*priceTick))
+			request.Set("price", fix.FormatPrice((t.price-1)*priceTick))
 			request.Set("qty", fmt.Sprint(1+a.rng.Int64N(t.qty)))
 		}
 	case a.phase == book.PhaseContinuous || a.phase == book.PhaseClosed:
