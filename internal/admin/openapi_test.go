@@ -138,9 +138,9 @@ func TestRolesOfOperations(t *testing.T) {
 	for role, names := range map[logon.Role]string{
 		logon.Viewer:   "actions balances key/list trade/list operator/list member/list",
 		logon.Market:   "halt resume phase trade/cancel trade/correct cancel-orders block new-day",
-		logon.Treasury: "deposit withdraw end-funds participant/add participant/change participant/remove key/add key/remove",
+		logon.Treasury: "deposit withdraw participant/add participant/change participant/remove key/add key/remove",
 		logon.Admin: "operator/add operator/change apply export switchover member/add instrument/add session/add " +
-			"account/change follow-file",
+			"account/change follow-file end-funds require-cover",
 	} {
 		for name := range strings.FieldsSeq(names) {
 			if got := At("/v1/" + name).Role(); got != role {

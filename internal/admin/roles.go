@@ -14,6 +14,8 @@ func (o *Operation) Role() logon.Role {
 	switch {
 	case o == export, o == Switchover, o == setTime: // the export has the hashes of passwords
 		return logon.Admin
+	case o == requireCover, o.Name == "end-funds": // Both can let a participant trade without money.
+		return logon.Admin
 	case o.ReadOnly:
 		return logon.Viewer
 	case slices.Contains(marketOperations, o), slices.Contains(tradingDayOperations, o):

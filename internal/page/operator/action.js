@@ -12,15 +12,21 @@ const main = ['symbol', 'name', 'tick', 'lot', 'reference_price', 'participant',
   'calendar', 'collar', 'max_qty', 'max_value', 'opening_call', 'continuous', 'closing_call', 'close', 'weekdays', 'holidays'];
 const longForm = 7;
 
-let operations;
+// If the list cannot be read now, all buttons are shown, and openAction asks again.
+let operations = await get('/operator/operations').catch(() => undefined);
 let current; // the action that the dialog shows
 let afterwards = () => {};
 
 export function onAction(f) { afterwards = f; }
 
-// actionButton makes the button that opens the dialog of an action like "key/remove".
+// forbidden says whether the operator's role does not allow an action.
+export const forbidden = (name) => Boolean(operations?.[`/v1/${name}`]?.Forbidden);
+
+// actionButton makes the button that opens the dialog of an action like "key/remove". The button is
+// hidden if the action is forbidden.
 export function actionButton(label, name, fixed, present) {
-  return Object.assign(button(label, () => openAction(name, fixed, present)), { className: dangerOf(name) ? 'danger' : '' });
+  const properties = { className: dangerOf(name) ? 'danger' : '', hidden: forbidden(name) };
+  return Object.assign(button(label, () => openAction(name, fixed, present)), properties);
 }
 
 // apart puts the dangerous buttons after the others.

@@ -1,6 +1,6 @@
 // The operator's page: wires the parts together.
 
-import { actionButton, onAction } from './action.js';
+import { actionButton, forbidden, onAction } from './action.js';
 import { dangerOf } from './danger.js';
 import { drawHour } from './hour.js';
 import { loadList } from './lists.js';
@@ -18,11 +18,14 @@ async function saveExport() {
   }
 }
 
-id('market-actions').append(actionButton('Resume trading', 'resume'), button('Export reference data', saveExport));
+id('market-actions').append(actionButton('Resume trading', 'resume'));
+if (!forbidden('export')) id('market-actions').append(button('Export reference data', saveExport));
 const dangerous = { 'Halt trading': 'halt', 'Begin a new day': 'new-day', 'End the day': 'end-day', 'Apply a file': 'apply' };
 for (const [label, name] of Object.entries(dangerous)) {
+  if (forbidden(name)) continue;
   id('danger-actions').appendChild(element('p')).append(actionButton(label, name), element('small', dangerOf(name).warning));
 }
+id('danger').hidden = !id('danger-actions').children.length;
 
 const refreshes = [poll(2000, drawMembers), poll(2000, loadList)];
 poll(10_000, drawHour);

@@ -166,3 +166,19 @@ func TestALaggingReplicaGivesNoOldBalances(t *testing.T) {
 		}
 	}
 }
+
+func TestThePageLearnsWhatARoleMayNotDo(t *testing.T) {
+	h, _ := backOffice()
+	for operator, want := range map[string][3]bool{
+		"viewer": {true, true, true}, "market": {false, true, true}, "treasury": {true, false, true}, "admin": {},
+	} {
+		c := asked("GET", "/operator/operations", "office.example", "127.0.0.1", operator+":right")
+		h.adminHandler(c)
+		var all map[string]pageOperation
+		err := json.Unmarshal(c.Response.Body(), &all)
+		got := [3]bool{all["/v1/halt"].Forbidden, all["/v1/deposit"].Forbidden, all["/v1/end-funds"].Forbidden}
+		if err != nil || got != want {
+			t.Errorf("%s: halt, deposit and end-funds are forbidden: %v, want %v (%v)", operator, got, want, err)
+		}
+	}
+}

@@ -52,6 +52,8 @@ type pageMember struct {
 type pageOperation struct {
 	Short, Long string
 	Parameters  []admin.Parameter
+	// Forbidden: the role of the operator who asks does not allow the operation.
+	Forbidden bool
 }
 
 // answerOperatorPage answers an operator who has logged in; false: the request is not the page's.
@@ -74,7 +76,7 @@ func (h *Server) answerOperatorPage(c *fasthttp.RequestCtx, who string) bool {
 	case page.OperatorPath + "operations":
 		all := map[string]pageOperation{}
 		for _, o := range admin.Operations {
-			all[o.Path()] = pageOperation{o.Short, o.Long, o.Parameters}
+			all[o.Path()] = pageOperation{o.Short, o.Long, o.Parameters, !h.allows(c, o.Role())}
 		}
 		answer(c, all)
 	default:

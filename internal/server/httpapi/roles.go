@@ -54,3 +54,13 @@ func (h *Server) admitRole(c *fasthttp.RequestCtx) bool {
 	}
 	return false
 }
+
+// allows reports whether the login of an admitted request has a role.
+func (h *Server) allows(c *fasthttp.RequestCtx, needed logon.Role) bool {
+	login, _ := c.UserValue(loginKey).(leader.Login)
+	if login.Name == "" {
+		return true
+	}
+	role, holds := h.r.Operators.Role(login.Name, login.Credentials)
+	return holds && role.Includes(needed)
+}
