@@ -159,7 +159,8 @@ type plan struct {
 // changeOptions are the parameters of every change.
 var changeOptions = []Parameter{
 	{Key: "dry_run", Flag: "dry-run", Bool: true, Usage: "show what would change, and change nothing"},
-	{Key: "yes", Flag: "yes", Bool: true, Usage: "confirm a change that cancels open orders or removes many entries"},
+	{Key: "yes", Flag: "yes", Bool: true, Usage: "confirm a change that cancels open orders, removes many " +
+		"entries or sets rebates above the fees"},
 }
 
 // LimitKey bounds the changes of one request, so that a client can show progress.
@@ -194,6 +195,8 @@ type edit struct {
 	dryRun, yes bool
 	limit       int
 	answer      Changes
+	// loss says how the new fee rates let a firm earn without risk; empty: they do not.
+	loss string
 }
 
 // readOptions refuses a parameter that the operation does not have.
@@ -258,6 +261,9 @@ func (e *edit) run(p plan) (_ *Changes, err error) {
 	if err != nil {
 		return nil, e.refused(err)
 	}
+	if e.loss != "" {
+		a.Warnings = append(a.Warnings, e.loss)
+	}
 	if a.NeedsYes = ""; e.limit > 0 && len(planned) > e.limit {
 		a.Left, a.Changes, planned = len(planned)-e.limit, a.Changes[:e.limit], planned[:e.limit]
 	}
@@ -299,6 +305,10 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 	if err == nil {
 		e.answer.Warnings = append(e.answer.Warnings, e.Config().LogonWarnings(reference.Logons(planned))...)
 		e.answer.Warnings = append(e.answer.Warnings, state.FeeWarnings(planned)...)
+		if loss := state.FeeLoss(planned); loss != "" {
+			e.answer.NeedsYes = strings.TrimPrefix(e.answer.NeedsYes+", and "+loss, ", and ")
+			e.loss = loss
+		}
 		err = cmp.Or(e.preview(planned), e.previewCloses(state.NewTimetables(planned)), e.warnOfLeftPhases(planned))
 	}
 	if n := int64(e.answer.Orders); n > 0 {

@@ -19,7 +19,7 @@ func wholeInstrument(t *testing.T) (in book.InstrumentSpec) {
 	for field, value := range reflect.ValueOf(&in).Elem().Fields() {
 		switch {
 		case field.Type == reflect.TypeFor[book.Decimals]():
-			value.Set(reflect.ValueOf(book.MakeDecimals(3, 2)))
+			value.Set(reflect.ValueOf(book.MakeDecimals(3, 2).WithFee(8)))
 		case value.Kind() == reflect.String:
 			value.SetString(strings.ToUpper(field.Name[:min(len(field.Name), book.MaxSymbol)]))
 		case value.Kind() == reflect.Bool:
@@ -31,6 +31,7 @@ func wholeInstrument(t *testing.T) (in book.InstrumentSpec) {
 			t.Fatalf("this test has no value for the field %s; add one", field.Name)
 		}
 	}
+	in.MinValue *= 1000 // A minimum value has no more decimals than a price times a quantity.
 	return in
 }
 

@@ -131,6 +131,7 @@ func (r row) addMarket(m *book.Market, key reference.Key) {
 	case reference.Instrument:
 		if n, listed := m.InstrumentBySymbol(key.Name); listed {
 			r["state"], r["orders"] = string(m.Instrument(n).State), m.OpenOrders(n)
+			r["fee_unit"] = termsOf(m, n).FeeUnit()
 			if m.PhaseStatus(n).Phase != book.PhaseContinuous || r["calendar"] != nil {
 				r["phase"] = describePhase(m, n)
 			}

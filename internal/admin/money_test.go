@@ -85,3 +85,54 @@ func TestAWrongOptionSaysWhatToWrite(t *testing.T) {
 		}
 	}
 }
+
+// expectAnswers checks that each request prints a text.
+func expectAnswers(t *testing.T, r Replica, steps [][2]string) {
+	t.Helper()
+	for _, step := range steps {
+		if got := printed(t, r, step[0]); !strings.Contains(got, step[1]) {
+			t.Errorf("%s: %s; want %q", step[0], got, step[1])
+		}
+	}
+}
+
+func TestRatesThatEarnWithoutRiskNeedAYes(t *testing.T) {
+	const made, needsYes = "1 change made", "or a friend; to confirm, repeat the command with --yes"
+	expectAnswers(t, openMarket(), [][2]string{
+		{"participant/add?name=HOUSE&taker_fee=0%", made},
+		{"instrument/change?symbol=ABC&maker_fee=-0.2%&taker_fee=0.1%&fees_to=HOUSE", needsYes},
+		{"instrument/change?symbol=ABC&maker_fee=0.2%&taker_fee=-0.1%&fees_to=HOUSE", "both sides of an auction"},
+		{"instrument/change?symbol=ABC&maker_fee=-0.1%&taker_fee=0.1%&fees_to=HOUSE", made},
+		{"instrument/change?symbol=ABC&fees_to=FIRM", "the taker fee 0% of HOUSE"},
+		{"instrument/change?symbol=ABC&maker_fee=0.1%", made},
+		{"participant/add?name=MM&maker_fee=-0.1001%", needsYes},
+		{"participant/add?name=MM&maker_fee=-0.02%", made},
+		{"participant/add?name=VIP&taker_fee=0.01%", "the maker fee -0.02% of MM and the taker fee 0.01% of VIP"},
+		{"instrument/add?symbol=DEF&tick=0.01&taker_fee=0.01%&fees_to=HOUSE", needsYes},
+		{"instrument/add?symbol=DEF&tick=0.01&taker_fee=0.01%&fees_to=HOUSE&dry_run=true", "needs --yes"},
+		{"instrument/add?symbol=DEF&tick=0.01&taker_fee=0.01%&fees_to=HOUSE&yes=true", "warning: in DEF, HOUSE pays"},
+		{"participant/change?name=MM&without_cover=true", made},
+		{"participant/change?name=FIRM&taker_fee=0.3%", made},
+		{"participant/change?name=FIRM&taker_fee=", needsYes},
+	})
+}
+
+func TestAListingGetsTheFeeUnitOfItsQuote(t *testing.T) {
+	for version, unit := range map[byte]string{14: "0.0001", 15: "0.00000001"} {
+		r := emptyMarket(version)
+		expectAnswers(t, r, [][2]string{
+			{"participant/add?name=HOUSE", "1 change made"},
+			{"instrument/add?symbol=ETH-BTC&tick=0.0001&min_value=0.01", "fee unit " + unit + " "},
+			{"instrument/add?symbol=ETH-USDT&tick=0.0001", "fee unit 0.0001 "},
+		})
+		r.apply(book.Command{Kind: book.RaiseBehaviour, Code: 15})
+		said := printed(t, r, "instrument/change?symbol=ETH-BTC&tick=0.001&taker_fee=0.1%&fees_to=HOUSE")
+		if strings.Contains(said, "rounded up to 0.0001") != (version == 14) {
+			t.Errorf("version %d: %s", version, said)
+		}
+		number, _ := r.InstrumentBySymbol("ETH-BTC")
+		if terms := termsOf(r.Market, number); terms.FeeUnit() != unit || terms.Spec().MinValue != "0.01" {
+			t.Errorf("version %d: the fee unit is %s in %+v", version, terms.FeeUnit(), terms.Spec())
+		}
+	}
+}

@@ -51,9 +51,10 @@ func TestTradesThatTheStateHasDropped(t *testing.T) {
 		{"trade/cancel?match=1", "no trade of today", "3 trades, 1000 2000 1000 1100"},
 		{"trade/cancel?match=3", "trade 3 (3 ABC at 20.00, FIRM1 buys from FIRM2) is cancelled", "2 trades, 1000 1100 1000 1100"},
 		{"trade/cancel?match=3", "an earlier request", "2 trades, 1000 1100 1000 1100"},
-		{"trade/correct?match=2&price=12", "corrected to 2 at 12, as trade 131077", "2 trades, 1200 1200 1100 1100"},
-		{"trade/correct?match=131077&qty=1", "corrected to 1 at 12.00, as trade 131078", "2 trades, 1200 1200 1100 1100"},
-		{"trade/cancel?match=4", "is cancelled", "1 trades, 1200 1200 1200 1200"},
+		{"trade/correct?match=2&price=12", "beyond what an order", "2 trades, 1000 1100 1000 1100"},
+		{"trade/correct?match=2&price=9.5", "corrected to 2 at 9.5, as trade 131077", "2 trades, 950 1100 950 1100"},
+		{"trade/correct?match=131077&qty=1", "corrected to 1 at 9.50, as trade 131078", "2 trades, 950 1100 950 1100"},
+		{"trade/cancel?match=4", "is cancelled", "1 trades, 950 950 950 950"},
 		{"trade/cancel?match=131078", "is cancelled", "0 trades, 0 0 0 900"},
 	} {
 		said, d := s.ask(step.request, nil), r.Statistics(1)

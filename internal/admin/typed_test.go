@@ -72,10 +72,10 @@ func TestQuestions(t *testing.T) {
 			t.Errorf("%s?%s asks %q, error %v", route, query, got, err)
 		}
 	}
-	ask("trade/correct", "match=1&price=1005", "was at 10.00, and 1005 is more than 10 %")
-	ask("trade/correct", "match=1&price=10.05", "")
+	ask("trade/correct", "match=1&price=9.95", "")
 	ask("end-day", "", "1 order would be cancelled")
-	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 1000, 4)
+	s.enter("CLIENT2>EXCHANGE", "ABC", book.Sell, 100, 4)
+	ask("trade/correct", "match=2&price=1.05", "was at 10.00, and 1.05 is more than 10 %")
 	if ask("end-day", "", ""); len(s.r.CancelledTrades()) != 0 {
 		t.Error("a question has changed a trade")
 	}

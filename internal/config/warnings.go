@@ -51,6 +51,7 @@ func (c *Config) Warnings(file string) (all []string) {
 		}
 	}
 	all = append(all, c.Disagreements(c.Web.Quote)...)
+	all = append(all, c.FeeWarnings()...)
 	all = append(all, c.LogonWarnings(c.FIXSessions, c.OUCHAccounts)...)
 	c.warnOfTLS(warn, time.Now())
 	return all

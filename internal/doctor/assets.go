@@ -1,6 +1,8 @@
 package doctor
 
 import (
+	"cmp"
+	"fmt"
 	"net/url"
 
 	"exchange/internal/admin"
@@ -10,7 +12,8 @@ import (
 
 // assetChecks names the instruments whose trades move other currencies than they publish, or that
 // share a product id or a balance. It looks at the leader's, or without a leader at the file's.
-func assetChecks(cfg *config.Config) []Check {
+// Of the leader's it also names those whose fees are coarse, or lower than their rebates.
+func assetChecks(cfg *config.Config) (checks []Check) {
 	listed, addresses := cfg, cluster.Addresses(cfg)
 	if survey := cluster.Look(addresses, false); survey.Leader != 0 &&
 		survey.Status(survey.Leader).Cluster == cfg.Cluster {
@@ -20,10 +23,48 @@ func assetChecks(cfg *config.Config) []Check {
 			}
 		}
 	}
-	all := listed.Disagreements(cfg.Web.Quote)
-	if len(all) == 0 {
+	warn := func(name string, all []string, advice string) {
+		if len(all) > 0 {
+			checks = append(checks, Check{name, Warning, named(all, len(all)), advice})
+		}
+	}
+	warn("currencies", listed.Disagreements(cfg.Web.Quote),
+		"before participants have funds in them, remove these instruments and add them again with --base and --quote")
+	if listed != cfg {
+		warn("fee units", coarseFees(listed, feeUnits(addresses), cfg.Web.Quote),
+			"a small trade pays more than its rate: set a min_value, or remove these instruments and add them again")
+		warn("fee rates", listed.FeeLosses(), "lower the rebates, or raise the fees")
+	}
+	return checks
+}
+
+// feeUnits asks the leader for the unit of each instrument's fees. An older leader names none.
+func feeUnits(addresses map[int]string) map[string]string {
+	answer, err := cluster.Perform(addresses, admin.At("/v1/instrument/list"), url.Values{})
+	if err != nil {
 		return nil
 	}
-	return []Check{{"currencies", Warning, named(all, len(all)),
-		"before participants have funds in them, remove these instruments and add them again with --base and --quote"}}
+	units := map[string]string{}
+	for _, row := range answer.(*admin.List).Rows {
+		symbol, _ := row["symbol"].(string)
+		units[symbol], _ = row["fee_unit"].(string)
+	}
+	return units
+}
+
+// coarseFees names the instruments with fees that a new listing would round to a finer unit.
+func coarseFees(listed *config.Config, units map[string]string, currency string) (all []string) {
+	for _, i := range listed.Instruments {
+		t, err := i.Terms()
+		if err != nil || i.FeesTo == "" || units == nil {
+			continue
+		}
+		unit, fine := cmp.Or(units[i.Symbol], t.FeeUnit()), t.FineFeeUnit(currency)
+		if unit != fine {
+			_, quote := t.Moves(currency)
+			all = append(all, fmt.Sprintf("%s rounds its fees to a coarse unit, %s %s instead of %s",
+				i.Symbol, unit, quote, fine))
+		}
+	}
+	return all
 }

@@ -138,10 +138,11 @@ func (a *Assets) Disagreement(t Terms) string {
 	return why
 }
 
-// Understood says what an instrument trades, and how large its orders can be. maxQty is as in
-// LargestOrder.
+// Understood says what an instrument trades, how large its orders can be, and to what unit its fees
+// are rounded. maxQty is as in LargestOrder.
 func (t Terms) Understood(currency string, maxQty int64) string {
 	base, quote := t.moves(currency)
-	return fmt.Sprintf("base %s, quote %s, product id %s, largest order %s, highest price %s",
-		base, quote, t.ProductID(currency), t.Quantity(t.LargestOrder(maxQty)), t.Price(t.HighestPrice()))
+	return fmt.Sprintf("base %s, quote %s, product id %s, largest order %s, highest price %s, fee unit %s",
+		base, quote, t.ProductID(currency), t.Quantity(t.LargestOrder(maxQty)), t.Price(t.HighestPrice()),
+		t.FeeUnit())
 }

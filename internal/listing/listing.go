@@ -13,6 +13,7 @@
 //	names.go    symbols, currencies and product ids
 //	assets.go   what the trades of instruments move, and where that is ambiguous
 //	numbers.go  prices, quantities and their decimals
+//	fees.go     the unit of fees, which depends on the kind of the quote currency
 package listing
 
 import (
@@ -58,6 +59,9 @@ func (t Terms) Spec() (s Spec) {
 
 // Set is the instruments of a market. It keeps their feed symbols and product ids apart.
 type Set struct {
+	// FineFees gives the fees of a new instrument the decimals that its quote currency needs.
+	FineFees bool
+
 	currency string
 	byName   map[string]Terms
 	// the name of the instrument that has a feed symbol, and a product id
@@ -66,7 +70,8 @@ type Set struct {
 
 // NewSet takes the market's currency and the instruments that are listed.
 func NewSet(currency string, listed []Terms) *Set {
-	set := &Set{currency, map[string]Terms{}, map[string]string{}, map[string]string{}}
+	set := &Set{currency: currency, byName: map[string]Terms{}, feedSymbols: map[string]string{},
+		products: map[string]string{}}
 	for _, t := range listed {
 		set.add(t)
 	}
@@ -137,6 +142,9 @@ func (set *Set) parseFixed(p *parser) (err error) {
 	}
 	if p.Decimals, err = p.spec.decimals(); err != nil {
 		return err
+	}
+	if set.FineFees {
+		p.Decimals = p.withFineFees(set.currency)
 	}
 	return set.checkProduct(&p.spec, p.Terms)
 }

@@ -107,12 +107,13 @@ func (p *parser) minValue(text string) error {
 		return nil
 	}
 	d, places, err := p.spec.number(p.key, text)
-	switch most := p.Decimals.Fee(); {
+	most := p.Decimals.WithFee(0).Fee()
+	switch {
 	case err != nil:
 		return err
 	case places > most:
 		return p.invalid(text, "it has %d decimals, and values have %d; choose a coarser one", places, most)
-	case d.Shift(int32(most)).GreaterThan(decimal.New(9, 18)):
+	case d.Shift(int32(p.Decimals.Fee())).GreaterThan(decimal.New(9, 18)):
 		return p.invalid(text, "no order can be worth that much; choose a smaller one")
 	}
 	p.MinValue = d.Shift(int32(p.Decimals.Fee())).IntPart()
@@ -130,7 +131,7 @@ func (t Terms) printMinValue() string {
 // would choose both as they are.
 func (t Terms) unusualDecimals(of func(book.Decimals) int) string {
 	s := Spec{Tick: t.Price(t.Tick), Lot: t.Quantity(t.Lot), ReferencePrice: t.optionalPrice(t.ReferencePrice)}
-	if usual, _ := s.decimals(); usual == t.Decimals {
+	if usual, _ := s.decimals(); usual == t.Decimals.WithFee(0) {
 		return ""
 	}
 	return strconv.Itoa(of(t.Decimals))

@@ -166,7 +166,9 @@ func (s *State) listed(stays func(*Entry) bool) *listing.Set {
 			terms = append(terms, e.terms)
 		}
 	}
-	return listing.NewSet(s.currency, terms)
+	set := listing.NewSet(s.currency, terms)
+	set.FineFees = s.Behaviour >= book.TurnsBehaviour
+	return set
 }
 
 // resolve gives a written instrument its terms. After an error it returns the entry as it is.

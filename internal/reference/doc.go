@@ -11,5 +11,5 @@
 //
 // An Entry is one instrument, session or the like. Data holds entries in the shape of a
 // configuration file, and State those of a market. files.go has the rule by which a replica's file
-// changes the state without a command.
+// changes the state without a command, and fee_losses.go the fee rates that need a confirmation.
 package reference

@@ -18,7 +18,7 @@ import (
 //  5. A start never brings back an entry that was removed, or a password that was replaced.
 //  6. But a file that is rolled out takes back what it has changed at an earlier start.
 //
-// Every other difference stays until an operator resolves it.
+// Every other difference stays until an operator resolves it. So do the rates of fee_losses.go.
 
 // File is the reference data in a replica's file.
 type File struct {
@@ -72,7 +72,7 @@ func (s *State) Follow(file File, cfg *config.Config) []Change {
 			f.agree(e.Key, s.histories[e.Key].files|f.bit)
 		}
 	}
-	return ordered(f.changes)
+	return ordered(s.withoutLosses(f.changes))
 }
 
 // history leaves out the files of removed members. They never change, and would outvote the others.

@@ -170,8 +170,7 @@ func (s *State) checkPayee(e *Entry, all map[Key]*Entry) error {
 	return nil
 }
 
-// FeeWarnings names the changes after which a trade's rebate may exceed its fee, or a participant's
-// rates have no effect.
+// FeeWarnings names the changes that set fees with a coarse unit, or rates that have no effect.
 func (s *State) FeeWarnings(changes []Change) (all []string) {
 	after := s.afterwards(changes)
 	charges := slices.ContainsFunc(changes, func(c Change) bool { return c.To != nil && c.To.payee().Name != "" }) ||
@@ -180,8 +179,11 @@ func (s *State) FeeWarnings(changes []Change) (all []string) {
 	for _, c := range changes {
 		switch r := c.moneyRecord().(type) {
 		case book.InstrumentFees:
-			if r.Maker+r.Taker < 0 {
-				all = append(all, fmt.Sprintf("%v: %s pays more rebates than it gets fees; a rebate is cut to what it has available", c.Key, r.FeesTo))
+			unit, fine := c.To.terms.FeeUnit(), c.To.terms.FineFeeUnit(s.currency)
+			if r.FeesTo != "" && unit != fine {
+				all = append(all, fmt.Sprintf("%v: its fees are rounded up to %s, so a small trade pays more than "+
+					"its rate; from cluster version %d on, a new listing rounds to %s",
+					c.Key, unit, book.TurnsBehaviour, fine))
 			}
 		case book.ParticipantTerms:
 			if (r.OwnMaker || r.OwnTaker) && !charges {

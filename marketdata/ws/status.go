@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"exchange/book"
+	currencies "exchange/internal/currency"
 	"exchange/internal/fixedpoint"
 )
 
@@ -43,7 +44,7 @@ func (m *Market) AppendProduct(dst []byte, p *Product) []byte {
 	}
 	funds, places := p.leastFunds(increment, lot), p.book.Decimals.Value()
 	if in.MinValue != 0 {
-		funds, places = in.MinValue, p.book.Decimals.Fee()
+		funds, places = in.MinValue, p.book.Decimals.WithFee(in.Decimals.Fee()).Fee()
 	}
 	o := openObject(dst)
 	o.text("id", p.ID)
@@ -110,13 +111,16 @@ type currency struct {
 // currencies are all, in the order of their names. Each has the most decimals that a product gives
 // it.
 func (m *Market) currencies() []currency {
-	const moneyPlaces = 4
 	byID, listed := map[string]currency{}, m.Products()
 	add := func(id, kind string, places int) {
 		byID[id] = currency{id, cmp.Or(byID[id].kind, kind), max(byID[id].places, places)}
 	}
 	for _, p := range listed {
-		add(p.paid, "fiat", max(moneyPlaces, p.book.Decimals.Value()))
+		kind := "crypto"
+		if currencies.IsFiat(p.paid) {
+			kind = "fiat"
+		}
+		add(p.paid, kind, max(p.book.Decimals.Fee(), m.cfg.instrument(p.book.Symbol).Decimals.Fee()))
 	}
 	for _, p := range listed {
 		add(p.delivered, "instrument", p.format.sizePlaces)
