@@ -34,6 +34,11 @@ func (a Accounts) Terms(participant uint16) AccountTerms {
 	return a.m.ledger.accounts[participant].terms
 }
 
+// Since returns the index of the command with which a participant got its name, or 0 if that was
+// before TurnsBehaviour. It tells apart the persons that have had one name: each has a number of
+// its own, and the newest has the highest index. It stays when the same customer comes back.
+func (a Accounts) Since(participant uint16) uint64 { return a.m.ref.Participants[participant].Since }
+
 // Rates returns the rates of an order that a participant enters now.
 func (a Accounts) Rates(participant, instrument uint16) FeeRates {
 	return a.m.ledger.accounts[participant].rates(&a.m.venue.of[instrument].fees)

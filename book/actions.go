@@ -27,7 +27,7 @@ type Action struct {
 const OperateNote byte = 'N'
 
 const (
-	// actionsKept is how many actions the state has; before ReferenceBehaviour, fewActionsKept.
+	// actionsKept is how many actions each list has; before ReferenceBehaviour, fewActionsKept.
 	actionsKept    = 4096
 	fewActionsKept = 64
 	// maxActionText is where a Subject and a Result are cut.
@@ -56,7 +56,7 @@ func (r ActionNote) apply(m *Market) Reason {
 		a = m.operations.newAction(m.rules, m.counters.time, Action{Request: request, Code: OperateNote, Operator: operator, Verb: verb})
 	}
 	if r.Subject != "" {
-		a.Subject = cut(r.Subject, maxActionText)
+		a.Subject = cut(r.Subject, m.operations.subjectRoom(m.rules, verb))
 	}
 	a.Result, a.Refused, a.Orders, a.Done = cut(r.Result, maxActionText), r.Refused, r.Orders, r.Result != ""
 	return NoReason
@@ -70,12 +70,13 @@ func (o *operations) newAction(rules rulesVersion, now int64, a Action) *Action 
 	}
 	o.count++
 	a.Number, a.Time = o.count, now
-	o.actions = append(o.actions[max(0, len(o.actions)+1-kept):], a)
-	return &o.actions[len(o.actions)-1]
+	list := o.listFor(rules, a.Verb)
+	*list = append((*list)[max(0, len(*list)+1-kept):], a)
+	return &(*list)[len(*list)-1]
 }
 
 // Actions appends the last actions of operators, the oldest first.
-func (m *Market) Actions(dst []Action) []Action { return append(dst, m.operations.actions...) }
+func (m *Market) Actions(dst []Action) []Action { return m.operations.appendAll(dst) }
 
 // ActionByRequest finds the last action of a request, which is not 0.
 func (m *Market) ActionByRequest(request uint64) (Action, bool) {
@@ -85,13 +86,15 @@ func (m *Market) ActionByRequest(request uint64) (Action, bool) {
 	return Action{}, false
 }
 
-func (o *operations) byRequest(request uint64) *Action {
-	for i := len(o.actions) - 1; i >= 0 && request != 0; i-- {
-		if o.actions[i].Request == request {
-			return &o.actions[i]
+func (o *operations) byRequest(request uint64) (last *Action) {
+	for _, list := range o.lists() {
+		for i := len(list) - 1; i >= 0 && request != 0 && (last == nil || list[i].Number > last.Number); i-- {
+			if list[i].Request == request {
+				last = &list[i]
+			}
 		}
 	}
-	return nil
+	return last
 }
 
 // codeActions has the actions from ReferenceBehaviour on, codeFewActions those before it.
@@ -123,13 +126,21 @@ func (o *operations) number(c *state.Codec) {
 }
 
 func (o *operations) hashActions(h uint64) uint64 {
-	for i := range o.actions {
-		a := &o.actions[i]
-		h = clientid.Hash(clientid.Hash(state.HashTexts(h, a.Verb, a.Subject, a.Result), a.Operator.raw()), a.About.raw())
-		h = state.HashWords(h, a.Request, uint64(a.Time), uint64(a.Orders),
-			uint64(a.Instrument)<<16|uint64(a.Code)<<8|state.Flag(a.Done)<<1|state.Flag(a.Refused))
+	for _, list := range o.lists() {
+		for i := range list {
+			h = list[i].hash(h)
+			if o.hasRoutine() { // without routine actions the numbers follow from the count
+				h = state.HashWords(h, list[i].Number)
+			}
+		}
 	}
 	return h
+}
+
+func (a *Action) hash(h uint64) uint64 {
+	h = clientid.Hash(clientid.Hash(state.HashTexts(h, a.Verb, a.Subject, a.Result), a.Operator.raw()), a.About.raw())
+	return state.HashWords(h, a.Request, uint64(a.Time), uint64(a.Orders),
+		uint64(a.Instrument)<<16|uint64(a.Code)<<8|state.Flag(a.Done)<<1|state.Flag(a.Refused))
 }
 
 func (o *operations) unblock(participant uint16) {

@@ -79,7 +79,9 @@
 //	catalog.go                       queries about the instruments
 //	decimals.go, currencies.go       the decimals of an instrument; its currencies
 //	participants.go                  participants and sessions
+//	persons.go                       a participant's name goes to a new person
 //	operate.go, actions.go           operators' actions; their audit log
+//	actions_routine.go               the audit log's own lists for transfers and sign-ups
 //	set_aside.go                     commands that the replicas could not execute
 //
 // # Parts of the state
@@ -88,7 +90,7 @@
 // results, and do not know Market.
 //
 //	ledger    ledger.go (limits), ledger_funds.go, ledger_transfers.go, amount.go,
-//	          ledger_fees.go, ledger_rows.go; accounts.go reads it
+//	          ledger_ids.go, ledger_fees.go, ledger_rows.go; accounts.go reads it
 //	blotters  blotter.go: the orders and fills of web sessions; horizon.go: how far back they reach
 //	delivery  delivery.go, delivery_queue.go (undelivered reports), delivery_period.go (resets)
 //	capture   capture.go: the requests of trade capture

@@ -268,6 +268,8 @@ const (
 	// Why a TradeCancel is refused (trade_cancel_bounds.go).
 	BeyondOrderLimit
 	NotCovered
+	// TransfersFull: the market has as many ids of transfers as it can keep.
+	TransfersFull
 	reasons
 )
 

@@ -141,7 +141,8 @@ func (m *Market) canPayAtOnce(t *trial) bool {
 	return m.canPay(t.o, t.goalNotional, t.met)
 }
 
-// Booked reports whether a transfer of an id was booked, among the last KeptTransfers.
+// Booked reports whether a transfer of an id was booked. Of the transfers before TurnsBehaviour
+// it knows only the last KeptTransfers.
 func (m *Market) Booked(id string) bool { return m.ledger.isBooked(id) }
 
 func (r Transfer) check(m *Market) Preview {
@@ -155,7 +156,8 @@ func (r Transfer) check(m *Market) Preview {
 
 func (r Transfer) apply(m *Market) Reason {
 	m.ledger.rows.begin(m.counters.index, m.counters.time)
-	m.ledger.transfer(&r, m.ref.LastParticipant(r.Participant), m.ref.LastParticipant(r.To), m.counters.match)
+	participant, to := m.ref.LastParticipant(r.Participant), m.ref.LastParticipant(r.To)
+	m.ledger.transfer(&r, participant, to, m.counters.match, m.rules)
 	return NoReason
 }
 

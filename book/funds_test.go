@@ -156,8 +156,9 @@ func TestCurrenciesOfInstruments(t *testing.T) {
 	}
 }
 
-func TestOnlyTheNewestTransfersAreRemembered(t *testing.T) {
+func TestOlderRulesRememberOnlyTheNewestTransfers(t *testing.T) {
 	m := venueStory(t, 16).m
+	m.rules = min(m.rules, IsolationBehaviour)
 	for i := range KeptTransfers + 1 {
 		Transfer{fmt.Sprint(i), "FIRM", "USD", "1", false, "USD", "", false}.apply(m)
 	}

@@ -17,6 +17,7 @@ type ledger struct {
 	funded         int // participants that have funds; derived
 	supplies       []Supply
 	booked         bookedTransfers
+	lasting        lastingIDs
 	rows           newestRows
 	coverRequired  bool
 	// charges: an instrument has had fees. checksAll: cover has been required, or an instrument has

@@ -108,7 +108,7 @@ func (l *ledger) lacksFunds(a *account) bool {
 	return l.coverRequired && !a.funded && !a.terms.WithoutCover
 }
 
-func (l *ledger) inUse() bool { return len(l.booked.all) > 0 || l.charges }
+func (l *ledger) inUse() bool { return len(l.booked.all) > 0 || l.lasting.count > 0 || l.charges }
 
 func (l *ledger) currenciesOf(s *InstrumentSpec) (base, quote string) {
 	return s.Moves(l.marketCurrency)

@@ -25,7 +25,7 @@ func fundedLedger(t *testing.T) *ledger {
 		if why := l.transferReason(&r, holder{number: participant}, holder{}, VenueBehaviour); why != NoReason {
 			t.Fatal(why)
 		}
-		l.transfer(&r, participant, 0, 5)
+		l.transfer(&r, participant, 0, 5, VenueBehaviour)
 	}
 	return &l
 }
@@ -65,7 +65,7 @@ func TestLedgerHoldsSettlesAndReverses(t *testing.T) {
 func TestLedgerBooksATransferOnce(t *testing.T) {
 	l := fundedLedger(t)
 	again := Transfer{ID: "a", Currency: "EUR", Amount: "100"}
-	l.transfer(&again, buyer, 0, 9)
+	l.transfer(&again, buyer, 0, 9, VenueBehaviour)
 	wantLedger(t, l, asDeposited)
 	for _, c := range []struct {
 		r    Transfer

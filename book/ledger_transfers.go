@@ -7,8 +7,12 @@ import (
 	"exchange/book/internal/state"
 )
 
-// KeptTransfers is of how many of the newest transfers the market knows the ids.
+// KeptTransfers is of how many of the newest transfers the market knows the ids before
+// TurnsBehaviour. From then on it forgets no id (ledger_ids.go).
 const KeptTransfers = 1 << 16
+
+// maxTransferID is the longest id, in bytes. Before TurnsBehaviour it is ClientIDLen.
+const maxTransferID = 128
 
 // Transfer is the change record of a deposit, a withdrawal, or a transfer between two participants.
 // The first amount that a participant gets gives it funds (ledger_funds.go). A participant that was
@@ -42,8 +46,20 @@ func (r *Transfer) digest(amount Amount) (b bookedTransfer) {
 func isCurrency(name string) bool { return isName(name) && len(name) <= MaxName }
 
 func (l *ledger) isBooked(id string) bool {
-	_, booked := l.booked.terms[(&Transfer{ID: id}).digest(Amount{}).id]
+	_, booked := l.bookedTerms((&Transfer{ID: id}).digest(Amount{}).id)
 	return booked
+}
+
+func (l *ledger) bookedTerms(id transferID) (terms [8]byte, booked bool) {
+	terms, booked = l.booked.terms[id]
+	if booked {
+		return terms, true
+	}
+	return l.lasting.find(id)
+}
+
+func (rules rulesVersion) isTransferID(id string) bool {
+	return isName(id) || rules.keepsTransferIDs() && id != "" && isWord(id, maxTransferID)
 }
 
 // holder is the participant that a transfer names. Its number is 0 if the name is unknown.
@@ -62,16 +78,19 @@ func (l *ledger) transferReason(r *Transfer, h, to holder, rules rulesVersion) R
 		gets = to
 	}
 	hasFunds := l.accounts[gets.number].funded
-	switch terms, booked := l.booked.terms[digest.id]; {
+	terms, booked := l.bookedTerms(digest.id)
+	switch {
 	case rules < IsolationBehaviour && (r.To != "" || r.Insist):
 		return UnknownRecord
-	case !isName(r.ID):
+	case !rules.isTransferID(r.ID):
 		return NameInvalid
 	case err != nil || amount == Amount{}:
 		return AmountInvalid
 	case booked && terms != digest.terms:
 		return TransferIDUsed
 	case booked:
+	case l.lasting.count >= maxLastingIDs:
+		return TransfersFull
 	case r.To != "" && (!r.Withdraw || r.To == r.Participant):
 		return MalformedRecord
 	case h.number == 0 || r.To != "" && to.number == 0 || gets.retired && !hasFunds:
@@ -98,12 +117,16 @@ func (l *ledger) deposited(currency string) Amount {
 }
 
 // transfer books a transfer that transferReason has passed, unless it is booked already.
-func (l *ledger) transfer(r *Transfer, participant, to uint16, lastMatch uint64) {
+func (l *ledger) transfer(r *Transfer, participant, to uint16, lastMatch uint64, rules rulesVersion) {
 	if l.isBooked(r.ID) && !planted("a repeated transfer is booked again") {
 		return
 	}
 	amount, _ := ParseAmount(r.Amount)
-	l.booked.add(r.digest(amount))
+	if rules.keepsTransferIDs() {
+		l.lasting.add(r.digest(amount))
+	} else {
+		l.booked.add(r.digest(amount))
+	}
 	move := func(participant, counterparty uint16, amount Amount, kind LedgerKind) {
 		l.giveFunds(participant, r.MarketCurrency, lastMatch)
 		row := l.book(participant, r.Currency, amount, kind)
@@ -155,7 +178,8 @@ type bookedTransfer struct {
 	terms [8]byte
 }
 
-// bookedTransfers are the newest transfers, the oldest first. terms is derived.
+// bookedTransfers are the newest transfers from before TurnsBehaviour, the oldest first. terms is
+// derived.
 type bookedTransfers struct {
 	all   []bookedTransfer
 	terms map[transferID][8]byte

@@ -79,7 +79,7 @@ func (m *Market) addParticipant() {
 		return
 	}
 	m.ref.AddParticipant(c.ClientID.raw(), member)
-	m.event(ParticipantAdded).ClientID = c.ClientID
+	m.personAdded(uint16(m.NumParticipants()), c.ClientID)
 }
 
 func (m *Market) addSession() {

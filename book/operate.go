@@ -30,7 +30,8 @@ const (
 
 // operations are what operators did last, and the participants that are blocked.
 type operations struct {
-	actions []Action // the last ones, the oldest first
+	actions []Action               // the last ones, the oldest first
+	routine [routineKinds][]Action // likewise; see actions_routine.go
 	count   uint64
 	blocked []uint16 // rising
 }
@@ -80,12 +81,10 @@ func (m *Market) operate() {
 
 // acted notes that an action is done, by which so many orders ended.
 func (m *Market) acted(number uint64, orders int64) {
-	all := m.operations.actions
-	at := len(all) - 1 - int(m.operations.count-number)
-	if at < 0 { // so many came since that it is not kept
+	a := m.operations.byNumber(number)
+	if a == nil {
 		return
 	}
-	a := &all[at]
 	a.Done, a.Orders = true, orders
 	e := m.event(Operated)
 	e.Code, e.Instrument, e.Qty, e.InSeq, e.ClientID, e.OrigID = a.Code, a.Instrument, orders, a.Request, a.Operator, a.About

@@ -31,12 +31,14 @@ type ParticipantSpec struct {
 type ParticipantEntry struct {
 	ParticipantSpec
 	Retired bool
+	// Replaced: it was removed, and its name has gone to a new person under another number.
+	Replaced bool
 }
 
 // ParticipantEntry returns the entry of a number from 1 to NumParticipants.
 func (m *Market) ParticipantEntry(number uint16) ParticipantEntry {
 	p := &m.ref.Participants[number]
-	return ParticipantEntry{ParticipantSpec{m.Participant(number), p.Label}, p.Retired}
+	return ParticipantEntry{ParticipantSpec{m.Participant(number), p.Label}, p.Retired, p.Replaced}
 }
 
 // ParticipantChange is the Record that adds, changes or removes a participant. Its sessions are
@@ -44,11 +46,16 @@ func (m *Market) ParticipantEntry(number uint16) ParticipantEntry {
 type ParticipantChange struct {
 	ParticipantSpec
 	Op Op `record:"op"`
+	// SameCustomer brings a removed participant back, with its balances and its history. Without it
+	// the name goes to a new person (persons.go). It needs TurnsBehaviour.
+	SameCustomer bool `record:"same_customer"`
 }
 
 func (r ParticipantChange) check(m *Market) (p Preview) {
 	number, exists := m.ref.ByName(r.Name)
 	switch p.Reason = r.Op.rejectReason(exists); {
+	case r.SameCustomer && !m.rules.knowsPersons():
+		p.Reason = UnknownRecord
 	case p.Reason != NoReason:
 	case r.Op == OpRemove && m.venue.paysFeesTo(number):
 		p.Reason = GetsFees
@@ -56,8 +63,8 @@ func (r ParticipantChange) check(m *Market) (p Preview) {
 		p.Orders = m.sessions.OpenOrdersOf(number)
 	case !exists && !isName(r.Name) || !isWord(r.Group, MaxName):
 		p.Reason = NameInvalid
-	case m.ref.LastParticipant(r.Name) == 0 && m.NumParticipants() >= m.limits.Participants && m.unusedParticipant() == 0:
-		p.Reason = ParticipantsFull
+	default:
+		p.Reason = r.admissionReason(m)
 	}
 	return p
 }
@@ -76,18 +83,10 @@ func (m *Market) unusedParticipant() uint16 {
 }
 
 func (r ParticipantChange) apply(m *Market) Reason {
-	number, id := m.ref.LastParticipant(r.Name), MakeClientID(r.Name)
+	number := m.ref.LastParticipant(r.Name)
 	before := m.ParticipantEntry(number)
-	if number == 0 {
-		if m.ref.AddParticipant(id.raw(), 0) {
-			number = uint16(m.NumParticipants())
-		} else {
-			number = m.unusedParticipant()
-			m.ref.ReuseParticipant(number, id.raw())
-			m.renewAccount(number)
-			m.operations.unblock(number)
-		}
-		m.event(ParticipantAdded).ClientID = id
+	if r.needsNumber(m, number) {
+		number = m.addPerson(MakeClientID(r.Name), number)
 	}
 	p := &m.ref.Participants[number]
 	if p.Retired = r.Op == OpRemove; !p.Retired {
@@ -212,8 +211,8 @@ type SessionChange struct {
 // keeps reports whether the session can go on under a number.
 func (r *SessionChange) keeps(m *Market, number uint16) bool {
 	s := &m.sessions.All[number]
-	return number != 0 && Protocol(s.Protocol) == r.Protocol && m.Participant(s.Participant) == r.Participant &&
-		s.Flags&DropCopy == r.Flags&DropCopy
+	return number != 0 && Protocol(s.Protocol) == r.Protocol && s.Flags&DropCopy == r.Flags&DropCopy &&
+		s.Participant == m.ref.LastParticipant(r.Participant)
 }
 
 func (r SessionChange) check(m *Market) Preview {

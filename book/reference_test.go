@@ -91,7 +91,7 @@ func (f *referenceFlow) change() {
 	case 0, 1:
 		f.record(InstrumentChange{InstrumentSpec{Name: pick(r, referenceInstruments...), Tick: pick[int64](r, 50, 100, 100, 200), Lot: pick[int64](r, 5, 10, 10, 20)}, op})
 	case 2:
-		f.record(ParticipantChange{ParticipantSpec{pick(r, referenceFirms...), pick(r, "", "BANK")}, op})
+		f.record(ParticipantChange{ParticipantSpec{pick(r, referenceFirms...), pick(r, "", "BANK")}, op, false})
 	default:
 		s := SessionSpec{Name: pick(r, referenceSessions...), Protocol: FIX, Participant: pick(r, referenceFirms...), Settings: fmt.Sprint(r.IntN(2)),
 			Reset: pick(r, resetRules...)}
@@ -362,7 +362,7 @@ func TestLimitsOfReferenceData(t *testing.T) {
 		}
 	}
 	firm := func(op Op, name string) Reason {
-		return answer(t, m, ParticipantChange{ParticipantSpec{Name: name}, op}, 0)
+		return answer(t, m, ParticipantChange{ParticipantSpec{Name: name}, op, false}, 0)
 	}
 	m.Apply(&Command{Kind: Operate, Code: OperateBlock, OrigID: name("B")}, nil)
 	if got := []Reason{firm(OpAdd, "C"), firm(OpRemove, "B"), firm(OpAdd, "C"), firm(OpAdd, "B")}; !slices.Equal(got,
@@ -396,7 +396,7 @@ func BenchmarkLargeReference(b *testing.B) {
 	var m *Market
 	load := func() {
 		m = marketUnderReferenceRules(Limits{Instruments: 1 << 14, Participants: 1, Sessions: 4095})
-		answer(b, m, ParticipantChange{ParticipantSpec{Name: "FIRM"}, OpAdd}, 0)
+		answer(b, m, ParticipantChange{ParticipantSpec{Name: "FIRM"}, OpAdd, false}, 0)
 		for i := range 10_000 {
 			answer(b, m, Note{fmt.Sprint("instrument ", i), "0123456789abcdef"}, 0)
 			answer(b, m, InstrumentChange{InstrumentSpec{Name: fmt.Sprint("INSTRUMENT-", i), Tick: 1, Lot: 1}, OpAdd}, 0)

@@ -23,7 +23,8 @@ import "fmt"
 //	14 one command does bounded work; hidden orders and rights are checked in the order of the log;
 //	   one last price; void orders do not trade; limits and the collar bound every fill
 //	15 a request waits for its turn in a busy instrument (turn.go); work is charged to firms
-//	   (work_shares.go); no order trades after its own mass cancel; shares of the price nodes
+//	   (work_shares.go); no order trades after its own mass cancel; shares of the price nodes;
+//	   transfer ids last (ledger_ids.go); a name that is added again is a new person (persons.go)
 const (
 	firstBehaviour = 1
 	knownBehaviour = 15
@@ -91,6 +92,15 @@ func (rules rulesVersion) boundsTradeChanges() bool { return rules >= TurnsBehav
 
 // valuesBySizeAndFunds reports whether an order with a size and funds is worth the lower of them.
 func (rules rulesVersion) valuesBySizeAndFunds() bool { return rules >= TurnsBehaviour }
+
+// keepsTransferIDs reports whether a transfer's id is kept for good, and may be long.
+func (rules rulesVersion) keepsTransferIDs() bool { return rules >= TurnsBehaviour }
+
+// keepsRoutineApart reports whether transfers and sign-ups have their own lists in the audit log.
+func (rules rulesVersion) keepsRoutineApart() bool { return rules >= TurnsBehaviour }
+
+// knowsPersons reports whether a participant's name that is added again means a new person.
+func (rules rulesVersion) knowsPersons() bool { return rules >= TurnsBehaviour }
 
 // KnownBehaviour returns the newest version that this program knows, as the Code of RaiseBehaviour.
 func KnownBehaviour() byte { return knownBehaviour }

@@ -139,8 +139,8 @@ func (m *Market) explainBacklog(number uint16) string {
 
 // explainAuthor names the operator whose action is under way.
 func (o *operations) explainAuthor() string {
-	if all := o.actions; len(all) > 0 && !all[len(all)-1].Done && all[len(all)-1].Code == OperateNote {
-		a := &all[len(all)-1]
+	a := o.byNumber(o.count)
+	if a != nil && !a.Done && a.Code == OperateNote {
 		return fmt.Sprintf("while operator %q asks for %s", a.Operator.Text(), a.Verb)
 	}
 	return "of an operator or the leader"

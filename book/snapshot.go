@@ -98,6 +98,9 @@ func (m *Market) codeNamed(c *state.Codec) {
 		m.venue.purgesSection(),
 		m.waitingSection(),
 		m.sharesSection(),
+		m.ref.PersonsSection(),
+		m.operations.routineSection(),
+		m.ledger.lasting.section(), // this one stays last
 	)
 }
 
@@ -145,7 +148,7 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 		return 0, false
 	}
 	if m.rules >= RecordBehaviour {
-		h = state.HashOf(h, m.codeNamed)
+		h = m.ledger.lasting.hash(state.HashOf(h, m.codeNamed))
 	}
 	if h, ok = m.delivery.hashReports(h, m.NumSessions(), stop); !ok {
 		return 0, false
@@ -188,29 +191,33 @@ func (m *Market) bookHash(stop func() bool) (hash uint64, ok bool) {
 
 // AppendSnapshot appends the whole state.
 func (m *Market) AppendSnapshot(dst []byte) []byte {
-	return appendChecksum(m.appendState(dst, nil), len(dst))
+	return appendChecksum(m.ledger.lasting.appendSection(m.appendState(dst, nil)), len(dst))
 }
 
-// A StateCopy is a snapshot but for its checksum, for which the market need not stand still.
-type StateCopy struct{ state []byte }
+// A StateCopy is a snapshot but for the ids of transfers and its checksum, for which the market
+// need not stand still.
+type StateCopy struct {
+	state     []byte
+	transfers idChunks
+}
 
 // CopyUnless copies the whole state. It gives up, and ok is false, when stop says so, which must
 // then go on saying so. That is asked every few microseconds.
 func (m *Market) CopyUnless(stop func() bool) (c StateCopy, ok bool) {
 	if b := m.appendState(nil, stop); !stop() {
-		return StateCopy{b}, true
+		return StateCopy{b, m.ledger.lasting.frozen()}, true
 	}
 	return StateCopy{}, false
 }
 
-// Snapshot returns what AppendSnapshot would have appended. It shares its memory with the copy.
-func (c StateCopy) Snapshot() []byte { return appendChecksum(c.state, 0) }
+// Snapshot returns what AppendSnapshot would have appended. It may share memory with the copy.
+func (c StateCopy) Snapshot() []byte { return appendChecksum(c.transfers.appendSection(c.state), 0) }
 
 func appendChecksum(dst []byte, start int) []byte {
 	return binary.LittleEndian.AppendUint64(dst, state.HashBytes(state.Seed, dst[start:]))
 }
 
-// appendState appends a snapshot without its checksum. After a stop, what it gives is of no use.
+// appendState appends the state of a StateCopy. After a stop, what it gives is of no use.
 func (m *Market) appendState(dst []byte, stop func() bool) []byte {
 	// what it takes but for orders with terms and details: a copy that grows would cost as much as
 	// it does

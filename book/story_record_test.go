@@ -45,7 +45,7 @@ func (s *story) record(words []string) Record {
 			number("lot", "1"), number("reference", "0"), text("base", ""), text("quote", ""),
 			number("min_value", "0")}, op}
 	case "participant":
-		r = ParticipantChange{ParticipantSpec{name, text("group", "")}, op}
+		r = ParticipantChange{ParticipantSpec{name, text("group", "")}, op, false}
 	case "session":
 		r = SessionChange{SessionSpec{name, FIX + Protocol(flag("ouch", 1)), text("of", "FIRM"), flag("drop", DropCopy) | flag("mayreset", MayReset),
 			text("reset", ""), text("settings", "{}")}, op}

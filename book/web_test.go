@@ -124,7 +124,7 @@ func TestOnlyItsOwnCommandsReachAWebSession(t *testing.T) {
 	if why := s.propose(SessionChange{SessionSpec{Name: "web:FIRM"}, OpRemove}); why != NoSuchEntry {
 		t.Errorf("a record about the web session: %v", why)
 	}
-	s.propose(ParticipantChange{ParticipantSpec{Name: "FIRM"}, OpRemove})
+	s.propose(ParticipantChange{ParticipantSpec{Name: "FIRM"}, OpRemove, false})
 	if o := s.order("a"); o.Reason != ParticipantRemoved {
 		t.Errorf("the order of a removed participant: %+v", o)
 	}

@@ -11,7 +11,9 @@ import (
 // book/capture.go has the steps, and trade_capture_reports.go the messages. The caller reads
 // the log, as it reads the reports for a resend: see CaptureTrades.
 
-// TradeLogSource is what a Directory has besides if the exchange keeps a log of trades.
+// TradeLogSource is what a Directory has besides if the exchange keeps a log of trades. If names
+// of participants are used again, it also has the method OwnerReplaced(session uint16) bool, which
+// tells whether the name of a session's participant has gone to a new person.
 type TradeLogSource interface {
 	// TradeLogAfter is book.Market.TradeLogAfter. Once logs is true, both results stay.
 	TradeLogAfter() (match uint64, logs bool)
@@ -264,12 +266,25 @@ func (a *Acceptor) selects(c *capture, logged *book.Event, position uint64) (boo
 		c.Options&(book.WithoutBuys<<t.Side) != 0 || t.Time < c.From || t.Time >= c.To {
 		return t, false
 	}
-	source, entitled := a.dir.(TradeLogSource), a.session.TradeCapture
-	if owner := source.Participant(t.Session); owner != source.Participant(a.session.Number) &&
-		!slices.Contains(entitled, AllParticipants) && !slices.Contains(entitled, owner) {
+	if !a.maySeeTradesOf(t.Session) {
 		return t, false
 	}
 	return t, c.Instrument == 0 || c.Instrument == t.Instrument || a.present(c.Instrument) == a.present(t.Instrument)
+}
+
+// maySeeTradesOf tells whether this session is entitled to the trades of a session. A participant's
+// name means only the person who has it now.
+func (a *Acceptor) maySeeTradesOf(session uint16) bool {
+	source, entitled := a.dir.(TradeLogSource), a.session.TradeCapture
+	if slices.Contains(entitled, AllParticipants) {
+		return true
+	}
+	persons, knows := a.dir.(interface{ OwnerReplaced(session uint16) bool })
+	if knows && persons.OwnerReplaced(session) {
+		return false
+	}
+	owner := source.Participant(session)
+	return owner == source.Participant(a.session.Number) || slices.Contains(entitled, owner)
 }
 
 func (a *Acceptor) refuseCapture(c *capture, result uint8) {

@@ -67,3 +67,22 @@ func TestTradeReportIDsNameTheirHistory(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
+
+// renamedFloor is a directory in which a new person has the name of session 1's participant.
+type renamedFloor struct{ tradingFloor }
+
+func (renamedFloor) OwnerReplaced(session uint16) bool { return session == 1 }
+
+func TestANewPersonCapturesNoTradeOfTheOldOne(t *testing.T) {
+	tr := clearing(t)
+	for client, want := range map[string]bool{"C": false, "G": true} {
+		a := tr.client(client).acceptor
+		if !a.maySeeTradesOf(1) {
+			t.Errorf("%s does not see the trades of HOUSE", client)
+		}
+		a.dir = renamedFloor{a.dir.(tradingFloor)}
+		if a.maySeeTradesOf(1) != want {
+			t.Errorf("%s sees the trades of the earlier HOUSE: %t", client, !want)
+		}
+	}
+}

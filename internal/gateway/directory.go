@@ -95,6 +95,12 @@ func (d *Directory) Participant(session uint16) string {
 	return ""
 }
 
+// OwnerReplaced tells whether the name of a session's participant has gone to a new person.
+func (d *Directory) OwnerReplaced(session uint16) bool {
+	l := d.logons.byNumber[session].Load()
+	return l != nil && l.ownerReplaced
+}
+
 // Details gives what the owner said of an order, by the number that an event has.
 func (d *Directory) Details(number uint32) (book.Details, bool) {
 	table := d.details.Load()

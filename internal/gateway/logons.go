@@ -46,6 +46,8 @@ type storedLogon struct {
 	settings    string // empty: the file's hold
 	retired     bool
 	participant string
+	// ownerReplaced: the participant's name has gone to a new person.
+	ownerReplaced bool
 }
 
 // credentials is the book.Command.Credentials of a client that was checked against this entry.
@@ -80,7 +82,8 @@ func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 	} else if e.Protocol == book.Web {
 		d.webSessions.Store(e.Participant, number)
 	}
-	stored := storedLogon{e.Name, e.Protocol, e.Flags, e.Settings, e.Retired, e.Participant}
+	owner := m.ParticipantEntry(m.Session(number).Participant)
+	stored := storedLogon{e.Name, e.Protocol, e.Flags, e.Settings, e.Retired, e.Participant, owner.Replaced}
 	if old := d.logons.byNumber[number].Load(); old == nil || old.storedLogon != stored {
 		d.publish(number, stored)
 	}

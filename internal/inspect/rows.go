@@ -101,6 +101,9 @@ func recordText(record book.Record) string {
 			return change(r.Op, "instrument", r.Name, "tick %s, lot %s, feed symbol %q", t.Price(t.Tick), t.Quantity(t.Lot), t.OnFeed())
 		}
 	case book.ParticipantChange:
+		if r.SameCustomer {
+			return change(r.Op, "participant", r.Name, "the same customer")
+		}
 		return change(r.Op, "participant", r.Name, "")
 	case book.SessionChange:
 		return change(r.Op, "session", r.Name, "participant %q", r.Participant)

@@ -32,6 +32,8 @@ func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 			r.entry.Directory().FollowLogon(r.market, e.Session)
 		case e.Kind == book.ReferenceChanged && e.Code == book.OfSession:
 			r.entry.Directory().FollowLogon(r.market, uint16(e.Qty))
+		case e.Kind == book.ParticipantAdded:
+			r.followReplacedOwners()
 		case changesOperator(*e):
 			r.operators.follow(r.market)
 		case e.Kind == book.ReferenceChanged && e.Code == book.OfAPIKey:
@@ -40,6 +42,16 @@ func (r *Replica) followLogonChanges(c *book.Command, events []book.Event) {
 	}
 	if keysChanged {
 		r.entry.Directory().Keys().Follow(r.market)
+	}
+}
+
+// followReplacedOwners tells the gateways whose sessions belong to an earlier holder of a name.
+func (r *Replica) followReplacedOwners() {
+	m := r.market
+	for n := uint16(1); int(n) <= m.NumSessions(); n++ {
+		if m.SessionRetired(n) && m.ParticipantEntry(m.Session(n).Participant).Replaced {
+			r.entry.Directory().FollowLogon(m, n)
+		}
 	}
 }
 

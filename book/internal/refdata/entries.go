@@ -55,7 +55,9 @@ func (d *Data) Reindex() {
 		d.Revised = d.Revised || e.Next != 0
 	}
 	for number := 1; number < len(d.Participants); number++ {
-		d.participants[string(clientid.Bytes(&d.Participants[number].Name))] = uint16(number)
+		if p := &d.Participants[number]; !p.Replaced {
+			d.participants[string(clientid.Bytes(&p.Name))] = uint16(number)
+		}
 	}
 }
 
@@ -158,7 +160,9 @@ func (d *Data) ByName(name string) (uint16, bool) {
 
 // ReuseParticipant gives the number of a retired participant to another one.
 func (d *Data) ReuseParticipant(number uint16, name *clientid.ID) {
-	delete(d.participants, string(clientid.Bytes(&d.Participants[number].Name)))
+	if old := &d.Participants[number]; !old.Replaced {
+		delete(d.participants, string(clientid.Bytes(&old.Name)))
+	}
 	d.Participants[number] = Participant{Name: *name, Group: number}
 	d.participants[string(clientid.Bytes(name))] = number
 }

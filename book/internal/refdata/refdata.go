@@ -5,6 +5,7 @@ package refdata
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/state"
@@ -41,6 +42,20 @@ type Participant struct {
 	Group   uint16
 	Label   string
 	Retired bool
+	// Replaced: it is retired, and another person has got its name. Since is the index of the
+	// command that has added it, or 0 under older rules.
+	Replaced bool
+	Since    uint64
+}
+
+// PersonsSection returns the section with each participant's Since and Replaced.
+func (d *Data) PersonsSection() state.Section {
+	used := slices.ContainsFunc(d.Participants, func(p Participant) bool { return p.Since != 0 })
+	return state.Section{Name: "persons", Empty: !used, Code: func(c *state.Codec) {
+		for i := 1; i < len(d.Participants); i++ {
+			c.Values(&d.Participants[i].Since, &d.Participants[i].Replaced)
+		}
+	}}
 }
 
 // Data has instruments and participants by number; 0 is none.

@@ -77,7 +77,7 @@ func (f *funds) step(l *replica) {
 	}
 	w, now := f.w, f.w.net.Now()
 	if !f.open && now >= f.nextAt && len(f.transfers) < maxTransfers {
-		f.transfers, f.open, f.askedUnder = append(f.transfers, f.draw()), true, 0
+		f.transfers, f.open, f.askedUnder = append(f.transfers, f.draw(l.v.Market().Behaviour())), true, 0
 	}
 	if !f.open || f.askedUnder == w.newestNumber {
 		return
@@ -93,7 +93,7 @@ func (f *funds) step(l *replica) {
 }
 
 // draw mostly deposits for the first firm, so that the second one often trades without funds.
-func (f *funds) draw() book.Transfer {
+func (f *funds) draw(rules int) book.Transfer {
 	rng := f.rng
 	if len(f.transfers) > 0 && rng.IntN(5) == 0 {
 		return pick(rng, f.transfers)
@@ -106,6 +106,9 @@ func (f *funds) draw() book.Transfer {
 	t := book.Transfer{ID: fmt.Sprint("T", len(f.transfers)), Participant: addedFirms[rng.IntN(20)/19],
 		Currency: currenciesOf(addedInstruments[rng.IntN(6)/5])[side], Amount: fmt.Sprint(amount), Withdraw: rng.IntN(4) == 0,
 		MarketCurrency: "USD"}
+	if len(f.transfers)%4 == 3 && rules >= book.TurnsBehaviour {
+		t.ID = strings.Repeat("0", 128-len(t.ID)) + t.ID
+	}
 	if f.moves && t.Withdraw && t.Participant == addedFirms[0] && amount%2 == 0 {
 		t.To = addedFirms[1]
 	}
@@ -187,6 +190,9 @@ func (f *funds) transfer(m *book.Market, t book.Transfer, answer book.Reason) {
 // report follows a report on a newcomer's order. All of them have limits.
 func (f *funds) report(m *book.Market, e *book.Event) {
 	in, firm := m.InstrumentEntry(e.Instrument), m.SessionEntry(e.Session).Participant
+	if m.ParticipantEntry(m.Session(e.Session).Participant).Replaced {
+		firm = "the removed " + firm
+	}
 	paid := currenciesOf(in.Name)
 	cost := func(side book.Side, ticks, lots int64) int64 {
 		return [2]int64{book.Buy: ticks * in.Tick, book.Sell: whole}[side] * lots * in.Lot

@@ -87,6 +87,11 @@ func (c *changes) step() {
 	if in, is := r.(book.InstrumentChange); is && c.instruments[in.Name] == nil && l.v.Market().Unfinished() != 0 {
 		return
 	}
+	if p, is := r.(book.ParticipantChange); is && l.v.Market().Behaviour() >= book.TurnsBehaviour {
+		_, known := c.firms[p.Name]
+		p.SameCustomer = known && c.proposed%2 == 0
+		r = p
+	}
 	parts, err := l.v.Market().AppendRecord(nil, r, changeRequest)
 	if err != nil || !l.v.ProposeRecord(parts) {
 		return // the rules have not been raised yet, or the leader is busy

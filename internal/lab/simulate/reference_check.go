@@ -45,7 +45,7 @@ func (c *changes) follow(m *book.Market, cmd *book.Command, events []book.Event)
 	if ours {
 		if r, last := c.records.Read(cmd); last {
 			c.awaited = 0
-			c.take(r, events)
+			c.take(m, r, events)
 		}
 	}
 	c.others = c.others[:0]
@@ -70,8 +70,11 @@ func (c *changes) follow(m *book.Market, cmd *book.Command, events []book.Event)
 }
 
 // take does what a record says, and compares the market's answer.
-func (c *changes) take(r book.Record, events []book.Event) {
-	want := c.change(r)
+func (c *changes) take(m *book.Market, r book.Record, events []book.Event) {
+	want := c.replacePerson(m, r)
+	if want == book.NoReason {
+		want = c.change(r)
+	}
 	for i := range events {
 		if e := &events[i]; e.Kind == book.RecordDone || e.Kind == book.RecordRefused {
 			if c.w.came[referenceChanges]++; e.Reason != want {
@@ -79,6 +82,30 @@ func (c *changes) take(r book.Record, events []book.Event) {
 			}
 		}
 	}
+}
+
+// replacePerson follows a record that gives the name of a removed firm to a new person, who is owed
+// no report and has no funds. It returns the reason if the record is refused.
+func (c *changes) replacePerson(m *book.Market, record book.Record) book.Reason {
+	r, is := record.(book.ParticipantChange)
+	admitted, known := c.firms[r.Name]
+	if !is || !known || admitted || r.Op == book.OpRemove || r.SameCustomer || m.Behaviour() < book.TurnsBehaviour {
+		return book.NoReason
+	}
+	if c.funds != nil {
+		for h, amount := range c.funds.balances {
+			if h.firm == r.Name && amount != 0 {
+				return book.FundsLeft
+			}
+		}
+		delete(c.funds.funded, r.Name)
+		// The old person's orders may still be ending.
+		maps.DeleteFunc(c.funds.orders, func(_ uint64, o heldCover) bool { return o.firm == r.Name })
+	}
+	for _, sender := range addedSenders {
+		delete(c.owed, owedKey(sender+">"+venue, r.Name))
+	}
+	return book.NoReason
 }
 
 func (n *referenceRules) change(r book.Record) book.Reason {
@@ -162,7 +189,8 @@ func (c *changes) report(m *book.Market, e *book.Event) {
 			c.w.violated("command %d: order %d, %+v, is cancelled: %v", e.Index, e.OrderID, *o, e.Reason)
 		}
 	}
-	if owed := c.owed[owedKey(s.Name, s.Participant)]; owed != nil && e.Kind != book.Accepted {
+	if owed := c.owed[owedKey(s.Name, s.Participant)]; owed != nil && e.Kind != book.Accepted &&
+		!m.ParticipantEntry(m.Session(e.Session).Participant).Replaced {
 		if number, _ := m.SessionByName(s.Name); number == 0 || number == e.Session {
 			owed[execID(e)] = true
 		}

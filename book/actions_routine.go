@@ -1,0 +1,101 @@
+package book
+
+import (
+	"cmp"
+	"slices"
+
+	"exchange/book/internal/state"
+)
+
+// A back office books transfers and signs up customers all day. From rules 15 on, each of these two
+// kinds of routine actions has a list of its own, so that it pushes no halt and no trade cancel out
+// of the audit log. The actions of all lists are numbered together.
+
+const (
+	routineTransfers = iota
+	routineSignUps
+	routineKinds
+)
+
+// maxTransferSubject has room for two names, a currency, an amount and the longest id.
+const maxTransferSubject = 400
+
+// listFor returns the list that takes the actions with a verb.
+func (o *operations) listFor(rules rulesVersion, verb string) *[]Action {
+	if !rules.keepsRoutineApart() {
+		return &o.actions
+	}
+	switch verb {
+	case "deposit", "withdraw", "transfer":
+		return &o.routine[routineTransfers]
+	case "participant add", "key add", "key remove":
+		return &o.routine[routineSignUps]
+	}
+	return &o.actions
+}
+
+// subjectRoom returns where the Subject of an action with a verb is cut.
+func (o *operations) subjectRoom(rules rulesVersion, verb string) int {
+	if o.listFor(rules, verb) == &o.routine[routineTransfers] {
+		return maxTransferSubject
+	}
+	return maxActionText
+}
+
+func (o *operations) lists() [1 + routineKinds][]Action {
+	return [...][]Action{o.actions, o.routine[routineTransfers], o.routine[routineSignUps]}
+}
+
+// appendAll appends the actions of all lists, in the order of their numbers.
+func (o *operations) appendAll(dst []Action) []Action {
+	lists := o.lists()
+	dst = slices.Grow(dst, len(lists[0])+len(lists[1])+len(lists[2]))
+	for {
+		var oldest *[]Action
+		for i := range lists {
+			if len(lists[i]) > 0 && (oldest == nil || lists[i][0].Number < (*oldest)[0].Number) {
+				oldest = &lists[i]
+			}
+		}
+		if oldest == nil {
+			return dst
+		}
+		dst = append(dst, (*oldest)[0])
+		*oldest = (*oldest)[1:]
+	}
+}
+
+// byNumber finds an action; nil: so many came since that it is not kept.
+func (o *operations) byNumber(number uint64) *Action {
+	for _, list := range o.lists() {
+		at, found := slices.BinarySearchFunc(list, number, func(a Action, n uint64) int {
+			return cmp.Compare(a.Number, n)
+		})
+		if found {
+			return &list[at]
+		}
+	}
+	return nil
+}
+
+func (o *operations) hasRoutine() bool {
+	return len(o.routine[routineTransfers])+len(o.routine[routineSignUps]) > 0
+}
+
+// routineSection has the routine actions, and the numbers of the others, which now have gaps.
+// hashActions takes its place in the state's hash.
+func (o *operations) routineSection() state.Section {
+	return state.Section{Name: "routine actions", Empty: !o.hasRoutine(), Large: true, Code: func(c *state.Codec) {
+		for i := range o.actions {
+			state.Value(c, &o.actions[i].Number)
+		}
+		for kind := range o.routine {
+			for i := range state.Each[uint16](c, len(o.routine[kind]), actionsKept, "routine actions") {
+				a := state.Element(c, &o.routine[kind], i-1)
+				a.code(c)
+				c.Values(&a.Number, &a.Verb, &a.Result, &a.Refused)
+				c.LongText(&a.Subject)
+			}
+		}
+	}}
+}

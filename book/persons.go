@@ -1,0 +1,67 @@
+package book
+
+// From rules 15 on, a participant's number stands for one person. A name that is added again gets a
+// new number, as any new name does. The sessions, orders, trades, positions and the block of the
+// removed person all belong to the old number, so the new person has none of them. The old number
+// is then "replaced": no name leads to it.
+//
+// Money must stay within reach, so the name is refused while the removed person has a balance. With
+// ParticipantChange.SameCustomer the removed person comes back under the old number.
+
+// needsNumber reports whether the record adds a new person. last is the name's number, or 0.
+func (r *ParticipantChange) needsNumber(m *Market, last uint16) bool {
+	return last == 0 || m.rules.knowsPersons() && m.ref.Participants[last].Retired && !r.SameCustomer
+}
+
+// admissionReason returns the reject reason if the record's name cannot be added or changed.
+func (r *ParticipantChange) admissionReason(m *Market) Reason {
+	last := m.ref.LastParticipant(r.Name)
+	switch {
+	case r.SameCustomer && last == 0:
+		return UnknownParticipant
+	case !r.needsNumber(m, last):
+		return NoReason
+	case last != 0 && len(m.Balances(last)) > 0:
+		return FundsLeft
+	case m.NumParticipants() >= m.limits.Participants && m.unusedParticipant() == 0:
+		return ParticipantsFull
+	}
+	return NoReason
+}
+
+// addPerson gives a name a new number. last is the name's number so far, or 0.
+func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
+	if last != 0 {
+		m.replacePerson(last)
+	}
+	if m.ref.AddParticipant(name.raw(), 0) {
+		number = uint16(m.NumParticipants())
+	} else {
+		number = m.unusedParticipant()
+		m.ref.ReuseParticipant(number, name.raw())
+		m.renewAccount(number)
+		m.operations.unblock(number)
+	}
+	m.personAdded(number, name)
+	return number
+}
+
+func (m *Market) personAdded(number uint16, name ClientID) {
+	if m.rules.knowsPersons() {
+		m.ref.Participants[number].Since = m.counters.index
+	}
+	m.event(ParticipantAdded).ClientID = name
+}
+
+// replacePerson takes the name from a removed participant without balances, and drops the lists
+// that a reader might find by that name.
+func (m *Market) replacePerson(number uint16) {
+	m.ref.Participants[number].Replaced = true
+	m.endFunds(number)
+	m.ledger.rows.forget(number)
+	for _, session := range m.sessions.Of(number) {
+		if s := &m.sessions.All[session]; s.IsWeb() && s.OpenOrders == 0 {
+			m.blotters.clear(session)
+		}
+	}
+}
