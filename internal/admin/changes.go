@@ -55,6 +55,9 @@ type Change struct {
 	Refused string `json:"refused,omitempty"`
 	// Understood says what a new instrument trades, and how large its orders can be.
 	Understood string `json:"understood,omitempty"`
+	// Keys are the API keys that go with a removed participant. Its Balances stay in the market.
+	Keys     []string  `json:"keys,omitempty"`
+	Balances []Balance `json:"balances,omitempty"`
 }
 
 func (c *Change) title() string { return strings.TrimSpace(c.Action + " " + c.Kind + " " + c.Name) }
@@ -75,6 +78,7 @@ func (c *Change) text(title string) string {
 	if c.Orders > 0 {
 		parts = append(parts, "ends "+orders(int64(c.Orders)))
 	}
+	parts = append(parts, c.holdingsText()...)
 	return strings.TrimSuffix(title+": "+strings.Join(parts, ", "), ": ")
 }
 
@@ -214,6 +218,7 @@ func readOptions(o *Operation, request url.Values) (e *edit, err error) {
 			if e.limit, err = strconv.Atoi(value); err != nil {
 				err = fmt.Errorf("%q is not a whole number", value)
 			}
+		case key == againKey && o.Takes(sameCustomerKey):
 		case key != "operator" && !o.Takes(key):
 			err = fmt.Errorf("there is no such parameter; see exchange admin %s --help", o.Name)
 		}
@@ -304,6 +309,7 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 	}
 	if err == nil {
 		e.answer.Warnings = append(e.answer.Warnings, e.Config().LogonWarnings(reference.Logons(planned))...)
+		e.answer.Warnings = append(e.answer.Warnings, state.NameWarnings(planned)...)
 		e.answer.Warnings = append(e.answer.Warnings, state.FeeWarnings(planned)...)
 		if loss := state.FeeLoss(planned); loss != "" {
 			e.answer.NeedsYes = strings.TrimPrefix(e.answer.NeedsYes+", and "+loss, ", and ")
@@ -319,21 +325,26 @@ func (e *edit) prepare(p plan) ([]reference.Change, error) {
 
 // preview describes the changes, each with the orders that it would end.
 func (e *edit) preview(planned []reference.Change) error {
+	counted := map[string]int{} // by participant: the orders that end with its sessions and accounts
 	for _, c := range planned {
 		if c.Action() == "" {
 			continue
 		}
 		change := Change{Action: c.Action(), Kind: c.Kind.String(), Name: c.Name, Settings: c.Settings(),
 			Difference: c.Difference(), Understood: c.Understood()}
-		if c.From != nil && c.Kind != reference.Participant { // its sessions have its orders
+		if c.From != nil && (c.Kind != reference.Participant || c.To == nil) {
 			record := c.Record()
 			err := e.editor.Look(func(m *book.Market) {
 				p := m.Preview(record)
 				change.Orders, change.NextDay = p.Orders+p.OrdersNextDay, p.Pending
+				if c.Kind == reference.Participant {
+					change.describeRemoval(m, counted[c.Name])
+				}
 			})
 			if err != nil {
 				return err
 			}
+			counted[c.From.Settings["participant"]] += change.Orders
 		}
 		e.answer.Changes, e.answer.Orders = append(e.answer.Changes, change), e.answer.Orders+change.Orders
 	}

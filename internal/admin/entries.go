@@ -54,7 +54,8 @@ var groups = []group{
 		change: "FIRM3 --group BANK\nFIRM3 --max-open-value 5000000 --max-position 100000\nFIRM3 --maker-fee -0.01% --taker-fee 0.1%",
 		changeHelp: "New limits apply at once, and do not affect open orders. To refuse a participant's orders, use " +
 			"exchange admin block.",
-		removal: "Its sessions and accounts are removed too, and its open orders are cancelled with reports.",
+		removal: "Its sessions, accounts and API keys are removed too, and its open orders are cancelled with " +
+			"reports. Its balances stay until you withdraw them.",
 		columns: []string{"name", "group", "sessions", "blocked",
 			"max_open_orders", "max_open_value", "max_day_value", "max_position", "max_orders_per_second",
 			"maker_fee", "taker_fee", "without_cover"}},
@@ -97,8 +98,13 @@ func referenceOperations() (all []*Operation) {
 	for _, g := range groups {
 		const flags = "The flags are the keys of the configuration. "
 		name, settings := Parameter{Key: g.nameKey()}, settingParameters(g.kind)
+		addHelp, addParameters := flags+g.passwordHelp(), append([]Parameter{name}, settings...)
+		if g.kind == reference.Participant {
+			addHelp += addParticipantHelp
+			addParameters = append(addParameters, sameCustomer)
+		}
 		all = append(all,
-			g.operation("add", "Add "+g.one, flags+g.passwordHelp(), g.add, append([]Parameter{name}, settings...)),
+			g.operation("add", "Add "+g.one, addHelp, g.add, addParameters),
 			g.operation("change", "Change "+g.one, flags+"An empty value removes a setting.\n\n"+g.changeHelp, g.change,
 				append([]Parameter{name}, settings...)),
 			g.operation("remove", "Remove "+g.one, g.removal+" A file that still has it does not bring it back.",
@@ -223,6 +229,8 @@ func (g group) plan(verb string, request url.Values) (plan, error) {
 			return nil, err
 		case verb == "remove":
 			return removal(s, key)
+		case verb == "add" && g.kind == reference.Participant:
+			return addParticipant(s, a, key, settings, request)
 		}
 		return put(s, key, settings, verb == "add")
 	}

@@ -73,7 +73,8 @@ After a change of leader the command asks again by itself, and books the amount 
 it the same --id. exchange admin actions shows the ids.`
 	o.Parameters = append(o.Parameters, Parameter{Key: "currency"}, Parameter{Key: "amount"},
 		Parameter{Key: TransferIDKey, Flag: "id",
-			Usage: "your reference; a repeated command with the same id is booked only once (default: a new id)"})
+			Usage: "your reference of up to 128 characters; a repeated command with the same id is booked only " +
+				"once (default: a new id)"})
 	o.Prepare = func(request url.Values) error {
 		if !request.Has(TransferIDKey) {
 			request.Set(TransferIDKey, rand.Text())
@@ -93,7 +94,7 @@ it the same --id. exchange admin actions shows the ids.`
 	return strict(o)
 }
 
-var transferID = regexp.MustCompile(`^[A-Za-z0-9._:/-]{1,40}$`)
+var transferID = regexp.MustCompile(`^[A-Za-z0-9._:/-]{1,128}$`)
 
 func requestedTransfer(verb string, request url.Values) (t book.Transfer, err error) {
 	amount, err := book.ParseAmount(request.Get("amount"))
@@ -110,8 +111,8 @@ func requestedTransfer(verb string, request url.Values) (t book.Transfer, err er
 	case verb == "transfer" && (t.To == "" || t.To == t.Participant):
 		return t, errors.New("a transfer needs two different participants")
 	case !transferID.MatchString(t.ID):
-		return t, fmt.Errorf("%s %q: give each transfer an id of 1 to 40 letters, digits and . _ : / -, so that it is safe to repeat",
-			TransferIDKey, t.ID)
+		return t, fmt.Errorf("%s %q: give each transfer an id of 1 to 128 letters, digits and . _ : / -, so that it "+
+			"is safe to repeat", TransferIDKey, t.ID)
 	}
 	return t, nil
 }
@@ -129,6 +130,10 @@ func transfer(r Replica, verb string, request url.Values, t book.Transfer) (*Tra
 			if t.Insist = false; t.To != "" { // older rules refuse no withdrawal that has cover
 				return nil, tooOldFor(r, "a transfer", book.IsolationBehaviour)
 			}
+		}
+		if len(t.ID) > book.ClientIDLen && m.Behaviour() < book.TurnsBehaviour {
+			return nil, tooOldFor(r, fmt.Sprintf("an id of more than %d characters", book.ClientIDLen),
+				book.TurnsBehaviour)
 		}
 		if a.Repeated = m.Booked(t.ID); a.Repeated {
 			e.result = "booked before"

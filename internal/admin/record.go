@@ -37,16 +37,25 @@ func checkOperator(name string) error {
 func newLine(r Replica, request url.Values, verb, subject string) (*line, error) {
 	operator := cmp.Or(request.Get("operator"), "unknown")
 	return &line{Replica: r, request: r.NewRequest(), typed: request, subject: subject,
-		note: book.ActionNote{Operator: operator, Verb: verb, Subject: brief(subject)}}, checkOperator(operator)
+		note: book.ActionNote{Operator: operator, Verb: verb, Subject: briefSubject(subject)}}, checkOperator(operator)
 }
 
-// briefLen is the room for a line's subject, and for its result.
-const briefLen = 200
+const (
+	// briefLen is the room for a line's subject, and for its result.
+	briefLen = 200
+	// transferSubjectLen is the room for the subject of a transfer, which ends with a long id.
+	transferSubjectLen = 400
+)
 
 // brief makes a text fit into a line.
-func brief(text string) string {
+func brief(text string) string { return fitted(text, briefLen) }
+
+// briefSubject leaves room for a transfer. The market cuts any other subject at briefLen.
+func briefSubject(text string) string { return fitted(text, transferSubjectLen) }
+
+func fitted(text string, most int) string {
 	text = strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
-	return strings.ToValidUTF8(text[:min(len(text), briefLen)], "")
+	return strings.ToValidUTF8(text[:min(len(text), most)], "")
 }
 
 func (l *line) Propose(f func(*book.Market) ([]book.Command, error)) error {
@@ -87,7 +96,7 @@ func (l *line) refused(err error) error {
 	if !errors.As(err, new(BadRequest)) {
 		l.note.Refused = true
 		_ = l.Replica.Propose(func(m *book.Market) ([]book.Command, error) {
-			l.note.Subject = brief(conceal(m, l.typed, cmp.Or(l.subject, l.note.Subject)))
+			l.note.Subject = briefSubject(conceal(m, l.typed, cmp.Or(l.subject, l.note.Subject)))
 			l.note.Result, l.note.Orders = brief(conceal(m, l.typed, err.Error())), 0
 			return m.AppendRecord(nil, l.note, l.request)
 		})

@@ -65,6 +65,8 @@ func Perform(addresses map[int]string, o *admin.Operation, request url.Values) (
 		case time.Now().After(until):
 			return nil, fmt.Errorf("%w. A part may have been done: run the command again when exchange status shows a leader", err)
 		}
+		request = maps.Clone(request)
+		o.MarkRepeated(request)
 		if next, foreign := leaderOf(addresses, o); next != "" {
 			address = next
 		} else if foreign != "" {

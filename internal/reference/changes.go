@@ -22,6 +22,8 @@ type Change struct {
 	// Problem says why the change cannot be made; nil: it can.
 	Problem error
 	history *history // nil: it stays
+	// sameCustomer: a removed participant comes back. saysSame: the record has to say so.
+	sameCustomer, saysSame bool
 }
 
 // Action is add, change or remove; empty: only the history changes.
@@ -96,6 +98,10 @@ func (c *Change) Difference() string {
 // Record returns the record of the change itself; nil: only the history changes.
 func (c *Change) Record() book.Record {
 	switch {
+	case c.saysSame:
+		r := c.To.record(book.OpPut).(book.ParticipantChange)
+		r.SameCustomer = true
+		return r
 	case c.To != nil:
 		return c.To.record(book.OpPut)
 	case c.From != nil:
@@ -286,8 +292,10 @@ func (s *State) Check(changes []Change, limits book.Limits) error {
 	var problems []error
 	after := map[Key]*Entry{}
 	for _, c := range changes {
-		if after[c.Key] = c.To; c.Problem != nil {
-			problems = append(problems, c.Problem)
+		after[c.Key] = c.To
+		problem := cmp.Or(c.Problem, s.checkPerson(&c))
+		if problem != nil {
+			problems = append(problems, problem)
 		}
 	}
 	var left []*Entry

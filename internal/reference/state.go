@@ -30,6 +30,9 @@ type State struct {
 	held      holdings
 	currency  string
 	look      Look
+
+	// removedNames has the names of the participants that were removed, and can come back.
+	removedNames map[string]bool
 }
 
 // Look calls f on the loop of a replica.
@@ -72,7 +75,8 @@ type copied struct {
 // of both revisions.
 func Read(look Look, currency string, other *Data) (*State, error) {
 	s := &State{Data: NewData(), orders: map[Key]int{}, histories: map[Key]history{},
-		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look}
+		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look,
+		removedNames: map[string]bool{}}
 	var c copied
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
@@ -133,6 +137,8 @@ func (s *State) decode(c *copied) error {
 	for i, p := range c.participants {
 		if !p.Retired {
 			s.put(newEntry(participant{p.Name, p.Group, config.ParticipantLimitsOf(c.limits[i]).WithTerms(c.terms[i])}))
+		} else if !p.Replaced {
+			s.removedNames[p.Name] = true
 		}
 	}
 	for i, session := range c.sessions {

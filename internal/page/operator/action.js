@@ -9,7 +9,7 @@ const shownChanges = 200;
 // unasked are set by the page or the replica. All but the main fields of a long form are folded.
 const unasked = ['operator', 'dry_run', 'yes', 'password_hash'];
 const main = ['symbol', 'name', 'tick', 'lot', 'reference_price', 'participant', 'password', 'generate_password', 'cancel_on_disconnect',
-  'calendar', 'collar', 'max_qty', 'max_value', 'opening_call', 'continuous', 'closing_call', 'close', 'weekdays', 'holidays'];
+  'same_customer', 'calendar', 'collar', 'max_qty', 'max_value', 'opening_call', 'continuous', 'closing_call', 'close', 'weekdays', 'holidays'];
 const longForm = 7;
 
 // If the list cannot be read now, all buttons are shown, and openAction asks again.
@@ -109,7 +109,10 @@ function describeChange(c) {
   const setting = (s) => (c.action === 'add' ? `${s.key} ${s.to}` : `${s.key} ${s.from || '(not set)'} → ${s.to || '(not set)'}`);
   return [
     `${c.action} ${c.kind} ${c.name}`, ...(c.settings ?? []).map(setting),
-    c.understood, c.next_day && 'tick and lot from the next day', c.orders && `open orders that end: ${count(c.orders)}`, c.refused && `refused: ${c.refused}`,
+    c.understood, c.next_day && 'tick and lot from the next day', c.orders && `open orders that end: ${count(c.orders)}`,
+    c.keys && `API keys that are removed: ${c.keys.join(', ')}`,
+    c.balances && `balances that stay until they are withdrawn: ${c.balances.map((b) => `${b.balance} ${b.currency}`).join(', ')}`,
+    c.refused && `refused: ${c.refused}`,
   ].filter(Boolean).join('; ');
 }
 

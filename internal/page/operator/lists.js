@@ -83,7 +83,7 @@ const lists = {
     note: (answer) => answer.missing ?? (answer.more ? `The newest ${shownRows}. The command exchange ledger has all.` : undefined),
     actions: [['Deposit', 'deposit'], ['Withdraw', 'withdraw'], ['Transfer', 'transfer']],
     columns: [
-      ['Time (UTC)', (t) => time(Date.parse(t.time) * 1e6)], setting('Id', 'transfer_id'), setting('Kind', 'kind'), setting('Participant', 'participant'),
+      ['Time (UTC)', (t) => time(Date.parse(t.time) * 1e6)], setting('Id', 'transfer_id', 'long'), setting('Kind', 'kind'), setting('Participant', 'participant'),
       setting('Other participant', 'counterparty'), setting('Currency', 'currency'), setting('Amount', 'amount', 'number'), setting('Balance', 'balance', 'number'),
     ],
   },

@@ -1,0 +1,53 @@
+package reference
+
+import (
+	"fmt"
+
+	"exchange/book"
+)
+
+// A participant that is added under the name of a removed one is a new person, unless the operator
+// says that it is the same customer (book/persons.go).
+
+// reusesName reports whether a change adds a participant under the name of a removed one.
+func (s *State) reusesName(c *Change) bool {
+	return c.Kind == Participant && c.Action() == "add" && s.removedNames[c.Name]
+}
+
+// SameCustomer makes a change that adds a participant bring the removed one back.
+func (s *State) SameCustomer(c *Change) {
+	c.sameCustomer = true
+	c.saysSame = s.Behaviour >= book.TurnsBehaviour // older rules always bring it back
+}
+
+// checkPerson refuses to give a new person what a removed participant has had, and to bring back a
+// participant that the market does not know.
+func (s *State) checkPerson(c *Change) error {
+	const same = "If it is the same customer, add it with exchange admin participant add --same-customer"
+	switch {
+	case c.sameCustomer && c.Action() == "add" && !s.reusesName(c):
+		return fmt.Errorf("%v: the cluster knows no removed participant of this name; check the name, or "+
+			"leave out --same-customer", c.Key)
+	case c.sameCustomer || !s.reusesName(c):
+		return nil
+	case s.held.balances[c.Name]:
+		return fmt.Errorf("%v was removed, and still has balances. %s. For a new customer, choose another name, "+
+			"or withdraw or transfer those balances first", c.Key, same)
+	case s.Behaviour < book.TurnsBehaviour:
+		return fmt.Errorf("%v was removed, and below cluster version %d a new customer would see its history. "+
+			"%s. Otherwise choose another name", c.Key, book.TurnsBehaviour, same)
+	}
+	return nil
+}
+
+// NameWarnings names the changes that give the name of a removed participant to a new person.
+func (s *State) NameWarnings(changes []Change) (all []string) {
+	for i := range changes {
+		c := &changes[i]
+		if s.reusesName(c) && !c.sameCustomer {
+			all = append(all, fmt.Sprintf("%v: a removed participant had this name; the new one is another "+
+				"customer, and sees none of that history (see exchange admin participant add --help)", c.Key))
+		}
+	}
+	return all
+}
