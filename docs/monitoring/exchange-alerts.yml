@@ -99,6 +99,12 @@ groups:
         annotations:
           summary: Replica {{ $labels.replica }} removes a day of its trade history within three days.
           action: To keep the day, run `exchange records move`, take a backup, or raise `records.days`.
+      - alert: ExchangeLedgerExpires
+        expr: exchange_records_ledger_removal_timestamp_seconds
+        labels: {severity: warning}
+        annotations:
+          summary: Replica {{ $labels.replica }} removes the ledger and the audit log of day {{ $labels.day }} at {{ $value | humanizeTimestamp }}.
+          action: Raise the limit that `exchange status` names, or run `exchange records move`, or save the day with `exchange ledger` and `exchange ledger --audit-log`.
       - alert: ExchangeRecordsNearlyFull
         expr: exchange_records_nearly_full == 1
         labels: {severity: warning}

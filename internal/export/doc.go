@@ -13,6 +13,7 @@
 //	party.go                 whose order an event is about, and its ids
 //	trade.go, event.go       the rows and their columns
 //	ledger.go                those of the ledger, with the opening balances
+//	actions.go               those of the audit log
 //	rows.go                  the same rows as JSON, for a reader that has its own replay
 //	totals.go                the sums of what was written
 //	life.go, words.go        the orders that an id names, and their events as sentences

@@ -7,6 +7,7 @@ import (
 	"math"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"exchange/consensus/journal"
@@ -37,7 +38,8 @@ type KeeperOptions struct {
 // Keeper files the entries of a replica's journal by day, and removes old days. It implements
 // replica.Keeper. All that it knows is on the disk, so an operator may move days at any time.
 type Keeper struct {
-	o KeeperOptions
+	o        KeeperOptions
+	hasFunds atomic.Bool
 
 	mu      sync.Mutex // what follows
 	status  Status

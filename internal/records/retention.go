@@ -39,6 +39,8 @@ type Status struct {
 	// Expiring says that a day is soon removed for its age, NearlyFull the same for space.
 	Expiring   bool `json:"expiring"`
 	NearlyFull bool `json:"nearly_full"`
+	// LedgerLoss is set if the market has funds, and a day is soon removed for either reason.
+	LedgerLoss *LedgerLoss `json:"ledger_loss,omitempty"`
 	// Gaps counts the places at which this replica lacks entries.
 	Gaps int `json:"gaps"`
 	// Failing says that entries cannot be filed, or days not be removed.
@@ -193,6 +195,7 @@ func (r *review) publish(failed error) {
 		warn("space", "the daily records take %s of the %s that %s allows; beyond that the oldest are removed, first those of day %s: "+
 			"move days elsewhere (exchange records move), or give them more room", Size(s.Bytes), Size(r.room), r.limit, r.parts[0].name())
 	}
+	r.warnOfLedger(&s, warn)
 	r.mu.Lock()
 	if err := errors.Join(r.failure, failed); err != nil {
 		s.Failing = true

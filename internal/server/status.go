@@ -102,6 +102,9 @@ func (r *Replica) completeStatus(s *replicaapi.Status) {
 	s.SettingsDiffer = r.peers.SettingsDiffer()
 	s.Members = r.members.status.Load()
 	s.ClusterID, s.Foreign = r.loop.ClusterID(), r.loop.Status().Foreign
+	if r.records.keeper != nil {
+		r.records.keeper.SetHasFunds(book.AccountsOf(r.market).InUse())
+	}
 	s.Records = r.records.status()
 	if r.cfg.Durability != "none" {
 		s.DiskFree, s.DiskSize, _ = disk.Space(r.cfg.JournalDir()) // 0: not known

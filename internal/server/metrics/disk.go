@@ -69,5 +69,10 @@ func recordsMetrics(s *records.Status) []metric {
 		all = append(all, gauge("exchange_records_next_removal_timestamp_seconds",
 			"When the oldest day of the daily records expires, since the Unix epoch.", s.NextRemoval.Unix()))
 	}
+	if s.LedgerLoss != nil {
+		all = append(all, gauge("exchange_records_ledger_removal_timestamp_seconds",
+			"When the ledger and the audit log of a day are removed, since the Unix epoch. Only if that is soon.",
+			s.LedgerLoss.At.Unix(), "day", s.LedgerLoss.Day))
+	}
 	return all
 }

@@ -1,0 +1,132 @@
+package export
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+
+	"exchange/book"
+	"exchange/internal/admin"
+	"exchange/internal/export/table"
+)
+
+// actionRecord is the Code of the events about a book.ActionNote.
+const actionRecord = 9
+
+// action is a row of the table of the audit log.
+type action struct {
+	admin.Action
+	feedSession string
+}
+
+var actionColumns = []column[action]{
+	{"time", table.Time, func(a *action) table.Value { return table.Number(a.Time) }},
+	{"feed_session", table.Name, func(a *action) table.Value { return table.String(a.feedSession) }},
+	{"number", table.Integer, func(a *action) table.Value { return id(a.Number) }},
+	{"operator", table.Text, func(a *action) table.Value { return table.String(a.Operator) }},
+	{"action", table.Name, func(a *action) table.Value { return table.String(a.What) }},
+	{"refused", table.Name, func(a *action) table.Value { return table.String(strconv.FormatBool(a.Refused)) }},
+	{"orders", table.Integer, func(a *action) table.Value { return table.Number(a.Orders) }},
+	{"text", table.Text, func(a *action) table.Value { return table.String(a.Text) }},
+}
+
+// AuditLog describes a table of operators' actions.
+type AuditLog struct {
+	Actions int64 `json:"-"`
+	Coverage
+}
+
+// actions returns the lines of the audit log that a step has begun or completed.
+func (s *step) actions() (all []book.Action) {
+	find := func(request uint64) {
+		a, found := s.Market.ActionByRequest(request)
+		if found {
+			all = append(all, a)
+		} else if request == 0 { // the exchange's own lines have no request
+			kept := s.Market.Actions(nil)
+			all = append(all, kept[max(len(kept)-1, 0):]...)
+		}
+	}
+	if s.Command.Kind == book.Operate || s.Command.Kind == book.Tick && s.Command.Code == book.NewHistory {
+		find(s.Command.InSeq)
+	}
+	for i := range s.Events {
+		e := &s.Events[i]
+		if e.Kind == book.Operated || e.Kind == book.RecordDone && e.Code == actionRecord {
+			find(e.InSeq)
+		}
+	}
+	return all
+}
+
+// WriteAuditLog is WriteTrades for the actions of operators. An action has its row when it has its
+// result. The actions that have no result at the end of their day follow there.
+func (q *Query) WriteAuditLog(ctx context.Context, format table.Format, out io.Writer) (*AuditLog, error) {
+	w, err := newRowWriter(format, out, actionColumns, func(*action) book.Decimals { return 0 })
+	if err != nil {
+		return nil, err
+	}
+	t := actionTable{rows: w, begun: map[uint64]*action{}}
+	covered, _, err := q.replay(ctx, t.step)
+	if err == nil {
+		err = t.writeBegun()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &AuditLog{t.count, covered}, w.close()
+}
+
+// actionTable writes the rows of the audit log.
+type actionTable struct {
+	rows        *rowWriter[action]
+	count       int64
+	feedSession string
+	// begun has the actions without a result, by number. written is the number of the last row.
+	begun   map[uint64]*action
+	written uint64
+}
+
+func (t *actionTable) step(s *step) error {
+	if s.feedSession != t.feedSession {
+		err := t.writeBegun()
+		if err != nil {
+			return err
+		}
+		t.feedSession, t.written = s.feedSession, 0
+	}
+	for _, a := range s.actions() {
+		if a.Done && (a.Number == t.written || a.Request == 0 && a.Time != s.Market.Time()) {
+			continue // a command and its event lead to the same line, and older rules make none
+		}
+		t.begun[a.Number] = &action{admin.Describe(s.Market, &a), s.feedSession}
+		if !a.Done {
+			continue
+		}
+		err := t.write(a.Number)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *actionTable) write(number uint64) error {
+	row := t.begun[number]
+	delete(t.begun, number)
+	t.count++
+	t.written = number
+	return t.rows.write(row)
+}
+
+func (t *actionTable) writeBegun() error {
+	for _, number := range slices.Sorted(maps.Keys(t.begun)) {
+		err := t.write(number)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,34 @@
+package export
+
+import (
+	"bytes"
+	"testing"
+
+	"exchange/book"
+	"exchange/internal/export/table"
+)
+
+func TestTheAuditLogHasEachActionOnce(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	note := func(request uint64, n book.ActionNote) {
+		commands, err := v.market.AppendRecord(nil, n, request)
+		must(t, err)
+		v.decide(commands...)
+	}
+	note(1, book.ActionNote{Operator: "ann", Verb: "halt"})
+	note(1, book.ActionNote{Operator: "ann", Verb: "halt", Result: "done"})
+	note(2, book.ActionNote{Operator: "bob", Verb: "resume"})
+	v.decide(book.Command{Kind: book.Operate, Code: book.OperateBlock, InSeq: 3, ClientID: name("eve"),
+		OrigID: name("FIRM1")})
+	v.newDay("DAY2")
+	note(0, book.ActionNote{Operator: "ann", Verb: "withdraw", Result: "no", Refused: true})
+	v.close()
+	var out bytes.Buffer
+	_, err := v.query(Selection{Day: "all"}).WriteAuditLog(t.Context(), table.CSV, &out)
+	must(t, err)
+	expect(t, pick(t, &out, "number operator action refused"), `
+1 ann halt false
+3 eve block false
+2 bob resume false
+4 ann withdraw true`)
+}

@@ -1,0 +1,61 @@
+package records
+
+import (
+	"fmt"
+	"time"
+)
+
+// In a market with funds, the records are also the only source of the ledger and of the whole audit
+// log. So the operator is told which day goes next and when, whether for its age or for space.
+
+// LedgerLoss names the day whose ledger and audit log are removed next, and when. For a removal for
+// space the time is an estimate.
+type LedgerLoss struct {
+	Day string    `json:"day"`
+	At  time.Time `json:"at"`
+}
+
+// shortestGrowth is the least time over which the growth of the records is measured.
+const shortestGrowth = time.Hour
+
+// warnOfLedger warns if the oldest part goes within warnAhead, or if the room is nearly full.
+func (r *review) warnOfLedger(s *Status, warn func(topic, format string, values ...any)) {
+	if len(r.parts) == 0 || !r.hasFunds.Load() {
+		return
+	}
+	oldest := r.parts[0]
+	at := r.now.Add(r.untilFull())
+	why := fmt.Sprintf("at about %s, when the records reach the %s that %s allows",
+		at.UTC().Format(time.RFC3339), Size(r.room), r.limit)
+	if oldest != newest(r.parts) && r.removalOf(oldest).Before(at) {
+		at = r.removalOf(oldest)
+		why = fmt.Sprintf("at %s (records.days = %d)", at.UTC().Format(time.RFC3339), r.o.Days)
+	}
+	if at.Sub(r.now) > warnAhead && !s.NearlyFull {
+		return
+	}
+	s.LedgerLoss = &LedgerLoss{oldest.name(), at.UTC()}
+	warn("ledger of "+oldest.day(), "the ledger and the audit log of day %[1]s will be removed with its daily "+
+		"records %[2]s, and customers can then no longer read that day. To keep them, raise that limit, or move "+
+		"the day elsewhere (exchange records move), or save them: exchange ledger --day %[1]s -o FILE, and "+
+		"again with --audit-log", oldest.name(), why)
+}
+
+// untilFull estimates how long the room lasts. The records grow by their largest day each day, or
+// at their average rate if that is more.
+func (r *review) untilFull() time.Duration {
+	const never = 100 * 365 * oneDay
+	used := bytesOf(r.parts)
+	age := max(r.now.Sub(r.parts[0].Began), shortestGrowth)
+	perDay := max(float64(used)*float64(oneDay)/float64(age), 1)
+	days := map[string]int64{}
+	for _, p := range r.parts {
+		days[p.day()] += p.bytes
+		perDay = max(perDay, float64(days[p.day()]))
+	}
+	left := float64(max(r.room-used, 0)) / perDay * float64(oneDay)
+	return time.Duration(min(left, float64(never)))
+}
+
+// SetHasFunds says whether the market has a ledger. Any goroutine may call it.
+func (k *Keeper) SetHasFunds(has bool) { k.hasFunds.Store(has) }
