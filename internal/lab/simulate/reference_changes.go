@@ -50,6 +50,7 @@ func (p *plan) drawChanges(seed uint64, o *Options) {
 // roomForChanges adds to the limits what the newcomers need.
 func roomForChanges(l book.Limits) book.Limits {
 	l.PriceNodes, l.Sessions, l.ClientIDs = 4*l.PriceNodes, l.Sessions+maxChanges, l.ClientIDs+4*maxNewcomerOrders
+	l.Participants += maxChanges // a firm that is added again may be a new person
 	return l
 }
 
