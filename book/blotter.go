@@ -69,8 +69,9 @@ func (b *blotter) len() int { return b.open.Len() + b.ended.Len() + b.fills.Len(
 
 // blotters are those of all web sessions.
 type blotters struct {
-	of                 []*blotter // by session; nil: it has none
-	open, ended, fills int        // in all of them
+	of                 []*blotter     // by session; nil: it has none
+	open, ended, fills int            // in all of them
+	watcher            BlotterWatcher // nil: there is none
 }
 
 // noBlotter is that of a session without orders. It stays empty.
@@ -163,6 +164,9 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 		all.removeFill(b, fill)
 	}
 	o := b.find(e.OrderID)
+	if all.watcher != nil && fill.Qty != 0 {
+		all.tellFill(e.Session, fill, o)
+	}
 	if o == nil {
 		return // a trade is cancelled whose order has left the blotter
 	}
@@ -174,6 +178,9 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 		o.Triggered = e.Time
 	case e.Leaves == 0:
 		o.Ended, o.Reason = max(e.Time, 1), e.Reason
+		if all.watcher != nil {
+			all.watcher.Ended(e.Session, o)
+		}
 		all.end(b, *o)
 	}
 }

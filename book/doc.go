@@ -91,7 +91,8 @@
 //
 //	ledger    ledger.go (limits), ledger_funds.go, ledger_transfers.go, amount.go,
 //	          ledger_ids.go, ledger_fees.go, ledger_rows.go; accounts.go reads it
-//	blotters  blotter.go: the orders and fills of web sessions; horizon.go: how far back they reach
+//	blotters  blotter.go: the orders and fills of web sessions; horizon.go: how far back they reach;
+//	          blotter_watch.go: for whoever keeps them longer
 //	delivery  delivery.go, delivery_queue.go (undelivered reports), delivery_period.go (resets)
 //	capture   capture.go: the requests of trade capture
 //

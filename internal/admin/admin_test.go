@@ -52,7 +52,7 @@ func (r *oneMarket) Apply(c *book.Command, events []book.Event) []book.Event {
 	return r.Market.Apply(c, events)
 }
 
-func (r *oneMarket) Ledger() *ledger.Reader          { return ledger.NewReader(nil, nil) }
+func (r *oneMarket) Ledger() *ledger.Reader          { return ledger.NewReader(nil) }
 func (r *oneMarket) Config() *config.Config          { return &r.cfg }
 func (r *oneMarket) ConfirmClocks() (int64, error)   { return 0, nil }
 func (r *oneMarket) Outdated() string                { return "" }
@@ -123,6 +123,9 @@ func TestWrongRequestsChangeNothing(t *testing.T) {
 		"cancel-orders?operator=o&symbol=ABC&firm=FIRM":         "no such parameter",
 		"cancel-orders?operator=o&symbol=ABC&participant=":      "participant is empty",
 		"ledger?participant=FIRM&currency=UDS":                  `no listed instrument trades "UDS"`,
+		"ledger?participant=FIRM&from=yesterday":                "give a time like",
+		"transfers?from=2027-01-31&to=2027-01-30":               "to must be later",
+		"transfers?after=7":                                     "give the id of a row",
 		"block?participant=FIRM":                                "the operator's name is missing",
 		"block?operator=a%0Ab":                                  "control characters",
 		"unblock?operator=o":                                    `participant "" is not known`,

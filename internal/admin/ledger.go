@@ -2,11 +2,9 @@ package admin
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"net/url"
-	"strconv"
 	"text/tabwriter"
 	"time"
 
@@ -14,17 +12,13 @@ import (
 	"exchange/internal/ledger"
 )
 
-// mostLedgerRows bounds one answer of ledger.
-const mostLedgerRows = 1000
-
 var listLedger = strict(Operation{
 	Name: "ledger", Short: "List the newest changes of a participant's balances",
-	Long:    "The newest come first, also those of earlier days. exchange ledger exports whole days.",
-	Example: "  exchange admin ledger FIRM1\n  exchange admin ledger FIRM1 --currency USD --after 4711-1 --json",
-	Parameters: []Parameter{{Key: "participant"},
-		{Key: "currency", Flag: "currency", Usage: "only this currency"},
-		{Key: "after", Flag: "after", Usage: "the next page: only rows older than the one with this id"},
-		{Key: "limit", Flag: "limit", Number: true, Usage: "how many rows, up to 1000 (default: 100)"}},
+	Long: "The newest come first, also those of earlier days. exchange ledger exports whole days.",
+	Example: "  exchange admin ledger FIRM1\n  exchange admin ledger FIRM1 --currency USD --after 4711-1 --json\n" +
+		"  exchange admin ledger FIRM1 --from 2027-01-01 --to 2027-01-31",
+	Parameters: append([]Parameter{{Key: "participant"},
+		{Key: "currency", Flag: "currency", Usage: "only this currency"}}, pageParameters...),
 	ReadOnly: true, Schema: "exchange.ledger-page/v1", NewAnswer: func() Answer { return new(LedgerPage) },
 	Serve: serveLedger,
 })
@@ -75,16 +69,12 @@ func (a *LedgerPage) Print(out io.Writer) {
 }
 
 func serveLedger(r Replica, request url.Values) (any, error) {
-	limit, err := strconv.Atoi(cmp.Or(request.Get("limit"), "100"))
-	if err != nil || limit < 1 || limit > mostLedgerRows {
-		return nil, BadRequest{fmt.Errorf("limit %q: use 1 to %d", request.Get("limit"), mostLedgerRows)}
+	q, err := pageQuery(request)
+	if err != nil {
+		return nil, err
 	}
-	q := ledger.Query{Participant: request.Get("participant"), Currency: request.Get("currency"), Limit: limit + 1}
-	if after, valid := ledger.ParseID(request.Get("after")); valid {
-		q.High = after
-	} else if request.Get("after") != "" {
-		return nil, BadRequest{errors.New("after: give the id of a row, like 4711-1")}
-	}
+	q.Currency = request.Get("currency")
+	limit := q.Limit - 1
 	var unknown error
 	err = r.Read(func(m *book.Market, _ bool) { _, unknown = holder(m, q.Participant) })
 	if err = cmp.Or(err, unknown); err != nil {

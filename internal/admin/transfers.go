@@ -5,25 +5,20 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"exchange/book"
-	"exchange/internal/ledger"
 )
-
-// mostTransfers bounds one answer of transfers.
-const mostTransfers = 1000
 
 var listTransfers = strict(Operation{
 	Name: "transfers", Short: "List the newest deposits, withdrawals and transfers",
-	Long:    "The newest come first. exchange ledger exports all of them, with the trades and the fees.",
-	Example: "  exchange admin transfers\n  exchange admin transfers FIRM1 --limit 1000 --json",
-	Parameters: []Parameter{{Key: "participant", Optional: true},
-		{Key: "limit", Flag: "limit", Number: true, Usage: "how many rows, up to 1000 (default: 100)"}},
-	ReadOnly: true, Schema: "exchange.transfers/v1", NewAnswer: func() Answer { return new(Transfers) },
+	Long: "The newest come first. exchange ledger exports all of them, with the trades and the fees.",
+	Example: "  exchange admin transfers\n  exchange admin transfers FIRM1 --limit 1000 --json\n" +
+		"  exchange admin transfers --from 2027-01-01 --to 2027-01-31 --after 4711-1",
+	Parameters: append([]Parameter{{Key: "participant", Optional: true}}, pageParameters...),
+	ReadOnly:   true, Schema: "exchange.transfers/v1", NewAnswer: func() Answer { return new(Transfers) },
 	Serve: serveTransfers,
 })
 
@@ -45,6 +40,8 @@ type TransferRow struct {
 	Currency     string    `json:"currency"`
 	Amount       string    `json:"amount"`
 	Balance      string    `json:"balance"`
+	// Row is the id of the ledger's row, which the parameter after takes.
+	Row string `json:"id"`
 }
 
 func (a *Transfers) Print(out io.Writer) {
@@ -59,7 +56,7 @@ func (a *Transfers) Print(out io.Writer) {
 			t.Currency, t.Amount, t.Balance)
 	}
 	if w.Flush(); a.More {
-		fmt.Fprintln(out, "there are older ones: raise --limit, or use exchange ledger")
+		fmt.Fprintln(out, "there are older ones: add --after", a.Transfers[len(a.Transfers)-1].Row)
 	}
 	if a.Missing != "" {
 		fmt.Fprintln(out, "warning:", a.Missing)
@@ -67,11 +64,12 @@ func (a *Transfers) Print(out io.Writer) {
 }
 
 func serveTransfers(r Replica, request url.Values) (any, error) {
-	limit, err := strconv.Atoi(cmp.Or(request.Get("limit"), "100"))
-	if err != nil || limit < 1 || limit > mostTransfers {
-		return nil, BadRequest{fmt.Errorf("limit %q: use 1 to %d", request.Get("limit"), mostTransfers)}
+	q, err := pageQuery(request)
+	if err != nil {
+		return nil, err
 	}
-	q := ledger.Query{Participant: request.Get("participant"), Transfers: true, Limit: limit + 1}
+	q.Transfers = true
+	limit := q.Limit - 1
 	if request.Has("participant") {
 		var unknown error
 		err := r.Read(func(m *book.Market, _ bool) { _, unknown = holder(m, q.Participant) })
@@ -83,8 +81,7 @@ func serveTransfers(r Replica, request url.Values) (any, error) {
 	a := &Transfers{Transfers: []TransferRow{}, More: len(page.Rows) > limit, Missing: page.Missing}
 	for _, row := range page.Rows[:min(len(page.Rows), limit)] {
 		a.Transfers = append(a.Transfers, TransferRow{time.Unix(0, row.Time).UTC(), row.TransferID, row.Kind.String(),
-			row.Owner, row.Other,
-			row.Currency, row.Amount.String(), row.Balance.String()})
+			row.Owner, row.Other, row.Currency, row.Amount.String(), row.Balance.String(), row.ID().String()})
 	}
 	return a, err
 }

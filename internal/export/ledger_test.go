@@ -2,14 +2,15 @@ package export
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"exchange/book"
+	"exchange/consensus/journal"
 	"exchange/internal/export/table"
 	"exchange/internal/ledger"
 	"exchange/internal/records"
@@ -55,25 +56,35 @@ transfer USD -9.50 790.00 move FIRM3`)
 	expect(t, got, "trade USD 0.50 0.20\ntrade USD 0.50 0.20\ncancel USD -0.50 -0.20")
 }
 
+// ledgerReader runs a reader on the closed journal, with a folder of its own for its files.
+func (v *venue) ledgerReader() *ledger.Reader {
+	v.close()
+	reader := ledger.NewReader(&ledger.Source{JournalDir: v.t.TempDir(),
+		Open: func() (*records.Reader, error) {
+			return records.Open([]string{v.dir}, records.Options{Limits: &testLimits})
+		},
+		Journal: func(uint64) (*journal.Reader, error) { return nil, journal.ErrPruned },
+		Lasting: func() uint64 { return v.at.Index },
+		Needed:  func() bool { return true },
+		Warn:    func(err error) { v.t.Error(err) },
+	})
+	var running sync.WaitGroup
+	running.Go(func() { reader.Run(v.t.Context()) })
+	v.t.Cleanup(running.Wait)
+	return reader
+}
+
 // A market that was restored remembers no rows, so the reader finds them in the records.
 func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 	v := withFees(t)
 	restored, err := book.RestoreMarket(testLimits, v.market.AppendSnapshot(nil))
 	must(t, err)
-	open := func() (*records.Reader, error) {
-		return records.Open([]string{v.dir},
-			records.Options{Limits: &testLimits})
-	}
 	for _, m := range []*book.Market{v.market, restored} {
-		reader, look := ledger.NewReader(open, func() bool { return false }),
-			func(f func(*book.Market)) error { f(m); return nil }
+		reader, look := v.ledgerReader(), func(f func(*book.Market)) error { f(m); return nil }
 		all := func(q ledger.Query) string {
 			var balances []string
 			for q.Participant, q.Currency, q.Limit = "FIRM1", "USD", 2; ; {
 				page, err := reader.List(look, q)
-				if errors.Is(err, ledger.ErrReading) {
-					continue
-				}
 				if must(t, err); len(page.Rows) == 0 {
 					return strings.Join(balances, " ") + page.Missing
 				}
@@ -84,9 +95,9 @@ func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 		}
 		expect(t, all(ledger.Query{}), "790 799.5 599.5 599 599.5 799.5 800 1000")
 		expect(t, all(ledger.Query{Transfers: true}), "790 1000")
-		expect(t, all(ledger.Query{Kind: book.LedgerFee, Sign: -1}), "599 799.5")
+		expect(t, all(ledger.Query{Transfers: true, Kind: book.LedgerWithdrawal, Sign: -1}), "790")
 	}
-	without, look := ledger.NewReader(nil, nil), func(f func(*book.Market)) error { f(restored); return nil }
+	without, look := ledger.NewReader(nil), func(f func(*book.Market)) error { f(restored); return nil }
 	page, err := without.List(look, ledger.Query{Limit: 1})
 	must(t, err)
 	_, named, _ := strings.Cut(page.Missing, "the rows are complete from ")
@@ -120,16 +131,11 @@ func TestLedgerIDsJumpAtATakeOver(t *testing.T) {
 	restored, err := book.RestoreMarket(testLimits, v.market.AppendSnapshot(nil))
 	must(t, err)
 	for _, m := range []*book.Market{v.market, restored} {
-		reader := ledger.NewReader(func() (*records.Reader, error) {
-			return records.Open([]string{v.dir}, records.Options{Limits: &testLimits})
-		}, func() bool { return false })
+		reader := v.ledgerReader()
 		reader.Jumps = func() []ledger.Jump { return jumps }
 		between := func(low, high ledger.ID) (amounts string, ids []ledger.ID) {
-			page, err := ledger.Page{}, ledger.ErrReading
-			for errors.Is(err, ledger.ErrReading) {
-				page, err = reader.List(func(f func(*book.Market)) error { f(m); return nil },
-					ledger.Query{Participant: "FIRM1", Low: low, High: high, Limit: 9})
-			}
+			page, err := reader.List(func(f func(*book.Market)) error { f(m); return nil },
+				ledger.Query{Participant: "FIRM1", Low: low, High: high, Limit: 9})
 			must(t, err)
 			for _, r := range slices.Backward(page.Rows) {
 				amounts, ids = amounts+r.Amount.String(), append(ids, r.ID())

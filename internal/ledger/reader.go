@@ -1,20 +1,21 @@
 package ledger
 
 import (
-	"errors"
+	"cmp"
+	"context"
+	"math"
+	"path/filepath"
 	"slices"
-	"sync"
 	"time"
 
 	"exchange/book"
-	"exchange/internal/records"
 )
 
-// Query selects rows. All fields that are set must hold.
+// Query selects rows. All fields that are set must hold. It needs a Participant, or Transfers.
 type Query struct {
 	Participant, Currency string
-	// Transfers leaves out the rows of trades and fees. Sign 1 wants only amounts that the
-	// participant gets, and -1 only those that it gives.
+	// Transfers leaves out the rows of trades and fees. Of those, Kind wants only one kind, Sign 1
+	// only amounts that the participant gets, and -1 only those that it gives.
 	Transfers bool
 	Kind      book.LedgerKind
 	Sign      int
@@ -26,15 +27,14 @@ type Query struct {
 	Oldest bool
 }
 
-func (q *Query) has(r *book.LedgerRow) bool {
-	return (q.Currency == "" || r.Currency == q.Currency) && (!q.Transfers || r.TransferID != "") &&
-		(q.Kind == 0 || r.Kind == q.Kind) && (q.Sign == 0 || r.Amount.IsNegative() == (q.Sign < 0)) &&
-		q.Low.before(placeOf(r)) && (q.High == ID{} || placeOf(r).before(q.High)) && r.Time >= q.From &&
-		(q.To == 0 || r.Time < q.To)
+func (q *Query) wants(c *class) bool {
+	return (q.Currency == "" || c.Currency == q.Currency) && (q.Kind == 0 || c.Kind == q.Kind) &&
+		(q.Sign == 0 || c.Negative == (q.Sign < 0))
 }
 
-func (q *Query) hasNamed(r *Row) bool {
-	return (q.Participant == "" || r.Owner == q.Participant) && q.has(&r.LedgerRow)
+func (q *Query) has(r *book.LedgerRow) bool {
+	return q.wants(&class{Currency: r.Currency, Kind: r.Kind, Negative: r.Amount.IsNegative()}) &&
+		q.Low.before(placeOf(r)) && placeOf(r).before(q.High) && r.Time >= q.From && r.Time < q.To
 }
 
 // Page is the answer to a Query.
@@ -42,27 +42,7 @@ type Page struct {
 	Rows []Row // the newest first
 	// Missing says which rows the page may lack because the records do; empty: none.
 	Missing string
-
-	wholeAfter int64 // no row with a later time is missing, ns
 }
-
-// full reports whether no older row can belong to the page.
-func (p *Page) full(q *Query) bool { return !q.Oldest && len(p.Rows) >= q.Limit }
-
-// add takes a row that is older than those so far.
-func (p *Page) add(q *Query, r Row) {
-	if len(p.Rows) == q.Limit {
-		p.Rows = p.Rows[1:]
-	}
-	p.Rows = append(p.Rows, r)
-}
-
-// ErrReading says that the replay for a query is still under way. It goes on, so a later try finds
-// its result.
-var ErrReading = errors.New("earlier rows of the ledger are being read from the records: try again")
-
-// replayWait is how long a query waits for replays. It is less than the 10 s that ccxt waits.
-const replayWait = 6 * time.Second
 
 // Reader answers queries at one replica. Any goroutine may call it.
 type Reader struct {
@@ -70,116 +50,154 @@ type Reader struct {
 	// before the first query, and called within look.
 	Jumps func() []Jump
 
-	open     func() (*records.Reader, error)
-	stopping func() bool
-
-	mu   sync.Mutex // guards the rest
-	days map[string]*day
-	// replaying is closed when the one replay that runs has ended; nil: none runs. The next one
-	// begins no earlier than restedAt.
-	replaying chan struct{}
-	restedAt  time.Time
-	// answers has the results of replays of days whose rows are not all remembered.
-	answers map[question]answer
+	store *store // nil: the replica has no journal
 }
 
-// NewReader takes a function that opens the replica's records; nil: it keeps none. A replay ends
-// when stopping says so.
-func NewReader(open func() (*records.Reader, error), stopping func() bool) *Reader {
-	return &Reader{open: open, stopping: stopping, days: map[string]*day{}, answers: map[question]answer{}}
+// NewReader takes nil for a replica without a journal. Any other Reader needs Run.
+func NewReader(from *Source) *Reader {
+	if from == nil {
+		return new(Reader)
+	}
+	s := &store{Source: *from, draftBytes: fullDraft, wake: make(chan struct{}, 1), damaged: map[*segment]bool{}}
+	s.shelf.dir, s.shelf.keys = filepath.Join(from.JournalDir, Dir), map[owner][]*keyState{}
+	s.asked.Store(1)
+	return &Reader{store: s}
+}
+
+// HasRecords reports whether the Reader reaches further back than the live market.
+func (r *Reader) HasRecords() bool { return r.store != nil }
+
+// Run makes the files until the context ends.
+func (r *Reader) Run(ctx context.Context) {
+	if r.store != nil {
+		r.store.run(ctx)
+	}
+}
+
+// Review has the files compared with the records before the next query uses them. The replica calls
+// it when it takes another state, and when the records have lost or gained a day. It does not wait.
+func (r *Reader) Review() {
+	if r.store != nil {
+		r.store.askForReview()
+	}
+}
+
+// newest is what the live market has of a query.
+type newest struct {
+	rows  []Row // the newest first
+	since uint64
+	jumps jumps
+	// It has looked at all rows whose Index is above after, and so at all whose time is above
+	// wholeAfter.
+	after      uint64
+	wholeAfter int64
 }
 
 // List answers a query. look calls a function with the live market, once.
 func (r *Reader) List(look func(func(*book.Market)) error, q Query) (p Page, err error) {
-	var after uint64
-	p.Rows = make([]Row, 0, q.Limit)
-	var all jumps
-	if err := look(func(m *book.Market) {
+	var live newest
+	if r.store != nil {
+		live.after = r.store.reach()
+	}
+	err = look(func(m *book.Market) {
 		if r.Jumps != nil {
-			all = r.Jumps()
+			live.jumps = r.Jumps()
 		}
-		q.Low, q.High = all.place(q.Low), all.place(q.High)
-		after = p.addNewest(m, &q)
-	}); err != nil {
+		q.Low, q.High = live.jumps.place(q.Low), cmp.Or(live.jumps.place(q.High), ID{Index: math.MaxUint64})
+		q.To = cmp.Or(q.To, math.MaxInt64)
+		live.read(m, &q)
+	})
+	if err != nil {
 		return Page{}, err
 	}
+	p.Rows = live.rows
+	switch {
+	case live.after == 0 || live.after < q.Low.Index || !q.Oldest && len(p.Rows) == q.Limit:
+	case r.store != nil:
+		err = p.addStored(r.store, &q, &live)
+	case q.From <= live.wholeAfter:
+		p.lack("this replica keeps no journal, so it has only the newest rows of the ledger", live.wholeAfter)
+	}
 	for i := range p.Rows { // they may be from before a takeover
-		p.Rows[i].skipped = all.at(p.Rows[i].Index)
-	}
-	if older := (ID{after + 1, 0}); q.High == (ID{}) || older.before(q.High) {
-		q.High = older
-	}
-	if after == 0 || p.full(&q) || after < q.Low.Index || q.From > p.wholeAfter {
-		return p, nil
-	}
-	if err = r.addOlder(&p, &q); p.Missing != "" {
-		from := time.Unix(0, p.wholeAfter).Truncate(time.Millisecond).Add(time.Millisecond)
-		p.Missing += "; the rows are complete from " + from.UTC().Format(time.RFC3339Nano)
+		p.Rows[i].skipped = live.jumps.at(p.Rows[i].Index)
 	}
 	return p, err
 }
 
-// addNewest adds the rows that a market remembers. Those up to the index that it returns are older.
-func (p *Page) addNewest(m *book.Market, q *Query) (after uint64) {
-	number := uint16(0)
-	p.wholeAfter = m.Time()
-	for n := uint16(1); q.Participant != "" && number == 0; n++ {
-		if int(n) > m.NumParticipants() {
-			return m.Index() // its number has gone to another participant
-		} else if m.Participant(n) == q.Participant {
-			number = n
+// lack says why the page may lack rows up to a time.
+func (p *Page) lack(why string, until int64) {
+	from := time.Unix(0, until).Truncate(time.Millisecond).Add(time.Millisecond)
+	p.Missing = why + "; the rows are complete from " + from.UTC().Format(time.RFC3339Nano)
+}
+
+// numberOf also finds a participant that was removed.
+func numberOf(m *book.Market, name string) (uint16, bool) {
+	if number, known := m.ParticipantByName(name); known || name == "" {
+		return number, true
+	}
+	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
+		if e := m.ParticipantEntry(number); e.Name == name && !e.Replaced {
+			return number, true
 		}
 	}
-	rows, after := book.AccountsOf(m).NewestRows(number, q.Transfers)
+	return 0, false
+}
+
+// read runs on the replica's loop. It takes only the rows that the store does not have yet.
+func (n *newest) read(m *book.Market, q *Query) {
+	n.wholeAfter = m.Time()
+	number, known := numberOf(m, q.Participant)
+	if !known {
+		n.after = m.Index() // its number has gone to another participant
+		return
+	}
+	accounts := book.AccountsOf(m)
+	all, after := accounts.NewestRows(number, q.Transfers)
+	n.since, n.after = accounts.Since(number), max(min(n.after, m.Index()), after)
 	var found []*book.LedgerRow
-	for row := range rows {
-		if p.wholeAfter = row.Time; !q.Oldest && len(found) == q.Limit {
+	for row := range all {
+		if row.Index <= n.after || !q.Oldest && len(found) == q.Limit {
 			break
-		} else if q.has(row) {
+		}
+		n.wholeAfter = row.Time
+		if q.has(row) {
 			found = append(found, row)
 		}
 	}
 	for _, row := range found[max(len(found)-q.Limit, 0):] {
-		p.Rows = append(p.Rows, Named(m, row))
+		n.rows = append(n.rows, Named(m, row))
 	}
-	return after
 }
 
-// addOlder goes back day by day, until the page is full or no earlier day can have a row for it.
-func (r *Reader) addOlder(p *Page, q *Query) error {
-	if r.open == nil {
-		p.Missing = "this replica keeps no journal, so it has only the newest rows of the ledger"
-		return nil
+// addStored adds the rows that are older than those of the live market.
+func (p *Page) addStored(from *store, q *Query, live *newest) error {
+	high := q.High
+	if older := (ID{live.after + 1, 0}); older.before(high) {
+		high = older
 	}
-	all, err := r.open()
+	s := search{owner: owner{rows, q.Participant, live.since}, wants: q.wants, low: q.Low.place(), high: high.place(),
+		from: q.From, to: q.To, limit: q.Limit, rising: q.Oldest}
+	if q.Transfers {
+		s.owner.List = transfers
+	}
+	if !q.Oldest {
+		s.limit -= len(p.Rows)
+	}
+	found, err := from.find(s, min(high.Index, live.after))
 	if err != nil {
 		return err
 	}
-	deadline, days := time.After(replayWait), all.Days()
-	r.forgetRemoved(days)
-	for _, stored := range slices.Backward(days) {
-		if q.To != 0 && !stored.Began.IsZero() && stored.Began.UnixNano() >= q.To {
-			continue
-		}
-		d, rows, err := r.rowsOfDay(stored, *q, deadline)
-		if err != nil {
-			return err
-		}
-		for i := len(rows) - 1; i >= 0 && !p.full(q); i-- {
-			p.add(q, rows[i])
-		}
-		if d.missing != "" {
-			p.Missing = d.missing
-		} else if p.Missing == "" && !stored.Began.IsZero() {
-			p.wholeAfter = min(p.wholeAfter, stored.Began.UnixNano())
-		}
-		if p.full(q) || d.first != 0 && (!d.afterFunds || d.first < q.Low.Index) ||
-			stored.Began.UnixNano() <= q.From && q.From != 0 {
-			return nil
-		}
+	p.Rows = slices.Grow(p.Rows, len(found.items))
+	for _, it := range inOrder(found.items, !q.Oldest) {
+		p.Rows = append(p.Rows, it.row())
 	}
-	if p.Missing == "" && (len(days) == 0 || days[0].First > 1) {
-		p.Missing = "this replica's records no longer have the first rows of the ledger"
+	p.Rows = p.Rows[max(len(p.Rows)-q.Limit, 0):]
+	switch h := found.lacks; {
+	case h == nil:
+	case h.from == edge{}:
+		p.lack("this replica's records no longer have the first rows of the ledger", h.to.Time)
+	default:
+		p.lack("this replica's records lack some entries", h.to.Time)
 	}
 	return nil
 }

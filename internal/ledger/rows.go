@@ -1,13 +1,29 @@
-// Package ledger reads the changes of balances that a market makes (book.LedgerRow). There is no
-// store of them: the newest rows come from the live market, and all others from a replay of the
-// records (docs/decisions/0046-ledger-and-fees.md).
+// Package ledger reads what statements need: the changes of balances that a market makes
+// (book.LedgerRow), and the fills and ended orders of web sessions. The newest come from the live
+// market. All others come from files that are derived from the records, in which the items of one
+// participant lie together (docs/decisions/0046-ledger-and-fees.md).
 //
-//	page, err := ledger.NewReader(open, stopping).List(look, ledger.Query{Participant: "FIRM1", Limit: 100})
+//	reader := ledger.NewReader(source)
+//	go reader.Run(ctx)
+//	page, err := reader.List(look, ledger.Query{Participant: "FIRM1", Limit: 100})
+//
+// Queries:
 //
 //	rows.go       a row with its names and its id; the rows of a replay's step
-//	reader.go     a query, and its answer from the newest rows and the days before
-//	days.go       the replay of a day, and what is remembered of it
 //	takeovers.go  how ids jump at a takeover
+//	reader.go     a query for rows, and its answer from the live market and the files
+//	web.go        queries for fills and ended orders
+//	store.go      a query waits until the files have come far enough
+//	search.go     the first items of a list in one direction
+//
+// The files:
+//
+//	items.go      the lists, their keys, and the bytes of an item
+//	segment.go    the items of some entries, and their draft in memory
+//	file.go       a segment on the disk
+//	shelf.go      all segments, and which of them have a key
+//	maker.go      the goroutine that replays the records
+//	collector.go  the items of a replayed command
 package ledger
 
 import (
@@ -32,6 +48,8 @@ func (r *Row) ID() ID { return ID{r.Index + r.skipped, r.Part} }
 
 // placeOf returns a row's place in the log.
 func placeOf(r *book.LedgerRow) ID { return ID{r.Index, r.Part} }
+
+func (id ID) place() place { return place{id.Index, uint64(id.Part)} }
 
 func (id ID) String() string { return fmt.Sprintf("%d-%d", id.Index, id.Part) }
 

@@ -145,17 +145,8 @@ func (f *Follower) Next(from *bufio.Reader) error {
 		return f.otherLog()
 	}
 	f.at = after
-	if err := f.execute(&journal.Record{After: after, Payload: payload}); err != nil {
+	if err := f.replay.execute(&journal.Record{After: after, Payload: payload}); err != nil {
 		return ExecutionError{err}
 	}
 	return nil
-}
-
-func (f *Follower) execute(e *journal.Record) (err error) {
-	defer func() {
-		if f.replay.applying {
-			err = fmt.Errorf("entry %d cannot be executed: %v; %s", e.After.Index, recover(), useItsProgram)
-		}
-	}()
-	return f.replay.apply(e)
 }

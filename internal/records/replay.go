@@ -280,12 +280,18 @@ func (p *replay) load(b *base) error {
 	if err != nil {
 		return err
 	}
-	p.result.Market = m
-	p.step = Step{Market: m, History: HistoryAt(b.histories, m.Index())}
-	if p.nameSession(); p.Loaded != nil {
+	p.begin(m, b)
+	if p.Loaded != nil {
 		p.Loaded(m)
 	}
 	return nil
+}
+
+// begin lets the replay go on with the market of a base.
+func (p *replay) begin(m *book.Market, b *base) {
+	p.result.Market = m
+	p.step = Step{Market: m, History: HistoryAt(b.histories, m.Index())}
+	p.nameSession()
 }
 
 // nameSession also names the first commands of a cluster, before which the market has no session.

@@ -41,7 +41,7 @@
 //	order entry           order_entry.go web_orders.go logons.go
 //	who takes clients     serving.go, and streams.go for their commands
 //	beside the journal    archived.go old_ids.go records.go records_removal.go not_a_backup.go
-//	beside the loop       prefault.go
+//	beside the loop       prefault.go statements.go
 //	after a restore       history.go history_exec_ids.go
 //	operators             operate.go mandate.go event_log.go resign.go
 //	the replica's file    own_file.go reload.go members.go own_names.go provider.go

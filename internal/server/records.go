@@ -61,6 +61,7 @@ func (r *Replica) openRecords(on *replica.Config) {
 		Removed: func(p records.Removal) {
 			r.log.Warn().Str("session", p.Session).Str("folder", p.Folder).Uint64("first_entry", p.First).
 				Uint64("last_entry", p.Last).Int64("bytes", p.Bytes).Str("by", p.Why).Msg("daily records are removed")
+			r.ledger.Review()
 		},
 	})
 	on.Keeper = r.records.keeper
@@ -106,6 +107,7 @@ func (r *Replica) watchRecords() (stop func()) {
 func (r *Replica) recordsFilled(session string, first, last uint64) {
 	r.log.Info().Str("session", session).Uint64("first_entry", first).Uint64("last_entry", last).
 		Msg("a gap in the daily records was filled from another replica")
+	r.ledger.Review()
 }
 
 func recordsPeers(c *config.Config) (all []records.Peer) {
@@ -170,27 +172,6 @@ func (o operated) ReplayDay(session string, visit func(*book.Market, []book.Even
 		err = fmt.Errorf("replica %d: %v. Let a replica with the whole day lead: exchange admin switchover", cfg.ID, result.Missing[0])
 	}
 	return err
-}
-
-// Ledger returns the reader that the operators share with REST.
-func (o operated) Ledger() *ledger.Reader { return o.r.ledger }
-
-// newLedgerReader returns a reader of the ledger in this replica's own records.
-func (r *Replica) newLedgerReader() *ledger.Reader {
-	if r.cfg.JournalDir() == "" {
-		return ledger.NewReader(nil, nil)
-	}
-	return ledger.NewReader(func() (*records.Reader, error) {
-		return records.Open([]string{r.cfg.JournalDir()}, records.Options{Limits: new(r.cfg.BookLimits())})
-	}, func() bool { return r.loop.Stopping() })
-}
-
-// ledgerJumps lists where the ids of ledger rows jump.
-func (k *keptRecords) ledgerJumps() []ledger.Jump {
-	if jumps := k.jumps.Load(); jumps != nil {
-		return *jumps
-	}
-	return nil
 }
 
 // allHistories lists the restores and recoveries that the cluster has continued from.

@@ -230,6 +230,7 @@ func (r *Replica) Run() error {
 	defer r.lastHour.Stop()
 	go r.watchIDFiles()
 	defer r.watchRecords()()
+	defer r.makeStatements()()
 	ended := make(chan struct{})
 	defer close(ended)
 	r.file.watched = true

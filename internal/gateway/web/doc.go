@@ -19,5 +19,6 @@
 // (sequencing.go), and a list takes turns with other lists (list_turns.go). page_ends.go keeps
 // lists whole, ids.go has the ids of accounts and those in paths, ccxt.go what that library needs
 // beyond the format, and counts.go the figures for /metrics. fees.go has the fee rates, and
-// ledger.go the ledger and the transfers.
+// ledger.go the ledger and the transfers. dropped.go has the orders and fills that have left the
+// book.
 package web

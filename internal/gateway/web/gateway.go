@@ -179,7 +179,7 @@ func (g *Gateway) allowOrigin(c *fasthttp.RequestCtx) {
 		return
 	}
 	h.Set("Access-Control-Allow-Origin", origin)
-	h.Set("Access-Control-Expose-Headers", "CB-BEFORE, CB-AFTER")
+	h.Set("Access-Control-Expose-Headers", "CB-BEFORE, CB-AFTER, "+missingHeader)
 	if c.IsOptions() {
 		h.Set("Access-Control-Allow-Methods", "GET, POST, DELETE")
 		h.Set("Access-Control-Allow-Headers",

@@ -13,11 +13,9 @@ import (
 
 	"exchange/book"
 	"exchange/internal/ledger"
-
-	"github.com/valyala/fasthttp"
 )
 
-// missingHeader says why a page of the ledger may lack older rows.
+// missingHeader says why a page of a list may lack older items.
 const missingHeader = "Ledger-Missing"
 
 // belowAccount moves the end of a path like /accounts/{id}/ledger from the id to the path.
@@ -139,9 +137,10 @@ func (g *Gateway) currencyOfAccount(c *call) (string, *refusal) {
 
 // collectRows is collect for the rows of a query.
 func (g *Gateway) collectRows(c *call, p *page, q ledger.Query) (rows []ledger.Row, bad *refusal) {
-	const ms = int64(time.Millisecond)
-	if q.From, q.Oldest = max(max(p.start, 0)*ms, q.From), p.rising; p.end < math.MaxInt64/ms {
-		q.To = min(max((p.end+1)*ms, 1), cmp.Or(q.To, math.MaxInt64))
+	from, to := p.times()
+	q.From, q.Oldest = max(from, q.From), p.rising
+	if to != math.MaxInt64 {
+		q.To = min(to, cmp.Or(q.To, math.MaxInt64))
 	}
 	for q.Limit = p.limit + 1; ; q.Limit = min(4*q.Limit, maxWhole+1) {
 		if rows, bad = g.readRows(c, q); p.rising {
@@ -162,11 +161,8 @@ func (g *Gateway) readRows(c *call, q ledger.Query) (_ []ledger.Row, bad *refusa
 		return nil
 	}, q)
 	switch {
-	case errors.Is(err, ledger.ErrReading):
-		return nil, refuse(fasthttp.StatusServiceUnavailable, "%v", err)
-	case err != nil: // its text may have paths of this host
-		return nil, cmp.Or(bad, refuse(fasthttp.StatusServiceUnavailable,
-			"this replica cannot read its records: try another replica"))
+	case err != nil:
+		return nil, cmp.Or(bad, recordsRefusal(err))
 	case found.Missing != "" && (q.From != 0 || q.Oldest || q.To != 0 && len(found.Rows) == 0):
 		return nil, invalid("%s: ask for a later time, or ask the exchange for a statement", found.Missing)
 	case found.Missing != "":

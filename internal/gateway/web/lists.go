@@ -35,6 +35,8 @@ type page struct {
 	product    *product
 	// numbers tells of each instrument number whether it is the product's.
 	numbers []bool
+	// order is the id of the order whose fills are wanted; 0: those of all orders are.
+	order uint64
 }
 
 // pageOf takes the parameters that all lists have. bounded says that the route's own parameters
@@ -179,7 +181,7 @@ func (g *Gateway) listOrders(dst []byte, c *call) ([]byte, *refusal) {
 		return dst, bad
 	}
 	orders, more, bad := readPage(&p, createdAt, func(p *page) ([]book.WebOrder, *refusal) { return g.orders(c, p, wanted) })
-	if bad == nil && done {
+	if bad == nil && done && !g.on.Ledger.HasRecords() {
 		var h book.WebHorizon
 		if h, bad = g.horizon(c); p.lacks(h.Order, h.Created, more, func() uint64 { return orders[len(orders)-1].ID }) {
 			bad = errBeyond("orders", h.Created)
@@ -212,6 +214,9 @@ func (g *Gateway) orders(c *call, p *page, wanted []string) (orders []book.WebOr
 			has, more := p.has(o.Instrument, o.Created)
 			return has && slices.Contains(wanted, statusOf(o)), more
 		})
+		if ended && bad == nil {
+			found, bad = orderHistory.complete(g, c, p, found)
+		}
 		orders = append(found, orders...)
 	}
 	slices.SortStableFunc(orders, func(a, b book.WebOrder) int { return cmp.Compare(b.ID, a.ID) })
@@ -255,14 +260,11 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 	if bad != nil {
 		return dst, bad
 	}
-	fills, more, bad := readPage(&p, filledAt, func(p *page) ([]book.WebFill, *refusal) {
-		return collect(g, c, p, filledAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
-			return m.WebFills(c.session, p.rising, from)
-		}, func(f *book.WebFill) (bool, bool) {
-			has, more := p.has(f.Instrument, f.Time)
-			return has && (!ofOrder || f.OrderID == order), more
-		})
-	})
+	if ofOrder && order == 0 {
+		return append(dst, "[]"...), nil // no order can have that id
+	}
+	p.order = order
+	fills, more, bad := readPage(&p, filledAt, func(p *page) ([]book.WebFill, *refusal) { return g.fills(c, p) })
 	if bad != nil {
 		return dst, bad
 	}
@@ -272,14 +274,31 @@ func (g *Gateway) listFills(dst []byte, c *call) ([]byte, *refusal) {
 			fills = fills[:n-1]
 		}
 	}
-	h, bad := g.horizon(c)
-	if p.lacks(h.Fill, h.FillTime, more, func() uint64 { return 2*fills[len(fills)-1].Match + 1 }) &&
-		!(ofOrder && g.hasAllFills(c, order, fills, &h)) {
-		bad = errBeyond("fills", h.FillTime)
+	if !g.on.Ledger.HasRecords() {
+		var h book.WebHorizon
+		h, bad = g.horizon(c)
+		if p.lacks(h.Fill, h.FillTime, more, func() uint64 { return 2*fills[len(fills)-1].Match + 1 }) &&
+			!(ofOrder && g.hasAllFills(c, order, fills)) {
+			bad = errBeyond("fills", h.FillTime)
+		}
 	}
 	if bad != nil {
 		return dst, bad
 	}
 	return appendPage(dst, c, &p, fills, func(f *book.WebFill) []byte { return strconv.AppendUint(nil, f.Match, 10) },
 		g.appendFill), nil
+}
+
+// fills is collect for fills.
+func (g *Gateway) fills(c *call, p *page) ([]book.WebFill, *refusal) {
+	found, bad := collect(g, c, p, filledAt, func(m *book.Market, from uint64) iter.Seq2[uint64, *book.WebFill] {
+		return m.WebFills(c.session, p.rising, from)
+	}, func(f *book.WebFill) (bool, bool) {
+		has, more := p.has(f.Instrument, f.Time)
+		return has && (p.order == 0 || f.OrderID == p.order), more
+	})
+	if bad != nil || p.order != 0 && g.hasAllFills(c, p.order, found) {
+		return found, bad
+	}
+	return fillHistory.complete(g, c, p, found)
 }

@@ -82,9 +82,12 @@ func (g *Gateway) getOrder(dst []byte, c *call) ([]byte, *refusal) {
 	}
 	order, bad := g.findOrder(c, id, &name)
 	if bad == nil && order.ID == 0 {
+		order, bad = g.droppedOrder(c, id)
+	}
+	if bad == nil && order.ID == 0 {
 		bad = errNotFound
 		if h, _ := g.horizon(c); id != 0 && id <= h.Order {
-			bad = refuse(errNotFound.status, "order not found: orders from before %s may be only in the exchange's records",
+			bad = refuse(errNotFound.status, "order not found: orders from before %s may be no longer kept",
 				oldestTime(h.Created))
 		}
 	}

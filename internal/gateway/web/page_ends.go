@@ -10,7 +10,8 @@ import (
 //
 //  1. A page without a cursor does not end inside a millisecond. Its reader may ask for the next
 //     one by time, and times are compared in whole milliseconds.
-//  2. A page that needs what the blotter has dropped is an error, which names the oldest time.
+//  2. What the blotter has dropped comes from the records (dropped.go). At a replica without any, a
+//     page that needs it is an error, which names the oldest time.
 
 func millisecond(ns int64) int64 { return ns / int64(time.Millisecond) }
 
@@ -75,21 +76,21 @@ func (p *page) lacks(position uint64, ns int64, more bool, last func() uint64) b
 }
 
 // hasAllFills reports whether no fill of an order was dropped, given some that were found.
-func (g *Gateway) hasAllFills(c *call, id uint64, found []book.WebFill, h *book.WebHorizon) (all bool) {
+func (g *Gateway) hasAllFills(c *call, id uint64, found []book.WebFill) (all bool) {
 	var size int64
 	for i := range found {
 		size += found[i].Qty
 	}
 	_ = g.read(func(m *book.Market) { // if that fails, it is not known
-		o := m.WebOrder(c.session, id, new(book.ClientID))
-		all = id == 0 || o == nil && id > h.Order || o != nil && (o.Created > h.FillTime || o.Cum == size)
+		o, h := m.WebOrder(c.session, id, new(book.ClientID)), book.HorizonOf(m, c.session)
+		all = o == nil && id > h.Order || o != nil && (o.Created > h.FillTime || o.Cum == size)
 	})
 	return all
 }
 
 func errBeyond(items string, dropped int64) *refusal {
 	return invalid("this list has all %s only from %s on: give that time or a later one as start_date. "+
-		"Older %[1]s are in the exchange's records", items, oldestTime(dropped))
+		"Ask the exchange for older %[1]s", items, oldestTime(dropped))
 }
 
 // oldestTime writes the first whole millisecond after a time.

@@ -60,7 +60,7 @@ func newReplica(t testing.TB, change ...func(*public.Settings)) *replica {
 		InboxCommands: 8}, gateway.Exchange{}).Directory()
 	r.g = New(Exchange{Directory: r.directory, Reports: r.reports, Serving: r.serving.Load, Submit: r.submit,
 		WhyNot: func() string { return "it follows" }, Entry: r.m.Index, Wall: now.UnixNano, Monotonic: now.UnixNano,
-		Ledger:  ledger.NewReader(nil, nil),
+		Ledger:  ledger.NewReader(nil),
 		CatchUp: func() bool { return r.submitted == nil },
 		Origins: func() []string { return []string{"https://page.example"} },
 		Read: func(f func(*book.Market)) bool {

@@ -1,0 +1,123 @@
+package web
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"exchange/book"
+	"exchange/internal/ledger"
+
+	"github.com/valyala/fasthttp"
+)
+
+// A blotter has the newest ended orders and fills. Those that it has dropped come from the files of
+// package ledger, so a list reaches as far back as the records, whatever others trade.
+
+// history describes the ended orders or the fills.
+type history[T any] struct {
+	name     string
+	position func(*T) uint64
+	time     func(*T) int64
+	// dropped gives the highest position and the latest time of what a blotter has dropped.
+	dropped func(*book.WebHorizon) (uint64, int64)
+	stored  func(*ledger.Reader, ledger.WebQuery) (ledger.WebPage[T], error)
+}
+
+var (
+	orderHistory = history[book.WebOrder]{"orders", func(o *book.WebOrder) uint64 { return o.ID }, createdAt,
+		func(h *book.WebHorizon) (uint64, int64) { return h.Order, h.Created }, (*ledger.Reader).EndedOrders}
+	fillHistory = history[book.WebFill]{"fills", ledger.FillPosition, filledAt,
+		func(h *book.WebHorizon) (uint64, int64) { return h.Fill, h.FillTime }, (*ledger.Reader).Fills}
+)
+
+// storedQuery begins a query about the caller, and returns what its blotter has dropped. Called
+// after a page was read, it covers all that was dropped meanwhile.
+func (g *Gateway) storedQuery(c *call) (q ledger.WebQuery, h book.WebHorizon, bad *refusal) {
+	bad = g.read(func(m *book.Market) {
+		h = book.HorizonOf(m, c.session)
+		q.Since, q.Through = book.AccountsOf(m).Since(m.Session(c.session).Participant), m.Index()
+	})
+	q.Participant, q.High, q.To = c.key.Participant, math.MaxUint64, math.MaxInt64
+	return q, h, bad
+}
+
+// times returns those of a page in ns, from the first to before the second.
+func (p *page) times() (from, to int64) {
+	const ms = int64(time.Millisecond)
+	if p.end >= math.MaxInt64/ms {
+		return max(p.start, 0) * ms, math.MaxInt64
+	}
+	return max(p.start, 0) * ms, max((p.end+1)*ms, 1)
+}
+
+// complete adds the dropped items to those that collect has found in the blotter.
+func (of *history[T]) complete(g *Gateway, c *call, p *page, kept []T) ([]T, *refusal) {
+	if !g.on.Ledger.HasRecords() {
+		return kept, nil
+	}
+	enough := func(items []T) bool {
+		return p.enough(len(items), func(i int) int64 { return millisecond(of.time(&items[i])) })
+	}
+	q, h, bad := g.storedQuery(c)
+	highest, latest := of.dropped(&h)
+	if bad != nil || !p.lacks(highest, latest, enough(kept), func() uint64 { return of.position(&kept[len(kept)-1]) }) {
+		return kept, bad
+	}
+	q.Instruments, q.Order, q.Low, q.High, q.Rising = p.numbers, p.order, p.low, min(p.high, highest+1), p.rising
+	q.From, q.To = p.times()
+	var found ledger.WebPage[T]
+	for q.Limit = p.limit + 1; ; q.Limit = min(4*q.Limit, maxWhole+1) {
+		var err error
+		if found, err = of.stored(g.on.Ledger, q); err != nil {
+			return nil, recordsRefusal(err)
+		}
+		if len(found.Items) < q.Limit || enough(found.Items) {
+			break
+		}
+	}
+	all := slices.Concat(kept, found.Items)
+	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(of.position(&b), of.position(&a)) })
+	all = slices.CompactFunc(all, func(a, b T) bool { return of.position(&a) == of.position(&b) })
+	if p.rising {
+		slices.Reverse(all)
+	}
+	switch until := found.LacksUntil; {
+	case until == 0 || !p.rising && len(all) > p.limit && of.time(&all[p.limit]) > until:
+	case p.start > 0 || p.rising || p.order != 0 || p.end != math.MaxInt64 && len(all) == 0:
+		return nil, errBeyond(of.name, until)
+	default:
+		c.http.Response.Header.Set(missingHeader, "this replica's records have all "+of.name+" only from "+oldestTime(until))
+	}
+	return all, nil
+}
+
+// droppedOrder finds an order that has left the blotter. Its ID is 0 if there is none.
+func (g *Gateway) droppedOrder(c *call, id uint64) (o book.WebOrder, _ *refusal) {
+	if id == 0 || !g.on.Ledger.HasRecords() {
+		return o, nil
+	}
+	q, h, bad := g.storedQuery(c)
+	if bad != nil || id > h.Order {
+		return o, bad
+	}
+	q.Low, q.High, q.Limit = id-1, id+1, 1
+	found, err := g.on.Ledger.EndedOrders(q)
+	if err != nil || len(found.Items) == 0 {
+		return o, recordsRefusal(err)
+	}
+	return found.Items[0], nil
+}
+
+// recordsRefusal leaves out the text of a file's error, which has paths of this host.
+func recordsRefusal(err error) *refusal {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, ledger.ErrMaking):
+		return refuse(fasthttp.StatusServiceUnavailable, "%v", err)
+	}
+	return refuse(fasthttp.StatusServiceUnavailable, "this replica cannot read its records: try another replica")
+}
