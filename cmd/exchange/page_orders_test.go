@@ -103,6 +103,14 @@ func keyInBrowser(t *testing.T, b *browser, dir string, f *cluster.File) {
 	b.enter("#quantity", "0,5")
 	b.has("#answer", "^Not sent: write the quantity")
 
+	// Lists that are refused leave the others, and what they had themselves.
+	b.eval(`{ const real = fetch; window.fetch = (url, request) => /fills|status=all/.test(url)
+		? Promise.resolve(new Response('{"message":"not now"}', {status: 400})) : real(url, request); 0 }`)
+	sell()
+	b.has("#order-rows", "90 at 20.00")
+	b.has("#answer", "cannot be read: not now")
+	b.has("#fill-rows", "^Bought 30 XYZ2")
+
 	if _, errs, status := run(t, "", "admin", "key", "remove", key.Key, "--dir", dir); status != 0 {
 		t.Fatal(errs)
 	}

@@ -20,26 +20,37 @@ export class Money {
     this.symbolOf = symbolOf;
   }
 
-  // read asks for what draw shows.
-  async read(account, product) {
-    const [accounts, fills, rates] = await Promise.all([
-      account.request('GET', '/accounts'),
-      account.request('GET', `/fills?limit=${shownFills}`),
-      product && account.request('GET', `/fees?product_id=${encodeURIComponent(product)}`),
-    ]);
-    return { accounts, fills, rates, product };
+  // clear shows nothing, and does not say that a list is empty before it has been read.
+  clear() {
+    Object.assign(this, { rates: undefined, ratesOf: undefined });
+    drawRows(id('balance-rows'), []);
+    drawRows(id('fill-rows'), []);
+    id('no-balances').hidden = true;
+    id('no-fills').hidden = true;
   }
 
-  draw({ accounts = [], fills = [], rates, product } = {}) {
-    Object.assign(this, { rates, ratesOf: product });
-    const held = accounts.filter((a) => Number(a.balance) !== 0);
+  // The next two read and draw a list. current() tells whether the account is still logged in.
+  async readBalances(account, current) {
+    const held = (await account.request('GET', '/accounts')).filter((a) => Number(a.balance) !== 0);
+    if (!current()) return;
     drawRows(id('balance-rows'), held.map((a) => [a.currency, amount(a.balance), amount(a.hold), amount(a.available)]));
     id('no-balances').hidden = held.length > 0;
+  }
+
+  async readFills(account, current) {
+    const fills = await account.request('GET', `/fills?limit=${shownFills}`);
+    if (!current()) return;
     drawRows(id('fill-rows'), fills.map((f) => [
       `${f.side === 'buy' ? 'Bought' : 'Sold'} ${number(f.size)} ${this.symbolOf(f.product_id)}`, f.price,
       `${amount(f.fee)} ${this.productOf(f.product_id)?.quote_currency ?? ''}`, f.created_at.slice(11, 19),
     ]));
     id('no-fills').hidden = fills.length > 0;
+  }
+
+  async readRates(account, product) {
+    if (!product) return;
+    const rates = await account.request('GET', `/fees?product_id=${encodeURIComponent(product)}`);
+    Object.assign(this, { rates, ratesOf: product });
   }
 
   // estimate shows what an order is worth, and its fee if it trades at once and if it rests. A

@@ -40,7 +40,7 @@ export class Orders {
     this.sending = Promise.resolve();
     document.body.classList.toggle('trading', account !== null);
     for (const name of ['ticket', 'orders', 'balances', 'fills']) id(name).hidden = !account;
-    this.money.draw();
+    this.money.clear();
     id('answer').textContent = '';
     this.draw();
     this.read();
@@ -131,28 +131,48 @@ export class Orders {
     this.reading = true;
     while (this.stale && this.account) {
       const { account } = this;
-      const answered = this.unlisted.filter((o) => o.id);
+      const current = () => account === this.account;
       this.stale = false;
-      try {
-        const open = await account.request('GET', '/orders');
-        const newest = await account.request('GET', `/orders?status=all&limit=${shown}`);
-        const money = await this.money.read(account, this.product);
-        if (account !== this.account) continue;
-        this.money.draw(money);
-        this.label();
-        this.listed = [...new Map([...open, ...newest].map((o) => [o.id, o])).values()].sort((a, b) => (a.id < b.id ? 1 : -1));
-        const known = new Set(this.listed.map((o) => o.client_oid));
-        this.unlisted = this.unlisted.filter((o) => !known.has(o.client_oid) && !answered.includes(o));
-        this.told ??= this.wordsOf(this.listed); // older orders are no news
-        if (id('answer').textContent === this.complaint) id('answer').textContent = '';
-        this.draw();
-      } catch (error) {
-        id('answer').textContent = this.complaint = `The orders cannot be read: ${error.message}`;
-        this.stale ||= !(error instanceof Refusal);
+      // Each list is drawn when it comes, so one that fails or is slow leaves the others as they are.
+      const lists = {
+        orders: this.readOrders(account, current),
+        balances: this.money.readBalances(account, current),
+        fills: this.money.readFills(account, current),
+        fees: this.money.readRates(account, this.product).then(() => this.label()),
+      };
+      const results = await Promise.allSettled(Object.values(lists));
+      const failed = results.findIndex((r) => r.status === 'rejected');
+      if (current() && failed >= 0) {
+        this.complaint = `The ${Object.keys(lists)[failed]} cannot be read: ${results[failed].reason.message}`;
+        id('answer').textContent = this.complaint;
+        this.stale ||= results.some((r) => r.status === 'rejected' && !(r.reason instanceof Refusal));
+      } else if (id('answer').textContent === this.complaint) {
+        id('answer').textContent = '';
       }
       await new Promise((wait) => setTimeout(wait, readEvery));
     }
     this.reading = false;
+  }
+
+  // readOrders shows the open orders also if the ended ones cannot be read.
+  async readOrders(account, current) {
+    let answered = this.unlisted.filter((o) => o.id);
+    const open = await account.request('GET', '/orders');
+    let newest = this.listed.filter((o) => o.status === 'done');
+    let failure;
+    try {
+      newest = await account.request('GET', `/orders?status=all&limit=${shown}`);
+    } catch (error) {
+      failure = error;
+      answered = [];
+    }
+    if (!current()) return;
+    this.listed = [...new Map([...open, ...newest].map((o) => [o.id, o])).values()].sort((a, b) => (a.id < b.id ? 1 : -1));
+    const known = new Set(this.listed.map((o) => o.client_oid));
+    this.unlisted = this.unlisted.filter((o) => !known.has(o.client_oid) && !answered.includes(o));
+    if (!failure) this.told ??= this.wordsOf(this.listed); // older orders are no news
+    this.draw();
+    if (failure) throw failure;
   }
 
   draw() {
