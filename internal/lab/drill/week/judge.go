@@ -34,7 +34,7 @@ var checks = []Check{
 	{Name: checkREST, What: "REST has the week's volume, candles and trades on each replica"},
 	{Name: checkExport, What: "exchange trades has every trade and its parties on each replica"},
 	{Name: checkReplicas, What: "the replicas have the same state, and count the same trades"},
-	{Name: checkLedger, What: "after a restore, the ledger's rows give every balance on each replica"},
+	{Name: checkLedger, What: "after a restore, the ledger's exported and paged rows give every balance"},
 }
 
 // recentTrades is how many trades REST lists of an instrument.

@@ -197,8 +197,12 @@ func (w *week) audit(ctx context.Context) ([]Finding, error) {
 			return nil, err
 		}
 	}
+	paged, err := w.checkPages(ctx, &b)
+	if err != nil {
+		return nil, err
+	}
 	var findings []Finding
-	for _, text := range b.judge() {
+	for _, text := range append(b.judge(), paged...) {
 		findings = append(findings, Finding{checkLedger, text})
 	}
 	return findings, nil
