@@ -183,7 +183,8 @@ func (m *Market) AppendPhaseCommands(dst []Command, now int64, zone *time.Locati
 			dst = append(dst, FinishClose(number))
 		case has && points[at].phase != PhaseClosed && v.phase != PhaseClosed && v.point != 0 && points[at].closed > v.point:
 			dst = append(dst, phasePoint{to: PhaseClosed, at: points[at].closed, missed: true}.command(number))
-		case has && points[at].since != v.point && (!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):
+		case has && !v.hasPassed(points[at].since) &&
+			(!v.phase.IsCall() || points[at].phase.IsCall() || isOver(points[at].since)):
 			dst = append(dst, phasePoint{to: points[at].phase, at: points[at].since}.command(number))
 		case !v.phase.IsCall() || !m.live(number):
 		case v.endsAt != 0 && isOver(v.endsAt):
@@ -229,7 +230,7 @@ func CallEnd(m *Market, instrument uint16, zone *time.Location) (earliest, lates
 	if i, has := m.venue.findCalendar(v.calendar); has {
 		k := &m.venue.calendars[i]
 		phase, at := k.PhaseAt(m.counters.time, zone)
-		if at == v.point {
+		if v.hasPassed(at) {
 			phase, at = k.nextPoint(at, zone)
 		}
 		// Two calls can follow each other, but the close always comes after them.

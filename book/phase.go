@@ -74,19 +74,22 @@ func (m *Market) phaseOfCommand() *tradingDay {
 func (m *Market) setPhase() {
 	v, number, p := m.phaseOfCommand(), m.cmd.Instrument, m.cmd.phasePoint()
 	to, point, byOperator := p.to, p.at, p.at == 0
-	if v == nil || to >= PhaseVolatilityCall || !byOperator && (point == v.point || v.calendar == "" || v.step != noStep) {
+	if v == nil || to >= PhaseVolatilityCall || !byOperator && (v.hasPassed(point) || v.calendar == "" || v.step != noStep) {
 		return
 	}
 	if !byOperator && p.missed && point < v.point && m.rules.operatorPassesPoint() {
 		return // it was proposed before an operator's phase was applied
 	}
 	if byOperator && m.rules.operatorPassesPoint() && !planted("a point that is due undoes an operator's phase") {
-		v.point = cmp.Or(p.due, v.point)
+		v.point, v.origin = cmp.Or(p.due, v.point), fromOperator
 	}
 	if m.defers(v, to, byOperator) {
 		return
 	}
-	v.point, v.deferred = cmp.Or(point, v.point), phaseChange{}
+	v.deferred = phaseChange{}
+	if !byOperator {
+		v.point, v.origin = point, fromCalendar
+	}
 	if to == PhaseClosed && !byOperator && p.missed && !v.isIn(to) {
 		m.leaveWithoutAuction(number, to)
 	} else {

@@ -71,7 +71,7 @@ func (r InstrumentRules) apply(m *Market) Reason {
 	number, _ := m.ref.BySymbol(r.Name)
 	v := m.venue.of[number]
 	if v.calendar != r.Calendar {
-		v.point = 0
+		v.point, v.origin = 0, fromCalendar
 	} else if v.InstrumentLimits == r.InstrumentLimits {
 		return NoReason
 	}

@@ -39,6 +39,9 @@ func (m *Market) setTime() {
 	for _, v := range m.venue.of {
 		shift(&v.endsAt)
 		limit(&v.indicatedAt)
+		if v.origin != fromCalendar && v.point > now { // it holds until the calendar's next point
+			v.point, v.origin = now, fromSetTime
+		}
 	}
 	for i := range m.matching.costly {
 		shift(&m.matching.costly[i].until)

@@ -31,3 +31,46 @@ func TestTheTimeGoesBackOnlyByItsCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOperatorsPhaseHoldsWhenTheTimeGoesBack(t *testing.T) {
+	const hour = 3600 * second
+	right := time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC).UnixNano()
+	wrong := right + 72*hour
+	m := asideMarket(TurnsBehaviour)
+	m.venue.calendars = []Calendar{{Name: "day", OpeningCall: 9 * 3600, Continuous: 9 * 3600,
+		ClosingCall: 17 * 3600, Close: 17 * 3600}}
+	m.venue.of[1].calendar = "day"
+	apply := func(now int64, commands ...Command) {
+		for _, c := range commands {
+			c.Time = now
+			m.Apply(&c, nil)
+		}
+	}
+	expect := func(now int64, want TradingPhase) {
+		t.Helper()
+		apply(now, m.AppendPhaseCommands(nil, now, time.UTC, 0)...)
+		got := m.PhaseStatus(1).Phase
+		if got != want {
+			t.Errorf("%v after the right time, the phase is %v, want %v", time.Duration(now-right), got, want)
+		}
+	}
+	expect(wrong, PhaseContinuous)
+	closes := phasePoint{to: PhaseClosed}.command(1)
+	m.NoteDuePoint(&closes, wrong, time.UTC)
+	apply(wrong, closes)
+
+	// A leader looks at the calendar with the new time before SetTime is applied.
+	apply(right, m.AppendPhaseCommands([]Command{SetTime()}, right, time.UTC, 0)...)
+	expect(right, PhaseClosed)
+	loaded, err := RestoreMarket(m.limits, m.AppendSnapshot(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m = loaded
+	expect(right+hour, PhaseClosed)
+	expect(right+24*hour, PhaseContinuous)
+
+	// A phase of the calendar follows the time back.
+	apply(right+6*hour, SetTime())
+	expect(right+6*hour, PhaseClosed)
+}

@@ -68,7 +68,23 @@ type callState struct {
 	changed uint8
 	// spent is 1 for a side whose first order is an iceberg that has no peak left on the feed.
 	spent [2]uint8
-	_     uint8
+	// origin says where point comes from.
+	origin pointOrigin
+}
+
+// pointOrigin says what has set an instrument's point. It is fromCalendar before TurnsBehaviour.
+type pointOrigin uint8
+
+const (
+	fromCalendar pointOrigin = iota
+	fromOperator
+	// fromSetTime: the point is the time to which the market went back during an operator's phase.
+	fromSetTime
+)
+
+// hasPassed reports whether a point of the calendar that is due must not change the phase any more.
+func (s *callState) hasPassed(point int64) bool {
+	return point == s.point || s.origin == fromSetTime && point < s.point
 }
 
 // beginVenue starts to keep trades. Those before cannot be cancelled, and move no position.
