@@ -78,7 +78,7 @@ func (f *Figures) cancel(locate uint16, e *book.Event, info *itch.InstrumentInfo
 			left[before[i].trade.ID] = before[i].trade.Size
 		}
 	}
-	logged := log.trades(locate, c.trade.minute(), h.oldestInRing())
+	logged := log.trades(locate, e.Match, h.oldestInRing())
 	h.workOut(&c, func(yield func(Trade) bool) {
 		for t := range logged {
 			if size, cancelled := left[t.ID]; cancelled {

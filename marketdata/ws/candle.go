@@ -77,11 +77,19 @@ func (p *Product) Candles(dst []Candle, granularity, start, end int64) []Candle 
 		return dst
 	}
 	full, last := len(dst)+CandlesGiven, p.history.lastTrade().Price
+	var newest Trade
+	for newest = range p.history.newestTrades {
+		if newest.Size != 0 {
+			break
+		}
+	}
 	for c := range p.history.newestCandles(i, p.history.open) {
 		if c.Start < start || len(dst) == full {
 			break
 		}
-		if last != 0 { // the newest trade may be the correction of an older one
+		// The newest trade may be the correction of an older one. Candles can lie after it if the
+		// market's time was set back.
+		if last != 0 && c.Start <= newest.minute() {
 			c.Close, c.Low, c.High, last = last, min(c.Low, last), max(c.High, last), 0
 		}
 		if c.Start <= end {

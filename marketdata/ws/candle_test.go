@@ -1,6 +1,7 @@
 package ws
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -59,6 +60,37 @@ func TestAQuietWeek(t *testing.T) {
 		v.pump(t, m)
 		if at := time.Unix(0, m.Time()).UTC(); !at.Equal(friday) {
 			t.Errorf("the last order came at %v, the market says %v", friday, at)
+		}
+	}
+}
+
+func TestCandlesAfterTheTimeWasSetBack(t *testing.T) {
+	const today, wrong = 100 * secondsPerDay, 130 * secondsPerDay
+	trades := []Trade{
+		{ID: 1, Price: 10, Size: 1, Time: today * nanosPerSecond},
+		{ID: 2, Price: 11, Size: 2, Time: wrong * nanosPerSecond},
+		{ID: 3, Price: 12, Size: 4, Time: today * nanosPerSecond},
+		{ID: 4, Price: 13, Size: 8, Time: (today + 60) * nanosPerSecond},
+	}
+	want := []Candle{
+		{Start: wrong, Low: 11, High: 11, Open: 11, Close: 11, Volume: 2},
+		{Start: today, Low: 10, High: 13, Open: 10, Close: 13, Volume: 13},
+	}
+	for sessionEnds := range len(trades) + 1 {
+		p := &Product{}
+		for i, trade := range trades {
+			p.history.add(trade)
+			if i == sessionEnds {
+				p.history = history{earlier: p.history.pack()}
+			}
+		}
+		got := p.Candles(nil, secondsPerDay, 0, 1<<40)
+		if !slices.Equal(got, want) {
+			t.Errorf("the session ends after trade %d: the candles are %+v", sessionEnds+1, got)
+		}
+		now := trades[3].Time
+		if p.history.day(now).Volume != 13 || p.history.month(now) != 13 {
+			t.Errorf("the session ends after trade %d: the statistics count the future", sessionEnds+1)
 		}
 	}
 }

@@ -2,13 +2,15 @@ package ws
 
 import (
 	"iter"
+	"math"
 	"slices"
 )
 
 // history is an instrument's trades: the last of them one by one, and candles of each granularity,
 // each made of all the trades in its time. It has three layers, which queries read newest first:
 // the minute of the last trade, the rest of the present session, and the earlier sessions. A trade
-// changes only the first layer and the ring of trades.
+// changes only the first layer and the ring of trades. After the market's time was set back, the
+// layers overlap in time, and may have candles that lie in the future.
 type history struct {
 	open    Candle                // the minute of the last trade, which is in no series yet
 	trades  []Trade               // a ring of TradesKept; a cancelled one stays, with Size 0
@@ -28,7 +30,7 @@ type totals struct {
 	month uint64
 }
 
-// series is the candles of one granularity, oldest first; the last one may still grow.
+// series is the candles of one granularity, in the order of their times.
 type series []Candle
 
 const (
@@ -77,13 +79,18 @@ func (h *history) closeMinute() {
 // go: whole candles, so that those that stay are right.
 func (s *series) add(minute *Candle, granularity int64, keep int) {
 	start := minute.Start / granularity * granularity
-	if n := len(*s); n == 0 || (*s)[n-1].Start != start {
+	at, there := len(*s)-1, true
+	if at < 0 || (*s)[at].Start != start {
+		n := len(*s)
 		if n >= keep+keep/4 {
 			*s = append((*s)[:0], (*s)[n-keep:]...)
 		}
-		*s = append(*s, Candle{Start: start})
+		at, there = s.find(start)
 	}
-	(*s)[len(*s)-1].add(minute)
+	if !there {
+		*s = slices.Insert(*s, at, Candle{Start: start})
+	}
+	(*s)[at].add(minute)
 }
 
 // clone gives a history that shares nothing that changes.
@@ -156,8 +163,7 @@ func (h *history) newestTrades(yield func(Trade) bool) {
 // time lies in several layers is put together. open is the open minute, or zero to leave that out.
 func (h *history) newestCandles(i int, open Candle) iter.Seq[Candle] {
 	return func(yield func(Candle) bool) {
-		newer, left := open, candlesKept(i)
-		newer.Start -= newer.Start % Granularities[i]
+		newer, left := Candle{}, candlesKept(i)
 		take := func(c Candle) (more bool) {
 			if newer.Volume == 0 || c.Start == newer.Start {
 				c.add(&newer)
@@ -167,26 +173,48 @@ func (h *history) newestCandles(i int, open Candle) iter.Seq[Candle] {
 			newer = c
 			return true
 		}
-		for _, c := range slices.Backward(h.candles[i]) {
-			if !take(c) {
-				return
-			}
-		}
+		present := presentCandles{open, h.candles[i]}
+		present.open.Start -= open.Start % Granularities[i]
 		for c := range h.earlier.newestCandles(i) {
-			if !take(c) {
+			if !present.takeFrom(c.Start, take) || !take(c) {
 				return
 			}
 		}
-		if newer.Volume > 0 {
+		if present.takeFrom(math.MinInt64, take) && newer.Volume > 0 {
 			yield(newer)
 		}
 	}
 }
 
+// presentCandles are the present session's candles of one granularity that are yet to be read.
+type presentCandles struct {
+	open   Candle
+	closed series
+}
+
+// takeFrom gives take the candles that begin at start or later, newest first. It returns false as
+// soon as take does.
+func (p *presentCandles) takeFrom(start int64, take func(Candle) bool) (more bool) {
+	for more = true; more; {
+		last := len(p.closed) - 1
+		switch {
+		case p.open.Volume > 0 && p.open.Start >= start && (last < 0 || p.open.Start >= p.closed[last].Start):
+			more = take(p.open)
+			p.open = Candle{}
+		case last >= 0 && p.closed[last].Start >= start:
+			more = take(p.closed[last])
+			p.closed = p.closed[:last]
+		default:
+			return true
+		}
+	}
+	return false
+}
+
 // day sums up the 24 hours to a time, to the minute.
 func (h *history) day(now int64) Candle {
 	sum := h.totalsAt(now).day
-	if h.open.Start >= dayBegins(now) {
+	if h.open.Start >= dayBegins(now) && h.open.Start < h.totals.until {
 		sum.add(&h.open)
 	}
 	return sum
@@ -195,7 +223,7 @@ func (h *history) day(now int64) Candle {
 // month is the volume of the 30 days to a time, to the day.
 func (h *history) month(now int64) uint64 {
 	volume := h.totalsAt(now).month
-	if h.open.Start >= monthBegins(now) {
+	if h.open.Start >= monthBegins(now) && h.open.Start < h.totals.until {
 		volume += h.open.Volume
 	}
 	return volume
@@ -216,14 +244,18 @@ func (h *history) totalsAt(now int64) *totals {
 		if c.Start < dayBegins(now) {
 			break
 		}
-		c.add(&t.day)
-		t.day = c
+		if c.Start < until {
+			c.add(&t.day)
+			t.day = c
+		}
 	}
 	for c := range h.newestCandles(granularities-1, Candle{}) {
 		if c.Start < monthBegins(now) {
 			break
 		}
-		t.month += c.Volume
+		if c.Start < until {
+			t.month += c.Volume
+		}
 	}
 	return t
 }

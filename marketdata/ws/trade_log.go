@@ -60,10 +60,17 @@ func (l *tradeLog) beginPiece(t *Trade) {
 
 // minuteOf gives the minute of the last trade whose id is at most id; 0: it is not known.
 func (l *tradeLog) minuteOf(id uint64) int64 {
-	if i := sort.Search(len(l.pieces), func(i int) bool { return l.pieces[i].first > id }); i > 0 {
-		return l.pieces[i-1].minute
+	i := l.pieceOf(id)
+	if i < 0 {
+		return 0
 	}
-	return 0
+	return l.pieces[i].minute
+}
+
+// pieceOf gives the piece of the last trade whose id is at most id; -1: there is none. It goes by
+// ids, because the minutes fall where the market's time was set back.
+func (l *tradeLog) pieceOf(id uint64) int {
+	return sort.Search(len(l.pieces), func(i int) bool { return l.pieces[i].first > id }) - 1
 }
 
 func (l *tradeLog) rowsOf(piece int) rows {
@@ -73,12 +80,15 @@ func (l *tradeLog) rowsOf(piece int) rows {
 	return l.pieces[piece].rows
 }
 
-// trades yields an instrument's trades from a minute on, with ids below a bound, oldest first. Each
-// has the start of its minute as its time.
-func (l *tradeLog) trades(locate uint16, minute int64, below uint64) iter.Seq[Trade] {
+// trades yields an instrument's trades from the minute of an id on, with ids below a bound, oldest
+// first. Each has the start of its minute as its time.
+func (l *tradeLog) trades(locate uint16, id, below uint64) iter.Seq[Trade] {
 	return func(yield func(Trade) bool) {
 		more := true
-		i := sort.Search(len(l.pieces), func(i int) bool { return l.pieces[i].minute >= minute })
+		i := max(l.pieceOf(id), 0)
+		for i > 0 && l.pieces[i-1].minute == l.pieces[i].minute {
+			i--
+		}
 		for ; more && i < len(l.pieces); i++ {
 			l.rowsOf(i).each(func(r row) bool {
 				if more = uint64(r[0]) < below; more && r[1] == int64(locate) {
