@@ -17,6 +17,7 @@
 //	dictionary.go   with table_*.go and tags.go: what each version defines, and what is supported
 //	                client_dictionary.go: where the engines' dictionaries differ
 //	acceptor.go     the states and timers of a connection; throttle.go its message rate
+//	clock_step.go   keeps those timers right when the clock steps
 //	logon.go        checks a Logon, and sends events to the client
 //	logon_duplicate.go  a Logon for a session that has a connection already
 //	inbound.go      the rules of the session; gap.go messages that arrive too early

@@ -16,6 +16,7 @@
 //	details.go    MinQty, MaxFloor and ExpireTime in a Replaced
 //	directory.go  the accounts that an Acceptor looks up; instrument.go the instruments
 //	acceptor.go   the exchange's end of a connection; repeated.go requests from an earlier day
+//	clock_step.go keeps its timers right when the clock steps
 //	throttle.go   an account's rate of requests
 //	receipts.go   which reports the client is known to have
 //	initiator.go  the client's end: numbers, reconnects, repeats; pending.go unanswered requests

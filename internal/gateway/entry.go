@@ -26,6 +26,9 @@ type Exchange struct {
 	Reports *reports.Store // what the state machine answers to each session
 	// Monotonic never falls, Wall is the time of day in ns since the Unix epoch and may jump.
 	Monotonic, Wall func() int64
+	// Wall is the sum of Steady, which does not step, and Ahead. Both may be nil: the connections'
+	// timers then take a step of Wall for time that has passed.
+	Steady, Ahead func() int64
 	// Processors is how many the replica may use.
 	Processors int
 	// Pause delays a logon that follows failed ones.
@@ -84,10 +87,13 @@ const (
 // New makes order entry without ports.
 func New(cfg Config, on Exchange) *Entry {
 	e := &Entry{cfg: cfg, on: on, statuses: statusShares{}, logons: logonsUnderWay{of: map[*client]int64{}}}
+	if on.Ahead == nil {
+		on.Steady = on.Wall
+	}
 	e.loops = eventloop.NewGroup(eventloop.Config{
 		Processors: on.Processors, InboxCommands: cfg.InboxCommands, WriteTimeout: cfg.Gateway.WriteTimeout.D(),
 		TickEvery: min(tickEvery, cfg.Gateway.MarketDataInterval.D()),
-		Monotonic: on.Monotonic, Wall: on.Wall, Wake: on.Wake,
+		Monotonic: on.Monotonic, Steady: on.Steady, Ahead: on.Ahead, Wake: on.Wake,
 	})
 	e.directory = newDirectory(&e.cfg, &e.on.Log)
 	e.directory.inbox = e.loops.Inbox

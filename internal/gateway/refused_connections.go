@@ -36,7 +36,7 @@ func (g *gateway) enter(socket net.Conn, p *orderPort) error {
 	if p.secure == nil && settings.TLSClientAuthority != "" {
 		return errNeedsCertificate
 	}
-	return g.door.Enter(socket.RemoteAddr(), time.Unix(0, g.e.on.Wall()))
+	return g.door.Enter(socket.RemoteAddr(), time.Unix(0, g.e.on.Monotonic()))
 }
 
 // newcomer is a connection that may not have shown a right yet.

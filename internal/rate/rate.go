@@ -26,3 +26,6 @@ func (l *Limiter) Take(now int64, n, perSecond, burst int) bool {
 
 // Rested tells whether the whole burst is left, so that the limiter need not be remembered.
 func (l *Limiter) Rested(now int64) bool { return l.due <= now }
+
+// ClockStepped keeps what is left of the burst when the caller's clock steps by so many ns.
+func (l *Limiter) ClockStepped(by int64) { l.due += by }

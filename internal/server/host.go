@@ -14,8 +14,9 @@ import (
 type host struct {
 	// monotonic never falls, wall is the time of day in ns since the Unix epoch and may jump.
 	monotonic, wall func() int64
-	// steady is the time from which the replica's peers.Clock counts: wall is their sum.
-	steady func() int64
+	// ahead is the time of the replica's peers.Clock, which counts from steady: wall is their sum.
+	// Both are nil without such a clock.
+	steady, ahead func() int64
 	// pause is how a gateway waits for room.
 	pause func(time.Duration)
 	// check, if not nil, lets the time pass that a check of credentials takes.
@@ -34,12 +35,18 @@ type host struct {
 	planted func(c *book.Command)
 }
 
+// timeOfRecords returns the time by which the daily records age: the earlier of this host's clock
+// and the market's time. So one of them alone removes no day. Any goroutine may call it.
+func (r *Replica) timeOfRecords() time.Time {
+	return time.Unix(0, min(peers.HostTime(r.cfg).UnixNano(), r.host.wall()))
+}
+
 // system is the host of a served replica.
 func (r *Replica) system() host {
 	clock := peers.NewClock(peers.OwnClock(r.cfg))
 	clock.FollowsJumps = r.cfg.FollowsJumps
 	r.clock = clock
 	wall := func() int64 { return monotonic() + clock.Ahead() }
-	return host{monotonic: monotonic, wall: wall, steady: monotonic, pause: time.Sleep,
+	return host{monotonic: monotonic, wall: wall, steady: monotonic, ahead: clock.Ahead, pause: time.Sleep,
 		limits: r.cfg.BookLimits(), ids: idsOnDisk(r.cfg), secret: rand.Uint64() | 1}
 }

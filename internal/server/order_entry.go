@@ -26,6 +26,7 @@ func orderEntry(c *config.Config) gateway.Config {
 func (r *Replica) forOrderEntry(messages *reports.Store) gateway.Exchange {
 	return gateway.Exchange{
 		Log: r.log, Reports: messages, Monotonic: r.host.monotonic, Wall: r.host.wall, Pause: r.host.pause,
+		Steady: r.host.steady, Ahead: r.host.ahead,
 		Listen: ports.ListenTCP, Check: r.host.check, Processors: runtime.GOMAXPROCS(0),
 		Wake: func() { r.loop.Wake() }, Stopping: func() bool { return r.loop.Stopping() },
 		Read: r.read, Market: func() *book.Market { return r.market }, WakeFeed: func() { r.feed.Wake() },

@@ -94,7 +94,7 @@ func OpenVirtual(c VirtualConfig) (*Virtual, error) {
 	}
 	if c.Clocks != nil {
 		r.clock = peers.NewClock(c.Clocks().Own)
-		r.host.steady = c.Wall
+		r.host.steady, r.host.ahead = c.Wall, r.clock.Ahead
 		r.host.wall = func() int64 { return c.Wall() + r.clock.Ahead() }
 	}
 	r.chores.status = math.MaxInt64 / 2 // nobody asks for it

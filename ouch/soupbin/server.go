@@ -147,6 +147,14 @@ func (s *Server) EndOfSession(dst []byte, now int64) []byte {
 	return appendHeader(dst, EndOfSession, 0)
 }
 
+// ClockStepped says that the caller's clock has stepped by so many ns, forward or back. Each timer
+// keeps the time that it has left.
+func (s *Server) ClockStepped(by int64) {
+	s.connected += by
+	s.lastReceived += by
+	s.lastSent += by
+}
+
 // Tick appends a heartbeat if it is time for one. An error says that the connection has to be
 // closed: ErrDead or ErrNoLogin.
 func (s *Server) Tick(dst []byte, now int64) ([]byte, error) {

@@ -28,6 +28,8 @@ type Adapter interface {
 	Behind() bool
 	// Tick runs the timers. It is called only when Follow has no more.
 	Tick()
+	// ClockStepped says that Conn.Wall has stepped by so many ns. No timer may notice the step.
+	ClockStepped(by int64)
 	// Hangup closes the session because the socket has ended.
 	Hangup(why error)
 
@@ -127,6 +129,7 @@ type Conn struct {
 	input     []byte         // read, and not taken by the adapter
 	commands  []book.Command // not taken by the inbox
 	submitted uint64         // see Inbox.putAfter
+	ahead     int64          // Config.Ahead at the last tick
 	// Monotonic ns: the start of the step, and of the last read. Since when the inbox has taken no
 	// command, output has been unsent, and the socket has been closed; 0: that is not so.
 	now, readAt, stalledAt, blockedAt, closedAt int64
@@ -173,6 +176,7 @@ func (c *Conn) step(now int64) (more bool) {
 	c.socket.note(signals)
 	if signals&tick != 0 {
 		c.tickDue = true
+		c.followClock()
 		c.socket.showLeader(int(c.group.leader.Load()))
 	}
 	if signals&cut != 0 {
@@ -392,9 +396,6 @@ func (c *Conn) wake() {
 	}
 }
 
-// Tick has the adapter run its timers soon. Any goroutine may call it.
-func (c *Conn) Tick() { c.signal(tick) }
-
 // Cut closes the socket as if the client had: the state machine is notified of the disconnect.
 func (c *Conn) Cut() {
 	c.socket.close()
@@ -434,9 +435,6 @@ func (c *Conn) Visit(f func(Adapter)) {
 		c.wake()
 	}
 }
-
-// Wall is the time of day, ns since the Unix epoch.
-func (c *Conn) Wall() int64 { return c.group.cfg.Wall() }
 
 // HungUp tells whether the client has closed its side, even if its input has not all been read.
 func (c *Conn) HungUp() bool { return c.socket.hungUp() }

@@ -13,6 +13,8 @@
 //  4. A closed connection stays until the state machine has answered its end, so that no answer
 //     meant for it is taken for one to the session's next connection.
 //
+// At a tick the adapter runs its timers, and learns whether the time of day has stepped (clock.go).
+//
 // # Who runs the steps
 //
 // An event loop (loop.go) finds the ready connections (poller_*.go), and gives each one step in

@@ -21,8 +21,9 @@ type Config struct {
 	TickEvery time.Duration
 	// WriteTimeout is how long a piece of output may stay unsent.
 	WriteTimeout time.Duration
-	// Monotonic never falls, Wall is the time of day and may jump; both in ns.
-	Monotonic, Wall func() int64
+	// Monotonic never falls. The time of day is the sum of Steady, which does not step, and Ahead,
+	// which may. Ahead may be nil. All are in ns.
+	Monotonic, Steady, Ahead func() int64
 	// Wake wakes the replica's loop.
 	Wake func()
 }
@@ -107,6 +108,9 @@ func (g *Group) Close() {
 // adapter and its owner. Nothing happens until Conn.Start or Conn.Virtual is called.
 func (g *Group) Connect(accepted net.Conn, secure *tls.Config, adapt func(*Conn) (Adapter, Owner)) {
 	c := &Conn{Events: make(chan *book.Event, maxEvents), group: g}
+	if g.cfg.Ahead != nil {
+		c.ahead = g.cfg.Ahead()
+	}
 	c.socket.Conn, c.socket.fd, c.socket.closer = accepted, -1, accepted.Close
 	if secure != nil {
 		c.socket.tls = tls.Server(&c.socket, secure)

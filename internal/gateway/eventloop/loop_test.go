@@ -20,6 +20,7 @@ func (e *echo) Room() int                { return readAtOnce }
 func (e *echo) Receive(b []byte) int     { e.out = append(e.out, b...); return len(b) }
 func (e *echo) Follow() bool             { return false }
 func (e *echo) Behind() bool             { return false }
+func (e *echo) ClockStepped(int64)       {}
 func (e *echo) Tick()                    {}
 func (e *echo) Hangup(error)             { e.closed = true }
 func (e *echo) Commands() []book.Command { return nil }

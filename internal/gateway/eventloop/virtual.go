@@ -61,6 +61,7 @@ func (v *Virtual) Wants() bool { return v.c.queued.Load() || len(v.c.commands) >
 func (v *Virtual) Look() (over bool) {
 	v.c.queued.Store(false)
 	v.c.tickDue = true
+	v.c.followClock()
 	for v.c.step(v.c.group.cfg.Monotonic()) {
 	}
 	return v.c.over

@@ -184,7 +184,8 @@ func (a *Adapter) Rival(session uint16, now, since int64) (rival fix.Rival) {
 	// connection's time to answer.
 	now = max(now, a.conn.Wall())
 	holder.Visit(func(other eventloop.Adapter) {
-		rival = other.(*Adapter).Challenge(now, since)
+		ahead := holder.AheadOf(a.conn)
+		rival = other.(*Adapter).Challenge(now+ahead, since+ahead)
 		rival.AskedAt = now
 		if closed, _ := other.Closed(); closed {
 			holder.Cut() // it may be waiting for its client to read

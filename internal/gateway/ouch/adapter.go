@@ -125,7 +125,15 @@ func (a *Adapter) Tick() {
 	case a.endedAt == 0:
 		a.endedAt, a.released = now, !a.conn.CloseOutput()
 	default:
-		a.released = now-a.endedAt >= lingerFor || now < a.endedAt
+		a.released = now-a.endedAt >= lingerFor
+	}
+}
+
+// ClockStepped moves the timers along with the time of day.
+func (a *Adapter) ClockStepped(by int64) {
+	a.Acceptor.ClockStepped(by)
+	if a.endedAt != 0 {
+		a.endedAt += by
 	}
 }
 
