@@ -97,8 +97,9 @@ type Replica interface {
 	// HandOver returns when the leader has stepped down for a replica; 0: for any.
 	HandOver(to int) (*Handover, error)
 	// ConfirmClocks makes the leader stamp commands with the time of a majority of the clocks, and
-	// returns that time, ns since the Unix epoch.
-	ConfirmClocks() (int64, error)
+	// returns that time, ns since the Unix epoch. If it is before earliest, nothing changes, and
+	// the error is ErrTimeGoesBack.
+	ConfirmClocks(earliest int64) (int64, error)
 	// ReplayDay executes the stored commands of a session of the feed again, and gives visit the
 	// market and the events after each. It may take minutes.
 	ReplayDay(session string, visit func(*book.Market, []book.Event)) error

@@ -52,12 +52,12 @@ func (r *oneMarket) Apply(c *book.Command, events []book.Event) []book.Event {
 	return r.Market.Apply(c, events)
 }
 
-func (r *oneMarket) Ledger() *ledger.Reader          { return ledger.NewReader(nil) }
-func (r *oneMarket) Config() *config.Config          { return &r.cfg }
-func (r *oneMarket) ConfirmClocks() (int64, error)   { return 0, nil }
-func (r *oneMarket) Outdated() string                { return "" }
-func (r *oneMarket) ServedAs(session string) string  { return session }
-func (r *oneMarket) HandOver(int) (*Handover, error) { return nil, ErrStopping }
+func (r *oneMarket) Ledger() *ledger.Reader             { return ledger.NewReader(nil) }
+func (r *oneMarket) Config() *config.Config             { return &r.cfg }
+func (r *oneMarket) ConfirmClocks(int64) (int64, error) { return 0, nil }
+func (r *oneMarket) Outdated() string                   { return "" }
+func (r *oneMarket) ServedAs(session string) string     { return session }
+func (r *oneMarket) HandOver(int) (*Handover, error)    { return nil, ErrStopping }
 
 func (r *oneMarket) Read(f func(*book.Market, bool)) error {
 	f(r.Market, !r.losesLead)

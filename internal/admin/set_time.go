@@ -21,6 +21,9 @@ begin, and orders expire. That cannot be undone.`,
 	NewAnswer: func() Answer { return new(TimeAnswer) }, Serve: serveSetTime,
 })
 
+// ErrTimeGoesBack is an error of Replica.ConfirmClocks.
+var ErrTimeGoesBack = errors.New("the market's time would go back")
+
 // TimeAnswer has the market's time before and after set-time, ns since the Unix epoch.
 type TimeAnswer struct {
 	Was int64 `json:"was_ns"`
@@ -40,12 +43,21 @@ func serveSetTime(r Replica, request url.Values) (any, error) {
 		return nil, err
 	}
 	a := new(TimeAnswer)
-	err = r.Read(func(m *book.Market, _ bool) { a.Was = m.Time() })
+	earliest := int64(0)
+	err = r.Read(func(m *book.Market, _ bool) {
+		a.Was = m.Time()
+		if m.Behaviour() < book.TurnsBehaviour {
+			earliest = a.Was - int64(time.Second)
+		}
+	})
 	if err == nil {
-		a.Now, err = r.ConfirmClocks()
+		a.Now, err = r.ConfirmClocks(earliest)
+	}
+	if errors.Is(err, ErrTimeGoesBack) {
+		err = tooOldFor(r, "setting the time back", book.TurnsBehaviour)
 	}
 	if err == nil {
-		err = proposeTime(line, a)
+		err = proposeTime(line)
 	}
 	if err != nil {
 		return nil, line.failed(err)
@@ -66,18 +78,15 @@ func serveSetTime(r Replica, request url.Values) (any, error) {
 const openingTimeout = 20 * time.Second
 
 // proposeTime puts the new time into the log, as soon as the leader takes requests.
-func proposeTime(r Replica, a *TimeAnswer) (err error) {
+func proposeTime(r Replica) (err error) {
 	asked := false
 	for until := time.Now().Add(openingTimeout); ; time.Sleep(decisionPoll) {
 		err = r.Propose(func(m *book.Market) ([]book.Command, error) {
 			asked = true
-			switch {
-			case m.Behaviour() >= book.TurnsBehaviour:
-				return []book.Command{book.SetTime()}, nil
-			case a.Was > a.Now+int64(time.Second):
-				return nil, tooOldFor(r, "setting the time back", book.TurnsBehaviour)
+			if m.Behaviour() < book.TurnsBehaviour {
+				return nil, nil
 			}
-			return nil, nil
+			return []book.Command{book.SetTime()}, nil
 		})
 		if asked || errors.Is(err, ErrStopping) || time.Now().After(until) {
 			return err

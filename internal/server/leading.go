@@ -74,6 +74,18 @@ func (r *Replica) marketTime() peers.MarketTime {
 	return peers.TimeOf(r.market.Time(), r.market.Behaviour(), r.host.steady())
 }
 
+// followSetTime gives a follower the time that an operator has just set. Otherwise it would bring
+// the old time back if it became the leader before it had read the clocks again.
+func (r *Replica) followSetTime() {
+	switch {
+	case r.clock == nil || r.leader.Active():
+	case r.peers == nil:
+		r.clock.TimeWasSet(r.marketTime().Last)
+	default:
+		r.peers.TimeWasSet(r.marketTime().Last)
+	}
+}
+
 // timeOfLog returns the time of the last command that this replica has proposed or applied, ns
 // since the Unix epoch.
 func (r *Replica) timeOfLog() int64 {

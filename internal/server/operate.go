@@ -12,6 +12,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/records"
 	"exchange/internal/server/leader"
+	"exchange/internal/server/peers"
 	"exchange/rdmaio"
 )
 
@@ -75,7 +76,7 @@ func (o operated) HandOver(to int) (_ *admin.Handover, err error) {
 func (o operated) Edit() (admin.Editor, error) { return o.r.leader.Edit(o.r.do, o.NewRequest) }
 
 // ConfirmClocks makes the leader's time that of a majority of the clocks, as they are now.
-func (o operated) ConfirmClocks() (now int64, err error) {
+func (o operated) ConfirmClocks(earliest int64) (now int64, err error) {
 	r := o.r
 	if r.peers != nil {
 		r.peers.ReadClocks()
@@ -83,11 +84,14 @@ func (o operated) ConfirmClocks() (now int64, err error) {
 	err = leader.ErrNotLeader
 	running := r.do(func() {
 		if r.leader.Active() || r.lead.due {
-			err = r.clock.Confirm()
+			err = r.clock.Confirm(earliest - r.host.steady())
 		}
 	})
 	if !running {
 		return 0, admin.ErrStopping
+	}
+	if errors.Is(err, peers.ErrClocksBehind) {
+		return 0, admin.ErrTimeGoesBack
 	}
 	return r.host.wall(), err
 }

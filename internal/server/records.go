@@ -18,7 +18,6 @@ import (
 	"exchange/internal/ledger"
 	"exchange/internal/records"
 	"exchange/internal/replicaapi"
-	"exchange/internal/server/peers"
 
 	"github.com/valyala/fasthttp"
 )
@@ -50,7 +49,7 @@ func (r *Replica) openRecords(on *replica.Config) {
 	r.records.keeper = records.NewKeeper(records.KeeperOptions{
 		JournalDir: dir, Venue: venue, SetAside: r.setAside,
 		Policy: records.Policy{Days: settings.Days, MaxBytes: int64(settings.MaxBytes), KeepFree: int64(settings.KeepFreeBytes)},
-		Now:    func() time.Time { return peers.HostTime(r.cfg) },
+		Now:    r.timeOfRecords,
 		Free: func() int64 {
 			if free, _, err := disk.Space(dir); err == nil {
 				return int64(free)

@@ -158,6 +158,7 @@ func (r *Replica) followGateways(c *book.Command, events []book.Event) {
 	r.entry.Applied(c, events)
 	if book.SetsTime(c) {
 		r.entry.Refresh(r.market.Time())
+		r.followSetTime()
 	}
 	if barrier := r.entry.Barrier(c); barrier != 0 && r.entry.Serving() {
 		r.awaitRelease(barrier)

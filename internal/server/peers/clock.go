@@ -14,7 +14,10 @@ import (
 //
 //   - At a start it takes the time that a running voter keeps. If there is none, it takes the time
 //     on which a majority of the clocks agrees, unless that is too long after the market's time.
-//   - If no majority agrees at a start, it takes the earliest clock that can be right.
+//   - If no majority agrees at a start, it takes the earliest clock that can be right, provided
+//     that a majority of the clocks has reached it. Otherwise it goes on from the market's time.
+//   - Clocks that are long before the market's time cannot be right. While a majority of them
+//     agrees, the market's time stands, and their correction counts as a start.
 //   - Afterwards it follows a majority of the clocks, except through a large jump.
 //
 // An operator can make it follow where it does not by itself (Confirm). Any goroutine may call the
@@ -28,6 +31,7 @@ type Clock struct {
 
 	mu       sync.Mutex
 	readings Readings
+	market   MarketTime // at the last decision
 }
 
 // trust is how far the time of a Clock can be relied on.
@@ -36,6 +40,7 @@ type trust int32
 const (
 	unknown  trust = iota // too few clocks have been read
 	tooFar                // every clock that can be right is too long after the market's time
+	doubted               // too few clocks can be right, so the start is decided again when they change
 	possible              // no majority has agreed yet, and it is the earliest clock that can be right
 	agreed
 )
@@ -81,13 +86,15 @@ func NewClock(own int64) *Clock {
 func (c *Clock) Ahead() int64 { return c.ahead.Load() }
 
 // Known reports whether a leader may stamp commands with the time.
-func (c *Clock) Known() bool { return trust(c.trust.Load()) >= possible }
+func (c *Clock) Known() bool { return trust(c.trust.Load()) >= doubted }
 
 // Agreed reports whether a majority of the clocks has agreed with the time since the start.
-func (c *Clock) Agreed() bool { return trust(c.trust.Load()) == agreed }
+func (c *Clock) Agreed() bool { return c.has(agreed) }
 
 // AwaitsOperator reports whether the market stays closed until the clocks are set or confirmed.
-func (c *Clock) AwaitsOperator() bool { return trust(c.trust.Load()) == tooFar }
+func (c *Clock) AwaitsOperator() bool { return c.has(tooFar) }
+
+func (c *Clock) has(t trust) bool { return trust(c.trust.Load()) == t }
 
 func (c *Clock) set(ahead int64, t trust) {
 	c.ahead.Store(ahead)
@@ -112,6 +119,7 @@ func (c *Clock) Review(m MarketTime, impatient bool) {
 
 func (c *Clock) decide(m MarketTime, impatient bool) {
 	r := &c.readings
+	c.market = m
 	if planted("a leader goes by its own clock at a start") && !c.Known() {
 		c.set(r.Own, agreed)
 		return
@@ -123,7 +131,9 @@ func (c *Clock) decide(m MarketTime, impatient bool) {
 	switch {
 	case found && (c.FollowsJumps || c.mayFollow(majority, m)):
 		c.set(majority, agreed)
-	case c.Agreed() || !m.HasState || c.Known() && !m.isFarBefore(c.Ahead()):
+	case c.Agreed() || !m.HasState || c.has(possible) && !m.isFarBefore(c.Ahead()):
+	case found && m.isFarAfter(majority):
+		c.set(majority, doubted)
 	case len(r.Voters) >= r.Majority || impatient:
 		c.takeEarliest(m)
 	}
@@ -132,7 +142,7 @@ func (c *Clock) decide(m MarketTime, impatient bool) {
 // mayFollow reports whether the time may become that of a majority without an operator.
 func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
 	if !c.Agreed() {
-		return m.HasState && !m.isFarBefore(majority)
+		return m.HasState && !m.isFarBefore(majority) && !m.isFarAfter(majority)
 	}
 	// The market's time shows a jump that an operator has confirmed at another replica.
 	return distance(majority, c.Ahead()) <= largestJump || m.Begun && distance(majority, m.Last) <= largestJump ||
@@ -140,23 +150,35 @@ func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
 }
 
 // takeEarliest takes the earliest clock that is not long before the market's time. A time that is
-// too early ends no order.
+// too early ends no order. Fewer clocks than a majority may only explain a short stop.
 func (c *Clock) takeEarliest(m MarketTime) {
 	earliest := int64(math.MaxInt64)
 	for _, clock := range append([]int64{c.readings.Own}, c.readings.Voters...) {
-		if !m.Begun || clock >= m.Last-largestJump {
+		if !m.isFarAfter(clock) {
 			earliest = min(earliest, clock)
 		}
 	}
+	reached := 0
+	for _, clock := range c.readings.Voters {
+		if clock >= earliest {
+			reached++
+		}
+	}
+	backed := reached >= c.readings.Majority || !m.Begun || earliest <= m.Last+largestJump
+	tooLate := earliest != math.MaxInt64 && m.isFarBefore(earliest) && !c.FollowsJumps
 	switch {
-	case earliest == math.MaxInt64:
-		c.set(m.Last, possible)
-	case m.isFarBefore(earliest) && !c.FollowsJumps:
+	case backed && !tooLate:
+		c.set(earliest, possible)
+	case c.has(doubted): // The market is open, and its time goes on as it is.
+	case tooLate:
 		c.set(m.Last, tooFar)
 	default:
-		c.set(earliest, possible)
+		c.set(m.Last, doubted)
 	}
 }
+
+// isFarAfter reports whether a clock is so long before the market's time that one of them is wrong.
+func (m MarketTime) isFarAfter(clock int64) bool { return m.Begun && clock < m.Last-largestJump }
 
 // isFarBefore reports whether no stop explains the time between the market's and a clock's.
 func (m MarketTime) isFarBefore(clock int64) bool {
@@ -196,14 +218,33 @@ func (c *Clock) Majority() (ahead int64, agrees bool) {
 // ErrClocksDiffer says that there is no time of a majority.
 var ErrClocksDiffer = errors.New("no majority of the replicas' clocks agrees on the time: set the hosts' clocks")
 
-// Confirm takes the time of a majority, however far away it is.
-func (c *Clock) Confirm() error {
+// ErrClocksBehind says that the time of the majority is earlier than the caller allows.
+var ErrClocksBehind = errors.New("the clocks are behind the market's time")
+
+// Confirm takes the time of a majority, however far away it is, unless it is before earliest. An
+// error changes nothing.
+func (c *Clock) Confirm(earliest int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	majority, found := c.readings.agreement(c.Ahead())
 	if !found {
 		return ErrClocksDiffer
 	}
+	if majority < earliest {
+		return ErrClocksBehind
+	}
 	c.set(majority, agreed)
 	return nil
+}
+
+// TimeWasSet takes the time that an operator has set at another replica. The readings may be from
+// before the clocks were corrected, so they no longer count. A time that was not the market's
+// stays: it has followed already, or the replica applies old commands.
+func (c *Clock) TimeWasSet(ahead int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.readings = Readings{Own: c.readings.Own, Majority: c.readings.Majority}
+	if c.Known() && c.market.Begun && distance(c.Ahead(), c.market.Last) <= largestJump {
+		c.ahead.Store(ahead)
+	}
 }

@@ -56,7 +56,7 @@ func (s *Monitor) noteClock(id int, wall, kept int64, asked time.Time) {
 	if took <= clockDoubt {
 		s.clocks[id] = replicaapi.ClockOffset(wall, asked, asked.Add(took))
 	}
-	if !s.cfg.Seats().Has(id) {
+	if !s.cfg.Seats().Has(id) || asked.Before(s.timeSetAt) {
 		return
 	}
 	s.ahead[id] = wall - middle
@@ -142,6 +142,16 @@ func (s *Monitor) followClocks() {
 	if len(r.Voters) >= r.Majority { // otherwise the voters have not answered yet
 		s.logClocks(r.Own)
 	}
+}
+
+// TimeWasSet forgets the clocks that were read so far, and calls Clock.TimeWasSet.
+func (s *Monitor) TimeWasSet(ahead int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.ahead)
+	clear(s.kept)
+	s.timeSetAt = time.Now()
+	s.r.Clock.TimeWasSet(ahead)
 }
 
 // readings is called with the lock.

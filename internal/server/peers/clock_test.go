@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -70,14 +71,16 @@ func TestTheTimeAtAStart(t *testing.T) {
 		"this clock is a year ahead":    {readingsOf(3, year, 0, 0), stoppedAt(-hour), 0, agreed},
 		"nobody has answered":           {readingsOf(3, year), stoppedAt(-hour), year, unknown},
 		"one against one, ahead":        {readingsOf(3, day, 0), stoppedAt(-hour), 0, possible},
-		"one against one, behind":       {readingsOf(3, -year, 0), stoppedAt(-hour), 0, possible},
+		"one against one, behind":       {readingsOf(3, -year, 0), stoppedAt(-clocksAgree), 0, possible},
+		"one ahead, one behind":         {readingsOf(3, 50*day, -year), stoppedAt(-hour), -hour, doubted},
+		"ahead, behind and right":       {readingsOf(3, 50*day, -year, 0), stoppedAt(-hour), 0, possible},
 		"two against one, a year ahead": {readingsOf(3, year, year, 0), stoppedAt(-hour), 0, possible},
 		"all are a year ahead":          {readingsOf(3, year, year, year), stoppedAt(-hour), -hour, tooFar},
 		"a running voter keeps another": {withKept, stoppedAt(0), 0, agreed},
 		"a replica without a state":     {readingsOf(3, year, year), MarketTime{}, year, unknown},
 		"a new market":                  {readingsOf(3, year, 0), MarketTime{HasState: true}, 0, possible},
 		"old rules, after a year":       {readingsOf(1, 0), old, 0, agreed},
-		"the market is a year ahead":    {readingsOf(1, 0), stoppedAt(year), 0, agreed},
+		"the market is a year ahead":    {readingsOf(1, 0), stoppedAt(year), 0, doubted},
 	} {
 		clock := NewClock(c.clocks.Own)
 		clock.Follow(c.clocks, c.market)
@@ -87,14 +90,53 @@ func TestTheTimeAtAStart(t *testing.T) {
 	}
 }
 
+func TestAStartWithWrongClocksIsDecidedAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		first, then Readings
+		want        int64
+	}{
+		"all are behind, and are corrected": {readingsOf(3, -year, -year), readingsOf(3, 0, 0), 0},
+		"the right clock comes late":        {readingsOf(3, 50*day, -year), readingsOf(3, 50*day, -year, 0), 0},
+		"they are corrected too far":        {readingsOf(3, day, -year), readingsOf(3, year, year), -8 * hour},
+	} {
+		clock := NewClock(c.first.Own)
+		clock.Follow(c.first, stoppedAt(-8*hour))
+		clock.Follow(c.then, stoppedAt(-8*hour))
+		if clock.Ahead() != c.want || !clock.Known() {
+			t.Errorf("%s: the time is %v off", name, time.Duration(clock.Ahead()-c.want))
+		}
+	}
+}
+
+func TestANewLeaderKeepsTheTimeThatWasSet(t *testing.T) {
+	const wrong = 20 * day
+	clock := NewClock(wrong)
+	clock.Follow(readingsOf(3, wrong, wrong, wrong), stoppedAt(wrong))
+	clock.TimeWasSet(0)
+	clock.Review(stoppedAt(0), false)
+	if clock.Ahead() != 0 || !clock.Agreed() {
+		t.Errorf("the new leader is %v ahead", time.Duration(clock.Ahead()))
+	}
+
+	clock.Follow(readingsOf(3, 0, 0), stoppedAt(-day))
+	clock.TimeWasSet(-2 * day)
+	if clock.Ahead() != 0 {
+		t.Errorf("an old command moves a replica that catches up by %v", time.Duration(clock.Ahead()))
+	}
+}
+
 func TestAnOperatorConfirmsOnlyAMajority(t *testing.T) {
 	clock := NewClock(year)
 	clock.Follow(readingsOf(3, year, 2*year), stoppedAt(0))
-	if err := clock.Confirm(); err == nil || clock.Known() {
+	if err := clock.Confirm(0); err == nil || clock.Known() {
 		t.Error("one clock is confirmed")
 	}
 	clock.Follow(readingsOf(3, year, year), stoppedAt(0))
-	if err := clock.Confirm(); err != nil || !clock.Agreed() || clock.Ahead() != year {
+	err := clock.Confirm(2 * year)
+	if !errors.Is(err, ErrClocksBehind) || clock.Known() {
+		t.Errorf("a time before the earliest one is confirmed: %v", err)
+	}
+	if err := clock.Confirm(0); err != nil || !clock.Agreed() || clock.Ahead() != year {
 		t.Errorf("after the confirmation the time is %v: %v", time.Duration(clock.Ahead()), err)
 	}
 }

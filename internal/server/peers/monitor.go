@@ -61,6 +61,7 @@ type Monitor struct {
 	mismatches uint64   // comparisons with a difference
 	answers    [17]bool // by id: the replica answered the last comparison
 
+	timeSetAt    time.Time             // clocks that were asked for earlier do not count
 	clocks       map[int]time.Duration // by replica: how far its clock is ahead of ours
 	ahead, kept  map[int]int64         // by voter: see Readings
 	clockProblem string                // as it was last logged
