@@ -74,7 +74,8 @@ func (m *Market) phaseOfCommand() *tradingDay {
 func (m *Market) setPhase() {
 	v, number, p := m.phaseOfCommand(), m.cmd.Instrument, m.cmd.phasePoint()
 	to, point, byOperator := p.to, p.at, p.at == 0
-	if v == nil || to >= PhaseVolatilityCall || !byOperator && (v.hasPassed(point) || v.calendar == "" || v.step != noStep) {
+	if v == nil || to >= PhaseVolatilityCall ||
+		!byOperator && (v.hasPassed(point) || v.calendar == "" || v.step != noStep) {
 		return
 	}
 	if !byOperator && p.missed && point < v.point && m.rules.operatorPassesPoint() {

@@ -18,8 +18,8 @@ func TestAStepOfTheClockHarmsNoConnection(t *testing.T) {
 		a.talk()
 
 		v.now += by
-		a.a.ClockStepped(by)
-		a.a.Tick(v.now)
+		a.l.a.ClockStepped(by)
+		a.l.a.Tick(v.now)
 		for range 3 {
 			a.send(order('B', 1, 100))
 		}
