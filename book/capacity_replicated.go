@@ -13,7 +13,8 @@ type Bounds struct {
 }
 
 // ErrTables is what a market panics with when the Bounds allow what its tables have no room for. It
-// cannot reject the order, since other markets accept it.
+// cannot reject the order, since other markets accept it. The error of a snapshot that is too large
+// for the tables wraps it too.
 var ErrTables = table.ErrTooSmall
 
 // Bounds returns the highest ones for which the tables have room.

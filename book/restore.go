@@ -2,6 +2,7 @@ package book
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -68,7 +69,7 @@ func (m *Market) restore(src []byte, stop func() bool) (*Market, error) {
 		c.Fail("%d ids, more than limits.client_ids allows", m.ids.Noted())
 	}
 	if c.Err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrSnapshot, c.Err)
+		return nil, snapshotError(c.Err)
 	}
 	if planted("snapshot without the ids of the day") {
 		m.ids.NewDay()
@@ -108,4 +109,13 @@ func (m *Market) relink(c *state.Codec) {
 	if slices.ContainsFunc(under, func(p *pass) bool { return p.nextID != 0 && p != &m.carrying }) {
 		c.Fail("a pass is at an order that is not open")
 	}
+}
+
+// snapshotError wraps why a snapshot cannot be read. If higher limits would help, it also wraps
+// ErrTables.
+func snapshotError(why error) error {
+	if errors.As(why, new(state.NoRoom)) {
+		return fmt.Errorf("%w: %w (%w)", ErrSnapshot, why, ErrTables)
+	}
+	return fmt.Errorf("%w: %w", ErrSnapshot, why)
 }

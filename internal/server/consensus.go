@@ -1,6 +1,8 @@
 package server
 
 import (
+	"errors"
+	"fmt"
 	"time"
 
 	"exchange/book"
@@ -108,6 +110,10 @@ func (r *Replica) BehaviourVersion() uint32 { return uint32(r.market.Behaviour()
 
 // stateTaken begins what needs a state, when one was taken over.
 func (r *Replica) stateTaken(t replica.Transfer, err error) {
+	if errors.Is(err, book.ErrTables) && r.loop.Status().NonVoter {
+		r.fail(fmt.Errorf("%w: %w", ErrStaysOut, err))
+		return
+	}
 	if err != nil {
 		r.log.Info().Int("from", t.From).Err(err).Msg("replica has sent no state yet")
 		return

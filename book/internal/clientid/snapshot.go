@@ -65,7 +65,7 @@ func (t *Table) codeBlocks(c *state.Codec) {
 		}
 		k := Key{Lo: b.lo, Hi: b.hi}
 		if t.count += bits.OnesCount64(b.seen); t.count > t.size() {
-			c.Fail("too many " + tooMany)
+			c.Fail("%w", state.NoRoom("too many "+tooMany))
 		} else if b.seen == 0 || b.orders&^b.seen != 0 || t.block(k) != 0 || int(b.last) > t.size() {
 			c.Fail("family %d of the ids", i)
 		}
@@ -175,7 +175,7 @@ func (s *Store) Relinker(c *state.Codec) func(order uint64, session uint16, e *E
 // there are at least as many ids as orders. The first format had the orders' ids only in them.
 func (t *Table) leadToOldOrder(c *state.Codec, k Key, e *Entry, given *uint32) {
 	if c.Format == 1 && t.count+len(t.older) >= t.size() {
-		c.Fail("too many " + tooMany)
+		c.Fail("%w", state.NoRoom("too many "+tooMany))
 		return
 	} else if c.Format == 1 {
 		t.add(t.block(k), k, WasOrder, 0)

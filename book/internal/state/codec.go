@@ -39,6 +39,11 @@ func (c *Codec) Fail(format string, args ...any) {
 	}
 }
 
+// NoRoom is the failure of a snapshot that has more items than the reader's tables can hold.
+type NoRoom string
+
+func (n NoRoom) Error() string { return string(n) }
+
 // Raw writes b, or fills it.
 func (c *Codec) Raw(b []byte) {
 	switch {
@@ -116,7 +121,7 @@ func Sized[T unsigned](c *Codec, b []byte) []byte {
 // that is read must not be above most; what names the items in that error.
 func Each[T unsigned](c *Codec, n, most int, what string) iter.Seq[int] {
 	if n = Count[T](c, n); c.Reading && n > most {
-		c.Fail("there is room for %d, and it has %d %s", most, n, what)
+		c.Fail("%w", NoRoom(fmt.Sprintf("there is room for %d, and it has %d %s", most, n, what)))
 	}
 	return func(yield func(int) bool) {
 		for i := 1; i <= n && c.Err == nil; i++ {
