@@ -355,8 +355,8 @@ func printDay(out io.Writer, s cluster.Survey) {
 				fmt.Fprintln(out, line)
 			}
 			if at := st.ContinuedAt; at != 0 && st.Wall-at < int64(24*time.Hour) {
-				fmt.Fprintln(out, folded(out, fmt.Sprintf("on %s the cluster continued from a backup, or from a "+
-					"replica that an operator chose: clients may have seen orders and sequence numbers that were lost",
+				fmt.Fprintln(out, folded(out, fmt.Sprintf("on %s the cluster began a new history, by a restore, "+
+					"--continue-from or a takeover: clients may have seen orders and sequence numbers that were lost",
 					time.Unix(0, at).UTC().Format(time.DateTime+" MST"))))
 			}
 			return

@@ -94,6 +94,18 @@ func (e *Entry) CancelOnDisconnect(session uint16) (c book.Command, grace time.D
 	return c, e.grace(book.CancelSession, session), applies
 }
 
+// AppendSparedCancels appends the commands that end the orders of the connected sessions which a
+// Logout would spare. They follow a command that loses the connections, but notes a Logout.
+func (e *Entry) AppendSparedCancels(q []book.Command, m *book.Market) []book.Command {
+	for number := uint16(1); int(number) <= m.NumSessions(); number++ {
+		s := m.Session(number)
+		if s.Connected && s.Flags&book.CancelOnDisconnect != 0 && e.directory.cancelRule(number).sparesLogout {
+			q = e.endOfGrace(q, book.CancelSession, number, &s)
+		}
+	}
+	return q
+}
+
 // TakeOverCancel takes over a command of CancelOnDisconnect that is due since an instant, monotonic
 // ns, if a logon from before that instant is under way. It tells whether it did. The orders then
 // end as soon as that logon fails.

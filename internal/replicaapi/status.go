@@ -106,8 +106,8 @@ type Status struct {
 	FeedHash     string `json:"feed_hash"`   // rolling over the feed's messages
 	FeedSession  string `json:"feed_session"`
 	InboxWaiting int    `json:"inbox_waiting"`
-	// ContinuedAt is when the cluster last continued from a backup, or from a replica that an
-	// operator chose: clients may have seen orders and numbers that were lost. ns since the Unix
+	// ContinuedAt is when the cluster last began a new history, by a restore, --continue-from or a
+	// takeover: clients may have seen orders and numbers that were lost. ns since the Unix
 	// epoch, 0: never.
 	ContinuedAt int64 `json:"continued_at_ns"`
 

@@ -17,7 +17,7 @@ func (r *Replica) continueHistory(history time.Time) {
 	}
 	r.history = history
 	r.log.Warn().Time("since", history).Str("feed_session", r.feedSession()).
-		Msg("the cluster continued from a backup, or from a replica that an operator chose: clients may have seen " +
+		Msg("the cluster began a new history, by a restore, --continue-from or a takeover: clients may have seen " +
 			"orders and sequence numbers that were lost")
 	r.namePeriods()
 	if r.outbox.FeedBegun != nil {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -68,7 +69,7 @@ func (r *Replica) followsTakeOver() bool {
 }
 
 // awaitsRulesOfMark reports whether the other replicas are being asked which rules they know. Only
-// the newest rules skip ids at every mark, so a backup of an older program gets them first.
+// the newest rules treat every mark alike, so a backup of an older program gets them first.
 func (r *Replica) awaitsRulesOfMark() bool {
 	if !r.mayRaiseForMark() || !r.lacksHistoryMark() || r.followsTakeOver() {
 		return false
@@ -91,16 +92,48 @@ func (r *Replica) missingHistoryMark() []book.Command {
 	if !r.lacksHistoryMark() {
 		return nil
 	}
-	mark, rules := state.HistoryMark(uint64(r.history.UnixNano())), 0
-	if r.followsTakeOver() {
-		mark, rules = book.AsTakeOver(mark), book.IsolationBehaviour // every program that takes over has them
+	known := 0
+	if r.mayRaiseForMark() {
+		known = r.peers.KnownByAll()
 	}
-	if r.mayRaiseForMark() && r.peers.KnownByAll() >= book.TurnsBehaviour {
-		rules = book.TurnsBehaviour
+	mark, takesOver := state.HistoryMark(uint64(r.history.UnixNano())), r.followsTakeOver()
+	if takesOver {
+		mark = book.AsTakeOver(mark)
 	}
+	switch {
+	case known >= book.TurnsBehaviour:
+		return append(r.raiseTo(book.TurnsBehaviour), mark)
+	case takesOver:
+		return append(r.raiseTo(book.IsolationBehaviour), mark) // every program that takes over has them
+	case r.mayRaiseForMark() && max(known, r.market.Behaviour()) == book.IsolationBehaviour:
+		return append(r.raiseTo(book.IsolationBehaviour), r.markLikeTakeOver(mark)...)
+	}
+	return []book.Command{mark}
+}
+
+// raiseTo returns the command that brings rules into effect, unless the market has them.
+func (r *Replica) raiseTo(rules int) []book.Command {
 	if r.market.Behaviour() >= rules {
-		return []book.Command{mark}
+		return nil
 	}
 	session := book.MakeClientID(r.outbox.FeedSession())
-	return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(rules), ClientID: session}, mark}
+	return []book.Command{{Kind: book.RaiseBehaviour, Code: byte(rules), ClientID: session}}
+}
+
+// markLikeTakeOver returns the commands that begin a history while a member may run the previous
+// program. The only command of that program which skips ids is the mark of a takeover. That mark
+// also halts the market, counts as a Logout, and has no line in the audit log, so the commands
+// after it make up for these three.
+func (r *Replica) markLikeTakeOver(mark book.Command) []book.Command {
+	all := r.entry.AppendSparedCancels([]book.Command{book.AsTakeOver(mark)}, r.market)
+	if !r.market.Halted() {
+		all = append(all, book.Command{Kind: book.TradingAction, Code: book.StateTrading})
+	}
+	note := book.ActionNote{Operator: "exchange", Verb: "new-history", Subject: "by restore or recover --continue-from",
+		Result: fmt.Sprintf("what had happened after command %d is given up", r.market.Index())}
+	noted, err := r.market.AppendRecord(all, note, 0)
+	if err != nil {
+		return all // the rules in effect have no notes
+	}
+	return noted
 }

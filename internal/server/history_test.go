@@ -7,6 +7,7 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/replica"
+	"exchange/internal/state"
 )
 
 // A time of an older program's history, and one with the tag.
@@ -84,5 +85,23 @@ func TestAHistoryThatAnOlderProgramServedIsNotMarked(t *testing.T) {
 	r.Apply((&book.Command{Kind: book.Tick, Time: untaggedHistory.Add(time.Second).UnixNano()}).AppendTo(nil))
 	if len(beginHistory(r, untaggedHistory)) > 0 {
 		t.Error("it is marked")
+	}
+}
+
+func TestARestoreSkipsIDsUnderThePreviousRules(t *testing.T) {
+	r := bareReplica(transferConfig())
+	r.loop = restoredLoop{}
+	apply := func(commands []book.Command) {
+		for i := range commands {
+			r.Apply(commands[i].AppendTo(nil))
+		}
+	}
+	apply(r.raiseTo(book.IsolationBehaviour))
+	apply(r.markLikeTakeOver(state.HistoryMark(uint64(taggedHistory.UnixNano()))))
+	if book.LastOrderID(r.market) < 1<<36 || r.market.Halted() || r.market.Behaviour() != book.IsolationBehaviour {
+		t.Errorf("order id %d, halted: %v, rules %d", book.LastOrderID(r.market), r.market.Halted(), r.market.Behaviour())
+	}
+	if all := r.market.Actions(nil); len(all) != 1 || all[0].Verb != "new-history" {
+		t.Errorf("the audit log: %+v", all)
 	}
 }
