@@ -111,3 +111,32 @@ func TestAMemberDoesNotLeaveWithTheOnlyRecords(t *testing.T) {
 	d.says(1, "admin member remove 1", "only member 1 has the daily records")
 	d.says(0, "admin member remove 3")
 }
+
+func TestAStoppedMemberLeavesWithoutAWarningIfTheOthersHaveAllDays(t *testing.T) {
+	t.Parallel()
+	d := withStandby(t)
+	d.startAll()
+	d.inStep(3)
+	d.end(3)
+	out, said, _ := run(t, "", "admin", "member", "remove", "3", "-c", d.file[1])
+	if !strings.Contains(out, "done: remove member 3") || strings.Contains(out, "warning") {
+		t.Errorf("the others have all days: %s%s", out, said)
+	}
+}
+
+func TestANonVoterThatCannotHoldTheOpenOrdersStaysOut(t *testing.T) {
+	t.Parallel()
+	s := newServed(t, func(c *config.Config) {
+		c.Members = []config.Member{c.Members[0], c.Members[1].WithoutVote(), c.Members[2].WithoutVote()}
+		c.Journal.SnapshotEntries, c.Journal.Snapshots, c.Journal.AwayBytes = 1, 1, 1
+	})
+	small := s.cfg[3]
+	small.Limits.Orders = 16
+	s.write(3, small)
+	s.start(1)
+	s.start(2)
+	s.leader(3)
+	s.buy(30)
+	s.start(3)
+	s.log[3].wait(t, "this non-voter stays out", 1)
+}

@@ -27,8 +27,9 @@ type Host struct {
 	*Program
 	Cluster string
 	Replica Replica
-	// MayLeave, unless nil, says why a member that runs cannot be removed or replaced yet.
-	MayLeave func(id int) error
+	// MayLeave, unless nil, says why a member cannot be removed or replaced yet, or else warns of
+	// what may be lost with it. down says that the member does not answer.
+	MayLeave func(id int, down bool) (warning string, err error)
 }
 
 // changeTimeout bounds the wait for the decision of one change.
@@ -64,6 +65,7 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 	}
 	switch p.DryRun = r.dryRun; {
 	case r.dryRun && len(changes) > 0 && p.awaits(r, changes[0]) == 0:
+		_ = h.checkLeaving(p, changes[0])                     // the real change may wait for what is missing now
 		return p, classify(h.Replica.CheckChange(changes[0])) // the later ones depend on it
 	case r.dryRun:
 		return p, nil
@@ -75,7 +77,8 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 		if p.Awaited = p.awaits(r, c); p.Awaited != 0 {
 			return p, nil
 		}
-		if err := h.checkLeaving(p, c); err != nil {
+		err := h.checkLeaving(p, c)
+		if err != nil {
 			return p, err
 		}
 		if err := h.change(r, c); err != nil {
@@ -91,14 +94,19 @@ func (h *Host) Round(r *Request) (*Progress, error) {
 	return p, nil
 }
 
-// checkLeaving asks MayLeave if a change ends the process of a member that runs.
+// checkLeaving asks MayLeave if the next change ends a member on its host. It adds the warning to
+// the description of that change.
 func (h *Host) checkLeaving(p *Progress, c replica.Change) error {
 	row := p.row(c.Member.ID)
 	leaves := c.Kind == replica.RemoveMember || c.Kind == replica.MoveMember && row.Address != c.Member.State
-	if h.MayLeave == nil || !leaves || row.Role == down {
+	if h.MayLeave == nil || !leaves {
 		return nil
 	}
-	return h.MayLeave(row.ID)
+	warning, err := h.MayLeave(row.ID, row.Role == down)
+	if warning != "" {
+		p.Left[0] += "; warning: " + warning
+	}
+	return err
 }
 
 // mayUndo tells whether an old file could ask for a change. Such a file adds or promotes a member

@@ -2,6 +2,7 @@ package records
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 )
@@ -12,6 +13,8 @@ type Holdings struct {
 	// Own are in its directory. Moved were moved elsewhere by an operator.
 	Own   []Entries `json:"own"`
 	Moved []Entries `json:"moved"`
+	// Removed were too old, or did not fit. No other replica has to keep them.
+	Removed []Entries `json:"removed,omitempty"`
 }
 
 // Entries are those from First to Last. The entries of a journal have no end.
@@ -35,8 +38,12 @@ func (k *Keeper) Holdings() (h Holdings, err error) {
 		}
 	}
 	for _, g := range readGone(k.dir()) {
-		if g.MovedTo != "" && g.First <= g.Last {
+		switch {
+		case g.First > g.Last:
+		case g.MovedTo != "":
 			h.Moved = append(h.Moved, Entries{g.Session, g.First, g.Last})
+		default:
+			h.Removed = append(h.Removed, Entries{g.Session, g.First, g.Last})
 		}
 	}
 	return h, err
@@ -62,4 +69,27 @@ func (h Holdings) OnlyHere(others []Holdings) (only Entries, found bool) {
 		}
 	}
 	return Entries{}, false
+}
+
+// Lacking describes the entries that none of the replicas has or has had, by the days around them.
+func Lacking(replicas []Holdings) (gaps []string) {
+	var all []Entries
+	for _, h := range replicas {
+		all = slices.Concat(all, h.Own, h.Moved, h.Removed)
+	}
+	slices.SortFunc(all, func(a, b Entries) int { return cmp.Compare(a.First, b.First) })
+	var before Entries
+	for _, e := range all {
+		if e.First-1 > before.Last {
+			days := "the days up to " + e.Session
+			if before.Last > 0 {
+				days = "the days from " + before.Session + " to " + e.Session
+			}
+			gaps = append(gaps, fmt.Sprintf("entries %d to %d, of %s", before.Last+1, e.First-1, days))
+		}
+		if e.Last > before.Last {
+			before = e
+		}
+	}
+	return gaps
 }

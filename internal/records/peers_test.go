@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -153,8 +154,19 @@ func TestWhatOnlyOneReplicaHas(t *testing.T) {
 	if only, found := onlyAt(added, old); found {
 		t.Errorf("only the new member has %+v", only)
 	}
+	lacking := func() []string {
+		h, err := added.keeper.Holdings()
+		must(t, err)
+		return Lacking([]Holdings{h})
+	}
+	if gaps := lacking(); len(gaps) != 1 || !strings.HasPrefix(gaps[0], "entries 1 to ") {
+		t.Errorf("without the old member, the cluster lacks %q", gaps)
+	}
 	v.snapshot()
 	must(t, added.fillFrom(old.peer(nil)))
+	if gaps := lacking(); len(gaps) > 0 {
+		t.Errorf("after the gap is filled, the cluster lacks %q", gaps)
+	}
 	if only, found := onlyAt(old, added); found {
 		t.Errorf("after the gap is filled, only the old member has %+v", only)
 	}
