@@ -109,7 +109,11 @@ or damaged backup is refused (exit status 1).`,
 			if err != nil {
 				return err
 			}
-			return copyAndSay(c.OutOrStdout(), backup.Restore, args[0], to, o, asJSON)
+			err = copyAndSay(c.OutOrStdout(), restoreJournal, args[0], to, o, asJSON)
+			if err == nil && !asJSON {
+				fmt.Fprint(c.OutOrStdout(), afterRestore)
+			}
+			return err
 		},
 	}
 	c.Flags().StringVarP(&config, "config", "c", "", "the replica's configuration file, which names the journal")
@@ -118,6 +122,21 @@ or damaged backup is refused (exit status 1).`,
 	c.Flags().BoolVar(&o.AllowGaps, "allow-gaps", false, allowGapsHelp)
 	c.Flags().BoolVar(&asJSON, "json", false, "one JSON object")
 	return c
+}
+
+const afterRestore = `All later entries are given up. When the cluster runs:
+  - list them: exchange recover -c FILE --lost DIR --old-journal OLD_JOURNAL
+  - if you have moved or copied days other than by records move -c on this host, list them with
+    exchange records --dir, and take out each day that ends after that entry
+`
+
+// restoreJournal is backup.Restore, and gives up what moved days have beyond the backup.
+func restoreJournal(ctx context.Context, from, to string, o backup.Options) (*backup.Copied, error) {
+	c, err := backup.Restore(ctx, from, to, o)
+	if err == nil && o.FromCluster == "" { // the entries of another cluster cannot be compared
+		c.Warnings = append(c.Warnings, giveUpMovedDays(o.Config, c.Index)...)
+	}
+	return c, err
 }
 
 // journalOf is the directory that was named, or that of a configuration.

@@ -44,6 +44,13 @@ snapshot after its end (journal.snapshot_every).`,
 						"and a day is closed with the first snapshot after its end", session, dir)
 				}
 			}
+			cfg, err := configIfNamed(place.config)
+			if err == nil && cfg != nil && len(days) > 0 {
+				err = noteMoveTarget(cfg, into)
+			}
+			if err != nil {
+				return err
+			}
 			return moveDays(c, days, into, asJSON)
 		},
 	}

@@ -184,8 +184,16 @@ func TestOrdersThatARecoveryGivesUpAreNoRecords(t *testing.T) {
 		return strings.Contains(v.Replicas[0].Waits, "replica 2 does not answer") && strings.Contains(v.Replicas[2].Waits, "replica 2 does not answer")
 	})
 	expectOutput(t, 0, []string{"recover", "-c", s.file[3], "--continue-from", "3"})
+	export := []string{"trades", "-c", s.file[2], "--day", "all"}
+	s.leader(2)
+	refused(t, 1, export, "may have entries that the cluster has given up")
 	s.start(2)
 	s.whole()
+	expectOutput(t, 0, export)
+	s.until("the lost orders are listed", func() bool {
+		out, _, _ := run(t, "", "recover", "-c", s.file[1], "--lost", t.TempDir())
+		return strings.Contains(out, "with 4 orders")
+	})
 	for id, c := range s.cfg {
 		s.until(fmt.Sprint("the records of replica ", id, " have three orders"), func() bool {
 			return len(accepted(t, c.JournalDir())) == 3 && folders(id) == 1

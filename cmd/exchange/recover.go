@@ -39,8 +39,8 @@ continues halted. It is refused if a replica may have answered for the entry.
 
 After the loss of a site, --take-over shows what each survivor has. With --yes the named members become the voters of a new history
 from the longest journal, and the market continues halted. It is refused while a quorum of the old voters answers, unless a
-non-voter has more than they have. When the old site returns, --lost writes the orders, trades, transfers and operators'
-actions that only it had.`,
+non-voter has more than they have. After a takeover, --continue-from or a restore, --lost writes the orders, trades,
+transfers and operators' actions that were given up.`,
 		Example: "  exchange recover -c replica-1.toml\n  exchange recover -c replica-1.toml --continue-from 2\n" +
 			"  exchange recover -c replica-1.toml --set-aside 81234\n  exchange recover -c replica-4.toml --take-over 4,5,6\n" +
 			"  exchange recover -c replica-4.toml --take-over 4,5,6 --yes\n  exchange recover -c replica-1.toml --lost /var/tmp/lost",

@@ -13,6 +13,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/export"
+	"exchange/internal/records"
 )
 
 // lostAnswer is the JSON object of recover --lost.
@@ -25,8 +26,8 @@ type lostAnswer struct {
 	Doubts []string `json:"doubts,omitempty"`
 }
 
-// listLost writes the tables of what this replica has set aside for takeovers.
-func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir string, asJSON bool) error {
+// listLost writes the tables of what this replica has had, and new histories have given up.
+func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir, oldJournal string, asJSON bool) error {
 	switch {
 	case dir == "":
 		return errors.New("--lost: name a directory for the tables")
@@ -37,19 +38,36 @@ func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir string
 	if err != nil {
 		return fmt.Errorf("--lost reads the journal of the file's replica, so run it on that host: %w", err)
 	}
-	if own.TookOver == 0 {
-		return failed(fmt.Errorf("replica %d has set nothing aside for a takeover yet. Start it, also if it was "+
-			"removed, and let it reach a member of the new site", cfg.ID))
+	if own.History == 0 {
+		return failed(fmt.Errorf("replica %d knows of no takeover, --continue-from or restore yet. Start it, also if "+
+			"it was removed, and let it reach a member that runs", cfg.ID))
 	}
-	written, had, err := export.WriteLost(ctx, cfg.JournalDir(), dir, new(cfg.BookLimits()))
+	uncut, err := records.CutMoved(cfg.JournalDir())
+	if err != nil {
+		return failed(err)
+	}
+	limits := new(cfg.BookLimits())
+	losses, doubts, err := export.FindLosses(ctx, cfg.JournalDir(), oldJournal, limits)
+	var written, had []export.Lost
+	if err == nil {
+		written, had, err = export.WriteLost(ctx, losses, dir, limits)
+	}
+	for _, folder := range uncut {
+		doubts = append(doubts, fmt.Sprintf("the moved day %s may still have entries that were given up: "+
+			"mount its disk for writing, and the replica sets them aside", folder))
+	}
+	if err != nil && len(doubts) > 0 {
+		err = fmt.Errorf("%w; %s", err, strings.Join(doubts, "; "))
+	}
 	if err = unlessStopped(ctx, err); err != nil {
 		return failed(err)
 	}
 	a := lostAnswer{Schema: "exchange.lost/v1", Written: append([]export.Lost{}, written...), Had: []string{}}
+	a.Doubts = doubts
 	for _, l := range had {
 		a.Had = append(a.Had, l.Folder)
 	}
-	a.compare(ctx, cfg, own, slices.Concat(written, had))
+	a.compare(ctx, cfg, own, losses, slices.Concat(written, had))
 	if asJSON {
 		err = printJSON(out, a)
 	} else {
@@ -62,7 +80,8 @@ func listLost(ctx context.Context, out io.Writer, cfg *config.Config, dir string
 }
 
 // compare asks the other members whether they have set more aside than the lists have.
-func (a *lostAnswer) compare(ctx context.Context, cfg *config.Config, own replica.Standing, lists []export.Lost) {
+func (a *lostAnswer) compare(ctx context.Context, cfg *config.Config, own replica.Standing, losses []export.Loss,
+	lists []export.Lost) {
 	r, err := cluster.SurveyDisks(ctx, cfg)
 	if err != nil {
 		a.Doubts = append(a.Doubts, "the other members cannot be asked: "+err.Error())
@@ -74,27 +93,68 @@ func (a *lostAnswer) compare(ctx context.Context, cfg *config.Config, own replic
 		case m.ID == cfg.ID:
 		case m.Error != "":
 			a.Doubts = append(a.Doubts, fmt.Sprintf("replica %d may have more: %s", m.ID, m.Error))
-		case m.TookOver < own.TookOver:
-			a.Doubts = append(a.Doubts, fmt.Sprintf("replica %d may have more: it has not reached the new site yet", m.ID))
+		case m.History < own.History:
+			a.Doubts = append(a.Doubts, fmt.Sprintf("replica %d may have more: it has not joined the new history yet", m.ID))
 		}
 		for _, aside := range r.SetAside[m.ID] {
-			if m.ID != cfg.ID && !aside.TookOver.IsZero() && !covers(lists, aside) {
-				a.Lacks = append(a.Lacks, fmt.Sprintf("replica %d has set aside the entries %d to %d; "+
-					"run the command with its file too, and with the same directory", m.ID, aside.First, aside.Last))
+			if m.ID != cfg.ID {
+				a.compareFolder(m.ID, aside, own, lists)
 			}
 		}
 	}
-	folders, _ := journal.ListAside(cfg.JournalDir()) // WriteLost has read them
-	for _, aside := range folders {
-		if aside.TookOver.IsZero() && aside.Orders > 0 && aside.Time.UnixNano() < int64(own.TookOver) {
-			a.Doubts = append(a.Doubts, fmt.Sprintf("%s was set aside for no takeover, and is not listed: %s",
-				aside.Folder, aside.Why))
-		}
+	for _, m := range formerMembers(cfg, losses, r.Survivors.List) {
+		a.Doubts = append(a.Doubts, fmt.Sprintf("the list may not be whole: replica %d at %s was removed or replaced, "+
+			"and may have more. Run the command on that host too, with its file", m.ID, m.State))
 	}
 }
 
-func covers(lists []export.Lost, aside journal.Aside) bool {
-	return slices.ContainsFunc(lists, func(l export.Lost) bool { return l.TookOver.Equal(aside.TookOver) && l.Last >= aside.Last })
+// compareFolder notes a folder of another member that has, or may have, more than the lists.
+func (a *lostAnswer) compareFolder(id int, aside journal.Aside, own replica.Standing, lists []export.Lost) {
+	text := fmt.Sprintf("replica %d has set aside the entries %d to %d; run the command with its file too, and "+
+		"with the same directory", id, aside.First, aside.Last)
+	i := slices.IndexFunc(lists, func(l export.Lost) bool { return isOfLoss(aside, l) })
+	covered := slices.ContainsFunc(lists, func(l export.Lost) bool { return isOfLoss(aside, l) && l.Last >= aside.Last })
+	switch {
+	case covered || !export.HasEntries(aside):
+	case i >= 0 || !aside.TookOver.IsZero():
+		a.Lacks = append(a.Lacks, text)
+	case aside.Time.UnixNano() >= int64(own.History):
+		a.Doubts = append(a.Doubts, "the list may not be whole: "+text) // only that host can compare the entries
+	}
+}
+
+// isOfLoss reports whether a folder was set aside for the history of a list.
+func isOfLoss(aside journal.Aside, l export.Lost) bool {
+	if !aside.TookOver.IsZero() {
+		return l.TookOver.Equal(aside.TookOver)
+	}
+	return aside.First == l.First && aside.Time.After(l.TookOver)
+}
+
+// formerMembers returns the other members of the lost histories that the present list lacks.
+// Without a loss, only the replica's file can name them.
+func formerMembers(cfg *config.Config, losses []export.Loss, present replica.Membership) (former []replica.Member) {
+	var all []replica.Member
+	on, _ := cfg.Host() // the survey has used it
+	for _, l := range losses {
+		list, err := replica.JournalMembers(l.Places[0])
+		if err != nil || list.Version == 0 {
+			list.Members = on.Members
+		}
+		all = append(all, list.Members...)
+	}
+	if len(losses) == 0 {
+		all = on.Members
+	}
+	for _, m := range all {
+		now, stays := present.Member(m.ID)
+		stays = stays && (now.Since == m.Since || len(losses) == 0)
+		named := slices.ContainsFunc(former, func(f replica.Member) bool { return f.ID == m.ID && f.State == m.State })
+		if m.ID != cfg.ID && !stays && !named {
+			former = append(former, m)
+		}
+	}
+	return former
 }
 
 func (a *lostAnswer) print(out io.Writer, id int) {
@@ -106,7 +166,8 @@ func (a *lostAnswer) print(out io.Writer, id int) {
 			l.Folder, l.First, l.Last, l.Orders, l.Trades, l.Transfers, l.Actions)
 	}
 	if len(a.Written)+len(a.Had) == 0 {
-		fmt.Fprintf(out, "replica %d has set nothing aside for a takeover; exchange recover shows which replicas have\n", id)
+		fmt.Fprintf(out, "replica %d has no entries that were given up; exchange recover shows what the others have "+
+			"set aside. After a restore, name the journal's directory from before it with --old-journal\n", id)
 	}
 	for _, doubt := range a.Doubts {
 		fmt.Fprintln(out, "warning:", doubt)

@@ -23,13 +23,15 @@ const takeOverPatience = 2 * time.Minute
 // takeOverFlags are the flags of recover for the loss of a site.
 type takeOverFlags struct {
 	voters, lost string
+	oldJournal   string
 	yes          bool
 }
 
 func (f *takeOverFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.voters, "take-over", "", "the members that become the voters, like 4,5,6; without --yes nothing is changed")
 	c.Flags().BoolVar(&f.yes, "yes", false, "with --take-over: do it; what only the lost members have is given up")
-	c.Flags().StringVar(&f.lost, "lost", "", "on a host of the old site: write what a takeover has given up into this directory, as CSV")
+	c.Flags().StringVar(&f.lost, "lost", "", "write what this replica had, and a new history gave up, into this directory, as CSV")
+	c.Flags().StringVar(&f.oldJournal, "old-journal", "", "with --lost: the journal's directory from before a restore")
 }
 
 // run carries the flags out; done is false if none is given.
@@ -38,6 +40,8 @@ func (f *takeOverFlags) run(c *cobra.Command, configFile string, asJSON bool) (d
 	switch {
 	case f.yes && !takesOver:
 		return true, errors.New("--yes belongs to --take-over; add it, or leave --yes out")
+	case f.oldJournal != "" && !lists:
+		return true, errors.New("--old-journal belongs to --lost; add it, or leave --old-journal out")
 	case !takesOver && !lists:
 		return false, nil
 	}
@@ -48,7 +52,7 @@ func (f *takeOverFlags) run(c *cobra.Command, configFile string, asJSON bool) (d
 	ctx, stop := untilInterrupted()
 	defer stop()
 	if lists {
-		return true, listLost(ctx, c.OutOrStdout(), cfg, f.lost, asJSON)
+		return true, listLost(ctx, c.OutOrStdout(), cfg, f.lost, f.oldJournal, asJSON)
 	}
 	voters, err := membership.ParseVoters(f.voters)
 	if err != nil {

@@ -40,7 +40,7 @@ func TestASecondSiteTakesOver(t *testing.T) {
 	expectOutput(t, 1, append(takeOver, "--yes"), "west")
 	refused(t, 2, []string{"recover", "-c", s.file[2], "--take-over", "2,2"}, "each once")
 	refused(t, 2, []string{"recover", "-c", s.file[2], "--yes"}, "belongs to --take-over")
-	refused(t, 1, []string{"recover", "-c", s.file[1], "--lost", t.TempDir()}, "has set nothing aside for a takeover yet")
+	refused(t, 1, []string{"recover", "-c", s.file[1], "--lost", t.TempDir()}, "knows of no takeover")
 
 	s.end(2, 3)
 	s.buy(3)

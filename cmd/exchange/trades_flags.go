@@ -153,7 +153,12 @@ func (e *exportFlags) source() (s export.Source, err error) {
 		// On a host without that replica, the file still gives the limits for the directories.
 		if _, err := os.Stat(dir); len(dirs) == 0 || !errors.Is(err, os.ErrNotExist) {
 			dirs = append([]string{dir}, dirs...)
-			s.Applied, s.FeedSession = cluster.Applied(cfg)
+			present := cluster.AskPresent(cfg)
+			s.Applied, s.FeedSession = present.Applied, present.FeedSession
+			err = present.CheckJournal(dir)
+			if err != nil {
+				return s, failed(err)
+			}
 		}
 	} else if len(dirs) == 0 {
 		dir, _, err := findCluster("")

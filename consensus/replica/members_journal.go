@@ -68,3 +68,37 @@ func (s *storage) tellMembers(m *epoch.Member) {
 		s.r.hear(list)
 	}
 }
+
+// JournalMembers returns the members at the end of the journal in a directory, such as a folder
+// that was set aside. Version 0: they were never changed, and the list may be empty.
+func JournalMembers(dir string) (list Membership, err error) {
+	view, err := journal.Inspect(dir, journal.Options{Disk: journal.ReadOnlyDisk()})
+	if err != nil {
+		return list, err
+	}
+	from := view.First()
+	for _, snapshot := range view.Snapshots() {
+		if snapshot.At.Index >= from.Index && snapshot.At.Index <= view.Last().Index {
+			from = snapshot.At
+			list, err = DecodeMembers(snapshot.Members)
+		}
+	}
+	if err != nil {
+		return list, err
+	}
+	entries, err := view.Read(from.Index)
+	if err != nil {
+		return list, err
+	}
+	defer entries.Close()
+	for entries.Position().Index < view.Last().Index {
+		e, err := entries.Next()
+		if err == nil && len(e.Payload) > 0 {
+			err = list.pass(e.After.Index, e.Payload)
+		}
+		if err != nil {
+			return list, err
+		}
+	}
+	return list, nil
+}

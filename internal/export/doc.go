@@ -17,6 +17,6 @@
 //	rows.go                  the same rows as JSON, for a reader that has its own replay
 //	totals.go                the sums of what was written
 //	life.go, words.go        the orders that an id names, and their events as sentences
-//	lost.go                  the tables of what a takeover has given up
+//	losses.go, lost.go       the entries that a new history has given up, and their tables
 //	output.go                files that do not delay a replica's disk
 package export

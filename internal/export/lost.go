@@ -9,19 +9,18 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"exchange/book"
-	"exchange/consensus/journal"
 	"exchange/internal/admin"
 	"exchange/internal/disk"
 	"exchange/internal/export/table"
 	"exchange/internal/records"
 )
 
-// Lost describes the tables of what a replica had, and a takeover has given up.
+// Lost describes the tables of what a replica had, and a new history has given up.
 type Lost struct {
+	// TookOver is when that history began, also if a restore or --continue-from began it.
 	TookOver time.Time `json:"took_over"`
 	First    uint64    `json:"first_entry"`
 	Last     uint64    `json:"last_entry"`
@@ -39,24 +38,22 @@ var lostFiles = [...]string{"orders.csv", "trades.csv", "transfers.csv", "action
 
 const descriptionName = "lost.json"
 
-// WriteLost writes a folder into dir for each takeover for which the journal has set entries aside.
-// It returns the folders that it has written, and those that dir had with at least these entries.
-func WriteLost(ctx context.Context, journalDir, dir string, limits *book.Limits) (written, had []Lost, err error) {
-	all, err := journal.ListAside(journalDir)
-	if err != nil {
-		return nil, nil, err
-	}
-	for i, a := range all {
-		if a.TookOver.IsZero() {
+// WriteLost writes a folder into dir for each loss. It returns the folders that it has written, and
+// those that dir had with at least these entries.
+func WriteLost(ctx context.Context, losses []Loss, dir string, limits *book.Limits) (written, had []Lost, err error) {
+	for _, loss := range losses {
+		l := Lost{TookOver: loss.Began, First: loss.First, Last: loss.Last}
+		l.Folder = filepath.Join(dir, loss.Began.Format("20060102T150405.000Z"))
+		before := readLost(l.Folder)
+		if before.Last >= l.Last {
+			sameFolder := func(other Lost) bool { return other.Folder == l.Folder }
+			if !slices.ContainsFunc(slices.Concat(written, had), sameFolder) { // two folders may have one loss
+				had = append(had, before)
+			}
 			continue
 		}
-		l := Lost{TookOver: a.TookOver, First: a.First, Last: a.Last, Folder: filepath.Join(dir, a.TookOver.Format("20060102T150405.000Z"))}
-		if before := readLost(l.Folder); before.Last >= l.Last {
-			had = append(had, before)
-			continue
-		}
-		if err := l.write(ctx, placesOf(all[i:]), limits); err != nil {
-			return written, had, fmt.Errorf("list what %s has: %w", a.Folder, err)
+		if err := l.write(ctx, loss.Places, limits); err != nil {
+			return written, had, fmt.Errorf("list what %s has: %w", loss.Places[0], err)
 		}
 		written = append(written, l)
 	}
@@ -71,19 +68,6 @@ func readLost(folder string) (l Lost) {
 	}
 	l.Folder = folder
 	return l
-}
-
-// placesOf returns the first folder, and the records that were set aside with it. They have the
-// entries that its journal had dropped.
-func placesOf(all []journal.Aside) []string {
-	places := []string{all[0].Folder}
-	for _, a := range all[1:] {
-		if !strings.HasPrefix(filepath.Base(a.Folder), records.AsidePrefix) {
-			break
-		}
-		places = append(places, a.Folder)
-	}
-	return places
 }
 
 // write makes the folder, which gets its name when it is complete.

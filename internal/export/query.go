@@ -145,6 +145,10 @@ func (q *Query) replay(ctx context.Context, f func(*step) error) (Coverage, reco
 			if next.Session != s.session && q.endsWith(s.session) {
 				return io.EOF
 			}
+			if r.reader.GivenUp(next) {
+				return fmt.Errorf("entry %d of day %s is of a history that the cluster has given up; "+
+					"leave out the --dir that has it", next.Entry, next.Session)
+			}
 			if s.enter(next) {
 				covered.FeedSessions = append(covered.FeedSessions, s.feedSession)
 			}

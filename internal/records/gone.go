@@ -21,6 +21,8 @@ type gone struct {
 	MovedTo string    `json:"moved_to,omitempty"` // the day's folder
 	// GivenUp says that the moved part has entries behind Last, which the cluster has given up.
 	GivenUp bool `json:"given_up,omitempty"`
+	// Cut says that those entries have left the moved part too.
+	Cut bool `json:"cut,omitempty"`
 }
 
 type goneList struct {
@@ -46,6 +48,9 @@ func noteGone(dir string, parts ...gone) error {
 func writeGone(dir string, all []gone) error {
 	return writeChecked(filepath.Join(dir, goneName), goneList{noteFormat, all[max(len(all)-maxGone, 0):]})
 }
+
+// uncut reports whether the moved part may still have entries that the cluster has given up.
+func (g gone) uncut() bool { return g.MovedTo != "" && g.GivenUp && !g.Cut }
 
 // movedParts returns what a moved day has of the present history.
 func (s *shelf) movedParts(folder string) []*part {

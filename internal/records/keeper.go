@@ -111,7 +111,7 @@ func (k *Keeper) Keep(j *journal.Journal) (needed uint64, prune bool) {
 // Cut sets the records behind an entry aside, because the cluster continues without them.
 func (k *Keeper) Cut(last uint64) error {
 	return k.locked(func() error {
-		return k.filing(nil).cut(last, fmt.Sprintf("the cluster continued after entry %d without these entries", last))
+		return k.filing(nil).cut(last, whyGivenUp(last))
 	})
 }
 

@@ -203,17 +203,43 @@ func TestEntriesThatWereGivenUpLeaveAMovedDay(t *testing.T) {
 		}
 		must(t, r.keeper.Cut(v.at.Index))
 		must(t, r.journal.Truncate(v.at))
-		if mounted {
-			v.expectWhole(v.open(archive), Span{Last: v.at.Index}, v.trades)
-			if days := v.open(archive).Days(); days[0].Last != v.at.Index {
-				t.Errorf("the archive ends at entry %d, and the history at %d", days[0].Last, v.at.Index)
+		if !mounted {
+			uncut, err := CutMoved(r.dir)
+			must(t, err)
+			if len(uncut) != 1 {
+				t.Errorf("the days that still have given-up entries: %q", uncut)
 			}
-		} else {
 			must(t, os.Rename(archive+"-away", archive))
+			r.keeper.Trim()
+		}
+		v.expectWhole(v.open(archive), Span{Last: v.at.Index}, v.trades)
+		if days := v.open(archive).Days(); days[0].Last != v.at.Index {
+			t.Errorf("the archive ends at entry %d, and the history at %d", days[0].Last, v.at.Index)
 		}
 		v.trade(30)
 		v.expectWhole(v.open(r.dir), Span{}, v.trades)
 		v.days(2, 10)
 		v.expectWhole(v.open(r.dir), Span{}, v.trades)
+	}
+}
+
+func TestARestoreGivesUpADayThatWasMovedAfterTheBackup(t *testing.T) {
+	t.Parallel()
+	v := newVenue(t, 1, smallSegments)
+	archive, restored := t.TempDir(), t.TempDir()
+	v.trade(20)
+	last := v.at.Index
+	v.trade(20)
+	v.newDay()
+	v.snapshot()
+	closed, _ := Closed(v.replicas[0].dir)
+	_, err := Move(t.Context(), closed[0], archive, nil)
+	must(t, err)
+	_, err = NoteRestore(restored, archive, last)
+	must(t, err)
+	uncut, err := CutMoved(restored)
+	must(t, err)
+	if end := v.open(archive).Last(); end != last || len(uncut) > 0 {
+		t.Errorf("the archive ends at entry %d, and the backup at %d; not cut: %q", end, last, uncut)
 	}
 }

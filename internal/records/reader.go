@@ -66,6 +66,9 @@ func Open(places []string, o Options) (*Reader, error) {
 // Days returns the days, the oldest first.
 func (r *Reader) Days() []Day { return slices.Clone(r.days) }
 
+// Last returns the last entry.
+func (r *Reader) Last() uint64 { return r.end }
+
 func (r *Reader) addStretch(s storedStretch) {
 	i := slices.IndexFunc(r.days, func(d Day) bool { return d.Session == s.Session && (d.Ended.IsZero() || s.First <= d.Last) })
 	if i < 0 {

@@ -95,6 +95,7 @@ func (r *review) trim() (err error) {
 	for _, dir := range old {
 		err = errors.Join(err, os.RemoveAll(dir))
 	}
+	err = errors.Join(err, r.filing(nil).cutMoved())
 	allowed := r.findRoom()
 	err = errors.Join(err, r.noteWarned())
 	r.publish(err)

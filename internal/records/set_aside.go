@@ -2,7 +2,6 @@ package records
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,7 +29,7 @@ func (f *filing) cut(last uint64, why string) error {
 			return fmt.Errorf("set the records after entry %d aside: %w", last, err)
 		}
 	}
-	return f.cutMoved(last, why)
+	return f.giveUpMoved(last)
 }
 
 // cutPart makes a part end at an entry. It calls remove if nothing of the part is left.
@@ -49,33 +48,9 @@ func (f *filing) cutPart(p *part, last uint64, why string, remove func(*part, st
 	return shorter.writeNote()
 }
 
-// givenUpSuffix ends the name of a moved part that is given up as a whole. Readers pass over it.
-const givenUpSuffix = ".given-up"
-
-// cutMoved does the same to the days that were moved. Their disk may be away or read-only, so the
-// list of moved days notes the cut in any case.
-func (f *filing) cutMoved(last uint64, why string) error {
-	all, changed := readGone(f.dir()), false
-	for i := range all {
-		g := &all[i]
-		if g.Last <= last {
-			continue
-		}
-		g.Last, g.Ends, g.GivenUp, changed = last, false, true, true
-		if g.MovedTo == "" {
-			continue
-		}
-		parts, _ := findParts(g.MovedTo)
-		for _, p := range parts {
-			_ = f.cutPart(p, last, why, func(p *part, why string) error {
-				return errors.Join(f.linkAside(p, p.Base.Index, why), rename(p.dir, p.dir+givenUpSuffix))
-			})
-		}
-	}
-	if !changed {
-		return nil
-	}
-	return writeGone(f.dir(), all)
+// whyGivenUp is the reason in the note of a folder whose entries a new history does not have.
+func whyGivenUp(last uint64) string {
+	return fmt.Sprintf("the cluster continued after entry %d without these entries", last)
 }
 
 // linkAside keeps a part as it is, if it has entries behind last.

@@ -23,6 +23,8 @@ type shelf struct {
 	named     *part // the first one that has given the name of its cluster
 	// replica: one of the places is the directory of a replica, and no copy.
 	replica bool
+	// histories are the marks that the first place has filed, if that is the directory of a replica.
+	histories []History
 	// broken says why journals cannot be read.
 	broken []error
 	// journal is that of the last place, or nil. unread then says why.
@@ -109,6 +111,10 @@ func (s *shelf) addPlace(dir string) error {
 	}
 	if len(parts) == 0 && unread != nil {
 		return unread
+	}
+	latest := newest(parts)
+	if len(s.runs) == 0 && latest != nil && isReplica(dir) {
+		s.histories = latest.Histories
 	}
 	s.addParts(parts)
 	s.gone = slices.Concat(s.gone, readGone(dir), readGone(filepath.Join(dir, Dir)))

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"exchange/consensus/journal"
+	"exchange/internal/config"
+	"exchange/internal/records"
+)
+
+// A restore begins with a new journal's directory, which does not know where days were moved. So
+// the replica's dir has a file with those directories, one on a line.
+
+func moveTargetsFile(cfg *config.Config) string { return cfg.Path("moved") }
+
+func moveTargets(cfg *config.Config) ([]string, error) {
+	text, err := os.ReadFile(moveTargetsFile(cfg))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), err
+}
+
+// noteMoveTarget adds a directory to the file.
+func noteMoveTarget(cfg *config.Config, dir string) error {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return err
+	}
+	all, err := moveTargets(cfg)
+	if err != nil || slices.Contains(all, dir) {
+		return err
+	}
+	name := moveTargetsFile(cfg)
+	err = journal.WriteFile(journal.SystemDisk(), name, []byte(strings.Join(append(all, dir), "\n")+"\n"))
+	if err != nil {
+		return err
+	}
+	return os.Chmod(name, 0o644) // an administrator may move the days of another user
+}
+
+// giveUpMovedDays tells a restored journal of the days that were moved after its last entry. The
+// replica sets their later entries aside when it runs. It returns a warning for each directory
+// that the operator has to look after.
+func giveUpMovedDays(cfg *config.Config, last uint64) (warnings []string) {
+	all, err := moveTargets(cfg)
+	if err != nil {
+		return []string{fmt.Sprintf("the directories of moved days are not known: %v", err)}
+	}
+	for _, dir := range all {
+		found, err := records.NoteRestore(cfg.JournalDir(), dir, last)
+		if err == nil && !found {
+			err = errors.New("it has no day now")
+		}
+		if err != nil {
+			warnings = append(warnings, fmt.Sprintf("days were moved to %s, but %v. Mount its disk and restore "+
+				"again, or take the days that end after entry %d out of it", dir, err, last))
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,18 @@
+package main
+
+import (
+	"testing"
+
+	"exchange/consensus/replica"
+	"exchange/internal/config"
+	"exchange/internal/export"
+)
+
+func TestTheListOfLossesNamesMembersThatHaveLeft(t *testing.T) {
+	cfg := newServed(t, func(*config.Config) {}).cfg[1]
+	present := replica.Membership{Version: 2, Members: []replica.Member{{ID: 1}, {ID: 3, Since: 2}, {ID: 4}}}
+	former := formerMembers(&cfg, []export.Loss{{Places: []string{t.TempDir()}}}, present)
+	if len(former) != 2 || former[0].ID != 2 || former[1].ID != 3 {
+		t.Errorf("member 2 was removed and member 3 replaced, but the list names %+v", former)
+	}
+}

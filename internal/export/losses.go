@@ -1,0 +1,138 @@
+package export
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"exchange/book"
+	"exchange/consensus/journal"
+	"exchange/internal/records"
+	"exchange/internal/state"
+)
+
+// Loss is the entries that a replica had, and that the history which Began has given up.
+type Loss struct {
+	Began       time.Time
+	First, Last uint64
+	// Places have the entries. The first one is a journal.
+	Places []string
+}
+
+// FindLosses looks at the folders that a journal has set aside, and at oldJournal unless that is
+// empty. A takeover notes in a folder what it has given up. Every other folder is compared with the
+// present records. doubts names the folders for which that is not possible.
+func FindLosses(ctx context.Context, journalDir, oldJournal string,
+	limits *book.Limits) (losses []Loss, doubts []string, err error) {
+	all, err := journal.ListAside(journalDir)
+	if err != nil {
+		return nil, nil, err
+	}
+	f := lossFinder{journalDir: journalDir, aside: all, options: records.Options{Limits: limits}}
+	for i, a := range all {
+		if !a.TookOver.IsZero() {
+			losses = append(losses, Loss{a.TookOver, a.First, a.Last, placesOf(all[i:])})
+			continue
+		}
+		if !HasEntries(a) {
+			continue
+		}
+		found, err := f.compare(ctx, placesOf(all[i:]))
+		if err != nil {
+			doubts = append(doubts, fmt.Sprintf("%s may have lost entries, and is not listed: %v", a.Folder, err))
+		}
+		losses = append(losses, found...)
+	}
+	if oldJournal == "" {
+		return losses, doubts, nil
+	}
+	found, err := f.compareOld(ctx, oldJournal)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", oldJournal, err)
+	}
+	return append(losses, found...), doubts, nil
+}
+
+// HasEntries reports whether a folder has entries that were set aside from a journal.
+func HasEntries(a journal.Aside) bool { return a.First <= a.Last && !hasRecords(a) }
+
+func hasRecords(a journal.Aside) bool {
+	return strings.HasPrefix(filepath.Base(a.Folder), records.AsidePrefix)
+}
+
+// placesOf returns the first folder, and the records that were set aside with it. They have the
+// entries that its journal had dropped.
+func placesOf(all []journal.Aside) []string {
+	places := []string{all[0].Folder}
+	for _, a := range all[1:] {
+		if !hasRecords(a) {
+			break
+		}
+		places = append(places, a.Folder)
+	}
+	return places
+}
+
+// lossFinder compares other entries with a replica's records.
+type lossFinder struct {
+	journalDir string
+	aside      []journal.Aside
+	options    records.Options
+}
+
+// compareOld is compare for the directory from before a restore. The restored replica has set aside
+// what the moved days of that directory had beyond the backup.
+func (f *lossFinder) compareOld(ctx context.Context, dir string) ([]Loss, error) {
+	restored := slices.IndexFunc(f.aside, func(a journal.Aside) bool { return !hasRecords(a) })
+	if restored < 0 {
+		restored = len(f.aside)
+	}
+	places := []string{dir}
+	for _, a := range f.aside[:restored] { // later folders are of later histories
+		places = append(places, a.Folder)
+	}
+	return f.compare(ctx, places)
+}
+
+// compare returns the loss in some places, if they have one. Entries that end without a new history
+// were never acknowledged, or were replaced by recover --set-aside.
+func (f *lossFinder) compare(ctx context.Context, places []string) ([]Loss, error) {
+	present, err := records.Open([]string{f.journalDir}, f.options)
+	if err != nil {
+		return nil, err
+	}
+	old, err := records.Open(places, f.options)
+	if err != nil {
+		return nil, err
+	}
+	common, more, err := present.LastCommon(old)
+	if err != nil || !more {
+		return nil, err
+	}
+	began, err := historyAfter(ctx, present, common)
+	if err != nil || began.IsZero() {
+		return nil, err
+	}
+	return []Loss{{began, common + 1, old.Last(), places}}, nil
+}
+
+// historyAfter returns the time of the history whose mark follows an entry; zero: no mark does.
+func historyAfter(ctx context.Context, r *records.Reader, entry uint64) (began time.Time, err error) {
+	result, err := r.Replay(ctx, records.Span{First: entry + 1}, records.Visitor{Step: func(s *records.Step) error {
+		if s.Command.Kind == book.RaiseBehaviour {
+			return nil
+		}
+		if state.MarksHistory(s.Command) {
+			began = s.History.UTC()
+		}
+		return io.EOF
+	}})
+	if err == nil && len(result.Missing) > 0 {
+		return time.Time{}, &MissingError{Sentences(result.Missing)}
+	}
+	return began, err
+}
