@@ -21,6 +21,9 @@ type Loss struct {
 	First, Last uint64
 	// Places have the entries. The first one is a journal.
 	Places []string
+	// Of is when the lost history began, if that was at First too. Two restores of one backup lose
+	// different entries with the same numbers.
+	Of time.Time
 }
 
 // FindLosses looks at the folders that a journal has set aside, and at oldJournal unless that is
@@ -35,7 +38,7 @@ func FindLosses(ctx context.Context, journalDir, oldJournal string,
 	f := lossFinder{journalDir: journalDir, aside: all, options: records.Options{Limits: limits}}
 	for i, a := range all {
 		if !a.TookOver.IsZero() {
-			losses = append(losses, Loss{a.TookOver, a.First, a.Last, placesOf(all[i:])})
+			losses = append(losses, Loss{Began: a.TookOver, First: a.First, Last: a.Last, Places: placesOf(all[i:])})
 			continue
 		}
 		if !HasEntries(a) {
@@ -117,7 +120,11 @@ func (f *lossFinder) compare(ctx context.Context, places []string) ([]Loss, erro
 	if err != nil || began.IsZero() {
 		return nil, err
 	}
-	return []Loss{{began, common + 1, old.Last(), places}}, nil
+	of, err := historyAfter(ctx, old, common)
+	if err != nil {
+		return nil, err
+	}
+	return []Loss{{Began: began, First: common + 1, Last: old.Last(), Places: places, Of: of}}, nil
 }
 
 // historyAfter returns the time of the history whose mark follows an entry; zero: no mark does.
@@ -135,4 +142,13 @@ func historyAfter(ctx context.Context, r *records.Reader, entry uint64) (began t
 		return time.Time{}, &MissingError{Sentences(result.Missing)}
 	}
 	return began, err
+}
+
+// folderName is the same at every replica that has the loss.
+func (l Loss) folderName() string {
+	const layout = "20060102T150405.000Z"
+	if l.Of.IsZero() {
+		return l.Began.Format(layout)
+	}
+	return l.Began.Format(layout) + "-of-" + l.Of.Format(layout)
 }

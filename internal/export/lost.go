@@ -43,7 +43,7 @@ const descriptionName = "lost.json"
 func WriteLost(ctx context.Context, losses []Loss, dir string, limits *book.Limits) (written, had []Lost, err error) {
 	for _, loss := range losses {
 		l := Lost{TookOver: loss.Began, First: loss.First, Last: loss.Last}
-		l.Folder = filepath.Join(dir, loss.Began.Format("20060102T150405.000Z"))
+		l.Folder = filepath.Join(dir, loss.folderName())
 		before := readLost(l.Folder)
 		if before.Last >= l.Last {
 			sameFolder := func(other Lost) bool { return other.Folder == l.Folder }

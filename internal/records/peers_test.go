@@ -159,7 +159,7 @@ func TestWhatOnlyOneReplicaHas(t *testing.T) {
 		must(t, err)
 		return Lacking([]Holdings{h})
 	}
-	if gaps := lacking(); len(gaps) != 1 || !strings.HasPrefix(gaps[0], "entries 1 to ") {
+	if gaps := lacking(); len(gaps) != 1 || !strings.HasSuffix(gaps[0], "the days from DAY1 to DAY3") {
 		t.Errorf("without the old member, the cluster lacks %q", gaps)
 	}
 	v.snapshot()
