@@ -8,7 +8,6 @@
 //
 // A process on another host follows a running replica with a Follower (follower.go), which reads
 // what the replica's Sender writes (sender.go). The replica follows itself with a Tail (tail.go).
-// fork.go finds where two histories part.
 //
 // # Terms
 //
@@ -25,7 +24,6 @@
 //	        market                            the base: book.Market.AppendSnapshot
 //	        1001-52000.segment                entries, as a segment of the journal
 //	JOURNAL/records/gone                      the parts that were removed or moved    gone.go
-//	*.given-up                                a moved part of an old history          moved_given_up.go
 //	*.new, *.old                              is being written, or removed; readers pass over it
 //
 // A day has several parts only after a gap, or if it is large. Its first base is the journal's last

@@ -23,7 +23,7 @@ type shelf struct {
 	named     *part // the first one that has given the name of its cluster
 	// replica: one of the places is the directory of a replica, and no copy.
 	replica bool
-	// histories are the marks that the first place has filed, if that is the directory of a replica.
+	// histories are the marks that the first place has filed, if that is a replica's directory.
 	histories []History
 	// broken says why journals cannot be read.
 	broken []error
