@@ -3,6 +3,7 @@ package peers
 import (
 	"errors"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,8 +15,9 @@ import (
 //
 //   - At a start it takes the time that a running voter keeps. If there is none, it takes the time
 //     on which a majority of the clocks agrees, unless that is too long after the market's time.
-//   - If no majority agrees at a start, it takes the earliest clock that can be right, provided
-//     that a majority of the clocks has reached it. Otherwise it goes on from the market's time.
+//   - If no majority agrees at a start, it waits a little for all clocks. It takes the earliest
+//     that can be right, provided that a majority of the clocks has reached it. Otherwise it goes
+//     on from the market's time.
 //   - Clocks that are long before the market's time cannot be right. While a majority of them
 //     agrees, the market's time stands, and their correction counts as a start.
 //   - Afterwards it follows a majority of the clocks, except through a large jump.
@@ -134,7 +136,7 @@ func (c *Clock) decide(m MarketTime, impatient bool) {
 	case c.Agreed() || !m.HasState || c.has(possible) && !m.isFarBefore(c.Ahead()):
 	case found && m.isFarAfter(majority):
 		c.set(majority, doubted)
-	case len(r.Voters) >= r.Majority || impatient:
+	case impatient || c.Known() || r.suffice(m):
 		c.takeEarliest(m)
 	}
 }
@@ -147,6 +149,13 @@ func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
 	// The market's time shows a jump that an operator has confirmed at another replica.
 	return distance(majority, c.Ahead()) <= largestJump || m.Begun && distance(majority, m.Last) <= largestJump ||
 		planted("the market follows any jump of the clocks")
+}
+
+// suffice reports whether clocks that disagree can be decided on. One that is still to be read may
+// be the only right one, which matters unless some clock shows a short stop.
+func (r *Readings) suffice(m MarketTime) bool {
+	short := func(clock int64) bool { return m.Begun && distance(clock, m.Last) <= largestJump }
+	return len(r.Voters) >= 2*r.Majority-1 || len(r.Voters) >= r.Majority && slices.ContainsFunc(r.Voters, short)
 }
 
 // takeEarliest takes the earliest clock that is not long before the market's time. A time that is

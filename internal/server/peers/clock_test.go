@@ -84,9 +84,22 @@ func TestTheTimeAtAStart(t *testing.T) {
 	} {
 		clock := NewClock(c.clocks.Own)
 		clock.Follow(c.clocks, c.market)
+		clock.Review(c.market, len(c.clocks.Voters) > 1)
 		if got := trust(clock.trust.Load()); clock.Ahead() != c.want || got != c.trust {
 			t.Errorf("%s: the time is %v off, with the trust %d", name, time.Duration(clock.Ahead()-c.want), got)
 		}
+	}
+}
+
+func TestClocksThatDisagreeWaitForTheOthers(t *testing.T) {
+	clock := NewClock(50 * day)
+	clock.Follow(readingsOf(3, 50*day, 40*day), stoppedAt(-hour))
+	if clock.Known() {
+		t.Errorf("two wrong clocks have made the time %v", time.Duration(clock.Ahead()))
+	}
+	clock.Follow(readingsOf(3, 50*day, 40*day, 0), stoppedAt(-hour))
+	if !clock.Known() || clock.Ahead() != 0 {
+		t.Errorf("with the right clock the time is %v off", time.Duration(clock.Ahead()))
 	}
 }
 
@@ -101,6 +114,7 @@ func TestAStartWithWrongClocksIsDecidedAgain(t *testing.T) {
 	} {
 		clock := NewClock(c.first.Own)
 		clock.Follow(c.first, stoppedAt(-8*hour))
+		clock.Review(stoppedAt(-8*hour), true)
 		clock.Follow(c.then, stoppedAt(-8*hour))
 		if clock.Ahead() != c.want || !clock.Known() {
 			t.Errorf("%s: the time is %v off", name, time.Duration(clock.Ahead()-c.want))
