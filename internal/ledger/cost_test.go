@@ -32,7 +32,7 @@ func costOfPages(t *testing.T, trades int) map[string]pageCost {
 	defer debug.SetGCPercent(debug.SetGCPercent(cfg.CollectorPercent(0))) // as a replica does
 	v := newVenue(t, cfg, 16<<20)
 	v.open(manyCustomers)
-	v.start(fullDraft)
+	v.start(largestDraft)
 	var done atomic.Bool
 	var pages atomic.Int64
 	var readers sync.WaitGroup
@@ -124,9 +124,9 @@ func TestAPageCostsTheSameAtTenTimesTheTrades(t *testing.T) {
 	var small, large map[string]pageCost
 	t.Run("100,000", func(t *testing.T) { small = costOfPages(t, 100_000) })
 	t.Run("1,000,000", func(t *testing.T) { large = costOfPages(t, 1_000_000) })
-	// A file's index has a few more steps if the file is full, and a full file ends within a day.
+	// The search in a day's index has a step or two more if all customers have traded on that day.
 	for name, cost := range large {
-		if cost.read > small[name].read*3/2 || cost.allocated > small[name].allocated*3/2 {
+		if cost.read > small[name].read*6/5 || cost.allocated > small[name].allocated*6/5 {
 			t.Errorf("a page of %s costs %+v, and %+v at a tenth of the trades", name, cost, small[name])
 		}
 	}

@@ -24,8 +24,9 @@ const (
 	reviewEvery = 10 * time.Minute
 	// longestPause bounds the pause after a failure, which doubles from followEvery.
 	longestPause = 30 * time.Second
-	// fullDraft is from how many bytes of items on a draft is written.
-	fullDraft = 32 << 20
+	// A draft is written when it has Source.DraftBytes of items, within these bounds. The largest
+	// one holds about 70,000 trades.
+	smallestDraft, largestDraft = 64 << 10, 128 << 20
 	// passedAtOnce is how many items the maker collects before it takes the shelf's lock.
 	passedAtOnce = 4096
 )
@@ -205,7 +206,7 @@ func (m *maker) endEntry(ctx context.Context) error {
 		if newDay || len(m.collector.keys) >= passedAtOnce {
 			m.pass()
 		}
-		if newDay || len(m.draft.draft.items) >= m.draftBytes {
+		if newDay || len(m.draft.draft.items) >= m.DraftBytes {
 			if err := m.endDraft(ctx); err != nil {
 				return err
 			}

@@ -34,7 +34,8 @@ func (q *Query) wants(c *class) bool {
 
 func (q *Query) has(r *book.LedgerRow) bool {
 	return q.wants(&class{Currency: r.Currency, Kind: r.Kind, Negative: r.Amount.IsNegative()}) &&
-		q.Low.before(placeOf(r)) && placeOf(r).before(q.High) && r.Time >= q.From && r.Time < q.To
+		(!q.Transfers || r.TransferID != "") && q.Low.before(placeOf(r)) && placeOf(r).before(q.High) &&
+		r.Time >= q.From && r.Time < q.To
 }
 
 // Page is the answer to a Query.
@@ -58,8 +59,9 @@ func NewReader(from *Source) *Reader {
 	if from == nil {
 		return new(Reader)
 	}
-	s := &store{Source: *from, draftBytes: fullDraft, wake: make(chan struct{}, 1), damaged: map[*segment]bool{}}
+	s := &store{Source: *from, wake: make(chan struct{}, 1), damaged: map[*segment]bool{}}
 	s.shelf.dir, s.shelf.keys = filepath.Join(from.JournalDir, Dir), map[owner][]*keyState{}
+	s.DraftBytes = min(max(s.DraftBytes, smallestDraft), largestDraft)
 	s.asked.Store(1)
 	return &Reader{store: s}
 }
@@ -153,6 +155,10 @@ func (n *newest) read(m *book.Market, q *Query) {
 	}
 	accounts := book.AccountsOf(m)
 	all, after := accounts.NewestRows(number, q.Transfers)
+	// The sequence of one participant passes over the others' rows without a chance to stop it.
+	if everybodys, lost := accounts.NewestRows(0, false); n.after >= lost {
+		all = everybodys
+	}
 	n.since, n.after = accounts.Since(number), max(min(n.after, m.Index()), after)
 	var found []*book.LedgerRow
 	for row := range all {
@@ -160,7 +166,7 @@ func (n *newest) read(m *book.Market, q *Query) {
 			break
 		}
 		n.wholeAfter = row.Time
-		if q.has(row) {
+		if (number == 0 || row.Participant == number) && q.has(row) {
 			found = append(found, row)
 		}
 	}

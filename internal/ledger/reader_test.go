@@ -15,10 +15,7 @@ import (
 	"exchange/internal/records"
 )
 
-const (
-	fewCustomers = 5
-	smallDraft   = 64 << 10
-)
+const fewCustomers = 5
 
 // story is a small venue, with all rows that its market has made. Its blotters drop nothing, so
 // they say what the files must have of orders and fills.
@@ -171,7 +168,7 @@ func (s *story) checkWeb() {
 }
 
 func TestPagesHaveWhatTheMarketHasMade(t *testing.T) {
-	for _, draftBytes := range []int{smallDraft, fullDraft} {
+	for _, draftBytes := range []int{smallestDraft, largestDraft} {
 		s := newStory(t, uint64(draftBytes))
 		s.play(3) // these days exist before any file does
 		s.start(draftBytes)
@@ -201,7 +198,7 @@ func TestTimesThatGoBackAreFound(t *testing.T) {
 	}
 	s.play(2)
 	s.forget()
-	s.start(fullDraft)
+	s.start(largestDraft)
 	s.check()
 }
 
@@ -209,7 +206,7 @@ func TestFilesAreMadeAgain(t *testing.T) {
 	s := newStory(t, 3)
 	s.play(4)
 	s.forget()
-	s.start(smallDraft)
+	s.start(smallestDraft)
 	s.check()
 	flip := func(path string) error {
 		content, err := os.ReadFile(path)
@@ -226,7 +223,7 @@ func TestFilesAreMadeAgain(t *testing.T) {
 				}
 			}
 			if restart {
-				s.start(smallDraft)
+				s.start(smallestDraft)
 			}
 			s.check()
 		}
@@ -239,13 +236,13 @@ func TestFilesAreMadeAgain(t *testing.T) {
 func TestFilesOfAnotherHistoryAreNotUsed(t *testing.T) {
 	lost, s := newStory(t, 4), newStory(t, 5)
 	lost.play(3)
-	lost.start(smallDraft)
+	lost.start(smallestDraft)
 	lost.check()
 	lost.stop()
 	s.play(4)
 	must(t, os.CopyFS(filepath.Join(s.dir, Dir), os.DirFS(filepath.Join(lost.dir, Dir))))
 	s.forget()
-	s.start(smallDraft)
+	s.start(smallestDraft)
 	s.check()
 }
 
@@ -253,7 +250,7 @@ func TestAPageSaysWhereTheRecordsEnd(t *testing.T) {
 	s := newStory(t, 6)
 	s.play(8)
 	s.forget()
-	s.start(fullDraft)
+	s.start(largestDraft)
 	s.check()
 	days, err := filepath.Glob(filepath.Join(s.dir, records.Dir, "*DAY[0-2]"))
 	must(t, err)
@@ -292,7 +289,7 @@ func TestTheReplayGrowsWithTheMarket(t *testing.T) {
 	cfg.Limits.Orders, cfg.Limits.ClientIDs = 1<<19, 1<<20
 	v := newVenue(t, cfg, 16<<20)
 	v.open(fewCustomers)
-	v.start(fullDraft)
+	v.start(largestDraft)
 	for i := range orders {
 		v.decide(v.order(i%fewCustomers, book.Sell, 1, 1, 1000+int64(i/(orders-2))))
 		if i%10_000 == 0 {
@@ -308,7 +305,7 @@ func TestTheReplayGrowsWithTheMarket(t *testing.T) {
 		if got := len(v.fills(q).Items); got != 8 || v.market.Resting() != orders || v.warnings.Load() > 0 {
 			t.Fatalf("%d of 8 fills are listed, with %d open orders and %d warnings", got, v.market.Resting(), v.warnings.Load())
 		}
-		v.start(fullDraft)
+		v.start(largestDraft)
 	}
 }
 
@@ -324,7 +321,7 @@ func TestANewPersonHasNoneOfANamesHistory(t *testing.T) {
 		t.Helper()
 		s.newDay()
 		s.forget()
-		s.start(fullDraft)
+		s.start(largestDraft)
 		var amounts []string
 		for _, r := range s.list(Query{Participant: "ANN", Transfers: true, Limit: 9}).Rows {
 			amounts = append(amounts, r.Amount.String())

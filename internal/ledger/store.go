@@ -17,6 +17,8 @@ const Dir = "statements"
 // queries call Warn too.
 type Source struct {
 	JournalDir string
+	// DraftBytes is how much memory the replica can spare for items that are not written yet.
+	DraftBytes int
 	// Open opens the replica's records. Journal and Lasting are as in records.Sender.
 	Open    func() (*records.Reader, error)
 	Journal func(after uint64) (*journal.Reader, error)
@@ -37,10 +39,9 @@ const longestWait = 8 * time.Second
 // store is what the queries and the maker share.
 type store struct {
 	Source
-	shelf      shelf
-	draftBytes int
-	wake       chan struct{}
-	needed     atomic.Bool
+	shelf  shelf
+	wake   chan struct{}
+	needed atomic.Bool
 	// asked counts the requests for a review, and reviewed is the last one whose first step is
 	// done. While they differ, the shelf may have items that the cluster has given up.
 	asked, reviewed atomic.Uint64

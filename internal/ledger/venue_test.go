@@ -185,7 +185,7 @@ func (v *venue) start(draftBytes int) {
 		v.stop()
 	}
 	v.sync()
-	reader := NewReader(&Source{JournalDir: v.dir, Journal: v.journal.Read, Lasting: v.lasting.Load,
+	reader := NewReader(&Source{JournalDir: v.dir, DraftBytes: draftBytes, Journal: v.journal.Read, Lasting: v.lasting.Load,
 		Open: func() (*records.Reader, error) {
 			return records.Open([]string{v.dir}, records.Options{Limits: &v.limits})
 		},
@@ -195,7 +195,6 @@ func (v *venue) start(draftBytes int) {
 			v.warnings.Add(1)
 		},
 	})
-	reader.store.draftBytes = draftBytes
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { reader.Run(ctx) })

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"math"
 	"sync"
 	"time"
 
@@ -11,8 +12,13 @@ import (
 	"exchange/internal/records"
 )
 
-// needEvery is how often a market without funds and web sessions is asked whether it has any now.
-const needEvery = 5 * time.Second
+const (
+	// needEvery is how often a market without funds and web sessions is asked whether it has any.
+	needEvery = 5 * time.Second
+	// The rows that are not written yet may take this part of what the market's tables may, so a
+	// replica with low limits stays small.
+	draftShare, leastDraft = 8, 8 << 20
+)
 
 // Ledger returns the reader that the operators share with REST.
 func (o operated) Ledger() *ledger.Reader { return o.r.ledger }
@@ -23,9 +29,10 @@ func (r *Replica) newLedgerReader() *ledger.Reader {
 	if dir == "" {
 		return ledger.NewReader(nil)
 	}
-	asked := time.Now()
+	asked, tables := time.Now(), book.Memory(r.cfg.Limits.Orders, r.cfg.Limits.ClientIDs)
 	return ledger.NewReader(&ledger.Source{
 		JournalDir: dir,
+		DraftBytes: int(min(max(tables/draftShare, leastDraft), math.MaxInt32)),
 		Open: func() (*records.Reader, error) {
 			return records.Open([]string{dir}, records.Options{Limits: new(r.cfg.BookLimits())})
 		},
