@@ -49,39 +49,36 @@ func operatorName(given string) string {
 	return cmp.Or(given, fmt.Sprint("user ", os.Getuid()))
 }
 
-// printPoison says which commands replicas wait before, and tells whether there are any.
-func printPoison(out io.Writer, r *cluster.Recovery) bool {
+// printPoison says which commands replicas wait before. It reports whether that is all there is to
+// say. If the command cannot be set aside, the other members may be able to continue.
+func printPoison(out io.Writer, r *cluster.Recovery) (complete bool) {
 	var entry uint64
-	executed := false
 	for _, m := range r.All() {
 		if p := m.Poison; p != nil {
 			fmt.Fprintf(out, "replica %d has died twice at %s\n", m.ID, textfile.Printable(p.String()))
-			if entry = p.Entry; p.Executed {
-				executed = true
-				fmt.Fprintf(out, "replica %d has executed that entry before, so it cannot be set aside\n", m.ID)
-			}
+			entry = p.Entry
 		}
 	}
-	if entry != 0 {
-		fmt.Fprintln(out, "to try again, with more memory or a fixed program: stop and start these replicas")
+	if entry == 0 {
+		return false
 	}
-	if entry != 0 && !executed {
-		fmt.Fprintf(out, "to reject the command and continue with the market halted: add --set-aside %d\n", entry)
-		printSilentVoters(out, r)
-	}
-	return entry != 0
-}
-
-func printSilentVoters(out io.Writer, r *cluster.Recovery) {
+	fmt.Fprintln(out, "to try again, with more memory or a fixed program: stop and start these replicas")
 	var silent consensus.Seats
+	var without []int
 	for _, m := range r.Survivors.Standings {
 		if !m.NonVoter && !m.Running {
-			silent = silent.With(m.ID)
+			silent, without = silent.With(m.ID), append(without, m.ID)
 		}
 	}
+	if err := r.Survivors.CheckSetAside(entry, without); err != nil {
+		fmt.Fprintln(out, "the command cannot be set aside:", err)
+		return r.Best == nil
+	}
+	fmt.Fprintf(out, "to reject the command and continue with the market halted: add --set-aside %d\n", entry)
 	if silent != 0 {
 		fmt.Fprintf(out, "if the voters that do not run cannot come back, also add --without %s\n", cluster.IDs(silent))
 	}
+	return true
 }
 
 func printCommandsSetAside(out io.Writer, r *cluster.Recovery) {

@@ -12,7 +12,8 @@ func TestRecoverOffersOnlyASetAsideThatIsPossible(t *testing.T) {
 	for _, executed := range []bool{false, true} {
 		var out strings.Builder
 		r := new(cluster.Recovery)
-		r.Members = []replica.Standing{{ID: 1, Poison: &replica.Poison{Entry: 7, Executed: executed}}}
+		r.Members = []replica.Standing{{ID: 1, Running: true, Poison: &replica.Poison{Entry: 7, Executed: executed}}}
+		r.Survivors.Standings = r.Members
 		if !printPoison(&out, r) || strings.Contains(out.String(), "--set-aside 7") == executed {
 			t.Errorf("executed is %v, and recover says:\n%s", executed, &out)
 		}

@@ -21,11 +21,7 @@ import (
 // voters are lost. They send only what a leader has executed.
 func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator string, without []int) (Poison, error) {
 	s, _ := FindSurvivors(ctx, cfg) // after an error these are the members of cfg
-	voterWaits := slices.ContainsFunc(s.Standings, func(m Standing) bool {
-		return !m.NonVoter && m.Poison != nil && m.Poison.Entry == entry
-	})
-	all := slices.DeleteFunc(s.Standings, func(m Standing) bool { return m.NonVoter && (voterWaits || !m.Running) })
-	held, err := maySetAside(all, entry, without)
+	held, err := maySetAside(s.answerable(entry), entry, without)
 	if err != nil {
 		return Poison{}, err
 	}
@@ -36,6 +32,22 @@ func SetCommandAside(ctx context.Context, cfg *Config, entry uint64, operator st
 		return Poison{}, fmt.Errorf("replica %d: %w", held.ID, err)
 	}
 	return decision, nil
+}
+
+// CheckSetAside returns the error with which SetCommandAside would refuse.
+func (s Survivors) CheckSetAside(entry uint64, without []int) error {
+	_, err := maySetAside(s.answerable(entry), entry, without)
+	return err
+}
+
+// answerable returns the members that count when a command is set aside.
+func (s Survivors) answerable(entry uint64) []Standing {
+	voterWaits := slices.ContainsFunc(s.Standings, func(m Standing) bool {
+		return !m.NonVoter && m.Poison != nil && m.Poison.Entry == entry
+	})
+	return slices.DeleteFunc(slices.Clone(s.Standings), func(m Standing) bool {
+		return m.NonVoter && (voterWaits || !m.Running)
+	})
 }
 
 // maySetAside returns the member that takes the decision about an entry, or why none may.

@@ -29,16 +29,19 @@ func (r *Recovery) SetCommandAside(ctx context.Context, entry uint64, operator s
 	if err != nil {
 		return nil, fmt.Errorf("nothing was set aside: %w", err)
 	}
+	// No voter waits before the entry then, so the decision alone may not let the cluster run.
+	atStandby := !slices.ContainsFunc(r.Members, func(m replica.Standing) bool { return m.Poison != nil })
 	for waited := 0; ; {
 		r, _ = surveyMembers(ctx, r.on, r.cfg) // the first look has reported an error
-		if r.Lives || r.votersAreLost() && r.Best != nil && r.Member(r.Best.From).Last.Index >= entry {
+		if r.Lives || atStandby && r.Best != nil && r.Member(r.Best.From).Last.Index >= entry {
 			return r, nil
 		}
 		why := r.waitsAfter(decision)
 		if waited++; why == "" {
 			waited = 0
 		} else if waited >= endedLooks {
-			return r, fmt.Errorf("the command of entry %d is set aside, but the cluster does not run yet: %s", entry, why)
+			return r, fmt.Errorf("the command of entry %d is set aside, but the cluster does not run yet: %s. "+
+				"Run exchange recover again", entry, why)
 		}
 		select {
 		case <-ctx.Done():
@@ -47,11 +50,6 @@ func (r *Recovery) SetCommandAside(ctx context.Context, entry uint64, operator s
 		case <-time.After(recoverLook):
 		}
 	}
-}
-
-// votersAreLost reports whether the cluster can only continue by a takeover.
-func (r *Recovery) votersAreLost() bool {
-	return !slices.ContainsFunc(r.Members, func(m replica.Standing) bool { return m.Running })
 }
 
 // waitsAfter says what keeps the members from continuing after a decision; empty: nothing lasting.
