@@ -39,8 +39,8 @@ continues halted. It is refused if a replica may have answered for the entry.
 
 After the loss of a site, --take-over shows what each survivor has. With --yes the named members become the voters of a new history
 from the longest journal, and the market continues halted. It is refused while a quorum of the old voters answers, unless a
-non-voter has more than they have. After a takeover, --continue-from or a restore, --lost writes the orders, trades,
-transfers and operators' actions that were given up.`,
+non-voter has more than they have, and while a member loads its journal. After a takeover, --continue-from or a restore,
+--lost writes the orders, trades, transfers and operators' actions that were given up.`,
 		Example: "  exchange recover -c replica-1.toml\n  exchange recover -c replica-1.toml --continue-from 2\n" +
 			"  exchange recover -c replica-1.toml --set-aside 81234\n  exchange recover -c replica-4.toml --take-over 4,5,6\n" +
 			"  exchange recover -c replica-4.toml --take-over 4,5,6 --yes\n  exchange recover -c replica-1.toml --lost /var/tmp/lost",
@@ -116,6 +116,10 @@ func printRecovery(out io.Writer, r *cluster.Recovery, ordered, amended bool) er
 	if len(r.NonVoters) > 0 {
 		fmt.Fprintln(out, "* a non-voter. If most voters are lost for good, others can replace them: --take-over IDS")
 	}
+	if amended && !r.Lives {
+		fmt.Fprintln(out, "the command is set aside. The cluster still waits: run exchange recover again, "+
+			"with one of these choices")
+	}
 	switch {
 	case !r.Lives && printPoison(out, r):
 	case !r.Lives:
@@ -185,6 +189,10 @@ func printChoices(out io.Writer, r *cluster.Recovery) {
 
 // printBest recommends the choice that loses least.
 func printBest(out io.Writer, r *cluster.Recovery) {
+	if m, loads := r.Survivors.Loading(); loads {
+		fmt.Fprintf(out, "recommended: wait until replica %d has loaded its journal, and run this command again\n", m.ID)
+		return
+	}
 	if r.Best == nil {
 		fmt.Fprintln(out, "there is no choice yet: start the replicas that have a journal, or restore a backup")
 		return

@@ -24,6 +24,9 @@ type Choice struct {
 // Best returns the choice that loses least among the members that run; false: there is none at
 // present. It is not refused, unless the members change meanwhile.
 func (s Survivors) Best() (c Choice, found bool) {
+	if _, loads := s.Loading(); loads {
+		return c, false
+	}
 	var running consensus.Seats
 	var voters []Standing
 	for _, m := range s.Standings {
@@ -49,6 +52,18 @@ func (s Survivors) Best() (c Choice, found bool) {
 		c.TakeOver &= old // the voters stay, and fetch the non-voter's entries
 	}
 	return c, s.Check(c.TakeOver) == nil
+}
+
+// Loading returns a member that runs, but has not loaded its journal yet. While there is one,
+// nobody knows which choice loses least.
+func (s Survivors) Loading() (Standing, bool) {
+	for _, m := range s.Standings {
+		refuses := m.Running && m.Error != ""
+		if refuses && m.Error != errNoJournal.Error() && !planted("a member that loads is not awaited") {
+			return m, true
+		}
+	}
+	return Standing{}, false
 }
 
 func majorityOf(voters, some consensus.Seats) bool {
@@ -105,6 +120,7 @@ func (s Standing) doubts(foreign bool) (all []string) {
 		all = append(all, fmt.Sprintf(format, append([]any{s.ID}, values...)...))
 	}
 	switch {
+	case s.Error == whyRival:
 	case s.Error != "":
 		say("what replica %d has is not known: %s", s.Error)
 	case s.Epoch == 0 && s.HasJournal():

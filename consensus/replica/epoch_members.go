@@ -110,7 +110,11 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	case s.event <- struct{}{}:
 	default:
 	}
-	return s.member.Messages()
+	messages := s.member.Messages()
+	for i := range messages {
+		messages[i].Info.Claim = s.r.claim()
+	}
+	return messages
 }
 
 // take gives a message to the member, as far as takeover_rivals.go allows.
@@ -202,7 +206,7 @@ func (r *Replica) takeMessage(cluster, message string) (io.WriterTo, error) {
 // here.
 func (r *Replica) withoutJournal(in *epoch.Message) epoch.Message {
 	i := epoch.Info{Directory: max(in.Info.Others[r.cfg.ID], 1), Others: map[int]uint64{in.From: in.Info.Directory}}
-	i.Seats, i.List = r.Members().Seats(), r.Members().Version
+	i.Seats, i.List, i.Claim = r.Members().Seats(), r.Members().Version, r.claim()
 	if status := r.Status(); r.running.Load() && status.Decided > 0 {
 		i.Begun, i.Runs = in.Info.Begun, true
 		if e := r.adopted.Load(); e != nil {

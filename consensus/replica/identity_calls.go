@@ -286,7 +286,7 @@ func (r *Replica) showForeign() {
 	i, own, inStep := &r.identity, r.ClusterID(), r.inStep()
 	var all []string
 	news := map[int]string{}
-	if text := r.describeIgnored(); text != "" {
+	if text := r.describeRival(); text != "" {
 		all = append(all, text)
 		if !slices.Contains(r.foreign(), text) {
 			news[0] = text

@@ -39,6 +39,12 @@ type Membership struct {
 	Epoch   uint64 `json:"epoch,omitempty"`
 	// TookOver is the time of the last takeover before this list, ns since the Unix epoch; 0: none.
 	TookOver uint64 `json:"took_over,omitempty"`
+	// Succession describes that takeover. It is nil if an earlier program has made the list.
+	Succession *Succession `json:"succession,omitempty"`
+
+	// Rivals is set only by FindCluster. These members answer for a takeover that has no say in the
+	// history of this list, so no command may go to them.
+	Rivals consensus.Seats `json:"-"`
 }
 
 // Member returns the member with the id.

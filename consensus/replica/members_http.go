@@ -43,6 +43,7 @@ type listAnswer struct {
 	Lives   bool   `json:"lives,omitempty"` // it has a leader and a majority
 	// Begun is its epoch, if there has been a takeover.
 	Begun *epoch.Epoch `json:"begun,omitempty"`
+	Claim epoch.Claim  `json:"claim,omitempty"`
 	// FirstState is its Replica.firstState, while it has no history.
 	FirstState uint64 `json:"first_state,omitempty"`
 }
@@ -55,6 +56,7 @@ func (r *Replica) answerList(q url.Values) (io.WriterTo, error) {
 	a := listAnswer{
 		Cluster: r.cfg.Cluster, List: &list, Numbers: true, Number: number,
 		History: r.hasHistory(), Votes: r.votes(), Lives: status.Majority && status.Leader != 0,
+		Claim: r.claim(),
 	}
 	if s := r.storage; s != nil && s.agrees.Load() && list.TookOver != 0 {
 		a.Begun = new(s.record().Begun)
@@ -147,16 +149,19 @@ func (r *Replica) missed() []Member {
 	if r.cfg.Join != "" && !led && len(all) > 0 {
 		all = append(all, Member{State: r.cfg.Join})
 	}
+	if !led {
+		all = append(all, r.Members().formerMembers()...)
+	}
 	return all
 }
 
-// exchangeLists calls all other members once. After a removal or a move they answer no other
-// request of this host.
-func (r *Replica) exchangeLists(timeout time.Duration) {
+// exchangeLists calls all other members once, and the former ones that are given. After a removal
+// or a move they answer no other request of this host.
+func (r *Replica) exchangeLists(timeout time.Duration, former ...Member) {
 	client := r.cfg.httpClient(timeout, 0)
 	defer client.CloseIdleConnections()
 	var all sync.WaitGroup
-	for _, m := range r.others() {
+	for _, m := range append(r.others(), former...) {
 		all.Go(func() { r.fetchList(context.Background(), client, m) })
 	}
 	all.Wait()
@@ -169,7 +174,7 @@ func (r *Replica) fetchList(ctx context.Context, client *http.Client, m Member) 
 	if !listed {
 		own, _ = r.cfg.member(r.cfg.ID)
 	}
-	list.Members = nil
+	list.Members, list.Succession = nil, nil
 	has, _ := json.Marshal(list)
 	q := url.Values{"has": {string(has)}, "at": {own.State}, "cluster": {r.cfg.Cluster}, "to": {strconv.Itoa(m.ID)}}
 	if listed && r.hasHistory() {
@@ -258,6 +263,9 @@ func CurrentMembers(ctx context.Context, cfg *Config) Membership {
 // the cluster of its directories. If they are not on this host, it is the one that answers at the
 // members' addresses. If several do, or one that was founded with other members, the error wraps
 // ErrOtherCluster and names them, and the list is that of cfg. The id is empty if it is not known.
+//
+// After a takeover the list is that of the history which holds (takeover_commands.go). If that is
+// not clear, or the directories belong to a takeover that was given up, there is an error too.
 func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string, err error) {
 	own, _ := StoredMembers(cfg) // after an error those of cfg
 	client, number := cfg.httpClient(askTimeout, 0), cfg.storedNumber()
@@ -266,6 +274,8 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 	newest = own
 	found := map[uint64]string{} // an address of each cluster
 	var theirs []Member          // the addresses that have answered, and those in their lists
+	histories := newHistories(own, number != 0)
+	var unclear error
 	for asked, more := map[string]bool{"": true}, true; more; {
 		var all sync.WaitGroup
 		more = false
@@ -285,12 +295,11 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 					found[a.Number] = m.State
 				}
 				theirs = append(append(theirs, m), a.List.Members...)
-				if a.List.newer(newest) || len(newest.Members) == 0 {
-					newest = *a.List
-				}
+				histories.add(m, &a)
 			})
 		}
 		all.Wait()
+		newest, unclear = histories.choose()
 	}
 	if newest.Version == 0 && len(cfg.Members) > 0 {
 		newest.Members = cfg.Members
@@ -310,6 +319,10 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 			"the id %s has other members than the file. Correct the addresses in the file, or use the file on its replica's host",
 			ErrOtherCluster, clusters[0])
 	}
+	if unclear != nil {
+		return own, idOf(number), unclear
+	}
+	newest.Rivals = histories.rivalsOf(newest)
 	return newest, idOf(number), nil
 }
 

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -11,11 +12,15 @@ import (
 
 // siteCases are the rare ways in which the loss of a site goes. The seed chooses their details.
 var siteCases = map[string]func(o *operator, voters, standby []*host){
-	"takeover given up":         (*operator).giveUpTakeOver,
-	"takeover comes to nothing": (*operator).bootBesideOldSite,
-	"standby has most":          (*operator).loseDisksBesideStandby,
-	"removed member returns":    (*operator).removeOldSite,
-	"voters lost entries":       (*operator).forkBeforeTheBase,
+	"takeover given up":            (*operator).giveUpTakeOver,
+	"takeover comes to nothing":    (*operator).bootBesideOldSite,
+	"standby has most":             (*operator).loseDisksBesideStandby,
+	"removed member returns":       (*operator).removeOldSite,
+	"voters lost entries":          (*operator).forkBeforeTheBase,
+	"voters load":                  (*operator).lookWhileVotersLoad,
+	"takeover changed its members": (*operator).bootAfterChanges,
+	"boot behind a cut link":       (*operator).bootBehindCutLink,
+	"recovery after giving up":     (*operator).recoverAfterGivingUp,
 }
 
 func operateSiteCase(t *testing.T, seed uint64, name string) *operator {
@@ -30,14 +35,20 @@ func operateSiteCase(t *testing.T, seed uint64, name string) *operator {
 // failedTakeOver ends the voters, and then the standby that has taken over. The voters return, and
 // trade without knowing of it.
 func (o *operator) failedTakeOver(voters, standby []*host) {
+	o.failedTakeOverBy(standby, voters, standby, func() {})
+}
+
+// failedTakeOverBy names the members that take over. Their site runs during meanwhile.
+func (o *operator) failedTakeOverBy(takers, voters, standby []*host, meanwhile func()) {
 	o.end(pick(o.random, stopped, killed), voters...)
 	for _, h := range standby {
 		h.fenced = true // the checks are about the history of the voters
 	}
 	o.run(time.Second, nil)
-	if err := o.takeOver(standby[0], seatsOf(standby), func() {}); err != nil {
+	if err := o.takeOver(standby[0], seatsOf(takers), func() {}); err != nil {
 		o.find("the standby does not take over: %v", err)
 	}
+	meanwhile()
 	o.end(pick(o.random, stopped, killed), standby...)
 	o.start(voters...)
 	o.awaitLeader("the voters do not return")
@@ -102,6 +113,144 @@ func (o *operator) bootBesideOldSite(voters, standby []*host) {
 	}
 	o.start(standby...)
 	o.awaitLeader("the takeover does not continue")
+	o.bringBack()
+}
+
+// changeAt completes a change of members at a site that is fenced.
+func (o *operator) changeAt(site []*host, kind ChangeKind, id int) {
+	complete := func(h *host) bool {
+		p := h.process.Load()
+		if !lives(p) || !p.ledger.leads {
+			return false
+		}
+		return errors.Is(p.replica.StepChange(Change{kind, Member{ID: id}}), ErrUnchanged)
+	}
+	if !o.run(10*time.Second, func() bool { return slices.ContainsFunc(site, complete) }) {
+		o.find("%s %d is not completed at the new site%s", kind, id, o.describe())
+	}
+}
+
+// findsNoMarketAt checks that the hosts have not started beside the voters.
+func (o *operator) findsNoMarketAt(hosts []*host) {
+	for _, h := range hosts {
+		if lives(h.process.Load()) {
+			o.find("replica %d serves a second market", h.id)
+		}
+	}
+}
+
+// One member takes over, and its site changes the members before it fails. Either it removes the
+// old voters, or it gets more voters, so that giving it up has to go by the member that took over.
+func (o *operator) bootAfterChanges(voters, standby []*host) {
+	grows := o.random.IntN(2) == 0
+	kind, changed := RemoveMember, voters
+	if grows {
+		kind, changed = PromoteMember, standby[1:]
+	}
+	o.failedTakeOverBy(standby[:1], voters, standby, func() {
+		for _, h := range changed {
+			o.changeAt(standby, kind, h.id)
+		}
+		o.run(time.Second, nil)
+	})
+	if grows {
+		o.complete(RemoveMember, standby[0].id)
+		o.tradeMuch()
+		o.end(stopped, voters...)
+	}
+	o.start(standby...)
+	o.run(3*time.Second, nil)
+	o.start(voters...)
+	o.keepsItsHistory(voters)
+	if !grows {
+		o.findsNoMarketAt(standby)
+	}
+}
+
+// The new site boots while the link is down, so both sites run. Neither ends the other, and a
+// command goes to the history of its file.
+func (o *operator) bootBehindCutLink(voters, standby []*host) {
+	o.failedTakeOver(voters, standby)
+	o.separate(voters)
+	o.start(standby...)
+	if !o.run(20*time.Second, func() bool { return lives(standby[0].process.Load()) }) {
+		o.find("the new site does not start%s", o.describe())
+	}
+	o.separate(nil)
+	o.keepsItsHistory(voters)
+	if o.finding != nil {
+		return
+	}
+	if s, err := o.survey(voters[0]); err != nil || s.List.TookOver != 0 || s.List.Rivals != seatsOf(standby) {
+		o.find("a command at the old site goes by the list %+v: %v", s.List, err)
+	}
+	if s, err := o.survey(standby[0]); err != nil || s.List.TookOver == 0 {
+		o.find("a command at the new site goes by the list %+v: %v", s.List, err)
+	}
+	if _, err := o.survey(nil); err == nil {
+		o.find("a command with a file of neither site chooses one")
+	}
+}
+
+// survey is exchange recover with the file of a host that runs; nil: on another host.
+func (o *operator) survey(at *host) (s Survivors, err error) {
+	cfg := o.config(nil)
+	if at != nil {
+		cfg = o.config(at.process.Load())
+	}
+	done := make(chan bool, 1)
+	go func() {
+		s, err = FindSurvivors(context.Background(), &cfg)
+		done <- true
+	}()
+	o.run(time.Minute, func() bool { return len(done) > 0 })
+	<-done
+	return s, err
+}
+
+// The takeover is given up, and members that have followed it stay in the list. Then two voters
+// lose their disks. The choice is the third voter, and not the history that was given up.
+func (o *operator) recoverAfterGivingUp(voters, standby []*host) {
+	o.failedTakeOverBy(standby[:1], voters, standby, func() { o.run(time.Second, nil) })
+	o.start(standby...)
+	o.complete(RemoveMember, standby[0].id)
+	o.tradeMuch()
+	o.run(time.Second, nil)
+	o.end(killed, voters...)
+	for _, h := range voters[1:] {
+		h.disk = o.newDisk()
+	}
+	o.start(voters...)
+	o.run(8*time.Second, nil)
+	if o.finding != nil {
+		return
+	}
+	o.findsNoMarketAt(standby)
+	s, err := o.survey(voters[0])
+	if best, _ := s.Best(); err != nil || best != (Choice{From: voters[0].id}) {
+		o.find("recover recommends %+v: %v%s", best, err, o.describe())
+		return
+	}
+	if _, err := o.survey(standby[1]); err == nil {
+		o.find("a command goes to a takeover that was given up")
+	}
+}
+
+// The voters have more than the standby, and their start takes long because one member is silent.
+// Meanwhile no takeover is recommended or allowed.
+func (o *operator) lookWhileVotersLoad(voters, standby []*host) {
+	o.separate(voters)
+	o.tradeMuch()
+	o.end(killed, voters...)
+	o.separate(standby[2:])
+	o.run(3*time.Second, nil)
+	o.start(voters...)
+	o.run(200*time.Millisecond, nil)
+	s, _ := o.survey(standby[0])
+	if best, found := s.Best(); found && best.TakeOver != 0 || s.Check(seatsOf(standby[:2])) == nil {
+		o.find("a takeover is possible beside voters that start: %+v", s.Standings)
+	}
+	o.separate(nil)
 	o.bringBack()
 }
 

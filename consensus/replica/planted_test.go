@@ -101,11 +101,15 @@ func TestPlantedBugsOfRareSequencesAreFound(t *testing.T) {
 func TestPlantedFaultsOfRivalHistoriesAreFound(t *testing.T) {
 	defer Plant("")
 	for bug, name := range map[string]string{
-		"a removed member has a say":                     "takeover given up",
-		"a host that boots ends a running cluster":       "takeover comes to nothing",
-		"a takeover starts beside a running cluster":     "takeover comes to nothing",
-		"only the voters are looked at":                  "standby has most",
-		"a takeover gives up only what follows its base": "voters lost entries",
+		"a removed member has a say":                        "takeover given up",
+		"a host that boots ends a running cluster":          "takeover comes to nothing",
+		"a takeover starts beside a running cluster":        "takeover comes to nothing",
+		"only the voters are looked at":                     "standby has most",
+		"a takeover gives up only what follows its base":    "voters lost entries",
+		"a takeover that has booted ends a running cluster": "boot behind a cut link",
+		"only present members are asked":                    "takeover changed its members",
+		"a command follows any takeover":                    "recovery after giving up",
+		"a member that loads is not awaited":                "voters load",
 	} {
 		Plant(bug)
 		var finding error

@@ -175,7 +175,7 @@ func (s *storage) agree() (epoch.Start, error) {
 		if time.Since(explained) >= explainEvery {
 			why, explained = r.explain(s.member.Why()), time.Now()
 			if r.awaitsOlderHistory() {
-				why = whyOlderHistory
+				why = r.whyOlderHistory()
 			}
 			if err := r.unlisted(r.Members()); err != nil {
 				why = err.Error()

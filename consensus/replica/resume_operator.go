@@ -85,11 +85,13 @@ func standingOf(id int, i epoch.Info) Standing {
 	return s
 }
 
+var errNoJournal = errors.New("this replica keeps no journal")
+
 // asOperator calls a function that uses the member, for a request of an operator.
 func (r *Replica) asOperator(f func(*epoch.Member) error) (err error) {
 	s := r.storage
 	if s == nil {
-		return errors.New("this replica keeps no journal")
+		return errNoJournal
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -142,12 +144,12 @@ func Survey(ctx context.Context, cfg *Config) (all []Standing) {
 	client := cfg.httpClient(askTimeout, 0)
 	defer client.CloseIdleConnections()
 	for _, m := range CurrentMembers(ctx, cfg).voters() {
-		all = append(all, askStanding(ctx, client, m))
+		all = append(all, cfg.askStanding(ctx, client, m))
 	}
 	return all
 }
 
-func askStanding(ctx context.Context, client *http.Client, m Member) (s Standing) {
+func (c *Config) askStanding(ctx context.Context, client *http.Client, m Member) (s Standing) {
 	body, err := httpGet(ctx, client, m.State, "/v1/state/members?standing")
 	if err == nil {
 		err = json.NewDecoder(io.LimitReader(body, maxMessage)).Decode(&s)
@@ -156,25 +158,44 @@ func askStanding(ctx context.Context, client *http.Client, m Member) (s Standing
 	if err == nil && s.ID != m.ID {
 		err = fmt.Errorf("replica %d answers at %s", s.ID, m.State)
 	}
-	var timeout interface{ Timeout() bool }
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		s = Standing{ID: m.ID, Error: "no process answers at " + m.State}
-	case errors.As(err, &timeout) && timeout.Timeout():
+	case isTimeout(err):
 		s = Standing{ID: m.ID, Error: "no answer in time from " + m.State}
 	case err != nil:
-		s = Standing{ID: m.ID, Error: err.Error(), Running: isMembersRefusal(err)}
+		s = c.refusedStanding(ctx, client, m, err)
 	}
 	s.NonVoter = m.NonVoter
 	return s
 }
 
-// isMembersRefusal reports whether an error is the answer of a member, such as one that loads its
-// journal. What belongs to another cluster, or is no replica, has nothing of this cluster.
-func isMembersRefusal(err error) bool {
+func isTimeout(err error) bool {
+	var timeout interface{ Timeout() bool }
+	return errors.As(err, &timeout) && timeout.Timeout()
+}
+
+// refusedStanding is the standing of a member from whose address an error has come. A member that
+// loads its journal refuses, but so do a proxy and a replica of another cluster. Only the member
+// also answers with this cluster's list.
+func (c *Config) refusedStanding(ctx context.Context, client *http.Client, m Member, err error) Standing {
+	s := Standing{ID: m.ID, Error: err.Error()}
 	answer, answered := errors.AsType[statusError](err)
-	foreign := refusedBy(err) != "" || strings.Contains(err.Error(), ErrOtherCluster.Error()+" answers")
-	return answered && answer.status != http.StatusNotFound && !foreign
+	if !answered || refusedBy(err) != "" {
+		return s
+	}
+	number := c.storedNumber()
+	a, err := c.askList(ctx, client, m.State, proof(number))
+	isMember := err == nil && (number == 0 || a.Number == 0 || a.Number == number)
+	s.Running = isMember || errors.Is(err, errEarlierProgram) || isTimeout(err)
+	if !s.Running {
+		s.Error = fmt.Sprintf("no member of this cluster answers at %s (status %d)", m.State, answer.status)
+	}
+	isSentence := answer.text != "" && !strings.ContainsAny(answer.text, "<\n")
+	if !s.Running && isSentence {
+		s.Error += ": " + answer.text
+	}
+	return s
 }
 
 // Inspect returns what a stopped member has in the directory of its journal. It changes nothing.

@@ -38,6 +38,21 @@ func Overtaken(dir string) bool {
 	return missed || f.Record.Yields != nil
 }
 
+// Succession is what a list remembers of its last takeover, however the members change afterwards.
+type Succession struct {
+	// Voters are the members that took over, and Version is that of the list before they did.
+	Voters  consensus.Seats `json:"voters"`
+	Version uint64          `json:"version"`
+	// Follows is the Membership.TookOver of the history that they replaced.
+	Follows uint64 `json:"follows,omitempty"`
+	// Others has the State of the other members of that time. That history may still run there.
+	Others []string `json:"others,omitempty"`
+}
+
+func successionOf(t epoch.TakeOver) *Succession {
+	return &Succession{Voters: t.Voters, Version: max(t.List, 1) - 1, Follows: t.Earlier[0].At}
+}
+
 // after returns the list with the voters of the epoch's takeover, unless the list is later.
 func (m Membership) after(e epoch.Epoch) Membership {
 	t := e.TakeOver
@@ -45,8 +60,11 @@ func (m Membership) after(e epoch.Epoch) Membership {
 		return m
 	}
 	m.Version, m.Promoted, m.Founded, m.TookOver, m.History, m.Epoch = t.List, 0, e.Founded, t.At, t.At, 0
-	m.Members = slices.Clone(m.Members)
+	m.Members, m.Succession = slices.Clone(m.Members), successionOf(t)
 	for i := range m.Members {
+		if !t.Voters.Has(m.Members[i].ID) {
+			m.Succession.Others = append(m.Succession.Others, m.Members[i].State)
+		}
 		m.Members[i].NonVoter, m.Members[i].Joining = !t.Voters.Has(m.Members[i].ID), false
 	}
 	return m
@@ -191,7 +209,7 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 		if err := r.storage.storeMembers(m, list); err != nil {
 			return err
 		}
-		r.forgetRunning()
+		r.noteOrder(seen)
 		m.TakeOver(consensus.Seats(voters), consensus.Seats(survivors))
 		return nil
 	})

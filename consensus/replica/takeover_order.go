@@ -35,8 +35,17 @@ func FindSurvivors(ctx context.Context, cfg *Config) (s Survivors, err error) {
 	if !slices.EqualFunc(stored.Members, s.List.Members, func(a, b Member) bool { return a.ID == b.ID && a.State == b.State }) {
 		s.Standings = cfg.askStandings(ctx, s.List.Members)
 	}
+	for i, m := range s.List.Members {
+		s.Standings[i].NonVoter = m.NonVoter
+		if s.List.Rivals.Has(m.ID) {
+			s.Standings[i] = Standing{ID: m.ID, NonVoter: m.NonVoter, Error: whyRival}
+		}
+	}
 	return s, err
 }
+
+// whyRival is the Standing.Error of a member whose journal is no part of the cluster's history.
+const whyRival = "it belongs to a takeover that has no say here"
 
 func (c *Config) askStandings(ctx context.Context, members []Member) []Standing {
 	client := c.httpClient(askTimeout, 0)
@@ -44,7 +53,7 @@ func (c *Config) askStandings(ctx context.Context, members []Member) []Standing 
 	all := make([]Standing, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
-		asking.Go(func() { all[i] = askStanding(ctx, client, m) })
+		asking.Go(func() { all[i] = c.askStanding(ctx, client, m) })
 	}
 	asking.Wait()
 	return all
@@ -85,6 +94,10 @@ func (s Survivors) Check(voters consensus.Seats) error {
 		if m.Running {
 			answer = answer.With(m.ID)
 		}
+	}
+	if m, loads := s.Loading(); loads {
+		return fmt.Errorf("replica %d cannot say yet what it has, and may have later entries: %s. "+
+			"Wait for it, or stop it", m.ID, m.Error)
 	}
 	if majorityOf(old, answer) && !s.nonVoterIsAhead() {
 		return fmt.Errorf("a quorum of the voters answers (%v of %v), and may have later entries. Continue with them, or stop them",

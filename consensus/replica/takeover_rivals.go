@@ -12,27 +12,42 @@ import (
 // After a takeover there may be two histories, and both may have acknowledged entries. The takeover
 // wins, but no host that boots may decide that:
 //
-//  1. A cluster that runs yields only to a takeover that runs too.
-//  2. The members of a takeover do not start while they see the older history run.
-//  3. A takeover has no say once the older history has removed its voters. That gives it up.
+//  1. A cluster that runs yields only to a takeover that has run without an outage since the
+//     operator's command (epoch.Ordered).
+//  2. The members of a takeover do not start while they see the older history run. They also look
+//     for it at the members that they have removed.
+//  3. A takeover has no say once the older history has removed most members that took over. That
+//     gives it up. A member that has learned this does not start, and tells whoever asks.
 //
 // Where 1 and 2 leave both sides standing, an operator stops the old site, or gives the takeover
 // up. All news of a takeover passes heeds: the lists of members, and the messages about epochs.
+// takeover_commands.go applies the same rules to an operator's commands.
 
 // stillRuns is for how long a cluster counts as running after it last had a leader and a majority.
 // An election, or the restart of a voter, is no outage.
 const stillRuns = 5 * time.Second
 
-// rivals is what a replica has seen of its own history, and of the other one.
+// orderLasts is for how long after the command a takeover may begin to run (epoch.Member.TakeOver).
+const orderLasts = 2 * time.Minute
+
+// rivals is what a replica has seen of its own history, and of the other one. None of it is stored,
+// so a site that boots has no command behind it.
 type rivals struct {
 	mu sync.Mutex
 	// ownRan is when this replica's history was last seen to run, and olderRan the same for a
 	// history from before its takeover.
 	ownRan, olderRan time.Time
-	// asked: the members have been asked once since the start. Until then, the newest list of a
-	// takeover that does not run waits in pending.
-	asked   bool
-	pending *Membership
+	// The operator's command is behind the takeovers from orderedFrom on, until orderedUntil. That
+	// time moves on while the takeover runs.
+	orderedFrom  uint64
+	orderedUntil time.Time
+	// givenUp is this replica's takeover if the older history has given it up.
+	givenUp uint64
+	// asked: the members have been asked once since the start. Until then, the answer with the
+	// newest list of a takeover that is not heeded waits in pending.
+	asked       bool
+	pending     *Membership
+	pendingNews takeOverNews
 	// ignored is the last takeover that was not heeded, and ignoredAt when it was heard of.
 	ignored   takeOverNews
 	ignoredAt time.Time
@@ -40,29 +55,63 @@ type rivals struct {
 
 // takeOverNews is what another member says of a takeover.
 type takeOverNews struct {
-	at   uint64
-	runs bool
-	// from is the sender, and voters are those of its history. Their Since is the latest version of
-	// the list at which they can have been added.
+	at    uint64
+	runs  bool
+	claim epoch.Claim
+	// from is the sender, and voters are the members that took over. Their Since is the latest
+	// version of the list at which they can have been added.
 	from   Member
 	voters []Member
+	// succession is nil if the sender's program is too old to say who took over.
+	succession *Succession
 }
 
 func newsOfList(from int, a *listAnswer) takeOverNews {
-	sender, _ := a.List.Member(from)
-	return takeOverNews{at: a.List.TookOver, runs: a.Lives, from: sender, voters: a.List.voters()}
+	list := a.List
+	news := takeOverNews{at: list.TookOver, runs: a.Lives, claim: a.Claim, succession: list.Succession}
+	news.from, _ = list.Member(from)
+	if news.succession == nil && a.Begun != nil && a.Begun.TakeOver.At == list.TookOver {
+		news.succession = successionOf(a.Begun.TakeOver)
+	}
+	news.voters = list.voters()
+	if news.succession != nil {
+		news.voters = news.succession.votersIn(*list)
+	}
+	return news
 }
 
 func newsOfMessage(in *epoch.Message) takeOverNews {
 	t := in.Info.Begun.TakeOver
-	base := max(t.List, 1) - 1
-	news := takeOverNews{at: t.At, runs: in.Info.Lives, from: Member{ID: in.From, Since: base}}
+	s := successionOf(t)
+	return takeOverNews{
+		at: t.At, runs: in.Info.Lives, claim: in.Info.Claim, succession: s,
+		from: Member{ID: in.From, Since: s.Version}, voters: s.votersIn(Membership{}),
+	}
+}
+
+// votersIn returns the members that took over. A later list may still say since when they belong.
+func (s *Succession) votersIn(list Membership) (voters []Member) {
 	for id := 1; id <= rdmaio.MaxNodes; id++ {
-		if t.Voters.Has(id) {
-			news.voters = append(news.voters, Member{ID: id, Since: base})
+		since := s.Version
+		if m, is := list.Member(id); is {
+			since = min(since, m.Since)
+		}
+		if s.Voters.Has(id) {
+			voters = append(voters, Member{ID: id, Since: since})
 		}
 	}
-	return news
+	return voters
+}
+
+// displaces reports whether the takeover ends a history that runs, by rule 1.
+func (t takeOverNews) displaces() bool {
+	return t.runs && (t.claim == epoch.Ordered || planted("a takeover that has booted ends a running cluster"))
+}
+
+// follows reports whether the takeover has replaced the history of a list. Only that history can
+// tell the takeover's own members that it is given up.
+func (t takeOverNews) follows(list Membership) bool {
+	return list.TookOver < t.at && (t.succession == nil || t.succession.Follows == list.TookOver)
 }
 
 // hasRemoved reports whether the list has lost a member of another history, or has given its id to
@@ -72,7 +121,7 @@ func (m Membership) hasRemoved(theirs Member) bool {
 	return theirs.ID != 0 && (is && own.Since > theirs.Since || !is && m.Version > theirs.Since)
 }
 
-// hasGivenUp reports whether too few voters of a takeover are left in the list.
+// hasGivenUp reports whether too few of the members that took over are left in the list.
 func (m Membership) hasGivenUp(t takeOverNews) bool {
 	left := 0
 	for _, voter := range t.voters {
@@ -83,22 +132,47 @@ func (m Membership) hasGivenUp(t takeOverNews) bool {
 	return len(t.voters) > 0 && 2*left <= len(t.voters)
 }
 
+// silences reports whether news of a later takeover has no say, by rule 3.
+func (m Membership) silences(t takeOverNews) bool {
+	givenUp := t.claim == epoch.GivenUp || m.hasGivenUp(t)
+	return (givenUp || m.hasRemoved(t.from)) && !planted("a removed member has a say")
+}
+
 // heeds reports whether news may be taken. That is always so unless it is of a later takeover.
 func (r *Replica) heeds(t takeOverNews) bool {
-	list := r.Members()
-	if t.at <= list.TookOver {
-		return true
-	}
-	removed := (list.hasRemoved(t.from) || list.hasGivenUp(t)) && !planted("a removed member has a say")
-	v := &r.rivals
+	list, v := r.Members(), &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	running := r.lives() || time.Since(v.ownRan) < stillRuns
-	if !removed && (t.runs || v.asked && !running || planted("a host that boots ends a running cluster")) {
-		return true
+	wins := t.displaces() || v.asked && !running || planted("a host that boots ends a running cluster")
+	if t.at > list.TookOver && (!wins || list.silences(t)) {
+		v.ignored, v.ignoredAt = t, time.Now()
+		return false
 	}
-	v.ignored, v.ignoredAt = t, time.Now()
-	return false
+	// A member that restarts while the others run learns from them that the command still holds.
+	if t.at != 0 && t.at >= list.TookOver && t.displaces() {
+		v.orderedFrom, v.orderedUntil = t.at, time.Now().Add(stillRuns)
+	}
+	return true
+}
+
+// claim returns what this replica says of its takeover.
+func (r *Replica) claim() epoch.Claim {
+	own, v := r.Members().TookOver, &r.rivals
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	switch {
+	case own == 0 || v.isOrdered(own):
+		return epoch.Ordered
+	case v.givenUp == own:
+		return epoch.GivenUp
+	}
+	return epoch.Lapsed
+}
+
+// isOrdered reports whether the operator's command still holds. The caller has the lock.
+func (v *rivals) isOrdered(tookOver uint64) bool {
+	return tookOver >= v.orderedFrom && time.Now().Before(v.orderedUntil)
 }
 
 // lives reports whether this replica sees a leader and a majority.
@@ -114,18 +188,37 @@ func (r *Replica) noteRunning(tookOver uint64) {
 	defer v.mu.Unlock()
 	switch {
 	case tookOver == own:
-		v.ownRan = time.Now()
+		v.ownRan, v.givenUp = time.Now(), 0
+		if v.isOrdered(own) {
+			v.orderedUntil = time.Now().Add(stillRuns)
+		}
 	case tookOver < own:
 		v.olderRan = time.Now()
 	}
 }
 
-// forgetRunning is called when an operator has seen that no history runs.
-func (r *Replica) forgetRunning() {
+// noteOrder is called when an operator has seen that no history runs, and orders a takeover. after
+// is the last takeover that the operator has seen.
+func (r *Replica) noteOrder(after uint64) {
 	v := &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.ownRan, v.olderRan = time.Time{}, time.Time{}
+	v.ownRan, v.olderRan, v.givenUp = time.Time{}, time.Time{}, 0
+	v.orderedFrom, v.orderedUntil = after+1, time.Now().Add(orderLasts)
+}
+
+// noteGivingUp notes if another member's list has given this replica's takeover up.
+func (r *Replica) noteGivingUp(theirs Membership) {
+	own, v := r.Members(), &r.rivals
+	t := newsOfList(r.cfg.ID, &listAnswer{List: &own})
+	if !t.follows(theirs) || !theirs.hasGivenUp(t) {
+		return
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if time.Since(v.ownRan) >= rememberFor && !v.isOrdered(t.at) {
+		v.givenUp = t.at
+	}
 }
 
 // hearAnswer takes the list in a member's answer, and the takeover that it names.
@@ -133,6 +226,7 @@ func (r *Replica) hearAnswer(from int, a *listAnswer) {
 	if a.Lives {
 		r.noteRunning(a.List.TookOver)
 	}
+	r.noteGivingUp(*a.List)
 	news := newsOfList(from, a)
 	if !r.heeds(news) {
 		r.keepPending(a.List, news)
@@ -151,54 +245,90 @@ func (r *Replica) keepPending(list *Membership, t takeOverNews) {
 	own, v := r.Members(), &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if !v.asked && !own.hasRemoved(t.from) && !own.hasGivenUp(t) && (v.pending == nil || list.newer(*v.pending)) {
-		v.pending = list
+	if !v.asked && !own.silences(t) && (v.pending == nil || list.newer(*v.pending)) {
+		v.pending, v.pendingNews = list, t
 	}
+}
+
+// formerMembers returns the addresses of the members at the last takeover that have left since.
+func (m Membership) formerMembers() (former []Member) {
+	if m.Succession == nil || planted("only present members are asked") {
+		return nil
+	}
+	for _, address := range m.Succession.Others {
+		if m.idAt(address) == 0 {
+			former = append(former, Member{State: address})
+		}
+	}
+	return former
 }
 
 // askForTakeOver comes before a start talks about epochs. Old voters that start together would
 // otherwise open the market before a member of the new site has called them.
 func (r *Replica) askForTakeOver() {
-	if list := r.Members(); list.Seats().Count() < len(list.Members) && !planted("a start does not ask for a takeover") {
-		r.exchangeLists(thereTimeout) // long enough for a lost packet
+	list := r.Members()
+	mayHaveRival := list.Seats().Count() < len(list.Members) || list.TookOver != 0
+	if mayHaveRival && !planted("a start does not ask for a takeover") {
+		r.exchangeLists(thereTimeout, list.formerMembers()...) // long enough for a lost packet
 	}
 	v := &r.rivals
 	v.mu.Lock()
-	pending, running := v.pending, time.Since(v.ownRan) < stillRuns
+	pending, news := v.pending, v.pendingNews
 	v.asked, v.pending = true, nil
 	v.mu.Unlock()
-	if pending != nil && !running {
+	if pending != nil && r.heeds(news) { // another answer may have shown that it is given up
 		r.hear(*pending)
 	}
 }
 
-// awaitsOlderHistory reports whether this replica must not start, by rule 2.
+// awaitsOlderHistory reports whether this replica must not start, by rule 2 or 3.
 func (r *Replica) awaitsOlderHistory() bool {
-	v := &r.rivals
+	givenUp, v := r.claim() == epoch.GivenUp, &r.rivals
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return !r.running.Load() && time.Since(v.olderRan) < rememberFor && time.Since(v.ownRan) >= rememberFor &&
-		!planted("a takeover starts beside a running cluster")
+	olderRuns := time.Since(v.olderRan) < rememberFor && time.Since(v.ownRan) >= rememberFor
+	return !r.running.Load() && (givenUp || olderRuns) && !planted("a takeover starts beside a running cluster")
 }
 
-const whyOlderHistory = "the voters from before the takeover run, and may have acknowledged entries since. " +
-	"To continue with the takeover, stop them. To stay with them, remove this member there (member remove)"
+// whyOlderHistory explains awaitsOlderHistory.
+func (r *Replica) whyOlderHistory() string {
+	if r.claim() == epoch.GivenUp {
+		return "its takeover was given up: the voters from before it have removed the members that took over. " +
+			"Stop this replica, move its journal away, and add it to their cluster again"
+	}
+	return "the voters from before the takeover run, and may have acknowledged entries since. " +
+		"To continue with the takeover, stop them. " +
+		"To stay with them, remove the members that took over there (member remove)"
+}
 
-// describeIgnored says which takeover this replica does not heed at present; empty: none.
-func (r *Replica) describeIgnored() string {
+// describeRival says which other history stands beside this replica's running one; empty: none.
+func (r *Replica) describeRival() string {
 	v := &r.rivals
 	v.mu.Lock()
 	t, recent := v.ignored, time.Since(v.ignoredAt) < rememberFor
+	olderRuns := time.Since(v.olderRan) < rememberFor
 	v.mu.Unlock()
 	list := r.Members()
-	if !recent || t.at <= list.TookOver || !r.lives() {
+	switch {
+	case !r.lives():
+		return ""
+	case olderRuns && r.claim() != epoch.Ordered:
+		return "Two markets run, because this takeover has stopped since its command: " + r.whyOlderHistory()
+	case !recent || t.at <= list.TookOver:
 		return ""
 	}
 	text := fmt.Sprintf("Replica %d belongs to a takeover of %s by the replicas %v", t.from.ID,
 		time.Unix(0, int64(t.at)).UTC().Format(time.RFC3339), idsOfMembers(t.voters))
-	if list.hasRemoved(t.from) || list.hasGivenUp(t) {
-		return text + ". It was removed here, and has no say. Stop it, and keep clients away from it"
+	const choices = ". To stay with the present voters, remove those members (member remove). " +
+		"To continue with the takeover, stop all present voters, and then start them again"
+	_, listed := list.Member(t.from.ID)
+	switch {
+	case list.hasRemoved(t.from), list.silences(t) && !listed:
+		return text + ". It is no member here, and has no say. Stop it, and keep clients away from it"
+	case list.silences(t):
+		return text + ", which was given up here. Stop the replica, move its journal away, and start it again"
+	case t.runs:
+		return text + ", which has stopped since its command and runs again, as a second market" + choices
 	}
-	return text + ", which does not run. To stay with the present voters, remove those members (member remove). " +
-		"To continue with the takeover, stop the present voters"
+	return text + ", which does not run" + choices
 }

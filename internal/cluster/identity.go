@@ -25,19 +25,21 @@ var meant struct {
 	host *replica.Config
 	// voters are those of the newest list of members.
 	voters consensus.Seats
+	// rivals are the members that answer for a takeover which has no say.
+	rivals consensus.Seats
 	// history is the latest one that the directories of the configuration know.
 	history int64
 }
 
 // Mean sets the cluster that is asked from now on. It is called before anything is asked.
 func Mean(name, id string) {
-	meant.name, meant.id, meant.host, meant.voters, meant.history = name, id, nil, 0, 0
+	meant.name, meant.id, meant.host, meant.voters, meant.rivals, meant.history = name, id, nil, 0, 0, 0
 }
 
 // MeanLoaded is Mean for a configuration that Load has returned.
 func MeanLoaded(cfg *config.Config) {
 	Mean(cfg.Cluster, cfg.ClusterID())
-	meant.voters = cfg.Seats()
+	meant.voters, meant.rivals = cfg.Seats(), cfg.Rivals()
 	if on, err := cfg.Host(); err == nil {
 		meant.host = &replica.Config{Cluster: on.Cluster, StateTLS: on.StateTLS}
 		meant.history = replica.StoredHistory(&on)
@@ -74,6 +76,9 @@ func checkMeant(address string, s *replicaapi.Status) error {
 	}
 	if id != "" && meant.id != "" && id != meant.id {
 		return fmt.Errorf("%s belongs to the cluster with the id %s, not to %s", address, id, meant.id)
+	}
+	if meant.rivals.Has(s.ID) {
+		return fmt.Errorf("%s belongs to a takeover that has no say here; keep clients away from it", address)
 	}
 	if s.Durability != "none" && s.ContinuedAt < meant.history {
 		return fmt.Errorf("%s still has a history that the cluster gave up at %s; stop that replica, or let it reach "+

@@ -129,7 +129,7 @@ func surveyMembers(ctx context.Context, on *replica.Config, cfg *config.Config) 
 	r := &Recovery{Schema: "exchange.recover/v1", Survivors: survivors, cfg: cfg, on: on,
 		Loss: map[int]Loss{}, SetAside: map[int][]journal.Aside{}}
 	for _, m := range survivors.Standings {
-		if m.Error != "" {
+		if m.Error != "" && !survivors.List.Rivals.Has(m.ID) {
 			m = r.readDirectory(m)
 		}
 		if m.NonVoter {

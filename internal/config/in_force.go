@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"exchange/consensus"
 	"exchange/internal/cli/textfile"
 	"exchange/internal/membership"
 )
@@ -19,6 +20,8 @@ import (
 type inForce struct {
 	atomic.Pointer[[]Member]
 	id atomic.Pointer[func() string]
+	// rivals is set only by a tool, before it shares the configuration.
+	rivals consensus.Seats
 }
 
 // Follow makes a list the one in force; nil: that of the file. The first call comes before the
@@ -63,10 +66,19 @@ func (c *Config) FollowCluster() error {
 	if err != nil {
 		return nil // the tool reports wrong certificates when it needs them
 	}
-	list, id, err := membership.FindCluster(&on)
+	list, rivals, id, err := membership.FindHistory(&on)
 	c.Follow(list)
 	c.Identify(func() string { return id })
+	c.inForce.rivals = rivals
 	return err
+}
+
+// Rivals returns the members that FollowCluster has found in a takeover which has no say.
+func (c *Config) Rivals() consensus.Seats {
+	if c.inForce == nil {
+		return 0
+	}
+	return c.inForce.rivals
 }
 
 // addressFields yields the addresses of a member by their keys.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica"
 	"exchange/internal/names"
@@ -232,10 +233,16 @@ func InForce(on *replica.Config) []Member {
 
 // FindCluster is InForce with the id and the error of replica.FindCluster.
 func FindCluster(on *replica.Config) (list []Member, id string, err error) {
+	list, _, id, err = FindHistory(on)
+	return list, id, err
+}
+
+// FindHistory is FindCluster with the replica.Membership.Rivals of the list.
+func FindHistory(on *replica.Config) (list []Member, rivals consensus.Seats, id string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
 	newest, id, err := replica.FindCluster(ctx, on)
-	return changed(newest), id, err
+	return changed(newest), newest.Rivals, id, err
 }
 
 // Stored is InForce for the directory alone.

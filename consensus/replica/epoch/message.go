@@ -73,6 +73,8 @@ type Info struct {
 	List  uint64          `json:"list,omitempty"`
 	// Learns: it runs, but has no vote until a leader has admitted it.
 	Learns bool `json:"learns,omitempty"`
+	// Claim is set by the host, and this package does not read it.
+	Claim Claim `json:"claim,omitempty"`
 }
 
 // version 2 knows changes of members.

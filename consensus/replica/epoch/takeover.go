@@ -28,6 +28,19 @@ type TakeOver struct {
 	Earlier [keptTakeOvers - 1]Fork `json:"earlier,omitzero"`
 }
 
+// Claim says what a member's takeover may do to the history before it.
+type Claim uint8
+
+const (
+	// Ordered means that the takeover has not stopped since the operator's command. It ends the
+	// earlier history even if that runs. An earlier program always says so.
+	Ordered Claim = iota
+	// Lapsed means that it has stopped since. It ends only a history that does not run.
+	Lapsed
+	// GivenUp means that the earlier history has removed its voters. It ends nothing.
+	GivenUp
+)
+
 // keptTakeOvers is how many takeovers an epoch names. Every message has them.
 const keptTakeOvers = 8
 
