@@ -102,6 +102,7 @@ func (o *operator) bootBesideOldSite(voters, standby []*host) {
 		o.start(h)
 	}
 	o.keepsItsHistory(voters)
+	o.findsNoMarketAt(standby)
 	if o.random.IntN(2) == 0 {
 		return
 	}
@@ -236,17 +237,27 @@ func (o *operator) recoverAfterGivingUp(voters, standby []*host) {
 	}
 }
 
-// The voters have more than the standby, and their start takes long because one member is silent.
-// Meanwhile no takeover is recommended or allowed.
+// The voters have more than the standby, and restart. While they load their journals, no takeover
+// is recommended or allowed.
 func (o *operator) lookWhileVotersLoad(voters, standby []*host) {
 	o.separate(voters)
 	o.tradeMuch()
 	o.end(killed, voters...)
-	o.separate(standby[2:])
 	o.run(3*time.Second, nil)
 	o.start(voters...)
-	o.run(200*time.Millisecond, nil)
-	s, _ := o.survey(standby[0])
+	o.awaitLeader("the voters do not return")
+	if o.finding != nil {
+		return
+	}
+	// A simulated journal loads in no time, so the voters are made to answer as they do until then.
+	answerAsLoaded := func(loaded bool) {
+		for _, h := range voters {
+			h.process.Load().replica.storage.agrees.Store(loaded)
+		}
+	}
+	answerAsLoaded(false)
+	s, _ := o.survey(nil)
+	answerAsLoaded(true)
 	if best, found := s.Best(); found && best.TakeOver != 0 || s.Check(seatsOf(standby[:2])) == nil {
 		o.find("a takeover is possible beside voters that start: %+v", s.Standings)
 	}
