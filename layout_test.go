@@ -148,6 +148,7 @@ var testsMayImport = map[string][]string{
 	"marketdata":           {"book", "marketdata", "internal/listing"},
 	"docs/examples":        {"internal/cluster"},
 	"internal/backup":      {"internal/server"},
+	"internal/ledger":      {"internal/config"},
 	"internal/export":      {"consensus", "marketdata/itch"},
 }
 

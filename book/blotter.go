@@ -185,6 +185,11 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 	}
 }
 
+// tellFill takes the fill as a value, so that only a watched market allocates it.
+func (all *blotters) tellFill(session uint16, f WebFill, o *WebOrder) {
+	all.watcher.Filled(session, &f, o == nil || o.Ended != 0)
+}
+
 func (all *blotters) end(b *blotter, o WebOrder) {
 	b.open.Delete(o.ID)
 	b.ended.Insert(o.ID, &o)

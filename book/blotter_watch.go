@@ -13,8 +13,3 @@ type BlotterWatcher interface {
 
 // WatchBlotters gives a market its watcher, which is no part of the state.
 func WatchBlotters(m *Market, w BlotterWatcher) { m.blotters.watcher = w }
-
-// tellFill takes the fill as a value, so that only a watched market allocates it.
-func (all *blotters) tellFill(session uint16, f WebFill, o *WebOrder) {
-	all.watcher.Filled(session, &f, o == nil || o.Ended != 0)
-}

@@ -95,7 +95,7 @@ func TestTheReaderPagesThroughEarlierDays(t *testing.T) {
 		}
 		expect(t, all(ledger.Query{}), "790 799.5 599.5 599 599.5 799.5 800 1000")
 		expect(t, all(ledger.Query{Transfers: true}), "790 1000")
-		expect(t, all(ledger.Query{Transfers: true, Kind: book.LedgerWithdrawal, Sign: -1}), "790")
+		expect(t, all(ledger.Query{Transfers: true, Kind: book.LedgerTransfer, Sign: -1}), "790")
 	}
 	without, look := ledger.NewReader(nil), func(f func(*book.Market)) error { f(restored); return nil }
 	page, err := without.List(look, ledger.Query{Limit: 1})

@@ -7,7 +7,7 @@
 //	for _, gap := range result.Missing { ... }
 //
 // A process on another host follows a running replica with a Follower (follower.go), which reads
-// what the replica's Sender writes (sender.go). The replica follows itself with a Tail (tail.go).
+// what the replica's Sender writes (sender.go). The replica follows itself with a Tail.
 //
 // # Terms
 //
