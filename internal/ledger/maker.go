@@ -203,10 +203,11 @@ func (m *maker) endEntry(ctx context.Context) error {
 	if m.draft != nil {
 		newDay := m.session != "" && m.session != m.collector.session
 		m.session = m.collector.session
-		if newDay || len(m.collector.keys) >= passedAtOnce {
+		ends := newDay || len(m.draft.draft.items)+len(m.collector.items) >= m.DraftBytes
+		if ends || len(m.collector.keys) >= passedAtOnce {
 			m.pass()
 		}
-		if newDay || len(m.draft.draft.items) >= m.DraftBytes {
+		if ends {
 			if err := m.endDraft(ctx); err != nil {
 				return err
 			}

@@ -341,3 +341,44 @@ func TestANewPersonHasNoneOfANamesHistory(t *testing.T) {
 	move("7", false)
 	expect("7")
 }
+
+// The maker has passed on all items before each entry comes, as in a market with little to do.
+func TestFilesThatFillSlowlyLeaveNoHole(t *testing.T) {
+	s := newStory(t, 8)
+	s.start(smallestDraft)
+	for len(s.files()) < 3 {
+		s.decide(s.order(0, book.Sell, 1, 1, 1000), s.order(1, book.Buy, 1, 1, 1000))
+		s.sync()
+		q := s.webQuery(0)
+		q.Limit = 10_000
+		if page := s.fills(q); page.LacksUntil != 0 || uint64(len(page.Items)) != s.market.Trades() {
+			t.Fatalf("%d of %d fills are listed, with a hole up to %d", len(page.Items), s.market.Trades(), page.LacksUntil)
+		}
+	}
+	s.forget()
+	s.start(smallestDraft)
+	s.check()
+}
+
+func TestACancelCountsWhileItsFileIsMadeAgain(t *testing.T) {
+	s := newStory(t, 9)
+	s.decide(s.order(0, book.Sell, 1, 1, 1000), s.order(1, book.Buy, 1, 1, 1000))
+	for range 100 {
+		s.decide(s.order(2, book.Sell, 1, 1, 1000), s.order(3, book.Buy, 1, 1, 1000))
+	}
+	s.record(book.TradeCancel{Match: 1})
+	s.newDay()
+	s.start(smallestDraft)
+	q := s.webQuery(0)
+	q.Limit = 9
+	s.fills(q)
+	for range 2 {
+		for _, path := range s.files()[1:] {
+			must(t, os.Remove(path))
+		}
+		if q.Order == 0 && s.endedOrders(q).Items[0].Cum != 0 || len(s.fills(q).Items) != 0 {
+			t.Error("the cancelled trade is back")
+		}
+		q.Order = 1
+	}
+}

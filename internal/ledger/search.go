@@ -17,6 +17,9 @@ type search struct {
 	from, to  int64
 	limit     int
 	rising    bool
+	// changed has the earliest and the latest time of the trades that cancels or amendments are
+	// wanted of.
+	changed [2]int64
 
 	found []item
 	// earlier is how many of them are from earlier runs.
@@ -91,6 +94,8 @@ func (s *search) endRun() {
 func (s *search) needs(from, to *edge) bool {
 	l := s.owner.List
 	switch {
+	case l == cancels || l == amendments:
+		return to.Time >= s.changed[0] && from.DayBegan <= s.changed[1] // a trade changes on its day
 	case to.Command <= s.owner.Since, !s.low.before(to.highest(l)), to.Time < s.from:
 		return false
 	case l == endedOrders || l == fillsOfOrders:

@@ -33,12 +33,12 @@ type head struct {
 type edge struct {
 	Entry                 consensus.Position
 	Command, Order, Match uint64 // the last ones
-	Time                  int64
+	Time, DayBegan        int64
 	Funds                 bool // there may be ledger rows before it
 }
 
 func edgeOf(at consensus.Position, m *book.Market) edge {
-	return edge{at, m.Index(), book.LastOrderID(m), m.LastMatch(), m.Time(), book.AccountsOf(m).InUse()}
+	return edge{at, m.Index(), book.LastOrderID(m), m.LastMatch(), m.Time(), m.DayBegan(), book.AccountsOf(m).InUse()}
 }
 
 // highest returns a place that no item of a list exceeds before the edge.

@@ -49,11 +49,13 @@ func (p *WebPage[T]) note(found result) {
 	}
 }
 
-// changesOf returns the fills of a list of changes whose places begin with a number from a to b, or
-// from b to a.
-func (r *Reader) changesOf(q *WebQuery, l list, a, b uint64) (all []book.WebFill, _ error) {
+// changes returns the cancels or amendments whose places begin with a number from a to b, or from b
+// to a. times are the earliest and the latest of the trades that they can be about.
+func (p *WebPage[T]) changes(r *Reader, q *WebQuery, l list, a, b uint64, times [2]int64) (all []book.WebFill, _ error) {
 	s := everything(q.owner(l), place{min(a, b) - 1, math.MaxUint64}, place{max(a, b) + 1, 0})
+	s.changed = times
 	found, err := r.store.find(s, q.Through)
+	p.note(found)
 	for _, it := range found.items {
 		all = append(all, valueOf[book.WebFill](it.data()))
 	}
@@ -68,10 +70,12 @@ func (r *Reader) EndedOrders(q WebQuery) (p WebPage[book.WebOrder], _ error) {
 		return p, err
 	}
 	p.Items = make([]book.WebOrder, len(found.items))
+	times := [2]int64{math.MaxInt64, 0}
 	for i, it := range found.items {
 		p.Items[i] = valueOf[book.WebOrder](it.data())
+		times = [2]int64{min(times[0], p.Items[i].Ended), max(times[1], p.Items[i].Ended)}
 	}
-	changes, err := r.changesOf(&q, amendments, p.Items[0].ID, p.Items[len(p.Items)-1].ID)
+	changes, err := p.changes(r, &q, amendments, p.Items[0].ID, p.Items[len(p.Items)-1].ID, times)
 	for _, f := range changes {
 		if at := slices.IndexFunc(p.Items, func(o book.WebOrder) bool { return o.ID == f.OrderID }); at >= 0 {
 			o := &p.Items[at]
@@ -95,7 +99,7 @@ func (r *Reader) Fills(q WebQuery) (p WebPage[book.WebFill], _ error) {
 		if len(found.items) == 0 {
 			return p, err
 		}
-		standing, err := r.standing(&q, found.items)
+		standing, err := r.standing(&p, &q, found.items)
 		p.Items = append(p.Items, standing...)
 		if err != nil || len(found.items) < s.limit || len(p.Items) == q.Limit {
 			return p, err
@@ -111,12 +115,14 @@ func (r *Reader) Fills(q WebQuery) (p WebPage[book.WebFill], _ error) {
 }
 
 // standing returns the fills of some items whose trades were not cancelled.
-func (r *Reader) standing(q *WebQuery, items []item) ([]book.WebFill, error) {
+func (r *Reader) standing(p *WebPage[book.WebFill], q *WebQuery, items []item) ([]book.WebFill, error) {
 	all := make([]book.WebFill, len(items))
+	times := [2]int64{math.MaxInt64, 0}
 	for i, it := range items {
 		all[i] = valueOf[book.WebFill](it.data())
+		times = [2]int64{min(times[0], all[i].Time), max(times[1], all[i].Time)}
 	}
-	changes, err := r.changesOf(q, cancels, all[0].Match, all[len(all)-1].Match)
+	changes, err := p.changes(r, q, cancels, all[0].Match, all[len(all)-1].Match, times)
 	cancelled := map[uint64]bool{}
 	for _, f := range changes {
 		cancelled[f.Match] = true
