@@ -1,5 +1,7 @@
 package book
 
+import "cmp"
+
 // CoverRule is the Record that says whether a participant may trade without funds. If cover is
 // Required, the orders and replacements of such a participant are refused, unless its AccountTerms
 // exempt it. Open orders stay.
@@ -26,6 +28,10 @@ func minValueReason(m *Market, p *proposal) Reason {
 	price := p.price
 	if price == 0 {
 		price = min(max(p.stop, 0), m.ref.Instruments[p.Instrument].MaxPrice)
+	}
+	if p.price == 0 && price != 0 && Side(p.Side) == Sell && m.rules.valuesBySizeAndFunds() {
+		// A stop above the market sells at once, for less than its stop price.
+		price = min(price, cmp.Or(m.likelyPrice(p.Instrument, Sell), price))
 	}
 	if price == 0 {
 		price = m.likelyPrice(p.Instrument, Side(p.Side))

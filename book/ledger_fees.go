@@ -149,12 +149,17 @@ type fill struct {
 // feesOf returns the fees of a fill in an instrument that has a payee.
 func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion) trades.Fees {
 	fees := trades.Fees{Payee: uint64(s.payee)}
+	var inForce int32 // the sum of both rates
 	for side, o := range f.orders {
 		r := l.accounts[f.parties[side]].rates(s)
 		if Side(side) == f.resting && !f.auction {
 			r.Taker = r.Maker
 		}
 		fees.Rates[side] = min(r.Taker, o.FeeBound)
+		inForce += r.Taker
+	}
+	if rules.paysRebatesAsParty() {
+		fees.Rates = withoutNewLoss(fees.Rates, inForce)
 	}
 	fees = p.feesAt(fees, f.price, f.lots)
 	if w := &l.accounts[f.parties[Buy]].wallet; w.funded && fees.Amounts[Buy] > 0 {
@@ -168,6 +173,18 @@ func (l *ledger) feesOf(p *product, s *feeSchedule, f *fill, rules rulesVersion)
 		l.limitRebates(p, f.parties, &fees)
 	}
 	return fees
+}
+
+// withoutNewLoss lowers a rebate if the other order's bound keeps its fee below the rate in force,
+// so that the two cost the payee no more than the rates in force would. Otherwise a firm could earn
+// by trading with its own orders from before a change of the rates.
+func withoutNewLoss(rates [2]int32, inForce int32) [2]int32 {
+	for side, rate := range rates {
+		if rate < 0 {
+			rates[side] = min(max(rate, min(inForce, 0)-rates[1-side]), 0)
+		}
+	}
+	return rates
 }
 
 // roomForFee returns what a buyer has left after a fill, and after the cover of the order's rest.

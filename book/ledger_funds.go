@@ -266,22 +266,24 @@ func (l *ledger) reversalReason(p product, s settlement, price, lots int64) Reas
 }
 
 // coverReason returns the reject reason if the legs of a cancel or a correction move a currency's
-// Unfunded away from 0 for participants that need cover. Unfunded may come closer to 0, as it does
-// when a trade from before the rule is cancelled.
+// Unfunded for participants that need cover. It may come closer to 0 for one that has funds now, as
+// it does when a trade from before the first deposit is cancelled.
 func (l *ledger) coverReason(legs []leg, match uint64) Reason {
 	for _, one := range legs {
 		var change, before Amount
+		lacksFunds := false
 		for _, same := range legs {
 			a := &l.accounts[same.participant]
 			if same.currency == one.currency && !a.movedBy(match) && !a.terms.WithoutCover {
 				change = change.Add(same.amount)
+				lacksFunds = lacksFunds || !a.funded
 			}
 		}
 		if at, found := findCurrency(l.supplies, one.currency); found {
 			before = l.supplies[at].Unfunded
 		}
 		after := before.Add(change)
-		if change != (Amount{}) && after != (Amount{}) && after.IsNegative() == change.IsNegative() {
+		if change != (Amount{}) && (lacksFunds || after != (Amount{}) && after.IsNegative() == change.IsNegative()) {
 			return NotCovered
 		}
 	}

@@ -74,7 +74,7 @@ func (m *Market) unusedParticipant() uint16 {
 	inGroup := make([]bool, len(m.ref.Participants))
 	for number := len(m.ref.Participants) - 1; number > 0; number-- {
 		p := &m.ref.Participants[number]
-		if p.Retired && !inGroup[number] && !m.sessions.HasSessions(uint16(number)) && len(m.Balances(uint16(number))) == 0 {
+		if p.Retired && !inGroup[number] && m.isForgotten(uint16(number)) && len(m.Balances(uint16(number))) == 0 {
 			return uint16(number)
 		}
 		inGroup[p.Group] = true // the group's number is not above a member's

@@ -38,6 +38,7 @@ func (m *Market) addPerson(name ClientID, last uint16) (number uint16) {
 		number = uint16(m.NumParticipants())
 	} else {
 		number = m.unusedParticipant()
+		m.disownSessions(number)
 		m.ref.ReuseParticipant(number, name.raw())
 		m.renewAccount(number)
 		m.operations.unblock(number)
@@ -53,11 +54,36 @@ func (m *Market) personAdded(number uint16, name ClientID) {
 	m.event(ParticipantAdded).ClientID = name
 }
 
+// isForgotten reports whether a removed participant's number can go to a new person as far as its
+// sessions go: the market has forgotten their client ids.
+func (m *Market) isForgotten(participant uint16) bool {
+	for _, number := range m.sessions.Of(participant) {
+		e := &m.reference.sessions[number]
+		if !m.rules.knowsPersons() || !e.closed || m.reference.days-e.day < daysRetired {
+			return false
+		}
+	}
+	return true
+}
+
+// disownSessions is called before a participant's number goes to a new person. Its old sessions
+// stay with the number, so no name may lead to them, and nothing of theirs may be left to ask for.
+func (m *Market) disownSessions(participant uint16) {
+	for _, number := range m.sessions.Of(participant) {
+		if name := m.sessions.All[number].Name; m.reference.named[name] == number {
+			delete(m.reference.named, name)
+		}
+		m.reference.sessions[number].replaced = true
+		m.dropUndelivered(number)
+		m.capture.forget(number)
+		m.blotters.clear(number)
+	}
+}
+
 // replacePerson takes the name from a removed participant without balances, and drops the lists
 // that a reader might find by that name.
 func (m *Market) replacePerson(number uint16) {
 	m.ref.Participants[number].Replaced = true
-	m.endFunds(number)
 	m.ledger.rows.forget(number)
 	for _, session := range m.sessions.Of(number) {
 		if s := &m.sessions.All[session]; s.IsWeb() && s.OpenOrders == 0 {

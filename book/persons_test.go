@@ -51,7 +51,7 @@ func TestANameThatIsAddedAgainIsANewPerson(t *testing.T) {
 	o.do(FundsLeft, customer("ANN", OpAdd, false))
 	o.do(NoReason, payment("out", true), customer("ANN", OpAdd, false), annsSession)
 	session, _ := o.SessionByName("A>X")
-	if o.ann() != 2 || session != 2 || o.HasFunds(1) || o.HasFunds(2) || !o.ParticipantEntry(1).Replaced {
+	if o.ann() != 2 || session != 2 || o.HasFunds(2) || !o.ParticipantEntry(1).Replaced {
 		t.Errorf("ANN is participant %d, with session %d", o.ann(), session)
 	}
 	if a := AccountsOf(o.Market); since == 0 || a.Since(1) != since || a.Since(2) <= since {
@@ -152,5 +152,40 @@ func BenchmarkLastingIDs(b *testing.B) {
 				work()
 			}
 		})
+	}
+}
+
+func TestANumberIsFreeWhenItsSessionsAreForgotten(t *testing.T) {
+	o := newBackOffice(t, knownBehaviour)
+	o.do(NoReason, payment("out", true), customer("BOB", OpAdd, false), customer("EVE", OpAdd, false))
+	for day := range daysRetired {
+		o.do(ParticipantsFull, customer("ANN", OpAdd, false))
+		name := fmt.Sprint("DAY", day)
+		for o.FeedSession() != name || o.Opening() {
+			o.Apply(&Command{Kind: NewDay, ClientID: MakeClientID(name)}, nil)
+			o.Apply(&Command{Kind: Tick}, nil)
+		}
+	}
+	o.do(NoReason, customer("ANN", OpAdd, false))
+	o.do(NoReason, annsSession)
+	if session, _ := o.SessionByName("A>X"); o.ann() != 1 || session != 2 || o.HasFunds(1) {
+		t.Errorf("the new ANN is participant %d, with session %d", o.ann(), session)
+	}
+}
+
+func TestAnOldBoundEarnsNoRebate(t *testing.T) {
+	for _, c := range []struct {
+		rates, want [2]int32
+		inForce     int32
+	}{
+		{[2]int32{-1000, 2000}, [2]int32{-1000, 2000}, 1000},
+		{[2]int32{-1000, 0}, [2]int32{0, 0}, 1000},
+		{[2]int32{400, -1000}, [2]int32{400, -400}, 1000},
+		{[2]int32{-3000, 0}, [2]int32{-1000, 0}, -1000},
+		{[2]int32{-300, -200}, [2]int32{-300, -200}, -500},
+	} {
+		if got := withoutNewLoss(c.rates, c.inForce); got != c.want {
+			t.Errorf("%+v gives %v", c, got)
+		}
 	}
 }

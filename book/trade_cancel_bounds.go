@@ -15,6 +15,7 @@ import (
 //     slackPercent from that of the first trade. A seller's limit may allow more.
 //  4. If cover is required, no currency's Unfunded grows on behalf of a participant that needs
 //     cover. That would happen after the participant's funds were ended.
+//  5. No balance is moved for a person whose name has gone to another one. Nobody could reach it.
 
 // slackPercent is the bound of step 3.
 const slackPercent = 10
@@ -37,10 +38,16 @@ func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 		return BeyondOrderLimit
 	case lots != 0 && price < s.price && !sellerAllows(m, t, price):
 		return BeyondOrderLimit
+	case m.isReplacedWithFunds(s.parties[Buy]) || m.isReplacedWithFunds(s.parties[Sell]):
+		return ParticipantRemoved
 	case m.ledger.coverRequired && m.ledger.involvesFunds(s.parties):
 		return m.ledger.coverReason(reversalLegs(m.product(t.Instrument), s, price, lots), s.match)
 	}
 	return NoReason
+}
+
+func (m *Market) isReplacedWithFunds(participant uint16) bool {
+	return m.ref.Participants[participant].Replaced && m.ledger.accounts[participant].funded
 }
 
 // orderBound is what an order says about the prices of its fills. price is its limit or its budget;

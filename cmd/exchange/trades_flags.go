@@ -252,6 +252,9 @@ func (e *exportFlags) beginTotals(c *cobra.Command, rows int64, row string, cove
 	if covered.Earlier {
 		notes = append(notes, "earlier days are not in these records")
 	}
+	if covered.Namesake {
+		notes = append(notes, "the rows of an earlier participant with this name are left out")
+	}
 	if covered.Open {
 		notes = append(notes, "the next day had not begun")
 	}

@@ -196,12 +196,17 @@ func holder(m *book.Market, name string) (uint16, error) {
 		return number, nil
 	}
 	for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
-		if m.HasFunds(number) && m.Participant(number) == name {
+		if holdsFunds(m, number) && m.Participant(number) == name {
 			return number, nil
 		}
 	}
 	_, err := knownParticipant(m, name)
 	return 0, err
+}
+
+// holdsFunds leaves out a participant whose name has gone to a new person. It has no balance.
+func holdsFunds(m *book.Market, number uint16) bool {
+	return m.HasFunds(number) && !m.ParticipantEntry(number).Replaced
 }
 
 // knownCurrency refuses a currency that the participant does not have and no instrument uses. It is
@@ -365,7 +370,7 @@ func serveBalances(r Replica, request url.Values) (_ any, refusal error) {
 			supplies = m.Supplies()
 		}
 		for number := first; number <= last; number++ {
-			if name := m.Participant(number); m.HasFunds(number) {
+			if name := m.Participant(number); holdsFunds(m, number) {
 				a.Participants, balances[name] = append(a.Participants, name), m.Balances(number)
 			}
 		}

@@ -77,7 +77,7 @@ func withRanking(serve func(Replica, url.Values) (any, error)) func(Replica, url
 		err = r.Read(func(m *book.Market, _ bool) {
 			rates = ratesOf(m, r.Config().Web.Quote)
 			for number := uint16(1); int(number) <= m.NumParticipants(); number++ {
-				if m.HasFunds(number) {
+				if holdsFunds(m, number) {
 					held[m.Participant(number)] = m.Balances(number)
 				}
 			}

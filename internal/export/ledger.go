@@ -77,7 +77,7 @@ func (s *step) postings(opens bool, f func(*posting) error) error {
 		if s.at = at; row.Instrument != 0 {
 			p.symbol = s.instrument(row.Instrument).Symbol
 		}
-		if !s.selectsOwner(p.Owner) || s.selection.Symbol != "" && s.selection.Symbol != p.symbol {
+		if !s.selectsOwner(p.Owner, row.Participant) || s.selection.Symbol != "" && s.selection.Symbol != p.symbol {
 			continue
 		}
 		if err := f(&p); err != nil {
@@ -85,10 +85,6 @@ func (s *step) postings(opens bool, f func(*posting) error) error {
 		}
 	}
 	return nil
-}
-
-func (s *step) selectsOwner(name string) bool {
-	return s.selection.Participant == "" || s.selection.Participant == name
 }
 
 // openingBalances gives f the balances before the step's rows that are not 0.
@@ -108,7 +104,7 @@ func (s *step) openingBalances(f func(*posting) error) error {
 		p := posting{Row: ledger.Row{Owner: m.Participant(uint16(number))}, feedSession: s.feedSession}
 		for _, currency := range slices.Sorted(maps.Keys(of)) {
 			if p.Time, p.Currency, p.Balance = m.Time(), currency, of[currency]; p.Balance == (book.Amount{}) ||
-				!s.selectsOwner(p.Owner) {
+				!s.selectsOwner(p.Owner, uint16(number)) {
 				continue
 			}
 			if err := f(&p); err != nil {

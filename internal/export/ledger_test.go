@@ -158,3 +158,18 @@ func TestLedgerIDsJumpAtATakeOver(t *testing.T) {
 		}
 	}
 }
+
+func TestAStatementHasNoRowsOfAnEarlierHolderOfTheName(t *testing.T) {
+	v := newVenue(t, t.TempDir())
+	for _, amount := range []string{"5", "7"} {
+		ann := book.ParticipantSpec{Name: "ANN"}
+		v.record(book.ParticipantChange{ParticipantSpec: ann, Op: book.OpAdd})
+		v.record(book.Transfer{ID: "in" + amount, Participant: "ANN", Currency: "USD", Amount: amount, MarketCurrency: "USD"})
+		v.record(book.Transfer{ID: "out" + amount, Participant: "ANN", Currency: "USD", Amount: amount, Withdraw: true})
+		v.record(book.ParticipantChange{ParticipantSpec: ann, Op: book.OpRemove})
+	}
+	var out bytes.Buffer
+	sums, err := v.query(Selection{Day: "all", Participant: "ANN"}).WriteLedger(t.Context(), table.CSV, &out)
+	must(t, err)
+	expect(t, fmt.Sprint(strings.Fields(pick(t, &out, "amount")), sums.Namesake), "[7.00 -7.00] true")
+}

@@ -24,6 +24,8 @@ type Coverage struct {
 	Earlier bool `json:"earlier_days_are_gone"`
 	// Open says that the last day had not ended there: a later answer may have more.
 	Open bool `json:"day_goes_on"`
+	// Namesake says that rows were left out because they are of an earlier holder of the name.
+	Namesake bool `json:"earlier_holder_left_out,omitempty"`
 	// Missing has a sentence for each part that was asked for and is not in the answer.
 	Missing []string `json:"missing"`
 }
@@ -110,6 +112,8 @@ type step struct {
 	sessionsOfOrders map[uint64]uint16
 	// at is the index of the event that the present row is about.
 	at int
+	// namesake: rows of an earlier person with the selected name were left out.
+	namesake bool
 	// quote is the last result of quoteOf.
 	quote    string
 	quoteKey quoteKey
@@ -129,7 +133,19 @@ func (s *step) enter(next *records.Step) (renamed bool) {
 // selects tells whether the selection has an instrument's orders of a session.
 func (s *step) selects(symbol string, session uint16) bool {
 	return (s.selection.Symbol == "" || s.selection.Symbol == symbol) &&
-		(s.selection.Participant == "" || s.selection.Participant == s.parties.owner(session).participant)
+		(s.selection.Participant == "" ||
+			session != 0 && s.selectsOwner(s.parties.owner(session).participant, s.Market.Session(session).Participant))
+}
+
+// selectsOwner tells whether the selection has a participant. A name means the newest person that
+// has it, so no customer's statement has the rows of an earlier one.
+func (s *step) selectsOwner(name string, number uint16) bool {
+	if s.selection.Participant != name {
+		return s.selection.Participant == ""
+	}
+	earlier := book.AccountsOf(s.Market).Since(number) < s.selection.since
+	s.namesake = s.namesake || earlier
+	return !earlier
 }
 
 // replay gives each command of the query to f, which may end the replay with io.EOF. The Result
@@ -159,6 +175,7 @@ func (q *Query) replay(ctx context.Context, f func(*step) error) (Coverage, reco
 		return covered, result, err
 	}
 	covered.Open, covered.Missing = result.Open, Sentences(result.Missing)
+	covered.Namesake = s.namesake
 	covered.Earlier = r.days[0].First > 1 && result.First != 1 && q.day == nil && q.span.From.IsZero() && q.span.First == 0
 	if result.Open {
 		covered.Missing = append(covered.Missing, r.behind()...)

@@ -21,6 +21,8 @@ type Selection struct {
 	// From and To are times, in the market's zone unless they name one. To is not included.
 	From, To            string
 	Symbol, Participant string
+	// since tells the Participant from earlier persons with its name.
+	since uint64
 }
 
 // AllDays as a Day selects all that the records have.
@@ -241,6 +243,7 @@ func (q *Query) checkNames(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.since = d.since[s.Participant]
 	return cmp.Or(checkName("symbol", s.Symbol, d.symbols), checkName("participant", s.Participant, d.participants))
 }
 

@@ -38,6 +38,8 @@ type Records struct {
 
 // directory is what a selection needs to know of a market, without the memory of its tables.
 type directory struct {
+	// since has book.Accounts.Since of the newest person with each name.
+	since                 map[string]uint64
 	zone                  *time.Location
 	symbols, participants []string
 }
@@ -123,12 +125,14 @@ func (r *Records) directory(ctx context.Context) (*directory, error) {
 }
 
 func directoryOf(m *book.Market) *directory {
-	d := &directory{zone: schedule.Zone(m)}
+	d := &directory{zone: schedule.Zone(m), since: map[string]uint64{}}
 	for i := range m.NumInstruments() {
 		d.symbols = append(d.symbols, m.InstrumentEntry(uint16(i+1)).Name)
 	}
 	for i := range m.NumParticipants() {
-		d.participants = append(d.participants, m.Participant(uint16(i+1)))
+		name := m.Participant(uint16(i + 1))
+		d.participants = append(d.participants, name)
+		d.since[name] = max(d.since[name], book.AccountsOf(m).Since(uint16(i+1)))
 	}
 	return d
 }

@@ -133,6 +133,10 @@ func (s *State) AtRisk(changes []Change) string {
 		switch {
 		case c.Kind == Participant && c.Action() == "remove" && (s.held.balances[c.Name] || s.held.keys[c.Name]):
 			customers = append(customers, c.Name)
+		case s.heir(&c) != "":
+			if len(risks) < problemsShown {
+				risks = append(risks, fmt.Sprintf("%v may be meant for the removed participant that was %s before", c.Key, s.heir(&c)))
+			}
 		case c.Understood() != "":
 			if why := assets.Disagreement(c.To.terms); why != "" && len(risks) < problemsShown {
 				risks = append(risks, why)

@@ -51,3 +51,19 @@ func (s *State) NameWarnings(changes []Change) (all []string) {
 	}
 	return all
 }
+
+// heir returns the participant that a change gives a session or other terms, if a removed one had
+// its name. A file may still describe that one.
+func (s *State) heir(c *Change) string {
+	if c.To == nil {
+		return ""
+	}
+	name := c.To.Settings["participant"]
+	if c.Kind == Participant {
+		name = c.Name
+	}
+	if !s.inherited[name] {
+		return ""
+	}
+	return name
+}

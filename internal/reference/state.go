@@ -33,6 +33,8 @@ type State struct {
 
 	// removedNames has the names of the participants that were removed, and can come back.
 	removedNames map[string]bool
+	// inherited has the names that have gone from a removed participant to a new person.
+	inherited map[string]bool
 }
 
 // Look calls f on the loop of a replica.
@@ -76,7 +78,7 @@ type copied struct {
 func Read(look Look, currency string, other *Data) (*State, error) {
 	s := &State{Data: NewData(), orders: map[Key]int{}, histories: map[Key]history{},
 		inForce: map[string]listing.Terms{}, held: newHoldings(), currency: currency, look: look,
-		removedNames: map[string]bool{}}
+		removedNames: map[string]bool{}, inherited: map[string]bool{}}
 	var c copied
 	err := look(func(m *book.Market) {
 		s.Revision, s.Managed = m.ReferenceRevision(), m.Behaviour() >= book.ReferenceBehaviour
@@ -139,6 +141,8 @@ func (s *State) decode(c *copied) error {
 			s.put(newEntry(participant{p.Name, p.Group, config.ParticipantLimitsOf(c.limits[i]).WithTerms(c.terms[i])}))
 		} else if !p.Replaced {
 			s.removedNames[p.Name] = true
+		} else {
+			s.inherited[p.Name] = true
 		}
 	}
 	for i, session := range c.sessions {

@@ -17,9 +17,6 @@ func insertRising(list []uint16, number uint16) []uint16 {
 	return slices.Insert(list, at, number)
 }
 
-// HasSessions tells whether any session number belongs to a participant.
-func (t *Table) HasSessions(participant uint16) bool { return len(t.Of(participant)) > 0 }
-
 // Of lists the sessions of a participant.
 func (t *Table) Of(participant uint16) []uint16 { return t.firms[participant].sessions }
 
