@@ -89,7 +89,7 @@ var mayImport = map[string][]string{
 	"internal/bridge/natstest":   {"testnet"},
 	"internal/demo":              {"internal/admin", "internal/demo", "internal/play", "internal/fixedpoint", "internal/bridge", "book", "internal/client", "internal/cluster", "internal/config", "internal/replicaapi", "internal/page"},
 	"internal/inspect":           {"book", "consensus/journal", "marketdata/itch", "ouch/soupbin", "internal/cli", "internal/config", "internal/export", "internal/records", "internal/fixedpoint", "internal/listing", "internal/replicaapi"},
-	"internal/ledger":            {"book", "consensus", "internal/records"},
+	"internal/ledger":            {"book", "consensus", "internal/config", "internal/records"},
 	"internal/export":            {"book", "consensus/journal", "fix", "ouch", "internal/admin", "internal/cli/spelling", "internal/disk", "internal/export", "internal/records", "internal/schedule", "internal/fixedpoint", "internal/ledger"},
 	"internal/export/table":      {"internal/fixedpoint"},
 	"internal/records":           {"book", "consensus", "internal/config", "internal/disk", "internal/store", "internal/state"},
@@ -114,7 +114,7 @@ var mayImport = map[string][]string{
 	"internal/cluster":           {"internal/ringlink", "internal/fixedpoint", "internal/names", "internal/apikey", "internal/reference", "consensus", "internal/admin", "internal/config", "internal/logon", "internal/cli/outfile", "internal/cli/textfile", "internal/machine", "internal/localcluster", "book", "internal/membership", "internal/replicaapi", "internal/records", "internal/state"},
 	"internal/membership":        {"consensus", "internal/names"},
 	"internal/localcluster":      {"consensus/replica"},
-	"internal/lab/drill":         {"ring", "internal/ledger", "internal/ringlink", "internal/apikey", "internal/records", "internal/fixedpoint", "internal/cli", "internal/admin", "book", "consensus", "fix", "ouch", "marketdata", "internal/cluster", "internal/config", "internal/gateway", "internal/logon", "internal/client", "internal/lab/orderflow", "internal/machine", "internal/replicaapi"},
+	"internal/lab/drill":         {"ring", "internal/ringlink", "internal/apikey", "internal/records", "internal/fixedpoint", "internal/cli", "internal/admin", "book", "consensus", "fix", "ouch", "marketdata", "internal/cluster", "internal/config", "internal/gateway", "internal/logon", "internal/client", "internal/lab/orderflow", "internal/machine", "internal/replicaapi"},
 	"internal/cli":               {"internal/cli"},
 	"internal/cli/outfile":       {"internal/disk"},
 	"internal/lab/drill/disk":    {"consensus/journal"},
@@ -148,7 +148,6 @@ var testsMayImport = map[string][]string{
 	"marketdata":           {"book", "marketdata", "internal/listing"},
 	"docs/examples":        {"internal/cluster"},
 	"internal/backup":      {"internal/server"},
-	"internal/ledger":      {"internal/config"},
 	"internal/export":      {"consensus", "marketdata/itch"},
 }
 

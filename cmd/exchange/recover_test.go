@@ -111,7 +111,7 @@ func TestRecoverAfterLostDisks(t *testing.T) {
 	if status != exitFailed || !strings.Contains(errs, "replica 1 has an empty directory, replica 3 has an empty directory") || !strings.Contains(errs, "exchange recover") {
 		t.Errorf("status %d: %s", status, errs)
 	}
-	expectOutput(t, 0, []string{"recover", "--dir", s.Dir()}, "it has no state", "complete", "--continue-from 2 loses 0 entries that another replica has, and perhaps more: replica 1 has lost its journal")
+	expectOutput(t, 0, []string{"recover", "--dir", s.Dir()}, "it has no state", "complete", "--continue-from 2 loses 0 entries that another replica has, and perhaps more after ", "Z: replica 1 has lost its journal")
 	if _, errs, status := run(t, "", "recover", "--dir", s.Dir(), "--continue-from", "3"); status != exitFailed || !strings.Contains(errs, "no journal to continue from") {
 		t.Errorf("from an empty replica: status %d: %s", status, errs)
 	}

@@ -166,7 +166,7 @@ func (d *durable) enter(orders ...string) (reports []fix.Received) {
 }
 
 // continues checks the stored orders, reports and ids, and gives the ExecID of a new order.
-func (d *durable) continues() string {
+func (d *durable) continues(restored bool) string {
 	d.t.Helper()
 	if s := d.status(); s.Resting != d.Resting {
 		d.t.Errorf("%d orders rest instead of %d", s.Resting, d.Resting)
@@ -177,7 +177,9 @@ func (d *durable) continues() string {
 			d.t.Errorf("%s again: ExecType %c, %q", client.Text(m.ClOrdID), m.ExecType, m.Text)
 		}
 	}
-	if m := answers[3]; m.ExecType != '0' || m.OrderID != uint64(600+d.Resting+1) {
+	// A restore skips the ids that lost orders may have had.
+	next := uint64(600 + d.Resting + 1)
+	if m := answers[3]; m.ExecType != '0' || !restored && m.OrderID != next || restored && m.OrderID < 1e13 {
 		d.t.Errorf("a new order: ExecType %c, OrderID %d, %q", m.ExecType, m.OrderID, m.Text)
 	}
 	return execID(&answers[3])
@@ -195,7 +197,7 @@ func TestStoredClustersContinue(t *testing.T) {
 				expectOutput(t, 0, []string{"journal", "verify", "-c", d.file[id]}, "no damage")
 			}
 			d.startAll()
-			if id := d.continues(); strings.Count(id, "-") != 2 {
+			if id := d.continues(false); strings.Count(id, "-") != 2 {
 				t.Errorf("a new report has ExecID %s", id)
 			}
 			if s := d.status(); s.FeedSession != d.FeedSession {
@@ -210,7 +212,7 @@ func TestStoredBackupsContinue(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := newDurable(t)
 			d.restore(filepath.Join(d.unpack(name), "backup"), says)
-			if id := d.continues(); strings.Count(id, "-") != 3 {
+			if id := d.continues(true); strings.Count(id, "-") != 3 {
 				t.Errorf("a new report has ExecID %s", id)
 			}
 			if s := d.status(); s.FeedSession == d.FeedSession {

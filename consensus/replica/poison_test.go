@@ -280,7 +280,7 @@ func TestOnlyTheGuiltyCommandsAreSetAside(t *testing.T) {
 	c.poison("a !b c !d e", 1, 2) // replica 3 never gets the entry
 	c.start(3)
 	entry := c.holdAfterSecondDeath("!b", 1, 2)
-	c.mustRefuse("no voter waits before entry", entry-1)
+	c.mustRefuse("no replica waits before entry", entry-1)
 	c.mustRefuse("replica 3 answers", entry, 3)
 	c.mustSetAside(entry)
 	c.dies(1) // at the next word

@@ -6,6 +6,8 @@ const (
 	ArchiveDir = "archive"
 	// IDsDir has older client order ids.
 	IDsDir = "ids"
+	// StatementsDir has the files of package ledger, whose names end with StatementsSuffix.
+	StatementsDir, StatementsSuffix = "statements", ".rows"
 )
 
 // The marks by which a backup differs from the directory of a journal.

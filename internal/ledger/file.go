@@ -16,6 +16,7 @@ import (
 	"unsafe"
 
 	"exchange/book"
+	"exchange/internal/config"
 
 	"github.com/klauspost/compress/s2"
 )
@@ -30,7 +31,6 @@ import (
 // Whatever a reader uses has a checksum. A file that fails one, or has another layout, is made
 // again from the records. So a file is never synced, and a new layout needs no migration.
 const (
-	fileSuffix = ".rows"
 	// blockBytes is from which size on a block takes no further item, before compression.
 	blockBytes = 4096
 	// layout changes with the meaning of the bytes, and with the types that are written as they lie
@@ -70,7 +70,7 @@ var (
 func checksum(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }
 
 func (h *head) path(dir string) string {
-	return filepath.Join(dir, fmt.Sprintf("%020d-%d%s", h.From.Entry.Index+1, h.To.Entry.Index, fileSuffix))
+	return filepath.Join(dir, fmt.Sprintf("%020d-%d%s", h.From.Entry.Index+1, h.To.Entry.Index, config.StatementsSuffix))
 }
 
 // encode returns the file of a draft, and completes its head.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/config"
 )
 
 // Query selects rows. All fields that are set must hold. It needs a Participant, or Transfers.
@@ -60,7 +61,7 @@ func NewReader(from *Source) *Reader {
 		return new(Reader)
 	}
 	s := &store{Source: *from, wake: make(chan struct{}, 1), damaged: map[*segment]bool{}}
-	s.shelf.dir, s.shelf.keys = filepath.Join(from.JournalDir, Dir), map[owner][]*keyState{}
+	s.shelf.dir, s.shelf.keys = filepath.Join(from.JournalDir, config.StatementsDir), map[owner][]*keyState{}
 	s.DraftBytes = min(max(s.DraftBytes, smallestDraft), largestDraft)
 	s.asked.Store(1)
 	return &Reader{store: s}

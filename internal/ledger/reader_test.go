@@ -228,7 +228,7 @@ func TestFilesAreMadeAgain(t *testing.T) {
 			s.check()
 		}
 	}
-	must(t, os.RemoveAll(filepath.Join(s.dir, Dir)))
+	must(t, os.RemoveAll(filepath.Join(s.dir, config.StatementsDir)))
 	s.check()
 }
 
@@ -240,7 +240,7 @@ func TestFilesOfAnotherHistoryAreNotUsed(t *testing.T) {
 	lost.check()
 	lost.stop()
 	s.play(4)
-	must(t, os.CopyFS(filepath.Join(s.dir, Dir), os.DirFS(filepath.Join(lost.dir, Dir))))
+	must(t, os.CopyFS(filepath.Join(s.dir, config.StatementsDir), os.DirFS(filepath.Join(lost.dir, config.StatementsDir))))
 	s.forget()
 	s.start(smallestDraft)
 	s.check()

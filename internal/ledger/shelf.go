@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"exchange/internal/config"
 	"exchange/internal/records"
 )
 
@@ -126,7 +127,7 @@ func (h *shelf) load() error {
 		return err
 	}
 	for _, e := range entries {
-		if filepath.Ext(e.Name()) != fileSuffix {
+		if filepath.Ext(e.Name()) != config.StatementsSuffix {
 			continue
 		}
 		path := filepath.Join(h.dir, e.Name())

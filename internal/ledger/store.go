@@ -10,9 +10,6 @@ import (
 	"exchange/internal/records"
 )
 
-// Dir is the folder of the files, below the journal's directory.
-const Dir = "statements"
-
 // Source is what a Reader needs of a replica that has a journal. Run calls the functions, and
 // queries call Warn too.
 type Source struct {

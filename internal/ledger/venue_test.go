@@ -253,7 +253,7 @@ func (v *venue) endedOrders(q WebQuery) WebPage[book.WebOrder] {
 }
 
 func (v *venue) files() []string {
-	paths, err := filepath.Glob(filepath.Join(v.dir, Dir, "*"))
+	paths, err := filepath.Glob(filepath.Join(v.dir, config.StatementsDir, "*"))
 	must(v.t, err)
 	return paths
 }

@@ -2,6 +2,7 @@ package records
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -16,7 +17,23 @@ func VenueOf(c *config.Config) Venue {
 	return Venue{Cluster: c.Cluster, Limits: c.BookLimits(), Zone: zone}
 }
 
-// RemoveBesideJournal removes the archive, the older ids and the day history of a journal.
+// RemoveBesideJournal removes the archive, the older ids, the files for statements and the day
+// history of a journal.
 func RemoveBesideJournal(dir string) error {
-	return errors.Join(archive.Remove(filepath.Join(dir, config.ArchiveDir)), oldids.Remove(filepath.Join(dir, config.IDsDir)), Remove(dir))
+	return errors.Join(archive.Remove(filepath.Join(dir, config.ArchiveDir)), oldids.Remove(filepath.Join(dir, config.IDsDir)),
+		removeStatements(filepath.Join(dir, config.StatementsDir)), Remove(dir))
+}
+
+// removeStatements leaves other files, and the folder if it has any.
+func removeStatements(dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if filepath.Ext(e.Name()) == config.StatementsSuffix {
+			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
+		}
+	}
+	if err == nil {
+		_ = os.Remove(dir)
+	}
+	return ignoreMissing(err)
 }

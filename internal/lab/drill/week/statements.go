@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"exchange/internal/admin"
-	"exchange/internal/ledger"
+	"exchange/internal/config"
 )
 
 // checkPages rebuilds every balance from the pages of exchange admin ledger. It does so three
@@ -43,7 +43,7 @@ func (w *week) checkPages(ctx context.Context, b *books) (findings []string, _ e
 func (w *week) changeStatements(change func(path string) error) error {
 	changed := 0
 	for _, m := range w.cluster.Members() {
-		paths, _ := filepath.Glob(filepath.Join(w.cluster.Journal(m.ID), ledger.Dir, "*"))
+		paths, _ := filepath.Glob(filepath.Join(w.cluster.Journal(m.ID), config.StatementsDir, "*"))
 		for _, path := range paths {
 			if err := change(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return err
