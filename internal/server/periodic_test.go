@@ -134,8 +134,8 @@ func (d *defaultDay) trade(orders int) {
 			d.logOn()
 		}
 		d.submit(numberedOrder(d.orders))
-		if d.orders++; d.orders%5000 == 0 {
-			d.pass(10 * time.Millisecond)
+		if d.orders++; d.orders%2500 == 0 { // a firm's share of the inbox is 4,096
+			d.pass(5 * time.Millisecond)
 		}
 	}
 	d.pass(2 * time.Second)
