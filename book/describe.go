@@ -55,7 +55,10 @@ func (m *Market) describe() {
 	if goesOn {
 		key = append(key, t.fields(s.Details)...)
 	}
-	t.key = clientid.Append(clientid.Append(key, c.ClientID.raw()), c.OrigID.raw())
+	t.key = clientid.Append(key, c.ClientID.raw())
+	if c.OrigID[0] != 0 {
+		t.key = clientid.Append(t.key, c.OrigID.raw())
+	}
 	switch {
 	case m.details.isFullFor(m.rules, &m.sessions, c.Session) || s.Details == noDetails && goesOn || len(t.key) > detailsFixed+MaxFields:
 		s.Details = noDetails

@@ -23,9 +23,9 @@ func (m *Market) copyReports(first int) {
 	}
 }
 
-// copied reports whether reports of a kind are copied: all that change an order.
-func copied(k EventKind) bool {
-	const kinds uint64 = 1<<Accepted | 1<<Rejected | 1<<Filled | 1<<Cancelled | 1<<Reduced | 1<<Replaced |
-		1<<Triggered | 1<<TradeCancelled
-	return k < 64 && kinds&(1<<(k&63)) != 0
-}
+// copiedKinds are all that change an order.
+var copiedKinds = [256]bool{Accepted: true, Rejected: true, Filled: true, Cancelled: true, Reduced: true,
+	Replaced: true, Triggered: true, TradeCancelled: true}
+
+// copied reports whether reports of a kind are copied.
+func copied(k EventKind) bool { return copiedKinds[k] }

@@ -160,7 +160,11 @@ func (m *Market) Apply(c *Command, out []Event) []Event {
 		m.followRevision()
 	}
 	m.saidUpTo = m.details.next
-	if len(m.matching.busy) == 0 || !m.waitsForTurn() {
+	switch {
+	case len(m.matching.busy) != 0 && m.waitsForTurn():
+	case c.Protocol != OUCH && c.Protocol != Web: // as dispatch would, without its call
+		m.answer(c.Kind)
+	default:
 		m.dispatch()
 	}
 	m.chargeDetails()

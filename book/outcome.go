@@ -108,6 +108,7 @@ func (e *Event) aboutOver(r *clientid.Outcome) {
 // differs reports whether the command names another order by its side, instrument or number than by
 // its id. Without an instrument it names no side either.
 func (c *Command) differs(ref *catalog, k levels.Kind, id uint64) bool {
-	return c.Instrument != 0 && (!ref.Succeeds(c.Instrument, k.Instrument) || c.Side != Side(k.Side)) ||
+	return c.Instrument != 0 && (c.Instrument != k.Instrument && !ref.Succeeds(c.Instrument, k.Instrument) ||
+		c.Side != Side(k.Side)) ||
 		c.OrderID() != 0 && c.OrderID() != id
 }
