@@ -153,11 +153,7 @@ func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 	if s.lost || s.has(base) || planted("a takeover gives up only what follows its base") {
 		return base
 	}
-	for _, m := range s.answeringFirst() {
-		i, answers := s.peer(m.ID)
-		if !answers || i.Begun.TakeOver.At != s.record().Begun.TakeOver.At || i.Log != i.Begun.Number {
-			continue
-		}
+	for _, m := range s.awaitWitnesses() {
 		first := s.journal.First()
 		compared := max(min(s.at.Index, base.Index), first.Index) - first.Index
 		common := sort.Search(int(compared), func(n int) bool {
@@ -166,7 +162,7 @@ func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 			return known && told && own != theirs
 		})
 		if uint64(common) == compared {
-			break
+			continue
 		}
 		if at, known := s.positionAt(first.Index + uint64(common)); known {
 			return at
@@ -174,6 +170,22 @@ func (s *storage) lastCommon(base consensus.Position) consensus.Position {
 		return first
 	}
 	return base
+}
+
+// awaitWitnesses returns the members whose journals are of the takeover's history. The news of a
+// takeover may come before any of them has answered, so it waits a little.
+func (s *storage) awaitWitnesses() (all []Member) {
+	for end := time.Now().Add(thereTimeout); ; time.Sleep(tickEvery) {
+		for _, m := range s.r.others() {
+			i, answers := s.peer(m.ID)
+			if answers && i.Begun.TakeOver.At == s.record().Begun.TakeOver.At && i.Log == i.Begun.Number {
+				all = append(all, m)
+			}
+		}
+		if len(all) > 0 || time.Now().After(end) || s.r.stopping.Load() {
+			return all
+		}
+	}
 }
 
 // noteTakeOver writes into a folder's note that it has what a takeover gave up.
