@@ -12,8 +12,7 @@ import (
 	"testing"
 )
 
-// layout_test.go checks each import by itself. These tests check what only all imports together
-// show.
+// These tests check the rules of docs/ARCHITECTURE.md, over direct and indirect imports.
 
 // importsByFile returns the imports of each Go file, under all build tags. The paths of our own
 // packages begin below the module.
@@ -74,23 +73,87 @@ func TestOnlyProgramsAndTheLabReachTheServer(t *testing.T) {
 	}
 }
 
+// The layers of docs/ARCHITECTURE.md. A folder stands for all packages in and below it.
+const (
+	protocols = "fix ouch marketdata"
+	libraries = "book rdmaio consensus kv ring " + protocols
+	// replicaParts leaves out the small packages that libraries share, such as internal/disk.
+	replicaParts = "internal/daemon internal/server internal/state internal/replicaapi internal/gateway " +
+		"internal/logon internal/store internal/records internal/config internal/reference internal/admin " +
+		"internal/ledger internal/listing internal/apikey internal/schedule internal/page"
+	tools = "cmd packaging internal/client internal/cluster internal/localcluster internal/demo internal/doctor " +
+		"internal/inspect internal/backup internal/play internal/export internal/bridge internal/lab " +
+		"internal/replicate"
+)
+
+// apartRule says that no package of the folders in from may reach one of the folders in to.
+type apartRule struct{ from, to, why string }
+
+var apartRules = []apartRule{
+	{libraries, replicaParts + " " + tools + " internal/cli internal/membership", "other programs import the libraries"},
+	{replicaParts, tools, "a replica does not depend on the tools that start, ask or test it"},
+	{"book", "rdmaio consensus kv ring " + protocols, "the book needs no other library"},
+	{"book", "net os/exec log internal/disk", "the book is called, and does not call out"},
+	{"rdmaio", "book consensus kv ring " + protocols, "rdmaio needs no other library"},
+	{"consensus", "book kv ring " + protocols, "consensus replicates bytes, for any application"},
+	{protocols, "consensus rdmaio kv ring", "a protocol works with any source of commands and events"},
+	{"fix", "ouch marketdata", "the protocols of order entry meet only in the book"},
+	{"ouch", "fix marketdata", "the protocols of order entry meet only in the book"},
+	{"ring", "book rdmaio consensus kv " + protocols, "a ring carries the bytes of any protocol"},
+	{"kv cmd/replicate internal/replicate internal/membership internal/localcluster", "book",
+		"the replicated applications do not contain the exchange"},
+	{"internal/gateway/eventloop", protocols, "the event loop serves protocols through their adapters"},
+	{"internal/config", "internal/gateway", "the settings of logons are in internal/logon"},
+	{"internal/state", "internal/gateway", "the outbox notifies the gateways through state.Gateways"},
+	{libraries + " " + replicaParts + " " + tools, "internal/testprogram", "only tests build the programs"},
+}
+
+// breaches returns a line for each chain of imports that a rule forbids.
+func (g importGraph) breaches(rules []apartRule) (found []string) {
+	for _, rule := range rules {
+		for _, pkg := range slices.Sorted(maps.Keys(g)) {
+			if !within(pkg, strings.Fields(rule.from)) {
+				continue
+			}
+			for _, folder := range strings.Fields(rule.to) {
+				if chain := g.chain(pkg, folder); chain != nil {
+					found = append(found, strings.Join(chain, " imports ")+": "+rule.why)
+				}
+			}
+		}
+	}
+	return found
+}
+
 func TestPackagesThatStayApart(t *testing.T) {
 	g := readImportGraph(t)
-	for _, rule := range []struct{ from, to, why string }{
-		{"internal/daemon", "internal/lab", "the command passes what a drill needs in daemon.Options"},
-		{"internal/config", "internal/gateway", "the settings of logons are in internal/logon"},
-		{"internal/state", "internal/gateway", "the outbox notifies the gateways through state.Gateways"},
-	} {
-		if len(g[rule.from]) == 0 {
-			t.Errorf("there is no package %s", rule.from)
-		}
-		if chain := g.chain(rule.from, rule.to); chain != nil {
-			t.Errorf("%s: %s", strings.Join(chain, " imports "), rule.why)
+	for _, breach := range g.breaches(apartRules) {
+		t.Error(breach)
+	}
+	for _, folder := range strings.Fields(libraries + " " + replicaParts + " " + tools) {
+		if !anyWithin(slices.Collect(maps.Keys(g)), folder) {
+			t.Errorf("there is no package in %s", folder)
 		}
 	}
 }
 
-// The two tests above would pass if indirect imports were not followed.
+func TestAForbiddenImportIsFound(t *testing.T) {
+	today := readImportGraph(t)
+	for from, to := range map[string]string{
+		"book/internal/levels": "consensus",
+		"consensus/journal":    "book",
+		"internal/rate":        "internal/config", // The libraries import internal/rate.
+		"internal/daemon":      "internal/lab/drill",
+	} {
+		g := maps.Clone(today)
+		g[from] = append(slices.Clone(g[from]), to)
+		if len(g.breaches(apartRules)) == 0 {
+			t.Errorf("%s may import %s", from, to)
+		}
+	}
+}
+
+// The tests above would pass if indirect imports were not followed.
 func TestImportsAreFollowed(t *testing.T) {
 	g := importGraph{"tool": {"fmt", "library"}, "library": {"server/part"}, "other": {"serverless"}}
 	if chain := g.chain("tool", "server"); !slices.Equal(chain, []string{"tool", "library", "server/part"}) {
@@ -104,24 +167,6 @@ func TestImportsAreFollowed(t *testing.T) {
 // A permission that nothing uses would let the next wrong import pass.
 func TestEveryPermissionIsUsed(t *testing.T) {
 	files := importsByFile(t)
-	for _, c := range []struct {
-		name, suffix string // of the table, and of the files that it is for
-		table        map[string][]string
-	}{{"mayImport", ".go", mayImport}, {"testsMayImport", "_test.go", testsMayImport}} {
-		imported := map[string][]string{} // by row
-		for file, imports := range files {
-			if governing, ok := row(c.table, path.Dir(file)); ok && strings.HasSuffix(file, c.suffix) {
-				imported[governing] = append(imported[governing], imports...)
-			}
-		}
-		for _, governing := range slices.Sorted(maps.Keys(c.table)) {
-			for _, permitted := range c.table[governing] {
-				if !anyWithin(imported[governing], permitted) {
-					t.Errorf("%s: %s does not import %s; remove the permission", c.name, governing, permitted)
-				}
-			}
-		}
-	}
 	for dependency, places := range dependencyOnlyIn {
 		var users []string
 		for file, imports := range files {

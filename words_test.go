@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"maps"
 	"os"
 	"path"
@@ -18,24 +19,6 @@ import (
 // sourceFiles lists the Go files without tests.
 func sourceFiles(t *testing.T) []string {
 	return slices.DeleteFunc(goFiles(t), func(file string) bool { return strings.HasSuffix(file, "_test.go") })
-}
-
-// Package server is wiring and what the loop calls. A new role gets a package below it.
-func TestTheServerStaysSmall(t *testing.T) {
-	const most = 4500
-	lines := 0
-	for _, file := range sourceFiles(t) {
-		if path.Dir(file) == "internal/server" {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			lines += strings.Count(string(text), "\n")
-		}
-	}
-	if lines == 0 || lines > most {
-		t.Errorf("internal/server has %d lines, and may have %d", lines, most)
-	}
 }
 
 // plainlyWorded matches the files that use none of the retired words.
@@ -172,8 +155,7 @@ func TestThePrintedTextHasNoRetiredWords(t *testing.T) {
 		}
 		ast.Inspect(parsed, func(n ast.Node) bool {
 			if call, is := n.(*ast.CallExpr); is {
-				name, is := call.Fun.(*ast.Ident)
-				return !is || !strings.HasPrefix(name.Name, "planted") // the name of a mutation
+				return !strings.HasPrefix(types.ExprString(call.Fun), "planted.") // the name of a mutation
 			}
 			text, is := joinedLiteral(n)
 			if is && strings.ContainsAny(text, " \t") {
@@ -233,7 +215,7 @@ func TestAListOfFilesNamesEveryFile(t *testing.T) {
 			}
 		}
 		missing := slices.DeleteFunc(slices.Clone(files), func(file string) bool {
-			return file == "doc.go" || strings.HasPrefix(file, "planted") ||
+			return file == "doc.go" ||
 				slices.ContainsFunc(listed, func(pattern string) bool { return matches(pattern, file) })
 		})
 		if len(missing) > 0 {

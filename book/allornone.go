@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"exchange/book/internal/levels"
+	"exchange/internal/planted"
 )
 
 // All-or-none. An order with this condition trades its whole open quantity in one go, as the
@@ -37,7 +38,7 @@ const (
 func (m *Market) allOrNoneUsed(instrument, session uint16) bool {
 	v := m.venue.of[instrument]
 	own := v.positions.Get(m.sessions.All[session].Participant).AllOrNone
-	return m.rules.bounded() && int(own) >= mostAllOrNone-v.allOrNone && !planted("all-or-none orders are all tried")
+	return m.rules.bounded() && int(own) >= mostAllOrNone-v.allOrNone && !planted.Bug("all-or-none orders are all tried")
 }
 
 // passOver returns the first all-or-none order from whole on that an incoming order meets with so
@@ -77,7 +78,7 @@ func (m *Market) retryAfter(o *order) {
 
 func (m *Market) retryFrom(slot uint32) {
 	switch o := m.order(slot); {
-	case planted("all-or-none orders are all tried"):
+	case planted.Bug("all-or-none orders are all tried"):
 		for sizes := m.work.workSizes; slot != 0; slot = m.orders.After(slot) {
 			m.work.look = 0
 			m.dryRun(m.order(slot), m.order(slot).Open)
@@ -100,7 +101,7 @@ func (m *Market) retryFrom(slot uint32) {
 // tryAgain lets an all-or-none order that waits come in, if it can be filled. It returns why not.
 func (m *Market) tryAgain(slot uint32) Reason {
 	o := m.order(slot)
-	if mayHaveVoid(m) && isVoid(m, slot) || m.mustGiveWay(o) {
+	if m.mayHaveVoid() && m.isVoid(slot) || m.mustGiveWay(o) {
 		return NotFillable
 	}
 	m.matching.retrying = true

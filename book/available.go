@@ -1,6 +1,9 @@
 package book
 
-import "exchange/book/internal/levels"
+import (
+	"exchange/book/internal/levels"
+	"exchange/internal/planted"
+)
 
 // fillable returns NoReason if so many lots of an order would trade now, within its budget if it
 // has one. Otherwise it returns why not, which is lacking if the quantity is not there, or paused
@@ -34,10 +37,10 @@ func (m *Market) endVoids() {
 // trialReason is fillable for an order whose dry run is done.
 func (m *Market) trialReason(t *trial, lots uint32, lacking Reason, placed bool) Reason {
 	o := t.o
-	switch limit := fillsReason(m, o, placed, t.qty, t.notional); {
+	switch limit := m.fillsReason(o, placed, t.qty, t.notional); {
 	case t.stopped == paused || t.stopped == TooManyFills:
 		return t.stopped
-	case t.qty < lots && !(lacking == NotFillable && planted("fill or kill fills in part")):
+	case t.qty < lots && !(lacking == NotFillable && planted.Bug("fill or kill fills in part")):
 		return lacking
 	case o.typ() == Budget && (o.side() == Buy && t.notional > o.Price || o.side() == Sell && t.notional < o.Price):
 		return BudgetNotMet
@@ -105,7 +108,7 @@ func (m *Market) dryRun(o *order, goal uint32) trial {
 
 // meet lets a trial meet so many lots of a resting order, and reports whether they would trade.
 func (m *Market) meet(t *trial, slot, qty uint32) bool {
-	void := mayHaveVoid(m) && isVoid(m, slot)
+	void := m.mayHaveVoid() && m.isVoid(slot)
 	own := void || m.own(t.o, slot)
 	switch {
 	case own && !void && t.o.selfTrade() != CancelOldest:

@@ -351,7 +351,7 @@ func (m *Market) takeTurn(slot uint32, queue uint8, a arrival) {
 	case why != NoReason:
 		m.settle(slot, why)
 	case a.untriggered && trades && (queue == levels.Elected || m.venue.reached(&m.ref, &m.orders, slot)),
-		queue == levels.Elected && takesStop(m, o):
+		queue == levels.Elected && m.takesStop(o):
 		m.trigger(slot)
 	case a.untriggered:
 		m.waitAnew(slot)

@@ -4,6 +4,7 @@ import (
 	"exchange/book/internal/auction"
 	"exchange/book/internal/levels"
 	"exchange/book/internal/risk"
+	"exchange/internal/planted"
 )
 
 // In a call, limit orders rest in the book, which may cross. Market orders are held in a ladder of
@@ -101,7 +102,7 @@ func (m *Market) release(slot uint32, price int64) {
 	o := m.order(slot)
 	was := o.Price
 	if o.Ref, o.Price = m.counters.ref, price; price != was {
-		if why := newLimitReason(m, o); why != NoReason {
+		if why := m.newLimitReason(o); why != NoReason {
 			m.drop(slot, why)
 			return
 		}
@@ -128,7 +129,7 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 		m.work.looked += uint64(len(curve))
 		sides[side] = auction.Side{Market: m.orders.marketQty(instrument, Side(side)), Limits: curve}
 	}
-	if planted("an auction ignores the reference price") {
+	if planted.Bug("an auction ignores the reference price") {
 		return auction.Price(sides[Buy], sides[Sell], 0)
 	}
 	reference, collar := m.ref.referencePrice(instrument), m.venue.collarInAuction(m.rules, &m.ref, instrument)
@@ -142,7 +143,7 @@ func (m *Market) auctionPrice(instrument uint16) auction.Result {
 
 // collarInAuction returns the collar that bounds an auction's market orders.
 func (ve *venue) collarInAuction(rules rulesVersion, ref *catalog, number uint16) risk.Band {
-	if !rules.bounded() || planted("market orders pass the collar in an auction") {
+	if !rules.bounded() || planted.Bug("market orders pass the collar in an auction") {
 		return risk.Any
 	}
 	return ve.collar(ref, number)

@@ -6,6 +6,7 @@ import (
 
 	"exchange/book/internal/auction"
 	"exchange/book/internal/risk"
+	"exchange/internal/planted"
 )
 
 // Bands are an instrument's price ranges in ticks, edges included. A range that is not set is from
@@ -60,7 +61,7 @@ func (r *reach) has(price int64) bool { return r.corridor.Has(price) && r.collar
 // reachOf returns that of an order. The collar of a limit order was checked at its entry.
 func (ve *venue) reachOf(ref *catalog, o *order) reach {
 	r := reach{corridor: risk.Any, collar: risk.Any}
-	if ve.of[o.Instrument].limited && !(planted("sells pass the corridor") && o.side() == Sell) {
+	if ve.of[o.Instrument].limited && !(planted.Bug("sells pass the corridor") && o.side() == Sell) {
 		r.corridor, r.reference = ve.corridor(ref, o.Instrument), ref.referencePrice(o.Instrument)
 		if unpriced.has(o.typ()) {
 			r.collar = ve.collarOf(ref, o.Instrument, o.side())

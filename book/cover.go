@@ -20,7 +20,7 @@ func (r CoverRule) apply(m *Market) Reason {
 // minValueReason returns the reject reason if an order is worth less than its instrument's
 // MinValue. An order with funds or a budget is worth that sum, or its size if that is worth less.
 // A market order without any price to go by passes.
-func minValueReason(m *Market, p *proposal) Reason {
+func (m *Market) minValueReason(p *proposal) Reason {
 	least, u := m.ref.Entries[p.Instrument].MinValue, m.ref.units(p.Instrument)
 	if least == 0 {
 		return NoReason
@@ -45,7 +45,7 @@ func minValueReason(m *Market, p *proposal) Reason {
 	case price == 0:
 		return NoReason
 	}
-	if u.isBelow(value, least) || m.rules.valuesBySizeAndFunds() && secondBoundBelow(m, p, least) {
+	if u.isBelow(value, least) || m.rules.valuesBySizeAndFunds() && m.secondBoundBelow(p, least) {
 		return m.venue.breach(BelowMinValue, least)
 	}
 	return NoReason
@@ -53,7 +53,7 @@ func minValueReason(m *Market, p *proposal) Reason {
 
 // secondBoundBelow checks an order that has both a size and a sum. It reports whether the one of
 // them that minValueReason has not looked at is below a MinValue.
-func secondBoundBelow(m *Market, p *proposal, least int64) bool {
+func (m *Market) secondBoundBelow(p *proposal, least int64) bool {
 	u := m.ref.units(p.Instrument)
 	var size int64
 	switch {

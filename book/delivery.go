@@ -6,6 +6,7 @@ import (
 
 	"exchange/book/internal/session"
 	"exchange/book/internal/state"
+	"exchange/internal/planted"
 )
 
 // A reset ends what a client can ask for again. So the market keeps each report that its client may
@@ -159,7 +160,7 @@ func (d *delivery) setAside(st *period, follows uint64) {
 	for range st.pending.len {
 		if r := *st.pending.first(); follows != 0 && r.number >= follows {
 			r.number, r.made = 1, madeConnected
-			if !planted("a reset inside a session drops details") {
+			if !planted.Bug("a reset inside a session drops details") {
 				st.noteDetails(r.Details())
 			}
 			*d.reports.push(&st.pending) = r
@@ -200,7 +201,7 @@ func (d *delivery) takeMissed(session uint16) iter.Seq2[Event, bool] {
 	return func(yield func(Event, bool) bool) {
 		for st := &d.periods[session]; st.missed.len > 0; d.reports.pop(&st.missed) {
 			r := st.missed.first()
-			if planted("reports made while away are forgotten") && r.made == madeAway {
+			if planted.Bug("reports made while away are forgotten") && r.made == madeAway {
 				continue
 			}
 			if !yield(r.Original(), r.made == madeConnected || r.Index <= st.offered || r.Flags&PossResend != 0) {

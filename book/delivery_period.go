@@ -6,6 +6,7 @@ import (
 
 	"exchange/book/internal/session"
 	"exchange/book/internal/state"
+	"exchange/internal/planted"
 )
 
 // A session's sequence period is its messages from one reset of the sequence numbers to the next.
@@ -96,7 +97,7 @@ func (st *period) expectOld(number uint64) { st.oldLast = max(st.oldLast, number
 // reset.
 func (st *period) continuesOldNumbers(c *Command, now int64) bool {
 	switch {
-	case !st.waiting || c.InSeq == 1 || c.LogonTerms().NextExpected == 1 || planted("old numbers are let in"):
+	case !st.waiting || c.InSeq == 1 || c.LogonTerms().NextExpected == 1 || planted.Bug("old numbers are let in"):
 		return false
 	case c.LogonTerms().NextExpected > 2: // quickfixgo says 2 where it expects 1
 		return true
@@ -125,7 +126,7 @@ func (d *delivery) beginPeriod(c *Command, s *session.State, st *period) {
 	// is too early by the Logon's delay, and the two times may be of different leaders' clocks. So
 	// it is not for a client that may still have the old period's requests.
 	sent, arrived := c.SentAndArrived()
-	if st.began = sent; c.InSeq > 1 && sent > 0 && (!st.mayBeOld(c.InSeq) || planted("a late Logon dates the reset back")) {
+	if st.began = sent; c.InSeq > 1 && sent > 0 && (!st.mayBeOld(c.InSeq) || planted.Bug("a late Logon dates the reset back")) {
 		roundedOff := second * int64(state.Flag(sent%second == 0))
 		st.began = min(sent, sent+roundedOff-(arrived-st.resetAt))
 	}
@@ -145,7 +146,7 @@ func (st *period) mayBeOld(number uint64) bool { return st.oldFirst > 0 && numbe
 // old nor new numbers. With old ones it would skip the reports below the number that it expects.
 func (st *period) mayPassReports(c *Command, s *session.State) bool {
 	return st.doubted != 0 && s.NextIn == 1 && c.InSeq > st.doubted && c.LogonTerms().NextExpected == 0 && st.len() > 0 &&
-		!planted("a lost Logout lets old numbers in")
+		!planted.Bug("a lost Logout lets old numbers in")
 }
 
 // provesOldNumbers reports whether the command shows that the doubted Logon had old numbers.

@@ -117,7 +117,6 @@
 //	stream_hash.go                   the rolling hash; stream_hash_aes.go or stream_hash_other.go
 //	lookahead.go                     prefetching for the next commands
 //	event_parts.go                   old commands with millions of events
-//	planted.go, planted_not.go       bugs that tests put in on purpose
 //
 // All matching rules are in Go, once. Assembly only computes the rolling hash and prefetches.
 //

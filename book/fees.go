@@ -85,7 +85,7 @@ func (ve *venue) paysFeesTo(participant uint16) bool {
 }
 
 // feeBoundOf returns the bound of an order that a session enters now.
-func feeBoundOf(m *Market, session, instrument uint16) int32 {
+func (m *Market) feeBoundOf(session, instrument uint16) int32 {
 	if !m.ledger.charges {
 		return 0
 	}
@@ -94,19 +94,19 @@ func feeBoundOf(m *Market, session, instrument uint16) int32 {
 
 // feeBoundAfter returns the bound of an order after a replacement. An order with a new price or a
 // higher quantity is checked like a new one, and so gets the rates in force.
-func feeBoundAfter(m *Market, o *order, price, total int64) int32 {
+func (m *Market) feeBoundAfter(o *order, price, total int64) int32 {
 	if price == o.Price && total <= int64(o.Qty) {
 		return o.FeeBound
 	}
-	return feeBoundOf(m, o.Session, o.Instrument)
+	return m.feeBoundOf(o.Session, o.Instrument)
 }
 
-// chargeFees gives a new trade of two orders its fees. A correction has the rates of the trade that
-// was cancelled just before.
-func chargeFees(m *Market, t *trades.Trade, resting, other *order) {
+// chargeFees gives a new trade of two orders its fees. A correction keeps the rates in corrected,
+// which are the fees of the cancelled trade.
+func (m *Market) chargeFees(t *trades.Trade, resting, other *order, corrected *trades.Fees) {
 	switch s := &m.venue.of[t.Instrument].fees; {
 	case t.Code == Correction:
-		t.Fees = m.ref.units(t.Instrument).feesAt(m.ledger.charged, t.Price, int64(t.Qty))
+		t.Fees = m.ref.units(t.Instrument).feesAt(*corrected, t.Price, int64(t.Qty))
 	case s.payee == 0:
 		t.Fees = trades.Fees{}
 	default:
@@ -145,7 +145,7 @@ func (f *TradeFees) possible(m *Market) bool {
 
 // termsSection returns the section of the fee rates and of the rule for cover, which is also
 // hashed.
-func termsSection(m *Market) state.Section {
+func (m *Market) termsSection() state.Section {
 	return state.Section{Name: "terms", Empty: !m.ledger.hasTerms(m.NumParticipants()), Code: func(c *state.Codec) {
 		m.ledger.codeTerms(c, m.NumParticipants())
 		for number := 1; number < len(m.venue.of); number++ {
@@ -163,7 +163,7 @@ func termsSection(m *Market) state.Section {
 
 // feesSection returns the section of the fees of open orders, kept trades and blotters, whose own
 // sections are older than fees. Their hashes have the fees.
-func feesSection(m *Market) state.Section {
+func (m *Market) feesSection() state.Section {
 	return state.Section{Name: "fees", Empty: !m.ledger.charges, Large: true, Code: func(c *state.Codec) {
 		m.orders.CodeFeeBounds(c, MaxFeeRate)
 		m.venue.trades.CodeFees(c, m.NumParticipants())

@@ -3,6 +3,8 @@ package book
 import (
 	"cmp"
 	"sort"
+
+	"exchange/internal/planted"
 )
 
 // This file connects orders and change records with the ledger's funds (ledger_funds.go).
@@ -49,13 +51,13 @@ func (m *Market) holdElected(slot uint32, sign int64) {
 func (m *Market) fundsReason(p *proposal) Reason {
 	w, side := m.accountOf(p.Session), Side(p.Side)
 	if m.ledger.checksAll {
-		if why := minValueReason(m, p); why != NoReason {
+		if why := m.minValueReason(p); why != NoReason {
 			return why
 		} else if m.ledger.lacksFunds(w) {
 			return InsufficientFunds
 		}
 	}
-	if !w.funded || side == Sell && planted("a sell needs no cover") {
+	if !w.funded || side == Sell && planted.Bug("a sell needs no cover") {
 		return NoReason
 	}
 	price, product := cmp.Or(p.price, p.stop), m.product(p.Instrument)
@@ -64,15 +66,15 @@ func (m *Market) fundsReason(p *proposal) Reason {
 	case p.replaces != 0:
 		held := m.ref.units(o.Instrument).cover(o.Kind, cmp.Or(o.Price, m.orders.present(p.replaces).stop),
 			int64(o.Open), o.FeeBound)
-		need = product.cover(p.Kind, price, p.open, feeBoundAfter(m, o, p.price, p.total)).Sub(held)
+		need = product.cover(p.Kind, price, p.open, m.feeBoundAfter(o, p.price, p.total)).Sub(held)
 	case side == Sell || price != 0:
-		need = product.cover(p.Kind, price, p.open, feeBoundOf(m, p.Session, p.Instrument))
+		need = product.cover(p.Kind, price, p.open, m.feeBoundOf(p.Session, p.Instrument))
 	case m.venue.collects(p.Instrument, TimeInForce(p.TIF)):
 		return FundsNeedLimit // the auction's price has no bound
 	default:
 		var entering order
 		entering.Kind, entering.Open = p.Kind, uint32(p.open)
-		need = product.cost(uint64(m.costNow(&entering)), feeBoundOf(m, p.Session, p.Instrument))
+		need = product.cost(uint64(m.costNow(&entering)), m.feeBoundOf(p.Session, p.Instrument))
 	}
 	if !w.covers(product.paidWith[side], need) {
 		return InsufficientFunds

@@ -3,6 +3,7 @@ package book
 import (
 	"exchange/book/internal/session"
 	"exchange/book/internal/state"
+	"exchange/internal/planted"
 )
 
 // A gateway is a replica that takes clients' connections and passes their commands to the leader,
@@ -163,7 +164,7 @@ func (m *Market) contest(s *session.State, l *link) (keeps bool) {
 	switch {
 	case c.Epoch != 0: // a reset inside a connection that has been replaced
 		code = 0
-	case silent, s.Flags&LoggedOut != 0, planted("a Logon elsewhere ends a living session"),
+	case silent, s.Flags&LoggedOut != 0, planted.Bug("a Logon elsewhere ends a living session"),
 		l.unanswered(s) && m.counters.time-l.challengedAt >= challengeTimeout:
 		return false
 	case l.unanswered(s):

@@ -39,7 +39,7 @@ type logHorizon struct {
 }
 
 // endLogDay is called before the market forgets the day's trades.
-func endLogDay(m *Market) {
+func (m *Market) endLogDay() {
 	h, s := &m.capture.horizon, &m.venue.trades
 	if s.Len() > 0 {
 		h.earlier = max(s.At(s.Len()-1).Time, h.cancel)
@@ -48,7 +48,7 @@ func endLogDay(m *Market) {
 
 // beginHorizons is called when the rules are raised. It overwrites what was noted before, which is
 // in no snapshot, with the latest times that are possible.
-func beginHorizons(m *Market) {
+func (m *Market) beginHorizons() {
 	for _, b := range m.blotters.of {
 		if b != nil {
 			b.horizon = m.blotters.presumedHorizon(b)
@@ -64,7 +64,7 @@ func beginHorizons(m *Market) {
 }
 
 // horizonsSection returns the section of both horizons, which is also hashed.
-func horizonsSection(m *Market) state.Section {
+func (m *Market) horizonsSection() state.Section {
 	empty := m.capture.horizon == logHorizon{}
 	for _, b := range m.blotters.of {
 		empty = empty && (b == nil || b.horizon == WebHorizon{})

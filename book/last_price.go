@@ -86,7 +86,7 @@ func (all anchors) code(c *state.Codec, orders int) {
 }
 
 // anchorWaiting anchors the trailing stops that wait when IsolationBehaviour comes into force.
-func anchorWaiting(m *Market) {
+func (m *Market) anchorWaiting() {
 	for i := range m.trails {
 		for _, slot := range m.trails[i].oldest {
 			for ; slot != 0; slot = m.orders.Terms(slot).Newer {
@@ -175,7 +175,7 @@ func (h *priceHistory) lastAt(points int, match uint64) int64 {
 
 // retrail puts an instrument's trailing stops where the trades that stand lead them, oldest first.
 // A buy that then lacks cover is cancelled. It reads all kept trades.
-func retrail(m *Market, number uint16) {
+func (m *Market) retrail(number uint16) {
 	if m.trails[number].all == 0 {
 		return
 	}

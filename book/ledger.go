@@ -3,7 +3,6 @@ package book
 import (
 	"exchange/book/internal/risk"
 	"exchange/book/internal/state"
-	"exchange/book/internal/trades"
 )
 
 // ledger keeps the participants' accounts: their limits, their funds (ledger_funds.go), their fees
@@ -23,8 +22,6 @@ type ledger struct {
 	// charges: an instrument has had fees. checksAll: cover has been required, or an instrument has
 	// had a MinValue. Both stay set, and spare all other markets the work.
 	charges, checksAll bool
-	// charged are the fees of the trade that the command has settled or taken back last.
-	charged trades.Fees
 	// atOnce is the newest purchase. It counts only within its command, so no snapshot has it.
 	atOnce purchase
 }

@@ -7,6 +7,7 @@ import (
 
 	"exchange/book/internal/state"
 	"exchange/book/internal/trades"
+	"exchange/internal/planted"
 )
 
 // A participant has funds from its first deposit on (ledger_transfers.go). Then:
@@ -225,7 +226,7 @@ func (l *ledger) settle(p product, s settlement, sign int64) {
 		case l.accounts[one.participant].movedBy(s.match):
 			row := l.book(one.participant, one.currency, one.amount.times(sign), kind)
 			row.Cancel, row.Instrument, row.Match, row.OrderID = sign < 0, s.instrument, s.match, one.order
-		case !planted("participants without funds pay nothing"):
+		case !planted.Bug("participants without funds pay nothing"):
 			supply := l.supply(one.currency)
 			supply.Unfunded = supply.Unfunded.Add(one.amount.times(sign))
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"exchange/book/internal/state"
+	"exchange/internal/planted"
 )
 
 // KeptTransfers is of how many of the newest transfers the market knows the ids before
@@ -118,7 +119,7 @@ func (l *ledger) deposited(currency string) Amount {
 
 // transfer books a transfer that transferReason has passed, unless it is booked already.
 func (l *ledger) transfer(r *Transfer, participant, to uint16, lastMatch uint64, rules rulesVersion) {
-	if l.isBooked(r.ID) && !planted("a repeated transfer is booked again") {
+	if l.isBooked(r.ID) && !planted.Bug("a repeated transfer is booked again") {
 		return
 	}
 	amount, _ := ParseAmount(r.Amount)

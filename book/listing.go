@@ -139,7 +139,7 @@ func (m *Market) systemEvent() {
 		m.newDay()
 	}
 	if now < end && next >= end {
-		finishCloses(m)
+		m.finishCloses()
 	}
 	m.phase = m.cmd.Code
 	e := m.event(SystemEventOccurred)

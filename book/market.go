@@ -8,6 +8,7 @@ import (
 	"exchange/book/internal/refdata"
 	"exchange/book/internal/session"
 	"exchange/book/internal/trades"
+	"exchange/internal/planted"
 )
 
 // Market is the whole state machine. Apply is its only way forward; everything else reads.
@@ -135,8 +136,8 @@ func (n *counters) begin(c *Command) {
 	if c.Time > n.time {
 		n.time = c.Time
 	}
-	if planted("wall clock in apply") {
-		n.time = plantedClock()
+	if planted.Bug("wall clock in apply") {
+		n.time = planted.Clock()
 	}
 }
 
@@ -292,7 +293,7 @@ func (m *Market) answer(kind CommandKind) {
 		m.recall()
 	case Tick:
 		if m.cmd.Code == NewHistory {
-			beginHistory(m)
+			m.beginHistory()
 		}
 		if m.cmd.Code == setsTime {
 			m.setTime()

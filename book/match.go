@@ -6,6 +6,7 @@ import (
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 	"exchange/book/internal/refdata"
+	"exchange/internal/planted"
 )
 
 // incoming makes an event about the command's order before it has a slot.
@@ -81,7 +82,7 @@ func (m *Market) enter() {
 	}
 	slot := m.admit(own, price)
 	if limited {
-		keepValuation(m, slot, stops.has(c.Type))
+		m.keepValuation(slot, stops.has(c.Type))
 	}
 	e := m.about(Accepted, slot)
 	e.InSeq = c.InSeq
@@ -90,7 +91,7 @@ func (m *Market) enter() {
 	}
 	m.send(e, c.Session)
 	switch {
-	case m.queues(c.Instrument) && !planted("a new order passes the backlog"):
+	case m.queues(c.Instrument) && !planted.Bug("a new order passes the backlog"):
 		m.queue(slot, uint32(c.MinQty), stops.has(c.Type))
 	case !stops.has(c.Type):
 		m.arrive(slot, uint32(c.MinQty))
@@ -134,7 +135,7 @@ func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 	o.Ref, o.Price, o.Notional, o.Kind = m.counters.ref, price, 0, c.kind()
 	o.Qty, o.Open = uint32(c.Qty), uint32(c.Qty)
 	if m.ledger.charges {
-		o.FeeBound = feeBoundOf(m, c.Session, c.Instrument)
+		o.FeeBound = m.feeBoundOf(c.Session, c.Instrument)
 	}
 	if stops.has(c.Type) || detailed(c) {
 		m.giveTerms(slot)
@@ -266,7 +267,7 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	if funds != 0 { // an all-or-none order could take a sale beyond its funds
 		whole = 0
 	}
-	hasVoid, valued, busy := mayHaveVoid(m), hasValueLimits(m, o), m.venue.of[o.Instrument].backlog.busy
+	hasVoid, valued, busy := m.mayHaveVoid(), m.hasValueLimits(o), m.venue.of[o.Instrument].backlog.busy
 	for mayPause := o.Open - atOnce; o.Open > 0; {
 		if whole != 0 {
 			var decided bool
@@ -284,11 +285,11 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 		if met == 0 || !o.crosses(price) {
 			break
 		}
-		void := hasVoid && isVoid(m, met)
+		void := hasVoid && m.isVoid(met)
 		if !reach.has(price) && !void {
 			return m.stopAt(slot, met, price, reach)
 		}
-		if o.Open <= mayPause && !m.work.affords(m.work.fill) && !planted("an order has any number of fills") {
+		if o.Open <= mayPause && !m.work.affords(m.work.fill) && !planted.Bug("an order has any number of fills") {
 			return m.pause(slot, 0, reach)
 		}
 		if busy && m.sameFirm(o, m.order(met)) {
@@ -323,7 +324,7 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 			qty = lots
 		}
 		if valued {
-			h := headroomOf(m, o, false)
+			h := m.headroomOf(o, false)
 			lots := h.lots(price, qty)
 			if lots == 0 || lots < qty && m.order(met).conditions()&AllOrNone != 0 {
 				return h.reason(m, o, (price-h.bound)*int64(lots+1))
@@ -340,12 +341,12 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 
 // firstAt returns the order that trades first at a level.
 func firstAt(l *levels.Level) uint32 {
-	if planted("map order in matching") {
+	if planted.Bug("map order in matching") {
 		for slot := range map[uint32]bool{l.Head: true, l.Tail: true} {
 			return slot
 		}
 	}
-	if planted("last come first served") {
+	if planted.Bug("last come first served") {
 		return l.Tail
 	}
 	return l.Head
@@ -355,7 +356,7 @@ func firstAt(l *levels.Level) uint32 {
 // it takes the part that is shown if ofPart, and otherwise the reserve.
 func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart bool) {
 	in, rest := m.order(incoming), m.order(resting)
-	m.countTrade(rest, in, price, qty, 0)
+	fees := m.countTrade(rest, in, price, qty, 0, nil)
 	in.Notional += price * int64(qty)
 	rest.Notional += price * int64(qty)
 	in.Open -= qty
@@ -367,7 +368,7 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart
 	}
 	for _, slot := range [2]uint32{resting, incoming} {
 		e := m.about(Filled, slot)
-		if m.addTrade(e, m.counters.match, price, qty, slot == resting); e.Resting {
+		if e.addTrade(m.counters.match, price, qty, fees, slot == resting); e.Resting {
 			if rest.Marks&levels.Unseen == 0 && ofPart {
 				m.onFeed(e, feedExecuted)
 			} else {
@@ -395,7 +396,7 @@ func (m *Market) settle(slot uint32, why Reason) {
 		m.forget(slot, NoReason)
 	case why == paused:
 	case why == CallBegan && stops.has(o.typ()) && livesOn(o.tif()) && m.rules.bounded():
-		joinCall(m, slot)
+		m.joinCall(slot)
 	case why != NoReason:
 		m.drop(slot, why)
 	case unpriced.has(o.typ()):

@@ -38,7 +38,7 @@ func (m *Market) sizeByFunds() Reason {
 			m.sizing.most = min(cmp.Or(m.sizing.most, has), has)
 		}
 	}
-	s := newPurse(m, m.sizing.most)
+	s := m.newPurse(m.sizing.most)
 	for l := range m.knownLevels(c.Instrument, 1-c.Side) {
 		if !s.take(l.Price, l.Shown) {
 			break
@@ -69,7 +69,7 @@ func (m *Market) sizeByFunds() Reason {
 func (m *Market) tradesAtOnce() bool {
 	c := m.cmd
 	var o order
-	o.Kind, o.Open, o.FeeBound = c.kind(), 1, feeBoundOf(m, c.Session, c.Instrument)
+	o.Kind, o.Open, o.FeeBound = c.kind(), 1, m.feeBoundOf(c.Session, c.Instrument)
 	first := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side])
 	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.own(&o, first) && n < maxKnownLevels; n++ {
 		first = m.orders.After(first)
@@ -78,14 +78,14 @@ func (m *Market) tradesAtOnce() bool {
 		return false
 	}
 	r, price := m.venue.reachOf(&m.ref, &o), m.order(first).Price
-	return r.has(price) && m.payable(&o, max(newPurse(m, 0).left, 1), price, 1) == 1
+	return r.has(price) && m.payable(&o, max(m.newPurse(0).left, 1), price, 1) == 1
 }
 
 // wholeSize returns how many lots the command's funds pay for among all orders of the book, in so
 // many steps. All-or-none orders are left out, as in match: they could make a sale bring more than
 // the funds.
 func (m *Market) wholeSize(most int64, steps int) int64 {
-	c, s := m.cmd, newPurse(m, most)
+	c, s := m.cmd, m.newPurse(most)
 	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
 		o := m.order(slot)
 		qty := int64(o.Open)
@@ -113,9 +113,9 @@ type purse struct {
 }
 
 // newPurse returns the purse of the command's order.
-func newPurse(m *Market, most int64) purse {
+func (m *Market) newPurse(most int64) purse {
 	c := m.cmd
-	left := m.ref.units(c.Instrument).spendable(int64(c.Funds()), c.Side, feeBoundOf(m, c.Session, c.Instrument))
+	left := m.ref.units(c.Instrument).spendable(int64(c.Funds()), c.Side, m.feeBoundOf(c.Session, c.Instrument))
 	return purse{left: left, most: most, largest: m.ref.Instruments[c.Instrument].MaxQty}
 }
 

@@ -1,5 +1,7 @@
 package book
 
+import "exchange/internal/planted"
+
 // No participant can fill the book for the others: its share of Limits.Orders is as many open
 // orders as there are places left. So one that enters all it can gets half of the places, two get a
 // third each, and what is left is always as much as the one with the most orders has. Whoever has
@@ -34,7 +36,7 @@ func (m *Market) levelsUsed(o *order) bool {
 func (m *Market) nodesUsed(session uint16) bool {
 	left := m.orders.NodesLeft()
 	return left < m.fewNodes && m.accountOf(session).orders >= int64(left) && m.rules.takesTurns() &&
-		!planted("price nodes have no shares")
+		!planted.Bug("price nodes have no shares")
 }
 
 // addsNode reports whether an order that is to rest may need a node that its participant may not

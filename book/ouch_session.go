@@ -5,6 +5,7 @@ import (
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/session"
+	"exchange/internal/planted"
 )
 
 // A session of OUCH numbers its requests itself: Session.NextIn is the lowest number (UserRefNum)
@@ -94,7 +95,7 @@ func (m *Market) numbered() CommandKind {
 	case c.Kind != Enter && c.Kind != Replace && c.Kind != SessionMessage:
 		return c.Kind
 	case c.Kind == SessionMessage && c.Code == 0 && c.InSeq == 0: // only a Receipt
-	case c.InSeq < m.NextNumber(c.Session, c.ClientID.Channel()) && !planted("a UserRefNum counts twice"):
+	case c.InSeq < m.NextNumber(c.Session, c.ClientID.Channel()) && !planted.Bug("a UserRefNum counts twice"):
 		// a repetition, or the number 0
 	case c.InSeq != uint64(c.ClientID.Number()): // or its id might be another's
 	case c.Kind == Replace:

@@ -1,5 +1,7 @@
 package book
 
+import "exchange/internal/planted"
+
 // SoupBinTCP calls the sequence period of an OUCH session a session, and gives it a name. A period
 // ends when a new day resets the session's sequence numbers. The next one is named after the feed's
 // session of that day.
@@ -32,7 +34,7 @@ func (m *Market) endPeriod(number uint16, next ClientID) {
 // are as old.
 func (m *Market) refusesLogin() bool {
 	c := m.cmd
-	if c.LogonTerms().NextExpected <= 1 || !m.delivery.periods[c.Session].waiting || planted("an OUCH login continues an ended stream") {
+	if c.LogonTerms().NextExpected <= 1 || !m.delivery.periods[c.Session].waiting || planted.Bug("an OUCH login continues an ended stream") {
 		return false
 	}
 	e := m.event(SessionMessageSent)

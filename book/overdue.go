@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"exchange/book/internal/levels"
+	"exchange/internal/planted"
 )
 
 // Many orders end in pieces, so an order may still be open after its end was due. From
@@ -15,13 +16,13 @@ import (
 // Before TurnsBehaviour an order that only its owner's mass cancel means is not void.
 
 // mayHaveVoid is false if no open order is void. It takes constant time.
-func mayHaveVoid(m *Market) bool {
+func (m *Market) mayHaveVoid() bool {
 	return (len(m.sweeps.asked) != 0 || m.orders.overdue(m.counters.time)) && m.rules.bounded()
 }
 
 // isVoid reports whether an open order has expired, or a sweep means it.
-func isVoid(m *Market, slot uint32) bool {
-	if planted("orders trade after their end") {
+func (m *Market) isVoid(slot uint32) bool {
+	if planted.Bug("orders trade after their end") {
 		return false
 	}
 	if m.order(slot).Marks&levels.HasTerms != 0 {
@@ -31,7 +32,7 @@ func isVoid(m *Market, slot uint32) bool {
 	}
 	for i := range m.sweeps.asked {
 		s := &m.sweeps.asked[i]
-		voids := s.why != UserRequest || m.rules.takesTurns() && !planted("orders trade after their mass cancel")
+		voids := s.why != UserRequest || m.rules.takesTurns() && !planted.Bug("orders trade after their mass cancel")
 		if voids && m.means(s, slot) {
 			return true
 		}
@@ -41,8 +42,8 @@ func isVoid(m *Market, slot uint32) bool {
 
 // purge ends the next expired order for an instrument whose auction is due. If the auction has to
 // wait for something else, waits is true. If neither is the case, the auction can begin.
-func purge(m *Market, number uint16) (ended, waits bool) {
-	if planted("an auction does not wait for expiries") {
+func (m *Market) purge(number uint16) (ended, waits bool) {
+	if planted.Bug("an auction does not wait for expiries") {
 		return false, false
 	}
 	if slot, at := m.orders.NextDue(); at <= m.counters.time {
@@ -79,7 +80,7 @@ func (o *outage) left(session uint16) int64 {
 
 // holdCall extends a call whose end is due while clients may still be returning from an outage,
 // and reports whether it did.
-func holdCall(m *Market, number uint16, next TradingPhase) bool {
+func (m *Market) holdCall(number uint16, next TradingPhase) bool {
 	v := m.venue.of[number]
 	if m.counters.time >= m.outage.heldUntil || v.extended&forOperator != 0 {
 		return false
@@ -92,7 +93,7 @@ func holdCall(m *Market, number uint16, next TradingPhase) bool {
 // finishClose ends a closing call that can be extended no longer, because the day ends or the
 // instrument opens again. There is no auction if clients have had no time to return from an outage,
 // or if its price would be outside the wide corridor.
-func finishClose(m *Market, number uint16) {
+func (m *Market) finishClose(number uint16) {
 	v := m.venue.of[number]
 	if !m.rules.bounded() || v.phase != PhaseClosingCall || m.defers(v, PhaseClosed, true) {
 		return
@@ -106,10 +107,10 @@ func finishClose(m *Market, number uint16) {
 }
 
 // finishCloses ends all closing calls, before market hours end.
-func finishCloses(m *Market) {
+func (m *Market) finishCloses() {
 	for number := 1; number < len(m.venue.of); number++ {
 		if !m.ref.Instruments[number].Retired {
-			finishClose(m, uint16(number))
+			m.finishClose(uint16(number))
 		}
 	}
 }

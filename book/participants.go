@@ -7,6 +7,7 @@ import (
 
 	"exchange/book/internal/session"
 	"exchange/book/internal/state"
+	"exchange/internal/planted"
 )
 
 // A session is retired when it is removed, when its participant is, or when its name gets a new
@@ -371,7 +372,7 @@ func (m *Market) retire(s sweep) {
 		}
 		m.changed(OfSession, number, session.Name)
 	}
-	if open > 0 && !(planted("a moved session keeps its orders") && s.why == SessionMoved) {
+	if open > 0 && !(planted.Bug("a moved session keeps its orders") && s.why == SessionMoved) {
 		m.sweep(s)
 	} else {
 		m.closeRetired(&s)

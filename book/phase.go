@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"exchange/book/internal/levels"
+	"exchange/internal/planted"
 )
 
 // An instrument is in one phase. A halt lies over the phase, and does not change it. A call ends
@@ -81,7 +82,7 @@ func (m *Market) setPhase() {
 	if !byOperator && p.missed && point < v.point && m.rules.operatorPassesPoint() {
 		return // it was proposed before an operator's phase was applied
 	}
-	if byOperator && m.rules.operatorPassesPoint() && !planted("a point that is due undoes an operator's phase") {
+	if byOperator && m.rules.operatorPassesPoint() && !planted.Bug("a point that is due undoes an operator's phase") {
 		v.point, v.origin = cmp.Or(p.due, v.point), fromOperator
 	}
 	if m.defers(v, to, byOperator) {
@@ -153,7 +154,7 @@ func (m *Market) changePhase(number uint16, to TradingPhase, byOperator bool) {
 func (m *Market) callTimer() {
 	switch v, c := m.phaseOfCommand(), m.cmd; {
 	case v != nil && c.Code == finishesClose:
-		finishClose(m, c.Instrument)
+		m.finishClose(c.Instrument)
 	case v == nil || !v.phase.IsCall() || v.step != noStep || !m.live(c.Instrument):
 	case c.Expire == 0:
 		m.indicate(c.Instrument)
@@ -208,14 +209,14 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 			return
 		}
 	}
-	if !byOperator && holdCall(m, number, next) {
+	if !byOperator && m.holdCall(number, next) {
 		return
 	}
 	if m.busy(number) { // the queued orders take part
 		v.deferred = phaseChange{true, byOperator, next}
 		return
 	}
-	if mayHaveVoid(m) {
+	if m.mayHaveVoid() {
 		v.frozenFrom = cmp.Or(v.frozenFrom, m.counters.order+1)
 		if m.beginStep(number, purging); m.defers(v, next, byOperator) {
 			return

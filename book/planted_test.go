@@ -2,13 +2,17 @@
 
 package book
 
-import "testing"
+import (
+	"testing"
+
+	"exchange/internal/planted"
+)
 
 // The search must find each fault of cost by itself, without the plans that are known.
 func TestPlantedFaultsOfCost(t *testing.T) {
-	defer Plant("")
+	defer planted.Plant("")
 	for _, bug := range []string{"an order has any number of fills", "all-or-none orders are all tried", "funds are sized before the checks"} {
-		Plant(bug)
+		planted.Plant(bug)
 		if _, err := searchWorstCase(1, nil, func(plans int) bool { return plans < 2000 }); err == nil {
 			t.Errorf("%s: not found", bug)
 		} else {
@@ -18,15 +22,15 @@ func TestPlantedFaultsOfCost(t *testing.T) {
 }
 
 func TestPlantedLeakOfHiddenPrices(t *testing.T) {
-	defer Plant("")
-	if Plant("hidden prices are known"); compareHiddenStates(map[string]int{}) == nil {
+	defer planted.Plant("")
+	if planted.Plant("hidden prices are known"); compareHiddenStates(map[string]int{}) == nil {
 		t.Error("not found")
 	}
 }
 
 func TestPlantedReuseOfIDs(t *testing.T) {
-	defer Plant("")
-	Plant("a restore gives ids again")
+	defer planted.Plant("")
+	planted.Plant("a restore gives ids again")
 	if playHistories() == nil {
 		t.Error("not found")
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"exchange/book/internal/levels"
+	"exchange/internal/planted"
 )
 
 // A Replace says what an order is to be: a new total and price, and again or anew what else its
@@ -48,7 +49,7 @@ func (m *Market) replace() {
 	m.setTerms(slot, &w)
 	is.tif, is.expire = w.tif, w.expire // how long it lives is nothing to those behind it
 	switch {
-	case (is == w || planted("replacement keeps its price")) && c.Qty <= int64(o.Qty) && c.Flags&Requeue == 0:
+	case (is == w || planted.Bug("replacement keeps its price")) && c.Qty <= int64(o.Qty) && c.Flags&Requeue == 0:
 		m.lower(slot, o.Qty-uint32(c.Qty), before)
 	default:
 		m.comeAgain(slot, w.price, before, m.leave(slot))
@@ -225,14 +226,14 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	c, o := m.cmd, m.order(slot)
 	cum, old := o.cum(), o.Ref
 	if m.counters.ref++; m.ledger.charges {
-		o.FeeBound = feeBoundAfter(m, o, price, c.Qty)
+		o.FeeBound = m.feeBoundAfter(o, price, c.Qty)
 	}
 	o.Ref, o.Price, o.Qty, o.Open = m.counters.ref, price, uint32(c.Qty), uint32(c.Qty)-cum
 	if o.Marks&levels.HasTerms != 0 {
 		t := m.orders.Terms(slot)
 		t.Shown = min(t.Display, o.Open)
 	}
-	keepValuation(m, slot, r.waiting)
+	m.keepValuation(slot, r.waiting)
 	e := m.about(Replaced, slot)
 	e.OldRef, e.InSeq, e.OrigID = old, c.InSeq, before
 	busy := m.queues(o.Instrument)

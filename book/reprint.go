@@ -34,7 +34,7 @@ func (ve *venue) keepPrint(p crossPrint) {
 }
 
 // reprint takes so many lots of a cancelled trade off its auction's print, if it is of an auction.
-func reprint(m *Market, instrument uint16, match uint64, lots int64) {
+func (m *Market) reprint(instrument uint16, match uint64, lots int64) {
 	at := slices.IndexFunc(m.venue.prints, func(p crossPrint) bool {
 		return p.instrument == instrument && p.after < match && match < p.before
 	})
@@ -58,7 +58,7 @@ func reprint(m *Market, instrument uint16, match uint64, lots int64) {
 }
 
 // codePrices is the section of what IsolationBehaviour adds to prices, auctions and outages.
-func codePrices(m *Market, c *state.Codec) {
+func (m *Market) codePrices(c *state.Codec) {
 	ve := &m.venue
 	ve.trades.CodeChanges(c)
 	m.anchors.code(c, m.Resting())

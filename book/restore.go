@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"exchange/book/internal/state"
+	"exchange/internal/planted"
 )
 
 // RestoreMarket makes the market that a snapshot was taken of. It goes on with the same events and
@@ -71,7 +72,7 @@ func (m *Market) restore(src []byte, stop func() bool) (*Market, error) {
 	if c.Err != nil {
 		return nil, snapshotError(c.Err)
 	}
-	if planted("snapshot without the ids of the day") {
+	if planted.Bug("snapshot without the ids of the day") {
 		m.ids.NewDay()
 	}
 	return m, nil

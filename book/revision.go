@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"exchange/book/internal/levels"
+	"exchange/internal/planted"
 )
 
 // Prices are kept in ticks and quantities in lots. So a new tick or lot is a revision of the
@@ -83,7 +84,7 @@ func (m *Market) followRevision() {
 		v.prices(&c.StopPrice, &c.Trail)
 		v.quantities(&c.Qty, &c.MinQty, &c.Display)
 	}
-	if planted("an order keeps the ticks of an old revision") {
+	if planted.Bug("an order keeps the ticks of an old revision") {
 		c.Price = m.cmd.Price
 	}
 	if v.why != NoReason {
@@ -113,7 +114,7 @@ func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) 
 	v.quantities(&qty, &open, &display, &shown, &d.MinQty, &d.Display)
 	v.sum(&r.Notional)
 	r.Qty, r.Open, t.Display, t.Shown = uint32(qty), uint32(open), uint32(display), uint32(shown)
-	fits = v.why == NoReason && qty <= m.limits.MaxQty || planted("orders that do not fit are kept")
+	fits = v.why == NoReason && qty <= m.limits.MaxQty || planted.Bug("orders that do not fit are kept")
 	// A request cannot repeat prices that are off the new tick.
 	if v.prices(&t.ToldStop, &t.ToldPrice); v.why != NoReason {
 		t.ToldStop, t.ToldPrice = t.Stop, r.Price

@@ -7,6 +7,7 @@ import (
 	"exchange/book/internal/levels"
 	"exchange/book/internal/risk"
 	"exchange/book/internal/state"
+	"exchange/internal/planted"
 )
 
 // MoneyDecimals is the unit of all values in limits: 1/10,000 of the currency, whatever the
@@ -242,10 +243,10 @@ func (p *proposal) values(m *Market) (whole, open int64) {
 	case !m.rules.bounded():
 		return price * p.total, price * p.open
 	case p.replaces == 0:
-		price = valuedAt(m, p, price, stops.has(typ))
+		price = m.valuedAt(p, price, stops.has(typ))
 		return price * p.total, price * p.open
 	}
-	price = valuedAt(m, p, price, m.matching.untriggered(&m.orders, p.replaces))
+	price = m.valuedAt(p, price, m.matching.untriggered(&m.orders, p.replaces))
 	return max(price*p.total, m.order(p.replaces).Notional+price*p.open), price * p.open
 }
 
@@ -322,7 +323,7 @@ func (m *Market) accountReason(p *proposal, value int64) Reason {
 		(!m.busy(p.Instrument) || m.rules.takesTurns()) {
 		c.moreValue, c.moreOrders = 0, 0 // it is never open
 	}
-	if m.rules.bounded() && !planted("open orders do not count for the day's value") {
+	if m.rules.bounded() && !planted.Bug("open orders do not count for the day's value") {
 		c.value = a.open.Plus(value - before)
 	}
 	is := m.venue.of[p.Instrument].positions.Get(participant)

@@ -129,8 +129,8 @@ func (m *Market) raiseBehaviour() {
 		}
 		if m.rules < IsolationBehaviour && to >= IsolationBehaviour {
 			m.boundWork()
-			beginHorizons(m)
-			anchorWaiting(m)
+			m.beginHorizons()
+			m.anchorWaiting()
 		}
 		m.rules = to
 		m.details.renews = to >= piecesBehaviour

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"exchange/book/internal/session"
+	"exchange/internal/planted"
 )
 
 // Session is one counterparty's session: its numbers outlive its connections, and leaders.
@@ -63,7 +64,7 @@ func (m *Market) send(e *Event, session uint16) {
 	e.Session, e.OutSeq, e.Epoch = session, s.NextOut, s.Epoch
 	e.setNextInbound(s.NextIn)
 	s.NextOut++
-	if planted("outbound number skipped") && e.Kind == Replaced {
+	if planted.Bug("outbound number skipped") && e.Kind == Replaced {
 		s.NextOut++
 	}
 }
@@ -232,7 +233,7 @@ func (m *Market) refuseNumbers(why string, expected, received uint64) {
 // Logout has no OutSeq; LastOutbound is the number that it is sent under.
 func (m *Market) refuseLogon(why []byte) {
 	s, st := m.sessionOf(), &m.delivery.periods[m.cmd.Session]
-	if planted("a refused Logon ends an absence") {
+	if planted.Bug("a refused Logon ends an absence") {
 		s.Epoch = s.Logons
 	}
 	e := m.logOut(m.cmd.Session, why)

@@ -121,7 +121,7 @@ func (m *Market) trigger(slot uint32) {
 		m.drop(slot, InsufficientFunds)
 		return
 	}
-	if why := newLimitReason(m, m.order(slot)); why != NoReason {
+	if why := m.newLimitReason(m.order(slot)); why != NoReason {
 		m.drop(slot, why)
 		return
 	}
@@ -130,14 +130,14 @@ func (m *Market) trigger(slot uint32) {
 
 // takesStop reports whether an instrument is in a call in which a stop that was reached before the
 // call can take part. A buy with funds cannot without a limit: the auction's price has no bound.
-func takesStop(m *Market, o *order) bool {
+func (m *Market) takesStop(o *order) bool {
 	return m.venue.of[o.Instrument].phase.IsCall() && m.live(o.Instrument) && livesOn(o.tif()) &&
 		o.conditions()&AllOrNone == 0 && !m.buysWithoutCover(o)
 }
 
 // joinCall keeps a triggered stop without a limit whose trading a call has interrupted. A buy with
 // funds waits for its stop price again, if it has the cover.
-func joinCall(m *Market, slot uint32) {
+func (m *Market) joinCall(slot uint32) {
 	switch o := m.order(slot); {
 	case !m.buysWithoutCover(o):
 		m.collect(slot)

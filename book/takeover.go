@@ -3,6 +3,8 @@ package book
 import (
 	"fmt"
 	"time"
+
+	"exchange/internal/planted"
 )
 
 // A restore, a chosen replica and a takeover each begin a new history. The history that was given
@@ -35,10 +37,10 @@ func AsTakeOver(mark Command) Command {
 func LastOrderID(m *Market) uint64 { return m.counters.order }
 
 // beginHistory applies the mark of a history.
-func beginHistory(m *Market) {
+func (m *Market) beginHistory() {
 	m.delivery.offerAll(m.rules, m.counters.index, m.NumSessions())
 	takesOver := m.cmd.Flags&ResetNumbers != 0 && m.rules >= IsolationBehaviour
-	if takesOver || m.rules.treatsHistoriesAlike() && !planted("a restore gives ids again") {
+	if takesOver || m.rules.treatsHistoriesAlike() && !planted.Bug("a restore gives ids again") {
 		m.counters.skipIDs(uint64(max(int64(m.cmd.InSeq)-idsSince, 0) / int64(time.Microsecond)))
 	}
 	if m.rules.treatsHistoriesAlike() {

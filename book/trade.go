@@ -41,14 +41,19 @@ func (m *Market) TradesFrom(dst []Trade, from uint64, n int) (_ []Trade, whole b
 // LastMatch returns the newest match number.
 func (m *Market) LastMatch() uint64 { return m.counters.match }
 
-// countTrade gives a trade its match number and keeps it. The caller then updates the orders and
-// the instrument's statistics, and sends the fills before any other report.
-func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code byte) {
+// noFees are the fees of a trade under rules that have none.
+var noFees trades.Fees
+
+// countTrade gives a trade its match number, keeps it, and returns its fees. For a correction,
+// corrected has the fees of the cancelled trade. The caller then updates the orders and the
+// instrument's statistics, and sends the fills before any other report.
+func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code byte,
+	corrected *trades.Fees) *trades.Fees {
 	m.counters.match++
 	m.counters.trades++
 	m.counters.volume += uint64(qty)
 	if m.rules < VenueBehaviour {
-		return
+		return &noFees
 	}
 	s := &m.venue.trades
 	t := s.Next()
@@ -65,33 +70,31 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 		t.Reports[other.Side&1]++
 	}
 	if m.ledger.charges {
-		chargeFees(m, t, resting, other)
+		m.chargeFees(t, resting, other, corrected)
 	}
 	m.movePositions(t, 1)
+	return &t.Fees
 }
 
 // addTrade gives a Filled or a TradeCancelled the values of its trade. Continuous trading,
 // auctions, trade cancels and corrections all come here, so a new value of a trade's event is set
 // here.
-func (m *Market) addTrade(e *Event, match uint64, price int64, qty uint32, resting bool) {
+func (e *Event) addTrade(match uint64, price int64, qty uint32, fees *trades.Fees, resting bool) {
 	e.Match, e.LastPrice, e.LastQty, e.Resting = match, price, int64(qty), resting
-	e.Fee = m.ledger.charged.Amounts[e.Side&1]
+	e.Fee = fees.Amounts[e.Side&1]
 }
 
-func partiesOf(m *Market, t *trades.Trade) [2]uint16 {
+func (m *Market) partiesOf(t *trades.Trade) [2]uint16 {
 	return [2]uint16{m.sessions.All[t.Sessions[Buy]].Participant, m.sessions.All[t.Sessions[Sell]].Participant}
 }
 
 func (m *Market) settlementOf(t *trades.Trade) settlement {
-	return settlement{t.Match, partiesOf(m, t), t.Instrument, t.Orders, t.Price, int64(t.Qty), t.Fees}
+	return settlement{t.Match, m.partiesOf(t), t.Instrument, t.Orders, t.Price, int64(t.Qty), t.Fees}
 }
 
 // movePositions moves positions, traded values and funds by a trade (sign 1), or back (sign -1).
 func (m *Market) movePositions(t *trades.Trade, sign int64) {
-	parties, u := partiesOf(m, t), m.ref.units(t.Instrument)
-	if m.ledger.charges {
-		m.ledger.charged = t.Fees
-	}
+	parties, u := m.partiesOf(t), m.ref.units(t.Instrument)
 	if m.ledger.involvesFunds(parties) {
 		m.ledger.rows.begin(m.counters.index, m.counters.time)
 		m.ledger.settle(m.product(t.Instrument), m.settlementOf(t), sign)

@@ -8,6 +8,7 @@ import (
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
 	"exchange/book/internal/trades"
+	"exchange/internal/planted"
 )
 
 // Correction is the Code of the events of a correction: TradeCancelled, and the Filled that follow.
@@ -153,7 +154,7 @@ func (r TradeCancel) apply(m *Market) Reason {
 	} else if set := &m.ref.Entries[current].Set; original <= set.Match {
 		set.Trades--
 	}
-	inPlace := m.rules.bounded() && !planted("a correction becomes the last price")
+	inPlace := m.rules.bounded() && !planted.Bug("a correction becomes the last price")
 	if inPlace {
 		s.AddChange(change)
 	}
@@ -165,8 +166,8 @@ func (r TradeCancel) apply(m *Market) Reason {
 	}
 	if inPlace {
 		m.venue.recountPrices(&m.ref, t.Instrument)
-		reprint(m, t.Instrument, t.Match, int64(t.Qty))
-		retrail(m, current)
+		m.reprint(t.Instrument, t.Match, int64(t.Qty))
+		m.retrail(current)
 	}
 	if v := m.venue.of[t.Instrument]; v.phase.IsCall() {
 		v.changed = 1 // the reference price may be another one
@@ -177,7 +178,7 @@ func (r TradeCancel) apply(m *Market) Reason {
 // uncount takes a cancelled trade out of the statistics and the positions. The market's own
 // counters never fall.
 func (m *Market) uncount(t *trades.Trade) {
-	if !planted("a cancelled trade stays in the position") {
+	if !planted.Bug("a cancelled trade stays in the position") {
 		m.movePositions(t, -1)
 	}
 	d := &m.ref.Instruments[t.Instrument].Day
@@ -224,7 +225,7 @@ func (m *Market) retrade(old *trades.Trade, price int64, qty uint32) {
 		o := &pair[side]
 		o.ID, o.Name, o.Session, o.Instrument, o.Side = old.Orders[side], old.ClientIDs[side], old.Sessions[side], old.Instrument, uint8(side)
 	}
-	m.countTrade(&pair[old.Resting], &pair[1-old.Resting], price, qty, Correction)
+	m.countTrade(&pair[old.Resting], &pair[1-old.Resting], price, qty, Correction, &old.Fees)
 	m.ref.Instruments[old.Instrument].Traded(price, qty)
 	m.reportTrade(Filled, feedTrade, m.venue.trades.Find(m.counters.match), Correction, 1)
 	for i := len(m.out) - len(pair); i < len(m.out); i++ {
@@ -254,7 +255,7 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 	for _, side := range [2]uint8{t.Resting, 1 - t.Resting} {
 		e := m.amend(kind, t, side, qty)
 		e.Code = code
-		if m.addTrade(e, t.Match, t.Price, t.Qty, side == t.Resting); e.Resting {
+		if e.addTrade(t.Match, t.Price, t.Qty, &t.Fees, side == t.Resting); e.Resting {
 			m.onFeed(e, feed)
 		}
 		if e.Session = t.Sessions[side]; kind == TradeCancelled {

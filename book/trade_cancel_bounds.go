@@ -34,9 +34,9 @@ func (r *TradeCancel) boundsReason(m *Market, t *trades.Trade) Reason {
 	switch {
 	case lots != 0 && !wasBelow && u.isBelow(u.value(uint64(price*lots)), least):
 		return BelowMinValue
-	case price > s.price && !buyerAllows(m, t, price, lots):
+	case price > s.price && !m.buyerAllows(t, price, lots):
 		return BeyondOrderLimit
-	case lots != 0 && price < s.price && !sellerAllows(m, t, price):
+	case lots != 0 && price < s.price && !m.sellerAllows(t, price):
 		return BeyondOrderLimit
 	case m.isReplacedWithFunds(s.parties[Buy]) || m.isReplacedWithFunds(s.parties[Sell]):
 		return ParticipantRemoved
@@ -58,7 +58,7 @@ type orderBound struct {
 }
 
 // boundOf returns the bound of one of a trade's orders, unless the market has forgotten the order.
-func boundOf(m *Market, t *trades.Trade, side Side) (b orderBound, known bool) {
+func (m *Market) boundOf(t *trades.Trade, side Side) (b orderBound, known bool) {
 	id, session := t.Orders[side], t.Sessions[side]
 	if slot := m.orders.FindID(session, id); slot != 0 {
 		o := m.order(slot)
@@ -73,8 +73,8 @@ func boundOf(m *Market, t *trades.Trade, side Side) (b orderBound, known bool) {
 }
 
 // buyerAllows reports whether a correction may raise a trade's price.
-func buyerAllows(m *Market, t *trades.Trade, price, lots int64) bool {
-	b, known := boundOf(m, t, Buy)
+func (m *Market) buyerAllows(t *trades.Trade, price, lots int64) bool {
+	b, known := m.boundOf(t, Buy)
 	sum := b.notional - t.Price*int64(t.Qty) + price*lots
 	switch {
 	case !known:
@@ -91,18 +91,18 @@ func buyerAllows(m *Market, t *trades.Trade, price, lots int64) bool {
 			return false
 		}
 	}
-	return withinSlack(m, t, price)
+	return m.withinSlack(t, price)
 }
 
 // sellerAllows reports whether a correction may lower a trade's price.
-func sellerAllows(m *Market, t *trades.Trade, price int64) bool {
-	b, _ := boundOf(m, t, Sell)
-	return b.typ != Budget && b.price != 0 && price >= b.price || withinSlack(m, t, price)
+func (m *Market) sellerAllows(t *trades.Trade, price int64) bool {
+	b, _ := m.boundOf(t, Sell)
+	return b.typ != Budget && b.price != 0 && price >= b.price || m.withinSlack(t, price)
 }
 
 // withinSlack compares a price with that of the first trade of a chain of corrections, so that
 // several corrections reach no further than one. It is false if that price is no longer known.
-func withinSlack(m *Market, t *trades.Trade, price int64) bool {
+func (m *Market) withinSlack(t *trades.Trade, price int64) bool {
 	first := t
 	if original, _ := m.venue.trades.Origin(t.Match); original != t.Match {
 		first = m.venue.trades.Find(original)

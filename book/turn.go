@@ -3,6 +3,7 @@ package book
 import (
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/levels"
+	"exchange/internal/planted"
 )
 
 // From TurnsBehaviour on, a request that meets a busy instrument waits for its turn:
@@ -51,7 +52,7 @@ func mayWaitInLine(kind CommandKind) bool {
 // with it now. It may put a changed copy in the command's place.
 func (m *Market) waitsForTurn() bool {
 	c := m.cmd
-	if !m.rules.takesTurns() || !mayWaitInLine(c.Kind) || planted("a new order passes the backlog") {
+	if !m.rules.takesTurns() || !mayWaitInLine(c.Kind) || planted.Bug("a new order passes the backlog") {
 		return false
 	}
 	m.freeNumber()

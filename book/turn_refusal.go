@@ -1,6 +1,10 @@
 package book
 
-import "slices"
+import (
+	"slices"
+
+	"exchange/internal/planted"
+)
 
 // This file answers waiting requests before their turns: past a firm's share, at a reset of a
 // session's numbers, and for a sweep.
@@ -60,7 +64,7 @@ func (m *Market) refuseSession(session uint16) {
 // sweeps of a phase or of the day need not: such an order is rejected at its turn.
 func (m *Market) acceptSwept(s *sweep) {
 	firms := m.waiting.ofFirm
-	if s.whose > ofAll || planted("a waiting order outlives its mass cancel") {
+	if s.whose > ofAll || planted.Bug("a waiting order outlives its mass cancel") {
 		return
 	} else if s.whose != ofAll {
 		firms = firms[m.firmOf(s):][:1]

@@ -6,6 +6,7 @@ import (
 	"exchange/book/internal/auction"
 	"exchange/book/internal/levels"
 	"exchange/book/internal/risk"
+	"exchange/book/internal/trades"
 )
 
 // One command fixes an auction's price and volume, and with them each fill. The rest is done in
@@ -140,7 +141,7 @@ func (m *Market) stepOn(number uint16) (done bool) {
 			}
 			m.beginNextPhase(number)
 		case purging:
-			if ended, waits := purge(m, number); waits {
+			if ended, waits := m.purge(number); waits {
 				return false
 			} else if ended {
 				left -= m.sweeps.end
@@ -181,19 +182,19 @@ func (m *Market) fillPair(number uint16) {
 		return
 	}
 	buy, sell := m.order(pair[Buy]), m.order(pair[Sell])
-	qty := lotsInAuction(m, pair, v.fixed.Price, uint32(min(int64(min(buy.Open, sell.Open)), v.left)))
+	qty := m.lotsInAuction(pair, v.fixed.Price, uint32(min(int64(min(buy.Open, sell.Open)), v.left)))
 	if qty == 0 {
 		return
 	}
 	v.left -= int64(qty)
-	m.countTrade(buy, sell, v.fixed.Price, qty, v.cross())
+	fees := m.countTrade(buy, sell, v.fixed.Price, qty, v.cross(), nil)
 	m.ref.Instruments[number].Traded(v.fixed.Price, qty)
-	m.fillInAuction(pair[Buy], qty)
-	m.fillInAuction(pair[Sell], qty)
+	m.fillInAuction(pair[Buy], qty, fees)
+	m.fillInAuction(pair[Sell], qty, fees)
 }
 
 // fillInAuction fills an order where it stands. The feed takes off only what it shows.
-func (m *Market) fillInAuction(slot, qty uint32) {
+func (m *Market) fillInAuction(slot, qty uint32, fees *trades.Fees) {
 	o := m.order(slot)
 	v, shown := m.venue.of[o.Instrument], uint32(0)
 	spent := &v.spent[o.Side]
@@ -210,7 +211,7 @@ func (m *Market) fillInAuction(slot, qty uint32) {
 	}
 	e := m.about(Filled, slot)
 	e.Code = v.cross()
-	m.addTrade(e, m.counters.match, v.fixed.Price, qty, o.side() == Buy)
+	e.addTrade(m.counters.match, v.fixed.Price, qty, fees, o.side() == Buy)
 	if shown != 0 {
 		if m.onFeed(e, feedExecutedAtPrice); shown != qty {
 			e.Shown = int64(shown)

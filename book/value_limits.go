@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"exchange/book/internal/risk"
+	"exchange/internal/planted"
 )
 
 // A sell can trade above its limit, and an order without a limit at any price. So from
@@ -16,10 +17,10 @@ import (
 
 // valuedAt returns the price in ticks at which an order counts. price is its limit, or else its
 // stop price, or else the likely price. waits: it is a stop that has not been triggered.
-func valuedAt(m *Market, p *proposal, price int64, waits bool) int64 {
+func (m *Market) valuedAt(p *proposal, price int64, waits bool) int64 {
 	reference, side := m.ref.referencePrice(p.Instrument), Side(p.Side)
 	switch {
-	case planted("orders count at their own prices"):
+	case planted.Bug("orders count at their own prices"):
 	case waits && side == Sell:
 		return max(price, min(p.stop, m.ref.Instruments[p.Instrument].MaxPrice))
 	case waits && p.price == 0:
@@ -37,13 +38,13 @@ func valuedAt(m *Market, p *proposal, price int64, waits bool) int64 {
 
 // keepValuation lets an order that will wait for a trigger or an auction count as open value at
 // the price of its entry check. The order is in no ladder.
-func keepValuation(m *Market, slot uint32, waits bool) {
+func (m *Market) keepValuation(slot uint32, waits bool) {
 	o, valued := m.order(slot), int64(0)
 	a := m.accountOf(o.Session)
 	if a.MaxOpenValue|a.MaxDayValue != 0 && m.rules.bounded() && (waits || m.venue.collects(o.Instrument, o.tif())) {
 		p := proposal{Kind: o.Kind, price: o.Price, stop: m.orders.present(slot).stop}
 		own := p.ownPrice(&m.ref)
-		if price := valuedAt(m, &p, own, waits); price > own {
+		if price := m.valuedAt(&p, own, waits); price > own {
 			valued = price * m.ref.Instruments[o.Instrument].Tick
 		}
 	}
@@ -57,13 +58,13 @@ func keepValuation(m *Market, slot uint32, waits bool) {
 type headroom struct{ bound, order, day int64 }
 
 // hasValueLimits reports whether an order's fills need headroom.
-func hasValueLimits(m *Market, o *order) bool {
+func (m *Market) hasValueLimits(o *order) bool {
 	return m.venue.of[o.Instrument].MaxValue|m.accountOf(o.Session).MaxDayValue != 0 && m.rules.bounded() &&
-		!planted("orders count at their own prices")
+		!planted.Bug("orders count at their own prices")
 }
 
 // headroomOf returns that of an order. placed: the order is in a ladder, and counts as open.
-func headroomOf(m *Market, o *order, placed bool) headroom {
+func (m *Market) headroomOf(o *order, placed bool) headroom {
 	h, u := headroom{order: math.MaxInt64, day: math.MaxInt64}, m.ref.units(o.Instrument)
 	if rests(o.typ(), o.tif()) {
 		h.bound = o.Price
@@ -104,11 +105,11 @@ func (h headroom) reason(m *Market, o *order, excess int64) Reason {
 }
 
 // fillsReason returns the limit that an order would pass with fills of so many lots for a sum.
-func fillsReason(m *Market, o *order, placed bool, lots uint32, sum int64) Reason {
-	if !hasValueLimits(m, o) {
+func (m *Market) fillsReason(o *order, placed bool, lots uint32, sum int64) Reason {
+	if !m.hasValueLimits(o) {
 		return NoReason
 	}
-	h := headroomOf(m, o, placed)
+	h := m.headroomOf(o, placed)
 	if excess := sum - h.bound*int64(lots); excess > 0 {
 		return h.reason(m, o, excess)
 	}
@@ -117,27 +118,27 @@ func fillsReason(m *Market, o *order, placed bool, lots uint32, sum int64) Reaso
 
 // newLimitReason checks the values of an order that is in no ladder, and whose limit may not be
 // that of its entry: a triggered stop, or a market-to-limit order after an auction.
-func newLimitReason(m *Market, o *order) Reason {
-	if !hasValueLimits(m, o) || !rests(o.typ(), o.tif()) {
+func (m *Market) newLimitReason(o *order) Reason {
+	if !m.hasValueLimits(o) || !rests(o.typ(), o.tif()) {
 		return NoReason
 	}
-	return headroomOf(m, o, false).reason(m, o, 0)
+	return m.headroomOf(o, false).reason(m, o, 0)
 }
 
 // lotsInAuction returns how many of qty lots two orders may trade at an auction's price. If that is
 // none, it has ended the order that is at its limit.
-func lotsInAuction(m *Market, pair [2]uint32, price int64, qty uint32) uint32 {
+func (m *Market) lotsInAuction(pair [2]uint32, price int64, qty uint32) uint32 {
 	for _, slot := range pair {
 		o := m.order(slot)
-		if !hasValueLimits(m, o) {
+		if !m.hasValueLimits(o) {
 			continue
 		}
-		h := headroomOf(m, o, true)
+		h := m.headroomOf(o, true)
 		if m.accountOf(m.order(pair[Buy]).Session) == m.accountOf(m.order(pair[Sell]).Session) {
 			h.day /= 2 // both orders draw on it
 		}
 		if qty = h.lots(price, qty); qty == 0 {
-			endInAuction(m, slot, h.reason(m, o, price-h.bound))
+			m.endInAuction(slot, h.reason(m, o, price-h.bound))
 			break
 		}
 	}
@@ -145,7 +146,7 @@ func lotsInAuction(m *Market, pair [2]uint32, price int64, qty uint32) uint32 {
 }
 
 // endInAuction ends an order between the fills of its auction.
-func endInAuction(m *Market, slot uint32, why Reason) {
+func (m *Market) endInAuction(slot uint32, why Reason) {
 	if o := m.order(slot); m.venue.peakSpent(&m.orders, slot) { // the feed has nothing left of it
 		m.venue.of[o.Instrument].spent[o.Side] = 0
 		m.withdraw(slot)

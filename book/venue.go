@@ -104,7 +104,7 @@ func (m *Market) renewVenue() {
 	if m.rules < VenueBehaviour {
 		return
 	}
-	endLogDay(m)
+	m.endLogDay()
 	m.capture.endDay(m.tradeLog(), m.counters.trades)
 	m.venue.prints = nil
 	m.venue.trades.NewDay(m.counters.match)

@@ -6,6 +6,7 @@ import (
 
 	"exchange/book/internal/clientid"
 	"exchange/book/internal/session"
+	"exchange/internal/planted"
 )
 
 // Orders over HTTP have no connection and no sequence numbers, and come from all replicas at once.
@@ -114,7 +115,7 @@ func (m *Market) enterWeb() {
 		case c.Type == Stop && m.rules.bounded() && c.TIF == ImmediateOrCancel && c.Funds() <= math.MaxInt64:
 		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
 			c.Reason = UnsupportedOrder
-		case m.rules.bounded() && !planted("funds are sized before the checks"):
+		case m.rules.bounded() && !planted.Bug("funds are sized before the checks"):
 			if m.sizing = (sizing{active: true, most: c.Qty}); c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
 				c.Qty = 1
 			}

@@ -6,6 +6,7 @@ import (
 
 	"exchange/book/internal/levels"
 	"exchange/book/internal/state"
+	"exchange/internal/planted"
 )
 
 // From TurnsBehaviour on, what one firm has stored up puts only so much work in front of the
@@ -37,7 +38,7 @@ var usualShares = shareSizes{stopsPerFirm, chargedSteps, singleParts, mostWaitin
 // stopsUsed reports whether the participant of a session has its share of an instrument's stops.
 func (m *Market) stopsUsed(instrument, session uint16) bool {
 	own := m.venue.of[instrument].positions.Get(m.sessions.All[session].Participant).Stops
-	return m.rules.takesTurns() && int(own) >= m.shares.stops && !planted("a firm has any number of stops")
+	return m.rules.takesTurns() && int(own) >= m.shares.stops && !planted.Bug("a firm has any number of stops")
 }
 
 // charge is the work of one participant since the line was last served.
@@ -98,7 +99,7 @@ func (m *Market) mustGiveWay(o *order) bool {
 	b := &m.venue.of[o.Instrument].backlog
 	at, found := b.findCharge(m.sessions.All[o.Session].Participant)
 	return found && b.charges[at].steps >= int64(m.shares.charged) && m.isAwaited(o.Instrument) &&
-		!planted("no firm gives way")
+		!planted.Bug("no firm gives way")
 }
 
 // giveWay puts an incoming order behind the requests that wait now, and returns paused. The rest of
@@ -145,7 +146,7 @@ type rounds struct {
 // order would complete, and never the first one at a price: so nobody loses its place.
 func (m *Market) furtherLots(o *order, iceberg uint32) uint32 {
 	resting := m.order(iceberg)
-	if !m.rules.takesTurns() || m.sameFirm(o, resting) || planted("icebergs always trade part by part") {
+	if !m.rules.takesTurns() || m.sameFirm(o, resting) || planted.Bug("icebergs always trade part by part") {
 		return 0
 	}
 	r := &m.backlogOf(o.Instrument).rounds

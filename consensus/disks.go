@@ -1,6 +1,9 @@
 package consensus
 
-import "exchange/rdmaio"
+import (
+	"exchange/internal/planted"
+	"exchange/rdmaio"
+)
 
 // How far the log is on the disks of the members. This package writes no disk: the application
 // does, and answers its clients when enough disks have an entry. So the members tell each other:
@@ -56,7 +59,7 @@ func (n *Node) tellDisks() {
 	if n.cfg.DiskCopies == 0 {
 		return
 	}
-	if d := load(n.background, wordDurable); d > n.durable || planted("durable index falls") {
+	if d := load(n.background, wordDurable); d > n.durable || planted.Bug("durable index falls") {
 		n.durable = d
 	}
 	// the leader knows most, and one disk may be enough
@@ -85,12 +88,12 @@ func (n *Node) writeDisk(p *peer, at int, index uint64) bool {
 
 // storedBy is the index up to which so many disks of voters have the log.
 func (n *Node) storedBy(copies int) uint64 {
-	if planted("one disk too few") {
+	if planted.Bug("one disk too few") {
 		copies--
 	}
 	var all [rdmaio.MaxNodes]uint64 // in falling order: there are few of them
 	voters := n.order
-	if planted("non-voter's disk counts") {
+	if planted.Bug("non-voter's disk counts") {
 		voters = n.cfg.Members
 	}
 	for k, id := range voters {

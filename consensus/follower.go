@@ -1,6 +1,10 @@
 package consensus
 
-import "fmt"
+import (
+	"fmt"
+
+	"exchange/internal/planted"
+)
 
 // entriesPerPoll bounds how much of its log a follower looks at in one Poll.
 const entriesPerPoll = 4096
@@ -28,7 +32,7 @@ func (n *Node) follow() {
 // would not see what is written over it. The commit offset in an entry speaks of what lies before
 // it, and the entry's place in the chain shows that this is what lies here.
 func (n *Node) examine(lowest uint64) {
-	if h := n.byID[n.holder]; planted("commit offset learnt elsewhere") && h != nil {
+	if h := n.byID[n.holder]; planted.Bug("commit offset learnt elsewhere") && h != nil {
 		n.commit = max(n.commit, h.fresh.fuo)
 	}
 	n.believe()
@@ -37,12 +41,12 @@ func (n *Node) examine(lowest uint64) {
 	}
 	for range entriesPerPoll {
 		h, _, ok := n.log.parse(n.scan)
-		if !ok || h.proposal < lowest && n.scan.Offset >= n.commit && !planted("old tail counted as log") {
+		if !ok || h.proposal < lowest && n.scan.Offset >= n.commit && !planted.Bug("old tail counted as log") {
 			break
 		}
 		n.commit = max(n.commit, h.commit)
 		n.scan, n.changed = h.after(), n.changed || h.change
-		if planted("apply above commit") {
+		if planted.Bug("apply above commit") {
 			n.commit = n.scan.Offset
 		}
 	}
@@ -59,7 +63,7 @@ func (n *Node) confirm(offset uint64, chain uint32) {
 	if offset <= n.commit {
 		return
 	}
-	if planted("commit word believed at once") {
+	if planted.Bug("commit word believed at once") {
 		n.commit = offset
 		return
 	}
@@ -209,7 +213,7 @@ func (n *Node) InstallSnapshot(at Position) error {
 // beginAt makes our log begin at the position, whose state the application has.
 func (n *Node) beginAt(at Position) {
 	n.applied, n.handed, n.fuo, n.scan, n.change = at, at, at, at, Entry{}
-	if !planted("floor not moved with a state") {
+	if !planted.Bug("floor not moved with a state") {
 		n.floor = at.Offset
 	}
 	n.empty = false

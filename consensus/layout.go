@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -239,7 +240,7 @@ func parse(b []byte, at Position) (h header, payload []byte, ok bool) {
 		return h, nil, h.chain == at.Chain
 	}
 	payload = b[headerBytes : headerBytes+int(h.length)]
-	return h, payload, planted("canary ignored") || crc32.Update(at.Chain, castagnoli, payload) == h.chain
+	return h, payload, planted.Bug("canary ignored") || crc32.Update(at.Chain, castagnoli, payload) == h.chain
 }
 
 // tellsWhat tells whether b, which starts at at.Offset, is long enough to tell whether an entry

@@ -1,6 +1,9 @@
 package consensus
 
-import "exchange/rdmaio"
+import (
+	"exchange/internal/planted"
+	"exchange/rdmaio"
+)
 
 // Propose writes the payload behind everything proposed before. It is decided when Next gives it
 // out. The payload is copied.
@@ -19,7 +22,7 @@ func (n *Node) propose(payload []byte, change bool) (Position, error) {
 	l := &n.lead
 	needs := n.log.needs(l.end.Offset, len(payload))
 	to := l.end.Offset + needs
-	if planted("skip record left out of the room check") {
+	if planted.Bug("skip record left out of the room check") {
 		to = l.end.Offset + entrySize(len(payload))
 	}
 	if l.draining || l.successor != nil || l.end.Offset+needs-n.fuo.Offset > uint64(n.cfg.WindowBytes) || to > l.lowest+uint64(n.cfg.LogBytes) {
@@ -103,7 +106,7 @@ func (n *Node) decide() {
 		return
 	}
 	d := acked[n.majority-1]
-	if planted("acknowledge before majority") {
+	if planted.Bug("acknowledge before majority") {
 		d = acked[0]
 	}
 	if d > n.fuo.Offset {

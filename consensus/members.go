@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -39,11 +40,11 @@ func (n *Node) ProposeChange(payload []byte, next Seats) (Position, error) {
 	if err := n.CheckChange(next); err != nil {
 		return Position{}, err
 	}
-	early := planted("a change holds when it is written")
+	early := planted.Bug("a change holds when it is written")
 	if !early && (!n.CaughtUp() || !n.Settled()) {
 		return Position{}, ErrBusy
 	}
-	if p := n.gains(next); p != nil && !p.counts && !planted("a seat without admission") {
+	if p := n.gains(next); p != nil && !p.counts && !planted.Bug("a seat without admission") {
 		n.nominate(p)
 		return Position{}, ErrBusy
 	}
@@ -149,7 +150,7 @@ func (n *Node) Settled() bool {
 	for _, id := range n.order {
 		p := n.byID[id]
 		if (p == nil || p.fresh.version() == n.voters.Version) &&
-			(n.hasDisk(id, n.voters.Index) || planted("a change follows one that no disk has")) {
+			(n.hasDisk(id, n.voters.Index) || planted.Bug("a change follows one that no disk has")) {
 			have++
 		}
 	}
@@ -162,7 +163,7 @@ func (n *Node) pass(after Position) {
 		_, payload, _, _ := n.log.past(n.fuo)
 		n.change = Entry{Index: after.Index, Payload: slices.Clone(payload), after: after}
 		n.changed, n.lead.changing = true, false
-		if planted("a change holds when it is applied") {
+		if planted.Bug("a change holds when it is applied") {
 			n.change = Entry{}
 		}
 	}
@@ -179,12 +180,12 @@ func (n *Node) SetVoters(v Voters) {
 	was := n.seats
 	n.voters, n.change, n.lead.nominee = v, Entry{}, nil
 	n.changed = n.changed || v.Version > 0
-	if n.role == Candidate && planted("a candidate keeps the old majority") {
+	if n.role == Candidate && planted.Bug("a candidate keeps the old majority") {
 		return
 	}
 	n.setSeats(v.Seats)
 	for _, p := range n.peers {
-		if n.seated(p.id) && !was.Has(int(p.id)) && !planted("a seat without admission") {
+		if n.seated(p.id) && !was.Has(int(p.id)) && !planted.Bug("a seat without admission") {
 			p.rejoin()
 		}
 		if p.id == v.Promoted && !p.fresh.earlierProgram() {
@@ -220,7 +221,7 @@ func (n *Node) setSeats(seats Seats) {
 // entry safe. It still gets Released.
 func (n *Node) OnProbation(id rdmaio.NodeID) bool {
 	return id == n.voters.Promoted && n.durable < n.voters.Index && n.cfg.DiskCopies > 0 &&
-		!planted("the disk of a new voter counts at once")
+		!planted.Bug("the disk of a new voter counts at once")
 }
 
 // EndProbation is for a node with a disk in a cluster that waits for no disks.

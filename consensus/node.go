@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -168,7 +169,7 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 	}
 	n := &Node{cfg: cfg, provider: provider, seats: cfg.seats(), empty: cfg.Learner, reason: "started"}
 	n.voters, n.changed = Voters{Seats: n.seats, Version: cfg.Version}, cfg.Version > 0
-	n.voter = n.seated(cfg.Local) && (!cfg.Learner || planted("restarted replica votes"))
+	n.voter = n.seated(cfg.Local) && (!cfg.Learner || planted.Bug("restarted replica votes"))
 	n.copiesUntil = math.MaxUint64
 	if cfg.Learner {
 		n.role, n.reason = Learner, "restarted without its memory"

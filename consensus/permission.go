@@ -3,6 +3,7 @@ package consensus
 import (
 	"fmt"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -22,7 +23,7 @@ func (n *Node) servePermissions() {
 		}
 		// An answer may have arrived although its completion failed. If others were let in since,
 		// whoever led then would write here again without knowing of them: it has to ask anew.
-		if request == n.replied[p.id] && n.holder != p.id && !planted("request served twice") {
+		if request == n.replied[p.id] && n.holder != p.id && !planted.Bug("request served twice") {
 			n.served[p.id], n.void[p.id] = request, request
 			continue
 		}
@@ -30,13 +31,13 @@ func (n *Node) servePermissions() {
 			continue
 		}
 		ended, why := n.whyNotHolder()
-		if planted("grant before revoke") {
+		if planted.Bug("grant before revoke") {
 			_ = p.log.ModifyAccess(rdmaio.RemoteRead | rdmaio.RemoteWrite)
 		}
 		if !n.revoke(p.id) {
 			return // not fenced: nobody gets anything
 		}
-		if !planted("granted without settling") {
+		if !planted.Bug("granted without settling") {
 			n.settle()
 		}
 		if n.err != nil {
@@ -125,7 +126,7 @@ func (n *Node) revoke(to rdmaio.NodeID) bool {
 		// With a peer that is gone there is nobody left to grant reading to; taking everything away
 		// then says that it is fenced.
 		log := n.byID[n.holder].log
-		if !planted("no revocation") && log.ModifyAccess(rdmaio.RemoteRead) != nil && log.ModifyAccess(0) != nil {
+		if !planted.Bug("no revocation") && log.ModifyAccess(rdmaio.RemoteRead) != nil && log.ModifyAccess(0) != nil {
 			n.stats.NotFenced++
 			return false
 		}
@@ -148,7 +149,7 @@ func (n *Node) ask(p *peer) {
 	}
 	// A WRITE of an earlier attempt that is still on its way would be let through by the new
 	// permission, over what others wrote between the two.
-	if !p.logOps.empty() && !planted("asked with writes under way") {
+	if !p.logOps.empty() && !planted.Bug("asked with writes under way") {
 		return
 	}
 	n.request++

@@ -7,12 +7,14 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"exchange/internal/planted"
 )
 
 // plantedFor is the bug that a process of TestPlantedBugsAreFound has.
 const plantedFor = "CONSENSUS_PLANTED_BUG"
 
-func init() { Plant(os.Getenv(plantedFor)) }
+func init() { planted.Plant(os.Getenv(plantedFor)) }
 
 // TestPlantedBugsAreFound puts in one bug after the other and runs the test that is there for it,
 // in a process of its own. The test has to fail and to say why: a story that merely reads
@@ -66,8 +68,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 // A bug that takes a standstill to show, longer than a simulation's log: an owner that lets another
 // in before it has looked through its log.
 func TestPlantedGrantWithoutSettling(t *testing.T) {
-	Plant("granted without settling")
-	defer Plant("")
+	planted.Plant("granted without settling")
+	defer planted.Plant("")
 	if decided, found := standstill(t); found >= decided {
 		t.Errorf("not found: %d entries were decided, and the next leader found %d", decided, found)
 	}

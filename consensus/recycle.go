@@ -1,6 +1,9 @@
 package consensus
 
-import "exchange/rdmaio"
+import (
+	"exchange/internal/planted"
+	"exchange/rdmaio"
+)
 
 // logStart is the lowest offset that our log still holds for sure. Behind what is decided a tail
 // may have been written that nobody counts any more; it lies within two windows, since a leader
@@ -21,13 +24,13 @@ func (n *Node) recycle() {
 	for _, p := range n.peers {
 		switch p.state {
 		case confirmed:
-			if !planted("purged too early") {
+			if !planted.Bug("purged too early") {
 				lowest = min(lowest, p.fresh.head)
 			}
 		case lacksState:
 			n.look(p) // as soon as it has a state, the log from there on is kept for it
 		case unknown:
-			if planted("the dead hold the log") {
+			if planted.Bug("the dead hold the log") {
 				lowest = min(lowest, p.fresh.head)
 			}
 		case granted, knowing, known:

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"strings"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -57,7 +58,7 @@ func (n *Node) votes() bool { return n.voter && n.seated(n.cfg.Local) }
 
 // counted tells whether a leader counts the peer's completions.
 func (n *Node) counted(p *peer) bool {
-	return p.state == confirmed && p.counts && (n.seated(p.id) || planted("non-voter counts"))
+	return p.state == confirmed && p.counts && (n.seated(p.id) || planted.Bug("non-voter counts"))
 }
 
 // toVote tells whether a leader takes the peer in as a voter: it has a seat, or is about to.
@@ -81,7 +82,7 @@ func (n *Node) otherSeats(p *peer) bool {
 		return p.fresh.earlierProgram()
 	}
 	theirs := p.fresh.seats()
-	return p.fresh.counter != 0 && theirs != n.seats && (theirs != 0 || n.hasNonVoters()) && !planted("seats not compared")
+	return p.fresh.counter != 0 && theirs != n.seats && (theirs != 0 || n.hasNonVoters()) && !planted.Bug("seats not compared")
 }
 
 // refuseSeats says, once, that a member was started with other seats.
@@ -161,7 +162,7 @@ func (n *Node) continues(p *peer) bool {
 // shed drops the members without a seat that the next entry might have to wait for.
 func (n *Node) shed() {
 	for _, p := range n.peers {
-		if p.state == confirmed && !n.seated(p.id) && n.fillsLog(p) && !planted("non-voter pins the log") {
+		if p.state == confirmed && !n.seated(p.id) && n.fillsLog(p) && !planted.Bug("non-voter pins the log") {
 			n.drop(p, "is a non-voter, and lags too far")
 		}
 	}
@@ -169,7 +170,7 @@ func (n *Node) shed() {
 
 // denied handles the news that the peer has granted its log to another member.
 func (n *Node) denied(p *peer) {
-	if n.seated(p.id) || planted("non-voter deposes the leader") {
+	if n.seated(p.id) || planted.Bug("non-voter deposes the leader") {
 		n.stepDown(fmt.Sprintf("replica %d granted write permission to another replica", p.id))
 	} else {
 		n.drop(p, "has granted write permission to another replica")

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -100,7 +101,7 @@ func (n *Node) watchLeader() {
 	// The leader may have paused for the same reason as this node: the host stood still, or both
 	// applied a long command. So a pause counts like a sleep that ends a little late.
 	timeout := n.suspectTimeout()
-	if w.timeout = timeout; !planted("own pause counts as the leader's") {
+	if w.timeout = timeout; !planted.Bug("own pause counts as the leader's") {
 		gap = min(gap, max(timeout, n.cfg.SuspectAfter)/(looksPerTimeout-1))
 	}
 	const watchable = flagEstablished | flagSuspectable
@@ -146,7 +147,7 @@ func (n *Node) sinceLastPoll() (gap int64) {
 // Nor is the work of a change of leader, such as moving a permission: it says nothing of the host.
 func (n *Node) noteStall(delay int64) {
 	if delay > n.cfg.SuspectAfter/2 && delay < n.silentAfter() && n.now-delay > n.watch.changedAt+changeTakes &&
-		!planted("suspicion not adapted to delays") {
+		!planted.Bug("suspicion not adapted to delays") {
 		n.watch.delays.add(delay, n.now, stallWindow)
 	}
 }
@@ -189,7 +190,7 @@ func (n *Node) suspectedByMajority(leader *peer) bool {
 			votes++
 		}
 	}
-	return votes >= n.majority || votes > 0 && planted("suspected by one voter")
+	return votes >= n.majority || votes > 0 && planted.Bug("suspected by one voter")
 }
 
 // signOfLife notes that a look at the given time showed progress of the peer. It is step 4.
@@ -217,7 +218,7 @@ func (n *Node) backOff(p *peer) {
 	w.falseAlarms++
 	w.halveAt = n.now + backoffDecay
 	timeout := max(n.suspectTimeout(), n.cfg.SuspectAfter<<w.doublings)
-	for n.cfg.SuspectAfter > 0 && !planted("no back-off after a false alarm") &&
+	for n.cfg.SuspectAfter > 0 && !planted.Bug("no back-off after a false alarm") &&
 		n.cfg.SuspectAfter<<w.doublings < min(2*timeout, silentIntervals*n.cfg.HeartbeatInterval) {
 		w.doublings++
 	}

@@ -1,5 +1,7 @@
 package consensus
 
+import "exchange/internal/planted"
+
 // How long a silent peer counts as alive. The fabric says at once that a process died; one that
 // merely stands still is given up when its counter has not moved for silentIntervals heartbeats. On
 // a busy machine a healthy replica waits as long as that for a processor, now and then, and so do
@@ -75,7 +77,7 @@ func (d *delays) second() int64 {
 // a quiet machine.
 func (n *Node) patience() int64 {
 	n.delays.turn(n.now, delayWindow*n.cfg.HeartbeatInterval)
-	if d := n.delays.second(); d > 0 && !planted("silence not adapted to delays") {
+	if d := n.delays.second(); d > 0 && !planted.Bug("silence not adapted to delays") {
 		return silentIntervals*n.cfg.HeartbeatInterval + delayFactor*d
 	}
 	return 0

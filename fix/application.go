@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"exchange/book"
+	"exchange/internal/planted"
 )
 
 // Application is what application messages of a session are for. Without one an Acceptor is the
@@ -99,7 +100,7 @@ func readsOnly(msgType string) bool {
 // sentBeforeReset tells whether a request is sent again from an earlier stream, in which it may
 // have been carried out.
 func (a *Acceptor) sentBeforeReset(m *Message) bool {
-	if a.began == 0 || !m.has(tagOrigSendingTime) || planted("requests from before a reset are carried out") {
+	if a.began == 0 || !m.has(tagOrigSendingTime) || planted.Bug("requests from before a reset are carried out") {
 		return false
 	}
 	first, ok := m.time(tagOrigSendingTime)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"exchange/book"
+	"exchange/internal/planted"
 )
 
 // firstMessage takes the Logon that must come first. What is wrong with it is answered by closing,
@@ -258,12 +259,12 @@ func (a *Acceptor) send(now int64, ev *book.Event) {
 	switch {
 	case IsMarketData(ev) && a.cfg.Application == nil:
 		a.sendMarketData(sent, ev)
-	case forRival(ev) || planted("one acknowledgement in a thousand is lost") && ev.Kind == book.Accepted &&
+	case forRival(ev) || planted.Bug("one acknowledgement in a thousand is lost") && ev.Kind == book.Accepted &&
 		ev.OrderID%1000 == 0:
 		a.out = encodeGapFill(a.out, ev.OutSeq, ev.OutSeq+1, a.context(sent, false))
 	case a.listsBands(ev):
 		a.sendSecurityList(sent, ev)
-	case ev.Kind == book.Accepted && ev.Epoch > 1 && plantedOnce("a number is used again after a change of leader"):
+	case ev.Kind == book.Accepted && ev.Epoch > 1 && planted.Once("a number is used again after a change of leader"):
 		again := *ev
 		again.OutSeq--
 		a.out = EncodeEvent(a.out, &again, a.context(sent, false))

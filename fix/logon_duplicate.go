@@ -1,6 +1,9 @@
 package fix
 
-import "exchange/book"
+import (
+	"exchange/book"
+	"exchange/internal/planted"
+)
 
 // A Logon for a session that has a connection already is a contest. Mostly that connection is dead
 // and nobody has noticed: the client's host or its network is gone, or the client has just closed
@@ -134,7 +137,7 @@ func (a *Acceptor) refusal(now int64, ev *book.Event) {
 // acrossGateways takes the events by which the book decides between connections at two replicas. It
 // tells whether the event was one of them.
 func (a *Acceptor) acrossGateways(now int64, ev *book.Event) bool {
-	if ev.ForOtherGateway(a.cfg.Gateway) && !planted("the answer to a Logon elsewhere is taken") {
+	if ev.ForOtherGateway(a.cfg.Gateway) && !planted.Bug("the answer to a Logon elsewhere is taken") {
 		if a.epoch != 0 && ev.Kind == book.SessionMessageSent && ev.Epoch > a.epoch {
 			a.sessionClosed, a.receipts.final = true, false
 			a.close("replaced by a connection at another replica")

@@ -8,14 +8,13 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/book"
+	"exchange/internal/planted"
 )
 
 const plantedFor = "FIX_PLANTED_BUG"
 
 func init() {
-	Plant(os.Getenv(plantedFor))
-	book.Plant(os.Getenv(plantedFor))
+	planted.Plant(os.Getenv(plantedFor))
 }
 
 func TestPlantedBugsFailTheirTests(t *testing.T) {

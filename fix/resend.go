@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"exchange/book"
+	"exchange/internal/planted"
 )
 
 // resendRange is a range of our numbers being sent again.
@@ -88,7 +89,7 @@ func (a *Acceptor) Resend(now int64, ev *book.Event) {
 	}
 	a.fill(now, ev.OutSeq)
 	sent := max(now, ev.Time) // 122 is never later than 52
-	if planted("sent again before it was sent") {
+	if planted.Bug("sent again before it was sent") {
 		sent = now
 	}
 	a.out = EncodeEvent(a.out, ev, a.context(sent, true))

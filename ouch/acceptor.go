@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"exchange/book"
+	"exchange/internal/planted"
 	"exchange/internal/rate"
 	"exchange/ouch/soupbin"
 )
@@ -273,7 +274,7 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 		return
 	}
 	switch {
-	case e.ForOtherGateway(a.account.Gateway) && !planted("a connection adopts a login elsewhere"):
+	case e.ForOtherGateway(a.account.Gateway) && !planted.Bug("a connection adopts a login elsewhere"):
 		if e.Code == book.MsgLogon && a.epoch != 0 {
 			a.sessionClosed = true
 			a.close("the account has logged in at another replica")

@@ -5,17 +5,10 @@ package main
 import (
 	"os"
 
-	"exchange/consensus/replica"
-	"exchange/fix"
-	"exchange/internal/gateway/web"
+	"exchange/internal/planted"
 )
 
 // plantedBug is the environment variable with the bug that the replicas of a drill have.
 const plantedBug = "EXCHANGE_PLANTED_BUG"
 
-func init() {
-	bug := os.Getenv(plantedBug)
-	fix.Plant(bug)
-	replica.Plant(bug)
-	web.Plant(bug)
-}
+func init() { planted.Plant(os.Getenv(plantedBug)) }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // Truncate drops the records behind a position, because the cluster continued without them, and the
@@ -93,7 +94,7 @@ func (j *Journal) Prune(keepSnapshots int, neededFrom uint64) error {
 	}
 	kept := snapshots[:keepSnapshots]
 	needed := min(neededFrom, kept[len(kept)-1].At.Index)
-	if planted("one segment too many pruned") {
+	if planted.Bug("one segment too many pruned") {
 		needed += 100
 	}
 	err := j.remove(func(name string) bool { // also those that are damaged

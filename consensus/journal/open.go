@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // Open opens the journal in the directory, or begins one there.
@@ -67,7 +68,7 @@ func (j *Journal) recover() error {
 	h := header{id: after.id, place: place{sequence: after.sequence + 1, start: end, cut: ended == EndLost}}
 	h.session = h.sequence
 	if end.Index == after.start.Index { // it has no record, so the new segment takes its place
-		h.cut = h.cut || after.cut && !planted("cut forgotten with an empty segment")
+		h.cut = h.cut || after.cut && !planted.Bug("cut forgotten with an empty segment")
 		after = j.before(after)
 	}
 	j.SetExecution(Execution{})

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/consensus/journal"
 	"exchange/consensus/journal/simdisk"
+	"exchange/internal/planted"
 )
 
 // Each planted bug is found within 1,000 seeds by the runs of TestPowerCuts and TestSilentFaults.
@@ -32,8 +32,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"damage taken for a torn end", silent},
 	} {
 		t.Run(strings.ReplaceAll(c.bug, " ", "_"), func(t *testing.T) {
-			journal.Plant(c.bug)
-			defer journal.Plant("")
+			planted.Plant(c.bug)
+			defer planted.Plant("")
 			for seed := range uint64(1000) {
 				if err := newWorld(seed, c.faults).run(300); err != nil {
 					t.Logf("found with seed %d: %v", seed, err)
@@ -48,7 +48,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 // plantedFor is the bug that a process of TestPlantedBugsFailTheirTests has.
 const plantedFor = "JOURNAL_PLANTED_BUG"
 
-func init() { journal.Plant(os.Getenv(plantedFor)) }
+func init() { planted.Plant(os.Getenv(plantedFor)) }
 
 func TestPlantedBugsFailTheirTests(t *testing.T) {
 	for _, c := range []struct{ bug, test, says string }{

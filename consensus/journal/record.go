@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // Record is a decided entry with what is needed to execute it again.
@@ -98,7 +99,7 @@ func parseHeader(b []byte) (s stored, length int, ok bool) {
 
 // chained tells whether the payload is the one that the chain was computed from.
 func (s *stored) chained() bool {
-	return crc32.Update(s.before, castagnoli, s.Payload) == s.After.Chain || planted("chain not checked")
+	return crc32.Update(s.before, castagnoli, s.Payload) == s.After.Chain || planted.Bug("chain not checked")
 }
 
 // follows tells whether the record is the next one behind at.

@@ -3,6 +3,8 @@ package journal
 import (
 	"fmt"
 	"path/filepath"
+
+	"exchange/internal/planted"
 )
 
 // prepared is the file of the next segment while it is made in the background. Writing zeros to all
@@ -82,13 +84,13 @@ func (j *Journal) begin(h header, after *segment, record int64) error {
 		return stopped(fmt.Errorf("create a segment: %w", err))
 	}
 	s := &segment{header: h, name: segmentName(j.dir, h.sequence)}
-	if _, err = f.WriteAt(h.page(), 0); err == nil && !planted("segment named before it is synced") {
+	if _, err = f.WriteAt(h.page(), 0); err == nil && !planted.Bug("segment named before it is synced") {
 		err = f.Sync()
 	}
 	if err == nil {
 		err = j.disk.Rename(from, s.name)
 	}
-	if err == nil && !planted("directory not synced after a rename") {
+	if err == nil && !planted.Bug("directory not synced after a rename") {
 		err = j.disk.SyncDir(j.dir)
 	}
 	if err != nil {

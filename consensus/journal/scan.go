@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // scan is what reading a segment from its start to its end finds.
@@ -66,10 +67,10 @@ func (s *segment) scan(disk Disk, e extent) (scan, error) {
 // proves that they were synced, they were being written when the power failed: the journal ends
 // before them. Everything else is damage.
 func (s *scan) cutTornEnd() {
-	if planted("torn end not cut off") {
+	if planted.Bug("torn end not cut off") {
 		return
 	}
-	if planted("damage taken for a torn end") {
+	if planted.Bug("damage taken for a torn end") {
 		s.synced = 0
 	}
 	for i := range s.gaps {
@@ -88,7 +89,7 @@ func (s *scan) nothingBehind(f File) error {
 	c := newCursor(f)
 	for at := s.at; ; {
 		b, err := c.window(at, min(c.size, len(zeros)))
-		if planted("check reads more than it has zeros") {
+		if planted.Bug("check reads more than it has zeros") {
 			b, err = c.window(at, c.size)
 		}
 		if err != nil || len(b) == 0 {

@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // A snapshot is a file with a header and then the state in blocks. Little endian:
@@ -111,7 +112,7 @@ func (j *Journal) saveSnapshot(name string, about Snapshot, state io.WriterTo) e
 	if err := w.end(); err != nil {
 		return err
 	}
-	if !planted("snapshot named before it is synced") {
+	if !planted.Bug("snapshot named before it is synced") {
 		if err := f.Sync(); err != nil {
 			return err
 		}
@@ -392,7 +393,7 @@ func (r *snapshotReader) Close() error { return r.file.Close() }
 
 // dropSnapshots removes those behind a position; all: also those before it.
 func (j *Journal) dropSnapshots(at consensus.Position, all bool) error {
-	if planted("snapshots behind a cut are kept") {
+	if planted.Bug("snapshots behind a cut are kept") {
 		return nil
 	}
 	kept := ""

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 
 	"golang.org/x/sys/unix"
 )
@@ -153,7 +154,7 @@ func (j *Journal) commit() (worked bool, err error) {
 		j.buf = s.appendTo(j.buf)
 		end, at = r.After, next
 	}
-	if planted("ring released before the sync") {
+	if planted.Bug("ring released before the sync") {
 		j.ring.release(at, j.end.Index)
 	}
 	if err := j.put(end); err != nil {
@@ -189,15 +190,15 @@ func (j *Journal) mark(kind uint32) error {
 // put writes the buffer behind the last record and syncs it. After an error nobody knows what the
 // disk has, and a second sync that succeeds does not tell. So nothing is tried again.
 func (j *Journal) put(end consensus.Position) error {
-	if planted("stored before the sync") {
+	if planted.Bug("stored before the sync") {
 		_ = j.file.Sync()
 	}
 	if _, err := j.file.WriteAt(j.buf, j.at); err != nil {
 		return stopped(err)
 	}
-	if planted("stored before the sync") {
+	if planted.Bug("stored before the sync") {
 		// It is synced with the next group.
-	} else if err := j.file.Sync(); err != nil && !(planted("failed sync tried again") && j.file.Sync() == nil) {
+	} else if err := j.file.Sync(); err != nil && !(planted.Bug("failed sync tried again") && j.file.Sync() == nil) {
 		return stopped(err)
 	}
 	j.at += int64(len(j.buf))

@@ -7,6 +7,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // Whichever way an operator chooses, the cluster continues from one member's journal. So one
@@ -59,7 +60,7 @@ func (s Survivors) Best() (c Choice, found bool) {
 func (s Survivors) Loading() (Standing, bool) {
 	for _, m := range s.Standings {
 		refuses := m.Running && m.Error != ""
-		if refuses && m.Error != errNoJournal.Error() && !planted("a member that loads is not awaited") {
+		if refuses && m.Error != errNoJournal.Error() && !planted.Bug("a member that loads is not awaited") {
 			return m, true
 		}
 	}
@@ -73,7 +74,7 @@ func majorityOf(voters, some consensus.Seats) bool {
 // nonVoterIsAhead reports whether only a takeover keeps all that the members which run have.
 func (s Survivors) nonVoterIsAhead() bool {
 	longest := s.Longest()
-	return longest.NonVoter && !planted("only the voters are looked at") &&
+	return longest.NonVoter && !planted.Bug("only the voters are looked at") &&
 		!slices.ContainsFunc(s.Standings, func(m Standing) bool { return !m.NonVoter && m.takesPart() && !longest.ahead(m) })
 }
 
@@ -88,7 +89,7 @@ func MayBeLost(all []Standing, from int) (entries uint64, why string) {
 	}
 	var unknown, ofNonVoters []string
 	for _, s := range all {
-		if s.NonVoter && planted("only the voters are looked at") {
+		if s.NonVoter && planted.Bug("only the voters are looked at") {
 			continue
 		}
 		foreign := s.ClusterID != own.ClusterID && s.ClusterID != "" && own.ClusterID != ""

@@ -3,6 +3,8 @@ package replica
 import (
 	"cmp"
 	"fmt"
+
+	"exchange/internal/planted"
 )
 
 // A replica has two directories, Config.Dir and that of its journal. They may be on different
@@ -11,7 +13,7 @@ import (
 // checkDirectories refuses the journal of another cluster than that of Dir. A replica that started
 // with it would displace the member with its id there.
 func (c *Config) checkDirectories() error {
-	if c.Journal == "" || planted("the journal of another cluster is opened") {
+	if c.Journal == "" || planted.Bug("the journal of another cluster is opened") {
 		return nil
 	}
 	f, _ := readEpochFile(c.Disk(), c.Journal) // lockStorage reports an error, and another owner

@@ -19,6 +19,7 @@ import (
 
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // Names and addresses are reused, so a cluster is known by a random number that it gets when it is
@@ -155,7 +156,7 @@ func (c *Config) numberInDir() uint64 {
 // shownID is the id that requests carry: that of the replica, or for a tool the stored one.
 func (c *Config) shownID() func() string {
 	switch {
-	case planted("requests carry no id"):
+	case planted.Bug("requests carry no id"):
 		return func() string { return "" }
 	case c.clusterID != nil:
 		return c.clusterID

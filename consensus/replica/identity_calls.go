@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -57,7 +58,7 @@ func (r *Replica) parseCall(q url.Values) listCall {
 // has no cluster yet admits nobody, but takes note of a call. Any goroutine may call it.
 func (r *Replica) Admits(request string) bool {
 	u, err := url.ParseRequestURI(request)
-	if err != nil || u.Path != "/v1/state/members" || planted("only listed hosts are answered") {
+	if err != nil || u.Path != "/v1/state/members" || planted.Bug("only listed hosts are answered") {
 		return false
 	}
 	q := u.Query()
@@ -147,7 +148,7 @@ func (r *Replica) mayBelongTo(number uint64) bool {
 			return true
 		}
 	}
-	return planted("most addresses prove a cluster")
+	return planted.Bug("most addresses prove a cluster")
 }
 
 // noteCalling notes whether a member would call this replica if both were of one cluster. An
@@ -203,9 +204,9 @@ func (r *Replica) noteProgram(of int, earlier bool) {
 // the answer's, if that cluster counts it as its member.
 func (r *Replica) isOwnCluster(from int, address string, a *listAnswer) bool {
 	own := r.identity.number.Load()
-	if a.Number == 0 || planted("a list of another cluster is taken") {
+	if a.Number == 0 || planted.Bug("a list of another cluster is taken") {
 		// An earlier program without a journal has no number. Nor has a replica that still waits.
-		return own == 0 || !a.Numbers || planted("a list of another cluster is taken")
+		return own == 0 || !a.Numbers || planted.Bug("a list of another cluster is taken")
 	}
 	if own != 0 && a.Number != own {
 		return false

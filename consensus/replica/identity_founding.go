@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"exchange/internal/planted"
 )
 
 // The file of a replica with an empty directory may be older than its cluster, and name too few
@@ -29,7 +31,7 @@ const (
 func (r *Replica) listen() {
 	wait := listenTime
 	switch {
-	case r.cfg.Provider.Name == "shm" && !r.cfg.strangersRanHere() || planted("founds without listening"):
+	case r.cfg.Provider.Name == "shm" && !r.cfg.strangersRanHere() || planted.Bug("founds without listening"):
 		wait = 0
 	case !r.cfg.isOnOneHost():
 		wait = farListenTime
@@ -77,7 +79,7 @@ func (r *Replica) mayFound() (may bool, why string) {
 	listens, history, historian := i.listens, i.history, i.historian
 	i.mu.Unlock()
 	switch number := i.number.Load(); {
-	case planted("founds without listening") || planted("founds beside other voters"):
+	case planted.Bug("founds without listening") || planted.Bug("founds beside other voters"):
 		return true, ""
 	case time.Since(history) < rememberFor:
 		return false, fmt.Sprintf("this replica starts no new cluster, because the member at %s has the history of an existing one. "+

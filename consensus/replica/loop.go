@@ -6,6 +6,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/thread"
+	"exchange/internal/planted"
 )
 
 // The loop of a replica: it turns, and waits when there is no work.
@@ -229,7 +230,7 @@ func (r *Replica) poll(now int64) {
 	switch leads := r.node.Leading(); {
 	case leads && !r.lead.active:
 		r.lead = lead{active: true, since: now}
-		if planted("streams continue before Lead") && r.haveState {
+		if planted.Bug("streams continue before Lead") && r.haveState {
 			r.streams.lead()
 		}
 	case !leads && r.lead.active:
@@ -242,7 +243,7 @@ func (r *Replica) endLead() {
 	current := r.lead.current
 	r.lead = lead{}
 	r.batch = r.batch[:0]
-	if planted("a deposed leader drops its records") {
+	if planted.Bug("a deposed leader drops its records") {
 		r.streams.own.kept = r.streams.own.end
 	}
 	if current && !r.app.Follow(r.node.Status().Reason) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"exchange/consensus/replica/thread"
+	"exchange/internal/planted"
 )
 
 // Machine is the simple form of an application: commands come from any goroutine, and each gets an
@@ -201,7 +202,7 @@ func (s *Service) Released(index uint64) {
 
 // answer ends the calls whose entry is released.
 func (s *Service) answer() {
-	for s.ended < s.applied && (s.under[s.ended].index <= s.released || planted("answer before its entry is released")) {
+	for s.ended < s.applied && (s.under[s.ended].index <= s.released || planted.Bug("answer before its entry is released")) {
 		s.ended++
 		s.under[s.ended-1].end(nil)
 		s.woke = true

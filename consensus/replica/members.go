@@ -8,6 +8,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -92,7 +93,7 @@ func (m Membership) same(as Membership) bool {
 // newer tells whether the list replaces another one. That of another cluster never does.
 func (m Membership) newer(than Membership) bool {
 	if m.Founded != than.Founded && m.Founded != 0 && than.Founded != 0 {
-		return m.Founded > than.Founded && planted("a list of another cluster is taken")
+		return m.Founded > than.Founded && planted.Bug("a list of another cluster is taken")
 	}
 	if m.TookOver != than.TookOver {
 		return m.TookOver > than.TookOver

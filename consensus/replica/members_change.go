@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -135,7 +136,7 @@ func (r *Replica) StepChange(c Change) error {
 	switch {
 	case !r.node.Leading():
 		return ErrNotLeader
-	case planted("a change holds when it is written"):
+	case planted.Bug("a change holds when it is written"):
 	case !r.lead.current:
 		return fmt.Errorf("%w: the leader has not applied its first entry", ErrPending)
 	case r.lowering():

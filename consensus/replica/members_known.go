@@ -10,6 +10,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // A member that was away may not know the present leader, and would refuse its connections. So
@@ -60,7 +61,7 @@ func (r *Replica) hear(list Membership) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	was := r.Members()
-	if r.CheckCluster(idOf(list.Founded)) != nil && !planted("a list of another cluster is taken") || !list.newer(was) {
+	if r.CheckCluster(idOf(list.Founded)) != nil && !planted.Bug("a list of another cluster is taken") || !list.newer(was) {
 		return
 	}
 	if list = r.cfg.withOwnAddresses(list); list.Version > 0 {

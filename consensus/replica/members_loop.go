@@ -7,6 +7,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -37,7 +38,7 @@ func (r *Replica) applyEntry(entry []byte) {
 	if err := r.members.state.pass(r.applied.Index, entry); err != nil {
 		r.Fail(err)
 	}
-	if planted("a change holds when it is applied") {
+	if planted.Bug("a change holds when it is applied") {
 		r.hear(r.members.state)
 		r.connectMembers(true)
 		r.setVoters(r.members.state)
@@ -91,7 +92,7 @@ func (r *Replica) connectMembers(decided bool) bool {
 	if known == was {
 		return true
 	}
-	if err := r.unlisted(*known); err != nil && !planted("a member that has left keeps running") {
+	if err := r.unlisted(*known); err != nil && !planted.Bug("a member that has left keeps running") {
 		// A host that was started before it is added has not joined yet, and waits. One that has
 		// run before ends, as it does if it hears the list a moment before its loop begins.
 		if decided || was.Version > 0 || r.start.before != 0 || r.node.Role() != consensus.Learner {

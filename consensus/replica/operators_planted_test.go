@@ -6,13 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // Each of these faults is put in, and a step of the simulation of two clusters has to find it.
 func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
-	defer Plant("")
-	defer epoch.Plant("")
+	defer planted.Plant("")
 	for _, fault := range []struct{ bug, step, says string }{
 		{"most addresses prove a cluster", "old file, new disk", "the other cluster"},
 		{"requests carry no id", "wrong address", "answers a request of the other cluster"},
@@ -28,8 +27,7 @@ func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 		{"a member that is read has a stream", "cut one way", "the leader does not end it"},
 	} {
 		t.Run(strings.ReplaceAll(fault.bug, " ", "_"), func(t *testing.T) {
-			Plant(fault.bug)
-			epoch.Plant(fault.bug)
+			planted.Plant(fault.bug)
 			for seed := uint64(1); seed <= 1000; seed++ {
 				o := operateClustersBy(t, seed, func(c *cluster) { c.takeStep(fault.step) })
 				if o.finding != nil && strings.Contains(o.finding.Error(), fault.says) {
@@ -44,7 +42,7 @@ func TestPlantedFaultsOfClustersAreFound(t *testing.T) {
 
 // These faults need a sequence that random steps seldom reach.
 func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {
-	defer Plant("")
+	defer planted.Plant("")
 	for _, fault := range []struct {
 		bug, says string
 		script    func(*cluster)
@@ -53,12 +51,12 @@ func TestPlantedFaultsOfRareSequencesAreFound(t *testing.T) {
 		{"the founder's file lowers the policy", "lowers the policy", (*cluster).changeFoundersPolicy},
 		{"the policy rises without journals", "from none to disk", (*cluster).changeFoundersPolicy},
 	} {
-		Plant(fault.bug)
+		planted.Plant(fault.bug)
 		if o := operateClustersBy(t, 1, fault.script); o.finding == nil || !strings.Contains(o.finding.Error(), fault.says) {
 			t.Errorf("%s: %v", fault.bug, o.finding)
 		}
 	}
-	Plant("a member is connected before it is heard")
+	planted.Plant("a member is connected before it is heard")
 	for seed := uint64(1); operateClustersBy(t, seed, (*cluster).returnAmongStrangers).finding == nil; seed++ {
 		if seed == 1000 { // about one run in 80 finds it, and not always with the same seed
 			t.Fatal("a member that is connected before it is heard was not found")

@@ -6,15 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 func TestPlantedFaultsOfTakeOversAreFound(t *testing.T) {
-	defer Plant("")
-	defer epoch.Plant("")
+	defer planted.Plant("")
 	for _, bug := range []string{"a start does not ask for a takeover", "a living cluster ignores a takeover"} {
-		Plant(bug)
-		epoch.Plant(bug)
+		planted.Plant(bug)
 		for seed := uint64(1); ; seed++ {
 			if o := operateSites(t, seed); o.finding != nil && strings.Contains(o.finding.Error(), "although it reaches") {
 				t.Logf("%s: seed %d", bug, seed)

@@ -8,16 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/consensus"
-	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // plantedFor is the bug that a process of TestPlantedBugsAreFound has.
 const plantedFor = "REPLICA_PLANTED_BUG"
 
 func init() {
-	Plant(os.Getenv(plantedFor))
-	epoch.Plant(os.Getenv(plantedFor))
+	planted.Plant(os.Getenv(plantedFor))
 }
 
 // Each bug is put in, and the test that is there for it has to fail.
@@ -61,14 +59,12 @@ func TestPlantedBugsAreFound(t *testing.T) {
 
 // Each of these faults of recovery is put in, and the simulation of operators has to find it.
 func TestPlantedRecoveryFaultsAreFound(t *testing.T) {
-	defer Plant("")
-	defer epoch.Plant("")
+	defer planted.Plant("")
 	for _, bug := range []string{
 		"any error of a snapshot is damage", "order outlasts the outage", "epochs ordered by number alone", "policy is local",
 	} {
 		t.Run(strings.ReplaceAll(bug, " ", "_"), func(t *testing.T) {
-			Plant(bug)
-			epoch.Plant(bug)
+			planted.Plant(bug)
 			for seed := uint64(1); seed <= 1000; seed++ {
 				if o := operate(t, seed); o.finding != nil {
 					t.Logf("seed %d: %.100v", seed, o.finding)
@@ -81,11 +77,9 @@ func TestPlantedRecoveryFaultsAreFound(t *testing.T) {
 }
 
 func TestPlantedBugsOfRareSequencesAreFound(t *testing.T) {
-	defer Plant("")
-	defer epoch.Plant("")
+	defer planted.Plant("")
 	for bug, c := range rareCases {
-		Plant(bug)
-		epoch.Plant(bug)
+		planted.Plant(bug)
 		o := c.run(t)
 		for tries := 1; o == nil && tries < 20; tries++ { // goroutines run in another order each time
 			o = c.run(t)
@@ -99,7 +93,7 @@ func TestPlantedBugsOfRareSequencesAreFound(t *testing.T) {
 }
 
 func TestPlantedFaultsOfRivalHistoriesAreFound(t *testing.T) {
-	defer Plant("")
+	defer planted.Plant("")
 	for bug, name := range map[string]string{
 		"a removed member has a say":                        "takeover given up",
 		"a host that boots ends a running cluster":          "takeover comes to nothing",
@@ -111,7 +105,7 @@ func TestPlantedFaultsOfRivalHistoriesAreFound(t *testing.T) {
 		"a command follows any takeover":                    "recovery after giving up",
 		"a member that loads is not awaited":                "voters load",
 	} {
-		Plant(bug)
+		planted.Plant(bug)
 		var finding error
 		for seed := uint64(1); seed <= 50 && finding == nil; seed++ {
 			finding = operateSiteCase(t, seed, name).finding
@@ -124,13 +118,9 @@ func TestPlantedFaultsOfRivalHistoriesAreFound(t *testing.T) {
 }
 
 func TestPlantedBugsOfMembersAreFound(t *testing.T) {
-	defer Plant("")
-	defer epoch.Plant("")
-	defer consensus.Plant("")
+	defer planted.Plant("")
 	for bug, c := range memberCases {
-		Plant(bug)
-		epoch.Plant(bug)
-		consensus.Plant(bug)
+		planted.Plant(bug)
 		if o := changing(t, 1, c.policy, c.script); o.finding == nil {
 			t.Errorf("%s: not found", bug)
 		} else {

@@ -8,6 +8,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // The policy in force is decided in the log. The first byte of each entry names the policy that its
@@ -54,7 +55,7 @@ func (p policy) firstByte(kind byte) byte { return byte(p)<<policyShift | kind }
 // after returns the policy in force after an entry. own counts for entries that name none.
 func (p policy) after(first byte, own policy) policy {
 	named := policyOfEntry(first)
-	if named == 0 || planted("policy is local") {
+	if named == 0 || planted.Bug("policy is local") {
 		named = own
 	}
 	if first&kindMask == entryLead {
@@ -180,7 +181,7 @@ func (r *Replica) putInForce(next policyState) {
 // does so too while the policy in force has journals: its clients have the same promises.
 func (r *Replica) waitsForDisks() bool {
 	g := &r.gate
-	return g.journal != nil || g.policy > policyNone && !r.embedded && !planted("a voter without a journal waits for no disk")
+	return g.journal != nil || g.policy > policyNone && !r.embedded && !planted.Bug("a voter without a journal waits for no disk")
 }
 
 // showPolicy reports a change of the policy that a current leader has brought about.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // The voters' configurations choose the policy together, so that no single host can lower it:
@@ -102,7 +103,7 @@ func agreedPolicy(voters []durabilityAnswer, logged policy) policy {
 		}
 	}
 	asked := askedPolicy(voters, logged)
-	if 2*journals <= len(voters) && !planted("the policy rises without journals") {
+	if 2*journals <= len(voters) && !planted.Bug("the policy rises without journals") {
 		return min(asked, logged)
 	}
 	return asked
@@ -125,7 +126,7 @@ func askedPolicy(voters []durabilityAnswer, logged policy) policy {
 	if len(raising) == 0 {
 		return logged
 	}
-	if planted("the founder's file lowers the policy") {
+	if planted.Bug("the founder's file lowers the policy") {
 		all = raising
 	}
 	slices.Sort(all)
@@ -198,7 +199,7 @@ func (r *Replica) stated() policy {
 // voters have no journal then, and every entry would wait.
 func (r *Replica) firstPolicy() policy {
 	switch logged := r.gate.logged; {
-	case r.embedded || planted("the leader's own policy is in force"):
+	case r.embedded || planted.Bug("the leader's own policy is in force"):
 		return policyNamed(r.cfg.Durability)
 	case logged == policyNone:
 		return logged
@@ -214,7 +215,7 @@ func (r *Replica) aimAt(agreed policy) {
 		agreed = max(agreed, r.stated())
 	}
 	switch {
-	case agreed == g.own || planted("the leader's own policy is in force"):
+	case agreed == g.own || planted.Bug("the leader's own policy is in force"):
 	case l.current:
 		g.own, l.change = agreed, policyChange{due: true, lowers: agreed != policyNone && agreed < max(g.own, g.policy)}
 	case agreed == policyNone: // the first entry may wait for journals that are gone

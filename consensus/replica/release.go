@@ -9,6 +9,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -119,7 +120,7 @@ func (r *Replica) beginRelease(at consensus.Position) {
 // the leader has released.
 func (r *Replica) relies() bool {
 	if !r.node.Seats().Has(r.cfg.ID) {
-		return !planted("non-voter releases by its own journal")
+		return !planted.Bug("non-voter releases by its own journal")
 	}
 	return r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) && !r.node.Leading()
 }
@@ -147,7 +148,7 @@ func (r *Replica) take() *consensus.Entry {
 	}
 	if g.journal != nil {
 		g.full = !g.keep(e)
-		if g.full && !planted("applied without room in the journal") {
+		if g.full && !planted.Bug("applied without room in the journal") {
 			g.fullAt = cmp.Or(g.fullAt, r.now)
 			return nil
 		}
@@ -207,7 +208,7 @@ func (r *Replica) look(now int64) {
 		return
 	}
 	durable, patience := r.node.Durable(), lateAfter
-	if planted("published before it is durable") {
+	if planted.Bug("published before it is durable") {
 		durable = r.applied.Index
 	}
 	if memory {
@@ -252,7 +253,7 @@ func (r *Replica) becomeCurrent(now int64) (worked bool) {
 	if !l.applied { // earlier leaders may have raised the policy after this one chose its own
 		l.applied, g.own = true, max(g.own, r.firstPolicy())
 	}
-	switch released := l.own.Index <= g.released || planted("leads before its entry is released"); {
+	switch released := l.own.Index <= g.released || planted.Bug("leads before its entry is released"); {
 	case g.policy != g.own && (released || g.own == policyNone):
 		l.own, l.lowers = consensus.Position{}, true
 		return true
@@ -260,7 +261,7 @@ func (r *Replica) becomeCurrent(now int64) (worked bool) {
 		return false
 	}
 	l.current, l.first = true, now
-	if !planted("streams continue before Lead") {
+	if !planted.Bug("streams continue before Lead") {
 		r.streams.lead()
 	}
 	r.app.Lead()

@@ -15,6 +15,7 @@ import (
 	"exchange/consensus/replica/epoch"
 	"exchange/consensus/replica/thread"
 	"exchange/internal/names"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -259,7 +260,7 @@ func Embed(cfg Config, app Application, provider rdmaio.Provider, incarnation ui
 	r.beginLife()
 	r.start.number, r.start.learner, r.provider, r.fetch, r.embedded = incarnation, learner, provider, fetch, true
 	r.showStart()
-	if err := r.unlisted(r.Members()); err != nil && planted("a removed member begins again") {
+	if err := r.unlisted(r.Members()); err != nil && planted.Bug("a removed member begins again") {
 		r.start.learner = false
 		r.known.list.Store(&Membership{Members: cfg.Members})
 	} else if err != nil {

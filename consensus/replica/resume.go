@@ -8,6 +8,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // How a replica with a journal starts, and continues after a majority has lost its memory:
@@ -62,7 +63,7 @@ func (r *Replica) resume() (err error) {
 			continue // an answer has brought a newer list
 		}
 		s.with(func(m *epoch.Member) { // the others may have gone on to a later epoch meanwhile
-			if runs = m.Start() != nil && *m.Start() == start || planted("starts in an epoch that was left"); runs {
+			if runs = m.Start() != nil && *m.Start() == start || planted.Bug("starts in an epoch that was left"); runs {
 				s.admitted.Store(0)
 				s.runs.Store(start.Epoch.Number)
 				m.Runs()
@@ -249,7 +250,7 @@ func (r *Replica) enter(start epoch.Start) error {
 	}
 	unproven := s.record().Log < start.Epoch.Number && !shared && s.at != base
 	if unproven && r.intact && (s.history != start.Epoch.History || r.gate.released < r.applied.Index) &&
-		!planted("joins with a state of its own") {
+		!planted.Bug("joins with a state of its own") {
 		return errAstray // it would serve and release entries that the cluster may not have
 	}
 	if unproven && s.at.Index > base.Index {

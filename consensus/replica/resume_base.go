@@ -11,6 +11,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // Before a member accepts the base of the next epoch, its journal has to lead there. It fetches the
@@ -44,7 +45,7 @@ func (s *storage) leadsTo(at consensus.Position) bool {
 	if s.lost || !s.has(at) {
 		return false
 	}
-	if at == s.at || s.journal.First().Index == 0 || planted("cut without a snapshot before it") {
+	if at == s.at || s.journal.First().Index == 0 || planted.Bug("cut without a snapshot before it") {
 		return true
 	}
 	for _, snapshot := range s.journal.Snapshots() {

@@ -8,6 +8,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/internal/planted"
 )
 
 // Replay describes the replay of the journal at the start of a replica.
@@ -120,7 +121,7 @@ func (s *storage) restore(l *loaded, until uint64) (err error) {
 		}
 		if why := snapshot.Verify(); errors.Is(why, journal.ErrSnapshotDamaged) {
 			err = why
-		} else if !planted("any error of a snapshot is damage") {
+		} else if !planted.Bug("any error of a snapshot is damage") {
 			return fmt.Errorf("%w. The snapshot is not damaged, and stays as it is", err)
 		}
 		damaged = errors.Join(damaged, err)
@@ -258,7 +259,7 @@ func (r *Replica) advance(to consensus.Position) error {
 func (r *Replica) replayTo(until uint64) (consensus.Position, error) {
 	s := r.storage
 	// The journal may have been cut since the state was loaded, and have got other entries.
-	if l := r.loaded; l != nil && (l.at.Index > until || l.at != s.at && !s.has(l.at) && !planted("a loaded state outlasts a cut")) {
+	if l := r.loaded; l != nil && (l.at.Index > until || l.at != s.at && !s.has(l.at) && !planted.Bug("a loaded state outlasts a cut")) {
 		if err := r.load(until); err != nil {
 			return consensus.Position{}, err
 		}

@@ -10,6 +10,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // A replica never deletes entries or snapshots to follow the cluster. Every Truncate and Begin of
@@ -22,7 +23,7 @@ func (s *storage) setAside(after consensus.Position, why string) error {
 
 // setAsideFor also notes the takeover that has given the entries up, unless that is the zero value.
 func (s *storage) setAsideFor(t epoch.Fork, after consensus.Position, why string) error {
-	if s.at.Index == 0 || planted("cut without setting aside") {
+	if s.at.Index == 0 || planted.Bug("cut without setting aside") {
 		return nil
 	}
 	a, made, err := s.journal.SetAside(after, why, s.r.cfg.Orders)

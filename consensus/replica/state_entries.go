@@ -12,6 +12,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/internal/planted"
 )
 
 // entryTail keeps the entries decided since a state was copied, for the replica that gets the
@@ -164,7 +165,7 @@ func (s *storage) entries(index uint64, chain string) (io.WriterTo, error) {
 		out = binary.LittleEndian.AppendUint32(out, uint32(len(e.Payload)))
 		return append(out, e.Payload...)
 	})
-	if errors.As(err, new(*journal.Damage)) && !planted("damage before a snapshot stops a recovery") {
+	if errors.As(err, new(*journal.Damage)) && !planted.Bug("damage before a snapshot stops a recovery") {
 		return nil, fmt.Errorf("%w: %w", ErrGone, err) // a snapshot may be behind the damage
 	}
 	return answer, err
@@ -178,7 +179,7 @@ func (s *storage) records(after uint64, enough int) (io.WriterTo, error) {
 		if !errors.As(err, new(*journal.Damage)) {
 			return answer, err
 		}
-	} else if planted("no records before the journal is open") {
+	} else if planted.Bug("no records before the journal is open") {
 		return nil, s.errLoading()
 	}
 	out := []byte(recordsMagic)
@@ -249,7 +250,7 @@ func nextEntry(b []byte, at consensus.Position) (after consensus.Position, paylo
 }
 
 func follows(at, after consensus.Position, payload []byte) bool {
-	if planted("kept entries have a gap") {
+	if planted.Bug("kept entries have a gap") {
 		return after.Index > at.Index
 	}
 	return after.Index == at.Index+1 && after.Offset > at.Offset && after.Chain == crc32.Update(at.Chain, castagnoli, payload)

@@ -17,6 +17,7 @@ import (
 	"exchange/consensus"
 	"exchange/internal/distance"
 	"exchange/internal/names"
+	"exchange/internal/planted"
 )
 
 const (
@@ -378,7 +379,7 @@ func (r *Replica) install(s Staged, at consensus.Position) error {
 		return err
 	}
 	r.applied, r.appliedAt, r.haveState, r.atNode, r.intact = at, r.now, true, false, true
-	if !planted("kept entries have a gap") {
+	if !planted.Bug("kept entries have a gap") {
 		r.tail = entryTail{} // the next entries do not follow those kept
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/journal"
+	"exchange/internal/planted"
 )
 
 // A replica applies nothing while State.Copy runs, so its clients would wait. While it has a stream
@@ -52,7 +53,7 @@ type capture struct {
 // rebuilds tells whether the next copy is made from the journal. It runs on the loop.
 func (r *Replica) rebuilds() bool {
 	s := r.storage
-	return s != nil && r.streams.Open() && !s.gap.Load() && !s.rebuildFailed.Load() && !planted("a state is copied in the loop's time")
+	return s != nil && r.streams.Open() && !s.gap.Load() && !s.rebuildFailed.Load() && !planted.Bug("a state is copied in the loop's time")
 }
 
 // copyPauses tells whether clients would have to wait for the next copy. It runs on the loop.

@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // State transfer: a replica that returns without its memory, or is so far behind that the log was
@@ -141,7 +142,7 @@ func (s *storage) serves(memory uint64) bool {
 	hasState := s.r.running.Load() && s.r.Status().State && !s.gap.Load()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.member.Serves(memory, hasState) || planted("entries of an earlier epoch are served")
+	return s.member.Serves(memory, hasState) || planted.Bug("entries of an earlier epoch are served")
 }
 
 // copyState copies the state at one position for another replica, and keeps the entries that
@@ -173,7 +174,7 @@ func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error)
 		return nil, refusal
 	}
 	at := captured.at
-	if planted("snapshot without its index") {
+	if planted.Bug("snapshot without its index") {
 		at = consensus.Position{}
 	}
 	c := carriedState(at, captured.members, captured.state)

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"exchange/consensus"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -76,7 +77,7 @@ func (r *Replica) publish() {
 	}
 	var inStep consensus.Seats
 	for _, p := range n.Peers {
-		heard := p.Heard || planted("a member is connected before it is heard")
+		heard := p.Heard || planted.Bug("a member is connected before it is heard")
 		if p.Alive && heard && p.Version == r.members.voting.Version {
 			inStep = inStep.With(int(p.ID))
 		}

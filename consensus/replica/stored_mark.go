@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // A journal that was cut short, or set back to a copy from the same run, looks like one after a
@@ -44,5 +45,5 @@ func (s *storage) endsBeforeMark() bool {
 	cluster, record, index := s.r.cfg.Cluster, &s.file.Record, uint64(0)
 	_, _ = fmt.Sscan(strings.TrimLeft(strings.TrimPrefix(string(text), cluster), " 0"), &index)
 	return string(text) == markOf(cluster, record.Begun, index) && s.at.Index < index && record.Accepted == 0 &&
-		!planted("a journal that was cut short counts")
+		!planted.Bug("a journal that was cut short counts")
 }

@@ -1,5 +1,7 @@
 package replica
 
+import "exchange/internal/planted"
+
 // A firewall may cut only the connections that a member opens to the leader. The leader then still
 // reads the member's signs of life, and the member cannot even say that it has closed its stream.
 // So a member with a stream WRITEs a beat to the leader, and the leader ends a stream when no
@@ -44,7 +46,7 @@ func (s *Streams) watchWrites(passed int64) {
 
 // unheard tells whether the WRITEs of a member's stream do not arrive.
 func (s *Streams) unheard(m *source, number uint64) bool {
-	if m.unheard < s.silence() || planted("a member that is read has a stream") {
+	if m.unheard < s.silence() || planted.Bug("a member that is read has a stream") {
 		return false
 	}
 	wished, beat := wish(m.words[0]), m.words[2]

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -108,7 +109,7 @@ func (r ring) get(number, offset uint64, scratch []byte) (data []byte, ok bool) 
 	}
 	scratch = scratch[:checkedBytes+length]
 	data = r.copyOut(at, scratch[checkedBytes:])
-	return data, checksum(number, offset, scratch) == sum || planted("record taken unchecked")
+	return data, checksum(number, offset, scratch) == sum || planted.Bug("record taken unchecked")
 }
 
 // copyOut fills data from the record at a place of the ring.
@@ -121,7 +122,7 @@ func (r ring) copyOut(at uint64, data []byte) []byte {
 
 // checksum fills the first checkedBytes of b, which the data follow, and returns the CRC.
 func checksum(number, offset uint64, b []byte) uint32 {
-	if planted("record of any lap or stream") {
+	if planted.Bug("record of any lap or stream") {
 		number, offset = 0, 0
 	}
 	binary.LittleEndian.PutUint64(b, streamFormat)

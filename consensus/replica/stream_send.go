@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"exchange/internal/planted"
 )
 
 // sender is a member's own stream.
@@ -135,7 +137,7 @@ func (s *Streams) watchOwn(passed int64) {
 	} else if s.r.applied.Index >= decided { // otherwise the record may be decided, and not applied
 		o.undecided += passed
 	}
-	if planted("any decision shows that the leader is reached") && decided != o.decided {
+	if planted.Bug("any decision shows that the leader is reached") && decided != o.decided {
 		o.unserved, o.undecided = 0, 0
 	}
 	switch o.decided = decided; {
@@ -175,7 +177,7 @@ func (s *Streams) write(l *streamLink) {
 	if g.postWords(l, controlAt(s.local(), wordWish), uint64(o.wish), o.end) {
 		c.wish, c.end = o.wish, o.end
 	}
-	if planted("record freed when it is written") {
+	if planted.Bug("record freed when it is written") {
 		o.kept = c.sent
 	}
 }

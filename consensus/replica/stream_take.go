@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -152,7 +153,7 @@ func (s *Streams) look(m *source) bool {
 			t.record.After.Open = false
 			return true
 		}
-	} else if !planted("records of an ended stream are taken") {
+	} else if !planted.Bug("records of an ended stream are taken") {
 		return false
 	}
 	if w != wishOpen(m.at.Number) || end <= m.at.Offset {

@@ -14,6 +14,7 @@ import (
 	"exchange/consensus"
 	"exchange/consensus/journal"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // A takeover replaces voters that are lost (epoch/takeover.go). It needs no entry of the log: the
@@ -150,7 +151,7 @@ func (s *storage) yield(t epoch.Fork) (err error) {
 // takeover's base if the voters had lost entries in a power cut that the other site kept, and gave
 // their numbers to others. What no member can compare any more counts as common.
 func (s *storage) lastCommon(base consensus.Position) consensus.Position {
-	if s.lost || s.has(base) || planted("a takeover gives up only what follows its base") {
+	if s.lost || s.has(base) || planted.Bug("a takeover gives up only what follows its base") {
 		return base
 	}
 	for _, m := range s.awaitWitnesses() {

@@ -8,6 +8,7 @@ import (
 
 	"exchange/consensus"
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // An operator's command may get answers from several histories of its cluster. It goes to the one
@@ -73,7 +74,7 @@ func (h *histories) choose() (Membership, error) {
 		next := h.all[at]
 		givenUp := h.isGivenUp(next, holds)
 		switch {
-		case planted("a command follows any takeover"):
+		case planted.Bug("a command follows any takeover"):
 			holds = next
 		case givenUp && at == h.own.TookOver:
 			return h.own, fmt.Errorf("this file's replica belongs to %s, which was given up. "+

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -105,7 +106,7 @@ func (s *Succession) votersIn(list Membership) (voters []Member) {
 
 // displaces reports whether the takeover ends a history that runs, by rule 1.
 func (t takeOverNews) displaces() bool {
-	return t.runs && (t.claim == epoch.Ordered || planted("a takeover that has booted ends a running cluster"))
+	return t.runs && (t.claim == epoch.Ordered || planted.Bug("a takeover that has booted ends a running cluster"))
 }
 
 // follows reports whether the takeover has replaced the history of a list. Only that history can
@@ -135,7 +136,7 @@ func (m Membership) hasGivenUp(t takeOverNews) bool {
 // silences reports whether news of a later takeover has no say, by rule 3.
 func (m Membership) silences(t takeOverNews) bool {
 	givenUp := t.claim == epoch.GivenUp || m.hasGivenUp(t)
-	return (givenUp || m.hasRemoved(t.from)) && !planted("a removed member has a say")
+	return (givenUp || m.hasRemoved(t.from)) && !planted.Bug("a removed member has a say")
 }
 
 // heeds reports whether news may be taken. That is always so unless it is of a later takeover.
@@ -144,7 +145,7 @@ func (r *Replica) heeds(t takeOverNews) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	running := r.lives() || time.Since(v.ownRan) < stillRuns
-	wins := t.displaces() || v.asked && !running || planted("a host that boots ends a running cluster")
+	wins := t.displaces() || v.asked && !running || planted.Bug("a host that boots ends a running cluster")
 	if t.at > list.TookOver && (!wins || list.silences(t)) {
 		v.ignored, v.ignoredAt = t, time.Now()
 		return false
@@ -252,7 +253,7 @@ func (r *Replica) keepPending(list *Membership, t takeOverNews) {
 
 // formerMembers returns the addresses of the members at the last takeover that have left since.
 func (m Membership) formerMembers() (former []Member) {
-	if m.Succession == nil || planted("only present members are asked") {
+	if m.Succession == nil || planted.Bug("only present members are asked") {
 		return nil
 	}
 	for _, address := range m.Succession.Others {
@@ -268,7 +269,7 @@ func (m Membership) formerMembers() (former []Member) {
 func (r *Replica) askForTakeOver() {
 	list := r.Members()
 	mayHaveRival := list.Seats().Count() < len(list.Members) || list.TookOver != 0
-	if mayHaveRival && !planted("a start does not ask for a takeover") {
+	if mayHaveRival && !planted.Bug("a start does not ask for a takeover") {
 		r.exchangeLists(thereTimeout, list.formerMembers()...) // long enough for a lost packet
 	}
 	v := &r.rivals
@@ -287,7 +288,7 @@ func (r *Replica) awaitsOlderHistory() bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	olderRuns := time.Since(v.olderRan) < rememberFor && time.Since(v.ownRan) >= rememberFor
-	return !r.running.Load() && (givenUp || olderRuns) && !planted("a takeover starts beside a running cluster")
+	return !r.running.Load() && (givenUp || olderRuns) && !planted.Bug("a takeover starts beside a running cluster")
 }
 
 // whyOlderHistory explains awaitsOlderHistory.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"exchange/consensus/replica/epoch"
+	"exchange/internal/planted"
 )
 
 // A replica without a journal takes no part in the agreement on epochs, but it connects only to the
@@ -16,7 +17,7 @@ import (
 // replica then acts as with an empty directory, except that it waits for all voters: one that does
 // not answer may have the state.
 func (r *Replica) offerToFound() {
-	if c := &r.cfg; c.Found && c.Journal == "" && r.start.used && !planted("a used directory never founds") {
+	if c := &r.cfg; c.Found && c.Journal == "" && r.start.used && !planted.Bug("a used directory never founds") {
 		r.foundsAgain, r.start.used, c.Found = true, false, false
 	}
 }
@@ -53,7 +54,7 @@ func (r *Replica) epochOfEarlierProgram(client *http.Client, m Member) *epoch.Ep
 	for _, answer := range r.cfg.deliver(client, m, ask) {
 		// Without a journal it only repeats the question's epoch. It refuses no other cluster.
 		if i := answer.Info; answer.From == m.ID && i.Runs && i.Log > 0 && r.CheckCluster(idOf(i.Begun.Founded)) == nil &&
-			!planted("an earlier program names no epoch") {
+			!planted.Bug("an earlier program names no epoch") {
 			return &i.Begun
 		}
 	}
@@ -69,7 +70,7 @@ func laterEpoch(e, than *epoch.Epoch) bool {
 
 // adoptEpoch chooses the memory that a learner without a journal connects to.
 func (r *Replica) adoptEpoch() {
-	if !r.start.learner || planted("a replica without a journal knows no epoch") {
+	if !r.start.learner || planted.Bug("a replica without a journal knows no epoch") {
 		return
 	}
 	if e := r.votersEpoch(); e != nil {

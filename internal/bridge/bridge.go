@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/internal/records"
+	"exchange/internal/wait"
 )
 
 // Defaults of Options.
@@ -136,7 +137,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		b.stream.cluster = b.source.cluster
 		for err = b.follow(ctx); errors.Is(err, records.ErrStale); err = b.follow(ctx) {
 			b.notices.trouble("%v", err)
-			sleep(ctx, retryPause)
+			wait.Sleep(ctx, retryPause)
 		}
 	}
 	if ctx.Err() != nil {
@@ -227,15 +228,6 @@ func (b *bridge) read(ctx context.Context, from start, queue chan<- []message) e
 		})
 	}
 	return err
-}
-
-// sleep returns early, with an error, when the context ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
 }
 
 // notices passes lines to Options.Notice, one at a time.

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"exchange/internal/wait"
+
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -38,7 +40,7 @@ func connect(ctx context.Context, o *Options, k kinds, n *notices) (*stream, err
 			return nil, usagef("connect to NATS at %s: %w; check --nats, and the flags for credentials and TLS", hosts, err)
 		}
 		n.trouble("NATS at %s cannot be reached: %v; trying again", hosts, err)
-		if err := sleep(ctx, retryPause); err != nil {
+		if err := wait.Sleep(ctx, retryPause); err != nil {
 			return nil, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/internal/records"
+	"exchange/internal/wait"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -56,7 +57,7 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 		}
 		var failure error
 		if p.standby {
-			sleep(ctx, standbyPause)
+			wait.Sleep(ctx, standbyPause)
 		} else if failure = p.send(ctx, pending); failure == nil {
 			if p.remembered {
 				p.notices.trouble("NATS remembers the keys of messages that stream %s has lost, for its duplicate window; "+
@@ -89,7 +90,7 @@ func (p *publisher) publish(ctx context.Context, pending []message) error {
 				failure = fmt.Errorf("%w; NATS may remember the keys for its duplicate window of %v", failure, p.window)
 			}
 			p.notices.trouble("stream %s takes no message: %v; trying again", p.Stream, failure)
-			sleep(ctx, retryPause)
+			wait.Sleep(ctx, retryPause)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"exchange/book"
 	"exchange/internal/records"
 	"exchange/internal/replicaapi"
+	"exchange/internal/wait"
 )
 
 // Times after which a silent replica is left.
@@ -184,7 +185,7 @@ func (s *source) ask(ctx context.Context, what string, entry uint64, read reader
 			return usagef("no replica lets the bridge read its log. %v", &r)
 		}
 		s.notices.trouble("no replica but a leader can be read; trying again. %v", &r)
-		if err := sleep(ctx, retryPause*time.Duration(1+4*len(r.gaps)+4*len(r.refusals))); err != nil {
+		if err := wait.Sleep(ctx, retryPause*time.Duration(1+4*len(r.gaps)+4*len(r.refusals))); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/wait"
+
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 )
@@ -84,7 +86,7 @@ func (s *stream) look(ctx context.Context) error {
 		case !isUnsettled:
 			s.notices.trouble("stream %s cannot be read: %v; trying again", s.Stream, err)
 		}
-		if err := sleep(ctx, retryPause); err != nil {
+		if err := wait.Sleep(ctx, retryPause); err != nil {
 			return err
 		}
 	}

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"time"
 
 	"exchange/consensus/replica"
-	"exchange/internal/localcluster"
+	"exchange/internal/disk"
 )
 
 // Command prepares a run of the replicas' program with other arguments, as an operator types them.
@@ -29,7 +30,7 @@ const clockName = "drill.clock"
 // SetClocks sets the clocks of all replicas at once, also of those that start later. It is for
 // clusters with ClocksAhead.
 func (c *Cluster) SetClocks(ahead time.Duration) error {
-	return localcluster.Replace(c.dir, clockName, []byte("clock "+ahead.String()))
+	return disk.Replace(filepath.Join(c.dir, clockName), []byte("clock "+ahead.String()))
 }
 
 // LastWords is what a replica said when it ended.

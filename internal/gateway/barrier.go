@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"exchange/book"
+	"exchange/internal/planted"
 )
 
 // A client may have read more at another replica than this one has applied. Before its login is
@@ -44,7 +45,7 @@ func (c *ouchClient) CaughtUp() bool {
 			return false
 		}
 	}
-	return e.barriers.reached.Load() >= c.barrier.Load() || planted("a login is refused by a replica that lags")
+	return e.barriers.reached.Load() >= c.barrier.Load() || planted.Bug("a login is refused by a replica that lags")
 }
 
 // catchUp has a client that has sent a barrier look whether it has come back.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/planted"
 )
 
 // absences follow the sessions without a connection, by session number: those whose replica has
@@ -45,7 +46,7 @@ func (l *absences) follow(e *Entry, now int64, q []book.Command) []book.Command 
 		gateway := market.GatewayOf(number)
 		here := gateway != 0 && gateway == e.cfg.ID || gateway == 0 && a.here && !amongGateways
 		switch {
-		case gateway != 0 && !here && !planted("sessions of other replicas are absent"):
+		case gateway != 0 && !here && !planted.Bug("sessions of other replicas are absent"):
 		case s.Connected && !(here && e.connected(number)):
 			kind = book.Disconnect
 		case !s.Connected && s.Flags&book.CancelOnDisconnect != 0 && s.OpenOrders+s.Waiting > 0:
@@ -186,7 +187,7 @@ func (l *logonChecks) follow(c *book.Command, own int) {
 
 // elsewhere tells whether another gateway checks a logon of the session.
 func (l *logonChecks) elsewhere(gateway int, session uint16) bool {
-	return l.by[session]&^(1<<gateway) != 0 && !planted("a logon at another replica is an absence")
+	return l.by[session]&^(1<<gateway) != 0 && !planted.Bug("a logon at another replica is an absence")
 }
 
 // logonsUnderWay are the sessions' Logons, and the logins of OUCH accounts, from their coming until
@@ -215,7 +216,7 @@ func (l *logonsUnderWay) end(c *client) {
 func (l *logonsUnderWay) cameBefore(session uint16, at int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if planted("a Logon that is being checked is an absence") {
+	if planted.Bug("a Logon that is being checked is an absence") {
 		return false
 	}
 	for c, since := range l.of {

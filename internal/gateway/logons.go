@@ -7,6 +7,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/logon"
+	"exchange/internal/planted"
 	"exchange/internal/store/reports"
 	"exchange/ouch/soupbin"
 )
@@ -74,7 +75,7 @@ func (l *logons) named(protocol book.Protocol, name string) *logonEntry {
 // FollowLogon takes over a session or account of a market, if it is new or has changed. The loop's.
 func (d *Directory) FollowLogon(m *book.Market, number uint16) {
 	e := m.SessionEntry(number)
-	if d.inbox != nil && !planted("the inbox is first in, first out") {
+	if d.inbox != nil && !planted.Bug("the inbox is first in, first out") {
 		d.inbox.SetFirm(number, m.Session(number).Participant)
 	}
 	if e.Protocol == book.Web && e.Retired {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+
+	"exchange/internal/disk"
 )
 
 // FileName is the file in a cluster's directory that describes the running cluster.
@@ -16,18 +18,7 @@ func Describe(dir string, description any) error {
 	if err != nil {
 		return err
 	}
-	return Replace(dir, FileName, append(text, '\n'))
-}
-
-// Replace replaces a file as a whole: no reader sees a part. It uses the name with a dot before it.
-func Replace(dir, name string, text []byte) error {
-	temporary := filepath.Join(dir, "."+name)
-	_ = os.Remove(temporary) // of a write that was cut short
-	defer os.Remove(temporary)
-	if err := WriteNew(temporary, text); err != nil {
-		return err
-	}
-	return os.Rename(temporary, filepath.Join(dir, name))
+	return disk.Replace(filepath.Join(dir, FileName), append(text, '\n'))
 }
 
 // WriteNew writes a file that is not there yet, and never through a link.

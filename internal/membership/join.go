@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"exchange/consensus"
-	"exchange/consensus/journal"
 	"exchange/consensus/replica"
+	"exchange/internal/disk"
 	"exchange/internal/names"
 
 	"github.com/pelletier/go-toml/v2"
@@ -73,22 +73,13 @@ func writeTOML(path, comment string, keys map[string]any) error {
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(path), 0o700)
 	}
-	var f *os.File
 	if err == nil {
-		f, err = os.CreateTemp(filepath.Dir(path), ".new-")
+		err = disk.Replace(path, fmt.Appendf(nil, "# %s\n%s", comment, text))
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w; choose another dir", path, err)
 	}
-	defer os.Remove(f.Name())
-	_, err = fmt.Fprintf(f, "# %s\n%s", comment, text)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	return journal.SystemDisk().SyncDir(filepath.Dir(path))
+	return nil
 }
 
 // Joining is a host that starts with the key join.

@@ -5,16 +5,18 @@ package membership
 import (
 	"strings"
 	"testing"
+
+	"exchange/internal/planted"
 )
 
 func TestPlantedBugsAreFound(t *testing.T) {
-	defer Plant("")
+	defer planted.Plant("")
 	for _, bug := range []string{"a member hands out its own settings", "a host takes the settings of the member that it asks"} {
-		if Plant(bug); len(wrongSettings(t)) == 0 {
+		if planted.Plant(bug); len(wrongSettings(t)) == 0 {
 			t.Errorf("%s: not found", bug)
 		}
 	}
-	Plant("a member that answers is awaited for ever")
+	planted.Plant("a member that answers is awaited for ever")
 	if err := awaitMember(t, "follower"); strings.Contains(err.Error(), "no progress") {
 		t.Errorf("the endless wait is not found: %v", err)
 	}

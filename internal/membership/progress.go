@@ -13,6 +13,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"exchange/internal/planted"
 )
 
 // Progress is the answer to a request.
@@ -196,7 +198,7 @@ func Drive(ctx context.Context, query url.Values, round func(url.Values) (*Progr
 // caught up only follows the log.
 func (r Row) advances(since Row) bool {
 	return r.Role != since.Role || r.Role == catchingUp && (r.Note != since.Note || r.Applied > since.Applied) ||
-		r.Role != down && planted("a member that answers is awaited for ever")
+		r.Role != down && planted.Bug("a member that answers is awaited for ever")
 }
 
 // noteVote sets votedKey in the request about one member, before anything is changed.

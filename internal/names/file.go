@@ -2,12 +2,14 @@ package names
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"sync"
+
+	"exchange/internal/disk"
+	"exchange/internal/planted"
 )
 
 // A replica's file of names is a JSON object with the addresses of each name. It is only a copy of
@@ -34,7 +36,7 @@ func (t *table) recall(path string) {
 	f := &t.files
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.recalled[path] || planted("names are forgotten at a restart") {
+	if f.recalled[path] || planted.Bug("names are forgotten at a restart") {
 		return
 	}
 	var stored map[string][]netip.Addr
@@ -87,20 +89,6 @@ func (t *table) save() {
 	}
 	text, _ := json.Marshal(stored) // addresses have no errors
 	for path := range t.files.kept {
-		_ = replaceFile(path, append(text, '\n'))
+		_ = disk.Replace(path, append(text, '\n'))
 	}
-}
-
-// replaceFile leaves the old or the new text, also if the power fails.
-func replaceFile(path string, text []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".names-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }

@@ -18,6 +18,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"exchange/internal/planted"
 )
 
 const (
@@ -98,7 +100,7 @@ func (t *table) resolve(ctx context.Context, host string) ([]netip.Addr, error) 
 	if at, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{at}, nil
 	}
-	if planted("a name is looked up for each connection") {
+	if planted.Bug("a name is looked up for each connection") {
 		return t.lookup(ctx, host)
 	}
 	t.mu.Lock()

@@ -2,12 +2,16 @@
 
 package names
 
-import "testing"
+import (
+	"testing"
+
+	"exchange/internal/planted"
+)
 
 func TestPlantedBugsAreFound(t *testing.T) {
-	defer Plant("")
+	defer planted.Plant("")
 	for _, bug := range []string{"a name is looked up for each connection", "names are forgotten at a restart"} {
-		if Plant(bug); len(outagesOfNameServers(t)) == 0 {
+		if planted.Plant(bug); len(outagesOfNameServers(t)) == 0 {
 			t.Errorf("%s: not found", bug)
 		}
 	}

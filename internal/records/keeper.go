@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"exchange/consensus/journal"
+	"exchange/internal/planted"
 )
 
 // Policy says how long records are kept.
@@ -93,7 +94,7 @@ func (k *Keeper) locked(do func() error) error {
 func (k *Keeper) Keep(j *journal.Journal) (needed uint64, prune bool) {
 	var p *part
 	err := k.locked(func() (err error) {
-		if bases := basesOf(j); len(bases) > 0 && !planted("the journal is pruned without keeping its entries") {
+		if bases := basesOf(j); len(bases) > 0 && !planted.Bug("the journal is pruned without keeping its entries") {
 			p, err = k.filing(j).file(bases[len(bases)-1].at.Index, false)
 		}
 		return err

@@ -7,12 +7,14 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"exchange/internal/planted"
 )
 
 // plantedFor is the bug that a process of TestPlantedBugsFailTheirTests has.
 const plantedFor = "RECORDS_PLANTED_BUG"
 
-func init() { Plant(os.Getenv(plantedFor)) }
+func init() { planted.Plant(os.Getenv(plantedFor)) }
 
 func TestPlantedBugsFailTheirTests(t *testing.T) {
 	for _, c := range []struct{ bug, test, says string }{

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"exchange/internal/planted"
 )
 
 const (
@@ -250,7 +252,7 @@ func (r *review) describeParts(s *Status, warn func(topic, format string, values
 		if i == 0 || p.day() != r.parts[i-1].day() {
 			if s.Days++; r.expiring(p) && s.Days > maxNamed {
 				unnamed = p
-			} else if r.expiring(p) && !planted("records are removed without a warning") {
+			} else if r.expiring(p) && !planted.Bug("records are removed without a warning") {
 				s.Expiring = true
 				warn(p.day(), "the daily records of %s will be removed at %s (records.days = %d); to keep them, "+
 					"move them elsewhere: exchange records move",

@@ -5,6 +5,8 @@ package server
 import (
 	"fmt"
 	"testing"
+
+	"exchange/internal/planted"
 )
 
 // findings collects what a test reports with Errorf, in place of failing.
@@ -18,13 +20,13 @@ func (f *findings) Errorf(format string, args ...any) {
 }
 
 func TestPlantedFeedBugsAreFound(t *testing.T) {
-	defer Plant("")
+	defer planted.Plant("")
 	for bug, test := range map[string]func(testing.TB){
 		"figures begin anew each day": figuresSpanDays,
 		"figures not taken over":      figuresSpanDays,
 	} {
 		t.Run(bug, func(t *testing.T) {
-			Plant(bug)
+			planted.Plant(bug)
 			found := &findings{TB: t}
 			if test(found); len(found.all) == 0 {
 				t.Fatal("not found")

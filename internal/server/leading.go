@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/planted"
 	"exchange/internal/server/leader"
 	"exchange/internal/server/peers"
 )
@@ -121,7 +122,7 @@ func (r *Replica) Propose(now int64, dst []byte, room int) []byte {
 			if book.SetsTime(&r.taken[0]) {
 				r.lastTime = wall
 			}
-		} else if closed && !planted("records are taken while the day changes") || r.leader.AwaitsClocks() ||
+		} else if closed && !planted.Bug("records are taken while the day changes") || r.leader.AwaitsClocks() ||
 			r.outbox.Full() || !r.takeClients(end-len(dst)-r.intake.reserved(), &q) {
 			break
 		}
@@ -194,7 +195,7 @@ func (r *Replica) isLong(c *book.Command) bool {
 func (r *Replica) mayFindOrders(c *book.Command) bool {
 	m := r.market
 	if c.Session == 0 || int(c.Session) > m.NumSessions() || m.Behaviour() < book.TurnsBehaviour ||
-		planted("every mass cancel ends its entry") {
+		planted.Bug("every mass cancel ends its entry") {
 		return true
 	}
 	s := m.Session(c.Session)

@@ -7,11 +7,13 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"exchange/internal/planted"
 )
 
 func init() {
 	if bug := os.Getenv("PLANTED_IN_SCHEDULE"); bug != "" {
-		Plant(bug)
+		planted.Plant(bug)
 	}
 }
 

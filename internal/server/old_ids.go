@@ -12,6 +12,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/config"
 	"exchange/internal/disk"
+	"exchange/internal/planted"
 	"exchange/internal/replicaapi"
 	"exchange/internal/state"
 	"exchange/internal/store/oldids"
@@ -136,7 +137,7 @@ func (r *Replica) takeRequest(room int) []book.Command {
 		}
 	}
 	for !q.Full() && r.entry.Take(&r.taken[0]) {
-		if planted("older ids are not looked for") || !q.Delays(&r.taken[0]) {
+		if planted.Bug("older ids are not looked for") || !q.Delays(&r.taken[0]) {
 			return r.taken[:]
 		}
 	}

@@ -2,11 +2,15 @@
 
 package server
 
-import "testing"
+import (
+	"testing"
+
+	"exchange/internal/planted"
+)
 
 func TestPlantedBugsOfJoiningAreFound(t *testing.T) {
-	defer Plant("")
-	if Plant("a lost member holds back the rules of a host that joins"); checkRulesAfterAChange(t) == nil {
+	defer planted.Plant("")
+	if planted.Plant("a lost member holds back the rules of a host that joins"); checkRulesAfterAChange(t) == nil {
 		t.Error("not found")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/replica"
 	"exchange/consensus/replica/thread"
+	"exchange/internal/planted"
 )
 
 // serving decides when this replica takes clients' connections. There are two ways:
@@ -65,7 +66,7 @@ func (r *Replica) StreamOpened() {
 func (r *Replica) StreamClosed(reason string) {
 	s := &r.serving
 	s.streamed, s.queue, s.why = false, s.queue[:0], reason
-	if planted("connections outlive their stream") {
+	if planted.Bug("connections outlive their stream") {
 		return
 	}
 	if r.entry.Serving() {
@@ -79,7 +80,7 @@ func (r *Replica) serveAsLeader() {
 	r.intake.amongGateways = r.market.HasGateways()
 	if !r.wantsStream() {
 		r.startServing()
-	} else if planted("a new leader restarts the graces") && r.entry.Serving() {
+	} else if planted.Bug("a new leader restarts the graces") && r.entry.Serving() {
 		r.entry.RestartGraces()
 	}
 }
@@ -88,7 +89,7 @@ func (r *Replica) serveAsLeader() {
 func (r *Replica) stopServingAsLeader() {
 	if !r.serving.streamed || !r.cfg.Gateway.ServesAll() {
 		r.stopServing("this replica is no longer the leader")
-	} else if planted("a deposed leader drops its inbox") {
+	} else if planted.Bug("a deposed leader drops its inbox") {
 		r.entry.Drop()
 	}
 }

@@ -8,19 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"exchange/book"
-	"exchange/fix"
-	"exchange/internal/gateway"
-	"exchange/ouch"
+	"exchange/internal/planted"
 )
 
-func init() {
-	if bug := os.Getenv("PLANTED_IN_GATEWAYS"); bug != "" {
-		for _, plant := range []func(string){Plant, book.Plant, fix.Plant, ouch.Plant, gateway.Plant} {
-			plant(bug)
-		}
-	}
-}
+func init() { planted.Plant(os.Getenv("PLANTED_IN_GATEWAYS")) }
 
 func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
 	for bug, test := range map[string]string{

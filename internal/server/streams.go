@@ -8,6 +8,7 @@ import (
 
 	"exchange/book"
 	"exchange/consensus/replica"
+	"exchange/internal/planted"
 	"exchange/rdmaio"
 )
 
@@ -65,7 +66,7 @@ func (r *Replica) streamWindow() int {
 		r.serving.longSent = 0
 	}
 	switch {
-	case planted("the stream takes the whole inbox"):
+	case planted.Bug("the stream takes the whole inbox"):
 		return math.MaxInt
 	case r.serving.longSent >= longAtOnce:
 		return 0
@@ -154,7 +155,7 @@ func (r *Replica) takeRecord(room int, q *request) bool {
 			r.streams.Take()
 			return true
 		}
-		if planted("a record that waits for old ids is passed") {
+		if planted.Bug("a record that waits for old ids is passed") {
 			r.streams.Take()
 			continue
 		}
@@ -209,7 +210,7 @@ func (r *Replica) requestOf(record *replica.Record) []book.Command {
 	t := &r.intake
 	mark := t.decode(record)
 	commands := t.commands
-	if t.gateway == record.Member || mark != r.ids.queue.Mark() && !planted("old ids are not looked for again") {
+	if t.gateway == record.Member || mark != r.ids.queue.Mark() && !planted.Bug("old ids are not looked for again") {
 		if commands = r.lookAgain(record, commands[len(commands)-1:]); commands == nil {
 			return nil
 		}

@@ -5,16 +5,13 @@ package server
 import (
 	"testing"
 
-	"exchange/book"
-	"exchange/internal/gateway"
+	"exchange/internal/planted"
 )
 
 // The search must find each fault by itself, without the plans that are known.
 func TestPlantedFaultsOfTheWorstFirmAreFound(t *testing.T) {
 	plant := func(bug string) {
-		Plant(bug)
-		book.Plant(bug)
-		gateway.Plant(bug)
+		planted.Plant(bug)
 	}
 	defer plant("")
 	for _, bug := range []string{

@@ -36,5 +36,4 @@
 //	stored.go         a state that is loaded only to learn which files it needs
 //	memory.go         the reuse of a market's memory
 //	reserve.go        making large tables without holding up the loop
-//	planted.go, planted_not.go   bugs that tests must find
 package state

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"exchange/book"
+	"exchange/internal/planted"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
 	"exchange/marketdata/ws"
@@ -53,7 +54,7 @@ func (f *tradeFigures) count(events []book.Event, i int, info itch.InstrumentInf
 
 // nextSession takes the first event of a session of the feed.
 func (f *tradeFigures) nextSession(e *book.Event) {
-	if f.carriedFrom == 0 || e.Index < f.carriedFrom || planted("figures begin anew each day") {
+	if f.carriedFrom == 0 || e.Index < f.carriedFrom || planted.Bug("figures begin anew each day") {
 		logs := f.all.LogsTrades()
 		if f.all = new(ws.Figures); logs {
 			f.all.LogTrades()
@@ -65,7 +66,7 @@ func (f *tradeFigures) nextSession(e *book.Event) {
 
 // copied returns the figures as they are now, for a state; nil: states do not have them yet.
 func (f *tradeFigures) copied() *tradeFigures {
-	if f.carriedFrom == 0 || planted("figures not taken over") {
+	if f.carriedFrom == 0 || planted.Bug("figures not taken over") {
 		return nil
 	}
 	return &tradeFigures{f.all.Clone(), f.carriedFrom, f.countedAfter}

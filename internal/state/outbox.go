@@ -5,6 +5,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
+	"exchange/internal/planted"
 	"exchange/internal/store/reports"
 	"exchange/marketdata/feed"
 	"exchange/marketdata/itch"
@@ -259,13 +260,13 @@ func (o *Outbox) adopt(in *Outbox, m *book.Market) error {
 		in.figures.all.Succeed(o.figures.all)
 	}
 	o.figures = in.figures
-	if planted("feed not taken over") {
+	if planted.Bug("feed not taken over") {
 	} else if in.session != o.session {
 		o.follow(in.session, in.Feed)
 	} else if err := o.Feed.Replace(in.Feed); err != nil {
 		return err
 	}
-	if !planted("reports not taken over") {
+	if !planted.Bug("reports not taken over") {
 		in.dropInherited(m)
 		o.Reports.Replace(in.Reports)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // After a change of members, journals may end with different voters. Among the promises, the
@@ -62,7 +63,7 @@ func (m *Member) ownVoters() (consensus.Seats, uint64) {
 // votersOf returns the voters at the end of the journal that goes furthest.
 func (m *Member) votersOf(members map[int]Message) consensus.Seats {
 	own, _ := m.ownVoters()
-	if !m.changed || m.record.Begun.Number == 0 || planted("a restart counts the voters of the own journal") {
+	if !m.changed || m.record.Begun.Number == 0 || planted.Bug("a restart counts the voters of the own journal") {
 		return own
 	}
 	furthest := Info{Seats: own}
@@ -99,7 +100,7 @@ func (m *Member) livingVoters() consensus.Seats {
 		}
 	}
 	for _, p := range m.peers {
-		if m.tick-p.at <= fresh && p.Lives && p.List > newest && !planted("only journals name the voters") {
+		if m.tick-p.at <= fresh && p.Lives && p.List > newest && !planted.Bug("only journals name the voters") {
 			voters, newest = p.Seats, p.List
 		}
 	}

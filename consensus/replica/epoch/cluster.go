@@ -1,6 +1,9 @@
 package epoch
 
-import "exchange/consensus"
+import (
+	"exchange/consensus"
+	"exchange/internal/planted"
+)
 
 // Which cluster a member belongs to: see "Clusters" in the package comment.
 
@@ -35,7 +38,7 @@ func (m *Member) HasJournal() bool { return m.record.Log > 0 && !m.lost }
 func (m *Member) meetCluster(in *Message) bool {
 	i := &in.Info
 	// A journal that leads to no state may still be repaired, so only an operator gives it up.
-	givenUp := m.lost && in.Forced && !planted("a lost journal refuses an order")
+	givenUp := m.lost && in.Forced && !planted.Bug("a lost journal refuses an order")
 	if m.strangers[in.From] = (peer{*i, m.tick}); m.record.Log == 0 || givenUp {
 		// It has nothing to lose. Its own cluster may be the one that was given up.
 		goesOver := (i.Lives || in.Forced) && !m.runs && m.start == nil && m.record.Accepted == 0 && !m.ownClusterLives()
@@ -54,7 +57,7 @@ func (m *Member) meetCluster(in *Message) bool {
 			same = same.With(id)
 		}
 	}
-	if planted("another cluster stops a replica") && i.Lives && !m.lives {
+	if planted.Bug("another cluster stops a replica") && i.Lives && !m.lives {
 		m.astray, m.leave = true, m.runs
 	}
 	m.astray = m.astray || !m.runs && m.tick >= awaitCalls && !m.ownClusterLives() && majorityOf(m.presentVoters(), same)

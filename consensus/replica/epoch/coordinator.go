@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // Tick is called at regular intervals, some ten ms.
@@ -98,7 +99,7 @@ func (m *Member) enter() bool {
 		return true
 	}
 	voters := m.livingVoters()
-	if voters.Has(m.cfg.ID) && (!m.counts() || r.Promised != 0) && !majorityOf(voters, others) && !planted("replaced directory not registered") {
+	if voters.Has(m.cfg.ID) && (!m.counts() || r.Promised != 0) && !majorityOf(voters, others) && !planted.Bug("replaced directory not registered") {
 		return true // it waits until they have stored the number of the directory
 	}
 	r.Promised = 0
@@ -149,7 +150,7 @@ func (m *Member) answering() map[int]Message {
 func (m *Member) enough(promises map[int]Message) bool {
 	voters, given := m.votersOf(promises), idsOf(promises)
 	switch {
-	case planted("base from a minority"):
+	case planted.Bug("base from a minority"):
 		return true
 	case m.takesOver():
 		return m.survived(promises)
@@ -256,7 +257,7 @@ func (m *Member) ready() bool {
 // member begins a new history instead.
 func (m *Member) completes(promises map[int]Message) (highest *Message) {
 	sure := counting(promises)
-	if m.record.Begun.Number == 0 && m.order == nil || planted("an epoch that may have run is completed") {
+	if m.record.Begun.Number == 0 && m.order == nil || planted.Bug("an epoch that may have run is completed") {
 		sure = idsOf(promises)
 	}
 	if !majorityOf(m.votersOf(promises), sure) {
@@ -292,7 +293,7 @@ func (m *Member) choose() *Epoch {
 	next.Number++
 	voters := m.votersOf(promises)
 	m.acceptors = [2]consensus.Seats{voters, voters}
-	if p := m.completes(promises); p != nil && !planted("accepted value ignored") {
+	if p := m.completes(promises); p != nil && !planted.Bug("accepted value ignored") {
 		next.Base, next.Origin = p.Value, p.Origin
 		return &next
 	}

@@ -1,6 +1,10 @@
 package epoch
 
-import "maps"
+import (
+	"maps"
+
+	"exchange/internal/planted"
+)
 
 // Which directory of a member counts: see "A lost directory" in the package comment.
 
@@ -50,7 +54,7 @@ func (m *Member) compareDirectories(from int, i *Info) bool {
 // end. What is known of a member that does not answer stays.
 func (m *Member) Note() {
 	r := &m.record
-	if m.noted = m.tick; planted("progress of absent members forgotten") {
+	if m.noted = m.tick; planted.Bug("progress of absent members forgotten") {
 		clear(r.Stored)
 		clear(r.Logs)
 	}
@@ -102,7 +106,7 @@ func (m *Member) valid(promises map[int]Message) map[int]Message {
 // number gets a new one when it promises.
 func valid(promises map[int]Message) map[int]Message {
 	all := promises
-	if planted("replaced directory not registered") {
+	if planted.Bug("replaced directory not registered") {
 		return all
 	}
 	for id, p := range promises {

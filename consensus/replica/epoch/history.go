@@ -1,6 +1,10 @@
 package epoch
 
-import "time"
+import (
+	"time"
+
+	"exchange/internal/planted"
+)
 
 // Which epoch is the later one: see "Histories" in the package comment.
 
@@ -20,7 +24,7 @@ func (o Origin) Tagged() bool { return o.History%historyStep == historyTag }
 
 // after tells whether e is a later epoch of the same cluster. Numbers count within one history.
 func (e Epoch) after(other Epoch) bool {
-	if e.History != other.History && e.Number > 0 && other.Number > 0 && !planted("epochs ordered by number alone") {
+	if e.History != other.History && e.Number > 0 && other.Number > 0 && !planted.Bug("epochs ordered by number alone") {
 		return e.History > other.History
 	}
 	return e.Number > other.Number
@@ -61,7 +65,7 @@ func (m *Member) forked(i *Info) bool {
 		return i.Since > own.History
 	case own.Number == other.Number:
 		return own.Base != other.Base
-	case planted("a later epoch wins without what was released"):
+	case planted.Bug("a later epoch wins without what was released"):
 		return false
 	case own.Number < other.Number: // each later base of a history has all that was released
 		return max(m.record.Released, m.released) > other.Base.Index
@@ -98,7 +102,7 @@ func (m *Member) compareHistories(in *Message) bool {
 		}
 		m.learn(i.Begun)
 	}
-	return i.Begun.Number == 0 || i.Begun.History == m.record.Begun.History || planted("epochs ordered by number alone")
+	return i.Begun.Number == 0 || i.Begun.History == m.record.Begun.History || planted.Bug("epochs ordered by number alone")
 }
 
 // forget makes the record that of a directory which never took part.
@@ -117,7 +121,7 @@ func (m *Member) learn(e Epoch) {
 	if r.Begun.Number == 0 && !accepted {
 		m.forget() // what it may have promised was for a cluster that never began
 	}
-	if e.History != r.Begun.History && !planted("epochs ordered by number alone") {
+	if e.History != r.Begun.History && !planted.Bug("epochs ordered by number alone") {
 		// The journal is of a history that was given up, and older than every epoch of this one.
 		r.Log, r.Entered, r.Since = min(r.Log, 1), 0, 0
 		clear(r.Logs)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // Times, in ticks.
@@ -125,7 +126,7 @@ func New(cfg Config, record Record, last consensus.Position) *Member {
 	m.takeSeats()
 	r := &m.record
 	r.makeMaps()
-	fetched := r.Fetched && !planted("a fetched journal is taken for a backup")
+	fetched := r.Fetched && !planted.Bug("a fetched journal is taken for a backup")
 	switch unused := r.Log == 0 && r.Accepted == 0; {
 	case unused && r.Begun.Number > 0 && (cfg.Found || last.Index > 0 && r.Entered == 0 && !fetched):
 		m.forget() // it has nothing of this cluster that counts, and the operator begins another one
@@ -134,7 +135,7 @@ func New(cfg Config, record Record, last consensus.Position) *Member {
 	case cfg.Stale && m.counts():
 		m.replaced()
 	}
-	if planted("an empty directory has a number") {
+	if planted.Bug("an empty directory has a number") {
 		m.claim()
 	}
 	return m
@@ -390,7 +391,7 @@ func (m *Member) admits(in Message) bool {
 	}
 	if m.runs {
 		m.leave = m.leave || m.alone()
-		return planted("old epoch not left")
+		return planted.Bug("old epoch not left")
 	}
 	return m.start == nil && !m.begins() && r.Ends == nil && (m.counts() || r.Begun.Number == 0 && !m.allGone() || in.Forced)
 }
@@ -411,7 +412,7 @@ func (m *Member) allGone() bool {
 func (m *Member) promise(in Message) {
 	r := &m.record
 	if m.claim(); r.Promised != in.Ballot {
-		r.Promised, r.Fresh, m.save = in.Ballot, false, !planted("promise not synced")
+		r.Promised, r.Fresh, m.save = in.Ballot, false, !planted.Bug("promise not synced")
 		m.ballots++
 	}
 	if m.ballot != in.Ballot {

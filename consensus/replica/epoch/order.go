@@ -1,6 +1,9 @@
 package epoch
 
-import "exchange/consensus"
+import (
+	"exchange/consensus"
+	"exchange/internal/planted"
+)
 
 // order is an operator's order to continue from this member. It is for one outage, and for the
 // members as the operator saw them.
@@ -32,7 +35,7 @@ func (m *Member) Ordered() bool { return m.order != nil }
 
 // checkOrder ends the order if it does not hold any more.
 func (m *Member) checkOrder() {
-	if m.order == nil || planted("order outlasts the outage") {
+	if m.order == nil || planted.Bug("order outlasts the outage") {
 		return
 	}
 	own := m.Info()

@@ -2,19 +2,24 @@
 
 package epoch
 
-import "testing"
+import (
+	"testing"
+
+	"exchange/internal/planted"
+)
 
 // Each bug is put in, and the simulation has to find it. Seeds from the one given on show it;
 // changes of the code move them.
 func TestPlantedBugsAreFound(t *testing.T) {
-	defer func(usual int) { plantedBug, election = "", usual }(election)
+	defer func(usual int) { election = usual }(election)
+	defer planted.Plant("")
 	election = 0 // the bugs show when an epoch ends, which is more frequent then
 	for bug, first := range map[string]uint64{
 		"accepted value ignored": 269, "base from a minority": 1, "old epoch not left": 1,
 		"counts before it has what was released": 390, "state behind the journal": 12,
 	} {
 		t.Run(bug, func(t *testing.T) {
-			plantedBug = bug
+			planted.Plant(bug)
 			for seed := first; seed <= first+1000; seed++ {
 				for _, members := range []int{3, 5} {
 					if w := run(seed, Disk, members); w.err != nil {
@@ -26,20 +31,20 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			t.Error("not found in 1000 seeds")
 		})
 	}
-	if plantedBug = "an empty directory has a number"; countsAfterALateMount() {
+	if planted.Plant("an empty directory has a number"); countsAfterALateMount() {
 		t.Error("an empty directory replaces a journal, and the test does not see it")
 	}
-	if plantedBug = "progress of absent members forgotten"; oldCopyIsKnownAfterALoneStart() {
+	if planted.Plant("progress of absent members forgotten"); oldCopyIsKnownAfterALoneStart() {
 		t.Error("the progress of others is forgotten, and the test does not see it")
 	}
-	if plantedBug = "a takeover beside a majority"; orderEndsBesideAQuorum() {
+	if planted.Plant("a takeover beside a majority"); orderEndsBesideAQuorum() {
 		t.Error("a takeover goes on beside a quorum, and the test does not see it")
 	}
-	plantedBug = "promise not synced"
+	planted.Plant("promise not synced")
 	if promiseIsStored() {
 		t.Error("a promise is not stored, and the test does not see it")
 	}
-	plantedBug = "replaced directory not registered"
+	planted.Plant("replaced directory not registered")
 	if replacedIsIgnored() {
 		t.Error("a promise of a replaced directory counts, and the test does not see it")
 	}

@@ -1,5 +1,7 @@
 package epoch
 
+import "exchange/internal/planted"
+
 // Policy says which copies an acknowledgement waits for; a higher one waits for more.
 type Policy uint8
 
@@ -26,7 +28,7 @@ func (p Policy) String() string {
 func (m *Member) Logged(p Policy) {
 	r := &m.record
 	switch {
-	case r.Ends != nil || planted("policy is local"):
+	case r.Ends != nil || planted.Bug("policy is local"):
 	case r.Broken && r.Policy == Memory && !r.Logged: // the member may have run without this journal
 	case p == 0 && r.Logged:
 		r.Policy, r.Logged, m.save = min(r.Policy, m.cfg.Policy), false, true

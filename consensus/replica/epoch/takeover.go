@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // When a majority of the voters is lost, an operator may name other members as the voters:
@@ -119,7 +120,7 @@ func (m *Member) oldVotersAnswer() bool {
 	voters, answering := m.presentVoters(), m.answering()
 	compared := voters&idsOf(answering)&^m.order.survivors == 0
 	return majorityOf(voters, idsOf(answering)) && (!compared || m.lossless(m.valid(answering))) &&
-		!planted("a takeover beside a majority")
+		!planted.Bug("a takeover beside a majority")
 }
 
 // longest returns the member whose journal goes furthest. An old copy is better than nothing.
@@ -179,7 +180,7 @@ func (m *Member) missedTakeOver() bool {
 }
 
 func (m *Member) ignoresTakeOver() bool {
-	return planted("a living cluster ignores a takeover") && m.lives
+	return planted.Bug("a living cluster ignores a takeover") && m.lives
 }
 
 // Yielded says that the journal has no entries of the old voters after the base of Record.Yields.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"exchange/consensus"
+	"exchange/internal/planted"
 )
 
 // The simulation runs whole clusters with their memory, journals and clients, in steps of one tick.
@@ -258,7 +259,7 @@ func (w *world) work() {
 			h.synced = h.synced + w.random.IntN(len(h.journal)-h.synced+1)
 		}
 		h.member.Stored(positionOf(h.journal[:h.synced]))
-		if h.voter && h.synced >= h.admitted || planted("counts before it has what was released") {
+		if h.voter && h.synced >= h.admitted || planted.Bug("counts before it has what was released") {
 			h.member.Joined()
 		}
 	}
@@ -311,7 +312,7 @@ func (w *world) takeState(h *host, l *life) {
 			}
 			n = 0
 		}
-		if counts := h.record.Log == h.runs; len(other.journal) >= n && (!counts || len(other.journal) >= len(h.journal) || planted("state behind the journal")) {
+		if counts := h.record.Log == h.runs; len(other.journal) >= n && (!counts || len(other.journal) >= len(h.journal) || planted.Bug("state behind the journal")) {
 			if counts && len(other.journal) < min(h.synced, len(w.released)) {
 				w.failf("the journal of replica %d counts, and loses acknowledged entries", h.id)
 			}

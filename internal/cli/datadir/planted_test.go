@@ -2,11 +2,15 @@
 
 package datadir
 
-import "testing"
+import (
+	"testing"
+
+	"exchange/internal/planted"
+)
 
 func TestPlantedBugIsFound(t *testing.T) {
-	defer Plant("")
-	if Plant("dir counts from the working directory"); len(lostData(t)) == 0 {
+	defer planted.Plant("")
+	if planted.Plant("dir counts from the working directory"); len(lostData(t)) == 0 {
 		t.Error("not found")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"exchange/book"
 	"exchange/fix"
 	"exchange/internal/gateway/eventloop"
+	"exchange/internal/planted"
 	"exchange/internal/store/reports"
 
 	"github.com/rs/zerolog"
@@ -93,7 +94,7 @@ func (a *Adapter) followTrades() (more bool) {
 
 // followReports gives the acceptor reports that it has not had, and tells whether there were any.
 func (a *Adapter) followReports() bool {
-	if planted("reports before a reset are dropped") {
+	if planted.Bug("reports before a reset are dropped") {
 		if _, now := a.store.Last(a.session); now != a.generation {
 			a.cursor, a.generation = 0, now
 		}
@@ -164,7 +165,7 @@ func (a *Adapter) Hangup(why error) {
 
 // Claim binds the session to the connection; false: it has another.
 func (a *Adapter) Claim(session uint16) bool {
-	if planted("two logins have one session") {
+	if planted.Bug("two logins have one session") {
 		a.conn.TakeOver(session)
 	} else if !a.conn.Claim(session) {
 		return false

@@ -9,6 +9,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/fixedpoint"
+	"exchange/internal/planted"
 )
 
 // The words for the book's values, by value.
@@ -57,7 +58,7 @@ func (g *Gateway) newOrder(p *params) (c book.Command, bad *refusal) {
 	c.Qty, c.Display = f.lots("size"), f.lots("max_floor")
 	f.orderType(&c, market)
 	f.timeInForce(&c, g.on.Wall())
-	if oid := p.take("client_oid"); oid != "" && oid != nobody && !planted("a client_oid is ignored") {
+	if oid := p.take("client_oid"); oid != "" && oid != nobody && !planted.Bug("a client_oid is ignored") {
 		var valid bool
 		c.ClientID, valid = clientID(oid)
 		c.Flags = book.PossResend

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"exchange/internal/wait"
 )
 
 // Hidden commands of the exchange program, which the benchmarks start as their other processes.
@@ -186,10 +188,13 @@ const patience = 20 * time.Second
 func poll(ctx context.Context, what string, ok func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	for ; ctx.Err() == nil; time.Sleep(2 * time.Millisecond) {
-		if done, err := ok(); err != nil || done {
-			return err
-		}
+	var err error
+	ended := wait.Until(ctx, func() (done bool) {
+		done, err = ok()
+		return done || err != nil
+	})
+	if !ended {
+		return fmt.Errorf("waited for %s in vain: %w", what, ctx.Err())
 	}
-	return fmt.Errorf("waited for %s in vain: %w", what, ctx.Err())
+	return err
 }

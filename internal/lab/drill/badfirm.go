@@ -10,6 +10,7 @@ import (
 
 	"exchange/fix"
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 )
 
 // costlyRounds are some of the costliest orders that the search in package book has found, in an
@@ -53,7 +54,7 @@ func costlyOrders(ctx context.Context, s *badScene) {
 				}
 			}
 		}
-		pause(ctx, costlyPause)
+		wait.Sleep(ctx, costlyPause)
 		send("q", "530=1")
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/logon"
 	"exchange/internal/ringlink"
+	"exchange/internal/wait"
 	"exchange/ouch/soupbin"
 	"exchange/ring"
 )
@@ -62,19 +63,12 @@ func each(ctx context.Context, addresses []string, workers int, use func(net.Con
 						use(conn)
 						conn.Close()
 					}
-					pause(ctx, badPause)
+					wait.Sleep(ctx, badPause)
 				}
 			})
 		}
 	}
 	all.Wait()
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 // dial gives a connection that ends with the context, nil: there is none.
@@ -225,7 +219,7 @@ func unreadReports(ctx context.Context, s *badScene) {
 			return
 		}
 		s.sent = n + 9
-		pause(ctx, badPause)
+		wait.Sleep(ctx, badPause)
 	}
 }
 

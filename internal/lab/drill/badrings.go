@@ -14,6 +14,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/ringlink"
+	"exchange/internal/wait"
 )
 
 // Bad clients that come through shared memory. They do nothing where the replicas offer no rings.
@@ -28,13 +29,13 @@ const (
 func rubbishInRings(ctx context.Context, s *badScene) {
 	account := s.file.OUCH[rubbishAccount]
 	for _, path := range s.ofLeader(cluster.Replica.OUCHRingAddress) {
-		for ; ctx.Err() == nil; pause(ctx, badPause) {
+		for ; ctx.Err() == nil; wait.Sleep(ctx, badPause) {
 			c, err := ringlink.Dial(ctx, path)
 			if err != nil {
 				continue
 			}
 			_, _ = c.Write([]byte(loginPacket(account.Username, account.Password, 0)), false)
-			pause(ctx, badPause)
+			wait.Sleep(ctx, badPause)
 			scribble(ctx, c)
 			c.Socket.Close()
 			c.Unmap()
@@ -57,7 +58,7 @@ func scribble(ctx context.Context, c *ringlink.Client) {
 				word[2], word[3] = 0, 0x80
 			}
 		}
-		pause(ctx, time.Millisecond)
+		wait.Sleep(ctx, time.Millisecond)
 	}
 	_ = c.Socket.SetWriteDeadline(time.Now().Add(badPause))
 	_, _ = c.Socket.Write(make([]byte, 100<<10)) // bells that nobody has asked for
@@ -83,7 +84,7 @@ func unreadRings(ctx context.Context, s *badScene) {
 			return
 		}
 		_, err := io.WriteString(conn, loginPacket(account.Username, account.Password, 0))
-		for ; err == nil; pause(ctx, badPause) {
+		for ; err == nil; wait.Sleep(ctx, badPause) {
 			first := nextRingOrder()
 			err = enterOrders(conn, first, first+19)
 		}
@@ -115,7 +116,7 @@ func dyingRings(ctx context.Context, s *badScene) {
 func (s *badScene) ringsKept(ctx context.Context) (kept int) {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Patience)
 	defer cancel()
-	for ; ; pause(ctx, 10*time.Millisecond) {
+	for ; ; wait.Sleep(ctx, 10*time.Millisecond) {
 		kept = 0
 		for _, r := range s.file.Replicas {
 			maps, _ := os.ReadFile(fmt.Sprintf("/proc/%d/maps", r.PID)) // other systems have no rings

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 )
 
 // Where all replicas serve, a fault may close only the connections of the replica that it strikes:
@@ -64,7 +65,7 @@ func (s *scene) returnHome(ctx context.Context) error {
 	for _, l := range s.loads {
 		for moved := false; !l.atHome(); moved = true {
 			if moved {
-				pause(ctx, undisturbed) // its home does not serve yet
+				wait.Sleep(ctx, undisturbed) // its home does not serve yet
 			}
 			if err := l.reconnect(ctx); err != nil {
 				return fmt.Errorf("client %s cannot return to replica %d: %w", l.name, s.replicaAt(l.home), err)

@@ -14,6 +14,7 @@ import (
 	"exchange/consensus/journal"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/wait"
 )
 
 // diskScenarios are about what replicas keep on disk. In those of one replica it is a follower, and
@@ -86,7 +87,7 @@ func (s *scene) cutPower(ctx context.Context, _ int) (int64, error) {
 	if err := ask("slow 20ms"); err != nil {
 		return 0, err
 	}
-	pause(ctx, slowBeforeCut)
+	wait.Sleep(ctx, slowBeforeCut)
 	return s.restartAll(func(id int) error {
 		err := s.cut(id)
 		if id == s.o.Cluster.Replicas {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"exchange/internal/wait"
 	"exchange/marketdata/moldudp64"
 	"exchange/ouch/soupbin"
 )
@@ -68,7 +69,7 @@ func (f *feedCheck) follow(ctx context.Context, client *soupbin.Client, number, 
 			stop()
 			conn.Close()
 		}
-		pause(ctx, feedRetry)
+		wait.Sleep(ctx, feedRetry)
 	}
 }
 
@@ -177,7 +178,7 @@ func (f *feedCheck) line(ctx context.Context, address string) error {
 // complete waits until every stream from the first one on has reached the number.
 func (f *feedCheck) complete(ctx context.Context, first int, number uint64) error {
 	var reached []uint64
-	if !until(ctx, func() bool {
+	if !wait.Until(ctx, func() bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		reached = slices.Clone(f.reached[first:])

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 )
 
 // processScenarios end or stop processes other than the leader alone.
@@ -36,7 +37,7 @@ func (s *scene) moreAnswers(ctx context.Context) error {
 		before[i] = answers(l)
 	}
 	for i, l := range s.loads {
-		if !until(ctx, func() bool { return answers(l) > before[i]+s.o.Window }) {
+		if !wait.Until(ctx, func() bool { return answers(l) > before[i]+s.o.Window }) {
 			address, _ := l.connection()
 			return fmt.Errorf("client %s (connected to %s) gets no answers although a majority runs: %w",
 				l.name, cmp.Or(address, "no replica"), ctx.Err())
@@ -62,11 +63,11 @@ func (s *scene) slow(ctx context.Context, id int) (int64, error) {
 		if _, err := s.cluster.Pause(id); err != nil {
 			return 0, err
 		}
-		pause(ctx, s.upTo(napWithin))
+		wait.Sleep(ctx, s.upTo(napWithin))
 		if err := s.cluster.Resume(id); err != nil {
 			return 0, err
 		}
-		pause(ctx, s.upTo(napWithin))
+		wait.Sleep(ctx, s.upTo(napWithin))
 	}
 	return at, ctx.Err()
 }

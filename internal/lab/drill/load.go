@@ -11,6 +11,7 @@ import (
 	"exchange/book"
 	"exchange/internal/client"
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 )
 
 // load is one client that keeps a window of requests under way, over changes of leader, and records
@@ -132,7 +133,7 @@ func (l *load) reconnect(ctx context.Context) error {
 	at := slices.Index(l.addresses, l.home)
 	l.addresses[0], l.addresses[at] = l.home, l.addresses[0]
 	l.logOn()
-	until(ctx, l.protocol.Up)
+	wait.Until(ctx, l.protocol.Up)
 	return ctx.Err()
 }
 
@@ -198,7 +199,7 @@ func (l *load) send(on bool) {
 // settle waits until every request is answered and no message is missing.
 func (l *load) settle(ctx context.Context) error {
 	waiting := 0
-	if !until(ctx, func() (settled bool) {
+	if !wait.Until(ctx, func() (settled bool) {
 		l.protocol.Locked(func(int64) {
 			waiting = l.protocol.unanswered()
 			settled = l.protocol.complete() && waiting == 0

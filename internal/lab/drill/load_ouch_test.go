@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 	"exchange/ouch"
 	"exchange/ouch/soupbin"
 )
@@ -39,7 +40,7 @@ func TestAnOUCHStreamIsReadAgain(t *testing.T) {
 		})
 		l := newOUCHLoad(cluster.Account{Username: "OUCH1"}, []string{port.Addr().String()}, nil, Options{}, 0)
 		l.start(t.Context(), &work)
-		until(t.Context(), func() (all bool) {
+		wait.Until(t.Context(), func() (all bool) {
 			l.Locked(func(int64) { all = l.content.len == 3 })
 			return all
 		})

@@ -16,6 +16,7 @@ import (
 	"exchange/internal/client/rest"
 	"exchange/internal/cluster"
 	"exchange/internal/fixedpoint"
+	"exchange/internal/wait"
 )
 
 // A REST client has a firm with funds. It repeats each request until a replica answers it. It also
@@ -59,7 +60,7 @@ func (s *scene) startREST(ctx context.Context) error {
 	for i := range s.o.REST {
 		key := apikey.New(restFirm(i))
 		var err error
-		if !until(equipping, func() bool { err = s.equip(key); return err == nil }) {
+		if !wait.Until(equipping, func() bool { err = s.equip(key); return err == nil }) {
 			return fmt.Errorf("funds and API key of %s: %w", key.Participant, err)
 		}
 		urls := s.addressesFor(i, func(r cluster.Replica) string { return "http://" + r.HTTP })
@@ -101,7 +102,7 @@ func (l *restLoad) trade(ctx context.Context, sender int, o Options) {
 		}
 		due := began.Add(restWindow * restRateShare * time.Second / time.Duration(o.Rate))
 		for !l.stopping.Load() && ctx.Err() == nil && time.Now().Before(due) {
-			pause(ctx, min(time.Until(due), 100*time.Millisecond))
+			wait.Sleep(ctx, min(time.Until(due), 100*time.Millisecond))
 		}
 	}
 }
@@ -160,7 +161,7 @@ func (l *restLoad) flowing() bool {
 
 // stop waits for the answers to the requests under way, and sends no more.
 func (l *restLoad) stop(ctx context.Context) error {
-	if l.stopping.Store(true); !until(ctx, func() bool { return l.running.Load() == 0 }) {
+	if l.stopping.Store(true); !wait.Until(ctx, func() bool { return l.running.Load() == 0 }) {
 		return fmt.Errorf("client %s: %d requests were not answered", l.name, l.running.Load())
 	}
 	return nil

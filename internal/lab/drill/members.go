@@ -14,6 +14,7 @@ import (
 	"exchange/internal/admin"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/wait"
 )
 
 // The drills that change the members use the commands of an operator. Each new member is a new
@@ -126,7 +127,7 @@ func (o operator) changeMembers(verb string, request url.Values, kill bool, befo
 	delay := o.upTo(max(killWithin, time.Duration(o.rng.IntN(2))*o.commandTook[verb]))
 	return o.disturbed(before, func() error {
 		killed := make(chan error, 1)
-		go func() { pause(o.ctx, delay); killed <- o.killLeader() }()
+		go func() { wait.Sleep(o.ctx, delay); killed <- o.killLeader() }()
 		return errors.Join(o.command(verb, request, meanwhile), <-killed)
 	})()
 }

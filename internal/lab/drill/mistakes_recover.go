@@ -10,6 +10,7 @@ import (
 
 	"exchange/consensus/replica"
 	"exchange/internal/config"
+	"exchange/internal/wait"
 )
 
 // recoverNeedlessly orders the cluster to continue from a replica that is behind, while the others
@@ -64,7 +65,7 @@ func (o operator) awaitOrder(ctx context.Context, id int) error {
 	}
 	on.Members = slices.DeleteFunc(on.Members, func(m replica.Member) bool { return m.ID != id })
 	for !replica.Survey(ctx, &on)[0].Ordered {
-		if pause(ctx, orderLook); ctx.Err() != nil {
+		if wait.Sleep(ctx, orderLook) != nil {
 			return fmt.Errorf("replica %d did not receive --continue-from", id)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"exchange/fix"
 	"exchange/internal/client"
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 	"exchange/ouch"
 )
 
@@ -118,7 +119,7 @@ func (r *referenceRun) order(n *newcomer, qty, price int64, want outcome) func()
 func (r *referenceRun) await(n *newcomer, want outcome) func() error {
 	return func() (wrong error) {
 		var became outcome
-		if !until(r.ctx, func() bool {
+		if !wait.Until(r.ctx, func() bool {
 			n.locked(func(int64) { became, wrong = n.became, n.wrong })
 			return wrong != nil || became == want || want == shutOut && !n.up()
 		}) {

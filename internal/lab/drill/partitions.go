@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 )
 
 // partitionScenarios are about packets that are lost between replicas. Clients reach all replicas
@@ -104,7 +105,7 @@ func (s *scene) flap(ctx context.Context, leader int) (int64, error) {
 			if err := s.network.cable(leader, state); err != nil {
 				return at, err
 			}
-			pause(ctx, s.upTo(flapWithin))
+			wait.Sleep(ctx, s.upTo(flapWithin))
 		}
 	}
 	return at, ctx.Err()

@@ -16,6 +16,7 @@ import (
 	"exchange/fix"
 	"exchange/internal/client"
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 	"exchange/ouch"
 )
 
@@ -178,7 +179,7 @@ func (r *poisonRun) restartUntilHeld() error {
 		if held == len(r.deaths) && held > r.o.Cluster.Replicas/2 {
 			return nil
 		}
-		if pause(r.ctx, poisonLook); r.ctx.Err() != nil {
+		if wait.Sleep(r.ctx, poisonLook) != nil {
 			return fmt.Errorf("%d replicas have died, and %d wait before the order: %w", len(r.deaths), held, r.ctx.Err())
 		}
 	}
@@ -218,14 +219,14 @@ func (r *poisonRun) setAside() error {
 		if !strings.Contains(said, "nothing was set aside") {
 			return r.restartUntilWhole()
 		}
-		if pause(r.ctx, poisonLook); r.ctx.Err() != nil {
+		if wait.Sleep(r.ctx, poisonLook) != nil {
 			return fmt.Errorf("exchange recover --set-aside: %s", said)
 		}
 	}
 }
 
 func (r *poisonRun) restartUntilWhole() (err error) {
-	if !until(r.ctx, func() bool {
+	if !wait.Until(r.ctx, func() bool {
 		err = r.restartEnded()
 		return err != nil || cluster.Look(r.own.HTTP(), false).Leader != 0
 	}) {

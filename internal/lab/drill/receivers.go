@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 	consumer "exchange/marketdata/client"
 	"exchange/marketdata/depth"
 	"exchange/marketdata/moldudp64"
@@ -141,7 +142,7 @@ func (r *receiver) take(number uint64, message []byte, _ *depth.Change) error {
 func (r *receiver) reach(ctx context.Context, number uint64) error {
 	var next uint64
 	var failed error
-	if !until(ctx, func() bool {
+	if !wait.Until(ctx, func() bool {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		next, failed = r.next, r.failed

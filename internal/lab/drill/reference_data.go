@@ -12,6 +12,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 )
 
 // One run of the drill of reference data, while the other clients trade:
@@ -204,7 +205,7 @@ func (o operator) perform(command string, request url.Values) (answer admin.Answ
 		if answer, err = cluster.Perform(o.cluster.HTTP(), admin.At("/v1/"+command), request); err == nil {
 			return answer, nil
 		}
-		if pause(o.ctx, 50*time.Millisecond); o.ctx.Err() != nil {
+		if wait.Sleep(o.ctx, 50*time.Millisecond) != nil {
 			return nil, fmt.Errorf("admin %s: %w", command, err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"exchange/consensus/replica"
 	"exchange/internal/cluster"
 	"exchange/internal/config"
+	"exchange/internal/wait"
 	"exchange/ouch/soupbin"
 )
 
@@ -160,7 +161,7 @@ func (s *scene) handOver(ctx context.Context, leader int) (int64, error) {
 			return 0, errMissed
 		}
 		s.report.GivenUp++
-		if pause(ctx, 20*time.Millisecond); ctx.Err() != nil {
+		if wait.Sleep(ctx, 20*time.Millisecond) != nil {
 			return 0, errors.Join(err, ctx.Err())
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"exchange/internal/config"
 	"exchange/internal/logon"
 	"exchange/internal/replicaapi"
+	"exchange/internal/wait"
 	"exchange/ouch/soupbin"
 )
 
@@ -379,18 +380,8 @@ func (s *scene) flowing() bool {
 		!slices.ContainsFunc(s.restLoads, func(l *restLoad) bool { return !l.flowing() })
 }
 
-// until asks again and again until ok says yes; false: the context ended before.
-func until(ctx context.Context, ok func() bool) bool {
-	for !ok() {
-		if pause(ctx, 2*time.Millisecond); ctx.Err() != nil {
-			return false
-		}
-	}
-	return true
-}
-
 func (s *scene) wait(ctx context.Context, ok func() bool, complaint string) error {
-	if !until(ctx, ok) {
+	if !wait.Until(ctx, ok) {
 		return fmt.Errorf("%s: %w", complaint, ctx.Err())
 	}
 	return nil

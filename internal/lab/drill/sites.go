@@ -16,6 +16,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
+	"exchange/internal/wait"
 )
 
 // One run of site-loss, with the commands of docs/recovery.md:
@@ -168,7 +169,7 @@ func (s *sites) await(ctx context.Context, what string, ok func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Patience)
 	defer cancel()
 	for !ok() {
-		if pause(ctx, 20*time.Millisecond); ctx.Err() != nil {
+		if wait.Sleep(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("%s: %w", what, ctx.Err())
 		}
 	}
@@ -204,7 +205,7 @@ func (s *sites) leaderOf(ctx context.Context, site []int) (leader *replicaapi.St
 func (s *sites) watchLag(ctx context.Context, run *SiteRun) error {
 	var lags []int64
 	for range 10 + s.random.IntN(10) {
-		pause(ctx, 100*time.Millisecond)
+		wait.Sleep(ctx, 100*time.Millisecond)
 		leader, err := s.leaderOf(ctx, firstSite)
 		if err != nil {
 			return err
@@ -223,7 +224,7 @@ func (s *sites) loseSite(ctx context.Context, run *SiteRun) (lost lostSite, err 
 		"--http", s.leaderAddress(ctx, firstSite)); err != nil {
 		return lost, err
 	}
-	pause(ctx, time.Duration(s.random.IntN(200))*time.Millisecond)
+	wait.Sleep(ctx, time.Duration(s.random.IntN(200))*time.Millisecond)
 	s.endLoads()
 	lost.matches = s.matches()
 	lost.acknowledged, lost.asked = s.acknowledged(), cluster.Monotonic()

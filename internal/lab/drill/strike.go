@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 )
 
 // once is one run.
@@ -129,7 +130,9 @@ func (s *scene) attempt(ctx context.Context) error {
 }
 
 // awaitStrike waits for the random moment of a strike.
-func (s *scene) awaitStrike(ctx context.Context) { pause(ctx, strikeAfterAtLeast+s.upTo(strikeWithin)) }
+func (s *scene) awaitStrike(ctx context.Context) {
+	wait.Sleep(ctx, strikeAfterAtLeast+s.upTo(strikeWithin))
+}
 
 // upTo returns a random time below the limit.
 func (s *scene) upTo(limit time.Duration) time.Duration {
@@ -169,7 +172,7 @@ func (s *scene) waitingClients(outages []int64) string {
 // The old one may be stopped, and is asked only after a handover: on a busy machine it takes the
 // lead back from a successor that is slow, and the run is repeated.
 func (s *scene) succession(ctx context.Context, old int, at int64) error {
-	pause(ctx, undisturbed)
+	wait.Sleep(ctx, undisturbed)
 	others := maps.Clone(s.cluster.HTTP())
 	if s.scenario.Name != handoverScenario {
 		delete(others, old)

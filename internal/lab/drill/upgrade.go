@@ -9,6 +9,7 @@ import (
 	"exchange/internal/cluster"
 	"exchange/internal/config"
 	"exchange/internal/replicaapi"
+	"exchange/internal/wait"
 )
 
 // An upgrade cannot be taken back, so each run has a cluster of its own, which begins with the
@@ -96,7 +97,7 @@ const rulesSettle = 1500 * time.Millisecond
 
 // settledRules returns the leader's status when the rules in force have stopped rising.
 func (o operator) settledRules() (*replicaapi.Status, error) {
-	for before := 0; ; pause(o.ctx, rulesSettle) {
+	for before := 0; ; wait.Sleep(o.ctx, rulesSettle) {
 		leader, err := awaitLeader(o.ctx, o.cluster, anyLeader)
 		if err != nil || leader.Behaviour == before {
 			return leader, err

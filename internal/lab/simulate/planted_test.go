@@ -10,13 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"exchange/book"
-	"exchange/consensus"
-	host "exchange/consensus/replica"
-	"exchange/fix"
-	"exchange/internal/gateway"
-	"exchange/internal/server"
-	"exchange/ouch"
+	"exchange/internal/planted"
 )
 
 // plantedBugs are those that simulations have to find. consensus/planted_test.go has more, which
@@ -74,16 +68,6 @@ var firstSeeds = map[string]uint64{
 	"a late Logon dates the reset back": 162, "a lost Logout lets old numbers in": 34,
 }
 
-func plant(bug string) {
-	consensus.Plant(bug)
-	book.Plant(bug)
-	host.Plant(bug)
-	server.Plant(bug)
-	gateway.Plant(bug)
-	fix.Plant(bug)
-	ouch.Plant(bug)
-}
-
 // firstFound plays seeds, some at a time, and gives the lowest one that has a violation.
 func firstFound(last uint64, o Options) (found Result) {
 	var next atomic.Uint64
@@ -117,13 +101,13 @@ func firstFound(last uint64, o Options) (found Result) {
 // TestPlantedBugsAreFound puts in one bug after the other and plays seeds until something does not
 // hold. PLANTED_TABLE=file writes a table of the seeds, PLANTED_BUG=name plants that one alone.
 func TestPlantedBugsAreFound(t *testing.T) {
-	defer plant("")
+	defer planted.Plant("")
 	var table string
 	for _, bug := range plantedBugs {
 		if only := os.Getenv("PLANTED_BUG"); only != "" && only != bug {
 			continue
 		}
-		plant(bug)
+		planted.Plant(bug)
 		found := Result{}
 		if seed := firstSeeds[bug]; seed > 0 {
 			for _, o := range []Options{{fixOnly: true, plain: true}, {fixOnly: true}, {leaderOnly: true}, {}} {
@@ -160,8 +144,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 // whole log and two changes of leader at the right moments, so only seeds with that fault are
 // played.
 func TestPlantedBugBehindLaggards(t *testing.T) {
-	defer plant("")
-	plant("left out but counted")
+	defer planted.Plant("")
+	planted.Plant("left out but counted")
 	o := Options{Replicas: 5, only: []fault{laggards}}
 	found := Run(130, o)
 	if found.Violation == "" {
@@ -181,12 +165,12 @@ var gatewayBugs = []string{
 }
 
 func TestPlantedBugsOfGatewaysAreFound(t *testing.T) {
-	defer plant("")
+	defer planted.Plant("")
 	for _, bug := range gatewayBugs {
 		if only := os.Getenv("PLANTED_BUG"); only != "" && only != bug {
 			continue
 		}
-		plant(bug)
+		planted.Plant(bug)
 		found := Run(max(firstSeeds[bug], 1), Options{gateways: true})
 		if found.Violation == "" {
 			found = firstFound(plantedSeeds, Options{gateways: true})
@@ -207,12 +191,12 @@ var memberBugs = []string{
 }
 
 func TestPlantedBugsOfMembersAreFound(t *testing.T) {
-	defer plant("")
+	defer planted.Plant("")
 	for _, bug := range memberBugs {
 		if only := os.Getenv("PLANTED_BUG"); only != "" && only != bug {
 			continue
 		}
-		plant(bug)
+		planted.Plant(bug)
 		if found := firstFound(plantedSeeds, Options{members: true}); found.Violation == "" {
 			t.Errorf("%s: not found in %d seeds", bug, plantedSeeds)
 		} else {

@@ -14,6 +14,7 @@ import (
 
 	"exchange/internal/localcluster"
 	"exchange/internal/replicate/redis"
+	"exchange/internal/wait"
 )
 
 // Group is Redis' own way to go on without its master: plain servers with asynchronous
@@ -159,17 +160,12 @@ func (s *Group) Whole(ctx context.Context) error { return until(ctx, s.missing) 
 func until(ctx context.Context, missing func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, wholeTimeout)
 	defer cancel()
-	for {
-		why := missing()
-		if why == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
+	for why := missing(); why != nil; why = missing() {
+		if wait.Sleep(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("redis with sentinels is not ready: %w", why)
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
+	return nil
 }
 
 func (s *Group) missing() error {

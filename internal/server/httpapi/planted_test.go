@@ -2,11 +2,15 @@
 
 package httpapi
 
-import "testing"
+import (
+	"testing"
+
+	"exchange/internal/planted"
+)
 
 func TestPlantedBugsOfIdentityAreFound(t *testing.T) {
-	defer Plant("")
-	if Plant("a command for another cluster is carried out"); checkRequestsOfHosts(t) == nil {
+	defer planted.Plant("")
+	if planted.Plant("a command for another cluster is carried out"); checkRequestsOfHosts(t) == nil {
 		t.Error("not found")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/planted"
 	"exchange/internal/reference"
 	"exchange/internal/server/peers"
 
@@ -193,7 +194,7 @@ func (l *Leader) Tend(now int64) {
 		if l.starts(now) || l.requiresCover() || l.returnFromOutage() {
 			return
 		}
-		if !planted("gateways open before the day that is due") && l.beginDueDay(now) {
+		if !planted.Bug("gateways open before the day that is due") && l.beginDueDay(now) {
 			return
 		}
 		l.ready = true

@@ -6,6 +6,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/planted"
 	"exchange/internal/schedule"
 	"exchange/internal/server/peers"
 )
@@ -52,7 +53,7 @@ func (c *calendar) update(l *Leader) (changed bool) {
 		plan, _ := l.planOfMajority()
 		of.Schedule = plan.Schedule
 	}
-	if planted("a changed schedule holds for the past") {
+	if planted.Bug("a changed schedule holds for the past") {
 		of.since = 0
 	}
 	if of == c.of {
@@ -60,7 +61,7 @@ func (c *calendar) update(l *Leader) (changed bool) {
 		return false
 	}
 	zone, err := schedule.LoadZone(of.TimeZone)
-	if planted("the schedule ignores summer time") {
+	if planted.Bug("the schedule ignores summer time") {
 		zone = time.FixedZone(time.Unix(0, of.since).In(zone).Zone())
 	}
 	*c = calendar{of: of, zone: zone, unknownZone: err, nextWeek: schedule.NextWeek(of.Schedule, zone, of.began)}
@@ -79,7 +80,7 @@ func (c *calendar) followCalendars(m *book.Market) {
 
 // holdsOrders reports whether clients' commands must wait, because they belong to the next day.
 func (d *dayWatch) holdsOrders(wall func() int64) bool {
-	return d.nextDay != 0 && !d.stuck && wall() >= d.nextDay && !planted("orders are taken while a day is due")
+	return d.nextDay != 0 && !d.stuck && wall() >= d.nextDay && !planted.Bug("orders are taken while a day is due")
 }
 
 // FollowSchedule updates the leader's calendar, and the zones by which gateways read dates.

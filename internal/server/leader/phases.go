@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"exchange/book"
+	"exchange/internal/planted"
 	"exchange/internal/server/peers"
 )
 
@@ -38,7 +39,7 @@ func (l *Leader) watchPhases(wall int64) {
 		return // the phases that are due belong to the next day
 	}
 	p.looked = wall / phasesEvery
-	if planted("phases are looked at once a second") && p.looked%10 != 5 {
+	if planted.Bug("phases are looked at once a second") && p.looked%10 != 5 {
 		return
 	}
 	held := false

@@ -1,6 +1,9 @@
 package leader
 
-import "exchange/book"
+import (
+	"exchange/book"
+	"exchange/internal/planted"
+)
 
 // The market does large work in pieces, one with each Tick. Everything that is due comes before the
 // next piece:
@@ -79,8 +82,8 @@ func (l *Leader) OfferPiece(emptyEntry bool, c *book.Command) bool {
 func (l *Leader) takePiece(c *book.Command) {
 	l.pieces.stage, l.pieces.began = proposed, l.r.Monotonic()
 	m := l.r.Market()
-	holdsClients := !l.ready && !planted("pieces trade before what is overdue") ||
-		(l.AwaitsDay(m) || l.AwaitsClocks()) && !planted("pieces trade while a day is due")
+	holdsClients := !l.ready && !planted.Bug("pieces trade before what is overdue") ||
+		(l.AwaitsDay(m) || l.AwaitsClocks()) && !planted.Bug("pieces trade while a day is due")
 	*c = book.Command{Kind: book.Tick}
 	if holdsClients && m.Behaviour() >= book.TurnsBehaviour {
 		*c = book.PieceWithoutTrades()

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"exchange/internal/planted"
 )
 
 // Clock is the time that a leader stamps its commands with, and that decides when a day begins and
@@ -122,7 +124,7 @@ func (c *Clock) Review(m MarketTime, impatient bool) {
 func (c *Clock) decide(m MarketTime, impatient bool) {
 	r := &c.readings
 	c.market = m
-	if planted("a leader goes by its own clock at a start") && !c.Known() {
+	if planted.Bug("a leader goes by its own clock at a start") && !c.Known() {
 		c.set(r.Own, agreed)
 		return
 	}
@@ -148,7 +150,7 @@ func (c *Clock) mayFollow(majority int64, m MarketTime) bool {
 	}
 	// The market's time shows a jump that an operator has confirmed at another replica.
 	return distance(majority, c.Ahead()) <= largestJump || m.Begun && distance(majority, m.Last) <= largestJump ||
-		planted("the market follows any jump of the clocks")
+		planted.Bug("the market follows any jump of the clocks")
 }
 
 // suffice reports whether clocks that disagree can be decided on. One that is still to be read may

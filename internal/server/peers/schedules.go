@@ -2,6 +2,7 @@ package peers
 
 import (
 	"exchange/internal/config"
+	"exchange/internal/planted"
 	"exchange/internal/replicaapi"
 	"exchange/internal/schedule"
 )
@@ -45,7 +46,7 @@ func (s *Monitor) hasPlan(id int, answer *replicaapi.StateHash) {
 // PlanOfMajority returns the plan that the files of a majority have. If there is none, it returns
 // this replica's and false.
 func (s *Monitor) PlanOfMajority() (plan *Plan, agreed bool) {
-	if planted("the leader's file is the schedule") {
+	if planted.Bug("the leader's file is the schedule") {
 		return s.r.Plan, true
 	}
 	s.mu.Lock()

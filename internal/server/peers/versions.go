@@ -9,6 +9,7 @@ import (
 
 	"exchange/book"
 	"exchange/internal/config"
+	"exchange/internal/planted"
 )
 
 // nonVoterRules is known to every program that accepts voter = false.
@@ -19,7 +20,7 @@ const nonVoterRules = 12
 // change of members, which shuts out the programs before that. A host that joins needs these rules:
 // its file has no sessions and accounts.
 func (s *Monitor) knownBy(m config.Member) int {
-	changed := s.r.MembersChanged() && !planted("a lost member holds back the rules of a host that joins")
+	changed := s.r.MembersChanged() && !planted.Bug("a lost member holds back the rules of a host that joins")
 	if changed || !m.Votes() && s.known[m.ID] == 0 {
 		return max(s.known[m.ID], nonVoterRules)
 	}
@@ -63,7 +64,7 @@ func (s *Monitor) knows(id, version int) {
 // ForgetProgram is called for a replica that has died or does not answer: it may return with an
 // older program, which could not follow newer rules. s may be nil.
 func (s *Monitor) ForgetProgram(id int) {
-	if s == nil || planted("a program is remembered over a restart") {
+	if s == nil || planted.Bug("a program is remembered over a restart") {
 		return
 	}
 	s.mu.Lock()

@@ -2,7 +2,11 @@
 
 package publish
 
-import "testing"
+import (
+	"testing"
+
+	"exchange/internal/planted"
+)
 
 // failures counts what a test reports with Errorf, in place of failing.
 type failures struct {
@@ -13,8 +17,8 @@ type failures struct {
 func (f *failures) Errorf(string, ...any) { f.count++ }
 
 func TestPlantedBugsOfSessionsAreFound(t *testing.T) {
-	defer Plant("")
-	Plant("an ended session is not served")
+	defer planted.Plant("")
+	planted.Plant("an ended session is not served")
 	found := &failures{TB: t}
 	if endedSessionsAreServed(found); found.count == 0 {
 		t.Error("not found")

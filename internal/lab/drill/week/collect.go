@@ -15,6 +15,7 @@ import (
 
 	"exchange/fix"
 	"exchange/internal/cluster"
+	"exchange/internal/wait"
 )
 
 // collect gathers the facts when all trading has ended.
@@ -123,7 +124,7 @@ func (w *week) get(ctx context.Context, url string, into any) error {
 		if err == nil && status != http.StatusServiceUnavailable {
 			return true
 		}
-		pause(ctx, 100*time.Millisecond)
+		wait.Sleep(ctx, 100*time.Millisecond)
 		return false
 	}); err != nil {
 		return fmt.Errorf("%w (the last one: %d %s)", err, status, body)

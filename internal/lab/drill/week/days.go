@@ -11,6 +11,7 @@ import (
 	"exchange/book"
 	"exchange/internal/cluster"
 	"exchange/internal/replicaapi"
+	"exchange/internal/wait"
 )
 
 // step is a part of the plan. It may be nil.
@@ -157,7 +158,7 @@ func (w *week) midnight(ctx context.Context) error {
 					o := t.randomOrder()
 					o.lastDay = w.today + 1
 					t.send(o)
-					pause(night, nightEvery)
+					wait.Sleep(night, nightEvery)
 				}
 			})
 		}

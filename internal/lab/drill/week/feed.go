@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"exchange/internal/wait"
 	"exchange/marketdata/itch"
 	"exchange/ouch/soupbin"
 )
@@ -40,7 +41,7 @@ func (s *subscribers) follow(ctx context.Context, address string) {
 			stop()
 			conn.Close()
 		}
-		pause(ctx, feedRetry)
+		wait.Sleep(ctx, feedRetry)
 	}
 }
 

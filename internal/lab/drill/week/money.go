@@ -15,6 +15,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/wait"
 )
 
 // All firms have funds and pay fees. Each day a cashier moves money, and an operator cancels a
@@ -53,7 +54,7 @@ func (w *week) admin(ctx context.Context, args ...string) (said []byte, err erro
 	patience := w.wait(ctx, "exchange admin "+args[0], func() bool {
 		if said, err = w.operate(ctx, slices.Concat([]string{"admin"}, args,
 			[]string{"-c", w.cluster.Config(1)})...); err != nil {
-			pause(ctx, surveyEvery)
+			wait.Sleep(ctx, surveyEvery)
 		}
 		return err == nil
 	})

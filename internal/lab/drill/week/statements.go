@@ -11,6 +11,7 @@ import (
 
 	"exchange/internal/admin"
 	"exchange/internal/config"
+	"exchange/internal/wait"
 )
 
 // checkPages rebuilds every balance from the pages of exchange admin ledger. It does so three
@@ -84,7 +85,7 @@ func (w *week) pagedRows(ctx context.Context, firm string) (rows []admin.LedgerE
 			page = admin.LedgerPage{}
 			err = errors.Join(err, json.Unmarshal(said, &page))
 			if err == nil && page.Missing != "" {
-				pause(ctx, surveyEvery)
+				wait.Sleep(ctx, surveyEvery)
 				return false
 			}
 			return true

@@ -11,6 +11,7 @@ import (
 
 	"exchange/internal/cluster"
 	"exchange/internal/replicaapi"
+	"exchange/internal/wait"
 )
 
 // Short describes the drill in one line.
@@ -122,16 +123,9 @@ func (w *week) incidentsSoFar() []Finding {
 // lookEvery is how often a wait looks at its condition.
 const lookEvery = 10 * time.Millisecond
 
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
-
 // wait waits until ok says yes.
 func (w *week) wait(ctx context.Context, what string, ok func() bool) error {
-	for end := time.Now().Add(w.o.Patience); !ok(); pause(ctx, lookEvery) {
+	for end := time.Now().Add(w.o.Patience); !ok(); wait.Sleep(ctx, lookEvery) {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -184,7 +178,7 @@ func (w *week) awaitLeader(ctx context.Context, what string,
 		if leader = survey.Status(survey.Leader); leader != nil && leader.Serving && ok(leader, survey) {
 			return true
 		}
-		pause(ctx, surveyEvery)
+		wait.Sleep(ctx, surveyEvery)
 		return false
 	})
 	if died != nil {

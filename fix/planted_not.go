@@ -1,9 +1,0 @@
-//go:build !planted
-
-package fix
-
-// planted is the place of a bug that a build with the tag planted can have (planted.go). Here it is
-// nothing: the compiler leaves it out.
-func planted(string) bool { return false }
-
-func plantedOnce(string) bool { return false }

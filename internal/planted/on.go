@@ -1,0 +1,26 @@
+//go:build planted
+
+package planted
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+var (
+	current string
+	shown   atomic.Bool
+)
+
+// Plant switches a bug on, and the previous one off. The empty name switches all bugs off. No code
+// that calls Bug may run meanwhile.
+func Plant(name string) { current = name }
+
+// Bug reports whether the named bug is switched on.
+func Bug(name string) bool { return name == current }
+
+// Once is Bug for a bug that shows only once in a process.
+func Once(name string) bool { return Bug(name) && !shown.Swap(true) }
+
+// Clock returns the wall clock, which a deterministic state machine must never read.
+func Clock() int64 { return time.Now().UnixNano() }

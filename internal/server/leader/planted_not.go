@@ -1,6 +1,0 @@
-//go:build !planted
-
-package leader
-
-// planted marks the place of a bug that only a build with the tag planted has.
-func planted(string) bool { return false }

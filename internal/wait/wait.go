@@ -1,0 +1,29 @@
+// Package wait waits for a time or for a condition, and gives up when a context ends.
+package wait
+
+import (
+	"context"
+	"time"
+)
+
+// pollEvery is how often Until checks its condition.
+const pollEvery = 2 * time.Millisecond
+
+// Sleep waits for the duration or for the end of the context. It returns the context's error.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err()
+}
+
+// Until checks the condition until it holds. It returns false if the context ends first.
+func Until(ctx context.Context, condition func() bool) bool {
+	for !condition() {
+		if Sleep(ctx, pollEvery) != nil {
+			return false
+		}
+	}
+	return true
+}
