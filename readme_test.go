@@ -1,35 +1,89 @@
 package exchange_test
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
 
-// The README repeats a few figures. Each must be in docs/performance.md, with the same digits.
-func TestFiguresOfTheReadme(t *testing.T) {
-	number := regexp.MustCompile(`\d+(\.\d+)?`)
-	numbers := func(text string) []string { return number.FindAllString(strings.ReplaceAll(text, ",", ""), -1) }
-	measured := numbers(readFile(t, "docs/performance.md"))
-	_, section, _ := strings.Cut(readFile(t, "README.md"), "\n## Figures\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	checked := 0
-	for line := range strings.Lines(section) {
-		row, isRow := strings.CutPrefix(line, "|")
-		if !isRow {
-			continue
-		}
-		what, figures, _ := strings.Cut(row, "|")
-		for _, figure := range numbers(figures) {
-			if checked++; !slices.Contains(measured, figure) {
-				t.Errorf("README.md has %s for %q, and docs/performance.md does not", figure, strings.TrimSpace(what))
-			}
+// readmeSources has, for each row of the README's figures, the rows of docs/performance.md that its
+// figures come from, in their order. A source is "heading of the table / row / column".
+var readmeSources = map[string][]string{
+	"order to report [through shared memory]": {"ouch over a ring / one at a time / 0",
+		"ouch over a ring / echo server, the floor / 0", "This repeats the experiment / This repeats the experiment / 0"},
+	"the same over TCP": {"fix: order to report / one at a time / 0", "ouch: order to report / one at a time / 0",
+		"fix: order to report / echo server / 0", "ouch: order to report / echo server / 0"},
+	"a client's wait after": {"| scenario | what happens / | `leader-kill` / 1"},
+	"highest rate of":       {"orders: order or cancel / highest rate / 3", "orders: order or cancel / one replica / 3"},
+	"replication of one log entry": {"replicate: proposal to commit / one at a time / 0",
+		"replicate: proposal to commit / hashicorp/raft, one process / 0"},
+}
+
+// figuresIn returns the numbers of a text, each with its unit of time if it has one.
+func figuresIn(text string) []string {
+	text = regexp.MustCompile(`([\d.]+) / ([\d.]+) (\S+)`).ReplaceAllString(text, "$1 $3 / $2 $3")
+	return regexp.MustCompile(`\d+(\.\d+)?( [nµm]?s\b)?`).FindAllString(strings.ReplaceAll(text, ",", ""), -1)
+}
+
+// measuredFigure returns the figure at a source, or "" if there is none.
+func measuredFigure(performance, source string) string {
+	parts := strings.Split(source, " / ")
+	column, _ := strconv.Atoi(parts[2])
+	inTable := false
+	for line := range strings.Lines(performance) {
+		inTable = inTable || strings.HasPrefix(line, parts[0])
+		row, isRow := strings.CutPrefix(strings.TrimSpace(line), parts[1])
+		if figures := figuresIn(row); inTable && isRow && column < len(figures) {
+			return figures[column]
 		}
 	}
-	if checked < 4 {
-		t.Errorf("%d figures were found: the reading of the README is broken", checked)
+	return ""
+}
+
+// falseFigures returns a line for each row of the README's figures that differs from its sources.
+func falseFigures(readme, performance string) (found []string) {
+	_, section, _ := strings.Cut(readme, "\n## Figures\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	rows := 0
+	for line := range strings.Lines(section) {
+		row, isRow := strings.CutPrefix(line, "| ")
+		what, cells, _ := strings.Cut(row, "|")
+		if !isRow || len(figuresIn(cells)) == 0 {
+			continue
+		}
+		rows++
+		var measured []string
+		for name, sources := range readmeSources {
+			for _, source := range sources {
+				if strings.HasPrefix(what, name) {
+					measured = append(measured, measuredFigure(performance, source))
+				}
+			}
+		}
+		if claimed := figuresIn(cells); !slices.Equal(claimed, measured) {
+			found = append(found, fmt.Sprintf("%s: the README has %q, and performance.md %q", what, claimed, measured))
+		}
+	}
+	if rows != len(readmeSources) {
+		found = append(found, fmt.Sprintf("the README has %d rows, and readmeSources %d", rows, len(readmeSources)))
+	}
+	return found
+}
+
+func TestFiguresOfTheReadme(t *testing.T) {
+	readme, performance := readFile(t, "README.md"), readFile(t, "docs/performance.md")
+	for _, line := range falseFigures(readme, performance) {
+		t.Error(line)
+	}
+	// The echo server's figure is in performance.md too, and still must not pass as the exchange's.
+	own := measuredFigure(performance, "ouch over a ring / one at a time / 0")
+	floor := measuredFigure(performance, "ouch over a ring / echo server, the floor / 0")
+	if len(falseFigures(strings.ReplaceAll(readme, own, floor), performance)) == 0 {
+		t.Error("a figure of another row is accepted")
 	}
 }
 
