@@ -10,6 +10,7 @@ import (
 	"exchange/book"
 	"exchange/internal/admin"
 	"exchange/internal/export/table"
+	"exchange/internal/state"
 )
 
 // actionRecord is the Code of the events about a book.ActionNote.
@@ -49,7 +50,7 @@ func (s *step) actions() (all []book.Action) {
 			all = append(all, kept[max(len(kept)-1, 0):]...)
 		}
 	}
-	if s.Command.Kind == book.Operate || s.Command.Kind == book.Tick && s.Command.Code == book.NewHistory {
+	if s.Command.Kind == book.Operate || state.MarksHistory(s.Command) {
 		find(s.Command.InSeq)
 	}
 	for i := range s.Events {

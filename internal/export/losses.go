@@ -12,6 +12,7 @@ import (
 	"exchange/book"
 	"exchange/consensus/journal"
 	"exchange/internal/records"
+	"exchange/internal/state"
 )
 
 // Loss is the entries that a replica had, and that the history which Began has given up.
@@ -132,7 +133,7 @@ func historyAfter(ctx context.Context, r *records.Reader, entry uint64) (began t
 		if s.Command.Kind == book.RaiseBehaviour {
 			return nil
 		}
-		if s.Command.Kind == book.Tick && s.Command.Code == book.NewHistory {
+		if state.MarksHistory(s.Command) {
 			began = s.History.UTC()
 		}
 		return io.EOF

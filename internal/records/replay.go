@@ -337,7 +337,7 @@ func (p *replay) beforeCommand(c *book.Command) error {
 func (p *replay) makeSteps(c *book.Command, events []book.Event) error {
 	s := &p.step
 	if s.Command = c; state.MarksHistory(c) {
-		s.History = timeOf(int64(c.InSeq))
+		s.History = timeOf(int64(state.HistoryBegan(c)))
 	} else if c.Kind == book.RaiseBehaviour {
 		p.nameSession()
 	}

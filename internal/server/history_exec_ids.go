@@ -16,8 +16,8 @@ import (
 // An ExecID has the command's place in the log, and a new history uses places again. So ExecIDs
 // also name the history in which the command was decided:
 //
-//  1. The first leader of a history proposes a mark before all other commands: a Tick with the
-//     Code book.NewHistory, and the history's time in InSeq.
+//  1. The first leader of a history proposes a mark before all other commands
+//     (state.MarkCommand).
 //  2. Every replica files the mark and its index among the reports, under no session. So the
 //     marks are in each snapshot, backup and state transfer, and a report that is sent again gets
 //     the suffix that it had.
@@ -32,10 +32,10 @@ func (r *Replica) publishHistories() {
 	var marks []records.History
 	var jumps []ledger.Jump
 	for _, mark := range r.outbox.HistoryMarks() {
-		began := time.Unix(0, int64(mark.InSeq)).UTC()
-		all = append(all, gateway.History{First: mark.Index, FirstMatch: mark.Match, Began: began, Suffix: records.ExecIDSuffix(began)})
+		began := time.Unix(0, int64(mark.Began)).UTC()
+		all = append(all, gateway.History{First: mark.Index, FirstMatch: mark.FirstMatch, Began: began, Suffix: records.ExecIDSuffix(began)})
 		marks = append(marks, records.History{Command: mark.Index, Began: began})
-		jumps = append(jumps, ledger.Jump{First: mark.Index, Skipped: mark.OrderID})
+		jumps = append(jumps, ledger.Jump{First: mark.Index, Skipped: mark.SkippedIDs})
 	}
 	r.records.jumps.Store(&jumps)
 	r.records.histories.Store(&marks)
@@ -59,7 +59,7 @@ func (r *Replica) lastHistoryMark() uint64 {
 	if len(marks) == 0 {
 		return 0
 	}
-	return marks[len(marks)-1].InSeq
+	return marks[len(marks)-1].Began
 }
 
 // followsTakeOver reports whether a takeover has happened since the last mark.
@@ -96,7 +96,7 @@ func (r *Replica) missingHistoryMark() []book.Command {
 	if r.mayRaiseForMark() {
 		known = r.peers.KnownByAll()
 	}
-	mark, takesOver := state.HistoryMark(uint64(r.history.UnixNano())), r.followsTakeOver()
+	mark, takesOver := state.MarkCommand(uint64(r.history.UnixNano())), r.followsTakeOver()
 	if takesOver {
 		mark = book.AsTakeOver(mark)
 	}

@@ -97,7 +97,7 @@ func TestARestoreSkipsIDsUnderThePreviousRules(t *testing.T) {
 		}
 	}
 	apply(r.raiseTo(book.IsolationBehaviour))
-	apply(r.markLikeTakeOver(state.HistoryMark(uint64(taggedHistory.UnixNano()))))
+	apply(r.markLikeTakeOver(state.MarkCommand(uint64(taggedHistory.UnixNano()))))
 	if book.LastOrderID(r.market) < 1<<36 || r.market.Halted() || r.market.Behaviour() != book.IsolationBehaviour {
 		t.Errorf("order id %d, halted: %v, rules %d", book.LastOrderID(r.market), r.market.Halted(), r.market.Behaviour())
 	}

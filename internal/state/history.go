@@ -2,36 +2,72 @@ package state
 
 import "exchange/book"
 
-// historySession is the session among whose reports the marks of histories are filed. So they are
-// in each snapshot, backup and state transfer. The numbers of clients' sessions begin at 1.
+// A restore, a chosen replica and a takeover each begin a new history. Its first command is a mark.
+// The outbox files an event for each mark among the reports, so that the marks are in each
+// snapshot, backup and state transfer. Commands and events are stored formats, and have no fields
+// for a mark. Only this file knows which fields stand in for them.
+
+// historySession is the session under which the marks are filed. Clients' sessions begin at 1.
 const historySession = 0
 
-// MarksHistory reports whether a command marks that the cluster continues from a backup, or from a
-// replica that an operator chose. Its InSeq is the time of that.
-func MarksHistory(c *book.Command) bool { return c.Kind == book.Tick && c.Code == book.NewHistory }
+// HistoryMark says where a history has begun.
+type HistoryMark struct {
+	// Index is the number of the mark's command.
+	Index uint64
+	// Began is the time at which the history began, in ns since the Unix epoch.
+	Began uint64
+	// FirstMatch is the history's first match number. It is 0 if an older program made the mark.
+	FirstMatch uint64
+	// SkippedIDs is how many order ids this history and all earlier ones have skipped.
+	SkippedIDs uint64
+}
 
-// HistoryMark returns the mark of a history that has begun at a time, ns since the Unix epoch. Its
-// Qty is 1, and 0 in the marks of older programs.
-func HistoryMark(began uint64) book.Command {
+// MarkCommand returns the mark of a history that began at a time, in ns since the Unix epoch.
+func MarkCommand(began uint64) book.Command {
 	return book.Command{Kind: book.Tick, Code: book.NewHistory, InSeq: began, Qty: 1}
 }
 
-// noteHistory files the mark that the market has just applied. No client gets it, so it is never
-// held.
+// MarksHistory reports whether a command is the mark of a history.
+func MarksHistory(c *book.Command) bool { return c.Kind == book.Tick && c.Code == book.NewHistory }
+
+// HistoryBegan returns the time in the mark of a history, in ns since the Unix epoch.
+func HistoryBegan(mark *book.Command) uint64 { return mark.InSeq }
+
+// notesFirstMatch reports whether the first match number is filed with a mark. The marks of older
+// programs have no Qty, and every replica must file the same event for them.
+func notesFirstMatch(mark *book.Command) bool { return mark.Qty != 0 }
+
+func (h HistoryMark) event() book.Event {
+	return book.Event{Kind: book.Operated, Code: book.NewHistory, Session: historySession,
+		Index: h.Index, InSeq: h.Began, Match: h.FirstMatch, OrderID: h.SkippedIDs}
+}
+
+func historyMarkOf(e *book.Event) HistoryMark {
+	return HistoryMark{Index: e.Index, Began: e.InSeq, FirstMatch: e.Match, SkippedIDs: e.OrderID}
+}
+
+// noteHistory files the mark that the market has just applied. No client gets the event, so it does
+// not wait until its entry is released.
 func (o *Outbox) noteHistory(c *book.Command, m *book.Market) {
-	_, next := o.Reports.Kept(historySession)
-	o.Reports.Append(&book.Event{Kind: book.Operated, Code: book.NewHistory, Session: historySession, OutSeq: next,
-		Index: m.Index(), Time: c.Time, InSeq: c.InSeq, Match: uint64(c.Qty) * (m.LastMatch() + 1),
-		OrderID: book.LastOrderID(m) - m.Orders()})
+	mark := HistoryMark{Index: m.Index(), Began: HistoryBegan(c), SkippedIDs: book.LastOrderID(m) - m.Orders()}
+	if notesFirstMatch(c) {
+		mark.FirstMatch = m.LastMatch() + 1
+	}
+	e := mark.event()
+	e.Time = c.Time
+	_, e.OutSeq = o.Reports.Kept(historySession)
+	o.Reports.Append(&e)
 	o.Reports.Publish()
 }
 
-// HistoryMarks returns the marks, the oldest first. Index is that of the command, and InSeq the
-// time at which the history began. Match is the history's first match number; 0: an older program
-// has made the mark. OrderID is how many order ids the histories up to this mark have skipped.
-func (o *Outbox) HistoryMarks() []book.Event {
+// HistoryMarks returns the marks, the oldest first.
+func (o *Outbox) HistoryMarks() []HistoryMark {
 	first, next := o.Reports.Kept(historySession)
-	marks := make([]book.Event, next-first)
-	n, _ := o.Reports.Read(historySession, first, marks)
-	return marks[:n]
+	events := make([]book.Event, next-first)
+	n, _ := o.Reports.Read(historySession, first, events)
+	marks := make([]HistoryMark, n)
+	for i := range marks {
+		marks[i] = historyMarkOf(&events[i])
+	}
+	return marks
 }
