@@ -115,15 +115,15 @@ const (
 	// M begins a new day, with the client ids of the day before forgotten.
 	SystemEvent
 	// TradingAction halts or resumes an instrument. Code: ITCH's H (halted) or T (trading).
-	// Instrument 0, from ReferenceBehaviour on: the whole market (halt.go).
+	// Instrument 0, from ReferenceBehaviour on: the whole market (day_halt.go).
 	TradingAction
 	// Enter enters an order. Session, Epoch, InSeq, Instrument, Side, Type, TIF, Price (ticks), Qty
 	// (lots), ClientID; Conditions, SelfTrade, MinQty, Display, StopPrice, Trail, Expire as they
-	// are needed. conditions.go says what goes with what.
+	// are needed. match_conditions.go says what goes with what.
 	Enter
 	// Cancel takes an order out. OrigID: an id that leads to the order; ClientID: the request's own
 	// id. Instrument with Side, and the order id (SetOrderID), must be the order's where they are
-	// not 0. Without OrigID, the order id alone names the order. See also request.go.
+	// not 0. Without OrigID, the order id alone names the order. See also order_request.go.
 	Cancel
 	// Replace changes an order to Price and Qty (its new total, executed quantity included).
 	// OrigID, ClientID, Instrument, Side and the order id as in Cancel. A quantity that is not
@@ -171,15 +171,15 @@ const (
 	// NewDay ends the day and opens the next one, in which client ids and statistics start anew and
 	// the orders that outlive a day rest as before. ClientID: the id of the feed's next session, 1
 	// to 10 bytes. Flags ResetNumbers: the numbers of all sessions begin at 1. Code:
-	// ScheduledDay or ScheduledWeek resets them by the sessions' rules. See newday.go.
+	// ScheduledDay or ScheduledWeek resets them by the sessions' rules. See day_new.go.
 	NewDay
-	// Operate is an operator's action. Code: what is done (operate.go). ClientID: the operator's
+	// Operate is an operator's action. Code: what is done (operator.go). ClientID: the operator's
 	// name. OrigID: the participant or session that it is about. Instrument: only orders in it, 0:
 	// in all. InSeq: by which whoever asked finds it among the market's Actions.
 	Operate
 	// SetBounds brings Bounds into force: Qty open orders, Price client ids, StopPrice price nodes.
 	SetBounds
-	// SealIDs begins to move the client ids out of memory: see id_seal.go.
+	// SealIDs begins to move the client ids out of memory: see session_id_seal.go.
 	SealIDs
 	// ForgetIDs completes that. InSeq: the Mark of the sealed table.
 	ForgetIDs
@@ -188,7 +188,7 @@ const (
 	// RecordPart carries up to MaxText bytes of a Record in ClientID and OrigID. Code: the record's
 	// kind. Qty: its length. Price: where the part begins in it. InSeq: any number of the sender.
 	RecordPart
-	// Gateway is about a replica that passes commands to the leader. Code: see gateway.go.
+	// Gateway is about a replica that passes commands to the leader. Code: see session_gateway.go.
 	// GatewayCommand makes it.
 	Gateway
 	// SetPhase takes an Instrument to the TradingPhase in Code, by an auction if it is in a call.
@@ -198,7 +198,7 @@ const (
 	// CallTimer ends the call of an Instrument whose earliest end is Expire. With Expire 0 it
 	// publishes the indicative price. From VenueBehaviour on.
 	CallTimer
-	// CaptureTrades is a step of FIX trade capture. Code: see capture.go. From VenueBehaviour
+	// CaptureTrades is a step of FIX trade capture. Code: see trade_capture_requests.go. From VenueBehaviour
 	// on.
 	CaptureTrades
 	commandKinds
@@ -289,11 +289,11 @@ type Command struct {
 	// OrigID is the id of the order meant (FIX OrigClOrdID).
 	OrigID ClientID
 	// Credentials names the API key of a web session's command, or the settings against which a
-	// Logon was checked (credentials.go); 0: none.
+	// Logon was checked (session_credentials.go); 0: none.
 	Credentials int64
 	// Fee is that of the TradeReport in a CaptureTrades.
 	Fee int64
-	// New fields go here (added_fields.go), each with an entry in addedSince.
+	// New fields go here (command_added_fields.go), each with an entry in addedSince.
 }
 
 // addedSince has the first version of the rules for each added field of Command, in their order.

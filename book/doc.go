@@ -3,120 +3,144 @@
 // the same numbers and the same hash, on every replica and for ever.
 //
 // It starts no goroutine, reads no clock and logs nothing. Of the project it imports only its own
-// packages, internal/fixedpoint and internal/localtime. Market.Apply takes a decided Command and
-// appends the Events that follow to the caller's slice. docs/book.md has the rules.
+// packages, internal/fixedpoint, internal/localtime and internal/planted. Market.Apply takes a
+// committed Command and appends the Events that follow to the caller's slice. docs/book.md has the
+// rules.
 //
-// # Commands and events
+// # Files
 //
-// Their layout is a stored format, so some fields carry different values in different kinds. Only
-// the views know which. A new value gets an added field or a change record, never a second meaning
-// of an old field.
+// The first word of a file's name is its group. A command passes market.go (Apply), then the
+// session file of its protocol, and then the file of its kind.
 //
-//	command.go, event.go             the two structs, their kinds, and the reject reasons
-//	codes.go, text.go                the letters of Code and Feed; names and texts
-//	client_id.go                     client ids
-//	view_logon.go, view_session.go   views of logons and gateways; of session messages
-//	view_request.go, view_report.go  views of requests about orders; of their reports
-//	view_trade.go                    the trades among events; the trade log and trade capture
-//	view_instrument.go               views of listings, trading states and auctions
-//	view_backlog.go                  the busy instruments, for the leader and for operators
-//	view_leader.go                   views of the leader's own commands
-//	codec.go, added_fields.go        commands and events as bytes; fields that were added later
+// The whole market:
 //
-// # An order's way
+//	market.go                    Market and Apply
+//	market_depth.go              the books as others read them
+//	market_capacity.go           the sizes of all tables; market_memory.go computes their memory
+//	market_bounds.go             the bounds that are part of the replicated state
+//	market_lookahead.go          prefetching for the next commands
+//	rules_version.go             the versions of the rules, and the name of each rule
+//	old_rules_*.go               code that only journals of earlier versions reach
 //
-// A command passes market.go (Apply), then the file of its protocol, and then the file of its kind.
+// Commands and events are stored formats, so some fields carry different values in different kinds.
+// Only the views know which. A new value gets an added field or a change record, never a second
+// meaning of an old field.
 //
-//	session.go, gateway.go           FIX: logons and sequence numbers; a session at several gateways
-//	ouch_session.go, channels.go     OUCH: UserRefNums; their channels
-//	ouch_replace.go, ouch_stream.go  OUCH: replacements; the names of sequence periods
-//	web.go, order_funds.go           REST: orders and their lists; market orders by funds
-//	api_keys.go, credentials.go      API keys; checks of keys and passwords in the order of the log
-//	traits.go                        how the protocols differ for matching, which knows none of them
+//	command.go                   Command and its kinds
+//	command_event.go             Event, its kinds, and the reject reasons
+//	command_codes.go             the letters of Code and Feed; command_text.go has names and texts
+//	command_client_id.go         client order ids
+//	command_codec.go             commands and events as bytes
+//	command_added_fields.go      fields that were added to that format later
+//	command_record.go            change records
+//	view_logon.go                views of logons and gateways; view_session.go of session messages
+//	view_request.go              views of requests about orders; view_report.go of their reports
+//	view_trade.go                the trades among events; the trade log and trade capture
+//	view_instrument.go           views of listings, trading states and auctions
+//	view_backlog.go              the busy instruments, for the leader and for operators
+//	view_leader.go               views of the leader's own commands
 //
-//	match.go, conditions.go          a new order: checks, trades, rest or end; allowed conditions
-//	place.go                         an order comes to rest, leaves its ladder, or ends
-//	order.go, open_orders.go         an open order; queries about the open orders
-//	trade.go                         counts, keeps and settles a trade, and fills its events
-//	available.go, allornone.go       dry runs for fill-or-kill; all-or-none orders
-//	iceberg.go, selftrade.go         icebergs; self-trade prevention
-//	stop.go, trailing.go             stops; trailing stops
-//	displayed.go                     what answers may reveal of the book
-//	work.go, backlog.go              the budget of a command; matching that goes on in later ones
-//	turn.go, waiting.go              requests that meet a busy instrument; where they wait
-//	turn_refusal.go                  waiting requests that are answered before their turn
-//	work_shares.go                   how much work one firm may put in front of them
-//	risk.go, funds.go                an order against limits; against funds
-//	cover.go, fees.go                required cover and least values; the fees of orders and trades
-//	value_limits.go                  the limits on values, for each fill
-//	order_quota.go, id_quota.go      a participant's share of open orders; a session's of client ids
-//	describe.go, details*.go         an order's optional fields; their table and its index
-//	change.go, replace.go            cancel and reduce; replace
-//	request.go                       requests that leave out terms of their order
-//	status.go, outcome.go            status requests; the outcomes of orders that have ended
-//	masscancel.go, expiry.go         mass cancels; expiries
-//	cancel_batches.go                many orders end, in pieces
-//	sweep_scope.go                   which orders those are
-//	overdue.go, purge.go             overdue orders and calls, and outages; what an auction waits for
-//	trade_cancel.go                  cancels and corrections of trades
-//	trade_cancel_bounds.go           the cover, least value and limits that hold for them
-//	last_price.go, reprint.go        what those do to prices and stops; to an auction's print
-//	dropcopy.go, dropcopy_status.go  drop copies; their status requests
-//	takeover.go                      new ids and sequence numbers after the loss of a site
-//	reset.go                         passes reports, receipts and resets to delivery and blotters
-//	trade_log.go, trade_capture.go   the day's log of trades; the commands of trade capture
+// Sessions, and what each protocol needs:
 //
-// # The day and the reference data
+//	session.go                   FIX logons and sequence numbers
+//	session_gateway.go           one session at several gateways
+//	session_ouch*.go             OUCH: UserRefNums, channels, replacements and sequence periods
+//	session_web.go               REST: orders and their lists
+//	session_blotter*.go          the orders and fills that REST lists, and how far back they reach
+//	session_api_keys.go          API keys
+//	session_credentials.go       checks of keys and passwords in the order of the log
+//	session_traits.go            how the protocols differ, for the matching code that names none
+//	session_dropcopy*.go         drop copies and their status requests
+//	session_delivery*.go         undelivered reports, and resets of sequence numbers
+//	session_reset.go             passes reports, receipts and resets to delivery and blotters
+//	session_id_*.go              a session's share of client order ids; older ids on disk
 //
-//	listing.go, halt.go              the first listings and the points of a day; halts
-//	newday.go, carry_over.go         the next day; the orders that live on
-//	schedule.go, calendar.go         when a day begins; when the phases of an instrument do
-//	set_time.go                      an operator sets the market's time
-//	venue.go, phase.go               the state of each instrument's day; changes of phase
-//	call.go, uncross.go, corridor.go calls; their auctions; price corridors and collars
-//	record.go, reference.go          change records; those of reference data
-//	instruments.go, revision.go      listings and removals; a new tick or lot
-//	catalog.go                       queries about the instruments
-//	decimals.go, currencies.go       the decimals of an instrument; its currencies
-//	participants.go                  participants and sessions
-//	persons.go                       a participant's name goes to a new person
-//	operate.go, actions.go           operators' actions; their audit log
-//	actions_routine.go               the audit log's own lists for transfers and sign-ups
-//	set_aside.go                     commands that the replicas could not execute
+// Orders, before and after matching:
+//
+//	order.go, order_open.go      an open order; queries about the open orders
+//	order_describe.go            an order's optional fields; order_details*.go store them
+//	order_limits.go              checks against limits; order_value_limits.go for each fill
+//	order_funds.go               checks against funds; order_fees.go has the fees
+//	order_buying_power.go        required buying power, and minimum values
+//	order_by_funds.go            market orders for an amount of money
+//	order_quota.go               a participant's share of the open orders
+//	order_cancel.go              cancels and reductions; order_replace.go has replacements
+//	order_request.go             requests that leave out terms of their order
+//	order_status.go              status requests; order_outcome.go is for orders that have ended
+//	order_mass_cancel.go         mass cancels; order_expiry.go has expiries
+//	order_sweep*.go              many orders end, in pieces
+//	order_overdue.go             orders and calls that are overdue, and outages
+//
+// Matching:
+//
+//	match.go                     a new order is checked, trades, and then rests or ends
+//	match_conditions.go          which conditions an order may combine
+//	match_place.go               an order comes to rest, leaves its ladder, or ends
+//	match_dry_run.go             dry runs for fill-or-kill; match_all_or_none.go uses them too
+//	match_iceberg.go             icebergs
+//	match_self_trade.go          self-trade prevention
+//	match_stop.go                stops; match_trailing.go has trailing stops
+//	match_price_band.go          price bands and collars
+//	match_displayed.go           what answers may reveal of the book
+//	match_budget.go              the budget of work for one command
+//	match_backlog.go             matching that continues in later commands
+//	match_turn*.go               requests that meet a busy instrument; match_waiting.go keeps them
+//	match_shares.go              how much work one firm may put in front of those requests
+//
+// Trades and auctions:
+//
+//	trade.go                     counts, keeps and settles a trade, and fills in its events
+//	trade_cancel*.go             cancels and corrections of trades, and their bounds
+//	trade_last_price.go          what a trade cancel does to prices and stops
+//	trade_log.go                 the day's log of trades; trade_capture*.go serve it over FIX
+//	auction_call.go              the call before an auction
+//	auction_purge.go             the cancels and expiries that an auction waits for
+//	auction_uncross.go           the auction's trades
+//	auction_reprint.go           what a trade cancel does to an auction's print
+//
+// The trading day:
+//
+//	day_listing.go               the first listings, and the points of a day
+//	day_schedule.go              when a day begins; day_calendar.go has an instrument's phases
+//	day_instrument.go            the state of each instrument's day
+//	day_phase.go, day_halt.go    changes of phase; halts
+//	day_new.go                   the next day; day_carry_over.go keeps the orders that live on
+//	day_set_time.go              an operator sets the market's time
+//
+// Reference data and operators:
+//
+//	reference.go                 the change records of reference data
+//	reference_instruments.go     listings and removals; reference_revision.go changes a tick or lot
+//	reference_catalog.go         queries about the instruments
+//	reference_decimals.go        an instrument's decimals; reference_currencies.go its currencies
+//	reference_participants.go    participants and sessions
+//	reference_persons.go         a participant's name goes to a new person
+//	operator.go                  operators' actions; operator_audit_*.go keep the audit log
+//	operator_history.go          new ids and sequence numbers after a restore or a takeover
+//	operator_set_aside.go        commands that the replicas could not execute
+//
+// Money and snapshots:
+//
+//	ledger.go                    participants' limits; ledger_accounts.go has the queries
+//	ledger_funds.go              balances and holds; ledger_amount.go has their arithmetic
+//	ledger_transfers.go          deposits, withdrawals and transfers; ledger_ids.go keeps their ids
+//	ledger_fees.go               fee rates, and the fees of a fill
+//	ledger_rows.go               the rows that each change of a balance produces
+//	snapshot.go                  the whole state as bytes, and its hash
+//	snapshot_head.go             a snapshot's first bytes; snapshot_restore.go reads a snapshot
+//	snapshot_stream_hash*.go     the rolling hash
 //
 // # Parts of the state
 //
-// Four parts have their own data, rules, snapshot sections and hashes. They take values and return
-// results, and do not know Market.
-//
-//	ledger    ledger.go (limits), ledger_funds.go, ledger_transfers.go, amount.go,
-//	          ledger_ids.go, ledger_fees.go, ledger_rows.go; accounts.go reads it
-//	blotters  blotter.go: the orders and fills of web sessions; horizon.go: how far back they reach;
-//	          blotter_watch.go: for whoever keeps them longer
-//	delivery  delivery.go, delivery_queue.go (undelivered reports), delivery_period.go (resets)
-//	capture   capture.go: the requests of trade capture
-//
-// Five parts keep their data in packages of their own, each with its section and its hash.
+// The types ledger, blotters, delivery and capture have their own data, rules, snapshot sections
+// and hashes. They take values and return results, and do not know Market. Five more parts keep
+// their data in packages of their own, each with its section and its hash.
 //
 //	internal/refdata   instruments and participants
 //	internal/session   sessions, their sequence numbers, channels and drop copies
-//	internal/clientid  the client ids of the day, and the outcomes of their orders
+//	internal/clientid  the client order ids of the day, and the outcomes of their orders
 //	internal/levels    open orders, price levels and ladders
 //	internal/trades    the day's newest trades
-//
-// # The whole market
-//
-//	depth.go                         the books as others read them
-//	rules_version.go                 the version of the rules
-//	capacity.go, memory.go           the sizes of all tables; their memory
-//	capacity_replicated.go           the bounds that are part of the state
-//	id_seal.go, id_seal_table.go     older client ids leave the memory
-//	id_recall.go                     such an id comes back for one request
-//	snapshot.go, restore.go          the whole state as bytes, and its hash; the reverse
-//	snapshot_head.go                 the first bytes of a snapshot
-//	stream_hash.go                   the rolling hash; stream_hash_aes.go or stream_hash_other.go
-//	lookahead.go                     prefetching for the next commands
-//	event_parts.go                   old commands with millions of events
 //
 // All matching rules are in Go, once. Assembly only computes the rolling hash and prefetches.
 //

@@ -8,7 +8,7 @@ import (
 // ledger keeps the participants' accounts: their limits, their funds (ledger_funds.go), their fees
 // (ledger_fees.go), and the transfers that were booked (ledger_transfers.go). It notes each change
 // of a balance (ledger_rows.go). It knows no order book and no session. The market passes it
-// participants' numbers and amounts (funds.go, fees.go, risk.go, trade.go).
+// participants' numbers and amounts (order_funds.go, order_fees.go, order_limits.go, trade.go).
 type ledger struct {
 	accounts []account // by participant
 	// marketCurrency is that of instruments without a quote; empty: no participant has funds.

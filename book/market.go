@@ -41,7 +41,7 @@ type Market struct {
 	venue      venue
 	outage     outage
 	apiKeys    apiKeys
-	carrying   pass // id_seal.go
+	carrying   pass // session_id_seal.go
 	work       work
 	matching   matching
 	waiting    waitingRequests

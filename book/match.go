@@ -262,7 +262,7 @@ func (m *Market) arrive(slot, minimum uint32) {
 func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	o := m.order(slot)
 	ladders, side := m.orders.Of(o.Instrument), 1-o.Side
-	whole := m.orders.First(&ladders[levels.AllOrNones+side]) // allornone.go
+	whole := m.orders.First(&ladders[levels.AllOrNones+side]) // match_all_or_none.go
 	funds := m.fundsOf(o)
 	if funds != 0 { // an all-or-none order could take a sale beyond its funds
 		whole = 0

@@ -167,7 +167,7 @@ func newOracle(tb testing.TB, seed uint64) *oracle {
 // endInPieces has so many orders end at a time where a command means many; 0: all, as before there
 // were pieces. With 3 and 5 the rules are those of VenueBehaviour. With 1, 2 and 4 they are
 // those of IsolationBehaviour, and the budget is so small that many orders go on in later commands.
-// With more they are the newest, and no request has to wait; turn_test.go compares that with
+// With more they are the newest, and no request has to wait; match_turn_test.go compares that with
 // waiting.
 func (o *oracle) endInPieces(most int) {
 	if most == 0 {

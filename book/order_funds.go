@@ -2,141 +2,195 @@ package book
 
 import (
 	"cmp"
-	"math"
+	"sort"
+
+	"exchange/internal/planted"
 )
 
-// A market order over HTTP may have funds: a sum that bounds its fills. It gets the quantity that
-// the funds pay for. From IsolationBehaviour on:
-//
-//  1. The checks that need no quantity come first.
-//  2. The order is sized by the displayed book, and the limits are checked with that size.
-//  3. Only if its first fill is certain, it is sized again by the whole book.
-//     A sale is for no more than its owner has, and the funds of a buy include its fee.
-//  4. No fill takes it beyond its funds (payable), since the book may change before its turn.
+// This file connects orders and change records with the ledger's funds (ledger_funds.go).
 
-// sizing is about the order with funds that is being entered.
-type sizing struct {
-	active bool
-	// most is the quantity that the client has named; 0: none.
-	most int64
-	// order is the id that the order gets.
-	order uint64
+func (m *Market) accountOf(session uint16) *account {
+	return &m.ledger.accounts[m.sessions.All[session].Participant]
 }
 
-// sizeByFunds gives the command's order its quantity, or returns why the order is refused.
-func (m *Market) sizeByFunds() Reason {
-	c := m.cmd
-	breached := func() Reason {
-		if m.hasLimits(c.Session, c.Instrument) {
-			return m.entryLimitReason(0)
+// HasFunds reports whether a participant's orders need cover.
+func (m *Market) HasFunds(participant uint16) bool { return m.ledger.accounts[participant].funded }
+
+// Balances lists a participant's balances that are not 0, by currency.
+func (m *Market) Balances(participant uint16) []Balance {
+	return m.ledger.accounts[participant].listBalances()
+}
+
+// Supplies lists the currencies whose Deposited or Unfunded is not 0, by name.
+func (m *Market) Supplies() []Supply { return m.ledger.listSupplies() }
+
+// MarketCurrency returns the currency of instruments that name none, as the first deposit gave it;
+// empty: no participant has funds.
+func (m *Market) MarketCurrency() string { return m.ledger.marketCurrency }
+
+// product returns an instrument's units and currencies. Call it only while a participant has funds:
+// then the currencies that it keeps cannot change (changesCurrencies, endFunds).
+func (m *Market) product(instrument uint16) product {
+	names := &m.venue.of[instrument].paidWith
+	if names[Buy] == "" {
+		names[Sell], names[Buy] = m.Currencies(instrument)
+	}
+	return product{m.ref.units(instrument), *names}
+}
+
+// holdElected keeps the hold of a stop that has left its ladder, until it comes in. Otherwise a
+// market order before it could spend its cover. Before IsolationBehaviour.
+func (m *Market) holdElected(slot uint32, sign int64) {
+	if o := m.order(slot); m.accountOf(o.Session).funded {
+		m.accountOf(o.Session).hold(m.product(o.Instrument), o, m.orders.Terms(slot).Stop, sign)
+	}
+}
+
+// fundsReason returns the reject reason if an order, or an order with new terms, is worth too
+// little or has no cover.
+func (m *Market) fundsReason(p *proposal) Reason {
+	w, side := m.accountOf(p.Session), Side(p.Side)
+	if m.ledger.checksAll {
+		if why := m.minValueReason(p); why != NoReason {
+			return why
+		} else if m.ledger.lacksFunds(w) {
+			return InsufficientFunds
 		}
+	}
+	if !w.funded || side == Sell && planted.Bug("a sell needs no cover") {
 		return NoReason
 	}
-	if w := m.accountOf(c.Session); c.Side == Sell && w.funded {
-		p := m.product(c.Instrument)
-		if has := p.lotsIn(w.available(p.paidWith[Sell])); has > 0 {
-			m.sizing.most = min(cmp.Or(m.sizing.most, has), has)
-		}
+	price, product := cmp.Or(p.price, p.stop), m.product(p.Instrument)
+	var need Amount
+	switch o := m.order(p.replaces); {
+	case p.replaces != 0:
+		held := m.ref.units(o.Instrument).cover(o.Kind, cmp.Or(o.Price, m.orders.present(p.replaces).stop),
+			int64(o.Open), o.FeeBound)
+		need = product.cover(p.Kind, price, p.open, m.feeBoundAfter(o, p.price, p.total)).Sub(held)
+	case side == Sell || price != 0:
+		need = product.cover(p.Kind, price, p.open, m.feeBoundOf(p.Session, p.Instrument))
+	case m.venue.collects(p.Instrument, TimeInForce(p.TIF)):
+		return FundsNeedLimit // the auction's price has no bound
+	default:
+		var entering order
+		entering.Kind, entering.Open = p.Kind, uint32(p.open)
+		need = product.cost(uint64(m.costNow(&entering)), m.feeBoundOf(p.Session, p.Instrument))
 	}
-	s := m.newPurse(m.sizing.most)
-	for l := range m.knownLevels(c.Instrument, 1-c.Side) {
-		if !s.take(l.Price, l.Shown) {
-			break
-		}
-	}
-	shown := s.size()
-	if c.Qty = shown; shown < 1 {
-		return QuantityOutOfRange
-	} else if s.largest = math.MaxInt64; s.size() > shown {
-		c.Qty = s.size()
-		return QuantityOutOfRange
-	}
-	if why := breached(); why != NoReason || !m.tradesAtOnce() {
-		return why
-	}
-	steps := commandSteps // every command has these, so the size does not depend on other work
-	if !m.rules.takesTurns() {
-		steps = min(m.work.left, MaxFillsAtOnce)
-	}
-	c.Qty = max(m.wholeSize(m.sizing.most, steps), 1)
-	if c.Qty > shown && breached() != NoReason {
-		c.Qty = shown
+	if !w.covers(product.paidWith[side], need) {
+		return InsufficientFunds
 	}
 	return NoReason
 }
 
-// tradesAtOnce reports whether the command's order with funds is certain to get a fill.
-func (m *Market) tradesAtOnce() bool {
-	c := m.cmd
-	var o order
-	o.Kind, o.Open, o.FeeBound = c.kind(), 1, m.feeBoundOf(c.Session, c.Instrument)
-	first := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side])
-	for n := 0; first != 0 && c.SelfTrade == CancelOldest && m.own(&o, first) && n < maxKnownLevels; n++ {
-		first = m.orders.After(first)
+// costNow returns the ticks times lots of a buy if it came in now. From IsolationBehaviour on only
+// displayed orders count, so that a refusal tells nothing of the others.
+func (m *Market) costNow(o *order) int64 {
+	if m.rules.bounded() {
+		return m.shownCost(o)
 	}
-	if first == 0 || m.own(&o, first) || m.busy(c.Instrument) && !m.rules.takesTurns() {
-		return false
-	}
-	r, price := m.venue.reachOf(&m.ref, &o), m.order(first).Price
-	return r.has(price) && m.payable(&o, max(m.newPurse(0).left, 1), price, 1) == 1
+	return m.dryRun(o, o.Open).notional
 }
 
-// wholeSize returns how many lots the command's funds pay for among all orders of the book, in so
-// many steps. All-or-none orders are left out, as in match: they could make a sale bring more than
-// the funds.
-func (m *Market) wholeSize(most int64, steps int) int64 {
-	c, s := m.cmd, m.newPurse(most)
-	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
-		o := m.order(slot)
-		qty := int64(o.Open)
-		switch m.work.step(); {
-		case c.SelfTrade == CancelOldest && m.sameGroup(c.Session, o.Session):
-			slot = m.orders.After(slot)
-			continue
-		case c.SelfTrade != CancelOldest && m.rules.bounded():
-			l := m.orders.Level(o.Level)
-			qty, slot = l.Qty, l.Tail
+// payable returns how many of qty lots an order without a limit can trade at a price: within its
+// own funds (0: it has none), and within its owner's balance.
+func (m *Market) payable(o *order, funds, price int64, qty uint32) uint32 {
+	if funds != 0 && m.rules.bounded() {
+		lots := max(funds-o.Notional, 0) / price
+		if o.side() == Sell && o.cum() == 0 {
+			lots = max(lots, 1) // or a seller could find a hidden bid above its funds without a trade
 		}
-		if !s.take(o.Price, qty) {
-			break
+		qty = uint32(min(int64(qty), lots))
+	}
+	switch {
+	case !m.buysWithoutCover(o) || m.canPay(o, price*int64(qty), 1):
+		return qty
+	case !m.rules.bounded():
+		return 0
+	}
+	return uint32(sort.Search(int(qty), func(lots int) bool { return !m.canPay(o, price*int64(lots+1), 1) }))
+}
+
+// stopUnpaid stops an order that cannot pay for one lot of a resting order. It returns the reason
+// if the order ends. An order without a fill ends as it would without the hidden orders.
+func (m *Market) stopUnpaid(slot, met uint32, r *reach) Reason {
+	if o := m.order(slot); m.orders.conceals(m.rules, met) && o.cum() == 0 {
+		if shown := m.bestKnown(o.Instrument, 1-o.side()); shown == 0 || !r.has(shown) {
+			return m.stopAt(slot, met, shown, r)
 		}
-		slot = m.orders.After(slot)
 	}
-	return s.size()
+	return InsufficientFunds
 }
 
-// purse counts the lots that funds pay for, from the best price on.
-type purse struct {
-	left, lots, price int64
-	// most is the quantity that the client has named (0: none), largest that of any order.
-	most, largest int64
+// buysWithoutCover reports whether an incoming order is a buy with funds that no limit bounds.
+func (m *Market) buysWithoutCover(o *order) bool {
+	return o.Price == 0 && o.side() == Buy && m.accountOf(o.Session).funded
 }
 
-// newPurse returns the purse of the command's order.
-func (m *Market) newPurse(most int64) purse {
-	c := m.cmd
-	left := m.ref.units(c.Instrument).spendable(int64(c.Funds()), c.Side, m.feeBoundOf(c.Session, c.Instrument))
-	return purse{left: left, most: most, largest: m.ref.Instruments[c.Instrument].MaxQty}
+// canPay reports whether such an order's owner can pay for a sum of ticks times lots, with the fees
+// of so many fills. Each fill rounds its fee up.
+func (m *Market) canPay(o *order, sum int64, fills int) bool {
+	p := m.product(o.Instrument)
+	need := p.cost(uint64(sum), o.FeeBound)
+	if o.FeeBound != 0 && fills > 1 {
+		need = need.Add(p.feeAmount(int64(fills - 1)))
+	}
+	return m.accountOf(o.Session).covers(p.paidWith[Buy], need)
 }
 
-// take counts a quantity at a price, and reports whether more is needed.
-func (p *purse) take(price, qty int64) bool {
-	if p.price = price; p.left/price <= qty || p.most != 0 && p.lots >= p.most {
-		return false
-	}
-	p.lots, p.left = p.lots+qty, p.left-price*qty
-	return true
+// canPayAtOnce is canPay for the goal of a dry run. It remembers the purchase for the rebates.
+func (m *Market) canPayAtOnce(t *trial) bool {
+	m.ledger.atOnce = purchase{m.counters.index, t.o.ID, t.o.Notional + t.goalNotional}
+	return m.canPay(t.o, t.goalNotional, t.met)
 }
 
-// size returns the order's quantity. What the book lacks is counted at its worst price, so that the
-// order then ends as cancelled.
-func (p *purse) size() int64 {
-	lots := int64(1)
-	if p.price != 0 {
-		lots = min(p.lots+p.left/p.price, p.largest)
+// Booked reports whether a transfer of an id was booked. Of the transfers before TurnsBehaviour
+// it knows only the last KeptTransfers.
+func (m *Market) Booked(id string) bool { return m.ledger.isBooked(id) }
+
+func (r Transfer) check(m *Market) Preview {
+	named := func(name string) holder {
+		number := m.ref.LastParticipant(name)
+		return holder{number: number, retired: m.ref.Participants[number].Retired,
+			hasOrders: m.sessions.OpenOrdersOf(number) > 0}
 	}
-	if p.most != 0 {
-		return min(lots, p.most)
+	return Preview{Reason: m.ledger.transferReason(&r, named(r.Participant), named(r.To), m.rules)}
+}
+
+func (r Transfer) apply(m *Market) Reason {
+	m.ledger.rows.begin(m.counters.index, m.counters.time)
+	participant, to := m.ref.LastParticipant(r.Participant), m.ref.LastParticipant(r.To)
+	m.ledger.transfer(&r, participant, to, m.counters.match, m.rules)
+	return NoReason
+}
+
+// FundsEnd is the Record after which a participant trades without funds again. All its balances
+// must be 0. For a participant without funds it changes nothing.
+type FundsEnd struct {
+	Participant string `record:"participant"`
+}
+
+func (r FundsEnd) check(m *Market) Preview {
+	switch number := m.ref.LastParticipant(r.Participant); {
+	case number == 0:
+		return Preview{Reason: UnknownParticipant}
+	case m.venue.paysFeesTo(number):
+		return Preview{Reason: GetsFees}
+	case len(m.Balances(number)) > 0:
+		return Preview{Reason: FundsLeft}
 	}
-	return lots
+	return Preview{}
+}
+
+func (r FundsEnd) apply(m *Market) Reason {
+	m.endFunds(m.ref.LastParticipant(r.Participant))
+	return NoReason
+}
+
+// endFunds ends the funds of a participant whose balances are 0. It has no open order then.
+func (m *Market) endFunds(participant uint16) {
+	if m.ledger.endFunds(participant) {
+		for _, v := range m.venue.of {
+			v.paidWith = [2]string{}
+		}
+	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // From ReferenceBehaviour on, records add, change and remove the reference data: instruments
-// (instruments.go), participants and sessions (participants.go), and operators.
+// (reference_instruments.go), participants and sessions (reference_participants.go), and operators.
 //
 // What a number means never changes, because reports, outcomes and commands that are under way
 // name it. So an instrument with a new tick or lot, and a session of another participant, get a new

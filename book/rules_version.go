@@ -16,15 +16,15 @@ import "fmt"
 //	7  SetBounds
 //	8  SealIDs, ForgetIDs and Recall
 //	9  the Logon of an OUCH session leaves its Proof
-//	10 records (record.go), with Listing; named sections in snapshots
+//	10 records (command_record.go), with Listing; named sections in snapshots
 //	11 the second day: the schedule is state; reports and outcomes outlive a reset; OUCH as revision 1.04 specifies it
 //	12 records change the reference data (reference.go); a halt of the whole market; ActionNote
-//	13 phases, auctions, corridors, limits and trade cancel (venue.go)
+//	13 phases, auctions, corridors, limits and trade cancel (day_instrument.go)
 //	14 one command does bounded work; hidden orders and rights are checked in the order of the log;
 //	   one last price; void orders do not trade; limits and the collar bound every fill
-//	15 a request waits for its turn in a busy instrument (turn.go); work is charged to firms
-//	   (work_shares.go); no order trades after its own mass cancel; shares of the price nodes;
-//	   transfer ids last (ledger_ids.go); a name that is added again is a new person (persons.go)
+//	15 a request waits for its turn in a busy instrument (match_turn.go); work is charged to firms
+//	   (match_shares.go); no order trades after its own mass cancel; shares of the price nodes;
+//	   transfer ids last (ledger_ids.go); a name that is added again is a new person (reference_persons.go)
 const (
 	firstBehaviour = 1
 	knownBehaviour = 15

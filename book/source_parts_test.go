@@ -15,17 +15,17 @@ import (
 // partFiles has the files of each part that must not know Market.
 var partFiles = map[string][]string{
 	"ledger": {"ledger.go", "ledger_funds.go", "ledger_transfers.go", "ledger_fees.go", "ledger_rows.go",
-		"amount.go"},
-	"blotters": {"blotter.go"},
-	"delivery": {"delivery.go", "delivery_period.go", "delivery_queue.go"},
-	"capture":  {"capture.go"},
+		"ledger_amount.go"},
+	"blotters": {"session_blotter.go"},
+	"delivery": {"session_delivery.go", "session_delivery_period.go", "session_delivery_queue.go"},
+	"capture":  {"trade_capture_requests.go"},
 }
 
 // matchingFiles decide which orders trade, rest or end.
 var matchingFiles = []string{
-	"allornone.go", "available.go", "backlog.go", "call.go", "change.go", "conditions.go", "corridor.go", "displayed.go",
-	"expiry.go", "iceberg.go", "match.go", "open_orders.go", "order.go", "order_funds.go", "phase.go", "replace.go",
-	"selftrade.go", "stop.go", "trade.go", "trailing.go", "uncross.go", "work.go",
+	"match_all_or_none.go", "match_dry_run.go", "match_backlog.go", "auction_call.go", "order_cancel.go", "match_conditions.go", "match_price_band.go", "match_displayed.go",
+	"order_expiry.go", "match_iceberg.go", "match.go", "order_open.go", "order.go", "order_by_funds.go", "day_phase.go", "order_replace.go",
+	"match_self_trade.go", "match_stop.go", "trade.go", "match_trailing.go", "auction_uncross.go", "match_budget.go",
 }
 
 // refuseNames fails for each of some names that the code of some files has.
@@ -87,5 +87,5 @@ func TestThePartsDoNotNameMarket(t *testing.T) {
 func TestMatchingKnowsNoProtocol(t *testing.T) {
 	refuseNames(newProject(t), matchingFiles,
 		[]string{"Protocol", "FIX", "OUCH", "Web", "IsFIX", "IsOUCH", "IsWeb", "asSpecified", "blotters", "WebOrder"},
-		"add a trait in traits.go")
+		"add a trait in session_traits.go")
 }

@@ -20,7 +20,7 @@ import (
 var reusedFields = []string{"Seconds", "RefTag", "RefMsgType", "NextIn"}
 
 // viewFiles may name those fields.
-var viewFiles = []string{"book/view_*.go", "book/codec.go", "fix/view_messages.go"}
+var viewFiles = []string{"book/view_*.go", "book/command_codec.go", "fix/view_messages.go"}
 
 // project parses packages and finds their types. It reads no package of another module, and ignores
 // the errors that follow from that.
@@ -121,7 +121,7 @@ func TestOnlyViewsNameTheReusedFields(t *testing.T) {
 		for _, name := range names {
 			if field := info.Uses[name]; field != nil {
 				declared := filepath.ToSlash(p.files.Position(field.Pos()).Filename)
-				if declared != "../book/command.go" && declared != "../book/event.go" {
+				if declared != "../book/command.go" && declared != "../book/command_event.go" {
 					continue
 				}
 			}
@@ -150,7 +150,7 @@ func TestCodesHaveNames(t *testing.T) {
 		for _, v := range values {
 			if letter, is := v.(*ast.BasicLit); is && letter.Kind == token.CHAR && isCode(code) {
 				file, line := p.fileOf(letter)
-				t.Errorf("%s:%d has the letter %s: use its name in book/codes.go", file, line, letter.Value)
+				t.Errorf("%s:%d has the letter %s: use its name in book/command_codes.go", file, line, letter.Value)
 			}
 		}
 	}

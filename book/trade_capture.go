@@ -1,6 +1,6 @@
 package book
 
-// captureTrades applies a CaptureTrades. capture.go has the steps.
+// captureTrades applies a CaptureTrades. trade_capture_requests.go has the steps.
 func (m *Market) captureTrades() {
 	c := m.cmd
 	if m.rules < VenueBehaviour || !m.accept() || !m.sessions.All[c.Session].IsFIX() {

@@ -8,7 +8,7 @@ import (
 )
 
 // Trade capture answers a TradeCaptureReportRequest (AD) from the day's log of trades.
-// book/capture.go has the steps, and trade_capture_reports.go the messages. The caller reads
+// book/trade_capture_requests.go has the steps, and trade_capture_reports.go the messages. The caller reads
 // the log, as it reads the reports for a resend: see CaptureTrades.
 
 // TradeLogSource is what a Directory has besides if the exchange keeps a log of trades. If names

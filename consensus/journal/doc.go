@@ -34,7 +34,7 @@
 //
 //	epoch              what a replica has promised          consensus/replica/epoch_file.go
 //	poison, replaying  entries at which a replica has died  consensus/replica/poison_deaths.go
-//	records/           entries that outlive the journal     consensus/replica/keeper.go
+//	records/           entries that outlive the journal     consensus/replica/journal_keeper.go
 //
 // A record has the checksum of its header, and a chain over all payloads so far. So a record that
 // is lost, changed or in the wrong place does not follow the one before it.

@@ -23,7 +23,7 @@ type Member struct {
 	// State is its HTTP address: other replicas ask there for its state, and forward clients to it.
 	// With https:// before it, they speak TLS (Config.StateTLS) and forward nobody.
 	State string `json:"state"`
-	// NonVoter: the member gets all entries, but never leads and counts for no majority (seats.go).
+	// NonVoter: the member gets all entries, but never leads and counts for no majority (members_non_voters.go).
 	NonVoter bool `json:"non_voter,omitempty"`
 	// Details is the application's, and is stored with the member: its addresses for clients.
 	Details string `json:"details,omitempty"`

@@ -11,74 +11,79 @@
 //
 // # Files
 //
+// The first word of a file's name is its group.
+//
 // The replica and its loop:
 //
-//	replica.go            Open, Run, Stop, Do
-//	config.go             Config; directories.go checks its two directories
-//	loop.go               the loop: its work, and where it waits
-//	prompt.go             a leader's turn begins with the clients' commands
-//	machine.go            Machine and Service
-//	application.go        Application and its state
-//	freeze.go             other goroutines read the state while the loop applies nothing
-//	provider.go           access to the memory of other replicas
-//	suspicion.go          how soon a silent leader is replaced
-//	keep_awake.go         keeps processors awake for clients that wait for each answer
-//	status.go             Status; turn_times.go measures the turns of the loop
-//	clock_*.go            the loop's clock
-//	advice.go             adds what to do to an error about a directory
+//	replica.go                 Open, Run, Stop and Do; status.go has Status
+//	application.go             Application and its state
+//	application_machine.go     Machine and Service
+//	config.go                  Config; config_directories.go checks its two directories
+//	config_advice.go           adds what to do to an error about a directory
+//	config_transport.go        access to the memory of other replicas
+//	loop.go                    the loop: its work, and where it waits
+//	loop_prompt.go             a leader's turn begins with the clients' commands
+//	loop_freeze.go             other goroutines read the state while the loop applies nothing
+//	loop_suspicion.go          how soon a silent leader is replaced
+//	loop_keep_awake.go         keeps processors awake for clients that wait for each answer
+//	loop_turn_times.go         measures the turns of the loop; loop_clock_*.go have its clock
 //
-// Clients:
+// Clients, and requests of other replicas:
 //
-//	clients.go            clients of the leader; client_limit.go bounds the connections
-//	http.go               clients of a follower; requests of other replicas, which secret.go guards
-//	forwarded.go          when a forwarded client has to connect again
-//	stream.go             clients at every member: their commands pass to the leader by WRITEs
-//	stream_*.go           its ring, both ends, how they wake each other, and signs of life
+//	clients.go                 clients of the leader; clients_limit.go bounds the connections
+//	clients_forwarded.go       when a forwarded client has to connect again
+//	http.go                    clients of a follower, and requests of other replicas
+//	http_secret.go             the secret that guards those requests
+//	http_timeout.go            longer timeouts for members that are far away
+//	stream.go                  clients at every member: their commands pass to the leader by WRITEs
+//	stream_*.go                a stream's ring, both ends, how they wake each other, signs of life
 //
 // The cluster and its members:
 //
-//	join.go               whether a cluster exists
-//	identity*.go          which cluster it is, who belongs to it, and when a new one may begin
-//	incarnation.go        which start of the replica this is
-//	members*.go           changes of members; how they are stored and spread
-//	seats.go              members without a vote
+//	identity_join.go           whether a cluster exists
+//	identity_incarnation.go    which start of the replica this is
+//	identity_first_state.go    whether the founders began with the same state
+//	identity*.go               which cluster it is, who belongs to it, when a new one may begin
+//	members*.go                changes of members; how they are stored and spread; non-voters
 //
 // State transfer:
 //
-//	state_fetch.go        a returning replica fetches its state from another one
-//	state_continue.go     or only the entries that its journal lacks
-//	state_source.go       the other one copies the state; state_rebuild.go does so from its journal
-//	state_entries.go      and keeps the entries that were decided meanwhile, for the receiver
-//	buffered_entries.go   entries that wait to be applied until the copy is made
-//	transfer_timeout.go   members that do not answer; request_timeout.go waits longer for far ones
+//	state_fetch.go             a returning replica fetches its state from another one
+//	state_continue.go          it fetches only the entries that its journal lacks
+//	state_source.go            the source copies its state; state_rebuild.go uses its journal
+//	state_entries.go           the source keeps the entries that are committed meanwhile
+//	state_buffered_entries.go  entries that wait to be applied until the copy is made
+//	state_timeout.go           members that do not answer
 //
 // The journal:
 //
-//	storage.go            the journal
-//	snapshot*.go          snapshots: saved, copied from a follower, or as a journal's new beginning
-//	resume*.go            a start with a journal, and what follows when a majority has ended
-//	epoch_members.go      the agreement on where the cluster continues (package epoch)
-//	epoch_file.go         what a replica has promised in it
-//	history.go            whether journals have the same entries
-//	takeover*.go          other members replace voters that are lost
-//	choices.go            what each of an operator's ways on would lose
-//	first_state.go        whether the founders began with the same state
-//	set_aside.go          entries that the cluster continues without
-//	poison*.go            entries whose execution ends the process
-//	stored_mark.go        whether the journal was cut short
-//	repair.go             damaged records
-//	keeper.go             Keeper: keeps entries for longer than the journal does
-//	lasting.go            which entries may go to a system that cannot take them back
-//	pace.go               pauses in long work on the disk
+//	journal.go                 the replica's journal
+//	journal_history.go         whether two journals have the same entries
+//	journal_set_aside.go       entries that the cluster continues without
+//	journal_stored_mark.go     whether the journal was cut short
+//	journal_repair.go          damaged records
+//	journal_keeper.go          Keeper, which keeps entries for longer than the journal does
+//	journal_lasting.go         which entries may go to a system that cannot take them back
+//	journal_pace.go            pauses in long work on the disk
+//	snapshot*.go               snapshots: saved, copied from a follower, or a journal's beginning
 //
-// The policies of durability:
+// Recovery:
 //
-//	durability.go         which copies there are before an answer
-//	policy.go             which policy is in force
-//	policy_voters.go      the voters' configurations choose it
-//	unjournaled.go        the epoch of a replica without a journal
-//	release.go            what is sent waits for disks
-//	backlog.go            for how long
+//	resume*.go                 a start with a journal, and what follows when a majority has ended
+//	resume_choices.go          what each of an operator's choices would lose
+//	epoch_members.go           the agreement on where the cluster continues (package epoch)
+//	epoch_file.go              what a replica has promised in that agreement
+//	epoch_without_journal.go   the epoch of a replica without a journal
+//	takeover*.go               other members replace voters that are lost
+//	poison*.go                 entries whose execution ends the process
+//
+// Durability:
+//
+//	durability.go              which copies of an entry exist before an answer
+//	durability_policy.go       which policy is in effect
+//	durability_voters.go       the voters' configurations choose the policy
+//	durability_release.go      answers wait for the disks
+//	durability_backlog.go      how long they have waited
 //
 // Package thread sets up the loop's thread, pages gets large pages, and ending resets the
 // connections of a killed process.

@@ -126,7 +126,7 @@ func (r *Replica) unattended() bool {
 		r.now-r.streams.activeAt > streamNapsFor && r.now-r.electionUntil > streamNapsFor && !app.HasClients()
 }
 
-// The low bits of an entry's first byte say what it is. The others name a policy (policy.go).
+// The low bits of an entry's first byte say what it is. The others name a policy (durability_policy.go).
 const (
 	// entryLead is a new leader's first entry, which has no payload. When it is applied, everything
 	// that earlier leaders decided has been applied. While a leader lowers the policy, its payloads
@@ -155,7 +155,7 @@ type lead struct {
 
 // Turn is one turn of the loop; worked: there was something to do.
 //
-//  1. The leader of a Prompt application serves the commands that have come (prompt.go). The other
+//  1. The leader of a Prompt application serves the commands that have come (loop_prompt.go). The other
 //     steps are the chores, which may then wait for a later turn.
 //  2. Consensus: completions, elections, what others wrote into this replica's log.
 //  3. Decided entries go to the journal and to the application. What is on enough disks is

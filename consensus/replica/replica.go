@@ -59,7 +59,7 @@ type Replica struct {
 	times     TurnTimes // of the loop
 	now       int64     // of the present turn
 	published int64
-	// choresWait: the turns since choresSince have ended with their answers (prompt.go).
+	// choresWait: the turns since choresSince have ended with their answers (loop_prompt.go).
 	choresWait  bool
 	choresSince int64
 	nextSoon    bool // what the last Prompt.Answer has said
@@ -75,7 +75,7 @@ type Replica struct {
 	slow      bool          // the application is held: see Hold
 	overslept time.Duration // how much longer than asked for the loop slept, on average
 	requests  chan request
-	frozen    atomic.Bool // somebody reads the state: entries are not applied (freeze.go)
+	frozen    atomic.Bool // somebody reads the state: entries are not applied (loop_freeze.go)
 	needed    atomic.Bool // of the state that is read: the loop waits for it
 	// frozenLeads: this replica has led since it was frozen.
 	frozenLeads atomic.Bool
@@ -102,7 +102,7 @@ type Replica struct {
 	releaseNames func()                      // nil: the directory is not locked
 	foundsAgain  bool                        // see offerToFound
 	askVotersNow chan struct{}               // wakes followVoters
-	adopted      atomic.Pointer[epoch.Epoch] // see unjournaled.go
+	adopted      atomic.Pointer[epoch.Epoch] // see epoch_without_journal.go
 
 	// With a journal.
 	storage *storage

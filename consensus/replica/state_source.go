@@ -21,9 +21,9 @@ import (
 //	GET /v1/state/stores?has=H        a piece of the stores that only grow, if the application has any; repeated until there is no more
 //	GET /v1/state?has=H               the state at one position of the log; from a leader only if nobody else can: then with &urgent=1
 //	GET /v1/state?saved=INDEX         the newest snapshot on disk up to this entry
-//	GET /v1/state/members             whether the cluster has begun (join.go); messages about epochs (epoch_members.go)
+//	GET /v1/state/members             whether the cluster has begun (identity_join.go); messages about epochs (epoch_members.go)
 //	GET /v1/state/entries?after=INDEX the entries applied since; repeated until the log still holds what follows
-//	GET /v1/state/entries?after=INDEX&records=1  the same as records of the journal (repair.go)
+//	GET /v1/state/entries?after=INDEX&records=1  the same as records of the journal (journal_repair.go)
 //
 // With &spare=leader a leader refuses, and a replica whose clients would have to wait: another one
 // may have the same. With &epoch=MEMORY a member refuses unless it has joined that epoch: it may

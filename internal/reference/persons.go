@@ -7,7 +7,7 @@ import (
 )
 
 // A participant that is added under the name of a removed one is a new person, unless the operator
-// says that it is the same customer (book/persons.go).
+// says that it is the same customer (book/reference_persons.go).
 
 // reusesName reports whether a change adds a participant under the name of a removed one.
 func (s *State) reusesName(c *Change) bool {

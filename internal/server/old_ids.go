@@ -195,7 +195,7 @@ func (r *Replica) takeTurnToSeal() {
 	r.ids.before.Store(int32(before))
 }
 
-// appendIDSteps appends the next step by which ids leave the memory (book/id_seal.go). Without room
+// appendIDSteps appends the next step by which ids leave the memory (book/session_id_seal.go). Without room
 // on the disk they stay, until limits.client_ids is reached.
 func (r *Replica) appendIDSteps(queue []book.Command) []book.Command {
 	m, o := r.market, &r.ids

@@ -2,7 +2,7 @@ package clientid
 
 import "cmp"
 
-// sealing is the part of a store that is about older ids. book/id_seal.go describes its steps.
+// sealing is the part of a store that is about older ids. book/session_id_seal.go describes its steps.
 type sealing struct {
 	sealed *Table // nil: none is
 	spare  *Table // for the next time; no part of the state

@@ -1,4 +1,4 @@
-// Package oldids keeps the client ids that the market has forgotten (book/id_seal.go), so that
+// Package oldids keeps the client ids that the market has forgotten (book/session_id_seal.go), so that
 // memory and snapshots do not grow with the day. Each sealed table becomes a file on every replica.
 // Only a filter of three bytes for each family of ids stays in memory.
 //

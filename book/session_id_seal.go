@@ -17,7 +17,7 @@ import (
 //  4. ForgetIDs drops it. The state keeps only its mark (Market.Forgotten).
 //
 // From then on the leader looks for each id of a request among the stored ones before it proposes
-// the request, and proposes what it finds just before it (id_recall.go). So no replica waits for a
+// the request, and proposes what it finds just before it (session_id_recall.go). So no replica waits for a
 // disk while it applies commands, and all give the same answer.
 
 // MaxForgotten is how many tables of ids a day can forget.
@@ -93,7 +93,7 @@ func (m *Market) carryOn() {
 	}
 }
 
-// carrySteps is what an order takes of a piece (cancel_batches.go) when its id is noted again.
+// carrySteps is what an order takes of a piece (order_sweep.go) when its id is noted again.
 const carrySteps = 4
 
 // carry carries an order over, if that is still to be done. It reports whether an id was noted.

@@ -9,7 +9,7 @@ import (
 // From TurnsBehaviour on, a request that meets a busy instrument waits for its turn:
 //
 //  1. waitsForTurn consumes its sequence number, counts it against the rate, and keeps the command
-//     (waiting.go). Nothing else is checked, and nothing is answered.
+//     (match_waiting.go). Nothing else is checked, and nothing is answered.
 //  2. When the work in front of it is done, serve executes the command as if it had just come. So
 //     the request never sees a book that is half swept.
 //

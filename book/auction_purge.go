@@ -7,7 +7,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// An auction waits for the sweeps that may end orders of its instrument (overdue.go). A firm that
+// An auction waits for the sweeps that may end orders of its instrument (order_overdue.go). A firm that
 // logs on and leaves all the time could always have one under way. But the instrument is frozen
 // while it waits, so a session has no order left in it once a cancel on disconnect has ended that
 // began after the freeze. The auction does not wait for that session's later ones. A client's mass

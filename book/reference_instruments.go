@@ -61,7 +61,7 @@ func (m *Market) OpenOrders(instrument uint16) (open int) {
 
 // InstrumentChange is the Record that lists, changes or removes an instrument. With OpChange and
 // OpRemove, Name may be the instrument's Symbol. A new tick or lot holds at once if the instrument
-// has no orders, and otherwise from the next day (revision.go).
+// has no orders, and otherwise from the next day (reference_revision.go).
 type InstrumentChange struct {
 	InstrumentSpec
 	Op Op `record:"op"`

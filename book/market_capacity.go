@@ -10,7 +10,7 @@ import (
 
 // Limits are the bounds of a market. All tables are made for them at start, and what does not fit
 // is refused with a Reason, never grown for. Every replica of a market must have the same, but
-// for those that a SetBounds has made part of the state (capacity_replicated.go).
+// for those that a SetBounds has made part of the state (market_bounds.go).
 type Limits struct {
 	// Orders is how many orders may rest at one time, all instruments together; beyond it:
 	// BookFull. A participant has a share of them (order_quota.go). As many numbers that OUCH
@@ -18,7 +18,7 @@ type Limits struct {
 	Orders int
 	// ClientIDs is how many client order ids are remembered in one day or until SealIDs, all
 	// sessions together, with what became of their orders, in 75 to 120 bytes each; beyond it:
-	// ClientIDsFull, but cancels are taken. Of that each session has a share (id_quota.go). At most
+	// ClientIDsFull, but cancels are taken. Of that each session has a share (session_id_quota.go). At most
 	// 33 million.
 	ClientIDs int
 	// PriceNodes is how many nodes (64 neighbouring prices, or 64 neighbouring nodes) the ladders
@@ -42,7 +42,7 @@ type Limits struct {
 	// EarlierInstruments and EarlierParticipants are lower limits that hold before
 	// ReferenceBehaviour. 0: the same.
 	EarlierInstruments, EarlierParticipants int
-	// EndAtOnce is how many orders one command ends where many are meant (cancel_batches.go); 0:
+	// EndAtOnce is how many orders one command ends where many are meant (order_sweep.go); 0:
 	// 128.
 	EndAtOnce int
 }

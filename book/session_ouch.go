@@ -13,7 +13,7 @@ import (
 // repetition, which changes nothing and is not answered; nor is what has the id of another number
 // than its own. Its orders' client ids are those numbers, so the table of ids is not needed for
 // them. Numbers are good for a day, and so are the orders. A session may number its requests in
-// several channels (channels.go): the ids below say which, and what is said of numbers holds in
+// several channels (session_ouch_channels.go): the ids below say which, and what is said of numbers holds in
 // each.
 //
 // A client does not say an order's instrument again. So in Replace, Cancel and Reduce prices are in
@@ -23,7 +23,7 @@ import (
 //	                have back with the Accepted only
 //	Replace         InSeq: the new number; OrigID: the order's. The order loses its place. What ClientID leaves empty behind the number stays the
 //	                order's. TIF and Expire are the new ones. An order that is not open: nothing happens; terms that cannot be: the order is
-//	                cancelled; in both cases the new number is still free. No trading now: Rejected, the order lives. More in ouch_replace.go
+//	                cancelled; in both cases the new number is still free. No trading now: Rejected, the order lives. More in session_ouch_replace.go
 //	Cancel          OrigID: the order's; Qty: the total to be left, 0: none. No number; an order that is not open: nothing happens
 //	Reduce          OrigID; Code: the side's new letter; Qty: the new total. Answered by a Reduced that has the Code
 //	SessionMessage  Code Q: answered with NextInbound, that of the channel whose number 0 ClientID is. InSeq and ClientID, as in Enter, with the others: C

@@ -8,7 +8,7 @@ import (
 )
 
 // The rolling hash rolls over every command and the events that followed from it. Their fixed
-// words (added_fields.go) are taken in by rounds of AES (as x86's AESENC makes them),
+// words (command_added_fields.go) are taken in by rounds of AES (as x86's AESENC makes them),
 // since processors do one of those on 16 bytes in a cycle: four lanes take 16 bytes each in turn,
 // what is left of a command goes to the first ones and its last word to the fourth. Behind a
 // command's last event the lanes go into one another, and what they have become is multiplied into

@@ -11,9 +11,9 @@ import (
 // in these steps:
 //
 //  1. SetPhase or CallTimer says that its end is due.
-//  2. The queued orders join it, and the void ones end (overdue.go).
-//  3. Unless an operator asked, the call may be extended (corridor.go).
-//  4. The price and the fills are fixed, and go out in pieces (uncross.go).
+//  2. The queued orders join it, and the void ones end (order_overdue.go).
+//  3. Unless an operator asked, the call may be extended (match_price_band.go).
+//  4. The price and the fills are fixed, and go out in pieces (auction_uncross.go).
 //  5. The next phase begins.
 
 // TradingPhase is the phase of an instrument. It is PhaseContinuous until a SetPhase.

@@ -93,7 +93,7 @@ func Stopped(cfg *Config) error {
 }
 
 // count counts this start on disk before the replica takes part. joins, if not 0, is the
-// incarnation with which a replica with an empty directory joins a cluster (join.go); seen is the
+// incarnation with which a replica with an empty directory joins a cluster (identity_join.go); seen is the
 // latest one that others know of.
 func (in *incarnation) count(cfg *Config, joins, seen uint64) error {
 	if err := in.next(cfg, joins, seen); err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // One command fixes an auction's price and volume, and with them each fill. The rest is done in
-// pieces, as a sweep is (cancel_batches.go), so that other instruments need not wait:
+// pieces, as a sweep is (order_sweep.go), so that other instruments need not wait:
 //
 //  1. filling: the first buy and the first sell trade, until the volume is done. Uncrossed follows.
 //  2. releasing: market orders are cancelled, and market-to-limit orders get the auction price.
@@ -31,7 +31,7 @@ const (
 	filling
 	releasing
 	clearing
-	// purging comes before the price is fixed: the void orders end (overdue.go).
+	// purging comes before the price is fixed: the void orders end (order_overdue.go).
 	purging
 	steps
 )

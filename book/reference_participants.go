@@ -14,7 +14,7 @@ import (
 // number:
 //
 //  1. Its new orders and its Logons are refused.
-//  2. Its orders end in pieces (cancel_batches.go), with reports and drop copies.
+//  2. Its orders end in pieces (order_sweep.go), with reports and drop copies.
 //  3. It is closed: its connection ends, and it gets no further copies.
 //
 // A name that comes back with the same participant gets its number back, with its sequence numbers
@@ -48,7 +48,7 @@ type ParticipantChange struct {
 	ParticipantSpec
 	Op Op `record:"op"`
 	// SameCustomer brings a removed participant back, with its balances and its history. Without it
-	// the name goes to a new person (persons.go). It needs TurnsBehaviour.
+	// the name goes to a new person (reference_persons.go). It needs TurnsBehaviour.
 	SameCustomer bool `record:"same_customer"`
 }
 

@@ -23,7 +23,7 @@ import (
 // What is left to be done is part of the state, so a new leader, or a restored market, goes on with
 // the next order.
 //
-// An order that a sweep means is void, and does not trade (overdue.go). A request about it ends it
+// An order that a sweep means is void, and does not trade (order_overdue.go). A request about it ends it
 // and comes too late. A stop does not come in, and does not trail. So none ever moves to where the
 // sweep has been. Orders that are entered later are not meant.
 //

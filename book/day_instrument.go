@@ -8,8 +8,8 @@ import (
 	"exchange/book/internal/trades"
 )
 
-// venue is what VenueBehaviour adds to the state: phases (phase.go), calendars (calendar.go),
-// auctions (call.go, uncross.go), corridors (corridor.go), limits (risk.go) and the day's trades
+// venue is what VenueBehaviour adds to the state: phases (day_phase.go), calendars (day_calendar.go),
+// auctions (auction_call.go, auction_uncross.go), corridors (match_price_band.go), limits (order_limits.go) and the day's trades
 // (trade_cancel.go).
 type venue struct {
 	// of is by instrument. The revisions of an instrument share one element.

@@ -10,7 +10,7 @@ import (
 // What operators do to participants and their orders. Each action is a command with the operator's
 // name, and the last ones are part of the state, so every replica and a cluster that was started
 // again know them. The orders that an action means end as those of a mass cancel
-// (cancel_batches.go); Operated follows when they have.
+// (order_sweep.go); Operated follows when they have.
 
 // The Codes of Operate.
 const (
@@ -31,7 +31,7 @@ const (
 // operations are what operators did last, and the participants that are blocked.
 type operations struct {
 	actions []Action               // the last ones, the oldest first
-	routine [routineKinds][]Action // likewise; see actions_routine.go
+	routine [routineKinds][]Action // likewise; see operator_audit_routine.go
 	count   uint64
 	blocked []uint16 // rising
 }

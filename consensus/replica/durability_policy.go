@@ -12,7 +12,7 @@ import (
 )
 
 // The policy in force is decided in the log. The first byte of each entry names the policy that its
-// leader aims at (policy_voters.go), and all replicas release by the entries that they have
+// leader aims at (durability_voters.go), and all replicas release by the entries that they have
 // applied:
 //
 //   - A stronger policy holds from the first entry that names it.

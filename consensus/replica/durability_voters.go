@@ -223,7 +223,7 @@ func (r *Replica) aimAt(agreed policy) {
 	}
 }
 
-// policyChange is how a current leader brings gate.own into force (see policy.go).
+// policyChange is how a current leader brings gate.own into force (see durability_policy.go).
 type policyChange struct {
 	due       bool   // an entry is needed, also if the application has no payload
 	lowers    bool   // and an entryLead before it

@@ -21,7 +21,7 @@ import (
 //	Cancel      OrigID or SetOrderID names the order.
 //	MassCancel  as ever.
 //
-// Any other command with that Protocol changes nothing. blotter.go keeps the orders for lists.
+// Any other command with that Protocol changes nothing. session_blotter.go keeps the orders for lists.
 
 // Web is the Protocol of a web session, from VenueBehaviour on.
 const Web Protocol = session.Web

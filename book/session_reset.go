@@ -1,6 +1,6 @@
 package book
 
-// This file connects sessions and their reports with delivery (delivery.go).
+// This file connects sessions and their reports with delivery (session_delivery.go).
 
 // noteReset is called before a session's sequence numbers are reset.
 func (m *Market) noteReset(number uint16) {

@@ -7,7 +7,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// This file stores the requests that wait for their turn (turn.go). A request is in the line of its
+// This file stores the requests that wait for their turn (match_turn.go). A request is in the line of its
 // instrument and in that of its participant, both in the order of arrival.
 
 const (

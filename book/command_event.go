@@ -80,7 +80,7 @@ const (
 	RecordDone
 	RecordRefused
 	// CarriedOver is a report from before a reset of the session's numbers, under a number of the
-	// new sequence period (delivery.go). It tells nothing new. Original gives the report. Flags
+	// new sequence period (session_delivery.go). It tells nothing new. Original gives the report. Flags
 	// PossResend: the client may have it already.
 	CarriedOver
 	// ReportsLost: Qty reports that the client may not have could not be carried over. It has a
@@ -163,7 +163,7 @@ const (
 	ParticipantBlocked
 	CancelledByExchange
 	// ShareOfTrailingFull: the participant has its share of an instrument's trailing stops
-	// (trailing.go).
+	// (match_trailing.go).
 	ShareOfTrailingFull
 	// UnknownRecord: the rules in force have no such kind of Record, or no such field.
 	UnknownRecord
@@ -241,7 +241,7 @@ const (
 	IntradayCallOnly
 	// Why a command is dropped whose key or password no longer holds.
 	CredentialsChanged
-	// SetAsideByOperator: the replicas could not execute the request (set_aside.go).
+	// SetAsideByOperator: the replicas could not execute the request (operator_set_aside.go).
 	SetAsideByOperator
 	// TooManyFills: an order that must trade at once would meet more than MaxFillsAtOnce orders.
 	TooManyFills
@@ -334,7 +334,7 @@ type Event struct {
 	// Fee is what the owner pays for a Filled, or gets back with a TradeCancelled, in the units of
 	// Decimals.Fee. A rebate is negative. A TradeLogged has the seller's in SellFee.
 	Fee, SellFee int64
-	// New fields go here (added_fields.go).
+	// New fields go here (command_added_fields.go).
 }
 
 // Rests reports whether an order came to lie in the book with the event, with Leaves open: behind

@@ -15,7 +15,7 @@ import (
 //	0 u8 version  1 u8 kind  2 u8 words in ClientID  3 u8 words in OrigID  4 … the fields  … ClientID … OrigID
 //
 // Version 1 has no conditions. Version 2 has them: bytes 22 and 23, and more words behind the
-// fields. Version 3 also has the added fields (added_fields.go), behind the ids. A value is written
+// fields. Version 3 also has the added fields (command_added_fields.go), behind the ids. A value is written
 // in the lowest version that holds it, so it has one spelling, which older programs can read.
 const (
 	plainVersion     = 1

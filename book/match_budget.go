@@ -5,7 +5,7 @@ package book
 //  1. A fill takes fillSteps, and so does each stop or queued order that is moved or comes in. To
 //     look at an order takes one step.
 //  2. Each command earns commandSteps. What commands do not use is saved, up to savedSteps.
-//  3. An instrument whose work the budget does not cover becomes busy (backlog.go). Each Tick gives
+//  3. An instrument whose work the budget does not cover becomes busy (match_backlog.go). Each Tick gives
 //     one busy instrument a piece of savedSteps.
 //  4. Some work cannot be divided, such as a fill-or-kill order. It begins only if the budget
 //     covers all of it, or as the first work of a piece. MaxFillsAtOnce bounds it.
@@ -16,7 +16,7 @@ const (
 	fillSteps    = 128
 	commandSteps = 8 * fillSteps
 	savedSteps   = 256 * fillSteps
-	// retrySteps is what a participant's all-or-none orders may take in one search (allornone.go).
+	// retrySteps is what a participant's all-or-none orders may take in one search (match_all_or_none.go).
 	retrySteps = 1024
 )
 

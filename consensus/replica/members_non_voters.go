@@ -15,7 +15,7 @@ import (
 //
 //   - It always starts as a learner, and no voter waits for it at a start or a restart.
 //   - It takes no part in the agreement on epochs, and joins each epoch when that lives.
-//   - It releases what the leader has released (release.go). Its own journal promises nothing,
+//   - It releases what the leader has released (durability_release.go). Its own journal promises nothing,
 //     because the voters continue without it.
 //   - Nobody takes a state from it: it may have outlived its cluster.
 //

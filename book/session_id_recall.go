@@ -7,7 +7,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// Ids that the market has forgotten (id_seal.go) come back with Recall commands, for one request.
+// Ids that the market has forgotten (session_id_seal.go) come back with Recall commands, for one request.
 
 // IDRecord is what is known of an id besides that it was used: nothing, what became of its order,
 // or under which id that went on.

@@ -24,8 +24,8 @@ const (
 	maxUndeliveredOfAll = 1 << 20
 )
 
-// delivery keeps each session's sequence period (delivery_period.go) and undelivered reports. The
-// market passes it reports, receipts and Logons (reset.go, session.go).
+// delivery keeps each session's sequence period (session_delivery_period.go) and undelivered reports. The
+// market passes it reports, receipts and Logons (session_reset.go, session.go).
 type delivery struct {
 	periods []period // by session
 	reports reportPool

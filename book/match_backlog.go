@@ -9,7 +9,7 @@ import (
 	"exchange/book/internal/state"
 )
 
-// An order may cause more work than its command's budget covers (work.go). Its instrument is then
+// An order may cause more work than its command's budget covers (match_budget.go). Its instrument is then
 // busy, and Ticks go on with the backlog while other instruments trade. The backlog is done in this
 // order, so the trades are those that one command would have made:
 //
@@ -17,14 +17,14 @@ import (
 //  2. The order whose matching has paused goes on.
 //  3. The all-or-none orders are tried.
 //  4. The elected stops come in, one after the other.
-//  5. The requests that have come meanwhile get their turns (turn.go).
+//  5. The requests that have come meanwhile get their turns (match_turn.go).
 //
 // The orders of 2 and 4 lie in queues. They are open orders: they hold funds, count against limits,
 // expire, and can be cancelled. A cancel, a halt and the beginning of a call never wait for the
 // backlog, so an order finds the book and the phase as they are at its turn. The end of a call does
 // wait, and the instrument takes no order meanwhile.
 //
-// The third queue, Arrived, has the orders that have given way (work_shares.go), and those that a
+// The third queue, Arrived, has the orders that have given way (match_shares.go), and those that a
 // sweep is about to end. Before TurnsBehaviour it has the orders of 5, which were accepted at once.
 
 // paused is returned in place of a Reason: the order goes on in a later piece.

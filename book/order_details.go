@@ -22,7 +22,7 @@ type Details struct {
 	// Fields are the owner's own, which do not change how the order trades: each is NAME=VALUE,
 	// ended by FieldEnd. They come back with the order's reports.
 	Fields string
-	// New fields go here (added_fields.go).
+	// New fields go here (command_added_fields.go).
 }
 
 // details returns an Enter's optional fields, but for the Fields.

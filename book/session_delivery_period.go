@@ -15,7 +15,7 @@ import (
 //  1. After a reset the period waits. Its messages have numbers that no client sees.
 //  2. A Logon that continues the old numbers is refused, and the period goes on waiting.
 //  3. Any other Logon begins the period, and is answered under the number 1. The undelivered
-//     reports follow (delivery.go).
+//     reports follow (session_delivery.go).
 //  4. A Logon with a gap may have had old numbers all the same. Then its client logs out because
 //     our number is too low, and the period waits again. If no such Logout comes and there are
 //     reports to lose, the next Logon of that kind begins the period again.

@@ -41,9 +41,9 @@ func (m *Market) DayBegan() int64 { return m.day.began }
 //  4. The feed's new session, which stands for itself: the start of messages, the instruments, the
 //     orders that live on, and the start of system and market hours.
 //
-// Where many orders end, 1 is done in pieces (cancel_batches.go), and the rest when the command
+// Where many orders end, 1 is done in pieces (order_sweep.go), and the rest when the command
 // comes again.
-// Where many live on, 4 is (carry_over.go). A command that comes again after that changes nothing.
+// Where many live on, 4 is (day_carry_over.go). A command that comes again after that changes nothing.
 func (m *Market) nextDay() {
 	from, d, session := len(m.out), &m.day, textOnly(&m.cmd.ClientID)
 	if n := len(session.Text()); m.rules < DayBehaviour || n == 0 || n > maxFeedSession || session == d.session || d.next != (ClientID{}) && session != d.next {
