@@ -101,7 +101,8 @@ func (m *Market) release(slot uint32, price int64) {
 	m.counters.ref++
 	o := m.order(slot)
 	was := o.Price
-	if o.Ref, o.Price = m.counters.ref, price; price != was {
+	o.Ref, o.Price = m.counters.ref, price
+	if price != was {
 		if why := m.newLimitReason(o); why != NoReason {
 			m.drop(slot, why)
 			return
@@ -176,7 +177,8 @@ func (m *Market) indicate(number uint16) {
 		return
 	}
 	result, first := m.auctionPrice(number), v.indicatedAt == 0
-	if v.changed, v.indicatedAt = 0, m.counters.time; first || result != v.indicated {
+	v.changed, v.indicatedAt = 0, m.counters.time
+	if first || result != v.indicated {
 		v.indicated = result
 		m.auctionEvent(Indicated, feedImbalance, number, result)
 	}

@@ -84,7 +84,8 @@ func (ve *venue) purgesSection() state.Section {
 		for i := range state.Each[uint32](c, len(keys), 2<<16, "swept sessions") {
 			key := state.Element(c, &keys, i-1)
 			from := ve.swept[*key]
-			if c.Values(key, &from); c.Reading {
+			c.Values(key, &from)
+			if c.Reading {
 				ve.swept[*key] = from
 			}
 		}

@@ -64,14 +64,16 @@ func (m *Market) codePrices(c *state.Codec) {
 	m.anchors.code(c, m.Resting())
 	for i := range state.Each[uint32](c, len(ve.prints), mostPrints, "auctions of the day") {
 		p := state.Element(c, &ve.prints, i-1)
-		if state.Value(c, p); !m.ref.Has(p.instrument) {
+		state.Value(c, p)
+		if !m.ref.Has(p.instrument) {
 			c.Fail("an auction of instrument %d", p.instrument)
 		}
 	}
 	for number := 1; number < len(ve.of); number++ {
 		set, terms := &m.ref.Entries[number].Set, &ve.of[number].fixedTerms
 		has := *set != refdata.SetPrice{} || *terms != fixedTerms{}
-		if c.Values(&has); has {
+		c.Values(&has)
+		if has {
 			c.Values(&set.Given, &set.Match, &set.Trades)
 			state.Value(c, terms)
 		}

@@ -82,7 +82,8 @@ func (m *Market) uncross(number uint16, result auction.Result) {
 
 // beginStep does the first piece, which is all of it in a small book.
 func (m *Market) beginStep(number uint16, s step) {
-	if m.venue.of[number].step = s; !m.stepOn(number) {
+	m.venue.of[number].step = s
+	if !m.stepOn(number) {
 		m.venue.working = append(m.venue.working, number)
 	}
 }
@@ -94,7 +95,8 @@ func (m *Market) auctionsOn() {
 		return
 	}
 	number := m.ref.Current(t.working[0])
-	if t.working = slices.Delete(t.working, 0, 1); !m.stepOn(number) {
+	t.working = slices.Delete(t.working, 0, 1)
+	if !m.stepOn(number) {
 		t.working = append(t.working, number)
 	} else {
 		m.changeDeferred(number)
@@ -176,7 +178,8 @@ func (m *Market) fillPair(number uint16) {
 		if !m.rules.bounded() {
 			panic("book: invariant violated: an auction has fewer orders than its volume needs")
 		}
-		if v.fixed.Volume, v.left = v.fixed.Volume-v.left, 0; v.fixed.Volume == 0 {
+		v.fixed.Volume, v.left = v.fixed.Volume-v.left, 0
+		if v.fixed.Volume == 0 {
 			v.fixed = auction.Result{}
 		}
 		return
@@ -199,11 +202,13 @@ func (m *Market) fillInAuction(slot, qty uint32, fees *trades.Fees) {
 	v, shown := m.venue.of[o.Instrument], uint32(0)
 	spent := &v.spent[o.Side]
 	if m.orders.visible(slot) && *spent == 0 {
-		if shown = min(qty, m.orders.Slice(slot)); shown == m.orders.Slice(slot) {
+		shown = min(qty, m.orders.Slice(slot))
+		if shown == m.orders.Slice(slot) {
 			*spent = 1
 		}
 	}
-	if o.Notional += v.fixed.Price * int64(qty); qty == o.Open {
+	o.Notional += v.fixed.Price * int64(qty)
+	if qty == o.Open {
 		m.withdraw(slot)
 		o.Open, *spent = 0, 0
 	} else {
@@ -213,11 +218,13 @@ func (m *Market) fillInAuction(slot, qty uint32, fees *trades.Fees) {
 	e.Code = v.cross()
 	e.addTrade(m.counters.match, v.fixed.Price, qty, fees, o.side() == Buy)
 	if shown != 0 {
-		if m.onFeed(e, feedExecutedAtPrice); shown != qty {
+		m.onFeed(e, feedExecutedAtPrice)
+		if shown != qty {
 			e.Shown = int64(shown)
 		}
 	}
-	if m.send(e, o.Session); o.Open == 0 {
+	m.send(e, o.Session)
+	if o.Open == 0 {
 		m.forget(slot, NoReason)
 	}
 }
@@ -233,7 +240,8 @@ func (m *Market) endFills(number uint16) {
 	v := m.venue.of[number]
 	m.counters.match++
 	m.auctionEvent(Uncrossed, feedCross, number, v.fixed).Match = m.counters.match
-	if v.step = releasing; v.fixed.Volume > 0 && v.fixedTerms != (fixedTerms{}) {
+	v.step = releasing
+	if v.fixed.Volume > 0 && v.fixedTerms != (fixedTerms{}) {
 		m.venue.keepPrint(crossPrint{after: v.fixedTerms.lastMatch, before: m.counters.match, match: m.counters.match,
 			price: v.fixed.Price, volume: v.fixed.Volume, instrument: number, code: v.cross()})
 	}
@@ -262,7 +270,8 @@ func (m *Market) releaseNext(number uint16) {
 		m.end(slot, v.endReason(m.rules), nil)
 	default:
 		s := sweep{whose: ofAuction, instrument: number, why: v.endReason(m.rules)}
-		if v.step = clearing; v.next == PhaseClosed {
+		v.step = clearing
+		if v.next == PhaseClosed {
 			s.whose = ofClose
 		}
 		if v.auctionOnly > 0 {
@@ -291,7 +300,8 @@ func (m *Market) beginNextPhase(number uint16) {
 		m.beginCall(number, PhaseIntradayCall, max(m.counters.time, 1))
 		return
 	}
-	if m.enterPhase(number, v.next); v.phase == PhaseClosed {
+	m.enterPhase(number, v.next)
+	if v.phase == PhaseClosed {
 		if m.orders.hasOrders(number) {
 			m.sweep(sweep{whose: ofDay, instrument: number, why: DayEnded})
 		}

@@ -92,7 +92,8 @@ func decodeAdded(src []byte, at int, words []uint64) (end int, err error) {
 		return 0, ErrShort
 	}
 	n := int(src[at])
-	if end = at + 1 + 8*n; n > len(words) {
+	end = at + 1 + 8*n
+	if n > len(words) {
 		return 0, fmt.Errorf("%w: %d added fields, this program knows %d", ErrVersion, n, len(words))
 	} else if len(src) < end {
 		return 0, ErrShort

@@ -136,7 +136,8 @@ func decodeFrame(src []byte, fields, terms int, id, origID *ClientID, added []ui
 		fields += terms
 	}
 	a, b := 8*int(src[2]), 8*int(src[3])
-	if n = fields + a + b; a > ClientIDLen || b > ClientIDLen {
+	n = fields + a + b
+	if a > ClientIDLen || b > ClientIDLen {
 		return 0, fmt.Errorf("%w: ids of %d and %d bytes", ErrValue, a, b)
 	} else if len(src) < n {
 		return 0, ErrShort

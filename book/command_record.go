@@ -142,7 +142,8 @@ func (u *unfinishedRecord) take(c *Command) (fields []byte, last bool, why Reaso
 	}
 	why = MalformedRecord
 	if head == u.recordHead && offset == int64(len(u.fields)) && head.length >= offset && head.length <= MaxRecordLen {
-		if u.fields = c.appendText(u.fields); int64(len(u.fields)) < head.length {
+		u.fields = c.appendText(u.fields)
+		if int64(len(u.fields)) < head.length {
 			return nil, false, NoReason
 		}
 		fields, why = u.fields[:head.length], NoReason
@@ -174,7 +175,8 @@ func (m *Market) recordPart() {
 		why = r.apply(m)
 	}
 	e := m.event(RecordDone)
-	if e.Code, e.InSeq, e.Qty, e.Reason = c.Code, c.InSeq, int64(p.Orders), why; why != NoReason {
+	e.Code, e.InSeq, e.Qty, e.Reason = c.Code, c.InSeq, int64(p.Orders), why
+	if why != NoReason {
 		e.Kind = RecordRefused
 	}
 	copy(e.ClientID[:], subject)

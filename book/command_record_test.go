@@ -141,7 +141,8 @@ func TestUnfinishedRecord(t *testing.T) {
 		t.Fatal("an empty section is written, or a record is answered before its last part")
 	}
 	changed := restored(t, recordLimits, m)
-	if changed.record.fields[20]++; changed.Hash() == m.Hash() {
+	changed.record.fields[20]++
+	if changed.Hash() == m.Hash() {
 		t.Error("the parts are not in the hash")
 	}
 	for want, commands := range map[string][]Command{

@@ -53,7 +53,8 @@ func (k *Calendar) valid() bool {
 
 func (k *Calendar) code(c *state.Codec) {
 	c.Values(&k.Name, &k.OpeningCall, &k.Continuous, &k.ClosingCall, &k.Close, &k.Weekdays, &k.Every)
-	if c.LongText(&k.Holidays); c.Reading && !k.valid() {
+	c.LongText(&k.Holidays)
+	if c.Reading && !k.valid() {
 		c.Fail("calendar %q", k.Name)
 	}
 }
@@ -91,7 +92,8 @@ func (k *Calendar) momentsOf(date time.Time, shortDay int64, zone *time.Location
 	next := k.OpeningCall + secondsOfDay
 	nextMoment := moment(next)
 	for i, at := range [...]int64{k.Close, k.ClosingCall, k.Continuous, k.OpeningCall} {
-		if moments[i] = moment(at); moments[i] >= nextMoment {
+		moments[i] = moment(at)
+		if moments[i] >= nextMoment {
 			moments[i] = nextMoment - (next-at)*second
 		}
 		next, nextMoment = at, moments[i]
@@ -209,7 +211,8 @@ func (k *Calendar) nextPoint(after int64, zone *time.Location) (phase TradingPha
 			if moment <= after {
 				continue
 			}
-			if phase, at = k.PhaseAt(moment, zone); at == moment { // not on a holiday
+			phase, at = k.PhaseAt(moment, zone)
+			if at == moment { // not on a holiday
 				return phase, at
 			}
 		}

@@ -144,7 +144,8 @@ func (m *Market) codeVenue(c *state.Codec) {
 	m.ledger.codeLimits(c, m.NumParticipants())
 	for i := range state.Each[uint16](c, len(t.working), refdata.MaxNumbers, "auctions") {
 		number := state.Element(c, &t.working, i-1)
-		if state.Value(c, number); !m.ref.Has(*number) {
+		state.Value(c, number)
+		if !m.ref.Has(*number) {
 			c.Fail("an auction of instrument %d", *number)
 		}
 	}
@@ -153,7 +154,8 @@ func (m *Market) codeVenue(c *state.Codec) {
 
 func (v *tradingDay) code(c *state.Codec, participants int) {
 	ruled := v.callState != callState{} || v.limited || v.calendar != ""
-	if c.Values(&ruled); ruled {
+	c.Values(&ruled)
+	if ruled {
 		state.Value(c, &v.callState)
 		state.Value(c, &v.InstrumentLimits)
 		c.Values(&v.calendar)

@@ -182,7 +182,8 @@ func (m *Market) takeOver(slot uint32) {
 	m.ids.TakeOver(o.Session, &o.Entry)
 	if o.Marks&levels.HasTerms != 0 {
 		t := m.orders.Terms(slot)
-		if m.details.takeOver(&t.Details, m.opening.kept); m.rules.bounded() {
+		m.details.takeOver(&t.Details, m.opening.kept)
+		if m.rules.bounded() {
 			m.anchors.set(o, t.Stop, m.counters.match) // the trades before are final
 		}
 	}

@@ -91,7 +91,8 @@ func (m *Market) changeDay(from int) {
 			if !m.resetsWithDay(uint16(number)) {
 				continue
 			}
-			if m.noteReset(uint16(number)); m.asSpecified(uint16(number)) {
+			m.noteReset(uint16(number))
+			if m.asSpecified(uint16(number)) {
 				m.endPeriod(uint16(number), session)
 			} else {
 				m.closeSession(uint16(number), "a new day begins: log on with MsgSeqNum 1", true)
@@ -103,7 +104,8 @@ func (m *Market) changeDay(from int) {
 	m.opening = opening{busy: true, pass: pass{ladder: beforeFirst}}
 	first := len(m.out)
 	m.pointOfNewDay(StartOfMessages)
-	if m.out[first].ClientID = session; reset {
+	m.out[first].ClientID = session
+	if reset {
 		m.out[first].Flags = ResetNumbers
 	}
 	m.reference.days += state.Flag(m.rules >= ReferenceBehaviour)
@@ -123,7 +125,8 @@ func (m *Market) NextDay() string { return m.day.next.Text() }
 // codeDay is the day's section of a snapshot.
 func (m *Market) codeDay(c *state.Codec) {
 	d := &m.day
-	if c.Values(&m.rules, &d.began); m.rules > knownBehaviour {
+	c.Values(&m.rules, &d.began)
+	if m.rules > knownBehaviour {
 		c.Fail("it has cluster version %d, this program knows 1 to %d: run the newer program on this replica", m.rules, knownBehaviour)
 	}
 	codeFeedSession(c, &d.session)

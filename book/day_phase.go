@@ -167,7 +167,8 @@ func (m *Market) callTimer() {
 func (m *Market) enterPhase(number uint16, to TradingPhase) {
 	v, l := m.venue.of[number], &m.ref.Instruments[number]
 	if was := v.phase; to != was {
-		if v.phase = to; !l.Retired {
+		v.phase = to
+		if !l.Retired {
 			m.tradingState(number, l.State)
 		}
 	}
@@ -205,7 +206,8 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 		v.next, v.endsAt = next, max(m.counters.time, 1)
 		return
 	case next == PhaseClosed && v.phase != PhaseClosingCall:
-		if m.beginCall(number, PhaseClosingCall, 0); m.defers(v, next, byOperator) {
+		m.beginCall(number, PhaseClosingCall, 0)
+		if m.defers(v, next, byOperator) {
 			return
 		}
 	}
@@ -218,7 +220,8 @@ func (m *Market) endCall(number uint16, next TradingPhase, byOperator bool) {
 	}
 	if m.mayHaveVoid() {
 		v.frozenFrom = cmp.Or(v.frozenFrom, m.counters.order+1)
-		if m.beginStep(number, purging); m.defers(v, next, byOperator) {
+		m.beginStep(number, purging)
+		if m.defers(v, next, byOperator) {
 			return
 		}
 	}
@@ -247,7 +250,8 @@ func (m *Market) resume(number uint16) {
 		m.beginCall(number, PhaseIntradayCall, m.counters.time+v.callLength())
 		return
 	}
-	if m.tradingState(number, StateTrading); m.rules.bounded() { // a queued all-or-none order may have come to rest
+	m.tradingState(number, StateTrading)
+	if m.rules.bounded() { // a queued all-or-none order may have come to rest
 		m.retry(number, Buy)
 		m.retry(number, Sell)
 		m.followUp()

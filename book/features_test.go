@@ -200,7 +200,8 @@ func TestFeaturesHaveStories(t *testing.T) {
 	}
 	err = filepath.WalkDir("testdata/stories", func(path string, d fs.DirEntry, err error) error {
 		name, story := strings.CutSuffix(filepath.ToSlash(path), ".txt")
-		if name = strings.TrimPrefix(name, "testdata/stories/"); story && !named[name] && !strings.HasPrefix(name, "faults_elsewhere/") {
+		name = strings.TrimPrefix(name, "testdata/stories/")
+		if story && !named[name] && !strings.HasPrefix(name, "faults_elsewhere/") {
 			t.Errorf("no feature has the story %s", name)
 		}
 		return err

@@ -29,7 +29,8 @@ func (f *feedBook) less(ref uint64, qty int64, e *Event) error {
 		return fmt.Errorf("the feed takes %d off order %d, of which it showed %+v", qty, ref, o)
 	}
 	f.changed[o.feedPrice] = e.Index
-	if o.qty -= qty; o.qty == 0 {
+	o.qty -= qty
+	if o.qty == 0 {
 		delete(f.orders, ref)
 	} else {
 		f.orders[ref] = o

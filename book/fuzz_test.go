@@ -118,7 +118,8 @@ func numberedRequests(session uint16) (b []byte) {
 	made, last := openNumbered(), map[channelOf]uint64{}
 	for n := 0; n < 60; {
 		c := randomRequest(r, made, last)
-		if made.Apply(&c, nil); c.Session == 1 {
+		made.Apply(&c, nil)
+		if c.Session == 1 {
 			c.Session = session
 			b = c.AppendTo(b)
 			n++

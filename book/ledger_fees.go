@@ -261,7 +261,8 @@ func (l *ledger) codeTerms(c *state.Codec, participants int) {
 	for number := 1; number <= participants; number++ {
 		t := &l.accounts[number].terms
 		has := *t != AccountTerms{}
-		if c.Values(&has); has {
+		c.Values(&has)
+		if has {
 			c.Values(&t.FeeRates, &t.OwnMaker, &t.OwnTaker, &t.WithoutCover)
 		}
 		if !t.valid() {

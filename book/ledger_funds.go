@@ -303,13 +303,15 @@ func (l *ledger) codeFunds(c *state.Codec, participants int) {
 	supplies := l.listSupplies()
 	for i := range state.Each[uint32](c, len(supplies), most, "currencies") {
 		s := state.Element(c, &supplies, i-1)
-		if c.Values(&s.Currency, &s.Deposited, &s.Unfunded); c.Reading {
+		c.Values(&s.Currency, &s.Deposited, &s.Unfunded)
+		if c.Reading {
 			*l.supply(s.Currency) = *s
 		}
 	}
 	for number := 1; number <= participants; number++ {
 		w := &l.accounts[number].wallet
-		if c.Values(&w.funded); !w.funded {
+		c.Values(&w.funded)
+		if !w.funded {
 			continue
 		}
 		c.Values(&w.since)
@@ -317,7 +319,8 @@ func (l *ledger) codeFunds(c *state.Codec, participants int) {
 		balances := w.listBalances()
 		for i := range state.Each[uint32](c, len(balances), most, "balances") {
 			b := state.Element(c, &balances, i-1)
-			if c.Values(&b.Currency, &b.Total); c.Reading {
+			c.Values(&b.Currency, &b.Total)
+			if c.Reading {
 				*w.balance(b.Currency) = *b
 			}
 		}

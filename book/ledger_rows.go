@@ -97,7 +97,8 @@ func (n *newestRows) grow() {
 			n.lose(&chunk[i])
 		}
 	}
-	if clear(chunk); chunk == nil {
+	clear(chunk)
+	if chunk == nil {
 		chunk = make([]LedgerRow, 0, rowsInChunk)
 	}
 	n.chunks = append(n.chunks, chunk[:0])
@@ -108,7 +109,8 @@ func (n *newestRows) lose(row *LedgerRow) {
 		n.lost = append(n.lost, lostRows{})
 	}
 	for _, l := range [...]*lostRows{&n.lost[0], &n.lost[row.Participant]} {
-		if l.any = max(l.any, row.Index); row.TransferID != "" {
+		l.any = max(l.any, row.Index)
+		if row.TransferID != "" {
 			l.transfer = max(l.transfer, row.Index)
 		}
 	}
@@ -134,7 +136,8 @@ func (n *newestRows) of(index uint64) iter.Seq[*LedgerRow] {
 // newest yields a participant's rows, or only its transfers, the newest first; 0: everybody's. It
 // has all whose Index is above after.
 func (n *newestRows) newest(participant uint16, transfers bool) (rows iter.Seq[*LedgerRow], after uint64) {
-	if after = n.restored; int(participant) < len(n.lost) {
+	after = n.restored
+	if int(participant) < len(n.lost) {
 		if l := n.lost[participant]; transfers {
 			after = max(after, l.transfer)
 		} else {

@@ -116,7 +116,8 @@ func TestLedgerIsRestoredFromItsSection(t *testing.T) {
 	var written state.Codec
 	written.Sections(l.fundsSection(3))
 	read := state.Codec{Reading: true, Bytes: written.Bytes}
-	if read.Sections(restored.fundsSection(3)); read.Err != nil {
+	read.Sections(restored.fundsSection(3))
+	if read.Err != nil {
 		t.Fatal(read.Err)
 	}
 	wantLedger(t, &restored, asDeposited)

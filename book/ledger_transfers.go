@@ -149,7 +149,8 @@ func (l *ledger) transfer(r *Transfer, participant, to uint16, lastMatch uint64,
 // giveFunds lets the trades after lastMatch move a participant's balances, unless it has funds.
 func (l *ledger) giveFunds(participant uint16, marketCurrency string, lastMatch uint64) {
 	if w := &l.accounts[participant].wallet; !w.funded {
-		if l.funded++; l.funded == 1 {
+		l.funded++
+		if l.funded == 1 {
 			l.marketCurrency = marketCurrency
 		}
 		w.funded, w.since = true, lastMatch
@@ -164,7 +165,8 @@ func (l *ledger) endFunds(participant uint16) (last bool) {
 		return false
 	}
 	*w = wallet{}
-	if l.funded--; l.funded == 0 {
+	l.funded--
+	if l.funded == 0 {
 		l.marketCurrency = ""
 	}
 	return l.funded == 0

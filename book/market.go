@@ -221,7 +221,8 @@ func (m *Market) applyAll(commands []Command, out []Event, then func(*Command, [
 			m.lookAhead(commands, i)
 		}
 		c := &commands[i]
-		if out = m.Apply(c, out[:0]); len(m.parts.packed) != 0 {
+		out = m.Apply(c, out[:0])
+		if len(m.parts.packed) != 0 {
 			out = m.parts.give(c, out, then)
 		} else {
 			then(c, out)

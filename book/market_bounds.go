@@ -64,10 +64,12 @@ func (m *Market) bound() {
 	b, decided := m.Bounds()
 	m.most, m.ids.Limit, m.fewNodes = b.Orders, b.ClientIDs, b.PriceNodes/2
 	m.orders.KeepNodes(m.limits.PriceNodes - b.PriceNodes)
-	if m.details.limit = b.ClientIDs; m.rules >= shareBehaviour {
+	m.details.limit = b.ClientIDs
+	if m.rules >= shareBehaviour {
 		m.details.limit = min(b.ClientIDs, maxDetails)
 	}
-	if m.ids.Places = m.limits.ids(); decided {
+	m.ids.Places = m.limits.ids()
+	if decided {
 		m.ids.Places = b.ClientIDs + b.Orders
 	}
 }

@@ -52,7 +52,8 @@ func (m *Market) lookAheadAt(commands []Command, at uint) {
 
 // foreseeIDs is step 1.
 func (m *Market) foreseeIDs(c *Command, a *levels.Ahead) {
-	switch *a = (levels.Ahead{}); c.Kind {
+	*a = (levels.Ahead{})
+	switch c.Kind {
 	case Enter:
 		a.Hash, a.Enters = clientid.ChainHash(c.Session, c.ClientID.raw()), m.ref.Has(c.Instrument) && c.Side <= Sell
 		a.Instrument, a.Side, a.Price, a.AnyPrice = c.Instrument, uint8(c.Side), c.Price, unpriced.has(c.Type)
@@ -61,7 +62,8 @@ func (m *Market) foreseeIDs(c *Command, a *levels.Ahead) {
 	default:
 		return
 	}
-	if m.orders.ForeseeChains(a); c.Protocol != OUCH {
+	m.orders.ForeseeChains(a)
+	if c.Protocol != OUCH {
 		m.ids.Foresee(c.Session, c.ClientID.raw())
 	}
 }

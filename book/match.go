@@ -126,7 +126,8 @@ func (m *Market) entryLimitReason(price int64) Reason {
 func (m *Market) admit(own clientid.Place, price int64) (slot uint32) {
 	c := m.cmd
 	slot, o := m.orders.Take(c.Session, c.ClientID.raw())
-	if o.Number = 0; !own.Numbered {
+	o.Number = 0
+	if !own.Numbered {
 		o.Number = m.ids.AddOrder(own)
 	}
 	m.counters.order++
@@ -271,7 +272,8 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 	for mayPause := o.Open - atOnce; o.Open > 0; {
 		if whole != 0 {
 			var decided bool
-			if whole, decided = m.passOver(whole, o, o.Open, reach, o.Open <= mayPause); !decided {
+			whole, decided = m.passOver(whole, o, o.Open, reach, o.Open <= mayPause)
+			if !decided {
 				return m.pause(slot, 0, reach)
 			}
 		}
@@ -298,7 +300,8 @@ func (m *Market) match(slot uint32, reach *reach, atOnce uint32) Reason {
 			}
 			m.chargeOwnFill(o, price)
 		}
-		if m.work.complete(m.work.fill); len(m.out) >= m.parts.from {
+		m.work.complete(m.work.fill)
+		if len(m.out) >= m.parts.from {
 			m.packEvents()
 		}
 		if void {
@@ -368,7 +371,8 @@ func (m *Market) trade(incoming, resting uint32, price int64, qty uint32, ofPart
 	}
 	for _, slot := range [2]uint32{resting, incoming} {
 		e := m.about(Filled, slot)
-		if e.addTrade(m.counters.match, price, qty, fees, slot == resting); e.Resting {
+		e.addTrade(m.counters.match, price, qty, fees, slot == resting)
+		if e.Resting {
 			if rest.Marks&levels.Unseen == 0 && ofPart {
 				m.onFeed(e, feedExecuted)
 			} else {

@@ -137,7 +137,8 @@ func (m *Market) retryFirst(instrument uint16, side Side) Reason {
 			return why
 		}
 		steps := min(int(m.work.looked-before), m.work.retry)
-		if tried[firm], total = tried[firm]+steps, total+steps; tried[firm] >= m.work.retry {
+		tried[firm], total = tried[firm]+steps, total+steps
+		if tried[firm] >= m.work.retry {
 			t.costly = append(t.costly, costlyFirm{m.counters.time + retryPause, instrument, firm, side})
 		}
 	}

@@ -162,7 +162,8 @@ func (m *Market) pause(slot, minimum uint32, r *reach) Reason {
 		return BookFull
 	}
 	b := m.backlogOf(m.order(slot).Instrument)
-	if b.begun, b.reach = r != nil, (reach{}); b.begun {
+	b.begun, b.reach = r != nil, (reach{})
+	if b.begun {
 		b.reach = *r
 	}
 	m.enqueue(slot, levels.Paused, minimum, false)
@@ -229,7 +230,8 @@ func (m *Market) matchingOn(mayTrade bool) {
 	}
 	t.busy, t.behind = append(others, behind...), behind
 	done := m.workOff(number)
-	if m.work.left, m.work.first = max(saved, m.work.left), false; !done {
+	m.work.left, m.work.first = max(saved, m.work.left), false
+	if !done {
 		t.busy = append(t.busy, number)
 	} else if v.step == noStep {
 		m.changeDeferred(number)
@@ -286,7 +288,8 @@ func (m *Market) followPrice(number uint16, b *backlog) bool {
 		if !m.work.affords(steps) {
 			return false
 		}
-		if m.trail(number, p.price/tick); steps > 0 {
+		m.trail(number, p.price/tick)
+		if steps > 0 {
 			m.work.complete(steps)
 		}
 	}
@@ -403,13 +406,15 @@ func (m *Market) codeMatching(c *state.Codec) {
 	}
 	for i := range state.Each[uint16](c, len(t.costly), mostCostly+retryingFirms, "firms with costly all-or-none orders") {
 		f := state.Element(c, &t.costly, i-1)
-		if c.Values(&f.until, &f.instrument, &f.participant, &f.side); int(f.participant) > m.NumParticipants() {
+		c.Values(&f.until, &f.instrument, &f.participant, &f.side)
+		if int(f.participant) > m.NumParticipants() {
 			c.Fail("all-or-none orders of participant %d", f.participant)
 		}
 	}
 	for i := range state.Each[uint16](c, len(t.busy), refdata.MaxNumbers, "busy instruments") {
 		number := state.Element(c, &t.busy, i-1)
-		if state.Value(c, number); !m.ref.Has(*number) {
+		state.Value(c, number)
+		if !m.ref.Has(*number) {
 			c.Fail("a backlog of instrument %d", *number)
 			return
 		}
@@ -418,7 +423,8 @@ func (m *Market) codeMatching(c *state.Codec) {
 	for number := 1; number < len(m.venue.of); number++ {
 		d, still := &m.venue.of[number].deferred, &m.trails[number].still
 		has := d.due || *still != [2]int64{}
-		if c.Values(&has); has {
+		c.Values(&has)
+		if has {
 			c.Values(&d.due, &d.byOperator, &d.to, still)
 		}
 		if d.to >= PhaseVolatilityCall {
@@ -440,8 +446,10 @@ func (m *Market) codeBacklog(c *state.Codec, number uint16) {
 	for queue := levels.Paused; queue < levels.Ladders; queue++ {
 		for slot := m.orders.First(&m.orders.Of(number)[queue]); slot != 0; slot = m.orders.After(slot) {
 			a := m.matching.arrivalOf(m.order(slot))
-			if c.Values(&a.stop, &a.minimum, &a.untriggered); c.Reading {
-				if m.matching.keep(m.order(slot).ID, a); a.untriggered && int(m.order(slot).Session) <= m.NumSessions() {
+			c.Values(&a.stop, &a.minimum, &a.untriggered)
+			if c.Reading {
+				m.matching.keep(m.order(slot).ID, a)
+				if a.untriggered && int(m.order(slot).Session) <= m.NumSessions() {
 					m.countQueuedStop(m.order(slot), 1)
 				}
 			}

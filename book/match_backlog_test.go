@@ -121,7 +121,8 @@ func TestCostlyAllOrNoneOrdersDoNotKeepOthersFromTrading(t *testing.T) {
 	s := backlogStory(t, IsolationBehaviour)
 	s.many(150, "A enter s# sell 5000@101 ABC aon; A enter b# buy 4000@102 ABC aon")
 	s.play("B enter whole buy 10@100 ABC aon; B enter first sell 5@100 ABC; B enter second sell 5@100 ABC")
-	if s.drain(); s.m.Statistics(1).Volume != 10 {
+	s.drain()
+	if s.m.Statistics(1).Volume != 10 {
 		t.Errorf("%d have traded, should be 10", s.m.Statistics(1).Volume)
 	}
 }
@@ -164,7 +165,8 @@ func TestABusyInstrumentWithANewTickIsRestored(t *testing.T) {
 	s := backlogStory(t, IsolationBehaviour)
 	s.propose(InstrumentChange{InstrumentSpec{Name: "ABC", Tick: 50, Lot: 1}, OpChange})
 	s.play("A enter s sell 1000@100 ABC show=1; B enter large buy 1000@100 ABC")
-	if s.drain(); s.m.Statistics(s.m.Current(1)).Volume != 1000 {
+	s.drain()
+	if s.m.Statistics(s.m.Current(1)).Volume != 1000 {
 		t.Errorf("%d have traded", s.m.Statistics(s.m.Current(1)).Volume)
 	}
 }
@@ -190,7 +192,8 @@ func busyStory(t *testing.T) webStory {
 func TestQueuedTrailingStopsHaveShares(t *testing.T) {
 	s := busyStory(t)
 	s.many(mostTrailing, "A enter t# sell 1@market ABC trail=50")
-	if s.drain(); s.m.trails[1].all != mostTrailing/2 {
+	s.drain()
+	if s.m.trails[1].all != mostTrailing/2 {
 		t.Errorf("one firm has %d trailing stops", s.m.trails[1].all)
 	}
 }
@@ -200,7 +203,8 @@ func TestQueuedOrdersKeepTheLimits(t *testing.T) {
 		s := busyStory(t)
 		s.propose(ParticipantRules{"OTHER", limits})
 		s.many(20, "B enter b# buy 5@100 ABC ioc")
-		if s.drain(); s.m.Position(2, 1).Net != 10 {
+		s.drain()
+		if s.m.Position(2, 1).Net != 10 {
 			t.Errorf("%+v: %d have traded, should be 10", limits, s.m.Position(2, 1).Net)
 		}
 	}
@@ -210,7 +214,8 @@ func TestQueuedOrdersGetTheirTrades(t *testing.T) {
 	for _, lines := range []string{"B enter b buy 5@100 ABC on-close; phase ABC closing; phase ABC closed", "B enter b buy 5@100 ABC aon; halt ABC; tick; resume ABC"} {
 		s := busyStory(t)
 		s.play(lines)
-		if s.drain(); s.m.Position(2, 1).Net != 5 {
+		s.drain()
+		if s.m.Position(2, 1).Net != 5 {
 			t.Errorf("%s: %d have traded, should be 5", lines, s.m.Position(2, 1).Net)
 		}
 	}
@@ -231,7 +236,8 @@ func TestManyBusyInstrumentsGiveAFirmNoMoreTurns(t *testing.T) {
 	s := backlogStory(t, IsolationBehaviour)
 	s.many(18, "list I# tick=100 lot=1; A enter s# sell 1000@100 I# show=1; B enter s# sell 1@100 ABC")
 	s.many(18, "A enter b# buy 1000@100 I#")
-	if s.many(1, "B enter b buy 18@100 ABC"); s.ticks(1) != 2 {
+	s.many(1, "B enter b buy 18@100 ABC")
+	if s.ticks(1) != 2 {
 		t.Error("the other firm's order did not get the second piece")
 	}
 }

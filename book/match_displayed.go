@@ -21,7 +21,8 @@ func (m *Market) knownLevels(instrument uint16, side Side) iter.Seq[*levels.Leve
 		index := m.orders.ShownFrom(ladder, ladder.Best)
 		for left := maxKnownLevels; index != 0 && left > 0; left-- {
 			l := m.orders.Level(index)
-			if m.work.looked++; !yield(l) {
+			m.work.looked++
+			if !yield(l) {
 				return
 			}
 			index = m.orders.ShownFrom(ladder, l.Worse)

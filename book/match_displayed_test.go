@@ -16,7 +16,8 @@ type hiddenMarket struct {
 const hiddenFIX, hiddenOther, hiddenWeb = 1, 2, 3
 
 func (h *hiddenMarket) apply(c Command) []Event {
-	if h.ids++; c.Kind == Enter || c.Kind == Replace {
+	h.ids++
+	if c.Kind == Enter || c.Kind == Replace {
 		c.ClientID, c.Epoch = name(fmt.Sprint("o", h.ids)), 1
 	}
 	if c.Kind == Enter {

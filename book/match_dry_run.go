@@ -83,7 +83,8 @@ func (m *Market) dryRun(o *order, goal uint32) trial {
 	index, whole := ladders[side].Best, m.orders.First(&ladders[levels.AllOrNones+side])
 	for t.goesOn() {
 		var decided bool
-		if whole, decided = m.passOver(whole, o, o.Open-t.qty, &reach, true); !decided {
+		whole, decided = m.passOver(whole, o, o.Open-t.qty, &reach, true)
+		if !decided {
 			t.stopped = paused
 			break
 		}

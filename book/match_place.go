@@ -13,7 +13,8 @@ func (m *Market) restAndShow(slot uint32) {
 	m.rest(slot)
 	e := m.justAccepted(o)
 	if e == nil {
-		if e = m.about(Rested, slot); m.has(o.Session, reportsRested) {
+		e = m.about(Rested, slot)
+		if m.has(o.Session, reportsRested) {
 			m.send(e, o.Session)
 		}
 	}
@@ -66,7 +67,8 @@ func (m *Market) withdraw(slot uint32) {
 	if trailing.has(o.typ()) && m.orders.waiting(slot) {
 		m.stopTrailing(slot)
 	}
-	if m.dequeue(slot); len(m.matching.arrivals) != 0 {
+	m.dequeue(slot)
+	if len(m.matching.arrivals) != 0 {
 		m.forgetArrival(o)
 	}
 	m.counters.resting--

@@ -87,7 +87,8 @@ func (m *Market) stopAt(slot, met uint32, price int64, r *reach) Reason {
 		return m.venue.outsideCollar(&m.ref, number, o.side(), r.collar)
 	}
 	m.beginCall(number, PhaseVolatilityCall, m.counters.time+m.venue.of[number].callLength())
-	if m.showCorridor(number, r.reference, r.corridor); rests(o.typ(), o.tif()) &&
+	m.showCorridor(number, r.reference, r.corridor)
+	if rests(o.typ(), o.tif()) &&
 		o.conditions()&(PostOnly|PostOnlySlide) == 0 {
 		return NoReason
 	}

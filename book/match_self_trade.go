@@ -48,7 +48,8 @@ func (m *Market) prevent(incoming, resting uint32, price int64) Reason {
 func (m *Market) cancelOldest(incoming, resting uint32, price int64) {
 	rest := m.order(resting)
 	qty, told := min(m.order(incoming).Open, rest.Open), m.has(rest.Session, reportsCancelOldest)
-	if m.end(resting, SelfTradePrevented, nil); told {
+	m.end(resting, SelfTradePrevented, nil)
+	if told {
 		e := &m.out[len(m.out)-1]
 		e.LastQty, e.LastPrice, e.Resting, e.Code = int64(qty), price, true, cancelledOldest
 	}

@@ -54,7 +54,8 @@ func (m *Market) waitAnew(slot uint32) {
 func (m *Market) traded(instrument uint16, price int64, qty uint32) {
 	b := &m.ref.Instruments[instrument]
 	last := b.Day.Last
-	if b.Traded(price, qty); m.rules.bounded() {
+	b.Traded(price, qty)
+	if m.rules.bounded() {
 		m.notePrice(instrument, price*b.Tick, price != last)
 		return
 	}

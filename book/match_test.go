@@ -19,7 +19,8 @@ func TestEventsAreWrittenWhole(t *testing.T) {
 		for i := range commands {
 			dirty = soil(slices.Grow(dirty[:0], 8))
 			want := clean.Apply(&commands[i], nil)
-			if dirty = used.Apply(&commands[i], dirty); !slices.Equal(dirty, want) {
+			dirty = used.Apply(&commands[i], dirty)
+			if !slices.Equal(dirty, want) {
 				t.Fatalf("seed %d, command %d, %+v: %+v, and in empty memory %+v", seed, i, commands[i], dirty, want)
 			}
 		}
@@ -57,7 +58,8 @@ func TestTrailingStopsTakeTheRoom(t *testing.T) {
 	play(Command{Side: Sell, Type: Stop, StopPrice: 990, Qty: 5})
 	play(Command{Side: Sell, Type: TrailingStop, Trail: 10, Qty: 5})
 	for kept := oracleLimits.PriceNodes; ; kept-- { // down to the last nodes for which there is room
-		if m.orders.KeepNodes(kept); m.orders.HasRoom() {
+		m.orders.KeepNodes(kept)
+		if m.orders.HasRoom() {
 			break
 		}
 	}

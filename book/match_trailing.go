@@ -89,10 +89,12 @@ func (m *Market) stopTrailing(slot uint32) {
 
 // link makes two stops neighbours in the list of a side; 0 is the list's end.
 func (t *trails) link(orders *openOrders, side uint8, older, newer uint32) {
-	if orders.Terms(older).Newer = newer; older == 0 {
+	orders.Terms(older).Newer = newer
+	if older == 0 {
 		t.oldest[side] = newer
 	}
-	if orders.Terms(newer).Older = older; newer == 0 {
+	orders.Terms(newer).Older = older
+	if newer == 0 {
 		t.newest[side] = older
 	}
 }
@@ -110,7 +112,8 @@ func (m *Market) trail(instrument uint16, price int64) {
 		b.still[side] = math.MaxInt64
 		for slot := b.oldest[side]; slot != 0; slot = m.orders.Terms(slot).Newer {
 			t := m.orders.Terms(slot)
-			if m.work.looked++; away(side, trailFrom(Side(side), price, t.Trail)) > away(side, t.Stop) && m.sweepOf(slot, 0) == nil {
+			m.work.looked++
+			if away(side, trailFrom(Side(side), price, t.Trail)) > away(side, t.Stop) && m.sweepOf(slot, 0) == nil {
 				moving = append(moving, slot)
 			} else {
 				b.noteStill(side, t)
@@ -129,7 +132,8 @@ func (m *Market) moveStop(slot uint32, price int64) {
 	o, t := m.order(slot), m.orders.Terms(slot)
 	stop := trailFrom(o.side(), price, t.Trail)
 	nodes := m.orders.NodesLeft()
-	if m.dequeue(slot); o.typ() == TrailingStopLimit {
+	m.dequeue(slot)
+	if o.typ() == TrailingStopLimit {
 		o.Price = trailedLimit(&m.ref, o, stop-t.Stop)
 	}
 	t.Stop = stop

@@ -134,7 +134,8 @@ func (f *turnFlow) request() {
 	default:
 		order := strings.Replace(randomOrder(r, session, f.step), "ABC", symbol, 1)
 		c := f.command(strings.Fields(order + oneOf(r, "", "", "", " stp=oldest", " stp=both", " stp=decrement")))
-		if f.newID(session); c.Conditions == PostOnly && r.IntN(2) == 0 {
+		f.newID(session)
+		if c.Conditions == PostOnly && r.IntN(2) == 0 {
 			c.Conditions = PostOnlySlide
 		}
 		if r.IntN(3) == 0 {
@@ -248,7 +249,8 @@ func TestEveryFirmGetsTheResultsOfAQuietMarket(t *testing.T) {
 		}
 		atOnce := false
 		f.do = func(c Command) {
-			if c.Time = f.now; atOnce {
+			c.Time = f.now
+			if atOnce {
 				drain()
 			}
 			before := f.m.waiting.len

@@ -119,7 +119,8 @@ func TestAFirmThatTradesWithItselfGivesWay(t *testing.T) {
 		s.m = restored(t, s.limits, s.m)
 		s.many(1, "tick")
 	}
-	if s.drain(); pieces != chargedSteps/savedSteps+1 || s.m.Volume() != 9000 {
+	s.drain()
+	if pieces != chargedSteps/savedSteps+1 || s.m.Volume() != 9000 {
 		t.Errorf("the other firm has waited for %d pieces, and %d have traded", pieces, s.m.Volume())
 	}
 }
@@ -201,7 +202,8 @@ func TestATriggeredStopWaitsOnlyForAFirmsShare(t *testing.T) {
 	s := backlogStory(t, TurnsBehaviour)
 	s.many(9, "A enter s# sell 1000@100 ABC show=1")
 	s.play("B enter stop buy 1@market ABC stop=100; A enter large buy 9000@100 ABC")
-	if s.many(chargedSteps/savedSteps+1, "tick"); s.m.Position(2, 1).Net != 1 {
+	s.many(chargedSteps/savedSteps+1, "tick")
+	if s.m.Position(2, 1).Net != 1 {
 		t.Errorf("the stop has not traded after %d fills", s.m.Trades())
 	}
 }
@@ -210,7 +212,8 @@ func TestCancelledOrdersDoNotCountAgainstAFillOrKillOrder(t *testing.T) {
 	s := backlogStory(t, TurnsBehaviour)
 	s.many(6000, "A enter s# sell 1@100 ABC")
 	s.many(1, "B enter behind sell 1@101 ABC; A mass-cancel m session; B enter b buy 1@101 ABC fok")
-	if s.drain(); s.m.Volume() != 1 {
+	s.drain()
+	if s.m.Volume() != 1 {
 		t.Errorf("%d have traded", s.m.Volume())
 	}
 }
@@ -219,7 +222,8 @@ func TestMovingTrailingStopsLeavePriceNodesForOthers(t *testing.T) {
 	s := sharesStory(t)
 	s.many(2000, "A enter t# sell 1@market ABC stop=1 trail=1#00")
 	s.play("A enter s sell 1@2000000 ABC; A enter b buy 1@2000000 ABC")
-	if s.drain(); s.refusal("B enter b buy 1@7 XYZ") != NoReason {
+	s.drain()
+	if s.refusal("B enter b buy 1@7 XYZ") != NoReason {
 		t.Errorf("another firm is refused; %d nodes are left", s.m.orders.NodesLeft())
 	}
 }
@@ -239,7 +243,8 @@ func TestAnAuctionAndMassCancels(t *testing.T) {
 		c := s.command(strings.Fields(fmt.Sprintf("A mass-cancel x%d session", i)))
 		c.OrigID = name("no such account")
 		s.m.Apply(&c, nil)
-		if s.many(1, "tick"); i == 1000 {
+		s.many(1, "tick")
+		if i == 1000 {
 			t.Fatal("the mass cancels keep the auction waiting")
 		}
 	}
@@ -260,7 +265,8 @@ func TestReadsWhatTheFifteenthVersionWrote(t *testing.T) {
 		}
 	}
 	var err error
-	if s.m, err = RestoreMarket(s.limits, kept(t, "v15/snapshot")); err != nil {
+	s.m, err = RestoreMarket(s.limits, kept(t, "v15/snapshot"))
+	if err != nil {
 		t.Fatal(err)
 	}
 	const want = "q told 0/0 unknown order, then, high filled 0/1, b accepted 5/5, c replaced 7/7, 1 accepted 3/3, c filled 4/7, 1 filled 0/3"

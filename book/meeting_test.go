@@ -139,7 +139,8 @@ func TestOrdersDoNotTradeAfterTheirEnd(t *testing.T) {
 				c.do("A disconnect", "A cancel-session")
 			}
 			c.do("B enter x sell 30@99")
-			if c.finish("phase ABC continuous"); c.fills() != "1@99" || c.m.Session(1).OpenOrders != 0 {
+			c.finish("phase ABC continuous")
+			if c.fills() != "1@99" || c.m.Session(1).OpenOrders != 0 {
 				t.Errorf("%s, %s: %s, and %d orders are left", end, phase, c.fills(), c.m.Session(1).OpenOrders)
 			}
 		}
@@ -150,10 +151,12 @@ func TestAnOutageHoldsAnAuction(t *testing.T) {
 	c := newCell(t).playLines("calendar K opening_call=10 continuous=20 closing_call=60 close=70 every=90; " +
 		"rules ABC calendar=K; leader 10; x buy 2@100; sell 2@100")
 	c.apply(HoldCalls(35 * second))
-	if c.playLines("leader 25; leader 34"); c.fills() != "" || c.m.PhaseStatus(1).EndsAt != 35*second {
+	c.playLines("leader 25; leader 34")
+	if c.fills() != "" || c.m.PhaseStatus(1).EndsAt != 35*second {
 		t.Errorf("%q; %+v", c.fills(), c.m.PhaseStatus(1))
 	}
-	if c.playLines("leader 35"); c.fills() != "2@100" {
+	c.playLines("leader 35")
+	if c.fills() != "2@100" {
 		t.Errorf("after the wait: %q", c.fills())
 	}
 }
@@ -219,7 +222,8 @@ func TestPhasesKeepTheirOrderOverSummerTime(t *testing.T) {
 		}
 		seen = slices.Compact(seen)
 		day := fmt.Sprint([]TradingPhase{PhaseContinuous, PhaseClosingCall, PhaseClosed, PhaseOpeningCall})
-		if day = strings.Trim(day, "[]") + " "; len(seen) < 3 || !strings.Contains(day+day, strings.Trim(fmt.Sprint(seen), "[]")) {
+		day = strings.Trim(day, "[]") + " "
+		if len(seen) < 3 || !strings.Contains(day+day, strings.Trim(fmt.Sprint(seen), "[]")) {
 			t.Errorf("%+v has %v", k, seen)
 		}
 	}

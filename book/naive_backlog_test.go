@@ -98,7 +98,8 @@ func (n *naive) matchingOn() {
 	done := n.workOff(i)
 	w.busy, w.left, w.first = w.busy[1:], max(left, w.left), false
 	same := func(k uint16) int { return int(state.Flag(n.listings[k].backlog.owner == n.listings[i].backlog.owner)) }
-	if slices.SortStableFunc(w.busy, func(a, b uint16) int { return same(a) - same(b) }); !done {
+	slices.SortStableFunc(w.busy, func(a, b uint16) int { return same(a) - same(b) })
+	if !done {
 		w.busy = append(w.busy, i)
 	} else {
 		n.changeDeferred(i)
@@ -141,7 +142,8 @@ func (n *naive) workOff(i uint16) (done bool) {
 			return false
 		}
 		n.takeTurn(next)
-		if w.spend(); n.firstIn(i, inPaused) != nil {
+		w.spend()
+		if n.firstIn(i, inPaused) != nil {
 			return false
 		}
 	}
@@ -316,7 +318,8 @@ func (n *naive) rateFault(o *naiveOrder) Reason {
 	if f.MaxOrdersPerSecond == 0 {
 		return NoReason
 	}
-	if f.passed = slices.DeleteFunc(f.passed, func(s int64) bool { return s != now }); int64(len(f.passed)) >= f.MaxOrdersPerSecond {
+	f.passed = slices.DeleteFunc(f.passed, func(s int64) bool { return s != now })
+	if int64(len(f.passed)) >= f.MaxOrdersPerSecond {
 		n.breached = f.MaxOrdersPerSecond
 		return AboveMaxOrderRate
 	}

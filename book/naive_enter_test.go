@@ -172,7 +172,8 @@ func (n *naive) enter(c *Command) {
 // entryLimitFault gives a trailing stop its first stop price, and checks the limits.
 func (n *naive) entryLimitFault(o *naiveOrder) Reason {
 	n.startsFrom(o)
-	if o.waits = o.isStop(); o.trails() && o.StopPrice == 0 {
+	o.waits = o.isStop()
+	if o.trails() && o.StopPrice == 0 {
 		o.StopPrice, o.fromLast = n.last[o.Instrument]+o.sign()*o.Trail, true
 	}
 	return n.limitFault(o, nil)

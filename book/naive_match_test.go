@@ -43,7 +43,8 @@ func rank(a, b *naiveOrder) int {
 		pa, pb = -pa, -pb
 	}
 	if a.waits {
-		if pa, pb = a.StopPrice, b.StopPrice; a.Side == Sell {
+		pa, pb = a.StopPrice, b.StopPrice
+		if a.Side == Sell {
 			pa, pb = -pa, -pb
 		}
 	}
@@ -155,7 +156,8 @@ func (n *naive) trade(o *naiveOrder, reach *naiveReach, atOnce int64) Reason {
 			return n.pause(o, 0, reach)
 		}
 		n.work.met++
-		if n.work.spend(); void && n.dry {
+		n.work.spend()
+		if void && n.dry {
 			n.remove(r)
 			continue
 		} else if void {
@@ -262,7 +264,8 @@ func (n *naive) fill(o, r *naiveOrder, qty int64) {
 	}
 	n.count(r, o, r.Price, qty)
 	e := n.filled(r, r.Price, qty)
-	if e.Resting = true; r.secret() {
+	e.Resting = true
+	if r.secret() {
 		n.feed(e, 'P')
 	} else {
 		n.feed(e, 'E')
@@ -277,7 +280,8 @@ func (n *naive) fill(o, r *naiveOrder, qty int64) {
 		n.refresh(r)
 	}
 	moved := n.last[o.Instrument] != r.Price
-	if n.last[o.Instrument] = r.Price; n.dry {
+	n.last[o.Instrument] = r.Price
+	if n.dry {
 		return
 	} else if b := &n.listings[o.Instrument].backlog; n.work.on {
 		b.prices = append(b.prices, naivePrice{price: r.Price, moved: moved})

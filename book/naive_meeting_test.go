@@ -20,11 +20,13 @@ func (n *naive) lastPrice(i uint16) int64 {
 func (n *naive) changeReferencePrice(i uint16, price int64) {
 	l := &n.listings[i]
 	was, complete := l.listed, l.complete
-	if l.listed, l.complete = price, true; !complete || was == price || !n.work.on {
+	l.listed, l.complete = price, true
+	if !complete || was == price || !n.work.on {
 		return
 	}
 	n.flow.saw("the reference price is changed")
-	if l.set, l.setHolds, l.setAfter = price != 0, price != 0, n.lastMatch; l.set {
+	l.set, l.setHolds, l.setAfter = price != 0, price != 0, n.lastMatch
+	if l.set {
 		l.static = 0
 	} else if l.static == 0 {
 		l.static = n.last[i]
@@ -41,15 +43,18 @@ func (n *naive) recount(i uint16, static bool) {
 	l := &n.listings[i]
 	n.last[i], n.lastQty[i], l.setHolds = n.closes[i].price, n.closes[i].qty, l.set
 	if static {
-		if l.static = n.closes[i].price; l.set {
+		l.static = n.closes[i].price
+		if l.set {
 			l.static = 0
 		}
 	}
 	for _, t := range n.standing(i) {
-		if n.last[i], n.lastQty[i] = t.price, t.qty; l.set && t.place <= l.setAfter {
+		n.last[i], n.lastQty[i] = t.price, t.qty
+		if l.set && t.place <= l.setAfter {
 			continue
 		}
-		if l.setHolds = false; static && t.inAuction {
+		l.setHolds = false
+		if static && t.inAuction {
 			l.static = t.price
 		}
 	}
@@ -96,7 +101,8 @@ func (n *naive) retrail(i uint16) {
 		if l.set && at <= l.setAfter && l.setAfter <= o.since {
 			start = 0
 		}
-		if start = cmp.Or(start, l.listed); !o.fromLast {
+		start = cmp.Or(start, l.listed)
+		if !o.fromLast {
 			later = append(later, o.floor)
 		} else if start != 0 {
 			later = append(later, start+o.sign()*o.Trail)
@@ -105,7 +111,8 @@ func (n *naive) retrail(i uint16) {
 			continue
 		}
 		moved := *o
-		if moved.StopPrice = slices.Max(later); o.Side == Buy {
+		moved.StopPrice = slices.Max(later)
+		if o.Side == Buy {
 			moved.StopPrice = slices.Min(later)
 		}
 		if o.Type == TrailingStopLimit {
@@ -166,10 +173,13 @@ func (n *naive) joinCall(o *naiveOrder) {
 	n.flow.saw("a triggered stop joins a call")
 	if o.Side == Sell || !n.firmOf(o).funded {
 		n.collect(o)
-	} else if o.waits = true; n.covered(o, nil) {
-		n.wait(o)
 	} else {
-		n.gone(o, InsufficientFunds)
+		o.waits = true
+		if n.covered(o, nil) {
+			n.wait(o)
+		} else {
+			n.gone(o, InsufficientFunds)
+		}
 	}
 }
 
@@ -203,7 +213,8 @@ func (n *naive) entryValue(o *naiveOrder, qty int64) int64 {
 
 func (n *naive) keepValuation(o *naiveOrder) {
 	f, own := n.firmOf(o), cmp.Or(o.Price, min(max(o.StopPrice, 0), n.maxPrice))
-	if o.valued = 0; (f.MaxOpenValue != 0 || f.MaxDayValue != 0) && (o.waits || n.collects(o)) && own != 0 && n.valuedAt(o) > own {
+	o.valued = 0
+	if (f.MaxOpenValue != 0 || f.MaxDayValue != 0) && (o.waits || n.collects(o)) && own != 0 && n.valuedAt(o) > own {
 		o.valued = n.valuedAt(o)
 	}
 }

@@ -62,14 +62,16 @@ func (n *naiveOUCH) trim(o *naiveChain, c *Command) {
 
 func (n *naiveOUCH) replaceChain(chain *naiveChain, c *Command) {
 	o, r := chain.naiveOrder, *c
-	if r.Price /= 100; c.Seconds&SaidDisplay == 0 && c.Conditions&Hidden == 0 {
+	r.Price /= 100
+	if c.Seconds&SaidDisplay == 0 && c.Conditions&Hidden == 0 {
 		r.Display = chain.entered.Display
 	}
 	if c.Seconds&SaidConditions == 0 {
 		r.Conditions |= chain.entered.Conditions & PostOnly
 	}
 	if c.TIF == GoodTillDate && c.Expire == 0 {
-		if r.Expire = o.Expire; chain.lifetime != 0 {
+		r.Expire = o.Expire
+		if chain.lifetime != 0 {
 			r.Expire = n.time + chain.lifetime
 		}
 	}
@@ -85,7 +87,8 @@ func (n *naiveOUCH) replaceChain(chain *naiveChain, c *Command) {
 	case r.Conditions&PostOnly != 0:
 		why = crosses
 	}
-	if n.flow.saw("replace: " + why.String()); why != NoReason {
+	n.flow.saw("replace: " + why.String())
+	if why != NoReason {
 		n.takenOut(o, why)
 		return
 	}
@@ -94,7 +97,8 @@ func (n *naiveOUCH) replaceChain(chain *naiveChain, c *Command) {
 	n.flow.saw(fmt.Sprintf("replaced: after a prevented trade %v", o.prevented != 0))
 	chain.number, n.chains[naiveID{c.Session, NumberID(uint32(c.InSeq))}] = uint32(c.InSeq), chain
 	was, minimum := o.visible(), int64(0)
-	if n.remove(o); c.MinQty > o.cum {
+	n.remove(o)
+	if c.MinQty > o.cum {
 		minimum = c.MinQty
 	}
 	n.lastRef++
@@ -109,7 +113,8 @@ func (n *naiveOUCH) replaceChain(chain *naiveChain, c *Command) {
 		n.arrive(o, minimum)
 		return
 	}
-	if n.rest(o); was {
+	n.rest(o)
+	if was {
 		n.part(e, o)
 		n.feed(e, 'U')
 	}
@@ -121,7 +126,8 @@ func randomOUCH(r *rand.Rand, session uint16, number uint32, now int64) Command 
 		OrigID: NumberID(number - r.Uint32N(min(number, 12)))}
 	sometimes := func() bool { return r.IntN(5) == 0 }
 	if r.IntN(4) == 0 {
-		if c.Kind, c.Price, c.Qty = Cancel, 0, c.Qty/2; r.IntN(2) == 0 {
+		c.Kind, c.Price, c.Qty = Cancel, 0, c.Qty/2
+		if r.IntN(2) == 0 {
 			c.Kind, c.Code = Reduce, "BBSTE"[r.IntN(5)]
 		}
 		return c
@@ -148,7 +154,8 @@ func randomOUCH(r *rand.Rand, session uint16, number uint32, now int64) Command 
 		c.ClientID.SetOptions(Options{uint32(c.Display), uint32(max(c.Expire-now, 0) / second), c.Conditions&PostOnly != 0})
 		return c
 	}
-	if c.Kind, c.Price = Replace, 100*c.Price; c.Display != 0 || sometimes() {
+	c.Kind, c.Price = Replace, 100*c.Price
+	if c.Display != 0 || sometimes() {
 		c.Seconds |= SaidDisplay
 	}
 	if c.Conditions&PostOnly != 0 || sometimes() {

@@ -79,7 +79,8 @@ func (n *naiveReference) change(r Record) Reason {
 		if why := fault(r.Op, n.firms[r.Name]); why != NoReason {
 			return why
 		}
-		if n.firms[r.Name] = r.Op != OpRemove; r.Op == OpRemove {
+		n.firms[r.Name] = r.Op != OpRemove
+		if r.Op == OpRemove {
 			maps.DeleteFunc(n.sessions, func(_ string, s SessionSpec) bool { return s.Participant == r.Name })
 			n.end(ParticipantRemoved, func(o *trueOrder) bool { return o.firm == r.Name })
 		}
@@ -129,7 +130,8 @@ func (n *naiveReference) report(m *Market, e *Event) error {
 		return nil
 	}
 	want := *o
-	if want.open, now.ends = now.open, o.ends; o.trails {
+	want.open, now.ends = now.open, o.ends
+	if o.trails {
 		want.price, want.stop = now.price, now.stop
 	}
 	switch in := m.Instrument(e.Instrument); e.Kind {

@@ -114,7 +114,8 @@ func (n *naive) replace(c *Command) {
 	if why == NoReason {
 		price, why = n.newPrice(o, &r, c)
 	}
-	if r.Price, r.Qty = price, c.Qty; why == NoReason && (price != o.Price || c.Qty > o.Qty || r.StopPrice != o.StopPrice) {
+	r.Price, r.Qty = price, c.Qty
+	if why == NoReason && (price != o.Price || c.Qty > o.Qty || r.StopPrice != o.StopPrice) {
 		why = n.limitFault(&r, o)
 	}
 	if why != NoReason {
@@ -144,7 +145,8 @@ func (n *naive) replace(c *Command) {
 	n.lastRef++
 	restarts := r.StopPrice != o.StopPrice || r.Trail != o.Trail
 	o.ref, o.Price, o.Qty, o.Display, o.StopPrice, o.Trail = n.lastRef, price, c.Qty, r.Display, r.StopPrice, r.Trail
-	if n.keepValuation(o); restarts {
+	n.keepValuation(o)
+	if restarts {
 		n.startsFrom(o)
 	}
 	o.shown = min(o.Display, o.open())
@@ -181,7 +183,8 @@ func (n *naive) replace(c *Command) {
 	case meets:
 		n.arrive(o, 0)
 	default:
-		if n.rest(o); n.work.on {
+		n.rest(o)
+		if n.work.on {
 			n.retry(o.Instrument, 1-o.Side)
 		}
 	}

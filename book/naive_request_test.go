@@ -18,7 +18,8 @@ func (n *naive) takenOut(o *naiveOrder, why Reason) {
 	visible := o.visible()
 	n.remove(o)
 	e := n.of(Cancelled, o)
-	if e.Leaves, e.Reason = 0, why; why.IsLimit() {
+	e.Leaves, e.Reason = 0, why
+	if why.IsLimit() {
 		n.because(e, why)
 	}
 	if visible {
@@ -111,7 +112,8 @@ func (n *naive) named(c *Command) *naiveOrder {
 		c.Qty = o.Qty
 	}
 	if c.RefTag&KeepsPrice != 0 {
-		if c.Price = o.Price; c.Type == TrailingStop && o.Type == TrailingStopLimit {
+		c.Price = o.Price
+		if c.Type == TrailingStop && o.Type == TrailingStopLimit {
 			c.Type = o.Type
 		}
 	}
@@ -171,7 +173,8 @@ func (n *naive) refuse(c *Command, o *naiveOrder, why Reason) {
 		}
 	}
 	e.ClientID, e.OrigID, e.InSeq, e.Reason, e.Code = c.ClientID, c.OrigID, c.InSeq, why, 'F'
-	if n.because(e, why); c.Kind == Replace {
+	n.because(e, why)
+	if c.Kind == Replace {
 		e.Code = 'G'
 	}
 	n.send(e, c.Session)

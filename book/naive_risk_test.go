@@ -108,7 +108,8 @@ func (n *naive) outsideCollar(o *naiveOrder, collar band) Reason {
 
 // because gives an event a reason, and the value of a limit.
 func (n *naive) because(e *Event, why Reason) {
-	if e.Reason = why; why.IsLimit() {
+	e.Reason = why
+	if why.IsLimit() {
 		n.flow.saw(fmt.Sprintf("%v: %v", e.Kind, why))
 		e.Shown = n.breached
 	} else if why == InsufficientFunds {
@@ -163,7 +164,8 @@ func (n *naive) usedBy(o, old *naiveOrder) (used struct{ orders, open, traded, p
 	f := n.firmOf(o)
 	for _, x := range n.orders {
 		if n.firmOf(x) == f && x != old {
-			if used.orders, used.open = used.orders+1, plus(used.open, n.openValue(x)); x.Instrument == o.Instrument && x.Side == o.Side {
+			used.orders, used.open = used.orders+1, plus(used.open, n.openValue(x))
+			if x.Instrument == o.Instrument && x.Side == o.Side {
 				used.position += x.open()
 			}
 		}
@@ -172,7 +174,8 @@ func (n *naive) usedBy(o, old *naiveOrder) (used struct{ orders, open, traded, p
 		for _, t := range trades {
 			for _, x := range t.orders {
 				if !t.cancelled && n.firmOf(x) == f {
-					if used.traded = plus(used.traded, t.price*naiveTick*t.qty); i == o.Instrument {
+					used.traded = plus(used.traded, t.price*naiveTick*t.qty)
+					if i == o.Instrument {
 						used.position += o.sign() * x.sign() * t.qty
 					}
 				}
@@ -241,20 +244,23 @@ func (n *naive) record(c *Command) {
 		changed(OfInstrument, number(r.Name), r.Name)
 	case InstrumentRules:
 		l := &n.listings[number(r.Name)]
-		if subject = r.Name; r.Calendar != "" && !n.hasCalendar {
+		subject = r.Name
+		if r.Calendar != "" && !n.hasCalendar {
 			why = UnknownCalendar
 		} else if l.InstrumentLimits != r.InstrumentLimits || l.calendar != (r.Calendar != "") {
 			if l.calendar != (r.Calendar != "") {
 				l.point = 0
 			}
-			if l.InstrumentLimits, l.calendar = r.InstrumentLimits, r.Calendar != ""; l.static == 0 && l.listed == 0 {
+			l.InstrumentLimits, l.calendar = r.InstrumentLimits, r.Calendar != ""
+			if l.static == 0 && l.listed == 0 {
 				l.static = n.lastPrice(number(r.Name))
 			}
 			changed(OfInstrument, number(r.Name), r.Name)
 		}
 	case ParticipantRules:
 		firm := slices.Index(n.firms, name(r.Name))
-		if subject = r.Name; n.accounts[firm].ParticipantLimits != r.ParticipantLimits {
+		subject = r.Name
+		if n.accounts[firm].ParticipantLimits != r.ParticipantLimits {
 			n.accounts[firm].ParticipantLimits = r.ParticipantLimits
 			changed(OfParticipant, uint16(firm), r.Name)
 		}
@@ -266,7 +272,8 @@ func (n *naive) record(c *Command) {
 		why = MalformedRecord
 	}
 	e := n.event(RecordDone)
-	if e.Code, e.InSeq, e.ClientID, e.Reason = c.Code, c.InSeq, name(subject), why; why != NoReason {
+	e.Code, e.InSeq, e.ClientID, e.Reason = c.Code, c.InSeq, name(subject), why
+	if why != NoReason {
 		n.flow.saw(fmt.Sprintf("%T: %v", record, why))
 		e.Kind = RecordRefused
 	}
@@ -332,15 +339,18 @@ func (n *naive) cancelTrade(r *TradeCancel) Reason {
 	}
 	t.cancelled = true
 	n.settle(t, -t.qty, -t.qty*t.price)
-	if n.amend(TradeCancelled, code, t, t, -t.qty); code == Correction {
+	n.amend(TradeCancelled, code, t, t, -t.qty)
+	if code == Correction {
 		again := n.count(t.orders[0], t.orders[1], price, qty)
-		if again.ids = t.ids; n.work.on {
+		again.ids = t.ids
+		if n.work.on {
 			again.place, again.inAuction = t.place, t.inAuction
 			slices.SortStableFunc(n.day[i], func(a, b *naiveTrade) int { return cmp.Compare(a.place, b.place) })
 		}
 		n.amend(Filled, code, again, t, qty)
 	}
-	if n.recount(i, t.inAuction); n.work.on {
+	n.recount(i, t.inAuction)
+	if n.work.on {
 		n.reprint(i, t)
 		n.retrail(i)
 	}

@@ -95,7 +95,8 @@ func (n *naive) endSome(k, most int) {
 		var next *naiveOrder
 		var by *naiveSweep
 		for _, o := range n.all() {
-			if by = n.meant(o, k+1); by != nil {
+			by = n.meant(o, k+1)
+			if by != nil {
 				next = o
 				break
 			}

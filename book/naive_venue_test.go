@@ -123,7 +123,8 @@ func (n *naive) phaseFault(o *naiveOrder, replacing bool) Reason {
 // collect puts an order where it waits for its auction.
 func (n *naive) collect(o *naiveOrder) {
 	l := &n.listings[o.Instrument]
-	switch o.held = 0; {
+	o.held = 0
+	switch {
 	case o.TIF == OnClose && l.phase != PhaseClosingCall:
 		o.held = forClose
 	case o.Price == 0:
@@ -144,7 +145,8 @@ func (n *naive) showState(i uint16) {
 	e.Instrument, e.Seconds = i, uint16(phase)
 	e.Code = cmp.Or(map[TradingPhase]byte{PhaseContinuous: 'T', PhaseClosed: 'H', PhaseVolatilityCall: 'P'}[phase], 'Q')
 	if n.halted[i] {
-		if e.Code = 'H'; phase == PhaseClosed {
+		e.Code = 'H'
+		if phase == PhaseClosed {
 			e.RefTag = haltedWhileClosed
 		}
 	}
@@ -156,7 +158,8 @@ func (n *naive) halt(i uint16, halt bool) {
 	if n.halted[i] == halt {
 		return
 	}
-	switch n.halted[i] = halt; {
+	n.halted[i] = halt
+	switch {
 	case halt || l.frozen():
 	case l.endsAt != 0:
 		n.flow.saw("a halt restarts a call's timer")
@@ -166,7 +169,8 @@ func (n *naive) halt(i uint16, halt bool) {
 		n.beginCall(i, PhaseIntradayCall, n.time+l.length())
 		return
 	}
-	if n.showState(i); n.work.on {
+	n.showState(i)
+	if n.work.on {
 		n.retry(i, Buy)
 		n.retry(i, Sell)
 		n.followUp()
@@ -196,7 +200,8 @@ func (n *naive) beginCall(i uint16, phase TradingPhase, endsAt int64) {
 		return cmp.Or(map[TradingPhase]TimeInForce{PhaseOpeningCall: OnOpen, PhaseClosingCall: OnClose}[call], OnReopen)
 	}
 	was := l.phase
-	if n.enterPhase(i, phase); n.work.on && was.IsCall() && only(was) != only(phase) {
+	n.enterPhase(i, phase)
+	if n.work.on && was.IsCall() && only(was) != only(phase) {
 		n.sweepOut(i, NoAuction, (*naiveOrder).auctionOnly, func(o *naiveOrder) bool { return o.TIF == only(was) })
 	}
 	n.sweepOut(i, CallBegan, (*naiveOrder).postOnly, (*naiveOrder).postOnly)
@@ -276,7 +281,8 @@ func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 		l.next, l.endsAt = next, n.time
 		return
 	case next == PhaseClosed && l.phase != PhaseClosingCall:
-		if n.beginCall(i, PhaseClosingCall, 0); !n.finishWork(i, next, byOperator) {
+		n.beginCall(i, PhaseClosingCall, 0)
+		if !n.finishWork(i, next, byOperator) {
 			return
 		}
 	}
@@ -291,7 +297,8 @@ func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 	}
 	if n.work.on {
 		l.frozenFrom = cmp.Or(l.frozenFrom, n.lastOrder+1)
-		if n.begin(i, "purging"); !n.finishWork(i, next, byOperator) {
+		n.begin(i, "purging")
+		if !n.finishWork(i, next, byOperator) {
 			return
 		}
 	}
@@ -318,10 +325,12 @@ func (n *naive) endCall(i uint16, next TradingPhase, byOperator bool) {
 
 func (n *naive) extend(i uint16, why string, until int64) {
 	l := &n.listings[i]
-	if n.flow.saw("extended for " + why); l.extended == nil {
+	n.flow.saw("extended for " + why)
+	if l.extended == nil {
 		l.extended = map[string]bool{}
 	}
-	if l.extended[why], l.endsAt = true, until; why == "operator" {
+	l.extended[why], l.endsAt = true, until
+	if why == "operator" {
 		l.endsAt = 0
 	}
 	n.showCorridor(i, n.reference(i), n.corridor(i))
@@ -404,7 +413,8 @@ func (n *naive) begin(i uint16, work string) {
 // finishWork reports whether a change of phase can happen now. If not, it is kept for later.
 func (n *naive) finishWork(i uint16, to TradingPhase, byOperator bool) bool {
 	l := &n.listings[i]
-	if n.atOnce(func() bool { return l.work != "" && !n.work.on }); l.work != "" {
+	n.atOnce(func() bool { return l.work != "" && !n.work.on })
+	if l.work != "" {
 		l.deferred = phaseChange{true, byOperator, to}
 	}
 	return l.work == ""
@@ -468,7 +478,8 @@ func (n *naive) release(o *naiveOrder, price int64) {
 	n.remove(o)
 	n.lastRef++
 	was := o.Price
-	if o.ref, o.Price = n.lastRef, price; was != price && n.valueFault(o, 0, 0, false) != NoReason {
+	o.ref, o.Price = n.lastRef, price
+	if was != price && n.valueFault(o, 0, 0, false) != NoReason {
 		n.gone(o, n.valueFault(o, 0, 0, false))
 		return
 	}
@@ -484,22 +495,26 @@ func (n *naive) fillPair(i uint16) {
 		})
 		if len(queue) == 0 {
 			n.flow.saw("an auction falls short")
-			if l.result.Volume, l.left = l.result.Volume-l.left, 0; l.result.Volume == 0 {
+			l.result.Volume, l.left = l.result.Volume-l.left, 0
+			if l.result.Volume == 0 {
 				l.result = Indication{}
 			}
 			return
 		}
-		if pair[side] = queue[0]; l.collar.allows(Side(side), queue[0].Price) {
+		pair[side] = queue[0]
+		if l.collar.allows(Side(side), queue[0].Price) {
 			pair[side] = queue[max(slices.IndexFunc(queue, func(o *naiveOrder) bool { return o.held == atMarket }), 0)]
 		}
 	}
 	price, qty := l.result.Price, min(pair[Buy].open(), pair[Sell].open(), l.left)
 	for _, o := range pair {
 		var why Reason
-		if qty, why = n.within(o, price, qty, n.firmOf(pair[Buy]) == n.firmOf(pair[Sell])); qty > 0 {
+		qty, why = n.within(o, price, qty, n.firmOf(pair[Buy]) == n.firmOf(pair[Sell]))
+		if qty > 0 {
 			continue
 		}
-		if n.flow.saw("a limit ends an order in an auction"); o.visible() && o.Display != 0 && o.shown == 0 {
+		n.flow.saw("a limit ends an order in an auction")
+		if o.visible() && o.Display != 0 && o.shown == 0 {
 			n.remove(o)
 			n.gone(o, why)
 		} else {
@@ -520,12 +535,15 @@ func (n *naive) fillPair(i uint16) {
 			shown = qty
 		}
 		e := n.filled(o, price, qty)
-		if e.Code, e.Resting = l.cross(), o.Side == Buy; shown > 0 {
-			if n.feed(e, 'C'); shown != qty {
+		e.Code, e.Resting = l.cross(), o.Side == Buy
+		if shown > 0 {
+			n.feed(e, 'C')
+			if shown != qty {
 				e.Shown = shown
 			}
 		}
-		if n.send(e, o.Session); o.open() == 0 {
+		n.send(e, o.Session)
+		if o.open() == 0 {
 			n.remove(o)
 			o.ends(NoReason)
 		}
@@ -582,7 +600,8 @@ func (n *naive) nextPhase(i uint16) {
 		n.beginCall(i, PhaseIntradayCall, n.time)
 		return
 	}
-	if n.enterPhase(i, l.next); l.phase == PhaseClosed {
+	n.enterPhase(i, l.next)
+	if l.phase == PhaseClosed {
 		n.sweepOut(i, DayEnded, func(*naiveOrder) bool { return true }, func(o *naiveOrder) bool { return !o.lasting() })
 		return
 	}

@@ -92,7 +92,8 @@ func (m *Market) acted(number uint64, orders int64) {
 
 // code is the section of what operators did. Later rules have the actions in a named section.
 func (o *operations) code(c *state.Codec, withActions bool) {
-	if c.Values(&o.count); withActions {
+	c.Values(&o.count)
+	if withActions {
 		o.codeFewActions(c)
 	}
 	for i := range state.Each[uint16](c, len(o.blocked), math.MaxUint16, "blocked participants") {

@@ -67,7 +67,8 @@ func TestATakeOverRefusesOldSequenceNumbers(t *testing.T) {
 
 func TestATakeOverChangesNothingUnderOlderRules(t *testing.T) {
 	m := asideMarket(VenueBehaviour)
-	if m.Apply(takeOverAt(1), nil); m.Halted() || LastOrderID(m) != 2 {
+	m.Apply(takeOverAt(1), nil)
+	if m.Halted() || LastOrderID(m) != 2 {
 		t.Errorf("halted %v, last order %d", m.Halted(), LastOrderID(m))
 	}
 }

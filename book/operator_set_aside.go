@@ -24,7 +24,8 @@ const SetAsideVerb = "set-aside"
 func (m *Market) SetAside(commands []Command, at int, note ActionNote) ([]Command, error) {
 	c := commands[at]
 	instead := m.ref.appendHalt(m.rules, nil)
-	if note.Verb = SetAsideVerb; m.rules >= ReferenceBehaviour {
+	note.Verb = SetAsideVerb
+	if m.rules >= ReferenceBehaviour {
 		var err error
 		if instead, err = m.AppendRecord(instead, note, 0); err != nil {
 			return nil, err

@@ -33,7 +33,8 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 		return c
 	}
 	ouch := func(c Command, number uint32) Command {
-		if c.Session, c.Protocol, c.Epoch, c.InSeq = asideOUCH, OUCH, 1, uint64(number); number != 0 {
+		c.Session, c.Protocol, c.Epoch, c.InSeq = asideOUCH, OUCH, 1, uint64(number)
+		if number != 0 {
 			c.ClientID = NumberID(number)
 		}
 		return c
@@ -79,7 +80,8 @@ func TestACommandThatIsSetAsideIsRejected(t *testing.T) {
 					if e.OutSeq == 0 {
 						continue
 					}
-					if answers = append(answers, e.Kind); e.Reason != SetAsideByOperator && e.Reason != otherRejectReason {
+					answers = append(answers, e.Kind)
+					if e.Reason != SetAsideByOperator && e.Reason != otherRejectReason {
 						t.Errorf("%s: %v has the reason %q", words, e.Kind, e.Reason)
 					}
 				}

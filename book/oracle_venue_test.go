@@ -99,7 +99,8 @@ func (f *flow) venueCommand() (c Command, is bool) {
 		return Command{Kind: Tick, Time: f.now}, true
 	case k < 8 || k < 20 && l.phase != PhaseContinuous && l.endsAt == 0 || k < 150 && l.phase == PhaseClosed:
 		c = Command{Kind: SetPhase, Instrument: i, Code: byte(r.IntN(int(PhaseVolatilityCall))), Time: f.now, Expire: f.perhaps(f.now)}
-		if c.Flags = uint8(f.perhaps(missedClose)); l.phase != PhaseContinuous && r.IntN(2) == 0 {
+		c.Flags = uint8(f.perhaps(missedClose))
+		if l.phase != PhaseContinuous && r.IntN(2) == 0 {
 			c.Code = byte(PhaseContinuous)
 		}
 		return c, true

@@ -45,9 +45,12 @@ func (m *Market) sizeByFunds() Reason {
 		}
 	}
 	shown := s.size()
-	if c.Qty = shown; shown < 1 {
+	c.Qty = shown
+	if shown < 1 {
 		return QuantityOutOfRange
-	} else if s.largest = math.MaxInt64; s.size() > shown {
+	}
+	s.largest = math.MaxInt64
+	if s.size() > shown {
 		c.Qty = s.size()
 		return QuantityOutOfRange
 	}
@@ -89,7 +92,8 @@ func (m *Market) wholeSize(most int64, steps int) int64 {
 	for slot := m.orders.First(&m.orders.Of(c.Instrument)[1-c.Side]); slot != 0 && steps > 0; steps-- {
 		o := m.order(slot)
 		qty := int64(o.Open)
-		switch m.work.step(); {
+		m.work.step()
+		switch {
 		case c.SelfTrade == CancelOldest && m.sameGroup(c.Session, o.Session):
 			slot = m.orders.After(slot)
 			continue
@@ -121,7 +125,8 @@ func (m *Market) newPurse(most int64) purse {
 
 // take counts a quantity at a price, and reports whether more is needed.
 func (p *purse) take(price, qty int64) bool {
-	if p.price = price; p.left/price <= qty || p.most != 0 && p.lots >= p.most {
+	p.price = price
+	if p.left/price <= qty || p.most != 0 && p.lots >= p.most {
 		return false
 	}
 	p.lots, p.left = p.lots+qty, p.left-price*qty

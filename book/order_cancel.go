@@ -119,7 +119,8 @@ func (m *Market) mayRemember(p clientid.Place) bool {
 // remember keeps the command's id, which names no order of its own, if it may. number is that of
 // the order that it leads to.
 func (m *Market) remember(p clientid.Place, number uint32) (kept bool) {
-	if kept = m.mayRemember(p); kept {
+	kept = m.mayRemember(p)
+	if kept {
 		m.ids.AddRequest(p, number)
 	}
 	return kept

@@ -135,7 +135,8 @@ func (m *Market) redescribe(slot uint32) {
 	}
 	t := m.orders.termsOf(slot)
 	same := Details{Expire: t.Expire, Trail: t.Trail, Display: int64(t.Display)}
-	if m.details.key = same.appendTo(m.details.key[:0], said); m.details.has(t.Details, m.details.key) {
+	m.details.key = same.appendTo(m.details.key[:0], said)
+	if m.details.has(t.Details, m.details.key) {
 		return // no field changes
 	}
 	d := m.details.ofOrder(&m.orders, slot)

@@ -221,7 +221,8 @@ func (t *DetailsTable) endDay(kept, inUse uint32) {
 	v, size := t.view.Load(), 0
 	t.index.endDay(kept)
 	for yesterday := kept; kept > max(inUse, v.first, 1) && yesterday-kept < maxOlderDetails; kept-- {
-		if size += len(v.at(kept - 1)); size > maxOlderDetailsBytes {
+		size += len(v.at(kept - 1))
+		if size > maxOlderDetailsBytes {
 			break
 		}
 	}
@@ -236,7 +237,8 @@ func (t *DetailsTable) code(c *state.Codec) {
 	if v := t.view.Load(); len(v.chunks) > 0 {
 		first = v.first
 	}
-	if c.Values(&first, &t.today, &next); first == 0 || first > next || t.today > next {
+	c.Values(&first, &t.today, &next)
+	if first == 0 || first > next || t.today > next {
 		c.Fail("details %d to %d", first, next)
 	} else if c.Reading && first > 1 { // also if none is kept: the hash begins there
 		t.next = first

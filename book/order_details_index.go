@@ -27,7 +27,8 @@ func hashOfDetails(key []byte) uint32 { return uint32(maphash.Bytes(detailsSeed,
 // find returns the number of encoded details, or 0, and the place that they have or would have.
 func (d detailsOfDay) find(v *detailsView, key []byte, hash uint32) (number, place uint32) {
 	for place = hash; ; place++ {
-		if number = d[place]; number == 0 || bytes.Equal(v.at(number), key) {
+		number = d[place]
+		if number == 0 || bytes.Equal(v.at(number), key) {
 			return number, place
 		}
 	}

@@ -154,7 +154,8 @@ func (m *Market) termsSection() state.Section {
 			}
 			s := &m.venue.of[number].fees
 			state.Value(c, &s.FeeRates)
-			if state.Value(c, &s.payee); !s.valid() || int(s.payee) > m.NumParticipants() {
+			state.Value(c, &s.payee)
+			if !s.valid() || int(s.payee) > m.NumParticipants() {
 				c.Fail("the fees of instrument %d", number)
 			}
 		}

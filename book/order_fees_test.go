@@ -84,11 +84,13 @@ func (a *auditor) follow(events []Event) {
 		for _, e := range []*Event{t.First, t.Second} {
 			key, sign := [2]uint64{e.Match, uint64(e.Side)}, int64(1)
 			if e.Kind == TradeCancelled {
-				if sign = -1; a.charged[key] != e.Fee {
+				sign = -1
+				if a.charged[key] != e.Fee {
 					a.t.Fatalf("%s: %d were charged", brief(*e), a.charged[key])
 				}
 			}
-			if a.charged[key] = e.Fee; e.Fee < 0 {
+			a.charged[key] = e.Fee
+			if e.Fee < 0 {
 				a.rebates++
 			}
 			reported = reported.Add(a.m.ref.units(e.Instrument).feeAmount(sign * e.Fee))
@@ -96,10 +98,12 @@ func (a *auditor) follow(events []Event) {
 	}
 	for row := range AccountsOf(a.m).Rows() {
 		key := fmt.Sprint(row.Participant, row.Currency)
-		if a.balances[key] = a.balances[key].Add(row.Amount); a.balances[key] != row.Balance {
+		a.balances[key] = a.balances[key].Add(row.Amount)
+		if a.balances[key] != row.Balance {
 			a.t.Fatalf("%+v: the rows before it give %v", row, a.balances[key])
 		}
-		if a.kinds[row.Kind]++; row.Kind == LedgerFee && row.OrderID == 0 {
+		a.kinds[row.Kind]++
+		if row.Kind == LedgerFee && row.OrderID == 0 {
 			booked = booked.Add(row.Amount)
 		}
 	}

@@ -82,12 +82,15 @@ func (m *Market) checkFunds() error {
 		}
 		if base, quote := m.Currencies(o.Instrument); o.side() == Sell {
 			add(fmt.Sprint(n, "'s hold of ", base), decimal(in.Decimals.Quantity(), -int64(o.Open), in.Lot))
-		} else if add(fmt.Sprint(n, "'s hold of ", quote), decimal(in.Decimals.Value(), -lots, in.Lot, price, in.Tick)); price == 0 {
-			return fmt.Errorf("order %d waits without cover", o.ID)
 		} else {
-			value := decimal(in.Decimals.Value(), lots, in.Lot, price, in.Tick)
-			fee := roundedFee(value, o.FeeBound, in.Decimals)
-			add(fmt.Sprint(n, "'s hold of ", quote), fee.Neg(fee))
+			add(fmt.Sprint(n, "'s hold of ", quote), decimal(in.Decimals.Value(), -lots, in.Lot, price, in.Tick))
+			if price == 0 {
+				return fmt.Errorf("order %d waits without cover", o.ID)
+			} else {
+				value := decimal(in.Decimals.Value(), lots, in.Lot, price, in.Tick)
+				fee := roundedFee(value, o.FeeBound, in.Decimals)
+				add(fmt.Sprint(n, "'s hold of ", quote), fee.Neg(fee))
+			}
 		}
 	}
 	for key, r := range left {

@@ -85,7 +85,8 @@ func (m *Market) reportAgain() bool {
 		}
 	}
 	_, r := m.ids.Lead(c.Session, c.ClientID.raw())
-	if r = m.rules.ownOutcome(c.Session, r); r == nil || r.Number != 0 {
+	r = m.rules.ownOutcome(c.Session, r)
+	if r == nil || r.Number != 0 {
 		return false
 	}
 	e := m.event(MassCancelled)

@@ -71,7 +71,8 @@ func (orders *openOrders) preventedOf(slot uint32) int64 {
 // retime gives an order another time in force.
 func (orders *openOrders) retime(slot uint32, tif TimeInForce, expire int64) {
 	o := orders.order(slot)
-	if o.TIF = uint8(tif); tif == GoodTillDate {
+	o.TIF = uint8(tif)
+	if tif == GoodTillDate {
 		orders.termsOf(slot)
 		orders.SetExpire(slot, expire)
 	} else if o.Marks&levels.HasTerms != 0 {

@@ -25,7 +25,8 @@ func TestOpenOrders(t *testing.T) {
 					want = append(want, order.id)
 				}
 			}
-			if slices.Sort(want); !slices.Equal(got, want) {
+			slices.Sort(want)
+			if !slices.Equal(got, want) {
 				t.Fatalf("seed %d: session %d has the open orders %d, not %d", seed, session, want, got)
 			}
 		}

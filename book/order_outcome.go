@@ -48,7 +48,8 @@ func (m *Market) known(id *ClientID) (slot uint32, over *clientid.Outcome) {
 
 // knownIn is known for an id of any session.
 func (m *Market) knownIn(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
-	if slot, over = m.leadsTo(session, id); slot != 0 {
+	slot, over = m.leadsTo(session, id)
+	if slot != 0 {
 		if why := m.endingNow(slot); why != NoReason {
 			m.end(slot, why, nil)
 			return m.leadsTo(session, id)
@@ -70,10 +71,12 @@ func (m *Market) endingNow(slot uint32) Reason {
 
 // leadsTo is known for an order that may be about to end.
 func (m *Market) leadsTo(session uint16, id *ClientID) (slot uint32, over *clientid.Outcome) {
-	if slot = m.orders.Find(session, id.raw()); slot != 0 || id[0] == 0 {
+	slot = m.orders.Find(session, id.raw())
+	if slot != 0 || id[0] == 0 {
 		return slot, nil
 	}
-	if slot, over = m.ids.Lead(session, id.raw()); over != nil && over.Number == 0 { // of a mass cancel
+	slot, over = m.ids.Lead(session, id.raw())
+	if over != nil && over.Number == 0 { // of a mass cancel
 		return 0, nil
 	}
 	if slot != 0 && m.order(slot).Session != session && m.rules.bounded() {

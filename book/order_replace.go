@@ -164,11 +164,13 @@ func (m *Market) replaceable(slot uint32, w *wanted) (price int64, why Reason) {
 	case unpriced.has(o.typ()) && w.price != 0:
 		return 0, UnsupportedOrder
 	case !unpriced.has(o.typ()) && o.conditions()&(PostOnly|PostOnlySlide) != 0:
-		if w.price, why = m.orders.postPrice(&m.ref, o.Instrument, o.side(), w.price, o.conditions()); why != NoReason {
+		w.price, why = m.orders.postPrice(&m.ref, o.Instrument, o.side(), w.price, o.conditions())
+		if why != NoReason {
 			return 0, why
 		}
 	}
-	if why = m.detailsReason(); why == NoReason {
+	why = m.detailsReason()
+	if why == NoReason {
 		why = m.changeReason(slot, w.price, w.stop, c.Qty)
 	}
 	return w.price, why
@@ -225,7 +227,8 @@ func (m *Market) leave(slot uint32) requeued {
 func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued) {
 	c, o := m.cmd, m.order(slot)
 	cum, old := o.cum(), o.Ref
-	if m.counters.ref++; m.ledger.charges {
+	m.counters.ref++
+	if m.ledger.charges {
 		o.FeeBound = m.feeBoundAfter(o, price, c.Qty)
 	}
 	o.Ref, o.Price, o.Qty, o.Open = m.counters.ref, price, uint32(c.Qty), uint32(c.Qty)-cum
@@ -254,7 +257,8 @@ func (m *Market) comeAgain(slot uint32, price int64, before ClientID, r requeued
 	case arrives:
 		m.arrive(slot, r.minimum)
 	default:
-		if m.rest(slot); m.rules.bounded() {
+		m.rest(slot)
+		if m.rules.bounded() {
 			m.retryAfter(o)
 		}
 	}

@@ -64,11 +64,13 @@ func (m *Market) named() (slot uint32, over *clientid.Outcome) {
 
 // knownByOrderID is known for a session's order with an id. It also finds those of earlier days.
 func (m *Market) knownByOrderID(session uint16, id uint64) (slot uint32, over *clientid.Outcome) {
-	if slot = m.orders.FindID(session, id); slot != 0 {
+	slot = m.orders.FindID(session, id)
+	if slot != 0 {
 		name := ClientID(m.order(slot).Name)
 		return m.knownIn(session, &name)
 	}
-	if over = m.ids.OfOrder(id); over == nil {
+	over = m.ids.OfOrder(id)
+	if over == nil {
 		over = m.past.OfOrder(id)
 	}
 	if over == nil || levels.KindOf(over.Kind).Session != session {
@@ -85,7 +87,8 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 		c.Protocol == OUCH || slot == 0 && over == nil {
 		return
 	}
-	if c = m.instead(c.Kind); slot == 0 {
+	c = m.instead(c.Kind)
+	if slot == 0 {
 		if c.Says(AnyInstrument) {
 			c.Instrument = levels.KindOf(over.Kind).Instrument
 		}
@@ -106,7 +109,8 @@ func (m *Market) complete(slot uint32, over *clientid.Outcome) {
 		c.Qty = int64(o.Qty)
 	}
 	if c.Says(KeepsPrice) {
-		if c.Price = o.Price; c.Type == TrailingStop && o.typ() == TrailingStopLimit {
+		c.Price = o.Price
+		if c.Type == TrailingStop && o.typ() == TrailingStopLimit {
 			c.Type = TrailingStopLimit // only the price tells them apart
 		}
 	}

@@ -17,7 +17,8 @@ func (m *Market) status() {
 		m.statusOfOne()
 		return
 	}
-	switch m.statusSlots = m.statusSlots[:0]; {
+	m.statusSlots = m.statusSlots[:0]
+	switch {
 	case c.Reason != NoReason:
 	case m.rules < answersBehaviour: // book by book, each as it would have traded
 		for slot := range m.orders.All {
@@ -58,7 +59,8 @@ func (m *Market) statusOfOne() {
 	case m.asksForParticipant(c.Session):
 		slot, over = m.participantsOrder()
 	default:
-		if slot, over = m.named(); slot == 0 && over == nil {
+		slot, over = m.named()
+		if slot == 0 && over == nil {
 			over = m.pastOutcome(&c.OrigID)
 		}
 	}

@@ -162,7 +162,8 @@ func (m *Market) pieceOfAll(mayTrade bool) {
 	if m.Unfinished() == 0 {
 		return
 	}
-	if t.pieces++; m.opening.busy {
+	t.pieces++
+	if m.opening.busy {
 		m.openOn()
 		return
 	}
@@ -285,7 +286,8 @@ func (orders *openOrders) nextLadder(ref *catalog, p *pass) bool {
 		}
 	}
 	if p.ladder == levels.Ladders {
-		if p.ladder = 0; p.instrument == math.MaxUint16 {
+		p.ladder = 0
+		if p.instrument == math.MaxUint16 {
 			return false
 		}
 		p.instrument++
@@ -433,7 +435,8 @@ func (m *Market) codeSweeps(c *state.Codec) {
 // codePass has the id of the order that the pass looks at next, 0: none. relink finds its slot.
 func (orders *openOrders) codePass(c *state.Codec, p *pass) {
 	id := orders.order(p.next).ID
-	if c.Values(&p.busy, &p.ladder, &p.instrument, &p.only, &id); p.ladder >= levels.Ladders {
+	c.Values(&p.busy, &p.ladder, &p.instrument, &p.only, &id)
+	if p.ladder >= levels.Ladders {
 		c.Fail("a pass through ladder %d", p.ladder)
 	} else if c.Reading {
 		p.nextID = id

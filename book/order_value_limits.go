@@ -137,7 +137,8 @@ func (m *Market) lotsInAuction(pair [2]uint32, price int64, qty uint32) uint32 {
 		if m.accountOf(m.order(pair[Buy]).Session) == m.accountOf(m.order(pair[Sell]).Session) {
 			h.day /= 2 // both orders draw on it
 		}
-		if qty = h.lots(price, qty); qty == 0 {
+		qty = h.lots(price, qty)
+		if qty == 0 {
 			m.endInAuction(slot, h.reason(m, o, price-h.bound))
 			break
 		}

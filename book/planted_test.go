@@ -23,7 +23,8 @@ func TestPlantedFaultsOfCost(t *testing.T) {
 
 func TestPlantedLeakOfHiddenPrices(t *testing.T) {
 	defer planted.Plant("")
-	if planted.Plant("hidden prices are known"); compareHiddenStates(map[string]int{}) == nil {
+	planted.Plant("hidden prices are known")
+	if compareHiddenStates(map[string]int{}) == nil {
 		t.Error("not found")
 	}
 }

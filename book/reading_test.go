@@ -11,7 +11,10 @@ import (
 func TestHashUnless(t *testing.T) {
 	m := tradedMarket(t)
 	asked := 0
-	whole, books, ok := m.HashUnless(func() bool { asked++; return false })
+	whole, books, ok := m.HashUnless(func() bool {
+		asked++
+		return false
+	})
 	if !ok || whole != m.Hash() || books != m.BookHash() {
 		t.Errorf("%x %x %v, not %x %x", whole, books, ok, m.Hash(), m.BookHash())
 	}
@@ -20,7 +23,10 @@ func TestHashUnless(t *testing.T) {
 	}
 	for _, last := range []int{0, 1, asked / 2, asked - 1} {
 		n := 0
-		if _, _, ok := m.HashUnless(func() bool { n++; return n > last }); ok || n != last+1 {
+		if _, _, ok := m.HashUnless(func() bool {
+			n++
+			return n > last
+		}); ok || n != last+1 {
 			t.Fatalf("it goes on after it was stopped: asked %d times", n)
 		}
 	}
@@ -29,7 +35,10 @@ func TestHashUnless(t *testing.T) {
 func TestCopyUnless(t *testing.T) {
 	m := tradedMarket(t)
 	asked := 0
-	c, ok := m.CopyUnless(func() bool { asked++; return false })
+	c, ok := m.CopyUnless(func() bool {
+		asked++
+		return false
+	})
 	if want := m.AppendSnapshot(nil); !ok || !bytes.Equal(c.Snapshot(), want) || !bytes.Equal(c.Snapshot(), want) {
 		t.Error("the copy is not the snapshot")
 	}
@@ -38,7 +47,10 @@ func TestCopyUnless(t *testing.T) {
 	}
 	for _, last := range []int{0, 1, asked / 2, asked - 1} {
 		n := 0
-		if _, ok := m.CopyUnless(func() bool { n++; return n > last }); ok || n > last+3 {
+		if _, ok := m.CopyUnless(func() bool {
+			n++
+			return n > last
+		}); ok || n > last+3 {
 			t.Fatalf("it goes on after it was stopped: asked %d times, %d wanted", n, last+1)
 		}
 	}
@@ -49,10 +61,17 @@ func TestEachResting(t *testing.T) {
 	for number := 1; number <= m.NumInstruments(); number++ {
 		for _, side := range []Side{Buy, Sell} {
 			all, n := m.RestingOrders(uint16(number), side, nil), 0
-			if !m.EachResting(uint16(number), side, func(o RestingOrder) bool { n++; return o == all[n-1] }) || n != len(all) {
+			if !m.EachResting(uint16(number), side, func(o RestingOrder) bool {
+				n++
+				return o == all[n-1]
+			}) || n != len(all) {
 				t.Errorf("order %d of %d is another", n, len(all))
 			}
-			if n = 0; len(all) > 1 && (m.EachResting(uint16(number), side, func(RestingOrder) bool { n++; return false }) || n != 1) {
+			n = 0
+			if len(all) > 1 && (m.EachResting(uint16(number), side, func(RestingOrder) bool {
+				n++
+				return false
+			}) || n != 1) {
 				t.Errorf("it goes on after the first: %d", n)
 			}
 		}

@@ -43,7 +43,8 @@ func (ref *catalog) referencePrice(number uint16) int64 {
 // nearestTick converts a price in units, or the price of the listing in place of 0.
 func (ref *catalog) nearestTick(number uint16, price int64) int64 {
 	l := &ref.Instruments[number]
-	if price = cmp.Or(price, ref.Entries[number].ReferencePrice); price == 0 {
+	price = cmp.Or(price, ref.Entries[number].ReferencePrice)
+	if price == 0 {
 		return 0
 	}
 	return min(max((price+l.Tick/2)/l.Tick, 1), l.MaxPrice)
@@ -104,7 +105,8 @@ func (ref *catalog) listingReason(most int, s InstrumentSpec) Reason {
 // startTrading gives an instrument that is being listed the state of the market.
 func (ref *catalog) startTrading(halted bool, number uint16) {
 	l := &ref.Instruments[number]
-	if l.State, ref.Entries[number].HaltedWithMarket = StateTrading, halted; halted {
+	l.State, ref.Entries[number].HaltedWithMarket = StateTrading, halted
+	if halted {
 		l.State = StateHalted
 	}
 }

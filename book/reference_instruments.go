@@ -78,11 +78,14 @@ func (r *InstrumentChange) listed(m *Market) uint16 {
 
 func (r InstrumentChange) check(m *Market) (p Preview) {
 	number := r.listed(m)
-	if p.Reason = r.Op.rejectReason(number != 0); p.Reason != NoReason {
+	p.Reason = r.Op.rejectReason(number != 0)
+	if p.Reason != NoReason {
 		return p
 	} else if r.Op == OpRemove {
 		return Preview{Orders: m.OpenOrders(number)}
-	} else if p.Reason = r.rejectReason(m.rules); p.Reason != NoReason {
+	}
+	p.Reason = r.rejectReason(m.rules)
+	if p.Reason != NoReason {
 		return p
 	} else if number == 0 {
 		return Preview{Reason: m.ref.listingReason(m.limits.Instruments, r.InstrumentSpec)}

@@ -54,7 +54,8 @@ type ParticipantChange struct {
 
 func (r ParticipantChange) check(m *Market) (p Preview) {
 	number, exists := m.ref.ByName(r.Name)
-	switch p.Reason = r.Op.rejectReason(exists); {
+	p.Reason = r.Op.rejectReason(exists)
+	switch {
 	case r.SameCustomer && !m.rules.knowsPersons():
 		p.Reason = UnknownRecord
 	case p.Reason != NoReason:
@@ -90,7 +91,8 @@ func (r ParticipantChange) apply(m *Market) Reason {
 		number = m.addPerson(MakeClientID(r.Name), number)
 	}
 	p := &m.ref.Participants[number]
-	if p.Retired = r.Op == OpRemove; !p.Retired {
+	p.Retired = r.Op == OpRemove
+	if !p.Retired {
 		p.Label = r.Group
 	}
 	if m.ParticipantEntry(number) != before {
@@ -161,7 +163,8 @@ func (e *sessionEntry) set(settings, reset string) {
 
 func (e *sessionEntry) code(c *state.Codec) {
 	c.Values(&e.reset, &e.retired, &e.day, &e.closed, &e.replaced)
-	if c.LongText(&e.settings); c.Reading {
+	c.LongText(&e.settings)
+	if c.Reading {
 		e.set(e.settings, e.reset)
 	}
 }
@@ -184,7 +187,8 @@ func (r *reference) noteSession(sessions *session.Table, number uint16) {
 	if s.IsWeb() {
 		return
 	}
-	if r.named[s.Name] = number; s.IsOUCH() && r.sessions[number].retired == NoReason {
+	r.named[s.Name] = number
+	if s.IsOUCH() && r.sessions[number].retired == NoReason {
 		r.accounts[strings.ToUpper(s.Name)] = number
 	}
 }
@@ -278,7 +282,8 @@ func (r SessionChange) apply(m *Market) Reason {
 	*e = sessionEntry{}
 	e.set(r.Settings, r.Reset)
 	m.sessions.Copy(number, true)
-	if m.reference.noteSession(&m.sessions, number); m.SessionEntry(number) != before {
+	m.reference.noteSession(&m.sessions, number)
+	if m.SessionEntry(number) != before {
 		m.changed(OfSession, number, r.Name)
 	}
 	return NoReason
@@ -287,7 +292,8 @@ func (r SessionChange) apply(m *Market) Reason {
 // renumber gives a name a new number, and retires the old one; 0: it has none.
 func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 	if e := &m.reference.sessions[old]; old != 0 {
-		if e.replaced = true; e.closed {
+		e.replaced = true
+		if e.closed {
 			m.dropUndelivered(old)
 		} else if e.retired == NoReason {
 			m.retire(sweep{whose: ofSession, of: old, why: SessionMoved})
@@ -322,7 +328,8 @@ func (m *Market) renumber(spec *SessionSpec, old uint16) (number uint16) {
 	}
 	if old != 0 || reused {
 		m.noteReset(number)
-		if s.Expect(1); s.IsOUCH() {
+		s.Expect(1)
+		if s.IsOUCH() {
 			m.endPeriod(number, MakeClientID("N"+strconv.FormatUint(m.reference.changes%1e9, 10)))
 		}
 	}
@@ -362,7 +369,8 @@ func (m *Market) retire(s sweep) {
 	open := 0
 	for _, number := range m.sessionsOf(&s) {
 		session, e := &m.sessions.All[number], &m.reference.sessions[number]
-		if open += session.OpenOrders; e.retired != NoReason {
+		open += session.OpenOrders
+		if e.retired != NoReason {
 			continue
 		}
 		e.retired, e.day = s.why, m.reference.days
@@ -394,12 +402,14 @@ func (m *Market) closeRetired(s *sweep) {
 		e.closed = true
 		session := &m.sessions.All[number]
 		toldByEvent := session.Connected && session.IsOUCH() // OUCH has no Logout with a text
-		if m.closeSession(number, e.retired.String(), false); toldByEvent {
+		m.closeSession(number, e.retired.String(), false)
+		if toldByEvent {
 			closed := &m.out[len(m.out)-1]
 			closed.Reason = e.retired
 			closed.setLastOutbound(session.NextOut - 1)
 		}
-		if m.sessions.Copy(number, false); e.replaced {
+		m.sessions.Copy(number, false)
+		if e.replaced {
 			m.dropUndelivered(number)
 		}
 	}
@@ -421,7 +431,8 @@ func (m *Market) refusesRetired() bool {
 	if s == nil || m.reference.sessions[c.Session].retired == NoReason {
 		return false
 	}
-	if s.Logons++; s.IsFIX() {
+	s.Logons++
+	if s.IsFIX() {
 		m.refuseLogon([]byte(m.reference.sessions[c.Session].retired.String()))
 	} else {
 		e := m.event(SessionMessageSent)

@@ -105,7 +105,8 @@ type refitted struct {
 // fit.
 func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) {
 	o := m.order(slot)
-	if r.Core = o.Core; o.Marks&levels.HasTerms != 0 {
+	r.Core = o.Core
+	if o.Marks&levels.HasTerms != 0 {
 		r.terms, r.details = *m.orders.Terms(slot), m.details.ofOrder(&m.orders, slot)
 	}
 	v, t, d := conversion{from: m.Instrument(o.Instrument), to: Instrument{Tick: tick, Lot: lot}}, &r.terms, &r.details
@@ -116,7 +117,8 @@ func (m *Market) refitted(slot uint32, tick, lot int64) (r refitted, fits bool) 
 	r.Qty, r.Open, t.Display, t.Shown = uint32(qty), uint32(open), uint32(display), uint32(shown)
 	fits = v.why == NoReason && qty <= m.limits.MaxQty || planted.Bug("orders that do not fit are kept")
 	// A request cannot repeat prices that are off the new tick.
-	if v.prices(&t.ToldStop, &t.ToldPrice); v.why != NoReason {
+	v.prices(&t.ToldStop, &t.ToldPrice)
+	if v.why != NoReason {
 		t.ToldStop, t.ToldPrice = t.Stop, r.Price
 	}
 	return r, fits
@@ -134,11 +136,13 @@ func (m *Market) refit(slot uint32) bool {
 		return false
 	}
 	m.withdraw(slot)
-	if o.Core, o.Instrument = r.Core, current; o.Marks&levels.HasTerms != 0 {
+	o.Core, o.Instrument = r.Core, current
+	if o.Marks&levels.HasTerms != 0 {
 		r.terms.Details = m.details.number(&r.details, nil)
 		*m.orders.Terms(slot) = r.terms
 	}
-	if m.place(slot, ladder, price); levels.IsStopped(ladder) && trailing.has(o.typ()) {
+	m.place(slot, ladder, price)
+	if levels.IsStopped(ladder) && trailing.has(o.typ()) {
 		m.startTrailing(slot)
 	}
 	return true

@@ -55,12 +55,14 @@ func (f *referenceFlow) apply(c Command) []Event {
 	for i := range events {
 		e := &events[i]
 		f.events = e.AppendTo(f.events)
-		if f.reasons[e.Reason]++; e.OutSeq != 0 && e.OrderID != 0 && e.Kind != CancelRejected {
+		f.reasons[e.Reason]++
+		if e.OutSeq != 0 && e.OrderID != 0 && e.Kind != CancelRejected {
 			f.must(f.naive.report(f.m, e))
 		}
 	}
 	if f.r.IntN(200) == 0 || f.m.Unfinished() != 0 && f.r.IntN(8) == 0 {
-		if f.m = restored(f.t, referenceLimits, f.m); f.m.Hash() != f.twin.Hash() {
+		f.m = restored(f.t, referenceLimits, f.m)
+		if f.m.Hash() != f.twin.Hash() {
 			f.t.Fatal("the hash differs after a restore")
 		}
 	}
@@ -112,8 +114,11 @@ func (f *referenceFlow) halt() {
 	c := Command{Kind: TradingAction, Code: map[bool]byte{true: 'H', false: 'T'}[halt]}
 	if in := f.naive.instruments[name]; in == nil || f.r.IntN(2) == 0 {
 		f.naive.halted = halt
-	} else if c.Instrument, _ = f.m.InstrumentBySymbol(name); halt || !f.naive.halted {
-		in.halted = halt
+	} else {
+		c.Instrument, _ = f.m.InstrumentBySymbol(name)
+		if halt || !f.naive.halted {
+			in.halted = halt
+		}
 	}
 	f.apply(c)
 }
@@ -155,7 +160,9 @@ func (f *referenceFlow) request() {
 	s, in := m.Session(c.Session), m.Instrument(c.Instrument)
 	if c.Session == 0 || c.Instrument == 0 || s.Protocol == OUCH && c.Kind != Enter {
 		return
-	} else if c.Protocol, c.Epoch, c.InSeq = s.Protocol, s.Epoch, s.NextIn; !s.Connected {
+	}
+	c.Protocol, c.Epoch, c.InSeq = s.Protocol, s.Epoch, s.NextIn
+	if !s.Connected {
 		f.apply(Command{Kind: Logon, Protocol: s.Protocol, Session: c.Session, InSeq: s.NextIn, Seconds: 30})
 		return
 	} else if s.Flags&DropCopy != 0 {
@@ -247,12 +254,14 @@ func TestReadsWhatTheTwelfthVersionWrote(t *testing.T) {
 	for b := kept(t, "v12/commands"); len(b) > 0; {
 		var c Command
 		n, err := DecodeCommand(b, &c)
-		if b = b[n:]; err != nil {
+		b = b[n:]
+		if err != nil {
 			t.Fatal(err)
 		}
 		for _, e := range m.Apply(&c, nil) {
 			var was Event
-			if events = nextKept(t, events, &was); was != e {
+			events = nextKept(t, events, &was)
+			if was != e {
 				t.Fatalf("%s: an event was\n%+v\nand is now\n%+v", brief(c), was, e)
 			}
 		}
@@ -374,7 +383,8 @@ func TestLimitsOfReferenceData(t *testing.T) {
 		tick++
 		why = answer(t, m, InstrumentChange{InstrumentSpec{Name: "A", Tick: tick, Lot: 1}, OpChange}, 0)
 	}
-	if m = restored(t, l, m); why != InstrumentNumbersUsed || m.Current(1) != 65535 || m.Instrument(65535).Tick != tick-1 {
+	m = restored(t, l, m)
+	if why != InstrumentNumbersUsed || m.Current(1) != 65535 || m.Instrument(65535).Tick != tick-1 {
 		t.Errorf("%q with the number %d", why, m.Current(1))
 	}
 	if why := answer(t, m, InstrumentChange{InstrumentSpec{Name: "C", Tick: 1, Lot: 1}, OpAdd}, 0); why != InstrumentNumbersUsed {
@@ -383,7 +393,8 @@ func TestLimitsOfReferenceData(t *testing.T) {
 	m.Apply(&Command{Kind: Operate, Code: OperateAll}, nil)
 	m.Apply(&Command{Kind: NewDay, ClientID: name("DAY2")}, nil)
 	for ticks := 0; m.Unfinished() != 0 || m.FeedSession() != "DAY2"; ticks++ {
-		if m.Apply(&Command{Kind: Tick}, nil); m.Unfinished() == 0 {
+		m.Apply(&Command{Kind: Tick}, nil)
+		if m.Unfinished() == 0 {
 			m.Apply(&Command{Kind: NewDay, ClientID: name("DAY2")}, nil)
 		} else if ticks > 10_000 {
 			t.Fatal("a pass through all numbers does not end")

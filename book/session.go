@@ -171,7 +171,8 @@ func (m *Market) takeLogon(s *session.State) {
 	if begins {
 		m.delivery.beginPeriod(m.cmd, s, st)
 	}
-	if m.answerLogon(s, st, flags); begins {
+	m.answerLogon(s, st, flags)
+	if begins {
 		m.carryOver(c.Session)
 	}
 	if s.Connected {

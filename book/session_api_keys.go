@@ -96,7 +96,8 @@ func (all *apiKeys) list() (keys []APIKey) {
 }
 
 func (all *apiKeys) code(c *state.Codec) {
-	if all.Code(c, MaxAPIKeys, "API keys"); c.Reading {
+	all.Code(c, MaxAPIKeys, "API keys")
+	if c.Reading {
 		for _, key := range all.list() {
 			all.admit(key)
 		}

@@ -170,10 +170,12 @@ func (all *blotters) note(e *Event, c *Command, u units) {
 	if o == nil {
 		return // a trade is cancelled whose order has left the blotter
 	}
-	if o.Cum, o.Value, o.Fee = o.Cum+fill.Qty, o.Value+fill.Price*fill.Qty, o.Fee+fill.Fee; o.Ended != 0 {
+	o.Cum, o.Value, o.Fee = o.Cum+fill.Qty, o.Value+fill.Price*fill.Qty, o.Fee+fill.Fee
+	if o.Ended != 0 {
 		return
 	}
-	switch o.Qty = e.Qty * u.lot; {
+	o.Qty = e.Qty * u.lot
+	switch {
 	case e.Kind == Triggered:
 		o.Triggered = e.Time
 	case e.Leaves == 0:
@@ -194,7 +196,8 @@ func (all *blotters) end(b *blotter, o WebOrder) {
 	b.open.Delete(o.ID)
 	b.ended.Insert(o.ID, &o)
 	b.endings = append(b.endings, o.ID)
-	if all.open, all.ended = all.open-1, all.ended+1; all.ended <= KeptWebOrders {
+	all.open, all.ended = all.open-1, all.ended+1
+	if all.ended <= KeptWebOrders {
 		return
 	}
 	b = all.fullest(func(b *blotter) int { return b.ended.Len() })
@@ -209,7 +212,8 @@ func (all *blotters) end(b *blotter, o WebOrder) {
 
 func (all *blotters) addFill(b *blotter, f *WebFill) {
 	b.fills.Insert(f.key(), f)
-	if all.fills++; all.fills <= KeptWebFills {
+	all.fills++
+	if all.fills <= KeptWebFills {
 		return
 	}
 	b = all.fullest(func(b *blotter) int { return b.fills.Len() })
@@ -276,7 +280,8 @@ func (all *blotters) code(c *state.Codec, sessions, instruments int) {
 			return f.key() * state.Flag(int(f.Instrument) <= instruments && f.spare == 0)
 		})
 		for i := range b.ended.Len() {
-			if state.Value(c, state.Element(c, &b.endings, i)); c.Reading && b.ended.Find(b.endings[i]) == nil {
+			state.Value(c, state.Element(c, &b.endings, i))
+			if c.Reading && b.ended.Find(b.endings[i]) == nil {
 				c.Fail("web order %d has not ended", b.endings[i])
 			}
 		}
@@ -319,7 +324,8 @@ func (all *blotters) presumedHorizon(b *blotter) (h WebHorizon) {
 		first := b.ended.Find(b.endings[0])
 		h.Order, h.Created = first.ID, first.Ended
 		for id, o := range b.ended.Above(first.ID) { // a dropped id may lie among these
-			if h.Order = id; o.Created > first.Ended {
+			h.Order = id
+			if o.Created > first.Ended {
 				break
 			}
 		}

@@ -73,7 +73,8 @@ func (m *Market) horizonsSection() state.Section {
 		state.Value(c, &m.capture.horizon)
 		for number := range state.Each[uint16](c, m.NumSessions(), m.NumSessions(), "horizons") {
 			h := m.blotters.read(uint16(number)).horizon
-			if state.Value(c, &h); c.Reading && h != (WebHorizon{}) {
+			state.Value(c, &h)
+			if c.Reading && h != (WebHorizon{}) {
 				m.blotters.write(uint16(number)).horizon = h
 			}
 		}

@@ -32,11 +32,13 @@ func TestTheHorizonCoversWhatWasDropped(t *testing.T) {
 			}
 			break
 		}
-		if s.m = restored(t, s.limits, s.m); HorizonOf(s.m, webSession) != h {
+		s.m = restored(t, s.limits, s.m)
+		if HorizonOf(s.m, webSession) != h {
 			t.Errorf("%+v comes back as %+v", h, HorizonOf(s.m, webSession))
 		}
 	}
-	if enter(100); HorizonOf(s.m, webSession) != (WebHorizon{}) {
+	enter(100)
+	if HorizonOf(s.m, webSession) != (WebHorizon{}) {
 		t.Error("nothing is dropped yet")
 	}
 	enter(KeptWebOrders)

@@ -42,7 +42,8 @@ func TestAKeyIsCheckedInTheOrderOfTheLog(t *testing.T) {
 func TestOlderRulesGetNoCredentials(t *testing.T) {
 	s, c := newWebStory(t), webLimit("a", Buy, 1, 10)
 	c.Credentials = 1
-	if s.m.Restrict(&c); c != webLimit("a", Buy, 1, 10) {
+	s.m.Restrict(&c)
+	if c != webLimit("a", Buy, 1, 10) {
 		t.Errorf("the log gets %+v", c)
 	}
 }

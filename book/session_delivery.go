@@ -72,7 +72,8 @@ func (d *delivery) keep(e *Event, sessions []session.State) {
 	if e.OutSeq == 1 && st.len() == 0 {
 		st.oldestDetails = math.MaxUint32
 	}
-	if st.noteDetails(e.Details()); !outlivesReset(e) {
+	st.noteDetails(e.Details())
+	if !outlivesReset(e) {
 		return
 	}
 	made := madeAway
@@ -189,7 +190,8 @@ func (d *delivery) offerAll(rules rulesVersion, index uint64, sessions int) {
 
 // takeLost returns how many reports went beyond the bounds, and forgets that.
 func (u *undelivered) takeLost() (lost uint64) {
-	if lost = u.lost; lost > 0 {
+	lost = u.lost
+	if lost > 0 {
 		u.lost, u.lostUpTo = 0, 0
 	}
 	return lost
@@ -227,7 +229,8 @@ func (d *delivery) reportsSection(sessions int) state.Section {
 func (d *delivery) hashReports(h uint64, sessions int, stop func() bool) (_ uint64, ok bool) {
 	for number := 0; d.reports.len > 0 && number <= sessions; number++ {
 		for _, q := range d.periods[number].queues() {
-			if h, ok = q.hash(h, stop); !ok {
+			h, ok = q.hash(h, stop)
+			if !ok {
 				return 0, false
 			}
 		}

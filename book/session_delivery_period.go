@@ -126,7 +126,8 @@ func (d *delivery) beginPeriod(c *Command, s *session.State, st *period) {
 	// is too early by the Logon's delay, and the two times may be of different leaders' clocks. So
 	// it is not for a client that may still have the old period's requests.
 	sent, arrived := c.SentAndArrived()
-	if st.began = sent; c.InSeq > 1 && sent > 0 && (!st.mayBeOld(c.InSeq) || planted.Bug("a late Logon dates the reset back")) {
+	st.began = sent
+	if c.InSeq > 1 && sent > 0 && (!st.mayBeOld(c.InSeq) || planted.Bug("a late Logon dates the reset back")) {
 		roundedOff := second * int64(state.Flag(sent%second == 0))
 		st.began = min(sent, sent+roundedOff-(arrived-st.resetAt))
 	}

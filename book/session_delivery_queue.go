@@ -59,11 +59,13 @@ func (p *reportPool) push(q *reportQueue) *keptReport {
 // pop drops the first report.
 func (p *reportPool) pop(q *reportQueue) {
 	p.len--
-	if q.start, q.len = q.start+1, q.len-1; q.start < reportsInChunk && q.len > 0 {
+	q.start, q.len = q.start+1, q.len-1
+	if q.start < reportsInChunk && q.len > 0 {
 		return
 	}
 	c := q.head
-	if q.head, q.start = c.next, 0; q.len == 0 {
+	q.head, q.start = c.next, 0
+	if q.len == 0 {
 		q.tail = nil
 	}
 	if p.spares < maxSpareChunks {
@@ -95,7 +97,8 @@ func (p *reportPool) code(c *state.Codec, q *reportQueue) {
 			r := p.push(q)
 			n, err := DecodeEvent(c.Bytes, &r.Event)
 			c.Bytes = c.Bytes[n:]
-			if c.Values(&r.number, &r.made); err != nil || r.made > madeWaiting {
+			c.Values(&r.number, &r.made)
+			if err != nil || r.made > madeWaiting {
 				c.Fail("an undelivered report: %v", err)
 			}
 		}

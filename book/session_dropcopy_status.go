@@ -62,7 +62,8 @@ func (m *Market) orderOfSibling(session uint16) (slot uint32, over *clientid.Out
 	case s.IsOUCH():
 		id = parseChannelID(id.Text())
 	}
-	if slot, over = m.knownIn(session, &id); slot == 0 && over == nil && id[0] > NumberedID {
+	slot, over = m.knownIn(session, &id)
+	if slot == 0 && over == nil && id[0] > NumberedID {
 		over = m.rules.ownOutcome(session, m.past.Outcome(session, id.raw()))
 	}
 	return slot, over

@@ -115,7 +115,8 @@ func (m *Market) moveSessions(gateway uint16, adopts bool) {
 	for number := 1; number < len(m.sessions.All); number++ {
 		s, l := &m.sessions.All[number], &m.gateways.links[number]
 		if l.gateway == gateway {
-			if l.gateway = 0; l.unanswered(s) {
+			l.gateway = 0
+			if l.unanswered(s) {
 				m.sessionClosed(uint16(number), s.Epoch) // the rival repeats its Logon at once
 			}
 		} else if adopts && s.Connected && l.gateway == 0 {
@@ -202,7 +203,8 @@ func (g *gateways) code(c *state.Codec, sessions int) {
 	}
 	for number := range state.Each[uint16](c, sessions, sessions, "sessions at gateways") {
 		l := &g.links[number]
-		if c.Values(&l.gateway, &l.firstEpoch, &l.challengedAt, &l.nextIn); l.gateway > MaxGateway {
+		c.Values(&l.gateway, &l.firstEpoch, &l.challengedAt, &l.nextIn)
+		if l.gateway > MaxGateway {
 			c.Fail("session %d is at gateway %d", number, l.gateway)
 		}
 	}

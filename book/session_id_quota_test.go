@@ -31,7 +31,8 @@ func TestOneSessionLeavesIDsForOthers(t *testing.T) {
 				}
 				return orders
 			}
-			if orders++; orders%50 == 0 {
+			orders++
+			if orders%50 == 0 {
 				m = restored(t, l, m)
 			}
 		}

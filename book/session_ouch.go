@@ -424,7 +424,8 @@ func (m *Market) tellDaySoFar(session uint16) {
 func (m *Market) tellPoint(session uint16, code byte) {
 	e := m.event(SystemEventOccurred)
 	e.Code = code
-	if m.send(e, session); code == StartOfSystemHours && m.asSpecified(session) {
+	m.send(e, session)
+	if code == StartOfSystemHours && m.asSpecified(session) {
 		m.delivery.periods[session].dayStart = e.OutSeq
 	}
 }

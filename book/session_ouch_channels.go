@@ -65,7 +65,10 @@ func (c *Command) entryDisabled(s *session.State) bool {
 func (c *Command) disableEntry(s *session.State, disabled bool) {
 	if ch := s.Channel(c.ClientID.Channel()); ch != nil {
 		ch.Disabled = disabled
-	} else if s.Flags &^= EntryDisabled; disabled {
-		s.Flags |= EntryDisabled
+	} else {
+		s.Flags &^= EntryDisabled
+		if disabled {
+			s.Flags |= EntryDisabled
+		}
 	}
 }

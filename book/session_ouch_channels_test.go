@@ -43,7 +43,8 @@ func TestHashSeesChannels(t *testing.T) {
 		if m.Hash() != want {
 			t.Fatal("the same commands have another hash")
 		}
-		if change(&m.sessions); m.Hash() == want {
+		change(&m.sessions)
+		if m.Hash() == want {
 			t.Errorf("%s changed, and the hash did not", what)
 		}
 	}
@@ -100,7 +101,8 @@ func TestAnyCommandOfChannels(t *testing.T) {
 				Price: r.Int64N(5) * 100, Qty: r.Int64N(5), Code: "QCDEPSTA"[r.IntN(8)], ClientID: ids[r.IntN(len(ids))], OrigID: ids[r.IntN(len(ids))],
 				TIF: TimeInForce(r.IntN(int(timesInForce))), SelfTrade: SelfTrade(r.IntN(int(selfTrades))), Reason: []Reason{0, 0, 0, UnsupportedOrder}[r.IntN(4)],
 			}
-			if c.Epoch = m.Session(c.Session).Epoch; r.IntN(2) == 0 {
+			c.Epoch = m.Session(c.Session).Epoch
+			if r.IntN(2) == 0 {
 				c.InSeq = m.NextNumber(c.Session, c.ClientID.Channel())
 			}
 			m.Apply(&c, nil)

@@ -40,7 +40,8 @@ func (id *ClientID) SetOptions(o Options) {
 	for i, v := range [...]uint32{o.MaxFloor, o.Lifetime} {
 		id[optionsAt+3*i], id[optionsAt+3*i+1], id[optionsAt+3*i+2] = byte(v>>16), byte(v>>8), byte(v)
 	}
-	if id[marksAt] = hasOptions; o.PostOnly {
+	id[marksAt] = hasOptions
+	if o.PostOnly {
 		id[marksAt] |= enteredPostOnly
 	}
 }
@@ -83,7 +84,8 @@ func (m *Market) replaceChain(slot uint32) Reason {
 		return NoReason
 	}
 	again := m.leave(slot)
-	if again.minimum = 0; c.MinQty > int64(o.cum()) {
+	again.minimum = 0
+	if c.MinQty > int64(o.cum()) {
 		again.minimum = uint32(c.MinQty)
 	}
 	// The feed's replace message keeps how an order is shown.
@@ -166,7 +168,8 @@ func (m *Market) chainReason(slot uint32) Reason {
 	case c.Conditions&PostOnly != 0:
 		_, why = m.orders.postPrice(&m.ref, o.Instrument, o.side(), c.Price, PostOnly)
 	}
-	if why = cmp.Or(why, m.detailsReason()); why != NoReason {
+	why = cmp.Or(why, m.detailsReason())
+	if why != NoReason {
 		return why
 	}
 	return m.changeReason(slot, c.Price, m.orders.present(slot).stop, c.Qty-m.orders.preventedOf(slot))

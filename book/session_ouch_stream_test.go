@@ -19,7 +19,8 @@ func TestEachStreamHasItsName(t *testing.T) {
 		want        string
 	}{{ScheduledDay, 0, "DAY0 and "}, {0, ResetNumbers, "DAY1 and DAY1"}, {ScheduledDay, 0, "DAY2 and DAY1"}, {0, 0, "DAY2 and DAY1"}} {
 		m.Apply(&Command{Kind: NewDay, ClientID: name(fmt.Sprint("DAY", day)), Code: c.code, Flags: c.flags}, nil)
-		if m = restored(t, numberedLimits, m); m.Stream(1)+" and "+m.Stream(2) != c.want {
+		m = restored(t, numberedLimits, m)
+		if m.Stream(1)+" and "+m.Stream(2) != c.want {
 			t.Errorf("day %d: the streams are %q and %q, want %s", day, m.Stream(1), m.Stream(2), c.want)
 		}
 	}

@@ -442,7 +442,8 @@ func TestTheIDOfANumberIsItsOwn(t *testing.T) {
 func TestProofOfAnOUCHSession(t *testing.T) {
 	m := openNumbered()
 	logon := Command{Kind: Logon, Protocol: OUCH, Session: 1, ClientID: name("proof")}
-	if m.Apply(&logon, nil); m.Proof(1) != (ClientID{}) {
+	m.Apply(&logon, nil)
+	if m.Proof(1) != (ClientID{}) {
 		t.Errorf("with behaviour %d: %q", m.Behaviour(), m.Proof(1))
 	}
 	m.Apply(&Command{Kind: RaiseBehaviour, Code: ouchProofBehaviour}, nil)

@@ -28,7 +28,8 @@ func (m *Market) keepReports() {
 	}
 	for m.keptUpTo < len(m.out) {
 		e := &m.out[m.keptUpTo]
-		switch m.keptUpTo++; {
+		m.keptUpTo++
+		switch {
 		case e.OutSeq == 0:
 		case !m.sessions.All[e.Session].IsWeb():
 			m.delivery.keep(e, m.sessions.All)
@@ -52,7 +53,8 @@ func (m *Market) takeReceipt() {
 func (m *Market) carryOver(number uint16) (count int) {
 	if lost := m.delivery.periods[number].takeLost(); lost > 0 {
 		e := m.event(ReportsLost)
-		if e.Session, e.Qty, e.InSeq = number, int64(lost), m.cmd.InSeq; m.sessions.All[number].IsFIX() {
+		e.Session, e.Qty, e.InSeq = number, int64(lost), m.cmd.InSeq
+		if m.sessions.All[number].IsFIX() {
 			m.send(e, number)
 		}
 	}
@@ -61,7 +63,8 @@ func (m *Market) carryOver(number uint16) (count int) {
 		*e = original
 		e.Kind, e.Index, e.Time, e.Feed, e.FeedSeq = CarriedOver, m.counters.index, m.counters.time, 0, 0
 		m.send(e, number)
-		if e.setOriginal(&original); mayHave {
+		e.setOriginal(&original)
+		if mayHave {
 			e.Flags |= PossResend
 		}
 		count++

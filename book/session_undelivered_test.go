@@ -77,7 +77,8 @@ func TestAReceiptOfAnEarlierConnectionDoesNotCount(t *testing.T) {
 	late := s.command([]string{"A", "disconnect"})
 	late.Confirm(Receipt{From: 1, To: 100})
 	play("A logon; A enter a buy 1@1000; B enter b sell 1@1000")
-	if s.apply(late); s.m.delivery.periods[1].len() != 1 {
+	s.apply(late)
+	if s.m.delivery.periods[1].len() != 1 {
 		t.Errorf("%d reports are kept", s.m.delivery.periods[1].len())
 	}
 }

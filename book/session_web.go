@@ -111,12 +111,14 @@ func (m *Market) cancelWeb() {
 // enterWeb enters an order. One with funds becomes a market order for what they pay for.
 func (m *Market) enterWeb() {
 	if c := m.cmd; c.Funds() != 0 && c.Reason == NoReason && m.ref.Has(c.Instrument) && c.Side <= Sell {
-		switch c = m.instead(Enter); {
+		c = m.instead(Enter)
+		switch {
 		case c.Type == Stop && m.rules.bounded() && c.TIF == ImmediateOrCancel && c.Funds() <= math.MaxInt64:
 		case c.Type != MarketOrder || c.TIF != ImmediateOrCancel || c.Funds() > math.MaxInt64:
 			c.Reason = UnsupportedOrder
 		case m.rules.bounded() && !planted.Bug("funds are sized before the checks"):
-			if m.sizing = (sizing{active: true, most: c.Qty}); c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
+			m.sizing = (sizing{active: true, most: c.Qty})
+			if c.Qty == 0 || c.Qty > m.ref.Instruments[c.Instrument].MaxQty {
 				c.Qty = 1
 			}
 		default:

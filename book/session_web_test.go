@@ -231,7 +231,8 @@ func TestTheBlotterAgreesWithTheBook(t *testing.T) {
 		case 10:
 			s.propose(TradeCancel{Match: s.m.counters.match - random.Uint64N(3), Qty: random.Int64N(2)})
 		}
-		if s.apply(c); step%500 == 499 {
+		s.apply(c)
+		if step%500 == 499 {
 			s.play(fmt.Sprintf("new-day NEXT%d", step))
 			s.m = restored(t, s.limits, s.m)
 		}

@@ -96,7 +96,8 @@ func TestOneFirmLeavesRoomForFormerNumbers(t *testing.T) {
 		s.refusal(fmt.Sprintf("O replace %d %d 1@5", number+1, number))
 	}
 	s.m = restored(t, s.limits, s.m)
-	if s.play("P replace 2 1 1@6; P cancel 1 0"); s.m.Resting() != 1 || s.m.ids.Numbers() != s.limits.Orders/2+1 {
+	s.play("P replace 2 1 1@6; P cancel 1 0")
+	if s.m.Resting() != 1 || s.m.ids.Numbers() != s.limits.Orders/2+1 {
 		t.Errorf("%d orders rest, and %d numbers are kept", s.m.Resting(), s.m.ids.Numbers())
 	}
 }

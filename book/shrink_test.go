@@ -47,7 +47,8 @@ func shortest(tb testing.TB, l Limits, pieces int, commands []playedCommand) str
 	if !fails(commands, false) {
 		// Only what is looked at now and then differs: look at all of it each time, behind the last
 		// time that nothing was wrong.
-		if often = true; len(commands) > 5000 || !fails(commands, true) {
+		often = true
+		if len(commands) > 5000 || !fails(commands, true) {
 			return "the same commands once more give no difference; the seed does"
 		}
 	}

@@ -44,7 +44,8 @@ func (m *Market) codeCounters(c *state.Codec) {
 // code writes or reads the sections.
 func (m *Market) code(c *state.Codec) {
 	n := &m.counters
-	if m.codeCounters(c); c.Format >= 5 {
+	m.codeCounters(c)
+	if c.Format >= 5 {
 		m.codeDay(c)
 	}
 	if c.Format >= 9 {
@@ -58,16 +59,19 @@ func (m *Market) code(c *state.Codec) {
 	for i := 0; c.Reading && i < m.NumInstruments(); i++ {
 		m.addBook()
 	}
-	if m.sessions.Code(c, m.NumParticipants()); c.Reading {
+	m.sessions.Code(c, m.NumParticipants())
+	if c.Reading {
 		m.reference.sessions = make([]sessionEntry, len(m.sessions.All))
 	}
 	if c.Format >= 4 {
 		m.details.code(c)
 	}
-	if m.orders.Code(c, &m.ids, int(min(n.resting, math.MaxInt32/2)), n.index); c.Format >= 7 {
+	m.orders.Code(c, &m.ids, int(min(n.resting, math.MaxInt32/2)), n.index)
+	if c.Format >= 7 {
 		m.codeWork(c)
 	}
-	if m.ids.Code(c); m.rules >= RecordBehaviour {
+	m.ids.Code(c)
+	if m.rules >= RecordBehaviour {
 		m.codeNamed(c)
 	}
 }
@@ -124,7 +128,8 @@ func (m *Market) Hash() uint64 {
 // HashUnless is Hash and BookHash for a reader that others may have to wait for: it gives up, and
 // ok is false, when stop says so. That is asked every few microseconds.
 func (m *Market) HashUnless(stop func() bool) (whole, books uint64, ok bool) {
-	if whole, ok = m.hash(stop); ok {
+	whole, ok = m.hash(stop)
+	if ok {
 		books, ok = m.bookHash(stop)
 	}
 	return whole, books, ok
@@ -144,27 +149,33 @@ func (m *Market) hash(stop func() bool) (hash uint64, ok bool) {
 		h = state.HashWords(h, uint64(b.Orders), uint64(b.ClientIDs), uint64(b.PriceNodes))
 	}
 	h = m.details.hash(m.sessions.Hash(m.ref.Hash(h), m.rules >= shareBehaviour))
-	if h, ok = m.orders.Hash(h, &m.ids, stop); !ok {
+	h, ok = m.orders.Hash(h, &m.ids, stop)
+	if !ok {
 		return 0, false
 	}
 	if m.rules >= RecordBehaviour {
 		h = m.ledger.lasting.hash(state.HashOf(h, m.codeNamed))
 	}
-	if h, ok = m.delivery.hashReports(h, m.NumSessions(), stop); !ok {
+	h, ok = m.delivery.hashReports(h, m.NumSessions(), stop)
+	if !ok {
 		return 0, false
 	}
-	if h, ok = m.past.Hash(h, stop); !ok {
+	h, ok = m.past.Hash(h, stop)
+	if !ok {
 		return 0, false
 	}
 	if m.rules >= ReferenceBehaviour {
-		if h, ok = m.hashReference(h, stop); !ok {
+		h, ok = m.hashReference(h, stop)
+		if !ok {
 			return 0, false
 		}
 	}
-	if h, ok = m.venue.trades.Hash(h, stop); !ok {
+	h, ok = m.venue.trades.Hash(h, stop)
+	if !ok {
 		return 0, false
 	}
-	if h, ok = m.blotters.hash(h, stop); !ok {
+	h, ok = m.blotters.hash(h, stop)
+	if !ok {
 		return 0, false
 	}
 	var work, carrying func(*state.Codec)

@@ -25,7 +25,8 @@ func ReadSnapshotHead(src []byte) (SnapshotHead, error) {
 		return SnapshotHead{}, fmt.Errorf("%w: it does not begin with %s to %s", ErrSnapshot, snapshotFirst, snapshotMagic)
 	}
 	m, c := new(Market), &state.Codec{Reading: true, Format: int(src[n-1] - '0'), Bytes: src[n:]}
-	if m.codeCounters(c); c.Format >= 5 {
+	m.codeCounters(c)
+	if c.Format >= 5 {
 		c.Values(&m.rules, &m.day.began) // as codeDay begins
 		codeFeedSession(c, &m.day.session)
 	}

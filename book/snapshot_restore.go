@@ -54,7 +54,8 @@ func checkSnapshot(src []byte) error {
 func (m *Market) restore(src []byte, stop func() bool) (*Market, error) {
 	head := len(snapshotMagic)
 	c := &state.Codec{Reading: true, Format: int(src[head-1] - '0'), Bytes: src[head : len(src)-8], Stop: stop}
-	if m.code(c); c.Err == nil {
+	m.code(c)
+	if c.Err == nil {
 		m.reindex()
 		m.venue.shareRevisions(&m.ref)
 		m.relink(c)
@@ -98,7 +99,8 @@ func (m *Market) relink(c *state.Codec) {
 		changed := v.changed
 		m.expose(o, 1)
 		v.changed = changed
-		if relinkIDs(o.ID, o.Session, &o.Entry, slot); isStop && trailing.has(o.typ()) {
+		relinkIDs(o.ID, o.Session, &o.Entry, slot)
+		if isStop && trailing.has(o.typ()) {
 			m.startTrailing(slot)
 		}
 		for _, p := range under {

@@ -37,7 +37,8 @@ func refuseNames(p *project, files, names []string, advice string) {
 			return
 		}
 		file, line := p.fileOf(id)
-		if seen[path.Base(file)] = true; slices.Contains(files, path.Base(file)) && slices.Contains(names, id.Name) {
+		seen[path.Base(file)] = true
+		if slices.Contains(files, path.Base(file)) && slices.Contains(names, id.Name) {
 			p.t.Errorf("%s:%d names %s: %s", file, line, id.Name, advice)
 		}
 	})

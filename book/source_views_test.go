@@ -126,7 +126,10 @@ func TestOnlyViewsNameTheReusedFields(t *testing.T) {
 				}
 			}
 			file, line := p.fileOf(name)
-			if slices.ContainsFunc(viewFiles, func(pattern string) bool { is, _ := path.Match(pattern, file); return is }) {
+			if slices.ContainsFunc(viewFiles, func(pattern string) bool {
+				is, _ := path.Match(pattern, file)
+				return is
+			}) {
 				inViews++
 			} else {
 				t.Errorf("%s:%d names %s of a command or an event: use a view of book/view_*.go", file, line, name.Name)

@@ -77,7 +77,8 @@ func (s *story) play(words []string) (events []Event) {
 	}
 	for i := range events {
 		if e := &events[i]; e.Kind == RecordDone || e.Kind == RecordRefused {
-			if e.Code = 0; e.Reason != foreseen.Reason || e.Qty != int64(foreseen.Orders) {
+			e.Code = 0
+			if e.Reason != foreseen.Reason || e.Qty != int64(foreseen.Orders) {
 				s.t.Fatalf("%q: the preview was %+v, and then came %s", words, foreseen, brief(*e))
 			}
 		}

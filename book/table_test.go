@@ -130,7 +130,8 @@ func TestNewOrdersInEachPhase(t *testing.T) {
 			price = 99
 		}
 		c.other("sell 10@101 gtc")
-		if c.enter(o, price, "gtc"); c.had(Rejected) {
+		c.enter(o, price, "gtc")
+		if c.had(Rejected) {
 			return "no"
 		} else if c.had(Filled) {
 			return "trades"
@@ -145,8 +146,11 @@ func TestNewOrdersInEachPhase(t *testing.T) {
 		}
 		if _, open := c.order(); !open {
 			return "ends"
-		} else if c.do("phase ABC closing", "phase ABC closed"); c.had(Filled) {
-			return "close"
+		} else {
+			c.do("phase ABC closing", "phase ABC closed")
+			if c.had(Filled) {
+				return "close"
+			}
 		}
 		return "waits"
 	})
@@ -176,7 +180,8 @@ func opened(t *testing.T, o tableOrder, life string) *cell {
 
 // fate does what is left to do, and says whether the order has been ended.
 func (c *cell) fate(lines ...string) string {
-	if c.finish(lines...); c.had(Cancelled) {
+	c.finish(lines...)
+	if c.had(Cancelled) {
 		return "ends"
 	}
 	return "stays"
@@ -259,7 +264,8 @@ func expire(t *testing.T, o tableOrder) string {
 	}
 	c := newCell(t)
 	with := c.command(strings.Fields("A enter x buy 10@" + strings.Replace(o.terms, "P", "96", 1)))
-	if with.Expire = at; c.apply(with)[0].Reason == UnsupportedOrder {
+	with.Expire = at
+	if c.apply(with)[0].Reason == UnsupportedOrder {
 		return "-"
 	}
 	return "can expire"
@@ -275,7 +281,8 @@ func meetCorridor(t *testing.T, o tableOrder) string {
 		return c.fate()
 	}
 	c.other("sell 20@130")
-	if c.enter(o, 130, "gtc"); strings.Contains(o.terms, "stop") || strings.Contains(o.terms, "trail") {
+	c.enter(o, 130, "gtc")
+	if strings.Contains(o.terms, "stop") || strings.Contains(o.terms, "trail") {
 		c.trade(104)
 	}
 	switch fate, call := c.fate(), c.m.PhaseStatus(1).Phase == PhaseVolatilityCall; {
@@ -286,7 +293,8 @@ func meetCorridor(t *testing.T, o tableOrder) string {
 	case fate == "ends" || !call:
 		return fate
 	}
-	if c.do("phase ABC continuous"); c.had(Filled) && c.events[len(c.events)-1].Code == IntradayCross {
+	c.do("phase ABC continuous")
+	if c.had(Filled) && c.events[len(c.events)-1].Code == IntradayCross {
 		return "joins"
 	}
 	return "takes no part"

@@ -66,7 +66,8 @@ func (m *Market) countTrade(resting, other *order, price int64, qty uint32, code
 		t.Orders[o.Side&1], t.ClientIDs[o.Side&1], t.Sessions[o.Side&1] = o.ID, o.Name, o.Session
 		t.Reports[o.Side&1] = m.sessions.All[o.Session].NextOut
 	}
-	if t.Index = m.counters.index; other.Session == resting.Session {
+	t.Index = m.counters.index
+	if other.Session == resting.Session {
 		t.Reports[other.Side&1]++
 	}
 	if m.ledger.charges {

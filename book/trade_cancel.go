@@ -158,10 +158,12 @@ func (r TradeCancel) apply(m *Market) Reason {
 	if inPlace {
 		s.AddChange(change)
 	}
-	if m.uncount(&t); inAuction {
+	m.uncount(&t)
+	if inAuction {
 		m.venue.of[t.Instrument].static = m.venue.staticPrice(&m.ref, t.Instrument)
 	}
-	if m.reportTrade(TradeCancelled, feedBrokenTrade, &t, code, -1); code == Correction {
+	m.reportTrade(TradeCancelled, feedBrokenTrade, &t, code, -1)
+	if code == Correction {
 		m.retrade(&t, change.Price, uint32(change.Qty))
 	}
 	if inPlace {
@@ -255,10 +257,12 @@ func (m *Market) reportTrade(kind EventKind, feed byte, t *trades.Trade, code by
 	for _, side := range [2]uint8{t.Resting, 1 - t.Resting} {
 		e := m.amend(kind, t, side, qty)
 		e.Code = code
-		if e.addTrade(t.Match, t.Price, t.Qty, &t.Fees, side == t.Resting); e.Resting {
+		e.addTrade(t.Match, t.Price, t.Qty, &t.Fees, side == t.Resting)
+		if e.Resting {
 			m.onFeed(e, feed)
 		}
-		if e.Session = t.Sessions[side]; kind == TradeCancelled {
+		e.Session = t.Sessions[side]
+		if kind == TradeCancelled {
 			e.setAmends(fillOf(t, e.Side))
 		}
 		if !e.precedesCorrection() || !m.sessions.All[e.Session].IsFIX() {

@@ -20,12 +20,15 @@ func (m *Market) captureTrades() {
 	r := e.TradeRequest()
 	if c.Code == CaptureAnswers {
 		m.send(e, c.Session)
-	} else if m.out = m.out[:len(m.out)-1]; c.Code == CaptureBegins {
-		if m.rules.bounded() && r.From > 0 && r.From <= m.capture.horizon.earlier {
-			r.Options |= BeforeLog
+	} else {
+		m.out = m.out[:len(m.out)-1]
+		if c.Code == CaptureBegins {
+			if m.rules.bounded() && r.From > 0 && r.From <= m.capture.horizon.earlier {
+				r.Options |= BeforeLog
+			}
+			r.begin(m.tradeLog(), m.day.began)
+			m.giveBack(&r)
 		}
-		r.begin(m.tradeLog(), m.day.began)
-		m.giveBack(&r)
 	}
 	m.capture.keep(c.Session, r)
 }

@@ -104,7 +104,8 @@ func (k *capture) keep(session uint16, r TradeRequest) {
 	if !r.Done() && len(list) < MaxTradeRequests {
 		list = append(list, r)
 	}
-	if k.requests[session] = list; len(list) == 0 {
+	k.requests[session] = list
+	if len(list) == 0 {
 		k.forget(session)
 	}
 }
@@ -116,7 +117,8 @@ func (k *capture) advance(session uint16, id *ClientID, position uint64) (total 
 		if r.ID != *id {
 			continue
 		}
-		if r.Next = position + 1; r.Next <= r.End {
+		r.Next = position + 1
+		if r.Next <= r.End {
 			total, last = r.Total, r.Next == r.End
 		}
 		k.keep(session, r)

@@ -39,8 +39,11 @@ func (ve *venue) followReferencePrice(ref *catalog, number uint16, lastMatch uin
 	v, e := ve.of[number], &ref.Entries[number]
 	if e.ReferencePrice != 0 {
 		e.Set, v.static = refdata.SetPrice{Given: true, Match: lastMatch, Trades: ref.InUnits(number).Trades}, 0
-	} else if e.Set = (refdata.SetPrice{}); v.static == 0 {
-		v.static = ref.LastPrice(number)
+	} else {
+		e.Set = (refdata.SetPrice{})
+		if v.static == 0 {
+			v.static = ref.LastPrice(number)
+		}
 	}
 	if v.phase.IsCall() {
 		v.changed = 1
@@ -79,7 +82,8 @@ func (all anchors) code(c *state.Codec, orders int) {
 	for i := range state.Each[uint32](c, len(ids), orders, "trailing stops") {
 		id := state.Element(c, &ids, i-1)
 		a := all[*id]
-		if c.Values(id, &a.since, &a.floor); c.Reading {
+		c.Values(id, &a.since, &a.floor)
+		if c.Reading {
 			all[*id] = a
 		}
 	}

@@ -43,7 +43,8 @@ type venueFlow struct {
 
 func (f *venueFlow) do(c Command) {
 	events := f.apply(c)
-	if c.Time = f.now; f.applied != nil {
+	c.Time = f.now
+	if f.applied != nil {
 		f.applied(events)
 	}
 	f.commands = c.AppendTo(f.commands)
@@ -212,12 +213,14 @@ func readsThirteenthVersion(t *testing.T, prefix string) {
 	for b := kept(t, "v13/"+prefix+"commands"); len(b) > 0; {
 		var c Command
 		n, err := DecodeCommand(b, &c)
-		if b = b[n:]; err != nil {
+		b = b[n:]
+		if err != nil {
 			t.Fatal(err)
 		}
 		for _, e := range s.m.Apply(&c, nil) {
 			var was Event
-			if events, kinds[e.Kind] = nextKept(t, events, &was), true; was != e {
+			events, kinds[e.Kind] = nextKept(t, events, &was), true
+			if was != e {
 				t.Fatalf("%s: an event was\n%+v\nand is now\n%+v", brief(c), was, e)
 			}
 		}

@@ -106,7 +106,8 @@ func doesAsBefore(t *testing.T, version string) *Market {
 		b = b[n:]
 		for _, e := range m.Apply(&c, nil) {
 			var was Event
-			if events = nextKept(t, events, &was); was != e {
+			events = nextKept(t, events, &was)
+			if was != e {
 				t.Fatalf("%s: an event was\n%+v\nand is now\n%+v", brief(c), was, e)
 			}
 		}

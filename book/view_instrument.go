@@ -30,7 +30,8 @@ const haltedWhileClosed = 1
 
 // setTradingState packs the phase of a TradingStateChanged, and whether a halt lies over it.
 func (e *Event) setTradingState(phase TradingPhase, halted bool) {
-	switch e.Seconds = uint16(phase); {
+	e.Seconds = uint16(phase)
+	switch {
 	case halted && phase == PhaseClosed:
 		e.Code, e.RefTag = StateHalted, haltedWhileClosed
 	case halted, phase == PhaseClosed:

@@ -46,7 +46,8 @@ func (e *Event) Limit() int64 {
 
 // setReason packs a reason, with the value of the limit if the reason names one.
 func (e *Event) setReason(why Reason, limit int64) {
-	if e.Reason = why; why.IsLimit() {
+	e.Reason = why
+	if why.IsLimit() {
 		e.Shown = limit
 	}
 }

@@ -16,7 +16,8 @@ func largest[T any]() (view T) {
 	below := uint64(0)
 	var fill func(v reflect.Value)
 	fill = func(v reflect.Value) {
-		switch below++; {
+		below++
+		switch {
 		case v.Kind() == reflect.Struct:
 			for i := range v.NumField() {
 				fill(reflect.NewAt(v.Field(i).Type(), v.Field(i).Addr().UnsafePointer()).Elem())

@@ -168,7 +168,8 @@ func (a *attack) send(burst []byte, i int) bool {
 		a.operate(burst[0]%24, conditions)
 		return false
 	}
-	switch c.Epoch = 1; c.Session {
+	c.Epoch = 1
+	switch c.Session {
 	case worstFIX:
 		if c.Kind == Enter {
 			a.ids = append(a.ids, c.ClientID)
@@ -224,7 +225,8 @@ func (a *attack) apply(c Command) {
 		a.judge("refused request", used)
 	}
 	a.judge("request", used)
-	if a.recent = append(a.recent, used); len(a.recent) == 64 {
+	a.recent = append(a.recent, used)
+	if len(a.recent) == 64 {
 		var sum cost
 		for _, c := range a.recent {
 			sum = cost{sum.looked + c.looked, sum.events + c.events}
@@ -277,7 +279,8 @@ func searchWorstCase(seed uint64, first []string, goesOn func(plans int) bool) (
 			plan = planOf(first[plans])
 		}
 		clear(a.most)
-		if a.play(plan); a.worst > 1 {
+		a.play(plan)
+		if a.worst > 1 {
 			return most, fmt.Errorf("plan %d, %q: %s", plans, plan, a.what)
 		}
 		for i := range champions {
@@ -341,7 +344,8 @@ func FuzzWorstCase(f *testing.F) {
 	}
 	a := new(attack)
 	f.Fuzz(func(t *testing.T, plan []byte) {
-		if a.play(plan); a.worst > 1 {
+		a.play(plan)
+		if a.worst > 1 {
 			t.Fatal(a.what)
 		}
 		if err := a.m.checkExposure(); err != nil {

@@ -16,7 +16,11 @@ func TestACommandAllocatesNothing(t *testing.T) {
 }
 
 func commandsAllocateNothing(t *testing.T, size int) {
-	s := newStage(t, size, calmFabric(), func(int) Config { c := smallConfig(); c.DiskCopies = size/2 + 1; return c })
+	s := newStage(t, size, calmFabric(), func(int) Config {
+		c := smallConfig()
+		c.DiskCopies = size/2 + 1
+		return c
+	})
 	s.startAll()
 	s.must("a leader", 20*time.Millisecond, func() bool { return s.leads(1, size-1) && !s.nodes[1].lead.draining })
 	payload := make([]byte, 100)

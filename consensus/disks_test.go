@@ -130,7 +130,8 @@ func TestADiskMayHaveMoreThanTheNode(t *testing.T) {
 	s.crash(3)
 	s.start(3)
 	learner := s.nodes[3]
-	if learner.SetStored(3); learner.Stored(3) != 0 || learner.Err() != nil {
+	learner.SetStored(3)
+	if learner.Stored(3) != 0 || learner.Err() != nil {
 		t.Errorf("a learner without a state has %d entries on disk; %v", learner.Stored(3), learner.Err())
 	}
 	s.run(100 * time.Microsecond)

@@ -68,7 +68,8 @@ func (n *Node) confirm(offset uint64, chain uint32) {
 		return
 	}
 	if n.ahead.Offset < n.fuo.Offset || n.ahead.Offset > offset {
-		if n.ahead = n.scan; n.scan.Offset > offset {
+		n.ahead = n.scan
+		if n.scan.Offset > offset {
 			n.ahead = n.fuo
 		}
 	}
@@ -187,7 +188,8 @@ func (n *Node) seeAdmission() {
 		return
 	}
 	byEarlierProgram := word == n.cfg.Incarnation && !n.changed
-	if n.voter = word&admittedToVote != 0 || byEarlierProgram && n.seated(n.cfg.Local); n.role != Learner {
+	n.voter = word&admittedToVote != 0 || byEarlierProgram && n.seated(n.cfg.Local)
+	if n.role != Learner {
 		return
 	}
 	n.role = Follower

@@ -65,7 +65,8 @@ func (n *Node) replicate() {
 		}
 	}
 	n.complete()
-	if n.decide(); n.role != Leader {
+	n.decide()
+	if n.role != Leader {
 		return
 	}
 	n.shed()

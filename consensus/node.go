@@ -186,10 +186,12 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 	if cfg.Start != (Position{}) {
 		n.beginAt(cfg.Start)
 	}
-	if n.catchup, err = provider.AllocLocal(cfg.LogBytes); err != nil {
+	n.catchup, err = provider.AllocLocal(cfg.LogBytes)
+	if err != nil {
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
-	if n.cq, err = provider.CreateCQ(2 * opsPerPair * rdmaio.MaxNodes); err != nil {
+	n.cq, err = provider.CreateCQ(2 * opsPerPair * rdmaio.MaxNodes)
+	if err != nil {
 		return nil, fmt.Errorf("consensus: %w", err)
 	}
 	if err := n.SetPeers(cfg.Members); err != nil {
@@ -201,10 +203,12 @@ func New(cfg Config, provider rdmaio.Provider) (*Node, error) {
 
 func (n *Node) meet(id rdmaio.NodeID) (p *peer, err error) {
 	p = &peer{id: id}
-	if p.background, err = n.provider.Connect(id, backgroundPD, n.cq); err != nil {
+	p.background, err = n.provider.Connect(id, backgroundPD, n.cq)
+	if err != nil {
 		return nil, err
 	}
-	if p.log, err = n.provider.Connect(id, logPD, n.cq); err != nil {
+	p.log, err = n.provider.Connect(id, logPD, n.cq)
+	if err != nil {
 		return nil, err
 	}
 	local, err := n.provider.AllocLocal(64 + 64 + n.cfg.WindowBytes)

@@ -23,7 +23,11 @@ func TestACommitWordOvertakesItsEntry(t *testing.T) {
 	for seed := uint64(1); seed <= 30; seed++ {
 		fabric := calmFabric()
 		fabric.Seed, fabric.Overtaking = seed, 0.9
-		s := newStage(t, 5, fabric, func(int) Config { c := smallConfig(); c.CommitPush = int64(time.Hour); return c })
+		s := newStage(t, 5, fabric, func(int) Config {
+			c := smallConfig()
+			c.CommitPush = int64(time.Hour)
+			return c
+		})
 		s.startAll()
 		s.must("1 leads", 20*time.Millisecond, func() bool { return s.leads(1, 4) && !s.nodes[1].lead.draining })
 		for id := 3; id <= 5; id++ {

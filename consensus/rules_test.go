@@ -205,7 +205,10 @@ func TestAnAttemptDoesNotWaitForTheDead(t *testing.T) {
 	s.cut(2, 5)
 	s.step = 200
 	candidate := s.nodes[2]
-	let := func(id int) bool { granted, _ := candidate.answered(candidate.byID[id]); return granted }
+	let := func(id int) bool {
+		granted, _ := candidate.answered(candidate.byID[id])
+		return granted
+	}
 	s.must("3 and 4 have answered 2", 20*time.Millisecond, func() bool { return candidate.role == Candidate && let(3) && let(4) })
 	if candidate.lead.phase != phaseAsk || !candidate.byID[3].reading && !candidate.look(candidate.byID[3]) {
 		t.Fatal("2 has gone on already")
@@ -222,7 +225,8 @@ func TestAnAttemptDoesNotWaitForTheDead(t *testing.T) {
 func TestACandidateShowsItselfWhenItAsks(t *testing.T) {
 	s, _ := metered(t, 3, calmFabric(), nil)
 	n := s.nodes[2]
-	if n.standFor(causeHandedOver, "summoned"); load(n.background, wordFlags)&flagLeading == 0 {
+	n.standFor(causeHandedOver, "summoned")
+	if load(n.background, wordFlags)&flagLeading == 0 {
 		t.Error("replica 2 has asked for permissions, and its record says that it follows")
 	}
 }

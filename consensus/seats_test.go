@@ -85,7 +85,8 @@ func TestTheDiskOfANonVoterDoesNotCount(t *testing.T) {
 	for id := 1; id <= 3; id++ {
 		s.nodes[id].SetStored(at.Index)
 	}
-	if s.run(time.Millisecond); s.nodes[3].Durable() != 0 || s.nodes[3].Stored(1) != at.Index {
+	s.run(time.Millisecond)
+	if s.nodes[3].Durable() != 0 || s.nodes[3].Stored(1) != at.Index {
 		t.Errorf("entry %d is durable on the disk of one voter", s.nodes[3].Durable())
 	}
 	s.nodes[4].SetStored(at.Index)
@@ -218,7 +219,8 @@ func TestAHandOverReachesAnotherSite(t *testing.T) {
 func TestANonVoterFollowsTheVoters(t *testing.T) {
 	s := newStage(t, 4, calmFabric(), func(id int) Config {
 		c := smallConfig()
-		if c.NonVoters = []rdmaio.NodeID{4}; id == 4 {
+		c.NonVoters = []rdmaio.NodeID{4}
+		if id == 4 {
 			c.HeartbeatInterval = int64(time.Second)
 		}
 		return c
@@ -235,7 +237,8 @@ func TestANonVoterFollowsTheVoters(t *testing.T) {
 func TestOtherSeatsGiveNoSecondMajority(t *testing.T) {
 	s := newStage(t, 5, calmFabric(), func(id int) Config {
 		c := smallConfig()
-		if c.NonVoters = []rdmaio.NodeID{4, 5}; id == 4 {
+		c.NonVoters = []rdmaio.NodeID{4, 5}
+		if id == 4 {
 			c.NonVoters = []rdmaio.NodeID{1, 2}
 		} else if id == 5 {
 			c.NonVoters = nil
@@ -272,7 +275,8 @@ func TestANonVoterOfAnEarlierClusterIsNotAttached(t *testing.T) {
 		fuo, chain uint64
 		want       bool
 	}{{0, 0, true}, {at.Offset, uint64(at.Chain), true}, {at.Offset, 1, false}, {align, 1, false}, {at.Offset + align, 0, false}} {
-		if p.fresh.fuo, p.fresh.chain = c.fuo, c.chain; leader.continues(p) != c.want {
+		p.fresh.fuo, p.fresh.chain = c.fuo, c.chain
+		if leader.continues(p) != c.want {
 			t.Errorf("%+v", c)
 		}
 	}

@@ -71,7 +71,10 @@ func (r *rig) until(what string, max int, f func() bool) bool {
 	}
 	return f()
 }
-func (r *rig) crash(id int) { r.net.Crash(rdmaio.NodeID(id)); delete(r.nodes, id) }
+func (r *rig) crash(id int) {
+	r.net.Crash(rdmaio.NodeID(id))
+	delete(r.nodes, id)
+}
 
 var calm = sim.Config{Seed: 1, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000, LateWrites: true}
 
@@ -145,7 +148,10 @@ func TestAnEntryWrittenAgainIsNeverTorn(t *testing.T) {
 	for seed := uint64(1); seed <= uint64(seeds); seed++ {
 		sc := calm
 		sc.Seed, sc.TornWrite = seed, 1
-		r := newRig(t, 5, sc, func(c *Config) { c.LogBytes, c.MaxPayload, c.WindowBytes = 1<<14, 512, 4096; c.CommitPush = 1 << 40 })
+		r := newRig(t, 5, sc, func(c *Config) {
+			c.LogBytes, c.MaxPayload, c.WindowBytes = 1<<14, 512, 4096
+			c.CommitPush = 1 << 40
+		})
 		r.until("lead", 1000, func() bool { return r.nodes[1].Leading() && len(r.nodes[1].Status().Confirmed) == 4 })
 		for _, far := range []rdmaio.NodeID{4, 5} {
 			r.asleep[int(far)] = true
@@ -191,7 +197,8 @@ func TestAnEntryWrittenAgainIsNeverTorn(t *testing.T) {
 		if leads == 0 {
 			t.Logf("seed %d: nobody leads", seed)
 		} else if n := r.nodes[leads]; n.fuo.Index < decided.Index {
-			if lost++; lost == 1 {
+			lost++
+			if lost == 1 {
 				t.Errorf("seed %d: node %d leads with %d entries; entry %d was decided and applied", seed, leads, n.fuo.Index, decided.Index)
 			}
 		}

@@ -147,7 +147,8 @@ func (n *Node) Status() Status {
 			s.Confirmed = append(s.Confirmed, p.id)
 		}
 	}
-	if s.Majority = !n.noQuorum; n.noQuorum {
+	s.Majority = !n.noQuorum
+	if n.noQuorum {
 		voters, learners, _ := n.living()
 		s.Reason = fmt.Sprintf("no quorum: %s; %s", n.census(voters, learners), n.reason)
 	}

@@ -101,11 +101,13 @@ func (n *Node) watchLeader() {
 	// The leader may have paused for the same reason as this node: the host stood still, or both
 	// applied a long command. So a pause counts like a sleep that ends a little late.
 	timeout := n.suspectTimeout()
-	if w.timeout = timeout; !planted.Bug("own pause counts as the leader's") {
+	w.timeout = timeout
+	if !planted.Bug("own pause counts as the leader's") {
 		gap = min(gap, max(timeout, n.cfg.SuspectAfter)/(looksPerTimeout-1))
 	}
 	const watchable = flagEstablished | flagSuspectable
-	if w.silence += gap; w.leader != h || !n.votes() || h.fresh.flags&watchable != watchable {
+	w.silence += gap
+	if w.leader != h || !n.votes() || h.fresh.flags&watchable != watchable {
 		w.leader, w.silence = h, 0
 	}
 	if n.scan.Offset > w.scanned {

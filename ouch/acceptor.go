@@ -135,10 +135,12 @@ func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
 		if n == 0 {
 			return done
 		}
-		if a.held = e.Kind == soupbin.UnsequencedData && a.inEarlierDay(); a.held {
+		a.held = e.Kind == soupbin.UnsequencedData && a.inEarlierDay()
+		if a.held {
 			return done
 		}
-		if done += n; a.state == stateActive && now-a.receipts.markedAt >= receiptAfter {
+		done += n
+		if a.state == stateActive && now-a.receipts.markedAt >= receiptAfter {
 			a.confirm(now)
 		}
 		switch e.Kind {
@@ -146,7 +148,8 @@ func (a *Acceptor) readPackets(now int64, b []byte) (done int) {
 			login := e.Login // which alone goes to the heap
 			a.login(now, &login)
 		case soupbin.UnsequencedData:
-			if a.readRequest(now, e.Message); !a.counted {
+			a.readRequest(now, e.Message)
+			if !a.counted {
 				a.countUnrefused(now)
 			}
 			a.counted = false
@@ -266,7 +269,8 @@ func (a *Acceptor) Deliver(now int64, e *book.Event) {
 			a.report.FromEvent(e, a.dir)
 			a.message = a.report.AppendTo(a.message[:0])
 			a.out = a.soup.AppendSequenced(a.out, a.message, now)
-			if a.repeats.note(next, &a.report); a.receipts.written(next, &a.report) {
+			a.repeats.note(next, &a.report)
+			if a.receipts.written(next, &a.report) {
 				a.confirm(now)
 			}
 			a.endIfAllSent(now)
@@ -330,7 +334,8 @@ func (a *Acceptor) endIfAllSent(now int64) {
 
 // refuseOldNumber rejects a login whose sequence number is of a stream that has ended.
 func (a *Acceptor) refuseOldNumber(now int64) {
-	if a.nonce = 0; a.state == stateClosed {
+	a.nonce = 0
+	if a.state == stateClosed {
 		return
 	}
 	why := fmt.Sprintf("sequence number %d is of a session that has ended: log in with 1 for session %s",
@@ -341,7 +346,8 @@ func (a *Acceptor) refuseOldNumber(now int64) {
 
 // refuseOldPassword rejects a login that was checked against an account's former settings.
 func (a *Acceptor) refuseOldPassword(now int64) {
-	if a.nonce = 0; a.state != stateClosed {
+	a.nonce = 0
+	if a.state != stateClosed {
 		a.out = a.soup.Reject(a.out, soupbin.NotAuthorized, now)
 		a.close(book.CredentialsChanged.String())
 	}
@@ -379,7 +385,8 @@ func (a *Acceptor) Tick(now int64) {
 		return
 	}
 	var err error
-	if a.out, err = a.soup.Tick(a.out, now); err != nil {
+	a.out, err = a.soup.Tick(a.out, now)
+	if err != nil {
 		a.close(err.Error())
 	}
 }

@@ -34,7 +34,8 @@ func TestCancelRejectAnswersTheRequest(t *testing.T) {
 		limits := book.Limits{Orders: venueLimits, ClientIDs: 100, PriceNodes: 2000, Instruments: 3, Participants: 4, Sessions: 8,
 			Channels: 2, MaxQty: 1 << 30, EndAtOnce: 1}
 		var err error
-		if v.markets[i], err = book.RestoreMarket(limits, v.markets[i].AppendSnapshot(nil)); err != nil {
+		v.markets[i], err = book.RestoreMarket(limits, v.markets[i].AppendSnapshot(nil))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

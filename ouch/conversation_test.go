@@ -89,7 +89,10 @@ func TestRefusals(t *testing.T) {
 		{tag(TagPegOffset, 1), 0x11}, {tag(TagRoute, 0x41414141), 0x16}, {tag(TagHandleInst, 'I'), 0x0F}, {tag(TagTradeNow, 'Y'), 0x0F},
 		{tag(TagRandomReserves, 1), 0x04}, {tag(TagExpireTime, 10), 0x0F}, {tag(TagPostOnly, 'X'), 0x0F},
 		{func(r *Request) { r.Symbol, r.Price, r.Quantity = MakeSymbol("LOTS"), 5, 15 }, 0x13},
-		{func(r *Request) { r.TimeInForce = '3'; r.Tags.Set(TagPostOnly, 'P') }, 0x0F},
+		{func(r *Request) {
+			r.TimeInForce = '3'
+			r.Tags.Set(TagPostOnly, 'P')
+		}, 0x0F},
 	} {
 		r := order('B', 10, 100_000)
 		c.change(&r)

@@ -28,10 +28,16 @@ func MakeSymbol(s string) (v Symbol) {
 }
 
 // MakeClOrdID pads a client's text; what is too long is cut.
-func MakeClOrdID(s string) (v ClOrdID) { padded(v[:], s); return v }
+func MakeClOrdID(s string) (v ClOrdID) {
+	padded(v[:], s)
+	return v
+}
 
 // MakeFirm pads a firm; what is too long is cut.
-func MakeFirm(s string) (v Firm) { padded(v[:], s); return v }
+func MakeFirm(s string) (v Firm) {
+	padded(v[:], s)
+	return v
+}
 
 func padded(dst []byte, s string) {
 	for n := copy(dst, s); n < len(dst); n++ {

@@ -144,7 +144,8 @@ func TestARejectedOrderEndsTheRequestsAboutIt(t *testing.T) {
 	v.decide(book.Command{Kind: book.SystemEvent, Code: 'M'})
 	a.send(order('B', 10, 100))
 	a.send(Request{Type: CancelOrder, UserRefNum: 1})
-	if a.talk(); a.Unanswered() != 0 {
+	a.talk()
+	if a.Unanswered() != 0 {
 		t.Errorf("%d requests are unanswered", a.Unanswered())
 	}
 }

@@ -133,7 +133,8 @@ func (p *pending) take(r *Report) {
 	case Replaced:
 		p.replaced(r, numbered)
 	case Rejected:
-		if p.settle(numbered); p.orders[key] == nil && key.number != 0 {
+		p.settle(numbered)
+		if p.orders[key] == nil && key.number != 0 {
 			p.over(key) // nothing answers what was asked about it meanwhile
 		}
 	case MassCancelAnswer, DisableAnswer, EnableAnswer:
@@ -179,10 +180,12 @@ func (p *pending) take(r *Report) {
 }
 
 func (p *pending) execute(o *ClientOrder, r *Report) {
-	if o.Executed += r.Quantity; r.Liquidity == CorrectedTrade {
+	o.Executed += r.Quantity
+	if r.Liquidity == CorrectedTrade {
 		o.Quantity += r.Quantity
 	}
-	if p.lowered(o); o.Open() == 0 {
+	p.lowered(o)
+	if o.Open() == 0 {
 		return
 	}
 	if len(p.executions) < keptExecutions {

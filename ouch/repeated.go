@@ -24,7 +24,8 @@ type repeats struct {
 
 // begin takes a login for a sequence number, in a stream that has got to next.
 func (p *repeats) begin(now int64, wanted, dayStart, next uint64) {
-	switch p.loginAt = now; {
+	p.loginAt = now
+	switch {
 	case wanted <= 1:
 	case wanted < dayStart:
 		p.dayStart, p.end = dayStart, dayStart

@@ -176,7 +176,8 @@ func (r *Report) Parse(b []byte) error {
 	}
 	r.UserRefNum = f.u32()
 	r.body(&f)
-	if r.Strategy = 0; r.Type == AIQCanceled && len(f.b) > 0 && r.Tags.parse(f.b[1:]) == nil {
+	r.Strategy = 0
+	if r.Type == AIQCanceled && len(f.b) > 0 && r.Tags.parse(f.b[1:]) == nil {
 		r.Strategy = f.letter()
 		return nil
 	}

@@ -219,7 +219,8 @@ func (s *wireStory) expect(name string, words []string) {
 		s.fail("nothing has come")
 	}
 	got := s.got[name][:n]
-	if s.got[name] = s.got[name][n:]; words[0] == "<" && got[2] == 'S' {
+	s.got[name] = s.got[name][n:]
+	if words[0] == "<" && got[2] == 'S' {
 		got = got[3:]
 		s.survivesTheCodec(got)
 	}
@@ -258,7 +259,8 @@ func (s *wireStory) encode(words []string, got []byte) []byte {
 		if given, is := values[f.name]; is {
 			value = given
 		}
-		if delete(values, f.name); value == "=*" && len(got) >= f.at+f.length {
+		delete(values, f.name)
+		if value == "=*" && len(got) >= f.at+f.length {
 			b = append(b, got[f.at:f.at+f.length]...)
 		} else {
 			b = s.appendValue(b, f, value)
@@ -276,7 +278,8 @@ func (s *wireStory) encode(words []string, got []byte) []byte {
 	} else if l.appendage == "always" || len(tags) > 0 || values["appendage"] != "" {
 		b = append(binary.BigEndian.AppendUint16(b, uint16(len(tags))), tags...)
 	}
-	if delete(values, "appendage"); len(values) > 0 {
+	delete(values, "appendage")
+	if len(values) > 0 {
 		s.fail("unknown fields %v", values)
 	}
 	return b

@@ -21,7 +21,8 @@ var errTooManyMessages = errors.New("far more messages than the account's max_ra
 
 // limitRate refuses an order, not cancelling what it would have replaced, when too many come.
 func (a *Acceptor) limitRate(now int64, c *book.Command) {
-	if a.counted = true; !a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
+	a.counted = true
+	if !a.throttle.Take(now, 1, a.account.MaxRate, a.account.MaxRate) {
 		c.RefuseOverOUCH(book.NotAuthorized, uint16(RejectTooManyMessages))
 	}
 }

@@ -42,7 +42,10 @@ func newVenue(t testing.TB, users ...string) *venue {
 	return v
 }
 
-func id(s string) (id book.ClientID) { copy(id[:], s); return id }
+func id(s string) (id book.ClientID) {
+	copy(id[:], s)
+	return id
+}
 
 func (v *venue) addAccount(user string) Account {
 	stream, _ := soupbin.MakeSession("DAY1")

@@ -91,7 +91,8 @@ func pattern(r *Request) (id book.ClientID) {
 // carryMassCancel packs what the answer to a mass cancel repeats.
 func carryMassCancel(r *Request) (id book.ClientID) {
 	id = carryFirm(r)
-	if id[carriedSide] = r.Tags.Letter(TagSide); r.Tags.Has(TagGroupID) {
+	id[carriedSide] = r.Tags.Letter(TagSide)
+	if r.Tags.Has(TagGroupID) {
 		binary.BigEndian.PutUint16(id[carriedGroup:], uint16(r.Tags.Number(TagGroupID)))
 		id[carriedCustomer] = 1
 	}

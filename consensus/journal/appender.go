@@ -45,7 +45,8 @@ func (w *appender) closeTwice() {
 	if w.err != nil || w.at < segmentPage+int64(len(b)) {
 		return
 	}
-	if _, w.err = w.file.ReadAt(b, w.at-int64(len(b))); w.err != nil {
+	_, w.err = w.file.ReadAt(b, w.at-int64(len(b)))
+	if w.err != nil {
 		return
 	}
 	before, last := b[:recordBytes], b[recordBytes:]

@@ -67,7 +67,10 @@ func (j *Journal) SetAside(after consensus.Position, why string, orders func(pay
 		names, a.Snapshots = append(names, s.name), a.Snapshots+1
 	}
 	if err == nil && orders != nil {
-		err = j.salvage(after.Index, func(r Record) bool { a.Orders += uint64(orders(r.Payload)); return true })
+		err = j.salvage(after.Index, func(r Record) bool {
+			a.Orders += uint64(orders(r.Payload))
+			return true
+		})
 	}
 	if err == nil {
 		err = j.keep(&a, names)

@@ -91,7 +91,10 @@ func TestSalvagePassesOverDamage(t *testing.T) {
 		t.Fatalf("it opens: %v", err)
 	}
 	var got []uint64
-	err := Salvage(dir, Options{}, 2, func(r Record) bool { got = append(got, r.After.Index); return r.After.Index < 7 })
+	err := Salvage(dir, Options{}, 2, func(r Record) bool {
+		got = append(got, r.After.Index)
+		return r.After.Index < 7
+	})
 	if want := []uint64{3, 5, 6, 7}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("records %v, want %v; error %v", got, want, err)
 	}

@@ -71,7 +71,8 @@ func storedJournal(tb testing.TB) (w *world, names []string, files map[string][]
 		if err != nil {
 			tb.Fatal(err)
 		}
-		if files[name], err = io.ReadAll(io.NewSectionReader(f, 0, 1<<40)); err != nil {
+		files[name], err = io.ReadAll(io.NewSectionReader(f, 0, 1<<40))
+		if err != nil {
 			tb.Fatal(err)
 		}
 	}
@@ -103,7 +104,8 @@ func FuzzReader(f *testing.F) {
 				b = append([]byte(nil), files[name]...)
 			}
 			if at := placeIn(name, b, int(binary.BigEndian.Uint16(changes[1:]))); at < len(b) {
-				if b[at] ^= changes[3]; changes[3] == 0 {
+				b[at] ^= changes[3]
+				if changes[3] == 0 {
 					b = b[:at]
 				}
 			}
@@ -115,7 +117,8 @@ func FuzzReader(f *testing.F) {
 		for _, name := range names {
 			b := files[name]
 			if c, ok := changed[name]; ok {
-				if b = c; match && strings.HasSuffix(name, ".segment") {
+				b = c
+				if match && strings.HasSuffix(name, ".segment") {
 					matchChecksums(b)
 				}
 			}

@@ -35,7 +35,8 @@ func Open(dir string, o Options) (*Journal, error) {
 		return nil, errors.Join(fmt.Errorf("open the journal: %w", err), unlock())
 	}
 	j.ring = newRing(m)
-	if j.fills = o.fills; o.fills {
+	j.fills = o.fills
+	if o.fills {
 		err = j.beginFilling()
 	}
 	if err == nil {
@@ -142,7 +143,8 @@ func (j *Journal) readEnd() (end consensus.Position, ended End, err error) {
 			return end, ended, d
 		}
 	}
-	if ended = found.ended(e); ended == EndKilled { // the ring has what follows
+	ended = found.ended(e)
+	if ended == EndKilled { // the ring has what follows
 		err = j.newest.trim(j.disk, found.at)
 	}
 	return found.end, ended, err

@@ -139,7 +139,8 @@ func (r *Reader) damage(why error) error {
 // fromRing returns the next of the records that a View found in the ring.
 func (r *Reader) fromRing() (Record, error) {
 	for _, next := range r.f.tail[min(r.ring, len(r.f.tail)):] {
-		if r.ring++; next.After.Index > r.after.Index {
+		r.ring++
+		if next.After.Index > r.after.Index {
 			r.after = next.After
 			return next, nil
 		}

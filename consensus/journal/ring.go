@@ -183,7 +183,8 @@ func (r *ring) records(after consensus.Position) (all []Record) {
 		if !ok {
 			return all
 		}
-		if at = next; rec.After.Index <= after.Index {
+		at = next
+		if rec.After.Index <= after.Index {
 			continue
 		}
 		rec.Payload = append([]byte(nil), rec.Payload...)

@@ -44,7 +44,8 @@ func (j *Journal) takePrepared(record int64) (f File, name string, size int64, e
 	if j.ready == nil {
 		j.prepare()
 	}
-	if size = segmentPage + record + marksBytes; size > j.ready.size {
+	size = segmentPage + record + marksBytes
+	if size > j.ready.size {
 		name = filepath.Join(j.dir, longName)
 		f, err = j.disk.Create(name, size)
 		return f, name, size, err
@@ -58,7 +59,8 @@ func (j *Journal) takePrepared(record int64) (f File, name string, size int64, e
 // dropPrepared removes the prepared file, if there is one.
 func (j *Journal) dropPrepared() {
 	if p := j.ready; p != nil {
-		if <-p.done; p.err == nil {
+		<-p.done
+		if p.err == nil {
 			p.file.Close()
 		}
 		_ = j.disk.Remove(filepath.Join(j.dir, preparedName)) // otherwise the next Open does

@@ -140,7 +140,8 @@ func scanAll(f File, s *segment, until uint64, each func(Record) bool) (scan, er
 			if r, ok, err = c.find(c.at+1, found.end, until); err != nil || !ok {
 				return found, err
 			}
-			if g.to, g.last = c.at, r.After.Index; r.kind == kindEntry {
+			g.to, g.last = c.at, r.After.Index
+			if r.kind == kindEntry {
 				g.last--
 			}
 			found.gaps = append(found.gaps, g)

@@ -19,7 +19,8 @@ func ReadSegment(name string, o Options, after, last uint64) (*Reader, error) {
 		return nil, err
 	}
 	f.oldest.header, err = readHeader(file, 0)
-	if file.Close(); err != nil {
+	file.Close()
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	f.position.Index = last

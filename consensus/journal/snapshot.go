@@ -101,7 +101,10 @@ func (j *Journal) saveSnapshot(name string, about Snapshot, state io.WriterTo) e
 		return err
 	}
 	blocks := blockBuffers.Get().(*bufio.Writer)
-	defer func() { blocks.Reset(nil); blockBuffers.Put(blocks) }()
+	defer func() {
+		blocks.Reset(nil)
+		blockBuffers.Put(blocks)
+	}()
 	blocks.Reset(w)
 	if _, err := state.WriteTo(blocks); err != nil {
 		return err
@@ -190,7 +193,8 @@ func (w *blockWriter) block(b []byte) (err error) {
 	w.buf = binary.LittleEndian.AppendUint32(w.buf, w.check)
 	w.buf = append(w.buf, b...)
 	before := w.at
-	if w.at, err = writeAt(w.file, w.at, w.buf); err == nil && w.at/snapshotPerSync > before/snapshotPerSync {
+	w.at, err = writeAt(w.file, w.at, w.buf)
+	if err == nil && w.at/snapshotPerSync > before/snapshotPerSync {
 		err = w.file.Sync()
 		w.file.DropCache()
 	}
@@ -263,7 +267,8 @@ func (j *Journal) DropDamagedSnapshots() (dropped []error, err error) {
 		var damaged damagedSnapshot
 		if errors.As(why, &damaged) {
 			var a Aside
-			if a, why = j.setSnapshotAside(name, damaged); why == nil {
+			a, why = j.setSnapshotAside(name, damaged)
+			if why == nil {
 				dropped = append(dropped, fmt.Errorf("%s: %w; it is set aside in %s", name, damaged, a.Folder))
 			}
 		}

@@ -84,7 +84,8 @@ func BenchmarkGroup(b *testing.B) {
 						from = at &^ 4095
 					}
 					write(b, fd, buf, from)
-					if at += step; at+int64(length) > file {
+					at += step
+					if at+int64(length) > file {
 						at = 0
 					}
 				}
@@ -141,10 +142,12 @@ func newUring(b *testing.B) *uring {
 	u.fd = int(fd)
 	size := max(int(u.p.cq.cqes+u.p.cqEntries*16), int(u.p.sq.array+u.p.entries*4))
 	var err error
-	if u.ring, err = unix.Mmap(u.fd, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED); err != nil {
+	u.ring, err = unix.Mmap(u.fd, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	if err != nil {
 		b.Fatal(err)
 	}
-	if u.requests, err = unix.Mmap(u.fd, 0x10000000, int(u.p.entries)*64, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED); err != nil {
+	u.requests, err = unix.Mmap(u.fd, 0x10000000, int(u.p.entries)*64, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	if err != nil {
 		b.Fatal(err)
 	}
 	return u

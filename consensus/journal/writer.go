@@ -51,7 +51,8 @@ func (j *Journal) write() {
 		if quiet {
 			nap = time.Hour
 		}
-		if j.sleeper.sleep(nap); !j.ring.waiting() {
+		j.sleeper.sleep(nap)
+		if !j.ring.waiting() {
 			j.Mark()
 			quiet = true
 		}
@@ -162,7 +163,8 @@ func (j *Journal) commit() (worked bool, err error) {
 	}
 	j.marked = false
 	j.ring.release(at, end.Index)
-	if j.cached += len(j.buf); j.o.Every > 0 && j.cached >= cachedBytes {
+	j.cached += len(j.buf)
+	if j.o.Every > 0 && j.cached >= cachedBytes {
 		j.file.DropCache()
 		j.cached = 0
 	}

@@ -86,7 +86,8 @@ func (m *etcdMember) run(tick time.Duration, led func(m *etcdMember)) {
 		}
 		m.ready()
 		if now := m.raw.BasicStatus().RaftState == raft.StateLeader; now != leading {
-			if leading = now; now && led != nil {
+			leading = now
+			if now && led != nil {
 				led(m)
 				m.ready()
 			}
@@ -197,7 +198,10 @@ func (e *etcdEngine) round(size, flight, count int, record func(time.Duration)) 
 	payload[0] = 1
 	begun := make([]time.Time, 0, count)
 	done := 0
-	l.each = func() { record(time.Since(begun[done])); done++ }
+	l.each = func() {
+		record(time.Since(begun[done]))
+		done++
+	}
 	defer func() { l.each = nil }()
 	end := time.Now().Add(patience)
 	for done < count {
@@ -207,10 +211,12 @@ func (e *etcdEngine) round(size, flight, count int, record func(time.Duration)) 
 				return err
 			}
 		}
-		if l.ready(); done == count {
+		l.ready()
+		if done == count {
 			break
 		}
-		if e.turn(); time.Now().After(end) {
+		e.turn()
+		if time.Now().After(end) {
 			return errors.New("etcd raft: an entry was not committed in time")
 		}
 	}
@@ -232,7 +238,11 @@ func startEtcdHard() (*etcdHard, error) {
 	e := &etcdHard{all: newEtcd(), first: make(chan time.Time, 64)}
 	for _, m := range e.all {
 		go m.run(etcdHardTick, func(m *etcdMember) {
-			m.each = func() { m.each = nil; e.leader.Store(m); e.first <- time.Now() }
+			m.each = func() {
+				m.each = nil
+				e.leader.Store(m)
+				e.first <- time.Now()
+			}
 			_ = m.raw.Propose([]byte{1})
 		})
 	}

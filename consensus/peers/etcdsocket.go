@@ -33,7 +33,10 @@ func (m *etcdMember) connect(sockets map[uint64]net.Conn, ended func()) {
 		_, _ = c.Write(buf) // broken: the reader notices
 	}
 	for _, c := range sockets {
-		go func() { m.read(c); ended() }()
+		go func() {
+			m.read(c)
+			ended()
+		}()
 	}
 }
 
@@ -92,7 +95,8 @@ func startEtcd() (*etcdEngine, error) {
 			return nil, err
 		}
 		children = append(children, c)
-		if sockets[id], err = l.Accept(); err != nil { // one after the other: it is this one
+		sockets[id], err = l.Accept()
+		if err != nil { // one after the other: it is this one
 			end()
 			return nil, err
 		}

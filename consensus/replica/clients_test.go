@@ -15,7 +15,8 @@ type withoutFiles struct {
 }
 
 func (l *withoutFiles) Accept() (net.Conn, error) {
-	if l.failures--; l.failures >= 0 {
+	l.failures--
+	if l.failures >= 0 {
 		return nil, syscall.EMFILE
 	}
 	return l.Listener.Accept()
@@ -40,7 +41,8 @@ func TestClientsAreServedAfterALackOfFiles(t *testing.T) {
 	if got, err := io.ReadAll(conn); string(got) != "served" {
 		t.Errorf("%q, %v", got, err)
 	}
-	if l.Close(); !errors.Is(<-ended, net.ErrClosed) {
+	l.Close()
+	if !errors.Is(<-ended, net.ErrClosed) {
 		t.Error("Serve did not end with its listener")
 	}
 }

@@ -104,7 +104,8 @@ func (r *Replica) beginRelease(at consensus.Position) {
 	g.rules, _ = r.app.(Versioned)
 	g.own = policyNamed(r.cfg.Durability)
 	g.relies = r.relies()
-	if g.policy, g.logged = g.own, g.own; g.journal != nil || g.relies {
+	g.policy, g.logged = g.own, g.own
+	if g.journal != nil || g.relies {
 		g.limit = at.Index
 	}
 	if r.storage != nil && !r.start.learner {
@@ -128,7 +129,8 @@ func (r *Replica) relies() bool {
 // chooseReliance follows a change of this replica's seat.
 func (r *Replica) chooseReliance() {
 	if g := &r.gate; g.relies != r.relies() {
-		if g.relies, g.limit, g.late = !g.relies, g.released, false; !r.waitsForDisks() && !g.relies {
+		g.relies, g.limit, g.late = !g.relies, g.released, false
+		if !r.waitsForDisks() && !g.relies {
 			g.limit = math.MaxUint64
 		}
 	}
@@ -218,7 +220,8 @@ func (r *Replica) look(now int64) {
 	g.limit = max(g.limit, durable)
 	if memory {
 		g.late = g.late || r.applied.Index >= durable+r.cfg.MaxBehindEntries
-		if g.limit = durable; !g.late && (g.journal == nil || g.journal.Answerable()) && !r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) {
+		g.limit = durable
+		if !g.late && (g.journal == nil || g.journal.Answerable()) && !r.node.OnProbation(rdmaio.NodeID(r.cfg.ID)) {
 			g.limit += r.cfg.MaxBehindEntries
 		}
 	}
@@ -227,7 +230,8 @@ func (r *Replica) look(now int64) {
 // permit notifies the application that an entry may leave at once, before it is applied.
 func (g *gate) permit(index uint64) {
 	if index <= g.limit && index > g.released {
-		if g.released = index; g.app != nil {
+		g.released = index
+		if g.app != nil {
 			g.app.Released(index)
 		}
 	}

@@ -29,7 +29,8 @@ func (j *testJournal) Append(r journal.Record) bool {
 	if j.failure != nil || j.last-j.stored >= j.room {
 		return false
 	}
-	if j.versions = append(j.versions, r.Version); r.After.Index != j.last+1 {
+	j.versions = append(j.versions, r.Version)
+	if r.After.Index != j.last+1 {
 		j.t.Errorf("entry %d is appended behind entry %d", r.After.Index, j.last)
 	}
 	j.last = r.After.Index
@@ -51,7 +52,8 @@ func newGated(t *testing.T, cfg Config) *gated {
 	w := &gated{world: &world{t: t, net: sim.New(sim.Config{Seed: 7, MinLatency: 500, MaxLatency: 1500, MinNotice: 20_000, MaxNotice: 40_000})}}
 	for id := 1; id <= 3; id++ {
 		c := cfg
-		if c.Cluster, c.ID, c.Journal = "test", id, "in memory"; c.Members == nil {
+		c.Cluster, c.ID, c.Journal = "test", id, "in memory"
+		if c.Members == nil {
 			c.Members = []Member{{ID: 1}, {ID: 2}, {ID: 3}}
 		}
 		c.LogBytes, c.MaxPayload, c.HeartbeatInterval = 1<<16, 1<<10, 50_000
@@ -86,7 +88,8 @@ func (w *gated) run(microseconds int) {
 func (w *gated) begin() {
 	w.t.Helper()
 	for range 100 {
-		if w.run(100); w.services[1].leads {
+		w.run(100)
+		if w.services[1].leads {
 			return
 		}
 	}
@@ -108,11 +111,15 @@ func TestFollowersMakeRoomForANewLeader(t *testing.T) {
 		w := newGated(t, Config{Durability: policy, FollowerNap: usual})
 		w.begin()
 		w.run(100)
-		nap := func(id int) time.Duration { r := w.services[id].replica; return r.nap(r.longestNap()) }
+		nap := func(id int) time.Duration {
+			r := w.services[id].replica
+			return r.nap(r.longestNap())
+		}
 		if nap(1) > leaderNap || nap(2) != want {
 			t.Errorf("%s: the new leader sleeps %v, a follower %v, want %v", policy, nap(1), nap(2), want)
 		}
-		if w.run(int(crowdedFor / 1000)); nap(2) > usual {
+		w.run(int(crowdedFor / 1000))
+		if nap(2) > usual {
 			t.Errorf("%s: later a follower sleeps %v", policy, nap(2))
 		}
 	}
@@ -146,7 +153,8 @@ func TestAFollowerThatNobodyWaitsForSleepsLonger(t *testing.T) {
 		if got := r.longestNap(); got != c.want {
 			t.Errorf("%+v: it sleeps for %v", c, got)
 		}
-		if r.electionUntil = r.now; r.longestNap() != c.set {
+		r.electionUntil = r.now
+		if r.longestNap() != c.set {
 			t.Errorf("%+v: after an election it sleeps for %v", c, r.longestNap())
 		}
 	}
@@ -161,7 +169,8 @@ func TestFollowersMakeNoRoomInAnElection(t *testing.T) {
 	r.crowdedUntil = math.MaxInt64
 	w.crash(1)
 	for range 10_000 {
-		if w.run(1); r.crowdedUntil != math.MaxInt64 {
+		w.run(1)
+		if r.crowdedUntil != math.MaxInt64 {
 			break
 		}
 	}
@@ -407,7 +416,8 @@ func TestReleasedIsCalledInOrder(t *testing.T) {
 		}
 		w.begin()
 		for i := range 60 {
-			if w.disks = []int{1, 2, 3}; i%3 > 0 {
+			w.disks = []int{1, 2, 3}
+			if i%3 > 0 {
 				w.disks = nil
 			}
 			w.submit("command")

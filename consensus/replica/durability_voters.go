@@ -119,7 +119,8 @@ func askedPolicy(voters []durabilityAnswer, logged policy) policy {
 		if p == 0 || v.Follows {
 			p = logged
 		}
-		if all = append(all, p); !v.Follows || !wholeFile {
+		all = append(all, p)
+		if !v.Follows || !wholeFile {
 			raising = append(raising, p)
 		}
 	}

@@ -58,15 +58,18 @@ func TestAJoinedHostTakesAPolicyThatWaitsForItsJournal(t *testing.T) {
 func TestALoweredPolicyIsShownForADay(t *testing.T) {
 	s := policyState{policy: policyDisk, logged: policyMemory} // an epoch begins
 	pass := func(p policy, now int64) { s = s.after(p.firstByte(entryPayload), policyDisk, now) }
-	if pass(policyMemory, 1); s.lowered(1) != 0 {
+	pass(policyMemory, 1)
+	if s.lowered(1) != 0 {
 		t.Errorf("the beginning of an epoch counts as lowered: %+v", s)
 	}
 	pass(policyDisk, 2)
 	pass(policyOneDisk, 3)
-	if pass(policyNone, 4); s.lowered(4+loweredShownFor) != policyDisk || s.lowered(5+loweredShownFor) != 0 {
+	pass(policyNone, 4)
+	if s.lowered(4+loweredShownFor) != policyDisk || s.lowered(5+loweredShownFor) != 0 {
 		t.Errorf("%+v", s)
 	}
-	if pass(policyDisk, 5); s.lowered(5) != 0 {
+	pass(policyDisk, 5)
+	if s.lowered(5) != 0 {
 		t.Errorf("still lowered: %+v", s)
 	}
 }
@@ -80,7 +83,8 @@ type mixedTrio struct {
 func newMixedTrio(t *testing.T) *mixedTrio {
 	c := &mixedTrio{policies: [4]string{"", DurabilityDisk, DurabilityDisk, DurabilityDisk}}
 	c.trio = newTrio(t, func(cfg *Config) {
-		if cfg.Durability = c.policies[cfg.ID]; cfg.Durability == DurabilityNone {
+		cfg.Durability = c.policies[cfg.ID]
+		if cfg.Durability == DurabilityNone {
 			cfg.Journal, cfg.LeftJournal = "", cfg.Journal
 		}
 	})
@@ -102,7 +106,8 @@ func (c *mixedTrio) restart(id int, durability string) {
 	var own, theirs uint64
 	r.Do(func() { own = r.cfg.epoch })
 	other := c.replica(id%3 + 1)
-	if other.Do(func() { theirs = other.cfg.epoch }); max(own, 1) != max(theirs, 1) {
+	other.Do(func() { theirs = other.cfg.epoch })
+	if max(own, 1) != max(theirs, 1) {
 		c.t.Fatalf("replica %d is in another epoch: %d, not %d", id, own, theirs)
 	}
 	c.execute(1)
@@ -210,7 +215,8 @@ func TestFoundBeginsAnewWithoutJournals(t *testing.T) {
 	}
 	c.start(1, 2)
 	first := c.services[1].Replica()
-	if c.wait("it waits or runs", func() bool { return first.Waits() != "" || first.Running() }); first.Running() {
+	c.wait("it waits or runs", func() bool { return first.Waits() != "" || first.Running() })
+	if first.Running() {
 		t.Fatalf("replica 1 is a learner, or does not wait for replica 3: %+v", first.Status())
 	}
 	c.start(3)
@@ -222,7 +228,8 @@ func TestAMemberWithoutAJournalIsToldWhyItGetsNoVote(t *testing.T) {
 	g := newGrowing(t, "tcp", DurabilityDisk)
 	usual := g.change
 	g.change = func(cfg *Config) {
-		if usual(cfg); cfg.ID == 4 {
+		usual(cfg)
+		if cfg.ID == 4 {
 			cfg.Durability, cfg.Journal = DurabilityNone, ""
 		}
 	}

@@ -105,7 +105,8 @@ func (r *Replica) leaveJournal() error {
 // cluster's state must not make the journal look like an old copy.
 func (r *Replica) skipJournal() error {
 	return r.changeLeftJournal(func(f *epochFile) (changed bool) {
-		if changed = f.Incarnation != 0 && f.Incarnation >= r.start.before; changed {
+		changed = f.Incarnation != 0 && f.Incarnation >= r.start.before
+		if changed {
 			f.Incarnation = 0
 		}
 		return changed

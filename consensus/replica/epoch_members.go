@@ -88,7 +88,8 @@ func (s *storage) stepLocked(f func(*epoch.Member)) []epoch.Message {
 	s.followTakeOver(s.member)
 	if record, changed := s.member.Save(); changed {
 		s.r.keepIdentity() // first, or a power cut leaves the directories with two ids
-		if s.file.Record = record; record.Begun.Number == 0 && record.Promised != 0 {
+		s.file.Record = record
+		if record.Begun.Number == 0 && record.Promised != 0 {
 			s.founder.Store(true)
 		}
 		if err := s.file.write(s.options.Disk, s.dir); err != nil {

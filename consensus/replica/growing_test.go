@@ -25,7 +25,8 @@ func newGrowing(t *testing.T, provider, policy string) *growing {
 	}
 	g := &growing{through: 3, ids: map[int]int{}}
 	g.trio = newTrio(t, func(cfg *Config) {
-		if cfg.Durability, cfg.Provider.Name, cfg.SnapshotEntries = policy, provider, 8; policy == DurabilityNone {
+		cfg.Durability, cfg.Provider.Name, cfg.SnapshotEntries = policy, provider, 8
+		if policy == DurabilityNone {
 			cfg.Journal = ""
 		}
 		if provider == "shm" {

@@ -135,7 +135,8 @@ func (o *openMembers) exist(cfg Config, members []Member) bool {
 	}
 	o.some = false
 	for range cfg.Members {
-		if o.some = <-answers; o.some {
+		o.some = <-answers
+		if o.some {
 			break
 		}
 	}

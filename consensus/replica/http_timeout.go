@@ -20,7 +20,10 @@ type withTimeout struct {
 func (t withTimeout) RoundTrip(q *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(q.Context())
 	began, timer := time.Now(), time.AfterFunc(t.limit, func() { cancel(context.DeadlineExceeded) })
-	end := func() { timer.Stop(); cancel(nil) }
+	end := func() {
+		timer.Stop()
+		cancel(nil)
+	}
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) {
 		if more := t.allowance(got.Conn); more > 0 {
 			timer.Reset(t.limit + more - time.Since(began))

@@ -237,7 +237,8 @@ func (r *Replica) changeNumber(old, number uint64) {
 func (s *storage) followNumber(m *epoch.Member) {
 	i := &s.r.identity
 	m.Identify(i.number.Load())
-	if i.journal.Store(m.HasJournal()); m.Begun().Founded != 0 {
+	i.journal.Store(m.HasJournal())
+	if m.Begun().Founded != 0 {
 		s.r.changeNumber(i.number.Load(), m.Begun().Founded)
 	}
 }

@@ -45,7 +45,8 @@ type listCall struct {
 func (r *Replica) parseCall(q url.Values) listCall {
 	c := listCall{at: q.Get("at"), history: q.Has("history"), votes: q.Has("votes")}
 	_ = json.Unmarshal([]byte(q.Get("has")), &c.has) // a tool sends none
-	if c.number, _ = strconv.ParseUint(q.Get("proof"), 10, 64); c.number == 0 {
+	c.number, _ = strconv.ParseUint(q.Get("proof"), 10, 64)
+	if c.number == 0 {
 		c.number = c.has.Founded
 	}
 	c.forThis = q.Get("cluster") == r.cfg.Cluster && q.Get("to") == strconv.Itoa(r.cfg.ID)
@@ -172,11 +173,13 @@ func (r *Replica) takeAnswer(from int, address string, asked time.Time, a listAn
 	if err != nil && a.Cluster != "" && a.Cluster != r.cfg.Cluster {
 		seen.name = a.Cluster
 	} else if err != nil && !errors.Is(err, errEarlierProgram) {
-		if seen.id = refusedBy(err); seen.id == "" {
+		seen.id = refusedBy(err)
+		if seen.id == "" {
 			seen = sighting{}
 		}
 	}
-	if r.noteSighting(from, seen); from != 0 && a.Cluster == r.cfg.Cluster {
+	r.noteSighting(from, seen)
+	if from != 0 && a.Cluster == r.cfg.Cluster {
 		r.noteProgram(from, !a.Numbers)
 		r.noteCalling(from, &a)
 	}
@@ -311,7 +314,8 @@ func (r *Replica) showForeign() {
 				"If a new cluster was started there, stop this replica and move its directory away", a.id, own)
 		}
 		text = fmt.Sprintf("The address %s of replica %d belongs to %s", m.State, m.ID, text)
-		if all = append(all, text); own != "" && !slices.Contains(r.foreign(), text) {
+		all = append(all, text)
+		if own != "" && !slices.Contains(r.foreign(), text) {
 			news[m.ID] = text
 		}
 	}

@@ -115,12 +115,14 @@ func (in *incarnation) next(cfg *Config, joins, seen uint64) error {
 			return fmt.Errorf("dir %s: this directory belongs to replica %d of cluster %q, not of %q; choose another dir, or remove that cluster's files",
 				cfg.Dir, cfg.ID, cluster, cfg.Cluster)
 		}
-		if in.number, err = strconv.ParseUint(number, 10, 64); err != nil {
+		in.number, err = strconv.ParseUint(number, 10, 64)
+		if err != nil {
 			return fmt.Errorf("%s: %q is not an incarnation; remove the cluster's files if all its replicas are stopped", path, text)
 		}
 		in.learner = true
 	}
-	if in.number++; joins != 0 {
+	in.number++
+	if joins != 0 {
 		in.number, in.learner = joins, true
 	}
 	if seen >= in.number {

@@ -64,11 +64,13 @@ const (
 func (r *Replica) asMember(asks int) (io.WriterTo, error) {
 	list := r.Members()
 	m := member{Cluster: r.cfg.Cluster, ID: r.cfg.ID, Begun: r.shown.Load().used, Seats: list.Seats(), ClusterID: new(r.ClusterID())}
-	if list.Members = nil; list.Version > 0 {
+	list.Members = nil
+	if list.Version > 0 {
 		m.List = &list
 	}
 	if r.running.Load() && !r.Do(func() {
-		if m.Begun, m.Seen = r.node.Begun(), r.node.Seen(rdmaio.NodeID(asks)); r.haveState {
+		m.Begun, m.Seen = r.node.Begun(), r.node.Seen(rdmaio.NodeID(asks))
+		if r.haveState {
 			m.Policy = r.gate.policy.String()
 		}
 		if r.storage == nil && !r.start.learner {
@@ -125,7 +127,8 @@ func (r *Replica) findCluster() (joins uint64, err error) {
 		why = cmp.Or(held, why)
 		r.waits.Store(&why)
 		if time.Since(said) >= sayEvery {
-			if said = time.Now(); r.cfg.Waits != nil {
+			said = time.Now()
+			if r.cfg.Waits != nil {
 				r.cfg.Waits(why)
 			}
 		}
@@ -209,11 +212,13 @@ func (r *Replica) awaitNumber() error {
 			return ErrStopping
 		}
 		begun := slices.ContainsFunc(r.askAll(), func(m member) bool { return m.Begun })
-		if r.showForeign(); begun || len(r.foreign()) == 0 {
+		r.showForeign()
+		if begun || len(r.foreign()) == 0 {
 			break
 		}
 		why := r.explain("")
-		if r.waits.Store(&why); time.Since(said) >= sayEvery && r.cfg.Waits != nil {
+		r.waits.Store(&why)
+		if time.Since(said) >= sayEvery && r.cfg.Waits != nil {
 			said = time.Now()
 			r.cfg.Waits(why)
 		}

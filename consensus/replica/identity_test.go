@@ -83,7 +83,8 @@ func TestAnotherClusterAtAMembersAddress(t *testing.T) {
 		other.stop(4)
 		c.wipe(3)
 		c.start(3)
-		if c.equal(); c.clusterID() != own || other.machines[4].text == "" {
+		c.equal()
+		if c.clusterID() != own || other.machines[4].text == "" {
 			t.Errorf("the id was %s, and is %s", own, c.clusterID())
 		}
 	})
@@ -94,7 +95,8 @@ func TestAFounderWithANewDisk(t *testing.T) {
 	forBothKinds(t, func(t *testing.T, change func(*Config)) {
 		var c *trio
 		c = newTrio(t, func(cfg *Config) {
-			if change(cfg); cfg.ID == 1 {
+			change(cfg)
+			if cfg.ID == 1 {
 				cfg.Members = c.members[:1]
 			} else {
 				cfg.Members, cfg.Join = nil, c.members[0].State
@@ -130,7 +132,8 @@ func TestNoListOfAnotherClusterIsTaken(t *testing.T) {
 	c.clusterID()
 	r := c.services[1].Replica()
 	for _, founded := range []uint64{r.identity.number.Load() - 1, r.identity.number.Load() + 1} {
-		if r.Hear(Membership{Version: 9, Founded: founded, Epoch: 9, Members: c.members[:1]}); len(r.Members().Members) != 3 {
+		r.Hear(Membership{Version: 9, Founded: founded, Epoch: 9, Members: c.members[:1]})
+		if len(r.Members().Members) != 3 {
 			t.Fatalf("it has taken the list %+v", r.Members())
 		}
 	}

@@ -94,7 +94,8 @@ func (r *Replica) lockStorage() error {
 	s.options.Disk, s.options.Every = lockedDisk{r.cfg.Disk(), s.dir}, r.cfg.syncEvery()
 	s.options.Notify, s.options.Pause = r.park.Wake, func() { verifying.pause() }
 	var err error
-	if s.unlock, err = r.cfg.Disk().Lock(s.dir); err != nil {
+	s.unlock, err = r.cfg.Disk().Lock(s.dir)
+	if err != nil {
 		return s.about(err)
 	}
 	r.storage, r.gate.journal = s, s
@@ -127,7 +128,8 @@ func (d lockedDisk) Link(from, to string) error { return journal.Link(d.Disk, fr
 // own checks whose directory this is, and writes that into a new one.
 func (s *storage) own() (err error) {
 	cfg, f := &s.r.cfg, &s.file
-	if *f, err = readEpochFile(s.options.Disk, s.dir); err != nil {
+	*f, err = readEpochFile(s.options.Disk, s.dir)
+	if err != nil {
 		return err
 	}
 	if f.Cluster != "" && (f.Cluster != cfg.Cluster || f.ID != cfg.ID) {
@@ -142,7 +144,8 @@ func (s *storage) own() (err error) {
 		}
 	}
 	f.NonVoter = !s.r.votes()
-	if s.inspect(); s.unread != nil && repairable(s.unread) == nil {
+	s.inspect()
+	if s.unread != nil && repairable(s.unread) == nil {
 		return s.unread
 	}
 	if f.Cluster != "" {
@@ -208,7 +211,8 @@ func (s *storage) open() (err error) {
 		Directory: uint64(max(time.Now().Unix(), 1)), Ran: s.r.start.used || cfg.othersRanHere(),
 	}
 	for _, m := range cfg.Members {
-		if on.Members = append(on.Members, m.ID); m.NonVoter {
+		on.Members = append(on.Members, m.ID)
+		if m.NonVoter {
 			on.NonVoters = append(on.NonVoters, m.ID)
 		}
 	}
@@ -216,7 +220,8 @@ func (s *storage) open() (err error) {
 	if err = s.file.write(s.options.Disk, s.dir); err != nil {
 		return err
 	}
-	if s.journal, err = journal.Open(s.dir, s.options); err != nil {
+	s.journal, err = journal.Open(s.dir, s.options)
+	if err != nil {
 		return err
 	}
 	s.view, s.at = nil, s.journal.Last()

@@ -52,7 +52,8 @@ func TestALateStateIsWrittenWithShorterPauses(t *testing.T) {
 	const pieces = 5
 	pauses := 0
 	rest := func(d time.Duration) bool {
-		if pauses++; d < paceSlice || d > paceCounted {
+		pauses++
+		if d < paceSlice || d > paceCounted {
 			t.Errorf("a pause of %v", d)
 		}
 		return true

@@ -112,7 +112,8 @@ func (s *storage) repair(d *journal.Damage, patience time.Duration, repair func(
 		away := false
 		for _, m := range s.r.others() {
 			err := s.r.answers(m)
-			if away = away || err != nil; err == nil {
+			away = away || err != nil
+			if err == nil {
 				err = repair(&otherRecords{life: life, client: client, member: m, after: d.First - 1})
 			}
 			if err == nil {
@@ -245,12 +246,14 @@ func appendRecord(dst []byte, e *journal.Record) []byte {
 func decodeRecord(b []byte) (e journal.Record, rest []byte, err error) {
 	const about = 16
 	var ok bool
-	if e.After, rest, ok = consensus.DecodePosition(b); !ok || len(rest) < about {
+	e.After, rest, ok = consensus.DecodePosition(b)
+	if !ok || len(rest) < about {
 		return e, nil, errDamaged
 	}
 	e.Epoch, e.Version = binary.LittleEndian.Uint64(rest), binary.LittleEndian.Uint32(rest[8:])
 	length := uint64(binary.LittleEndian.Uint32(rest[12:]))
-	if rest = rest[about:]; uint64(len(rest)) < length {
+	rest = rest[about:]
+	if uint64(len(rest)) < length {
 		return e, nil, errDamaged
 	}
 	e.Payload, rest = rest[:length], rest[length:]

@@ -97,7 +97,8 @@ func (r *Replica) wait() {
 		return
 	}
 	nap := max(r.nap(r.longestNap()), min(r.overslept, crowdedNap))
-	if nap = min(nap, r.node.LongestNap()); r.now < r.electionUntil {
+	nap = min(nap, r.node.LongestNap())
+	if r.now < r.electionUntil {
 		nap = min(nap, electionNap)
 	}
 	began := Now()

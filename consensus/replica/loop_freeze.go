@@ -49,7 +49,8 @@ func (r *Replica) waitForThaw() {
 // Hold lets the application take no entries until it is called with false, and leaves them in the
 // log: an application that is slow, as a simulation needs it. The loop calls it.
 func (r *Replica) Hold(held bool) {
-	if r.slow = held; held {
+	r.slow = held
+	if held {
 		_ = r.Freeze() // one without a state takes none anyway
 	} else {
 		r.Thaw()

@@ -15,7 +15,8 @@ func TestFrozenLeaderNeedsItsState(t *testing.T) {
 	if err := leader.Freeze(); err == nil {
 		t.Error("two may read at a time")
 	}
-	if w.run(200); leader.Needed() {
+	w.run(200)
+	if leader.Needed() {
 		t.Error("nobody waits")
 	}
 	waits := w.submit("two")
@@ -28,7 +29,8 @@ func TestFrozenLeaderNeedsItsState(t *testing.T) {
 		t.Fatal(err)
 	}
 	leader.Thaw()
-	if w.run(200); len(waits.done) != 1 || follower.Needed() {
+	w.run(200)
+	if len(waits.done) != 1 || follower.Needed() {
 		t.Error("a follower that lacks a little holds up nobody")
 	}
 	for range 20 {

@@ -10,26 +10,33 @@ func TestKeepAwake(t *testing.T) {
 			w.Received(now)
 		}
 	}
-	if orders(100, SpinFor+1); w.keeps {
+	orders(100, SpinFor+1)
+	if w.keeps {
 		t.Error("orders that the loop has rested between keep the processors awake")
 	}
-	if orders(keepAwakeAfter-2, 20_000); w.keeps { // with the last of those before
+	orders(keepAwakeAfter-2, 20_000)
+	if w.keeps { // with the last of those before
 		t.Error("a few orders keep them awake")
 	}
-	if orders(1, 20_000); !w.keeps {
+	orders(1, 20_000)
+	if !w.keeps {
 		t.Errorf("%d orders one after another do not keep them awake", keepAwakeAfter)
 	}
-	if w.Tend(now + keepAwakeFor); !w.keeps {
+	w.Tend(now + keepAwakeFor)
+	if !w.keeps {
 		t.Error("they may sleep again at once")
 	}
-	if orders(1, keepAwakeFor); !w.keeps {
+	orders(1, keepAwakeFor)
+	if !w.keeps {
 		t.Error("they may sleep though another order has come")
 	}
-	if w.Tend(now + keepAwakeFor + 1); w.keeps {
+	w.Tend(now + keepAwakeFor + 1)
+	if w.keeps {
 		t.Error("they never may sleep again")
 	}
 	now += 2 * keepAwakeFor
-	if orders(keepAwakeAfter-1, 20_000); w.keeps {
+	orders(keepAwakeAfter-1, 20_000)
+	if w.keeps {
 		t.Error("a few orders keep them awake the second time")
 	}
 }

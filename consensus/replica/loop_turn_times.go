@@ -39,7 +39,8 @@ func (t *TurnTimes) add(took, now int64) {
 	if now-t.since >= turnWindow {
 		t.before, t.beforeAlone, t.Longest, t.LongestAlone, t.since = t.Longest, t.LongestAlone, 0, 0, now
 	}
-	if t.Longest = max(t.Longest, took); took < longTurn {
+	t.Longest = max(t.Longest, took)
+	if took < longTurn {
 		t.LongestAlone = max(t.LongestAlone, took)
 		return
 	}

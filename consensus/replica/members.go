@@ -108,7 +108,8 @@ func (m Membership) newer(than Membership) bool {
 
 // in returns the list as that of an epoch.
 func (m Membership) in(e epoch.Epoch) Membership {
-	if m = m.after(e); e.Number > 0 {
+	m = m.after(e)
+	if e.Number > 0 {
 		m.Founded, m.History, m.Epoch = e.Founded, e.History, e.Number
 	}
 	return m

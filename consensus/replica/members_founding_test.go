@@ -12,10 +12,12 @@ func TestFoundersKeepTheirListBesideALateMember(t *testing.T) {
 	r.known.foundWith(founding)
 	late := founding
 	late.Founded = ended
-	if r.hear(late); r.Members().Founded != ended {
+	r.hear(late)
+	if r.Members().Founded != ended {
 		t.Fatalf("the late member's list was not taken: %+v", r.Members())
 	}
-	if r.takeNumber(begun); !r.Members().same(founding) || r.Members().Founded != 0 {
+	r.takeNumber(begun)
+	if !r.Members().same(founding) || r.Members().Founded != 0 {
 		t.Errorf("the new cluster has the list %+v", r.Members())
 	}
 }

@@ -211,13 +211,17 @@ func AwaitMembers(ctx context.Context, cfg *Config) (Membership, error) {
 		}
 		a, err := cfg.askAnyMember(ctx, client, known, number)
 		if err != nil {
-			if why = fmt.Sprintf("this replica asks %s for the members: %v", cfg.Join, err); refusedBy(err) != "" {
+			why = fmt.Sprintf("this replica asks %s for the members: %v", cfg.Join, err)
+			if refusedBy(err) != "" {
 				why += ". Correct the address. If a new cluster was started, give this replica empty directories"
 			}
 		} else if _, is := a.List.Member(cfg.ID); was && stored && !is {
 			return list, nil // the replica learns of its removal, stores that, and ends
-		} else if number = cmp.Or(number, a.Number); !stored || a.List.newer(list) {
-			list, stored = *a.List, true
+		} else {
+			number = cmp.Or(number, a.Number)
+			if !stored || a.List.newer(list) {
+				list, stored = *a.List, true
+			}
 		}
 		if _, listed := list.Member(cfg.ID); listed && stored {
 			return list, nil
@@ -309,7 +313,8 @@ func FindCluster(ctx context.Context, cfg *Config) (newest Membership, id string
 	for n, address := range found {
 		number, clusters = n, append(clusters, fmt.Sprintf("%s at %s", idOf(n), address))
 	}
-	if slices.Sort(clusters); len(clusters) > 1 {
+	slices.Sort(clusters)
+	if len(clusters) > 1 {
 		return own, "", fmt.Errorf("it is not clear which cluster is meant, because %w answers at a member's address: there are the ids %s. "+
 			"Correct the addresses in the file, or use the file on its replica's host", ErrOtherCluster, strings.Join(clusters, " and "))
 	}
@@ -352,7 +357,8 @@ func (r *Replica) ownProgress() (io.WriterTo, error) {
 	p := MemberProgress{Member: Member{ID: r.cfg.ID}, Leads: s.Current, Reachable: true, Applied: s.Applied, Fetched: r.fetched.Load()}
 	switch {
 	case !r.running.Load():
-		if p.Text = cmp.Or(r.Waits(), "starts"); r.storage != nil && r.storage.opened.Load() {
+		p.Text = cmp.Or(r.Waits(), "starts")
+		if r.storage != nil && r.storage.opened.Load() {
 			p.Applied = r.storage.journal.Last().Index
 		}
 	case !s.State:

@@ -52,7 +52,8 @@ func (s *storage) findMembers() {
 	if err == nil {
 		err = s.replay(from.At, s.at.Index, func(e journal.Record) error { return list.pass(e.After.Index, e.Payload) })
 	}
-	if s.members.Store(nil); err == nil {
+	s.members.Store(nil)
+	if err == nil {
 		s.members.Store(&list)
 	}
 }

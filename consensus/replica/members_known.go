@@ -64,7 +64,8 @@ func (r *Replica) hear(list Membership) {
 	if r.CheckCluster(idOf(list.Founded)) != nil && !planted.Bug("a list of another cluster is taken") || !list.newer(was) {
 		return
 	}
-	if list = r.cfg.withOwnAddresses(list); list.Version > 0 {
+	list = r.cfg.withOwnAddresses(list)
+	if list.Version > 0 {
 		k.changed.Store(true)
 	} else if r.cfg.Join == "" {
 		list.Members = r.cfg.Members // configurations may differ in members without a vote
@@ -112,7 +113,8 @@ func (r *Replica) awaitListed() error {
 		if why == nil {
 			return nil
 		}
-		if r.waits.Store(new(why.Error())); time.Since(said) >= sayEvery && r.cfg.Waits != nil {
+		r.waits.Store(new(why.Error()))
+		if time.Since(said) >= sayEvery && r.cfg.Waits != nil {
 			said = time.Now()
 			r.cfg.Waits(why.Error())
 		}
@@ -129,7 +131,8 @@ func StoredMembers(cfg *Config) (Membership, error) {
 
 func (c *Config) storedMembers() (list Membership, stored bool, err error) {
 	f, err := c.membersFile()
-	if stored = err == nil && f.Members != nil && f.Cluster == c.Cluster && f.ID == c.ID; stored {
+	stored = err == nil && f.Members != nil && f.Cluster == c.Cluster && f.ID == c.ID
+	if stored {
 		list = *f.Members
 	}
 	if own := f.Record.Begun.Founded; own != 0 && list.Founded != 0 && list.Founded != own {

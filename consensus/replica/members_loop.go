@@ -50,8 +50,10 @@ func (r *Replica) takeMembers(list Membership) Membership {
 	if r.storage != nil && !list.ofEpoch().Holds(r.members.epoch) {
 		list = Membership{} // that of a backup's cluster
 	}
-	if r.members.state = list; list.Version == 0 {
-		if list.Members = r.cfg.Members; r.cfg.Join != "" {
+	r.members.state = list
+	if list.Version == 0 {
+		list.Members = r.cfg.Members
+		if r.cfg.Join != "" {
 			return list.after(r.runsIn()) // those are not the founders
 		}
 	}
@@ -71,7 +73,8 @@ func (r *Replica) followMembers() {
 		r.Fail(err)
 		return
 	}
-	if r.hear(list.in(r.members.epoch)); r.connectMembers(true) {
+	r.hear(list.in(r.members.epoch))
+	if r.connectMembers(true) {
 		r.setVoters(list)
 	}
 }

@@ -81,7 +81,8 @@ func (r *Replica) awaitSeats() error {
 		}
 		why := fmt.Sprintf("the voters of replica %d are %v, and this replica's are %v. Give all members the same voters",
 			answers[at].ID, answers[at].Seats, seats)
-		if r.waits.Store(&why); time.Since(said) >= sayEvery && r.cfg.Waits != nil {
+		r.waits.Store(&why)
+		if time.Since(said) >= sayEvery && r.cfg.Waits != nil {
 			said = time.Now()
 			r.cfg.Waits(why)
 		}
@@ -107,7 +108,8 @@ func (r *Replica) stopIfOutlived() {
 		}
 		status := r.Status()
 		since, moved := r.firstEntryAt.Load(), status.Applied != applied
-		if applied = status.Applied; !moved && (status.Leader == 0 || !status.Majority) {
+		applied = status.Applied
+		if !moved && (status.Leader == 0 || !status.Majority) {
 			r.followEpoch()
 		}
 		if since == 0 || moved || r.votes() {

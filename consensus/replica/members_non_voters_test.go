@@ -24,7 +24,8 @@ func TestANonVoterWaitsForTheVotersJournals(t *testing.T) {
 		w := newGated(t, Config{Durability: policy, Members: []Member{{ID: 1}, {ID: 2, NonVoter: true}, {ID: 3, NonVoter: true}}})
 		w.begin()
 		w.run(100)
-		if w.disks = []int{2, 3}; policy == DurabilityMemory {
+		w.disks = []int{2, 3}
+		if policy == DurabilityMemory {
 			w.journals[1].room = 0
 		}
 		w.submit("command")
@@ -32,13 +33,16 @@ func TestANonVoterWaitsForTheVotersJournals(t *testing.T) {
 		if s := w.status(2); s.Applied != 2 || s.Released != 1 {
 			t.Errorf("%s: it should apply and hold an entry that no voter's journal has: %+v", policy, s)
 		}
-		if w.run(int(lateAfter) / 900); !strings.Contains(w.status(2).Held, "the leader has not released entry 2") {
+		w.run(int(lateAfter) / 900)
+		if !strings.Contains(w.status(2).Held, "the leader has not released entry 2") {
 			t.Errorf("%s: %+v", policy, w.status(2))
 		}
-		if w.journals[1].room = 10; policy != DurabilityMemory {
+		w.journals[1].room = 10
+		if policy != DurabilityMemory {
 			w.disks = []int{1}
 		}
-		if w.run(1000); w.status(2).Released != 2 || w.status(2).Held != "" {
+		w.run(1000)
+		if w.status(2).Released != 2 || w.status(2).Held != "" {
 			t.Errorf("%s: %+v", policy, w.status(2))
 		}
 	}
@@ -47,7 +51,8 @@ func TestANonVoterWaitsForTheVotersJournals(t *testing.T) {
 // withNonVoter is a trio and member 4, which has no vote.
 func withNonVoter(t *testing.T, policy string) *trio {
 	c := newTrio(t, func(cfg *Config) {
-		if cfg.Durability = policy; policy == DurabilityNone {
+		cfg.Durability = policy
+		if policy == DurabilityNone {
 			cfg.Journal = ""
 		}
 	})
@@ -193,7 +198,8 @@ func TestALateFounderHasAllEntries(t *testing.T) {
 		if json.Unmarshal([]byte(q.URL.Query().Get("message")), &m) != nil || m.Kind != epoch.Accept {
 			return false
 		}
-		if late.CompareAndSwap(0, int64(m.To)); late.Load() != int64(m.To) {
+		late.CompareAndSwap(0, int64(m.To))
+		if late.Load() != int64(m.To) {
 			return false
 		}
 		http.Error(w, "lost", http.StatusServiceUnavailable)

@@ -46,7 +46,8 @@ func TestTheClusterGrowsAndShrinks(t *testing.T) {
 				g.stop(id)
 			}
 			g.start(1, 4, 5)
-			if g.voters("1, 3, 4, 5"); commandsIn(g.text(4)) < commandsIn(before)+10 {
+			g.voters("1, 3, 4, 5")
+			if commandsIn(g.text(4)) < commandsIn(before)+10 {
 				t.Errorf("the state was %q, and is %q", before, g.text(4))
 			}
 		})

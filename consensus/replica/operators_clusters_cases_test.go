@@ -148,7 +148,8 @@ func (c *cluster) changeFoundersPolicy() {
 			c.mend()
 		}
 		c.restartWith(c.first(), change[1])
-		if c.handOver(c.first()); c.inForce.String() != change[0] {
+		c.handOver(c.first())
+		if c.inForce.String() != change[0] {
 			c.find("one file has changed the policy from %s to %v", change[0], c.inForce)
 		}
 	}

@@ -101,7 +101,8 @@ func (c *cluster) newAddress() string {
 func (c *cluster) reuse(address string) string {
 	*c.free = slices.DeleteFunc(*c.free, func(free string) bool { return free == address })
 	old := c.at[address]
-	if old.site.end(stopped, old); old.site != c.site {
+	old.site.end(stopped, old)
+	if old.site != c.site {
 		c.done["address of the other cluster"]++
 	}
 	return address
@@ -145,8 +146,12 @@ func (c *cluster) changeMembers(kind ChangeKind, m Member) {
 // ask runs a function that waits for the loops of replicas.
 func (c *cluster) ask(f func()) {
 	var done atomic.Bool
-	go func() { f(); done.Store(true) }()
-	if synctest.Wait(); !c.run(time.Minute, done.Load) {
+	go func() {
+		f()
+		done.Store(true)
+	}()
+	synctest.Wait()
+	if !c.run(time.Minute, done.Load) {
 		panic(fmt.Sprintf("seed %d: a request does not end", c.seed))
 	}
 }
@@ -186,7 +191,8 @@ func (c *cluster) add(votes bool) *host {
 
 func (c *cluster) admit(h *host, votes bool) {
 	m := h.member()
-	if m.NonVoter = !votes; c.random.IntN(2) == 0 {
+	m.NonVoter = !votes
+	if c.random.IntN(2) == 0 {
 		c.start(h)
 	}
 	c.changeMembers(AddMember, m)
@@ -202,7 +208,10 @@ func (c *cluster) remove(h *host) {
 }
 
 func (c *cluster) awaitLeaving(h *host) {
-	if !h.cutOff.Load() && !c.run(5*time.Second, func() bool { p := h.process.Load(); return p == nil || !p.replica.running.Load() }) {
+	if !h.cutOff.Load() && !c.run(5*time.Second, func() bool {
+		p := h.process.Load()
+		return p == nil || !p.replica.running.Load()
+	}) {
 		c.find("replica %d has left the cluster, and keeps running%s", h.id, c.describe())
 	}
 }
@@ -239,7 +248,8 @@ func (c *cluster) move(old *host, address string) {
 	m.State, m.Replication = h.address, h.address
 	c.changeMembers(MoveMember, m)
 	c.awaitServing(h)
-	if *c.free = append(*c.free, old.address); c.random.IntN(2) == 0 {
+	*c.free = append(*c.free, old.address)
+	if c.random.IntN(2) == 0 {
 		c.start(old)
 		c.run(time.Second, nil)
 	}
@@ -248,7 +258,8 @@ func (c *cluster) move(old *host, address string) {
 // empty gives a host a new disk, which Config.Dir may be on too.
 func (c *cluster) empty(h *host) {
 	c.end(killed, h)
-	if h.disk = c.newDisk(); h.policy == DurabilityNone || c.random.IntN(4) > 0 {
+	h.disk = c.newDisk()
+	if h.policy == DurabilityNone || c.random.IntN(4) > 0 {
 		h.dir = c.newDir()
 	}
 	c.note("host %d gets a new disk; Config.Dir is %s", h.id, h.dir[len(c.dir):])
@@ -256,7 +267,8 @@ func (c *cluster) empty(h *host) {
 
 // replaceDisk starts a member with a new disk and its old file.
 func (c *cluster) replaceDisk(h *host) {
-	if c.empty(h); h.join != "" && c.finding == nil {
+	c.empty(h)
+	if h.join != "" && c.finding == nil {
 		h.join = c.running()[0].address
 	}
 	c.awaitServing(h)
@@ -284,7 +296,10 @@ func (c *cluster) replaceFirstDiskAlone() {
 	h.stray = true
 	c.cutOff(h, true)
 	c.start(h)
-	c.run(5*time.Second, func() bool { p := h.process.Load(); return p == nil || p.replica.running.Load() || len(h.members) > 1 })
+	c.run(5*time.Second, func() bool {
+		p := h.process.Load()
+		return p == nil || p.replica.running.Load() || len(h.members) > 1
+	})
 	if p := h.process.Load(); p != nil && c.random.IntN(2) == 0 {
 		c.run(200*time.Millisecond, nil)
 		p.ledger.waiting = append(p.ledger.waiting, "stray")
@@ -313,10 +328,12 @@ func (c *cluster) missChanges() {
 	known := slices.DeleteFunc(c.voters(), func(h *host) bool { return h == away })
 	c.takeAway(away)
 	for _, old := range known[:1+c.random.IntN(2)] {
-		if c.haveRoom(1); c.finding != nil {
+		c.haveRoom(1)
+		if c.finding != nil {
 			return
 		}
-		if c.add(true); c.list.votes(old.id) && c.hosts[old.id-1] == old {
+		c.add(true)
+		if c.list.votes(old.id) && c.hosts[old.id-1] == old {
 			c.remove(old)
 		}
 	}
@@ -484,12 +501,16 @@ func (c *cluster) handOver(h *host) {
 func (c *cluster) restartWith(h *host, policy string) {
 	c.end(stopped, h)
 	c.note("durability %s for %d", policy, h.id)
-	if h.policy, h.follows = policy, false; !c.halfLackJournals() {
+	h.policy, h.follows = policy, false
+	if !c.halfLackJournals() {
 		c.awaitServing(c.listed()...)
 		return
 	}
 	c.start(h)
-	back := func() bool { p := h.process.Load(); return lives(p) && p.replica.Status().Voter == c.list.votes(h.id) }
+	back := func() bool {
+		p := h.process.Load()
+		return lives(p) && p.replica.Status().Voter == c.list.votes(h.id)
+	}
 	if !c.run(30*time.Second, back) {
 		c.find("replica %d does not come back while orders pause%s", h.id, c.describe())
 	}
@@ -513,7 +534,8 @@ func (c *cluster) weakenOneFile() {
 	h := c.voters()[0]
 	policy, follows := h.policy, h.follows
 	c.restartWith(h, c.weaker())
-	if c.handOver(h); h.policy == DurabilityNone || c.random.IntN(2) == 0 {
+	c.handOver(h)
+	if h.policy == DurabilityNone || c.random.IntN(2) == 0 {
 		c.restartWith(h, policy)
 		h.follows = follows
 	}

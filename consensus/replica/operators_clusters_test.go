@@ -67,7 +67,8 @@ func operateClustersBy(t *testing.T, seed uint64, script func(*cluster)) (o *ope
 		a.neighbour, b.neighbour, b.free = b, a, a.free
 		n.trusting = random.IntN(3) == 0
 		older := pick(random, a, b)
-		if older.mend(); random.IntN(5) == 0 {
+		older.mend()
+		if random.IntN(5) == 0 {
 			older.neighbour.beginWithBackup()
 		}
 		older.neighbour.mend()
@@ -128,7 +129,8 @@ func (c *cluster) checkProcess(p *process) {
 		c.find("replica %d has order %s of the other cluster", id, orders[len(orders)-1])
 	}
 	if own := r.ClusterID(); r.running.Load() && own != "" {
-		if c.id = cmp.Or(c.id, own); own == c.neighbour.id {
+		c.id = cmp.Or(c.id, own)
+		if own == c.neighbour.id {
 			c.find("replica %d runs with the id of the other cluster", id)
 		} else if own != c.id {
 			c.find("replica %d runs in a new cluster, although its own has a history", id)
@@ -160,13 +162,15 @@ func (c *cluster) checkPolicy(leader *process) {
 		}
 	}
 	for p := range files {
-		if weaker += files[p]; 2*weaker > len(voters) {
+		weaker += files[p]
+		if 2*weaker > len(voters) {
 			c.allowedAt[p] = time.Now()
 		}
 	}
 	now := leader.replica.gate.policy
 	if now < c.inForce {
-		if c.done["policy lowered"]++; time.Since(c.allowedAt[now]) > 2*slack {
+		c.done["policy lowered"]++
+		if time.Since(c.allowedAt[now]) > 2*slack {
 			c.find("replica %d lowers the policy from %v to %v; the files of the voters have %v", leader.host.id, c.inForce, now, files[1:])
 		}
 	}
@@ -179,7 +183,8 @@ func (c *cluster) checkDisksAreAwaited() {
 	before := len(c.numbered[c.session])
 	c.slowDisks(c.hosts)
 	c.send()
-	if c.run(10*c.step, nil); c.inForce >= policyOneDisk && len(c.numbered[c.session]) > before {
+	c.run(10*c.step, nil)
+	if c.inForce >= policyOneDisk && len(c.numbered[c.session]) > before {
 		c.find("an order is acknowledged before any disk has it, under the policy %v", c.inForce)
 	}
 	for _, h := range c.running() {
@@ -214,7 +219,10 @@ func (c *cluster) serves(h *host, leader *process) bool {
 // await lets time pass until something is so with a leader. A replica that asks for it is started
 // again, and a host that waits to be added asks again.
 func (c *cluster) await(what string, hosts []*host, so func(leader *process) bool) {
-	done := func() bool { leader := c.leader(); return c.finding != nil || leader != nil && so(leader) }
+	done := func() bool {
+		leader := c.leader()
+		return c.finding != nil || leader != nil && so(leader)
+	}
 	for began := time.Now(); c.finding == nil; {
 		c.start(hosts...)
 		if c.run(200*time.Millisecond, done) {

@@ -128,7 +128,8 @@ func (s *site) newHost(id int, address, policy string) *host {
 		site: s, id: id, address: address, policy: policy,
 		disk: simdisk.New(s.seed + uint64(serial)<<32), dir: filepath.Join(s.dir, fmt.Sprint(s.mark, serial)),
 	}
-	if s.plug(h); id > len(s.hosts) {
+	s.plug(h)
+	if id > len(s.hosts) {
 		s.hosts = append(s.hosts, h)
 	} else {
 		s.former, s.hosts[id-1] = append(s.former, s.hosts[id-1]), h
@@ -149,7 +150,8 @@ func (s *site) config(p *process) Config {
 	}
 	h := p.host
 	cfg.ID, cfg.Members, cfg.Join, cfg.Dir, cfg.Found = h.id, h.members, h.join, h.dir, h.found
-	if cfg.Durability, cfg.Journal = h.policy, journalDir; h.policy == DurabilityNone {
+	cfg.Durability, cfg.Journal = h.policy, journalDir
+	if h.policy == DurabilityNone {
 		cfg.Journal, cfg.LeftJournal = "", journalDir
 	}
 	cfg.DurabilityFollows = h.follows
@@ -203,7 +205,8 @@ func (s *site) start(h *host) {
 			return
 		}
 	}
-	if p.replica, h.ended = Open(cfg, p.ledger); h.ended != nil {
+	p.replica, h.ended = Open(cfg, p.ledger)
+	if h.ended != nil {
 		h.ended = StartError{h.ended}
 		s.note("replica %d does not start: %v", h.id, h.ended)
 		return
@@ -300,7 +303,8 @@ func (n *network) advance() {
 	all := make([]*process, 0, 16)
 	for _, s := range n.sites {
 		for _, h := range s.everyHost() {
-			if s.reap(h); h.process.Load() != nil {
+			s.reap(h)
+			if h.process.Load() != nil {
 				all = append(all, h.process.Load())
 			}
 		}
@@ -344,7 +348,8 @@ func (s *site) reap(h *host) {
 	case err := <-p.done:
 		h.process.Store(nil)
 		p.disk.Kill()
-		if h.ended = err; err != nil && !p.dead.Load() {
+		h.ended = err
+		if err != nil && !p.dead.Load() {
 			s.note("replica %d has ended: %v", h.id, err)
 			s.ended(p, err)
 		} else if p.dead.Load() {
@@ -360,7 +365,8 @@ func (s *site) turn(p *process, now int64) (worked bool) {
 	turns, r := p.turns, p.replica
 	if turns != nil && (r.stopping.Load() || r.leaving.Load() || p.dead.Load()) {
 		r.provider.Close() // by this goroutine, which has the fabric
-		if p.turns = nil; p.dead.Load() {
+		p.turns = nil
+		if p.dead.Load() {
 			r.Stop()
 		}
 		close(turns)

@@ -51,7 +51,8 @@ func (l *ledger) noteRecord(order string) {
 	if _, err := fmt.Sscanf(after, recordFormat, &member, &s.Number, &s.Offset, &s.Open); err != nil {
 		panic(err)
 	}
-	if l.streams[member] = s; data == l.sent {
+	l.streams[member] = s
+	if data == l.sent {
 		l.sent = ""
 	}
 }

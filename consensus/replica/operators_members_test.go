@@ -133,7 +133,8 @@ func (o *operator) grow(id int) {
 // changeWithFaults begins a change, and lets something fail during it or after it.
 func (o *operator) changeWithFaults(policy string) {
 	if o.leader() == nil {
-		if o.bringBack(); o.finding != nil {
+		o.bringBack()
+		if o.finding != nil {
 			return
 		}
 	}
@@ -276,7 +277,8 @@ func (o *operator) returnAfterSeveralChanges() {
 func TestMembersAfterRecoverAndRestore(t *testing.T) {
 	o := changing(t, 1, DurabilityMemory, func(o *operator) {
 		seats := func(want string) {
-			if o.bringBack(); o.finding == nil && o.leader().replica.Members().Seats().String() != want {
+			o.bringBack()
+			if o.finding == nil && o.leader().replica.Members().Seats().String() != want {
 				o.find("the members are %+v, want the voters %s", o.leader().replica.Members(), want)
 			}
 		}
@@ -292,7 +294,8 @@ func TestMembersAfterRecoverAndRestore(t *testing.T) {
 		}
 		seats("2, 3, 4")
 		o.end(stopped, o.hosts...)
-		if o.backup = o.newDisk(); copyJournal(o.hosts[3].disk, o.backup) != nil {
+		o.backup = o.newDisk()
+		if copyJournal(o.hosts[3].disk, o.backup) != nil {
 			o.find("there is no backup")
 		}
 		o.hosts[3].disk, o.hosts[3].dir = o.newDisk(), o.newDir()

@@ -229,8 +229,11 @@ func (l link) RoundTrip(q *http.Request) (*http.Response, error) {
 	}
 	if !l.known(p) && (p.earlier || !p.replica.Admits(q.URL.RequestURI())) {
 		http.Error(answer, "this host is no member", http.StatusForbidden)
-	} else if p.replica.answer(answer, q); l.to(q.URL.Host) != p {
-		return nil, syscall.ECONNRESET
+	} else {
+		p.replica.answer(answer, q)
+		if l.to(q.URL.Host) != p {
+			return nil, syscall.ECONNRESET
+		}
 	}
 	if answer.Code == http.StatusOK && !earlier && ids[0] != ids[1] && ids[0] != "" && ids[1] != "" &&
 		l.from.host.site != p.host.site && !q.URL.Query().Has("message") { // package epoch refuses those
@@ -301,7 +304,8 @@ func (l link) deliver(to Member, out epoch.Message, byHTTP func() []epoch.Messag
 		s.mu.Unlock()
 	}
 	answers := byHTTP()
-	if *last = (question{}); len(answers) > 0 && p.host.site == l.from.host.site {
+	*last = (question{})
+	if len(answers) > 0 && p.host.site == l.from.host.site {
 		*last = question{of: p, from: out.Info.Begun, to: answers[0].Info.Begun}
 	}
 	return answers

@@ -352,7 +352,8 @@ func (o *operator) forkBeforeTheBase(voters, standby []*host) {
 // checkListOfLosses compares what a host has set aside for the takeover with the orders that it
 // had, and that the new history lacks.
 func (o *operator) checkListOfLosses(h *host, had []string) {
-	if o.awaitLeader("the new site does not run"); o.finding != nil {
+	o.awaitLeader("the new site does not run")
+	if o.finding != nil {
 		return
 	}
 	kept := o.leader().ledger.orders

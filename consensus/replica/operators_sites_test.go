@@ -61,7 +61,8 @@ func operateSites(t *testing.T, seed uint64) *operator {
 	policy := []string{DurabilityDisk, DurabilityMemory, DurabilityOneDisk}[seed%3]
 	return withTwoSites(t, seed, policy, func(o *operator, active, standby []*host) {
 		for round := 0; round < 3 && o.finding == nil; round++ {
-			if o.settle(); o.random.IntN(3) == 0 {
+			o.settle()
+			if o.random.IntN(3) == 0 {
 				o.moveSite(active, standby)
 			} else {
 				o.loseSite(active, standby)
@@ -183,7 +184,8 @@ func (o *operator) loseSite(old, standby []*host) {
 // first one.
 func (o *operator) takeOverWithFaults(standby []*host) {
 	fault := func() {
-		if o.run(time.Duration(o.random.IntN(1200))*time.Millisecond, nil); o.random.IntN(2) == 0 {
+		o.run(time.Duration(o.random.IntN(1200))*time.Millisecond, nil)
+		if o.random.IntN(2) == 0 {
 			o.end(pick(o.random, stopped, killed), standby[1+o.random.IntN(2)])
 		}
 	}
@@ -245,7 +247,8 @@ func (o *operator) returnSite(old []*host, runsOn bool) {
 	})
 	o.separate(nil)
 	for _, h := range old {
-		if h.fenced = false; h.ended != nil && !errors.Is(h.ended, errAstray) {
+		h.fenced = false
+		if h.ended != nil && !errors.Is(h.ended, errAstray) {
 			o.find("replica %d has ended: %v", h.id, h.ended)
 		}
 	}

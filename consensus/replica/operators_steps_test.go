@@ -19,15 +19,19 @@ import (
 
 // steps are what an operator does, and what happens to the hosts meanwhile.
 var steps = map[string]func(*operator){
-	"stop some":            func(o *operator) { o.endSome(o.some()) },
-	"stop all":             func(o *operator) { o.endSome(o.hosts) },
-	"start some":           func(o *operator) { o.start(o.some()...) },
-	"restart":              (*operator).restart,
-	"start one alone":      (*operator).startAlone,
-	"power fails later":    (*operator).powerFailsLater,
-	"network":              (*operator).network,
-	"disks mounted late":   (*operator).mountLate,
-	"unmount":              func(o *operator) { h := o.one(); o.unmount(h); o.start(h) },
+	"stop some":          func(o *operator) { o.endSome(o.some()) },
+	"stop all":           func(o *operator) { o.endSome(o.hosts) },
+	"start some":         func(o *operator) { o.start(o.some()...) },
+	"restart":            (*operator).restart,
+	"start one alone":    (*operator).startAlone,
+	"power fails later":  (*operator).powerFailsLater,
+	"network":            (*operator).network,
+	"disks mounted late": (*operator).mountLate,
+	"unmount": func(o *operator) {
+		h := o.one()
+		o.unmount(h)
+		o.start(h)
+	},
 	"lose a disk":          (*operator).loseDisk,
 	"old copy":             (*operator).oldCopy,
 	"swap directories":     (*operator).swap,
@@ -105,7 +109,8 @@ func (o *operator) end(how string, hosts ...*host) {
 }
 
 func (o *operator) losesPower() {
-	if o.unplugged = true; o.weak {
+	o.unplugged = true
+	if o.weak {
 		o.risk = "the power failed, and the policy may be memory"
 	}
 }
@@ -173,11 +178,15 @@ func (o *operator) mount(h *host) {
 	o.end(stopped, h)
 	if s.unmountedDir == "" || o.othersKnow(h, func(own, other *epochFile) bool { return other.Record.Others[h.id] >= own.Record.Directory }) {
 		o.note("the disk of %d is mounted", h.id)
-		if h.disk = s.unmounted; s.unmountedDir != "" {
+		h.disk = s.unmounted
+		if s.unmountedDir != "" {
 			h.dir = s.unmountedDir
 		}
-	} else if o.note("the disk of %d is never mounted", h.id); o.weak {
-		o.risk = "a disk was lost, and the policy may be below disk"
+	} else {
+		o.note("the disk of %d is never mounted", h.id)
+		if o.weak {
+			o.risk = "a disk was lost, and the policy may be below disk"
+		}
 	}
 	s.unmounted, s.unmountedDir = nil, ""
 }
@@ -413,7 +422,8 @@ func (o *operator) recoverInVain() {
 		for _, other := range others {
 			o.cutOff(other, off)
 		}
-		if o.run(time.Second, nil); off {
+		o.run(time.Second, nil)
+		if off {
 			o.continueFrom(h.id)
 			o.run(100*time.Millisecond, nil)
 		}
@@ -467,7 +477,8 @@ func (o *operator) takeBackup() {
 	h := o.one()
 	b := o.newDisk()
 	err := copyJournal(h.disk, b)
-	if o.note("backup of %d: %v", h.id, err); err == nil {
+	o.note("backup of %d: %v", h.id, err)
+	if err == nil {
 		o.backup = b
 	}
 }

@@ -245,7 +245,8 @@ func (o *operator) checkLeader() {
 
 // checkLoss checks that a command has listed what a new session lacks.
 func (o *operator) checkLoss(lost uint64) {
-	if o.done["new session"]++; lost > 0 {
+	o.done["new session"]++
+	if lost > 0 {
 		o.done["orders given up"]++
 	}
 	for _, l := range o.accepted {
@@ -303,7 +304,8 @@ func (o *operator) start(hosts ...*host) {
 	for _, h := range hosts {
 		if h.process.Load() == nil {
 			o.checkDisk(h)
-			if o.weak = o.weak || h.policy != DurabilityDisk; o.unplugged {
+			o.weak = o.weak || h.policy != DurabilityDisk
+			if o.unplugged {
 				o.losesPower()
 			}
 			o.site.start(h)
@@ -452,7 +454,8 @@ func (o *operator) continueFrom(id int) {
 	}
 	entries, unknown := MayBeLost(all, id)
 	err := ContinueFrom(context.Background(), &cfg, all[id-1])
-	if o.note("recover --continue-from %d lists %d entries, and %q: %v", id, entries, unknown, err); err == nil {
+	o.note("recover --continue-from %d lists %d entries, and %q: %v", id, entries, unknown, err)
+	if err == nil {
 		before := o.accepted[id]
 		o.accepted[id] = listedLoss{max(entries, before.entries), unknown != "" || before.unknown}
 		o.risk = "an operator's order may have been carried out in part"

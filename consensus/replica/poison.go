@@ -122,7 +122,8 @@ func (r *Replica) openPoisoned(entry journal.Record) error {
 	if err := s.awaitSync(); err != nil {
 		return err
 	}
-	if s.tellEnd(); s.record().Log == 0 {
+	s.tellEnd()
+	if s.record().Log == 0 {
 		r.unload() // as in openStorage
 		return nil
 	}

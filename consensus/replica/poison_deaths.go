@@ -156,7 +156,8 @@ func (s *storage) countDeath() (entry journal.Record, poisoned bool, err error) 
 		return entry, false, nil
 	}
 	stored, err := readNote(s.options.Disk, s.dir)
-	if s.poison.note.Store(stored); err != nil || s.view == nil {
+	s.poison.note.Store(stored)
+	if err != nil || s.view == nil {
 		return entry, false, err
 	}
 	name := filepath.Join(s.dir, replayedFile)
@@ -194,7 +195,8 @@ func (s *storage) countInLoop(note *poisonNote, e journal.Execution) {
 	if e.Index == 0 {
 		return
 	}
-	if note.Executed = e.Index; e.Ended {
+	note.Executed = e.Index
+	if e.Ended {
 		return
 	}
 	note.Executed--

@@ -28,7 +28,8 @@ type wordList struct {
 
 func (w *wordList) applyEach(payload []byte, begin func()) {
 	for word := range strings.FieldsSeq(string(payload)) {
-		if begin(); w.diesAt(word) {
+		begin()
+		if w.diesAt(word) {
 			panic("cannot execute " + word)
 		}
 		w.text += word + " "
@@ -60,9 +61,12 @@ type wordCopy struct {
 	of *wordList
 }
 
-func (c *wordCopy) Copy() error                { return nil }
-func (c *wordCopy) Has() string                { return "" }
-func (c *wordCopy) Install() error             { c.of.text = c.text; return nil }
+func (c *wordCopy) Copy() error { return nil }
+func (c *wordCopy) Has() string { return "" }
+func (c *wordCopy) Install() error {
+	c.of.text = c.text
+	return nil
+}
 func (c *wordCopy) Apply(payload []byte) error { return c.ApplyEach(payload, func() {}) }
 
 func (c *wordCopy) WriteTo(w io.Writer) (int64, error) { return strings.NewReader(c.text).WriteTo(w) }
@@ -136,7 +140,10 @@ func (c *poisoned) start(ids ...int) {
 		}
 		server := &http.Server{Handler: r.Handler()}
 		c.running[id].Go(func() { _ = server.Serve(l) })
-		c.running[id].Go(func() { _ = r.Run(); _ = server.Close() })
+		c.running[id].Go(func() {
+			_ = r.Run()
+			_ = server.Close()
+		})
 		c.replicas[id] = r
 	}
 }
@@ -181,7 +188,8 @@ func (c *poisoned) dies(ids ...int) {
 	for _, id := range ids {
 		r := c.replicas[id]
 		c.wait(fmt.Sprint("the death of replica ", id), r.Stopping)
-		if c.running[id].Wait(); r.Err() == nil || !strings.Contains(r.Err().Error(), "cannot execute") {
+		c.running[id].Wait()
+		if r.Err() == nil || !strings.Contains(r.Err().Error(), "cannot execute") {
 			c.t.Fatalf("replica %d ends with %v", id, r.Err())
 		}
 	}
@@ -212,7 +220,8 @@ func (c *poisoned) poison(words string, ids ...int) {
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		if journals[id] = j; j.Last().Index > journals[longest].Last().Index {
+		journals[id] = j
+		if j.Last().Index > journals[longest].Last().Index {
 			longest = id
 		}
 	}
@@ -355,7 +364,8 @@ func TestAReplicaThatWasAwayObeysTheDecision(t *testing.T) {
 			c.haveText("first a (ann) ", 1, 2)
 			c.propose("c")
 			c.immune[3].Store(immune)
-			if c.start(3); !immune {
+			c.start(3)
+			if !immune {
 				c.dies(3)
 				c.start(3)
 			}

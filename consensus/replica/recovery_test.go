@@ -46,7 +46,8 @@ func TestReplicasRepairEachOther(t *testing.T) {
 			}
 		}
 		o.start(o.hosts...)
-		if await("after the damage"); len(o.leader().ledger.orders) != 40 {
+		await("after the damage")
+		if len(o.leader().ledger.orders) != 40 {
 			t.Errorf("%d of 40 orders are left", len(o.leader().ledger.orders))
 		}
 	})
@@ -73,7 +74,8 @@ func TestContinueFromAReplicaFarBehind(t *testing.T) {
 		o.continueFrom(behind.id)
 		o.run(5*time.Second, func() bool { return o.leader() != nil })
 		o.start(o.hosts[1])
-		if await("after the recovery"); len(o.leader().ledger.orders) != 160 {
+		await("after the recovery")
+		if len(o.leader().ledger.orders) != 160 {
 			t.Errorf("it has %d orders, and the chosen replica had 160", len(o.leader().ledger.orders))
 		}
 		if log := strings.Join(o.log, "\n"); !strings.Contains(log, "replica 1 sets entries") || !strings.Contains(log, "replica 2 sets entries") {

@@ -139,7 +139,8 @@ func (r *Replica) open() (err error) {
 	if err = r.canRun(); err != nil {
 		return err
 	}
-	if r.start, err = lockIncarnation(&r.cfg); err == nil {
+	r.start, err = lockIncarnation(&r.cfg)
+	if err == nil {
 		r.offerToFound()
 		r.showStart()
 		r.releaseNames = names.Keep(names.File(r.cfg.Dir, r.cfg.ID))
@@ -304,13 +305,15 @@ func (r *Replica) join() (err error) {
 	listed := r.cfg
 	listed.Members = list.Members
 	on := listed.consensus(r.start)
-	if on.Start, on.Version = r.base, list.Version; r.gate.journal == nil {
+	on.Start, on.Version = r.base, list.Version
+	if r.gate.journal == nil {
 		on.DiskCopies = 0 // an embedded replica has none, whatever its Durability
 	}
 	if err := r.tellProvider(list); err != nil {
 		return err
 	}
-	if r.node, err = consensus.New(on, r.provider); err != nil {
+	r.node, err = consensus.New(on, r.provider)
+	if err != nil {
 		return err
 	}
 	r.members.voting, r.members.connected = list, &list
@@ -435,7 +438,10 @@ func (r *Replica) close() {
 // awaitRefusing waits for goroutines that may call Do, after the loop has ended.
 func (r *Replica) awaitRefusing(goroutines *sync.WaitGroup) {
 	idle := make(chan struct{})
-	go func() { goroutines.Wait(); close(idle) }()
+	go func() {
+		goroutines.Wait()
+		close(idle)
+	}()
 	for {
 		select {
 		case q := <-r.requests:
@@ -458,7 +464,10 @@ type request struct {
 	ran chan bool
 }
 
-func (q request) run()    { q.f(); q.ran <- true }
+func (q request) run() {
+	q.f()
+	q.ran <- true
+}
 func (q request) refuse() { q.ran <- false }
 
 // Do runs f on the loop, between two turns, and waits for it; false: the replica is not running,

@@ -25,7 +25,10 @@ func (h *history) Apply(command []byte) []byte {
 	return []byte(fmt.Sprint(n + 1))
 }
 
-func (h *history) Snapshot(w io.Writer) error { _, err := io.WriteString(w, h.text); return err }
+func (h *history) Snapshot(w io.Writer) error {
+	_, err := io.WriteString(w, h.text)
+	return err
+}
 
 func (h *history) Restore(r io.Reader) error {
 	text, err := io.ReadAll(r)
@@ -179,7 +182,8 @@ func TestCommandsAreAppliedEverywhere(t *testing.T) {
 	}
 	w.run(2000)
 	for i, c := range calls {
-		if <-c.done; c.err != nil || string(c.answer) != fmt.Sprint(i+4) {
+		<-c.done
+		if c.err != nil || string(c.answer) != fmt.Sprint(i+4) {
 			t.Fatalf("command %d: %q, %v", i, c.answer, c.err)
 		}
 	}
@@ -201,7 +205,8 @@ func TestCommandsOfALeadThatEnds(t *testing.T) {
 		t.Fatal("no command is taken")
 	}
 	for range 1000 {
-		if w.run(10); !s.leads {
+		w.run(10)
+		if !s.leads {
 			break
 		}
 	}
@@ -270,7 +275,8 @@ func TestStateInTheMiddleOfACommand(t *testing.T) {
 	asked := 0
 	ask := w.ask(source)
 	taken = w.services[dead].replica.TakeState(func(request string) (io.ReadCloser, error) {
-		if asked++; asked > 1 {
+		asked++
+		if asked > 1 {
 			w.run(30) // the others go on
 		}
 		return ask(request)
@@ -279,7 +285,8 @@ func TestStateInTheMiddleOfACommand(t *testing.T) {
 		t.Fatal(taken)
 	}
 	w.run(2000)
-	if <-long.done; long.err != nil || string(long.answer) != "3" {
+	<-long.done
+	if long.err != nil || string(long.answer) != "3" {
 		t.Fatalf("%q, %v", long.answer, long.err)
 	}
 	w.execute("behind", "4")

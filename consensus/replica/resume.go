@@ -63,7 +63,8 @@ func (r *Replica) resume() (err error) {
 			continue // an answer has brought a newer list
 		}
 		s.with(func(m *epoch.Member) { // the others may have gone on to a later epoch meanwhile
-			if runs = m.Start() != nil && *m.Start() == start || planted.Bug("starts in an epoch that was left"); runs {
+			runs = m.Start() != nil && *m.Start() == start || planted.Bug("starts in an epoch that was left")
+			if runs {
 				s.admitted.Store(0)
 				s.runs.Store(start.Epoch.Number)
 				m.Runs()
@@ -212,7 +213,8 @@ func (s *storage) agree() (epoch.Start, error) {
 		}
 		r.waits.Store(new(why))
 		if why != "" && time.Since(said) >= sayEvery {
-			if said = time.Now(); r.cfg.Waits != nil {
+			said = time.Now()
+			if r.cfg.Waits != nil {
 				r.cfg.Waits(why)
 			}
 		}

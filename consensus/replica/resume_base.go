@@ -26,7 +26,8 @@ func (s *storage) provide(base consensus.Position) error {
 		if err := s.awaitSync(); err != nil {
 			return err
 		}
-		if s.tellEnd(); err != nil {
+		s.tellEnd()
+		if err != nil {
 			return err
 		}
 	}
@@ -160,7 +161,8 @@ func (s *storage) fetchBeginning(in epoch.Epoch) (fetched bool) {
 			if !begun { // this replica's own first state may come from another configuration
 				err = s.takeSnapshot(life, client, m, 0, consensus.Position{})
 			}
-			if begun = err == nil; begun {
+			begun = err == nil
+			if begun {
 				err = s.extend(life, client, m, i.Last)
 			}
 			if s.at.Index > 0 { // the rest is fetched as after a restart

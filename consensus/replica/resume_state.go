@@ -90,7 +90,8 @@ func (r *Replica) load(until uint64) error {
 		progress.At, progress.Took = l.at.Index, time.Since(began)
 		r.cfg.Replayed(progress)
 	}
-	if r.loaded = l; l.at == s.at {
+	r.loaded = l
+	if l.at == s.at {
 		s.members.Store(new(l.members))
 	}
 	return nil
@@ -183,7 +184,8 @@ func restoreSnapshot(staged Staged, snapshot journal.Snapshot) error {
 
 // replay gives the records behind a position, up to the entry with the index.
 func (s *storage) replay(at consensus.Position, until uint64, apply func(journal.Record) error) error {
-	if until = min(until, s.at.Index); at.Index >= until {
+	until = min(until, s.at.Index)
+	if at.Index >= until {
 		return nil
 	}
 	records, err := s.read(at.Index)

@@ -226,7 +226,8 @@ func TestJournalsThatWereLeft(t *testing.T) {
 	each(false)
 	each(true)
 	var executed int
-	if fmt.Sscan(c.text(1), &executed); executed < 80 || executed > 80+c.unknown {
+	fmt.Sscan(c.text(1), &executed)
+	if executed < 80 || executed > 80+c.unknown {
 		t.Errorf("they have executed %d commands of 80, of which %d were repeated", executed, c.unknown)
 	}
 	each(false)
@@ -386,7 +387,8 @@ func TestStateBehindTheJournal(t *testing.T) {
 		taken  bool
 	}{{true, 9, false}, {true, 10, true}, {true, 11, true}, {false, 9, true}} {
 		s.counts.Store(c.counts)
-		if f.at.Index = c.at; (f.reached() == nil) != c.taken {
+		f.at.Index = c.at
+		if (f.reached() == nil) != c.taken {
 			t.Errorf("%+v: %v", c, f.reached())
 		}
 	}
@@ -406,7 +408,8 @@ func TestDoAfterTheLoopHasEnded(t *testing.T) {
 		}
 		r.Stop()
 	})
-	if c.stop(id); <-ran || called {
+	c.stop(id)
+	if <-ran || called {
 		t.Error("the function was called after the provider was closed")
 	}
 }

@@ -190,7 +190,8 @@ func (s *storage) look(seen map[int]memberSeen) {
 		}
 		awaited = awaited || lent != nil && id != s.r.cfg.ID && (!i.Counts || i.Last.Index < lent.last.Index)
 	}
-	if delete(seen, borrower); awaited {
+	delete(seen, borrower)
+	if awaited {
 		seen[borrower] = *lent
 	} else {
 		s.lent.CompareAndSwap(lent, nil)

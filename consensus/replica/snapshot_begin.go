@@ -45,7 +45,8 @@ func (s *storage) beginAnew() (consensus.Position, error) {
 	for s.gap.Load() {
 		err := ErrStopping
 		r.Do(func() {
-			if err = nil; !begun {
+			err = nil
+			if !begun {
 				if _, err = r.tail.after(at.Index, r.now); err != nil {
 					return
 				}
@@ -80,7 +81,8 @@ func (s *storage) catchUp(at consensus.Position) (consensus.Position, error) {
 		for rest := c.data; len(rest) > 0; {
 			end := tailHeader + int(binary.LittleEndian.Uint32(rest[tailHeader-4:]))
 			entry := rest[:end]
-			if rest = rest[end:]; binary.LittleEndian.Uint64(entry) <= at.Index {
+			rest = rest[end:]
+			if binary.LittleEndian.Uint64(entry) <= at.Index {
 				continue
 			}
 			after, payload, _, err := nextEntry(entry, at)

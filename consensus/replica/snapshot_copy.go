@@ -91,7 +91,8 @@ type paced struct {
 
 func (p *paced) Read(b []byte) (int, error) {
 	if p.read >= copyPart {
-		if p.read = 0; !p.s.rest(copyPause) {
+		p.read = 0
+		if !p.s.rest(copyPause) {
 			return 0, ErrStopping
 		}
 	}

@@ -46,7 +46,8 @@ func (f *fetch) needsAll(err error) bool {
 		}
 		f.staged = nil
 	case errors.Is(err, ErrGone):
-		if f.refused++; f.refused < len(f.r.sources()) {
+		f.refused++
+		if f.refused < len(f.r.sources()) {
 			return false // another one may have them
 		}
 	default:

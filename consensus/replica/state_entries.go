@@ -114,7 +114,8 @@ func (r *Replica) keptEntries(index uint64) (io.WriterTo, error) {
 	var chunks []tailChunk
 	refusal := ErrStopping
 	if !r.Do(func() {
-		if refusal = errNoState; r.haveState {
+		refusal = errNoState
+		if r.haveState {
 			chunks, refusal = r.tail.after(index, r.now)
 		}
 	}) || refusal != nil {
@@ -184,7 +185,8 @@ func (s *storage) records(after uint64, enough int) (io.WriterTo, error) {
 	}
 	out := []byte(recordsMagic)
 	err := journal.Salvage(s.dir, s.options, after, func(e journal.Record) bool {
-		if after++; e.After.Index != after {
+		after++
+		if e.After.Index != after {
 			return false
 		}
 		out = appendRecord(out, &e)

@@ -261,7 +261,8 @@ func (f *fetch) follow() error {
 			if err == nil {
 				b, err = unseal(b, tailMagic)
 			}
-			if size = len(b); err == nil {
+			size = len(b)
+			if err == nil {
 				err = f.take(b)
 			}
 			return err
@@ -292,7 +293,8 @@ func (f *fetch) follow() error {
 func (f *fetch) askPolicy() error {
 	r := f.r
 	own := policyNamed(r.cfg.Durability)
-	if f.policy = (policyState{policy: own, logged: own}); r.embedded {
+	f.policy = (policyState{policy: own, logged: own})
+	if r.embedded {
 		return nil
 	}
 	var source durabilityAnswer
@@ -306,7 +308,8 @@ func (f *fetch) askPolicy() error {
 	p.loweredFrom, p.loweredAt = policyNamed(source.LoweredFrom), Now()-int64(source.LoweredAgo)
 	if f.continues { // the source may be behind this journal, or have no state
 		named, _ := r.storage.named.get()
-		if p.policy, p.logged = max(p.policy, named), max(p.logged, named); source.InForce == "" {
+		p.policy, p.logged = max(p.policy, named), max(p.logged, named)
+		if source.InForce == "" {
 			p.logged = cmp.Or(named, own)
 		}
 	}

@@ -71,7 +71,8 @@ func (r *Replica) capture(has string) (c capture, err error) {
 	if err = r.Freeze(); err != nil {
 		return c, err
 	}
-	if c.state, err = r.app.State(has); err != nil {
+	c.state, err = r.app.State(has)
+	if err != nil {
 		r.Thaw()
 		return c, err
 	}
@@ -132,7 +133,8 @@ func (s *storage) replayBeside(at consensus.Position, c capture) error {
 		return s.r.stopping.Load() || s.r.leaving.Load() || s.gap.Load() || s.journal.Err() != nil
 	}
 	for s.journal.Stored() < c.at.Index {
-		if time.Sleep(time.Millisecond); ended() {
+		time.Sleep(time.Millisecond)
+		if ended() {
 			return ErrStopping
 		}
 	}

@@ -34,7 +34,10 @@ type heldCopy struct {
 	app *heldRelay
 }
 
-func (c *heldCopy) Copy() error      { c.app.hold(false); return nil }
+func (c *heldCopy) Copy() error {
+	c.app.hold(false)
+	return nil
+}
 func (c *heldCopy) Rebuild() Rebuilt { return &rebuiltRelay{of: c} }
 
 type rebuiltRelay struct {
@@ -63,9 +66,16 @@ func TestCopiesDoNotPauseClients(t *testing.T) {
 	}
 	app.r = r
 	go func() { _ = r.Run() }()
-	defer func() { close(app.goOn); r.Stop(); <-r.Stopped() }()
+	defer func() {
+		close(app.goOn)
+		r.Stop()
+		<-r.Stopped()
+	}()
 	wait := (&trio{t: t}).wait
-	settled := func() (is bool) { r.Do(func() { is = app.settled() }); return is }
+	settled := func() (is bool) {
+		r.Do(func() { is = app.settled() })
+		return is
+	}
 	send := func() {
 		wait("the stream is open", settled)
 		r.Do(func() { app.due = 100 })
@@ -85,7 +95,10 @@ func TestCopiesDoNotPauseClients(t *testing.T) {
 		send()
 		app.armed.Store(true)
 		done := make(chan struct{})
-		go func() { defer close(done); begin() }()
+		go func() {
+			defer close(done)
+			begin()
+		}()
 		if rebuilt := <-app.copying; !rebuilt {
 			t.Fatal("nothing is applied while the state is copied")
 		}

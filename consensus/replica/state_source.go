@@ -152,21 +152,27 @@ func (r *Replica) copyState(has string, urgent, spare bool) (io.WriterTo, error)
 	var captured capture
 	refusal, leads := ErrStopping, false
 	r.Do(func() {
-		if refusal = errClients; spare && r.copyPauses() {
+		refusal = errClients
+		if spare && r.copyPauses() {
 			return
 		}
-		if leads = r.node.Leading() && !r.embedded; leads {
-			if refusal = errLeads; !urgent && len(r.node.Status().Confirmed) > 0 {
+		leads = r.node.Leading() && !r.embedded
+		if leads {
+			refusal = errLeads
+			if !urgent && len(r.node.Status().Confirmed) > 0 {
 				return
 			}
-			if refusal = errCopying; Now() < r.copyAgain.Load() {
+			refusal = errCopying
+			if Now() < r.copyAgain.Load() {
 				return
 			}
 		}
-		if captured, refusal = r.capture(has); refusal != nil {
+		captured, refusal = r.capture(has)
+		if refusal != nil {
 			return
 		}
-		if r.tail.begin(r.applied.Index, r.now); r.storage != nil {
+		r.tail.begin(r.applied.Index, r.now)
+		if r.storage != nil {
 			r.storage.lend(captured.at)
 		}
 	})
@@ -195,7 +201,8 @@ func (r *Replica) copyPiece(has string) (io.WriterTo, error) {
 	c := &carried{magic: pieceMagic}
 	refusal := ErrStopping
 	r.Do(func() {
-		if refusal = errNoState; r.haveState {
+		refusal = errNoState
+		if r.haveState {
 			c.body, refusal = app.Piece(has)
 		}
 	})
@@ -340,18 +347,22 @@ func (c *chunkReader) Read(b []byte) (int, error) {
 // next begins the next chunk, or ends the stream.
 func (c *chunkReader) next() {
 	var word [4]byte
-	if c.over = c.plain(word[:]); c.over != nil {
+	c.over = c.plain(word[:])
+	if c.over != nil {
 		return
 	}
-	if c.left = int(binary.LittleEndian.Uint32(word[:])); c.left > maxChunk {
+	c.left = int(binary.LittleEndian.Uint32(word[:]))
+	if c.left > maxChunk {
 		c.over = errDamaged
 	}
 	if c.left > 0 || c.over != nil {
 		return
 	}
 	want := c.sum.Sum32()
-	if c.over = c.plain(word[:]); c.over == nil {
-		if c.over = io.EOF; binary.LittleEndian.Uint32(word[:]) != want {
+	c.over = c.plain(word[:])
+	if c.over == nil {
+		c.over = io.EOF
+		if binary.LittleEndian.Uint32(word[:]) != want {
 			c.over = errDamaged
 		}
 	}

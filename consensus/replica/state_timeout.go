@@ -40,7 +40,10 @@ type transfer struct {
 
 func newTransfer(body io.ReadCloser, end context.CancelFunc) *transfer {
 	t := &transfer{ReadCloser: body, end: end, patience: silentAfter}
-	t.timer = time.AfterFunc(silentAfter, func() { t.silent.Store(true); end() })
+	t.timer = time.AfterFunc(silentAfter, func() {
+		t.silent.Store(true)
+		end()
+	})
 	t.timer.Stop()
 	return t
 }

@@ -120,7 +120,8 @@ func (s *Streams) follow(now int64) (worked bool) {
 			return false
 		}
 		var err error
-		if s.rings, err = openRings(r); err != nil {
+		s.rings, err = openRings(r)
+		if err != nil {
 			r.Fail(fmt.Errorf("replica %d: memory for streams: %w", r.cfg.ID, err))
 			return false
 		}

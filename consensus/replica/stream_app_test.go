@@ -145,7 +145,10 @@ func (c *relayCopy) Copy() error                { return nil }
 func (c *relayCopy) Has() string                { return "" }
 func (c *relayCopy) Restore(r io.Reader) error  { return binary.Read(r, binary.LittleEndian, &c.state) }
 func (c *relayCopy) Apply(payload []byte) error { return c.state.apply(payload) }
-func (c *relayCopy) Install() error             { c.of.state = c.state; return nil }
+func (c *relayCopy) Install() error {
+	c.of.state = c.state
+	return nil
+}
 func (c *relayCopy) WriteTo(w io.Writer) (int64, error) {
 	return int64(binary.Size(&c.state)), binary.Write(w, binary.LittleEndian, &c.state)
 }

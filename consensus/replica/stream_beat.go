@@ -15,7 +15,8 @@ const beatShift = 32
 // countBeats lets the beat change several times within the silence that a leader allows.
 func (s *Streams) countBeats(passed int64) {
 	o := &s.own
-	if o.sinceBeat += passed; o.sinceBeat >= s.silence()/timeoutParts {
+	o.sinceBeat += passed
+	if o.sinceBeat >= s.silence()/timeoutParts {
 		o.sinceBeat = 0
 		o.beats++
 	}
@@ -38,7 +39,8 @@ func (s *Streams) watchWrites(passed int64) {
 	for i := range s.all.sources {
 		m, g := &s.all.sources[i], s.rings
 		words := [...]uint64{g.control(m.id, wordWish), g.control(m.id, wordEnd), g.control(m.id, wordBeat)}
-		if m.unheard += min(passed, s.silence()/timeoutParts); words != m.words {
+		m.unheard += min(passed, s.silence()/timeoutParts)
+		if words != m.words {
 			m.words, m.unheard = words, 0
 		}
 	}

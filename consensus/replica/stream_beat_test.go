@@ -47,7 +47,10 @@ func TestAMemberThatCannotReachTheLeader(t *testing.T) {
 func TestANewLeaderEndsAStreamThatNeverReachesIt(t *testing.T) {
 	w := openRelays(t, nil)
 	w.net.BlockRequests(3, 2)
-	w.until("replica 2 leads", func() bool { w.apps[1].r.HandOver(2); return w.leader() == 2 })
+	w.until("replica 2 leads", func() bool {
+		w.apps[1].r.HandOver(2)
+		return w.leader() == 2
+	})
 	w.until("the stream ends", func() bool { return !w.apps[2].state.Streams[3].Open })
 	wantReasons(t, w.apps[2].ended, "3: it cannot reach the leader")
 	w.wantOpen(1, 2)

@@ -71,7 +71,8 @@ func (p relayProcess) run() (err error) {
 		HeartbeatInterval: 500 * time.Millisecond,
 		Waits:             func(why string) { fmt.Fprintf(os.Stderr, "replica %d waits: %s\n", p.ID, why) },
 	}
-	if a.r, err = Open(cfg, a); err != nil {
+	a.r, err = Open(cfg, a)
+	if err != nil {
 		return err
 	}
 	mux := http.NewServeMux()
@@ -81,7 +82,8 @@ func (p relayProcess) run() (err error) {
 		to, _ := strconv.Atoi(q.FormValue("to"))
 		var v relayView
 		if a.r.Do(func() {
-			if a.due += send; to != 0 {
+			a.due += send
+			if to != 0 {
 				a.r.HandOver(to)
 			}
 			stored := a.r.storage.counts.Load() && a.r.gate.released >= a.r.applied.Index
@@ -115,7 +117,10 @@ func (c *relayProcesses) start(ids ...int) {
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		go func() { _ = cmd.Wait(); close(ended) }()
+		go func() {
+			_ = cmd.Wait()
+			close(ended)
+		}()
 		c.running[id], c.ended[id] = cmd, ended
 	}
 }
@@ -171,7 +176,8 @@ func (c *relayProcesses) settle(ids ...int) (leader int, state relayState) {
 			if !v.Settled || i > 0 && v.State != state {
 				return false
 			}
-			if state = v.State; v.Leads {
+			state = v.State
+			if v.Leads {
 				leader = id
 			}
 		}

@@ -173,10 +173,12 @@ func openRings(r *Replica) (*rings, error) {
 		return nil, err
 	}
 	g := &rings{region: region.Bytes()}
-	if g.own, err = r.provider.AllocLocal(size); err != nil {
+	g.own, err = r.provider.AllocLocal(size)
+	if err != nil {
 		return nil, err
 	}
-	if g.cq, err = r.provider.CreateCQ(writesPerLink * rdmaio.MaxNodes); err != nil {
+	g.cq, err = r.provider.CreateCQ(writesPerLink * rdmaio.MaxNodes)
+	if err != nil {
 		return nil, err
 	}
 	return g, g.connect(r, r.members.connected.ids())
@@ -196,7 +198,8 @@ func (g *rings) connect(r *Replica, members []rdmaio.NodeID) (err error) {
 		}
 		if g.links[id] == nil {
 			l := &streamLink{id: id}
-			if l.pair, err = r.provider.Connect(id, streamPD, g.cq); err != nil {
+			l.pair, err = r.provider.Connect(id, streamPD, g.cq)
+			if err != nil {
 				return fmt.Errorf("member %d: %w", id, err)
 			}
 			l.ringer, _ = l.pair.(rdmaio.Ringer)
@@ -285,7 +288,8 @@ func (g *rings) complete() {
 		n := g.cq.Poll(g.completions[:])
 		for i := range n {
 			l := g.links[g.completions[i].Peer]
-			if l.posted--; g.completions[i].Status != rdmaio.Success {
+			l.posted--
+			if g.completions[i].Status != rdmaio.Success {
 				l.copy = remoteCopy{}
 			}
 		}

@@ -129,7 +129,8 @@ func (s *Streams) watchOwn(passed int64) {
 	led, behind := s.r.node.Led()
 	decided, stuck := s.r.node.Decided().Index, s.r.gate.fullAt != 0
 	passed = min(passed, limit/timeoutParts)
-	if o.unserved += passed; !stuck && led && (!behind || decided != o.decided) {
+	o.unserved += passed
+	if !stuck && led && (!behind || decided != o.decided) {
 		o.unserved = 0
 	}
 	if o.kept == o.end {
@@ -140,7 +141,8 @@ func (s *Streams) watchOwn(passed int64) {
 	if planted.Bug("any decision shows that the leader is reached") && decided != o.decided {
 		o.unserved, o.undecided = 0, 0
 	}
-	switch o.decided = decided; {
+	o.decided = decided
+	switch {
 	case !o.open || max(o.unserved, o.undecided) < limit:
 	case stuck:
 		s.close(fmt.Sprintf("this replica has had no room in its journal for %v", time.Duration(limit)))

@@ -92,7 +92,8 @@ func (s *Streams) Peek() (Record, bool) {
 	t := &s.all
 	for n := len(t.sources); t.proposing && !t.peeked && n > 0; n-- {
 		m := &t.sources[t.turn]
-		if t.peeked = !m.passed && s.look(m); !t.peeked {
+		t.peeked = !m.passed && s.look(m)
+		if !t.peeked {
 			t.next()
 		}
 	}
@@ -124,7 +125,8 @@ func (t *taker) leavePeeked() *source {
 }
 
 func (t *taker) next() {
-	if t.turn++; t.turn == len(t.sources) {
+	t.turn++
+	if t.turn == len(t.sources) {
 		t.turn = 0
 	}
 }

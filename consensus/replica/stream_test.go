@@ -70,7 +70,8 @@ func (w *relays) start(ids ...int) {
 		cfg, provider := w.cfg, w.net.Provider(rdmaio.NodeID(id), w.starts[id])
 		cfg.ID, w.wants[id], w.paused[id] = id, w.starts[id] > 1, false
 		var err error
-		if a.r, err = Embed(cfg, a, provider, w.starts[id], w.wants[id], func() { w.wants[id] = true }); err != nil {
+		a.r, err = Embed(cfg, a, provider, w.starts[id], w.wants[id], func() { w.wants[id] = true })
+		if err != nil {
 			w.t.Fatal(err)
 		}
 		w.apps[id] = a
@@ -97,7 +98,8 @@ func (w *relays) step() {
 		if !w.runs(id) {
 			continue
 		}
-		if a.r.Turn(w.net.Now()); a.r.Err() != nil {
+		a.r.Turn(w.net.Now())
+		if a.r.Err() != nil {
 			w.t.Fatal(a.r.Err())
 		}
 		if w.wants[id] && w.net.Now()%100_000 == 0 {
@@ -133,7 +135,8 @@ func (w *relays) run(d time.Duration) {
 func (w *relays) until(what string, is func() bool) {
 	w.t.Helper()
 	for range relaySteps {
-		if w.step(); is() {
+		w.step()
+		if is() {
 			return
 		}
 	}
@@ -204,7 +207,10 @@ func TestStreamsOutlastHandovers(t *testing.T) {
 		to := (from+n%2)%3 + 1
 		w.send(30)
 		w.run(time.Duration(n%7) * relayStep)
-		w.until("the successor leads", func() bool { w.apps[from].r.HandOver(to); return w.apps[to].r.lead.current })
+		w.until("the successor leads", func() bool {
+			w.apps[from].r.HandOver(to)
+			return w.apps[to].r.lead.current
+		})
 	}
 	w.settle()
 	w.wantOpen(1, 2, 3)
@@ -268,7 +274,10 @@ func TestASilentMemberLosesItsStream(t *testing.T) {
 	w.paused[3] = true
 	w.run(w.cfg.StreamSilence / 2)
 	wantReasons(t, w.apps[1].ended)
-	w.until("replica 2 leads", func() bool { w.apps[1].r.HandOver(2); return w.leader() == 2 })
+	w.until("replica 2 leads", func() bool {
+		w.apps[1].r.HandOver(2)
+		return w.leader() == 2
+	})
 	w.run(w.cfg.StreamSilence * 3 / 4) // the new leader does not begin to count anew
 	wantReasons(t, w.apps[2].ended, "3: it does not answer")
 
@@ -327,7 +336,8 @@ func TestStreamOfAMemberWithoutAVote(t *testing.T) {
 		w.settle()
 		w.start(leader)
 	}
-	if w.wantOpen(4); w.apps[4].state.Next[4] != 600 {
+	w.wantOpen(4)
+	if w.apps[4].state.Next[4] != 600 {
 		t.Errorf("%d of its 600 records are applied", w.apps[4].state.Next[4])
 	}
 }
@@ -336,7 +346,10 @@ func TestStreamOfAMemberWithoutAVote(t *testing.T) {
 func TestAPauseOfAllClosesNoStream(t *testing.T) {
 	w := openRelays(t, nil)
 	w.paused[1] = true
-	w.until("replica 1 is silent", func() bool { alive, _ := w.apps[2].r.node.Alive(1); return !alive })
+	w.until("replica 1 is silent", func() bool {
+		alive, _ := w.apps[2].r.node.Alive(1)
+		return !alive
+	})
 	w.net.RunUntil(w.net.Now() + int64(10*w.cfg.Leaderless))
 	w.paused[1] = false
 	w.send(10)

@@ -44,7 +44,8 @@ func TestStreamsInOneThread(t *testing.T) {
 		for limit := time.Now().Add(3 * time.Minute); slices.ContainsFunc(apps, isNot); time.Sleep(100 * time.Microsecond) {
 			now += int64(100 * time.Microsecond)
 			for _, a := range apps {
-				if a.r.Turn(now); a.r.Err() != nil || time.Now().After(limit) {
+				a.r.Turn(now)
+				if a.r.Err() != nil || time.Now().After(limit) {
 					t.Fatalf("never: %s; replica %d: %v, %+v", what, a.id, a.r.Err(), a.r.node.Status())
 				}
 			}

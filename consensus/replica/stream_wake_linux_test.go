@@ -32,7 +32,8 @@ func TestAWriteEndsTheSleep(t *testing.T) {
 			}
 			l := writer.rings.links[1]
 			for limit := time.Now().Add(time.Minute); !l.ready() || sleeper.rings.links[2].pair.Access() == 0; {
-				if time.Sleep(time.Millisecond); time.Now().After(limit) {
+				time.Sleep(time.Millisecond)
+				if time.Now().After(limit) {
 					t.Fatal("the pair is not connected")
 				}
 				sleeper.rings.tend()
@@ -40,7 +41,10 @@ func TestAWriteEndsTheSleep(t *testing.T) {
 			const rounds = 200
 			var seen atomic.Uint64
 			done := make(chan struct{})
-			defer func() { sleeper.r.Stop(); <-done }()
+			defer func() {
+				sleeper.r.Stop()
+				<-done
+			}()
 			go func() {
 				defer close(done)
 				runtime.LockOSThread() // the thread ends with the goroutine
@@ -51,7 +55,8 @@ func TestAWriteEndsTheSleep(t *testing.T) {
 					if seen.Load()%2 == 0 {
 						time.Sleep(100 * time.Microsecond) // the next WRITE comes during the turn
 					}
-					if sleeper.r.park.Prepare(); sleeper.r.Stopping() {
+					sleeper.r.park.Prepare()
+					if sleeper.r.Stopping() {
 						return
 					}
 					sleeper.sleep(time.Hour)
@@ -63,7 +68,8 @@ func TestAWriteEndsTheSleep(t *testing.T) {
 					t.Fatal("no WRITE was posted")
 				}
 				for limit := time.Now().Add(time.Minute); seen.Load() != round; writer.rings.complete() {
-					if time.Sleep(time.Microsecond); time.Now().After(limit) {
+					time.Sleep(time.Microsecond)
+					if time.Now().After(limit) {
 						t.Fatalf("WRITE %d has not ended the sleep", round)
 					}
 				}
@@ -84,11 +90,13 @@ func ringsAlone(t *testing.T, cfg Config, id int) *Streams {
 	r := newReplica(cfg, new(relay))
 	r.members.connected = &Membership{Members: cfg.Members}
 	var err error
-	if r.provider, err = OpenProvider(&cfg, 1, nil); err != nil {
+	r.provider, err = OpenProvider(&cfg, 1, nil)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { r.provider.Close() })
-	if r.streams.rings, err = openRings(r); err != nil {
+	r.streams.rings, err = openRings(r)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return &r.streams

@@ -77,7 +77,8 @@ func (s *storage) journalMembers(in epoch.Epoch) (ids consensus.Seats) {
 	if list := s.members.Load(); list != nil && list.ofEpoch().Holds(in) {
 		return idsOfMembers(list.Members)
 	}
-	if ids = idsOfMembers(cfg.Members); cfg.Join != "" {
+	ids = idsOfMembers(cfg.Members)
+	if cfg.Join != "" {
 		ids &^= consensus.Seats(0).With(cfg.ID) // the entry that has added it is still to come
 	}
 	return ids
@@ -230,7 +231,10 @@ func (r *Replica) answerTakeOver(q url.Values) (io.WriterTo, error) {
 
 // answerWithdrawal ends the operator's order. The answer shows whether that was too late.
 func (r *Replica) answerWithdrawal() (io.WriterTo, error) {
-	if err := r.asOperator(func(m *epoch.Member) error { m.Withdraw(); return nil }); err != nil {
+	if err := r.asOperator(func(m *epoch.Member) error {
+		m.Withdraw()
+		return nil
+	}); err != nil {
 		return nil, err
 	}
 	return r.standing()

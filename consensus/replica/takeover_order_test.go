@@ -27,7 +27,8 @@ func (s *survivor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	case q.Has("take_over"):
 		s.ordered.Store(true)
-		if s.wasEverOrdered.Store(true); s.interrupt != nil {
+		s.wasEverOrdered.Store(true)
+		if s.interrupt != nil {
 			s.interrupt()
 		}
 		return
@@ -66,7 +67,8 @@ func TestAFailedTakeOverIsWithdrawn(t *testing.T) {
 				Standing{ID: m.id, Running: true, Voters: 0b1, Members: 0b111, Epoch: 1, Last: consensus.Position{Index: 9}})
 		}
 		_, err := s.TakeOver(ctx, &Config{ID: 2, Dir: t.TempDir()}, 0b110)
-		if interrupt(); err == nil || !strings.Contains(err.Error(), c.want) || !site[0].wasEverOrdered.Load() {
+		interrupt()
+		if err == nil || !strings.Contains(err.Error(), c.want) || !site[0].wasEverOrdered.Load() {
 			t.Errorf("%s: %v", name, err)
 		}
 		for _, m := range site {

@@ -59,14 +59,20 @@ func (c *trio) start(ids ...int) {
 			Cluster: "trio", ID: id, Members: c.members, Dir: filepath.Join(c.dir, fmt.Sprint(id)), Journal: c.journal(id), Durability: DurabilityDisk,
 			Provider: Provider{Name: "tcp"}, LogBytes: 1 << 18,
 			StateTaken: func(t Transfer, err error) {
-				if c.mu.Lock(); err == nil {
+				c.mu.Lock()
+				if err == nil {
 					c.taken[id] = append(c.taken[id], t)
 				}
 				c.mu.Unlock()
 			},
-			Replayed: func(r Replay) { c.mu.Lock(); c.replayed[id] = r; c.mu.Unlock() },
+			Replayed: func(r Replay) {
+				c.mu.Lock()
+				c.replayed[id] = r
+				c.mu.Unlock()
+			},
 			SnapshotFailed: func(err error) {
-				if c.mu.Lock(); !c.stopped || !strings.HasPrefix(err.Error(), "copy a snapshot of") {
+				c.mu.Lock()
+				if !c.stopped || !strings.HasPrefix(err.Error(), "copy a snapshot of") {
 					c.t.Errorf("replica %d: %v", id, err)
 				}
 				c.mu.Unlock()

@@ -72,11 +72,14 @@ func ParseLogin(payload []byte) (l Login, err error) {
 	rest = rest[copy(l.Password[:], rest):]
 	l.Session = sessionOf(rest[:sessionLen])
 	rest = rest[sessionLen:]
-	if l.Number, err = parseNumber(rest[:numberLen]); err != nil {
+	l.Number, err = parseNumber(rest[:numberLen])
+	if err != nil {
 		return l, fmt.Errorf("requested sequence number: %w", err)
 	}
-	if rest = rest[numberLen:]; len(rest) > 0 {
-		if l.TimeoutMillis, err = parseNumber(rest); err != nil {
+	rest = rest[numberLen:]
+	if len(rest) > 0 {
+		l.TimeoutMillis, err = parseNumber(rest)
+		if err != nil {
 			return l, fmt.Errorf("heartbeat timeout: %w", err)
 		}
 	}

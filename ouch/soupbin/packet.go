@@ -177,7 +177,8 @@ func appendNumber(dst []byte, number uint64) []byte {
 	for {
 		at--
 		digits[at] = byte('0' + number%10)
-		if number /= 10; number == 0 {
+		number /= 10
+		if number == 0 {
 			break
 		}
 	}

@@ -95,7 +95,8 @@ func (s *Server) Receive(in []byte, now int64) (e ServerEvent, n int, err error)
 		if s.state != awaitingLogin {
 			return e, n, fmt.Errorf("%w: a second login on one connection", ErrPacket)
 		}
-		if e.Login, err = ParseLogin(p.Payload); err != nil {
+		e.Login, err = ParseLogin(p.Payload)
+		if err != nil {
 			return e, n, err
 		}
 		e.Kind, s.state = LoginRequested, loginPending

@@ -186,13 +186,15 @@ func TestHeartbeatsAndDeadLinks(t *testing.T) {
 	for now := second / 4; now <= 40*second; now += second / 4 {
 		var err error
 		before := len(l.toClient)
-		if l.toClient, err = l.server.Tick(l.toClient, now); err != nil {
+		l.toClient, err = l.server.Tick(l.toClient, now)
+		if err != nil {
 			t.Fatal(err)
 		}
 		if beat := len(l.toClient) > before; beat != (now%second == 0) {
 			t.Fatalf("at %v: server heartbeat %v", time.Duration(now), beat)
 		}
-		if l.toServer, err = c.Tick(l.toServer, now); err != nil {
+		l.toServer, err = c.Tick(l.toServer, now)
+		if err != nil {
 			t.Fatal(err)
 		}
 		l.fromClient(now)

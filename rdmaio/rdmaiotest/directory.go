@@ -18,8 +18,10 @@ func removedPeer(t *testing.T, f *Fabric) {
 		}
 	}
 	second := startHost(t, f, 2, 1, 1)
-	if hosts = append(hosts, second); changes {
-		if f.settle(hosts...); first.pairs[2][0].State() == rdmaio.StateReady || second.pairs[1][0].State() == rdmaio.StateReady {
+	hosts = append(hosts, second)
+	if changes {
+		f.settle(hosts...)
+		if first.pairs[2][0].State() == rdmaio.StateReady || second.pairs[1][0].State() == rdmaio.StateReady {
 			t.Fatal("a pair with a removed peer is ready")
 		}
 		check(t, d.SetPeer(2, f.Addresses[2]))

@@ -355,7 +355,11 @@ func order(t *testing.T, f *Fabric) {
 			step(i)
 		}
 	})
-	f.until(t, "the last write is seen", hosts[1:], func() bool { w.drain(); look(); return seen.Load() == total })
+	f.until(t, "the last write is seen", hosts[1:], func() bool {
+		w.drain()
+		look()
+		return seen.Load() == total
+	})
 	if behind.Load() > 0 {
 		t.Errorf("%d times a later write was seen before an earlier one", behind.Load())
 	}

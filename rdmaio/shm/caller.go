@@ -159,7 +159,8 @@ func (c *caller) greet(l *link) error {
 	case unix.ECONNREFUSED:
 		was := c.hidden
 		// a process that ends is for a moment, too
-		if c.hidden = c.p.cluster.has(c.peer); c.hidden && was {
+		c.hidden = c.p.cluster.has(c.peer)
+		if c.hidden && was {
 			return errElsewhere
 		}
 		return errNobody
@@ -173,7 +174,8 @@ func (c *caller) greet(l *link) error {
 	if int(cred.Uid) != os.Geteuid() {
 		return refusedUser
 	}
-	if l.pidfd, err = watchPeer(l.socket, cred); err != nil {
+	l.pidfd, err = watchPeer(l.socket, cred)
+	if err != nil {
 		l.pidfd = -1
 		return fmt.Errorf("watch for its death: %w", err)
 	}
@@ -204,7 +206,8 @@ func (c *caller) greet(l *link) error {
 		return refusedProtocol
 	}
 	l.incarnation = m.incarnation
-	if l.lifeMem, err = unix.Mmap(fd, 0, int(m.size), unix.PROT_READ, unix.MAP_SHARED); err != nil {
+	l.lifeMem, err = unix.Mmap(fd, 0, int(m.size), unix.PROT_READ, unix.MAP_SHARED)
+	if err != nil {
 		return fmt.Errorf("map its life page: %w", err)
 	}
 	l.life = lifeIn(l.lifeMem)

@@ -127,7 +127,10 @@ func TestTwoNetworkNamespaces(t *testing.T) {
 // TestPorterRests: while descriptors are short, those who come are not asked in again and again.
 func TestPorterRests(t *testing.T) {
 	var tries atomic.Int64
-	accept = func(int, int) (int, unix.Sockaddr, error) { tries.Add(1); return -1, nil, unix.EMFILE }
+	accept = func(int, int) (int, unix.Sockaddr, error) {
+		tries.Add(1)
+		return -1, nil, unix.EMFILE
+	}
 	dir := t.TempDir()
 	began := time.Now()
 	p, err := Open(Config{Dir: dir, Local: 1, Peers: []rdmaio.NodeID{2}, Incarnation: 1})

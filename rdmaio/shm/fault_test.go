@@ -26,7 +26,10 @@ func halfDenied(t testing.TB) (a *armed, mem []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { unix.Munmap(mem); unix.Close(fd) })
+	t.Cleanup(func() {
+		unix.Munmap(mem)
+		unix.Close(fd)
+	})
 	if a, err = arm(fd, 2*pageSize); err != nil {
 		t.Fatal(err)
 	}

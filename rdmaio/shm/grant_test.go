@@ -50,7 +50,10 @@ func TestStoreOfAnEarlierGrant(t *testing.T) {
 			}
 			writer.post(t, 7, rdmaio.Write, 0, 0, []byte("new"))
 			got := ""
-			until(t, "the new write is done", func() bool { got += writer.outcomes(); return got != "" })
+			until(t, "the new write is done", func() bool {
+				got += writer.outcomes()
+				return got != ""
+			})
 			if got != "7:0 " || string(owner.mem[:3]) != "new" {
 				t.Errorf("outcomes %q, memory %q", got, owner.mem[:3])
 			}
@@ -73,7 +76,8 @@ func TestHeardOfAnEarlierOwner(t *testing.T) {
 	atomic.StoreUint64(&writer.life.heard[2], 1000)
 	owner.setAccess(t, 0)
 	owner.setAccess(t, rdmaio.RemoteWrite)
-	if owner.PollAsync(nil); writer.pair.(*queuePair).target.store(8, []byte("earlier!")) == rdmaio.Success {
+	owner.PollAsync(nil)
+	if writer.pair.(*queuePair).target.store(8, []byte("earlier!")) == rdmaio.Success {
 		t.Error("a store of an earlier grant was let through")
 	}
 }
@@ -98,7 +102,8 @@ func TestFenceOfAMappingThatIsOver(t *testing.T) {
 	defer unix.Close(owners)
 	a.retire(false)
 	// for the end of halfDenied
-	if a.uffd, err = unix.Open("/dev/null", unix.O_CLOEXEC, 0); err != nil {
+	a.uffd, err = unix.Open("/dev/null", unix.O_CLOEXEC, 0)
+	if err != nil {
 		t.Fatal(err)
 	}
 	for range 50 {

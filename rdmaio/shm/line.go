@@ -87,7 +87,8 @@ func (q *queuePair) serve() {
 		var status rdmaio.Status
 		if w.opcode == rdmaio.Write {
 			var done bool
-			if status, done = q.writeThrough(w); !done {
+			status, done = q.writeThrough(w)
+			if !done {
 				return
 			}
 		} else {

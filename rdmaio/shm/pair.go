@@ -152,7 +152,8 @@ func (q *queuePair) perform(op rdmaio.Opcode, offset uint64, local []byte) rdmai
 		return rdmaio.RemoteAccessError
 	}
 	if op == rdmaio.Write {
-		if q.grant = atomic.LoadUint64(q.mayWrite); q.grant == 0 {
+		q.grant = atomic.LoadUint64(q.mayWrite)
+		if q.grant == 0 {
 			return rdmaio.RemoteAccessError
 		}
 		q.owner.unseen = true

@@ -114,11 +114,13 @@ func checkConfig(cfg *Config) error {
 }
 
 func (p *Provider) open() (err error) {
-	if p.lifeFD, p.lifeMem, err = newMemory("exchange-life", pages(lifeSize), 0); err != nil {
+	p.lifeFD, p.lifeMem, err = newMemory("exchange-life", pages(lifeSize), 0)
+	if err != nil {
 		return fmt.Errorf("shm: life page: %w", err)
 	}
 	p.life = lifeIn(p.lifeMem)
-	if p.porterWake, err = newWaker(); err != nil {
+	p.porterWake, err = newWaker()
+	if err != nil {
 		return fmt.Errorf("shm: eventfd: %w", err)
 	}
 	for _, id := range p.cfg.Peers {
@@ -126,13 +128,15 @@ func (p *Provider) open() (err error) {
 			return err
 		}
 	}
-	if p.listener, err = listen(p.cluster, p.cfg.Local); err != nil {
+	p.listener, err = listen(p.cluster, p.cfg.Local)
+	if err != nil {
 		return err
 	}
 	if err = p.cluster.enter(p.cfg.Local); err != nil {
 		return err
 	}
-	if p.holder, err = holdLife(p.life); err != nil {
+	p.holder, err = holdLife(p.life)
+	if err != nil {
 		return fmt.Errorf("shm: crash notice: %w", err)
 	}
 	return nil
@@ -158,7 +162,8 @@ func (p *Provider) Problem(peer rdmaio.NodeID) error {
 func (p *Provider) setProblem(peer rdmaio.NodeID, err error) {
 	p.mu.Lock()
 	was := p.problems[peer]
-	if p.problems[peer] = nil; err != nil {
+	p.problems[peer] = nil
+	if err != nil {
 		p.problems[peer] = fmt.Errorf("shm: process %d: %w", peer, err)
 	}
 	p.mu.Unlock()

@@ -93,7 +93,10 @@ func TestSlowDeath(t *testing.T) {
 	}
 	for incarnation := uint64(1); incarnation <= 3; incarnation++ {
 		dying := openEnd(t, dir, 2, incarnation, 1)
-		until(t, "the pair is ready", func() bool { dying.pair.State(); return owner.pair.State() == rdmaio.StateReady })
+		until(t, "the pair is ready", func() bool {
+			dying.pair.State()
+			return owner.pair.State() == rdmaio.StateReady
+		})
 		next(rdmaio.PeerUp)
 		link := owner.peers[2].link
 		atomic.StoreUint32(&dying.life.word, ownerDied)

@@ -132,7 +132,8 @@ func TestPorterFarBehind(t *testing.T) {
 	c := &caller{p: &Provider{life: new(life)}, peer: 2}
 	l := &link{socket: ends[0]}
 	for asked := 0; !l.full; asked++ {
-		if l.more[1].Store(true); asked == 1e6 {
+		l.more[1].Store(true)
+		if asked == 1e6 {
 			t.Fatal("the queue has no end")
 		}
 		if !c.askForMore(l) {
@@ -301,7 +302,10 @@ func TestWhatWaitsEnds(t *testing.T) {
 			}
 			c.end(t, writer, owner)
 			var got string
-			until(t, "both have ended", func() bool { got += writer.outcomes(); return len(got) >= len(c.want) })
+			until(t, "both have ended", func() bool {
+				got += writer.outcomes()
+				return len(got) >= len(c.want)
+			})
 			if got != c.want {
 				t.Errorf("outcomes %q, want %q", got, c.want)
 			}
@@ -320,7 +324,10 @@ func TestWindowNeedsNoOwnerLoop(t *testing.T) {
 	for part := range testRegion / pageSize {
 		writer.post(t, uint64(part), rdmaio.Write, 0, part*pageSize+8, []byte{byte(part + 1)})
 		var got string
-		until(t, "it is done", func() bool { got += writer.outcomes(); return got != "" })
+		until(t, "it is done", func() bool {
+			got += writer.outcomes()
+			return got != ""
+		})
 		if want := fmt.Sprintf("%d:0 ", part); got != want || owner.mem[part*pageSize+8] != byte(part+1) {
 			t.Fatalf("outcome %q, memory %d", got, owner.mem[part*pageSize+8])
 		}
@@ -350,7 +357,10 @@ func TestStoppedOwnerOfAWindow(t *testing.T) {
 	}
 	owner.resume()
 	var got string
-	until(t, "it is done", func() bool { got += e.outcomes(); return len(got) >= len("2:0 3:0 ") })
+	until(t, "it is done", func() bool {
+		got += e.outcomes()
+		return len(got) >= len("2:0 3:0 ")
+	})
 	if got != "2:0 3:0 " {
 		t.Fatalf("outcomes %q", got)
 	}

@@ -76,7 +76,8 @@ func (n *Network) placeHead(q *QueuePair) {
 
 // placeTorn decides by chance whether a WRITE becomes visible in two steps, and does the first.
 func (n *Network) placeTorn(q *QueuePair, r *request, dst []byte) bool {
-	if r.half = len(r.local) > 8 && n.cfg.TornWrite > 0 && n.rng.Float64() < n.cfg.TornWrite; r.half {
+	r.half = len(r.local) > 8 && n.cfg.TornWrite > 0 && n.rng.Float64() < n.cfg.TornWrite
+	if r.half {
 		r.tear = n.newTear(len(r.local))
 		n.torn[q.pd]++
 		place(dst, r.remote, r.source(), r.tear, earlierWords)

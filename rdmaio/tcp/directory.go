@@ -38,7 +38,8 @@ func (p *Provider) readdress(peer id, address string) {
 		if q.peer != peer {
 			continue
 		}
-		if q.end(rdmaio.RetryExceeded); q.state == rdmaio.StateInit {
+		q.end(rdmaio.RetryExceeded)
+		if q.state == rdmaio.StateInit {
 			p.seek(q)
 		}
 	}

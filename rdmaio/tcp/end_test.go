@@ -36,7 +36,8 @@ func newSide(c Config) (*side, error) {
 	s := &side{Provider: p, mem: r.Bytes(), local: local, pairs: map[rdmaio.NodeID]rdmaio.QueuePair{}, cq: cq}
 	for peer := range c.Peers {
 		if peer != c.Local {
-			if s.pairs[peer], err = p.Connect(peer, 0, cq); err != nil {
+			s.pairs[peer], err = p.Connect(peer, 0, cq)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -106,7 +107,10 @@ func (s *side) post(t testing.TB, peer rdmaio.NodeID, offset uint64, text []byte
 func (s *side) outcome(t testing.TB) rdmaio.Status {
 	t.Helper()
 	var c [1]rdmaio.Completion
-	until(t, "a request is completed", func() bool { s.poll(); return s.cq.Poll(c[:]) == 1 })
+	until(t, "a request is completed", func() bool {
+		s.poll()
+		return s.cq.Poll(c[:]) == 1
+	})
 	return c[0].Status
 }
 
@@ -153,9 +157,15 @@ func revokeFromRunner(t *testing.T, o *side, rounds int) {
 	t.Helper()
 	late := 0
 	for range rounds {
-		until(t, "the writer may write", func() bool { o.poll(); return o.pairs[1].ModifyAccess(rdmaio.RemoteWrite) == nil })
+		until(t, "the writer may write", func() bool {
+			o.poll()
+			return o.pairs[1].ModifyAccess(rdmaio.RemoteWrite) == nil
+		})
 		before := o.snapshot()
-		until(t, "the writer has written", func() bool { o.poll(); return o.snapshot() != before })
+		until(t, "the writer has written", func() bool {
+			o.poll()
+			return o.snapshot() != before
+		})
 		if err := o.pairs[1].ModifyAccess(0); err != nil {
 			t.Fatal(err)
 		}

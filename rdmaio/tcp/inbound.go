@@ -119,7 +119,8 @@ func (p *Provider) judge(h *hello, conn net.Conn, in *inbound) answer {
 	in.in, in.out = make([]byte, 0, 2*(MaxPiece+requestBytes)), make([]byte, 0, 2*(MaxPiece+responseBytes))
 	var before *inbound
 	a.verdict, a.size = welcome, region.size
-	if a.epoch, before = region.admit(in); before != nil {
+	a.epoch, before = region.admit(in)
+	if before != nil {
 		hangUp(before.conn)
 	}
 	return a

@@ -28,7 +28,8 @@ func TestLongWriteOverASlowNetwork(t *testing.T) {
 	q, half, taken, pieces := w.pairs[2].(*queuePair), int64(patience)/2, true, 0
 	var c [1]rdmaio.Completion
 	until(t, "the write is done", func() bool {
-		if w.poll(); q.silent < half {
+		w.poll()
+		if q.silent < half {
 			q.silent, taken = half, true
 		}
 		if taken {
@@ -68,7 +69,8 @@ func TestPauseOfTheLoopIsNoSilence(t *testing.T) {
 	q := w.pairs[2].(*queuePair)
 	w.post(t, 2, 0, []byte("lost"))
 	now := q.owner.now() + int64(time.Hour)
-	if q.watch(now); q.state != rdmaio.StateReady {
+	q.watch(now)
+	if q.state != rdmaio.StateReady {
 		t.Fatal("given up after a pause of our own")
 	}
 	for range looksPerLimit {
@@ -181,7 +183,8 @@ func TestRefusalOfAnotherAddress(t *testing.T) {
 		dead int
 	}{{elsewhere, 0}, {there, 1}} {
 		p.queue = nil
-		if p.judgeRefusal(2, 1, refusal(c.at)); len(p.queue) != c.dead {
+		p.judgeRefusal(2, 1, refusal(c.at))
+		if len(p.queue) != c.dead {
 			t.Errorf("refused at %v: news %v", c.at, p.queue)
 		}
 	}
@@ -194,7 +197,8 @@ func TestRefusalBeforeThePeerStarted(t *testing.T) {
 	for known := range uint64(2) { // its first start, and its second
 		p.meet(2, known+1)
 		p.queue = nil
-		if p.judgeRefusal(2, known, refusal); len(p.queue) != 0 {
+		p.judgeRefusal(2, known, refusal)
+		if len(p.queue) != 0 {
 			t.Errorf("incarnation %d is taken for dead: %v", known+1, p.queue)
 		}
 	}

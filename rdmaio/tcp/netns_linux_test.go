@@ -76,7 +76,10 @@ func acrossTheCable(t *testing.T) {
 	if err := w.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { w.Process.Kill(); w.Wait() }()
+	defer func() {
+		w.Process.Kill()
+		w.Wait()
+	}()
 	o.grantWhenThere(t, 1, 1)
 	writes := func(when string) {
 		t.Helper()
@@ -108,7 +111,10 @@ func acrossTheCable(t *testing.T) {
 		o.told = o.told[:0]
 		ip(t, c.cut)
 		start := time.Now()
-		until(t, "it is noticed that "+c.name, func() bool { o.poll(); return o.pairs[1].State() == rdmaio.StateError })
+		until(t, "it is noticed that "+c.name, func() bool {
+			o.poll()
+			return o.pairs[1].State() == rdmaio.StateError
+		})
 		t.Logf("%s: noticed after %v, with %v allowed", c.name, time.Since(start).Round(time.Millisecond), o.cfg.Unreachable)
 		if o.wasTold(rdmaio.PeerDown, 1, 1) {
 			t.Errorf("%s: taken for the writer's death", c.name)

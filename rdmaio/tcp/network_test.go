@@ -56,7 +56,12 @@ func newRelay(t *testing.T, to string) *relay {
 			go r.carry(b, a, &cut[1], new(atomic.Pointer[chan struct{}]))
 		}
 	}()
-	t.Cleanup(func() { l.Close(); r.shut.Store(true); r.drop(); r.background.Wait() })
+	t.Cleanup(func() {
+		l.Close()
+		r.shut.Store(true)
+		r.drop()
+		r.background.Wait()
+	})
 	return r
 }
 
@@ -186,7 +191,10 @@ func TestVanishedHostIsNoticed(t *testing.T) {
 	net.cut[0].Store(true)
 	net.cut[1].Store(true)
 	w.silence(2)
-	until(t, "the idle pair has failed", func() bool { w.poll(); return w.pairs[2].State() == rdmaio.StateError })
+	until(t, "the idle pair has failed", func() bool {
+		w.poll()
+		return w.pairs[2].State() == rdmaio.StateError
+	})
 }
 
 // An idle pair to a living one stays: it is asked in time, and its answer begins the wait anew.
@@ -237,7 +245,11 @@ func TestStrangersAreRefused(t *testing.T) {
 			var said []string
 			s := makeSide(t, Config{
 				Cluster: c.cluster, Local: c.local, Incarnation: 1, Listen: "127.0.0.1:0", Peers: map[rdmaio.NodeID]string{c.looks: at[2]},
-				Notice: func(_ rdmaio.NodeID, what string) { mu.Lock(); said = append(said, what); mu.Unlock() },
+				Notice: func(_ rdmaio.NodeID, what string) {
+					mu.Lock()
+					said = append(said, what)
+					mu.Unlock()
+				},
 			})
 			until(t, "the refusal is explained", func() bool {
 				mu.Lock()

@@ -105,8 +105,11 @@ func (p *Provider) connect(q *queuePair, withID bool) (l *link, again bool, err 
 	l = &link{pair: q, incarnation: a.incarnation, size: a.size, epoch: a.epoch, allowance: distance.Allowance(conn)}
 	if secure != nil {
 		l.stream = newPump(secure)
-	} else if l.stream, err = newSocket(conn.(*net.TCPConn)); err != nil {
-		return nil, false, err
+	} else {
+		l.stream, err = newSocket(conn.(*net.TCPConn))
+		if err != nil {
+			return nil, false, err
+		}
 	}
 	return l, false, nil
 }

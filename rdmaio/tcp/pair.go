@@ -150,7 +150,8 @@ func (q *queuePair) encode() {
 		if r.opcode == rdmaio.Write {
 			ask.kind, ask.offset = askWrite, r.remote+uint64(q.cut)
 			q.out = append(q.out, r.local[q.cut:q.cut+piece]...)
-			if q.cut += piece; q.cut < len(r.local) {
+			q.cut += piece
+			if q.cut < len(r.local) {
 				ask.last = 0
 			} else {
 				q.cut = 0
@@ -183,7 +184,8 @@ func (q *queuePair) send() {
 		if n == 0 {
 			return
 		}
-		if q.sent += n; q.sent == len(q.out) {
+		q.sent += n
+		if q.sent == len(q.out) {
 			q.out, q.sent = q.out[:0], 0
 			q.encode()
 		}
@@ -266,7 +268,8 @@ func (q *queuePair) fill(data []byte) {
 	}
 	at, mem := q.owner.offset(r.local)
 	place(mem, at+uint64(q.filled), data)
-	if q.filled += len(data); q.filled == len(r.local) {
+	q.filled += len(data)
+	if q.filled == len(r.local) {
 		q.reading, q.filled = q.reading+1, 0
 	}
 }

@@ -193,7 +193,8 @@ func (p *Provider) down(peer id, incarnation uint64) {
 func (p *Provider) refuses(peer id, incarnation uint64) {
 	for _, q := range p.pairs {
 		if q.peer == peer && q.state == rdmaio.StateReady {
-			if q.receive(); q.state == rdmaio.StateReady {
+			q.receive()
+			if q.state == rdmaio.StateReady {
 				return
 			}
 		}

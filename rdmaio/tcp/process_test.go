@@ -53,7 +53,10 @@ func startWriter(t *testing.T, incarnation uint64, at map[rdmaio.NodeID]string) 
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { c.Process.Kill(); c.Wait() })
+	t.Cleanup(func() {
+		c.Process.Kill()
+		c.Wait()
+	})
 	return c
 }
 
@@ -81,7 +84,10 @@ func TestStaleWriterWakesUp(t *testing.T) {
 	o.grantWhenThere(t, 1, 1)
 	for range 5 {
 		before := o.snapshot()
-		until(t, "the writer writes", func() bool { o.poll(); return o.snapshot() != before })
+		until(t, "the writer writes", func() bool {
+			o.poll()
+			return o.snapshot() != before
+		})
 		if err := w.Process.Signal(syscall.SIGSTOP); err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +117,10 @@ func TestKilledProcess(t *testing.T) {
 	w := startWriter(t, 1, at)
 	o.grantWhenThere(t, 1, 1)
 	before := o.snapshot()
-	until(t, "the writer writes", func() bool { o.poll(); return o.snapshot() != before })
+	until(t, "the writer writes", func() bool {
+		o.poll()
+		return o.snapshot() != before
+	})
 	if err := w.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +136,10 @@ func TestKilledProcess(t *testing.T) {
 		t.Error("the new incarnation wrote without a right")
 	}
 	o.grantWhenThere(t, 1, 2)
-	until(t, "the new incarnation writes", func() bool { o.poll(); return o.snapshot() != then })
+	until(t, "the new incarnation writes", func() bool {
+		o.poll()
+		return o.snapshot() != then
+	})
 }
 
 // Revocations race with a process that writes as fast as it can.

@@ -111,7 +111,11 @@ func TestCertificatesOfStrangers(t *testing.T) {
 			var said []string
 			makeSide(t, Config{
 				Cluster: "test", Local: 2, Incarnation: 1, Listen: at[2], Peers: at, TLS: a.config(t, MemberName(2, "test"), a),
-				Notice: func(_ rdmaio.NodeID, what string) { mu.Lock(); said = append(said, what); mu.Unlock() },
+				Notice: func(_ rdmaio.NodeID, what string) {
+					mu.Lock()
+					said = append(said, what)
+					mu.Unlock()
+				},
 			})
 			w := makeSide(t, Config{Cluster: "test", Local: 1, Incarnation: 1, Listen: at[1], Peers: at, TLS: c.config})
 			until(t, "the refusal is told", func() bool {

@@ -50,7 +50,8 @@ func newCompletionQueue(p *Provider, depth int) (*completionQueue, error) {
 	}
 	c := &completionQueue{owner: p, depth: depth, room: room - maxPairs}
 	var err error
-	if c.c, err = C.ibv_create_cq(p.port.c.context, C.int(room), nil, nil, 0); c.c == nil {
+	c.c, err = C.ibv_create_cq(p.port.c.context, C.int(room), nil, nil, 0)
+	if c.c == nil {
 		return nil, fmt.Errorf("verbs: completion queue of depth %d: %w", depth, err)
 	}
 	c.ring = contract.NewCompletions(room)

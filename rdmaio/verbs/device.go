@@ -78,7 +78,8 @@ func openChosenPort(cfg *Config, own ownAddress) (*port, error) {
 	}
 	p.soft = p.c.vendor == softVendor
 	const most = 1 << 30 // lengths of a request have 32 bits
-	if p.longest = int(min(uint64(p.c.longest), most)) &^ 7; p.longest == 0 {
+	p.longest = int(min(uint64(p.c.longest), most)) &^ 7
+	if p.longest == 0 {
 		p.longest = most
 	}
 	return p, nil

@@ -78,10 +78,12 @@ func newQueuePair(p *Provider, r *peer, pd rdmaio.PD, cq *completionQueue) (*que
 	q := &queuePair{owner: p, peer: r, pd: pd, cq: cq, index: int(r.id)*rdmaio.MaxPDs + int(pd), cause: rdmaio.RetryExceeded}
 	q.gate = &gate{region: p.regions[pd], open: true}
 	var err error
-	if q.gate.rc, err = newRCPair(p.port, p.domains[pd], p.unused, 1); err != nil {
+	q.gate.rc, err = newRCPair(p.port, p.domains[pd], p.unused, 1)
+	if err != nil {
 		return nil, err
 	}
-	if q.rc, err = newRCPair(p.port, p.domains[pd], cq.c, sendSlots+1); err != nil {
+	q.rc, err = newRCPair(p.port, p.domains[pd], cq.c, sendSlots+1)
+	if err != nil {
 		_ = q.gate.rc.destroy()
 		return nil, err
 	}
@@ -143,14 +145,16 @@ func (q *queuePair) PostSend(wr *rdmaio.WorkRequest) error {
 	} else if over := len(wr.Local) - p.port.longest; over > 0 {
 		// The peer's card is to refuse all of it: a part that lies outside will do.
 		part := *wr
-		if part.Local = wr.Local[:p.port.longest]; wr.RemoteOffset < q.remote.size {
+		part.Local = wr.Local[:p.port.longest]
+		if wr.RemoteOffset < q.remote.size {
 			part.Local, part.RemoteOffset = wr.Local[over:], wr.RemoteOffset+uint64(over)
 		}
 		wr, lengths[0] = &part, p.port.longest
 	}
 	all := pieces
 	if len(wr.Local) > p.port.longest {
-		if all = piecesUpTo(lengths[:pieces], p.port.longest); all > sendSlots {
+		all = piecesUpTo(lengths[:pieces], p.port.longest)
+		if all > sendSlots {
 			return rdmaio.ErrBadRequest
 		}
 	}
@@ -355,7 +359,8 @@ func (q *queuePair) drain(marked bool) {
 		if q.cq.poll() > 0 {
 			continue
 		}
-		if idle++; idle%64 == 0 && time.Since(start) > drainFor {
+		idle++
+		if idle%64 == 0 && time.Since(start) > drainFor {
 			return
 		}
 	}

@@ -38,7 +38,8 @@ func newPlay(t testing.TB, choose func(*Config)) *play {
 		choose(&cfg)
 	}
 	var err error
-	if p.owner, err = newEnd(cfg, 2); err != nil {
+	p.owner, err = newEnd(cfg, 2)
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { p.owner.Close() })
@@ -85,7 +86,10 @@ func (p *play) grant(pd int, a rdmaio.Access) {
 // expect waits for the next event.
 func (p *play) expect(kind rdmaio.EventKind, incarnation uint64) {
 	p.t.Helper()
-	p.until("there is an event", func() bool { p.owner.collect(); return len(p.owner.seen) > p.nextEvent })
+	p.until("there is an event", func() bool {
+		p.owner.collect()
+		return len(p.owner.seen) > p.nextEvent
+	})
 	if got, want := p.owner.seen[p.nextEvent], (rdmaio.AsyncEvent{Kind: kind, Peer: 2, Incarnation: incarnation}); got != want {
 		p.t.Fatalf("event %+v, want %+v", got, want)
 	}

@@ -94,17 +94,20 @@ func (p *Provider) open() (err error) {
 	if err != nil {
 		return err
 	}
-	if p.port, err = openPort(&p.cfg, own); err != nil {
+	p.port, err = openPort(&p.cfg, own)
+	if err != nil {
 		return err
 	}
 	if err := errors.Join(p.port.checkKernel(), p.port.quiesce()); err != nil {
 		return fmt.Errorf("verbs: %w", err)
 	}
 	var cerr error
-	if p.unused, cerr = C.ibv_create_cq(p.port.c.context, 16, nil, nil, 0); p.unused == nil {
+	p.unused, cerr = C.ibv_create_cq(p.port.c.context, 16, nil, nil, 0)
+	if p.unused == nil {
 		return fmt.Errorf("verbs: completion queue: %w", cerr)
 	}
-	if p.stopped, err = unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK); err != nil {
+	p.stopped, err = unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
+	if err != nil {
 		p.stopped = -1
 		return fmt.Errorf("verbs: eventfd: %w", err)
 	}

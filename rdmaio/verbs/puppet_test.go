@@ -43,7 +43,10 @@ func TestMain(m *testing.M) {
 		serveStage(l)
 		os.Exit(0)
 	case len(role) > 0:
-		go func() { time.Sleep(5 * time.Minute); os.Exit(3) }() // whatever happens to the test
+		go func() {
+			time.Sleep(5 * time.Minute)
+			os.Exit(3)
+		}() // whatever happens to the test
 		if err := perform(role); err != nil {
 			fmt.Println("error", err)
 			os.Exit(1)
@@ -127,14 +130,17 @@ func newEnd(cfg Config, peer rdmaio.NodeID) (*end, error) {
 		}
 		e.mem[pd] = r.Bytes()
 	}
-	if e.local, err = p.AllocLocal(testRegion); err != nil {
+	e.local, err = p.AllocLocal(testRegion)
+	if err != nil {
 		return nil, err
 	}
-	if e.cq, err = p.CreateCQ(256); err != nil {
+	e.cq, err = p.CreateCQ(256)
+	if err != nil {
 		return nil, err
 	}
 	for pd := range rdmaio.PD(2) {
-		if e.pairs[pd], err = p.Connect(peer, pd, e.cq); err != nil {
+		e.pairs[pd], err = p.Connect(peer, pd, e.cq)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -60,7 +60,8 @@ func Price(buys, sells Side, reference int64) (best Result) {
 		if s < len(sells.Limits) {
 			next = min(next, sells.Limits[s].Price)
 		}
-		if price = next; price == math.MaxInt64 {
+		price = next
+		if price == math.MaxInt64 {
 			return best
 		}
 		if s < len(sells.Limits) && sells.Limits[s].Price == price {

@@ -84,7 +84,8 @@ func (r *Outcome) Next() (k Key, ok bool) {
 
 // foreign is the outcome as others than its table see it.
 func (r Outcome) foreign() Outcome {
-	if r.Why &= 0xff; r.Number != 0 && r.Number != forwarded {
+	r.Why &= 0xff
+	if r.Number != 0 && r.Number != forwarded {
 		r.Number = r.Number&Amended | elsewhere
 	}
 	return r

@@ -57,7 +57,8 @@ func (s *Store) EndDay(p *Past, details uint32) {
 	c := state.Codec{Format: pastFormat}
 	s.now.code(&c)
 	c.Reading, p.days[0].now = true, NewTable(s.now.needs(), nil)
-	if p.days[0].now.code(&c); c.Err != nil {
+	p.days[0].now.code(&c)
+	if c.Err != nil {
 		panic("clientid: the day's table cannot be copied: " + c.Err.Error())
 	}
 }
@@ -125,7 +126,8 @@ func (p *Past) Code(c *state.Codec) {
 	for i := range state.Each[uint8](c, len(p.days), maxPastDays, "past days") {
 		d := state.Element(c, &p.days, i-1)
 		size := state.Count[uint32](c, max(d.now.needs(), d.sealed.needs()))
-		if c.Values(&d.details); c.Reading && size > min(MostIDs, len(c.Bytes)) {
+		c.Values(&d.details)
+		if c.Reading && size > min(MostIDs, len(c.Bytes)) {
 			c.Fail("a past day of %d ids", size)
 			return
 		} else if c.Reading {
@@ -148,7 +150,8 @@ func (p *Past) SnapshotBytes() (n int) {
 func (p *Past) Hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 	for i := range p.days {
 		d := &p.days[i]
-		if h, ok = d.Hash(state.HashWords(h, uint64(p.details), uint64(d.details)), nil, noPass, stop); !ok {
+		h, ok = d.Hash(state.HashWords(h, uint64(p.details), uint64(d.details)), nil, noPass, stop)
+		if !ok {
 			return 0, false
 		}
 	}

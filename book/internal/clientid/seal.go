@@ -64,7 +64,8 @@ func (s *Store) Seal(mark, last uint64, open int) {
 // takeSpare gives an empty table.
 func (s *Store) takeSpare() *Table {
 	t := s.spare
-	if s.spare = nil; t == nil || t.holders.Load() > 0 {
+	s.spare = nil
+	if t == nil || t.holders.Load() > 0 {
 		return NewTable(s.now.size(), nil)
 	}
 	t.clear()
@@ -87,7 +88,8 @@ func (s *Store) InSealed(order uint64, e *Entry) bool {
 // Carry carries over an order that is InSealed. It tells whether an id was noted.
 func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 	e.carriedFrom = s.sealed.mark
-	if s.left--; e.Number == 0 {
+	s.left--
+	if e.Number == 0 {
 		return false
 	}
 	*s.sealed.conclude(e.Number) = forwardTo(MakeKey(session, &e.Name))
@@ -95,7 +97,8 @@ func (s *Store) Carry(session uint16, e *Entry, slot uint32) bool {
 	amended := e.Number & Amended
 	s.TakeOver(session, e)
 	e.Number |= amended
-	if s.carried++; e.Name[0] == Numbered {
+	s.carried++
+	if e.Name[0] == Numbered {
 		s.now.numbered++
 	}
 	s.Locate(e, slot)

@@ -20,7 +20,8 @@ func (t *Table) code(c *state.Codec) {
 	for i := range state.Each[uint64](c, len(t.older), t.size()-t.count, tooMany) {
 		o, first := state.Element(c, &t.older, i-1), State(state.Flag(c.Format == 1))
 		stored := o.state - NotOrder + first
-		if c.Values(&o.lo, &o.hi, &stored); stored-first > 1 {
+		c.Values(&o.lo, &o.hi, &stored)
+		if stored-first > 1 {
 			c.Fail("id %d of the first format", i)
 		} else if c.Reading {
 			o.state = stored - first + NotOrder
@@ -34,7 +35,8 @@ func (t *Table) code(c *state.Codec) {
 	for last = range ids {
 		l, number := &t.leads[last], uint32(last)
 		w := l.word(number)
-		if state.Value(c, &w); c.Reading && (!l.setWord(w, number) || l.order&(ended|located) == 0 && int(l.order) > t.count ||
+		state.Value(c, &w)
+		if c.Reading && (!l.setWord(w, number) || l.order&(ended|located) == 0 && int(l.order) > t.count ||
 			l.order&ended != 0 && int(l.order&lastNumber) > t.size()) {
 			c.Fail("id %d of the day", last)
 		}
@@ -64,7 +66,8 @@ func (t *Table) codeBlocks(c *state.Codec) {
 			continue
 		}
 		k := Key{Lo: b.lo, Hi: b.hi}
-		if t.count += bits.OnesCount64(b.seen); t.count > t.size() {
+		t.count += bits.OnesCount64(b.seen)
+		if t.count > t.size() {
 			c.Fail("%w", state.NoRoom("too many "+tooMany))
 		} else if b.seen == 0 || b.orders&^b.seen != 0 || t.block(k) != 0 || int(b.last) > t.size() {
 			c.Fail("family %d of the ids", i)
@@ -108,7 +111,8 @@ func (l *lead) setWord(w uint64, number uint32) bool {
 // one (0: none), the progress with the open orders, what was recalled, and the sealed table. pass
 // codes the caller's part of the progress.
 func (s *Store) CodeOlder(c *state.Codec, pass func(*state.Codec)) {
-	if s.codeMarks(c, pass); s.sealed != nil {
+	s.codeMarks(c, pass)
+	if s.sealed != nil {
 		s.sealed.code(c)
 	}
 }
@@ -183,7 +187,8 @@ func (t *Table) leadToOldOrder(c *state.Codec, k Key, e *Entry, given *uint32) {
 	if e.Name[0] == Numbered {
 		return
 	}
-	if e.Number = t.number(k); e.Number == 0 {
+	e.Number = t.number(k)
+	if e.Number == 0 {
 		*given++
 		b := &t.blocks[t.block(k)]
 		t.leads[*given].member = uint32(k.Member)<<memberShift | b.last

@@ -172,17 +172,23 @@ func (s *Store) WasOrderLongAgo(session uint16, id *ID) bool {
 // is valid until the next call, or nothing.
 func (s *Store) Lead(session uint16, id *ID) (slot uint32, r *Outcome) {
 	k, next := MakeKey(session, id), false
-	if r = s.recalledAs(k); r != nil {
+	r = s.recalledAs(k)
+	if r != nil {
 		if *r == (Outcome{}) {
 			return 0, nil
-		} else if k, next = r.Next(); !next {
+		}
+		k, next = r.Next()
+		if !next {
 			return 0, r
 		}
 	}
 	if t := s.sealed; t != nil && s.now.number(k) == 0 {
-		if slot, r = t.follow(t.number(k)); r == nil {
+		slot, r = t.follow(t.number(k))
+		if r == nil {
 			return slot, nil
-		} else if k, next = r.Next(); !next {
+		}
+		k, next = r.Next()
+		if !next {
 			s.copy = r.foreign()
 			return 0, &s.copy
 		}

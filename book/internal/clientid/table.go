@@ -112,7 +112,8 @@ func (t *Table) size() int { return len(t.leads) - 1 }
 // find is the block of an id's family, 0 if there is none, and what is known of the id.
 func (t *Table) find(k Key, session uint16, id *ID) (at uint32, known State) {
 	at = t.block(k)
-	if known = t.blocks[at].state(k.Member); known == NeverSeen && t.older != nil {
+	known = t.blocks[at].state(k.Member)
+	if known == NeverSeen && t.older != nil {
 		known = t.findOlder(session, id)
 	}
 	return at, known
@@ -189,7 +190,8 @@ func (t *Table) add(at uint32, k Key, known State, order uint32) (number uint32)
 		at = t.begin(k)
 	}
 	t.count++
-	if number = uint32(t.count); order == itself {
+	number = uint32(t.count)
+	if order == itself {
 		order = number
 	}
 	b := &t.blocks[at]

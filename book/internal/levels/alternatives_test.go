@@ -48,7 +48,8 @@ func (x *flatIndex) insert(key uint64, v uint32) uint32 {
 		if w != 0 {
 			return x.levels[at*64+63-bits.LeadingZeros64(w)]
 		}
-		if at--; at < 0 {
+		at--
+		if at < 0 {
 			return 0
 		}
 	}

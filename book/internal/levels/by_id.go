@@ -38,7 +38,8 @@ func (x *idIndex) head(id uint64) *uint32 { return &x.heads[id&uint64(len(x.head
 
 func (x *idIndex) link(slot uint32, id uint64) {
 	head := x.head(id)
-	if x.behind[slot] = *head; *head == 0 {
+	x.behind[slot] = *head
+	if *head == 0 {
 		x.behind[slot] = endOfChain
 	}
 	*head = slot

@@ -17,7 +17,8 @@ func TestNoSearchIndexesALargeBook(t *testing.T) {
 			slots[id] = slot
 		}
 		for id := range uint64(orders) {
-			if enter(id + 1); id%100 == 0 {
+			enter(id + 1)
+			if id%100 == 0 {
 				s.Release(slots[id+1])
 				slots[id+1] = 0
 			}

@@ -21,11 +21,13 @@ func (s *Store) SetExpire(slot uint32, at int64) {
 			panic("book: an order that expires is not where it says in the heap")
 		}
 		s.swap(i, last)
-		if s.due = s.due[:last]; i < last {
+		s.due = s.due[:last]
+		if i < last {
 			s.sift(i)
 		}
 	}
-	if t.Expire = at; at != 0 {
+	t.Expire = at
+	if at != 0 {
 		t.due, s.due = uint32(len(s.due)), append(s.due, slot)
 		s.sift(int(t.due))
 	}

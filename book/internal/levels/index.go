@@ -95,7 +95,8 @@ func (s *Store) OfSession(session uint16, open int, dst []uint32) []uint32 {
 		if next < 0 {
 			panic("book: a session has fewer open orders than it counts")
 		}
-		if slot += next; s.Find(session, &s.orders[slot].Name) == uint32(slot) {
+		slot += next
+		if s.Find(session, &s.orders[slot].Name) == uint32(slot) {
 			dst = append(dst, uint32(slot))
 		} else {
 			s.owners[slot] = 0 // its order has ended

@@ -24,7 +24,8 @@ func TestChainsAreShort(t *testing.T) {
 			for n := range orders {
 				name := name(id(n, r))
 				slot, _ := p.Take(1, &name)
-				if live = append(live, slot); len(live) > stay {
+				live = append(live, slot)
+				if len(live) > stay {
 					k := r.IntN(len(live))
 					p.Release(live[k])
 					live[k] = live[len(live)-1]

@@ -119,7 +119,8 @@ func (p *nodePool) insert(l *Ladder, key uint64, level uint32) (better uint32) {
 	nodes := p.nodes
 	for (key^l.base)&l.outside != 0 {
 		r, d := p.take(), l.base>>((l.shift+digitBits)&63)&digitMask
-		if nodes[r].present, nodes[r].child[d] = 1<<d, l.root; nodes[l.root].allHidden() {
+		nodes[r].present, nodes[r].child[d] = 1<<d, l.root
+		if nodes[l.root].allHidden() {
 			nodes[r].hidden = 1 << d
 		}
 		l.root = r
@@ -150,7 +151,8 @@ func (p *nodePool) before(l *Ladder, key uint64) uint32 {
 			if before := nd.present & (1<<d - 1); before != 0 {
 				aside, asideShift, children = n, shift, before
 			}
-			if n = nd.child[d]; n == 0 {
+			n = nd.child[d]
+			if n == 0 {
 				break
 			}
 		}

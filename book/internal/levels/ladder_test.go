@@ -51,7 +51,8 @@ func TestLadder(t *testing.T) {
 						keys = slices.Insert(keys, at, key)
 						levels[key] = i + 1
 					}
-					if l.reach = 0; len(keys) > 0 {
+					l.reach = 0
+					if len(keys) > 0 {
 						l.reach = ^keys[0] // as the level's maker keeps it
 					}
 					if i%100 == 0 {
@@ -75,7 +76,8 @@ func TestLadder(t *testing.T) {
 				for _, key := range keys {
 					p.remove(&l, key)
 				}
-				if l.reach = 0; l != (Ladder{}) || len(p.free) != free {
+				l.reach = 0
+				if l != (Ladder{}) || len(p.free) != free {
 					t.Fatalf("emptied, it is %+v with %d of %d nodes free", l, len(p.free), free)
 				}
 			})

@@ -59,7 +59,8 @@ func (s *Store) LevelAt(instrument uint16, ladder uint8, price int64) uint32 {
 func (s *Store) Enqueue(slot uint32, ladder uint8, price int64, stamp uint64) {
 	o := &s.orders[slot]
 	l, key := &s.ladders[o.Instrument][ladder], KeyOf(ladder, price)
-	if o.Level = s.nodes.find(l, key); o.Level == 0 {
+	o.Level = s.nodes.find(l, key)
+	if o.Level == 0 {
 		o.Level = s.addLevel(l, key, ladder, price)
 	}
 	lv := &s.levels[o.Level]
@@ -127,7 +128,8 @@ func (s *Store) Dequeue(slot uint32, stamp uint64) {
 		lv.Shown, lv.Seen, lv.Stamp = lv.Shown-int64(shown), lv.Seen-1, stamp
 	}
 	l := &s.ladders[o.Instrument][lv.Ladder]
-	if lv.Count--; lv.Count == 0 {
+	lv.Count--
+	if lv.Count == 0 {
 		s.removeLevel(l, o.Level)
 	}
 	if l.hidden != 0 || lv.Seen == 0 && lv.Count != 0 {
@@ -149,7 +151,8 @@ func (s *Store) Lower(slot, off uint32, fill bool, stamp uint64) (seen uint32) {
 		}
 		t.Shown = min(t.Shown, o.Open)
 	}
-	if seen = before - s.shown(slot, o, lv); seen > 0 {
+	seen = before - s.shown(slot, o, lv)
+	if seen > 0 {
 		lv.Shown, lv.Stamp = lv.Shown-int64(seen), stamp
 	}
 	return seen
@@ -215,8 +218,11 @@ func (s *Store) removeLevel(l *Ladder, index uint32) {
 	lv := &s.levels[index]
 	if lv.Better != 0 {
 		s.levels[lv.Better].Worse = lv.Worse
-	} else if l.Best, l.reach = lv.Worse, 0; lv.Worse != 0 {
-		l.reach = ^KeyOf(lv.Ladder, s.levels[lv.Worse].Price)
+	} else {
+		l.Best, l.reach = lv.Worse, 0
+		if lv.Worse != 0 {
+			l.reach = ^KeyOf(lv.Ladder, s.levels[lv.Worse].Price)
+		}
 	}
 	if lv.Worse != 0 {
 		s.levels[lv.Worse].Better = lv.Better

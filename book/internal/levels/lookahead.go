@@ -44,7 +44,8 @@ type Ahead struct {
 
 // ForeseeChains is step 1.
 func (s *Store) ForeseeChains(a *Ahead) {
-	if table.PrefetchOne(s.byName.Head(a.Hash)); a.Enters {
+	table.PrefetchOne(s.byName.Head(a.Hash))
+	if a.Enters {
 		l := &s.ladders[a.Instrument]
 		table.Prefetch(unsafe.Pointer(&l[InBook]), unsafe.Pointer(&l[InBook+1]))
 	}

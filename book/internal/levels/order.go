@@ -87,7 +87,8 @@ func (s *Store) Take(session uint16, id *clientid.ID) (slot uint32, o *Order) {
 
 func (s *Store) take() (slot uint32, o *Order) {
 	if s.free == 0 {
-		if s.link(linkedAtOnce); s.free == 0 {
+		s.link(linkedAtOnce)
+		if s.free == 0 {
 			panic(table.Outgrown("limits.orders"))
 		}
 	}

@@ -28,7 +28,8 @@ func (p *nodePool) mark(n, shift uint32, key uint64, hidden bool) bool {
 	} else if shift != 0 {
 		hidden = p.mark(nd.child[digit], shift-digitBits, key, hidden)
 	}
-	if nd.hidden &^= 1 << digit; hidden {
+	nd.hidden &^= 1 << digit
+	if hidden {
 		nd.hidden |= 1 << digit
 	}
 	return nd.allHidden()

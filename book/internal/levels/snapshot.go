@@ -46,7 +46,8 @@ func (s *Store) Code(c *state.Codec, ids *clientid.Store, open int, stamp uint64
 func (s *Store) CodeFeeBounds(c *state.Codec, most int32) {
 	for slot := range s.All {
 		o := &s.orders[slot]
-		if state.Value(c, &o.FeeBound); o.FeeBound < 0 || o.FeeBound > most {
+		state.Value(c, &o.FeeBound)
+		if o.FeeBound < 0 || o.FeeBound > most {
 			c.Fail("the fee of order %d", o.ID)
 		}
 	}
@@ -116,11 +117,13 @@ func (s *Store) restore(c *state.Codec, orders iter.Seq[int], stamp uint64) {
 		}
 		s.Enqueue(slot, ladder, price, stamp)
 		s.levels[o.Level].Stamp = stamp
-		if unnamed = append(unnamed, slot); len(unnamed) == namedAtOnce {
+		unnamed = append(unnamed, slot)
+		if len(unnamed) == namedAtOnce {
 			name()
 		}
 	}
-	if name(); s.byID.all {
+	name()
+	if s.byID.all {
 		s.index() // restored orders do not pass SetID
 	}
 }
@@ -136,7 +139,8 @@ func (s *Store) Hash(h uint64, ids *clientid.Store, stop func() bool) (hash uint
 				h = state.HashWords(h, uint64(number), uint64(k))
 			}
 			for slot := s.First(l); slot != 0; slot = s.After(slot) {
-				if read++; read%state.ReadAtOnce == 0 && stop() {
+				read++
+				if read%state.ReadAtOnce == 0 && stop() {
 					return 0, false
 				}
 				o := &s.orders[slot]

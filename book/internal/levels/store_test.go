@@ -116,8 +116,10 @@ func (s *Store) checkIndexes(open []uint32) error {
 		if s.Find(o.Session, &o.Name) != slot || t.Expire != 0 && s.due[t.due] != slot {
 			return fmt.Errorf("order %d is not found by its id, or in the heap", o.ID)
 		}
-		if of[o.Session] = append(of[o.Session], slot); t.Expire != 0 {
-			if expiring++; first == 0 || t.Expire < s.Terms(first).Expire {
+		of[o.Session] = append(of[o.Session], slot)
+		if t.Expire != 0 {
+			expiring++
+			if first == 0 || t.Expire < s.Terms(first).Expire {
 				first = slot
 			}
 		}

@@ -138,7 +138,8 @@ func (d *Data) Revise(old uint16, tick, lot int64) uint16 {
 // new ticks; 0: there is none, or it is off the new tick.
 func (d *Data) Inherit(old, number uint16) (last int64) {
 	l, before := &d.Instruments[number], d.InUnits(old)
-	if d.Entries[number].Before = before; before.Last%l.Tick == 0 {
+	d.Entries[number].Before = before
+	if before.Last%l.Tick == 0 {
 		last = before.Last / l.Tick
 	}
 	if l.Day.LastQty == 0 {
@@ -213,7 +214,8 @@ func (d *Data) MinValuesSection() state.Section {
 	empty := !slices.ContainsFunc(d.Entries, func(e Entry) bool { return e.MinValue != 0 })
 	return state.Section{Name: "min values", Empty: empty, Large: true, Code: func(c *state.Codec) {
 		for i := 1; i < len(d.Entries); i++ {
-			if state.Value(c, &d.Entries[i].MinValue); d.Entries[i].MinValue < 0 {
+			state.Value(c, &d.Entries[i].MinValue)
+			if d.Entries[i].MinValue < 0 {
 				c.Fail("the least value of instrument %d", i)
 			}
 		}

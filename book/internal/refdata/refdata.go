@@ -112,7 +112,8 @@ func (d *Data) AddParticipant(name *clientid.ID, member uint16) bool {
 func (d *Data) Code(c *state.Codec, instruments int) {
 	for i := range state.Each[uint32](c, len(d.Instruments)-1, instruments, "instruments") {
 		l := state.Element(c, &d.Instruments, i)
-		if c.Values(&l.Symbol, &l.State, &l.Tick, &l.Lot); c.Format >= 2 {
+		c.Values(&l.Symbol, &l.State, &l.Tick, &l.Lot)
+		if c.Format >= 2 {
 			c.Values(&l.Day)
 		}
 		if l.Tick < 1 || l.Lot < 1 {
@@ -126,7 +127,8 @@ func (d *Data) Code(c *state.Codec, instruments int) {
 	}
 	for i := range state.Each[uint32](c, len(d.Participants)-1, cap(d.Participants)-1, "participants") {
 		p := state.Element(c, &d.Participants, i)
-		if c.Values(&p.Name); c.Format >= 2 {
+		c.Values(&p.Name)
+		if c.Format >= 2 {
 			c.Values(&p.Group)
 		} else {
 			p.Group = uint16(i)

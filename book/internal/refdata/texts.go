@@ -51,7 +51,8 @@ func (t *Texts) Code(c *state.Codec, most int, what string) {
 	for i := range state.Each[uint32](c, len(t.All), most, what) {
 		e := state.Element(c, &t.All, i-1)
 		c.Values(&e.Name)
-		if c.LongText(&e.Text); e.Text == "" || i > 1 && t.All[i-2].Name >= e.Name {
+		c.LongText(&e.Text)
+		if e.Text == "" || i > 1 && t.All[i-2].Name >= e.Name {
 			c.Fail("%s: %q", what, e.Name)
 		} else if c.Reading {
 			t.Sum += e.hash()

@@ -66,7 +66,8 @@ func (s *Sum) Add(value int64) {
 
 // Plus is the sum with a value, but at most math.MaxInt64.
 func (s Sum) Plus(value int64) int64 {
-	if s.Add(value); s.Hi != 0 || s.Lo > math.MaxInt64 {
+	s.Add(value)
+	if s.Hi != 0 || s.Lo > math.MaxInt64 {
 		return math.MaxInt64
 	}
 	return int64(s.Lo)

@@ -61,7 +61,8 @@ func (s *State) usedChannels() (used []uint8) {
 // codeChannels has whether a session has channels, and then those that are used.
 func (t *Table) codeChannels(c *state.Codec, s *State) {
 	has, used, last := s.channels != nil, s.usedChannels(), uint8(0)
-	if c.Values(&has); !has {
+	c.Values(&has)
+	if !has {
 		return
 	} else if s.Protocol != OUCH || !t.OpenChannels(s) {
 		c.Fail("session %s cannot have channels, or Limits.Channels allows no more", s.Name)
@@ -71,7 +72,8 @@ func (t *Table) codeChannels(c *state.Codec, s *State) {
 		index := state.Element(c, &used, i-1)
 		c.Values(index)
 		ch := &s.channels[*index]
-		if c.Values(&ch.Disabled, &ch.Next); *index <= last || ch.Next == 0 || *ch == fresh {
+		c.Values(&ch.Disabled, &ch.Next)
+		if *index <= last || ch.Next == 0 || *ch == fresh {
 			c.Fail("channel %d of session %s", *index, s.Name)
 		}
 		last = *index

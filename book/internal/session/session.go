@@ -83,7 +83,8 @@ func (t *Table) Add(name string, participant uint16, protocol, flags uint8) uint
 // list notes a session with its participant.
 func (t *Table) list(number uint16) uint16 {
 	f := &t.firms[t.All[number].Participant]
-	if f.sessions = append(f.sessions, number); t.All[number].Flags&DropCopy != 0 {
+	f.sessions = append(f.sessions, number)
+	if t.All[number].Flags&DropCopy != 0 {
 		f.drops, t.drops = append(f.drops, number), true
 	}
 	return number
@@ -170,7 +171,8 @@ func (t *Table) Hash(h uint64, shares bool) uint64 {
 		h = state.HashWords(state.HashBytes(h, []byte(s.Name)), uint64(s.Participant), uint64(s.Protocol)<<8|uint64(s.Flags),
 			state.Flag(s.Connected), uint64(s.Epoch), s.NextIn, s.NextOut, uint64(s.OpenOrders),
 			uint64(s.Heartbeat)<<32|uint64(s.Details), uint64(s.Logons))
-		if h = clientid.Hash(h, &s.Proof); shares {
+		h = clientid.Hash(h, &s.Proof)
+		if shares {
 			h = state.HashWords(h, s.Requests(), uint64(s.Said))
 		}
 		if s.channels != nil { // that counts too: others may have found no room

@@ -58,7 +58,8 @@ func (l *List[T]) Insert(key uint64, value *T) {
 		next, at := newChunk[T](), max(i, chunkLen/2)
 		next.keys, next.values = append(next.keys, full.keys[at:]...), append(next.values, full.values[at:]...)
 		full.keys, full.values = full.keys[:at], full.values[:at]
-		if l.chunks = slices.Insert(l.chunks, c+1, next); i >= at {
+		l.chunks = slices.Insert(l.chunks, c+1, next)
+		if i >= at {
 			c, i = c+1, 0
 		}
 	}
@@ -77,7 +78,8 @@ func (l *List[T]) Delete(key uint64) {
 	}
 	k := &l.chunks[c]
 	k.keys, k.values = slices.Delete(k.keys, i, i+1), slices.Delete(k.values, i, i+1)
-	switch l.len--; {
+	l.len--
+	switch {
 	case len(k.keys) == 0:
 		l.chunks = slices.Delete(l.chunks, c, c+1)
 	case len(k.keys) < cap(k.keys)/8 && c < len(l.chunks)-1: // a few old values keep no whole chunk
@@ -142,7 +144,8 @@ func (l *List[T]) Code(c *state.Codec, what string, key func(*T) uint64) {
 		if !c.Reading {
 			stored, _ := split(&l.chunks[chunk].values[at])
 			c.Raw(stored)
-			if at++; at == len(l.chunks[chunk].values) {
+			at++
+			if at == len(l.chunks[chunk].values) {
 				chunk, at = chunk+1, 0
 			}
 			continue

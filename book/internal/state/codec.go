@@ -120,7 +120,8 @@ func Sized[T unsigned](c *Codec, b []byte) []byte {
 // Each writes or reads a count as Count does, and yields the numbers from 1 to the count. A count
 // that is read must not be above most; what names the items in that error.
 func Each[T unsigned](c *Codec, n, most int, what string) iter.Seq[int] {
-	if n = Count[T](c, n); c.Reading && n > most {
+	n = Count[T](c, n)
+	if c.Reading && n > most {
 		c.Fail("%w", NoRoom(fmt.Sprintf("there is room for %d, and it has %d %s", most, n, what)))
 	}
 	return func(yield func(int) bool) {
@@ -157,7 +158,9 @@ func (c *Codec) Sections(all ...Section) {
 		rest, name := c.Bytes, s.Name
 		if c.Reading && len(rest) == 0 || !c.Reading && s.Empty || s.Large && c.Format == hashFormat {
 			continue
-		} else if c.Values(&name); name != s.Name {
+		}
+		c.Values(&name)
+		if name != s.Name {
 			c.Bytes = rest
 			continue
 		}
@@ -172,7 +175,8 @@ func (c *Codec) Sections(all ...Section) {
 		}
 		own := Codec{Format: c.Format, Reading: true, Bytes: c.Bytes[:length]}
 		c.Bytes = c.Bytes[length:]
-		if s.Code(&own); own.Err != nil || len(own.Bytes) > 0 {
+		s.Code(&own)
+		if own.Err != nil || len(own.Bytes) > 0 {
 			c.Fail("section %q: %d bytes are left: %v", name, len(own.Bytes), own.Err)
 		}
 	}

@@ -50,7 +50,8 @@ func (c *Chains) Split(link Link) (ahead uint32) {
 			at = next
 		}
 	}
-	if c.Count++; c.Count > wide {
+	c.Count++
+	if c.Count > wide {
 		c.mask = wide
 	}
 	return c.Heads[c.Count&c.mask]
@@ -58,7 +59,8 @@ func (c *Chains) Split(link Link) (ahead uint32) {
 
 // Join undoes the last Split.
 func (c *Chains) Join(link Link) {
-	if c.Count--; c.Count <= c.mask {
+	c.Count--
+	if c.Count <= c.mask {
 		c.mask >>= 1
 	}
 	at := &c.Heads[c.Count&c.mask]

@@ -18,7 +18,8 @@ func (s *Store) AddChange(c Change) {
 	if s.changeOf == nil {
 		s.changeOf = map[uint64]int{}
 	}
-	if s.changeOf[c.Original] = len(s.changes); c.Match != 0 {
+	s.changeOf[c.Original] = len(s.changes)
+	if c.Match != 0 {
 		s.changeOf[c.Match] = len(s.changes)
 	}
 	s.changes = append(s.changes, c)

@@ -119,7 +119,8 @@ func (s *Store) Next() *Trade {
 		*chunk = new([chunkLen]Trade)
 	}
 	t := s.place(s.count)
-	if s.count++; s.count > Kept {
+	s.count++
+	if s.count > Kept {
 		s.sum(&s.Older[t.Instrument], t)
 	}
 	return t
@@ -199,7 +200,8 @@ func (s *Store) Code(c *state.Codec, sessions int) {
 			*chunk = new([chunkLen]Trade)
 		}
 		t := s.place(n)
-		if state.Value(c, t.stored()); int(t.Instrument) >= len(s.Older) ||
+		state.Value(c, t.stored())
+		if int(t.Instrument) >= len(s.Older) ||
 			int(max(t.Sessions[0], t.Sessions[1])) > sessions ||
 			t.Resting > 1 || t.Price < 1 || t.Price > math.MaxInt32 {
 			c.Fail("trade %d", t.Match)
@@ -219,7 +221,8 @@ func (s *Store) CodeFees(c *state.Codec, participants int) {
 			return
 		}
 		t := s.At(i)
-		if state.Value(c, &t.Fees); t.Fees.Payee > uint64(participants) {
+		state.Value(c, &t.Fees)
+		if t.Fees.Payee > uint64(participants) {
 			c.Fail("the fees of trade %d", t.Match)
 		}
 	}
@@ -232,7 +235,8 @@ func (s *Store) Hash(h uint64, stop func() bool) (_ uint64, ok bool) {
 			return 0, false
 		}
 		t := s.At(i)
-		if h = state.HashWords(h, t.stored()[:]...); t.Fees.Payee != 0 {
+		h = state.HashWords(h, t.stored()[:]...)
+		if t.Fees.Payee != 0 {
 			h = state.HashWords(h, state.Words(&t.Fees)...)
 		}
 	}

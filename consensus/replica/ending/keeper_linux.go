@@ -51,7 +51,8 @@ func CloseFirst() error {
 	go func() {
 		runtime.LockOSThread() // for good: the end of this thread counts as the process's
 		err := startKeeper()
-		if started <- err; err == nil {
+		started <- err
+		if err == nil {
 			<-release
 		}
 	}()

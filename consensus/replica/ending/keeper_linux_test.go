@@ -61,13 +61,19 @@ func startVictim(t *testing.T, inherited ...*os.File) *victim {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	check(t, err)
 	theirs := os.NewFile(uintptr(pair[0]), "")
-	t.Cleanup(func() { theirs.Close(); unix.Close(pair[1]) })
+	t.Cleanup(func() {
+		theirs.Close()
+		unix.Close(pair[1])
+	})
 	v := &victim{Cmd: exec.Command(os.Args[0]), lock: filepath.Join(t.TempDir(), "lock")}
 	v.Env, v.ExtraFiles = append(os.Environ(), child+"="+v.lock), append([]*os.File{theirs}, inherited...)
 	out, err := v.StdoutPipe()
 	check(t, err)
 	check(t, v.Start())
-	t.Cleanup(func() { _ = v.Process.Kill(); _ = v.Wait() })
+	t.Cleanup(func() {
+		_ = v.Process.Kill()
+		_ = v.Wait()
+	})
 	address, err := bufio.NewReader(out).ReadString('\n')
 	check(t, err)
 	v.conn, err = net.Dial("tcp", strings.TrimSpace(address))
@@ -109,7 +115,8 @@ func (v *victim) signalKeeper(t *testing.T, s unix.Signal) {
 }
 
 func check(t *testing.T, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }
@@ -189,7 +196,8 @@ func TestReleaseLeavesNoProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	keepers := childrenOf(t, os.Getpid())
-	if Release(); len(keepers) != 1 || running(keepers[0]) {
+	Release()
+	if len(keepers) != 1 || running(keepers[0]) {
 		t.Errorf("it had the children %v, want one that has ended", keepers)
 	}
 }

@@ -39,7 +39,8 @@ func (m *Member) meetCluster(in *Message) bool {
 	i := &in.Info
 	// A journal that leads to no state may still be repaired, so only an operator gives it up.
 	givenUp := m.lost && in.Forced && !planted.Bug("a lost journal refuses an order")
-	if m.strangers[in.From] = (peer{*i, m.tick}); m.record.Log == 0 || givenUp {
+	m.strangers[in.From] = (peer{*i, m.tick})
+	if m.record.Log == 0 || givenUp {
 		// It has nothing to lose. Its own cluster may be the one that was given up.
 		goesOver := (i.Lives || in.Forced) && !m.runs && m.start == nil && m.record.Accepted == 0 && !m.ownClusterLives()
 		if goesOver {

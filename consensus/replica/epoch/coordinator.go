@@ -20,7 +20,8 @@ func (m *Member) Tick() {
 	if m.tick-m.noted >= noteEvery {
 		m.Note()
 	}
-	if m.checkOrder(); m.missedTakeOver() {
+	m.checkOrder()
+	if m.missedTakeOver() {
 		m.leave = m.runs
 		return
 	}
@@ -306,7 +307,8 @@ func (m *Member) choose() *Epoch {
 	}
 	// An order that only confirms what the members would choose anyway begins no new history.
 	forced := m.order != nil && (furthest.Last != m.last || !m.lossless(promises))
-	if next.Base = furthest.Last; forced {
+	next.Base = furthest.Last
+	if forced {
 		next.Base = m.last
 		m.acceptors[1], _ = m.ownVoters()
 	}

@@ -54,7 +54,8 @@ func (m *Member) compareDirectories(from int, i *Info) bool {
 // end. What is known of a member that does not answer stays.
 func (m *Member) Note() {
 	r := &m.record
-	if m.noted = m.tick; planted.Bug("progress of absent members forgotten") {
+	m.noted = m.tick
+	if planted.Bug("progress of absent members forgotten") {
 		clear(r.Stored)
 		clear(r.Logs)
 	}

@@ -205,10 +205,12 @@ func (m *Member) Serves(memory uint64, hasState bool) bool {
 
 // Lives says whether the running replica sees a leader and a majority.
 func (m *Member) Lives(lives bool) {
-	if lives = lives && !m.overtaken; m.lives && !lives {
+	lives = lives && !m.overtaken
+	if m.lives && !lives {
 		m.Note() // an outage may follow
 	}
-	if m.lives = lives; lives {
+	m.lives = lives
+	if lives {
 		m.standAt = m.tick + patience
 	}
 }
@@ -260,7 +262,8 @@ func (m *Member) Leave() bool { return m.runs && m.leave }
 // Left says that consensus has stopped, and where the complete journal ends.
 func (m *Member) Left(last consensus.Position) {
 	m.runs, m.lives, m.leave, m.overtaken, m.last = false, false, false, false, last
-	if m.standAt = m.tick + patience; m.order != nil {
+	m.standAt = m.tick + patience
+	if m.order != nil {
 		m.standAt = m.tick
 	}
 }
@@ -338,7 +341,8 @@ func (m *Member) Step(in Message) {
 		return
 	}
 	together := m.sameSeats(in.From, &in.Info) && m.compareHistories(&in)
-	if delete(m.apart, in.From); !together {
+	delete(m.apart, in.From)
+	if !together {
 		m.apart[in.From] = m.tick
 	}
 	if !together || !m.compareDirectories(in.From, &in.Info) {
@@ -411,7 +415,8 @@ func (m *Member) allGone() bool {
 
 func (m *Member) promise(in Message) {
 	r := &m.record
-	if m.claim(); r.Promised != in.Ballot {
+	m.claim()
+	if r.Promised != in.Ballot {
 		r.Promised, r.Fresh, m.save = in.Ballot, false, !planted.Bug("promise not synced")
 		m.ballots++
 	}
@@ -440,7 +445,8 @@ func (m *Member) accept(in Message, has bool) {
 	}
 	m.standAt = m.tick + m.ballotLasts() + m.rank()*grace
 	if !has && r.Accepted != in.Ballot && (m.last != in.Base || m.lost) {
-		if m.wants = &in; r.Begun.Number > 0 && !r.Fetched {
+		m.wants = &in
+		if r.Begun.Number > 0 && !r.Fetched {
 			r.Fetched, m.save = true, true
 		}
 		return

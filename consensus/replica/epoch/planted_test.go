@@ -31,13 +31,16 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			t.Error("not found in 1000 seeds")
 		})
 	}
-	if planted.Plant("an empty directory has a number"); countsAfterALateMount() {
+	planted.Plant("an empty directory has a number")
+	if countsAfterALateMount() {
 		t.Error("an empty directory replaces a journal, and the test does not see it")
 	}
-	if planted.Plant("progress of absent members forgotten"); oldCopyIsKnownAfterALoneStart() {
+	planted.Plant("progress of absent members forgotten")
+	if oldCopyIsKnownAfterALoneStart() {
 		t.Error("the progress of others is forgotten, and the test does not see it")
 	}
-	if planted.Plant("a takeover beside a majority"); orderEndsBesideAQuorum() {
+	planted.Plant("a takeover beside a majority")
+	if orderEndsBesideAQuorum() {
 		t.Error("a takeover goes on beside a quorum, and the test does not see it")
 	}
 	planted.Plant("promise not synced")

@@ -30,7 +30,8 @@ func (m *Member) votes() bool {
 
 // answerNonVoter notes what the sender's journal has, so that the host can keep entries for it.
 func (m *Member) answerNonVoter(in Message) {
-	if delete(m.guests, in.From); in.Info.Begun == m.record.Begun {
+	delete(m.guests, in.From)
+	if in.Info.Begun == m.record.Begun {
 		m.guests[in.From] = peer{in.Info, m.tick}
 	}
 	if in.Kind != Tell {

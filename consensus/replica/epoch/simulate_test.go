@@ -133,14 +133,16 @@ func TestAnOldCopyDoesNotCount(t *testing.T) {
 	}
 	lives := third(since)
 	lives.Info.Runs, lives.Info.Lives = true, true
-	if m.Step(lives); !strings.Contains(m.Why(), "replica 3 reports a running cluster") {
+	m.Step(lives)
+	if !strings.Contains(m.Why(), "replica 3 reports a running cluster") {
 		t.Errorf("the reason lacks the replica that runs: %s", m.Why())
 	}
 	m.Step(third(before))
 	if m.Enough() || !strings.Contains(m.Why(), "replica 3 has an old copy") {
 		t.Errorf("they continue with an old copy, or wait: %s", m.Why())
 	}
-	if m.Continue(); !m.Enough() {
+	m.Continue()
+	if !m.Enough() {
 		t.Error("they do not continue on an operator's order")
 	}
 }

@@ -77,7 +77,8 @@ func TestATakeOverWinsAgainstALaterHistory(t *testing.T) {
 	old.Runs()
 	old.Lives(true)
 	talk(30, old, site[0])
-	if old.Lives(true); old.Begun() != want || !old.Leave() || old.Info().Lives || old.Record().Yields == nil || old.Info().Seats == oldVoters {
+	old.Lives(true)
+	if old.Begun() != want || !old.Leave() || old.Info().Lives || old.Record().Yields == nil || old.Info().Seats == oldVoters {
 		t.Errorf("the old voter has %+v", old.Record())
 	}
 	if site[0].Begun() != want || site[0].Astray() {
@@ -104,7 +105,8 @@ func TestAWithdrawnTakeOverNeverBegins(t *testing.T) {
 		site[0].TakeOver(newVoters, newVoters)
 		site[1].TakeOver(newVoters, newVoters)
 		talk(3, site[:2]...)
-		if talk(ticks, site...); site[0].Begun() != firstEpoch || site[1].Begun() != firstEpoch {
+		talk(ticks, site...)
+		if site[0].Begun() != firstEpoch || site[1].Begun() != firstEpoch {
 			break
 		} else if ticks == 500 {
 			t.Fatal("the takeover does not begin")

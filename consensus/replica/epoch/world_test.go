@@ -208,7 +208,8 @@ func (w *world) enter(h *host, s Start) {
 				w.released = w.released[:len(w.released)-1] // the operator accepted that
 			}
 			w.history = s.Epoch.History
-			if w.named = false; !w.has(l.decided) {
+			w.named = false
+			if !w.has(l.decided) {
 				w.failf("epoch %d begins after %d entries without the last of the %d acknowledged ones", s.Epoch.Number, len(l.decided), len(w.released))
 				return
 			}
@@ -354,7 +355,8 @@ func (w *world) lead(epoch uint64, l *life) {
 	case w.policy == Disk:
 		until = stored[len(w.ids)/2]
 	}
-	if until = min(until, len(leader.journal)); until > len(w.released) {
+	until = min(until, len(leader.journal))
+	if until > len(w.released) {
 		if !w.has(l.decided) {
 			w.failf("epoch %d has lost the last of the %d acknowledged entries", epoch, len(w.released))
 			return
@@ -438,7 +440,8 @@ func (w *world) step() {
 	for _, id := range w.ids {
 		h := w.hosts[id]
 		if (h.member == nil || h.isolated) && (w.tick >= h.until || w.quiet) {
-			if h.isolated = false; h.member == nil {
+			h.isolated = false
+			if h.member == nil {
 				w.boot(h)
 			}
 		}
@@ -462,7 +465,8 @@ func (w *world) possible() bool {
 	counting, unbroken := 0, 0
 	for _, h := range w.all() {
 		if r := h.record; r.Log > 0 && !r.Stale || r.Accepted > 0 {
-			if counting++; !r.Broken {
+			counting++
+			if !r.Broken {
 				unbroken++
 			}
 		}

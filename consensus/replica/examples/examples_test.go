@@ -65,7 +65,8 @@ func freePorts(t *testing.T) int {
 		free := true
 		for i := 1; i <= 9 && free; i++ {
 			l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port+i))
-			if free = err == nil; free {
+			free = err == nil
+			if free {
 				l.Close()
 			}
 		}
@@ -140,7 +141,8 @@ func (c *cluster) leader() int {
 		ready, leader := 0, 0
 		for id := 1; id <= 3; id++ {
 			var err error
-			if last[id], err = c.status(id); err == nil && last[id].Voter && last[id].State {
+			last[id], err = c.status(id)
+			if err == nil && last[id].Voter && last[id].State {
 				ready++
 				if last[id].Current {
 					leader = id

@@ -172,7 +172,8 @@ func (c *cluster) counts(id int) {
 	c.t.Helper()
 	var last replica.Status
 	for until := time.Now().Add(time.Minute); time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
-		if last, _ = c.status(id); last.Stored > 0 && last.Stored >= last.Released {
+		last, _ = c.status(id)
+		if last.Stored > 0 && last.Stored >= last.Released {
 			return
 		}
 	}

@@ -35,7 +35,8 @@ func prepare(size int) {
 	b := make([]byte, size)
 	from := uintptr(unsafe.Pointer(&b[0]))
 	to := (from + uintptr(size)) &^ (largePage - 1)
-	if from = (from + largePage - 1) &^ (largePage - 1); from < to {
+	from = (from + largePage - 1) &^ (largePage - 1)
+	if from < to {
 		// A kernel that refuses leaves everything as it is.
 		_, _, _ = unix.Syscall(unix.SYS_MADVISE, from, to-from, unix.MADV_HUGEPAGE)
 		prepared = append(prepared, [2]uintptr{from, to})

@@ -72,7 +72,8 @@ func TestRealTimeThreadIsLeftAlone(t *testing.T) {
 	l := newLoop(t)
 	a := unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: schedRR, Priority: 9}
 	var err error
-	if l.on(func() { err = unix.SchedSetAttr(0, &a, 0) }); err != nil {
+	l.on(func() { err = unix.SchedSetAttr(0, &a, 0) })
+	if err != nil {
 		t.Skipf("this system gives no real-time threads: %v", err)
 	}
 	var turns Turns

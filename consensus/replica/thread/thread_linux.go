@@ -65,7 +65,8 @@ func (t *Turns) Hurry(now int64) {
 		if err != nil || !fair(own.Policy) {
 			return
 		}
-		if t.own = own; ahead(id, loopPriority) != nil {
+		t.own = own
+		if ahead(id, loopPriority) != nil {
 			t.ordinary.Store(true)
 			return
 		}

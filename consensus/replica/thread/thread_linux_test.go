@@ -25,7 +25,10 @@ func newLoop(t *testing.T) loop {
 // on runs f there and waits for it.
 func (l loop) on(f func()) {
 	done := make(chan struct{})
-	l.run <- func() { defer close(done); f() }
+	l.run <- func() {
+		defer close(done)
+		f()
+	}
 	<-done
 }
 

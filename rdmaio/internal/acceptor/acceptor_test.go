@@ -36,7 +36,8 @@ func TestLimitAndEnd(t *testing.T) {
 		}
 	}
 	l.Close()
-	if <-returned; ended.Load() != limit {
+	<-returned
+	if ended.Load() != limit {
 		t.Fatalf("Run returned when %d of %d connections had ended", ended.Load(), limit)
 	}
 }

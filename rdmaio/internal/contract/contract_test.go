@@ -45,7 +45,8 @@ func TestCompletionsHoldTheirDepth(t *testing.T) {
 				want = append(want, rdmaio.Completion{ID: id, Peer: 2, PD: 1, Opcode: rdmaio.Read, Status: rdmaio.Flushed})
 			}
 			got := make([]rdmaio.Completion, depth+1)
-			if got = got[:c.Take(got)]; !slices.Equal(got, want) || c.Len() != 0 {
+			got = got[:c.Take(got)]
+			if !slices.Equal(got, want) || c.Len() != 0 {
 				t.Fatalf("depth %d: got %v, want %v", depth, got, want)
 			}
 		}
